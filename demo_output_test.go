@@ -1,10 +1,10 @@
 package insideetcd_test
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -12,32 +12,61 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/lang"
 )
 
 // TestREADMEsShowWhatTheDemosPrint runs the demo of each chapter and compares what it prints with
-// the sample output in the chapter's README: the first code block after the one that is just `go
+// the sample output in each README of the chapter: the first code block after the one that is just `go
 // run ./chNN-name`. The output has the lines of the sample in their order. A line "…" in the sample
 // means that lines are left out, within a line that text is left out.
 func TestREADMEsShowWhatTheDemosPrint(t *testing.T) {
-	demos, err := filepath.Glob("ch*/main.go")
-	require.NoError(t, err)
-	require.NotEmpty(t, demos)
-	for _, demo := range demos {
-		dir := filepath.Dir(demo)
+	built := programs{t.TempDir()}
+	for _, demo := range glob(t, "ch*/main.go") {
+		dir := path.Dir(demo)
 		t.Run(dir, func(t *testing.T) {
-			readme, err := os.ReadFile(filepath.Join(dir, "README.md"))
-			require.NoError(t, err)
-			sample := sampleOutput(string(readme), "go run ./"+dir)
-			require.NotEmpty(t, sample, "the README of %s shows what `go run ./%[1]s` prints", dir)
-			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute) // it may have to be built
-			defer cancel()
-			demo := exec.CommandContext(ctx, "go", "run", "./"+dir)
-			demo.Env = append(os.Environ(), "LC_ALL=en_US.UTF-8")
-			output, err := demo.Output()
-			require.NoError(t, err)
-			require.Empty(t, missing(sample, strings.Split(string(output), "\n")))
+			for _, l := range languages {
+				readme := path.Join(dir, guide.In(l))
+				sample := sampleOutput(readFile(t, readme), "go run ./"+dir)
+				require.NotEmpty(t, sample, "%s shows what `go run ./%s` prints", readme, dir)
+				output := built.run(t, "go run ./"+dir, l, 2*time.Minute) // other tests run at the same time
+				require.Empty(t, missing(sample, strings.Split(output, "\n")), readme)
+			}
 		})
 	}
+}
+
+var languages = []lang.Language{lang.English, lang.Chinese}
+
+// programs is a folder in which each program is built once.
+type programs struct{ dir string }
+
+// command returns `go run ./program arguments` for a reader of a language, with the program built.
+func (p programs) command(t *testing.T, line string, l lang.Language) *exec.Cmd {
+	t.Helper()
+	program, args := strings.Fields(line)[2], strings.Fields(line)[3:]
+	binary := filepath.Join(p.dir, strings.ReplaceAll(path.Clean(program), "/", "-")+".exe")
+	if _, err := os.Stat(binary); err != nil {
+		out, err := exec.Command("go", "build", "-ldflags=-s", "-o", binary, program).CombinedOutput()
+		require.NoError(t, err, string(out))
+	}
+	cmd := exec.CommandContext(t.Context(), binary, args...)
+	cmd.Env = append(os.Environ(), "LC_ALL="+lang.Text{EN: "en_US.UTF-8", ZH: "zh_TW.UTF-8"}.In(l))
+	return cmd
+}
+
+// run returns what a command prints. It must succeed within the limit.
+func (p programs) run(t *testing.T, line string, l lang.Language, limit time.Duration) string {
+	t.Helper()
+	var stdout, stderr strings.Builder
+	cmd := p.command(t, line, l)
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	require.NoError(t, cmd.Start())
+	begin := time.Now()
+	defer time.AfterFunc(limit, func() { _ = cmd.Process.Kill() }).Stop()
+	require.NoError(t, cmd.Wait(), "%s (limit: %v)\n%s%s", line, limit, &stdout, &stderr)
+	t.Logf("%s %4.1f s  %s", l, time.Since(begin).Seconds(), line)
+	return stdout.String()
 }
 
 // sampleOutput returns the lines of the code block that follows the one with the command.

@@ -5,7 +5,6 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -16,25 +15,40 @@ import (
 	"insideetcd/ch01-intro/walk"
 )
 
-// TestREADMEsNameWhatExists reads every README.
+// TestDocumentsNameWhatExists reads every README and REFERENCE.
 //
 //   - A file between backticks that ends in .go, or a folder that ends in /, exists: relative to
-//     the README's folder, or to the root folder.
+//     the document's folder, or to the root folder.
 //   - In a table with a column "file" and a column "symbol", each row names at least one file or
 //     folder between backticks, and each symbol between backticks is declared in one of them:
 //     `Name`, or `Type.Name` for a method or field. A section of the book without code here has –
 //     in the file column.
-//   - A chapter's README has such a table.
-func TestREADMEsNameWhatExists(t *testing.T) {
-	for _, pattern := range []string{"README.md", "*/README.md", "ch*/lessons/README.md", "final/REFERENCE.md", "final/REGRESSIONS.md"} {
-		readmes, err := filepath.Glob(pattern)
-		require.NoError(t, err)
-		for _, readme := range readmes {
-			text, err := os.ReadFile(readme)
-			require.NoError(t, err)
-			require.Empty(t, misnamed(os.DirFS("."), filepath.ToSlash(filepath.Dir(readme)), string(text)), readme)
-		}
+//   - A chapter's REFERENCE has such a table.
+func TestDocumentsNameWhatExists(t *testing.T) {
+	for _, name := range glob(t, "README*.md", "*/README*.md", "*/REFERENCE.md", "ch*/lessons/README*.md", "final/REGRESSIONS.md") {
+		t.Run(name, func(t *testing.T) {
+			require.Empty(t, misnamed(os.DirFS("."), name, readFile(t, name)))
+		})
 	}
+}
+
+// glob returns the paths that match, with slashes. Each pattern matches at least one.
+func glob(t *testing.T, patterns ...string) (names []string) {
+	t.Helper()
+	for _, pattern := range patterns {
+		found, err := fs.Glob(os.DirFS("."), pattern)
+		require.NoError(t, err)
+		require.NotEmpty(t, found, pattern)
+		names = append(names, found...)
+	}
+	return names
+}
+
+func readFile(t *testing.T, name string) string {
+	t.Helper()
+	text, err := os.ReadFile(name)
+	require.NoError(t, err)
+	return string(text)
 }
 
 var (
@@ -43,12 +57,12 @@ var (
 	looksLocal = regexp.MustCompile(`^[\w][\w./-]*(\.go|/)$`)
 )
 
-// misnamed returns one line for each wrong name in a README. The repository is at top, the README
-// in the folder dir below it.
-func misnamed(top fs.FS, dir, text string) (lines []string) {
+// misnamed returns one line for each wrong name in the text of a document. The repository is at top.
+func misnamed(top fs.FS, document, text string) (lines []string) {
+	dir := path.Dir(document)
 	text = codeFence.ReplaceAllString(text, "")
 	for _, name := range quotedIn(text) {
-		if looksLocal.MatchString(name) && find(top, dir, name) == "" {
+		if looksLocal.MatchString(name) && walk.Find(top, dir, name) == "" {
 			lines = append(lines, fmt.Sprintf("no file %s", name))
 		}
 	}
@@ -61,14 +75,14 @@ func misnamed(top fs.FS, dir, text string) (lines []string) {
 			columns = nil
 		case columns == nil:
 			columns = header(cells)
-			if isGuide(columns) {
+			if namesSymbols(columns) {
 				tables++
 			}
-		case isGuide(columns) && !strings.HasPrefix(cells[0], "--") && !strings.HasPrefix(cells[0], ":--"):
+		case namesSymbols(columns) && !strings.HasPrefix(cells[0], "--") && !strings.HasPrefix(cells[0], ":--"):
 			lines = append(lines, misnamedInRow(top, dir, columns, cells)...)
 		}
 	}
-	if tables == 0 && strings.HasPrefix(dir, "ch") {
+	if tables == 0 && strings.HasPrefix(dir, "ch") && path.Base(document) == "REFERENCE.md" {
 		lines = append(lines, "no table with the columns file and symbol")
 	}
 	return lines
@@ -87,7 +101,7 @@ func misnamedInRow(top fs.FS, dir string, columns map[string]int, cells []string
 	}
 	declared := map[string]bool{}
 	for _, name := range files {
-		path := find(top, dir, name)
+		path := walk.Find(top, dir, name)
 		if path == "" {
 			lines = append(lines, fmt.Sprintf("row %q: no file %s", cells[0], name))
 			continue
@@ -135,20 +149,10 @@ func header(cells []string) map[string]int {
 	return columns
 }
 
-func isGuide(columns map[string]int) bool {
+func namesSymbols(columns map[string]int) bool {
 	_, file := columns["file"]
 	_, symbol := columns["symbol"]
 	return file && symbol
-}
-
-// find returns the path of a file or folder that a text in dir names, "" if it does not exist.
-func find(top fs.FS, dir, name string) string {
-	for _, found := range []string{path.Join(dir, name), path.Clean(name)} {
-		if info, err := fs.Stat(top, found); err == nil && (info.IsDir() || !strings.HasSuffix(name, "/")) {
-			return found
-		}
-	}
-	return ""
 }
 
 // Each rule for READMEs is violated once.
@@ -179,7 +183,7 @@ func Open() {}
 		{"no table", "# Chapter 3\n", "no table"},
 		{"a table in a code block is none", "```\n" + table + "```\n", "no table"},
 	} {
-		got := misnamed(top, "ch03-x", c.text)
+		got := misnamed(top, "ch03-x/REFERENCE.md", c.text)
 		if c.want == "" {
 			require.Empty(t, got, c.name)
 			continue

@@ -1,15 +1,12 @@
 package insideetcd_test
 
 import (
-	"context"
 	"encoding/json"
 	"flag"
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -22,50 +19,67 @@ import (
 	"insideetcd/ch01-intro/walk"
 )
 
-// elsewhere has, for each section, the code that its walk names and that is not here: names of the
-// book and of etcd.
-var elsewhere = map[string][]string{
-	"2.5.2": {"ReadOnlyLeaseBased"},
-	"2.5.3": {"--pre-vote"},
-	"2.5.4": {"move-leader"},
-	"5.1.4": {"PageWriter"},
-}
-
 // TestWalksNameWhatExists reads every walk.
 //
 //   - The file or folder of a stop exists and declares its symbol. Programs that are run exist, and so do
 //     planted bugs.
 //   - What is between backticks is a file, a folder or a command, or it is in the source of its stop (outside
-//     the stops: in the files of the chapter), in the output that the walk shows, or in the list elsewhere.
+//     the stops: in the files of the chapter), in the output that the walk shows, or in book/elsewhere.txt.
+//   - A walk has something to try, and 3 to 8 stops.
 func TestWalksNameWhatExists(t *testing.T) {
 	top := os.DirFS(".")
-	for chapter, sections := range allWalks(t) {
-		sources, err := textsBelow(top, chapter)
-		require.NoError(t, err)
-		for _, s := range sections {
-			for _, w := range []walk.Walk{s.EN, s.ZH} {
-				for _, wrong := range misnamedInWalk(top, chapter, sources, w, elsewhere[s.Number]) {
-					t.Errorf("%s/book/%s", chapter, wrong)
+	for _, chapter := range glob(t, "ch*") {
+		t.Run(chapter, func(t *testing.T) {
+			sources, err := textsBelow(top, chapter)
+			require.NoError(t, err)
+			for _, s := range walksOf(t, chapter) {
+				for _, w := range []walk.Walk{s.EN, s.ZH} {
+					for _, wrong := range misnamedInWalk(top, chapter, sources, w, elsewhere(top, chapter, s.Number)) {
+						t.Errorf("%s/book/%s", chapter, wrong)
+					}
+				}
+				if s.EN.Try.Commands == nil {
+					t.Errorf("%s/book/%s:1: nothing to try", chapter, s.EN.File)
+				}
+				if n := len(s.EN.Stops); (n < 3 || n > 8) && s.Number != "1.1" { // which is not about code
+					t.Errorf("%s/book/%s:1: %d stops, not 3 to 8", chapter, s.EN.File, n)
 				}
 			}
-		}
+		})
 	}
 }
 
-// allWalks returns the walks of each chapter that has some.
-func allWalks(t *testing.T) map[string][]walk.Section {
-	t.Helper()
-	books, err := filepath.Glob("*/book")
-	require.NoError(t, err)
-	require.NotEmpty(t, books)
-	walks := map[string][]walk.Section{}
-	for _, book := range books {
-		sections, err := walk.Read(os.DirFS(book))
-		require.NoError(t, err, book)
-		require.NotEmpty(t, sections, book)
-		walks[filepath.Dir(book)] = sections
+func TestEverySectionHasAWalk(t *testing.T) {
+	var all, withoutRule []string
+	for _, chapter := range glob(t, "ch*") {
+		for _, s := range walksOf(t, chapter) {
+			all = append(all, s.Number)
+			if s.EN.Without.Bugs() == nil {
+				withoutRule = append(withoutRule, s.Number)
+			}
+		}
 	}
-	return walks
+	require.Len(t, all, 65, "the sections of the book")
+	require.LessOrEqual(t, len(withoutRule), 10, "no rule can be taken away in %v", withoutRule)
+}
+
+func walksOf(t *testing.T, chapter string) []walk.Section {
+	t.Helper()
+	sections, err := walk.Read(os.DirFS(path.Join(chapter, "book")))
+	require.NoError(t, err, "%s/book", chapter)
+	return sections
+}
+
+// elsewhere returns the code that the walk of a section names and that is not here: names of the book and
+// of etcd. A line of book/elsewhere.txt has the number of a section, and then such names.
+func elsewhere(top fs.FS, chapter, section string) (names []string) {
+	text, _ := fs.ReadFile(top, path.Join(chapter, "book/elsewhere.txt")) // a chapter may have none
+	for line := range strings.Lines(string(text)) {
+		if rest, ok := strings.CutPrefix(line, section+" "); ok {
+			names = append(names, rest)
+		}
+	}
+	return names
 }
 
 // textsBelow returns all files of a folder in one text, without the walks.
@@ -133,7 +147,7 @@ func exists(top fs.FS, chapter, name string) bool {
 	if command, ok := strings.CutPrefix(name, goRun); ok {
 		name, _, _ = strings.Cut(command, " ")
 	}
-	return find(top, chapter, name) != ""
+	return walk.Find(top, chapter, name) != ""
 }
 
 func outputOf(e walk.Example) (lines []string) {
@@ -145,7 +159,7 @@ func outputOf(e walk.Example) (lines []string) {
 
 // sourceOf returns the declaration at which a stop looks, or the whole file or folder.
 func sourceOf(top fs.FS, chapter string, stop walk.Stop) (string, error) {
-	place := find(top, chapter, stop.Path)
+	place := walk.Find(top, chapter, stop.Path)
 	if place == "" {
 		return "", fmt.Errorf("no file %s", stop.Path)
 	}
@@ -153,10 +167,10 @@ func sourceOf(top fs.FS, chapter string, stop walk.Stop) (string, error) {
 		return textsBelow(top, place)
 	}
 	declared, err := walk.Declarations(top, place)
-	if err == nil && declared[stop.Symbol] == "" {
+	if err == nil && declared[stop.Symbol].Source == "" {
 		err = fmt.Errorf("%s declares no %s", stop.Path, stop.Symbol)
 	}
-	return declared[stop.Symbol], err
+	return declared[stop.Symbol].Source, err
 }
 
 // isShown reports whether there is a planted bug that `labs without` can show.
@@ -213,54 +227,56 @@ func TestTheRuleOfWalksCanFail(t *testing.T) {
 	}
 }
 
-var runWalks = flag.Bool("walks.run", false, "run the commands of all walks, in both languages, and compare what they print")
+var (
+	runWalks  = flag.Bool("walks.run", false, "run the commands of the walks, in both languages, and compare what they print")
+	slowWalks = flag.Bool("walks.slow", false, "the machine is busy: a command may take ten times as long")
+	walksFor  = flag.Duration("walks.for", time.Hour, "begin no further walk after this time")
+	walksFrom = flag.Uint("walks.from", 0, "how many walks to pass over at first; they are run last")
+)
 
-// TestWalksShowWhatTheirCommandsPrint does nothing without -walks.run. A program is built once.
+// TestWalksShowWhatTheirCommandsPrint does nothing without -walks.run. For one section:
+//
+//	go test . -run TestWalksShow/2.1 -walks.run
 func TestWalksShowWhatTheirCommandsPrint(t *testing.T) {
 	if !*runWalks {
 		return
 	}
-	built := t.TempDir()
-	for chapter, sections := range allWalks(t) {
-		for _, s := range sections {
-			for _, l := range []lang.Language{lang.English, lang.Chinese} {
-				w := s.In(l)
-				for _, e := range []walk.Example{w.Try, w.Without} {
-					if e.Commands == nil || e.ByHand {
-						continue
-					}
-					var output string
-					for _, command := range e.Commands {
-						output += runCommand(t, built, command, l)
-					}
-					if wrong := missing(outputOf(e), strings.Split(output, "\n")); wrong != "" {
-						t.Errorf("%s/book/%s:%d: %s", chapter, w.File, e.Line, wrong)
-					}
-				}
-			}
+	built, begin := programs{t.TempDir()}, time.Now()
+	files := glob(t, "ch*/book/*.en.md")
+	first := *walksFrom % uint(len(files))
+	for i, file := range slices.Concat(files[first:], files[:first]) {
+		if time.Since(begin) > *walksFor {
+			t.Logf("%d of %d walks were run; continue with -walks.from %d", i, len(files), int(first)+i)
+			return
 		}
+		chapter, number, _ := strings.Cut(strings.TrimSuffix(file, ".en.md"), "/book/")
+		t.Run(number, func(t *testing.T) {
+			sections := walksOf(t, chapter)
+			s := sections[slices.IndexFunc(sections, func(s walk.Section) bool { return s.Number == number })]
+			for _, l := range languages {
+				w := s.In(l)
+				file := path.Join(chapter, "book", w.File)
+				compareExample(t, built, file, w.Try, l, 10*time.Second)
+				compareExample(t, built, file, w.Without, l, 2*time.Minute) // it builds two programs
+			}
+		})
 	}
 }
 
-// runCommand runs `go run ./program arguments` for a reader of a language. It takes at most 10 s once it
-// is built; one that builds a program without a rule may take a minute.
-func runCommand(t *testing.T, built, command string, l lang.Language) string {
+// compareExample runs the commands of an example, each within the limit, and looks for the lines that it shows.
+func compareExample(t *testing.T, built programs, file string, e walk.Example, l lang.Language, limit time.Duration) {
 	t.Helper()
-	program, args := strings.Fields(command)[2], strings.Fields(command)[3:]
-	binary := filepath.Join(built, strings.ReplaceAll(path.Clean(program), "/", "-")+".exe")
-	if _, err := os.Stat(binary); err != nil {
-		out, err := exec.Command("go", "build", "-o", binary, program).CombinedOutput()
-		require.NoError(t, err, string(out))
+	if e.ByHand {
+		return
 	}
-	limit := 10 * time.Second
-	if program == "./labs" {
-		limit = time.Minute
+	if *slowWalks {
+		limit *= 10
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
-	defer cancel()
-	run := exec.CommandContext(ctx, binary, args...)
-	run.Env = append(os.Environ(), "LC_ALL="+lang.Text{EN: "en_US.UTF-8", ZH: "zh_TW.UTF-8"}.In(l))
-	output, err := run.Output()
-	require.NoError(t, err, command)
-	return string(output)
+	var output string
+	for _, command := range e.Commands {
+		output += built.run(t, command, l, limit)
+	}
+	if wrong := missing(outputOf(e), strings.Split(output, "\n")); wrong != "" {
+		t.Errorf("%s:%d: %s\n%s", file, e.Line, wrong, output)
+	}
 }

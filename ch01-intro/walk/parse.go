@@ -21,12 +21,15 @@ const (
 	think
 )
 
-var headings = map[part]lang.Text{
-	tryIt:   {EN: "Try it", ZH: "試試看"},
-	without: {EN: "Without this rule", ZH: "沒有這條規則"},
-	differs: {EN: "Differs from the book", ZH: "與書中不同"},
-	think:   {EN: "Think", ZH: "想一想"},
-}
+// The headings of the parts that are not stops.
+var (
+	TryHeading     = lang.Text{EN: "Try it", ZH: "試試看"}
+	WithoutHeading = lang.Text{EN: "Without this rule", ZH: "沒有這條規則"}
+	DiffersHeading = lang.Text{EN: "Differs from the book", ZH: "與書中不同"}
+	ThinkHeading   = lang.Text{EN: "Think", ZH: "想一想"}
+)
+
+var headings = map[part]lang.Text{tryIt: TryHeading, without: WithoutHeading, differs: DiffersHeading, think: ThinkHeading}
 
 var stopHeading = regexp.MustCompile("^(\\d+)\\. (\\S+)(?: `([^`]+)`)?$")
 

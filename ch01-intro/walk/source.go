@@ -10,10 +10,27 @@ import (
 	"strings"
 )
 
-// Declarations returns the names that a file declares, or the files of a folder, and the source of
-// each declaration with its comment: Name, Type.Method, Type.Field; the messages, services and enums
-// of a .proto file. Other files declare nothing.
-func Declarations(fsys fs.FS, name string) (map[string]string, error) {
+// Find returns the path from the top of a file or folder that a text in dir names, "" if it does not exist.
+// The name is seen from dir, else from the top. A name that ends in / is a folder.
+func Find(top fs.FS, dir, name string) string {
+	for _, found := range []string{path.Join(dir, name), path.Clean(name)} {
+		if info, err := fs.Stat(top, found); err == nil && (info.IsDir() || !strings.HasSuffix(name, "/")) {
+			return found
+		}
+	}
+	return ""
+}
+
+// Declaration is the place where a name is declared.
+type Declaration struct {
+	File    string
+	NameEnd int    // bytes of the file up to the end of the name
+	Source  string // with its comment; for a field, that of the whole type
+}
+
+// Declarations returns the names that a file declares, or the files of a folder: Name, Type.Method,
+// Type.Field; the messages, services and enums of a .proto file. Other files declare nothing.
+func Declarations(fsys fs.FS, name string) (map[string]Declaration, error) {
 	files := []string{name}
 	if info, err := fs.Stat(fsys, name); err != nil {
 		return nil, err
@@ -22,7 +39,7 @@ func Declarations(fsys fs.FS, name string) (map[string]string, error) {
 			return nil, err
 		}
 	}
-	declared := map[string]string{}
+	declared := map[string]Declaration{}
 	for _, file := range files {
 		kind := path.Ext(file)
 		if kind != ".go" && kind != ".proto" {
@@ -33,8 +50,8 @@ func Declarations(fsys fs.FS, name string) (map[string]string, error) {
 			return nil, err
 		}
 		if kind == ".proto" {
-			for _, m := range ofProto.FindAllStringSubmatch(string(source), -1) {
-				declared[m[1]] = m[0]
+			for _, m := range ofProto.FindAllSubmatchIndex(source, -1) {
+				declared[string(source[m[2]:m[3]])] = Declaration{file, m[3], string(source[m[0]:m[1]])}
 			}
 		} else if err := ofGo(file, string(source), declared); err != nil {
 			return nil, err
@@ -45,21 +62,22 @@ func Declarations(fsys fs.FS, name string) (map[string]string, error) {
 
 var ofProto = regexp.MustCompile(`(?ms)(?:^//[^\n]*\n)*^(?:message|service|enum) (\w+) *\{(?:[^\n]*\}$|.*?^\})`)
 
-func ofGo(name, source string, declared map[string]string) error {
+func ofGo(name, source string, declared map[string]Declaration) error {
 	files := token.NewFileSet()
 	file, err := parser.ParseFile(files, name, source, parser.SkipObjectResolution|parser.ParseComments)
 	if err != nil {
 		return err
 	}
 	for _, d := range file.Decls {
-		begin, names := d.Pos(), namesOf(d)
+		begin := d.Pos()
 		if doc := commentOf(d); doc != nil {
 			begin = doc.Pos()
 		}
 		end := files.Position(d.End()).Offset
 		comment, _, _ := strings.Cut(source[end:], "\n") // in the last line
-		for _, name := range names {
-			declared[name] = source[files.Position(begin).Offset : end+len(comment)]
+		text := source[files.Position(begin).Offset : end+len(comment)]
+		for symbol, ident := range namesOf(d) {
+			declared[symbol] = Declaration{name, files.Position(ident.End()).Offset, text}
 		}
 	}
 	return nil
@@ -72,23 +90,24 @@ func commentOf(d ast.Decl) *ast.CommentGroup {
 	return d.(*ast.GenDecl).Doc
 }
 
-func namesOf(d ast.Decl) (names []string) {
+func namesOf(d ast.Decl) map[string]*ast.Ident {
 	if d, ok := d.(*ast.FuncDecl); ok {
 		if d.Recv != nil {
-			return []string{receiver(d.Recv.List[0].Type) + "." + d.Name.Name}
+			return map[string]*ast.Ident{receiver(d.Recv.List[0].Type) + "." + d.Name.Name: d.Name}
 		}
-		return []string{d.Name.Name}
+		return map[string]*ast.Ident{d.Name.Name: d.Name}
 	}
+	names := map[string]*ast.Ident{}
 	for _, spec := range d.(*ast.GenDecl).Specs {
 		switch spec := spec.(type) {
 		case *ast.ValueSpec:
 			for _, name := range spec.Names {
-				names = append(names, name.Name)
+				names[name.Name] = name
 			}
 		case *ast.TypeSpec:
-			names = append(names, spec.Name.Name)
+			names[spec.Name.Name] = spec.Name
 			for _, member := range membersOf(spec.Type) {
-				names = append(names, spec.Name.Name+"."+member)
+				names[spec.Name.Name+"."+member.Name] = member
 			}
 		}
 	}
@@ -109,7 +128,7 @@ func receiver(e ast.Expr) string {
 	return ""
 }
 
-func membersOf(e ast.Expr) (names []string) {
+func membersOf(e ast.Expr) (names []*ast.Ident) {
 	var fields *ast.FieldList
 	switch e := e.(type) {
 	case *ast.StructType:
@@ -120,9 +139,7 @@ func membersOf(e ast.Expr) (names []string) {
 		return nil
 	}
 	for _, f := range fields.List {
-		for _, name := range f.Names {
-			names = append(names, name.Name)
-		}
+		names = append(names, f.Names...)
 	}
 	return names
 }

@@ -157,8 +157,14 @@ const First, Second = 1, 2
 		"a/rpc.proto": {Data: []byte("// KV stores.\nservice KV {\n  rpc Put(A) returns (A) {}\n}\nmessage A {}\nmessage B {\n  A a = 1;\n}\n")},
 		"a/notes.md":  {Data: []byte("func No() {}")},
 	}
-	got, err := walk.Declarations(sources, "a")
+	declared, err := walk.Declarations(sources, "a")
 	require.NoError(t, err)
+	got := map[string]string{}
+	for symbol, d := range declared {
+		got[symbol] = d.Source
+		name := symbol[strings.Index(symbol, ".")+1:]
+		require.Equal(t, name, string(sources[d.File].Data[d.NameEnd-len(name):d.NameEnd]))
+	}
 	log := "// Log grows.\ntype Log[T any] struct { applied int }"
 	require.Equal(t, map[string]string{
 		"Log": log, "Log.applied": log,
