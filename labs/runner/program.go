@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"insideetcd/labs/overlay"
@@ -52,7 +53,7 @@ func RunProgram(ctx context.Context, o *overlay.Overlay, command []string, limit
 	folder, program := filepath.ToSlash(filepath.Clean(command[0])), filepath.Join(scratch, "program.exe")
 	o = o.Clone()
 	o.Put(folder+"/zz_memory.go", fmt.Appendf(nil, memorySource, memoryLimit, tooBigStatus))
-	if err := compile(ctx, o, scratch, folder, "build", "-o", program); err != nil {
+	if err := compile(ctx, o, scratch, folder, "build", "-ldflags=-s", "-buildvcs=false", "-o", program); err != nil {
 		return Result{}, err
 	}
 
@@ -62,7 +63,8 @@ func RunProgram(ctx context.Context, o *overlay.Overlay, command []string, limit
 	output := &limitedBuffer{limit: limits.Output, full: cancel}
 	cmd := exec.CommandContext(inner, program, command[1:]...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = o.Root, output, output
-	cmd.Env = append(os.Environ(), variables...)
+	// A program that panics or is stopped does not remove its temporary files. Windows reads TMP.
+	cmd.Env = slices.Concat(os.Environ(), variables, []string{"TMPDIR=" + scratch, "TMP=" + scratch})
 	cmd.WaitDelay = time.Second
 	start := time.Now()
 	err = cmd.Run()
