@@ -60,8 +60,9 @@
 //
 // raft and RawNode have no lock: only one goroutine may use them at a time. Node is a RawNode with
 // a goroutine that owns it. Its methods talk to that goroutine over channels and may be called from
-// any goroutine. The slices in a Ready are for reading: raft never writes to them again, and the
-// application must not either. The data of a proposal is kept, not copied.
+// any goroutine. The slices in a Ready are for reading: raft writes to none of them again, except
+// to Messages after Advance, and the application must not. The data of a proposal is kept, not
+// copied.
 //
 // # Where to start reading
 //

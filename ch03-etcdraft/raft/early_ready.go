@@ -10,7 +10,7 @@ import (
 //
 //	Ready ──────────── the disk writes ────────────▶ Advance ── next Ready
 //	        │            │             │                          │
-//	        Meanwhile    Meanwhile     Meanwhile                  votes, acknowledgements
+//	        EarlyReady   EarlyReady    EarlyReady                 votes, acknowledgements
 //	        heartbeats and their answers, reads, a leader's entries, who leads
 //
 // The first kind does not depend on this node's disk, and is offered at once in an early Ready. So

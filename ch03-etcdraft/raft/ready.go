@@ -20,7 +20,7 @@ type SoftState struct {
 //	└─ fsync if MustSync┘                   └───────────────────────────┘
 //
 // The slices are for reading, also after Advance: raft does not write to them, and the application
-// must not.
+// must not. The exception is Messages, whose array is used again after Advance.
 type Ready struct {
 	// SoftState is nil if it has not changed.
 	*SoftState

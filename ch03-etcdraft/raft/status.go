@@ -49,6 +49,7 @@ func (r *raft) status() Status {
 type LogStatus struct {
 	First, Last, LastTerm uint64
 	BaseTerm              uint64 // of the entry before First
+	Unstable              uint64 // the first index in unstable; Last+1 if it has no entries
 }
 
 // LogStatus returns the first and last index of the log.
@@ -56,7 +57,7 @@ func (rn *RawNode) LogStatus() LogStatus {
 	l := rn.raft.raftLog
 	first := l.firstIndex()
 	base, _ := l.term(first - 1) // 0 where the log begins
-	return LogStatus{First: first, Last: l.lastIndex(), LastTerm: l.lastTerm(), BaseTerm: base}
+	return LogStatus{First: first, Last: l.lastIndex(), LastTerm: l.lastTerm(), BaseTerm: base, Unstable: l.unstable.offset}
 }
 
 // EntryAt returns the entry at index, stored or not; false if the log does not have it.
