@@ -4,16 +4,21 @@
 package lessons
 
 import (
+	"cmp"
+	"flag"
 	"fmt"
 	"io"
 	"os"
+
+	"insideetcd/ch01-intro/lang"
 )
 
 // Step is a sentence and its proof. Run returns the lines to print, and an error if the sentence is
 // not true.
 type Step struct {
-	Proves string
-	Run    func() (seen []string, err error)
+	Proves   string
+	ProvesZH string // the sentence in Chinese, for Teach
+	Run      func() (seen []string, err error)
 }
 
 // RunSteps runs the steps in order, and stops at the first error.
@@ -41,6 +46,24 @@ func Main(steps []Step, afterwards string) {
 		os.Exit(1)
 	}
 	fmt.Println("\n" + afterwards)
+}
+
+// Teach is Main in the reader's language, which the flag -lang may name.
+func Teach(steps []Step, afterwards lang.Text) {
+	language := lang.Flag(flag.CommandLine)
+	flag.Parse()
+	Main(translate(steps, *language), afterwards.In(*language))
+}
+
+// translate returns the steps with their sentences in a language, where they have one.
+func translate(steps []Step, l lang.Language) (translated []Step) {
+	for _, s := range steps {
+		if l == lang.Chinese {
+			s.Proves = cmp.Or(s.ProvesZH, s.Proves)
+		}
+		translated = append(translated, s)
+	}
+	return translated
 }
 
 // Expect returns an error unless holds is true.

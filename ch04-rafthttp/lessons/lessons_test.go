@@ -11,7 +11,7 @@ import (
 
 func TestALessonStopsAtAFailedStep(t *testing.T) {
 	step := func(seen string, err error) Step {
-		return Step{"A sentence.", func() ([]string, error) { return strings.Fields(seen), err }}
+		return Step{Proves: "A sentence.", Run: func() ([]string, error) { return strings.Fields(seen), err }}
 	}
 	var told strings.Builder
 	err := RunSteps(&told, []Step{step("this", nil), step("that", errors.New("it rains")), step("never", nil)})

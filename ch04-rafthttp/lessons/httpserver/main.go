@@ -7,8 +7,14 @@
 // functions.
 package main
 
-import "insideetcd/ch04-rafthttp/lessons"
+import (
+	"insideetcd/ch01-intro/lang"
+	"insideetcd/ch04-rafthttp/lessons"
+)
 
 func main() {
-	lessons.Main(steps, "In rafthttp: the mux is Transport.Handler, step 3 is streamHandler, step 4 pipelineHandler, step 5 Server.")
+	lessons.Teach(steps, lang.Text{
+		EN: "In rafthttp: step 1 is Transport.Handler, 3 is streamHandler, 4 is pipelineHandler, 5 is Server.",
+		ZH: "在rafthttp中：第1步是Transport.Handler，第3步是streamHandler，第4步是pipelineHandler，\n第5步是Server。",
+	})
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -16,12 +17,36 @@ import (
 )
 
 var steps = []lessons.Step{
-	{Proves: "A handler answers one request; a mux chooses the handler by method and path.", Run: handlersAndMux},
-	{Proves: "A server has one goroutine for each connection, and a connection has many requests.", Run: oneConnection},
-	{Proves: "Flushed data arrive while the handler still runs, so an answer can be a stream.", Run: flushIsStreaming},
-	{Proves: "A body is read while it arrives, so a handler can limit its size.", Run: boundedBody},
-	{Proves: "A client that sends its header too slowly is disconnected; a handler notices when its client disconnects.", Run: deadlines},
-	{Proves: "Shutdown waits for handlers; a stream that does not end needs Close.", Run: shutdownAndClose},
+	{
+		Proves:   "A handler answers one request; a mux chooses the handler by method and path.",
+		ProvesZH: "handler回覆一個請求；mux依照方法和路徑選擇handler。",
+		Run:      handlersAndMux,
+	},
+	{
+		Proves:   "A server has one goroutine for each connection, and a connection has many requests.",
+		ProvesZH: "伺服器用一個goroutine處理一條連線，一條連線可以傳送許多請求。",
+		Run:      oneConnection,
+	},
+	{
+		Proves:   "Flushed data arrive while the handler still runs, so an answer can be a stream.",
+		ProvesZH: "Flush之後，資料不必等handler返回就會送達，所以回覆可以當成stream。",
+		Run:      flushIsStreaming,
+	},
+	{
+		Proves:   "A body is read while it arrives, so a handler can limit its size.",
+		ProvesZH: "body是一邊到達一邊讀取的，所以handler可以限制它的大小。",
+		Run:      boundedBody,
+	},
+	{
+		Proves:   "A client whose header is too slow is disconnected; a handler notices when its client leaves.",
+		ProvesZH: "標頭送得太慢的客戶端會被斷線；客戶端自己斷線時，handler也會知道。",
+		Run:      deadlines,
+	},
+	{
+		Proves:   "Shutdown waits for handlers; a stream that does not end needs Close.",
+		ProvesZH: "Shutdown會等handler返回；不會結束的stream要用Close關閉。",
+		Run:      shutdownAndClose,
+	},
 }
 
 // serve runs a server on loopback until stop is called.
@@ -149,13 +174,13 @@ func boundedBody() (seen []string, err error) {
 	defer stop()
 	client, done := newClient()
 	defer done()
-	for _, size := range []int64{most, 1 << 20} {
-		answer, err := client.Post("http://"+addr, "text/plain", io.LimitReader(zeros{}, size))
+	for _, size := range []int{most, most + 1} {
+		answer, err := client.Post("http://"+addr, "text/plain", bytes.NewReader(make([]byte, size)))
 		if err != nil {
 			return seen, err
 		}
 		_ = answer.Body.Close()
-		seen = append(seen, fmt.Sprintf("%7d bytes → %s", size, answer.Status))
+		seen = append(seen, fmt.Sprintf("%d bytes → %s", size, answer.Status))
 		if err := lessons.Expect((answer.StatusCode == 200) == (size <= most), "%d bytes: %s", size, answer.Status); err != nil {
 			return seen, err
 		}
@@ -163,20 +188,8 @@ func boundedBody() (seen []string, err error) {
 	return seen, nil
 }
 
-type zeros struct{}
-
-func (zeros) Read(b []byte) (int, error) { clear(b); return len(b), nil }
-
 func deadlines() (seen []string, err error) {
-	begun, left := make(chan struct{}), make(chan struct{})
-	addr, stop := serve(&http.Server{
-		ReadHeaderTimeout: 50 * time.Millisecond,
-		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			close(begun)
-			<-r.Context().Done() // ends when the client has closed its connection
-			close(left)
-		}),
-	})
+	addr, stop := serve(&http.Server{ReadHeaderTimeout: 50 * time.Millisecond})
 	defer stop()
 	slow, err := net.Dial("tcp", addr)
 	if err != nil {
@@ -193,6 +206,14 @@ func deadlines() (seen []string, err error) {
 		return seen, err
 	}
 
+	// A second server, without that limit: on a busy machine even a complete header may be late.
+	begun, left := make(chan struct{}), make(chan struct{})
+	addr, stop = serve(&http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		close(begun)
+		<-r.Context().Done() // ends when the client has closed its connection
+		close(left)
+	})})
+	defer stop()
 	client, done := newClient()
 	defer done()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -214,14 +235,19 @@ func deadlines() (seen []string, err error) {
 }
 
 func shutdownAndClose() (seen []string, err error) {
-	release := make(chan struct{})
+	began, release := make(chan struct{}), make(chan struct{})
 	mux := http.NewServeMux()
-	mux.HandleFunc("/short", func(w http.ResponseWriter, r *http.Request) { <-release; fmt.Fprint(w, "done") })
+	mux.HandleFunc("/short", func(w http.ResponseWriter, r *http.Request) {
+		close(began)
+		<-release
+		fmt.Fprint(w, "done")
+	})
 	mux.HandleFunc("/stream", func(w http.ResponseWriter, r *http.Request) {
 		_ = http.NewResponseController(w).Flush()
 		<-r.Context().Done()
 	})
 	server := &http.Server{Handler: mux}
+	server.RegisterOnShutdown(func() { close(release) }) // so /short is in progress when Shutdown begins
 	addr, stop := serve(server)
 	defer stop()
 	client, done := newClient()
@@ -232,9 +258,7 @@ func shutdownAndClose() (seen []string, err error) {
 	}
 	defer stream.Body.Close()
 	short := make(chan string, 1)
-	began := make(chan struct{})
 	go func() {
-		close(began)
 		answer, err := client.Get("http://" + addr + "/short")
 		if err != nil {
 			short <- err.Error()
@@ -244,12 +268,15 @@ func shutdownAndClose() (seen []string, err error) {
 		body, _ := io.ReadAll(answer.Body)
 		short <- string(body)
 	}()
-	<-began
-	close(release)
-	seen = append(seen, "a request in progress: "+<-short)
+	select {
+	case <-began:
+	case failure := <-short:
+		return seen, errors.New(failure)
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
 	defer cancel()
 	err = server.Shutdown(ctx)
+	seen = append(seen, "a request in progress: "+<-short)
 	seen = append(seen, fmt.Sprintf("Shutdown with a stream open: %v", err))
 	if err := lessons.Expect(errors.Is(err, context.DeadlineExceeded), "Shutdown waits for the stream: %v", err); err != nil {
 		return seen, err

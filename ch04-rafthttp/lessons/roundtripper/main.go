@@ -7,9 +7,16 @@
 // functions.
 package main
 
-import "insideetcd/ch04-rafthttp/lessons"
+import (
+	"insideetcd/ch01-intro/lang"
+	"insideetcd/ch04-rafthttp/lessons"
+)
 
 func main() {
-	lessons.Main(steps, "In rafthttp: Transport.streamRt and pipelineRt, made by transport.NewTransport, are RoundTrippers;\n"+
-		"with step 3 its tests use a network in memory; step 5 is streamReader; step 6 is why pipeline posts bytes once.")
+	lessons.Teach(steps, lang.Text{
+		EN: "In rafthttp: Transport.streamRt and pipelineRt are RoundTrippers. With step 3 its tests use a\n" +
+			"network in memory; step 5 is streamReader; step 6 is why the pipeline delivers no message twice.",
+		ZH: "在rafthttp中：Transport.streamRt和pipelineRt都是RoundTripper。測試用第3步換成記憶體中的網路；\n" +
+			"第5步是streamReader；第6步說明pipeline為什麼不會重複送達訊息。",
+	})
 }

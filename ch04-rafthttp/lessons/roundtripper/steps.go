@@ -18,12 +18,36 @@ import (
 )
 
 var steps = []lessons.Step{
-	{Proves: "A RoundTripper sends one request and returns one answer. It follows no redirects, stores no cookies, and does not check the status.", Run: oneExchange},
-	{Proves: "A connection is used again if the answer's body was read to its end; otherwise it is closed.", Run: reuse},
-	{Proves: "Transport connects with a function that can be replaced, and with it the network.", Run: otherNetwork},
-	{Proves: "A RoundTripper can wrap another one, for example to add headers, traces or faults.", Run: wrapped},
-	{Proves: "When the context of a request ends, the request ends at once, even in the middle of an answer.", Run: cancelled},
-	{Proves: "After a lost connection a request is sent again only if it may be executed twice, which is not true of POST.", Run: noRetryOfPost},
+	{
+		Proves:   "A RoundTripper sends one request and returns one answer. It follows no redirects.",
+		ProvesZH: "RoundTripper送出一個請求，傳回一個回覆；它不會跟隨重新導向。",
+		Run:      oneExchange,
+	},
+	{
+		Proves:   "A connection is used again if the answer's body was read to its end; otherwise it is closed.",
+		ProvesZH: "把回覆的body讀完，連線才能重複使用；否則連線會關閉。",
+		Run:      reuse,
+	},
+	{
+		Proves:   "Transport connects with a function that can be replaced, and with it the network.",
+		ProvesZH: "Transport建立連線的函式可以替換，所以整個網路都可以替換。",
+		Run:      otherNetwork,
+	},
+	{
+		Proves:   "A RoundTripper can wrap another one, for example to add headers, traces or faults.",
+		ProvesZH: "RoundTripper可以包裝另一個RoundTripper，例如加上標頭、追蹤或故障。",
+		Run:      wrapped,
+	},
+	{
+		Proves:   "When the context of a request ends, the request ends at once, even in the middle of an answer.",
+		ProvesZH: "請求的context結束時，請求立刻結束，即使回覆只讀到一半。",
+		Run:      cancelled,
+	},
+	{
+		Proves:   "After a lost connection a GET may be sent again. A POST that may have arrived is not.",
+		ProvesZH: "連線中斷之後，GET可能會重送；可能已經送達的POST不會重送。",
+		Run:      noRetryOfPost,
+	},
 }
 
 func get(rt http.RoundTripper, url string) (*http.Response, error) {
@@ -75,9 +99,10 @@ func reuse() (seen []string, err error) {
 			_ = answer.Body.Close()
 		}
 		t.CloseIdleConnections()
-		seen = append(seen, fmt.Sprintf("%d requests, bodies read to the end: %-5v → connections: %d", requests, read, connections.Load()))
-		// Usually there is one, but Transport may open another one on a very busy machine.
-		if again := connections.Load() < requests; again != read {
+		// Usually one connection is enough, but Transport may open another one on a very busy machine.
+		again := connections.Load() < requests
+		seen = append(seen, fmt.Sprintf("bodies read to the end: %-5v → connection used again: %v", read, again))
+		if again != read {
 			return seen, fmt.Errorf("%d connections for %d requests", connections.Load(), requests)
 		}
 	}
@@ -202,7 +227,7 @@ func noRetryOfPost() (seen []string, err error) {
 		}
 		t.CloseIdleConnections()
 		server.Close()
-		seen = append(seen, fmt.Sprintf("%-4s arrived %d times for %d requests, error: %v", method, arrived.Load(), sent, last))
+		seen = append(seen, fmt.Sprintf("%-4s sent again: %v, failed: %v", method, int(arrived.Load()) > sent, last != nil))
 		if err := lessons.Expect((last == nil) == (method == http.MethodGet), "%s: %v", method, last); err != nil {
 			return seen, err
 		}

@@ -1,0 +1,119 @@
+package main
+
+import (
+	"context"
+	"io"
+	"log/slog"
+	"net/http"
+	"testing/synctest"
+	"time"
+
+	"insideetcd/ch01-intro/ids"
+	"insideetcd/ch03-etcdraft/raft"
+	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/ch04-rafthttp/rafthttp"
+)
+
+const (
+	clusterID ids.ID = 0xc4
+	removedID ids.ID = 9 // a former member of the cluster
+)
+
+// member is a Transport with its server. It has no raft and no disk: it notes the calls to them.
+type member struct {
+	*rafthttp.Transport
+	w        *world
+	server   *http.Server
+	channel  string        // of the last message that was sent
+	syncTime time.Duration // how long it takes to sync a database
+}
+
+func host(id ids.ID) string { return "member" + id.String() }
+func addr(id ids.ID) string { return host(id) + ":2380" }
+func url(id ids.ID) string  { return "http://" + addr(id) }
+
+// start starts a member without peers. Requests pass through the filters before they reach its handler.
+func (w *world) start(id ids.ID, filters ...filter) *member {
+	m := &member{w: w}
+	m.Transport = &rafthttp.Transport{
+		ID: id, URLs: []string{url(id)}, ClusterID: clusterID, Raft: m, Snapshotter: m,
+		Dial: w.net.Host(host(id)).DialContext, DialTimeout: 2 * time.Second,
+		Logger: slog.New(slog.DiscardHandler), ErrorC: make(chan error, 1),
+		Trace: func(_ ids.ID, _ *pb.Message, channel string) { m.channel = channel },
+	}
+	must(m.Start())
+	m.server = rafthttp.Server(m.Logger, filtered(m.Handler(), filters))
+	l, err := w.net.Host(host(id)).Listen(addr(id))
+	must(err)
+	go func() { _ = m.server.Serve(rafthttp.Listener(l)) }()
+	w.members = append(w.members, m)
+	return m
+}
+
+func (m *member) stop() {
+	_ = m.server.Close()
+	m.Stop()
+	synctest.Wait()
+}
+
+func (m *member) addPeer(other *member) {
+	m.AddPeer(other.ID, other.URLs)
+	m.w.settle()
+}
+
+// send sends a message, and prints its channel and what follows from it.
+func (m *member) send(to ids.ID, msg pb.Message) {
+	m.w.Show("%s → %s  %s  [%s]", m.ID, to, describe(msg), m.sendQuietly(to, msg))
+	m.w.settle()
+}
+
+func (m *member) sendQuietly(to ids.ID, msg pb.Message) (channel string) {
+	m.channel = "no channel"
+	m.Send([]pb.Message{addressed(m.ID, to, msg)})
+	synctest.Wait()
+	return m.channel
+}
+
+// flood sends one entry after the other, from index first on, as long as the channel accepts them.
+func (m *member) flood(to ids.ID, first uint64, channel string) {
+	index := first
+	for m.sendQuietly(to, appendOf(index)) == channel {
+		index++
+	}
+	m.w.Show("%s → %s  %d × MsgApp  [%s]", m.ID, to, index-first, channel)
+	m.w.Show("%s → %s  %s  [%s]", m.ID, to, describe(appendOf(index)), m.channel)
+	m.w.settle()
+}
+
+// Process notes a message. A proposal then waits, as it does in a raft node without a leader.
+func (m *member) Process(ctx context.Context, msg pb.Message) error {
+	if ctx.Err() == nil {
+		m.w.note("%s: Process(%s)", m.ID, describe(msg))
+	}
+	if msg.Type == pb.MsgProp {
+		<-ctx.Done()
+	}
+	return ctx.Err()
+}
+
+func (m *member) IsIDRemoved(id uint64) bool { return ids.ID(id) == removedID }
+
+func (m *member) ReportUnreachable(id uint64) { m.w.note("%s: ReportUnreachable(%d)", m.ID, id) }
+
+func (m *member) ReportSnapshot(id uint64, status raft.SnapshotStatus) {
+	name := "SnapshotFinish"
+	if status == raft.SnapshotFailure {
+		name = "SnapshotFailure"
+	}
+	m.w.note("%s: ReportSnapshot(%d, %s)", m.ID, id, name)
+}
+
+// SaveDBFrom notes a database that was read without an error.
+func (m *member) SaveDBFrom(r io.Reader, index uint64) (int64, error) {
+	n, err := io.Copy(io.Discard, r)
+	if err == nil {
+		time.Sleep(m.syncTime)
+		m.w.note("%s: SaveDBFrom(index %d) saved %d bytes", m.ID, index, n)
+	}
+	return n, err
+}
