@@ -37,6 +37,7 @@ var traceScene = lang.Text{
 }
 
 var next = []lang.Command{
+	{Line: "go run ./ch08-client/cmd/scene", What: lang.Text{EN: "the scenes of §8.2 and §8.3", ZH: "列出8.2與8.3節的場景"}},
 	{Line: "go run ./final/cmd/etcd", What: lang.Text{EN: "a server; then, in another terminal:", ZH: "啟動伺服器；然後在另一個終端機執行："}},
 	{Line: "go run ./final/cmd/etcdctl put hello world", What: lang.Text{EN: "the same request", ZH: "送出同樣的請求"}},
 }

@@ -11,8 +11,6 @@ import (
 	"flag"
 	"fmt"
 	"io"
-	"log/slog"
-	"net"
 	"net/http"
 	"os"
 
@@ -21,13 +19,10 @@ import (
 	"google.golang.org/grpc/status"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
-	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/lang"
-	"insideetcd/ch07-server/etcdhttp"
 	"insideetcd/ch07-server/etcdserver"
+	"insideetcd/ch08-client/local"
 	"insideetcd/ch08-client/sample"
-	"insideetcd/ch08-client/serve"
-	"insideetcd/ch08-client/v3rpc"
 	"insideetcd/ch08-client/v3rpc/codec"
 	"insideetcd/ch08-client/v3rpc/stub"
 )
@@ -49,36 +44,7 @@ func main() {
 	}
 }
 
-// serving starts a member that serves clients at addr, while do runs.
-func serving(hook hop.Hook, do func(s *etcdserver.EtcdServer, addr string) error) error {
-	dir, err := os.MkdirTemp("", "ch08-demo-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	quiet := slog.New(slog.DiscardHandler)
-	s, err := etcdserver.NewServer(etcdserver.ServerConfig{
-		Name: "demo", DataDir: dir, InitialClusterToken: "demo", NewCluster: true,
-		InitialPeerURLsMap: map[string][]string{"demo": {"http://127.0.0.1:2380"}}, Logger: quiet, Hop: hook,
-	})
-	if err != nil {
-		return err
-	}
-	s.Start()
-	defer s.Stop()
-	<-s.Ready()
-
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return err
-	}
-	front := serve.New(quiet, v3rpc.NewServer(s, v3rpc.Options{Hop: hook}), etcdhttp.NewHandler(quiet, s))
-	front.ServeClients(l)
-	defer front.Stop()
-	return do(s, l.Addr().String())
-}
-
-func demo() error { return serving(nil, show) }
+func demo() error { return local.Serve(nil, show) }
 
 func show(s *etcdserver.EtcdServer, addr string) error {
 	conn, err := grpc.NewClient("passthrough:///"+addr,

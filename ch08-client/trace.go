@@ -8,6 +8,7 @@ import (
 	"insideetcd/ch01-intro/hop/trail"
 	"insideetcd/ch07-server/etcdserver"
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/ch08-client/local"
 	"insideetcd/ch08-client/sample"
 )
 
@@ -18,7 +19,7 @@ func trace(kind string) error {
 		return fmt.Errorf("-trace %q: there are %s", kind, sample.Kinds())
 	}
 	member, client := &trail.Recorder{Member: "m1"}, &trail.Recorder{Member: "client"}
-	return serving(member.Hook, func(_ *etcdserver.EtcdServer, addr string) error {
+	return local.Serve(member.Hook, func(_ *etcdserver.EtcdServer, addr string) error {
 		c, err := clientv3.New(clientv3.Config{Endpoints: []string{addr}, Hop: client.Hook})
 		if err != nil {
 			return err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"sync/atomic"
 
 	"google.golang.org/grpc"
@@ -20,12 +21,41 @@ import (
 )
 
 var steps = []lessons.Step{
-	{Proves: "NewClient does not connect. The first call does.", Run: firstCallConnects},
-	{Proves: "Unary: a function call that can fail with a status.", Run: unary},
-	{Proves: "Server stream: receive until io.EOF.", Run: serverStream},
-	{Proves: "Client stream: send, then close your side and receive the one answer.", Run: clientStream},
-	{Proves: "Both ways: send and receive in any order, on one stream.", Run: bothWays},
-	{Proves: "All calls of a client share one connection.", Run: oneConnection},
+	{
+		Proves:   "NewClient does not connect. The first call does.",
+		ProvesZH: "NewClient不會連線，第一次呼叫時才連線。",
+		Run:      firstCallConnects,
+	},
+	{
+		Proves:   "Unary: a function call that can fail with a status.",
+		ProvesZH: "unary：就像呼叫函式，失敗時得到一個status。",
+		Run:      unary,
+	},
+	{
+		Proves:   "Server stream: receive until io.EOF.",
+		ProvesZH: "伺服器端stream：一直接收，直到io.EOF。",
+		Run:      serverStream,
+	},
+	{
+		Proves:   "Client stream: send, then close your side and receive the one answer.",
+		ProvesZH: "客戶端stream：送完之後關閉自己這一端，再接收唯一的回覆。",
+		Run:      clientStream,
+	},
+	{
+		Proves:   "Both ways: send and receive in any order, on one stream.",
+		ProvesZH: "雙向stream：在同一條stream上送出與接收，順序不限。",
+		Run:      bothWays,
+	},
+	{
+		Proves:   "All calls of a client share one connection.",
+		ProvesZH: "一個客戶端的所有呼叫共用一條連線。",
+		Run:      oneConnection,
+	},
+	{
+		Proves:   "A stream can fail halfway. Only io.EOF says that everything has arrived.",
+		ProvesZH: "stream可能中途失敗。只有io.EOF表示已經全部收到。",
+		Run:      failsHalfway,
+	},
 }
 
 func firstCallConnects() (seen []string, err error) {
@@ -41,6 +71,7 @@ func firstCallConnects() (seen []string, err error) {
 	if _, err := kv.Put(context.Background(), &pb.PutRequest{Key: "hello", Value: "world"}); err != nil {
 		return seen, err
 	}
+	conn.WaitForStateChange(context.Background(), connectivity.Connecting) // gRPC may report the state after it uses it
 	after := conn.GetState()
 	seen = append(seen, fmt.Sprintf("after NewClient: %v; after the first call: %v", before, after))
 	return seen, lessons.Expect(before == connectivity.Idle && after == connectivity.Ready, "%v, then %v", before, after)
@@ -82,23 +113,30 @@ func serverStream() (seen []string, err error) {
 			return seen, err
 		}
 	}
-	stream, err := kv.Snapshot(context.Background(), &pb.SnapshotRequest{})
+	keys, err := receiveAll(kv)
 	if err != nil {
 		return seen, err
 	}
-	keys := ""
+	seen = append(seen, fmt.Sprintf("Snapshot → %v", keys))
+	return seen, lessons.Expect(slices.Equal(keys, []string{"a", "b", "c"}), "received %q", keys)
+}
+
+// receiveAll returns the keys of a snapshot. With an error they are those that arrived before it.
+func receiveAll(kv pb.KVClient) (keys []string, err error) {
+	stream, err := kv.Snapshot(context.Background(), &pb.SnapshotRequest{})
+	if err != nil {
+		return nil, err
+	}
 	for {
 		one, err := stream.Recv()
 		if errors.Is(err, io.EOF) {
-			break // the server has sent everything; any other error means that something is missing
+			return keys, nil // the server has sent everything
 		}
 		if err != nil {
-			return seen, err
+			return keys, err
 		}
-		keys += one.Key
-		seen = append(seen, fmt.Sprintf("received %s=%s", one.Key, one.Value))
+		keys = append(keys, one.Key)
 	}
-	return seen, lessons.Expect(keys == "abc", "received %q", keys)
 }
 
 func clientStream() (seen []string, err error) {
@@ -187,4 +225,24 @@ func oneConnection() (seen []string, err error) {
 	}
 	seen = append(seen, fmt.Sprintf("%d open watches and %d Gets: %d connection", watches, gets, connections.Load()))
 	return seen, lessons.Expect(connections.Load() == 1, "%d connections", connections.Load())
+}
+
+// stopping fails after the first key of a snapshot.
+type stopping struct{ pb.UnimplementedKVServer }
+
+func (stopping) Snapshot(_ *pb.SnapshotRequest, stream grpc.ServerStreamingServer[pb.KeyValue]) error {
+	if err := stream.Send(&pb.KeyValue{Key: "a"}); err != nil {
+		return err
+	}
+	return status.Error(codes.Unavailable, "tinykv: the server stops")
+}
+
+func failsHalfway() (seen []string, err error) {
+	addr, stop := tinykv.Start(stopping{})
+	defer stop()
+	kv, closeConn := tinykv.Connect(addr)
+	defer closeConn()
+	keys, err := receiveAll(kv)
+	seen = append(seen, fmt.Sprintf("Snapshot → %v, status %v", keys, status.Code(err)))
+	return seen, lessons.Expect(err != nil, "a part of the keys is taken for all of them")
 }

@@ -12,10 +12,26 @@ import (
 )
 
 var steps = []lessons.Step{
-	{Proves: "A service is a list of methods. Each takes one request or a stream, and returns one answer or a stream.", Run: fourKinds},
-	{Proves: "A message is sent as numbered fields. Names are not sent: etcd's own PutRequest can read these bytes.", Run: numbersTravel},
-	{Proves: "A field with its zero value is not sent, so a reader cannot tell \"empty\" from \"not set\".", Run: zeroIsNotSent},
-	{Proves: "An old program reads a new message: it keeps the fields that it does not know.", Run: unknownFieldsAreKept},
+	{
+		Proves:   "A service is a list of methods. Each takes one request or a stream, and returns one answer or a stream.",
+		ProvesZH: "服務是一組方法。每個方法接收一個或一連串請求，傳回一個或一連串回覆。",
+		Run:      fourKinds,
+	},
+	{
+		Proves:   "A message is sent as numbered fields. Names are not sent: etcd's own PutRequest can read these bytes.",
+		ProvesZH: "訊息只帶欄位編號，不帶名稱，所以etcd的PutRequest也讀得懂這些位元組。",
+		Run:      numbersTravel,
+	},
+	{
+		Proves:   "A field with its zero value is not sent, so a reader cannot tell \"empty\" from \"not set\".",
+		ProvesZH: "值為零值的欄位不會送出，所以接收端分不出「空的」和「沒有設定」。",
+		Run:      zeroIsNotSent,
+	},
+	{
+		Proves:   "An old program reads a new message: it keeps the fields that it does not know.",
+		ProvesZH: "舊程式也能讀新的訊息：不認得的欄位會保留下來。",
+		Run:      unknownFieldsAreKept,
+	},
 }
 
 func fourKinds() (seen []string, err error) {
@@ -49,7 +65,7 @@ func numbersTravel() (seen []string, err error) {
 		return seen, err
 	}
 	seen = append(seen, fmt.Sprintf("read as etcdserverpb.PutRequest: key %q, value %q", etcds.Key, etcds.Value))
-	return seen, lessons.Expect(string(etcds.Key) == "hello" && string(etcds.Value) == "world", "etcd reads %v", &etcds)
+	return seen, lessons.Expect(string(etcds.Key) == "hello" && string(etcds.Value) == "world", "etcd reads another key or value")
 }
 
 func zeroIsNotSent() (seen []string, err error) {

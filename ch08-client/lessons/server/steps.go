@@ -19,11 +19,36 @@ import (
 )
 
 var steps = []lessons.Step{
-	{Proves: "A server is a value with the methods of the proto file. Registering it gives each method the name that clients call.", Run: register},
-	{Proves: "A method that is not implemented answers Unimplemented.", Run: notWrittenYet},
-	{Proves: "Each call has its own goroutine: calls run at the same time, so the data need a lock.", Run: callsMeet},
-	{Proves: "A handler sends any number of answers; the stream ends when the handler returns.", Run: returnEndsTheStream},
-	{Proves: "GracefulStop waits for running calls. A watch never ends by itself: only Stop ends it.", Run: twoWaysToStop},
+	{
+		Proves:   "A server is a value with the methods of the proto file. Registering it gives each method the name that clients call.",
+		ProvesZH: "伺服器是一個實作了proto檔案中各方法的值。註冊之後，客戶端就能用名稱呼叫這些方法。",
+		Run:      register,
+	},
+	{
+		Proves:   "A method that is not implemented answers Unimplemented.",
+		ProvesZH: "尚未實作的方法回覆Unimplemented。",
+		Run:      notWrittenYet,
+	},
+	{
+		Proves:   "Each call has its own goroutine: calls run at the same time, so the data need a lock.",
+		ProvesZH: "每個呼叫各有一個goroutine，會同時執行，所以資料需要鎖。",
+		Run:      callsMeet,
+	},
+	{
+		Proves:   "A handler sends any number of answers; the stream ends when the handler returns.",
+		ProvesZH: "handler可以送出任意多個回覆；handler返回，stream就結束。",
+		Run:      returnEndsTheStream,
+	},
+	{
+		Proves:   "GracefulStop waits for running calls. A watch never ends by itself: only Stop ends it.",
+		ProvesZH: "GracefulStop會等待進行中的呼叫。watch不會自己結束，要用Stop才能結束它。",
+		Run:      twoWaysToStop,
+	},
+	{
+		Proves:   "Other calls change the data while a handler sends, so Snapshot sends a copy.",
+		ProvesZH: "handler送出回覆的期間，其他呼叫仍會修改資料，所以Snapshot送出的是副本。",
+		Run:      sendsACopy,
+	},
 }
 
 func register() (seen []string, err error) {
@@ -194,4 +219,33 @@ func twoWaysToStop() (seen []string, err error) {
 	_, err = watch.Recv()
 	seen = append(seen, fmt.Sprintf("Stop: the watch ends with %v, and GracefulStop returns", status.Code(err)))
 	return seen, lessons.Expect(status.Code(err) == codes.Unavailable, "the watch ends with %v", err)
+}
+
+// streamFunc is a stream that passes each answer to a function.
+type streamFunc struct {
+	grpc.ServerStream
+	send func(*pb.KeyValue) error
+}
+
+func (s streamFunc) Send(kv *pb.KeyValue) error { return s.send(kv) }
+
+func sendsACopy() (seen []string, err error) {
+	store := tinykv.NewServer()
+	put := func(key, value string) error {
+		_, err := store.Put(context.Background(), &pb.PutRequest{Key: key, Value: value})
+		return err
+	}
+	if err := errors.Join(put("a", "old"), put("b", "old")); err != nil {
+		return seen, err
+	}
+	var last string
+	err = store.Snapshot(&pb.SnapshotRequest{}, streamFunc{send: func(kv *pb.KeyValue) error {
+		seen, last = append(seen, fmt.Sprintf("Snapshot sends %s=%s", kv.Key, kv.Value)), kv.Value
+		if kv.Key != "a" {
+			return nil
+		}
+		seen = append(seen, "meanwhile: Put a=new, Put b=new")
+		return errors.Join(put("a", "new"), put("b", "new"))
+	}})
+	return seen, errors.Join(err, lessons.Expect(last == "old", "the store never had these values together"))
 }
