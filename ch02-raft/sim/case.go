@@ -78,7 +78,7 @@ const (
 	Change       = "change"        // Node is asked to change the members, in the way that Arg chooses
 	Transfer     = "transfer"      // Node is asked to hand over to Peer
 	CompactLog   = "compact"       // Node makes a snapshot
-	Hurry        = "hurry"         // Node's clock ticks Arg times at once (no seed draws this, since it breaks the drift bound)
+	JumpClock    = "jump-clock"    // Node's clock ticks Arg times at once (no seed draws this, since it breaks the drift bound)
 
 	// These wait for the next election, and concern the new leader Arg microseconds later.
 	CrashElected   = "crash-elected"
@@ -118,7 +118,7 @@ func (a Action) String() string {
 	if a.Kind == Lag {
 		s += fmt.Sprintf(" by %.1f ms", float64(a.Arg)/1000)
 	}
-	if a.Kind == SlowDisk || a.Kind == Hurry {
+	if a.Kind == SlowDisk || a.Kind == JumpClock {
 		s += fmt.Sprintf(" ×%d", a.Arg)
 	}
 	if a.For != 0 {

@@ -208,7 +208,7 @@ func Linearizable(history []Op) error {
 	slices.Sort(keys)
 	for _, key := range keys {
 		if !porcupine.CheckOperations(register, byKey[key]) {
-			return fmt.Errorf("no order of the requests of key %s explains their answers:%s", key, culprits(byKey[key]))
+			return fmt.Errorf("no order of the requests of key %s explains their answers:%s", key, offendingOps(byKey[key]))
 		}
 	}
 	return nil
@@ -226,8 +226,8 @@ func firstSeen(history []Op) map[string]int64 {
 	return seen
 }
 
-// culprits lists the requests of a key up to the first answer that no order explains.
-func culprits(ops []porcupine.Operation) string {
+// offendingOps lists the requests of a key up to the first answer that no order explains.
+func offendingOps(ops []porcupine.Operation) string {
 	slices.SortStableFunc(ops, func(a, b porcupine.Operation) int { return int(a.Return - b.Return) })
 	wrong := sort.Search(len(ops), func(n int) bool { return !porcupine.CheckOperations(register, ops[:n]) })
 	const most = 12

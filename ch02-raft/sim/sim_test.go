@@ -132,7 +132,7 @@ func TestActionsMadeByHand(t *testing.T) {
 	s, err := New(toy{}, steady(
 		Action{At: 20 * Tick, Kind: Crash, Node: 2}, Action{At: 50 * Tick, Kind: Restart, Node: 2},
 		Action{At: 60 * Tick, Kind: Partition, Arg: 0b100}, Action{At: 90 * Tick, Kind: Heal},
-		Action{At: 100 * Tick, Kind: CompactLog, Node: 1}, Action{At: 110 * Tick, Kind: Hurry, Node: 3, Arg: 500}))
+		Action{At: 100 * Tick, Kind: CompactLog, Node: 1}, Action{At: 110 * Tick, Kind: JumpClock, Node: 3, Arg: 500}))
 	require.NoError(t, err)
 	var down, apart bool
 	for s.Step() {

@@ -194,7 +194,7 @@ func (s *Sim) act(a Action) {
 	case CompactLog:
 		s.compact(m)
 		s.settle(m)
-	case Hurry:
+	case JumpClock:
 		for range a.Arg {
 			s.tick(m)
 		}

@@ -182,11 +182,11 @@ func TestTwoSavesAtOncePanic(t *testing.T) {
 	disk := simdisk.New(1)
 	l, _, err := start(Config{Logger: quiet, FS: disk, Dir: "/member", SegmentBytes: 1 << 16})
 	require.NoError(t, err)
-	begun, goOn, saved := make(chan bool), make(chan bool), make(chan error)
+	begun, resume, saved := make(chan bool), make(chan bool), make(chan error)
 	disk.SetBefore(func(c simdisk.Call) error {
 		if c.Op == simdisk.Datasync {
 			begun <- true
-			<-goOn
+			<-resume
 		}
 		return nil
 	})
@@ -197,7 +197,7 @@ func TestTwoSavesAtOncePanic(t *testing.T) {
 	_, err = l.SaveSnapshotFile(at(1, 1))
 	require.NoError(t, err, "the file of a snapshot may be written during a save")
 	require.NoError(t, l.Prepare(), "and the next segment may be prepared")
-	close(goOn)
+	close(resume)
 	require.NoError(t, <-saved)
 	disk.SetBefore(nil)
 	require.NoError(t, l.Close())

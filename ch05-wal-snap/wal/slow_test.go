@@ -24,11 +24,11 @@ func TestSaveWaitsForASlowDisk(t *testing.T) {
 			require.NoError(t, err)
 			require.NoError(t, w.Save(state(1, 1, 0), []raftpb.Entry{entry(1, 1)}))
 
-			begun, goOn, saved := make(chan bool), make(chan bool), make(chan error, 1)
+			begun, resume, saved := make(chan bool), make(chan bool), make(chan error, 1)
 			disk.SetBefore(func(c simdisk.Call) error {
 				if c.Op == simdisk.Datasync {
 					begun <- true
-					<-goOn
+					<-resume
 				}
 				return nil
 			})
@@ -38,7 +38,7 @@ func TestSaveWaitsForASlowDisk(t *testing.T) {
 			if !row.power {
 				disk.Stop()
 			}
-			close(goOn)
+			close(resume)
 			err = <-saved
 			disk.SetBefore(nil)
 			disk.Stop()

@@ -400,11 +400,11 @@ func TestAMemberThatVotesAloneLeadsAtOnce(t *testing.T) {
 // Members that start together need not wait for a whole election timeout, unless they are
 // configured to. Votes can split, so the fastest of several starts counts.
 func TestMembersThatStartTogetherElectEarly(t *testing.T) {
-	quickest := func(hurry bool, starts int) time.Duration {
+	quickest := func(advance bool, starts int) time.Duration {
 		took := time.Hour
 		for range starts {
 			further := func(cfg ServerConfig) ServerConfig {
-				cfg.InitialElectionTickAdvance = hurry
+				cfg.InitialElectionTickAdvance = advance
 				return cfg
 			}
 			inClusterOf(t, 3, further, func(_ *testing.T, _ *testCluster, members []*EtcdServer) {
