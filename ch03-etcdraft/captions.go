@@ -55,6 +55,8 @@ var (
 )
 
 var next = []lang.Command{
+	{Line: "go run ./ch03-etcdraft/cmd/scene", What: lang.Text{EN: "scenes for single sections of the book", ZH: "書中各節的場景"}},
+	{Line: "go run ./ch03-etcdraft -script election", What: lang.Text{EN: "several nodes, message by message", ZH: "逐一查看節點之間的訊息"}},
 	{Line: "go run ./ch03-etcdraft/cmd/sim -seeds 300", What: lang.Text{EN: "this library under random faults", ZH: "用隨機的故障測試這個函式庫"}},
 	{Line: "go run ./ch05-wal-snap", What: lang.Text{EN: "the same entries on a real disk", ZH: "把同樣的條目寫入真正的磁碟"}},
 	{Line: "go run ./labs start 3.1 ../ready-lab", What: lang.Text{EN: "write a part of it yourself", ZH: "自己動手寫其中一部分"}},

@@ -8,8 +8,8 @@ import (
 	"insideetcd/ch03-etcdraft/raftengine"
 )
 
-// script has commands of chapter 2's player: an election and a write.
-const script = `
+// electAndWrite has commands of chapter 2's player: an election and a write.
+const electAndWrite = `
 cluster nodes=3
 hide messages
 elect 1
@@ -26,7 +26,7 @@ logs`
 // shows the first difference.
 func compareEngines() {
 	paper, raft := scenario.NewPlayer(paperengine.Engine{}), scenario.NewPlayer(raftengine.Engine{})
-	paperLines, raftLines := play(paper, script), play(raft, script)
+	paperLines, raftLines := play(paper, electAndWrite), play(raft, electAndWrite)
 	same := 0
 	for same < min(len(paperLines), len(raftLines))-1 && paperLines[same] == raftLines[same] {
 		same++

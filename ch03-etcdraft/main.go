@@ -3,6 +3,7 @@
 // nodes of chapter 2, to show a difference between the library and the paper.
 //
 //	go run ./ch03-etcdraft -lang zh
+//	go run ./ch03-etcdraft -script election    plays a script instead, see package script
 package main
 
 import (
@@ -15,6 +16,7 @@ import (
 	"insideetcd/ch01-intro/lang"
 	"insideetcd/ch03-etcdraft/raft"
 	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/ch03-etcdraft/script"
 )
 
 // app is an application with a RawNode. Its storage takes the place of a disk, and its state
@@ -29,8 +31,28 @@ var story = lang.Story{Out: os.Stdout}
 
 func main() {
 	language := lang.Flag(flag.CommandLine)
+	name := flag.String("script", "", "play a script:\n"+strings.Join(script.Names(), "\n"))
 	flag.Parse()
 	story.In = *language
+	if *name != "" {
+		playScript(*name)
+		return
+	}
+	demonstrate()
+}
+
+func playScript(name string) {
+	text, err := script.Text(name, story.In)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(2)
+	}
+	output, err := script.Run(text)
+	fmt.Println(output)
+	must(err)
+}
+
+func demonstrate() {
 	storage := raft.NewMemoryStorage()
 
 	story.Explain(readyMeaning)

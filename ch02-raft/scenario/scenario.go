@@ -103,15 +103,19 @@ func In(script string, language lang.Language) string {
 // Run plays a script and returns it with the output of the engine. The error contains failed
 // expectations, violated invariants, and outputs that differ from the recorded ones.
 func Run(engine sim.Engine, script string) (output string, err error) {
+	return Replay(script, NewPlayer(engine).Play)
+}
+
+// Replay is Run for any player of scripts in this format: play returns the output of the commands of a step.
+func Replay(script string, play func(commands string) (string, error)) (output string, err error) {
 	var out strings.Builder
 	var problems []error
-	p := NewPlayer(engine)
 	for _, b := range blocks(script) {
 		out.WriteString(b.comment)
 		if b.command == "" {
 			continue
 		}
-		got, err := p.Play(b.command)
+		got, err := play(b.command)
 		if err != nil {
 			problems = append(problems, err)
 		}

@@ -22,7 +22,7 @@ func TestMemoryStorageWorkedExample(t *testing.T) {
 	last, _ := s.LastIndex()
 	require.EqualValues(t, 4, first)
 	require.EqualValues(t, 5, last)
-	require.Equal(t, pb.Entry{Index: 3, Term: 3}, s.ents[0], "the dummy has no data")
+	require.Equal(t, pb.Entry{Index: 3, Term: 3}, s.ents[0], "the dummy keeps index and term, and has no data")
 }
 
 func TestMemoryStorageTerm(t *testing.T) {

@@ -163,7 +163,7 @@ func TestNodeProposeReturnsTheOutcomeOfTheStep(t *testing.T) {
 		n.Advance()
 		require.NoError(t, n.Campaign(t.Context()))
 		require.NoError(t, n.Propose(t.Context(), []byte("12345")))
-		require.ErrorIs(t, n.Propose(t.Context(), []byte("6")), ErrProposalDropped)
+		require.ErrorIs(t, n.Propose(t.Context(), []byte("6")), ErrProposalDropped, "a dropped proposal is reported")
 	})
 }
 
@@ -206,6 +206,14 @@ func TestNodeOffersOneReadyAtATime(t *testing.T) {
 		rd = <-n.Ready()
 		require.Equal(t, StateLeader, rd.SoftState.RaftState)
 	})
+}
+
+func TestNodeKeepsMessagesUntilTheirReadyIsTaken(t *testing.T) {
+	n := RestartNode(testConfig(storageOf(1, 1, []uint64{1, 2, 3}, nil)))
+	defer n.Stop()
+	require.NoError(t, n.Campaign(t.Context()))
+	n.Status() // the loop has offered the Ready once, and has done something else
+	require.Len(t, (<-n.Ready()).Messages, 2, "offered is not taken")
 }
 
 func TestNodeReadIndex(t *testing.T) {

@@ -35,6 +35,10 @@ func TestRestartFirstReady(t *testing.T) {
 	require.Equal(t, Ready{CommittedEntries: ents(4, 1)}, rd, "what is on disk is not handed out to be written again")
 	rn.Advance(rd)
 	require.False(t, rn.HasReady())
+
+	c := testConfig(s)
+	c.Applied = 4
+	require.Empty(t, newTestRawNode(t, c).Ready().CommittedEntries, "each entry is applied once")
 }
 
 // A node without a configuration waits until a leader sends it one.
