@@ -47,6 +47,7 @@ var (
 )
 
 var next = []lang.Command{
+	{Line: "go run ./ch01-intro/cmd/scene", What: lang.Text{EN: "what etcd is used for; the map of the code", ZH: "etcd的用途、程式碼的結構"}},
 	{Line: "go run ./ch01-intro/cmd/doctor", What: lang.Text{EN: "is this machine ready?", ZH: "檢查這台電腦能不能執行本專案"}},
 	{Line: "go run ./ch02-raft", What: lang.Text{EN: "how servers agree on one log", ZH: "伺服器如何得到一致的日誌"}},
 	{Line: "go run ./ch06-storage", What: lang.Text{EN: "the same model on disk", ZH: "同樣的資料模型，存放在磁碟上"}},
