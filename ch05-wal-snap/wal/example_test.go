@@ -43,7 +43,7 @@ func names(c wal.Config) {
 	}
 }
 
-// The worked example of the chapter's README, §5.1.2: a segment is named after its place in
+// A worked example for book §5.1.2: a segment is named after its place in
 // the sequence and the first entry that it may contain, and a reader who starts at a snapshot
 // needs the newest segment that begins at or before it, and all later ones.
 func ExampleWAL_segments() {

@@ -18,7 +18,7 @@ import (
 	"insideetcd/ch05-wal-snap/walpb"
 )
 
-// These tests show faults of Debian's etcd that the README of this chapter lists: etcd and this
+// These tests show faults of Debian's etcd that REFERENCE.md of this chapter lists: etcd and this
 // project read the same files. If one of them fails, that etcd no longer has the fault.
 
 // etcdFiles has the content of etcd's member directory up to its newest snapshot.
