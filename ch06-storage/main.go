@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/lang"
+	"insideetcd/ch06-storage/demostore"
 	"insideetcd/ch06-storage/interval"
 	"insideetcd/ch06-storage/lease"
 	"insideetcd/ch06-storage/mvcc"
@@ -29,8 +30,8 @@ func main() {
 	language := lang.Flag(flag.CommandLine)
 	flag.Parse()
 	story.In = *language
-	s := open()
-	defer s.close()
+	s := &storage{demostore.Open(demostore.Config{})}
+	defer s.Remove()
 	showGenerations(s)
 	showSlowWatcher(s)
 	showLease(s)
@@ -41,7 +42,7 @@ func main() {
 func showGenerations(s *storage) {
 	story.Scene(generationsScene)
 	for _, word := range words {
-		s.write("name", word, lease.NoLease)
+		s.Apply("name", word, lease.NoLease)
 	}
 	story.Show("generations %v", s.Generations([]byte("name")))
 	story.Explain(recordsMeaning)
@@ -59,7 +60,8 @@ func showGenerations(s *storage) {
 	_, err = s.Range(interval.Point([]byte("name")), mvcc.RangeOptions{Rev: 3})
 	check(errors.Is(err, mvcc.ErrCompacted), "a read below the compact revision is refused")
 	before := s.hash()
-	s.reopen()
+	s.Commit()
+	s.Restart()
 	check(s.hash() == before && s.Rev() == 5, "a restart rebuilds the same index, and the same history")
 }
 
@@ -73,7 +75,7 @@ func showSlowWatcher(s *storage) {
 	go forward(stream, events)
 	first := s.Rev() + 1
 	for i := range 20 {
-		s.write(fmt.Sprintf("big%02d", i), large, lease.NoLease)
+		s.Apply(fmt.Sprintf("big%02d", i), large, lease.NoLease)
 	}
 	s.await(func() bool { return s.Watchers().Victims == 1 }) // it may become one only after the client took the first event
 	story.Show("watchers: %+v", s.Watchers())
@@ -90,21 +92,22 @@ func showSlowWatcher(s *storage) {
 
 func showLease(s *storage) {
 	story.Scene(leaseScene)
-	_, err := s.lessor.Grant(7, 2)
+	s.Lessor.Promote(0)
+	_, err := s.Lessor.Grant(7, 2)
 	must(err)
-	s.write("session/a", "here", 7)
-	s.write("session/b", "here too", 7)
+	s.Apply("session/a", "here", 7)
+	s.Apply("session/b", "here too", 7)
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second) // in case it has expired
 	defer cancel()
 	renewed := time.Now()
-	_, err = s.lessor.Renew(ctx, 7)
+	_, err = s.Lessor.Renew(ctx, 7)
 	must(err)
-	expired := <-s.lessor.ExpiredLeasesC()
+	expired := <-s.Lessor.ExpiredLeasesC()
 	check(time.Since(renewed) >= 2*time.Second, "a TTL is a minimum")
-	story.Show("expired: lease %d, keys %q", expired[0].ID, s.lessor.Keys(7))
+	story.Show("expired: lease %d, keys %q", expired[0].ID, s.Lessor.Keys(7))
 	story.Explain(leaseMeaning)
-	must(s.lessor.Revoke(7))
-	story.Show("revoked: keys %q, revision %d", s.lessor.Keys(7), s.Rev())
+	must(s.Lessor.Revoke(7))
+	story.Show("revoked: keys %q, revision %d", s.Lessor.Keys(7), s.Rev())
 	check(s.read("session/a", 0) == "" && s.read("session/b", 0) == "", "the keys go with their lease")
 }
 
@@ -126,6 +129,6 @@ func showV2(s *storage) {
 	watcher, err := tree.Watch("/name", false, true, 2)
 	must(err)
 	story.Show("v2 event 2: %s", asJSON((<-watcher.EventChan()).Node))
-	story.Show("v3:         name at 4: %q, name at 5: %q", s.value("name", 4), s.value("name", 5))
+	story.Show("v3:         name at 4: %q, name at 5: %q", s.Value("name", 4), s.Value("name", 5))
 	story.Explain(treeMeaning)
 }
