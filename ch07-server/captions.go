@@ -33,6 +33,7 @@ var traceScene = lang.Text{
 }
 
 var next = []lang.Command{
+	{Line: "go run ./ch07-server/cmd/scene", What: lang.Text{EN: "a scene for each section of this chapter", ZH: "本章每一節各有一個場景"}},
 	{Line: "go run ./ch08-client", What: lang.Text{EN: "how a client reaches such a member", ZH: "客戶端如何連到這樣的成員"}},
 	{Line: "go run ./final/cmd/cluster", What: lang.Text{EN: "three members that you can stop and start", ZH: "三個成員，可以自己停止和啟動"}},
 }
