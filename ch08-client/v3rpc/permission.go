@@ -34,7 +34,7 @@ const (
 )
 
 // mayCall has the rule for each method. A comment explains where it differs from 3.4's; the whole
-// table is in the README.
+// table is in REFERENCE.md.
 var mayCall = map[string]caller{
 	"/etcdserverpb.KV/Range":       byRequest,
 	"/etcdserverpb.KV/Put":         byRequest,

@@ -23,7 +23,7 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// authCalls check the table of permissions in chapter 8's README, in this order: a call may need
+// authCalls check the table of permissions in chapter 8's REFERENCE.md, in this order: a call may need
 // what a later one removes. The user al has no permission for the key x.
 var authCalls = []struct{ method, request string }{
 	{"KV/Range", `key: "x"`},
@@ -98,10 +98,10 @@ func expectedOutcomes(decision string) [4]int {
 
 type decision struct{ ours, debian string }
 
-// readDecisions reads the table of the README: who may call each method, here and in Debian's etcd.
+// readDecisions reads the table of REFERENCE.md: who may call each method, here and in Debian's etcd.
 func readDecisions(t *testing.T) map[string]decision {
 	t.Helper()
-	text, err := os.ReadFile("../../ch08-client/README.md")
+	text, err := os.ReadFile("../../ch08-client/REFERENCE.md")
 	require.NoError(t, err)
 	_, section, ok := strings.Cut(string(text), "## Who may call what\n")
 	require.True(t, ok)

@@ -50,7 +50,7 @@ func acceptsDuplicate(d *compare.Divergence) bool {
 
 // allowedBy34 reports whether 3.4 may execute a request for which its user has no permission: 3.4
 // checks no permissions for leases and compactions, and not all of them in transactions (the table
-// in ch08's README; TXN-RIGHTS).
+// in ch08's REFERENCE.md; TXN-RIGHTS).
 func allowedBy34(s *model.Store, request any) bool {
 	call := request.(model.Call)
 	if s.Authorize(call.User, call.Request) == nil {
