@@ -92,7 +92,9 @@ func TestTheRuleOfLinksCanFail(t *testing.T) {
 
 func TestChineseDocumentsHaveFullWidthPunctuation(t *testing.T) {
 	for _, name := range glob(t, "*.zh.md", "*/*.zh.md", "*/*/*.zh.md") {
-		if found := halfWidth.FindAllString(link.ReplaceAllString(withoutCode(readFile(t, name)), "]"), -1); found != nil {
+		prose := link.ReplaceAllString(withoutCode(readFile(t, name)), "]")
+		prose = strings.ReplaceAll(prose, "()", "") // the book has the title run()方法
+		if found := halfWidth.FindAllString(prose, -1); found != nil {
 			t.Errorf("%s: half-width punctuation: %q", name, found)
 		}
 	}
