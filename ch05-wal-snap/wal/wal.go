@@ -151,7 +151,8 @@ func (w *WAL) closeFiles() error {
 }
 
 // ReleaseLockTo releases the segments that are not needed to read from the snapshot with this
-// index, so that the purge may remove them. One more than needed stays locked.
+// index, so that the purge may remove them. The newest segment that begins below index stays
+// locked, and so do all later ones. Open needs it, unless the next one begins exactly at index.
 func (w *WAL) ReleaseLockTo(index uint64) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
