@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
@@ -63,8 +64,12 @@ func (m *member) addPeer(other *member) {
 
 // send sends a message, and prints its channel and what follows from it.
 func (m *member) send(to ids.ID, msg pb.Message) {
-	m.w.Show("%s → %s  %s  [%s]", m.ID, to, describe(msg), m.sendQuietly(to, msg))
+	m.showSent(to, describe(msg), m.sendQuietly(to, msg))
 	m.w.settle()
+}
+
+func (m *member) showSent(to ids.ID, what, channel string) {
+	m.w.Show("%s → %s  %s  [%s]", m.ID, to, what, channel)
 }
 
 func (m *member) sendQuietly(to ids.ID, msg pb.Message) (channel string) {
@@ -80,8 +85,8 @@ func (m *member) flood(to ids.ID, first uint64, channel string) {
 	for m.sendQuietly(to, appendOf(index)) == channel {
 		index++
 	}
-	m.w.Show("%s → %s  %d × MsgApp  [%s]", m.ID, to, index-first, channel)
-	m.w.Show("%s → %s  %s  [%s]", m.ID, to, describe(appendOf(index)), m.channel)
+	m.showSent(to, fmt.Sprintf("%d × MsgApp", index-first), channel)
+	m.showSent(to, describe(appendOf(index)), m.channel)
 	m.w.settle()
 }
 

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"net/http"
 	"time"
@@ -55,7 +56,7 @@ func playSnapshot(w *world) {
 func (m *member) sendSnapshot(to ids.ID, index uint64, database io.Reader, size int64) *rafthttp.SnapshotMessage {
 	s := rafthttp.NewSnapshotMessage(addressed(m.ID, to, snapshotAt(index)), io.NopCloser(database), size)
 	m.SendSnapshot(s)
-	m.w.Show("%s → %s  %s + %d bytes  [%s]", m.ID, to, describe(s.Message), size, m.channel)
+	m.showSent(to, fmt.Sprintf("%s + %d bytes", describe(s.Message), size), m.channel)
 	m.w.settle()
 	return s
 }
