@@ -37,8 +37,8 @@ var (
 		ZH: "3. 兩個鍵附在一個2秒的租約上。客戶端續約一次，之後就停止了：",
 	}
 	leaseMeaning = lang.Text{
-		EN: "The lease has expired, but its keys stay until the whole cluster has agreed to revoke it. Then all of them are deleted in one transaction:",
-		ZH: "租約已經到期，但是鍵還在。整個叢集同意撤銷租約之後，才會在同一筆交易中刪除所有的鍵：",
+		EN: "The lease has expired, but its keys stay until the log entry that revokes it is applied. Then all of them are deleted in one transaction:",
+		ZH: "租約已經到期，但是鍵還在。套用撤銷租約的日誌條目時，才會在同一筆交易中刪除所有的鍵：",
 	}
 	treeScene = lang.Text{
 		EN: "4. The same four changes in the v2 store, which is a tree of files with one index for all of them:",

@@ -24,8 +24,8 @@ var errUnconfirmed = errors.New("leadership is to be confirmed first")
 // another leader is elected right after a confirmation began, it does not know of later renewals.
 // But it gives every lease its TTL plus extend, from its promotion on (Promote). So renewals within
 // extend after the beginning of a confirmation are safe, and one confirmation in an election
-// timeout is enough for all renewals (regressions L1, L2). 3.4 at first confirmed each renewal,
-// which was slow.
+// timeout is enough for all renewals (regressions L1, L2). 3.4.23 confirms no renewal; the first
+// fix, in a later 3.4, confirmed each one, which was slow.
 //
 //	confirmation begins      another leader is promoted, at the earliest
 //	        │                       │

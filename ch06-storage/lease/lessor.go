@@ -126,8 +126,9 @@ type Config struct {
 	OnWrite func(tx backend.BatchTx)
 	// Now is the clock; nil: time.Now.
 	Now func() time.Time
-	// Manual starts no goroutine: ExpiredLeasesC offers nothing and the Checkpointer is not
-	// called; the owner calls Expired and DueCheckpoints instead.
+	// Manual starts no goroutine: ExpiredLeasesC offers nothing and due checkpoints are not
+	// proposed; the owner calls Expired and DueCheckpoints instead. Renew still calls the
+	// Checkpointer to clear a checkpoint.
 	Manual bool
 }
 
