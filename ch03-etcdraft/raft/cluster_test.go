@@ -19,8 +19,8 @@ type cluster struct {
 	isolated map[uint64]bool
 	reads    map[uint64][]ReadState
 
-	work      map[uint64][]pb.Message              // messages to the threads of members with AsyncStorageWrites
-	onMessage func(msg pb.Message, delivered bool) // called for each message that is delivered or lost; may be nil
+	work      map[uint64][]pb.Message // messages to the threads of members with AsyncStorageWrites
+	onMessage func(pb.Message)        // called for each message that is delivered or lost; may be nil
 }
 
 // newTestCluster starts a cluster of n voters. edit may change the Config of each.
@@ -119,11 +119,10 @@ func (c *cluster) deliver(which func(pb.Message) bool) {
 			c.network = append(c.network, msg)
 			continue
 		}
-		arrives := c.members[msg.To] != nil && !c.isolated[msg.To] && !c.isolated[msg.From]
 		if c.onMessage != nil {
-			c.onMessage(msg, arrives)
+			c.onMessage(msg)
 		}
-		if arrives {
+		if c.members[msg.To] != nil && !c.isolated[msg.To] && !c.isolated[msg.From] {
 			_ = c.node(msg.To).Step(msg) // the error is for a sender that is not a member
 		}
 	}

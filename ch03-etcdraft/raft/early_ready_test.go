@@ -203,7 +203,7 @@ func TestAFollowerThatWritesIsSentASnapshotOnce(t *testing.T) {
 	c.isolated[3] = false
 	c.node(1).ReportUnreachable(3)
 	snapshots := 0
-	c.onMessage = func(m pb.Message, _ bool) {
+	c.onMessage = func(m pb.Message) {
 		if m.Type == pb.MsgSnap {
 			snapshots++
 			c.node(1).ReportSnapshot(3, SnapshotFinish)

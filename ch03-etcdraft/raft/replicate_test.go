@@ -54,7 +54,7 @@ func TestAMemberIsSentEachCommitIndexOnce(t *testing.T) {
 		c.elect(1)
 		type message struct{ to, index, commit uint64 }
 		sent := map[message]int{}
-		c.onMessage = func(m pb.Message, _ bool) {
+		c.onMessage = func(m pb.Message) {
 			if m.Type == pb.MsgApp && m.To != 4 && len(m.Entries) == 0 {
 				sent[message{m.To, m.Index, m.Commit}]++
 			}
