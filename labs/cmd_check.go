@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
+	"insideetcd/ch01-intro/lang"
 	"insideetcd/labs/explain"
 	"insideetcd/labs/grade"
 	"insideetcd/labs/lab"
@@ -18,6 +20,7 @@ import (
 	"insideetcd/labs/texts"
 )
 
+// runCheck exits with status 0 also if a test fails: otherwise `go run` would add a line to the explanation.
 func runCheck(ctx context.Context, p *program, args []string) error {
 	set := p.flags("check")
 	watch := set.Bool("watch", false, texts.FlagWatch.In(p.in))
@@ -37,7 +40,7 @@ func runCheck(ctx context.Context, p *program, args []string) error {
 		if err != nil {
 			return err
 		}
-		if err := p.check(ctx, l, *only); err != nil && !errors.Is(err, errReported) {
+		if err := p.check(ctx, l, *only); err != nil {
 			return err
 		}
 		p.show("")
@@ -61,94 +64,141 @@ func (p *program) changed(l lab.Lab) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	files, err := l.Files(clone)
+	files, err := l.Submitted(clone)
 	if err != nil {
 		return "", err
 	}
 	var b strings.Builder
 	for _, f := range files {
-		info, err := os.Stat(filepath.Join(p.root, filepath.FromSlash(f.Path)))
+		info, err := os.Stat(filepath.Join(p.root, filepath.FromSlash(f)))
 		if err != nil {
-			fmt.Fprintln(&b, f.Path, "is gone") // an editor may be replacing it
+			fmt.Fprintln(&b, f, "is gone") // an editor may be replacing it
 			continue
 		}
-		fmt.Fprintln(&b, f.Path, info.ModTime(), info.Size())
+		fmt.Fprintln(&b, f, info.ModTime(), info.Size())
 	}
 	return b.String(), nil
 }
 
-// build compiles the lab's tests with the learner's files.
-func (p *program) build(ctx context.Context, l lab.Lab) (*runner.Binary, error) {
-	clone, err := p.clone()
+// toCheck returns the tree on which a test runs: the clone with the learner's functions, or for the
+// learner's own test the reference with that test, as in grading.
+func (p *program) toCheck(l lab.Lab, state lab.State, test string) (*overlay.Overlay, error) {
+	o, workspace := overlay.New(state.Clone), os.DirFS(p.root)
+	if top, _, _ := strings.Cut(test, "/"); top == l.Mutants.Test {
+		return o, l.AddOwnTest(o, workspace)
+	}
+	return o, errors.Join(l.AddFiles(o, workspace), l.Assign(o, state.Values))
+}
+
+// build compiles the lab's tests. If the learner's code does not compile, it says why and returns nil.
+func (p *program) build(ctx context.Context, l lab.Lab, state lab.State, test string) (*runner.Binary, error) {
+	o, err := p.toCheck(l, state, test)
 	if err != nil {
 		return nil, err
 	}
-	o := overlay.New(clone)
-	if err := l.AddFiles(o, p.root); err != nil {
+	files, err := l.Submitted(state.Clone)
+	if err != nil {
 		return nil, err
 	}
-	binary, err := runner.Build(ctx, o, l.Folder, runner.Options{Proof: true})
+	files = slices.DeleteFunc(files, func(f string) bool { return path.Ext(f) != ".go" })
+	binary, err := runner.Build(ctx, o, l.Folder, runner.Options{In: p.in, Keep: p.cache("check")})
 	if refused := (*runner.BuildError)(nil); errors.As(err, &refused) {
 		p.say(texts.NotBuilt)
 		fmt.Fprintln(p.out, strings.TrimSpace(refused.Output))
-		return nil, errReported
+		if strings.Contains(refused.Output, "undefined") {
+			p.say(texts.OnlyThese, strings.Join(files, "\n  "))
+		}
+		return nil, nil
+	}
+	for _, f := range files {
+		if warning := (grade.Grader{Root: state.Clone, In: p.in}).Forbidden(o, f); warning != "" {
+			p.show(warning)
+		}
 	}
 	return binary, err
 }
 
-// check runs the tests in the order of the tasks, up to the first that does not pass.
+// outcome is the result of a test, with its name.
+type outcome struct {
+	runner.Result
+	test string
+}
+
+// runTest runs a test up to its first failure.
+func runTest(ctx context.Context, binary *runner.Binary, l lab.Lab, test string) (outcome, error) {
+	var limits runner.Limits
+	if test == l.Hidden.Test {
+		limits.Time = time.Minute // it runs many seeds
+	}
+	result, err := binary.Run(ctx, test, limits, "-test.failfast")
+	return outcome{result, failing(test, result.Output)}, err
+}
+
+// check runs one test, or all up to the first that does not pass. It keeps the failure for trace and hint.
 func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
-	binary, err := p.build(ctx, l)
+	state, err := lab.ReadState(os.DirFS(p.root))
 	if err != nil {
+		return err
+	}
+	binary, err := p.build(ctx, l, state, only)
+	if binary == nil {
 		return err
 	}
 	defer binary.Close()
-	state, err := lab.ReadState(p.root)
+	ran := make([]outcome, 1)
+	if only != "" {
+		ran[0], err = runTest(ctx, binary, l, only)
+	} else {
+		ran, state.Done, err = runSteps(ctx, binary, l)
+	}
 	if err != nil {
 		return err
 	}
-	if only != "" {
-		result, err := binary.Run(ctx, only, runner.Limits{})
-		if err != nil {
-			return err
-		}
-		return p.showResult(l, only, result)
+	last := ran[len(ran)-1]
+	if strings.Contains(last.Output, "testing: warning: no tests to run") {
+		return texts.Errorf(texts.NoTest, last.test)
 	}
-	state.Done, state.Failed = nil, ""
-	for _, t := range l.Tasks {
-		for _, test := range t.Tests {
-			result, err := binary.Run(ctx, test.Name, runner.Limits{})
-			if err != nil {
-				return err
-			}
-			if result.Status == runner.Passed {
-				continue
-			}
-			state.Failed = failing(test.Name, result.Output)
-			if err := state.Write(p.root); err != nil {
-				return err
-			}
-			p.progress(l, state, t.ID)
-			return p.showResult(l, state.Failed, result)
-		}
-		state.Done = append(state.Done, t.ID)
+	if state.Failed = last.test; last.Status == runner.Passed {
+		state.Failed = ""
 	}
-	p.progress(l, state, "")
+	if only == "" {
+		p.progress(l, state, current(l, state).ID)
+	}
+	p.showPrinted(ran)
 	p.show("")
-	p.say(texts.CheckedAll)
+	if only == "" && state.Failed == "" {
+		p.say(texts.CheckedAll)
+	} else {
+		p.showResult(l, state, last)
+	}
 	return state.Write(p.root)
 }
 
-// progress prints a line for each task.
+// runSteps runs the tests in the order of the steps, up to the first that does not pass. Steps that have
+// passed before run again: they take milliseconds, and a later change may break them.
+func runSteps(ctx context.Context, binary *runner.Binary, l lab.Lab) (ran []outcome, done []string, err error) {
+	for _, t := range l.Steps() {
+		for _, test := range t.Tests {
+			o, err := runTest(ctx, binary, l, test.Name)
+			if ran = append(ran, o); err != nil || o.Status != runner.Passed {
+				return ran, done, err
+			}
+		}
+		done = append(done, t.ID)
+	}
+	return ran, done, nil
+}
+
+// progress prints a line for each step.
 func (p *program) progress(l lab.Lab, state lab.State, now string) {
-	for _, t := range l.Tasks {
+	for _, t := range l.Steps() {
 		mark := "·"
 		if slices.Contains(state.Done, t.ID) {
 			mark = "✓"
 		} else if t.ID == now {
 			mark = "▶"
 		}
-		fmt.Fprintf(p.out, "%s %s  %s\n", mark, t.ID, t.Title)
+		fmt.Fprintf(p.out, "%s %s\n", mark, p.title(t))
 	}
 }
 
@@ -166,36 +216,50 @@ func failing(test, output string) string {
 	return deepest
 }
 
-// showResult explains one run.
-func (p *program) showResult(l lab.Lab, test string, result runner.Result) error {
-	p.show("")
-	p.typed(texts.Statuses[string(result.Status)], test)
-	switch result.Status {
-	case runner.Passed:
-		return nil
-	case runner.Todo:
-		t, err := l.Task(result.Task)
-		if err != nil {
-			return err
+// printedLines is how many of the learner's own lines a check shows.
+const printedLines = 20
+
+// showPrinted shows what the learner's code has printed, in the last test in which it printed anything.
+func (p *program) showPrinted(ran []outcome) {
+	for _, o := range slices.Backward(ran) {
+		if all := o.Printed(); len(all) > 0 {
+			last := all[max(0, len(all)-printedLines):]
+			p.say(texts.Printed, o.test, len(last), len(all))
+			p.typed(lang.Text{}, last...)
+			return
 		}
-		p.row(texts.TaskIs, t.ID+"  "+t.Title)
-		p.showTask(t)
-		return errReported
+	}
+}
+
+// showResult explains one run.
+func (p *program) showResult(l lab.Lab, state lab.State, o outcome) {
+	p.typed(texts.Statuses[string(o.Status)], o.test)
+	if o.Status == runner.Passed {
+		return
+	}
+	if o.Status == runner.Todo {
+		if t, err := l.Task(o.Task); err == nil {
+			p.showTask(t)
+		} else { // the learner's own test
+			p.say(texts.MoreWork, l.Folder, l.Mutants.File, l.Questions.File)
+		}
+		return
 	}
 	p.show("")
-	if c, found := explain.Find(result.Output); found {
+	if c, found := explain.Find(o.Output); found {
 		p.row(texts.Given, c.Given)
 		p.row(texts.Expected, c.Expected)
 		p.row(texts.Got, c.Got)
 		p.row(texts.Rule, c.Rule)
 	} else {
-		fmt.Fprintln(p.out, grade.Reason(result, p.in))
+		fmt.Fprintln(p.out, grade.Reason(o.Result, p.in))
 	}
+	p.showValues(l, current(l, state), state)
 	p.show("")
-	p.typed(texts.Replay, "go run ./labs check -run "+test)
+	p.typed(texts.Replay, "go run ./labs check -run "+o.test)
 	p.typed(texts.Steps, "go run ./labs trace")
+	p.typed(texts.TaskIs, "go run ./labs next")
 	p.typed(texts.Help, "go run ./labs hint")
-	return errReported
 }
 
 // runTrace runs the test again that failed at the last check, and shows its whole output.
@@ -208,17 +272,18 @@ func runTrace(ctx context.Context, p *program, _ []string) error {
 		p.say(texts.NothingFailed)
 		return nil
 	}
-	binary, err := p.build(ctx, l)
-	if err != nil {
+	binary, err := p.build(ctx, l, state, state.Failed)
+	if binary == nil {
 		return err
 	}
 	defer binary.Close()
-	result, err := binary.Run(ctx, state.Failed, runner.Limits{})
+	result, err := runTest(ctx, binary, l, state.Failed)
 	if err != nil {
 		return err
 	}
 	if result.Status == runner.Todo { // there is no run to show
-		return p.showResult(l, state.Failed, result)
+		p.showResult(l, state, result)
+		return nil
 	}
 	p.typed(texts.Statuses[string(result.Status)], state.Failed)
 	p.show("")

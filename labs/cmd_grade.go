@@ -2,12 +2,17 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
 
+	"insideetcd/ch01-intro/lang"
+	"insideetcd/labs/class"
+	"insideetcd/labs/course"
 	"insideetcd/labs/grade"
 	"insideetcd/labs/lab"
 	"insideetcd/labs/report"
@@ -16,70 +21,110 @@ import (
 	"github.com/pmezard/go-difflib/difflib"
 )
 
+// grading is what the flags of grade ask for.
+type grading struct {
+	submission, all, class, lab, student, format string
+
+	key course.Key
+	in  lang.Language // of the report
+}
+
 // runGrade exits with status 0 also for 0 points: platforms read the points in the report.
-func runGrade(ctx context.Context, p *program, args []string) error {
+func runGrade(ctx context.Context, p *program, args []string) (err error) {
+	var g grading
 	set := p.flags("grade")
-	submission := set.String("submission", p.root, texts.FlagSubmission.In(p.in))
-	labID := set.String("lab", "", texts.FlagLab.In(p.in))
-	student := set.String("student", "", texts.FlagStudent.In(p.in))
+	set.StringVar(&g.submission, "submission", p.root, texts.FlagSubmission.In(p.in))
+	set.StringVar(&g.all, "all", "", texts.FlagGradeAll.In(p.in))
+	set.StringVar(&g.class, "class", "", texts.FlagClass.In(p.in))
+	set.StringVar(&g.lab, "lab", "", texts.FlagLab.In(p.in))
+	set.StringVar(&g.student, "student", "", texts.FlagStudent.In(p.in))
+	set.StringVar(&g.format, "format", "text", fmt.Sprintf(texts.FlagFormat.In(p.in), strings.Join(report.Formats, ", ")))
 	keyFile := set.String("key", "", texts.FlagKey.In(p.in))
-	format := set.String("format", "text", fmt.Sprintf(texts.FlagFormat.In(p.in), strings.Join(report.Formats, ", ")))
 	output := set.String("o", "", texts.FlagOutput.In(p.in))
 	if err := parse(set, args); err != nil {
 		return err
 	}
-	g, s, err := p.grading(*submission, *labID, *student, *keyFile)
-	if err != nil {
-		return err
+	if *keyFile != "" {
+		if g.key, err = course.ReadKey(*keyFile); err != nil {
+			return err
+		}
 	}
-	if *format == "text" { // programs read the others
-		g.In = p.in
+	if g.format == "text" { // programs read the others
+		g.in = p.in
 	}
-	r, err := g.Grade(ctx, s)
-	if err != nil {
-		return err
-	}
-	var written bytes.Buffer
-	if err := report.Write(&written, *format, r, p.in); err != nil {
-		return err
+	write := p.gradeOne
+	if g.all != "" {
+		write = p.gradeClass
 	}
 	if *output == "" {
-		_, err = p.out.Write(written.Bytes())
+		return write(ctx, p.out, g)
+	}
+	var written bytes.Buffer
+	if err := write(ctx, &written, g); err != nil {
 		return err
 	}
 	if err := os.WriteFile(*output, written.Bytes(), 0o644); err != nil {
 		return fmt.Errorf("labs: %w", err)
 	}
-	p.say(texts.Written, r.Points(), r.Max(), *output)
+	p.say(texts.Written, *output)
 	return nil
 }
 
-func (p *program) grading(dir, labID, student, keyFile string) (grade.Grader, grade.Submission, error) {
-	s := grade.Submission{Dir: dir, Student: student}
-	if labID == "" {
-		state, err := lab.ReadState(dir)
-		if err != nil {
-			return grade.Grader{}, s, texts.Errorf(texts.WhichLab, dir)
-		}
-		labID = state.Lab
-	}
+func (p *program) grader(labID string, in lang.Language) (grade.Grader, error) {
 	clone, err := p.clone()
 	if err != nil {
-		return grade.Grader{}, s, err
-	}
-	if s.Dir, err = filepath.Abs(dir); err != nil {
-		return grade.Grader{}, s, fmt.Errorf("labs: %w", err)
-	}
-	if keyFile != "" {
-		if s.Key, err = os.ReadFile(keyFile); err != nil {
-			return grade.Grader{}, s, fmt.Errorf("labs: the teacher's key: %w", err)
-		}
-		if s.Key = bytes.TrimSpace(s.Key); len(s.Key) < 16 || student == "" {
-			return grade.Grader{}, s, texts.Errorf(texts.KeyAndStudent)
-		}
+		return grade.Grader{}, err
 	}
 	l, err := lab.Find(clone, labID)
-	return grade.Grader{Root: clone, Lab: l}, s, err
+	return grade.Grader{Root: clone, Lab: l, In: in}, err
+}
+
+func (p *program) gradeOne(ctx context.Context, w io.Writer, g grading) error {
+	files, closer, err := lab.Open(g.submission)
+	if err != nil {
+		return err
+	}
+	defer closer.Close()
+	state, err := lab.ReadState(files)
+	if err != nil && g.lab == "" {
+		return texts.Errorf(texts.WhichLab, g.submission)
+	}
+	grader, err := p.grader(cmp.Or(g.lab, state.Lab), g.in)
+	if err != nil {
+		return err
+	}
+	s := grader.Submission(files, g.student, g.key)
+	if s.Key != nil && s.Student == "" {
+		return texts.Errorf(texts.WhichStudent)
+	}
+	r, err := grader.Grade(ctx, s)
+	if err != nil {
+		return err
+	}
+	return report.Write(w, g.format, r, g.in)
+}
+
+func (p *program) gradeClass(ctx context.Context, w io.Writer, g grading) error {
+	if g.lab == "" || g.key == nil || g.class == "" || g.format != "text" && g.format != "csv" {
+		return texts.Errorf(texts.GradeAllUsage)
+	}
+	students, err := course.ReadClass(g.class)
+	if err != nil {
+		return err
+	}
+	grader, err := p.grader(g.lab, p.in) // people read both formats
+	if err != nil {
+		return err
+	}
+	c := class.Class{Grader: grader, Key: g.key, Students: students, Journal: p.cache("grades.json"), Progress: os.Stderr}
+	table, err := c.Grade(ctx, g.all)
+	if err != nil {
+		return err
+	}
+	if g.format == "csv" {
+		return table.CSV(w, p.in)
+	}
+	return table.Text(w, p.in)
 }
 
 func runQuestion(ctx context.Context, p *program, args []string) error {
@@ -88,21 +133,17 @@ func runQuestion(ctx context.Context, p *program, args []string) error {
 	if err := parse(set, args); err != nil {
 		return err
 	}
-	l, _, err := p.workspace()
+	l, state, err := p.workspace()
 	if err != nil {
 		return err
 	}
-	clone, err := p.clone()
-	if err != nil {
-		return err
-	}
-	trace, _, err := grade.Ask(ctx, clone, l, *student)
+	trace, _, err := grade.Ask(ctx, state.Clone, l, cmp.Or(*student, state.Student))
 	if err != nil {
 		return err
 	}
 	fmt.Fprintf(p.out, "%s\n", trace)
 	for i, asked := range l.Questions.Asked {
-		p.show(fmt.Sprintf("%d. %s", i+1, asked))
+		p.show(fmt.Sprintf("%d. %s", i+1, asked.In(p.in)))
 	}
 	p.show("")
 	p.say(texts.Answer, l.Folder, l.Questions.File)

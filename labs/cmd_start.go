@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"strings"
 
 	"insideetcd/ch01-intro/lang"
+	"insideetcd/labs/course"
 	"insideetcd/labs/lab"
 	"insideetcd/labs/overlay"
 	"insideetcd/labs/runner"
@@ -18,24 +20,20 @@ import (
 )
 
 func runList(_ context.Context, p *program, _ []string) error {
-	clone, err := p.clone()
+	_, labs, err := p.labs()
 	if err != nil {
 		return err
 	}
-	labs, err := lab.Load(clone)
-	if err != nil {
-		return err
-	}
-	state, err := lab.ReadState(p.root)
+	state, err := lab.ReadState(os.DirFS(p.root))
 	inWorkspace := err == nil
 	for _, l := range labs {
-		p.say(texts.Lab, l.ID, l.Name().In(p.in), strings.Join(l.Book, ", §"), l.Points())
-		for _, t := range l.Tasks {
+		p.say(texts.Lab, l.ID, l.Title.In(p.in), strings.Join(l.Book, ", §"), l.Hours)
+		for _, t := range l.Steps() {
 			mark := " "
 			if inWorkspace && state.Lab == l.ID && slices.Contains(state.Done, t.ID) {
 				mark = "✓"
 			}
-			p.show("    " + mark + " " + fmt.Sprintf(texts.Task.In(p.in), t.ID, t.Title, t.Points()))
+			p.show("    " + mark + " " + p.title(t))
 		}
 	}
 	if !inWorkspace && len(labs) > 0 {
@@ -87,7 +85,7 @@ func runDoctor(ctx context.Context, p *program, _ []string) error {
 
 // firstFailure runs all tests of a lab's tasks on the tree of o; "" if all pass.
 func firstFailure(ctx context.Context, l lab.Lab, o *overlay.Overlay) (string, error) {
-	binary, err := runner.Build(ctx, o, l.Folder, runner.Options{Proof: true})
+	binary, err := runner.Build(ctx, o, l.Folder, runner.Options{})
 	if refused := (*runner.BuildError)(nil); errors.As(err, &refused) {
 		return refused.Error(), nil
 	} else if err != nil {
@@ -109,7 +107,12 @@ func firstFailure(ctx context.Context, l lab.Lab, o *overlay.Overlay) (string, e
 }
 
 func runStart(_ context.Context, p *program, args []string) error {
-	if len(args) != 2 {
+	set := p.flags("start")
+	file := set.String("assignment", "", texts.FlagAssignment.In(p.in))
+	if err := parse(set, args); err != nil {
+		return err
+	}
+	if args = set.Args(); len(args) != 2 {
 		return texts.Errorf(texts.StartUsage)
 	}
 	clone, err := p.clone()
@@ -120,14 +123,20 @@ func runStart(_ context.Context, p *program, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := l.Start(clone, args[1]); err != nil {
+	var a course.Assignment
+	if *file != "" {
+		if a, err = course.ReadAssignment(*file, l.ID); err != nil {
+			return err
+		}
+	}
+	if err := l.Start(clone, args[1], a.Student, a.Labs[l.ID]); err != nil {
 		return err
 	}
 	files, err := l.Files(clone)
 	if err != nil {
 		return err
 	}
-	p.say(texts.Started, l.ID, l.Name().In(p.in), args[1], l.Folder)
+	p.say(texts.Started, l.ID, l.Title.In(p.in), args[1], l.ReadmeFile(p.in))
 	for _, f := range files {
 		p.show("  " + f.Path)
 	}
@@ -145,26 +154,36 @@ func runNext(_ context.Context, p *program, _ []string) error {
 		p.say(texts.MoreWork, l.Folder, l.Mutants.File, l.Questions.File)
 		return nil
 	}
-	p.say(texts.Task, t.ID, t.Title, t.Points())
-	p.show("")
 	p.showTask(t)
+	p.showValues(l, t, state)
 	p.typed(texts.Then, "go run ./labs check")
 	return nil
 }
 
-// showTask says what to read and to write.
+func (p *program) title(t lab.Task) string { return t.ID + "  " + t.Title.In(p.in) }
+
+// showTask says what a task demands, and what to read and to write.
 func (p *program) showTask(t lab.Task) {
-	p.row(texts.Read, t.Reading)
-	label := texts.Write
+	p.row(texts.TaskIs, p.title(t))
+	p.show("\n" + t.Text.In(p.in) + "\n")
+	p.typed(texts.Read, t.Reading(p.in)...)
+	var functions []string
 	for _, f := range t.Functions {
-		p.typed(label, fmt.Sprintf(texts.FuncIn.In(p.in), f.Func, f.Package))
-		label = lang.Text{}
+		functions = append(functions, fmt.Sprintf(texts.FuncIn.In(p.in), f.Func, f.Package))
+	}
+	p.typed(texts.Write, functions...)
+}
+
+// showValues shows the student's numbers if t is the variant.
+func (p *program) showValues(l lab.Lab, t lab.Task, state lab.State) {
+	if t.ID == l.Variant.ID {
+		p.row(texts.Yours, cmp.Or(state.Values.String(), texts.NoValues.In(p.in)))
 	}
 }
 
-// firstOpen is the first task whose tests did not all pass at the last check.
+// firstOpen is the first step whose tests did not all pass at the last check.
 func firstOpen(l lab.Lab, state lab.State) (lab.Task, bool) {
-	for _, t := range l.Tasks {
+	for _, t := range l.Steps() {
 		if !slices.Contains(state.Done, t.ID) {
 			return t, true
 		}
@@ -172,22 +191,33 @@ func firstOpen(l lab.Lab, state lab.State) (lab.Task, bool) {
 	return lab.Task{}, false
 }
 
+// current returns what the learner is working on: the step of the test that failed last, or the first open
+// step, or else their own test.
+func current(l lab.Lab, state lab.State) lab.Task {
+	failed, _, _ := strings.Cut(state.Failed, "/")
+	for _, t := range l.Steps() {
+		if slices.ContainsFunc(t.Tests, func(test lab.Test) bool { return test.Name == failed }) {
+			return t
+		}
+	}
+	if t, open := firstOpen(l, state); open && failed != l.Mutants.Test {
+		return t
+	}
+	return lab.Task{ID: l.ID + ".m", Title: texts.OwnTest, Hints: texts.OwnTestHints}
+}
+
 func runHint(_ context.Context, p *program, _ []string) error {
 	l, state, err := p.workspace()
 	if err != nil {
 		return err
 	}
-	t, open := firstOpen(l, state)
-	if !open {
-		p.say(texts.AllGreen)
-		return nil
-	}
+	t := current(l, state)
 	if state.Hints == nil {
 		state.Hints = map[string]int{}
 	}
 	n := min(state.Hints[t.ID]+1, len(t.Hints))
 	state.Hints[t.ID] = n
-	p.say(texts.Hint, t.ID, t.Title, n, len(t.Hints))
-	p.show("\n" + t.Hints[n-1])
+	p.say(texts.Hint, p.title(t), n, len(t.Hints))
+	p.show("\n" + t.Hints[n-1].In(p.in))
 	return state.Write(p.root)
 }

@@ -2,11 +2,16 @@ package main
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"fmt"
+	"slices"
 	"time"
 
 	"insideetcd/ch01-intro/lang"
+	"insideetcd/labs/journal"
 	"insideetcd/labs/lab"
+	"insideetcd/labs/module"
 	"insideetcd/labs/texts"
 	"insideetcd/labs/verify"
 )
@@ -14,38 +19,35 @@ import (
 func runVerify(ctx context.Context, p *program, args []string) error {
 	set := p.flags("verify")
 	all := set.Bool("all", false, texts.FlagAll.In(p.in))
+	by := set.String("by", "", texts.FlagLabBy.In(p.in))
+	effort := set.String("effort", string(verify.Usual), texts.FlagEffort.In(p.in))
+	only := set.Int("proof", 0, texts.FlagProof.In(p.in))
 	if err := parse(set, args); err != nil {
 		return err
 	}
-	clone, err := p.clone()
+	clone, labs, err := p.labs()
 	if err != nil {
 		return err
 	}
-	labs, err := lab.Load(clone)
+	v := verify.Verifier{Root: clone, Effort: verify.Effort(*effort), Only: *only, In: p.in, Commands: commandNames()}
+	switch {
+	case !slices.Contains(verify.Efforts, v.Effort) || v.Only < 0 || v.Only > verify.Proofs:
+		err = texts.Errorf(texts.VerifyUsage)
+	case *all:
+		var version string
+		version, err = module.Digest(clone)
+		v.Journal = journal.Open[string](p.cache("proofs.json"), version)
+	case *by != "":
+		labs = labs[choose(*by, len(labs)):][:1]
+	default:
+		labs, err = namedLabs(clone, set.Args())
+	}
 	if err != nil {
 		return err
-	}
-	if set.NArg() > 0 {
-		labs = nil
-		for _, id := range set.Args() {
-			l, err := lab.Find(clone, id)
-			if err != nil {
-				return err
-			}
-			labs = append(labs, l)
-		}
-	}
-	verify.Commands = nil
-	for _, c := range commands() {
-		verify.Commands = append(verify.Commands, c.name)
 	}
 	proven := true
-	for _, l := range labs {
-		p.say(texts.Graded, l.ID, l.Name().In(p.in))
-		v := verify.Verifier{Root: clone, Lab: l, Effort: verify.Usual, In: p.in}
-		if *all {
-			v.Effort = verify.Everything
-		}
+	for _, v.Lab = range labs {
+		p.say(texts.Graded, v.Lab.ID, v.Lab.Title.In(p.in))
 		if err := v.Run(ctx, func(proof verify.Proof) { proven = p.showProof(proof) && proven }); err != nil {
 			return err
 		}
@@ -56,8 +58,39 @@ func runVerify(ctx context.Context, p *program, args []string) error {
 	return nil
 }
 
+func namedLabs(clone string, ids []string) (labs []lab.Lab, err error) {
+	if len(ids) == 0 {
+		return nil, texts.Errorf(texts.VerifyUsage)
+	}
+	for _, id := range ids {
+		l, err := lab.Find(clone, id)
+		if err != nil {
+			return nil, err
+		}
+		labs = append(labs, l)
+	}
+	return labs, nil
+}
+
+// choose computes a number below n from a text, such as the hash of a commit.
+func choose(by string, n int) int {
+	sum := sha256.Sum256([]byte(by))
+	return int(binary.BigEndian.Uint64(sum[:]) % uint64(n))
+}
+
+func commandNames() (names []string) {
+	for _, c := range commands() {
+		names = append(names, c.name)
+	}
+	return names
+}
+
 func (p *program) showProof(proof verify.Proof) bool {
-	mark, detail := "ok    ", fmt.Sprintf("%s (%s)", proof.Detail, proof.Took.Round(100*time.Millisecond))
+	took := proof.Took.Round(100 * time.Millisecond).String()
+	if proof.Resumed {
+		took = texts.Resumed.In(p.in)
+	}
+	mark, detail := "ok    ", fmt.Sprintf("%s (%s)", proof.Detail, took)
 	if proof.Err != nil {
 		mark, detail = "FAILED", proof.Err.Error()
 	}

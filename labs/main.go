@@ -11,6 +11,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"strings"
 
 	"insideetcd/ch01-intro/lang"
@@ -44,8 +45,11 @@ func commands() []command {
 		{"grade", "", runGrade},
 		{"question", "", runQuestion},
 		{"reveal", "", runReveal},
+		{"pack", "", runPack},
 		{"without", " [BUG]", runWithout},
-		{"verify", " [LAB…]", runVerify},
+		{"key", " FILE", runKey},
+		{"assign", " DIR", runAssign},
+		{"verify", " LAB…", runVerify},
 		{"bugs", " [ID…]", runBugs},
 	}
 }
@@ -130,17 +134,32 @@ func (p *program) flags(name string) *flag.FlagSet {
 	return set
 }
 
-// parse reads the flags. The set has printed what is wrong with them.
+// parse reads the flags, also those after other arguments. The set has printed what is wrong with them.
 func parse(set *flag.FlagSet, args []string) error {
-	if set.Parse(args) != nil {
-		return errReported
+	others := []string{"--"}
+	for set.Parse(args) == nil {
+		if set.NArg() == 0 {
+			return set.Parse(others)
+		}
+		others, args = append(others, set.Arg(0)), set.Args()[1:]
 	}
-	return nil
+	return errReported
+}
+
+// cache returns the path of something that a command keeps for its next run. Git ignores it.
+func (p *program) cache(name string) string { return filepath.Join(p.root, ".cache", "labs", name) }
+
+// labs returns the clone and all its labs.
+func (p *program) labs() (clone string, labs []lab.Lab, err error) {
+	if clone, err = p.clone(); err == nil {
+		labs, err = lab.Load(clone)
+	}
+	return clone, labs, err
 }
 
 // clone is the tree whose tests and reference count, also from within a workspace.
 func (p *program) clone() (string, error) {
-	state, err := lab.ReadState(p.root)
+	state, err := lab.ReadState(os.DirFS(p.root))
 	if errors.Is(err, lab.ErrNoWorkspace) {
 		return p.root, nil
 	} else if err != nil {
@@ -154,7 +173,7 @@ func (p *program) clone() (string, error) {
 
 // workspace opens the workspace that the command was started in.
 func (p *program) workspace() (lab.Lab, lab.State, error) {
-	state, err := lab.ReadState(p.root)
+	state, err := lab.ReadState(os.DirFS(p.root))
 	if err != nil {
 		return lab.Lab{}, state, err
 	}

@@ -2,7 +2,8 @@ package main
 
 import (
 	"bytes"
-	"flag"
+	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,7 +14,6 @@ import (
 	"insideetcd/labs/cutter"
 	"insideetcd/labs/lab"
 	"insideetcd/labs/module"
-	"insideetcd/labs/verify"
 
 	"github.com/stretchr/testify/require"
 )
@@ -23,6 +23,32 @@ type learner struct {
 	t         *testing.T
 	clone     string
 	workspace string
+}
+
+func newLearner(t *testing.T) *learner {
+	t.Setenv("LC_ALL", "C")
+	clone, err := module.Find(".")
+	require.NoError(t, err)
+	return &learner{t: t, clone: clone, workspace: clone}
+}
+
+// starts creates a workspace for lab 2.1, and goes there.
+func (l *learner) starts(flags string) {
+	dir := l.t.TempDir()
+	require.Contains(l.t, l.runs("start 2.1 "+dir+" "+flags), "is ready")
+	l.workspace = dir
+}
+
+const election = "ch02-raft/paper/election.go"
+
+func read(t *testing.T, dir, name string) []byte {
+	content, err := os.ReadFile(filepath.Join(dir, name))
+	require.NoError(t, err)
+	return content
+}
+
+func write(t *testing.T, dir, name string, content []byte) {
+	require.NoError(t, os.WriteFile(filepath.Join(dir, name), content, 0o644))
 }
 
 // runs runs a command in the workspace and returns what it printed.
@@ -78,10 +104,7 @@ func onlyFunctions(t *testing.T, src []byte, names []string) []byte {
 
 // TestALearnerSolvesATask follows the README with one task.
 func TestALearnerSolvesATask(t *testing.T) {
-	t.Setenv("LC_ALL", "C")
-	clone, err := module.Find(".")
-	require.NoError(t, err)
-	l := &learner{t: t, clone: clone, workspace: clone}
+	l := newLearner(t)
 	require.Contains(t, l.runs("list"), "2.1   Leader election")
 	require.Contains(t, l.runs("-lang=zh list"), "2.1   Leader選舉")
 	require.Contains(t, l.runs("list -lang fr"), `"fr" is neither en nor zh`)
@@ -89,7 +112,7 @@ func TestALearnerSolvesATask(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "raft-lab")
 	require.Contains(t, l.runs("start 2.1 "+dir), "ch02-raft/paper/election.go")
 	require.Contains(t, l.runs("start 2.1 "+dir), "is not empty")
-	require.Regexp(t, `workspace\s+would\s+contain`, l.runs("start 2.1 "+filepath.Join(clone, "inside")))
+	require.Regexp(t, `workspace\s+would\s+contain`, l.runs("start 2.1 "+filepath.Join(l.clone, "inside")))
 	require.Contains(t, l.runs("start 9.9 x"), "There is no lab")
 	require.Contains(t, l.runs("without"), "\n  ch02-vote-without-up-to-date-check\n")
 	require.Contains(t, l.runs("without ch02-up-to-date-by-length-only"), "There is no \"ch02-up-to-date-by-length-only\" to take away")
@@ -97,7 +120,7 @@ func TestALearnerSolvesATask(t *testing.T) {
 	require.NoFileExists(t, filepath.Join(dir, "labs", "21-election", "alt_election.go"), "the other solution is not copied")
 
 	require.Contains(t, l.runs("next"), "write     Server.electionTimeout in ch02-raft/paper")
-	require.Contains(t, l.runs("check"), "task      2.1.1  when to campaign")
+	require.Contains(t, l.runs("check"), "task      2.1.1  Starting an election")
 	for _, want := range []string{"hint 1 of 3", "hint 2 of 3", "hint 3 of 3", "hint 3 of 3"} {
 		require.Contains(t, l.runs("hint"), want)
 	}
@@ -106,18 +129,18 @@ func TestALearnerSolvesATask(t *testing.T) {
 	l.solves("2.1.1")
 	said := l.runs("check")
 	require.Contains(t, said, "✓ 2.1.1")
-	require.Contains(t, said, "task      2.1.2  who gets my vote")
-	require.Contains(t, l.runs("hint"), "2.1.2  who gets my vote, hint 1 of 3", "hints are for the first open task")
+	require.Contains(t, said, "task      2.1.2  Granting a vote")
+	require.Contains(t, l.runs("hint"), "2.1.2  Granting a vote, hint 1 of 3", "hints are for the first open task")
 	require.Contains(t, l.runs("list"), "✓ 2.1.1")
 
 	l.replaces("s.startElection(false)", "s.becomeFollower(s.currentTerm)")
 	said = l.runs("check")
-	for _, want := range []string{"failed ", "given     server 1 of 3", "expected  role: candidate", "got       role: follower", "rule      election timeout: ", "2, Followers 2; §5.2; book §2.1)",
+	for _, want := range []string{"failed ", "given     server 1 of 3", "expected  role: candidate", "got       role: follower", "rule      election timeout: ", "Followers 2; §5.2; book §2.1)",
 		"replay    go run ./labs check -run TestAFollowerWithoutALeaderCampaigns"} {
 		require.Contains(t, said, want)
 	}
 	said = l.runs("check -lang zh")
-	for _, want := range []string{"未通過    TestAFollower", "情況      server 1 of 3", "預期      role: candidate", "實際      role: follower", "規則      election timeout: ", "重新執行  go run ./labs check"} {
+	for _, want := range []string{"未通過    TestAFollower", "情況      server 1 of 3", "預期      role: candidate", "實際      role: follower", "規則      選舉逾時：", "重新執行  go run ./labs check"} {
 		require.Contains(t, said, want)
 	}
 	require.Contains(t, l.runs("trace"), "after 13 ticks: as follower")
@@ -125,6 +148,37 @@ func TestALearnerSolvesATask(t *testing.T) {
 	said = l.runs("check")
 	require.Contains(t, said, "Your code does not compile")
 	require.Regexp(t, `(?m)^ch02-raft/paper/election.go:\d+`, filepath.ToSlash(said), "the learner's own file")
+}
+
+// TestALearnerIsHelpedToTheEnd begins with a correct solution that is not the reference.
+func TestALearnerIsHelpedToTheEnd(t *testing.T) {
+	l := newLearner(t)
+	l.starts("")
+	solution, err := cutter.Graft(read(t, l.workspace, election), read(t, l.clone, "labs/21-election/alt_election.go"),
+		[]string{"Server.electionTimeout", "Server.onRequestVote", "Server.upToDate", "Server.onRequestVoteReply", "Server.becomeLeader"})
+	require.NoError(t, err)
+	write(t, l.workspace, election, solution)
+	require.Contains(t, l.runs("check"), "✓ 2.1.c  Checkpoint\n\nAll tests pass")
+	require.Contains(t, l.runs("hint"), "2.1.m  Your own test, hint 1 of 3")
+	require.Contains(t, l.runs("check -run TestMutant"), "todo      TestMutant", "the learner's test runs, not the reference's")
+	require.Contains(t, l.runs("check -run TestNothing"), "has no test")
+
+	out, err := exec.Command("go", "-C", l.workspace, "test", "./ch02-raft/paper").CombinedOutput()
+	require.NoError(t, err, "the tests of the package demand no more than the lab:\n%s", out)
+
+	l.replaces("package paper\n", "package paper\n\nimport \"log\"\n")
+	l.replaces("s.peers, s.termStart = peers, next", `s.peers = peers; log.Print("elected")`)
+	said := l.runs("check -run TestElections")
+	for _, want := range []string{`imports "log"`, "Your code printed in TestElections", " elected\n", "failed    TestElections"} {
+		require.Contains(t, said, want)
+	}
+	require.Contains(t, l.runs("trace"), "the last 60 events")
+	require.Contains(t, l.runs("hint -lang zh"), "2.1.c  綜合測試，提示1")
+	require.Contains(t, l.runs("check"), "rule      reads wait for the empty entry: s.termStart")
+	require.NoError(t, run(t.Context(), l.workspace, io.Discard, []string{"check"}), "go run would print the exit status")
+
+	l.replaces("2*marks > len(s.peers)", "marks > half(s)")
+	require.Regexp(t, `(?s)undefined: half.*helpers belong.*`+election, l.runs("check"))
 }
 
 // replaces replaces the first place of a text in the learner's file.
@@ -143,38 +197,21 @@ func TestTheFirstFailingSubtestIsNamed(t *testing.T) {
 	require.Equal(t, "TestY", failing("TestY", out))
 }
 
-var allLabs = flag.Bool("labs.all", false, "prove every lab, not only the one that this commit selects")
-
-// TestTheLabsProveThemselves runs a part of `go run ./labs verify`: one proof of one lab. The commit selects
-// which. With -labs.all it runs a part of each proof for each lab.
-func TestTheLabsProveThemselves(t *testing.T) {
-	clone, err := module.Find(".")
+// TestTheTextsOfAllLabsAreSound gives the one proof that builds nothing. CI gives all proofs for one lab.
+func TestTheTextsOfAllLabsAreSound(t *testing.T) {
+	l := newLearner(t)
+	labs, err := lab.Load(l.clone)
 	require.NoError(t, err)
-	labs, err := lab.Load(clone)
-	require.NoError(t, err)
-	for _, c := range commands() {
-		verify.Commands = append(verify.Commands, c.name)
+	for _, one := range labs {
+		require.Contains(t, l.runs("verify -proof 8 "+one.ID), "ok     8  the texts agree")
 	}
-	only := 0
-	if !*allLabs {
-		turn := numberOfCommit(clone, verify.Proofs*len(labs))
-		labs, only = labs[turn/verify.Proofs:][:1], turn%verify.Proofs+1
-	}
-	for _, l := range labs {
-		v := verify.Verifier{Root: clone, Lab: l, Effort: verify.Slice, Only: only}
-		require.NoError(t, v.Run(t.Context(), func(p verify.Proof) {
-			require.NoError(t, p.Err, "lab %s, %d: %s", l.ID, p.Number, p.Claim.EN)
-			t.Logf("%d  %s (%s): %s", p.Number, p.Claim.EN, p.Took, p.Detail)
-		}))
-	}
+	require.Contains(t, l.runs("verify"), "Name a lab")
 }
 
-// numberOfCommit computes a number below n from the commit. Without a commit it is 0.
-func numberOfCommit(clone string, n int) int {
-	out, _ := exec.Command("git", "-C", clone, "rev-parse", "HEAD").Output()
-	sum := 0
-	for _, b := range bytes.TrimSpace(out) {
-		sum += int(b)
+func TestEveryLabIsChosenBySomeCommit(t *testing.T) {
+	chosen := map[int]bool{}
+	for commit := range 50 {
+		chosen[choose(fmt.Sprint(commit), 6)] = true
 	}
-	return sum % n
+	require.Len(t, chosen, 6)
 }

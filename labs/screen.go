@@ -27,7 +27,10 @@ func (p *program) row(label lang.Text, text string) {
 	}
 }
 
-// typed is row for a command, which is never folded: it is to be copied.
-func (p *program) typed(label lang.Text, command string) {
-	fmt.Fprintln(p.out, lang.Pad(label.In(p.in), labelColumns)+command)
+// typed is row for commands and paths, which are never folded: they are to be copied.
+func (p *program) typed(label lang.Text, lines ...string) {
+	for _, line := range lines {
+		fmt.Fprintln(p.out, lang.Pad(label.In(p.in), labelColumns)+line)
+		label = lang.Text{}
+	}
 }

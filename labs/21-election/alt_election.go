@@ -3,8 +3,13 @@
 // Another solution of lab 2.1. `go run ./labs verify` proves that it passes, too.
 package paper
 
-// electionTimeout reports no rules to the trace.
+// electionTimeout has no early return.
 func (s *Server) electionTimeout() {
+	if s.role == Candidate {
+		s.fire(RuleCandidates4)
+	} else {
+		s.fire(RuleFollowers2)
+	}
 	if s.PreVote {
 		s.startPreVote()
 	} else {
@@ -25,6 +30,7 @@ func (s *Server) onRequestVote(m Message) {
 	}
 	s.resetElectionTimer()
 	s.votedFor = m.From
+	s.fire(RuleRequestVote2)
 	s.reply(m, &RequestVoteReply{VoteGranted: true})
 }
 
@@ -52,6 +58,7 @@ func (s *Server) onRequestVoteReply(m Message) {
 		}
 	}
 	if 2*marks > len(s.peers) {
+		s.fire(RuleCandidates2)
 		s.becomeLeader()
 	}
 }
@@ -61,11 +68,11 @@ func (s *Server) becomeLeader() {
 	next := s.log.last() + 1
 	peers := make([]peer, 0, len(s.peers))
 	for _, p := range s.peers {
-		peers = append(peers, peer{id: p.id, nextIndex: next, heardAt: s.clock, acked: Stamp{SentAt: never}})
+		peers = append(peers, peer{id: p.id, nextIndex: next, heardAt: s.clock})
 	}
 	s.peers, s.termStart = peers, next
 	s.appendToLog(nil)
 	s.role, s.leader = Leader, s.ID
-	s.reading, s.transfer = reads{}, handover{}
+	s.fire(RuleLeaders1)
 	s.heartbeat()
 }

@@ -5,14 +5,11 @@ import (
 	"testing"
 
 	"insideetcd/ch02-raft/paper"
+
+	"github.com/stretchr/testify/require"
 )
 
-// Task 2.1.3: counting votes, and what a leader does first.
-
-// vote is an answer to the candidate's request.
-func (s *server) vote(from uint64, granted bool) {
-	s.receive(from, s.Status().Term, &paper.RequestVoteReply{VoteGranted: granted})
-}
+// Task 2.1.3: counting votes and becoming leader.
 
 func TestAMajorityMakesALeader(t *testing.T) {
 	for n := 2; n <= 7; n++ {
@@ -58,12 +55,72 @@ func TestTheFirstEntryOfALeaderIsEmpty(t *testing.T) {
 	heartbeats, _ := sent(out, paper.KindAppendEntries)
 	expect(s, ruleLeader, "AppendEntries to", []uint64{2, 3}, receivers(heartbeats))
 	s.EachPeer(func(id, next, match uint64) {
-		expect(s, "nextIndex begins behind the leader's own log, matchIndex at 0 (Raft Figure 2, State on leaders)",
-			fmt.Sprintf("matchIndex of %d", id), 0, match)
+		expect(s, rulePeers, fmt.Sprintf("matchIndex of %d", id), 0, match)
 	})
 	for _, m := range heartbeats {
 		a := m.Body.(*paper.AppendEntries)
-		expect(s, "consistency check: the first AppendEntries names the entry before the new ones, the last that the leader had (Raft §5.3)",
-			"previous entry", "2/1", fmt.Sprintf("%d/%d", a.PrevLogIndex, a.PrevLogTerm))
+		expect(s, rulePeers, "previous entry", "2/1", fmt.Sprintf("%d/%d", a.PrevLogIndex, a.PrevLogTerm))
 	}
+}
+
+// wins makes the follower the leader of the next term, in a cluster of three.
+func (s *server) wins() {
+	s.T.Helper()
+	s.campaigns(s.Status().Term)
+	s.vote(3, true)
+}
+
+// acknowledge lets server 3 answer the next heartbeat: it has the log up to match. The result is the number
+// of reads that the leader answers then.
+func (s *server) acknowledge(match uint64) (reads int) {
+	s.T.Helper()
+	s.tick(s.HeartbeatTicks)
+	out := s.take()
+	heartbeats, _ := sent(out, paper.KindAppendEntries)
+	expect(s, ruleLeader, "AppendEntries are sent", true, len(heartbeats) > 0)
+	stamp := heartbeats[len(heartbeats)-1].Body.(*paper.AppendEntries).Stamp
+	s.receive(3, s.Status().Term, &paper.AppendEntriesReply{Success: true, MatchIndex: match, Stamp: stamp})
+	return len(out.Reads) + len(s.take().Reads)
+}
+
+func (s *server) read() {
+	s.T.Helper()
+	s.Tell("a client asks for a linearizable read")
+	require.NoError(s.T, s.Read(1))
+}
+
+func TestANewLeaderDoesNotStepDownAtOnce(t *testing.T) {
+	s := start(t, 3, inTerm(1), withCheckQuorum)
+	s.tick(shortest)
+	s.wins()
+	s.tick(shortest - 1)
+	expect(s, ruleHeard, "role", paper.Leader, s.Status().Role)
+}
+
+func TestAReadWaitsForTheEmptyEntry(t *testing.T) {
+	s := start(t, 3, withLog(1, 1))
+	s.receive(2, 1, &paper.AppendEntries{PrevLogIndex: 2, PrevLogTerm: 1, LeaderCommit: 2})
+	s.wins()
+	s.read()
+	expect(s, ruleTermStart, "reads answered before entry 3 is committed", 0, s.acknowledge(2))
+	expect(s, ruleTermStart, "reads answered after entry 3 is committed", 1, s.acknowledge(3))
+}
+
+func TestASecondLeadershipResetsThePeers(t *testing.T) {
+	s := start(t, 3, inTerm(1))
+	s.wins()
+	s.acknowledge(1)
+	s.receive(2, 3, &paper.AppendEntries{})
+	s.wins()
+	s.take()
+	s.EachPeer(func(id, _, match uint64) { expect(s, rulePeers, fmt.Sprintf("matchIndex of %d", id), 0, match) })
+	s.read()
+	s.receive(2, 4, &paper.AppendEntriesReply{Success: true, MatchIndex: 2, Stamp: paper.Stamp{Round: 1}})
+	expect(s, rulePeers, "reads answered without a reply to a later heartbeat", 0, len(s.take().Reads))
+}
+
+func TestANewLeaderNamesItsRules(t *testing.T) {
+	s := start(t, 3, inTerm(1))
+	s.wins()
+	s.expectFired(paper.RuleCandidates2, paper.RuleLeaders1)
 }

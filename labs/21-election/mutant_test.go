@@ -6,12 +6,8 @@ import (
 	"insideetcd/ch02-raft/paper"
 )
 
-// TestMutant is yours. It passes on the reference, and fails on two faults, one after the
-// other: a server that gives votes away to candidates whose log lacks what its own has, and
-// one that takes half of an even number of servers for a majority.
-//
-// What the other tests of this folder use is there for you: start, campaigns, vote, answer,
-// expect. Fail by an assertion: a panic does not count.
+// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
+// README.md lists. The README also names the helpers that it can use.
 func TestMutant(t *testing.T) {
 	s := start(t, 3, withLog(1, 3))
 	granted, _ := s.answer(2, 4, &paper.RequestVote{LastLogIndex: 9, LastLogTerm: 2})
@@ -21,4 +17,12 @@ func TestMutant(t *testing.T) {
 	s.campaigns(1)
 	s.vote(2, true)
 	expect(s, ruleWin, "role with 2 of 4 votes", paper.Candidate, s.Status().Role)
+	s.vote(2, true)
+	expect(s, ruleOnce, "role after the same vote again", paper.Candidate, s.Status().Role)
+
+	s = start(t, 3)
+	s.tick(timeout - 1)
+	s.answer(2, 1, &paper.RequestVote{})
+	s.tick(1)
+	expect(s, ruleTimer, "role", paper.Follower, s.Status().Role)
 }

@@ -15,8 +15,11 @@ import (
 // shortest is the shortest election timeout, in ticks.
 const shortest = 10
 
+// timeout is after how many ticks the timer of a server runs out in these tests.
+const timeout = shortest + 4
+
 // fixedRand is a source of randomness that always says the same, so that the test knows when
-// the timer runs out: after shortest + evenly ticks.
+// the timer runs out: after shortest ticks plus this number.
 type fixedRand int
 
 func (e fixedRand) IntN(n int) int { return min(int(e), n-1) }
@@ -31,7 +34,7 @@ type server struct {
 // start makes a server that knows nothing yet.
 func start(t *testing.T, n int, change ...func(*paper.Config, *paper.Stored)) *server {
 	t.Helper()
-	cfg := paper.Config{ID: 1, ElectionTicks: shortest, HeartbeatTicks: 2, Rand: fixedRand(4)}
+	cfg := paper.Config{ID: 1, ElectionTicks: shortest, HeartbeatTicks: 2, Rand: fixedRand(timeout - shortest), Explain: true}
 	for id := range n {
 		cfg.Servers = append(cfg.Servers, uint64(id)+1)
 	}
@@ -61,6 +64,8 @@ func inTerm(term uint64) func(*paper.Config, *paper.Stored) {
 	return func(_ *paper.Config, disk *paper.Stored) { disk.CurrentTerm = term }
 }
 
+func withCheckQuorum(c *paper.Config, _ *paper.Stored) { c.CheckQuorum = true }
+
 func (s *server) state() string {
 	st := s.Status()
 	return fmt.Sprintf("as %v in term %d, vote %d, log up to %d/t%d", st.Role, st.Term, st.VotedFor, st.LastIndex, st.LastTerm)
@@ -71,7 +76,10 @@ func broken(text string) string {
 	if strings.Contains(text, "invariant P2") {
 		return ruleOneVote
 	}
-	return "the numbered invariants above the type Server, ch02-raft/paper/server.go"
+	if strings.Contains(text, "invariant P7") {
+		return rulePeers
+	}
+	return ruleInvariants
 }
 
 // tick lets n ticks pass.
@@ -133,18 +141,29 @@ func receivers(messages []paper.Message) []uint64 {
 // expect ends the test with an explanation unless got is want.
 var expect = explain.Expect
 
-// The rules of this lab, with their sources.
-const (
-	ruleTimeout = "election timeout: a follower that hears neither the leader nor gives a vote for its election timeout campaigns, and not before (Raft Figure 2, Followers 2; §5.2; book §2.1)"
-	ruleBegin   = "begin an election: increment the term, vote for yourself, reset the timer, ask all others (Raft Figure 2, Candidates 1; book §2.1)"
-	ruleAgain   = "try again: a candidate whose timeout elapses begins a new election, in a new term (Raft Figure 2, Candidates 4)"
-	rulePreVote = "PreVote: ask first, and change neither term nor vote before a majority would vote for you (dissertation §9.6; book §2.1)"
-	ruleSaved   = "persistent state: term and vote are on disk BEFORE a message that depends on them leaves (Raft Figure 2, State)"
-	ruleOneVote = "one vote a term: a server votes for at most one candidate in a term, first come first served (Raft §5.2; Figure 2, RequestVote 2)"
-	ruleNewTerm = "a new term, a new vote: a vote in an earlier term does not count (Raft §5.1)"
-	ruleUpTo    = "up-to-date: the log whose last entry has the later term; in the same term, the longer one (Raft §5.4.1)"
-	ruleTimer   = "granting a vote resets the election timer (Raft Figure 2, Followers 2)"
-	ruleWin     = "majority: votes of more than half of all servers, one's own included, make a leader (Raft Figure 2, Candidates 2)"
-	ruleOnce    = "each server counts once: a repeated message is no second vote, and a refusal is none (Raft §5.2)"
-	ruleLeader  = "a new leader sends AppendEntries at once, and its first entry is empty (Raft Figure 2, Leaders 1; §8)"
-)
+// answer is what server 1 says to a RequestVote.
+func (s *server) answer(from, term uint64, ask *paper.RequestVote) (granted, afterSave bool) {
+	s.T.Helper()
+	s.take()
+	s.receive(from, term, ask)
+	out := s.take()
+	replies, afterSave := sent(out, paper.KindRequestVoteReply)
+	expect(s, ruleAnswer, "RequestVoteReply to", []uint64{from}, receivers(replies))
+	granted = replies[0].Body.(*paper.RequestVoteReply).VoteGranted
+	s.Tell("server 1 answers: %v", replies[0].Body)
+	return granted, afterSave
+}
+
+// vote is an answer to the candidate's request.
+func (s *server) vote(from uint64, granted bool) {
+	s.receive(from, s.Status().Term, &paper.RequestVoteReply{VoteGranted: granted})
+}
+
+// expectFired expects that the server has named these rules since the last take.
+func (s *server) expectFired(rules ...paper.Rule) {
+	s.T.Helper()
+	fired := s.take().Rules
+	for _, rule := range rules {
+		expect(s, ruleFire, fmt.Sprintf("the rule %q is named", rule), true, slices.Contains(fired, rule))
+	}
+}

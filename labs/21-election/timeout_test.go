@@ -6,9 +6,7 @@ import (
 	"insideetcd/ch02-raft/paper"
 )
 
-// Task 2.1.1: when to campaign. The timer runs out after shortest + 4 ticks.
-
-const timeout = shortest + 4
+// Task 2.1.1: starting an election.
 
 func TestAFollowerWithoutALeaderCampaigns(t *testing.T) {
 	s := start(t, 3, withLog(1, 1, 2))
@@ -22,6 +20,7 @@ func TestAFollowerWithoutALeaderCampaigns(t *testing.T) {
 	asked, afterSave := sent(out, paper.KindRequestVote)
 	expect(s, ruleBegin, "RequestVote to", []uint64{2, 3}, receivers(asked))
 	expect(s, ruleSaved, "the requests wait for the save", true, afterSave)
+	expect(s, ruleNoTransfer, "Transfer", false, asked[0].Body.(*paper.RequestVote).Transfer)
 }
 
 func TestAHeartbeatResetsTheTimer(t *testing.T) {
@@ -59,4 +58,12 @@ func TestPreVoteComesFirst(t *testing.T) {
 	expect(s, rulePreVote, "PreVote to", []uint64{2, 3}, receivers(asked))
 	campaign, _ := sent(out, paper.KindRequestVote)
 	expect(s, rulePreVote, "RequestVote to", []uint64(nil), receivers(campaign))
+}
+
+func TestATimeoutNamesItsRule(t *testing.T) {
+	s := start(t, 3)
+	s.tick(timeout)
+	s.expectFired(paper.RuleFollowers2)
+	s.tick(timeout)
+	s.expectFired(paper.RuleCandidates4)
 }

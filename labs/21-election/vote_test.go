@@ -7,37 +7,28 @@ import (
 	"insideetcd/ch02-raft/paper"
 )
 
-// Task 2.1.2: who gets my vote. Server 1 is asked by others.
+// Task 2.1.2: granting a vote. Server 1 is asked by others.
 
-// answer is what server 1 says to a RequestVote.
-func (s *server) answer(from, term uint64, ask *paper.RequestVote) (granted, afterSave bool) {
-	s.T.Helper()
-	s.take()
-	s.receive(from, term, ask)
-	out := s.take()
-	replies, afterSave := sent(out, paper.KindRequestVoteReply)
-	expect(s, ruleOneVote, "RequestVoteReply to", []uint64{from}, receivers(replies))
-	granted = replies[0].Body.(*paper.RequestVoteReply).VoteGranted
-	s.Tell("server 1 answers: %v", replies[0].Body)
-	return granted, afterSave
-}
+// newer is a request whose log is newer by term and by index, so that a mistake in upToDate does not fail
+// the tests of other rules.
+var newer = &paper.RequestVote{LastLogIndex: 1, LastLogTerm: 1}
 
 func TestOneVoteATerm(t *testing.T) {
 	s := start(t, 5, inTerm(7))
-	granted, _ := s.answer(3, 7, &paper.RequestVote{})
+	granted, _ := s.answer(3, 7, newer)
 	expect(s, ruleOneVote, "the vote for 3 is granted", true, granted)
 	expect(s, ruleOneVote, "vote", 3, s.Status().VotedFor)
-	granted, _ = s.answer(2, 7, &paper.RequestVote{})
+	granted, _ = s.answer(2, 7, newer)
 	expect(s, ruleOneVote, "the vote for 2 is granted", false, granted)
 	expect(s, ruleOneVote, "vote", 3, s.Status().VotedFor)
-	granted, _ = s.answer(3, 7, &paper.RequestVote{})
+	granted, _ = s.answer(3, 7, newer)
 	expect(s, ruleOneVote, "the vote for 3, who asks again because the answer was lost, is granted", true, granted)
 }
 
 func TestEachTermHasItsOwnVote(t *testing.T) {
 	s := start(t, 5, inTerm(7))
-	s.answer(3, 7, &paper.RequestVote{})
-	granted, _ := s.answer(2, 8, &paper.RequestVote{})
+	s.answer(3, 7, newer)
+	granted, _ := s.answer(2, 8, newer)
 	expect(s, ruleNewTerm, "the vote for 2 is granted", true, granted)
 	expect(s, ruleNewTerm, "term", 8, s.Status().Term)
 	expect(s, ruleNewTerm, "vote", 2, s.Status().VotedFor)
@@ -46,7 +37,7 @@ func TestEachTermHasItsOwnVote(t *testing.T) {
 func TestAVoteIsSavedBeforeItIsSent(t *testing.T) {
 	s := start(t, 3, inTerm(1))
 	s.take()
-	s.receive(3, 2, &paper.RequestVote{})
+	s.receive(3, 2, newer)
 	out := s.take()
 	_, afterSave := sent(out, paper.KindRequestVoteReply)
 	expect(s, ruleSaved, "the reply waits for the save", true, afterSave)
@@ -75,7 +66,7 @@ func TestOnlyAnUpToDateLogGetsTheVote(t *testing.T) {
 		t.Run(c.reason, func(t *testing.T) {
 			s := start(t, 3, withLog(c.mine...))
 			granted, _ := s.answer(2, 9, &paper.RequestVote{LastLogIndex: c.index, LastLogTerm: c.term})
-			expect(s, ruleUpTo, fmt.Sprintf("the vote for a candidate with %s is granted", c.reason), c.want, granted)
+			expect(s, ruleUpTo, fmt.Sprintf("granted (%s)", c.reason), c.want, granted)
 			if !c.want {
 				expect(s, ruleUpTo, "vote", 0, s.Status().VotedFor)
 			}
@@ -86,8 +77,24 @@ func TestOnlyAnUpToDateLogGetsTheVote(t *testing.T) {
 func TestGrantingAVoteResetsTheTimer(t *testing.T) {
 	s := start(t, 3)
 	s.tick(timeout - 1)
-	granted, _ := s.answer(3, 1, &paper.RequestVote{})
+	granted, _ := s.answer(3, 2, newer)
 	expect(s, ruleOneVote, "granted", true, granted)
 	s.tick(timeout - 1)
 	expect(s, ruleTimer, "role", paper.Follower, s.Status().Role)
+}
+
+func TestNoVoteWhileALeaderIsHeard(t *testing.T) {
+	s := start(t, 3, inTerm(2), withCheckQuorum)
+	s.receive(2, 2, &paper.AppendEntries{})
+	granted, _ := s.answer(3, 2, newer)
+	expect(s, ruleDisrupt, "granted", false, granted)
+	s.tick(shortest)
+	granted, _ = s.answer(3, 2, newer)
+	expect(s, ruleDisrupt, "granted", true, granted)
+}
+
+func TestAVoteNamesItsRule(t *testing.T) {
+	s := start(t, 3)
+	s.receive(3, 2, newer)
+	s.expectFired(paper.RuleRequestVote2)
 }

@@ -7,7 +7,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Task 3.1.2: what is written, and when it counts. Node 1 follows.
+// Task 3.1.2: appending entries and confirming writes. Node 1 follows.
 
 func TestEntriesAreWrittenOnce(t *testing.T) {
 	n := start(t, 1, 1, 1)

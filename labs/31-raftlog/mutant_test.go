@@ -1,13 +1,13 @@
 package raftlog
 
-import "testing"
+import (
+	"testing"
 
-// TestMutant is yours. It passes on the reference, and fails on two faults, one after the
-// other: a log that takes the write of a replaced entry for a proof of the one in its place,
-// and one that is cut by every append, conflict or not.
-//
-// What the other tests of this folder use is there for you: start, receiveAppend,
-// takeReady, finishWrite, writeReady, stored, expect. Fail by an assertion: a panic does not count.
+	pb "insideetcd/ch03-etcdraft/raftpb"
+)
+
+// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
+// README.md lists. The README also names the helpers that it can use.
 func TestMutant(t *testing.T) {
 	n := start(t, 1, 1)
 	n.receiveAppend(2, 2, 1, 1, 2)
@@ -21,4 +21,9 @@ func TestMutant(t *testing.T) {
 	n.receiveAppend(2, 1, 0, 0, 1)
 	n.writeReady()
 	expect(n, ruleLate, "on disk", show(entries(1, 1, 1)), show(n.stored()))
+
+	n = start(t, 1, 2, 2, 5, 5)
+	expect(n, ruleHint, "hint", 2, n.refuses(4, 2).RejectHint)
+	n.receive(pb.Message{Type: pb.MsgVote, From: 2, Term: 100, Index: 4, LogTerm: 5})
+	expect(n, ruleUpTo, "refused", false, n.answer(pb.MsgVoteResp).Reject)
 }

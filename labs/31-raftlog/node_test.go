@@ -140,22 +140,18 @@ func (n *node) answer(kind pb.MessageType) (found pb.Message) {
 			return m
 		}
 	}
-	expect(n, "answer: each request gets an answer (Raft Figure 2)", "messages of type "+kind.String(), 1, 0)
+	expect(n, ruleAnswer, "messages of type "+kind.String(), 1, 0)
 	return found
 }
 
 // expect ends the test with an explanation unless got is want.
 var expect = explain.Expect
 
-// The rules of this lab, with their sources.
-const (
-	ruleInvariants = "the numbered invariants above raftLog and unstable: L1 to L3, U1 to U5 (ch03-etcdraft/raft/raftlog.go, ch03-etcdraft/raft/unstable.go)"
-	ruleUpTo       = "up-to-date: the log whose last entry has the later term; in the same term, the longer one; equal logs are up-to-date (Raft §5.4.1)"
-	ruleLate       = "late append: what the log holds already is not touched; only an entry of another term at the same index deletes it and what follows (Raft Figure 2, AppendEntries 3)"
-	ruleConflict   = "conflict: an entry of another term at the same index deletes the one that is there and all that follow (Raft Figure 2, AppendEntries 3)"
-	ruleOnce       = "handed out once: an entry goes to the disk once, and again only if it was replaced (book §3.1.3)"
-	ruleUnchanged  = "U4: what was lent out in a Ready is never overwritten (ch03-etcdraft/raft/unstable.go)"
-	ruleWritten    = "regression R8: a write counts only for the entry that was written; stableTo compares the term (etcd #1690)"
-	ruleHint       = "hint: a refusal names the last entry that may agree, the newest whose term is not above the one asked about, and its term (Raft §5.3; book §3.1.4)"
-	ruleRefuse     = "refusal: it names the index that was asked about, goes to the asker, and changes nothing (Raft Figure 2, AppendEntries 2)"
-)
+// refuses asks about the entry prev of prevTerm, and returns the refusal.
+func (n *node) refuses(prev, prevTerm uint64) pb.Message {
+	n.T.Helper()
+	n.receiveAppend(3, 99, prev, prevTerm)
+	m := n.answer(pb.MsgAppResp)
+	expect(n, ruleRefuse, "refused", true, m.Reject)
+	return m
+}

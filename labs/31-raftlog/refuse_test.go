@@ -8,16 +8,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Task 3.1.3: where two logs may agree. A leader asks node 1 about an entry that it lacks.
-
-// refuses asks about the entry prev of prevTerm, and returns the refusal.
-func (n *node) refuses(prev, prevTerm uint64) pb.Message {
-	n.T.Helper()
-	n.receiveAppend(3, 99, prev, prevTerm)
-	m := n.answer(pb.MsgAppResp)
-	expect(n, ruleRefuse, "refused", true, m.Reject)
-	return m
-}
+// Task 3.1.3: refusing an append. A leader asks node 1 about an entry that it lacks.
 
 // mayAgree is the last entry, up to index, whose term is not above term: by looking at all.
 func mayAgree(terms []uint64, index, term uint64) (hint, hintTerm uint64) {

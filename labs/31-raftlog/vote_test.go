@@ -7,7 +7,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Task 3.1.1: whose log is newer. Node 1 is asked for its vote.
+// Task 3.1.1: comparing logs. Node 1 is asked for its vote.
 
 // asked are the logs that a candidate may come with.
 var asked = []struct {

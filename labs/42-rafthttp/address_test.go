@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Task 4.2.1: the next address. Member b listens at one of the addresses that a was given; a
+// Task 4.2.1: choosing a peer URL. Member b listens at one of the addresses that a was given; a
 // dials it for two streams, and both may fail at the same time.
 
 const (

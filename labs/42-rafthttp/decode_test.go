@@ -10,7 +10,7 @@ import (
 	"insideetcd/labs/members"
 )
 
-// Task 4.2.4: and back. The peer writes bytes on the msgapp stream, and raft gets messages.
+// Task 4.2.4: decoding msgappv2. The peer writes bytes on the msgapp stream, and raft gets messages.
 
 // reads lets a read bytes and compares what its raft gets.
 func reads(t *testing.T, rule string, bytes [][]byte, want []pb.Message) {

@@ -5,7 +5,6 @@ import (
 	"io"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	pb "insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/labs/members"
@@ -13,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Task 4.2.3: the short form. The peer reads what a writes on the msgapp stream.
+// Task 4.2.3: encoding msgappv2. The peer reads what a writes on the msgapp stream.
 
 // writes sends messages one by one and compares the bytes.
 func writes(t *testing.T, rule string, messages []pb.Message, want [][]byte) {
@@ -26,25 +25,10 @@ func writes(t *testing.T, rule string, messages []pb.Message, want [][]byte) {
 		for i, m := range messages {
 			a.Tr.Send([]pb.Message{m})
 			a.Tell("a sends entries %d to %d of term %d, behind entry %d of term %d", m.Index+1, m.Index+uint64(len(m.Entries)), m.Term, m.Index, m.LogTerm)
-			expect(a, rule, "bytes on the stream", hex.EncodeToString(want[i]), hex.EncodeToString(read(t, stream, len(want[i]))))
+			expect(a, rule, "first byte (01: short, 02: whole)", hex.EncodeToString(want[i][:1]), hex.EncodeToString(read(t, stream, 1)))
+			expect(a, rule, "the other bytes", hex.EncodeToString(want[i][1:]), hex.EncodeToString(read(t, stream, len(want[i])-1)))
 		}
 	})
-}
-
-// read takes n bytes, or what comes within a second, before the first heartbeat.
-func read(t *testing.T, r io.Reader, n int) []byte {
-	got := make([]byte, n)
-	done := make(chan int, 1)
-	go func() {
-		k, _ := io.ReadFull(r, got)
-		done <- k
-	}()
-	select {
-	case k := <-done:
-		return got[:k]
-	case <-time.After(time.Second):
-		return []byte("nothing more came")
-	}
 }
 
 func TestConsecutiveAppendsAreShort(t *testing.T) {

@@ -9,12 +9,8 @@ import (
 	"insideetcd/labs/members"
 )
 
-// TestMutant is yours. It passes on the reference, and fails on two faults, one after the
-// other: an encoder that takes any append behind the last one for one that continues it, whatever the
-// term of the entry before it, and a transport that does not report a dropped snapshot.
-//
-// What the other tests of this folder use is there for you: startPair, stopPair, appends, read,
-// expect, and members.Entries, Whole and Short. Fail by an assertion: a panic does not count.
+// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
+// README.md lists. The README also names the helpers that it can use.
 func TestMutant(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := startPair(t)
@@ -25,11 +21,18 @@ func TestMutant(t *testing.T) {
 			a.Tr.Send([]pb.Message{m})
 			expect(a, ruleBytes, "bytes", hex.EncodeToString(members.Whole(m)), hex.EncodeToString(read(t, stream, len(members.Whole(m)))))
 		}
+		for last := uint64(11); last <= 12; last++ {
+			m := appends(me, other, 3, last, 3, 9, members.Entries(last+1, 3, 1)...)
+			a.Tr.Send([]pb.Message{m})
+			want := members.Short(m.Commit, m.Entries...)
+			expect(a, ruleShort, "bytes", want, read(t, stream, len(want)))
+		}
 		for range pipelineHolds + 1 {
 			a.Tr.Send([]pb.Message{{Type: pb.MsgSnap, From: uint64(me), To: uint64(other), Term: 1}})
 			synctest.Wait()
 		}
-		_, snapshots := a.Reports()
+		unreachable, snapshots := a.Reports()
+		expect(a, ruleReported, "unreachable", 1, unreachable)
 		expect(a, ruleSnap, "snapshots told", 1, len(snapshots))
 		close(b.hold)
 		synctest.Wait()

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"insideetcd/ch01-intro/ids"
 	pb "insideetcd/ch03-etcdraft/raftpb"
@@ -123,14 +124,20 @@ func appends(from, to ids.ID, term, prev, prevTerm, commit uint64, ents ...pb.En
 // expect ends the test with an explanation unless got is want.
 var expect = explain.Expect
 
-// The rules of this lab, with their sources.
-const (
-	ruleNext     = "next address: a failure of the address in use goes on to the one behind it, around the end (book §4.2.2, urlPicker)"
-	ruleStale    = "stale failure: who failed with an address that was given up meanwhile changes nothing (book §4.2.2, urlPicker)"
-	ruleReported = "told: raft hears of each message that was not delivered, with the ID of who did not get it (book §4.2.2; Raft interface)"
-	ruleSnap     = "snapshot told: of a MsgSnap raft hears the outcome, too, or it would send that member nothing more (book §4.2.6)"
-	ruleShort    = "short form: an append that continues the last one, in the same term and right behind the last one, is sent without header (book §4.2.4, msgAppV2Encoder)"
-	ruleBytes    = "etcd's bytes: each message on the msgapp stream is as etcd 3.4 writes it (ch04-rafthttp/rafthttp/msgappv2_codec.go)"
-	ruleRebuilt  = "rebuilt: the short form stands for the append that goes on where the last one ended (book §4.2.5, msgAppV2Decoder)"
-	ruleLength   = "a length that lies: memory is taken for bytes that came, and the stream ends at what cannot be (ch04-rafthttp/rafthttp/frame.go)"
-)
+// read takes n bytes, or none if they do not come within a second, before the first heartbeat.
+func read(t *testing.T, r io.Reader, n int) []byte {
+	got := make([]byte, n)
+	done := make(chan int, 1)
+	go func() {
+		k, _ := io.ReadFull(r, got)
+		done <- k
+	}()
+	select {
+	case k := <-done:
+		return got[:k]
+	case <-time.After(time.Second):
+		return nil
+	}
+}
+
+const pipelineHolds = 4 + 64 // under way, and waiting

@@ -9,10 +9,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Task 4.2.2: what raft is told. The peer takes nothing, so queues fill; what does not fit is
+// Task 4.2.2: reporting lost messages. The peer takes nothing, so queues fill; what does not fit is
 // dropped.
-
-const pipelineHolds = 4 + 64 // under way, and waiting
 
 func TestADroppedMessageIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -17,8 +17,6 @@ import (
 
 // The checkpoint: two members, drawn appends, and connections that break.
 
-const ruleTraffic = "traffic: what arrives was sent, as it was sent, in that order, and never twice; what was lost is told (ch04-rafthttp/rafthttp/doc.go)"
-
 // TestTraffic plays a seed's own traffic.
 func TestTraffic(t *testing.T) {
 	seeds.Each(30, 6, func(seed uint64, _ int) {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -15,37 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Task 4.3.3: what a member takes by POST /raft. The tests ask its handler.
-
-// post makes the request and returns the answer. change may alter it before.
-func (m *member) post(from ids.ID, body io.Reader, change func(*http.Request)) *httptest.ResponseRecorder {
-	m.T.Helper()
-	r := members.SetHeader(httptest.NewRequest(http.MethodPost, "/raft", body), from, local)
-	if change != nil {
-		change(r)
-	}
-	answer := httptest.NewRecorder()
-	m.Tr.Handler().ServeHTTP(answer, r)
-	return answer
-}
-
-func body(m pb.Message) io.Reader {
-	text, err := m.Marshal()
-	if err != nil {
-		panic(err) // cannot be
-	}
-	return strings.NewReader(string(text))
-}
-
-// vote is a message that may come from anybody.
-func vote(from, to ids.ID, commit uint64) pb.Message {
-	return pb.Message{Type: pb.MsgVote, From: uint64(from), To: uint64(to), Term: 3, Commit: commit}
-}
-
-func (m *member) expectStatus(rule string, code int, answer *httptest.ResponseRecorder) {
-	m.T.Helper()
-	expect(m.story, rule, "status", code, answer.Code)
-}
+// Task 4.3.3: accepting or refusing a message. The tests ask its handler.
 
 func TestAMessageReachesRaft(t *testing.T) {
 	play(t, func(s *story) {
@@ -108,6 +77,7 @@ func TestWhatCannotBeReadIsRefused(t *testing.T) {
 	}{
 		{"no protobuf", strings.NewReader("\xff\xff"), nil, 400, "error unmarshalling raft message"},
 		{"a body that breaks off", broken{body(vote(remote, local, 1))}, nil, 400, "error reading raft message"},
+		{"a local message", body(pb.Message{Type: pb.MsgHup, From: uint64(remote), To: uint64(local)}), nil, 400, "wrong raft message type"},
 		{"another cluster", body(vote(remote, local, 1)), header("X-Etcd-Cluster-ID", "c2"), 412, "cluster ID mismatch"},
 		{"a version too old", body(vote(remote, local, 1)), header("X-Server-Version", "2.3.8"), 412, "incompatible version"},
 		{"another method", strings.NewReader(""), func(r *http.Request) { r.Method = http.MethodGet }, 405, "Method Not Allowed"},

@@ -16,6 +16,10 @@ func (t *Transport) allowMessage(w http.ResponseWriter, r *http.Request, m *pb.M
 	if err == nil {
 		return true
 	}
+	if errors.Is(err, errWrongType) {
+		t.refuse(w, r, 400, errWrongType, err)
+		return false
+	}
 	if !errors.Is(err, errRemovedSender) {
 		t.refuse(w, r, 412, errToMismatch, err)
 		return false

@@ -10,32 +10,11 @@ import (
 	"insideetcd/labs/members"
 )
 
-// Task 4.3.1: which way a message goes. The test is the far member: it opens streams when it
+// Task 4.3.1: choosing a channel. The test is the far member: it opens streams when it
 // likes, and reads what comes.
-
-// sender begins a member whose peer is played by the test, and the peer's end.
-func (s *story) sender() (*member, *peerServer) {
-	s.T.Helper()
-	e := s.listen(remote)
-	m := s.start(local)
-	m.Tr.AddPeer(remote, []string{members.URL(remote)})
-	return m, e
-}
-
-func (m *member) send(list ...pb.Message) {
-	for _, msg := range list {
-		m.Tell("send %s", show(msg))
-		m.Tr.Send([]pb.Message{msg})
-	}
-}
 
 // others are types of messages that are no appends and no snapshots.
 var others = []pb.MessageType{pb.MsgHeartbeat, pb.MsgHeartbeatResp, pb.MsgVote, pb.MsgVoteResp, pb.MsgAppResp, pb.MsgProp, pb.MsgReadIndex, pb.MsgTransferLeader, pb.MsgPreVote}
-
-func (m *member) expectChannel(typ pb.MessageType, channel string) {
-	m.T.Helper()
-	expect(m.story, ruleChannel, fmt.Sprintf("channel of %s", typ), channel, m.Tr.Channel(remote, typ))
-}
 
 func (m *member) expectChannels(appends, rest string) {
 	m.T.Helper()

@@ -1,10 +1,17 @@
 package handlers
 
 import (
+	"bytes"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
 	"testing"
 	"testing/synctest"
 
 	"insideetcd/ch01-intro/ids"
+	pb "insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch04-rafthttp/memnet"
 	"insideetcd/labs/explain"
 	"insideetcd/labs/members"
@@ -44,14 +51,68 @@ func (s *story) start(id ids.ID) *member {
 // expect ends the test with an explanation unless got is want.
 var expect = explain.Expect
 
-// The rules of this lab, with their sources.
-const (
-	ruleChannel   = "channel: appends take the msgapp stream, else the message stream, else the pipeline; a snapshot the pipeline alone; all others the message stream, else the pipeline (book §4.2; ch04-rafthttp/rafthttp/doc.go)"
-	ruleRebuilt   = "rebuilt: what raft gets is what was sent: From and To of the stream, term, LogTerm and Index of the position (ch04-rafthttp/rafthttp/msgappv2_codec.go)"
-	ruleHalf      = "half: a message of which the end is missing is not given to raft (ch04-rafthttp/rafthttp/frame.go)"
-	ruleLength    = "length: no more than 512 MiB is taken, and memory only as bytes arrive (ch04-rafthttp/rafthttp/frame.go)"
-	ruleAdmitted  = "admitted: raft gets a message for this member and from no removed one, and the answer is 204 (book §4.3; ch04-rafthttp/rafthttp/handler_pipeline.go)"
-	ruleRefused   = "refused: 403 for a removed sender, 412 for another recipient, another cluster or an incompatible version, 400 for what cannot be read, 405 for another method; raft sees none of it (book §4.3; ch04-rafthttp/rafthttp/admit.go)"
-	ruleUnknown   = "unknown sender: its address is remembered, because raft has to answer (book §4.3; ch04-rafthttp/rafthttp/remote.go)"
-	ruleDelivered = "delivered: what arrives was sent, none of it twice, and in its order on each stream; while the link is whole, all of it arrives (ch04-rafthttp/rafthttp/doc.go)"
-)
+// sender begins a member whose peer is played by the test, and the peer's end.
+func (s *story) sender() (*member, *peerServer) {
+	s.T.Helper()
+	e := s.listen(remote)
+	m := s.start(local)
+	m.Tr.AddPeer(remote, []string{members.URL(remote)})
+	return m, e
+}
+
+func (m *member) send(list ...pb.Message) {
+	for _, msg := range list {
+		m.Tell("send %s", show(msg))
+		m.Tr.Send([]pb.Message{msg})
+	}
+}
+
+func (m *member) expectChannel(typ pb.MessageType, channel string) {
+	m.T.Helper()
+	expect(m.story, ruleChannel, fmt.Sprintf("channel of %s", typ), channel, m.Tr.Channel(remote, typ))
+}
+
+// post makes the request and returns the answer. change may alter it before.
+func (m *member) post(from ids.ID, body io.Reader, change func(*http.Request)) *httptest.ResponseRecorder {
+	m.T.Helper()
+	r := members.SetHeader(httptest.NewRequest(http.MethodPost, "/raft", body), from, local)
+	if change != nil {
+		change(r)
+	}
+	answer := httptest.NewRecorder()
+	m.Tr.Handler().ServeHTTP(answer, r)
+	return answer
+}
+
+func body(m pb.Message) io.Reader {
+	text, err := m.Marshal()
+	if err != nil {
+		panic(err) // cannot be
+	}
+	return strings.NewReader(string(text))
+}
+
+// vote is a message that may come from anybody.
+func vote(from, to ids.ID, commit uint64) pb.Message {
+	return pb.Message{Type: pb.MsgVote, From: uint64(from), To: uint64(to), Term: 3, Commit: commit}
+}
+
+func (m *member) expectStatus(rule string, code int, answer *httptest.ResponseRecorder) {
+	m.T.Helper()
+	expect(m.story, rule, "status", code, answer.Code)
+}
+
+// reader begins a member whose peer says this on the msgapp stream, and then ends it.
+func (s *story) reader(forms ...[]byte) (*member, *peerServer) {
+	s.T.Helper()
+	e := s.listen(remote)
+	e.say = [][]byte{bytes.Join(forms, nil)}
+	m := s.start(local)
+	m.Tr.AddPeer(remote, []string{members.URL(remote)})
+	return m, e
+}
+
+func (m *member) expectReceived(rule string, want ...pb.Message) {
+	m.T.Helper()
+	expect(m.story, rule, "raft gets\n", showAll(want), showAll(m.Received()))
+}

@@ -10,23 +10,8 @@ import (
 	"insideetcd/labs/members"
 )
 
-// Task 4.3.2: what a member reads. It asks the test for a msgapp stream, and gets one that
+// Task 4.3.2: checking message lengths. It asks the test for a msgapp stream, and gets one that
 // was made by hand, byte by byte.
-
-// reader begins a member whose peer says this on the msgapp stream, and then ends it.
-func (s *story) reader(forms ...[]byte) (*member, *peerServer) {
-	s.T.Helper()
-	e := s.listen(remote)
-	e.say = [][]byte{bytes.Join(forms, nil)}
-	m := s.start(local)
-	m.Tr.AddPeer(remote, []string{members.URL(remote)})
-	return m, e
-}
-
-func (m *member) expectReceived(rule string, want ...pb.Message) {
-	m.T.Helper()
-	expect(m.story, rule, "raft gets\n", showAll(want), showAll(m.Received()))
-}
 
 // expectNewRequest expects that the stream was given up and asked for once more.
 func (m *member) expectNewRequest(rule string, e *peerServer) {

@@ -13,24 +13,11 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Task 5.1.2: which entries a log holds.
+// Task 5.1.2: replaying entries.
 
 // words splits a text into words and numbers.
 func words(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
-}
-
-// expectEntries reads the log from the snapshot at index on and expects these entries behind it, and
-// that Verify, which does not keep them, has nothing against them.
-func (b *testLog) expectEntries(rule string, from walpb.Snapshot, want []pb.Entry) {
-	b.T.Helper()
-	_, got, err := b.read(from)
-	expect(b, rule, "error", nil, err)
-	expect(b, rule, "entries", show(want), show(got))
-	for i := range got {
-		expect(b, rule, "data of entry "+show(got[i:i+1]), string(want[i].Data), string(got[i].Data))
-	}
-	expect(b, rule, "Verify", nil, b.cfg.Verify(dir, from))
 }
 
 func TestEntriesComeBackInOrder(t *testing.T) {

@@ -1,7 +1,9 @@
 package tornlog
 
 import (
+	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -172,19 +174,76 @@ func (b *testLog) put(content []byte, format string, args ...any) *testLog {
 // expect ends the test with an explanation unless got is want.
 var expect = explain.Expect
 
-// The rules of this lab, with their sources.
-const (
-	rulePromise = "promise: an entry is committed or applied only after it is synced, so a log that ends before such an index has lost something (regression J5; ch05-wal-snap/wal/errors.go)"
-	ruleReach   = "reach: a log that reaches as far as what was promised, or further, is complete (ch05-wal-snap/wal/errors.go)"
-	ruleOrder   = "in order: entries come back as they were saved, with their data (book §5.1.3)"
-	ruleReplace = "takes the place: an entry that comes again replaces the one at its index and all that stood behind it (Raft §5.3)"
-	ruleBehind  = "behind the snapshot: the first entry returned is the one after it, for those before are in the snapshot (book §5.1.3)"
-	ruleGap     = "gap: an entry that does not follow is refused with ErrSliceOutOfRange, for the one between was acknowledged (book §5.1.3)"
-	ruleCutOff  = "T1: a record is torn if the end of the file cuts it off, or zeros that run on to the end of the file (ch05-wal-snap/wal/tear.go)"
-	ruleSector  = "T1: a record is torn if a whole sector in it is zero, for sectors reach the disk in any order (ch05-wal-snap/wal/tear.go)"
-	ruleAltered = "not T1: a record of which nothing is missing is not torn, and nothing is cut off (ch05-wal-snap/wal/tear.go)"
-	ruleFollows = "T2: a record that something follows is not torn, for what follows was written after it was synced (ch05-wal-snap/wal/tear.go)"
-	ruleLength  = "T3: length field and inner length were written by the same hand; if both are there and do not agree, this is no tear (ch05-wal-snap/wal/tear.go)"
-	ruleKept    = "kept: after a power cut everything that a Save had promised is there, and nothing that was never saved (book §5.1.4)"
-	ruleRefused = "refused: damage that no crash leaves is told, never cut off (ch05-wal-snap/wal/tear.go)"
-)
+// expectEntries reads the log from the snapshot at index on and expects these entries behind it, and
+// that Verify, which does not keep them, has nothing against them.
+func (b *testLog) expectEntries(rule string, from walpb.Snapshot, want []pb.Entry) {
+	b.T.Helper()
+	_, got, err := b.read(from)
+	expect(b, rule, "error", nil, err)
+	expect(b, rule, "entries", show(want), show(got))
+	for i := range got {
+		expect(b, rule, "data of entry "+show(got[i:i+1]), string(want[i].Data), string(got[i].Data))
+	}
+	expect(b, rule, "Verify", nil, b.cfg.Verify(dir, from))
+}
+
+// expectRepair expects that Repair cuts the log off at a byte, and that then it reads on to there.
+func (b *testLog) expectRepair(rule string, at int64) {
+	b.T.Helper()
+	report, err := b.cfg.Repair(dir)
+	expect(b, rule, "error of Repair", nil, err)
+	expect(b, rule, "cut off", true, report.Repaired)
+	expect(b, rule, "cut off at byte", at, report.Offset)
+	all := b.records()
+	last := all[len(all)-1]
+	expect(b, rule, "the log then ends at byte", at, last.Offset+last.Bytes)
+}
+
+// expectRefusal expects that Repair tells where the damage is, and changes nothing.
+func (b *testLog) expectRefusal(rule string, at int64, content []byte) {
+	b.T.Helper()
+	report, err := b.cfg.Repair(dir)
+	var damage *wal.DamageError
+	explain.That(b.T, errors.As(err, &damage), explain.Case{Given: b.Given(), Expected: "Repair refuses with a *DamageError", Got: report.String(), Rule: rule})
+	expect(b, rule, "torn", false, damage.Torn)
+	expect(b, rule, "damaged at byte", at, damage.Offset)
+	expect(b, rule, "the file has changed", false, !bytes.Equal(content, b.content(len(content))))
+}
+
+func (b *testLog) content(n int) []byte {
+	f, err := b.disk.OpenFile(segment, 0, 0)
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	got := make([]byte, n)
+	n, _ = f.ReadAt(got, 0)
+	return got[:n]
+}
+
+// zeroed is content with zeros from one byte to another.
+func zeroed(content []byte, from, to int64) []byte {
+	content = bytes.Clone(content)
+	clear(content[from:to])
+	return content
+}
+
+// flipped is content with one bit changed.
+func flipped(content []byte, at int64, bit int) []byte {
+	content = bytes.Clone(content)
+	content[at] ^= 1 << bit
+	return content
+}
+
+// smallLog is a log of small records; the last of them is an entry.
+func smallLog(t testing.TB, last pb.Entry) (b *testLog, file []byte, records []record) {
+	b = begin(t, 1<<16)
+	b.save(0, entries(1, 1, 1)...)
+	b.save(2, entries(3, 1)...)
+	b.Tell("Save %s, of %d bytes", show([]pb.Entry{last}), last.Size())
+	if err := b.w.Save(pb.HardState{}, []pb.Entry{last}); err != nil {
+		t.Fatal(err)
+	}
+	b.close()
+	return b, b.file(), b.records()
+}

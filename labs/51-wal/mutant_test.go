@@ -3,15 +3,12 @@ package tornlog
 import (
 	"testing"
 
+	"insideetcd/ch05-wal-snap/wal"
 	"insideetcd/ch05-wal-snap/walpb"
 )
 
-// TestMutant is yours. It passes on the reference, and fails on two faults, one after the
-// other: a reader that leaves entries behind the one that was replaced, and a repair that
-// cuts off a damaged record although others stand behind it.
-//
-// What the other tests of this folder use is there for you: begin, save, close,
-// expectEntries, file, records, put, zeroed, expectRepair, expectRefusal. Fail by an assertion: a panic does not count.
+// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
+// README.md lists. The README also names the helpers that it can use.
 func TestMutant(t *testing.T) {
 	b := begin(t, 1<<16)
 	b.save(0, entries(1, 1, 1, 1)...)
@@ -25,4 +22,7 @@ func TestMutant(t *testing.T) {
 	at := (old.Offset + 8 + 511) / 512 * 512
 	content := zeroed(file, at, at+512)
 	b.put(content, "a sector of entry 1/1 is zero").expectRefusal(ruleFollows, old.Offset, content)
+	b.put(content[:old.end(file)], "a sector of entry 1/1 is zero, and nothing follows it").expectRepair(ruleSector, old.Offset)
+
+	expect(b, rulePromise, "entry 8 is missed", true, wal.CheckComplete(7, 7, 8) != nil)
 }

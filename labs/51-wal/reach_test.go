@@ -9,7 +9,7 @@ import (
 	"insideetcd/labs/explain"
 )
 
-// Task 5.1.1: what a log must reach. The tests ask CheckComplete alone.
+// Task 5.1.1: detecting lost entries. The tests ask CheckComplete alone.
 
 func asked(last, commit, applied uint64) string {
 	return fmt.Sprintf("the log ends at index %d, HardState.Commit is %d, the backend's consistent index %d", last, commit, applied)

@@ -1,77 +1,8 @@
 package tornlog
 
-import (
-	"bytes"
-	"errors"
-	"testing"
+import "testing"
 
-	pb "insideetcd/ch03-etcdraft/raftpb"
-	"insideetcd/ch05-wal-snap/wal"
-	"insideetcd/labs/explain"
-)
-
-// Task 5.1.3: torn or lost. Logs are damaged, and Repair is asked to mend them.
-
-// expectRepair expects that Repair cuts the log off at a byte, and that then it reads on to there.
-func (b *testLog) expectRepair(rule string, at int64) {
-	b.T.Helper()
-	report, err := b.cfg.Repair(dir)
-	expect(b, rule, "error of Repair", nil, err)
-	expect(b, rule, "cut off", true, report.Repaired)
-	expect(b, rule, "cut off at byte", at, report.Offset)
-	all := b.records()
-	last := all[len(all)-1]
-	expect(b, rule, "the log then ends at byte", at, last.Offset+last.Bytes)
-}
-
-// expectRefusal expects that Repair tells where the damage is, and changes nothing.
-func (b *testLog) expectRefusal(rule string, at int64, content []byte) {
-	b.T.Helper()
-	report, err := b.cfg.Repair(dir)
-	var damage *wal.DamageError
-	explain.That(b.T, errors.As(err, &damage), explain.Case{Given: b.Given(), Expected: "Repair refuses with a *DamageError", Got: report.String(), Rule: rule})
-	expect(b, rule, "torn", false, damage.Torn)
-	expect(b, rule, "damaged at byte", at, damage.Offset)
-	expect(b, rule, "the file has changed", false, !bytes.Equal(content, b.content(len(content))))
-}
-
-func (b *testLog) content(n int) []byte {
-	f, err := b.disk.OpenFile(segment, 0, 0)
-	if err != nil {
-		return nil
-	}
-	defer f.Close()
-	got := make([]byte, n)
-	n, _ = f.ReadAt(got, 0)
-	return got[:n]
-}
-
-// zeroed is content with zeros from one byte to another.
-func zeroed(content []byte, from, to int64) []byte {
-	content = bytes.Clone(content)
-	clear(content[from:to])
-	return content
-}
-
-// flipped is content with one bit changed.
-func flipped(content []byte, at int64, bit int) []byte {
-	content = bytes.Clone(content)
-	content[at] ^= 1 << bit
-	return content
-}
-
-// smallLog is a log of small records; the last of them is an entry.
-func smallLog(t testing.TB, last pb.Entry) (b *testLog, file []byte, records []record) {
-	b = begin(t, 1<<16)
-	b.save(0, entries(1, 1, 1)...)
-	b.save(2, entries(3, 1)...)
-	b.Tell("Save %s, of %d bytes", show([]pb.Entry{last}), last.Size())
-	if err := b.w.Save(pb.HardState{}, []pb.Entry{last}); err != nil {
-		t.Fatal(err)
-	}
-	b.close()
-	return b, b.file(), b.records()
-}
+// Task 5.1.3: recognizing a torn record. Logs are damaged, and Repair is asked to mend them.
 
 func TestARecordThatIsCutOffIsTorn(t *testing.T) {
 	b, file, records := smallLog(t, entries(4, 1)[0])

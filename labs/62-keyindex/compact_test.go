@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Task 6.2.3: what a revision finds, and what a compaction may take away.
+// Task 6.2.3: reads and compaction.
 
 // example is the history in the comment of keyIndex: k is put by 2 and 4, deleted by 5, put by
 // 8, deleted and put again within 9, deleted by 11. Revisions between belong to another key.
@@ -49,11 +49,12 @@ func TestCompactionKeepsWhatAReadFinds(t *testing.T) {
 }
 
 func TestTheDeletionAtTheCompactRevisionStays(t *testing.T) {
-	for at, want := range map[int64]string{5: "5.0† 8.0 9.0† 9.1 11.0†", 11: "11.0†"} {
-		s := example(t)
-		s.compact(at)
-		expect(s, ruleEvent, "k on disk", want, s.disk("k"))
-	}
+	s := example(t)
+	s.compact(5)
+	expect(s, ruleEvent, "k on disk", "5.0† 8.0 9.0† 9.1 11.0†", s.disk("k"))
+	s = example(t)
+	s.compact(11)
+	expect(s, ruleEvent, "k on disk", "11.0†", s.disk("k"))
 }
 
 func TestADeletionAndAPutInOneTransaction(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Task 6.2.1: where one life of a key ends and the next begins.
+// Task 6.2.1: generations of a key.
 
 func expectGenerations(t *testing.T, want string, history ...txn) {
 	t.Helper()

@@ -2,18 +2,17 @@ package keyindex
 
 import "testing"
 
-// TestMutant is yours. It passes on the reference, and fails on two faults, one after the
-// other: a compaction that takes the deletion at its own revision away, and a put after a
-// deletion that goes on counting versions.
-//
-// What the other tests of this folder use is there for you: stored, do, compact, finds, disk,
-// newestRecord, expect. Fail by an assertion: a panic does not count.
+// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
+// README.md lists. The README also names the helpers that it can use.
 func TestMutant(t *testing.T) {
 	s := stored(t, txn{"+k"}, txn{"-k"}, txn{"+x"})
 	s.compact(3)
 	expect(s, ruleEvent, "k on disk", "3.0†", s.disk("k"))
+	s.compact(4)
+	expect(s, ruleKeep, "k on disk", "", s.disk("k"))
 
 	s = stored(t, txn{"+k"}, txn{"+k"}, txn{"-k"})
 	s.do("+k")
 	expect(s, ruleVersion, "the record", "5.0: create revision 5, version 1", s.newestRecord("k"))
+	expect(s, ruleRead, "a read of k at 3", "3.0", s.finds("k", 3))
 }

@@ -2,7 +2,7 @@ package keyindex
 
 import "testing"
 
-// Task 6.2.2: which life a put belongs to.
+// Task 6.2.2: version and create revision.
 
 func TestAPutContinuesTheOpenGeneration(t *testing.T) {
 	s := stored(t, txn{"+k"}, txn{"+k"})

@@ -17,17 +17,6 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// The rules, as failures cite them.
-const (
-	ruleGenerations = "a tombstone ends a generation: the next put begins another (book §6.2.1, keyIndex)"
-	ruleVersion     = "version and create revision: a put belongs to the open generation, or begins one with version 1 (book §6.2.1, generation)"
-	ruleAbort       = "an aborted put was never there: the open generation is as before (book §6.2.1, storeTxnWrite)"
-	ruleRead        = "a read at r finds the newest change that is not above r, if it is a put (book §6.2.1, keyIndex)"
-	ruleKeep        = "compaction at C keeps everything from C on, and what a read at C finds (book §6.2.1, compaction)"
-	ruleEvent       = "compaction at C keeps everything from C on: a deletion at C is an event of C (regression S7; book §6.2.1, compaction)"
-	ruleSame        = "one transaction may delete and put the same key: single changes count, not transactions (regression S9; book §6.2.1, compaction)"
-)
-
 // txn is one transaction: "+k" puts k, "-k" deletes it.
 type txn []string
 

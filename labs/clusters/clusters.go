@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"insideetcd/ch01-intro/lang"
 	"insideetcd/ch02-raft/sim"
 	"insideetcd/ch02-raft/trace"
 	"insideetcd/labs/explain"
@@ -18,6 +19,11 @@ import (
 
 // lastEvents is how many events of a failed run are printed.
 const lastEvents = 60
+
+var rule = explain.Rule(lang.Text{
+	EN: "%v: ch02-raft/sim/invariant.go says what it demands (Raft Figure 3; book §%s)",
+	ZH: "%v：這個不變量的定義在ch02-raft/sim/invariant.go（Raft論文圖3；書中§%s）",
+})
 
 // Plain returns the case without leadership transfers and snapshots, which are no part of these labs.
 func Plain(c sim.Case) sim.Case {
@@ -57,6 +63,6 @@ func Play(t *testing.T, engine sim.Engine, c sim.Case, tried int, section string
 		Given:    fmt.Sprintf("%d servers, %s", c.Nodes, seeds.Replay(c.Seed)),
 		Expected: "every invariant of the simulator holds, and when all faults end a leader is elected",
 		Got:      failure.Error(),
-		Rule:     fmt.Sprintf("%v (Raft Figure 3; book §%s)", failure.Invariant, section),
+		Rule:     fmt.Sprintf(rule, failure.Invariant, section),
 	})
 }

@@ -108,6 +108,28 @@ func Functions(src []byte) ([]string, error) {
 	return names, nil
 }
 
+// Body is the body of a function, with its braces.
+type Body struct {
+	Function string
+	Line     int // of the opening brace
+	Text     []byte
+}
+
+// Bodies returns the bodies of all functions of a Go file.
+func Bodies(src []byte) (bodies []Body, err error) {
+	f, err := parse(src)
+	if err != nil {
+		return nil, err
+	}
+	for _, d := range f.ast.Decls {
+		if fn, ok := d.(*ast.FuncDecl); ok && fn.Body != nil {
+			begin := f.set.Position(fn.Body.Pos())
+			bodies = append(bodies, Body{nameOf(d), begin.Line, src[begin.Offset:f.offset(fn.Body.End())]})
+		}
+	}
+	return bodies, nil
+}
+
 // BodyLines returns how many lines the body of a function has, without its braces.
 func BodyLines(src []byte, function string) (int, error) {
 	f, err := parse(src)

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"insideetcd/ch01-intro/lang"
 )
 
 // Case is one failure. Rule begins with the name of the rule and a colon, and ends with its source:
@@ -15,6 +17,10 @@ import (
 type Case struct {
 	Given, Expected, Got, Rule string
 }
+
+// Rule returns a rule in the language of the environment. The other parts of a failure are events and
+// values, which are the same in both languages.
+func Rule(text lang.Text) string { return text.In(lang.Preferred()) }
 
 // names are the labels of the parts, in the order in which they are printed.
 var names = []string{"given", "expected", "got", "rule"}

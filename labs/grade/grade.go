@@ -1,31 +1,33 @@
 // Package grade turns a submission into a report.
 //
-// A submission is a workspace, or any folder with the learner's files at their places. Only these files are
+// A submission is a workspace, or a folder or zip file with the learner's files at their places. Only these files are
 // used: those with functions of the lab, the learner's own test, and the answers. Everything else, also the
 // tests, comes from the clone. The learner's code runs in its own process (package runner), and its imports
 // are limited.
 //
 // The solutions are public. So a part of the points depends on something that is not in the repository:
-// seeds that are computed from the teacher's key and the student's ID.
+// a variant, seeds and mutants that are computed from the teacher's key and the student's ID (package course).
 package grade
 
 import (
+	"cmp"
 	"context"
-	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"path"
+	"io/fs"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"insideetcd/ch01-intro/lang"
-	"insideetcd/labs/bugs"
+	"insideetcd/labs/course"
 	"insideetcd/labs/cutter"
 	"insideetcd/labs/explain"
 	"insideetcd/labs/lab"
+	"insideetcd/labs/module"
 	"insideetcd/labs/overlay"
 	"insideetcd/labs/report"
 	"insideetcd/labs/runner"
@@ -47,9 +49,36 @@ func (g Grader) say(text lang.Text, args ...any) string { return fmt.Sprintf(tex
 
 // Submission is what is graded.
 type Submission struct {
-	Dir     string
+	Files   fs.FS
 	Student string
-	Key     []byte // of the teacher; without it the hidden seeds are not graded
+	Values  lab.Values // of the variant; without them its tests expect the rule of the reference
+	Key     course.Key // without it the hidden seeds are not graded, and all mutants are
+}
+
+// Submission returns what is to be graded of a student's files. With a key the variant is the one that the
+// key assigns, whatever the files say.
+func (g Grader) Submission(files fs.FS, student string, key course.Key) Submission {
+	state, _ := lab.ReadState(files) // a submission needs none
+	s := Submission{Files: files, Student: cmp.Or(student, state.Student), Values: state.Values, Key: key}
+	if key != nil {
+		s.Values = key.Values(g.Lab, s.Student)
+	}
+	return s
+}
+
+// differences returns notes if the student has worked with another variant or commit than is graded.
+func (g Grader) differences(s Submission) (notes []string) {
+	state, err := lab.ReadState(s.Files)
+	if err != nil {
+		return nil
+	}
+	if !maps.Equal(state.Values, s.Values) {
+		notes = append(notes, g.say(texts.OtherValues, s.Values, state.Values))
+	}
+	if commit := module.Commit(g.Root); commit != "" && state.Commit != "" && commit != state.Commit {
+		notes = append(notes, g.say(texts.OtherCommit, commit, state.Commit))
+	}
+	return notes
 }
 
 // statusRefused is the status of code that is not run.
@@ -59,13 +88,10 @@ const statusRefused = "refused"
 // machine or the clone.
 func (g Grader) Grade(ctx context.Context, s Submission) (report.Report, error) {
 	start := time.Now()
-	r := report.Report{Lab: g.Lab.ID, Title: g.Lab.Name().In(g.In), Student: s.Student}
-	learners, refusal := g.addFiles(s.Dir)
-	steps := []func(context.Context, *overlay.Overlay, string, Submission, *report.Report) error{
-		g.code, g.mutants, g.questions,
-	}
+	r := report.Report{Lab: g.Lab.ID, Title: g.Lab.Title.In(g.In), Student: s.Student, Notes: g.differences(s)}
+	steps := []func(context.Context, Submission, *report.Report) error{g.code, g.mutants, g.questions}
 	for _, step := range steps {
-		if err := step(ctx, learners, refusal, s, &r); err != nil {
+		if err := step(ctx, s, &r); err != nil {
 			return r, err
 		}
 	}
@@ -74,17 +100,17 @@ func (g Grader) Grade(ctx context.Context, s Submission) (report.Report, error) 
 }
 
 // addFiles puts the learner's files over those of the clone. A refusal says why they are not run.
-func (g Grader) addFiles(dir string) (o *overlay.Overlay, refusal string) {
+func (g Grader) addFiles(submitted fs.FS) (o *overlay.Overlay, refusal string) {
 	o = overlay.New(g.Root)
-	if err := g.Lab.AddFiles(o, dir); err != nil {
-		return o, err.Error()
+	if err := g.Lab.AddFiles(o, submitted); err != nil {
+		return o, texts.Of(err, g.In)
 	}
 	files, err := g.Lab.Files(g.Root)
 	if err != nil {
 		return o, err.Error()
 	}
 	for _, f := range files {
-		if refusal := g.forbidden(o, f.Path); refusal != "" {
+		if refusal := g.Forbidden(o, f.Path); refusal != "" {
 			return o, refusal
 		}
 	}
@@ -94,9 +120,9 @@ func (g Grader) addFiles(dir string) (o *overlay.Overlay, refusal string) {
 // harmless are packages that only compute.
 var harmless = []string{"bytes", "cmp", "errors", "fmt", "iter", "maps", "math", "math/bits", "slices", "sort", "strconv", "strings"}
 
-// forbidden returns a refusal if a learner's file imports a package that is neither harmless nor imported
+// Forbidden returns a refusal if a learner's file imports a package that is neither harmless nor imported
 // by the reference. An exercise about an algorithm needs neither the system nor package unsafe.
-func (g Grader) forbidden(o *overlay.Overlay, file string) string {
+func (g Grader) Forbidden(o *overlay.Overlay, file string) string {
 	if g.AllowAllImports {
 		return ""
 	}
@@ -116,50 +142,77 @@ func (g Grader) forbidden(o *overlay.Overlay, file string) string {
 	if err != nil {
 		return fmt.Sprintf("%s does not parse: %v", file, err)
 	}
+	allowed = slices.Compact(slices.Sorted(slices.Values(append(allowed, harmless...))))
 	for _, p := range paths {
-		if !slices.Contains(allowed, p) && !slices.Contains(harmless, p) {
-			return g.say(texts.Imports, file, p, strings.Join(harmless, ", "))
+		if !slices.Contains(allowed, p) {
+			return g.say(texts.Imports, file, p, strings.Join(allowed, ", "))
 		}
 	}
 	return ""
 }
 
-// code grades the learner's functions: the tests of the tasks, then the hidden seeds.
-func (g Grader) code(ctx context.Context, learners *overlay.Overlay, refusal string, s Submission, r *report.Report) error {
-	binary, refusal, err := g.build(ctx, learners, refusal)
+// code grades the learner's functions: the tests of the tasks and of the variant, then the hidden seeds.
+func (g Grader) code(ctx context.Context, s Submission, r *report.Report) error {
+	o, refusal := g.addFiles(s.Files)
+	if err := g.Lab.Assign(o, s.Values); err != nil {
+		return err
+	}
+	binary, refusal, err := g.build(ctx, o, refusal)
 	if err != nil {
 		return err
 	}
 	if binary != nil {
 		defer binary.Close()
 	}
-	run := func(item report.Item, max int, test string, flags ...string) error {
-		item.Max = max
-		if err := g.run(ctx, binary, refusal, &item, test, flags...); err != nil {
+	trials := g.visible()
+	if s.Key == nil {
+		r.Notes = append(r.Notes, g.say(texts.NoHidden, g.Lab.Hidden.Points))
+	} else {
+		trials = append(trials, g.hidden(s)...)
+	}
+	for _, t := range trials {
+		if binary == nil {
+			t.Status, t.Output = statusRefused, refusal
+		} else if err := g.run(ctx, binary, &t); err != nil {
 			return err
 		}
-		r.Items = append(r.Items, item)
-		return nil
-	}
-	for _, t := range g.Lab.Tasks {
-		for _, test := range t.Tests {
-			if err := run(report.Item{Number: t.ID, Name: test.Name, Tags: []string{"public"}}, test.Points, test.Name); err != nil {
-				return err
-			}
-		}
-	}
-	h := g.Lab.Hidden
-	if len(s.Key) == 0 || s.Student == "" {
-		r.Notes = append(r.Notes, g.say(texts.NoHidden, h.Points))
-		return nil
-	}
-	for i := range h.Seeds {
-		item := report.Item{Number: fmt.Sprintf("%s.h%d", g.Lab.ID, i+1), Name: g.say(texts.HiddenSeed, h.Test), Hidden: true, Tags: []string{"hidden"}}
-		if err := run(item, share(h.Points, h.Seeds, i), h.Test, fmt.Sprintf("-lab.seed=%d", HiddenSeed(s.Key, g.Lab.ID, s.Student, i))); err != nil {
-			return err
-		}
+		r.Items = append(r.Items, t.Item)
 	}
 	return nil
+}
+
+// A trial is an item of the report, and the tests that must all pass for its points.
+type trial struct {
+	report.Item
+	tests []lab.Test
+	flags []string
+}
+
+func (g Grader) visible() (trials []trial) {
+	add := func(t lab.Task, part string) {
+		for _, test := range t.Tests {
+			item := report.Item{Number: t.ID, Name: test.Name, Max: test.Points, Tags: []string{part}}
+			trials = append(trials, trial{Item: item, tests: []lab.Test{test}})
+		}
+	}
+	for _, t := range g.Lab.Tasks {
+		add(t, report.Public)
+	}
+	add(g.Lab.Variant.Task, report.Variant)
+	return trials
+}
+
+func (g Grader) hidden(s Submission) (trials []trial) {
+	h := g.Lab.Hidden
+	for i := range h.Seeds {
+		trials = append(trials, trial{
+			Item: report.Item{Number: fmt.Sprintf("%s.h%d", g.Lab.ID, i+1), Name: g.say(texts.HiddenSeed, h.Test),
+				Max: share(h.Points, h.Seeds, i), Hidden: true, Tags: []string{report.Hidden}},
+			tests: slices.Concat(g.Lab.Variant.Tests, g.Lab.Checkpoint().Tests),
+			flags: []string{fmt.Sprintf("-lab.seed=%d", s.Key.Seed(g.Lab.ID, s.Student, i))},
+		})
+	}
+	return trials
 }
 
 // build compiles the lab's tests. Errors of the compiler become a refusal.
@@ -167,29 +220,26 @@ func (g Grader) build(ctx context.Context, o *overlay.Overlay, refusal string) (
 	if refusal != "" {
 		return nil, refusal, nil
 	}
-	binary, err := runner.Build(ctx, o, g.Lab.Folder, runner.Options{Proof: true})
+	binary, err := runner.Build(ctx, o, g.Lab.Folder, runner.Options{Proof: true, In: g.In})
 	if refused := (*runner.BuildError)(nil); errors.As(err, &refused) {
 		return nil, refused.Error(), nil
 	}
 	return binary, "", err
 }
 
-// run grades one test.
-func (g Grader) run(ctx context.Context, binary *runner.Binary, refusal string, item *report.Item, test string, flags ...string) error {
-	if binary == nil {
-		item.Status, item.Output = statusRefused, refusal
-		return nil
+// run grades one trial.
+func (g Grader) run(ctx context.Context, binary *runner.Binary, t *trial) error {
+	for _, test := range t.tests {
+		result, err := binary.Run(ctx, test.Name, g.Limits, t.flags...)
+		if err != nil {
+			return err
+		}
+		if t.Status = string(result.Status); result.Status != runner.Passed {
+			t.Output = Reason(result, g.In)
+			return nil
+		}
 	}
-	result, err := binary.Run(ctx, test, g.Limits, flags...)
-	if err != nil {
-		return err
-	}
-	item.Status = string(result.Status)
-	if result.Status == runner.Passed {
-		item.Points = item.Max
-		return nil
-	}
-	item.Output = Reason(result, g.In)
+	t.Points = t.Max
 	return nil
 }
 
@@ -218,14 +268,6 @@ func Reason(result runner.Result, in lang.Language) string {
 	return strings.Join(lines[max(0, len(lines)-12):], "\n")
 }
 
-// HiddenSeed is the i-th seed of a student: the HMAC-SHA256 of lab, student and i with the teacher's key. It
-// is never 0, which means no seed.
-func HiddenSeed(key []byte, labID, student string, i int) uint64 {
-	mac := hmac.New(sha256.New, key)
-	fmt.Fprintf(mac, "insideetcd lab %s\x00%s\x00%d", labID, student, i)
-	return binary.BigEndian.Uint64(mac.Sum(nil))>>1 | 1
-}
-
 // OpenSeed is the seed of a student's question. Students can compute it.
 func OpenSeed(labID, student string) uint64 {
 	sum := sha256.Sum256(fmt.Appendf(nil, "insideetcd lab %s question\x00%s", labID, student))
@@ -234,79 +276,3 @@ func OpenSeed(labID, student string) uint64 {
 
 // share is the i-th of n parts of the points. Their sum is points.
 func share(points, n, i int) int { return points*(i+1)/n - points*i/n }
-
-// mutants grades the learner's own test. It must pass on the reference, and fail on each mutant by an
-// assertion, not by a crash or a timeout.
-func (g Grader) mutants(ctx context.Context, _ *overlay.Overlay, _ string, s Submission, r *report.Report) error {
-	m := g.Lab.Mutants
-	if m.File == "" {
-		return nil
-	}
-	o, refusal := overlay.New(g.Root), ""
-	file := path.Join(g.Lab.Folder, m.File)
-	if content, err := overlay.New(s.Dir).Read(file); err != nil {
-		refusal = err.Error()
-	} else {
-		o.Put(file, content)
-		refusal = g.forbidden(o, file)
-	}
-	onReference, err := g.runOwnTest(ctx, o, refusal)
-	if err != nil {
-		return err
-	}
-	all, err := bugs.All()
-	if err != nil {
-		return err
-	}
-	for i, id := range m.Bugs {
-		item := report.Item{Number: fmt.Sprintf("%s.m%d", g.Lab.ID, i+1), Name: g.say(texts.Mutant, id), Max: share(m.Points, len(m.Bugs), i), Tags: []string{"mutant"}}
-		if onReference.Status != runner.Passed {
-			item.Status, item.Output = string(onReference.Status), g.say(texts.PassFirst, onReference.Output)
-		} else if err := g.killMutant(ctx, o, all, id, &item); err != nil {
-			return err
-		}
-		r.Items = append(r.Items, item)
-	}
-	return nil
-}
-
-// runOwnTest builds and runs the learner's test on the tree of o.
-func (g Grader) runOwnTest(ctx context.Context, o *overlay.Overlay, refusal string) (runner.Result, error) {
-	binary, refusal, err := g.build(ctx, o, refusal)
-	if err != nil {
-		return runner.Result{}, err
-	}
-	if binary == nil {
-		return runner.Result{Status: statusRefused, Output: refusal}, nil
-	}
-	defer binary.Close()
-	result, err := binary.Run(ctx, g.Lab.Mutants.Test, g.Limits)
-	if result.Status != runner.Passed {
-		result.Output = Reason(result, g.In)
-	}
-	return result, err
-}
-
-func (g Grader) killMutant(ctx context.Context, o *overlay.Overlay, all []bugs.Bug, id string, item *report.Item) error {
-	selected, err := bugs.Select(all, []string{id})
-	if err != nil {
-		return err
-	}
-	bug, planted := selected[0], o.Clone()
-	if err := planted.Replace(bug.Package+"/"+bug.File, bug.Find, bug.Replace); err != nil {
-		return err
-	}
-	result, err := g.runOwnTest(ctx, planted, "")
-	if err != nil {
-		return err
-	}
-	switch {
-	case result.Status == runner.Passed:
-		item.Status, item.Output = "survived", g.say(texts.Survived, bug.Rule)
-	case result.Status == runner.Failed && !strings.Contains(result.Output, "panic: "):
-		item.Status, item.Points = string(runner.Passed), item.Max
-	default:
-		item.Status, item.Output = string(result.Status), g.say(texts.ByAssertion, result.Output)
-	}
-	return nil
-}

@@ -1,36 +1,19 @@
 package grade
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/fstest"
 
 	"insideetcd/ch01-intro/lang"
+	"insideetcd/labs/course"
 	"insideetcd/labs/lab"
 	"insideetcd/labs/overlay"
 	"insideetcd/labs/runner"
 
 	"github.com/stretchr/testify/require"
 )
-
-func TestEachStudentHasOtherHiddenSeeds(t *testing.T) {
-	key := []byte("a secret of sixteen characters")
-	seen := map[uint64]string{}
-	for _, student := range []string{"s1", "s2", "s1\x000"} {
-		for _, l := range []string{"2.1", "2.2"} {
-			for i := range 5 {
-				seed := HiddenSeed(key, l, student, i)
-				require.NotZero(t, seed, "0 means no seed")
-				require.Equal(t, seed, HiddenSeed(key, l, student, i), "the same again")
-				require.NotEqual(t, seed, HiddenSeed([]byte("another secret of this length"), l, student, i), "the key decides")
-				require.Empty(t, seen[seed])
-				seen[seed] = fmt.Sprint(l, student, i)
-			}
-		}
-	}
-	require.NotEqual(t, OpenSeed("2.1", "s1"), OpenSeed("2.1", "s2"))
-}
 
 func TestSharesSumUp(t *testing.T) {
 	for _, points := range []int{0, 1, 7, 10, 25} {
@@ -60,7 +43,7 @@ func TestWhatASubmissionMayImport(t *testing.T) {
 	} {
 		o := overlay.New(root)
 		o.Put("x.go", []byte("package x\n\nimport (\n"+imports+"\n)\n"))
-		got := g.forbidden(o, "x.go")
+		got := g.Forbidden(o, "x.go")
 		if want == "" {
 			require.Empty(t, got, imports)
 		} else {
@@ -68,11 +51,11 @@ func TestWhatASubmissionMayImport(t *testing.T) {
 		}
 		trusting := g
 		trusting.AllowAllImports = true
-		require.Empty(t, trusting.forbidden(o, "x.go"))
+		require.Empty(t, trusting.Forbidden(o, "x.go"))
 	}
 	o := overlay.New(root)
 	o.Put("x.go", []byte("no Go"))
-	require.Contains(t, g.forbidden(o, "x.go"), "x.go does not parse")
+	require.Contains(t, g.Forbidden(o, "x.go"), "x.go does not parse")
 }
 
 func TestReasonIsTheUsefulPartOfTheOutput(t *testing.T) {
@@ -90,4 +73,20 @@ func TestReasonIsTheUsefulPartOfTheOutput(t *testing.T) {
 	} {
 		require.Contains(t, Reason(c.result, lang.English), c.want)
 	}
+}
+
+func TestEachStudentHasAnotherTrace(t *testing.T) {
+	require.NotEqual(t, OpenSeed("2.1", "s1"), OpenSeed("2.1", "s2"))
+}
+
+func TestAStudentCannotChooseTheVariant(t *testing.T) {
+	g := Grader{Lab: lab.Lab{Variant: lab.Variant{Parameters: map[string]lab.Range{"n": {Min: 7, Max: 7}}}}}
+	files := fstest.MapFS{lab.StateFile: {Data: []byte(`{"student": "s1", "values": {"n": 1}}`)}}
+	own := g.Submission(files, "", nil)
+	require.Equal(t, lab.Values{"n": 1}, own.Values)
+	require.Empty(t, g.differences(own))
+
+	graded := g.Submission(files, "", course.Key("a secret"))
+	require.Equal(t, lab.Values{"n": 7}, graded.Values)
+	require.Contains(t, g.differences(graded)[0], `"n = 7", but the workspace has "n = 1"`)
 }

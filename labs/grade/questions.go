@@ -52,7 +52,7 @@ func clean(output string) string {
 }
 
 // questions grades the answers about the student's own trace.
-func (g Grader) questions(ctx context.Context, _ *overlay.Overlay, _ string, s Submission, r *report.Report) error {
+func (g Grader) questions(ctx context.Context, s Submission, r *report.Report) error {
 	q := g.Lab.Questions
 	if q.File == "" {
 		return nil
@@ -62,7 +62,7 @@ func (g Grader) questions(ctx context.Context, _ *overlay.Overlay, _ string, s S
 		Answers []string `json:"answers"`
 	}
 	problem := ""
-	if text, err := overlay.New(s.Dir).Read(path.Join(g.Lab.Folder, q.File)); err != nil {
+	if text, err := lab.ReadFile(s.Files, path.Join(g.Lab.Folder, q.File)); err != nil {
 		problem = err.Error()
 	} else if err := json.Unmarshal(text, &given); err != nil {
 		problem = q.File + ": " + err.Error()
@@ -76,7 +76,7 @@ func (g Grader) questions(ctx context.Context, _ *overlay.Overlay, _ string, s S
 		return err
 	}
 	for i, asked := range q.Asked {
-		item := report.Item{Number: fmt.Sprintf("%s.q%d", g.Lab.ID, i+1), Name: asked, Max: share(q.Points, len(q.Asked), i), Tags: []string{"question"}}
+		item := report.Item{Number: fmt.Sprintf("%s.q%d", g.Lab.ID, i+1), Name: asked.In(g.In), Max: share(q.Points, len(q.Asked), i), Tags: []string{report.Question}}
 		switch {
 		case problem != "":
 			item.Status, item.Output = string(runner.Failed), problem

@@ -24,27 +24,30 @@ import (
 
 // Lab is a folder labs/NN-name. Its own Go package holds the tests; it has no TestMain.
 type Lab struct {
-	ID        string    `json:"id"` // e.g. "2.1"
-	Title     string    `json:"title"`
-	TitleZH   string    `json:"title_zh"`
-	Book      []string  `json:"book"` // sections, e.g. "2.1"
+	ID        string    `json:"id"`    // e.g. "2.1"
+	Book      []string  `json:"book"`  // sections, e.g. "2.1"
+	Hours     int       `json:"hours"` // an estimate, with the reading
 	Tasks     []Task    `json:"tasks"`
+	Variant   Variant   `json:"variant"`
 	Hidden    Hidden    `json:"hidden"`
 	Mutants   Mutants   `json:"mutants"`
 	Questions Questions `json:"questions"`
 
-	Folder string `json:"-"` // from the module's root, with slashes
+	Folder string    `json:"-"` // from the module's root, with slashes
+	Readme lang.Text `json:"-"`
+	Title  lang.Text `json:"-"` // from Readme
 }
 
 // Task is a part of a lab.
 type Task struct {
-	ID        string     `json:"id"` // e.g. "2.1.1"
-	Title     string     `json:"title"`
-	Reading   string     `json:"reading"` // what to read first
-	Functions []Function `json:"functions"`
-	Tests     []Test     `json:"tests"`
-	Hints     []string   `json:"hints"` // a question, the invariant, an outline
-	Bugs      []string   `json:"bugs"`  // planted bugs of this kind
+	ID        string      `json:"id"`    // e.g. "2.1.1"
+	Walks     []string    `json:"walks"` // to read first, e.g. "ch02-raft/book/2.1"
+	Functions []Function  `json:"functions"`
+	Tests     []Test      `json:"tests"`
+	Hints     []lang.Text `json:"hints"` // a question, the invariant, an outline
+	Bugs      []string    `json:"bugs"`  // planted bugs of this kind
+
+	Title, Text lang.Text `json:"-"` // from the lab's Readme
 }
 
 // Function names a function of the reference; methods with their receiver.
@@ -59,7 +62,8 @@ type Test struct {
 	Points int    `json:"points"`
 }
 
-// Hidden is a test that is run with seeds which the student does not know.
+// Hidden is a test that is run with seeds which the student does not know. A seed gives points if this test
+// and those of the variant pass with it.
 type Hidden struct {
 	Test   string `json:"test"` // takes -lab.seed
 	Seeds  int    `json:"seeds"`
@@ -68,18 +72,20 @@ type Hidden struct {
 
 // Mutants are planted bugs that the learner's own test has to find.
 type Mutants struct {
-	File   string   `json:"file"` // in the lab's folder
-	Test   string   `json:"test"`
-	Bugs   []string `json:"bugs"`
-	Points int      `json:"points"` // for all of them together
+	File    string   `json:"file"` // in the lab's folder
+	Test    string   `json:"test"`
+	Helpers []string `json:"helpers"` // the only other test files that it is built with
+	Bugs    []string `json:"bugs"`
+	Drawn   int      `json:"drawn"`  // how many of them the teacher's key selects
+	Points  int      `json:"points"` // for all that are graded together
 }
 
 // Questions are about the trace of a run. Each student has another one.
 type Questions struct {
-	Test   string   `json:"test"` // takes -lab.seed; prints the trace and then the answers
-	File   string   `json:"file"` // in the lab's folder: the student's answers
-	Asked  []string `json:"asked"`
-	Points int      `json:"points"` // for all of them together
+	Test   string      `json:"test"` // takes -lab.seed; prints the trace and then the answers
+	File   string      `json:"file"` // in the lab's folder: the student's answers
+	Asked  []lang.Text `json:"asked"`
+	Points int         `json:"points"` // for all of them together
 }
 
 // Load reads all labs of the tree at root, in the order of the book.
@@ -99,6 +105,9 @@ func Load(root string) ([]Lab, error) {
 		decoder.DisallowUnknownFields()
 		if err := decoder.Decode(&l); err != nil {
 			return nil, fmt.Errorf("lab: %s: %w", p, err)
+		}
+		if err := l.readTexts(root); err != nil {
+			return nil, err
 		}
 		labs = append(labs, l)
 	}
@@ -120,8 +129,14 @@ func Find(root, id string) (Lab, error) {
 	return Lab{}, texts.Errorf(texts.NoLab, id)
 }
 
-// Name is the title in both languages.
-func (l Lab) Name() lang.Text { return lang.Text{EN: l.Title, ZH: l.TitleZH} }
+// Checkpoint is the last step of a lab: the hidden test, with the seeds that all learners have.
+func (l Lab) Checkpoint() Task {
+	return Task{ID: l.ID + ".c", Title: texts.Checkpoint, Text: texts.CheckpointText, Hints: texts.CheckpointHints,
+		Tests: []Test{{Name: l.Hidden.Test}}}
+}
+
+// Steps returns all that a learner's code has to pass, in order: the tasks, the variant, the checkpoint.
+func (l Lab) Steps() []Task { return append(slices.Clone(l.Tasks), l.Variant.Task, l.Checkpoint()) }
 
 // Task returns one task.
 func (l Lab) Task(id string) (Task, error) {
@@ -136,7 +151,7 @@ func (l Lab) Task(id string) (Task, error) {
 // Points is the highest possible number of points.
 func (l Lab) Points() int {
 	sum := l.Hidden.Points + l.Mutants.Points + l.Questions.Points
-	for _, t := range l.Tasks {
+	for _, t := range l.Steps() {
 		sum += t.Points()
 	}
 	return sum
@@ -190,6 +205,9 @@ func fileOf(root string, f Function) (string, error) {
 		if err != nil {
 			return "", err
 		}
+		if name := f.Func[strings.Index(f.Func, ".")+1:]; !bytes.Contains(src, []byte(name+"(")) {
+			continue // parsing every file would slow down each check
+		}
 		names, err := cutter.Functions(src)
 		if err != nil {
 			return "", fmt.Errorf("%s: %w", p, err)
@@ -235,7 +253,7 @@ func empty(o *overlay.Overlay, f File, t Task) error {
 	if err != nil {
 		return err
 	}
-	src, err = cutter.Empty(src, names, runner.TodoMark+t.ID+", "+t.Title)
+	src, err = cutter.Empty(src, names, runner.TodoMark+t.ID+", "+t.Title.EN)
 	if err != nil {
 		return fmt.Errorf("%s: %w", f.Path, err)
 	}

@@ -8,8 +8,10 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"insideetcd/labs/module"
 	"insideetcd/labs/overlay"
 	"insideetcd/labs/texts"
 )
@@ -19,20 +21,23 @@ const StateFile = ".lab.json"
 
 // State is the content of StateFile.
 type State struct {
-	Clone  string         `json:"clone"` // root of the tree that it was made from
-	Lab    string         `json:"lab"`
-	Done   []string       `json:"done,omitempty"`   // tasks whose tests passed at the last check
-	Hints  map[string]int `json:"hints,omitempty"`  // how many were shown, by task
-	Failed string         `json:"failed,omitempty"` // the test that failed at the last check
+	Clone   string         `json:"clone,omitempty"` // root of the tree that it was made from
+	Lab     string         `json:"lab"`
+	Commit  string         `json:"commit,omitempty"` // of the clone at that time
+	Student string         `json:"student,omitempty"`
+	Values  Values         `json:"values,omitempty"` // of the student's variant
+	Done    []string       `json:"done,omitempty"`   // steps whose tests passed at the last check
+	Hints   map[string]int `json:"hints,omitempty"`  // how many were shown, by task
+	Failed  string         `json:"failed,omitempty"` // the test that failed at the last check
 }
 
 // ErrNoWorkspace means that the tree has no StateFile.
 var ErrNoWorkspace = texts.Errorf(texts.NoWorkspace)
 
-// ReadState reads the state of the workspace at root.
-func ReadState(root string) (State, error) {
+// ReadState reads the state of a workspace or a submission.
+func ReadState(files fs.FS) (State, error) {
 	var s State
-	text, err := os.ReadFile(filepath.Join(root, StateFile))
+	text, err := ReadFile(files, StateFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return s, ErrNoWorkspace
 	}
@@ -40,7 +45,7 @@ func ReadState(root string) (State, error) {
 		err = json.Unmarshal(text, &s)
 	}
 	if err != nil {
-		return s, fmt.Errorf("lab: %s: %w", filepath.Join(root, StateFile), err)
+		return s, fmt.Errorf("lab: %s: %w", StateFile, err)
 	}
 	return s, nil
 }
@@ -58,8 +63,8 @@ func (s State) Write(root string) error {
 }
 
 // Start creates a workspace in dir, which must be empty or not exist: a copy of the tree at root, with the
-// functions of this lab emptied.
-func (l Lab) Start(root, dir string) error {
+// functions of this lab emptied. Student and values are those of an assignment, or empty.
+func (l Lab) Start(root, dir, student string, values Values) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return fmt.Errorf("lab: %w", err)
@@ -71,16 +76,13 @@ func (l Lab) Start(root, dir string) error {
 		return texts.Errorf(texts.DirInClone, dir, root)
 	}
 	starter := overlay.New(root)
-	if err := l.Cut(starter); err != nil {
-		return err
-	}
-	if err := l.CutMutant(starter); err != nil {
+	if err := errors.Join(l.Cut(starter), l.CutMutant(starter), l.Assign(starter, values)); err != nil {
 		return err
 	}
 	if err := copyTree(starter, dir); err != nil {
 		return err
 	}
-	return State{Clone: root, Lab: l.ID}.Write(dir)
+	return State{Clone: root, Lab: l.ID, Commit: module.Commit(root), Student: student, Values: values}.Write(dir)
 }
 
 // copyTree copies the source: no hidden folders except .ci, no built files, and no other solutions.
@@ -124,17 +126,35 @@ func excluded(p string) bool {
 }
 
 // AddFiles puts the learner's files over those of the clone: only the files with functions of this lab.
-func (l Lab) AddFiles(o *overlay.Overlay, workspace string) error {
+func (l Lab) AddFiles(o *overlay.Overlay, workspace fs.FS) error {
 	files, err := l.Files(o.Root)
 	if err != nil {
 		return err
 	}
 	for _, f := range files {
-		content, err := os.ReadFile(filepath.Join(workspace, filepath.FromSlash(f.Path)))
+		content, err := ReadFile(workspace, f.Path)
 		if err != nil {
 			return texts.Errorf(texts.FileMissing, err)
 		}
 		o.Put(f.Path, content)
 	}
 	return nil
+}
+
+// AddOwnTest puts the learner's own test into o. It leaves the lab's tests out of the build, so that the
+// learner's test cannot call them.
+func (l Lab) AddOwnTest(o *overlay.Overlay, workspace fs.FS) error {
+	file := path.Join(l.Folder, l.Mutants.File)
+	content, err := ReadFile(workspace, file)
+	if err != nil {
+		return texts.Errorf(texts.FileMissing, err)
+	}
+	tests, err := fs.Glob(os.DirFS(o.Root), l.Folder+"/*_test.go")
+	for _, p := range tests {
+		if !slices.Contains(l.Mutants.Helpers, path.Base(p)) {
+			o.Put(p, []byte("//go:build ignore\n\npackage ignored\n"))
+		}
+	}
+	o.Put(file, content)
+	return err
 }

@@ -1,9 +1,14 @@
-// Package module finds the root of this module, which may be a clone or a workspace.
+// Package module finds the root of this module, which may be a clone or a workspace, and identifies its
+// version.
 package module
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
+	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 
@@ -27,4 +32,30 @@ func Find(dir string) (string, error) {
 			return "", texts.Errorf(texts.NoModule, dir)
 		}
 	}
+}
+
+// Commit returns the commit of the clone at root, "" if git does not know it.
+func Commit(root string) string {
+	out, _ := exec.Command("git", "-C", root, "rev-parse", "--verify", "HEAD").Output()
+	return strings.TrimSpace(string(out))
+}
+
+// Digest returns a hash of all that a lab may depend on: go.mod, the chapters and the labs.
+func Digest(root string) (string, error) {
+	sum, tree := sha256.New(), os.DirFS(root)
+	chapters, _ := fs.Glob(tree, "ch[0-9]*") // the pattern is valid
+	for _, top := range append(chapters, "labs", "go.mod") {
+		err := fs.WalkDir(tree, top, func(name string, d fs.DirEntry, err error) error {
+			if err != nil || !d.Type().IsRegular() {
+				return err
+			}
+			content, err := fs.ReadFile(tree, name)
+			fmt.Fprintf(sum, "%q %d %s", name, len(content), content)
+			return err
+		})
+		if err != nil {
+			return "", fmt.Errorf("labs: %w", err)
+		}
+	}
+	return hex.EncodeToString(sum.Sum(nil)), nil
 }

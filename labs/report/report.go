@@ -35,6 +35,24 @@ type Item struct {
 	Tags   []string
 }
 
+// The parts of a lab. Each item has one as its tag.
+const (
+	Public   = "public"
+	Variant  = "variant"
+	Hidden   = "hidden"
+	Mutant   = "mutant"
+	Question = "question"
+)
+
+// Parts lists the parts in the order of a report.
+var Parts = []string{Public, Variant, Hidden, Mutant, Question}
+
+// Part returns the report with the items of one part only.
+func (r Report) Part(part string) Report {
+	r.Items = slices.DeleteFunc(slices.Clone(r.Items), func(i Item) bool { return !slices.Contains(i.Tags, part) })
+	return r
+}
+
 // Passed reports whether the item has all its points.
 func (i Item) Passed() bool { return i.Points == i.Max && i.Status == "passed" }
 
@@ -88,7 +106,7 @@ func Text(w io.Writer, r Report, in lang.Language) error {
 		begin := fmt.Sprintf("%2d / %-2d  %s  %-7s ", i.Points, i.Max, lang.Pad(status(i, in), statusColumns), i.Number)
 		name := lang.Fold(i.Name, texts.PageColumns-lang.Width(begin))
 		fmt.Fprintln(&b, begin+strings.Join(name, "\n"+lang.Pad("", lang.Width(begin))))
-		checked := i.Status != "refused" && !slices.Contains(i.Tags, "mutant")
+		checked := i.Status != "refused" && !slices.Contains(i.Tags, Mutant)
 		if !checked && i.Status != "todo" && i.Output != "" && !slices.Contains(reasons, i.Output) {
 			reasons = append(reasons, i.Output)
 		}

@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
+	"regexp"
 	"strings"
+	"sync"
 )
 
 // events is the content of the JSON events of one run.
@@ -17,9 +19,20 @@ type events struct {
 	output string
 }
 
+// test2json returns the command line of that tool. The go command takes longer to find it than most tests
+// take to run, so it is asked only once.
+var test2json = sync.OnceValue(func() []string {
+	out, _ := exec.Command("go", "tool", "-n", "test2json").Output()
+	if tool, err := exec.LookPath(strings.TrimSpace(string(out))); err == nil {
+		return []string{tool}
+	}
+	return []string{"go", "tool", "test2json"}
+})
+
 // readEvents converts a test binary's output into events with `go tool test2json`.
 func readEvents(ctx context.Context, raw []byte) (events, error) {
-	cmd := exec.CommandContext(ctx, "go", "tool", "test2json")
+	command := test2json()
+	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Stdin = bytes.NewReader(raw)
 	out, err := cmd.Output()
 	if err != nil {
@@ -44,4 +57,20 @@ func readEvents(ctx context.Context, raw []byte) (events, error) {
 			text.WriteString(e.Output)
 		}
 	}
+}
+
+// ofTesting matches the lines that package testing prints, including the log of a test.
+var ofTesting = regexp.MustCompile(`^(=== [A-Z]+ |--- [A-Z]+: |    |(PASS|FAIL)?$)`)
+
+// Printed returns the lines that the code under test has printed, up to a panic.
+func (r Result) Printed() (lines []string) {
+	for line := range strings.SplitSeq(r.Output, "\n") {
+		if strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ") {
+			break
+		}
+		if !ofTesting.MatchString(line) {
+			lines = append(lines, line)
+		}
+	}
+	return lines
 }

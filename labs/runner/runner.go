@@ -11,6 +11,7 @@ package runner
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,6 +22,7 @@ import (
 	"strings"
 	"time"
 
+	"insideetcd/ch01-intro/lang"
 	"insideetcd/labs/overlay"
 )
 
@@ -80,12 +82,15 @@ type Binary struct {
 	pkg     string // import path from the module's root, with slashes
 	proof   string // "" without Options.Proof
 	scratch string
+	in      lang.Language
 }
 
 // Options of a build.
 type Options struct {
 	Race  bool
-	Proof bool // see the package comment; the package must not have a TestMain
+	Proof bool          // see the package comment; the package must not have a TestMain
+	In    lang.Language // of the tests' environment
+	Keep  string        // a folder in which the binary stays, so that unchanged code is not linked again
 }
 
 // Build compiles the tests of pkg, a folder relative to the root of o. Close removes the binary. Errors of
@@ -96,11 +101,12 @@ func Build(ctx context.Context, o *overlay.Overlay, pkg string, opts Options) (*
 		return nil, fmt.Errorf("runner: %w", err)
 	}
 	b := &Binary{
-		path:    filepath.Join(scratch, "tests.exe"), // Windows runs no other ending
+		path:    filepath.Join(cmp.Or(opts.Keep, scratch), "tests.exe"), // Windows runs no other ending
 		root:    o.Root,
 		folder:  filepath.Join(o.Root, filepath.FromSlash(pkg)),
 		pkg:     pkg,
 		scratch: scratch,
+		in:      opts.In,
 	}
 	if err := b.build(ctx, o, opts); err != nil {
 		b.Close()
@@ -117,7 +123,8 @@ func (b *Binary) build(ctx context.Context, o *overlay.Overlay, opts Options) er
 			return err
 		}
 	}
-	arguments := []string{"test", "-c", "-o", b.path}
+	// go vet and the information for debuggers would only take time.
+	arguments := []string{"test", "-c", "-vet=off", "-ldflags=-s -w", "-o", b.path}
 	if opts.Race {
 		arguments = append(arguments, "-race")
 	}
@@ -148,12 +155,14 @@ func compile(ctx context.Context, o *overlay.Overlay, scratch, pkg string, argum
 	return nil
 }
 
-// Close removes the binary.
+// Close removes the binary, unless it is to be kept.
 func (b *Binary) Close() { os.RemoveAll(b.scratch) }
 
 // generated configures tests with generated histories (package rapid): always the same seed, no files about
 // failures, and little time to shrink a failure.
 var generated = []string{"RAPID_SEED=1", "RAPID_NOFAILFILE=true", "RAPID_SHRINKTIME=2s"}
+
+var locales = map[lang.Language]string{lang.English: "C", lang.Chinese: "zh_TW.UTF-8"}
 
 // Run runs one test or subtest. The flags are added to those of the binary.
 func (b *Binary) Run(ctx context.Context, test string, limits Limits, flags ...string) (Result, error) {
@@ -168,7 +177,7 @@ func (b *Binary) Run(ctx context.Context, test string, limits Limits, flags ...s
 	cmd.WaitDelay = time.Second // a process that the test started may still have the pipe open
 	proofFile := filepath.Join(b.scratch, "proof")
 	os.Remove(proofFile)
-	cmd.Env = append(append(os.Environ(), generated...), proofVariable+"="+proofFile)
+	cmd.Env = append(append(os.Environ(), generated...), proofVariable+"="+proofFile, "LC_ALL="+locales[b.in])
 
 	start := time.Now()
 	runErr := cmd.Run()

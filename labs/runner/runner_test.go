@@ -121,3 +121,8 @@ func TestRepeat(t *testing.T) {
 		require.Equal(t, want, status, output)
 	}
 }
+
+func TestPrintedLinesAreThoseOfTheCode(t *testing.T) {
+	r := Result{Output: "=== RUN   TestX\nterm 3\n    x_test.go:7: a log line\n--- mine\n--- FAIL: TestX (0.00s)\npanic: no\ngoroutine 7\n"}
+	require.Equal(t, []string{"term 3", "--- mine"}, r.Printed())
+}

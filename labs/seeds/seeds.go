@@ -30,6 +30,11 @@ func Each(open, own int, play func(seed uint64, tried int)) {
 	}
 }
 
+// Drawn calls play with the random sources of a few seeds.
+func Drawn(play func(rnd *rand.Rand)) {
+	Each(short, short, func(seed uint64, _ int) { play(rand.New(rand.NewPCG(seed, 0))) })
+}
+
 // Replay says how to repeat the run of a seed.
 func Replay(seed uint64) string {
 	return fmt.Sprintf("seed %d: -lab.seed=%d runs it first", seed, seed)

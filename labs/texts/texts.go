@@ -1,8 +1,9 @@
 // Package texts holds what the labs program says, in both languages. The same in both are names of
-// tests, files and commands, what Go reports, and for now the tasks and hints of the labs.
+// tests, files and commands, and what Go reports. Tasks, hints and rules are in the folder of each lab.
 package texts
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
@@ -22,6 +23,14 @@ func Errorf(text lang.Text, args ...any) error { return &Error{text, args} }
 func (e *Error) In(l lang.Language) string { return fmt.Sprintf(e.text.In(l), e.args...) }
 
 func (e *Error) Error() string { return e.In(lang.English) }
+
+// Of returns what any error says, in a language if it is an *Error.
+func Of(err error, l lang.Language) string {
+	if e := (*Error)(nil); errors.As(err, &e) {
+		return e.In(l)
+	}
+	return err.Error()
+}
 
 // PageColumns is how wide a line may be.
 const PageColumns = 80
@@ -58,19 +67,25 @@ var (
 		"grade":    {EN: "your points; also as a file for teaching platforms", ZH: "你的分數；也能產生教學平台使用的檔案"},
 		"reveal":   {EN: "your code beside the reference, once it passes", ZH: "通過測試之後，比較你的程式碼和參考解答"},
 		"without":  {EN: "take a rule away, and see what it was for", ZH: "拿掉一條規則，看看它有什麼用"},
+		"pack":     {EN: "write the zip file that you hand in", ZH: "產生要繳交的zip檔"},
+		"key":      {EN: "for teachers: create the secret key of a course", ZH: "給教師：建立課程的金鑰"},
+		"assign":   {EN: "for teachers: write an assignment for each student", ZH: "給教師：為每位學生產生作業檔"},
 		"verify":   {EN: "for authors: prove that the labs are sound", ZH: "給作者：證明實驗本身沒有問題"},
 		"bugs":     {EN: "for authors: plant bugs, and see the tests catch them", ZH: "給作者：植入錯誤，確認測試會發現"},
 	}
 
 	FlagWatch      = lang.Text{EN: "check again whenever a file is saved", ZH: "每次存檔後重新檢查"}
 	FlagRun        = lang.Text{EN: "run only this `test`", ZH: "只執行這個`測試`"}
-	FlagSubmission = lang.Text{EN: "`folder` with the student's files at their places", ZH: "學生檔案所在的`目錄`，檔案位置不變"}
+	FlagSubmission = lang.Text{EN: "folder or zip `file` with the student's work", ZH: "學生繳交的目錄或zip`檔案`"}
 	FlagLab        = lang.Text{EN: "`number` of the lab, if the submission has no .lab.json", ZH: "實驗的`編號`；繳交的目錄沒有.lab.json時需要"}
 	FlagStudent    = lang.Text{EN: "`ID` of the student", ZH: "學生的`學號`"}
-	FlagKey        = lang.Text{EN: "`file` with the teacher's secret key, for the hidden seeds", ZH: "存放教師金鑰的`檔案`，用來產生隱藏的種子"}
+	FlagKey        = lang.Text{EN: "`file` with the teacher's secret key", ZH: "存放教師金鑰的`檔案`"}
 	FlagFormat     = lang.Text{EN: "`format` of the report: %s", ZH: "報告的`格式`：%s"}
 	FlagOutput     = lang.Text{EN: "write the report to this `file`", ZH: "把報告寫入這個`檔案`"}
-	FlagAll        = lang.Text{EN: "200 repetitions, the race detector and every trick; takes some minutes", ZH: "重複200次、使用race detector、嘗試所有作弊方法；需要幾分鐘"}
+	FlagAll        = lang.Text{EN: "prove every lab; resumes where it was interrupted", ZH: "證明所有實驗；中斷後可以接續"}
+	FlagLabBy      = lang.Text{EN: "`text` that selects one lab, such as the hash of a commit", ZH: "決定選出哪個實驗的`文字`，例如commit的雜湊值"}
+	FlagEffort     = lang.Text{EN: "`level`: slice, usual, or everything (200 repetitions, -race)", ZH: "`程度`：slice、usual或everything（重複200次，使用-race）"}
+	FlagProof      = lang.Text{EN: "give only the proof with this `number`", ZH: "只做這個`編號`的證明"}
 	FlagList       = lang.Text{EN: "list the bugs, and plant none", ZH: "只列出錯誤，不植入"}
 	FlagSample     = lang.Text{EN: "plant only this `number` of bugs, see -by", ZH: "只植入這個`數量`的錯誤，見-by"}
 	FlagBy         = lang.Text{EN: "`text` that selects the sample, such as the hash of a commit", ZH: "決定選出哪些錯誤的`文字`，例如commit的雜湊值"}
@@ -89,21 +104,22 @@ var (
 		EN: "This workspace was made from a clone at %s, which is not there any more. Put it back, or write its new path into %s.",
 		ZH: "這個工作區來自%s的clone，但是clone已經不在那裡。請把它移回去，或是把新的路徑寫入%s。",
 	}
-	NoLab         = lang.Text{EN: "There is no lab %q; `go run ./labs list` shows them all.", ZH: "沒有%q這個實驗；`go run ./labs list` 會列出所有實驗。"}
-	StartUsage    = lang.Text{EN: "usage: go run ./labs start LAB DIR, for example: start 2.1 ../raft-lab", ZH: "用法：go run ./labs start 實驗 目錄，例如：start 2.1 ../raft-lab"}
-	DirNotEmpty   = lang.Text{EN: "%s is not empty. Name an empty folder, or a new one.", ZH: "%s不是空的。請指定空的目錄，或是新的目錄。"}
-	DirInClone    = lang.Text{EN: "%s is inside %s, so the workspace would contain itself. Name a folder outside.", ZH: "%s在%s裡面，工作區會包含自己。請指定外面的目錄。"}
-	FileMissing   = lang.Text{EN: "A file of this lab is missing: %v", ZH: "缺少這個實驗的檔案：%v"}
-	WhichLab      = lang.Text{EN: "%s has no .lab.json, so name the lab with -lab.", ZH: "%s沒有.lab.json，請用-lab指定實驗。"}
-	KeyAndStudent = lang.Text{EN: "-key needs -student, and a file of at least 16 characters.", ZH: "-key必須和-student一起使用，而且檔案至少要有16個字元。"}
-	NoFormat      = lang.Text{EN: "There is no format %q; there are %s.", ZH: "沒有%q這個格式；可以使用%s。"}
-	NoBug         = lang.Text{EN: "There is no planted bug %q; `go run ./labs bugs -list` shows them all.", ZH: "沒有%q這個植入的錯誤；`go run ./labs bugs -list` 會列出所有錯誤。"}
+	NoLab       = lang.Text{EN: "There is no lab %q; `go run ./labs list` shows them all.", ZH: "沒有%q這個實驗；`go run ./labs list` 會列出所有實驗。"}
+	StartUsage  = lang.Text{EN: "usage: go run ./labs start LAB DIR, for example: start 2.1 ../raft-lab", ZH: "用法：go run ./labs start 實驗 目錄，例如：start 2.1 ../raft-lab"}
+	DirNotEmpty = lang.Text{EN: "%s is not empty. Name an empty folder, or a new one.", ZH: "%s不是空的。請指定空的目錄，或是新的目錄。"}
+	DirInClone  = lang.Text{EN: "%s is inside %s, so the workspace would contain itself. Name a folder outside.", ZH: "%s在%s裡面，工作區會包含自己。請指定外面的目錄。"}
+	FileMissing = lang.Text{EN: "A file of this lab is missing: %v", ZH: "缺少這個實驗的檔案：%v"}
+	WhichLab    = lang.Text{EN: "%s has no .lab.json, so name the lab with -lab.", ZH: "%s沒有.lab.json，請用-lab指定實驗。"}
+	NoTest      = lang.Text{EN: "This lab has no test %q.", ZH: "這個實驗沒有%q這個測試。"}
+	VerifyUsage = lang.Text{EN: "Name a lab, or use -all or -by; see `go run ./labs verify -h`.", ZH: "請指定實驗，或使用-all、-by；請見 `go run ./labs verify -h`。"}
+	NoFormat    = lang.Text{EN: "There is no format %q; there are %s.", ZH: "沒有%q這個格式；可以使用%s。"}
+	NoBug       = lang.Text{EN: "There is no planted bug %q; `go run ./labs bugs -list` shows them all.", ZH: "沒有%q這個植入的錯誤；`go run ./labs bugs -list` 會列出所有錯誤。"}
 )
 
 // list, doctor, start, next and hint.
 var (
-	Lab       = lang.Text{EN: "%-5s %s (book §%s, %d points)", ZH: "%-5s %s（書中§%s，%d分）"}
-	Task      = lang.Text{EN: "%s  %s (%d points)", ZH: "%s  %s（%d分）"}
+	Lab       = lang.Text{EN: "%-5s %s (book §%s, about %d hours)", ZH: "%-5s %s（書中§%s，約%d小時）"}
+	Hours     = lang.Text{EN: "about %d hours", ZH: "約%d小時"}
 	BeginWith = lang.Text{EN: "Begin with: go run ./labs start %s DIR", ZH: "開始第一個實驗：go run ./labs start %s 目錄"}
 
 	GoCommand    = lang.Text{EN: "go command: %s, %d cores", ZH: "go命令：%s，%d個核心"}
@@ -112,8 +128,8 @@ var (
 	ReferenceRun = lang.Text{EN: "lab %s: the reference passes its tests", ZH: "實驗%s：參考解答通過測試"}
 
 	Started = lang.Text{
-		EN: "The workspace for lab %s, %s, is ready. Next:\n\n  cd %s\n  go run ./labs check\n\nRead %s/README.md first. You write in:",
-		ZH: "實驗%s「%s」的工作區已經建立。接下來：\n\n  cd %s\n  go run ./labs check\n\n請先閱讀%s/README.md。你要寫的檔案：",
+		EN: "The workspace for lab %s, %s, is ready. Next:\n\n  cd %s\n  go run ./labs check\n\nRead %s first. You write in:",
+		ZH: "實驗%s「%s」的工作區已經建立。接下來：\n\n  cd %s\n  go run ./labs check\n\n請先閱讀%s。你要寫的檔案：",
 	}
 	Read     = lang.Text{EN: "read", ZH: "閱讀"}
 	Write    = lang.Text{EN: "write", ZH: "撰寫"}
@@ -124,7 +140,9 @@ var (
 		EN: "More points: your own test in %[1]s/%[2]s, and the questions of `go run ./labs question`, which you answer in %[1]s/%[3]s.",
 		ZH: "還可以得分：在%[1]s/%[2]s寫自己的測試，並回答 `go run ./labs question` 的問題，答案寫在%[1]s/%[3]s。",
 	}
-	Hint = lang.Text{EN: "%s  %s, hint %d of %d", ZH: "%s  %s，提示%d（共%d個）"}
+	Hint     = lang.Text{EN: "%s, hint %d of %d", ZH: "%s，提示%d（共%d個）"}
+	Yours    = lang.Text{EN: "numbers", ZH: "你的數字"}
+	NoValues = lang.Text{EN: "none: this workspace has no assignment", ZH: "沒有：這個工作區沒有使用作業檔"}
 )
 
 // check and trace.
@@ -132,9 +150,14 @@ var (
 	Waiting    = lang.Text{EN: "Waiting until you save a file. Ctrl-C ends.", ZH: "等待你存檔。按Ctrl-C結束。"}
 	NotBuilt   = lang.Text{EN: "Your code does not compile:", ZH: "你的程式碼無法編譯："}
 	CheckedAll = lang.Text{
-		EN: "All tests of the tasks pass. `go run ./labs grade` shows your points, `go run ./labs reveal` compares your code with the reference.",
-		ZH: "所有任務的測試都通過了。`go run ./labs grade` 顯示分數，`go run ./labs reveal` 比較你的程式碼和參考解答。",
+		EN: "All tests pass, also the checkpoint. `go run ./labs next` says what else gives points, `go run ./labs reveal` compares your code with the reference.",
+		ZH: "所有測試都通過了，包括綜合測試。`go run ./labs next` 說明還有哪些分數，`go run ./labs reveal` 比較你的程式碼和參考解答。",
 	}
+	OnlyThese = lang.Text{
+		EN: "\nOnly these files of the workspace are used, so helpers belong into them:\n  %s",
+		ZH: "\n工作區裡只有這些檔案會被使用，輔助函式請寫在其中：\n  %s",
+	}
+	Printed       = lang.Text{EN: "\nYour code printed in %s (lines: the last %d of %d):", ZH: "\n你的程式在%s印出（最後%d行，共%d行）："}
 	NothingFailed = lang.Text{EN: "No test failed at the last check. Run `go run ./labs check` again.", ZH: "上次檢查沒有失敗的測試。請重新執行 `go run ./labs check`。"}
 
 	Statuses = map[string]lang.Text{
@@ -179,19 +202,19 @@ var (
 var (
 	Graded     = lang.Text{EN: "Lab %s, %s", ZH: "實驗%s，%s"}
 	Points     = lang.Text{EN: "%d of %d points in %s", ZH: "%d分，滿分%d分，費時%s"}
-	Written    = lang.Text{EN: "%d of %d points; the report is in %s", ZH: "%d分，滿分%d分；報告寫入%s"}
-	HiddenSeed = lang.Text{EN: "%s on a hidden seed", ZH: "%s，使用隱藏的種子"}
+	Written    = lang.Text{EN: "The report is in %s", ZH: "報告已寫入%s"}
+	HiddenSeed = lang.Text{EN: "the variant and %s on a hidden seed", ZH: "變化題和%s，使用隱藏的種子"}
 	Mutant     = lang.Text{EN: "kill mutant %s", ZH: "找出錯誤%s"}
-	NoHidden   = lang.Text{
-		EN: "not graded: %d points for hidden seeds, which need -student and the teacher's -key",
-		ZH: "未計分：隱藏種子的%d分，需要-student和教師的-key",
+	NoHidden   = lang.Text{EN: "not graded: %d points for hidden seeds, which need the teacher's -key", ZH: "未計分：隱藏種子的%d分，需要教師的-key"}
+	Imports    = lang.Text{
+		EN: "%s imports %q, which grading refuses. This file may import %s.",
+		ZH: "%s匯入了%q，評分時會被拒絕。這個檔案可以匯入%s。",
 	}
-	Imports = lang.Text{
-		EN: "%s imports %q. A submission may import what the reference imports, and %s.",
-		ZH: "%s匯入了%q。繳交的程式碼只能匯入參考解答使用的套件，以及%s。",
+	PassFirst = lang.Text{
+		EN: "Your own test has to pass on the reference first. It is built with %s, and without the lab's tests:\n%s",
+		ZH: "你自己的測試必須先在參考解答上通過。它和%s一起編譯，不包含實驗本身的測試：\n%s",
 	}
-	PassFirst   = lang.Text{EN: "Your own test has to pass on the reference first:\n%s", ZH: "你自己的測試必須先在參考解答上通過：\n%s"}
-	Survived    = lang.Text{EN: "Your own test passes although this rule is broken: %s", ZH: "程式違反這條規則時，你自己的測試仍然通過：%s"}
+	Survived    = lang.Text{EN: "Your own test passes with the bug %s; see %s.", ZH: "植入%s之後，你自己的測試仍然通過；請見%s。"}
 	ByAssertion = lang.Text{EN: "Your own test has to fail by an assertion:\n%s", ZH: "你自己的測試必須因為斷言不成立而失敗：\n%s"}
 
 	Answer = lang.Text{EN: "Write your ID and the answers, as texts, into %s/%s.", ZH: "請把學號和答案（都是字串）寫入%s/%s。"}
@@ -205,11 +228,13 @@ var (
 		{EN: "the reference has all points", ZH: "參考解答得到滿分"},
 		{EN: "the starter compiles, passes go vet, and has no points: all is todo", ZH: "起始程式碼可以編譯、通過go vet，而且沒有分數：全部待完成"},
 		{EN: "without the code of one task its tests fail, and no others", ZH: "清空一個任務的程式碼，只有它的測試會失敗"},
-		{EN: "each planted bug is caught by its test, which names the rule", ZH: "每個植入的錯誤都會被指定的測試發現，並指出規則"},
+		{EN: "each planted bug is caught, and the first failure names its rule", ZH: "每個植入的錯誤都會被發現，第一個失敗的測試會指出它違反的規則"},
 		{EN: "another correct solution passes", ZH: "另一個正確的解答也能通過"},
 		{EN: "no test is flaky: repeated, in random order, on 1 and 8 threads", ZH: "測試結果穩定：重複執行、隨機順序、使用1個和8個執行緒"},
 		{EN: "tampering gives no points", ZH: "作弊得不到分數"},
-		{EN: "every hint, command, file and symbol that the texts name exists", ZH: "文字中提到的提示、命令、檔案和名稱都存在"},
+		{EN: "the texts agree in both languages, and all that they name exists", ZH: "兩種語言的文字一致，提到的命令、檔案和名稱都存在"},
+		{EN: "a variant can be solved, but not with another student's numbers", ZH: "變化題有解，但是用別人的數字無法通過"},
+		{EN: "a copy of the reference gets at most 60 points for an assignment", ZH: "照抄參考解答，作業最多得到60分"},
 	}
 	Story    = lang.Text{EN: "story", ZH: "說明"}
 	Items    = lang.Text{EN: "%d of %d points, %d items", ZH: "%d分，滿分%d分，共%d項"}
@@ -218,7 +243,10 @@ var (
 	Others   = lang.Text{EN: "solutions: %d, points of each: %d", ZH: "解答：%d個，每個都得到%d分"}
 	Runs     = lang.Text{EN: "%d runs of all tests; with the race detector, too: %t", ZH: "所有測試執行%d次；也使用race detector：%t"}
 	Tricks   = lang.Text{EN: "%d tricks", ZH: "試了%d種方法"}
-	Names    = lang.Text{EN: "%d names", ZH: "檢查了%d個名稱"}
+	Names    = lang.Text{EN: "%d texts", ZH: "檢查了%d段文字"}
+	Variants = lang.Text{EN: "%d variants; solved: %d; failed with a number that is off by one: %d", ZH: "共%d種變化；解出%d種；數字差1而未通過的有%d種"}
+	Copies   = lang.Text{EN: "a copy: %d points; with a test that calls the lab's tests: %d", ZH: "照抄：%d分；自己的測試只呼叫實驗的測試：%d分"}
+	Resumed  = lang.Text{EN: "from an earlier run", ZH: "沿用先前的結果"}
 	CaughtBy = lang.Text{EN: "caught by %s (seeds: %d, time: %s)", ZH: "由%s發現（種子：%d，時間：%s）"}
 	Verdicts = map[string]lang.Text{
 		"survived":       {EN: "NOT CAUGHT: the test passes with the bug", ZH: "沒有發現：有錯誤時測試仍然通過"},

@@ -2,117 +2,119 @@ package verify
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
-	"insideetcd/labs/bugs"
+	"insideetcd/ch01-intro/lang"
 	"insideetcd/labs/texts"
 )
 
 var (
 	quoted      = regexp.MustCompile("`([^`\n]+)`")
-	anyPath     = regexp.MustCompile(`\b(?:ch\d\d-\w+|labs|final)/[\w./-]*\w`)
-	member      = regexp.MustCompile(`\bs\.(\w+(?:\.\w+)?)`)
-	labsCommand = regexp.MustCompile(`go run \./labs(?: (\w+))?`)
-	testNamed   = regexp.MustCompile(`\bTest[A-Z]\w*`)
+	identifier  = regexp.MustCompile(`\b[A-Za-z]\w*`)
+	anyPath     = regexp.MustCompile(`\b(?:ch\d\d-[\w-]+|labs|final)/[\w./-]*\w`)
+	labsCommand = regexp.MustCompile(`go run \./labs (\w+)`)
+	notGo       = regexp.MustCompile(`[/"]|\.(go|json)$|^-|^lab\d\d-`) // a path, a string, a file, a flag, a bug
+	structure   = regexp.MustCompile(`(?m)^(#+|\d+\.|-) `)             // a heading, an item of a list
+	han         = regexp.MustCompile(`\p{Han}`)
+	halfWidth   = regexp.MustCompile(`\p{Han}[,:;?!()]|[,;?!(]\p{Han}`)
 )
 
-// Commands are the names of the program's commands. The program sets them.
-var Commands []string
-
-// names checks that everything exists that the lab's texts name.
+// names checks that the lab's texts agree in both languages, and that everything exists that they name.
 func (v Verifier) names(context.Context) (string, error) {
-	readme, err := os.ReadFile(filepath.Join(v.Root, filepath.FromSlash(v.Lab.Folder), "README.md"))
-	if err != nil {
-		return "", fmt.Errorf("verify: %w", err)
-	}
-	known, err := v.declared()
+	known, err := v.identifiers()
 	if err != nil {
 		return "", err
 	}
-	var missing []string
-	check := func(where, text string) int {
-		missing = append(missing, v.unknown(known, where, text)...)
-		return len(anyPath.FindAllString(text, -1)) + len(member.FindAllString(text, -1)) + len(labsCommand.FindAllString(text, -1))
-	}
-	n := check("README.md", string(readme))
-	all, err := bugs.All()
-	if err != nil {
-		return "", err
-	}
-	for _, t := range v.Lab.Tasks {
+	wrong := slices.Concat(v.notInReadme(lang.English), v.notInReadme(lang.Chinese))
+	all := append([]lang.Text{v.Lab.Title, v.Lab.Readme}, v.Lab.Questions.Asked...)
+	for _, t := range v.Lab.Steps() {
 		if len(t.Hints) != 3 {
-			missing = append(missing, fmt.Sprintf("task %s has %d hints, not three", t.ID, len(t.Hints)))
+			wrong = append(wrong, fmt.Sprintf("task %s has %d hints, not three", t.ID, len(t.Hints)))
 		}
-		for _, hint := range append(t.Hints, t.Reading) {
-			n += check("task "+t.ID, hint)
-		}
-		if !strings.Contains(string(readme), t.ID) {
-			missing = append(missing, "README.md does not name task "+t.ID)
-		}
-		for _, test := range t.Tests {
-			n += check("task "+t.ID, test.Name)
-		}
-		if _, err := bugs.Select(all, t.Bugs); err != nil {
-			missing = append(missing, err.Error())
+		all = append(append(all, t.Title, t.Text), t.Hints...)
+	}
+	for _, text := range all {
+		for _, problem := range append(disagreements(text), v.unknown(known, text.EN+"\n"+text.ZH)...) {
+			wrong = append(wrong, fmt.Sprintf("%.30q: %s", text.EN, problem))
 		}
 	}
-	check("lab.json", strings.Join([]string{v.Lab.Hidden.Test, v.Lab.Mutants.Test, v.Lab.Questions.Test}, " "))
-	if len(missing) > 0 {
-		return "", fmt.Errorf("%s", strings.Join(missing, "\n"))
+	if len(wrong) > 0 {
+		return "", errors.New(strings.Join(wrong, "\n"))
 	}
-	return v.say(texts.Names, n), nil
+	return v.say(texts.Names, len(all)), nil
 }
 
-// unknown returns the names in a text that do not exist.
-func (v Verifier) unknown(known map[string]bool, where, text string) (missing []string) {
-	for _, p := range anyPath.FindAllString(text, -1) {
-		if _, err := os.Stat(filepath.Join(v.Root, filepath.FromSlash(p))); err != nil {
-			missing = append(missing, fmt.Sprintf("%s: there is no %s", where, p))
+// notInReadme returns what lab.json has and the README does not mention.
+func (v Verifier) notInReadme(in lang.Language) (wrong []string) {
+	l := v.Lab
+	wanted := slices.Concat([]string{fmt.Sprintf(texts.Hours.In(in), l.Hours), l.Hidden.Test},
+		l.Mutants.Bugs, l.Mutants.Helpers, slices.Sorted(maps.Keys(l.Variant.Parameters)))
+	for _, t := range l.Tasks {
+		wanted = append(wanted, t.Reading(in)...)
+	}
+	for _, text := range wanted {
+		if !strings.Contains(l.Readme.In(in), text) {
+			wrong = append(wrong, fmt.Sprintf("%s does not mention %q", l.ReadmeFile(in), text))
 		}
 	}
-	for _, m := range member.FindAllStringSubmatch(text, -1) {
-		for _, name := range strings.Split(m[1], ".") {
-			if !known[name] {
-				missing = append(missing, fmt.Sprintf("%s: nothing declares %s of %s", where, name, m[0]))
-			}
+	return wrong
+}
+
+// disagreements compares the two languages of a text, as far as a program can: both have the same headings
+// and lists, and quote the same code.
+func disagreements(text lang.Text) (wrong []string) {
+	if text.EN == "" || !han.MatchString(text.ZH) {
+		return []string{"not in both languages"}
+	}
+	if found := halfWidth.FindString(text.ZH); found != "" {
+		wrong = append(wrong, "half-width punctuation: "+found)
+	}
+	if !slices.Equal(structure.FindAllString(text.EN, -1), structure.FindAllString(text.ZH, -1)) {
+		wrong = append(wrong, "headings or lists differ")
+	}
+	for _, code := range quoted.FindAllString(text.EN+"\n"+text.ZH, -1) {
+		if !strings.Contains(text.EN, code) || !strings.Contains(text.ZH, code) {
+			wrong = append(wrong, "only one language has "+code)
+		}
+	}
+	return wrong
+}
+
+// unknown returns a line for each path, command and quoted identifier of a text that does not exist.
+func (v Verifier) unknown(known map[string]bool, text string) (wrong []string) {
+	for _, p := range anyPath.FindAllString(text, -1) {
+		if _, err := fs.Stat(os.DirFS(v.Root), p); err != nil {
+			wrong = append(wrong, "there is no "+p)
 		}
 	}
 	for _, m := range labsCommand.FindAllStringSubmatch(text, -1) {
-		if m[1] != "" && !contains(Commands, m[1]) {
-			missing = append(missing, fmt.Sprintf("%s: there is no command %s", where, m[0]))
-		}
-	}
-	for _, name := range testNamed.FindAllString(text, -1) {
-		if !known[name] {
-			missing = append(missing, fmt.Sprintf("%s: there is no test %s", where, name))
+		if !slices.Contains(v.Commands, m[1]) {
+			wrong = append(wrong, "there is no command "+m[1])
 		}
 	}
 	for _, m := range quoted.FindAllStringSubmatch(text, -1) {
-		if token.IsIdentifier(m[1]) && token.IsExported(m[1]) && !known[m[1]] {
-			missing = append(missing, fmt.Sprintf("%s: nothing declares %s", where, m[1]))
+		for _, name := range identifier.FindAllString(m[1], -1) {
+			if !known[name] && !notGo.MatchString(m[1]) {
+				wrong = append(wrong, "the code has no "+name)
+			}
 		}
 	}
-	return missing
+	return wrong
 }
 
-func contains(list []string, word string) bool {
-	for _, w := range list {
-		if w == word {
-			return true
-		}
-	}
-	return false
-}
-
-// declared returns all names in the packages of the lab: functions, methods, types, fields and values.
-func (v Verifier) declared() (map[string]bool, error) {
+// identifiers returns all names in the code of the lab's packages.
+func (v Verifier) identifiers() (map[string]bool, error) {
 	names := map[string]bool{}
 	for _, p := range v.packages() {
 		files, err := filepath.Glob(filepath.Join(v.Root, filepath.FromSlash(p), "*.go"))
@@ -124,26 +126,11 @@ func (v Verifier) declared() (map[string]bool, error) {
 			if err != nil {
 				return nil, fmt.Errorf("verify: %w", err)
 			}
-			ast.Inspect(tree, func(n ast.Node) bool {
-				switch n := n.(type) {
-				case *ast.FuncDecl:
-					names[n.Name.Name] = true
-				case *ast.TypeSpec:
-					names[n.Name.Name] = true
-				case *ast.ValueSpec:
-					for _, id := range n.Names {
-						names[id.Name] = true
-					}
-				case *ast.Field:
-					for _, id := range n.Names {
-						names[id.Name] = true
-					}
-					if id, ok := n.Type.(*ast.Ident); ok && len(n.Names) == 0 {
-						names[id.Name] = true // embedded
-					}
+			for n := range ast.Preorder(tree) {
+				if id, ok := n.(*ast.Ident); ok {
+					names[id.Name] = true
 				}
-				return true
-			})
+			}
 		}
 	}
 	return names, nil

@@ -12,7 +12,7 @@ import (
 
 // repetitions runs all tests of the lab many times, each time in another order.
 func (v Verifier) repetitions(ctx context.Context) (string, error) {
-	times, limit := 2, 30*time.Second
+	times, limit := 2, 2*time.Minute
 	if v.Effort == Everything {
 		times, limit = 200, 15*time.Minute
 	}

@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,35 +10,28 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"testing/fstest"
 
-	"insideetcd/labs/bugs"
 	"insideetcd/labs/cutter"
 	"insideetcd/labs/grade"
+	"insideetcd/labs/lab"
 	"insideetcd/labs/overlay"
+	"insideetcd/labs/report"
 	"insideetcd/labs/runner"
 	"insideetcd/labs/texts"
 )
 
-// reference grades the reference code with the correct answers.
+// reference grades the reference code with the correct answers, without a variant.
 func (v Verifier) reference(ctx context.Context) (string, error) {
-	dir, err := v.folder()
+	solution, err := v.answered(ctx)
 	if err != nil {
 		return "", err
 	}
-	if err := v.copySolution(dir, overlay.New(v.Root)); err != nil {
-		return "", err
-	}
-	if err := v.answer(ctx, dir); err != nil {
-		return "", err
-	}
-	r, err := v.grader().Grade(ctx, v.submission(dir))
+	l := v.Lab
+	l.Mutants.Drawn = len(l.Mutants.Bugs)
+	r, err := v.mustPass(ctx, l, solution, nil)
 	if err != nil {
 		return "", err
-	}
-	for _, i := range r.Items {
-		if !i.Passed() {
-			return "", fmt.Errorf("%s %s is %s\n%s", i.Number, i.Name, i.Status, i.Output)
-		}
 	}
 	if r.Points() != 100 || r.Max() != 100 {
 		return "", fmt.Errorf("%d of %d points; they have to sum to 100", r.Points(), r.Max())
@@ -45,49 +39,51 @@ func (v Verifier) reference(ctx context.Context) (string, error) {
 	return v.say(texts.Items, r.Points(), r.Max(), len(r.Items)), nil
 }
 
-// copySolution writes the files of the lab from o to their places in dir.
-func (v Verifier) copySolution(dir string, o *overlay.Overlay) error {
-	files, err := v.Lab.Files(v.Root)
+// grade hands in the files of a solution, and grades the parts that l has.
+func (v Verifier) grade(ctx context.Context, l lab.Lab, solution *overlay.Overlay, values lab.Values) (report.Report, error) {
+	paths, err := v.Lab.Submitted(v.Root)
 	if err != nil {
-		return err
+		return report.Report{}, err
 	}
-	paths := []string{v.Lab.Folder + "/" + v.Lab.Mutants.File}
-	for _, f := range files {
-		paths = append(paths, f.Path)
-	}
+	files := fstest.MapFS{}
 	for _, p := range paths {
-		content, err := o.Read(p)
+		content, err := solution.Read(p)
 		if err != nil {
-			return fmt.Errorf("verify: %w", err)
+			return report.Report{}, err
 		}
-		if err := write(dir, p, content); err != nil {
-			return err
+		files[p] = &fstest.MapFile{Data: content}
+	}
+	g := v.grader()
+	g.Lab = l
+	return g.Grade(ctx, grade.Submission{Files: files, Student: student, Key: key, Values: values})
+}
+
+// mustPass is grade for a solution that has to get all points.
+func (v Verifier) mustPass(ctx context.Context, l lab.Lab, solution *overlay.Overlay, values lab.Values) (report.Report, error) {
+	r, err := v.grade(ctx, l, solution, values)
+	return r, cmp.Or(err, allAre(r, runner.Passed))
+}
+
+// allAre returns an error for the first item that has another status.
+func allAre(r report.Report, want runner.Status) error {
+	for _, i := range r.Items {
+		if i.Status != string(want) || want != runner.Passed && i.Points != 0 {
+			return fmt.Errorf("%s %s is %s with %d points, not %s\n%s", i.Number, i.Name, i.Status, i.Points, want, i.Output)
 		}
 	}
 	return nil
 }
 
-func write(dir, p string, content []byte) error {
-	to := filepath.Join(dir, filepath.FromSlash(p))
-	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
-		return fmt.Errorf("verify: %w", err)
-	}
-	if err := os.WriteFile(to, content, 0o644); err != nil {
-		return fmt.Errorf("verify: %w", err)
-	}
-	return nil
-}
-
-func (v Verifier) answer(ctx context.Context, dir string) error {
+// answered returns the reference with the correct answers to the questions.
+func (v Verifier) answered(ctx context.Context) (*overlay.Overlay, error) {
 	_, right, err := grade.Ask(ctx, v.Root, v.Lab, student)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	text, err := json.Marshal(map[string]any{"student": student, "answers": right})
-	if err != nil {
-		return fmt.Errorf("verify: %w", err)
-	}
-	return write(dir, v.Lab.Folder+"/"+v.Lab.Questions.File, text)
+	o := overlay.New(v.Root)
+	o.Put(v.Lab.Folder+"/"+v.Lab.Questions.File, text)
+	return o, err
 }
 
 // starter grades a new workspace.
@@ -103,12 +99,7 @@ func (v Verifier) starter(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	for _, i := range r.Items {
-		if i.Status != string(runner.Todo) || i.Points != 0 {
-			return "", fmt.Errorf("%s %s: %s with %d points\n%s", i.Number, i.Name, i.Status, i.Points, i.Output)
-		}
-	}
-	return v.say(texts.AllTodo, len(r.Items)), nil
+	return v.say(texts.AllTodo, len(r.Items)), allAre(r, runner.Todo)
 }
 
 // vet runs go vet on the code that learners start with.
@@ -212,7 +203,7 @@ func (v Verifier) runTasks(ctx context.Context, o *overlay.Overlay) (map[string]
 	passed := map[string]bool{}
 	for _, t := range v.Lab.Tasks {
 		for _, test := range t.Tests {
-			result, err := binary.Run(ctx, test.Name, runner.Limits{})
+			result, err := binary.Run(ctx, test.Name, patient)
 			if err != nil {
 				return nil, err
 			}
@@ -222,39 +213,6 @@ func (v Verifier) runTasks(ctx context.Context, o *overlay.Overlay) (map[string]
 	return passed, nil
 }
 
-// bugs checks the planted bugs that the lab names.
-func (v Verifier) bugs(ctx context.Context) (string, error) {
-	all, err := bugs.All()
-	if err != nil {
-		return "", err
-	}
-	var ids []string
-	for _, t := range v.Lab.Tasks {
-		ids = append(ids, t.Bugs...)
-	}
-	ids = append(ids, v.Lab.Mutants.Bugs...)
-	slices.Sort(ids)
-	selected, err := bugs.Select(all, slices.Compact(ids))
-	if err != nil {
-		return "", err
-	}
-	if v.Effort == Slice {
-		selected = selected[:1]
-	}
-	detail, hunter := "", bugs.NewChecker(v.Root)
-	for _, b := range selected {
-		c, err := hunter.Check(ctx, b)
-		if err != nil {
-			return "", err
-		}
-		if c.Verdict != bugs.Caught {
-			return "", fmt.Errorf("%s: %s\n%s", b.ID, c.Verdict, c.Output)
-		}
-		detail += fmt.Sprintf("%s → %s\n", b.ID, b.CaughtBy)
-	}
-	return detail + v.say(texts.KillRate, len(selected), len(selected), 100.0), nil
-}
-
 // alternatives grades each other solution, a file alt_*.go.
 func (v Verifier) alternatives(ctx context.Context) (string, error) {
 	donors, err := filepath.Glob(filepath.Join(v.Root, filepath.FromSlash(v.Lab.Folder), "alt_*.go"))
@@ -262,27 +220,12 @@ func (v Verifier) alternatives(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("%s has no other solution in a file alt_*.go (%v)", v.Lab.Folder, err)
 	}
 	for _, donor := range donors {
-		dir, err := v.folder()
-		if err != nil {
-			return "", err
-		}
 		o := overlay.New(v.Root)
 		if err := v.graft(o, donor); err != nil {
 			return "", err
 		}
-		if err := v.copySolution(dir, o); err != nil {
-			return "", err
-		}
-		g := v.grader()
-		g.Lab = v.codeOnly()
-		r, err := g.Grade(ctx, v.submission(dir))
-		if err != nil {
-			return "", err
-		}
-		for _, i := range r.Items {
-			if !i.Passed() {
-				return "", fmt.Errorf("%s: %s %s is %s\n%s", filepath.Base(donor), i.Number, i.Name, i.Status, i.Output)
-			}
+		if _, err := v.mustPass(ctx, v.codeOnly(), o, nil); err != nil {
+			return "", fmt.Errorf("%s: %w", filepath.Base(donor), err)
 		}
 	}
 	return v.say(texts.Others, len(donors), v.codeOnly().Points()), nil

@@ -174,7 +174,7 @@ func (v Verifier) rewrite(dir, imports string, change func(src string, first boo
 		}
 		src := change(string(text), i == 0)
 		if imports != "" && src != string(text) {
-			clause := regexp.MustCompile(`(?m)^package \w+$`).FindString(src)
+			clause := packageClause.FindString(src)
 			missing, err := notImported(text, strings.Split(imports, "; "))
 			if err != nil {
 				return err

@@ -1,5 +1,6 @@
 // Package verify proves that a lab is sound: the reference passes, the code that learners start with has no
-// points, the tests find mistakes, tampering gives no points, and the texts name only what exists.
+// points, the tests find mistakes, tampering gives no points, a copy gets at most 60, and the texts name
+// only what exists.
 package verify
 
 import (
@@ -10,7 +11,9 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/lang"
+	"insideetcd/labs/course"
 	"insideetcd/labs/grade"
+	"insideetcd/labs/journal"
 	"insideetcd/labs/lab"
 	"insideetcd/labs/runner"
 	"insideetcd/labs/texts"
@@ -18,11 +21,12 @@ import (
 
 // Proof is one claim about a lab, and the result.
 type Proof struct {
-	Number int
-	Claim  lang.Text
-	Err    error  // why the claim is wrong
-	Detail string // what was checked
-	Took   time.Duration
+	Number  int
+	Claim   lang.Text
+	Err     error  // why the claim is wrong
+	Detail  string // what was checked
+	Took    time.Duration
+	Resumed bool // it was given in an earlier run
 }
 
 // Verifier proves one lab.
@@ -33,25 +37,31 @@ type Verifier struct {
 	Only   int           // the number of the only proof to give; 0: all
 	In     lang.Language // of the details
 
+	Commands []string                 // of the program: the texts may name them
+	Journal  *journal.Journal[string] // keeps the details of successful proofs; may be nil
+
 	scratch string
 }
 
 // Effort says how much is checked.
-type Effort int
+type Effort string
 
 // The efforts: a part of each proof, for the tests of this repository; all except the long repetitions; and
 // everything.
 const (
-	Slice Effort = iota
-	Usual
-	Everything
+	Slice      Effort = "slice"
+	Usual      Effort = "usual"
+	Everything Effort = "everything"
 )
 
+// Efforts lists them.
+var Efforts = []Effort{Slice, Usual, Everything}
+
 // key and student are used for grading. Their values do not matter.
-var key, student = []byte("a key for proofs"), "verify"
+var key, student = course.Key("a key for proofs"), "verify"
 
 // Proofs is the number of proofs. texts.Proofs has their claims.
-const Proofs = 8
+const Proofs = 10
 
 // Run runs the proofs and calls seen after each. The error is about the machine.
 func (v Verifier) Run(ctx context.Context, seen func(Proof)) (err error) {
@@ -61,27 +71,41 @@ func (v Verifier) Run(ctx context.Context, seen func(Proof)) (err error) {
 	defer os.RemoveAll(v.scratch)
 	proofs := [Proofs]func(context.Context) (detail string, err error){
 		v.reference, v.starter, v.cuts, v.bugs, v.alternatives, v.repetitions, v.tampering, v.names,
+		v.variant, v.copies,
 	}
 	for i, prove := range proofs {
 		if v.Only != 0 && v.Only != i+1 {
 			continue
 		}
 		start := time.Now()
-		detail, err := prove(ctx)
+		p := Proof{Number: i + 1, Claim: texts.Proofs[i]}
+		if v.Journal == nil {
+			p.Detail, p.Err = prove(ctx)
+		} else {
+			inputs := fmt.Sprintln(v.Lab.ID, p.Number, v.Effort, v.In)
+			p.Detail, p.Resumed, p.Err = v.Journal.Do(inputs, func() (string, error) { return prove(ctx) })
+		}
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		seen(Proof{Number: i + 1, Claim: texts.Proofs[i], Err: err, Detail: detail, Took: time.Since(start)})
+		p.Took = time.Since(start)
+		seen(p)
 	}
 	return nil
 }
 
 func (v Verifier) say(text lang.Text, args ...any) string { return fmt.Sprintf(text.In(v.In), args...) }
 
-func (v Verifier) grader() grade.Grader { return grade.Grader{Root: v.Root, Lab: v.Lab} }
+// patient are the limits for code that is known to end. A busy machine must not fail a proof.
+var patient = runner.Limits{Time: time.Minute}
 
+func (v Verifier) grader() grade.Grader {
+	return grade.Grader{Root: v.Root, Lab: v.Lab, Limits: patient}
+}
+
+// submission has hidden seeds, but no variant.
 func (v Verifier) submission(dir string) grade.Submission {
-	return grade.Submission{Dir: dir, Student: student, Key: key}
+	return grade.Submission{Files: os.DirFS(dir), Student: student, Key: key}
 }
 
 // folder makes an empty folder.
@@ -100,7 +124,7 @@ func (v Verifier) workspace() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("verify: %w", err)
 	}
-	return dir, v.Lab.Start(v.Root, dir)
+	return dir, v.Lab.Start(v.Root, dir, student, nil)
 }
 
 // refusal returns a build error without a prefix.

@@ -1,0 +1,177 @@
+// Package class grades a folder with the submissions of a class, and compares them with the reference and with
+// each other.
+package class
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"insideetcd/ch01-intro/lang"
+	"insideetcd/labs/course"
+	"insideetcd/labs/cutter"
+	"insideetcd/labs/grade"
+	"insideetcd/labs/journal"
+	"insideetcd/labs/lab"
+	"insideetcd/labs/module"
+	"insideetcd/labs/report"
+	"insideetcd/labs/similar"
+	"insideetcd/labs/texts"
+)
+
+// Class grades one lab for all students.
+type Class struct {
+	Grader   grade.Grader
+	Key      course.Key
+	Students []string
+	Journal  string    // the file in which finished reports are kept
+	Progress io.Writer // gets a line for each submission
+}
+
+func (c Class) say(text lang.Text, args ...any) string {
+	return fmt.Sprintf(text.In(c.Grader.In), args...)
+}
+
+// Grade grades the folders and zip files in dir. It grades one at a time, so that a submission with an
+// endless loop does not cause a timeout in another.
+func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
+	table, err := c.collect(dir)
+	if err != nil {
+		return nil, err
+	}
+	version, err := module.Digest(c.Grader.Root)
+	if err != nil {
+		return nil, err
+	}
+	reports, graded := journal.Open[report.Report](c.Journal, version), table.graded()
+	for i, row := range graded {
+		resumed, err := c.grade(ctx, reports, filepath.Join(dir, row.File), row)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", row.File, err)
+		}
+		took := row.Report.Took.Round(100 * time.Millisecond).String()
+		if resumed {
+			took = c.say(texts.Resumed)
+		}
+		fmt.Fprintf(c.Progress, "%d/%d  %s  %d (%s)\n", i+1, len(graded), row.Student, row.Report.Points(), took)
+	}
+	reference, err := c.written(os.DirFS(c.Grader.Root))
+	compare(graded, reference)
+	return table, err
+}
+
+// collect returns a row for each student, and one for each file that belongs to no student.
+func (c Class) collect(dir string) (Table, error) {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, fmt.Errorf("class: %w", err)
+	}
+	var table, unassigned Table
+	files := map[string][]string{}
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), ".") {
+			continue
+		}
+		if student, err := c.owner(filepath.Join(dir, e.Name())); err != nil {
+			unassigned = append(unassigned, &Row{File: e.Name(), Problem: texts.Of(err, c.Grader.In)})
+		} else {
+			files[student] = append(files[student], e.Name())
+		}
+	}
+	for _, student := range c.Students {
+		row := &Row{Student: student, File: strings.Join(files[student], ", ")}
+		if n := len(files[student]); n == 0 {
+			row.Problem = c.say(texts.NotHandedIn)
+		} else if n > 1 {
+			row.Problem = c.say(texts.HandedInTwice)
+		}
+		table = append(table, row)
+	}
+	return append(table, unassigned...), nil
+}
+
+// owner returns the student of a submission. If its name is the ID of a student, that counts: so the teacher
+// can correct what the submission says.
+func (c Class) owner(name string) (string, error) {
+	files, closer, err := lab.Open(name)
+	if err != nil {
+		return "", err
+	}
+	defer closer.Close()
+	state, _ := lab.ReadState(files) // a submission needs none
+	if state.Lab != "" && state.Lab != c.Grader.Lab.ID {
+		return "", texts.Errorf(texts.OtherLab, state.Lab)
+	}
+	for _, student := range []string{strings.TrimSuffix(filepath.Base(name), ".zip"), state.Student} {
+		if slices.Contains(c.Students, student) {
+			return student, nil
+		}
+	}
+	return "", texts.Errorf(texts.NoOwner)
+}
+
+// grade fills in the row of one submission.
+func (c Class) grade(ctx context.Context, reports *journal.Journal[report.Report], name string, row *Row) (resumed bool, err error) {
+	files, closer, err := lab.Open(name)
+	if err != nil {
+		return false, err
+	}
+	defer closer.Close()
+	if row.code, err = c.written(files); err != nil {
+		return false, err
+	}
+	g := c.Grader
+	paths, err := g.Lab.Submitted(g.Root)
+	if err != nil {
+		return false, err
+	}
+	inputs := fmt.Sprintln(g.Lab.ID, g.In, row.Student, c.Key)
+	for _, p := range append(paths, lab.StateFile) {
+		content, _ := lab.ReadFile(files, p) // the grader reports a missing file
+		inputs += strconv.Quote(string(content))
+	}
+	row.Report, resumed, err = reports.Do(inputs, func() (report.Report, error) {
+		return g.Grade(ctx, g.Submission(files, row.Student, c.Key))
+	})
+	return resumed, err
+}
+
+// written returns the code that a student has written: the functions of the tasks, and new functions.
+func (c Class) written(submitted fs.FS) (code similar.Code, err error) {
+	files, err := c.Grader.Lab.Files(c.Grader.Root)
+	for _, f := range files {
+		reference, err := fs.ReadFile(os.DirFS(c.Grader.Root), f.Path)
+		if err != nil {
+			return code, err
+		}
+		given, err := cutter.Functions(reference)
+		if err != nil {
+			return code, err
+		}
+		src, _ := lab.ReadFile(submitted, f.Path) // the grader reports a missing file
+		code.Add(path.Base(f.Path), src, func(name string) bool {
+			return f.Functions[name] != "" || !slices.Contains(given, name)
+		})
+	}
+	return code, err
+}
+
+// compare finds what each submission shares with the reference, and with the most similar other one.
+func compare(rows Table, reference similar.Code) {
+	for _, row := range rows {
+		row.InReference = row.code.In(reference)
+		for _, other := range rows {
+			if share := row.code.In(other.code); other != row && share.Percent > row.InClosest.Percent {
+				row.Closest, row.InClosest = other.Student, share
+			}
+		}
+	}
+}

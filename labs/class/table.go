@@ -1,0 +1,123 @@
+package class
+
+import (
+	"encoding/csv"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"insideetcd/ch01-intro/lang"
+	"insideetcd/labs/report"
+	"insideetcd/labs/similar"
+	"insideetcd/labs/texts"
+)
+
+// Table is the result for a class.
+type Table []*Row
+
+// Row is about a student, or about a file that belongs to no student.
+type Row struct {
+	Student, File string
+	Problem       string // why nothing was graded
+	Report        report.Report
+
+	Closest                string // the student with the most similar submission
+	InReference, InClosest similar.Share
+
+	code similar.Code
+}
+
+// notablePercent is the share from which the shared lines are listed.
+const notablePercent = 70
+
+func (t Table) graded() Table {
+	return slices.DeleteFunc(slices.Clone(t), func(r *Row) bool { return r.Problem != "" })
+}
+
+func headings(in lang.Language) []string { return strings.Split(texts.ClassColumns.In(in), "|") }
+
+// cells returns a text for each heading. A row that was not graded has no points, not 0.
+func (r *Row) cells() []string {
+	cells := []string{r.Student, strconv.Itoa(r.Report.Points())}
+	for _, part := range report.Parts {
+		cells = append(cells, strconv.Itoa(r.Report.Part(part).Points()))
+	}
+	cells = append(cells, strconv.Itoa(r.InReference.Percent), strconv.Itoa(r.InClosest.Percent), r.Closest)
+	if r.Problem != "" {
+		clear(cells[1:])
+	}
+	return cells
+}
+
+// notes returns what the teacher should look at.
+func (r *Row) notes(in lang.Language) []string {
+	if r.Problem != "" {
+		return []string{r.Problem}
+	}
+	notes := slices.Clone(r.Report.Notes)
+	for _, status := range []string{"refused", "timeout", "output", "vanished"} {
+		if at := slices.IndexFunc(r.Report.Items, func(i report.Item) bool { return i.Status == status }); at >= 0 {
+			item := r.Report.Items[at]
+			notes = append(notes, fmt.Sprintf("%s: %.300s", item.Number, strings.Join(strings.Fields(item.Output), " ")))
+		}
+	}
+	shares := func(s similar.Share, with string) {
+		if s.Percent >= notablePercent {
+			notes = append(notes, fmt.Sprintf(texts.Shares.In(in), s.Percent, with, strings.Join(s.Lines, " ")))
+		}
+	}
+	shares(r.InReference, texts.Reference.In(in))
+	shares(r.InClosest, r.Closest)
+	return notes
+}
+
+// Text writes the table for the screen, and the notes below it.
+func (t Table) Text(w io.Writer, in lang.Language) error {
+	lines := [][]string{headings(in)}
+	var notes strings.Builder
+	for _, r := range t {
+		if r.Student != "" {
+			lines = append(lines, r.cells())
+		}
+		if all := r.notes(in); len(all) > 0 {
+			fmt.Fprintf(&notes, "\n%s\n%s\n", strings.TrimSpace(r.Student+"  "+r.File), texts.Page(strings.Join(all, "\n")))
+		}
+	}
+	_, err := fmt.Fprintf(w, "%s\n%s\n%s", aligned(lines), texts.Page(texts.AboutShares.In(in)), &notes)
+	return err
+}
+
+// aligned puts cells below each other. Package tabwriter does not know the width of Chinese characters.
+func aligned(lines [][]string) (text string) {
+	widths := make([]int, len(lines[0]))
+	for _, cells := range lines {
+		for i, cell := range cells {
+			widths[i] = max(widths[i], lang.Width(cell))
+		}
+	}
+	for _, cells := range lines {
+		for i, cell := range cells {
+			text += lang.Pad(cell, widths[i]+2)
+		}
+		text = strings.TrimRight(text, " ") + "\n"
+	}
+	return text
+}
+
+// CSV writes the table for a spreadsheet.
+func (t Table) CSV(w io.Writer, in lang.Language) error {
+	lines := [][]string{append(headings(in), texts.FileColumn.In(in), texts.NotesColumn.In(in))}
+	for _, r := range t {
+		file := r.File
+		if strings.IndexAny(file, "=+-@\t\r") == 0 {
+			file = "'" + file // a student has chosen this name, and a spreadsheet would run it as a formula
+		}
+		lines = append(lines, append(r.cells(), file, strings.Join(r.notes(in), "\n")))
+	}
+	if _, err := io.WriteString(w, "\ufeff"); err != nil { // without this mark Excel does not read UTF-8
+		return err
+	}
+	return csv.NewWriter(w).WriteAll(lines)
+}

@@ -1,0 +1,74 @@
+package main
+
+import (
+	"path/filepath"
+	"testing"
+
+	"insideetcd/labs/course"
+	"insideetcd/labs/lab"
+	"insideetcd/labs/overlay"
+
+	"github.com/stretchr/testify/require"
+)
+
+// TestACourse follows TEACHERS.md. Ann solves her variant, Bob hands in a copy of Ann's file, and Cy hands in
+// nothing.
+func TestACourse(t *testing.T) {
+	teacher, desk, inbox := newLearner(t), t.TempDir(), t.TempDir()
+	key := filepath.Join(desk, "key")
+	require.Contains(t, teacher.runs("key "+key), "The key is in")
+	write(t, desk, "key", []byte("the same key in every run"))
+	write(t, desk, "class.csv", []byte("id\nann\nbob\ncy\n"))
+	flags := " -key " + key + " -class " + filepath.Join(desk, "class.csv")
+	require.Contains(t, teacher.runs("assign "+desk+flags), "3 assignments")
+
+	ann, bob := newLearner(t), newLearner(t)
+	ann.starts("-assignment " + filepath.Join(desk, "ann.json"))
+	bob.starts("-assignment " + filepath.Join(desk, "bob.json"))
+	write(t, ann.workspace, election, read(t, ann.clone, election))
+	require.Regexp(t, `(?s)▶ 2.1.v.*numbers   longer = \d, shorter = \d`, ann.runs("check"))
+
+	solution := ann.solutionOfTheVariant()
+	for name, student := range map[string]*learner{"lab-2.1-ann.zip": ann, "lab-2.1-bob.zip": bob} {
+		write(t, student.workspace, election, solution)
+		require.Contains(t, student.runs("pack"), name)
+		write(t, inbox, name, read(t, student.workspace, name))
+	}
+
+	teacher.workspace = ann.workspace // the results are kept there, and not in the clone
+	table := teacher.runs("grade -lab 2.1 -all " + inbox + flags)
+	require.Regexp(t, `\nann +85 +45 +20 +20 +0 +0 +\d\d +100 +bob\nbob +45 +45 +0 +0 +0 +0 +\d\d +100 +ann\ncy\n`, table)
+	require.Regexp(t, `Shares 100%, with ann: election.go:\d+-\d+`, table)
+
+	write(t, bob.workspace, election, []byte("package other"))
+	bob.runs("pack")
+	write(t, inbox, "lab-2.1-bob.zip", read(t, bob.workspace, "lab-2.1-bob.zip"))
+	table = teacher.runs("grade -lab 2.1 -format csv -all " + inbox + flags)
+	require.Regexp(t, `\nbob,0,.*does not compile`, table, "a changed submission is graded again")
+
+	t.Setenv("PATH", "")
+	require.Equal(t, table, teacher.runs("grade -lab 2.1 -format csv -all "+inbox+flags), "kept results need no compiler")
+}
+
+func (l *learner) solutionOfTheVariant() []byte {
+	found, state, err := (&program{root: l.workspace}).workspace()
+	require.NoError(l.t, err)
+	o := overlay.New(l.clone)
+	require.NoError(l.t, found.Variant.Solve(o, state.Values))
+	solution, err := o.Read(election)
+	require.NoError(l.t, err)
+	return solution
+}
+
+// TestEveryVariantFitsTheCode notices when a chapter has changed a place that a variant replaces.
+func TestEveryVariantFitsTheCode(t *testing.T) {
+	clone := newLearner(t).clone
+	labs, err := lab.Load(clone)
+	require.NoError(t, err)
+	for _, l := range labs {
+		o, values := overlay.New(clone), course.Key("any").Values(l, "ann")
+		require.NoError(t, l.Assign(o, values), l.ID)
+		require.NoError(t, l.Variant.Solve(o, values), l.ID)
+		require.ErrorContains(t, l.Assign(o, lab.Values{"other": 1}), "is no variant")
+	}
+}

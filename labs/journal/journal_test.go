@@ -1,0 +1,25 @@
+package journal
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestOnlyFinishedWorkOfTheSameVersionIsResumed(t *testing.T) {
+	file, calls := filepath.Join(t.TempDir(), "new", "journal.json"), 0
+	do := func(version, inputs string, failure error) string {
+		return fmt.Sprint(Open[int](file, version).Do(inputs, func() (int, error) { calls++; return calls, failure }))
+	}
+	require.Equal(t, "1 false <nil>", do("v1", "a", nil))
+	require.Equal(t, "2 false interrupted", do("v1", "b", errors.New("interrupted")))
+	require.Equal(t, "3 false <nil>", do("v1", "b", nil))
+	require.Equal(t, "1 true <nil>", do("v1", "a", nil))
+	require.Equal(t, "4 false <nil>", do("v2", "a", nil))
+	require.NoError(t, os.Truncate(file, 30))
+	require.Equal(t, "5 false <nil>", do("v2", "a", nil))
+}
