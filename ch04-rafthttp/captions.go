@@ -18,7 +18,7 @@ var (
 	}
 	streamCount = lang.Text{
 		EN: "There are 12 streams: 3 members × 2 others × 2 types. MsgApp carries entries and has its own type.",
-		ZH: "一共有12個stream：3個成員 × 2個對方 × 2種。MsgApp帶有日誌的條目，使用專屬的stream。",
+		ZH: "一共有12個stream：3個成員 × 另外2個成員 × 2種。MsgApp帶有日誌的條目，使用專屬的stream。",
 	}
 	cutScene = lang.Text{
 		EN: "3. Member 3 is disconnected. The other two are a majority and commit the word \"read\":",
