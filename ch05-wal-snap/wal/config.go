@@ -31,8 +31,8 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// createSegment creates a locked file of size zero bytes. An existing file of this name is left
-// from a crash; it is emptied, but only after its lock was taken.
+// createSegment creates a locked file that is size bytes long and all zeros. An existing file of
+// this name is left from a crash; it is emptied, but only after its lock was taken.
 func createSegment(fsys fileutil.FS, path string, size int64) (fileutil.File, error) {
 	f, err := fsys.TryLockFile(path, os.O_RDWR|os.O_CREATE, fileutil.PrivateFileMode)
 	if err != nil {
