@@ -5,7 +5,7 @@ import "insideetcd/ch01-intro/lang"
 // What the demonstration explains, in the order in which it is printed.
 var (
 	bytesScene = lang.Text{
-		EN: "1. A client writes hello = world. The request is a message of protobuf with %d bytes:",
+		EN: "1. A client writes hello = world. The request is a protobuf message of %d bytes:",
 		ZH: "1. 客戶端寫入hello = world。這個請求是%d個位元組的protobuf訊息：",
 	}
 	bytesMeaning = lang.Text{

@@ -151,7 +151,7 @@ func returnEndsTheStream() (seen []string, err error) {
 		seen = append(seen, fmt.Sprintf("received %s of revision %d", one.Key, one.Revision))
 	}
 	_, err = stream.Recv()
-	seen = append(seen, fmt.Sprintf("then: %v, for Server.Snapshot has returned nil", err))
+	seen = append(seen, fmt.Sprintf("then: %v, because Server.Snapshot has returned nil", err))
 	return seen, lessons.Expect(errors.Is(err, io.EOF), "the stream ends with %v", err)
 }
 
@@ -212,7 +212,7 @@ func twoWaysToStop() (seen []string, err error) {
 	case <-gone:
 		return seen, errors.New("GracefulStop did not wait for the watch")
 	default:
-		seen = append(seen, "GracefulStop still waits, for the watch")
+		seen = append(seen, "GracefulStop still waits for the watch")
 	}
 	server.Stop()
 	<-gone
