@@ -12,7 +12,7 @@ const maxQueuedBytes = 256 << 20
 
 // mailbox is a queue of messages with a limit of messages and of bytes. A message that is larger
 // than the limit is accepted if the queue is empty. Unlike a channel of that length, an empty
-// mailbox needs no memory: a peer has four of them, and most are usually empty.
+// mailbox needs no memory: a peer has several, and most are usually empty.
 //
 //  1. While there is a message, ready has a token, or a goroutine has received the token and not
 //     called next yet.
