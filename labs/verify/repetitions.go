@@ -14,7 +14,7 @@ import (
 func (v Verifier) repetitions(ctx context.Context) (string, error) {
 	times, limit := 2, 2*time.Minute
 	if v.Effort == Everything {
-		times, limit = 200, 15*time.Minute
+		times, limit = 50, 15*time.Minute // in each of four ways: 200 in all
 	}
 	runs := 0
 	for _, race := range []bool{false, true} {
