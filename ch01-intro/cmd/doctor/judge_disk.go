@@ -47,9 +47,9 @@ func judgeDisk(d Disk) Finding {
 //  1. 5 × heartbeat ≤ election ≤ 50 s.
 //  2. election ≥ 10 × the round trip between members, heartbeat ≥ one round trip: otherwise distant
 //     members are considered dead although they are healthy.
-//  3. The member saves to disk between two ticks. A sync as long as the heartbeat interval
-//     makes a heartbeat late; one as long as the election timeout makes the others
-//     elect a new leader.
+//  3. In etcd 3.4 a sync as long as the heartbeat interval makes a heartbeat late; one as long as
+//     the election timeout makes the others elect a new leader. This project's leader keeps sending
+//     heartbeats, but hands over if its disk is an election timeout behind a majority.
 func judgeTimeouts(p Plan, s Syncs) Finding {
 	found := ok("timeouts", lang.Text{EN: "heartbeat %s, election %s", ZH: "心跳間隔%s，選舉逾時%s"}, ms(p.Heartbeat), ms(p.Election))
 	if p.RoundTrip > 0 {
@@ -64,11 +64,11 @@ func judgeTimeouts(p Plan, s Syncs) Finding {
 	case s.P99 == 0: // nothing was measured, or the clock is too coarse for this disk
 		return found
 	case s.P99 >= p.Election:
-		return found.withAdvice(Fail, lang.Text{EN: "one sync in a hundred takes longer than an election timeout: leaders would change all the time; take a faster disk, or %s", ZH: "每一百次同步有一次超過選舉逾時，Leader會一直更換：請使用更快的磁碟；%s"}, better)
+		return found.withAdvice(Fail, lang.Text{EN: "one sync in a hundred takes longer than an election timeout: leaders could change all the time; take a faster disk, or %s", ZH: "每一百次同步有一次超過選舉逾時，Leader可能一直更換：請使用更快的磁碟；%s"}, better)
 	case s.P99 >= p.Heartbeat:
-		return found.withAdvice(Warn, lang.Text{EN: "one sync in a hundred holds up a heartbeat; take a faster disk, or %s", ZH: "每一百次同步有一次會耽誤心跳：請使用更快的磁碟；%s"}, better)
+		return found.withAdvice(Warn, lang.Text{EN: "one sync in a hundred would hold up a heartbeat of etcd 3.4; take a faster disk, or %s", ZH: "每一百次同步有一次會耽誤etcd 3.4的心跳：請使用更快的磁碟；%s"}, better)
 	case s.Max >= p.Election:
-		return found.withAdvice(Warn, lang.Text{EN: "the longest sync (%s) would have made the other members elect another leader; measure again, with more -syncs", ZH: "最長的一次同步（%s）足以讓其他成員選出新的Leader；請用更大的-syncs再測一次"}, ms(s.Max))
+		return found.withAdvice(Warn, lang.Text{EN: "the longest sync (%s) could have caused a change of leader; measure again, with more -syncs", ZH: "最長的一次同步（%s）可能導致Leader更換；請用更大的-syncs再測一次"}, ms(s.Max))
 	}
 	found.Found = append(found.Found, phrase{lang.Text{EN: " (%.0f and %.0f times the disk's p99)", ZH: "（是磁碟p99的%.0f倍與%.0f倍）"},
 		[]any{float64(p.Heartbeat) / float64(s.P99), float64(p.Election) / float64(s.P99)}})

@@ -15,7 +15,7 @@
 //	memory    the database is mapped into memory, and so is the key index
 //	space     database, log segments of 64 MB, snapshots
 //	disk      4 KiB and fdatasync, again and again: each put waits for this
-//	timeouts  a leader sends no heartbeats while it waits for its disk
+//	timeouts  a leader whose disk takes longer than an election timeout may be replaced
 //	ports     2379 for clients, 2380 for peers
 //	clock     ticks and leases count monotonic time; certificates read the wall clock
 //	files     a client connection is an open file
