@@ -1,7 +1,6 @@
 package main
 
 import (
-	"os"
 	"path/filepath"
 
 	"insideetcd/ch01-intro/lang"
@@ -17,12 +16,7 @@ type machine struct{ *statemachine.Machine }
 
 // withMachine gives a scene an empty state machine.
 func withMachine(play func(lang.Story, machine) error) func(lang.Story) error {
-	return func(story lang.Story) error {
-		dir, err := os.MkdirTemp("", "ch07-scene-")
-		if err != nil {
-			return err
-		}
-		defer os.RemoveAll(dir)
+	return withDir(func(story lang.Story, dir string) error {
 		cfg := statemachine.Config{
 			Logger: quiet, Manual: true, BcryptCost: auth.MinBcryptCost,
 			Database: backend.Config{Path: filepath.Join(dir, "db"), UnsafeNoFsync: true, Logger: quiet},
@@ -37,7 +31,7 @@ func withMachine(play func(lang.Story, machine) error) func(lang.Story) error {
 		}
 		defer m.Close()
 		return play(story, machine{m})
-	}
+	})
 }
 
 // commit encodes a request and applies it as the next entry.

@@ -5,6 +5,8 @@
 package main
 
 import (
+	"os"
+
 	"insideetcd/ch01-intro/lang"
 	"insideetcd/ch01-intro/scene"
 )
@@ -28,6 +30,18 @@ func main() {
 		scene.Scene{Name: "full", Section: "7.5", Play: withMember(full),
 			About: lang.Text{EN: "make the database full and look", ZH: "把資料庫寫滿，看看會怎樣"}},
 	)
+}
+
+// withDir gives a scene an empty directory, and removes it afterwards.
+func withDir(play func(lang.Story, string) error) func(lang.Story) error {
+	return func(story lang.Story) error {
+		dir, err := os.MkdirTemp("", "ch07-scene-")
+		if err != nil {
+			return err
+		}
+		defer os.RemoveAll(dir)
+		return play(story, dir)
+	}
 }
 
 // outcome is how the scenes print the answer to a request.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"sync/atomic"
 	"time"
 
@@ -36,12 +35,7 @@ type pause struct {
 
 // withMember gives a scene a member that is not opened yet, with an empty data directory.
 func withMember(play func(lang.Story, *member) error) func(lang.Story) error {
-	return func(story lang.Story) error {
-		dir, err := os.MkdirTemp("", "ch07-scene-")
-		if err != nil {
-			return err
-		}
-		defer os.RemoveAll(dir)
+	return withDir(func(story lang.Story, dir string) error {
 		m := &member{}
 		m.cfg = etcdserver.ServerConfig{
 			Name: "m1", DataDir: dir, NewCluster: true, InitialClusterToken: "scene",
@@ -53,7 +47,7 @@ func withMember(play func(lang.Story, *member) error) func(lang.Story) error {
 		}
 		defer m.stop()
 		return play(story, m)
-	}
+	})
 }
 
 func peerURLs(host string) []string { return []string{"http://" + host + ":2380"} }
