@@ -17,7 +17,7 @@ var (
 	}
 	askingDummy = lang.Text{
 		EN: "3. What is left of them, when a candidate that lacks entry 3 asks for a vote:",
-		ZH: "3. 缺少條目3的候選人來請求投票時，這些條目還剩下什麼：",
+		ZH: "3. 缺少條目3的Candidate來請求投票時，這些條目還剩下什麼：",
 	}
 )
 
