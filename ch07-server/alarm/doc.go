@@ -13,7 +13,8 @@
 // in etcd 3.4's format.
 //
 // The apply loop calls Active for each entry to decide whether an alarm forbids it. Etcd 3.4
-// differs: it remembers only the alarm that was activated last. There, after NOSPACE is activated
-// while CORRUPT is on, writes are accepted again, and after either is deactivated, everything is
-// accepted until the next restart.
+// differs: until its next restart it enforces only the alarm that was activated last. There, after
+// NOSPACE is activated while CORRUPT is on, a put is still refused, but a delete is accepted; after
+// a restart CORRUPT applies again. After either is deactivated, everything is accepted until the
+// next restart.
 package alarm

@@ -7,8 +7,11 @@ import (
 	"insideetcd/ch03-etcdraft/raftpb"
 )
 
-// heartbeats detects that a leader sends its heartbeats late, because of a slow disk or an
-// overloaded machine. If the delay grows, the followers elect another leader.
+// heartbeats detects that a leader sends its heartbeats late, because its machine is overloaded or
+// its process was paused. If the delay grows, the followers elect another leader.
+//
+// The log line has etcd's text, which blames the disk. Here heartbeats continue during a slow sync
+// (raftNode.waitFor), except those from a single voter to its learner.
 type heartbeats struct {
 	maxInterval time.Duration        // between two heartbeats to the same member
 	last        map[uint64]time.Time // by member
