@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"insideetcd/ch02-raft/paper"
+	"insideetcd/labs/servers"
 
 	"github.com/stretchr/testify/require"
 )
@@ -14,7 +15,7 @@ import (
 func TestAMajorityMakesALeader(t *testing.T) {
 	for n := 2; n <= 7; n++ {
 		t.Run(fmt.Sprintf("%d servers", n), func(t *testing.T) {
-			s := start(t, n, inTerm(3))
+			s := start(t, n, servers.InTerm(3))
 			s.campaigns(3)
 			needed := map[int]int{2: 2, 3: 2, 4: 3, 5: 3, 6: 4, 7: 4}[n]
 			for votes := 1; votes < needed; votes++ { // its own is the first
@@ -30,7 +31,7 @@ func TestAMajorityMakesALeader(t *testing.T) {
 
 func TestEachServerCountsOnce(t *testing.T) {
 	s := start(t, 5)
-	s.receive(2, 1, &paper.AppendEntries{})
+	s.Receive(2, 1, &paper.AppendEntries{})
 	s.campaigns(1)
 	for range 3 {
 		s.vote(4, true)
@@ -44,16 +45,16 @@ func TestEachServerCountsOnce(t *testing.T) {
 }
 
 func TestTheFirstEntryOfALeaderIsEmpty(t *testing.T) {
-	s := start(t, 3, withLog(1, 1))
+	s := start(t, 3, servers.WithLog(1, 1))
 	s.campaigns(1)
 	s.vote(3, true)
-	out := s.take()
+	out := s.Output()
 	st := s.Status()
 	expect(s, ruleLeader, "last entry index/term", "3/2", fmt.Sprintf("%d/%d", st.LastIndex, st.LastTerm))
 	e, _ := s.EntryAt(3)
 	expect(s, ruleLeader, "its command", "none", map[bool]string{true: "none", false: fmt.Sprintf("%q", e.Command)}[e.Command == nil])
-	heartbeats, _ := sent(out, paper.KindAppendEntries)
-	expect(s, ruleLeader, "AppendEntries to", []uint64{2, 3}, receivers(heartbeats))
+	heartbeats, _ := servers.Sent(out, paper.KindAppendEntries)
+	expect(s, ruleLeader, "AppendEntries to", []uint64{2, 3}, servers.Receivers(heartbeats))
 	s.EachPeer(func(id, next, match uint64) {
 		expect(s, rulePeers, fmt.Sprintf("matchIndex of %d", id), 0, match)
 	})
@@ -74,13 +75,13 @@ func (s *server) wins() {
 // of reads that the leader answers then.
 func (s *server) acknowledge(match uint64) (reads int) {
 	s.T.Helper()
-	s.tick(s.HeartbeatTicks)
-	out := s.take()
-	heartbeats, _ := sent(out, paper.KindAppendEntries)
+	s.Ticks(s.HeartbeatTicks)
+	out := s.Output()
+	heartbeats, _ := servers.Sent(out, paper.KindAppendEntries)
 	expect(s, ruleLeader, "AppendEntries are sent", true, len(heartbeats) > 0)
 	stamp := heartbeats[len(heartbeats)-1].Body.(*paper.AppendEntries).Stamp
-	s.receive(3, s.Status().Term, &paper.AppendEntriesReply{Success: true, MatchIndex: match, Stamp: stamp})
-	return len(out.Reads) + len(s.take().Reads)
+	s.Receive(3, s.Status().Term, &paper.AppendEntriesReply{Success: true, MatchIndex: match, Stamp: stamp})
+	return len(out.Reads) + len(s.Output().Reads)
 }
 
 func (s *server) read() {
@@ -90,16 +91,16 @@ func (s *server) read() {
 }
 
 func TestANewLeaderDoesNotStepDownAtOnce(t *testing.T) {
-	s := start(t, 3, inTerm(1), withCheckQuorum)
-	s.tick(shortest)
+	s := start(t, 3, servers.InTerm(1), withCheckQuorum)
+	s.Ticks(shortest)
 	s.wins()
-	s.tick(shortest - 1)
+	s.Ticks(shortest - 1)
 	expect(s, ruleHeard, "role", paper.Leader, s.Status().Role)
 }
 
 func TestAReadWaitsForTheEmptyEntry(t *testing.T) {
-	s := start(t, 3, withLog(1, 1))
-	s.receive(2, 1, &paper.AppendEntries{PrevLogIndex: 2, PrevLogTerm: 1, LeaderCommit: 2})
+	s := start(t, 3, servers.WithLog(1, 1))
+	s.Receive(2, 1, &paper.AppendEntries{PrevLogIndex: 2, PrevLogTerm: 1, LeaderCommit: 2})
 	s.wins()
 	s.read()
 	expect(s, ruleTermStart, "reads answered before entry 3 is committed", 0, s.acknowledge(2))
@@ -107,20 +108,20 @@ func TestAReadWaitsForTheEmptyEntry(t *testing.T) {
 }
 
 func TestASecondLeadershipResetsThePeers(t *testing.T) {
-	s := start(t, 3, inTerm(1))
+	s := start(t, 3, servers.InTerm(1))
 	s.wins()
 	s.acknowledge(1)
-	s.receive(2, 3, &paper.AppendEntries{})
+	s.Receive(2, 3, &paper.AppendEntries{})
 	s.wins()
-	s.take()
+	s.Output()
 	s.EachPeer(func(id, _, match uint64) { expect(s, rulePeers, fmt.Sprintf("matchIndex of %d", id), 0, match) })
 	s.read()
-	s.receive(2, 4, &paper.AppendEntriesReply{Success: true, MatchIndex: 2, Stamp: paper.Stamp{Round: 1}})
-	expect(s, rulePeers, "reads answered without a reply to a later heartbeat", 0, len(s.take().Reads))
+	s.Receive(2, 4, &paper.AppendEntriesReply{Success: true, MatchIndex: 2, Stamp: paper.Stamp{Round: 1}})
+	expect(s, rulePeers, "reads answered without a reply to a later heartbeat", 0, len(s.Output().Reads))
 }
 
 func TestANewLeaderNamesItsRules(t *testing.T) {
-	s := start(t, 3, inTerm(1))
+	s := start(t, 3, servers.InTerm(1))
 	s.wins()
-	s.expectFired(paper.RuleCandidates2, paper.RuleLeaders1)
+	s.ExpectFired(paper.RuleCandidates2, paper.RuleLeaders1)
 }

@@ -4,16 +4,17 @@ import (
 	"testing"
 
 	"insideetcd/ch02-raft/paper"
+	"insideetcd/labs/servers"
 )
 
 // TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
 // README.md lists. The README also names the helpers that it can use.
 func TestMutant(t *testing.T) {
-	s := start(t, 3, withLog(1, 3))
+	s := start(t, 3, servers.WithLog(1, 3))
 	granted, _ := s.answer(2, 4, &paper.RequestVote{LastLogIndex: 9, LastLogTerm: 2})
 	expect(s, ruleUpTo, "a longer log with an older last term gets the vote", false, granted)
 
-	s = start(t, 4, inTerm(1))
+	s = start(t, 4, servers.InTerm(1))
 	s.campaigns(1)
 	s.vote(2, true)
 	expect(s, ruleWin, "role with 2 of 4 votes", paper.Candidate, s.Status().Role)
@@ -21,8 +22,8 @@ func TestMutant(t *testing.T) {
 	expect(s, ruleOnce, "role after the same vote again", paper.Candidate, s.Status().Role)
 
 	s = start(t, 3)
-	s.tick(timeout - 1)
+	s.Ticks(timeout - 1)
 	s.answer(2, 1, &paper.RequestVote{})
-	s.tick(1)
+	s.Ticks(1)
 	expect(s, ruleTimer, "role", paper.Follower, s.Status().Role)
 }

@@ -7,10 +7,6 @@ import (
 
 // The rules that the failures of this lab cite, with their sources.
 var (
-	ruleInvariants = explain.Rule(lang.Text{
-		EN: "the numbered invariants above the type Server (ch02-raft/paper/server.go)",
-		ZH: "Server型別上方列出的不變量（ch02-raft/paper/server.go）",
-	})
 	ruleTimeout = explain.Rule(lang.Text{
 		EN: "election timeout: a follower that neither hears the leader nor grants a vote for its election timeout campaigns, and not before (Raft Figure 2, Followers 2; §5.2; book §2.1)",
 		ZH: "選舉逾時：Follower在整段選舉逾時內沒有收到Leader的訊息，也沒有投票，才會參選（Raft論文圖2，Followers 2；§5.2；書中§2.1）",
@@ -30,10 +26,6 @@ var (
 	rulePreVote = explain.Rule(lang.Text{
 		EN: "PreVote: ask first, and change neither term nor vote before a majority would vote for you (dissertation §9.6; book §2.5.3)",
 		ZH: "PreVote：先詢問；多數節點表示願意投票之前，任期和投票都不改變（Raft博士論文§9.6；書中§2.5.3）",
-	})
-	ruleFire = explain.Rule(lang.Text{
-		EN: "name the rule: a step calls s.fire with the rule of Figure 2 that it follows, so that traces can show it (ch02-raft/paper/rules.go)",
-		ZH: "指出規則：每一步都用s.fire指出它依據圖2的哪條規則，執行記錄才能顯示（ch02-raft/paper/rules.go）",
 	})
 	ruleSaved = explain.Rule(lang.Text{
 		EN: "persistent state: term and vote are on disk BEFORE a message that depends on them leaves (Raft Figure 2, State)",

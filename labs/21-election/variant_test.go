@@ -6,6 +6,7 @@ import (
 
 	"insideetcd/ch02-raft/paper"
 	"insideetcd/labs/seeds"
+	"insideetcd/labs/servers"
 )
 
 // The numbers of the variant, see README.md. An assignment replaces the zeros.
@@ -19,11 +20,11 @@ func TestTheTimerAfterARequest(t *testing.T) {
 		least, waited := 20+rnd.IntN(20), 1+rnd.IntN(10)
 		for _, drawn := range []int{2*least - 1, least + rnd.IntN(least), least} {
 			begin := func() *server {
-				s := start(t, 3, withLog(1), func(c *paper.Config, _ *paper.Stored) {
-					c.ElectionTicks, c.Rand = least, fixedRand(drawn-least)
+				s := start(t, 3, servers.WithLog(1), func(c *paper.Config, _ *paper.Stored) {
+					c.ElectionTicks, c.Rand = least, servers.FixedRand(drawn-least)
 				})
 				s.Tell("ElectionTicks is %d; resetElectionTimer draws the timeout %d", least, drawn)
-				s.tick(waited)
+				s.Ticks(waited)
 				return s
 			}
 			s := begin()
@@ -37,7 +38,7 @@ func TestTheTimerAfterARequest(t *testing.T) {
 
 			s = begin()
 			s.answer(2, 2, equal)
-			s.tick(waited)
+			s.Ticks(waited)
 			s.answer(3, 2, older)
 			s.expectCampaignAfter(ruleRefused, drawn+longer-waited)
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"insideetcd/ch02-raft/paper"
+	"insideetcd/labs/servers"
 )
 
 // Task 2.1.2: granting a vote. Server 1 is asked by others.
@@ -14,7 +15,7 @@ import (
 var newer = &paper.RequestVote{LastLogIndex: 1, LastLogTerm: 1}
 
 func TestOneVoteATerm(t *testing.T) {
-	s := start(t, 5, inTerm(7))
+	s := start(t, 5, servers.InTerm(7))
 	granted, _ := s.answer(3, 7, newer)
 	expect(s, ruleOneVote, "the vote for 3 is granted", true, granted)
 	expect(s, ruleOneVote, "vote", 3, s.Status().VotedFor)
@@ -26,7 +27,7 @@ func TestOneVoteATerm(t *testing.T) {
 }
 
 func TestEachTermHasItsOwnVote(t *testing.T) {
-	s := start(t, 5, inTerm(7))
+	s := start(t, 5, servers.InTerm(7))
 	s.answer(3, 7, newer)
 	granted, _ := s.answer(2, 8, newer)
 	expect(s, ruleNewTerm, "the vote for 2 is granted", true, granted)
@@ -35,11 +36,11 @@ func TestEachTermHasItsOwnVote(t *testing.T) {
 }
 
 func TestAVoteIsSavedBeforeItIsSent(t *testing.T) {
-	s := start(t, 3, inTerm(1))
-	s.take()
-	s.receive(3, 2, newer)
-	out := s.take()
-	_, afterSave := sent(out, paper.KindRequestVoteReply)
+	s := start(t, 3, servers.InTerm(1))
+	s.Output()
+	s.Receive(3, 2, newer)
+	out := s.Output()
+	_, afterSave := servers.Sent(out, paper.KindRequestVoteReply)
 	expect(s, ruleSaved, "the reply waits for the save", true, afterSave)
 	saved := paper.HardState{}
 	if out.Save.State != nil {
@@ -64,7 +65,7 @@ func TestOnlyAnUpToDateLogGetsTheVote(t *testing.T) {
 		{"an empty log", []uint64{1}, 0, 0, false},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
-			s := start(t, 3, withLog(c.mine...))
+			s := start(t, 3, servers.WithLog(c.mine...))
 			granted, _ := s.answer(2, 9, &paper.RequestVote{LastLogIndex: c.index, LastLogTerm: c.term})
 			expect(s, ruleUpTo, fmt.Sprintf("granted (%s)", c.reason), c.want, granted)
 			if !c.want {
@@ -76,25 +77,25 @@ func TestOnlyAnUpToDateLogGetsTheVote(t *testing.T) {
 
 func TestGrantingAVoteResetsTheTimer(t *testing.T) {
 	s := start(t, 3)
-	s.tick(timeout - 1)
+	s.Ticks(timeout - 1)
 	granted, _ := s.answer(3, 2, newer)
 	expect(s, ruleOneVote, "granted", true, granted)
-	s.tick(timeout - 1)
+	s.Ticks(timeout - 1)
 	expect(s, ruleTimer, "role", paper.Follower, s.Status().Role)
 }
 
 func TestNoVoteWhileALeaderIsHeard(t *testing.T) {
-	s := start(t, 3, inTerm(2), withCheckQuorum)
-	s.receive(2, 2, &paper.AppendEntries{})
+	s := start(t, 3, servers.InTerm(2), withCheckQuorum)
+	s.Receive(2, 2, &paper.AppendEntries{})
 	granted, _ := s.answer(3, 2, newer)
 	expect(s, ruleDisrupt, "granted", false, granted)
-	s.tick(shortest)
+	s.Ticks(shortest)
 	granted, _ = s.answer(3, 2, newer)
 	expect(s, ruleDisrupt, "granted", true, granted)
 }
 
 func TestAVoteNamesItsRule(t *testing.T) {
 	s := start(t, 3)
-	s.receive(3, 2, newer)
-	s.expectFired(paper.RuleRequestVote2)
+	s.Receive(3, 2, newer)
+	s.ExpectFired(paper.RuleRequestVote2)
 }

@@ -1,0 +1,78 @@
+package history
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"insideetcd/ch01-intro/api/mvccpb"
+	"insideetcd/ch01-intro/model"
+	"insideetcd/labs/explain"
+	"insideetcd/labs/seeds"
+)
+
+// The checkpoint: reads and watches must tell the same history.
+
+// TestMirrors lets a client keep a copy of the keys, from events alone. At each revision the copy must be
+// what a read returns.
+func TestMirrors(t *testing.T) {
+	seeds.Each(20, 12, func(seed uint64, _ int) {
+		rnd := rand.New(rand.NewPCG(seed, 0))
+		s := &store{model.New(), explain.Begin(explain.Silent(t))}
+		s.Tell("a new store, %s", seeds.Replay(seed))
+		w, mirror := s.watch("a", "z", 1), make([]*mvccpb.KeyValue, keys)
+		w.Request.PrevKv = true
+		for range 4 {
+			for range 1 + rnd.IntN(12) {
+				s.request(rnd)
+			}
+			for w.Next <= s.Rev() {
+				s.follow(w, mirror)
+			}
+			expect(s, ruleMirror, "keys of the client", s.read(0), show(mirror...))
+			if s.Compacted() < s.Rev() && rnd.IntN(2) == 0 {
+				s.compact(s.Rev())
+			}
+		}
+	})
+}
+
+// keys is the number of keys in random requests: a, b, c, d.
+const keys = 4
+
+// request executes a random request.
+func (s *store) request(rnd *rand.Rand) {
+	s.T.Helper()
+	key, value := string('a'+rnd.Int32N(keys-1)), fmt.Sprint(10+rnd.IntN(90))
+	switch rnd.IntN(6) {
+	case 0:
+		s.delete(key, string(rune(key[0])+2))
+	case 1, 2:
+		version := rnd.Int64N(2)
+		want := s.get(key).GetVersion() == version
+		what := fmt.Sprintf("version of %s = %d, put %[1]s and d", key, version)
+		expect(s, ruleEvery, "succeeded", want, s.succeeds(what, versionIs(key, "", version), putOp(key, value), putOp("d", value)))
+	default:
+		version := s.get(key).GetVersion()
+		s.put(key, value)
+		expect(s, ruleGeneration, "version", version+1, s.get(key).GetVersion())
+	}
+}
+
+// follow applies the events of one call to the client's copy.
+func (s *store) follow(w *model.Watcher, mirror []*mvccpb.KeyValue) {
+	s.T.Helper()
+	from := w.Next
+	events := s.events(w)
+	expect(s, ruleNext, "Next has grown", true, w.Next > from)
+	for i, e := range events {
+		at, rev := e.Kv.Key[0]-'a', e.Kv.ModRevision
+		expect(s, rulePrevious, "PrevKv of "+changes(events[i:i+1]), show(mirror[at]), show(e.PrevKv))
+		if mirror[at] = e.Kv; e.Type == mvccpb.Event_DELETE {
+			mirror[at] = nil
+		}
+		if i == len(events)-1 || events[i+1].Kv.ModRevision != rev {
+			expect(s, ruleMirror, fmt.Sprint("keys of the client at revision ", rev), s.read(rev), show(mirror...))
+		}
+	}
+}

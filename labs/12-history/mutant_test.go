@@ -1,0 +1,26 @@
+package history
+
+import (
+	"testing"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/model"
+)
+
+// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
+// README.md lists. The README also names the helpers that it can use.
+func TestMutant(t *testing.T) {
+	s := example(t)
+	s.compact(3)
+	expect(s, ruleCompacted, "a read at 3 is refused", false, s.read(3) == model.ErrCompacted.Error())
+
+	empty := &pb.Compare{Key: []byte("b"), Target: pb.Compare_VALUE}
+	expect(s, ruleMissing, "succeeded", false, s.succeeds(`value of b = ""`, empty))
+
+	w := s.watch("a", "", 20)
+	s.events(w)
+	expect(s, ruleNext, "Next", 20, w.Next)
+
+	s.delete("a", "z")
+	expect(s, ruleOneRevision, "revision", 7, s.Rev())
+}

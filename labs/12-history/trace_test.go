@@ -1,0 +1,19 @@
+package history
+
+import (
+	"testing"
+
+	"insideetcd/labs/explain"
+	"insideetcd/labs/seeds"
+)
+
+// TestTrace prints requests without their responses. The questions of lab.json ask for the results.
+func TestTrace(t *testing.T) {
+	s, rnd := start(explain.Silent(t)), seeds.Trace(12)
+	for range 14 {
+		s.request(rnd)
+	}
+	s.put("a", "last")
+	requests, a := s.Text(), s.get("a")
+	explain.Ask(t, requests, s.Rev(), a.CreateRevision, a.Version, s.get("b").GetModRevision(), len(s.events(s.watch("a", "z", 5))))
+}

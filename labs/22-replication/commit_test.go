@@ -1,0 +1,66 @@
+package replication
+
+import (
+	"testing"
+
+	"insideetcd/ch02-raft/paper"
+)
+
+// Task 2.2.1: when an entry is committed.
+
+func TestAMajorityCommits(t *testing.T) {
+	for n := 1; n <= 5; n++ {
+		s := leader(t, n)
+		for id := 2; id <= n/2+1; id++ {
+			s.expectCommit(ruleMajority, 0)
+			s.Acknowledge(uint64(id), 1, 1)
+		}
+		s.expectCommit(ruleMajority, 1)
+	}
+	s := leader(t, 5)
+	s.Write()
+	s.Write()
+	s.Acknowledge(2, 3, 1)
+	s.Acknowledge(4, 2, 1)
+	s.expectCommit(ruleMajority, 2)
+}
+
+func TestTheLeaderCountsOnlyWhatItHasSaved(t *testing.T) {
+	s := start(t, 3)
+	s.Lead()
+	s.Tell("its own disk is slow")
+	s.Acknowledge(2, 1, 1)
+	s.expectCommit(ruleMajority, 0)
+	s.save()
+	s.expectCommit(ruleMajority, 1)
+}
+
+func TestFigure8(t *testing.T) {
+	s := start(t, 5, 1, 2)
+	s.Tell("server 5 has led term 3, and has an entry 2/t3 that no other server has")
+	s.Receive(5, 3, &paper.RequestVote{LastLogIndex: 1, LastLogTerm: 1})
+	s.Lead()
+	s.save()
+	s.Acknowledge(2, 2, 1)
+	s.Acknowledge(3, 2, 1)
+	s.Tell("2/t2 is on a majority, but server 5 can still win the votes of 2, 3 and 4, and replace it")
+	s.expectCommit(ruleOwnTerm, 0)
+	s.Acknowledge(2, 3, 1)
+	s.Acknowledge(3, 3, 1)
+	s.expectCommit(ruleOwnTerm, 3)
+}
+
+func TestACommitAnswersWaitingReads(t *testing.T) {
+	s := leader(t, 3)
+	s.Tell("a client asks for a linearizable read")
+	expect(s, ruleReads, "error", nil, s.Read(1))
+	s.Ticks(s.HeartbeatTicks)
+	s.Acknowledge(2, 1, 2)
+	expect(s, ruleReads, "reads answered", 1, len(s.Output().Reads))
+}
+
+func TestACommitNamesItsRule(t *testing.T) {
+	s := leader(t, 3)
+	s.Acknowledge(2, 1, 1)
+	s.ExpectFired(paper.RuleLeaders4)
+}

@@ -1,0 +1,22 @@
+package replication
+
+import (
+	"testing"
+
+	"insideetcd/ch02-raft/paper"
+)
+
+// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
+// README.md lists. The README also names the helpers that it can use.
+func TestMutant(t *testing.T) {
+	s := leader(t, 3, 1, 1)
+	s.Acknowledge(3, 2, 1)
+	s.expectCommit(ruleOwnTerm, 0)
+	s.refuse(2, 2, 0)
+	expect(s, ruleSkip, "nextIndex", 2, s.nextIndex())
+
+	s = start(t, 3, 1, 1, 1)
+	s.Receive(2, leaderTerm, &paper.AppendEntries{Entries: []paper.Entry{{Index: 1, Term: 1}}, LeaderCommit: 3})
+	expect(s, ruleCut, "terms of the log", "[1 1 1]", s.terms())
+	s.expectCommit(ruleFollow, 1)
+}

@@ -1,0 +1,74 @@
+package replication
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+
+	"insideetcd/ch02-raft/paper"
+)
+
+// Task 2.2.3: after a refusal.
+
+// sending makes a leader with these indexes for server 2. It sets the private fields directly, and saves
+// nothing, because a reply or a save would need task 2.2.1.
+func sending(t *testing.T, match, next uint64) *server {
+	t.Helper()
+	s := start(t, 3, 1, 1, 2, 2, 4, 4)
+	s.Lead()
+	peer := reflect.ValueOf(s.Server.Server).Elem().FieldByName("peers").Index(1)
+	for field, index := range map[string]uint64{"matchIndex": match, "nextIndex": next} {
+		*(*uint64)(peer.FieldByName(field).Addr().UnsafePointer()) = index
+	}
+	s.Tell("server 2 has matchIndex %d and nextIndex %d", match, next)
+	return s
+}
+
+func TestARefusalStartsAProbe(t *testing.T) {
+	s := sending(t, 0, 8)
+	sent := s.refuse(6, 4, 3)
+	expect(s, ruleProbe, "messages sent", 1, len(sent))
+	expect(s, ruleProbe, "the message has entries", false, strings.Contains(sent[0], "entr"))
+	expect(s, ruleSkip, "message", "to 2: prev 3/t2 commit 0", sent[0])
+}
+
+func TestARefusalSkipsATerm(t *testing.T) {
+	for _, c := range []struct {
+		reason            string
+		index, term, want uint64
+	}{
+		{"the follower's log is too short", 3, 0, 3},
+		{"the leader has no entry of term 3", 4, 3, 4},
+		{"the leader has entries of term 2", 3, 2, 5},
+	} {
+		s := sending(t, 0, 8)
+		s.refuse(6, c.index, c.term)
+		expect(s, ruleSkip, "nextIndex ("+c.reason+")", c.want, s.nextIndex())
+	}
+	s := sending(t, 4, 8)
+	s.refuse(6, 2, 0)
+	expect(s, ruleMatched, "nextIndex", 5, s.nextIndex())
+}
+
+func TestAnOldRefusalIsIgnored(t *testing.T) {
+	ignored := func(s *server, prev uint64) {
+		t.Helper()
+		next := s.nextIndex()
+		expect(s, ruleOld, "messages sent", "[]", s.refuse(prev, 1, 0))
+		expect(s, ruleOld, "nextIndex", next, s.nextIndex())
+	}
+	ignored(sending(t, 4, 8), 4)
+	ignored(sending(t, 0, 6), 6)
+	s := sending(t, 0, 8)
+	s.refuse(6, 6, 0)
+	ignored(s, 6)
+	ignored(s, 3)
+	s.refuse(5, 4, 3)
+	expect(s, ruleOld, "nextIndex after the probe itself is refused", 4, s.nextIndex())
+}
+
+func TestARefusalNamesItsRule(t *testing.T) {
+	s := sending(t, 0, 8)
+	s.Receive(2, 5, &paper.AppendEntriesReply{PrevLogIndex: 6, ConflictIndex: 3})
+	s.ExpectFired(paper.RuleLeaders3Conflict)
+}

@@ -1,0 +1,98 @@
+package replication
+
+import (
+	"fmt"
+	"testing"
+
+	"insideetcd/ch02-raft/paper"
+	"insideetcd/labs/explain"
+	"insideetcd/labs/servers"
+)
+
+// server is server 1 of a cluster, with the helpers of this lab.
+type server struct{ *servers.Server }
+
+// expect ends the test with an explanation unless got is want.
+var expect = explain.Expect
+
+// start makes a follower in a cluster of n. Its log has entries of these terms.
+func start(t testing.TB, n int, terms ...uint64) *server {
+	t.Helper()
+	s := &server{servers.Start(t, map[string]string{"P1": ruleFollow, "P4": ruleCut, "P7": ruleMatched}, n, servers.WithLog(terms...))}
+	s.Tell("the terms of its log are %v", terms)
+	return s
+}
+
+// leader makes the leader of the next term. It has saved its empty entry.
+func leader(t testing.TB, n int, terms ...uint64) *server {
+	t.Helper()
+	s := start(t, n, terms...)
+	s.Lead()
+	s.save()
+	return s
+}
+
+func (s *server) save() {
+	s.T.Helper()
+	s.Tell("it saves its log")
+	s.Output()
+}
+
+// terms returns the terms of the log, after the snapshot.
+func (s *server) terms() (terms []uint64) {
+	for i := s.Status().FirstIndex; i <= s.Status().LastIndex; i++ {
+		e, _ := s.EntryAt(i)
+		terms = append(terms, e.Term)
+	}
+	return terms
+}
+
+func (s *server) expectCommit(rule string, want int) {
+	s.T.Helper()
+	expect(s, rule, "commitIndex", want, s.Status().CommitIndex)
+}
+
+// after is a request with entries of these terms, which follow the entry index/term.
+func after(index, term uint64, terms ...uint64) *paper.AppendEntries {
+	a := &paper.AppendEntries{PrevLogIndex: index, PrevLogTerm: term}
+	for i, term := range terms {
+		a.Entries = append(a.Entries, paper.Entry{Index: index + 1 + uint64(i), Term: term})
+	}
+	return a
+}
+
+// leaderTerm is the term in which server 2 leads.
+const leaderTerm = 9
+
+// answer is what server 1 says to a request of server 2, which has committed up to commit.
+func (s *server) answer(a *paper.AppendEntries, commit uint64) *paper.AppendEntriesReply {
+	s.T.Helper()
+	a.LeaderCommit = commit
+	s.Receive(2, leaderTerm, a)
+	replies, afterSave := servers.Sent(s.Output(), paper.KindAppendEntriesReply)
+	expect(s, ruleReply, "AppendEntriesReply to", []uint64{2}, servers.Receivers(replies))
+	expect(s, ruleSaved, "the reply waits for the save", true, afterSave)
+	return replies[0].Body.(*paper.AppendEntriesReply)
+}
+
+// refuse lets server 2 refuse what follows the entry prev. The result is what the leader sends then.
+func (s *server) refuse(prev, conflictIndex, conflictTerm uint64) (sent []string) {
+	s.T.Helper()
+	s.Take()
+	s.Receive(2, s.Status().Term, &paper.AppendEntriesReply{PrevLogIndex: prev, ConflictIndex: conflictIndex, ConflictTerm: conflictTerm})
+	out, _ := s.Take()
+	for _, m := range out.Send {
+		sent = append(sent, fmt.Sprintf("to %d: %v", m.To, m.Body))
+	}
+	return sent
+}
+
+// nextIndex is that of server 2.
+func (s *server) nextIndex() (index uint64) {
+	s.EachPeer(func(id, next, _ uint64) {
+		if id == 2 {
+			index = next
+		}
+	})
+	return index
+}

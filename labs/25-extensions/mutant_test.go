@@ -1,0 +1,28 @@
+package extensions
+
+import (
+	"testing"
+
+	"insideetcd/ch02-raft/paper"
+	"insideetcd/labs/servers"
+)
+
+// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
+// README.md lists. The README also names the helpers that it can use.
+func TestMutant(t *testing.T) {
+	s := start(t, 5, withPreVote)
+	for from := uint64(2); from <= 3; from++ {
+		s.Ticks(servers.Timeout)
+		s.Receive(from, 2, &paper.PreVoteReply{VoteGranted: true})
+	}
+	expect(s, ruleCount, "role", paper.PreCandidate, s.Status().Role)
+
+	s = start(t, 3)
+	s.Lead()
+	expect(s, ruleGrant, "reply", "refused", s.preVote(3, 3, 3).Body)
+	s.read(7)
+	s.Acknowledge(2, 3, 1)
+	expect(s, ruleRound, "answered", "[]", s.answered())
+	s.Acknowledge(2, 3, 2)
+	expect(s, ruleIndex, "answered", "[read 7 at index 3]", s.answered())
+}

@@ -1,0 +1,101 @@
+package extensions
+
+import (
+	"testing"
+
+	"insideetcd/ch02-raft/paper"
+	"insideetcd/labs/servers"
+)
+
+// Task 2.5.3: reads without an entry.
+
+func TestAReadNeedsALaterRound(t *testing.T) {
+	s := leader(t, 5)
+	s.read(7)
+	expect(s, ruleRound, "answered", "[]", s.answered())
+	s.Acknowledge(2, 3, 1)
+	s.Acknowledge(3, 3, 1)
+	s.Acknowledge(4, 3, 2)
+	expect(s, ruleRound, "answered", "[]", s.answered())
+	s.Acknowledge(5, 3, 2)
+	expect(s, ruleRound, "reads answered", 1, len(s.answered()))
+
+	s = leader(t, 1)
+	s.read(7)
+	expect(s, ruleShared, "reads answered", 1, len(s.answered()))
+}
+
+func TestTheIndexOfARead(t *testing.T) {
+	s := leader(t, 3)
+	s.Write()
+	s.Write()
+	s.Acknowledge(2, 4, 1)
+	s.read(7)
+	s.Acknowledge(2, 5, 2)
+	expect(s, ruleIndex, "answered", "[read 7 at index 4]", s.answered())
+
+	s = start(t, 3)
+	s.Lead()
+	s.Output()
+	s.read(7)
+	s.Acknowledge(2, 3, 1)
+	s.Acknowledge(2, 3, 2)
+	expect(s, ruleIndex, "answered", "[read 7 at index 3]", s.answered())
+}
+
+func TestReadsShareARound(t *testing.T) {
+	s := leader(t, 3)
+	s.read(7)
+	expect(s, ruleShared, "heartbeats to", "[2 3]", s.sentTo(paper.KindAppendEntries))
+	s.read(8)
+	s.read(9)
+	expect(s, ruleShared, "more heartbeats to", "[]", s.sentTo(paper.KindAppendEntries))
+	s.Acknowledge(2, 3, 2)
+	expect(s, ruleRound, "answered", "[read 7 at index 3]", s.answered())
+	s.Acknowledge(2, 3, 3)
+	expect(s, ruleShared, "answered", "[read 8 at index 3 read 9 at index 3]", s.answered())
+}
+
+func TestReadsWaitInALimitedQueue(t *testing.T) {
+	s := leader(t, 3)
+	s.Receive(3, 3, &paper.ReadIndex{ID: 7})
+	s.ExpectFired(paper.RuleReadIndex2)
+	s.Acknowledge(2, 3, 2)
+	expect(s, ruleBusy, "ReadIndexReply to", "[3]", s.sentTo(paper.KindReadIndexReply))
+	s.Tell("clients ask for 2000 reads, and no follower answers")
+	accepted := 0
+	for id := range uint64(2000) {
+		if s.Read(id) == nil {
+			accepted++
+		}
+	}
+	expect(s, ruleBusy, "reads accepted", 1024, accepted)
+}
+
+func TestALeaseSavesTheRound(t *testing.T) {
+	for _, c := range []struct {
+		leaseRead bool
+		match     uint64
+		age       int64
+		want      string
+	}{
+		{true, 3, 0, "[read 7 at index 3]"},
+		{false, 3, 0, "[]"},
+		{true, 2, 0, "[]"},                // the empty entry is not committed
+		{true, 3, servers.Shortest, "[]"}, // the lease is over
+	} {
+		s := start(t, 3, func(config *paper.Config, _ *paper.Stored) { config.LeaseRead = c.leaseRead })
+		s.Lead()
+		s.Output()
+		s.Tell("LeaseRead is %t; a lease lasts 9 ticks, and the stamp of the next reply is %d ticks old", c.leaseRead, c.age)
+		s.Receive(2, 3, &paper.AppendEntriesReply{Success: true, MatchIndex: c.match, Stamp: paper.Stamp{Round: 1, SentAt: servers.Timeout - c.age}})
+		s.read(7)
+		expect(s, ruleLease, "answered", c.want, s.answered())
+		if c.want != "[]" {
+			s.read(8)
+			s.ExpectFired(paper.RuleLease)
+			s.Acknowledge(2, 3, 2)
+			expect(s, ruleLease, "answered again", "[]", s.answered())
+		}
+	}
+}

@@ -1,0 +1,80 @@
+package extensions
+
+import (
+	"fmt"
+	"testing"
+
+	"insideetcd/ch02-raft/paper"
+	"insideetcd/labs/explain"
+	"insideetcd/labs/servers"
+)
+
+// server is server 1 of a cluster, with the helpers of this lab.
+type server struct{ *servers.Server }
+
+// expect ends the test with an explanation unless got is want.
+var expect = explain.Expect
+
+// start makes a follower of term 2 in a cluster of n. Its log is 1/t1, 2/t2.
+func start(t testing.TB, n int, options ...servers.Option) *server {
+	t.Helper()
+	return &server{servers.Start(t, nil, n, append(options, servers.WithLog(1, 2))...)}
+}
+
+func withPreVote(c *paper.Config, _ *paper.Stored) { c.PreVote = true }
+
+// leader makes the leader of term 3. All servers have answered round 1, so its empty entry 3 is committed.
+func leader(t testing.TB, n int, options ...servers.Option) *server {
+	t.Helper()
+	s := start(t, n, options...)
+	s.Lead()
+	s.Output()
+	for _, id := range s.Servers[1:] {
+		s.Acknowledge(id, 3, 1)
+	}
+	s.Output()
+	return s
+}
+
+// sentTo returns who was sent a message of this kind since the last Output.
+func (s *server) sentTo(kind paper.Kind) []uint64 {
+	messages, _ := servers.Sent(s.Output(), kind)
+	return servers.Receivers(messages)
+}
+
+// preVote is what server 1 says to server 3, which is in a term and has the last entry index/lastTerm.
+func (s *server) preVote(term, index, lastTerm uint64) paper.Message {
+	s.T.Helper()
+	s.Receive(3, term, &paper.PreVote{LastLogIndex: index, LastLogTerm: lastTerm})
+	replies, afterSave := servers.Sent(s.Output(), paper.KindPreVoteReply)
+	expect(s, ruleReply, "PreVoteReply to", "[3]", servers.Receivers(replies))
+	expect(s, ruleReply, "From", 1, replies[0].From)
+	expect(s, ruleReply, "the reply waits for the save", true, afterSave)
+	return replies[0]
+}
+
+func (s *server) read(id uint64) {
+	s.T.Helper()
+	s.Tell("a client asks for read %d", id)
+	expect(s, ruleBusy, "error", nil, s.Read(id))
+}
+
+// answered returns the reads since the last Output, as "read 7 at index 3".
+func (s *server) answered() (reads []string) {
+	for _, r := range s.Output().Reads {
+		reads = append(reads, fmt.Sprintf("read %d at index %d", r.ID, r.Index))
+	}
+	return reads
+}
+
+func (s *server) transfer(to uint64) {
+	s.T.Helper()
+	s.Tell("Transfer(%d) is called", to)
+	s.Transfer(to)
+}
+
+// expectPropose proposes a command, and expects this error.
+func (s *server) expectPropose(rule string, want error) {
+	s.T.Helper()
+	expect(s, rule, "error of Propose", want, s.Propose([]byte("x")))
+}

@@ -1,0 +1,45 @@
+package extensions
+
+import (
+	"testing"
+
+	"insideetcd/ch02-raft/paper"
+	"insideetcd/labs/explain"
+	"insideetcd/labs/seeds"
+)
+
+// TestTrace prints what a leader and a follower receive. The questions of lab.json ask for their answers.
+func TestTrace(t *testing.T) {
+	rnd := seeds.Trace(25)
+	s := leader(explain.Silent(t), 3)
+	for range 8 {
+		s.Write()
+	}
+	first, second := 3+rnd.Uint64N(4), 7+rnd.Uint64N(4)
+	s.Acknowledge(2, first, 1)
+	s.read(1)
+	s.Acknowledge(3, second, 1)
+	early, late := 1+rnd.Uint64N(5), 1+rnd.Uint64N(3)
+	for i := range early + late {
+		if i == early {
+			s.Acknowledge(2, 11, 2)
+		}
+		s.read(2 + i)
+	}
+	s.Acknowledge(3, 11, 3)
+	reads := s.Output().Reads
+
+	f, grants := start(explain.Silent(t), 3), 0
+	f.Tell("ElectionTicks is %d", f.ElectionTicks)
+	f.Receive(2, 2, &paper.AppendEntries{})
+	f.Ticks(6 + rnd.IntN(3))
+	var reply paper.Message
+	for i := range uint64(5) {
+		f.Ticks(1)
+		reply = f.preVote(3+3*i+rnd.Uint64N(3), 1+rnd.Uint64N(4), 1+rnd.Uint64N(3))
+		if reply.Body.(*paper.PreVoteReply).VoteGranted {
+			grants++
+		}
+	}
+	explain.Ask(t, s.Text()+"\n\nanother cluster:\n"+f.Text(), reads[0].Index, reads[1].Index, len(reads), grants, reply.Term)
+}
