@@ -40,7 +40,9 @@ const PageColumns = 80
 func Page(text string) string {
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
-		if !strings.HasPrefix(line, " ") {
+		if item, ok := strings.CutPrefix(line, "- "); ok {
+			lines[i] = "- " + strings.Join(lang.Fold(item, PageColumns-2), "\n  ")
+		} else if !strings.HasPrefix(line, " ") {
 			lines[i] = strings.Join(lang.Fold(line, PageColumns), "\n")
 		}
 	}
