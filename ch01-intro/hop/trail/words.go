@@ -37,7 +37,7 @@ var meaning = map[hop.Step]lang.Text{
 	},
 	hop.Saving: {
 		EN: "The raft loop has the entry of the Ready written to disk by another goroutine, so that heartbeats do not have to wait.",
-		ZH: "raft迴圈把條目交給另一個goroutine寫入磁碟，自己不必等待，才能準時送出心跳。",
+		ZH: "raft迴圈把條目交給另一個goroutine寫入磁碟，等待期間才能準時送出心跳。",
 	},
 	hop.Saved: {
 		EN: "The entry is in the write-ahead log and fsync is done, so it survives a power failure. The raft loop learns this over a channel.",
