@@ -26,7 +26,8 @@ import (
 //
 //	C1  After Close no goroutine of the client runs, and every watch and keep-alive
 //	    channel is closed.
-//	C2  A write is sent at most once.
+//	C2  A write takes effect at most once. It is sent again only if it was refused because
+//	    of its token: once, after the token was renewed (see retryUnary).
 type Client struct {
 	KV
 	Lease
