@@ -4,7 +4,6 @@
 package lessons
 
 import (
-	"cmp"
 	"flag"
 	"fmt"
 	"io"
@@ -16,15 +15,18 @@ import (
 // Step is a sentence and its proof. Run returns the lines to print, and an error if the sentence is
 // not true.
 type Step struct {
-	Proves   string
-	ProvesZH string // the sentence in Chinese, for Teach
-	Run      func() (seen []string, err error)
+	Proves lang.Text
+	Run    func() (seen []string, err error)
 }
 
-// RunSteps runs the steps in order, and stops at the first error.
-func RunSteps(out io.Writer, steps []Step) error {
+// RunSteps runs the steps in order, and stops at the first error. An empty line separates the steps, so
+// that `labs without` shows a changed line below the sentence of its own step.
+func RunSteps(out io.Writer, language lang.Language, steps []Step) error {
 	for i, s := range steps {
-		fmt.Fprintf(out, "%d. %s\n", i+1, s.Proves)
+		if i > 0 {
+			fmt.Fprintln(out)
+		}
+		fmt.Fprintf(out, "%d. %s\n", i+1, s.Proves.In(language))
 		seen, err := s.Run()
 		for _, line := range seen {
 			fmt.Fprintln(out, "   "+line)
@@ -39,31 +41,17 @@ func RunSteps(out io.Writer, steps []Step) error {
 	return nil
 }
 
-// Main runs the steps, and prints at the end where the chapter uses what they show.
-func Main(steps []Step, afterwards string) {
-	if err := RunSteps(os.Stdout, steps); err != nil {
+// Main runs the steps, and prints at the end where the chapter uses what they show. It uses the
+// reader's language, which the flag -lang may name.
+func Main(steps []Step, afterwards lang.Text) {
+	flags := flag.NewFlagSet("lesson", flag.ExitOnError)
+	language := lang.Flag(flags)
+	_ = flags.Parse(os.Args[1:]) // exits on an error
+	if err := RunSteps(os.Stdout, *language, steps); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
-	fmt.Println("\n" + afterwards)
-}
-
-// Teach is Main in the reader's language, which the flag -lang may name.
-func Teach(steps []Step, afterwards lang.Text) {
-	language := lang.Flag(flag.CommandLine)
-	flag.Parse()
-	Main(translate(steps, *language), afterwards.In(*language))
-}
-
-// translate returns the steps with their sentences in a language, where they have one.
-func translate(steps []Step, l lang.Language) (translated []Step) {
-	for _, s := range steps {
-		if l == lang.Chinese {
-			s.Proves = cmp.Or(s.ProvesZH, s.Proves)
-		}
-		translated = append(translated, s)
-	}
-	return translated
+	fmt.Println("\n" + afterwards.In(*language))
 }
 
 // Expect returns an error unless holds is true.

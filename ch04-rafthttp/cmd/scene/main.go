@@ -2,18 +2,13 @@
 //
 //	go run ./ch04-rafthttp/cmd/scene NAME
 //
-// The scenes run the real Transport on a network in memory, in a bubble of testing/synctest. The clock
-// of a bubble advances only when all goroutines wait. So a timeout of 30 s takes no time, and the
-// printed times are the same on every machine.
+// The scenes run the real Transport on a network in memory, with the simulated clock of package bubble.
 package main
 
 import (
-	"flag"
-	"testing"
-	"testing/synctest"
-
 	"insideetcd/ch01-intro/lang"
 	"insideetcd/ch01-intro/scene"
+	"insideetcd/ch04-rafthttp/bubble"
 )
 
 var scenes = []scene.Scene{
@@ -41,10 +36,4 @@ var scenes = []scene.Scene{
 		About: lang.Text{EN: "receiving a database", ZH: "接收資料庫"}},
 }
 
-// A bubble needs a *testing.T, so the program runs as a test. scene.Main exits before the test ends.
-func main() {
-	must(flag.CommandLine.Parse(nil)) // otherwise package testing would read the command line
-	play := func(t *testing.T) { synctest.Test(t, func(*testing.T) { scene.Main(scenes...) }) }
-	all := func(string, string) (bool, error) { return true, nil }
-	testing.Main(all, []testing.InternalTest{{Name: "scene", F: play}}, nil, nil)
-}
+func main() { bubble.Run(func() { scene.Main(scenes...) }) }

@@ -13,7 +13,7 @@ import (
 )
 
 func main() {
-	lessons.Teach(steps, lang.Text{
+	lessons.Main(steps, lang.Text{
 		EN: "In rafthttp: step 1 is Transport.Handler, 3 is streamHandler, 4 is pipelineHandler, 5 is Server.",
 		ZH: "在rafthttp中：第1步是Transport.Handler，第3步是streamHandler，第4步是pipelineHandler，\n第5步是Server。",
 	})

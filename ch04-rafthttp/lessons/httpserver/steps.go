@@ -13,40 +13,35 @@ import (
 	"sync/atomic"
 	"time"
 
+	"insideetcd/ch01-intro/lang"
 	"insideetcd/ch04-rafthttp/lessons"
 )
 
 var steps = []lessons.Step{
-	{
-		Proves:   "A handler answers one request; a mux chooses the handler by method and path.",
-		ProvesZH: "handler回覆一個請求；mux依照方法和路徑選擇handler。",
-		Run:      handlersAndMux,
-	},
-	{
-		Proves:   "A server has one goroutine for each connection, and a connection has many requests.",
-		ProvesZH: "伺服器用一個goroutine處理一條連線，一條連線可以傳送許多請求。",
-		Run:      oneConnection,
-	},
-	{
-		Proves:   "Flushed data arrive while the handler still runs, so an answer can be a stream.",
-		ProvesZH: "Flush之後，資料不必等handler返回就會送達，所以回覆可以當成stream。",
-		Run:      flushIsStreaming,
-	},
-	{
-		Proves:   "A body is read while it arrives, so a handler can limit its size.",
-		ProvesZH: "body是一邊到達一邊讀取的，所以handler可以限制它的大小。",
-		Run:      boundedBody,
-	},
-	{
-		Proves:   "A client whose header is too slow is disconnected; a handler notices when its client leaves.",
-		ProvesZH: "標頭送得太慢的客戶端會被斷線；客戶端自己斷線時，handler也會知道。",
-		Run:      deadlines,
-	},
-	{
-		Proves:   "Shutdown waits for handlers; a stream that does not end needs Close.",
-		ProvesZH: "Shutdown會等handler返回；不會結束的stream要用Close關閉。",
-		Run:      shutdownAndClose,
-	},
+	{Run: handlersAndMux, Proves: lang.Text{
+		EN: "A handler answers one request; a mux chooses the handler by method and path.",
+		ZH: "handler回覆一個請求；mux依照方法和路徑選擇handler。",
+	}},
+	{Run: oneConnection, Proves: lang.Text{
+		EN: "A server has one goroutine for each connection, and a connection has many requests.",
+		ZH: "伺服器用一個goroutine處理一條連線，一條連線可以傳送許多請求。",
+	}},
+	{Run: flushIsStreaming, Proves: lang.Text{
+		EN: "Flushed data arrive while the handler still runs, so an answer can be a stream.",
+		ZH: "Flush之後，資料不必等handler返回就會送達，所以回覆可以當成stream。",
+	}},
+	{Run: boundedBody, Proves: lang.Text{
+		EN: "A body is read while it arrives, so a handler can limit its size.",
+		ZH: "body是一邊到達一邊讀取的，所以handler可以限制它的大小。",
+	}},
+	{Run: deadlines, Proves: lang.Text{
+		EN: "A client whose header is too slow is disconnected; a handler notices when its client leaves.",
+		ZH: "標頭送得太慢的客戶端會被斷線；客戶端自己斷線時，handler也會知道。",
+	}},
+	{Run: shutdownAndClose, Proves: lang.Text{
+		EN: "Shutdown waits for handlers; a stream that does not end needs Close.",
+		ZH: "Shutdown會等handler返回；不會結束的stream要用Close關閉。",
+	}},
 }
 
 // serve runs a server on loopback until stop is called.

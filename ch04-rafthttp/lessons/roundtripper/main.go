@@ -13,7 +13,7 @@ import (
 )
 
 func main() {
-	lessons.Teach(steps, lang.Text{
+	lessons.Main(steps, lang.Text{
 		EN: "In rafthttp: Transport.streamRt and pipelineRt are RoundTrippers. With step 3 its tests use a\n" +
 			"network in memory; step 5 is streamReader; step 6 is why the pipeline delivers no message twice.",
 		ZH: "在rafthttp中：Transport.streamRt和pipelineRt都是RoundTripper。測試用第3步換成記憶體中的網路；\n" +

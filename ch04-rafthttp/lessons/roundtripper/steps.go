@@ -14,40 +14,35 @@ import (
 	"sync/atomic"
 	"time"
 
+	"insideetcd/ch01-intro/lang"
 	"insideetcd/ch04-rafthttp/lessons"
 )
 
 var steps = []lessons.Step{
-	{
-		Proves:   "A RoundTripper sends one request and returns one answer. It follows no redirects.",
-		ProvesZH: "RoundTripper送出一個請求，傳回一個回覆；它不會跟隨重新導向。",
-		Run:      oneExchange,
-	},
-	{
-		Proves:   "A connection is used again if the answer's body was read to its end; otherwise it is closed.",
-		ProvesZH: "把回覆的body讀完，連線才能重複使用；否則連線會關閉。",
-		Run:      reuse,
-	},
-	{
-		Proves:   "Transport connects with a function that can be replaced, and with it the network.",
-		ProvesZH: "Transport建立連線的函式可以替換，所以整個網路都可以替換。",
-		Run:      otherNetwork,
-	},
-	{
-		Proves:   "A RoundTripper can wrap another one, for example to add headers, traces or faults.",
-		ProvesZH: "RoundTripper可以包裝另一個RoundTripper，例如加上標頭、追蹤或故障。",
-		Run:      wrapped,
-	},
-	{
-		Proves:   "When the context of a request ends, the request ends at once, even in the middle of an answer.",
-		ProvesZH: "請求的context結束時，請求立刻結束，即使回覆只讀到一半。",
-		Run:      cancelled,
-	},
-	{
-		Proves:   "After a lost connection a GET may be sent again. A POST that may have arrived is not.",
-		ProvesZH: "連線中斷之後，GET可能會重送；可能已經送達的POST不會重送。",
-		Run:      noRetryOfPost,
-	},
+	{Run: oneExchange, Proves: lang.Text{
+		EN: "A RoundTripper sends one request and returns one answer. It follows no redirects.",
+		ZH: "RoundTripper送出一個請求，傳回一個回覆；它不會跟隨重新導向。",
+	}},
+	{Run: reuse, Proves: lang.Text{
+		EN: "A connection is used again if the answer's body was read to its end; otherwise it is closed.",
+		ZH: "把回覆的body讀完，連線才能重複使用；否則連線會關閉。",
+	}},
+	{Run: otherNetwork, Proves: lang.Text{
+		EN: "Transport connects with a function that can be replaced, and with it the network.",
+		ZH: "Transport建立連線的函式可以替換，所以整個網路都可以替換。",
+	}},
+	{Run: wrapped, Proves: lang.Text{
+		EN: "A RoundTripper can wrap another one, for example to add headers, traces or faults.",
+		ZH: "RoundTripper可以包裝另一個RoundTripper，例如加上標頭、追蹤或故障。",
+	}},
+	{Run: cancelled, Proves: lang.Text{
+		EN: "When the context of a request ends, the request ends at once, even in the middle of an answer.",
+		ZH: "請求的context結束時，請求立刻結束，即使回覆只讀到一半。",
+	}},
+	{Run: noRetryOfPost, Proves: lang.Text{
+		EN: "After a lost connection a GET may be sent again. A POST that may have arrived is not.",
+		ZH: "連線中斷之後，GET可能會重送；可能已經送達的POST不會重送。",
+	}},
 }
 
 func get(rt http.RoundTripper, url string) (*http.Response, error) {

@@ -13,17 +13,33 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 
+	"insideetcd/ch01-intro/lang"
 	"insideetcd/ch04-rafthttp/lessons"
 	"insideetcd/ch08-client/lessons/tinykv"
 	pb "insideetcd/ch08-client/lessons/tinykvpb"
 )
 
 var steps = []lessons.Step{
-	{Proves: "A client with several addresses uses one of them by default.", Run: pickFirst},
-	{Proves: "With round_robin it connects to all, and uses them in turn.", Run: roundRobin},
-	{Proves: "When a server dies, its running calls fail with Unavailable. New ones go to the others; when it is back, to all.", Run: oneDies},
-	{Proves: "The list can change while the client is in use.", Run: newList},
-	{Proves: "When all have stopped, a call fails at once; with WaitForReady it waits until one is back.", Run: allGone},
+	{Run: pickFirst, Proves: lang.Text{
+		EN: "A client with several addresses uses one of them by default.",
+		ZH: "客戶端即使有多個位址，預設也只使用其中一個。",
+	}},
+	{Run: roundRobin, Proves: lang.Text{
+		EN: "With round_robin it connects to all, and uses them in turn.",
+		ZH: "設定round_robin之後，客戶端會連上所有伺服器，輪流使用。",
+	}},
+	{Run: oneDies, Proves: lang.Text{
+		EN: "When a server dies, its running calls fail with Unavailable. New ones go to the others; when it is back, to all.",
+		ZH: "一台伺服器當機時，它正在處理的呼叫得到Unavailable。新的呼叫由其他伺服器接手，等它恢復再一起分擔。",
+	}},
+	{Run: newList, Proves: lang.Text{
+		EN: "The list can change while the client is in use.",
+		ZH: "客戶端正在使用時，也可以更換位址清單。",
+	}},
+	{Run: allGone, Proves: lang.Text{
+		EN: "When all have stopped, a call fails at once; with WaitForReady it waits until one is back.",
+		ZH: "所有伺服器都停止時，呼叫會立刻失敗；加上WaitForReady，就會等到有一台恢復。",
+	}},
 }
 
 // member is a server that answers Get with its name. A Get of the key "never" runs until its client

@@ -13,7 +13,7 @@ import (
 )
 
 func main() {
-	lessons.Teach(steps, lang.Text{
+	lessons.Main(steps, lang.Text{
 		EN: `In etcd: New in ch08-client/clientv3/client.go makes the connection, step 5 is watchStream in ch08-client/clientv3/watch_stream.go.
 Try next: start a real server with go run ./final/cmd/etcd -data-dir /tmp/lesson.etcd, and call it with the
 generated client of ch08-client/v3rpc/stub, as ch08-client/main.go does.`,

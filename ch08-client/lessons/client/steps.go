@@ -15,47 +15,41 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 
+	"insideetcd/ch01-intro/lang"
 	"insideetcd/ch04-rafthttp/lessons"
 	"insideetcd/ch08-client/lessons/tinykv"
 	pb "insideetcd/ch08-client/lessons/tinykvpb"
 )
 
 var steps = []lessons.Step{
-	{
-		Proves:   "NewClient does not connect. The first call does.",
-		ProvesZH: "NewClient不會連線，第一次呼叫時才連線。",
-		Run:      firstCallConnects,
-	},
-	{
-		Proves:   "Unary: a function call that can fail with a status.",
-		ProvesZH: "unary：就像呼叫函式，失敗時得到一個status。",
-		Run:      unary,
-	},
-	{
-		Proves:   "Server stream: receive until io.EOF.",
-		ProvesZH: "伺服器端stream：一直接收，直到io.EOF。",
-		Run:      serverStream,
-	},
-	{
-		Proves:   "Client stream: send, then close your side and receive the one answer.",
-		ProvesZH: "客戶端stream：送完之後關閉自己這一端，再接收唯一的回覆。",
-		Run:      clientStream,
-	},
-	{
-		Proves:   "Both ways: send and receive in any order, on one stream.",
-		ProvesZH: "雙向stream：在同一條stream上送出與接收，順序不限。",
-		Run:      bothWays,
-	},
-	{
-		Proves:   "All calls of a client share one connection.",
-		ProvesZH: "一個客戶端的所有呼叫共用一條連線。",
-		Run:      oneConnection,
-	},
-	{
-		Proves:   "A stream can fail halfway. Only io.EOF says that everything has arrived.",
-		ProvesZH: "stream可能中途失敗。只有io.EOF表示已經全部收到。",
-		Run:      failsHalfway,
-	},
+	{Run: firstCallConnects, Proves: lang.Text{
+		EN: "NewClient does not connect. The first call does.",
+		ZH: "NewClient不會連線，第一次呼叫時才連線。",
+	}},
+	{Run: unary, Proves: lang.Text{
+		EN: "Unary: a function call that can fail with a status.",
+		ZH: "unary：就像呼叫函式，失敗時得到一個status。",
+	}},
+	{Run: serverStream, Proves: lang.Text{
+		EN: "Server stream: receive until io.EOF.",
+		ZH: "伺服器端stream：一直接收，直到io.EOF。",
+	}},
+	{Run: clientStream, Proves: lang.Text{
+		EN: "Client stream: send, then close your side and receive the one answer.",
+		ZH: "客戶端stream：送完之後關閉自己這一端，再接收唯一的回覆。",
+	}},
+	{Run: bothWays, Proves: lang.Text{
+		EN: "Both ways: send and receive in any order, on one stream.",
+		ZH: "雙向stream：在同一條stream上送出與接收，順序不限。",
+	}},
+	{Run: oneConnection, Proves: lang.Text{
+		EN: "All calls of a client share one connection.",
+		ZH: "一個客戶端的所有呼叫共用一條連線。",
+	}},
+	{Run: failsHalfway, Proves: lang.Text{
+		EN: "A stream can fail halfway. Only io.EOF says that everything has arrived.",
+		ZH: "stream可能中途失敗。只有io.EOF表示已經全部收到。",
+	}},
 }
 
 func firstCallConnects() (seen []string, err error) {

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"insideetcd/ch01-intro/lang"
 	"insideetcd/ch04-rafthttp/lessons"
 	"insideetcd/ch04-rafthttp/memnet"
 	"insideetcd/ch08-client/lessons/tinykv"
@@ -17,11 +18,26 @@ import (
 )
 
 var steps = []lessons.Step{
-	{Proves: "A deadline is sent with the call: the handler knows how much time is left.", Run: deadlineTravels},
-	{Proves: "When the time is over, both sides stop: the client gets DeadlineExceeded, the handler's context ends.", Run: bothSidesStop},
-	{Proves: "A client can cancel a call. The handler stops its work only if it checks its context.", Run: clientLeaves},
-	{Proves: "After a timeout, a write may have been executed or not.", Run: lateAnswer},
-	{Proves: "A handler that calls another server passes its context on: canceling the first call ends both.", Run: passedOn},
+	{Run: deadlineTravels, Proves: lang.Text{
+		EN: "A deadline is sent with the call: the handler knows how much time is left.",
+		ZH: "期限會隨呼叫一起送出，所以handler知道還剩多少時間。",
+	}},
+	{Run: bothSidesStop, Proves: lang.Text{
+		EN: "When the time is over, both sides stop: the client gets DeadlineExceeded, the handler's context ends.",
+		ZH: "期限一到，兩端都會停止：客戶端得到DeadlineExceeded，handler的context也結束。",
+	}},
+	{Run: clientLeaves, Proves: lang.Text{
+		EN: "A client can cancel a call. The handler stops its work only if it checks its context.",
+		ZH: "客戶端可以取消呼叫，但handler要自己檢查context，才會停止工作。",
+	}},
+	{Run: lateAnswer, Proves: lang.Text{
+		EN: "After a timeout, a write may have been executed or not.",
+		ZH: "逾時的寫入可能已經執行，也可能沒有。",
+	}},
+	{Run: passedOn, Proves: lang.Text{
+		EN: "A handler that calls another server passes its context on: canceling the first call ends both.",
+		ZH: "handler呼叫另一台伺服器時，要把context傳下去；這樣取消第一個呼叫，兩個呼叫都會結束。",
+	}},
 }
 
 // getter answers Get with a function; the other methods are those of tinykv.

@@ -7,10 +7,18 @@
 // allocations. The client's interceptor is retryUnary (ch08-client/clientv3/retry.go).
 package main
 
-import "insideetcd/ch04-rafthttp/lessons"
+import (
+	"insideetcd/ch01-intro/lang"
+	"insideetcd/ch04-rafthttp/lessons"
+)
 
 func main() {
-	lessons.Main(steps, `In etcd: steps 1 to 3 are gate and countedStream in ch08-client/v3rpc/gate.go, step 4 is Client.retryUnary
+	lessons.Main(steps, lang.Text{
+		EN: `In etcd: steps 1 to 3 are gate and countedStream in ch08-client/v3rpc/gate.go, step 4 is Client.retryUnary
 in ch08-client/clientv3/retry.go.
-Try next: exchange the two interceptors in step 2 and predict the lines before you run it.`)
+Try next: exchange the two interceptors in step 2 and predict the lines before you run it.`,
+		ZH: `在etcd中：第1到3步是ch08-client/v3rpc/gate.go的gate和countedStream，
+第4步是ch08-client/clientv3/retry.go的Client.retryUnary。
+接下來可以試試：交換第2步的兩個攔截器，先猜猜會印出什麼，再執行。`,
+	})
 }

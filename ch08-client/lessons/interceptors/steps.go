@@ -11,16 +11,29 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"insideetcd/ch01-intro/lang"
 	"insideetcd/ch04-rafthttp/lessons"
 	"insideetcd/ch08-client/lessons/tinykv"
 	pb "insideetcd/ch08-client/lessons/tinykvpb"
 )
 
 var steps = []lessons.Step{
-	{Proves: "A server interceptor runs around every unary call. It sees the method, the request, the answer and the error.", Run: aroundACall},
-	{Proves: "Interceptors in a chain are nested, the first one outermost. If one returns an error, the handler is not called.", Run: nested},
-	{Proves: "For a stream, the interceptor is called once; to see the messages, it wraps the stream.", Run: wrappedStream},
-	{Proves: "A client interceptor decides how often a call is sent: it may retry reads, but not writes.", Run: repeatedReads},
+	{Run: aroundACall, Proves: lang.Text{
+		EN: "A server interceptor runs around every unary call. It sees the method, the request, the answer and the error.",
+		ZH: "伺服器的攔截器在每個unary呼叫的前後執行，看得到方法、請求、回覆和錯誤。",
+	}},
+	{Run: nested, Proves: lang.Text{
+		EN: "Interceptors in a chain are nested, the first one outermost. If one returns an error, the handler is not called.",
+		ZH: "多個攔截器一層包著一層，第一個在最外層。只要有一個直接傳回錯誤，handler就不會執行。",
+	}},
+	{Run: wrappedStream, Proves: lang.Text{
+		EN: "For a stream, the interceptor is called once; to see the messages, it wraps the stream.",
+		ZH: "一條stream只會呼叫攔截器一次；攔截器要把stream包裝起來，才看得到每個訊息。",
+	}},
+	{Run: repeatedReads, Proves: lang.Text{
+		EN: "A client interceptor decides how often a call is sent: it may retry reads, but not writes.",
+		ZH: "客戶端的攔截器決定一個呼叫要送出幾次：讀取可以重送，寫入不行。",
+	}},
 }
 
 // callLog collects the observations of interceptors, from several goroutines.

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/status"
 
+	"insideetcd/ch01-intro/lang"
 	"insideetcd/ch04-rafthttp/lessons"
 	"insideetcd/ch04-rafthttp/memnet"
 	"insideetcd/ch08-client/lessons/tinykv"
@@ -19,10 +20,22 @@ import (
 )
 
 var steps = []lessons.Step{
-	{Proves: "A cut cable is reported to neither side. Without pings, a watch waits without an end.", Run: withoutPings},
-	{Proves: "With pings the client notices: the watch ends, and can be opened again elsewhere.", Run: clientPings},
-	{Proves: "A server closes the connection of a client that pings too often.", Run: tooManyPings},
-	{Proves: "A server also sends pings, and releases the resources of clients that have disappeared.", Run: serverPings},
+	{Run: withoutPings, Proves: lang.Text{
+		EN: "A cut cable is reported to neither side. Without pings, a watch waits without an end.",
+		ZH: "網路線斷了，兩端都不會收到通知。沒有ping，watch就會一直等下去。",
+	}},
+	{Run: clientPings, Proves: lang.Text{
+		EN: "With pings the client notices: the watch ends, and can be opened again elsewhere.",
+		ZH: "有了ping，客戶端就能發現斷線：watch隨即結束，可以改向其他伺服器重新建立。",
+	}},
+	{Run: tooManyPings, Proves: lang.Text{
+		EN: "A server closes the connection of a client that pings too often.",
+		ZH: "客戶端ping得太頻繁，伺服器就會關閉它的連線。",
+	}},
+	{Run: serverPings, Proves: lang.Text{
+		EN: "A server also sends pings, and releases the resources of clients that have disappeared.",
+		ZH: "伺服器也會送出ping；發現客戶端已經消失，就釋放它佔用的資源。",
+	}},
 }
 
 // startWatch opens a watch and returns a channel for its end.

@@ -9,16 +9,29 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"insideetcd/ch01-intro/lang"
 	"insideetcd/ch04-rafthttp/lessons"
 	"insideetcd/ch08-client/lessons/tinykv"
 	pb "insideetcd/ch08-client/lessons/tinykvpb"
 )
 
 var steps = []lessons.Step{
-	{Proves: "Metadata are names with values, which are sent before the message. A server can require a token there.", Run: tokenByHand},
-	{Proves: "Credentials of the connection add the token to every call: no caller can forget it.", Run: tokenOfEachCall},
-	{Proves: "A server answers with metadata, too: a header before its first message, a trailer after the last.", Run: headerAndTrailer},
-	{Proves: "Metadata end at the server that receives them. A proxy has to copy what the next server needs.", Run: notPassedOn},
+	{Run: tokenByHand, Proves: lang.Text{
+		EN: "Metadata are names with values, which are sent before the message. A server can require a token there.",
+		ZH: "metadata是一組名稱與值，比訊息先送出。伺服器可以要求其中帶有token。",
+	}},
+	{Run: tokenOfEachCall, Proves: lang.Text{
+		EN: "Credentials of the connection add the token to every call: no caller can forget it.",
+		ZH: "替連線設定credentials之後，每個呼叫都會自動帶上token，呼叫端不會遺漏。",
+	}},
+	{Run: headerAndTrailer, Proves: lang.Text{
+		EN: "A server answers with metadata, too: a header before its first message, a trailer after the last.",
+		ZH: "伺服器的回覆也帶有metadata：header在第一個訊息之前，trailer在最後一個訊息之後。",
+	}},
+	{Run: notPassedOn, Proves: lang.Text{
+		EN: "Metadata end at the server that receives them. A proxy has to copy what the next server needs.",
+		ZH: "metadata不會自動轉送。下一台伺服器需要的部分，代理伺服器必須自己複製。",
+	}},
 }
 
 // tokenInMetadata returns the token of a call, or "". Names are sent in lower case.

@@ -13,7 +13,7 @@ import (
 )
 
 func main() {
-	lessons.Teach(steps, lang.Text{
+	lessons.Main(steps, lang.Text{
 		EN: `In etcd: the services are ch08-client/v3rpc/stub/*.proto, the messages ch01-intro/api/etcdserverpb/*.proto.
 Try next: give PutRequest a field "int64 lease = 3;" in ch08-client/lessons/tinykvpb/tinykv.proto, run
   go run ./ch01-intro/cmd/genproto

@@ -7,31 +7,28 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/lang"
 	"insideetcd/ch04-rafthttp/lessons"
 	pb "insideetcd/ch08-client/lessons/tinykvpb"
 )
 
 var steps = []lessons.Step{
-	{
-		Proves:   "A service is a list of methods. Each takes one request or a stream, and returns one answer or a stream.",
-		ProvesZH: "服務是一組方法。每個方法接收一個或一連串請求，傳回一個或一連串回覆。",
-		Run:      fourKinds,
-	},
-	{
-		Proves:   "A message is sent as numbered fields. Names are not sent: etcd's own PutRequest can read these bytes.",
-		ProvesZH: "訊息只帶欄位編號，不帶名稱，所以etcd的PutRequest也讀得懂這些位元組。",
-		Run:      numbersTravel,
-	},
-	{
-		Proves:   "A field with its zero value is not sent, so a reader cannot tell \"empty\" from \"not set\".",
-		ProvesZH: "值為零值的欄位不會送出，所以接收端分不出「空的」和「沒有設定」。",
-		Run:      zeroIsNotSent,
-	},
-	{
-		Proves:   "An old program reads a new message: it keeps the fields that it does not know.",
-		ProvesZH: "舊程式也能讀新的訊息：不認得的欄位會保留下來。",
-		Run:      unknownFieldsAreKept,
-	},
+	{Run: fourKinds, Proves: lang.Text{
+		EN: "A service is a list of methods. Each takes one request or a stream, and returns one answer or a stream.",
+		ZH: "服務是一組方法。每個方法接收一個或一連串請求，傳回一個或一連串回覆。",
+	}},
+	{Run: numbersTravel, Proves: lang.Text{
+		EN: "A message is sent as numbered fields. Names are not sent: etcd's own PutRequest can read these bytes.",
+		ZH: "訊息只帶欄位編號，不帶名稱，所以etcd的PutRequest也讀得懂這些位元組。",
+	}},
+	{Run: zeroIsNotSent, Proves: lang.Text{
+		EN: "A field with its zero value is not sent, so a reader cannot tell \"empty\" from \"not set\".",
+		ZH: "值為零值的欄位不會送出，所以接收端分不出「空的」和「沒有設定」。",
+	}},
+	{Run: unknownFieldsAreKept, Proves: lang.Text{
+		EN: "An old program reads a new message: it keeps the fields that it does not know.",
+		ZH: "舊程式也能讀新的訊息：不認得的欄位會保留下來。",
+	}},
 }
 
 func fourKinds() (seen []string, err error) {

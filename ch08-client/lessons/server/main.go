@@ -13,7 +13,7 @@ import (
 )
 
 func main() {
-	lessons.Teach(steps, lang.Text{
+	lessons.Main(steps, lang.Text{
 		EN: `In etcd: step 1 is NewServer in ch08-client/v3rpc/grpc.go, step 5 Server.StopClients in ch08-client/serve/server.go.
 Try next: add "rpc Delete(GetRequest) returns (PutResponse);" to the service KV in
 ch08-client/lessons/tinykvpb/tinykv.proto, run

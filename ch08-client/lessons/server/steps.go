@@ -13,42 +13,37 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"insideetcd/ch01-intro/lang"
 	"insideetcd/ch04-rafthttp/lessons"
 	"insideetcd/ch08-client/lessons/tinykv"
 	pb "insideetcd/ch08-client/lessons/tinykvpb"
 )
 
 var steps = []lessons.Step{
-	{
-		Proves:   "A server is a value with the methods of the proto file. Registering it gives each method the name that clients call.",
-		ProvesZH: "伺服器是一個實作了proto檔案中各方法的值。註冊之後，客戶端就能用名稱呼叫這些方法。",
-		Run:      register,
-	},
-	{
-		Proves:   "A method that is not implemented answers Unimplemented.",
-		ProvesZH: "尚未實作的方法回覆Unimplemented。",
-		Run:      notWrittenYet,
-	},
-	{
-		Proves:   "Each call has its own goroutine: calls run at the same time, so the data need a lock.",
-		ProvesZH: "每個呼叫各有一個goroutine，會同時執行，所以資料需要鎖。",
-		Run:      callsMeet,
-	},
-	{
-		Proves:   "A handler sends any number of answers; the stream ends when the handler returns.",
-		ProvesZH: "handler可以送出任意多個回覆；handler返回，stream就結束。",
-		Run:      returnEndsTheStream,
-	},
-	{
-		Proves:   "GracefulStop waits for running calls. A watch never ends by itself: only Stop ends it.",
-		ProvesZH: "GracefulStop會等待進行中的呼叫。watch不會自己結束，要用Stop才能結束它。",
-		Run:      twoWaysToStop,
-	},
-	{
-		Proves:   "Other calls change the data while a handler sends, so Snapshot sends a copy.",
-		ProvesZH: "handler送出回覆的期間，其他呼叫仍會修改資料，所以Snapshot送出的是副本。",
-		Run:      sendsACopy,
-	},
+	{Run: register, Proves: lang.Text{
+		EN: "A server is a value with the methods of the proto file. Registering it gives each method the name that clients call.",
+		ZH: "伺服器是一個實作了proto檔案中各方法的值。註冊之後，客戶端就能用名稱呼叫這些方法。",
+	}},
+	{Run: notWrittenYet, Proves: lang.Text{
+		EN: "A method that is not implemented answers Unimplemented.",
+		ZH: "尚未實作的方法回覆Unimplemented。",
+	}},
+	{Run: callsMeet, Proves: lang.Text{
+		EN: "Each call has its own goroutine: calls run at the same time, so the data need a lock.",
+		ZH: "每個呼叫各有一個goroutine，會同時執行，所以資料需要鎖。",
+	}},
+	{Run: returnEndsTheStream, Proves: lang.Text{
+		EN: "A handler sends any number of answers; the stream ends when the handler returns.",
+		ZH: "handler可以送出任意多個回覆；handler返回，stream就結束。",
+	}},
+	{Run: twoWaysToStop, Proves: lang.Text{
+		EN: "GracefulStop waits for running calls. A watch never ends by itself: only Stop ends it.",
+		ZH: "GracefulStop會等待進行中的呼叫。watch不會自己結束，要用Stop才能結束它。",
+	}},
+	{Run: sendsACopy, Proves: lang.Text{
+		EN: "Other calls change the data while a handler sends, so Snapshot sends a copy.",
+		ZH: "handler送出回覆的期間，其他呼叫仍會修改資料，所以Snapshot送出的是副本。",
+	}},
 }
 
 func register() (seen []string, err error) {

@@ -10,16 +10,29 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"insideetcd/ch01-intro/lang"
 	"insideetcd/ch04-rafthttp/lessons"
 	"insideetcd/ch08-client/lessons/tinykv"
 	pb "insideetcd/ch08-client/lessons/tinykvpb"
 )
 
 var steps = []lessons.Step{
-	{Proves: "An error is sent as a code and a text, without its Go type and the errors that it wraps.", Run: codeAndText},
-	{Proves: "Details have data for programs, so that no client has to parse the text.", Run: details},
-	{Proves: "Unavailable can mean \"never arrived\" and \"executed, but the answer was lost\". The client cannot know.", Run: sameCode},
-	{Proves: "So a client retries reads, but a write only if it was refused before its execution.", Run: repeats},
+	{Run: codeAndText, Proves: lang.Text{
+		EN: "An error is sent as a code and a text, without its Go type and the errors that it wraps.",
+		ZH: "錯誤送出後只剩代碼和文字；它的Go型別，以及它包裝的其他錯誤，都不會送出。",
+	}},
+	{Run: details, Proves: lang.Text{
+		EN: "Details have data for programs, so that no client has to parse the text.",
+		ZH: "details可以附帶給程式讀的資料，客戶端就不必解析文字。",
+	}},
+	{Run: sameCode, Proves: lang.Text{
+		EN: "Unavailable can mean \"never arrived\" and \"executed, but the answer was lost\". The client cannot know.",
+		ZH: "Unavailable可能是「沒有送達」，也可能是「已經執行，但回覆遺失」，客戶端無從分辨。",
+	}},
+	{Run: repeats, Proves: lang.Text{
+		EN: "So a client retries reads, but a write only if it was refused before its execution.",
+		ZH: "所以讀取可以重送；寫入則只有在執行前就遭到拒絕，才可以重送。",
+	}},
 }
 
 // failing answers Get with an error, the other methods are those of tinykv.

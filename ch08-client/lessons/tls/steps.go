@@ -15,15 +15,25 @@ import (
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
+	"insideetcd/ch01-intro/lang"
 	"insideetcd/ch04-rafthttp/lessons"
 	"insideetcd/ch08-client/lessons/tinykv"
 	pb "insideetcd/ch08-client/lessons/tinykvpb"
 )
 
 var steps = []lessons.Step{
-	{Proves: "Without TLS, every computer on the way can read a call.", Run: readOnTheWay},
-	{Proves: "A client checks the signature of the server's certificate, and its address.", Run: clientChecksServer},
-	{Proves: "A server can require certificates from its clients. Then it knows their names.", Run: serverChecksClient},
+	{Run: readOnTheWay, Proves: lang.Text{
+		EN: "Without TLS, every computer on the way can read a call.",
+		ZH: "沒有TLS，途中的每台電腦都讀得到呼叫的內容。",
+	}},
+	{Run: clientChecksServer, Proves: lang.Text{
+		EN: "A client checks the signature of the server's certificate, and its address.",
+		ZH: "客戶端會檢查伺服器憑證的簽章，以及憑證上的位址。",
+	}},
+	{Run: serverChecksClient, Proves: lang.Text{
+		EN: "A server can require certificates from its clients. Then it knows their names.",
+		ZH: "伺服器也可以要求客戶端出示憑證，藉此得知客戶端的名稱。",
+	}},
 }
 
 var loopback = net.IPv4(127, 0, 0, 1)

@@ -1,44 +1,31 @@
 // Package virtual runs lessons with long waits in no time. gRPC pings an idle connection every 10
 // seconds at most, and a server by default every 2 hours.
 //
-// The steps run in a bubble of testing/synctest, like the tests of timers in this repository: its
-// clock advances when all goroutines in it wait. Sockets do not work there, so the network is ch04's
-// memnet, whose connections can be cut.
+// The steps run with the simulated clock of ch04's package bubble. The network is ch04's memnet, whose
+// connections can be cut.
 package virtual
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"net"
-	"os"
-	"testing"
-	"testing/synctest"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/grpclog"
 
+	"insideetcd/ch01-intro/lang"
+	"insideetcd/ch04-rafthttp/bubble"
 	"insideetcd/ch04-rafthttp/lessons"
 	"insideetcd/ch04-rafthttp/memnet"
 	"insideetcd/ch08-client/lessons/tinykv"
 	pb "insideetcd/ch08-client/lessons/tinykvpb"
 )
 
-// Main is lessons.Main in a bubble. A bubble needs a *testing.T, so the program runs as a test, and
-// prints PASS or FAIL at its end.
-func Main(steps []lessons.Step, afterwards string) {
+// Main is lessons.Main in a bubble.
+func Main(steps []lessons.Step, afterwards lang.Text) {
 	// gRPC logs the connections that a lesson breaks on purpose.
 	grpclog.SetLoggerV2(grpclog.NewLoggerV2(io.Discard, io.Discard, io.Discard))
-	tell := func(t *testing.T) {
-		synctest.Test(t, func(t *testing.T) {
-			if err := lessons.RunSteps(os.Stdout, steps); err != nil {
-				t.Fatal(err)
-			}
-			fmt.Println("\n" + afterwards)
-		})
-	}
-	all := func(string, string) (bool, error) { return true, nil }
-	testing.Main(all, []testing.InternalTest{{Name: "lesson", F: tell}}, nil, nil)
+	bubble.Run(func() { lessons.Main(steps, afterwards) })
 }
 
 // The names of the two hosts; Cut(Client, Server) disconnects them.
