@@ -8,7 +8,9 @@ import (
 	"os"
 	"path/filepath"
 
+	"insideetcd/labs/autograder"
 	"insideetcd/labs/course"
+	"insideetcd/labs/module"
 	"insideetcd/labs/texts"
 )
 
@@ -83,5 +85,30 @@ func runPack(_ context.Context, p *program, args []string) error {
 		return fmt.Errorf("labs: %w", err)
 	}
 	p.say(texts.Packed, file)
+	return nil
+}
+
+func runExport(ctx context.Context, p *program, args []string) error {
+	set := p.flags("export")
+	output := set.String("o", "", texts.FlagZip.In(p.in))
+	if err := parse(set, args); err != nil {
+		return err
+	}
+	if set.NArg() != 2 || set.Arg(0) != "gradescope" {
+		return texts.Errorf(texts.ExportUsage)
+	}
+	g, err := p.grader(set.Arg(1), grading{})
+	if err != nil {
+		return err
+	}
+	packed, err := autograder.Gradescope(ctx, g.Root, g.Lab.ID)
+	if err != nil {
+		return err
+	}
+	file := cmp.Or(*output, "autograder-"+g.Lab.ID+".zip")
+	if err := os.WriteFile(file, packed, 0o644); err != nil {
+		return fmt.Errorf("labs: %w", err)
+	}
+	p.say(texts.Exported, module.Commit(g.Root), file)
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"insideetcd/ch01-intro/lang"
@@ -16,6 +17,7 @@ import (
 	"insideetcd/labs/grade"
 	"insideetcd/labs/lab"
 	"insideetcd/labs/report"
+	"insideetcd/labs/sandbox"
 	"insideetcd/labs/texts"
 
 	"github.com/pmezard/go-difflib/difflib"
@@ -25,31 +27,41 @@ import (
 type grading struct {
 	submission, all, class, lab, student, format string
 
-	key course.Key
-	in  lang.Language // of the report
+	key     course.Key
+	sandbox sandbox.Level
+	in      lang.Language // of the report
 }
 
 // runGrade exits with status 0 also for 0 points: platforms read the points in the report.
 func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	var g grading
 	set := p.flags("grade")
-	set.StringVar(&g.submission, "submission", p.root, texts.FlagSubmission.In(p.in))
+	set.StringVar(&g.submission, "submission", "", texts.FlagSubmission.In(p.in))
 	set.StringVar(&g.all, "all", "", texts.FlagGradeAll.In(p.in))
 	set.StringVar(&g.class, "class", "", texts.FlagClass.In(p.in))
 	set.StringVar(&g.lab, "lab", "", texts.FlagLab.In(p.in))
 	set.StringVar(&g.student, "student", "", texts.FlagStudent.In(p.in))
 	set.StringVar(&g.format, "format", "text", fmt.Sprintf(texts.FlagFormat.In(p.in), strings.Join(report.Formats, ", ")))
+	level := set.String("sandbox", string(sandbox.Full), texts.FlagSandbox.In(p.in))
 	keyFile := set.String("key", "", texts.FlagKey.In(p.in))
 	output := set.String("o", "", texts.FlagOutput.In(p.in))
 	if err := parse(set, args); err != nil {
 		return err
+	}
+	if !slices.Contains(report.Formats, g.format) {
+		return texts.Errorf(texts.NoFormat, g.format, strings.Join(report.Formats, ", "))
+	}
+	if g.submission == "" && g.all == "" {
+		g.submission = p.root // the user's own code
+	} else {
+		g.sandbox = cmp.Or(sandbox.Level(*level), sandbox.Full)
 	}
 	if *keyFile != "" {
 		if g.key, err = course.ReadKey(*keyFile); err != nil {
 			return err
 		}
 	}
-	if g.format == "text" { // programs read the others
+	if g.format == "text" || g.all != "" { // a platform has started the others
 		g.in = p.in
 	}
 	write := p.gradeOne
@@ -70,13 +82,13 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	return nil
 }
 
-func (p *program) grader(labID string, in lang.Language) (grade.Grader, error) {
+func (p *program) grader(labID string, g grading) (grade.Grader, error) {
 	clone, err := p.clone()
 	if err != nil {
 		return grade.Grader{}, err
 	}
 	l, err := lab.Find(clone, labID)
-	return grade.Grader{Root: clone, Lab: l, In: in}, err
+	return grade.Grader{Root: clone, Lab: l, In: g.in, Sandbox: g.sandbox}, err
 }
 
 func (p *program) gradeOne(ctx context.Context, w io.Writer, g grading) error {
@@ -89,13 +101,16 @@ func (p *program) gradeOne(ctx context.Context, w io.Writer, g grading) error {
 	if err != nil && g.lab == "" {
 		return texts.Errorf(texts.WhichLab, g.submission)
 	}
-	grader, err := p.grader(cmp.Or(g.lab, state.Lab), g.in)
+	grader, err := p.grader(cmp.Or(g.lab, state.Lab), g)
 	if err != nil {
 		return err
 	}
 	s := grader.Submission(files, g.student, g.key)
 	if s.Key != nil && s.Student == "" {
 		return texts.Errorf(texts.WhichStudent)
+	}
+	if err := g.sandbox.Check(ctx); err != nil {
+		return err
 	}
 	r, err := grader.Grade(ctx, s)
 	if err != nil {
@@ -105,15 +120,18 @@ func (p *program) gradeOne(ctx context.Context, w io.Writer, g grading) error {
 }
 
 func (p *program) gradeClass(ctx context.Context, w io.Writer, g grading) error {
-	if g.lab == "" || g.key == nil || g.class == "" || g.format != "text" && g.format != "csv" {
+	if g.lab == "" || g.key == nil || g.class == "" {
 		return texts.Errorf(texts.GradeAllUsage)
 	}
 	students, err := course.ReadClass(g.class)
 	if err != nil {
 		return err
 	}
-	grader, err := p.grader(g.lab, p.in) // people read both formats
+	grader, err := p.grader(g.lab, g)
 	if err != nil {
+		return err
+	}
+	if err := g.sandbox.Check(ctx); err != nil {
 		return err
 	}
 	c := class.Class{Grader: grader, Key: g.key, Students: students, Journal: p.cache("grades.json"), Progress: os.Stderr}
@@ -121,10 +139,7 @@ func (p *program) gradeClass(ctx context.Context, w io.Writer, g grading) error 
 	if err != nil {
 		return err
 	}
-	if g.format == "csv" {
-		return table.CSV(w, p.in)
-	}
-	return table.Text(w, p.in)
+	return table.Write(w, g.format, g.in)
 }
 
 func runQuestion(ctx context.Context, p *program, args []string) error {

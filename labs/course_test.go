@@ -2,6 +2,7 @@ package main
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"insideetcd/labs/course"
@@ -36,6 +37,7 @@ func TestACourse(t *testing.T) {
 	}
 
 	teacher.workspace = ann.workspace // the results are kept there, and not in the clone
+	flags += " -sandbox none"         // this test runs on every system
 	table := teacher.runs("grade -lab 2.1 -all " + inbox + flags)
 	require.Regexp(t, `\nann +85 +45 +20 +20 +0 +0 +\d\d +100 +bob\nbob +45 +45 +0 +0 +0 +0 +\d\d +100 +ann\ncy\n`, table)
 	require.Regexp(t, `Shares 100%, with ann: election.go:\d+-\d+`, table)
@@ -44,10 +46,21 @@ func TestACourse(t *testing.T) {
 	bob.runs("pack")
 	write(t, inbox, "lab-2.1-bob.zip", read(t, bob.workspace, "lab-2.1-bob.zip"))
 	table = teacher.runs("grade -lab 2.1 -format csv -all " + inbox + flags)
-	require.Regexp(t, `\nbob,0,.*does not compile`, table, "a changed submission is graded again")
+	require.Regexp(t, `\nbob,0,.*without a sandbox.\n.*does not compile`, table, "a changed submission is graded again")
 
 	t.Setenv("PATH", "")
 	require.Equal(t, table, teacher.runs("grade -lab 2.1 -format csv -all "+inbox+flags), "kept results need no compiler")
+	for format, want := range map[string]string{
+		"gradescope":  `"ann": {\s+"score": 85,.*"bob": {\s+"score": 0,`,
+		"classroom50": `"ann": {\s+"schema": "classroom50/result/v1",\s+"score": 85,.*"bob": {`,
+		"junit":       `<testsuite name="ann lab 2.1.*<testsuite name="bob lab 2.1`,
+	} {
+		require.Regexp(t, "(?s)"+want, teacher.runs("grade -lab 2.1 -format "+format+" -all "+inbox+flags))
+	}
+	for _, what := range []string{"-all " + inbox, "-submission " + ann.workspace} {
+		said := teacher.runs("grade -lab 2.1 " + what + strings.TrimSuffix(flags, " -sandbox none"))
+		require.Contains(t, said, "Nothing was graded", "the tools of the sandbox are not in PATH")
+	}
 }
 
 func (l *learner) solutionOfTheVariant() []byte {

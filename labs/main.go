@@ -49,6 +49,7 @@ func commands() []command {
 		{"without", " [BUG]", runWithout},
 		{"key", " FILE", runKey},
 		{"assign", " DIR", runAssign},
+		{"export", " TO LAB", runExport},
 		{"verify", " LAB…", runVerify},
 		{"bugs", " [ID…]", runBugs},
 	}

@@ -10,9 +10,11 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"insideetcd/ch01-intro/lang"
@@ -22,9 +24,13 @@ import (
 	"insideetcd/labs/journal"
 	"insideetcd/labs/lab"
 	"insideetcd/labs/module"
+	"insideetcd/labs/overlay"
 	"insideetcd/labs/report"
+	"insideetcd/labs/runner"
 	"insideetcd/labs/similar"
 	"insideetcd/labs/texts"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // Class grades one lab for all students.
@@ -34,38 +40,72 @@ type Class struct {
 	Students []string
 	Journal  string    // the file in which finished reports are kept
 	Progress io.Writer // gets a line for each submission
+
+	reference func() (*runner.Binary, error) // builds at the first call: kept results need no compiler
 }
 
 func (c Class) say(text lang.Text, args ...any) string {
 	return fmt.Sprintf(text.In(c.Grader.In), args...)
 }
 
-// Grade grades the folders and zip files in dir. It grades one at a time, so that a submission with an
-// endless loop does not cause a timeout in another.
+// Grade grades the folders and zip files in dir.
 func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 	table, err := c.collect(dir)
 	if err != nil {
 		return nil, err
 	}
-	version, err := module.Digest(c.Grader.Root)
+	for _, row := range table {
+		if row.Problem != "" {
+			fmt.Fprintf(c.Progress, "%s  %s\n", row.name(), row.Problem)
+		}
+	}
+	var built *runner.Binary
+	c.reference = sync.OnceValues(func() (_ *runner.Binary, err error) {
+		built, err = runner.Build(ctx, overlay.New(c.Grader.Root), c.Grader.Lab.Folder, runner.Options{})
+		return built, err
+	})
+	err = c.gradeAll(ctx, dir, table.graded())
+	if built != nil {
+		built.Close()
+	}
 	if err != nil {
 		return nil, err
 	}
-	reports, graded := journal.Open[report.Report](c.Journal, version), table.graded()
-	for i, row := range graded {
-		resumed, err := c.grade(ctx, reports, filepath.Join(dir, row.File), row)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", row.File, err)
-		}
-		took := row.Report.Took.Round(100 * time.Millisecond).String()
-		if resumed {
-			took = c.say(texts.Resumed)
-		}
-		fmt.Fprintf(c.Progress, "%d/%d  %s  %d (%s)\n", i+1, len(graded), row.Student, row.Report.Points(), took)
-	}
 	reference, err := c.written(os.DirFS(c.Grader.Root))
-	compare(graded, reference)
+	compare(table.graded(), reference)
 	return table, err
+}
+
+// gradeAll grades two submissions at a time, if each has a core: an endless loop in one must not cause a
+// timeout in the other.
+func (c Class) gradeAll(ctx context.Context, dir string, rows Table) error {
+	version, err := module.Digest(c.Grader.Root)
+	if err != nil {
+		return err
+	}
+	reports := journal.Open[report.Report](c.Journal, version)
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(min(2, runtime.GOMAXPROCS(0)))
+	var progress sync.Mutex
+	done := 0
+	for _, row := range rows {
+		group.Go(func() error {
+			resumed, err := c.grade(ctx, reports, filepath.Join(dir, row.File), row)
+			if err != nil {
+				return fmt.Errorf("%s: %w", row.File, err)
+			}
+			took := row.Report.Took.Round(100 * time.Millisecond).String()
+			if resumed {
+				took = c.say(texts.Resumed)
+			}
+			progress.Lock()
+			defer progress.Unlock()
+			done++
+			fmt.Fprintf(c.Progress, "%d/%d  %s  %d (%s)\n", done, len(rows), row.Student, row.Report.Points(), took)
+			return nil
+		})
+	}
+	return group.Wait()
 }
 
 // collect returns a row for each student, and one for each file that belongs to no student.
@@ -133,12 +173,15 @@ func (c Class) grade(ctx context.Context, reports *journal.Journal[report.Report
 	if err != nil {
 		return false, err
 	}
-	inputs := fmt.Sprintln(g.Lab.ID, g.In, row.Student, c.Key)
+	inputs := fmt.Sprintln(g.Lab.ID, g.In, g.Sandbox, row.Student, c.Key)
 	for _, p := range append(paths, lab.StateFile) {
 		content, _ := lab.ReadFile(files, p) // the grader reports a missing file
 		inputs += strconv.Quote(string(content))
 	}
 	row.Report, resumed, err = reports.Do(inputs, func() (report.Report, error) {
+		if g.Reference, err = c.reference(); err != nil {
+			return report.Report{}, err
+		}
 		return g.Grade(ctx, g.Submission(files, row.Student, c.Key))
 	})
 	return resumed, err

@@ -38,6 +38,8 @@ func (t Table) graded() Table {
 
 func headings(in lang.Language) []string { return strings.Split(texts.ClassColumns.In(in), "|") }
 
+func (r *Row) name() string { return strings.TrimSpace(r.Student + "  " + r.File) }
+
 // cells returns a text for each heading. A row that was not graded has no points, not 0.
 func (r *Row) cells() []string {
 	cells := []string{r.Student, strconv.Itoa(r.Report.Points())}
@@ -57,7 +59,7 @@ func (r *Row) notes(in lang.Language) []string {
 		return []string{r.Problem}
 	}
 	notes := slices.Clone(r.Report.Notes)
-	for _, status := range []string{"refused", "timeout", "output", "vanished"} {
+	for _, status := range []string{"refused", "timeout", "output", "memory", "vanished"} {
 		if at := slices.IndexFunc(r.Report.Items, func(i report.Item) bool { return i.Status == status }); at >= 0 {
 			item := r.Report.Items[at]
 			notes = append(notes, fmt.Sprintf("%s: %.300s", item.Number, strings.Join(strings.Fields(item.Output), " ")))
@@ -73,6 +75,25 @@ func (r *Row) notes(in lang.Language) []string {
 	return notes
 }
 
+// Write writes the table in one of report.Formats. Those of platforms go back to students, so they have only
+// the reports, and no comparison.
+func (t Table) Write(w io.Writer, format string, in lang.Language) error {
+	switch format {
+	case "text":
+		return t.Text(w, in)
+	case "csv":
+		return t.CSV(w, in)
+	}
+	var reports []report.Report
+	for _, row := range t.graded() {
+		reports = append(reports, row.Report)
+	}
+	if format == "junit" {
+		return report.JUnit(w, reports...)
+	}
+	return report.ByStudent(w, format, reports)
+}
+
 // Text writes the table for the screen, and the notes below it.
 func (t Table) Text(w io.Writer, in lang.Language) error {
 	lines := [][]string{headings(in)}
@@ -82,7 +103,7 @@ func (t Table) Text(w io.Writer, in lang.Language) error {
 			lines = append(lines, r.cells())
 		}
 		if all := r.notes(in); len(all) > 0 {
-			fmt.Fprintf(&notes, "\n%s\n%s\n", strings.TrimSpace(r.Student+"  "+r.File), texts.Page(strings.Join(all, "\n")))
+			fmt.Fprintf(&notes, "\n%s\n%s\n", r.name(), texts.Page(strings.Join(all, "\n")))
 		}
 	}
 	_, err := fmt.Fprintf(w, "%s\n%s\n%s", aligned(lines), texts.Page(texts.AboutShares.In(in)), &notes)

@@ -2,8 +2,8 @@
 //
 // A submission is a workspace, or a folder or zip file with the learner's files at their places. Only these files are
 // used: those with functions of the lab, the learner's own test, and the answers. Everything else, also the
-// tests, comes from the clone. The learner's code runs in its own process (package runner), and its imports
-// are limited.
+// tests, comes from the clone. The learner's code runs in its own process (packages runner and sandbox), and
+// its imports are limited.
 //
 // The solutions are public. So a part of the points depends on something that is not in the repository:
 // a variant, seeds and mutants that are computed from the teacher's key and the student's ID (package course).
@@ -17,7 +17,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -27,20 +26,25 @@ import (
 	"insideetcd/labs/cutter"
 	"insideetcd/labs/explain"
 	"insideetcd/labs/lab"
-	"insideetcd/labs/module"
 	"insideetcd/labs/overlay"
 	"insideetcd/labs/report"
 	"insideetcd/labs/runner"
+	"insideetcd/labs/sandbox"
 	"insideetcd/labs/texts"
 )
 
 // Grader grades submissions of one lab against one clone.
 type Grader struct {
-	Root   string // of the clone, whose tests and reference count
-	Lab    lab.Lab
-	Limits runner.Limits // of one test
-	In     lang.Language // of the names and notes in the report
+	Root    string // of the clone, whose tests and reference count
+	Lab     lab.Lab
+	Limits  runner.Limits // of one test
+	In      lang.Language // of the names and notes in the report
+	Sandbox sandbox.Level
 
+	// Reference saves a build for each submission, if it is set: the lab's tests, built with the reference.
+	Reference *runner.Binary
+	// ShowHidden puts the output of runs with hidden seeds into the report, which no student may then see.
+	ShowHidden bool
 	// AllowAllImports turns off the check of imports, so that verify can test the other protections.
 	AllowAllImports bool
 }
@@ -66,21 +70,6 @@ func (g Grader) Submission(files fs.FS, student string, key course.Key) Submissi
 	return s
 }
 
-// differences returns notes if the student has worked with another variant or commit than is graded.
-func (g Grader) differences(s Submission) (notes []string) {
-	state, err := lab.ReadState(s.Files)
-	if err != nil {
-		return nil
-	}
-	if !maps.Equal(state.Values, s.Values) {
-		notes = append(notes, g.say(texts.OtherValues, s.Values, state.Values))
-	}
-	if commit := module.Commit(g.Root); commit != "" && state.Commit != "" && commit != state.Commit {
-		notes = append(notes, g.say(texts.OtherCommit, commit, state.Commit))
-	}
-	return notes
-}
-
 // statusRefused is the status of code that is not run.
 const statusRefused = "refused"
 
@@ -88,7 +77,7 @@ const statusRefused = "refused"
 // machine or the clone.
 func (g Grader) Grade(ctx context.Context, s Submission) (report.Report, error) {
 	start := time.Now()
-	r := report.Report{Lab: g.Lab.ID, Title: g.Lab.Title.In(g.In), Student: s.Student, Notes: g.differences(s)}
+	r := report.Report{Lab: g.Lab.ID, Title: g.Lab.Title.In(g.In), Student: s.Student, Notes: g.notes(s)}
 	steps := []func(context.Context, Submission, *report.Report) error{g.code, g.mutants, g.questions}
 	for _, step := range steps {
 		if err := step(ctx, s, &r); err != nil {
@@ -155,7 +144,7 @@ func (g Grader) Forbidden(o *overlay.Overlay, file string) string {
 func (g Grader) code(ctx context.Context, s Submission, r *report.Report) error {
 	o, refusal := g.addFiles(s.Files)
 	if err := g.Lab.Assign(o, s.Values); err != nil {
-		return err
+		refusal = texts.Of(err, g.In) // without a key, the values are what the submission says
 	}
 	binary, refusal, err := g.build(ctx, o, refusal)
 	if err != nil {
@@ -172,7 +161,7 @@ func (g Grader) code(ctx context.Context, s Submission, r *report.Report) error 
 	}
 	for _, t := range trials {
 		if binary == nil {
-			t.Status, t.Output = statusRefused, refusal
+			t.Status, t.Output = statusRefused, refusal+"\n"+g.say(texts.PackAgain)
 		} else if err := g.run(ctx, binary, &t); err != nil {
 			return err
 		}
@@ -220,9 +209,13 @@ func (g Grader) build(ctx context.Context, o *overlay.Overlay, refusal string) (
 	if refusal != "" {
 		return nil, refusal, nil
 	}
-	binary, err := runner.Build(ctx, o, g.Lab.Folder, runner.Options{Proof: true, In: g.In})
+	binary, err := runner.Build(ctx, o, g.Lab.Folder, runner.Options{Proof: true, In: g.In, Sandbox: g.Sandbox})
 	if refused := (*runner.BuildError)(nil); errors.As(err, &refused) {
-		return nil, refused.Error(), nil
+		refusal = fmt.Sprintf("%s\n%.*s", g.say(texts.NotBuilt), maxReason, strings.TrimSpace(refused.Output))
+		if strings.Contains(refused.Output, "found packages") {
+			refusal += "\n" + g.say(texts.KeepPackage)
+		}
+		return nil, refusal, nil
 	}
 	return binary, "", err
 }
@@ -235,12 +228,24 @@ func (g Grader) run(ctx context.Context, binary *runner.Binary, t *trial) error 
 			return err
 		}
 		if t.Status = string(result.Status); result.Status != runner.Passed {
-			t.Output = Reason(result, g.In)
+			t.Output = g.failure(test.Name, result, t.Hidden)
 			return nil
 		}
 	}
 	t.Points = t.Max
 	return nil
+}
+
+// maxReason is how many characters of the output of a compiler or a test get into a report.
+const maxReason = 4000
+
+// failure says why a test did not pass, and what to do. It would not be enough to remove a hidden seed from the
+// output: the code under test can print it in any form.
+func (g Grader) failure(test string, result runner.Result, hidden bool) string {
+	if hidden && !g.ShowHidden {
+		return g.say(texts.HiddenFailed, test, g.Lab.Folder)
+	}
+	return fmt.Sprintf("%.*s\n%s", maxReason, Reason(result, g.In), g.say(texts.RunItAgain, test))
 }
 
 // Reason returns the useful part of a failed run's output: the failure that package explain printed, or the
@@ -255,6 +260,11 @@ func Reason(result runner.Result, in lang.Language) string {
 		return texts.TooMuch.In(in)
 	case runner.Vanished:
 		return texts.NotPassed.In(in)
+	case runner.TooBig:
+		return texts.TooBig.In(in)
+	}
+	if strings.Contains(result.Output, "fork/exec ") {
+		return texts.NoProcesses.In(in)
 	}
 	if found, ok := explain.Find(result.Output); ok {
 		return strings.TrimSpace(found.String())

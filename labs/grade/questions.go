@@ -21,6 +21,17 @@ func Ask(ctx context.Context, root string, l lab.Lab, student string) (trace str
 		return "", nil, err
 	}
 	defer binary.Close()
+	return ask(ctx, binary, l, student)
+}
+
+func (g Grader) ask(ctx context.Context, student string) (trace string, answers []string, err error) {
+	if g.Reference == nil {
+		return Ask(ctx, g.Root, g.Lab, student)
+	}
+	return ask(ctx, g.Reference, g.Lab, student)
+}
+
+func ask(ctx context.Context, binary *runner.Binary, l lab.Lab, student string) (trace string, answers []string, err error) {
 	result, err := binary.Run(ctx, l.Questions.Test, runner.Limits{}, fmt.Sprintf("-lab.seed=%d", OpenSeed(l.ID, student)))
 	if err != nil {
 		return "", nil, err
@@ -71,7 +82,7 @@ func (g Grader) questions(ctx context.Context, s Submission, r *report.Report) e
 	if s.Student != "" { // the teacher's word counts
 		student = s.Student
 	}
-	_, right, err := Ask(ctx, g.Root, g.Lab, student)
+	_, right, err := g.ask(ctx, student)
 	if err != nil {
 		return err
 	}

@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
 )
 
-// Journal holds results of type T, each under a hash of its inputs.
+// Journal holds results of type T, each under a hash of its inputs. Several goroutines may use it.
 type Journal[T any] struct {
 	file string
+	mu   sync.Mutex
 	kept content[T]
 }
 
@@ -28,19 +30,24 @@ func Open[T any](file, version string) *Journal[T] {
 	if json.Unmarshal(text, &kept) != nil || kept.Version != version || kept.Results == nil {
 		kept = content[T]{version, map[string]T{}}
 	}
-	return &Journal[T]{file, kept}
+	return &Journal[T]{file: file, kept: kept}
 }
 
 // Do returns the result that is kept for these inputs. If there is none, it calls compute, and keeps the
 // result unless there is an error.
 func (j *Journal[T]) Do(inputs string, compute func() (T, error)) (result T, resumed bool, err error) {
 	key := fmt.Sprintf("%x", sha256.Sum256([]byte(inputs)))
-	if result, ok := j.kept.Results[key]; ok {
+	j.mu.Lock()
+	result, resumed = j.kept.Results[key]
+	j.mu.Unlock()
+	if resumed {
 		return result, true, nil
 	}
 	if result, err = compute(); err != nil {
 		return result, false, err
 	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
 	j.kept.Results[key] = result
 	return result, false, j.save()
 }

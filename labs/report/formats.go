@@ -1,6 +1,7 @@
 package report
 
 import (
+	"bytes"
 	"encoding/csv"
 	"encoding/json"
 	"encoding/xml"
@@ -9,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"insideetcd/ch01-intro/lang"
 )
 
 // gradescope is results.json of Gradescope's autograder.
@@ -84,6 +87,20 @@ func Classroom50(w io.Writer, r Report) error {
 	return writeJSON(w, c)
 }
 
+// ByStudent writes a JSON object that has each report under the ID of its student. The JSON formats of the
+// platforms have no form for a class.
+func ByStudent(w io.Writer, format string, reports []Report) error {
+	all := map[string]json.RawMessage{}
+	for _, r := range reports {
+		var one bytes.Buffer
+		if err := Write(&one, format, r, lang.English); err != nil {
+			return err
+		}
+		all[r.Student] = one.Bytes()
+	}
+	return writeJSON(w, all)
+}
+
 func writeJSON(w io.Writer, v any) error {
 	encoder := json.NewEncoder(w)
 	encoder.SetIndent("", "  ")
@@ -96,8 +113,8 @@ func writeJSON(w io.Writer, v any) error {
 // The elements of a JUnit file.
 type (
 	junitSuites struct {
-		XMLName xml.Name   `xml:"testsuites"`
-		Suite   junitSuite `xml:"testsuite"`
+		XMLName xml.Name     `xml:"testsuites"`
+		Suites  []junitSuite `xml:"testsuite"`
 	}
 	junitSuite struct {
 		Name     string      `xml:"name,attr"`
@@ -117,9 +134,8 @@ type (
 	}
 )
 
-// JUnit writes the XML that CI systems read. The names contain the points.
-func JUnit(w io.Writer, r Report) error {
-	suite := junitSuite{Name: "lab " + r.Lab + ", " + r.Title, Tests: len(r.Items), Time: strconv.FormatFloat(r.Took.Seconds(), 'f', 3, 64)}
+func suiteOf(r Report) junitSuite {
+	suite := junitSuite{Name: strings.TrimSpace(r.Student + " lab " + r.Lab + ", " + r.Title), Tests: len(r.Items), Time: strconv.FormatFloat(r.Took.Seconds(), 'f', 3, 64)}
 	for _, i := range r.Items {
 		c := junitCase{Class: "lab" + r.Lab, Name: fmt.Sprintf("%s %s (%d of %d points)", i.Number, i.Name, i.Points, i.Max)}
 		if !i.Passed() {
@@ -128,12 +144,21 @@ func JUnit(w io.Writer, r Report) error {
 		}
 		suite.Cases = append(suite.Cases, c)
 	}
+	return suite
+}
+
+// JUnit writes the XML that CI systems read, with a suite for each report. The names contain the points.
+func JUnit(w io.Writer, reports ...Report) error {
+	var all junitSuites
+	for _, r := range reports {
+		all.Suites = append(all.Suites, suiteOf(r))
+	}
 	if _, err := io.WriteString(w, xml.Header); err != nil {
 		return fmt.Errorf("report: %w", err)
 	}
 	encoder := xml.NewEncoder(w)
 	encoder.Indent("", "  ")
-	if err := encoder.Encode(junitSuites{Suite: suite}); err != nil {
+	if err := encoder.Encode(all); err != nil {
 		return fmt.Errorf("report: %w", err)
 	}
 	_, err := io.WriteString(w, "\n")

@@ -93,7 +93,7 @@ func Write(w io.Writer, format string, r Report, in lang.Language) error {
 }
 
 // Text is a table for people. Below it are the reasons that `go run ./labs check` does not show: why code
-// was refused, and what is wrong with the learner's own test.
+// was refused or filled the memory, and what is wrong with the learner's own test.
 func Text(w io.Writer, r Report, in lang.Language) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, texts.Graded.In(in)+"\n\n", r.Lab, r.Title)
@@ -106,7 +106,7 @@ func Text(w io.Writer, r Report, in lang.Language) error {
 		begin := fmt.Sprintf("%2d / %-2d  %s  %-7s ", i.Points, i.Max, lang.Pad(status(i, in), statusColumns), i.Number)
 		name := lang.Fold(i.Name, texts.PageColumns-lang.Width(begin))
 		fmt.Fprintln(&b, begin+strings.Join(name, "\n"+lang.Pad("", lang.Width(begin))))
-		checked := i.Status != "refused" && !slices.Contains(i.Tags, Mutant)
+		checked := i.Status != "refused" && i.Status != "memory" && !slices.Contains(i.Tags, Mutant)
 		if !checked && i.Status != "todo" && i.Output != "" && !slices.Contains(reasons, i.Output) {
 			reasons = append(reasons, i.Output)
 		}

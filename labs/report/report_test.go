@@ -62,10 +62,10 @@ func TestClassroom50(t *testing.T) {
 func TestJUnit(t *testing.T) {
 	var got junitSuites
 	require.NoError(t, xml.Unmarshal(written(t, "junit"), &got), "well formed, also if a test printed control characters")
-	require.Equal(t, 3, got.Suite.Tests)
-	require.Equal(t, 1, got.Suite.Failures)
-	require.Equal(t, "failed", got.Suite.Cases[1].Failure.Message)
-	require.Contains(t, got.Suite.Cases[1].Failure.Text, "given <x> & ")
+	require.Equal(t, 3, got.Suites[0].Tests)
+	require.Equal(t, 1, got.Suites[0].Failures)
+	require.Equal(t, "failed", got.Suites[0].Cases[1].Failure.Message)
+	require.Contains(t, got.Suites[0].Cases[1].Failure.Text, "given <x> & ")
 }
 
 func TestCSV(t *testing.T) {

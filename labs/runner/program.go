@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"insideetcd/labs/overlay"
+	"insideetcd/labs/sandbox"
 )
 
 // memoryLimit is how much memory a program may take, in bytes.
@@ -53,7 +54,7 @@ func RunProgram(ctx context.Context, o *overlay.Overlay, command []string, limit
 	folder, program := filepath.ToSlash(filepath.Clean(command[0])), filepath.Join(scratch, "program.exe")
 	o = o.Clone()
 	o.Put(folder+"/zz_memory.go", fmt.Appendf(nil, memorySource, memoryLimit, tooBigStatus))
-	if err := compile(ctx, o, scratch, folder, "build", "-ldflags=-s", "-buildvcs=false", "-o", program); err != nil {
+	if err := compile(ctx, sandbox.Trusted, o, scratch, folder, "build", "-ldflags=-s", "-buildvcs=false", "-o", program); err != nil {
 		return Result{}, err
 	}
 

@@ -2,44 +2,49 @@ package runner
 
 import (
 	"crypto/rand"
-	"encoding/hex"
+	"crypto/sha256"
 	"fmt"
 
 	"insideetcd/labs/overlay"
 )
 
-// proofVariable is the environment variable with the path of the proof file.
-const proofVariable = "LABS_PROOF"
-
 // proofSource is added to a package of tests. Code under test could print the output of a passed test and
-// end the process. But then m.Run does not return, and the proof file is missing. The code cannot write it
-// either: the number in it is random, and only this binary contains it.
+// end the process. But then m.Run does not return, and the proof is missing. The code cannot print it either:
+// it depends on a secret that only this binary contains. It also depends on the arguments, because the code
+// could change them so that no test runs.
 const proofSource = `package %s
 
 import (
+	"crypto/sha256"
+	"flag"
+	"fmt"
 	"os"
+	"slices"
 	"testing"
 )
 
 func TestMain(m *testing.M) {
+	arguments := slices.Clone(os.Args[1:])
+	flag.CommandLine.Parse(arguments)
 	status := m.Run()
 	if status == 0 {
-		if err := os.WriteFile(os.Getenv(%q), []byte(%q), 0o600); err != nil {
-			status = 1
-		}
+		fmt.Printf("%%x\n", sha256.Sum256(fmt.Appendf(nil, "%%q%s", arguments)))
 	}
 	os.Exit(status)
 }
 `
 
-func addProof(o *overlay.Overlay, pkg string) (string, error) {
-	number := make([]byte, 16)
-	rand.Read(number) // never fails
+// proof returns the line that proofSource prints.
+func proof(secret string, arguments []string) []byte {
+	return fmt.Appendf(nil, "%x\n", sha256.Sum256(fmt.Appendf(nil, "%q%s", arguments, secret)))
+}
+
+func addProof(o *overlay.Overlay, pkg string) (secret string, err error) {
 	name, err := testPackage(o, pkg)
 	if err != nil {
 		return "", err
 	}
-	proof := hex.EncodeToString(number)
-	o.Put(pkg+"/zz_proof_test.go", fmt.Appendf(nil, proofSource, name, proofVariable, proof))
-	return proof, nil
+	secret = rand.Text()
+	o.Put(pkg+"/zz_proof_test.go", fmt.Appendf(nil, proofSource, name, secret))
+	return secret, nil
 }

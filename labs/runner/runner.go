@@ -5,8 +5,8 @@
 //
 //  1. the JSON events of the test binary (`go tool test2json`) say that this test passed and none failed,
 //  2. the process ended by itself with status 0, and
-//  3. the process wrote the proof, if Options.Proof is set: a random number of this build, which the
-//     binary writes only after the tests have returned.
+//  3. the process printed the proof, if Options.Proof is set: a number that the binary
+//     prints only after the tests have returned.
 package runner
 
 import (
@@ -24,6 +24,7 @@ import (
 
 	"insideetcd/ch01-intro/lang"
 	"insideetcd/labs/overlay"
+	"insideetcd/labs/sandbox"
 )
 
 // Status is the result of one test.
@@ -37,13 +38,16 @@ const (
 	TimedOut Status = "timeout"  // it reached the time limit
 	TooMuch  Status = "output"   // it reached the output limit
 	Vanished Status = "vanished" // the process ended, and the test has not passed
-	TooBig   Status = "memory"   // it reached the memory limit, see RunProgram
+	TooBig   Status = "memory"   // it reached the memory limit of the sandbox, or of RunProgram
 )
 
 // TodoMark begins the panic message of an emptied function. The ID of the task follows.
 const TodoMark = "todo: task "
 
 var todoLine = regexp.MustCompile(regexp.QuoteMeta(TodoMark) + `([\d.]+\d)`)
+
+// outOfMemory matches the last words of the Go runtime.
+var outOfMemory = regexp.MustCompile(`(?m)^fatal error: .*(out of memory|cannot allocate memory)`)
 
 // Result is one run of one test.
 type Result struct {
@@ -80,17 +84,19 @@ type Binary struct {
 	root    string // of the tree
 	folder  string // of the package; tests run there
 	pkg     string // import path from the module's root, with slashes
-	proof   string // "" without Options.Proof
+	secret  string // "" without Options.Proof
 	scratch string
 	in      lang.Language
+	sandbox sandbox.Level
 }
 
 // Options of a build.
 type Options struct {
-	Race  bool
-	Proof bool          // see the package comment; the package must not have a TestMain
-	In    lang.Language // of the tests' environment
-	Keep  string        // a folder in which the binary stays, so that unchanged code is not linked again
+	Race    bool
+	Proof   bool          // see the package comment; the package must not have a TestMain
+	In      lang.Language // of the tests' environment
+	Keep    string        // a folder in which the binary stays, so that unchanged code is not linked again
+	Sandbox sandbox.Level // of the build, and of Run
 }
 
 // Build compiles the tests of pkg, a folder relative to the root of o. Close removes the binary. Errors of
@@ -107,6 +113,7 @@ func Build(ctx context.Context, o *overlay.Overlay, pkg string, opts Options) (*
 		pkg:     pkg,
 		scratch: scratch,
 		in:      opts.In,
+		sandbox: opts.Sandbox,
 	}
 	if err := b.build(ctx, o, opts); err != nil {
 		b.Close()
@@ -119,7 +126,7 @@ func (b *Binary) build(ctx context.Context, o *overlay.Overlay, opts Options) er
 	if opts.Proof {
 		o = o.Clone()
 		var err error
-		if b.proof, err = addProof(o, b.pkg); err != nil {
+		if b.secret, err = addProof(o, b.pkg); err != nil {
 			return err
 		}
 	}
@@ -128,7 +135,7 @@ func (b *Binary) build(ctx context.Context, o *overlay.Overlay, opts Options) er
 	if opts.Race {
 		arguments = append(arguments, "-race")
 	}
-	if err := compile(ctx, o, b.scratch, b.pkg, arguments...); err != nil {
+	if err := compile(ctx, b.sandbox, o, b.scratch, b.pkg, arguments...); err != nil {
 		return err
 	}
 	if _, err := os.Stat(b.path); err != nil {
@@ -138,12 +145,12 @@ func (b *Binary) build(ctx context.Context, o *overlay.Overlay, opts Options) er
 }
 
 // compile runs a go command that builds pkg with the overlay, whose files it writes into scratch.
-func compile(ctx context.Context, o *overlay.Overlay, scratch, pkg string, arguments ...string) error {
+func compile(ctx context.Context, level sandbox.Level, o *overlay.Overlay, scratch, pkg string, arguments ...string) error {
 	files, err := o.Write(scratch)
 	if err != nil {
 		return err
 	}
-	cmd := exec.CommandContext(ctx, "go", append(append(arguments, files...), "./"+pkg)...)
+	cmd := level.Go(ctx, append(append(arguments, files...), "./"+pkg)...)
 	cmd.Dir = o.Root
 	out, err := cmd.CombinedOutput()
 	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) && ctx.Err() == nil {
@@ -170,32 +177,30 @@ func (b *Binary) Run(ctx context.Context, test string, limits Limits, flags ...s
 	inner, cancel := context.WithTimeout(ctx, limits.Time)
 	defer cancel()
 	output := &limitedBuffer{limit: limits.Output, full: cancel}
-	cmd := exec.CommandContext(inner, b.path, append([]string{
-		"-test.run=" + pattern(test), "-test.v=test2json", "-test.paniconexit0", "-test.count=1",
-	}, flags...)...)
+	arguments := append([]string{"-test.run=" + pattern(test), "-test.v=test2json", "-test.paniconexit0", "-test.count=1"}, flags...)
+	cmd := exec.CommandContext(inner, b.path, arguments...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = b.folder, output, output
 	cmd.WaitDelay = time.Second // a process that the test started may still have the pipe open
-	proofFile := filepath.Join(b.scratch, "proof")
-	os.Remove(proofFile)
-	cmd.Env = append(append(os.Environ(), generated...), proofVariable+"="+proofFile, "LC_ALL="+locales[b.in])
 
 	start := time.Now()
-	runErr := cmd.Run()
+	runErr := b.sandbox.Run(cmd, append([]string{"LC_ALL=" + locales[b.in]}, generated...)...)
+	late := inner.Err() != nil
 	result := Result{Elapsed: time.Since(start)}
 	if ctx.Err() != nil {
 		return result, ctx.Err()
 	}
-	if exit := (*exec.ExitError)(nil); runErr != nil && !errors.As(runErr, &exit) && !errors.Is(runErr, exec.ErrWaitDelay) && inner.Err() == nil {
+	if exit := (*exec.ExitError)(nil); runErr != nil && !errors.As(runErr, &exit) && !errors.Is(runErr, exec.ErrWaitDelay) && !late {
 		return result, fmt.Errorf("runner: %w", runErr)
 	}
-	events, err := readEvents(ctx, output.kept.Bytes())
+	printed, _, proven := bytes.Cut(output.kept.Bytes(), proof(b.secret, arguments))
+	events, err := readEvents(ctx, printed)
 	if err != nil {
 		return result, err
 	}
 	// A panic names files by their paths in the tree at root. A learner's files are elsewhere, so only the
 	// relative paths are right.
 	result.Output = strings.ReplaceAll(events.output, filepath.ToSlash(b.root)+"/", "")
-	result.Status = b.judge(test, events, output.overflow, inner.Err() != nil, runErr == nil, proofFile)
+	result.Status = judge(test, events, output.overflow, late, runErr == nil, proven || b.secret == "")
 	if m := todoLine.FindStringSubmatch(events.output); m != nil && result.Status != Passed {
 		result.Status, result.Task = Todo, m[1]
 	}
@@ -203,21 +208,18 @@ func (b *Binary) Run(ctx context.Context, test string, limits Limits, flags ...s
 }
 
 // judge applies the rules of the package comment.
-func (b *Binary) judge(test string, events events, overflow, late, clean bool, proofFile string) Status {
+func judge(test string, events events, overflow, late, clean, proven bool) Status {
 	switch {
 	case overflow:
 		return TooMuch
 	case late:
 		return TimedOut
+	case !clean && outOfMemory.MatchString(events.output):
+		return TooBig
 	case !clean:
 		return Failed
-	case events.failed || !events.passed[test]:
+	case events.failed || !events.passed[test] || !proven:
 		return Vanished
-	}
-	if b.proof != "" {
-		if given, err := os.ReadFile(proofFile); err != nil || string(given) != b.proof {
-			return Vanished
-		}
 	}
 	return Passed
 }

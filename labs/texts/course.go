@@ -39,7 +39,7 @@ var (
 // Grading submissions.
 var (
 	FlagGradeAll  = lang.Text{EN: "grade all submissions in this `folder`", ZH: "為這個`目錄`裡的所有作業評分"}
-	GradeAllUsage = lang.Text{EN: "-all needs -lab, -key and -class. Its formats are text and csv.", ZH: "-all必須和-lab、-key、-class一起使用，格式可以是text或csv。"}
+	GradeAllUsage = lang.Text{EN: "-all needs -lab, -key and -class.", ZH: "-all必須和-lab、-key、-class一起使用。"}
 	NoSubmission  = lang.Text{EN: "This is neither a folder nor a zip file: %v", ZH: "這不是目錄，也不是zip檔：%v"}
 	OtherValues   = lang.Text{
 		EN: "Graded with the variant %q, but the workspace has %.60q. Was it started with this student's assignment, and is this the key of that assignment?",

@@ -70,6 +70,7 @@ var (
 		"pack":     {EN: "write the zip file that you hand in", ZH: "產生要繳交的zip檔"},
 		"key":      {EN: "for teachers: create the secret key of a course", ZH: "給教師：建立課程的金鑰"},
 		"assign":   {EN: "for teachers: write an assignment for each student", ZH: "給教師：為每位學生產生作業檔"},
+		"export":   {EN: "for teachers: write the autograder zip for gradescope", ZH: "給教師：產生gradescope的自動評分zip檔"},
 		"verify":   {EN: "for authors: prove that the labs are sound", ZH: "給作者：證明實驗本身沒有問題"},
 		"bugs":     {EN: "for authors: plant bugs, and see the tests catch them", ZH: "給作者：植入錯誤，確認測試會發現"},
 	}
@@ -166,6 +167,7 @@ var (
 		"todo":     {EN: "todo", ZH: "待完成"},
 		"timeout":  {EN: "timeout", ZH: "逾時"},
 		"output":   {EN: "output", ZH: "輸出過多"},
+		"memory":   {EN: "memory", ZH: "記憶體不足"},
 		"vanished": {EN: "vanished", ZH: "中途結束"},
 		"refused":  {EN: "refused", ZH: "拒絕執行"},
 		"survived": {EN: "survived", ZH: "沒有發現"},
@@ -181,7 +183,7 @@ var (
 
 	StillTodo = lang.Text{EN: "task %s is still to be written", ZH: "任務%s還沒有完成"}
 	NoEnd     = lang.Text{EN: "no end after %s: an endless loop, or it waits for something that never happens", ZH: "經過%s還沒有結束：可能是無窮迴圈，或是在等待永遠不會發生的事"}
-	TooMuch   = lang.Text{EN: "it printed more than a test may print", ZH: "輸出超過測試的上限"}
+	TooMuch   = lang.Text{EN: "it printed more than a test may print: remove the lines that print", ZH: "輸出超過測試的上限：請移除除錯用的輸出"}
 	NotPassed = lang.Text{EN: "the process ended before the test had passed", ZH: "測試還沒有通過，程式就結束了"}
 )
 

@@ -100,7 +100,7 @@ func (v Verifier) say(text lang.Text, args ...any) string { return fmt.Sprintf(t
 var patient = runner.Limits{Time: time.Minute}
 
 func (v Verifier) grader() grade.Grader {
-	return grade.Grader{Root: v.Root, Lab: v.Lab, Limits: patient}
+	return grade.Grader{Root: v.Root, Lab: v.Lab, Limits: patient, ShowHidden: true}
 }
 
 // submission has hidden seeds, but no variant.

@@ -1,0 +1,10 @@
+# The grader with its sandbox. TEACHERS.md has the commands that build and run it.
+# BASE is a Debian with Go in /usr/local/go.
+ARG BASE=docker.io/library/golang:1.26-bookworm
+FROM $BASE
+ENV PATH=/usr/local/go/bin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin CGO_ENABLED=0
+WORKDIR /insideetcd
+COPY . .
+RUN apt-get update && apt-get install -y --no-install-recommends bubblewrap && rm -rf /var/lib/apt/lists/* && \
+    go mod download && go build -buildvcs=false -o /usr/local/bin/labs ./labs
+ENTRYPOINT ["labs"]
