@@ -18,11 +18,16 @@ import (
 	"insideetcd/labs/overlay"
 	"insideetcd/labs/report"
 	"insideetcd/labs/runner"
+	"insideetcd/labs/sandbox"
 	"insideetcd/labs/texts"
 )
 
-// reference grades the reference code with the correct answers, without a variant.
+// reference grades the reference code with the correct answers, without a variant. If the machine has the
+// sandbox, this also proves that the lab fits its limits.
 func (v Verifier) reference(ctx context.Context) (string, error) {
+	if sandbox.Full.Check(ctx) == nil {
+		v.sandbox = sandbox.Full
+	}
 	solution, err := v.answered(ctx)
 	if err != nil {
 		return "", err

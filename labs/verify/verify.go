@@ -16,6 +16,7 @@ import (
 	"insideetcd/labs/journal"
 	"insideetcd/labs/lab"
 	"insideetcd/labs/runner"
+	"insideetcd/labs/sandbox"
 	"insideetcd/labs/texts"
 )
 
@@ -41,6 +42,7 @@ type Verifier struct {
 	Journal  *journal.Journal[string] // keeps the details of successful proofs; may be nil
 
 	scratch string
+	sandbox sandbox.Level
 }
 
 // Effort says how much is checked.
@@ -100,7 +102,7 @@ func (v Verifier) say(text lang.Text, args ...any) string { return fmt.Sprintf(t
 var patient = runner.Limits{Time: time.Minute}
 
 func (v Verifier) grader() grade.Grader {
-	return grade.Grader{Root: v.Root, Lab: v.Lab, Limits: patient, ShowHidden: true}
+	return grade.Grader{Root: v.Root, Lab: v.Lab, Limits: patient, Sandbox: v.sandbox, ShowHidden: true}
 }
 
 // submission has hidden seeds, but no variant.
