@@ -92,8 +92,8 @@ func Write(w io.Writer, format string, r Report, in lang.Language) error {
 	return texts.Errorf(texts.NoFormat, format, strings.Join(Formats, ", "))
 }
 
-// Text is a table for people. Below it are the reasons that `go run ./labs check` does not show: why code
-// was refused or filled the memory, and what is wrong with the learner's own test.
+// Text is a table for people. Below it are the reason of the first test with each status, and all that is
+// wrong with the learner's own test.
 func Text(w io.Writer, r Report, in lang.Language) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, texts.Graded.In(in)+"\n\n", r.Lab, r.Title)
@@ -102,12 +102,14 @@ func Text(w io.Writer, r Report, in lang.Language) error {
 		statusColumns = max(statusColumns, lang.Width(status(i, in)))
 	}
 	var reasons []string
+	explained := map[string]bool{}
 	for _, i := range r.Items {
 		begin := fmt.Sprintf("%2d / %-2d  %s  %-7s ", i.Points, i.Max, lang.Pad(status(i, in), statusColumns), i.Number)
 		name := lang.Fold(i.Name, texts.PageColumns-lang.Width(begin))
 		fmt.Fprintln(&b, begin+strings.Join(name, "\n"+lang.Pad("", lang.Width(begin))))
-		checked := i.Status != "refused" && i.Status != "memory" && !slices.Contains(i.Tags, Mutant)
-		if !checked && i.Status != "todo" && i.Output != "" && !slices.Contains(reasons, i.Output) {
+		first := !explained[i.Status] && !slices.Contains(i.Tags, Question)
+		explained[i.Status] = true
+		if (first || slices.Contains(i.Tags, Mutant)) && i.Status != "todo" && i.Output != "" && !slices.Contains(reasons, i.Output) {
 			reasons = append(reasons, i.Output)
 		}
 	}
