@@ -5,6 +5,7 @@ package report
 import (
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -115,10 +116,13 @@ func Text(w io.Writer, r Report, in lang.Language) error {
 	}
 	fmt.Fprintf(&b, "\n"+texts.Points.In(in)+"\n", r.Points(), r.Max(), r.Took.Round(100*time.Millisecond))
 	for _, text := range append(r.Notes, reasons...) {
-		fmt.Fprintln(&b, texts.Page(text))
+		fmt.Fprintln(&b, texts.Page(controls.ReplaceAllString(text, "")))
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
 }
+
+// controls matches the characters with which submitted code could give commands to a terminal.
+var controls = regexp.MustCompile(`[^\PC\n\t]`)
 
 func status(i Item, in lang.Language) string { return texts.Statuses[i.Status].In(in) }

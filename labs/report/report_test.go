@@ -79,7 +79,7 @@ func TestText(t *testing.T) {
 	require.Equal(t, "Lab 2.1, Leader election\n\n"+
 		"10 / 10  passed  2.1.1   TestTimer\n"+
 		" 0 / 20  failed  2.1.2   TestVote\n"+
-		" 5 / 5   passed  2.1.h   seed 1\n\n15 of 35 points in 1.5s\na note\n", string(written(t, "text")))
+		" 5 / 5   passed  2.1.h   seed 1\n\n15 of 35 points in 1.5s\na note\ngiven <x> & \n", string(written(t, "text")))
 	require.ErrorContains(t, Write(&bytes.Buffer{}, "pdf", example, lang.English), "there are text, gradescope, junit, csv, classroom50")
 
 	var chinese bytes.Buffer
