@@ -54,7 +54,7 @@ func storedModel(t testing.TB, m *model) *store {
 
 func openBackend(t testing.TB, path string) backend.Backend {
 	t.Helper()
-	b, err := backend.Open(backend.Config{Path: path, MmapSize: 64 << 20, BatchInterval: time.Hour, UnsafeNoFsync: true, Logger: quiet})
+	b, err := backend.Open(backend.Config{Path: path, MmapSize: 1 << 20, BatchInterval: time.Hour, UnsafeNoFsync: true, Logger: quiet})
 	require.NoError(t, err)
 	return b
 }
