@@ -62,10 +62,10 @@ func TestClassroom50(t *testing.T) {
 func TestJUnit(t *testing.T) {
 	var got junitSuites
 	require.NoError(t, xml.Unmarshal(written(t, "junit"), &got), "well formed, also if a test printed control characters")
-	require.Equal(t, 3, got.Suite.Tests)
-	require.Equal(t, 1, got.Suite.Failures)
-	require.Equal(t, "failed", got.Suite.Cases[1].Failure.Message)
-	require.Contains(t, got.Suite.Cases[1].Failure.Text, "given <x> & ")
+	require.Equal(t, 3, got.Suites[0].Tests)
+	require.Equal(t, 1, got.Suites[0].Failures)
+	require.Equal(t, "failed", got.Suites[0].Cases[1].Failure.Message)
+	require.Contains(t, got.Suites[0].Cases[1].Failure.Text, "given <x> & ")
 }
 
 func TestCSV(t *testing.T) {
@@ -79,7 +79,7 @@ func TestText(t *testing.T) {
 	require.Equal(t, "Lab 2.1, Leader election\n\n"+
 		"10 / 10  passed  2.1.1   TestTimer\n"+
 		" 0 / 20  failed  2.1.2   TestVote\n"+
-		" 5 / 5   passed  2.1.h   seed 1\n\n15 of 35 points in 1.5s\na note\n", string(written(t, "text")))
+		" 5 / 5   passed  2.1.h   seed 1\n\n15 of 35 points in 1.5s\na note\ngiven <x> & \n", string(written(t, "text")))
 	require.ErrorContains(t, Write(&bytes.Buffer{}, "pdf", example, lang.English), "there are text, gradescope, junit, csv, classroom50")
 
 	var chinese bytes.Buffer
