@@ -1,0 +1,117 @@
+package applying
+
+import (
+	"errors"
+	"log/slog"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch06-storage/backend"
+	"insideetcd/ch06-storage/mvcc"
+	"insideetcd/ch07-server/alarm"
+	"insideetcd/ch07-server/apply"
+	"insideetcd/labs/explain"
+)
+
+// member is a store with its alarms and an applier, at first without a guard.
+type member struct {
+	*explain.Story
+	db      backend.Backend
+	kv      mvcc.KV
+	alarms  *alarm.AlarmStore
+	applier apply.ApplierV3
+	index   uint64
+}
+
+// newMember returns a member that has put the value v at these keys.
+func newMember(t testing.TB, keys ...string) *member {
+	quiet := slog.New(slog.DiscardHandler)
+	db, err := backend.Open(backend.Config{Path: filepath.Join(t.TempDir(), "db"), MmapSize: 1 << 20, Manual: true, UnsafeNoFsync: true, Logger: quiet})
+	require.NoError(t, err)
+	m := &member{Story: explain.Begin(t), db: db}
+	m.kv, err = mvcc.Open(quiet, db, mvcc.Config{})
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, errors.Join(m.kv.Close(), db.Close())) })
+	m.alarms, err = alarm.NewAlarmStore(quiet, m)
+	require.NoError(t, err)
+	m.applier = apply.NewApplierV3(m.kv, nil, m.alarms, nil)
+	for _, key := range keys {
+		m.Tell("put %s=v", key)
+		m.apply(&pb.InternalRaftRequest{Put: put(key).GetRequestPut()})
+	}
+	return m
+}
+
+func (m *member) Backend() backend.Backend { return m.db }
+
+func (m *member) apply(r *pb.InternalRaftRequest) apply.Result {
+	m.index++
+	return m.applier.Apply(m.index, r)
+}
+
+func (m *member) setAlarm(kind pb.AlarmType, active bool) {
+	m.Tell("alarm %v active: %t", kind, active)
+	m.index++
+	if active {
+		m.alarms.Activate(m.index, 1, kind)
+	} else {
+		m.alarms.Deactivate(m.index, 1, kind)
+	}
+}
+
+// succeeds applies a transaction that only compares.
+func (m *member) succeeds(compares ...*pb.Compare) bool {
+	return m.apply(txn(nil, nil, compares...)).Resp.(*apply.TxnResponse).Succeeded
+}
+
+// version is 0 for a missing key.
+func (m *member) version(key string) int64 {
+	found, err := apply.Range(m.kv, &pb.RangeRequest{Key: []byte(key)})
+	require.NoError(m.T, err)
+	if len(found.Kvs) == 0 {
+		return 0
+	}
+	return found.Kvs[0].Version()
+}
+
+type ops = []*pb.RequestOp
+
+// putBytes is the cost of put for a key of one letter.
+const putBytes = 258
+
+func put(key string) *pb.RequestOp {
+	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(key), Value: []byte("v")}}}
+}
+
+func puts(n int) ops { return slices.Repeat(ops{put("k")}, n) }
+
+func del(key string) *pb.RequestOp {
+	return &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: []byte(key)}}}
+}
+
+func txn(success, failure ops, compares ...*pb.Compare) *pb.InternalRaftRequest {
+	return &pb.InternalRaftRequest{Txn: &pb.TxnRequest{Compare: compares, Success: success, Failure: failure}}
+}
+
+func nest(r *pb.InternalRaftRequest) *pb.RequestOp {
+	return &pb.RequestOp{Request: &pb.RequestOp_RequestTxn{RequestTxn: r.Txn}}
+}
+
+func versionIs(key string, n int64) *pb.Compare {
+	return &pb.Compare{Key: []byte(key), Target: pb.Compare_VERSION, TargetUnion: &pb.Compare_Version{Version: n}}
+}
+
+// versionsAre compares the keys of [from, to).
+func versionsAre(from, to string, n int64) *pb.Compare {
+	c := versionIs(from, n)
+	c.RangeEnd = []byte(to)
+	return c
+}
+
+func value(key string, is pb.Compare_CompareResult, v string) *pb.Compare {
+	return &pb.Compare{Key: []byte(key), Result: is, Target: pb.Compare_VALUE, TargetUnion: &pb.Compare_Value{Value: []byte(v)}}
+}

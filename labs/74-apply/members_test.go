@@ -1,0 +1,58 @@
+package applying
+
+import (
+	"log/slog"
+	"math/rand/v2"
+	"testing"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch07-server/apply"
+	"insideetcd/ch07-server/quota"
+	"insideetcd/labs/explain"
+	"insideetcd/labs/seeds"
+)
+
+const quotaBytes = 1 << 20
+
+// TestMembersAgree applies the same log to an empty and to a full database.
+func TestMembersAgree(t *testing.T) {
+	seeds.Each(4, 1, func(seed uint64, _ int) {
+		for _, c := range []struct {
+			size int64
+			rule string
+		}{{0, ruleBranch}, {quotaBytes, ruleFull}} {
+			m := newMember(t)
+			m.Tell("%s; the database has %d of %d bytes", seeds.Replay(seed), c.size, quotaBytes)
+			m.play(rand.New(rand.NewPCG(seed, 74)), 40, c.size, c.rule)
+		}
+	})
+}
+
+// play applies drawn entries behind a guard, and compares the versions with a model.
+func (m *member) play(rnd *rand.Rand, entries int, size int64, rule string) (succeeded, refused int) {
+	limit := quota.New(slog.New(slog.DiscardHandler), quotaBytes, func() int64 { return size }, nil)
+	m.applier = apply.Guard(m.applier, m.alarms, limit, func() {})
+	versions, active := map[string]int64{}, false
+	for range entries {
+		if next := rnd.IntN(5) == 0; next != active {
+			active = next
+			m.setAlarm(pb.AlarmType_NOSPACE, active)
+		}
+		key := []string{"a", "b"}[rnd.IntN(2)]
+		n, cited := versions[key]+rnd.Int64N(4)/3, rule
+		m.Tell("if version(%s) = %d then put %[1]s else delete %[1]s", key, n)
+		m.apply(txn(ops{put(key)}, ops{del(key)}, versionIs(key, n)))
+		switch {
+		case active:
+			refused++
+			cited = ruleAlarm
+		case versions[key] == n:
+			succeeded++
+			versions[key]++
+		default:
+			delete(versions, key)
+		}
+		explain.Expect(m, cited, "version of "+key, versions[key], m.version(key))
+	}
+	return succeeded, refused
+}

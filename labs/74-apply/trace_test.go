@@ -1,0 +1,15 @@
+package applying
+
+import (
+	"testing"
+
+	"insideetcd/labs/explain"
+	"insideetcd/labs/seeds"
+)
+
+// TestTrace prints the run that the questions are about. Its last line holds the answers.
+func TestTrace(t *testing.T) {
+	m := newMember(explain.Silent(t))
+	succeeded, refused := m.play(seeds.Trace(74), 14, 0, ruleBranch)
+	explain.Ask(t, m.Text(), succeeded, refused, m.version("a"), m.version("b"), m.kv.Rev())
+}

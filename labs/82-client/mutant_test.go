@@ -1,0 +1,22 @@
+package client
+
+import (
+	"testing"
+
+	"google.golang.org/grpc/codes"
+
+	"insideetcd/ch08-client/clientv3"
+	"insideetcd/labs/explain"
+)
+
+// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
+// README.md lists. The README also names the helpers that it can use.
+func TestMutant(t *testing.T) {
+	serve(t, clientv3.Config{}, func(s *server) {
+		w := s.watch(2)
+		s.send(9, 4, 4)
+		explain.Expect(s, ruleOnce, "reports", "[4 4] header 9", reports(w))
+		explain.Expect(s, ruleResume, "resumes at", 5, s.breakStream())
+		explain.Expect(s, ruleWrite, "calls", "[Put] error", s.call("Put", failing(codes.Unavailable, 1)...))
+	})
+}

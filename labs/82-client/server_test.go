@@ -1,0 +1,181 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/api/mvccpb"
+	"insideetcd/ch08-client/clientv3"
+	"insideetcd/labs/explain"
+)
+
+// server answers in the client's innermost interceptors, so no connection is ever made.
+type server struct {
+	*explain.Story
+	client   *clientv3.Client
+	failures []error // the results of the next calls; later ones succeed
+	calls    []string
+	answers  chan *pb.WatchResponse // nil breaks the stream
+	starts   chan int64             // the start revisions that the client has requested
+}
+
+// serve runs a test with a new client and its server, in virtual time.
+func serve(t *testing.T, cfg clientv3.Config, test func(*server)) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &server{Story: explain.Begin(t), answers: make(chan *pb.WatchResponse, 16), starts: make(chan int64, 16)}
+		cfg.Endpoints = []string{"http://member.invalid:2379"}
+		cfg.DialOptions = []grpc.DialOption{grpc.WithChainUnaryInterceptor(s.unary), grpc.WithChainStreamInterceptor(s.open)}
+		var err error
+		if s.client, err = clientv3.New(cfg); err != nil {
+			t.Fatal(err)
+		}
+		defer s.client.Close()
+		test(s)
+	})
+}
+
+func (s *server) unary(_ context.Context, method string, _, reply any, _ *grpc.ClientConn, _ grpc.UnaryInvoker, _ ...grpc.CallOption) (err error) {
+	s.calls = append(s.calls, method[strings.LastIndex(method, "/")+1:])
+	if r, ok := reply.(*pb.AuthenticateResponse); ok {
+		r.Token = "token"
+	}
+	if len(s.failures) > 0 {
+		err, s.failures = s.failures[0], s.failures[1:]
+	}
+	return err
+}
+
+func failing(code codes.Code, n int) []error {
+	return slices.Repeat([]error{status.Error(code, "failed")}, n)
+}
+
+// call makes a Put or a Range with a timeout of a minute. It returns what the server has received
+// and how the call ended, as in "[Range Range] ok".
+func (s *server) call(method string, failures ...error) string {
+	var results []codes.Code
+	for _, err := range failures {
+		results = append(results, status.Code(err))
+	}
+	s.Tell("the caller makes a %s; the server will answer %v, then OK", method, results)
+	s.calls, s.failures = nil, failures
+	op := clientv3.OpGet("k")
+	if method == "Put" {
+		op = clientv3.OpPut("k", "v")
+	}
+	ctx, cancel := context.WithTimeout(s.T.Context(), time.Minute)
+	defer cancel()
+	if _, err := s.client.Do(ctx, op); err != nil {
+		return fmt.Sprint(s.calls, " error")
+	}
+	return fmt.Sprint(s.calls, " ok")
+}
+
+// stream creates every watch that is requested, with IDs from 0.
+type stream struct {
+	grpc.ClientStream
+	server *server
+	ctx    context.Context
+	nextID int64
+}
+
+func (s *server) open(ctx context.Context, _ *grpc.StreamDesc, _ *grpc.ClientConn, _ string, _ grpc.Streamer, _ ...grpc.CallOption) (grpc.ClientStream, error) {
+	return &stream{server: s, ctx: ctx}, nil
+}
+
+func (s *stream) SendMsg(m any) error {
+	if r := m.(*pb.WatchRequest).GetCreateRequest(); r != nil {
+		s.server.starts <- r.StartRevision
+		s.server.answers <- &pb.WatchResponse{Header: &pb.ResponseHeader{Revision: 1}, Created: true, WatchId: s.nextID}
+		s.nextID++
+	}
+	return nil
+}
+
+func (s *stream) RecvMsg(m any) error {
+	select {
+	case <-s.ctx.Done():
+		return s.ctx.Err()
+	case r := <-s.server.answers:
+		if r == nil {
+			return status.Error(codes.Unavailable, "the stream broke")
+		}
+		data, err := r.MarshalVT()
+		return errors.Join(err, m.(*pb.WatchResponse).UnmarshalVT(data))
+	}
+}
+
+func (s *server) watch(from int64) clientv3.WatchChan {
+	s.Tell("the caller watches from revision %d", from)
+	w := s.client.Watch(s.T.Context(), "k", clientv3.WithPrefix(), clientv3.WithRev(from), clientv3.WithFragment())
+	<-s.starts
+	return w
+}
+
+// send answers the first watch with events of these revisions; without any, that is progress.
+func (s *server) send(header int64, revs ...int64) {
+	s.Tell("the server sends events %v, header %d", revs, header)
+	s.answer(&pb.WatchResponse{}, header, revs)
+}
+
+func (s *server) fragment(header int64, revs ...int64) {
+	s.Tell("the server sends a fragment with events %v, header %d", revs, header)
+	s.answer(&pb.WatchResponse{Fragment: true}, header, revs)
+}
+
+func (s *server) progressOfAll(header int64) {
+	s.Tell("the server sends progress of all watches, header %d", header)
+	s.answer(&pb.WatchResponse{WatchId: -1}, header, nil)
+}
+
+func (s *server) answer(r *pb.WatchResponse, header int64, revs []int64) {
+	r.Header = &pb.ResponseHeader{Revision: header}
+	for _, rev := range revs {
+		r.Events = append(r.Events, &mvccpb.Event{Kv: &mvccpb.KeyValue{ModRevision: rev}})
+	}
+	s.answers <- r
+	synctest.Wait()
+}
+
+// breakStream returns the revision from which the only watch is requested again, -1 if it is not.
+func (s *server) breakStream() int64 {
+	s.Tell("the stream breaks")
+	s.answers <- nil
+	synctest.Wait()
+	if len(s.starts) == 0 {
+		return -1
+	}
+	return <-s.starts
+}
+
+// reports takes what waits for the caller, as in "[5 5] header 9".
+func reports(w clientv3.WatchChan) string {
+	var all []string
+	for {
+		synctest.Wait()
+		select {
+		case r, open := <-w:
+			if !open {
+				return strings.Join(append(all, "closed"), ", ")
+			}
+			var revs []int64
+			for _, e := range r.Events {
+				revs = append(revs, e.Kv.ModRevision)
+			}
+			all = append(all, fmt.Sprint(revs, " header ", r.Header.GetRevision()))
+		default:
+			return cmp.Or(strings.Join(all, ", "), "none")
+		}
+	}
+}

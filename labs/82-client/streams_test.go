@@ -1,0 +1,71 @@
+package client
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"insideetcd/ch08-client/clientv3"
+	"insideetcd/labs/explain"
+	"insideetcd/labs/seeds"
+)
+
+func TestBrokenStreams(t *testing.T) {
+	seeds.Each(8, 1, func(seed uint64, _ int) {
+		serve(t, clientv3.Config{}, func(s *server) {
+			s.Tell("%s", seeds.Replay(seed))
+			s.play(rand.New(rand.NewPCG(seed, 82)), 25)
+		})
+	})
+}
+
+// tally counts what has happened to a watch.
+type tally struct {
+	events, reports, dropped int
+	resumed                  []int64
+}
+
+// play sends the events of some transactions, each followed by a drawn incident.
+func (s *server) play(rnd *rand.Rand, transactions int) (n tally) {
+	w, rev := s.watch(2), int64(1)
+	interrupt := func() {
+		explain.Expect(s, ruleResume, "resumes at", rev+1, s.breakStream())
+		n.resumed = append(n.resumed, rev+1)
+	}
+	for range transactions {
+		rev += 1 + rnd.Int64N(3)
+		revs, header := slices.Repeat([]int64{rev}, 1+rnd.IntN(3)), rev+rnd.Int64N(5)
+		cut := rnd.IntN(len(revs))
+		if cut > 0 {
+			s.fragment(header, revs[:cut]...)
+		}
+		s.send(header, revs[cut:]...)
+		explain.Expect(s, ruleOnce, "new reports", fmt.Sprint(revs, " header ", header), reports(w))
+		n.events += len(revs)
+		n.reports++
+		switch rnd.IntN(4) {
+		case 0:
+			s.fragment(header+1, rev+1)
+			interrupt()
+			rev++
+			s.send(header+1, rev, rev)
+			explain.Expect(s, ruleFragments, "new reports", fmt.Sprint([]int64{rev, rev}, " header ", header+1), reports(w))
+			n.events, n.reports, n.dropped = n.events+2, n.reports+1, n.dropped+1
+		case 1:
+			interrupt()
+			s.send(header, revs...)
+			explain.Expect(s, ruleOnce, "new reports", "none", reports(w))
+			n.dropped += len(revs)
+		case 2:
+			rev = header
+			s.send(header)
+			explain.Expect(s, ruleQuiet, "new reports", fmt.Sprint("[] header ", header), reports(w))
+		case 3:
+			s.progressOfAll(header)
+			explain.Expect(s, ruleAll, "new reports", fmt.Sprint("[] header ", header), reports(w))
+		}
+	}
+	interrupt()
+	return n
+}

@@ -1,0 +1,19 @@
+package client
+
+import (
+	"testing"
+
+	"insideetcd/ch08-client/clientv3"
+	"insideetcd/labs/explain"
+	"insideetcd/labs/seeds"
+)
+
+// TestTrace prints the run that the questions are about. Its last line holds the answers.
+func TestTrace(t *testing.T) {
+	serve(t, clientv3.Config{}, func(s *server) {
+		loud := s.T
+		s.T = explain.Silent(loud)
+		n := s.play(seeds.Trace(82), 7)
+		explain.Ask(loud, s.Text(), n.events, n.reports, n.dropped, n.resumed[0], n.resumed[len(n.resumed)-1])
+	})
+}
