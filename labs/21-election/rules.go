@@ -64,8 +64,8 @@ var (
 		ZH: "每個節點只算一票：重複的訊息不是第二票，拒絕也不算票（Raft論文§5.2）",
 	})
 	ruleLeader = explain.Rule(lang.Text{
-		EN: "a new leader sends AppendEntries at once, and its first entry is empty (Raft Figure 2, Leaders 1; §8)",
-		ZH: "新Leader立刻送出AppendEntries，它的第一個條目是空的（Raft論文圖2，Leaders 1；§8）",
+		EN: "a new leader sends AppendEntries at once, and its first entry is empty; it first sets nextIndex of every peer to that entry (Raft Figure 2, Leaders 1; §8)",
+		ZH: "新Leader立刻送出AppendEntries，它的第一個條目是空的；送出之前，先把每個peer的nextIndex設為這個條目的索引（Raft論文圖2，Leaders 1；§8）",
 	})
 	rulePeers = explain.Rule(lang.Text{
 		EN: "peers are reset: after each election nextIndex is the index of the empty entry, matchIndex is 0, and no earlier reply (acked) counts (Raft Figure 2, State on leaders)",

@@ -24,8 +24,8 @@ var (
 		ZH: "回報快照：MsgSnap還要回報結果，否則raft不會再送條目給那個成員（書中§4.2.6）",
 	})
 	ruleShort = explain.Rule(lang.Text{
-		EN: "short form: an append that begins where the last one ended, in the same term, is sent without its header (book §4.2.4, msgAppV2Encoder)",
-		ZH: "短格式：任期相同、緊接著上一個的追加訊息，送出時省略標頭（書中§4.2.4，msgAppV2Encoder）",
+		EN: "short form: an append that begins where the last one ended, in the same term, is sent without its header, and moves the position by its entries (book §4.2.4, msgAppV2Encoder)",
+		ZH: "短格式：任期相同、緊接著上一個的追加訊息，送出時省略標頭，位置也隨條目數前進（書中§4.2.4，msgAppV2Encoder）",
 	})
 	ruleBytes = explain.Rule(lang.Text{
 		EN: "etcd's bytes: each message on the msgapp stream is as etcd 3.4 writes it; an append is short only if Index, LogTerm and Term all continue the last one (ch04-rafthttp/rafthttp/msgappv2_codec.go)",
