@@ -263,7 +263,7 @@ func (p *program) showResult(l lab.Lab, state lab.State, o outcome) {
 }
 
 // runTrace runs the test again that failed at the last check, and shows its whole output.
-func runTrace(ctx context.Context, p *program, _ []string) error {
+func runTrace(ctx context.Context, p *program) error {
 	l, state, err := p.workspace()
 	if err != nil {
 		return err

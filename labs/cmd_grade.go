@@ -167,7 +167,7 @@ func runQuestion(ctx context.Context, p *program, args []string) error {
 
 // runReveal compares the files of the lab with the reference. It shows a file only after the tests of all
 // its tasks have passed.
-func runReveal(_ context.Context, p *program, _ []string) error {
+func runReveal(_ context.Context, p *program) error {
 	l, state, err := p.workspace()
 	if err != nil {
 		return err

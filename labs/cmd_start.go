@@ -19,7 +19,7 @@ import (
 	"insideetcd/labs/texts"
 )
 
-func runList(_ context.Context, p *program, _ []string) error {
+func runList(_ context.Context, p *program) error {
 	_, labs, err := p.labs()
 	if err != nil {
 		return err
@@ -44,7 +44,7 @@ func runList(_ context.Context, p *program, _ []string) error {
 }
 
 // runDoctor shows whether a later failure can be the fault of the machine or of the reference.
-func runDoctor(ctx context.Context, p *program, _ []string) error {
+func runDoctor(ctx context.Context, p *program) error {
 	healthy := true
 	report := func(ok bool, found lang.Text, args ...any) {
 		mark := "ok    "
@@ -143,7 +143,7 @@ func runStart(_ context.Context, p *program, args []string) error {
 	return nil
 }
 
-func runNext(_ context.Context, p *program, _ []string) error {
+func runNext(_ context.Context, p *program) error {
 	l, state, err := p.workspace()
 	if err != nil {
 		return err
@@ -206,7 +206,7 @@ func current(l lab.Lab, state lab.State) lab.Task {
 	return lab.Task{ID: l.ID + ".m", Title: texts.OwnTest, Hints: texts.OwnTestHints}
 }
 
-func runHint(_ context.Context, p *program, _ []string) error {
+func runHint(_ context.Context, p *program) error {
 	l, state, err := p.workspace()
 	if err != nil {
 		return err

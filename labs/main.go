@@ -35,16 +35,16 @@ type command struct {
 
 func commands() []command {
 	return []command{
-		{"list", "", runList},
-		{"doctor", "", runDoctor},
+		{"list", "", withoutArguments(runList)},
+		{"doctor", "", withoutArguments(runDoctor)},
 		{"start", " LAB DIR", runStart},
-		{"next", "", runNext},
+		{"next", "", withoutArguments(runNext)},
 		{"check", "", runCheck},
-		{"hint", "", runHint},
-		{"trace", "", runTrace},
+		{"hint", "", withoutArguments(runHint)},
+		{"trace", "", withoutArguments(runTrace)},
 		{"grade", "", runGrade},
 		{"question", "", runQuestion},
-		{"reveal", "", runReveal},
+		{"reveal", "", withoutArguments(runReveal)},
 		{"pack", "", runPack},
 		{"without", " [BUG]", runWithout},
 		{"key", " FILE", runKey},
@@ -52,6 +52,17 @@ func commands() []command {
 		{"export", " TO LAB", runExport},
 		{"verify", " LAB…", runVerify},
 		{"bugs", " [ID…]", runBugs},
+	}
+}
+
+// withoutArguments makes a command that answers any argument, such as -h, with the list of commands.
+func withoutArguments(run func(context.Context, *program) error) func(context.Context, *program, []string) error {
+	return func(ctx context.Context, p *program, args []string) error {
+		if len(args) > 0 {
+			p.usage()
+			return errReported
+		}
+		return run(ctx, p)
 	}
 }
 

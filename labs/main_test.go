@@ -121,6 +121,7 @@ func TestALearnerSolvesATask(t *testing.T) {
 
 	require.Contains(t, l.runs("next"), "write     Server.electionTimeout in ch02-raft/paper")
 	require.Contains(t, l.runs("check"), "task      2.1.1  Starting an election")
+	require.Contains(t, l.runs("hint -h"), "start LAB DIR", "the list of commands, and no hint")
 	for _, want := range []string{"hint 1 of 3", "hint 2 of 3", "hint 3 of 3", "hint 3 of 3"} {
 		require.Contains(t, l.runs("hint"), want)
 	}

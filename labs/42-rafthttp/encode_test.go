@@ -24,7 +24,7 @@ func writes(t *testing.T, rule string, messages []pb.Message, want [][]byte) {
 		defer stream.Close()
 		for i, m := range messages {
 			a.Tr.Send([]pb.Message{m})
-			a.Tell("a sends entries %d to %d of term %d, behind entry %d of term %d", m.Index+1, m.Index+uint64(len(m.Entries)), m.Term, m.Index, m.LogTerm)
+			a.Tell("a sends %d entries of term %d, after entry %d of term %d", len(m.Entries), m.Term, m.Index, m.LogTerm)
 			expect(a, rule, "first byte (01: short, 02: whole)", hex.EncodeToString(want[i][:1]), hex.EncodeToString(read(t, stream, 1)))
 			expect(a, rule, "the other bytes", hex.EncodeToString(want[i][1:]), hex.EncodeToString(read(t, stream, len(want[i])-1)))
 		}

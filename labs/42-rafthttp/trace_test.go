@@ -23,7 +23,7 @@ func TestTrace(t *testing.T) {
 		defer stopPair(a, b)
 		stream := b.dial("msgapp")
 		defer stream.Close()
-		shorts, bytes, ents, firstShort := 0, 0, 0, 0
+		shorts, bytes, ents, firstShort, lastWhole := 0, 0, 0, 0, 0
 		sent := draw(rnd, 9)
 		var told strings.Builder
 		for i, m := range sent {
@@ -35,13 +35,15 @@ func TestTrace(t *testing.T) {
 				if shorts++; firstShort == 0 {
 					firstShort = i + 1
 				}
+			} else {
+				lastWhole = i + 1
 			}
 			require.Equal(t, want[1:], read(t, stream, len(want)-1))
 			bytes, ents = bytes+len(want), ents+len(m.Entries)
-			fmt.Fprintf(&told, "append %d: term %d, behind entry %d of term %d, %d entries\n", i+1, m.Term, m.Index, m.LogTerm, len(m.Entries))
+			fmt.Fprintf(&told, "append %d: term %d, after entry %d of term %d, %d entries\n", i+1, m.Term, m.Index, m.LogTerm, len(m.Entries))
 		}
 		last := sent[len(sent)-1]
 		fmt.Fprintf(&told, "all in all %d entries in %d bytes", ents, bytes)
-		explain.Ask(t, told.String(), shorts, firstShort, len(sent)-shorts, last.Index+uint64(len(last.Entries)), last.Term)
+		explain.Ask(t, told.String(), shorts, firstShort, lastWhole, last.Index+uint64(len(last.Entries)), last.Term)
 	})
 }

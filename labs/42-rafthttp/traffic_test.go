@@ -70,22 +70,25 @@ func play(t *testing.T, seed uint64) {
 // draw makes appends as leaders send them: mostly each after the last one, now and then back, or in a new
 // term. Each has a commit index of its own, so no two are alike.
 func draw(rnd *rand.Rand, n int) (sent []pb.Message) {
-	term, last, lastTerm := uint64(1+rnd.IntN(3)), uint64(rnd.IntN(20)), uint64(0)
+	term := uint64(1 + rnd.IntN(3))
+	terms := slices.Repeat([]uint64{term}, 4+rnd.IntN(20)) // of the leader's entries, by index
+	last := len(terms) - 1                                 // that was sent
 	for i := range uint64(n) {
 		switch rnd.IntN(6) {
 		case 0:
-			last -= min(last, uint64(rnd.IntN(3)))
+			last = max(1, last-rnd.IntN(3))
 		case 1:
-			term += uint64(rnd.IntN(2))
+			term++
 		}
-		if lastTerm == 0 || rnd.IntN(8) == 0 {
-			lastTerm = term - uint64(rnd.IntN(2))
+		entries := members.Entries(uint64(last+1), term, rnd.IntN(4))
+		for j, e := range entries {
+			if int(e.Index) == len(terms) {
+				terms = append(terms, term)
+			}
+			entries[j].Term = terms[e.Index] // an entry that is sent again keeps its term
 		}
-		k := rnd.IntN(4)
-		sent = append(sent, appends(me, other, term, last, lastTerm, 1000+i, members.Entries(last+1, term, k)...))
-		if k > 0 {
-			last, lastTerm = last+uint64(k), term
-		}
+		sent = append(sent, appends(me, other, term, uint64(last), terms[last], 1000+i, entries...))
+		last += len(entries)
 	}
 	return sent
 }

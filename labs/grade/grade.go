@@ -131,6 +131,9 @@ func (g Grader) Forbidden(o *overlay.Overlay, file string) string {
 	if err != nil {
 		return fmt.Sprintf("%s does not parse: %v", file, err)
 	}
+	if strings.HasSuffix(file, "_test.go") { // as the lab's own tests do
+		allowed = append(allowed, "github.com/stretchr/testify/assert", "github.com/stretchr/testify/require")
+	}
 	allowed = slices.Compact(slices.Sorted(slices.Values(append(allowed, harmless...))))
 	for _, p := range paths {
 		if !slices.Contains(allowed, p) {

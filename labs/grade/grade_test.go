@@ -56,6 +56,12 @@ func TestWhatASubmissionMayImport(t *testing.T) {
 	o := overlay.New(root)
 	o.Put("x.go", []byte("no Go"))
 	require.Contains(t, g.Forbidden(o, "x.go"), "x.go does not parse")
+
+	require.NoError(t, os.WriteFile(filepath.Join(root, "x_test.go"), []byte("package x\n"), 0o644))
+	for file, allowed := range map[string]bool{"x_test.go": true, "x.go": false} {
+		o.Put(file, []byte(`package x; import "github.com/stretchr/testify/require"`))
+		require.Equal(t, allowed, g.Forbidden(o, file) == "", file)
+	}
 }
 
 func TestReasonIsTheUsefulPartOfTheOutput(t *testing.T) {
