@@ -43,4 +43,6 @@ tool (
 	github.com/planetscale/vtprotobuf/cmd/protoc-gen-go-vtproto
 	google.golang.org/grpc/cmd/protoc-gen-go-grpc
 	google.golang.org/protobuf/cmd/protoc-gen-go
+	insideetcd/final/cmd/etcd
+	insideetcd/final/cmd/etcdctl
 )

@@ -83,6 +83,7 @@ type Binary struct {
 	proof   string // "" without Options.Proof
 	scratch string
 	in      lang.Language
+	tools   []string // paths, see toolsFile
 }
 
 // Options of a build.

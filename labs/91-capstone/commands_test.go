@@ -1,0 +1,159 @@
+package capstone
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/ids"
+	"insideetcd/ch01-intro/process"
+	"insideetcd/ch08-client/clientv3"
+
+	"github.com/stretchr/testify/require"
+)
+
+// execute executes one line of a runbook.
+func (d *drill) execute(c command) {
+	m := map[string]*machine{"$A": d.A, "$B": d.B, "$C": d.C}[c.role]
+	switch c.form {
+	case "cluster stop $X":
+		m.Stop()
+	case "cluster kill $X":
+		m.Kill()
+	case "cluster wipe $X":
+		d.wipe(m)
+	case "cluster restart $X":
+		d.restart(m)
+	case "cluster restart $X --force-new-cluster":
+		d.restartAlone(m)
+	case "etcdctl alarm disarm":
+		d.checkSpace()
+		d.full = false
+		fallthrough
+	default:
+		d.control(c.form, m)
+	}
+}
+
+func (d *drill) wipe(m *machine) {
+	m.Kill()
+	require.NoError(d.T, os.RemoveAll(m.Dir))
+}
+
+func (m *machine) hasData() bool {
+	_, err := os.Stat(m.Dir)
+	return err == nil
+}
+
+// restart starts a member with the settings that `member add` prints. A member with data ignores them.
+func (d *drill) restart(m *machine, flags ...string) {
+	switch {
+	case m.removed:
+		d.fail(ruleIdentity, m.Name+" is in the member list", "it was removed, and not added again")
+	case m.fresh && m.hasData():
+		d.fail(ruleIdentity, m.Name+" starts as a new member", "its disk has the data of a removed member")
+	case !m.fresh && !m.hasData():
+		d.fail(ruleIdentity, m.Name+" starts as a new member", "it has an empty disk and its old ID")
+	}
+	var listed []string
+	for _, other := range d.machines {
+		if !other.removed {
+			listed = append(listed, other.Name+"="+other.PeerURL)
+		}
+	}
+	m.Stop()
+	m.fresh = false
+	m.Further = append(flags, "--initial-cluster-state=existing", "--initial-cluster="+strings.Join(listed, ","))
+	require.NoError(d.T, m.Start())
+}
+
+func (d *drill) restartAlone(m *machine) {
+	expect(d, ruleKept, m.Name+" has data", true, m.hasData())
+	for _, other := range d.machines {
+		if other != m {
+			expect(d, ruleOneCluster, other.Name+" runs", false, other.runs())
+			other.removed = true
+		}
+	}
+	d.restart(m, "--force-new-cluster")
+}
+
+// checkSpace does not leave it to chance whether the next write raises the alarm again.
+func (d *drill) checkSpace() {
+	d.needMajority(ruleMajority)
+	running, _ := d.voters()
+	for _, m := range running {
+		if size := d.status(m).DbSize; size > quota/2 {
+			d.fail(ruleSpace, fmt.Sprintf("at most %d KiB in each database", quota/2>>10), fmt.Sprintf("%d KiB at %s", size>>10, m.Name))
+		}
+	}
+}
+
+// control runs etcdctl. If it can, it asks another member than target, which the command may remove.
+func (d *drill) control(form string, target *machine) {
+	d.needMajority(ruleMajority)
+	d.settle()
+	running, _ := d.voters()
+	via := running[max(0, slices.IndexFunc(running, func(m *machine) bool { return m != target }))]
+	for _, m := range d.machines {
+		if strings.HasSuffix(form, "--cluster") && !m.removed || m == target && needsTarget.MatchString(form) {
+			expect(d, ruleSucceeds, m.Name+", which this command needs, runs", true, m.runs())
+		}
+	}
+	if !strings.Contains(form, "--endpoints") {
+		form += " --endpoints " + via.ClientURL
+	}
+	values := []string{"$REVISION", fmt.Sprint(d.revision(via))}
+	if target != nil {
+		values = append(values, "$X.id", target.ID.String(), "$X.peer", target.PeerURL, "$X.client", target.ClientURL, "$X", target.Name)
+	}
+	output := d.runEtcdctl(strings.Fields(strings.NewReplacer(values...).Replace(form))[1:])
+	d.T.Log(output)
+	d.readMembers(via)
+}
+
+var (
+	needsTarget = regexp.MustCompile(`promote|--endpoints`)
+	// After these errors an operator tries again.
+	temporary = regexp.MustCompile(`deadline exceeded|timed out|leader|dropped|Unavailable`)
+	// These then say that the earlier attempt has succeeded.
+	doneBefore = regexp.MustCompile(`already exist|member not found|has been compacted|only promote a learner member(\n|$)`)
+)
+
+func (d *drill) runEtcdctl(arguments []string) string {
+	for begin, again := time.Now(), false; ; again = true {
+		cmd := process.Command(d.T.Context(), d.etcdctl, arguments...)
+		// Variables such as ETCDCTL_ENDPOINTS belong to another cluster.
+		cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "ETCDCTL_") })
+		output, err := cmd.CombinedOutput()
+		if err == nil || again && doneBefore.Match(output) {
+			return string(output)
+		}
+		if !temporary.Match(output) || time.Since(begin) > patience {
+			d.fail(ruleSucceeds, "exit status 0", fmt.Sprintf("%v\n%s", err, output))
+		}
+		time.Sleep(10 * poll)
+	}
+}
+
+// readMembers asks the member that has answered the last command, and so has applied it.
+func (d *drill) readMembers(via *machine) {
+	list := await(d.cluster, via, func(ctx context.Context) (*clientv3.MemberListResponse, error) {
+		return via.client.MemberList(ctx, clientv3.WithSerializable())
+	}).Members
+	for _, m := range d.machines {
+		i := slices.IndexFunc(list, func(listed *pb.Member) bool { return listed.PeerURLs[0] == m.PeerURL })
+		if i < 0 {
+			m.removed = true
+			m.Kill() // it would end by itself, some time later
+			continue
+		}
+		m.fresh = m.fresh || m.removed
+		m.ID, m.removed, m.learner = ids.ID(list[i].ID), false, list[i].IsLearner
+	}
+}

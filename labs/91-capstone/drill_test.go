@@ -1,0 +1,160 @@
+package capstone
+
+import (
+	"context"
+	"embed"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"insideetcd/ch08-client/clientv3"
+	"insideetcd/labs/explain"
+	"insideetcd/labs/runner"
+	"insideetcd/labs/seeds"
+
+	"github.com/stretchr/testify/require"
+)
+
+//go:embed runbooks
+var runbooks embed.FS
+
+// read returns the commands of the incident's runbook.
+func (i incident) read(t testing.TB) []command {
+	text, err := runbooks.ReadFile(i.file)
+	require.NoError(t, err)
+	commands, err := parse(string(text))
+	explain.That(t, err == nil, explain.Case{Given: i.file, Expected: strings.Join(forms, "\n"), Got: fmt.Sprint(err), Rule: ruleForms})
+	if len(commands) == 0 {
+		t.Fatal(runner.TodoMark + i.task)
+	}
+	return commands
+}
+
+// drill is a cluster of three that incidents break and runbooks repair.
+type drill struct {
+	*cluster
+	rnd      *rand.Rand
+	etcdctl  string
+	A, B, C  *machine // the roles in the current incident
+	payments int      // acknowledged writes
+	full     bool     // the alarm is on
+}
+
+func newDrill(t testing.TB, stream uint64) *drill {
+	etcdctl, err := runner.Tool(t.Context(), "etcdctl")
+	require.NoError(t, err)
+	d := &drill{cluster: start(t, 3), rnd: seeds.Trace(stream), etcdctl: etcdctl}
+	d.Tell("%s", seeds.Replay(seeds.Own()))
+	await(d.cluster, d.machines[0], d.machines[0].clusterVersion) // before it is decided, no member can join
+	return d
+}
+
+func (m *machine) clusterVersion(context.Context) (string, error) {
+	answer, err := (&http.Client{Timeout: patience}).Get(m.ClientURL + "/version")
+	if err != nil {
+		return "", err
+	}
+	defer answer.Body.Close()
+	body, err := io.ReadAll(answer.Body)
+	if strings.Contains(string(body), "not_decided") {
+		err = errors.New("no cluster version")
+	}
+	return string(body), err
+}
+
+// play lets an incident happen, executes its runbook, and checks the result.
+func (d *drill) play(i incident, commands []command) {
+	d.drawRoles()
+	d.pay()
+	i.happen(d)
+	d.Tell("%s begins", i.file)
+	hadMajority := d.hasMajority()
+	for _, c := range commands {
+		d.Tell("line %d: %s", c.line, c)
+		d.execute(c)
+		if hadMajority {
+			d.needMajority(ruleServing)
+		}
+		if d.hasMajority() {
+			d.settle()
+			d.checkPayments()
+			d.pay()
+		}
+	}
+	d.Tell("the runbook ends")
+	d.checkWhole()
+	d.checkPayments()
+}
+
+// drawRoles counts from the leader, so that the seed decides whether the incident hits it.
+func (d *drill) drawRoles() {
+	leader := d.status(d.machines[0]).Leader
+	first := max(0, slices.IndexFunc(d.machines, func(m *machine) bool { return uint64(m.ID) == leader }))
+	drawn := d.rnd.Perm(3)
+	d.A, d.B, d.C = d.machines[(first+drawn[0])%3], d.machines[(first+drawn[1])%3], d.machines[(first+drawn[2])%3]
+	d.Tell("$A is %s, $B is %s, $C is %s; %s leads", d.A.Name, d.B.Name, d.C.Name, d.machines[first].Name)
+}
+
+// pay makes a few writes that must never be lost.
+func (d *drill) pay() {
+	if d.full {
+		return
+	}
+	running, _ := d.voters()
+	for range 1 + d.rnd.IntN(4) {
+		d.payments++
+		d.put(running[0], fmt.Sprint("payments/", d.payments), "paid")
+	}
+	// --force-new-cluster keeps only what the log says is committed, and the log says it with the next entry.
+	d.put(running[0], "clock", "")
+	d.settle()
+}
+
+func (d *drill) checkPayments() {
+	running, _ := d.voters()
+	for _, m := range running {
+		expect(d, ruleKept, "acknowledged payments at "+m.Name, d.payments, d.get(m, "payments/", clientv3.WithPrefix()).Count)
+	}
+}
+
+func (d *drill) checkWhole() {
+	running, _ := d.voters()
+	expect(d, ruleWhole, "running members that vote", len(d.machines), len(running))
+	alarms := await(d.cluster, d.A, d.A.client.AlarmList).Alarms
+	expect(d, ruleWhole, "an alarm is on", false, len(alarms) > 0)
+}
+
+// voters returns the voters that run, and how many the member list has.
+func (d *drill) voters() (running []*machine, listed int) {
+	for _, m := range d.machines {
+		if m.removed || m.learner {
+			continue
+		}
+		if listed++; m.runs() {
+			running = append(running, m)
+		}
+	}
+	return running, listed
+}
+
+func (d *drill) hasMajority() bool {
+	running, listed := d.voters()
+	return len(running) > listed/2
+}
+
+func (d *drill) needMajority(rule string) {
+	if running, listed := d.voters(); !d.hasMajority() {
+		d.fail(rule, "more than half of the voters run", fmt.Sprintf("%d of %d", len(running), listed))
+	}
+}
+
+func (c *cluster) status(m *machine) *clientv3.StatusResponse {
+	return await(c, m, func(ctx context.Context) (*clientv3.StatusResponse, error) { return m.client.Status(ctx, m.ClientURL) })
+}
+
+func (c *cluster) revision(m *machine) int64 { return c.get(m, "any").Header.Revision }

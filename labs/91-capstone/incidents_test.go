@@ -1,0 +1,94 @@
+package capstone
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"insideetcd/ch08-client/v3rpc/rpctypes"
+)
+
+// incident is a fault of a cluster, with the task and the file of its runbook.
+type incident struct {
+	task, file string
+	happen     func(*drill)
+}
+
+var incidents = []incident{
+	{"9.1.3", "runbooks/lost-disk.txt", (*drill).loseDisk},
+	{"9.1.4", "runbooks/full-database.txt", (*drill).fillDatabase},
+	{"9.1.5", "runbooks/majority-down.txt", (*drill).stopMajority},
+	{"9.1.6", "runbooks/majority-lost.txt", (*drill).loseMajority},
+}
+
+func TestALostDisk(t *testing.T)       { practise(t, 0) }
+func TestAFullDatabase(t *testing.T)   { practise(t, 1) }
+func TestAMajorityIsDown(t *testing.T) { practise(t, 2) }
+func TestAMajorityIsLost(t *testing.T) { practise(t, 3) }
+
+func practise(t *testing.T, n uint64) {
+	t.Parallel()
+	commands := incidents[n].read(t) // first, so that an empty runbook costs no cluster
+	newDrill(t, n).play(incidents[n], commands)
+}
+
+func (d *drill) loseDisk() {
+	d.wipe(d.A)
+	d.Tell("$A is down, and its disk is empty")
+}
+
+func (d *drill) fillDatabase() {
+	poster := strings.Repeat("x", quota/32+d.rnd.IntN(quota/32))
+	for !d.full {
+		d.full = await(d.cluster, d.A, func(ctx context.Context) (bool, error) {
+			_, err := d.A.client.Put(ctx, "poster", poster)
+			if errors.Is(err, rpctypes.ErrNoSpace) {
+				return true, nil
+			}
+			return false, err
+		})
+	}
+	d.Tell("old revisions of the key poster fill the database: alarm NOSPACE")
+}
+
+func (d *drill) stopMajority() {
+	d.C.Kill()
+	d.Tell("$C is down after %d payments", d.payments)
+	d.settle()
+	d.pay()
+	d.B.Kill()
+	d.Tell("$B is down after %d payments", d.payments)
+	d.loseDisk()
+	d.restart(d.C)
+	d.Tell("$C runs again")
+}
+
+func (d *drill) loseMajority() {
+	d.wipe(d.A)
+	d.wipe(d.B)
+	d.Tell("$A and $B are down, and their disks are empty; $C has all %d payments", d.payments)
+}
+
+// TestANightOnCall sells seats before, between and after two incidents of the same cluster.
+func TestANightOnCall(t *testing.T) {
+	t.Parallel()
+	d := newDrill(t, uint64(len(incidents)))
+	h, sold := hallOn(d.cluster), 0
+	business := func() {
+		for n := 1; n <= sold; n++ {
+			expect(h, ruleKept, "seat", seatOfSale(n), h.seat(order(fmt.Sprint("guest", n), 1), nil))
+		}
+		for range 2 + d.rnd.IntN(5) {
+			sold++
+			lost := faults{1 + d.rnd.IntN(5): h.loseRequest, 1 + d.rnd.IntN(5): h.loseAnswer}
+			expect(h, ruleNext, "seat", seatOfSale(sold), h.sell(order(fmt.Sprint("guest", sold), 1), lost))
+		}
+	}
+	business()
+	for _, n := range d.rnd.Perm(len(incidents))[:2] {
+		d.play(incidents[n], incidents[n].read(t))
+		business()
+	}
+}

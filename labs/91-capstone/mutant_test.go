@@ -1,0 +1,16 @@
+package capstone
+
+import "testing"
+
+// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
+// README.md lists. The README also names the helpers that it can use.
+func TestMutant(t *testing.T) {
+	h := open(t)
+	bobFirst := h.overtake(func() { h.sell(order("bob", 1), nil) })
+	expect(h, ruleAlone, "seat", 2, h.sell(order("ann", 1), faults{3: bobFirst}))
+	expect(h, ruleOnce, "seat", 2, h.sell(order("ann", 1), nil))
+	h.sell(order("cy", 1), faults{3: h.loseRequest})
+	expect(h, ruleUnknown, "seat", 3, h.seat(order("cy", 1), nil))
+	h.behind = true
+	expect(h, ruleFresh, "seat", 3, h.seat(order("cy", 1), nil))
+}
