@@ -72,6 +72,13 @@ func TestClientsLinkNoServer(t *testing.T) {
 	require.Empty(t, partsOfTheServer(linked))
 }
 
+// TestTheLabsProgramLinksNoServer: it must still compile in a workspace whose chapters do not.
+func TestTheLabsProgramLinksNoServer(t *testing.T) {
+	out, err := exec.Command("go", "list", "-deps", "./labs").Output()
+	require.NoError(t, err)
+	require.Empty(t, partsOfTheServer(strings.Fields(string(out))))
+}
+
 func partsOfTheServer(packages []string) (parts []string) {
 	for _, p := range packages {
 		if r := chapterOf(p); r >= "ch02" && r <= "ch07" || p == module+"/ch08-client/v3rpc" {
@@ -114,6 +121,8 @@ func violation(importer, imported string, library bool) []string {
 		return nil
 	case from == "":
 		return broken("the top level holds tests only, which run commands")
+	case to == "final" && importer == module+"/labs/91-capstone": // the lab about final
+		return nil
 	case to == "final" || to == "labs":
 		return broken("nothing imports " + to)
 	case from == "final" || from == "labs":

@@ -127,7 +127,7 @@ type outcome struct {
 // runTest runs a test up to its first failure.
 func runTest(ctx context.Context, binary *runner.Binary, l lab.Lab, test string) (outcome, error) {
 	var limits runner.Limits
-	if test == l.Hidden.Test {
+	if test == l.Hidden.Test && !binary.RealTime() {
 		limits.Time = time.Minute // it runs many seeds
 	}
 	result, err := binary.Run(ctx, test, limits, "-test.failfast")

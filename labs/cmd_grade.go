@@ -161,7 +161,7 @@ func runReveal(_ context.Context, p *program, _ []string) error {
 	if err != nil {
 		return err
 	}
-	files, err := l.Files(clone)
+	files, err := l.Written(clone)
 	if err != nil {
 		return err
 	}

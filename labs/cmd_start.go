@@ -132,7 +132,7 @@ func runStart(_ context.Context, p *program, args []string) error {
 	if err := l.Start(clone, args[1], a.Student, a.Labs[l.ID]); err != nil {
 		return err
 	}
-	files, err := l.Files(clone)
+	files, err := l.Written(clone)
 	if err != nil {
 		return err
 	}
@@ -167,7 +167,7 @@ func (p *program) showTask(t lab.Task) {
 	p.row(texts.TaskIs, p.title(t))
 	p.show("\n" + t.Text.In(p.in) + "\n")
 	p.typed(texts.Read, t.Reading(p.in)...)
-	var functions []string
+	functions := strings.Fields(t.Data)
 	for _, f := range t.Functions {
 		functions = append(functions, fmt.Sprintf(texts.FuncIn.In(p.in), f.Func, f.Package))
 	}

@@ -2,6 +2,7 @@ package capstone
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -13,6 +14,7 @@ import (
 	"insideetcd/ch01-intro/ids"
 	"insideetcd/ch01-intro/process"
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/ch08-client/v3rpc/rpctypes"
 
 	"github.com/stretchr/testify/require"
 )
@@ -31,6 +33,9 @@ func (d *drill) execute(c command) {
 		d.restart(m)
 	case "cluster restart $X --force-new-cluster":
 		d.restartAlone(m)
+	case "etcdctl compaction $REVISION --physical":
+		d.control(c.form, m)
+		d.awaitCompaction()
 	case "etcdctl alarm disarm":
 		d.checkSpace()
 		d.full = false
@@ -81,6 +86,20 @@ func (d *drill) restartAlone(m *machine) {
 		}
 	}
 	d.restart(m, "--force-new-cluster")
+}
+
+// awaitCompaction waits at all members; --physical does so only at one. A member refuses an older compaction
+// only after it has finished the current one.
+func (d *drill) awaitCompaction() {
+	running, _ := d.voters()
+	for _, m := range running {
+		await(d.cluster, m, func(ctx context.Context) (any, error) {
+			if _, err := m.client.Compact(ctx, 1, clientv3.WithCompactPhysical()); !errors.Is(err, rpctypes.ErrCompacted) {
+				return nil, err
+			}
+			return nil, nil
+		})
+	}
 }
 
 // checkSpace does not leave it to chance whether the next write raises the alarm again.

@@ -43,6 +43,7 @@ type Task struct {
 	ID        string      `json:"id"`    // e.g. "2.1.1"
 	Walks     []string    `json:"walks"` // to read first, e.g. "ch02-raft/book/2.1"
 	Functions []Function  `json:"functions"`
+	Data      string      `json:"data"` // instead of functions: a text file that the tests embed, from the root
 	Tests     []Test      `json:"tests"`
 	Hints     []lang.Text `json:"hints"` // a question, the invariant, an outline
 	Bugs      []string    `json:"bugs"`  // planted bugs of this kind
@@ -171,7 +172,19 @@ type File struct {
 	Functions map[string]string // the task of each function
 }
 
-// Files returns the files that a learner of the lab writes in, sorted.
+// Written returns all files that a learner of the lab writes in: Files, and then the data of the tasks. Such a
+// file counts as one function without a name.
+func (l Lab) Written(root string) ([]File, error) {
+	files, err := l.Files(root)
+	for _, t := range l.Tasks {
+		if t.Data != "" {
+			files = append(files, File{Path: t.Data, Functions: map[string]string{"": t.ID}})
+		}
+	}
+	return files, err
+}
+
+// Files returns the Go files that a learner of the lab writes in, sorted.
 func (l Lab) Files(root string) ([]File, error) {
 	byPath := map[string]File{}
 	for _, t := range l.Tasks {
@@ -220,9 +233,9 @@ func fileOf(root string, f Function) (string, error) {
 }
 
 // Cut empties the functions of the named tasks in o, or of all tasks if none is named. An emptied function
-// panics with runner.TodoMark and the ID of its task.
+// panics with runner.TodoMark and the ID of its task. Of a task's data only a comment is left.
 func (l Lab) Cut(o *overlay.Overlay, tasks ...string) error {
-	files, err := l.Files(o.Root)
+	files, err := l.Written(o.Root)
 	if err != nil {
 		return err
 	}
@@ -240,6 +253,10 @@ func (l Lab) Cut(o *overlay.Overlay, tasks ...string) error {
 }
 
 func empty(o *overlay.Overlay, f File, t Task) error {
+	if f.Path == t.Data {
+		o.Put(f.Path, fmt.Appendf(nil, "# %s %s · %s\n", t.ID, t.Title.EN, t.Title.ZH))
+		return nil
+	}
 	var names []string
 	for name, id := range f.Functions {
 		if id == t.ID {

@@ -22,7 +22,7 @@ const maxFileBytes = 1 << 20
 
 // Submitted returns the paths of all files that are graded.
 func (l Lab) Submitted(root string) ([]string, error) {
-	files, err := l.Files(root)
+	files, err := l.Written(root)
 	paths := []string{path.Join(l.Folder, l.Mutants.File), path.Join(l.Folder, l.Questions.File)}
 	for _, f := range files {
 		paths = append(paths, f.Path)

@@ -125,9 +125,9 @@ func excluded(p string) bool {
 	return false
 }
 
-// AddFiles puts the learner's files over those of the clone: only the files with functions of this lab.
+// AddFiles puts the learner's files over those of the clone: only the files of this lab's tasks.
 func (l Lab) AddFiles(o *overlay.Overlay, workspace fs.FS) error {
-	files, err := l.Files(o.Root)
+	files, err := l.Written(o.Root)
 	if err != nil {
 		return err
 	}

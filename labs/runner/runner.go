@@ -55,7 +55,7 @@ type Result struct {
 
 // Limits of one run. Zero means the default.
 type Limits struct {
-	Time   time.Duration // default 10 s
+	Time   time.Duration // default 10 s; 3 minutes in real time
 	Output int           // bytes, default 1 MiB
 }
 
@@ -135,7 +135,7 @@ func (b *Binary) build(ctx context.Context, o *overlay.Overlay, opts Options) er
 	if _, err := os.Stat(b.path); err != nil {
 		return &BuildError{Output: fmt.Sprintf("./%s has no tests", b.pkg)}
 	}
-	return nil
+	return b.addTools(ctx)
 }
 
 // compile runs a go command that builds pkg with the overlay, whose files it writes into scratch.
@@ -167,6 +167,9 @@ var locales = map[lang.Language]string{lang.English: "C", lang.Chinese: "zh_TW.U
 
 // Run runs one test or subtest. The flags are added to those of the binary.
 func (b *Binary) Run(ctx context.Context, test string, limits Limits, flags ...string) (Result, error) {
+	if b.RealTime() {
+		limits.Time = cmp.Or(limits.Time, 3*time.Minute)
+	}
 	limits = limits.orDefault()
 	inner, cancel := context.WithTimeout(ctx, limits.Time)
 	defer cancel()

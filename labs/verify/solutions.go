@@ -213,7 +213,7 @@ func (v Verifier) runTasks(ctx context.Context, o *overlay.Overlay) (map[string]
 	return passed, nil
 }
 
-// alternatives grades each other solution, a file alt_*.go.
+// alternatives grades each other solution, a file alt_*.go. A file alt_NAME replaces the data NAME of a task.
 func (v Verifier) alternatives(ctx context.Context) (string, error) {
 	donors, err := filepath.Glob(filepath.Join(v.Root, filepath.FromSlash(v.Lab.Folder), "alt_*.go"))
 	if err != nil || len(donors) == 0 {
@@ -221,6 +221,11 @@ func (v Verifier) alternatives(ctx context.Context) (string, error) {
 	}
 	for _, donor := range donors {
 		o := overlay.New(v.Root)
+		for _, t := range v.Lab.Tasks {
+			if other, err := o.Read(v.Lab.Folder + "/alt_" + filepath.Base(t.Data)); err == nil {
+				o.Put(t.Data, other)
+			}
+		}
 		if err := v.graft(o, donor); err != nil {
 			return "", err
 		}
