@@ -146,7 +146,7 @@ var (
 
 func (d *drill) runEtcdctl(arguments []string) string {
 	for begin, again := time.Now(), false; ; again = true {
-		cmd := process.Command(d.T.Context(), d.etcdctl, arguments...)
+		cmd := process.Command(d.T.Context(), d.etcdctl[0], slices.Concat(d.etcdctl[1:], arguments)...)
 		// Variables such as ETCDCTL_ENDPOINTS belong to another cluster.
 		cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "ETCDCTL_") })
 		output, err := cmd.CombinedOutput()

@@ -39,14 +39,14 @@ func (i incident) read(t testing.TB) []command {
 type drill struct {
 	*cluster
 	rnd      *rand.Rand
-	etcdctl  string
+	etcdctl  []string
 	A, B, C  *machine // the roles in the current incident
 	payments int      // acknowledged writes
 	full     bool     // the alarm is on
 }
 
 func newDrill(t testing.TB, stream uint64) *drill {
-	etcdctl, err := runner.Tool(t.Context(), "etcdctl")
+	etcdctl, err := findEtcdctl()
 	require.NoError(t, err)
 	d := &drill{cluster: start(t, 3), rnd: seeds.Trace(stream), etcdctl: etcdctl}
 	d.Tell("%s", seeds.Replay(seeds.Own()))

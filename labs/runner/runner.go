@@ -87,7 +87,7 @@ type Binary struct {
 	secret  string // "" without Options.Proof
 	scratch string
 	in      lang.Language
-	tools   []string // paths, see toolsFile
+	tools   sandbox.Companions // see toolsFile
 	sandbox sandbox.Level
 }
 
@@ -185,9 +185,13 @@ func (b *Binary) Run(ctx context.Context, test string, limits Limits, flags ...s
 	cmd := exec.CommandContext(inner, b.path, arguments...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = b.folder, output, output
 	cmd.WaitDelay = time.Second // a process that the test started may still have the pipe open
+	variables := append([]string{"LC_ALL=" + locales[b.in]}, generated...)
+	if b.RealTime() && b.sandbox == sandbox.Trusted { // a test that is stopped leaves large data directories
+		variables = append(variables, "GOTMPDIR="+b.scratch)
+	}
 
 	start := time.Now()
-	runErr := b.sandbox.Run(cmd, append([]string{"LC_ALL=" + locales[b.in]}, generated...)...)
+	runErr := b.sandbox.RunWith(b.tools, cmd, variables...)
 	late := inner.Err() != nil
 	result := Result{Elapsed: time.Since(start)}
 	if ctx.Err() != nil {

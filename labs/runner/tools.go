@@ -9,10 +9,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+
+	"insideetcd/labs/sandbox"
 )
 
 // toolsFile lists the programs that the tests of its package start; go.mod declares them as tools. They are
-// built without the overlay and put beside the test binary, because a graded test cannot run the go command.
+// built beforehand and without the overlay, because a graded test cannot run the go command.
 const toolsFile = "tools.txt"
 
 // RealTime reports whether the tests start other programs, and so cannot use virtual time.
@@ -28,23 +30,19 @@ func (b *Binary) addTools(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := linkOrCopy(built, beside(b.path, name)); err != nil {
-			return fmt.Errorf("runner: %w", err)
-		}
-		b.tools = append(b.tools, beside(b.path, name))
+		b.tools = append(b.tools, built)
 	}
 	return err
 }
 
-// Tool is called by a test. It returns the path of a program of toolsFile, which it builds under `go test`.
-func Tool(ctx context.Context, name string) (string, error) {
-	if path, err := exec.LookPath(beside(os.Args[0], name)); err == nil {
-		return path, nil
+// Tool is called by a test. It returns the command of a program of toolsFile, which it builds under `go test`.
+func Tool(ctx context.Context, name string) ([]string, error) {
+	if command, ok := sandbox.Companion(name); ok {
+		return command, nil
 	}
-	return buildTool(ctx, "", name)
+	path, err := buildTool(ctx, "", name)
+	return []string{path}, err
 }
-
-func beside(binary, tool string) string { return filepath.Join(filepath.Dir(binary), tool+".exe") }
 
 // buildTool returns a path in the cache of the go command, so unchanged code is linked only once.
 func buildTool(ctx context.Context, dir, name string) (string, error) {
@@ -56,16 +54,4 @@ func buildTool(ctx context.Context, dir, name string) (string, error) {
 		return "", fmt.Errorf("runner: go tool %s: %w\n%s", name, err, &problems)
 	}
 	return strings.TrimSpace(string(path)), nil
-}
-
-func linkOrCopy(from, to string) error {
-	os.Remove(to) // of an earlier build
-	if os.Link(from, to) == nil {
-		return nil
-	}
-	program, err := os.ReadFile(from)
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(to, program, 0o755)
 }

@@ -32,17 +32,20 @@ const (
 
 	// The limit is on addresses, of which Go reserves about half without using them. A limit on data would
 	// not stop one huge allocation, because Go maps it into what it has reserved.
-	limitProgram  = "--as=2684354560 --nproc=128 --nofile=256 --fsize=67108864 --cpu=120 --core=0"
-	limitCompiler = "prlimit --as=4294967296 --fsize=268435456 --cpu=120 --core=0"
+	limitAddresses = "--as=2684354560"
+	limitProgram   = limitAddresses + " --nproc=128 --nofile=256 --fsize=67108864 --cpu=120 --core=0"
+	limitCompiler  = "prlimit --as=4294967296 --fsize=268435456 --cpu=120 --core=0"
 
 	// The program sees the system's libraries and an empty /tmp. It comes as descriptor 3, and cannot read
 	// itself. Descriptor 4 is the filter of system calls.
-	isolate = `bwrap --unshare-all --unshare-user --die-with-parent --new-session --seccomp 4
+	isolate = `bwrap --unshare-all --unshare-user --die-with-parent --new-session ` + noProcesses + `
 		--ro-bind-try /lib /lib --ro-bind-try /lib64 /lib64
 		--ro-bind-try /usr/lib /usr/lib --ro-bind-try /usr/lib64 /usr/lib64
 		--ro-bind /usr/bin/prlimit /prlimit --dev-bind /dev/null /dev/null
 		--perms 0111 --ro-bind-data 3 /program
-		--size 67108864 --tmpfs /tmp --chdir /tmp --remount-ro /`
+		` + limitTmp + ` --tmpfs /tmp --chdir /tmp --remount-ro /`
+	noProcesses = "--seccomp 4"
+	limitTmp    = "--size 67108864"
 )
 
 // environment replaces that of the grader, which may have secrets. With more threads, or an arena of the C
@@ -67,6 +70,12 @@ func (l Level) Check(ctx context.Context) error {
 
 // Run is cmd.Run at this level. The variables are added to the environment.
 func (l Level) Run(cmd *exec.Cmd, variables ...string) error {
+	return l.RunWith(nil, cmd, variables...)
+}
+
+// RunWith is Run for a program that may have companions.
+func (l Level) RunWith(companions Companions, cmd *exec.Cmd, variables ...string) error {
+	variables = append(companions.variables(l), variables...)
 	if !l.restricts() || cmd.Err != nil {
 		cmd.Env = append(os.Environ(), variables...)
 		return cmd.Run()
@@ -85,9 +94,17 @@ func (l Level) Run(cmd *exec.Cmd, variables ...string) error {
 		return err
 	}
 	defer filter.Close()
-	cmd.Args = append(strings.Fields(tools), cmd.Args[1:]...)
+	cmd.Args = append(strings.Fields(companions.widen(tools)), cmd.Args[1:]...)
 	cmd.Path, cmd.Err = exec.LookPath(cmd.Args[0])
 	cmd.Dir, cmd.Env, cmd.ExtraFiles = "/", slices.Concat(environment, variables), []*os.File{program, filter}
+	for _, path := range companions {
+		companion, err := os.Open(path)
+		if err != nil {
+			return err
+		}
+		defer companion.Close()
+		cmd.ExtraFiles = append(cmd.ExtraFiles, companion)
+	}
 	return cmd.Run()
 }
 

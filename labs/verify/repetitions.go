@@ -26,6 +26,9 @@ func (v Verifier) repetitions(ctx context.Context) (string, error) {
 			return "", refusal(err)
 		}
 		defer binary.Close()
+		if binary.RealTime() {
+			times = 1
+		}
 		for _, threads := range []int{1, 8} {
 			status, output, err := binary.Repeat(ctx, times, threads, limit)
 			if err != nil {
