@@ -15,9 +15,9 @@ const (
 	firstCompanion    = 5 // descriptor
 	companionVariable = "LABS_COMPANION_"
 
-	// etcd reserves 10 GiB of addresses for its database. The program's own limit becomes a soft one, which
-	// prlimit raises for a companion.
-	companionAddresses = "17179869184"
+	// etcd reserves 10 GiB of addresses for each open database, and defragmentation opens a second one. The
+	// program's own limit becomes a soft one, which prlimit raises for a companion.
+	companionAddresses = "68719476736"
 )
 
 // widen changes the command line of a sandbox. Three members need 384 MB for their logs.
