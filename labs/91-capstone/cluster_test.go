@@ -31,12 +31,6 @@ var etcdFlags = []string{
 	"--strict-reconfig-check=false", // it refuses changes for five seconds after each start
 }
 
-var findEtcd, findEtcdctl = tool("etcd"), tool("etcdctl")
-
-func tool(name string) func() ([]string, error) {
-	return sync.OnceValues(func() ([]string, error) { return runner.Tool(context.Background(), name) })
-}
-
 // cluster is the processes of one test.
 type cluster struct {
 	*explain.Story
@@ -58,7 +52,7 @@ func (m *machine) runs() bool { return m.State() == localcluster.Running }
 // start starts a cluster, and waits until it serves.
 func start(t testing.TB, size int) *cluster {
 	c := &cluster{Story: explain.Begin(t)}
-	etcd, err := findEtcd()
+	etcd, err := runner.Tool(t.Context(), "etcd")
 	require.NoError(t, err)
 	local, err := localcluster.Start(localcluster.Config{
 		Dir: t.TempDir(), Commands: slices.Repeat([][]string{etcd}, size), Flags: etcdFlags,

@@ -46,7 +46,7 @@ type drill struct {
 }
 
 func newDrill(t testing.TB, stream uint64) *drill {
-	etcdctl, err := findEtcdctl()
+	etcdctl, err := runner.Tool(t.Context(), "etcdctl")
 	require.NoError(t, err)
 	d := &drill{cluster: start(t, 3), rnd: seeds.Trace(stream), etcdctl: etcdctl}
 	d.Tell("%s", seeds.Replay(seeds.Own()))

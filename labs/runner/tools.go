@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"insideetcd/labs/sandbox"
 )
@@ -44,14 +45,23 @@ func Tool(ctx context.Context, name string) ([]string, error) {
 	return []string{path}, err
 }
 
+// builtTools has the results of buildTool by folder and name: even to find nothing changed takes half a second.
+var builtTools sync.Map
+
 // buildTool returns a path in the cache of the go command, so unchanged code is linked only once.
 func buildTool(ctx context.Context, dir, name string) (string, error) {
+	key := [2]string{dir, name}
+	if path, ok := builtTools.Load(key); ok {
+		return path.(string), nil
+	}
 	var problems strings.Builder
 	cmd := exec.CommandContext(ctx, "go", "tool", "-n", name)
 	cmd.Dir, cmd.Stderr = dir, &problems
-	path, err := cmd.Output()
+	out, err := cmd.Output()
 	if err != nil {
 		return "", fmt.Errorf("runner: go tool %s: %w\n%s", name, err, &problems)
 	}
-	return strings.TrimSpace(string(path)), nil
+	path := strings.TrimSpace(string(out))
+	builtTools.Store(key, path)
+	return path, nil
 }

@@ -29,7 +29,7 @@ func (c Companions) widen(line string) string {
 	for i := range c {
 		binds += fmt.Sprintf(" --perms 0111 --ro-bind-data %d /%[1]d", firstCompanion+i)
 	}
-	return strings.NewReplacer(noProcesses, binds, limitTmp, "--size 536870912",
+	return strings.NewReplacer(noProcesses, binds, limitTmp, "--size 536870912", limitThreads, "--nproc=512",
 		limitAddresses, limitAddresses+":"+companionAddresses).Replace(line)
 }
 

@@ -33,7 +33,8 @@ const (
 	// The limit is on addresses, of which Go reserves about half without using them. A limit on data would
 	// not stop one huge allocation, because Go maps it into what it has reserved.
 	limitAddresses = "--as=2684354560"
-	limitProgram   = limitAddresses + " --nproc=128 --nofile=256 --fsize=67108864 --cpu=120 --core=0"
+	limitThreads   = "--nproc=128"
+	limitProgram   = limitAddresses + " " + limitThreads + " --nofile=256 --fsize=67108864 --cpu=120 --core=0"
 	limitCompiler  = "prlimit --as=4294967296 --fsize=268435456 --cpu=120 --core=0"
 
 	// The program sees the system's libraries and an empty /tmp. It comes as descriptor 3, and cannot read
