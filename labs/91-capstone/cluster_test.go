@@ -45,6 +45,7 @@ type machine struct {
 
 	removed, learner bool // as the member list says
 	fresh            bool // the member was added, and has not run yet
+	added            time.Time
 }
 
 func (m *machine) runs() bool { return m.State() == localcluster.Running }

@@ -33,6 +33,11 @@ func (d *drill) execute(c command) {
 		d.restart(m)
 	case "cluster restart $X --force-new-cluster":
 		d.restartAlone(m)
+	case "etcdctl member add $X --peer-urls $X.peer", "etcdctl member add $X --peer-urls $X.peer --learner":
+		// A new ID is a hash of the URL and the second, and a removed ID is refused.
+		time.Sleep(time.Until(m.added.Truncate(time.Second).Add(time.Second)))
+		d.control(c.form, m)
+		m.added = time.Now()
 	case "etcdctl compaction $REVISION --physical":
 		d.control(c.form, m)
 		d.awaitCompaction()
