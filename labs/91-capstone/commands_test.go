@@ -112,8 +112,8 @@ func (d *drill) checkSpace() {
 	d.needMajority(ruleMajority)
 	running, _ := d.voters()
 	for _, m := range running {
-		if size := d.status(m).DbSize; size > quota/2 {
-			d.fail(ruleSpace, fmt.Sprintf("at most %d KiB in each database", quota/2>>10), fmt.Sprintf("%d KiB at %s", size>>10, m.Name))
+		if size := d.status(m).DbSize; size > quota/4 {
+			d.fail(ruleSpace, fmt.Sprintf("at most %d KiB in each database", quota/4>>10), fmt.Sprintf("%d KiB at %s", size>>10, m.Name))
 		}
 	}
 }
