@@ -59,7 +59,7 @@ type Result struct {
 
 // Limits of one run. Zero means the default.
 type Limits struct {
-	Time   time.Duration // default 10 s
+	Time   time.Duration // default 10 s; 3 minutes in real time
 	Output int           // bytes, default 1 MiB
 }
 
@@ -87,6 +87,7 @@ type Binary struct {
 	secret  string // "" without Options.Proof
 	scratch string
 	in      lang.Language
+	tools   sandbox.Companions // see toolsFile
 	sandbox sandbox.Level
 }
 
@@ -141,7 +142,7 @@ func (b *Binary) build(ctx context.Context, o *overlay.Overlay, opts Options) er
 	if _, err := os.Stat(b.path); err != nil {
 		return &BuildError{Output: fmt.Sprintf("./%s has no tests", b.pkg)}
 	}
-	return nil
+	return b.addTools(ctx)
 }
 
 // compile runs a go command that builds pkg with the overlay, whose files it writes into scratch.
@@ -173,6 +174,9 @@ var locales = map[lang.Language]string{lang.English: "C", lang.Chinese: "zh_TW.U
 
 // Run runs one test or subtest. The flags are added to those of the binary.
 func (b *Binary) Run(ctx context.Context, test string, limits Limits, flags ...string) (Result, error) {
+	if b.RealTime() {
+		limits.Time = cmp.Or(limits.Time, 3*time.Minute)
+	}
 	limits = limits.orDefault()
 	inner, cancel := context.WithTimeout(ctx, limits.Time)
 	defer cancel()
@@ -181,9 +185,13 @@ func (b *Binary) Run(ctx context.Context, test string, limits Limits, flags ...s
 	cmd := exec.CommandContext(inner, b.path, arguments...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = b.folder, output, output
 	cmd.WaitDelay = time.Second // a process that the test started may still have the pipe open
+	variables := append([]string{"LC_ALL=" + locales[b.in]}, generated...)
+	if b.RealTime() && b.sandbox == sandbox.Trusted { // a test that is stopped leaves large data directories
+		variables = append(variables, "GOTMPDIR="+b.scratch)
+	}
 
 	start := time.Now()
-	runErr := b.sandbox.Run(cmd, append([]string{"LC_ALL=" + locales[b.in]}, generated...)...)
+	runErr := b.sandbox.RunWith(b.tools, cmd, variables...)
 	late := inner.Err() != nil
 	result := Result{Elapsed: time.Since(start)}
 	if ctx.Err() != nil {
