@@ -182,7 +182,7 @@ func (b *testLog) expectEntries(rule string, from walpb.Snapshot, want []pb.Entr
 	expect(b, rule, "error", nil, err)
 	expect(b, rule, "entries", show(want), show(got))
 	for i := range got {
-		expect(b, rule, "data of entry "+show(got[i:i+1]), string(want[i].Data), string(got[i].Data))
+		expect(b, rule, "data of entry "+show(got[i:i+1]), fmt.Sprintf("%q", want[i].Data), fmt.Sprintf("%q", got[i].Data))
 	}
 	expect(b, rule, "Verify", nil, b.cfg.Verify(dir, from))
 }
