@@ -99,3 +99,15 @@ func TestChineseDocumentsHaveFullWidthPunctuation(t *testing.T) {
 		}
 	}
 }
+
+// notEverywhere matches a go command that needs bash. Cmd.exe, and the zsh of macOS, pass a comment on as
+// arguments.
+var notEverywhere = regexp.MustCompile(`(?m)^(go .*[#|~$']|[A-Z_]+=\S* go ).*`)
+
+func TestCommandsOfGuidesSuitEveryShell(t *testing.T) {
+	for _, name := range glob(t, "README*.md", "*/README*.md", "*/*/README*.md", "labs/*.md", "ch*/book/*.md") {
+		if found := notEverywhere.FindAllString(readFile(t, name), -1); found != nil {
+			t.Errorf("%s: %q", name, found)
+		}
+	}
+}

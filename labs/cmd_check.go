@@ -149,7 +149,7 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 	if only != "" {
 		ran[0], err = runTest(ctx, binary, l, only)
 	} else {
-		ran, state.Done, err = runSteps(ctx, binary, l)
+		ran, state.Done, err = runSteps(ctx, binary, l, state.Done)
 	}
 	if err != nil {
 		return err
@@ -175,9 +175,16 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 }
 
 // runSteps runs the tests in the order of the steps, up to the first that does not pass. Steps that have
-// passed before run again: they take milliseconds, and a later change may break them.
-func runSteps(ctx context.Context, binary *runner.Binary, l lab.Lab) (ran []outcome, done []string, err error) {
-	for _, t := range l.Steps() {
+// passed before run again: they take milliseconds, and a later change may break them. In real time they take
+// seconds, so there they come last.
+func runSteps(ctx context.Context, binary *runner.Binary, l lab.Lab, before []string) (ran []outcome, done []string, err error) {
+	steps := l.Steps()
+	if binary.RealTime() {
+		open := max(0, slices.IndexFunc(steps, func(t lab.Task) bool { return !slices.Contains(before, t.ID) }))
+		steps, done = slices.Concat(steps[open:], steps[:open]), slices.Clone(before)
+	}
+	for _, t := range steps {
+		done = slices.DeleteFunc(done, func(id string) bool { return id == t.ID })
 		for _, test := range t.Tests {
 			o, err := runTest(ctx, binary, l, test.Name)
 			if ran = append(ran, o); err != nil || o.Status != runner.Passed {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -19,8 +18,6 @@ import (
 	"insideetcd/labs/report"
 	"insideetcd/labs/sandbox"
 	"insideetcd/labs/texts"
-
-	"github.com/pmezard/go-difflib/difflib"
 )
 
 // grading is what the flags of grade ask for.
@@ -152,7 +149,8 @@ func runQuestion(ctx context.Context, p *program, args []string) error {
 	if err != nil {
 		return err
 	}
-	trace, _, err := grade.Ask(ctx, state.Clone, l, cmp.Or(*student, state.Student))
+	state.Student = cmp.Or(*student, state.Student) // grade needs the same one
+	trace, _, err := grade.Ask(ctx, state.Clone, l, state.Student)
 	if err != nil {
 		return err
 	}
@@ -162,63 +160,5 @@ func runQuestion(ctx context.Context, p *program, args []string) error {
 	}
 	p.show("")
 	p.say(texts.Answer, l.Folder, l.Questions.File)
-	return nil
-}
-
-// runReveal compares the files of the lab with the reference. It shows a file only after the tests of all
-// its tasks have passed.
-func runReveal(_ context.Context, p *program) error {
-	l, state, err := p.workspace()
-	if err != nil {
-		return err
-	}
-	clone, err := p.clone()
-	if err != nil {
-		return err
-	}
-	files, err := l.Written(clone)
-	if err != nil {
-		return err
-	}
-	for _, f := range files {
-		if t, ok := openTask(f, state); ok {
-			p.say(texts.NotYet, f.Path, t)
-			continue
-		}
-		mine, err := os.ReadFile(filepath.Join(p.root, filepath.FromSlash(f.Path)))
-		if err != nil {
-			return fmt.Errorf("labs: %w", err)
-		}
-		reference, err := os.ReadFile(filepath.Join(clone, filepath.FromSlash(f.Path)))
-		if err != nil {
-			return fmt.Errorf("labs: %w", err)
-		}
-		text, err := difflib.GetUnifiedDiffString(difflib.UnifiedDiff{
-			A: difflib.SplitLines(string(mine)), B: difflib.SplitLines(string(reference)),
-			FromFile: "yours/" + f.Path, ToFile: "reference/" + f.Path, Context: 3,
-		})
-		if err != nil {
-			return fmt.Errorf("labs: %w", err)
-		}
-		if text == "" {
-			p.say(texts.Same, f.Path)
-		}
-		fmt.Fprint(p.out, text)
-	}
-	return nil
-}
-
-// openTask is the first task with a function in the file whose tests did not pass yet.
-func openTask(f lab.File, state lab.State) (string, bool) {
-	done := map[string]bool{}
-	for _, id := range state.Done {
-		done[id] = true
-	}
-	first := ""
-	for _, id := range f.Functions {
-		if !done[id] && (first == "" || id < first) {
-			first = id
-		}
-	}
-	return first, first != ""
+	return state.Write(p.root)
 }

@@ -27,7 +27,7 @@ func runList(_ context.Context, p *program) error {
 	state, err := lab.ReadState(os.DirFS(p.root))
 	inWorkspace := err == nil
 	for _, l := range labs {
-		p.say(texts.Lab, l.ID, l.Title.In(p.in), strings.Join(l.Book, ", §"), l.Hours)
+		p.say(texts.Lab, l.ID, l.Title.In(p.in), strings.Join(l.Book, texts.Comma.In(p.in)), l.Hours)
 		for _, t := range l.Steps() {
 			mark := " "
 			if inWorkspace && state.Lab == l.ID && slices.Contains(state.Done, t.ID) {
@@ -43,8 +43,13 @@ func runList(_ context.Context, p *program) error {
 	return nil
 }
 
-// runDoctor shows whether a later failure can be the fault of the machine or of the reference.
-func runDoctor(ctx context.Context, p *program) error {
+// runDoctor shows whether a later failure can be the fault of the machine or of the reference. It tries the
+// named labs, or all.
+func runDoctor(ctx context.Context, p *program, args []string) error {
+	set := p.flags("doctor")
+	if err := parse(set, args); err != nil {
+		return err
+	}
 	healthy := true
 	report := func(ok bool, found lang.Text, args ...any) {
 		mark := "ok    "
@@ -64,6 +69,9 @@ func runDoctor(ctx context.Context, p *program) error {
 	}
 	report(true, texts.Clone, clone)
 	labs, err := lab.Load(clone)
+	if set.NArg() > 0 {
+		labs, err = namedLabs(clone, set.Args())
+	}
 	if err != nil {
 		return err
 	}

@@ -36,7 +36,7 @@ type command struct {
 func commands() []command {
 	return []command{
 		{"list", "", withoutArguments(runList)},
-		{"doctor", "", withoutArguments(runDoctor)},
+		{"doctor", " [LAB]", runDoctor},
 		{"start", " LAB DIR", runStart},
 		{"next", "", withoutArguments(runNext)},
 		{"check", "", runCheck},

@@ -69,13 +69,7 @@ func (l *learner) solves(task string) {
 	files, err := found.Files(l.clone)
 	require.NoError(l.t, err)
 	for _, f := range files {
-		var names []string
-		for name, of := range f.Functions {
-			if of == task {
-				names = append(names, name)
-			}
-		}
-		slices.Sort(names)
+		names := f.FunctionsOf(task)
 		mine, err := os.ReadFile(filepath.Join(l.workspace, f.Path))
 		require.NoError(l.t, err)
 		reference, err := os.ReadFile(filepath.Join(l.clone, f.Path))
@@ -125,7 +119,7 @@ func TestALearnerSolvesATask(t *testing.T) {
 	for _, want := range []string{"hint 1 of 3", "hint 2 of 3", "hint 3 of 3", "hint 3 of 3"} {
 		require.Contains(t, l.runs("hint"), want)
 	}
-	require.Contains(t, l.runs("reveal"), "not shown until the tests of task 2.1.1 pass")
+	require.Contains(t, l.runs("reveal"), "2.1.1  Starting an election: shown once")
 
 	l.solves("2.1.1")
 	said := l.runs("check")
@@ -133,8 +127,12 @@ func TestALearnerSolvesATask(t *testing.T) {
 	require.Contains(t, said, "task      2.1.2  Granting a vote")
 	require.Contains(t, l.runs("hint"), "2.1.2  Granting a vote, hint 1 of 3", "hints are for the first open task")
 	require.Contains(t, l.runs("list"), "✓ 2.1.1")
+	require.Contains(t, l.runs("reveal"), "are the same as the reference")
 
 	l.replaces("s.startElection(false)", "s.becomeFollower(s.currentTerm)")
+	said = l.runs("reveal")
+	require.Contains(t, said, "+\ts.startElection(false)", "one task of the file has passed")
+	require.NotContains(t, said, "s.termStart", "the others have not")
 	said = l.runs("check")
 	for _, want := range []string{"failed ", "given     server 1 of 3", "expected  role: candidate", "got       role: follower", "rule      election timeout: ", "Followers 2; §5.2; book §2.1)",
 		"replay    go run ./labs check -run TestAFollowerWithoutALeaderCampaigns"} {

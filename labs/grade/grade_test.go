@@ -96,3 +96,9 @@ func TestAStudentCannotChooseTheVariant(t *testing.T) {
 	require.Equal(t, lab.Values{"n": 7}, graded.Values)
 	require.Contains(t, g.differences(graded)[0], `"n = 7", but the workspace has "n = 1"`)
 }
+
+func TestAnswersAsStudentsWriteThem(t *testing.T) {
+	answers, err := readAnswers(fstest.MapFS{"a": {Data: []byte("\ufeff" + `{"answers": [" yes ", 30000000, ""]}`)}}, "a")
+	require.NoError(t, err)
+	require.Equal(t, []string{"yes", "30000000", ""}, answers)
+}

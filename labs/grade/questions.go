@@ -1,9 +1,11 @@
 package grade
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"path"
 	"strings"
 
@@ -12,6 +14,7 @@ import (
 	"insideetcd/labs/overlay"
 	"insideetcd/labs/report"
 	"insideetcd/labs/runner"
+	"insideetcd/labs/texts"
 )
 
 // Ask runs the reference with the student's open seed. It returns the trace and the correct answers.
@@ -68,37 +71,40 @@ func (g Grader) questions(ctx context.Context, s Submission, r *report.Report) e
 	if q.File == "" {
 		return nil
 	}
-	var given struct {
-		Student string   `json:"student"`
-		Answers []string `json:"answers"`
-	}
-	problem := ""
-	if text, err := lab.ReadFile(s.Files, path.Join(g.Lab.Folder, q.File)); err != nil {
-		problem = err.Error()
-	} else if err := json.Unmarshal(text, &given); err != nil {
-		problem = q.File + ": " + err.Error()
-	}
-	student := given.Student
-	if s.Student != "" { // the teacher's word counts
-		student = s.Student
-	}
-	_, right, err := g.ask(ctx, student)
+	given, problem := readAnswers(s.Files, path.Join(g.Lab.Folder, q.File))
+	_, right, err := g.ask(ctx, s.Student)
 	if err != nil {
 		return err
 	}
 	for i, asked := range q.Asked {
 		item := report.Item{Number: fmt.Sprintf("%s.q%d", g.Lab.ID, i+1), Name: asked.In(g.In), Max: share(q.Points, len(q.Asked), i), Tags: []string{report.Question}}
 		switch {
-		case problem != "":
-			item.Status, item.Output = string(runner.Failed), problem
-		case i >= len(given.Answers) || strings.TrimSpace(given.Answers[i]) == "":
+		case problem != nil:
+			item.Status, item.Output = string(runner.Failed), g.say(texts.NoAnswers, q.File, problem)
+		case i >= len(given) || given[i] == "":
 			item.Status = string(runner.Todo)
-		case strings.EqualFold(strings.TrimSpace(given.Answers[i]), right[i]):
+		case strings.EqualFold(given[i], right[i]):
 			item.Status, item.Points = string(runner.Passed), item.Max
 		default:
-			item.Status, item.Output = string(runner.Failed), fmt.Sprintf("not %q", given.Answers[i])
+			item.Status, item.Output = string(runner.Failed), g.say(texts.WrongAnswer, given[i])
 		}
 		r.Items = append(r.Items, item)
 	}
 	return nil
+}
+
+// readAnswers also accepts numbers without quotes, and the byte order mark of editors on Windows.
+func readAnswers(files fs.FS, name string) (answers []string, err error) {
+	text, err := lab.ReadFile(files, name)
+	if err != nil {
+		return nil, err
+	}
+	var given struct{ Answers []any }
+	decoder := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(text, []byte("\ufeff"))))
+	decoder.UseNumber()
+	err = decoder.Decode(&given)
+	for _, a := range given.Answers {
+		answers = append(answers, strings.TrimSpace(fmt.Sprint(a)))
+	}
+	return answers, err
 }

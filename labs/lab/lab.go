@@ -9,6 +9,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -172,6 +173,11 @@ type File struct {
 	Functions map[string]string // the task of each function
 }
 
+// FunctionsOf returns the functions of one task, sorted.
+func (f File) FunctionsOf(task string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(f.Functions)), func(name string) bool { return f.Functions[name] != task })
+}
+
 // Written returns all files that a learner of the lab writes in: Files, and then the data of the tasks. Such a
 // file counts as one function without a name.
 func (l Lab) Written(root string) ([]File, error) {
@@ -257,12 +263,7 @@ func empty(o *overlay.Overlay, f File, t Task) error {
 		o.Put(f.Path, fmt.Appendf(nil, "# %s %s · %s\n", t.ID, t.Title.EN, t.Title.ZH))
 		return nil
 	}
-	var names []string
-	for name, id := range f.Functions {
-		if id == t.ID {
-			names = append(names, name)
-		}
-	}
+	names := f.FunctionsOf(t.ID)
 	if len(names) == 0 {
 		return nil
 	}

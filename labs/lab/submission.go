@@ -10,6 +10,8 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"slices"
+	"strings"
 
 	"insideetcd/labs/texts"
 )
@@ -66,13 +68,35 @@ func addFile(archive *zip.Writer, name string, content []byte) error {
 // Open opens a submission. Nothing is unpacked, and no symbolic link leads out of a folder.
 func Open(name string) (fs.FS, io.Closer, error) {
 	if folder, err := os.OpenRoot(name); err == nil {
-		return folder.FS(), folder, nil
+		return unwrap(folder.FS()), folder, nil
 	}
 	archive, err := zip.OpenReader(name)
 	if err != nil {
 		return nil, nil, texts.Errorf(texts.NoSubmission, err)
 	}
-	return archive, archive, nil
+	return unwrap(archive), archive, nil
+}
+
+// unwrap looks into the only folder or zip file of a submission. Students compress their whole workspace, and
+// learning platforms put each upload into a folder.
+func unwrap(files fs.FS) fs.FS {
+	entries, _ := fs.ReadDir(files, ".") // what cannot be read is graded as missing
+	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
+		return strings.HasPrefix(e.Name(), ".") || e.Name() == "__MACOSX"
+	})
+	if len(entries) != 1 {
+		return files
+	}
+	only := entries[0].Name()
+	if _, err := fs.Stat(files, only+"/labs"); err == nil {
+		inner, _ := fs.Sub(files, only) // Stat has accepted the name
+		return inner
+	}
+	content, _ := ReadFile(files, only)
+	if inner, err := zip.NewReader(bytes.NewReader(content), int64(len(content))); err == nil {
+		return inner
+	}
+	return files
 }
 
 // ReadFile reads a file of a submission.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"testing/fstest"
 
 	"github.com/stretchr/testify/require"
 )
@@ -26,4 +27,20 @@ func TestASmallZipFileCannotFillTheMemory(t *testing.T) {
 	require.NoError(t, err)
 	_, err = ReadFile(files, "a/huge.go")
 	require.ErrorContains(t, err, "at most")
+}
+
+func TestAWrappedSubmissionIsFound(t *testing.T) {
+	const answers = "labs/21-election/answers.json"
+	var packed bytes.Buffer
+	archive := zip.NewWriter(&packed)
+	require.NoError(t, addFile(archive, answers, nil))
+	require.NoError(t, archive.Close())
+	for name, files := range map[string]fstest.MapFS{
+		"not wrapped":                     {answers: {}, StateFile: {}},
+		"a workspace compressed on macOS": {"raft-lab/" + answers: {}, "__MACOSX/x": {}, ".DS_Store": {}},
+		"an upload in its own folder":     {"lab-2.1-b01.zip": {Data: packed.Bytes()}},
+	} {
+		_, err := ReadFile(unwrap(files), answers)
+		require.NoError(t, err, name)
+	}
 }

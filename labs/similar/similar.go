@@ -27,11 +27,12 @@ type body struct {
 }
 
 // Add adds those functions of a file that the learner has written. A file that does not parse adds nothing.
+// Nor does a function that is shorter than a run: it could only lower the share of a copy.
 func (c *Code) Add(file string, src []byte, written func(function string) bool) {
 	bodies, _ := cutter.Bodies(src)
 	for _, b := range bodies {
-		if written(b.Function) {
-			c.bodies = append(c.bodies, scan(file, b))
+		if scanned := scan(file, b); written(b.Function) && len(scanned.tokens) >= runTokens {
+			c.bodies = append(c.bodies, scanned)
 		}
 	}
 }

@@ -25,6 +25,7 @@ func TestWhatCountsAsShared(t *testing.T) {
 			return sum
 		}`, Share{100, []string{"x.go:2-7"}}},
 		{"one of two functions", "func a() " + strings.ReplaceAll(body, "peers", "others") + "func b() " + body, Share{50, []string{"x.go:3-3"}}},
+		{"a function too short to compare", "func a() { return }\nfunc b() " + body, Share{100, []string{"x.go:3-3"}}},
 		{"code that all students were given", "func given() " + body, Share{}},
 		{"a file that does not parse", "func " + body, Share{}},
 	} {

@@ -122,6 +122,7 @@ var (
 // list, doctor, start, next and hint.
 var (
 	Lab       = lang.Text{EN: "%-5s %s (book §%s, about %d hours)", ZH: "%-5s %s（書中§%s，約%d小時）"}
+	Comma     = lang.Text{EN: ", ", ZH: "、"}
 	Hours     = lang.Text{EN: "about %d hours", ZH: "約%d小時"}
 	BeginWith = lang.Text{EN: "Begin with: go run ./labs start %s DIR", ZH: "開始第一個實驗：go run ./labs start %s 目錄"}
 
@@ -221,9 +222,11 @@ var (
 	Survived    = lang.Text{EN: "Your own test passes with the bug %s; see %s.", ZH: "植入%s之後，你自己的測試仍然通過；請見%s。"}
 	ByAssertion = lang.Text{EN: "Your own test has to fail by an assertion:\n%s", ZH: "你自己的測試必須因為斷言不成立而失敗：\n%s"}
 
-	Answer = lang.Text{EN: "Write your ID and the answers, as texts, into %s/%s.", ZH: "請把學號和答案（都是字串）寫入%s/%s。"}
-	NotYet = lang.Text{EN: "%s: not shown until the tests of task %s pass, see `go run ./labs check`", ZH: "%s：任務%s的測試通過後才會顯示，請執行 `go run ./labs check`"}
-	Same   = lang.Text{EN: "%s: the same as the reference", ZH: "%s：與參考解答相同"}
+	Answer      = lang.Text{EN: "Write the answers into %s/%s, between the quotes.", ZH: "請把答案寫在%s/%s的引號之間。"}
+	NoAnswers   = lang.Text{EN: `%s should look like {"answers": ["1", "2"]}: %v`, ZH: `%s的格式應該是{"answers": ["1", "2"]}：%v`}
+	WrongAnswer = lang.Text{EN: "%.60q is not the answer. See `go run ./labs question`.", ZH: "答案不是%.60q。請看 `go run ./labs question`。"}
+	NotYet      = lang.Text{EN: "%s: shown once a check has passed it", ZH: "%s：通過check之後才會顯示"}
+	Same        = lang.Text{EN: "Your finished tasks are the same as the reference.", ZH: "已完成的任務與參考解答相同。"}
 )
 
 // verify and bugs.
@@ -239,6 +242,7 @@ var (
 		{EN: "the texts agree in both languages, and all that they name exists", ZH: "兩種語言的文字一致，提到的命令、檔案和名稱都存在"},
 		{EN: "a variant can be solved, but not with another student's numbers", ZH: "變化題有解，但是用別人的數字無法通過"},
 		{EN: "a copy of the reference gets at most 60 points for an assignment", ZH: "照抄參考解答，作業最多得到60分"},
+		{EN: "what a later step needs of a task, the task's own tests demand", ZH: "後面的步驟對某個任務的要求，都由該任務自己的測試檢查"},
 	}
 	Story    = lang.Text{EN: "story", ZH: "說明"}
 	Items    = lang.Text{EN: "%d of %d points, %d items", ZH: "%d分，滿分%d分，共%d項"}
@@ -249,10 +253,14 @@ var (
 	Tricks   = lang.Text{EN: "%d tricks", ZH: "試了%d種方法"}
 	Names    = lang.Text{EN: "%d texts", ZH: "檢查了%d段文字"}
 	Variants = lang.Text{EN: "%d variants; solved: %d; failed with a number that is off by one: %d", ZH: "共%d種變化；解出%d種；數字差1而未通過的有%d種"}
-	Copies   = lang.Text{EN: "a copy: %d points; with a test that calls the lab's tests: %d", ZH: "照抄：%d分；自己的測試只呼叫實驗的測試：%d分"}
-	Resumed  = lang.Text{EN: "from an earlier run", ZH: "沿用先前的結果"}
-	CaughtBy = lang.Text{EN: "caught by %s (seeds: %d, time: %s)", ZH: "由%s發現（種子：%d，時間：%s）"}
-	Verdicts = map[string]lang.Text{
+	Copies   = lang.Text{
+		EN: "a copy: %d points; with a test that calls the lab's tests: %d",
+		ZH: "照抄：%d分；自己的測試只呼叫實驗的測試：%d分",
+	}
+	Omissions = lang.Text{EN: "%d statements and conditions left out in turn; no test needs %d", ZH: "逐一省略%d個敘述和條件；其中%d個沒有測試需要"}
+	Resumed   = lang.Text{EN: "from an earlier run", ZH: "沿用先前的結果"}
+	CaughtBy  = lang.Text{EN: "caught by %s (seeds: %d, time: %s)", ZH: "由%s發現（種子：%d，時間：%s）"}
+	Verdicts  = map[string]lang.Text{
 		"survived":       {EN: "NOT CAUGHT: the test passes with the bug", ZH: "沒有發現：有錯誤時測試仍然通過"},
 		"stale":          {EN: "STALE: the code has changed, so the bug cannot be planted", ZH: "已過期：程式碼改變了，無法植入這個錯誤"},
 		"does not build": {EN: "DOES NOT BUILD: with the bug, or without it", ZH: "無法編譯：可能是植入的錯誤，或是原本的程式碼"},

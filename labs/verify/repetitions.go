@@ -14,7 +14,7 @@ import (
 func (v Verifier) repetitions(ctx context.Context) (string, error) {
 	times, limit := 2, 2*time.Minute
 	if v.Effort == Everything {
-		times, limit = 50, 15*time.Minute // in each of four ways: 200 in all
+		times, limit = 50, time.Hour // in each of four ways: 200 in all
 	}
 	runs := 0
 	for _, race := range []bool{false, true} {
@@ -26,7 +26,7 @@ func (v Verifier) repetitions(ctx context.Context) (string, error) {
 			return "", refusal(err)
 		}
 		defer binary.Close()
-		if binary.RealTime() {
+		if binary.RealTime() && v.Effort != Everything {
 			times = 1
 		}
 		for _, threads := range []int{1, 8} {

@@ -85,7 +85,7 @@ func (v Verifier) answered(ctx context.Context) (*overlay.Overlay, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := json.Marshal(map[string]any{"student": student, "answers": right})
+	text, err := json.Marshal(map[string]any{"answers": right})
 	o := overlay.New(v.Root)
 	o.Put(v.Lab.Folder+"/"+v.Lab.Questions.File, text)
 	return o, err

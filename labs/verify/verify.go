@@ -63,7 +63,7 @@ var Efforts = []Effort{Slice, Usual, Everything}
 var key, student = course.Key("a key for proofs"), "verify"
 
 // Proofs is the number of proofs. texts.Proofs has their claims.
-const Proofs = 10
+const Proofs = 11
 
 // Run runs the proofs and calls seen after each. The error is about the machine.
 func (v Verifier) Run(ctx context.Context, seen func(Proof)) (err error) {
@@ -73,7 +73,7 @@ func (v Verifier) Run(ctx context.Context, seen func(Proof)) (err error) {
 	defer os.RemoveAll(v.scratch)
 	proofs := [Proofs]func(context.Context) (detail string, err error){
 		v.reference, v.starter, v.cuts, v.bugs, v.alternatives, v.repetitions, v.tampering, v.names,
-		v.variant, v.copies,
+		v.variant, v.copies, v.omissions,
 	}
 	for i, prove := range proofs {
 		if v.Only != 0 && v.Only != i+1 {
