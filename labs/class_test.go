@@ -12,6 +12,7 @@ import (
 	"testing/fstest"
 	"time"
 
+	"insideetcd/ch01-intro/lang"
 	"insideetcd/labs/course"
 	"insideetcd/labs/grade"
 	"insideetcd/labs/lab"
@@ -105,7 +106,7 @@ func (w *work) ofAFriend() lab.Values { return classKey.Values(w.lab, "02-good")
 // finish adds an own test and the answers.
 func (w *work) finish() {
 	w.Put(ownTest, read(w.t, w.Root, ownTest))
-	_, right, err := grade.Ask(w.t.Context(), w.Root, w.lab, w.student)
+	_, right, err := grade.Ask(w.t.Context(), w.Root, w.lab, w.student, lang.English)
 	require.NoError(w.t, err)
 	text, err := json.Marshal(map[string]any{"answers": right})
 	require.NoError(w.t, err)

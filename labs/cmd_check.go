@@ -7,6 +7,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -124,13 +125,17 @@ type outcome struct {
 	test string
 }
 
-// runTest runs a test up to its first failure.
+// runTest runs a test up to its first failure. A test that takes too long ends itself, shortly before it would
+// be killed: then it prints where its goroutines are.
 func runTest(ctx context.Context, binary *runner.Binary, l lab.Lab, test string) (outcome, error) {
-	var limits runner.Limits
-	if test == l.Hidden.Test && !binary.RealTime() {
-		limits.Time = time.Minute // it runs many seeds
+	limit := binary.TimeLimit()
+	if test == l.Hidden.Test {
+		limit = max(limit, time.Minute) // it runs many seeds
 	}
-	result, err := binary.Run(ctx, test, limits, "-test.failfast")
+	result, err := binary.Run(ctx, test, runner.Limits{Time: limit + 2*time.Second}, "-test.failfast", "-test.timeout="+limit.String())
+	if strings.Contains(result.Output, "panic: test timed out") {
+		result.Status = runner.TimedOut
+	}
 	return outcome{result, failing(test, result.Output)}, err
 }
 
@@ -161,6 +166,9 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 	if state.Failed = last.test; last.Status == runner.Passed {
 		state.Failed = ""
 	}
+	if err := state.Write(p.root); err != nil { // BEFORE printing, which ends the process if a pipe is closed
+		return err
+	}
 	if only == "" {
 		p.progress(l, state, current(l, state).ID)
 	}
@@ -171,7 +179,7 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 	} else {
 		p.showResult(l, state, last)
 	}
-	return state.Write(p.root)
+	return nil
 }
 
 // runSteps runs the tests in the order of the steps, up to the first that does not pass. Steps that have
@@ -254,12 +262,11 @@ func (p *program) showResult(l lab.Lab, state lab.State, o outcome) {
 	}
 	p.show("")
 	if c, found := explain.Find(o.Output); found {
-		p.row(texts.Given, c.Given)
-		p.row(texts.Expected, c.Expected)
-		p.row(texts.Got, c.Got)
-		p.row(texts.Rule, c.Rule)
+		p.showCase(c)
 	} else {
 		fmt.Fprintln(p.out, grade.Reason(o.Result, p.in))
+		files, _ := l.Submitted(state.Clone) // the build has reported the error
+		p.typed(texts.Where, placesIn(files, o.Output)...)
 	}
 	p.showValues(l, current(l, state), state)
 	p.show("")
@@ -267,6 +274,27 @@ func (p *program) showResult(l lab.Lab, state lab.State, o outcome) {
 	p.typed(texts.Steps, "go run ./labs trace")
 	p.typed(texts.TaskIs, "go run ./labs next")
 	p.typed(texts.Help, "go run ./labs hint")
+}
+
+func (p *program) showCase(c explain.Case) {
+	if c.Given != "" {
+		p.row(texts.Given, c.Given)
+	}
+	p.row(texts.Expected, c.Expected)
+	p.row(texts.Got, c.Got)
+	p.row(texts.Rule, c.Rule)
+}
+
+var stackFrame = regexp.MustCompile(`(?m)^\t((\S+\.go):\d+)`)
+
+// placesIn returns the first lines of these files that the stacks in a test's output name.
+func placesIn(files []string, output string) (places []string) {
+	for _, m := range stackFrame.FindAllStringSubmatch(output, -1) {
+		if slices.Contains(files, m[2]) && !slices.Contains(places, m[1]) && len(places) < 5 {
+			places = append(places, m[1])
+		}
+	}
+	return places
 }
 
 // runTrace runs the test again that failed at the last check, and shows its whole output.
@@ -294,10 +322,18 @@ func runTrace(ctx context.Context, p *program) error {
 	}
 	p.typed(texts.Statuses[string(result.Status)], state.Failed)
 	p.show("")
-	for line := range strings.Lines(result.Output) {
+	steps := explain.Before(result.Output)
+	for line := range strings.Lines(steps) {
 		if !strings.HasPrefix(line, "=== ") {
 			fmt.Fprint(p.out, line)
 		}
+	}
+	if c, found := explain.Find(result.Output); found {
+		if last := c.Given[strings.LastIndex(c.Given, "\n")+1:]; strings.Contains(steps, last) {
+			c.Given = "" // the steps have told it
+		}
+		p.show("")
+		p.showCase(c)
 	}
 	return nil
 }

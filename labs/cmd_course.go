@@ -84,6 +84,9 @@ func runPack(_ context.Context, p *program, args []string) error {
 	if err := os.WriteFile(file, packed, 0o644); err != nil {
 		return fmt.Errorf("labs: %w", err)
 	}
+	if t, open := firstOpen(l, state); open {
+		p.say(texts.Unfinished, p.title(t))
+	}
 	p.say(texts.Packed, file)
 	return nil
 }

@@ -150,7 +150,7 @@ func runQuestion(ctx context.Context, p *program, args []string) error {
 		return err
 	}
 	state.Student = cmp.Or(*student, state.Student) // grade needs the same one
-	trace, _, err := grade.Ask(ctx, state.Clone, l, state.Student)
+	trace, _, err := grade.Ask(ctx, state.Clone, l, state.Student, p.in)
 	if err != nil {
 		return err
 	}

@@ -214,18 +214,28 @@ func current(l lab.Lab, state lab.State) lab.Task {
 	return lab.Task{ID: l.ID + ".m", Title: texts.OwnTest, Hints: texts.OwnTestHints}
 }
 
-func runHint(_ context.Context, p *program) error {
+// runHint shows one more hint than last time.
+func runHint(_ context.Context, p *program, args []string) error {
 	l, state, err := p.workspace()
 	if err != nil {
 		return err
 	}
 	t := current(l, state)
+	if len(args) > 0 {
+		at := slices.IndexFunc(l.Steps(), func(t lab.Task) bool { return t.ID == args[0] })
+		if at < 0 {
+			return texts.Errorf(texts.NoTask, args[0])
+		}
+		t = l.Steps()[at]
+	}
 	if state.Hints == nil {
 		state.Hints = map[string]int{}
 	}
 	n := min(state.Hints[t.ID]+1, len(t.Hints))
 	state.Hints[t.ID] = n
 	p.say(texts.Hint, p.title(t), n, len(t.Hints))
-	p.show("\n" + t.Hints[n-1].In(p.in))
+	for i, hint := range t.Hints[:n] {
+		p.show(fmt.Sprintf("\n%d. %s", i+1, hint.In(p.in)))
+	}
 	return state.Write(p.root)
 }

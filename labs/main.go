@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"insideetcd/ch01-intro/lang"
@@ -40,7 +41,7 @@ func commands() []command {
 		{"start", " LAB DIR", runStart},
 		{"next", "", withoutArguments(runNext)},
 		{"check", "", runCheck},
-		{"hint", "", withoutArguments(runHint)},
+		{"hint", " [TASK]", runHint},
 		{"trace", "", withoutArguments(runTrace)},
 		{"grade", "", runGrade},
 		{"question", "", runQuestion},
@@ -114,7 +115,7 @@ func (p *program) takeLanguage(args []string) (others []string, err error) {
 }
 
 func (p *program) run(ctx context.Context, dir string, args []string) (err error) {
-	if len(args) == 0 {
+	if len(args) == 0 || slices.Contains([]string{"help", "-h", "--help"}, args[0]) {
 		p.usage()
 		return nil
 	}

@@ -115,7 +115,9 @@ func TestALearnerSolvesATask(t *testing.T) {
 
 	require.Contains(t, l.runs("next"), "write     Server.electionTimeout in ch02-raft/paper")
 	require.Contains(t, l.runs("check"), "task      2.1.1  Starting an election")
-	require.Contains(t, l.runs("hint -h"), "start LAB DIR", "the list of commands, and no hint")
+	require.Contains(t, l.runs("next -h"), "start LAB DIR", "the list of commands")
+	require.Contains(t, l.runs("hint 7"), `no task "7"`)
+	require.Contains(t, l.runs("pack -student s1"), "Not passed at the last check: 2.1.1")
 	for _, want := range []string{"hint 1 of 3", "hint 2 of 3", "hint 3 of 3", "hint 3 of 3"} {
 		require.Contains(t, l.runs("hint"), want)
 	}
@@ -126,6 +128,7 @@ func TestALearnerSolvesATask(t *testing.T) {
 	require.Contains(t, said, "✓ 2.1.1")
 	require.Contains(t, said, "task      2.1.2  Granting a vote")
 	require.Contains(t, l.runs("hint"), "2.1.2  Granting a vote, hint 1 of 3", "hints are for the first open task")
+	require.Regexp(t, `(?s)hint 3 of 3.*\n1\. .*\n3\. `, l.runs("hint 2.1.1"))
 	require.Contains(t, l.runs("list"), "✓ 2.1.1")
 	require.Contains(t, l.runs("reveal"), "are the same as the reference")
 
@@ -139,11 +142,13 @@ func TestALearnerSolvesATask(t *testing.T) {
 		require.Contains(t, said, want)
 	}
 	said = l.runs("check -lang zh")
-	for _, want := range []string{"未通過    TestAFollower", "情況      server 1 of 3", "預期      role: candidate", "實際      role: follower", "規則      選舉逾時：", "重新執行  go run ./labs check"} {
+	for _, want := range []string{"未通過    TestAFollower", "情況      server 1 of 3", "預期      role：candidate", "實際      role：follower", "規則      選舉逾時：", "重新執行  go run ./labs check"} {
 		require.Contains(t, said, want)
 	}
-	require.Contains(t, l.runs("trace"), "after 13 ticks: as follower")
-	l.replaces("s.becomeFollower(s.currentTerm)\n}", "return 1\n}")
+	require.Equal(t, 1, strings.Count(l.runs("trace"), "after 13 ticks: as follower"))
+	l.replaces("s.becomeFollower(s.currentTerm)\n}", "_ = s.peers[9]\n}")
+	require.Regexp(t, `(?s)index out of range.*where     `+election+`:\d+`, l.runs("check"))
+	l.replaces("_ = s.peers[9]", "return 1")
 	said = l.runs("check")
 	require.Contains(t, said, "Your code does not compile")
 	require.Regexp(t, `(?m)^ch02-raft/paper/election.go:\d+`, filepath.ToSlash(said), "the learner's own file")

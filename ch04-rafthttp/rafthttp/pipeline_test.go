@@ -41,7 +41,7 @@ func TestAnAddressOfAnotherMemberIsNotUsedAgain(t *testing.T) {
 			synctest.Wait()
 		}
 		unreachable, _ := a.reports(b.id)
-		require.Equal(t, 1, unreachable, "the first message went to another member")
+		require.Equal(t, 1, unreachable, "after an answer of another member the next address is tried")
 		require.Len(t, b.received(), 1, "the second one to the next address")
 		require.Empty(t, c.received())
 	})

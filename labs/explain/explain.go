@@ -18,8 +18,7 @@ type Case struct {
 	Given, Expected, Got, Rule string
 }
 
-// Rule returns a rule in the language of the environment. The other parts of a failure are events and
-// values, which are the same in both languages.
+// Rule returns a rule in the language of the environment.
 func Rule(text lang.Text) string { return text.In(lang.Preferred()) }
 
 // names are the labels of the parts, in the order in which they are printed.
@@ -50,6 +49,12 @@ func Equal[V comparable](t testing.TB, expected, got V, c Case) {
 	c.Expected += fmt.Sprint(expected)
 	c.Got += fmt.Sprint(got)
 	That(t, expected == got, c)
+}
+
+// Before returns what a test has printed before its first case.
+func Before(output string) string {
+	before, _, _ := strings.Cut(output, fmt.Sprintf("\n        %-10s", names[0]))
+	return before[:strings.LastIndex(before, "\n")+1] // the last line has only the place of the case
 }
 
 // Find returns the first case in a test's output, false if there is none.

@@ -17,10 +17,10 @@ type Story struct {
 // Begin begins a story.
 func Begin(t testing.TB) *Story { return &Story{T: t} }
 
-// Tell adds a line, and logs it.
+// Tell adds a line in the language of the environment, and logs it.
 func (s *Story) Tell(format string, args ...any) {
 	s.T.Helper()
-	line := fmt.Sprintf(format, args...)
+	line := Sprintf(format, args...)
 	s.lines = append(s.lines, line)
 	s.T.Log(line)
 }
@@ -38,8 +38,8 @@ const givenLines = 30
 
 // Given returns the first line of the story, which may name the seed, and the last ones.
 func (s *Story) Given() string {
-	if more := len(s.lines) - givenLines; more > 0 {
-		return fmt.Sprintf("%s\n… %d lines\n%s", s.lines[0], more, strings.Join(s.lines[1+more:], "\n"))
+	if more := len(s.lines) - givenLines; more > 1 {
+		return Sprintf("%s\n… %d lines\n%s", s.lines[0], more, strings.Join(s.lines[1+more:], "\n"))
 	}
 	return s.Text()
 }
@@ -53,7 +53,7 @@ func (s *Story) Run(what string, rule func(panicked string) string, input func()
 		s.T.Helper()
 		found := recover()
 		if text := fmt.Sprint(found); found != nil && strings.Contains(text, "invariant ") {
-			That(s.T, false, Case{Given: s.Given() + "\n" + what, Expected: "the numbered invariants hold", Got: text, Rule: rule(text)})
+			That(s.T, false, Case{Given: s.Given() + "\n" + Phrase(what), Expected: Phrase("the numbered invariants hold"), Got: text, Rule: rule(text)})
 		} else if found != nil {
 			panic(found)
 		}
@@ -70,7 +70,8 @@ func (s *Story) story() *Story { return s }
 func Expect(of Storyteller, rule, what string, want, got any) {
 	s := of.story()
 	s.T.Helper()
-	Equal(s.T, fmt.Sprint(want), fmt.Sprint(got), Case{Given: s.Given(), Expected: what + ": ", Got: what + ": ", Rule: rule})
+	what = Sprintf("%s: ", Phrase(what))
+	Equal(s.T, fmt.Sprint(want), fmt.Sprint(got), Case{Given: s.Given(), Expected: what, Got: what, Rule: rule})
 }
 
 // silent is a test that logs nothing.

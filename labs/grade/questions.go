@@ -9,6 +9,7 @@ import (
 	"path"
 	"strings"
 
+	"insideetcd/ch01-intro/lang"
 	"insideetcd/labs/explain"
 	"insideetcd/labs/lab"
 	"insideetcd/labs/overlay"
@@ -18,8 +19,8 @@ import (
 )
 
 // Ask runs the reference with the student's open seed. It returns the trace and the correct answers.
-func Ask(ctx context.Context, root string, l lab.Lab, student string) (trace string, answers []string, err error) {
-	binary, err := runner.Build(ctx, overlay.New(root), l.Folder, runner.Options{})
+func Ask(ctx context.Context, root string, l lab.Lab, student string, in lang.Language) (trace string, answers []string, err error) {
+	binary, err := runner.Build(ctx, overlay.New(root), l.Folder, runner.Options{In: in})
 	if err != nil {
 		return "", nil, err
 	}
@@ -29,7 +30,7 @@ func Ask(ctx context.Context, root string, l lab.Lab, student string) (trace str
 
 func (g Grader) ask(ctx context.Context, student string) (trace string, answers []string, err error) {
 	if g.Reference == nil {
-		return Ask(ctx, g.Root, g.Lab, student)
+		return Ask(ctx, g.Root, g.Lab, student, g.In)
 	}
 	return ask(ctx, g.Reference, g.Lab, student)
 }
@@ -62,7 +63,7 @@ func clean(output string) string {
 		}
 		b.WriteString(strings.TrimPrefix(line, "        "))
 	}
-	return strings.TrimSpace(b.String()) + "\n"
+	return strings.Trim(b.String(), "\n") + "\n"
 }
 
 // questions grades the answers about the student's own trace.

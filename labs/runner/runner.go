@@ -63,14 +63,16 @@ type Limits struct {
 	Output int           // bytes, default 1 MiB
 }
 
+// TimeLimit returns the default of Limits.Time.
+func (b *Binary) TimeLimit() time.Duration {
+	if b.RealTime() {
+		return 3 * time.Minute
+	}
+	return Limits{}.orDefault().Time
+}
+
 func (l Limits) orDefault() Limits {
-	if l.Time == 0 {
-		l.Time = 10 * time.Second
-	}
-	if l.Output == 0 {
-		l.Output = 1 << 20
-	}
-	return l
+	return Limits{Time: cmp.Or(l.Time, 10*time.Second), Output: cmp.Or(l.Output, 1<<20)}
 }
 
 // BuildError has the output of the compiler.
@@ -174,9 +176,7 @@ var locales = map[lang.Language]string{lang.English: "C", lang.Chinese: "zh_TW.U
 
 // Run runs one test or subtest. The flags are added to those of the binary.
 func (b *Binary) Run(ctx context.Context, test string, limits Limits, flags ...string) (Result, error) {
-	if b.RealTime() {
-		limits.Time = cmp.Or(limits.Time, 3*time.Minute)
-	}
+	limits.Time = cmp.Or(limits.Time, b.TimeLimit())
 	limits = limits.orDefault()
 	inner, cancel := context.WithTimeout(ctx, limits.Time)
 	defer cancel()

@@ -119,7 +119,14 @@ func (s *Server) Receive(from, term uint64, body paper.Body) {
 
 // Output is what the server wants done; it is told at once that its disk has done it.
 func (s *Server) Output() paper.Output {
+	s.T.Helper()
 	out, _ := s.Take()
+	for _, rule := range out.Rules { // only the trace has these lines
+		s.T.Log(explain.Sprintf("it has followed the rule %v", rule))
+	}
+	for _, m := range slices.Concat(out.Send, out.SendAfterSave) {
+		s.T.Log(explain.Sprintf("it sends server %d %v (term %d) %v", m.To, m.Body.Kind(), m.Term, m.Body))
+	}
 	s.Saved()
 	return out
 }

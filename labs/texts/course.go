@@ -33,7 +33,11 @@ var (
 		ZH: "%q不是實驗%s的變化題。請使用未經修改的作業檔。",
 	}
 	WhichStudent = lang.Text{EN: "Name the student with -student ID.", ZH: "請用-student指定學號。"}
-	Packed       = lang.Text{EN: "Hand in this file:\n  %s", ZH: "請繳交這個檔案：\n  %s"}
+	Unfinished   = lang.Text{EN: "Not passed at the last check: %s", ZH: "上次檢查時還沒通過：%s"}
+	Packed       = lang.Text{
+		EN: "`go run ./labs grade` shows your points, also for your own test and the answers. Hand in this file:\n  %s",
+		ZH: "`go run ./labs grade` 會顯示你的分數，包括自己的測試和問答。請繳交這個檔案：\n  %s",
+	}
 )
 
 // Grading submissions.

@@ -141,10 +141,11 @@ var (
 	FuncIn   = lang.Text{EN: "%s in %s", ZH: "%s，位於%s"}
 	AllGreen = lang.Text{EN: "All tests of the tasks pass.", ZH: "所有任務的測試都通過了。"}
 	MoreWork = lang.Text{
-		EN: "More points: your own test in %[1]s/%[2]s, and the questions of `go run ./labs question`, which you answer in %[1]s/%[3]s.",
-		ZH: "還可以得分：在%[1]s/%[2]s寫自己的測試，並回答 `go run ./labs question` 的問題，答案寫在%[1]s/%[3]s。",
+		EN: "Two more things give points: your own test in %[1]s/%[2]s, and the questions of `go run ./labs question`, which you answer in %[1]s/%[3]s.",
+		ZH: "另外兩個計分項目：在%[1]s/%[2]s寫自己的測試，並回答 `go run ./labs question` 的問題，答案寫在%[1]s/%[3]s。",
 	}
 	Hint     = lang.Text{EN: "%s, hint %d of %d", ZH: "%s，提示%d（共%d個）"}
+	NoTask   = lang.Text{EN: "This lab has no task %q; `go run ./labs list` shows them.", ZH: "這個實驗沒有任務%q；`go run ./labs list` 會列出所有任務。"}
 	Yours    = lang.Text{EN: "numbers", ZH: "你的數字"}
 	NoValues = lang.Text{EN: "none: this workspace has no assignment", ZH: "沒有：這個工作區沒有使用作業檔"}
 )
@@ -180,6 +181,7 @@ var (
 	Expected = lang.Text{EN: "expected", ZH: "預期"}
 	Got      = lang.Text{EN: "got", ZH: "實際"}
 	Rule     = lang.Text{EN: "rule", ZH: "規則"}
+	Where    = lang.Text{EN: "where", ZH: "位置"}
 	Replay   = lang.Text{EN: "replay", ZH: "重新執行"}
 	Steps    = lang.Text{EN: "steps", ZH: "逐步顯示"}
 	Help     = lang.Text{EN: "help", ZH: "提示"}
@@ -210,7 +212,7 @@ var (
 	Written    = lang.Text{EN: "The report is in %s", ZH: "報告已寫入%s"}
 	HiddenSeed = lang.Text{EN: "the variant and %s on a hidden seed", ZH: "變化題和%s，使用隱藏的種子"}
 	Mutant     = lang.Text{EN: "kill mutant %s", ZH: "找出錯誤%s"}
-	NoHidden   = lang.Text{EN: "not graded: %d points for hidden seeds, which need the teacher's -key", ZH: "未計分：隱藏種子的%d分，需要教師的-key"}
+	NoHidden   = lang.Text{EN: "not graded: %d points for hidden seeds, which only the teacher's key can run", ZH: "另有%d分來自隱藏的種子，由教師用金鑰評分"}
 	Imports    = lang.Text{
 		EN: "%s imports %q, which grading refuses. This file may import %s.",
 		ZH: "%s匯入了%q，評分時會被拒絕。這個檔案可以匯入%s。",

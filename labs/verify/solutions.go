@@ -12,6 +12,7 @@ import (
 	"slices"
 	"testing/fstest"
 
+	"insideetcd/ch01-intro/lang"
 	"insideetcd/labs/cutter"
 	"insideetcd/labs/grade"
 	"insideetcd/labs/lab"
@@ -81,7 +82,7 @@ func allAre(r report.Report, want runner.Status) error {
 
 // answered returns the reference with the correct answers to the questions.
 func (v Verifier) answered(ctx context.Context) (*overlay.Overlay, error) {
-	_, right, err := grade.Ask(ctx, v.Root, v.Lab, student)
+	_, right, err := grade.Ask(ctx, v.Root, v.Lab, student, lang.Chinese) // grading is in English: both must agree
 	if err != nil {
 		return nil, err
 	}
