@@ -1,0 +1,19 @@
+package ready
+
+import (
+	"testing"
+
+	"insideetcd/ch02-raft/sim"
+	"insideetcd/ch03-etcdraft/raftengine"
+	"insideetcd/labs/clusters"
+	"insideetcd/labs/seeds"
+)
+
+// TestClusters is the checkpoint: whole clusters, with faults, small windows and changes of members, in
+// virtual time.
+func TestClusters(t *testing.T) {
+	engine := raftengine.Engine{Tune: raftengine.DrawLimits}
+	seeds.Each(20, 8, func(seed uint64, tried int) {
+		clusters.Play(t, engine, sim.DrawFor(engine, 3+int(seed%3), seed), tried, "3.2")
+	})
+}

@@ -1,0 +1,24 @@
+package ready
+
+import (
+	"testing"
+
+	"insideetcd/ch03-etcdraft/raft"
+	pb "insideetcd/ch03-etcdraft/raftpb"
+)
+
+// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
+// README.md lists. The README also names the helpers that it can use.
+func TestMutant(t *testing.T) {
+	p := newPlanner(t, raft.StateFollower)
+	plan := p.plan(raft.Ready{Entries: entries(2, 3), CommittedEntries: entries(1, 2), Messages: messages(pb.MsgAppResp)})
+	expect(p, rulePromise, "SendNow", "[]", types(plan.SendNow))
+	expect(p, ruleApply, "ApplyNow", "[1]", indexes(plan.ApplyNow))
+
+	n := probing(t, 15, 2)
+	n.expectSent(ruleWindow, "[[4 5] [6 7]]", n.acknowledge(2, 3))
+
+	n = alone(t)
+	n.propose("add node 2", n.add(2))
+	expect(n, ruleOneChange, "entries", "[empty]", n.propose("add node 3", n.add(3)))
+}

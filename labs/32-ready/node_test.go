@@ -1,0 +1,238 @@
+package ready
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"insideetcd/ch03-etcdraft/raft"
+	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/labs/explain"
+
+	"github.com/stretchr/testify/require"
+)
+
+// expect ends the test with an explanation unless got is want.
+var expect = explain.Expect
+
+// entries returns the entries from first to last, of term 1, with 10 bytes of data each.
+func entries(first, last uint64) (list []pb.Entry) {
+	for i := first; i <= last; i++ {
+		list = append(list, pb.Entry{Index: i, Term: 1, Data: []byte("0123456789")})
+	}
+	return list
+}
+
+func indexes(list []pb.Entry) (all []uint64) {
+	for _, e := range list {
+		all = append(all, e.Index)
+	}
+	return all
+}
+
+func snapshot(index uint64, voters ...uint64) pb.Snapshot {
+	return pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: index, Term: 1, ConfState: pb.ConfState{Voters: voters}}}
+}
+
+func messages(types ...pb.MessageType) (list []pb.Message) {
+	for _, t := range types {
+		list = append(list, pb.Message{Type: t})
+	}
+	return list
+}
+
+func types(list []pb.Message) (all []pb.MessageType) {
+	for _, m := range list {
+		all = append(all, m.Type)
+	}
+	return all
+}
+
+// describe shows a Ready in one line.
+func describe(rd raft.Ready) string {
+	text := "Ready: "
+	if rd.SoftState != nil {
+		text += fmt.Sprintf("%v, ", rd.RaftState)
+	}
+	if !raft.IsEmptyHardState(rd.HardState) {
+		text += fmt.Sprintf("Term %d Vote %d Commit %d, ", rd.Term, rd.Vote, rd.Commit)
+	}
+	if !raft.IsEmptySnap(rd.Snapshot) {
+		text += fmt.Sprintf("Snapshot %d, ", rd.Snapshot.Metadata.Index)
+	}
+	return text + fmt.Sprintf("Entries %v, CommittedEntries %v, Messages %v", indexes(rd.Entries), indexes(rd.CommittedEntries), types(rd.Messages))
+}
+
+// planner gets Readies that the test has made.
+type planner struct {
+	raft.Planner
+	*explain.Story
+}
+
+// newPlanner returns the planner of a node in this role. It has saved term 2 and no vote, or as a leader its own.
+func newPlanner(t testing.TB, role raft.StateType) *planner {
+	t.Helper()
+	p, state := &planner{Story: explain.Begin(t)}, pb.HardState{Term: 2}
+	if role == raft.StateLeader {
+		state.Vote = 1
+	}
+	p.plan(raft.Ready{SoftState: &raft.SoftState{RaftState: role}, HardState: state})
+	return p
+}
+
+func (p *planner) plan(rd raft.Ready) raft.Plan {
+	p.T.Helper()
+	p.Tell("%s", describe(rd))
+	return p.Plan(rd)
+}
+
+// disk is the Storage of a node. It ends a test in which the node does not stop sending.
+type disk struct {
+	*raft.MemoryStorage
+	*explain.Story
+	reads int
+}
+
+// FirstIndex is called at each attempt to send entries.
+func (d *disk) FirstIndex() (uint64, error) {
+	if d.reads++; d.reads > 10000 {
+		expect(d, ruleStop, "the leader stops calling sendAppend", true, false)
+	}
+	return d.MemoryStorage.FirstIndex()
+}
+
+// Snapshot never has one to send.
+func (*disk) Snapshot() (pb.Snapshot, error) {
+	return pb.Snapshot{}, raft.ErrSnapshotTemporarilyUnavailable
+}
+
+// node is node 1, the leader of term 2. The other nodes are the test itself.
+type node struct {
+	*raft.RawNode
+	*explain.Story
+	disk *disk
+}
+
+// elect returns a new leader whose empty entry is at index last. Only entry 1 is applied, and each Ready
+// applies one more.
+func elect(t testing.TB, voters []uint64, last uint64, change ...func(*raft.Config)) *node {
+	t.Helper()
+	d := &disk{MemoryStorage: raft.NewMemoryStorage(), Story: explain.Begin(t)}
+	require.NoError(t, d.Save(raft.Ready{Snapshot: snapshot(1, voters...), Entries: entries(2, last-1), HardState: pb.HardState{Term: 1, Commit: 1}}))
+	config := &raft.Config{
+		ID: 1, ElectionTick: 10, HeartbeatTick: 1, Storage: d, MaxSizePerMsg: 40, MaxInflightMsgs: 3,
+		MaxCommittedSizePerReady: 1, Logger: raft.DiscardLogger(), RandIntn: func(int) int { return 0 },
+	}
+	for _, f := range change {
+		f(config)
+	}
+	rn, err := raft.NewRawNode(config)
+	require.NoError(t, err)
+	n := &node{RawNode: rn, Story: d.Story, disk: d}
+	n.Tell("node 1 of %v campaigns; entry 1 is applied, and its empty entry will be %d", voters, last)
+	require.NoError(t, n.Campaign())
+	if len(voters) > 1 {
+		n.handleReady()
+		n.receive("votes for it", pb.Message{Type: pb.MsgVoteResp, From: 2})
+	}
+	return n
+}
+
+// handleReady handles one Ready, and returns the indexes in each MsgApp to node 2. This application declines
+// each change of the configuration when it applies it, so the members stay the same.
+func (n *node) handleReady() (sent [][]uint64) {
+	rd := n.Ready()
+	require.NoError(n.T, n.disk.Save(rd))
+	for _, m := range rd.Messages {
+		if m.Type == pb.MsgApp && m.To == 2 {
+			sent = append(sent, indexes(m.Entries))
+		}
+	}
+	for _, e := range rd.CommittedEntries {
+		if e.Type != pb.EntryNormal {
+			n.ApplyConfChange(pb.ConfChange{})
+		}
+	}
+	n.Advance(rd)
+	return sent
+}
+
+// receive hands in a message, and returns what the leader then sends to node 2.
+func (n *node) receive(what string, m pb.Message) (sent [][]uint64) {
+	n.T.Helper()
+	m.To, m.Term = 1, 2
+	n.Tell("node %d %s", m.From, what)
+	n.Run("the leader handles it", func(string) string { return ruleWindow }, func() {
+		require.NoError(n.T, n.Step(m))
+		sent = n.handleReady()
+	})
+	return sent
+}
+
+func (n *node) acknowledge(from, index uint64) (sent [][]uint64) {
+	n.T.Helper()
+	return n.receive(fmt.Sprint("acknowledges the entries up to ", index), pb.Message{Type: pb.MsgAppResp, From: from, Index: index})
+}
+
+func (n *node) answerHeartbeat() (sent [][]uint64) {
+	n.T.Helper()
+	return n.receive("answers a heartbeat", pb.Message{Type: pb.MsgHeartbeatResp, From: 2})
+}
+
+// probing returns the leader of three nodes, with a log up to last. It has sent node 2 a probe with the
+// entries 2 and 3.
+func probing(t testing.TB, last uint64, window int) *node {
+	t.Helper()
+	n := elect(t, []uint64{1, 2, 3}, last, func(c *raft.Config) { c.MaxInflightMsgs = window })
+	n.Tell("a message holds 2 entries of 10 bytes, and the window %d messages", window)
+	sent := n.receive("refuses the first probe: its log ends at 1", pb.Message{Type: pb.MsgAppResp, From: 2, Reject: true, Index: last - 1, RejectHint: 1})
+	n.expectSent(ruleProbe, "[[2 3]]", sent)
+	n.Tell("the next probe has the entries 2 and 3")
+	return n
+}
+
+func (n *node) expectSent(rule, want string, sent [][]uint64) {
+	n.T.Helper()
+	expect(n, rule, "entries of each MsgApp to node 2", want, sent)
+}
+
+// alone returns a leader that is the only voter, so it commits at once. Its log ends at 2, and is applied.
+func alone(t testing.TB, change ...func(*raft.Config)) *node {
+	t.Helper()
+	n := elect(t, []uint64{1}, 2, change...)
+	n.applyNext()
+	return n
+}
+
+func (n *node) applyNext() {
+	n.T.Helper()
+	n.handleReady()
+	n.Tell("committed up to %d, applied up to %d", n.Status().Commit, n.Status().Applied)
+}
+
+// change returns the entry of a configuration change.
+func (n *node) change(kind pb.ConfChangeType, id uint64) pb.Entry {
+	cc := pb.ConfChange{Type: kind, NodeID: id}
+	data, err := cc.Marshal()
+	require.NoError(n.T, err)
+	return pb.Entry{Type: pb.EntryConfChange, Data: data}
+}
+
+func (n *node) add(id uint64) pb.Entry { return n.change(pb.ConfChangeAddNode, id) }
+
+// propose makes one proposal, and says of each entry whether the log has it: "kept", or "empty".
+func (n *node) propose(what string, list ...pb.Entry) (outcomes []string) {
+	n.T.Helper()
+	first := n.LogStatus().Last + 1
+	n.Tell("a proposal from index %d on: %s", first, what)
+	require.NoError(n.T, n.Step(pb.Message{Type: pb.MsgProp, From: 1, Entries: slices.Clone(list)}))
+	for i, proposed := range list {
+		if e, _ := n.EntryAt(first + uint64(i)); e.Type == proposed.Type && slices.Equal(e.Data, proposed.Data) {
+			outcomes = append(outcomes, "kept")
+		} else {
+			expect(n, ruleEmpty, "refused entry", "EntryNormal of 0 bytes", fmt.Sprintf("%v of %d bytes", e.Type, len(e.Data)))
+			outcomes = append(outcomes, "empty")
+		}
+	}
+	return outcomes
+}

@@ -1,0 +1,89 @@
+package ready
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+
+	"insideetcd/ch03-etcdraft/raft"
+	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/labs/explain"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Task 3.2.1: saving a Ready.
+
+var errDisk = errors.New("the disk is full")
+
+// recorder is a raft.Log that records its calls.
+type recorder struct {
+	*explain.Story
+	storage *raft.MemoryStorage
+	calls   []string
+	failing int // the number of the call that fails; 0: none
+}
+
+func newRecorder(t *testing.T, failing int) *recorder {
+	return &recorder{Story: explain.Begin(t), storage: raft.NewMemoryStorage(), failing: failing}
+}
+
+func (r *recorder) SaveSnapshot(s pb.Snapshot) error {
+	return r.record(fmt.Sprintf("SaveSnapshot(%d)", s.Metadata.Index))
+}
+
+func (r *recorder) Save(st pb.HardState, list []pb.Entry) error {
+	return r.record(fmt.Sprintf("Save(Term %d Commit %d, %v)", st.Term, st.Commit, indexes(list)))
+}
+
+func (r *recorder) record(call string) error {
+	expect(r, ruleDiskFirst, "last index of storage during "+call, 0, r.lastIndex())
+	if r.calls = append(r.calls, call); len(r.calls) == r.failing {
+		r.Tell("%s fails", call)
+		return errDisk
+	}
+	return nil
+}
+
+func (r *recorder) lastIndex() uint64 {
+	last, err := r.storage.LastIndex()
+	require.NoError(r.T, err)
+	return last
+}
+
+func (r *recorder) saveReady(rd raft.Ready) error {
+	r.Tell("%s", describe(rd))
+	return raft.SaveReady(rd, r, r.storage)
+}
+
+var withSnapshot = raft.Ready{Snapshot: snapshot(5), Entries: entries(6, 7), HardState: pb.HardState{Term: 2, Commit: 6}}
+
+func TestAReadyIsSavedInOrder(t *testing.T) {
+	for _, row := range []struct {
+		rd    raft.Ready
+		calls string
+		last  uint64
+	}{
+		{raft.Ready{Entries: entries(1, 2)}, "[Save(Term 0 Commit 0, [1 2])]", 2},
+		{raft.Ready{HardState: pb.HardState{Term: 2}}, "[Save(Term 2 Commit 0, [])]", 0},
+		{withSnapshot, "[SaveSnapshot(5) Save(Term 2 Commit 6, [6 7])]", 7},
+	} {
+		r := newRecorder(t, 0)
+		expect(r, ruleError, "error", nil, r.saveReady(row.rd))
+		expect(r, ruleOrder, "calls of log", row.calls, r.calls)
+		expect(r, ruleDiskFirst, "last index of storage", row.last, r.lastIndex())
+	}
+}
+
+func TestAnErrorEndsTheSave(t *testing.T) {
+	for failing := 1; failing <= 2; failing++ {
+		r := newRecorder(t, failing)
+		expect(r, ruleError, "the error is returned", true, errors.Is(r.saveReady(withSnapshot), errDisk))
+		expect(r, ruleError, "number of calls of log", failing, len(r.calls))
+		expect(r, ruleError, "last index of storage", 0, r.lastIndex())
+	}
+	r, newer := newRecorder(t, 0), raft.NewMemoryStorage()
+	require.NoError(t, newer.ApplySnapshot(snapshot(9)))
+	r.Tell("storage has a snapshot up to 9, and refuses one up to 5")
+	expect(r, ruleError, "the error is returned", true, errors.Is(raft.SaveReady(withSnapshot, r, newer), raft.ErrSnapOutOfDate))
+}

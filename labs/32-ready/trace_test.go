@@ -1,0 +1,54 @@
+package ready
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"insideetcd/ch03-etcdraft/raft"
+	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/labs/explain"
+	"insideetcd/labs/seeds"
+)
+
+// TestTrace prints what a planner and two leaders receive. The questions of lab.json ask about the marks.
+func TestTrace(t *testing.T) {
+	rnd, silent := seeds.Trace(32), explain.Silent(t)
+
+	p := newPlanner(silent, raft.StateFollower)
+	commit := 5 + rnd.Uint64N(4)
+	plan := p.plan(raft.Ready{
+		HardState: pb.HardState{Term: 2, Commit: commit}, Entries: entries(2+rnd.Uint64N(7), 9),
+		CommittedEntries: entries(1, commit), Messages: messages(pb.MsgAppResp),
+	})
+	p.Tell("-- A --")
+	answers := []any{len(plan.ApplyNow)}
+
+	window := 3 + rnd.IntN(7)
+	n := probing(silent, 60, window)
+	n.acknowledge(2, 3)
+	n.Tell("-- B --")
+	answers = append(answers, n.Status().Progress[2].Next)
+	match := uint64(5 + 2*rnd.IntN(window))
+	answers = append(answers, len(n.acknowledge(2, match)))
+	n.Tell("-- C --")
+	n.acknowledge(2, match+uint64(2+2*rnd.IntN(window)))
+	n.Tell("node 2 is reported as unreachable")
+	n.ReportUnreachable(2)
+	n.answerHeartbeat()
+	n.Tell("-- D --")
+	answers = append(answers, n.Status().Progress[2].Next)
+
+	single, kept := alone(silent), uint64(0)
+	single.Tell("its application declines each change when it applies it, so node 1 stays the only voter")
+	for id := uint64(2); id <= 8; id++ {
+		if single.propose(fmt.Sprint("add node ", id), single.add(id))[0] == "kept" {
+			kept = single.LogStatus().Last
+		}
+		if rnd.IntN(3) > 0 {
+			single.applyNext()
+		}
+	}
+	single.Tell("-- E --")
+	explain.Ask(t, strings.Join([]string{p.Text(), n.Text(), single.Text()}, "\n\nanother cluster:\n"), append(answers, kept)...)
+}
