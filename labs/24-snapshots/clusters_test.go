@@ -1,0 +1,20 @@
+package snapshots
+
+import (
+	"testing"
+
+	"insideetcd/ch02-raft/paperengine"
+	"insideetcd/ch02-raft/sim"
+	"insideetcd/labs/clusters"
+	"insideetcd/labs/seeds"
+)
+
+// TestSnapshots is the checkpoint: whole clusters with faults, in virtual time. They compact so often that a
+// follower soon needs a snapshot.
+func TestSnapshots(t *testing.T) {
+	seeds.Each(20, 8, func(seed uint64, tried int) {
+		c := sim.Draw("paper", 3+int(seed%3), seed)
+		c.Rates.CompactEvery = 2 + seed%7
+		clusters.Play(t, paperengine.Engine{}, c, tried, "2.4")
+	})
+}

@@ -1,0 +1,80 @@
+package snapshots
+
+import (
+	"testing"
+
+	"insideetcd/ch02-raft/paper"
+	"insideetcd/labs/servers"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Task 2.4.2: making a snapshot, and sending it.
+
+func TestASnapshotReplacesTheBeginningOfTheLog(t *testing.T) {
+	s := start(t, 20, 30, 40)
+	s.compact(ruleCompact, 20)
+	s.expectLog(ruleCompact, 20, 50)
+	expect(s, ruleCompact, "snapshot to be saved", `20/t1 "state 20"`, show(s.Output().Save.Snapshot))
+	s.compact(ruleCompact, 40)
+	s.expectLog(ruleCompact, 40, 50)
+	out := s.Output()
+	expect(s, ruleCompact, "snapshot to be saved", `40/t2 "state 40"`, show(out.Save.Snapshot))
+	expect(s, ruleCompact, "snapshot for the state machine", "none", show(out.Snapshot))
+}
+
+func TestOnlyAppliedEntriesAreCompacted(t *testing.T) {
+	s := start(t, 20, 30, 40)
+	s.Receive(2, leaderTerm, &paper.AppendEntries{PrevLogIndex: 50, PrevLogTerm: 2, LeaderCommit: 50})
+	s.Output()
+	s.Tell("the entries up to 50 are committed, but the state machine is still at 40")
+	expect(s, ruleApplied, "Compact(41) fails", true, s.Compact(41, stateAt(41)) != nil)
+	s.expectLog(ruleApplied, 0, 50)
+}
+
+func TestACompactedIndexChangesNothing(t *testing.T) {
+	s := start(t, 20, 30, 40)
+	for _, index := range []uint64{30, 30, 29, 10} {
+		s.compact(ruleAgain, index)
+		s.expectLog(ruleAgain, 30, 50)
+	}
+}
+
+func TestAFollowerFarBehindIsSentTheSnapshot(t *testing.T) {
+	s := leader(t)
+	s.compact(ruleCompact, 40)
+	s.Ticks(s.HeartbeatTicks)
+	stamp := s.Output().Send[0].Body.(*paper.AppendEntries).Stamp
+	s.refuse(50, 5)
+	sent, waits := servers.Sent(s.Output(), paper.KindInstallSnapshot)
+	expect(s, ruleSend, "InstallSnapshot to", "[2]", servers.Receivers(sent))
+	expect(s, ruleSend, "it waits for a save", false, waits)
+	request := sent[0].Body.(*paper.InstallSnapshot)
+	expect(s, ruleSend, "Snapshot", `40/t2 "state 40"`, show(&request.Snapshot))
+	expect(s, ruleSend, "Stamp", stamp, request.Stamp)
+	next, match := s.progress()
+	expect(s, ruleUnderWay, "nextIndex", 41, next)
+	expect(s, ruleUnderWay, "matchIndex", 0, match)
+
+	s.Tell("the snapshot is lost")
+	s.Ticks(s.HeartbeatTicks)
+	s.refuse(40, 5)
+	s.ExpectFired(paper.RuleLeadersSnapshot)
+}
+
+// A follower that only answers slowly has refused nothing, so the leader is not probing it yet.
+func TestNoEntriesFollowASnapshotUnderWay(t *testing.T) {
+	s := leader(t)
+	for s.Status().LastIndex < 600 {
+		require.NoError(t, s.Propose([]byte("x")))
+	}
+	s.Output()
+	s.Tell("clients write up to entry 600; server 2 is slow, and is sent only as many as fit into maxWindow")
+	s.Acknowledge(3, 600, 1)
+	s.Output()
+	s.Applied(600)
+	s.compact(ruleCompact, 598)
+	s.Ticks(s.HeartbeatTicks)
+	s.Acknowledge(2, 500, 1)
+	expect(s, ruleUnderWay, "entries sent to server 2", "[]", s.sentEntries())
+}

@@ -1,0 +1,22 @@
+package snapshots
+
+import (
+	"testing"
+)
+
+// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
+// README.md lists. The README also names the helpers that it can use.
+func TestMutant(t *testing.T) {
+	s := leader(t)
+	s.compact(ruleCompact, 20)
+	s.expectLog(ruleCompact, 20, 51)
+	s.refuse(50, 5)
+	_, match := s.progress()
+	expect(s, ruleUnderWay, "matchIndex", 0, match)
+
+	s = start(t, 5, 10, 3)
+	s.receiveSnapshot(5, 1)
+	expect(s, ruleMatch, "MatchIndex", 5, s.answer().MatchIndex)
+	s.receiveSnapshot(10, 3)
+	s.expectLog(ruleInstall, 10, 10)
+}

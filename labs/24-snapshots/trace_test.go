@@ -1,0 +1,42 @@
+package snapshots
+
+import (
+	"testing"
+
+	"insideetcd/ch02-raft/paper"
+	"insideetcd/labs/explain"
+	"insideetcd/labs/seeds"
+)
+
+// TestTrace prints what a leader and a follower receive. The questions of lab.json ask for their state at
+// the marks.
+func TestTrace(t *testing.T) {
+	rnd := seeds.Trace(24)
+	s := leader(explain.Silent(t))
+	for range 3 {
+		s.compact(ruleCompact, 15+rnd.Uint64N(25))
+	}
+	s.refuse(50, 5+rnd.Uint64N(30))
+	s.Tell("-- A --")
+	next, _ := s.progress()
+	s.Tell("server 2 accepts the message that the leader has just sent")
+	s.Step(paper.Message{From: 2, To: 1, Term: s.Status().Term, Body: &paper.AppendEntriesReply{Success: true, MatchIndex: next - 1}})
+	s.Tell("-- B --")
+	answers := []any{next, len(s.sentEntries())}
+
+	f := start(explain.Silent(t), 20, 20+rnd.IntN(10), 2+rnd.Uint64N(6))
+	// Receive would print the end of the log, which is an answer.
+	receive := func(index, term uint64, mark string) {
+		body := &paper.InstallSnapshot{Snapshot: paper.Snapshot{Index: index, Term: term}}
+		f.Step(paper.Message{From: 2, To: 1, Term: leaderTerm, Body: body})
+		f.Tell("server 2 sends InstallSnapshot (term %d) %v\n-- %s --", leaderTerm, body, mark)
+	}
+	receive(10+rnd.Uint64N(10), 1, "C")
+	answers = append(answers, len(f.Output().Committed))
+	term := 2 + rnd.Uint64N(2)
+	receive(28+rnd.Uint64N(10), term, "D")
+	f.Output()
+	answers = append(answers, f.Status().LastIndex)
+	receive(21+rnd.Uint64N(18), term, "E")
+	explain.Ask(t, s.Text()+"\n\nanother cluster:\n"+f.Text(), append(answers, f.answer().MatchIndex)...)
+}
