@@ -1,0 +1,104 @@
+package watchgroups
+
+import (
+	"slices"
+	"testing"
+
+	"insideetcd/ch06-storage/interval"
+	"insideetcd/ch06-storage/mvcc"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestCatchingUp(t *testing.T) {
+	s := stored(t, "+a", "+b", "-a")
+	s.watch("a", 2)
+	s.watch("a", 4)
+	s.watch("c", 2)
+	s.sync()
+	s.expectSignal()
+	s.expectTaken(ruleCatchUp, "W1 [+a@2 -a@4] rev 4", "W2 [-a@4] rev 4")
+	s.expectWatchers(ruleCatchUp, 3, 0, 0)
+}
+
+func TestCatchingUpInSlices(t *testing.T) {
+	s := stored(t, "+a +z!", "-a")
+	s.watch("a", 2)
+	s.sync()
+	s.expectWatchers(ruleCatchUp, 0, 1, 0)
+	s.sync()
+	s.expectTaken(ruleCatchUp, "W1 [+a@2] rev 3", "W1 [-a@3] rev 3")
+	s.expectWatchers(ruleCatchUp, 1, 0, 0)
+}
+
+func TestASliceEndsBeforeAWatcher(t *testing.T) {
+	s := stored(t, "+a!", "+b", "+b")
+	s.watch("a", 2)
+	s.watch("b", 4)
+	s.sync()
+	s.sync()
+	s.expectTaken(rulePlace, "W1 [+a@2] rev 4", "W2 [+b@4] rev 4")
+}
+
+func TestCompactionEndsAWatcher(t *testing.T) {
+	s := stored(t, "+a", "-a", "+a")
+	s.watch("a", 2)
+	s.watch("a", 3)
+	s.compact(3)
+	s.sync()
+	s.expectWatchers(ruleCompacted, 1, 0, 0)
+	_, err := s.stream.Watch(interval.Point([]byte("a")), mvcc.WatchOptions{ID: 1})
+	expect(s, ruleCompacted, "error for another watcher with ID 1", mvcc.ErrWatcherDuplicateID, err)
+	s.expectTaken(ruleCompacted, "W1 compacted at 3 rev 4", "W2 [-a@3 +a@4] rev 4")
+}
+
+func TestRefusedResponsesComeLater(t *testing.T) {
+	s := stored(t, "+b", "+b", "+a!! +b")
+	s.compact(3)
+	s.watch("a", 4)
+	s.sync()
+	s.watch("b", 2)
+	s.watch("b", 3)
+	s.sync()
+	s.expectWatchers(ruleRefused, 1, 0, 2)
+	s.expectTaken(ruleRefused, "W1 [+a@4] rev 4")
+	s.sync()
+	s.expectTaken(ruleRefused, "W2 compacted at 3 rev 4", "W3 [+b@3 +b@4] rev 4")
+}
+
+// Only a long history is read without the lock.
+func TestCanceledDuringARead(t *testing.T) {
+	s := stored(t, append(slices.Repeat([]string{"+z"}, 70), "+a")...)
+	s.compact(3)
+	s.watch("a", 2)
+	s.watch("a", 3)
+	s.watch("a", 3)
+	s.disk.onRead = func() {
+		s.Tell("W1 and W2 are canceled during the read")
+		require.NoError(t, s.stream.Cancel(1))
+		require.NoError(t, s.stream.Cancel(2))
+	}
+	defer func() {
+		if found := recover(); found != nil {
+			expect(s, ruleCanceled, "panic", "none", found)
+		}
+	}()
+	s.sync()
+	s.expectTaken(ruleCanceled, "W3 [+a@72] rev 72")
+	s.expectWatchers(ruleCanceled, 1, 0, 0)
+}
+
+func TestAfterASlice(t *testing.T) {
+	s := stored(t, "+a!", "+b")
+	s.watch("b", 2)
+	s.sync()
+	s.watch("a", 2)
+	s.Tell("W2 has to wait for the next pass; the receiver requests progress for all watchers (W-1)")
+	s.stream.RequestProgressAll()
+	s.sync()
+	s.expectTaken(ruleAfter, "W1 [+b@3] rev 3")
+	s.sync()
+	s.expectTaken(ruleAfter, "W2 [+a@2] rev 3")
+	s.sync()
+	s.expectTaken(ruleAfter, "W-1 progress rev 3")
+}

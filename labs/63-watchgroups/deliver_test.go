@@ -1,0 +1,61 @@
+package watchgroups
+
+import (
+	"testing"
+
+	"insideetcd/ch06-storage/mvcc"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestEachWatcherGetsItsPart(t *testing.T) {
+	s := stored(t)
+	s.watch("ab", 2)
+	s.watch("b", 2)
+	s.write("+a +z +b")
+	s.expectSignal()
+	s.expectTaken(ruleDeliver, "W1 [+a@2 +b@2] rev 2", "W2 [+b@2] rev 2")
+	s.write("-a", "+z")
+	s.expectTaken(ruleDeliver, "W1 [-a@3] rev 3")
+	s.expectWatchers(ruleDeliver, 2, 0, 0)
+}
+
+func TestPreviousValues(t *testing.T) {
+	s := stored(t, "+a")
+	s.watchWith("a", mvcc.WatchOptions{StartRev: 3, PrevKV: true})
+	s.watch("a", 3)
+	s.Tell("only W1 has prevKV")
+	s.write("+a")
+	s.expectTaken(rulePrevious, "W1 [+a@3(prev @2)] rev 3", "W2 [+a@3] rev 3")
+}
+
+func TestWaitingEventsAreJoined(t *testing.T) {
+	s := stored(t)
+	s.watch("a", 2)
+	s.write("+a", "-a")
+	s.expectTaken(ruleJoin, "W1 [+a@2 -a@3] rev 3")
+}
+
+func TestAVictimDoesNotStopOthers(t *testing.T) {
+	s := stored(t)
+	s.watch("a", 2)
+	s.watch("b", 2)
+	s.write("+a", "+a!! +b")
+	s.expectWatchers(ruleVictim, 1, 0, 1)
+	s.write("+a")
+	s.expectTaken(ruleVictim, "W1 [+a@2] rev 2", "W2 [+b@3] rev 3")
+}
+
+// The sync loop belongs to another task. So this test writes the history a second time, and sees where
+// the victim continues.
+func TestAVictimRemembersItsRevision(t *testing.T) {
+	s := stored(t)
+	s.watch("a", 2)
+	s.write("+a", "+a", "+a!!")
+	s.expectWatchers(ruleVictim, 0, 0, 1)
+	s.responses()
+	s.Tell("to see which revision W1 needs next, the store begins again at revision 1")
+	require.NoError(t, s.Restore(newDisk(t)))
+	s.write("+a", "+a", "+a", "+a")
+	s.expectTaken(ruleVictim, "W1 [+a@4 +a@5] rev 5")
+}

@@ -1,0 +1,22 @@
+package watchgroups
+
+import "testing"
+
+// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
+// README.md lists. The README also names the helpers that it can use.
+func TestMutant(t *testing.T) {
+	s := stored(t)
+	s.watch("a", 3)
+	s.requestProgress(1)
+	s.expectTaken(ruleNoProgress)
+
+	s.write("+a", "+a", "+a!!")
+	s.responses()
+	s.compact(4)
+	s.sync()
+	s.watch("a", 2)
+	s.sync()
+	s.expectTaken(ruleOnce, "W1 [+a@4] rev 4")
+	s.sync()
+	s.expectTaken(ruleRefused, "W2 compacted at 4 rev 4")
+}

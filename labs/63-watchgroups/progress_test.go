@@ -1,0 +1,22 @@
+package watchgroups
+
+import "testing"
+
+func TestProgress(t *testing.T) {
+	s := stored(t, "+a", "+b")
+	s.watch("a", 2)
+	s.watch("a", 4)
+	s.requestProgress(2)
+	s.Tell("the receiver sees a response only after a flush")
+	s.expectTaken(ruleProgress, "W2 progress rev 3")
+	s.expectWatchers(ruleProgress, 1, 1, 0)
+}
+
+func TestNoFalseProgress(t *testing.T) {
+	s := stored(t, "+a", "+a")
+	for _, from := range []int64{2, 3, 5, 9} {
+		s.watch("a", from)
+		s.requestProgress(s.lastID)
+		s.expectTaken(ruleNoProgress)
+	}
+}

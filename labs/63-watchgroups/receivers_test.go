@@ -1,0 +1,139 @@
+package watchgroups
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"insideetcd/ch06-storage/mvcc"
+	"insideetcd/labs/seeds"
+)
+
+// TestSlowReceivers is the checkpoint: watchers pass through all states, and each response is compared
+// with the history.
+func TestSlowReceivers(t *testing.T) {
+	progressInEachState(t)
+	seeds.Each(6, 3, func(seed uint64, _ int) {
+		rnd := rand.New(rand.NewPCG(seed, 63))
+		c := &receiver{store: stored(t), history: map[int64]string{}}
+		defer c.disk.remove()
+		c.Tell("%s", seeds.Replay(seed))
+		c.add("abc", 2)
+		for step := range 80 {
+			if step == 50 {
+				c.commit("+b!!")
+			}
+			c.step(rnd)
+		}
+		c.finish()
+	})
+}
+
+// progressInEachState has the cases of task 1 that need the functions of the other tasks.
+func progressInEachState(t *testing.T) {
+	s := stored(t)
+	s.watch("a", 2)
+	s.write("+z", "+z")
+	s.compact(3)
+	s.requestProgress(1)
+	s.expectTaken(ruleProgress, "W1 progress rev 3")
+	s.watch("a", 2)
+	s.sync()
+	s.write("+a!!")
+	s.requestProgress(1)
+	s.requestProgress(2)
+	s.expectTaken(ruleNoProgress, "W2 compacted at 3 rev 3")
+	s.sync()
+	s.requestProgress(1)
+	s.expectWatchers(ruleProgress, 1, 0, 0)
+}
+
+// receiver knows the history, and how far each watcher has come.
+type receiver struct {
+	*store
+	history   map[int64]string
+	compacted int64
+	positions []*position // by ID, from 1
+}
+
+type position struct {
+	keys  string
+	next  int64
+	ended bool
+}
+
+func (c *receiver) step(rnd *rand.Rand) {
+	pick := func(list ...string) string { return list[rnd.IntN(len(list))] }
+	switch draw := rnd.IntN(20); {
+	case draw < 1 && c.compacted < c.Rev():
+		c.compacted += 1 + rnd.Int64N(c.Rev()-c.compacted)
+		c.compact(c.compacted)
+	case draw < 3:
+		c.add(pick("a", "c", "bc", "d"), 1+rnd.Int64N(c.Rev()+4))
+	case draw < 5:
+		c.receive()
+	case draw < 8:
+		c.requestProgress(1 + mvcc.WatchID(rnd.IntN(len(c.positions))))
+	case draw < 12:
+		c.sync()
+	default:
+		c.commit(pick("+a", "+b", "+c +a", "+a +b -a", "+z", "+c!"))
+	}
+}
+
+func (c *receiver) add(keys string, from int64) {
+	c.watch(keys, from)
+	c.positions = append(c.positions, &position{keys: keys, next: from})
+}
+
+func (c *receiver) commit(txn string) {
+	c.write(txn)
+	c.history[c.Rev()] = txn
+}
+
+// moveTo moves p past revision last, and returns its events on the way.
+func (c *receiver) moveTo(p *position, last int64) (list []string) {
+	for ; p.next <= last; p.next++ {
+		for change := range strings.FieldsSeq(c.history[p.next]) {
+			if strings.Contains(p.keys, change[1:2]) {
+				list = append(list, fmt.Sprintf("%s@%d", change[:2], p.next))
+			}
+		}
+	}
+	return list
+}
+
+func (c *receiver) receive() {
+	for _, r := range c.responses() {
+		c.Tell("  %s", describe(r))
+		p := c.positions[r.WatchID-1]
+		expect(c, ruleCompacted, "a response after the last one", false, p.ended)
+		switch {
+		case r.IsProgress():
+			expect(c, ruleNoProgress, "progress goes back", false, r.Revision+1 < p.next)
+			expect(c, ruleNoProgress, "missing events", "[]", c.moveTo(p, r.Revision))
+		case r.CompactRevision != 0:
+			expect(c, ruleCompacted, "it needs a compacted revision", true, p.next < c.compacted)
+			p.ended = true
+		default:
+			last := r.Events[len(r.Events)-1].KV().ModRevision()
+			expect(c, ruleOnce, "events", c.moveTo(p, last), events(r))
+		}
+	}
+}
+
+// finish lets all watchers catch up.
+func (c *receiver) finish() {
+	c.receive()
+	for round := 0; c.Watchers().Unsynced > 0; round++ {
+		expect(c, ruleCatchUp, "the sync loop ends", true, round < 500)
+		c.sync()
+		c.receive()
+	}
+	for i, p := range c.positions {
+		if !p.ended {
+			expect(c, ruleOnce, fmt.Sprintf("missing events of W%d", i+1), "[]", c.moveTo(p, c.Rev()))
+		}
+	}
+}

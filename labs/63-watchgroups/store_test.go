@@ -1,0 +1,200 @@
+package watchgroups
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"insideetcd/ch06-storage/backend"
+	"insideetcd/ch06-storage/interval"
+	"insideetcd/ch06-storage/mvcc"
+	"insideetcd/labs/explain"
+
+	"github.com/stretchr/testify/require"
+)
+
+// expect ends the test unless got is what the rule asks for.
+var expect = explain.Expect
+
+var quiet = slog.New(slog.DiscardHandler)
+
+// disk is a backend that can call the test when the history is read.
+type disk struct {
+	backend.Backend
+	onRead func()
+	remove func() // at the end of the test, or earlier
+}
+
+func newDisk(t testing.TB) *disk {
+	path := filepath.Join(t.TempDir(), "db")
+	b, err := backend.Open(backend.Config{Path: path, MmapSize: 16 << 20, Manual: true, UnsafeNoFsync: true, Logger: quiet})
+	require.NoError(t, err)
+	d := &disk{Backend: b, onRead: func() {}}
+	d.remove = sync.OnceFunc(func() { require.NoError(t, errors.Join(b.Abandon(), os.Remove(path))) })
+	t.Cleanup(d.remove)
+	return d
+}
+
+func (d *disk) ReadTx() backend.ReadTx { return readTx{d.Backend.ReadTx(), d} }
+
+type readTx struct {
+	backend.ReadTx
+	disk *disk
+}
+
+func (tx readTx) Lock() {
+	tx.disk.onRead()
+	tx.ReadTx.Lock()
+}
+
+// store is a store without goroutines, and one stream.
+type store struct {
+	*mvcc.WatchableStore
+	*explain.Story
+	disk   *disk
+	stream mvcc.WatchStream
+	lastID mvcc.WatchID
+}
+
+// stored opens a store that already has these transactions, the first at revision 2.
+func stored(t testing.TB, history ...string) *store {
+	s := &store{Story: explain.Begin(t), disk: newDisk(t)}
+	earlier, err := mvcc.Open(quiet, s.disk, mvcc.Config{Manual: true})
+	require.NoError(t, err)
+	for _, txn := range history {
+		apply(earlier, txn)
+		s.Tell("revision %d: %s", earlier.Rev(), txn)
+	}
+	require.NoError(t, earlier.Close())
+	s.WatchableStore, err = mvcc.OpenWatchable(quiet, s.disk, mvcc.Config{Manual: true})
+	require.NoError(t, err)
+	s.stream = s.NewWatchStream()
+	return s
+}
+
+// A value with "!" ends a slice of history. One with "!!" fits only into an empty stream, and fills it.
+var values = map[string][]byte{"!": make([]byte, 65<<10), "!!": make([]byte, 4<<20)}
+
+// apply writes a transaction such as "+a -b +c!": two puts and a deletion. A key is one letter.
+func apply(kv mvcc.KV, txn string) {
+	w := kv.Write()
+	for change := range strings.FieldsSeq(txn) {
+		if key := []byte(change[1:2]); change[0] == '-' {
+			w.DeleteRange(interval.Point(key))
+		} else {
+			w.Put(key, values[change[2:]], 0)
+		}
+	}
+	w.End()
+}
+
+// write commits transactions, which reach the synced watchers.
+func (s *store) write(txns ...string) {
+	for _, txn := range txns {
+		s.Tell("revision %d: %s", s.Rev()+1, txn)
+		s.Run("deliver panics", func(string) string { return ruleVictim }, func() { apply(s, txn) })
+	}
+}
+
+// watch adds a watcher of adjacent keys, such as "a" or "abc". The IDs are 1, 2 and so on.
+func (s *store) watch(keys string, from int64) {
+	s.watchWith(keys, mvcc.WatchOptions{StartRev: from})
+}
+
+func (s *store) watchWith(keys string, o mvcc.WatchOptions) {
+	s.lastID++
+	o.ID = s.lastID
+	_, err := s.stream.Watch(interval.New([]byte{keys[0]}, []byte{keys[len(keys)-1] + 1}), o)
+	require.NoError(s.T, err)
+	s.Tell("W%d watches %c from revision %d", o.ID, []byte(keys), o.StartRev)
+}
+
+func (s *store) requestProgress(id mvcc.WatchID) {
+	s.Tell("W%d requests progress", id)
+	s.stream.RequestProgress(id)
+}
+
+// sync reads one slice for the unsynced watchers, if there are any.
+func (s *store) sync() {
+	s.Tell("one step of the sync loop")
+	s.Run("advance panics", func(string) string { return rulePlace }, func() { s.SyncStep() })
+}
+
+func (s *store) compact(rev int64) {
+	_, err := s.Compact(rev)
+	require.NoError(s.T, err)
+	s.Tell("compaction at %d", rev)
+}
+
+// responses takes the responses from the stream, if it was signalled.
+func (s *store) responses() (list []mvcc.WatchResponse) {
+	s.Tell("the receiver takes the responses")
+	if len(s.stream.Chan()) == 0 {
+		return nil
+	}
+	<-s.stream.Chan()
+	taken := make(chan []mvcc.WatchResponse, 1)
+	go func() { taken <- slices.Clone(s.stream.Take()) }()
+	select {
+	case list = <-taken:
+	case <-time.After(5 * time.Second): // only after a mistake; synctest cannot see a blocked mutex
+		expect(s, ruleFlush, "the stream", "released", "locked")
+	}
+	return list
+}
+
+// expectTaken takes the responses and compares them. The order between watchers is free.
+func (s *store) expectTaken(rule string, want ...string) {
+	s.T.Helper()
+	list := s.responses()
+	slices.SortStableFunc(list, func(a, b mvcc.WatchResponse) int { return cmp.Compare(a.WatchID, b.WatchID) })
+	var got []string
+	for _, r := range list {
+		got = append(got, describe(r))
+	}
+	expect(s, rule, "responses", cmp.Or(strings.Join(want, "; "), "none"), cmp.Or(strings.Join(got, "; "), "none"))
+}
+
+func (s *store) expectSignal() {
+	s.T.Helper()
+	expect(s, ruleFlush, "a response was offered and flushed", true, len(s.stream.Chan()) > 0)
+}
+
+func (s *store) expectWatchers(rule string, synced, unsynced, victims int) {
+	s.T.Helper()
+	want := mvcc.WatcherCounts{Synced: synced, Unsynced: unsynced, Victims: victims}
+	expect(s, rule, "watchers", fmt.Sprintf("%+v", want), fmt.Sprintf("%+v", s.Watchers()))
+}
+
+// describe returns "W1 [+a@2 -a@3] rev 3", "W1 progress rev 3" or "W1 compacted at 2 rev 3".
+func describe(r mvcc.WatchResponse) string {
+	content := fmt.Sprint(events(r))
+	if r.IsProgress() {
+		content = "progress"
+	} else if r.CompactRevision != 0 {
+		content = fmt.Sprint("compacted at ", r.CompactRevision)
+	}
+	return fmt.Sprintf("W%d %s rev %d", r.WatchID, content, r.Revision)
+}
+
+func events(r mvcc.WatchResponse) (list []string) {
+	for _, e := range r.Events {
+		sign, previous := "+", ""
+		if e.IsDelete() {
+			sign = "-"
+		}
+		if e.PrevKV() != nil {
+			previous = fmt.Sprintf("(prev @%d)", e.PrevKV().ModRevision())
+		}
+		list = append(list, fmt.Sprintf("%s%s@%d%s", sign, e.KV().Key(), e.KV().ModRevision(), previous))
+	}
+	return list
+}

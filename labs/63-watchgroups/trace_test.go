@@ -1,0 +1,49 @@
+package watchgroups
+
+import (
+	"testing"
+
+	"insideetcd/labs/explain"
+	"insideetcd/labs/seeds"
+)
+
+// TestTrace tells the story that the questions of this lab are about: one value does not fit, and a
+// compaction comes before the victims have caught up. Its last line holds the answers.
+func TestTrace(t *testing.T) {
+	rnd := seeds.Trace(63)
+	s := stored(explain.Silent(t))
+	puts := func(keys string) {
+		for range 2 + rnd.IntN(5) {
+			s.write("+" + string(keys[rnd.IntN(len(keys))]))
+		}
+	}
+	ended := 0
+	take := func() (events int) {
+		for _, r := range s.responses() {
+			events += len(r.Events)
+			if r.CompactRevision != 0 {
+				ended++
+			}
+		}
+		return events
+	}
+	s.watch("a", 2)
+	s.watch("ab", 2)
+	s.write("+b")
+	puts("abc")
+	s.write("+a!!")
+	refused := s.Rev()
+	puts("abc")
+	for range 2 + rnd.IntN(3) {
+		s.watch("bc", refused-2+rnd.Int64N(s.Rev()-refused+5))
+	}
+	puts("bc")
+	s.compact(refused - 1 + rnd.Int64N(3))
+	first, later := take(), 0
+	unsynced := s.Watchers().Unsynced
+	told := s.Text() + "\nonly now the sync loop runs; the receiver takes all responses, until no watcher is behind\n"
+	for s.SyncStep() {
+		later += take()
+	}
+	explain.Ask(t, "All watchers share one stream. +a!! fits only into an empty stream.\n"+told, refused, first, unsynced, ended, later)
+}
