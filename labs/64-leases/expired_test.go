@@ -1,0 +1,55 @@
+package leases
+
+import (
+	"testing"
+	"time"
+
+	"insideetcd/ch06-storage/lease"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestLeasesAreOfferedAtTheirExpiry(t *testing.T) {
+	play(t, func(m *member) {
+		m.promote()
+		m.expectOffers(ruleExpired, 0)
+		m.grant(1, 12)
+		m.grant(2, 11)
+		m.grant(3, 10)
+		m.grant(4, 60)
+		m.expectOffers(ruleExpired, 9.999)
+		m.expectOffers(ruleExpired, 10, 3)
+		m.expectOffers(ruleExpired, 12.5, 2, 1)
+		m.tell("S1 is demoted")
+		m.Demote()
+		m.expectOffers(ruleExpired, 100)
+	})
+}
+
+func TestAnOfferIsRepeated(t *testing.T) {
+	play(t, func(m *member) {
+		m.promote()
+		m.grant(1, 10)
+		m.expectOffers(ruleRetry, 11, 1)
+		expect(m, ruleRetry, "the lease exists and is expired", true, m.IsExpired(1))
+		m.expectOffers(ruleRetry, 13.999)
+		m.expectOffers(ruleRetry, 14, 1)
+		m.expectOffers(ruleRetry, 100, 1)
+	})
+}
+
+func TestOffersAreLimited(t *testing.T) {
+	play(t, func(m *member) {
+		m.promote()
+		m.tell("501 leases are granted with TTL 10; the limit is 500")
+		for id := range lease.ID(501) {
+			_, err := m.Grant(id+1, 10)
+			require.NoError(m.T, err)
+		}
+		m.at(11)
+		expect(m, ruleLimit, "number of offers", 500, len(m.offers()))
+		rest := m.Expired()
+		expect(m, ruleLimit, "number of offers in the next call", 1, len(rest))
+		expect(m, ruleExpired, "the snapshot", lease.Lease{ID: 501, TTL: 10, Remaining: -time.Second}, *rest[0])
+	})
+}

@@ -1,0 +1,100 @@
+package leases
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"insideetcd/ch06-storage/lease"
+	"insideetcd/labs/seeds"
+
+	"github.com/stretchr/testify/require"
+)
+
+// TestChangingLeaders is the lab's last test: no lease ends before the time that its client was promised,
+// and all end when the renewals stop.
+func TestChangingLeaders(t *testing.T) {
+	seeds.Each(20, 10, func(seed uint64, _ int) {
+		play(t, func(first *member) {
+			c := &clients{cluster: first.cluster, rnd: rand.New(rand.NewPCG(seed, 64)), promised: map[lease.ID]time.Duration{}}
+			c.Tell("%s", seeds.Replay(seed))
+			for _, m := range []*member{first, c.addMember(), c.addMember()} {
+				m.useConfirmations()
+				if seed%3 > 0 {
+					m.useCheckpoints()
+				}
+			}
+			first.promote()
+			for range 100 {
+				c.step()
+				c.tick(c.rnd.IntN(3) == 0)
+			}
+			c.now += time.Minute
+			c.tick(false)
+			for _, m := range c.members {
+				expect(c, ruleRetry, "leases left at "+m.name, 0, len(m.Leases()))
+				expect(c, ruleTogether, "keys deleted at "+m.name, c.deleted, m.disk.keys)
+			}
+		})
+	})
+}
+
+// clients know until when each lease must live.
+type clients struct {
+	*cluster
+	rnd      *rand.Rand
+	promised map[lease.ID]time.Duration
+	deleted  [][]string
+}
+
+func ttlOf(id lease.ID) int64     { return int64(id) * 7 }
+func keysOf(id lease.ID) []string { return []string{fmt.Sprint("a", id), fmt.Sprint("b", id)} }
+
+func (c *clients) wait() { c.now += time.Duration(c.rnd.IntN(12)) * time.Second / 4 }
+
+func (c *clients) promise(id lease.ID) { c.promised[id] = c.now + time.Duration(ttlOf(id))*time.Second }
+
+func (c *clients) renewAt(m *member, id lease.ID) {
+	result := m.renew(id)
+	c.tell("result: %s", result)
+	if result == fmt.Sprint("TTL ", ttlOf(id)) {
+		c.promise(id)
+	}
+}
+
+func (c *clients) step() {
+	c.wait()
+	id, old, next := lease.ID(1+c.rnd.IntN(4)), c.leader, c.members[c.rnd.IntN(3)]
+	switch draw := c.rnd.IntN(10); {
+	case old.Lookup(id) == nil:
+		c.grant(id, ttlOf(id), keysOf(id)...)
+		c.promise(id)
+	case draw < 2:
+		c.renewAt(old, id)
+	case draw < 3 && next != old:
+		c.renewAt(old, id)
+		next.promote()
+		c.wait()
+		c.renewAt(old, id)
+		c.tell("%s is demoted", old.name)
+		old.Demote()
+	}
+}
+
+// tick lets the leader propose checkpoints and revocations. The revocations may be lost.
+func (c *clients) tick(lost bool) {
+	require.NoError(c.T, c.leader.propose(c.leader.DueCheckpoints()))
+	for _, id := range c.leader.offers() {
+		what := fmt.Sprintf("lease %d is offered before %gs", id, c.promised[id].Seconds())
+		expect(c, ruleMinimum, what, false, c.now < c.promised[id])
+		if lost {
+			c.tell("the proposal to revoke lease %d is lost", id)
+			continue
+		}
+		for _, m := range c.members {
+			expect(c, ruleTogether, "error", nil, m.revoke(id))
+		}
+		c.deleted = append(c.deleted, keysOf(id))
+	}
+}

@@ -1,0 +1,175 @@
+package leases
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch06-storage/lease"
+	"insideetcd/labs/explain"
+
+	"github.com/stretchr/testify/require"
+)
+
+// expect ends the test unless got is what the rule asks for.
+var expect = explain.Expect
+
+const (
+	extend             = time.Second // of every promotion
+	checkpointInterval = 10 * time.Second
+)
+
+var errNoQuorum = errors.New("no quorum")
+
+// cluster stands for the clock and for raft: all members apply an entry at once.
+type cluster struct {
+	*explain.Story
+	members    []*member
+	leader     *member // the one that a quorum would confirm
+	now        time.Duration
+	clockReads int // since the last line of the story
+
+	confirmations, proposals int // of leadership; of checkpoints
+}
+
+// member is a lessor without a goroutine.
+type member struct {
+	lease.Lessor
+	*cluster
+	name string
+	disk *disk
+}
+
+// play runs a test with S1, which is not primary yet. Checkpoints are off, and no leadership is confirmed.
+func play(t *testing.T, test func(m *member)) {
+	synctest.Test(t, func(t *testing.T) { test((&cluster{Story: explain.Begin(t)}).addMember()) })
+}
+
+func (c *cluster) addMember() *member {
+	m := &member{cluster: c, name: fmt.Sprint("S", len(c.members)+1), disk: newDisk(c.Story)}
+	var err error
+	m.Lessor, err = lease.New(nil, diskBackend{disk: m.disk}, lease.Config{Manual: true, Now: c.clock, CheckpointInterval: checkpointInterval})
+	require.NoError(c.T, err)
+	m.SetRangeDeleter(m.disk.begin)
+	c.members = append(c.members, m)
+	return m
+}
+
+// clock also ends a Renew that tries again forever.
+func (c *cluster) clock() time.Time {
+	if c.clockReads++; c.clockReads == 10_000 {
+		expect(c, ruleConfirm, "Renew", "returns", "tries again without end")
+	}
+	return time.Unix(0, 0).Add(c.now)
+}
+
+func (c *cluster) tell(format string, args ...any) {
+	c.clockReads = 0
+	c.Tell("%gs: %s", c.now.Seconds(), fmt.Sprintf(format, args...))
+}
+
+// at sets the clock.
+func (c *cluster) at(seconds float64) {
+	c.now = time.Duration(seconds * float64(time.Second)).Round(time.Millisecond)
+}
+
+func (c *cluster) grant(id lease.ID, ttlSeconds int64, keys ...string) {
+	c.tell("lease %d is granted with TTL %d and keys %v", id, ttlSeconds, keys)
+	for _, m := range c.members {
+		_, err := m.Grant(id, ttlSeconds)
+		require.NoError(c.T, err)
+		for _, key := range keys {
+			require.NoError(c.T, m.Assign([]byte(key), id))
+		}
+	}
+}
+
+// checkpoint applies a checkpoint; 0 clears it.
+func (c *cluster) checkpoint(id lease.ID, remainingSeconds int64) {
+	c.tell("the checkpoint of lease %d becomes %d", id, remainingSeconds)
+	for _, m := range c.members {
+		require.NoError(c.T, m.Checkpoint(id, remainingSeconds))
+	}
+}
+
+// promote makes m the leader. The previous leader does not notice.
+func (m *member) promote() {
+	m.tell("%s is promoted, with extend %v", m.name, extend)
+	m.leader = m
+	m.Promote(extend)
+}
+
+func (m *member) useCheckpoints() {
+	m.tell("%s turns checkpoints on, with an interval of %v", m.name, checkpointInterval)
+	m.SetCheckpointer(func(_ context.Context, r *pb.LeaseCheckpointRequest) error { return m.propose(r) })
+}
+
+func (m *member) propose(r *pb.LeaseCheckpointRequest) error {
+	if m.leader != m {
+		return errNoQuorum
+	}
+	for _, c := range r.GetCheckpoints() {
+		m.proposals++
+		m.checkpoint(lease.ID(c.ID), c.Remaining_TTL)
+	}
+	return nil
+}
+
+func (m *member) useConfirmations() {
+	m.tell("%s gets a Leadership", m.name)
+	m.SetLeadership(m)
+}
+
+// ConfirmLeadership implements lease.Leadership.
+func (m *member) ConfirmLeadership(context.Context) error {
+	m.confirmations++
+	if m.leader != m {
+		return errNoQuorum
+	}
+	return nil
+}
+
+// waits is the result of a renewal that waits until the lease is revoked.
+const waits = "waits (errExpired)"
+
+// renew returns "TTL 10", waits, or the text of an error.
+func (m *member) renew(id lease.ID) string {
+	m.tell("%s is asked to renew lease %d", m.name, id)
+	ctx, cancel := context.WithTimeoutCause(context.Background(), time.Second, errors.New(waits))
+	defer cancel()
+	ttl, err := m.Renew(ctx, id)
+	if err != nil {
+		return err.Error()
+	}
+	return fmt.Sprint("TTL ", ttl)
+}
+
+func (m *member) revoke(id lease.ID) error {
+	m.tell("%s revokes lease %d", m.name, id)
+	return m.Revoke(id)
+}
+
+// offers returns the leases that m offers now.
+func (m *member) offers() (ids []lease.ID) {
+	m.tell("%s looks for expired leases", m.name)
+	m.Run("expired panics", func(string) string { return ruleExpired }, func() {
+		for _, l := range m.Expired() {
+			ids = append(ids, l.ID)
+		}
+	})
+	return ids
+}
+
+// expectOffers sets the clock, and compares the offers.
+func (m *member) expectOffers(rule string, seconds float64, want ...lease.ID) {
+	m.T.Helper()
+	m.at(seconds)
+	expect(m, rule, "offered leases", want, m.offers())
+}
+
+// expiry returns the second at which a lease expires on a primary.
+func (m *member) expiry(id lease.ID) float64 { return (m.now + m.Lookup(id).Remaining).Seconds() }

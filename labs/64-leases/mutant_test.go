@@ -1,0 +1,24 @@
+package leases
+
+import "testing"
+
+// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
+// README.md lists. The README also names the helpers that it can use.
+func TestMutant(t *testing.T) {
+	play(t, func(m *member) {
+		m.grant(1, 60)
+		m.checkpoint(1, 20)
+		m.promote()
+		expect(m, ruleLife, "expiry", 61, m.expiry(1))
+		m.expectOffers(ruleExpired, 61, 1)
+		m.expectOffers(ruleRetry, 64, 1)
+		expect(m, ruleRefuse, "result", waits, m.renew(1))
+
+		m.useCheckpoints()
+		m.grant(2, 60)
+		m.at(74)
+		m.DueCheckpoints()
+		m.renew(2)
+		expect(m, ruleClear, "proposals", 1, m.proposals)
+	})
+}

@@ -1,0 +1,43 @@
+package leases
+
+import (
+	"testing"
+	"time"
+
+	"insideetcd/labs/explain"
+	"insideetcd/labs/seeds"
+
+	"github.com/stretchr/testify/require"
+)
+
+// TestTrace tells the story that the questions of this lab are about: two leases, and a leader that does
+// not know of its successor. Its last line holds the answers.
+func TestTrace(t *testing.T) {
+	rnd := seeds.Trace(64)
+	c := &cluster{Story: explain.Begin(explain.Silent(t))}
+	wait := func(most int) { c.now += time.Duration(1+rnd.IntN(most)) * time.Second }
+	old, next := c.addMember(), c.addMember()
+	for _, m := range c.members {
+		m.useCheckpoints()
+		m.useConfirmations()
+	}
+	old.promote()
+	c.grant(1, 30+rnd.Int64N(20))
+	c.grant(2, 13+rnd.Int64N(5))
+	c.at(10)
+	require.NoError(t, old.propose(old.DueCheckpoints()))
+	wait(2)
+	old.renew(1)
+	wait(4)
+	next.promote()
+	c.tell("S1 is cut off, and still primary")
+	wait(3)
+	old.renew(1)
+	offers, last := 0, 0.0
+	for c.now += 4 * time.Second; c.now < 36*time.Second; wait(4) {
+		if len(next.offers()) > 0 {
+			offers, last = offers+1, c.now.Seconds()
+		}
+	}
+	explain.Ask(t, c.Text()+"\nall proposals of S2 are lost\n", old.expiry(1), next.expiry(1), next.expiry(2), offers, last)
+}
