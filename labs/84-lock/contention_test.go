@@ -1,0 +1,94 @@
+package lock
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"insideetcd/ch08-client/clientv3/concurrency"
+	"insideetcd/labs/seeds"
+)
+
+// TestContention is the checkpoint: random calls of 3 to 6 sessions, whose owners may lose their keys.
+func TestContention(t *testing.T) {
+	seeds.Each(20, 8, func(seed uint64, _ int) {
+		serve(t, func(s *server, a, b, c *user) {
+			s.Tell("%s", seeds.Replay(seed))
+			users := []*user{a, b, c}
+			for i := range int64(seed % 4) {
+				users = append(users, s.newUser(0xd+i))
+			}
+			s.play(rand.New(rand.NewPCG(seed, 0)), 50, users...)
+		})
+	})
+}
+
+// run is what the lock should have done so far.
+type run struct {
+	*server
+	order          []*user         // the queue
+	created        map[*user]int64 // revision of each user's last key
+	tokens         []int64         // of the owners
+	fenced, locked int             // writes that were not executed; TryLock calls that failed
+}
+
+func (s *server) play(rnd *rand.Rand, steps int, users ...*user) *run {
+	r := &run{server: s, created: map[*user]int64{}}
+	for range steps {
+		r.act(users[rnd.IntN(len(users))], rnd.IntN(3))
+		var keys []string
+		for i, u := range r.order {
+			keys = append(keys, fmt.Sprintf("%s@%d", u.Key(), r.created[u]))
+			if i > 0 {
+				u.expect(ruleQueue, waiting, 0)
+				continue
+			}
+			u.expect(ruleQueue, ok, r.created[u])
+			r.tokens = slices.Compact(append(r.tokens, r.created[u]))
+		}
+		expect(s, ruleQueue, "queue", keys, s.queue())
+	}
+	return r
+}
+
+// act makes one of up to three choices that the user has in its state.
+func (r *run) act(u *user, choice int) {
+	at, hasToken := slices.Index(r.order, u), u.FencingToken() != 0
+	switch {
+	case at > 0:
+		if choice == 0 {
+			u.cancel()
+			u.expect(ruleWatch, context.Canceled, 0)
+			r.order = slices.Delete(r.order, at, at+1)
+		}
+	case at == 0 && choice == 0:
+		u.unlock()
+		u.expect(ruleRelease, ok, 0)
+		r.order = r.order[1:]
+	case at == 0 && choice == 1:
+		r.delete(u.Key())
+		r.notify()
+		r.order = r.order[1:]
+	case at == 0:
+		expect(r, ruleFence, "executed", true, u.write())
+	case hasToken && choice == 0:
+		u.unlock()
+		u.expect(ruleNotHeld, concurrency.ErrLockReleased, 0)
+	case hasToken:
+		expect(r, ruleFence, "executed", false, u.write())
+		r.fenced++
+	case choice == 0 && len(r.order) > 0:
+		u.tryLock()
+		u.expect(ruleFree, concurrency.ErrLocked, 0)
+		r.locked++
+	default:
+		r.order, r.created[u] = append(r.order, u), r.store.Rev()+1
+		if choice == 0 {
+			u.tryLock()
+		} else {
+			u.lock()
+		}
+	}
+}

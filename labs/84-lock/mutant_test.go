@@ -1,0 +1,24 @@
+package lock
+
+import (
+	"testing"
+
+	"insideetcd/ch08-client/clientv3/concurrency"
+)
+
+// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
+// README.md lists. The README also names the helpers that it can use.
+func TestMutant(t *testing.T) {
+	serve(t, func(s *server, a, b, _ *user) {
+		expect(s, ruleNoToken, "executed", false, a.write())
+		a.tryLock()
+		b.lock()
+		b.expire()
+		a.expire()
+		expect(s, ruleLease, "queue", "[]", s.queue())
+		b.expect(ruleOwnKey, concurrency.ErrSessionExpired, 0)
+		s.put("jobs/a")
+		a.unlock()
+		expect(s, ruleRelease, "queue", "[jobs/a@6]", s.queue())
+	})
+}

@@ -1,0 +1,192 @@
+package lock
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/model"
+	"insideetcd/ch08-client/clientv3"
+	"insideetcd/ch08-client/v3rpc/rpctypes"
+	"insideetcd/ch08-client/v3rpc/stub"
+	"insideetcd/labs/explain"
+)
+
+var (
+	expect = explain.Expect
+
+	errRefused = errors.New("the server refuses")
+	errLoop    = errors.New("stopped after 100 requests: the call does not wait or end")
+)
+
+// server is the connection and the watcher of a client. It wakes one call at a time, so it needs no
+// lock, and every run is the same.
+type server struct {
+	*explain.Story
+	grpc.ClientConnInterface // only Invoke is used
+	clientv3.Watcher         // only Watch is used
+
+	store       *model.Store
+	client      *clientv3.Client
+	watches     []*watch
+	beforeWatch func()          // may be nil
+	faults      []fault         // of the next requests
+	began       time.Time       // of the last step
+	requests    []time.Duration // when each request of the last step arrived
+}
+
+// fault decides whether and when a request is executed, and what the client learns.
+type fault func(ctx context.Context, execute func() error) error
+
+func answered(_ context.Context, execute func() error) error { return execute() }
+
+func refused(context.Context, func() error) error { return errRefused }
+
+func answerLost(_ context.Context, execute func() error) error {
+	_ = execute()
+	return rpctypes.ErrTimeout
+}
+
+func unanswered(ctx context.Context, _ func() error) error {
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+// serve runs a test with an empty store at revision 1, and three sessions.
+func serve(t *testing.T, test func(s *server, a, b, c *user)) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &server{Story: explain.Begin(t), store: model.New(), client: clientv3.NewCtxClient(t.Context())}
+		s.client.KV, s.client.Watcher = clientv3.NewKVFromKVClient(stub.NewKVClient(s)), s
+		t.Cleanup(func() {
+			for _, w := range s.watches {
+				close(w.reports)
+			}
+		})
+		test(s, s.newUser(0xa), s.newUser(0xb), s.newUser(0xc))
+	})
+}
+
+// inject sets the faults of the next requests.
+func (s *server) inject(what string, faults ...fault) {
+	s.Tell("%s", what)
+	s.faults = faults
+}
+
+func (s *server) Invoke(ctx context.Context, _ string, request, reply any, _ ...grpc.CallOption) error {
+	if err := s.client.Ctx().Err(); err != nil {
+		return err // the test is over
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if s.requests = append(s.requests, time.Since(s.began)); len(s.requests) > 100 {
+		return errLoop
+	}
+	next := answered
+	if len(s.faults) > 0 {
+		next, s.faults = s.faults[0], s.faults[1:]
+	}
+	return next(ctx, func() error {
+		answer, err := s.store.Do(request)
+		if errors.Is(err, model.ErrLeaseNotFound) {
+			return rpctypes.ErrLeaseNotFound
+		}
+		if err == nil {
+			proto.Merge(reply.(proto.Message), answer.(proto.Message))
+		}
+		return err
+	})
+}
+
+type watch struct {
+	model.Watcher
+	ctx     context.Context
+	reports chan clientv3.WatchResponse
+}
+
+func (s *server) Watch(ctx context.Context, key string, opts ...clientv3.OpOption) clientv3.WatchChan {
+	if s.beforeWatch != nil {
+		s.beforeWatch()
+	}
+	op := clientv3.OpWatch(key, opts...)
+	r := &pb.WatchCreateRequest{Key: op.KeyBytes(), RangeEnd: op.RangeBytes(), StartRevision: op.Rev()}
+	if op.IsFilterPut() {
+		r.Filters = append(r.Filters, pb.WatchCreateRequest_NOPUT)
+	}
+	if op.IsFilterDelete() {
+		r.Filters = append(r.Filters, pb.WatchCreateRequest_NODELETE)
+	}
+	w := &watch{must(s.store.Watch(r)), ctx, make(chan clientv3.WatchResponse, 100)}
+	s.watches = append(s.watches, w)
+	return w.reports
+}
+
+// step does something, and lets all calls run until they have returned or wait.
+func (s *server) step(what string, do func()) {
+	s.Tell("%s", what)
+	s.began, s.requests = time.Now(), nil
+	do()
+	for more := true; more; more = s.notifyOne() {
+		time.Sleep(time.Minute) // virtual, and longer than any pause of a call
+		synctest.Wait()
+	}
+}
+
+// notifyOne closes a watch or sends its events. It returns false if no watch needs either.
+func (s *server) notifyOne() bool {
+	for i, w := range s.watches {
+		if w.ctx.Err() != nil {
+			s.watches = slices.Delete(s.watches, i, i+1)
+			close(w.reports)
+			return true
+		}
+		if events, next, _ := s.store.Events(w.Watcher); len(events) > 0 { // the store is never compacted
+			r := clientv3.WatchResponse{Header: &pb.ResponseHeader{Revision: s.store.Rev()}}
+			for _, e := range events {
+				r.Events = append(r.Events, (*clientv3.Event)(e))
+			}
+			w.Watcher = next
+			w.reports <- r
+			return true
+		}
+	}
+	return false
+}
+
+// put and delete change the store at once. Waiters learn of it in the next step.
+func (s *server) put(key string) {
+	s.Tell("another call puts %s", key)
+	must(s.store.Put(&pb.PutRequest{Key: []byte(key)}))
+}
+
+func (s *server) delete(key string) {
+	s.Tell("another call deletes %s", key)
+	must(s.store.DeleteRange(&pb.DeleteRangeRequest{Key: []byte(key)}))
+}
+
+func (s *server) notify() { s.step("the watches get their events", func() {}) }
+
+// queue returns the keys of the lock with their create revisions, as in "[jobs/b@2 jobs/a@3]".
+func (s *server) queue() string {
+	r := &pb.RangeRequest{Key: []byte("jobs/"), RangeEnd: []byte("jobs0"), SortTarget: pb.RangeRequest_CREATE, SortOrder: pb.RangeRequest_ASCEND}
+	var keys []string
+	for _, kv := range must(s.store.Range(r)).Kvs {
+		keys = append(keys, fmt.Sprintf("%s@%d", kv.Key, kv.CreateRevision))
+	}
+	return fmt.Sprint(keys)
+}
+
+func must[V any](v V, err error) V {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}

@@ -1,0 +1,82 @@
+package lock
+
+import (
+	"context"
+	"fmt"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch08-client/clientv3"
+	"insideetcd/ch08-client/clientv3/concurrency"
+)
+
+// The results of a call, besides its errors.
+const (
+	ok      = "no error"
+	waiting = "has not returned"
+)
+
+// user is a session with its mutex. Like a paused program, it does not learn that its lease has ended.
+type user struct {
+	*concurrency.Mutex
+	server  *server
+	session *concurrency.Session
+	name    string
+	result  any                // of its last call: ok, waiting or an error
+	stop    context.CancelFunc // ends the context of that call
+}
+
+// newUser names the user after its lease: 0xa is user a, with the key jobs/a.
+func (s *server) newUser(lease int64) *user {
+	must(s.store.LeaseGrant(&pb.LeaseGrantRequest{ID: lease, TTL: 60}))
+	session := must(concurrency.NewSession(s.client, concurrency.WithLease(clientv3.LeaseID(lease)), concurrency.WithoutKeepAlive()))
+	return &user{Mutex: concurrency.NewMutex(session, "jobs"), server: s, session: session, name: fmt.Sprintf("%x", lease)}
+}
+
+func (u *user) call(name string, method func(context.Context) error) {
+	ctx, stop := context.WithCancel(u.server.client.Ctx())
+	u.result, u.stop = waiting, stop
+	u.server.step(u.name+" calls "+name, func() {
+		go func() {
+			if u.result = method(ctx); u.result == nil {
+				u.result = ok
+			}
+		}()
+	})
+}
+
+// callCanceled makes a call whose context has already ended.
+func (u *user) callCanceled(name string, method func(context.Context) error) {
+	u.call(name+" with a canceled context", func(ctx context.Context) error {
+		u.stop()
+		return method(ctx)
+	})
+}
+
+func (u *user) lock()    { u.call("Lock", u.Lock) }
+func (u *user) tryLock() { u.call("TryLock", u.TryLock) }
+func (u *user) unlock()  { u.call("Unlock", u.Unlock) }
+func (u *user) cancel()  { u.server.step(u.name+" cancels its call", u.stop) }
+
+func (u *user) expire() {
+	u.server.step("the lease of "+u.name+" expires", func() {
+		must(u.server.store.LeaseRevoke(&pb.LeaseRevokeRequest{ID: int64(u.session.Lease())}))
+	})
+}
+
+// write reports whether a put that depends on IsOwner is executed.
+func (u *user) write() (executed bool) {
+	c := u.server.client
+	u.server.step(u.name+" puts the key data if IsOwner", func() {
+		r, err := c.Txn(c.Ctx()).If(u.IsOwner()).Then(clientv3.OpPut("data", u.name)).Commit()
+		expect(u.server, ruleFence, "error of the transaction", nil, err)
+		executed = r.Succeeded
+	})
+	return executed
+}
+
+// expect checks the result of the user's last call, and its fencing token.
+func (u *user) expect(rule string, result any, token int64) {
+	u.server.T.Helper()
+	expect(u.server, rule, "the call of "+u.name, result, u.result)
+	expect(u.server, rule, "the token of "+u.name, token, u.FencingToken())
+}
