@@ -1,0 +1,68 @@
+package appendlog
+
+import (
+	"errors"
+	"os"
+	"testing"
+
+	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/ch05-wal-snap/fileutil"
+)
+
+const small = 512 // bytes of a segment
+
+// filling returns an entry that fills a small segment.
+func filling(term, index uint64) pb.Entry {
+	return pb.Entry{Term: term, Index: index, Data: make([]byte, small)}
+}
+
+func TestTheStepsOfACut(t *testing.T) {
+	const next = "write 0.tmp, sync 0.tmp, rename 0.tmp, syncDir wal, open 1-2.wal]"
+	m := begin(t, small)
+	expect(m, ruleSteps, "calls", "[write 0-0.wal, datasync 0-0.wal, truncate 0-0.wal, sync 0-0.wal, "+next, m.save(state(1, 1, 0), filling(1, 1)))
+	_, err := m.disk.TryLockFile(walDir+"/0000000000000001-0000000000000002.wal", os.O_RDWR, 0)
+	expect(m, ruleSteps, "openSegment has locked the new segment", true, errors.Is(err, fileutil.ErrLocked))
+
+	m = begin(t, small)
+	m.Tell("unsafeNoFsync is set")
+	m.w.SetUnsafeNoFsync()
+	expect(m, ruleSteps, "calls", "[write 0-0.wal, truncate 0-0.wal, "+next, m.save(state(1, 1, 0), filling(1, 1)))
+}
+
+func TestTheNextSegmentContinuesTheLog(t *testing.T) {
+	m := begin(t, small)
+	m.save(state(2, 3, 1), entries(1, 1, 5)...)
+	m.save(unchanged, filling(2, 3))
+	expect(m, ruleName, "segments", "[0-0.wal 1-4.wal]", m.segments())
+	m.save(unchanged, entries(2, 4, 4)...)
+	m.expectRecords(ruleHead, "1-4.wal", "[term 2 vote 3 commit 1, entry 2/4]")
+}
+
+func TestWhenASegmentIsFull(t *testing.T) {
+	write := func(segmentBytes int64) *member {
+		m := begin(t, segmentBytes)
+		m.save(state(1, 1, 0), entries(1, 1, 1)...)
+		m.save(state(1, 1, 1))
+		m.must(m.w.Sync())
+		return m
+	}
+	all, size := write(neverFull).records("0-0.wal")
+	for free, segments := range []int{2, 1} {
+		m := write(size + int64(free))
+		m.Tell("the records have %d bytes", size)
+		expect(m, ruleFull, "segments", segments, len(m.segments()))
+		m.expectRecords(ruleFull, "0-0.wal", all)
+	}
+	m := begin(t, 8)
+	expect(m, ruleNoSync, "calls", noCalls, m.save(unchanged))
+}
+
+func TestAFailedCutIsFinal(t *testing.T) {
+	for call := 3; call <= 9; call++ { // those of TestTheStepsOfACut
+		m := begin(t, small)
+		m.expectFailureAt(call, filling(1, 1))
+		m.must(m.w.Close())
+		_, err := m.disk.TryLockFile(walDir+"/0.tmp", os.O_RDWR, 0)
+		expect(m, ruleFinal, "0.tmp is still open", false, errors.Is(err, fileutil.ErrLocked))
+	}
+}

@@ -1,0 +1,199 @@
+package appendlog
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/ch05-wal-snap/fileutil"
+	"insideetcd/ch05-wal-snap/simdisk"
+	"insideetcd/ch05-wal-snap/snap"
+	"insideetcd/ch05-wal-snap/wal"
+	"insideetcd/ch05-wal-snap/walpb"
+	"insideetcd/labs/explain"
+)
+
+const (
+	walDir, snapDir = "/member/wal", "/member/snap"
+	neverFull       = 1 << 16 // bytes of a segment
+)
+
+var (
+	expect    = explain.Expect
+	unchanged pb.HardState
+	errDisk   = errors.New("the disk fails")
+)
+
+// member has a log and snapshot files on a disk of its own.
+type member struct {
+	*explain.Story
+	disk   *simdisk.Disk
+	cfg    wal.Config
+	w      *wal.WAL
+	snaps  *snap.Snapshotter
+	calls  []string // to the disk, since the last Save began
+	failIn int      // 1: the next call to the disk fails, 2: the one after it, …
+}
+
+// begin creates a log. Its first records are a checksum, the metadata and snapshot 0/0.
+func begin(t testing.TB, segmentBytes int64) *member { return beginOn(t, simdisk.New(1), segmentBytes) }
+
+func beginOn(t testing.TB, disk *simdisk.Disk, segmentBytes int64) *member {
+	quiet := slog.New(slog.DiscardHandler)
+	m := &member{Story: explain.Begin(t), disk: disk, snaps: snap.NewOn(disk, quiet, snapDir)}
+	m.cfg = wal.Config{Logger: quiet, FS: disk, SegmentBytes: segmentBytes}
+	m.Tell("a new log; a segment is full at %d bytes", segmentBytes)
+	m.must(fileutil.MakeDirAllIn(disk, snapDir))
+	var err error
+	m.w, err = m.cfg.Create(walDir, []byte("me"))
+	m.must(err)
+	m.must(m.w.Prepare())
+	disk.SetBefore(func(c simdisk.Call) error {
+		call := fmt.Sprintf("%s %s", c.Op, shortName(c.Path))
+		m.calls = append(m.calls, call)
+		if m.failIn--; m.failIn == 0 {
+			m.Tell("the disk fails at: %s", call)
+			return errDisk
+		}
+		return nil
+	})
+	return m
+}
+
+func (m *member) must(err error) {
+	m.T.Helper()
+	if err != nil {
+		m.T.Fatal(err)
+	}
+}
+
+var leadingZeros = regexp.MustCompile(`\b0+\B`)
+
+// shortName returns the name of a file, as in "1-4.wal".
+func shortName(path string) string { return leadingZeros.ReplaceAllString(filepath.Base(path), "") }
+
+func state(term, vote, commit uint64) pb.HardState {
+	return pb.HardState{Term: term, Vote: vote, Commit: commit}
+}
+
+func at(term, index uint64) walpb.Snapshot { return walpb.Snapshot{Term: term, Index: index} }
+
+func entries(term, first, last uint64) (list []pb.Entry) {
+	for i := first; i <= last; i++ {
+		list = append(list, pb.Entry{Term: term, Index: i})
+	}
+	return list
+}
+
+// show describes entries, states and snapshots.
+func show[V any](list ...V) string {
+	var all []string
+	for _, v := range list {
+		switch v := any(v).(type) {
+		case pb.Entry:
+			all = append(all, fmt.Sprintf("entry %d/%d", v.Term, v.Index))
+		case pb.HardState:
+			all = append(all, fmt.Sprintf("term %d vote %d commit %d", v.Term, v.Vote, v.Commit))
+		case walpb.Snapshot:
+			all = append(all, fmt.Sprintf("snapshot %d/%d", v.Term, v.Index))
+		default:
+			all = append(all, fmt.Sprint(v))
+		}
+	}
+	return "[" + strings.Join(all, ", ") + "]"
+}
+
+func (m *member) trySave(st pb.HardState, list ...pb.Entry) error {
+	told := show(list...)
+	if len(list) > 3 {
+		told = show[any](list[0], "…", list[len(list)-1])
+	} else if len(list) == 1 && list[0].Data != nil {
+		told += fmt.Sprintf(" with %d bytes of data", len(list[0].Data))
+	}
+	m.Tell("Save %s %s", show(st), told)
+	m.calls = nil
+	return m.w.Save(st, list)
+}
+
+// save returns the calls to the disk, as in "[write 0-0.wal, datasync 0-0.wal]".
+func (m *member) save(st pb.HardState, list ...pb.Entry) string {
+	m.T.Helper()
+	expect(m, ruleSucceeds, "error of Save", nil, m.trySave(st, list...))
+	return show(m.calls...)
+}
+
+func (m *member) saveFile(s walpb.Snapshot) error {
+	m.Tell("SaveSnap writes the file of %s", show(s))
+	return m.snaps.SaveSnap(pb.Snapshot{Data: []byte("keys"), Metadata: pb.SnapshotMetadata{Term: s.Term, Index: s.Index}})
+}
+
+func (m *member) saveRecord(s walpb.Snapshot) error {
+	m.Tell("SaveSnapshot writes and syncs the record of %s", show(s))
+	return m.w.SaveSnapshot(s)
+}
+
+// load returns the snapshot that LoadNewestAvailable chooses, or its error.
+func (m *member) load(named ...walpb.Snapshot) any {
+	m.Tell("LoadNewestAvailable %s", show(named...))
+	s, err := m.snaps.LoadNewestAvailable(named)
+	if err != nil || s == nil {
+		return err
+	}
+	return show(at(s.Metadata.Term, s.Metadata.Index))
+}
+
+// valid returns the result of ValidSnapshotEntries, or its error.
+func (m *member) valid() any {
+	list, err := m.cfg.ValidSnapshotEntries(walDir)
+	if err != nil {
+		return err
+	}
+	return show(list...)
+}
+
+// records describes the entries and states that were written to a segment, and returns where it ends.
+func (m *member) records(segment string) (text string, end int64) {
+	m.T.Helper()
+	var all []any
+	err := m.cfg.Scan(walDir, func(l wal.Location, rec walpb.Record) (err error) {
+		if shortName(l.File) != segment {
+			return nil
+		}
+		end = l.Offset + l.Bytes
+		switch rec.Type {
+		case wal.EntryType:
+			var e pb.Entry
+			err = e.Unmarshal(rec.Data)
+			all = append(all, e)
+		case wal.StateType:
+			var st pb.HardState
+			err = st.Unmarshal(rec.Data)
+			all = append(all, st)
+		}
+		return err
+	})
+	expect(m, ruleHead, "error when the log is read", nil, err)
+	return show(all...), end
+}
+
+func (m *member) expectRecords(rule, segment, want string) {
+	m.T.Helper()
+	got, _ := m.records(segment)
+	expect(m, rule, "entries and states in "+segment, want, got)
+}
+
+func (m *member) segments() (names []string) {
+	files, err := m.disk.ReadDir(walDir)
+	m.must(err)
+	for _, f := range files {
+		if strings.HasSuffix(f.Name(), ".wal") {
+			names = append(names, shortName(f.Name()))
+		}
+	}
+	return names
+}

@@ -1,0 +1,21 @@
+package appendlog
+
+import (
+	"testing"
+
+	"insideetcd/ch05-wal-snap/snap"
+)
+
+// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
+// README.md lists. The README also names the helpers that it can use.
+func TestMutant(t *testing.T) {
+	m := begin(t, 512)
+	m.save(state(1, 0, 0))
+	expect(m, ruleSync, "calls", "[write 0-0.wal, datasync 0-0.wal]", m.save(state(1, 2, 0)))
+	m.save(unchanged, entries(1, 1, 31)...)
+	m.expectRecords(ruleHead, "1-20.wal", "[term 1 vote 2 commit 0]")
+	m.must(m.saveFile(at(1, 40)))
+	m.must(m.saveRecord(at(1, 40)))
+	expect(m, ruleValid, "valid", "[snapshot 0/0]", m.valid())
+	expect(m, ruleNamed, "loaded", snap.ErrNoSnapshot, m.load(at(2, 40)))
+}

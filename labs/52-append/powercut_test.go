@@ -1,0 +1,100 @@
+package appendlog
+
+import (
+	"errors"
+	"math/rand/v2"
+	"testing"
+
+	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/ch05-wal-snap/durable"
+	"insideetcd/ch05-wal-snap/simdisk"
+	"insideetcd/ch05-wal-snap/walpb"
+	"insideetcd/labs/seeds"
+)
+
+// TestPowerCuts is the checkpoint: a member saves until the power fails at a random call to the disk.
+func TestPowerCuts(t *testing.T) {
+	seeds.Each(100, 40, func(seed uint64, _ int) {
+		rnd := rand.New(rand.NewPCG(seed, 0))
+		f := &follower{member: beginOn(t, simdisk.New(seed), 200+rnd.Int64N(400))}
+		f.failIn = 1 + rnd.IntN(80)
+		var err error
+		for i := 0; err == nil && i < 200; i++ {
+			err = f.step(rnd)
+		}
+		f.Tell("the power fails (%s)", seeds.Replay(seed))
+		expect(f, ruleFinal, "the last call returns the disk's error", true, errors.Is(err, errDisk))
+		f.disk.PowerCut(simdisk.InOrder)
+		found := f.restart()
+		f.expectAtLeast("last index", f.last, found.LastIndex())
+		f.expectAtLeast("index of the snapshot", f.snapshot, found.Snapshot.Metadata.Index)
+		f.expectAtLeast("term", f.state.Term, found.HardState.Term)
+		if found.HardState.Term == f.state.Term && f.state.Vote != 0 {
+			expect(f, ruleSurvives, "vote", f.state.Vote, found.HardState.Vote)
+		}
+	})
+}
+
+// follower remembers what it has saved without an error.
+type follower struct {
+	*member
+	state          pb.HardState
+	last, snapshot uint64
+	syncs          int // calls of Save that have synced
+}
+
+// step saves a random Ready.
+func (f *follower) step(rnd *rand.Rand) error {
+	st, last, snapshot := f.state, f.last, f.snapshot
+	var added uint64
+	switch choice := rnd.IntN(8); {
+	case choice == 0 || st.Term == 0:
+		st.Term, st.Vote = st.Term+1, 0
+	case choice == 1 && st.Vote == 0:
+		st.Vote = 1 + rnd.Uint64N(3)
+	case choice == 2: // a snapshot from the leader, perhaps with entries after it
+		snapshot, added = last+2+rnd.Uint64N(5), rnd.Uint64N(3)
+		last, st.Commit = snapshot, snapshot
+		if err := f.saveSnapshot(at(st.Term, snapshot)); err != nil {
+			return err
+		}
+	case choice < 6 && st.Commit < last:
+		st.Commit++
+	default:
+		added = 1 + rnd.Uint64N(3)
+	}
+	change := st
+	if st == f.state {
+		change = unchanged
+	}
+	if err := f.trySave(change, entries(st.Term, last+1, last+added)...); err != nil {
+		return err
+	}
+	f.state, f.last, f.snapshot = st, last+added, snapshot
+	f.syncs += min(1, len(f.calls))
+	return nil
+}
+
+func (m *member) saveSnapshot(s walpb.Snapshot) error {
+	if err := m.saveFile(s); err != nil {
+		return err
+	}
+	return m.saveRecord(s)
+}
+
+// restart reads the snapshot and the log as a server does.
+func (m *member) restart() durable.Found {
+	l, err := durable.New(durable.Config{Logger: m.cfg.Logger, FS: m.disk, Dir: "/member", SegmentBytes: m.cfg.SegmentBytes})
+	m.must(err)
+	defer l.Close()
+	snapshot, err := l.LoadSnapshot()
+	expect(m, ruleSurvives, "error when the snapshot is chosen", nil, err)
+	found, err := l.Load(snapshot, 0)
+	expect(m, ruleSurvives, "error when the log is read", nil, err)
+	return found
+}
+
+func (m *member) expectAtLeast(what string, want, got uint64) {
+	m.T.Helper()
+	expect(m, ruleSurvives, what+" after the restart", want, min(want, got))
+}

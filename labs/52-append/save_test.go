@@ -1,0 +1,83 @@
+package appendlog
+
+import (
+	"errors"
+	"runtime"
+	"testing"
+
+	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/ch05-wal-snap/simdisk"
+	"insideetcd/ch05-wal-snap/wal"
+)
+
+const oneSync, noCalls = "[write 0-0.wal, datasync 0-0.wal]", "[]"
+
+func TestEntriesComeBeforeTheState(t *testing.T) {
+	m := begin(t, neverFull)
+	m.save(state(1, 1, 2), entries(1, 1, 2)...)
+	m.save(unchanged, entries(1, 3, 3)...)
+	m.save(state(2, 0, 2))
+	m.must(m.w.Sync())
+	m.expectRecords(ruleOrder, "0-0.wal", "[entry 1/1, entry 1/2, term 1 vote 1 commit 2, entry 1/3, term 2 vote 0 commit 2]")
+}
+
+func TestWhatMustBeSynced(t *testing.T) {
+	m := begin(t, neverFull)
+	expect(m, ruleSync, "calls", oneSync, m.save(state(1, 0, 0), entries(1, 1, 3)...))
+	expect(m, ruleSync, "calls", oneSync, m.save(state(2, 0, 0)))
+	expect(m, ruleSync, "calls", oneSync, m.save(state(2, 3, 0)))
+	expect(m, ruleSync, "calls", oneSync, m.save(unchanged, entries(2, 4, 4)...))
+	expect(m, ruleNoSync, "calls", noCalls, m.save(unchanged))
+	expect(m, ruleNoSync, "calls", noCalls, m.save(state(2, 3, 4)))
+}
+
+func TestTheCommitOfASnapshot(t *testing.T) {
+	m := begin(t, neverFull)
+	m.save(state(1, 1, 0), entries(1, 1, 4)...)
+	m.must(m.saveRecord(at(1, 3)))
+	expect(m, ruleNoSync, "calls", noCalls, m.save(state(1, 1, 2)))
+	expect(m, ruleCommit, "calls", oneSync, m.save(state(1, 1, 3)))
+	expect(m, ruleNoSync, "calls", noCalls, m.save(state(1, 1, 4)))
+
+	m = begin(t, neverFull)
+	m.must(m.saveRecord(at(1, 5)))
+	expect(m, ruleCommit, "calls", oneSync, m.save(state(1, 1, 6), entries(1, 6, 6)...))
+	m.expectRecords(ruleCommit, "0-0.wal", "[term 1 vote 1 commit 5, entry 1/6, term 1 vote 1 commit 6]")
+}
+
+func TestAFailureIsFinal(t *testing.T) {
+	for call := 1; call <= 3; call++ { // the encoder writes most of a large entry before the flush
+		begin(t, 1<<20).expectFailureAt(call, pb.Entry{Term: 1, Index: 1, Data: make([]byte, 1<<19)})
+	}
+	m := begin(t, neverFull)
+	m.Tell("the log is closed")
+	m.must(m.w.Close())
+	expect(m, ruleFinal, "error", wal.ErrClosed, m.trySave(unchanged))
+}
+
+func (m *member) expectFailureAt(call int, e pb.Entry) {
+	m.T.Helper()
+	m.failIn = call
+	err := m.trySave(state(1, 1, 0), e)
+	expect(m, ruleFinal, "Save returns the disk's error", true, errors.Is(err, errDisk))
+	expect(m, ruleFinal, "calls after the failure", noCalls, show(m.calls[call:]...))
+	expect(m, ruleFinal, "error of the next Save", err, m.trySave(state(2, 0, 0)))
+	expect(m, ruleFinal, "calls", noCalls, show(m.calls...))
+}
+
+func TestSaveHoldsTheMutex(t *testing.T) {
+	m := begin(t, neverFull)
+	done, overlaps := make(chan error, 1), false
+	m.disk.SetBefore(func(simdisk.Call) error {
+		m.disk.SetBefore(nil)
+		m.Tell("while Save writes, another goroutine calls ReleaseLockTo")
+		go func() { done <- m.w.ReleaseLockTo(0) }()
+		for range 1000 { // synctest cannot wait for a goroutine that waits for a mutex
+			runtime.Gosched()
+		}
+		overlaps = len(done) > 0
+		return nil
+	})
+	m.save(state(1, 1, 0))
+	expect(m, ruleMutex, "that call returns before Save", false, overlaps)
+}

@@ -1,0 +1,121 @@
+package appendlog
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"os"
+	"testing"
+
+	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/ch05-wal-snap/snap"
+	"insideetcd/ch05-wal-snap/wal"
+	"insideetcd/ch05-wal-snap/walpb"
+)
+
+func TestTheNewestNamedFileIsLoaded(t *testing.T) {
+	m := begin(t, neverFull)
+	m.must(errors.Join(m.saveFile(at(1, 3)), m.saveFile(at(2, 6)), m.saveFile(at(2, 9))))
+	expect(m, ruleNamed, "loaded", "[snapshot 2/6]", m.load(at(1, 3), at(2, 6)))
+	expect(m, ruleNamed, "loaded", "[snapshot 2/9]", m.load(at(2, 9), at(1, 3)))
+	expect(m, ruleNamed, "loaded", "[snapshot 1/3]", m.load(at(1, 3), at(2, 7), at(3, 9)))
+	expect(m, ruleNamed, "loaded", snap.ErrNoSnapshot, m.load())
+}
+
+func TestADamagedFileIsSkipped(t *testing.T) {
+	m := begin(t, neverFull)
+	m.must(m.saveFile(at(1, 3)))
+	m.Tell("the file of snapshot 2/6 is damaged")
+	m.writeFile(snapDir+"/"+snap.FileName(2, 6), []byte("damaged"))
+	expect(m, ruleNamed, "loaded", "[snapshot 1/3]", m.load(at(1, 3), at(2, 6)))
+}
+
+func TestOnlyCommittedSnapshotsAreValid(t *testing.T) {
+	l := byHand(t)
+	l.segment(0, at(0, 0), at(1, 5))
+	expect(l, ruleValid, "valid", show(at(0, 0)), l.valid())
+	l.segment(6, state(1, 1, 5))
+	expect(l, ruleValid, "valid", show(at(0, 0), at(1, 5)), l.valid())
+	l.segment(6, pb.Entry{Term: 1, Index: 6}, state(1, 1, 6), at(2, 9), at(1, 6))
+	expect(l, ruleValid, "valid", show(at(0, 0), at(1, 5), at(1, 6)), l.valid())
+}
+
+func TestASnapshotInASkippedSegmentIsNotValid(t *testing.T) {
+	l := byHand(t)
+	l.segment(0, at(0, 0), at(1, 2), pb.Entry{Term: 1, Index: 1})
+	l.segment(2, pb.Entry{Term: 1, Index: 2}, state(1, 1, 2))
+	expect(l, ruleSkipped, "valid", show(at(0, 0)), l.valid())
+}
+
+func TestOnlyATornRecordIsTolerated(t *testing.T) {
+	l := byHand(t)
+	path, content := l.segment(0, at(1, 5), state(1, 1, 5), at(1, 9), state(1, 1, 9))
+	l.Tell("the last record is torn")
+	l.writeFile(path, content[:len(content)-10])
+	expect(l, ruleTorn, "valid", show(at(1, 5)), l.valid())
+
+	for _, kind := range []int64{wal.SnapshotType, wal.StateType} {
+		l = byHand(t)
+		l.segment(0, at(0, 0), undecodable(kind), state(1, 1, 0))
+		_, failed := l.valid().(error)
+		expect(l, ruleTorn, "an error is returned", true, failed)
+	}
+}
+
+// handmade is a log that is written without Save, which belongs to another task.
+type handmade struct {
+	*member
+	seq int
+	crc uint32
+}
+
+func byHand(t *testing.T) *handmade { return &handmade{member: begin(t, neverFull)} }
+
+type message interface{ AppendTo([]byte) []byte }
+
+// undecodable is a record of this type with a correct checksum and wrong data.
+type undecodable int64
+
+func (undecodable) AppendTo(b []byte) []byte { return append(b, 0xff) }
+func (u undecodable) String() string         { return "undecodable " + wal.TypeName(int64(u)) }
+
+// segment writes the next segment, with this index in its name.
+func (l *handmade) segment(index uint64, messages ...message) (path string, content []byte) {
+	path = fmt.Sprintf("%s/%016x-%016x.wal", walDir, l.seq, index)
+	l.seq++
+	l.Tell("%s has %s", shortName(path), show(messages...))
+	content = append(l.frame(wal.CrcType, nil), l.frame(wal.MetadataType, []byte("me"))...)
+	for _, m := range messages {
+		kind := wal.EntryType
+		switch m := m.(type) {
+		case pb.HardState:
+			kind = wal.StateType
+		case walpb.Snapshot:
+			kind = wal.SnapshotType
+		case undecodable:
+			kind = int64(m)
+		}
+		content = append(content, l.frame(kind, m.AppendTo(nil))...)
+	}
+	l.writeFile(path, content)
+	return path, content
+}
+
+// frame returns a record with its length field and its padding; see ch05-wal-snap/wal/record.go.
+func (l *handmade) frame(kind int64, data []byte) []byte {
+	l.crc = crc32.Update(l.crc, crc32.MakeTable(crc32.Castagnoli), data)
+	rec := walpb.Record{Type: kind, Crc: l.crc, Data: data}
+	length, padding := uint64(rec.Size()), -rec.Size()&7
+	if padding > 0 {
+		length |= uint64(0x80|padding) << 56
+	}
+	return append(rec.AppendTo(binary.LittleEndian.AppendUint64(nil, length)), make([]byte, padding)...)
+}
+
+func (m *member) writeFile(path string, content []byte) {
+	f, err := m.disk.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
+	m.must(err)
+	_, err = f.WriteAt(content, 0)
+	m.must(errors.Join(err, f.Close()))
+}

@@ -1,0 +1,28 @@
+package appendlog
+
+import (
+	"strings"
+	"testing"
+
+	"insideetcd/labs/explain"
+	"insideetcd/labs/seeds"
+)
+
+// TestTrace prints the run that the questions are about. Its last line holds the answers.
+func TestTrace(t *testing.T) {
+	rnd, f := seeds.Trace(52), &follower{member: begin(explain.Silent(t), neverFull)}
+	for i := 0; i < 12 || f.snapshot == 0 || f.state.Commit == f.last; i++ {
+		f.must(f.step(rnd))
+	}
+	f.save(state(f.state.Term, f.state.Vote, f.last))
+	unfinished := at(f.state.Term, f.last+3)
+	f.must(f.saveFile(unfinished))
+	if rnd.IntN(2) == 0 {
+		f.must(f.saveRecord(unfinished))
+	}
+	f.Tell("the process is killed, and loses the buffer of its encoder; no segment was full")
+	f.disk.Restart()
+	records, _ := f.records("0-0.wal")
+	found := f.restart()
+	explain.Ask(t, f.Text(), f.syncs, strings.Count(records, "commit"), found.Snapshot.Metadata.Index, found.HardState.Commit, len(found.Entries))
+}
