@@ -35,9 +35,9 @@ func Drawn(play func(rnd *rand.Rand)) {
 	Each(short, short, func(seed uint64, _ int) { play(rand.New(rand.NewPCG(seed, 0))) })
 }
 
-// Replay says how to repeat the run of a seed.
+// Replay names a seed, and the flag with which go test begins with it. A check needs none: its seeds are fixed.
 func Replay(seed uint64) string {
-	return fmt.Sprintf("seed %d: -lab.seed=%d runs it first", seed, seed)
+	return fmt.Sprintf("seed %d (go test -lab.seed=%[1]d)", seed)
 }
 
 // Own returns the seed of a trace.
