@@ -52,7 +52,7 @@ func (m *model) renew(id ID, now time.Time) error {
 	case !now.Before(l.expiry):
 		return errExpired
 	}
-	l.expiry = now.Add(time.Duration(l.ttl) * time.Second)
+	l.expiry = now.Add(max(l.expiry.Sub(now), time.Duration(l.ttl)*time.Second))
 	l.offer = l.expiry
 	return nil
 }

@@ -20,10 +20,13 @@ const (
 
 // This file has the functions of the primary that depend on time. They keep invariant 3.
 
-// start sets the expiry of a lease.
+// start sets the expiry of a lease, but never to an earlier time. Otherwise a renewal right after a
+// promotion would remove extend, while the old primary may still renew the lease.
 func (c *core) start(l *lease, expiry, now time.Time) {
-	l.expiry = expiry
-	c.offers.set(l, expiry)
+	if expiry.After(l.expiry) {
+		l.expiry = expiry
+	}
+	c.offers.set(l, l.expiry)
 	c.scheduleCheckpoint(l, now)
 }
 

@@ -222,3 +222,18 @@ func TestRegression_L1_AnOfferIsProposedOnlyByAConfirmedLeader(t *testing.T) {
 		require.False(t, expired)
 	})
 }
+
+// A client may reach the old leader after the new one. Until 1 s after the promotion the old one may
+// still promise 10 s.
+func TestARenewalAtTheNextLeaderKeepsTheExtension(t *testing.T) {
+	inBubble(t, Config{}, func(t *testing.T, m *member) {
+		m.grant(1, 10)
+		m.Promote(time.Second)
+		sleep(100 * time.Millisecond)
+		require.NoError(t, m.renew(1))
+		require.Equal(t, 10900*time.Millisecond, m.Lookup(1).Remaining)
+		sleep(time.Second)
+		require.NoError(t, m.renew(1))
+		require.Equal(t, 10*time.Second, m.Lookup(1).Remaining)
+	})
+}

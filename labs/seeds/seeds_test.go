@@ -26,5 +26,5 @@ func TestLearnersShareSeedsAndAGraderHasOthers(t *testing.T) {
 	*firstSeed = 100
 	require.Equal(t, []uint64{100, 101}, played())
 	require.NotEqual(t, first, Trace(1).Uint64(), "another seed, another trace")
-	require.Equal(t, "seed 101: -lab.seed=101 runs it first", Replay(101))
+	require.Equal(t, "seed 101 (go test -lab.seed=101)", Replay(101))
 }
