@@ -1,6 +1,7 @@
 package capstone
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -42,11 +43,14 @@ type cluster struct {
 type machine struct {
 	*localcluster.Member
 	client *clientv3.Client
+	role   string // in the current incident, if there is one
 
 	removed, learner bool // as the member list says
 	fresh            bool // the member was added, and has not run yet
 	added            time.Time
 }
+
+func (m *machine) String() string { return cmp.Or(m.role, m.Name) }
 
 func (m *machine) runs() bool { return m.State() == localcluster.Running }
 

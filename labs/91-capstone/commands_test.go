@@ -64,11 +64,11 @@ func (m *machine) hasData() bool {
 func (d *drill) restart(m *machine, flags ...string) {
 	switch {
 	case m.removed:
-		d.fail(ruleIdentity, m.Name+" is in the member list", "it was removed, and not added again")
+		d.fail(ruleIdentity, m.String()+" is in the member list", "it was removed, and not added again")
 	case m.fresh && m.hasData():
-		d.fail(ruleIdentity, m.Name+" starts as a new member", "its disk has the data of a removed member")
+		d.fail(ruleIdentity, m.String()+" starts as a new member", "its disk has the data of a removed member")
 	case !m.fresh && !m.hasData():
-		d.fail(ruleIdentity, m.Name+" starts as a new member", "it has an empty disk and its old ID")
+		d.fail(ruleIdentity, m.String()+" starts as a new member", "it has an empty disk and its old ID")
 	}
 	var listed []string
 	for _, other := range d.machines {
@@ -83,10 +83,10 @@ func (d *drill) restart(m *machine, flags ...string) {
 }
 
 func (d *drill) restartAlone(m *machine) {
-	expect(d, ruleKept, m.Name+" has data", true, m.hasData())
+	expect(d, ruleKept, m.String()+" has data", true, m.hasData())
 	for _, other := range d.machines {
 		if other != m {
-			expect(d, ruleOneCluster, other.Name+" runs", false, other.runs())
+			expect(d, ruleOneCluster, other.String()+" runs", false, other.runs())
 			other.removed = true
 		}
 	}
@@ -113,7 +113,7 @@ func (d *drill) checkSpace() {
 	running, _ := d.voters()
 	for _, m := range running {
 		if size := d.status(m).DbSize; size > quota/4 {
-			d.fail(ruleSpace, fmt.Sprintf("at most %d KiB in each database", quota/4>>10), fmt.Sprintf("%d KiB at %s", size>>10, m.Name))
+			d.fail(ruleSpace, fmt.Sprintf("at most %d KiB in each database", quota/4>>10), fmt.Sprintf("%d KiB at %s", size>>10, m))
 		}
 	}
 }
@@ -126,7 +126,7 @@ func (d *drill) control(form string, target *machine) {
 	via := running[max(0, slices.IndexFunc(running, func(m *machine) bool { return m != target }))]
 	for _, m := range d.machines {
 		if strings.HasSuffix(form, "--cluster") && !m.removed || m == target && needsTarget.MatchString(form) {
-			expect(d, ruleSucceeds, m.Name+", which this command needs, runs", true, m.runs())
+			expect(d, ruleSucceeds, m.String()+", which this command needs, runs", true, m.runs())
 		}
 	}
 	if !strings.Contains(form, "--endpoints") {
@@ -143,6 +143,7 @@ func (d *drill) control(form string, target *machine) {
 
 var (
 	needsTarget = regexp.MustCompile(`promote|--endpoints`)
+	logLine     = regexp.MustCompile(`(?m)^\{.*\n`) // of the client; the error repeats it
 	// After these errors an operator tries again.
 	temporary = regexp.MustCompile(`deadline exceeded|timed out|leader|dropped|Unavailable`)
 	// These then say that the earlier attempt has succeeded.
@@ -159,7 +160,7 @@ func (d *drill) runEtcdctl(arguments []string) string {
 			return string(output)
 		}
 		if !temporary.Match(output) || time.Since(begin) > patience {
-			d.fail(ruleSucceeds, "exit status 0", fmt.Sprintf("%v\n%s", err, output))
+			d.fail(ruleSucceeds, "exit status 0", fmt.Sprintf("%v\n%s", err, logLine.ReplaceAll(output, nil)))
 		}
 		time.Sleep(10 * poll)
 	}

@@ -97,6 +97,7 @@ func (d *drill) drawRoles() {
 	first := max(0, slices.IndexFunc(d.machines, func(m *machine) bool { return uint64(m.ID) == leader }))
 	drawn := d.rnd.Perm(3)
 	d.A, d.B, d.C = d.machines[(first+drawn[0])%3], d.machines[(first+drawn[1])%3], d.machines[(first+drawn[2])%3]
+	d.A.role, d.B.role, d.C.role = "$A", "$B", "$C"
 	d.Tell("$A is %s, $B is %s, $C is %s; %s leads", d.A.Name, d.B.Name, d.C.Name, d.machines[first].Name)
 }
 
@@ -118,7 +119,7 @@ func (d *drill) pay() {
 func (d *drill) checkPayments() {
 	running, _ := d.voters()
 	for _, m := range running {
-		expect(d, ruleKept, "acknowledged payments at "+m.Name, d.payments, d.get(m, "payments/", clientv3.WithPrefix()).Count)
+		expect(d, ruleKept, "acknowledged payments at "+m.String(), d.payments, d.get(m, "payments/", clientv3.WithPrefix()).Count)
 	}
 }
 

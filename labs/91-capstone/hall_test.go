@@ -58,9 +58,9 @@ func (h *hall) loseAnswer(send func() error) error {
 // overtake delays a request until other has run.
 func (h *hall) overtake(other func()) fault {
 	return func(send func() error) error {
-		h.Tell("  this request is delayed")
+		h.Tell("  this request is delayed; meanwhile, at another office:")
 		other()
-		h.Tell("  the delayed request arrives")
+		h.Tell("  the delayed request of the first office arrives")
 		return send()
 	}
 }

@@ -55,11 +55,11 @@ func (d *drill) fillDatabase() {
 
 func (d *drill) stopMajority() {
 	d.C.Kill()
-	d.Tell("$C is down after %d payments", d.payments)
+	d.Tell("$C is down; payments so far: %d", d.payments)
 	d.settle()
 	d.pay()
 	d.B.Kill()
-	d.Tell("$B is down after %d payments", d.payments)
+	d.Tell("$B is down; payments so far: %d", d.payments)
 	d.loseDisk()
 	d.restart(d.C)
 	d.Tell("$C runs again")
@@ -68,7 +68,7 @@ func (d *drill) stopMajority() {
 func (d *drill) loseMajority() {
 	d.wipe(d.A)
 	d.wipe(d.B)
-	d.Tell("$A and $B are down, and their disks are empty; $C has all %d payments", d.payments)
+	d.Tell("$A and $B are down, and their disks are empty; $C has all payments")
 }
 
 // TestANightOnCall sells seats before, between and after two incidents of the same cluster.
