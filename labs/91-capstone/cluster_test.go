@@ -115,13 +115,13 @@ func await[T any](c *cluster, m *machine, request func(context.Context) (T, erro
 		}
 		if !m.runs() || time.Since(begin) > patience {
 			logged, _ := c.lastLog.Load(m.Name)
-			c.fail(ruleWhole, m.Name+" answers", fmt.Sprintf("%v; it is %s, and has logged: %v", err, m.State(), logged))
+			c.fail(ruleWhole, explain.Sprintf("%s answers", m), explain.Sprintf("%v; it is %s, and has logged: %v", err, m.State(), logged))
 		}
 	}
 }
 
 func (c *cluster) fail(rule, expected, got string) {
-	explain.That(c.T, false, explain.Case{Given: c.Given(), Expected: expected, Got: got, Rule: rule})
+	explain.That(c.T, false, explain.Case{Given: c.Given(), Expected: explain.Phrase(expected), Got: explain.Phrase(got), Rule: rule})
 }
 
 var expect = explain.Expect

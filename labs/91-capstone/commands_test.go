@@ -15,6 +15,7 @@ import (
 	"insideetcd/ch01-intro/process"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
+	"insideetcd/labs/explain"
 
 	"github.com/stretchr/testify/require"
 )
@@ -64,11 +65,11 @@ func (m *machine) hasData() bool {
 func (d *drill) restart(m *machine, flags ...string) {
 	switch {
 	case m.removed:
-		d.fail(ruleIdentity, m.String()+" is in the member list", "it was removed, and not added again")
+		d.fail(ruleIdentity, explain.Sprintf("%s is in the member list", m), "it was removed, and not added again")
 	case m.fresh && m.hasData():
-		d.fail(ruleIdentity, m.String()+" starts as a new member", "its disk has the data of a removed member")
+		d.fail(ruleIdentity, explain.Sprintf("%s starts as a new member", m), "its disk has the data of a removed member")
 	case !m.fresh && !m.hasData():
-		d.fail(ruleIdentity, m.String()+" starts as a new member", "it has an empty disk and its old ID")
+		d.fail(ruleIdentity, explain.Sprintf("%s starts as a new member", m), "it has an empty disk and its old ID")
 	}
 	var listed []string
 	for _, other := range d.machines {
@@ -83,10 +84,10 @@ func (d *drill) restart(m *machine, flags ...string) {
 }
 
 func (d *drill) restartAlone(m *machine) {
-	expect(d, ruleKept, m.String()+" has data", true, m.hasData())
+	expect(d, ruleKept, explain.Sprintf("%s has data", m), true, m.hasData())
 	for _, other := range d.machines {
 		if other != m {
-			expect(d, ruleOneCluster, other.String()+" runs", false, other.runs())
+			expect(d, ruleOneCluster, explain.Sprintf("%s runs", other), false, other.runs())
 			other.removed = true
 		}
 	}
@@ -113,7 +114,7 @@ func (d *drill) checkSpace() {
 	running, _ := d.voters()
 	for _, m := range running {
 		if size := d.status(m).DbSize; size > quota/4 {
-			d.fail(ruleSpace, fmt.Sprintf("at most %d KiB in each database", quota/4>>10), fmt.Sprintf("%d KiB at %s", size>>10, m))
+			d.fail(ruleSpace, explain.Sprintf("at most %d KiB in each database", quota/4>>10), explain.Sprintf("%d KiB at %s", size>>10, m))
 		}
 	}
 }
@@ -126,7 +127,7 @@ func (d *drill) control(form string, target *machine) {
 	via := running[max(0, slices.IndexFunc(running, func(m *machine) bool { return m != target }))]
 	for _, m := range d.machines {
 		if strings.HasSuffix(form, "--cluster") && !m.removed || m == target && needsTarget.MatchString(form) {
-			expect(d, ruleSucceeds, m.String()+", which this command needs, runs", true, m.runs())
+			expect(d, ruleSucceeds, explain.Sprintf("%s, which this command needs, runs", m), true, m.runs())
 		}
 	}
 	if !strings.Contains(form, "--endpoints") {

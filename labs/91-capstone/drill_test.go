@@ -119,7 +119,7 @@ func (d *drill) pay() {
 func (d *drill) checkPayments() {
 	running, _ := d.voters()
 	for _, m := range running {
-		expect(d, ruleKept, "acknowledged payments at "+m.String(), d.payments, d.get(m, "payments/", clientv3.WithPrefix()).Count)
+		expect(d, ruleKept, explain.Sprintf("acknowledged payments at %s", m), d.payments, d.get(m, "payments/", clientv3.WithPrefix()).Count)
 	}
 }
 
@@ -150,7 +150,7 @@ func (d *drill) hasMajority() bool {
 
 func (d *drill) needMajority(rule string) {
 	if running, listed := d.voters(); !d.hasMajority() {
-		d.fail(rule, "more than half of the voters run", fmt.Sprintf("%d of %d", len(running), listed))
+		d.fail(rule, "more than half of the voters run", explain.Sprintf("%d of %d", len(running), listed))
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/labs/91-capstone/office"
+	"insideetcd/labs/explain"
 
 	"google.golang.org/grpc"
 )
@@ -106,7 +107,7 @@ func (h *hall) intercept(ctx context.Context, method string, request, answer any
 	v, ok := ctx.Value(visitKey{}).(*visit)
 	expect(h, ruleAnswer, "the request has the caller's context", true, ok)
 	if v.requests++; v.requests > maxRequests {
-		h.fail(ruleAnswer, "an answer", fmt.Sprintf("more than %d requests", maxRequests))
+		h.fail(ruleAnswer, "an answer", explain.Sprintf("more than %d requests", maxRequests))
 	}
 	what := path.Base(method)
 	if read, ok := request.(*pb.RangeRequest); ok {

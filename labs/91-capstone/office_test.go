@@ -26,7 +26,7 @@ func TestAnOrderIsLookedUp(t *testing.T) {
 func TestAnOrderIsSoldOnce(t *testing.T) {
 	h := open(t)
 	expect(h, ruleNext, "seat", 1, h.sell(order("ann", 1), nil))
-	expect(h, ruleRecord, "value of "+order("ann", 1).Key(), "1", h.stored(order("ann", 1).Key()))
+	expect(h, ruleRecord, explain.Sprintf("value of %s", order("ann", 1).Key()), "1", h.stored(order("ann", 1).Key()))
 	expect(h, ruleNext, "seat", 2, h.sell(order("bob", 1), nil))
 	expect(h, ruleOnce, "seat", 1, h.sell(order("ann", 1), nil))
 	expect(h, ruleNext, "seat", 3, h.sell(order("ann", 2), nil))
@@ -54,7 +54,7 @@ func TestASaleSurvivesATimeout(t *testing.T) {
 	for _, lose := range []fault{h.loseRequest, h.loseAnswer} {
 		for f := range h.atEachRequest(lose) {
 			expect(h, ruleUnknown, "seat", 1, h.sell(order("ann", 1), f))
-			expect(h, ruleUnknown, "value of "+order("ann", 1).Key(), "1", h.stored(order("ann", 1).Key()))
+			expect(h, ruleUnknown, explain.Sprintf("value of %s", order("ann", 1).Key()), "1", h.stored(order("ann", 1).Key()))
 			expect(h, ruleUnknown, "seat", 2, h.sell(order("bob", 1), nil))
 		}
 	}

@@ -21,6 +21,6 @@ func TestTrace(t *testing.T) {
 		lose := []fault{h.loseRequest, h.loseAnswer}[rnd.IntN(2)]
 		seats[i] = h.sell(order(customers[i], 1), faults{3: lose, 4 + rnd.IntN(2): other})
 	}
-	trace := regexp.MustCompile(`returns \d+, <nil>`).ReplaceAllString(h.Text(), "returns a seat")
+	trace := regexp.MustCompile(`\d+, <nil>`).ReplaceAllString(h.Text(), explain.Phrase("a seat"))
 	explain.Ask(t, trace, append(seats, h.revision(h.machines[0]))...)
 }
