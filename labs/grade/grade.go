@@ -106,8 +106,11 @@ func (g Grader) addFiles(submitted fs.FS) (o *overlay.Overlay, refusal string) {
 	return o, ""
 }
 
-// harmless are packages that only compute.
-var harmless = []string{"bytes", "cmp", "errors", "fmt", "iter", "maps", "math", "math/bits", "slices", "sort", "strconv", "strings"}
+// harmless are packages that only compute, or read the clock.
+var harmless = []string{
+	"bytes", "cmp", "encoding/binary", "errors", "fmt", "iter", "maps", "math", "math/bits", "path", "slices", "sort",
+	"strconv", "strings", "time",
+}
 
 // Forbidden returns a refusal if a learner's file imports a package that is neither harmless nor imported
 // by the reference. An exercise about an algorithm needs neither the system nor package unsafe.
