@@ -52,8 +52,8 @@ var (
 		ZH: "投出一票之後，要重設選舉計時器（Raft論文圖2，Followers 2）",
 	})
 	ruleDisrupt = explain.Rule(lang.Text{
-		EN: "no disruption: with CheckQuorum, a server that hears a leader grants no new vote; s.disrupts says when (dissertation §4.2.3)",
-		ZH: "不干擾Leader：啟用CheckQuorum時，還收得到Leader訊息的節點不投出新的票；請用s.disrupts判斷（Raft博士論文§4.2.3）",
+		EN: "no disruption: with CheckQuorum, a server that hears a leader (s.disrupts) grants no new vote, but repeats one that it has given (dissertation §4.2.3)",
+		ZH: "不干擾Leader：啟用CheckQuorum時，還收得到Leader訊息的節點（s.disrupts）不投出新的票，但已經投過的票仍然再次同意（Raft博士論文§4.2.3）",
 	})
 	ruleWin = explain.Rule(lang.Text{
 		EN: "majority: votes of more than half of all servers, one's own included, make a leader (Raft Figure 2, Candidates 2)",

@@ -5,17 +5,19 @@ import (
 	"strings"
 	"testing"
 
+	"insideetcd/ch02-raft/paper"
 	"insideetcd/ch02-raft/paperengine"
 	"insideetcd/ch02-raft/sim"
 	"insideetcd/ch02-raft/trace"
 	"insideetcd/labs/explain"
 	"insideetcd/labs/seeds"
+	"insideetcd/labs/servers"
 
 	"github.com/stretchr/testify/require"
 )
 
 // TestTrace tells the story that the questions of this lab are about: five servers, of
-// which the first leader crashes and comes back. Its last line holds the answers.
+// which the first leader crashes and comes back; then one voter. Its last line holds the answers.
 func TestTrace(t *testing.T) {
 	c := sim.Case{Engine: "paper", Nodes: 5, Seed: seeds.Own(), Rates: sim.Rates{
 		Ticks: 120, ElectionTicks: shortest, HeartbeatTicks: 3, TimeoutTicks: 20,
@@ -29,15 +31,40 @@ func TestTrace(t *testing.T) {
 	answers, story := explainElections(events)
 	var told strings.Builder
 	require.NoError(t, trace.Narrate(&told, story))
-	explain.Ask(t, told.String(), answers...)
+	votes, requests := askOneVoter(t)
+	explain.Ask(t, told.String()+"\nanother cluster:\n"+requests, append(answers, votes...)...)
 }
 
-// explainElections picks the events that tell of elections, and the answers to the
+// askOneVoter tells requests without their replies. In each term the first candidate has an older log, and
+// two others could get the vote. The answers are the vote of each term, and the number of grants.
+func askOneVoter(t *testing.T) (answers []any, story string) {
+	rnd, grants := seeds.Trace(21), 0
+	s := servers.Start(explain.Silent(t), nil, 7, servers.WithLog(1, 1, 3, 3))
+	for term := uint64(5); term <= 6; term++ {
+		logs := []paper.RequestVote{
+			{LastLogIndex: 5 + rnd.Uint64N(4), LastLogTerm: 2}, {LastLogIndex: 3, LastLogTerm: 3},
+			{LastLogIndex: 4 + rnd.Uint64N(2), LastLogTerm: 3}, {LastLogIndex: 3, LastLogTerm: 4},
+		}
+		ids := rnd.Perm(6)
+		for _, i := range slices.Concat([]int{rnd.IntN(2)}, rnd.Perm(4), rnd.Perm(4)[:2]) {
+			m := paper.Message{From: 2 + uint64(ids[i]), To: 1, Term: term, Body: &logs[i]}
+			s.Tell("server %d sends %v (term %d) %v", m.From, m.Body.Kind(), term, m.Body)
+			s.Step(m)
+			if s.Output().SendAfterSave[0].Body.(*paper.RequestVoteReply).VoteGranted {
+				grants++
+			}
+		}
+		answers = append(answers, s.Status().VotedFor)
+	}
+	return append(answers, grants), s.Text()
+}
+
+// explainElections picks the events that tell of elections, and the answers to the first two
 // questions of lab.json.
 func explainElections(events []trace.Event) (answers []any, story []trace.Event) {
-	var leader, term, last uint64
+	var leader uint64
 	votes := map[[2]uint64][]uint64{} // by term and candidate: who voted for it
-	terms, forFirst := map[uint64]bool{}, 0
+	forFirst := 0
 	for _, e := range events {
 		switch e.Kind {
 		case trace.Term:
@@ -45,11 +72,8 @@ func explainElections(events []trace.Event) (answers []any, story []trace.Event)
 				votes[id] = append(votes[id], e.Node)
 			}
 		case trace.Role:
-			if e.Text == "leader" {
-				terms[e.Term], last = true, e.Node
-				if leader == 0 {
-					leader, term, forFirst = e.Node, e.Term, len(votes[[2]uint64{e.Term, e.Node}])
-				}
+			if e.Text == "leader" && leader == 0 {
+				leader, forFirst = e.Node, len(votes[[2]uint64{e.Term, e.Node}])
 			}
 		case trace.Run, trace.Crash, trace.Start, trace.Fault:
 		case trace.Send, trace.Deliver, trace.Drop:
@@ -63,5 +87,5 @@ func explainElections(events []trace.Event) (answers []any, story []trace.Event)
 			story = append(story, e)
 		}
 	}
-	return []any{leader, term, len(terms), forFirst, last}, story
+	return []any{leader, forFirst}, story
 }

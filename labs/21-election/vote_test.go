@@ -92,6 +92,9 @@ func TestNoVoteWhileALeaderIsHeard(t *testing.T) {
 	s.Ticks(shortest)
 	granted, _ = s.answer(3, 2, newer)
 	expect(s, ruleDisrupt, "granted", true, granted)
+	s.Receive(2, 2, &paper.AppendEntries{})
+	granted, _ = s.answer(3, 2, newer)
+	expect(s, ruleDisrupt, "granted again", true, granted)
 }
 
 func TestAVoteNamesItsRule(t *testing.T) {
