@@ -6,7 +6,7 @@ package model
 // Events advances the watcher by one revision at a time.
 func (s *Store) Events(w Watcher) ([]*mvccpb.Event, Watcher, error) {
 	if w.Next < s.compacted {
-		return nil, Watcher{}, ErrCompacted
+		return nil, w, ErrCompacted
 	}
 	events := []*mvccpb.Event{}
 	for ; w.Next <= s.Rev(); w.Next++ {

@@ -28,8 +28,8 @@ var (
 		ZH: "同一個revision：一個請求的所有變更依序追加，revision都是參數rev（不變量2；書中§1.2）",
 	})
 	rulePast = explain.Rule(lang.Text{
-		EN: "the past does not change: the history is not modified, and shares no memory with requests or responses; CloneVT copies (invariant 1)",
-		ZH: "過去不會改變：歷史不能修改，也不能和請求或回覆共用記憶體；請用CloneVT複製（不變量1）",
+		EN: "the past does not change: the history is not modified, and shares no memory with requests or responses; CloneVT copies. A ? is a byte that the test has overwritten in a request or response (invariant 1)",
+		ZH: "過去不會改變：歷史不能修改，也不能和請求或回覆共用記憶體；請用CloneVT複製。「?」是測試在請求或回覆裡覆寫掉的位元組（不變量1）",
 	})
 	ruleResponse = explain.Rule(lang.Text{
 		EN: "response: it has the revision after the request, counts deleted keys, and has the old versions only if PrevKv asks for them (tasks 1.2.2 and 1.2.3)",
@@ -57,11 +57,11 @@ var (
 	})
 	ruleNext = explain.Rule(lang.Text{
 		EN: "next revision: the same watcher continues after the revision of the store, and never moves back (task 1.2.5)",
-		ZH: "下一個revision：同一個watcher從儲存目前的revision之後繼續，而且絕不倒退（任務1.2.5）",
+		ZH: "下一個revision：同一個watcher從store目前的revision之後繼續，而且絕不倒退（任務1.2.5）",
 	})
 	ruleEnded = explain.Rule(lang.Text{
-		EN: "end of a watch: it gets an error exactly if Next is before the compact revision (task 1.2.5; book §1.2)",
-		ZH: "watch的結束：Next早於壓縮的revision時回傳錯誤，其他時候不會（任務1.2.5；書中§1.2）",
+		EN: "end of a watch: it gets an error exactly if Next is before the compact revision, and the watcher then stays as it is (task 1.2.5; book §1.2)",
+		ZH: "watch的結束：Next小於壓縮的revision時才回傳錯誤，這時watcher保持不變（任務1.2.5；書中§1.2）",
 	})
 	rulePrevious = explain.Rule(lang.Text{
 		EN: "previous value: on request, an event has its key as it was one revision earlier, if that revision can be read (task 1.2.5)",
@@ -72,7 +72,7 @@ var (
 		ZH: "同一份歷史：套用到某個revision為止的事件，結果和讀取那個revision相同（不變量3）",
 	})
 	ruleBatch = explain.Rule(lang.Text{
-		EN: "batches: a call returns all events; with an assignment it ends after the revision that reaches `enoughEvents` or `enoughBytes`, and the next call continues there (task 1.2.v)",
-		ZH: "分批：一次回傳所有事件；有作業檔時，達到 `enoughEvents` 或 `enoughBytes` 的那個revision結束後就停止，下一次從那裡繼續（任務1.2.v）",
+		EN: "batches: a batch that reaches `enoughEvents` or `enoughBytes` ends with its present revision, and Next is the revision of the first event left out; without an assignment there is no limit (task 1.2.v)",
+		ZH: "分批：達到 `enoughEvents` 或 `enoughBytes` 之後，回傳完目前的revision就停止；Next是第一個沒回傳的事件的revision。沒有作業檔時不設上限（任務1.2.v）",
 	})
 )

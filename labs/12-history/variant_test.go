@@ -15,10 +15,12 @@ import (
 var enoughEvents = 0
 var enoughBytes = 0
 
-// TestEventsComeInBatches begins with two histories that reach each limit exactly.
+// TestEventsComeInBatches begins with two histories that reach each limit exactly. In the third, each
+// full batch is followed by a revision without events.
 func TestEventsComeInBatches(t *testing.T) {
 	expectBatches(t, slices.Repeat([][]int{{1}}, 26))
 	expectBatches(t, [][]int{{max(1, enoughBytes-1)}, {1}, {1}})
+	expectBatches(t, [][]int{{enoughBytes}, {}, {enoughBytes}, {}})
 	seeds.Drawn(func(rnd *rand.Rand) {
 		revisions := make([][]int, 20)
 		for i := range revisions {
@@ -34,22 +36,36 @@ func TestEventsComeInBatches(t *testing.T) {
 func expectBatches(t *testing.T, revisions [][]int) {
 	t.Helper()
 	s := start(t)
-	var want, got []int
-	events, size := 0, 0
+	s.Tell("each revision also puts z, which is not watched")
+	type batch struct{ events, size, next int }
+	batches, untold := []batch{{}}, 2
 	for i, lengths := range revisions {
+		rev, b := i+2, &batches[len(batches)-1]
+		if len(lengths) > 0 && enoughEvents > 0 && (b.events >= enoughEvents || b.size >= enoughBytes) {
+			batches = append(batches, batch{})
+			b = &batches[len(batches)-1]
+		}
+		b.next = rev + 1
 		ops := []*pb.RequestOp{putOp("z", "not watched")}
 		for k, n := range lengths {
 			ops = append(ops, putOp(fmt.Sprint("k", k), strings.Repeat("x", n)))
-			events, size = events+1, size+n
+			b.events, b.size = b.events+1, b.size+n
 		}
-		s.do(&pb.TxnRequest{Success: ops}, "revision %d: put z, and watched values of %v bytes", i+2, lengths)
-		if i == len(revisions)-1 || enoughEvents > 0 && (events >= enoughEvents || size >= enoughBytes) {
-			want, events, size = append(want, events), 0, 0
+		_, err := s.Do(&pb.TxnRequest{Success: ops})
+		expect(s, ruleValid, "error", nil, err)
+		switch {
+		case i+1 < len(revisions) && slices.Equal(lengths, revisions[i+1]):
+			continue // equal revisions share a line
+		case untold < rev:
+			s.Tell("each of the revisions %d to %d: the watched values have the lengths %v", untold, rev, lengths)
+		default:
+			s.Tell("revision %d: the watched values have the lengths %v", rev, lengths)
 		}
+		untold = rev + 1
 	}
 	w := s.watch("a", "z", 1)
-	for range len(want) + 1 {
-		got = append(got, len(s.events(w)))
+	for _, b := range batches {
+		expect(s, ruleBatch, "number of events", b.events, len(s.events(w)))
+		expect(s, ruleBatch, "Next", b.next, w.Next)
 	}
-	expect(s, ruleBatch, "number of events in each call", append(want, 0), got)
 }

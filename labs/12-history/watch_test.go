@@ -32,9 +32,10 @@ func TestACompactionEndsAWatchThatIsBehind(t *testing.T) {
 	s := example(t)
 	s.compact(6)
 	expect(s, ruleEnded, "events", "6 DELETE b", changes(s.events(s.watch("a", "z", 6))))
-	events, _, err := s.Events(*s.watch("a", "z", 5))
+	events, w, err := s.Events(*s.watch("a", "z", 5))
 	expect(s, ruleEnded, "error", model.ErrCompacted, err)
 	expect(s, ruleEnded, "events", "none", changes(events))
+	expect(s, ruleEnded, "Next", 5, w.Next)
 }
 
 func TestAnEventHasThePreviousValue(t *testing.T) {
