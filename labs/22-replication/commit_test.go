@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"slices"
 	"testing"
 
 	"insideetcd/ch02-raft/paper"
@@ -63,4 +64,6 @@ func TestACommitNamesItsRule(t *testing.T) {
 	s := leader(t, 3)
 	s.Acknowledge(2, 1, 1)
 	s.ExpectFired(paper.RuleLeaders4)
+	s.Acknowledge(3, 1, 1)
+	expect(s, ruleOnce, "RuleLeaders4 is named again", false, slices.Contains(s.Output().Rules, paper.RuleLeaders4))
 }

@@ -15,6 +15,10 @@ var (
 		EN: "own term: only an entry of the current term is committed by counting, and earlier ones with it (Raft §5.4.2, Figure 8)",
 		ZH: "自己的任期：只有目前任期的條目能靠計數提交，更早的條目跟著提交（Raft論文§5.4.2，圖8）",
 	})
+	ruleOnce = explain.Rule(lang.Text{
+		EN: "commit once: the leader does nothing unless the index is greater than commitIndex (Raft Figure 2, Leaders 4)",
+		ZH: "只提交一次：索引沒有大於commitIndex時，Leader什麼都不做（Raft論文圖2，Leaders 4）",
+	})
 	ruleReads = explain.Rule(lang.Text{
 		EN: "waiting reads: the leader calls confirmReads after commitIndex has grown (task 2.2.1; Raft §8)",
 		ZH: "等待中的讀取：commitIndex增加之後，Leader要呼叫confirmReads（任務2.2.1；Raft論文§8）",
@@ -68,7 +72,7 @@ var (
 		ZH: "過時的拒絕：只接受介於matchIndex和nextIndex之間的；試探期間只接受對這次試探的拒絕（任務2.2.3）",
 	})
 	ruleLimits = explain.Rule(lang.Text{
-		EN: "work for a request: the request is not changed; with an assignment only its first `mostEntries` entries count, and commitIndex grows by at most `mostCommits` (task 2.2.v)",
-		ZH: "每個請求的工作量：請求本身不能修改；有作業檔時，只處理前 `mostEntries` 個條目，commitIndex最多增加 `mostCommits`（任務2.2.v）",
+		EN: "work for a request: with an assignment only its first `mostEntries` entries are stored and acknowledged, and commitIndex grows by at most `mostCommits`; the request is never changed (task 2.2.v)",
+		ZH: "每個請求的工作量：有作業檔時，只存下並確認前 `mostEntries` 個條目，commitIndex最多增加 `mostCommits`；請求本身不能修改（任務2.2.v）",
 	})
 )

@@ -4,12 +4,13 @@ import (
 	"slices"
 	"testing"
 
+	"insideetcd/ch02-raft/paper"
 	"insideetcd/labs/explain"
 	"insideetcd/labs/seeds"
 )
 
 // TestTrace prints what a leader and a follower receive. The questions of lab.json ask for their state at
-// the marks.
+// the marks. At B a majority has only entries of earlier terms (Figure 8). The request before D is late.
 func TestTrace(t *testing.T) {
 	rnd := seeds.Trace(22)
 	var terms []uint64
@@ -18,8 +19,11 @@ func TestTrace(t *testing.T) {
 	}
 	last, second := uint64(len(terms)), uint64(slices.Index(terms, 2)+1)
 
-	s := leader(explain.Silent(t), 5, terms...)
-	s.refuse(last, second, 2+rnd.Uint64N(2))
+	s := start(explain.Silent(t), 5, terms...)
+	s.Receive(3, 4, &paper.AppendEntries{PrevLogIndex: last, PrevLogTerm: 4, LeaderCommit: 1 + rnd.Uint64N(second)})
+	s.Lead()
+	s.save()
+	s.refuse(last, second, 2)
 	s.Tell("-- A --")
 	answers := []any{s.nextIndex()}
 	for range 5 {
@@ -27,7 +31,7 @@ func TestTrace(t *testing.T) {
 	}
 	for i, mark := range []string{"B", "C"} {
 		for id := uint64(3); id <= 5; id++ {
-			s.Acknowledge(id, last-1+uint64(4*i)+rnd.Uint64N(4), 1)
+			s.Acknowledge(id, last-2+uint64(5*i)+rnd.Uint64N(3), 1)
 		}
 		s.Tell("-- %s --", mark)
 		answers = append(answers, s.Status().CommitIndex)
@@ -35,7 +39,9 @@ func TestTrace(t *testing.T) {
 
 	f := start(explain.Silent(t), 3, terms...)
 	prev := 1 + rnd.Uint64N(last-3)
-	r := f.answer(after(prev, terms[prev-1], terms[prev:prev+2]...), prev+rnd.Uint64N(5))
+	f.answer(after(prev, terms[prev-1], terms[prev:prev+2]...), last)
+	prev = 1 + rnd.Uint64N(prev)
+	r := f.answer(after(prev, terms[prev-1], terms[prev]), prev)
 	f.Tell("-- D --")
 	explain.Ask(t, s.Text()+"\n\nanother cluster:\n"+f.Text(), append(answers, r.MatchIndex, f.Status().CommitIndex)...)
 }
