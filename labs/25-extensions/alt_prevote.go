@@ -15,7 +15,7 @@ func (s *Server) onPreVote(m Message) {
 
 // startPreVote does not become a follower first.
 func (s *Server) startPreVote() {
-	s.role, s.leader = PreCandidate, 0
+	s.role, s.leader, s.reading = PreCandidate, 0, reads{}
 	for _, id := range s.Servers {
 		s.peer(id).voteGranted = false
 		if id != s.ID {

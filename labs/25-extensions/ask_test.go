@@ -15,6 +15,7 @@ func TestAServerThatIsCutOffKeepsItsTerm(t *testing.T) {
 	s := start(t, 3, withPreVote)
 	s.Receive(2, 3, &paper.RequestVote{LastLogIndex: 2, LastLogTerm: 2})
 	s.Receive(2, 3, &paper.AppendEntries{PrevLogIndex: 2, PrevLogTerm: 2, Entries: []paper.Entry{{Index: 3, Term: 2}}})
+	s.read(7)
 	for range 2 {
 		s.Ticks(servers.Timeout - 1)
 		expect(s, ruleAsk, "PreVote before the timeout to", "[]", s.sentTo(paper.KindPreVote))
@@ -28,6 +29,8 @@ func TestAServerThatIsCutOffKeepsItsTerm(t *testing.T) {
 		expect(s, ruleAsk, "request", "last 3/t2", asked[0].Body)
 		expect(s, ruleAsk, "term of the request", 3, asked[0].Term)
 	}
+	s.Receive(2, 3, &paper.ReadIndexReply{ID: 7, Index: 3})
+	expect(s, ruleForwarded, "answered", "[]", s.answered())
 }
 
 func TestAMajorityStartsTheElection(t *testing.T) {

@@ -23,6 +23,10 @@ var (
 		EN: "ask first: a pre-candidate keeps term and vote, forgets its leader, resets its timer, and tells all others its last entry (dissertation §9.6; book §2.5.3)",
 		ZH: "先詢問：PreCandidate保留任期和投票、清除Leader、重設計時器，並把最後的條目告訴其他所有節點（Raft博士論文§9.6；書中§2.5.3）",
 	})
+	ruleForwarded = explain.Rule(lang.Text{
+		EN: "forwarded reads: a pre-candidate no longer waits for its old leader; becomeFollower drops these reads (task 2.5.2)",
+		ZH: "轉送的讀取：PreCandidate不再等待舊Leader的回覆；becomeFollower會丟棄這些讀取（任務2.5.2）",
+	})
 	ruleCount = explain.Rule(lang.Text{
 		EN: "counting pre-votes: the election starts once a majority, the server included, has granted during this attempt (dissertation §9.6)",
 		ZH: "計算PreVote：連同自己，這一次得到多數節點同意，就發起選舉（Raft博士論文§9.6）",

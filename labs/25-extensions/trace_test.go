@@ -32,11 +32,21 @@ func TestTrace(t *testing.T) {
 	f, grants := start(explain.Silent(t), 3), 0
 	f.Tell("ElectionTicks is %d", f.ElectionTicks)
 	f.Receive(2, 2, &paper.AppendEntries{})
-	f.Ticks(6 + rnd.IntN(3))
+	for range 7 {
+		f.Tick()
+	}
 	var reply paper.Message
-	for i := range uint64(5) {
-		f.Ticks(1)
-		reply = f.preVote(3+3*i+rnd.Uint64N(3), 1+rnd.Uint64N(4), 1+rnd.Uint64N(3))
+	for i := range uint64(6) {
+		f.Tick()
+		f.Tell("ticks since the heartbeat: %d", 8+i)
+		index, term := 1+rnd.Uint64N(4), 1+rnd.Uint64N(3)
+		switch i {
+		case 1: // refused only because of the leader
+			index, term = index+1, 2
+		case 3: // refused only because of the log
+			index, term = index+2, 1
+		}
+		reply = f.preVote(3+3*i+rnd.Uint64N(3), index, term)
 		if reply.Body.(*paper.PreVoteReply).VoteGranted {
 			grants++
 		}

@@ -33,7 +33,7 @@ func TestSomeTransfersAreIgnored(t *testing.T) {
 		t.Helper()
 		s.Output()
 		s.transfer(to)
-		expect(s, ruleIgnored, "messages sent", 0, len(s.Output().Send))
+		expect(s, ruleIgnored, "messages sent by the last call", 0, len(s.Output().Send))
 	}
 	ignored(start(t, 3), 2)
 	s := leader(t, 3)
