@@ -142,7 +142,7 @@ func TestALearnerSolvesATask(t *testing.T) {
 		require.Contains(t, said, want)
 	}
 	said = l.runs("check -lang zh")
-	for _, want := range []string{"未通過    TestAFollower", "情況      server 1 of 3", "預期      role：candidate", "實際      role：follower", "規則      選舉逾時：", "重新執行  go run ./labs check"} {
+	for _, want := range []string{"未通過    TestAFollower", "情況      節點1啟動（共3個節點）", "預期      角色：candidate", "實際      角色：follower", "規則      選舉逾時：", "重新執行  go run ./labs check"} {
 		require.Contains(t, said, want)
 	}
 	require.Equal(t, 1, strings.Count(l.runs("trace"), "after 13 ticks: as follower"))

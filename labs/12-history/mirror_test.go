@@ -50,7 +50,7 @@ func (s *store) request(rnd *rand.Rand) {
 	case 1, 2:
 		version := rnd.Int64N(2)
 		want := s.get(key).GetVersion() == version
-		what := fmt.Sprintf("version of %s = %d, put %[1]s and d", key, version)
+		what := explain.Sprintf("version of %s = %d, put %[1]s and d", key, version)
 		expect(s, ruleEvery, "succeeded", want, s.succeeds(what, versionIs(key, "", version), putOp(key, value), putOp("d", value)))
 	default:
 		version := s.get(key).GetVersion()
@@ -67,12 +67,12 @@ func (s *store) follow(w *model.Watcher, mirror []*mvccpb.KeyValue) {
 	expect(s, ruleNext, "Next has grown", true, w.Next > from)
 	for i, e := range events {
 		at, rev := e.Kv.Key[0]-'a', e.Kv.ModRevision
-		expect(s, rulePrevious, "PrevKv of "+changes(events[i:i+1]), show(mirror[at]), show(e.PrevKv))
+		expect(s, rulePrevious, explain.Sprintf("PrevKv of %s", changes(events[i:i+1])), show(mirror[at]), show(e.PrevKv))
 		if mirror[at] = e.Kv; e.Type == mvccpb.Event_DELETE {
 			mirror[at] = nil
 		}
 		if i == len(events)-1 || events[i+1].Kv.ModRevision != rev {
-			expect(s, ruleMirror, fmt.Sprint("keys of the client at revision ", rev), s.read(rev), show(mirror...))
+			expect(s, ruleMirror, explain.Sprintf("keys of the client at revision %d", rev), s.read(rev), show(mirror...))
 		}
 	}
 }

@@ -150,7 +150,7 @@ func versionIs(key, end string, version int64) *pb.Compare {
 // succeeds reports whether a transaction with this compare succeeds.
 func (s *store) succeeds(what string, c *pb.Compare, then ...*pb.RequestOp) bool {
 	s.T.Helper()
-	return s.do(&pb.TxnRequest{Compare: []*pb.Compare{c}, Success: then}, "txn: if %s", what).(*pb.TxnResponse).Succeeded
+	return s.do(&pb.TxnRequest{Compare: []*pb.Compare{c}, Success: then}, "txn: if %s", explain.Phrase(what)).(*pb.TxnResponse).Succeeded
 }
 
 func (s *store) watch(key, end string, from int64) *model.Watcher {

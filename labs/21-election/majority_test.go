@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"insideetcd/ch02-raft/paper"
+	"insideetcd/labs/explain"
 	"insideetcd/labs/servers"
 
 	"github.com/stretchr/testify/require"
@@ -19,10 +20,10 @@ func TestAMajorityMakesALeader(t *testing.T) {
 			s.campaigns(3)
 			needed := map[int]int{2: 2, 3: 2, 4: 3, 5: 3, 6: 4, 7: 4}[n]
 			for votes := 1; votes < needed; votes++ { // its own is the first
-				expect(s, ruleWin, fmt.Sprintf("role with %d of %d votes", votes, n), paper.Candidate, s.Status().Role)
+				expect(s, ruleWin, explain.Sprintf("role with %d of %d votes", votes, n), paper.Candidate, s.Status().Role)
 				s.vote(uint64(votes)+1, true)
 			}
-			expect(s, ruleWin, fmt.Sprintf("role with %d of %d votes", needed, n), paper.Leader, s.Status().Role)
+			expect(s, ruleWin, explain.Sprintf("role with %d of %d votes", needed, n), paper.Leader, s.Status().Role)
 			expect(s, ruleWin, "term", 4, s.Status().Term)
 			expect(s, ruleWin, "leader", 1, s.Status().Leader)
 		})
@@ -56,7 +57,7 @@ func TestTheFirstEntryOfALeaderIsEmpty(t *testing.T) {
 	heartbeats, _ := servers.Sent(out, paper.KindAppendEntries)
 	expect(s, ruleLeader, "AppendEntries to", []uint64{2, 3}, servers.Receivers(heartbeats))
 	s.EachPeer(func(id, next, match uint64) {
-		expect(s, rulePeers, fmt.Sprintf("matchIndex of %d", id), 0, match)
+		expect(s, rulePeers, explain.Sprintf("matchIndex of %d", id), 0, match)
 	})
 	for _, m := range heartbeats {
 		a := m.Body.(*paper.AppendEntries)
@@ -114,7 +115,7 @@ func TestASecondLeadershipResetsThePeers(t *testing.T) {
 	s.Receive(2, 3, &paper.AppendEntries{})
 	s.wins()
 	s.Output()
-	s.EachPeer(func(id, _, match uint64) { expect(s, rulePeers, fmt.Sprintf("matchIndex of %d", id), 0, match) })
+	s.EachPeer(func(id, _, match uint64) { expect(s, rulePeers, explain.Sprintf("matchIndex of %d", id), 0, match) })
 	s.read()
 	s.Receive(2, 4, &paper.AppendEntriesReply{Success: true, MatchIndex: 2, Stamp: paper.Stamp{Round: 1}})
 	expect(s, rulePeers, "reads answered without a reply to a later heartbeat", 0, len(s.Output().Reads))

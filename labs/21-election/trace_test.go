@@ -9,6 +9,7 @@ import (
 	"insideetcd/ch02-raft/paperengine"
 	"insideetcd/ch02-raft/sim"
 	"insideetcd/ch02-raft/trace"
+	"insideetcd/labs/clusters"
 	"insideetcd/labs/explain"
 	"insideetcd/labs/seeds"
 	"insideetcd/labs/servers"
@@ -32,7 +33,7 @@ func TestTrace(t *testing.T) {
 	var told strings.Builder
 	require.NoError(t, trace.Narrate(&told, story))
 	votes, requests := askOneVoter(t)
-	explain.Ask(t, told.String()+"\nanother cluster:\n"+requests, append(answers, votes...)...)
+	explain.Ask(t, explain.Sprintf("%s\nanother cluster:\n%s", clusters.Legend()+told.String(), requests), append(answers, votes...)...)
 }
 
 // askOneVoter tells requests without their replies. In each term the first candidate has an older log, and

@@ -1,10 +1,10 @@
 package election
 
 import (
-	"fmt"
 	"testing"
 
 	"insideetcd/ch02-raft/paper"
+	"insideetcd/labs/explain"
 	"insideetcd/labs/servers"
 )
 
@@ -67,7 +67,7 @@ func TestOnlyAnUpToDateLogGetsTheVote(t *testing.T) {
 		t.Run(c.reason, func(t *testing.T) {
 			s := start(t, 3, servers.WithLog(c.mine...))
 			granted, _ := s.answer(2, 9, &paper.RequestVote{LastLogIndex: c.index, LastLogTerm: c.term})
-			expect(s, ruleUpTo, fmt.Sprintf("granted (%s)", c.reason), c.want, granted)
+			expect(s, ruleUpTo, explain.Sprintf("granted (%s)", explain.Phrase(c.reason)), c.want, granted)
 			if !c.want {
 				expect(s, ruleUpTo, "vote", 0, s.Status().VotedFor)
 			}

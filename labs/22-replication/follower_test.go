@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"insideetcd/ch02-raft/paper"
+	"insideetcd/labs/explain"
 	"insideetcd/labs/servers"
 )
 
@@ -34,7 +35,7 @@ func TestOnlyAConflictCutsTheLog(t *testing.T) {
 	} {
 		s := start(t, 3, 1, 1, 2, 2)
 		s.answer(c.request, 0)
-		expect(s, ruleCut, "terms of the log after "+c.reason, c.want, s.terms())
+		expect(s, ruleCut, explain.Sprintf("terms of the log after %s", explain.Phrase(c.reason)), c.want, s.terms())
 	}
 	s := start(t, 3, 1, 2, 2)
 	s.Receive(2, leaderTerm, after(1, 1, 3))

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"insideetcd/ch02-raft/paper"
+	"insideetcd/labs/explain"
 )
 
 // Task 2.2.3: after a refusal.
@@ -43,7 +44,7 @@ func TestARefusalSkipsATerm(t *testing.T) {
 	} {
 		s := sending(t, 0, 8)
 		s.refuse(6, c.index, c.term)
-		expect(s, ruleSkip, "nextIndex ("+c.reason+")", c.want, s.nextIndex())
+		expect(s, ruleSkip, explain.Sprintf("nextIndex (%s)", explain.Phrase(c.reason)), c.want, s.nextIndex())
 	}
 	s := sending(t, 4, 8)
 	s.refuse(6, 2, 0)

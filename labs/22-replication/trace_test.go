@@ -43,5 +43,5 @@ func TestTrace(t *testing.T) {
 	prev = 1 + rnd.Uint64N(prev)
 	r := f.answer(after(prev, terms[prev-1], terms[prev]), prev)
 	f.Tell("-- D --")
-	explain.Ask(t, s.Text()+"\n\nanother cluster:\n"+f.Text(), append(answers, r.MatchIndex, f.Status().CommitIndex)...)
+	explain.Ask(t, explain.Sprintf("%s\n\nanother cluster:\n%s", s.Text(), f.Text()), append(answers, r.MatchIndex, f.Status().CommitIndex)...)
 }

@@ -51,5 +51,5 @@ func TestTrace(t *testing.T) {
 			grants++
 		}
 	}
-	explain.Ask(t, s.Text()+"\n\nanother cluster:\n"+f.Text(), reads[0].Index, reads[1].Index, len(reads), grants, reply.Term)
+	explain.Ask(t, explain.Sprintf("%s\n\nanother cluster:\n%s", s.Text(), f.Text()), reads[0].Index, reads[1].Index, len(reads), grants, reply.Term)
 }

@@ -25,6 +25,11 @@ var rule = explain.Rule(lang.Text{
 	ZH: "%v：這個不變量的定義在ch02-raft/sim/invariant.go（Raft論文圖3；書中§%s）",
 })
 
+// Legend explains the lines of trace.Narrate. They are always English, so the Chinese legend also has their words.
+func Legend() string {
+	return explain.Phrase("S1 is server 1; → sends to, ← receives from, ✗ does not receive from\n")
+}
+
 // Plain returns the case without leadership transfers and snapshots, which are no part of these labs.
 func Plain(c sim.Case) sim.Case {
 	c.Rates.CompactEvery = 0
@@ -57,11 +62,11 @@ func Play(t *testing.T, engine sim.Engine, c sim.Case, tried int, section string
 	require.NoError(t, err)
 	var last strings.Builder
 	require.NoError(t, trace.Narrate(&last, events[max(0, len(events)-lastEvents):]))
-	t.Logf("the last %d events of %d:\n%s", min(lastEvents, len(events)), len(events), last.String())
+	t.Log(explain.Sprintf("the last %d events of %d:\n%s", min(lastEvents, len(events)), len(events), Legend()+last.String()))
 	t.Logf("seeds tried: %d", tried)
 	explain.That(t, false, explain.Case{
-		Given:    fmt.Sprintf("%d servers, %s", c.Nodes, seeds.Replay(c.Seed)),
-		Expected: "every invariant of the simulator holds, and when all faults end a leader is elected",
+		Given:    explain.Sprintf("%d servers, %s", c.Nodes, seeds.Replay(c.Seed)),
+		Expected: explain.Phrase("every invariant of the simulator holds, and when all faults end a leader is elected"),
 		Got:      failure.Error(),
 		Rule:     fmt.Sprintf(rule, failure.Invariant, section),
 	})

@@ -4,7 +4,6 @@ package servers
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -23,7 +22,7 @@ var (
 	})
 	ruleFire = explain.Rule(lang.Text{
 		EN: "name the rule: a step calls s.fire with the rule of Figure 2 that it follows, so that traces can show it (ch02-raft/paper/rules.go)",
-		ZH: "指出規則：每一步都用s.fire指出它依據圖2的哪條規則，執行記錄才能顯示（ch02-raft/paper/rules.go）",
+		ZH: "記錄規則：每一步都用s.fire記錄它依據圖2的哪條規則，執行記錄才能顯示（ch02-raft/paper/rules.go）",
 	})
 )
 
@@ -88,7 +87,7 @@ func InTerm(term uint64) Option {
 
 func (s *Server) state() string {
 	st := s.Status()
-	return fmt.Sprintf("as %v in term %d, vote %d, log up to %d/t%d", st.Role, st.Term, st.VotedFor, st.LastIndex, st.LastTerm)
+	return explain.Sprintf("as %v in term %d, vote %d, log up to %d/t%d", st.Role, st.Term, st.VotedFor, st.LastIndex, st.LastTerm)
 }
 
 // broken is the rule behind an invariant.
@@ -101,7 +100,7 @@ func (s *Server) broken(text string) string {
 // Ticks lets n ticks pass.
 func (s *Server) Ticks(n int) {
 	s.T.Helper()
-	s.Run(fmt.Sprintf("%d ticks pass", n), s.broken, func() {
+	s.Run(explain.Sprintf("%d ticks pass", n), s.broken, func() {
 		for range n {
 			s.Tick()
 		}
@@ -112,7 +111,7 @@ func (s *Server) Ticks(n int) {
 // Receive hands in a message from another server.
 func (s *Server) Receive(from, term uint64, body paper.Body) {
 	s.T.Helper()
-	what := fmt.Sprintf("server %d sends %v (term %d) %v", from, body.Kind(), term, body)
+	what := explain.Sprintf("server %d sends %v (term %d) %v", from, body.Kind(), term, body)
 	s.Run(what, s.broken, func() { s.Step(paper.Message{From: from, To: 1, Term: term, Body: body}) })
 	s.Tell("%s: now %s", what, s.state())
 }
@@ -160,7 +159,7 @@ func (s *Server) ExpectFired(rules ...paper.Rule) {
 		s.Saved()
 	}
 	for _, rule := range rules {
-		explain.Expect(s, ruleFire, fmt.Sprintf("the rule %q is named", rule), true, slices.Contains(out.Rules, rule))
+		explain.Expect(s, ruleFire, explain.Sprintf("the rule %q is named", rule), true, slices.Contains(out.Rules, rule))
 	}
 }
 
@@ -181,7 +180,7 @@ func (s *Server) Lead() {
 // Acknowledge lets a follower answer a round of heartbeats: it has the leader's log up to match.
 func (s *Server) Acknowledge(from, match, round uint64) {
 	s.T.Helper()
-	what := fmt.Sprintf("server %d answers round %d: it has saved the log up to %d", from, round, match)
+	what := explain.Sprintf("server %d answers round %d: it has saved the log up to %d", from, round, match)
 	body := &paper.AppendEntriesReply{Success: true, MatchIndex: match, Stamp: paper.Stamp{Round: round}}
 	s.Run(what, s.broken, func() { s.Step(paper.Message{From: from, To: 1, Term: s.Status().Term, Body: body}) })
 	s.Tell("%s", what)
