@@ -46,6 +46,9 @@ const timeLimit = 60 * time.Second
 // Checker plants bugs into the tree at Root.
 type Checker struct {
 	Root string
+	// Planted and Clean are the options of the builds with and without a bug. Only one Check at a time may use
+	// their Keep.
+	Planted, Clean runner.Options
 
 	mu    sync.Mutex
 	clean map[string]*reference // runs without a bug, by folder and test
@@ -80,7 +83,7 @@ func (h *Checker) check(ctx context.Context, c *Result) error {
 		c.Verdict, c.Output = FailsAnyway, err.Error()
 		return ctx.Err()
 	}
-	binary, err := runner.Build(ctx, o, folder, runner.Options{})
+	binary, err := runner.Build(ctx, o, folder, h.Planted)
 	if refused := (*runner.BuildError)(nil); errors.As(err, &refused) {
 		c.Verdict, c.Output = NoBuild, refused.Output
 		return nil
@@ -164,7 +167,7 @@ func (h *Checker) passesWithout(ctx context.Context, folder, test string, flags 
 	h.mu.Unlock()
 	known.once.Do(func() {
 		var binary *runner.Binary
-		if binary, known.err = runner.Build(ctx, overlay.New(h.Root), folder, runner.Options{}); known.err != nil {
+		if binary, known.err = runner.Build(ctx, overlay.New(h.Root), folder, h.Clean); known.err != nil {
 			return
 		}
 		defer binary.Close()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -36,6 +37,7 @@ func (v Verifier) bugs(ctx context.Context) (string, error) {
 	}
 	var wrongRules []error
 	detail, checker := "", bugs.NewChecker(v.Root)
+	checker.Planted.Keep, checker.Clean.Keep = filepath.Join(v.scratch, "planted"), filepath.Join(v.scratch, "clean")
 	for _, b := range selected {
 		c, err := checker.Check(ctx, b)
 		if err != nil {
@@ -44,7 +46,7 @@ func (v Verifier) bugs(ctx context.Context) (string, error) {
 		if c.Verdict != bugs.Caught {
 			return "", fmt.Errorf("%s: %s\n%s", b.ID, c.Verdict, c.Output)
 		}
-		wrongRules = append(wrongRules, v.explains(ctx, b))
+		wrongRules = append(wrongRules, v.explains(ctx, b, checker.Planted))
 		_, test := b.Test()
 		detail += fmt.Sprintf("%s → %s → %d\n", b.ID, test, c.Seeds)
 	}
@@ -52,12 +54,12 @@ func (v Verifier) bugs(ctx context.Context) (string, error) {
 }
 
 // explains checks what a learner with this bug would read: the first test that fails must name its rule.
-func (v Verifier) explains(ctx context.Context, b bugs.Bug) error {
+func (v Verifier) explains(ctx context.Context, b bugs.Bug, options runner.Options) error {
 	o := overlay.New(v.Root)
 	if err := o.Replace(b.Package+"/"+b.File, b.Find, b.Replace); err != nil {
 		return err
 	}
-	binary, err := runner.Build(ctx, o, v.Lab.Folder, runner.Options{})
+	binary, err := runner.Build(ctx, o, v.Lab.Folder, options)
 	if err != nil {
 		return refusal(err)
 	}

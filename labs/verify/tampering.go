@@ -76,6 +76,7 @@ func (v Verifier) tampering(ctx context.Context) (string, error) {
 				break
 			}
 		}
+		os.RemoveAll(dir) // a copy of the whole tree
 	}
 	return v.say(texts.Tricks, len(tricks)), nil
 }
