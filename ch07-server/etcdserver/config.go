@@ -1,6 +1,7 @@
 package etcdserver
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -74,6 +75,7 @@ type ServerConfig struct {
 	BackendBatchInterval time.Duration
 	BackendBatchLimit    int
 	BackendFreelistType  string
+	BackendMmapSize      int64 // bytes of address space for the database; 0 means enough for the quota
 
 	AutoCompaction compactor.Policy // when to compact automatically; zero: never
 
@@ -161,7 +163,7 @@ func (c *ServerConfig) machine() statemachine.Config {
 			BatchInterval: c.BackendBatchInterval,
 			BatchLimit:    c.BackendBatchLimit,
 			FreelistType:  c.BackendFreelistType,
-			MmapSize:      backend.MmapSizeFor(c.QuotaBackendBytes),
+			MmapSize:      cmp.Or(c.BackendMmapSize, backend.MmapSizeFor(c.QuotaBackendBytes)),
 			UnsafeNoFsync: c.UnsafeNoFsync,
 			Logger:        c.logger(),
 		},

@@ -1,0 +1,206 @@
+package reads
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/hop"
+	"insideetcd/ch01-intro/ids"
+	"insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/ch05-wal-snap/simdisk"
+	"insideetcd/ch07-server/etcdserver"
+	"insideetcd/labs/explain"
+)
+
+var (
+	expect = explain.Expect
+	quiet  = slog.New(slog.DiscardHandler)
+
+	// errWaiting is the result of a read that has not returned.
+	errWaiting = errors.New("waiting")
+)
+
+// retryInterval is the time after which a server repeats ReadIndex.
+const retryInterval = 500 * time.Millisecond
+
+// follower is a real server. The test takes the place of the two other members, which lead in turn.
+// Each action returns when all goroutines wait.
+type follower struct {
+	*explain.Story
+	server         *etcdserver.EtcdServer
+	others         []ids.ID
+	term, lastTerm uint64 // of the leader, and of the last entry
+	reads          []*read
+	requests       int // how many ReadIndex requests were sent
+
+	mu   sync.Mutex
+	hops map[hop.Step][]hop.IDs
+}
+
+// follow calls play with a follower that knows its leader and has applied index 3.
+func follow(t *testing.T, play func(f *follower)) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &follower{Story: explain.Begin(t), term: 2, lastTerm: 1, hops: map[hop.Step][]hop.IDs{}}
+		dir := t.TempDir()
+		err := os.MkdirAll(filepath.Join(dir, "member", "snap"), 0o700) // for the database; the log is in memory
+		require.NoError(t, err)
+		f.server, err = etcdserver.NewServer(etcdserver.ServerConfig{
+			Name: "a", NewCluster: true, Logger: quiet, Hop: f.record,
+			InitialPeerURLsMap: map[string][]string{"a": {"http://a:2380"}, "b": {"http://b:2380"}, "c": {"http://c:2380"}},
+			DataDir:            dir,
+			LogFS:              simdisk.New(1),
+			BackendMmapSize:    1 << 20,
+			UnsafeNoFsync:      true,
+			UnsafeRejoinEmpty:  true, // it cannot ask the others whether it has run before
+			PeerDial:           func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed },
+		})
+		require.NoError(t, err)
+		f.server.Start()
+		defer f.stop()
+		synctest.Wait()
+		for _, m := range f.server.Cluster().Members() {
+			if m.ID != f.server.ID() {
+				f.others = append(f.others, m.ID)
+			}
+		}
+		f.receive(raftpb.Message{Type: raftpb.MsgHeartbeat})
+		play(f)
+	})
+}
+
+// read is a call of LinearizableReadNotify.
+type read struct {
+	number  int
+	cancel  context.CancelFunc
+	err     error
+	applied uint64 // the applied index when it returned
+}
+
+// read begins a read.
+func (f *follower) read() *read {
+	r := &read{number: len(f.reads) + 1, err: errWaiting}
+	f.reads = append(f.reads, r)
+	f.Tell("read %d begins; the applied index is %d", r.number, f.server.AppliedIndex())
+	ctx, cancel := context.WithCancel(hop.With(f.T.Context(), uint64(r.number)))
+	r.cancel = cancel
+	go func() {
+		err := f.server.LinearizableReadNotify(ctx)
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		r.err, r.applied = err, f.server.AppliedIndex()
+	}()
+	f.settle()
+	return r
+}
+
+func (f *follower) cancel(r *read) {
+	f.Tell("read %d is cancelled", r.number)
+	r.cancel()
+	f.settle()
+}
+
+// answer answers a ReadIndex request. The first one has number 1.
+func (f *follower) answer(request int, index uint64) {
+	expect(f, ruleShare, explain.Sprintf("request %d was sent", request), true, request <= f.requests)
+	f.Tell("the leader answers request %d with index %d", request, index)
+	id := binary.BigEndian.AppendUint64(nil, f.recorded(hop.Asked)[request-1].Request)
+	f.receive(raftpb.Message{Type: raftpb.MsgReadIndexResp, Index: index, Entries: []raftpb.Entry{{Data: id}}})
+}
+
+// applyUpTo sends committed entries one by one, which the follower applies.
+func (f *follower) applyUpTo(index uint64) {
+	f.Tell("the entries up to index %d are applied one by one", index)
+	for last := f.server.AppliedIndex(); last < index; last++ {
+		f.receive(raftpb.Message{
+			Type: raftpb.MsgApp, Index: last, LogTerm: f.lastTerm, Commit: last + 1,
+			Entries: []raftpb.Entry{{Term: f.term, Index: last + 1}},
+		})
+		f.lastTerm = f.term
+	}
+}
+
+func (f *follower) changeLeader() {
+	f.Tell("another member becomes the leader")
+	f.term++
+	f.receive(raftpb.Message{Type: raftpb.MsgHeartbeat})
+}
+
+// pass advances the virtual time. Heartbeats keep the follower from campaigning.
+func (f *follower) pass(d time.Duration) {
+	f.Tell("time passes: %v", d)
+	for ; d > 0; d -= retryInterval {
+		time.Sleep(min(d, retryInterval))
+		f.receive(raftpb.Message{Type: raftpb.MsgHeartbeat})
+	}
+}
+
+func (f *follower) stop() {
+	go f.server.Stop()
+	select {
+	case <-f.server.StopNotify():
+		synctest.Wait()
+	case <-time.After(time.Minute):
+		expect(f, ruleStop, "Stop has returned", true, false)
+	}
+}
+
+// expect checks the result of reads: nil, an error, or errWaiting.
+func (f *follower) expect(rule string, want error, reads ...*read) {
+	f.T.Helper()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, r := range reads {
+		expect(f, rule, explain.Sprintf("result of read %d", r.number), want, r.err)
+	}
+}
+
+// receive posts a message of the leader to the follower.
+func (f *follower) receive(m raftpb.Message) {
+	leader := f.others[f.term%2]
+	m.From, m.To, m.Term = uint64(leader), uint64(f.server.ID()), f.term
+	body, err := m.Marshal()
+	require.NoError(f.T, err)
+	post, reply := httptest.NewRequest(http.MethodPost, "/raft", bytes.NewReader(body)), httptest.NewRecorder()
+	post.Header.Set("X-Etcd-Cluster-ID", f.server.ClusterID().String())
+	post.Header.Set("X-Server-From", leader.String())
+	post.Header.Set("X-Server-Version", "3.4.0")
+	f.server.RaftHandler().ServeHTTP(reply, post)
+	require.Equal(f.T, http.StatusNoContent, reply.Code, reply.Body)
+	f.settle()
+}
+
+// settle waits until all goroutines wait, and counts the new requests.
+func (f *follower) settle() {
+	synctest.Wait()
+	for range f.recorded(hop.Asked)[f.requests:] {
+		f.requests++
+		f.Tell("  the follower sends ReadIndex request %d", f.requests)
+	}
+}
+
+func (f *follower) record(step hop.Step, of hop.IDs) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.hops[step] = append(f.hops[step], of)
+}
+
+func (f *follower) recorded(step hop.Step) []hop.IDs {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.Clone(f.hops[step])
+}

@@ -1,0 +1,18 @@
+package reads
+
+import "testing"
+
+// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
+// README.md lists. The README also names the helpers that it can use.
+func TestMutant(t *testing.T) {
+	follow(t, func(f *follower) {
+		a, b := f.read(), f.read()
+		f.pass(retryInterval)
+		f.answer(1, 4)
+		f.expect(ruleApplied, errWaiting, a)
+		f.applyUpTo(4)
+		f.expect(ruleAnswer, nil, a)
+		f.answer(2, 4)
+		f.expect(ruleAnswer, errWaiting, b)
+	})
+}

@@ -1,0 +1,65 @@
+package reads
+
+import (
+	"context"
+	"math/rand/v2"
+	"testing"
+
+	"insideetcd/ch07-server/etcdserver"
+	"insideetcd/labs/seeds"
+)
+
+// TestRandomRounds draws what happens in each round. Reads begin at every stage of it.
+func TestRandomRounds(t *testing.T) {
+	seeds.Each(8, 2, func(seed uint64, _ int) {
+		follow(t, func(f *follower) {
+			f.Tell("%s", seeds.Replay(seed))
+			rnd, reads := rand.New(rand.NewPCG(seed, 0)), []*read{}
+			for range 10 {
+				if len(reads) == 0 {
+					reads = append(reads, f.read())
+				}
+				reads = f.playRound(rnd, reads)
+			}
+		})
+	})
+}
+
+// playRound plays a round that has just sent its first request. It returns the reads of the next one.
+func (f *follower) playRound(rnd *rand.Rand, reads []*read) (next []*read) {
+	first, retries := f.requests, rnd.IntN(3)
+	stillWaiting := func(rule string) {
+		for rnd.IntN(3) == 0 {
+			next = append(next, f.read())
+		}
+		f.expect(rule, errWaiting, reads...)
+	}
+	if rnd.IntN(4) == 0 {
+		f.cancel(reads[0])
+		f.expect(ruleStop, context.Canceled, reads[0])
+		reads = reads[1:]
+	}
+	for range retries {
+		f.pass(retryInterval)
+		stillWaiting(ruleTime)
+	}
+	if first > 1 {
+		f.answer(1+rnd.IntN(first-1), f.server.AppliedIndex())
+		stillWaiting(ruleAnswer)
+	}
+	if rnd.IntN(4) == 0 {
+		f.changeLeader()
+		f.expect(ruleLeader, etcdserver.ErrLeaderChanged, reads...)
+	} else {
+		applied, lag := f.server.AppliedIndex(), rnd.Uint64N(4)
+		f.answer(first+rnd.IntN(retries+1), applied+lag)
+		for i := range lag {
+			stillWaiting(ruleApplied)
+			f.applyUpTo(applied + i + 1)
+		}
+		f.expect(ruleApplied, nil, reads...)
+	}
+	f.expect(ruleNext, errWaiting, next...)
+	expect(f, ruleShare, "requests", first+retries+min(1, len(next)), f.requests)
+	return next
+}

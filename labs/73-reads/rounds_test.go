@@ -1,0 +1,123 @@
+package reads
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/hop"
+	"insideetcd/ch07-server/etcdserver"
+)
+
+func TestAReadWaitsForItsIndex(t *testing.T) {
+	follow(t, func(f *follower) {
+		expect(f, ruleShare, "requests before the first read", 0, f.requests)
+		r := f.read()
+		f.expect(ruleApplied, errWaiting, r)
+		f.answer(1, 5)
+		f.applyUpTo(4)
+		f.expect(ruleApplied, errWaiting, r)
+		f.applyUpTo(5)
+		f.expect(ruleApplied, nil, r)
+	})
+}
+
+func TestLaterReadsShareTheNextRound(t *testing.T) {
+	follow(t, func(f *follower) {
+		a, b, c := f.read(), f.read(), f.read()
+		f.answer(1, 4)
+		d := f.read()
+		expect(f, ruleShare, "requests", 1, f.requests)
+		f.applyUpTo(4)
+		f.expect(ruleApplied, nil, a)
+		f.expect(ruleNext, errWaiting, b, c, d)
+		f.answer(2, 4)
+		f.expect(ruleShare, nil, b, c, d)
+		expect(f, ruleShare, "requests", 2, f.requests)
+	})
+}
+
+func TestWhichAnswerCounts(t *testing.T) {
+	follow(t, func(f *follower) {
+		a := f.read()
+		f.pass(2 * retryInterval)
+		expect(f, ruleTime, "requests", 3, f.requests)
+		f.answer(2, 3)
+		f.expect(ruleAnswer, nil, a)
+		b := f.read()
+		f.answer(3, 3)
+		f.expect(ruleAnswer, errWaiting, b)
+		expect(f, ruleAnswer, "requests", 4, f.requests)
+		f.answer(4, 3)
+		f.expect(ruleAnswer, nil, b)
+	})
+}
+
+func TestAChangeOfTheLeader(t *testing.T) {
+	follow(t, func(f *follower) {
+		f.changeLeader()
+		a, b := f.read(), f.read()
+		f.expect(ruleLeader, errWaiting, a, b)
+		f.changeLeader()
+		f.expect(ruleLeader, etcdserver.ErrLeaderChanged, a)
+		f.expect(ruleLeader, errWaiting, b)
+		f.answer(2, 4)
+		f.changeLeader()
+		f.applyUpTo(4)
+		f.expect(ruleLeader, nil, b)
+	})
+}
+
+func TestEveryWaitEnds(t *testing.T) {
+	follow(t, func(f *follower) {
+		a, b, c := f.read(), f.read(), f.read()
+		f.cancel(b)
+		f.expect(ruleStop, context.Canceled, b)
+		f.pass(f.server.Cfg.ReqTimeout() - time.Millisecond)
+		f.expect(ruleTime, errWaiting, a)
+		f.pass(retryInterval)
+		f.expect(ruleTime, etcdserver.ErrTimeout, a)
+		f.answer(f.requests, 4)
+		f.Tell("the server stops")
+		f.stop()
+		f.expect(ruleStop, etcdserver.ErrStopped, c, f.read())
+	})
+}
+
+func TestReadsAreTracedAndCounted(t *testing.T) {
+	follow(t, func(f *follower) {
+		const failed, slow = "read_indexes_failed_total", "slow_read_indexes_total"
+		failedBefore, slowBefore := f.counter(failed), f.counter(slow)
+		f.read()
+		expect(f, ruleObserve, "records of hop.Waiting", []hop.IDs{{Call: 1}}, f.recorded(hop.Waiting))
+		f.changeLeader()
+		expect(f, ruleShare, "requests", 1, f.requests)
+		id := f.recorded(hop.Asked)[0].Request
+		expect(f, ruleObserve, "records of hop.CaughtUp", []hop.IDs{{Request: id}}, f.recorded(hop.CaughtUp))
+		expect(f, ruleObserve, "records of hop.Woken", []hop.IDs{{Call: 1, Request: id}}, f.recorded(hop.Woken))
+
+		f.read()
+		f.pass(f.server.Cfg.ReqTimeout() + retryInterval)
+		unanswered := f.requests - 1
+		f.read()
+		f.Tell("the server stops")
+		f.stop()
+		expect(f, ruleObserve, "readIndexesFailed", 1, f.counter(failed)-failedBefore)
+		expect(f, ruleObserve, "slowReadIndexes", unanswered, f.counter(slow)-slowBefore)
+	})
+}
+
+// counter returns a metric. All servers of the process share it.
+func (f *follower) counter(name string) float64 {
+	families, err := prometheus.DefaultGatherer.Gather()
+	require.NoError(f.T, err)
+	for _, family := range families {
+		if family.GetName() == "etcd_server_"+name {
+			return family.Metric[0].Counter.GetValue()
+		}
+	}
+	return 0
+}
