@@ -1,0 +1,109 @@
+package reads
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"insideetcd/ch03-etcdraft/raft"
+	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/labs/explain"
+
+	"github.com/stretchr/testify/require"
+)
+
+// change applies changes such as "v4 l5 r3": add a voter, add a learner, remove a node.
+func (n *node) change(transition pb.ConfChangeTransition, text string) *pb.ConfState {
+	changes, err := pb.ConfChangesFromString(text)
+	require.NoError(n.T, err)
+	n.Tell("it applies the changes [%s] with %s", text, transition)
+	return n.ApplyConfChange(pb.ConfChangeV2{Transition: transition, Changes: changes})
+}
+
+func TestChangesAreApplied(t *testing.T) {
+	n := start(t, three)
+	for _, c := range []struct {
+		transition    pb.ConfChangeTransition
+		changes, want string
+	}{
+		{pb.ConfChangeTransitionAuto, "l4", "voters=(1 2 3) learners=(4)"},
+		{pb.ConfChangeTransitionAuto, "v4 r3", "voters=(1 2 4)&&(1 2 3) autoleave"},
+		{pb.ConfChangeTransitionAuto, "", "voters=(1 2 4)"},
+		{pb.ConfChangeTransitionJointExplicit, "r2", "voters=(1 4)&&(1 2 4)"},
+		{pb.ConfChangeTransitionAuto, "", "voters=(1 4)"},
+	} {
+		returned := n.change(c.transition, c.changes)
+		expect(n, ruleChange, "configuration", c.want, n.Status().Config)
+		expect(n, ruleChange, "returned ConfState", n.Status().Config.ConfState(), *returned)
+	}
+}
+
+func TestAnImpossibleChangePanics(t *testing.T) {
+	n := start(t, three)
+	n.change(pb.ConfChangeTransitionAuto, "v4") // BEFORE the recover, which would hide a function that is still to be written
+	defer func() {
+		text := fmt.Sprint(recover())
+		n.Tell("it panics with: %s", text)
+		for _, part := range []string{"cannot apply", "can't leave a non-joint config"} {
+			expect(n, ruleImpossible, explain.Sprintf("the text has %q", part), true, strings.Contains(text, part))
+		}
+	}()
+	n.change(pb.ConfChangeTransitionAuto, "")
+}
+
+func TestOnlyALeaderAdjusts(t *testing.T) {
+	n := lead(t, three)
+	n.change(pb.ConfChangeTransitionAuto, "r1")
+	expect(n, ruleAdjust, "role, with StepDownOnRemoval", raft.StateFollower, n.Status().RaftState)
+
+	n = start(t, three)
+	n.follow()
+	n.change(pb.ConfChangeTransitionAuto, "r1")
+	expect(n, ruleAdjust, "its leader", 2, n.Status().Lead)
+}
+
+// leavesSent returns the indexes of the entries sent to node 2 that leave a joint configuration.
+func (n *node) leavesSent() (indexes []uint64) {
+	for _, m := range n.sent {
+		for _, e := range m.Entries {
+			var cc pb.ConfChangeV2
+			if m.To == 2 && e.Type == pb.EntryConfChangeV2 && cc.Unmarshal(e.Data) == nil && cc.LeaveJoint() {
+				indexes = append(indexes, e.Index)
+			}
+		}
+	}
+	return indexes
+}
+
+func TestTheLeaderLeavesOnce(t *testing.T) {
+	n := lead(t, joint)
+	n.propose(5)
+	n.apply()
+	expect(n, ruleLeave, "last index", 5, n.lastIndex())
+	n.apply()
+	expect(n, ruleLeave, "indexes of the empty changes that it has sent", "[6]", n.leavesSent())
+	expect(n, ruleLeave, "still joint", true, n.Status().Config.Joint())
+	n.commit(5)
+	n.commit(6)
+	n.apply()
+	expect(n, ruleOnce, "last index", 6, n.lastIndex())
+}
+
+func TestWhoLeavesAJointConfiguration(t *testing.T) {
+	n := start(t, joint)
+	n.apply()
+	expect(n, ruleLeave, "last index", 3, n.lastIndex())
+	n.follow()
+	n.elect()
+	n.apply() // exactly up to pendingConfIndex
+	expect(n, ruleLeave, "last index", 5, n.lastIndex())
+
+	explicit := joint
+	explicit.AutoLeave = false
+	for _, members := range []pb.ConfState{three, explicit} {
+		n = lead(t, members)
+		n.apply()
+		n.apply()
+		expect(n, ruleLeave, "last index", 4, n.lastIndex())
+	}
+}

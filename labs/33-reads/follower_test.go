@@ -1,0 +1,40 @@
+package reads
+
+import (
+	"fmt"
+	"testing"
+
+	pb "insideetcd/ch03-etcdraft/raftpb"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestAFollowerAsksItsLeader(t *testing.T) {
+	n := start(t, three)
+	n.read("a")
+	n.follow()
+	n.read("b")
+	n.Tell("read c arrives with From 1, and read d with From 3")
+	n.receive(request(1, "c"))
+	n.receive(request(3, "d"))
+	var forwarded []string
+	for _, m := range n.sent {
+		if m.Type == pb.MsgReadIndex && len(m.Entries) == 1 {
+			forwarded = append(forwarded, fmt.Sprintf("%s→%d", m.Entries[0].Data, m.To))
+		}
+	}
+	expect(n, ruleForward, "forwarded reads, as name→node", "[b→2 c→2]", forwarded)
+	n.expectAnswered(ruleForward)
+}
+
+func TestAFollowerReportsTheAnswers(t *testing.T) {
+	n := start(t, three)
+	n.follow()
+	n.Tell("before the next Ready, the leader answers a with index 2 and b with index 9")
+	m := pb.Message{Type: pb.MsgReadIndexResp, From: 2, To: 1, Term: 1, Index: 2, Entries: request(1, "a").Entries}
+	require.NoError(t, n.Step(m))
+	m.Index, m.Entries = 9, request(1, "b").Entries
+	require.NoError(t, n.Step(m))
+	n.settle()
+	n.expectAnswered(ruleReport, "a@2", "b@9")
+}

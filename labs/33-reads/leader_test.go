@@ -1,0 +1,81 @@
+package reads
+
+import (
+	"slices"
+	"testing"
+
+	pb "insideetcd/ch03-etcdraft/raftpb"
+)
+
+func TestANewLeaderWaitsForItsCommit(t *testing.T) {
+	n := start(t, three)
+	n.elect()
+	n.read("a")
+	n.read("b")
+	n.expectRounds(ruleCommit)
+	n.commit(4)
+	n.expectAnswered(ruleCommit)
+	n.tick(1)
+	n.ack(2, 2)
+	n.expectAnswered(ruleCommit, "a@4", "b@4")
+}
+
+func TestAReadWaitsForItsOwnRound(t *testing.T) {
+	n := lead(t, five)
+	n.read("a")
+	n.read("b")
+	n.propose(5)
+	n.commit(5)
+	n.read("c")
+	n.ack(1, 2)
+	n.expectAnswered(ruleRound)
+	n.expectRounds(ruleNext, 1)
+	n.ack(1, 3, 4, 5)
+	n.expectAnswered(ruleRound, "a@4")
+	n.expectRounds(ruleNext, 1, 2)
+	n.ack(2, 2, 3, 4)
+	n.expectAnswered(ruleRound, "a@4", "b@4", "c@5")
+	n.expectRounds(ruleNext, 1, 2)
+}
+
+func TestWhichAnswersCount(t *testing.T) {
+	n := lead(t, five)
+	n.read("a")
+	n.Tell("node 3 answers a heartbeat without a context")
+	n.receive(pb.Message{Type: pb.MsgHeartbeatResp, From: 3, Term: 2})
+	n.ack(1, 2, 2, 6)
+	n.expectAnswered(ruleQuorum)
+	n.ack(9, 3) // counts as round 1
+	n.read("b")
+	n.ack(2, 2)
+	n.expectAnswered(ruleQuorum, "a@4")
+	n.ack(1, 2)
+	n.ack(2, 4)
+	n.expectAnswered(ruleQuorum, "a@4", "b@4")
+
+	for _, order := range [][]uint64{{4, 5, 2}, {2, 3, 4}} {
+		n = lead(t, joint)
+		n.read("a")
+		n.ack(1, order[:2]...)
+		n.expectAnswered(ruleQuorum)
+		n.ack(1, order[2])
+		n.expectAnswered(ruleQuorum, "a@4")
+	}
+}
+
+func TestALeaseBeginsWithItsRound(t *testing.T) {
+	for _, rounds := range [][]int{{2}, {2, 4}, {3, 3, 1}} {
+		n := lead(t, three, withLease)
+		n.Tell("leaseTicks is 15; with a lease, a read is answered at once")
+		n.tick(5)
+		for _, round := range rounds {
+			n.ack(uint64(round), 2)
+		}
+		lastTick := slices.Max(rounds) + 14 // round r began at tick r
+		n.tick(lastTick - 5)
+		n.read("a")
+		n.tick(1)
+		n.read("b")
+		n.expectAnswered(ruleLease, "a@4")
+	}
+}

@@ -1,0 +1,23 @@
+package reads
+
+import "testing"
+
+// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
+// README.md lists. The README also names the helpers that it can use.
+func TestMutant(t *testing.T) {
+	n := start(t, joint)
+	n.elect()
+	n.read("a")
+	n.commit(4)
+	n.read("b")
+	n.ack(1, 4, 5)
+	n.expectAnswered(ruleQuorum)
+	n.ack(1, 2)
+	n.expectAnswered(ruleRound, "a@4")
+
+	n = lead(t, three, withLease)
+	n.tick(16)
+	n.ack(1, 2)
+	n.read("a")
+	n.expectAnswered(ruleLease)
+}

@@ -1,0 +1,195 @@
+package reads
+
+import (
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"testing"
+
+	"insideetcd/ch03-etcdraft/raft"
+	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/labs/explain"
+
+	"github.com/stretchr/testify/require"
+)
+
+// expect ends the test with an explanation unless got is want.
+var expect = explain.Expect
+
+// Configurations to start with.
+var (
+	three = pb.ConfState{Voters: []uint64{1, 2, 3}}
+	five  = pb.ConfState{Voters: []uint64{1, 2, 3, 4, 5}, Learners: []uint64{6}}
+	joint = pb.ConfState{Voters: []uint64{1, 4, 5}, VotersOutgoing: []uint64{1, 2, 3}, AutoLeave: true}
+)
+
+// node is node 1. The test plays the others. It writes at once, and applies only when the test says so.
+type node struct {
+	*raft.RawNode
+	*explain.Story
+	disk      *raft.MemoryStorage
+	unapplied []pb.Message // what apply will report to the node
+	sent      []pb.Message // all messages to other nodes
+	answered  []string     // all answered reads: "a@3" is read a with index 3
+	rounds    []uint64     // of all heartbeats to node 2; 0 is a heartbeat without a round
+}
+
+// start returns a follower in term 1. Its log ends at index 3; 2 is committed, and 1 applied.
+func start(t testing.TB, members pb.ConfState, options ...func(*raft.Config)) *node {
+	n := &node{Story: explain.Begin(t), disk: raft.NewMemoryStorage()}
+	require.NoError(t, n.disk.ApplySnapshot(pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: 1, Term: 1, ConfState: members}}))
+	require.NoError(t, n.disk.Append([]pb.Entry{{Index: 2, Term: 1}, {Index: 3, Term: 1}}))
+	require.NoError(t, n.disk.SetHardState(pb.HardState{Term: 1, Commit: 2}))
+	c := &raft.Config{
+		ID: 1, ElectionTick: 21, HeartbeatTick: 1, Storage: n.disk, MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 64,
+		AsyncStorageWrites: true, StepDownOnRemoval: true, Logger: raft.DiscardLogger(), RandIntn: func(int) int { return 0 },
+	}
+	for _, option := range options {
+		option(c)
+	}
+	var err error
+	n.RawNode, err = raft.NewRawNode(c)
+	require.NoError(t, err)
+	n.Tell("node 1 starts in term 1, with last index 3, commit index 2 and %s", n.Status().Config)
+	n.settle()
+	return n
+}
+
+// withLease is an option for a lease of 15 ticks.
+func withLease(c *raft.Config) { c.ReadOnlyOption, c.CheckQuorum = raft.ReadOnlyLeaseBased, true }
+
+// lead returns a leader of term 2 that has committed its empty entry, at index 4.
+func lead(t testing.TB, members pb.ConfState, options ...func(*raft.Config)) *node {
+	n := start(t, members, options...)
+	n.elect()
+	n.commit(4)
+	return n
+}
+
+// settle handles every Ready.
+func (n *node) settle() {
+	for n.HasReady() {
+		rd := n.Ready()
+		for _, s := range rd.ReadStates {
+			n.answered = append(n.answered, fmt.Sprintf("%s@%d", s.RequestCtx, s.Index))
+		}
+		for _, m := range slices.Clone(rd.Messages) {
+			n.deliver(m)
+		}
+	}
+}
+
+// deliver executes or records a message of the node.
+func (n *node) deliver(m pb.Message) {
+	switch m.To {
+	case 1:
+		require.NoError(n.T, n.Step(m))
+	case raft.LocalApplyThread:
+		n.unapplied = append(n.unapplied, m.Responses...)
+	case raft.LocalAppendThread:
+		require.NoError(n.T, n.disk.Append(m.Entries))
+		for _, response := range m.Responses {
+			n.deliver(response)
+		}
+	default:
+		n.sent = append(n.sent, m)
+	}
+	if m.Type == pb.MsgReadIndexResp {
+		n.answered = append(n.answered, fmt.Sprintf("%s@%d", m.Entries[0].Data, m.Index))
+	} else if m.Type == pb.MsgHeartbeat && m.To == 2 {
+		var round [8]byte
+		copy(round[:], m.Context)
+		n.rounds = append(n.rounds, binary.BigEndian.Uint64(round[:]))
+	}
+}
+
+func (n *node) receive(m pb.Message) {
+	m.To = 1
+	n.deliver(m)
+	n.settle()
+}
+
+// receiveFromAll passes in m from every other voter.
+func (n *node) receiveFromAll(m pb.Message) {
+	members := n.Status().Config.Voters
+	for m.From = 2; members.Contains(m.From); m.From++ {
+		n.receive(m)
+	}
+}
+
+func (n *node) follow() {
+	n.Tell("leader 2 sends a heartbeat with commit index 3")
+	n.receive(pb.Message{Type: pb.MsgHeartbeat, From: 2, Term: 1, Commit: 3})
+}
+
+func (n *node) elect() {
+	n.Tell("it wins term 2, and appends its empty entry at index 4")
+	require.NoError(n.T, n.Campaign())
+	n.settle()
+	n.receiveFromAll(pb.Message{Type: pb.MsgVoteResp, Term: 2})
+}
+
+// propose extends the log up to last.
+func (n *node) propose(last uint64) {
+	n.Tell("it appends proposals up to index %d", last)
+	for range last - n.lastIndex() {
+		require.NoError(n.T, n.Propose([]byte("x")))
+	}
+	n.settle()
+}
+
+func (n *node) lastIndex() uint64 {
+	last, err := n.disk.LastIndex()
+	require.NoError(n.T, err)
+	return last
+}
+
+func (n *node) commit(index uint64) {
+	n.Tell("all voters acknowledge the entries up to %d", index)
+	n.receiveFromAll(pb.Message{Type: pb.MsgAppResp, Term: 2, Index: index})
+}
+
+// apply reports the oldest batch of committed entries as applied. It does not call ApplyConfChange.
+func (n *node) apply() {
+	m := n.unapplied[0]
+	n.unapplied = n.unapplied[1:]
+	n.Tell("it has applied the entries up to %d", m.Entries[len(m.Entries)-1].Index)
+	n.receive(m)
+}
+
+// request is a read of a node, or with raft.None one of the application.
+func request(from uint64, name string) pb.Message {
+	return pb.Message{Type: pb.MsgReadIndex, From: from, Entries: []pb.Entry{{Data: []byte(name)}}}
+}
+
+func (n *node) read(name string) {
+	n.Tell("read %s arrives", name)
+	n.receive(request(raft.None, name))
+}
+
+// ack answers the heartbeats of a round.
+func (n *node) ack(round uint64, from ...uint64) {
+	for _, id := range from {
+		n.Tell("node %d answers round %d", id, round)
+		n.receive(pb.Message{Type: pb.MsgHeartbeatResp, From: id, Term: 2, Context: binary.BigEndian.AppendUint64(nil, round)})
+	}
+}
+
+// tick lets time pass. With a lease, or if reads wait, each tick begins a round.
+func (n *node) tick(ticks int) {
+	n.Tell("ticks that pass, each with a new round: %d", ticks)
+	for range ticks {
+		n.Tick()
+	}
+	n.settle()
+}
+
+func (n *node) expectAnswered(rule string, want ...string) {
+	n.T.Helper()
+	expect(n, rule, "reads answered so far, as name@index", want, n.answered)
+}
+
+func (n *node) expectRounds(rule string, want ...uint64) {
+	n.T.Helper()
+	expect(n, rule, "rounds of the heartbeats so far (0: none)", want, n.rounds)
+}
