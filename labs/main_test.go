@@ -7,10 +7,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
+	"insideetcd/ch01-intro/lang"
 	"insideetcd/labs/cutter"
 	"insideetcd/labs/lab"
 	"insideetcd/labs/module"
@@ -210,6 +212,18 @@ func TestTheTextsOfAllLabsAreSound(t *testing.T) {
 		require.Contains(t, l.runs("verify -proof 8 "+one.ID), "ok     8  the texts agree")
 	}
 	require.Contains(t, l.runs("verify"), "Name a lab")
+}
+
+func TestTheGuidesListEveryLab(t *testing.T) {
+	labs, err := lab.Load("..")
+	require.NoError(t, err)
+	for in, ending := range map[lang.Language]string{lang.English: ".md", lang.Chinese: ".zh.md"} {
+		for _, l := range labs {
+			link := regexp.QuoteMeta(fmt.Sprintf("[%s %s](%s)", l.ID, l.Title.In(in), strings.TrimPrefix(l.ReadmeFile(in), "labs/")))
+			require.Regexp(t, link, string(read(t, ".", "README"+ending)))
+			require.Regexp(t, fmt.Sprintf(`%s.*\| %d \|`, link, l.Hours), string(read(t, ".", "TEACHERS"+ending)))
+		}
+	}
 }
 
 func TestEveryLabIsChosenBySomeCommit(t *testing.T) {
