@@ -58,7 +58,8 @@ func TestASlowReceiver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStore(t)
 		w := s.watch(stream, "/a", 1)
-		s.set(slices.Repeat([]string{"/a"}, 100)...)
+		(&store{explain.Begin(explain.Silent(t)), s.Store}).set(slices.Repeat([]string{"/a"}, 100)...)
+		s.Tell("1–100: set /a; the receiver takes nothing, so its channel is full")
 		done := make(chan bool, 1)
 		go func() {
 			s.set("/a")
@@ -69,6 +70,7 @@ func TestASlowReceiver(t *testing.T) {
 		got := w.take() // also releases a write that waits
 		<-done
 		explain.Expect(s, ruleSlow, "write 101 has waited", false, waited)
-		explain.Expect(s, ruleSlow, "the end of the stream", "[100 closed]", got[max(0, len(got)-2):])
+		explain.Expect(s, ruleSlow, "the stream has ended", true, slices.Contains(got, "closed"))
+		explain.Expect(s, ruleSlow, "its last event", "[100]", got[max(0, len(got)-2):len(got)-1])
 	})
 }

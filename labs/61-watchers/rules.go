@@ -13,7 +13,7 @@ var (
 	})
 	ruleAbove = explain.Rule(lang.Text{
 		EN: "events above: only the deletion or expiry of a directory matters to the paths in it (task 6.1.1; book §6.1.3)",
-		ZH: "上層的事件：只有目錄的刪除或過期，才和其中的路徑相關（任務6.1.1；書中§6.1.3）",
+		ZH: "上層的事件：只有目錄的刪除或到期，才和其中的路徑相關（任務6.1.1；書中§6.1.3）",
 	})
 	ruleNew = explain.Rule(lang.Text{
 		EN: "new events: a stream gets all at its path from its index on, and if it is recursive those below (task 6.1.2; book §6.1.3)",
@@ -25,7 +25,7 @@ var (
 	})
 	ruleHidden = explain.Rule(lang.Text{
 		EN: "hidden names: an event is hidden if a name after the watched path begins with an underscore (task 6.1.2; book §6.1.3)",
-		ZH: "隱藏的名稱：監聽的路徑之後若有名稱以底線開頭，事件就不送出（任務6.1.2；書中§6.1.3）",
+		ZH: "隱藏的名稱：watch的路徑之後若有名稱以底線開頭，事件就不送出（任務6.1.2；書中§6.1.3）",
 	})
 	ruleRemoved = explain.Rule(lang.Text{
 		EN: "removed directory: all watchers of the nodes in it get the event (task 6.1.2; book §6.1.3)",
@@ -40,7 +40,7 @@ var (
 		ZH: "channel已滿：寫入不等待，watcher就此結束（任務6.1.2；書中§6.1.3）",
 	})
 	ruleLimits = explain.Rule(lang.Text{
-		EN: "limits below a path: at most levels deep and valueBytes long; the path itself has no limit (task 6.1.v; book §6.1.3)",
-		ZH: "下層的限制：最多深levels層、長valueBytes個位元組；路徑本身不受限制（任務6.1.v；書中§6.1.3）",
+		EN: "limits below a path: a key is at most levels deep, and its value at most valueBytes long; the path itself has no limit (task 6.1.v)",
+		ZH: "下層的限制：鍵最多深levels層，值最長valueBytes個位元組；路徑本身不受限制（任務6.1.v）",
 	})
 )
