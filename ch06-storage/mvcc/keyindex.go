@@ -166,13 +166,14 @@ func (ki *keyIndex) live(at int64) (Revision, bool) {
 }
 
 // needs reports whether a store compacted at revision compactRev needs the change rev of this
-// key. Changes from compactRev on are needed, because they may be read or watched. Of the earlier
-// ones only the newest can be needed: if nothing replaced it up to compactRev and it is a put,
-// reads return it.
-//
-// The rule is about single changes, not generations. So it keeps the tombstone of compactRev
-// itself (regression S7), and a put that shares its transaction with a deletion (regression S9).
+// key.
 func (ki *keyIndex) needs(rev Revision, compactRev int64) bool {
+	// Changes from compactRev on are needed, because they may be read or watched. Of the earlier
+	// ones only the newest can be needed: if nothing replaced it up to compactRev and it is a put,
+	// reads return it.
+	//
+	// The rule is about single changes, not generations. So it keeps the tombstone of compactRev
+	// itself (regression S7), and a put that shares its transaction with a deletion (regression S9).
 	if rev.Main >= compactRev {
 		return true
 	}

@@ -28,6 +28,10 @@ func TestAReadFindsTheNewestNotAbove(t *testing.T) {
 	}
 	expect(s, ruleRead, "a read of x at 2", "nothing", s.finds("x", 2))
 	expect(s, ruleRead, "a read of x at 13", "13.0", s.finds("x", 13))
+
+	s = stored(t, txn{"+x"}, txn{"+k"}) // k has no past
+	expect(s, ruleRead, "a read of k at 2", "nothing", s.finds("k", 2))
+	expect(s, ruleRead, "a read of k at 3", "3.0", s.finds("k", 3))
 }
 
 func TestCompactionKeepsWhatAReadFinds(t *testing.T) {
@@ -63,4 +67,8 @@ func TestADeletionAndAPutInOneTransaction(t *testing.T) {
 	s.compact(9)
 	expect(s, ruleSame, "k on disk", "9.0† 9.1 11.0†", s.disk("k"))
 	expect(s, ruleSame, "a read of k at 9", "9.1", s.finds("k", 9))
+
+	s = stored(t, txn{"+k", "-k", "+k"}, txn{"+x"})
+	s.compact(3)
+	expect(s, ruleSame, "k on disk", "2.2", s.disk("k"))
 }

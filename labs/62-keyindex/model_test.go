@@ -4,9 +4,17 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"testing"
 
+	"insideetcd/ch01-intro/api/mvccpb"
+	"insideetcd/ch06-storage/backend"
 	"insideetcd/ch06-storage/mvcc"
+
+	"github.com/stretchr/testify/require"
 )
+
+// txn is one transaction: "+k" puts k, "-k" deletes it.
+type txn []string
 
 // change is a put or a deletion as the record on disk tells of it.
 type change struct {
@@ -114,11 +122,58 @@ func (m *model) generations(key string) [][]mvcc.Revision {
 	return all
 }
 
-// story lists all changes.
+// story lists all changes. A long run of puts is shortened, as in "k 2.0 … 47.0".
 func (m *model) story() string {
 	var words []string
-	for _, c := range m.changes {
-		words = append(words, fmt.Sprintf("%s %v", c.key, c.rev))
+	for i := 0; i < len(m.changes); i++ {
+		c, last := m.changes[i], i
+		for last+1 < len(m.changes) && m.changes[last+1].key == c.key && m.changes[last+1].version > 1 {
+			last++
+		}
+		word := fmt.Sprintf("%s %v", c.key, c.rev)
+		if last-i > 3 {
+			word, i = fmt.Sprintf("%s … %v", word, m.changes[last].rev), last
+		}
+		words = append(words, word)
 	}
 	return strings.Join(words, ", ")
+}
+
+// stored opens a store on a disk that holds these transactions, the first at revision 2. The
+// value of a put names its revision.
+func stored(t testing.TB, history ...txn) *store {
+	t.Helper()
+	m := newModel()
+	for _, changes := range history {
+		m.apply(changes)
+	}
+	return storedModel(t, m)
+}
+
+func storedModel(t testing.TB, m *model) *store {
+	t.Helper()
+	s := openStore(t, func(s *store) { s.write(m) })
+	s.Tell("on disk: %s", m.story())
+	return s
+}
+
+// write puts all changes of a model on disk, without the store.
+func (s *store) write(m *model) {
+	tx := s.b.BatchTx()
+	tx.Lock()
+	defer tx.Unlock()
+	tx.UnsafeCreateBucket(backend.BucketKey)
+	tx.UnsafeCreateBucket(backend.BucketMeta)
+	for _, c := range m.changes {
+		kv := mvccpb.KeyValue{Key: []byte(c.key)}
+		if !c.rev.Tombstone {
+			kv = mvccpb.KeyValue{
+				Key: []byte(c.key), Value: []byte(c.rev.String()),
+				CreateRevision: c.created, ModRevision: c.rev.Main, Version: c.version,
+			}
+		}
+		record, err := kv.MarshalVTStrict()
+		require.NoError(s.T, err)
+		tx.UnsafePut(backend.BucketKey, c.rev.AppendTo(nil), record)
+	}
 }

@@ -10,6 +10,8 @@ func TestAPutContinuesTheOpenGeneration(t *testing.T) {
 	expect(s, ruleVersion, "the record", "4.0: create revision 2, version 3", s.newestRecord("k"))
 	s.do("+another", "+k")
 	expect(s, ruleVersion, "the record", "5.1: create revision 2, version 4", s.newestRecord("k"))
+	s.do("+another")
+	expect(s, ruleOnce, "the record", "6.0: create revision 5, version 2", s.newestRecord("another"))
 }
 
 func TestAPutBeginsAGeneration(t *testing.T) {
@@ -29,8 +31,9 @@ func TestAGenerationContinuesAfterACompaction(t *testing.T) {
 	m.apply(txn{"+k"})
 	m.compact(3)
 	s := storedModel(t, m)
+	s.Tell("2.0 was compacted; the record of 3.0 has create revision 2, version 2")
 	s.do("+k")
-	expect(s, ruleVersion, "the record", "4.0: create revision 2, version 3", s.newestRecord("k"))
+	expect(s, ruleCompacted, "the record", "4.0: create revision 2, version 3", s.newestRecord("k"))
 }
 
 func TestAnAbortedPutChangesNothing(t *testing.T) {

@@ -17,10 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// txn is one transaction: "+k" puts k, "-k" deletes it.
-type txn []string
-
-// store is the store of a test. What stands in it was written to the disk, and restored from it.
+// store is the store of a test.
 type store struct {
 	*mvcc.Store
 	*explain.Story // what happened
@@ -30,25 +27,17 @@ type store struct {
 
 var quiet = slog.New(slog.DiscardHandler)
 
-// stored opens a store on a disk that holds these transactions, the first at revision 2. The
-// value of a put names its revision.
-func stored(t testing.TB, history ...txn) *store {
-	t.Helper()
-	m := newModel()
-	for _, changes := range history {
-		m.apply(changes)
-	}
-	return storedModel(t, m)
-}
+// newStore opens an empty store. Its first transaction has revision 2.
+func newStore(t testing.TB) *store { return openStore(t, func(*store) {}) }
 
-func storedModel(t testing.TB, m *model) *store {
+// openStore opens a store after fill has written its disk.
+func openStore(t testing.TB, fill func(*store)) *store {
 	t.Helper()
 	s := &store{Story: explain.Begin(t), path: filepath.Join(t.TempDir(), "db")}
 	s.b = openBackend(t, s.path)
-	s.write(m)
+	fill(s)
 	s.open()
 	t.Cleanup(func() { s.close() })
-	s.Tell("on disk: %s", m.story())
 	return s
 }
 
@@ -57,27 +46,6 @@ func openBackend(t testing.TB, path string) backend.Backend {
 	b, err := backend.Open(backend.Config{Path: path, MmapSize: 1 << 20, BatchInterval: time.Hour, UnsafeNoFsync: true, Logger: quiet})
 	require.NoError(t, err)
 	return b
-}
-
-// write puts all changes of a model on disk, without the store.
-func (s *store) write(m *model) {
-	tx := s.b.BatchTx()
-	tx.Lock()
-	defer tx.Unlock()
-	tx.UnsafeCreateBucket(backend.BucketKey)
-	tx.UnsafeCreateBucket(backend.BucketMeta)
-	for _, c := range m.changes {
-		kv := mvccpb.KeyValue{Key: []byte(c.key)}
-		if !c.rev.Tombstone {
-			kv = mvccpb.KeyValue{
-				Key: []byte(c.key), Value: []byte(c.rev.String()),
-				CreateRevision: c.created, ModRevision: c.rev.Main, Version: c.version,
-			}
-		}
-		record, err := kv.MarshalVTStrict()
-		require.NoError(s.T, err)
-		tx.UnsafePut(backend.BucketKey, c.rev.AppendTo(nil), record)
-	}
 }
 
 func (s *store) open() {
@@ -98,7 +66,7 @@ func (s *store) restart() {
 	s.Tell("restarted")
 }
 
-// do is one transaction. It says which revision it had.
+// do is one transaction: "+k" puts k, "-k" deletes it. It returns the revision.
 func (s *store) do(changes ...string) int64 {
 	w := s.Write()
 	defer w.Abort()

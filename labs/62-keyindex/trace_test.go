@@ -16,7 +16,9 @@ func TestTrace(t *testing.T) {
 	rnd := seeds.Trace(623)
 	history, m := drawGenerations(rnd)
 	s := stored(explain.Silent(t), history...)
-	at := 3 + rnd.Int64N(m.rev-5)
+	first := m.generations("k")[0]
+	deleted := first[len(first)-1].Main // from here on, a compaction removes something
+	at := deleted + rnd.Int64N(m.rev-deleted-1)
 	before := strings.Fields(s.disk("k"))
 	lives, found := len(s.Generations([]byte("k"))), s.finds("k", at)
 	s.compact(at)
