@@ -1,9 +1,13 @@
 package applying
 
 import (
+	"errors"
 	"testing"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch06-storage/interval"
+	"insideetcd/ch06-storage/mvcc"
+	"insideetcd/ch07-server/apply"
 	"insideetcd/labs/explain"
 )
 
@@ -21,10 +25,26 @@ func TestComparesChooseABranch(t *testing.T) {
 
 func TestAMissingKey(t *testing.T) {
 	m := newMember(t, "a")
+	m.Tell("b does not exist")
 	explain.Expect(m, ruleMissing, "version(b) = 0", true, m.succeeds(versionIs("b", 0)))
 	explain.Expect(m, ruleMissing, "version(b) = 1", false, m.succeeds(versionIs("b", 1)))
-	explain.Expect(m, ruleMissing, "value(b) is empty", false, m.succeeds(value("b", pb.Compare_EQUAL, "")))
-	explain.Expect(m, ruleMissing, "value(b) != x", false, m.succeeds(value("b", pb.Compare_NOT_EQUAL, "x")))
+	explain.Expect(m, ruleMissing, `the compare value(b) = "" holds`, false, m.succeeds(value("b", pb.Compare_EQUAL, "")))
+	explain.Expect(m, ruleMissing, `the compare value(b) != "x" holds`, false, m.succeeds(value("b", pb.Compare_NOT_EQUAL, "x")))
+
+	m.Tell("from here on every read fails")
+	m.applier = apply.NewApplierV3(unreadable{m.kv}, nil, m.alarms, nil)
+	explain.Expect(m, ruleUnread, "version(b) = 0", false, m.succeeds(versionIs("b", 0)))
+}
+
+// unreadable is a store whose read transactions fail.
+type unreadable struct{ mvcc.KV }
+
+func (u unreadable) Read() mvcc.TxnRead { return failingRead{u.KV.Read()} }
+
+type failingRead struct{ mvcc.TxnRead }
+
+func (failingRead) Range(interval.Interval, mvcc.RangeOptions) (mvcc.RangeResult, error) {
+	return mvcc.RangeResult{}, errors.New("the read has failed")
 }
 
 func TestEveryKeyOfAnInterval(t *testing.T) {

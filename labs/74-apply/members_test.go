@@ -33,8 +33,9 @@ func (m *member) play(rnd *rand.Rand, entries int, size int64, rule string) (suc
 	limit := quota.New(slog.New(slog.DiscardHandler), quotaBytes, func() int64 { return size }, nil)
 	m.applier = apply.Guard(m.applier, m.alarms, limit, func() {})
 	versions, active := map[string]int64{}, false
-	for range entries {
-		if next := rnd.IntN(5) == 0; next != active {
+	alarmAt := rnd.IntN(entries - 1) // in every run an alarm is active here, and ends afterwards
+	for i := range entries {
+		if next := i == alarmAt || i != alarmAt+1 && rnd.IntN(5) == 0; next != active {
 			active = next
 			m.setAlarm(pb.AlarmType_NOSPACE, active)
 		}

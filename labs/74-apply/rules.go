@@ -9,7 +9,7 @@ import (
 var (
 	ruleCost = explain.Rule(lang.Text{
 		EN: "larger branch: a transaction costs the sum of its more expensive branch (task 7.4.1; book §7.4.2)",
-		ZH: "較高的分支：交易的成本是較高那個分支的總和（任務7.4.1；書中§7.4.2）",
+		ZH: "成本較高的分支：兩個分支各自加總，交易的成本取較大的那個（任務7.4.1；書中§7.4.2）",
 	})
 	ruleBranch = explain.Rule(lang.Text{
 		EN: "choice of a branch: Success runs if all compares hold, otherwise Failure (task 7.4.2; book §7.4.2)",
@@ -18,6 +18,10 @@ var (
 	ruleMissing = explain.Rule(lang.Text{
 		EN: "missing key: its numbers are 0, and every compare of its value is false (task 7.4.2; book §7.4.2)",
 		ZH: "不存在的鍵：各個數字都是0，值的比較一律不成立（任務7.4.2；書中§7.4.2）",
+	})
+	ruleUnread = explain.Rule(lang.Text{
+		EN: "failed read: the compare is false; the key does not count as missing (task 7.4.2)",
+		ZH: "讀取失敗：比較不成立，不能當成鍵不存在（任務7.4.2）",
 	})
 	ruleEvery = explain.Rule(lang.Text{
 		EN: "every key: a compare must hold for all keys of its interval (task 7.4.2; book §7.4.2)",
@@ -36,11 +40,11 @@ var (
 		ZH: "警報：先由CORRUPT拒絕鍵的變更，再由NOSPACE拒絕需要空間的請求，其餘照常執行（任務7.4.3；書中§7.4.2）",
 	})
 	ruleFull = explain.Rule(lang.Text{
-		EN: "local size: an entry that does not fit is executed and raises the alarm; only a success becomes ErrNoSpace (task 7.4.3; book §7.4.2)",
-		ZH: "本機的大小：放不下的條目仍要執行並提議警報，只有成功的結果換成ErrNoSpace（任務7.4.3；書中§7.4.2）",
+		EN: "local size: an entry that does not fit is executed and raises the alarm; only a success becomes ErrNoSpace, without a response (task 7.4.3; book §7.4.2)",
+		ZH: "本機的大小：放不下的條目仍要執行並提議警報，只有成功的結果換成ErrNoSpace，不附回覆內容（任務7.4.3；書中§7.4.2）",
 	})
 	ruleLong = explain.Rule(lang.Text{
-		EN: "long branches: each operation with a cost beyond the included ones adds the surcharge to its branch (task 7.4.v; book §7.4.2)",
-		ZH: "較長的分支：有成本的操作超過included個之後，每個多算surcharge（任務7.4.v；書中§7.4.2）",
+		EN: "long branches: each operation with a cost beyond the included ones adds the surcharge to its branch (task 7.4.v)",
+		ZH: "較長的分支：有成本的操作超過included個之後，每個多算surcharge（任務7.4.v）",
 	})
 )
