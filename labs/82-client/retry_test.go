@@ -42,6 +42,11 @@ func TestRetriesEnd(t *testing.T) {
 			explain.Expect(s, ruleLimit, "calls", c.want, s.call("Range", failing(codes.Unavailable, 5)...))
 		})
 	}
+	serve(t, clientv3.Config{Endpoints: []string{"http://other.invalid:2379"}}, func(s *server) {
+		s.Tell("the context ends during the first attempt; there is a second endpoint, so c.pause returns true at once")
+		s.delay = 2 * time.Minute
+		explain.Expect(s, ruleLimit, "calls", "[Range] error", s.call("Range", failing(codes.Unavailable, 5)...))
+	})
 }
 
 func TestATokenIsRenewedOnce(t *testing.T) {
@@ -50,5 +55,10 @@ func TestATokenIsRenewedOnce(t *testing.T) {
 		explain.Expect(s, ruleToken, "calls", "[Put Authenticate Put] ok", s.call("Put", old))
 		explain.Expect(s, ruleToken, "calls", "[Put Authenticate Put] error", s.call("Put", old, nil, old))
 		explain.Expect(s, ruleToken, "calls", "[Put Authenticate] error", s.call("Put", old, old))
+	})
+	serve(t, clientv3.Config{Username: "ada", Password: "secret", MaxUnaryRetries: 3}, func(s *server) {
+		s.Tell("MaxUnaryRetries is 3")
+		failures := append([]error{rpctypes.ErrGRPCInvalidAuthToken, nil}, failing(codes.Unavailable, 5)...)
+		explain.Expect(s, ruleCounted, "calls", "[Range Authenticate Range Range] error", s.call("Range", failures...))
 	})
 }

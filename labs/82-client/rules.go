@@ -11,6 +11,10 @@ var (
 		EN: "progress of all: each open watch gets the header, and resumes where it would have before (task 8.2.1; book §8.2.3)",
 		ZH: "所有watch的進度：每個watch都收到標頭，接續的位置不變（任務8.2.1；書中§8.2.3）",
 	})
+	ruleReport = explain.Rule(lang.Text{
+		EN: "delivery of a report: new events reach the caller only if `to` is the watch and the second result is true (task 8.2.2)",
+		ZH: "送達回報：`to` 是這個watch，而且第二個傳回值是true，呼叫端才收得到新事件（任務8.2.2）",
+	})
 	ruleOnce = explain.Rule(lang.Text{
 		EN: "each event once: new events are reported with the header, all of a revision together; old ones are dropped (task 8.2.2; book §8.2.3)",
 		ZH: "每個事件一次：新事件連同標頭回報，同一個revision的一起回報，舊事件則丟棄（任務8.2.2；書中§8.2.3）",
@@ -25,7 +29,7 @@ var (
 	})
 	ruleQuiet = explain.Rule(lang.Text{
 		EN: "own progress: it is reported, and the watch resumes after it, but never earlier than before (task 8.2.2; book §8.2.3)",
-		ZH: "自己的進度：要回報，watch從它之後接續，但不會倒退（任務8.2.2；書中§8.2.3）",
+		ZH: "單一watch的進度通知：必須回報，watch從它之後接續，但不會倒退（任務8.2.2；書中§8.2.3）",
 	})
 	ruleRead = explain.Rule(lang.Text{
 		EN: "repeated reads: a read is repeated after Unavailable only, and after a pause (task 8.2.3; book §8.2.3)",
@@ -43,8 +47,12 @@ var (
 		EN: "old token: it is renewed once for any call but Authenticate, and the call is repeated (task 8.2.3; book §8.2.3)",
 		ZH: "過期的token：除了Authenticate，每個呼叫可以更新一次token並重送（任務8.2.3；書中§8.2.3）",
 	})
+	ruleCounted = explain.Rule(lang.Text{
+		EN: "every attempt counts: also one that failed because of the token (task 8.2.3)",
+		ZH: "每次嘗試都要計入：因token而失敗的那次也算（任務8.2.3）",
+	})
 	ruleBusy = explain.Rule(lang.Text{
-		EN: "busy server: a read has up to busyAttempts attempts, busyMillis apart; a write has one (task 8.2.v; book §8.2.3)",
-		ZH: "忙碌的伺服器：讀取最多嘗試busyAttempts次，間隔busyMillis毫秒；寫入只有一次（任務8.2.v；書中§8.2.3）",
+		EN: "busy server: a read has up to busyAttempts attempts in all, busyMillis apart; a write has one (task 8.2.v)",
+		ZH: "忙碌的伺服器：讀取總共最多嘗試busyAttempts次，間隔busyMillis毫秒；寫入只送一次（任務8.2.v）",
 	})
 )

@@ -25,7 +25,8 @@ import (
 type server struct {
 	*explain.Story
 	client   *clientv3.Client
-	failures []error // the results of the next calls; later ones succeed
+	failures []error       // the results of the next calls; later ones succeed
+	delay    time.Duration // of each result
 	calls    []string
 	answers  chan *pb.WatchResponse // nil breaks the stream
 	starts   chan int64             // the start revisions that the client has requested
@@ -35,7 +36,7 @@ type server struct {
 func serve(t *testing.T, cfg clientv3.Config, test func(*server)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &server{Story: explain.Begin(t), answers: make(chan *pb.WatchResponse, 16), starts: make(chan int64, 16)}
-		cfg.Endpoints = []string{"http://member.invalid:2379"}
+		cfg.Endpoints = append(cfg.Endpoints, "http://member.invalid:2379")
 		cfg.DialOptions = []grpc.DialOption{grpc.WithChainUnaryInterceptor(s.unary), grpc.WithChainStreamInterceptor(s.open)}
 		var err error
 		if s.client, err = clientv3.New(cfg); err != nil {
@@ -48,6 +49,7 @@ func serve(t *testing.T, cfg clientv3.Config, test func(*server)) {
 
 func (s *server) unary(_ context.Context, method string, _, reply any, _ *grpc.ClientConn, _ grpc.UnaryInvoker, _ ...grpc.CallOption) (err error) {
 	s.calls = append(s.calls, method[strings.LastIndex(method, "/")+1:])
+	time.Sleep(s.delay)
 	if r, ok := reply.(*pb.AuthenticateResponse); ok {
 		r.Token = "token"
 	}
@@ -61,14 +63,23 @@ func failing(code codes.Code, n int) []error {
 	return slices.Repeat([]error{status.Error(code, "failed")}, n)
 }
 
+// codesOf lists the codes of errors, as in "[OK, 7 × Unavailable]".
+func codesOf(errs []error) string {
+	var words []string
+	for len(errs) > 0 {
+		code, n := status.Code(errs[0]), 1
+		for n < len(errs) && status.Code(errs[n]) == code {
+			n++
+		}
+		words, errs = append(words, strings.TrimPrefix(fmt.Sprint(n, " × ", code), "1 × ")), errs[n:]
+	}
+	return "[" + strings.Join(words, ", ") + "]"
+}
+
 // call makes a Put or a Range with a timeout of a minute. It returns what the server has received
 // and how the call ended, as in "[Range Range] ok".
 func (s *server) call(method string, failures ...error) string {
-	var results []codes.Code
-	for _, err := range failures {
-		results = append(results, status.Code(err))
-	}
-	s.Tell("the caller makes a %s; the server will answer %v, then OK", method, results)
+	s.Tell("the caller makes a %s; the server will answer %v, then OK", method, codesOf(failures))
 	s.calls, s.failures = nil, failures
 	op := clientv3.OpGet("k")
 	if method == "Put" {

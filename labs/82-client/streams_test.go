@@ -26,16 +26,18 @@ type tally struct {
 	resumed                  []int64
 }
 
-// play sends the events of some transactions, each followed by a drawn incident.
+// play sends the events of some transactions, each followed by an incident. All four kinds
+// occur, in a drawn order.
 func (s *server) play(rnd *rand.Rand, transactions int) (n tally) {
-	w, rev := s.watch(2), int64(1)
+	w, rev, header := s.watch(2), int64(1), int64(1)
 	interrupt := func() {
 		explain.Expect(s, ruleResume, "resumes at", rev+1, s.breakStream())
 		n.resumed = append(n.resumed, rev+1)
 	}
-	for range transactions {
+	for _, incident := range rnd.Perm(transactions) {
 		rev += 1 + rnd.Int64N(3)
-		revs, header := slices.Repeat([]int64{rev}, 1+rnd.IntN(3)), rev+rnd.Int64N(5)
+		header = max(header, rev+rnd.Int64N(5))
+		revs := slices.Repeat([]int64{rev}, 1+rnd.IntN(3))
 		cut := rnd.IntN(len(revs))
 		if cut > 0 {
 			s.fragment(header, revs[:cut]...)
@@ -44,13 +46,14 @@ func (s *server) play(rnd *rand.Rand, transactions int) (n tally) {
 		explain.Expect(s, ruleOnce, "new reports", fmt.Sprint(revs, " header ", header), reports(w))
 		n.events += len(revs)
 		n.reports++
-		switch rnd.IntN(4) {
+		switch incident % 4 {
 		case 0:
-			s.fragment(header+1, rev+1)
+			header++
+			s.fragment(header, rev+1)
 			interrupt()
 			rev++
-			s.send(header+1, rev, rev)
-			explain.Expect(s, ruleFragments, "new reports", fmt.Sprint([]int64{rev, rev}, " header ", header+1), reports(w))
+			s.send(header, rev, rev)
+			explain.Expect(s, ruleFragments, "new reports", fmt.Sprint([]int64{rev, rev}, " header ", header), reports(w))
 			n.events, n.reports, n.dropped = n.events+2, n.reports+1, n.dropped+1
 		case 1:
 			interrupt()

@@ -21,8 +21,8 @@ var busyMillis = 0
 func TestABusyServer(t *testing.T) {
 	most := max(1, busyAttempts)
 	seeds.Drawn(func(rnd *rand.Rand) {
-		serve(t, clientv3.Config{}, func(s *server) {
-			for _, refusals := range []int{most - 1, most, rnd.IntN(2 * most)} {
+		for _, refusals := range []int{most - 1, most, rnd.IntN(2 * most)} {
+			serve(t, clientv3.Config{}, func(s *server) {
 				start, attempts, end := time.Now(), refusals+1, " ok"
 				if attempts > most {
 					attempts, end = most, " error"
@@ -30,8 +30,15 @@ func TestABusyServer(t *testing.T) {
 				got := s.call("Range", failing(codes.ResourceExhausted, refusals)...)
 				explain.Expect(s, ruleBusy, "calls", fmt.Sprint(slices.Repeat([]string{"Range"}, attempts), end), got)
 				explain.Expect(s, ruleBusy, "milliseconds", (attempts-1)*busyMillis, time.Since(start).Milliseconds())
-			}
-			explain.Expect(s, ruleBusy, "calls", "[Put] error", s.call("Put", failing(codes.ResourceExhausted, 1)...))
-		})
+			})
+		}
+	})
+	serve(t, clientv3.Config{}, func(s *server) {
+		explain.Expect(s, ruleBusy, "calls", "[Put] error", s.call("Put", failing(codes.ResourceExhausted, 1)...))
+	})
+	serve(t, clientv3.Config{MaxUnaryRetries: 2}, func(s *server) {
+		s.Tell("MaxUnaryRetries is 2")
+		s.call("Range", append(failing(codes.Unavailable, 1), failing(codes.ResourceExhausted, most)...)...)
+		explain.Expect(s, ruleBusy, "attempts", max(2, most), len(s.calls))
 	})
 }

@@ -28,7 +28,9 @@ func TestEventsAreReportedOnce(t *testing.T) {
 	serve(t, clientv3.Config{}, func(s *server) {
 		w := s.watch(3)
 		s.send(9, 3, 5, 5)
-		explain.Expect(s, ruleOnce, "reports", "[3 5 5] header 9", reports(w))
+		got := reports(w)
+		explain.Expect(s, ruleReport, "the caller gets a report", true, got != "none")
+		explain.Expect(s, ruleOnce, "reports", "[3 5 5] header 9", got)
 		s.send(9, 3)
 		explain.Expect(s, ruleOnce, "new reports", "none", reports(w))
 		s.send(9, 5, 5, 6)
