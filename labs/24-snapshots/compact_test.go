@@ -1,6 +1,7 @@
 package snapshots
 
 import (
+	"strings"
 	"testing"
 
 	"insideetcd/ch02-raft/paper"
@@ -28,8 +29,12 @@ func TestOnlyAppliedEntriesAreCompacted(t *testing.T) {
 	s.Receive(2, leaderTerm, &paper.AppendEntries{PrevLogIndex: 50, PrevLogTerm: 2, LeaderCommit: 50})
 	s.Output()
 	s.Tell("the entries up to 50 are committed, but the state machine is still at 40")
-	expect(s, ruleApplied, "Compact(41) fails", true, s.Compact(41, stateAt(41)) != nil)
+	err := s.Compact(41, stateAt(41))
+	expect(s, ruleApplied, "Compact(41) fails", true, err != nil)
 	s.expectLog(ruleApplied, 0, 50)
+	if want := "compact up to 41: applied are entries up to 40"; !strings.Contains(err.Error(), want) {
+		expect(s, ruleErrorText, "error", want, err)
+	}
 }
 
 func TestACompactedIndexChangesNothing(t *testing.T) {

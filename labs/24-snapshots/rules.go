@@ -23,6 +23,10 @@ var (
 		EN: "only applied entries: an index above lastApplied is an error and changes nothing, even if it is committed (task 2.4.2; Raft §7)",
 		ZH: "只壓縮已套用的條目：索引大於lastApplied時，即使已經提交，也要回傳錯誤，而且不做任何改變（任務2.4.2；Raft論文§7）",
 	})
+	ruleErrorText = explain.Rule(lang.Text{
+		EN: "text of the error: it names the index and lastApplied, in the words of the task (task 2.4.2)",
+		ZH: "錯誤的文字：依照任務指定的格式，寫出索引和lastApplied（任務2.4.2）",
+	})
 	ruleAgain = explain.Rule(lang.Text{
 		EN: "already compacted: an index that the snapshot covers is no error, and changes nothing (task 2.4.2)",
 		ZH: "已經壓縮：快照已涵蓋的索引不算錯誤，也不改變任何東西（任務2.4.2）",
@@ -44,8 +48,8 @@ var (
 		ZH: "狀態機：它從s.out.Snapshot取得快照；等它呼叫Applied，lastApplied才增加（任務2.4.3；Raft論文圖13，接收者8）",
 	})
 	ruleTaken = explain.Rule(lang.Text{
-		EN: "after the snapshot: saving and applying continue with the next entry, also if the old log was longer; see s.taken.entries and s.taken.applied (task 2.4.3)",
-		ZH: "快照之後：即使舊日誌比較長，寫入和套用也都從快照的下一個條目繼續；見s.taken.entries和s.taken.applied（任務2.4.3）",
+		EN: "after the snapshot: saving and applying continue with the next entry, also if the old log was longer; s.taken.entries and s.taken.applied are the index before that entry (task 2.4.3)",
+		ZH: "快照之後：即使舊日誌比較長，寫入和套用也都從快照的下一個條目繼續；s.taken.entries和s.taken.applied是這個條目的前一個索引（任務2.4.3）",
 	})
 	ruleHeld = explain.Rule(lang.Text{
 		EN: "matching log: a log that holds the last entry of the snapshot is kept, and committed up to that entry (task 2.4.3; Raft Figure 13, receiver 6)",

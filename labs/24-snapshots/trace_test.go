@@ -33,10 +33,9 @@ func TestTrace(t *testing.T) {
 	}
 	receive(10+rnd.Uint64N(10), 1, "C")
 	answers = append(answers, len(f.Output().Committed))
-	term := 2 + rnd.Uint64N(2)
-	receive(28+rnd.Uint64N(10), term, "D")
+	receive(28+rnd.Uint64N(10), 3, "D") // conflicts with the log
 	f.Output()
 	answers = append(answers, f.Status().LastIndex)
-	receive(21+rnd.Uint64N(18), term, "E")
+	receive(21+rnd.Uint64N(18), 3, "E")
 	explain.Ask(t, s.Text()+"\n\nanother cluster:\n"+f.Text(), append(answers, f.answer().MatchIndex)...)
 }
