@@ -3,14 +3,17 @@
 // Another solution of lab 3.2. `go run ./labs verify` proves that it passes, too.
 package raft
 
-// confChangeRefusal looks at the change first, and has its own texts.
+// confChangeRefusal looks at the change first.
 func (r *raft) confChangeRefusal(e pb.Entry) string {
 	cc, err := decodeConfChange(e)
 	if err == nil {
 		_, _, err = r.nextConfig(cc)
 	}
-	if r.disableConfChangeValidation || err == nil && r.raftLog.applied >= r.pendingConfIndex {
+	if applied := r.raftLog.applied; applied < r.pendingConfIndex {
+		err = fmt.Errorf("there may be one at index %d, and only %d is applied", r.pendingConfIndex, applied)
+	}
+	if r.disableConfChangeValidation || err == nil {
 		return ""
 	}
-	return "impossible, or too early"
+	return err.Error()
 }

@@ -80,7 +80,7 @@ var (
 		ZH: "關閉檢查：設定disableConfChangeValidation時，所有變更都接受（任務3.2.4）",
 	})
 	ruleLearner = explain.Rule(lang.Text{
-		EN: "window of a learner: in StateReplicate a full window pauses every member, and your two limits also pause a learner (task 3.2.v)",
-		ZH: "Learner的視窗：在StateReplicate，任何成員的視窗滿了都要暫停；Learner另外受你的兩個上限限制（任務3.2.v）",
+		EN: "window of a learner: in StateReplicate a full window pauses every member, and a learner also pauses at learnerMessages messages, or learnerEntries entries after Match and before Next (task 3.2.v)",
+		ZH: "Learner的視窗：在StateReplicate，任何成員的視窗滿了都要暫停；Learner的訊息達到learnerMessages個，或Match與Next之間（不含兩端）的條目達到learnerEntries個，也要暫停（任務3.2.v）",
 	})
 )

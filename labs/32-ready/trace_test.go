@@ -18,7 +18,7 @@ func TestTrace(t *testing.T) {
 	p := newPlanner(silent, raft.StateFollower)
 	commit := 5 + rnd.Uint64N(4)
 	plan := p.plan(raft.Ready{
-		HardState: pb.HardState{Term: 2, Commit: commit}, Entries: entries(2+rnd.Uint64N(7), 9),
+		HardState: pb.HardState{Term: 2, Commit: commit}, Entries: entries(2+rnd.Uint64N(commit-1), 9),
 		CommittedEntries: entries(1, commit), Messages: messages(pb.MsgAppResp),
 	})
 	p.Tell("-- A --")
