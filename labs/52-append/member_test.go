@@ -41,9 +41,13 @@ type member struct {
 }
 
 // begin creates a log. Its first records are a checksum, the metadata and snapshot 0/0.
-func begin(t testing.TB, segmentBytes int64) *member { return beginOn(t, simdisk.New(1), segmentBytes) }
+func begin(t testing.TB, segmentBytes int64) *member {
+	t.Helper()
+	return beginOn(t, simdisk.New(1), segmentBytes)
+}
 
 func beginOn(t testing.TB, disk *simdisk.Disk, segmentBytes int64) *member {
+	t.Helper()
 	quiet := slog.New(slog.DiscardHandler)
 	m := &member{Story: explain.Begin(t), disk: disk, snaps: snap.NewOn(disk, quiet, snapDir)}
 	m.cfg = wal.Config{Logger: quiet, FS: disk, SegmentBytes: segmentBytes}
@@ -109,6 +113,7 @@ func show[V any](list ...V) string {
 }
 
 func (m *member) trySave(st pb.HardState, list ...pb.Entry) error {
+	m.T.Helper()
 	told := show(list...)
 	if len(list) > 3 {
 		told = show[any](list[0], "…", list[len(list)-1])
@@ -128,17 +133,20 @@ func (m *member) save(st pb.HardState, list ...pb.Entry) string {
 }
 
 func (m *member) saveFile(s walpb.Snapshot) error {
+	m.T.Helper()
 	m.Tell("SaveSnap writes the file of %s", show(s))
 	return m.snaps.SaveSnap(pb.Snapshot{Data: []byte("keys"), Metadata: pb.SnapshotMetadata{Term: s.Term, Index: s.Index}})
 }
 
 func (m *member) saveRecord(s walpb.Snapshot) error {
+	m.T.Helper()
 	m.Tell("SaveSnapshot writes and syncs the record of %s", show(s))
 	return m.w.SaveSnapshot(s)
 }
 
 // load returns the snapshot that LoadNewestAvailable chooses, or its error.
 func (m *member) load(named ...walpb.Snapshot) any {
+	m.T.Helper()
 	m.Tell("LoadNewestAvailable %s", show(named...))
 	s, err := m.snaps.LoadNewestAvailable(named)
 	if err != nil || s == nil {

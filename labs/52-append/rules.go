@@ -9,7 +9,7 @@ import (
 var (
 	ruleNamed = explain.Rule(lang.Text{
 		EN: "named by the log: load the newest readable file whose index and term are those of one record (task 5.2.1; book §5.2)",
-		ZH: "日誌裡要有記錄：索引和任期都與某條記錄相同、而且讀得出來的檔案當中，載入最新的一個（任務5.2.1；書中§5.2）",
+		ZH: "日誌裡要有記錄：在索引和任期都與某筆記錄相同、而且讀得出來的檔案當中，載入最新的一個（任務5.2.1；書中§5.2）",
 	})
 	ruleValid = explain.Rule(lang.Text{
 		EN: "committed snapshots: a snapshot is valid if the last state of the log commits its index (task 5.2.2; book §5.2)",
@@ -52,8 +52,8 @@ var (
 		ZH: "一次一個呼叫：Save全程持有互斥鎖（任務5.2.3）",
 	})
 	ruleSteps = explain.Rule(lang.Text{
-		EN: "steps of a cut: complete the full segment, sync the new head, and only then name it after w.enti and sync the directory (task 5.2.3; book §5.1.5)",
-		ZH: "切換的步驟：先完成寫滿的檔案，再同步新檔案的開頭，之後才依w.enti命名並同步目錄（任務5.2.3；書中§5.1.5）",
+		EN: "steps of a cut: complete the full segment, flush and sync the new head, and only then name it after w.enti and sync the directory (task 5.2.3; book §5.1.5)",
+		ZH: "切換的步驟：先完成寫滿的檔案，再把新檔案的開頭寫出（flush）並同步，之後才依w.enti命名並同步目錄（任務5.2.3；書中§5.1.5）",
 	})
 	ruleName = explain.Rule(lang.Text{
 		EN: "name of a segment: its index follows w.enti, the entry that was appended last, even if that has replaced others (task 5.2.3; book §5.1.5)",
@@ -69,7 +69,7 @@ var (
 	})
 	ruleJump = explain.Rule(lang.Text{
 		EN: "a large commit: with an assignment, a commit index alone is synced if one Save raises it by commitJump or more (task 5.2.v)",
-		ZH: "大批的提交：有作業檔時，一次Save讓提交索引增加至少commitJump，才為它同步（任務5.2.v）",
+		ZH: "大批的提交：有作業檔時，一次Save讓提交索引增加至少commitJump就要同步，否則不必為它同步（任務5.2.v）",
 	})
 	ruleSpan = explain.Rule(lang.Text{
 		EN: "span of a segment: with an assignment, also cut if w.enti is indexSpan or more above the index in the name; it may be below that index (task 5.2.v)",
