@@ -7,7 +7,6 @@ func TestProgress(t *testing.T) {
 	s.watch("a", 2)
 	s.watch("a", 4)
 	s.requestProgress(2)
-	s.Tell("the receiver sees a response only after a flush")
 	s.expectTaken(ruleProgress, "W2 progress rev 3")
 	s.expectWatchers(ruleProgress, 1, 1, 0)
 }

@@ -8,8 +8,8 @@ import (
 // The rules that the failures of this lab cite, with their sources.
 var (
 	ruleProgress = explain.Rule(lang.Text{
-		EN: "progress: a synced watcher gets a response without events, with its ID and the revision of the hub; if it does not fit, it is dropped (task 6.3.1; book §6.2.2)",
-		ZH: "進度通知：synced的watcher收到沒有事件的回覆，帶有它的ID和hub的revision；放不下就捨棄（任務6.3.1；書中§6.2.2）",
+		EN: "progress: a synced watcher, even one that starts at the next revision, gets a response with its ID and the revision of the hub, if it fits; `h.flush` shows it (task 6.3.1; book §6.2.2)",
+		ZH: "進度通知：synced的watcher即使從下一個revision才開始，只要放得下，也會收到帶有它的ID和hub的revision的回覆；回覆由 `h.flush` 送出（任務6.3.1；書中§6.2.2）",
 	})
 	ruleNoProgress = explain.Rule(lang.Text{
 		EN: "no false progress: an unsynced watcher, a victim, and a watcher that starts after the next revision get none (task 6.3.1; book §6.2.2)",
@@ -64,7 +64,7 @@ var (
 		ZH: "每個事件恰好一次：除非因壓縮而結束，watcher會依序收到它的所有事件，而且交易不會被拆開（本實驗的不變量；書中§6.2.2）",
 	})
 	ruleQuiet = explain.Rule(lang.Text{
-		EN: "slices without events: nothing is sent; with an assignment, a watcher that advances by at least `skipped` revisions and still needs at least `behind` gets progress up to the end of the slice, if that fits (task 6.3.v)",
-		ZH: "沒有事件的歷史：不送出回覆；有作業檔時，watcher若至少前進 `skipped` 個revision，而且至少還差 `behind` 個，只要放得下，就收到進度通知，revision是這一段的結尾（任務6.3.v）",
+		EN: "slices without events: without an assignment nothing is sent; with one, a watcher that advances by at least `skipped` revisions and still needs at least `behind` gets progress up to the end of the slice, if that fits (task 6.3.v)",
+		ZH: "沒有事件的歷史：沒有作業檔時不送出回覆；有的話，watcher若至少前進 `skipped` 個revision，而且至少還差 `behind` 個，只要放得下，就收到進度通知，revision是這一段的結尾（任務6.3.v）",
 	})
 )

@@ -69,9 +69,18 @@ func stored(t testing.TB, history ...string) *store {
 	s := &store{Story: explain.Begin(t), disk: newDisk(t)}
 	earlier, err := mvcc.Open(quiet, s.disk, mvcc.Config{Manual: true})
 	require.NoError(t, err)
-	for _, txn := range history {
+	from := earlier.Rev() + 1
+	for i, txn := range history {
 		apply(earlier, txn)
-		s.Tell("revision %d: %s", earlier.Rev(), txn)
+		switch {
+		case i+1 < len(history) && history[i+1] == txn:
+			continue // equal transactions share a line
+		case from < earlier.Rev():
+			s.Tell("revisions %d to %d: %s each", from, earlier.Rev(), txn)
+		default:
+			s.Tell("revision %d: %s", from, txn)
+		}
+		from = earlier.Rev() + 1
 	}
 	require.NoError(t, earlier.Close())
 	s.WatchableStore, err = mvcc.OpenWatchable(quiet, s.disk, mvcc.Config{Manual: true})
