@@ -17,6 +17,10 @@ func TestARenewalCountsFromNow(t *testing.T) {
 		expect(m, ruleClear, "proposed checkpoints", 0, m.proposals)
 		m.at(10)
 		expect(m, ruleRenew, "a checkpoint is still due at 10s", false, m.DueCheckpoints() != nil)
+		m.at(5) // a real promotion would need task 6.4.1
+		m.tell("the clock is set back, so that more than one TTL is left, as after a promotion")
+		m.renew(1)
+		expect(m, ruleRenew, "expiry", 66, m.expiry(1))
 	})
 }
 
@@ -46,7 +50,7 @@ func TestARenewalClearsTheCheckpoint(t *testing.T) {
 		renew := func(proposals int) {
 			m.proposals = 0
 			expect(m, ruleClear, "result", "TTL 60", m.renew(1))
-			expect(m, ruleClear, "proposals that clear the checkpoint", proposals, m.proposals)
+			expect(m, ruleClear, "proposals of the last renewal", proposals, m.proposals)
 		}
 		m.at(10)
 		m.checkpoint(1, 50)
@@ -68,6 +72,7 @@ func TestARenewalClearsTheCheckpoint(t *testing.T) {
 func TestALeaderWithoutAQuorumStopsRenewing(t *testing.T) {
 	play(t, func(m *member) {
 		m.useConfirmations()
+		m.tell("S1 is not primary")
 		expect(m, ruleConfirm, "result", lease.ErrNotPrimary, m.renew(1))
 		m.promote()
 		m.grant(1, 10)

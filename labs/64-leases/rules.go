@@ -40,8 +40,8 @@ var (
 		ZH: "只撤銷一次：租約不存在就傳回錯誤，不必開始交易；`revokedTotal` 只計算成功的次數（任務6.4.3；書中§6.2.3）",
 	})
 	ruleRenew = explain.Rule(lang.Text{
-		EN: "a renewal: it returns the TTL, and `c.start` lets the lease expire one TTL from now, which also updates both queues (task 6.4.4; book §6.2.3)",
-		ZH: "續約：傳回TTL，並用 `c.start` 把到期時間設為現在加上TTL，兩個佇列也會隨之更新（任務6.4.4；書中§6.2.3）",
+		EN: "a renewal: it returns the TTL, and `c.start` lets the lease expire one TTL from now, but not earlier than before, and updates both queues (task 6.4.4; book §6.2.3)",
+		ZH: "續約：傳回TTL，並用 `c.start` 把到期時間設為現在加上TTL，但不會比原來早；兩個佇列也會隨之更新（任務6.4.4；書中§6.2.3）",
 	})
 	ruleRefuse = explain.Rule(lang.Text{
 		EN: "refused renewals: not primary, unknown, expired, checkpointed, in this order; a refusal changes nothing (task 6.4.4; book §6.2.3)",
@@ -60,7 +60,7 @@ var (
 		ZH: "TTL是下限：授予或續約之後，租約至少存活這麼久，即使更換Leader也一樣（本實驗的不變量；書中§6.2.3）",
 	})
 	ruleLarge = explain.Rule(lang.Text{
-		EN: "large leases: they are offered like all others; with an assignment, the next offer comes `longer` seconds later if the lease has at least `many` keys at this offer (task 6.4.v)",
-		ZH: "鍵很多的租約：和其他租約一樣交出；有作業檔時，交出當下至少有 `many` 個鍵的租約，下一次會再晚 `longer` 秒（任務6.4.v）",
+		EN: "large leases: the pause after an offer is `retryInterval`; with an assignment, add `longer` seconds if the lease has at least `many` keys at this offer (task 6.4.v)",
+		ZH: "鍵很多的租約：交出之後的間隔是 `retryInterval`；有作業檔時，交出當下至少有 `many` 個鍵的租約，間隔再加 `longer` 秒（任務6.4.v）",
 	})
 )
