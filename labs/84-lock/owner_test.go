@@ -23,6 +23,7 @@ func TestAFormerOwnerCannotWrite(t *testing.T) {
 
 func TestNoWriteWithoutAToken(t *testing.T) {
 	serve(t, func(s *server, a, _, _ *user) {
+		s.Tell("a has never called Lock")
 		expect(s, ruleNoToken, "executed", false, a.write())
 		s.put("jobs/a")
 		expect(s, ruleNoToken, "executed", false, a.write())

@@ -56,8 +56,8 @@ var (
 		ZH: "隨session結束：交易使用withSession給的context，reason則使用呼叫者的context（任務8.4.3）",
 	})
 	ruleWatch = explain.Rule(lang.Text{
-		EN: "wait for the deletion: watch from just after the read, ignore puts, and return what watch returns (task 8.4.4)",
-		ZH: "等待刪除：從讀取的下一個revision開始watch，忽略put，並回傳watch的結果（任務8.4.4）",
+		EN: "wait for the deletion: `watch` itself begins after the revision that it is given; ignore puts, and return what it returns (task 8.4.4)",
+		ZH: "等待刪除：`watch` 自己就會從傳入的revision之後開始；忽略put，並回傳它的結果（任務8.4.4）",
 	})
 	ruleOneRead = explain.Rule(lang.Text{
 		EN: "one waiter reads once: a deletion wakes the waiter just after that key, which sends one request (task 8.4.4; P4)",

@@ -10,11 +10,16 @@ import (
 
 // TestTrace prints the run that the questions are about. Its last line holds the answers.
 func TestTrace(t *testing.T) {
-	serve(t, func(s *server, a, b, c *user) {
-		loud := s.T
-		s.T = explain.Silent(loud)
-		s.Tell("the store is empty, at revision 1")
-		r := s.play(seeds.Trace(84), 24, a, b, c)
-		explain.Ask(loud, s.Text(), len(r.tokens), slices.Max(r.tokens), r.fenced, r.locked, s.store.Rev())
-	})
+	rnd := seeds.Trace(84)
+	for asked := false; !asked && !t.Failed(); { // until a run has all that the questions ask about
+		serve(t, func(s *server, a, b, c *user) {
+			loud := s.T
+			s.T = explain.Silent(loud)
+			s.Tell("the store is empty, at revision 1")
+			r := s.play(rnd, 24, a, b, c)
+			if asked = len(r.tokens) > 1 && r.fenced > 0 && r.locked > 0; asked {
+				explain.Ask(loud, s.Text(), len(r.tokens), slices.Max(r.tokens), r.fenced, r.locked, s.store.Rev())
+			}
+		})
+	}
 }
