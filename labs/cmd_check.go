@@ -111,12 +111,21 @@ func (p *program) build(ctx context.Context, l lab.Lab, state lab.State, test st
 		}
 		return nil, nil
 	}
+	return binary, err
+}
+
+// warnOfImports names the imports that grading would refuse. A check allows them, for debugging.
+func (p *program) warnOfImports(l lab.Lab, state lab.State) error {
+	files, err := l.Submitted(state.Clone)
 	for _, f := range files {
-		if warning := (grade.Grader{Root: state.Clone, In: p.in}).Forbidden(o, f); warning != "" {
-			p.show(warning)
+		if path.Ext(f) != ".go" {
+			continue
+		}
+		if warning := (grade.Grader{Root: state.Clone, In: p.in}).Forbidden(overlay.New(p.root), f); warning != "" {
+			p.show("\n" + warning)
 		}
 	}
-	return binary, err
+	return err
 }
 
 // outcome is the result of a test, with its name.
@@ -179,7 +188,7 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 	} else {
 		p.showResult(l, state, last)
 	}
-	return nil
+	return p.warnOfImports(l, state)
 }
 
 // runSteps runs the tests in the order of the steps, up to the first that does not pass. Steps that have

@@ -88,7 +88,7 @@ func runPack(_ context.Context, p *program, args []string) error {
 		p.say(texts.Unfinished, p.title(t))
 	}
 	p.say(texts.Packed, file)
-	return nil
+	return p.warnOfImports(l, state)
 }
 
 func runExport(ctx context.Context, p *program, args []string) error {

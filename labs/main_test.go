@@ -178,6 +178,7 @@ func TestALearnerIsHelpedToTheEnd(t *testing.T) {
 	for _, want := range []string{`imports "log"`, "Your code printed in TestElections", " elected\n", "failed    TestElections"} {
 		require.Contains(t, said, want)
 	}
+	require.Contains(t, l.runs("pack -student s1"), `imports "log"`)
 	require.Contains(t, l.runs("trace"), "the last 60 events")
 	require.Contains(t, l.runs("hint -lang zh"), "2.1.c  綜合測試，提示1")
 	require.Contains(t, l.runs("check"), "rule      reads wait for the empty entry: s.termStart")
