@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"insideetcd/ch06-storage/mvcc"
+	"insideetcd/labs/explain"
 	"insideetcd/labs/seeds"
 )
 
@@ -133,7 +134,7 @@ func (c *receiver) finish() {
 	}
 	for i, p := range c.positions {
 		if !p.ended {
-			expect(c, ruleOnce, fmt.Sprintf("missing events of W%d", i+1), "[]", c.moveTo(p, c.Rev()))
+			expect(c, ruleOnce, explain.Sprintf("missing events of W%d", i+1), "[]", c.moveTo(p, c.Rev()))
 		}
 	}
 }

@@ -41,9 +41,10 @@ func TestTrace(t *testing.T) {
 	s.compact(refused - 1 + rnd.Int64N(3))
 	first, later := take(), 0
 	unsynced := s.Watchers().Unsynced
-	told := s.Text() + "\nonly now the sync loop runs; the receiver takes all responses, until no watcher is behind\n"
+	s.Tell("only now the sync loop runs; the receiver takes all responses, until no watcher is behind")
+	told := explain.Phrase("All watchers share one stream. +a!! fits only into an empty stream.") + "\n" + s.Text() + "\n"
 	for s.SyncStep() {
 		later += take()
 	}
-	explain.Ask(t, "All watchers share one stream. +a!! fits only into an empty stream.\n"+told, refused, first, unsynced, ended, later)
+	explain.Ask(t, told, refused, first, unsynced, ended, later)
 }

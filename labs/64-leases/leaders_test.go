@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"insideetcd/ch06-storage/lease"
+	"insideetcd/labs/explain"
 	"insideetcd/labs/seeds"
 
 	"github.com/stretchr/testify/require"
@@ -33,8 +34,8 @@ func TestChangingLeaders(t *testing.T) {
 			c.now += time.Minute
 			c.tick(false)
 			for _, m := range c.members {
-				expect(c, ruleRetry, "leases left at "+m.name, 0, len(m.Leases()))
-				expect(c, ruleTogether, "keys deleted at "+m.name, c.deleted, m.disk.keys)
+				expect(c, ruleRetry, explain.Sprintf("leases left at %s", m.name), 0, len(m.Leases()))
+				expect(c, ruleTogether, explain.Sprintf("keys deleted at %s", m.name), c.deleted, m.disk.keys)
 			}
 		})
 	})
@@ -86,7 +87,7 @@ func (c *clients) step() {
 func (c *clients) tick(lost bool) {
 	require.NoError(c.T, c.leader.propose(c.leader.DueCheckpoints()))
 	for _, id := range c.leader.offers() {
-		what := fmt.Sprintf("lease %d is offered before %gs", id, c.promised[id].Seconds())
+		what := explain.Sprintf("lease %d is offered before %gs", id, c.promised[id].Seconds())
 		expect(c, ruleMinimum, what, false, c.now < c.promised[id])
 		if lost {
 			c.tell("the proposal to revoke lease %d is lost", id)

@@ -69,7 +69,7 @@ func (c *cluster) clock() time.Time {
 
 func (c *cluster) tell(format string, args ...any) {
 	c.clockReads = 0
-	c.Tell("%gs: %s", c.now.Seconds(), fmt.Sprintf(format, args...))
+	c.Tell("%gs: %s", c.now.Seconds(), explain.Sprintf(format, args...))
 }
 
 // at sets the clock.

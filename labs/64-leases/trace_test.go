@@ -39,5 +39,6 @@ func TestTrace(t *testing.T) {
 			offers, last = offers+1, c.now.Seconds()
 		}
 	}
-	explain.Ask(t, c.Text()+"\nall proposals of S2 are lost\n", old.expiry(1), next.expiry(1), next.expiry(2), offers, last)
+	c.Tell("all proposals of S2 are lost")
+	explain.Ask(t, c.Text()+"\n", old.expiry(1), next.expiry(1), next.expiry(2), offers, last)
 }

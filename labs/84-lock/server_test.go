@@ -76,7 +76,7 @@ func serve(t *testing.T, test func(s *server, a, b, c *user)) {
 
 // inject sets the faults of the next requests.
 func (s *server) inject(what string, faults ...fault) {
-	s.Tell("%s", what)
+	s.Tell("%s", explain.Phrase(what))
 	s.faults = faults
 }
 
@@ -131,7 +131,7 @@ func (s *server) Watch(ctx context.Context, key string, opts ...clientv3.OpOptio
 
 // step does something, and lets all calls run until they have returned or wait.
 func (s *server) step(what string, do func()) {
-	s.Tell("%s", what)
+	s.Tell("%s", explain.Phrase(what))
 	s.began, s.requests = time.Now(), nil
 	do()
 	for more := true; more; more = s.notifyOne() {

@@ -7,6 +7,7 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/clientv3/concurrency"
+	"insideetcd/labs/explain"
 )
 
 // The results of a call, besides its errors.
@@ -35,7 +36,7 @@ func (s *server) newUser(lease int64) *user {
 func (u *user) call(name string, method func(context.Context) error) {
 	ctx, stop := context.WithCancel(u.server.client.Ctx())
 	u.result, u.stop = waiting, stop
-	u.server.step(u.name+" calls "+name, func() {
+	u.server.step(explain.Sprintf("%s calls %s", u.name, explain.Phrase(name)), func() {
 		go func() {
 			if u.result = method(ctx); u.result == nil {
 				u.result = ok
@@ -46,7 +47,7 @@ func (u *user) call(name string, method func(context.Context) error) {
 
 // callCanceled makes a call whose context has already ended.
 func (u *user) callCanceled(name string, method func(context.Context) error) {
-	u.call(name+" with a canceled context", func(ctx context.Context) error {
+	u.call(explain.Sprintf("%s with a canceled context", name), func(ctx context.Context) error {
 		u.stop()
 		return method(ctx)
 	})
@@ -55,10 +56,10 @@ func (u *user) callCanceled(name string, method func(context.Context) error) {
 func (u *user) lock()    { u.call("Lock", u.Lock) }
 func (u *user) tryLock() { u.call("TryLock", u.TryLock) }
 func (u *user) unlock()  { u.call("Unlock", u.Unlock) }
-func (u *user) cancel()  { u.server.step(u.name+" cancels its call", u.stop) }
+func (u *user) cancel()  { u.server.step(explain.Sprintf("%s cancels its call", u.name), u.stop) }
 
 func (u *user) expire() {
-	u.server.step("the lease of "+u.name+" expires", func() {
+	u.server.step(explain.Sprintf("the lease of %s expires", u.name), func() {
 		must(u.server.store.LeaseRevoke(&pb.LeaseRevokeRequest{ID: int64(u.session.Lease())}))
 	})
 }
@@ -66,7 +67,7 @@ func (u *user) expire() {
 // write reports whether a put that depends on IsOwner is executed.
 func (u *user) write() (executed bool) {
 	c := u.server.client
-	u.server.step(u.name+" puts the key data if IsOwner", func() {
+	u.server.step(explain.Sprintf("%s puts the key data if IsOwner", u.name), func() {
 		r, err := c.Txn(c.Ctx()).If(u.IsOwner()).Then(clientv3.OpPut("data", u.name)).Commit()
 		expect(u.server, ruleFence, "error of the transaction", nil, err)
 		executed = r.Succeeded
@@ -77,6 +78,6 @@ func (u *user) write() (executed bool) {
 // expect checks the result of the user's last call, and its fencing token.
 func (u *user) expect(rule string, result any, token int64) {
 	u.server.T.Helper()
-	expect(u.server, rule, "the call of "+u.name, result, u.result)
-	expect(u.server, rule, "the token of "+u.name, token, u.FencingToken())
+	expect(u.server, rule, explain.Sprintf("the call of %s", u.name), result, u.result)
+	expect(u.server, rule, explain.Sprintf("the token of %s", u.name), token, u.FencingToken())
 }

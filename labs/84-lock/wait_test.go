@@ -76,14 +76,14 @@ func TestOnlyTheNextDeletionEndsTheWait(t *testing.T) {
 
 func TestFailuresWhileWaiting(t *testing.T) {
 	serve(t, func(s *server, a, b, c *user) {
-		endWatch := func(why string, r clientv3.WatchResponse) {
+		endWatch := func(what string, r clientv3.WatchResponse) {
 			expect(s, ruleWatch, "watches", 1, len(s.watches))
-			s.step("the watch of b ends: "+why, func() { s.watches[0].reports <- r })
+			s.step(what, func() { s.watches[0].reports <- r })
 		}
 		lockInTurn(a, b)
-		endWatch("compacted", clientv3.WatchResponse{Canceled: true, CompactRevision: 3})
+		endWatch("the watch of b ends: compacted", clientv3.WatchResponse{Canceled: true, CompactRevision: 3})
 		b.expect(ruleWatch, waiting, 0)
-		endWatch("permission denied", clientv3.WatchResponse{Canceled: true, CancelReason: "permission denied"})
+		endWatch("the watch of b ends: permission denied", clientv3.WatchResponse{Canceled: true, CancelReason: "permission denied"})
 		b.expect(ruleWatch, "permission denied", 0)
 
 		c.lock()
