@@ -1,8 +1,9 @@
 package snapshots
 
 import (
-	"fmt"
 	"testing"
+
+	"insideetcd/labs/explain"
 
 	"github.com/stretchr/testify/require"
 )
@@ -27,6 +28,6 @@ func TestTheReplyConfirmsTheLeader(t *testing.T) {
 	s.Ticks(s.HeartbeatTicks)
 	for round := uint64(1); round <= 2; round++ {
 		s.confirm(40, round)
-		expect(s, ruleStamp, fmt.Sprint("reads answered after a reply of round ", round), round-1, len(s.Output().Reads))
+		expect(s, ruleStamp, explain.Sprintf("reads answered after a reply of round %d", round), round-1, len(s.Output().Reads))
 	}
 }

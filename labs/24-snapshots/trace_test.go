@@ -37,5 +37,5 @@ func TestTrace(t *testing.T) {
 	f.Output()
 	answers = append(answers, f.Status().LastIndex)
 	receive(21+rnd.Uint64N(18), 3, "E")
-	explain.Ask(t, s.Text()+"\n\nanother cluster:\n"+f.Text(), append(answers, f.answer().MatchIndex)...)
+	explain.Ask(t, s.Text()+explain.Phrase("\n\nanother cluster:\n")+f.Text(), append(answers, f.answer().MatchIndex)...)
 }

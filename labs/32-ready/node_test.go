@@ -133,7 +133,7 @@ func elect(t testing.TB, voters []uint64, last uint64, change ...func(*raft.Conf
 	require.NoError(t, n.Campaign())
 	if len(voters) > 1 {
 		n.handleReady()
-		n.receive("votes for it", pb.Message{Type: pb.MsgVoteResp, From: 2})
+		n.receive("node 2 votes for it", pb.Message{Type: pb.MsgVoteResp, From: 2})
 	}
 	return n
 }
@@ -161,7 +161,7 @@ func (n *node) handleReady() (sent [][]uint64) {
 func (n *node) receive(what string, m pb.Message) (sent [][]uint64) {
 	n.T.Helper()
 	m.To, m.Term = 1, 2
-	n.Tell("node %d %s", m.From, what)
+	n.Tell("%s", explain.Phrase(what))
 	n.Run("the leader handles it", func(string) string { return ruleWindow }, func() {
 		require.NoError(n.T, n.Step(m))
 		sent = n.handleReady()
@@ -171,12 +171,12 @@ func (n *node) receive(what string, m pb.Message) (sent [][]uint64) {
 
 func (n *node) acknowledge(from, index uint64) (sent [][]uint64) {
 	n.T.Helper()
-	return n.receive(fmt.Sprint("acknowledges the entries up to ", index), pb.Message{Type: pb.MsgAppResp, From: from, Index: index})
+	return n.receive(explain.Sprintf("node %d acknowledges the entries up to %d", from, index), pb.Message{Type: pb.MsgAppResp, From: from, Index: index})
 }
 
 func (n *node) answerHeartbeat() (sent [][]uint64) {
 	n.T.Helper()
-	return n.receive("answers a heartbeat", pb.Message{Type: pb.MsgHeartbeatResp, From: 2})
+	return n.receive("node 2 answers a heartbeat", pb.Message{Type: pb.MsgHeartbeatResp, From: 2})
 }
 
 // probing returns the leader of three nodes, with a log up to last. It has sent node 2 a probe with the
@@ -185,7 +185,7 @@ func probing(t testing.TB, last uint64, window int) *node {
 	t.Helper()
 	n := elect(t, []uint64{1, 2, 3}, last, func(c *raft.Config) { c.MaxInflightMsgs = window })
 	n.Tell("a message holds 2 entries of 10 bytes, and the window %d messages", window)
-	sent := n.receive("refuses the first probe: its log ends at 1", pb.Message{Type: pb.MsgAppResp, From: 2, Reject: true, Index: last - 1, RejectHint: 1})
+	sent := n.receive("node 2 refuses the first probe: its log ends at 1", pb.Message{Type: pb.MsgAppResp, From: 2, Reject: true, Index: last - 1, RejectHint: 1})
 	n.expectSent(ruleProbe, "[[2 3]]", sent)
 	n.Tell("the next probe has the entries 2 and 3")
 	return n
@@ -224,7 +224,7 @@ func (n *node) add(id uint64) pb.Entry { return n.change(pb.ConfChangeAddNode, i
 func (n *node) propose(what string, list ...pb.Entry) (outcomes []string) {
 	n.T.Helper()
 	first := n.LogStatus().Last + 1
-	n.Tell("a proposal from index %d on: %s", first, what)
+	n.Tell("a proposal from index %d on: %s", first, explain.Phrase(what))
 	require.NoError(n.T, n.Step(pb.Message{Type: pb.MsgProp, From: 1, Entries: slices.Clone(list)}))
 	for i, proposed := range list {
 		if e, _ := n.EntryAt(first + uint64(i)); e.Type == proposed.Type && slices.Equal(e.Data, proposed.Data) {

@@ -1,11 +1,11 @@
 package ready
 
 import (
-	"fmt"
 	"testing"
 
 	"insideetcd/ch03-etcdraft/raft"
 	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/labs/explain"
 )
 
 // Task 3.2.2: what need not wait for the disk.
@@ -80,6 +80,6 @@ func TestAPlanNamesTheLastChange(t *testing.T) {
 	log[1].Type, log[3].Type, log[5].Type = pb.EntryConfChange, pb.EntryConfChangeV2, pb.EntryConfChange
 	for committed, want := range []int{0, 0, 2, 2, 4, 4} {
 		plan := p.Plan(raft.Ready{Entries: log[3:], CommittedEntries: log[:committed]})
-		expect(p, ruleLastChange, fmt.Sprint("ConfChange for Entries [4 5 6], CommittedEntries ", indexes(log[:committed])), want, plan.ConfChange)
+		expect(p, ruleLastChange, explain.Sprintf("ConfChange for Entries [4 5 6], CommittedEntries %v", indexes(log[:committed])), want, plan.ConfChange)
 	}
 }

@@ -37,7 +37,7 @@ func (r *recorder) Save(st pb.HardState, list []pb.Entry) error {
 }
 
 func (r *recorder) record(call string) error {
-	expect(r, ruleDiskFirst, "last index of storage during "+call, 0, r.lastIndex())
+	expect(r, ruleDiskFirst, explain.Sprintf("last index of storage during %s", call), 0, r.lastIndex())
 	if r.calls = append(r.calls, call); len(r.calls) == r.failing {
 		r.Tell("%s fails", call)
 		return errDisk

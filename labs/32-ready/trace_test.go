@@ -1,7 +1,6 @@
 package ready
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
@@ -42,7 +41,7 @@ func TestTrace(t *testing.T) {
 	single, kept := alone(silent), uint64(0)
 	single.Tell("its application declines each change when it applies it, so node 1 stays the only voter")
 	for id := uint64(2); id <= 8; id++ {
-		if single.propose(fmt.Sprint("add node ", id), single.add(id))[0] == "kept" {
+		if single.propose(explain.Sprintf("add node %d", id), single.add(id))[0] == "kept" {
 			kept = single.LogStatus().Last
 		}
 		if rnd.IntN(3) > 0 {
@@ -50,5 +49,5 @@ func TestTrace(t *testing.T) {
 		}
 	}
 	single.Tell("-- E --")
-	explain.Ask(t, strings.Join([]string{p.Text(), n.Text(), single.Text()}, "\n\nanother cluster:\n"), append(answers, kept)...)
+	explain.Ask(t, strings.Join([]string{p.Text(), n.Text(), single.Text()}, explain.Phrase("\n\nanother cluster:\n")), append(answers, kept)...)
 }

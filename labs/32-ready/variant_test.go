@@ -1,7 +1,6 @@
 package ready
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"testing"
 
@@ -41,6 +40,6 @@ func fill(t *testing.T, learner bool, match uint64, size, window int) {
 		pr.Next += uint64(size)
 		pr.Inflights.Add(pr.Next-1, 1)
 		paused = sent == window || learner && (reached(sent, learnerMessages) || reached(sent*size, learnerEntries))
-		expect(s, ruleLearner, fmt.Sprintf("IsPaused with %d messages in flight and Next %d", sent, pr.Next), paused, pr.IsPaused())
+		expect(s, ruleLearner, explain.Sprintf("IsPaused with %d messages in flight and Next %d", sent, pr.Next), paused, pr.IsPaused())
 	}
 }

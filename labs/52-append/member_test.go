@@ -118,7 +118,7 @@ func (m *member) trySave(st pb.HardState, list ...pb.Entry) error {
 	if len(list) > 3 {
 		told = show[any](list[0], "…", list[len(list)-1])
 	} else if len(list) == 1 && list[0].Data != nil {
-		told += fmt.Sprintf(" with %d bytes of data", len(list[0].Data))
+		told = explain.Sprintf("%s with %d bytes of data", told, len(list[0].Data))
 	}
 	m.Tell("Save %s %s", show(st), told)
 	m.calls = nil
@@ -192,7 +192,7 @@ func (m *member) records(segment string) (text string, end int64) {
 func (m *member) expectRecords(rule, segment, want string) {
 	m.T.Helper()
 	got, _ := m.records(segment)
-	expect(m, rule, "entries and states in "+segment, want, got)
+	expect(m, rule, explain.Sprintf("entries and states in %s", segment), want, got)
 }
 
 func (m *member) segments() (names []string) {

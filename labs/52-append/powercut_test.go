@@ -9,6 +9,7 @@ import (
 	"insideetcd/ch05-wal-snap/durable"
 	"insideetcd/ch05-wal-snap/simdisk"
 	"insideetcd/ch05-wal-snap/walpb"
+	"insideetcd/labs/explain"
 	"insideetcd/labs/seeds"
 )
 
@@ -96,5 +97,5 @@ func (m *member) restart() durable.Found {
 
 func (m *member) expectAtLeast(what string, want, got uint64) {
 	m.T.Helper()
-	expect(m, ruleSurvives, what+" after the restart", want, min(want, got))
+	expect(m, ruleSurvives, explain.Sprintf("%s after the restart", explain.Phrase(what)), want, min(want, got))
 }

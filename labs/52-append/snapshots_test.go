@@ -12,6 +12,7 @@ import (
 	"insideetcd/ch05-wal-snap/snap"
 	"insideetcd/ch05-wal-snap/wal"
 	"insideetcd/ch05-wal-snap/walpb"
+	"insideetcd/labs/explain"
 )
 
 func TestTheNewestNamedFileIsLoaded(t *testing.T) {
@@ -78,7 +79,9 @@ type message interface{ AppendTo([]byte) []byte }
 type undecodable int64
 
 func (undecodable) AppendTo(b []byte) []byte { return append(b, 0xff) }
-func (u undecodable) String() string         { return "undecodable " + wal.TypeName(int64(u)) }
+func (u undecodable) String() string {
+	return explain.Sprintf("undecodable %s", wal.TypeName(int64(u)))
+}
 
 // segment writes the next segment, with this index in its name.
 func (l *handmade) segment(index uint64, messages ...message) (path string, content []byte) {
