@@ -38,7 +38,7 @@ func (s *store) expire(path string) {
 	at := time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 	s.told(s.Update(path, "", v2store.TTLOptionSet{ExpireTime: at}))
 	s.DeleteExpiredKeys(at)
-	s.Tell("%d: expire %s", s.Index(), path)
+	s.Tell("%d: %s %s", s.Index(), v2store.Expire, path)
 }
 
 type kind string
@@ -55,7 +55,7 @@ type watcher struct {
 }
 
 func (s *store) watch(k kind, path string, since uint64) watcher {
-	name := fmt.Sprintf("%s at %s from index %d", k, path, since)
+	name := explain.Sprintf("%s at %s from index %d", explain.Phrase(string(k)), path, since)
 	s.Tell("a %s begins", name)
 	w, err := s.Watch(path, k == recursive, k != single, since)
 	if err != nil {
@@ -81,5 +81,5 @@ func (w watcher) take() (got []string) {
 
 func (s *store) expect(rule string, w watcher, want ...any) {
 	s.T.Helper()
-	explain.Expect(s, rule, "the "+w.name, want, w.take())
+	explain.Expect(s, rule, explain.Sprintf("the %s", w.name), want, w.take())
 }

@@ -1,8 +1,9 @@
 package keyindex
 
 import (
-	"fmt"
 	"testing"
+
+	"insideetcd/labs/explain"
 )
 
 // Task 6.2.3: reads and compaction.
@@ -24,7 +25,7 @@ func TestAReadFindsTheNewestNotAbove(t *testing.T) {
 		{2, "2.0"}, {3, "2.0"}, {4, "4.0"}, {5, "nothing"}, {7, "nothing"}, {8, "8.0"},
 		{9, "9.1"}, {10, "9.1"}, {11, "nothing"}, {13, "nothing"},
 	} {
-		expect(s, ruleRead, fmt.Sprintf("a read of k at %d", c.at), c.want, s.finds("k", c.at))
+		expect(s, ruleRead, explain.Sprintf("a read of k at %d", c.at), c.want, s.finds("k", c.at))
 	}
 	expect(s, ruleRead, "a read of x at 2", "nothing", s.finds("x", 2))
 	expect(s, ruleRead, "a read of x at 13", "13.0", s.finds("x", 13))

@@ -61,11 +61,11 @@ func drawTxn(rnd *rand.Rand, m *model) (changes txn) {
 func compare(s *store, m *model, compacted int64) {
 	s.T.Helper()
 	for _, key := range drawnKeys {
-		expect(s, ruleKeep, key+" on disk", m.disk(key), s.disk(key))
-		expect(s, ruleVersion, "the newest record of "+key, m.newestRecord(key), s.newestRecord(key))
-		expect(s, ruleGenerations, "generations of "+key, fmt.Sprint(m.generations(key)), fmt.Sprint(s.Generations([]byte(key))))
+		expect(s, ruleKeep, explain.Sprintf("%s on disk", key), m.disk(key), s.disk(key))
+		expect(s, ruleVersion, explain.Sprintf("the newest record of %s", key), m.newestRecord(key), s.newestRecord(key))
+		expect(s, ruleGenerations, explain.Sprintf("generations of %s", key), fmt.Sprint(m.generations(key)), fmt.Sprint(s.Generations([]byte(key))))
 		for at := max(2, compacted); at <= m.rev; at++ {
-			expect(s, ruleRead, fmt.Sprintf("a read of %s at %d", key, at), m.finds(key, at), s.finds(key, at))
+			expect(s, ruleRead, explain.Sprintf("a read of %s at %d", key, at), m.finds(key, at), s.finds(key, at))
 		}
 	}
 }

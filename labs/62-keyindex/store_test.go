@@ -108,7 +108,7 @@ func (s *store) compact(rev int64) {
 	select {
 	case <-done:
 	case <-time.After(10 * time.Second):
-		s.T.Fatal("the compaction does not come to its end")
+		s.T.Fatal(explain.Phrase("the compaction does not come to its end"))
 	}
 	s.Tell("compacted at %d", rev)
 }

@@ -28,7 +28,7 @@ func TestTrace(t *testing.T) {
 	for i, changes := range history {
 		fmt.Fprintf(&told, "%d: %s\n", i+2, strings.Join(changes, " "))
 	}
-	fmt.Fprintf(&told, "then a compaction at %d, and one more put of k at %d\n", at, s.Rev())
+	told.WriteString(explain.Sprintf("then a compaction at %d, and one more put of k at %d\n", at, s.Rev()))
 	explain.Ask(t, told.String(), lives, found, len(before)-len(strings.Fields(after)), strings.Count(after, "†"), version(s))
 }
 

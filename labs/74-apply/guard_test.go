@@ -39,7 +39,7 @@ type outcome struct {
 func (m *member) expectGuard(rule, request string, d database, want outcome) {
 	m.T.Helper()
 	s, raised := m.Branch(), 0
-	s.Tell("entry 7: %s; fits before its execution: %t, after it: false; its own error: %v", request, !d.full, d.err)
+	s.Tell("entry 7: %s; fits before its execution: %t, after it: false; its own error: %v", explain.Phrase(request), !d.full, d.err)
 	got := apply.Guard(&d, m.alarms, &d, func() { raised++ }).Apply(7, requests[request])
 	var executed []uint64
 	if want.executed {

@@ -53,7 +53,7 @@ func (m *member) play(rnd *rand.Rand, entries int, size int64, rule string) (suc
 		default:
 			delete(versions, key)
 		}
-		explain.Expect(m, cited, "version of "+key, versions[key], m.version(key))
+		explain.Expect(m, cited, explain.Sprintf("version of %s", key), versions[key], m.version(key))
 	}
 	return succeeded, refused
 }

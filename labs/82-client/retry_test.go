@@ -38,7 +38,7 @@ func TestRetriesEnd(t *testing.T) {
 		{"the context ends during the first pause", clientv3.Config{BackoffWaitBetween: time.Hour}, "[Range] error"},
 	} {
 		serve(t, c.cfg, func(s *server) {
-			s.Tell("%s", c.given)
+			s.Tell("%s", explain.Phrase(c.given))
 			explain.Expect(s, ruleLimit, "calls", c.want, s.call("Range", failing(codes.Unavailable, 5)...))
 		})
 	}
