@@ -66,7 +66,7 @@ func TestWhichAnswersCount(t *testing.T) {
 func TestALeaseBeginsWithItsRound(t *testing.T) {
 	for _, rounds := range [][]int{{2}, {2, 4}, {3, 3, 1}} {
 		n := lead(t, three, withLease)
-		n.Tell("leaseTicks is 15; with a lease, a read is answered at once")
+		n.Tell("leaseTicks is 15; round n begins at tick n; with a lease, reads do not wait")
 		n.tick(5)
 		for _, round := range rounds {
 			n.ack(uint64(round), 2)

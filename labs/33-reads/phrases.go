@@ -19,7 +19,7 @@ func init() {
 		"forwarded reads, as name→node":                                               "轉送的讀取（名稱→節點）",
 		"before the next Ready, the leader answers a with index 2 and b with index 9": "下一個Ready之前，Leader用索引2回覆a，用索引9回覆b",
 		"node 3 answers a heartbeat without a context":                                "節點3回覆一個沒有context的心跳",
-		"leaseTicks is 15; with a lease, a read is answered at once":                  "leaseTicks是15；持有租約時，讀取會立刻得到回覆",
+		"leaseTicks is 15; round n begins at tick n; with a lease, reads do not wait": "leaseTicks是15；第n輪在第n個tick開始；持有租約時，讀取會立刻得到回覆",
 		"it applies the changes [%s] with %s":                                         "它套用變更[%s]，方式是%s",
 		"configuration":                                                               "組態",
 		"returned ConfState":                                                          "傳回的ConfState",
