@@ -37,7 +37,7 @@ var (
 	})
 	ruleAnswer = explain.Rule(lang.Text{
 		EN: "answers of this round: the answer to any of its attempts counts; after another answer keep waiting, without a new request (task 7.3.3)",
-		ZH: "這一輪的回覆：其中任何一次嘗試的回覆都算數；收到其他回覆就繼續等，不送出新的請求（任務7.3.3）",
+		ZH: "這一輪的回覆：其中任何一個請求的回覆都算數；收到其他回覆就繼續等，不送出新的請求（任務7.3.3）",
 	})
 	ruleLeader = explain.Rule(lang.Text{
 		EN: "change of the leader: it ends the round that waits for an answer with ErrLeaderChanged, and no other round (task 7.3.3)",
@@ -56,7 +56,7 @@ var (
 		ZH: "追蹤與指標：即使這一輪失敗，也要記錄三個hop和它們的ID；leader更換和逾時要計數，停止則不計（任務7.3.3）",
 	})
 	ruleBehind = explain.Rule(lang.Text{
-		EN: "give up when behind: end the round with ErrTimeout at once if more than maxLag entries are missing, or waitMillis after the answer; without an assignment keep waiting (task 7.3.v)",
-		ZH: "落後就放棄：還差超過maxLag筆就立刻以ErrTimeout結束這一輪，否則從收到回覆起最多等waitMillis毫秒；沒有作業檔時則繼續等（任務7.3.v）",
+		EN: "give up when behind: end the round with ErrTimeout at once if more than maxLag entries are missing (none if the member is ahead), or waitMillis after the answer; without an assignment keep waiting (task 7.3.v)",
+		ZH: "落後就放棄：還差超過maxLag筆（成員超前時算0筆）就立刻以ErrTimeout結束這一輪，否則從收到回覆起最多等waitMillis毫秒；沒有作業檔時則繼續等（任務7.3.v）",
 	})
 )

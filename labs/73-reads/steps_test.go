@@ -52,7 +52,7 @@ func TestAccountsChangeDuringARead(t *testing.T) {
 	m.play(ruleAccounts, admission.Serializable, "Identify permitted!* Identify permitted do Done", nil)
 }
 
-func errorOf(step string) error { return errors.New(step + " failed") }
+func errorOf(step string) error { return errors.New("error of " + step) }
 
 // member has the accounts that the steps of a read depend on.
 type member struct {
