@@ -66,6 +66,7 @@ type cluster struct {
 	keys     clientv2.KeysAPI
 	respond  func(*http.Request) answer
 	requests []*http.Request // since the last call of script
+	hidden   bool            // the story omits hosts and waitIndex
 }
 
 // connect returns a client with a password, which begins at the first of the endpoints; by default they are
@@ -102,7 +103,7 @@ func (c *cluster) CancelRequest(*http.Request) {}
 func (c *cluster) RoundTrip(req *http.Request) (*http.Response, error) {
 	c.requests = append(c.requests, req)
 	a := c.respond(req)
-	c.Tell("%s → %s", req.Method, a)
+	c.Tell("%s → %s", c.describe(req), a)
 	if a == down {
 		httptrace.ContextClientTrace(req.Context()).GetConn(req.Host) // without GotConn, nothing was sent
 		return nil, errors.New("connection refused")
@@ -115,6 +116,17 @@ func (c *cluster) RoundTrip(req *http.Request) (*http.Response, error) {
 		resp.Body = io.NopCloser(iotest.ErrReader(io.ErrUnexpectedEOF))
 	}
 	return resp, nil
+}
+
+func (c *cluster) describe(req *http.Request) string {
+	if c.hidden {
+		return req.Method
+	}
+	text := req.Method + " " + req.URL.Host
+	if index := req.URL.Query().Get("waitIndex"); index != "" {
+		text += " waitIndex=" + index
+	}
+	return text
 }
 
 // hosts returns where the requests went.

@@ -32,7 +32,7 @@ func read(index uint64) call {
 }
 
 func change(index uint64) call {
-	return call{name: "Next", response: &clientv2.Response{Action: "set", Index: 1, Node: &clientv2.Node{ModifiedIndex: index}}}
+	return call{name: "watcher.Next", response: &clientv2.Response{Action: "set", Index: 1, Node: &clientv2.Node{ModifiedIndex: index}}}
 }
 
 func watchAfter(index uint64) call { return call{name: fmt.Sprintf("Watcher(AfterIndex %d)", index)} }
@@ -62,7 +62,7 @@ func (s *store) take(name string) call {
 	if len(s.calls) > 0 {
 		next, s.calls = s.calls[0], s.calls[1:]
 	}
-	expect(s, s.rule, "its next step", next.name, name)
+	expect(s, s.rule, "the follower's next step", next.name, name)
 	return next
 }
 
@@ -86,7 +86,9 @@ func (s *store) Watcher(key string, o *clientv2.WatcherOptions) clientv2.Watcher
 	return s
 }
 
-func (s *store) Next(ctx context.Context) (*clientv2.Response, error) { return s.results(ctx, "Next") }
+func (s *store) Next(ctx context.Context) (*clientv2.Response, error) {
+	return s.results(ctx, "watcher.Next")
+}
 
 func TestFollowReadsAndThenWatches(t *testing.T) {
 	s := follow(t, ruleState, true)
@@ -101,10 +103,10 @@ func TestFollowReadsAndThenWatches(t *testing.T) {
 }
 
 func TestFollowAfterErrors(t *testing.T) {
-	s, cleared := follow(t, ruleCleared, true), refused("Next", clientv2.ErrorCodeEventIndexCleared)
+	s, cleared := follow(t, ruleCleared, true), refused("watcher.Next", clientv2.ErrorCodeEventIndexCleared)
 	s.expectNext("error 110", refused("Get", clientv2.ErrorCodeUnauthorized))
 	s.expectNext("get 10", read(10), watchAfter(10))
-	s.expectNext("error", call{name: "Next", err: &clientv2.ClusterError{}})
+	s.expectNext("error", call{name: "watcher.Next", err: &clientv2.ClusterError{}})
 	s.expectNext("set 12", change(12))
 	s.expectNext("get 2000", cleared, read(2000), watchAfter(2000))
 	s.expectNext("error", cleared, call{name: "Get", err: &clientv2.ClusterError{}})

@@ -22,11 +22,13 @@ func init() {
 		"milliseconds in this call":                           "這次呼叫經過的毫秒數",
 		"the program calls Next with a timeout of %v":         "程式呼叫Next，時限是%v",
 		"the program follows /k; recursive is %t":             "程式對/k呼叫Follow，recursive是%t",
-		"its next step":                                       "它的下一步",
+		"the follower's next step":                            "follower的下一步",
 		"ctx is passed on":                                    "有傳入ctx",
 		"key, Recursive, Sort and Quorum of Get":              "Get的鍵、Recursive、Sort和Quorum",
 		"key and Recursive of the watcher":                    "watcher的鍵和Recursive",
 		"the key is missing, and the store is at index 30":    "鍵不存在，store的索引是30",
 		"fewer than 1000 requests":                            "請求少於1000個",
+
+		"changes since the state at index %d: %d; distance: %d": "索引%d的狀態之後有%d個變更，索引相差%d",
 	})
 }

@@ -15,6 +15,7 @@ import (
 func TestTrace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		rnd, c := seeds.Trace(83), connect(explain.Silent(t))
+		c.hidden = true
 		c.script(ruleRetry, append(slices.Repeat([]answer{down}, rnd.IntN(3)), unavailable)...)
 		c.set()
 

@@ -31,12 +31,14 @@ func TestTheStateIsRefreshed(t *testing.T) {
 		}
 		state()
 		changes(1, 1)
-		state(refused("Next", clientv2.ErrorCodeEventIndexCleared))
+		state(refused("watcher.Next", clientv2.ErrorCodeEventIndexCleared))
 		many := slices.Repeat([]uint64{2}, int(count))
 		for _, steps := range [][]uint64{many, {distance - 1, 1}, many, {distance + 7}} {
-			s.expectNext("error", call{name: "Next", err: &clientv2.ClusterError{}})
+			s.expectNext("error", call{name: "watcher.Next", err: &clientv2.ClusterError{}})
+			last := at
 			changes(steps...)
 			if refreshChanges > 0 {
+				s.Tell("changes since the state at index %d: %d; distance: %d", last, len(steps), at-last)
 				state()
 			}
 		}
