@@ -3,10 +3,14 @@ package traffic
 import (
 	"fmt"
 	"runtime"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 
 	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/ch04-rafthttp/rafthttp"
+	"insideetcd/labs/explain"
 	"insideetcd/labs/members"
 )
 
@@ -46,23 +50,43 @@ func TestAMessageMayComeInPieces(t *testing.T) {
 }
 
 func TestAWrongLengthCostsNoMemory(t *testing.T) {
-	for what, bytes := range map[string][]byte{
-		"a number of entries beyond any memory": append([]byte{1}, members.Word(1<<60)...),
-		"an entry of 2^62 bytes":                append(append([]byte{1}, members.Word(1)...), members.Word(1<<62)...),
-		"lengths whose sum wraps around":        append(append(append(append([]byte{1}, members.Word(3)...), members.Word(2)...), 8, 0), members.Word(1<<64-40)...),
-		"an entry that is no protobuf":          append(append(append([]byte{1}, members.Word(1)...), members.Word(2)...), 0xff, 0xff),
+	const most, entryWeight = rafthttp.MaxMessageBytes, 64
+	word := members.Word
+	firstOfTwo := slices.Concat(word(2), word(2), []byte{8, 0})
+	for _, c := range []struct {
+		what          string
+		bytes         []byte
+		ends, tooLong bool
+	}{
+		// The small number is first: a decoder that trusts the large one panics.
+		{what: "a million entries", bytes: word(1_000_000)},
+		{what: "2^60 entries", bytes: word(1 << 60)},
+		{what: "two entries that are exactly at the limit", bytes: slices.Concat(firstOfTwo, word(most-2-2*entryWeight))},
+		{"two entries that are one byte above the limit, with entryWeight", slices.Concat(firstOfTwo, word(most-1-2*entryWeight)), true, true},
+		{"an entry of 2^62 bytes", slices.Concat(word(1), word(1<<62)), true, true},
+		{"lengths whose sum wraps around", slices.Concat(firstOfTwo, word(1<<64-40)), true, true},
+		{"an entry that is no protobuf", slices.Concat(word(1), word(2), []byte{0xff, 0xff}), true, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			a, b := startPair(t)
 			defer stopPair(a, b)
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
+			bytes := append([]byte{1}, c.bytes...)
 			b.msgapp <- bytes
-			a.Tell("b announces %s: %x", what, bytes)
+			a.Tell("b announces %s: %x", explain.Phrase(c.what), bytes)
 			got := a.Received()
 			runtime.ReadMemStats(&after)
 			expect(a, ruleLength, "raft gets", fmt.Sprint([]pb.Message(nil)), fmt.Sprint(got))
-			expect(a, ruleLength, "less than 8 MiB were allocated", true, after.TotalAlloc-before.TotalAlloc < 8<<20)
+			expect(a, ruleLength, "less than 4 MiB were allocated", true, after.TotalAlloc-before.TotalAlloc < 4<<20)
+			err := a.StreamError()
+			if c.ends {
+				expect(a, ruleLength, "the decoder returns an error at once", true, err != nil)
+			}
+			if c.tooLong {
+				a.Tell("the error is %q", err)
+				expect(a, ruleLength, `it contains "append of more than"`, true, strings.Contains(err.Error(), "append of more than"))
+			}
 		})
 	}
 }

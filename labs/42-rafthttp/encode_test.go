@@ -45,8 +45,9 @@ func TestOtherAppendsAreWhole(t *testing.T) {
 	older := appends(me, other, 3, 21, 2, 9)
 	newTerm := appends(me, other, 4, 21, 3, 9, members.Entries(22, 4, 1)...)
 	next := appends(me, other, 4, 22, 4, 22, members.Entries(23, 4, 1)...)
-	messages := []pb.Message{first, back, gap, older, newTerm, next}
-	writes(t, ruleBytes, messages, [][]byte{members.Whole(first), members.Whole(back), members.Whole(gap), members.Whole(older), members.Whole(newTerm), members.Short(next.Commit, next.Entries...)})
+	bothTerms := appends(me, other, 5, 23, 5, 22)
+	messages := []pb.Message{first, back, gap, older, newTerm, next, bothTerms}
+	writes(t, ruleBytes, messages, [][]byte{members.Whole(first), members.Whole(back), members.Whole(gap), members.Whole(older), members.Whole(newTerm), members.Short(next.Commit, next.Entries...), members.Whole(bothTerms)})
 }
 
 func TestALinkHeartbeatIsOneByte(t *testing.T) {

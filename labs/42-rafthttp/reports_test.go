@@ -30,7 +30,7 @@ func TestADroppedMessageIsReported(t *testing.T) {
 	})
 }
 
-func TestADroppedSnapshotIsReportedTwice(t *testing.T) {
+func TestADroppedSnapshotIsReportedAsFailed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := startPair(t)
 		defer stopPair(a, b)

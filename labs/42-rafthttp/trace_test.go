@@ -26,6 +26,7 @@ func TestTrace(t *testing.T) {
 		shorts, bytes, ents, firstShort, lastWhole := 0, 0, 0, 0, 0
 		sent := draw(rnd, 9)
 		var told strings.Builder
+		fmt.Fprintln(&told, explain.Phrase("The stream is new: both ends remember term 0 and index 0."))
 		for i, m := range sent {
 			a.Tr.Send([]pb.Message{m})
 			kind := read(t, stream, 1)
@@ -40,10 +41,10 @@ func TestTrace(t *testing.T) {
 			}
 			require.Equal(t, want[1:], read(t, stream, len(want)-1))
 			bytes, ents = bytes+len(want), ents+len(m.Entries)
-			fmt.Fprintf(&told, "append %d: term %d, after entry %d of term %d, %d entries\n", i+1, m.Term, m.Index, m.LogTerm, len(m.Entries))
+			told.WriteString(explain.Sprintf("append %d: term %d, after entry %d of term %d, %d entries\n", i+1, m.Term, m.Index, m.LogTerm, len(m.Entries)))
 		}
 		last := sent[len(sent)-1]
-		fmt.Fprintf(&told, "all in all %d entries in %d bytes", ents, bytes)
+		told.WriteString(explain.Sprintf("all in all %d entries in %d bytes", ents, bytes))
 		explain.Ask(t, told.String(), shorts, firstShort, lastWhole, last.Index+uint64(len(last.Entries)), last.Term)
 	})
 }

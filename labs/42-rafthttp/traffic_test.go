@@ -54,17 +54,17 @@ func play(t *testing.T, seed uint64) {
 	for _, m := range got {
 		at := slices.IndexFunc(sent[next:], func(s pb.Message) bool { return fmt.Sprint(s) == fmt.Sprint(m) })
 		if at < 0 {
-			wrong = fmt.Sprintf("%v, behind the %d messages that are right", m, next)
+			wrong = explain.Sprintf("%v, behind the %d messages that are right", m, next)
 			break
 		}
 		next += at + 1
 	}
-	given := fmt.Sprintf("%d appends, connections broken %d times, %s", len(sent), broken, seeds.Replay(seed))
-	explain.That(t, wrong == "", explain.Case{Given: given, Expected: "what arrives was sent, in that order", Got: wrong, Rule: ruleTraffic})
-	explain.That(t, next == len(sent), explain.Case{Given: given, Expected: "the last message arrives: streams have come back", Got: fmt.Sprintf("the last that arrived is %d of %d", next, len(sent)), Rule: ruleTraffic})
+	given := explain.Sprintf("%d appends, connections broken %d times, %s", len(sent), broken, seeds.Replay(seed))
+	explain.That(t, wrong == "", explain.Case{Given: given, Expected: explain.Phrase("what arrives was sent, in that order"), Got: wrong, Rule: ruleTraffic})
+	explain.That(t, next == len(sent), explain.Case{Given: given, Expected: explain.Phrase("the last message arrives: streams have come back"), Got: explain.Sprintf("the last that arrived is %d of %d", next, len(sent)), Rule: ruleTraffic})
 	lost := len(sent) - len(got)
 	unreachable, _ := a.Reports()
-	explain.That(t, lost == 0 || unreachable > 0, explain.Case{Given: given, Expected: "raft is told if anything was lost", Got: fmt.Sprintf("%d lost, told %d times", lost, unreachable), Rule: ruleTraffic})
+	explain.That(t, lost == 0 || unreachable > 0, explain.Case{Given: given, Expected: explain.Phrase("raft is told if anything was lost"), Got: explain.Sprintf("%d lost, told %d times", lost, unreachable), Rule: ruleTraffic})
 }
 
 // draw makes appends as leaders send them: mostly each after the last one, now and then back, or in a new

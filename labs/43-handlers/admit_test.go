@@ -9,8 +9,10 @@ import (
 
 	"insideetcd/ch01-intro/ids"
 	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/labs/explain"
 	"insideetcd/labs/members"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 )
 
@@ -21,10 +23,34 @@ func TestAMessageReachesRaft(t *testing.T) {
 		m := s.start(local)
 		for _, msg := range []pb.Message{vote(remote, local, 1), reversed(appendAfter(10, 2, 3, 2, 7)), vote(remote, local, 2)} {
 			s.Tell("POST /raft: %s", show(msg))
+			before := counter(receivedBytes)
 			m.expectStatus(ruleAdmitted, 204, m.post(remote, body(msg), nil))
 			m.expectReceived(ruleAdmitted, msg)
+			expect(s, ruleCounted, "bytes counted", msg.Size(), counter(receivedBytes)-before)
 		}
+		s.Tell("raft returns an error for the next message")
+		m.Refuse(errors.New("stopped"))
+		answer := m.post(remote, body(vote(remote, local, 3)), nil)
+		expect(s, ruleAnswer, "answer", "error processing raft message", strings.TrimSpace(answer.Body.String()))
 	})
+}
+
+const (
+	receivedBytes    = "etcd_network_peer_received_bytes_total"
+	receivedFailures = "etcd_network_peer_received_failures_total"
+)
+
+// counter returns the sum of a metric over all senders.
+func counter(name string) (sum int) {
+	families, _ := prometheus.DefaultGatherer.Gather() // the errors of other metrics do not matter
+	for _, family := range families {
+		if family.GetName() == name {
+			for _, m := range family.GetMetric() {
+				sum += int(m.GetCounter().GetValue())
+			}
+		}
+	}
+	return sum
 }
 
 func TestAMessageThatIsNotForUsIsRefused(t *testing.T) {
@@ -34,7 +60,7 @@ func TestAMessageThatIsNotForUsIsRefused(t *testing.T) {
 			s.Tell("POST /raft: %s", show(vote(remote, to, 1)))
 			answer := m.post(remote, body(vote(remote, to, 1)), nil)
 			m.expectStatus(ruleRefused, 412, answer)
-			expect(s, ruleRefused, "answer", "to field mismatch", strings.TrimSpace(answer.Body.String()))
+			expect(s, ruleAnswer, "answer", "to field mismatch", strings.TrimSpace(answer.Body.String()))
 			m.expectReceived(ruleRefused)
 		}
 	})
@@ -47,8 +73,8 @@ func TestARemovedMemberIsRefused(t *testing.T) {
 		s.Tell("member dead has been removed; it sends %s", show(vote(0xdead, local, 1)))
 		answer := m.post(0xdead, body(vote(0xdead, local, 1)), nil)
 		m.expectStatus(ruleRefused, 403, answer)
-		expect(s, ruleRefused, "answer", `{"message":"cannot process message from removed member"}`, answer.Body.String())
-		expect(s, ruleRefused, "Content-Type", "application/json", answer.Header().Get("Content-Type"))
+		expect(s, ruleAnswer, "answer", `{"message":"cannot process message from removed member"}`, answer.Body.String())
+		expect(s, ruleAnswer, "Content-Type", "application/json", answer.Result().Header.Get("Content-Type"))
 		m.expectReceived(ruleRefused)
 	})
 }
@@ -74,22 +100,25 @@ func TestWhatCannotBeReadIsRefused(t *testing.T) {
 		change func(*http.Request)
 		code   int
 		answer string
+		failed int
 	}{
-		{"no protobuf", strings.NewReader("\xff\xff"), nil, 400, "error unmarshalling raft message"},
-		{"a body that breaks off", broken{body(vote(remote, local, 1))}, nil, 400, "error reading raft message"},
-		{"a local message", body(pb.Message{Type: pb.MsgHup, From: uint64(remote), To: uint64(local)}), nil, 400, "wrong raft message type"},
-		{"another cluster", body(vote(remote, local, 1)), header("X-Etcd-Cluster-ID", "c2"), 412, "cluster ID mismatch"},
-		{"a version too old", body(vote(remote, local, 1)), header("X-Server-Version", "2.3.8"), 412, "incompatible version"},
-		{"another method", strings.NewReader(""), func(r *http.Request) { r.Method = http.MethodGet }, 405, "Method Not Allowed"},
+		{"no protobuf", strings.NewReader("\xff\xff"), nil, 400, "error unmarshalling raft message", 1},
+		{"a body that breaks off", broken{body(vote(remote, local, 1))}, nil, 400, "error reading raft message", 1},
+		{"a local message", body(pb.Message{Type: pb.MsgHup, From: uint64(remote), To: uint64(local)}), nil, 400, "wrong raft message type", 0},
+		{"another cluster", body(vote(remote, local, 1)), header("X-Etcd-Cluster-ID", "c2"), 412, "cluster ID mismatch", 0},
+		{"a version too old", body(vote(remote, local, 1)), header("X-Server-Version", "2.3.8"), 412, "incompatible version", 0},
+		{"another method", strings.NewReader(""), func(r *http.Request) { r.Method = http.MethodGet }, 405, "Method Not Allowed", 0},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			play(t, func(s *story) {
 				m := s.start(local)
-				s.Tell("a request to /raft: %s", c.reason)
+				s.Tell("a request to /raft: %s", explain.Phrase(c.reason))
+				before := counter(receivedFailures)
 				answer := m.post(remote, c.body, c.change)
 				m.expectStatus(ruleRefused, c.code, answer)
-				expect(s, ruleRefused, "answer", c.answer, strings.TrimSpace(answer.Body.String()))
+				expect(s, ruleAnswer, "answer", c.answer, strings.TrimSpace(answer.Body.String()))
 				m.expectReceived(ruleRefused)
+				expect(s, ruleCounted, "failures counted", c.failed, counter(receivedFailures)-before)
 			})
 		})
 	}

@@ -2,7 +2,6 @@ package handlers
 
 import (
 	"bytes"
-	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -69,17 +68,23 @@ func (m *member) send(list ...pb.Message) {
 
 func (m *member) expectChannel(typ pb.MessageType, channel string) {
 	m.T.Helper()
-	expect(m.story, ruleChannel, fmt.Sprintf("channel of %s", typ), channel, m.Tr.Channel(remote, typ))
+	expect(m.story, ruleChannel, explain.Sprintf("channel of %s", typ), channel, m.Tr.Channel(remote, typ))
 }
 
 // post makes the request and returns the answer. change may alter it before.
-func (m *member) post(from ids.ID, body io.Reader, change func(*http.Request)) *httptest.ResponseRecorder {
+func (m *member) post(from ids.ID, body io.Reader, change func(*http.Request)) (answer *httptest.ResponseRecorder) {
 	m.T.Helper()
 	r := members.SetHeader(httptest.NewRequest(http.MethodPost, "/raft", body), from, local)
 	if change != nil {
 		change(r)
 	}
-	answer := httptest.NewRecorder()
+	answer = httptest.NewRecorder()
+	defer func() {
+		// With ErrAbortHandler a handler asks the server to close the connection.
+		if found := recover(); found != nil && found != http.ErrAbortHandler {
+			panic(found)
+		}
+	}()
 	m.Tr.Handler().ServeHTTP(answer, r)
 	return answer
 }

@@ -30,13 +30,14 @@ type peerServer struct {
 	mu       sync.Mutex
 	requests []string // paths of requests, in their order
 	posted   [][]byte // bodies of POST /raft
-	say      [][]byte // what is said on the msgapp streams that are asked for, one after the other
+	say      [][]byte // what is said on the streams that are asked for, one after the other
+	sayOn    string   // the kind of these streams
 }
 
 // listen begins to answer at the address of id. Streams are not refused, but nothing comes.
 func (s *story) listen(id ids.ID) *peerServer {
 	s.T.Helper()
-	e := &peerServer{story: s}
+	e := &peerServer{story: s, sayOn: msgApp}
 	server := members.Serve(s.T, s.n, id, e)
 	s.T.Cleanup(func() { _ = server.Close() })
 	return e
@@ -51,7 +52,7 @@ func (e *peerServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case r.URL.Path == rafthttp.RaftPrefix:
 		e.posted = append(e.posted, body)
-	case strings.HasPrefix(r.URL.Path, msgApp) && len(e.say) > 0:
+	case strings.HasPrefix(r.URL.Path, e.sayOn) && len(e.say) > 0:
 		say, e.say = e.say[0], e.say[1:]
 	}
 	e.mu.Unlock()

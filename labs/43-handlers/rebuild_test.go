@@ -2,11 +2,14 @@ package handlers
 
 import (
 	"bytes"
+	"errors"
+	"io"
 	"runtime"
 	"testing"
 	"time"
 
 	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/labs/explain"
 	"insideetcd/labs/members"
 )
 
@@ -31,7 +34,7 @@ func TestTheShortFormIsRebuilt(t *testing.T) {
 	})
 }
 
-func TestAWholeAppendBeginsAStride(t *testing.T) {
+func TestAWholeAppendSetsThePosition(t *testing.T) {
 	play(t, func(s *story) {
 		back, later := reversed(appendAfter(11, 3, 3, 1, 9)), reversed(appendAfter(30, 3, 4, 0, 9))
 		s.Tell("the stream holds whole appends to 20, then to 12 and then to 30 in term 4; a heartbeat and a short append follow the last two")
@@ -54,9 +57,21 @@ func TestAnIncompleteMessageIsDropped(t *testing.T) {
 				want = append(want, reversed(appendAfter(11, 3, 3, 2, 8)))
 			}
 			m.expectReceived(ruleHalf, want...)
+			m.Tell("the decoder returns the error: %v", m.StreamError())
+			expect(s, ruleHalf, "it is io.ErrUnexpectedEOF", true, errors.Is(m.StreamError(), io.ErrUnexpectedEOF))
 			m.expectNewRequest(ruleHalf, e)
 		})
 	}
+	play(t, func(s *story) {
+		s.Tell("the stream ends between two messages")
+		m, _ := s.reader(members.Whole(begin))
+		expect(s, ruleHalf, "error", io.EOF, m.StreamError())
+	})
+	play(t, func(s *story) {
+		s.Tell("the message stream ends after a length; only readBytes can convert this error")
+		err := s.decodeError(message, members.Word(20))
+		expect(s, ruleHalf, "it is io.ErrUnexpectedEOF", true, errors.Is(err, io.ErrUnexpectedEOF))
+	})
 }
 
 func TestALengthIsNotTrusted(t *testing.T) {
@@ -72,21 +87,42 @@ func TestALengthIsNotTrusted(t *testing.T) {
 		{"100 million entries, and none of them", append([]byte{1}, members.Word(100<<20)...)},
 		{"an entry of 500 MiB, and nothing of it", append(append([]byte{1}, members.Word(1)...), members.Word(500<<20)...)},
 		{"an entry of 2^63 bytes", append(append([]byte{1}, members.Word(1)...), members.Word(1<<63)...)},
-		{"a form that is none", []byte{3}},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			play(t, func(s *story) {
-				s.Tell("the stream holds a whole append, then the beginning of %s", c.reason)
+				s.Tell("the stream holds a whole append, then the beginning of %s", explain.Phrase(c.reason))
 				var before, after runtime.MemStats
 				runtime.ReadMemStats(&before)
 				m, e := s.reader(members.Whole(begin), c.bytes)
 				m.expectReceived(ruleLength, begin)
 				m.expectNewRequest(ruleLength, e)
 				runtime.ReadMemStats(&after)
-				expect(s, ruleLength, "is less than 64 MiB of memory taken", true, after.TotalAlloc-before.TotalAlloc < 64<<20)
+				expect(s, ruleLength, "less than 4 MiB were allocated", true, after.TotalAlloc-before.TotalAlloc < 4<<20)
 			})
 		})
 	}
+	expectRefusal(t, "a message of the unknown type 3", msgApp, []byte{3})
+	expectRefusal(t, "a message of more than 512 MiB", msgApp, append([]byte{2}, members.Word(512<<20+1)...))
+	expectRefusal(t, "a message of more than 512 MiB", message, members.Word(512<<20+1))
+}
+
+// decodeError lets a member read a stream that ends after these bytes.
+func (s *story) decodeError(kind string, start []byte) error {
+	e, m := s.listen(remote), s.start(local)
+	e.say, e.sayOn = [][]byte{start}, kind
+	m.Tr.AddPeer(remote, []string{members.URL(remote)})
+	err := m.StreamError()
+	s.Tell("the decoder returns the error: %v", err)
+	return err
+}
+
+// expectRefusal expects that the decoder refuses these bytes, and does not read on to the end of the stream.
+func expectRefusal(t *testing.T, what, kind string, start []byte) {
+	play(t, func(s *story) {
+		s.Tell("%s holds the beginning of %s", kind, explain.Phrase(what))
+		err := s.decodeError(kind, start)
+		expect(s, ruleLength, "it refuses without reading on", true, err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF))
+	})
 }
 
 // A message that is larger than the first piece of memory arrives whole.

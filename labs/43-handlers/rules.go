@@ -16,12 +16,12 @@ var (
 		ZH: "還原：raft收到的要和送出的相同；完整格式的追加訊息決定之後短格式的位置（ch04-rafthttp/rafthttp/msgappv2_codec.go）",
 	})
 	ruleHalf = explain.Rule(lang.Text{
-		EN: "half: a message whose end is missing is not given to raft (ch04-rafthttp/rafthttp/frame.go)",
-		ZH: "不完整的訊息：缺少結尾的訊息不可以交給raft（ch04-rafthttp/rafthttp/frame.go）",
+		EN: "half: a message whose end is missing is not given to raft, and the error is io.ErrUnexpectedEOF; between two messages it is io.EOF (ch04-rafthttp/rafthttp/frame.go)",
+		ZH: "不完整的訊息：缺少結尾的訊息不可以交給raft，錯誤是io.ErrUnexpectedEOF；在兩個訊息之間結束才是io.EOF（ch04-rafthttp/rafthttp/frame.go）",
 	})
 	ruleLength = explain.Rule(lang.Text{
-		EN: "length: a message has at most 512 MiB, and memory is allocated only as bytes arrive (ch04-rafthttp/rafthttp/frame.go)",
-		ZH: "長度：訊息最多512 MiB，記憶體隨著收到的位元組逐步配置（ch04-rafthttp/rafthttp/frame.go）",
+		EN: "length: an unknown type is an error, readBytes refuses more than 512 MiB before it reads, and memory is allocated only as bytes arrive (ch04-rafthttp/rafthttp/frame.go)",
+		ZH: "長度：類型不明是錯誤；readBytes在讀取之前就拒絕超過512 MiB的長度；記憶體隨著收到的位元組逐步配置（ch04-rafthttp/rafthttp/frame.go）",
 	})
 	ruleAdmitted = explain.Rule(lang.Text{
 		EN: "admitted: raft gets a message that is for this member and not from a removed one, and the answer is 204 (book §4.3; ch04-rafthttp/rafthttp/handler_pipeline.go)",
@@ -29,7 +29,15 @@ var (
 	})
 	ruleRefused = explain.Rule(lang.Text{
 		EN: "refused: 403 for a removed sender; 412 for another recipient, another cluster or an incompatible version; 400 for a local message and for what cannot be read; 405 for another method; raft gets none of them (book §4.3; ch04-rafthttp/rafthttp/admit.go)",
-		ZH: "拒絕：來自已移除的成員回覆403；接收者、叢集或版本不符回覆412；節點內部的訊息或無法讀取回覆400；方法不對回覆405；這些都不交給raft（書中§4.3；ch04-rafthttp/rafthttp/admit.go）",
+		ZH: "拒絕：來自已移除的成員回覆403；接收者、叢集或版本不符回覆412；訊息無法讀取或僅供節點內部使用時，回覆400；方法不對回覆405；這些都不交給raft（書中§4.3；ch04-rafthttp/rafthttp/admit.go）",
+	})
+	ruleAnswer = explain.Rule(lang.Text{
+		EN: "answer: its text is that of the error that the task names, not wrapped; headers count only if they are set before WriteHeader (task 4.3.3)",
+		ZH: "回覆的內容：使用任務指定的錯誤本身，不含包裝的文字；標頭要在WriteHeader之前設定才有效（任務4.3.3）",
+	})
+	ruleCounted = explain.Rule(lang.Text{
+		EN: "counted: countFailed counts a body that cannot be read or decoded, countReceived the bytes of any other (task 4.3.3)",
+		ZH: "計數：請求內容無法讀取或解碼時呼叫countFailed，否則用countReceived記下位元組數（任務4.3.3）",
 	})
 	ruleUnknown = explain.Rule(lang.Text{
 		EN: "unknown sender: its address is remembered, because raft has to answer (book §4.3; ch04-rafthttp/rafthttp/remote.go)",
@@ -40,7 +48,7 @@ var (
 		ZH: "送達：收到的訊息與送出的相同、不重複，在每條stream上保持順序；連線正常時全部送達（ch04-rafthttp/rafthttp/doc.go）",
 	})
 	ruleLarge = explain.Rule(lang.Text{
-		EN: "large messages: they are accepted; with an assignment, more than `mostEntries` entries or `mostBytes` bytes of data get 413, unless there is another reason to refuse (task 4.3.v)",
-		ZH: "大型訊息：照常接受；有作業檔時，條目超過 `mostEntries` 個或資料超過 `mostBytes` 個位元組就回覆413，但其他拒絕的理由優先（任務4.3.v）",
+		EN: "large messages: with an assignment, more than `mostEntries` entries or `mostBytes` bytes of data get 413, unless there is another reason to refuse; without an assignment they are accepted (task 4.3.v)",
+		ZH: "大型訊息：有作業檔時，條目超過 `mostEntries` 個或資料超過 `mostBytes` 個位元組就回覆413，但其他拒絕的理由優先；沒有作業檔則照常接受（任務4.3.v）",
 	})
 )

@@ -26,22 +26,22 @@ func TestTrace(t *testing.T) {
 			number++
 			msg.Commit = number
 			m.Tr.Send([]pb.Message{msg})
-			fmt.Fprintf(&told, "%3d  send %s\n", number, show(msg))
+			told.WriteString(explain.Sprintf("%3d  send %s\n", number, show(msg)))
 		}
 		other := func() pb.Message {
 			return pb.Message{Type: others[rnd.IntN(5)], From: uint64(local), To: uint64(remote), Term: 3}
 		}
-		fmt.Fprintln(&told, "The members a and b know each other. No stream is open. Member a sends, and member b opens streams.")
+		fmt.Fprintln(&told, explain.Phrase("The members a and b know each other. No stream is open. Member a sends, and member b opens streams."))
 		log := 10 + rnd.Uint64N(50)
 		for range 1 + rnd.IntN(4) {
 			send(other())
 		}
 		send(drawAppend(rnd, &log, 0))
-		fmt.Fprintln(&told, "     b opens the message stream")
+		fmt.Fprintln(&told, explain.Phrase("     b opens the message stream"))
 		s.open(message)
 		send(other())
 		send(drawAppend(rnd, &log, 0))
-		fmt.Fprintln(&told, "     b opens the msgapp stream")
+		fmt.Fprintln(&told, explain.Phrase("     b opens the msgapp stream"))
 		s.open(msgApp)
 		for range 6 + rnd.IntN(5) {
 			if rnd.IntN(2) == 0 {
@@ -59,11 +59,15 @@ func TestTrace(t *testing.T) {
 // traceMessages posts messages at a's door, and says how many raft gets and how many are answered
 // with 403.
 func traceMessages(m *member, rnd *rand.Rand, told *strings.Builder) (taken, forbidden int) {
-	fmt.Fprintln(told, "Member dead has been removed. Now a is sent, by POST /raft:")
+	fmt.Fprintln(told, explain.Phrase("Member dead has been removed, and a does not know member e. These messages are posted to a:"))
 	m.Remove(0xdead)
+	removedAt := rnd.Uint64N(8) // at least one message gets 403
 	for n := range uint64(8 + rnd.IntN(5)) {
 		from := []ids.ID{remote, 0xe, 0xdead}[rnd.IntN(3)]
 		to := []ids.ID{local, local, remote}[rnd.IntN(3)]
+		if n == removedAt {
+			from, to = 0xdead, local
+		}
 		msg := vote(from, to, 100+n)
 		fmt.Fprintf(told, "     %s\n", show(msg))
 		if m.post(remote, body(msg), nil).Code == http.StatusForbidden {

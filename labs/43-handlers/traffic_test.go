@@ -9,6 +9,7 @@ import (
 	"insideetcd/ch01-intro/ids"
 	pb "insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch04-rafthttp/rafthttp"
+	"insideetcd/labs/explain"
 	"insideetcd/labs/members"
 	"insideetcd/labs/seeds"
 )
@@ -132,15 +133,15 @@ func (p *sender) checkReceived(all bool) {
 	for _, got := range p.to.Received() {
 		number := got.Commit
 		expect(p.story, ruleDelivered, "message", show(p.sent[number]), show(got))
-		expect(p.story, ruleDelivered, "has message "+show(got)+" come before", false, slices.Contains(p.seen, number))
+		expect(p.story, ruleDelivered, explain.Sprintf("has message %s come before", show(got)), false, slices.Contains(p.seen, number))
 		p.seen = append(p.seen, number)
 		if channel := p.ChannelOf(number); channel != rafthttp.ChannelPipeline {
-			expect(p.story, ruleDelivered, "on the "+channel+", does "+show(got)+" come behind a later one", false, number < streams[channel])
+			expect(p.story, ruleDelivered, explain.Sprintf("on the %s, does %s come behind a later one", channel, show(got)), false, number < streams[channel])
 			streams[channel] = number
 		}
 	}
 	for _, number := range p.due {
-		expect(p.story, ruleDelivered, "has arrived: "+show(p.sent[number]), true, !all || slices.Contains(p.seen, number))
+		expect(p.story, ruleDelivered, explain.Sprintf("has arrived: %s", show(p.sent[number])), true, !all || slices.Contains(p.seen, number))
 	}
 	p.due = nil
 }

@@ -38,6 +38,8 @@ type Member struct {
 	mu          sync.Mutex
 	received    []pb.Message
 	removed     map[uint64]bool
+	refusal     error // of Process
+	streamError error
 	unreachable int
 	snapshots   []raft.SnapshotStatus
 	channels    map[uint64]string // by commit index, which is different for each message
@@ -48,7 +50,7 @@ func Start(t testing.TB, n *memnet.Network, id ids.ID) *Member {
 	t.Helper()
 	m := &Member{ID: id, removed: map[uint64]bool{}, channels: map[uint64]string{}}
 	m.Tr = &rafthttp.Transport{
-		Logger: slog.New(slog.DiscardHandler), DialTimeout: time.Second, Dial: n.Host(Host(id)).DialContext,
+		Logger: slog.New(streamLog{m}), DialTimeout: time.Second, Dial: n.Host(Host(id)).DialContext,
 		ID: id, URLs: []string{URL(id)}, ClusterID: Cluster, Raft: m, ErrorC: make(chan error, 1), Trace: m.trace,
 	}
 	require.NoError(t, m.Tr.Start())
@@ -77,7 +79,7 @@ func (m *Member) Process(_ context.Context, msg pb.Message) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.received = append(m.received, msg)
-	return nil
+	return m.refusal
 }
 
 func (m *Member) IsIDRemoved(id uint64) bool {
@@ -109,6 +111,13 @@ func (m *Member) Remove(id ids.ID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.removed[uint64(id)] = true
+}
+
+// Refuse makes raft return err for every message from now on.
+func (m *Member) Refuse(err error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.refusal = err
 }
 
 // Received returns the messages that raft has received since the last call. It waits until all goroutines
