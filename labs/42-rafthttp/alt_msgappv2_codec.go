@@ -53,7 +53,7 @@ func (d *msgAppV2Decoder) decodeAppEntries() (m pb.Message, err error) {
 			break
 		}
 		if size > left || left-size < entryWeight {
-			return m, fmt.Errorf("rafthttp: an append of too many bytes")
+			return m, fmt.Errorf("rafthttp: an append of more than 512 MiB")
 		}
 		left -= size + entryWeight
 		var b []byte
