@@ -5,11 +5,16 @@ package raft
 
 import pb "insideetcd/ch03-etcdraft/raftpb"
 
-// append always allocates a new array, so entries in a Ready are never overwritten.
+// append allocates a new array whenever it replaces entries, so entries in a Ready are never overwritten.
 func (u *unstable) append(ents []pb.Entry) {
 	first, end := ents[0].Index, u.offset+uint64(len(u.entries))
 	if first > end {
 		u.logger.Panicf("invariant U1: append at index %d leaves a gap after %d", first, end-1)
+	}
+	if first == end {
+		u.grow(len(ents))
+		u.entries = append(u.entries, ents...)
+		return
 	}
 	var kept []pb.Entry
 	if first > u.offset {
@@ -30,6 +35,9 @@ func (u *unstable) stableTo(i, t uint64) {
 	if u.entries[n-1].Term != t {
 		return
 	}
-	u.entries, u.offset = append([]pb.Entry(nil), u.entries[n:]...), u.offset+n
+	u.entries, u.offset = u.entries[n:], u.offset+n
+	if len(u.entries) == 0 && cap(u.entries) > entryChunk {
+		u.entries = nil
+	}
 	u.offsetInProgress = max(u.offset, u.offsetInProgress)
 }

@@ -1,6 +1,7 @@
 package raftlog
 
 import (
+	"runtime"
 	"slices"
 	"testing"
 
@@ -65,12 +66,14 @@ func TestAConflictReplacesTheTail(t *testing.T) {
 }
 
 func TestAReadyIsNotChangedLater(t *testing.T) {
-	n := start(t, 1, 1)
-	n.receiveAppend(2, 2, 1, 1, 2, 2, 2)
-	rd := n.takeReady()
-	before := slices.Clone(rd.Entries)
-	n.receiveAppend(3, 3, 2, 2, 3, 3)
-	expect(n, ruleUnchanged, "the Ready that is being written", show(before), show(rd.Entries))
+	for _, prev := range []uint64{2, 1} { // the term of these entries equals their index
+		n := start(t, 1, 1)
+		n.receiveAppend(2, 2, 1, 1, 2, 2, 2)
+		rd := n.takeReady()
+		before := slices.Clone(rd.Entries)
+		n.receiveAppend(3, 3, prev, prev, 3, 3)
+		expect(n, ruleUnchanged, "the Ready that is being written", show(before), show(rd.Entries))
+	}
 }
 
 // A replaced entry is written late: its write is no proof of the one in its place.
@@ -83,4 +86,23 @@ func TestTheWriteOfAReplacedEntryDoesNotCount(t *testing.T) {
 	rd = n.writeReady()
 	expect(n, ruleWritten, "to be written", show(entries(3, 3)), show(rd.Entries))
 	expect(n, ruleWritten, "on disk", show(entries(1, 1, 2, 3)), show(n.stored()))
+}
+
+// An entry is replaced while it is being written, and a third leader brings it back.
+func TestAReplacedEntryMayComeBack(t *testing.T) {
+	n := start(t, 1, 1)
+	n.receiveAppend(2, 2, 1, 1, 2)
+	rd := n.takeReady()
+	n.receiveAppend(3, 3, 1, 1, 3)
+	n.receiveAppend(2, 4, 1, 1, 2, 4)
+	n.finishWrite(rd)
+	defer func() { // if U5 is broken, Ready slices out of range
+		found := recover()
+		if err, ok := found.(runtime.Error); ok {
+			expect(n, ruleOffsets, "panic of the next Ready", nil, err)
+		} else if found != nil {
+			panic(found)
+		}
+	}()
+	expect(n, ruleOffsets, "to be written", show(entries(3, 4)), show(n.takeReady().Entries))
 }

@@ -79,7 +79,7 @@ func (n *node) run(what string, input func()) {
 func (n *node) receive(m pb.Message) {
 	n.T.Helper()
 	m.To = n.Status().ID
-	n.run("hears "+raft.DescribeMessage(m, nil), func() { require.NoError(n.T, n.Step(m)) })
+	n.run(explain.Sprintf("receives %s", raft.DescribeMessage(m, nil)), func() { require.NoError(n.T, n.Step(m)) })
 }
 
 // receiveAppend is a MsgApp of leader from in its term: entries of these terms behind the entry
@@ -92,7 +92,7 @@ func (n *node) receiveAppend(from, term, prev, prevTerm uint64, terms ...uint64)
 // takeReady takes a Ready, whose entries are to be written.
 func (n *node) takeReady() (rd raft.Ready) {
 	n.T.Helper()
-	n.run("hands out a Ready", func() { rd = n.Ready() })
+	n.run(explain.Phrase("hands out a Ready"), func() { rd = n.Ready() })
 	rd.Messages = slices.Clone(rd.Messages) // Advance takes the array back
 	n.Tell("it is to be written: %s", show(rd.Entries))
 	return rd
@@ -101,7 +101,7 @@ func (n *node) takeReady() (rd raft.Ready) {
 // finishWrite stores what a Ready asks for, and says so.
 func (n *node) finishWrite(rd raft.Ready) {
 	n.T.Helper()
-	n.run("is told that "+show(rd.Entries)+" are written", func() {
+	n.run(explain.Sprintf("is told that %s are written", show(rd.Entries)), func() {
 		if !raft.IsEmptyHardState(rd.HardState) {
 			require.NoError(n.T, n.disk.SetHardState(rd.HardState))
 		}
@@ -140,7 +140,7 @@ func (n *node) answer(kind pb.MessageType) (found pb.Message) {
 			return m
 		}
 	}
-	expect(n, ruleAnswer, "messages of type "+kind.String(), 1, 0)
+	expect(n, ruleAnswer, explain.Sprintf("messages of type %v", kind), 1, 0)
 	return found
 }
 

@@ -35,13 +35,17 @@ var (
 		EN: "U4: entries that were handed out in a Ready are never overwritten (ch03-etcdraft/raft/unstable.go)",
 		ZH: "U4：已經透過Ready交出的條目不可以被覆寫（ch03-etcdraft/raft/unstable.go）",
 	})
+	ruleOffsets = explain.Rule(lang.Text{
+		EN: "U5: offsetInProgress is never below offset, also after stableTo (ch03-etcdraft/raft/unstable.go)",
+		ZH: "U5：offsetInProgress不可以低於offset，stableTo之後也一樣（ch03-etcdraft/raft/unstable.go）",
+	})
 	ruleWritten = explain.Rule(lang.Text{
 		EN: "regression R8: a write counts only for the entry that was written; stableTo compares the term, and the entry that replaces it is handed out, too (etcd #1690)",
 		ZH: "regression R8：寫入只對真正寫下的那個條目有效；stableTo要比較任期，取代它的條目也要交出（etcd #1690）",
 	})
 	ruleHint = explain.Rule(lang.Text{
-		EN: "hint: a refusal names the last entry that may agree, the newest whose term is not above the one asked about, and its term (Raft §5.3; book §3.1.4)",
-		ZH: "RejectHint：拒絕時要附上最後一個可能一致的條目和它的任期，也就是任期不大於所問任期的最新條目（Raft論文§5.3；書中§3.1.4）",
+		EN: "hint: a refusal names the last entry that may agree, the newest whose term is not above the one asked about, and its term; it is never beyond the end of the log (Raft §5.3; book §3.1.4)",
+		ZH: "RejectHint：拒絕時要附上最後一個可能一致的條目和它的任期，也就是任期不大於所問任期的最新條目；它不會超過日誌的最後一個條目（Raft論文§5.3；書中§3.1.4）",
 	})
 	ruleRefuse = explain.Rule(lang.Text{
 		EN: "refusal: it names the index that was asked about, goes to the sender, and changes nothing (Raft Figure 2, AppendEntries 2)",

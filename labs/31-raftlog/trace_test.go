@@ -21,7 +21,7 @@ func TestTrace(t *testing.T) {
 	leads, follows, common := drawPair(rnd)
 	leader, follower := start(explain.Silent(t), 1, leads...), start(explain.Silent(t), 2, follows...)
 	var told strings.Builder
-	fmt.Fprintf(&told, "entries as term/index\nnode 1: %s\nnode 2: %s\n", show(leader.stored()), show(follower.stored()))
+	told.WriteString(explain.Sprintf("entries as term/index\nnode 1: %s\nnode 2: %s\n", show(leader.stored()), show(follower.stored())))
 	require.NoError(t, leader.Campaign())
 	refusals, firstHint := 0, uint64(0)
 	for range 20 {

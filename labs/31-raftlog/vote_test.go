@@ -1,10 +1,10 @@
 package raftlog
 
 import (
-	"fmt"
 	"testing"
 
 	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/labs/explain"
 )
 
 // Task 3.1.1: comparing logs. Node 1 is asked for its vote.
@@ -30,7 +30,7 @@ func votes(t *testing.T, request, response pb.MessageType) {
 		t.Run(c.reason, func(t *testing.T) {
 			n := start(t, 1, c.mine...)
 			n.receive(pb.Message{Type: request, From: 2, Term: 9, Index: c.index, LogTerm: c.term})
-			expect(n, ruleUpTo, fmt.Sprintf("%v for a log %s is granted", request, c.reason), c.want, !n.answer(response).Reject)
+			expect(n, ruleUpTo, explain.Sprintf("%v for a log %s is granted", request, explain.Phrase(c.reason)), c.want, !n.answer(response).Reject)
 		})
 	}
 }
