@@ -11,10 +11,10 @@ func CheckComplete(lastIndex, commit, consistentIndex uint64) error {
 		if index <= lastIndex {
 			return nil
 		}
-		return fmt.Errorf("%w behind %d: %s says %d", ErrLostEntries, lastIndex, witness, index)
+		return fmt.Errorf("%w: the log ends at index %d, %s is %d", ErrLostEntries, lastIndex, witness, index)
 	}
-	if err := beyond(consistentIndex, "the database"); err != nil {
+	if err := beyond(consistentIndex, "the backend's consistent index"); err != nil {
 		return err
 	}
-	return beyond(commit, "the commit index")
+	return beyond(commit, "HardState.Commit")
 }

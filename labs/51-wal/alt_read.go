@@ -13,11 +13,11 @@ import (
 func (r *replay) place(e raftpb.Entry) error {
 	before := e.Index - r.start.Index - 1 // how many entries stand in front of it
 	if before > r.length {
-		return fmt.Errorf("%w before entry %d", ErrSliceOutOfRange, e.Index)
+		return fmt.Errorf("entry %d follows entry %d: %w", e.Index, r.start.Index+r.length, ErrSliceOutOfRange)
 	}
 	if !r.countOnly {
 		r.ents = r.ents[:before]
-		e.Data = append([]byte(nil), e.Data...)
+		e.Data = r.arena.keep(e.Data)
 		r.ents = append(r.ents, e)
 	}
 	r.length = before + 1

@@ -2,23 +2,19 @@ package tornlog
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
-	"unicode"
 
 	pb "insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/wal"
 	"insideetcd/ch05-wal-snap/walpb"
+	"insideetcd/labs/explain"
 
 	"github.com/stretchr/testify/require"
 )
 
 // Task 5.1.2: replaying entries.
-
-// words splits a text into words and numbers.
-func words(text string) []string {
-	return strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
-}
 
 func TestEntriesComeBackInOrder(t *testing.T) {
 	b := begin(t, 1<<16)
@@ -73,25 +69,28 @@ func TestOnlyWhatIsBehindTheSnapshotIsReturned(t *testing.T) {
 }
 
 func TestAGapIsRefused(t *testing.T) {
-	gap := func(b *testLog, from walpb.Snapshot) {
+	gap := func(b *testLog, from walpb.Snapshot, index, last int) {
 		t.Helper()
 		_, got, err := b.read(from)
 		expect(b, ruleGap, "is the error ErrSliceOutOfRange", true, errors.Is(err, wal.ErrSliceOutOfRange))
+		text := fmt.Sprintf("entry %d follows entry %d", index, last)
+		explain.That(t, strings.Contains(err.Error(), text), explain.Case{Given: b.Given(),
+			Expected: explain.Sprintf("an error that says %q", text), Got: err.Error(), Rule: ruleGap})
 		expect(b, ruleGap, "entries", "[]", show(got))
 		err = b.cfg.Verify(dir, from)
 		expect(b, ruleGap, "is Verify's error ErrSliceOutOfRange", true, errors.Is(err, wal.ErrSliceOutOfRange))
 	}
 	b := begin(t, 1<<16)
 	b.save(0, entries(2, 1)...)
-	gap(b.close(), walpb.Snapshot{})
+	gap(b.close(), walpb.Snapshot{}, 2, 0)
 	b = begin(t, 1<<16)
 	b.save(0, entries(1, 1, 1)...)
 	b.save(0, entries(4, 1)...)
-	gap(b.close(), walpb.Snapshot{})
-	gap(snapshotted(t, entries(7, 1)...), walpb.Snapshot{Index: 3, Term: 1})
+	gap(b.close(), walpb.Snapshot{}, 4, 2)
+	gap(snapshotted(t, entries(7, 1)...), walpb.Snapshot{Index: 3, Term: 1}, 7, 5)
 	b = begin(t, 1<<16) // 5 has lost its place, so 6 does not follow any more
 	b.save(0, entries(1, 1, 1, 1, 1, 1)...)
 	b.save(0, entries(3, 2)...)
 	b.save(0, entries(6, 2)...)
-	gap(b.close(), walpb.Snapshot{})
+	gap(b.close(), walpb.Snapshot{}, 6, 3)
 }

@@ -79,7 +79,14 @@ func show(list []pb.Entry) string {
 }
 
 func showState(st pb.HardState) string {
-	return fmt.Sprintf("term %d vote %d commit %d", st.Term, st.Vote, st.Commit)
+	return explain.Sprintf("term %d vote %d commit %d", st.Term, st.Vote, st.Commit)
+}
+
+func showRepair(r wal.RepairReport) string {
+	if !r.Repaired {
+		return explain.Phrase("Repair cuts nothing off")
+	}
+	return explain.Sprintf("Repair cuts the log off at byte %d", r.Offset)
 }
 
 // save saves entries with a HardState of the last one's term.
@@ -124,12 +131,12 @@ func (r record) String() string {
 	case wal.EntryType:
 		var e pb.Entry
 		if e.Unmarshal(r.rec.Data) == nil {
-			return fmt.Sprintf("entry %d/%d", e.Term, e.Index)
+			return explain.Sprintf("entry %d/%d", e.Term, e.Index)
 		}
 	case wal.StateType:
 		var st pb.HardState
 		if st.Unmarshal(r.rec.Data) == nil {
-			return "state " + showState(st)
+			return explain.Sprintf("state %s", showState(st))
 		}
 	}
 	return wal.TypeName(r.rec.Type)
@@ -182,7 +189,7 @@ func (b *testLog) expectEntries(rule string, from walpb.Snapshot, want []pb.Entr
 	expect(b, rule, "error", nil, err)
 	expect(b, rule, "entries", show(want), show(got))
 	for i := range got {
-		expect(b, rule, "data of entry "+show(got[i:i+1]), fmt.Sprintf("%q", want[i].Data), fmt.Sprintf("%q", got[i].Data))
+		expect(b, rule, explain.Sprintf("data of entry %s", show(got[i:i+1])), fmt.Sprintf("%q", want[i].Data), fmt.Sprintf("%q", got[i].Data))
 	}
 	expect(b, rule, "Verify", nil, b.cfg.Verify(dir, from))
 }
@@ -204,7 +211,7 @@ func (b *testLog) expectRefusal(rule string, at int64, content []byte) {
 	b.T.Helper()
 	report, err := b.cfg.Repair(dir)
 	var damage *wal.DamageError
-	explain.That(b.T, errors.As(err, &damage), explain.Case{Given: b.Given(), Expected: "Repair refuses with a *DamageError", Got: report.String(), Rule: rule})
+	explain.That(b.T, errors.As(err, &damage), explain.Case{Given: b.Given(), Expected: explain.Phrase("Repair refuses with a *DamageError"), Got: showRepair(report), Rule: rule})
 	expect(b, rule, "torn", false, damage.Torn)
 	expect(b, rule, "damaged at byte", at, damage.Offset)
 	expect(b, rule, "the file has changed", false, !bytes.Equal(content, b.content(len(content))))

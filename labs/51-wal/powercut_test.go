@@ -147,9 +147,9 @@ func (s *powerCuts) advanceCommit() bool {
 
 func errOrDone(err error) string {
 	if err != nil {
-		return "the power fails"
+		return explain.Phrase("the power fails")
 	}
-	return "done"
+	return explain.Phrase("done")
 }
 
 // restart opens the log as a member does, and compares it with what was promised.
@@ -158,7 +158,7 @@ func (s *powerCuts) restart() {
 	st, list, err := s.open()
 	if errors.Is(err, wal.ErrTorn) {
 		report, repairErr := s.cfg.Repair(dir)
-		s.Tell("power is back; %v", report)
+		s.Tell("power is back; %v", showRepair(report))
 		s.check(repairErr == nil, "Repair mends what a power cut has left", repairErr)
 		st, list, err = s.open()
 	}
@@ -171,12 +171,12 @@ func (s *powerCuts) restart() {
 			fits = n
 		}
 	}
-	s.check(fits >= 0, fmt.Sprintf("%s, and any number of %s", show(s.log), show(s.pending)), show(list))
+	s.check(fits >= 0, explain.Sprintf("%s, and any number of %s", show(s.log), show(s.pending)), show(list))
 	known := false
 	for _, promised := range s.state {
 		known = known || promised == st
 	}
-	s.check(known, fmt.Sprintf("a HardState of %v", s.state), st)
+	s.check(known, explain.Sprintf("a HardState of %v", s.state), st)
 	err = wal.CheckComplete(uint64(len(list)), st.Commit, s.state[0].Commit)
 	s.check(err == nil, "nothing was promised beyond the log", err)
 	s.log, s.pending, s.state = list, nil, []pb.HardState{st}
@@ -199,7 +199,7 @@ func (s *powerCuts) open() (st pb.HardState, list []pb.Entry, err error) {
 
 func (s *powerCuts) check(ok bool, expected string, got any) {
 	s.T.Helper()
-	explain.That(s.T, ok, explain.Case{Given: s.Given(), Expected: expected, Got: fmt.Sprint(got), Rule: ruleKept})
+	explain.That(s.T, ok, explain.Case{Given: s.Given(), Expected: explain.Phrase(expected), Got: fmt.Sprint(got), Rule: ruleKept})
 }
 
 // damage alters an old record of the last segment, and loses entries that were committed.
@@ -234,7 +234,7 @@ func (s *powerCuts) damage() {
 	_, err = s.cfg.Repair(dir)
 	var damage *wal.DamageError
 	explain.That(s.T, errors.As(err, &damage) && !damage.Torn, explain.Case{Given: s.Given(),
-		Expected: "Repair refuses with a *DamageError that is not torn", Got: fmt.Sprint(err), Rule: ruleRefused})
+		Expected: explain.Phrase("Repair refuses with a *DamageError that is not torn"), Got: fmt.Sprint(err), Rule: ruleRefused})
 	gone := wal.CheckComplete(s.last(), s.last(), s.last()+1)
 	explain.That(s.T, errors.Is(gone, wal.ErrLostEntries), explain.Case{Given: asked(s.last(), s.last(), s.last()+1),
 		Expected: "ErrLostEntries", Got: fmt.Sprint(gone), Rule: rulePromise})

@@ -3,6 +3,7 @@ package tornlog
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	"insideetcd/ch05-wal-snap/wal"
@@ -12,7 +13,7 @@ import (
 // Task 5.1.1: detecting lost entries. The tests ask CheckComplete alone.
 
 func asked(last, commit, applied uint64) string {
-	return fmt.Sprintf("the log ends at index %d, HardState.Commit is %d, the backend's consistent index %d", last, commit, applied)
+	return explain.Sprintf("the log ends at index %d, HardState.Commit is %d, the backend's consistent index %d", last, commit, applied)
 }
 
 func TestALogThatReachesFarEnoughIsComplete(t *testing.T) {
@@ -28,7 +29,7 @@ func TestALogThatReachesFarEnoughIsComplete(t *testing.T) {
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			got := wal.CheckComplete(c.last, c.commit, c.applied)
-			explain.That(t, got == nil, explain.Case{Given: asked(c.last, c.commit, c.applied), Expected: "no error", Got: fmt.Sprint(got), Rule: ruleReach})
+			explain.That(t, got == nil, explain.Case{Given: asked(c.last, c.commit, c.applied), Expected: explain.Phrase("no error"), Got: fmt.Sprint(got), Rule: ruleReach})
 		})
 	}
 }
@@ -39,31 +40,22 @@ func TestMissingEntriesAreReported(t *testing.T) {
 		last, commit, applied uint64
 		index                 string // that is beyond
 	}{
-		{"committed, by one", 41, 42, 0, "42"},
-		{"committed, by many", 41, 57, 30, "57"},
-		{"applied, by one", 41, 41, 42, "42"},
-		{"applied, and the commit index lags", 41, 30, 57, "57"},
-		{"an empty log", 0, 0, 57, "57"},
+		{"committed, by one", 41, 42, 0, "HardState.Commit is 42"},
+		{"committed, by many", 41, 57, 30, "HardState.Commit is 57"},
+		{"applied, by one", 41, 41, 42, "the backend's consistent index is 42"},
+		{"applied, and the commit index lags", 41, 30, 57, "the backend's consistent index is 57"},
+		{"an empty log", 0, 0, 57, "the backend's consistent index is 57"},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			err := wal.CheckComplete(c.last, c.commit, c.applied)
 			says := func(ok bool, expected string) {
 				t.Helper()
-				explain.That(t, ok, explain.Case{Given: asked(c.last, c.commit, c.applied), Expected: expected, Got: fmt.Sprint(err), Rule: rulePromise})
+				explain.That(t, ok, explain.Case{Given: asked(c.last, c.commit, c.applied), Expected: explain.Phrase(expected), Got: fmt.Sprint(err), Rule: rulePromise})
 			}
 			says(err != nil, "an error")
 			says(errors.Is(err, wal.ErrLostEntries), "an error that wraps ErrLostEntries")
-			says(names(err, c.index) && names(err, fmt.Sprint(c.last)), fmt.Sprintf("an error that names both indexes, %d and %s", c.last, c.index))
+			text := fmt.Sprintf("the log ends at index %d, %s", c.last, c.index)
+			says(strings.Contains(err.Error(), text), explain.Sprintf("an error that says %q", text))
 		})
 	}
-}
-
-// names looks for a whole number in what an error says.
-func names(err error, number string) bool {
-	for _, word := range words(err.Error()) {
-		if word == number {
-			return true
-		}
-	}
-	return false
 }

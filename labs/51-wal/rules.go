@@ -8,16 +8,16 @@ import (
 // The rules that the failures of this lab cite, with their sources.
 var (
 	rulePromise = explain.Rule(lang.Text{
-		EN: "promise: an entry is committed or applied only after it is synced, so a log that ends before such an index has lost entries (regression J5; ch05-wal-snap/wal/errors.go)",
-		ZH: "遺失的條目：條目寫入磁碟之後才會提交或套用，所以日誌沒有到達這些索引，就是遺失了條目（regression J5；ch05-wal-snap/wal/errors.go）",
+		EN: "promise: an entry is committed or applied only after it is synced, so a log that ends before such an index has lost entries; the error wraps ErrLostEntries (ch05-wal-snap/wal/errors.go)",
+		ZH: "遺失的條目：條目寫入磁碟之後才會提交或套用，所以日誌沒有到達這些索引，就是遺失了條目；錯誤要包裝ErrLostEntries（ch05-wal-snap/wal/errors.go）",
 	})
 	ruleReach = explain.Rule(lang.Text{
 		EN: "reach: a log that reaches the commit index and the consistent index is complete (ch05-wal-snap/wal/errors.go)",
 		ZH: "完整的日誌：日誌到達提交索引和consistent index，就是完整的（ch05-wal-snap/wal/errors.go）",
 	})
 	ruleOrder = explain.Rule(lang.Text{
-		EN: "in order: entries come back as they were saved, with their data (book §5.1.3)",
-		ZH: "依序讀回：條目的順序和資料都與儲存時相同（書中§5.1.3）",
+		EN: "in order: entries come back as they were saved, with their data; e.Data must be copied (book §5.1.3)",
+		ZH: "依序讀回：條目的順序和資料都與儲存時相同；e.Data必須複製（書中§5.1.3）",
 	})
 	ruleReplace = explain.Rule(lang.Text{
 		EN: "takes the place: an entry whose index comes again replaces the earlier one and all after it (Raft §5.3)",
@@ -32,12 +32,12 @@ var (
 		ZH: "缺口：條目不連續時以ErrSliceOutOfRange拒絕，因為缺少的條目已經確認過（書中§5.1.3）",
 	})
 	ruleCutOff = explain.Rule(lang.Text{
-		EN: "T1: a record is torn if the file ends in it, or if it ends in zeros that go on to the end of the file (ch05-wal-snap/wal/tear.go)",
-		ZH: "T1：檔案在記錄中途結束，或是從記錄中途到檔案結尾都是零，就是不完整的記錄（ch05-wal-snap/wal/tear.go）",
+		EN: "T1: a record is torn if the file ends in it, or if it ends in zeros that go on to the end of the file; these zeros count as not written, also for T3 (ch05-wal-snap/wal/tear.go)",
+		ZH: "T1：檔案在記錄中途結束，或是從記錄中途到檔案結尾都是零，就是不完整的記錄；這些零算沒寫到，檢查T3時也要去掉（ch05-wal-snap/wal/tear.go）",
 	})
 	ruleSector = explain.Rule(lang.Text{
-		EN: "T1: a record is torn if a whole sector of the file in it is zero, because sectors reach the disk in any order (ch05-wal-snap/wal/tear.go)",
-		ZH: "T1：記錄裡有整個磁區都是零，就是不完整的記錄，因為磁區寫入的順序不固定（ch05-wal-snap/wal/tear.go）",
+		EN: "T1: a record is torn if a whole sector in it, counted from the beginning of the file, is zero, because sectors reach the disk in any order (ch05-wal-snap/wal/tear.go)",
+		ZH: "T1：記錄裡有整個磁區（從檔案開頭算起）都是零，就是不完整的記錄，因為磁區寫入的順序不固定（ch05-wal-snap/wal/tear.go）",
 	})
 	ruleAltered = explain.Rule(lang.Text{
 		EN: "not T1: a record of which nothing is missing is not torn, and nothing is cut off (ch05-wal-snap/wal/tear.go)",
@@ -48,8 +48,8 @@ var (
 		ZH: "T2：後面還有資料的記錄不算寫到一半，因為它可能已經同步過（ch05-wal-snap/wal/tear.go）",
 	})
 	ruleLength = explain.Rule(lang.Text{
-		EN: "T3: if the length field and the length inside the record are both there and disagree, the record is not torn (ch05-wal-snap/wal/tear.go)",
-		ZH: "T3：長度欄位和記錄內部的長度都還在，卻不一致，就不是寫到一半（ch05-wal-snap/wal/tear.go）",
+		EN: "T3: if more than the length field is left, and the field is invalid or disagrees with the length inside the record, the record is not torn (ch05-wal-snap/wal/tear.go)",
+		ZH: "T3：長度欄位之後還有資料，而欄位無效或和記錄內部的長度不一致，就不是寫到一半（ch05-wal-snap/wal/tear.go）",
 	})
 	ruleKept = explain.Rule(lang.Text{
 		EN: "kept: after a power cut everything is there that a Save has synced, and nothing that was never saved (book §5.1.4)",

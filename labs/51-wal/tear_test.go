@@ -1,6 +1,10 @@
 package tornlog
 
-import "testing"
+import (
+	"testing"
+
+	"insideetcd/ch05-wal-snap/wal"
+)
 
 // Task 5.1.3: recognizing a torn record. Logs are damaged, and Repair is asked to mend them.
 
@@ -44,6 +48,11 @@ func TestARecordThatWasAlteredIsNotTorn(t *testing.T) {
 			b.put(content, "bit %d of byte %d is flipped, in the last record, bytes %d to %d", bit, at, last.Offset, last.end(file)-1).expectRefusal(rule, last.Offset, content)
 		}
 	}
+	data := last.end(file) - int64(len(last.rec.Data))
+	content := flipped(file, last.Offset+1, 0)[:data]
+	b.put(content, "the last length field says 256 bytes too many, and the file ends just after the length inside the record").expectRefusal(ruleLength, last.Offset, content)
+	content = flipped(file, last.Offset+7, 0)[:data+1]
+	b.put(content, "the last length field is invalid, and the file ends in the data of its record").expectRefusal(ruleLength, last.Offset, content)
 	b, file, records = smallLog(t, large(4, 1, 2300))
 	last = records[len(records)-1]
 	at := (last.Offset + 8 + 511) / 512 * 512
@@ -59,7 +68,7 @@ func TestARecordThatSomethingFollowsIsNotTorn(t *testing.T) {
 	b.save(1, entries(2, 1)...)
 	file, records := b.close().file(), b.records()
 	old := records[3]
-	expect(b, ruleFollows, "fourth record", "entry 1/1", old.String())
+	expect(b, ruleFollows, "type of the fourth record", wal.EntryType, old.rec.Type)
 	at := (old.Offset + 8 + 511) / 512 * 512
 	content := zeroed(file, at, at+512)
 	b.put(content, "bytes %d to %d are zero, in the record of entry 1/1, bytes %d to %d", at, at+511, old.Offset, old.end(file)-1).expectRefusal(ruleFollows, old.Offset, content)

@@ -28,11 +28,11 @@ func TestTrace(t *testing.T) {
 	at := hit.Offset + 9 + rnd.Int64N(hit.end(file)-hit.Offset-9)
 
 	var told strings.Builder
-	fmt.Fprintf(&told, "%s\n\nbyte  record, entries as term/index\n", b.Text())
+	told.WriteString(explain.Sprintf("%s\n\nbyte  record, entries as term/index\n", b.Text()))
 	for _, r := range all {
 		fmt.Fprintf(&told, "%4d  %s\n", r.Offset, r)
 	}
-	fmt.Fprintf(&told, "\nThe last Save does not return: the power fails, and then the file is zero from byte %d on.\n", at)
+	told.WriteString(explain.Sprintf("\nThe last Save does not return: the power fails, and then the file is zero from byte %d on.\n", at))
 
 	cut := b.put(zeroed(file, at, int64(len(file))), "the power fails")
 	report, err := cut.cfg.Repair(dir)

@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"insideetcd/labs/explain"
 	"insideetcd/labs/seeds"
 )
 
@@ -33,7 +34,7 @@ func tearLong(t *testing.T, length int) {
 		{"it ends in zeros", zeroed(file, sector, int64(len(file))), mostCutOff},
 		{"a sector in it is zero", zeroed(file, sector, sector+512), mostWithHole},
 	} {
-		damaged := b.put(c.content, "the length field of the last record says %d bytes, and %s", length, c.damage)
+		damaged := b.put(c.content, "the length field of the last record says %d bytes, and %s", length, explain.Phrase(c.damage))
 		if c.limit > 0 && length > c.limit {
 			damaged.expectRefusal(ruleLong, last.Offset, c.content)
 		} else {
