@@ -1,0 +1,112 @@
+package ranges
+
+import (
+	"testing"
+
+	"insideetcd/labs/explain"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+func TestTheOrderOfEnd(t *testing.T) {
+	s := stored(t, "+a")
+	w := s.writer("+b -a +b")
+	s.Tell("SetConsistentIndex(7)")
+	w.SetConsistentIndex(7)
+	s.batch.onUnlock = func() {
+		s.Tell("it unlocks the batch")
+		expect(s, ruleOrder, "records in the batch", "[2.0:a/v1 3.0:b/v1 3.1†:a/v0 3.2:b/v2]", s.batch.records)
+		expect(s, ruleIndex, "consistent index", 7, s.ConsistentIndex())
+		expect(s, ruleOrder, "revision of the store", 2, s.Rev())
+	}
+	var next []explain.Call
+	s.onPublish = func() {
+		s.Tell("it calls publish")
+		expect(s, ruleOrder, "the batch is locked", false, s.batch.locked)
+		next = append(next, explain.Go(func() { s.Write() }))
+		expect(s, ruleOrder, "the next writer has to wait", true, next[0].Blocked())
+	}
+	s.end(w)
+	expect(s, ruleOrder, "calls of publish", 1, len(next))
+	expect(s, ruleLocks, "the next writer has to wait", false, next[0].Blocked())
+}
+
+func TestATransactionWithoutChanges(t *testing.T) {
+	s := stored(t, "+a")
+	w := s.writer("-b")
+	s.Tell("SetConsistentIndex(7)")
+	w.SetConsistentIndex(7)
+	s.end(w)
+	expect(s, ruleEmpty, "revision of the store", 2, s.Rev())
+	expect(s, ruleIndex, "consistent index", 7, s.ConsistentIndex())
+	s.end(s.writer("+a"))
+	expect(s, ruleOrder, "revision of the store", 3, s.Rev())
+}
+
+func TestAbortLeavesNothing(t *testing.T) {
+	s := stored(t, "+a +b", "+a")
+	w := s.writer("+a +c +a -b")
+	s.Tell("SetConsistentIndex(7)")
+	w.SetConsistentIndex(7)
+	s.batch.onUnlock = func() {
+		s.Tell("it unlocks the batch")
+		expect(s, ruleAbort, "revisions of a in the key index", "[[2.0 3.0]]", s.Generations([]byte("a")))
+	}
+	s.abort(w)
+	s.batch.onUnlock = func() {}
+	expect(s, ruleAbort, "consistent index", 0, s.ConsistentIndex())
+	s.end(s.writer("+x +x +x +x +a +b +c")) // sub revisions after the aborted ones, which the index may still have
+	expect(s, ruleAbort, "the last three records", "[4.4:a/v3 4.5:b/v2 4.6:c/v1]", s.batch.records[max(0, len(s.batch.records)-3):])
+}
+
+func TestATransactionEndsOnce(t *testing.T) {
+	s := stored(t)
+	w := s.writer("+a")
+	s.end(w)
+	s.abort(w)
+	s.end(w)
+	w = s.writer("+a")
+	s.abort(w)
+	s.end(w)
+	s.abort(w)
+	expect(s, ruleOnce, "revisions of a in the key index", "[[2.0]]", s.Generations([]byte("a")))
+
+	w = s.writer("+b")
+	s.Tell("the next put to the batch will panic")
+	s.batch.broken = true
+	defer func() {
+		if found := recover(); found != nil && found != s.batch {
+			panic(found)
+		}
+		s.abort(w)
+		expect(s, ruleOnce, "the batch is locked", true, s.batch.locked)
+	}()
+	s.end(w)
+}
+
+func TestEndCountsItsWork(t *testing.T) {
+	s := stored(t)
+	before := metrics()
+	s.abort(s.writer("+d"))
+	s.end(s.writer("+a +b +c -a"))
+	after := metrics()
+	grown := func(name string, want int) {
+		name = "etcd_debugging_mvcc_" + name
+		expect(s, ruleMetrics, explain.Sprintf("growth of %s", name), want, after[name]-before[name])
+	}
+	grown("range_total", 0)
+	grown("put_total", 3)
+	grown("delete_total", 1)
+	grown("total_put_size_in_bytes", 12)
+	grown("keys_total", 2)
+}
+
+// metrics returns the counters and gauges of the process.
+func metrics() map[string]float64 {
+	values := map[string]float64{}
+	families, _ := prometheus.DefaultGatherer.Gather() // errors of other metrics do not matter
+	for _, f := range families {
+		values[f.GetName()] = f.Metric[0].GetCounter().GetValue() + f.Metric[0].GetGauge().GetValue()
+	}
+	return values
+}
