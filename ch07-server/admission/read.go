@@ -42,7 +42,8 @@ func (c *Control) Read(needs Freshness) (Read, Step) {
 	if needs == Linearizable {
 		return r, Step{Do: CatchUp}
 	}
-	return r, r.identify()
+	step := r.identify() // BEFORE r is copied
+	return r, step
 }
 
 // CaughtUp is called when this member has caught up, or with the error if it could not. After an
