@@ -59,7 +59,6 @@ func init() {
 		"keys at revision 7":                   "revision 7時的鍵",
 		"keys of the client":                   "客戶端的鍵",
 		"keys of the client at revision %d":    "客戶端在revision %d時的鍵",
-		"a read at 3 is refused":               "讀取revision 3被拒絕",
 		"a new key":                            "新的鍵",
 		"an existing key":                      "已存在的鍵",
 		"a key that was deleted":               "刪除過的鍵",
@@ -69,6 +68,6 @@ func init() {
 		"Next has grown":                       "Next變大了",
 		"PrevKv of %s":                         "%s的PrevKv",
 		"PrevKv of the first event":            "第一個事件的PrevKv",
-		"the returned watcher has its Request": "回傳的watcher保有Request",
+		"the returned watcher has its Request": "傳回的watcher保有Request",
 	})
 }

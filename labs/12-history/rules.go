@@ -61,7 +61,7 @@ var (
 	})
 	ruleEnded = explain.Rule(lang.Text{
 		EN: "end of a watch: it gets an error exactly if Next is before the compact revision, and the watcher then stays as it is (task 1.2.5; book §1.2)",
-		ZH: "watch的結束：Next小於壓縮的revision時才回傳錯誤，這時watcher保持不變（任務1.2.5；書中§1.2）",
+		ZH: "watch的結束：Next小於壓縮的revision時才傳回錯誤，這時watcher保持不變（任務1.2.5；書中§1.2）",
 	})
 	rulePrevious = explain.Rule(lang.Text{
 		EN: "previous value: on request, an event has its key as it was one revision earlier, if that revision can be read (task 1.2.5)",
@@ -73,6 +73,6 @@ var (
 	})
 	ruleBatch = explain.Rule(lang.Text{
 		EN: "batches: a batch that reaches `enoughEvents` or `enoughBytes` ends with its present revision, and Next is the revision of the first event left out; without an assignment there is no limit (task 1.2.v)",
-		ZH: "分批：達到 `enoughEvents` 或 `enoughBytes` 之後，回傳完目前的revision就停止；Next是第一個沒回傳的事件的revision。沒有作業檔時不設上限（任務1.2.v）",
+		ZH: "分批：達到 `enoughEvents` 或 `enoughBytes` 之後，傳回完目前的revision就停止；Next是第一個沒傳回的事件的revision。沒有作業檔時不設上限（任務1.2.v）",
 	})
 )

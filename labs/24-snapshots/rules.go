@@ -21,7 +21,7 @@ var (
 	})
 	ruleApplied = explain.Rule(lang.Text{
 		EN: "only applied entries: an index above lastApplied is an error and changes nothing, even if it is committed (task 2.4.2; Raft §7)",
-		ZH: "只壓縮已套用的條目：索引大於lastApplied時，即使已經提交，也要回傳錯誤，而且不做任何改變（任務2.4.2；Raft論文§7）",
+		ZH: "只壓縮已套用的條目：索引大於lastApplied時，即使已經提交，也要傳回錯誤，而且不做任何改變（任務2.4.2；Raft論文§7）",
 	})
 	ruleErrorText = explain.Rule(lang.Text{
 		EN: "text of the error: it names the index and lastApplied, in the words of the task (task 2.4.2)",

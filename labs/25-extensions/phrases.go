@@ -26,7 +26,7 @@ func init() {
 		"answered again":          "重複回覆的讀取",
 		"reads accepted":          "接受的讀取數",
 		"role at its own timeout": "自己逾時之後的角色",
-		"error of Propose":        "Propose回傳的錯誤",
+		"error of Propose":        "Propose傳回的錯誤",
 
 		// The messages.
 		"request":                        "請求",

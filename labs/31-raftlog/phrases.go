@@ -30,7 +30,6 @@ func init() {
 		"the Ready that is being written": "正在寫入的Ready",
 		"panic of the next Ready":         "下一個Ready的panic",
 		"refused":                         "是否拒絕",
-		"hint":                            "Hint",
 		"hint, term/index":                "Hint（任期/索引）",
 		"to":                              "接收的節點",
 		"about index":                     "被拒絕的索引",

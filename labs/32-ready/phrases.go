@@ -12,7 +12,7 @@ func init() {
 		"error":                                                   "錯誤",
 		"calls of log":                                            "對log的呼叫",
 		"number of calls of log":                                  "呼叫log的次數",
-		"the error is returned":                                   "回傳了這個錯誤",
+		"the error is returned":                                   "傳回了這個錯誤",
 		"one of the two is nil":                                   "SendNow和SendAfterSave有一個是nil",
 		"the entries 2, 4 and 6 change the configuration":         "條目2、4、6是成員變更",
 		"ConfChange for Entries [4 5 6], CommittedEntries %v":     "Entries是[4 5 6]、CommittedEntries是%v時的ConfChange",

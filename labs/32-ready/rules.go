@@ -17,7 +17,7 @@ var (
 	})
 	ruleError = explain.Rule(lang.Text{
 		EN: "failed save: the first error is returned, and nothing more is written (task 3.2.1)",
-		ZH: "寫入失敗：回傳第一個錯誤，之後不再寫入任何東西（任務3.2.1）",
+		ZH: "寫入失敗：傳回第一個錯誤，之後不再寫入任何東西（任務3.2.1）",
 	})
 	ruleTerm = explain.Rule(lang.Text{
 		EN: "new term or vote: nothing is sent or applied before it is saved; an empty HardState means unchanged, and a new Commit alone delays nothing (task 3.2.2; Raft Figure 2, State)",
@@ -57,7 +57,7 @@ var (
 	})
 	ruleStop = explain.Rule(lang.Text{
 		EN: "sending ends: fillWindow stops if the member is paused or needs nothing, or if sendAppend returns false; it relies on noteSent to record each message (task 3.2.3)",
-		ZH: "停止送出：成員暫停、不需要訊息，或sendAppend回傳false時，fillWindow就停止；前提是noteSent記下了每個訊息（任務3.2.3）",
+		ZH: "停止送出：成員暫停、不需要訊息，或sendAppend傳回false時，fillWindow就停止；前提是noteSent記下了每個訊息（任務3.2.3）",
 	})
 	ruleOneChange = explain.Rule(lang.Text{
 		EN: "one change at a time: a change is accepted once pendingConfIndex is applied, not only committed, and then pendingConfIndex is its index (task 3.2.4)",

@@ -18,14 +18,11 @@ func init() {
 		"and one more":                        "再送一個",
 		"raft was told that b is unreachable": "回報b無法連線的次數",
 		"raft was told of snapshots":          "回報的快照結果",
-		"unreachable":                         "回報無法連線的次數",
-		"snapshots told":                      "回報快照的次數",
 
 		// Encoding and decoding.
 		"a sends %d entries of term %d, after entry %d of term %d": "a在任期%[2]d送出%[1]d個條目，接在任期%[4]d的條目%[3]d之後",
 		"first byte (01: short, 02: whole)":                        "第一個位元組（01是短格式，02是完整格式）",
 		"the other bytes":                                          "其餘的位元組",
-		"bytes":                                                    "位元組",
 		"nothing is sent for five seconds":                         "五秒內沒有送出任何訊息",
 		"two link heartbeats":                                      "兩次連線心跳",
 		"then an append":                                           "接著送出一個追加訊息",

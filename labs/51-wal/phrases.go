@@ -75,7 +75,6 @@ func init() {
 		"Repair refuses with a *DamageError that is not torn":         "Repair以*DamageError拒絕，而且Torn是false",
 
 		// TestMutant.
-		"entry 8 is missed": "是否發現條目8遺失",
 
 		// The trace.
 		"%s\n\nbyte  record, entries as term/index\n":                                                    "%s\n\n位置  記錄（位置以位元組計；條目以「任期/索引」表示）\n",

@@ -21,11 +21,11 @@ var (
 	})
 	ruleTorn = explain.Rule(lang.Text{
 		EN: "torn means the end: the records before a torn one decide; every other error is returned (task 5.2.2)",
-		ZH: "不完整就是結尾：只依據不完整的記錄之前的內容判斷；其他錯誤都要回傳（任務5.2.2）",
+		ZH: "不完整就是結尾：只依據不完整的記錄之前的內容判斷；其他錯誤都要傳回（任務5.2.2）",
 	})
 	ruleSucceeds = explain.Rule(lang.Text{
 		EN: "a working disk: Save returns nil; a cut closes the spare file before it renames and opens it (task 5.2.3)",
-		ZH: "磁碟正常：Save回傳nil；切換時要先關閉備用的檔案，再改名、開啟（任務5.2.3）",
+		ZH: "磁碟正常：Save傳回nil；切換時要先關閉備用的檔案，再改名、開啟（任務5.2.3）",
 	})
 	ruleOrder = explain.Rule(lang.Text{
 		EN: "entries first: then the state, which may commit them; an empty state is not written (task 5.2.3; book §5.1.4)",
@@ -45,7 +45,7 @@ var (
 	})
 	ruleFinal = explain.Rule(lang.Text{
 		EN: "a failure is final: stop at the first error, close the spare file, and return the error through fail; writable then refuses every Save (task 5.2.3)",
-		ZH: "失敗就不再寫入：一有錯誤就停止、關閉備用的檔案，並經過fail回傳；之後writable會拒絕每一次Save（任務5.2.3）",
+		ZH: "失敗就不再寫入：一有錯誤就停止、關閉備用的檔案，並經過fail傳回；之後writable會拒絕每一次Save（任務5.2.3）",
 	})
 	ruleMutex = explain.Rule(lang.Text{
 		EN: "one call at a time: Save holds the mutex until it returns (task 5.2.3)",

@@ -66,7 +66,6 @@ func init() {
 		"Renew":                            "Renew（應該返回，卻不斷重試）",
 		"l.remaining":                      "l.remaining的值",
 		"confirmations":                    "確認Leader身分的次數",
-		"proposals":                        "提議數",
 		"proposed checkpoints":             "提議的checkpoint數",
 		"proposals of the last renewal":    "上一次續約的提議數",
 		"a checkpoint is still due at 10s": "第10秒仍有該送出的checkpoint",

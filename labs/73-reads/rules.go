@@ -17,7 +17,7 @@ var (
 	})
 	ruleRefusal = explain.Rule(lang.Text{
 		EN: "catch up before refusing: only a Serializable read does, once, and if a leader is known; if that fails, the refusal is the result (task 7.3.2)",
-		ZH: "拒絕之前先追上進度：只限Serializable的讀取，只做一次，而且要知道leader是誰；追不上時，結果是原本的拒絕（任務7.3.2）",
+		ZH: "拒絕之前先追上進度：只限Serializable的讀取，只做一次，而且要知道Leader是誰；追不上時，結果是原本的拒絕（任務7.3.2）",
 	})
 	ruleAccounts = explain.Rule(lang.Text{
 		EN: "check again, read once: if the accounts have changed, identify again; a caller that is still permitted gets the stored outcome at once (task 7.3.2)",
@@ -41,7 +41,7 @@ var (
 	})
 	ruleLeader = explain.Rule(lang.Text{
 		EN: "change of the leader: it ends the round that waits for an answer with ErrLeaderChanged, and no other round (task 7.3.3)",
-		ZH: "leader更換：正在等回覆的那一輪以ErrLeaderChanged結束，其他各輪不受影響（任務7.3.3）",
+		ZH: "Leader更換：正在等回覆的那一輪以ErrLeaderChanged結束，其他各輪不受影響（任務7.3.3）",
 	})
 	ruleTime = explain.Rule(lang.Text{
 		EN: "no answer: when retry fires, return without an error, so that the request is repeated; the deadline ends the round with ErrTimeout (task 7.3.3)",
@@ -49,11 +49,11 @@ var (
 	})
 	ruleStop = explain.Rule(lang.Text{
 		EN: "every wait ends: a cancelled read returns the error of its context; when the server stops, reads return ErrStopped and run returns (task 7.3.3)",
-		ZH: "等待一定會結束：被取消的讀取回傳context的錯誤；伺服器停止時，讀取回傳ErrStopped，run也要返回（任務7.3.3）",
+		ZH: "等待一定會結束：被取消的讀取傳回context的錯誤；伺服器停止時，讀取傳回ErrStopped，run也要返回（任務7.3.3）",
 	})
 	ruleObserve = explain.Rule(lang.Text{
 		EN: "hops and metrics: record the three hops with their IDs, also if the round fails; count a change of the leader and a timeout, but not a stop (task 7.3.3)",
-		ZH: "追蹤與指標：即使這一輪失敗，也要記錄三個hop和它們的ID；leader更換和逾時要計數，停止則不計（任務7.3.3）",
+		ZH: "追蹤與指標：即使這一輪失敗，也要記錄三個hop和它們的ID；Leader更換和逾時要計數，停止則不計（任務7.3.3）",
 	})
 	ruleBehind = explain.Rule(lang.Text{
 		EN: "give up when behind: end the round with ErrTimeout at once if more than maxLag entries are missing (none if the member is ahead), or waitMillis after the answer; without an assignment keep waiting (task 7.3.v)",

@@ -21,11 +21,11 @@ var (
 	})
 	ruleNotHeld = explain.Rule(lang.Text{
 		EN: "report a lost lock: without its key Unlock returns ErrLockReleased and forgets the token; without a token it also sends nothing (task 8.4.2)",
-		ZH: "回報鎖已失去：鍵不在時，Unlock回傳ErrLockReleased並清除token；沒有token時，連請求也不送出（任務8.4.2）",
+		ZH: "回報鎖已失去：鍵不在時，Unlock傳回ErrLockReleased並清除token；沒有token時，連請求也不送出（任務8.4.2）",
 	})
 	ruleFailedUnlock = explain.Rule(lang.Text{
 		EN: "failed release: Session.remove deals with lost answers and ended contexts; its error is returned, and the token stays (task 8.4.2)",
-		ZH: "釋放失敗：回覆遺失和context結束都交給Session.remove處理；它的錯誤要回傳，token則保留（任務8.4.2）",
+		ZH: "釋放失敗：回覆遺失和context結束都交給Session.remove處理；它的錯誤要傳回，token則保留（任務8.4.2）",
 	})
 	ruleFree = explain.Rule(lang.Text{
 		EN: "only a free lock: one transaction puts the key if the whole queue is empty, and its revision is the token (task 8.4.3)",
@@ -45,11 +45,11 @@ var (
 	})
 	ruleWithdraw = explain.Rule(lang.Text{
 		EN: "leave no key: a failed transaction may have been executed, so withdraw the key and return the reason (task 8.4.3; P3)",
-		ZH: "不留下鍵：失敗的交易可能已經執行，所以要撤回鍵，再回傳原因（任務8.4.3；P3）",
+		ZH: "不留下鍵：失敗的交易可能已經執行，所以要撤回鍵，再傳回原因（任務8.4.3；P3）",
 	})
 	ruleBefore = explain.Rule(lang.Text{
 		EN: "before the transaction: return the error of an ended context, and wait for a running removal of the key (task 8.4.3)",
-		ZH: "送出交易之前：context已結束就回傳它的錯誤；鍵還在刪除中，就先等它完成（任務8.4.3）",
+		ZH: "送出交易之前：context已結束就傳回它的錯誤；鍵還在刪除中，就先等它完成（任務8.4.3）",
 	})
 	ruleSession = explain.Rule(lang.Text{
 		EN: "end with the session: the transaction gets the context from withSession, and reason gets that of the caller (task 8.4.3)",
@@ -57,7 +57,7 @@ var (
 	})
 	ruleWatch = explain.Rule(lang.Text{
 		EN: "wait for the deletion: `watch` itself begins after the revision that it is given; ignore puts, and return what it returns (task 8.4.4)",
-		ZH: "等待刪除：`watch` 自己就會從傳入的revision之後開始；忽略put，並回傳它的結果（任務8.4.4）",
+		ZH: "等待刪除：`watch` 自己就會從傳入的revision之後開始；忽略put，並傳回它的結果（任務8.4.4）",
 	})
 	ruleOneRead = explain.Rule(lang.Text{
 		EN: "one waiter reads once: a deletion wakes the waiter just after that key, which sends one request (task 8.4.4; P4)",
@@ -69,15 +69,15 @@ var (
 	})
 	ruleOwnKey = explain.Rule(lang.Text{
 		EN: "check your own key: if it is not the one created at rev, the place is lost and the view is empty (task 8.4.4; P1, P2)",
-		ZH: "檢查自己的鍵：如果它不是在rev建立的那一個，就失去了位置，要回傳空的view（任務8.4.4；P1、P2）",
+		ZH: "檢查自己的鍵：如果它不是在rev建立的那一個，就失去了位置，要傳回空的view（任務8.4.4；P1、P2）",
 	})
 	ruleFailedRead = explain.Rule(lang.Text{
 		EN: "failed read: return the error with a view that has rev, so that no newer key is removed (task 8.4.4)",
-		ZH: "讀取失敗：回傳錯誤時，view仍要帶著rev，才不會移除較新的鍵（任務8.4.4）",
+		ZH: "讀取失敗：傳回錯誤時，view仍要帶著rev，才不會移除較新的鍵（任務8.4.4）",
 	})
 	ruleRetry = explain.Rule(lang.Text{
 		EN: "limited attempts: only ErrLocked is retried, with the number and the pauses of the assignment; an interrupted pause returns ErrLocked (task 8.4.v)",
-		ZH: "有限次的嘗試：只有ErrLocked才重試，次數和等待時間依照作業檔；等待被中斷時回傳ErrLocked（任務8.4.v）",
+		ZH: "有限次的嘗試：只有ErrLocked才重試，次數和等待時間依照作業檔；等待被中斷時傳回ErrLocked（任務8.4.v）",
 	})
 	ruleQueue = explain.Rule(lang.Text{
 		EN: "one owner: the oldest key owns the lock, its create revision is the token, and all other keys belong to waiting calls (P1, P3)",
