@@ -1,0 +1,50 @@
+package reconfig
+
+import (
+	"path/filepath"
+	"testing"
+	"time"
+
+	"insideetcd/ch06-storage/backend"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestEachChangeIsApplied(t *testing.T) {
+	c := clusterOf(t, "VL")
+	for _, step := range []struct {
+		change
+		want string
+	}{
+		{update(learner(2, "u9")), "1[u1], 2[u9] learner"},
+		{promote(2), "1[u1], 2[u9]"},
+		{add(learner(3, "u3")), "1[u1], 2[u9], 3[u3] learner unstarted"},
+		{add(voter(4, "u4")), "1[u1], 2[u9], 3[u3] learner unstarted, 4[u4] unstarted"},
+	} {
+		expect(c, ruleApply, "error", nil, c.apply(step.change))
+		expect(c, ruleApply, "members", step.want, show(c.Members()...))
+		c.restart()
+		expect(c, ruleApply, "members", step.want, show(c.Members()...))
+	}
+	expect(c, ruleApply, "it is refused", true, c.apply(damaged(add(voter(5, "u5")))) != nil)
+}
+
+func TestARemovalReachesThreePlaces(t *testing.T) {
+	b, err := backend.Open(backend.Config{
+		Path: filepath.Join(t.TempDir(), "db"), MmapSize: 1 << 20, BatchInterval: time.Hour, UnsafeNoFsync: true, Logger: quiet,
+	})
+	require.NoError(t, err)
+	defer func() { require.NoError(t, b.Close()) }()
+	c := clusterOf(t, "VV")
+	c.SetBackend(b)
+	expect(c, ruleApply, "error", nil, c.apply(remove(2)))
+	for range 2 {
+		expect(c, rulePlaces, "members", "1[u1]", show(c.Members()...))
+		expect(c, rulePlaces, "IsIDRemoved(2)", true, c.IsIDRemoved(2))
+		c.restart()
+	}
+	tx := b.BatchTx()
+	tx.Lock()
+	defer tx.Unlock()
+	expect(c, rulePlaces, "the backend knows of the removal", true, tx.UnsafeGet(backend.BucketMembersRemoved, []byte("2")) != nil)
+}

@@ -1,0 +1,89 @@
+package reconfig
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"insideetcd/ch01-intro/ids"
+	"insideetcd/ch07-server/membership"
+	"insideetcd/labs/seeds"
+)
+
+// TestRandomChanges is the lab's last test. It judges each change by the members that would result.
+func TestRandomChanges(t *testing.T) {
+	seeds.Each(20, 10, func(seed uint64, _ int) {
+		c, rnd := clusterOf(t, "VVV"), rand.New(rand.NewPCG(seed, 72))
+		c.Tell("%s", seeds.Replay(seed))
+		for range 40 {
+			id := ids.ID(1 + rnd.IntN(7)) // so few that no variant refuses a change
+			if m := c.Member(id); m != nil && !m.IsStarted() && rnd.IntN(2) == 0 {
+				c.Tell("member %s starts", id)
+				c.start(id)
+			}
+			ch, after, possible := c.draw(rnd, id)
+			valid := possible && consistent(after)
+			expect(c, ruleInvariants, "it is refused", !valid, c.validate(ch) != nil)
+			if !valid {
+				continue
+			}
+			expect(c, ruleApply, "error", nil, c.apply(ch))
+			if rnd.IntN(3) == 0 {
+				c.restart()
+			}
+			expect(c, ruleApply, "members", show(after...), show(c.Members()...))
+			c.Tell("members: %s", show(after...))
+		}
+	})
+}
+
+// draw returns a change of id, the members after it, and whether it suits that ID.
+func (c *cluster) draw(rnd *rand.Rand, id ids.ID) (ch change, after []*membership.Member, possible bool) {
+	m, url := c.Member(id), fmt.Sprint("u", rnd.IntN(10))
+	after = slices.DeleteFunc(c.Members(), func(other *membership.Member) bool { return other.ID == id })
+	switch kind := rnd.IntN(6); {
+	case kind == 0:
+		if m != nil && !m.IsLearner {
+			c.Tell("CheckRemoveVotingMember(%s)", id)
+			expect(c, ruleMajority, "it is refused", !canCommit(after), c.CheckRemoveVotingMember(id) != nil)
+		}
+		return remove(id), after, m != nil
+	case kind == 1 || m == nil:
+		possible = m == nil && !c.IsIDRemoved(id)
+		m = voter(id, url)
+		m.IsLearner = rnd.IntN(2) == 0
+		ch = add(m)
+	case kind < 4:
+		ch, possible = promote(id), m.IsLearner
+		m.IsLearner = false
+	default:
+		ch, possible = update(c.proposeURLs(id, url)), true
+		m.PeerURLs = []string{url}
+	}
+	after = append(after, m)
+	slices.SortFunc(after, func(a, b *membership.Member) int { return int(a.ID) - int(b.ID) })
+	return ch, after, possible
+}
+
+// consistent reports whether no two members share their URL, or are both learners.
+func consistent(members []*membership.Member) bool {
+	for i, a := range members {
+		for _, b := range members[:i] {
+			if a.PeerURLs[0] == b.PeerURLs[0] || a.IsLearner && b.IsLearner {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func canCommit(members []*membership.Member) bool {
+	started := map[bool]int{}
+	for _, m := range members {
+		if !m.IsLearner {
+			started[m.IsStarted()]++
+		}
+	}
+	return started[true] > started[false]
+}

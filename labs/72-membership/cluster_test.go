@@ -1,0 +1,146 @@
+package reconfig
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+
+	"insideetcd/ch01-intro/ids"
+	"insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/ch06-storage/v2store"
+	"insideetcd/ch07-server/membership"
+	"insideetcd/labs/explain"
+
+	"github.com/stretchr/testify/require"
+)
+
+var (
+	expect = explain.Expect
+	quiet  = slog.New(slog.DiscardHandler)
+)
+
+// cluster is the membership as one member knows it.
+type cluster struct {
+	*membership.RaftCluster
+	*explain.Story
+	tree v2store.Store
+}
+
+// clusterOf has a letter for each ID from 1 on: V is a voter, L a learner, v and l have never started, and x
+// was removed. Member 1 has the URL u1.
+func clusterOf(t testing.TB, letters string) *cluster {
+	c := &cluster{membership.NewCluster(quiet, ""), explain.Begin(t), v2store.New(membership.StoreClusterPrefix)}
+	c.SetStore(c.tree)
+	for i, letter := range letters {
+		id := ids.ID(i + 1)
+		if letter == 'x' {
+			c.Tell("member %s was removed", id)
+			_, err := c.tree.Create(membership.RemovedMemberStoreKey(id), false, "", false, v2store.TTLOptionSet{})
+			require.NoError(t, err)
+			continue
+		}
+		m := voter(id, "u"+id.String())
+		m.IsLearner = letter == 'L' || letter == 'l'
+		c.AddMember(m)
+		if letter == 'V' || letter == 'L' {
+			c.start(id)
+		}
+	}
+	require.NoError(t, c.Recover(nil))
+	c.Tell("members: %s", show(c.Members()...))
+	return c
+}
+
+func voter(id ids.ID, urls ...string) *membership.Member {
+	return &membership.Member{ID: id, RaftAttributes: membership.RaftAttributes{PeerURLs: urls}}
+}
+
+func learner(id ids.ID, urls ...string) *membership.Member {
+	m := voter(id, urls...)
+	m.IsLearner = true
+	return m
+}
+
+// show prints members: "1[u1], 2[u2] learner unstarted".
+func show(members ...*membership.Member) string {
+	var all []string
+	for _, m := range members {
+		text := fmt.Sprintf("%s%v", m.ID, m.PeerURLs)
+		if m.IsLearner {
+			text += " learner"
+		}
+		if !m.IsStarted() {
+			text += " unstarted"
+		}
+		all = append(all, text)
+	}
+	return strings.Join(all, ", ")
+}
+
+// change is a configuration change with its description.
+type change struct {
+	raftpb.ConfChange
+	text string
+}
+
+func add(m *membership.Member) change {
+	return change{membership.AddConfChange(m), explain.Sprintf("add %s", show(m))}
+}
+
+func promote(id ids.ID) change {
+	return change{membership.PromoteConfChange(id), explain.Sprintf("promote %s", id)}
+}
+
+func remove(id ids.ID) change {
+	return change{membership.RemoveConfChange(id), explain.Sprintf("remove %s", id)}
+}
+
+func update(m *membership.Member) change {
+	cc := membership.AddConfChange(m)
+	cc.Type = raftpb.ConfChangeUpdateNode
+	return change{cc, explain.Sprintf("update %s to %+v", m.ID, m.RaftAttributes)}
+}
+
+// proposeURLs calls UpdateConfChange, and returns the member in its context.
+func (c *cluster) proposeURLs(id ids.ID, urls ...string) *membership.Member {
+	c.Tell("a client gives %s the URLs %v", id, urls)
+	cc, m := c.UpdateConfChange(id, urls), new(membership.Member)
+	expect(c, ruleUpdate, "error of decoding the context", nil, json.Unmarshal(cc.Context, m))
+	expect(c, ruleUpdate, "Type, NodeID and the ID in the context",
+		[]any{raftpb.ConfChangeUpdateNode, id, id}, []any{cc.Type, ids.ID(cc.NodeID), m.ID})
+	return m
+}
+
+func (c *cluster) validate(ch change) error {
+	c.Tell("validate: %s", ch.text)
+	return c.ValidateConfigurationChange(ch.ConfChange)
+}
+
+func (c *cluster) apply(ch change) (err error) {
+	c.Tell("apply: %s", ch.text)
+	call := explain.Go(func() { err = c.Apply(ch.ConfChange); c.ID() })
+	expect(c, ruleLock, "the cluster stays locked", false, call.Blocked())
+	return err
+}
+
+// start publishes the name of a member.
+func (c *cluster) start(id ids.ID) {
+	require.NoError(c.T, c.UpdateAttributes(id, membership.Attributes{Name: "m" + id.String()}))
+}
+
+// restart replaces the membership in memory by that in the v2 tree.
+func (c *cluster) restart() {
+	c.Tell("a restart reads the v2 tree")
+	require.NoError(c.T, c.Recover(nil))
+}
+
+// cause returns the innermost error, so that a solution may add its own words.
+func cause(err error) error {
+	for errors.Unwrap(err) != nil {
+		err = errors.Unwrap(err)
+	}
+	return err
+}

@@ -1,0 +1,44 @@
+package reconfig
+
+import (
+	"strings"
+	"testing"
+
+	"insideetcd/ch01-intro/ids"
+	"insideetcd/ch07-server/membership"
+)
+
+// checkAll expects that check accepts the safe clusters and refuses the unsafe ones, see clusterOf.
+func checkAll(t *testing.T, rule, call, safe, unsafe string, check func(*cluster) error) {
+	for letters := range strings.FieldsSeq(safe) {
+		c := clusterOf(t, letters)
+		expect(c, rule, call, nil, check(c))
+	}
+	for letters := range strings.FieldsSeq(unsafe) {
+		c := clusterOf(t, letters)
+		expect(c, rule, call, membership.ErrNotEnoughStarted, cause(check(c)))
+	}
+}
+
+func TestWhenAVoterMayBeRemoved(t *testing.T) {
+	checkAll(t, ruleMajority, "CheckRemoveVotingMember(1)", "VV vV VVV vVVv VVVv VVl", "V Vv VVv vVv VVVvv VL VVvL",
+		func(c *cluster) error { return c.CheckRemoveVotingMember(1) })
+}
+
+func TestWhenAVoterMayBeAdded(t *testing.T) {
+	checkAll(t, ruleGrow, "CheckAddVotingMember()", "VV VVV VVVv VVl V VL Vl", "v Vv VVv VVVvv VVvL vL",
+		(*cluster).CheckAddVotingMember)
+}
+
+func TestWhenALearnerMayBePromoted(t *testing.T) {
+	c := clusterOf(t, "Vvvlx")
+	for i, want := range []error{
+		membership.ErrMemberNotLearner, membership.ErrMemberNotLearner, membership.ErrMemberNotLearner,
+		membership.ErrLearnerNotStarted, membership.ErrIDRemoved, membership.ErrIDNotFound,
+	} {
+		c.Tell("CheckPromoteMember(%d)", i+1)
+		expect(c, rulePromote, "error", want, cause(c.CheckPromoteMember(ids.ID(i+1))))
+	}
+	checkAll(t, rulePromote, "CheckPromoteMember(1)", "LV LVv LVVv LVVvv", "Lv LVvv",
+		func(c *cluster) error { return c.CheckPromoteMember(1) })
+}

@@ -1,0 +1,17 @@
+package reconfig
+
+import "testing"
+
+func TestAnUpdateIsOnlyAProposal(t *testing.T) {
+	c, urls := clusterOf(t, "VV"), []string{"u9", "u8"}
+	expect(c, ruleUpdate, "URLs in the context", "[u8 u9]", c.proposeURLs(2, urls...).PeerURLs)
+	expect(c, ruleUpdate, "the caller's list", "[u9 u8]", urls)
+	expect(c, ruleUpdate, "members", "1[u1], 2[u2]", show(c.Members()...))
+}
+
+func TestAnUpdateKeepsTheRole(t *testing.T) {
+	c := clusterOf(t, "VL")
+	expect(c, ruleRole, "IsLearner", false, c.proposeURLs(1, "u9").IsLearner)
+	expect(c, ruleRole, "IsLearner", true, c.proposeURLs(2, "u9").IsLearner)
+	expect(c, ruleRole, "IsLearner", false, c.proposeURLs(3, "u9").IsLearner)
+}

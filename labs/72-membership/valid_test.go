@@ -1,0 +1,59 @@
+package reconfig
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"insideetcd/ch07-server/membership"
+	"insideetcd/labs/explain"
+)
+
+// judges expects the same result for each change.
+func (c *cluster) judges(rule string, want error, changes ...change) {
+	for _, ch := range changes {
+		expect(c, rule, "error", want, c.validate(ch))
+	}
+}
+
+// damaged cuts off the end of the context.
+func damaged(ch change) change {
+	ch.Context, ch.text = ch.Context[:3], explain.Sprintf("%s, with a damaged context", ch.text)
+	return ch
+}
+
+func TestWhichIDsAreValid(t *testing.T) {
+	c := clusterOf(t, "Vvlx")
+	c.judges(ruleRemoved, membership.ErrIDRemoved, add(voter(4, "u9")), promote(4), remove(4), update(voter(4, "u9")), damaged(promote(4)))
+	c.judges(ruleIDs, membership.ErrIDExists, add(voter(1, "u9")), add(voter(3, "u9")), add(learner(2, "u1")))
+	c.judges(ruleIDs, membership.ErrIDNotFound, promote(5), remove(5), update(voter(5, "u1")))
+	c.judges(ruleIDs, membership.ErrMemberNotLearner, promote(1))
+	c.judges(ruleIDs, nil, promote(3), remove(1), remove(3))
+}
+
+func TestAURLBelongsToOneMember(t *testing.T) {
+	c := clusterOf(t, "VV")
+	c.judges(ruleURLs, nil, add(voter(4, "u4")), update(voter(1, "u9")), update(voter(1, "u1", "u9")))
+	c.AddMember(learner(3, "u3", "u7"))
+	c.Tell("members: %s", show(c.Members()...))
+	c.judges(ruleURLs, membership.ErrPeerURLexists,
+		add(voter(4, "u1")), add(voter(4, "u4", "u7")), add(learner(4, "u2")), update(voter(1, "u1", "u2")))
+}
+
+func TestThereIsOneLearner(t *testing.T) {
+	clusterOf(t, "VV").judges(ruleLearners, nil, add(learner(3, "u3")))
+	c := clusterOf(t, "Vl")
+	c.judges(ruleLearners, membership.ErrTooManyLearners, add(learner(3, "u3")))
+	c.judges(ruleLearners, nil, add(voter(3, "u3")), update(learner(2, "u9")))
+}
+
+func TestMalformedChanges(t *testing.T) {
+	c := clusterOf(t, "V")
+	refuses := func(ch change, text string) {
+		expect(c, ruleMalformed, explain.Sprintf("the error contains %q", text), true, strings.Contains(fmt.Sprint(c.validate(ch)), text))
+	}
+	refuses(damaged(add(voter(2, "u2"))), "context of configuration change")
+	unknown := update(voter(1, "u1"))
+	unknown.Type, unknown.text = 7, "Type=7"
+	refuses(unknown, "unknown type 7")
+}
