@@ -11,7 +11,7 @@ func init() {
 		"the next writer has to wait":                                          "下一個寫入交易必須等待",
 		"the writer calls End":                                                 "寫入交易呼叫End",
 		"the writer calls Abort":                                               "寫入交易呼叫Abort",
-		"a compaction at %d begins":                                            "開始在%d壓縮",
+		"a compaction at %d begins":                                            "開始壓縮到revision %d",
 		"a transaction at revision %d reads [a, x) with %+v":                   "位於revision %d的交易讀取[a, x)，選項是%+v",
 		"the batch is locked when it is used":                                  "使用batch時，它是鎖住的",
 		"a record is put under its revision in BucketKey":                      "記錄以revision為鍵放進BucketKey",
