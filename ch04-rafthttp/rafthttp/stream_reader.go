@@ -105,6 +105,9 @@ func retryInterval(base time.Duration, failures int) time.Duration {
 }
 
 func (cr *streamReader) waitUntil(at time.Time) {
+	if !time.Now().Before(at) {
+		return // in a synctest bubble, timers that are due at once can crash the race detector of Go 1.26
+	}
 	timer := time.NewTimer(time.Until(at))
 	defer timer.Stop()
 	select {
