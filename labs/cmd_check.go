@@ -121,7 +121,7 @@ func (p *program) warnOfImports(l lab.Lab, state lab.State) error {
 		if path.Ext(f) != ".go" {
 			continue
 		}
-		if warning := (grade.Grader{Root: state.Clone, In: p.in}).Forbidden(overlay.New(p.root), f); warning != "" {
+		if warning := (grade.Grader{Root: state.Clone, Lab: l, In: p.in}).Forbidden(overlay.New(p.root), f); warning != "" {
 			p.show("\n" + warning)
 		}
 	}
@@ -306,6 +306,9 @@ func placesIn(files []string, output string) (places []string) {
 	return places
 }
 
+// onlyAPlace matches an empty line of a test's log.
+var onlyAPlace = regexp.MustCompile(`^ +\w+\.go:\d+: *\n`)
+
 // runTrace runs the test again that failed at the last check, and shows its whole output.
 func runTrace(ctx context.Context, p *program) error {
 	l, state, err := p.workspace()
@@ -330,11 +333,10 @@ func runTrace(ctx context.Context, p *program) error {
 		return nil
 	}
 	p.typed(texts.Statuses[string(result.Status)], state.Failed)
-	p.show("")
 	steps := explain.Before(result.Output)
 	for line := range strings.Lines(steps) {
 		if !strings.HasPrefix(line, "=== ") {
-			fmt.Fprint(p.out, line)
+			fmt.Fprint(p.out, onlyAPlace.ReplaceAllString(line, "\n"))
 		}
 	}
 	if c, found := explain.Find(result.Output); found {

@@ -137,7 +137,7 @@ func runStart(_ context.Context, p *program, args []string) error {
 			return err
 		}
 	}
-	if err := l.Start(clone, args[1], a.Student, a.Labs[l.ID]); err != nil {
+	if err := l.Start(args[1], lab.State{Clone: clone, Student: a.Student, Values: a.Labs[l.ID], Lang: p.langFlag}); err != nil {
 		return err
 	}
 	files, err := l.Written(clone)
@@ -216,6 +216,9 @@ func current(l lab.Lab, state lab.State) lab.Task {
 
 // runHint shows one more hint than last time.
 func runHint(_ context.Context, p *program, args []string) error {
+	if err := parse(p.flags("hint"), args); err != nil {
+		return err
+	}
 	l, state, err := p.workspace()
 	if err != nil {
 		return err

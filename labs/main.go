@@ -26,6 +26,8 @@ type program struct {
 	root string // of the tree that it was started in: a clone, or a workspace
 	out  io.Writer
 	in   lang.Language
+
+	langFlag string // the value of -lang, or ""
 }
 
 // command is one word after `go run ./labs`. What it does is in texts.Commands.
@@ -110,6 +112,7 @@ func (p *program) takeLanguage(args []string) (others []string, err error) {
 		if err := p.in.Set(language); err != nil {
 			return nil, fmt.Errorf("labs: -lang: %w", err)
 		}
+		p.langFlag = language
 	}
 	return others, nil
 }
@@ -123,6 +126,9 @@ func (p *program) run(ctx context.Context, dir string, args []string) (err error
 		if c.name == args[0] {
 			if p.root, err = module.Find(dir); err != nil {
 				return err
+			}
+			if state, _ := lab.ReadState(os.DirFS(p.root)); p.langFlag == "" {
+				_ = p.in.Set(state.Lang) // without one, the language of the environment stays
 			}
 			return c.run(ctx, p, args[1:])
 		}
@@ -144,6 +150,11 @@ func (p *program) usage() {
 func (p *program) flags(name string) *flag.FlagSet {
 	set := flag.NewFlagSet("labs "+name, flag.ContinueOnError)
 	set.SetOutput(p.out)
+	set.Usage = func() {
+		c := commands()[slices.Index(commandNames(), name)]
+		p.say(texts.UsageOf, c.name+c.arguments, texts.Commands[name].In(p.in))
+		set.PrintDefaults()
+	}
 	return set
 }
 

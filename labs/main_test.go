@@ -118,6 +118,7 @@ func TestALearnerSolvesATask(t *testing.T) {
 	require.Contains(t, l.runs("next"), "write     Server.electionTimeout in ch02-raft/paper")
 	require.Contains(t, l.runs("check"), "task      2.1.1  Starting an election")
 	require.Contains(t, l.runs("next -h"), "start LAB DIR", "the list of commands")
+	require.Contains(t, l.runs("hint -h"), "usage: go run ./labs hint [TASK]")
 	require.Contains(t, l.runs("hint 7"), `no task "7"`)
 	require.Contains(t, l.runs("pack -student s1"), "Not passed at the last check: 2.1.1")
 	for _, want := range []string{"hint 1 of 3", "hint 2 of 3", "hint 3 of 3", "hint 3 of 3"} {
@@ -147,13 +148,24 @@ func TestALearnerSolvesATask(t *testing.T) {
 	for _, want := range []string{"未通過    TestAFollower", "情況      節點1啟動（共3個節點）", "預期      角色：candidate", "實際      角色：follower", "規則      選舉逾時：", "重新執行  go run ./labs check"} {
 		require.Contains(t, said, want)
 	}
-	require.Equal(t, 1, strings.Count(l.runs("trace"), "after 13 ticks: as follower"))
+	said = l.runs("trace")
+	require.Equal(t, 1, strings.Count(said, "after 13 ticks: as follower"))
+	require.Regexp(t, `\n\n.*server 1 of 3`, said, "an empty line begins each story")
 	l.replaces("s.becomeFollower(s.currentTerm)\n}", "_ = s.peers[9]\n}")
 	require.Regexp(t, `(?s)index out of range.*where     `+election+`:\d+`, l.runs("check"))
 	l.replaces("_ = s.peers[9]", "return 1")
 	said = l.runs("check")
 	require.Contains(t, said, "Your code does not compile")
 	require.Regexp(t, `(?m)^ch02-raft/paper/election.go:\d+`, filepath.ToSlash(said), "the learner's own file")
+}
+
+func TestAWorkspaceRemembersItsLanguage(t *testing.T) {
+	l, dir := newLearner(t), t.TempDir()
+	l.runs("start 2.1 -lang zh " + dir)
+	l.workspace = dir
+	require.Contains(t, l.runs("hint"), "提示1")
+	require.Contains(t, l.runs("hint -lang en"), "hint 2")
+	require.Contains(t, l.runs("check -h"), "用法：go run ./labs check")
 }
 
 // TestALearnerIsHelpedToTheEnd begins with a correct solution that is not the reference.

@@ -17,9 +17,13 @@ type Story struct {
 // Begin begins a story.
 func Begin(t testing.TB) *Story { return &Story{T: t} }
 
-// Tell adds a line in the language of the environment, and logs it.
+// Tell adds a line in the language of the environment, and logs it. A test may have many stories, so an empty
+// line is logged before each.
 func (s *Story) Tell(format string, args ...any) {
 	s.T.Helper()
+	if len(s.lines) == 0 {
+		s.T.Log()
+	}
 	line := Sprintf(format, args...)
 	s.lines = append(s.lines, line)
 	s.T.Log(line)

@@ -23,7 +23,6 @@ import (
 
 	"insideetcd/ch01-intro/lang"
 	"insideetcd/labs/course"
-	"insideetcd/labs/cutter"
 	"insideetcd/labs/explain"
 	"insideetcd/labs/lab"
 	"insideetcd/labs/overlay"
@@ -104,46 +103,6 @@ func (g Grader) addFiles(submitted fs.FS) (o *overlay.Overlay, refusal string) {
 		}
 	}
 	return o, ""
-}
-
-// harmless are packages that only compute, or read the clock.
-var harmless = []string{
-	"bytes", "cmp", "encoding/binary", "errors", "fmt", "iter", "maps", "math", "math/bits", "path", "slices", "sort",
-	"strconv", "strings", "time",
-}
-
-// Forbidden returns a refusal if a learner's file imports a package that is neither harmless nor imported
-// by the reference. An exercise about an algorithm needs neither the system nor package unsafe.
-func (g Grader) Forbidden(o *overlay.Overlay, file string) string {
-	if g.AllowAllImports {
-		return ""
-	}
-	pristine, err := overlay.New(g.Root).Read(file)
-	if err != nil {
-		return err.Error()
-	}
-	allowed, err := cutter.Imports(pristine)
-	if err != nil {
-		return err.Error()
-	}
-	src, err := o.Read(file)
-	if err != nil {
-		return err.Error()
-	}
-	paths, err := cutter.Imports(src)
-	if err != nil {
-		return fmt.Sprintf("%s does not parse: %v", file, err)
-	}
-	if strings.HasSuffix(file, "_test.go") { // as the lab's own tests do
-		allowed = append(allowed, "github.com/stretchr/testify/assert", "github.com/stretchr/testify/require")
-	}
-	allowed = slices.Compact(slices.Sorted(slices.Values(append(allowed, harmless...))))
-	for _, p := range paths {
-		if !slices.Contains(allowed, p) {
-			return g.say(texts.Imports, file, p, strings.Join(allowed, ", "))
-		}
-	}
-	return ""
 }
 
 // code grades the learner's functions: the tests of the tasks and of the variant, then the hidden seeds.

@@ -64,6 +64,27 @@ func TestWhatASubmissionMayImport(t *testing.T) {
 	}
 }
 
+func TestAnOwnTestMayImportWhatItsHelpersNeed(t *testing.T) {
+	for _, c := range []struct {
+		lab, imported string
+		allowed       bool
+	}{
+		{"3.3", "insideetcd/ch03-etcdraft/raftpb", true},
+		{"8.3", "testing/synctest", true},
+		{"9.1", "insideetcd/ch08-client/clientv3", true},
+		{"9.1", "insideetcd/final/localcluster", false},
+		{"5.1", "os", false},
+		{"2.1", "insideetcd/ch05-wal-snap/fileutil", false},
+	} {
+		l, err := lab.Find("../..", c.lab)
+		require.NoError(t, err)
+		o, file := overlay.New("../.."), l.Folder+"/"+l.Mutants.File
+		o.Put(file, []byte(`package x; import "`+c.imported+`"`))
+		refusal := Grader{Root: o.Root, Lab: l}.Forbidden(o, file)
+		require.Equal(t, c.allowed, refusal == "", "lab %s, %s: %s", c.lab, c.imported, refusal)
+	}
+}
+
 func TestReasonIsTheUsefulPartOfTheOutput(t *testing.T) {
 	for _, c := range []struct {
 		result runner.Result

@@ -26,6 +26,7 @@ type State struct {
 	Commit  string         `json:"commit,omitempty"` // of the clone at that time
 	Student string         `json:"student,omitempty"`
 	Values  Values         `json:"values,omitempty"` // of the student's variant
+	Lang    string         `json:"lang,omitempty"`   // the -lang of start, if it had one
 	Done    []string       `json:"done,omitempty"`   // steps whose tests passed at the last check
 	Hints   map[string]int `json:"hints,omitempty"`  // how many were shown, by task
 	Failed  string         `json:"failed,omitempty"` // the test that failed at the last check
@@ -62,9 +63,10 @@ func (s State) Write(root string) error {
 	return nil
 }
 
-// Start creates a workspace in dir, which must be empty or not exist: a copy of the tree at root, with the
-// functions of this lab emptied. Student and values are those of an assignment, or empty.
-func (l Lab) Start(root, dir, student string, values Values) error {
+// Start creates a workspace in dir, which must be empty or not exist: a copy of the tree at s.Clone, with the
+// functions of this lab emptied. Its state is s, with the lab and the commit.
+func (l Lab) Start(dir string, s State) error {
+	root := s.Clone
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return fmt.Errorf("lab: %w", err)
@@ -76,13 +78,14 @@ func (l Lab) Start(root, dir, student string, values Values) error {
 		return texts.Errorf(texts.DirInClone, dir, root)
 	}
 	starter := overlay.New(root)
-	if err := errors.Join(l.Cut(starter), l.CutMutant(starter), l.Assign(starter, values)); err != nil {
+	if err := errors.Join(l.Cut(starter), l.CutMutant(starter), l.Assign(starter, s.Values)); err != nil {
 		return err
 	}
 	if err := copyTree(starter, dir); err != nil {
 		return err
 	}
-	return State{Clone: root, Lab: l.ID, Commit: module.Commit(root), Student: student, Values: values}.Write(dir)
+	s.Lab, s.Commit = l.ID, module.Commit(root)
+	return s.Write(dir)
 }
 
 // copyTree copies the source: no hidden folders except .ci, no built files, and no other solutions.

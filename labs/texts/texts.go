@@ -51,8 +51,9 @@ func Page(text string) string {
 
 // The commands and their flags.
 var (
-	Usage = lang.Text{EN: "usage: go run ./labs COMMAND", ZH: "用法：go run ./labs 命令"}
-	Flags = lang.Text{
+	Usage   = lang.Text{EN: "usage: go run ./labs COMMAND", ZH: "用法：go run ./labs 命令"}
+	UsageOf = lang.Text{EN: "usage: go run ./labs %s\n%s", ZH: "用法：go run ./labs %s\n%s"}
+	Flags   = lang.Text{
 		EN: "Flags of a command: go run ./labs COMMAND -h\nChinese:            go run ./labs COMMAND -lang zh",
 		ZH: "命令的旗標：go run ./labs 命令 -h\n英文：      go run ./labs 命令 -lang en",
 	}
@@ -87,7 +88,7 @@ var (
 	FlagOutput     = lang.Text{EN: "write the report to this `file`", ZH: "把報告寫入這個`檔案`"}
 	FlagAll        = lang.Text{EN: "prove every lab; resumes where it was interrupted", ZH: "證明所有實驗；中斷後可以接續"}
 	FlagLabBy      = lang.Text{EN: "`text` that selects one lab, such as the hash of a commit", ZH: "決定選出哪個實驗的`文字`，例如commit的雜湊值"}
-	FlagEffort     = lang.Text{EN: "`level`: slice, usual, or everything (200 repetitions, -race)", ZH: "`程度`：slice、usual或everything（重複200次，使用-race）"}
+	FlagEffort     = lang.Text{EN: "`level`: slice, usual, or everything (200 repetitions, -race, the chapter's tests)", ZH: "`程度`：slice、usual或everything（重複200次，使用-race，並執行該章的測試）"}
 	FlagProof      = lang.Text{EN: "give only the proof with this `number`", ZH: "只做這個`編號`的證明"}
 	FlagList       = lang.Text{EN: "list the bugs, and plant none", ZH: "只列出錯誤，不植入"}
 	FlagSample     = lang.Text{EN: "plant only this `number` of bugs, see -by", ZH: "只植入這個`數量`的錯誤，見-by"}
@@ -259,10 +260,11 @@ var (
 		EN: "a copy: %d points; with a test that calls the lab's tests: %d",
 		ZH: "照抄：%d分；自己的測試只呼叫實驗的測試：%d分",
 	}
-	Omissions = lang.Text{EN: "%d statements and conditions left out in turn; no test needs %d", ZH: "逐一省略%d個敘述和條件；其中%d個沒有測試需要"}
-	Resumed   = lang.Text{EN: "from an earlier run", ZH: "沿用先前的結果"}
-	CaughtBy  = lang.Text{EN: "caught by %s (seeds: %d, time: %s)", ZH: "由%s發現（種子：%d，時間：%s）"}
-	Verdicts  = map[string]lang.Text{
+	ChapterPasses = lang.Text{EN: "they pass the chapter's own tests, too", ZH: "也通過該章本身的測試"}
+	Omissions     = lang.Text{EN: "%d statements and conditions left out in turn; no test needs %d", ZH: "逐一省略%d個敘述和條件；其中%d個沒有測試需要"}
+	Resumed       = lang.Text{EN: "from an earlier run", ZH: "沿用先前的結果"}
+	CaughtBy      = lang.Text{EN: "caught by %s (seeds: %d, time: %s)", ZH: "由%s發現（種子：%d，時間：%s）"}
+	Verdicts      = map[string]lang.Text{
 		"survived":       {EN: "NOT CAUGHT: the test passes with the bug", ZH: "沒有發現：有錯誤時測試仍然通過"},
 		"stale":          {EN: "STALE: the code has changed, so the bug cannot be planted", ZH: "已過期：程式碼改變了，無法植入這個錯誤"},
 		"does not build": {EN: "DOES NOT BUILD: with the bug, or without it", ZH: "無法編譯：可能是植入的錯誤，或是原本的程式碼"},

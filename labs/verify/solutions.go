@@ -114,6 +114,11 @@ func (v Verifier) vet(ctx context.Context) error {
 	if err := errors.Join(v.Lab.Cut(o), v.Lab.CutMutant(o)); err != nil {
 		return err
 	}
+	return v.runGo(ctx, o, "vet")
+}
+
+// runGo runs a go command, with the overlay, on the packages of the lab.
+func (v Verifier) runGo(ctx context.Context, o *overlay.Overlay, command string) error {
 	dir, err := v.folder()
 	if err != nil {
 		return err
@@ -122,10 +127,10 @@ func (v Verifier) vet(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	vet := exec.CommandContext(ctx, "go", slices.Concat([]string{"vet"}, arguments, v.packages())...)
-	vet.Dir = v.Root
-	if out, err := vet.CombinedOutput(); err != nil {
-		return fmt.Errorf("go vet of the starter: %w\n%s", err, out)
+	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{command}, arguments, v.packages())...)
+	cmd.Dir = v.Root
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("go %s: %w\n%s", command, err, out)
 	}
 	return nil
 }
@@ -239,7 +244,23 @@ func (v Verifier) alternatives(ctx context.Context) (string, error) {
 			return "", fmt.Errorf("%s: %w", filepath.Base(donor), err)
 		}
 	}
-	return v.say(texts.Others, len(donors), v.codeOnly().Points()), nil
+	detail := v.say(texts.Others, len(donors), v.codeOnly().Points())
+	if v.Effort != Everything {
+		return detail, nil
+	}
+	return detail + "\n" + v.say(texts.ChapterPasses), v.chapterTests(ctx, donors)
+}
+
+// chapterTests runs the chapter's own tests on the other solutions. They are not graded, but learners type
+// go test, and a correct solution must not fail there.
+func (v Verifier) chapterTests(ctx context.Context, donors []string) error {
+	o := overlay.New(v.Root)
+	for _, donor := range donors {
+		if err := v.graft(o, donor); err != nil {
+			return err
+		}
+	}
+	return v.runGo(ctx, o, "test")
 }
 
 // graft replaces the functions of the lab by those that the donor has.

@@ -48,8 +48,8 @@ type Verifier struct {
 // Effort says how much is checked.
 type Effort string
 
-// The efforts: a part of each proof, for the tests of this repository; all except the long repetitions; and
-// everything.
+// The efforts: a part of each proof, for the tests of this repository; all except the long repetitions and the
+// chapter's own tests; and everything.
 const (
 	Slice      Effort = "slice"
 	Usual      Effort = "usual"
@@ -126,7 +126,7 @@ func (v Verifier) workspace() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("verify: %w", err)
 	}
-	return dir, v.Lab.Start(v.Root, dir, student, nil)
+	return dir, v.Lab.Start(dir, lab.State{Clone: v.Root, Student: student})
 }
 
 // refusal returns a build error without a prefix.
