@@ -18,7 +18,7 @@ var (
 // not even the reverse change.
 
 // CheckAddVotingMember returns an error if another voter, which has not started yet, must not be
-// proposed. It is always allowed for a cluster of one member, which could not grow otherwise.
+// proposed. It is always allowed if the only voter has started: such a cluster could not grow otherwise.
 func (c *RaftCluster) CheckAddVotingMember() error {
 	voters, started := c.countVoters(0)
 	if voters == 1 && started == 1 {

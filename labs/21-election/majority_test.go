@@ -61,7 +61,7 @@ func TestTheFirstEntryOfALeaderIsEmpty(t *testing.T) {
 	})
 	for _, m := range heartbeats {
 		a := m.Body.(*paper.AppendEntries)
-		expect(s, rulePeers, "previous entry", "2/1", fmt.Sprintf("%d/%d", a.PrevLogIndex, a.PrevLogTerm))
+		expect(s, rulePeers, "previous entry in the first AppendEntries", "2/t1", fmt.Sprintf("%d/t%d", a.PrevLogIndex, a.PrevLogTerm))
 	}
 }
 

@@ -45,7 +45,7 @@ func init() {
 		"role with the votes of 1, 4 and 2":                   "得到節點1、4、2的票之後的角色",
 		"last entry index/term":                               "最後一個條目的索引／任期",
 		"its command":                                         "這個條目的命令",
-		"previous entry":                                      "前一個條目",
+		"previous entry in the first AppendEntries":           "第一個AppendEntries所指的前一個條目",
 		"matchIndex of %d":                                    "節點%d的matchIndex",
 		"AppendEntries are sent":                              "送出了AppendEntries",
 		"reads answered before entry 3 is committed":          "條目3提交之前回覆的讀取數",

@@ -29,7 +29,7 @@ var (
 	})
 	ruleRefused = explain.Rule(lang.Text{
 		EN: "refused: 403 for a removed sender; 412 for another recipient, another cluster or an incompatible version; 400 for a local message and for what cannot be read; 405 for another method; raft gets none of them (book §4.3; ch04-rafthttp/rafthttp/admit.go)",
-		ZH: "拒絕：來自已移除的成員回覆403；接收者、叢集或版本不符回覆412；訊息無法讀取或僅供節點內部使用時，回覆400；方法不對回覆405；這些都不交給raft（書中§4.3；ch04-rafthttp/rafthttp/admit.go）",
+		ZH: "拒絕：訊息來自已移除的成員時，回覆403；接收者、叢集或版本不符時，回覆412；訊息無法讀取或僅供節點內部使用時，回覆400；方法不對時，回覆405；這些都不交給raft（書中§4.3；ch04-rafthttp/rafthttp/admit.go）",
 	})
 	ruleAnswer = explain.Rule(lang.Text{
 		EN: "answer: its text is that of the error that the task names, not wrapped; headers count only if they are set before WriteHeader (task 4.3.3)",

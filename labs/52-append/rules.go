@@ -52,8 +52,8 @@ var (
 		ZH: "一次一個呼叫：Save全程持有互斥鎖（任務5.2.3）",
 	})
 	ruleSteps = explain.Rule(lang.Text{
-		EN: "steps of a cut: complete the full segment, flush and sync the new head, and only then name it after w.enti and sync the directory (task 5.2.3; book §5.1.5)",
-		ZH: "切換的步驟：先完成寫滿的檔案，再把新檔案的開頭寫出（flush）並同步，之後才依w.enti命名並同步目錄（任務5.2.3；書中§5.1.5）",
+		EN: "steps of a cut: complete the full segment, flush and sync the new head, and only then rename it and sync the directory (task 5.2.3; book §5.1.5)",
+		ZH: "切換的步驟：先完成寫滿的檔案，再把新檔案的開頭寫出（flush）並同步，之後才改名並同步目錄（任務5.2.3；書中§5.1.5）",
 	})
 	ruleName = explain.Rule(lang.Text{
 		EN: "name of a segment: its index follows w.enti, the entry that was appended last, even if that has replaced others (task 5.2.3; book §5.1.5)",

@@ -54,7 +54,7 @@ func TestAVictimRemembersItsRevision(t *testing.T) {
 	s.write("+a", "+a", "+a!!")
 	s.expectWatchers(ruleVictim, 0, 0, 1)
 	s.responses()
-	s.Tell("to see which revision W1 needs next, the store begins again at revision 1")
+	s.Tell("revision 4 did not fit; to see where W1 continues, the test empties the store and keeps W1")
 	require.NoError(t, s.Restore(newDisk(t)))
 	s.write("+a", "+a", "+a", "+a")
 	s.expectTaken(ruleVictim, "W1 [+a@4 +a@5] rev 5")

@@ -17,8 +17,8 @@ func init() {
 		"advance panics":                         "advance發生panic",
 		"W1 and W2 are canceled during the read": "W1和W2在讀取期間被取消",
 
-		"W2 has to wait for the next pass; the receiver requests progress for all watchers (W-1)": "W2必須等到下一輪；接收端請求所有watcher的進度通知（W-1）",
-		"to see which revision W1 needs next, the store begins again at revision 1":               "為了看出W1接下來需要哪個revision，store從revision 1重新開始",
+		"W2 has to wait for the next pass; the receiver requests progress for all watchers (W-1)":    "W2必須等到下一輪；接收端請求所有watcher的進度通知（W-1）",
+		"revision 4 did not fit; to see where W1 continues, the test empties the store and keeps W1": "revision 4放不下；為了看出W1從哪裡繼續，測試清空store，但是保留W1",
 
 		// What is checked.
 		"responses":                           "回覆",

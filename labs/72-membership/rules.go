@@ -64,7 +64,7 @@ var (
 		ZH: "互斥鎖只能鎖一次：持有c.mu時不要呼叫叢集的方法，c.stores也不行；最後要解鎖（任務7.2.4；書中§7.2）",
 	})
 	ruleLimits = explain.Rule(lang.Text{
-		EN: "limits of a cluster: after all other checks, refuse a change that leads to more than `mostVoters` voters, or more than `mostURLs` URLs of a member; without an assignment there are no limits (task 7.2.v)",
-		ZH: "叢集的上限：其他檢查都通過之後，拒絕會使投票成員超過 `mostVoters` 個，或使某個成員的URL超過 `mostURLs` 個的變更；沒有作業檔時不設上限（任務7.2.v）",
+		EN: "limits of a cluster: after all other checks, refuse an addition or promotion that raises the voters above `mostVoters`, and a change that gives a member more than `mostURLs` URLs; without an assignment there are no limits (task 7.2.v)",
+		ZH: "叢集的上限：其他檢查都通過之後，拒絕會使投票成員超過 `mostVoters` 個的新增或升級，也拒絕會使某個成員的URL超過 `mostURLs` 個的變更；沒有作業檔時不設上限（任務7.2.v）",
 	})
 )
