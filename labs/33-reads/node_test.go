@@ -177,7 +177,7 @@ func (n *node) ack(round uint64, from ...uint64) {
 
 // tick lets time pass. With a lease, or if reads wait, each tick begins a round.
 func (n *node) tick(ticks int) {
-	n.Tell("ticks that pass, each with a new round: %d", ticks)
+	n.Tell("ticks that pass (with a lease or a waiting read, each begins a round): %d", ticks)
 	for range ticks {
 		n.Tick()
 	}

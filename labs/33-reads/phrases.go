@@ -12,7 +12,7 @@ func init() {
 		"it has applied the entries up to %d":                                         "它已套用到索引%d",
 		"read %s arrives":                                                             "讀取%s到達",
 		"node %d answers round %d":                                                    "節點%d回覆第%d輪",
-		"ticks that pass, each with a new round: %d":                                  "經過%d個tick，每個tick都開始新的一輪",
+		"ticks that pass (with a lease or a waiting read, each begins a round): %d":   "經過%d個tick（使用租約或有讀取在等待時，每個tick都開始新的一輪）",
 		"reads answered so far, as name@index":                                        "至今回覆的讀取（名稱@索引）",
 		"rounds of the heartbeats so far (0: none)":                                   "至今各次心跳的輪次（0表示沒有輪次）",
 		"read c arrives with From 1, and read d with From 3":                          "讀取c（From是1）和讀取d（From是3）到達",

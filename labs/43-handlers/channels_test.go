@@ -10,7 +10,7 @@ import (
 	"insideetcd/labs/members"
 )
 
-// Task 4.3.1: choosing a channel. The test is the far member: it opens streams when it
+// Task 4.3.1: choosing a channel. The test is the remote member: it opens streams when it
 // likes, and reads what comes.
 
 // others are types of messages that are no appends and no snapshots.

@@ -16,7 +16,7 @@ import (
 var heartbeat = []byte{0}
 
 // appendAfter is an append of n entries behind one that has an index and a term, from a
-// leader of the far member's, or to it.
+// leader of the remote member's, or to it.
 func appendAfter(index, logTerm, term uint64, n int, commit uint64) pb.Message {
 	return pb.Message{
 		Type: pb.MsgApp, To: uint64(remote), From: uint64(local), Term: term, LogTerm: logTerm, Index: index,

@@ -96,7 +96,7 @@ type stream struct {
 	received bytes.Buffer
 }
 
-// open asks the near member for a stream, as the far one does.
+// open asks the local member for a stream, as the remote one does.
 func (s *story) open(kind string) *stream {
 	s.T.Helper()
 	rt := &http.Transport{DialContext: s.n.Host(members.Host(remote)).DialContext}
