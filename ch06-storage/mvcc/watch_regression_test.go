@@ -2,6 +2,7 @@ package mvcc
 
 import (
 	"math"
+	"slices"
 	"strings"
 	"testing"
 
@@ -420,6 +421,7 @@ func TestWatchersShareTheBytesOfAnEvent(t *testing.T) {
 	for _, a := range []*receivers{live, late} {
 		got := a.Take()
 		require.Len(t, got, 4)
+		slices.SortFunc(got, func(a, b WatchResponse) int { return int(a.WatchID - b.WatchID) }) // watchers have no order
 		require.Same(t, &got[0].Events[0][0], &got[2].Events[0][0])
 		require.Same(t, &got[1].Events[0][0], &got[3].Events[0][0])
 		require.Nil(t, got[0].Events[0].PrevKV())
