@@ -66,8 +66,7 @@ func Start(cfg Config) (*Cluster, error) {
 		return nil, err
 	}
 	for i, m := range c.members {
-		m.ID = membership.NewMember(m.Name, []string{m.PeerURL}, clusterToken, nil).ID
-		c.byID[m.ID] = m.Name
+		c.setID(m, membership.NewMember(m.Name, []string{m.PeerURL}, clusterToken, nil).ID)
 		m.flags = c.flags(m, "new")
 		if i >= len(c.members)-cfg.Later {
 			continue
@@ -142,13 +141,18 @@ func (c *Cluster) name(id ids.ID) string {
 	return c.byID[id]
 }
 
+// setID needs the lock also in Start: the proxies call name as soon as the first member runs.
+func (c *Cluster) setID(m *Member, id ids.ID) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	m.ID = id
+	c.byID[id] = m.Name
+}
+
 // Join starts a member of Prepare, after it was added to the cluster with its PeerURL and got this
 // id.
 func (c *Cluster) Join(m *Member, id ids.ID) error {
-	c.mu.Lock()
-	m.ID = id
-	c.byID[id] = m.Name
-	c.mu.Unlock()
+	c.setID(m, id)
 	m.flags = c.flags(m, "existing")
 	return m.Start()
 }
