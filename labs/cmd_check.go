@@ -306,8 +306,8 @@ func placesIn(files []string, output string) (places []string) {
 	return places
 }
 
-// onlyAPlace matches an empty line of a test's log.
-var onlyAPlace = regexp.MustCompile(`^ +\w+\.go:\d+: *\n`)
+// storyBegins matches the empty line that explain.Story logs first.
+var storyBegins = regexp.MustCompile(`^ +\w+\.go:\d+: *\n`)
 
 // runTrace runs the test again that failed at the last check, and shows its whole output.
 func runTrace(ctx context.Context, p *program) error {
@@ -334,14 +334,18 @@ func runTrace(ctx context.Context, p *program) error {
 	}
 	p.typed(texts.Statuses[string(result.Status)], state.Failed)
 	steps := explain.Before(result.Output)
+	stories := 0
 	for line := range strings.Lines(steps) {
+		if storyBegins.MatchString(line) {
+			stories, line = stories+1, "\n"
+		}
 		if !strings.HasPrefix(line, "=== ") {
-			fmt.Fprint(p.out, onlyAPlace.ReplaceAllString(line, "\n"))
+			fmt.Fprint(p.out, line)
 		}
 	}
 	if c, found := explain.Find(result.Output); found {
-		if last := c.Given[strings.LastIndex(c.Given, "\n")+1:]; strings.Contains(steps, last) {
-			c.Given = "" // the steps have told it
+		if last := c.Given[strings.LastIndex(c.Given, "\n")+1:]; stories <= 1 && strings.Contains(steps, last) {
+			c.Given = "" // the steps have told it, and nothing else
 		}
 		p.show("")
 		p.showCase(c)

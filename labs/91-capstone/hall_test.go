@@ -21,7 +21,8 @@ type hall struct {
 	*cluster
 	kv clientv3.KV
 
-	behind bool // serializable reads find nothing, as at a member that is far behind
+	behind     bool // serializable reads find nothing, as at a member that is far behind
+	overtaking bool // the calls are those of another office
 }
 
 // open returns a hall on a new cluster of one member.
@@ -60,7 +61,9 @@ func (h *hall) loseAnswer(send func() error) error {
 func (h *hall) overtake(other func()) fault {
 	return func(send func() error) error {
 		h.Tell("  this request is delayed; meanwhile, at another office:")
+		h.overtaking = true
 		other()
+		h.overtaking = false
 		h.Tell("  the delayed request of the first office arrives")
 		return send()
 	}
@@ -86,6 +89,9 @@ const maxRequests = 100
 
 func (h *hall) ask(name string, call func(office.Office, context.Context, office.Order) (int, error), o office.Order, f faults) int {
 	name = fmt.Sprintf("%s(%s/%s)", name, o.Customer, o.ID)
+	if h.overtaking {
+		name = explain.Sprintf("%s of the other office", name)
+	}
 	defer time.AfterFunc(patience, func() { panic(name + ": " + ruleAnswer) }).Stop() // nothing else ends a loop
 	for v := (&visit{faults: f}); ; v.failed = false {
 		h.Tell("%s is called", name)

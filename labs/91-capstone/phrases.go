@@ -5,6 +5,7 @@ import "insideetcd/labs/explain"
 func init() {
 	explain.Chinese(map[string]string{
 		// The office.
+		"%s of the other office": "另一個售票處的%s",
 		"%s is called":           "呼叫%s",
 		"%s returns %d, %v":      "%s傳回%d, %v",
 		"a seat":                 "一個座位",

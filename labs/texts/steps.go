@@ -11,8 +11,8 @@ var (
 	}
 	CheckpointHints = []lang.Text{
 		{
-			EN: "`go run ./labs trace` shows the events before the failure. Which is the first that you did not expect, and which of your functions ran then?",
-			ZH: "`go run ./labs trace` 會顯示失敗之前的事件。第一個出乎你意料的事件是哪一個？當時執行的是你的哪個函式？",
+			EN: "`go run ./labs trace` shows the events before the failure. Which is the first that you did not expect, and which part of your solution ran then?",
+			ZH: "`go run ./labs trace` 會顯示失敗之前的事件。第一個出乎你意料的事件是哪一個？當時執行的是你寫的哪個部分？",
 		},
 		{
 			EN: "The checkpoint calls your functions many times on the same state. Read the tasks in the README again: is there a sentence that holds for your code only at the first call, or only for small numbers?",
