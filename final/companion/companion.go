@@ -9,14 +9,15 @@
 //	files.go       what is read from the project: documents, folders, source files
 //	read.go        a walk, with the code of its stops
 //	source.go      code as HTML
-//	cues.go        the picture beside a walk
-//	raft.go        the runs of Raft that it shows in chapter 2, and the playground
+//	cues.go        the picture beside a walk; words.go has its words
+//	raft.go        the runs of Raft that it shows in chapter 2, and the playground; playground/ plays them
 //	frames.go      the recorded scenes that it shows in other chapters
 //	without.go     either with a planted bug
 //	rules.go       the line of code for each rule of the paper
 //	home.go        the map of the chapters
 //	live.go        the page of the running cluster
 //	search.go      the index that the browser searches
+//	site/          all pages as files, for any web server
 //	pages/         the templates; {{t "English" "中文"}} is a lang.Text
 //	static/        look.css has every colour and shape; page.js is on every page; player.js moves a picture,
 //	               and drawings/ draws the frames; one module for each other subject
@@ -40,12 +41,19 @@ import (
 //go:embed pages static
 var embedded embed.FS
 
+// Static returns the files below /static/.
+func Static() fs.FS {
+	files, _ := fs.Sub(embedded, "static") // it is there
+	return files
+}
+
 // Options say what there is to show.
 type Options struct {
 	Project  fs.FS             // the top folder, see OpenProject; nil if the sources are not on this machine
 	Language lang.Language     // of the first page
 	Cluster  http.Handler      // answers below /members/, see final/cmd/cluster/web.go; nil if no cluster runs
 	File     *record.Recording // a failure or a trace, for the playground; may be nil
+	Site     bool              // the pages will be files, see package site
 }
 
 type companion struct {
@@ -54,7 +62,7 @@ type companion struct {
 	books     map[lang.Language]func() *book
 	rules     func() []rulePlace
 	bugs      func() map[string]plantedBug
-	played    sync.Map // the shownRun of each scene that a cue has named
+	played    sync.Map // the run of each scene that a cue has named
 }
 
 // New returns the handler of all pages. It answers only requests that a page of its own can have made.
@@ -118,6 +126,7 @@ type page struct {
 	book     *book
 
 	In      lang.Language
+	Site    bool
 	Title   string
 	Tab     string   // of the bar: map, read, playground
 	Modules []string // of static/, beside page.js
@@ -128,7 +137,7 @@ type page struct {
 
 func (c *companion) newPage(w http.ResponseWriter, r *http.Request, l lang.Language) *page {
 	path := strings.TrimPrefix(r.URL.Path, "/"+l.String()+"/")
-	return &page{w: w, r: r, template: c.templates[l], book: c.books[l](), In: l, path: func(lang.Language) string { return path }}
+	return &page{w: w, r: r, template: c.templates[l], book: c.books[l](), In: l, Site: c.Site, path: func(lang.Language) string { return path }}
 }
 
 // Link returns the address of a path in the language of the page.

@@ -13,6 +13,7 @@ import (
 
 	"insideetcd/ch01-intro/support/walk"
 	"insideetcd/ch02-raft/demo/scenario"
+	"insideetcd/final/companion/playground"
 )
 
 // moment is a step of a scene.
@@ -143,6 +144,6 @@ func (c *companion) find(w walk.Walk, written walk.Cue) (moment, error) {
 		}
 		c.played.Store(name, run)
 	}
-	step, err := run.(shownRun).Find(written.Paragraph, written.Event)
+	step, err := run.(playground.Run).Find(written.Paragraph, written.Event)
 	return moment{name, step}, err
 }

@@ -26,23 +26,31 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// OpenProject returns the top folder of the project: dir, or the nearest folder above it that has the walks. No
-// link leads out of it.
+// OpenProject returns the files of FindProject. No link leads out of them.
 func OpenProject(dir string) (fs.FS, error) {
+	top, err := FindProject(dir)
+	if err != nil {
+		return nil, err
+	}
+	root, err := os.OpenRoot(top)
+	if err != nil {
+		return nil, err
+	}
+	return root.FS(), nil
+}
+
+// FindProject returns the top folder of the project: dir, or the nearest folder above it that has the walks.
+func FindProject(dir string) (string, error) {
 	start, err := filepath.Abs(dir)
 	for dir = start; err == nil; dir = filepath.Dir(dir) {
 		if _, missing := os.Stat(filepath.Join(dir, walk.BridgeFile)); missing == nil {
-			root, err := os.OpenRoot(dir)
-			if err != nil {
-				return nil, err
-			}
-			return root.FS(), nil
+			return dir, nil
 		}
 		if dir == filepath.Dir(dir) {
 			err = errors.New("run this in the project's folder, or name that folder with -root")
 		}
 	}
-	return nil, fmt.Errorf("no walks in %s or above: %w", start, err)
+	return "", fmt.Errorf("no walks in %s or above: %w", start, err)
 }
 
 // largestFile is in bytes. The largest of the project is generated code, a fifth of this.

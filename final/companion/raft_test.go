@@ -17,10 +17,11 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 	"insideetcd/ch02-raft/paper"
 	"insideetcd/ch02-raft/sim/record"
+	"insideetcd/final/companion/playground"
 )
 
 // fetch returns the run of an address, as the page gets it.
-func fetch(t *testing.T, query string) (r shownRun) {
+func fetch(t *testing.T, query string) (r playground.Run) {
 	t.Helper()
 	response := visit(thesePages(), "/en/run.json?"+query)
 	require.Equal(t, http.StatusOK, response.Code, response.Body.String())
@@ -53,7 +54,7 @@ func TestEveryCueIsPlayed(t *testing.T) {
 }
 
 // marks returns all that can be marked at a step.
-func marks(run shownRun, step int) []string {
+func marks(run playground.Run, step int) []string {
 	all := []string{""}
 	for i, n := range run.Steps[step].Nodes {
 		all = append(all, fmt.Sprint("S", i+1))
@@ -121,7 +122,7 @@ func TestEveryRuleHasItsLinesAndItsChinese(t *testing.T) {
 
 func TestBothEnginesSurviveTheCrashOfTheirLeader(t *testing.T) {
 	leads := func(n record.Node) bool { return n.Role == "leader" }
-	for engine := range engines {
+	for _, engine := range []string{"paper", "raft"} {
 		for _, settings := range []string{"nodes=3", "nodes=9&prevote=1&checkquorum=1"} {
 			query, acts := "engine="+engine+"&"+settings, ""
 			run := fetch(t, query)

@@ -2,6 +2,7 @@
 //
 //	go run ./final/cmd/companion -open
 //	go run ./final/cmd/companion -open FILE…    the steps of a failure, or the traces of one run, in the playground
+//	go run ./final/cmd/companion -static DIR    all pages as files, for any web server
 package main
 
 import (
@@ -16,7 +17,10 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch02-raft/sim/record"
 	"insideetcd/final/companion"
+	"insideetcd/final/companion/site"
 )
+
+var written = lang.Text{EN: "The site is in %s. Copy that folder to any place of any web server.\n", ZH: "網站已寫入%s。把這個資料夾複製到任何網頁伺服器的任何位置即可。\n"}
 
 var ready = lang.Text{EN: "Open %s in a browser. Ctrl-C ends this program.\n", ZH: "請用瀏覽器開啟 %s 。按Ctrl-C結束。\n"}
 
@@ -24,9 +28,16 @@ func main() {
 	root := flag.String("root", ".", "the project's `folder`")
 	port := flag.Int("port", companion.DefaultPort, "`port` on 127.0.0.1; 0, and with files: any free one")
 	open := flag.Bool("open", false, "start the browser")
+	static := flag.String("static", "", "write all pages into this new `folder`, for any web server, and end")
 	language := lang.Flag(flag.CommandLine)
 	flag.Parse()
-	if err := run(*root, *port, *open, *language, flag.Args()); err != nil {
+	var err error
+	if *static == "" {
+		err = run(*root, *port, *open, *language, flag.Args())
+	} else if err = site.Write(*static, *root, *language, os.Stdout); err == nil {
+		fmt.Printf(written.In(*language), *static)
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "companion:", err)
 		os.Exit(1)
 	}

@@ -3,7 +3,6 @@ package browser
 import (
 	"fmt"
 	"io/fs"
-	"path"
 	"strings"
 	"testing"
 
@@ -21,19 +20,29 @@ const misfits = `(stage => $$(".stage text").filter(text => (box => /undefined|N
 	|| box.width && (box.left < stage.left - 8 || box.right > stage.right + 8 || box.bottom > stage.bottom + 4))(text.getBoundingClientRect()))
 	.map(text => text.textContent))($(".stage").getBoundingClientRect())`
 
+func recordedScenes(t testing.TB) []string {
+	scenes, err := fs.Glob(project, "ch0[^2]*/book/recordings/*.json")
+	require.NoError(t, err)
+	require.NotEmpty(t, scenes)
+	for i, file := range scenes {
+		scenes[i] = strings.TrimSuffix(strings.Replace(file, "book/recordings/", "", 1), ".json")
+	}
+	return scenes
+}
+
+func (b *tab) openScene(scene string, l lang.Language) {
+	b.open(fmt.Sprintf("/%s/ch06-storage/book/%[1]s/6.2.1c.md?step=0&scene=%s", l, scene))
+	b.waitFor(`$("[data-drawing]")`)
+}
+
 // Each recording is seen on a laptop and on a phone, in up to 8 of its frames.
 func TestEveryDrawingFits(t *testing.T) {
 	testenv.Long(t)
-	files, err := fs.Glob(project, "ch0[^2]*/book/recordings/*.json")
-	require.NoError(t, err)
-	require.NotEmpty(t, files)
 	b := newTab(t, pages)
 	judged := map[string]bool{} // drawings
-	for i, file := range files {
-		chapter, _, _ := strings.Cut(file, "/")
-		scene, l := chapter+"/"+strings.TrimSuffix(path.Base(file), ".json"), lang.All[i%len(lang.All)]
-		b.open(fmt.Sprintf("/%s/ch06-storage/book/%[1]s/6.2.1c.md?step=0&scene=%s", l, scene))
-		b.waitFor(`$("[data-drawing]")`)
+	for i, scene := range recordedScenes(t) {
+		l := lang.All[i%len(lang.All)]
+		b.openScene(scene, l)
 		last := eval[int](b, `+$(".transport input").max`)
 		for _, size := range [][2]int64{{390, 800}, {1280, 720}} {
 			b.resize(size[0], size[1])

@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"io/fs"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch02-raft/demo/scenario"
 	"insideetcd/ch02-raft/sim/paperengine"
 )
@@ -28,8 +30,32 @@ func BenchmarkAPage(bench *testing.B) {
 	bench.ReportMetric(drawn/float64(bench.N), "ms/drawn")
 }
 
-// BenchmarkAStep is for five nodes with 50 entries, in a run of more than 2,000 steps. A step counts until its frame
-// has been painted; the wait for that frame's beginning does not count.
+// painted is the time from a key until its frame has been painted; the wait for that frame's beginning does not count.
+const painted = `new Promise(done => requestAnimationFrame(() => {
+	const begin = performance.now(), channel = new MessageChannel();
+	dispatchEvent(new KeyboardEvent("keydown", {key: %q}));
+	channel.port1.onmessage = () => done(performance.now() - begin);
+	channel.port2.postMessage(0);
+}))`
+
+// BenchmarkADrag leaps between the ends of each recorded scene, as a handle does that is dragged.
+func BenchmarkADrag(bench *testing.B) {
+	b := newTab(bench, pages)
+	var means []float64
+	for _, scene := range recordedScenes(bench) {
+		b.openScene(scene, lang.English)
+		sum := 0.0
+		for range bench.N {
+			sum += eval[float64](b, fmt.Sprintf(painted, "End")) + eval[float64](b, fmt.Sprintf(painted, "Home"))
+		}
+		means = append(means, sum/float64(2*bench.N))
+	}
+	slices.Sort(means)
+	bench.ReportMetric(means[len(means)/2], "ms/median-scene")
+	bench.ReportMetric(means[len(means)-1], "ms/slowest-scene")
+}
+
+// BenchmarkAStep is for five nodes with 50 entries, in a run of more than 2,000 steps.
 func BenchmarkAStep(bench *testing.B) {
 	var acts []scenario.Act
 	var do []string
@@ -39,12 +65,6 @@ func BenchmarkAStep(bench *testing.B) {
 		act := scenario.Act{After: run.Steps[run.Start].Moves + 60, Command: fmt.Sprint("propose 3 x=", i)}
 		acts, do = append(acts, act), append(do, fmt.Sprint(act.After, " ", act.Command))
 	}
-	const painted = `new Promise(done => requestAnimationFrame(() => {
-		const begin = performance.now(), channel = new MessageChannel();
-		dispatchEvent(new KeyboardEvent("keydown", {key: %q}));
-		channel.port1.onmessage = () => done(performance.now() - begin);
-		channel.port2.postMessage(0);
-	}))`
 	b := newTab(bench, pages)
 	b.open("/en/playground?do=" + url.QueryEscape(strings.Join(do, ",")))
 	b.waitFor(`$(".stage .committed") && $(".strip").ariaValueMax > 2000`)

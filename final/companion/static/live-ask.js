@@ -1,10 +1,10 @@
 // How a page asks the running cluster. final/cmd/cluster/web.go answers.
 
-const language = document.body.dataset.top.replaceAll("/", "");
+import { language, request } from "./server.js";
 
 // ask returns the response to a path below /members/. It throws a Refusal, or another error if the server is gone.
 export async function ask(path, parameters, options) {
-  const response = await fetch(`/members/${path}?${new URLSearchParams({ lang: language, ...parameters })}`, options);
+  const response = await request("/members/" + path, { lang: language, ...parameters }, options);
   if (!response.ok) throw new Refusal(await response.text());
   return response;
 }

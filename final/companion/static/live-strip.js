@@ -3,9 +3,10 @@
 import { html } from "./vendor/preact-htm.js";
 import { fit, Lanes, lanesHeight, timeAt } from "./draw.js";
 import { roleShape, say, Sized } from "./live-parts.js";
+import { isSite } from "./server.js";
 
 export function Strip({ strip, at, way, onTime, onPause }) {
-  const now = at || strip.to, when = at ? say("ago", Math.round((strip.to - at) / 1000)) : say("now");
+  const now = at || strip.to, when = at ? say("ago", Math.round((strip.to - at) / 1000)) : say(isSite ? "recording" : "now");
   const lanes = strip.lanes.map(l => ({ ...l, spans: l.spans.map(s => ({ ...s, role: roleShape(s.role) })) }));
   // Events are noticed up to 250 ms late. Without the same delay, an entry could stand before the election of its leader.
   const followed = way?.index && way.at >= strip.from ? [{ at: way.at + 250, pin: Math.min(way.at + 250, strip.to), text: say("entry", way.index), strong: true }] : [];

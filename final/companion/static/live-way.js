@@ -3,6 +3,7 @@
 import { html } from "./vendor/preact-htm.js";
 import { hue, pressable } from "./draw.js";
 import { hasSources, say, Sized, Walk, walkAt } from "./live-parts.js";
+import * as Server from "./server.js";
 
 export function Way({ way, hop, sending, onHop, onStep }) {
   return html`<figure class="followed">
@@ -19,7 +20,7 @@ const Caption = ({ hop, onStep }) => html`<figcaption>
   <button class="round" aria-label=${say("previous")} onclick=${() => onStep(-1)}>←</button>
   <button class="round" aria-label=${say("next")} onclick=${() => onStep(1)}>→</button>
   <p aria-live="polite"><b>${hop.ms.toFixed(2)} ms</b> ${hop.meaning}${" "}
-    <span><a href=${hasSources ? `${document.body.dataset.top}${hop.file}#L${hop.line}` : undefined}><code>${hop.file.split("/").slice(-2).join("/")}:${hop.line}</code></a>
+    <span><a href=${hasSources ? Server.linkTo(`${Server.top}${hop.file}#L${hop.line}`) : undefined}><code>${hop.file.split("/").slice(-2).join("/")}:${hop.line}</code></a>
     <${Walk} id=${hop.walk} /></span></p>
 </figcaption>`;
 

@@ -9,6 +9,7 @@ import { Members } from "./live-members.js";
 import { Way } from "./live-way.js";
 import { Keys } from "./live-keys.js";
 import { Strip } from "./live-strip.js";
+import { isSite } from "./server.js";
 
 // The address holds these parts of the state. Each is null until the reader chooses.
 const kept = {
@@ -22,6 +23,7 @@ const kept = {
 const address = new URLSearchParams(location.search);
 const beginning = {
   ...Object.fromEntries(Object.entries(kept).map(([name, type]) => [name, address.has(name) ? type(address.get(name)) : null])),
+  ...isSite && { way: 1 }, // a recording has one
   view: null,      // the cluster, as the server told it last
   waterfall: null, // of the request that is followed
   gone: false,     // the server does not answer
@@ -91,14 +93,14 @@ function Live() {
   return html`
     <header>
       <${Sentence} ...${state} />
-      <form onsubmit=${send}>
+      ${isSite ? html`<p class="quiet">${say("recorded")}</p>` : html`<form onsubmit=${send}>
         <input aria-label=${say("request")} title=${say("request")} defaultValue="put /config/color red" maxlength="1001" required spellcheck=${false} autocomplete="off" autocapitalize="off" />
         <button disabled=${gone}>${say("send")}</button>
-      </form>
+      </form>`}
       ${state.problem && html`<p class="fault" role="alert">${state.problem}</p>`}
     </header>
     ${view && html`
-      <${Members} view=${view} index=${waterfall?.index} chosen=${state.member} onChoose=${choose} onAct=${!gone && !at && act} />
+      <${Members} view=${view} index=${waterfall?.index} chosen=${state.member} onChoose=${choose} onAct=${!gone && !at && !isSite && act} />
       <div class="lower">
         <${Way} way=${waterfall} hop=${waterfall && hopOf(state)} sending=${state.sending || way} onHop=${hop => change({ hop })} onStep=${by => change(stepHop(by))} />
         <${Keys} view=${view} isPast=${!!at} chosen=${state} made=${waterfall?.revision} onChoose=${change} />

@@ -32,7 +32,7 @@ $("#theme").onclick = () => {
 };
 
 // The tab of the live cluster leads back to the request that was followed.
-const live = $(".bar [href$='/live']");
+const live = $("#to-live");
 if (live.ariaCurrent) addEventListener("pagehide", () => remember("way", new URLSearchParams(location.search).get("way")));
 else if (Date.now() - recall("way") < 600_000) live.search = "way=" + recall("way"); // its number is the time when it was sent
 

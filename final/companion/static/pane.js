@@ -54,6 +54,6 @@ function Transport(props) {
     <button class="round bare" id="next" aria-label=${say("next")} onclick=${on.next}><${Icon} d="M5 2l5 5-5 5" /></button>
     <span class="count"><b>${step}</b><span class="quiet"> / ${last}</span></span>
     <input class=${run.drawing ? "" : "narrow"} type="range" aria-label=${say("time")} max=${last} value=${step} oninput=${e => on.go(+e.target.value, false, true)} />
-    ${!run.drawing && html`<${Raft.Events} ...${props} />`}
+    ${run.drawing ? html`<span class="quiet broad">${say("recorded")}</span>` : html`<${Raft.Events} ...${props} />`}
   </div>`;
 }

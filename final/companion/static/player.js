@@ -1,13 +1,14 @@
 // A picture in motion, beside a walk or as the playground. This module has the state, and all that changes it: the address,
 // the keys, the cues of the walk. pane.js draws it, and code.js shows the code.
 //
-// A place names a run: of Raft (raft.go lists its parts), or the frames of a scene. Stepping through it needs no request.
+// A place names a run: of Raft (package playground lists its parts), or the frames of a scene. Stepping through it needs no request.
 
 import { $, $$, onKey } from "./page.js";
 import { html, render } from "./vendor/preact-htm.js";
 import { showCode } from "./code.js";
 import { Pane } from "./pane.js";
 import { actsOf, prepare } from "./raftrun.js";
+import { request, top } from "./server.js";
 
 const main = $("main"), pane = $("#pane"), cues = $$(".cue");
 const { words, scenes, first, bugs } = JSON.parse($("#given").dataset.given);
@@ -80,8 +81,8 @@ async function open(place, step, stay) {
 
 async function ask(place) {
   try {
-    const response = await fetch(`${document.body.dataset.top}run.json?${query(place)}`);
-    if (!response.ok) return { problem: say("bad", await response.text()) };
+    const response = await request(top + "run.json", query(place));
+    if (!response.ok) return { problem: say(response.status === 501 ? "noWasm" : "bad", await response.text()) };
     const recording = await response.json();
     return { recording: { ...recording, ...recording.drawing && await import(`./drawings/${recording.drawing}.js`) } };
   } catch {

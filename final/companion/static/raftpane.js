@@ -53,7 +53,7 @@ export function Stage({ run, step, motion, cue, isPlayground, say, on }) {
   const menu = what => !run.fixed && ((it, event) => on.menu({ [what]: it, box: event.currentTarget.getBoundingClientRect() }));
   const left = ring ? 104 : 92, room = Math.floor((logs.width - left) / 74); // columns keep their places while they fit
   return html`<div class="stage" ref=${ref}>${size.width > 0 && html`
-    <svg class="picture ${motion}" role="group" aria-label=${say("picture")}>
+    <svg class="picture ${motion}" role="group" aria-label=${say("picture")} ...${size}>
       ${ring && html`<${Ring} ...${ringAt(run, drawn, arriving, mark, say)} ...${ring} onNode=${menu("node")} onMessage=${menu("message")} />`}
       <g transform="translate(${logs.x} ${logs.y})">
         <${Logs} ...${logsAt(run, drawn, mark, told?.notes, say)} ...${logs} left=${left} corner=${say("index")} narrowest=${74} atLeast=${Math.max(2, Math.min(Math.max(run.longest, isPlayground ? 8 : 0), room))} />

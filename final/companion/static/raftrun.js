@@ -1,4 +1,4 @@
-// From a recording (shownRun in raft.go) to the values that draw.js draws. Nothing here has state.
+// From a recording (playground.Run) to the values that draw.js draws. Nothing here has state.
 
 export const nameOf = id => "S" + id;
 

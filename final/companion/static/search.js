@@ -1,5 +1,7 @@
 // The search. The index (search.go) is fetched when it is first needed.
 
+import { linkTo, request, top } from "./server.js";
+
 const dialog = document.querySelector("#finder");
 const [field, status, list] = dialog.children;
 const mostResults = 30;
@@ -9,7 +11,7 @@ export async function openSearch() {
   dialog.showModal();
   field.select();
   try {
-    index ??= await (await fetch(document.body.dataset.top + "index.json")).json();
+    index ??= await (await request(top + "index.json")).json();
     show();
   } catch {
     status.textContent = dialog.dataset.gone;
@@ -34,7 +36,7 @@ function row({ title, where, url, text }, word) {
   const at = title.toLowerCase().includes(word) ? -1 : text.toLowerCase().indexOf(word);
   const around = at < 0 ? [] : [" — …", text.slice(Math.max(0, at - 40), at), element("mark", text.substr(at, word.length)), text.substr(at + word.length, 60), "…"];
   const link = element("a", title, element("small", where, ...around));
-  link.href = url;
+  link.href = linkTo(url);
   link.onclick = () => dialog.close();
   return element("li", link);
 }

@@ -1,0 +1,139 @@
+package browser
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"path"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/ch01-intro/support/testenv/loopback"
+	"insideetcd/final/companion/site"
+)
+
+const below = "/courses/etcd/" // the path of the site in its web server
+
+// TestTheSite serves what companion -static writes by Debian's nginx, and repeats other tests there.
+func TestTheSite(t *testing.T) {
+	testenv.Long(t)
+	root := t.TempDir()
+	dir := filepath.Join(root, below)
+	defer func(companion http.Handler) { pages = companion }(pages)
+	pages = startNginx(t, root)
+	require.NoError(t, site.Write(dir, ".", lang.English, io.Discard))
+
+	for _, test := range []func(*testing.T){
+		TestTheMapShowsWhatWasRead, TestSearchByKeyboard, TestKeysMoveThroughStopsAndWalks, TestReadingMovesPictureAndCode,
+		TestFigure8WithAndWithoutItsRule, TestFaultsByMouseAndByKeyboard, TestActingInThePastBeginsABranch,
+		TestTheHandleDragsACompaction, TestALectureNeedsOnlyThePicture, TestAWalkCanBeReadWithoutJavaScript,
+	} {
+		t.Run(path.Ext(runtime.FuncForPC(reflect.ValueOf(test).Pointer()).Name())[1:], test)
+	}
+	t.Run("every link leads to a file", func(t *testing.T) { assert.Empty(t, brokenLinks(os.DirFS(dir))) })
+	t.Run("little is fetched", littleIsFetched)
+	t.Run("the cluster is a recording", theClusterIsARecording)
+	t.Run("without WebAssembly", func(t *testing.T) {
+		b := newTab(t, pages)
+		b.open(replication + "?scene=replication&step=16")
+		eval[bool](b, `delete globalThis.WebAssembly`)
+		b.click("[data-message] .reach")
+		b.click("[data-act^=drop]")
+		assert.Contains(t, b.text("[role=alert]"), "needs WebAssembly")
+	})
+	t.Run("as a file", func(t *testing.T) {
+		b := newTab(t, pages)
+		run(b, chromedp.Navigate("file://"+filepath.Join(dir, replication+".html")))
+		assert.Contains(t, b.text("[role=alert]"), "any web server")
+		b.waitFor(`$("#stop1 .source").checkVisibility() && getComputedStyle($(".bar")).display === "flex"`)
+		run(b, chromedp.Navigate("about:blank"))
+		b.takeErrors() // the modules were refused
+	})
+}
+
+func littleIsFetched(t *testing.T) {
+	const fetched = `performance.getEntries().filter(e => e.name.includes(%q)).reduce((sum, e) => sum + (e.decodedBodySize ?? 0), 0)`
+	b := newTab(t, pages)
+	b.open(below)
+	b.waitFor(`$(".station.here")`)
+	first := eval[int](b, fmt.Sprintf(fetched, below))
+	b.open(replication + "?scene=replication&step=16")
+	b.waitStep(16)
+	assert.Zero(t, eval[int](b, fmt.Sprintf(fetched, "wasm")), "a walk is read without WebAssembly")
+	b.open("/en/playground")
+	b.waitSentence("has just started")
+	program := eval[int](b, fmt.Sprintf(fetched, "raft.wasm"))
+	t.Log("bytes of the first page:", first, "and of the program:", program)
+	assert.True(t, 0 < first && first < 200_000 && 0 < program && program < 1_600_000)
+}
+
+func theClusterIsARecording(t *testing.T) {
+	b := newTab(t, pages)
+	b.open("/en/live")
+	assert.Contains(t, b.text(".live > header"), "This is a recording")
+	b.waitFor(`$(".followed figcaption a") && $(".faults button").disabled`)
+	b.waitFor(`$(".lane.off")`) // the leader was killed
+	b.press(kb.Home)
+	b.waitFor(`location.search.includes("at=") && $(".ring .leader") && !$(".ring .down")`)
+	b.click(".followed figcaption a")
+	b.waitFor(`$(":target + .hop")`)
+}
+
+// brokenLinks looks at the English pages; the others have the same form.
+func brokenLinks(files fs.FS) (broken []string) {
+	link := regexp.MustCompile(` (?:href|src)="([^"#?:]+)["#?]`)
+	fs.WalkDir(files, "en", func(name string, _ fs.DirEntry, _ error) error {
+		page, _ := fs.ReadFile(files, name)
+		for _, m := range link.FindAllSubmatch(page, -1) {
+			if _, err := fs.Stat(files, path.Join(path.Dir(name), string(m[1]))); err != nil {
+				broken = append(broken, name+": "+string(m[1]))
+			}
+		}
+		return nil
+	})
+	return broken
+}
+
+// startNginx returns a handler that passes all to nginx. Only an address that a test has typed is led to its file.
+func startNginx(t *testing.T, root string) http.Handler {
+	const program = "/usr/sbin/nginx"
+	if _, err := os.Stat(program); err != nil {
+		t.Skip("there is no nginx: apt-get install nginx-light")
+	}
+	address, err := loopback.FreeAddr()
+	require.NoError(t, err)
+	work := t.TempDir()
+	require.NoError(t, os.WriteFile(work+"/nginx.conf", fmt.Appendf(nil, `daemon off; master_process off; pid pid; events {}
+		http { include /etc/nginx/mime.types; access_log off; server { listen %s; root %s; }
+		client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; uwsgi_temp_path t; scgi_temp_path t; }`, address, root), 0o600))
+	nginx := testenv.Command(context.Background(), program, "-p", work, "-c", "nginx.conf", "-e", "log")
+	require.NoError(t, nginx.Start())
+	t.Cleanup(func() { nginx.Process.Kill(); nginx.Wait() })
+	require.Eventually(t, func() bool { _, err := http.Head("http://" + address); return err == nil }, patience, 10*time.Millisecond)
+
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: address})
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.URL.Path, below) || r.Header.Get("Sec-Fetch-Site") != "none" {
+			proxy.ServeHTTP(w, r)
+			return
+		}
+		http.Redirect(w, r, (&url.URL{Path: below + site.FileOf(r.URL), RawQuery: r.URL.RawQuery}).String(), http.StatusFound)
+	})
+}

@@ -1,0 +1,162 @@
+// Package site writes the companion as files that any web server can serve, below any path.
+//
+// It asks the companion's own handler for every address, saves the response, and makes its links relative. What a page
+// asks for later, static/site.js answers from these files.
+//
+//	site.go       the pages, and the runs that cues name
+//	wasm.go       Raft for the browser, so that a reader can act
+//	cluster.go    a recording of the live page
+package site
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"html"
+	"io"
+	"io/fs"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch02-raft/demo/scenario"
+	"insideetcd/final/companion"
+)
+
+type site struct {
+	dir   string // that is written
+	top   string // of the project
+	pages http.Handler
+}
+
+// Write makes the site of the project at or above root in dir, which must be new or empty. Its first page is in the given
+// language. It needs the go command, takes about a minute, and tells its progress.
+func Write(dir, root string, first lang.Language, progress io.Writer) error {
+	if entries, err := os.ReadDir(dir); len(entries) > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%s is no empty folder, and nothing is overwritten: remove it, or name a new one", dir)
+	}
+	top, err := companion.FindProject(root)
+	if err != nil {
+		return err
+	}
+	project := os.DirFS(top)
+	s := site{dir, top, companion.New(companion.Options{Project: project, Site: true})}
+	addresses := addressesOf(project) // BEFORE the first file: dir may be within the project
+	fmt.Fprintln(progress, "1/3 the pages, with all walks and all code")
+	if err := s.savePages(addresses, first); err != nil {
+		return err
+	}
+	fmt.Fprintln(progress, "2/3 Raft as WebAssembly")
+	if err := s.buildRaft(); err != nil {
+		return err
+	}
+	fmt.Fprintln(progress, "3/3 a recording of three members")
+	return s.recordCluster()
+}
+
+// addressesOf returns all that the companion may serve after a language. It refuses some, such as those of a data directory.
+func addressesOf(project fs.FS) []string {
+	all := []string{"", "playground", "live", "index.json"}
+	for _, scene := range scenario.Scenes() {
+		all = append(all, "run.json?scene="+scene.Name)
+	}
+	recordings, _ := fs.Glob(project, "*/book/recordings/*.json") // the pattern is well-formed
+	for _, file := range recordings {
+		scene := strings.NewReplacer("ch02-raft/book/recordings/", "", "book/recordings/", "", ".json", "").Replace(file)
+		all = append(all, "run.json?scene="+scene)
+	}
+	fs.WalkDir(project, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || name == "." {
+			return nil
+		} else if entry.IsDir() && strings.HasPrefix(entry.Name(), ".") {
+			return fs.SkipDir
+		}
+		all = append(all, (&url.URL{Path: name}).EscapedPath())
+		return nil
+	})
+	return all
+}
+
+func (s site) savePages(addresses []string, first lang.Language) error {
+	errs := make([]error, len(lang.All))
+	var languages sync.WaitGroup
+	for i, l := range lang.All {
+		languages.Go(func() {
+			for _, address := range addresses {
+				errs[i] = cmp.Or(errs[i], s.savePage("/"+l.String()+"/"+address))
+			}
+		})
+	}
+	languages.Wait()
+	door := fmt.Sprintf(`<!doctype html><link rel="icon" href="static/icon.svg"><meta http-equiv="refresh" content="0; url=%s/index.html"><title>Inside etcd</title><a href="%[1]s/index.html">Inside etcd</a>`, first)
+	return errors.Join(append(errs, s.save("index.html", []byte(door)), os.CopyFS(filepath.Join(s.dir, "static"), companion.Static()))...)
+}
+
+// savePage follows a folder to its guide.
+func (s site) savePage(address string) error {
+	request, response := s.get(address)
+	file := FileOf(request.URL)
+	if response.Code == http.StatusFound {
+		request, response = s.get(response.Header().Get("Location"))
+	}
+	switch body := response.Body.Bytes(); {
+	case response.Code == http.StatusNotFound:
+		return nil
+	case response.Code != http.StatusOK:
+		return fmt.Errorf("%s: %s", address, body)
+	case path.Ext(file) == ".html":
+		return s.save(file, relink(body, request.URL, file))
+	default:
+		return s.save(file, body)
+	}
+}
+
+func (s site) get(address string) (*http.Request, *httptest.ResponseRecorder) {
+	request, response := httptest.NewRequest("GET", "http://localhost"+address, nil), httptest.NewRecorder()
+	s.pages.ServeHTTP(response, request)
+	return request, response
+}
+
+func (s site) save(file string, data []byte) error {
+	name := filepath.Join(s.dir, file)
+	return errors.Join(os.MkdirAll(filepath.Dir(name), 0o755), os.WriteFile(name, data, 0o644))
+}
+
+// FileOf returns the file of an address. A web server tells a page by the end of its name.
+func FileOf(address *url.URL) string {
+	name := strings.Trim(address.Path, "/")
+	switch {
+	case path.Base(name) == "run.json":
+		return path.Dir(name) + "/runs/" + address.Query().Get("scene") + ".json"
+	case !strings.Contains(name, "/"):
+		return path.Join(name, "index.html")
+	case slices.Contains([]string{".js", ".css", ".json", ".svg", ".png"}, path.Ext(name)):
+		return name
+	}
+	return name + ".html"
+}
+
+// link matches those that lead to another page or file of the site. In text and in code, quotes are escaped.
+var link = regexp.MustCompile(` (href|src)="([^"#?:][^":]*)"`)
+
+// relink makes the links of the page at an address lead from its file to other files.
+func relink(page []byte, address *url.URL, file string) []byte {
+	return link.ReplaceAllFunc(page, func(attribute []byte) []byte {
+		name, value, _ := strings.Cut(string(attribute), "=")
+		to, err := address.Parse(html.UnescapeString(strings.Trim(value, `"`)))
+		if err != nil {
+			return attribute
+		}
+		way, _ := filepath.Rel(path.Dir(file), FileOf(to)) // both are within the site
+		relative := url.URL{Path: filepath.ToSlash(way), RawQuery: to.RawQuery, Fragment: to.Fragment}
+		return fmt.Appendf(nil, `%s="%s"`, name, html.EscapeString(relative.String()))
+	})
+}
