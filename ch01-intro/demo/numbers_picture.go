@@ -11,34 +11,36 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// sheet is a frame of the picture numbers: a column for each request, and a row for each thing that is asked after it.
-type sheet struct {
+// Sheet is a frame of the picture numbers: a column for each request, and a row for each thing that is asked after it.
+type Sheet struct {
 	story     lang.Story
 	Name      string      `json:"name"`    // the same in all its frames
 	Columns   [][2]string `json:"columns"` // two short lines each
-	Rows      []*row      `json:"rows"`
+	Rows      []*Row      `json:"rows"`
 	At        int         `json:"at"`                  // the column of the handle; -1 is none
 	Compacted int         `json:"compacted,omitempty"` // so many columns cannot be read any more
 }
 
-type row struct {
-	Owner  string   `json:"owner"` // one of numberWords, or a key
-	Name   string   `json:"name"`
-	Cells  []string `json:"cells"`            // "" is nothing
-	Broken []int    `json:"broken,omitempty"` // columns
-	ask    func() any
+// Row is one thing that is asked after each request.
+type Row struct {
+	Owner  string     `json:"owner"` // one of numberWords, or a key
+	Name   string     `json:"name"`
+	Cells  []string   `json:"cells"`            // "" is nothing
+	Broken []int      `json:"broken,omitempty"` // columns
+	Ask    func() any `json:"-"`
 }
 
-func newSheet(story lang.Story, name string, rows ...[]*row) *sheet {
+// NewSheet begins a picture without columns.
+func NewSheet(story lang.Story, name string, rows ...[]*Row) *Sheet {
 	story.Drawing("numbers", numberWords)
-	return &sheet{story: story, Name: name, Rows: slices.Concat(rows...)}
+	return &Sheet{story: story, Name: name, Rows: slices.Concat(rows...)}
 }
 
-// add asks for all rows after a request, and draws the frame "NAME COLUMN". Columns count from 1 there.
-func (s *sheet) add(request, detail string, sentence lang.Text) {
+// Add asks for all rows after a request, and draws the frame "NAME COLUMN". Columns count from 1 there.
+func (s *Sheet) Add(request, detail string, sentence lang.Text) {
 	s.At, s.Columns = len(s.Columns), append(s.Columns, [2]string{request, detail})
 	for _, r := range s.Rows {
-		r.Cells = append(r.Cells, cell(r.ask()))
+		r.Cells = append(r.Cells, cell(r.Ask()))
 	}
 	s.story.Draw(fmt.Sprint(s.Name, " ", s.At+1), s, sentence)
 }
@@ -51,9 +53,9 @@ func cell(v any) string {
 }
 
 // rowsOfKey returns the rows of these fields of a key.
-func rowsOfKey(store *model.Store, key string, fields ...string) (rows []*row) {
+func rowsOfKey(store *model.Store, key string, fields ...string) (rows []*Row) {
 	for _, field := range fields {
-		rows = append(rows, &row{Owner: key, Name: field, ask: func() any {
+		rows = append(rows, &Row{Owner: key, Name: field, Ask: func() any {
 			kv := get(store, key, 0)
 			return map[string]any{"value": string(kv.GetValue()), "create_revision": kv.GetCreateRevision(), "mod_revision": kv.GetModRevision(), "version": kv.GetVersion()}[field]
 		}})
@@ -64,19 +66,19 @@ func rowsOfKey(store *model.Store, key string, fields ...string) (rows []*row) {
 var allFields = []string{"value", "create_revision", "mod_revision", "version"}
 
 // rowsOfV3 returns the revision, and the values of some keys.
-func rowsOfV3(store *model.Store, keys ...string) []*row {
-	rows := []*row{{Owner: "v3", Name: "revision", ask: func() any { return store.Rev() }}}
+func rowsOfV3(store *model.Store, keys ...string) []*Row {
+	rows := []*Row{{Owner: "v3", Name: "revision", Ask: func() any { return store.Rev() }}}
 	for _, key := range keys {
-		rows = append(rows, &row{Owner: "v3", Name: key, ask: func() any { return value(store, key) }})
+		rows = append(rows, &Row{Owner: "v3", Name: key, Ask: func() any { return value(store, key) }})
 	}
 	return rows
 }
 
 // rowsOfV2 returns the index of the tree, and the values of some files.
-func rowsOfV2(tree *v2.Tree, paths ...string) []*row {
-	rows := []*row{{Owner: "v2", Name: "index", ask: func() any { return tree.Index() }}}
+func rowsOfV2(tree *v2.Tree, paths ...string) []*Row {
+	rows := []*Row{{Owner: "v2", Name: "index", Ask: func() any { return tree.Index() }}}
 	for _, path := range paths {
-		rows = append(rows, &row{Owner: "v2", Name: path, ask: func() any {
+		rows = append(rows, &Row{Owner: "v2", Name: path, Ask: func() any {
 			if v := getV2(tree, path).Value; v != nil {
 				return *v
 			}
@@ -87,12 +89,12 @@ func rowsOfV2(tree *v2.Tree, paths ...string) []*row {
 }
 
 // changeSheet is for the first four paragraphs of the scene model. Column i has revision i+2, while requests change keys.
-func changeSheet(store *model.Store) *sheet {
-	return newSheet(story, "request", rowsOfV3(store), rowsOfKey(store, "size", allFields...),
+func changeSheet(store *model.Store) *Sheet {
+	return NewSheet(story, "request", rowsOfV3(store), rowsOfKey(store, "size", allFields...),
 		rowsOfKey(store, "lang", "value", "mod_revision"), rowsOfKey(store, "by", "mod_revision"))
 }
 
-func (s *sheet) drawReads(store *model.Store) {
+func (s *Sheet) drawReads(store *model.Store) {
 	for rev := int64(2); rev <= store.Rev(); rev++ {
 		sentence := readsNothing.With(rev)
 		if kv := get(store, "size", rev); kv != nil {
@@ -104,8 +106,8 @@ func (s *sheet) drawReads(store *model.Store) {
 }
 
 // drawWatch compares the events of a watch of size with what reads find at each revision.
-func (s sheet) drawWatch(store *model.Store, from int64, events []*mvccpb.Event) {
-	got, sentence := &row{Owner: "watch", Name: "size", Cells: make([]string, len(s.Columns))}, watchGets.With(from, len(events))
+func (s Sheet) drawWatch(store *model.Store, from int64, events []*mvccpb.Event) {
+	got, sentence := &Row{Owner: "watch", Name: "size", Cells: make([]string, len(s.Columns))}, watchGets.With(from, len(events))
 	for _, e := range events {
 		got.Cells[e.Kv.ModRevision-2] = e.Type.String()
 	}
@@ -118,36 +120,36 @@ func (s sheet) drawWatch(store *model.Store, from int64, events []*mvccpb.Event)
 	s.story.Draw("watch", s, sentence)
 }
 
-func (s *sheet) drawCompaction(store *model.Store) {
+func (s *Sheet) drawCompaction(store *model.Store) {
 	for rev := int64(2); rev <= store.Rev(); rev++ {
 		if _, err := store.Range(&pb.RangeRequest{Key: []byte("size"), Revision: rev}); err != nil {
 			s.Compacted++
 		}
 	}
-	s.add("compact", fmt.Sprint(store.Compacted()), isCompacted)
+	s.Add("compact", fmt.Sprint(store.Compacted()), isCompacted)
 }
 
 // logSheet is for the timeline. Term and index come from addEntry.
-func logSheet(store *model.Store, tree *v2.Tree) *sheet {
-	return newSheet(story, "entry", []*row{
+func logSheet(store *model.Store, tree *v2.Tree) *Sheet {
+	return NewSheet(story, "entry", []*Row{
 		{Owner: "raft", Name: "term"}, {Owner: "raft", Name: "index"},
 	}, rowsOfV3(store), rowsOfKey(store, "color", allFields...), rowsOfV2(tree, "/color"))
 }
 
-func (s *sheet) addEntry(index int, e entry) {
-	s.Rows[0].ask, s.Rows[1].ask = func() any { return e.term }, func() any { return index }
+func (s *Sheet) addEntry(index int, e entry) {
+	s.Rows[0].Ask, s.Rows[1].Ask = func() any { return e.term }, func() any { return index }
 	told := entries[index-1]
-	s.add(told.request, told.detail, told.sentence)
+	s.Add(told.request, told.detail, told.sentence)
 }
 
 // drawIntervals has a column for each key, in their order, and a row for each get.
 func drawIntervals(store *model.Store, gets []interval) {
-	s, all := newSheet(story, "keys"), keysIn(store, "\x00", "\x00")
+	s, all := NewSheet(story, "keys"), keysIn(store, "\x00", "\x00")
 	for _, key := range all {
 		s.Columns = append(s.Columns, [2]string{key})
 	}
 	for _, g := range gets {
-		r := &row{Owner: g.asked, Name: g.key, Cells: make([]string, len(all))}
+		r := &Row{Owner: g.asked, Name: g.key, Cells: make([]string, len(all))}
 		if g.end != "" {
 			r.Name = fmt.Sprintf("[%s, %s)", g.key, g.end)
 		}
@@ -161,9 +163,9 @@ func drawIntervals(store *model.Store, gets []interval) {
 }
 
 // drawWindow shows below the rows of each store what a watch from the first column gets.
-func (s sheet) drawWindow(refusal *v2.Error, values []string) {
-	s.At, s.Rows = 0, slices.Insert(slices.Clone(s.Rows), 2, &row{Owner: "v2", Name: "watch", Cells: []string{fmt.Sprint("error ", refusal.Code)}, Broken: []int{0}})
-	s.Rows = append(s.Rows, &row{Owner: "v3", Name: "watch", Cells: values})
+func (s Sheet) drawWindow(refusal *v2.Error, values []string) {
+	s.At, s.Rows = 0, slices.Insert(slices.Clone(s.Rows), 2, &Row{Owner: "v2", Name: "watch", Cells: []string{fmt.Sprint("error ", refusal.Code)}, Broken: []int{0}})
+	s.Rows = append(s.Rows, &Row{Owner: "v3", Name: "watch", Cells: values})
 	s.story.Draw("watch", s, isCleared)
 }
 

@@ -21,7 +21,7 @@ func TestTheNumbersAreDrawnAsPrinted(t *testing.T) {
 	printed := regexp.MustCompile(` +`).ReplaceAllString(out.String(), " ")
 	cells := map[string][]string{}
 	for _, f := range picture.Frames {
-		var s sheet
+		var s Sheet
 		require.NoError(t, json.Unmarshal(f.State, &s))
 		for _, r := range s.Rows {
 			for i := range r.Cells {

@@ -39,18 +39,18 @@ func dataModel(out lang.Story) error {
 	return nil
 }
 
-func generations(store *model.Store, picture *sheet) {
+func generations(store *model.Store, picture *Sheet) {
 	story.Scene(changesScene)
 	do(store, put("size", "small"))
-	picture.add("put", "size", isCreated)
+	picture.Add("put", "size", isCreated)
 	do(store, put("size", "large"))
-	picture.add("put", "size", isPutAgain)
+	picture.Add("put", "size", isPutAgain)
 	do(store, del("size"))
-	picture.add("delete", "size", isDeleted)
+	picture.Add("delete", "size", isDeleted)
 	do(store, put("size", "medium"))
-	picture.add("put", "size", isReborn)
+	picture.Add("put", "size", isReborn)
 	do(store, put("lang", "Go"))
-	picture.add("put", "lang", isOtherKey)
+	picture.Add("put", "lang", isOtherKey)
 	picture.drawReads(store)
 	grid(store, []string{"put", "put", "delete", "put", "put"}, "size", "lang")
 	story.Explain(changesMeaning)
@@ -59,7 +59,7 @@ func generations(store *model.Store, picture *sheet) {
 	check(store.Rev() == 6 && at6.ModRevision == 5, "a put of another key moves the revision, not this key's mod_revision")
 }
 
-func transaction(store *model.Store, picture *sheet) {
+func transaction(store *model.Store, picture *Sheet) {
 	story.Scene(txnScene)
 	for _, client := range []struct{ name, lang string }{{"first", "Rust"}, {"second", "Zig"}} {
 		resp, err := store.Txn(&pb.TxnRequest{
@@ -69,7 +69,7 @@ func transaction(store *model.Store, picture *sheet) {
 		})
 		must(err)
 		story.Show("%-6s  succeeded %-5v  revision now %d", client.name, resp.Succeeded, store.Rev())
-		picture.add("txn", client.name, txnOutcomes[resp.Succeeded])
+		picture.Add("txn", client.name, txnOutcomes[resp.Succeeded])
 		check(resp.Succeeded == (client.name == "first"), "only the first transaction succeeds")
 	}
 	for _, change := range lastChanges(store, 2) {
@@ -79,7 +79,7 @@ func transaction(store *model.Store, picture *sheet) {
 	check(store.Rev() == 7 && value(store, "lang") == "Rust", "a transaction happens as a whole, or not at all")
 }
 
-func watch(store *model.Store, picture *sheet) {
+func watch(store *model.Store, picture *Sheet) {
 	story.Scene(watchScene)
 	w, err := store.Watch(&pb.WatchCreateRequest{Key: []byte("size"), StartRevision: 3, PrevKv: true})
 	must(err)
@@ -92,7 +92,7 @@ func watch(store *model.Store, picture *sheet) {
 	check(len(events) == 3 && w.Next == 8, "a watch misses no event, and continues after the last one")
 }
 
-func compaction(store *model.Store, picture *sheet) {
+func compaction(store *model.Store, picture *Sheet) {
 	story.Scene(compactionScene)
 	do(store, &pb.CompactionRequest{Revision: 5})
 	picture.drawCompaction(store)

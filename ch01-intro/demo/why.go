@@ -89,23 +89,23 @@ func v2BesideV3(story lang.Story) error {
 		execute(store, tree, put(key, value))
 	}
 	story.Scene(separateScene)
-	picture := newSheet(story, "separate", rowsOfV2(tree, "/color"), rowsOfV3(store, "/color"))
-	picture.add("start", "", areEmpty)
+	picture := NewSheet(story, "separate", rowsOfV2(tree, "/color"), rowsOfV3(store, "/color"))
+	picture.Add("start", "", areEmpty)
 	execute(store, tree, setV2{"/color", "red"})
-	picture.add("v2 set", "/color", isOnlyInV2)
+	picture.Add("v2 set", "/color", isOnlyInV2)
 	story.Show("v2  get /color  %s", inV2("/color"))
 	story.Show("v3  get /color  %s", orDot(value(store, "/color")))
 	check(get(store, "/color", 0) == nil, "v3 does not see the keys of v2")
 
 	story.Scene(windowScene)
-	picture = newSheet(story, "window", rowsOfV2(tree, "/job"), rowsOfV3(store, "/job"))
+	picture = NewSheet(story, "window", rowsOfV2(tree, "/job"), rowsOfV3(store, "/job"))
 	writeBoth("/job", "done")
-	picture.add("write", "/job", isInBoth)
+	picture.Add("write", "/job", isInBoth)
 	index, rev := tree.Index(), store.Rev()
 	for range v2.HistorySize {
 		writeBoth("/other", "x")
 	}
-	picture.add(fmt.Sprint(v2.HistorySize, " × write"), "/other", isBuried)
+	picture.Add(fmt.Sprint(v2.HistorySize, " × write"), "/other", isBuried)
 	_, err := tree.First(v2.Watch{Path: "/job", Since: index, CreatedAt: tree.Index()})
 	refusal, refused := err.(*v2.Error)
 	check(refused && refusal.Code == v2.EventsCleared, "v2 keeps only 1000 events")
@@ -116,17 +116,17 @@ func v2BesideV3(story lang.Story) error {
 	story.Scene(pairScene)
 	writeBoth("/host", "a")
 	writeBoth("/port", "1")
-	picture = newSheet(story, "pair", rowsOfV2(tree, "/host", "/port"), rowsOfV3(store, "/host", "/port"))
-	picture.add("start", "", isOldAddress)
+	picture = NewSheet(story, "pair", rowsOfV2(tree, "/host", "/port"), rowsOfV3(store, "/host", "/port"))
+	picture.Add("start", "", isOldAddress)
 	seenInV2, seenInV3 := []string{inV2("/host") + ":" + inV2("/port")}, []string{}
 	for _, w := range []struct{ path, old, new string }{{"/host", "a", "b"}, {"/port", "1", "2"}} {
 		scene.Get(tree.CompareAndSwap(w.path, w.old, 0, v2.Write{Value: w.new}))
 		seenInV2 = append(seenInV2, inV2("/host")+":"+inV2("/port"))
-		picture.add("v2 set", w.path, isAddress.With(seenInV2[len(seenInV2)-1]))
+		picture.Add("v2 set", w.path, isAddress.With(seenInV2[len(seenInV2)-1]))
 	}
 	rev = store.Rev()
 	do(store, &pb.TxnRequest{Success: []*pb.RequestOp{putOp("/host", "b"), putOp("/port", "2")}})
-	picture.add("v3 txn", "", isAtOnce)
+	picture.Add("v3 txn", "", isAtOnce)
 	for ; rev <= store.Rev(); rev++ {
 		seenInV3 = append(seenInV3, fmt.Sprintf("%s:%s", get(store, "/host", rev).Value, get(store, "/port", rev).Value))
 	}

@@ -41,6 +41,7 @@ func permissions(story lang.Story, m machine) error {
 	} {
 		scene.Must(m.commit(r.MarshalVTStrict).Err)
 	}
+	m.table = authTable(story, m)
 	put := &pb.InternalRaftRequest{Header: header("app"), Put: &pb.PutRequest{Key: []byte("a"), Value: []byte("secret")}}
 	tellPut := func() { m.tell(story, fmt.Sprintf("app, auth revision %d: put a", put.Header.AuthRevision), put) }
 
@@ -53,15 +54,18 @@ func permissions(story lang.Story, m machine) error {
 
 	story.Scene(peeking)
 	scene.Must(m.commit((&pb.InternalRaftRequest{Header: header("root"), AuthUserGrantRole: writer}).MarshalVTStrict).Err)
+	m.table.next("OK")
 	who, peek := &auth.Info{Username: "app", Revision: m.Accounts().Revision()}, &pb.PutRequest{Key: []byte("a"), PrevKv: true}
 	story.Show("put a, prev_kv: %s", outcome(apply.Permitted(m.Accounts(), m.Lessor(), who, &pb.InternalRaftRequest{Put: peek})))
 	txn := txnOf(peek)
 	txn.Header = header("app")
 	if err := apply.Permitted(m.Accounts(), m.Lessor(), who, txn); err != nil {
 		story.Show("txn: put a, prev_kv: %s", err)
+		m.table.next(outcome(err))
 	} else {
 		resp := m.commit(txn.MarshalVTStrict).Resp.(*apply.TxnResponse)
 		story.Show("txn: put a, prev_kv: OK, the value was %q", resp.Responses[0].Put.PrevKv.Value())
+		m.table.next(string(resp.Responses[0].Put.PrevKv.Value()))
 	}
 
 	story.Scene(replaying)
@@ -69,8 +73,10 @@ func permissions(story lang.Story, m machine) error {
 	scene.Must(m.Accounts().RoleGrantPermission(auth.At{Index: index}, mayWrite)) // the part of the entry before the crash
 	put.Header = header("app")                                                    // as the other members see it
 	story.Show("crash in entry %d: consistent index=%d  auth revision=%d", index, m.Backend().ConsistentIndex(), m.Accounts().Revision())
+	m.table.next("")
 	scene.Must(m.commit(entry.MarshalVTStrict).Err)
 	story.Show("after the replay: auth revision=%d", m.Accounts().Revision())
+	m.table.next("")
 	tellPut()
 	return nil
 }

@@ -12,6 +12,7 @@ var leasing = lang.Text{
 }
 
 func compact(story lang.Story, m machine) error {
+	m.table = compactTable(story, m)
 	story.Scene(leasing)
 	m.tell(story, "grant lease 7", &pb.InternalRaftRequest{LeaseGrant: &pb.LeaseGrantRequest{ID: 7, TTL: 60}})
 	for _, key := range []string{"a", "b"} {

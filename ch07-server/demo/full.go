@@ -34,12 +34,14 @@ func full(story lang.Story, m *member) error {
 	if err := m.start(); err != nil {
 		return err
 	}
+	table := fullTable(story, m)
 	tell := func(what, response string) {
 		var alarms []pb.AlarmType
 		for _, a := range m.Alarms() {
 			alarms = append(alarms, a.Alarm)
 		}
 		story.Show("%-14s %-27s size=%.0f MiB  alarms=%v", what, response, float64(m.Backend().Size())/mib, alarms)
+		table.next(response)
 	}
 	story.Scene(filling, quotaBytes/mib)
 	tell("put k one", outcome(m.put("k", "one")))

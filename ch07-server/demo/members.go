@@ -28,11 +28,13 @@ func members(story lang.Story, m *member) error {
 	if err := m.start(); err != nil {
 		return err
 	}
-	tell := func(change string, err error) {
-		story.Show("%-12s  applied=%d  %s", change, m.AppliedIndex(), outcome(err))
-	}
 	added := time.Unix(1_500_000_000, 0)
 	m2 := *membership.NewLearner("", servertest.PeerURLs("m2"), "", &added)
+	table := membersTable(story, m, m2.ID)
+	tell := func(change string, err error) {
+		story.Show("%-12s  applied=%d  %s", change, m.AppliedIndex(), outcome(err))
+		table.next(outcome(err))
+	}
 
 	story.Scene(adding)
 	applying, response := m.pauseAt(hop.Applying), make(chan error)
@@ -43,6 +45,7 @@ func members(story lang.Story, m *member) error {
 	<-applying.reached
 	story.Show("committed=%d   applied=%d", m.CommittedIndex(), m.AppliedIndex())
 	showMembers(story, m)
+	table.next("")
 	close(applying.resume)
 	tell("add m2", <-response)
 	showMembers(story, m)

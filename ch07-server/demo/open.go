@@ -26,8 +26,9 @@ var (
 )
 
 func open(story lang.Story, m *member) error {
+	table := openTable(story, m)
 	story.Scene(emptyDir)
-	if err := showOpening(story, m); err != nil {
+	if err := showOpening(story, m, table); err != nil {
 		return err
 	}
 	_, err := m.DoV2(ctx, &pb.Request{Method: "PUT", Path: "/1/color", Val: "red"})
@@ -35,10 +36,11 @@ func open(story lang.Story, m *member) error {
 		return err
 	}
 	showKeys(story, m)
+	table.next("OK")
 
 	story.Scene(usedDir)
 	m.cfg.InitialClusterToken = "another"
-	if err := showOpening(story, m); err != nil {
+	if err := showOpening(story, m, table); err != nil {
 		return err
 	}
 	showKeys(story, m)
@@ -54,10 +56,11 @@ func open(story lang.Story, m *member) error {
 }
 
 // showOpening prints the member before and after its start.
-func showOpening(story lang.Story, m *member) error {
+func showOpening(story lang.Story, m *member, table *table) error {
 	tell := func(after string) {
 		story.Show("%-10s id=%s  members=%d  applied=%d  consistent index=%d",
 			after, m.ID(), len(m.Cluster().Members()), m.AppliedIndex(), m.Backend().ConsistentIndex())
+		table.next("OK")
 	}
 	if err := m.open(); err != nil {
 		return err

@@ -2,9 +2,12 @@ package demo
 
 import (
 	"errors"
+	"slices"
 
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/trace/trail"
 	"insideetcd/ch07-server/etcdserver/servertest"
 )
 
@@ -16,12 +19,27 @@ var twoPuts = lang.Text{
 func ready(story lang.Story, m *member) error {
 	d := servertest.NewDisk()
 	m.cfg.LogFS, m.cfg.UnsafeNoFsync = d, false
+	recorder := &trail.Recorder{Member: "m1"}
+	m.cfg.Hop = func(step hop.Step, of hop.IDs) {
+		recorder.Hook(step, of)
+		m.hop(step, of)
+	}
 	if err := m.start(); err != nil {
 		return err
 	}
+	put := func(value string, meanwhile func()) {
+		index, early := m.AppliedIndex()+1, false
+		hops, err := trail.Record(func() (err error) {
+			early, err = pausedPut(story, m, value, meanwhile)
+			return err
+		}, recorder)
+		// trail.Follow learns the index of a call when its entry is applied, which the second never is.
+		hops = slices.DeleteFunc(hops, func(h trail.Hop) bool { return h.Call != call && h.Index != index })
+		drawPaused(story, value, hops, err, early)
+	}
 	story.Scene(twoPuts)
-	pausedPut(story, m, "one", func() {})
-	pausedPut(story, m, "two", func() {
+	put("one", func() {})
+	put("two", func() {
 		d.OnSync(func() error { return errBroken })
 		story.Show("  the disk breaks: the sync will fail")
 	})
@@ -30,24 +48,30 @@ func ready(story lang.Story, m *member) error {
 	return nil
 }
 
-// pausedPut writes k, and calls meanwhile while the raft loop is paused.
-func pausedPut(story lang.Story, m *member, value string, meanwhile func()) {
+// pausedPut writes k, and calls meanwhile while the raft loop is paused. early is true if the response came before
+// the save.
+func pausedPut(story lang.Story, m *member, value string, meanwhile func()) (early bool, err error) {
 	saving, applied := m.pauseAt(hop.Saving), m.AppliedIndex()
 	response := make(chan error)
-	go func() { response <- m.put("k", value) }()
+	go func() {
+		_, err := m.Put(hop.With(ctx, call), &pb.PutRequest{Key: []byte("k"), Value: []byte(value)})
+		response <- err
+	}()
 	<-saving.reached
 	handed := m.CommittedIndex()
 	story.Show("put k %s: raft has committed entry %d; the apply loop was given entries up to %d",
 		value, m.RaftStatus().Commit, handed)
 	meanwhile()
 	if handed > applied { // then the response does not wait for the disk
-		story.Show("  answer before the save: %s", outcome(<-response))
+		err = <-response
+		story.Show("  answer before the save: %s", outcome(err))
 		close(saving.resume)
-		return
+		return true, err
 	}
 	close(saving.resume)
-	err := <-response
+	err = <-response
 	story.Show("  answer: %s; applied up to %d", outcome(err), m.AppliedIndex())
+	return false, err
 }
 
 var errBroken = errors.New("the disk is broken")

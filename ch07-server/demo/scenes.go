@@ -1,6 +1,6 @@
 // Package demo has the tour of chapter 7 (tour.go) and its scenes: scenes.go lists them, and each
 // has a file of its name. setup.go gives them a member, or a state machine without raft; group.go
-// gives them a cluster.
+// gives them a cluster. The files *_picture.go draw them for the companion.
 package demo
 
 import (

@@ -127,7 +127,10 @@ func (m *member) get(mayBeOld bool) string {
 }
 
 // machine is the state machine of a member without raft: the scene decides what is committed.
-type machine struct{ *statemachine.Machine }
+type machine struct {
+	*statemachine.Machine
+	table *table // gets a column from tell
+}
 
 // withMachine gives a scene an empty state machine.
 func withMachine(play func(lang.Story, machine) error) func(lang.Story) error {
@@ -145,7 +148,7 @@ func withMachine(play func(lang.Story, machine) error) func(lang.Story) error {
 			return err
 		}
 		defer m.Close()
-		return play(story, machine{m})
+		return play(story, machine{Machine: m})
 	})
 }
 

@@ -19,12 +19,13 @@ var (
 )
 
 func start(story lang.Story, m *member) error {
+	table := startTable(story, m)
 	story.Scene(losing)
-	older, err := databaseAfterPut(story, m, "one")
+	older, err := databaseAfterPut(story, m, table, "one")
 	if err != nil {
 		return err
 	}
-	if _, err := databaseAfterPut(story, m, "two"); err != nil {
+	if _, err := databaseAfterPut(story, m, table, "two"); err != nil {
 		return err
 	}
 	if err := os.WriteFile(m.cfg.BackendPath(), older, 0o600); err != nil {
@@ -36,32 +37,38 @@ func start(story lang.Story, m *member) error {
 		return err
 	}
 	story.Show("serializable get k: %s", m.get(serializable))
+	table.next(m.get(serializable))
 	waiting, response := m.pauseAt(hop.Waiting), make(chan string, 1)
 	close(waiting.resume) // the scene only wants to know that the read waits
 	go func() { response <- m.get(linearizable) }()
 	select {
 	case got := <-response:
 		story.Show("linearizable get k: %s", got)
+		table.next(got)
 		return nil
 	case <-waiting.reached:
 		story.Show("linearizable get k waits; applied=%d", m.AppliedIndex())
+		table.next("waits")
 	}
 	m.Start()
 	if err := m.awaitReady(); err != nil {
 		return err
 	}
 	story.Show("started and ready; applied=%d", m.AppliedIndex())
-	story.Show("linearizable get k: %s", <-response)
+	got := <-response
+	story.Show("linearizable get k: %s", got)
+	table.next(got)
 	return nil
 }
 
 // databaseAfterPut runs the member for one put, and returns its database file.
-func databaseAfterPut(story lang.Story, m *member, value string) ([]byte, error) {
+func databaseAfterPut(story lang.Story, m *member, table *table, value string) ([]byte, error) {
 	if err := m.start(); err != nil {
 		return nil, err
 	}
 	err := m.put("k", value)
 	story.Show("put k %s: %s; applied=%d", value, outcome(err), m.AppliedIndex())
+	table.next(outcome(err))
 	m.stop()
 	return os.ReadFile(m.cfg.BackendPath())
 }

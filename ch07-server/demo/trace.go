@@ -19,6 +19,9 @@ var traceScene = lang.Text{
 	ZH: "一個%s請求在一個成員中的每一步。時間是與前一步的間隔：",
 }
 
+// call is the number of a request that is traced.
+const call = 1
+
 // requests are the requests that trace can show.
 var requests = map[string]func(context.Context, *etcdserver.EtcdServer) error{
 	"get": func(ctx context.Context, s *etcdserver.EtcdServer) error {
@@ -67,13 +70,16 @@ func trace(story lang.Story, m *member, kind string) error {
 	if err := showStart(story, m); err != nil {
 		return err
 	}
-	const call = 1
 	hops, err := trail.Record(func() error { return requests[kind](hop.With(ctx, call), m.EtcdServer) }, recorder)
 	if err != nil {
 		return err
 	}
 	story.Scene(traceScene, kind)
-	trail.Print(story.Out, story.In, trail.Follow(hops, call))
+	hops = trail.Follow(hops, call)
+	trail.Print(story.Out, story.In, hops)
+	if kind == "put" || kind == "get" { // the others are more than one chain of hops
+		WayOf(kind+" hello", hops).DrawHops(story, "")
+	}
 	return nil
 }
 

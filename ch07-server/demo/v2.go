@@ -21,10 +21,12 @@ var (
 )
 
 func applyV2(story lang.Story, m machine) error {
+	table := v2Table(story, m)
 	tell := func(what string, r pb.Request) {
 		res := m.commit(r.Marshal)
 		event, _ := res.Resp.(*v2store.Event)
 		story.Show("%2d  %-42s %s", m.Applied().Index, what, describeV2(event, res.Err))
+		table.next(outcome(res.Err))
 	}
 	story.Scene(methods)
 	tell("PUT /1/k one", pb.Request{Method: "PUT", Path: "/1/k", Val: "one"})

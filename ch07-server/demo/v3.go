@@ -28,6 +28,7 @@ var (
 
 func applyV3(story lang.Story, m machine) error {
 	a, b := &pb.PutRequest{Key: []byte("a")}, &pb.PutRequest{Key: []byte("b")}
+	m.table = v3Table(story, m)
 	story.Scene(executing)
 	m.tell(story, "put a", &pb.InternalRaftRequest{Put: a})
 	m.tell(story, "txn: put a, put b", txnOf(a, b))
@@ -43,6 +44,7 @@ func applyV3(story lang.Story, m machine) error {
 	found, err := apply.Range(m.KV(), &pb.RangeRequest{Key: a.Key, RangeEnd: []byte{0}, Limit: 1})
 	scene.Must(err)
 	story.Show("range, limit 1: keys=%d  more=%t  count=%d", len(found.Kvs), found.More, found.Count)
+	m.table.next(outcome(err))
 
 	story.Scene(readingThePast)
 	m.tell(story, "compact at 4", &pb.InternalRaftRequest{Compaction: &pb.CompactionRequest{Revision: 4}})
@@ -55,7 +57,7 @@ func applyV3(story lang.Story, m machine) error {
 	return nil
 }
 
-// tell applies a request as the next entry, and prints its line.
+// tell applies a request as the next entry, prints its line, and draws its column.
 func (m machine) tell(story lang.Story, what string, r *pb.InternalRaftRequest) apply.Result {
 	res := m.commit(r.MarshalVTStrict)
 	result := outcome(res.Err)
@@ -63,6 +65,7 @@ func (m machine) tell(story lang.Story, what string, r *pb.InternalRaftRequest) 
 		result += ", succeeded=false"
 	}
 	story.Show("%2d  %-32s revision=%d  %s", m.Applied().Index, what, m.KV().Rev(), result)
+	m.table.next(result)
 	return res
 }
 

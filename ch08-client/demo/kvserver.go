@@ -9,6 +9,7 @@ import (
 
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/trace/trail"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
@@ -27,7 +28,9 @@ var (
 func playKVServer(story lang.Story) error {
 	const call = 1 // distinguishes the client's proposals from the member's own
 	var proposed atomic.Int32
+	recorder := &trail.Recorder{Member: "m1"}
 	count := func(step hop.Step, of hop.IDs) {
+		recorder.Hook(step, of)
 		if step == hop.Proposed && of.Call == call {
 			proposed.Add(1)
 		}
@@ -47,8 +50,13 @@ func playKVServer(story lang.Story) error {
 			{"txn 129 gets", txn(slices.Repeat([]clientv3.Op{get("a")}, 129)...)},
 			{"txn a=2, a=3", txn(put("a", "2"), put("a", "3"))},
 		} {
-			response := outcome(c.Do(clientv3.WithCallNumber(ctx, call), r.op))
-			story.Show("%-12s  %d  %s", r.name, proposed.Swap(0), response)
+			var response clientv3.OpResponse
+			hops, err := trail.Record(func() (err error) {
+				response, err = c.Do(clientv3.WithCallNumber(ctx, call), r.op)
+				return err
+			}, recorder)
+			story.Show("%-12s  %d  %s", r.name, proposed.Swap(0), outcome(response, err))
+			drawRequest(story, r.name, trail.Follow(hops, call), response, err)
 		}
 		story.Explain(historyMeaning)
 		return showHistory(ctx, story, c)

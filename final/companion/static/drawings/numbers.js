@@ -1,10 +1,10 @@
-// The numbers of the data model along a timeline of requests. The state is sheet in ch01-intro/demo/numbers_picture.go.
+// The numbers of the data model along a timeline of requests. The state is Sheet in ch01-intro/demo/numbers_picture.go.
 // A mark names rows, such as "v3 revision, size version"; they are yellow at the handle.
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Handle, fit, hue } from "../draw.js";
 
-const named = ["raft", "v3", "v2", "watch"]; // the other owners are keys
+const named = ["raft", "v3", "v2", "watch", "m1", "m2"]; // the other owners are keys
 
 export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const { rows, at } = state, wide = width >= 600, left = wide ? 204 : 112, kind = frames[step].name.split(" ")[0];

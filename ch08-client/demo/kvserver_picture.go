@@ -1,0 +1,40 @@
+package demo
+
+import (
+	"fmt"
+	"slices"
+
+	"insideetcd/ch01-intro/hop"
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/trace/trail"
+	server "insideetcd/ch07-server/demo"
+	"insideetcd/ch08-client/clientv3"
+)
+
+// drawRequest shows how far a request has got: the hops of the member, between the client's call and its return.
+func drawRequest(story lang.Story, name string, hops []trail.Hop, r clientv3.OpResponse, err error) {
+	w, response, sentence := server.WayOf(name, hops), outcome(r, err), takesNoEntry
+	switch {
+	case len(hops) == 0:
+		w.Hops, sentence = []server.Hop{{Row: "call", Step: server.Refused}}, isRefusedAtOnce
+	case err != nil:
+		sentence = failsAtApply
+	case r.Put() != nil: // the ID of the member depends on its port
+		response, sentence = fmt.Sprintf("OK, header: term %d, revision %d", r.Put().Header.RaftTerm, r.Put().Header.Revision), isWritten
+	case r.Txn() != nil: // the scene's transactions are all wrong
+		sentence = isNotRefused
+		for i := range w.Hops {
+			w.Hops[i].Broken = w.Hops[i].Step == hop.Stored
+		}
+	}
+	w.Hops = slices.Concat([]server.Hop{{Row: "client", Step: hop.Sent}}, w.Hops, []server.Hop{{Row: "client", Step: hop.Returned}})
+	w.DrawWhole(story, response, sentence.With(name))
+}
+
+var (
+	isWritten       = lang.Text{EN: "%s goes through the log, and makes a revision.", ZH: "%s經過日誌，產生一個revision。"}
+	takesNoEntry    = lang.Text{EN: "%s waits for the read loop, and takes no entry.", ZH: "%s等待讀取迴圈，不佔用條目。"}
+	isRefusedAtOnce = lang.Text{EN: "%s: the request is wrong in itself, and never reaches raft.", ZH: "%s：請求本身就有錯，不會送到raft。"}
+	failsAtApply    = lang.Text{EN: "%s: the entry is committed, and fails when it is applied.", ZH: "%s：條目已提交，套用時才失敗。"}
+	isNotRefused    = lang.Text{EN: "%s should have been refused, but is executed.", ZH: "%s應該被拒絕，卻執行了。"}
+)
