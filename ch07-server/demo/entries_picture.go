@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"slices"
@@ -53,7 +54,7 @@ func (t *table) next(result string) {
 	name, want, _ := strings.Cut(c.holds, "=")
 	for _, r := range t.sheet.Rows {
 		if strings.TrimSpace(r.Owner+" "+r.Name) == name && fmt.Sprint(r.Ask()) != want {
-			r.Broken, c.sentence = append(r.Broken, len(r.Cells)), differs.With(name, fmt.Sprint(r.Ask()), want)
+			r.Broken, c.sentence = append(r.Broken, len(r.Cells)), differs.With(name, cmp.Or(fmt.Sprint(r.Ask()), "–"), cmp.Or(want, "–"))
 		}
 	}
 	request, detail, _ := strings.Cut(c.head, "|")
@@ -72,7 +73,7 @@ func short(result string) string {
 	return "error"
 }
 
-var differs = lang.Text{EN: "%s is %q here. With the rule it is %q.", ZH: "%s在這裡是%q；有這條規則時是%q。"}
+var differs = lang.Text{EN: "%s is %q here. With the rule it is %q.", ZH: "%s在這裡是%q，有這條規則時是%q。"}
 
 var tableWords = map[string]lang.Text{
 	"hint": {EN: "A bar lasts until its value changes. Drag the handle along the requests.", ZH: "一個長條延續到它的值改變為止。把手可以沿著請求拖動。"},

@@ -1,7 +1,6 @@
 package demo
 
 import (
-	"fmt"
 	"slices"
 
 	"insideetcd/ch01-intro/hop"
@@ -13,14 +12,14 @@ import (
 
 // drawRequest shows how far a request has got: the hops of the member, between the client's call and its return.
 func drawRequest(story lang.Story, name string, hops []trail.Hop, r clientv3.OpResponse, err error) {
-	w, response, sentence := server.WayOf(name, hops), outcome(r, err), takesNoEntry
+	w, sentence := server.WayOf(name, hops), takesNoEntry
 	switch {
 	case len(hops) == 0:
 		w.Hops, sentence = []server.Hop{{Row: "call", Step: server.Refused}}, isRefusedAtOnce
 	case err != nil:
 		sentence = failsAtApply
-	case r.Put() != nil: // the ID of the member depends on its port
-		response, sentence = fmt.Sprintf("OK, header: term %d, revision %d", r.Put().Header.RaftTerm, r.Put().Header.Revision), isWritten
+	case r.Put() != nil:
+		sentence = isWritten
 	case r.Txn() != nil: // the scene's transactions are all wrong
 		sentence = isNotRefused
 		for i := range w.Hops {
@@ -28,7 +27,7 @@ func drawRequest(story lang.Story, name string, hops []trail.Hop, r clientv3.OpR
 		}
 	}
 	w.Hops = slices.Concat([]server.Hop{{Row: "client", Step: hop.Sent}}, w.Hops, []server.Hop{{Row: "client", Step: hop.Returned}})
-	w.DrawWhole(story, response, sentence.With(name))
+	w.DrawWhole(story, outcome(r, err), sentence.With(name))
 }
 
 var (

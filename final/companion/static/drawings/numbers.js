@@ -50,7 +50,7 @@ function Bars({ row, shown, x, height, terms, compacted, isMarked }) {
       const own = filled.filter(i => i >= from && !starts.some(next => next > from && next <= i)), isEntry = terms && row.name === "index";
       return html`<g class="${from < compacted ? "gone" : isEntry ? "committed" : terms ? "disk" : "value"} ${hue(terms && +terms[from])}">
         ${box(from, own.at(-1) + 1)}
-        ${own.filter(i => !isMarked(row, i)).map(i => html`<text x=${x(i + .5)} y=${height / 2 + 4.5}
+        ${own.filter(i => !isMarked(row, i) || broken.includes(i)).map(i => html`<text x=${x(i + .5)} y=${height / 2 + 4.5}
           class="mid ${broken.includes(i) ? "strong bad" : begins(i) ? "strong" : terms ? "" : "faint"}">${cells[i]}</text>`)}</g>`;
     })}
     ${shown.filter(i => isMarked(row, i) && !broken.includes(i) && (cells[i] || row.owner !== "watch" && !row.owner.includes(" "))).map(i => html`${box(i, i + 1, "marked")}

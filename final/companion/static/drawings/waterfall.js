@@ -10,14 +10,14 @@ const looks = { appended: "memory", saved: "disk", committed: "committed" }; // 
 const waits = { proposed: "waits", waiting: "round" };
 
 export function Drawing({ state, frames, step, width, height, mark, say, go }) {
-  const { hops, at } = state, wide = width >= 600, left = wide ? 100 : 78, top = 32, bottom = height - (wide ? 36 : 0);
+  const { hops, at } = state, wide = width >= 600, left = wide ? 94 : 78, top = 32, bottom = height - (wide ? 36 : 0);
   const rows = Object.keys(goroutines).filter(row => row === "disk" && state.term || frames.some(f => f.state.hops.some(h => h.row === row)));
   const line = Math.min(72, (bottom - top) / rows.length), y = row => top + (rows.indexOf(row) + .5) * line, roomy = wide && line >= 42;
 
   // A phone has room for the hops around the handle.
   const count = Math.min(Math.max(...frames.map(f => f.state.hops.length)), Math.floor((width - left) / 50));
   const first = Math.max(0, Math.min(at - count + 2, hops.length - count)), pitch = (width - left) / count, x = i => left + (i - first + .5) * pitch;
-  const box = { width: Math.min(pitch - 2, 72), height: Math.min(26, line - 6) }, place = i => ({ x: x(i), y: y(hops[i].row) });
+  const box = { width: Math.min(pitch - 1, 72), height: Math.min(26, line - 6) }, place = i => ({ x: x(i), y: y(hops[i].row) });
   const shown = hops.map((_, i) => i).slice(first, first + count), end = top + rows.length * line;
   const isMarked = i => mark ? mark.split(" ").includes(hops[i].step) : i === at && !state.response;
   const stops = frames.flatMap((f, i) => f.state.request === state.request ? { step: i, x: x(f.state.at + .5) } : []);
