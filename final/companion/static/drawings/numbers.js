@@ -1,10 +1,10 @@
-// The numbers of the data model along a timeline of requests. The state is sheet in ch01-intro/demo/numbers_picture.go.
+// The numbers of the data model along a timeline of requests. The state is Sheet in ch01-intro/demo/numbers_picture.go.
 // A mark names rows, such as "v3 revision, size version"; they are yellow at the handle.
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Handle, fit, hue } from "../draw.js";
 
-const named = ["raft", "v3", "v2", "watch"]; // the other owners are keys
+const named = ["raft", "v3", "v2", "watch", "m1", "m2"]; // the other owners are keys
 
 export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const { rows, at } = state, wide = width >= 600, left = wide ? 204 : 112, kind = frames[step].name.split(" ")[0];
@@ -50,7 +50,7 @@ function Bars({ row, shown, x, height, terms, compacted, isMarked }) {
       const own = filled.filter(i => i >= from && !starts.some(next => next > from && next <= i)), isEntry = terms && row.name === "index";
       return html`<g class="${from < compacted ? "gone" : isEntry ? "committed" : terms ? "disk" : "value"} ${hue(terms && +terms[from])}">
         ${box(from, own.at(-1) + 1)}
-        ${own.filter(i => !isMarked(row, i)).map(i => html`<text x=${x(i + .5)} y=${height / 2 + 4.5}
+        ${own.filter(i => !isMarked(row, i) || broken.includes(i)).map(i => html`<text x=${x(i + .5)} y=${height / 2 + 4.5}
           class="mid ${broken.includes(i) ? "strong bad" : begins(i) ? "strong" : terms ? "" : "faint"}">${cells[i]}</text>`)}</g>`;
     })}
     ${shown.filter(i => isMarked(row, i) && !broken.includes(i) && (cells[i] || row.owner !== "watch" && !row.owner.includes(" "))).map(i => html`${box(i, i + 1, "marked")}
