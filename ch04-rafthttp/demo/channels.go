@@ -79,6 +79,7 @@ func playChannels(w *world) {
 
 	w.Scene(costOfDrops)
 	repairDrops(w)
+	drawCuts(w.Picture)
 }
 
 // repairDrops shows that raft itself sends again what the transport has dropped.

@@ -25,6 +25,8 @@ type link struct {
 	Messages []bundle `json:"messages"`
 	Wire     []string `json:"wire"` // what the scene has seen of requests and writes
 	Cut      bool     `json:"cut,omitempty"`
+	Cuts     []string `json:"cuts,omitzero"`  // single channels, in the frames of drawCuts
+	URLs     []string `json:"urls,omitempty"` // that the sender was given for the receiver, if it has a choice
 	Clock    string   `json:"clock,omitempty"`
 	Broken   string   `json:"broken,omitempty"` // a channel, "wire", or "calls 1"
 }
@@ -46,11 +48,14 @@ type bundle struct {
 	Count   int    `json:"count"`
 }
 
-// film is what a world remembers for its next frame. The world's lock guards flights and noted.
+// film is what a world remembers for its next frame. The world's lock guards flights, noted and asked.
 type film struct {
 	flights []*flight // that were sent since the last frame, or had no outcome then
 	noted   []string
+	asked   string // the last request of world.ask
 	cut     bool
+	cuts    []string
+	urls    []string
 	began   time.Time // if the frames have a clock
 	ended   bool      // by a frame with damage: the later sentences would not be true
 }
@@ -127,7 +132,7 @@ func (m *stubMember) drawLink(to *stubMember, name, broken string, sentence lang
 	synctest.Wait()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	l := link{From: m.end(to.ID), To: to.end(m.ID), Streams: []string{}, Messages: []bundle{}, Wire: []string{}, Cut: w.cut, Broken: broken}
+	l := link{From: m.end(to.ID), To: to.end(m.ID), Streams: []string{}, Messages: []bundle{}, Wire: []string{}, Cut: w.cut, Cuts: w.cuts, URLs: w.urls, Broken: broken}
 	for _, typ := range []pb.MessageType{pb.MsgApp, pb.MsgHeartbeat} {
 		if channel := m.Channel(to.ID, typ); strings.HasPrefix(channel, "stream") {
 			l.Streams = slices.Compact(append(l.Streams, channel))
@@ -231,23 +236,28 @@ func (w *world) drawLogs(name string, all []*raftMember, leader raft.Status, sen
 }
 
 var channelWords = map[string]lang.Text{
-	"hint":     {EN: "Step through the scene, and see which way each message takes.", ZH: "逐步播放，看每個訊息走哪個通道。"},
+	"hint":     {EN: "Step through the scene, and see what becomes of each message.", ZH: "逐步播放，看每個訊息的去向。"},
 	"member":   {EN: "Member {}", ZH: "成員{}"},
 	"active":   {EN: "peer {} is active", ZH: "peer {}：active"},
 	"inactive": {EN: "peer {} is inactive", ZH: "peer {}：inactive"},
 	"unknown":  {EN: "has no peer {}", ZH: "沒有peer {}"},
 	"down":     {EN: "is down", ZH: "已停機"},
-	"open":     {EN: "opened by member {}, stays open", ZH: "由成員{}開啟，一直開著"},
+	"open":     {EN: "one endless response to a GET of member {}", ZH: "成員{}發出GET，回覆一直不結束"},
 	"believed": {EN: "its writer takes it for open", ZH: "writer以為它還開著"},
 	"closed":   {EN: "not open", ZH: "沒有開啟"},
 	"pipeline": {EN: "a POST for each message", ZH: "每個訊息一個POST"},
 	"snapshot": {EN: "a POST for each database", ZH: "每個資料庫一個POST"},
 	"waits":    {EN: "on its way", ZH: "還在途中"},
 	"arrived":  {EN: "arrived", ZH: "已送達"},
-	"queued":   {EN: "in a queue of the receiver", ZH: "在接收端的佇列中"},
+	"queued":   {EN: "waits in propc, the receiver's queue for proposals", ZH: "在propc中等待：接收端專放提議的佇列"},
 	"lost":     {EN: "lost", ZH: "遺失"},
 	"dropped":  {EN: "dropped: {}", ZH: "丟棄：{}"},
 	"cut":      {EN: "the link is cut", ZH: "網路中斷"},
+	"press":    {EN: "Cut", ZH: "切斷"},
+	"mend":     {EN: "Mend", ZH: "接回"},
+	"severed":  {EN: "cut: its requests fail", ZH: "已切斷：它的請求都會失敗"},
+	"urls":     {EN: "Member {} has these URLs for member {}:", ZH: "成員{}記下的成員{}的URL："},
+	"pending":  {EN: "no response yet", ZH: "還沒有回覆"},
 	"calls":    {EN: "The transport of member {} calls", ZH: "成員{}的傳輸層發出的呼叫"},
 	"none":     {EN: "nothing", ZH: "沒有呼叫"},
 	"leader":   {EN: "leader", ZH: "Leader"},

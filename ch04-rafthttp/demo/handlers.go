@@ -28,8 +28,7 @@ var (
 )
 
 func playPipelineHandler(w *world) {
-	w.start(1)
-	two := w.start(2)
+	one, two := w.start(1), w.start(2)
 	post := func(from, to ids.ID, m pb.Message) *http.Request { // always at the URL of member 2
 		m = addressed(from, to, m)
 		return request(from, 2, "POST", "/raft", m.AppendTo(nil))
@@ -38,20 +37,29 @@ func playPipelineHandler(w *world) {
 	w.Scene(goodPost)
 	w.ask("MsgVote from 1 to 2", post(1, 2, vote))
 	w.settle()
+	two.drawRequest(pipelineHandler, 1, "accepted", passesChecks)
 	two.send(1, pb.Message{Type: pb.MsgVoteResp, Term: term})
+	two.draw(one, "answer", answersByRemote)
 
 	w.Scene(badRequests)
 	w.ask("GET", request(1, 2, "GET", "/raft", nil))
+	two.drawRequest(pipelineHandler, 1, "method", isNoPost)
 	w.ask("version 2.3.0", withHeader(post(1, 2, vote), "X-Server-Version", "2.3.0"))
+	two.drawRequest(pipelineHandler, 1, "version", isTooOld)
 	w.ask("cluster ff", withHeader(post(1, 2, vote), "X-Etcd-Cluster-ID", "ff"))
+	two.drawRequest(pipelineHandler, 1, "cluster", isOfOtherCluster)
 	w.ask("body ff", request(1, 2, "POST", "/raft", []byte{0xff}))
+	two.drawRequest(pipelineHandler, 1, "body", isNoMessage)
 	w.settle()
 
 	w.Scene(badMessages)
 	two.process = raftWithTenEntries(w)
 	w.ask("MsgHeartbeat commit 12 from 1 to 3", post(1, 3, pb.Message{Type: pb.MsgHeartbeat, Term: term, Commit: 12}))
+	two.drawRequestRule(pipelineHandler, 1, "recipient", isForAnother, !w.hasNoted("panic"), panics)
 	w.ask("MsgHup from 1 to 2", post(1, 2, pb.Message{Type: pb.MsgHup}))
+	two.drawRequest(pipelineHandler, 1, "type", isLocal)
 	w.ask("MsgVote from 9 to 2", post(removedID, 2, vote))
+	two.drawRequest(pipelineHandler, removedID, "removed", isOfRemoved)
 	w.settle()
 }
 
@@ -108,28 +116,39 @@ func playStreamHandler(w *world) {
 	w.Scene(goodStream)
 	w.connect(one, two)
 	one.send(2, heartbeat)
+	one.drawRule(two, "heartbeat", ridesResponse, w.hasNoted("Process"), "stream message", isLostOnStream)
 
 	w.Scene(badStreams)
 	get("other", 2, 1)
+	one.drawRequest(streamHandler, 2, "path", isNoStream)
 	get("message", removedID, 1)
+	one.drawRequest(streamHandler, removedID, "removed", isGone)
 	get("message", 7, 1)
+	one.drawRequest(streamHandler, 7, "unknown", isNotKnownYet)
 	get("message", 2, 3)
+	one.drawRequest(streamHandler, 2, "recipient", asksAnother)
 
 	w.Scene(secondStream)
 	one.AddPeer(3, []string{url(3)})
-	first, second := get("message", 3, 1), get("message", 3, 1)
+	first := get("message", 3, 1)
+	one.drawRequest(streamHandler, 3, "accepted", getsStream)
+	second := get("message", 3, 1)
 	defer first.Close()
 	defer second.Close()
 	one.send(3, heartbeat)
 	for i, stream := range []io.Reader{first, second} {
 		n, err := stream.Read(make([]byte, 100))
-		w.Show("answer %d: read %d bytes, error %v", i+1, n, err)
+		w.note("answer %d: read %d bytes, error %v", i+1, n, err)
 	}
+	w.settle()
+	one.drawRequest(streamHandler, 3, "replaced", replacesStream)
 
 	w.Scene(removedDials)
 	removed := w.start(removedID)
 	removed.addPeer(one)
 	for len(removed.ErrorC) > 0 {
-		w.Show("%s: ErrorC: %v", removed.ID, <-removed.ErrorC)
+		w.note("%s: ErrorC: %v", removed.ID, <-removed.ErrorC)
 	}
+	w.settle()
+	one.draw(removed, "stops", learnsOfRemoval)
 }

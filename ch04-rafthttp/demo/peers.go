@@ -133,7 +133,8 @@ func playPipeline(w *world) {
 	}
 	one, two := w.start(1), w.start(2, network)
 	w.start(3, network)
-	one.AddRemote(2, []string{url(3), url(2)}) // a remote has a pipeline and nothing else
+	w.urls = []string{url(3), url(2)}
+	one.AddRemote(2, w.urls) // a remote has a pipeline and nothing else
 
 	w.Scene(twoURLs)
 	one.send(2, vote)

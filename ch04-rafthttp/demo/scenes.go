@@ -4,7 +4,7 @@
 // The tour has raft nodes behind its Transports (raft_member.go). A scene has stubs that only note
 // what they are called with (stub_member.go), and runs in virtual time (world.go). In the order of
 // the book, the scenes are in timeouts.go, peers.go, channels.go, streams.go, snapshots.go and
-// handlers.go. Their frames for the companion are made in channels_picture.go.
+// handlers.go. Their frames for the companion are made in the files *_picture.go.
 package demo
 
 import (

@@ -27,17 +27,19 @@ var ( // peer
 )
 
 var ( // channels
-	costsRequests = lang.Text{EN: "%d appends have arrived, for %d HTTP requests.", ZH: "%d個追加訊息送達，用了%d個HTTP請求。"}
-	passesAppends = lang.Text{EN: "The heartbeat arrives at once. The small append waits behind 30 MiB.", ZH: "心跳立刻送達，小的追加訊息卻排在30 MiB後面。"}
-	stillWaits    = lang.Text{EN: "A stream keeps its order, so the small append still waits.", ZH: "stream按順序傳送，小的追加訊息還在等。"}
-	arrivesLate   = lang.Text{EN: "The small append has arrived last, three seconds after the heartbeat.", ZH: "小的追加訊息最後送達，比心跳晚了三秒。"}
-	areLevel      = lang.Text{EN: "Three raft nodes have the same log. Member 1 leads.", ZH: "三個raft節點的日誌相同，成員1是Leader。"}
-	areDropped    = lang.Text{EN: "Member 3 gets nothing. The other two commit three writes.", ZH: "送給成員3的訊息都被丟棄，另外兩個成員提交了三次寫入。"}
-	areRepaired   = lang.Text{EN: "One heartbeat later, raft has sent the three entries again.", ZH: "一個心跳之後，raft已經重送了這三個條目。"}
+	costsRequests  = lang.Text{EN: "%d appends have arrived, for %d HTTP requests.", ZH: "%d個追加訊息送達，用了%d個HTTP請求。"}
+	passesAppends  = lang.Text{EN: "The heartbeat arrives at once. The small append waits behind 30 MiB.", ZH: "心跳立刻送達，小的追加訊息卻排在30 MiB後面。"}
+	stillWaits     = lang.Text{EN: "A stream keeps its order, so the small append still waits.", ZH: "stream按順序傳送，小的追加訊息還在等。"}
+	arrivesLate    = lang.Text{EN: "The small append has arrived last, three seconds after the heartbeat.", ZH: "小的追加訊息最後送達，比心跳晚了三秒。"}
+	areLevel       = lang.Text{EN: "Three raft nodes have the same log. Member 1 leads.", ZH: "三個raft節點的日誌相同，成員1是Leader。"}
+	areDropped     = lang.Text{EN: "Member 3 gets nothing. The other two commit three writes.", ZH: "送給成員3的訊息都被丟棄，另外兩個成員提交了三次寫入。"}
+	areRepaired    = lang.Text{EN: "One heartbeat later, raft has sent the three entries again.", ZH: "一個心跳之後，raft已經重送了這三個條目。"}
+	takeWhatIsLeft = lang.Text{EN: "The append takes [%s], the heartbeat [%s]. Arrived: %d of 3.", ZH: "追加訊息走[%s]，心跳走[%s]；三個訊息送達了%d個。"}
+	pressToCut     = lang.Text{EN: "Cut a channel, and see which way each message takes then.", ZH: "切斷一個通道，看每個訊息改走哪裡。"}
 )
 
 var ( // pipeline
-	isMisdirected = lang.Text{EN: "The first URL leads to member 3, which refuses the vote.", ZH: "第一個URL連到成員3，它拒絕了投票請求。"}
+	isMisdirected = lang.Text{EN: "The first URL for member 2 is wrong: member 3 answers there, and refuses the vote.", ZH: "成員2的第一個URL有誤：在那裡回覆的是成員3，它拒絕了投票請求。"}
 	takesNextURL  = lang.Text{EN: "The next message takes the second URL, and arrives.", ZH: "下一個訊息改用第二個URL，順利送達。"}
 	keepsURL      = lang.Text{EN: "The next message goes to member 3 again, and is lost too.", ZH: "下一個訊息又送到成員3，同樣遺失了。"}
 	overtakes     = lang.Text{EN: "Each append has its own request, so entry 12 overtakes entry 11.", ZH: "每個追加訊息各用一個請求，所以條目12超過了條目11。"}
@@ -79,4 +81,39 @@ var ( // snapshot
 	isTruncated = lang.Text{EN: "600 of 1000 bytes are saved, and both take that for a success.", ZH: "1000個位元組只保存了600個，雙方卻都以為成功了。"}
 	isStalled   = lang.Text{EN: "Member 3 reads nothing of its snapshot.", ZH: "成員3完全不讀取它的快照。"}
 	isGivenUp   = lang.Text{EN: "After 30 seconds without progress, the sender gives up.", ZH: "30秒沒有進展，送出端放棄，並回報給raft。"}
+)
+
+var ( // pipeline-handler
+	passesChecks     = lang.Text{EN: "The request passes every check. 204 says only that raft has the message.", ZH: "請求通過了所有檢查；204只表示raft收到了訊息。"}
+	answersByRemote  = lang.Text{EN: "Member 2 has no peer 1. It answers at the URL in the request's headers.", ZH: "成員2沒有peer 1，它用請求標頭中的URL回覆。"}
+	isNoPost         = lang.Text{EN: "A message has to come in a POST.", ZH: "訊息必須用POST送來。"}
+	isTooOld         = lang.Text{EN: "The sender says that it is of version 2.3.0, which is too old.", ZH: "送出端的版本是2.3.0，太舊了。"}
+	isOfOtherCluster = lang.Text{EN: "The request is of another cluster. Its body is not read.", ZH: "請求來自另一個叢集，它的body不會被讀取。"}
+	isNoMessage      = lang.Text{EN: "The headers are right, but the byte ff is no message.", ZH: "標頭都正確，但位元組ff不是訊息。"}
+	isForAnother     = lang.Text{EN: "A heartbeat for member 3 does not reach the raft of member 2.", ZH: "給成員3的心跳，到不了成員2的raft。"}
+	panics           = lang.Text{EN: "The heartbeat for member 3 reaches the raft of member 2, which panics.", ZH: "給成員3的心跳到了成員2的raft，引發panic。"}
+	isLocal          = lang.Text{EN: "MsgHup starts an election. A node sends it only to itself.", ZH: "MsgHup會發起選舉，節點只會把它送給自己。"}
+	isOfRemoved      = lang.Text{EN: "Member 9 was removed. The 403 tells it to stop.", ZH: "成員9已經被移除，403告訴它必須停機。"}
+)
+
+var ( // stream-handler
+	ridesResponse   = lang.Text{EN: "The heartbeat travels in the response to a GET of member 2.", ZH: "心跳寫在成員2所發GET的回覆之中。"}
+	isLostOnStream  = lang.Text{EN: "Member 2 has closed the stream. The heartbeat is lost on a healthy network.", ZH: "成員2關閉了stream。網路正常，心跳卻遺失了。"}
+	isNoStream      = lang.Text{EN: "There are only the streams msgapp and message.", ZH: "stream只有msgapp和message兩種。"}
+	isGone          = lang.Text{EN: "Member 9 was removed, which is final: 410.", ZH: "成員9已經被永久移除：410。"}
+	isNotKnownYet   = lang.Text{EN: "Member 7 is only unknown: 404. That may change.", ZH: "成員1只是還不認識成員7：404。以後可能會認識。"}
+	asksAnother     = lang.Text{EN: "Member 2 wants member 3, and has reached member 1.", ZH: "成員2要找的是成員3，卻連到了成員1。"}
+	getsStream      = lang.Text{EN: "Member 3 gets 200 at once. The response does not end: it is the stream.", ZH: "成員3立刻得到200。這個回覆不會結束，它就是stream。"}
+	replacesStream  = lang.Text{EN: "A second GET ends the first response. The heartbeat is in the second.", ZH: "第二個GET結束了第一個回覆，心跳寫在第二個回覆中。"}
+	learnsOfRemoval = lang.Text{EN: "Member 9 gets no stream, and learns that it was removed.", ZH: "成員9得不到stream，並得知自己已被移除。"}
+)
+
+var ( // snapshot-handler
+	savesFirst   = lang.Text{EN: "The database is saved first. Only then does raft get the message.", ZH: "先保存資料庫，然後才把訊息交給raft。"}
+	savesInVain  = lang.Text{EN: "The whole database is on disk, but raft does not get the message.", ZH: "整個資料庫已經寫入磁碟，raft卻沒有收到訊息。"}
+	isSyncing    = lang.Text{EN: "The database of snapshot 20 is being synced. Raft knows nothing yet.", ZH: "快照20的資料庫還在fsync，raft還不知道有這個快照。"}
+	isOneTooMany = lang.Text{EN: "Snapshot 20 is still being synced, so snapshot 30 is refused.", ZH: "快照20還在fsync，所以快照30被拒絕。"}
+	isSynced     = lang.Text{EN: "After eight seconds snapshot 20 is on disk, and reaches raft.", ZH: "八秒之後，快照20已經寫入磁碟，並交給了raft。"}
+	isNoSnapshot = lang.Text{EN: "A heartbeat is refused here, and nothing is saved.", ZH: "心跳在這裡被拒絕，什麼也沒有保存。"}
+	isNotSaved   = lang.Text{EN: "Member 9 is refused before a byte of its database is saved.", ZH: "成員9的資料庫還沒有開始保存，請求就被拒絕了。"}
 )

@@ -104,15 +104,21 @@ func playSnapshotHandler(w *world) {
 	w.Scene(slowSync)
 	post(1, snapshotAt(10))
 	w.settle()
+	two.drawRequestRule(snapshotHandler, 1, "saved", savesFirst, w.hasNoted("Process"), savesInVain)
 
 	w.Scene(twoSnapshots)
 	go post(1, snapshotAt(20))
 	w.pass(time.Second)
+	two.drawRequest(snapshotHandler, 1, "syncing", isSyncing)
 	post(1, snapshotAt(30))
+	two.drawRequest(snapshotHandler, 1, "busy", isOneTooMany)
 	w.pass(two.syncTime)
+	two.drawRequest(snapshotHandler, 1, "synced", isSynced)
 
 	w.Scene(badSnapshots)
 	post(1, heartbeat)
+	two.drawRequest(snapshotHandler, 1, "type", isNoSnapshot)
 	post(removedID, snapshotAt(40))
+	two.drawRequest(snapshotHandler, removedID, "removed", isNotSaved)
 	w.settle()
 }

@@ -30,6 +30,7 @@ type stubMember struct {
 	syncTime time.Duration    // how long it takes to sync a database
 	process  func(pb.Message) // if set, it gets the messages instead
 	reports  atomic.Int32     // calls of ReportUnreachable
+	syncing  atomic.Bool
 	down     bool
 }
 
@@ -134,7 +135,9 @@ func (m *stubMember) ReportSnapshot(id uint64, status raft.SnapshotStatus) {
 func (m *stubMember) SaveDBFrom(r io.Reader, index uint64) (int64, error) {
 	n, err := io.Copy(io.Discard, r)
 	if err == nil {
+		m.syncing.Store(true)
 		time.Sleep(m.syncTime)
+		m.syncing.Store(false)
 		m.w.note("%s: SaveDBFrom(index %d) saved %d bytes", m.ID, index, n)
 	}
 	return n, err

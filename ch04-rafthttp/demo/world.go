@@ -178,6 +178,9 @@ func withHeader(r *http.Request, name, value string) *http.Request {
 
 // ask makes a request and notes the response. If the response is a stream, it returns its body.
 func (w *world) ask(what string, r *http.Request) (stream io.ReadCloser) {
+	w.mu.Lock()
+	w.asked = what
+	w.mu.Unlock()
 	rt := &http.Transport{DialContext: w.net.Host("client").DialContext, DisableKeepAlives: true}
 	resp, err := rt.RoundTrip(r)
 	must(err)

@@ -26,11 +26,16 @@ var (
 
 func playEvent(story lang.Story) error {
 	s := v2store.New()
+	p := newV2Picture(story, eventFrames, 4)
+	p.members = []v2Member{{store: s}}
 
 	story.Scene(eventWrites)
 	red, err1 := s.Set("/app/color", file, "red", permanent)
+	p.draw("red", "set /app/color", outcome(red, err1))
 	blue, err2 := s.Set("/app/color", file, "blue", permanent)
+	p.draw("blue", "set /app/color", outcome(blue, err2))
 	deleted, err3 := s.Delete("/app", dir, recursive)
+	p.draw("delete", "delete /app", outcome(deleted, err3))
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return err
 	}
@@ -48,7 +53,7 @@ func playEvent(story lang.Story) error {
 	}
 
 	story.Scene(eventHistory)
-	if err := watchThePast(story, s); err != nil {
+	if err := watchThePast(p, s, "from"); err != nil {
 		return err
 	}
 
@@ -57,23 +62,26 @@ func playEvent(story lang.Story) error {
 		return err
 	}
 	story.Show("store index %d", s.Index())
-	return watchThePast(story, s)
+	p.draw("full", "999 × set /n", "")
+	return watchThePast(p, s, "late from")
 }
 
-func watchThePast(story lang.Story, s v2store.Store) error {
+func watchThePast(p *v2Picture, s v2store.Store, frames string) error {
 	for _, index := range []uint64{2, 3} {
-		operation := fmt.Sprint("watch /app/color from ", index)
+		frame, operation := fmt.Sprint(frames, " ", index), fmt.Sprint("watch /app/color from ", index)
 		w, err := s.Watch("/app/color", exact, once, index)
 		if refusal := new(v2store.Error); errors.As(err, &refusal) {
-			show(story, operation, fmt.Sprintf("error %d: %s", refusal.ErrorCode, refusal.Cause))
+			p.expect(index < 3, "event 1001")
+			p.show(frame, operation, fmt.Sprintf("error %d: %s", refusal.ErrorCode, refusal.Cause))
 			continue
 		} else if err != nil {
 			return err
 		}
-		events, _ := drain(w)
-		for _, e := range events {
-			show(story, operation, e.Action+" "+describe(e.Node))
+		p.watchers = []*v2Watcher{{Name: "W", Path: "/app/color", source: w}}
+		for _, e := range p.watchers[0].read() {
+			p.show(frame, operation, e.Action+" "+describe(e.Node))
 		}
+		p.watchers = nil
 	}
 	return nil
 }

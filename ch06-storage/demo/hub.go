@@ -19,12 +19,15 @@ var (
 	}
 )
 
-func playHub(story lang.Story) error { return errors.Join(showReceivers(story), showSlowClient(story)) }
+func playHub(story lang.Story) error {
+	p := newV2Picture(story, hubFrames, 7)
+	return errors.Join(showReceivers(p), showSlowClient(p))
+}
 
-func showReceivers(story lang.Story) error {
-	story.Scene(hubPaths)
+func showReceivers(p *v2Picture) error {
+	p.Scene(hubPaths)
 	s := v2store.New()
-	var watchers []v2store.Watcher
+	p.members = []v2Member{{store: s}}
 	for i, w := range []struct {
 		path              string
 		recursive, stream bool
@@ -33,50 +36,55 @@ func showReceivers(story lang.Story) error {
 		if err != nil {
 			return err
 		}
-		watchers = append(watchers, watcher)
-		story.Show("%c watches %-9s  recursive=%-5t  stream=%t", 'A'+i, w.path, w.recursive, w.stream)
+		p.watchers = append(p.watchers, &v2Watcher{Name: string(rune('A' + i)), Path: w.path, Recursive: w.recursive, Stream: w.stream, source: watcher})
+		p.Show("%c watches %-9s  recursive=%-5t  stream=%t", 'A'+i, w.path, w.recursive, w.stream)
 	}
+	p.draw("watch", "4 × watch", "")
 	receivers := func(_ *v2store.Event, err error) string {
 		if err != nil {
 			return err.Error()
 		}
-		var names []int
-		for i, w := range watchers {
-			if events, _ := drain(w); len(events) > 0 {
-				names = append(names, 'A'+i)
+		var names []string
+		for _, w := range p.watchers {
+			if len(w.read()) > 0 {
+				names = append(names, w.Name)
 			}
 		}
-		return fmt.Sprintf("%c", names)
+		return fmt.Sprint(names)
 	}
 	refresh := v2store.TTLOptionSet{ExpireTime: second(5), Refresh: true}
-	show(story, "set /app/host", receivers(s.Set("/app/host", file, "h1", permanent)))
-	show(story, "set /app/host again", receivers(s.Set("/app/host", file, "h2", permanent)))
-	show(story, "refresh /app/host", receivers(s.Update("/app/host", "", refresh)))
-	show(story, "set /app/_note", receivers(s.Set("/app/_note", file, "hi", permanent)))
-	show(story, "delete /app", receivers(s.Delete("/app", dir, recursive)))
+	p.show("set", "set /app/host", receivers(s.Set("/app/host", file, "h1", permanent)))
+	p.show("again", "set /app/host again", receivers(s.Set("/app/host", file, "h2", permanent)))
+	p.show("refresh", "refresh /app/host", receivers(s.Update("/app/host", "", refresh)))
+	p.show("hidden", "set /app/_note", receivers(s.Set("/app/_note", file, "hi", permanent)))
+	p.show("delete", "delete /app", receivers(s.Delete("/app", dir, recursive)))
 	return nil
 }
 
-func showSlowClient(story lang.Story) error {
-	story.Scene(hubSlow)
+func showSlowClient(p *v2Picture) error {
+	p.Scene(hubSlow)
 	s := v2store.New()
-	w, err := s.Watch("/n", exact, stream, 0)
+	source, err := s.Watch("/n", exact, stream, 0)
 	if err != nil {
 		return err
 	}
+	w := &v2Watcher{Name: "E", Path: "/n", Stream: stream, source: source}
+	p.members, p.watchers = []v2Member{{store: s}}, []*v2Watcher{w}
+	p.draw("slow", "watch /n", "")
 	for _, writes := range []int{105, 2} {
 		if err := writeOften(s, writes); err != nil {
 			return err
 		}
-		events, closed := drain(w)
+		events := w.read()
 		if len(events) == 0 {
 			return errors.New("the watcher got no event")
 		}
 		first, last := events[0].Index(), events[len(events)-1].Index()
-		show(story, fmt.Sprintf("%d writes, client reads", writes), fmt.Sprintf("events %d to %d", first, last))
-		if closed {
-			story.Show("channel closed, client watches again from %d", last+1)
-			if w, err = s.Watch("/n", exact, stream, last+1); err != nil {
+		p.expect(w.Closed || last == s.Index(), w.Name)
+		p.show(fmt.Sprint(writes, " writes"), fmt.Sprintf("%d writes, client reads", writes), fmt.Sprintf("events %d to %d", first, last))
+		if w.Closed {
+			p.Show("channel closed, client watches again from %d", last+1)
+			if w.source, err = s.Watch("/n", exact, stream, last+1); err != nil {
 				return err
 			}
 		}

@@ -2,6 +2,7 @@ package demo
 
 import (
 	"fmt"
+	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch06-storage/v2store"
@@ -25,41 +26,49 @@ var (
 func playNode(story lang.Story) error {
 	var now clock
 	s := v2store.NewWithClock(now.now)
+	p := newV2Picture(story, nodeFrames, 0)
+	p.members = []v2Member{{store: s}}
 
 	story.Scene(nodeTree)
-	show(story, "set /app/db/host", outcome(s.Set("/app/db/host", file, "h1", permanent)))
-	show(story, "set /app/owner", outcome(s.Set("/app/owner", file, "none", permanent)))
-	show(story, "set /app/_note", outcome(s.Set("/app/_note", file, "hi", permanent)))
+	p.show("host", "set /app/db/host", outcome(s.Set("/app/db/host", file, "h1", permanent)))
+	p.show("owner", "set /app/owner", outcome(s.Set("/app/owner", file, "none", permanent)))
+	p.show("note", "set /app/_note", outcome(s.Set("/app/_note", file, "hi", permanent)))
 	listing, err := s.Get("/app", recursive)
 	if err != nil {
 		return err
 	}
-	showTree(story, listing.Node, "")
-	show(story, "get /app/_note", outcome(s.Get("/app/_note", exact)))
-	show(story, "get /app/owner/x", outcome(s.Get("/app/owner/x", exact)))
+	p.draw("list", "get /app, recursive", strings.Join(showTree(story, listing.Node, ""), "  "))
+	p.show("get note", "get /app/_note", outcome(s.Get("/app/_note", exact)))
+	p.show("below", "get /app/owner/x", outcome(s.Get("/app/owner/x", exact)))
 
 	story.Scene(nodeSwap)
 	for _, client := range []string{"A", "B"} {
-		show(story, client+": swap if index is 2", outcome(s.CompareAndSwap("/app/owner", "", 2, client, permanent)))
+		e, err := s.CompareAndSwap("/app/owner", "", 2, client, permanent)
+		p.expect(client == "A" || err != nil, "/app/owner")
+		p.show("swap "+client, client+": swap if index is 2", outcome(e, err))
 	}
 
 	story.Scene(nodeTTL)
 	if _, err := s.Set("/session", file, "A", until(5)); err != nil {
 		return err
 	}
+	p.members[0].clock = &now
 	for _, now = range []clock{0, 4.5, 7} {
 		e, err := s.Get("/session", exact)
 		if err != nil {
 			return err
 		}
-		show(story, fmt.Sprintf("get /session at %vs", now), fmt.Sprint("ttl ", e.Node.TTL))
+		p.show(fmt.Sprint("session ", now), fmt.Sprintf("get /session at %vs", now), fmt.Sprint("ttl ", e.Node.TTL))
 	}
 	return nil
 }
 
-func showTree(story lang.Story, n *v2store.NodeExtern, indent string) {
+// showTree prints a listing, and returns its paths.
+func showTree(story lang.Story, n *v2store.NodeExtern, indent string) []string {
 	story.Show("%s%s", indent, describe(n))
+	paths := []string{n.Key}
 	for _, child := range n.Nodes {
-		showTree(story, child, indent+"  ")
+		paths = append(paths, showTree(story, child, indent+"  ")...)
 	}
+	return paths
 }

@@ -30,16 +30,19 @@ var (
 func playStore(story lang.Story) error {
 	story.Scene(storeWrites)
 	s := v2store.New("/0", "/1")
-	show(story, "create /1/k", outcome(s.Create("/1/k", file, "a", named, permanent)))
-	show(story, "create /1/k", outcome(s.Create("/1/k", file, "b", named, permanent)))
-	show(story, "update /1/k", outcome(s.Update("/1/k", "c", permanent)))
-	show(story, "set /1/k", outcome(s.Set("/1/k", file, "d", permanent)))
-	show(story, "create unique in /1/q", outcome(s.Create("/1/q", file, "e", unique, permanent)))
-	show(story, "delete /1", outcome(s.Delete("/1", dir, recursive)))
+	p := newV2Picture(story, storeFrames, 12)
+	p.members = []v2Member{{store: s}}
+	p.show("create", "create /1/k", outcome(s.Create("/1/k", file, "a", named, permanent)))
+	p.show("exists", "create /1/k", outcome(s.Create("/1/k", file, "b", named, permanent)))
+	p.show("update", "update /1/k", outcome(s.Update("/1/k", "c", permanent)))
+	p.show("set", "set /1/k", outcome(s.Set("/1/k", file, "d", permanent)))
+	p.show("unique", "create unique in /1/q", outcome(s.Create("/1/q", file, "e", unique, permanent)))
+	p.show("read only", "delete /1", outcome(s.Delete("/1", dir, recursive)))
 
 	story.Scene(storeClocks)
-	s1 := competeForLock(story, "S1", 4)
-	competeForLock(story, "S2", 6)
+	p.members = nil
+	s1 := competeForLock(p, "S1", 4)
+	competeForLock(p, "S2", 6)
 
 	story.Scene(storeSnapshot)
 	saved, err := s1.Save()
@@ -50,16 +53,17 @@ func playStore(story lang.Story) error {
 	if err := s3.Recovery(saved); err != nil {
 		return err
 	}
-	show(story, "S3 get /1/lock", outcome(s3.Get("/1/lock", exact)))
-	applySync(story, "S3", s3, 5)
-	show(story, "S3 get /1/lock", outcome(s3.Get("/1/lock", exact)))
+	p.members[1] = v2Member{name: "S3", store: s3}
+	p.show("recovered", "S3 get /1/lock", outcome(s3.Get("/1/lock", exact)))
+	applySync(p, "S3", s3, 5)
+	p.show("expired", "S3 get /1/lock", outcome(s3.Get("/1/lock", exact)))
 
 	story.Scene(storeTies)
-	showEqualExpiries(story)
+	showEqualExpiries(p)
 	return nil
 }
 
-func showEqualExpiries(story lang.Story) {
+func showEqualExpiries(p *v2Picture) {
 	s4, s5 := v2store.New(), v2store.New()
 	for _, name := range "abcdefghijkl" {
 		_, err := s4.Set(string(name), file, "", until(5))
@@ -69,8 +73,10 @@ func showEqualExpiries(story lang.Story) {
 	must(err)
 	must(s5.Recovery(saved))
 	order4, order5 := expire(s4), expire(s5)
-	show(story, "S4 events 13 to 24", order4)
-	show(story, "S5 events 13 to 24", order5)
+	show(p.Story, "S4 events 13 to 24", order4)
+	show(p.Story, "S5 events 13 to 24", order5)
+	p.members = []v2Member{{name: "S4", store: s4}, {name: "S5", store: s5}}
+	p.draw("equal ends", "S4, S5 SYNC 5s", "")
 	check(order4 == order5, "both members have the same events")
 }
 
@@ -89,15 +95,18 @@ func expire(s v2store.Store) string {
 
 // competeForLock applies three entries to a new store: A takes a lock, the leader says the time, and B
 // tries to take the lock.
-func competeForLock(story lang.Story, member string, now clock) v2store.Store {
+func competeForLock(p *v2Picture, member string, now clock) v2store.Store {
 	s := v2store.NewWithClock(now.now, "/0", "/1")
-	show(story, member+" create /1/lock=A until 5s", outcome(s.Create("/1/lock", file, "A", named, until(5))))
-	applySync(story, member, s, 4)
-	show(story, member+" create /1/lock=B", outcome(s.Create("/1/lock", file, "B", named, permanent)))
+	p.members = append(p.members, v2Member{member, &now, s})
+	p.show(member+" A", member+" create /1/lock=A until 5s", outcome(s.Create("/1/lock", file, "A", named, until(5))))
+	applySync(p, member, s, 4)
+	e, err := s.Create("/1/lock", file, "B", named, permanent)
+	p.expect(err != nil, "/1/lock")
+	p.show(member+" B", member+" create /1/lock=B", outcome(e, err))
 	return s
 }
 
-func applySync(story lang.Story, member string, s v2store.Store, leaderTime float64) {
+func applySync(p *v2Picture, member string, s v2store.Store, leaderTime float64) {
 	s.DeleteExpiredKeys(second(leaderTime))
-	show(story, fmt.Sprintf("%s SYNC %vs", member, leaderTime), fmt.Sprint("store index ", s.Index()))
+	p.show(member+" SYNC", fmt.Sprintf("%s SYNC %vs", member, leaderTime), fmt.Sprint("store index ", s.Index()))
 }

@@ -75,6 +75,16 @@ func TestTheHandleDragsACompaction(t *testing.T) {
 	b.waitFor(`$('[data-record="2.0"] .broken') && $("#code .cut")`)
 }
 
+func TestAChannelIsCutAndMended(t *testing.T) {
+	b := newTab(t, pages)
+	b.open("/en/ch04-rafthttp/book/en/4.2.2-channels.md")
+	b.waitSentence("Three messages take three channels")
+	b.click(`[aria-label="Cut stream msgapp"] text`)
+	b.waitSentence("The append takes [stream message]")
+	b.click(`[aria-label="Mend stream msgapp"] text`)
+	b.waitFor(`$('[data-channel="stream msgapp"] [data-fate=arrived]')`)
+}
+
 func TestALectureNeedsOnlyThePicture(t *testing.T) {
 	b := newTab(t, pages)
 	b.open("/en/ch06-storage/book/en/6.2.1c.md")

@@ -1,0 +1,63 @@
+package demo
+
+import (
+	"io"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"insideetcd/ch01-intro/support/lang"
+)
+
+// cuttable are the channels from member 1 to member 2, with their requests.
+var cuttable = []struct{ channel, path string }{
+	{"stream msgapp", "/raft/stream/msgapp/2"},
+	{"stream message", "/raft/stream/message/2"},
+	{"pipeline", "/raft"},
+	{"snapshot", "/raft/snapshot"},
+}
+
+// drawCuts adds a frame for each choice of channels to cut. Each has a world of its own, which prints nothing.
+func drawCuts(picture *lang.Picture) {
+	if picture == nil {
+		return
+	}
+	story := lang.Story{Out: io.Discard, Picture: picture}
+	for choice := range 1 << len(cuttable) {
+		must(inWorld(func(w *world) { sendWithCuts(w, choice) })(story))
+	}
+	words := maps.Clone(channelWords)
+	words["hint"] = pressToCut
+	story.Drawing("channels", words)
+}
+
+// sendWithCuts aborts all requests of the channels whose bits are set. So a stream that is cut is closed, as it is once
+// its writer has noticed.
+func sendWithCuts(w *world, choice int) {
+	var paths []string
+	w.cuts = []string{}
+	for bit, c := range cuttable {
+		if choice>>bit&1 == 1 {
+			w.cuts, paths = append(w.cuts, c.channel), append(paths, c.path)
+		}
+	}
+	scissors := filter{before: func(r *http.Request) {
+		if slices.Contains(paths, r.URL.Path) {
+			panic(http.ErrAbortHandler)
+		}
+	}}
+	one, two := w.start(1, scissors), w.start(2, scissors)
+	w.connect(one, two)
+	w.pass(time.Second)
+	one.sendSnapshot(2, 10, zeros(1000), 1000)
+	appendTakes, heartbeatTakes := one.sendQuietly(2, appendOf(11)), one.sendQuietly(2, heartbeat)
+	arrived := 0
+	for _, f := range w.flights {
+		if f.arrived {
+			arrived++
+		}
+	}
+	one.draw(two, "cut ["+strings.Join(w.cuts, ", ")+"]", takeWhatIsLeft.With(appendTakes, heartbeatTakes, arrived))
+}

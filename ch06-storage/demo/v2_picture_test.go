@@ -1,0 +1,42 @@
+package demo
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"regexp"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/support/lang"
+)
+
+// A frame is read from a snapshot of the store. It has to agree with what the store has responded.
+func TestTheV2StoreIsDrawnAsItResponds(t *testing.T) {
+	aFile := regexp.MustCompile(`^/\S+=\S+ \(created \d+, modified \d+\)$`)
+	for _, play := range []func(lang.Story) error{playNode, playEvent, playHub, playStore} {
+		var picture lang.Picture
+		require.NoError(t, play(lang.Story{Out: io.Discard, Picture: &picture}))
+		require.NotEmpty(t, picture.Frames)
+		for _, frame := range picture.Frames {
+			var f v2Frame
+			require.NoError(t, json.Unmarshal(frame.State, &f))
+			require.NotEmpty(t, frame.Sentence.EN, frame.Name)
+			require.Empty(t, f.Broken, frame.Name)
+			s := f.Stores[len(f.Stores)-1]
+			var nodes []string
+			for _, n := range s.Nodes {
+				nodes = append(nodes, fmt.Sprintf("%s=%s (created %d, modified %d)", n.Path, n.Value, n.Created, n.Modified))
+			}
+			if aFile.MatchString(f.Response) {
+				require.Contains(t, nodes, f.Response, frame.Name)
+			}
+			for _, slot := range s.Slots {
+				if (slot.Slot+1)%1000 == s.Back {
+					require.Equal(t, s.Index, slot.Index, "%s: the newest event is before Back", frame.Name)
+				}
+			}
+		}
+	}
+}
