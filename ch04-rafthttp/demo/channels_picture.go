@@ -249,7 +249,7 @@ var channelWords = map[string]lang.Text{
 	"snapshot": {EN: "a POST for each database", ZH: "每個資料庫一個POST"},
 	"waits":    {EN: "on its way", ZH: "還在途中"},
 	"arrived":  {EN: "arrived", ZH: "已送達"},
-	"queued":   {EN: "waits in propc, the receiver's queue for proposals", ZH: "在propc中等待：接收端專放提議的佇列"},
+	"queued":   {EN: "waits in propc, the queue for proposals", ZH: "在propc中等待：接收端專放提議的佇列"},
 	"lost":     {EN: "lost", ZH: "遺失"},
 	"dropped":  {EN: "dropped: {}", ZH: "丟棄：{}"},
 	"cut":      {EN: "the link is cut", ZH: "網路中斷"},

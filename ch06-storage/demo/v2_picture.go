@@ -168,7 +168,7 @@ func (n savedNode) list() []v2Node {
 }
 
 var v2Words = map[string]lang.Text{
-	"hint":      {EN: "Step through the requests, and see what each does to the store.", ZH: "逐步播放，看每個請求如何改變儲存。"},
+	"hint":      {EN: "Step through the requests, and see what each does to the store.", ZH: "逐步播放，看每個請求帶來的改變。"},
 	"request":   {EN: "Request", ZH: "請求"},
 	"response":  {EN: "Result", ZH: "結果"},
 	"tree":      {EN: "Tree", ZH: "樹"},

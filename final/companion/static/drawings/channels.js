@@ -46,7 +46,7 @@ function Link({ state, frames, width, height, mark, say, go }) {
     ${channels.map(([name], n) => {
       const isStream = n < 2, own = messages.filter(m => m.channel === name), open = isStream ? state.streams.includes(name) : from.sees !== "unknown" || own.length > 0;
       const isCut = cuts.includes(name), action = say(isCut ? "mend" : "press");
-      const note = isCut ? say("severed") : !open ? say("closed") : !isStream ? say(name) : state.cut ? say("believed") : say("open", to.id);
+      const note = isCut ? say("severed") : !open ? say("closed") : !isStream ? say(name) : state.cut || state.broken && to.sees === "inactive" ? say("believed") : say("open", to.id);
       return html`<g transform="translate(${side} ${top + n * pitch})" data-channel=${name}>
         <${Spot} name=${name} x=${3} y=${0} width=${span - 6} height=${pitch - 1} />
         <text x="10" y="14"><tspan class=${open ? "strong" : "faint"}>${name}</tspan>${(wide || !open && !isCut) && html`<tspan dx="10" class=${isCut ? "bad" : "faint"}>${note}</tspan>`}</text>
@@ -78,7 +78,7 @@ function Way({ y, span, open, isStream, cut, messages, back, wide, cuttable, say
     ${boxes.map(({ m, x }) => html`<g class="memory ${hue(m.term)}" data-fate=${m.fate}>
       <rect x=${along(x) - size(m) / 2} y="-11" width=${size(m)} height="22" rx="4" /><text x=${along(x)} y="4.5" class="mid strong">${size(m) < most ? text(m) : fit(text(m).replace("Msg", ""), most)}</text></g>`)}
     ${wide && others.length > 0 && html`<text x=${along(near + 4)} y="22" class="${back ? "end" : ""} ${lost ? "strong bad" : "soft"}">${say(others[0].fate)}</text>`}
-    ${wide && queued.length > 0 && html`<text x=${span - 26} y="26" class="end soft">${say("queued")}</text>`}
+    ${wide && queued.length > 0 && html`<text x=${along(boxes.at(-1).x - 20)} y="26" class="soft">↑ ${say("queued")}</text>`}
     ${wide && arrived.length > 0 && html`<text x=${back ? 130 : span - (cuttable ? 76 : 26)} y=${back || cuttable ? 25 : -16} class="end soft">${say("arrived")}</text>`}
   </g>`;
 }
