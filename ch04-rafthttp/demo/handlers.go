@@ -5,6 +5,7 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"time"
 
 	"insideetcd/ch01-intro/ids"
 	"insideetcd/ch01-intro/support/lang"
@@ -114,7 +115,10 @@ func playStreamHandler(w *world) {
 	}
 
 	w.Scene(goodStream)
-	w.connect(one, two)
+	one.addPeer(two)
+	w.pass(10 * time.Millisecond) // so that the two never dial at the same moment: the later result decides whether a peer is active
+	two.addPeer(one)
+	w.pass(140 * time.Millisecond)
 	one.send(2, heartbeat)
 	one.drawRule(two, "heartbeat", ridesResponse, w.hasNoted("Process"), "stream message", isLostOnStream)
 

@@ -78,7 +78,7 @@ function Way({ y, span, open, isStream, cut, messages, back, wide, cuttable, say
     ${boxes.map(({ m, x }) => html`<g class="memory ${hue(m.term)}" data-fate=${m.fate}>
       <rect x=${along(x) - size(m) / 2} y="-11" width=${size(m)} height="22" rx="4" /><text x=${along(x)} y="4.5" class="mid strong">${size(m) < most ? text(m) : fit(text(m).replace("Msg", ""), most)}</text></g>`)}
     ${wide && others.length > 0 && html`<text x=${along(near + 4)} y="22" class="${back ? "end" : ""} ${lost ? "strong bad" : "soft"}">${say(others[0].fate)}</text>`}
-    ${wide && queued.length > 0 && html`<text x=${along(boxes.at(-1).x - 20)} y="26" class="soft">↑ ${say("queued")}</text>`}
+    ${wide && queued.length > 0 && html`<text x=${along(boxes.at(-1).x - 32)} y="26" class="soft">↑ ${say("queued")}</text>`}
     ${wide && arrived.length > 0 && html`<text x=${back ? 130 : span - (cuttable ? 76 : 26)} y=${back || cuttable ? 25 : -16} class="end soft">${say("arrived")}</text>`}
   </g>`;
 }
