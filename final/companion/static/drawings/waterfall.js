@@ -3,6 +3,7 @@
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Handle, Part, fit, hue } from "../draw.js";
+import * as Server from "../server.js";
 
 // The rows in their order, with the function that each goroutine runs.
 const goroutines = { client: "clientv3", call: "EtcdServer", reads: "readers", node: "node.run", loop: "raftNode.run", disk: "raftNode.save", apply: "applyLoop" };
@@ -64,9 +65,8 @@ function Link({ from, to, box, cut }) {
 
 // Caption has the response, or leads to the line of the last hop.
 function Caption({ state: { code, response }, left, y, width, say }) {
-  const place = code && `${code.file}:${code.line}`;
   return (code || response) && html`<${Part} y=${y + 24} name=${say(code ? "code" : "response")} rule=${y} width=${width} />
     ${response ? html`<text x=${left} y=${y + 24} class="mono">${fit(response, width - left - 30)}</text>`
-      : html`<a href="${document.body.dataset.top}${code.file}#L${code.line}"><text x=${left} y=${y + 24} class="mono" text-decoration="underline">${code.function}</text></a>
-        ${width - left > 8 * (code.function + place).length + 16 && html`<text x=${width} y=${y + 24} class="end mono faint">${place}</text>`}`}`;
+      : html`<a href=${Server.linkTo(`${Server.top}${code.file}#L${code.line}`)}><text x=${left} y=${y + 24} class="mono" text-decoration="underline">${code.function}</text></a>
+        ${width - left > 8 * (code.function + code.file).length + 16 && html`<text x=${width} y=${y + 24} class="end mono faint">${code.file}</text>`}`}`;
 }
