@@ -30,37 +30,50 @@ var (
 func playCalls(s lang.Story) error {
 	n := leader(config(diskOfThree()))
 	defer n.Stop()
-	handleReady := func() {
+	g := goroutinesOf(s, n)
+	handleReady := func(name string, sentence lang.Text) {
 		rd := <-n.Ready()
 		s.Show("Ready: entries %v, committed %v", positions(rd.Entries), positions(rd.CommittedEntries))
-		n.finish(rd)
+		g.finish(name, rd, sentence)
 	}
 
 	s.Scene(proposing)
-	s.Show("Propose a: %v", n.Propose(background, []byte("a")))
-	handleReady()
+	err := n.Propose(background, []byte("a"))
+	s.Show("Propose a: %v", err)
+	g.proposed("propose", "a", err, isAccepted)
+	handleReady("saved", isOnlySaved)
 	answer := pb.Message{From: 2, To: 1, Type: pb.MsgAppResp, Term: 2, Index: 3}
 	s.Show("Step %s: %v", answer.Type, n.Step(background, answer))
-	handleReady()
+	g.call("step", "Step MsgAppResp", "recvc", isAnswered)
+	handleReady("committed", showsCommit)
 
 	s.Scene(reading)
+	g = goroutinesOf(s, n)
 	s.Show("ReadIndex r1: %v", n.ReadIndex(background, []byte("r1")))
+	g.call("read", "ReadIndex r1", "recvc", asksForIndex)
 	rd := <-n.Ready()
 	round := rd.Messages[0].Context
-	n.finish(rd)
+	g.finish("heartbeats", rd, asksMajority)
 	n.receive(pb.Message{From: 2, Type: pb.MsgHeartbeatResp, Term: 2, Context: round})
+	g.call("confirmed", "Step MsgHeartbeatResp", "recvc", isConfirmed)
 	rd = <-n.Ready()
 	s.Show("Ready: read %s at index %d", rd.ReadStates[0].RequestCtx, rd.ReadStates[0].Index)
-	n.finish(rd)
+	g.finish("index", rd, showsIndex)
 
 	s.Scene(handingOver)
+	g = goroutinesOf(s, n)
 	n.TransferLeadership(background, 1, 2)
-	err := n.Propose(background, []byte("b"))
+	g.call("transfer", "TransferLeadership", "recvc", handsOver)
+	err = n.Propose(background, []byte("b"))
 	s.Show("Propose b: %v", err)
-	handleReady()
+	g.dropped(err)
+	handleReady("no entry", hasNoEntry)
 
 	s.Scene(stopped)
 	n.Stop()
-	s.Show("Propose c: %v", n.Propose(background, []byte("c")))
+	g.call("stop", "Stop", "stop", stops)
+	late := n.Propose(background, []byte("c"))
+	s.Show("Propose c: %v", late)
+	g.notTaken("stopped", "c", late, hangsNot)
 	return expect(errors.Is(err, raft.ErrProposalDropped), "the caller learns that its proposal was dropped")
 }

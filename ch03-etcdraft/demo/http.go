@@ -31,31 +31,36 @@ func playHTTP(s lang.Story) error {
 	empty := func() raftexample.Config { return raftexample.Config{Log: raftexample.NewMemoryLog()} }
 	c := startCluster(empty(), empty(), empty())
 	defer c.stop()
-	ask := func(id uint64, method, target, body string) (status int) {
+	drawn := &requests{cluster: c}
+	ask := func(name string, id uint64, method, target, body string, sentence lang.Text) (status int) {
 		w := c.serve(id, httptest.NewRequest(method, target, strings.NewReader(body)))
 		answer := http.StatusText(w.Code)
 		if w.Code < http.StatusInternalServerError {
 			answer = fmt.Sprintf("%q", strings.TrimSpace(w.Body.String()))
 		}
 		s.Show("m%d: %-24s → %d %s", id, method+" "+target+" "+body, w.Code, answer)
+		drawn.draw(name, id, strings.TrimSpace(method+" "+strings.Replace(target, "?", " ?", 1)+" "+body), w.Code, answer, sentence)
 		return w.Code
 	}
 
 	s.Scene(beforeElection)
-	ask(1, "PUT", "/kv/x", "old")
+	drawn.begin(s)
+	ask("no leader", 1, "PUT", "/kv/x", "old", isNotTaken)
 
 	s.Scene(anyMember)
 	c.elect()
-	ask(2, "PUT", "/kv/x", "old")
-	ask(2, "PUT", "/kv/x?prev=other", "new")
+	ask("put", 2, "PUT", "/kv/x", "old", isForwarded)
+	ask("refused", 2, "PUT", "/kv/x?prev=other", "new", isEntryAnyway)
 	c.catchUp(3, 2)
-	ask(3, "GET", "/kv/x", "")
+	ask("get", 3, "GET", "/kv/x", "", readsAnywhere)
 
 	s.Scene(memberCutOff)
 	c.cutOff.Store(3)
-	ask(1, "PUT", "/kv/x", "new")
-	status := ask(3, "GET", "/kv/x", "")
-	ask(3, "PUT", "/kv/x", "newer")
+	drawn.begin(s)
+	drawn.drawCut()
+	ask("put new", 1, "PUT", "/kv/x", "new", leavesBehind)
+	status := ask("get cut off", 3, "GET", "/kv/x", "", getsNoIndex)
+	ask("put cut off", 3, "PUT", "/kv/x", "newer", isUnknown)
 	return expect(status != http.StatusOK, "no GET returns an overwritten value")
 }
 

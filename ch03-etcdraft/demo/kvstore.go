@@ -1,10 +1,12 @@
 package demo
 
 import (
+	"fmt"
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch03-etcdraft/demo/sequence"
 	"insideetcd/ch03-etcdraft/raftexample"
 )
 
@@ -27,16 +29,20 @@ func playKVStore(s lang.Story) error {
 	config := raftexample.Config{Log: raftexample.NewMemoryLog(), SnapCount: 5}
 	c := startCluster(config)
 	member := c.elect()
+	d := sequence.New(s, exampleHint, func() []sequence.Row { return storeRows(member, config.Log) }, clients, raftNode, theDisk)
 
 	s.Scene(twoOwners)
 	for _, name := range []string{"c1", "c2"} {
 		r := scene.Get(member.CompareAndSwap(background, "owner", "", name))
 		s.Show("entry %d: owner=%s, found %q, refused %t", scene.Get(member.Status(background)).Applied, name, r.Value, r.Refused)
+		d.Draw(name, sequence.Call{From: clients, To: raftNode, Ask: "if empty: owner=" + name, Reply: fmt.Sprint("refused ", r.Refused)}, setsOwner[r.Refused])
 	}
 
 	s.Scene(snapshotting)
 	must(member.AddMember(background, 2, address(2), true))
+	d.Draw("snapshot", sequence.Call{From: clients, To: raftNode, Ask: "AddMember 2", Reply: "OK"}, makesSnapshot)
 	scene.Get(member.Put(background, "x", "1"))
+	d.Draw("put", sequence.Call{From: clients, To: raftNode, Ask: "Put x=1", Reply: "OK"}, followsIt)
 	c.stop()
 	saved := scene.Get(config.Log.Load())
 	s.Show("snapshot at %d, then entries %v", saved.Snapshot.Metadata.Index, positions(saved.Entries))
@@ -51,5 +57,6 @@ func playKVStore(s lang.Story) error {
 	s.Show("owner=%s x=%s", scene.Get(member.Get(background, "owner")).Value, scene.Get(member.Get(background, "x")).Value)
 	status := scene.Get(member.Status(background))
 	s.Show("learners %v, address of 2: %q", status.Learners, status.Members[2])
+	drawRecovery(d, saved, status.Members[2] == address(2))
 	return expect(status.Members[2] == address(2), "a restart keeps the addresses")
 }

@@ -2,10 +2,12 @@ package demo
 
 import (
 	"errors"
+	"fmt"
 	"sync/atomic"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch03-etcdraft/demo/sequence"
 	"insideetcd/ch03-etcdraft/raftexample"
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
@@ -18,6 +20,7 @@ var snapshotArrives = lang.Text{
 // lastWriteLog is a Log that, once it is failing, completes one more write.
 type lastWriteLog struct {
 	raftexample.Log
+	*sequence.Diagram
 	story        lang.Story
 	failing, off atomic.Bool
 }
@@ -29,6 +32,7 @@ func (l *lastWriteLog) write(what string, index uint64, save func() error) error
 	if l.failing.Load() {
 		l.story.Show("saved: %s %d", what, index)
 		l.off.Store(true)
+		defer l.Draw("first write", sequence.Call{From: raftNode, To: theDisk, Ask: fmt.Sprint(what, " ", index)}, writesFirst)
 	}
 	return save()
 }
@@ -43,6 +47,7 @@ func (l *lastWriteLog) SaveSnapshot(snapshot pb.Snapshot) error {
 
 func playPowerCut(s lang.Story) error {
 	disk := &lastWriteLog{Log: raftexample.NewMemoryLog(), story: s}
+	disk.Diagram = sequence.New(s, exampleHint, disk.rows, aLeader, raftNode, theDisk)
 	c := startCluster(raftexample.Config{Log: disk})
 	scene.Get(c.members[1].Status(background)) // is answered after the first Ready
 
@@ -50,9 +55,11 @@ func playPowerCut(s lang.Story) error {
 	disk.failing.Store(true)
 	at := pb.SnapshotMetadata{Index: 100, Term: 2, ConfState: pb.ConfState{Voters: []uint64{1, 2}}}
 	m := pb.Message{From: 2, To: 1, Type: pb.MsgSnap, Term: 2, Snapshot: pb.Snapshot{Metadata: at, Data: []byte("{}")}}
+	disk.Draw("snapshot", sequence.Call{From: aLeader, To: raftNode, Ask: fmt.Sprint(m.Type, " ", at.Index)}, getsSnapshot)
 	_ = c.members[1].Process(background, m) // the error is that the member has stopped
 	<-c.members[1].Done()
 	c.stop()
+	disk.drawPowerCut()
 
 	c = startCluster(raftexample.Config{Log: disk.Log})
 	defer c.stop()

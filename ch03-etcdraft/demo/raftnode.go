@@ -8,6 +8,7 @@ import (
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch03-etcdraft/demo/sequence"
 	"insideetcd/ch03-etcdraft/raft"
 	"insideetcd/ch03-etcdraft/raftexample"
 	pb "insideetcd/ch03-etcdraft/raftpb"
@@ -21,24 +22,32 @@ var twoPuts = lang.Text{
 // shownLog is a Log that can fail. It prints what it saves, and the steps of proposals before and after.
 type shownLog struct {
 	raftexample.Log
+	*sequence.Diagram
 	story         lang.Story
 	shown, broken atomic.Bool
 	answers       int
+	proposed      uint64 // the index of the last put
 }
 
 func (l *shownLog) Save(state pb.HardState, entries []pb.Entry) error {
+	saving := sequence.Call{From: raftNode, To: theDisk, Ask: fmt.Sprint("Save ", positions(entries))}
 	if l.broken.Load() && len(entries) > 0 {
+		saving.Lost = "ask"
+		l.Draw("disk fails", saving, failsToSave)
 		return errors.New("disk failure")
 	}
+	err := l.Log.Save(state, entries)
 	if l.shown.Load() && len(entries) > 0 {
 		l.story.Show("saved: entries %v, %s", positions(entries), raft.DescribeHardState(state))
+		l.Draw("saved", saving, isSavedFirst)
 	}
-	return l.Log.Save(state, entries)
+	return err
 }
 
 func (l *shownLog) step(step hop.Step, of hop.IDs) {
 	switch {
 	case !l.shown.Load():
+		return
 	case step == hop.Appended:
 		l.story.Show("proposed: entry %d/t%d", of.Index, of.Term)
 	case step == hop.Applied:
@@ -47,10 +56,12 @@ func (l *shownLog) step(step hop.Step, of hop.IDs) {
 		l.answers++
 		l.story.Show("answered: put %d is done", l.answers)
 	}
+	l.drawStep(step, of)
 }
 
 func playRaftNode(s lang.Story) error {
 	disk := &shownLog{Log: raftexample.NewMemoryLog(), story: s}
+	disk.Diagram = sequence.New(s, exampleHint, disk.rows, clients, raftNode, theStore, theDisk)
 	c := startCluster(raftexample.Config{Log: disk, Hop: disk.step})
 	member := c.elect()
 	finishReady := func() {
@@ -73,5 +84,7 @@ func playRaftNode(s lang.Story) error {
 	defer c.stop()
 	x := scene.Get(c.elect().Get(background, "x")).Value
 	s.Show("restarted: x=%s", x)
+	scene.Get(c.members[1].Status(background)) // is answered when the member is idle
+	disk.Draw("restarted", sequence.Call{From: clients, To: raftNode, Ask: "restart, Get x", Reply: "x=" + x, Wrong: x != fmt.Sprint(disk.answers)}, replaysLog.With(x))
 	return expect(x == fmt.Sprint(disk.answers), "the last acknowledged write survives a restart")
 }

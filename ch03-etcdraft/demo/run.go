@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch03-etcdraft/demo/sequence"
 )
 
 var (
@@ -31,13 +32,19 @@ func playRun(s lang.Story) error {
 	defer n.Stop()
 	ctx, cancel := context.WithTimeout(background, patience)
 	defer cancel()
-	s.Show("Propose: %v", n.Propose(ctx, []byte("a")))
+	g, err := goroutinesOf(s, n), n.Propose(ctx, []byte("a"))
+	s.Show("Propose: %v", err)
+	g.notTaken("no leader", "a", err, waitsForLeader)
 
 	s.Scene(offered)
 	must(n.Campaign(background))
-	s.Show("Status: %s", n.Status().RaftState)
+	g.call("campaign", "Campaign", "recvc", campaigns)
+	role := n.Status().RaftState
+	s.Show("Status: %s", role)
+	g.Draw("status", sequence.Call{From: callers, To: loop, Ask: "Status", Via: "status", Reply: role.String()}, statusWins)
 	rd := <-n.Ready()
 	s.Show("Ready: %d vote requests", len(rd.Messages))
+	g.votesTaken(rd)
 	if err := expect(len(rd.Messages) == 2, "a candidate asks the other nodes"); err != nil {
 		return err
 	}
@@ -49,11 +56,16 @@ func playRun(s lang.Story) error {
 func proposeWhileWriting(s lang.Story) error {
 	n := leader(config(diskOfThree()))
 	defer n.Stop()
+	g := goroutinesOf(s, n)
 	must(n.Propose(background, []byte("a")))
+	g.proposed("propose a", "a", nil, isAccepted)
 	rd := <-n.Ready()
 	s.Show("Ready: entries %v", positions(rd.Entries))
+	g.taken("ready", rd, beginsToWrite)
 	for _, word := range []string{"b", "c"} {
-		s.Show("Propose %s: %v", word, n.Propose(background, []byte(word)))
+		err := n.Propose(background, []byte(word))
+		s.Show("Propose %s: %v", word, err)
+		g.proposed("propose "+word, word, err, takesMore.With(word))
 	}
 	select {
 	case <-n.Ready():
@@ -61,8 +73,14 @@ func proposeWhileWriting(s lang.Story) error {
 	case <-time.After(patience):
 		s.Show("no Ready before Advance")
 	}
-	showMessages(s, "EarlyReady", (<-n.EarlyReady()).Messages)
+	early := <-n.EarlyReady()
+	showMessages(s, "EarlyReady", early.Messages)
+	g.Draw("early", sequence.Call{From: loop, To: application, Ask: "EarlyReady: " + contents(early)}, sendsEarly)
 	n.finish(rd)
-	s.Show("Ready after Advance: entries %v", positions((<-n.Ready()).Entries))
+	g.Thick = nil
+	g.Draw("advance", sequence.Call{From: application, To: loop, Ask: "Advance", Via: "advancec"}, advances)
+	rd = <-n.Ready()
+	s.Show("Ready after Advance: entries %v", positions(rd.Entries))
+	g.taken("batch", rd, isBatched)
 	return nil
 }

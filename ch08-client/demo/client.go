@@ -49,13 +49,19 @@ func (l *lossy) loseResponses(ctx context.Context, c *clientv3.Client) error {
 
 func (l *lossy) loseEvent(ctx context.Context, c *clientv3.Client) error {
 	l.story.Scene(lostEventScene)
+	l.picture.begin(l.story)
 	reports := c.Watch(ctx, "b")
+	l.picture.reported(nil)
 	for _, value := range []string{"1", "2"} {
 		l.loseNext.Store(value == "2")
-		if _, err := c.Put(ctx, "b", value); err != nil {
+		written, err := c.Put(ctx, "b", value)
+		if err != nil {
 			return err
 		}
-		for _, event := range (<-reports).Events {
+		l.picture.put(value, written.Header.Revision)
+		events := (<-reports).Events
+		l.picture.reported(events)
+		for _, event := range events {
 			l.story.Show("event b=%s, revision %d", event.Kv.Value, event.Kv.ModRevision)
 		}
 	}
@@ -67,6 +73,7 @@ func (l *lossy) loseEvent(ctx context.Context, c *clientv3.Client) error {
 type lossy struct {
 	story    lang.Story
 	loseNext atomic.Bool
+	picture  resuming
 }
 
 func (l *lossy) received(err error) error {
@@ -95,8 +102,16 @@ type lossyWatch struct {
 func (w lossyWatch) SendMsg(m any) error {
 	if create := m.(*pb.WatchRequest).GetCreateRequest(); create != nil {
 		w.story.Show("  → Watch %s, StartRevision %d", create.Key, create.StartRevision)
+		w.picture.sent(create)
 	}
 	return w.ClientStream.SendMsg(m)
 }
 
-func (w lossyWatch) RecvMsg(m any) error { return w.received(w.ClientStream.RecvMsg(m)) }
+func (w lossyWatch) RecvMsg(m any) error {
+	if err := w.ClientStream.RecvMsg(m); err != nil {
+		return err
+	}
+	err := w.received(nil)
+	w.picture.arrived(m.(*pb.WatchResponse), err != nil)
+	return err
+}

@@ -30,26 +30,30 @@ var (
 func playFailover(story lang.Story) error {
 	cfg := clientv2.Config{Endpoints: []string{"a", "b", "c"}, Username: "alice", Password: "secret"}
 	return withV2(cfg, func(ctx context.Context, c clientv2.Client, n *network) error {
-		keys, f := clientv2.NewKeysAPI(c), &faults{story: story, endpoints: c.Endpoints()}
+		keys, f := clientv2.NewKeysAPI(c), &faults{story: story, endpoints: c.Endpoints(), picture: newV2Picture(ctx, story, n)}
 		n.around = f.around
 		add := func(job string, first fault) {
-			f.next = first
-			if _, err := keys.CreateInOrder(ctx, "/jobs", job, nil); err != nil {
+			f.call, f.next = job, first
+			_, err := keys.CreateInOrder(ctx, "/jobs", job, nil)
+			f.picture.added(job, err)
+			if err != nil {
 				story.Show("job %s: %T, MayHaveTakenEffect=%t", job, err, clientv2.MayHaveTakenEffect(err))
 				return
 			}
 			story.Show("job %s: OK", job)
 		}
 		story.Scene(refusedScene)
+		f.picture.begin(aClient, endpoint("e1"), endpoint("e2"), endpoint("e3"))
 		add("x", refused)
 		story.Scene(cutScene)
 		add("y", responseCut)
-		f.next = responseCut
+		f.call, f.next = "read", responseCut
 		if err := showQueue(ctx, story, keys); err != nil {
 			return err
 		}
 		story.Scene(redirectScene)
-		f.next = redirected
+		f.picture.begin(aClient, endpoint("e1"), endpoint("e2"), endpoint("e3"), endpoint(otherHost))
+		f.call, f.next = "redirect", redirected
 		return showQueue(ctx, story, keys)
 	})
 }
@@ -67,6 +71,8 @@ func showQueue(ctx context.Context, story lang.Story, keys clientv2.KeysAPI) err
 	return nil
 }
 
+const otherHost = "other-host"
+
 type fault string
 
 const (
@@ -81,9 +87,11 @@ type faults struct {
 	story     lang.Story
 	endpoints []string // as the client has shuffled them; they are printed as e1, e2, e3
 	next      fault
+	picture   *v2Picture
+	call      string // names its frames
 }
 
-func (f *faults) around(r *http.Request, send sender) (*http.Response, error) {
+func (f *faults) around(r *http.Request, send sender) (response *http.Response, err error) {
 	host, now := r.URL.Host, f.next
 	f.next = none
 	if i := slices.Index(f.endpoints, "http://"+host); i >= 0 {
@@ -91,14 +99,15 @@ func (f *faults) around(r *http.Request, send sender) (*http.Response, error) {
 	}
 	_, password, _ := r.BasicAuth()
 	f.story.Show("  → %s %s, password %q%s", host, r.Method, password, now)
+	defer func() { f.picture.attempt(f.call, host, r.Method, password, now, response) }()
 	switch now {
 	case refused:
 		send = unreachable.RoundTrip
 	case redirected:
-		header := http.Header{"Location": {"http://other-host" + r.URL.RequestURI()}}
+		header := http.Header{"Location": {"http://" + otherHost + r.URL.RequestURI()}}
 		return &http.Response{StatusCode: http.StatusTemporaryRedirect, Header: header, Body: http.NoBody}, nil
 	}
-	response, err := send(r)
+	response, err = send(r)
 	if err == nil && now == responseCut {
 		cut(response)
 	}

@@ -23,37 +23,43 @@ var (
 )
 
 func playKeys(story lang.Story) error {
-	show := func(r *clientv2.Response, err error) {
-		if err != nil {
-			story.Show("error %v", err)
-			return
-		}
-		story.Show("%s %s=%s, index %d", r.Action, r.Node.Key, r.Node.Value, r.Node.ModifiedIndex)
-	}
 	cfg := clientv2.Config{Endpoints: []string{"member"}}
 	return withV2(cfg, func(ctx context.Context, c clientv2.Client, n *network) error {
-		keys := clientv2.NewKeysAPI(c)
+		keys, picture := clientv2.NewKeysAPI(c), newV2Picture(ctx, story, n)
+		show := func(frame string) func(*clientv2.Response, error) {
+			return func(r *clientv2.Response, err error) {
+				picture.returned(frame, r, err)
+				if err != nil {
+					story.Show("error %v", err)
+					return
+				}
+				story.Show("%s %s=%s, index %d", r.Action, r.Node.Key, r.Node.Value, r.Node.ModifiedIndex)
+			}
+		}
 		story.Scene(callsScene)
+		picture.begin(aClient, aMember)
 		n.around = func(r *http.Request, send sender) (*http.Response, error) {
-			showRequest(story, r)
+			picture.sending(showRequest(story, r))
 			return send(r)
 		}
-		show(keys.Create(ctx, "/a", "1"))
-		show(keys.Create(ctx, "/a", "1"))
-		show(keys.Set(ctx, "/a", "2", &clientv2.SetOptions{PrevValue: "1", TTL: time.Hour}))
-		show(keys.Get(ctx, "/a", nil))
-		show(keys.CreateInOrder(ctx, "/jobs", "x", nil))
+		show("create")(keys.Create(ctx, "/a", "1"))
+		show("exists")(keys.Create(ctx, "/a", "1"))
+		show("swap")(keys.Set(ctx, "/a", "2", &clientv2.SetOptions{PrevValue: "1", TTL: time.Hour}))
+		show("get")(keys.Get(ctx, "/a", nil))
+		show("post")(keys.CreateInOrder(ctx, "/jobs", "x", nil))
 
 		story.Scene(watcherScene)
-		n.around = (&writeDuringWatch{story: story, keys: keys}).around
+		picture.begin(aClient, aMember, aWriter)
+		n.around = (&writeDuringWatch{story: story, keys: keys, picture: picture}).around
 		watcher := keys.Watcher("/b", nil)
-		show(watcher.Next(ctx))
-		show(watcher.Next(ctx))
+		show("event 1")(watcher.Next(ctx))
+		show("event 2")(watcher.Next(ctx))
 		return nil
 	})
 }
 
-func showRequest(story lang.Story, r *http.Request) {
+// showRequest prints a request, and returns that line.
+func showRequest(story lang.Story, r *http.Request) string {
 	line := r.Method + " " + r.URL.RequestURI()
 	if r.GetBody != nil {
 		body, _ := r.GetBody() // a copy in memory
@@ -61,12 +67,14 @@ func showRequest(story lang.Story, r *http.Request) {
 		line += "  " + string(form)
 	}
 	story.Show("  → %s", line)
+	return line
 }
 
 // writeDuringWatch writes /b=1, 2, … each time the member has started a watch. It cuts the first watch.
 type writeDuringWatch struct {
 	story   lang.Story
 	keys    clientv2.KeysAPI
+	picture *v2Picture
 	watches int
 }
 
@@ -75,15 +83,17 @@ func (w *writeDuringWatch) around(r *http.Request, send sender) (*http.Response,
 	if err != nil || !r.URL.Query().Has("wait") {
 		return response, err
 	}
-	showRequest(w.story, r)
+	w.picture.sending(showRequest(w.story, r))
 	if w.watches++; w.watches == 1 {
 		w.story.Show("  × cut after the header X-Etcd-Index: %s", response.Header.Get("X-Etcd-Index"))
 		cut(response)
 	}
+	w.picture.waiting(w.watches, response)
 	written, err := w.keys.Set(r.Context(), "/b", strconv.Itoa(w.watches), nil)
 	if err != nil {
 		return nil, err
 	}
 	w.story.Show("  (written meanwhile: /b=%s)", written.Node.Value)
+	w.picture.written(written.Node)
 	return response, nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch03-etcdraft/demo/sequence"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/clientv3/concurrency"
 )
@@ -43,17 +44,20 @@ func playLease(c *cluster) {
 
 func playLock(c *cluster) {
 	client := c.client("client", "m1")
+	l := &contenders{cluster: c, client: client, names: map[int64]string{}}
+	l.begin(0, "A", "B", "C")
 	// join calls Lock for a new session. The channel has the result.
-	join := func() (*concurrency.Session, *concurrency.Mutex, <-chan string) {
+	join := func(name string) (*concurrency.Session, *concurrency.Mutex, <-chan string) {
 		session := scene.Get(concurrency.NewSession(client))
 		mutex, locked := concurrency.NewMutex(session, "lock"), make(chan string, 1)
 		go func() { locked <- errorOf(0, mutex.Lock(c.ctx)) }()
 		time.Sleep(time.Second)
+		l.joined(name, session, locked)
 		return session, mutex, locked
 	}
-	sessionA, a, lockedA := join()
-	_, b, lockedB := join()
-	sessionC, _, lockedC := join()
+	sessionA, a, lockedA := join("A")
+	_, b, lockedB := join("B")
+	sessionC, _, lockedC := join("C")
 
 	c.Scene(queueScene)
 	queue := scene.Get(client.Get(c.ctx, "lock/", clientv3.WithPrefix(), clientv3.WithSort(clientv3.SortByCreateRevision, clientv3.SortAscend)))
@@ -62,38 +66,53 @@ func playLock(c *cluster) {
 	}
 	c.expect("A: Lock returns", <-lockedA, "OK")
 	sessionA.Orphan()
-	c.expect("B: Lock returns", <-lockedB, "OK")
-	write := func(m *concurrency.Mutex) string {
+	l.Draw("paused", sequence.Call{From: contender("A"), Note: stopsRenewing, Lost: "party"}, isPaused)
+	c.expect("B: Lock returns", l.returned("B", <-lockedB), "OK")
+	write := func(name string, m *concurrency.Mutex) string {
 		r := scene.Get(client.Txn(c.ctx).If(m.IsOwner()).Then(clientv3.OpPut("data", "1")).Commit())
+		l.wrote(name, m.FencingToken(), r.Succeeded)
 		return fmt.Sprintf("token %d, succeeded=%t", m.FencingToken(), r.Succeeded)
 	}
-	c.expect("A: put if IsOwner", write(a), "false")
-	c.expect("B: put if IsOwner", write(b), "true")
+	c.expect("A: put if IsOwner", write("A", a), "false")
+	c.expect("B: put if IsOwner", write("B", b), "true")
 
 	c.Scene(expiredScene)
 	scene.Get(client.Revoke(c.ctx, sessionC.Lease()))
+	l.begin(1, "B", "C", "D")
+	l.Draw("revoked", sequence.Call{From: contender("C"), Note: leaseEnds, Lost: "party"}, losesItsKey)
 	scene.Must(b.Unlock(c.ctx))
-	resultC := <-lockedC
-	_, _, lockedD := join()
+	l.Thick = nil
+	l.Draw("unlock", sequence.Call{From: contender("B"), To: theCluster, Ask: "B: Unlock"}, unlocks)
+	resultC := l.returned("C", <-lockedC)
+	_, d, lockedD := join("D")
 	c.expect("D: Lock returns", <-lockedD, "OK")
 	c.expect("C: Lock returns", resultC, "expired")
 
 	playSTM(c, client)
+	l.drawUnfenced(d)
 }
 
 func playSTM(c *cluster, client *clientv3.Client) {
 	c.Scene(stmScene)
 	c.put(client, "v", "a")
-	attempts := 0
-	scene.Get(concurrency.NewSTM(client, func(stm concurrency.STM) error {
+	d := sequence.New(c.Story, lockHint, func() []sequence.Row { return []sequence.Row{c.dataRow(client, "v")} }, theSTM, theCluster, aWriter)
+	attempts, read := 0, sequence.Box{}
+	done := scene.Get(concurrency.NewSTM(client, func(stm concurrency.STM) error {
 		value := stm.Get("v")
 		attempts++
 		c.Show("attempt %d reads v=%s, mod_revision %d", attempts, value, stm.Rev("v"))
+		found := fmt.Sprintf("v=%s at %d", value, stm.Rev("v"))
 		if attempts == 1 {
+			d.Draw("read", sequence.Call{From: theSTM, To: theCluster, Ask: "Get v", Reply: found}, remembersRead)
 			c.Show("another client puts v=b, revision %d", c.put(client, "v", "b"))
+			d.Draw("between", sequence.Call{From: aWriter, To: theCluster, Ask: "Put v=b"}, writesBetween)
+		} else {
+			d.Draw("conflict", commitOf(read, "refused; "+found), conflicts)
 		}
+		read = sequence.Box{Text: value, Rev: stm.Rev("v")}
 		stm.Put("v", value+"x")
 		return nil
 	}))
+	d.Draw("commit", commitOf(read, fmt.Sprint("OK at ", done.Header.Revision)), commits)
 	c.expect("result:", c.get(client, "v"), "v=bx")
 }

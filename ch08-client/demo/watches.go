@@ -6,6 +6,7 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch03-etcdraft/demo/sequence"
 	"insideetcd/ch08-client/clientv3"
 )
 
@@ -28,22 +29,28 @@ var (
 func playProgress(c *cluster) {
 	client := c.client("client", "m1")
 	plain, notified := client.Watch(c.ctx, "q"), client.Watch(c.ctx, "q", clientv3.WithProgressNotify())
+	observer := c.client("observer", "m1")
+	d := sequence.New(c.Story, watchHint, func() []sequence.Row { return c.history(observer) }, plainWatch, notifiedWatch, aMember)
+	d.Draw("watch", sequence.Call{From: aMember, Note: watchQ}, beginAtOne)
 	var last int64
 	for range 5 {
 		last = c.put(client, "other", "1")
 	}
+	d.Draw("puts", sequence.Call{From: aMember, Note: fivePuts}, movesOn.With(last))
 	time.Sleep(11 * time.Minute)
 	c.Scene(quietScene)
 	c.expect("plain watch:", report(plain), "nothing")
-	c.expect("WithProgressNotify:", report(notified), "no events")
+	c.reportOf(d, "progress", notifiedWatch, "WithProgressNotify:", report(notified), "no events", isNotified)
 
 	c.Scene(brokenScene, last)
 	scene.Get(client.Compact(c.ctx, last))
+	d.Draw("compact", sequence.Call{From: aMember, Note: compactsAt.With(last)}, losesPast.With(last))
 	c.Network().Reset("client", "m1")
 	time.Sleep(5 * time.Second)
 	c.put(client, "q", "1")
-	c.expect("plain watch:", report(plain), "compacted")
-	c.expect("WithProgressNotify:", report(notified), "q=1")
+	d.Draw("break", sequence.Call{From: aMember, Note: breaks, Lost: "party"}, bothResume)
+	c.reportOf(d, "compacted", plainWatch, "plain watch:", report(plain), "compacted", isTooOld)
+	c.reportOf(d, "event", notifiedWatch, "WithProgressNotify:", report(notified), "q=1", isRecent)
 }
 
 func playCutOff(c *cluster) {

@@ -1,0 +1,148 @@
+package demo
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/api/mvccpb"
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch03-etcdraft/demo/sequence"
+	"insideetcd/ch08-client/clientv3"
+	"insideetcd/ch08-client/v3rpc/rpctypes"
+)
+
+var (
+	aClient = sequence.Party{Name: lang.Text{EN: "Client", ZH: "客戶端"}}
+	aMember = sequence.Party{Name: lang.Text{EN: "Member", ZH: "成員"}}
+	aWriter = sequence.Party{Name: lang.Text{EN: "Writer", ZH: "寫入者"}}
+
+	plainWatch    = sequence.Named("Watch 1", lang.Text{EN: "plain", ZH: "普通的"})
+	notifiedWatch = sequence.Named("Watch 2", lang.Text{EN: "ProgressNotify", ZH: "有進度通知"})
+
+	historyRow = lang.Text{EN: "Revisions", ZH: "revision"}
+	callerRow  = lang.Text{EN: "Caller got", ZH: "呼叫端收到"}
+)
+
+func change(kv *mvccpb.KeyValue) sequence.Box {
+	return sequence.Box{Text: pairs(kv), Rev: kv.ModRevision}
+}
+
+// ---------- client ----------
+
+// resuming draws the messages on the streams of a watch. The goroutines of the client only queue them, and the scene
+// draws them when the caller has got their result. So their order is the same in each run.
+type resuming struct {
+	*sequence.Diagram
+	messages     chan sequence.Call
+	drawn        int
+	written, got []sequence.Box
+}
+
+func (r *resuming) begin(story lang.Story) {
+	r.messages = make(chan sequence.Call, 100)
+	r.Diagram = sequence.New(story, watchHint, func() []sequence.Row {
+		return []sequence.Row{{Name: historyRow, Boxes: r.written}, {Name: callerRow, Boxes: r.got}}
+	}, aClient, aMember, aWriter)
+}
+
+func (r *resuming) sent(create *pb.WatchCreateRequest) {
+	r.messages <- sequence.Call{From: aClient, To: aMember, Ask: fmt.Sprintf("Watch %s, StartRevision\u00a0%d", create.Key, create.StartRevision)}
+}
+
+func (r *resuming) arrived(response *pb.WatchResponse, lost bool) {
+	c := sequence.Call{From: aClient, To: aMember}
+	for _, e := range response.Events {
+		c.Reply = strings.TrimSpace(c.Reply + " " + pairs(e.Kv))
+	}
+	if response.Created {
+		c.Via = fmt.Sprint("created at ", response.Header.Revision)
+	}
+	if lost {
+		c.Lost = "reply"
+	}
+	r.messages <- c
+}
+
+func (r *resuming) put(value string, revision int64) {
+	r.written = append(r.written, sequence.Box{Text: "b=" + value, Rev: revision})
+	r.Draw("put "+value, sequence.Call{From: aWriter, To: aMember, Ask: "Put b=" + value}, makesRevision.With(revision))
+}
+
+// reported draws the messages that have led to these events.
+func (r *resuming) reported(events []*clientv3.Event) {
+	for len(r.messages) > 0 {
+		c, step := <-r.messages, watchSteps[min(r.drawn, len(watchSteps)-1)]
+		r.drawn++
+		switch {
+		case c.Ask != "":
+			c.Reply = (<-r.messages).Via
+		case c.Lost == "":
+			for _, e := range events {
+				box := change(e.Kv)
+				if box.Wrong = slices.Contains(r.got, box); box.Wrong {
+					c.Wrong, step.sentence = true, comesTwice
+				}
+				r.got = append(r.got, box)
+			}
+		}
+		r.Draw(step.name, c, step.sentence)
+	}
+}
+
+var watchSteps = []struct {
+	name     string
+	sentence lang.Text
+}{
+	{"watch", lang.Text{EN: "The watch begins \"from now on\". The member says where now is.", ZH: "watch從「現在」開始，成員告知現在是哪個revision。"}},
+	{"event", lang.Text{EN: "The member pushes the event, and the caller gets revision 2.", ZH: "成員推送事件，呼叫端收到revision 2。"}},
+	{"lost", lang.Text{EN: "The stream breaks, and the event of revision 3 is lost with it.", ZH: "stream中斷，revision 3的事件跟著遺失。"}},
+	{"resume", lang.Text{EN: "On a new stream the client names the revision at which to resume.", ZH: "客戶端在新的stream上指明從哪個revision繼續。"}},
+	{"resumed", lang.Text{EN: "The event comes again from the history. The caller has each change once.", ZH: "成員從歷史中重送事件，每個修改呼叫端都恰好收到一次。"}},
+}
+
+// ---------- progress ----------
+
+// history reads the store at each revision, and returns the change that made it.
+func (c *cluster) history(observer *clientv3.Client) []sequence.Row {
+	row := sequence.Row{Name: historyRow}
+	for rev := int64(2); ; rev++ {
+		r, err := observer.Get(c.ctx, "", clientv3.WithPrefix(), clientv3.WithRev(rev), clientv3.WithSort(clientv3.SortByModRevision, clientv3.SortDescend))
+		switch {
+		case errors.Is(err, rpctypes.ErrFutureRev):
+			return []sequence.Row{row}
+		case errors.Is(err, rpctypes.ErrCompacted):
+			row.Boxes = append(row.Boxes, sequence.Box{Text: "–", Rev: rev, Look: "gone"})
+		default:
+			row.Boxes = append(row.Boxes, change(scene.Get(r, err).Kvs[0]))
+		}
+	}
+}
+
+// reportOf shows what a watch reports, as expect does, and draws it.
+func (c *cluster) reportOf(d *sequence.Diagram, name string, watch sequence.Party, what, result, want string, sentence lang.Text) {
+	d.Draw(name, sequence.Call{From: watch, To: aMember, Reply: strings.TrimPrefix(result, "etcdserver: mvcc: ")}, sentence)
+	c.expect(what, result, want)
+}
+
+var (
+	watchHint = lang.Text{EN: "Time runs to the right. The rows show what is there after the newest step.", ZH: "時間由左向右。下方各列是最新一步之後的狀態。"}
+
+	makesRevision = lang.Text{EN: "A put makes revision %d.", ZH: "一個put產生了revision %d。"}
+	comesTwice    = lang.Text{EN: "The caller gets revision 2 a second time.", ZH: "呼叫端第二次收到revision 2。"}
+
+	watchQ     = lang.Text{EN: "both watch q", ZH: "都在watch q"}
+	beginAtOne = lang.Text{EN: "Two watches on q begin. Each would resume at revision 2.", ZH: "兩個watch開始等待q，重連時都會從revision 2繼續。"}
+	fivePuts   = lang.Text{EN: "5 puts of another key", ZH: "別的鍵寫入5次"}
+	movesOn    = lang.Text{EN: "The store moves on to revision %d. Neither watch hears of it.", ZH: "儲存前進到revision %d，兩個watch都不知道。"}
+	isNotified = lang.Text{EN: "Only watch 2 learns that it has missed nothing up to revision 6.", ZH: "只有watch 2得知：到revision 6為止沒有漏掉任何事件。"}
+	compactsAt = lang.Text{EN: "Compact %d", ZH: "壓縮到%d"}
+	losesPast  = lang.Text{EN: "The history now begins at revision %d.", ZH: "歷史現在從revision %d開始。"}
+	breaks     = lang.Text{EN: "the connection breaks", ZH: "連線中斷"}
+	bothResume = lang.Text{EN: "The connection breaks, and both watches have to resume. Then q is written.", ZH: "連線中斷，兩個watch都必須重連。接著q被寫入。"}
+	isTooOld   = lang.Text{EN: "Watch 1 asks for revision 2, which is gone. It ends.", ZH: "watch 1要的revision 2已經不在，它就此結束。"}
+	isRecent   = lang.Text{EN: "Watch 2 resumes after revision 6, and gets the event.", ZH: "watch 2從revision 6之後繼續，收到了事件。"}
+)
