@@ -1,7 +1,6 @@
 package demo
 
 import (
-	"fmt"
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -35,7 +34,7 @@ func playKVStore(s lang.Story) error {
 	for _, name := range []string{"c1", "c2"} {
 		r := scene.Get(member.CompareAndSwap(background, "owner", "", name))
 		s.Show("entry %d: owner=%s, found %q, refused %t", scene.Get(member.Status(background)).Applied, name, r.Value, r.Refused)
-		d.Draw(name, sequence.Call{From: clients, To: raftNode, Ask: "if empty: owner=" + name, Reply: fmt.Sprint("refused ", r.Refused)}, setsOwner[r.Refused])
+		d.Draw(name, sequence.Call{From: clients, To: raftNode, Ask: "if empty: owner=" + name, Reply: map[bool]string{false: "OK", true: "refused"}[r.Refused]}, setsOwner[r.Refused])
 	}
 
 	s.Scene(snapshotting)

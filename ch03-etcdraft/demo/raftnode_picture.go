@@ -85,7 +85,11 @@ type requests struct {
 	asked   uint64
 }
 
-func memberParty(id uint64) sequence.Party { return sequence.Named(fmt.Sprint("m", id), lang.Text{}) }
+func memberParty(id uint64) sequence.Party {
+	p := sequence.Named(fmt.Sprint("m", id), lang.Text{})
+	p.Thick = aLeader.Name
+	return p
+}
 
 func (r *requests) begin(s lang.Story) {
 	r.Diagram = sequence.New(s, httpHint, r.rows, clients, memberParty(1), memberParty(2), memberParty(3))

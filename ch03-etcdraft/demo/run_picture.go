@@ -16,7 +16,8 @@ import (
 var (
 	callers     = sequence.Party{Name: lang.Text{EN: "Callers", ZH: "呼叫者"}, Note: lang.Text{EN: "any goroutine", ZH: "任何goroutine"}}
 	loop        = sequence.Named("node.run", lang.Text{EN: "owns raft's state", ZH: "獨佔raft的狀態"})
-	application = sequence.Party{Name: lang.Text{EN: "Application", ZH: "應用程式"}, Note: lang.Text{EN: "saves and sends", ZH: "負責保存與送出"}}
+	application = sequence.Party{Name: lang.Text{EN: "Application", ZH: "應用程式"}, Note: lang.Text{EN: "saves and sends", ZH: "負責保存與送出"},
+		Thick: lang.Text{EN: "has a Ready", ZH: "正在處理Ready"}}
 )
 
 // goroutines draws what passes through the channels of a Node.

@@ -125,7 +125,10 @@ func endpoint(host string) sequence.Party { return sequence.Named(host, lang.Tex
 
 // attempt draws a request to one endpoint.
 func (p *v2Picture) attempt(call, host, method, password string, f fault, response *http.Response) {
-	c, sentence := sequence.Call{From: aClient, To: endpoint(host), Ask: method + " " + host}, faultSentences[f].With(host)
+	c, sentence := sequence.Call{From: aClient, To: endpoint(host), Ask: method}, faultSentences[f].With(host)
+	if method == http.MethodPost {
+		c.Ask += " " + call // the job
+	}
 	if response != nil {
 		c.Reply = strconv.Itoa(response.StatusCode)
 	}

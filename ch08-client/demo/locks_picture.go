@@ -16,7 +16,11 @@ var (
 	theSTM     = sequence.Named("STM", lang.Text{})
 )
 
-func contender(name string) sequence.Party { return sequence.Named(name, lang.Text{}) }
+func contender(name string) sequence.Party {
+	p := sequence.Named(name, lang.Text{})
+	p.Thick = lang.Text{EN: "thinks it has the lock", ZH: "自認持有鎖"}
+	return p
+}
 
 // contenders draws who believes that it has the lock, above the queue that etcd has.
 type contenders struct {

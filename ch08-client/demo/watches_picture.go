@@ -50,13 +50,14 @@ func (r *resuming) begin(story lang.Story) {
 }
 
 func (r *resuming) sent(create *pb.WatchCreateRequest) {
-	r.messages <- sequence.Call{From: aClient, To: aMember, Ask: fmt.Sprintf("Watch %s, StartRevision\u00a0%d", create.Key, create.StartRevision)}
+	r.messages <- sequence.Call{From: aClient, To: aMember, Ask: fmt.Sprintf("Watch %s, StartRevision %d", create.Key, create.StartRevision)}
 }
 
 func (r *resuming) arrived(response *pb.WatchResponse, lost bool) {
 	c := sequence.Call{From: aClient, To: aMember}
 	for _, e := range response.Events {
 		c.Reply = strings.TrimSpace(c.Reply + " " + pairs(e.Kv))
+		c.Via = strings.TrimSpace(fmt.Sprintf("%s rev.\u00a0%d", c.Via, e.Kv.ModRevision))
 	}
 	if response.Created {
 		c.Via = fmt.Sprint("created at ", response.Header.Revision)

@@ -10,12 +10,15 @@ import (
 
 // Party is a goroutine, a client or a member. It has a lane.
 type Party struct {
-	Name lang.Text `json:"name"`
-	Note lang.Text `json:"note,omitzero"`
+	Name  lang.Text `json:"name"`
+	Note  lang.Text `json:"note,omitzero"`
+	Thick lang.Text `json:"thick,omitzero"` // what a thick lane means
 }
 
 // Named returns a party whose name is the same in all languages.
-func Named(name string, note lang.Text) Party { return Party{lang.Text{EN: name, ZH: name}, note} }
+func Named(name string, note lang.Text) Party {
+	return Party{Name: lang.Text{EN: name, ZH: name}, Note: note}
+}
 
 // Call is a request with its reply; either may be empty. Without To it is an event at From, which Note describes.
 type Call struct {
@@ -55,7 +58,7 @@ type Frame struct {
 
 // Diagram draws calls between some parties. A scene may draw several, one after the other.
 type Diagram struct {
-	Thick []Party // whose lanes are thick from the next call on; the hint says what that means
+	Thick []Party // whose lanes are thick from the next call on
 
 	story   lang.Story
 	parties []Party

@@ -26,7 +26,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
 
   return html`
     ${state.wrong ? html`<rect class="broken" ...${box} />` : !mark && html`<rect class="marked" ...${box} />`}
-    ${parties.map((party, p) => html`<${Part} y=${y[p] + 5} name=${party.name} note=${wide && party.note} />
+    ${parties.map((party, p) => html`<${Part} y=${y[p] + 5} name=${party.name} note=${wide && (state.thick?.includes(p) ? party.thick : party.note)} />
       <path class="ahead" d="M${x(now + 1)} ${y[p]}H${width}" /><path class="thin" d="M${left} ${y[p]}H${x(now + 1)}" />
       ${shown.map(i => calls[i].thick?.includes(p) && html`<path class="lane leads t0" d="M${x(i) + (calls[i - 1]?.thick?.includes(p) ? -.5 : 10)} ${y[p]}H${x(i + 1)}" />`)}`)}
     ${wide && oldest > 0 && html`<text x=${left - 6} y=${middleOf(calls[oldest - 1]) + 5} class="end faint">…</text>`}
@@ -83,6 +83,7 @@ function Row({ row, left, room, wide, mark, say }) {
   const span = boxes => boxes.reduce((sum, b) => sum + widthOf(b) + gap, 0), all = row.boxes ?? [];
   const boxes = all.filter((_, i) => i === all.length - 1 || span(all.slice(i)) <= room + gap);
   return html`<text y="5" class=${wide ? "strong" : "soft"}>${row.name}</text>
+    ${boxes.length < all.length && html`<text x=${left - 3} y="5" class="end faint">…</text>`}
     ${!all.length && html`<text x=${left} y="5" class="faint">${say("nothing")}</text>`}
     ${boxes.map((b, i) => {
       const across = widthOf(b), rx = b.rev ? tall / 2 : 5;
