@@ -119,7 +119,7 @@ func contents(rd raft.Ready) string {
 }
 
 var (
-	channelsHint = lang.Text{EN: "Each lane is a goroutine, each arrow a channel. The application's lane is thick from a Ready to its Advance.", ZH: "每條橫線是一個goroutine，每個箭頭是一個channel。從Ready到Advance，應用程式的線是粗的。"}
+	channelsHint = lang.Text{EN: "Each lane is a goroutine, each arrow a channel. The application's lane is thick from a Ready to its Advance.", ZH: "每條線是一個goroutine，每個箭頭是一個channel。從Ready到Advance，應用程式的線是粗的。"}
 
 	waitsForLeader = lang.Text{EN: "Without a leader the loop does not read propc. The caller waits, and gives up.", ZH: "沒有Leader時，迴圈不讀取propc。呼叫者等不到，只好放棄。"}
 	campaigns      = lang.Text{EN: "The node is a candidate. The loop offers a Ready with its vote requests.", ZH: "節點成了Candidate。迴圈準備交出帶有投票請求的Ready。"}

@@ -23,7 +23,7 @@ var (
 	plainWatch    = sequence.Named("Watch 1", lang.Text{EN: "plain", ZH: "普通的"})
 	notifiedWatch = sequence.Named("Watch 2", lang.Text{EN: "ProgressNotify", ZH: "有進度通知"})
 
-	historyRow = lang.Text{EN: "Revisions", ZH: "revision"}
+	historyRow = lang.Text{EN: "Revisions", ZH: "修改歷史"}
 	callerRow  = lang.Text{EN: "Caller got", ZH: "呼叫端收到"}
 )
 
@@ -138,7 +138,7 @@ var (
 	watchQ     = lang.Text{EN: "both watch q", ZH: "都在watch q"}
 	beginAtOne = lang.Text{EN: "Two watches on q begin. Each would resume at revision 2.", ZH: "兩個watch開始等待q，重連時都會從revision 2繼續。"}
 	fivePuts   = lang.Text{EN: "5 puts of another key", ZH: "別的鍵寫入5次"}
-	movesOn    = lang.Text{EN: "The store moves on to revision %d. Neither watch hears of it.", ZH: "儲存前進到revision %d，兩個watch都不知道。"}
+	movesOn    = lang.Text{EN: "The store moves on to revision %d. Neither watch hears of it.", ZH: "revision增加到%d，兩個watch都不知道。"}
 	isNotified = lang.Text{EN: "Only watch 2 learns that it has missed nothing up to revision 6.", ZH: "只有watch 2得知：到revision 6為止沒有漏掉任何事件。"}
 	compactsAt = lang.Text{EN: "Compact %d", ZH: "壓縮到%d"}
 	losesPast  = lang.Text{EN: "The history now begins at revision %d.", ZH: "歷史現在從revision %d開始。"}
