@@ -24,6 +24,9 @@ export function pressable(label, act) {
 
 const chinese = /[^\0-\u2e7f]/; // twice as wide
 
+// widthOf returns about how many pixels a text takes.
+export const widthOf = text => [...text].reduce((sum, letter) => sum + (chinese.test(letter) ? 13.5 : 7), 0);
+
 // fit shortens a text to about so many pixels.
 export function fit(text, pixels) {
   const letters = [...text], room = Math.floor(pixels / (chinese.test(text) ? 13.5 : 7.6));
@@ -74,6 +77,14 @@ export function Handle({ x, y, bottom, label, stops, width, step, go }) {
     <g class="grip" role="slider" tabindex="0" aria-label=${label} aria-valuenow=${step} onpointerdown=${drag} onpointermove=${drag}>
       <rect class="handle" x=${middle - half} y=${y - 14} width=${2 * half} height="28" rx="14" /><text x=${middle} y=${y + 5} class="mid">‹ ${label} ›</text>
     </g>`;
+}
+
+// Steps is a line with a tick for each frame, and the handle with the state.step of this one.
+export function Steps({ frames, step, left, width, say, go }) {
+  const stops = frames.map((_, i) => ({ step: i, x: left + 56 + i * (width - left - 112) / (frames.length - 1) })), { x } = stops[step];
+  return html`<${Part} y=${20} name=${say("step")} />
+    <path class="thin" d="M${stops[0].x} 15H${stops.at(-1).x}${stops.map(s => `M${s.x} 11v8`).join("")}" />
+    <${Handle} x=${x} y=${15} bottom=${15} label=${frames[step].state.step} ...${{ stops, width, step, go }} />`;
 }
 
 // ---------- The ring ----------

@@ -2,8 +2,7 @@
 // What the last commit wrote is yellow, unless a mark names pages: "4 5".
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Part } from "../draw.js";
-import { Steps } from "./batch.js";
+import { Cross, Part, Steps } from "../draw.js";
 
 export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const { trees, pages } = state, wide = width >= 600, roomy = wide && height >= 330, left = wide ? 90 : 0;
@@ -20,7 +19,8 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const y = id => level(pages[id].kind), box = wide ? 84 : 52, leafTall = roomy ? 44 : tall, half = id => (records(id) ? leafTall : tall) / 2;
 
   const isMarked = id => mark ? mark.split(" ").includes(String(id)) : pages[id].written;
-  const shape = (id, place) => html`<rect class=${isMarked(id) ? "marked" : ""} rx="4" ...${place} />`;
+  const shape = (id, place) => html`<rect class=${isMarked(id) ? "marked" : ""} rx="4" ...${place} />
+    ${isMarked(id) && pages[id].free && html`<${Hatching} ...${place} />`}`;
   const look = id => isMarked(id) ? "" : pages[id].free ? "gone" : "disk t0";
   const edges = tree => tree.torn ? "" : `M${column(tree)} ${top + tall / 2}L${x(tree.root)} ${y(tree.root) - tall / 2}`
     + inTree(tree).flatMap(id => below(id).map(child => `M${x(id)} ${y(id) + tall / 2}L${x(child)} ${y(child) - half(child)}`)).join("");
@@ -55,3 +55,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
     ${roomy && html`<text x=${left} y=${file + 70} class="soft">${say("free", free.join(", "))}</text>
       ${reader && html`<text x=${width} y=${file + 70} class="end strong">${say("pending", state.pending)}</text>`}`}`;
 }
+
+// Hatching lies over a free page that is yellow, where that of the class gone would be too pale.
+const Hatching = ({ x = 0, y = 0, width, height }) => html`<svg ...${{ x, y, width, height }}>
+  <path class="marked" d=${Array.from({ length: (width + height) / 6 }, (_, i) => `M${6 * i} 0l${-height} ${height}`).join("")} /></svg>`;

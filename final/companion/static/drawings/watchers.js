@@ -14,10 +14,11 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const y = { history: row(0), synced: row(1.15), unsynced: row(2.1), victim: row(3.05), stream: row(4.2), client: row(5.35) };
   const box = (e, at) => ({ event: e, x: begin(e.key ? e.rev : 2) + 1.5, y: at, width: (e.key ? 1 : e.rev - 2) * pitch - (wide ? 8 : 3), height: tall, wide, say });
 
-  // Without a cue's mark, what this step has changed is yellow.
+  // Without a cue's mark, what this step has changed is yellow, unless something is red.
   const before = frames[step - 1]?.state.follower === state.follower ? frames[step - 1]?.state : undefined;
   const was = w => before?.watchers?.find(old => old.name === w.name);
-  const isMarked = (e, earlier = []) => mark ? e.key && mark === String(e.rev) : !earlier.some(old => old.rev === e.rev && old.key === e.key);
+  const isBroken = watchers.some(w => w.lost || w.twice);
+  const isMarked = (e, earlier = []) => mark ? e.key && mark === String(e.rev) : !isBroken && !earlier.some(old => old.rev === e.rev && old.key === e.key);
   const stops = frames.flatMap((f, i) => f.state.follower === state.follower && f.state.rev !== frames[i - 1]?.state.rev ? { step: i, x: begin(f.state.rev + 1) } : []);
   const now = begin(state.rev + 1) - (wide ? 2.5 : 0), gauge = left - 26;
   const name = (at, word, note, rule) => html`<${Part} y=${at + (full ? -3 : 5)} name=${word} note=${full && note} rule=${rule && at - .58 * unit} width=${width} />`;
