@@ -2,12 +2,15 @@ package demo
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"fmt"
 	"path"
 	"slices"
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch05-wal-snap/fileutil"
 	"insideetcd/ch05-wal-snap/sim/simdisk"
 )
 
@@ -41,9 +44,11 @@ type outcome struct {
 // directory asks the disk what it has.
 func (m *member) directory() directory {
 	var d directory
-	for _, l := range m.disk.List()[1:] { // below /member
+	for _, l := range m.disk.List() {
 		f := file{Path: short(l.Path), Unnamed: !l.Named, Unsynced: !slices.Equal(l.Seen, l.Durable), Locked: l.Locked}
 		switch {
+		case l.Path == "/member":
+			continue
 		case l.IsDir:
 			f.Path += "/"
 		case strings.HasPrefix(l.Path, walDir):
@@ -107,6 +112,27 @@ func (p powerCuts) draw(story lang.Story, calls []simdisk.Call, found [][]string
 	}
 }
 
+// drawSnapshots gives one member all that is called a snapshot: its own, a backup, and the leader's.
+func drawSnapshots(story lang.Story) {
+	if story.Picture == nil {
+		return
+	}
+	m := newMember(0, largeSegment)
+	must(startWithSnapshot(m))
+	story.Draw("own", m.directory(), isOwn)
+
+	db := scene.Get(fileutil.ReadFile(m.disk, dbPath))
+	sum := sha256.Sum256(db) // as in the file of etcdctl snapshot save
+	must(m.write("/backup.db", 0, append(db, sum[:]...)))
+	must(m.disk.SyncDir("/"))
+	story.Draw("backup", m.directory(), isBackup)
+
+	must(receiveSnapshot(m, 9))
+	story.Draw("received", m.directory(), isReceived)
+	scene.Get(loadSnapshot(m))
+	story.Draw("installed", m.directory(), isInstalled)
+}
+
 var afterCall = map[simdisk.Op]lang.Text{
 	simdisk.Remove:      {EN: "If an earlier start has left a %s, it is removed.", ZH: "先前的啟動如果留下了%s，就把它刪除。"},
 	simdisk.Mkdir:       {EN: "The directory %s is made.", ZH: "建立目錄%s。"},
@@ -138,6 +164,10 @@ var (
 	isNeeded    = lang.Text{EN: "Without %s the member does not start.", ZH: "少了%s，成員無法啟動。"}
 	isForgotten = lang.Text{EN: "Without %s the member starts, and has forgotten entries.", ZH: "少了%s，成員照樣啟動，卻忘了一些條目。"}
 
+	isOwn       = lang.Text{EN: "Another member has made a snapshot of its own. That has no v3 keys: they are in db.", ZH: "另一個成員建立了自己的快照。快照不含v3的鍵，它們在db裡。"}
+	isBackup    = lang.Text{EN: "A backup is a copy of db with a checksum, without WAL and .snap.", ZH: "備份是db的副本加上檢查碼，不含WAL和.snap。"}
+	isInstalled = lang.Text{EN: "9.snap.db is renamed to db. The old db is gone.", ZH: "9.snap.db被改名為db，舊的db不在了。"}
+
 	isSetAside  = lang.Text{EN: "The damaged file is set aside, and the restart uses the older snapshot.", ZH: "損壞的檔案被改名擱置，重新啟動改用較舊的快照。"}
 	isReceived  = lang.Text{EN: "Snapshot 9 is saved, but its database has not replaced db yet.", ZH: "快照9已在磁碟上，但它的資料庫還沒取代db。"}
 	isRecovered = lang.Text{EN: "The restart begins at snapshot 9, with a database at %d.", ZH: "重新啟動從快照9開始，資料庫在%d。"}
@@ -153,9 +183,14 @@ var directoryWords = map[string]lang.Text{
 	"empty":    {EN: "empty", ZH: "空的"},
 	"absent":   {EN: "no directory for the log yet", ZH: "還沒有日誌的目錄"},
 	"gone":     {EN: "deleted", ZH: "已刪除"},
-	"snap":     {EN: "no v3 keys", ZH: "不含v3的鍵"},
-	"db":       {EN: "v3 keys, up to {}", ZH: "v3的鍵，到條目{}"},
-	"received": {EN: "leader's db, up to {}", ZH: "Leader的db，到{}"},
+	"snap":     {EN: "members, v2 store", ZH: "成員、v2資料"},
+	"no keys":  {EN: "no v3 keys", ZH: "不含v3的鍵"},
+	"db":       {EN: "its own db", ZH: "自己的db"},
+	"received": {EN: "leader's db", ZH: "Leader的db"},
+	"backup":   {EN: "db + SHA-256", ZH: "db加SHA-256"},
+	"keys":     {EN: "v3 keys to entry {}", ZH: "v3的鍵，到條目{}"},
+	"outside":  {EN: "Backup", ZH: "備份"},
+	"saved":    {EN: "by etcdctl snapshot save, outside the data directory", ZH: "由etcdctl snapshot save產生，在資料目錄之外"},
 	"broken":   {EN: "set aside", ZH: "已擱置"},
 	"part":     {EN: "temporary", ZH: "暫存檔"},
 	"restart":  {EN: "A restart finds", ZH: "重新啟動讀到"},

@@ -57,6 +57,7 @@ func playFiles(story lang.Story) error {
 		story.Draw("deleted "+name, left.gives("", found, err == nil && found != whole), sentence.With(name))
 		check(found != whole, "each file that the purge leaves is needed")
 	}
+	drawSnapshots(story)
 	return nil
 }
 

@@ -2,6 +2,7 @@ package demo
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -155,9 +156,19 @@ func compare(intact, damaged []byte, damage string, at int, applied uint64) logF
 	f.Restart.Lost = damage != "cut" && f.Restart.Verdict != refuses && !slices.Equal(f.Restart.Entries, saved)
 	hasHead := len(accepted) >= 2 && accepted[0].Text == "crc" // without it, no record counts as torn
 	if errors.As(err, new(*wal.DamageError)) && hasHead {
-		f.Conditions = wal.TornConditions(damaged[f.Read:], int64(f.Read))
+		f.Conditions = conditionsOf(damaged, f.Read, f.Zeros)
 	}
 	return f
+}
+
+// conditionsOf tells which of T1 to T3 of wal's isTornEntry hold for the record at a byte. The first two are where the
+// final zeros begin. For T3 the package is asked about a copy in which those two hold.
+func conditionsOf(segment []byte, at, zeros int) []bool {
+	end := at + 8 + int(binary.LittleEndian.Uint64(segment[at:])<<8>>8) // the highest byte is about the padding
+	cut := slices.Clone(segment)
+	clear(cut[min(end-1, len(cut)):])
+	_, err := recordsOf(cut)
+	return []bool{zeros < end, zeros <= end, err == nil || errors.Is(err, wal.ErrTorn)}
 }
 
 // frame is that of a log of three entries with this damage.

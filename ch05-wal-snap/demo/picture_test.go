@@ -80,3 +80,20 @@ func TestThePurgeRemovesWhatIsDrawnWithoutALock(t *testing.T) {
 		require.Equal(t, f.Records != "" && !f.Locked, frames["purged"].Files[i].Gone, f.Path)
 	}
 }
+
+func TestTheLeadersDatabaseReplacesDBAndNotTheBackup(t *testing.T) {
+	frames := statesOf[directory](t, playFiles)
+	for name, want := range map[string]map[string]int{
+		"own":       {"snap/db": 4},
+		"received":  {"snap/db": 4, "/backup.db": 4, "snap/9.snap.db": 9},
+		"installed": {"snap/db": 9, "/backup.db": 4},
+	} {
+		applied := map[string]int{}
+		for _, f := range frames[name].Files {
+			if f.Applied > 0 {
+				applied[f.Path] = f.Applied
+			}
+		}
+		require.Equal(t, want, applied, name)
+	}
+}

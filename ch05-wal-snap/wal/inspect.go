@@ -1,8 +1,6 @@
 package wal
 
 import (
-	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -54,22 +52,6 @@ func ScanFile(path string, visit func(Location, walpb.Record) error) error {
 	return scan(d, func(rec walpb.Record) error {
 		return visit(d.location(), rec)
 	})
-}
-
-// TornConditions reports for each of T1, T2 and T3 of isTornEntry whether it holds. It explains a
-// verdict and decides none.
-func TornConditions(tail []byte, offset int64) []bool {
-	written := int64(len(bytes.TrimRight(tail, "\x00")))
-	if written <= lengthFieldBytes {
-		return []bool{true, true, true}
-	}
-	recordBytes, _, ok := decodeFrameSize(binary.LittleEndian.Uint64(tail))
-	end := lengthFieldBytes + recordBytes
-	return []bool{
-		written < end || hasLostSector(tail[lengthFieldBytes:end], offset+lengthFieldBytes),
-		written <= end,
-		ok && !contradicts(tail[lengthFieldBytes:written], recordBytes),
-	}
 }
 
 // Verify reads the log in dir from snap to its end like ReadAll, and returns the error that

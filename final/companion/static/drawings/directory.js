@@ -2,9 +2,8 @@
 // A mark is the path of a file or directory, or the text of a record.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Handle, Part, hue } from "../draw.js";
+import { Cross, Handle, Part, hue, widthOf } from "../draw.js";
 
-const widthOf = text => [...text].reduce((sum, letter) => sum + (letter > "\u2e7f" ? 13.5 : 7), 0);
 const nameOf = file => file.path.split("/")[1];
 const filesIn = (state, directory) => state.files.filter(f => f.path.startsWith(directory) && nameOf(f));
 const recordsOf = file => file.records?.split(" ") ?? [];
@@ -26,8 +25,15 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const row = roomy ? 46 : 27, tall = roomy ? 32 : 21, gap = roomy ? 34 : 12, top = !calls.length ? (roomy ? 16 : 2) : roomy ? 112 : 46;
   const y = { wal: top + (wide ? 0 : 24) };
   y.snap = y.wal + Math.max(segments.length, ...calls.map(call => filesIn(frames[call.step].state, "wal").length)) * row + gap - (row - tall);
-  const places = flow(snaps.map(f => Math.max(nameOf(f).length * 8 + 18, wide ? widthOf(noteOf(f, say)) + 22 : 0)), wide ? left : 56, width, wide ? 55 : row);
-  y.found = y.snap + (places.at(-1)?.y ?? 0) + (wide ? 48 : tall) + gap;
+  // What a file holds stands in its box. A phone has it beside the box, if there is a row for each file.
+  const backup = filesIn(state, "/")[0], files = [...snaps, ...filesIn(state, "/")], box = wide ? 64 : tall;
+  const listed = !wide && !state.call && y.snap + files.length * row + (state.found ? 70 : 0) <= height;
+  const across = file => Math.max(nameOf(file).length * 8 + (wide ? 18 : 10), ...wide ? notesOf(file, say).map(note => widthOf(note) + 12) : []);
+  const places = flow(snaps.map(across), wide ? left : 56, listed ? 0 : width, wide ? box + 7 : row);
+  y.found = y.snap + (places.at(-1)?.y ?? 0) + box + gap;
+  const holder = (file, place) => html`<g data-file=${file.path}><${Name} ...${place} height=${box} text=${nameOf(file)}
+    notes=${wide ? notesOf(file, say) : []} unsynced=${file.unsynced} file=${file} marked=${mark === file.path} />
+    ${listed && html`<text x=${place.x + place.width + 7} y=${place.y + 15} class="axis">${notesOf(file, say).join("; ")}</text>`}</g>`;
 
   return html`
     ${state.call && html`${roomy && html`<${Part} y=${50} name=${say("calls")} note=${say("disk")} />`}
@@ -44,11 +50,13 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
       <${Segment} x=${begin} end=${width} height=${tall} ...${{ file, label, wide, mark, say }} /></g>`)}
 
     ${wide && html`<path class="grid" d="M0 ${y.snap - gap / 2}H${width}" />`}
-    <${Name} x=${0} y=${y.snap} width=${wide ? 84 : 50} height=${tall} text="snap/" file=${state.files[0]} />
-    ${snaps.map((file, i) => html`<g data-file=${file.path}><${Name} ...${places[i]} y=${y.snap + places[i].y} height=${wide ? 48 : tall}
-      text=${nameOf(file)} note=${wide && noteOf(file, say)} unsynced=${file.unsynced} file=${file} marked=${mark === file.path} /></g>`)}
+    <${Name} x=${0} y=${y.snap} width=${wide ? 84 : 50} height=${tall} text="snap/" file=${state.files.find(f => f.path === "snap/")} />
+    ${snaps.map((file, i) => holder(file, { ...places[i], y: y.snap + places[i].y }))}
     ${!snaps.length && html`<text x=${wide ? left : 60} y=${y.snap + tall / 2 + 5} class="faint">${say("empty")}</text>`}
 
+    ${backup && html`<${Part} y=${y.found + (wide ? 20 : 15)} name=${say("outside")} rule=${y.found - gap / 2} width=${width} />
+      ${holder(backup, { x: wide ? left : 56, y: y.found, width: across(backup) })}
+      ${wide && html`<text x=${left + across(backup) + 14} y=${y.found + 20} class="soft">${say("saved")}</text>`}`}
     ${state.found && html`<${Part} y=${y.found + (wide ? 19 : 11)} name=${state.asked ?? say("restart")} rule=${y.found - gap / 2} width=${width} />
       ${state.found.map((outcome, i) => html`<g transform="translate(${left} ${y.found + (wide ? 0 : 17) + i * (wide ? 36 : 25)})">
         <${Outcome} width=${width - left} height=${wide ? 28 : 21} other=${i > 0} indent=${state.found.length > 1 ? 26 : 0} ...${{ outcome, wide, say }} /></g>`)}`}
@@ -59,22 +67,26 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
 function flow(widths, begin, end, row) {
   let x = begin, y = 0;
   return widths.map(width => {
-    if (x + width > end) [x, y] = [begin, y + row];
+    if (x > begin && x + width > end) [x, y] = [begin, y + row];
     x += width + 7;
     return { x: x - width - 7, y, width };
   });
 }
 
-const noteOf = (file, say) => say(file.gone ? "gone" : file.path.endsWith(".snap.db") ? "received" : file.path.split(/[./]/).at(-1), file.applied);
+// notesOf says what a file is, and whether it has the keys of v3.
+function notesOf({ path, gone, applied }, say) {
+  const kind = gone ? "gone" : path.startsWith("/") ? "backup" : path.endsWith(".snap.db") ? "received" : path.split(/[./]/).at(-1);
+  return [say(kind), ...kind === "snap" ? [say("no keys")] : applied && !gone ? [say("keys", applied)] : []];
+}
 
 const Lock = ({ x, y }) => html`<path class="drawn" d="M${x} ${y - 1}h10v8h-10zm2 0v-3a3 3 0 0 1 6 0v3" />`;
 
 const Marked = ({ x, y = 0, width, height }) => html`<rect class="marked" x=${x - 4} y=${y - 4} width=${width + 8} height=${height + 8} rx="7" />`;
 
-const Name = ({ x, y, width, height, text, note, file, unsynced, marked }) => html`${marked && html`<${Marked} ...${{ x, y, width, height }} />`}
+const Name = ({ x, y, width, height, text, notes = [], file, unsynced, marked }) => html`${marked && html`<${Marked} ...${{ x, y, width, height }} />`}
   <g class="${lookOf(file, file.unnamed || unsynced)} t0"><rect x=${x} y=${y} width=${width} height=${height} rx="5" />
-    <text x=${x + width / 2} y=${y + (note ? 20 : height / 2 + 4.5)} class="mid mono strong">${text}</text>
-    ${note && html`<text x=${x + width / 2} y=${y + 38} class="mid soft">${note}</text>`}</g>`;
+    <text x=${x + width / 2} y=${y + (notes.length ? 20 : height / 2 + 4.5)} class="mid mono strong">${text}</text>
+    ${notes.map((note, i) => html`<text x=${x + width / 2} y=${y + 38 + 17 * i} class="mid soft">${note}</text>`)}</g>`;
 
 function Segment({ file, x, end, height, label, wide, mark, say }) {
   const boxes = recordsOf(file).map((text, i) => {
