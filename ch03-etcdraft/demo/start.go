@@ -31,7 +31,7 @@ func playStart(s lang.Story) error {
 	s.Scene(firstStart)
 	disk := raft.NewMemoryStorage()
 	n := node{raft.StartNode(config(disk), []raft.Peer{{ID: 1}}), disk}
-	n.finishDrawn(s, "bootstrap", showReady(s, <-n.Ready()), 0, bootstraps)
+	n.finishDrawn(s, "bootstrap", showReady(s, <-n.Ready()), counter{}, 0, bootstraps)
 	members := n.Status().Config.ConfState()
 	scene.Get(disk.CreateSnapshot(1, &members, nil)) // a restart takes the members from it
 	must(disk.Compact(1))
@@ -65,13 +65,13 @@ func countAndStop(s lang.Story, n node, frame string, before counter, sentence l
 	status := n.Status()
 	s.Show("%s %s Applied:%d %s", status.RaftState, raft.DescribeHardState(status.HardState), status.Applied, status.Config)
 	rd := <-n.Ready()
-	n.finishDrawn(s, frame, rd, before.applied, sentence)
 	value := before.value
 	for _, e := range rd.CommittedEntries {
 		if len(e.Data) > 0 {
 			value++
 		}
 	}
+	n.finishDrawn(s, frame, rd, before, value, sentence)
 	s.Show("applies %v: counter %d → %d", positions(rd.CommittedEntries), before.value, value)
 	return value
 }

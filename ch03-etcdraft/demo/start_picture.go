@@ -1,16 +1,21 @@
 package demo
 
 import (
+	"fmt"
+
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch03-etcdraft/demo/script"
 	"insideetcd/ch03-etcdraft/raft"
 )
 
-// finishDrawn is finish between two frames. The state machine has the entries up to applied already.
-func (n node) finishDrawn(s lang.Story, name string, rd raft.Ready, applied uint64, sentence lang.Text) {
+// finishDrawn is finish between two frames. The Ready brings the counter from before to value.
+func (n node) finishDrawn(s lang.Story, name string, rd raft.Ready, before counter, value int, sentence lang.Text) {
 	r := n.handling(rd, script.Parts(rd), 0)
-	if again := rd.CommittedEntries[0].Index; again <= applied {
-		r.Broken, sentence = "apply", appliesTwice.With(again, applied)
+	if apply := &r.Ready[2]; value != before.value {
+		apply.Fields = append(apply.Fields, [2]string{"state machine", fmt.Sprintf("counter %d → %d", before.value, value)})
+	}
+	if again := rd.CommittedEntries[0].Index; again <= before.applied {
+		r.Broken, sentence = "apply", appliesTwice.With(again, before.applied)
 	}
 	s.Draw(name, r, sentence)
 	n.finish(rd)

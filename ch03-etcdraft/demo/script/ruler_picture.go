@@ -62,7 +62,7 @@ func Parts(rd raft.Ready) []Part {
 		saving(rd),
 		part("send", "Messages", receivers(rd.Messages)),
 		part("apply", "CommittedEntries", positions(rd.CommittedEntries)),
-		part("advance"),
+		advancing(rd),
 	}
 }
 
@@ -72,12 +72,17 @@ func PlannedParts(rd raft.Ready, plan raft.Plan) []Part {
 		part("now", "SendNow", receivers(plan.SendNow), "ApplyNow", positions(plan.ApplyNow)),
 		saving(rd),
 		part("after", "SendAfterSave", receivers(plan.SendAfterSave), "ApplyAfterSave", positions(plan.ApplyAfterSave)),
-		part("advance"),
+		advancing(rd),
 	}
 }
 
 func saving(rd raft.Ready) Part {
 	return part("save", "Entries", positions(rd.Entries), "HardState", mark(!raft.IsEmptyHardState(rd.HardState), raft.DescribeHardState(rd.HardState)))
+}
+
+// advancing has the entry that Advance reports as saved: the last.
+func advancing(rd raft.Ready) Part {
+	return part("advance", "stableTo", positions(rd.Entries[max(0, len(rd.Entries)-1):]))
 }
 
 // part takes the name and the value of each field in turn.
@@ -222,9 +227,9 @@ var (
 	hasSavedState     = lang.Text{EN: "The HardState is saved.", ZH: "HardState已經保存。"}
 	hasSent           = lang.Text{EN: "Nothing is left to save, so the messages may leave.", ZH: "該保存的都保存了，訊息可以送出。"}
 	hasApplied        = lang.Text{EN: "The state machine has %s. Raft does not know it yet.", ZH: "狀態機套用了%s，raft還不知道。"}
-	keepsUnstable     = lang.Text{EN: "Advance reports %s. Unstable has another entry, and keeps it.", ZH: "Advance回報%s。unstable裡是另一個條目，所以留著。"}
+	keepsUnstable     = lang.Text{EN: "Advance calls stableTo for %s. Unstable has another entry, and keeps it.", ZH: "Advance為%s呼叫stableTo。unstable裡是另一個條目，所以留著。"}
 	movesApplied      = lang.Text{EN: "Advance moves applied to %d.", ZH: "Advance把applied移到%d。"}
-	movesOffset       = lang.Text{EN: "Advance reports the save, and offset moves to %d.", ZH: "Advance回報保存完成，offset移到%d。"}
+	movesOffset       = lang.Text{EN: "Advance calls stableTo: what is saved leaves unstable, and offset is %d.", ZH: "Advance呼叫stableTo：已保存的條目離開unstable，offset移到%d。"}
 	movesNothing      = lang.Text{EN: "After Advance, raft may hand out the next Ready.", ZH: "Advance之後，raft才能交出下一個Ready。"}
 
 	isNeverSaved = lang.Text{EN: "%d/t%d has left unstable, and was never saved.", ZH: "%d/t%d離開了unstable，卻從未保存。"}

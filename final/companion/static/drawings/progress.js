@@ -7,7 +7,7 @@
 import { html } from "../vendor/preact-htm.js";
 import { Logs, Ring, fit, hue } from "../draw.js";
 
-const widths = { state: 80, match: 54, next: 52, inflights: 84, vote: 76, lead: 76, voters: 128, reads: 132 };
+const widths = { state: 80, match: 54, next: 52, inflights: 84, vote: 76, lead: 76, voters: 128, reads: 204 };
 const roles = { leader: "Leader", follower: "Follower", candidate: "Candidate", "pre-candidate": "PreCandidate", learner: "Learner" };
 
 export function Drawing({ state, frames, step, width, height, mark, say }) {
@@ -54,7 +54,7 @@ function Short({ state, table, width, room, marked, words, isMarked, say }) {
   return html`${state.rows.map((row, i) => html`${marked.includes(i) && html`<rect class="marked" x="-4" y=${y(i) - 9} width="116" height="18" rx="4" />`}
       <text y=${y(i) + 5} class=${row.broken || row.cut ? "bad" : "soft"}>${role(row)}</text>`)}
     <g transform="translate(120)"><${Table} scale=${Math.min(1, (width - 116) / table)} ...${{ state, y, isMarked, say }} /></g>
-    ${end + 26 <= room && html`<text y=${end + 22} class="soft">${fit(line, width * 1.08)}</text>`}`;
+    ${end + 26 <= room && html`<text y=${end + 22} class="soft">${fit(line.replace(/ Term:\d+/, ""), width * 1.12)}</text>`}`;
 }
 
 // Network has an arrow for each pair of nodes with a message: the first that waits, or else one that has just arrived.
@@ -81,7 +81,7 @@ function Table({ state: { rows, columns, leader }, y, isMarked, say, wide, scale
     ${wide && column === "next" && html`<path class="head ${colour}" d="M14 21l4 6h-8z" />`}
     ${rows.map((row, i) => {
       const text = row.cells[n], half = wide ? 19 : 9;
-      const [value, note] = column === "state" ? text.split(" ") : [text, row.answered && say("answered", ...row.answered)].filter(Boolean);
+      const [value, note] = column === "state" ? text.split(" ") : [text && column === "reads" ? say("waits", text) : text, row.answered && say("answered", ...row.answered)].filter(Boolean);
       return html`<g transform="translate(0 ${y(i)})">
         ${isMarked(i, n) && html`<rect class="marked" x="-5" y=${-half} width=${x(n + 1) - x(n) - 2} height=${2 * half} rx="5" />`}
         ${column === "inflights" && wide ? text && text.split(" ").map((index, place) => html`<g transform="translate(${24 * place})">

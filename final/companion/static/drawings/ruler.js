@@ -59,7 +59,7 @@ export function Drawing({ state, frames, width, height, mark, say }) {
 }
 
 const Label = ({ x, y, text, marked, end }) => html`
-  ${marked && html`<rect class="marked" x=${x - 5 - (end ? 7 * text.length : 0)} y=${y - 15} width=${7 * text.length + 10} height="21" rx="5" />`}
+  ${marked && html`<rect class="marked" x=${x - 5 - (end ? 7.8 * text.length : 0)} y=${y - 15} width=${7.8 * text.length + 10} height="21" rx="5" />`}
   <text x=${x} y=${y} class="strong ${end ? "end" : ""}">${text}</text>`;
 
 // Marks draws applied and committed at the end of their entries. Their labels point away from each other.
@@ -94,12 +94,12 @@ function Ready({ state, left, width, is, say }) {
       })}`}`;
 }
 
-// ShortReady has a line for each part.
+// ShortReady has a line for each part. That of apply is mostly digits, of which more fit.
 function ShortReady({ state, width, is, say }) {
   return html`<path class="grid" d="M0 -4H${width}" />
     ${state.ready?.map((part, i) => html`<g transform="translate(0 ${21 * i})" data-part=${part.name}>
       ${(is(part.name) || state.broken === part.name) && html`<rect class=${state.broken === part.name ? "broken" : "marked"} x="-4" width=${width + 8} height="21" rx="5" />`}
       <text y="15" class="strong">${title(part, i, state, say)}</text>
-      <text x="122" y="15">${fit(part.fields?.map(([, value]) => value).join(", ") ?? "", width - 110)}</text>
+      <text x="122" y="15">${fit(part.fields?.map(field => part.name === "advance" ? field.join(" ") : field[1]).join(", ") ?? "", width - (part.name === "apply" ? 88 : 110))}</text>
     </g>`) ?? html`<text y="15" class="faint">Ready: ${say("none")}</text>`}`;
 }
