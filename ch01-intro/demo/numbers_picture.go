@@ -89,7 +89,7 @@ func rowsOfV2(tree *v2.Tree, paths ...string) []*row {
 // changeSheet is for the first four paragraphs of the scene model. Column i has revision i+2, while requests change keys.
 func changeSheet(store *model.Store) *sheet {
 	return newSheet(story, "request", rowsOfV3(store), rowsOfKey(store, "size", allFields...),
-		rowsOfKey(store, "lang", "value", "mod_revision"), rowsOfKey(store, "by", "mod_revision"))
+		rowsOfKey(store, "lang", "value", "mod_revision"), rowsOfKey(store, "by", "value", "mod_revision"))
 }
 
 func (s *sheet) drawReads(store *model.Store) {
@@ -215,7 +215,8 @@ var numberWords = map[string]lang.Text{
 	"raft":    {EN: "Raft log", ZH: "Raft日誌"},
 	"v3":      {EN: "v3 store", ZH: "v3資料庫"},
 	"v2":      {EN: "v2 store", ZH: "v2資料庫"},
-	"key":     {EN: "v3 key", ZH: "v3的鍵"},
+	"key":     {EN: "v3 key {}", ZH: "v3的鍵{}"},
+	"quoted":  {EN: `"{}"`, ZH: "「{}」"},
 	"now":     {EN: "Now", ZH: "現在"},
 	"read":    {EN: "Read at {}", ZH: "在{}讀取"},
 	"watch":   {EN: "Watch", ZH: "監聽"},

@@ -32,11 +32,11 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
     ${at >= 0 && html`<${Handle} x=${kind === "watch" ? x(at) : x(at + 1)} y=${14} bottom=${y(rows.length - 1) + line} ...${{ label, stops, width, step, go }} />`}`;
 }
 
-// Name has the owner of a group in its first row. On a phone that row has both in one label.
+// Name has the owner of a group in its first row. On a phone that row has one label: a key stands for its value.
 function Name({ row: { owner, name }, begins, x, y, wide, say }) {
-  const isKey = !named.includes(owner), short = name === "value" || owner.includes(" ") ? owner : `${owner} ${name.replace("_revision", "")}`;
+  const isKey = !named.includes(owner), key = say("quoted", owner), short = owner.includes(" ") ? owner : isKey ? key : `${owner} ${name}`;
   if (!wide) return html`<text x=${x} y=${y} class="end ${begins ? "strong" : "soft"}">${begins || !isKey ? short : name}</text>`;
-  return html`${begins && html`<text y=${y} class="strong">${!isKey ? say(owner) : owner.includes(" ") ? owner : `${say("key")} ${owner}`}</text>`}
+  return html`${begins && html`<text y=${y} class="strong">${!isKey ? say(owner) : owner.includes(" ") ? owner : say("key", key)}</text>`}
     <text x=${x} y=${y} class="end soft">${name}</text>`;
 }
 
