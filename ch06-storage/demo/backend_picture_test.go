@@ -13,8 +13,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// backendFrames plays a scene, and returns its states by name, and what it prints with single spaces.
-func backendFrames[State any](t *testing.T, play func(lang.Story) error) (map[string]State, string) {
+// framesOf plays a scene, and returns its states by name, and what it prints with single spaces.
+func framesOf[State any](t *testing.T, play func(lang.Story) error) (map[string]State, string) {
 	var picture lang.Picture
 	var out strings.Builder
 	require.NoError(t, play(lang.Story{Out: &out, Picture: &picture}))
@@ -28,7 +28,7 @@ func backendFrames[State any](t *testing.T, play func(lang.Story) error) (map[st
 }
 
 func TestTheBatchPictureHasEachRecordInOnePlace(t *testing.T) {
-	frames, printed := backendFrames[batchFrame](t, playBackend)
+	frames, printed := framesOf[batchFrame](t, playBackend)
 	for name, f := range frames {
 		require.Equal(t, f.Batch.Records, f.Buffer, "%s: the buffer has the changes of the batch", name)
 		for rev, text := range f.Read {
@@ -41,7 +41,7 @@ func TestTheBatchPictureHasEachRecordInOnePlace(t *testing.T) {
 }
 
 func TestThePagesPictureHasThePrintedPages(t *testing.T) {
-	frames, printed := backendFrames[bboltFrame](t, playBbolt)
+	frames, printed := framesOf[bboltFrame](t, playBbolt)
 	for records := 9; records <= 13; records++ {
 		line, inLeaves := fmt.Sprint(records, " records"), 0
 		for _, page := range frames[line].Pages {
@@ -61,11 +61,11 @@ func TestThePagesPictureHasThePrintedPages(t *testing.T) {
 }
 
 func TestTheStripsHaveThePrintedSizes(t *testing.T) {
-	frames, printed := backendFrames[struct {
+	frames, printed := framesOf[struct {
 		Pages int
 		Ink   [][2]int
 	}](t, playSize)
-	perMiB := float64(frames["put again"].Pages) / 10 // whatever the size of a page
+	const perMiB = 1 << 20 / pageSize
 	for name, f := range frames {
 		ink := 0
 		for _, run := range f.Ink {

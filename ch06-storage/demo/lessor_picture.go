@@ -33,8 +33,9 @@ type leaseHolder struct {
 	CutOff     bool    `json:"cutOff,omitempty"`
 	Checkpoint int64   `json:"checkpoint,omitempty"`
 	Expiry     float64 `json:"expiry,omitempty"`
-	Since      float64 `json:"since"`         // when the expiry was set,
-	Sum        string  `json:"sum,omitempty"` // and its parts
+	Since      float64 `json:"since"`              // when the expiry was set,
+	Sum        string  `json:"sum,omitempty"`      // and its parts,
+	Extended   float64 `json:"extended,omitempty"` // of which a promotion has added this one
 }
 
 // leaseFault is a time in which a promise is not kept, or the lease should have ended.
@@ -67,9 +68,10 @@ func (c *cluster) draw(step string) {
 			h.Expiry, h.Sum = 0, ""
 		case c.after(left) == h.Expiry:
 		case step == "promote":
-			h.Expiry, h.Since, h.Sum = c.after(left), f.Now, fmt.Sprintf("%g + %g + %g", f.Now, left-electionTimeout.Seconds(), electionTimeout.Seconds())
+			h.Extended = electionTimeout.Seconds()
+			h.Expiry, h.Since, h.Sum = c.after(left), f.Now, fmt.Sprintf("%g + %g + %g", f.Now, left-h.Extended, h.Extended)
 		default:
-			h.Expiry, h.Since, h.Sum = c.after(left), f.Now, fmt.Sprintf("%g + %g", f.Now, left)
+			h.Expiry, h.Since, h.Sum, h.Extended = c.after(left), f.Now, fmt.Sprintf("%g + %g", f.Now, left), 0
 		}
 	}
 	judged := f.judged()
@@ -124,7 +126,7 @@ var (
 	leaseRenewed      = lang.Text{EN: "A renewal moves the expiry on S1 to %g. S2 knows nothing of it.", ZH: "續約把S1上的到期時間延到第%g秒。它不產生條目，所以S2並不知道。"}
 	leaseUnasked      = lang.Text{EN: "S1 believes that it leads, and renews until %g without asking.", ZH: "S1以為自己還是Leader，不問多數成員就續約到第%g秒。"}
 	leaseRefused      = lang.Text{EN: "S1 has to ask a quorum again, reaches none, and refuses to renew.", ZH: "S1必須重新向多數成員確認，卻聯絡不到，於是拒絕續約。"}
-	leasePromoted     = lang.Text{EN: "S2 is promoted, and starts the whole TTL again, plus 1 s: until %g.", ZH: "S2升為primary，重新給出完整的TTL，再加一秒：到第%g秒。"}
+	leasePromoted     = lang.Text{EN: "S2 is promoted, and gives the whole TTL plus an election timeout: until %g.", ZH: "S2升為primary，重新給出完整的TTL，再加一個選舉逾時：到第%g秒。"}
 	leaseResumed      = lang.Text{EN: "S2 is promoted, and starts from the checkpoint of %d s: until %g.", ZH: "S2升為primary，從checkpoint的%d秒算起：到第%g秒。"}
 	leaseCheckpointed = lang.Text{EN: "A checkpoint in the log tells both members that %d s are left.", ZH: "checkpoint寫入日誌：兩個成員都知道還剩%d秒。"}
 	leaseLives        = lang.Text{EN: "A TTL is a minimum: promised until %g, the lease lives until %g.", ZH: "承諾只到第%g秒，租約卻到第%g秒才結束。TTL是下限。"}
@@ -157,6 +159,7 @@ var leaseWords = map[string]lang.Text{
 	"other":      {EN: "not primary", ZH: "不是primary"},
 	"cut":        {EN: "cut off", ZH: "被隔離"},
 	"expires":    {EN: "expires at {} = {}", ZH: "到期：{} = {}"},
+	"extended":   {EN: "+ {} is an election timeout", ZH: "+ {}是一個選舉逾時"},
 	"never":      {EN: "has the lease, but no expiry", ZH: "有租約，沒有到期時間"},
 	"no expiry":  {EN: "no expiry", ZH: "沒有到期時間"},
 	"renewals":   {EN: "asks to renew", ZH: "請求續約"},

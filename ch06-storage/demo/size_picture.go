@@ -1,6 +1,7 @@
 package demo
 
 import (
+	"math"
 	"path/filepath"
 
 	bolt "go.etcd.io/bbolt"
@@ -52,6 +53,10 @@ func (m sizeMoment) draw(story lang.Story, s *storage, size, inUse float64) {
 		return nil
 	}))
 	must(db.Close())
+	if m == sizeDefragmented { // the new file has the machine's page size, so it is drawn in whole MiB, as it is printed
+		pages := func(mib float64) int { return int(math.Round(mib)) << 20 / pageSize }
+		strip.Pages, strip.Ink = pages(size), [][2]int{{0, pages(inUse)}}
+	}
 	story.Draw(m.name, strip, m.sentence)
 }
 

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	bolt "go.etcd.io/bbolt"
+
 	"insideetcd/ch06-storage/backend"
 	"insideetcd/ch06-storage/interval"
 	"insideetcd/ch06-storage/lease"
@@ -37,6 +39,10 @@ type storageConfig struct {
 func openStorage(cfg storageConfig) *storage {
 	dir, err := os.MkdirTemp("", "ch06-storage")
 	must(err)
+	// A file keeps the size of its pages. The backend would take that of the machine.
+	db, err := bolt.Open(filepath.Join(dir, "db"), 0o600, &bolt.Options{PageSize: pageSize, NoFreelistSync: true})
+	must(err)
+	must(db.Close())
 	s := &storage{dir: dir, cfg: cfg}
 	s.start()
 	return s

@@ -42,7 +42,9 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
         <path class="thin" d="M${left} ${lane(m.name)}H${x(now)}" />
         ${began >= 0 && html`<path class="lane leads t0" d="M${x(began) - 3} ${lane(m.name)}H${x(ended) + (ended === began ? 3 : 0)}" />`}
         ${m.expiry ? html`<${Bar} ...${bar(m.name, m.since, m.expiry)} ...${fault?.row === m.name && { inset: x(fault.to) - x(fault.from) + 12 }} look="memory"
-            text=${wide ? say("expires", m.sum, m.expiry) : say("until", m.expiry)} />`
+            text=${wide ? say("expires", m.sum, m.expiry) : say("until", m.expiry)} />
+            ${full && m.extended && html`<text x=${x(m.expiry) - (fault?.row === m.name ? x(fault.to) - x(fault.from) + 12 : 44)} y=${y[m.name] + tall / 2 + 16}
+              class="end axis">${say("extended", m.extended)}</text>`}`
           : html`<text x=${now > span / 2 ? x(now) - 10 : x(now) + 10} y=${y[m.name] + 5} class="faint ${now > span / 2 ? "end" : ""}">${say(!m.knows ? "gone" : wide ? "never" : "no expiry")}</text>`}
       </g>`;
     })}
