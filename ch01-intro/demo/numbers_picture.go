@@ -216,7 +216,6 @@ var numberWords = map[string]lang.Text{
 	"v3":      {EN: "v3 store", ZH: "v3資料庫"},
 	"v2":      {EN: "v2 store", ZH: "v2資料庫"},
 	"key":     {EN: "v3 key {}", ZH: "v3的鍵{}"},
-	"quoted":  {EN: `"{}"`, ZH: "「{}」"},
 	"now":     {EN: "Now", ZH: "現在"},
 	"read":    {EN: "Read at {}", ZH: "在{}讀取"},
 	"watch":   {EN: "Watch", ZH: "監聽"},

@@ -34,7 +34,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
 
 // Name has the owner of a group in its first row. On a phone that row has one label: a key stands for its value.
 function Name({ row: { owner, name }, begins, x, y, wide, say }) {
-  const isKey = !named.includes(owner), key = say("quoted", owner), short = owner.includes(" ") ? owner : isKey ? key : `${owner} ${name}`;
+  const isKey = !named.includes(owner), key = `"${owner}"`, short = owner.includes(" ") ? owner : isKey ? key : `${owner} ${name}`;
   if (!wide) return html`<text x=${x} y=${y} class="end ${begins ? "strong" : "soft"}">${begins || !isKey ? short : name}</text>`;
   return html`${begins && html`<text y=${y} class="strong">${!isKey ? say(owner) : owner.includes(" ") ? owner : say("key", key)}</text>`}
     <text x=${x} y=${y} class="end soft">${name}</text>`;
