@@ -1,6 +1,7 @@
 package walk
 
 import (
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -85,6 +86,9 @@ func (r *reader) cues(text string) {
 func RecordingFile(chapter, name string) string {
 	return chapter + "/book/recordings/" + name + ".json"
 }
+
+// Figure returns the file with the picture of a walk's first cue. bash .ci/run pictures writes it.
+func (w Walk) Figure() string { return path.Dir(w.File()) + "/figures/" + w.ID + ".svg" }
 
 // ReplaceCues puts what the function returns in the place of each cue of a text, in their order.
 func ReplaceCues(markdown string, with func() string) string {

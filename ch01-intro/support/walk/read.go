@@ -15,7 +15,7 @@ import (
 // Read returns the walks of all chapters in one language, in the order of the book; the "Why so?" walks follow
 // their section. A walk with a mistake is left out, and the error has a line for it, with file and line number.
 func Read(top fs.FS, l lang.Language) ([]Walk, error) {
-	files, _ := fs.Glob(top, "ch*/book/en/*") // the pattern is well-formed
+	files, _ := fs.Glob(top, "ch*/book/en/*.*") // the pattern is well-formed
 	if len(files) == 0 {
 		return nil, errors.New("no walks here: run this in the top folder of the project")
 	}

@@ -6,7 +6,7 @@
 //
 //	tab_test.go     the browser, and what a test does with a tab
 //	judge_test.go   what every page must be: accessible, no wider than its window, without labels that overlap
-//	testdata/       axe-core, unchanged, with its licences
+//	testdata/       axe-core, unchanged, with its licences; still.js, which makes a figure of a picture
 //
 // Each other file tests one subject.
 package browser

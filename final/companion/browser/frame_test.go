@@ -54,7 +54,7 @@ func TestTheMapShowsWhatWasRead(t *testing.T) {
 
 	b.open(aWalk + "#stop2")
 	b.open("/en/")
-	b.waitFor(`$('[data-id="7.1"].open:not(.done)').closest(".station.here")`)
+	b.waitFor(`$('[data-id="7.3.2"].open:not(.done)').closest(".station.here")`)
 	b.click(".resume")
 	b.waitAt("stop2")
 
@@ -64,7 +64,7 @@ func TestTheMapShowsWhatWasRead(t *testing.T) {
 	b.open("/en/labs/21-election/README.md")
 	b.click("[data-remember]")
 	b.open("/en/")
-	assert.Equal(t, []string{"21-election", "7.1"}, eval[[]string](b, `$$(".done").map(mark => mark.dataset.id)`))
+	assert.Equal(t, []string{"21-election", "7.3.2"}, eval[[]string](b, `$$(".done").map(mark => mark.dataset.id)`))
 	assert.Equal(t, next, eval[string](b, `$(".resume").pathname`), "a walk that was read to its end leads on")
 	b.resize(390, 800)
 	assert.Zero(t, b.overflow(), "with a long title on the button")

@@ -1,11 +1,18 @@
 package browser
 
 import (
+	_ "embed"
 	"flag"
 	"fmt"
+	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/ch01-intro/support/walk"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
+
+	"github.com/stretchr/testify/assert"
 
 	"github.com/chromedp/chromedp"
 	"github.com/stretchr/testify/require"
@@ -13,10 +20,52 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-var pictures = flag.Bool("pictures", false, "write the screenshots of the README")
+var pictures = flag.Bool("pictures", false, "write the figures and the screenshots; bash .ci/run pictures does that")
 
-// TestPictures does nothing without -pictures. `bash .ci/run pictures` runs it.
-func TestPictures(t *testing.T) {
+//go:embed testdata/still.js
+var still string
+
+// TestPicturesOfTheWalks draws the figure of each walk that has a pane, which is its first cue, and the map.
+func TestPicturesOfTheWalks(t *testing.T) {
+	testenv.Long(t)
+	b, size := newTab(t, pages), 0
+	var drawn []string
+	compare := func(file, selector string) {
+		figure := eval[string](b, fmt.Sprintf("(%s)($(%q))", still, selector))
+		drawn, size = append(drawn, file), size+len(figure)
+		if *pictures {
+			write(t, file, []byte(figure))
+		}
+		saved, _ := fs.ReadFile(project, file)
+		assert.True(t, string(saved) == figure, "%s is out of date: bash .ci/run pictures", file)
+	}
+	for _, l := range lang.All {
+		b.open(fmt.Sprintf("/%s/", l))
+		compare(fmt.Sprintf("final/companion/pictures/%s/map.svg", l), ".map > .picture")
+		walks, err := walk.Read(project, l)
+		require.NoError(t, err)
+		for _, w := range slices.DeleteFunc(walks, func(w walk.Walk) bool { return len(w.Cues) == 0 }) {
+			b.open(fmt.Sprintf("/%s/%s", l, w.File()))
+			b.waitSentence("")
+			eval[any](b, `($(".stage").style.cssText = "flex: none; width: 840px; height: 400px", $(".cue").click())`)
+			b.waitFor(`$(".cue").ariaCurrent && $(".stage > svg").getAttribute("width") === "840" && $(".stage > svg").getAttribute("height") === "400"`)
+			compare(w.Figure(), ".stage > svg")
+		}
+	}
+	saved, _ := fs.Glob(project, "*/book/*/figures/*")
+	assert.Subset(t, drawn, saved, "no walk shows these: remove them")
+	t.Log(len(drawn), "figures,", size, "bytes")
+	assert.Less(t, size, 1_700_000, "with the screenshots they should stay below 3 MB")
+}
+
+func write(t *testing.T, file string, data []byte) {
+	file = filepath.Join("../../..", file)
+	require.NoError(t, os.MkdirAll(filepath.Dir(file), 0o755))
+	require.NoError(t, os.WriteFile(file, data, 0o644))
+}
+
+// TestPicturesOfTheReadme does nothing without -pictures: their times differ in each run.
+func TestPicturesOfTheReadme(t *testing.T) {
 	if !*pictures {
 		return
 	}
@@ -25,9 +74,7 @@ func TestPictures(t *testing.T) {
 	b := newTab(t, cluster)
 	for _, l := range lang.All {
 		save := func(name string) {
-			folder := filepath.Join("../pictures", l.String())
-			require.NoError(t, os.MkdirAll(folder, 0o755))
-			require.NoError(t, os.WriteFile(filepath.Join(folder, name), run(b, chromedp.CaptureScreenshot()), 0o644))
+			write(t, fmt.Sprintf("final/companion/pictures/%s/%s", l, name), run(b, chromedp.CaptureScreenshot()))
 		}
 		b.open(fmt.Sprintf("/%s/live", l))
 		b.waitFor(`$$("[data-key]").length === 3`)

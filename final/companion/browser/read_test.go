@@ -14,7 +14,7 @@ import (
 )
 
 // aWalk has no picture: its pane shows its output.
-const aWalk = "/en/ch07-server/book/en/7.1.md"
+const aWalk = "/en/ch07-server/book/en/7.3.2.md"
 
 // waitAt waits until a section is the one that is read: marked, in sight, and named by the address.
 func (b *tab) waitAt(section string) {
@@ -90,14 +90,14 @@ func TestAnotherLanguageKeepsThePlace(t *testing.T) {
 	b.click(`#languages a[href^="/zh-CN"]`)
 	b.waitFor(`document.documentElement.lang === "zh-Hans"`)
 	b.waitAt("stop3")
-	assert.Equal(t, "/zh-CN/ch07-server/book/zh-CN/7.1.md#stop3", b.address())
+	assert.Equal(t, "/zh-CN/ch07-server/book/zh-CN/7.3.2.md#stop3", b.address())
 }
 
 func TestTheCodeLeadsToItsFileAndBack(t *testing.T) {
 	b := newTab(t, pages)
 	b.open(aWalk + "#stop2")
 	b.click("#code header a")
-	b.click(`:target a[href$="7.1.md#stop2"]`)
+	b.click(`:target a[href$="7.3.2.md#stop2"]`)
 	b.waitAt("stop2")
 }
 

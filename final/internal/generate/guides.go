@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -31,7 +32,7 @@ type guide struct {
 
 // guideParts write what stands between <!-- generated NAME --> and <!-- end -->.
 var guideParts = map[string]func(guide) string{
-	"contents": guide.contents, "walks": guide.walkTable, "questions": guide.questions, "bugs": guide.bugs,
+	"contents": guide.contents, "walks": guide.walkTable, "questions": guide.questions, "bugs": guide.bugs, "figure": guide.figure,
 }
 
 // guides returns every document that is written in Chinese too, in all languages, each with links to the others.
@@ -121,6 +122,18 @@ func (g guide) walkTable() string {
 		}
 	}
 	return table
+}
+
+// pictured are the walks whose figures stand in the guides.
+var pictured = []string{"1.2", "2.2", "3.1.4", "4.2.2-channels", "5.1.3", "6.2.1d", "7.3.3b", "8.2.2"}
+
+func (g guide) figure() string {
+	for _, w := range g.walks {
+		if w.Chapter == path.Dir(g.file) && slices.Contains(pictured, w.ID) && len(w.Cues) > 0 {
+			return figure(g.file, w) + " → " + g.link(w) + "\n"
+		}
+	}
+	return ""
 }
 
 func (g guide) questions() string {

@@ -97,6 +97,9 @@ func codeOf(top fs.FS, bridge walk.Bridge, w walk.Walk, s walk.Stop) (stopCode, 
 // page returns the file of a walk. Like gofmt, it also gives the written parts one form.
 func page(w walk.Walk, navigation string, code []stopCode, rows walk.Bridge) string {
 	parts := []string{navigation, "# " + w.Title, w.Intro.Markdown, examplePart(w.Try)}
+	if len(w.Cues) > 0 {
+		parts = append(parts, generated("", figure(w.File(), w)))
+	}
 	for i, s := range w.Stops {
 		heading := fmt.Sprintf("## %d. %s · %s `%s`", i+1, s.Subject, linkTo(w.File(), s.Path, code[i].file), s.Symbol)
 		rows = slices.DeleteFunc(rows, func(r walk.Row) bool { // the table does not repeat the stop
@@ -124,6 +127,11 @@ func linkTo(from, text, file string) string {
 		dir, up = path.Dir(dir), up+"../"
 	}
 	return "[" + text + "](" + up + strings.TrimPrefix(file, dir+"/") + ")"
+}
+
+// figure shows a still of a walk's picture in a file, with its sentence.
+func figure(file string, w walk.Walk) string {
+	return "!" + linkTo(file, w.Title, w.Figure()) + "\n\n" + w.Cues[0].Sentence
 }
 
 func navigation(all []walk.Walk, i int) string {
