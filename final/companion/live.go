@@ -31,7 +31,7 @@ var liveWords = map[string]lang.Text{
 	"goneWhy":   {EN: "Start it again with go run ./final/cmd/cluster, and this page goes on.", ZH: "請執行go run ./final/cmd/cluster重新啟動它，這個頁面就會繼續。"},
 	"noSources": {EN: "The project's files are not here, so there are no walks and no code. -root names their folder.", ZH: "找不到本專案的檔案，所以沒有導讀和程式碼。可以用-root指定專案的資料夾。"},
 	"forgotten": {EN: "The cluster remembers only the last minute, so this is the present.", ZH: "叢集只記得最近一分鐘，所以這裡顯示的是現在。"},
-	"recorded":  {EN: "This is a recording of three real members: the leader is killed, and comes back. To break your own: go run ./final/cmd/cluster", ZH: "這是三個真實成員的執行記錄：Leader被強制結束，之後再重新啟動。想自己製造故障，請執行go run ./final/cmd/cluster"},
+	"recorded":  {EN: "This is a recording of three real members: the leader is killed, and comes back. To break your own: go run ./final/cmd/cluster", ZH: "這是三個真實成員的重播：Leader被強制結束，之後再重新啟動。想自己製造故障，請執行go run ./final/cmd/cluster"},
 	"explains":  {EN: "§%s explains it", ZH: "§%s有說明"},
 
 	// The members.
@@ -87,7 +87,7 @@ var liveWords = map[string]lang.Text{
 
 	// The time strip.
 	"now":       {EN: "Live", ZH: "現在"},
-	"recording": {EN: "Recording", ZH: "執行記錄"},
+	"recording": {EN: "Recording", ZH: "重播"},
 	"ago":       {EN: "%s s ago", ZH: "%s秒前"},
 	"minute":    {EN: "last minute", ZH: "最近一分鐘"},
 	"pause":     {EN: "Pause", ZH: "暫停"},

@@ -49,7 +49,7 @@ var paneWords = map[string]lang.Text{
 	"fixed":      {EN: "A run from a file: you can step through it, but not change it.", ZH: "這次執行來自檔案：可以逐步查看，但不能改寫。"},
 	"full":       {EN: "This run has reached its limit. You can still act at an earlier step.", ZH: "這次執行已經達到上限，但仍然可以從較早的步驟改寫。"},
 	"bad":        {EN: "This run cannot be played: {}", ZH: "無法執行：{}"},
-	"recorded":   {EN: "a recorded run of the real code", ZH: "真實程式碼的執行記錄"},
+	"recorded":   {EN: "a recorded run of the real code", ZH: "重播真實程式碼的一次執行"},
 	"noWasm":     {EN: "This needs WebAssembly, which this browser lacks or forbids. Use another one, or go run ./final/cmd/companion. The scenes of the walks play without it.", ZH: "這需要WebAssembly，但這個瀏覽器不支援或禁止使用。請換一個瀏覽器，或執行go run ./final/cmd/companion。導讀中的場景不需要它也能播放。"},
 	"lost":       {EN: "The server does not answer. Start it again, and the picture goes on.", ZH: "伺服器沒有回應。重新啟動它之後，畫面就會繼續。"},
 

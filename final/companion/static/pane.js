@@ -46,7 +46,7 @@ function Frame({ run, step, cue, say, on }) {
 
 function Transport(props) {
   const { run, step, playing, say, on } = props, last = run.steps.length - 1;
-  return html`<div class="transport">
+  return html`<div class="transport" style=${{ visibility: run.drawing && !last ? "hidden" : "" }}>
     <button class="round primary" id="play" aria-label=${say(playing ? "pause" : "play")} onclick=${on.play}>
       ${playing ? html`<${Icon} d="M4.5 3v8M9.5 3v8" stroke-width="2.2" />` : html`<${Icon} d="M4 2.5v9L11.5 7z" fill="currentColor" />`}
     </button>
