@@ -164,7 +164,7 @@ func drawIntervals(store *model.Store, gets []interval) {
 
 // drawWindow shows below the rows of each store what a watch from the first column gets.
 func (s Sheet) drawWindow(refusal *v2.Error, values []string) {
-	s.At, s.Rows = 0, slices.Insert(slices.Clone(s.Rows), 2, &Row{Owner: "v2", Name: "watch", Cells: []string{fmt.Sprint("error ", refusal.Code)}, Broken: []int{0}})
+	s.At, s.Rows = 0, slices.Insert(slices.Clone(s.Rows), 2, &Row{Owner: "v2", Name: "watch", Cells: []string{fmt.Sprint(refusal.Code, ": no history")}, Broken: []int{0}})
 	s.Rows = append(s.Rows, &Row{Owner: "v3", Name: "watch", Cells: values})
 	s.story.Draw("watch", s, isCleared)
 }

@@ -100,12 +100,12 @@ func v2BesideV3(story lang.Story) error {
 	story.Scene(windowScene)
 	picture = NewSheet(story, "window", rowsOfV2(tree, "/job"), rowsOfV3(store, "/job"))
 	writeBoth("/job", "done")
-	picture.Add("write", "/job", isInBoth)
+	picture.Add("v2 set, v3 put", "/job", isInBoth)
 	index, rev := tree.Index(), store.Rev()
 	for range v2.HistorySize {
 		writeBoth("/other", "x")
 	}
-	picture.Add(fmt.Sprint(v2.HistorySize, " × write"), "/other", isBuried)
+	picture.Add(fmt.Sprint(v2.HistorySize, " × both"), "/other", isBuried)
 	_, err := tree.First(v2.Watch{Path: "/job", Since: index, CreatedAt: tree.Index()})
 	refusal, refused := err.(*v2.Error)
 	check(refused && refusal.Code == v2.EventsCleared, "v2 keeps only 1000 events")

@@ -25,10 +25,11 @@ var (
 )
 
 func playKVStore(s lang.Story) error {
-	config := raftexample.Config{Log: raftexample.NewMemoryLog(), SnapCount: 5}
+	disk := &snapshotLog{Log: raftexample.NewMemoryLog()}
+	config := raftexample.Config{Log: disk, SnapCount: 5}
 	c := startCluster(config)
 	member := c.elect()
-	d := sequence.New(s, exampleHint, func() []sequence.Row { return storeRows(member, config.Log) }, clients, raftNode, theDisk)
+	d := sequence.New(s, exampleHint, func() []sequence.Row { return storeRows(member, disk) }, clients, raftNode, theDisk)
 
 	s.Scene(twoOwners)
 	for _, name := range []string{"c1", "c2"} {
@@ -39,7 +40,8 @@ func playKVStore(s lang.Story) error {
 
 	s.Scene(snapshotting)
 	must(member.AddMember(background, 2, address(2), true))
-	d.Draw("snapshot", sequence.Call{From: clients, To: raftNode, Ask: "AddMember 2", Reply: "OK"}, makesSnapshot)
+	d.Draw("learner", sequence.Call{From: clients, To: raftNode, Ask: "AddMember 2", Reply: "OK"}, addsLearner)
+	d.Draw("snapshot", sequence.Call{From: raftNode, To: theDisk, Ask: "SaveSnapshot"}, makesSnapshot)
 	scene.Get(member.Put(background, "x", "1"))
 	d.Draw("put", sequence.Call{From: clients, To: raftNode, Ask: "Put x=1", Reply: "OK"}, followsIt)
 	c.stop()

@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
 	"insideetcd/ch03-etcdraft/demo/sequence"
 	"insideetcd/ch03-etcdraft/raftexample"
+	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
 // The parties in the scenes of raftexample.
@@ -106,6 +108,9 @@ func (r *requests) rows() []sequence.Row {
 
 func (r *requests) draw(name string, id uint64, request string, status int, answer string, sentence lang.Text) {
 	c := sequence.Call{From: clients, To: memberParty(id), Ask: request, Reply: fmt.Sprint(status, " ", answer)}
+	if status == http.StatusOK && strings.HasPrefix(request, http.MethodPut) {
+		c.Reply = fmt.Sprint(status, ", was\u00a0", answer)
+	}
 	if c.Wrong = id == r.cluster.cutOff.Load() && status == http.StatusOK; c.Wrong {
 		sentence = answersAlone
 	}
@@ -122,8 +127,28 @@ func (r *requests) drawCut() {
 
 // ---------- kvstore ----------
 
+// snapshotLog remembers what was on the disk before a snapshot. The member saves that before the scene can look.
+type snapshotLog struct {
+	raftexample.Log
+	before *sequence.Row
+}
+
+func (l *snapshotLog) SaveSnapshot(snapshot pb.Snapshot) error {
+	l.before = new(onDisk(l.Log))
+	return l.Log.SaveSnapshot(snapshot)
+}
+
+// row returns the disk before a new snapshot once, and otherwise the disk as it is.
+func (l *snapshotLog) row() sequence.Row {
+	row := onDisk(l.Log)
+	if l.before != nil {
+		row, l.before = *l.before, nil
+	}
+	return row
+}
+
 // storeRows asks a member for its keys and members, and then its log.
-func storeRows(member *raftexample.Server, log raftexample.Log) []sequence.Row {
+func storeRows(member *raftexample.Server, log *snapshotLog) []sequence.Row {
 	pairs, members := sequence.Row{Name: lang.Text{EN: "Pairs", ZH: "鍵與值"}}, sequence.Row{Name: lang.Text{EN: "Addresses", ZH: "成員位址"}}
 	for _, key := range []string{"owner", "x"} {
 		if r := scene.Get(member.Get(background, key)); r.Found {
@@ -134,7 +159,7 @@ func storeRows(member *raftexample.Server, log raftexample.Log) []sequence.Row {
 	for _, id := range slices.Concat(status.Voters, status.Learners) {
 		members.Boxes = append(members.Boxes, sequence.Box{Text: fmt.Sprintf("%d: %q", id, status.Members[id]), Look: "memory", Wrong: status.Members[id] == ""})
 	}
-	return []sequence.Row{pairs, members, onDisk(log)}
+	return []sequence.Row{pairs, members, log.row()}
 }
 
 func drawRecovery(d *sequence.Diagram, saved raftexample.Saved, hasAddress bool) {
@@ -161,7 +186,7 @@ var (
 	getsSnapshot    = lang.Text{EN: "A node with one entry gets a snapshot at 100. Saving it takes two writes.", ZH: "只有一個條目的節點收到索引100的快照，保存它需要兩次寫入。"}
 	writesFirst     = lang.Text{EN: "The first of the two writes is done.", ZH: "兩次寫入中的第一次完成了。"}
 	ignoresSnapshot = lang.Text{EN: "The commit index does not cover the snapshot, so a start will ignore it.", ZH: "提交索引沒有涵蓋這個快照，啟動時不會用它。"}
-	commitsTooMuch  = lang.Text{EN: "The disk says that 100 entries are committed, and has one.", ZH: "磁碟說已經提交了100個條目，卻只有一個。"}
+	commitsTooMuch  = lang.Text{EN: "The disk says that 100 entries are committed, and has one.", ZH: "磁碟上的Commit是100，日誌卻只有一個條目。"}
 
 	isNotTaken    = lang.Text{EN: "There is no leader. 503 says that raft has not taken the write.", ZH: "還沒有Leader。503表示raft沒有接受這次寫入。"}
 	isForwarded   = lang.Text{EN: "The follower m2 responds once it has applied the entry.", ZH: "Follower m2套用了條目之後才回覆。"}
@@ -169,7 +194,7 @@ var (
 	readsAnywhere = lang.Text{EN: "m3 gets an index from the leader, and then reads its own map.", ZH: "m3先向Leader取得索引，再讀取自己的map。"}
 	isCutOff      = lang.Text{EN: "m3 no longer reaches the other members. Clients still reach it.", ZH: "m3連不上其他成員了，但客戶端仍然連得上它。"}
 	leavesBehind  = lang.Text{EN: "m1 and m2 are a majority, and x becomes new.", ZH: "m1和m2構成多數派，x變成new。"}
-	getsNoIndex   = lang.Text{EN: "m3 is behind, and gets no index. It does not return its old value.", ZH: "m3落後了，也拿不到索引。它不會傳回舊值。"}
+	getsNoIndex   = lang.Text{EN: "m3 is behind and gets no read index: the GET times out.", ZH: "m3落後了，也拿不到read index：GET逾時。"}
 	isUnknown     = lang.Text{EN: "504 says that the outcome of the write is unknown.", ZH: "504表示這次寫入的結果未知。"}
 	answersAlone  = lang.Text{EN: "m3 is cut off, and yet responds with 200.", ZH: "m3已經斷線，卻仍然回覆200。"}
 
@@ -177,7 +202,8 @@ var (
 		false: {EN: "The key is empty when entry 3 is applied, so c1 gets it.", ZH: "套用條目3時鍵還沒有值，所以c1得到它。"},
 		true:  {EN: "c2 is refused when its request is applied. The request is entry 4 all the same.", ZH: "c2的請求在套用時被拒絕，但它仍然是條目4。"},
 	}
-	makesSnapshot  = lang.Text{EN: "Entry 5 adds a learner. Then a snapshot replaces the five entries.", ZH: "條目5加入一個Learner，接著快照取代了這五個條目。"}
+	addsLearner    = lang.Text{EN: "Entry 5 adds a learner.", ZH: "條目5加入一個Learner。"}
+	makesSnapshot  = lang.Text{EN: "A snapshot is saved, and replaces the five entries.", ZH: "快照保存之後，取代了這五個條目。"}
 	followsIt      = lang.Text{EN: "x=1 is entry 6. It is in the log, and not in the snapshot.", ZH: "x=1是條目6。它在日誌裡，不在快照裡。"}
 	recovers       = lang.Text{EN: "The snapshot restores owner and the addresses, and entry 6 restores x.", ZH: "快照還原了owner和成員位址，條目6還原了x。"}
 	forgetsAddress = lang.Text{EN: "Raft knows node 2, but its address is lost.", ZH: "raft知道有節點2，它的位址卻遺失了。"}

@@ -85,7 +85,7 @@ func (g goroutines) finish(name string, rd raft.Ready, sentence lang.Text) {
 }
 
 func (g goroutines) votesTaken(rd raft.Ready) {
-	c, sentence := sequence.Call{From: loop, To: application, Ask: fmt.Sprintf("Ready: %d MsgVote", len(rd.Messages)), Via: "readyc"}, keepsVotes
+	c, sentence := sequence.Call{From: loop, To: application, Ask: fmt.Sprintf("Ready: %d\u00a0MsgVote", len(rd.Messages)), Via: "readyc"}, keepsVotes
 	if c.Wrong = len(rd.Messages) == 0; c.Wrong {
 		sentence = losesVotes
 	}

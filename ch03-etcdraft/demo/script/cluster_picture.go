@@ -35,6 +35,7 @@ type row struct {
 	Answered []any    `json:"answered,omitempty"` // the last read of this step, and its index
 	Cut      bool     `json:"cut,omitempty"`
 	Broken   bool     `json:"broken,omitempty"`
+	Fault    string   `json:"fault,omitempty"` // one of overviewWords, if no cell shows what is broken
 
 	voters, state string
 }
@@ -123,7 +124,8 @@ func (p *painter) paintCluster(c *cluster, err error) {
 	case stale != raft.None:
 		o.Rows[slices.Index(c.ids, stale)].Broken = true
 	case verb == "elect" && err != nil:
-		o.Rows[slices.Index(c.ids, p.command.number(1))].Broken, fault = true, isNotElected.With(p.command[1])
+		r := &o.Rows[slices.Index(c.ids, p.command.number(1))]
+		r.Broken, r.Fault, fault = true, "loses", isNotElected.With(p.command[1])
 	}
 	p.draw(verb, o, cmp.Or(fault, answer, p.tellCommand(), o.tellChange(before), tellMessages(events), o.tellRest()))
 }
@@ -160,7 +162,7 @@ func (o overview) findFault(c *cluster, arrived []pb.Message) (fault lang.Text) 
 		to := &o.Rows[slices.Index(c.ids, m.To)]
 		answered := slices.ContainsFunc(c.network, func(back pb.Message) bool { return back.From == m.To && back.To == m.From })
 		if m.Type == pb.MsgHeartbeat && m.Term < to.Term && !answered {
-			to.Broken, fault = true, keepsItsTerm.With(to.Name, to.Term)
+			to.Broken, to.Fault, fault = true, "silent", keepsItsTerm.With(to.Name, to.Term)
 		}
 	}
 	return fault
@@ -273,8 +275,10 @@ var overviewWords = map[string]lang.Text{
 	"lead":     {EN: "its leader", ZH: "它的Leader"},
 	"voters":   {EN: "voters it counts", ZH: "它認定的投票者"},
 	"reads":    {EN: "reads of its clients", ZH: "客戶端送來的讀取"},
-	"waits":    {EN: "waiting: {}", ZH: "等待中：{}"},
-	"answered": {EN: "answered: {}, as of entry {}", ZH: "已回答：{}，依據條目{}"},
+	"waits":    {EN: "waiting: {}", ZH: "讀取 {} 等待中"},
+	"answered": {EN: `read "{}" gets index {}`, ZH: `讀取 "{}" 得到索引{}`},
+	"silent":   {EN: "does not respond", ZH: "沒有回覆"},
+	"loses":    {EN: "is not elected", ZH: "沒有當選"},
 	"arrived":  {EN: "Just arrived", ZH: "剛剛到達"},
 	"lost":     {EN: "Lost", ZH: "遺失"},
 	"waiting":  {EN: "On their way", ZH: "還在途中"},

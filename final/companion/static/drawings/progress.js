@@ -5,7 +5,7 @@
 // column, the nodes say in which rows. Without a cue, the cells that have just changed are marked.
 
 import { html } from "../vendor/preact-htm.js";
-import { Logs, Ring, fit, hue } from "../draw.js";
+import { Cross, Logs, Ring, fit, hue } from "../draw.js";
 
 const widths = { state: 80, match: 54, next: 52, inflights: 84, vote: 76, lead: 76, voters: 128, reads: 204 };
 const roles = { leader: "Leader", follower: "Follower", candidate: "Candidate", "pre-candidate": "PreCandidate", learner: "Learner" };
@@ -23,8 +23,9 @@ export function Drawing({ state, frames, step, width, height, mark, say }) {
   const left = wide ? 104 : 36, across = width - ring - (wide ? table + 20 : 12);
   const count = Math.max(4, ...frames.flatMap(f => f.state.rows.map(row => row.snapshot + row.log.length))); // each index keeps its column
   const box = Math.min(88, (across - left) / count), cell = (row, column) => row.cells[columns.indexOf(column)];
+  const explains = row => wide && pitch >= 66 && row.fault; // in words below its log, and not by a cross beside the table
   const logs = rows.map((row, i) => ({
-    ...row, note: wide && roles[row.role], matchTerm: leader?.term, match: i !== state.leader && +cell(row, "match"),
+    ...row, broken: row.broken && !explains(row), note: wide && roles[row.role], matchTerm: leader?.term, match: i !== state.leader && +cell(row, "match"),
     entries: row.log.map(([index, term, text]) => ({
       index, term, text, plain: (box < 38 || pitch < 42) && "t" + term, state: index >= row.unstable ? "memory" : index <= row.commit ? "committed" : "disk",
     })),
@@ -38,6 +39,8 @@ export function Drawing({ state, frames, step, width, height, mark, say }) {
       ${columns.at(-1) === "match" && leader && html`<text x=${width - widths.match} y="19" class="faint">${say("at", leader.name)}</text>`}`}
     <g transform="translate(${ring} ${top})">
       <${Logs} rows=${logs} width=${across} height=${tall} left=${left} narrowest=${20} atLeast=${count} marked=${index && { index, rows: inRows }} />
+      ${rows.map((row, i) => explains(row) && html`<${Cross} x=${left + 6} y=${middle(i) + 31} r=${5} />
+        <text x=${left + 18} y=${middle(i) + 36} class="bad">${row.name} ${say(row.fault)}</text>`)}
       ${rows.map((row, i) => i !== state.leader && +cell(row, "next") > 0 && html`<path class="head ${hue(leader.term)}" data-next=${row.name}
         d="M${left + Math.min((cell(row, "next") - .5) * box - 5, count * box)} ${middle(i) + Math.min(18, pitch / 2 - 5) + 2}l4 6h-8z" />`)}
     </g>
@@ -81,7 +84,7 @@ function Table({ state: { rows, columns, leader }, y, isMarked, say, wide, scale
     ${wide && column === "next" && html`<path class="head ${colour}" d="M14 21l4 6h-8z" />`}
     ${rows.map((row, i) => {
       const text = row.cells[n], half = wide ? 19 : 9;
-      const [value, note] = column === "state" ? text.split(" ") : [text && column === "reads" ? say("waits", text) : text, row.answered && say("answered", ...row.answered)].filter(Boolean);
+      const [value, note] = column === "state" ? text.split(" ") : [text && column === "reads" ? say("waits", text.replace(/\S+/g, '"$&"')) : text, row.answered && say("answered", ...row.answered)].filter(Boolean);
       return html`<g transform="translate(0 ${y(i)})">
         ${isMarked(i, n) && html`<rect class="marked" x="-5" y=${-half} width=${x(n + 1) - x(n) - 2} height=${2 * half} rx="5" />`}
         ${column === "inflights" && wide ? text && text.split(" ").map((index, place) => html`<g transform="translate(${24 * place})">

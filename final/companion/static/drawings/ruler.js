@@ -22,7 +22,7 @@ export function Drawing({ state, frames, width, height, mark, say }) {
     ${is(`${row} ${index}`) && html`<rect class="marked" x="-5" y="-5" width=${pitch - 2 * gap + 10} height=${tall + 10} rx="8" />`}
     <g class="${look} ${hue(term)}"><rect width=${pitch - 2 * gap} height=${tall} rx="5" />
       <text x=${wide ? 8 : pitch / 2 - gap} y=${tall / 2 + 5} class="strong ${wide ? "" : "mid"}">t${term}</text>
-      ${wide && (look !== "gone" || pitch > 92) && html`<text x=${pitch - 2 * gap - 8} y=${tall / 2 + 5} class="end mono">${text}</text>`}</g>
+      ${wide && (look !== "gone" || pitch > 92) && html`<text x=${pitch - 2 * gap - 8} y=${tall / 2 + 5} class="end mono">${pitch > 92 && !["", "dummy", "conf"].includes(text) ? `"${text}"` : text}</text>`}</g>
     ${state.broken === `${row} ${index}` && html`<rect class="broken" x="-3" y="-3" width=${pitch - 2 * gap + 6} height=${tall + 6} rx="7" />
       <${Cross} x=${pitch - 2 * gap - 6} y=${tall + 14} r=${5} />`}
     ${(wide || look === "gone") && html`<text x=${pitch / 2 - gap} y=${tall + 18} class="mid axis">${look === "gone" && pitch <= 92 ? "dummy" : place}</text>`}</g>`;
@@ -62,12 +62,12 @@ const Label = ({ x, y, text, marked, end }) => html`
   ${marked && html`<rect class="marked" x=${x - 5 - (end ? 7.8 * text.length : 0)} y=${y - 15} width=${7.8 * text.length + 10} height="21" rx="5" />`}
   <text x=${x} y=${y} class="strong ${end ? "end" : ""}">${text}</text>`;
 
-// Marks draws applied and committed at the end of their entries. Their labels point away from each other.
+// Marks draws applied and committed at the end of their entries. Their labels point away from each other; near the edge, one is shorter.
 function Marks({ state, applied, committed, y, left, width, is }) {
-  const right = Math.min(committed + 8, width - 100), top = right > committed ? y - 36 : y - 20;
+  const tight = committed + 8 > width - 100, right = Math.min(committed + 8, width - 70), top = right > committed ? y - 36 : y - 20;
   return html`<path class="drawn" d="M${left} ${y}H${applied}V${top}" /><path class="commit" d="M${committed} ${y + 4}V${top}" />
     <${Label} x=${Math.min(applied - 8, right - 16)} y=${y - 28} text="applied ${state.applied}" marked=${is("applied")} end />
-    <${Label} x=${right} y=${y - 28} text="${right > committed ? "‹ " : ""}committed ${state.committed}" marked=${is("committed")} />`;
+    <${Label} x=${right} y=${y - 28} text="${tight ? "commit" : "‹ committed"} ${state.committed}" marked=${is("committed")} />`;
 }
 
 const title = (part, i, state, say) => `${i < (state.done ?? 0) ? "✓" : i + 1} ${part.name === "advance" ? "Advance" : say(part.name)}`;

@@ -14,7 +14,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const first = frames.findLastIndex((f, i) => i <= step && f.state.parties), next = frames.findIndex((f, i) => i > step && f.state.parties);
   const calls = frames.slice(first, next < 0 ? undefined : next).map(f => f.state), { parties } = calls[0], now = step - first;
   const pitch = wide ? 48 : 28, rowsTop = height - state.rows.length * pitch;
-  const { y, middleOf } = lanesOf(calls, wide ? 22 : 10, rowsTop - (wide ? 38 : 14), wide ? 38 : 19);
+  const { y, middleOf } = lanesOf(calls, wide ? 22 : 10, rowsTop - (wide ? 38 : 14), wide ? 56 : 19);
 
   // Each call has a column. If they do not all fit, the oldest leave at the left; a phone has only the newest.
   const columns = calls.map(call => columnOf(call, wide ? 104 : room - 44));
@@ -37,9 +37,10 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
 }
 
 // lanesOf gives each party its height. The labels stand beside the lane with the most calls, so the gaps there get the room.
-function lanesOf(calls, top, bottom, least) {
+function lanesOf(calls, top, bottom, usual) {
   const counts = calls[0].parties.map((_, p) => calls.filter(c => c.ends.includes(p)).length), hub = counts.indexOf(Math.max(...counts));
   const gapOf = ({ ends }) => ends.some(p => p > hub) || hub === 0 ? hub : hub - 1, labelled = new Set(calls.map(gapOf));
+  const least = Math.min(usual, Math.max(38, (bottom - top) / counts.length)); // of a gap without labels
   const tall = (bottom - top - (counts.length - 1 - labelled.size) * least) / labelled.size, y = [top];
   counts.slice(1).forEach((_, gap) => y.push(y[gap] + (labelled.has(gap) ? tall : least)));
   return { y, middleOf: call => y[gapOf(call)] + tall / 2 };
@@ -49,7 +50,8 @@ function lanesOf(calls, top, bottom, least) {
 function columnOf(call, most) {
   const lines = [];
   for (const kind of ["note", "ask", "via", "reply"]) {
-    for (const word of call[kind]?.split(" ") ?? []) {
+    const label = kind === "reply" && call.reply && call.lost === "ask" ? "→ " + call.reply : call[kind];
+    for (const word of label?.split(" ") ?? []) {
       const last = lines.at(-1);
       if (last?.kind === kind && pixels(`${last.text} ${word}`) <= most) last.text += " " + word;
       else lines.push({ kind, text: word });
@@ -58,9 +60,9 @@ function columnOf(call, most) {
   return { lines, width: Math.max(...lines.map(line => pixels(line.text))) + (call.ask && call.reply ? 38 : 26) };
 }
 
-// Call has its request at the left and its reply at the right, each with its label.
+// Call has its request at the left and its reply at the right, each with its label. The error of a lost request stands below that.
 function Call({ call, lines, width, y, middle, past }) {
-  const [from, to] = call.ends.map(p => y[p]), both = call.ask && call.reply, top = middle + 5 - (lines.length - 1) * leading / 2;
+  const [from, to] = call.ends.map(p => y[p]), both = call.ask && call.reply && call.lost !== "ask", top = middle + 5 - (lines.length - 1) * leading / 2;
   const look = kind => call.wrong ? "bad" : kind === "via" ? "faint" : past ? "soft" : "strong";
   return html`
     ${call.note && html`<path class="ahead" d="M10 ${from}V${middle}" />
@@ -79,7 +81,7 @@ function Arrow({ x, from, to, lost, reply }) {
 
 // Row leaves out its first boxes if there is no room for all.
 function Row({ row, left, room, wide, mark, say }) {
-  const tall = wide ? 32 : 22, gap = wide ? 10 : 5, widthOf = b => pixels(b.text) * 1.05 + (wide ? 20 : 8) + (b.rev ? tall - 4 : 0);
+  const tall = wide ? 32 : 22, gap = wide ? 10 : 5, bead = wide ? 28 : 22, widthOf = b => pixels(b.text) * 1.05 + (wide ? 20 : 8) + (b.rev ? bead : 0);
   const span = boxes => boxes.reduce((sum, b) => sum + widthOf(b) + gap, 0), all = row.boxes ?? [];
   const boxes = all.filter((_, i) => i === all.length - 1 || span(all.slice(i)) <= room + gap);
   return html`<text y="5" class=${wide ? "strong" : "soft"}>${row.name}</text>
@@ -88,9 +90,9 @@ function Row({ row, left, room, wide, mark, say }) {
     ${boxes.map((b, i) => {
       const across = widthOf(b), rx = b.rev ? tall / 2 : 5;
       return html`<g transform="translate(${left + span(boxes.slice(0, i))})" data-box=${b.text}>
-        ${(b.wrong || b.text === mark) && html`<rect class=${b.wrong ? "broken" : "marked"} x="-4" y=${-tall / 2 - 4} width=${across + 8} height=${tall + 8} rx=${rx + 3} />`}
-        <g class="${b.look ?? ""} ${hue(b.term)}"><rect class=${b.look ? "" : b.text === mark ? "marked" : "record"} y=${-tall / 2} width=${across} height=${tall} rx=${rx} />
-          <text x=${(across + (b.rev ? tall - 6 : 0)) / 2} y="4.5" class="mid mono">${b.text}</text></g>
+        ${b.text === mark && html`<rect class="marked" x="-4" y=${-tall / 2 - 4} width=${across + 8} height=${tall + 8} rx=${rx + 3} />`}
+        <g class="${b.wrong ? "" : b.look ?? ""} ${hue(b.term)}"><rect class=${b.wrong ? "broken" : b.look ? "" : b.text === mark ? "marked" : "record"} y=${-tall / 2} width=${across} height=${tall} rx=${rx} />
+          <text x=${(across + (b.rev ? bead - 2 : 0)) / 2} y="4.5" class="mid mono ${b.wrong ? "bad" : ""}">${b.text}</text></g>
         ${b.rev && html`<g class="${b.look ?? "committed"} t0"><circle cx=${tall / 2} r=${tall / 2 - 2} /><text x=${tall / 2} y="4.5" class="mid strong">${b.rev}</text></g>`}</g>`;
     })}`;
 }
