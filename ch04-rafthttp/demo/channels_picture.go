@@ -257,11 +257,12 @@ var channelWords = map[string]lang.Text{
 	"mend":     {EN: "Mend", ZH: "接回"},
 	"severed":  {EN: "cut: its requests fail", ZH: "已切斷：它的請求都會失敗"},
 	"urls":     {EN: "Member {} has these URLs for member {}:", ZH: "成員{}記下的成員{}的URL："},
+	"skipped":  {EN: "not checked", ZH: "沒有檢查"},
 	"pending":  {EN: "no response yet", ZH: "還沒有回覆"},
 	"calls":    {EN: "The transport of member {} calls", ZH: "成員{}的傳輸層發出的呼叫"},
 	"none":     {EN: "nothing", ZH: "沒有呼叫"},
 	"leader":   {EN: "leader", ZH: "Leader"},
 	"drops":    {EN: "its messages are dropped", ZH: "它的訊息都被丟棄"},
 	"progress": {EN: "Sent to member 3: up to {}. Acknowledged: up to {}.", ZH: "Leader已向成員3送到{}，對方確認到{}。"},
-	"legend":   {EN: "Upright bar: commit index. Underline: acknowledged.", ZH: "直線：提交索引。底線：已確認。"},
+	"legend":   {EN: "Upright bar: commit index. Underline: acknowledged.", ZH: "豎線：提交索引。底線：已確認。"},
 }

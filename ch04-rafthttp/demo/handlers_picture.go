@@ -19,6 +19,7 @@ type reception struct {
 	Reached  int      `json:"reached"`  // the step that has responded, or is at work
 	Calls    []string `json:"calls"`
 	Broken   bool     `json:"broken,omitempty"`
+	Skipped  string   `json:"skipped,omitempty"` // the step that a planted bug has taken out
 }
 
 type handler struct {
@@ -63,7 +64,7 @@ var (
 	}}
 	snapshotHandler = handler{"snapshotHandler", "/raft/snapshot", []step{
 		newStep("headers", lang.Text{EN: "Method, version, cluster ID?", ZH: "方法、版本、叢集ID正確嗎？"}, "405", "412 incompatible", "412 cluster"),
-		newStep("busy", lang.Text{EN: "No other snapshot of this sender?", ZH: "沒有同一送出端的其他快照嗎？"}, "503"),
+		newStep("busy", lang.Text{EN: "No other snapshot of this sender?", ZH: "這是該送出端唯一的快照嗎？"}, "503"),
 		newStep("type", lang.Text{EN: "The message is a MsgSnap?", ZH: "訊息是MsgSnap嗎？"}, "400"),
 		recipientStep, senderStep,
 		newStep("save", lang.Text{EN: "Save and sync the database", ZH: "保存資料庫並完成fsync"}, "500 failed to save"),
@@ -76,13 +77,13 @@ func (m *stubMember) drawRequest(h handler, from ids.ID, name string, sentence l
 	m.drawReception(reception{handler: h, From: uint64(from)}, name, sentence)
 }
 
-// drawRequestRule is to drawRequest as drawRule is to draw.
+// drawRequestRule is to drawRequest as drawRule is to draw. A frame about one step has the name of that step.
 func (m *stubMember) drawRequestRule(h handler, from ids.ID, name string, sentence lang.Text, holds bool, damage lang.Text) {
 	if holds {
 		m.drawRequest(h, from, name, sentence)
 		return
 	}
-	m.drawReception(reception{handler: h, From: uint64(from), Broken: true}, name, damage)
+	m.drawReception(reception{handler: h, From: uint64(from), Broken: true, Skipped: name}, name, damage)
 	m.w.ended = true
 }
 

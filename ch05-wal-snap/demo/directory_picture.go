@@ -175,10 +175,9 @@ var (
 
 var directoryWords = map[string]lang.Text{
 	"hint":     {EN: "Step through the scene. What is hatched is unused or deleted.", ZH: "逐步查看這個場景。斜線表示沒用到或已刪除。"},
-	"calls":    {EN: "Calls", ZH: "呼叫"},
-	"disk":     {EN: "to the disk", ZH: "對磁碟"},
+	"calls":    {EN: "Disk calls", ZH: "磁碟呼叫"},
 	"cut":      {EN: "Power cut after {}", ZH: "{}之後斷電"},
-	"locked":   {EN: "locked", ZH: "鎖住"},
+	"locked":   {EN: "locked", ZH: "已鎖定"},
 	"zeros":    {EN: "zeros", ZH: "零"},
 	"empty":    {EN: "empty", ZH: "空的"},
 	"absent":   {EN: "no directory for the log yet", ZH: "還沒有日誌的目錄"},

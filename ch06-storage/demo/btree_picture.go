@@ -48,7 +48,7 @@ var (
 		"key 1":      {EN: "One commit shares the paths, but the leaves are as many: %d pages.", ZH: "一次提交可以共用路徑，葉子卻一樣多：共%d頁。"},
 		"revision 1": {EN: "Ordered by revision, all changes lie together at the end: %d pages.", ZH: "依revision排序，所有的修改都集中在最後面：共%d頁。"},
 	}
-	btreeNote = lang.Text{EN: "%d leaves, %d pages", ZH: "%d個葉子，共%d頁"}
+	btreeNote = lang.Text{EN: "%d leaves, %d pages written", ZH: "寫入%d個葉子，共%d頁"}
 )
 
 var btreeWords = map[string]lang.Text{

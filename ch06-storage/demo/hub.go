@@ -53,11 +53,11 @@ func showReceivers(p *v2Picture) error {
 		return fmt.Sprint(names)
 	}
 	refresh := v2store.TTLOptionSet{ExpireTime: second(5), Refresh: true}
-	p.show("set", "set /app/host", receivers(s.Set("/app/host", file, "h1", permanent)))
-	p.show("again", "set /app/host again", receivers(s.Set("/app/host", file, "h2", permanent)))
-	p.show("refresh", "refresh /app/host", receivers(s.Update("/app/host", "", refresh)))
-	p.show("hidden", "set /app/_note", receivers(s.Set("/app/_note", file, "hi", permanent)))
-	p.show("delete", "delete /app", receivers(s.Delete("/app", dir, recursive)))
+	p.showWatchers("set", "set /app/host", receivers(s.Set("/app/host", file, "h1", permanent)))
+	p.showWatchers("again", "set /app/host again", receivers(s.Set("/app/host", file, "h2", permanent)))
+	p.showWatchers("refresh", "refresh /app/host", receivers(s.Update("/app/host", "", refresh)))
+	p.showWatchers("hidden", "set /app/_note", receivers(s.Set("/app/_note", file, "hi", permanent)))
+	p.showWatchers("delete", "delete /app", receivers(s.Delete("/app", dir, recursive)))
 	return nil
 }
 
@@ -81,7 +81,7 @@ func showSlowClient(p *v2Picture) error {
 		}
 		first, last := events[0].Index(), events[len(events)-1].Index()
 		p.expect(w.Closed || last == s.Index(), w.Name)
-		p.show(fmt.Sprint(writes, " writes"), fmt.Sprintf("%d writes, client reads", writes), fmt.Sprintf("events %d to %d", first, last))
+		p.showWatchers(fmt.Sprint(writes, " writes"), fmt.Sprintf("%d writes, client reads", writes), fmt.Sprintf("events %d to %d", first, last))
 		if w.Closed {
 			p.Show("channel closed, client watches again from %d", last+1)
 			if w.source, err = s.Watch("/n", exact, stream, last+1); err != nil {

@@ -124,12 +124,12 @@ func (f leaseFrame) sentence() lang.Text {
 var (
 	leaseGranted      = lang.Text{EN: "Both members save a lease of %d s. Only the primary sets an expiry.", ZH: "兩個成員都儲存了%d秒的租約，只有primary設定到期時間。"}
 	leaseRenewed      = lang.Text{EN: "A renewal moves the expiry on S1 to %g. S2 knows nothing of it.", ZH: "續約把S1上的到期時間延到第%g秒。它不產生條目，所以S2並不知道。"}
-	leaseUnasked      = lang.Text{EN: "S1 believes that it leads, and renews until %g without asking.", ZH: "S1以為自己還是Leader，不問多數成員就續約到第%g秒。"}
-	leaseRefused      = lang.Text{EN: "S1 has to ask a quorum again, reaches none, and refuses to renew.", ZH: "S1必須重新向多數成員確認，卻聯絡不到，於是拒絕續約。"}
+	leaseUnasked      = lang.Text{EN: "S1 believes that it leads, and renews until %g without asking a majority.", ZH: "S1以為自己還是Leader，不問多數成員就續約到第%g秒。"}
+	leaseRefused      = lang.Text{EN: "S1 has to ask a majority again, reaches none, and refuses to renew.", ZH: "S1必須重新向多數成員確認，卻聯絡不到，於是拒絕續約。"}
 	leasePromoted     = lang.Text{EN: "S2 is promoted, and gives the whole TTL plus an election timeout: until %g.", ZH: "S2升為primary，重新給出完整的TTL，再加一個選舉逾時：到第%g秒。"}
 	leaseResumed      = lang.Text{EN: "S2 is promoted, and starts from the checkpoint of %d s: until %g.", ZH: "S2升為primary，從checkpoint的%d秒算起：到第%g秒。"}
 	leaseCheckpointed = lang.Text{EN: "A checkpoint in the log tells both members that %d s are left.", ZH: "checkpoint寫入日誌：兩個成員都知道還剩%d秒。"}
-	leaseLives        = lang.Text{EN: "A TTL is a minimum: promised until %g, the lease lives until %g.", ZH: "承諾只到第%g秒，租約卻到第%g秒才結束。TTL是下限。"}
+	leaseLives        = lang.Text{EN: "A TTL is a minimum: promised until %g, the lease lives until %g.", ZH: "只保證有效至第%g秒，租約卻到第%g秒才結束。TTL是下限。"}
 	leaseBreaks       = lang.Text{EN: "The client relies on its lock until %g, but S2 ends the lease at %g.", ZH: "客戶端以為鎖到第%g秒都有效，S2卻在第%g秒結束租約。"}
 	leaseForgets      = lang.Text{EN: "Only %d s were left, but S2 gives the whole TTL again: until %g.", ZH: "checkpoint說還剩%d秒，S2卻重新給出完整的TTL：到第%g秒。"}
 
@@ -153,7 +153,7 @@ var leaseWords = map[string]lang.Text{
 	"time":       {EN: "Seconds", ZH: "秒"},
 	"now":        {EN: "{} s", ZH: "{}秒"},
 	"client":     {EN: "Client", ZH: "客戶端"},
-	"promised":   {EN: "promised until {}", ZH: "承諾到第{}秒"},
+	"promised":   {EN: "promised until {}", ZH: "保證有效至第{}秒"},
 	"until":      {EN: "until {}", ZH: "到{}"},
 	"primary":    {EN: "primary", ZH: "是primary"},
 	"other":      {EN: "not primary", ZH: "不是primary"},
@@ -165,9 +165,10 @@ var leaseWords = map[string]lang.Text{
 	"renewals":   {EN: "asks to renew", ZH: "請求續約"},
 	"renewed":    {EN: "renewed", ZH: "已續約"},
 	"gone":       {EN: "has no lease", ZH: "沒有租約"},
-	"asked":      {EN: "renewed; a quorum confirms S1", ZH: "已續約；多數成員確認了S1"},
-	"unasked":    {EN: "renewed without asking", ZH: "已續約，沒有再確認"},
-	"refused":    {EN: "refused: no quorum", ZH: "拒絕：沒有多數"},
+	"asked":      {EN: "renewed; a majority confirms S1", ZH: "已續約；多數成員確認了S1"},
+	"unasked":    {EN: "renewed without asking a majority", ZH: "已續約，沒有問多數成員"},
+	"refused":    {EN: "refused: S1 is cut off", ZH: "拒絕：S1被隔離了"},
+	"deposed":    {EN: "refused: S1 is cut off, and only believes that it leads", ZH: "拒絕：S1被隔離了，只是自以為還是Leader"},
 	"log":        {EN: "Log", ZH: "日誌"},
 	"both":       {EN: "on both members", ZH: "兩個成員都套用"},
 	"grant":      {EN: "grant, TTL {}", ZH: "授予，TTL {}"},

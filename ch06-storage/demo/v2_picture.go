@@ -96,6 +96,12 @@ func (p *v2Picture) show(frame, request, response string) {
 	p.draw(frame, request, response)
 }
 
+// showWatchers is show for a response that says who has got which events. The watchers in the picture say that themselves.
+func (p *v2Picture) showWatchers(frame, request, response string) {
+	show(p.Story, request, response)
+	p.draw(frame, request, "")
+}
+
 // expect makes a place of the next frame red, unless a rule holds. That frame then has the sentence "damage".
 func (p *v2Picture) expect(holds bool, place string) {
 	if !holds {
@@ -172,18 +178,18 @@ var v2Words = map[string]lang.Text{
 	"request":   {EN: "Request", ZH: "請求"},
 	"response":  {EN: "Result", ZH: "結果"},
 	"tree":      {EN: "Tree", ZH: "樹"},
-	"index":     {EN: "store index {}", ZH: "儲存的索引{}"},
+	"index":     {EN: "store index {}", ZH: "store索引{}"},
 	"clock":     {EN: "clock {} s", ZH: "時鐘{}秒"},
 	"expires":   {EN: "until {} s", ZH: "{}秒到期"},
 	"absent":    {EN: "not in the tree", ZH: "不在樹中"},
-	"hub":       {EN: "Watchers at their paths; in the hub: {}", ZH: "各路徑上的watcher；hub中有{}個"},
+	"hub":       {EN: "Watchers of each path. The hub will still notify {} of them.", ZH: "各路徑的watcher。hub之後還會通知其中{}個。"},
 	"once":      {EN: "once", ZH: "單次"},
 	"got":       {EN: "gets {}", ZH: "收到{}"},
 	"event":     {EN: "event {}", ZH: "事件{}"},
 	"closed":    {EN: "ended", ZH: "已結束"},
 	"history":   {EN: "History", ZH: "歷史"},
-	"ring":      {EN: "a ring of 1000 slots: after slot 999 comes slot 0", ZH: "1000格的環形佇列：第999格之後是第0格"},
-	"slot":      {EN: "slot {}", ZH: "第{}格"},
+	"ring":      {EN: "a ring of 1000 slots: after slot 999 comes slot 0", ZH: "1000個槽位的環形佇列：槽位999之後是槽位0"},
+	"slot":      {EN: "slot {}", ZH: "槽位{}"},
 	"frontback": {EN: "Front: oldest event. Back: written next.", ZH: "Front：最舊的事件。Back：下一個寫入的位置。"},
 }
 
@@ -218,7 +224,7 @@ var hubFrames = map[string]lang.Text{
 	"watch":      {EN: "Four watchers wait at two paths, which need not exist.", ZH: "四個watcher在兩個路徑上等待，路徑不必存在。"},
 	"set":        {EN: "A and B watch the file, and C all below /app. They get event 1.", ZH: "A和B在檔案的路徑上，C涵蓋整個/app，三者都收到事件1。"},
 	"again":      {EN: "A has ended with its first event. The streams B and C get event 2.", ZH: "A收到第一個事件就結束了；B和C是stream，收到事件2。"},
-	"refresh":    {EN: "A refresh takes an index and a slot, but no watcher gets it.", ZH: "refresh用掉一個索引和一格歷史，但沒有watcher收到它。"},
+	"refresh":    {EN: "A refresh takes an index and a slot, but no watcher gets it.", ZH: "refresh用掉一個索引和歷史中的一個槽位，但沒有watcher收到它。"},
 	"hidden":     {EN: "_note is hidden from the watchers above it, even from C.", ZH: "上層的watcher看不到_note，連C也收不到。"},
 	"delete":     {EN: "The deletion of /app also reaches B, which waits below it.", ZH: "刪除/app的事件，也送給了在它之下等待的B。"},
 	"slow":       {EN: "In a new store, E watches /n. Its client does not read yet.", ZH: "在新的儲存中，E在/n上等待，它的客戶端還沒有讀取。"},

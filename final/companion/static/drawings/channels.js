@@ -65,20 +65,22 @@ const label = m => m.count > 1 ? `${m.count} × ${m.type}` : `${m.type} ${m.entr
 // Way is one channel: a stream is a pipe, a request is a line. What has arrived stands at the receiver, the rest at the sender.
 function Way({ y, span, open, isStream, cut, messages, back, wide, cuttable, say }) {
   const along = x => back ? span - x : x, having = fate => messages.filter(m => m.fate === fate), queued = having("queued");
-  const arrived = [...having("arrived"), ...queued], others = messages.filter(m => !arrived.includes(m)).reverse();
+  const arrived = having("arrived"), others = messages.filter(m => !arrived.includes(m) && !queued.includes(m)).reverse();
   const text = m => label(m) + (wide && m.mib ? `, ${m.mib} MiB` : ""), most = (span - 36) / messages.length - 4, size = m => Math.min(most, 14 + 7.8 * text(m).length);
   let near = 14, far = span - 20;
   const boxes = [...others.map(m => ({ m, x: (near += size(m) + 4) - 4 - size(m) / 2 })), ...arrived.map(m => ({ m, x: (far -= size(m) + 4) + 4 + size(m) / 2 }))];
+  boxes.push(...queued.map(m => ({ m, x: wide ? span + 96 : span - 40, below: 25 }))); // off the wire; if there is room, within the receiver
   const tip = arrived.length ? span - 2 : near + 14, lost = others.some(m => m.fate === "lost");
   return html`<g transform="translate(0 ${y})">
     ${open && isStream ? html`<rect class="record" y="-6" width=${span} height="12" />` : html`<path class=${open ? "thin" : "ahead"} d="M0 0H${span}" />`}
     ${cut && html`<${Cross} x=${span / 2 + 40} y=${0} r=${7} />`}
     ${messages.length > 0 && html`<g class=${hue(messages[0].term)}><path class="message" d="M${along(0)} 0H${along(tip - 8)}" />
       ${lost ? html`<${Cross} x=${along(tip)} y=${0} r=${7} />` : html`<path class="head" d="M${along(tip)} 0l${back ? 9 : -9} -4v8z" />`}</g>`}
-    ${boxes.map(({ m, x }) => html`<g class="memory ${hue(m.term)}" data-fate=${m.fate}>
+    ${boxes.map(({ m, x, below = 0 }) => html`<g class="memory ${hue(m.term)}" transform="translate(0 ${below})" data-fate=${m.fate}>
       <rect x=${along(x) - size(m) / 2} y="-11" width=${size(m)} height="22" rx="4" /><text x=${along(x)} y="4.5" class="mid strong">${size(m) < most ? text(m) : fit(text(m).replace("Msg", ""), most)}</text></g>`)}
-    ${wide && others.length > 0 && html`<text x=${along(near + 4)} y="22" class="${back ? "end" : ""} ${lost ? "strong bad" : "soft"}">${say(others[0].fate)}</text>`}
-    ${wide && queued.length > 0 && html`<text x=${along(boxes.at(-1).x - 32)} y="26" class="soft">↑ ${say("queued")}</text>`}
+    ${wide && others.length > 0 && html`<text x=${along(near + (lost ? 28 : 4))} y=${lost ? 4.5 : 22} class="${back ? "end" : ""} ${lost ? "strong bad clear" : "soft"}">${say(others[0].fate)}</text>`}
+    ${queued.length > 0 && html`<text x=${along(boxes.at(-1).x - 41)} y="29.5" class="end mono soft">propc</text>
+      ${wide && html`<text x=${along(span - 8)} y="29.5" class="end soft">${say("queued")} →</text>`}`}
     ${wide && arrived.length > 0 && html`<text x=${back ? 130 : span - (cuttable ? 76 : 26)} y=${back || cuttable ? 25 : -16} class="end soft">${say("arrived")}</text>`}
   </g>`;
 }
@@ -86,7 +88,7 @@ function Way({ y, span, open, isStream, cut, messages, back, wide, cuttable, say
 // Reception has the steps of a handler from top to bottom. The request passes them until one responds. The state is reception in
 // handlers_picture.go.
 function Reception({ state, width, height, mark, say }) {
-  const { steps, reached, request, response, calls, broken } = state, wide = width >= 600, isMarked = name => mark?.split(", ").includes(name);
+  const { steps, reached, request, response, calls, broken, skipped } = state, wide = width >= 600, isMarked = name => mark?.split(", ").includes(name);
   const side = wide ? 110 : 0, left = wide ? width - 310 : 0, rail = left + 24, top = wide ? 76 : 22;
   const bottom = Math.min(height - (wide ? 62 : 40), top + 38 * steps.length), pitch = (bottom - top) / steps.length, y = n => top + (n + .5) * pitch;
   const refused = response && !response.startsWith("2"), fault = broken ? "bad" : "", answer = response || say("pending");
@@ -106,13 +108,16 @@ function Reception({ state, width, height, mark, say }) {
       ${wide && response && html`<path class="message" d="M${rail} ${y(reached)}H${side + 10}" /><path class="head reply" d="M${side + 1} ${y(reached)}l9 -4v8z" />`}</g>
     ${steps.map(({ name, text }, n) => html`<g data-step=${name}>
       ${n === reached && refused ? html`<${Cross} x=${rail} y=${y(n)} r=${6} />`
-        : html`<g class="t0 ${n < reached || n === reached && response ? "committed" : "memory"}"><circle cx=${rail} cy=${y(n)} r="5" /></g>`}
-      <text x=${rail + 18} y=${y(n) + 4.5} class=${n === reached ? "strong" : n < reached ? "" : "faint"}>${text}</text></g>`)}
+        : html`<g class="t0 ${name !== skipped && (n < reached || n === reached && response) ? "committed" : "memory"}"><circle cx=${rail} cy=${y(n)} r="5" /></g>`}
+      <text x=${rail + 18} y=${y(n) + 4.5} class=${n === reached ? "strong" : n < reached ? "" : "faint"}>${text}${name === skipped && html`<tspan dx="8" class="bad">${say("skipped")}</tspan>`}</text></g>`)}
     <text x=${wide ? side + 14 : 4} y=${wide ? y(reached) - 9 : bottom + 15} class="${wide && response ? "mono" : ""} ${response ? "strong" : "soft"} ${fault}">
-      ${wide ? fit(answer, (left - side - 20) * .96) : fit("→ " + answer, width)}</text>
+      ${wide ? shorten(answer, (left - side - 20) * .96) : "→ " + shorten(answer, width - 16)}</text>
     ${isMarked("calls") && html`<rect class="marked" y=${under} width=${width} height=${4 + 16 * lines.length} rx="6" />`}
     ${lines.map((line, n) => html`<text x=${wide ? width - 10 : 4} y=${under + 14 + 16 * n} class="${wide ? "end mono" : ""} ${fault}">${fit(line, width * (wide ? .94 : 1.1))}</text>`)}`;
 }
+
+// shorten keeps the status of a long response, and the cause in brackets at its end.
+const shorten = (response, pixels) => fit(response, pixels) === response ? response : fit(response.replace(/ .* \(/, " … ("), pixels);
 
 // Repair has the logs of three raft nodes, of which the last loses messages.
 function Repair({ state: { logs, cut }, width, height, mark, say }) {

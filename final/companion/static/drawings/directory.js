@@ -36,7 +36,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
     ${listed && html`<text x=${place.x + place.width + 7} y=${place.y + 15} class="axis">${notesOf(file, say).join("; ")}</text>`}</g>`;
 
   return html`
-    ${state.call && html`${roomy && html`<${Part} y=${50} name=${say("calls")} note=${say("disk")} />`}
+    ${state.call && html`${roomy && html`<${Part} y=${50} name=${say("calls")} />`}
       ${stops.map((stop, i) => html`<g class="${stop.step <= step ? "committed" : "gone"} t0"><rect x=${stop.x - pitch + 4} y=${roomy ? 42 : 33} width=${pitch - 7} height="5" rx="2" /></g>
         ${roomy && html`<text x=${stop.x - pitch / 2} y=${pitch < 80 && i % 2 ? 82 : 65} class="mid ${stop.step === step ? "strong" : "axis"}">${stop.name}</text>`}`)}`}
 

@@ -30,8 +30,8 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
     ${renewals.map(s => html`<g class="t0" transform="translate(${x(s.now)} ${lane("S1") - 6})"><path class="message" d="M0 ${y.client + tall / 2 - lane("S1") + 6}V-4" />
       ${s.refused ? html`<${Cross} x=${0} y=${-5} r=${6} />` : html`<path class="head" d="M0 0l-4 -8h8z" />`}</g>`)}
     ${wide && renewals.length > 0 && html`<text x=${x(renewals[0].now) - 10} y=${between + 3} class="end faint">${say("renewals")}</text>`}
-    ${state.step === "renew" && !fault && html`<text x=${x(now) + 12} y=${between + 3} class=${state.refused ? "bad" : "soft"}>
-      ${say(state.refused ? "refused" : !state.asked ? "unasked" : wide ? "asked" : "renewed")}</text>`}
+    ${state.step === "renew" && !fault && !state.refused && html`<text x=${x(now) + 12} y=${between + 3} class="soft">
+      ${say(!wide ? "renewed" : state.asked ? "asked" : "unasked")}</text>`}
 
     ${state.members.map((m, i) => {
       const began = past.find(s => s.members[i].primary)?.now, ended = past.find(s => s.now > began && !s.members[i].primary)?.now ?? now;
@@ -52,6 +52,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
     ${name(y.log, say("log"), say("both"), row(5))}
     ${name(y.key, say("key"), say("attached"))}
     <${Handle} x=${x(now)} y=${axis} bottom=${y.key + tall / 2} label=${say("now", now)} ...${{ stops, width, step, go }} />
+    ${renewals.map(s => s.refused && html`<text x=${x(s.now) + 12} y=${between + 3} class="bad clear">${say(wide ? "deposed" : "refused")}</text>`)}
     ${entries.map(s => html`<g transform="translate(${x(s.now)} ${y.log})">
       ${marked === "log" && s === entries.at(-1) && html`<rect class="marked" x="-12" y="-14" width="24" height="28" rx="6" />`}
       <g class="committed t0"><rect x="-6" y="-8" width="12" height="16" rx="2" /></g>

@@ -48,7 +48,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
     ${saving ? [["killed", state.killed], ["power", state.restart]].map(([name, restart], i) => html`
         <${Restart} x=${wide ? left : 0} y=${y.restart + i * (wide ? 36 : 52)} label=${say(name)} indent=${wide ? 140 : 0} ...${{ restart, wide, say }} />`)
       : html`<${Restart} x=${left} y=${y.restart} restart=${state.restart} ...${{ wide, say }}
-        label=${say(state.restart.verdict, state.read) + (state.allocated ? ", " + say("allocated", state.allocated) : "")} />`}
+        label=${state.allocated ? say("allocated", state.allocated) : say(state.restart.verdict, state.read)} />`}
     ${stops.length > 1 ? html`<${Handle} x=${place} y=${16} label=${say(state.damage, state.at ?? 0)} ...${{ bottom, stops, width, step, go }} />`
       : state.damage && html`<${Cross} x=${place + scale / 2} y=${top - 12} r=${6} />`}`;
 }
@@ -73,9 +73,10 @@ function Bytes({ record: r, now, width, marked, say }) {
   return html`
     ${fields.map(f => html`<rect class=${f.name === marked ? "marked" : "record"} x=${f.from * pitch} width=${(f.to - f.from) * pitch - 2} height="32" rx="4" />
       <text x=${(f.from + f.to) / 2 * pitch} y="50" class="mid soft">${widthOf(label(f)) < (f.to - f.from) * pitch + 18 && label(f)}</text>`)}
+    ${r.text !== "crc" && html`<text x=${(edges[2] + edges[3]) / 2 * pitch} y="65" class="mid soft">${say("chain")}</text>`}
     ${changed.map(i => html`<rect class="marked" x=${i * pitch} width=${pitch - 2} height="32" rx="4" />`)}
     ${bytes.map((byte, i) => html`<text x=${(i + .5) * pitch - 1} y="21" class="mid mono ${changed.includes(i) ? "strong" : ""}">${byte}</text>`)}
-    ${changed.length > 0 && html`<text x=${(changed[0] < 12 ? changed[0] : changed.at(-1) + 1) * pitch} y="72" class="strong ${changed[0] < 12 ? "" : "end"}">
+    ${changed.length > 0 && html`<text x=${(changed[0] < 12 ? changed[0] : changed.at(-1) + 1) * pitch} y="81" class="strong ${changed[0] < 12 ? "" : "end"}">
       ${say("was", should.slice(0, 8).join(" ") + (should.length > 8 ? " …" : ""))}</text>`}`;
 }
 

@@ -5,7 +5,7 @@ import { pressable } from "../draw.js";
 
 export function Drawing({ state, frames, step, width, height, say, go }) {
   const wide = width >= 600, top = wide ? 34 : 24, down = Math.min((height - top) / frames.length, 96);
-  const left = wide ? 170 : 6, right = width - (wide ? 150 : 6), tall = wide ? Math.min(down - 18, 48) : Math.min(down - 21, 28);
+  const left = wide ? 170 : 6, right = width - (wide ? 215 : 6), tall = wide ? Math.min(down - 18, 48) : Math.min(down - 21, 28);
   const scale = (right - left) / Math.max(...frames.map(f => f.state.pages)), rest = state.free ? "gone" : "value";
   const key = (x, look, word) => html`<g class="${look} t0"><rect x=${x} y="3" width="22" height="13" /></g><text x=${x + 29} y="15" class="soft">${say(word)}</text>`;
 

@@ -54,7 +54,7 @@ function Tree({ store, rows, watchers, pitch, width, wide, say, Spot }) {
     ${wide && watchers.length > 0 && html`<text x=${end + 16} y="16" class="soft">${say("hub", store.inHub)}</text>`}
     ${rows.map(row => html`<${Spot} name=${row.path} x=${-4} y=${middle(row.path) - pitch / 2} width=${end + 2} height=${pitch} />`)}
     ${rows.map(row => {
-      const x = depthOf(row.path) * indent, y = middle(row.path), here = watchers.filter(w => w.path === row.path), size = Math.min(300, (width - end - (wide ? 24 : 12)) / here.length);
+      const x = depthOf(row.path) * indent, y = middle(row.path), here = watchers.filter(w => w.path === row.path), size = Math.min(300, (width - end - (wide ? 30 : 16)) / here.length);
       const label = row.path.split("/").at(-1).replace(/^0{8,}/, wide ? "$&" : "0…0") + (row.dir ? "/" : row.absent ? "" : " = " + (row.value ?? "")), box = 14 + 7.9 * label.length;
       const note = row.absent ? wide && say("absent") : row.expires && (wide || !watchers.length) && say("expires", row.expires);
       return html`<g data-path=${row.path}>
@@ -64,7 +64,7 @@ function Tree({ store, rows, watchers, pitch, width, wide, say, Spot }) {
         ${note && html`<text x=${x + box + 7} y=${y + 4.5} class=${row.absent ? "faint" : "soft"}>${note}</text>`}
         ${numbers && !row.absent && [row.created, row.modified].map((n, i) => html`
           <text x=${end - 100 + 64 * i} y=${y + 4.5} class="mid ${n && n === store.index ? "strong" : "soft"}">${n}</text>`)}
-        ${here.map((watcher, i) => html`<${Watcher} x=${end + (wide ? 16 : 6) + i * (size + 6)} ...${{ watcher, y, size, tall, wide, say, Spot }} />`)}
+        ${here.map((watcher, i) => html`<${Watcher} x=${end + (wide ? 16 : 6) + i * (size + (wide ? 11 : 8))} ...${{ watcher, y, size, tall, wide, say, Spot }} />`)}
       </g>`;
     })}`;
 }
@@ -82,8 +82,9 @@ function Watcher({ watcher: { name, recursive, stream, got, closed }, x, y, size
 // Ring draws as many of the slots as fit, in their order, with … for the others.
 function Ring({ store: { slots, front, back }, name, width, wide, say, Spot }) {
   const empty = wide ? 58 : 36, gap = 18, top = wide ? 42 : name ? 20 : 4, tall = wide ? 54 : 52;
+  const wanted = width < 200 && slots.some(s => s.index) ? slots.filter(s => s.index).sort((a, b) => b.index - a.index) : slots; // in little room, the newest events
   const place = count => {
-    const shown = slots.slice(0, count).sort((a, b) => a.slot - b.slot), skips = i => i > 0 && shown[i].slot > shown[i - 1].slot + 1;
+    const shown = wanted.slice(0, count).sort((a, b) => a.slot - b.slot), skips = i => i > 0 && shown[i].slot > shown[i - 1].slot + 1;
     const fixed = shown.reduce((sum, s, i) => sum + (s.index ? 0 : empty) + (skips(i) ? gap : 0), 0);
     const full = Math.min(124, (width - fixed) / (shown.filter(s => s.index).length || 1));
     const needed = Math.max(54, ...shown.map(s => Math.min(80, 10 + 7 * (s.path?.length ?? 0))));

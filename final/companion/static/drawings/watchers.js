@@ -21,6 +21,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const isMarked = (e, earlier = []) => mark ? e.key && mark === String(e.rev) : !isBroken && !earlier.some(old => old.rev === e.rev && old.key === e.key);
   const stops = frames.flatMap((f, i) => f.state.follower === state.follower && f.state.rev !== frames[i - 1]?.state.rev ? { step: i, x: begin(f.state.rev + 1) } : []);
   const now = begin(state.rev + 1) - (wide ? 2.5 : 0), gauge = left - 26;
+  const refusal = e => e?.mib && e.rev >= state.compacted ? say("too large", e.mib) : say("refused");
   const name = (at, word, note, rule) => html`<${Part} y=${at + (full ? -3 : 5)} name=${word} note=${full && note} rule=${rule && at - .58 * unit} width=${width} />`;
 
   return html`
@@ -55,7 +56,7 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
     ${watchers.map(w => html`
       ${w.waiting?.map(e => html`<${Event} ...${box(e, y.stream)} watcher=${w.name} look="memory" marked=${isMarked(e, was(w)?.waiting)}
         fault=${e.key && w.twice?.includes(e.rev) && "twice"} note=${full && e.key && w.name} />`)}
-      ${wide && w.state === "victim" && html`<text x=${begin(w.next) + 4} y=${y.stream + 5} class="soft">${say("refused")}</text>`}`)}
+      ${wide && w.state === "victim" && html`<text x=${begin(w.next) + 4} y=${y.stream + 5} class="soft">${refusal(history.find(e => e.rev === w.next))}</text>`}`)}
 
     ${name(y.client, say("client"), say("received"), true)}
     ${watchers.map((w, i) => {
