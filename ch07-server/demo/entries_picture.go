@@ -63,6 +63,11 @@ func (t *table) next(result string) {
 
 // short returns a word for a cell.
 func short(result string) string {
+	for _, e := range errorWords {
+		if strings.Contains(result, e.text) {
+			return e.word
+		}
+	}
 	first, _, _ := strings.Cut(result, " ")
 	switch {
 	case strings.HasSuffix(result, "succeeded=false"):
@@ -73,16 +78,23 @@ func short(result string) string {
 	return "error"
 }
 
+// errorWords has what a cell has room for, by a part of the error's text.
+var errorWords = []struct{ text, word string }{
+	{"already exists", "exists"}, {"lease not found", "no lease"}, {"has been compacted", "too old"}, {"header is old", "too old"},
+	{"permission denied", "denied"}, {"no space", "full"}, {"corrupt cluster", "corrupt"}, {"ID removed", "removed"},
+	{"not enough started", "too few"}, {"in sync with leader", "behind"}, {"unhealthy cluster", "unhealthy"},
+}
+
 var differs = lang.Text{EN: "%s is %q here. With the rule it is %q.", ZH: "%s在這裡是%q，有這條規則時是%q。"}
 
 var tableWords = map[string]lang.Text{
 	"hint": {EN: "A bar lasts until its value changes. Drag the handle along the requests.", ZH: "一個長條延續到它的值改變為止。把手可以沿著請求拖動。"},
 	"raft": {EN: "Raft log", ZH: "Raft日誌"},
 	"v3":   {EN: "v3 store", ZH: "v3資料庫"},
-	"v2":   {EN: "v2 store", ZH: "v2資料庫"},
+	"v2":   {EN: "v2 store", ZH: "v2儲存"},
 	"m1":   {EN: "Member m1", ZH: "成員m1"},
 	"m2":   {EN: "Member m2", ZH: "成員m2"},
-	"key":  {EN: "v3 key", ZH: "v3的鍵"},
+	"key":  {EN: "v3 key {}", ZH: "v3的鍵{}"},
 	"now":  {EN: "Now", ZH: "現在"},
 }
 
@@ -145,11 +157,11 @@ func v2Table(story lang.Story, m machine) *table {
 		{"QGET|k", "v2 /1/k=two", lang.Text{EN: "A quorum read changes nothing, but takes an index.", ZH: "quorum讀取不改變任何東西，卻佔用一個索引。"}},
 		{"DELETE|k", "v2 /1/k=", lang.Text{EN: "/1/k is deleted. The v3 store has seen none of this.", ZH: "/1/k被刪除了，v3資料庫完全不受影響。"}},
 		{"PUT|version", "m1 version=3.4.0", lang.Text{EN: "The cluster version is a v2 key too.", ZH: "叢集版本也是一個v2的鍵。"}},
-		{"lock A|to :10", "v2 /1/lock=A", lang.Text{EN: "A takes the lock. The entry says: until 12:00:10.", ZH: "A取得鎖，條目中寫著：到12:00:10為止。"}},
-		{"SYNC|:05", "v2 /1/lock=A", lang.Text{EN: "By the log it is 12:00:05, so A keeps the lock.", ZH: "依照日誌，現在是12:00:05，所以鎖仍屬於A。"}},
-		{"lock B", "v2 /1/lock=A", lang.Text{EN: "B is refused: the key exists.", ZH: "B被拒絕：這個鍵已經存在。"}},
-		{"SYNC|:10", "v2 /1/lock=", lang.Text{EN: "By the log it is 12:00:10. The lock ends at this index.", ZH: "依照日誌，現在是12:00:10，鎖在這個索引結束。"}},
-		{"lock B", "m1 result=OK", lang.Text{EN: "The same request of B succeeds now.", ZH: "B的同一個請求，這次成功了。"}},
+		{"A locks|till 10 s", "v2 /1/lock=A", lang.Text{EN: "A takes the lock. The entry says: until 12:00:10.", ZH: "A取得鎖，條目中寫著：到12:00:10為止。"}},
+		{"SYNC:|now 5 s", "v2 /1/lock=A", lang.Text{EN: "By the log it is 12:00:05, so A keeps the lock.", ZH: "依照日誌，現在是12:00:05，所以鎖仍屬於A。"}},
+		{"B locks", "v2 /1/lock=A", lang.Text{EN: "B is refused: the key exists.", ZH: "B被拒絕：這個鍵已經存在。"}},
+		{"SYNC:|now 10 s", "v2 /1/lock=", lang.Text{EN: "By the log it is 12:00:10. The lock ends at this index.", ZH: "依照日誌，現在是12:00:10，鎖在這個索引結束。"}},
+		{"B locks", "m1 result=OK", lang.Text{EN: "The same request of B succeeds now.", ZH: "B的同一個請求，這次成功了。"}},
 	}, row("m1", "version", func() any {
 		if v := m.Cluster().Version(); v != nil {
 			return v
@@ -163,12 +175,12 @@ func v3Table(story lang.Story, m machine) *table {
 		{"put|a", "v3 revision=2", lang.Text{EN: "Entry 1 puts a, at revision 2.", ZH: "條目1寫入a，產生revision 2。"}},
 		{"txn|a, b", "v3 revision=3", lang.Text{EN: "A transaction puts two keys at one revision.", ZH: "一筆交易在同一個revision寫入兩個鍵。"}},
 		{"txn|lease 7", "v3 revision=3", lang.Text{EN: "There is no lease 7. The entry keeps its index, and writes nothing.", ZH: "租約7不存在。條目佔用了索引，卻什麼也沒寫入。"}},
-		{"if a is|at 3", "a mod_revision=4", lang.Text{EN: "a still has mod_revision 3, so the first client writes it.", ZH: "a的mod_revision仍是3，所以第一個客戶端寫入成功。"}},
-		{"if a is|at 3", "m1 result=false", lang.Text{EN: "Now a has mod_revision 4. The second client gets succeeded=false.", ZH: "a的mod_revision已經是4，第二個客戶端得到succeeded=false。"}},
+		{"1st put|if rev. 3", "a mod_revision=4", lang.Text{EN: "a still has mod_revision 3, so the first client writes it.", ZH: "a的mod_revision仍是3，所以第一個客戶端寫入成功。"}},
+		{"2nd put|if rev. 3", "m1 result=false", lang.Text{EN: "Now a has mod_revision 4. The second client gets succeeded=false.", ZH: "a的mod_revision已經是4，第二個客戶端得到succeeded=false。"}},
 		{"range", "raft index=5", lang.Text{EN: "A range takes neither an index nor a revision.", ZH: "range既不佔用索引，也不產生revision。"}},
 		{"compact|at 4", "v3 revision=4", lang.Text{EN: "A compaction takes an index, but no revision.", ZH: "壓縮佔用索引，但不產生revision。"}},
 		{"get a@2|put b", "b mod_revision=3", lang.Text{EN: "Revision 2 is compacted. The read fails, so b is not written.", ZH: "revision 2已被壓縮。讀取失敗，所以b沒有寫入。"}},
-		{"only|put b", "b mod_revision=5", lang.Text{EN: "Without its read, the same transaction writes b.", ZH: "去掉讀取之後，同一筆交易寫入了b。"}},
+		{"only|put b", "b mod_revision=5", lang.Text{EN: "Without its read, the same transaction writes b.", ZH: "去掉讀取，同一筆交易就寫入了b。"}},
 	}, m.revision(), m.modRevision("a"), m.modRevision("b"))
 }
 
@@ -179,7 +191,7 @@ func compactTable(story lang.Story, m machine) *table {
 		{"put|b", "b mod_revision=3", lang.Text{EN: "b is put with the same lease.", ZH: "寫入b，綁定同一個租約。"}},
 		{"revoke|lease 7", "v3 revision=4", lang.Text{EN: "The revoke deletes both keys at one revision.", ZH: "撤銷租約，在同一個revision刪除兩個鍵。"}},
 		{"compact|at 4", "m1 result=OK", lang.Text{EN: "A compaction is an entry, and makes no revision.", ZH: "壓縮是一個條目，不產生revision。"}},
-		{"compact|at 4", "m1 result=error", lang.Text{EN: "The same compaction again is an error, and still an entry.", ZH: "重複同樣的壓縮會得到錯誤，但仍然是一個條目。"}},
+		{"compact|at 4", "m1 result=too old", lang.Text{EN: "The same compaction again is an error, and still an entry.", ZH: "重複同樣的壓縮會得到錯誤，但仍然是一個條目。"}},
 	}, row("m1", "lease 7", func() any { return when(m.Lessor().Lookup(7) != nil, "✓") }), m.revision(), m.modRevision("a"), m.modRevision("b"))
 }
 
@@ -187,11 +199,11 @@ func authTable(story lang.Story, m machine) *table {
 	return m.newTable(story, []column{
 		{"app|put a", "m1 result=OK", lang.Text{EN: "The put was proposed at auth revision 7, which still holds.", ZH: "這個put提議時的auth revision是7，現在仍然是7。"}},
 		{"revoke|role", "auth revision=8", lang.Text{EN: "root revokes the role. That moves the auth revision.", ZH: "root撤銷角色，auth revision因此增加。"}},
-		{"app|put a", "m1 result=error", lang.Text{EN: "This put was proposed at 7 too, and is refused as too old.", ZH: "這個put提議時也是7，因為太舊而被拒絕。"}},
+		{"app|put a", "m1 result=too old", lang.Text{EN: "This put was proposed at 7 too, and is refused as too old.", ZH: "這個put提議時也是7，因為太舊而被拒絕。"}},
 		{"grant|role", "auth revision=9", lang.Text{EN: "app gets its role back. It may write a, but not read it.", ZH: "app重新取得角色：可以寫入a，但不能讀取。"}},
-		{"txn|prev_kv", "m1 result=error", lang.Text{EN: "A put with prev_kv reads too, so it is refused.", ZH: "帶prev_kv的put也是讀取，所以被拒絕。"}},
-		{"permit|crash", "auth revision=10", lang.Text{EN: "A permission is in the database when the member crashes.", ZH: "一項權限剛寫入資料庫，成員就當機了。"}},
-		{"replay", "auth revision=10", lang.Text{EN: "The replay skips that entry: the consistent index includes it.", ZH: "重新套用時跳過這個條目：consistent index已經包含它。"}},
+		{"txn|prev_kv", "m1 result=denied", lang.Text{EN: "A put with prev_kv reads too, so it is refused.", ZH: "帶prev_kv的put也是讀取，所以被拒絕。"}},
+		{"crash in|a grant", "auth revision=10", lang.Text{EN: "A permission is in the database when the member crashes.", ZH: "一項權限剛寫入資料庫，成員就當機了。"}},
+		{"replay|grant", "auth revision=10", lang.Text{EN: "The replay skips that entry: the consistent index includes it.", ZH: "重新套用時跳過這個條目：consistent index已經包含它。"}},
 		{"app|put a", "m1 result=OK", lang.Text{EN: "A put that was proposed at auth revision 10 is executed.", ZH: "在auth revision 10提議的put執行了。"}},
 	}, row("auth revision", "", func() any { return m.Accounts().Revision() }),
 		row("consistent index", "", func() any { return m.Backend().ConsistentIndex() }), m.revision())
@@ -208,14 +220,14 @@ func fullTable(story lang.Story, m *member) *table {
 		{"put big|often", "m1 NOSPACE=on", lang.Text{EN: "The history of one key reaches the quota, and raises NOSPACE.", ZH: "一個鍵的歷史用完了配額，引發NOSPACE警報。"}},
 		{"get k", "m1 result=one", lang.Text{EN: "Reads continue under the alarm.", ZH: "警報期間仍然可以讀取。"}},
 		{"restart", "m1 NOSPACE=on", lang.Text{EN: "The alarm is in the database, so a restart does not end it.", ZH: "警報存在資料庫中，重新啟動也不會解除。"}},
-		{"nested|put", "m1 result=error", lang.Text{EN: "A put inside two transactions is refused too.", ZH: "包在兩層交易裡的put也被拒絕。"}},
+		{"nested|put", "m1 result=full", lang.Text{EN: "A put inside two transactions is refused too.", ZH: "包在兩層交易裡的put也被拒絕。"}},
 		{"delete|big", "m1 result=OK", lang.Text{EN: "A delete is allowed, but frees nothing.", ZH: "可以刪除，但是不會釋放空間。"}},
 		{"compact", "m1 result=OK", lang.Text{EN: "A compaction removes the history. The file keeps its size.", ZH: "壓縮清除了歷史，檔案大小卻不變。"}},
 		{"defrag", "m1 file=0 MiB", lang.Text{EN: "Only a defragmentation shrinks the file.", ZH: "只有碎片整理才能縮小檔案。"}},
-		{"put k|two", "m1 result=error", lang.Text{EN: "The put is still refused: the alarm decides, not the size.", ZH: "put仍然被拒絕：決定的是警報，不是檔案大小。"}},
+		{"put k|two", "m1 result=full", lang.Text{EN: "The put is still refused: the alarm decides, not the size.", ZH: "put仍然被拒絕：決定的是警報，不是檔案大小。"}},
 		{"disarm", "m1 NOSPACE=", lang.Text{EN: "The operator ends the alarm.", ZH: "管理者解除警報。"}},
 		{"put k|two", "m1 result=OK", lang.Text{EN: "Now the put succeeds.", ZH: "現在put成功了。"}},
-		{"delete|k", "m1 result=error", lang.Text{EN: "Under CORRUPT even a delete is refused.", ZH: "在CORRUPT警報下，連刪除也被拒絕。"}},
+		{"delete|k", "m1 result=corrupt", lang.Text{EN: "Under CORRUPT even a delete is refused.", ZH: "在CORRUPT警報下，連刪除也被拒絕。"}},
 		{"get k", "m1 result=two", lang.Text{EN: "Reads continue under CORRUPT too.", ZH: "在CORRUPT警報下也可以讀取。"}},
 	}, row("m1", "file", func() any { return fmt.Sprintf("%.0f MiB", float64(m.Backend().Size())/mib) }),
 		alarm(pb.AlarmType_NOSPACE), alarm(pb.AlarmType_CORRUPT), m.valueOfK())
@@ -247,23 +259,35 @@ func membersTable(story lang.Story, m *member, m2 ids.ID) *table {
 		}))
 }
 
-func replaceTable(story lang.Story, m *member) *table {
+func replaceTable(story lang.Story, g *group) *table {
+	m := g.m["m1"]
+	running := func() any {
+		n := 0
+		for _, other := range g.m {
+			select {
+			case <-other.StopNotify():
+			default:
+				n++
+			}
+		}
+		return n
+	}
 	voters := func() int { return len(m.Cluster().VotingMembers()) }
 	return newTable(story, []column{
 		{"add|m6", "m1 result=OK", lang.Text{EN: "m5 is lost. m6 is added as a learner, so the majority stays at 3.", ZH: "m5永久故障。m6以Learner的身分加入，所以多數仍是3。"}},
-		{"promote|m6", "m1 result=error", lang.Text{EN: "m6 has not caught up, and is not promoted.", ZH: "m6還沒有追上，不能提升。"}},
+		{"promote|m6", "m1 result=behind", lang.Text{EN: "m6 has not caught up, and is not promoted.", ZH: "m6還沒有追上，不能提升。"}},
 		{"start,|promote", "m1 voters=6", lang.Text{EN: "m6 runs and is promoted. A majority is 4 now.", ZH: "m6啟動後提升，多數變成4。"}},
 		{"remove|m5", "m1 voters=5", lang.Text{EN: "Removing the lost member lowers the majority to 3 again.", ZH: "移除故障的成員，多數又降回3。"}},
 	}, row("m1", "learners", func() any { return len(m.Cluster().Members()) - voters() }),
-		row("m1", "voters", func() any { return voters() }), row("m1", "majority", func() any { return voters()/2 + 1 }))
+		row("m1", "voters", func() any { return voters() }), row("m1", "majority", func() any { return voters()/2 + 1 }), row("members up", "", running))
 }
 
 func openTable(story lang.Story, m *member) *table {
 	return newTable(story, []column{
-		{"open|empty", "m1 applied=0", lang.Text{EN: "NewServer has opened an empty directory. Nothing is applied.", ZH: "NewServer開啟了空的目錄，還沒有套用任何條目。"}},
+		{"open|new dir", "m1 applied=0", lang.Text{EN: "NewServer has opened an empty directory. Nothing is applied.", ZH: "NewServer開啟了空的目錄，還沒有套用任何條目。"}},
 		{"Start", "m1 members=1", lang.Text{EN: "The first entries add the member, and publish it.", ZH: "最初的幾個條目加入這個成員，並發布它的資訊。"}},
 		{"put|v2, v3", "consistent index=6", lang.Text{EN: "A v2 key and a v3 key are written, by entries 5 and 6.", ZH: "條目5和6分別寫入一個v2的鍵和一個v3的鍵。"}},
-		{"open|used", "v2 /1/color=", lang.Text{EN: "After NewServer the v3 key is there. The v2 key and the members are not.", ZH: "NewServer之後，v3的鍵還在，v2的鍵和成員卻都沒有。"}},
+		{"restart:|open", "v2 /1/color=", lang.Text{EN: "After NewServer the v3 key is there. The v2 key and the members are not.", ZH: "NewServer之後，v3的鍵還在，v2的鍵和成員卻都沒有。"}},
 		{"Start", "k version=1", lang.Text{EN: "The replay brings back the tree and the members, and skips the put of k.", ZH: "重新套用日誌：樹和成員都回來了，k的put則被跳過。"}},
 	}, row("m1", "applied", func() any { return m.AppliedIndex() }), row("m1", "members", func() any { return len(m.Cluster().Members()) }),
 		v2Value("/1/color", func(path string) (*v2store.Event, error) { return m.GetV2(path, false) }),
@@ -273,8 +297,9 @@ func openTable(story lang.Story, m *member) *table {
 func startTable(story lang.Story, m *member) *table {
 	return newTable(story, []column{
 		{"put k|one", "k value=one", lang.Text{EN: "The first put is in the log and in the database.", ZH: "第一個put在日誌中，也在資料庫中。"}},
-		{"put k|two", "k value=two", lang.Text{EN: "The second put is acknowledged too.", ZH: "第二個put也得到了OK。"}},
-		{"open, get|serial.", "m1 result=one", lang.Text{EN: "The database has lost that put. A serializable read finds the old value.", ZH: "資料庫遺失了那個put，serializable讀取得到舊的值。"}},
+		{"put k|two", "k value=two", lang.Text{EN: "The second put is acknowledged too.", ZH: "第二個put也已回覆OK。"}},
+		{"power|failure", "k value=one", lang.Text{EN: "After a power failure the database lacks that put. The log has it.", ZH: "斷電之後，資料庫遺失了那個put，日誌中還有。"}},
+		{"get|serial.", "m1 result=one", lang.Text{EN: "A serializable read finds the old value.", ZH: "serializable讀取得到舊的值。"}},
 		{"get|linear.", "m1 result=waits", lang.Text{EN: "A linearizable read waits: this member has applied nothing yet.", ZH: "linearizable讀取會等待：這個成員還沒有套用任何條目。"}},
 		{"Start", "m1 result=two", lang.Text{EN: "The log is applied. Only then does the waiting read get its value.", ZH: "日誌套用完畢，等待中的讀取才得到值。"}},
 	}, row("m1", "applied", func() any { return m.AppliedIndex() }),

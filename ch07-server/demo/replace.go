@@ -20,7 +20,7 @@ func replace(story lang.Story, g *group) error {
 	g.Stop("m5")
 	time.Sleep(5200 * time.Millisecond)
 	m1 := g.m["m1"]
-	table := replaceTable(story, m1)
+	table := replaceTable(story, g)
 	tell := func(change string, err error) {
 		voters := len(m1.Cluster().VotingMembers())
 		story.Show("%-19s voters=%d  majority=%d  %s", change, voters, voters/2+1, outcome(err))

@@ -36,6 +36,7 @@ func start(story lang.Story, m *member) error {
 	if err := m.open(); err != nil {
 		return err
 	}
+	table.next("")
 	story.Show("serializable get k: %s", m.get(serializable))
 	table.next(m.get(serializable))
 	waiting, response := m.pauseAt(hop.Waiting), make(chan string, 1)

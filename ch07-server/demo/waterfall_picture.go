@@ -38,6 +38,9 @@ type code struct {
 	Line     int    `json:"line"`
 }
 
+// requestID stands for the ID of the one request in a picture.
+const requestID = "ID #1"
+
 // Refused is the step of a request that a gRPC service does not pass on.
 const Refused hop.Step = "refused"
 
@@ -51,7 +54,7 @@ func WayOf(request string, hops []trail.Hop) Way {
 		drawn := Hop{Row: rowOf(h), Step: h.Step, code: &code{h.Function, h.File, h.Line}}
 		switch h.Step {
 		case hop.Proposed, hop.Applied:
-			drawn.Value = "ID"
+			drawn.Value = requestID
 		case hop.Appended:
 			drawn.Value, w.Term = fmt.Sprintf("t%d, index %d", h.Term, h.Index), h.Term
 		case hop.Stored:
@@ -107,7 +110,8 @@ func (w Way) draw(story lang.Story, name string, sentence lang.Text) {
 		"loop":     {EN: "Raft loop", ZH: "raft迴圈"},
 		"disk":     identifier("WAL"),
 		"apply":    {EN: "Apply loop", ZH: "套用迴圈"},
-		"waits":    {EN: "waits at the channel of its ID", ZH: "在以ID登記的channel等待"},
+		"waits":    {EN: "blocks; wait list: " + requestID + " → its channel", ZH: "阻塞；等待列表：" + requestID + " → channel"},
+		"carries":  {EN: "the entry carries " + requestID, ZH: "條目裡帶著" + requestID},
 		"round":    {EN: "waits for a round", ZH: "等待這一輪"},
 		"now":      {EN: "Now", ZH: "現在"},
 		"code":     {EN: "In the code", ZH: "程式碼位置"},
@@ -153,7 +157,7 @@ var steps = map[hop.Step]struct{ word, sentence lang.Text }{
 	hop.Checked:   {lang.Text{EN: "check", ZH: "檢查"}, lang.Text{EN: "A goroutine of the gRPC server checks the arguments.", ZH: "gRPC伺服器的goroutine檢查參數。"}},
 	Refused:       {word: lang.Text{EN: "refuse", ZH: "拒絕"}},
 	hop.Accepted:  {identifier("Put"), lang.Text{EN: "EtcdServer.Put does not touch the store. It makes a proposal.", ZH: "EtcdServer.Put不碰資料庫，只產生一個提議。"}},
-	hop.Proposed:  {lang.Text{EN: "propose", ZH: "提議"}, lang.Text{EN: "The call registers a channel under an ID, proposes, and waits.", ZH: "這次呼叫以ID登記一個channel，送出提議，然後等待。"}},
+	hop.Proposed:  {lang.Text{EN: "propose", ZH: "提議"}, lang.Text{EN: "The call puts a channel into the wait list under an ID, proposes, and blocks.", ZH: "這次呼叫以ID在等待列表登記一個channel，送出提議，然後阻塞。"}},
 	hop.Appended:  {lang.Text{EN: "append", ZH: "追加"}, lang.Text{EN: "Raft gives the entry a term and an index. It is only in memory.", ZH: "raft為條目加上任期與索引；它還只在記憶體中。"}},
 	hop.Saving:    {identifier("Ready"), lang.Text{EN: "The raft loop gets the entry in a Ready, and has it saved.", ZH: "raft迴圈從Ready取得條目，交給別的goroutine寫入磁碟。"}},
 	hop.Saved:     {identifier("fsync"), lang.Text{EN: "The entry is in the WAL, and survives a power failure.", ZH: "條目已寫入WAL，斷電後仍然存在。"}},

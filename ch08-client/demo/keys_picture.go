@@ -174,5 +174,5 @@ var (
 	isNotRepeated  = lang.Text{EN: "The write is not sent again. The call fails, and yet %s is in the queue.", ZH: "寫入不會重送。呼叫失敗了，%s卻已經在佇列裡。"}
 	isQueuedTwice  = lang.Text{EN: "One successful call has put %s into the queue twice.", ZH: "一次成功的呼叫，把%s加入佇列兩次。"}
 	getsNoPassword = lang.Text{EN: "The client follows the redirect, without the password.", ZH: "客戶端跟隨重新導向，但不帶密碼。"}
-	getsPassword   = lang.Text{EN: "A host that the user never named gets the password.", ZH: "使用者從未指定的主機得到了密碼。"}
+	getsPassword   = lang.Text{EN: "A host that the user never named gets the password.", ZH: "密碼被送給了一台使用者沒有指定的主機。"}
 )

@@ -61,8 +61,10 @@ func (l *contenders) joined(name string, session *concurrency.Session, locked ch
 	l.names[int64(session.Lease())] = name
 	c, sentence := sequence.Call{From: contender(name), To: theCluster, Ask: name + ": Lock"}, waitsInQueue.With(name)
 	if len(locked) > 0 {
-		c.Reply, sentence = <-locked, isOldest.With(name)
-		locked <- c.Reply
+		l.Draw("ask "+name, c, joinsQueue.With(name)) // the lane is thick only from the reply on
+		result := <-locked
+		locked <- result
+		c.Ask, c.Reply, sentence = "", name+": "+result, isOldest.With(name)
 		if c.Wrong = len(l.Thick) > 0; c.Wrong {
 			sentence = hasTwoOwners
 		}
@@ -109,6 +111,7 @@ func commitOf(read sequence.Box, reply string) sequence.Call {
 var (
 	lockHint = lang.Text{EN: "A lane is thick while its program believes that it has the lock. A bead is a revision.", ZH: "程式自認持有鎖的期間，它的線是粗的。圓點裡的數字是revision。"}
 
+	joinsQueue     = lang.Text{EN: "%s calls Lock, which puts its key into the queue.", ZH: "%s呼叫Lock，把自己的鍵放進佇列。"}
 	isOldest       = lang.Text{EN: "The key of %s is the oldest in the queue, so it has the lock.", ZH: "%s的鍵在佇列中最早建立，所以它得到鎖。"}
 	waitsInQueue   = lang.Text{EN: "%s puts its key, and waits for the key just ahead of it.", ZH: "%s寫入自己的鍵，然後等待緊排在前面的那個鍵。"}
 	stopsRenewing  = lang.Text{EN: "A stops renewing", ZH: "A不再續約"}

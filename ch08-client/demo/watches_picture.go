@@ -55,10 +55,11 @@ func (r *resuming) sent(create *pb.WatchCreateRequest) {
 
 func (r *resuming) arrived(response *pb.WatchResponse, lost bool) {
 	c := sequence.Call{From: aClient, To: aMember}
+	var changes, revisions []string
 	for _, e := range response.Events {
-		c.Reply = strings.TrimSpace(c.Reply + " " + pairs(e.Kv))
-		c.Via = strings.TrimSpace(fmt.Sprintf("%s rev.\u00a0%d", c.Via, e.Kv.ModRevision))
+		changes, revisions = append(changes, pairs(e.Kv)), append(revisions, fmt.Sprint(e.Kv.ModRevision))
 	}
+	c.Reply, c.Via = strings.Join(changes, ", "), "rev.\u00a0"+strings.Join(revisions, ", ")
 	if response.Created {
 		c.Via = fmt.Sprint("created at ", response.Header.Revision)
 	}

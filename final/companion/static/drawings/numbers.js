@@ -16,8 +16,9 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const top = wide ? 78 : 60, gap = wide ? 12 : 2, begins = i => rows[i].owner !== rows[i - 1]?.owner, groups = n => rows.filter((_, i) => i <= n && begins(i)).length;
   const line = Math.min(42, (height - top - gap * groups(rows.length)) / rows.length), y = i => top + i * line + (groups(i) - .5) * gap;
 
-  const isMarked = (row, i) => mark ? `, ${mark}, `.includes(`, ${row.owner} ${row.name}, `) && (i === at || at < 0 || row.owner === "watch")
-    : i === at && kind === state.name && row.cells[i] !== (row.cells[i - 1] ?? row.cells[i]);
+  const damaged = rows.some(row => row.broken); // then what has changed is not yellow: it would compete with the red
+  const isMarked = (row, i) => mark ? mark.split(", ").includes(`${row.owner} ${row.name}`.trim()) && (i === at || at < 0 || row.owner === "watch")
+    : !damaged && i === at && kind === state.name && row.cells[i] !== (row.cells[i - 1] ?? row.cells[i]);
   const stops = frames.flatMap((f, i) => f.name.startsWith(kind === "read" ? kind : state.name + " ") ? { step: i, x: x(f.state.at + 1) - 2 } : []);
   const label = kind === "read" ? say("read", rows[0].cells[at]) : say(kind === "watch" ? "from" : "now");
 
@@ -28,22 +29,23 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
     ${rows.map((row, i) => html`<g transform="translate(0 ${y(i)})" data-row="${row.owner} ${row.name}">
       ${begins(i) && html`<path class="grid" d="M0 ${-gap / 2}H${width}" />`}
       <${Name} row=${row} begins=${begins(i)} x=${left - 8} y=${line / 2 + 4.5} ...${{ wide, say }} />
-      <${Bars} row=${row} height=${line} terms=${row.owner === "raft" && rows[0].cells} compacted=${state.compacted} ...${{ shown, x, isMarked }} /></g>`)}
+      <${Bars} row=${row} height=${line} terms=${row.owner === "raft" && rows[0].cells} compacted=${state.compacted} ...${{ shown, x, isMarked, wide }} /></g>`)}
     ${at >= 0 && html`<${Handle} x=${kind === "watch" ? x(at) : x(at + 1)} y=${14} bottom=${y(rows.length - 1) + line} ...${{ label, stops, width, step, go }} />`}`;
 }
 
 // Name has the owner of a group in its first row. On a phone that row has one label: a key stands for its value.
 function Name({ row: { owner, name }, begins, x, y, wide, say }) {
-  const isKey = !named.includes(owner), key = `"${owner}"`, short = owner.includes(" ") ? owner : isKey ? key : `${owner} ${name}`;
+  const isKey = !named.includes(owner), key = `"${owner}"`;
+  const short = owner.includes(" ") ? owner : !isKey ? `${owner} ${name}` : name === "value" ? key : `${key} ${name.replace("_revision", "_rev")}`;
   if (!wide) return html`<text x=${x} y=${y} class="end ${begins ? "strong" : "soft"}">${begins || !isKey ? short : name}</text>`;
   return html`${begins && html`<text y=${y} class="strong">${!isKey ? say(owner) : owner.includes(" ") ? owner : say("key", key)}</text>`}
     <text x=${x} y=${y} class="end soft">${name}</text>`;
 }
 
 // Bars draws a bar for as long as a row keeps its value. The entries of the log have the colour of their term.
-function Bars({ row, shown, x, height, terms, compacted, isMarked }) {
-  const { cells, broken = [] } = row, pad = height > 26 ? 3 : 1, filled = shown.filter(i => cells[i]);
-  const box = (from, to, look) => html`<rect class=${look} x=${x(from) + 3} y=${pad} width=${x(to) - x(from) - 6} height=${height - 2 * pad} rx="5" />`;
+function Bars({ row, shown, x, height, terms, compacted, isMarked, wide }) {
+  const { cells, broken = [] } = row, pad = height > 26 ? 3 : 1, side = wide ? 3 : 1, filled = shown.filter(i => cells[i]);
+  const box = (from, to, look) => html`<rect class=${look} x=${x(from) + side} y=${pad} width=${x(to) - x(from) - 2 * side} height=${height - 2 * pad} rx="5" />`;
   const begins = i => cells[i] !== cells[i - 1], starts = filled.filter(i => begins(i) || i === shown[0] || i === compacted);
   return html`
     ${starts.map(from => {

@@ -28,18 +28,19 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
     const next = hops.findIndex((h, i) => i > from && h.row === row), x1 = Math.max(left, x(from) + box.width / 2 + 4);
     const x2 = Math.min(width, next <= at ? x(next - 1) - 4 : x(at + .5)), text = waits[hops[from].step];
     return next > from + 1 && x2 > x1 && html`<path class="ahead" d="M${x1} ${y(row)}H${x2}" />
-      ${text && x2 - x1 > (text === "waits" ? 200 : 124) && html`<text x=${x1 + 8} y=${y(row) + 4.5} class="soft clear">${say(text)}</text>`}`;
+      ${text && x2 - x1 > (text === "waits" ? 250 : 124) && html`<text x=${x1 + 8} y=${y(row) + 4.5} class="soft clear">${say(text)}</text>`}`;
   };
 
   return html`<g class=${hue(state.term)}>
     ${(wide || stops.length < 2) && html`<text y="19" class="mono strong">${state.request}</text>`}
     ${rows.map(row => html`<${Part} y=${y(row) + (roomy ? -3 : 4.5)} name=${say(row)} note=${roomy && goroutines[row]} rule=${y(row) - line / 2} width=${width} />`)}
+    ${wide && html`<${Caption} ...${{ state, left, width, say }} y=${end} />`}
     ${hops.slice(0, at + 1).map((h, i) => ["client", "call"].includes(h.row) && wait(i))}
     ${shown.map(i => i > 0 && i <= at && html`<${Link} from=${{ ...place(i - 1), x: Math.max(left - 4, x(i - 1)) }} to=${place(i)} box=${box} cut=${i === first} />`)}
     ${shown.map(i => html`<${Hop} hop=${hops[i]} ...${place(i)} box=${box} label=${say(hops[i].step)} happened=${i <= at} marked=${isMarked(i)}
       side=${roomy && (hops[i + 1] && y(hops[i + 1].row) < y(hops[i].row) ? 1 : -1)} />`)}
-    ${stops.length > 1 && html`<${Handle} x=${Math.min(x(at + .5), width - 1)} y=${14} bottom=${end} label=${say("now")} ...${{ stops, width, step, go }} />`}
-    ${wide && html`<${Caption} ...${{ state, left, width, say }} y=${end} />`}</g>`;
+    ${shown.map(i => wide && i <= at && hops[i].step === "appended" && html`<text x=${x(i) + box.width / 2 + 10} y=${y(hops[i].row) + 4.5} class="soft clear">${say("carries")}</text>`)}
+    ${stops.length > 1 && html`<${Handle} x=${Math.min(x(at + .5), width - 1)} y=${14} bottom=${end} label=${say("now")} ...${{ stops, width, step, go }} />`}</g>`;
 }
 
 // Hop has its value on the side on which no arrow leaves: -1 is above.
