@@ -17,8 +17,8 @@ import (
 // Store is the key space, the leases and the auth store. [New] makes one.
 //
 // Invariants
-//  1. history only grows. An event in it, and the key-value of the event, never change, so
-//     stores can share them.
+//  1. history only grows, except by Forget. An event in it, and the key-value of the event, never
+//     change, so stores can share them.
 //  2. The first change has revision 2. Changes of one request have the same revision, which
 //     is one more than the revision before.
 //  3. Every live key that names a lease names one that exists.
@@ -61,6 +61,20 @@ func (s *Store) Clone() *Store {
 	c.history = slices.Clip(s.history) // so that the next append copies
 	c.leases, c.AuthStore = maps.Clone(s.leases), s.AuthStore.clone()
 	return &c
+}
+
+// Forget drops the changes that the present does not need. Afterwards reads of the past and watches are wrong, but a
+// request takes no longer after a million changes than after ten. A checker of long histories needs that.
+func (s *Store) Forget() {
+	all, newer := s.history, map[string]bool{}
+	s.history = nil
+	for i, e := range slices.Backward(all) {
+		if !newer[string(e.Kv.Key)] && e.Type == mvccpb.Event_PUT || i == len(all)-1 { // the last one has the revision
+			s.history = append(s.history, e)
+		}
+		newer[string(e.Kv.Key)] = true
+	}
+	slices.Reverse(s.history)
 }
 
 // Hash is equal for stores that give the same responses to all requests, and different for others,

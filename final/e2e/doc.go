@@ -26,6 +26,6 @@
 // and stream.go). mask.go hides what may differ, judge.go compares the transcripts, and differs.go reads
 // DIFFERS.md.
 //
-// Other tests kill servers under load (kill_test.go), start Debian's etcd and ours on the same data
+// Other tests run storms (storm_test.go), start Debian's etcd and ours on the same data
 // directory (exchange_test.go), and run clusters of both (cluster_test.go).
 package e2e

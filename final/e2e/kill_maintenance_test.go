@@ -18,7 +18,7 @@ import (
 )
 
 // TestKilledInCompactionsAndDefragmentations kills the server while clients put and an
-// administrator compacts and defragments repeatedly. K1 to K4 of TestKillLosesNoAcknowledgedPut
+// administrator compacts and defragments repeatedly. K1 to K4 of the ledger
 // must hold. Debian's etcd is then started on a copy of the data directory: both must have the same
 // keys and the same hash.
 func TestKilledInCompactionsAndDefragmentations(t *testing.T) {

@@ -3,7 +3,6 @@ package e2e
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -23,33 +22,6 @@ const (
 	writers       = 32
 	keysPerWriter = 20
 )
-
-// TestKillLosesNoAcknowledgedPut kills the server again and again while 32
-// writers put. After each restart
-//
-//	K1  every acknowledged put is there, with its value and mod revision, unless a later
-//	    unacknowledged put of the same writer replaced it
-//	K2  the store's revision is not below any acknowledged one
-//	K3  no two acknowledged puts got the same revision
-//	K4  every value that is there was put by a client
-//
-// The moment of each kill is a number of acknowledgements drawn from the seed.
-// -kill.rounds 20 is the long form.
-func TestKillLosesNoAcknowledgedPut(t *testing.T) {
-	replay := fmt.Sprintf("go test ./final/e2e -run TestKill -kill.rounds %d -kill.seed %d", *killRounds, *killSeed)
-	random := rand.New(rand.NewPCG(*killSeed, 0))
-	server := start(t, ours(t), Options{Flags: []string{"--snapshot-count", "500"}})
-	book := newLedger()
-	for round := 1; round <= *killRounds; round++ {
-		acks := 100 + random.IntN(1500)
-		writeUntilKilled(t, server, book, acks)
-		require.NoErrorf(t, server.Start(), "round %d does not start again; replay: %s", round, replay)
-		problems := book.check(readAll(t, server))
-		require.Emptyf(t, problems, "round %d of %d, killed after %d acknowledgements\n%s\nreplay: %s",
-			round, *killRounds, acks, strings.Join(problems, "\n"), replay)
-	}
-	t.Logf("%d rounds, %d acknowledged puts, revision %d", *killRounds, len(book.revisions), book.highest)
-}
 
 // writeUntilKilled runs all writers, kills the server after acks acknowledgements, and returns when
 // every writer has stopped.
@@ -84,7 +56,13 @@ func writeUntilKilled(t *testing.T, server *Server, book *ledger, acks int) {
 	group.Wait()
 }
 
-// ledger records the puts of all clients and checks the server's data against them.
+// ledger records the puts of all clients, and checks the server's data against them after a restart:
+//
+//	K1  every acknowledged put is there, with its value and mod revision, unless a later
+//	    unacknowledged put of the same writer replaced it
+//	K2  the store's revision is not below any acknowledged one
+//	K3  no two acknowledged puts got the same revision
+//	K4  every value that is there was put by a client
 type ledger struct {
 	mu        sync.Mutex
 	acked     map[string]entry // by key: the last acknowledged put

@@ -159,6 +159,13 @@ func (c *Cluster) setID(m *Member, id ids.ID) {
 	c.byID[id] = m.Name
 }
 
+// ID returns that of a member, also while Join changes it.
+func (c *Cluster) ID(m *Member) ids.ID {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return m.ID
+}
+
 // Join starts a member of Prepare, after it was added to the cluster with its PeerURL and got this
 // id.
 func (c *Cluster) Join(m *Member, id ids.ID) error {
@@ -215,6 +222,16 @@ func (c *Cluster) Healthy(ctx context.Context) error {
 // Cut cuts the link between two members; Heal restores it.
 func (c *Cluster) Cut(a, b string)  { c.links.set(a, b, true) }
 func (c *Cluster) Heal(a, b string) { c.links.set(a, b, false) }
+
+// CutOneWay lets no data pass from one member to another, until Heal.
+func (c *Cluster) CutOneWay(from, to string) {
+	c.links.change(func() { c.links.cut[pair{from, to}] = true })
+}
+
+// Slow holds up each piece of data from or to a member; 0 ends that.
+func (c *Cluster) Slow(name string, lag time.Duration) {
+	c.links.change(func() { c.links.slow[name] = lag })
+}
 
 // Partition cuts the links between a member and all others. Rejoin restores them, except those to
 // other members that are partitioned.

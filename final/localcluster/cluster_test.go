@@ -13,5 +13,6 @@ func TestEachPartitionIsHealedByItself(t *testing.T) {
 	require.False(t, c.IsPartitioned("m1"), "it has no link left, and was not cut off")
 	c.Rejoin("m2")
 	require.True(t, c.IsPartitioned("m3"))
-	require.Equal(t, map[pair]bool{{"m1", "m2"}: false, {"m1", "m3"}: true, {"m2", "m3"}: true}, c.links.cut)
+	c.CutOneWay("m2", "m1")
+	require.Equal(t, map[pair]bool{{"m1", "m2"}: false, {"m2", "m1"}: true, {"m1", "m3"}: true, {"m3", "m1"}: true, {"m2", "m3"}: true, {"m3", "m2"}: true}, c.links.cut)
 }

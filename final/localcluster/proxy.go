@@ -96,20 +96,20 @@ func (p *proxy) serve(near net.Conn) {
 		}
 	}()
 	var both sync.WaitGroup
-	both.Go(func() { defer end(); p.carry(far, io.MultiReader(bytes.NewReader(head), near), from, gone) })
-	both.Go(func() { defer end(); p.carry(near, far, from, gone) })
+	both.Go(func() { defer end(); p.carry(far, io.MultiReader(bytes.NewReader(head), near), pair{from, p.to}, gone) })
+	both.Go(func() { defer end(); p.carry(near, far, pair{p.to, from}, gone) })
 	both.Wait()
 }
 
 // carry copies from one side to the other, and waits while the link is cut.
-func (p *proxy) carry(to io.Writer, from io.Reader, peer string, gone <-chan struct{}) {
+func (p *proxy) carry(to io.Writer, from io.Reader, way pair, gone <-chan struct{}) {
 	late := p.links.delay(from)
 	defer late.Close()
 	buf := make([]byte, 64<<10)
 	for {
 		n, err := late.Read(buf)
 		if n > 0 {
-			if !p.links.pass(peer, p.to, gone) {
+			if !p.links.pass(way, gone) {
 				return
 			}
 			if _, err := to.Write(buf[:n]); err != nil {
@@ -187,36 +187,37 @@ type links struct {
 
 	mu      sync.Mutex
 	cut     map[pair]bool
-	changed chan struct{} // closed and replaced at every change
+	slow    map[string]time.Duration // that each piece of data from or to a member takes
+	changed chan struct{}            // closed and replaced at every change
 }
 
-// pair is a pair of members, in the order of their names.
-type pair struct{ a, b string }
+// pair is one direction of a link.
+type pair struct{ from, to string }
 
-func newPair(a, b string) pair { return pair{min(a, b), max(a, b)} }
-
-func newLinks() *links { return &links{cut: map[pair]bool{}, changed: make(chan struct{})} }
+func newLinks() *links {
+	return &links{cut: map[pair]bool{}, slow: map[string]time.Duration{}, changed: make(chan struct{})}
+}
 
 func (l *links) set(a, b string, cut bool) {
+	l.change(func() { l.cut[pair{a, b}], l.cut[pair{b, a}] = cut, cut })
+}
+
+func (l *links) change(f func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.cut[newPair(a, b)] = cut
+	f()
 	close(l.changed)
 	l.changed = make(chan struct{})
 }
 
-// isCut also returns a channel that is closed at the next change.
-func (l *links) isCut(a, b string) (cut bool, changed <-chan struct{}) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.cut[newPair(a, b)], l.changed
-}
-
-// pass waits until the link between a and b is not cut. It returns false if gone is closed before.
-func (l *links) pass(a, b string, gone <-chan struct{}) bool {
+// pass waits until data may go one way. It returns false if gone is closed before.
+func (l *links) pass(way pair, gone <-chan struct{}) bool {
 	for {
-		cut, changed := l.isCut(a, b)
+		l.mu.Lock()
+		cut, lag, changed := l.cut[way], l.slow[way.from]+l.slow[way.to], l.changed
+		l.mu.Unlock()
 		if !cut {
+			time.Sleep(lag)
 			return true
 		}
 		select {

@@ -5,6 +5,7 @@
 //	go run ./final/cmd/cluster -lang zh   in Chinese
 //	go run ./final/cmd/cluster -n 5 -v    five, with all lines that they log
 //	go run ./final/cmd/cluster -use 2=/usr/bin/etcd      the second member is another etcd
+//	go run ./final/cmd/cluster storm -for 10m            faults and clients at random, and a verdict
 //
 // Each member is a process of its own (this program again, as "cluster member"), so it can
 // be stopped, killed, and disconnected from the others. The command says what happens then: which
@@ -18,6 +19,7 @@
 //	keys.go         sends put, get, del and watch
 //	watch.go        looks for changes of the cluster
 //	trace.go        follows a request
+//	storm.go        the command storm; package storm does the work
 //	screen.go       prints; words.go has the sentences of the terminal
 //
 // For the live page:
@@ -59,6 +61,9 @@ func main() {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	if len(os.Args) > 1 && os.Args[1] == "storm" {
+		os.Exit(runStorm(ctx, os.Args[2:], os.Stdout))
+	}
 	if err := run(ctx, os.Args[1:], os.Stdin, os.Stdout); err != nil && !errors.Is(err, flag.ErrHelp) {
 		fmt.Fprintln(os.Stderr, "cluster:", err)
 		stop()
@@ -75,19 +80,20 @@ type options struct {
 	open    bool
 	verbose bool
 	use     map[int]string
+	flags   []string // of etcd, for every member
 
 	language lang.Language
 }
 
 const maxMembers = 9
 
-func parse(args []string, out io.Writer) (o options, err error) {
+// parse adds the flags of every cluster to fs. port is the default of -port.
+func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options, err error) {
 	o.use = map[int]string{}
-	fs := flag.NewFlagSet("cluster", flag.ContinueOnError)
 	fs.SetOutput(out)
 	fs.IntVar(&o.members, "n", 3, "number of members, 1 to 9")
 	fs.StringVar(&o.dir, "dir", "", "keep data below this `directory`, and continue with what is there (default: a temporary one, removed at the end)")
-	fs.IntVar(&o.port, "port", 2379, "client `port` of the first member; the others follow 100 apart; 0: any free ports, also for the page. A cluster in -dir keeps its ports")
+	fs.IntVar(&o.port, "port", port, "client `port` of the first member; the others follow 100 apart; 0: any free ports, also for the page. A cluster in -dir keeps its ports")
 	fs.StringVar(&o.root, "root", ".", "the project's `folder`, for the walks and the code in the browser")
 	fs.BoolVar(&o.open, "open", false, "start the browser")
 	fs.BoolVar(&o.verbose, "v", false, "show what the members log")
@@ -105,6 +111,9 @@ func parse(args []string, out io.Writer) (o options, err error) {
 	if err := fs.Parse(args); err != nil {
 		return o, err
 	}
+	if fs.NArg() > 0 {
+		return o, fmt.Errorf("%q is no flag; the only command is storm, and it comes first", fs.Arg(0))
+	}
 	if o.members < 1 || o.members > maxMembers {
 		return o, fmt.Errorf("-n %d: want 1 to %d members", o.members, maxMembers)
 	}
@@ -117,11 +126,25 @@ func parse(args []string, out io.Writer) (o options, err error) {
 }
 
 func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error {
-	o, err := parse(args, out)
+	o, err := parse(flag.NewFlagSet("cluster", flag.ContinueOnError), args, 2379, out)
 	if err != nil {
 		return err
 	}
 	s := newScreen(out, o)
+	return withCluster(ctx, o, s, s, newWeb, func(c *localcluster.Cluster, page string, hasSources bool) {
+		greet(s, o, c, page, hasSources)
+		if isTerminal(in) && isTerminal(out) {
+			s.showHint(hint)
+		}
+		readCommands(ctx, c, s, in)
+		s.removeHint()
+		s.say(stopping)
+	})
+}
+
+// withCluster calls use while healthy members run and their page is served. What changes among them is said on news.
+func withCluster(ctx context.Context, o options, s, news *screen, web func(*localcluster.Cluster, *history) http.Handler,
+	use func(c *localcluster.Cluster, page string, hasSources bool)) error {
 	c, clean, err := startCluster(o, s)
 	if err != nil {
 		return err
@@ -141,23 +164,22 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	}
 	past := new(history)
 	project, missing := companion.OpenProject(o.root)
-	page, stopServing, err := serve(o, project, newWeb(c, past))
+	page, stopServing, err := serve(o, project, web(c, past))
 	if err != nil {
 		return err
 	}
 	defer stopServing()
-	greet(s, o, c, page, missing == nil)
-	if isTerminal(in) && isTerminal(out) {
-		s.showHint(hint)
+	if o.open {
+		if err := companion.OpenBrowser(page); err != nil {
+			s.show(err.Error())
+		}
 	}
 	watching, stopWatching := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
-	watcher.Go(func() { watch(watching, c, s, past) })
-	readCommands(ctx, c, s, in)
-	stopWatching()
-	watcher.Wait()
-	s.removeHint()
-	s.say(stopping)
+	defer watcher.Wait()
+	defer stopWatching()
+	watcher.Go(func() { watch(watching, c, news, past) })
+	use(c, page, missing == nil)
 	return nil
 }
 
@@ -169,11 +191,6 @@ func greet(s *screen, o options, c *localcluster.Cluster, page string, hasSource
 	if !hasSources {
 		s.say(noSources)
 	}
-	if o.open {
-		if err := companion.OpenBrowser(page); err != nil {
-			s.show(err.Error())
-		}
-	}
 }
 
 // startCluster starts the members. clean removes a temporary directory.
@@ -182,7 +199,7 @@ func startCluster(o options, s *screen) (c *localcluster.Cluster, clean func(), 
 	if err != nil {
 		return nil, nil, err
 	}
-	cfg := localcluster.Config{Dir: o.dir, BasePort: o.port, Output: s.log}
+	cfg := localcluster.Config{Dir: o.dir, BasePort: o.port, Flags: o.flags, Output: s.log}
 	for i := range o.members {
 		command := []string{self, "member"}
 		if program := o.use[i+1]; program != "" {

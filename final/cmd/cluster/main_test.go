@@ -214,8 +214,7 @@ func TestAClusterKeepsItsAddresses(t *testing.T) {
 }
 
 func TestInvalidFlagsAreRefused(t *testing.T) {
-	for _, args := range [][]string{{"-n", "0"}, {"-n", "10"}, {"-use", "x"}, {"-use", "4=/bin/etcd"}, {"-port", "x"}} {
-		_, err := parse(args, io.Discard)
-		require.Error(t, err, args)
+	for _, args := range [][]string{{"-n", "0"}, {"-n", "10"}, {"-use", "x"}, {"-use", "4=/bin/etcd"}, {"-port", "x"}, {"strom"}} {
+		require.Error(t, run(t.Context(), args, nil, io.Discard), args)
 	}
 }

@@ -50,7 +50,7 @@ func statuses(ctx context.Context, c *localcluster.Cluster) []memberStatus {
 	var all sync.WaitGroup
 	for i, m := range members {
 		all.Go(func() {
-			a := memberStatus{name: m.Name, id: m.ID, state: m.State(), pid: m.PID(), cut: c.IsPartitioned(m.Name)}
+			a := memberStatus{name: m.Name, id: c.ID(m), state: m.State(), pid: m.PID(), cut: c.IsPartitioned(m.Name)}
 			if a.state == localcluster.Running {
 				asking, cancel := context.WithTimeout(ctx, statusTimeout)
 				defer cancel()

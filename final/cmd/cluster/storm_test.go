@@ -1,0 +1,62 @@
+package main
+
+import (
+	"context"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// startStorm runs the command in an empty folder, which is also that of temporary files.
+func startStorm(t *testing.T, ctx context.Context, args ...string) (*console, chan int) {
+	dir := t.TempDir()
+	t.Chdir(dir)
+	t.Setenv("TMPDIR", dir)
+	c, status := &console{t: t}, make(chan int, 1)
+	go func() { status <- runStorm(ctx, append([]string{"-lang", "en", "-seed", "1"}, args...), c) }()
+	return c, status
+}
+
+func TestAStorm(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	c, status := startStorm(t, ctx, "-for", "1h", "-faults", "kill,partition,compact")
+	page := c.await(`(http\S+)`)[1]
+	response, err := http.Post(page+"members/m1/kill", "", nil)
+	require.NoError(t, err)
+	response.Body.Close()
+	require.Equal(t, http.StatusConflict, response.StatusCode)
+
+	c.await(`violations .*\n`)
+	interrupt()
+	require.Equal(t, noViolation, <-status, c)
+	require.Regexp(t, `(?s)Interrupted.* [1-9]\d* requests answered.*no violation`, c.String())
+	left, _ := os.ReadDir(".")
+	require.Empty(t, left)
+}
+
+func TestAStormNoticesAWriteThatItHasNotMade(t *testing.T) {
+	c, status := startStorm(t, t.Context(), "-for", "1h", "-n", "1", "-faults", "", "-clients", "put")
+	endpoint := c.await(`members: (\S+)`)[1]
+	c.await(`violations`)
+	response, err := http.Post("http://"+endpoint+"/v3/kv/put", "", strings.NewReader(`{"key": "YQ=="}`))
+	require.NoError(t, err)
+	response.Body.Close()
+	require.Equal(t, violated, <-status, c)
+	require.Regexp(t, `(?s)no request explains.*VIOLATED.*storm -seed 1`, c.String())
+	require.FileExists(t, "storm-1.html")
+}
+
+func TestAStormThatCannotBegin(t *testing.T) {
+	for want, args := range map[string][]string{
+		`"flood" is none of kill,`: {"-faults", "kill,flood"},
+		"start member m2":          {"-use", "2=no-such-program"},
+		"member m1 ended":          {"-n", "1", "-use", "1=go"},
+	} {
+		c, status := startStorm(t, t.Context(), args...)
+		require.Equal(t, notStarted, <-status)
+		require.Contains(t, c.String(), want)
+	}
+}

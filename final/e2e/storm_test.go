@@ -1,0 +1,68 @@
+package e2e
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/final/storm"
+)
+
+// weather is one round of a storm. The command is tested in final/cmd/cluster, and .ci/run has a longer storm.
+func (c *testCluster) weather(clients []string, faults ...storm.Fault) {
+	c.t.Helper()
+	v := storm.Run(c.t.Context(), c.Cluster, storm.Config{Seed: *modelSeed, Faults: faults, Clients: clients})
+	require.NoError(c.t, v.GaveUp)
+	require.Empty(c.t, slices.DeleteFunc(v.Violations, func(v storm.Violation) bool {
+		return v.Rule == "watch" && c.kindOf(c.Member(v.Member)) == debianKind // W2 of REGRESSIONS.md
+	}))
+	require.Len(c.t, v.Faults, len(faults))
+}
+
+// In leases and watches etcd 3.4.23 has bugs of its own, which a storm finds.
+var mixedClients = []string{"put", "txn", "get", "v2"}
+
+// TestMixedClusters kills leaders of both kinds, and partitions them from the others.
+func TestMixedClusters(t *testing.T) {
+	reference(t)
+	t.Parallel()
+	c := startCluster(t, "odd", "--snapshot-count", "100")
+	c.weather(mixedClients, storm.Fault{Name: "leaders", Do: func(context.Context, *storm.Blow) (string, error) {
+		for _, kind := range []rune{debianKind, oursKind} {
+			c.restart(c.makeLeader(kind))
+			leader := c.makeLeader(kind)
+			c.Partition(leader.Name)
+			c.leader()
+			c.Rejoin(leader.Name)
+			c.healthy()
+		}
+		return "of both kinds", nil
+	}})
+}
+
+// TestRollingReplacement replaces Debian's etcd by our server, member by member, each on its data directory, and then back
+// again. Afterwards all members also hold what v2 clients wrote before, and keys that expire.
+func TestRollingReplacement(t *testing.T) {
+	reference(t)
+	t.Parallel()
+	c := startCluster(t, "ddd", "--snapshot-count", "100")
+	old := c.v2Clients(rand.New(rand.NewPCG(*modelSeed, 6)))
+	old.work(20)
+	old.expireNodes()
+	c.weather([]string{"put", "txn", "get"}, storm.Fault{Name: "replace", Do: func(context.Context, *storm.Blow) (string, error) {
+		for _, kind := range []rune{oursKind, debianKind} {
+			for _, m := range c.Members() {
+				m.Stop()
+				m.Command = c.command(kind)
+				c.startAndWait(m)
+			}
+		}
+		return "all, and back", nil
+	}})
+	old.work(20)
+	old.requireSameTree()
+	c.requireSameData()
+}

@@ -1,0 +1,105 @@
+package storm
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/api/mvccpb"
+	"insideetcd/ch01-intro/model"
+)
+
+// Storms with processes are in final/e2e and final/cmd/cluster. Here the model is the cluster, and then somebody lies.
+
+// story is a round with one request each second. Its watch sees each change at once.
+type story struct {
+	recorded
+	store *model.Store
+}
+
+func (s *story) do(request any) *operation {
+	now, before := time.Duration(len(s.operations))*time.Second, s.store.Rev()
+	response, _ := s.store.Do(request)
+	op := &operation{client: len(s.operations), member: "m1", request: request, response: response, call: now, end: now + time.Millisecond}
+	s.operations = append(s.operations, op)
+	w := s.watches[0]
+	if events, _, _ := s.store.Events(model.Watcher{Request: w.request, Next: before + 1}); events != nil {
+		s.changes, w.responses = append(s.changes, change{events, op.end}), append(w.responses, &pb.WatchResponse{Events: events})
+	}
+	return op
+}
+
+func (s *story) put(key, value string) *operation {
+	return s.do(&pb.PutRequest{Key: []byte(key), Value: []byte(value)})
+}
+func (s *story) get() *operation { return s.do(&pb.RangeRequest{Key: []byte("a")}) }
+func (s *story) del() *operation { return s.do(&pb.DeleteRangeRequest{Key: []byte("a")}) }
+
+// staleRead gets the response of a read before the last put.
+func (s *story) staleRead() *operation {
+	old := s.get()
+	s.put("a", "new")
+	read := s.get()
+	read.response = old.response
+	return read
+}
+
+// expire lets the server end a lease, 2 s after its grant.
+func (s *story) expire(ttl int64) {
+	s.do(&pb.LeaseGrantRequest{ID: 7, TTL: ttl})
+	s.do(&pb.PutRequest{Key: []byte("lease/7"), Value: []byte("leased"), Lease: 7})
+	s.do(&pb.LeaseRevokeRequest{ID: 7})
+	s.operations = s.operations[:len(s.operations)-1]
+}
+
+func (s *story) tell(r *pb.WatchResponse) { s.watches[0].responses = append(s.watches[0].responses, r) }
+
+func TestTheCheckerFindsEachLieAndNothingElse(t *testing.T) {
+	for name, c := range map[string]struct {
+		play func(*story)
+		want string // the rule, and a part of the detail
+	}{
+		"the truth":                  {func(s *story) { s.get(); s.del(); s.del(); s.put("a", "3"); s.get() }, ""},
+		"a read of the past":         {func(s *story) { s.do(&pb.RangeRequest{Key: []byte("a"), Revision: 2}) }, ""},
+		"a stale read":               {func(s *story) { s.staleRead() }, "linearizable.*had been seen"},
+		"which was serializable":     {func(s *story) { s.staleRead().request.(*pb.RangeRequest).Serializable = true }, ""},
+		"which began before the put": {func(s *story) { s.staleRead().call -= time.Second }, ""},
+		"a wrong value":              {func(s *story) { s.get().response.(*pb.RangeResponse).Kvs = nil }, "linearizable.*the model says"},
+		"a lost write":               {func(s *story) { s.put("a", "3").request.(*pb.PutRequest).Value = []byte("other") }, "linearizable.*that is lost"},
+		"writes without a response":  {func(s *story) { s.put("a", "3").response = nil; s.del().response = nil; s.get() }, ""},
+		"one that happens twice":     {func(s *story) { s.put("a", "3").response = nil; s.put("a", "3"); s.operations = s.operations[:3] }, "linearizable.*no request explains revision 5"},
+		"one before it was sent":     {func(s *story) { op := s.del(); op.response, op.call = nil, time.Hour }, "linearizable.*no request explains"},
+		"a wrong version": {func(s *story) {
+			s.changes[0].events = []*mvccpb.Event{{Kv: &mvccpb.KeyValue{Key: []byte("a"), Value: []byte("1")}}}
+		}, "linearizable.*the model makes"},
+		"a lease ends in time":        {func(s *story) { s.expire(2) }, ""},
+		"a lease ends early":          {func(s *story) { s.expire(3) }, "lease.*999ms before"},
+		"tokens grow":                 {func(s *story) { s.put(register, "5 x"); s.put(register, "5 y"); s.put(register, "10 z") }, ""},
+		"an older token":              {func(s *story) { s.put(register, "10 x"); s.put(register, "5 y") }, "fencing.*token 5"},
+		"an event twice":              {func(s *story) { s.tell(s.watches[0].responses[1]) }, "watch.*should get\n0 events"},
+		"an event is missing":         {func(s *story) { s.watches[0].responses = s.watches[0].responses[1:] }, "watch.*should get\n2 events"},
+		"true progress":               {func(s *story) { s.tell(&pb.WatchResponse{Header: &pb.ResponseHeader{Revision: 3}}) }, ""},
+		"progress before its events":  {func(s *story) { s.tell(&pb.WatchResponse{Header: &pb.ResponseHeader{Revision: 4}}); s.put("a", "3") }, "watch.*gets\n0 events"},
+		"a compaction ends a watch":   {func(s *story) { s.compacted = 9; s.tell(&pb.WatchResponse{Canceled: true, CompactRevision: 9}) }, ""},
+		"which needs nothing of that": {func(s *story) { s.compacted = 4; s.tell(&pb.WatchResponse{Canceled: true, CompactRevision: 4}) }, "watch.*ended by a compaction"},
+	} {
+		s := &story{store: model.New()}
+		s.watches = []*watch{{member: "m1", request: &pb.WatchCreateRequest{Key: []byte{0}, RangeEnd: []byte{0}, StartRevision: 2}}}
+		s.put("a", "1")
+		s.put("a", "2")
+		c.play(s)
+		found := newChecker().check(s.recorded)
+		if c.want == "" {
+			require.Empty(t, found, name)
+			continue
+		}
+		require.NotEmpty(t, found, name)
+		require.Regexp(t, "(?s)^"+c.want, found[0].Rule+" "+found[0].Detail, name)
+		var page strings.Builder
+		require.NoError(t, found[0].Draw(&page), name)
+		require.Contains(t, page.String(), "Put a at m1", name)
+	}
+}
