@@ -285,7 +285,7 @@ func (c *checker) checkWatch(w *watch, compacted int64) {
 				mayLack := !w.request.PrevKv || want.Kv.ModRevision <= compacted
 				return sameEvent(want, got) && (want.PrevKv.EqualVT(got.PrevKv) || got.PrevKv == nil && mayLack)
 			}) {
-				c.report(v, "from revision %d up to %d the watch {%v} gets\n%s, and should get\n%s", next, through, w.request, listed(response.Events), listed(want))
+				c.report(v, "the watch {%v} needs revision %d next. In a response that reaches %d it gets\n%s, and should get\n%s", w.request, next, through, listed(response.Events), listed(want))
 				return
 			}
 			next = max(next, through+1)

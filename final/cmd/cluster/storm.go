@@ -39,7 +39,10 @@ func runStorm(ctx context.Context, args []string, out io.Writer) (status int) {
 			status = tellVerdict(s, v, cfg.Seed, ctx.Err() != nil)
 			if status != noViolation && ctx.Err() == nil {
 				s.say(stormAgain)
-				s.show(strings.Join(append([]string{"go run ./final/cmd/cluster storm -seed", fmt.Sprint(cfg.Seed)}, args...), " "))
+				if !strings.Contains(strings.Join(args, " "), "-seed") {
+					args = append(args, "-seed", fmt.Sprint(cfg.Seed))
+				}
+				s.show("go run ./final/cmd/cluster storm " + strings.Join(args, " "))
 			}
 		})
 	}

@@ -45,7 +45,7 @@ func TestAStormNoticesAWriteThatItHasNotMade(t *testing.T) {
 	require.NoError(t, err)
 	response.Body.Close()
 	require.Equal(t, violated, <-status, c)
-	require.Regexp(t, `(?s)no request explains.*VIOLATED.*storm -seed 1`, c.String())
+	require.Regexp(t, `(?s)no request explains.*VIOLATED.*storm .*-seed 1`, c.String())
 	require.FileExists(t, "storm-1.html")
 }
 
