@@ -68,7 +68,7 @@ func (op *operation) brief() string {
 }
 
 func (op *operation) String() string {
-	return fmt.Sprintf("%s{%v}, sent to %s at %v, returns {%v}", op.kind(), op.request, op.member, op.call.Round(time.Millisecond), op.response)
+	return fmt.Sprintf("%s{%v}, sent to %s at %v, returns {%.400s}", op.kind(), op.request, op.member, op.call.Round(time.Millisecond), fmt.Sprint(op.response))
 }
 
 // listed shows the ends of a list of events.
