@@ -1,0 +1,32 @@
+# The first of three members. Install as /etc/etcd/etcd.yml. The keys are the flags of "etcd --help".
+
+# These lines differ between the hosts.
+name: etcd1
+initial-advertise-peer-urls: https://10.0.0.1:2380
+advertise-client-urls: https://10.0.0.1:2379
+
+# These count only while the data directory is empty. A member that joins later has the state "existing".
+initial-cluster: etcd1=https://10.0.0.1:2380,etcd2=https://10.0.0.2:2380,etcd3=https://10.0.0.3:2380
+initial-cluster-state: new
+
+data-dir: /var/lib/etcd
+listen-peer-urls: https://0.0.0.0:2380
+listen-client-urls: https://0.0.0.0:2379
+# Only metrics and probes, without TLS: no keys can be read here.
+listen-metrics-urls: http://0.0.0.0:2381
+
+# Without compaction the history grows until the database is full.
+auto-compaction-retention: 1h
+
+# member.crt has the address of this host, and is valid for servers and for clients: a member is both.
+# Every certificate of this CA can read and write all keys, so the CA must sign for this cluster alone.
+client-transport-security:
+  cert-file: /etc/etcd/pki/member.crt
+  key-file: /etc/etcd/pki/member.key
+  trusted-ca-file: /etc/etcd/pki/ca.crt
+  client-cert-auth: true
+peer-transport-security:
+  cert-file: /etc/etcd/pki/member.crt
+  key-file: /etc/etcd/pki/member.key
+  trusted-ca-file: /etc/etcd/pki/ca.crt
+  client-cert-auth: true
