@@ -16,6 +16,7 @@ listen-client-urls: https://0.0.0.0:2379
 listen-metrics-urls: http://0.0.0.0:2381
 
 # Without compaction the history grows until the database is full.
+auto-compaction-mode: periodic
 auto-compaction-retention: 1h
 
 # member.crt has the address of this host, and is valid for servers and for clients: a member is both.
