@@ -212,18 +212,23 @@ func printVersion(w io.Writer) {
 	fmt.Fprintf(w, "Inside etcd Version: %s\n", version.Own)
 }
 
-// gitSHA returns the commit from which this command was built, if the build has recorded it.
+// archivedCommit is filled in by git archive (see .gitattributes): an archive of the source has no .git.
+const archivedCommit = "$Format:%H$"
+
+// gitSHA returns the commit from which this command was built. "go build" records it, "go run" does not.
 func gitSHA() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "Not provided"
-	}
-	for _, s := range info.Settings {
-		if s.Key == "vcs.revision" && len(s.Value) >= 9 {
-			return s.Value[:9]
+	commit := archivedCommit
+	if info, ok := debug.ReadBuildInfo(); ok && commit[0] == '$' {
+		for _, s := range info.Settings {
+			if s.Key == "vcs.revision" {
+				commit = s.Value
+			}
 		}
 	}
-	return "Not provided"
+	if commit[0] == '$' {
+		return "Not provided"
+	}
+	return fmt.Sprintf("%.9s", commit)
 }
 
 // printUsage prints every supported flag.
