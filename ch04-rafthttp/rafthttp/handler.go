@@ -122,7 +122,8 @@ func (h *streamHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	closed := newCloser()
 	p.attachOutgoingConn(&outgoingConn{
 		t: typ, Writer: w, flusher: control, Closer: closed,
-		interrupt: func() { _ = control.SetWriteDeadline(time.Unix(1, 0)) },
+		// Not at once: the end of the response is still to be written. Without it TLS reports a damaged record.
+		interrupt: func() { _ = control.SetWriteDeadline(time.Now().Add(100 * time.Millisecond)) },
 	})
 	<-closed.c
 }

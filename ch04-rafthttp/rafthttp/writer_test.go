@@ -124,3 +124,15 @@ func TestRemovePeerInterruptsAWriteThatWaits(t *testing.T) {
 		require.Less(t, time.Since(began), ConnWriteTimeout/2, "a write that waits is interrupted")
 	})
 }
+
+// A stream on which no write waits ends as a complete response. If that last write failed, a peer with TLS
+// would miss a record, and log "bad record MAC" whenever a member stops.
+func TestAnIdleStreamEndsCleanly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, a, b := pair(t)
+		defer stopAll(a, b)
+		a.tr.RemovePeer(b.id)
+		synctest.Wait()
+		require.Contains(t, b.log.String(), "action=read error=EOF")
+	})
+}
