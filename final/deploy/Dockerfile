@@ -1,0 +1,13 @@
+# The image holds two static programs and nothing else: no shell, no libraries to keep up to date.
+# In the top folder of the project:
+#
+#   CGO_ENABLED=0 GOOS=linux go build -trimpath -ldflags=-s -o bin/ ./final/cmd/etcd ./final/cmd/etcdctl
+#   docker build -t insideetcd -f final/deploy/Dockerfile bin
+FROM scratch
+COPY etcd etcdctl /usr/local/bin/
+# A number, because Kubernetes cannot tell from a name that the user is not root.
+USER 65532:65532
+# AFTER USER, so that this user owns the directory, and a new volume that is mounted there.
+WORKDIR /var/lib/etcd
+EXPOSE 2379 2380 2381
+ENTRYPOINT ["/usr/local/bin/etcd"]

@@ -1,0 +1,71 @@
+//go:build deploy
+
+package deploy
+
+import (
+	"encoding/json"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"go.yaml.in/yaml/v3"
+)
+
+// Compose checks the file and resolves it. Without Docker's engine it starts nothing, so podman starts the members.
+func TestTheMembersOfCompose(t *testing.T) {
+	var file struct {
+		Configs  map[string]struct{ Content string }
+		Services map[string]struct {
+			Image       string
+			Command     []string
+			Environment map[string]string
+			Healthcheck struct{ Test []string }
+			Volumes     []struct{ Type, Source, Target string }
+		}
+	}
+	require.NoError(t, json.Unmarshal([]byte(outputOf(t, "docker-compose", "--file=compose.yml", "config", "--format=json")), &file))
+	for name, config := range file.Configs {
+		require.NoError(t, yaml.Unmarshal([]byte(config.Content), new(map[string]any)), name)
+	}
+
+	p := newPodman(t)
+	members := []string{"etcd1", "etcd2", "etcd3"}
+	start := func(name string) {
+		service := file.Services[name]
+		var args []string
+		for key, value := range service.Environment {
+			args = append(args, "--env="+key+"="+value)
+		}
+		for _, v := range service.Volumes {
+			args = append(args, "--volume="+v.Source+":"+v.Target)
+		}
+		p.start(name, append(append(args, service.Image), service.Command...)...)
+	}
+	awaitAll := func() {
+		for _, name := range members {
+			eventuallySucceeds(t, p.command(append([]string{"exec", name}, file.Services[name].Healthcheck.Test[1:]...)...))
+			require.Contains(t, p.awaitGet(name, "2381/metrics"), "\netcd_server_has_leader 1\n")
+		}
+	}
+	for _, name := range members {
+		start(name)
+	}
+	awaitAll()
+	p.do("exec", "etcd1", "etcdctl", "put", "k", "v")
+
+	// As after "compose down" and "compose up": new containers with other addresses, on the same volumes.
+	p.do("rm", "--force", "--all")
+	for _, name := range members {
+		start(name)
+	}
+	awaitAll()
+	require.Equal(t, "k\nv", p.do("exec", "etcd3", "etcdctl", "get", "k"))
+	p.do("exec", "etcd1", "etcdctl", "endpoint", "status", "--cluster")
+
+	for _, service := range file.Services {
+		for _, v := range service.Volumes {
+			if v.Type == "bind" {
+				require.FileExists(t, v.Source)
+			}
+		}
+	}
+}

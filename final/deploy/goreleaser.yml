@@ -1,0 +1,40 @@
+# The archives of a release, in dist/. In the top folder of a clone, with GoReleaser 2.11 or later:
+#
+#   goreleaser release --config final/deploy/goreleaser.yml --clean --snapshot
+#
+# Without --snapshot the version is the tag of the commit. Nothing is published in either case.
+version: 2
+project_name: insideetcd
+env: [CGO_ENABLED=0]
+
+builds:
+  - &program
+    id: etcd
+    binary: etcd
+    main: ./final/cmd/etcd
+    targets: [linux_amd64, linux_arm64, darwin_amd64, darwin_arm64, windows_amd64]
+    flags: [-trimpath]
+    ldflags: [-s] # the go command itself records the commit that "etcd --version" prints
+    mod_timestamp: "{{ .CommitTimestamp }}"
+  - <<: *program
+    id: etcdctl
+    binary: etcdctl
+    main: ./final/cmd/etcdctl
+
+archives:
+  - wrap_in_directory: true
+    files: [{src: final/deploy/*.md, dst: deploy}, {src: final/deploy/etcd.*, dst: deploy}]
+    format_overrides: [{goos: windows, formats: [zip]}]
+
+# With vendor/, the source builds without a network. It is made elsewhere, because the go command would
+# go on using it in this clone.
+before:
+  hooks: [go mod vendor -o .cache/vendor]
+source:
+  enabled: true
+  name_template: "{{ .ProjectName }}_{{ .Version }}_source"
+  prefix_template: "{{ .ProjectName }}_{{ .Version }}/"
+  files: [{src: .cache/vendor, dst: vendor}]
+
+release: {disable: true}
+changelog: {disable: true}

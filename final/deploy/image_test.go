@@ -1,0 +1,128 @@
+//go:build deploy
+
+package deploy
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/support/testenv"
+)
+
+func TestTheImage(t *testing.T) {
+	p := newPodman(t)
+	size, err := strconv.Atoi(p.do("image", "inspect", "--format={{.Size}}", "insideetcd"))
+	require.NoError(t, err)
+	require.Less(t, size, 50_000_000)
+	t.Logf("the image has %d bytes", size)
+
+	p.start("alone", "--volume=data:/var/lib/etcd", "insideetcd")
+	eventuallySucceeds(t, p.command("exec", "alone", "etcdctl", "put", "k", "v"))
+	require.Contains(t, p.do("top", "alone", "huser"), "65532")
+	if _, err := os.Stat("../../.git/HEAD"); err == nil { // in a git worktree the go command records no commit
+		require.Contains(t, p.do("exec", "alone", "etcd", "--version"), "Git SHA: "+outputOf(t, "git", "rev-parse", "HEAD")[:9])
+	}
+	p.do("stop", "alone")
+	require.NotEqual(t, "137", p.do("inspect", "--format={{.State.ExitCode}}", "alone"), "SIGTERM ends process 1, without SIGKILL")
+}
+
+// The unit names programs in /usr/local/bin, which are there in a mount namespace.
+func TestSystemdAcceptsTheUnit(t *testing.T) {
+	const verify = `mount --bind "$0" /usr/local/bin && systemd-analyze verify ./etcd.service 2>&1`
+	require.Empty(t, outputOf(t, "unshare", "--mount", "sh", "-c", verify, staticPrograms(t)), "a misspelt key is only a warning")
+}
+
+// staticPrograms builds etcd and etcdctl as the Dockerfile says, and returns their folder.
+func staticPrograms(t *testing.T) string {
+	dir := t.TempDir()
+	outputOf(t, "env", "CGO_ENABLED=0", "go", "build", "-trimpath", "-ldflags=-s", "-o", dir, "../cmd/etcd", "../cmd/etcdctl")
+	return dir
+}
+
+// podman has the image, and a network with DNS but without a way out. It keeps all in a folder of its own.
+type podman struct {
+	t        *testing.T
+	dir      string
+	programs string // the folder with the programs of the image
+}
+
+func newPodman(t *testing.T) podman {
+	dir, err := os.MkdirTemp("", "podman") // that of t.TempDir is too long for podman's sockets
+	require.NoError(t, err)
+	p := podman{t, dir, staticPrograms(t)}
+	t.Cleanup(func() {
+		for _, name := range strings.Fields(p.do("ps", "--all", "--format={{.Names}}")) {
+			if t.Failed() {
+				_, log, _ := runOnce(p.command("logs", "--tail=30", name))
+				t.Logf("%s:\n%s", name, log)
+			}
+			p.do("rm", "--force", "--time=0", name)
+		}
+		assert.NoError(t, os.RemoveAll(dir))
+	})
+	p.do("build", "--tag=insideetcd", "--file=Dockerfile", p.programs)
+	p.do("network", "create", "--internal", "members")
+	return p
+}
+
+// command returns a command line that works without systemd and overlayfs, and with both versions of cgroups.
+func (p podman) command(args ...string) []string {
+	return append([]string{"podman", "--runtime=runc", "--storage-driver=vfs", "--cgroup-manager=cgroupfs", "--events-backend=none",
+		"--root=" + filepath.Join(p.dir, "root"), "--runroot=" + filepath.Join(p.dir, "run"), "--tmpdir=" + filepath.Join(p.dir, "tmp"),
+		"--network-config-dir=" + filepath.Join(p.dir, "net")}, args...)
+}
+
+func (p podman) do(args ...string) string {
+	p.t.Helper()
+	return outputOf(p.t, p.command(args...)...)
+}
+
+// start starts a container that has no privileges, and can write only to its volumes. Podman's own
+// limits are higher than some machines allow.
+func (p podman) start(name string, args ...string) {
+	p.t.Helper()
+	p.do(append([]string{"run", "--detach", "--name=" + name, "--network=members", "--cap-drop=all", "--read-only",
+		"--read-only-tmpfs=false", "--ulimit=nofile=4096", "--ulimit=nproc=4096"}, args...)...)
+}
+
+// awaitGet asks a container's address, as a kubelet or Prometheus does, until the status is 200.
+func (p podman) awaitGet(name, portAndPath string) string {
+	p.t.Helper()
+	pid, ip, _ := strings.Cut(p.do("inspect", "--format={{.State.Pid}} {{.NetworkSettings.Networks.members.IPAddress}}", name), " ")
+	return eventuallySucceeds(p.t, []string{"nsenter", "--net", "--target", pid, "curl", "-fsS", "http://" + ip + ":" + portAndPath})
+}
+
+// outputOf runs a command that must succeed, and returns its standard output.
+func outputOf(t *testing.T, command ...string) string {
+	t.Helper()
+	out, log, err := runOnce(command)
+	require.NoError(t, err, "%s\n%s%s", command, out, log)
+	return out
+}
+
+// eventuallySucceeds is outputOf for a command that fails until a server is ready.
+func eventuallySucceeds(t *testing.T, command []string) (out string) {
+	t.Helper()
+	require.EventuallyWithT(t, func(c *assert.CollectT) {
+		got, log, err := runOnce(command)
+		require.NoError(c, err, "%s\n%s%s", command, got, log)
+		out = got
+	}, 2*time.Minute, 200*time.Millisecond)
+	return out
+}
+
+func runOnce(command []string) (stdout, stderr string, err error) {
+	var log strings.Builder
+	cmd := testenv.Command(context.Background(), command[0], command[1:]...) // t.Context ends BEFORE the cleanups
+	cmd.Stderr = &log
+	out, err := cmd.Output()
+	return strings.TrimSpace(string(out)), log.String(), err
+}
