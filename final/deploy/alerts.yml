@@ -1,0 +1,59 @@
+# RUNBOOK.md says what to do for each alert. "promtool test rules alerts_test.yml" tests them.
+# etcd 3.4 has neither the metric of alarms nor those that begin with insideetcd.
+groups:
+  - name: etcd
+    rules:
+      - alert: EtcdNoMajority
+        expr: sum by (job) (etcd_server_has_leader{job="etcd"} or 0 * up{job="etcd"}) <= count by (job) (up) / 2
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "No majority of the members has a leader: nothing can be written."}
+      - alert: EtcdMemberDown
+        expr: up{job="etcd"} == 0
+        for: 3m
+        labels: {severity: warning}
+        annotations: {summary: "The member does not answer."}
+      - alert: EtcdNoLeader
+        expr: etcd_server_has_leader == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "The member does not reach a majority."}
+      - alert: EtcdDatabaseFull
+        expr: max by (job) (etcd_debugging_server_alarms{alarm_type="NOSPACE"}) == 1
+        labels: {severity: critical}
+        annotations: {summary: "The database is full: puts are refused."}
+      - alert: EtcdDatabaseFilling
+        expr: etcd_mvcc_db_total_size_in_bytes / (etcd_server_quota_backend_bytes > 0) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "The database has used 80% of its quota."}
+      - alert: EtcdCorrupt
+        expr: max by (job) (etcd_debugging_server_alarms{alarm_type="CORRUPT"}) == 1
+        labels: {severity: critical}
+        annotations: {summary: "Members hold different data."}
+      - alert: EtcdHandshakesRejected
+        expr: rate(insideetcd_network_rejected_handshakes_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "The member keeps rejecting TLS connections."}
+      - alert: EtcdSlowDisk
+        expr: |
+          histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.01
+          or histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket[5m])) > 0.025
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "The disk of the member is slow."}
+      - alert: EtcdLeaderChanges
+        expr: max by (job) (increase(etcd_server_leader_changes_seen_total[15m])) > 4
+        labels: {severity: warning}
+        annotations: {summary: "The leader changes often."}
+      - alert: EtcdProposalsFail
+        expr: rate(etcd_server_proposals_failed_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "Writes through the member keep failing."}
+      - alert: EtcdOverloaded
+        expr: etcd_server_proposals_pending > 500 or rate(insideetcd_server_backlog_refusals_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "Writes come faster than the member applies them."}

@@ -1,0 +1,173 @@
+//go:build deploy
+
+package deploy
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/ch01-intro/support/testenv/loopback"
+	"insideetcd/ch08-client/clientv3"
+	"insideetcd/final/localcluster"
+)
+
+func TestPromtoolAcceptsTheRules(t *testing.T) {
+	outputOf(t, "promtool", "check", "config", "prometheus.yml")
+	outputOf(t, "promtool", "test", "rules", "alerts_test.yml")
+}
+
+func TestEveryQueryOfTheDashboardHasData(t *testing.T) {
+	var dashboard struct {
+		Panels []struct{ Targets []struct{ Expr string } }
+	}
+	require.NoError(t, json.Unmarshal([]byte(textOf(t, "dashboard.json")), &dashboard))
+	require.NotEmpty(t, dashboard.Panels)
+	p := startPrometheus(t, busyCluster(t))
+	for _, panel := range dashboard.Panels {
+		for _, target := range panel.Targets {
+			p.await("(" + target.Expr + ") >= 0") // NaN is no data
+		}
+	}
+}
+
+// busyCluster returns the client URLs of three members that have load and faults until the test ends.
+func busyCluster(t *testing.T) []string {
+	c := startMembers(t)
+	keepPutting(t, c.Endpoints(), 4)
+	c.Member("m1").Kill()
+	require.NoError(t, c.Member("m1").Start())
+	return c.Endpoints()
+}
+
+// TestAlertsFire causes each trouble in real members.
+func TestAlertsFire(t *testing.T) {
+	c := startMembers(t, "--quota-backend-bytes=4000000")
+	m1, m2, m3 := c.Member("m1"), c.Member("m2"), c.Member("m3")
+	p := startPrometheus(t, c.Endpoints())
+	p.await("sum(etcd_server_has_leader) == 3")
+	p.await(`absent(ALERTS{alertname!="EtcdSlowDisk"})`) // the disk of this machine may be slow
+	fires := func(name string, cause func()) {
+		p.awaitAfter(cause, `ALERTS{alertstate="firing",alertname="`+name+`"}`)
+	}
+	// A cause is repeated until its alert fires, so it may fail.
+	try := func(command ...string) { _, _, _ = runOnce(command) }
+	all := "--endpoints=" + strings.Join(c.Endpoints(), ",")
+
+	turn := 0
+	fires("EtcdLeaderChanges", func() { turn++; try("etcdctl", all, "move-leader", c.Members()[turn%3].ID.String()) })
+
+	secure := "https://" + unusedAddress(t)
+	m1.Stop()
+	m1.Further = []string{"--auto-tls", "--listen-client-urls", m1.ClientURL + "," + secure}
+	require.NoError(t, m1.Start())
+	fires("EtcdHandshakesRejected", func() { try("curl", secure) })
+
+	slow := testenv.Command(t.Context(), "strace", "-f", "-p", fmt.Sprint(m3.PID()), "--inject=fdatasync:delay_enter=50ms")
+	require.NoError(t, slow.Start())
+	fires("EtcdSlowDisk", func() { try("etcdctl", all, "put", "key", "value") })
+	fires("EtcdMemberDown", m3.Kill)
+	_ = slow.Wait() // it ends with m3
+	fires("EtcdNoMajority", m2.Kill)
+	fires("EtcdNoLeader", func() {})
+	stop := keepPutting(t, []string{m1.ClientURL}, 600)
+	fires("EtcdOverloaded", func() {})
+	fires("EtcdProposalsFail", func() {})
+	stop()
+	require.NoError(t, m2.Start())
+	require.NoError(t, m3.Start())
+
+	fires("EtcdDatabaseFull", func() { try("etcdctl", all, "put", "large", strings.Repeat("x", 100_000)) })
+	fires("EtcdDatabaseFilling", func() {})
+	fires("EtcdCorrupt", func() {
+		try("curl", m1.ClientURL+"/v3/maintenance/alarm", "-d", `{"action":"ACTIVATE","alarm":"CORRUPT"}`)
+	})
+
+	for _, metric := range findIn(t, "alerts.yml", `\b((?:inside)?etcd_\w+)`) {
+		p.await(metric)
+	}
+}
+
+func startMembers(t *testing.T, flags ...string) *localcluster.Cluster {
+	etcd := []string{filepath.Join(staticPrograms(t), "etcd")}
+	c, err := localcluster.Start(localcluster.Config{Dir: t.TempDir(), Commands: [][]string{etcd, etcd, etcd}, Flags: flags})
+	require.NoError(t, err)
+	t.Cleanup(c.Close)
+	return c
+}
+
+// keepPutting writes until stop is called, or the test ends.
+func keepPutting(t *testing.T, endpoints []string, writers int) (stop func()) {
+	client, err := clientv3.New(clientv3.Config{Endpoints: endpoints})
+	require.NoError(t, err)
+	ctx, stop := context.WithCancel(t.Context())
+	var all sync.WaitGroup
+	for range writers {
+		all.Go(func() {
+			for ctx.Err() == nil {
+				_, _ = client.Put(ctx, "key", "value") // fails during the faults
+			}
+		})
+	}
+	t.Cleanup(func() { all.Wait(); _ = client.Close() })
+	return stop
+}
+
+type prometheus struct {
+	t       *testing.T
+	address string
+}
+
+// startPrometheus uses prometheus.yml and alerts.yml with other targets, short intervals, and without "for".
+func startPrometheus(t *testing.T, members []string) prometheus {
+	dir, p := t.TempDir(), prometheus{t, unusedAddress(t)}
+	changes := []string{"5s", "500ms"}
+	for i, member := range members {
+		changes = append(changes, fmt.Sprintf("etcd%d:2381", i+1), strings.TrimPrefix(member, "http://"))
+	}
+	config := strings.NewReplacer(changes...).Replace(textOf(t, "prometheus.yml"))
+	rules := regexp.MustCompile(`for: \w+`).ReplaceAllString(textOf(t, "alerts.yml"), "")
+	require.NoError(t, os.WriteFile(dir+"/prometheus.yml", []byte(config), 0o600))
+	require.NoError(t, os.WriteFile(dir+"/alerts.yml", []byte(rules), 0o600))
+	server := testenv.Command(t.Context(), "prometheus", "--config.file", dir+"/prometheus.yml",
+		"--storage.tsdb.path", dir, "--web.listen-address", p.address, "--log.level", "error")
+	server.Stderr = os.Stderr
+	require.NoError(t, server.Start())
+	t.Cleanup(func() { _ = server.Wait() }) // killed by the end of t.Context
+	return p
+}
+
+// await waits until a query has a result.
+func (p prometheus) await(query string) { p.awaitAfter(func() {}, query) }
+
+func (p prometheus) awaitAfter(cause func(), query string) {
+	var answer struct{ Data struct{ Result []any } }
+	require.EventuallyWithT(p.t, func(c *assert.CollectT) {
+		cause()
+		response, err := http.PostForm("http://"+p.address+"/api/v1/query", url.Values{"query": {query}})
+		require.NoError(c, err)
+		defer response.Body.Close()
+		require.NoError(c, json.NewDecoder(response.Body).Decode(&answer))
+		require.NotEmpty(c, answer.Data.Result)
+	}, 2*time.Minute, 200*time.Millisecond, query)
+	p.t.Logf("%d series: %s", len(answer.Data.Result), query)
+}
+
+func unusedAddress(t *testing.T) string {
+	address, err := loopback.FreeAddr()
+	require.NoError(t, err)
+	return address
+}

@@ -1,0 +1,42 @@
+package deploy
+
+import (
+	"os"
+	"regexp"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+func TestAllLanguagesHaveTheSameCommands(t *testing.T) {
+	const block = "(?ms)^(```.*?^```)"
+	for _, name := range []string{"RUNBOOK.zh-TW.md", "RUNBOOK.zh-CN.md"} {
+		assert.Equal(t, findIn(t, "RUNBOOK.md", block), findIn(t, name, block), name)
+	}
+}
+
+func TestEveryAlertIsExplainedAndTested(t *testing.T) {
+	for _, name := range []string{"RUNBOOK.md", "RUNBOOK.zh-TW.md"} {
+		assert.ElementsMatch(t, alertNames(t), findIn(t, name, `(?m)^\| (Etcd\w+)`), name)
+	}
+	assert.Subset(t, findIn(t, "alerts_test.yml", `alertname="(\w+)"`), alertNames(t))
+}
+
+func alertNames(t *testing.T) []string { return findIn(t, "alerts.yml", `alert: (\w+)`) }
+
+// findIn returns the first group of each match in a file. There must be one.
+func findIn(t *testing.T, name, pattern string) (found []string) {
+	t.Helper()
+	for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(textOf(t, name), -1) {
+		found = append(found, m[1])
+	}
+	require.NotEmpty(t, found, "%s has no %s", name, pattern)
+	return found
+}
+
+func textOf(t *testing.T, name string) string {
+	text, err := os.ReadFile(name)
+	require.NoError(t, err)
+	return string(text)
+}
