@@ -1,7 +1,7 @@
 # The image holds two static programs and nothing else: no shell, no libraries to keep up to date.
 # In the top folder of the project:
 #
-#   CGO_ENABLED=0 GOOS=linux go build -trimpath -ldflags=-s -o bin/ ./final/cmd/etcd ./final/cmd/etcdctl
+#   CGO_ENABLED=0 GOOS=linux go build -buildvcs=true -trimpath -ldflags=-s -o bin/ ./final/cmd/etcd ./final/cmd/etcdctl
 #   docker build -t insideetcd -f final/deploy/Dockerfile bin
 FROM scratch
 COPY etcd etcdctl /usr/local/bin/

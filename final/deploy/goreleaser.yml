@@ -13,8 +13,8 @@ builds:
     binary: etcd
     main: ./final/cmd/etcd
     targets: [linux_amd64, linux_arm64, darwin_amd64, darwin_arm64, windows_amd64]
-    flags: [-trimpath]
-    ldflags: [-s] # the go command itself records the commit that "etcd --version" prints
+    flags: [-trimpath, -buildvcs=true] # records the commit that "etcd --version" prints, whatever GOFLAGS says
+    ldflags: [-s]
     mod_timestamp: "{{ .CommitTimestamp }}"
   - <<: *program
     id: etcdctl

@@ -43,7 +43,7 @@ func TestSystemdAcceptsTheUnit(t *testing.T) {
 // staticPrograms builds etcd and etcdctl as the Dockerfile says, and returns their folder.
 func staticPrograms(t *testing.T) string {
 	dir := t.TempDir()
-	outputOf(t, "env", "CGO_ENABLED=0", "go", "build", "-trimpath", "-ldflags=-s", "-o", dir, "../cmd/etcd", "../cmd/etcdctl")
+	outputOf(t, "env", "CGO_ENABLED=0", "go", "build", "-buildvcs=true", "-trimpath", "-ldflags=-s", "-o", dir, "../cmd/etcd", "../cmd/etcdctl")
 	return dir
 }
 
