@@ -59,7 +59,7 @@ func TestTheMembersOfCompose(t *testing.T) {
 	}
 	awaitAll()
 	require.Equal(t, "k\nv", p.do("exec", "etcd3", "etcdctl", "get", "k"))
-	p.do("exec", "etcd1", "etcdctl", "endpoint", "status", "--cluster")
+	eventuallySucceeds(t, p.command("exec", "etcd1", "etcdctl", "endpoint", "status", "--cluster"))
 
 	for _, service := range file.Services {
 		for _, v := range service.Volumes {

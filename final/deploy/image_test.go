@@ -86,11 +86,11 @@ func (p podman) do(args ...string) string {
 }
 
 // start starts a container that has no privileges, and can write only to its volumes. Podman's own
-// limits are higher than some machines allow.
+// limits are higher than some machines allow, and its DNS leaves some questions unanswered.
 func (p podman) start(name string, args ...string) {
 	p.t.Helper()
 	p.do(append([]string{"run", "--detach", "--name=" + name, "--network=members", "--cap-drop=all", "--read-only",
-		"--read-only-tmpfs=false", "--ulimit=nofile=4096", "--ulimit=nproc=4096"}, args...)...)
+		"--read-only-tmpfs=false", "--ulimit=nofile=4096", "--ulimit=nproc=4096", "--dns-opt=timeout:1", "--dns-opt=attempts:5"}, args...)...)
 }
 
 // awaitGet asks a container's address, as a kubelet or Prometheus does, until the status is 200.
