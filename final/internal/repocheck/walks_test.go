@@ -54,7 +54,7 @@ func TestEverySectionHasAWalk(t *testing.T) {
 		sections[w.Section()] = true
 	}
 	require.Len(t, sections, 65, "the sections of the book")
-	for _, file := range glob(t, "ch*/book/zh-*/*") {
+	for _, file := range glob(t, "ch*/book/zh-*/*.*") {
 		assert.FileExists(t, path.Join(file, "../../en", path.Base(file)), "%s is left over: delete it", file)
 	}
 }

@@ -17,7 +17,8 @@ export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const line = Math.min(42, (height - top - gap * groups(rows.length)) / rows.length), y = i => top + i * line + (groups(i) - .5) * gap;
 
   const damaged = rows.some(row => row.broken); // then what has changed is not yellow: it would compete with the red
-  const isMarked = (row, i) => mark ? mark.split(", ").includes(`${row.owner} ${row.name}`.trim()) && (i === at || at < 0 || row.owner === "watch")
+  const names = mark?.split(/, (?![^[]*\))/); // an interval has a comma, too
+  const isMarked = (row, i) => mark ? names.includes(`${row.owner} ${row.name}`.trim()) && (i === at || at < 0 || row.owner === "watch")
     : !damaged && i === at && kind === state.name && row.cells[i] !== (row.cells[i - 1] ?? row.cells[i]);
   const stops = frames.flatMap((f, i) => f.name.startsWith(kind === "read" ? kind : state.name + " ") ? { step: i, x: x(f.state.at + 1) - 2 } : []);
   const label = kind === "read" ? say("read", rows[0].cells[at]) : say(kind === "watch" ? "from" : "now");
