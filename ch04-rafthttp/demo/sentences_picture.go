@@ -91,7 +91,7 @@ var ( // pipeline-handler
 	isOfOtherCluster = lang.Text{EN: "The request is of another cluster. Its body is not read.", ZH: "請求來自另一個叢集，它的body不會被讀取。"}
 	isNoMessage      = lang.Text{EN: "The headers are right, but the byte ff is no message.", ZH: "標頭都正確，但位元組ff不是訊息。"}
 	isForAnother     = lang.Text{EN: "A heartbeat for member 3 does not reach the raft of member 2.", ZH: "給成員3的心跳，到不了成員2的raft。"}
-	panics           = lang.Text{EN: "The heartbeat for member 3 reaches the raft of member 2, which panics.", ZH: "給成員3的心跳到了成員2的raft，引發panic。"}
+	panics           = lang.Text{EN: "The heartbeat for member 3 reaches the raft of member 2, which panics.", ZH: "要給成員3的心跳，被交給了成員2的raft，引發panic。"}
 	isLocal          = lang.Text{EN: "MsgHup starts an election. A node sends it only to itself.", ZH: "MsgHup會發起選舉，節點只會把它送給自己。"}
 	isOfRemoved      = lang.Text{EN: "Member 9 was removed. The 403 tells it to stop.", ZH: "成員9已經被移除，403告訴它必須停機。"}
 )

@@ -182,7 +182,7 @@ var v2Words = map[string]lang.Text{
 	"clock":     {EN: "clock {} s", ZH: "時鐘{}秒"},
 	"expires":   {EN: "until {} s", ZH: "{}秒到期"},
 	"absent":    {EN: "not in the tree", ZH: "不在樹中"},
-	"hub":       {EN: "Watchers of each path. The hub will still notify {} of them.", ZH: "各路徑的watcher。hub之後還會通知其中{}個。"},
+	"hub":       {EN: "Watchers of each path. {} are still in the hub.", ZH: "各路徑的watcher。其中{}個還在hub中。"},
 	"once":      {EN: "once", ZH: "單次"},
 	"got":       {EN: "gets {}", ZH: "收到{}"},
 	"event":     {EN: "event {}", ZH: "事件{}"},

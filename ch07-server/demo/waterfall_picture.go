@@ -111,10 +111,10 @@ func (w Way) draw(story lang.Story, name string, sentence lang.Text) {
 		"disk":     identifier("WAL"),
 		"apply":    {EN: "Apply loop", ZH: "套用迴圈"},
 		"waits":    {EN: "blocks; wait list: " + requestID + " → its channel", ZH: "阻塞；等待列表：" + requestID + " → channel"},
-		"carries":  {EN: "the entry carries " + requestID, ZH: "條目裡帶著" + requestID},
+		"carries":  {EN: "carries " + requestID, ZH: "帶著" + requestID},
 		"round":    {EN: "waits for a round", ZH: "等待這一輪"},
 		"now":      {EN: "Now", ZH: "現在"},
-		"code":     {EN: "In the code", ZH: "程式碼位置"},
+		"code":     {EN: "Last hop", ZH: "最後一步"},
 		"response": {EN: "Response", ZH: "回覆"},
 	}
 	for step, s := range steps {
