@@ -84,7 +84,7 @@ func TestWhatIsNoSourceIsNotServed(t *testing.T) {
 	const secret = "SECRET"
 	top, pages := smallProject(t, map[string]string{
 		"a/shown.go": "package a", "../outside.md": secret, ".git/notes.md": secret, "a/.hidden.go": secret,
-		"a/key.pem": secret, "a/token.txt": secret, "a/db": secret, "a/huge.go": strings.Repeat(secret, largestFile/len(secret)+1),
+		"final/deploy/ca.key": secret, "a/token.json": secret, "a/key.pem": secret, "a/token.txt": secret, "a/db": secret, "a/huge.go": strings.Repeat(secret, largestFile/len(secret)+1),
 	})
 	for link, target := range map[string]string{"a/out.md": "../../outside.md", "a/up": "../..", "a/key.md": "key.pem", "a/git": "../.git"} {
 		if err := os.Symlink(filepath.FromSlash(target), filepath.Join(top, link)); err != nil {
@@ -94,7 +94,7 @@ func TestWhatIsNoSourceIsNotServed(t *testing.T) {
 	for _, path := range []string{
 		"ch02-raft/book/en/9.9.md", "%2e%2e/outside.md", "..%2foutside.md", "a/..%5c..%5coutside.md", "%2f" + url.PathEscape(filepath.Dir(top)) + "/outside.md",
 		".git/", ".git/notes.md", "%2egit/notes.md", "a/.hidden.go", "a/key.pem", "a/key.pem%00.go", "a/token.txt", "a/db", "a/huge.go",
-		"a/out.md", "a/up/", "a/up/outside.md", "a/key.md", "a/git/", "a/git/notes.md",
+		"final/deploy/ca.key", "a/token.json", "a/out.md", "a/up/", "a/up/outside.md", "a/key.md", "a/git/", "a/git/notes.md",
 	} {
 		response := visit(pages, "/en/"+path)
 		assert.Equal(t, 404, response.Code, path)

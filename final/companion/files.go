@@ -68,7 +68,8 @@ func (c *companion) shown(name string) (isDir, ok bool) {
 			return false, false
 		}
 	}
-	isSource := slices.Contains([]string{".go", ".md", ".proto", ".svg", ".png"}, path.Ext(name))
+	isSource := slices.Contains([]string{".go", ".md", ".proto", ".svg", ".png"}, path.Ext(name)) ||
+		path.Dir(name) == "final/deploy" && (path.Base(name) == "Dockerfile" || slices.Contains([]string{".yml", ".json", ".service"}, path.Ext(name)))
 	return info.IsDir(), info.IsDir() || isSource && info.Mode().IsRegular() && info.Size() <= largestFile
 }
 

@@ -138,7 +138,7 @@ func FileOf(address *url.URL) string {
 		return path.Dir(name) + "/runs/" + address.Query().Get("scene") + ".json"
 	case !strings.Contains(name, "/"):
 		return path.Join(name, "index.html")
-	case slices.Contains([]string{".js", ".css", ".json", ".svg", ".png"}, path.Ext(name)):
+	case path.Base(name) == "index.json" || slices.Contains([]string{".js", ".css", ".svg", ".png"}, path.Ext(name)):
 		return name
 	}
 	return name + ".html"
