@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"errors"
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -34,6 +36,11 @@ func TestAlarmsEqualDebians(t *testing.T) {
 		_, err = c.Put(ctx, "k", strings.Repeat("v", 10_000))
 	}
 	require.Equal(t, rpctypes.ErrNoSpace, err)
+	// A snapshot commits the last puts. Otherwise the file could grow between two commands that print its size.
+	snapshot, err := c.Snapshot(ctx)
+	require.NoError(t, err)
+	_, err = io.Copy(io.Discard, snapshot)
+	require.NoError(t, errors.Join(err, snapshot.Close()))
 
 	same := func(args string) {
 		t.Helper()
