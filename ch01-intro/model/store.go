@@ -77,6 +77,28 @@ func (s *Store) Forget() {
 	slices.Reverse(s.history)
 }
 
+// Remembered returns the changes that some response can still depend on: those from the compact revision on, and
+// before it the newest version of each key that exists.
+func (s *Store) Remembered() (changes []*mvccpb.Event) {
+	before := s.find([]byte{0}, []byte{0}, s.compacted-1)
+	for _, e := range s.history {
+		if e.Kv.ModRevision >= s.compacted || slices.Contains(before, e.Kv) {
+			changes = append(changes, e)
+		}
+	}
+	return changes
+}
+
+// Restore returns a store with the results of Remembered and Compacted. The caller grants the leases again.
+func Restore(changes []*mvccpb.Event, compacted int64) *Store {
+	s := New()
+	s.compacted = compacted
+	for _, e := range changes {
+		s.add(e)
+	}
+	return s
+}
+
 // Hash is equal for stores that give the same responses to all requests, and different for others,
 // except for collisions.
 func (s *Store) Hash() uint64 {

@@ -222,7 +222,7 @@ type Status struct {
 	Role                       Role
 	CommitIndex, LastApplied   uint64
 	FirstIndex, LastIndex      uint64
-	LastTerm                   uint64
+	LastTerm, SnapshotTerm     uint64
 }
 
 // Status returns the current state.
@@ -230,7 +230,7 @@ func (s *Server) Status() Status {
 	return Status{
 		ID: s.ID, Term: s.currentTerm, VotedFor: s.votedFor, Leader: s.leader, Role: s.role,
 		CommitIndex: s.commitIndex, LastApplied: s.lastApplied,
-		FirstIndex: s.log.first(), LastIndex: s.log.last(), LastTerm: s.log.lastTerm(),
+		FirstIndex: s.log.first(), LastIndex: s.log.last(), LastTerm: s.log.lastTerm(), SnapshotTerm: s.log.snapshot.Term,
 	}
 }
 

@@ -42,14 +42,6 @@ func NewBench(engine Engine, config Config, nodes int, seed uint64, sink trace.S
 	return b, b.Err()
 }
 
-// Err is the invariant that was violated, nil while all hold.
-func (b *Bench) Err() error {
-	if b.failed == nil {
-		return nil
-	}
-	return b.failed
-}
-
 func (b *Bench) post(m Message)    { b.wire = append(b.wire, Flight{m, b.seq}) }
 func (b *Bench) apply(m *member)   { b.finishApply(m) }
 func (b *Bench) applied(m *member) { b.keep(m) }
@@ -135,16 +127,6 @@ func (b *Bench) Crash(id uint64, keep int) { b.crash(b.members[id-1], keep) }
 
 // Start starts a server from its disk.
 func (b *Bench) Start(id uint64) { b.start(b.members[id-1]) }
-
-// Request sends a client's request to a server. Its number is its position in History, from 1; false
-// if it was refused.
-func (b *Bench) Request(id uint64, op Op) (number uint64, taken bool) {
-	if !b.Up(id) {
-		return 0, false
-	}
-	number = uint64(len(b.history)) + 1
-	return number, b.call(b.members[id-1], op)
-}
 
 // ReadLocally answers a read from a server's own state machine, without asking other servers. A
 // leader must not do this, since another one may have been elected. It works with the registers

@@ -436,7 +436,7 @@ func (c *Cluster) checkDurable(m *member, e *Entry) bool {
 
 // checkStable is invariant 8.
 func (c *Cluster) checkStable(m *member, st *Status) {
-	if c.failed != nil || m.busy() {
+	if c.failed != nil || m.busy() || c.opaque {
 		return
 	}
 	state := m.disk.synced.State
@@ -462,6 +462,14 @@ func (c *Cluster) failBy(err error, rule Invariant, node uint64, doing string) {
 		rule, node, err = v.Invariant, cmp.Or(v.Node, node), errors.New(v.Message)
 	}
 	c.fail(rule, node, "%s%v", doing, err)
+}
+
+// Err returns the violation that ended the run, nil while all invariants hold.
+func (c *Cluster) Err() error {
+	if c.failed == nil {
+		return nil
+	}
+	return c.failed
 }
 
 // fail keeps the first violation.

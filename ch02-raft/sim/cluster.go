@@ -25,6 +25,7 @@ type Cluster struct {
 	failed  *Violation
 	// changing: the members change, so only the engine knows which disks count.
 	changing bool
+	opaque   bool // the engine is
 	stats    Stats
 	hash     trace.Hash
 	sink     trace.Sink // may be nil
@@ -100,6 +101,7 @@ func (s *Stats) Add(o Stats) {
 // newCluster makes the servers; none runs yet.
 func newCluster(engine Engine, config Config, plan Case, w world, sink trace.Sink) (*Cluster, error) {
 	c := &Cluster{engine: engine, config: config, seed: plan.Seed, world: w, sink: sink, check: newChecker()}
+	_, c.opaque = engine.(Opaque)
 	var err error
 	if c.app, err = newApplication(engine, plan); err != nil {
 		return nil, fmt.Errorf("sim: %w", err)

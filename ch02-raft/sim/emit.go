@@ -52,7 +52,7 @@ func (c *Cluster) emitSave(m *member, s *Save) {
 }
 
 func saveText(s *Save) string {
-	text := ""
+	text := s.Sync
 	add := func(format string, args ...any) {
 		if text != "" {
 			text += ", "

@@ -24,6 +24,13 @@ type ConfigAdjuster interface {
 	AdjustConfig(Config) Config
 }
 
+// Opaque is implemented by an engine whose nodes keep their files and state machines to themselves, as
+// the programs of students do. Its Readies have only Send and Save.Sync. Invariants 1 to 6 are checked;
+// the caller checks the others, and ends the run.
+type Opaque interface {
+	Opaque()
+}
+
 // Describer is implemented by an engine that tells a picture what its messages hold.
 type Describer interface {
 	Describe(Message) Contents
@@ -129,11 +136,12 @@ type Save struct {
 	Snapshot *Snapshot  // replaces the log up to Snapshot.Index, or all of it if the log does not hold that entry with its term
 	Entries  []Entry    // replaces what is stored from Entries[0].Index on
 	State    *HardState // nil if unchanged
+	Sync     string     // of an Opaque engine, instead of the others: the file that it syncs
 }
 
 // IsEmpty reports whether there is nothing to write.
 func (s Save) IsEmpty() bool {
-	return s.State == nil && len(s.Entries) == 0 && s.Snapshot == nil
+	return s.State == nil && len(s.Entries) == 0 && s.Snapshot == nil && s.Sync == ""
 }
 
 // HardState is what has to survive a crash (Raft Figure 2, "persistent state"). Commit is

@@ -94,14 +94,20 @@ func (s *Sim) Frame() Frame {
 			f.Wire = append(f.Wire, s.flight(e.msg, e.node, int64(e.arg), e.at))
 		}
 	}
+	f.Cuts = s.Cuts()
+	return f
+}
+
+// Cuts returns the links on which nothing arrives now, each as sender and receiver.
+func (s *Sim) Cuts() (cuts [][2]uint64) {
 	for _, from := range s.members {
 		for _, to := range s.members {
 			if s.link(from.id, to.id).cut {
-				f.Cuts = append(f.Cuts, [2]uint64{from.id, to.id})
+				cuts = append(cuts, [2]uint64{from.id, to.id})
 			}
 		}
 	}
-	return f
+	return cuts
 }
 
 // Frame returns the current state of the cluster.

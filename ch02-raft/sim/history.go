@@ -80,6 +80,17 @@ func (o Op) answer() string {
 	}
 }
 
+// Request sends a client's request to a server. Its number is its position in the history, from 1; false
+// if it was refused.
+func (c *Cluster) Request(id uint64, op Op) (number uint64, taken bool) {
+	m := c.member(id)
+	if m == nil || !m.up {
+		return 0, false
+	}
+	number = uint64(len(c.history)) + 1
+	return number, c.call(m, op)
+}
+
 // call sends a request to a server. False if the server certainly will not execute it.
 func (c *Cluster) call(m *member, op Op) bool {
 	op.ID, op.Node = uint64(len(c.history)+1), m.id

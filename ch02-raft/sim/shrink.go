@@ -12,7 +12,15 @@ type Shrunk struct {
 // Shrink looks, in at most the given number of runs, for a smaller case that violates the same
 // invariant: fewer actions, then fewer servers, then fewer kinds of faults. It is deterministic.
 func Shrink(engine Engine, c Case, failure *Violation, runs int) Shrunk {
-	s := &shrinker{engine: engine, best: Shrunk{Case: c, Failure: failure}, runs: runs}
+	return ShrinkWith(func(c Case) *Violation {
+		r, _ := Run(engine, c) // a case that cannot be run has no failure
+		return r.Failure
+	}, c, failure, runs)
+}
+
+// ShrinkWith is Shrink for a caller that runs the cases itself.
+func ShrinkWith(run func(Case) *Violation, c Case, failure *Violation, runs int) Shrunk {
+	s := &shrinker{run: run, best: Shrunk{Case: c, Failure: failure}, runs: runs}
 	s.dropRest()
 	s.dropActions()
 	s.dropServers()
@@ -23,9 +31,9 @@ func Shrink(engine Engine, c Case, failure *Violation, runs int) Shrunk {
 }
 
 type shrinker struct {
-	engine Engine
-	best   Shrunk
-	runs   int
+	run  func(Case) *Violation
+	best Shrunk
+	runs int
 }
 
 // try keeps the case if it still fails in the same way.
@@ -34,11 +42,11 @@ func (s *shrinker) try(c Case) bool {
 		return false
 	}
 	s.best.Runs++
-	r, err := Run(s.engine, c)
-	if err != nil || r.Failure == nil || r.Failure.Invariant != s.best.Failure.Invariant {
+	failure := s.run(c)
+	if failure == nil || failure.Invariant != s.best.Failure.Invariant {
 		return false
 	}
-	s.best.Case, s.best.Failure = c, r.Failure
+	s.best.Case, s.best.Failure = c, failure
 	return true
 }
 

@@ -204,14 +204,6 @@ func (s *Sim) happen(e event) {
 	}
 }
 
-// Err returns the violation that ended the run, nil if there was none.
-func (s *Sim) Err() error {
-	if s.failed == nil {
-		return nil
-	}
-	return s.failed
-}
-
 // Stats returns the numbers of the run so far.
 func (s *Sim) Stats() Stats {
 	stats := s.stats
