@@ -1,8 +1,9 @@
 // Package cutter makes the starting code of a lab from the reference code.
 //
 // The reference has no markers for this. The cutter finds functions by name and replaces their whole bodies
-// by a panic with the ID of the task. Doc comments, signatures and the rest of the file stay. The result is
-// formatted and compiles; imports that became unused are removed.
+// by a panic with the ID of the task. Doc comments, signatures and the rest of the file stay, and a comment
+// lists the calls that only serve traces and metrics. The result is formatted and compiles; imports that
+// became unused are removed.
 //
 // Graft does the opposite: it puts the functions of another solution into the reference.
 package cutter
@@ -14,6 +15,7 @@ import (
 	"go/parser"
 	"go/token"
 	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,16 +34,38 @@ func Empty(src []byte, functions []string, message string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	body := "{\n\tpanic(" + strconv.Quote(message) + ")\n}"
 	var edits []edit
 	for _, name := range functions {
 		d, err := f.function(name)
 		if err != nil {
 			return nil, err
 		}
+		body := "{\n" + f.given(d) + "\tpanic(" + strconv.Quote(message) + ")\n}"
 		edits = append(edits, edit{f.offset(d.Body.Lbrace), f.offset(d.Body.Rbrace) + 1, body})
 	}
 	return f.finish(edits)
+}
+
+// observer matches a statement that names a rule, reports a hop or counts for a metric.
+var observer = regexp.MustCompile(`^[\w.]*\b(fire|Hop\.\w+|Inc|\w+Total\.Add|count(Ops|Failed|Received))\(.*\)$`)
+
+// given returns a comment with the calls of a function that only observe it, or "". They are not the
+// learner's work.
+func (f *file) given(d *ast.FuncDecl) string {
+	var lines []string
+	for n := range ast.Preorder(d.Body) {
+		if _, ok := n.(*ast.ExprStmt); !ok {
+			continue
+		}
+		call := string(f.src[f.offset(n.Pos()):f.offset(n.End())])
+		if line := "\t//\t" + call + "\n"; observer.MatchString(call) && !slices.Contains(lines, line) {
+			lines = append(lines, line)
+		}
+	}
+	if lines == nil {
+		return ""
+	}
+	return "\t// For traces and metrics, optional, not graded:\n" + strings.Join(lines, "")
 }
 
 // Graft returns src with the named functions, and their doc comments, taken from donor. Other top-level

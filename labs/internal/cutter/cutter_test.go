@@ -69,6 +69,38 @@ func sorted(v []int) { sort.Ints(v) }
 `, string(got), "fmt was used by the body alone; sort and rand are used elsewhere")
 }
 
+func TestCallsForTracesAndMetricsAreGiven(t *testing.T) {
+	got, err := Empty([]byte(`package p
+
+func (s *Server) f() {
+	if s.late() {
+		s.fire(RuleLate)
+		failures.Inc()
+	}
+	s.fire(RuleLate)
+	s.countVotes()
+	s.window.Add(1)
+	s.misfire()
+	s.cfg.Hop.At(hop.Woken, 0)
+	s.tr.countFailed(r)
+	keysTotal.Add(float64(s.keys))
+}
+`), []string{"Server.f"}, "todo")
+	require.NoError(t, err)
+	require.Equal(t, `package p
+
+func (s *Server) f() {
+	// For traces and metrics, optional, not graded:
+	//	s.fire(RuleLate)
+	//	failures.Inc()
+	//	s.cfg.Hop.At(hop.Woken, 0)
+	//	s.tr.countFailed(r)
+	//	keysTotal.Add(float64(s.keys))
+	panic("todo")
+}
+`, string(got))
+}
+
 func TestUnusedImportsAreRemoved(t *testing.T) {
 	got, err := Empty([]byte(reference), []string{"Count", "sorted"}, "todo")
 	require.NoError(t, err)
