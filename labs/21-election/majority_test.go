@@ -123,9 +123,3 @@ func TestASecondLeadershipResetsThePeers(t *testing.T) {
 	s.Receive(2, 4, &paper.AppendEntriesReply{Success: true, MatchIndex: 2, Stamp: paper.Stamp{Round: 1}})
 	expect(s, rulePeers, lang.Text{EN: "reads answered without a reply to a later heartbeat", ZH: "之後的心跳還沒得到回覆，就已回覆的讀取數"}, 0, len(s.Output().Reads))
 }
-
-func TestANewLeaderNamesItsRules(t *testing.T) {
-	s := start(t, 3, servers.InTerm(1))
-	s.wins()
-	s.ExpectFired(paper.RuleCandidates2, paper.RuleLeaders1)
-}

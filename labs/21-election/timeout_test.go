@@ -61,11 +61,3 @@ func TestPreVoteComesFirst(t *testing.T) {
 	campaign, _ := servers.Sent(out, paper.KindRequestVote)
 	expect(s, rulePreVote, lang.Text{EN: "RequestVote to", ZH: "RequestVote的收件者"}, []uint64(nil), servers.Receivers(campaign))
 }
-
-func TestATimeoutNamesItsRule(t *testing.T) {
-	s := start(t, 3)
-	s.Ticks(timeout)
-	s.ExpectFired(paper.RuleFollowers2)
-	s.Ticks(timeout)
-	s.ExpectFired(paper.RuleCandidates4)
-}

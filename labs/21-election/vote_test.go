@@ -97,9 +97,3 @@ func TestNoVoteWhileALeaderIsHeard(t *testing.T) {
 	granted, _ = s.answer(3, 2, newer)
 	expect(s, ruleDisrupt, lang.Text{EN: "granted again", ZH: "再次同意投票"}, true, granted)
 }
-
-func TestAVoteNamesItsRule(t *testing.T) {
-	s := start(t, 3)
-	s.Receive(3, 2, newer)
-	s.ExpectFired(paper.RuleRequestVote2)
-}

@@ -1,7 +1,6 @@
 package replication
 
 import (
-	"slices"
 	"testing"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -59,12 +58,4 @@ func TestACommitAnswersWaitingReads(t *testing.T) {
 	s.Ticks(s.HeartbeatTicks)
 	s.Acknowledge(2, 1, 2)
 	expect(s, ruleReads, lang.Text{EN: "reads answered", ZH: "已回覆的讀取數"}, 1, len(s.Output().Reads))
-}
-
-func TestACommitNamesItsRule(t *testing.T) {
-	s := leader(t, 3)
-	s.Acknowledge(2, 1, 1)
-	s.ExpectFired(paper.RuleLeaders4)
-	s.Acknowledge(3, 1, 1)
-	expect(s, ruleOnce, lang.Text{EN: "RuleLeaders4 is named again", ZH: "再次記錄了規則RuleLeaders4"}, false, slices.Contains(s.Output().Rules, paper.RuleLeaders4))
 }

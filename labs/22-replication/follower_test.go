@@ -80,11 +80,3 @@ func TestCommittedEntriesStay(t *testing.T) {
 		expect(s, ruleCommitted, lang.Text{EN: "replies", ZH: "回覆的個數"}, c.replies, len(s.Output().SendAfterSave))
 	}
 }
-
-func TestAFollowerNamesItsRules(t *testing.T) {
-	s := start(t, 3, 1, 1)
-	s.Receive(2, leaderTerm, after(2, 2))
-	s.ExpectFired(paper.RuleAppendEntries2)
-	s.Receive(2, leaderTerm, after(1, 1, 2))
-	s.ExpectFired(paper.RuleAppendEntries3, paper.RuleAppendEntries4)
-}

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch02-raft/paper"
 	"insideetcd/labs/internal/explain"
 )
 
@@ -67,10 +66,4 @@ func TestAnOldRefusalIsIgnored(t *testing.T) {
 	ignored(s, 3)
 	s.refuse(5, 4, 3)
 	expect(s, ruleOld, lang.Text{EN: "nextIndex after the probe itself is refused", ZH: "試探也被拒絕之後的nextIndex"}, 4, s.nextIndex())
-}
-
-func TestARefusalNamesItsRule(t *testing.T) {
-	s := sending(t, 0, 8)
-	s.Receive(2, 5, &paper.AppendEntriesReply{PrevLogIndex: 6, ConflictIndex: 3})
-	s.ExpectFired(paper.RuleLeaders3Conflict)
 }

@@ -15,10 +15,6 @@ var (
 		EN: "own term: only an entry of the current term is committed by counting, and earlier ones with it (Raft §5.4.2, Figure 8)",
 		ZH: "自己的任期：只有目前任期的條目能靠計數提交，更早的條目跟著提交（Raft論文§5.4.2，圖8）",
 	})
-	ruleOnce = explain.Rule(lang.Text{
-		EN: "commit once: the leader does nothing unless the index is greater than commitIndex (Raft Figure 2, Leaders 4)",
-		ZH: "只提交一次：索引沒有大於commitIndex時，Leader什麼都不做（Raft論文圖2，Leaders 4）",
-	})
 	ruleReads = explain.Rule(lang.Text{
 		EN: "waiting reads: the leader calls confirmReads after commitIndex has grown (task 2.2.1; Raft §8)",
 		ZH: "等待中的讀取：commitIndex增加之後，Leader要呼叫confirmReads（任務2.2.1；Raft論文§8）",

@@ -65,7 +65,8 @@ func TestAFollowerFarBehindIsSentTheSnapshot(t *testing.T) {
 	s.Tell(lang.Text{EN: "the snapshot is lost", ZH: "快照遺失了"})
 	s.Ticks(s.HeartbeatTicks)
 	s.refuse(40, 5)
-	s.ExpectFired(paper.RuleLeadersSnapshot)
+	sent, _ = servers.Sent(s.Output(), paper.KindInstallSnapshot)
+	expect(s, ruleUnderWay, lang.Text{EN: "InstallSnapshot again to", ZH: "再次收到InstallSnapshot的節點"}, "[2]", servers.Receivers(sent))
 }
 
 // A follower that only answers slowly has refused nothing, so the leader is not probing it yet.

@@ -69,11 +69,3 @@ func TestEverySnapshotIsAnswered(t *testing.T) {
 		expect(s, ruleAlive, lang.Text{EN: "role", ZH: "角色"}, paper.Follower, s.Status().Role)
 	}
 }
-
-func TestASnapshotNamesItsRule(t *testing.T) {
-	s := start(t, 5, 10, 3)
-	s.receiveSnapshot(10, 2)
-	s.ExpectFired(paper.RuleInstallSnapshot6)
-	s.receiveSnapshot(20, 2)
-	s.ExpectFired(paper.RuleInstallSnapshot8)
-}

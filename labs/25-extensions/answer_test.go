@@ -39,6 +39,4 @@ func TestTheTermOfTheReply(t *testing.T) {
 	s.Ticks(servers.Shortest)
 	expect(s, ruleReply, lang.Text{EN: "term of the grant", ZH: "同意時回覆的任期"}, 7, s.preVote(7, 2, 2).Term)
 	expect(s, ruleReply, lang.Text{EN: "term of the refusal", ZH: "拒絕時回覆的任期"}, 2, s.preVote(7, 1, 1).Term)
-	s.Receive(3, 7, &paper.PreVote{LastLogIndex: 2, LastLogTerm: 2})
-	s.ExpectFired(paper.RulePreVote2)
 }

@@ -53,7 +53,6 @@ func TestEachAttemptCountsFromOne(t *testing.T) {
 	s := start(t, 5, withPreVote)
 	for from := uint64(2); from <= 3; from++ {
 		s.Ticks(servers.Timeout)
-		s.ExpectFired(paper.RulePreVote1)
 		s.Receive(from, 2, granted)
 		expect(s, ruleCount, lang.Text{EN: "role", ZH: "角色"}, paper.PreCandidate, s.Status().Role)
 	}

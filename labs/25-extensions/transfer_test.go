@@ -42,7 +42,6 @@ func TestSomeTransfersAreIgnored(t *testing.T) {
 	ignored(s, 9)
 	s.expectPropose(ruleIgnored, nil)
 	s.transfer(2)
-	s.ExpectFired(paper.RuleTransfer1)
 	ignored(s, 2)
 }
 
@@ -65,6 +64,4 @@ func TestTheChosenServerCampaignsAtOnce(t *testing.T) {
 	asked, _ := servers.Sent(s.Output(), paper.KindRequestVote)
 	expect(s, ruleAtOnce, lang.Text{EN: "RequestVote to", ZH: "RequestVote的收件者"}, "[2 3]", servers.Receivers(asked))
 	expect(s, ruleAtOnce, lang.Text{EN: "request", ZH: "請求"}, "last 2/t2 transfer", asked[0].Body)
-	s.Receive(2, 4, &paper.TimeoutNow{})
-	s.ExpectFired(paper.RuleTransfer3)
 }

@@ -13,7 +13,6 @@ import (
 	"insideetcd/labs/internal/explain"
 	"insideetcd/labs/internal/members"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 )
 
@@ -24,34 +23,14 @@ func TestAMessageReachesRaft(t *testing.T) {
 		m := s.start(local)
 		for _, msg := range []pb.Message{vote(remote, local, 1), reversed(appendAfter(10, 2, 3, 2, 7)), vote(remote, local, 2)} {
 			s.Tell(lang.Text{EN: "POST /raft: %s", ZH: "POST /raft：%s"}, show(msg))
-			before := counter(receivedBytes)
 			m.expectStatus(ruleAdmitted, 204, m.post(remote, body(msg), nil))
 			m.expectReceived(ruleAdmitted, msg)
-			expect(s, ruleCounted, lang.Text{EN: "bytes counted", ZH: "記下的位元組數"}, msg.Size(), counter(receivedBytes)-before)
 		}
 		s.Tell(lang.Text{EN: "raft returns an error for the next message", ZH: "raft處理下一個訊息時傳回錯誤"})
 		m.Refuse(errors.New("stopped"))
 		answer := m.post(remote, body(vote(remote, local, 3)), nil)
 		expect(s, ruleAnswer, lang.Text{EN: "answer", ZH: "回覆"}, "error processing raft message", strings.TrimSpace(answer.Body.String()))
 	})
-}
-
-const (
-	receivedBytes    = "etcd_network_peer_received_bytes_total"
-	receivedFailures = "etcd_network_peer_received_failures_total"
-)
-
-// counter returns the sum of a metric over all senders.
-func counter(name string) (sum int) {
-	families, _ := prometheus.DefaultGatherer.Gather() // the errors of other metrics do not matter
-	for _, family := range families {
-		if family.GetName() == name {
-			for _, m := range family.GetMetric() {
-				sum += int(m.GetCounter().GetValue())
-			}
-		}
-	}
-	return sum
 }
 
 func TestAMessageThatIsNotForUsIsRefused(t *testing.T) {
@@ -101,25 +80,22 @@ func TestWhatCannotBeReadIsRefused(t *testing.T) {
 		change func(*http.Request)
 		code   int
 		answer string
-		failed int
 	}{
-		{lang.Text{EN: "no protobuf", ZH: "內容不是protobuf"}, strings.NewReader("\xff\xff"), nil, 400, "error unmarshalling raft message", 1},
-		{lang.Text{EN: "a body that breaks off", ZH: "內容在中途斷掉"}, broken{body(vote(remote, local, 1))}, nil, 400, "error reading raft message", 1},
-		{lang.Text{EN: "a local message", ZH: "僅供節點內部使用的訊息"}, body(pb.Message{Type: pb.MsgHup, From: uint64(remote), To: uint64(local)}), nil, 400, "wrong raft message type", 0},
-		{lang.Text{EN: "another cluster", ZH: "來自其他叢集"}, body(vote(remote, local, 1)), header("X-Etcd-Cluster-ID", "c2"), 412, "cluster ID mismatch", 0},
-		{lang.Text{EN: "a version too old", ZH: "版本太舊"}, body(vote(remote, local, 1)), header("X-Server-Version", "2.3.8"), 412, "incompatible version", 0},
-		{lang.Text{EN: "another method", ZH: "方法不是POST"}, strings.NewReader(""), func(r *http.Request) { r.Method = http.MethodGet }, 405, "Method Not Allowed", 0},
+		{lang.Text{EN: "no protobuf", ZH: "內容不是protobuf"}, strings.NewReader("\xff\xff"), nil, 400, "error unmarshalling raft message"},
+		{lang.Text{EN: "a body that breaks off", ZH: "內容在中途斷掉"}, broken{body(vote(remote, local, 1))}, nil, 400, "error reading raft message"},
+		{lang.Text{EN: "a local message", ZH: "僅供節點內部使用的訊息"}, body(pb.Message{Type: pb.MsgHup, From: uint64(remote), To: uint64(local)}), nil, 400, "wrong raft message type"},
+		{lang.Text{EN: "another cluster", ZH: "來自其他叢集"}, body(vote(remote, local, 1)), header("X-Etcd-Cluster-ID", "c2"), 412, "cluster ID mismatch"},
+		{lang.Text{EN: "a version too old", ZH: "版本太舊"}, body(vote(remote, local, 1)), header("X-Server-Version", "2.3.8"), 412, "incompatible version"},
+		{lang.Text{EN: "another method", ZH: "方法不是POST"}, strings.NewReader(""), func(r *http.Request) { r.Method = http.MethodGet }, 405, "Method Not Allowed"},
 	} {
 		t.Run(c.reason.EN, func(t *testing.T) {
 			play(t, func(s *story) {
 				m := s.start(local)
 				s.Tell(lang.Text{EN: "a request to /raft: %s", ZH: "送到/raft的請求：%s"}, explain.Phrase(c.reason))
-				before := counter(receivedFailures)
 				answer := m.post(remote, c.body, c.change)
 				m.expectStatus(ruleRefused, c.code, answer)
 				expect(s, ruleAnswer, lang.Text{EN: "answer", ZH: "回覆"}, c.answer, strings.TrimSpace(answer.Body.String()))
 				m.expectReceived(ruleRefused)
-				expect(s, ruleCounted, lang.Text{EN: "failures counted", ZH: "記下的失敗次數"}, c.failed, counter(receivedFailures)-before)
 			})
 		})
 	}

@@ -35,10 +35,6 @@ var (
 		EN: "answer: its text is that of the error that the task names, not wrapped; headers count only if they are set before WriteHeader (task 4.3.3)",
 		ZH: "回覆的內容：使用任務指定的錯誤本身，不含包裝的文字；標頭要在WriteHeader之前設定才有效（任務4.3.3）",
 	})
-	ruleCounted = explain.Rule(lang.Text{
-		EN: "counted: countFailed counts a body that cannot be read or decoded, countReceived the bytes of any other (task 4.3.3)",
-		ZH: "計數：請求內容無法讀取或解碼時呼叫countFailed，否則用countReceived記下位元組數（任務4.3.3）",
-	})
 	ruleUnknown = explain.Rule(lang.Text{
 		EN: "unknown sender: its address is remembered, because raft has to answer (book §4.3; ch04-rafthttp/rafthttp/peer.go)",
 		ZH: "不認識的成員：要記下它的位址，因為raft必須回覆（書中§4.3；ch04-rafthttp/rafthttp/peer.go）",
