@@ -36,6 +36,9 @@ func TestMirrors(t *testing.T) {
 			}
 		}
 	})
+	// No seed counts without the central rule of the lab, which a random run may miss.
+	TestThePutsOfATransactionHaveOneRevision(t)
+	TestADeleteIsAChange(t)
 }
 
 // keys is the number of keys in random requests: a, b, c, d.

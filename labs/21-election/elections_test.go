@@ -18,4 +18,7 @@ func TestElections(t *testing.T) {
 		c := clusters.Plain(sim.Draw("paper", 3+int(seed%5), seed))
 		clusters.Play(t, paperengine.Engine{}, c, tried, "2.1")
 	})
+	// No seed counts without the central rule of the lab, which a random run may miss.
+	TestOneVoteATerm(t)
+	TestOnlyAnUpToDateLogGetsTheVote(t)
 }

@@ -14,4 +14,6 @@ func TestReplication(t *testing.T) {
 	seeds.Each(20, 8, func(seed uint64, tried int) {
 		clusters.Play(t, paperengine.Engine{}, sim.Draw("paper", 3+int(seed%3), seed), tried, "2.2")
 	})
+	// No seed counts without the central rule of the lab, which a random run may miss.
+	TestFigure8(t)
 }

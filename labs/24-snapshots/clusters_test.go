@@ -17,4 +17,8 @@ func TestSnapshots(t *testing.T) {
 		c.Rates.CompactEvery = 2 + seed%7
 		clusters.Play(t, paperengine.Engine{}, c, tried, "2.4")
 	})
+	// No seed counts without the central rule of the lab, which a random run may miss.
+	TestASnapshotReplacesAShortOrConflictingLog(t)
+	TestALogThatHoldsTheSnapshotIsKept(t)
+	TestALateSnapshotChangesNothing(t)
 }

@@ -16,4 +16,6 @@ func TestExtensions(t *testing.T) {
 		c.Rates.PreVote = true
 		clusters.Play(t, paperengine.Engine{}, c, tried, "2.5")
 	})
+	// No seed counts without the central rule of the lab, which a random run may miss.
+	TestAReadNeedsALaterRound(t)
 }

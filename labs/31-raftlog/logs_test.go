@@ -19,4 +19,6 @@ func TestLogs(t *testing.T) {
 		c := clusters.Plain(sim.Draw("raft", 3+int(seed%3), seed))
 		clusters.Play(t, raftengine.Engine{}, c, tried, "3.1")
 	})
+	// No seed counts without the central rule of the lab, which a random run may miss.
+	TestALateAppendTruncatesNothing(t)
 }

@@ -16,4 +16,7 @@ func TestClusters(t *testing.T) {
 	seeds.Each(20, 8, func(seed uint64, tried int) {
 		clusters.Play(t, engine, sim.DrawFor(engine, 3+int(seed%3), seed), tried, "3.2")
 	})
+	// No seed counts without the central rule of the lab, which a random run may miss.
+	TestANewTermOrVoteMakesEverythingWait(t)
+	TestPromisesWaitForTheSave(t)
 }

@@ -15,4 +15,6 @@ func TestReadsInClusters(t *testing.T) {
 	seeds.Each(12, 8, func(seed uint64, tried int) {
 		clusters.Play(t, engine, sim.DrawFor(engine, 3+int(seed%3), seed), tried, "3.1.5")
 	})
+	// No seed counts without the central rule of the lab, which a random run may miss.
+	TestAReadWaitsForItsOwnRound(t)
 }

@@ -23,6 +23,9 @@ func TestTraffic(t *testing.T) {
 	seeds.Each(30, 6, func(seed uint64, _ int) {
 		synctest.Test(t, func(t *testing.T) { play(t, seed) })
 	})
+	// No seed counts without the central rule of the lab, which a random run may miss.
+	TestADroppedMessageIsReported(t)
+	TestADroppedSnapshotIsReportedAsFailed(t)
 }
 
 func play(t *testing.T, seed uint64) {

@@ -28,6 +28,9 @@ func TestTraffic(t *testing.T) {
 			})
 		}
 	})
+	// No seed counts without the central rule of the lab, which a random run may miss.
+	TestAMessageThatIsNotForUsIsRefused(t)
+	TestARemovedMemberIsRefused(t)
 }
 
 // exchange lets two members send to each other while the link between them suffers.

@@ -40,6 +40,9 @@ func TestLogs(t *testing.T) {
 		}
 		s.damage()
 	})
+	// No seed counts without the central rule of the lab, which a random run may miss.
+	TestARecordThatSomethingFollowsIsNotTorn(t)
+	TestARecordThatWasAlteredIsNotTorn(t)
 }
 
 // powerCuts is a log, and what its member may count on.

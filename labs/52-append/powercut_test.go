@@ -35,6 +35,8 @@ func TestPowerCuts(t *testing.T) {
 			expect(f, ruleSurvives, lang.Text{EN: "vote", ZH: "投票"}, f.state.Vote, found.HardState.Vote)
 		}
 	})
+	// No seed counts without the central rule of the lab, which a random run may miss.
+	TestWhatMustBeSynced(t)
 }
 
 // follower remembers what it has saved without an error.
