@@ -8,6 +8,9 @@ import (
 )
 
 func TestHistoryAndHub(t *testing.T) {
+	// No seed counts without the central rule of the lab.
+	TestASlowReceiver(t)
+
 	seeds.Each(10, 1, func(seed uint64, _ int) {
 		s := newStore(t)
 		s.Tell("%s", seeds.Replay(seed))

@@ -15,6 +15,9 @@ var drawnKeys = []string{"a", "b", "c", "d"}
 // TestHistories lives drawn histories on a store and on a model: transactions, compactions,
 // restarts. After each step it looks at every key at every revision that can be read.
 func TestHistories(t *testing.T) {
+	// No seed counts without the central rule of the lab.
+	TestTheDeletionAtTheCompactRevisionStays(t)
+
 	seeds.Each(20, 1, func(seed uint64, _ int) { history(t, seed) })
 }
 

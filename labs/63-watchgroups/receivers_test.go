@@ -15,6 +15,9 @@ import (
 // TestSlowReceivers is the checkpoint: watchers pass through all states, and each response is compared
 // with the history.
 func TestSlowReceivers(t *testing.T) {
+	// No seed counts without the central rule of the lab.
+	TestAVictimRemembersItsRevision(t)
+
 	progressInEachState(t)
 	seeds.Each(6, 3, func(seed uint64, _ int) {
 		rnd := rand.New(rand.NewPCG(seed, 63))

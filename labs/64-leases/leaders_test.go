@@ -17,6 +17,10 @@ import (
 // TestChangingLeaders is the lab's last test: no lease ends before the time that its client was promised,
 // and all end when the renewals stop.
 func TestChangingLeaders(t *testing.T) {
+	// No seed counts without the central rules of the lab.
+	TestARenewalClearsTheCheckpoint(t)
+	TestALeaderWithoutAQuorumStopsRenewing(t)
+
 	seeds.Each(20, 10, func(seed uint64, _ int) {
 		play(t, func(first *member) {
 			c := &clients{cluster: first.cluster, rnd: rand.New(rand.NewPCG(seed, 64)), promised: map[lease.ID]time.Duration{}}

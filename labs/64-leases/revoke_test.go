@@ -6,7 +6,6 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch06-storage/lease"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 )
 
@@ -70,21 +69,9 @@ func TestAFailedRevocationChangesNothing(t *testing.T) {
 
 func TestALeaseIsRevokedOnce(t *testing.T) {
 	play(t, func(m *member) {
-		before := revocations()
 		m.grant(1, 10, "a", "b")
 		expect(m, ruleOnce, lang.Text{EN: "error", ZH: "錯誤"}, nil, m.revoke(1))
 		expect(m, ruleOnce, lang.Text{EN: "error", ZH: "錯誤"}, lease.ErrLeaseNotFound, m.revoke(1))
 		expect(m, ruleOnce, lang.Text{EN: "transactions", ZH: "交易數"}, 1, m.disk.begun)
-		expect(m, ruleOnce, lang.Text{EN: "increase of revokedTotal", ZH: "revokedTotal的增加量"}, 1, revocations()-before)
 	})
-}
-
-func revocations() float64 {
-	families, _ := prometheus.DefaultGatherer.Gather() // errors of other metrics do not matter
-	for _, f := range families {
-		if f.GetName() == "etcd_debugging_lease_revoked_total" {
-			return f.GetMetric()[0].GetCounter().GetValue()
-		}
-	}
-	return 0
 }

@@ -36,8 +36,8 @@ var (
 		ZH: "撤銷失敗：交易會取消，租約和它的記錄都保持原狀（任務6.4.3；書中§6.2.3）",
 	})
 	ruleOnce = explain.Rule(lang.Text{
-		EN: "revoked once: an unknown lease is an error and needs no transaction; `revokedTotal` counts the successes (task 6.4.3; book §6.2.3)",
-		ZH: "只撤銷一次：租約不存在就傳回錯誤，不必開始交易；`revokedTotal` 只計算成功的次數（任務6.4.3；書中§6.2.3）",
+		EN: "revoked once: an unknown lease is an error and needs no transaction (task 6.4.3; book §6.2.3)",
+		ZH: "只撤銷一次：租約不存在就傳回錯誤，不必開始交易（任務6.4.3；書中§6.2.3）",
 	})
 	ruleRenew = explain.Rule(lang.Text{
 		EN: "a renewal: it returns the TTL, and `c.start` lets the lease expire one TTL from now, but not earlier than before, and updates both queues (task 6.4.4; book §6.2.3)",

@@ -5,8 +5,6 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/labs/internal/explain"
-
-	"github.com/prometheus/client_golang/prometheus"
 )
 
 func TestTheOrderOfEnd(t *testing.T) {
@@ -83,31 +81,4 @@ func TestATransactionEndsOnce(t *testing.T) {
 		expect(s, ruleOnce, lang.Text{EN: "the batch is locked", ZH: "batch是鎖住的"}, true, s.batch.locked)
 	}()
 	s.end(w)
-}
-
-func TestEndCountsItsWork(t *testing.T) {
-	s := stored(t)
-	before := metrics()
-	s.abort(s.writer("+d"))
-	s.end(s.writer("+a +b +c -a"))
-	after := metrics()
-	grown := func(name string, want int) {
-		name = "etcd_debugging_mvcc_" + name
-		expect(s, ruleMetrics, explain.Sprintf(lang.Text{EN: "growth of %s", ZH: "%s的增加量"}, name), want, after[name]-before[name])
-	}
-	grown("range_total", 0)
-	grown("put_total", 3)
-	grown("delete_total", 1)
-	grown("total_put_size_in_bytes", 12)
-	grown("keys_total", 2)
-}
-
-// metrics returns the counters and gauges of the process.
-func metrics() map[string]float64 {
-	values := map[string]float64{}
-	families, _ := prometheus.DefaultGatherer.Gather() // errors of other metrics do not matter
-	for _, f := range families {
-		values[f.GetName()] = f.Metric[0].GetCounter().GetValue() + f.Metric[0].GetGauge().GetValue()
-	}
-	return values
 }

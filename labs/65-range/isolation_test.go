@@ -16,6 +16,9 @@ import (
 // TestIsolation is the lab's last test: readers stay open across writes, aborts and compactions, and every
 // read equals a copy of the state at its revision.
 func TestIsolation(t *testing.T) {
+	// No seed counts without the central rule of the lab.
+	TestTheOrderOfEnd(t)
+
 	seeds.Each(10, 5, func(seed uint64, _ int) {
 		s, rnd := stored(t), rand.New(rand.NewPCG(seed, 65))
 		s.Tell("%s", seeds.Replay(seed))

@@ -55,10 +55,6 @@ var (
 		EN: "a transaction ends once: End and Abort first check and set done, and a panic in End leaves the batch locked (task 6.5.3; book §6.2.1)",
 		ZH: "交易只結束一次：End和Abort一開始就檢查並設定done；End發生panic時，batch保持鎖住（任務6.5.3；書中§6.2.1）",
 	})
-	ruleMetrics = explain.Rule(lang.Text{
-		EN: "metrics: End counts operations, bytes and keys; Abort does not (task 6.5.3; book §6.2.1)",
-		ZH: "監控指標：End計入操作數、位元組數和鍵數，Abort不計（任務6.5.3；書中§6.2.1）",
-	})
 	rulePage = explain.Rule(lang.Text{
 		EN: "pages of old revisions: return at most `page` records with values from a revision that is at least `age` old; smaller positive limits, Count and KeysOnly stay; without an assignment nothing changes (task 6.5.v)",
 		ZH: "分頁讀取舊的revision：早了至少 `age` 的revision最多傳回 `page` 筆含值的記錄；更小的正數上限、Count和KeysOnly不受影響；沒有作業檔時一切不變（任務6.5.v）",

@@ -14,6 +14,11 @@ import (
 
 // TestRandomChanges is the lab's last test. It judges each change by the members that would result.
 func TestRandomChanges(t *testing.T) {
+	// No seed counts without the central rule of the lab.
+	TestWhenAVoterMayBeRemoved(t)
+	TestWhenAVoterMayBeAdded(t)
+	TestWhenALearnerMayBePromoted(t)
+
 	seeds.Each(20, 10, func(seed uint64, _ int) {
 		c, rnd := clusterOf(t, "VVV"), rand.New(rand.NewPCG(seed, 72))
 		c.Tell("%s", seeds.Replay(seed))

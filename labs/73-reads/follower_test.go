@@ -91,7 +91,7 @@ func (f *follower) read() *read {
 	r := &read{number: len(f.reads) + 1, err: errWaiting}
 	f.reads = append(f.reads, r)
 	f.Tell(lang.Text{EN: "read %d begins; the applied index is %d", ZH: "讀取%d開始；目前套用到索引%d"}, r.number, f.server.AppliedIndex())
-	ctx, cancel := context.WithCancel(hop.With(f.T.Context(), uint64(r.number)))
+	ctx, cancel := context.WithCancel(f.T.Context())
 	r.cancel = cancel
 	go func() {
 		err := f.server.LinearizableReadNotify(ctx)

@@ -12,6 +12,10 @@ import (
 
 // TestRandomRounds draws what happens in each round. Reads begin at every stage of it.
 func TestRandomRounds(t *testing.T) {
+	// No seed counts without the central rules of the lab.
+	TestLaterReadsShareTheNextRound(t)
+	TestNoWakeUpIsLost(t)
+
 	seeds.Each(8, 2, func(seed uint64, _ int) {
 		follow(t, func(f *follower) {
 			f.Tell("%s", seeds.Replay(seed))

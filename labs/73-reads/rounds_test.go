@@ -5,10 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/stretchr/testify/require"
-
-	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch07-server/etcdserver"
 )
@@ -86,39 +82,4 @@ func TestEveryWaitEnds(t *testing.T) {
 		f.stop()
 		f.expect(ruleStop, etcdserver.ErrStopped, c, f.read())
 	})
-}
-
-func TestReadsAreTracedAndCounted(t *testing.T) {
-	follow(t, func(f *follower) {
-		const failed, slow = "read_indexes_failed_total", "slow_read_indexes_total"
-		failedBefore, slowBefore := f.counter(failed), f.counter(slow)
-		f.read()
-		expect(f, ruleObserve, lang.Text{EN: "records of hop.Waiting", ZH: "hop.Waiting的記錄"}, []hop.IDs{{Call: 1}}, f.recorded(hop.Waiting))
-		f.changeLeader()
-		expect(f, ruleShare, lang.Text{EN: "requests", ZH: "請求數"}, 1, f.requests)
-		id := f.recorded(hop.Asked)[0].Request
-		expect(f, ruleObserve, lang.Text{EN: "records of hop.CaughtUp", ZH: "hop.CaughtUp的記錄"}, []hop.IDs{{Request: id}}, f.recorded(hop.CaughtUp))
-		expect(f, ruleObserve, lang.Text{EN: "records of hop.Woken", ZH: "hop.Woken的記錄"}, []hop.IDs{{Call: 1, Request: id}}, f.recorded(hop.Woken))
-
-		f.read()
-		f.pass(f.server.Cfg.ReqTimeout() + retryInterval)
-		unanswered := f.requests - 1
-		f.read()
-		f.Tell(lang.Text{EN: "the server stops", ZH: "伺服器停止"})
-		f.stop()
-		expect(f, ruleObserve, "readIndexesFailed", 1, f.counter(failed)-failedBefore)
-		expect(f, ruleObserve, "slowReadIndexes", unanswered, f.counter(slow)-slowBefore)
-	})
-}
-
-// counter returns a metric. All servers of the process share it.
-func (f *follower) counter(name string) float64 {
-	families, err := prometheus.DefaultGatherer.Gather()
-	require.NoError(f.T, err)
-	for _, family := range families {
-		if family.GetName() == "etcd_server_"+name {
-			return family.Metric[0].Counter.GetValue()
-		}
-	}
-	return 0
 }

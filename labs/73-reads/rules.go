@@ -48,12 +48,12 @@ var (
 		ZH: "沒有回覆：retry觸發時不帶錯誤返回，請求才會重送；期限一到，這一輪以ErrTimeout結束（任務7.3.3）",
 	})
 	ruleStop = explain.Rule(lang.Text{
-		EN: "every wait ends: a cancelled read returns the error of its context; when the server stops, reads return ErrStopped and run returns (task 7.3.3)",
-		ZH: "等待一定會結束：被取消的讀取傳回context的錯誤；伺服器停止時，讀取傳回ErrStopped，run也要返回（任務7.3.3）",
+		EN: "every wait ends: a cancelled read returns the error of its context; when the server stops, reads return ErrStopped and the loop returns (task 7.3.3)",
+		ZH: "等待一定會結束：被取消的讀取傳回context的錯誤；伺服器停止時，讀取傳回ErrStopped，迴圈也要返回（任務7.3.3）",
 	})
-	ruleObserve = explain.Rule(lang.Text{
-		EN: "hops and metrics: record the three hops with their IDs, also if the round fails; count a change of the leader and a timeout, but not a stop (task 7.3.3)",
-		ZH: "追蹤與指標：即使這一輪失敗，也要記錄三個hop和它們的ID；Leader更換和逾時要計數，停止則不計（任務7.3.3）",
+	ruleWakeUp = explain.Rule(lang.Text{
+		EN: "no lost wake-up: the loop may use a signal at once; a read that gets its round only then waits for a round that no signal begins (task 7.3.3)",
+		ZH: "不遺失喚醒：迴圈可能立刻用掉通知；讀取如果這時才取得要等的那一輪，就沒有通知來開始那一輪了（任務7.3.3）",
 	})
 	ruleBehind = explain.Rule(lang.Text{
 		EN: "give up when behind: end the round with ErrTimeout at once if more than maxLag entries are missing (none if the member is ahead), or waitMillis after the answer; without an assignment keep waiting (task 7.3.v)",

@@ -13,6 +13,10 @@ import (
 )
 
 func TestBrokenStreams(t *testing.T) {
+	// No seed counts without the central rules of the lab.
+	TestAWatchResumesAfterItsLastEvent(t)
+	TestAWriteIsSentOnce(t)
+
 	seeds.Each(8, 1, func(seed uint64, _ int) {
 		serve(t, clientv3.Config{}, func(s *server) {
 			s.Tell("%s", seeds.Replay(seed))

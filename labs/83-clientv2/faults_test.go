@@ -50,6 +50,10 @@ func (h *history) respond(req *http.Request) answer {
 
 // TestFollowingThroughFaults is the checkpoint: all tasks together, while half of the requests meet a fault.
 func TestFollowingThroughFaults(t *testing.T) {
+	// No seed counts without the central rules of the lab.
+	TestWhatIsSentAgain(t)
+	TestAWatcherLearnsItsStart(t)
+
 	synctest.Test(t, func(t *testing.T) {
 		c := connect(t)
 		c.script(ruleError, broken(9), down, down, node("set", 20, 12))

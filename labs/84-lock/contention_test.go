@@ -14,6 +14,9 @@ import (
 
 // TestContention is the checkpoint: random calls of 3 to 6 sessions, whose owners may lose their keys.
 func TestContention(t *testing.T) {
+	// No seed counts without the central rule of the lab.
+	TestAFormerOwnerCannotWrite(t)
+
 	seeds.Each(20, 8, func(seed uint64, _ int) {
 		serve(t, func(s *server, a, b, c *user) {
 			s.Tell("%s", seeds.Replay(seed))

@@ -1,0 +1,72 @@
+//go:build linux || darwin
+
+package reads
+
+import (
+	"context"
+	"os"
+	"reflect"
+	"runtime/debug"
+	"syscall"
+	"testing"
+	"unsafe"
+
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch07-server/etcdserver"
+)
+
+// A wake-up is lost if the loop runs between a read's signal and its look at next. No call lies between the
+// two, so no test can schedule the loop there. This one stops the read at its first look at next instead,
+// with a protected page of memory as a debugger would, and checks that there is no signal yet.
+func TestNoWakeUpIsLost(t *testing.T) {
+	follow(t, func(f *follower) {
+		wanted := make(chan struct{}, 1) // the loop does not know this channel, so a signal stays in it
+		server := f.withUnreadableNext(wanted)
+		ctx, cancel := context.WithCancel(f.T.Context())
+		cancel() // a read that does not use next returns, too
+		f.Tell(lang.Text{EN: "a read begins, and is stopped right before it first uses r.next", ZH: "一次讀取開始，在第一次使用r.next之前被暫停"})
+		stopped := faults(func() { _ = server.LinearizableReadNotify(ctx) })
+		expect(f, ruleWakeUp, lang.Text{EN: "the loop could take its signal already", ZH: "迴圈已經可以取走它的通知"}, false, stopped && len(wanted) > 0)
+	})
+}
+
+// withUnreadableNext returns a server that has only a copy of the follower's readers. The copy lies across
+// two pages: the field next begins the second one, which is protected.
+func (f *follower) withUnreadableNext(wanted chan struct{}) *etcdserver.EtcdServer {
+	page := os.Getpagesize()
+	memory, err := syscall.Mmap(-1, 0, 2*page, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_ANON|syscall.MAP_PRIVATE)
+	require.NoError(f.T, err)
+	f.T.Cleanup(func() { require.NoError(f.T, syscall.Munmap(memory)) })
+
+	readers := field(reflect.ValueOf(f.server), "readers").Elem()
+	next, _ := readers.Type().FieldByName("next")
+	copied := reflect.NewAt(readers.Type(), unsafe.Pointer(&memory[page-int(next.Offset)]))
+	copied.Elem().Set(readers)
+	field(copied, "wanted").Set(reflect.ValueOf(wanted))
+	require.NoError(f.T, syscall.Mprotect(memory[page:], syscall.PROT_NONE))
+
+	server := new(etcdserver.EtcdServer)
+	field(reflect.ValueOf(server), "readers").Set(copied)
+	return server
+}
+
+// field returns an unexported field of the struct that p points to, so that it can be set.
+func field(p reflect.Value, name string) reflect.Value {
+	v := p.Elem().FieldByName(name)
+	return reflect.NewAt(v.Type(), v.Addr().UnsafePointer()).Elem()
+}
+
+// faults reports whether call ends at protected memory.
+func faults(call func()) (faulted bool) {
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer func() {
+		found := recover()
+		if _, faulted = found.(interface{ Addr() uintptr }); found != nil && !faulted {
+			panic(found)
+		}
+	}()
+	call()
+	return false
+}
