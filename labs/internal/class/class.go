@@ -167,7 +167,7 @@ func (c Class) grade(ctx context.Context, reports *journal.Journal[report.Report
 	if err != nil {
 		return false, err
 	}
-	inputs := fmt.Sprintln(g.Lab.ID, g.In, g.Sandbox, row.Student, c.Key)
+	inputs := fmt.Sprintln(g.Lab.ID, g.Fault, g.In, g.Sandbox, row.Student, c.Key)
 	for _, p := range append(paths, lab.StateFile) {
 		content, _ := lab.ReadFile(files, p) // the grader reports a missing file
 		inputs += strconv.Quote(string(content))

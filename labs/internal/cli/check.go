@@ -102,6 +102,7 @@ func (p *program) build(ctx context.Context, l lab.Lab, state lab.State, test st
 		return nil, err
 	}
 	files = slices.DeleteFunc(files, func(f string) bool { return path.Ext(f) != ".go" })
+	p.say(texts.Compiling)
 	binary, err := runner.Build(ctx, o, l.Folder, runner.Options{In: p.in, Keep: p.cache("check")})
 	if refused := (*runner.BuildError)(nil); errors.As(err, &refused) {
 		p.say(texts.NotBuilt)
@@ -329,12 +330,16 @@ func runTrace(ctx context.Context, p *program) error {
 		p.say(texts.NothingFailed)
 		return nil
 	}
-	binary, err := p.build(ctx, l, state, state.Failed)
+	return p.trace(ctx, l, state, state.Failed)
+}
+
+func (p *program) trace(ctx context.Context, l lab.Lab, state lab.State, test string) error {
+	binary, err := p.build(ctx, l, state, test)
 	if binary == nil {
 		return err
 	}
 	defer binary.Close()
-	result, err := runTest(ctx, binary, l, state.Failed)
+	result, err := runTest(ctx, binary, l, test)
 	if err != nil {
 		return err
 	}
@@ -342,7 +347,7 @@ func runTrace(ctx context.Context, p *program) error {
 		p.showResult(l, state, result)
 		return nil
 	}
-	p.typed(texts.Statuses[string(result.Status)], state.Failed)
+	p.typed(texts.Statuses[string(result.Status)], test)
 	steps := explain.Before(result.Output)
 	stories := 0
 	for line := range strings.Lines(steps) {

@@ -1,6 +1,7 @@
 // Package cli has the commands of `go run ./labs`. cli.go has their table. The others follow a student's way:
-// start.go (list, doctor, start, next, hint), check.go (check, trace), reveal.go, grade.go (grade, question).
-// course.go has the commands of a course, verify.go proves the labs, and bugs.go plants bugs (bugs, without).
+// start.go (list, doctor, start, next, hint), check.go (check, trace), run.go, reveal.go, grade.go (grade, question).
+// course.go, exams.go and gradebook.go have the commands of a course, verify.go proves the labs, and bugs.go
+// plants bugs (bugs, without).
 package cli
 
 import (
@@ -47,6 +48,7 @@ func commands() []command {
 		{"check", "", runCheck},
 		{"hint", " [TASK]", runHint},
 		{"trace", "", withoutArguments(runTrace)},
+		{"run", "", withoutArguments(runRun)},
 		{"grade", "", runGrade},
 		{"question", "", runQuestion},
 		{"reveal", "", withoutArguments(runReveal)},
@@ -54,6 +56,10 @@ func commands() []command {
 		{"without", " [BUG [./PROG…]]", runWithout},
 		{"key", " FILE", runKey},
 		{"assign", " DIR", runAssign},
+		{"fault", " LAB DIR", runFault},
+		{"exam", " LAB… DIR", runExam},
+		{"oral", " ZIP", runOral},
+		{"gradebook", " DIR", runGradebook},
 		{"export", " TO LAB", runExport},
 		{"verify", " LAB…", runVerify},
 		{"bugs", " [ID…]", runBugs},

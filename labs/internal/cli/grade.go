@@ -24,6 +24,7 @@ import (
 type grading struct {
 	submission, all, class, lab, student, format string
 
+	fault   bool
 	key     course.Key
 	sandbox sandbox.Level
 	in      lang.Language // of the report
@@ -39,6 +40,8 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	set.StringVar(&g.lab, "lab", "", texts.FlagLab.In(p.in))
 	set.StringVar(&g.student, "student", "", texts.FlagStudent.In(p.in))
 	set.StringVar(&g.format, "format", "text", fmt.Sprintf(texts.FlagFormat.In(p.in), strings.Join(report.Formats, ", ")))
+	set.BoolVar(&g.fault, "fault", false, texts.FlagFault.In(p.in))
+	private := set.String("private", "", texts.FlagPrivate.In(p.in))
 	level := set.String("sandbox", string(sandbox.Full), texts.FlagSandbox.In(p.in))
 	keyFile := set.String("key", "", texts.FlagKey.In(p.in))
 	output := set.String("o", "", texts.FlagOutput.In(p.in))
@@ -57,6 +60,11 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 		if g.key, err = course.ReadKey(*keyFile); err != nil {
 			return err
 		}
+	} else if g.fault {
+		return texts.Errorf(texts.FaultKey)
+	}
+	if err := p.addPrivate(*private); err != nil {
+		return err
 	}
 	if g.format == "text" || g.all != "" { // a platform has started the others
 		g.in = p.in
@@ -85,7 +93,7 @@ func (p *program) grader(labID string, g grading) (grade.Grader, error) {
 		return grade.Grader{}, err
 	}
 	l, err := lab.Find(clone, labID)
-	return grade.Grader{Root: clone, Lab: l, In: g.in, Sandbox: g.sandbox}, err
+	return grade.Grader{Root: clone, Lab: l, In: g.in, Sandbox: g.sandbox, Fault: g.fault}, err
 }
 
 func (p *program) gradeOne(ctx context.Context, w io.Writer, g grading) error {

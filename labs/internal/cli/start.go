@@ -120,7 +120,9 @@ func runStart(_ context.Context, p *program, args []string) error {
 	if err := parse(set, args); err != nil {
 		return err
 	}
-	if args = set.Args(); len(args) != 2 {
+	if args = set.Args(); len(args) == 0 && *file != "" {
+		return p.addAssignment(*file)
+	} else if len(args) != 2 {
 		return texts.Errorf(texts.StartUsage)
 	}
 	clone, err := p.clone()

@@ -57,6 +57,11 @@ func (k Key) draw(labID, student, purpose string) uint64 {
 	return binary.BigEndian.Uint64(mac.Sum(nil))
 }
 
+// Secret returns a number for another purpose than grading a lab. It is positive, and small enough to count on from.
+func (k Key) Secret(labID, student, purpose string) uint64 {
+	return k.draw(labID, student, purpose)>>2 + 1
+}
+
 // Seed returns the i-th hidden seed of a student. It is never 0, which means no seed.
 func (k Key) Seed(labID, student string, i int) uint64 {
 	return k.draw(labID, student, strconv.Itoa(i))>>1 | 1

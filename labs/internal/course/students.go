@@ -28,49 +28,66 @@ func CheckStudent(id string) error {
 // idHeading matches the headings that learning platforms and registrars give to the column of IDs.
 var idHeading = regexp.MustCompile(`(?i)^\s*((student[ _]?)?id|id ?number|學號|学号)\s*$`)
 
-// idColumn returns the cells below the heading of the IDs. The separator depends on the teacher's locale.
-func idColumn(text []byte) (ids []string) {
+// nameHeading matches those of a name, or of its parts.
+var nameHeading = regexp.MustCompile(`(?i)^((full|first|last|sur|given|family|student)?[ _]?name|姓名|姓氏|名字)$`)
+
+// table returns the rows of a CSV file from its heading on, without empty ones. None is shorter than the heading.
+// The separator depends on the teacher's locale.
+func table(text []byte, isHeading func(row []string) bool) (rows [][]string) {
 	for _, separator := range ",;\t" {
-		reader := csv.NewReader(bytes.NewReader(text))
+		reader := csv.NewReader(bytes.NewReader(bytes.TrimPrefix(text, []byte("\ufeff")))) // Excel writes this mark
 		reader.Comma, reader.FieldsPerRecord = separator, -1
-		rows, _ := reader.ReadAll() // none if the quotes do not fit this separator
-		column := -1
-		for _, row := range rows {
-			if column < 0 {
-				column = slices.IndexFunc(row, idHeading.MatchString)
-			} else if strings.TrimSpace(strings.Join(row, "")) != "" {
-				row = append(row, make([]string, column)...) // empty cells at the end may be left out
-				ids = append(ids, strings.TrimSpace(row[column]))
+		all, _ := reader.ReadAll() // none if the quotes do not fit this separator
+		heading := slices.IndexFunc(all, isHeading)
+		if heading < 0 {
+			continue
+		}
+		for _, row := range all[heading:] {
+			row = append(row, make([]string, max(0, len(all[heading])-len(row)))...) // empty cells at the end may be left out
+			for i := range row {
+				row[i] = strings.TrimSpace(row[i])
+			}
+			if strings.Join(row, "") != "" {
+				rows = append(rows, row)
 			}
 		}
-		if column >= 0 {
-			break
-		}
+		break
 	}
-	return ids
+	return rows
 }
 
 // ReadClass returns the IDs of the students in a CSV file.
 func ReadClass(file string) (students []string, err error) {
+	students, _, err = readClass(file)
+	return students, err
+}
+
+func readClass(file string) (students, names []string, err error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return nil, fmt.Errorf("course: %w", err)
+		return nil, nil, fmt.Errorf("course: %w", err)
 	}
-	ids := idColumn(bytes.TrimPrefix(text, []byte("\ufeff"))) // Excel writes this mark
-	if len(ids) == 0 {
-		return nil, texts.Errorf(texts.NoClass, file)
+	rows := table(text, func(row []string) bool { return slices.ContainsFunc(row, idHeading.MatchString) })
+	if len(rows) < 2 {
+		return nil, nil, texts.Errorf(texts.NoClass, file)
 	}
-	for _, id := range ids {
+	for _, row := range rows[1:] {
+		id, name := row[slices.IndexFunc(rows[0], idHeading.MatchString)], ""
 		if err := CheckStudent(id); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		// IDs become names of files, in which Windows and macOS ignore the case.
 		if slices.ContainsFunc(students, func(other string) bool { return strings.EqualFold(id, other) }) {
-			return nil, texts.Errorf(texts.StudentTwice, id)
+			return nil, nil, texts.Errorf(texts.StudentTwice, id)
 		}
-		students = append(students, id)
+		for i, heading := range rows[0] {
+			if nameHeading.MatchString(heading) {
+				name += " " + row[i]
+			}
+		}
+		students, names = append(students, id), append(names, strings.TrimSpace(name))
 	}
-	return students, nil
+	return students, names, nil
 }
 
 // Assignment is the file that a student gets. It has no seeds, and does not reveal the key.

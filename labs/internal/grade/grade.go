@@ -39,6 +39,7 @@ type Grader struct {
 	Limits  runner.Limits // of one test
 	In      lang.Language // of the names and notes in the report
 	Sandbox sandbox.Level
+	Fault   bool // grade "find the fault" instead of the lab, see fault.go
 
 	// Reference saves a build for each submission, if it is set: the lab's tests, built with the reference.
 	Reference *runner.Binary
@@ -78,6 +79,9 @@ func (g Grader) Grade(ctx context.Context, s Submission) (report.Report, error) 
 	start := time.Now()
 	r := report.Report{Lab: g.Lab.ID, Title: g.Lab.Title.In(g.In), Student: s.Student, Notes: g.notes(s)}
 	steps := []func(context.Context, Submission, *report.Report) error{g.code, g.mutants, g.questions}
+	if g.Fault {
+		steps = append(steps[:0], g.fault)
+	}
 	for _, step := range steps {
 		if err := step(ctx, s, &r); err != nil {
 			return r, err

@@ -156,6 +156,8 @@ func excluded(p string) bool {
 		return true
 	case path.Dir(path.Dir(p)) == "labs" && reveals.MatchString(p):
 		return true
+	case strings.HasPrefix(p, "labs/ANSWERS."):
+		return true
 	case base == "bin" || strings.HasSuffix(base, ".etcd") || strings.HasSuffix(base, ".test") || strings.HasSuffix(base, ".prof"):
 		return true
 	}

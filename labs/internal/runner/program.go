@@ -85,5 +85,5 @@ func RunProgram(ctx context.Context, o *overlay.Overlay, command []string, limit
 	case err != nil:
 		return result, fmt.Errorf("runner: %w", err)
 	}
-	return result, nil
+	return result.orTodo(), nil
 }

@@ -221,10 +221,15 @@ func (b *Binary) Run(ctx context.Context, test string, limits Limits, flags ...s
 	if result.Status == Passed && proven && !bytes.Contains(afterProof, []byte("--- FAIL: "+b.canary)) {
 		result.Status = Tampered
 	}
-	if m := todoLine.FindStringSubmatch(events.output); m != nil && result.Status != Passed {
-		result.Status, result.Task = Todo, m[1]
+	return result.orTodo(), nil
+}
+
+// orTodo gives a run the status Todo if it has come to an emptied function, and has not passed.
+func (r Result) orTodo() Result {
+	if m := todoLine.FindStringSubmatch(r.Output); m != nil && r.Status != Passed {
+		r.Status, r.Task = Todo, m[1]
 	}
-	return result, nil
+	return r
 }
 
 // judge applies the rules of the package comment.

@@ -66,23 +66,28 @@ var (
 	}
 
 	Commands = map[string]lang.Text{
-		"list":     {EN: "the labs, and your progress", ZH: "所有實驗，以及你的進度"},
-		"doctor":   {EN: "check this machine and the reference code", ZH: "檢查這台電腦和參考程式碼"},
-		"start":    {EN: "create a workspace for a lab", ZH: "為一個實驗建立工作區"},
-		"next":     {EN: "the next task, and what to read first", ZH: "下一個任務，以及該先讀什麼"},
-		"check":    {EN: "run the tests; explain the first that fails", ZH: "執行測試，說明第一個沒有通過的測試"},
-		"hint":     {EN: "a hint for the task; the next one says more", ZH: "這個任務的提示；每次多說一點"},
-		"trace":    {EN: "the failed test, step by step", ZH: "逐步顯示沒有通過的測試"},
-		"question": {EN: "a trace of your own, and questions about it", ZH: "你專屬的執行記錄，以及相關的問題"},
-		"grade":    {EN: "your points; also as a file for teaching platforms", ZH: "你的分數；也能產生教學平台使用的檔案"},
-		"reveal":   {EN: "your code beside the reference, once it passes", ZH: "通過測試之後，比較你的程式碼和參考解答"},
-		"without":  {EN: "take a rule away, and see what it was for", ZH: "拿掉一條規則，看看它有什麼用"},
-		"pack":     {EN: "write the zip file that you hand in", ZH: "產生要繳交的zip檔"},
-		"key":      {EN: "for teachers: create the secret key of a course", ZH: "給教師：建立課程的金鑰"},
-		"assign":   {EN: "for teachers: write an assignment for each student", ZH: "給教師：為每位學生產生作業檔"},
-		"export":   {EN: "for teachers: write the autograder zip for gradescope", ZH: "給教師：產生gradescope的自動評分zip檔"},
-		"verify":   {EN: "for authors: prove that the labs are sound", ZH: "給作者：證明實驗本身沒有問題"},
-		"bugs":     {EN: "for authors: plant bugs, and see the tests catch them", ZH: "給作者：植入錯誤，確認測試會發現"},
+		"list":      {EN: "the labs, and your progress", ZH: "所有實驗，以及你的進度"},
+		"doctor":    {EN: "check this machine and the reference code", ZH: "檢查這台電腦和參考程式碼"},
+		"start":     {EN: "create a workspace for a lab", ZH: "為一個實驗建立工作區"},
+		"next":      {EN: "the next task, and what to read first", ZH: "下一個任務，以及該先讀什麼"},
+		"check":     {EN: "run the tests; explain the first that fails", ZH: "執行測試，說明第一個沒有通過的測試"},
+		"hint":      {EN: "a hint for the task; the next one says more", ZH: "這個任務的提示；每次多說一點"},
+		"trace":     {EN: "the failed test, step by step", ZH: "逐步顯示沒有通過的測試"},
+		"run":       {EN: "see your code at work in a program of the book", ZH: "在書中的程式裡看你的程式碼運作"},
+		"question":  {EN: "a trace of your own, and questions about it", ZH: "你專屬的執行記錄，以及相關的問題"},
+		"grade":     {EN: "your points; also as a file for teaching platforms", ZH: "你的分數；也能產生教學平台使用的檔案"},
+		"reveal":    {EN: "your code beside the reference, once it passes", ZH: "通過測試之後，比較你的程式碼和參考解答"},
+		"without":   {EN: "take a rule away, and see what it was for", ZH: "拿掉一條規則，看看它有什麼用"},
+		"pack":      {EN: "write the zip file that you hand in", ZH: "產生要繳交的zip檔"},
+		"key":       {EN: "for teachers: create the secret key of a course", ZH: "給教師：建立課程的金鑰"},
+		"assign":    {EN: "for teachers: write an assignment for each student", ZH: "給教師：為每位學生產生作業檔"},
+		"fault":     {EN: "for teachers: a failing history for each student", ZH: "給教師：為每位學生產生一段出錯的執行記錄"},
+		"exam":      {EN: "for teachers: an exam sheet, and its solutions", ZH: "給教師：產生試卷和解答"},
+		"oral":      {EN: "for teachers: five questions about a student's code", ZH: "給教師：針對學生的程式碼出五道口試題"},
+		"gradebook": {EN: "for teachers: all points and grades in one table", ZH: "給教師：把所有分數和總成績彙整成一張表"},
+		"export":    {EN: "for teachers: write the autograder zip for gradescope", ZH: "給教師：產生gradescope的自動評分zip檔"},
+		"verify":    {EN: "for authors: prove that the labs are sound", ZH: "給作者：證明實驗本身沒有問題"},
+		"bugs":      {EN: "for authors: plant bugs, and see the tests catch them", ZH: "給作者：植入錯誤，確認測試會發現"},
 	}
 
 	FlagWatch      = lang.Text{EN: "check again whenever a file is saved", ZH: "每次存檔後重新檢查"}
@@ -168,8 +173,8 @@ var (
 	Waiting    = lang.Text{EN: "Waiting until you save a file. Ctrl-C ends.", ZH: "等待你存檔。按Ctrl-C結束。"}
 	NotBuilt   = lang.Text{EN: "Your code does not compile:", ZH: "你的程式碼無法編譯："}
 	CheckedAll = lang.Text{
-		EN: "All tests pass, also the checkpoint. `go run ./labs next` says what else gives points, `go run ./labs reveal` compares your code with the reference.",
-		ZH: "所有測試都通過了，包括綜合測試。`go run ./labs next` 說明還有哪些分數，`go run ./labs reveal` 比較你的程式碼和參考解答。",
+		EN: "All tests pass, also the checkpoint. `go run ./labs run` shows your code at work, `go run ./labs next` says what else gives points, `go run ./labs reveal` compares your code with the reference.",
+		ZH: "所有測試都通過了，包括綜合測試。`go run ./labs run` 讓你看到自己的程式碼運作，`go run ./labs next` 說明還有哪些分數，`go run ./labs reveal` 比較你的程式碼和參考解答。",
 	}
 	OnlyThese = lang.Text{
 		EN: "\nOnly these files of the workspace are used, so helpers belong into them:\n  %s",

@@ -23,8 +23,8 @@ var (
 		ZH: "參考解答沒有這類程式碼，請教師過目：%.300s",
 	}
 	NoVariant = lang.Text{
-		EN: "The submission has no assignment, so the variant was not tested. Your teacher will test it: use `start` with -assignment.",
-		ZH: "這份作業沒有使用作業檔，所以沒有測試變化題。教師評分時會測試，請在 `start` 加上-assignment。",
+		EN: "The submission has no assignment, so the variant was not tested. Your teacher will test it: run `go run ./labs start -assignment FILE` in your workspace.",
+		ZH: "這份作業沒有使用作業檔，所以沒有測試變化題。教師評分時會測試，請在工作區執行 `go run ./labs start -assignment 作業檔`。",
 	}
 	PackAgain = lang.Text{
 		EN: "Correct this, run `go run ./labs check`, and hand in the file that `go run ./labs pack` writes.",

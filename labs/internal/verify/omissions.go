@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 	"time"
 
-	"insideetcd/labs/internal/cutter"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/overlay"
 	"insideetcd/labs/internal/runner"
@@ -20,7 +18,8 @@ import (
 // turn. If the tests of its task still pass, a learner goes on, so no later step may fail. The parts that
 // no test needs are listed: the author decides whether they matter.
 func (v Verifier) omissions(ctx context.Context) (string, error) {
-	o, parts, err := v.optional()
+	o := overlay.New(v.Root)
+	parts, err := v.Lab.Optional(o)
 	if err != nil {
 		return "", err
 	}
@@ -39,58 +38,22 @@ func (v Verifier) omissions(ctx context.Context) (string, error) {
 	var unneeded []string
 	var hidden []error
 	for _, p := range parts {
-		own, err := firstFailure(ctx, binary, brief, p.name, p.task)
+		own, err := firstFailure(ctx, binary, brief, p.Name, p.Task)
 		if err != nil {
 			return "", err
 		} else if own != "" {
 			continue
 		}
-		other, err := firstFailure(ctx, binary, patient, p.name, v.Lab.Steps()...)
+		other, err := firstFailure(ctx, binary, patient, p.Name, v.Lab.Steps()...)
 		if err != nil {
 			return "", err
 		} else if other != "" {
-			hidden = append(hidden, fmt.Errorf("task %s passes, but %s fails without %s", p.task.ID, other, p.name))
+			hidden = append(hidden, fmt.Errorf("task %s passes, but %s fails without %s", p.Task.ID, other, p.Name))
 		}
-		unneeded = append(unneeded, p.name)
+		unneeded = append(unneeded, p.Name)
 	}
 	summary := v.say(texts.Omissions, len(parts), len(unneeded))
 	return strings.Join(slices.Insert(unneeded, 0, summary), "\n"), errors.Join(hidden...)
-}
-
-// part is a statement or condition of the reference.
-type part struct {
-	name string
-	task lab.Task
-}
-
-// optional returns a reference that leaves out the part which the last argument of the process names.
-func (v Verifier) optional() (*overlay.Overlay, []part, error) {
-	files, err := v.Lab.Files(v.Root)
-	if err != nil {
-		return nil, nil, err
-	}
-	o, parts := overlay.New(v.Root), []part{}
-	for _, f := range files {
-		src, err := o.Read(f.Path)
-		if err != nil {
-			return nil, nil, err
-		}
-		for _, t := range v.Lab.Tasks {
-			for _, function := range f.FunctionsOf(t.ID) {
-				var names []string
-				if src, names, err = cutter.Optional(src, function); err != nil {
-					return nil, nil, err
-				}
-				for _, name := range names {
-					parts = append(parts, part{name, t})
-				}
-			}
-		}
-		o.Put(f.Path, src)
-		o.Put(path.Dir(f.Path)+"/zz_omitted.go", fmt.Appendf(nil, "%s\nimport \"os\"\nvar %s = os.Args[len(os.Args)-1]\n",
-			packageClause.Find(src), cutter.Omitted))
-	}
-	return o, parts, nil
 }
 
 // firstFailure returns the first test of the tasks that does not pass without a part, or "".

@@ -1,0 +1,153 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"insideetcd/labs/internal/course"
+	"insideetcd/labs/internal/grade"
+	"insideetcd/labs/internal/lab"
+	"insideetcd/labs/internal/report"
+	"insideetcd/labs/internal/sandbox"
+	"insideetcd/labs/internal/texts"
+)
+
+// The commands with which a teacher asks what a student has understood: fault, exam and oral. All write Markdown.
+
+func runFault(ctx context.Context, p *program, args []string) error {
+	set := p.flags("fault")
+	keyFile := set.String("key", "", texts.FlagKey.In(p.in))
+	classFile := set.String("class", "", texts.FlagClass.In(p.in))
+	private := set.String("private", "", texts.FlagPrivate.In(p.in))
+	if err := parse(set, args); err != nil {
+		return err
+	}
+	if *keyFile == "" || *classFile == "" || set.NArg() != 2 {
+		return texts.Errorf(texts.FaultUsage)
+	}
+	key, errKey := course.ReadKey(*keyFile)
+	students, errClass := course.ReadClass(*classFile)
+	if err := cmp.Or(errKey, errClass, p.addPrivate(*private)); err != nil {
+		return err
+	}
+	g, err := p.grader(set.Arg(0), grading{in: p.in})
+	if err != nil {
+		return err
+	}
+	var functions []string
+	for _, t := range g.Lab.Tasks {
+		for _, f := range t.Functions {
+			functions = append(functions, "`"+f.Func+"`")
+		}
+	}
+	for _, student := range students {
+		f, err := g.FaultOf(key, student)
+		if err != nil {
+			return err
+		}
+		history, err := g.History(ctx, f, key.Secret(g.Lab.ID, student, "history"))
+		if err != nil {
+			return err
+		}
+		sheet := fmt.Sprintf(texts.FaultSheet.In(p.in), g.Lab.ID, student, strings.Join(functions, texts.Comma.In(p.in)), fenced(g.Told(history)), g.Lab.Folder)
+		if err := writeSheet(set.Arg(1), student, sheet); err != nil {
+			return err
+		}
+		fmt.Fprintf(p.out, "%s  %s  %s  %s\n", student, f.Rule, f.Place, f.Bug.ID)
+	}
+	p.say(texts.FaultsWritten, set.Arg(1))
+	return nil
+}
+
+// runExam lets the name of the folder choose the traces. So each group, and a second attempt, can have its own.
+func runExam(ctx context.Context, p *program, args []string) error {
+	set := p.flags("exam")
+	keyFile := set.String("key", "", texts.FlagKey.In(p.in))
+	if err := parse(set, args); err != nil {
+		return err
+	}
+	if *keyFile == "" || set.NArg() < 2 {
+		return texts.Errorf(texts.ExamUsage)
+	}
+	key, errKey := course.ReadKey(*keyFile)
+	clone, errClone := p.clone()
+	dir, name := set.Arg(set.NArg()-1), filepath.Base(set.Arg(set.NArg()-1))
+	labs, err := namedLabs(clone, set.Args()[:set.NArg()-1])
+	if err := cmp.Or(errKey, errClone, err); err != nil {
+		return err
+	}
+	sheet, solutions := fmt.Sprintf(texts.ExamHead.In(p.in), name), fmt.Sprintf(texts.SolutionsHead.In(p.in), name)
+	for _, l := range labs {
+		trace, answers, err := grade.Ask(ctx, clone, l, fmt.Sprint(key.Secret(l.ID, name, "exam")), p.in)
+		if err != nil {
+			return err
+		}
+		heading := fmt.Sprintf("\n## %s %s\n\n", l.ID, l.Title.In(p.in))
+		sheet, solutions = sheet+heading+fenced(trace)+"\n", solutions+heading
+		for i, asked := range l.Questions.Asked {
+			sheet += fmt.Sprintf("%d. %s ________\n", i+1, asked.In(p.in))
+			solutions += fmt.Sprintf("%d. %s **%s**\n", i+1, asked.In(p.in), answers[i])
+		}
+	}
+	if err := errors.Join(writeSheet(dir, "exam", sheet), writeSheet(dir, "solutions", solutions)); err != nil {
+		return err
+	}
+	p.say(texts.ExamWritten, dir)
+	return nil
+}
+
+func runOral(ctx context.Context, p *program, args []string) (err error) {
+	set := p.flags("oral")
+	keyFile := set.String("key", "", texts.FlagKey.In(p.in))
+	level := set.String("sandbox", string(sandbox.Full), texts.FlagSandbox.In(p.in))
+	if err := parse(set, args); err != nil {
+		return err
+	}
+	if *keyFile == "" || set.NArg() != 1 {
+		return texts.Errorf(texts.OralUsage)
+	}
+	key, err := course.ReadKey(*keyFile)
+	if err != nil {
+		return err
+	}
+	files, closer, err := lab.Open(set.Arg(0))
+	if err != nil {
+		return err
+	}
+	defer closer.Close()
+	state, err := lab.ReadState(files)
+	if err != nil {
+		return texts.Errorf(texts.OralUsage)
+	}
+	g, err := p.grader(state.Lab, grading{in: p.in, sandbox: cmp.Or(sandbox.Level(*level), sandbox.Full)})
+	if err := cmp.Or(err, g.Sandbox.Check(ctx)); err != nil {
+		return err
+	}
+	questions, err := g.Oral(ctx, g.Submission(files, "", key))
+	if err != nil {
+		return err
+	}
+	sheet, answers := fmt.Sprintf("# %s %s: %s\n", g.Lab.ID, g.Lab.Title.In(p.in), state.Student), texts.OralAnswers.In(p.in)
+	for i, q := range questions {
+		sheet += fmt.Sprintf("\n%d. %s\n\n%s", i+1, q.Asked, fenced(q.Shown))
+		answers += fmt.Sprintf("\n%d.\n\n%s", i+1, fenced(q.Answer))
+	}
+	_, err = fmt.Fprint(p.out, report.Printable(sheet+answers))
+	return err
+}
+
+func fenced(text string) string {
+	if text == "" {
+		return ""
+	}
+	return "```\n" + strings.TrimRight(text, "\n") + "\n```\n"
+}
+
+func writeSheet(dir, name, text string) error {
+	return cmp.Or(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, name+".md"), []byte(text), 0o644))
+}

@@ -1,0 +1,56 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"os"
+	"path/filepath"
+
+	"insideetcd/labs/internal/course"
+	"insideetcd/labs/internal/report"
+	"insideetcd/labs/internal/texts"
+)
+
+// runGradebook takes the weights from the tables that teachers read, so the two cannot differ.
+func runGradebook(_ context.Context, p *program, args []string) error {
+	set := p.flags("gradebook")
+	class := set.String("class", "", texts.FlagClass.In(p.in))
+	name := set.String("timetable", "", texts.FlagTimetable.In(p.in))
+	output := set.String("o", "", texts.FlagOutput.In(p.in))
+	if err := parse(set, args); err != nil {
+		return err
+	}
+	if *class == "" || *name == "" || *output == "" || set.NArg() != 1 {
+		return texts.Errorf(texts.GradebookUsage)
+	}
+	guide, err := os.ReadFile(filepath.Join(p.root, "labs", "TEACHERS.md"))
+	if err != nil {
+		return err
+	}
+	timetable := course.Timetable(string(bytes.ReplaceAll(guide, []byte("\r"), nil)), *name)
+	if timetable == "" {
+		own, err := os.ReadFile(*name)
+		if err != nil {
+			return texts.Errorf(texts.GradebookUsage)
+		}
+		timetable = string(own)
+	}
+	weights, err := course.Weights(timetable)
+	if err != nil {
+		return err
+	}
+	rows, notes, err := course.Gradebook(*class, set.Arg(0), weights, p.in)
+	if err != nil {
+		return err
+	}
+	book := bytes.NewBufferString("\ufeff") // without this mark Excel does not read UTF-8
+	if err := cmp.Or(report.Spreadsheet(book, rows), os.WriteFile(*output, book.Bytes(), 0o644)); err != nil {
+		return err
+	}
+	for _, note := range notes {
+		p.show(note)
+	}
+	p.say(texts.Written, *output)
+	return nil
+}

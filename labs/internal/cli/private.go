@@ -1,0 +1,65 @@
+package cli
+
+import (
+	"cmp"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"insideetcd/labs/internal/lab"
+	"insideetcd/labs/internal/module"
+	"insideetcd/labs/internal/texts"
+)
+
+// addPrivate lets the command continue in a copy of the clone, with the files of the folder private laid over it.
+// An overlay would reach the compiler only, and not those who read lab.json or the planted bugs. The copy always
+// has the same path, so that builds and kept results stay valid.
+func (p *program) addPrivate(private string) error {
+	if private == "" {
+		return nil
+	}
+	if _, err := os.Stat(filepath.Join(private, "labs")); err != nil {
+		return texts.Errorf(texts.NoPrivate, private)
+	}
+	clone, err := p.clone()
+	if err != nil {
+		return err
+	}
+	p.root = p.cache("private")
+	old, _ := os.ReadDir(p.root) // there is none the first time
+	for _, e := range old {
+		if e.Name() != ".cache" {
+			err = cmp.Or(err, os.RemoveAll(filepath.Join(p.root, e.Name())))
+		}
+	}
+	if err := cmp.Or(err, copyOver(p.root, clone), copyOver(p.root, private)); err != nil {
+		return err
+	}
+	labs, err := lab.Load(p.root)
+	for _, l := range labs {
+		if l.Points() != 100 {
+			return texts.Errorf(texts.NotHundred, l.ID, l.Points())
+		}
+	}
+	return cmp.Or(err, os.WriteFile(filepath.Join(p.root, module.CommitFile), []byte(module.Commit(clone)), 0o644))
+}
+
+// copyOver copies all that is not hidden. Unlike os.CopyFS, it replaces files.
+func copyOver(to, from string) error {
+	return fs.WalkDir(os.DirFS(from), ".", func(name string, d fs.DirEntry, err error) error {
+		hidden := name != "." && strings.HasPrefix(filepath.Base(name), ".")
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && hidden:
+			return fs.SkipDir
+		case d.IsDir():
+			return os.MkdirAll(filepath.Join(to, name), 0o755)
+		case hidden || !d.Type().IsRegular():
+			return nil
+		}
+		content, err := os.ReadFile(filepath.Join(from, name))
+		return cmp.Or(err, os.WriteFile(filepath.Join(to, name), content, 0o644))
+	})
+}

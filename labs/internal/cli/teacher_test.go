@@ -1,0 +1,152 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/labs/internal/bugs"
+	"insideetcd/labs/internal/grade"
+	"insideetcd/labs/internal/lab"
+
+	"github.com/stretchr/testify/require"
+)
+
+// desk has a teacher's key and the list of a class.
+func desk(t *testing.T) (dir, key, class string) {
+	dir = t.TempDir()
+	write(t, dir, "key", []byte("the same key in every run"))
+	write(t, dir, "class.csv", []byte("id,name\nann,Ann Lee\n"))
+	return dir, " -key " + filepath.Join(dir, "key"), " -class " + filepath.Join(dir, "class.csv")
+}
+
+func TestEveryLabHasASceneFaultsAndAnswers(t *testing.T) {
+	clone := newLearner(t).clone
+	labs, err := lab.Load(clone)
+	require.NoError(t, err)
+	for _, l := range labs {
+		if l.ID != "9.1" {
+			folder, _, _ := strings.Cut(scenes[l.ID], " ")
+			require.FileExists(t, filepath.Join(clone, folder, "main.go"), "the scene of lab %s", l.ID)
+			faults, _ := grade.Grader{Root: clone, Lab: l}.Faults()
+			require.GreaterOrEqual(t, len(faults), 4, "TEACHERS.md promises that for lab %s", l.ID)
+		}
+		for _, in := range []lang.Language{lang.English, lang.Traditional} {
+			_, answers, _ := strings.Cut(string(read(t, clone, in.Document("labs/ANSWERS"))), "\n## ["+l.ID+" ")
+			answers, _, _ = strings.Cut(answers, "\n## ")
+			lists := strings.Split(answers, "\n### ")[1:]
+			require.Len(t, lists, 2, l.ID)
+			for _, list := range lists {
+				heading, _, _ := strings.Cut(list, "\n")
+				_, questions, _ := strings.Cut(l.Readme.In(in), "\n## "+heading+"\n")
+				questions, _, _ = strings.Cut(questions, "\n#")
+				numbers := regexp.MustCompile(`(?m)^\d+\. `)
+				require.Equal(t, numbers.FindAllString(questions, -1), numbers.FindAllString(list, -1), "%s %s", l.ID, heading)
+			}
+		}
+	}
+}
+
+func TestTheTimetablesAgreeAndNameWalksWithPictures(t *testing.T) {
+	clone := newLearner(t).clone
+	rows := regexp.MustCompile(`(?m)^\| \d.*%`)
+	english, chinese := string(read(t, clone, "labs/TEACHERS.md")), string(read(t, clone, "labs/TEACHERS.zh-TW.md"))
+	require.Equal(t, rows.FindAllString(english, -1), rows.FindAllString(strings.NewReplacer("、", ", ", "%", " %").Replace(chinese), -1))
+	for _, row := range rows.FindAllString(english, -1) {
+		for _, walk := range regexp.MustCompile(`\d[\w.]+`).FindAllString(strings.Split(row, "|")[2], -1) {
+			files, _ := filepath.Glob(filepath.Join(clone, "ch*", "book", "en", walk+".md"))
+			require.Len(t, files, 1, walk)
+			require.Contains(t, string(read(t, "", files[0])), "<!-- cue: ", walk)
+		}
+	}
+	dir, _, class := desk(t)
+	points := t.TempDir()
+	write(t, points, "exam.csv", []byte("ann,50"))
+	write(t, points, "own.3.csv", []byte("ann,100"))
+	for name, grade := range map[string]string{"track": "20.0", "labs": "10.0", "both": "18.5"} {
+		require.Contains(t, newLearner(t).runs("gradebook -timetable "+name+class+" -o "+filepath.Join(dir, "book")+" "+points), "The report is in")
+		require.Contains(t, string(read(t, dir, "book")), "\nann,Ann Lee,"+grade+",")
+	}
+}
+
+func TestAnAssignmentComesLater(t *testing.T) {
+	l := newLearner(t)
+	l.workspace = t.TempDir() // of a workspace, only this much is needed
+	require.NoError(t, os.MkdirAll(filepath.Join(l.workspace, "labs", "21-election"), 0o755))
+	write(t, l.workspace, "go.mod", read(t, l.clone, "go.mod"))
+	require.NoError(t, lab.State{Clone: l.clone, Lab: "2.1", Done: []string{"2.1.1", "2.1.2", "2.1.3", "2.1.v", "2.1.c"}}.Write(l.workspace))
+	write(t, l.workspace, "ann.json", []byte(`{"student": "ann", "labs": {"2.1": {"longer": 3, "shorter": 5}}}`))
+	require.Contains(t, l.runs("start -assignment "+filepath.Join(l.workspace, "ann.json")), "assignment of ann")
+	require.Regexp(t, `(?s)task      2\.1\.v.*longer = 3, shorter = 5`, l.runs("next"))
+	require.Contains(t, string(read(t, l.workspace, "labs/21-election/variant_test.go")), "var longer = 3")
+}
+
+func TestALabEndsWithARunAndAnOral(t *testing.T) {
+	testenv.Long(t)
+	l := newLearner(t)
+	l.starts("")
+	require.NoFileExists(t, filepath.Join(l.workspace, "labs", "ANSWERS.zh-CN.md"))
+	require.Contains(t, l.runs("run"), "task 2.1.1 is still to be written")
+	write(t, l.workspace, election, read(t, l.clone, election))
+	require.Regexp(t, `(?s)S1 leader.*That ran on your code`, l.runs("run"))
+
+	_, key, _ := desk(t)
+	l.runs("pack -student ann")
+	said := l.runs("oral -sandbox none " + filepath.Join(l.workspace, "lab-2.1-ann.zip") + key)
+	require.Regexp(t, `(?s)1\. Explain your.*func \(s \*Server\).*2\. Leave out.*3\. Leave out.*4\. Your code did.*5\. Show it.*# Answers.*\nrule `, said)
+}
+
+func TestAnExamHasOtherTracesForEachGroup(t *testing.T) {
+	testenv.Long(t)
+	dir, key, _ := desk(t)
+	sheet := func(group string) string {
+		require.Contains(t, newLearner(t).runs("exam 1.2 "+filepath.Join(dir, group)+key), "solutions.md are in")
+		require.Regexp(t, `\n5\. .* \*\*\d+\*\*\n`, string(read(t, dir, group+"/solutions.md")))
+		_, body, _ := strings.Cut(string(read(t, dir, group+"/exam.md")), "\n## ")
+		require.NotContains(t, body, "**")
+		return body
+	}
+	require.NotEqual(t, sheet("a"), sheet("b"))
+}
+
+// TestAPrivateFault replaces the bugs of lab 1.2 by one that only the teacher has.
+func TestAPrivateFault(t *testing.T) {
+	testenv.Long(t)
+	l := newLearner(t)
+	dir, key, class := desk(t)
+	t.Setenv("GOFLAGS", "-trimpath") // or each run would compile the copy of the clone again
+	workspace, private := filepath.Join(dir, "ann"), filepath.Join(dir, "private")
+	l.runs("start 1.2 " + workspace)
+	l.workspace = workspace // the copy of the clone is kept there
+
+	found, err := lab.Find(l.clone, "1.2")
+	require.NoError(t, err)
+	faults, err := grade.Grader{Root: l.clone, Lab: found}.Faults()
+	require.NoError(t, err)
+	f := faults[slices.IndexFunc(faults, func(f grade.Fault) bool { return len(f.Near) > 1 })]
+	f.Bug.ID = "private"
+	bug, err := json.Marshal([]bugs.Bug{f.Bug})
+	require.NoError(t, err)
+	description := read(t, l.clone, "labs/12-history/lab.json")
+	for _, public := range faults {
+		description = bytes.ReplaceAll(description, []byte(`"`+public.Bug.ID+`"`), []byte(`"private"`))
+	}
+	require.NoError(t, os.CopyFS(private, fstest.MapFS{"labs/bugs/private.json": {Data: bug}, "labs/12-history/lab.json": {Data: description}}))
+	flags := key + " -private " + private
+
+	require.Contains(t, l.runs("fault 1.2 "+dir+class+flags), fmt.Sprintf("ann  %s  %s  private\n", f.Rule, f.Place))
+	require.Regexp(t, "(?s)\nexpected .*\ngot [^\n]*\n```", string(read(t, dir, "ann.md")), "the sheet ends before the rule")
+
+	other := f.Near[1-slices.Index(f.Near, f.Place)]
+	write(t, workspace, "labs/12-history/answers.json", fmt.Appendf(nil, `{"rule": %q, "place": %q}`, f.Rule, other))
+	require.Regexp(t, `(?s)30 / 30.*15 / 30.* 0 / 40 +todo +1.2.m1 +kill mutant private`, l.runs("grade -fault -student ann"+flags))
+}

@@ -1,0 +1,119 @@
+package course
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/labs/internal/texts"
+)
+
+// Weight is the share of the grade that a lab, a stage or an examination has.
+type Weight struct {
+	Name    string // e.g. "2.1", "own.3", "exam"
+	Percent float64
+}
+
+var weightCells = regexp.MustCompile(`(?m)\|\s*([\w.-]+)\s*\|\s*(\d+(?:\.\d+)?) ?%\s*\|\s*$`)
+
+// Weights reads a timetable in Markdown: the rows whose last two cells are like "| 2.1 | 10 % |".
+func Weights(timetable string) (weights []Weight, err error) {
+	sum := 0.0
+	for _, m := range weightCells.FindAllStringSubmatch(timetable, -1) {
+		percent, _ := strconv.ParseFloat(m[2], 64) // the expression has matched a number
+		weights, sum = append(weights, Weight{m[1], percent}), sum+percent
+	}
+	if sum < 99.99 || sum > 100.01 {
+		return nil, texts.Errorf(texts.WrongWeights, sum)
+	}
+	return weights, nil
+}
+
+// Timetable returns the section of TEACHERS.md whose heading ends with the name in backquotes, or "".
+func Timetable(guide, name string) string {
+	_, section, _ := strings.Cut(guide, " `"+name+"`\n\n|")
+	section, _, _ = strings.Cut(section, "\n#")
+	return section
+}
+
+// Gradebook returns a heading and a row for each student of the class. The points are in dir, in a file NAME.csv
+// for each weight. Further files get a column that does not count. Notes say what the teacher should look at.
+func Gradebook(class, dir string, weights []Weight, in lang.Language) (rows [][]string, notes []string, err error) {
+	students, names, err := readClass(class)
+	if err != nil {
+		return nil, nil, err
+	}
+	files, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, nil, fmt.Errorf("course: %w", err)
+	}
+	note := func(text lang.Text, args ...any) { notes = append(notes, fmt.Sprintf(text.In(in), args...)) }
+	for _, f := range files {
+		name, isCSV := strings.CutSuffix(f.Name(), ".csv")
+		if isCSV && !slices.ContainsFunc(weights, func(w Weight) bool { return w.Name == name }) {
+			weights = append(slices.Clip(weights), Weight{Name: name})
+		}
+	}
+	rows = [][]string{strings.Split(texts.GradebookColumns.In(in), "|")}
+	for i, student := range students {
+		rows = append(rows, []string{student, names[i], ""})
+	}
+	grades := make([]float64, len(students))
+	for _, w := range weights {
+		points, err := readPoints(filepath.Join(dir, w.Name+".csv"), students, note)
+		if os.IsNotExist(err) {
+			note(texts.NotGradedYet, w.Name, w.Percent)
+		} else if err != nil {
+			return nil, nil, err
+		}
+		rows[0] = append(rows[0], fmt.Sprintf("%s (%g%%)", w.Name, w.Percent))
+		for i := range students {
+			cell := ""
+			if p, ok := points[i]; ok {
+				cell, grades[i] = fmt.Sprint(p), grades[i]+p*w.Percent/100
+			}
+			rows[1+i] = append(rows[1+i], cell)
+		}
+	}
+	for i, grade := range grades {
+		rows[1+i][2] = fmt.Sprintf("%.1f", grade)
+	}
+	return rows, notes, nil
+}
+
+// readPoints returns the points of those who have handed in, by their place in students. It reads no heading,
+// so the language of the file does not matter.
+func readPoints(file string, students []string, note func(lang.Text, ...any)) (map[int]float64, error) {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	rows := table(text, func(row []string) bool { return len(row) > 1 && !strings.ContainsAny(row[0], ";\t") })
+	if len(rows) == 0 {
+		return nil, texts.Errorf(texts.NoPoints, file, "")
+	}
+	points := map[int]float64{}
+	for n, row := range rows {
+		at := slices.IndexFunc(students, func(s string) bool { return strings.EqualFold(s, row[0]) })
+		p, err := strconv.ParseFloat(strings.Replace(row[1], ",", ".", 1), 64)
+		_, twice := points[at]
+		switch {
+		case row[1] == "" || n == 0 && at < 0 && err != nil: // not handed in, or the heading
+		case err != nil || !(0 <= p && p <= 100):
+			return nil, texts.Errorf(texts.NoPoints, file, row[0]+" "+row[1])
+		case at < 0:
+			note(texts.NotInClass, file, row[0])
+		case twice:
+			note(texts.BestCounts, file, row[0])
+			fallthrough
+		default:
+			points[at] = max(points[at], p)
+		}
+	}
+	return points, nil
+}

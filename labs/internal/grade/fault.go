@@ -1,0 +1,159 @@
+package grade
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/labs/internal/bugs"
+	"insideetcd/labs/internal/course"
+	"insideetcd/labs/internal/cutter"
+	"insideetcd/labs/internal/explain"
+	"insideetcd/labs/internal/lab"
+	"insideetcd/labs/internal/overlay"
+	"insideetcd/labs/internal/report"
+	"insideetcd/labs/internal/runner"
+	"insideetcd/labs/internal/texts"
+)
+
+// Find the fault: the key chooses a planted bug for each student, who gets only a history in which it shows. The
+// student names the rule and the function, and writes a test.
+
+// The points of a fault.
+const rulePoints, placePoints, testPoints = 30, 30, 40
+
+// Fault is a planted bug in a function of a lab.
+type Fault struct {
+	Bug   bugs.Bug
+	Rule  string   // its variable in the lab's rules.go
+	Place string   // the function
+	Near  []string // the functions of its task: a history may not tell them apart
+
+	ruleName lang.Text
+}
+
+// ruleDeclaration matches the variable of a rule, and its name in both languages.
+var ruleDeclaration = regexp.MustCompile(`(\w+) += explain\.Rule\(lang\.Text\{\s*EN: "([^:"]*).*\s*ZH: "([^："]*)`)
+
+// Faults returns the bugs of the tasks that can be set, without the mutants, which the README describes.
+func (g Grader) Faults() (faults []Fault, err error) {
+	all, err := bugs.All(g.Root)
+	if err != nil {
+		return nil, err
+	}
+	reference := overlay.New(g.Root)
+	declared, err := reference.Read(g.Lab.Folder + "/rules.go")
+	if err != nil {
+		return nil, err
+	}
+	rules := ruleDeclaration.FindAllStringSubmatch(string(declared), -1)
+	for _, t := range g.Lab.Tasks {
+		var near []string
+		for _, f := range t.Functions {
+			near = append(near, f.Func)
+		}
+		for _, b := range all {
+			if !slices.Contains(t.Bugs, b.ID) || slices.Contains(g.Lab.Mutants.Bugs, b.ID) {
+				continue
+			}
+			src, _ := reference.Read(b.Package + "/" + b.File) // verify reports a bug without its file
+			place := slices.IndexFunc(near, func(function string) bool {
+				text, _ := cutter.Text(src, function) // it may be in another file
+				return strings.Contains(text, strings.TrimSpace(b.Find))
+			})
+			rule := slices.IndexFunc(rules, func(m []string) bool { return strings.TrimPrefix(m[2], "regression ") == b.Name() })
+			if place >= 0 && rule >= 0 {
+				m := rules[rule]
+				faults = append(faults, Fault{b, m[1], near[place], near, lang.Text{EN: m[2], ZH: m[3]}})
+			}
+		}
+	}
+	if len(faults) == 0 {
+		return nil, texts.Errorf(texts.NoFaults, g.Lab.ID)
+	}
+	return faults, nil
+}
+
+// FaultOf returns the fault of a student.
+func (g Grader) FaultOf(key course.Key, student string) (Fault, error) {
+	faults, err := g.Faults()
+	if err != nil {
+		return Fault{}, err
+	}
+	return faults[key.Secret(g.Lab.ID, student, "fault")%uint64(len(faults))], nil
+}
+
+// History returns a run that breaks the rule of a fault, without that rule. It prefers the checkpoint with a seed
+// of the student: what a test of a task tells can be looked up in that test.
+func (g Grader) History(ctx context.Context, f Fault, seed uint64) (explain.Case, error) {
+	o := overlay.New(g.Root)
+	if err := o.Replace(f.Bug.Package+"/"+f.Bug.File, f.Bug.Find, f.Bug.Replace); err != nil {
+		return explain.Case{}, err
+	}
+	binary, err := runner.Build(ctx, o, g.Lab.Folder, runner.Options{In: g.In})
+	if err != nil {
+		return explain.Case{}, err
+	}
+	defer binary.Close()
+	var runs [][]string // a test, and its flags
+	for i := range uint64(g.Lab.Hidden.Seeds) {
+		runs = append(runs, []string{g.Lab.Hidden.Test, fmt.Sprint("-lab.seed=", seed+i)})
+	}
+	for _, t := range g.visible() {
+		runs = append(runs, []string{t.Name})
+	}
+	for _, run := range runs {
+		result, err := binary.Run(ctx, run[0], g.Limits, run[1:]...)
+		if c, _ := explain.Find(result.Output); err != nil || strings.HasPrefix(c.Rule, f.ruleName.In(g.In)) {
+			c.Rule = ""
+			return c, err
+		}
+	}
+	return explain.Case{}, fmt.Errorf("grade: no test shows %s", f.Bug.ID)
+}
+
+// fault grades the two answers, and the learner's own test with the fault as its only mutant.
+func (g Grader) fault(ctx context.Context, s Submission, r *report.Report) error {
+	f, err := g.FaultOf(s.Key, s.Student)
+	if err != nil {
+		return err
+	}
+	var given struct{ Rule, Place string }
+	text, _ := lab.ReadFile(s.Files, path.Join(g.Lab.Folder, g.Lab.Questions.File)) // then it is no JSON
+	if err := json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), &given); err != nil {
+		r.Notes = append(r.Notes, g.say(texts.NoAnswers, g.Lab.Questions.File, err))
+	}
+	add := func(number string, name lang.Text, answer, right string, points, most int) {
+		item := report.Item{Number: g.Lab.ID + number, Name: g.say(name, answer, right), Points: points, Max: most,
+			Status: string(runner.Failed), Tags: []string{report.Question}}
+		if strings.EqualFold(strings.TrimSpace(answer), right) {
+			item.Status, item.Points = string(runner.Passed), most
+		}
+		r.Items = append(r.Items, item)
+	}
+	near := 0
+	if slices.Contains(f.Near, given.Place) {
+		near = placePoints / 2
+	}
+	add(".f1", texts.FaultRule, given.Rule, f.Rule, 0, rulePoints)
+	add(".f2", texts.FaultPlace, given.Place, f.Place, near, placePoints)
+	g.Lab.Mutants.Bugs, g.Lab.Mutants.Drawn, g.Lab.Mutants.Points = []string{f.Bug.ID}, 1, testPoints
+	return g.mutants(ctx, s, r)
+}
+
+// Told returns the parts of a failure that are not empty, each beside its label.
+func (g Grader) Told(c explain.Case) (text string) {
+	labels := []lang.Text{texts.Given, texts.Expected, texts.Got, texts.Rule}
+	for i, part := range []string{c.Given, c.Expected, c.Got, c.Rule} {
+		if part != "" {
+			text += lang.Pad(labels[i].In(g.In), 10) + strings.ReplaceAll(part, "\n", "\n"+lang.Pad("", 10)) + "\n"
+		}
+	}
+	return text
+}
