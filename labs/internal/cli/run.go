@@ -12,15 +12,18 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// scenes has for each lab a program that calls its functions, as after `go run`. A chapter's tour, or the scene
-// of a task's walk, often calls only a few of them. The capstone has none: only its tests start a cluster.
+// scenes has for each lab a program that calls its functions, as after `go run`. The scene of a task's walk often does
+// not suit: it calls few of them, or compares its output with a recording from which variants differ. The capstone has
+// none: only its tests start a cluster.
 var scenes = map[string]string{
 	"1.2": "./ch01-intro model",
-	"2.1": "./ch02-raft election", "2.2": "./ch02-raft replication", "2.4": "./ch02-raft snapshot", "2.5": "./ch02-raft transfer",
-	"3.1": "./ch03-etcdraft log_conflict", "3.2": "./ch07-server replace", "3.3": "./ch03-etcdraft http",
+	"2.1": "./ch02-raft election", "2.2": "./ch02-raft replication",
+	"2.4": "./ch02-raft sim -seeds 100", "2.5": "./ch02-raft sim -seeds 100",
+	"3.1": "./ch07-server replace", "3.2": "./ch07-server replace", "3.3": "./ch03-etcdraft http",
 	"4.2": "./ch04-rafthttp", "4.3": "./ch04-rafthttp",
 	"5.1": "./ch05-wal-snap read", "5.2": "./ch05-wal-snap files",
-	"6.1": "./ch06-storage hub", "6.2": "./ch06-storage mvcc", "6.3": "./ch08-client progress", "6.4": "./ch06-storage lessor", "6.5": "./ch06-storage mvcc",
+	"6.1": "./ch06-storage hub", "6.2": "./ch06-storage", "6.3": "./ch08-client progress",
+	"6.4": "./ch06-storage lessor", "6.5": "./ch08-client kubernetes",
 	"7.2": "./ch07-server replace", "7.3": "./ch08-client reads", "7.4": "./ch07-server v3",
 	"8.2": "./ch08-client client", "8.3": "./ch08-client failover", "8.4": "./ch08-client lock",
 }

@@ -102,7 +102,7 @@ func TestALabEndsWithARunAndAnOral(t *testing.T) {
 	_, key, _ := desk(t)
 	l.runs("pack -student ann")
 	said := l.runs("oral -sandbox none " + filepath.Join(l.workspace, "lab-2.1-ann.zip") + key)
-	require.Regexp(t, `(?s)1\. Explain your.*func \(s \*Server\).*2\. Leave out.*3\. Leave out.*4\. Your code did.*5\. Show it.*# Answers.*\nrule `, said)
+	require.Regexp(t, `(?s)1\. Explain your.*func \(s \*Server\).*2\. Leave out.*3\. Leave out.*4\. Your code did.*5\. Show the.*# Answers.*\nrule `, said)
 }
 
 func TestAnExamHasOtherTracesForEachGroup(t *testing.T) {

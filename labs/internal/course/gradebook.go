@@ -67,7 +67,7 @@ func Gradebook(class, dir string, weights []Weight, in lang.Language) (rows [][]
 	for _, w := range weights {
 		points, err := readPoints(filepath.Join(dir, w.Name+".csv"), students, note)
 		if os.IsNotExist(err) {
-			note(texts.NotGradedYet, w.Name, w.Percent)
+			note(texts.NotGradedYet, w.Name)
 		} else if err != nil {
 			return nil, nil, err
 		}

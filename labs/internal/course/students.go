@@ -29,7 +29,7 @@ func CheckStudent(id string) error {
 var idHeading = regexp.MustCompile(`(?i)^\s*((student[ _]?)?id|id ?number|學號|学号)\s*$`)
 
 // nameHeading matches those of a name, or of its parts.
-var nameHeading = regexp.MustCompile(`(?i)^((full|first|last|sur|given|family|student)?[ _]?name|姓名|姓氏|名字)$`)
+var nameHeading = regexp.MustCompile(`(?i)^((full|first|last|sur|given|family|student)?[ _]?name|姓名|姓|名字)$`)
 
 // table returns the rows of a CSV file from its heading on, without empty ones. None is shorter than the heading.
 // The separator depends on the teacher's locale.

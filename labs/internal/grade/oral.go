@@ -3,6 +3,7 @@ package grade
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"math/rand/v2"
 	"path"
 	"slices"
@@ -32,10 +33,13 @@ func (g Grader) Oral(ctx context.Context, s Submission) ([]Question, error) {
 	if err != nil {
 		return nil, err
 	}
+	for i, asked := range g.Lab.Questions.Asked {
+		trace += fmt.Sprintf("\n%d. %s", i+1, asked.In(g.In))
+	}
 	given, _ := readAnswers(s.Files, path.Join(g.Lab.Folder, g.Lab.Questions.File)) // they may be missing
 	given = append(given, make([]string, len(right))...)
 	for _, i := range random.Perm(len(right))[:min(5-len(questions), len(right))] {
-		questions = append(questions, Question{g.say(texts.OralTrace, g.Lab.Questions.Asked[i].In(g.In)), trace, g.say(texts.OralGiven, right[i], given[i])})
+		questions = append(questions, Question{g.say(texts.OralTrace, i+1), trace, g.say(texts.OralGiven, right[i], given[i])})
 		trace = "" // it is shown once
 	}
 	return questions, nil

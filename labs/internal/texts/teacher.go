@@ -11,8 +11,8 @@ var (
 		ZH: "以上執行的是你的程式碼。在這個工作區裡，每個 `go run` 都是如此；在clone裡執行的則是參考解答。",
 	}
 	RunFailed = lang.Text{
-		EN: "The program has failed. `go run ./labs check` explains more. If that passes, the cause may be your variant: the program expects the rule of the reference.",
-		ZH: "程式失敗了，`go run ./labs check` 有更多說明。如果檢查都通過，原因可能是你的變化題：這個程式預期的是參考解答的規則。",
+		EN: "The program has failed. `go run ./labs check` explains more. If that passes, this costs no points: the program expects exactly what the reference does, and your variant or solution may differ.",
+		ZH: "程式失敗了，`go run ./labs check` 有更多說明。如果檢查都通過，就不影響分數：這個程式預期的行為和參考解答完全相同，而你的變化題或寫法可能不同。",
 	}
 	AssignmentAdded = lang.Text{
 		EN: "This workspace now has the assignment of %s: %s. The trace of `go run ./labs question` depends on this ID, so look at your answers again.",
@@ -51,7 +51,7 @@ var (
 // exam and oral.
 var (
 	ExamUsage     = lang.Text{EN: "usage: go run ./labs exam -key FILE LAB… DIR", ZH: "用法：go run ./labs exam -key 金鑰檔 實驗… 目錄"}
-	ExamHead      = lang.Text{EN: "# Exam: %s\n\nName: ________________ ID: ____________\n", ZH: "# 試卷：%s\n\n姓名：________________ 學號：____________\n"}
+	ExamHead      = lang.Text{EN: "# Exam: %s\n\nName: ________________ ID: ____________\n", ZH: "# 試題：%s\n\n姓名：________________ 學號：____________\n"}
 	SolutionsHead = lang.Text{EN: "# Solutions: %s\n", ZH: "# 解答：%s\n"}
 	ExamWritten   = lang.Text{EN: "exam.md and solutions.md are in %s.", ZH: "exam.md和solutions.md已寫入%s。"}
 
@@ -59,7 +59,7 @@ var (
 	OralExplain = lang.Text{EN: "Explain your %s: when is it called, and what must hold afterwards?", ZH: "請說明你的%s：它何時被呼叫？結束之後必須滿足什麼？"}
 	OralWithout = lang.Text{EN: "Leave out this statement or condition of yours (function:line:column). Tell a run that goes wrong.", ZH: "拿掉你的這個敘述或條件（函式、行、欄）。請舉出一個會出錯的情況。"}
 	OralWhich   = lang.Text{EN: "Your code did this without one of its statements or conditions. Which one?", ZH: "你的程式少了一個敘述或條件之後，發生了這件事。少了哪一個？"}
-	OralTrace   = lang.Text{EN: "Show it in your trace: %s", ZH: "請在你的執行記錄裡指出來：%s"}
+	OralTrace   = lang.Text{EN: "Show the answer to question %d in your trace.", ZH: "請在你的執行記錄裡指出第%d題的答案。"}
 	OralGiven   = lang.Text{EN: "%s (handed in: %.40q)", ZH: "%s（繳交的答案：%.40q）"}
 	OralAnswers = lang.Text{EN: "\n# Answers, for the teacher\n", ZH: "\n# 解答（給教師）\n"}
 )
@@ -73,7 +73,7 @@ var (
 	}
 	GradebookColumns = lang.Text{EN: "student|name|grade", ZH: "學號|姓名|總成績"}
 	WrongWeights     = lang.Text{EN: "The weights of the timetable add up to %g, not 100. A row ends like: | 2.1 | 10%% |", ZH: "課表的比重合計%g，不是100。每一列的結尾要像這樣：| 2.1 | 10%% |"}
-	NotGradedYet     = lang.Text{EN: "There is no %s.csv, so its %g%% count as 0.", ZH: "沒有%s.csv，它的%g%%以0分計算。"}
+	NotGradedYet     = lang.Text{EN: "There is no %s.csv, so it counts as 0.", ZH: "沒有%s.csv，這一項以0分計算。"}
 	NoPoints         = lang.Text{EN: "%s needs the student in the first column, and 0 to 100 points in the second. %.60s", ZH: "%s的第一欄必須是學號，第二欄是0到100的分數。%.60s"}
 	NotInClass       = lang.Text{EN: "%s: %.60q is not in the class.", ZH: "%s：%.60q不在名單裡。"}
 	BestCounts       = lang.Text{EN: "%s: %s has several rows; the best counts.", ZH: "%s：%s有好幾列，以最高分計算。"}

@@ -82,7 +82,7 @@ var (
 		"key":       {EN: "for teachers: create the secret key of a course", ZH: "給教師：建立課程的金鑰"},
 		"assign":    {EN: "for teachers: write an assignment for each student", ZH: "給教師：為每位學生產生作業檔"},
 		"fault":     {EN: "for teachers: a failing history for each student", ZH: "給教師：為每位學生產生一段出錯的執行記錄"},
-		"exam":      {EN: "for teachers: an exam sheet, and its solutions", ZH: "給教師：產生試卷和解答"},
+		"exam":      {EN: "for teachers: an exam sheet, and its solutions", ZH: "給教師：產生試題和解答"},
 		"oral":      {EN: "for teachers: five questions about a student's code", ZH: "給教師：針對學生的程式碼出五道口試題"},
 		"gradebook": {EN: "for teachers: all points and grades in one table", ZH: "給教師：把所有分數和總成績彙整成一張表"},
 		"export":    {EN: "for teachers: write the autograder zip for gradescope", ZH: "給教師：產生gradescope的自動評分zip檔"},
