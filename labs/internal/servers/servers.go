@@ -20,10 +20,6 @@ var (
 		EN: "the numbered invariants above the type Server (ch02-raft/paper/server.go)",
 		ZH: "Server型別上方列出的不變量（ch02-raft/paper/server.go）",
 	})
-	ruleFire = explain.Rule(lang.Text{
-		EN: "name the rule: a step calls s.fire with the rule of Figure 2 that it follows, so that traces can show it (ch02-raft/paper/rules.go)",
-		ZH: "記錄規則：每一步都用s.fire記錄它依據圖2的哪條規則，執行記錄才能顯示（ch02-raft/paper/rules.go）",
-	})
 )
 
 // Shortest is the shortest election timeout, in ticks.
@@ -149,18 +145,6 @@ func Receivers(messages []paper.Message) []uint64 {
 	}
 	slices.Sort(ids)
 	return ids
-}
-
-// ExpectFired expects that the server has named these rules since the last Output.
-func (s *Server) ExpectFired(rules ...paper.Rule) {
-	s.T.Helper()
-	out, _ := s.Take()
-	if s.Status().Role != paper.Leader { // a leader's save may commit, which is a task of its own
-		s.Saved()
-	}
-	for _, rule := range rules {
-		explain.Expect(s, ruleFire, explain.Sprintf(lang.Text{EN: "the rule %q is named", ZH: "記錄了規則%q"}, rule), true, slices.Contains(out.Rules, rule))
-	}
 }
 
 // Lead lets the timer of a follower run out, and all others vote for it. Its empty entry is not saved before
