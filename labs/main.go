@@ -5,4 +5,4 @@ package main
 
 import "insideetcd/labs/internal/cli"
 
-func main() { cli.Main() }
+func main() { cli.Main(nil) }

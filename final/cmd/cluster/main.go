@@ -5,6 +5,7 @@
 //	go run ./final/cmd/cluster -lang zh   in Chinese
 //	go run ./final/cmd/cluster -n 5 -v    five, with all lines that they log
 //	go run ./final/cmd/cluster -use 2=/usr/bin/etcd      the second member is another etcd
+//	go run ./final/cmd/cluster -node ./mynode            the members are a student's own etcd (labs/own)
 //	go run ./final/cmd/cluster storm -for 10m            faults and clients at random, and a verdict
 //
 // Each member is a process of its own (this program again, as "cluster member"), so it can
@@ -20,6 +21,7 @@
 //	watch.go        looks for changes of the cluster
 //	trace.go        follows a request
 //	storm.go        the command storm; package storm does the work
+//	node.go         a member that runs a student's node
 //	screen.go       prints; words.go has the sentences of the terminal
 //
 // For the live page:
@@ -61,6 +63,9 @@ func main() {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	if len(os.Args) > 2 && os.Args[1] == "node" {
+		os.Exit(runNode(ctx, os.Args[2], os.Args[3:]))
+	}
 	if len(os.Args) > 1 && os.Args[1] == "storm" {
 		os.Exit(runStorm(ctx, os.Args[2:], os.Stdout))
 	}
@@ -80,6 +85,7 @@ type options struct {
 	open    bool
 	verbose bool
 	use     map[int]string
+	node    string
 	flags   []string // of etcd, for every member
 
 	language lang.Language
@@ -97,6 +103,7 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 	fs.StringVar(&o.root, "root", ".", "the project's `folder`, for the walks and the code in the browser")
 	fs.BoolVar(&o.open, "open", false, "start the browser")
 	fs.BoolVar(&o.verbose, "v", false, "show what the members log")
+	fs.StringVar(&o.node, "node", "", "every member runs this `PROGRAM`, which speaks the protocol of labs/own; with its arguments, if it has any")
 	o.language = lang.Preferred()
 	fs.Var(&o.language, "lang", "language: en, zh-CN or zh-TW")
 	fs.Func("use", "`I=PROGRAM`: start member I with another etcd, for example 2=/usr/bin/etcd", func(s string) error {
@@ -116,6 +123,9 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 	}
 	if o.members < 1 || o.members > maxMembers {
 		return o, fmt.Errorf("-n %d: want 1 to %d members", o.members, maxMembers)
+	}
+	if o.node != "" && len(o.use) > 0 {
+		return o, errors.New("-node and -use do not go together: a node has messages of its own")
 	}
 	for i := range o.use {
 		if i < 1 || i > o.members {
@@ -164,7 +174,7 @@ func withCluster(ctx context.Context, o options, s, news *screen, web func(*loca
 	}
 	past := new(history)
 	project, missing := companion.OpenProject(o.root)
-	page, stopServing, err := serve(o, project, web(c, past))
+	page, stopServing, err := servePages(o, project, web(c, past))
 	if err != nil {
 		return err
 	}
@@ -202,7 +212,9 @@ func startCluster(o options, s *screen) (c *localcluster.Cluster, clean func(), 
 	cfg := localcluster.Config{Dir: o.dir, BasePort: o.port, Flags: o.flags, Output: s.log}
 	for i := range o.members {
 		command := []string{self, "member"}
-		if program := o.use[i+1]; program != "" {
+		if o.node != "" {
+			command = []string{self, "node", o.node}
+		} else if program := o.use[i+1]; program != "" {
 			// With these flags a web page cannot read from another etcd; it can still write. 3.4.23 needs the port.
 			command = []string{program, "--cors=http://none.invalid:1", "--host-whitelist=127.0.0.1,localhost"}
 		}

@@ -66,6 +66,12 @@ func parseStorm(args []string, out io.Writer) (o options, cfg storm.Config, err 
 	someOf(fs, "faults", &faults)
 	someOf(fs, "clients", &cfg.Clients)
 	o, err = parse(fs, args, 0, out)
+	if o.node != "" { // the track has none of these
+		without := func(name string) bool {
+			return slices.Contains([]string{"v2", "defrag", "transfer", "replace", "empty-disk"}, name)
+		}
+		faults, cfg.Clients = slices.DeleteFunc(faults, without), slices.DeleteFunc(slices.Clone(cfg.Clients), without)
+	}
 	cfg.Faults = slices.DeleteFunc(slices.Clone(storm.Faults), func(f storm.Fault) bool { return !slices.Contains(faults, f.Name) })
 	if o.flags = storm.Flags; slices.Contains(cfg.Clients, "v2") {
 		o.flags = append(slices.Clip(o.flags), "--enable-v2")

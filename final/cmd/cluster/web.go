@@ -15,8 +15,8 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// serve starts the companion, which keeps other sites away from members, and returns its address.
-func serve(o options, project fs.FS, members http.Handler) (url string, stop func(), err error) {
+// servePages starts the companion, which keeps other sites away from members, and returns its address.
+func servePages(o options, project fs.FS, members http.Handler) (url string, stop func(), err error) {
 	pages := companion.New(companion.Options{Project: project, Language: o.language, Cluster: members})
 	if o.port != 0 {
 		if url, stop, err = companion.Serve(companion.DefaultPort, pages); err == nil {

@@ -125,7 +125,7 @@ func violation(importer, imported string, library bool) []string {
 	switch {
 	case to == "" || to == from: // of another module, or of the same chapter
 		return nil
-	case to == "final" && importer == module+"/labs/91-capstone": // the lab about final
+	case to == "final" && from == "labs": // the capstone and the track; see TestTheLabsProgramLinksNoServer
 		return nil
 	case to == "final" || to == "labs":
 		return broken("nothing imports " + to)

@@ -6,42 +6,49 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/labs/internal/course"
-	"insideetcd/labs/internal/grade"
 	"insideetcd/labs/internal/journal"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/module"
-	"insideetcd/labs/internal/overlay"
 	"insideetcd/labs/internal/report"
-	"insideetcd/labs/internal/runner"
+	"insideetcd/labs/internal/similar"
 	"insideetcd/labs/internal/texts"
 
 	"golang.org/x/sync/errgroup"
 )
 
-// Class grades one lab for all students.
+// Subject is what a class has handed in: a Lab, or a stage of the track.
+type Subject interface {
+	ID() string
+	// Grade returns an error only if the fault is not the submission's.
+	Grade(ctx context.Context, files fs.FS, student string) (report.Report, error)
+	Inputs(files fs.FS) (string, error)                // all that the grade depends on, besides the clone and the student
+	Sources(files fs.FS) (similar.Files, error)        // that are compared
+	Baseline() (similar.Baseline, similar.Code, error) // what is not compared, and the reference
+	Close()
+}
+
+// Class grades one subject for all students.
 type Class struct {
-	Grader   grade.Grader
-	Key      course.Key
+	Subject  Subject
+	Root     string // of the clone
+	In       lang.Language
 	Students []string
 	Journal  string    // the file in which finished reports are kept
 	Progress io.Writer // gets a line for each submission
-
-	reference func() (*runner.Binary, error) // builds at the first call: kept results need no compiler
 }
 
 func (c Class) say(text lang.Text, args ...any) string {
-	return fmt.Sprintf(text.In(c.Grader.In), args...)
+	return fmt.Sprintf(text.In(c.In), args...)
 }
 
 // Grade grades the folders and zip files in dir.
@@ -55,16 +62,7 @@ func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 			fmt.Fprintf(c.Progress, "%s  %s\n", report.Printable(row.name()), row.Problem)
 		}
 	}
-	var built *runner.Binary
-	c.reference = sync.OnceValues(func() (_ *runner.Binary, err error) {
-		built, err = runner.Build(ctx, overlay.New(c.Grader.Root), c.Grader.Lab.Folder, runner.Options{})
-		return built, err
-	})
-	err = c.gradeAll(ctx, dir, table.graded())
-	if built != nil {
-		built.Close()
-	}
-	if err != nil {
+	if err := c.gradeAll(ctx, dir, table.graded()); err != nil {
 		return nil, err
 	}
 	return table, c.compare(table.graded())
@@ -73,7 +71,7 @@ func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 // gradeAll grades two submissions at a time, if each has a core: an endless loop in one must not cause a
 // timeout in the other.
 func (c Class) gradeAll(ctx context.Context, dir string, rows Table) error {
-	version, err := module.Digest(c.Grader.Root)
+	version, err := module.Digest(c.Root)
 	if err != nil {
 		return err
 	}
@@ -116,7 +114,7 @@ func (c Class) collect(dir string) (Table, error) {
 			continue
 		}
 		if student, err := c.owner(filepath.Join(dir, e.Name())); err != nil {
-			unassigned = append(unassigned, &Row{File: e.Name(), Problem: texts.Of(err, c.Grader.In)})
+			unassigned = append(unassigned, &Row{File: e.Name(), Problem: texts.Of(err, c.In)})
 		} else {
 			files[student] = append(files[student], e.Name())
 		}
@@ -140,8 +138,8 @@ func (c Class) owner(name string) (string, error) {
 		return "", err
 	}
 	defer closer.Close()
-	state, _ := lab.ReadState(files) // a submission needs none
-	if state.Lab != "" && state.Lab != c.Grader.Lab.ID {
+	state, _ := lab.ReadState(files)                                              // a submission needs none
+	if state.Lab != "" && !strings.HasPrefix(c.Subject.ID()+".", state.Lab+".") { // own is handed in for own.3
 		return "", texts.Errorf(texts.OtherLab, state.Lab)
 	}
 	for _, id := range []string{strings.TrimSuffix(strings.ToLower(filepath.Base(name)), ".zip"), state.Student} {
@@ -159,24 +157,15 @@ func (c Class) grade(ctx context.Context, reports *journal.Journal[report.Report
 		return false, err
 	}
 	defer closer.Close()
-	if row.files, err = c.sources(files); err != nil {
+	if row.files, err = c.Subject.Sources(files); err != nil {
 		return false, err
 	}
-	g := c.Grader
-	paths, err := g.Lab.Submitted(g.Root)
+	inputs, err := c.Subject.Inputs(files)
 	if err != nil {
 		return false, err
 	}
-	inputs := fmt.Sprintln(g.Lab.ID, g.Fault, g.In, g.Sandbox, row.Student, c.Key)
-	for _, p := range append(paths, lab.StateFile) {
-		content, _ := lab.ReadFile(files, p) // the grader reports a missing file
-		inputs += strconv.Quote(string(content))
-	}
-	row.Report, resumed, err = reports.Do(inputs, func() (report.Report, error) {
-		if g.Reference, err = c.reference(); err != nil {
-			return report.Report{}, err
-		}
-		return g.Grade(ctx, g.Submission(files, row.Student, c.Key))
+	row.Report, resumed, err = reports.Do(fmt.Sprintln(c.Subject.ID(), c.In, row.Student, inputs), func() (report.Report, error) {
+		return c.Subject.Grade(ctx, files, row.Student)
 	})
 	return resumed, err
 }

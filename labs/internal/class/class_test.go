@@ -25,7 +25,7 @@ func TestEveryStudentAndEveryFileHasARow(t *testing.T) {
 		"=1+1.zip":          {Data: []byte("no zip")},
 		".DS_Store":         {},
 	}))
-	table, err := Class{Grader: grade.Grader{Lab: lab.Lab{ID: "2.1"}}, Students: []string{"ann", "bob", "cy"}}.collect(dir)
+	table, err := Class{Subject: &Lab{Grader: grade.Grader{Lab: lab.Lab{ID: "2.1"}}}, Students: []string{"ann", "bob", "cy"}}.collect(dir)
 	require.NoError(t, err)
 	var written strings.Builder
 	require.NoError(t, table.CSV(&written, lang.English))

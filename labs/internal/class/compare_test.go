@@ -27,7 +27,7 @@ func TestACopyIsNotedAndAnotherSolutionIsNot(t *testing.T) {
 		labs = labs[:3]
 	}
 	for _, l := range labs {
-		c := Class{Grader: grade.Grader{Root: "../../..", Lab: l}}
+		c := Class{Subject: &Lab{Grader: grade.Grader{Root: "../../..", Lab: l}}}
 		starter := overlay.New("../../..")
 		require.NoError(t, l.Cut(starter))
 		honest := starter.Clone() // functions that the other solution lacks stay empty
@@ -35,7 +35,7 @@ func TestACopyIsNotedAndAnotherSolutionIsNot(t *testing.T) {
 		for _, donor := range donors {
 			require.NoError(t, l.Graft(honest, donor))
 		}
-		reference, err := c.sources(os.DirFS("../../.."))
+		reference, err := c.Subject.Sources(os.DirFS("../../.."))
 		require.NoError(t, err)
 		copied, other := &Row{Student: "a", files: similar.Files{}}, &Row{Student: "b", files: similar.Files{}}
 		files, _ := l.Files("../../..")

@@ -59,7 +59,7 @@ func (r *Row) notes(in lang.Language) []string {
 	if r.submissions > 1 {
 		notes = append(notes, fmt.Sprintf(texts.HandedInTwice.In(in), r.submissions))
 	}
-	for _, status := range []string{"tampered", "refused", "timeout", "output", "memory", "vanished"} {
+	for _, status := range []string{"tampered", "unsafe", "refused", "timeout", "output", "memory", "vanished"} {
 		if at := slices.IndexFunc(r.Report.Items, func(i report.Item) bool { return i.Status == status }); at >= 0 {
 			item := r.Report.Items[at]
 			notes = append(notes, fmt.Sprintf("%s: %.300s", item.Number, strings.Join(strings.Fields(item.Output), " ")))

@@ -1,7 +1,7 @@
 // Package cli has the commands of `go run ./labs`. cli.go has their table. The others follow a student's way:
 // start.go (list, doctor, start, next, hint), check.go (check, trace), run.go, reveal.go, grade.go (grade, question).
 // course.go, exams.go and gradebook.go have the commands of a course, verify.go proves the labs, and bugs.go
-// plants bugs (bugs, without).
+// plants bugs (bugs, without). own.go has those of a workspace of "Build your own etcd".
 package cli
 
 import (
@@ -22,6 +22,7 @@ import (
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/module"
 	"insideetcd/labs/internal/texts"
+	"insideetcd/labs/internal/track"
 )
 
 // program is what every command needs.
@@ -30,6 +31,8 @@ type program struct {
 	out  io.Writer
 	in   lang.Language
 
+	commands []command
+	isTrack  bool   // the workspace is of "Build your own etcd", where the program is ./labs
 	langFlag string // the value of -lang, or ""
 }
 
@@ -87,8 +90,9 @@ func withoutArguments(run func(context.Context, *program) error) func(context.Co
 // errReported ends the program with status 1. The reason has been printed.
 var errReported = errors.New("not green")
 
-// Main runs the command that the arguments of this process name.
-func Main() {
+// Main runs the command that the arguments of this process name. Only labs/own has a judge.
+func Main(j track.Judge) {
+	judge = j
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 	if err := run(ctx, ".", os.Stdout, os.Args[1:]); err != nil {
@@ -134,14 +138,21 @@ func (p *program) takeLanguage(args []string) (others []string, err error) {
 }
 
 func (p *program) run(ctx context.Context, dir string, args []string) (err error) {
+	if p.commands = commands(); judge != nil {
+		if p.root = track.Find(dir); p.root != "" {
+			p.commands, p.isTrack = trackCommands(), true
+		}
+	}
 	if len(args) == 0 || slices.Contains([]string{"help", "-h", "--help"}, args[0]) {
 		p.usage()
 		return nil
 	}
-	for _, c := range commands() {
+	for _, c := range p.commands {
 		if c.name == args[0] {
-			if p.root, err = module.Find(dir); err != nil {
-				return err
+			if p.root == "" {
+				if p.root, err = module.Find(dir); err != nil {
+					return err
+				}
 			}
 			state, _ := lab.ReadState(os.DirFS(p.root)) // a clone has none
 			if p.langFlag == "" {
@@ -172,7 +183,7 @@ func nearest(typed string) []string {
 
 func (p *program) usage() {
 	p.say(texts.Usage)
-	for _, c := range commands() {
+	for _, c := range p.commands {
 		fmt.Fprintf(p.out, "  %-15s %s\n", c.name+c.arguments, texts.Commands[c.name].In(p.in))
 	}
 	p.show("")
@@ -184,7 +195,7 @@ func (p *program) flags(name string) *flag.FlagSet {
 	set := flag.NewFlagSet("labs "+name, flag.ContinueOnError)
 	set.SetOutput(p.out)
 	set.Usage = func() {
-		c := commands()[slices.Index(commandNames(), name)]
+		c := p.commands[slices.IndexFunc(p.commands, func(c command) bool { return c.name == name })]
 		p.say(texts.UsageOf, c.name+c.arguments, texts.Commands[name].In(p.in))
 		set.PrintDefaults()
 	}
@@ -243,7 +254,13 @@ func (p *program) workspace() (lab.Lab, lab.State, error) {
 }
 
 // say prints a sentence in the user's language.
-func (p *program) say(text lang.Text, args ...any) { p.show(fmt.Sprintf(text.In(p.in), args...)) }
+func (p *program) say(text lang.Text, args ...any) {
+	format := text.In(p.in)
+	if p.isTrack {
+		format = strings.ReplaceAll(format, "go run ./labs", "./labs")
+	}
+	p.show(fmt.Sprintf(format, args...))
+}
 
 // show prints text that is the same in both languages.
 func (p *program) show(text string) { fmt.Fprintln(p.out, texts.Page(text)) }

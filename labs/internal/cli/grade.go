@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
+	"runtime"
 	"slices"
 	"strings"
 
@@ -18,11 +20,12 @@ import (
 	"insideetcd/labs/internal/report"
 	"insideetcd/labs/internal/sandbox"
 	"insideetcd/labs/internal/texts"
+	"insideetcd/labs/internal/track"
 )
 
 // grading is what the flags of grade ask for.
 type grading struct {
-	submission, all, class, lab, student, format string
+	submission, all, class, lab, student, format, languages string
 
 	fault   bool
 	key     course.Key
@@ -42,11 +45,18 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	set.StringVar(&g.format, "format", "text", fmt.Sprintf(texts.FlagFormat.In(p.in), strings.Join(report.Formats, ", ")))
 	set.BoolVar(&g.fault, "fault", false, texts.FlagFault.In(p.in))
 	private := set.String("private", "", texts.FlagPrivate.In(p.in))
+	set.StringVar(&g.languages, "languages", "", texts.FlagLanguages.In(p.in))
 	level := set.String("sandbox", string(sandbox.Full), texts.FlagSandbox.In(p.in))
 	keyFile := set.String("key", "", texts.FlagKey.In(p.in))
 	output := set.String("o", "", texts.FlagOutput.In(p.in))
 	if err := parse(set, args); err != nil {
 		return err
+	}
+	if g.isStage() && judge == nil {
+		return p.attach(exec.Command("go", append([]string{"run", "insideetcd/" + track.Folder, "grade", "-lang", p.in.String()}, args...)...))
+	}
+	if state, _ := lab.ReadState(os.DirFS(p.root)); p.isTrack && g.lab == "" {
+		g.lab = slices.Max(append(state.Done, track.ID+".1"))
 	}
 	if !slices.Contains(report.Formats, g.format) {
 		return texts.Errorf(texts.NoFormat, g.format, strings.Join(report.Formats, ", "))
@@ -96,6 +106,32 @@ func (p *program) grader(labID string, g grading) (grade.Grader, error) {
 	return grade.Grader{Root: clone, Lab: l, In: g.in, Sandbox: g.sandbox, Fault: g.fault}, err
 }
 
+func (g grading) isStage() bool { return strings.HasPrefix(g.lab, track.ID) }
+
+// subject returns the lab or the stage that g names. The caller closes it.
+func (p *program) subject(g grading) (class.Subject, error) {
+	if !g.isStage() {
+		grader, err := p.grader(g.lab, g)
+		return &class.Lab{Grader: grader, Key: g.key}, err
+	}
+	clone, err := p.clone()
+	if err != nil {
+		return nil, err
+	}
+	l, errTrack := track.Load(clone)
+	stage, errStage := track.Stage(l, g.lab)
+	languages, err := track.ReadLanguages(clone, g.languages)
+	if err := cmp.Or(errTrack, errStage, err); err != nil {
+		return nil, err
+	}
+	grader := &track.Grader{Root: clone, Task: l.Tasks[stage-1], Stage: stage, Judge: judge, Languages: languages, Key: g.key,
+		Sandbox: g.sandbox, Workspace: p.root, Workers: runtime.NumCPU(), In: g.in}
+	if g.all != "" {
+		grader.Workers = max(1, grader.Workers/2) // two submissions are graded at a time
+	}
+	return grader, nil
+}
+
 func (p *program) gradeOne(ctx context.Context, w io.Writer, g grading) error {
 	files, closer, err := lab.Open(g.submission)
 	if err != nil {
@@ -106,18 +142,18 @@ func (p *program) gradeOne(ctx context.Context, w io.Writer, g grading) error {
 	if err != nil && g.lab == "" {
 		return texts.Errorf(texts.WhichLab, g.submission)
 	}
-	grader, err := p.grader(cmp.Or(g.lab, state.Lab), g)
+	if g.lab, g.student = cmp.Or(g.lab, state.Lab), cmp.Or(g.student, state.Student); g.key != nil && g.student == "" {
+		return texts.Errorf(texts.WhichStudent)
+	}
+	subject, err := p.subject(g)
 	if err != nil {
 		return err
 	}
-	s := grader.Submission(files, g.student, g.key)
-	if s.Key != nil && s.Student == "" {
-		return texts.Errorf(texts.WhichStudent)
-	}
+	defer subject.Close()
 	if err := g.sandbox.Check(ctx); err != nil {
 		return err
 	}
-	r, err := grader.Grade(ctx, s)
+	r, err := subject.Grade(ctx, files, g.student)
 	if err != nil {
 		return err
 	}
@@ -132,14 +168,16 @@ func (p *program) gradeClass(ctx context.Context, w io.Writer, g grading) error 
 	if err != nil {
 		return err
 	}
-	grader, err := p.grader(g.lab, g)
+	subject, err := p.subject(g)
 	if err != nil {
 		return err
 	}
-	if err := g.sandbox.Check(ctx); err != nil {
+	defer subject.Close()
+	clone, err := p.clone()
+	if err := cmp.Or(err, g.sandbox.Check(ctx)); err != nil {
 		return err
 	}
-	c := class.Class{Grader: grader, Key: g.key, Students: students, Journal: p.cache("grades.json"), Progress: os.Stderr}
+	c := class.Class{Subject: subject, Root: clone, In: g.in, Students: students, Journal: p.cache("grades.json"), Progress: os.Stderr}
 	table, err := c.Grade(ctx, g.all)
 	if err != nil {
 		return err

@@ -17,6 +17,7 @@ import (
 	"insideetcd/labs/internal/overlay"
 	"insideetcd/labs/internal/runner"
 	"insideetcd/labs/internal/texts"
+	"insideetcd/labs/internal/track"
 )
 
 func runList(_ context.Context, p *program) error {
@@ -39,6 +40,7 @@ func runList(_ context.Context, p *program) error {
 	if !inWorkspace && len(labs) > 0 {
 		p.show("")
 		p.say(texts.BeginWith, labs[0].ID)
+		p.say(texts.TrackListed)
 	}
 	return nil
 }
@@ -114,9 +116,10 @@ func firstFailure(ctx context.Context, l lab.Lab, o *overlay.Overlay) (string, e
 	return "", nil
 }
 
-func runStart(_ context.Context, p *program, args []string) error {
+func runStart(ctx context.Context, p *program, args []string) error {
 	set := p.flags("start")
 	file := set.String("assignment", "", texts.FlagAssignment.In(p.in))
+	language := set.String("in", "go", texts.FlagIn.In(p.in))
 	if err := parse(set, args); err != nil {
 		return err
 	}
@@ -128,6 +131,9 @@ func runStart(_ context.Context, p *program, args []string) error {
 	clone, err := p.clone()
 	if err != nil {
 		return err
+	}
+	if args[0] == track.ID {
+		return p.startTrack(ctx, clone, args[1], *language)
 	}
 	l, err := lab.Find(clone, args[0])
 	if err != nil {
@@ -233,6 +239,10 @@ func runHint(_ context.Context, p *program, args []string) error {
 		}
 		t = l.Steps()[at]
 	}
+	return p.showHint(t, state)
+}
+
+func (p *program) showHint(t lab.Task, state lab.State) error {
 	if state.Hints == nil {
 		state.Hints = map[string]int{}
 	}

@@ -98,23 +98,30 @@ func Load(root string) ([]Lab, error) {
 	}
 	var labs []Lab
 	for _, p := range paths {
-		text, err := os.ReadFile(p)
+		l, err := Read(root, path.Join("labs", filepath.Base(filepath.Dir(p)), "lab.json"))
 		if err != nil {
-			return nil, fmt.Errorf("lab: %w", err)
-		}
-		l := Lab{Folder: path.Join("labs", filepath.Base(filepath.Dir(p)))}
-		decoder := json.NewDecoder(bytes.NewReader(text))
-		decoder.DisallowUnknownFields()
-		if err := decoder.Decode(&l); err != nil {
-			return nil, fmt.Errorf("lab: %s: %w", p, err)
-		}
-		if err := l.readTexts(root); err != nil {
 			return nil, err
 		}
 		labs = append(labs, l)
 	}
 	slices.SortFunc(labs, func(a, b Lab) int { return strings.Compare(a.ID, b.ID) })
 	return labs, nil
+}
+
+// Read reads a lab from its file, and the texts beside that.
+func Read(root, file string) (Lab, error) {
+	l := Lab{Folder: path.Dir(file)}
+	text, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(file)))
+	if err != nil {
+		return l, fmt.Errorf("lab: %w", err)
+	}
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(&l); err != nil {
+		return l, fmt.Errorf("lab: %s: %w", file, err)
+	}
+	err = l.readTexts(root)
+	return l, err
 }
 
 // Find returns one lab of the tree at root.

@@ -31,16 +31,17 @@ func (l *Lab) readTexts(root string) error {
 		return fmt.Errorf("lab: %w", err)
 	}
 	l.Readme = lang.Text{EN: string(en), ZH: string(zh)}
-	l.Title, _ = l.sections(l.ID)
+	l.Title, _ = l.Section(l.ID)
 	for i := range l.Tasks {
 		t := &l.Tasks[i]
-		t.Title, t.Text = l.sections(t.ID)
+		t.Title, t.Text = l.Section(t.ID)
 	}
-	l.Variant.Title, l.Variant.Text = l.sections(l.Variant.ID)
+	l.Variant.Title, l.Variant.Text = l.Section(l.Variant.ID)
 	return nil
 }
 
-func (l Lab) sections(id string) (title, text lang.Text) {
+// Section returns the part of the README whose heading begins with id.
+func (l Lab) Section(id string) (title, text lang.Text) {
 	title.EN, text.EN = section(l.Readme.EN, id)
 	title.ZH, text.ZH = section(l.Readme.ZH, id)
 	return title, text

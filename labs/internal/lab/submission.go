@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"slices"
@@ -38,22 +39,24 @@ func (l Lab) Pack(workspace fs.FS, s State) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	state, err := json.Marshal(State{Lab: s.Lab, Commit: s.Commit, Student: s.Student, Values: s.Values})
-	if err != nil {
-		return nil, fmt.Errorf("lab: %w", err)
-	}
-	var packed bytes.Buffer
-	archive := zip.NewWriter(&packed)
+	files := map[string][]byte{}
 	for _, p := range paths {
-		content, err := ReadFile(workspace, p)
-		if err != nil {
+		if files[p], err = ReadFile(workspace, p); err != nil {
 			return nil, texts.Errorf(texts.FileMissing, err)
 		}
-		if err := addFile(archive, p, content); err != nil {
-			return nil, err
-		}
 	}
-	err = errors.Join(addFile(archive, StateFile, state), archive.Close())
+	return Zip(files, s)
+}
+
+// Zip returns a submission with these files.
+func Zip(files map[string][]byte, s State) ([]byte, error) {
+	var packed bytes.Buffer
+	archive := zip.NewWriter(&packed)
+	state, err := json.Marshal(State{Lab: s.Lab, Commit: s.Commit, Student: s.Student, Values: s.Values})
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		err = errors.Join(err, addFile(archive, name, files[name]))
+	}
+	err = errors.Join(err, addFile(archive, StateFile, state), archive.Close())
 	return packed.Bytes(), err
 }
 
@@ -88,7 +91,8 @@ func unwrap(files fs.FS) fs.FS {
 		return files
 	}
 	only := entries[0].Name()
-	if _, err := fs.Stat(files, only+"/labs"); err == nil {
+	_, errLab := fs.Stat(files, only+"/labs")
+	if _, errTrack := fs.Stat(files, only+"/node.txt"); errLab == nil || errTrack == nil {
 		inner, _ := fs.Sub(files, only) // Stat has accepted the name
 		return inner
 	}

@@ -84,11 +84,8 @@ func (l Lab) Start(dir string, s State) error {
 	if err != nil {
 		return fmt.Errorf("lab: %w", err)
 	}
-	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
-		return texts.Errorf(texts.DirNotEmpty, dir)
-	}
-	if inside, err := filepath.Rel(root, dir); err == nil && inside != ".." && !strings.HasPrefix(inside, ".."+string(filepath.Separator)) {
-		return texts.Errorf(texts.DirInClone, dir, root)
+	if err := CheckNewDir(root, dir); err != nil {
+		return err
 	}
 	starter := overlay.New(root)
 	if err := errors.Join(l.Cut(starter), l.CutMutant(starter), l.Assign(starter, s.Values), l.cutExcerpts(starter)); err != nil {
@@ -99,6 +96,17 @@ func (l Lab) Start(dir string, s State) error {
 	}
 	s.Lab, s.Commit = l.ID, module.Commit(root)
 	return s.Write(dir)
+}
+
+// CheckNewDir returns an error unless the absolute path dir can become a workspace of the clone at root.
+func CheckNewDir(root, dir string) error {
+	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
+		return texts.Errorf(texts.DirNotEmpty, dir)
+	}
+	if inside, err := filepath.Rel(root, dir); err == nil && inside != ".." && !strings.HasPrefix(inside, ".."+string(filepath.Separator)) {
+		return texts.Errorf(texts.DirInClone, dir, root)
+	}
+	return nil
 }
 
 // cutExcerpts removes from the walks the code that is a solution of this lab. go generate has marked it.

@@ -39,10 +39,11 @@ const (
 
 	// The program sees the system's libraries and an empty /tmp. It comes as descriptor 3, and cannot read
 	// itself. Descriptor 4 is the filter of system calls.
-	isolate = `bwrap --unshare-all --unshare-user --die-with-parent --new-session ` + noProcesses + `
+	namespaces = `bwrap --unshare-all --unshare-user --die-with-parent --new-session
 		--ro-bind-try /lib /lib --ro-bind-try /lib64 /lib64
 		--ro-bind-try /usr/lib /usr/lib --ro-bind-try /usr/lib64 /usr/lib64
-		--ro-bind /usr/bin/prlimit /prlimit --dev-bind /dev/null /dev/null
+		--ro-bind /usr/bin/prlimit /prlimit --dev-bind /dev/null /dev/null `
+	isolate = namespaces + noProcesses + `
 		--perms 0111 --ro-bind-data 3 /program
 		` + limitTmp + ` --tmpfs /tmp --chdir /tmp --remount-ro /`
 	noProcesses = "--seccomp 4"

@@ -12,7 +12,9 @@ import (
 	"hash/maphash"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
+	"strings"
 )
 
 const (
@@ -20,7 +22,7 @@ const (
 	fewTokens = 64 // less code than this is too little for a share of 100 %
 )
 
-// Files are Go files by path. They need not parse.
+// Files are source files by path. They need not parse.
 type Files map[string][]byte
 
 // runs is a set of hashes, each of runTokens tokens.
@@ -61,6 +63,9 @@ func (b Baseline) Read(files Files) Code {
 	c := Code{runs: runs{}}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		tokens, lines := scan(files[name])
+		if path.Ext(name) != ".go" {
+			tokens, lines = scanOther(files[name])
+		}
 		f := file{name: name, lines: lines}
 		for i := 0; i+runTokens <= len(tokens); i++ {
 			run := maphash.Comparable(hashSeed, [runTokens]string(tokens[i:]))
@@ -99,6 +104,24 @@ func scan(src []byte) (tokens []string, lines []int) {
 		tokens, lines = append(tokens, text), append(lines, positions.PositionFor(pos, false).Line)
 		previous = kind
 	}
+}
+
+// otherToken matches a comment, a string, a field or method, a word that is in most languages, another word, or a sign.
+var otherToken = regexp.MustCompile(`(#.*|//.*)|("[^"]*"|'[^']*')|\.\w+|\b(?:if|elif|else|for|while|return|def|and|or|not|in)\b|([\pL\w]+)|[^\s,;]`)
+
+// scanOther is scan for Python and similar languages.
+func scanOther(src []byte) (tokens []string, lines []int) {
+	for i, line := range strings.Split(string(src), "\n") {
+		for _, m := range otherToken.FindAllStringSubmatch(line, -1) {
+			if m[2]+m[3] != "" {
+				m[0] = "x"
+			}
+			if m[1] == "" {
+				tokens, lines = append(tokens, m[0]), append(lines, i+1)
+			}
+		}
+	}
+	return tokens, lines
 }
 
 // covered reports for each token whether it is in one of the known runs.

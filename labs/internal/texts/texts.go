@@ -74,6 +74,7 @@ var (
 		"hint":      {EN: "a hint for the task; the next one says more", ZH: "這個任務的提示；每次多說一點"},
 		"trace":     {EN: "the failed test, step by step", ZH: "逐步顯示沒有通過的測試"},
 		"run":       {EN: "see your code at work in a program of the book", ZH: "在書中的程式裡看你的程式碼運作"},
+		"cluster":   {EN: "three real processes of your node; or a storm against them", ZH: "用你的節點啟動三個真正的行程；或是對它們發動風暴"},
 		"question":  {EN: "a trace of your own, and questions about it", ZH: "你專屬的執行記錄，以及相關的問題"},
 		"grade":     {EN: "your points; also as a file for teaching platforms", ZH: "你的分數；也能產生教學平台使用的檔案"},
 		"reveal":    {EN: "your code beside the reference, once it passes", ZH: "通過測試之後，比較你的程式碼和參考解答"},
@@ -192,6 +193,7 @@ var (
 		"memory":   {EN: "memory", ZH: "記憶體不足"},
 		"vanished": {EN: "vanished", ZH: "中途結束"},
 		"tampered": {EN: "tampered", ZH: "遭到竄改"},
+		"unsafe":   {EN: "unsafe", ZH: "違反安全性"},
 		"refused":  {EN: "refused", ZH: "拒絕執行"},
 		"survived": {EN: "survived", ZH: "沒有發現"},
 	}

@@ -1,0 +1,87 @@
+package class
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"strconv"
+	"sync"
+
+	"insideetcd/labs/internal/course"
+	"insideetcd/labs/internal/grade"
+	"insideetcd/labs/internal/lab"
+	"insideetcd/labs/internal/overlay"
+	"insideetcd/labs/internal/report"
+	"insideetcd/labs/internal/runner"
+	"insideetcd/labs/internal/similar"
+)
+
+// Lab is a lab as a Subject.
+type Lab struct {
+	Grader grade.Grader
+	Key    course.Key
+
+	building sync.Once // at the first Grade: kept results need no compiler
+	err      error
+}
+
+func (c *Lab) ID() string { return c.Grader.Lab.ID }
+
+func (c *Lab) Grade(ctx context.Context, files fs.FS, student string) (report.Report, error) {
+	g := &c.Grader
+	c.building.Do(func() { g.Reference, c.err = runner.Build(ctx, overlay.New(g.Root), g.Lab.Folder, runner.Options{}) })
+	if c.err != nil {
+		return report.Report{}, c.err
+	}
+	return g.Grade(ctx, g.Submission(files, student, c.Key))
+}
+
+func (c *Lab) Close() {
+	if c.Grader.Reference != nil {
+		c.Grader.Reference.Close()
+	}
+}
+
+func (c *Lab) Inputs(files fs.FS) (string, error) {
+	paths, err := c.Grader.Lab.Submitted(c.Grader.Root)
+	inputs := fmt.Sprintln(c.Grader.Fault, c.Grader.Sandbox, c.Key)
+	for _, p := range append(paths, lab.StateFile) {
+		content, _ := lab.ReadFile(files, p) // the grader reports a missing file
+		inputs += strconv.Quote(string(content))
+	}
+	return inputs, err
+}
+
+// Baseline returns what is not compared, and the reference.
+func (c *Lab) Baseline() (similar.Baseline, similar.Code, error) {
+	l, clone, cut := c.Grader.Lab, os.DirFS(c.Grader.Root), overlay.New(c.Grader.Root)
+	reference, err := c.Sources(clone)
+	if err = cmp.Or(err, l.Cut(cut)); err != nil {
+		return similar.Baseline{}, similar.Code{}, err
+	}
+	starter, other := similar.Files{}, similar.Files{}
+	for name := range reference {
+		starter[name], _ = cut.Read(name) // Cut has written it
+	}
+	names, _ := fs.Glob(clone, path.Join(l.Folder, "alt_*.go")) // the pattern is valid
+	for _, name := range names {
+		if other[name], err = fs.ReadFile(clone, name); err != nil {
+			return similar.Baseline{}, similar.Code{}, err
+		}
+	}
+	baseline := similar.NewBaseline(starter, reference, other)
+	return baseline, baseline.Read(reference), nil
+}
+
+// Sources returns the files of a tree that have the functions of the tasks.
+func (c *Lab) Sources(tree fs.FS) (similar.Files, error) {
+	files, err := c.Grader.Lab.Files(c.Grader.Root)
+	sources := similar.Files{}
+	for _, f := range files {
+		sources[f.Path], _ = lab.ReadFile(tree, f.Path) // the grader reports a missing file
+	}
+	return sources, err
+}

@@ -1,0 +1,288 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/labs/internal/course"
+	"insideetcd/labs/internal/lab"
+	"insideetcd/labs/internal/texts"
+	"insideetcd/labs/internal/track"
+)
+
+// judge is nil in `go run ./labs`, see track.Judge.
+var judge track.Judge
+
+// trackCommands are those of ./labs, in a workspace of "Build your own etcd".
+func trackCommands() []command {
+	return []command{
+		{"next", " [STAGE]", inTrack((*own).next)},
+		{"check", " [STAGE]", inTrack((*own).check)},
+		{"hint", " [STAGE]", inTrack((*own).hint)},
+		{"trace", "", inTrack((*own).trace)},
+		{"cluster", " [storm]", inTrack((*own).cluster)},
+		{"grade", "", runGrade},
+		{"pack", "", inTrack((*own).pack)},
+	}
+}
+
+// own is a program in a workspace of the track.
+type own struct {
+	*program
+	track     lab.Lab
+	state     lab.State
+	languages track.Languages
+}
+
+func inTrack(run func(*own, context.Context, []string) error) func(context.Context, *program, []string) error {
+	return func(ctx context.Context, p *program, args []string) error {
+		o := &own{program: p}
+		clone, err := p.clone()
+		if err != nil {
+			return err
+		}
+		var errs [3]error
+		o.state, errs[0] = lab.ReadState(os.DirFS(p.root))
+		o.track, errs[1] = track.Load(clone)
+		o.languages, errs[2] = track.ReadLanguages(clone, "")
+		if err := cmp.Or(errs[:]...); err != nil {
+			return err
+		}
+		return run(o, ctx, args)
+	}
+}
+
+func (p *program) startTrack(ctx context.Context, clone, dir, language string) error {
+	p.say(texts.BuildingJudge)
+	if err := track.Start(ctx, dir, language, lab.State{Clone: clone, Lang: p.langFlag}); err != nil {
+		return err
+	}
+	p.say(texts.TrackStarted, dir, filepath.Join(clone, p.in.Document(track.Folder+"/README")))
+	return nil
+}
+
+// stage returns the number of the named stage, or else of the first that has not passed, or else of the last.
+func (o *own) stage(id string) (int, error) {
+	if id != "" {
+		return track.Stage(o.track, track.ID+"."+strings.TrimPrefix(id, track.ID+"."))
+	}
+	open := slices.IndexFunc(o.track.Tasks, func(t lab.Task) bool { return !slices.Contains(o.state.Done, t.ID) })
+	return cmp.Or(open+1, len(o.track.Tasks)), nil
+}
+
+// task returns the stage that the arguments of a command name.
+func (o *own) task(command string, args []string) (lab.Task, error) {
+	set := o.flags(command)
+	if err := parse(set, args); err != nil {
+		return lab.Task{}, err
+	}
+	n, err := o.stage(set.Arg(0))
+	return o.track.Tasks[max(1, n)-1], err
+}
+
+func (o *own) next(_ context.Context, args []string) error {
+	t, err := o.task("next", args)
+	if err != nil {
+		return err
+	}
+	if len(args) == 0 && len(o.state.Done) == len(o.track.Tasks) {
+		t.ID = "own.f"
+		t.Title, t.Text = o.track.Section(t.ID)
+		o.show(o.title(t) + "\n\n" + t.Text.In(o.in))
+		return nil
+	}
+	o.show(o.title(t) + "\n\n" + t.Text.In(o.in) + "\n")
+	reading := append([]string{o.in.Document(track.Folder + "/PROTOCOL")}, t.Reading(o.in)...)
+	for i, file := range reading {
+		reading[i] = filepath.Join(o.state.Clone, file)
+	}
+	o.typed(texts.Read, reading...)
+	o.typed(texts.Then, "./labs check")
+	return nil
+}
+
+func (o *own) hint(_ context.Context, args []string) error {
+	failed, _, _ := strings.Cut(o.state.Failed, "/")
+	if len(args) == 0 && failed != "" {
+		args = []string{failed}
+	}
+	t, err := o.task("hint", args)
+	if err != nil {
+		return err
+	}
+	return o.showHint(t, o.state)
+}
+
+// check runs the checks of a stage up to the first that fails. It keeps that failure for trace.
+func (o *own) check(ctx context.Context, args []string) error {
+	set := o.flags("check")
+	thorough := set.Bool("thorough", false, texts.FlagThorough.In(o.in))
+	seed := set.Uint64("seed", 0, texts.FlagSeed.In(o.in))
+	runs := set.Int("runs", 0, texts.FlagRuns.In(o.in))
+	if err := parse(set, args); err != nil {
+		return err
+	}
+	id, only, _ := strings.Cut(set.Arg(0), "/")
+	stage, err := o.stage(id)
+	if err != nil {
+		return err
+	}
+	t, checks := o.track.Tasks[stage-1], judge.Checks(stage)
+	if checks = slices.DeleteFunc(checks, func(c track.Check) bool { return only != "" && c.Name != only }); len(checks) == 0 {
+		return texts.Errorf(texts.NoCheck, t.ID, only)
+	}
+	o.show(o.title(t))
+	program, err := o.languages.Local(ctx, o.root)
+	if err != nil {
+		return err
+	}
+	differs := ""
+	for _, c := range checks {
+		trial := track.Trial{Stage: stage, Check: c.Name, Seed: max(1, *seed), Runs: c.Runs, Workers: runtime.NumCPU(), Launch: program.Launch, Shrink: true, In: o.in}
+		if *thorough {
+			trial.Runs *= track.Thorough
+		} else if *seed != 0 && only != "" {
+			trial.Runs = 1
+		}
+		trial.Runs = cmp.Or(max(0, *runs), trial.Runs)
+		fmt.Fprintf(o.out, "  %-13s %s  ", c.Name, lang.Pad(c.Title.In(o.in), 42))
+		began := time.Now()
+		v, err := judge.Try(ctx, trial)
+		if differs = cmp.Or(differs, v.Differs); err != nil {
+			o.show("")
+			return err
+		} else if v.Failure != nil {
+			o.show("✗")
+			return o.failed(t.ID, c.Name, v)
+		}
+		o.say(texts.RunsPassed, trial.Runs, time.Since(began).Seconds())
+	}
+	if differs != "" {
+		o.show("\n" + differs)
+	}
+	if o.state.Failed = ""; only == "" {
+		if !slices.Contains(o.state.Done, t.ID) {
+			o.state.Done = append(o.state.Done, t.ID)
+		}
+		o.say(texts.StagePassed, t.ID)
+	}
+	return o.state.Write(o.root)
+}
+
+func (o *own) failed(stage, check string, v track.Verdict) error {
+	f, file := v.Failure, o.cache("failure.json")
+	o.state.Failed = stage + "/" + check
+	o.state.Done = slices.DeleteFunc(o.state.Done, func(id string) bool { return id == stage })
+	text, err := json.Marshal(f)
+	if err := cmp.Or(err, os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, text, 0o644), o.state.Write(o.root)); err != nil {
+		return err
+	}
+	o.say(texts.LastSteps, f.Nodes)
+	o.show(track.Tell(f.Short()) + "\n" + f.Summary(o.in) + "\n")
+	if v.Differs != "" {
+		o.show(v.Differs + "\n")
+	}
+	o.typed(texts.Replay, track.Replay(stage, check, f.Seed))
+	o.typed(texts.Steps, "./labs trace", "./labs trace -o failure.html")
+	if f.Recording != nil && f.Nodes > 1 {
+		o.typed(texts.Watch, "./labs trace -open")
+	}
+	o.typed(texts.Help, "./labs hint")
+	return nil
+}
+
+func (o *own) trace(ctx context.Context, args []string) error {
+	set := o.flags("trace")
+	open := set.Bool("open", false, texts.FlagOpen.In(o.in))
+	output := set.String("o", "", texts.FlagHTML.In(o.in))
+	if err := parse(set, args); err != nil {
+		return err
+	}
+	var f track.Failure
+	if text, _ := os.ReadFile(o.cache("failure.json")); o.state.Failed == "" || json.Unmarshal(text, &f) != nil {
+		o.say(texts.NothingFailed)
+		return nil
+	}
+	switch {
+	case *open && f.Recording != nil:
+		file := o.cache("failure.recording")
+		return cmp.Or(os.WriteFile(file, f.Recording, 0o644), o.goRun(ctx, "./final/cmd/companion", "-lang", o.in.String(), "-open", file))
+	case *output != "":
+		var page strings.Builder
+		if err := cmp.Or(f.WriteHTML(&page, o.in), os.WriteFile(*output, []byte(page.String()), 0o644)); err != nil {
+			return err
+		}
+		o.say(texts.Written, *output)
+	default:
+		o.show(track.Tell(f.Story) + "\n" + f.Summary(o.in))
+	}
+	return nil
+}
+
+// goRun runs a program of the clone, in the current folder.
+func (o *own) goRun(ctx context.Context, program string, args ...string) error {
+	o.say(texts.Compiling)
+	built := o.cache(filepath.Base(program) + ".exe")
+	if said, err := exec.CommandContext(ctx, "go", "build", "-C", o.state.Clone, "-o", built, program).CombinedOutput(); err != nil {
+		return fmt.Errorf("labs: %w\n%s", err, said)
+	}
+	if len(args) > 0 && args[0] == "storm" { // a command comes before its flags
+		return o.attach(exec.Command(built, slices.Insert(args, 1, "-root", o.state.Clone)...))
+	}
+	return o.attach(exec.Command(built, slices.Insert(args, 0, "-root", o.state.Clone)...))
+}
+
+// attach runs a program on this terminal, from which it gets Ctrl-C itself.
+func (p *program) attach(cmd *exec.Cmd) error {
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, p.out, os.Stderr
+	err := cmd.Run()
+	if errors.As(err, new(*exec.ExitError)) {
+		return errReported
+	}
+	return err
+}
+
+// cluster passes its arguments on to final/cmd/cluster.
+func (o *own) cluster(ctx context.Context, args []string) error {
+	program, err := o.languages.Local(ctx, o.root)
+	if err != nil {
+		return err
+	}
+	return o.goRun(ctx, "./final/cmd/cluster", append(args, "-lang", o.in.String(), "-node", `"`+strings.Join(program.Command, `" "`)+`"`)...)
+}
+
+func (o *own) pack(_ context.Context, args []string) error {
+	set := o.flags("pack")
+	student := set.String("student", o.state.Student, texts.FlagStudent.In(o.in))
+	languages := set.String("languages", "", texts.FlagLanguages.In(o.in))
+	if err := parse(set, args); err != nil {
+		return err
+	}
+	if o.state.Student = *student; *student == "" {
+		return texts.Errorf(texts.WhichStudent)
+	}
+	all, err := track.ReadLanguages(o.state.Clone, *languages)
+	language, files, errSources := all.Sources(os.DirFS(o.root))
+	if err := cmp.Or(course.CheckStudent(*student), err, errSources); err != nil {
+		return err
+	}
+	files[track.NodeFile] = []byte(language + "\n")
+	file := filepath.Join(o.root, "own-"+*student+".zip")
+	packed, err := lab.Zip(files, o.state)
+	if err := cmp.Or(err, os.WriteFile(file, packed, 0o644), o.state.Write(o.root)); err != nil {
+		return err
+	}
+	o.say(texts.TrackPacked, file)
+	return nil
+}

@@ -1,0 +1,84 @@
+package track
+
+import (
+	"fmt"
+	"html/template"
+	"io"
+	"slices"
+	"strings"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/labs/internal/report"
+	"insideetcd/labs/internal/texts"
+)
+
+const (
+	shortSteps   = 20
+	shortColumns = 110
+)
+
+// Short returns the last steps in which something has changed, without what they have sent.
+func (f *Failure) Short() (steps []Step) {
+	for _, s := range slices.Backward(f.Story) {
+		if s.Routine || len(steps) == shortSteps {
+			continue
+		}
+		lines := []string{}
+		for _, line := range s.Lines {
+			if !strings.HasPrefix(line, "→") && len(steps) > 0 {
+				lines = append(lines, strings.TrimRight(lang.Fit(line, shortColumns), " "))
+			} else if len(steps) == 0 { // the last one may have a stack trace
+				lines = append(lines, line)
+			}
+		}
+		s.Lines = lines
+		steps = append(steps, s)
+	}
+	slices.Reverse(steps)
+	return steps
+}
+
+// Tell returns steps as text: the tick, the node, and the event above its effects.
+func Tell(steps []Step) string {
+	var text strings.Builder
+	for _, s := range steps {
+		who := "--"
+		if s.Node != 0 {
+			who = fmt.Sprint("S", s.Node)
+		}
+		fmt.Fprintf(&text, " %7.2f  %s  %s\n", s.Tick, who, strings.Join(s.Lines, "\n"+strings.Repeat(" ", 16)))
+	}
+	return report.Printable(text.String())
+}
+
+// Summary returns the broken rule, and what has broken it.
+func (f *Failure) Summary(in lang.Language) string {
+	text := fmt.Sprintf(texts.RuleBroken.In(in), f.Rule, f.Meaning)
+	if f.Safety {
+		text += "\n" + texts.CostsStage.In(in)
+	}
+	return text + "\n\n" + report.Printable(f.Detail)
+}
+
+// WriteHTML writes a page that needs no other file, with a column for each node.
+func (f *Failure) WriteHTML(w io.Writer, in lang.Language) error {
+	return page.Execute(w, map[string]any{"F": f, "In": in, "Summary": f.Summary(in), "All": texts.ShowRoutine.In(in), "Columns": make([]int, f.Nodes)})
+}
+
+var page = template.Must(template.New("").Funcs(template.FuncMap{"node": func(i int) int { return i + 1 }, "logged": func(line string) bool { return strings.HasPrefix(line, LogMark) }}).Parse(`<!doctype html>
+<html lang="{{.In}}"><meta charset="utf-8"><title>{{.F.Rule}}</title>
+<style>
+:root { color-scheme: light dark; font: 14px system-ui } pre { white-space: pre-wrap }
+table { border-collapse: collapse; table-layout: fixed; width: 100%; font: 12px ui-monospace, monospace }
+th { position: sticky; top: 0; background: Canvas } th:first-child { width: 5em }
+td { border: 1px solid #8883; padding: 2px 6px; vertical-align: top; overflow-wrap: anywhere }
+td div:first-child { font-weight: bold } .log { color: #2a8 } .judge { background: #fb03 } tr:last-child { background: #f332 }
+body:not(:has(:checked)) .routine { display: none }
+</style>
+<pre>{{.Summary}}</pre><label><input type="checkbox"> {{.All}}</label>
+<table><tr><th>tick{{range $i, $_ := .Columns}}<th>S{{node $i}}{{end}}
+{{range $s := .F.Story}}<tr{{if .Routine}} class="routine"{{end}}><td>{{printf "%.2f" .Tick}}
+{{- if .Node}}{{range $i, $_ := $.Columns}}<td>{{if eq (node $i) $s.Node}}{{range $s.Lines}}<div{{if logged .}} class="log"{{end}}>{{.}}</div>{{end}}{{end}}{{end}}
+{{- else}}<td class="judge" colspan="{{$.F.Nodes}}">{{index .Lines 0}}{{end}}
+{{end}}</table>
+`))

@@ -1,0 +1,68 @@
+package main
+
+import (
+	"flag"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/labs/internal/bugs"
+	"insideetcd/labs/internal/judge"
+	"insideetcd/labs/internal/overlay"
+	"insideetcd/labs/internal/track"
+)
+
+var (
+	clone, _ = filepath.Abs("../..")
+	allBugs  = flag.Bool("own.all", false, "plant the bugs of all stages in the reference node, not only three")
+)
+
+// TestTheJudgeFindsClassicBugs plants each bug of track.json in the reference node alone, and checks its stage thoroughly.
+func TestTheJudgeFindsClassicBugs(t *testing.T) {
+	l, err := track.Load(clone)
+	require.NoError(t, err)
+	all, err := bugs.All(clone)
+	require.NoError(t, err)
+	always := []string{"ch02-commits-old-term-by-count", "ch02-stale-reply-in-new-term", "ch02-reply-before-save"}
+	for i, task := range l.Tasks {
+		planted, err := bugs.Select(all, task.Bugs)
+		require.NoError(t, err)
+		for _, b := range planted {
+			if *allBugs || os.Getenv("INSIDEETCD_ALL") != "" && slices.Contains(always, b.ID) {
+				t.Run(b.ID, func(t *testing.T) { find(t, i+1, build(t, b)) })
+			}
+		}
+	}
+}
+
+func build(t *testing.T, b bugs.Bug) string {
+	o, dir := overlay.New(clone), t.TempDir()
+	require.NoError(t, o.Replace(b.Package+"/"+b.File, b.Find, b.Replace))
+	flags, err := o.Write(dir)
+	require.NoError(t, err)
+	program := filepath.Join(dir, "node.exe")
+	said, err := exec.Command("go", slices.Concat([]string{"build", "-o", program}, flags, []string{"./reference"})...).CombinedOutput()
+	require.NoError(t, err, "%s", said)
+	return program
+}
+
+func find(t *testing.T, stage int, program string) {
+	began := time.Now()
+	for _, times := range []int{1, track.Thorough} {
+		for _, c := range (judge.Judge{}).Checks(stage) {
+			v, err := judge.Judge{}.Try(t.Context(), track.Trial{Stage: stage, Check: c.Name, Seed: 1, Runs: c.Runs * times, Workers: 2,
+				Launch: func(string) (*exec.Cmd, error) { return exec.Command(program), nil }})
+			require.NoError(t, err)
+			if f := v.Failure; f != nil {
+				t.Logf("own.%d/%s, seed %d, %.1f s: %s: %.90q", stage, c.Name, f.Seed, time.Since(began).Seconds(), f.Rule, f.Detail)
+				return
+			}
+		}
+	}
+	t.Fatal("a thorough check passes")
+}

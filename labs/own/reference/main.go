@@ -1,0 +1,230 @@
+// Command reference is a node that passes all stages. It proves that they can be solved, and with planted bugs that the
+// judge finds them. It is short because chapter 2's paper is its Raft, and chapter 1's model its store.
+//
+//	main.go    events go to Raft, and its output becomes effects
+//	log.go     the one file
+//	state.go   what the log replicates: store, sessions and leases
+package main
+
+import (
+	"encoding/json"
+	"maps"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+
+	"insideetcd/ch02-raft/paper"
+	"insideetcd/final/node"
+)
+
+type server struct {
+	node.Start
+	raft      *paper.Server
+	log       paper.Stored    // as the file will have it
+	afterSync []paper.Message // wait for the sync under way
+	state     *state
+	applied   uint64
+	clock     int64
+
+	writes  map[int]node.Request // by ID, until their entry is applied
+	reads   map[int]*read
+	watches map[int]node.Request // Revision is the next that each needs
+}
+
+type read struct {
+	node.Request
+	index     uint64
+	confirmed bool
+}
+
+func main() { node.Run(start) }
+
+func start(cfg node.Start) node.Node {
+	s := &server{Start: cfg, log: load(cfg.Files[logFile]), state: newState(), writes: map[int]node.Request{}, reads: map[int]*read{}, watches: map[int]node.Request{}}
+	if s.log.Snapshot.Index > 0 {
+		s.install(s.log.Snapshot)
+	}
+	servers := []uint64{uint64(cfg.ID)}
+	for _, peer := range cfg.Peers {
+		servers = append(servers, uint64(peer))
+	}
+	slices.Sort(servers)
+	stored := s.log
+	stored.Entries, stored.Applied = slices.Clone(stored.Entries), s.applied
+	s.raft = must(paper.New(paper.Config{
+		ID: uint64(cfg.ID), Servers: servers, ElectionTicks: cfg.ElectionTicks, HeartbeatTicks: cfg.HeartbeatTicks,
+		Rand: rand.New(rand.NewPCG(uint64(cfg.Seed), 0)), PreVote: true, CheckQuorum: true,
+	}, stored))
+	return s
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func (s *server) Tick() {
+	s.clock++
+	s.raft.Tick()
+	for _, expiry := range s.state.expiries(s.clock) {
+		_ = s.raft.Propose(must(json.Marshal(expiry))) // only a leader can
+	}
+	s.advance()
+}
+
+// envelope is a message on the wire.
+type envelope[B any] struct {
+	Type string `json:"type"`
+	Term uint64 `json:"term"`
+	Body B      `json:"body"`
+}
+
+var bodies = []paper.Body{&paper.RequestVote{}, &paper.RequestVoteReply{}, &paper.AppendEntries{}, &paper.AppendEntriesReply{},
+	&paper.InstallSnapshot{}, &paper.InstallSnapshotReply{}, &paper.PreVote{}, &paper.PreVoteReply{}}
+
+func (s *server) Message(from int, text json.RawMessage) {
+	var e envelope[json.RawMessage]
+	must(0, json.Unmarshal(text, &e))
+	like := bodies[slices.IndexFunc(bodies, func(b paper.Body) bool { return b.Kind().String() == e.Type })]
+	body := reflect.New(reflect.TypeOf(like).Elem()).Interface().(paper.Body)
+	must(0, json.Unmarshal(e.Body, body))
+	s.raft.Step(paper.Message{From: uint64(from), To: uint64(s.ID), Term: e.Term, Body: body})
+	s.advance()
+}
+
+// send divides messages that have more than MaxEntries.
+func (s *server) send(messages []paper.Message) {
+	for _, m := range messages {
+		if a, ok := m.Body.(*paper.AppendEntries); ok && len(a.Entries) > s.MaxEntries {
+			first, rest, last := *a, *a, a.Entries[s.MaxEntries-1]
+			first.Entries, rest.Entries = a.Entries[:s.MaxEntries], a.Entries[s.MaxEntries:]
+			rest.PrevLogIndex, rest.PrevLogTerm = last.Index, last.Term
+			s.send([]paper.Message{{To: m.To, Term: m.Term, Body: &first}, {To: m.To, Term: m.Term, Body: &rest}})
+		} else {
+			node.Send(int(m.To), envelope[paper.Body]{m.Body.Kind().String(), m.Term, m.Body})
+		}
+	}
+}
+
+func (s *server) Request(r node.Request) {
+	switch {
+	case r.Op == "watch":
+		node.Respond(node.Response{ID: r.ID, Revision: s.state.store.Rev()})
+		if r.Revision == 0 {
+			r.Revision = s.state.store.Rev() + 1
+		}
+		s.watches[r.ID] = r
+		s.notify()
+	case r.Serializable:
+		s.reads[r.ID] = &read{Request: r, confirmed: true}
+	case s.raft.Status().Role != paper.Leader:
+		node.Respond(node.Response{ID: r.ID, Error: node.NotLeader})
+	case r.Op == "range":
+		s.reads[r.ID] = &read{Request: r}
+		_ = s.raft.Read(uint64(r.ID)) // if it is too busy, the client asks again
+	default:
+		s.writes[r.ID] = r
+		must(0, s.raft.Propose(must(json.Marshal(r))))
+	}
+	s.advance()
+}
+
+func (s *server) Cancel(id int) {
+	delete(s.writes, id)
+	delete(s.reads, id)
+	delete(s.watches, id)
+}
+
+func (s *server) Synced(id int) {
+	if id == saved {
+		s.raft.Saved()
+		s.send(s.afterSync)
+		s.advance()
+	}
+}
+
+// advance does all that Raft wants done.
+func (s *server) advance() {
+	for out, ok := s.raft.Take(); ok; out, ok = s.raft.Take() {
+		s.send(out.Send)
+		if save(&s.log, out.Save) {
+			s.afterSync = out.SendAfterSave
+		} else {
+			s.send(out.SendAfterSave)
+		}
+		if out.Snapshot != nil {
+			s.install(*out.Snapshot)
+		}
+		for _, e := range out.Committed {
+			s.apply(e)
+		}
+		for _, confirmed := range out.Reads {
+			if r := s.reads[int(confirmed.ID)]; r != nil {
+				r.index, r.confirmed = confirmed.Index, true
+			}
+		}
+		if out.Snapshot != nil || len(out.Committed) > 0 {
+			s.raft.Applied(s.applied)
+			s.notify()
+		}
+		if s.applied >= s.raft.Status().FirstIndex-1+uint64(s.SnapshotEntries) {
+			must(0, s.raft.Compact(s.applied, s.state.encode()))
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(s.reads)) {
+		if r := s.reads[id]; r.confirmed && r.index <= s.applied {
+			s.respond(id, node.Execute(s.state.store, r.Request))
+		}
+	}
+}
+
+func (s *server) install(snapshot paper.Snapshot) {
+	s.state, s.applied = decodeState(snapshot.State, s.clock, s.TicksPerSecond), snapshot.Index
+}
+
+func (s *server) apply(e paper.Entry) {
+	var r node.Request
+	if s.applied = e.Index; e.Command == nil {
+		return
+	}
+	must(0, json.Unmarshal(e.Command, &r))
+	response := s.state.apply(r, e.Index, s.clock, s.TicksPerSecond)
+	if w, waits := s.writes[r.ID]; waits && w.Client == r.Client && w.Serial == r.Serial { // else the ID is of another node
+		s.respond(r.ID, response)
+	}
+}
+
+func (s *server) respond(id int, r node.Response) {
+	r.ID = id
+	node.Respond(r)
+	s.Cancel(id)
+}
+
+func (s *server) notify() {
+	store := s.state.store
+	for _, id := range slices.Sorted(maps.Keys(s.watches)) {
+		w := s.watches[id]
+		events, ok := node.Changes(store, w)
+		if !ok {
+			s.respond(id, node.Response{Error: node.Compacted, Revision: store.Compacted()})
+			continue
+		}
+		if len(events) > 0 {
+			node.Respond(node.Response{ID: id, Events: events})
+		}
+		w.Revision = max(w.Revision, store.Rev()+1)
+		s.watches[id] = w
+	}
+}
+
+func (s *server) Status() node.Status {
+	r := s.raft.Status()
+	status := node.Status{Role: node.Roles[r.Role], Term: int(r.Term), Leader: int(r.Leader), Commit: int(r.CommitIndex), Snapshot: int(r.FirstIndex - 1), SnapshotTerm: int(r.SnapshotTerm)}
+	for i := r.FirstIndex; i <= r.LastIndex; i++ {
+		e, _ := s.raft.EntryAt(i)
+		status.Terms = append(status.Terms, int(e.Term))
+	}
+	return status
+}

@@ -1,0 +1,23 @@
+// This is your etcd. It does nothing yet: `./labs next` says what it is to do first.
+package main
+
+import (
+	"encoding/json"
+	"log"
+
+	"insideetcd/final/node"
+)
+
+type server struct{}
+
+func main() {
+	node.Run(func(start node.Start) node.Node { return &server{} })
+}
+
+func (s *server) Request(r node.Request) { log.Printf("no idea what to do with %s", r.Op) }
+
+func (s *server) Tick()                                  {}
+func (s *server) Message(from int, body json.RawMessage) {}
+func (s *server) Cancel(id int)                          {}
+func (s *server) Synced(id int)                          {}
+func (s *server) Status() node.Status                    { return node.Status{} }
