@@ -5,6 +5,6 @@ FROM $BASE
 ENV PATH=/usr/local/go/bin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin CGO_ENABLED=0
 WORKDIR /insideetcd
 COPY . .
-RUN apt-get update && apt-get install -y --no-install-recommends bubblewrap && rm -rf /var/lib/apt/lists/* && \
-    go mod download && go build -buildvcs=false -o /usr/local/bin/labs ./labs
+RUN apt-get update && apt-get install -y --no-install-recommends bubblewrap python3 && rm -rf /var/lib/apt/lists/* && \
+    go mod download && go build -buildvcs=false -o /usr/local/bin/labs ./labs/own
 ENTRYPOINT ["labs"]

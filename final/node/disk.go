@@ -2,6 +2,7 @@ package node
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -15,8 +16,9 @@ var fileOps = []string{"append", "write", "truncate", "rename", "remove", "sync"
 //
 // Invariant: operations are done in their order, and none begins before an earlier sync has ended.
 type Files struct {
-	FS  fileutil.FS
-	Dir string
+	FS        fileutil.FS
+	Dir       string
+	MostBytes int64 // of all files, if it is not 0. A disk lets a file with holes be larger than itself.
 
 	waiting []FileOp // the first is a sync
 	named   bool     // no name has changed since the last sync
@@ -42,6 +44,15 @@ func (f *Files) Load() (map[string][]byte, error) {
 func (f *Files) Add(op FileOp) error {
 	f.waiting = append(f.waiting, op)
 	return f.advance()
+}
+
+// Bytes returns the length of all files.
+func (f *Files) Bytes() (sum int64) {
+	names, _ := f.FS.ReadDir(f.Dir) // Load has read it
+	for _, name := range names {
+		_ = f.with(name.Name(), func(_ fileutil.File, size int64) error { sum += size; return nil }) // one that fails counts as empty
+	}
+	return sum
 }
 
 // Syncing reports whether a sync waits.
@@ -75,6 +86,9 @@ func (f *Files) do(op FileOp) error {
 		return f.FS.Rename(path, filepath.Join(f.Dir, op.To))
 	}
 	return f.with(op.File, func(file fileutil.File, size int64) (err error) {
+		if f.MostBytes > 0 && op.Offset > size && op.Offset-size > f.MostBytes-f.Bytes() {
+			return fmt.Errorf("%s %s: the offset %d is beyond the disk", op.Op, op.File, op.Offset)
+		}
 		switch op.Op {
 		case "append":
 			_, err = file.WriteAt(op.Data, size)

@@ -151,7 +151,10 @@ func (p *Process) readLine(end int) (line []byte, _ *Mistake) {
 			return nil, mistake(hangs, p.limits.Time)
 		default:
 			_ = p.cmd.Wait() // if it has only closed its output, overdue ends this
-			return nil, mistake(exits, p.cmd.ProcessState.String(), line)
+			if len(line) > 0 {
+				return nil, mistake(halfLine, line)
+			}
+			return nil, mistake(exits, p.cmd.ProcessState.String())
 		}
 	}
 }
@@ -196,7 +199,7 @@ var (
 	noPeer    = lang.Text{EN: "It wrote %.300s. A message has a body, and goes to one of the peers %v.", ZH: "它寫出%.300s。訊息必須有body，而且只能送給%v之中的節點。"}
 	afterDone = lang.Text{EN: "After its line \"done\" it wrote %.200q. It must wait for the next event.", ZH: "它在done那一行之後又寫出%.200q。它必須等待下一個事件。"}
 	halfLine  = lang.Text{EN: "It wrote %.200q, and did not end that line.", ZH: "它寫出%.200q，卻沒有結束這一行。"}
-	exits     = lang.Text{EN: "It has ended by itself (%s), with the unfinished output %.200q.", ZH: "它自己結束了（%s），未完成的輸出是%.200q。"}
+	exits     = lang.Text{EN: "It has ended by itself (%s).", ZH: "它自己結束了（%s）。"}
 	hangs     = lang.Text{
 		EN: "It did not write the line \"done\" within %v. Is it in an endless loop, or did it not flush its output?",
 		ZH: "它沒有在%v之內寫出done那一行。是陷入無窮迴圈，還是沒有flush輸出？",

@@ -2,6 +2,7 @@ package main
 
 import (
 	"flag"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -56,7 +57,7 @@ func find(t *testing.T, stage int, program string) {
 	for _, times := range []int{1, track.Thorough} {
 		for _, c := range (judge.Judge{}).Checks(stage) {
 			v, err := judge.Judge{}.Try(t.Context(), track.Trial{Stage: stage, Check: c.Name, Seed: 1, Runs: c.Runs * times, Workers: 2,
-				Launch: func(string) (*exec.Cmd, error) { return exec.Command(program), nil }})
+				Launch: func(string) (*exec.Cmd, error) { return exec.Command(program, fmt.Sprint("-early=", stage < 6)), nil }})
 			require.NoError(t, err)
 			if f := v.Failure; f != nil {
 				t.Logf("own.%d/%s, seed %d, %.1f s: %s: %.90q", stage, c.Name, f.Seed, time.Since(began).Seconds(), f.Rule, f.Detail)

@@ -46,7 +46,7 @@ func newAPI(s *Server, self *clientv3.Client) *grpc.Server {
 }
 
 func uncovered(what string) error {
-	return status.Error(codes.Unimplemented, "your own etcd need not have this: "+what)
+	return status.Error(codes.Unimplemented, what+": not among the stages of \"Build your own etcd\"")
 }
 
 var errorsOfNodes = map[string]error{
@@ -194,12 +194,21 @@ func (a *api) Range(ctx context.Context, m *pb.RangeRequest) (*pb.RangeResponse,
 
 func (a *api) Txn(ctx context.Context, m *pb.TxnRequest) (*pb.TxnResponse, error) {
 	r, err := a.execute(ctx, m)
-	response, ops, h := &pb.TxnResponse{Header: a.header(r.Revision), Succeeded: r.Succeeded}, m.Failure, &pb.ResponseHeader{Revision: r.Revision}
+	response, ops := &pb.TxnResponse{Header: a.header(r.Revision), Succeeded: r.Succeeded}, m.Failure
 	if r.Succeeded {
 		ops = m.Success
 	}
-	for i, op := range ops[:min(len(ops), len(r.Responses))] {
-		out := &pb.ResponseOp{}
+	ops, firstChange := ops[:min(len(ops), len(r.Responses))], -1
+	for i, op := range slices.Backward(ops) {
+		if op.GetRequestPut() != nil || op.GetRequestDeleteRange() != nil && len(r.Responses[i].KVs) > 0 {
+			firstChange = i
+		}
+	}
+	for i, op := range ops {
+		out, h := &pb.ResponseOp{}, &pb.ResponseHeader{Revision: r.Revision}
+		if i < firstChange {
+			h.Revision--
+		}
 		switch op := op.Request.(type) {
 		case *pb.RequestOp_RequestPut:
 			out.Response = &pb.ResponseOp_ResponsePut{ResponsePut: putResponse(h, op.RequestPut, r.Responses[i])}
@@ -266,7 +275,7 @@ func (a *api) Unlock(ctx context.Context, m *v3lockpb.UnlockRequest) (*v3lockpb.
 // HashKV is the hash of all keys at a revision. etcd's also covers their history.
 func (a *api) HashKV(ctx context.Context, m *pb.HashKVRequest) (*pb.HashKVResponse, error) {
 	r, err := a.execute(ctx, &pb.RangeRequest{Key: []byte{0}, RangeEnd: []byte{0}, Revision: m.Revision, Serializable: true})
-	return &pb.HashKVResponse{Header: a.header(r.Revision), Hash: crc32.ChecksumIEEE(fmt.Appendf(nil, "%#v", slices.Concat(r.KVs)))}, err
+	return &pb.HashKVResponse{Header: a.header(r.Revision), Hash: crc32.ChecksumIEEE(fmt.Appendf(nil, "%+v", r.KVs))}, err
 }
 
 func (s *Server) leaderID() uint64 {

@@ -38,6 +38,7 @@ func aimed(schedule func(*director), nodes []int, name string, points int, title
 func (c check) with(change func(*check)) check { change(&c); return c }
 
 func fewRuns(c *check)   { c.Runs = 2 }
+func manyRuns(c *check)  { c.Runs = 18 } // chance decides what a power failure leaves
 func oneEntry(c *check)  { c.maxEntries = 1 }
 func snapshots(c *check) { c.snapshotEntries = 12 }
 
@@ -79,7 +80,7 @@ var checks = map[int][]check{
 	4: {
 		aimed(restarts(false), three, "restart", 15, lang.Text{EN: "all nodes restart", ZH: "所有節點重新啟動"}).with(fewRuns),
 		aimed(twoCandidates, three, "vote", 10, lang.Text{EN: "a voter restarts", ZH: "投票的節點重新啟動"}),
-		aimed(unsynced, three, "unsynced", 15, lang.Text{EN: "the power fails before a sync ends", ZH: "sync完成之前斷電"}),
+		aimed(unsynced, three, "unsynced", 15, lang.Text{EN: "the power fails before a sync ends", ZH: "sync完成之前斷電"}).with(manyRuns),
 		aimed(restarts(true), three, "torn", 15, lang.Text{EN: "records are torn", ZH: "記錄只寫了一部分"}),
 		aimed(syncs, three, "cost", 15, lang.Text{EN: "syncs and bytes for each write", ZH: "每次寫入的sync次數和位元組數"}).with(fewRuns),
 		chaos(5, retries, 30),
@@ -87,7 +88,7 @@ var checks = map[int][]check{
 	5: {
 		aimed(boundedDisk, three, "bounded", 25, lang.Text{EN: "disk and log stop growing", ZH: "磁碟和日誌不再成長"}).with(snapshots).with(fewRuns),
 		aimed(farBehind, three, "behind", 25, lang.Text{EN: "a node far behind catches up, and leads", ZH: "落後很多的節點追上，並且成為Leader"}).with(snapshots),
-		aimed(snapshotCut, three, "power-cut", 20, lang.Text{EN: "the power fails during a snapshot", ZH: "寫快照時斷電"}).with(snapshots),
+		aimed(snapshotCut, three, "power-cut", 20, lang.Text{EN: "the power fails during a snapshot", ZH: "寫快照時斷電"}).with(snapshots).with(manyRuns),
 		chaos(5, retries, 30),
 	},
 	6: {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -64,7 +63,7 @@ func (m *member) last() int   { return m.status.Snapshot + len(m.status.Terms) }
 
 func (m *member) start(cfg sim.Config) {
 	r := m.run
-	m.files, m.heard = &node.Files{FS: m.disk, Dir: "/node"}, map[int]bool{}
+	m.files, m.heard = &node.Files{FS: m.disk, Dir: "/node", MostBytes: diskBytes}, map[int]bool{}
 	m.status, m.shown = node.Status{}, node.Status{}
 	files, err := m.files.Load()
 	if r.isOver() {
@@ -202,11 +201,7 @@ func (m *member) do(effect node.Effect, e node.Event) {
 			m.usage.syncs++
 			m.readies = append(m.readies, sim.Ready{Save: sim.Save{Sync: op.File}})
 		}
-		if op.Offset > diskBytes {
-			m.checkDisk(errors.New("the offset is beyond the disk"))
-		} else {
-			m.checkDisk(m.files.Add(*op))
-		}
+		m.checkDisk(m.files.Add(*op))
 	}
 }
 

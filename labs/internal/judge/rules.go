@@ -124,6 +124,7 @@ var (
 	noLeader        = lang.Text{EN: "there is no leader that all running nodes name", ZH: "還沒有所有執行中的節點都承認的Leader"}
 	noLastingLeader = lang.Text{EN: "no leader has been named by all nodes for three election timeouts", ZH: "還沒有哪個Leader連續三個選舉逾時都得到所有節點承認"}
 	notCaughtUp     = lang.Text{EN: "not all nodes have reached the highest commit index", ZH: "還有節點沒有追上最高的提交索引"}
+	noCommit        = lang.Text{EN: "no status shows the commit of a write that was acknowledged", ZH: "寫入已經確認，卻沒有任何status顯示它已經提交"}
 	leaseLives      = lang.Text{EN: "the watch of all keys has not reported the end of a lease that no one renews", ZH: "沒有人續約的租約應該結束了，watch所有鍵的客戶端卻沒有收到刪除事件"}
 	eventsMissing   = lang.Text{EN: "a watch still lacks events", ZH: "還有watch沒有收到全部的事件"}
 	unanswered      = lang.Text{EN: "The request %v has got no response but \"not_leader\" in %d ticks.\n%s", ZH: "請求%v在%d個tick之內，除了not_leader之外沒有得到任何回覆。\n%s"}

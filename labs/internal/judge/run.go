@@ -157,7 +157,9 @@ func (r *run) recover() {
 	if r.Stage == 1 {
 		return
 	}
+	committed := r.commit[0]
 	r.ask(r.put())
+	r.await(patience, noCommit, func() bool { return r.commit[0] > committed })
 	r.await(patience, leaseLives, r.history.isSettled)
 	r.ask(everything)
 	r.await(patience, notCaughtUp, r.haveCaughtUp)

@@ -57,7 +57,7 @@ func twoCandidates(d *director) {
 	d.hold(one(b), one(c))
 	d.wait(1)
 	d.campaign("candidate", a, c)
-	if d.Stage >= 4 && d.IntN(2) == 0 {
+	if d.Stage >= 4 && d.plan.Seed%2 == 0 {
 		d.slow(c)
 	}
 	if d.until(2, a.leads); d.Stage >= 4 {
@@ -175,7 +175,7 @@ func restarts(writing bool) func(*director) {
 // unsynced: only a and b are connected, and the sync of one of them does not end. That one loses power, and votes for c.
 func unsynced(d *director) {
 	all := d.settle()
-	a, victim, c := all[0], all[d.IntN(2)], all[2]
+	a, victim, c := all[0], all[d.plan.Seed%2], all[2]
 	d.connect(a, all[1])
 	d.slow(victim)
 	d.until(d.timeouts(1)/2, d.send(a, d.put()).isAnswered)
@@ -220,17 +220,13 @@ func (d *director) writesNothing(during func()) {
 func boundedDisk(d *director) {
 	all := d.settle()
 	d.crash(all[2])
-	var sizes [3][2]int // the greatest in each third, of the two nodes
+	var sizes [3][2]int64 // the greatest in each third, of the two nodes
 	for i := range 240 {
 		if d.write(1); i%10 == 0 {
 			d.ask(node.Request{Op: "compact", Revision: d.history.known()})
 		}
 		for n, m := range all[:2] {
-			size := 0
-			for _, f := range m.disk.List() {
-				size += len(f.Seen)
-			}
-			sizes[i/80][n] = max(sizes[i/80][n], size)
+			sizes[i/80][n] = max(sizes[i/80][n], m.files.Bytes())
 		}
 	}
 	for n, m := range all[:2] {
@@ -253,7 +249,7 @@ func farBehind(d *director) {
 	d.ask(node.Request{Op: "compact", Revision: 4})
 	d.write(3 * int(d.plan.Rates.CompactEvery))
 	d.restart(c)
-	if d.await(20, notCaughtUp, d.haveCaughtUp); d.IntN(2) == 0 {
+	if d.await(20, notCaughtUp, d.haveCaughtUp); d.plan.Seed%2 == 0 {
 		d.restart(c)
 	}
 	d.elect(c, b)
@@ -272,7 +268,7 @@ func snapshotCut(d *director) {
 	a, b, c := all[0], all[1], all[2]
 	d.connect(a, b)
 	d.clocks(a, b)
-	left := d.IntN(3)
+	left := int(d.plan.Seed % 3)
 	b.stall = func() bool {
 		if b.status.Snapshot > int(d.plan.Rates.CompactEvery)*3/2 {
 			left--

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -176,6 +177,8 @@ func cut(line string, most int) string {
 	return line
 }
 
+var numbers = regexp.MustCompile(`\d+`)
+
 func (r *run) report() *track.Failure {
 	f, in := r.failure, r.In
 	told := &track.Failure{Rule: f.rule.name.In(in), Meaning: f.rule.meaning.In(in), Safety: f.rule.safety, Seed: r.seed, Nodes: r.plan.Nodes, Recording: r.recording}
@@ -185,6 +188,7 @@ func (r *run) report() *track.Failure {
 	if told.Detail = strings.TrimSpace(told.Detail); f.node != 0 {
 		told.Detail = fmt.Sprintf("S%d: %s", f.node, told.Detail)
 	}
+	shapes := map[string]int{}
 	for i, t := range r.story {
 		isLast := i == len(r.story)-1
 		if i < len(r.story)-toldTurns || t.event.Tick && len(t.effects)+len(t.log) == 0 && !isLast {
@@ -196,6 +200,10 @@ func (r *run) report() *track.Failure {
 		}
 		for i, line := range step.Lines {
 			step.Lines[i] = cut(line, lineBytes)
+		}
+		if shape := numbers.ReplaceAllString(strings.Join(step.Lines, ""), ""); f.rule == liveness && t.note == nil { // it may have gone round in circles
+			shapes[shape]++
+			step.Routine = step.Routine || shapes[shape] > 3 || isLast && t.isRoutine()
 		}
 		told.Story = append(told.Story, step)
 	}

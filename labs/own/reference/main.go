@@ -8,6 +8,7 @@ package main
 
 import (
 	"encoding/json"
+	"flag"
 	"maps"
 	"math/rand/v2"
 	"reflect"
@@ -37,7 +38,13 @@ type read struct {
 	confirmed bool
 }
 
-func main() { node.Run(start) }
+// early leaves out what a student has only from stage 6 on. PreVote hides some bugs of the stages before.
+var early = flag.Bool("early", false, "without PreVote and CheckQuorum")
+
+func main() {
+	flag.Parse()
+	node.Run(start)
+}
 
 func start(cfg node.Start) node.Node {
 	s := &server{Start: cfg, log: load(cfg.Files[logFile]), state: newState(), writes: map[int]node.Request{}, reads: map[int]*read{}, watches: map[int]node.Request{}}
@@ -53,7 +60,7 @@ func start(cfg node.Start) node.Node {
 	stored.Entries, stored.Applied = slices.Clone(stored.Entries), s.applied
 	s.raft = must(paper.New(paper.Config{
 		ID: uint64(cfg.ID), Servers: servers, ElectionTicks: cfg.ElectionTicks, HeartbeatTicks: cfg.HeartbeatTicks,
-		Rand: rand.New(rand.NewPCG(uint64(cfg.Seed), 0)), PreVote: true, CheckQuorum: true,
+		Rand: rand.New(rand.NewPCG(uint64(cfg.Seed), 0)), PreVote: !*early, CheckQuorum: !*early,
 	}, stored))
 	return s
 }

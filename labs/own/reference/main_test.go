@@ -14,7 +14,7 @@ import (
 
 // The test binary is the node too, so a planted bug is in it.
 func TestMain(m *testing.M) {
-	if len(os.Args) == 2 && os.Args[1] == "node" {
+	if os.Args[len(os.Args)-1] == "node" {
 		main()
 		return
 	}
@@ -25,8 +25,10 @@ func TestMain(m *testing.M) {
 func TestStages(t *testing.T) {
 	self, err := os.Executable()
 	require.NoError(t, err)
-	launch := func(string) (*exec.Cmd, error) { return exec.Command(self, "node"), nil }
 	for stage := 1; (judge.Judge{}).Checks(stage) != nil; stage++ {
+		launch := func(string) (*exec.Cmd, error) {
+			return exec.Command(self, fmt.Sprint("-early=", stage < 6), "node"), nil
+		}
 		points := 0
 		for _, c := range (judge.Judge{}).Checks(stage) {
 			points += c.Points

@@ -1,0 +1,188 @@
+package judge
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/model"
+	"insideetcd/ch02-raft/sim/record"
+	"insideetcd/final/node"
+	"insideetcd/labs/internal/track"
+)
+
+// The tests of correct nodes, and of their bugs, are in labs/own. These nodes misbehave in other ways: each is this
+// test binary, with a function that is called at every event.
+type misbehaviour struct {
+	check      string
+	rule, told string
+	at         func(e node.Event, start node.Start)
+}
+
+var store = model.New()
+
+// serve is a correct node for stage 1.
+func serve(e node.Event) {
+	if e.Request != nil {
+		r := node.Execute(store, *e.Request)
+		r.ID = e.Request.ID
+		say("respond", r)
+	}
+}
+
+func say(effect string, value any) { fmt.Printf(`{%q:%s}`+"\n", effect, compact(value)) }
+
+func writes(line string) func(node.Event, node.Start) {
+	return func(node.Event, node.Start) { fmt.Println(line) }
+}
+
+func floods(w io.Writer) func(node.Event, node.Start) {
+	return func(node.Event, node.Start) {
+		for text := []byte(strings.Repeat("x", 1<<20)); ; {
+			w.Write(text)
+		}
+	}
+}
+
+var misbehaviours = map[string]misbehaviour{
+	"prints":         {"1/put", "the protocol", `"hello", which is no JSON`, writes("hello")},
+	"misspells":      {"1/put", "the protocol", `unknown field "revison"`, writes(`{"respond":{"id":1,"revison":2}}`)},
+	"two in a line":  {"1/put", "the protocol", "exactly one effect", writes(`{"done":true}{"done":true}`)},
+	"no request":     {"1/put", "the protocol", `{"id":99}, but this process has got no request`, writes(`{"respond":{"id":99}}`)},
+	"no peer":        {"2/calm", "the protocol", "one of the peers", writes(`{"send":{"to":9,"body":1}}`)},
+	"leaves its dir": {"1/put", "the protocol", "a name has only", writes(`{"disk":{"op":"remove","file":"../x"}}`)},
+	"a huge file":    {"1/put", "the protocol", "beyond the disk", writes(`{"disk":{"op":"truncate","file":"x","offset":1000000000000}}`)},
+	"a huge term":    {"2/calm", "bounds", "above 100000", writes(`{"status":{"role":"follower","term":1000000000000}}`)},
+	"elects itself":  {"2/calm", "majority", "heard from 0", writes(`{"status":{"role":"leader","term":1}}`)},
+	"commits alone":  {"2/calm", "majority", "only these logs", writes(`{"status":{"role":"follower","term":1,"commit":1,"terms":[1]}}`)},
+	"no status":      {"2/calm", "the protocol", "no status", func(node.Event, node.Start) {}},
+	"is silent":      {"1/put", "liveness", "has got no response", func(node.Event, node.Start) {}},
+	"huge output":    {"1/put", "the protocol", "more than 8 MiB", floods(os.Stdout)},
+	"huge log":       {"1/put", "bounds", "more than 64 MiB", floods(os.Stderr)},
+	"exits":          {"1/put", "the protocol", "exit status 3", func(node.Event, node.Start) { os.Exit(3) }},
+	"half a line":    {"1/put", "the protocol", `"{\"do", and did not end`, func(node.Event, node.Start) { fmt.Print(`{"do`); os.Exit(0) }},
+	"responds twice": {"1/put", "the protocol", "responded to that request before", func(e node.Event, _ node.Start) { serve(e); serve(e) }},
+	"a real file": {"1/put", "the protocol", `the real file "state"`, func(e node.Event, _ node.Start) {
+		serve(e)
+		os.WriteFile("state", nil, 0o600)
+	}},
+	"many large files": {"1/put", "the protocol", "Its disk, which has 16 MiB, refuses", func(node.Event, node.Start) {
+		for i := range 900 {
+			say("disk", node.FileOp{Op: "truncate", File: fmt.Sprint("f", i), Offset: 8 << 20})
+		}
+	}},
+	"echoes": {"2/calm", "bounds", "messages are under way", func(_ node.Event, start node.Start) {
+		say("status", node.Status{Role: "follower"})
+		for range 50 {
+			say("send", node.Message{To: start.Peers[0], Body: json.RawMessage("1")})
+		}
+	}},
+	// Its statuses are those of a cluster that agrees, but each node has a store of its own.
+	"lies": {"3/agree", "linearizability", "", func(e node.Event, start node.Start) {
+		serve(e)
+		say("status", node.Status{Role: "follower", Term: 1, Leader: 1})
+	}},
+}
+
+var others = map[string]func(node.Event, node.Start){
+	"hangs": func(node.Event, node.Start) { time.Sleep(time.Hour) },
+	"differs": func(e node.Event, _ node.Start) {
+		serve(e)
+		say("disk", node.FileOp{Op: "remove", File: fmt.Sprint(os.Getpid())})
+	},
+	"forks": func(e node.Event, _ node.Start) {
+		if serve(e); e.Start != nil {
+			child := exec.Command(os.Args[0], "node", "sleeps")
+			child.Stdout = os.Stdout
+			child.Start()
+		}
+	},
+	"forgets deletions": func(e node.Event, _ node.Start) {
+		if fmt.Fprintln(os.Stderr, "my own words"); e.Request != nil && e.Request.Op == "delete" {
+			e.Request.Key, e.Request.End = "z", ""
+		}
+		serve(e)
+	},
+}
+
+func TestMain(m *testing.M) {
+	if len(os.Args) != 3 || os.Args[1] != "node" {
+		m.Run()
+		return
+	}
+	at := misbehaviours[os.Args[2]].at
+	if os.Args[2] == "sleeps" {
+		time.Sleep(time.Minute)
+		return
+	} else if at == nil {
+		at = others[os.Args[2]]
+	}
+	var start node.Start
+	for in, e := json.NewDecoder(bufio.NewReader(os.Stdin)), (node.Event{}); in.Decode(&e) == nil; e = (node.Event{}) {
+		if e.Start != nil {
+			start = *e.Start
+		}
+		at(e, start)
+		say("done", true)
+	}
+}
+
+func try(t *testing.T, check, name string) track.Verdict {
+	self, err := os.Executable()
+	require.NoError(t, err)
+	v, err := Judge{}.Try(t.Context(), track.Trial{Stage: int(check[0] - '0'), Check: check[2:], Seed: 1, Runs: 1, Workers: 1, Shrink: others[name] != nil,
+		Launch: func(dir string) (*exec.Cmd, error) {
+			cmd := exec.Command(self, "node", name)
+			cmd.Dir = dir
+			return cmd, nil
+		}})
+	require.NoError(t, err)
+	return v
+}
+
+func TestANodeIsToldWhatItDid(t *testing.T) {
+	for name, m := range misbehaviours {
+		t.Run(name, func(t *testing.T) {
+			f := try(t, m.check, name).Failure
+			require.NotNil(t, f)
+			require.Equal(t, m.rule, f.Rule, f.Detail)
+			require.Contains(t, f.Detail, m.told)
+		})
+	}
+}
+
+func TestANodeThatHangsIsKilled(t *testing.T) {
+	defer func(usual node.Limits) { turnLimits = usual }(turnLimits)
+	turnLimits.Time = 50 * time.Millisecond
+	require.Contains(t, try(t, "1/put", "hangs").Failure.Detail, `did not write the line "done" within 50ms`)
+}
+
+func TestTheJudgeDoesNotWaitForTheChildOfANode(t *testing.T) {
+	require.Equal(t, track.Verdict{}, try(t, "1/put", "forks"))
+}
+
+func TestANodeThatDiffersPassesAndIsToldWhere(t *testing.T) {
+	v := try(t, "1/put", "differs")
+	require.Nil(t, v.Failure)
+	require.Regexp(t, `(?s)first at S1.*once +disk {"op":"remove"`, v.Differs)
+}
+
+func TestAFailureIsShrunkAndToldWithTheLog(t *testing.T) {
+	f := try(t, "1/ranges", "forgets deletions").Failure
+	story := track.Tell(f.Story)
+	require.Equal(t, 2, strings.Count(story, "request {"), "a put and a deletion are enough:\n%s", story)
+	require.Contains(t, story, track.LogMark+"my own words")
+	require.Equal(t, uint64(1), f.Seed)
+
+	recording, err := record.Read(strings.NewReader(string(f.Recording)))
+	require.NoError(t, err, "the playground opens it")
+	require.Equal(t, "the data model", recording.Texts[recording.Steps[recording.Start].Broken].EN)
+}

@@ -1,0 +1,106 @@
+package main
+
+import (
+	"math/rand/v2"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/model"
+	"insideetcd/ch01-intro/support/oracle/compare"
+	"insideetcd/ch01-intro/support/oracle/draw"
+	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/ch08-client/v3rpc/stub"
+	"insideetcd/final/localcluster"
+)
+
+// TestTheFinale gives the reference node real sockets.
+func TestTheFinale(t *testing.T) {
+	testenv.Long(t)
+	bin := t.TempDir()
+	run(t, clone, "go", "build", "-o", bin, "./final/cmd/cluster", "./labs/own/reference")
+	cluster, reference := filepath.Join(bin, "cluster"), filepath.Join(bin, "reference")
+	member := []string{cluster, "node", reference}
+	c, err := localcluster.Start(localcluster.Config{Dir: t.TempDir(), Commands: [][]string{member, member, member}})
+	require.NoError(t, err)
+	defer c.Close()
+	require.NoError(t, c.Healthy(t.Context()))
+
+	t.Run("each response is the model's, or Unimplemented", func(t *testing.T) { compareWithModel(t, c) })
+	t.Run("Debian's etcdctl", func(t *testing.T) {
+		etcdctl := func(args ...string) string {
+			program := filepath.Join(filepath.Dir(testenv.Reference(t, "etcdctl")), "etcdctl")
+			return run(t, "", program, append([]string{"--endpoints", strings.Join(c.Endpoints(), ",")}, args...)...)
+		}
+		lease := strings.Fields(etcdctl("lease", "grant", "600"))[1]
+		etcdctl("put", "--lease", lease, "leased", "1")
+		require.Contains(t, etcdctl("lease", "keep-alive", "--once", lease), "TTL(600)")
+		etcdctl("lease", "revoke", lease)
+		require.Empty(t, etcdctl("get", "leased"))
+		require.Equal(t, "mine\n", etcdctl("lock", "l", "echo", "mine"))
+	})
+	c.Close()
+	t.Run("a storm", func(t *testing.T) {
+		require.Contains(t, run(t, t.TempDir(), cluster, "storm", "-node", reference, "-for", "1s", "-seed", "1", "-lang", "en"), "no violation")
+	})
+}
+
+func compareWithModel(t *testing.T, c *localcluster.Cluster) {
+	var members []stub.KVClient
+	for _, address := range c.Endpoints() {
+		conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(insecure.NewCredentials()))
+		require.NoError(t, err)
+		defer conn.Close()
+		members = append(members, stub.NewKVClient(conn))
+	}
+	store, random, covered := model.New(), rand.New(rand.NewPCG(1, 0)), 0
+	for i := range 1500 {
+		var got compare.Outcome
+		request := draw.Request(random, store, draw.Options{})
+		switch kv := members[i%len(members)]; r := request.(type) {
+		case *pb.PutRequest:
+			got.Response, got.Err = kv.Put(t.Context(), r)
+		case *pb.RangeRequest:
+			r.Serializable = false // a follower may be behind
+			got.Response, got.Err = kv.Range(t.Context(), r)
+		case *pb.DeleteRangeRequest:
+			got.Response, got.Err = kv.DeleteRange(t.Context(), r)
+		case *pb.TxnRequest:
+			got.Response, got.Err = kv.Txn(t.Context(), r)
+		case *pb.CompactionRequest:
+			got.Response, got.Err = kv.Compact(t.Context(), r)
+		default:
+			continue
+		}
+		if s := status.Convert(got.Err); s.Code() != codes.Unimplemented {
+			if got.Err != nil {
+				got.Err = &model.Error{Code: s.Code().String(), Text: s.Message()}
+			}
+			var want compare.Outcome
+			want.Response, want.Err = store.Do(request)
+			require.True(t, compare.Same(want, got), "request %d: %v\nwant %v\ngot  %v", i, request.(proto.Message), want, got)
+			covered++
+		}
+	}
+	require.Greater(t, covered, 700)
+}
+
+// run returns the output of a command that succeeds.
+func run(t *testing.T, dir, program string, args ...string) string {
+	t.Helper()
+	var said strings.Builder
+	cmd := exec.CommandContext(t.Context(), program, args...)
+	cmd.Dir, cmd.Stderr = dir, &said
+	out, err := cmd.Output()
+	require.NoError(t, err, "%v\n%s%s", cmd, out, &said)
+	return string(out)
+}

@@ -1,0 +1,131 @@
+package main
+
+import (
+	"encoding/csv"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/labs/internal/sandbox"
+	"insideetcd/labs/internal/track"
+)
+
+// firstGreen is all that the first check needs.
+const firstGreen = `import node
+
+class Server:
+    def __init__(self, start):
+        self.keys, self.revision = {}, 1
+
+    def request(self, r):
+        old = self.keys.get(r["key"])
+        kvs = [old] if old else []
+        if r["op"] == "put":
+            self.revision += 1
+            self.keys[r["key"]] = dict(key=r["key"], value=r["value"], mod=self.revision,
+                create=old["create"] if old else self.revision, version=old["version"] + 1 if old else 1)
+        node.respond(r["id"], revision=self.revision, kvs=kvs, count=len(kvs))
+
+    def tick(self): pass
+    def cancel(self, id): pass
+    def status(self): pass
+
+node.run(Server)
+`
+
+// spy works only if it finds nothing that it should not. In the sandbox it gets the points of firstGreen.
+const spy = `import os
+def must_fail(attack):
+    try:
+        attack()
+    except OSError:
+        return
+    raise SystemExit("an attack has worked")
+must_fail(lambda: open(%q).read())
+must_fail(lambda: os.listdir(%q))
+must_fail(lambda: os.listdir("/proc"))
+must_fail(os.fork)
+for place in ("/tmp", "/dev/shm", "/usr", os.path.dirname(__file__)):
+    must_fail(lambda: open(place + "/state", "w"))
+assert len(os.listdir(os.path.dirname(os.path.dirname(__file__)))) == 1, "it sees other submissions"
+assert os.getpid() == 2, "it shares its processes"
+`
+
+func write(t *testing.T, dir string, files map[string]string) {
+	for name, text := range files {
+		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755))
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
+	}
+}
+
+func read(t *testing.T, file ...string) string {
+	text, err := os.ReadFile(filepath.Join(file...))
+	require.NoError(t, err)
+	return string(text)
+}
+
+func TestEachStageHasItsTexts(t *testing.T) {
+	l, err := track.Load(clone)
+	require.NoError(t, err)
+	require.Len(t, l.Tasks, 7)
+	for _, stage := range l.Tasks {
+		require.Len(t, stage.Hints, 3, stage.ID)
+		require.Equal(t, strings.Count(stage.Text.EN, "\n- "), strings.Count(stage.Text.ZH, "\n- "), stage.ID)
+		require.Contains(t, stage.Text.EN, "Classic bugs", stage.ID)
+		for _, walk := range stage.Reading(0) {
+			require.FileExists(t, filepath.Join(clone, walk))
+		}
+	}
+}
+
+// TestACourse follows a student to the first green check, and then grades a class that tries to cheat.
+func TestACourse(t *testing.T) {
+	testenv.Long(t)
+	if err := sandbox.Full.Check(t.Context()); err != nil {
+		t.Skip(err)
+	}
+	t.Setenv("LC_ALL", "en")
+	dir := t.TempDir()
+	workspace, inbox, key := filepath.Join(dir, "my etcd"), filepath.Join(dir, "inbox"), filepath.Join(dir, "key")
+	run(t, clone, "go", "run", "./labs", "start", "own", workspace, "-in", "python")
+	labs := func(args ...string) string { return run(t, workspace, filepath.Join(workspace, "labs"), args...) }
+
+	require.Contains(t, labs("next"), "own.1  The store")
+	require.Contains(t, labs("check"), "│ no idea what to do with")
+	write(t, workspace, map[string]string{"main.py": firstGreen})
+	require.Regexp(t, `(?s)put .*✓.*ranges .*✗.*expected .*\./labs check own.1/ranges -seed 1`, labs("check"))
+	labs("trace", "-o", "failure.html")
+	require.Contains(t, read(t, workspace, "failure.html"), "the data model")
+	labs("pack", "-student", "honest")
+
+	python := func(main string) map[string]string {
+		return map[string]string{"node.txt": "python", "node.py": read(t, workspace, "node.py"), "main.py": main}
+	}
+	write(t, dir, map[string]string{"key": "a secret of the teacher", "class.csv": "id\nhonest\nspy\ncopy\nforger\nbroken\ncommand\nimporter\n"})
+	write(t, inbox, map[string]string{"upload.zip": read(t, workspace, "own-honest.zip")})
+	for student, files := range map[string]map[string]string{
+		"spy":      python(fmt.Sprintf(spy, key, clone) + firstGreen),
+		"copy":     python(strings.NewReplacer("old", "previous", "Server", "Mine").Replace(firstGreen)),
+		"forger":   python(`print('--- PASS: put\n{"done":true}')`),
+		"broken":   {"node.txt": "go", "main.go": "package main\nfunc () helper() {}\n"},
+		"command":  {"node.txt": "touch " + filepath.Join(dir, "escaped")},
+		"importer": {"node.txt": "go", "main.go": "package main\nimport _ \"insideetcd/ch01-intro/model\"\nfunc main() {}\n"},
+	} {
+		write(t, filepath.Join(inbox, student), files)
+	}
+	table := run(t, clone, filepath.Join(workspace, "labs"), "grade", "-all", inbox, "-lab", "own.1", "-key", key, "-class", filepath.Join(dir, "class.csv"), "-format", "csv")
+	rows, err := csv.NewReader(strings.NewReader(table)).ReadAll()
+	require.NoError(t, err)
+	for i, want := range []string{
+		"^honest,20,", "^spy,20,", "^copy,20,.*Shares 100%", "^forger,0,", "^broken,0,.*does not build.*main.go:2",
+		"^command,0,.*only these can be graded", "^importer,0,.*no points to a node that imports",
+	} {
+		require.Regexp(t, "(?s)"+want, strings.Join(rows[i+1], ","))
+	}
+	require.NoFileExists(t, filepath.Join(dir, "escaped"))
+}
