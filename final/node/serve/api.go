@@ -224,7 +224,7 @@ func (a *api) Txn(ctx context.Context, m *pb.TxnRequest) (*pb.TxnResponse, error
 
 func (a *api) Compact(ctx context.Context, m *pb.CompactionRequest) (*pb.CompactionResponse, error) {
 	if m.Revision < 1 {
-		return nil, rpctypes.ErrGRPCCompacted
+		return nil, uncovered("revisions below 1")
 	}
 	r, err := a.do(ctx, node.Request{Op: "compact", Revision: m.Revision})
 	return &pb.CompactionResponse{Header: a.header(r.Revision)}, err

@@ -136,7 +136,7 @@ func (d drawing) watch(to *member) {
 		d.end(op)
 	}
 	r := d.keys("watch")
-	r.Revision = pick(d, 0, d.revision(), d.revision()+2)
+	r.Revision = pick(d, 0, 1, d.revision(), d.revision()+2)
 	d.begin(r, to)
 }
 

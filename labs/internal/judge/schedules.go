@@ -316,9 +316,9 @@ func (d *director) leasedKeys() ([]*member, node.Request) {
 	all := d.settle()
 	d.observe()
 	id := d.ask(d.grant(leaseSeconds)).request.Lease
-	for range 2 {
+	for _, key := range []string{"l/2", "l/1"} { // no other put overwrites them
 		put := d.put()
-		put.Lease = id
+		put.Key, put.Lease = key, id
 		d.ask(put)
 	}
 	return all, node.Request{Op: "keepalive", Lease: id}
