@@ -4,6 +4,7 @@ import (
 	"encoding/csv"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -94,11 +95,18 @@ func TestACourse(t *testing.T) {
 	workspace, inbox, key := filepath.Join(dir, "my etcd"), filepath.Join(dir, "inbox"), filepath.Join(dir, "key")
 	run(t, clone, "go", "run", "./labs", "start", "own", workspace, "-in", "python")
 	labs := func(args ...string) string { return run(t, workspace, filepath.Join(workspace, "labs"), args...) }
+	red := func() string {
+		check := exec.Command(filepath.Join(workspace, "labs"), "check")
+		check.Dir = workspace
+		said, err := check.CombinedOutput()
+		require.Error(t, err)
+		return string(said)
+	}
 
 	require.Contains(t, labs("next"), "own.1  The store")
-	require.Contains(t, labs("check"), "│ no idea what to do with")
+	require.Contains(t, red(), "│ no idea what to do with")
 	write(t, workspace, map[string]string{"main.py": firstGreen})
-	require.Regexp(t, `(?s)put .*✓.*ranges .*✗.*expected .*\./labs check own.1/ranges -seed 1`, labs("check"))
+	require.Regexp(t, `(?s)put .*✓.*ranges .*✗.*expected .*\./labs check own.1/ranges -seed 1`, red())
 	labs("trace", "-o", "failure.html")
 	require.Contains(t, read(t, workspace, "failure.html"), "the data model")
 	labs("pack", "-student", "honest")

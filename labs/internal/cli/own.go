@@ -199,7 +199,7 @@ func (o *own) failed(stage, check string, v track.Verdict) error {
 		o.typed(texts.Watch, "./labs trace -open")
 	}
 	o.typed(texts.Help, "./labs hint")
-	return nil
+	return errReported
 }
 
 func (o *own) trace(ctx context.Context, args []string) error {

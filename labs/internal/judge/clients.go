@@ -192,7 +192,9 @@ func (r *run) receive(m *member, response node.Response) {
 		if c.answered = response.Error != ""; c.answered {
 			r.end(c.op)
 		}
-		r.history.watched(c, response)
+		if r.history.watched(c, response); c.answered && c.op == r.history.observer {
+			r.observe() // it has lagged behind a compaction, but none passes what is explained
+		}
 	case response.Error == node.NotLeader:
 		c.answered = true
 		m.host.Refuse(uint64(c.id), errors.New(node.NotLeader))

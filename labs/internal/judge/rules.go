@@ -60,8 +60,8 @@ var (
 		EN: "Each response is the one that PROTOCOL.md describes (book §1.2).",
 		ZH: "每個回覆都必須符合PROTOCOL.md的描述（書中§1.2）。"}}
 	liveness = &rule{false, lang.Text{EN: "liveness", ZH: "活性"}, lang.Text{
-		EN: "When a majority is connected, there is soon a leader, every request is answered, and all nodes catch up.",
-		ZH: "只要多數節點彼此連通，很快就會有Leader，每個請求都會得到回覆，所有節點都會追上。"}}
+		EN: "When a majority is connected, there is soon a leader, every request is answered, all nodes and watches catch up, and leases that no one renews end.",
+		ZH: "只要多數節點彼此連通，很快就會有Leader，每個請求都會得到回覆，所有節點和watch都會追上，沒有人續約的租約會結束。"}}
 	stability = &rule{false, lang.Text{EN: "no needless elections", ZH: "沒有不必要的選舉"}, lang.Text{
 		EN: "A leader that reaches a majority keeps its term (Raft §5.2; dissertation §9.6).",
 		ZH: "連得上多數節點的Leader會保持它的任期（Raft §5.2；博士論文§9.6）。"}}

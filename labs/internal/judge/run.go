@@ -43,6 +43,7 @@ type run struct {
 
 	recorder   *record.Recorder // may be nil
 	recordFrom int              // move
+	hasNews    bool             // since its last step
 	recording  []byte
 }
 
@@ -108,8 +109,9 @@ func (r *run) until(ticks int, done func() bool) bool {
 		if r.err = cmp.Or(r.err, r.ctx.Err()); r.isOver() {
 			return false
 		}
-		if r.recorder != nil && r.moves >= r.recordFrom {
+		if r.hasNews {
 			r.recorder.Moved("", r.frame())
+			r.hasNews = false
 		}
 	}
 	return true

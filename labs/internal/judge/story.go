@@ -66,6 +66,7 @@ func (r *run) noteCuts(cuts [][2]uint64) {
 func (r *run) Event(e trace.Event) {
 	if r.recorder != nil && r.moves >= r.recordFrom {
 		r.recorder.Event(e)
+		r.hasNews = true
 	}
 	if e.Kind == trace.Fault && e.Msg == "calm" && r.check.faults {
 		r.note(faultsEnd)
@@ -154,6 +155,8 @@ func (t turn) lines(in lang.Language) []string {
 			lines = append(lines, "status "+describe(*e.Status))
 		case len(e.Disk.Data) > 0:
 			lines = append(lines, fmt.Sprintf("disk %s %s, %d bytes", e.Disk.Op, e.Disk.File, len(e.Disk.Data)))
+		case e.Disk.Op == "sync":
+			lines = append(lines, fmt.Sprintf("disk sync %s, id %d", e.Disk.File, e.Disk.ID))
 		default:
 			lines = append(lines, "disk "+compact(e.Disk))
 		}
@@ -231,8 +234,8 @@ var (
 	messagesWait   = lang.Text{EN: "Messages from %s to %s are delayed.", ZH: "從%s到%s的訊息被延遲。"}
 	messagesArrive = lang.Text{EN: "The delayed messages arrive.", ZH: "被延遲的訊息送達。"}
 	faultsEnd      = lang.Text{EN: "All faults end.", ZH: "所有故障都結束了。"}
-	crashes        = lang.Text{EN: "Its power fails.", ZH: "它斷電了。"}
-	diskStalls     = lang.Text{EN: "Its syncs do not end.", ZH: "它的sync遲遲沒有完成。"}
+	crashes        = lang.Text{EN: "power failure", ZH: "斷電"}
+	diskStalls     = lang.Text{EN: "from now on its syncs do not end", ZH: "從現在起sync不會完成"}
 	responseLost   = lang.Text{EN: "Client %d will send its write again, as if the response had been lost.", ZH: "客戶端%d會再送一次同樣的寫入，就像回覆遺失了一樣。"}
 	lateCopy       = lang.Text{EN: "A late copy of an earlier write of client %d arrives.", ZH: "客戶端%d較早的一次寫入，有一份遲到的副本送達。"}
 
