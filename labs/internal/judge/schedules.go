@@ -73,12 +73,12 @@ func twoCandidates(d *director) {
 func lateVotes(d *director) {
 	all := d.shuffled()
 	a, b, c := all[0], all[1], all[2]
-	d.forget(b)
+	d.forget(b, c)
 	d.campaign("candidate", a, b, c)
 	d.hold(all, one(a))
 	d.wait(1)
-	d.campaign("candidate", a)
-	d.elect(b, c)
+	d.campaign("candidate", a, b, c)
+	d.campaign("leader", b, c)
 	d.releaseMessages()
 }
 
@@ -123,6 +123,7 @@ func staleReply(d *director) {
 }
 
 // deposedLeader: a is paused while b is elected and writes. Then a is asked, and gets replies from before its pause.
+// At last it campaigns, with the longest log.
 func deposedLeader(d *director) {
 	all := d.settle()
 	a, b, c := all[0], all[1], all[2]
@@ -132,8 +133,10 @@ func deposedLeader(d *director) {
 	d.until(d.timeouts(1), d.send(b, d.put()).isAnswered)
 	d.send(a, everything)
 	d.releaseMessages()
-	d.send(a, d.put())
-	d.wait(1)
+	for range 4 {
+		d.send(a, d.put())
+	}
+	d.elect(a, c)
 }
 
 // newLeader: b is asked to read before it can know what a has committed.
