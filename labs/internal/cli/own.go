@@ -175,7 +175,10 @@ func (o *own) check(ctx context.Context, args []string) error {
 		if !slices.Contains(o.state.Done, t.ID) {
 			o.state.Done = append(o.state.Done, t.ID)
 		}
-		o.say(texts.StagePassed, t.ID)
+		if o.say(texts.StagePassed, t.ID); !*thorough {
+			o.show("  ./labs check " + t.ID + " -thorough")
+		}
+		o.show("  ./labs next")
 	}
 	return o.state.Write(o.root)
 }

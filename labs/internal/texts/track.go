@@ -17,14 +17,11 @@ var (
 	TrackListed   = lang.Text{EN: "Or build your own etcd from an empty file: go run ./labs start own DIR", ZH: "或是從空白檔案寫出自己的etcd：go run ./labs start own 目錄"}
 	TrackPacked   = lang.Text{EN: "`./labs grade -lab own.N` shows your points for a stage. Hand in this file:\n  %s", ZH: "`./labs grade -lab own.N` 會顯示某個階段的分數。請繳交這個檔案：\n  %s"}
 	RunsPassed    = lang.Text{EN: "✓ %d runs, %.1f s", ZH: "✓ %d次，%.1f秒"}
-	StagePassed   = lang.Text{
-		EN: "\nStage %[1]s passes. Commit your work. More seeds, and the next stage:\n  ./labs check %[1]s -thorough\n  ./labs next",
-		ZH: "\n階段%[1]s通過了，請把成果commit。用更多種子檢查，以及下一個階段：\n  ./labs check %[1]s -thorough\n  ./labs next",
-	}
-	LastSteps   = lang.Text{EN: "\nThe last changes (nodes: %d), each with its tick. │ marks your log.\n", ZH: "\n最後的幾個變化（節點數：%d），左邊是tick。│ 後面是你的日誌訊息。\n"}
-	RuleBroken  = lang.Text{EN: "Broken rule: %s. %s", ZH: "違反的規則：%s。%s"}
-	CostsStage  = lang.Text{EN: "This is a rule of safety: it costs all points of the stage.", ZH: "這是安全性規則：違反它，整個階段都沒有分數。"}
-	ShowRoutine = lang.Text{EN: "also the events that have changed nothing", ZH: "也顯示沒有造成任何變化的事件"}
+	StagePassed   = lang.Text{EN: "\nStage %s passes. Commit your work, and go on:", ZH: "\n階段%s通過了。請把成果commit，然後繼續："}
+	LastSteps     = lang.Text{EN: "\nThe last changes (nodes: %d), each with its tick. │ marks your log.\n", ZH: "\n最後的幾個變化（節點數：%d），左邊是tick。│ 後面是你的日誌訊息。\n"}
+	RuleBroken    = lang.Text{EN: "Broken rule: %s. %s", ZH: "違反的規則：%s。%s"}
+	CostsStage    = lang.Text{EN: "This is a rule of safety: it costs all points of the stage.", ZH: "這是安全性規則：違反它，整個階段都沒有分數。"}
+	ShowRoutine   = lang.Text{EN: "also the events that have changed nothing", ZH: "也顯示沒有造成任何變化的事件"}
 
 	NoStage      = lang.Text{EN: "There is no stage %q; there are own.1 to own.%d.", ZH: "沒有%q這個階段；可以使用own.1到own.%d。"}
 	NoCheck      = lang.Text{EN: "Stage %s has no check %q.", ZH: "階段%s沒有%q這項檢查。"}
