@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/csv"
 	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"time"
 
@@ -66,9 +68,10 @@ func insideNode(s *serve.Server, w http.ResponseWriter, r *http.Request) {
 	for i := max(0, len(status.Terms)-mostEntries); i < len(status.Terms); i++ {
 		told.Entries = append(told.Entries, entry{Index: uint64(status.Snapshot + i + 1), Term: uint64(status.Terms[i])})
 	}
-	found, _ := s.Ask(r.Context(), node.Request{Op: "range", Key: "\x00", End: "\x00", Limit: mostKeys, Serializable: true}) // else there are no keys
+	found, _ := s.Ask(r.Context(), node.Request{Op: "range", Key: "\x00", End: "\x00", Limit: 25 * mostKeys, Serializable: true}) // else there are no keys
 	told.Keyspace = keyspace{From: max(1, found.Revision-mostRevisions+1), Revision: found.Revision, Count: found.Count, Keys: []key{}}
-	for _, kv := range found.KVs {
+	slices.SortStableFunc(found.KVs, func(a, b node.KV) int { return cmp.Compare(b.Mod, a.Mod) })
+	for _, kv := range found.KVs[:min(len(found.KVs), mostKeys)] {
 		newest := value{kv.Mod, false, printable([]byte(kv.Value)), len(kv.Value), kv.Version, kv.Create}
 		told.Keyspace.Keys = append(told.Keyspace.Keys, key{Name: printable([]byte(kv.Key)), Values: []value{newest}, Leased: kv.Lease != 0})
 	}

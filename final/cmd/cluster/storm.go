@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -41,6 +42,9 @@ func runStorm(ctx context.Context, args []string, out io.Writer) (status int) {
 				s.say(stormAgain)
 				if !strings.Contains(strings.Join(args, " "), "-seed") {
 					args = append(args, "-seed", fmt.Sprint(cfg.Seed))
+				}
+				if at := slices.Index(args, o.node); at >= 0 && strings.Contains(o.node, " ") {
+					args[at] = strconv.Quote(o.node)
 				}
 				s.show("go run ./final/cmd/cluster storm " + strings.Join(args, " "))
 			}

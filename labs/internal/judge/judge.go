@@ -128,7 +128,7 @@ func (r *run) recorded() json.RawMessage {
 		return nil
 	}
 	rec, f := r.recorder, r.failure
-	rec.Moved("check", r.frame())
+	rec.Moved("check", r.picture())
 	rec.Start = len(rec.Steps) - 1
 	last := &rec.Steps[rec.Start]
 	last.Broken, last.Sentence, last.Subject, last.Routine = rec.Add(f.rule.name), rec.Add(f.rule.meaning), uint64(f.node), false

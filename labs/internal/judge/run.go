@@ -110,7 +110,7 @@ func (r *run) until(ticks int, done func() bool) bool {
 			return false
 		}
 		if r.hasNews {
-			r.recorder.Moved("", r.frame())
+			r.recorder.Moved("", r.picture())
 			r.hasNews = false
 		}
 	}

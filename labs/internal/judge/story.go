@@ -73,6 +73,17 @@ func (r *run) Event(e trace.Event) {
 	}
 }
 
+// picture returns the simulator's frame, which knows nothing of a node's disk. An entry is drawn as on it if no sync is under way.
+func (r *run) picture() sim.Frame {
+	f := r.frame()
+	for _, s := range f.Servers {
+		for i := range s.Log {
+			s.Log[i].Synced = r.Stage >= 4 && s.Writing == 0
+		}
+	}
+	return f
+}
+
 func ticks(at int64) float64 { return float64(at) / sim.Tick }
 
 // compact returns a value as JSON.
