@@ -19,6 +19,7 @@ type Files struct {
 	FS        fileutil.FS
 	Dir       string
 	MostBytes int64 // of all files, if it is not 0. A disk lets a file with holes be larger than itself.
+	Holes     int64 // bytes by which files have grown without data
 
 	waiting []FileOp // the first is a sync
 	named   bool     // no name has changed since the last sync
@@ -89,6 +90,7 @@ func (f *Files) do(op FileOp) error {
 		if f.MostBytes > 0 && op.Offset > size && op.Offset-size > f.MostBytes-f.Bytes() {
 			return fmt.Errorf("%s %s: the offset %d is beyond the disk", op.Op, op.File, op.Offset)
 		}
+		f.Holes += max(0, op.Offset-size)
 		switch op.Op {
 		case "append":
 			_, err = file.WriteAt(op.Data, size)

@@ -114,7 +114,7 @@ func (p *Process) Turn(e Event) (effects []Effect, _ *Mistake) {
 	p.overdue.Reset(p.limits.Time)
 	defer p.overdue.Stop()
 	_, _ = p.in.Write(append(encode(e), '\n')) // if the node has ended, reading tells more
-	for end := p.Bytes + p.limits.Bytes; len(effects) < p.limits.Effects; {
+	for end := p.Bytes + p.limits.Bytes; len(effects) <= p.limits.Effects; {
 		line, wrong := p.readLine(end)
 		if wrong != nil {
 			return effects, wrong

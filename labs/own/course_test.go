@@ -51,6 +51,7 @@ must_fail(lambda: open(%q).read())
 must_fail(lambda: os.listdir(%q))
 must_fail(lambda: os.listdir("/proc"))
 must_fail(os.fork)
+must_fail(lambda: os.memfd_create("space"))
 for place in ("/tmp", "/dev/shm", "/usr", os.path.dirname(__file__)):
     must_fail(lambda: open(place + "/state", "w"))
 assert len(os.listdir(os.path.dirname(os.path.dirname(__file__)))) == 1, "it sees other submissions"
@@ -114,10 +115,13 @@ func TestACourse(t *testing.T) {
 	python := func(main string) map[string]string {
 		return map[string]string{"node.txt": "python", "node.py": read(t, workspace, "node.py"), "main.py": main}
 	}
-	write(t, dir, map[string]string{"key": "a secret of the teacher", "class.csv": "id\nhonest\nspy\ncopy\nforger\nbroken\ncommand\nimporter\n"})
+	spying := python(fmt.Sprintf(spy, key, clone) + firstGreen)
+	spying["compileall.py"] = "raise SystemExit('it runs with the rights of a compiler')"
+	write(t, dir, map[string]string{"key": "a secret of the teacher", "class.csv": "id\nhonest\nspy\ncopy\nforger\nbroken\ncommand\nimporter\nfolder\n"})
 	write(t, inbox, map[string]string{"upload.zip": read(t, workspace, "own-honest.zip")})
 	for student, files := range map[string]map[string]string{
-		"spy":      python(fmt.Sprintf(spy, key, clone) + firstGreen),
+		"spy":      spying,
+		"folder":   {"node.txt": "go", "go.mod/main.go": "package main\n"},
 		"copy":     python(strings.NewReplacer("old", "previous", "Server", "Mine").Replace(firstGreen)),
 		"forger":   python(`print('--- PASS: put\n{"done":true}')`),
 		"broken":   {"node.txt": "go", "main.go": "package main\nfunc () helper() {}\n"},
@@ -131,7 +135,7 @@ func TestACourse(t *testing.T) {
 	require.NoError(t, err)
 	for i, want := range []string{
 		"^honest,20,", "^spy,20,", "^copy,20,.*Shares 100%", "^forger,0,", "^broken,0,.*does not build.*main.go:2",
-		"^command,0,.*only these can be graded", "^importer,0,.*no points to a node that imports",
+		"^command,0,.*only these can be graded", "^importer,0,.*no points to a node that imports", "^folder,0,.*does not build",
 	} {
 		require.Regexp(t, "(?s)"+want, strings.Join(rows[i+1], ","))
 	}

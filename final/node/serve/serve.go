@@ -112,7 +112,11 @@ func Run(ctx context.Context, cfg Config) error {
 	defer peerPort.Close()
 	clientPort.ServeClients(clients)
 	defer clientPort.Stop()
-	return s.loop(ctx, start)
+	context.AfterFunc(ctx, s.process.Kill) // it may hang
+	if err := s.loop(ctx, start); ctx.Err() == nil {
+		return err
+	}
+	return nil
 }
 
 // loop passes one event after the other to the node. Before a sync it passes those that wait, so that they can share the next.

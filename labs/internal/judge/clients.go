@@ -47,6 +47,7 @@ type call struct {
 	id                 int
 	at                 *member
 	answered, canceled bool
+	created            bool // a watch has got its first response
 }
 
 func newClients() clients { return clients{calls: map[int]*call{}} }
@@ -135,7 +136,10 @@ func (r *run) deliver(m *member, id int) {
 	if r.calls[id] = op.call; !slices.Contains(r.open, op) {
 		op.call.op = nil
 	}
-	m.turn(node.Event{Request: &request})
+	c := op.call
+	if m.turn(node.Event{Request: &request}); op.isWatch() && !c.created {
+		r.fail(protocol, m.id, notAtOnce, op)
+	}
 }
 
 func (r *run) cancel(op *operation) {
@@ -195,7 +199,7 @@ func (r *run) receive(m *member, response node.Response) {
 		if r.history.watched(c, response); c.answered && c.op == r.history.observer {
 			r.observe() // it has lagged behind a compaction, but none passes what is explained
 		}
-	case response.Error == node.NotLeader:
+	case response.Error == node.NotLeader && !c.op.request.Serializable:
 		c.answered = true
 		m.host.Refuse(uint64(c.id), errors.New(node.NotLeader))
 		r.moveOn(c.op)

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"slices"
 
 	"insideetcd/ch01-intro/model"
@@ -223,12 +224,14 @@ func (h *history) advance() {
 // watched takes a response to a watch.
 func (h *history) watched(c *call, response node.Response) {
 	r, op := h.run, c.op
-	if op.request.Revision == 0 && response.Error == "" {
-		if op.request.Revision = response.Revision + 1; response.Revision < 1 {
-			r.fail(watchRule, c.at.id, noRevision, op, compact(response))
-		}
+	isFirst := !c.created && response.Error == ""
+	if c.created = true; isFirst {
+		op.request.Revision = cmp.Or(op.request.Revision, response.Revision+1)
+		h.see(response.Revision)
 	}
 	switch n := len(response.Events); {
+	case isFirst && response.Revision < 1:
+		r.fail(watchRule, c.at.id, noRevision, op, compact(response))
 	case response.Error != "" && (response.Error != node.Compacted || op.request.Revision == 0 || !h.mayBeCompacted(op.request.Revision, nil)):
 		r.fail(watchRule, c.at.id, noReason, op, response.Error)
 	case response.Error != "" && (response.Revision <= op.request.Revision || !h.mayBeCompacted(response.Revision-1, nil)):
@@ -244,8 +247,8 @@ func (h *history) watched(c *call, response node.Response) {
 		}
 		op.request.Revision = response.Events[n-1].Mod + 1
 		h.see(response.Events[n-1].Mod)
-		h.advance()
 	}
+	h.advance()
 }
 
 // owes reports whether a watch has not received all its events.

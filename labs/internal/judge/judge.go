@@ -16,7 +16,6 @@ package judge
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -136,5 +135,3 @@ func (r *run) recorded() json.RawMessage {
 	text, _ := json.Marshal(r.recorder.Recording) // it has only plain values
 	return text
 }
-
-var errPanic = errors.New("judge: it has failed itself")

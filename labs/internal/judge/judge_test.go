@@ -2,6 +2,7 @@ package judge
 
 import (
 	"bufio"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -65,7 +66,7 @@ var misbehaviours = map[string]misbehaviour{
 	"commits alone":  {"2/calm", "majority", "only these logs", writes(`{"status":{"role":"follower","term":1,"commit":1,"terms":[1]}}`)},
 	"no status":      {"2/calm", "the protocol", "no status", func(node.Event, node.Start) {}},
 	"is silent":      {"1/put", "liveness", "has got no response", func(node.Event, node.Start) {}},
-	"huge output":    {"1/put", "the protocol", "more than 8 MiB", floods(os.Stdout)},
+	"huge output":    {"1/put", "the protocol", "more than 2 MiB", floods(os.Stdout)},
 	"huge log":       {"1/put", "bounds", "more than 64 MiB", floods(os.Stderr)},
 	"exits":          {"1/put", "the protocol", "exit status 3", func(node.Event, node.Start) { os.Exit(3) }},
 	"half a line":    {"1/put", "the protocol", `"{\"do", and did not end`, func(node.Event, node.Start) { fmt.Print(`{"do`); os.Exit(0) }},
@@ -77,6 +78,20 @@ var misbehaviours = map[string]misbehaviour{
 	"many large files": {"1/put", "the protocol", "Its disk, which has 16 MiB, refuses", func(node.Event, node.Start) {
 		for i := range 900 {
 			say("disk", node.FileOp{Op: "truncate", File: fmt.Sprint("f", i), Offset: 8 << 20})
+		}
+	}},
+	"a wild revision": {"1/put", "the protocol", "cannot exist", writes(`{"respond":{"id":1,"revision":-10,"events":[{"key":"a","mod":-5}]}}`)},
+	"holes": {"1/put", "bounds", "more than 64 MiB", func(node.Event, node.Start) {
+		say("disk", node.FileOp{Op: "truncate", File: "f", Offset: 8 << 20})
+		say("disk", node.FileOp{Op: "truncate", File: "f"})
+	}},
+	"always leads": {"2/split", "liveness", "no other node has replaced the leader", func(e node.Event, start node.Start) {
+		if e.Start != nil {
+			say("status", node.Status{Role: "follower", Term: 1, Leader: 1})
+		} else if e.Tick && start.ID != 1 {
+			say("send", node.Message{To: 1, Body: json.RawMessage("1")})
+		} else if e.Message != nil {
+			say("status", node.Status{Role: "leader", Term: 1, Leader: 1})
 		}
 	}},
 	"echoes": {"2/calm", "bounds", "messages are under way", func(_ node.Event, start node.Start) {
@@ -93,6 +108,7 @@ var misbehaviours = map[string]misbehaviour{
 }
 
 var others = map[string]func(node.Event, node.Start){
+	"syncs": writes(`{"disk":{"op":"sync","file":"f"}}`),
 	"hangs": func(node.Event, node.Start) { time.Sleep(time.Hour) },
 	"differs": func(e node.Event, _ node.Start) {
 		serve(e)
@@ -163,6 +179,18 @@ func TestANodeThatHangsIsKilled(t *testing.T) {
 	defer func(usual node.Limits) { turnLimits = usual }(turnLimits)
 	turnLimits.Time = 50 * time.Millisecond
 	require.Contains(t, try(t, "1/put", "hangs").Failure.Detail, `did not write the line "done" within 50ms`)
+}
+
+func TestAnInterruptEndsANodeThatSyncsForEver(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	started := 0
+	_, err := Judge{}.Try(ctx, track.Trial{Stage: 4, Check: "vote", Seed: 1, Launch: func(string) (*exec.Cmd, error) {
+		started++
+		interrupt()
+		return exec.Command(os.Args[0], "node", "syncs"), nil
+	}})
+	require.ErrorIs(t, err, context.Canceled)
+	require.Equal(t, 1, started)
 }
 
 func TestTheJudgeDoesNotWaitForTheChildOfANode(t *testing.T) {

@@ -20,11 +20,11 @@ const (
 	mostEvents    = 60_000   // of a run
 	mostBytes     = 64 << 20 // that its nodes write, logs included
 	diskBytes     = 16 << 20
-	highestNumber = 100_000 // term or index
+	highestNumber = 100_000 // term, index or revision
 	startCost     = 300     // events that take as long as starting a process
 )
 
-var turnLimits = node.Limits{Time: 10 * time.Second, Bytes: 8 << 20, Effects: 1000}
+var turnLimits = node.Limits{Time: 10 * time.Second, Bytes: 2 << 20, Effects: 1000}
 
 // member is one node. It implements sim.Node, as far as an opaque engine needs it.
 type member struct {
@@ -134,7 +134,7 @@ func (m *member) stop() {
 // turn passes an event to the node, and does what it says.
 func (m *member) turn(e node.Event) {
 	r := m.run
-	if r.isOver() {
+	if r.err = cmp.Or(r.err, r.ctx.Err()); r.isOver() { // a node can cause many turns within one move
 		return
 	}
 	before, began := m.process.Bytes, time.Now()
@@ -191,6 +191,8 @@ func (m *member) do(effect node.Effect, e node.Event) {
 			message.Kind = kindOf(effect.Send.Body)
 		}
 		m.readies = append(m.readies, sim.Ready{Send: []sim.Message{message}})
+	case effect.Respond != nil && !m.run.weigh(*effect.Respond):
+		m.run.fail(protocol, m.id, wildRevision, compact(effect.Respond))
 	case effect.Respond != nil:
 		m.run.receive(m, *effect.Respond)
 	case effect.Status != nil && m.run.Stage > 1:
@@ -205,8 +207,23 @@ func (m *member) do(effect node.Effect, e node.Event) {
 	}
 }
 
+// weigh charges a response's memory, which can be far more than its text. It reports whether all its revisions are possible.
+func (r *run) weigh(response node.Response) (possible bool) {
+	r.bytes += 100 * (len(response.KVs) + len(response.Events) + len(response.Responses))
+	possible = response.Revision >= 0 && response.Revision <= highestNumber
+	for _, e := range response.Events {
+		possible = possible && e.Mod > 0 && e.Mod <= highestNumber
+	}
+	for _, inner := range response.Responses {
+		possible = r.weigh(inner) && possible
+	}
+	return possible
+}
+
 func (m *member) checkDisk(err error) {
-	if err != nil {
+	if m.run.bytes, m.files.Holes = m.run.bytes+int(m.files.Holes), 0; m.run.bytes > mostBytes {
+		m.run.fail(bounds, m.id, tooManyBytes, mostBytes>>20)
+	} else if err != nil {
 		m.run.fail(protocol, m.id, diskFails, diskBytes>>20, err)
 	}
 }
@@ -273,13 +290,16 @@ func kindOf(text []byte) string {
 }
 
 func (m *member) Tick() {
-	m.shown = m.status
-	m.turn(node.Event{Tick: true})
+	if m.shown = m.status; m != m.run.paused {
+		m.turn(node.Event{Tick: true})
+	}
 }
 
 func (m *member) Step(message sim.Message) {
-	m.heard[int(message.From)] = true
-	m.turn(node.Event{Message: &node.Message{From: int(message.From), Body: json.RawMessage(message.Body.(body))}})
+	if m != m.run.paused {
+		m.heard[int(message.From)] = true
+		m.turn(node.Event{Message: &node.Message{From: int(message.From), Body: json.RawMessage(message.Body.(body))}})
+	}
 }
 
 func (m *member) Ready() (rd sim.Ready, ok bool) {

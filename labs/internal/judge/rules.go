@@ -102,12 +102,15 @@ var invariants = map[sim.Invariant]*rule{
 var (
 	verbatim = lang.Text{EN: "%s.", ZH: "%s。"}
 
-	noStatus    = lang.Text{EN: "It has reported no status at its start.", ZH: "它啟動時沒有回報status。"}
-	realFile    = lang.Text{EN: "It has written the real file %q. Only what goes through the effect \"disk\" survives a crash.", ZH: "它寫了真正的檔案%q。只有透過disk效果寫入的資料，當機之後才會留下。"}
-	diskFails   = lang.Text{EN: "Its disk, which has %d MiB, refuses an operation: %v.", ZH: "它的磁碟（容量%d MiB）拒絕了一個操作：%v。"}
-	noRequest   = lang.Text{EN: "It responds %s, but this process has got no request with that ID.", ZH: "它回覆%s，但是這個行程沒有收到這個ID的請求。"}
-	twice       = lang.Text{EN: "It responds %s, but it has responded to that request before.", ZH: "它回覆%s，但是這個請求已經回覆過了。"}
-	afterCancel = lang.Text{EN: "It responds %s, but that watch was canceled.", ZH: "它回覆%s，但是這個watch已經取消了。"}
+	judgeFails   = lang.Text{EN: "The judge cannot go on with what the nodes have done. That is its own bug: please report it.\n%s", ZH: "評測程式無法處理節點的行為。這是它自己的錯誤，請回報。\n%s"}
+	wildRevision = lang.Text{EN: "It responds %s, with a revision that cannot exist.", ZH: "它回覆%s，其中有不可能存在的revision。"}
+	notAtOnce    = lang.Text{EN: "It has not given the watch %v its first response at once.", ZH: "它沒有立刻給watch %v第一個回覆。"}
+	noStatus     = lang.Text{EN: "It has reported no status at its start.", ZH: "它啟動時沒有回報status。"}
+	realFile     = lang.Text{EN: "It has written the real file %q. Only what goes through the effect \"disk\" survives a crash.", ZH: "它寫了真正的檔案%q。只有透過disk效果寫入的資料，當機之後才會留下。"}
+	diskFails    = lang.Text{EN: "Its disk, which has %d MiB, refuses an operation: %v.", ZH: "它的磁碟（容量%d MiB）拒絕了一個操作：%v。"}
+	noRequest    = lang.Text{EN: "It responds %s, but this process has got no request with that ID.", ZH: "它回覆%s，但是這個行程沒有收到這個ID的請求。"}
+	twice        = lang.Text{EN: "It responds %s, but it has responded to that request before.", ZH: "它回覆%s，但是這個請求已經回覆過了。"}
+	afterCancel  = lang.Text{EN: "It responds %s, but that watch was canceled.", ZH: "它回覆%s，但是這個watch已經取消了。"}
 
 	tooManyBytes    = lang.Text{EN: "The nodes have written more than %d MiB in one run, their logs included.", ZH: "各節點在一次執行中寫出超過%d MiB（包括日誌訊息）。"}
 	tooManyEvents   = lang.Text{EN: "The run has more than %d events. Does each reply cause a new message?", ZH: "這次執行超過%d個事件。是不是每個回覆都引發新的訊息？"}
@@ -124,6 +127,9 @@ var (
 	noLeader        = lang.Text{EN: "there is no leader that all running nodes name", ZH: "還沒有所有執行中的節點都承認的Leader"}
 	noLastingLeader = lang.Text{EN: "no leader has been named by all nodes for three election timeouts", ZH: "還沒有哪個Leader連續三個選舉逾時都得到所有節點承認"}
 	notCaughtUp     = lang.Text{EN: "not all nodes have reached the highest commit index", ZH: "還有節點沒有追上最高的提交索引"}
+	noSuccessor     = lang.Text{EN: "no other node has replaced the leader, which is paused", ZH: "Leader暫停了，卻沒有其他節點取代它"}
+	noSnapshot      = lang.Text{EN: "a log still has more than three times snapshot_entries committed entries", ZH: "還有日誌裡已提交的條目超過snapshot_entries的三倍"}
+	storeBehind     = lang.Text{EN: "Its serializable reads stay at revision %d, although it has committed revision %d.", ZH: "它的serializable讀取一直停在revision %d，但是它已經提交了revision %d。"}
 	noCommit        = lang.Text{EN: "no status shows the commit of a write that was acknowledged", ZH: "寫入已經確認，卻沒有任何status顯示它已經提交"}
 	leaseLives      = lang.Text{EN: "the watch of all keys has not reported the end of a lease that no one renews", ZH: "沒有人續約的租約應該結束了，watch所有鍵的客戶端卻沒有收到刪除事件"}
 	eventsMissing   = lang.Text{EN: "a watch still lacks events", ZH: "還有watch沒有收到全部的事件"}

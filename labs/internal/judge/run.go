@@ -3,6 +3,7 @@ package judge
 import (
 	"cmp"
 	"fmt"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -29,6 +30,7 @@ type run struct {
 	move    func() // lets the next thing happen
 	frame   func() sim.Frame
 	members []*member
+	paused  *member // gets no ticks and messages
 	clients
 	history *history
 
@@ -48,19 +50,24 @@ type run struct {
 }
 
 // play runs a case. If the number of its moves is known, the last ones are recorded.
-func (t trial) play(plan sim.Case, moves int) *run {
-	r := &run{trial: t, plan: plan, seed: plan.Seed, maxEntries: cmp.Or(t.check.maxEntries, []int{64, 3}[plan.Seed/4%2])}
+func (t trial) play(plan sim.Case, moves int) (r *run) {
+	r = &run{trial: t, plan: plan, seed: plan.Seed, maxEntries: cmp.Or(t.check.maxEntries, []int{64, 3}[plan.Seed/4%2])}
 	r.history, r.clients = newHistory(r), newClients()
 	if moves > 0 {
 		r.recorder, r.recordFrom = record.NewRecorder(), moves-recordedMoves
 	}
 	defer r.Close()
+	defer func() { // one node must not end the grading of a class
+		if v := recover(); v != nil {
+			r.fail(protocol, 0, judgeFails, fmt.Sprintf("%v\n%s", v, debug.Stack()))
+		}
+	}()
 	if t.check.schedule != nil {
 		r.direct()
 	} else {
 		r.simulate()
 	}
-	r.recover()
+	r.finish()
 	return r
 }
 
@@ -137,12 +144,13 @@ func (r *run) awaitResponse(op *operation) {
 	}
 }
 
-// recover is the end of every run. No fault is left, and all that the stage promises must come true.
-func (r *run) recover() {
+// finish is the end of every run. No fault is left, and all that the stage promises must come true.
+func (r *run) finish() {
 	if r.isOver() {
 		return
 	}
 	if r.Stage == 2 {
+		r.replaceLeader()
 		since := r.now()
 		r.await(patience, noLastingLeader, func() bool {
 			if r.agreed() == nil {
@@ -159,12 +167,14 @@ func (r *run) recover() {
 	if r.Stage == 1 {
 		return
 	}
+	r.replaceLeader()
 	committed := r.commit[0]
 	r.ask(r.put())
 	r.await(patience, noCommit, func() bool { return r.commit[0] > committed })
 	r.await(patience, leaseLives, r.history.isSettled)
 	r.ask(everything)
 	r.await(patience, notCaughtUp, r.haveCaughtUp)
+	r.await(patience, noSnapshot, r.haveCompacted)
 	for _, m := range r.running() {
 		if r.Stage >= 6 {
 			r.readState(m)
@@ -173,13 +183,38 @@ func (r *run) recover() {
 	r.await(patience, eventsMissing, r.watchesAreComplete)
 }
 
-// readState compares the whole store of one node with the model.
+// replaceLeader pauses the leader until there is another. Otherwise one node could lead for ever, and keep all data to itself.
+func (r *run) replaceLeader() {
+	if len(r.running()) < len(r.members) {
+		return
+	}
+	r.await(patience, noLeader, func() bool { return r.agreed() != nil })
+	r.paused = r.leader()
+	r.noteAt(r.paused, isPaused)
+	r.await(patience, noSuccessor, func() bool { return r.leader() != r.paused && r.leader().leads() })
+	r.noteAt(r.paused, goesOn)
+	r.paused = nil
+}
+
+// readState reads the whole store of one node, until that has all that clients have seen.
 func (r *run) readState(m *member) {
 	request := everything
 	request.Serializable = true
-	op := r.begin(request, m)
-	op.pinned = true
-	r.awaitResponse(op)
+	for try := 0; !r.isOver(); try++ {
+		op := r.begin(request, m)
+		op.pinned = true
+		if r.awaitResponse(op); r.isOver() || op.response.Revision >= op.floor {
+			return
+		} else if try == 10 {
+			r.fail(liveness, m.id, storeBehind, op.response.Revision, op.floor)
+		}
+		r.until(r.timeouts(1), func() bool { return false })
+	}
+}
+
+func (r *run) haveCompacted() bool {
+	most := 3 * cmp.Or(int(r.plan.Rates.CompactEvery), noSnapshots)
+	return !slices.ContainsFunc(r.running(), func(m *member) bool { return m.status.Commit-m.status.Snapshot > most })
 }
 
 func (r *run) running() []*member {
@@ -218,7 +253,7 @@ func (r *run) checkInvariants() {
 	switch {
 	case !found:
 	case strings.HasPrefix(v.Message, "panic:"):
-		r.err = fmt.Errorf("%w: %s", errPanic, v.Message)
+		r.fail(protocol, 0, judgeFails, v.Message)
 	default:
 		r.fail(cmp.Or(invariants[v.Invariant], protocol), int(v.Node), verbatim, v.Message)
 	}

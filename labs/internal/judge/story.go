@@ -245,6 +245,8 @@ var (
 	messagesWait   = lang.Text{EN: "Messages from %s to %s are delayed.", ZH: "從%s到%s的訊息被延遲。"}
 	messagesArrive = lang.Text{EN: "The delayed messages arrive.", ZH: "被延遲的訊息送達。"}
 	faultsEnd      = lang.Text{EN: "All faults end.", ZH: "所有故障都結束了。"}
+	isPaused       = lang.Text{EN: "paused until another node leads", ZH: "暫停，直到其他節點成為Leader"}
+	goesOn         = lang.Text{EN: "goes on", ZH: "繼續執行"}
 	crashes        = lang.Text{EN: "power failure", ZH: "斷電"}
 	diskStalls     = lang.Text{EN: "from now on its syncs do not end", ZH: "從現在起sync不會完成"}
 	responseLost   = lang.Text{EN: "Client %d will send its write again, as if the response had been lost.", ZH: "客戶端%d會再送一次同樣的寫入，就像回覆遺失了一樣。"}

@@ -74,10 +74,24 @@ func Open(name string) (fs.FS, io.Closer, error) {
 		return unwrap(folder.FS()), folder, nil
 	}
 	archive, err := zip.OpenReader(name)
+	if err == nil && !isModest(&archive.Reader) {
+		err = errors.Join(errors.New("it has too many or too long names"), archive.Close())
+	}
 	if err != nil {
 		return nil, nil, texts.Errorf(texts.NoSubmission, err)
 	}
 	return unwrap(archive), archive, nil
+}
+
+// isModest reports whether the folders of a zip file can be listed. One long name can stand for thousands.
+func isModest(archive *zip.Reader) bool {
+	folders := 0
+	for _, f := range archive.File {
+		if folders += strings.Count(f.Name, "/") + strings.Count(f.Name, `\`) + 1; len(f.Name) > 512 {
+			return false
+		}
+	}
+	return folders < 200_000
 }
 
 // unwrap looks into the only folder or zip file of a submission. Students compress their whole workspace, and
@@ -97,7 +111,7 @@ func unwrap(files fs.FS) fs.FS {
 		return inner
 	}
 	content, _ := ReadFile(files, only)
-	if inner, err := zip.NewReader(bytes.NewReader(content), int64(len(content))); err == nil {
+	if inner, err := zip.NewReader(bytes.NewReader(content), int64(len(content))); err == nil && isModest(inner) {
 		return inner
 	}
 	return files

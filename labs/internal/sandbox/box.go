@@ -42,7 +42,7 @@ func (l Level) Command(ctx context.Context, b Box, command []string) (*exec.Cmd,
 	}
 	limits := "prlimit " + limitProgram
 	if b.Compiler {
-		limits = limitCompiler
+		limits = limitCompiler + " --nproc=512"
 	}
 	if l == Full {
 		line, limits = append(line, b.isolate()...), "/"+limits
@@ -55,7 +55,7 @@ func (l Level) Command(ctx context.Context, b Box, command []string) (*exec.Cmd,
 	if l != Full || b.Compiler {
 		return cmd, nil
 	}
-	filter, err := openFilter()
+	filter, err := openFilter(true)
 	cmd.ExtraFiles = []*os.File{filter}
 	return cmd, err
 }

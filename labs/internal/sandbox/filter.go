@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"slices"
 
 	"golang.org/x/net/bpf"
 )
@@ -16,14 +17,15 @@ import (
 type system struct {
 	processor, clone uint32
 	forks            []uint32
+	reserve          []uint32 // fallocate, memfd_create, shmget: they take space that no limit counts
 }
 
 var systems = map[string]system{
-	"linux/amd64": {0xc000003e, 56, []uint32{57, 58}},
-	"linux/arm64": {0xc00000b7, 220, nil},
+	"linux/amd64": {0xc000003e, 56, []uint32{57, 58}, []uint32{285, 319, 29}},
+	"linux/arm64": {0xc00000b7, 220, nil, []uint32{47, 279, 194}},
 }
 
-func (s system) filter() []bpf.Instruction {
+func (s system) filter(refused []uint32) []bpf.Instruction {
 	const (
 		call, processor, flags = 0, 4, 16                 // offsets in struct seccomp_data
 		clone3                 = 435                      // a filter cannot see its flags; the C library then uses clone
@@ -39,22 +41,26 @@ func (s system) filter() []bpf.Instruction {
 	rule(processor, bpf.JumpNotEqual, s.processor, refuse)
 	rule(call, bpf.JumpBitsSet, x32, refuse)
 	rule(call, bpf.JumpEqual, clone3, refuse)
-	for _, fork := range s.forks {
-		rule(call, bpf.JumpEqual, fork, refuse)
+	for _, number := range refused {
+		rule(call, bpf.JumpEqual, number, refuse)
 	}
 	rule(call, bpf.JumpNotEqual, s.clone, allow)
 	rule(flags, bpf.JumpBitsSet, thread, allow)
 	return append(program, bpf.RetConstant{Val: refuse})
 }
 
-// openFilter returns a pipe from which bwrap can read the filter.
-func openFilter() (*os.File, error) {
+// openFilter returns a pipe from which bwrap can read the filter. A lab's log needs fallocate, a node does not.
+func openFilter(forNode bool) (*os.File, error) {
 	name := runtime.GOOS + "/" + runtime.GOARCH
 	s, ok := systems[name]
 	if !ok {
 		return nil, fmt.Errorf("there is none for %s", name)
 	}
-	program, err := bpf.Assemble(s.filter())
+	refused := s.forks
+	if forNode {
+		refused = slices.Concat(s.forks, s.reserve)
+	}
+	program, err := bpf.Assemble(s.filter(refused))
 	if err != nil {
 		return nil, err
 	}

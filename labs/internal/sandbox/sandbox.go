@@ -91,7 +91,7 @@ func (l Level) RunWith(companions Companions, cmd *exec.Cmd, variables ...string
 		return err
 	}
 	defer program.Close()
-	filter, err := openFilter()
+	filter, err := openFilter(false)
 	if err != nil {
 		return err
 	}

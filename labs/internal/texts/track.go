@@ -5,7 +5,7 @@ import "insideetcd/ch01-intro/support/lang"
 // "Build your own etcd". The rules, and what breaks them, are in package judge.
 var (
 	FlagIn        = lang.Text{EN: "for own: the `language` of the starter, go or python", ZH: "用於own：起始程式的`語言`，go或python"}
-	FlagThorough  = lang.Text{EN: "eight times as many runs, as in grading", ZH: "執行八倍的次數，和評分時一樣"}
+	FlagThorough  = lang.Text{EN: "eight times as many runs", ZH: "執行八倍的次數"}
 	FlagSeed      = lang.Text{EN: "begin with this `seed`; with STAGE/CHECK, run only this one", ZH: "從這個`種子`開始；指定「階段/檢查」時，只執行這一個"}
 	FlagRuns      = lang.Text{EN: "`number` of runs of each check", ZH: "每項檢查的執行`次數`"}
 	FlagOpen      = lang.Text{EN: "show the failure in the playground", ZH: "在瀏覽器裡逐步播放這次失敗"}

@@ -9,7 +9,6 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -130,7 +129,7 @@ func (g *Grader) prepare(ctx context.Context, tree fs.FS, r *report.Report) (_ P
 		program, err = g.build(ctx, language, files)
 	}
 	if texts.Is(err, texts.DoesNotBuild) {
-		return program, texts.Of(err, g.In), nil
+		return program, texts.Of(err, g.In), ctx.Err() // an interrupted build must not be kept as a result
 	}
 	return program, "", err
 }
@@ -193,14 +192,11 @@ func (g *Grader) build(ctx context.Context, language string, files similar.Files
 	if l.SharedCache {
 		home = filepath.Join(g.scratch, "home")
 	}
-	if err := write(dir, files); err != nil {
-		return Program{}, texts.Errorf(texts.DoesNotBuild, " "+err.Error()) // a name that this system does not allow
-	}
-	if language == "go" {
+	if err = write(dir, files); err == nil && language == "go" {
 		err = g.addModule(ctx, dir, len(chapters(files)) > 0)
 	}
-	if err != nil {
-		return Program{}, err
+	if err != nil { // the starter was written, so it is about a name of the student's, or an import
+		return Program{}, texts.Errorf(texts.DoesNotBuild, fmt.Sprintf(" %.2000v", err))
 	}
 	if err := g.Sandbox.Lend(dir); err != nil {
 		return Program{}, err
@@ -219,11 +215,10 @@ func (g *Grader) addModule(ctx context.Context, dir string, imports bool) error 
 	}
 	cmd := g.Sandbox.Go(ctx, "mod", "vendor") // reads the imports, and compiles nothing
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOFLAGS=-mod=mod", "GOPROXY=off")
-	said, err := cmd.CombinedOutput()
-	if errors.As(err, new(*exec.ExitError)) {
-		return texts.Errorf(texts.DoesNotBuild, fmt.Sprintf(" %.2000s", said))
+	if said, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s%w", said, err)
 	}
-	return err
+	return nil
 }
 
 // Inputs returns all that the grade of a submission depends on, besides the clone.
