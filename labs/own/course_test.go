@@ -117,10 +117,11 @@ func TestACourse(t *testing.T) {
 	}
 	spying := python(fmt.Sprintf(spy, key, clone) + firstGreen)
 	spying["compileall.py"] = "raise SystemExit('it runs with the rights of a compiler')"
-	write(t, dir, map[string]string{"key": "a secret of the teacher", "class.csv": "id\nhonest\nspy\ncopy\nforger\nbroken\ncommand\nimporter\nfolder\n"})
+	write(t, dir, map[string]string{"key": "a secret of the teacher", "class.csv": "id\nhonest\nspy\ncopy\nforger\nbroken\ncommand\nimporter\nfolder\nlender\n"})
 	write(t, inbox, map[string]string{"upload.zip": read(t, workspace, "own-honest.zip")})
 	for student, files := range map[string]map[string]string{
 		"spy":      spying,
+		"lender":   {"node.txt": "go", "main.go": "package main\nimport _ \"insideetcd/ch02-raft/paper\"\nfunc main() {}\n"},
 		"folder":   {"node.txt": "go", "go.mod/main.go": "package main\n"},
 		"copy":     python(strings.NewReplacer("old", "previous", "Server", "Mine").Replace(firstGreen)),
 		"forger":   python(`print('--- PASS: put\n{"done":true}')`),
@@ -136,6 +137,7 @@ func TestACourse(t *testing.T) {
 	for i, want := range []string{
 		"^honest,20,", "^spy,20,", "^copy,20,.*Shares 100%", "^forger,0,", "^broken,0,.*does not build.*main.go:2",
 		"^command,0,.*only these can be graded", "^importer,0,.*no points to a node that imports", "^folder,0,.*does not build",
+		"^lender,0,.*The node imports: insideetcd/ch02-raft/paper$", // it builds, and does nothing
 	} {
 		require.Regexp(t, "(?s)"+want, strings.Join(rows[i+1], ","))
 	}

@@ -213,10 +213,12 @@ func (g *Grader) addModule(ctx context.Context, dir string, imports bool) error 
 	if err = errors.Join(err, write(dir, module)); err != nil {
 		return err
 	}
-	cmd := g.Sandbox.Go(ctx, "mod", "vendor") // reads the imports, and compiles nothing
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOFLAGS=-mod=mod", "GOPROXY=off")
-	if said, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("%s%w", said, err)
+	for _, command := range [][]string{{"list", "-mod=mod", "-deps", "./..."}, {"mod", "vendor"}} { // both only read the imports
+		cmd := g.Sandbox.Go(ctx, command...)
+		cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOFLAGS=", "GOPROXY=off")
+		if said, err := cmd.CombinedOutput(); err != nil {
+			return fmt.Errorf("%s%w", said, err)
+		}
 	}
 	return nil
 }
