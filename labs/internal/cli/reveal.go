@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"insideetcd/labs/internal/cutter"
 	"insideetcd/labs/internal/overlay"
 	"insideetcd/labs/internal/texts"
 
@@ -53,9 +54,11 @@ func runReveal(_ context.Context, p *program) error {
 	return nil
 }
 
-// difference returns a unified diff of one file. The line ends of Windows do not count.
+// difference returns a unified diff of one file. The line ends of Windows do not count, nor does the starter's comment.
 func difference(mine, reference *overlay.Overlay, file string) (string, error) {
-	lines := func(src []byte) []string { return difflib.SplitLines(strings.ReplaceAll(string(src), "\r\n", "\n")) }
+	lines := func(src []byte) []string {
+		return difflib.SplitLines(cutter.Given.ReplaceAllString(strings.ReplaceAll(string(src), "\r\n", "\n"), ""))
+	}
 	a, errA := mine.Read(file)
 	b, errB := reference.Read(file)
 	if err := errors.Join(errA, errB); err != nil {

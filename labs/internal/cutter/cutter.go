@@ -65,8 +65,13 @@ func (f *file) given(d *ast.FuncDecl) string {
 	if lines == nil {
 		return ""
 	}
-	return "\t// For traces and metrics, optional, not graded:\n" + strings.Join(lines, "")
+	return givenHead + strings.Join(lines, "")
 }
+
+const givenHead = "\t// For traces and metrics, optional, not graded:\n"
+
+// Given matches the comment that Empty leaves in a function.
+var Given = regexp.MustCompile(givenHead + `(\t//\t.*\n)*`)
 
 // Graft returns src with the named functions, and their doc comments, taken from donor. Other top-level
 // declarations of the donor are added at the end of the file. Its imports are not: a donor uses those of src.
