@@ -83,17 +83,22 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	if g.all != "" {
 		write = p.gradeClass
 	}
-	if *output == "" {
-		return write(ctx, p.out, g)
+	return p.writeTo(*output, func(w io.Writer) error { return write(ctx, w, g) })
+}
+
+// writeTo writes a file only if write succeeds. Without a name it prints.
+func (p *program) writeTo(file string, write func(io.Writer) error) error {
+	if file == "" {
+		return write(p.out)
 	}
 	var written bytes.Buffer
-	if err := write(ctx, &written, g); err != nil {
+	if err := write(&written); err != nil {
 		return err
 	}
-	if err := os.WriteFile(*output, written.Bytes(), 0o644); err != nil {
+	if err := os.WriteFile(file, written.Bytes(), 0o644); err != nil {
 		return fmt.Errorf("labs: %w", err)
 	}
-	p.say(texts.Written, *output)
+	p.say(texts.Written, file)
 	return nil
 }
 

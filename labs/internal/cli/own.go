@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -222,11 +223,7 @@ func (o *own) trace(ctx context.Context, args []string) error {
 		file := o.cache("failure.recording")
 		return cmp.Or(os.WriteFile(file, f.Recording, 0o644), o.goRun(ctx, "./final/cmd/companion", "-lang", o.in.String(), "-open", file))
 	case *output != "":
-		var page strings.Builder
-		if err := cmp.Or(f.WriteHTML(&page, o.in), os.WriteFile(*output, []byte(page.String()), 0o644)); err != nil {
-			return err
-		}
-		o.say(texts.Written, *output)
+		return o.writeTo(*output, func(w io.Writer) error { return f.WriteHTML(w, o.in) })
 	default:
 		o.show(track.Tell(f.Story) + "\n" + f.Summary(o.in))
 	}
