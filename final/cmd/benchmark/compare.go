@@ -1,249 +1,175 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch01-intro/support/testenv/loopback"
-	"insideetcd/final/localcluster"
 )
 
-// runner compares two server programs.
-type runner struct {
-	ours, reference string // programs
-	rounds          int
-	members         int    // of each cluster
-	tls             bool   // for the load
-	dir             string // data directories go below; "" = the system's directory for temporary files
-	options         options
-	log             io.Writer // progress
+// wholeTable is what `compare` measures if no row is named.
+var wholeTable = []string{
+	"put-1", "put", "put-16k", "get", "list", "list-keys", "txn-cas", "mixed", "watch", "watch-own", "lease-grant", "keep-alive",
+	"put-1-3m", "put-3m", "get-3m", "watch-3m",
+	"put-tls", "get-tls", "watch-tls",
+}
+
+// A row is a scenario on a shape of servers. Its name is the scenario's, followed by the shape's
+// suffix.
+type row struct {
+	scenario scenario
+	shape    shape
+}
+
+type shape struct {
+	suffix, title string
+	members       int // requests go to all of them, and their CPU time is added up
+	tls           bool
+}
+
+var (
+	oneMember = shape{"", "one member", 1, false}
+	shapes    = []shape{oneMember, {"-3m", "three members", 3, false}, {"-tls", "one member, TLS", 1, true}}
+)
+
+func (r row) name() string { return r.scenario.name + r.shape.suffix }
+
+func rowNamed(name string) (row, error) {
+	for _, s := range scenarios {
+		for _, sh := range shapes {
+			if r := (row{s, sh}); r.name() == name && (!sh.tls || s.flags == nil) { // the v2 client has no TLS
+				return r, nil
+			}
+		}
+	}
+	return row{}, fmt.Errorf("no row %q: want a scenario that `benchmark help` lists, alone or followed by -3m or -tls", name)
 }
 
 func compareCommand() *cobra.Command {
 	var c runner
-	var names []string
-	for _, s := range scenarios {
-		names = append(names, s.name)
-	}
 	cmd := &cobra.Command{
-		Use:       "compare SCENARIO…",
-		Short:     "Start two servers and measure them in turn: " + strings.Join(names, ", "),
-		Args:      cobra.MatchAll(cobra.MinimumNArgs(1), cobra.OnlyValidArgs),
-		ValidArgs: names,
-		RunE: func(cmd *cobra.Command, args []string) error {
+		Use:   "compare [ROW…]",
+		Short: "Start our server and the references, and measure them in turn",
+		Long: "Start our server and the references, and measure them in turn. A row is a scenario, alone or followed by\n" +
+			"-3m (three members) or -tls. The default is:\n\n" + strings.Join(wholeTable, " "),
+		RunE: func(cmd *cobra.Command, names []string) (err error) {
+			if len(names) == 0 {
+				names = wholeTable
+			}
+			rows := make([]row, len(names))
+			for i, name := range names {
+				if rows[i], err = rowNamed(name); err != nil {
+					return err
+				}
+			}
 			c.log = cmd.ErrOrStderr()
-			return c.withDir(cmd.Context(), func(dir string) error { return c.run(cmd.Context(), args, dir, cmd.OutOrStdout()) })
+			return c.withDir(cmd.Context(), func(dir string) error {
+				_, err := c.run(cmd.Context(), rows, dir, cmd.OutOrStdout())
+				return err
+			})
 		},
 	}
 	c.options.register(cmd.Flags())
 	c.register(cmd.Flags())
-	cmd.Flags().IntVar(&c.members, "members", 1, "members on each side; the load goes to all of them, and their CPU is added up")
-	cmd.Flags().BoolVar(&c.tls, "tls", false, "send the load of the v3 API over TLS; with one member only")
-	cmd.MarkFlagsMutuallyExclusive("members", "tls")
 	return cmd
 }
 
-func (c *runner) register(flags *pflag.FlagSet) {
-	flags.StringVar(&c.ours, "ours", "", "one server program (default: final/cmd/etcd is built)")
-	flags.StringVar(&c.reference, "reference", "etcd", "the other, a path or a name in $PATH")
-	flags.IntVar(&c.rounds, "rounds", 5, "how often each server is measured")
-	flags.StringVar(&c.dir, "dir", "", "data directories go below; its disk is measured too (default: a temporary directory)")
-}
-
-// withDir checks the options, finds both programs, and calls do with a new directory, which it
-// removes afterwards, also after an error or an interrupt.
-func (c *runner) withDir(ctx context.Context, do func(dir string) error) (err error) {
-	if err := c.options.check(); err != nil {
-		return err
-	}
-	if c.rounds < 1 || c.rounds > 1000 {
-		return fmt.Errorf("--rounds %d: want 1 to 1000", c.rounds)
-	}
-	if c.members < 1 || c.members > 9 {
-		return fmt.Errorf("--members %d: want 1 to 9", c.members)
-	}
-	dir, err := os.MkdirTemp(c.dir, "benchmark-")
-	if err != nil {
-		return fmt.Errorf("create a directory for the data: %w", err)
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	if c.ours == "" {
-		if c.ours, err = build(ctx, dir, c.log); err != nil {
-			return err
-		}
-	}
-	if c.reference, err = exec.LookPath(c.reference); err != nil {
-		return fmt.Errorf("the reference server: %w (name one with --reference)", err)
-	}
-	return do(dir)
-}
-
-// run compares the programs in all scenarios and prints the table.
-func (c *runner) run(ctx context.Context, names []string, dir string, out io.Writer) error {
-	var table []comparison
-	for _, name := range names {
-		found, err := c.compare(ctx, named(name), dir)
-		if err != nil {
-			return err
+// run measures the rows and prints the table; after an error, the rows before it.
+func (c *runner) run(ctx context.Context, rows []row, dir string, out io.Writer) (table []comparison, err error) {
+	for i, r := range rows {
+		var found comparison
+		if found, err = c.compare(ctx, r, dir, i+1, len(rows)); err != nil {
+			break
 		}
 		table = append(table, found)
 	}
-	fmt.Fprintf(out, "%s; %s%d rounds, %d connections, %s\n", c.programs(ctx), c.clusterSize(), c.rounds, c.options.conns, machine)
-	for _, name := range names {
-		fmt.Fprintf(out, "%s: %s\n", name, c.amount(named(name)))
+	fmt.Fprintln(out, c.conditions())
+	for _, found := range table {
+		fmt.Fprintf(out, "%s: %s\n", found.row.name(), c.amount(found.row))
 	}
 	printTable(out, table)
-	return nil
+	printRatios(out, table)
+	return table, err
 }
 
-// machine describes this machine, because the results depend on it.
-var machine = fmt.Sprintf("%s/%s, %d CPUs", runtime.GOOS, runtime.GOARCH, runtime.NumCPU())
-
-func (c *runner) programs(ctx context.Context) string {
-	return fmt.Sprintf("ours: %s, reference: %s", describe(ctx, c.ours), describe(ctx, c.reference))
-}
-
-// clusterSize describes the servers; "" for a single one without TLS.
-func (c *runner) clusterSize() string {
-	if c.tls {
-		return "TLS; "
+// size returns the options of a round. A cluster gets half of the operations, and needs about the
+// same time for them.
+func (c *runner) size(r row) *options {
+	o := r.scenario.adapted(c.options)
+	if r.shape.members > 1 {
+		o.total, o.warmup = (o.total+1)/2, (o.warmup+1)/2
 	}
-	if c.members == 1 {
-		return ""
-	}
-	return fmt.Sprintf("%d members a side; ", c.members)
+	return o
 }
 
-// amount describes the size of a round of a scenario.
-func (c *runner) amount(s scenario) string {
-	o := s.adapted(c.options)
+// amount describes the size of a round.
+func (c *runner) amount(r row) string {
+	s, o := r.scenario, c.size(r)
 	text := fmt.Sprintf("%d operations, %d clients, values of %d bytes", o.total, o.clients, o.valueSize)
 	if s.keys != nil {
 		text += fmt.Sprintf(", %d keys", s.keys(o))
 	}
 	if s.watch != nil {
-		text += fmt.Sprintf(", %d watchers: %d deliveries", o.watchers, o.total*o.watchers)
+		text += fmt.Sprintf(", %d deliveries", o.total*s.counted(o))
 	}
 	return text
 }
 
-func named(name string) scenario {
-	return scenarios[slices.IndexFunc(scenarios, func(s scenario) bool { return s.name == name })]
-}
-
-func build(ctx context.Context, dir string, log io.Writer) (string, error) {
-	program := filepath.Join(dir, "etcd")
-	if runtime.GOOS == "windows" {
-		program += ".exe"
+// compare runs the rounds of one row on new servers. All run all the time, but only one is loaded.
+func (c *runner) compare(ctx context.Context, r row, dir string, number, rows int) (found comparison, err error) {
+	if dir, err = os.MkdirTemp(dir, r.name()+"-"); err != nil {
+		return found, fmt.Errorf("create a data directory: %w", err)
 	}
-	fmt.Fprintln(log, "building final/cmd/etcd")
-	out, err := exec.CommandContext(ctx, "go", "build", "-o", program, "insideetcd/final/cmd/etcd").CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("build final/cmd/etcd: %w (name a built server with --ours)\n%s", err, out)
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	servers := c.servers
+	if r.scenario.echo && r.shape == oneMember {
+		servers = append(slices.Clip(servers), echoServer)
 	}
-	return program, nil
-}
-
-// describe returns the first line of a program's --version.
-func describe(ctx context.Context, program string) string {
-	out, err := exec.CommandContext(ctx, program, "--version").Output()
-	first, _, _ := strings.Cut(string(out), "\n")
-	if err != nil || first == "" {
-		return program
-	}
-	return strings.TrimSpace(first)
-}
-
-// compare runs the rounds of one scenario on two new servers. Both run all the time, but only one
-// is loaded; the other one goes first in the next round.
-func (c *runner) compare(ctx context.Context, s scenario, dir string) (found comparison, err error) {
-	var sides [2]*side
-	found.scenario = s.name
-	for i, program := range []string{c.ours, c.reference} {
-		sides[i], err = c.start(ctx, s, []string{"ours", "reference"}[i], program, dir)
+	found.row = r
+	loads := make([]*load, len(servers))
+	for i, s := range servers {
+		found.sides = append(found.sides, side{server: s})
+		members, endpoints, err := prepareMembers(s, r, filepath.Join(dir, fmt.Sprint(i)))
+		for _, m := range members {
+			defer m.Close()
+		}
 		if err != nil {
 			return found, err
 		}
-		defer func() { err = errors.Join(err, sides[i].stop()) }()
-	}
-	for round := range c.rounds {
-		for turn := range sides {
-			sd := sides[(round+turn)%2]
-			r, err := sd.load.run(ctx)
-			if err != nil {
-				return found, fmt.Errorf("round %d, %s: %w", round+1, sd.name, err)
-			}
-			fmt.Fprintf(c.log, "%s round %d of %d, %s: %.0f/s, %s µs CPU an operation\n",
-				s.name, round+1, c.rounds, sd.name, r.perSecond(), microseconds(r.cpuPerOp()))
-			sd.rounds = append(sd.rounds, r)
+		pids, err := startMembers(s, members)
+		if err != nil && s.peer && strings.Contains(err.Error(), "flag provided but not defined") {
+			continue // it lacks what the scenario needs, as etcd 3.7 lacks the v2 API
 		}
+		if err != nil {
+			return found, fmt.Errorf("%s, %s: %w", r.name(), s.name, err)
+		}
+		conns, closeAll, err := dial(endpoints, c.options.conns)
+		if err != nil {
+			return found, err
+		}
+		defer closeAll()
+		loads[i] = &load{scenario: r.scenario, options: c.size(r), conns: conns, members: len(members), transport: newTransport(), servers: pids}
+		defer loads[i].transport.CloseIdleConnections()
 	}
-	found.ours, found.reference = sides[0].rounds, sides[1].rounds
-	return found, nil
-}
-
-// side is one of two servers or clusters, with its results.
-type side struct {
-	name     string
-	servers  servers
-	load     load
-	closeAll func()
-	rounds   []result
-}
-
-func (c *runner) start(ctx context.Context, s scenario, name, program, dir string) (*side, error) {
-	tmp, err := os.MkdirTemp(dir, s.name+"-"+name+"-")
-	if err != nil {
-		return nil, fmt.Errorf("create a data directory: %w", err)
-	}
-	sd := &side{name: name, closeAll: func() {}}
-	if c.members == 1 {
-		sd.servers, err = startOne(program, tmp, s.flags, c.tls)
-	} else {
-		sd.servers, err = startCluster(ctx, program, tmp, c.members, s.flags)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	pids, err := serverPIDs(ctx, sd.servers.endpoints)
-	if err != nil {
-		fmt.Fprintf(c.log, "CPU of %s: n/a (%v)\n", name, err)
-	}
-	conns, closeAll, err := dial(sd.servers.endpoints, c.options.conns)
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("%s: %w", name, err), sd.stop())
-	}
-	sd.closeAll = closeAll
-	sd.load = load{scenario: s, options: s.adapted(c.options), conns: conns, transport: newTransport(), servers: pids}
-	return sd, nil
-}
-
-func (s *side) stop() error {
-	s.closeAll()
-	if s.load.transport != nil {
-		s.load.transport.CloseIdleConnections()
-	}
-	return s.servers.stop()
-}
-
-// servers are the running servers of one side of a comparison.
-type servers struct {
-	endpoints []string
-	stop      func() error
+	what := fmt.Sprintf("row %d of %d, %s", number, rows, r.name())
+	err = c.inTurn(what, rows-number, servers, func(i int) (string, error) {
+		if loads[i] == nil {
+			return notAvailable, nil
+		}
+		got, err := loads[i].run(ctx)
+		found.sides[i].rounds = append(found.sides[i].rounds, got)
+		return fmt.Sprintf("%.2f s, %s µs CPU an operation", got.elapsed.Seconds(), microseconds(got.cpuPerOp())), err
+	})
+	return found, err
 }
 
 // benchmarkFlags set etcd's default intervals, which testenv shortens.
@@ -251,44 +177,49 @@ var benchmarkFlags = []string{
 	"--heartbeat-interval", "100", "--election-timeout", "1000", "--quota-backend-bytes", "8589934592",
 }
 
-func startOne(program, dir string, flags []string, overTLS bool) (servers, error) {
-	server, err := testenv.New(program, filepath.Join(dir, "data"), slices.Concat(benchmarkFlags, flags)...)
-	if err != nil {
-		return servers{}, err
+// prepareMembers prepares a new cluster. Its members talk to each other directly: the proxies of
+// package localcluster would take CPU time from them, and change the size of their batches.
+func prepareMembers(s server, r row, dir string) (members []*testenv.Server, endpoints []string, err error) {
+	var peers []string
+	for i := range r.shape.members {
+		name := fmt.Sprintf("m%d", i+1)
+		m, err := testenv.New(s.program, dir+name, slices.Concat(benchmarkFlags, r.scenario.flags, []string{"--name", name})...)
+		if err != nil {
+			return members, nil, err
+		}
+		members, peers = append(members, m), append(peers, name+"=http://"+m.PeerAddr)
+		endpoint := "http://" + m.ClientAddr
+		if r.shape.tls { // beside the plain port, at which the start is awaited
+			secure, err := loopback.FreeAddr()
+			if err != nil {
+				return members, nil, err
+			}
+			m.Args = append(m.Args, "--auto-tls", "--listen-client-urls", endpoint+",https://"+secure)
+			endpoint = "https://" + secure
+		}
+		endpoints = append(endpoints, endpoint)
 	}
-	var secure string
-	if overTLS { // beside the plain port, at which the start is awaited
-		secure, err = loopback.FreeAddr()
-		secure = "https://" + secure
-		server.Args = append(server.Args, "--auto-tls", "--listen-client-urls", "http://"+server.ClientAddr+","+secure)
+	for _, m := range members {
+		m.Args = append(m.Args, "--initial-cluster", strings.Join(peers, ","))
 	}
-	if err := errors.Join(err, server.Start()); err != nil {
-		server.Close()
-		return servers{}, err
-	}
-	return servers{[]string{cmp.Or(secure, server.ClientAddr)}, func() error {
-		_, err := server.Stop()
-		server.Close()
-		return err
-	}}, nil
+	return members, endpoints, nil
 }
 
-const clusterTimeout = 30 * time.Second
-
-func startCluster(ctx context.Context, program, dir string, members int, flags []string) (servers, error) {
-	cfg := localcluster.Config{Dir: dir, Flags: slices.Concat(benchmarkFlags, flags)}
-	for range members {
-		cfg.Commands = append(cfg.Commands, []string{program})
+// startMembers starts the members and returns their process IDs when all of them serve.
+func startMembers(s server, members []*testenv.Server) (pids []int, err error) {
+	if s == echoServer {
+		return startEcho(members[0])
 	}
-	c, err := localcluster.Start(cfg)
-	if err != nil {
-		return servers{}, err
+	for _, m := range members {
+		if err := m.Launch(); err != nil {
+			return nil, err
+		}
+		pids = append(pids, m.PID())
 	}
-	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
-	defer cancel()
-	if err := c.Healthy(ctx); err != nil {
-		c.Close()
-		return servers{}, err
+	for _, m := range members {
+		if err := m.Await(m.CheckHealth); err != nil {
+			return nil, err
+		}
 	}
-	return servers{c.Endpoints(), func() error { c.Close(); return nil }}, nil
+	return pids, nil
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"io"
 	"os"
 	"os/exec"
 	"strings"
@@ -13,27 +14,68 @@ import (
 	"insideetcd/ch01-intro/support/testenv"
 )
 
-func TestTheTableShowsMedians(t *testing.T) {
-	round := func(seconds, cpuSeconds, wait int) result {
-		return result{operations: 1000, elapsed: time.Duration(seconds) * time.Second, cpu: time.Duration(cpuSeconds) * time.Millisecond,
-			p50: time.Duration(wait) * time.Millisecond, p90: time.Duration(2*wait) * time.Millisecond, p99: time.Duration(3*wait) * time.Millisecond}
+// TestMain lets the test program be the echo, as the command is.
+func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && os.Args[1] == "echo" {
+		main()
+		return
 	}
+	m.Run()
+}
+
+// measured returns a side whose rounds took these µs of CPU time for each operation.
+func measured(name string, cpu ...int) side {
+	s := side{server: server{name: name, peer: strings.HasPrefix(name, "etcd")}}
+	for _, us := range cpu {
+		s.rounds = append(s.rounds, result{operations: 1000, elapsed: time.Second, cpu: time.Duration(us) * time.Millisecond,
+			p50: time.Millisecond, p99: 3 * time.Millisecond})
+	}
+	return s
+}
+
+var exampleTable = []comparison{
+	{row{named("put"), oneMember}, []side{
+		measured("ours", 20, 30, 80), measured("before", 40, 30, 40), measured("etcd 1", 90, 90, 90),
+		measured("etcd 2", 10, 60, 80), measured("echo", 10, 10, 10)}},
+	{row{named("v2-get"), shapes[1]}, []side{measured("ours", 5), measured("etcd 1", 0), measured("etcd 2")}},
+}
+
+func TestTheTableShowsMedians(t *testing.T) {
 	var out bytes.Buffer
-	printTable(&out, []comparison{
-		{ // the ratios of the rounds are 2, 1/2 and 1: their median is not the medians' ratio
-			scenario:  "put",
-			ours:      []result{round(1, 20, 3), round(2, 30, 1), round(4, 80, 2)},
-			reference: []result{round(1, 10, 1), round(1, 60, 1), round(1, 80, 1)},
-		},
-		{scenario: "get", ours: []result{round(1, 0, 1)}, reference: []result{round(1, 0, 1)}},
-	})
+	printTable(&out, exampleTable)
+	rows := rowsOf(out.String())
+	require.Equal(t, "put ours 30.0 (20.0–80.0) 1.00 3.00 1000", rows[2])
+	require.Equal(t, []string{"v2-get-3m etcd 1 n/a 1.00 3.00 1000", "v2-get-3m etcd 2 n/a"}, rows[8:])
+}
+
+// The ratios to etcd 2 are 2, 1/2 and 1: their median is not the ratio of the medians. The commit
+// before and the echo are cheaper than etcd 2, but they are no references.
+func TestRatiosAreThoseOfTheRounds(t *testing.T) {
+	var out bytes.Buffer
+	printRatios(&out, exampleTable)
 	require.Equal(t, []string{
-		"scenario server ops/s p50 ms p90 ms p99 ms CPU µs/op CPU ratio",
-		"put ours 500 2.00 4.00 6.00 30.0 1.00",
-		"put reference 1000 1.00 2.00 3.00 60.0",
-		"get ours 1000 1.00 2.00 3.00 n/a n/a",
-		"get reference 1000 1.00 2.00 3.00 n/a",
+		"",
+		"row best reference ours / best ours / before ours / echo",
+		"put etcd 2 1.00 (0.50–2.00) 1.00 (0.50–2.00) 3.00 (2.00–8.00)",
+		"v2-get-3m n/a n/a n/a n/a",
 	}, rowsOf(out.String()))
+}
+
+func TestAllRowsOfTheWholeTableExist(t *testing.T) {
+	for _, name := range wholeTable {
+		_, err := rowNamed(name)
+		require.NoError(t, err)
+	}
+}
+
+func TestAnotherServerGoesFirstInEachRound(t *testing.T) {
+	c := runner{rounds: 3, log: io.Discard}
+	var order []int
+	require.NoError(t, c.inTurn("put", 0, make([]server, 3), func(i int) (string, error) {
+		order = append(order, i)
+		return "", nil
+	}))
+	require.Equal(t, []int{0, 1, 2, 1, 2, 0, 2, 0, 1}, order)
 }
 
 // rowsOf returns the rows of a printed table, with one space between cells.
@@ -50,21 +92,20 @@ func TestMedian(t *testing.T) {
 	require.Equal(t, 7.0, median([]float64{7}))
 }
 
-// TestCompareTwoRealServers compares Debian's etcd with itself: it tests the command, not the
+// TestCompareRealServers compares Debian's etcd with itself: it tests the command, not the
 // speed.
-func TestCompareTwoRealServers(t *testing.T) {
+func TestCompareRealServers(t *testing.T) {
 	testenv.Long(t)
 	etcd, dir := testenv.Reference(t), t.TempDir()
 	var out, log bytes.Buffer
 	cmd := command()
-	cmd.SetArgs([]string{"compare", "delete", "v2-watch", "--ours", etcd, "--reference", etcd, "--dir", dir,
+	cmd.SetArgs([]string{"compare", "delete", "v2-watch", "get", "put-1-3m", "put-tls", "--ours", etcd, "--reference", etcd, "--dir", dir,
 		"--rounds", "2", "--total", "200", "--warmup", "20", "--clients", "8", "--conns", "2", "--watchers", "7"})
 	cmd.SetOut(&out)
 	cmd.SetErr(&log)
 	require.NoError(t, cmd.ExecuteContext(t.Context()), log.String())
-	require.Equal(t, 8, strings.Count(log.String(), " round "), log.String())
-	require.Equal(t, 2, strings.Count(out.String(), "  ours"), out.String())
-	require.Contains(t, out.String(), "2 rounds, 2 connections")
+	require.Equal(t, 2*(5*2+1), strings.Count(log.String(), " round "), "only get has an echo\n%s", log.String())
+	require.Contains(t, log.String(), "row 5 of 5, put-tls, round 2 of 2")
 	require.Contains(t, out.String(), "delete: 200 operations, 8 clients, values of 256 bytes, 220 keys\n")
 
 	left, err := os.ReadDir(dir)

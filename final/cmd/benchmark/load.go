@@ -20,7 +20,6 @@ import (
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch08-client/v3rpc/codec"
-	"insideetcd/ch08-client/v3rpc/stub"
 )
 
 // result has the measurements of a load.
@@ -44,6 +43,7 @@ type load struct {
 	scenario  scenario
 	options   *options
 	conns     []*grpc.ClientConn
+	members   int                         // over which conns are distributed; 0 = 1
 	transport *http.Transport             // of the v2 API
 	servers   []int                       // process IDs whose CPU time is counted
 	progress  func(what string, done int) // called about once a second; may be nil
@@ -55,7 +55,8 @@ type load struct {
 
 const dialScheme = "passthrough:///" // the address follows
 
-// dial opens the connections, distributed over the endpoints (host:port, or http://…).
+// dial opens the connections, distributed over the endpoints (host:port, or http://…). Their
+// number is rounded up, so that each endpoint has as many.
 func dial(endpoints []string, conns int) ([]*grpc.ClientConn, func(), error) {
 	var open []*grpc.ClientConn
 	closeAll := func() {
@@ -63,7 +64,7 @@ func dial(endpoints []string, conns int) ([]*grpc.ClientConn, func(), error) {
 			conn.Close()
 		}
 	}
-	for i := range conns {
+	for i := 0; i < conns || i%len(endpoints) != 0; i++ {
 		addr, err := hostPort(endpoints[i%len(endpoints)])
 		if err != nil {
 			closeAll()
@@ -132,9 +133,6 @@ func (l *load) run(ctx context.Context) (result, error) {
 	return l.measure(ctx)
 }
 
-// kv returns the KV client of client number i.
-func (l *load) kv(i int) stub.KVClient { return stub.NewKVClient(l.conns[i%len(l.conns)]) }
-
 // v2 returns the v2 client of client number i.
 func (l *load) v2(i int) *v2Client {
 	endpoint := strings.TrimPrefix(l.conns[i%len(l.conns)].Target(), dialScheme)
@@ -186,6 +184,7 @@ func (l *load) operate(ctx context.Context, clients []*client, what string, firs
 				if i >= count {
 					return
 				}
+				c.kv = c.members[i%len(c.members)]
 				begin := time.Now()
 				if err := l.scenario.operate(ctx, c, first+i); err != nil {
 					cancel(err)

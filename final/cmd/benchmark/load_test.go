@@ -136,7 +136,7 @@ func (k *fakeKV) Txn(_ context.Context, r *pb.TxnRequest) (*pb.TxnResponse, erro
 	return &pb.TxnResponse{Succeeded: true, Header: &pb.ResponseHeader{Revision: k.revision}}, nil
 }
 
-// fakeWatch answers watches of all keys of a fakeKV. Each stream has a large buffer, so that puts
+// fakeWatch answers watches of a fakeKV. Each stream has a large buffer, so that puts
 // need not wait for it.
 type fakeWatch struct {
 	stub.UnimplementedWatchServer
@@ -154,13 +154,12 @@ func (t fakeWatch) Watch(stream stub.Watch_WatchServer) error {
 			}
 			t.k.mu.Lock()
 			t.k.created++
-			if string(r.GetCreateRequest().Key) == "benchmk/" && string(r.GetCreateRequest().RangeEnd) == "benchmk0" {
-				t.k.watchers = append(t.k.watchers, func(kv *mvccpb.KeyValue) {
-					if stream.Context().Err() == nil {
-						answers <- &pb.WatchResponse{WatchId: id, Events: []*mvccpb.Event{{Kv: kv}}}
-					}
-				})
-			}
+			from, end := string(r.GetCreateRequest().Key), string(r.GetCreateRequest().RangeEnd)
+			t.k.watchers = append(t.k.watchers, func(kv *mvccpb.KeyValue) {
+				if key := string(kv.Key); stream.Context().Err() == nil && (key == from || from < key && key < end) {
+					answers <- &pb.WatchResponse{WatchId: id, Events: []*mvccpb.Event{{Kv: kv}}}
+				}
+			})
 			answers <- &pb.WatchResponse{WatchId: id, Created: true}
 			t.k.mu.Unlock()
 		}
@@ -189,6 +188,10 @@ func (k *fakeKV) start(t *testing.T) string {
 		require.NoError(t, <-served)
 	})
 	return listener.Addr().String()
+}
+
+func named(name string) scenario {
+	return scenarios[slices.IndexFunc(scenarios, func(s scenario) bool { return s.name == name })]
 }
 
 func small() *options {
@@ -247,9 +250,10 @@ func TestScenariosDoExactlyWhatTheyAreAskedFor(t *testing.T) {
 		"list-keys":  func(t *testing.T, k *fakeKV) { require.Equal(t, 4, k.withoutValues) },
 		"list-count": func(t *testing.T, k *fakeKV) { require.Equal(t, 17, k.counts) },
 		"watch": func(t *testing.T, k *fakeKV) {
-			require.Equal(t, 4, k.puts)
+			require.Equal(t, 6, k.puts)
 			require.Equal(t, o.watchers, k.created)
 		},
+		"watch-own": func(t *testing.T, k *fakeKV) { require.Equal(t, o.keySpaceSize, k.created) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			var k fakeKV
@@ -265,7 +269,9 @@ func TestScenariosDoExactlyWhatTheyAreAskedFor(t *testing.T) {
 			case "list-count":
 				want = 15
 			case "watch":
-				want = 3 * o.watchers
+				want = 5 * o.watchers
+			case "watch-own":
+				want = 200
 			}
 			r, err := newLoad(t, &k, name, &o).run(t.Context())
 			require.NoError(t, err)
@@ -278,7 +284,7 @@ func TestScenariosDoExactlyWhatTheyAreAskedFor(t *testing.T) {
 
 func TestEveryScenarioCanBeRunAgain(t *testing.T) {
 	for _, s := range scenarios {
-		if s.flags != nil || s.name == "lock" || s.name == "lease" {
+		if s.flags != nil || slices.Contains(scenariosOfLeases, s.name) {
 			continue // another API, v2_test.go; leases, scenario_test.go
 		}
 		var k fakeKV
@@ -289,6 +295,18 @@ func TestEveryScenarioCanBeRunAgain(t *testing.T) {
 		}
 		require.Zero(t, k.notSwapped, s.name)
 	}
+}
+
+func TestOneClientGoesRoundAllMembers(t *testing.T) {
+	var members [3]fakeKV
+	conns, closeAll, err := dial([]string{members[0].start(t), members[1].start(t), members[2].start(t)}, 2)
+	require.NoError(t, err)
+	defer closeAll()
+	o := small()
+	o.clients, o.total, o.warmup = 1, 30, 0
+	_, err = (&load{scenario: named("put"), options: o, conns: conns, members: 3}).run(t.Context())
+	require.NoError(t, err)
+	require.Equal(t, []int{10, 10, 10}, []int{members[0].puts, members[1].puts, members[2].puts})
 }
 
 func TestCompareAndSwapLearnsFromAnOlderRun(t *testing.T) {
@@ -360,8 +378,8 @@ func TestMistakesOnTheCommandLine(t *testing.T) {
 		{"put --endpoints 127.0.0.1:1 --total 1 --warmup 0", "Unavailable"},
 		{"put more", "unknown command"},
 		{"fly", "unknown command"},
-		{"compare", "requires at least 1 arg"},
-		{"compare fly", `invalid argument "fly"`},
+		{"compare fly", `no row "fly"`},
+		{"compare v2-get-tls", `no row "v2-get-tls"`},
 		{"compare put --rounds 0", "--rounds 0"},
 		{"compare put --ours x --reference /no/such/etcd", "/no/such/etcd"},
 	} {

@@ -2,17 +2,22 @@
 // second, latencies, and, on Linux, the CPU time of the server for each operation.
 //
 //	benchmark put --endpoints 127.0.0.1:2379 --clients 64 --conns 8 --total 20000
-//	benchmark compare put get --reference /usr/bin/etcd
-//	benchmark restart --key-space-size 1000000 --reference /usr/bin/etcd
-//	benchmark join --key-space-size 1000000 --reference /usr/bin/etcd
-//	benchmark slowdisk --delay 300ms --reference /usr/bin/etcd
+//	benchmark compare --reference etcd --reference etcd-3.7
+//	benchmark compare put-1 get-3m --before etcd-of-the-last-commit
+//	benchmark restart --key-space-size 1000000
+//	benchmark join --key-space-size 1000000
+//	benchmark defrag --key-space-size 1000000
+//	benchmark slowdisk --delay 300ms
 //
 // A scenario (scenario.go) defines one operation. A load (load.go) runs it in many clients at the
 // same time over a few connections, after a warm-up that is not measured. cpu_linux.go reads the
-// servers' CPU time before and after the load, and report.go prints the results. `compare`
-// (compare.go) starts two servers with empty data directories and measures them in turn. `restart`
-// and `join` (starts.go) load servers with keys, and measure a restart and how a new member catches
-// up. `slowdisk` measures a cluster of three in which one disk is slow.
+// servers' CPU time before and after the load.
+//
+// The other commands start our server and the references themselves, and measure them in turn
+// (runner.go). `compare` (compare.go) runs scenarios on one member, on three, and over TLS, and
+// report.go prints the results. `restart`, `join` (starts.go) and `defrag` load servers with keys,
+// and measure a restart, how a new member catches up, and puts during a defragmentation. `slowdisk`
+// measures a cluster of three in which one disk is slow.
 //
 // CPU time per operation is the most reliable result: throughput and latency also depend on what
 // else the machine does. Clients send the next operation after the response to the last one (a closed
@@ -49,6 +54,6 @@ func command() *cobra.Command {
 	for _, s := range scenarios {
 		root.AddCommand(scenarioCommand(s))
 	}
-	root.AddCommand(compareCommand(), startCommand(restart), startCommand(join), slowDiskCommand())
+	root.AddCommand(compareCommand(), startCommand(restart), startCommand(join), startCommand(defrag), slowDiskCommand(), echoCommand())
 	return root
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -8,48 +9,96 @@ import (
 	"time"
 )
 
-// comparison has the results of `compare` for one scenario: the rounds of both servers, in the same
-// order.
+// comparison has the results of `compare` for one row. The first side is ours.
 type comparison struct {
-	scenario        string
-	ours, reference []result
+	row   row
+	sides []side
 }
 
-// printTable prints medians over the rounds. The ratio is the median of the rounds' ratios, because
-// other load on the machine disturbs both servers of a round.
-func printTable(w io.Writer, comparisons []comparison) {
+// side has the rounds of one server; none if it lacks what the scenario needs.
+type side struct {
+	server
+	rounds []result
+}
+
+// cpu returns the CPU time per operation of each round, in microseconds; nil = unknown.
+func (s side) cpu() (all []float64) {
+	for _, r := range s.rounds {
+		if r.cpu == 0 {
+			return nil
+		}
+		all = append(all, r.cpuPerOp())
+	}
+	return all
+}
+
+// best returns the reference with the least median of CPU time, or the zero side.
+func (c comparison) best() (best side) {
+	for _, s := range c.sides {
+		if s.peer && s.cpu() != nil && (!best.peer || median(s.cpu()) < median(best.cpu())) {
+			best = s
+		}
+	}
+	return best
+}
+
+// side returns the side of this name, or the zero side.
+func (c comparison) side(name string) side {
+	if i := slices.IndexFunc(c.sides, func(s side) bool { return s.name == name }); i >= 0 {
+		return c.sides[i]
+	}
+	return side{}
+}
+
+// ratios returns our CPU time divided by the other's, for each round; nil = unknown. Rounds are
+// compared, and not medians, because other load on the machine disturbs all servers of a round.
+func (c comparison) ratios(other side) (all []float64) {
+	ours, theirs := c.sides[0].cpu(), other.cpu()
+	for i := range min(len(ours), len(theirs)) {
+		all = append(all, ours[i]/theirs[i])
+	}
+	return all
+}
+
+// printTable prints the medians over the rounds, for each row and server.
+func printTable(w io.Writer, table []comparison) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(t, "scenario\tserver\tops/s\tp50 ms\tp90 ms\tp99 ms\tCPU µs/op\tCPU ratio\t")
-	for _, c := range comparisons {
-		for _, row := range []struct {
-			server string
-			rounds []result
-			ratio  string
-		}{
-			{"ours", c.ours, cpuRatio(c)},
-			{"reference", c.reference, ""},
-		} {
-			fmt.Fprintf(t, "%s\t%s\t%.0f\t%s\t%s\t%s\t%s\t%s\t\n", c.scenario, row.server,
-				medianOf(row.rounds, result.perSecond),
-				milliseconds(medianWait(row.rounds, func(r result) time.Duration { return r.p50 })),
-				milliseconds(medianWait(row.rounds, func(r result) time.Duration { return r.p90 })),
-				milliseconds(medianWait(row.rounds, func(r result) time.Duration { return r.p99 })),
-				microseconds(medianOf(row.rounds, result.cpuPerOp)), row.ratio)
+	fmt.Fprintln(t, "\nrow\tserver\tCPU µs/op (least–most)\tp50 ms\tp99 ms\tops/s\t")
+	for _, c := range table {
+		for _, s := range c.sides {
+			if s.rounds == nil {
+				fmt.Fprintf(t, "%s\t%s\t%s\t\t\t\t\n", c.row.name(), s.name, notAvailable)
+				continue
+			}
+			fmt.Fprintf(t, "%s\t%s\t%s\t%.2f\t%.2f\t%.0f\t\n", c.row.name(), s.name, spread("%.1f", s.cpu()),
+				medianOf(s.rounds, func(r result) float64 { return r.p50.Seconds() * 1000 }),
+				medianOf(s.rounds, func(r result) float64 { return r.p99.Seconds() * 1000 }),
+				medianOf(s.rounds, result.perSecond))
 		}
 	}
 	t.Flush()
 }
 
-// cpuRatio returns our CPU time per operation divided by the reference's, or n/a.
-func cpuRatio(c comparison) string {
-	var ratios []float64
-	for i := range c.ours {
-		if c.ours[i].cpu == 0 || c.reference[i].cpu == 0 {
-			return notAvailable
+// printRatios prints one line for each row: our CPU time as a share of that of the others.
+func printRatios(w io.Writer, table []comparison) {
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
+	fmt.Fprintln(t, "\nrow\tbest reference\tours / best\tours / before\tours / echo\t")
+	for _, c := range table {
+		fmt.Fprintf(t, "%s\t%s\t", c.row.name(), cmp.Or(c.best().name, notAvailable))
+		for _, other := range []side{c.best(), c.side("before"), c.side("echo")} {
+			fmt.Fprint(t, spread("%.2f", c.ratios(other)), "\t")
 		}
-		ratios = append(ratios, c.ours[i].cpuPerOp()/c.reference[i].cpuPerOp())
+		fmt.Fprintln(t)
 	}
-	return fmt.Sprintf("%.2f", median(ratios))
+	t.Flush()
+}
+
+// spread formats the median, the least and the most of the values.
+func spread(format string, values []float64) string {
+	if len(values) == 0 {
+		return notAvailable
+	}
+	return fmt.Sprintf(format+" ("+format+"–"+format+")", median(values), slices.Min(values), slices.Max(values))
 }
 
 const notAvailable = "n/a"
@@ -69,10 +118,6 @@ func medianOf[T any](rounds []T, of func(T) float64) float64 {
 		values[i] = of(r)
 	}
 	return median(values)
-}
-
-func medianWait(rounds []result, of func(result) time.Duration) time.Duration {
-	return time.Duration(medianOf(rounds, func(r result) float64 { return float64(of(r)) }))
 }
 
 // median returns the middle value, or the mean of the two in the middle.

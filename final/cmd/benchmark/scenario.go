@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"sync/atomic"
 
@@ -24,13 +25,17 @@ type scenario struct {
 	operate func(ctx context.Context, c *client, n int) error
 
 	// weight is the work of one operation, in puts; 0 = 1.
-	weight int
+	weight float64
 	// clients limits the number of clients; 0 = no limit.
 	clients int
 	// valueSize is the default size of values in bytes; 0 = 256.
 	valueSize int
 	// watch opens options.watchers watchers of all keys, whose deliveries are counted; nil = none.
 	watch func(ctx context.Context, fail context.CancelCauseFunc, l *load) (*watcherSet, error)
+	// ownKeys gives each key one watcher instead, so that a put has one delivery.
+	ownKeys bool
+	// echo tells whether the echo (echo.go) can answer the operations.
+	echo bool
 	// fill puts the keys from first to last, excluding last, before the load; nil = with the v3
 	// API.
 	fill func(ctx context.Context, c *client, first, last int) error
@@ -44,9 +49,9 @@ func (s scenario) adapted(o options) *options {
 	if o.valueSize == ownValueSize {
 		o.valueSize = cmp.Or(s.valueSize, 256)
 	}
-	weight := max(1, s.weight)
-	o.total = max(1, o.total/weight)
-	o.warmup = (o.warmup + weight - 1) / weight
+	weight := cmp.Or(s.weight, 1)
+	o.total = max(1, int(float64(o.total)/weight))
+	o.warmup = int(math.Ceil(float64(o.warmup) / weight))
 	if s.clients > 0 {
 		o.clients = min(o.clients, s.clients)
 	}
@@ -55,17 +60,19 @@ func (s scenario) adapted(o options) *options {
 
 // counted returns how much one operation counts: with watchers, the number of deliveries.
 func (s scenario) counted(o *options) int {
-	if s.watch != nil {
+	if s.watch != nil && !s.ownKeys {
 		return o.watchers
 	}
 	return 1
 }
 
 var scenarios = []scenario{
-	{name: "put", does: "put values under random keys", operate: put},
-	{name: "put-compact", does: "the same, with a compaction every 5000 puts", keys: keySpace, operate: putAndCompact},
-	{name: "get", does: "read random keys, linearizable", keys: keySpace, operate: get},
-	{name: "get-serializable", does: "read random keys, serializable", keys: keySpace, operate: getSerializable},
+	{name: "put", does: "put values under random keys", operate: put, echo: true},
+	{name: "put-1", does: "the same, with one client", operate: put, weight: 10, clients: 1, echo: true},
+	{name: "put-16k", does: "put values of 16 KiB", operate: put, weight: 5, valueSize: 16 << 10, echo: true},
+	{name: "put-compact", does: "put, with a compaction every 5000 puts", keys: keySpace, operate: putAndCompact},
+	{name: "get", does: "read random keys, linearizable", keys: keySpace, operate: get, echo: true},
+	{name: "get-serializable", does: "read random keys, serializable", keys: keySpace, operate: getSerializable, echo: true},
 	{name: "delete", does: "delete keys that exist, each once", keys: everyOperation, operate: deleteOne},
 	{name: "txn-cas", does: "compare-and-swap: put if the key is as last seen, else read it", operate: compareAndSwap},
 	{name: "mixed", does: "80% get, 20% put", keys: keySpace, operate: mixed},
@@ -73,9 +80,12 @@ var scenarios = []scenario{
 	{name: "list-pages", does: "read all keys in pages of 500, at one revision", keys: keySpace, operate: listPages, weight: 200, clients: 4, valueSize: 1024},
 	{name: "list-keys", does: "read all keys without their values in one answer", keys: keySpace, operate: listKeys, weight: 100, clients: 4, valueSize: 1024},
 	{name: "list-count", does: "count all keys", keys: keySpace, operate: listCount, weight: 20, clients: 4, valueSize: 1024},
-	{name: "watch", does: "put, and wait until every watcher of the prefix has the event; deliveries are counted", operate: putAndAwait, weight: 100, clients: 4, watch: watch},
+	{name: "watch", does: "put, and wait until every watcher of the prefix has the event; deliveries are counted", operate: putAndAwait, weight: 60, clients: 4, watch: watch},
+	{name: "watch-own", does: "put, and wait for the event; each key has one watcher", operate: putAndAwait, weight: 1.5, watch: watch, ownKeys: true},
 	{name: "lock", does: "all clients lock and unlock one lock", operate: lockAndUnlock, weight: 10},
 	{name: "lease", does: "grant a lease, renew it once, revoke it", operate: grantRenewRevoke, weight: 2},
+	{name: "lease-grant", does: "grant leases", operate: grant},
+	{name: "keep-alive", does: "each client renews its lease, on its own stream", operate: keepAlive, weight: 0.25},
 	{name: "v2-set", does: "set values under random keys, by the v2 API", operate: setV2, flags: enableV2},
 	{name: "v2-get", does: "read random keys of the member's own tree, by the v2 API", keys: keySpace, fill: fillV2, operate: getV2, flags: enableV2},
 	{name: "v2-watch", does: "watch, by the v2 API: each watcher is a connection", operate: setAndAwaitV2, weight: 100, clients: 4, watch: watchV2, flags: enableV2},
@@ -88,7 +98,11 @@ func everyOperation(o *options) int { return o.warmup + o.total }
 
 // client is one client of a load. Only one goroutine uses it.
 type client struct {
-	kv     stub.KVClient
+	// Like etcd's client, it sends its requests to all members in turn. Otherwise the result of
+	// one client would depend on whether its member leads.
+	members []stub.KVClient
+	kv      stub.KVClient // of this operation
+
 	v2     *v2Client
 	o      *options
 	number int // from 0
@@ -102,14 +116,19 @@ type client struct {
 	watch    stub.WatchClient
 	lock     *concurrency.Mutex              // lock: the client's mutex
 	requests *int64                          // lock: of all clients
-	renewals stub.Lease_LeaseKeepAliveClient // lease
+	renewals stub.Lease_LeaseKeepAliveClient // lease, keep-alive
+	lease    int64                           // the last one granted
 }
 
 func (l *load) newClient(number int) *client {
 	o := l.options
 	conn := l.conns[number%len(l.conns)]
-	c := &client{kv: l.kv(number), v2: l.v2(number), o: o, number: number, seen: map[int]int64{},
+	c := &client{v2: l.v2(number), o: o, number: number, seen: map[int]int64{},
 		leases: stub.NewLeaseClient(conn), watch: stub.NewWatchClient(conn), requests: &l.requests}
+	members := max(1, l.members)
+	for i := range members {
+		c.members = append(c.members, stub.NewKVClient(l.conns[(number*members+i)%len(l.conns)]))
+	}
 	c.random = rand.New(rand.NewPCG(o.seed, uint64(number)))
 	c.value = make([]byte, o.valueSize)
 	for i := range c.value {
@@ -299,18 +318,34 @@ func (k countingKV) Txn(ctx context.Context, r *pb.TxnRequest, opts ...grpc.Call
 	return k.KVClient.Txn(ctx, r, opts...)
 }
 
-// grantRenewRevoke grants a lease, renews it once and revokes it.
-func grantRenewRevoke(ctx context.Context, c *client, _ int) error {
-	granted, err := c.leases.LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: leaseSeconds})
-	if err != nil {
+func grantRenewRevoke(ctx context.Context, c *client, n int) error {
+	c.lease = 0
+	if err := keepAlive(ctx, c, n); err != nil {
 		return err
+	}
+	_, err := c.leases.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: c.lease})
+	return err
+}
+
+func grant(ctx context.Context, c *client, _ int) error {
+	granted, err := c.leases.LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: leaseSeconds})
+	c.lease = granted.GetID()
+	return err
+}
+
+// keepAlive renews the client's lease. A client without one gets one first.
+func keepAlive(ctx context.Context, c *client, n int) (err error) {
+	if c.lease == 0 {
+		if err := grant(ctx, c, n); err != nil {
+			return err
+		}
 	}
 	if c.renewals == nil || c.renewals.Context().Err() != nil { // the stream of the last run has ended
 		if c.renewals, err = c.leases.LeaseKeepAlive(ctx); err != nil {
 			return err
 		}
 	}
-	if err := c.renewals.Send(&pb.LeaseKeepAliveRequest{ID: granted.ID}); err != nil {
+	if err := c.renewals.Send(&pb.LeaseKeepAliveRequest{ID: c.lease}); err != nil {
 		return err
 	}
 	renewed, err := c.renewals.Recv()
@@ -318,8 +353,7 @@ func grantRenewRevoke(ctx context.Context, c *client, _ int) error {
 		return err
 	}
 	if renewed.TTL <= 0 {
-		return fmt.Errorf("lease %x is gone at once", granted.ID)
+		return fmt.Errorf("lease %x is gone", c.lease)
 	}
-	_, err = c.leases.LeaseRevoke(ctx, &pb.LeaseRevokeRequest{ID: granted.ID})
-	return err
+	return nil
 }

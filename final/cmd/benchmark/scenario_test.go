@@ -8,9 +8,11 @@ import (
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
+var scenariosOfLeases = []string{"lock", "lease", "lease-grant", "keep-alive"}
+
 // TestScenariosOfLeases uses a real member, because locks need leases and watches.
 func TestScenariosOfLeases(t *testing.T) {
-	for _, name := range []string{"lock", "lease"} {
+	for _, name := range scenariosOfLeases {
 		o := small()
 		conns, closeAll, err := dial([]string{v3rpctest.Start(t)}, o.conns)
 		require.NoError(t, err)

@@ -42,14 +42,14 @@ func scenarioCommand(s scenario) *cobra.Command {
 			}
 			defer closeAll()
 			adapted := s.adapted(o)
-			l := load{scenario: s, options: adapted, conns: conns, transport: newTransport(), servers: pids, progress: func(what string, done int) {
+			l := load{scenario: s, options: adapted, conns: conns, members: len(endpoints), transport: newTransport(), servers: pids, progress: func(what string, done int) {
 				fmt.Fprintf(stderr, "%s: %d done\n", what, done)
 			}}
 			r, err := l.run(cmd.Context())
 			if err != nil {
 				return err
 			}
-			printSingle(cmd.OutOrStdout(), s.name, adapted, r)
+			printSingle(cmd.OutOrStdout(), s.name, adapted, len(conns), r)
 			return nil
 		},
 	}
@@ -60,9 +60,9 @@ func scenarioCommand(s scenario) *cobra.Command {
 	return cmd
 }
 
-func printSingle(w io.Writer, name string, o *options, r result) {
+func printSingle(w io.Writer, name string, o *options, conns int, r result) {
 	fmt.Fprintf(w, "%s: %d operations of %d clients over %d connections in %.2f s\n",
-		name, r.operations, o.clients, o.conns, r.elapsed.Seconds())
+		name, r.operations, o.clients, conns, r.elapsed.Seconds())
 	fmt.Fprintf(w, "throughput   %.0f/s\n", r.perSecond())
 	fmt.Fprintf(w, "latency      p50 %s  p90 %s  p99 %s ms\n", milliseconds(r.p50), milliseconds(r.p90), milliseconds(r.p99))
 	fmt.Fprintf(w, "server CPU   %s µs an operation\n", microseconds(r.cpuPerOp()))

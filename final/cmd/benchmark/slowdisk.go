@@ -39,6 +39,8 @@ const (
 	slowMembers  = 3
 	slowInterval = 5 * time.Millisecond // between two puts, and between two reads
 	slowTimeout  = 10 * time.Second     // of a request
+
+	clusterTimeout = 30 * time.Second // of its start
 )
 
 // slowDisk has the results of one server program, of all rounds together.
@@ -54,7 +56,7 @@ type slowDisk struct {
 type waits [slowMembers][]time.Duration
 
 func slowDiskCommand() *cobra.Command {
-	c := runner{members: slowMembers, options: options{total: 1, watchers: 1}}
+	c := runner{options: options{total: 1, watchers: 1}}
 	var delay time.Duration
 	cmd := &cobra.Command{
 		Use:   "slowdisk",
@@ -79,9 +81,9 @@ func slowDiskCommand() *cobra.Command {
 func (c *runner) slowDisks(ctx context.Context, dir string, delay time.Duration, out io.Writer) error {
 	var table []slowDisk
 	for _, place := range slowPlaces {
-		for i, program := range []string{c.ours, c.reference} {
-			row := slowDisk{place: place.name, server: []string{"ours", "reference"}[i]}
-			commands := [][]string{{program}, {program}, {program}}
+		for _, s := range c.servers {
+			row := slowDisk{place: place.name, server: s.name}
+			commands := [][]string{{s.program}, {s.program}, {s.program}}
 			commands[0] = slices.Concat(traced(place.slow, delay), commands[0])
 			for round := range c.rounds {
 				if err := c.slowRound(ctx, dir, commands, place.leads, &row); err != nil {
@@ -92,8 +94,8 @@ func (c *runner) slowDisks(ctx context.Context, dir string, delay time.Duration,
 			table = append(table, row)
 		}
 	}
-	fmt.Fprintf(out, "%s; 3 members, one with an fdatasync that takes %s longer; %d rounds of %d puts and as many reads, one every %s, %s\n",
-		c.programs(ctx), delay, c.rounds, c.options.total, slowInterval, machine)
+	fmt.Fprintf(out, "%s\n3 members, one with an fdatasync that takes %s longer; %d puts and as many reads, one every %s\n",
+		c.conditions(), delay, c.options.total, slowInterval)
 	return printSlowDisks(out, table)
 }
 

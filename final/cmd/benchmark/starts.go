@@ -19,18 +19,19 @@ import (
 )
 
 // `restart` and `join` measure starts: of a server with many keys, and of a new member that has to
-// receive them. Each of the two servers is loaded with keys and stopped. Then they are measured in
-// turn, and only one runs at a time.
+// receive them. Each server is loaded with keys and stopped. Then they are measured in turn, and only
+// one runs at a time. `defrag` (defrag.go) is run in the same way.
 
 // startFlags: an entry of the load has a hundred keys, so there is a snapshot after a hundredth of
 // the usual number of entries.
 var startFlags = []string{"--quota-backend-bytes", "8589934592", "--snapshot-count", "1000"}
 
-// startKind is a measurement of a start: restart or join.
+// startKind is a measurement on a loaded server: restart, join or defrag.
 type startKind struct {
 	name, does string
-	measure    func(s *testenv.Server) (startCost, error) // starts the server, and stops it
+	measure    func(context.Context, *testenv.Server, *options) (startCost, error) // starts the server, and stops it
 	columns    []startColumn
+	valueSize  int // as in scenario
 }
 
 // startCost is the cost of a start until the server answers; 0 = unknown.
@@ -38,6 +39,10 @@ type startCost struct {
 	elapsed, cpu        time.Duration
 	senderCPU           time.Duration // of the member that sent the keys
 	anonymous, resident int64         // bytes
+	loaded              int64         // anonymous bytes when the keys had been put; measured once
+
+	database        int64           // defrag: bytes of its file
+	without, during []time.Duration // defrag: sorted waits of puts
 }
 
 // startColumn is a column of the printed table.
@@ -51,14 +56,15 @@ var (
 	cpuColumn       = startColumn{"CPU s", func(c startCost) float64 { return c.cpu.Seconds() }}
 	senderColumn    = startColumn{"sender's CPU s", func(c startCost) float64 { return c.senderCPU.Seconds() }}
 	anonymousColumn = startColumn{"anonymous MiB", func(c startCost) float64 { return float64(c.anonymous) / (1 << 20) }}
+	loadedColumn    = startColumn{"anonymous MiB when loaded", func(c startCost) float64 { return float64(c.loaded) / (1 << 20) }}
 	residentColumn  = startColumn{"RSS MiB", func(c startCost) float64 { return float64(c.resident) / (1 << 20) }}
 )
 
 func startCommand(kind startKind) *cobra.Command {
-	c := runner{members: 1, options: options{total: 1, watchers: 1}} // these two are not used, but check requires them
+	c := runner{options: options{total: 1, watchers: 1}} // these two are not used, but check requires them
 	cmd := &cobra.Command{
 		Use:   kind.name,
-		Short: "Start two servers, load them with keys, and measure how " + kind.does,
+		Short: "Start servers, load them with keys, and measure how " + kind.does,
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c.log = cmd.ErrOrStderr()
@@ -67,94 +73,90 @@ func startCommand(kind startKind) *cobra.Command {
 	}
 	c.options.registerKeys(cmd.Flags())
 	c.register(cmd.Flags())
+	if kind.name == defrag.name {
+		cmd.Flags().IntVar(&c.options.total, "total", 2000, "puts without a defragmentation, in a round")
+	}
 	return cmd
 }
 
 // starts runs the rounds and prints the table.
 func (c *runner) starts(ctx context.Context, kind startKind, dir string, out io.Writer) error {
-	var sides [2]*testenv.Server
-	for i, program := range []string{c.ours, c.reference} {
+	o := scenario{valueSize: kind.valueSize}.adapted(c.options)
+	processes, loaded := make([]*testenv.Server, len(c.servers)), make([]int64, len(c.servers))
+	for i, s := range c.servers {
 		tmp, err := os.MkdirTemp(dir, kind.name+"-")
 		if err != nil {
 			return fmt.Errorf("no place for a data directory: %w", err)
 		}
-		if sides[i], err = testenv.New(program, tmp, startFlags...); err != nil {
+		if processes[i], err = testenv.New(s.program, tmp, startFlags...); err != nil {
 			return err
 		}
-		defer sides[i].Close()
-		sides[i].ReadyWithin = c.options.timeout
-		if err := c.loadKeys(ctx, sides[i]); err != nil {
-			return fmt.Errorf("%s: %w", program, err)
+		defer processes[i].Close()
+		processes[i].ReadyWithin = o.timeout
+		if loaded[i], err = c.loadKeys(ctx, processes[i], o); err != nil {
+			return fmt.Errorf("%s: %w", s.name, err)
 		}
 	}
-	var rounds [2][]startCost
-	for round := range c.rounds {
-		for turn := range sides {
-			i := (round + turn) % 2
-			cost, err := kind.measure(sides[i])
-			if err := errors.Join(err, ctx.Err()); err != nil {
-				return fmt.Errorf("round %d, %s: %w", round+1, sides[i].Binary, err)
-			}
-			fmt.Fprintf(c.log, "%s round %d of %d, %s: %s, %s CPU\n", kind.name, round+1, c.rounds, sides[i].Binary, cost.elapsed, cost.cpu)
-			rounds[i] = append(rounds[i], cost)
-		}
+	rounds := make([][]startCost, len(c.servers))
+	if err := c.inTurn(kind.name, 0, c.servers, func(i int) (string, error) {
+		cost, err := kind.measure(ctx, processes[i], o)
+		cost.loaded = loaded[i]
+		rounds[i] = append(rounds[i], cost)
+		return fmt.Sprintf("%.2f s", cost.elapsed.Seconds()), errors.Join(err, ctx.Err())
+	}); err != nil {
+		return err
 	}
-	fmt.Fprintf(out, "%s; %d rounds, %s\n%d keys, values of %d bytes\n", c.programs(ctx), c.rounds, machine,
-		c.options.keySpaceSize, scenario{}.adapted(c.options).valueSize)
-	printStarts(out, kind.columns, rounds[0], rounds[1])
+	fmt.Fprintf(out, "%s\n%d keys, values of %d bytes\n", c.conditions(), o.keySpaceSize, o.valueSize)
+	printStarts(out, kind.columns, c.servers, rounds)
 	return nil
 }
 
-// loadKeys starts a server, puts the keys, and stops it.
-func (c *runner) loadKeys(ctx context.Context, s *testenv.Server) error {
+// loadKeys starts a server, puts the keys, and stops it. It returns its anonymous memory before the stop.
+func (c *runner) loadKeys(ctx context.Context, s *testenv.Server, o *options) (anonymous int64, err error) {
 	if err := s.Start(); err != nil {
-		return err
+		return 0, err
 	}
-	conns, closeAll, err := dial([]string{s.ClientAddr}, c.options.conns)
+	conns, closeAll, err := dial([]string{s.ClientAddr}, o.conns)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	defer closeAll()
-	ctx, cancel := context.WithTimeout(ctx, c.options.timeout)
+	ctx, cancel := context.WithTimeout(ctx, o.timeout)
 	defer cancel()
-	l := load{options: scenario{}.adapted(c.options), conns: conns, transport: newTransport(), progress: func(what string, done int) {
+	l := load{options: o, conns: conns, transport: newTransport(), progress: func(what string, done int) {
 		fmt.Fprintf(c.log, "%s: %s: %d done\n", s.Binary, what, done)
 	}}
-	if err := l.fill(ctx, c.options.keySpaceSize); err != nil {
-		return err
+	if err := l.fill(ctx, o.keySpaceSize); err != nil {
+		return 0, err
 	}
-	_, err = s.Stop()
-	return err
+	anonymous, _, err = memory(s.PID())
+	_, stopped := s.Stop()
+	return anonymous, errors.Join(err, stopped)
 }
 
-// printStarts prints the medians of the rounds and of their ratios, as printTable does.
-func printStarts(w io.Writer, columns []startColumn, ours, reference []startCost) {
-	ratio := func(of func(startCost) float64) float64 {
-		ratios := make([]float64, len(ours))
-		for i := range ours {
-			ratios[i] = of(ours[i]) / of(reference[i])
-		}
-		return median(ratios)
-	}
+// printStarts prints the medians of each server's rounds, and then those of the rounds' ratios.
+func printStarts(w io.Writer, columns []startColumn, servers []server, rounds [][]startCost) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprint(t, "server\t")
-	for _, column := range columns {
-		fmt.Fprint(t, column.title, "\t")
-	}
-	for _, row := range []struct {
-		name string
-		cell func(of func(startCost) float64) float64
-	}{
-		{"ours", func(of func(startCost) float64) float64 { return medianOf(ours, of) }},
-		{"reference", func(of func(startCost) float64) float64 { return medianOf(reference, of) }},
-		{"ratio", ratio},
-	} {
-		fmt.Fprint(t, "\n", row.name, "\t")
+	line := func(name string, cell func(startColumn) string) {
+		fmt.Fprint(t, name, "\t")
 		for _, column := range columns {
-			fmt.Fprint(t, hundredths(row.cell(column.of)), "\t")
+			fmt.Fprint(t, cell(column), "\t")
 		}
+		fmt.Fprintln(t)
 	}
-	fmt.Fprintln(t)
+	line("server", func(column startColumn) string { return column.title })
+	for i, s := range servers {
+		line(s.name, func(column startColumn) string { return hundredths(medianOf(rounds[i], column.of)) })
+	}
+	for i := 1; i < len(servers); i++ {
+		line("ours / "+servers[i].name, func(column startColumn) string {
+			var ratios []float64
+			for round, ours := range rounds[0] {
+				ratios = append(ratios, column.of(ours)/column.of(rounds[i][round]))
+			}
+			return hundredths(median(ratios))
+		})
+	}
 	t.Flush()
 }
 
@@ -168,10 +170,10 @@ func hundredths(x float64) string {
 // restart measures the time from the start of the process to its first linearizable read.
 var restart = startKind{
 	name: "restart", does: "they start again", measure: startAgain,
-	columns: []startColumn{elapsedColumn, cpuColumn, anonymousColumn, residentColumn},
+	columns: []startColumn{loadedColumn, elapsedColumn, cpuColumn, anonymousColumn, residentColumn},
 }
 
-func startAgain(s *testenv.Server) (startCost, error) {
+func startAgain(_ context.Context, s *testenv.Server, _ *options) (startCost, error) {
 	begin := time.Now()
 	if err := s.Start(); err != nil {
 		return startCost{}, err
@@ -199,7 +201,7 @@ var join = startKind{
 }
 
 // catchUp starts the server, measures a new member, and stops both.
-func catchUp(s *testenv.Server) (cost startCost, err error) {
+func catchUp(ctx context.Context, s *testenv.Server, _ *options) (cost startCost, err error) {
 	if err := s.Start(); err != nil {
 		return cost, err
 	}
@@ -219,7 +221,7 @@ func catchUp(s *testenv.Server) (cost startCost, err error) {
 	defer newMember.Close()
 	newMember.ReadyWithin = s.ReadyWithin
 
-	ctx, cancel := context.WithTimeout(context.Background(), s.ReadyWithin)
+	ctx, cancel := context.WithTimeout(ctx, s.ReadyWithin)
 	defer cancel()
 	conns, closeAll, err := dial([]string{s.ClientAddr}, 1)
 	if err != nil {

@@ -3,13 +3,14 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// watcherSet is a set of watchers of all keys, with one stream for each connection. It counts the
+// watcherSet is a set of watchers, with one stream for each connection. It counts the
 // deliveries of each revision.
 type watcherSet struct {
 	end func() // closes the streams and waits for their receivers
@@ -17,7 +18,7 @@ type watcherSet struct {
 	mu      sync.Mutex
 	missing map[int64]int // revision → watchers without its event
 	waiting map[int64]chan struct{}
-	all     int
+	all     int // deliveries of each revision
 }
 
 // putAndAwait puts a key and waits until every watcher has received the event. Each put has its own
@@ -48,14 +49,21 @@ func (w *watcherSet) await(ctx context.Context, revision int64) error {
 // watch opens the watchers, distributed evenly over the connections. If a stream ends before end is
 // called, it calls fail.
 func watch(ctx context.Context, fail context.CancelCauseFunc, l *load) (*watcherSet, error) {
-	w := newWatching(l.options.watchers)
+	w := newWatching(l.scenario.counted(l.options))
+	wanted := slices.Repeat([]*pb.WatchCreateRequest{{Key: prefix, RangeEnd: prefixEnd}}, l.options.watchers)
+	if l.scenario.ownKeys {
+		wanted = nil
+		for i := range l.options.keySpaceSize {
+			wanted = append(wanted, &pb.WatchCreateRequest{Key: key(i)})
+		}
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	var receiving sync.WaitGroup
 	w.end = func() { cancel(); receiving.Wait() }
 	for i, conn := range l.conns {
 		stream, err := stub.NewWatchClient(conn).Watch(ctx)
 		if err == nil {
-			err = create(stream, (w.all+i)/len(l.conns))
+			err = create(stream, wanted[i*len(wanted)/len(l.conns):(i+1)*len(wanted)/len(l.conns)])
 		}
 		if err != nil {
 			w.end()
@@ -71,13 +79,13 @@ func watch(ctx context.Context, fail context.CancelCauseFunc, l *load) (*watcher
 }
 
 // create creates watchers on a stream, and waits for the confirmation of each.
-func create(stream stub.Watch_WatchClient, watchers int) error {
-	request := &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{
-		CreateRequest: &pb.WatchCreateRequest{Key: prefix, RangeEnd: prefixEnd}}}
-	for range watchers {
-		if err := stream.Send(request); err != nil {
-			return err
+func create(stream stub.Watch_WatchClient, watchers []*pb.WatchCreateRequest) error {
+	go func() {
+		for _, r := range watchers { // if Send fails, Recv returns the reason
+			_ = stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: r}})
 		}
+	}()
+	for range watchers {
 		response, err := stream.Recv()
 		if err != nil {
 			return err

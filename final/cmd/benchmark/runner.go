@@ -1,0 +1,136 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+)
+
+// runner measures several server programs in turn.
+type runner struct {
+	ours, before string // programs
+	references   []string
+	rounds       int
+	dir          string // data directories go below; "" = the system's directory for temporary files
+	options      options
+	log          io.Writer // progress
+
+	servers []server // ours is the first
+	commit  string   // of ours, if it was built here
+	begun   time.Time
+	done    int // measurements so far
+}
+
+// server is a program that is measured.
+type server struct {
+	name, program string
+	peer          bool // a reference; its name is its version
+}
+
+func (c *runner) register(flags *pflag.FlagSet) {
+	flags.StringVar(&c.ours, "ours", "", "our server program (default: final/cmd/etcd is built)")
+	flags.StringSliceVar(&c.references, "reference", []string{"etcd"}, `an etcd, as a path or a name in $PATH; may be repeated, or "" for none`)
+	flags.StringVar(&c.before, "before", "", "our server of an earlier commit; it does not count as a reference")
+	flags.IntVar(&c.rounds, "rounds", 5, "how often each server is measured")
+	flags.StringVar(&c.dir, "dir", "", "data directories go below; its disk is measured too (default: a temporary directory)")
+}
+
+// withDir checks the options, finds the programs, and calls do with a new directory, which it
+// removes afterwards, also after an error or an interrupt.
+func (c *runner) withDir(ctx context.Context, do func(dir string) error) (err error) {
+	if err := c.options.check(); err != nil {
+		return err
+	}
+	if c.rounds < 1 || c.rounds > 1000 {
+		return fmt.Errorf("--rounds %d: want 1 to 1000", c.rounds)
+	}
+	dir, err := os.MkdirTemp(c.dir, "benchmark-")
+	if err != nil {
+		return fmt.Errorf("create a directory for the data: %w", err)
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	if c.ours == "" {
+		if c.ours, err = build(ctx, dir, c.log); err != nil {
+			return err
+		}
+		c.commit = firstLine(ctx, "git", "describe", "--always", "--dirty")
+	}
+	c.servers = []server{{name: "ours", program: c.ours}}
+	if c.before != "" {
+		c.servers = append(c.servers, server{name: "before", program: c.before})
+	}
+	for _, name := range c.references {
+		program, err := exec.LookPath(name)
+		if err != nil {
+			return fmt.Errorf("the reference server: %w (name one with --reference)", err)
+		}
+		version := strings.Replace(firstLine(ctx, program, "--version"), " Version:", "", 1)
+		c.servers = append(c.servers, server{name: cmp.Or(version, name), program: program, peer: true})
+	}
+	return do(dir)
+}
+
+func build(ctx context.Context, dir string, log io.Writer) (string, error) {
+	program := filepath.Join(dir, "etcd")
+	if runtime.GOOS == "windows" {
+		program += ".exe"
+	}
+	fmt.Fprintln(log, "building final/cmd/etcd")
+	out, err := exec.CommandContext(ctx, "go", "build", "-o", program, "insideetcd/final/cmd/etcd").CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("build final/cmd/etcd: %w (name a built server with --ours)\n%s", err, out)
+	}
+	return program, nil
+}
+
+// firstLine returns the first line that a command prints; "" if it prints none.
+func firstLine(ctx context.Context, program string, args ...string) string {
+	out, _ := exec.CommandContext(ctx, program, args...).Output()
+	first, _, _ := strings.Cut(string(out), "\n")
+	return strings.TrimSpace(first)
+}
+
+// conditions describes what the results depend on.
+func (c *runner) conditions() string {
+	text := "ours: " + filepath.Base(c.ours)
+	if c.commit != "" {
+		text = "ours: commit " + c.commit
+	}
+	for _, s := range c.servers {
+		if s.peer {
+			text += "; " + s.name
+		}
+	}
+	return fmt.Sprintf("%s; %d rounds; %s/%s, %d CPUs, shared with the clients", text, c.rounds, runtime.GOOS, runtime.GOARCH, runtime.NumCPU())
+}
+
+// inTurn calls measure with the index of each server, once in each round. Another server goes first
+// in each round. It logs what measure has found, and how long this row and rowsLeft others will take.
+func (c *runner) inTurn(what string, rowsLeft int, servers []server, measure func(i int) (found string, err error)) error {
+	if c.begun.IsZero() {
+		c.begun = time.Now()
+	}
+	for n := range c.rounds * len(servers) {
+		round := n / len(servers)
+		i := (round + n) % len(servers)
+		found, err := measure(i)
+		if err != nil {
+			return fmt.Errorf("%s, round %d, %s: %w", what, round+1, servers[i].name, err)
+		}
+		c.done++
+		left := c.rounds*(len(servers)+rowsLeft*len(c.servers)) - n - 1
+		timeLeft := time.Since(c.begun) / time.Duration(c.done) * time.Duration(left)
+		fmt.Fprintf(c.log, "%s, round %d of %d, %s: %s; about %s left\n", what, round+1, c.rounds, servers[i].name, found, timeLeft.Round(time.Second))
+	}
+	return nil
+}
