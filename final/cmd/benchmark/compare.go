@@ -56,6 +56,7 @@ func rowNamed(name string) (row, error) {
 
 func compareCommand() *cobra.Command {
 	var c runner
+	var pictureFile string
 	cmd := &cobra.Command{
 		Use:   "compare [ROW…]",
 		Short: "Start our server and the references, and measure them in turn",
@@ -73,13 +74,17 @@ func compareCommand() *cobra.Command {
 			}
 			c.log = cmd.ErrOrStderr()
 			return c.withDir(cmd.Context(), func(dir string) error {
-				_, err := c.run(cmd.Context(), rows, dir, cmd.OutOrStdout())
-				return err
+				table, err := c.run(cmd.Context(), rows, dir, cmd.OutOrStdout())
+				if err != nil || pictureFile == "" {
+					return err
+				}
+				return os.WriteFile(pictureFile, []byte(picture(table, c.conditions(), commandLine(os.Args[1:]))), 0o644)
 			})
 		},
 	}
 	c.options.register(cmd.Flags())
 	c.register(cmd.Flags())
+	cmd.Flags().StringVar(&pictureFile, "picture", "", "draw the ratios to the best reference into this SVG file")
 	return cmd
 }
 

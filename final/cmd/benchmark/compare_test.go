@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"encoding/xml"
 	"io"
 	"os"
 	"os/exec"
@@ -59,6 +60,15 @@ func TestRatiosAreThoseOfTheRounds(t *testing.T) {
 		"put etcd 2 1.00 (0.50–2.00) 1.00 (0.50–2.00) 3.00 (2.00–8.00)",
 		"v2-get-3m n/a n/a n/a n/a",
 	}, rowsOf(out.String()))
+}
+
+func TestThePictureHasABarForEachRatio(t *testing.T) {
+	svg := picture(exampleTable, "a < b")
+	require.NoError(t, xml.Unmarshal([]byte(svg), new(struct{})))
+	require.Equal(t, 1, strings.Count(svg, `class="bar"`), "v2-get has no ratio")
+	require.Contains(t, svg, `width="245.0" height="14" class="bar"`, "1.0, where 2.0 is the whole length")
+	require.Contains(t, svg, `M342.5 104v6m0 -3H710.0`, "from 0.5 to 2.0")
+	require.Contains(t, svg, ">a &lt; b<")
 }
 
 func TestAllRowsOfTheWholeTableExist(t *testing.T) {

@@ -277,8 +277,8 @@ const ownValueSize = -1
 
 func (o *options) register(flags *pflag.FlagSet) {
 	o.registerKeys(flags)
-	flags.IntVar(&o.total, "total", 20000, "operations to measure; fewer in scenarios where one is as much work as many puts")
-	flags.IntVar(&o.warmup, "warmup", 2000, "operations before the measurement")
+	flags.IntVar(&o.total, "total", 14000, "operations to measure; fewer in scenarios where one is as much work as many puts")
+	flags.IntVar(&o.warmup, "warmup", 1000, "operations before the measurement")
 	flags.IntVar(&o.watchers, "watchers", 1000, "watchers of all keys, in scenarios with watches")
 }
 

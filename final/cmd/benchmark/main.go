@@ -2,7 +2,7 @@
 // second, latencies, and, on Linux, the CPU time of the server for each operation.
 //
 //	benchmark put --endpoints 127.0.0.1:2379 --clients 64 --conns 8 --total 20000
-//	benchmark compare --reference etcd --reference etcd-3.7
+//	benchmark compare --reference etcd --reference etcd-3.7 --picture final/cost.svg
 //	benchmark compare put-1 get-3m --before etcd-of-the-last-commit
 //	benchmark restart --key-space-size 1000000
 //	benchmark join --key-space-size 1000000
@@ -14,10 +14,10 @@
 // servers' CPU time before and after the load.
 //
 // The other commands start our server and the references themselves, and measure them in turn
-// (runner.go). `compare` (compare.go) runs scenarios on one member, on three, and over TLS, and
-// report.go prints the results. `restart`, `join` (starts.go) and `defrag` load servers with keys,
-// and measure a restart, how a new member catches up, and puts during a defragmentation. `slowdisk`
-// measures a cluster of three in which one disk is slow.
+// (runner.go). `compare` (compare.go) runs scenarios on one member, on three, and over TLS;
+// report.go prints the results, and picture.go draws them. `restart`, `join` (starts.go) and `defrag`
+// load servers with keys, and measure a restart, how a new member catches up, and puts during a
+// defragmentation. `slowdisk` measures a cluster of three in which one disk is slow.
 //
 // CPU time per operation is the most reliable result: throughput and latency also depend on what
 // else the machine does. Clients send the next operation after the response to the last one (a closed

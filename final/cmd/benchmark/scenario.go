@@ -68,7 +68,7 @@ func (s scenario) counted(o *options) int {
 
 var scenarios = []scenario{
 	{name: "put", does: "put values under random keys", operate: put, echo: true},
-	{name: "put-1", does: "the same, with one client", operate: put, weight: 10, clients: 1, echo: true},
+	{name: "put-1", does: "the same, with one client", operate: put, weight: 8, clients: 1, echo: true},
 	{name: "put-16k", does: "put values of 16 KiB", operate: put, weight: 5, valueSize: 16 << 10, echo: true},
 	{name: "put-compact", does: "put, with a compaction every 5000 puts", keys: keySpace, operate: putAndCompact},
 	{name: "get", does: "read random keys, linearizable", keys: keySpace, operate: get, echo: true},
