@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -63,13 +64,14 @@ func defragment(ctx context.Context, s *testenv.Server, o *options) (cost startC
 		cost.elapsed = time.Since(begin)
 		ended <- err
 	}()
-	// A put that a pause makes fail, after the server's time limit, counts with its wait.
-	cost.during, _ = putSteadily(ctx, kv, o, func(int) bool { return len(ended) > 0 })
-	err = <-ended
+	var failed error
+	cost.during, failed = putSteadily(ctx, kv, o, func(int) bool { return len(ended) > 0 })
+	err = errors.Join(<-ended, failed)
 	return cost, err
 }
 
 // putSteadily sends puts until there are enough. It returns their sorted waits, and one of their errors.
+// It is no error if the server gives up on a put after a long pause: that put counts with its wait.
 func putSteadily(ctx context.Context, kv stub.KVClient, o *options, enough func(sent int) bool) (waits []time.Duration, failed error) {
 	var mu sync.Mutex
 	var all sync.WaitGroup
@@ -80,6 +82,9 @@ func putSteadily(ctx context.Context, kv stub.KVClient, o *options, enough func(
 		all.Go(func() {
 			begin := time.Now()
 			_, err := kv.Put(ctx, &pb.PutRequest{Key: key(i % o.keySpaceSize), Value: value})
+			if err != nil && strings.Contains(err.Error(), "request timed out") {
+				err = nil
+			}
 			mu.Lock()
 			defer mu.Unlock()
 			waits, failed = append(waits, time.Since(begin)), cmp.Or(failed, err)
