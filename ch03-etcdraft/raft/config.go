@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
+	"time"
 
 	"insideetcd/ch01-intro/hop"
 )
@@ -62,6 +63,10 @@ type Config struct {
 
 	// MaxInflightBytes limits the payload of those messages, in bytes; 0 means no limit.
 	MaxInflightBytes uint64
+
+	// MaxBatchDelay limits how long a Node collects proposals while the cluster is busy with
+	// earlier ones; 0 means that it does not wait. (etcd has no such setting.)
+	MaxBatchDelay time.Duration
 
 	// CheckQuorum makes a leader step down when a quorum has not answered within ElectionTick
 	// ticks, and a follower ignore candidates for ElectionTick ticks after each message of its

@@ -70,8 +70,8 @@
 // its order, Config (config.go) the settings; then the log: storage.go, unstable.go, raftlog.go;
 // raft.go and handlers.go; then the rules of the paper in election.go, replicate.go, follow.go,
 // readonly.go, transfer.go and confchange.go; then rawnode.go, early_ready.go (messages that leave
-// while the disk writes), and node.go last. status.go and describe.go show the state, and
-// limit_messages.go finds malformed messages: these may be skipped.
+// while the disk writes), and node.go last. status.go and describe.go show the state,
+// fast_batch.go joins proposals, and limit_messages.go finds malformed messages: these may be skipped.
 // Package quorum counts majorities, tracker keeps what a leader knows of its members, and
 // confchange computes changes of the members.
 //

@@ -89,6 +89,7 @@ type node struct {
 	// proposals are used again after their outcome was read. If a caller has given up waiting, its
 	// proposal is not used again, because run may still write to it.
 	proposals sync.Pool
+	batch     batch
 
 	rn     *RawNode
 	logger Logger
@@ -117,16 +118,16 @@ func StartNode(c *Config, peers []Peer) Node {
 	if err := rn.Bootstrap(peers); err != nil {
 		rn.raft.logger.Panicf("raft: node %x cannot start a new cluster: %v", c.ID, err)
 	}
-	return start(rn, c.OnContradiction)
+	return start(rn, c)
 }
 
 // RestartNode starts a node with the log, configuration and HardState in c.Storage.
 func RestartNode(c *Config) Node {
 	rn, _ := NewRawNode(c) // the error is always nil
-	return start(rn, c.OnContradiction)
+	return start(rn, c)
 }
 
-func start(rn *RawNode, onContradiction func(*Contradiction)) Node {
+func start(rn *RawNode, c *Config) Node {
 	n := &node{
 		propc:       make(chan *proposal),
 		recvc:       make(chan pb.Message),
@@ -140,10 +141,11 @@ func start(rn *RawNode, onContradiction func(*Contradiction)) Node {
 		stop:        make(chan struct{}),
 		status:      make(chan chan Status),
 		proposals:   sync.Pool{New: newProposal},
+		batch:       batch{raft: rn.raft, maxDelay: c.MaxBatchDelay},
 		rn:          rn,
 		logger:      rn.raft.logger,
 
-		onContradiction: onContradiction,
+		onContradiction: c.OnContradiction,
 	}
 	go n.run()
 	return n
@@ -178,6 +180,7 @@ func (n *node) run() {
 		out   bool // rd is being handled: Advance has to follow
 	)
 	for {
+		batchTimeout := n.batch.proposeIfDue()
 		var readyc, earlyReadyc chan Ready
 		var advancec chan struct{}
 		if out {
@@ -197,6 +200,8 @@ func (n *node) run() {
 		select {
 		case p := <-propc:
 			n.takeProposals(p)
+		case <-batchTimeout:
+			n.batch.propose()
 		case m := <-n.recvc:
 			n.receive(m)
 		case cc := <-n.confc:
@@ -234,22 +239,22 @@ func (n *node) logLeaderChange(before uint64) uint64 {
 	return r.lead
 }
 
-// maxProposalsAtOnce limits how many proposals are handled in a row, so that ticks are handled in
+// maxProposalsAtOnce limits how many proposals are taken in a row, so that ticks are handled in
 // time.
 const maxProposalsAtOnce = 256
 
-// takeProposals handles p and the proposals that are waiting, so that one Ready, and so one fsync,
-// has them all.
+// takeProposals adds p and the proposals that are waiting to the batch, so that one Ready, and so
+// one fsync, has them all.
 func (n *node) takeProposals(p *proposal) {
 	for range maxProposalsAtOnce {
-		p.result <- n.rn.raft.Step(p.m)
+		n.batch.add(p)
 		select {
 		case p = <-n.propc:
 		default:
 			return
 		}
 	}
-	p.result <- n.rn.raft.Step(p.m)
+	n.batch.add(p)
 }
 
 // receive handles m. A response from a node that is not a member is dropped.

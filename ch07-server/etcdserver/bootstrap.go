@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net/http"
 	"slices"
+	"time"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/ids"
@@ -25,6 +26,9 @@ const (
 	maxSizePerMsg   = 1 << 20 // bytes of entries in one append message
 	maxInflightMsgs = 512
 )
+
+// maxBatchDelay is about the time of a commit within one data centre; see raft's fast_batch.go.
+const maxBatchDelay = 2 * time.Millisecond
 
 // bootstrapped holds all parts of a member before it runs.
 type bootstrapped struct {
@@ -370,6 +374,7 @@ func (b *bootstrapped) raftConfig(cfg *ServerConfig) *raft.Config {
 		Storage:         b.raftStorage,
 		MaxSizePerMsg:   maxSizePerMsg,
 		MaxInflightMsgs: maxInflightMsgs,
+		MaxBatchDelay:   maxBatchDelay,
 		CheckQuorum:     true,
 		PreVote:         cfg.PreVote,
 		OnContradiction: func(c *raft.Contradiction) { b.contradicted <- c },

@@ -141,6 +141,7 @@ type messageSender struct {
 	report    func(id uint64, status raft.SnapshotStatus) // of a snapshot that is not sent
 	snapshots chan raftpb.Message
 	batch     []raftpb.Message // reused
+	acked     ack              // the last one that was sent, if no heartbeat was answered since
 	hop       hop.Hook
 }
 
@@ -167,6 +168,7 @@ func (s *messageSender) send(messages []raftpb.Message) {
 		case m.Type == raftpb.MsgSnap:
 			s.queueSnapshot(m)
 		case isAck(m) && i != lastAck: // the last one includes this one
+		case s.repeatsAck(m):
 		default:
 			if m.Type == raftpb.MsgApp {
 				hop.AtEntries(s.hop, hop.Replicated, m.Entries, m.To)
@@ -180,6 +182,24 @@ func (s *messageSender) send(messages []raftpb.Message) {
 
 // isAck reports whether m acknowledges entries.
 func isAck(m raftpb.Message) bool { return m.Type == raftpb.MsgAppResp && !m.Reject }
+
+// ack is what an acknowledgement says.
+type ack struct{ to, term, index uint64 }
+
+// repeatsAck reports whether m says only what the last acknowledgement said. That is so for the
+// response to an append with nothing but a commit index, which follows each lone put. If the first
+// one was lost, the leader asks again when a heartbeat is answered; then it gets a response.
+func (s *messageSender) repeatsAck(m raftpb.Message) bool {
+	before := s.acked
+	switch {
+	case isAck(m):
+		s.acked = ack{m.To, m.Term, m.Index}
+		return s.acked == before
+	case m.Type == raftpb.MsgHeartbeatResp:
+		s.acked = ack{}
+	}
+	return false
+}
 
 // queueSnapshot passes a snapshot to the apply loop. If too many are waiting, it reports to raft
 // that this one failed, and raft tries again.

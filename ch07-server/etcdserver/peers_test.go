@@ -41,6 +41,22 @@ func TestEveryMessageOfAReadyIsSentOnce(t *testing.T) {
 	require.Equal(t, map[uint64]int{3: 2}, lost, "too many wait: it is reported to raft, which tries again")
 }
 
+func TestAnAcknowledgementIsRepeatedOnlyAfterAHeartbeat(t *testing.T) {
+	var sent int
+	o := newMessageSender(func(ids.ID) bool { return false }, func(ms []raftpb.Message) { sent = len(ms) }, nil)
+	isSent := func(m raftpb.Message) bool {
+		o.send([]raftpb.Message{m})
+		return sent == 1
+	}
+	m := raftpb.Message{Type: raftpb.MsgAppResp, To: 2, Term: 3, Index: 5}
+	require.True(t, isSent(m))
+	require.False(t, isSent(m), "the leader knows that")
+	require.True(t, isSent(raftpb.Message{Type: raftpb.MsgHeartbeatResp, To: 2, Term: 3}))
+	require.True(t, isSent(m), "the leader asks again: the first one may be lost")
+	m.Term++
+	require.True(t, isSent(m), "the leader of another term does not know it")
+}
+
 // A message with a promise is sent only when the promise is durable. The entries
 // of a leader promise nothing, so they are sent while its disk is still writing,
 // unless its term or vote is new.

@@ -140,7 +140,7 @@ func (r *raftNode) handle(rd raft.Ready, h raftReadyHandler) error {
 		return err
 	}
 	hop.AtEntries(r.cfg.Hop, hop.Saving, rd.Entries, raft.None)
-	if err := r.waitFor(func() error { return r.save(rd) }, h); err != nil {
+	if err := r.save(rd, h); err != nil {
 		return errors.Join(fmt.Errorf("etcdserver: cannot write the log, so nothing can be acknowledged any more: %w", err), database.Close())
 	}
 	r.lostLog.entrySaved(lastTerm(r.raftStorage))
@@ -181,13 +181,18 @@ func (r *raftNode) waitFor(work func() error, h raftReadyHandler) error {
 	}
 }
 
-// save makes a Ready durable.
-func (r *raftNode) save(rd raft.Ready) error {
-	if err := raft.SaveReady(rd, r.log, r.raftStorage); err != nil {
-		return err
+// save makes a Ready durable. Many have only messages, such as those of a read.
+func (r *raftNode) save(rd raft.Ready, h raftReadyHandler) error {
+	if len(rd.Entries) == 0 && raft.IsEmptyHardState(rd.HardState) && raft.IsEmptySnap(rd.Snapshot) {
+		return nil
 	}
-	hop.AtEntries(r.cfg.Hop, hop.Saved, rd.Entries, raft.None)
-	return nil
+	return r.waitFor(func() error {
+		if err := raft.SaveReady(rd, r.log, r.raftStorage); err != nil {
+			return err
+		}
+		hop.AtEntries(r.cfg.Hop, hop.Saved, rd.Entries, raft.None)
+		return nil
+	}, h)
 }
 
 // committedMeanwhile returns the entries that were committed while this leader saved them

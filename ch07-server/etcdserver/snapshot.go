@@ -50,9 +50,12 @@ type snapshots struct {
 	sending atomic.Int64
 }
 
-// snapshotBytes is the size of SnapshotCount entries of common size. Larger entries would fill the
-// memory, so they are also weighed: those since the last snapshot, and those kept before it.
-const snapshotBytes = 64 << 20
+// SnapshotCount and SnapshotCatchUpEntries count entries. Large ones would fill the memory, so they
+// are also weighed.
+const (
+	snapshotBytes = 32 << 20 // since the last snapshot: about SnapshotCount entries of common size
+	catchUpBytes  = 64 << 20 // kept before it
+)
 
 // begin reports whether a snapshot is due now. Then save MUST follow.
 //
@@ -114,7 +117,7 @@ func (s *snapshots) cutLog(snapi uint64) error {
 }
 
 // lastDropped returns the index of the last entry that is not kept before snapshot snapi: at most
-// SnapshotCatchUpEntries entries and snapshotBytes are kept.
+// SnapshotCatchUpEntries entries and catchUpBytes are kept.
 func (s *snapshots) lastDropped(snapi uint64) uint64 {
 	index, bytes := snapi, 0
 	for ; index > 1 && snapi-index < s.cfg.SnapshotCatchUpEntries; index-- {
@@ -122,7 +125,7 @@ func (s *snapshots) lastDropped(snapi uint64) uint64 {
 		if err != nil { // dropped already
 			break
 		}
-		if bytes += len(entries[0].Data); bytes > snapshotBytes {
+		if bytes += len(entries[0].Data); bytes > catchUpBytes {
 			break
 		}
 	}

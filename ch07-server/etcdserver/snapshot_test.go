@@ -79,7 +79,7 @@ func TestASnapshotEverySoManyBytes(t *testing.T) {
 // The entries that are kept for slow followers are weighed, not only counted.
 func TestFewLargeEntriesAreKeptAfterASnapshot(t *testing.T) {
 	m := newManualServer(t, quietConfig(t))
-	large := make([]byte, snapshotBytes/8) // all entries share it
+	large := make([]byte, catchUpBytes/8) // all entries share it
 	for index := range uint64(20) {
 		require.NoError(t, m.r.raftStorage.Append([]raftpb.Entry{{Index: index + 1, Term: manualTerm, Data: large}}))
 	}
@@ -211,12 +211,12 @@ func TestOldFilesArePurgedAfterASnapshot(t *testing.T) {
 	m := newManualServer(t, cfg)
 	segmentful := entryV3(t, &pb.InternalRaftRequest{Range: &pb.RangeRequest{Key: make([]byte, wal.DefaultSegmentBytes)}})
 	m.commit(m.join())
-	m.apply(m.save(segmentful)...) // entries 1 and 2
-	kept := m.save(puts(t, 2)...)  // entries 3 and 4
-	m.save(segmentful)             // entry 5, which ends the second segment
-	m.save(puts(t, 1)...)          // entry 6 is in the third
+	large := m.save(segmentful)   // entry 2
+	kept := m.save(puts(t, 2)...) // entries 3 and 4
+	m.save(segmentful)            // entry 5, which ends the second segment
+	m.save(puts(t, 1)...)         // entry 6 is in the third
 	require.Len(t, segments(t, cfg), 3)
-	m.apply(kept...)
+	m.apply(append(large, kept...)...)
 	m.wg.Wait()
 	require.NoError(t, m.Err())
 	require.EqualValues(t, 4, newest(t, cfg).Metadata.Index)

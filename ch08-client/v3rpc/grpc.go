@@ -31,6 +31,11 @@ const (
 	// and delay further calls.
 	maxStreams = 16 << 10
 
+	// The windows of HTTP/2's flow control are fixed. Otherwise gRPC measures the connection to choose
+	// them: with a ping and a window update for nearly every call of a client that is alone.
+	streamWindowBytes     = 1 << 20
+	connectionWindowBytes = 16 << 20
+
 	// greetingTimeout limits the time for the beginning of an HTTP/2 connection.
 	greetingTimeout = 10 * time.Second
 	// idleTimeout is the time without a call after which a client is requested to connect again. No
@@ -130,6 +135,8 @@ func serverOptions(s EtcdServer, o Options) []grpc.ServerOption {
 		grpc.WaitForHandlers(true), // Stop returns AFTER the last handler has finished with the stores
 		grpc.MaxConcurrentStreams(o.MaxStreams()),
 		grpc.MaxHeaderListSize(maxHeaderBytes),
+		grpc.StaticStreamWindowSize(streamWindowBytes),
+		grpc.StaticConnWindowSize(connectionWindowBytes),
 		grpc.ConnectionTimeout(greetingTimeout),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: o.KeepAliveMinTime}),
 	}

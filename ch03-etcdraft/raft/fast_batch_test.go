@@ -1,0 +1,139 @@
+package raft
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	pb "insideetcd/ch03-etcdraft/raftpb"
+)
+
+const testBatchDelay = 2 * time.Millisecond
+
+// batcher is node 1 of three, in term 2. Its followers answer only when the test says so.
+type batcher struct {
+	*server
+	t    *testing.T
+	sent []int // the number of entries in each append or forwarded proposal for node 2
+}
+
+func inBatcher(t *testing.T, f func(b *batcher)) {
+	synctest.Test(t, func(t *testing.T) {
+		storage := NewMemoryStorage()
+		c := testConfig(storage)
+		c.MaxBatchDelay, c.MaxSizePerMsg = testBatchDelay, 1000
+		b := &batcher{t: t}
+		b.server = &server{Node: StartNode(c, []Peer{{ID: 1}, {ID: 2}, {ID: 3}}), storage: storage, ended: make(chan struct{})}
+		b.onReady = func(rd Ready) {
+			for _, m := range rd.Messages {
+				if m.To == 2 && len(m.Entries) > 0 {
+					b.sent = append(b.sent, len(m.Entries))
+				}
+			}
+		}
+		go b.loop()
+		defer b.stop()
+		synctest.Wait()
+		require.NoError(t, b.Campaign(t.Context()))
+		b.receive(pb.Message{Type: pb.MsgVoteResp, Term: 2})
+		b.acknowledge(4) // three members and the leader's empty entry
+		b.takeSent()
+		f(b)
+	})
+}
+
+func (b *batcher) receive(m pb.Message) {
+	synctest.Wait()
+	m.From, m.To = 2, 1
+	require.NoError(b.t, b.Step(b.t.Context(), m))
+	synctest.Wait()
+}
+
+func (b *batcher) acknowledge(index uint64) {
+	b.receive(pb.Message{Type: pb.MsgAppResp, Term: 2, Index: index})
+}
+
+// propose starts n proposals of that size, each when the node has taken the one before.
+func (b *batcher) propose(n, bytes int) {
+	for range n {
+		go b.Propose(b.t.Context(), make([]byte, bytes))
+		synctest.Wait()
+	}
+}
+
+func (b *batcher) takeSent() (sent []int) {
+	synctest.Wait()
+	sent, b.sent = b.sent, nil
+	return sent
+}
+
+func (b *batcher) makeBusy() {
+	b.propose(busyEntries, 1)
+	require.Equal(b.t, []int{1, 1, 1, 1, 1, 1, 1, 1}, b.takeSent(), "a few proposals do not wait")
+}
+
+func TestABatchWaitsForTheNextCommit(t *testing.T) {
+	inBatcher(t, func(b *batcher) {
+		b.makeBusy()
+		b.propose(2, 1)
+		b.receive(pb.Message{Type: pb.MsgProp, Entries: []pb.Entry{{Data: []byte("forwarded")}}})
+		require.Empty(b.t, b.takeSent())
+		b.acknowledge(5)
+		require.Equal(b.t, []int{3}, b.takeSent())
+	})
+}
+
+func TestABatchWaitsOnlyForItsDelay(t *testing.T) {
+	inBatcher(t, func(b *batcher) {
+		b.makeBusy()
+		for range 2 {
+			b.propose(1, 1)
+			time.Sleep(testBatchDelay - 1)
+			b.propose(1, 1)
+			require.Empty(b.t, b.takeSent())
+			time.Sleep(1)
+			require.Equal(b.t, []int{2}, b.takeSent(), "invariant 2: the time counts from the first proposal")
+		}
+	})
+}
+
+func TestAFullBatchDoesNotWait(t *testing.T) {
+	inBatcher(t, func(b *batcher) {
+		b.makeBusy()
+		b.propose(2, 500)
+		require.NotEmpty(b.t, b.takeSent())
+	})
+}
+
+func TestARefusedProposalDoesNotTakeTheBatchWithIt(t *testing.T) {
+	inBatcher(t, func(b *batcher) {
+		b.makeBusy()
+		b.propose(2, 1)
+		require.ErrorIs(b.t, b.ProposeInTerm(b.t.Context(), 1, []byte("old")), ErrProposalDropped)
+		require.Equal(b.t, []int{2}, b.takeSent(), "invariant 1: the earlier ones go first")
+	})
+}
+
+func TestAFollowerForwardsABatchInOneMessage(t *testing.T) {
+	inBatcher(t, func(b *batcher) {
+		b.makeBusy()
+		b.propose(3, 1)
+		b.receive(pb.Message{Type: pb.MsgHeartbeat, Term: 3, Commit: 5})
+		require.Equal(b.t, []int{3}, b.takeSent())
+	})
+}
+
+func TestEveryProposalOfADroppedBatchIsTold(t *testing.T) {
+	inBatcher(t, func(b *batcher) {
+		b.makeBusy()
+		outcomes := make(chan error, 2)
+		for range 2 {
+			go func() { outcomes <- b.Propose(b.t.Context(), []byte("a")) }()
+		}
+		b.receive(pb.Message{Type: pb.MsgVote, Term: 3, Context: []byte(campaignTransfer)}) // no leader is known now
+		require.ErrorIs(b.t, <-outcomes, ErrProposalDropped)
+		require.ErrorIs(b.t, <-outcomes, ErrProposalDropped)
+	})
+}
