@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -35,9 +36,16 @@ type Backend interface {
 	// ConsistentIndex is the raft index up to which entries have been applied to the batch: Open
 	// reads it from the file, BatchTx.UnsafeSetConsistentIndex changes it.
 	ConsistentIndex() uint64
-	// Defrag rewrites the file without free pages. Readers and writers wait. While a
-	// snapshot is open it does nothing and returns ErrSnapshotOpen.
+	// Defrag rewrites the file without free pages, while readers and writers continue. A second
+	// call waits for the first. If a snapshot is open at the beginning or at the end, it changes
+	// nothing and returns ErrSnapshotOpen.
 	Defrag() error
+	// DefragStep is one step of Defrag, for a caller that decides when each happens. It begins a
+	// defragmentation if none runs; an error ends it.
+	DefragStep() (done bool, err error)
+	// StopDefrag ends a running defragmentation, and all later ones, with ErrDefragStopped. It MUST
+	// be called BEFORE another file is moved to this one's path. Close and Abandon call it.
+	StopDefrag()
 	// ForceCommit writes everything pending to disk.
 	ForceCommit()
 	// Close commits and closes the file. All read transactions and snapshots must have
@@ -53,6 +61,7 @@ type Config struct {
 	Path          string
 	BatchInterval time.Duration // 0: DefaultBatchInterval
 	BatchLimit    int           // number of changes; 0: DefaultBatchLimit
+	DefragSlice   int           // bytes that a step of Defrag copies; 0: DefaultDefragSlice
 	FreelistType  string        // "array" (also if empty) or "map"
 	MmapSize      int64         // bytes; 0: DefaultMmapSize; see MmapSizeFor
 	UnsafeNoFsync bool          // a crash of the machine may destroy the file
@@ -68,6 +77,9 @@ func (c *Config) fillDefaults() {
 	if c.BatchLimit == 0 {
 		c.BatchLimit = DefaultBatchLimit
 	}
+	if c.DefragSlice == 0 {
+		c.DefragSlice = DefaultDefragSlice
+	}
 	if c.LockTimeout == 0 {
 		c.LockTimeout = DefaultLockTimeout
 	}
@@ -78,11 +90,11 @@ func (c *Config) fillDefaults() {
 
 // backend connects the batch, the readers and the committing goroutine.
 //
-// Lock order: batch (the batch lock), then mu. mu is held for a few instructions, except while no
-// readers are allowed: during Defrag, or a commit that may move the memory map.
+// Lock order: oneDefrag, defragMu, batch (the batch lock), mu. mu is held for a few instructions,
+// except while no readers are allowed (excludeReaders).
 type backend struct {
 	cfg   Config
-	db    *bolt.DB // replaced by Defrag only, under the batch lock and mu
+	db    *bolt.DB // replaced by a defragmentation only, under defragMu, the batch lock and mu
 	batch *batchTx
 
 	mu        sync.Mutex // guards view and published:
@@ -93,6 +105,11 @@ type backend struct {
 	size, sizeInUse atomic.Int64
 	openSnapshots   atomic.Int64 // including those that are about to begin
 
+	oneDefrag     sync.Mutex // held by Defrag
+	defragMu      sync.Mutex // held for one step of it; guards defragStopped
+	defragStopped bool
+	closeToRename bool // Windows renames no file that is open
+
 	kick      chan struct{} // the batch has something to commit
 	stop      chan struct{}
 	stopped   chan struct{}
@@ -100,8 +117,7 @@ type backend struct {
 	closeErr  error
 
 	// For tests: step is called between steps, where a crash may happen.
-	step        func(name string)
-	defragBatch int
+	step func(name string)
 }
 
 // Open opens the file, or creates it, and removes what an interrupted Defrag has left. It refuses
@@ -129,7 +145,7 @@ func newBackend(cfg Config) (*backend, error) {
 	b := &backend{
 		cfg: cfg, db: db,
 		kick: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{}),
-		step: func(string) {}, defragBatch: defragBatch,
+		step: func(string) {}, closeToRename: runtime.GOOS == "windows",
 	}
 	b.batch = &batchTx{backend: b}
 	b.batch.begin()
@@ -245,6 +261,7 @@ func (b *backend) Abandon() error { return b.closeAfter(b.batch.abandon) }
 // closeAfter calls endBatch and then closes the file.
 func (b *backend) closeAfter(endBatch func()) error {
 	b.closeOnce.Do(func() {
+		b.StopDefrag()
 		close(b.stop)
 		<-b.stopped
 		endBatch()

@@ -161,8 +161,12 @@ func (l *history) Commit(*rapid.T) {
 }
 
 func (l *history) Defrag(t *rapid.T) {
-	l.endReaders()
-	require.NoError(t, l.b.Defrag())
+	if d := l.b.batch.defrag; d != nil && len(d.rest) == 0 {
+		l.endReaders() // the last step waits for them
+	}
+	l.endReadersBeforeCommit()
+	_, err := l.b.DefragStep()
+	require.NoError(t, err)
 }
 
 func (l *history) Restart(t *rapid.T) {
@@ -194,7 +198,7 @@ func TestReadersSeeOneState(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		dir, err := os.MkdirTemp(t.TempDir(), "")
 		require.NoError(rt, err)
-		cfg := Config{Path: filepath.Join(dir, "db"), BatchLimit: rapid.IntRange(1, 20).Draw(rt, "limit")}
+		cfg := Config{Path: filepath.Join(dir, "db"), BatchLimit: rapid.IntRange(1, 20).Draw(rt, "limit"), DefragSlice: 30}
 		if rapid.Bool().Draw(rt, "small map") {
 			cfg.MmapSize = 1 // every commit may move the map, so it waits for readers
 		}
@@ -206,7 +210,7 @@ func TestReadersSeeOneState(t *testing.T) {
 		l.b.write(func(tx BatchTx) { tx.UnsafeCreateBucket(BucketKey) })
 		rt.Repeat(map[string]func(*rapid.T){
 			"Write": l.Write, "Write more": l.Write, "Pin": l.Pin, "End": l.End,
-			"Commit": l.Commit, "Defrag": l.Defrag, "Restart": l.Restart, "": l.Check,
+			"Commit": l.Commit, "Defrag": l.Defrag, "Defrag more": l.Defrag, "Restart": l.Restart, "": l.Check,
 		})
 	})
 }

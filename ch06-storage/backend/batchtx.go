@@ -52,6 +52,7 @@ type batchTx struct {
 	bytes      int64                    // their keys and values
 	index      uint64
 	indexDirty bool
+	defrag     *defrag // nil if none runs; set under defragMu too
 }
 
 func (t *batchTx) begin() {
@@ -117,9 +118,7 @@ func (t *batchTx) unsafeCommit(stop bool) {
 		t.UnsafeCreateBucket(BucketMeta)
 		t.put(BucketMeta, MetaConsistentIndex, binary.BigEndian.AppendUint64(nil, t.index))
 		for _, key := range termAndConfState {
-			if err := t.bucket(BucketMeta).Delete(key); err != nil {
-				fatal("backend: cannot delete %s from bucket %s: %v", key, BucketMeta, err)
-			}
+			t.delete(BucketMeta, key)
 		}
 		t.indexDirty = false
 	}
@@ -179,6 +178,7 @@ func (t *batchTx) UnsafeCreateBucket(bucket Bucket) {
 	if _, err := t.tx.CreateBucketIfNotExists(bucket.Name()); err != nil {
 		panic(fmt.Sprintf("backend: cannot create bucket %s: %v", bucket, err))
 	}
+	t.defrag.note(bucket.Name(), nil, nil)
 	t.pending++
 }
 
@@ -221,11 +221,17 @@ func (t *batchTx) put(bucket Bucket, key, value []byte) {
 	if err := handle.Put(key, value); err != nil {
 		panic(fmt.Sprintf("backend: cannot put key %x to bucket %s: %v", key, bucket, err))
 	}
+	t.defrag.note(bucket.Name(), key, value)
 	t.pending++
 	t.bytes += int64(len(key) + len(value))
 }
 
 func (t *batchTx) UnsafeDelete(bucket Bucket, key []byte) {
+	t.delete(bucket, key)
+	t.buf.delete(bucket, key)
+}
+
+func (t *batchTx) delete(bucket Bucket, key []byte) {
 	handle := t.bucket(bucket)
 	if handle == nil {
 		panic(fmt.Sprintf("backend: delete from bucket %s, which does not exist", bucket))
@@ -233,7 +239,7 @@ func (t *batchTx) UnsafeDelete(bucket Bucket, key []byte) {
 	if err := handle.Delete(key); err != nil {
 		panic(fmt.Sprintf("backend: cannot delete key %x from bucket %s: %v", key, bucket, err))
 	}
-	t.buf.delete(bucket, key)
+	t.defrag.note(bucket.Name(), key, nil)
 	t.pending++
 }
 

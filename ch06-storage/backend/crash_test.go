@@ -97,7 +97,7 @@ func (r *crashRun) killTwice(at int) {
 		return
 	}
 	r.counts.atStep++
-	if last := steps[len(steps)-1]; last == "batch" || last == "copied" || last == "renamed" {
+	if last := steps[len(steps)-1]; last == "slice" || last == "copied" || last == "renamed" {
 		r.counts.inDefrag++
 	}
 	r.check(path)
@@ -216,6 +216,7 @@ type crashStore struct {
 	t require.TestingT
 	b backend.Backend
 	*mvcc.Store
+	defragments bool // there is a step before each entry
 }
 
 // mmapSize is small, so that the file exceeds it often.
@@ -223,7 +224,7 @@ const mmapSize = 1
 
 func openCrashStore(t require.TestingT, path string) *crashStore {
 	quiet := slog.New(slog.DiscardHandler)
-	b, err := backend.Open(backend.Config{Path: path, BatchLimit: 6, BatchInterval: time.Millisecond, MmapSize: mmapSize, UnsafeNoFsync: true, Logger: quiet})
+	b, err := backend.Open(backend.Config{Path: path, BatchLimit: 6, BatchInterval: time.Millisecond, DefragSlice: 600, MmapSize: mmapSize, UnsafeNoFsync: true, Logger: quiet})
 	require.NoError(t, err)
 	tx := b.BatchTx()
 	tx.Lock()
@@ -231,7 +232,7 @@ func openCrashStore(t require.TestingT, path string) *crashStore {
 	tx.Unlock()
 	s, err := mvcc.NewStore(quiet, b, mvcc.Config{CompactionBatchLimit: 3, CompactionSleepInterval: time.Microsecond})
 	require.NoError(t, err)
-	return &crashStore{t, b, s}
+	return &crashStore{t: t, b: b, Store: s}
 }
 
 func (s *crashStore) close() {
@@ -239,8 +240,14 @@ func (s *crashStore) close() {
 	require.NoError(s.t, s.b.Close())
 }
 
-// apply applies entry number index. A compaction may continue while later entries are applied.
+// apply applies entry number index. A compaction may continue while later entries are applied, and
+// so does a defragmentation.
 func (s *crashStore) apply(index uint64, e crashEntry, wait bool) {
+	if s.defragments {
+		done, err := s.b.DefragStep()
+		require.NoError(s.t, err)
+		s.defragments = !done
+	}
 	switch e.kind {
 	case "put":
 		txn := s.Write()
@@ -267,7 +274,7 @@ func (s *crashStore) apply(index uint64, e crashEntry, wait bool) {
 	case "compact":
 		s.compact(e, wait)
 	case "defrag":
-		require.NoError(s.t, s.b.Defrag())
+		s.defragments = true
 	}
 	s.SetConsistentIndex(index)
 }
@@ -345,8 +352,11 @@ func runCommand(text string) {
 			}()
 		}
 	}
+	var mu sync.Mutex
 	steps := 0
-	backend.Instrument(s.b, 4, func(name string) { // called under the batch lock
+	backend.Instrument(s.b, func(name string) {
+		mu.Lock()
+		defer mu.Unlock()
 		fmt.Print(name, " ") // not buffered
 		if steps++; steps == order.KillAt {
 			killMyself()

@@ -1,217 +1,225 @@
 package backend
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
-	"runtime"
-	"strings"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
 )
 
-// ErrSnapshotOpen is returned by Defrag: the file cannot be replaced while a snapshot is being
-// read.
-var ErrSnapshotOpen = errors.New("backend: a snapshot is being read; defragment when it has ended")
+// The reasons for which a defragmentation gives up, other than the disk.
+var (
+	ErrSnapshotOpen  = errors.New("backend: a snapshot is being read; defragment when it has ended")
+	ErrDefragStopped = errors.New("backend: cannot defragment, the database was closed, or replaced by a snapshot")
+)
 
-// defragBatch is the number of pairs copied in one transaction.
-const defragBatch = 10_000
+// maxBehind is how many slices' worth of changes are written to the copy while writers continue.
+const maxBehind = 16
 
-// Defrag copies all buckets to a new file and renames it over the old one. During this time there
-// are neither writers, because of the batch lock, nor readers, because of mu.
+// defrag copies the file while it is in use. All that the copy lacks goes through one list: the
+// changes of writers, and the next slice of the old pairs. Each step writes this list to the copy.
 //
-// The batch is committed first, under the batch lock. An mvcc write transaction holds that lock
-// from its first to its last change, so the committed data are complete and the consistent index
-// is right, whenever the process ends (regression S3):
+//	the file        the list            the copy
+//	a=1 b=1 c=1     a=1 b=1 (a slice)   a=1 b=1
+//	b=1 c=2         delete a, c=2       b=1 c=2
 //
-//	before the rename   the old file is used, the next Open removes the copy
-//	after the rename    the new file is used
-//
-// The copy has a new name each time, so it is never written to a file that a crash has left
-// (regression S5).
-//
-// Defrag waits for readers while it holds both locks; reads take milliseconds. It does not wait
-// for a snapshot, because the client that receives it may be slow or stopped.
-func (b *backend) Defrag() error {
-	start := time.Now()
+// Invariants:
+//  1. The list is appended to under the batch lock, so its order is that of the batch. The copy
+//     with the list applied has the same pairs as the batch, except for keys in rest.
+//  2. Until the rename the file alone counts. A crash leaves a copy that the next Open removes.
+//  3. At the rename both files are on disk, with the same pairs and the same consistent index: no
+//     writer comes between the last commit and the switch (regression S3).
+//  4. There is no rename after StopDefrag (regression S4).
+type defrag struct {
+	to    *bolt.DB   // the copy
+	rest  []keyRange // what has not been in a slice yet
+	list  []change
+	bytes int // of the keys and values in list
+	read  int // bytes of slices since the last call of unmapPages
+}
+
+// keyRange ends at the last key that its bucket had at the beginning. Later keys are in the list
+// anyway, and the slices might never overtake a writer that appends.
+type keyRange struct{ bucket, from, last []byte }
+
+// change is a put. Without a value it is a delete, and without a key it only creates the bucket.
+type change struct{ bucket, key, value []byte }
+
+// note appends to the list, if a defragmentation runs. It copies key and value, which may be in
+// pages that are used again after the next commit.
+func (d *defrag) note(bucket, key, value []byte) {
+	if d != nil {
+		d.list = append(d.list, change{bucket, bytes.Clone(key), bytes.Clone(value)})
+		d.bytes += len(key) + len(value)
+	}
+}
+
+func (b *backend) Defrag() (err error) {
+	b.oneDefrag.Lock()
+	defer b.oneDefrag.Unlock()
 	defragInflight.Set(1)
 	defer defragInflight.Set(0)
-
-	b.batch.Lock()
-	defer b.batch.Unlock()
-	if b.batch.tx == nil {
-		return errors.New("backend: cannot defragment, the backend is closed")
-	}
-	if b.openSnapshots.Load() > 0 {
-		return ErrSnapshotOpen
-	}
-	before := b.Size()
-	b.batch.unsafeCommit(true)
-	b.excludeReaders()
-	err := b.defragStopped()
-	b.batch.begin()
-	b.beginView()
-	b.mu.Unlock()
-	b.recordSizes(b.batch.tx)
-	if err != nil {
-		return fmt.Errorf("backend: defragmentation of %s failed, the file is unchanged: %w", b.cfg.Path, err)
+	start, before := time.Now(), b.Size()
+	for done := false; !done; {
+		if done, err = b.DefragStep(); err != nil {
+			return err
+		}
 	}
 	defragSeconds.Observe(time.Since(start).Seconds())
 	b.cfg.Logger.Info("defragmented", "path", b.cfg.Path, "bytes_before", before, "bytes_after", b.Size(), "took", time.Since(start))
 	return nil
 }
 
-// defragStopped copies and replaces the file while there are no readers or writers. If it returns
-// an error, the old file is still open and complete.
-func (b *backend) defragStopped() error {
-	opts, err := boltOptions(b.cfg)
-	if err != nil {
-		return err
-	}
-	copyPath, err := b.writeCopy(opts)
-	if err != nil {
-		return errors.Join(err, removeIfThere(copyPath))
-	}
-	b.step("copied")
-	// From here on a failure ends the process: the old file is closed. The next start finds one
-	// of the two files complete.
-	if err := b.db.Close(); err != nil {
-		panic(fmt.Sprintf("backend: cannot close %s to replace it by its defragmented copy: %v", b.cfg.Path, err))
-	}
-	if err := os.Rename(copyPath, b.cfg.Path); err != nil {
-		panic(fmt.Sprintf("backend: cannot replace %s by its defragmented copy: %v", b.cfg.Path, err))
-	}
-	b.step("renamed")
-	if err := syncDir(filepath.Dir(b.cfg.Path)); err != nil {
-		panic(fmt.Sprintf("backend: cannot make the renaming of %s durable: %v", b.cfg.Path, err))
-	}
-	if b.db, err = openBolt(b.cfg.Path, opts); err != nil {
-		panic(fmt.Sprintf("backend: cannot open the defragmented file: %v", err))
-	}
-	return nil
-}
-
-// writeCopy writes all pairs to a new file, syncs it and returns its path.
-func (b *backend) writeCopy(opts *bolt.Options) (path string, err error) {
-	f, err := os.CreateTemp(filepath.Dir(b.cfg.Path), filepath.Base(b.cfg.Path)+".tmp.*")
-	if err != nil {
-		return "", err
-	}
-	path = f.Name()
-	if err := f.Close(); err != nil {
-		return path, err
-	}
-	copyOpts := *opts
-	copyOpts.NoSync, copyOpts.NoGrowSync = true, true // synced once, at the end
-	copyOpts.NoFreelistSync = false                   // the list is short, and the copy is opened again
-	db, err := bolt.Open(path, 0o600, &copyOpts)
-	if err != nil {
-		return path, err
-	}
-	err = b.db.View(func(from *bolt.Tx) error { return defragdb(from, db, b.defragBatch, b.step) })
-	if err == nil {
-		err = db.Sync()
-	}
-	return path, errors.Join(err, db.Close())
-}
-
-// copier writes pairs to a new file in transactions of batch.
-type copier struct {
-	to     *bolt.DB
-	tx     *bolt.Tx
-	batch  int // pairs
-	copied int
-	step   func(string)
-}
-
-// defragdb copies the buckets in key order, so that pages are filled one after the other.
-func defragdb(from *bolt.Tx, to *bolt.DB, batch int, step func(string)) error {
-	tx, err := to.Begin(true)
-	if err != nil {
-		return err
-	}
-	c := &copier{to: to, tx: tx, batch: batch, step: step}
-	if err := from.ForEach(c.copyBucket); err != nil {
-		return errors.Join(err, c.tx.Rollback())
-	}
-	return c.tx.Commit()
-}
-
-func (c *copier) copyBucket(name []byte, source *bolt.Bucket) error {
-	target, err := c.tx.CreateBucketIfNotExists(name)
-	if err != nil {
-		return err
-	}
-	target.FillPercent = keyFillPercent
-	return source.ForEach(func(k, v []byte) error {
-		if c.copied++; c.copied%c.batch == 0 {
-			if err := c.nextTx(); err != nil {
-				return err
-			}
-			target = c.tx.Bucket(name)
-			target.FillPercent = keyFillPercent
+func (b *backend) DefragStep() (done bool, err error) {
+	b.defragMu.Lock()
+	defer b.defragMu.Unlock()
+	switch d := b.batch.defrag; {
+	case b.defragStopped:
+		return false, ErrDefragStopped
+	case d == nil:
+		err = b.beginDefrag()
+	case len(d.rest) > 0:
+		err = b.copySlice(d)
+	default:
+		old := b.db
+		defer keepBlocks(b.cfg.Path)()
+		if err = b.switchFiles(d); err == nil {
+			return true, old.Close() // without the batch lock: it waits for readers, and frees the old file
 		}
-		return target.Put(k, v)
+	}
+	if err != nil {
+		b.removeCopy()
+		err = fmt.Errorf("backend: defragmentation of %s failed, the file is unchanged: %w", b.cfg.Path, err)
+	}
+	return false, err
+}
+
+func (b *backend) StopDefrag() {
+	b.defragMu.Lock()
+	defer b.defragMu.Unlock()
+	b.defragStopped = true
+	b.removeCopy()
+}
+
+// beginDefrag creates an empty copy. From here on the batch notes its changes.
+func (b *backend) beginDefrag() error {
+	if b.openSnapshots.Load() > 0 {
+		return ErrSnapshotOpen
+	}
+	to, err := createCopy(b.cfg)
+	if err != nil {
+		return err
+	}
+	d := &defrag{to: to}
+	b.batch.Mutex.Lock()
+	defer b.batch.Mutex.Unlock()
+	b.batch.unsafeCommit(false) // Last must not meet pages that the batch has emptied
+	b.batch.defrag = d
+	return b.batch.tx.ForEach(func(name []byte, bucket *bolt.Bucket) error {
+		name = bytes.Clone(name)
+		last, _ := bucket.Cursor().Last()
+		d.rest = append(d.rest, keyRange{bucket: name, last: bytes.Clone(last)})
+		d.note(name, nil, nil)
+		return nil
 	})
 }
 
-func (c *copier) nextTx() error {
-	if err := c.tx.Commit(); err != nil {
-		return err
+// copySlice writes the next slice to the copy, with the changes since the last one. Writers wait
+// only while the slice is read, unless they are faster than the copy: the list must not grow
+// without end.
+func (b *backend) copySlice(d *defrag) error {
+	if d.read += b.cfg.DefragSlice; d.read > unmapBytes {
+		d.read = 0
+		_ = b.db.View(func(tx *bolt.Tx) error { unmapPages(tx); return nil })
 	}
-	c.step("batch")
-	tx, err := c.to.Begin(true)
-	if err == nil {
-		c.tx = tx
+	b.batch.Mutex.Lock()
+	behind := d.bytes > maxBehind*b.cfg.DefragSlice
+	d.noteSlice(b.batch.tx, b.cfg.DefragSlice)
+	list := d.take()
+	if behind {
+		defer b.batch.Mutex.Unlock()
+	} else {
+		b.batch.Mutex.Unlock()
 	}
-	return err
+	b.step("slice")
+	return d.write(list)
 }
 
-func removeIfThere(path string) error {
-	if path == "" {
-		return nil
-	}
-	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
-	return nil
-}
-
-// syncDir makes a rename durable. Windows cannot sync a directory, and its file systems log
-// renames. (fileutil has the same function, but the storage does not depend on chapter 5.)
-func syncDir(path string) error {
-	if runtime.GOOS == "windows" {
-		return nil
-	}
-	dir, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
-}
-
-func removeDefragLeftovers(cfg Config) error {
-	left, err := filepath.Glob(globQuote(cfg.Path) + ".tmp.*")
-	if err != nil {
-		return fmt.Errorf("backend: cannot look for leftovers of a defragmentation: %w", err)
-	}
-	for _, path := range left {
-		if err := os.Remove(path); err != nil {
-			return fmt.Errorf("backend: cannot remove what a defragmentation left behind: %w", err)
+// noteSlice moves pairs of about size bytes from rest to the list. They are in key order, so the
+// pages of the copy are filled one after the other.
+func (d *defrag) noteSlice(tx *bolt.Tx, size int) {
+	for full := d.bytes + size; len(d.rest) > 0; d.rest = d.rest[1:] {
+		r := &d.rest[0]
+		c := tx.Bucket(r.bucket).Cursor()
+		for k, v := c.Seek(r.from); k != nil && bytes.Compare(k, r.last) <= 0; k, v = c.Next() {
+			if d.bytes >= full {
+				r.from = bytes.Clone(k)
+				return
+			}
+			d.note(r.bucket, k, v)
 		}
-		cfg.Logger.Warn("removed what an interrupted defragmentation left behind", "path", path)
 	}
+}
+
+func (d *defrag) take() (list []change) {
+	list, d.list, d.bytes = d.list, nil, 0
+	return list
+}
+
+// write commits list to the copy. Each commit syncs: a single sync of the whole copy would keep
+// the disk from the log for seconds.
+func (d *defrag) write(list []change) error {
+	return d.to.Update(func(tx *bolt.Tx) error {
+		for _, c := range list {
+			bucket, err := tx.CreateBucketIfNotExists(c.bucket)
+			if err != nil {
+				return err
+			}
+			bucket.FillPercent = keyFillPercent
+			if c.value != nil {
+				err = bucket.Put(c.key, c.value)
+			} else if c.key != nil {
+				err = bucket.Delete(c.key)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// switchFiles catches up for the last time, and makes the copy the file (invariant 3). It does not
+// wait for a snapshot, whose client may be slow or stopped.
+func (b *backend) switchFiles(d *defrag) error {
+	b.batch.Mutex.Lock()
+	defer b.batch.Mutex.Unlock()
+	if b.openSnapshots.Load() > 0 {
+		return ErrSnapshotOpen
+	}
+	b.batch.unsafeCommit(false) // which also notes the consistent index
+	if err := d.write(d.take()); err != nil {
+		return err
+	}
+	b.step("copied")
+	b.batch.defrag = nil
+	b.replaceFile(d.to)
 	return nil
 }
 
-// globQuote returns a pattern that matches only path. Windows has no escape character, but names
-// there contain neither * nor ?.
-func globQuote(path string) string {
-	quote := strings.NewReplacer("*", `\*`, "?", `\?`, "[", "[[]", `\`, `\\`)
-	if os.PathSeparator == '\\' {
-		quote = strings.NewReplacer("[", "[[]")
+// removeCopy ends the defragmentation, if one runs. The caller holds defragMu.
+func (b *backend) removeCopy() {
+	b.batch.Mutex.Lock()
+	d := b.batch.defrag
+	b.batch.defrag = nil
+	b.batch.Mutex.Unlock()
+	if d != nil {
+		path := d.to.Path()
+		if err := errors.Join(d.to.Close(), os.Remove(path)); err != nil {
+			b.cfg.Logger.Warn("cannot remove the copy of a defragmentation; the next start will", "error", err)
+		}
 	}
-	return quote.Replace(path)
 }

@@ -2,44 +2,201 @@ package backend
 
 import (
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
+	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	bolt "go.etcd.io/bbolt"
 )
 
-// TestRegression_S3_CrashInDefragLosesNothingAndInventsNothing copies the file at every step of a
-// defragmentation while there are writes: the consistent index and the data on disk belong
-// together.
+// defragSteps does steps of a defragmentation that must not end it.
+func (b *backend) defragSteps(t *testing.T, n int) {
+	t.Helper()
+	for range n {
+		done, err := b.DefragStep()
+		require.NoError(t, err)
+		require.False(t, done)
+	}
+}
+
+// withLeases returns a backend with a=1 b=1 c=1, whose slices have two pairs.
+func withLeases(t *testing.T) *backend {
+	b := newTestBackend(t)
+	b.cfg.DefragSlice = 4
+	for _, key := range []string{"a", "b", "c"} {
+		b.put(BucketLease, key, "1")
+	}
+	return b
+}
+
+// isLocked reports whether a writer would have to wait.
+func (b *backend) isLocked() bool {
+	if b.batch.TryLock() {
+		b.batch.Mutex.Unlock()
+		return false
+	}
+	return true
+}
+
+// TestTheCopyCatchesUp is the example of type defrag, with the other kinds of changes.
+func TestTheCopyCatchesUp(t *testing.T) {
+	for _, windows := range []bool{false, true} {
+		b := openTest(t, Config{Path: filepath.Join(t.TempDir(), "db"), DefragSlice: 4, LockTimeout: time.Nanosecond})
+		b.closeToRename = b.closeToRename || windows
+		b.write(func(tx BatchTx) {
+			tx.UnsafeCreateBucket(BucketLease)
+			tx.UnsafeCreateBucket(BucketAuth) // stays empty
+			unknown, err := b.batch.tx.CreateBucket([]byte("unknown"))
+			require.NoError(t, err)
+			require.NoError(t, unknown.Put([]byte("no value"), []byte{}))
+		})
+		for _, key := range []string{"a", "b", "c"} {
+			b.put(BucketLease, key, "1")
+		}
+		b.defragSteps(t, 2)
+		b.del(BucketLease, "a")
+		b.put(BucketLease, "c", "2")
+		b.write(func(tx BatchTx) { tx.UnsafeCreateBucket(BucketAlarm); tx.UnsafeSetConsistentIndex(7) })
+		want, err := b.Hash(nil)
+		require.NoError(t, err)
+		require.NoError(t, b.Defrag())
+
+		require.Equal(t, map[string]string{"b": "1", "c": "2"}, b.now(t, BucketLease))
+		got, err := b.Hash(nil)
+		require.NoError(t, err)
+		require.Equal(t, want, got)
+		_, err = Open(b.cfg)
+		require.ErrorIs(t, err, ErrInUse, "the new file is locked")
+		require.NoError(t, b.Close())
+	}
+}
+
+// TestRegression_S3_CrashInDefragLosesNothingAndInventsNothing copies the directory at every step of
+// a defragmentation while there are writes: the consistent index and the data on disk belong
+// together, and the index never falls.
 func TestRegression_S3_CrashInDefragLosesNothingAndInventsNothing(t *testing.T) {
 	b := newTestBackend(t)
-	const entries = 2*defragBatch + 5
-	b.write(func(tx BatchTx) {
-		for entry := 1; entry <= entries; entry++ {
+	b.cfg.DefragSlice = 20
+	entry := uint64(0)
+	apply := func() {
+		entry++
+		b.write(func(tx BatchTx) {
 			tx.UnsafeSeqPut(BucketKey, fmt.Appendf(nil, "%08d", entry), []byte("x"))
-		}
-		tx.UnsafeSetConsistentIndex(entries)
-	})
-	var steps, images []string
+			tx.UnsafeSetConsistentIndex(entry)
+		})
+	}
+	for range 5 {
+		apply()
+	}
+	var steps []string
+	onDisk := uint64(0)
 	b.step = func(step string) {
-		if b.batch.TryLock() {
-			b.batch.Mutex.Unlock()
-			t.Errorf("at %q a writer could come in between", step)
+		if step == "unlock" {
+			return
 		}
-		steps, images = append(steps, step), append(images, b.crashImage(t))
+		assert.True(t, step == "slice" || b.isLocked(), "at %q a writer could come in between", step)
+		steps = append(steps, step)
+		b.afterCrash(t, func(again *backend) {
+			assert.GreaterOrEqual(t, again.ConsistentIndex(), onDisk, "crash at %q", step)
+			onDisk = again.ConsistentIndex()
+			assert.Len(t, again.now(t, BucketKey), int(onDisk), "crash at %q", step)
+			requireOnlyFile(t, again.cfg.Path)
+		})
 	}
-	require.NoError(t, b.Defrag())
-	require.Equal(t, []string{"batch", "batch", "copied", "renamed", "unlock"}, steps)
-	for i, image := range images {
-		again := openTest(t, Config{Path: image})
-		require.EqualValues(t, entries, again.ConsistentIndex(), "crash at %q", steps[i])
-		require.Len(t, again.now(t, BucketKey), entries, "crash at %q", steps[i])
-		requireOnlyFile(t, image)
-		require.NoError(t, again.Close())
+	for done := false; !done; {
+		apply()
+		var err error
+		done, err = b.DefragStep()
+		require.NoError(t, err)
 	}
+	require.Equal(t, []string{"commit", "committed", "slice", "slice", "slice", "commit", "committed", "copied", "renamed"}, steps)
+	require.Equal(t, entry, onDisk)
+}
+
+// TestAWriterThatIsFasterThanTheCopy adds more between two steps than a step copies. The
+// defragmentation ends all the same, and the writer waits if it is far ahead.
+func TestAWriterThatIsFasterThanTheCopy(t *testing.T) {
+	for _, c := range []struct {
+		pairs int // between two steps; each is as large as a slice
+		waits bool
+	}{{2, false}, {2 * maxBehind, true}} {
+		b := newTestBackend(t)
+		b.cfg.DefragSlice = 5
+		written := 0
+		write := func(pairs int) {
+			for range pairs {
+				written++
+				b.seqPut(BucketKey, fmt.Sprintf("%04d", written), "x")
+			}
+		}
+		var waited []bool
+		b.step = func(step string) {
+			if step == "slice" {
+				waited = append(waited, b.isLocked())
+			}
+		}
+		write(3)
+		b.defragSteps(t, 1)
+		for range 3 {
+			write(c.pairs)
+			b.defragSteps(t, 1)
+		}
+		require.Equal(t, []bool{c.waits, c.waits, c.waits}, waited)
+		write(c.pairs)
+		done, err := b.DefragStep()
+		require.NoError(t, err)
+		require.True(t, done)
+		require.Len(t, b.now(t, BucketKey), written)
+	}
+}
+
+// TestRequestsDoNotWaitForAReaderOfTheOldFile: only Defrag does.
+func TestRequestsDoNotWaitForAReaderOfTheOldFile(t *testing.T) {
+	b := withLeases(t)
+	if b.closeToRename || initialMmap(b.cfg) == 0 {
+		t.Skip("here the switch waits for readers")
+	}
+	old := b.ConcurrentReadTx()
+	renamed, done := make(chan struct{}), make(chan error)
+	b.step = func(step string) {
+		if step == "renamed" {
+			close(renamed)
+		}
+	}
+	go func() { done <- b.Defrag() }()
+	<-renamed
+	b.put(BucketLease, "a", "2")
+	b.ForceCommit()
+	require.Equal(t, "2", b.now(t, BucketLease)["a"])
+	require.Equal(t, "1", all(t, old, BucketLease)["a"])
+	old.Unlock()
+	require.NoError(t, <-done)
+}
+
+// TestTwoDefragmentationsAtOnce run one after the other.
+func TestTwoDefragmentationsAtOnce(t *testing.T) {
+	b := withLeases(t)
+	var steps []string
+	b.ForceCommit()
+	b.step = func(step string) {
+		if step == "copied" || step == "renamed" {
+			steps = append(steps, step)
+		}
+	}
+	var both sync.WaitGroup
+	for range 2 {
+		both.Go(func() { assert.NoError(t, b.Defrag()) })
+	}
+	both.Wait()
+	require.Equal(t, []string{"copied", "renamed", "copied", "renamed"}, steps)
+	require.Len(t, b.now(t, BucketLease), 3)
+	requireOnlyFile(t, b.cfg.Path)
 }
 
 // TestRegression_S3_DefragWaitsForAnOpenTransaction, so that it never commits half a transaction.
@@ -149,10 +306,15 @@ func TestFailedDefragLeavesEverythingInPlace(t *testing.T) {
 	b.afterCrash(t, func(again *backend) { require.Len(t, again.now(t, BucketKey), 2) })
 }
 
-func TestDefragAfterClose(t *testing.T) {
-	b := newTestBackend(t)
-	require.NoError(t, b.Close())
-	require.ErrorContains(t, b.Defrag(), "the backend is closed")
+func TestClosingEndsADefragmentation(t *testing.T) {
+	for _, end := range []func(*backend) error{(*backend).Close, (*backend).Abandon} {
+		b := withLeases(t)
+		b.defragSteps(t, 2)
+		require.NoError(t, end(b))
+		require.ErrorIs(t, b.Defrag(), ErrDefragStopped)
+		requireOnlyFile(t, b.cfg.Path)
+		b.afterCrash(t, func(again *backend) { require.Len(t, again.now(t, BucketLease), 3) })
+	}
 }
 
 func requireOnlyFile(t *testing.T, path string) {
@@ -177,4 +339,23 @@ func TestDefragDoesNotWaitForASnapshot(t *testing.T) {
 	require.Error(t, snapshot.Close(), "closed twice, counted once")
 	require.NoError(t, b.Defrag())
 	require.Equal(t, map[string]string{"a": "1", "b": "2"}, b.now(t, BucketKey))
+}
+
+// TestASnapshotThatBeginsDuringADefragmentation matters only if it is still open at the switch.
+func TestASnapshotThatBeginsDuringADefragmentation(t *testing.T) {
+	b := withLeases(t)
+	b.defragSteps(t, 1)
+	snapshot := b.Snapshot()
+	b.defragSteps(t, 1)
+	require.NoError(t, snapshot.Close())
+	require.NoError(t, b.Defrag())
+
+	b.defragSteps(t, 1)
+	snapshot = b.Snapshot()
+	require.ErrorIs(t, b.Defrag(), ErrSnapshotOpen)
+	requireOnlyFile(t, b.cfg.Path)
+	_, err := snapshot.WriteTo(io.Discard)
+	require.NoError(t, err)
+	require.NoError(t, snapshot.Close())
+	require.Len(t, b.now(t, BucketLease), 3)
 }

@@ -21,9 +21,10 @@
 // only later versions write. A file that is refused has not been changed.
 //
 // Where to read: bucket.go (what is in the file), backend.go (the interface, and the commits),
-// batchtx.go (writing), buffer.go and readtx.go (reading), defrag.go, snapshot.go (the whole file,
-// streamed or hashed), file.go (opening).
+// batchtx.go (writing), buffer.go and readtx.go (reading), defrag.go and defrag_file.go (a smaller
+// file, while both continue), snapshot.go (the whole file, streamed or hashed), file.go (opening).
 //
 // These may be skipped: limit_damage.go and limit_version.go (which files are refused), with
-// pages.go (the bytes of the file); fast_readahead.go, fast_unmap_linux.go, metrics.go, inspect.go.
+// pages.go (the bytes of the file); fast_readahead.go, fast_unmap_linux.go, fast_free_linux.go,
+// metrics.go, inspect.go.
 package backend

@@ -23,7 +23,10 @@ func TestPowerCutsWithinACommit(t *testing.T) {
 	s := openCrashStore(t, path)
 	var before []byte
 	var cuts []powerCut
-	backend.Instrument(s.b, 4, func(name string) { // called under the batch lock
+	backend.Instrument(s.b, func(name string) {
+		if name == "slice" { // the only step without the batch lock
+			return
+		}
 		image, err := os.ReadFile(path)
 		require.NoError(t, err)
 		if name == "commit" {

@@ -24,8 +24,8 @@ type snapshot struct {
 	begun   time.Time
 }
 
-// Snapshot is counted BEFORE it commits: if a Defrag has begun without noticing it, Commit waits
-// for the batch lock, and then for the new file.
+// Snapshot is counted BEFORE it commits: if a Defrag switches files without noticing it, Commit
+// waits for the batch lock, and then for the new file.
 func (b *backend) Snapshot() Snapshot {
 	b.openSnapshots.Add(1)
 	b.batch.Commit()

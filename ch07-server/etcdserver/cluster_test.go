@@ -15,6 +15,7 @@ import (
 	"insideetcd/ch03-etcdraft/raft"
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/snap"
+	"insideetcd/ch06-storage/backend"
 	"insideetcd/ch07-server/membership"
 )
 
@@ -322,7 +323,9 @@ func TestRegression_S4_ASnapshotComesWhileTheDatabaseIsDefragmented(t *testing.T
 				case <-done:
 					return
 				case <-time.After(50 * time.Millisecond):
-					require.NoError(t, lagging.Defrag())
+					if err := lagging.Defrag(); err != nil {
+						require.ErrorIs(t, err, backend.ErrDefragStopped)
+					}
 				}
 			}
 		})

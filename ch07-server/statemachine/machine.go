@@ -171,9 +171,6 @@ func (m *Machine) CopyDatabase() backend.Snapshot {
 	return m.db.Snapshot()
 }
 
-// Defrag rewrites the database without free pages.
-func (m *Machine) Defrag() error {
-	m.replacing.RLock() // no snapshot may replace the file meanwhile
-	defer m.replacing.RUnlock()
-	return m.db.Defrag()
-}
+// Defrag rewrites the database without free pages, while entries are applied. Install ends it with
+// backend.ErrDefragStopped.
+func (m *Machine) Defrag() error { return m.Backend().Defrag() }

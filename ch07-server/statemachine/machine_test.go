@@ -2,12 +2,15 @@ package statemachine
 
 import (
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/ch06-storage/backend"
 	"insideetcd/ch06-storage/v2store"
 	"insideetcd/ch07-server/apply"
 )
@@ -130,4 +133,30 @@ func TestASnapshotNamesItsVoters(t *testing.T) {
 	_, err := m.Apply(&historyOf(t, 1, 10)[0])
 	require.NoError(t, err)
 	require.PanicsWithValue(t, "statemachine: invariant 4: snapshot 1 before its ConfState is known", func() { m.Snapshot() })
+}
+
+// TestRegression_S4_ASnapshotEndsADefragmentation, whose copy has the old content.
+func TestRegression_S4_ASnapshotEndsADefragmentation(t *testing.T) {
+	log := historyOf(t, 1, 60)
+	m, leader := newMember(t), newMember(t)
+	m.apply(log[:20]...)
+	leader.apply(log...)
+	old := m.Backend()
+	_, err := old.DefragStep()
+	require.NoError(t, err)
+
+	state, database := leader.SnapshotWithDatabase()
+	data, err := state.Encode()
+	require.NoError(t, err)
+	require.NoError(t, database.Close())
+	require.NoError(t, leader.Close())
+	_, err = m.Install(raftpb.Snapshot{Metadata: state.SnapshotMetadata, Data: data}, func() error {
+		return os.Rename(filepath.Join(leader.dir, "db"), filepath.Join(m.dir, "db"))
+	})
+	require.NoError(t, err)
+	defer old.Close()
+	leader.open()
+	require.ErrorIs(t, old.Defrag(), backend.ErrDefragStopped)
+	require.NoError(t, m.Defrag(), "of the new database")
+	require.Equal(t, state.Index, m.Backend().ConsistentIndex())
 }

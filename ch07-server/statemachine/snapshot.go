@@ -51,9 +51,8 @@ func (m *Machine) snapshot() Snapshot {
 }
 
 // Install replaces the whole state by a received snapshot. place moves the received database to
-// the path of this machine's database. Nothing else rewrites that file in the meantime: a running
-// defragmentation would restore the old content (regression S4). Current readers can continue to
-// use the old database; the caller must close it, which waits for them.
+// the path of this machine's database. Current readers can continue to use the old database; the
+// caller must close it, which waits for them.
 //
 // After an error this member must stop.
 func (m *Machine) Install(s raftpb.Snapshot, place func() error) (old backend.Backend, err error) {
@@ -73,6 +72,7 @@ func (m *Machine) Install(s raftpb.Snapshot, place func() error) (old backend.Ba
 }
 
 func (m *Machine) replaceDatabase(place func() error) (old backend.Backend, err error) {
+	m.db.StopDefrag() // BEFORE place: its copy would bring the old content back (regression S4)
 	m.replacing.Lock()
 	defer m.replacing.Unlock()
 	if err := place(); err != nil {

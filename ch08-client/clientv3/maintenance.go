@@ -28,8 +28,8 @@ type Maintenance interface {
 	// AlarmDisarm ends an alarm; a zero AlarmMember ends all. The response lists the alarms that have
 	// ended.
 	AlarmDisarm(ctx context.Context, m *AlarmMember) (*AlarmResponse, error)
-	// Defragment returns the unused space of a member's database to the file system. The member does
-	// not answer requests meanwhile.
+	// Defragment returns the unused space of a member's database to the file system. A member of etcd
+	// answers no requests meanwhile; one of this project does.
 	Defragment(ctx context.Context, endpoint string) (*DefragmentResponse, error)
 	Status(ctx context.Context, endpoint string) (*StatusResponse, error)
 	// HashKV returns a hash of the history up to a revision; 0 is the newest.

@@ -98,7 +98,7 @@ func (s *maintenanceServer) Alarm(ctx context.Context, r *pb.AlarmRequest) (*pb.
 }
 
 // Defragment writes the database to a new file without unused pages. The member's reads and writes
-// wait meanwhile. The response has no header, as in 3.4.
+// continue meanwhile. The response has no header, as in 3.4.
 func (s *maintenanceServer) Defragment(context.Context, *pb.DefragmentRequest) (*pb.DefragmentResponse, error) {
 	if err := s.stores.Defrag(); err != nil {
 		return nil, togRPCError(err)

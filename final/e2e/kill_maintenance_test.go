@@ -20,7 +20,9 @@ import (
 // TestKilledInCompactionsAndDefragmentations kills the server while clients put and an
 // administrator compacts and defragments repeatedly. K1 to K4 of the ledger
 // must hold. Debian's etcd is then started on a copy of the data directory: both must have the same
-// keys and the same hash.
+// keys and the same hash. It counts the kills that have left the copy of a defragmentation.
+//
+//	go test ./final/e2e -run KilledInCompactions -v -kill.rounds 400
 func TestKilledInCompactionsAndDefragmentations(t *testing.T) {
 	debian, own := reference(t), ours(t)
 	random := rand.New(rand.NewPCG(*killSeed, 2))
@@ -28,6 +30,7 @@ func TestKilledInCompactionsAndDefragmentations(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	server := open(t, own, dir, exchangeOptions)
 	var compactions, defrags atomic.Int64
+	var copies int
 	rounds := (*killRounds + 1) / 2
 	for round := 1; round <= rounds; round++ {
 		ctx, cancel := context.WithCancel(t.Context())
@@ -38,6 +41,9 @@ func TestKilledInCompactionsAndDefragmentations(t *testing.T) {
 		cancel()
 		administrators.Wait()
 
+		left, err := filepath.Glob(filepath.Join(dir, "member", "snap", "db.tmp.*"))
+		require.NoError(t, err)
+		copies += len(left)
 		copied := filepath.Join(t.TempDir(), "data")
 		require.NoError(t, os.CopyFS(copied, os.DirFS(dir)))
 		require.NoError(t, server.Start(), "round %d", round)
@@ -47,7 +53,7 @@ func TestKilledInCompactionsAndDefragmentations(t *testing.T) {
 		require.Equal(t, contentAndHash(t, other), contentAndHash(t, server), "round %d: Debian's etcd on a copy, ours", round)
 		other.Close()
 	}
-	t.Logf("%d rounds, %d acknowledged puts, %d compactions, %d defragmentations", rounds, len(book.revisions), compactions.Load(), defrags.Load())
+	t.Logf("%d kills, %d of them before the switch of a defragmentation; %d acknowledged puts, %d compactions, %d defragmentations", rounds, copies, len(book.revisions), compactions.Load(), defrags.Load())
 	require.Positive(t, compactions.Load())
 	require.Positive(t, defrags.Load())
 }

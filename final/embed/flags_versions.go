@@ -123,7 +123,7 @@ var unsupported = []struct{ name, value, instead string }{
 	{"discovery-token", "", nameMembers}, {"discovery-endpoints", "", nameMembers},
 
 	{"ca-file", "", "--trusted-ca-file"}, {"peer-ca-file", "", "--peer-trusted-ca-file"},
-	{"experimental-stop-grpc-service-on-defrag", "false", "defragment one member at a time"},
+	{"experimental-stop-grpc-service-on-defrag", "false", "a member serves requests while it is defragmented"},
 	{"proxy", "off", "point clients to the members themselves"},
 	{"experimental-enable-v2v3", "", "--enable-v2 serves the v2 API from its own store"},
 	{"next-cluster-version-compatible", "false", "etcdctl snapshot restore takes the keys of a later cluster over"},

@@ -179,13 +179,19 @@ func compact(ctx context.Context, b *Blow) (said string, _ error) {
 	return said, nil
 }
 
-func defrag(ctx context.Context, b *Blow) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+// defrag repeats, because one takes milliseconds here: writes, kills and snapshots are to fall into it.
+func defrag(ctx context.Context, b *Blow) (said string, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, b.lasts)
 	defer cancel()
-	if _, err := stub.NewMaintenanceClient(b.victim.conn).Defragment(ctx, &pb.DefragmentRequest{}); err != nil {
-		return "", nil
+	for n := 0; ctx.Err() == nil; {
+		if _, err := stub.NewMaintenanceClient(b.victim.conn).Defragment(ctx, &pb.DefragmentRequest{}); err != nil {
+			sleep(ctx, 100*time.Millisecond)
+			continue
+		}
+		n++
+		said = fmt.Sprintf("%s %d times", b.victim.Name, n)
 	}
-	return b.victim.Name, nil
+	return said, nil
 }
 
 func transfer(ctx context.Context, b *Blow) (string, error) {

@@ -29,6 +29,8 @@ type duties struct {
 const (
 	tick     = timeScale * sim.Tick * time.Microsecond // as members see it
 	syncTick = 5                                       // how often the leader writes the time into the log
+
+	defragTicks = 100 // between two defragmentations, on average
 )
 
 func (m *member) drawDuties() duties {
@@ -54,6 +56,9 @@ func (m *member) Tick() error {
 			return err
 		}
 	}
+	if err := m.defragment(); err != nil {
+		return err
+	}
 	m.updateLeadership()
 	if d.leads == 0 {
 		return nil
@@ -68,6 +73,28 @@ func (m *member) Tick() error {
 		}
 	}
 	return nil
+}
+
+// defragment does the next step of a defragmentation, and sometimes begins one. Entries, snapshots
+// and crashes come between its steps.
+func (m *member) defragment() error {
+	if !m.defragments && m.defragDice.IntN(defragTicks) != 0 {
+		return nil
+	}
+	done, err := m.state.Backend().DefragStep()
+	if m.defragments = !done; err != nil || !done {
+		return err
+	}
+	m.run.happened["defragmentations"]++
+	return m.compare()
+}
+
+// interruptDefrag counts a defragmentation that ends before its switch.
+func (m *member) interruptDefrag(by string) {
+	if m.defragments {
+		m.run.happened[by+" in a defragmentation"]++
+	}
+	m.defragments = false
 }
 
 // updateLeadership notices a change of the leadership.

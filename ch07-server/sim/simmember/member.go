@@ -31,6 +31,9 @@ type member struct {
 	clients memberClients
 	dice    *rand.Rand
 
+	defragDice  *rand.Rand
+	defragments bool // a defragmentation has begun
+
 	path       string                  // of the real database
 	batchLimit int                     // changes per commit; a low limit causes commits in the middle of an entry
 	db         backend.Backend         // from Recover until Start takes it
@@ -54,6 +57,7 @@ const databaseName = "db"
 
 func newMember(r *run, s sim.Server) (*member, error) {
 	m := &member{run: r, server: s, disk: s.Disk().(*simlog.Disk), dice: rand.New(rand.NewPCG(r.seed, s.ID())), held: map[uint64]*snap.HeldDB{}}
+	m.defragDice = rand.New(rand.NewPCG(r.seed, ^s.ID()))
 	m.clients = r.allClients.at(m)
 	number, err := r.files.add(r.initialState.writeTo)
 	if err != nil {
@@ -72,7 +76,7 @@ func (m *member) config() statemachine.Config {
 	return statemachine.Config{
 		Logger: slog.New(slog.DiscardHandler), Member: m.ID(), Cluster: clusterID,
 		Manual: true, Now: m.now,
-		Database:   backend.Config{Path: m.path, UnsafeNoFsync: true, MmapSize: 64 << 20, BatchLimit: m.batchLimit},
+		Database:   backend.Config{Path: m.path, UnsafeNoFsync: true, MmapSize: 64 << 20, BatchLimit: m.batchLimit, DefragSlice: 256},
 		BcryptCost: auth.MinBcryptCost, Tokens: newTokens(m.dice),
 	}
 }
@@ -164,7 +168,10 @@ func (m *member) Start(found sim.Stored) (applied uint64, err error) {
 
 // Crash implements sim.Machine. Committed changes of the database are kept, the open transaction is
 // lost.
-func (m *member) Crash() error { return m.abandon() }
+func (m *member) Crash() error {
+	m.interruptDefrag("crashes")
+	return m.abandon()
+}
 
 func (m *member) abandon() (err error) {
 	if m.state != nil {
@@ -234,6 +241,7 @@ func (m *member) Snapshot() ([]byte, error) { return m.state.Snapshot().Encode()
 
 // Install implements sim.Machine: etcdserver/snapshot.go.
 func (m *member) Install(s *sim.Snapshot) error {
+	m.interruptDefrag("snapshots")
 	old, err := m.state.Install(raftengine.ToRaftSnapshot(*s), func() error { return m.place(s.Index) })
 	if err != nil {
 		return err

@@ -1,0 +1,103 @@
+package backend
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+
+	bolt "go.etcd.io/bbolt"
+)
+
+// createCopy opens an empty database beside the file, with the same options. It has a new name
+// each time, so it is never a file that a crash has left (regression S5).
+func createCopy(cfg Config) (*bolt.DB, error) {
+	opts, err := boltOptions(cfg)
+	if err != nil {
+		return nil, err
+	}
+	f, err := os.CreateTemp(filepath.Dir(cfg.Path), filepath.Base(cfg.Path)+".tmp.*")
+	if err != nil {
+		return nil, err
+	}
+	_ = f.Close() // nothing was written
+	db, err := bolt.Open(f.Name(), 0o600, opts)
+	if err != nil {
+		return nil, errors.Join(err, os.Remove(f.Name()))
+	}
+	db.NoFreelistSync = false // the list is short
+	return db, nil
+}
+
+// replaceFile renames the copy over the file, and continues with it. The copy stays open, so no
+// other process can lock it. Running readers keep the old file, which the caller closes; it holds
+// the batch lock. A failure ends the process: the next start finds one of the two files, complete.
+func (b *backend) replaceFile(to *bolt.DB) {
+	must := func(err error) {
+		if err != nil {
+			fatal("backend: cannot replace %s by its defragmented copy: %v", b.cfg.Path, err)
+		}
+	}
+	path := to.Path()
+	b.batch.unsafeCommit(true)
+	if b.closeToRename {
+		b.excludeReaders()
+		must(errors.Join(b.db.Close(), to.Close()))
+	}
+	must(os.Rename(path, b.cfg.Path))
+	b.step("renamed")
+	must(syncDir(filepath.Dir(b.cfg.Path))) // BEFORE anything is committed to the new file alone
+	if b.closeToRename {
+		opts, err := boltOptions(b.cfg)
+		must(err)
+		to, err = openBolt(b.cfg.Path, opts)
+		must(err)
+	} else {
+		b.mu.Lock()
+		b.view.release()
+	}
+	b.db = to
+	b.batch.begin()
+	b.beginView()
+	b.mu.Unlock()
+	b.recordSizes(b.batch.tx)
+}
+
+// syncDir makes a rename durable. Windows cannot sync a directory, and its file systems log
+// renames. (fileutil has the same function, but the storage does not depend on chapter 5.)
+func syncDir(path string) error {
+	if runtime.GOOS == "windows" {
+		return nil
+	}
+	dir, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(dir.Sync(), dir.Close())
+}
+
+func removeDefragLeftovers(cfg Config) error {
+	left, err := filepath.Glob(globQuote(cfg.Path) + ".tmp.*")
+	if err != nil {
+		return fmt.Errorf("backend: cannot look for leftovers of a defragmentation: %w", err)
+	}
+	for _, path := range left {
+		if err := os.Remove(path); err != nil {
+			return fmt.Errorf("backend: cannot remove what a defragmentation left behind: %w", err)
+		}
+		cfg.Logger.Warn("removed what an interrupted defragmentation left behind", "path", path)
+	}
+	return nil
+}
+
+// globQuote returns a pattern that matches only path. Windows has no escape character, but names
+// there contain neither * nor ?.
+func globQuote(path string) string {
+	quote := strings.NewReplacer("*", `\*`, "?", `\?`, "[", "[[]", `\`, `\\`)
+	if os.PathSeparator == '\\' {
+		quote = strings.NewReplacer("[", "[[]")
+	}
+	return quote.Replace(path)
+}
