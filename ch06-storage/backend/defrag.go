@@ -57,15 +57,21 @@ func (d *defrag) note(bucket, key, value []byte) {
 	}
 }
 
-func (b *backend) Defrag() (err error) {
+func (b *backend) Defrag() error {
 	b.oneDefrag.Lock()
 	defer b.oneDefrag.Unlock()
 	defragInflight.Set(1)
 	defer defragInflight.Set(0)
-	start, before := time.Now(), b.Size()
-	for done := false; !done; {
-		if done, err = b.DefragStep(); err != nil {
+	start, before, index := time.Now(), b.Size(), b.ConsistentIndex()
+	for {
+		stepStart := time.Now()
+		if done, err := b.DefragStep(); err != nil {
 			return err
+		} else if done {
+			break
+		}
+		if b.ConsistentIndex() != index { // entries are applied: two thirds of the time are theirs
+			time.Sleep(2 * time.Since(stepStart))
 		}
 	}
 	defragSeconds.Observe(time.Since(start).Seconds())

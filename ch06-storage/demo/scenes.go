@@ -31,6 +31,8 @@ var Scenes = []scene.Scene{
 		About: lang.Text{EN: "v3: what a read fetches from the file", ZH: "v3：讀取要從檔案取出什麼"}},
 	{Name: "size", Section: "6.2.1", Play: playSize,
 		About: lang.Text{EN: "v3: when the file grows and shrinks", ZH: "v3：檔案什麼時候變大、變小"}},
+	{Name: "defrag", Section: "6.2.1", Play: playDefrag,
+		About: lang.Text{EN: "v3: a defragmentation beside a writer", ZH: "v3：一邊寫入，一邊做碎片整理"}},
 	{Name: "watch", Section: "6.2.2", Play: playWatch,
 		About: lang.Text{EN: "v3: a watcher is synced, unsynced or a victim", ZH: "v3：watcher的synced、unsynced與victim狀態"}},
 	{Name: "lessor", Section: "6.2.3", Play: playLessor,

@@ -1,0 +1,94 @@
+package demo
+
+import (
+	"cmp"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch06-storage/backend"
+)
+
+var defragSteps = lang.Text{
+	EN: "A defragmentation that copies two pairs in each step, while a writer continues:",
+	ZH: "碎片整理每一步複製兩個鍵值，寫入同時繼續進行：",
+}
+
+func playDefrag(story lang.Story) error {
+	dir, err := os.MkdirTemp("", "ch06-storage")
+	must(err)
+	defer os.RemoveAll(dir)
+	b := openSliced(filepath.Join(dir, "db"))
+	defer b.Close()
+	write := func(change func(tx backend.BatchTx)) {
+		tx := b.BatchTx()
+		tx.Lock()
+		defer tx.Unlock()
+		change(tx)
+	}
+	put := func(key, value string) {
+		write(func(tx backend.BatchTx) { tx.UnsafePut(backend.BucketLease, []byte(key), []byte(value)) })
+	}
+	step := func() {
+		_, err := b.DefragStep()
+		must(err)
+	}
+	show := func(name string) { story.Show("%-9s  reader: %-15s  copy: %s", name, leasesOf(b), leasesOfCopy(dir)) }
+
+	story.Scene(defragSteps)
+	write(func(tx backend.BatchTx) { tx.UnsafeCreateBucket(backend.BucketLease) })
+	for _, key := range []string{"a", "b", "c", "d"} {
+		put(key, "1")
+	}
+	step() // creates the copy
+	step()
+	show("step")
+	write(func(tx backend.BatchTx) { tx.UnsafeDelete(backend.BucketLease, []byte("a")) })
+	show("delete a")
+	step()
+	show("step")
+	put("b", "2")
+	show("put b=2")
+	before := leasesOf(b)
+	step()
+	show("switch")
+	check(leasesOf(b) == before, "a defragmentation changes no pair")
+	return nil
+}
+
+// openSliced opens a file whose defragmentation copies two of the scene's pairs in each step.
+func openSliced(path string) backend.Backend {
+	b, err := backend.Open(backend.Config{Path: path, DefragSlice: 4, Manual: true, Logger: slog.New(slog.DiscardHandler)})
+	must(err)
+	return b
+}
+
+func leasesOf(b backend.Backend) string {
+	var pairs []string
+	tx := b.ConcurrentReadTx()
+	defer tx.Unlock()
+	must(tx.UnsafeForEach(backend.BucketLease, func(k, v []byte) error {
+		pairs = append(pairs, fmt.Sprintf("%s=%s", k, v))
+		return nil
+	}))
+	return cmp.Or(strings.Join(pairs, " "), "-")
+}
+
+// leasesOfCopy reads a duplicate of the defragmentation's copy, which is locked.
+func leasesOfCopy(dir string) string {
+	copies, err := filepath.Glob(filepath.Join(dir, "db.tmp.*"))
+	must(err)
+	if len(copies) == 0 {
+		return "-"
+	}
+	bytes, err := os.ReadFile(copies[0])
+	must(err)
+	duplicate := filepath.Join(dir, "duplicate")
+	must(os.WriteFile(duplicate, bytes, 0o600))
+	b := openSliced(duplicate)
+	defer b.Close()
+	return leasesOf(b)
+}
