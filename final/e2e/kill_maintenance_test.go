@@ -52,6 +52,7 @@ func TestKilledInCompactionsAndDefragmentations(t *testing.T) {
 		other := open(t, debian, copied, exchangeOptions)
 		require.Equal(t, contentAndHash(t, other), contentAndHash(t, server), "round %d: Debian's etcd on a copy, ours", round)
 		other.Close()
+		require.NoError(t, os.RemoveAll(copied)) // hundreds of them would fill the disk
 	}
 	t.Logf("%d kills, %d of them before the switch of a defragmentation; %d acknowledged puts, %d compactions, %d defragmentations", rounds, copies, len(book.revisions), compactions.Load(), defrags.Load())
 	require.Positive(t, compactions.Load())
