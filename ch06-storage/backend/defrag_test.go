@@ -306,6 +306,22 @@ func TestFailedDefragLeavesEverythingInPlace(t *testing.T) {
 	b.afterCrash(t, func(again *backend) { require.Len(t, again.now(t, BucketKey), 2) })
 }
 
+// TestTheDiskFillsDuringADefragmentation, at a slice or at the switch.
+func TestTheDiskFillsDuringADefragmentation(t *testing.T) {
+	for _, steps := range []int{2, 3} {
+		b := withLeases(t)
+		b.defragSteps(t, steps)
+		b.batch.defrag.to.MaxSize = 1
+		b.put(BucketLease, "large", string(make([]byte, 1<<20)))
+		_, err := b.DefragStep()
+		require.ErrorContains(t, err, "failed, the file is unchanged")
+		requireOnlyFile(t, b.cfg.Path)
+		b.put(BucketLease, "after", "1")
+		require.NoError(t, b.Defrag(), "there is space again")
+		b.afterCrash(t, func(again *backend) { require.Len(t, again.now(t, BucketLease), 5) })
+	}
+}
+
 func TestClosingEndsADefragmentation(t *testing.T) {
 	for _, end := range []func(*backend) error{(*backend).Close, (*backend).Abandon} {
 		b := withLeases(t)

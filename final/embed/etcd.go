@@ -414,6 +414,7 @@ func (e *Etcd) Close() {
 		e.wg.Wait()
 		ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 		defer cancel()
+		e.Server.Backend().StopDefrag() // its call could take minutes, and StopClients would wait
 		e.front.StopClients(ctx)
 		e.closeSelf()
 		e.Server.Stop()

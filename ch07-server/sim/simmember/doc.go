@@ -3,10 +3,11 @@
 // clients. The same seed gives the same history, on any machine.
 //
 // A member does the same in the same order as package etcdserver, but the simulator decides when:
-// commits, steps of compactions and defragmentations, expiry, changes of the members. A snapshot is sent with its database,
-// which is a real file that the simulated disk identifies by a number. A crash loses data that were
-// not committed or not synced, and can come at any point: in the middle of an entry, while a database
-// arrives, between the log's record of a snapshot and its installation. After each entry
+// commits, steps of compactions and defragmentations, expiry, changes of the members. A snapshot is
+// sent with its database, which is a real file that the simulated disk identifies by a number. A crash
+// loses data that were not committed or not synced, and can come at any point: in the middle of an
+// entry, while a database arrives, between the log's record of a snapshot and its installation. After
+// each entry
 //
 //  1. every member has the same data as the first one that applied it;
 //  2. a watcher of each member has seen every revision, with the same events.
