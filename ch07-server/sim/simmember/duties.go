@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"hash/crc32"
 	"math/rand/v2"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"insideetcd/ch01-intro/ids"
 	"insideetcd/ch02-raft/sim"
 	"insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/ch06-storage/backend"
 	"insideetcd/ch06-storage/lease"
 	"insideetcd/ch07-server/apply"
 	"insideetcd/ch07-server/auth"
@@ -81,12 +83,29 @@ func (m *member) defragment() error {
 	if !m.defragments && m.defragDice.IntN(defragTicks) != 0 {
 		return nil
 	}
+	before := m.hashRecords()
 	done, err := m.state.Backend().DefragStep()
 	if m.defragments = !done; err != nil || !done {
 		return err
 	}
 	m.run.happened["defragmentations"]++
-	return m.compare()
+	if m.hashRecords() != before {
+		return errors.New("a defragmentation has changed the records of keys or leases")
+	}
+	return nil
+}
+
+// hashRecords also covers records that no request would read before the next start.
+func (m *member) hashRecords() (sum uint32) {
+	tx := m.state.Backend().ConcurrentReadTx()
+	defer tx.Unlock()
+	for _, bucket := range []backend.Bucket{backend.BucketKey, backend.BucketLease} {
+		_ = tx.UnsafeForEach(bucket, func(k, v []byte) error {
+			sum = crc32.Update(crc32.Update(sum, crc32.IEEETable, k), crc32.IEEETable, v)
+			return nil
+		})
+	}
+	return sum
 }
 
 // interruptDefrag counts a defragmentation that ends before its switch.
