@@ -56,5 +56,5 @@
 //	tear.go, repair.go      what may be cut off, and cutting it off
 //	inspect.go, errors.go   reading without opening the log; what can be wrong with it
 //
-// fast_*.go and metrics.go may be skipped.
+// metrics.go may be skipped.
 package wal

@@ -31,7 +31,7 @@ func (w *WAL) ReadAll() (metadata []byte, state raftpb.HardState, ents []raftpb.
 	}
 	d := w.decoder
 	w.decoder = nil
-	log := replay{start: w.start, expected: expectedEntries(d.brs, w.start.Index)}
+	log := replay{start: w.start}
 	err = scan(d, log.record)
 	if readOnly := len(w.locks) == 0; readOnly && errors.Is(err, ErrTorn) {
 		err = nil // it may just be being written
@@ -109,8 +109,6 @@ type replay struct {
 	metadata  []byte
 	state     raftpb.HardState
 	ents      []raftpb.Entry
-	expected  int    // estimated number of entries
-	arena     arena  // memory for the data of entries
 	countOnly bool   // count the entries, but do not keep them
 	length    uint64 // number of entries, also if they are not kept
 	lastIndex uint64
@@ -190,10 +188,9 @@ func (r *replay) place(e raftpb.Entry) error {
 	if r.countOnly {
 		return nil
 	}
-	e.Data = r.arena.keep(e.Data)
+	e.Data = bytes.Clone(e.Data)
 	if r.ents = r.ents[:at]; len(r.ents) == cap(r.ents) {
-		r.ents = slices.Grow(r.ents, max(len(r.ents), r.expected, 1024)) // append would copy much more
-		wantHugePages(r.ents)
+		r.ents = slices.Grow(r.ents, max(len(r.ents), 1024)) // append would copy much more
 	}
 	r.ents = append(r.ents, e)
 	return nil

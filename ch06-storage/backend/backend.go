@@ -117,7 +117,8 @@ type backend struct {
 	closeErr  error
 
 	// For tests: step is called between steps, where a crash may happen.
-	step func(name string)
+	step      func(name string)
+	freeBytes func(path string) int64
 }
 
 // Open opens the file, or creates it, and removes what an interrupted Defrag has left. It refuses
@@ -145,7 +146,7 @@ func newBackend(cfg Config) (*backend, error) {
 	b := &backend{
 		cfg: cfg, db: db,
 		kick: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{}),
-		step: func(string) {}, closeToRename: runtime.GOOS == "windows",
+		step: func(string) {}, freeBytes: freeBytes, closeToRename: runtime.GOOS == "windows",
 	}
 	b.batch = &batchTx{backend: b}
 	b.batch.begin()

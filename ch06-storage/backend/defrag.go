@@ -10,14 +10,19 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// The reasons for which a defragmentation gives up, other than the disk.
+// The reasons for which a defragmentation gives up.
 var (
-	ErrSnapshotOpen  = errors.New("backend: a snapshot is being read; defragment when it has ended")
-	ErrDefragStopped = errors.New("backend: cannot defragment, the database was closed, or replaced by a snapshot")
+	ErrNoSpaceForCopy = errors.New("the disk is nearly full; the copy needs as much space as the data in use")
+	ErrSnapshotOpen   = errors.New("backend: a snapshot is being read; defragment when it has ended")
+	ErrDefragStopped  = errors.New("backend: cannot defragment, the database was closed, or replaced by a snapshot")
 )
 
 // maxBehind is how many slices' worth of changes are written to the copy while writers continue.
 const maxBehind = 16
+
+// reservedBytes is the part of the disk that the copy leaves to writers: a failed commit would end
+// the process.
+const reservedBytes = 16 << 20
 
 // defrag copies the file while it is in use. All that the copy lacks goes through one list: the
 // changes of writers, and the next slice of the old pairs. Each step writes this list to the copy.
@@ -87,6 +92,8 @@ func (b *backend) DefragStep() (done bool, err error) {
 		return false, ErrDefragStopped
 	case d == nil:
 		err = b.beginDefrag()
+	case b.freeBytes(b.cfg.Path) < reservedBytes:
+		err = ErrNoSpaceForCopy
 	case len(d.rest) > 0:
 		err = b.copySlice(d)
 	default:

@@ -322,6 +322,15 @@ func TestTheDiskFillsDuringADefragmentation(t *testing.T) {
 	}
 }
 
+func TestTheCopyLeavesSpaceForWriters(t *testing.T) {
+	b := withLeases(t)
+	require.Greater(t, freeBytes(b.cfg.Path), int64(reservedBytes))
+	b.defragSteps(t, 2)
+	b.freeBytes = func(string) int64 { return reservedBytes - 1 }
+	require.ErrorIs(t, b.Defrag(), ErrNoSpaceForCopy)
+	requireOnlyFile(t, b.cfg.Path)
+}
+
 func TestClosingEndsADefragmentation(t *testing.T) {
 	for _, end := range []func(*backend) error{(*backend).Close, (*backend).Abandon} {
 		b := withLeases(t)

@@ -59,7 +59,7 @@ func checkFile(path string) (FileInfo, error) {
 	if err != nil {
 		return FileInfo{}, err
 	}
-	return checkPages(&readAhead{file: file}, stat.Size())
+	return checkPages(file, stat.Size())
 }
 
 // Info returns a description of the file.

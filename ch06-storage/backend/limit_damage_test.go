@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"testing"
@@ -384,27 +383,4 @@ func TestAShortFreelistIsInTheFile(t *testing.T) {
 	require.True(t, listed())
 	b.del(BucketMeta, "large")
 	require.False(t, listed(), "more than %d pages are free", maxFreelist)
-}
-
-// TestReadingAheadChangesNothing except the number of reads.
-func TestReadingAheadChangesNothing(t *testing.T) {
-	file := make([]byte, 3*maxReadAhead+100)
-	random := rand.NewChaCha8([32]byte{1})
-	_, _ = random.Read(file)
-	direct, ahead := bytes.NewReader(file), &readAhead{file: bytes.NewReader(file)}
-	draw := rand.New(random)
-	offset := int64(0)
-	for range 2000 {
-		if draw.IntN(20) == 0 {
-			offset = draw.Int64N(int64(len(file)) + 10)
-		}
-		want, got := make([]byte, 1+draw.IntN(4096)), make([]byte, 4096)
-		got = got[:len(want)]
-		n, err := direct.ReadAt(want, offset)
-		m, errAhead := ahead.ReadAt(got, offset)
-		require.Equal(t, n, m, "at %d", offset)
-		require.Equal(t, err, errAhead, "at %d", offset)
-		require.True(t, bytes.Equal(want[:n], got[:n]), "at %d", offset)
-		offset += int64(n)
-	}
 }

@@ -47,9 +47,8 @@
 //	lost_log.go           keeping a member that has lost its log out of raft
 //	force_new_cluster.go  one member continues alone when the majority is lost
 //
-// These may be skipped:
+// This may be skipped:
 //
-//	fast_propose.go   a sharded map of waiting callers, and shared deadlines
 //	limit_backlog.go  backpressure when entries are applied more slowly than they are committed
 //
 // The goroutines:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
@@ -77,7 +78,7 @@ func (s *EtcdServer) proposeAndWait(ctx context.Context, id uint64, data []byte)
 }
 
 // callers connects requests with their results. Each request has an ID, under which its caller
-// waits until the entry is applied (waiters, in fast_propose.go).
+// waits until the entry is applied.
 //
 // Invariants
 //  1. Each ID is used once, also after restarts: a result cannot reach another caller.
@@ -86,9 +87,9 @@ func (s *EtcdServer) proposeAndWait(ctx context.Context, id uint64, data []byte)
 //  3. A caller that stops waiting leaves nothing in memory.
 type callers struct {
 	*waiters
-	ids       *ids.Generator
-	deadlines *deadlines
-	running   context.Context // ends when the server stops
+	ids     *ids.Generator
+	timeout time.Duration   // of a request
+	running context.Context // ends when the server stops
 	// leaderLostAround reports whether a leader was replaced around the time of a request.
 	leaderLostAround func(start time.Time) bool
 	hop              hop.Hook
@@ -97,7 +98,9 @@ type callers struct {
 // await proposes the request with this ID, and waits for its result.
 func (c *callers) await(ctx context.Context, id uint64, propose func(deadline context.Context) error) (apply.Result, error) {
 	result := c.register(id)
-	deadline, start := c.deadlines.get()
+	start := time.Now()
+	deadline, cancel := context.WithDeadline(c.running, start.Add(c.timeout))
+	defer cancel()
 	proposalsPending.Inc()
 	defer proposalsPending.Dec()
 
@@ -106,7 +109,6 @@ func (c *callers) await(ctx context.Context, id uint64, propose func(deadline co
 	if err == nil {
 		select {
 		case res := <-result:
-			c.release(result)
 			c.hop.AtCall(ctx, hop.Answered, id)
 			return res, nil
 		case <-ctx.Done():
@@ -114,8 +116,45 @@ func (c *callers) await(ctx context.Context, id uint64, propose func(deadline co
 		}
 	}
 	proposalsFailed.Inc()
-	c.forget(id, result)
+	c.forget(id)
 	return apply.Result{}, c.parseProposeCtxErr(ctx, deadline, start, err)
+}
+
+// waiters has a channel for each ID whose caller waits. Most entries are from callers at other
+// members, so most triggers find none.
+type waiters struct {
+	mu      sync.Mutex
+	waiting map[uint64]chan apply.Result
+}
+
+func newWaiters() *waiters { return &waiters{waiting: map[uint64]chan apply.Result{}} }
+
+// register returns the channel for the result of id. A caller that gives up MUST call forget.
+func (w *waiters) register(id uint64) chan apply.Result {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.waiting[id] != nil {
+		panic(fmt.Sprintf("etcdserver: request ID %x is used twice", id))
+	}
+	c := make(chan apply.Result, 1) // so that trigger never waits
+	w.waiting[id] = c
+	return c
+}
+
+// trigger sends the result to the caller that waits for id.
+func (w *waiters) trigger(id uint64, r apply.Result) {
+	if c := w.forget(id); c != nil {
+		c <- r
+	}
+}
+
+// forget removes the channel of id, and returns it; nil if there is none.
+func (w *waiters) forget(id uint64) chan<- apply.Result {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	c := w.waiting[id]
+	delete(w.waiting, id)
+	return c
 }
 
 // propose passes data to raft. Without a leader raft does not accept proposals,
@@ -179,7 +218,6 @@ func (s *EtcdServer) proposeInTerm(ctx context.Context, term uint64, r *pb.Inter
 		if err == nil {
 			select {
 			case res := <-result:
-				s.callers.release(result)
 				return res, nil
 			case <-another:
 				err = ErrTimeoutDueToLeaderFail
@@ -187,7 +225,7 @@ func (s *EtcdServer) proposeInTerm(ctx context.Context, term uint64, r *pb.Inter
 				err = ctx.Err()
 			}
 		}
-		s.callers.forget(id, result)
+		s.callers.forget(id)
 		return apply.Result{}, err
 	})
 }

@@ -31,14 +31,10 @@ func requestID(t *testing.T, data []byte) uint64 {
 }
 
 // waitingCallers counts the registered callers.
-func waitingCallers(s *EtcdServer) (n int) {
-	for i := range s.callers.shards {
-		shard := &s.callers.shards[i]
-		shard.mu.Lock()
-		n += len(shard.waiting)
-		shard.mu.Unlock()
-	}
-	return n
+func waitingCallers(s *EtcdServer) int {
+	s.callers.mu.Lock()
+	defer s.callers.mu.Unlock()
+	return len(s.callers.waiting)
 }
 
 // A proposal can end without a result. Then the caller gets the reason, and

@@ -27,7 +27,7 @@ const readRetryInterval = 500 * time.Millisecond
 type readers struct {
 	lg      *slog.Logger
 	raft    *raftNode
-	callers *callers // creates IDs and deadlines
+	callers *callers // for IDs and the timeout
 	applied *appliedIndex
 
 	wanted chan struct{} // holds a token when a read waits for next
@@ -105,7 +105,9 @@ func (r *readers) linearizableReadLoop() {
 // to an earlier round is not taken for a response to this one (invariant 2); the
 // response to any attempt of this round counts.
 func (r *readers) confirmedIndex(leaderChanged <-chan struct{}) (uint64, error) {
-	deadline, start := r.callers.deadlines.get()
+	start := time.Now()
+	deadline, cancel := context.WithDeadline(r.callers.running, start.Add(r.callers.timeout))
+	defer cancel()
 	retry := time.NewTimer(r.raft.cfg.scaled(readRetryInterval))
 	defer retry.Stop()
 	var attempts []uint64

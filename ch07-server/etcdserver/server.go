@@ -96,7 +96,7 @@ func newEtcdServer(cfg ServerConfig, b *bootstrapped) (*EtcdServer, error) {
 	s.snapshots = &snapshots{cfg: &s.Cfg, lg: s.lg, r: s.r, last: s.machine.Applied().Index}
 	s.callers = &callers{
 		waiters: newWaiters(), ids: ids.NewGenerator(uint16(b.id), time.Now()),
-		deadlines: newDeadlines(s.ctx, cfg.ReqTimeout()), running: s.ctx, leaderLostAround: s.r.leaderLostAround,
+		timeout: cfg.ReqTimeout(), running: s.ctx, leaderLostAround: s.r.leaderLostAround,
 		hop: cfg.Hop,
 	}
 	s.readers = newReaders(s.lg, s.r, s.callers, &s.applied)

@@ -3,7 +3,6 @@ package v3rpc
 import (
 	"fmt"
 
-	"google.golang.org/grpc/mem"
 	"google.golang.org/protobuf/encoding/protowire"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
@@ -28,7 +27,6 @@ type watchResponse struct {
 	frame  pb.WatchResponse
 	events []mvcc.Event
 
-	memory responseMemory
 	header []byte // encoded, of the responses with this revision and term:
 	rev    int64
 	term   uint64
@@ -51,16 +49,6 @@ func (a *watchResponse) AppendTo(b []byte) []byte {
 		b = protowire.AppendBytes(b, e)
 	}
 	return b
-}
-
-// Buffers returns the encoding in the stream's own memory.
-func (a *watchResponse) Buffers() mem.BufferSlice {
-	size := a.Size()
-	b, out := a.memory.take(size)
-	if n := len(a.AppendTo(b[:0])); n != size {
-		panic(fmt.Sprintf("v3rpc: a watch answer has a size of %d bytes and wrote %d", size, n))
-	}
-	return out
 }
 
 // isPlain reports whether the frame has only a header and an ID, as in nearly all responses.
@@ -127,47 +115,3 @@ func fittingEvents(frameSize int, events []mvcc.Event, limit int) int {
 	}
 	return len(events)
 }
-
-const (
-	// responseChunkBytes is the largest amount of memory that is allocated at once for watch responses. A
-	// chunk is in use until its last response was sent, so a slow client keeps at most this much.
-	responseChunkBytes = 64 << 10
-	// responsesPerChunk is the largest number of responses in a chunk.
-	responsesPerChunk = 128
-)
-
-// responseMemory allocates the memory of encoded watch responses. Many of them are small, and a heap
-// allocation for each would cost more than encoding it. The Buffer and the slice that gRPC needs for
-// each response are allocated in the same way. No memory is reused: the garbage collector frees a chunk
-// when all of it was sent.
-type responseMemory struct {
-	expected int // responses still to come, this one included
-	bytes    []byte
-	buffers  []chunkBuffer
-	slots    []mem.Buffer
-}
-
-// chunkBuffer is a SliceBuffer that needs no allocation to become a Buffer.
-type chunkBuffer struct{ mem.SliceBuffer }
-
-// take returns memory for a response of size bytes: b to be written, out to be sent.
-func (m *responseMemory) take(size int) (b []byte, out mem.BufferSlice) {
-	expected := max(1, m.expected)
-	if len(m.bytes) < size {
-		m.bytes = make([]byte, max(size, min(size*expected, responseChunkBytes)))
-	}
-	if len(m.buffers) == 0 {
-		n := min(expected, responsesPerChunk)
-		m.buffers, m.slots = make([]chunkBuffer, n), make([]mem.Buffer, n)
-	}
-	b, m.bytes = m.bytes[:size:size], m.bytes[size:]
-	m.buffers[0].SliceBuffer = b
-	m.slots[0] = &m.buffers[0]
-	out = m.slots[:1:1]
-	m.buffers, m.slots = m.buffers[1:], m.slots[1:]
-	m.expected--
-	return b, out
-}
-
-// release drops unused memory, so that an idle stream holds none.
-func (m *responseMemory) release() { *m = responseMemory{} }

@@ -315,8 +315,6 @@ func (sws *serverWatchStream) deliver() error {
 	if err != nil {
 		return err
 	}
-	sws.response.memory.expected = len(responses)
-	defer sws.response.memory.release()
 	for _, r := range responses {
 		if slices.Contains(ended, r.WatchID) {
 			continue

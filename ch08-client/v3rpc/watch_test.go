@@ -1,7 +1,6 @@
 package v3rpc
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -10,13 +9,11 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/metadata"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch06-storage/mvcc"
 	"insideetcd/ch06-storage/mvcc/mvcctest"
-	"insideetcd/ch08-client/v3rpc/codec"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
@@ -274,7 +271,6 @@ func TestWatchAnswerIsTheMessage(t *testing.T) {
 			a.events = some
 			encoded := a.AppendTo([]byte("before"))[len("before"):]
 			require.Len(t, encoded, a.Size())
-			require.Equal(t, encoded, a.Buffers().Materialize())
 			decoded := frame.CloneVT()
 			decoded.Events, err = mvcc.DecodeEvents(some)
 			require.NoError(t, err)
@@ -283,54 +279,6 @@ func TestWatchAnswerIsTheMessage(t *testing.T) {
 			require.Equal(t, want, encoded, "frame %d with %d events", i, len(some))
 		}
 	}
-}
-
-// Answers that wait to be sent share no memory, whatever their sizes.
-func TestAnswersShareNoMemory(t *testing.T) {
-	var m responseMemory
-	var sent []mem.BufferSlice
-	sizes := []int{1, 300, 300, 2, 5000, responseChunkBytes + 1, 10, responseChunkBytes, 300}
-	for round := range 60 {
-		m.expected = len(sizes) - 3 // an expected number that is too low only causes more allocations
-		for _, size := range sizes {
-			b, out := m.take(size)
-			require.Len(t, b, size)
-			require.Equal(t, size, cap(b))
-			for i := range b {
-				b[i] = byte(len(sent))
-			}
-			sent = append(sent, out)
-		}
-		if round%2 == 0 {
-			m.release()
-		}
-	}
-	for n, out := range sent {
-		require.Len(t, out, 1)
-		require.Equal(t, sizes[n%len(sizes)], out.Len())
-		require.Equal(t, bytes.Repeat([]byte{byte(n)}, out.Len()), out.Materialize())
-		require.Equal(t, len(out), cap(out), "an append does not change the next one's slot")
-	}
-}
-
-// A delivery to one of many watchers on a stream needs nearly no allocation.
-func TestDeliveriesDoNotAllocate(t *testing.T) {
-	a := &watchResponse{frame: pb.WatchResponse{Header: &pb.ResponseHeader{ClusterId: 1, MemberId: 2, RaftTerm: 3}},
-		events: []mvcc.Event{make([]byte, 300)}}
-	const watchers = 100
-	allocs := testing.AllocsPerRun(20, func() {
-		a.frame.Header.Revision++
-		a.memory.expected = watchers
-		for id := range watchers {
-			a.frame.WatchId = int64(id)
-			out, err := codec.Codec{}.Marshal(a)
-			if err != nil || out.Len() < 300 {
-				t.Fatal(err, out.Len())
-			}
-		}
-		a.memory.release()
-	})
-	require.LessOrEqual(t, allocs, 5.0, "for %d deliveries", watchers)
 }
 
 func TestAHalfClosedStreamContinues(t *testing.T) {

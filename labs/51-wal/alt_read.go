@@ -4,6 +4,7 @@
 package wal
 
 import (
+	"bytes"
 	"fmt"
 
 	"insideetcd/ch03-etcdraft/raftpb"
@@ -17,7 +18,7 @@ func (r *replay) place(e raftpb.Entry) error {
 	}
 	if !r.countOnly {
 		r.ents = r.ents[:before]
-		e.Data = r.arena.keep(e.Data)
+		e.Data = bytes.Clone(e.Data)
 		r.ents = append(r.ents, e)
 	}
 	r.length = before + 1

@@ -95,9 +95,6 @@ type Inspector interface {
 	Inspect(encoded []byte) any
 }
 
-// buffered is a message that has its encoding in its own memory.
-type buffered interface{ Buffers() mem.BufferSlice }
-
 // Marshal encodes v into one buffer (C1), or returns the existing encoding (C4).
 func (c Codec) Marshal(v any) (mem.BufferSlice, error) {
 	switch m := v.(type) {
@@ -111,8 +108,6 @@ func (c Codec) Marshal(v any) (mem.BufferSlice, error) {
 			m.Copied()
 		}
 		return append(buffers, mem.NewBuffer(&marker, markerPool(m.Sent))), nil
-	case buffered:
-		return c.countSent(m.Buffers()), nil
 	case splitEncoder:
 		if before, list, behind := m.Pieces(); list != nil {
 			return c.countSent(mem.BufferSlice{mem.SliceBuffer(before), mem.SliceBuffer(list), mem.SliceBuffer(behind)}), nil

@@ -1,6 +1,7 @@
 package backend
 
 import (
+	"math"
 	"os"
 	"time"
 
@@ -31,4 +32,13 @@ func keepBlocks(path string) (free func()) {
 			time.Sleep(time.Since(start))
 		}
 	}
+}
+
+// freeBytes returns the space that is left on the disk of path.
+func freeBytes(path string) int64 {
+	var fs unix.Statfs_t
+	if unix.Statfs(path, &fs) != nil || fs.Blocks == 0 { // not known
+		return math.MaxInt64
+	}
+	return int64(min(fs.Bavail*uint64(fs.Bsize), math.MaxInt64))
 }

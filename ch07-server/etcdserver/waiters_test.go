@@ -1,7 +1,6 @@
 package etcdserver
 
 import (
-	"context"
 	"runtime/debug"
 	"strings"
 	"testing"
@@ -16,29 +15,18 @@ import (
 
 func TestAWaiterGetsTheResultOfItsOwnRequest(t *testing.T) {
 	w := newWaiters()
-	a, b := w.register(1), w.register(1+waiterShards) // the same shard
-	w.trigger(1+waiterShards, apply.Result{Resp: "b"})
+	a, b := w.register(1), w.register(3)
+	w.trigger(3, apply.Result{Resp: "b"})
 	w.trigger(1, apply.Result{Resp: "a"})
 	w.trigger(2, apply.Result{Resp: "another member's"})
 	require.Equal(t, "a", (<-a).Resp)
 	require.Equal(t, "b", (<-b).Resp)
-}
 
-// The result can arrive after a caller has stopped waiting and before it calls
-// forget. Its channel is reused, so the result must not stay in it.
-func TestAForgottenRequestLeavesNothingInItsChannel(t *testing.T) {
-	w := newWaiters()
-	c := w.register(1)
-	w.trigger(1, apply.Result{Resp: "too late"})
-	require.Len(t, c, 1)
-	w.forget(1, c)
-	require.Empty(t, c, "the next one to use this channel would get the result of another request")
-
-	c = w.register(2)
-	w.forget(2, c)
-	w.trigger(2, apply.Result{Resp: "too late"})
+	c := w.register(4)
+	w.forget(4)
+	w.trigger(4, apply.Result{Resp: "too late"})
 	require.Empty(t, c)
-	require.Empty(t, w.shard(2).waiting)
+	require.Empty(t, w.waiting, "invariant 3")
 }
 
 func TestARequestIDIsNeverUsedTwice(t *testing.T) {
@@ -66,29 +54,6 @@ func TestWaitingForTheAppliedIndex(t *testing.T) {
 	require.True(t, closed(a.reached(6)), "an applied index needs no waiting")
 	a.advance(9)
 	require.True(t, closed(seven))
-}
-
-func TestDeadlinesAreSharedAndNeverShort(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithCancel(t.Context())
-		defer cancel()
-		d := newDeadlines(ctx, 16*time.Second)
-		first, _ := d.get()
-		time.Sleep(999 * time.Millisecond)
-		again, _ := d.get()
-		require.True(t, first == again, "close requests share one")
-		time.Sleep(time.Millisecond)
-		second, _ := d.get()
-		require.False(t, first == second, "a later request gets a later one")
-
-		time.Sleep(15 * time.Second) // virtual time: 16 s after the first, 15 s after the second
-		synctest.Wait()
-		require.NoError(t, first.Err(), "a request that came at the end of the slot has 16 s too")
-		time.Sleep(time.Second)
-		synctest.Wait()
-		require.ErrorIs(t, first.Err(), context.DeadlineExceeded)
-		require.NoError(t, second.Err())
-	})
 }
 
 // How long, and how often, a test polls.

@@ -1,5 +1,0 @@
-//go:build !linux
-
-package wal
-
-func wantHugePages[T any]([]T) {}
