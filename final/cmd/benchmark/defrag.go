@@ -54,8 +54,10 @@ func defragment(ctx context.Context, s *testenv.Server, o *options) (cost startC
 		return cost, err
 	}
 	cost.database = status.DbSize
-	if cost.without, err = putSteadily(ctx, kv, o, func(sent int) bool { return sent == o.total || ctx.Err() != nil }); err != nil {
-		return cost, err
+	for range 2 { // the first is a warm-up: a server that starts removes old files
+		if cost.without, err = putSteadily(ctx, kv, o, func(sent int) bool { return sent == o.total || ctx.Err() != nil }); err != nil {
+			return cost, err
+		}
 	}
 	ended := make(chan error, 1)
 	go func() {
