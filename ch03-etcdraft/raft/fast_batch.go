@@ -19,7 +19,7 @@ import (
 //	committed                    a … h
 //
 // Invariants
-//  1. Proposals reach raft in the order in which they came, and each gets one outcome.
+//  1. Proposals reach raft in the order in which they came, and each gets its batch's outcome.
 //  2. None waits longer than maxDelay: a distant or missing quorum does not stop the pipeline.
 type batch struct {
 	raft     *raft
@@ -35,9 +35,11 @@ type batch struct {
 // busyEntries is the number of uncommitted entries at which a cluster is busy.
 const busyEntries = 8
 
-// add takes a proposal. One that raft may refuse for a reason of its own is passed on alone.
+// add takes a proposal. It is passed on alone if raft has to check it (its term, its kind), or if a
+// trace has to say which member forwarded it.
 func (b *batch) add(p *proposal) {
-	if p.m.Term != 0 || len(p.m.Entries) == 0 || slices.ContainsFunc(p.m.Entries, isConfChange) {
+	isChecked := p.m.Term != 0 || len(p.m.Entries) == 0 || slices.ContainsFunc(p.m.Entries, isConfChange)
+	if isChecked || p.m.From != None && b.raft.hop != nil {
 		b.propose()
 		p.result <- b.raft.Step(p.m)
 		return

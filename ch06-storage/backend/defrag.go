@@ -68,6 +68,7 @@ func (b *backend) Defrag() error {
 	defragInflight.Set(1)
 	defer defragInflight.Set(0)
 	start, before, index := time.Now(), b.Size(), b.ConsistentIndex()
+	var appliedAt time.Time
 	for {
 		stepStart := time.Now()
 		if done, err := b.DefragStep(); err != nil {
@@ -75,7 +76,10 @@ func (b *backend) Defrag() error {
 		} else if done {
 			break
 		}
-		if b.ConsistentIndex() != index { // entries are applied: two thirds of the time are theirs
+		if now := b.ConsistentIndex(); now != index {
+			index, appliedAt = now, time.Now()
+		}
+		if time.Since(appliedAt) < time.Second { // entries are applied: two thirds of the time are theirs
 			time.Sleep(2 * time.Since(stepStart))
 		}
 	}

@@ -187,12 +187,12 @@ func isAck(m raftpb.Message) bool { return m.Type == raftpb.MsgAppResp && !m.Rej
 type ack struct{ to, term, index uint64 }
 
 // repeatsAck reports whether m says only what the last acknowledgement said. That is so for the
-// response to an append with nothing but a commit index, which follows each lone put. If the first
-// one was lost, the leader asks again when a heartbeat is answered; then it gets a response.
+// response to an append with nothing but a commit index, which follows each lone put. A leader that
+// does need it (the first was lost, or it probes) asks again after the next heartbeat's response.
 func (s *messageSender) repeatsAck(m raftpb.Message) bool {
 	before := s.acked
 	switch {
-	case isAck(m):
+	case isAck(m) && m.Index > 0: // 0 tells a leader that its term is over, and MUST be repeated
 		s.acked = ack{m.To, m.Term, m.Index}
 		return s.acked == before
 	case m.Type == raftpb.MsgHeartbeatResp:
