@@ -64,7 +64,7 @@ type Config struct {
 	// MaxInflightBytes limits the payload of those messages, in bytes; 0 means no limit.
 	MaxInflightBytes uint64
 
-	// MaxBatchDelay limits how long a Node collects proposals while the cluster is busy with
+	// MaxBatchDelay limits how long a leading Node collects proposals while the members are busy with
 	// earlier ones; 0 means that it does not wait. (etcd has no such setting.)
 	MaxBatchDelay time.Duration
 

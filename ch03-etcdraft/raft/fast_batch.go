@@ -5,18 +5,19 @@ import (
 	"time"
 
 	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/ch03-etcdraft/tracker"
 )
 
 // batch collects the proposals of a Node, and passes them to raft as one message. A cluster pays
-// for each message and each sync, and hardly for each entry in them: a follower forwards a batch at
-// once, and a leader sends it in one append. (etcd sends each proposal alone.)
+// for each message and each sync, and hardly for each entry in them: a follower forwards a batch in
+// one message, and a leader sends it in one append. (etcd sends each proposal alone.)
 //
-// While the cluster is busy, a batch waits for the next commit. So batches grow with the load. A
-// few clients never make it busy: their proposals are passed on at once, and are pipelined.
+// A busy leader lets the next batch wait until the members have the last one. So batches grow with
+// the load. A lone request never waits: the members have everything.
 //
-//	come          a … h    i  j  k
-//	passed on    [a … h]            [i j k]
-//	committed                    a … h
+//	come           a … h    i  j  k
+//	passed on     [a … h]            [i j k]
+//	acknowledged                  a … h
 //
 // Invariants
 //  1. Proposals reach raft in the order in which they came, and each gets its batch's outcome.
@@ -29,11 +30,14 @@ type batch struct {
 	entries   []pb.Entry  // of the proposals
 	bytes     uint64      // of their data
 	timer     *time.Timer // nil until the batch has to wait
-	awaited   uint64      // one above the commit index when the last batch was passed on
+
+	prev, last uint64 // the last batch is the entries after prev, up to last
+	busyFor    int    // batches
 }
 
-// busyEntries is the number of uncommitted entries at which a cluster is busy.
-const busyEntries = 8
+// A leader is busy if one of its last busyBatches batches had at least busyEntries entries. With
+// fewer proposals, waiting would collect too little to be worth its time.
+const busyBatches, busyEntries = 8, 8
 
 // add takes a proposal. It is passed on alone if raft has to check it (its term, its kind), or if a
 // trace has to say which member forwarded it.
@@ -53,9 +57,7 @@ func (b *batch) add(p *proposal) {
 // proposeIfDue passes the batch on, unless it has to wait. Then the caller MUST call propose when
 // the returned channel is ready; otherwise that is nil.
 func (b *batch) proposeIfDue() <-chan time.Time {
-	l := b.raft.raftLog
-	isBusy := l.lastIndex()-l.committed >= busyEntries && l.committed < b.awaited
-	if len(b.proposals) == 0 || b.maxDelay == 0 || !isBusy {
+	if len(b.proposals) == 0 || !b.mustWait() {
 		b.propose()
 		return nil
 	}
@@ -65,13 +67,31 @@ func (b *batch) proposeIfDue() <-chan time.Time {
 	return b.timer.C
 }
 
+// mustWait reports whether a member is still working on the last batch. One that lacks earlier
+// entries too is slow or down, and is not waited for.
+func (b *batch) mustWait() bool {
+	if b.busyFor == 0 || b.maxDelay == 0 || b.raft.state != StateLeader {
+		return false
+	}
+	wait := b.raft.raftLog.committed < b.last
+	b.raft.prs.Visit(func(_ uint64, pr *tracker.Progress) {
+		wait = wait || b.prev <= pr.Match && pr.Match < b.last
+	})
+	return wait
+}
+
 // propose passes the batch on, if there is one.
 func (b *batch) propose() {
 	if len(b.proposals) == 0 {
 		return
 	}
-	b.awaited = b.raft.raftLog.committed + 1
+	l := b.raft.raftLog
+	b.prev = l.lastIndex()
 	err := b.raft.Step(pb.Message{Type: pb.MsgProp, Entries: b.entries})
+	b.last, b.busyFor = l.lastIndex(), max(0, b.busyFor-1)
+	if len(b.entries) >= busyEntries {
+		b.busyFor = busyBatches
+	}
 	for _, p := range b.proposals {
 		p.result <- err
 	}

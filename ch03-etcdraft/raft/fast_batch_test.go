@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"cmp"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -38,7 +39,7 @@ func inBatcher(t *testing.T, f func(b *batcher)) {
 		synctest.Wait()
 		require.NoError(t, b.Campaign(t.Context()))
 		b.receive(pb.Message{Type: pb.MsgVoteResp, Term: 2})
-		b.acknowledge(4) // three members and the leader's empty entry
+		b.acknowledge(2, 4) // three members and the leader's empty entry
 		b.takeSent()
 		f(b)
 	})
@@ -46,13 +47,13 @@ func inBatcher(t *testing.T, f func(b *batcher)) {
 
 func (b *batcher) receive(m pb.Message) {
 	synctest.Wait()
-	m.From, m.To = 2, 1
+	m.From, m.To = cmp.Or(m.From, 2), 1
 	require.NoError(b.t, b.Step(b.t.Context(), m))
 	synctest.Wait()
 }
 
-func (b *batcher) acknowledge(index uint64) {
-	b.receive(pb.Message{Type: pb.MsgAppResp, Term: 2, Index: index})
+func (b *batcher) acknowledge(from, index uint64) {
+	b.receive(pb.Message{Type: pb.MsgAppResp, From: from, Term: 2, Index: index})
 }
 
 // propose starts n proposals of that size, each when the node has taken the one before.
@@ -69,19 +70,48 @@ func (b *batcher) takeSent() (sent []int) {
 	return sent
 }
 
+// makeBusy appends one large batch: in a new batcher, entries 5 to 12.
 func (b *batcher) makeBusy() {
-	b.propose(busyEntries, 1)
-	require.Equal(b.t, []int{1, 1, 1, 1, 1, 1, 1, 1}, b.takeSent(), "a few proposals do not wait")
+	b.receive(pb.Message{Type: pb.MsgProp, Entries: make([]pb.Entry, busyEntries)})
+	require.Equal(b.t, []int{busyEntries}, b.takeSent())
 }
 
-func TestABatchWaitsForTheNextCommit(t *testing.T) {
+func TestProposalsWaitOnlyWhileTheLeaderIsBusy(t *testing.T) {
+	inBatcher(t, func(b *batcher) {
+		b.propose(3, 1)
+		require.Equal(b.t, []int{1, 1, 1}, b.takeSent())
+		b.makeBusy()
+		for range busyBatches {
+			b.propose(1, 1)
+			require.Empty(b.t, b.takeSent())
+			time.Sleep(testBatchDelay)
+			require.Equal(b.t, []int{1}, b.takeSent())
+		}
+		b.propose(2, 1)
+		require.Equal(b.t, []int{1, 1}, b.takeSent(), "the load is over")
+	})
+}
+
+func TestABatchWaitsUntilTheLastOneIsCommitted(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.makeBusy()
 		b.propose(2, 1)
 		b.receive(pb.Message{Type: pb.MsgProp, Entries: []pb.Entry{{Data: []byte("forwarded")}}})
 		require.Empty(b.t, b.takeSent())
-		b.acknowledge(5)
-		require.Equal(b.t, []int{3}, b.takeSent())
+		b.acknowledge(2, 12)
+		require.Equal(b.t, []int{3}, b.takeSent(), "node 3 is far behind, and is not waited for")
+	})
+}
+
+func TestABatchWaitsForAMemberThatKeepsUp(t *testing.T) {
+	inBatcher(t, func(b *batcher) {
+		b.makeBusy()
+		b.acknowledge(3, 4)
+		b.acknowledge(2, 12)
+		b.propose(2, 1)
+		require.Empty(b.t, b.takeSent())
+		b.acknowledge(3, 12)
+		require.Equal(b.t, []int{2}, b.takeSent())
 	})
 }
 
@@ -120,7 +150,7 @@ func TestAFollowerForwardsABatchInOneMessage(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.makeBusy()
 		b.propose(3, 1)
-		b.receive(pb.Message{Type: pb.MsgHeartbeat, Term: 3, Commit: 5})
+		b.receive(pb.Message{Type: pb.MsgHeartbeat, Term: 3})
 		require.Equal(b.t, []int{3}, b.takeSent())
 	})
 }

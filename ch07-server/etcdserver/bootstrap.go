@@ -27,8 +27,8 @@ const (
 	maxInflightMsgs = 512
 )
 
-// maxBatchDelay is about the time of a commit within one data centre; see raft's fast_batch.go.
-const maxBatchDelay = 2 * time.Millisecond
+// maxBatchDelay is about the time to replicate an entry in one data centre; see raft's fast_batch.go.
+const maxBatchDelay = 3 * time.Millisecond
 
 // bootstrapped holds all parts of a member before it runs.
 type bootstrapped struct {

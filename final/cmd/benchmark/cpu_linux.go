@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -12,43 +11,22 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
-// clockTick is the unit of CPU times in /proc. It is 10 ms on every Linux that Go supports; a load
-// must take much longer.
-const clockTick = 10 * time.Millisecond
-
-// cpuTime returns the CPU time, user and system, that the processes have used so far.
+// cpuTime returns the CPU time, user and system, that the processes have used so far. It reads their
+// clocks (clock_getcpuclockid(3)), because /proc counts in steps of 10 ms.
 func cpuTime(pids []int) (time.Duration, error) {
 	var sum time.Duration
 	for _, pid := range pids {
-		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-		if err != nil {
+		var used unix.Timespec
+		if err := unix.ClockGettime(int32(^pid<<3|2), &used); err != nil {
 			return 0, fmt.Errorf("CPU time of process %d: %w", pid, err)
 		}
-		t, err := parseStat(stat)
-		if err != nil {
-			return 0, fmt.Errorf("CPU time of process %d: %w", pid, err)
-		}
-		sum += t
+		sum += time.Duration(used.Nano())
 	}
 	return sum, nil
-}
-
-// parseStat returns the sum of utime and stime, fields 14 and 15 of proc_pid_stat(5). Field 2 is
-// the program's name in parentheses, which may contain parentheses and spaces.
-func parseStat(stat []byte) (time.Duration, error) {
-	end := bytes.LastIndexByte(stat, ')')
-	fields := strings.Fields(string(stat[end+1:])) // from field 3 on
-	if end < 0 || len(fields) < 13 {
-		return 0, fmt.Errorf("unknown form of stat: %q", stat)
-	}
-	user, err1 := strconv.ParseInt(fields[14-3], 10, 64)
-	system, err2 := strconv.ParseInt(fields[15-3], 10, 64)
-	if err := errors.Join(err1, err2); err != nil {
-		return 0, fmt.Errorf("unknown form of stat: %w", err)
-	}
-	return time.Duration(user+system) * clockTick, nil
 }
 
 // memory returns the memory of a process in bytes: what it has allocated, and the same with pages

@@ -11,24 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-func TestParseStat(t *testing.T) {
-	for _, c := range []struct {
-		name, stat string
-		want       time.Duration
-	}{
-		{"plain", "42 (etcd) S 1 2 3 4 5 6 7 8 9 10 150 25 0 0 20 0 9", 1750 * time.Millisecond},
-		{"a name with parentheses and spaces", "42 (a) R 1 (b) S 1 2 3 4 5 6 7 8 9 10 1 2 0 0", 30 * time.Millisecond},
-	} {
-		got, err := parseStat([]byte(c.stat))
-		require.NoError(t, err, c.name)
-		require.Equal(t, c.want, got, c.name)
-	}
-	for _, bad := range []string{"", "42 etcd S", "42 (etcd) S 1 2 3", "42 (etcd) S 1 2 3 4 5 6 7 8 9 10 x y 0"} {
-		_, err := parseStat([]byte(bad))
-		require.Error(t, err, bad)
-	}
-}
-
 func TestCPUTimeGrowsWithWork(t *testing.T) {
 	self := []int{os.Getpid()}
 	before, err := cpuTime(self)
@@ -37,11 +19,11 @@ func TestCPUTimeGrowsWithWork(t *testing.T) {
 	require.Eventually(t, func() bool {
 		sha256.Sum256(work)
 		now, err := cpuTime(self)
-		return err == nil && now-before >= 5*clockTick
+		return err == nil && now-before >= 50*time.Millisecond
 	}, time.Minute, time.Millisecond)
 
-	_, err = cpuTime([]int{1 << 30})
-	require.ErrorContains(t, err, "process 1073741824")
+	_, err = cpuTime([]int{1 << 23})
+	require.ErrorContains(t, err, "process 8388608")
 }
 
 func TestServerPIDs(t *testing.T) {
