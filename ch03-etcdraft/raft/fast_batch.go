@@ -68,9 +68,10 @@ func (b *batch) proposeIfDue() <-chan time.Time {
 }
 
 // mustWait reports whether a member is still working on the last batch. One that lacks earlier
-// entries too is slow or down, and is not waited for.
+// entries too is slow or down, and is not waited for. A single voter's batches grow anyway,
+// while its disk writes.
 func (b *batch) mustWait() bool {
-	if b.busyFor == 0 || b.maxDelay == 0 || b.raft.state != StateLeader {
+	if b.busyFor == 0 || b.maxDelay == 0 || b.raft.state != StateLeader || b.raft.isOnlyVoter() {
 		return false
 	}
 	wait := b.raft.raftLog.committed < b.last

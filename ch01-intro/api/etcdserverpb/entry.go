@@ -19,7 +19,8 @@ import (
 // the one to execute. For a bare Request raftReq is nil and v2 is set. When neither fits, err has
 // the reasons of both decoders: the entry has an unknown format, and the server must not guess.
 //
-// Data of length 0 (the entry of a new leader) has no request; callers check this first.
+// Data of length 0 (the entry of a new leader) has no request; callers check this first. The
+// value of a large put is a part of data, not a copy.
 func DecodeRaftEntry(data []byte) (raftReq *InternalRaftRequest, v2 *Request, err error) {
 	raftReq, v2, internalErr := decodeInternal(data)
 	if internalErr == nil {
@@ -35,7 +36,7 @@ func DecodeRaftEntry(data []byte) (raftReq *InternalRaftRequest, v2 *Request, er
 
 func decodeInternal(data []byte) (*InternalRaftRequest, *Request, error) {
 	raftReq := new(InternalRaftRequest)
-	if err := raftReq.UnmarshalVT(data); err != nil {
+	if err := raftReq.unmarshalSharingValue(data); err != nil {
 		return nil, nil, err
 	}
 	if raftReq.V2 == nil {

@@ -1,0 +1,36 @@
+package etcdserverpb
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func largePut(t testing.TB) []byte {
+	put := &PutRequest{Key: []byte("k"), Value: bytes.Repeat([]byte("v"), largeValueBytes), Lease: 7, PrevKv: true}
+	data, err := (&InternalRaftRequest{ID: 1, Put: put, Header: &RequestHeader{ID: 2}}).MarshalVTStrict()
+	require.NoError(t, err)
+	return data
+}
+
+func TestALargeValueIsNotCopied(t *testing.T) {
+	data := largePut(t)
+	r, _, err := DecodeRaftEntry(data)
+	require.NoError(t, err)
+	require.Same(t, &data[bytes.IndexByte(data, 'v')], &r.Put.Value[0])
+}
+
+func FuzzSharingAValueChangesNothing(f *testing.F) {
+	data := largePut(f)
+	for _, seed := range [][]byte{data, data[:len(data)-1], slices.Concat(data, data), append([]byte{0x22, 3, 0x12, 1, 'w'}, data...)} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		var want, got InternalRaftRequest
+		wantErr, err := want.UnmarshalVT(data), got.unmarshalSharingValue(data)
+		require.Equal(t, wantErr == nil, err == nil, "%v, but %v", wantErr, err)
+		require.True(t, err != nil || want.EqualVT(&got))
+	})
+}
