@@ -120,10 +120,10 @@ func TestABatchWaitsOnlyForItsDelay(t *testing.T) {
 		b.makeBusy()
 		for range 2 {
 			b.propose(1, 1)
-			time.Sleep(testBatchDelay - 1)
+			time.Sleep(testBatchDelay - time.Nanosecond)
 			b.propose(1, 1)
 			require.Empty(b.t, b.takeSent())
-			time.Sleep(1)
+			time.Sleep(time.Nanosecond)
 			require.Equal(b.t, []int{2}, b.takeSent(), "invariant 2: the time counts from the first proposal")
 		}
 	})

@@ -56,7 +56,9 @@ func TestAnAcknowledgementIsRepeatedOnlyAfterAHeartbeat(t *testing.T) {
 	m.Term++
 	require.True(t, isSent(m), "the leader of another term does not know it")
 	m.Index = 0
-	require.True(t, isSent(m) && isSent(m), "this is the response to a heartbeat of an old term: no other will follow")
+	for range 2 {
+		require.True(t, isSent(m), "this is the response to a heartbeat of an old term: no other will follow")
+	}
 }
 
 // A message with a promise is sent only when the promise is durable. The entries
