@@ -13,7 +13,7 @@ import (
 // one message, and a leader sends it in one append. (etcd sends each proposal alone.)
 //
 // A busy leader lets the next batch wait until the members have the last one. So batches grow with
-// the load. A lone request never waits: the members have everything.
+// the load. Without load nothing waits.
 //
 //	come           a … h    i  j  k
 //	passed on     [a … h]            [i j k]

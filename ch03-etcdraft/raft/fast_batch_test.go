@@ -129,6 +129,17 @@ func TestABatchWaitsOnlyForItsDelay(t *testing.T) {
 	})
 }
 
+func TestASingleVoterDoesNotWait(t *testing.T) {
+	inBatcher(t, func(b *batcher) {
+		for _, id := range []uint64{2, 3} {
+			b.ApplyConfChange(pb.ConfChange{Type: pb.ConfChangeAddLearnerNode, NodeID: id})
+		}
+		b.makeBusy()
+		b.propose(2, 1)
+		require.Equal(b.t, []int{1, 1}, b.takeSent(), "learner 2 has not acknowledged the last batch")
+	})
+}
+
 func TestAFullBatchDoesNotWait(t *testing.T) {
 	inBatcher(t, func(b *batcher) {
 		b.makeBusy()

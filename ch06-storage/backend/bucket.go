@@ -60,7 +60,7 @@ const (
 	// DefaultBatchLimit is the number of changes after which a batch is committed.
 	DefaultBatchLimit = 10_000
 	// DefaultDefragSlice is the number of bytes that one step of a defragmentation copies.
-	DefaultDefragSlice = 256 << 10
+	DefaultDefragSlice = 128 << 10
 	// DefaultLockTimeout is how long Open waits for another process to close the file.
 	DefaultLockTimeout = time.Second
 	// DefaultMmapSize is the address space, in bytes, that is reserved for the file.

@@ -18,7 +18,11 @@ var (
 )
 
 // maxBehind is how many slices' worth of changes are written to the copy while writers continue.
-const maxBehind = 16
+const maxBehind = 32
+
+// maxRest limits the rest between two steps. Otherwise a fast writer would make each step, and so
+// each rest, longer than the one before.
+const maxRest = 20 * time.Millisecond
 
 // reservedBytes is the part of the disk that the copy leaves to writers: a failed commit would end
 // the process.
@@ -41,9 +45,9 @@ const reservedBytes = 16 << 20
 type defrag struct {
 	to    *bolt.DB   // the copy
 	rest  []keyRange // what has not been in a slice yet
-	list  []change
-	bytes int // of the keys and values in list
-	read  int // bytes of slices since the last call of unmapPages
+	list  changes
+	spare changes // the list of the last step, whose memory is used again
+	read  int     // bytes of slices since the last call of unmapPages
 }
 
 // keyRange ends at the last key that its bucket had at the beginning. Later keys are in the list
@@ -57,8 +61,7 @@ type change struct{ bucket, key, value []byte }
 // pages that are used again after the next commit.
 func (d *defrag) note(bucket, key, value []byte) {
 	if d != nil {
-		d.list = append(d.list, change{bucket, bytes.Clone(key), bytes.Clone(value)})
-		d.bytes += len(key) + len(value)
+		d.list.all = append(d.list.all, change{bucket, d.list.keep(key), d.list.keep(value)})
 	}
 }
 
@@ -80,7 +83,7 @@ func (b *backend) Defrag() error {
 			index, appliedAt = now, time.Now()
 		}
 		if time.Since(appliedAt) < time.Second { // entries are applied: two thirds of the time are theirs
-			time.Sleep(2 * time.Since(stepStart))
+			time.Sleep(min(2*time.Since(stepStart), maxRest))
 		}
 	}
 	defragSeconds.Observe(time.Since(start).Seconds())
@@ -148,12 +151,9 @@ func (b *backend) beginDefrag() error {
 // only while the slice is read, unless they are faster than the copy: the list must not grow
 // without end.
 func (b *backend) copySlice(d *defrag) error {
-	if d.read += b.cfg.DefragSlice; d.read > unmapBytes {
-		d.read = 0
-		_ = b.db.View(func(tx *bolt.Tx) error { unmapPages(tx); return nil })
-	}
+	b.readAhead(d)
 	b.batch.Mutex.Lock()
-	behind := d.bytes > maxBehind*b.cfg.DefragSlice
+	behind := d.list.size() > maxBehind*b.cfg.DefragSlice
 	d.noteSlice(b.batch.tx, b.cfg.DefragSlice)
 	list := d.take()
 	if behind {
@@ -168,11 +168,11 @@ func (b *backend) copySlice(d *defrag) error {
 // noteSlice moves pairs of about size bytes from rest to the list. They are in key order, so the
 // pages of the copy are filled one after the other.
 func (d *defrag) noteSlice(tx *bolt.Tx, size int) {
-	for full := d.bytes + size; len(d.rest) > 0; d.rest = d.rest[1:] {
+	for full := d.list.size() + size; len(d.rest) > 0; d.rest = d.rest[1:] {
 		r := &d.rest[0]
 		c := tx.Bucket(r.bucket).Cursor()
 		for k, v := c.Seek(r.from); k != nil && bytes.Compare(k, r.last) <= 0; k, v = c.Next() {
-			if d.bytes >= full {
+			if d.list.size() >= full {
 				r.from = bytes.Clone(k)
 				return
 			}
@@ -181,9 +181,10 @@ func (d *defrag) noteSlice(tx *bolt.Tx, size int) {
 	}
 }
 
-func (d *defrag) take() (list []change) {
-	list, d.list, d.bytes = d.list, nil, 0
-	return list
+// take empties the list. What it returns is valid until the next step.
+func (d *defrag) take() []change {
+	d.list, d.spare = d.spare.emptied(), d.list
+	return d.spare.all
 }
 
 // write commits list to the copy. Each commit syncs: a single sync of the whole copy would keep

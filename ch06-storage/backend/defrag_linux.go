@@ -12,7 +12,7 @@ import (
 // its blocks at once: with 1 GB on ext4, that stops the syncs of the log for 300 ms. free gives
 // them back in pieces. It changes nothing if the file still has a name, or is open elsewhere.
 func keepBlocks(path string) (free func()) {
-	const piece = 4 << 20
+	const piece = 1 << 20
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
 		return func() {}

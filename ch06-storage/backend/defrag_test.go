@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/assert"
@@ -154,6 +155,23 @@ func TestAWriterThatIsFasterThanTheCopy(t *testing.T) {
 		require.True(t, done)
 		require.Len(t, b.now(t, BucketKey), written)
 	}
+}
+
+// TestTheRestBetweenTwoStepsIsBounded: writers run freely in it, and the list grows.
+func TestTheRestBetweenTwoStepsIsBounded(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := withLeases(t)
+		var slices []time.Time
+		b.step = func(step string) {
+			if step == "slice" {
+				slices = append(slices, time.Now())
+				b.write(func(tx BatchTx) { tx.UnsafeSetConsistentIndex(uint64(len(slices))) })
+				time.Sleep(time.Second) // a slow step
+			}
+		}
+		require.NoError(t, b.Defrag())
+		require.Equal(t, time.Second+maxRest, slices[1].Sub(slices[0]))
+	})
 }
 
 // TestRequestsDoNotWaitForAReaderOfTheOldFile: only Defrag does.

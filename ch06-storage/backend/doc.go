@@ -25,6 +25,6 @@
 // file, while both continue), snapshot.go (the whole file, streamed or hashed), file.go (opening).
 //
 // These may be skipped: limit_damage.go and limit_version.go (which files are refused), with
-// pages.go (the bytes of the file); fast_unmap_linux.go, defrag_linux.go,
-// metrics.go, inspect.go.
+// pages.go (the bytes of the file); fast_unmap_linux.go, fast_defrag.go, defrag_linux.go, metrics.go,
+// inspect.go.
 package backend

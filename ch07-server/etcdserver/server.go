@@ -289,4 +289,4 @@ func (s *EtcdServer) Backend() backend.Backend { return s.machine.Backend() }
 func (s *EtcdServer) Snapshot() backend.Snapshot { return s.machine.CopyDatabase() }
 
 // Defrag rewrites the database without free pages.
-func (s *EtcdServer) Defrag() error { return s.machine.Defrag() }
+func (s *EtcdServer) Defrag() error { return s.Backend().Defrag() }

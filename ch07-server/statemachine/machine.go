@@ -170,7 +170,3 @@ func (m *Machine) CopyDatabase() backend.Snapshot {
 	defer m.replacing.RUnlock()
 	return m.db.Snapshot()
 }
-
-// Defrag rewrites the database without free pages, while entries are applied. Install ends it with
-// backend.ErrDefragStopped.
-func (m *Machine) Defrag() error { return m.Backend().Defrag() }

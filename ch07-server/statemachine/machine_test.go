@@ -157,6 +157,6 @@ func TestRegression_S4_ASnapshotEndsADefragmentation(t *testing.T) {
 	defer old.Close()
 	leader.open()
 	require.ErrorIs(t, old.Defrag(), backend.ErrDefragStopped)
-	require.NoError(t, m.Defrag(), "of the new database")
+	require.NoError(t, m.Backend().Defrag(), "of the new database")
 	require.Equal(t, state.Index, m.Backend().ConsistentIndex())
 }

@@ -22,9 +22,13 @@ func (m *InternalRaftRequest) unmarshalSharingValue(data []byte) error {
 		return m.UnmarshalVT(data)
 	}
 	m.Put = new(PutRequest)
-	err := errors.Join(m.UnmarshalVT(before), m.Put.UnmarshalVT(key))
+	err := errors.Join(m.UnmarshalVT(before), m.Put.UnmarshalVT(key), m.Put.UnmarshalVT(options), m.UnmarshalVT(after))
+	if m.Put.Value != nil { // there is a second value, which no member writes
+		m.Reset()
+		return m.UnmarshalVT(data)
+	}
 	m.Put.Value = value
-	return errors.Join(err, m.Put.UnmarshalVT(options), m.UnmarshalVT(after))
+	return err
 }
 
 // cutField returns the bytes in the first field with this number, and the fields around it; all are

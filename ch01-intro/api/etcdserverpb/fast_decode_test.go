@@ -24,13 +24,16 @@ func TestALargeValueIsNotCopied(t *testing.T) {
 
 func FuzzSharingAValueChangesNothing(f *testing.F) {
 	data := largePut(f)
-	for _, seed := range [][]byte{data, data[:len(data)-1], slices.Concat(data, data), append([]byte{0x22, 3, 0x12, 1, 'w'}, data...)} {
+	short := []byte{0x22, 3, 0x12, 1, 'w'} // a put of "w"
+	for _, seed := range [][]byte{data, data[:len(data)-1], slices.Concat(data, short), slices.Concat(short, data)} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		var want, got InternalRaftRequest
+		before := string(data)
 		wantErr, err := want.UnmarshalVT(data), got.unmarshalSharingValue(data)
 		require.Equal(t, wantErr == nil, err == nil, "%v, but %v", wantErr, err)
 		require.True(t, err != nil || want.EqualVT(&got))
+		require.True(t, before == string(data), "the entry was changed")
 	})
 }

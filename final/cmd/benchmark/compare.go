@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -182,6 +183,8 @@ var benchmarkFlags = []string{
 	"--heartbeat-interval", "100", "--election-timeout", "1000", "--quota-backend-bytes", "8589934592",
 }
 
+const httpURLsFlag = "--listen-client-http-urls" // since etcd 3.4.25
+
 // prepareMembers prepares a new cluster. Its members talk to each other directly: the proxies of
 // package localcluster would take CPU time from them, and change the size of their batches.
 func prepareMembers(s server, r row, dir string) (members []*testenv.Server, endpoints []string, err error) {
@@ -200,6 +203,10 @@ func prepareMembers(s server, r row, dir string) (members []*testenv.Server, end
 				return members, nil, err
 			}
 			m.Args = append(m.Args, "--auto-tls", "--listen-client-urls", endpoint+",https://"+secure)
+			// etcd serves gRPC through net/http, which is far slower, unless HTTP has its own port.
+			if help, _ := exec.Command(s.program, "--help").CombinedOutput(); strings.Contains(string(help), httpURLsFlag) {
+				m.Args = append(m.Args, "--listen-client-urls", "https://"+secure, httpURLsFlag, endpoint)
+			}
 			endpoint = "https://" + secure
 		}
 		endpoints = append(endpoints, endpoint)

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"regexp"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -72,8 +72,10 @@ func defragment(ctx context.Context, s *testenv.Server, o *options) (cost startC
 	return cost, err
 }
 
+// gaveUp matches the errors of a server that pauses for long. Such a put is repeated: it still waits.
+var gaveUp = regexp.MustCompile("request timed out|too many requests")
+
 // putSteadily sends puts until there are enough. It returns their sorted waits, and one of their errors.
-// It is no error if the server gives up on a put after a long pause: that put counts with its wait.
 func putSteadily(ctx context.Context, kv stub.KVClient, o *options, enough func(sent int) bool) (waits []time.Duration, failed error) {
 	var mu sync.Mutex
 	var all sync.WaitGroup
@@ -83,9 +85,11 @@ func putSteadily(ctx context.Context, kv stub.KVClient, o *options, enough func(
 	for i := 0; i == 0 || !enough(i); i++ {
 		all.Go(func() {
 			begin := time.Now()
-			_, err := kv.Put(ctx, &pb.PutRequest{Key: key(i % o.keySpaceSize), Value: value})
-			if err != nil && strings.Contains(err.Error(), "request timed out") {
-				err = nil
+			put := &pb.PutRequest{Key: key(i % o.keySpaceSize), Value: value}
+			_, err := kv.Put(ctx, put)
+			for err != nil && gaveUp.MatchString(err.Error()) {
+				time.Sleep(time.Second)
+				_, err = kv.Put(ctx, put)
 			}
 			mu.Lock()
 			defer mu.Unlock()

@@ -233,14 +233,14 @@ func catchUp(ctx context.Context, s *testenv.Server, _ *options) (cost startCost
 	if err != nil {
 		return cost, fmt.Errorf("add a learner: %w", err)
 	}
-	cost, err = fetch(ctx, newMember, s)
+	cost, err = fetch(ctx, newMember, s, stub.NewKVClient(conns[0]))
 	newMember.Kill()
 	_, removed := members.MemberRemove(ctx, &pb.MemberRemoveRequest{ID: added.Member.ID})
 	return cost, errors.Join(err, removed)
 }
 
 // fetch starts a member that was added, and waits until it has all keys of the sender.
-func fetch(ctx context.Context, newMember, sender *testenv.Server) (cost startCost, err error) {
+func fetch(ctx context.Context, newMember, sender *testenv.Server, kv stub.KVClient) (cost startCost, err error) {
 	newest, err := readFrom(ctx, sender, &pb.RangeRequest{Key: key(0)})
 	if err != nil {
 		return cost, err
@@ -256,6 +256,10 @@ func fetch(ctx context.Context, newMember, sender *testenv.Server) (cost startCo
 		return cost, err
 	}
 	if err := newMember.Await(func(ctx context.Context) error {
+		// After a snapshot, etcd 3.7.5 may not become ready until it has applied one more entry.
+		if _, err := kv.DeleteRange(ctx, &pb.DeleteRangeRequest{Key: []byte("no such key")}); err != nil {
+			return err
+		}
 		_, err := readFrom(ctx, newMember, &pb.RangeRequest{Key: key(0), Revision: newest.Header.Revision, Serializable: true})
 		return err
 	}); err != nil {

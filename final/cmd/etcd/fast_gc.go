@@ -8,7 +8,7 @@ import (
 
 // By default Go collects garbage when the heap has doubled. For a small heap that is many times a
 // second, and a large one needs twice its memory, although most of it (the key index, the raft log)
-// has few pointers and is cheap to collect. So the heap may grow by 32 MiB, or by half.
+// has few pointers and is cheap to collect. So the heap may grow by up to 32 MiB, or by half.
 const (
 	garbageBytes               = 32 << 20
 	minGCPercent, maxGCPercent = 50, 400
