@@ -202,10 +202,14 @@ func prepareMembers(s server, r row, dir string) (members []*testenv.Server, end
 			if err != nil {
 				return members, nil, err
 			}
-			m.Args = append(m.Args, "--auto-tls", "--listen-client-urls", endpoint+",https://"+secure)
+			m.Args = append(m.Args, "--auto-tls")
+			listen := slices.Index(m.Args, "--listen-client-urls") + 1
+			m.Args[listen] = "https://" + secure
 			// etcd serves gRPC through net/http, which is far slower, unless HTTP has its own port.
 			if help, _ := exec.Command(s.program, "--help").CombinedOutput(); strings.Contains(string(help), httpURLsFlag) {
-				m.Args = append(m.Args, "--listen-client-urls", "https://"+secure, httpURLsFlag, endpoint)
+				m.Args = append(m.Args, httpURLsFlag, endpoint)
+			} else {
+				m.Args[listen] += "," + endpoint
 			}
 			endpoint = "https://" + secure
 		}
