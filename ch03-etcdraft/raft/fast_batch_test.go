@@ -2,6 +2,7 @@ package raft
 
 import (
 	"cmp"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,7 +18,8 @@ const testBatchDelay = 2 * time.Millisecond
 type batcher struct {
 	*server
 	t    *testing.T
-	sent []int // the number of entries in each append or forwarded proposal for node 2
+	mu   sync.Mutex // the timer of a batch makes the loop send while the test sleeps
+	sent []int      // the number of entries in each append or forwarded proposal for node 2
 }
 
 func inBatcher(t *testing.T, f func(b *batcher)) {
@@ -28,6 +30,8 @@ func inBatcher(t *testing.T, f func(b *batcher)) {
 		b := &batcher{t: t}
 		b.server = &server{Node: StartNode(c, []Peer{{ID: 1}, {ID: 2}, {ID: 3}}), storage: storage, ended: make(chan struct{})}
 		b.onReady = func(rd Ready) {
+			b.mu.Lock()
+			defer b.mu.Unlock()
 			for _, m := range rd.Messages {
 				if m.To == 2 && len(m.Entries) > 0 {
 					b.sent = append(b.sent, len(m.Entries))
@@ -66,6 +70,8 @@ func (b *batcher) propose(n, bytes int) {
 
 func (b *batcher) takeSent() (sent []int) {
 	synctest.Wait()
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	sent, b.sent = b.sent, nil
 	return sent
 }
