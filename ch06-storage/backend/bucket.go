@@ -59,7 +59,8 @@ const (
 	DefaultBatchInterval = 100 * time.Millisecond
 	// DefaultBatchLimit is the number of changes after which a batch is committed.
 	DefaultBatchLimit = 10_000
-	// DefaultDefragSlice is the number of bytes that one step of a defragmentation copies.
+	// DefaultDefragSlice is the number of bytes that one step of a defragmentation copies; but
+	// it copies at least 16 pairs.
 	DefaultDefragSlice = 128 << 10
 	// DefaultLockTimeout is how long Open waits for another process to close the file.
 	DefaultLockTimeout = time.Second

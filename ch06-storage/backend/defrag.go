@@ -20,6 +20,10 @@ var (
 // maxBehind is how many slices' worth of changes are written to the copy while writers continue.
 const maxBehind = 32
 
+// maxPairBytes is the most that a pair counts towards a slice, which so has many pairs even if they
+// are large. Each commit moves the copy's last leaf, and may leave a hole as large as a pair or two.
+const maxPairBytes = 8 << 10
+
 // maxRest limits the rest between two steps. Otherwise a fast writer would make each step, and so
 // each rest, longer than the one before.
 const maxRest = 20 * time.Millisecond
@@ -168,15 +172,16 @@ func (b *backend) copySlice(d *defrag) error {
 // noteSlice moves pairs of about size bytes from rest to the list. They are in key order, so the
 // pages of the copy are filled one after the other.
 func (d *defrag) noteSlice(tx *bolt.Tx, size int) {
-	for full := d.list.size() + size; len(d.rest) > 0; d.rest = d.rest[1:] {
+	for ; len(d.rest) > 0; d.rest = d.rest[1:] {
 		r := &d.rest[0]
 		c := tx.Bucket(r.bucket).Cursor()
 		for k, v := c.Seek(r.from); k != nil && bytes.Compare(k, r.last) <= 0; k, v = c.Next() {
-			if d.list.size() >= full {
+			if size <= 0 {
 				r.from = bytes.Clone(k)
 				return
 			}
 			d.note(r.bucket, k, v)
+			size -= min(len(k)+len(v), maxPairBytes)
 		}
 	}
 }

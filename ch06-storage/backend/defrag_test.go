@@ -157,6 +157,17 @@ func TestAWriterThatIsFasterThanTheCopy(t *testing.T) {
 	}
 }
 
+// TestLargeValuesLeaveFewHolesInTheCopy: a file that grows in a defragmentation may stay above the quota.
+func TestLargeValuesLeaveFewHolesInTheCopy(t *testing.T) {
+	b := newTestBackend(t)
+	value := string(make([]byte, 100<<10))
+	for i := range 200 {
+		b.seqPut(BucketKey, fmt.Sprintf("%04d", i), value)
+	}
+	require.NoError(t, b.Defrag())
+	require.InEpsilon(t, 200*len(value), b.Size(), 0.1)
+}
+
 // TestTheRestBetweenTwoStepsIsBounded: writers run freely in it, and the list grows.
 func TestTheRestBetweenTwoStepsIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

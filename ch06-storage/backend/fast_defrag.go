@@ -30,12 +30,13 @@ func (c *changes) emptied() changes { return changes{c.all[:0], c.data[:0]} }
 // from the disk, no writer waits for them.
 func (b *backend) readAhead(d *defrag) {
 	_ = b.db.View(func(tx *bolt.Tx) error { // it fails only if the file is closed
-		if d.read += b.cfg.DefragSlice; d.read > unmapBytes {
+		if d.read > unmapBytes {
 			d.read = 0
 			unmapPages(tx)
 		}
 		ahead := defrag{rest: slices.Clone(d.rest), list: d.spare.emptied()}
 		ahead.noteSlice(tx, b.cfg.DefragSlice)
+		d.read += ahead.list.size()
 		return nil
 	})
 }
