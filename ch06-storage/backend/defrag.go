@@ -103,8 +103,6 @@ func (b *backend) DefragStep() (done bool, err error) {
 		return false, ErrDefragStopped
 	case d == nil:
 		err = b.beginDefrag()
-	case b.freeBytes(b.cfg.Path) < reservedBytes:
-		err = ErrNoSpaceForCopy
 	case len(d.rest) > 0:
 		err = b.copySlice(d)
 	default:
@@ -166,7 +164,7 @@ func (b *backend) copySlice(d *defrag) error {
 		b.batch.Mutex.Unlock()
 	}
 	b.step("slice")
-	return d.write(list)
+	return b.writeCopy(d, list)
 }
 
 // noteSlice moves pairs of about size bytes from rest to the list. They are in key order, so the
@@ -187,16 +185,19 @@ func (d *defrag) noteSlice(tx *bolt.Tx, size int) {
 }
 
 // take empties the list. What it returns is valid until the next step.
-func (d *defrag) take() []change {
+func (d *defrag) take() changes {
 	d.list, d.spare = d.spare.emptied(), d.list
-	return d.spare.all
+	return d.spare
 }
 
-// write commits list to the copy. Each commit syncs: a single sync of the whole copy would keep
+// writeCopy commits list to the copy. Each commit syncs: a single sync of the whole copy would keep
 // the disk from the log for seconds.
-func (d *defrag) write(list []change) error {
+func (b *backend) writeCopy(d *defrag, list changes) error {
+	if b.freeBytes(b.cfg.Path)-int64(list.size()) < reservedBytes {
+		return ErrNoSpaceForCopy
+	}
 	return d.to.Update(func(tx *bolt.Tx) error {
-		for _, c := range list {
+		for _, c := range list.all {
 			bucket, err := tx.CreateBucketIfNotExists(c.bucket)
 			if err != nil {
 				return err
@@ -224,7 +225,7 @@ func (b *backend) switchFiles(d *defrag) error {
 		return ErrSnapshotOpen
 	}
 	b.batch.unsafeCommit(false) // which also notes the consistent index
-	if err := d.write(d.take()); err != nil {
+	if err := b.writeCopy(d, d.take()); err != nil {
 		return err
 	}
 	b.step("copied")

@@ -355,7 +355,7 @@ func TestTheCopyLeavesSpaceForWriters(t *testing.T) {
 	b := withLeases(t)
 	require.Greater(t, freeBytes(b.cfg.Path), int64(reservedBytes))
 	b.defragSteps(t, 2)
-	b.freeBytes = func(string) int64 { return reservedBytes - 1 }
+	b.freeBytes = func(string) int64 { return reservedBytes + 1 } // the next slice has two bytes
 	require.ErrorIs(t, b.Defrag(), ErrNoSpaceForCopy)
 	requireOnlyFile(t, b.cfg.Path)
 }
