@@ -3,6 +3,7 @@ package mvcc
 import (
 	"fmt"
 	"slices"
+	"sync"
 
 	"insideetcd/ch01-intro/api/mvccpb"
 
@@ -17,9 +18,9 @@ import (
 //
 //	12 0c | 0a 01 61 …   12 0d | 0a 01 62 …      tag, length, record; tag, length, record
 //	        └ KVs[0]             └ KVs[1]
-func copyRecords(kvs []mvccpb.RawKeyValue, ro RangeOptions) (RangeResult, error) {
+func copyRecords(kvs []mvccpb.RawKeyValue, ro RangeOptions) RangeResult {
 	if len(kvs) == 0 {
-		return RangeResult{}, nil
+		return RangeResult{}
 	}
 	size := 0
 	for _, kv := range kvs {
@@ -27,16 +28,7 @@ func copyRecords(kvs []mvccpb.RawKeyValue, ro RangeOptions) (RangeResult, error)
 			size += 1 + protowire.SizeVarint(uint64(len(kv)))
 		}
 	}
-	var arena []byte
-	if ro.Memory == nil {
-		arena = make([]byte, 0, size)
-	} else {
-		var err error
-		if arena, err = ro.Memory.Alloc(size); err != nil {
-			return RangeResult{}, err
-		}
-		defer ro.Memory.Filled(size)
-	}
+	arena := newArena(size)
 	for i, kv := range kvs {
 		if ro.FrameTag != 0 {
 			arena = append(arena, ro.FrameTag)
@@ -47,9 +39,34 @@ func copyRecords(kvs []mvccpb.RawKeyValue, ro RangeOptions) (RangeResult, error)
 		kvs[i] = arena[begin:len(arena):len(arena)]
 	}
 	if ro.FrameTag != 0 {
-		return RangeResult{KVs: kvs, Framed: arena}, nil
+		return RangeResult{KVs: kvs, Framed: arena}
 	}
-	return RangeResult{KVs: kvs}, nil
+	return RangeResult{KVs: kvs}
+}
+
+// arenas holds the memory of large results that have been sent, as *[]byte. Allocating ten megabytes
+// for each list costs about as much as copying the list, because the memory has to be cleared and the
+// garbage collector runs every few lists.
+var arenas sync.Pool
+
+// minPooledBytes is the size of the smallest result that is worth a look into the pool.
+const minPooledBytes = 16 << 10
+
+// newArena returns an empty slice with room for size bytes.
+func newArena(size int) []byte {
+	if size >= minPooledBytes {
+		arena, ok := arenas.Get().(*[]byte)
+		if ok && size <= cap(*arena) && cap(*arena) <= 2*size {
+			return (*arena)[:0]
+		}
+	}
+	return make([]byte, 0, size)
+}
+
+// Recycle offers the Framed memory of a RangeResult to later ranges, which will overwrite it. No part
+// of the result may be used afterward. Calling Recycle is optional.
+func Recycle(framed []byte) {
+	arenas.Put(&framed)
 }
 
 // lookUp returns the records of revs. It reads them in the order of their revisions, as they are

@@ -25,17 +25,6 @@ type RangeOptions struct {
 	// FrameTag, if not 0, requests RangeResult.Framed. It is the tag of a repeated field of
 	// messages.
 	FrameTag byte
-	// Memory, if not nil, provides the memory of the result.
-	Memory Memory
-}
-
-// Memory lets the caller of a range limit and reuse the memory of its result.
-type Memory interface {
-	// Alloc returns an empty slice with room for size bytes, or the error for Range to return. It
-	// is called while a transaction is open, so it MUST NOT wait for a client.
-	Alloc(size int) ([]byte, error)
-	// Filled is called when the records are copied.
-	Filled(size int)
 }
 
 // RangeResult is the result of a range.
@@ -44,7 +33,7 @@ type RangeResult struct {
 	// one of them keeps all.
 	KVs []mvccpb.RawKeyValue
 	// Framed is this memory: each record after its tag and its length, so that it can be sent as
-	// it is.
+	// it is. A caller that has finished with the result may pass it to Recycle.
 	Framed []byte
 	// Count is the number of keys that match, whatever the limit.
 	Count int64
@@ -60,7 +49,7 @@ type ReadView interface {
 	// Rev is the revision of the view. In a write transaction it is the revision at its beginning
 	// until the first change, and one more from then on.
 	Rev() int64
-	// Range returns ErrCompacted or ErrFutureRev if ro.Rev cannot be read, or the error of ro.Memory.
+	// Range returns ErrCompacted or ErrFutureRev if ro.Rev cannot be read.
 	Range(iv interval.Interval, ro RangeOptions) (RangeResult, error)
 }
 

@@ -132,7 +132,7 @@ func rangeKeys(x *treeIndex, record func(Revision) []byte, firstRev, rev int64, 
 		revs, total = x.Revisions(iv, at, ro.Limit)
 		kvs = lookUp(revs, record)
 	}
-	list, err := copyRecords(kvs, ro)
+	list := copyRecords(kvs, ro)
 	list.Count, list.Rev = total, rev
-	return list, err
+	return list, nil
 }

@@ -6,7 +6,6 @@ import (
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/ids"
-	"insideetcd/ch06-storage/mvcc"
 	"insideetcd/ch07-server/apply"
 	"insideetcd/ch07-server/auth"
 	"insideetcd/ch07-server/statemachine"
@@ -31,7 +30,6 @@ type Control struct {
 	State           *statemachine.Machine
 	IDs             *ids.Generator // of requests
 	MaxRequestBytes int            // of an encoded request
-	Past            mvcc.KV        // for the reads of a write at old revisions; nil: State.KV()
 }
 
 // Member is the member at which the requests arrive.
@@ -98,6 +96,8 @@ const (
 	CatchUp Action = iota + 1
 	// Identify: find out the user of the call.
 	Identify
+	// CheckPassword: compare the password in an Authenticate request with the user's stored hash.
+	CheckPassword
 	// Propose: propose an entry, and wait until it is applied.
 	Propose
 	// Done: the request is finished.
@@ -106,7 +106,7 @@ const (
 
 // String is the action in lower-case words, for traces and failures of tests.
 func (a Action) String() string {
-	return [...]string{"nothing", "catch up", "identify", "propose", "done"}[a]
+	return [...]string{"nothing", "catch up", "identify", "check password", "propose", "done"}[a]
 }
 
 func refuse(err error) Step { return Step{Do: Done, Err: err} }

@@ -14,6 +14,8 @@
 //			step = w.CaughtUp(err)
 //		case admission.Identify:
 //			step = w.Identified(who, err)
+//		case admission.CheckPassword:
+//			step = w.PasswordChecked(hash, err)
 //		case admission.Propose: // step.Data, and wait for the result of request step.ID
 //			step = w.Applied(result, err)
 //		case admission.Done:

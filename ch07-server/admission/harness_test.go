@@ -178,6 +178,9 @@ func (c *call) does(actions ...Action) *call {
 			c.step = c.w.CaughtUp(nil)
 		case Identify:
 			c.step = c.w.Identified(c.identify(c.user))
+		case CheckPassword:
+			signIn := c.w.request.Authenticate
+			c.step = c.w.PasswordChecked(c.State.Accounts().CheckPassword(signIn.Name, signIn.Password))
 		case Propose:
 			c.log.entries = append(c.log.entries, raftpb.Entry{Index: uint64(len(c.log.entries)) + 1, Term: 1, Data: c.step.Data})
 			c.catchUp()

@@ -1,11 +1,8 @@
 package admission
 
 import (
-	"cmp"
-
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch06-storage/lease"
-	"insideetcd/ch06-storage/mvcc"
 	"insideetcd/ch07-server/alarm"
 	"insideetcd/ch07-server/apply"
 	"insideetcd/ch07-server/auth"
@@ -71,12 +68,12 @@ func (w *Write) CaughtUp(err error) Step {
 	return w.identify()
 }
 
-// identify asks for the user of the call. A request for a token has no user
-// yet.
+// identify asks for the user of the call. A request for a token has no user yet, so it asks for a
+// check of the password instead.
 func (w *Write) identify() Step {
 	w.accountsVersion = w.c.State.Accounts().Version() // BEFORE the user is identified
 	if w.request.Authenticate != nil {
-		return w.propose(nil)
+		return Step{Do: CheckPassword}
 	}
 	return Step{Do: Identify}
 }
@@ -116,7 +113,7 @@ func (w *Write) prepare() (*pb.InternalRaftRequest, error) {
 	r := w.request
 	switch {
 	case r.Authenticate != nil:
-		return w.checkPassword()
+		return w.tokenRequest(), nil
 	case r.Txn == nil:
 		return r, nil
 	case !w.readsAtRevision:
@@ -124,7 +121,7 @@ func (w *Write) prepare() (*pb.InternalRaftRequest, error) {
 		return r, nil
 	}
 	var err error
-	if w.prepared, err = apply.PrepareTxn(cmp.Or[mvcc.KV](w.c.Past, w.c.State.KV()), w.c.State.Lessor(), r.Txn); err != nil {
+	if w.prepared, err = apply.PrepareTxn(w.c.State.KV(), w.c.State.Lessor(), r.Txn); err != nil {
 		return nil, err
 	}
 	return &pb.InternalRaftRequest{Txn: apply.BindToAuthRevision(w.prepared.Proposal)}, nil
@@ -214,20 +211,23 @@ func (c *Control) complete(r *pb.InternalRaftRequest) error {
 // the apply loop. If the password changes before the entry is applied, it is checked again. (Other
 // changes of users and roles must not matter: while they keep changing, no user could sign in.)
 
-// checkPassword returns the request to propose if the password is right. The password is not in
-// it: no member needs it there.
-func (w *Write) checkPassword() (*pb.InternalRaftRequest, error) {
-	authStore, who := w.c.State.Accounts(), w.request.Authenticate
-	var err error
-	if w.password, err = authStore.CheckPassword(who.Name, who.Password); err != nil {
-		if err != auth.ErrAuthNotEnabled {
-			w.c.Log.Warn("failed to authenticate a user", "user-name", who.Name, "error", err)
-		}
-		return nil, err
+// PasswordChecked is called with the result of auth.Store.CheckPassword: the stored hash that the
+// password matches, or the reason for rejecting it.
+func (w *Write) PasswordChecked(hash []byte, err error) Step {
+	if err != nil {
+		return refuse(err)
 	}
-	return &pb.InternalRaftRequest{
-		Authenticate: &pb.InternalAuthenticateRequest{Name: who.Name, SimpleToken: authStore.Tokens().NewSecret()},
-	}, nil
+	w.password = hash
+	return w.propose(nil)
+}
+
+// tokenRequest returns the request that creates the user's token. It leaves out the password, which
+// has been checked already and must not end up in the log.
+func (w *Write) tokenRequest() *pb.InternalRaftRequest {
+	return &pb.InternalRaftRequest{Authenticate: &pb.InternalAuthenticateRequest{
+		Name:        w.request.Authenticate.Name,
+		SimpleToken: w.c.State.Accounts().Tokens().NewSecret(),
+	}}
 }
 
 // passwordChanged reports whether the token was created after the checked password had changed.

@@ -117,10 +117,10 @@ func TestAUserSignsInWhileAccountsChange(t *testing.T) {
 	signIn := func() *pb.InternalRaftRequest {
 		return &pb.InternalRaftRequest{Authenticate: &pb.InternalAuthenticateRequest{Name: "u", Password: "p"}}
 	}
-	require.ErrorIs(t, m.call("", signIn()).does(CatchUp).ends(), auth.ErrAuthNotEnabled)
+	require.ErrorIs(t, m.call("", signIn()).does(CatchUp, CheckPassword).ends(), auth.ErrAuthNotEnabled)
 	m.enableAuth()
 
-	c := m.call("", signIn()).does(CatchUp)
+	c := m.call("", signIn()).does(CatchUp, CheckPassword)
 	entry, _, err := pb.DecodeRaftEntry(c.step.Data)
 	require.NoError(t, err)
 	require.Empty(t, entry.Authenticate.Password, "the entry does not contain it")
@@ -128,9 +128,9 @@ func TestAUserSignsInWhileAccountsChange(t *testing.T) {
 	c.does(Propose)
 	require.NoError(t, c.ends(), "a user signs in while accounts change: a password is checked again only if it has changed")
 
-	c = m.call("", signIn()).does(CatchUp)
+	c = m.call("", signIn()).does(CatchUp, CheckPassword)
 	m.commit(&pb.InternalRaftRequest{AuthUserChangePassword: &pb.AuthUserChangePasswordRequest{Name: "u", Password: "new"}})
-	require.ErrorIs(t, c.does(Propose, CatchUp).ends(), auth.ErrAuthFailed, "the password was changed before the token was created")
+	require.ErrorIs(t, c.does(Propose, CatchUp, CheckPassword).ends(), auth.ErrAuthFailed, "the password was changed before the token was created")
 }
 
 // Regression S10: reads at old revisions are done before the proposal.

@@ -5,6 +5,7 @@ import (
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/api/mvccpb"
+	"insideetcd/ch06-storage/mvcc"
 )
 
 // The responses of response.go encode themselves, so that stored key-values are copied as they are.
@@ -232,6 +233,12 @@ func (r *RangeResponse) Pieces() (before, list, behind []byte) {
 	ends = appendBool(ends, fieldRangeMore, r.More)
 	ends = appendInt64(ends, fieldRangeCount, r.Count)
 	return ends[:n:n], list, ends[n:]
+}
+
+// Recycle lets later ranges reuse the memory of the key-values. It may be called once, after the
+// response has been sent, and r must not be used afterward.
+func (r *RangeResponse) Recycle() {
+	mvcc.Recycle(r.framed)
 }
 
 // list returns the part of framed that is the encoding of Kvs, nil if there is none: then

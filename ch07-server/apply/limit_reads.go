@@ -7,16 +7,25 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// maxReadBytes limits the responses of the ranges in a transaction that writes. Each of its 128
-// ranges can read the whole database, on every member, and the apply loop cannot wait for memory.
+// maxReadBytes limits how much the ranges of one transaction may read together. Otherwise a single
+// small request could make a member copy its whole database 128 times, and if the transaction also
+// writes, every member would do so. The range that crosses the limit is still read in full, so a
+// transaction with one range can read as much as a plain range can.
 const maxReadBytes = 256 << 20
 
-// ErrResponseLost says that a transaction has made all its changes, but has read too much for a
-// response. The stored data are the same on every member.
-var ErrResponseLost = errors.New("etcdserver: the transaction was executed, but it reads too much for one response")
+var (
+	// ErrTxnReadsTooMuch is returned for a transaction that has exceeded maxReadBytes before changing
+	// anything.
+	ErrTxnReadsTooMuch = errors.New("etcdserver: the transaction reads too much; read its ranges one by one")
 
-// boundedReads is a write transaction whose ranges for the response are empty after maxReadBytes.
-// The reads on which changes depend have no frames, and no limit.
+	// ErrResponseLost is returned for a transaction that has exceeded maxReadBytes while it was being
+	// applied. It has made all its changes, on every member.
+	ErrResponseLost = errors.New("etcdserver: the transaction was executed, but it reads too much for one response")
+)
+
+// boundedReads is a transaction that stops reading for the response after maxReadBytes, and returns
+// empty results instead. Only those reads have a FrameTag. The reads that a change depends on have
+// none, and are never limited.
 type boundedReads struct {
 	mvcc.TxnWrite
 	bytes      int

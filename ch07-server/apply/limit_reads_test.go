@@ -1,11 +1,14 @@
 package apply
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/support/testenv"
 )
 
 func TestATransactionThatReadsTooMuchStillWrites(t *testing.T) {
@@ -22,4 +25,19 @@ func TestATransactionThatReadsTooMuchStillWrites(t *testing.T) {
 	require.Empty(t, resp.Responses[1].Range.Kvs)
 	require.True(t, reads.isExceeded)
 	require.Equal(t, "1", m.value("a"), "the put has still read the value that it keeps")
+}
+
+func TestATransactionThatOnlyReadsTooMuchIsRejected(t *testing.T) {
+	testenv.Long(t)
+	const valueBytes = 4 << 20
+	m := newMember(t)
+	m.put("a", strings.Repeat("x", valueBytes))
+	get := opGet(&pb.RangeRequest{Key: []byte("a"), Revision: m.kv.Rev()})
+	txn := &pb.TxnRequest{Success: slices.Repeat([]*pb.RequestOp{get}, maxReadBytes/valueBytes+1)}
+
+	_, err := ReadTxn(m.kv, txn)
+	require.ErrorIs(t, err, ErrTxnReadsTooMuch)
+
+	_, err = PrepareTxn(m.kv, nil, txn)
+	require.ErrorIs(t, err, ErrTxnReadsTooMuch, "the reads of old revisions before a proposal count too")
 }

@@ -39,17 +39,21 @@ func PrepareTxn(kv mvcc.KV, le lease.Lessor, r *pb.TxnRequest) (*PreparedTxn, er
 		other = r.Success
 	}
 	s := &PreparedTxn{succeeds: chosen.succeeded, past: map[int]*RangeResponse{}, length: len(chosen.ops), otherBranch: !readsAtRevision(other)}
+	reads := &boundedReads{TxnWrite: readOnlyTxn{txn}}
 	var now []*pb.RequestOp
 	for i, op := range chosen.ops {
 		if op.GetRequestRange().GetRevision() <= 0 {
 			now = append(now, atCurrentRevision(op))
 			continue
 		}
-		resp, err := Range(txn, op.GetRequestRange())
+		resp, err := Range(reads, op.GetRequestRange())
 		if err != nil {
 			return nil, err
 		}
 		s.past[i] = resp
+	}
+	if reads.isExceeded {
+		return nil, ErrTxnReadsTooMuch
 	}
 	if !s.otherBranch {
 		other = nil

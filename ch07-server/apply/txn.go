@@ -63,7 +63,12 @@ func ReadTxn(kv mvcc.KV, r *pb.TxnRequest) (*TxnResponse, error) {
 	if err := checkRanges(txn, chosen); err != nil {
 		return nil, err
 	}
-	return execute(readOnlyTxn{txn}, chosen)
+	reads := &boundedReads{TxnWrite: readOnlyTxn{txn}}
+	resp, err := execute(reads, chosen)
+	if reads.isExceeded {
+		return nil, ErrTxnReadsTooMuch
+	}
+	return resp, err
 }
 
 // ReadsAtRevision reports whether any branch of r reads at a given revision.

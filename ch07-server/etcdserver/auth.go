@@ -6,6 +6,7 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch06-storage/interval"
 	"insideetcd/ch07-server/admission"
+	"insideetcd/ch07-server/api/limit"
 	"insideetcd/ch07-server/auth"
 )
 
@@ -80,6 +81,20 @@ func (s *EtcdServer) Authenticate(ctx context.Context, r *pb.AuthenticateRequest
 	return responseOf[*pb.AuthenticateResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{
 		Authenticate: &pb.InternalAuthenticateRequest{Name: r.Name, Password: r.Password},
 	}))
+}
+
+// checkPassword returns the stored hash of the user's password if the password in r matches it.
+func (s *EtcdServer) checkPassword(ctx context.Context, r *pb.InternalAuthenticateRequest) (hash []byte, err error) {
+	waitErr := limit.RunBcrypt(ctx, func() {
+		hash, err = s.AuthStore().CheckPassword(r.Name, r.Password)
+	})
+	if waitErr != nil {
+		return nil, waitErr
+	}
+	if err != nil && err != auth.ErrAuthNotEnabled {
+		s.lg.Warn("failed to authenticate a user", "user-name", r.Name, "error", err)
+	}
+	return hash, err
 }
 
 // UserAdd creates a user.

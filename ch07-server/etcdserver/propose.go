@@ -11,7 +11,6 @@ import (
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/ids"
 	"insideetcd/ch07-server/admission"
-	"insideetcd/ch07-server/api/limit"
 	"insideetcd/ch07-server/apply"
 )
 
@@ -49,21 +48,15 @@ func (s *EtcdServer) raftRequest(ctx context.Context, r *pb.InternalRaftRequest)
 // result.
 func (s *EtcdServer) stepWrite(ctx context.Context, r *pb.InternalRaftRequest,
 	propose func(ctx context.Context, id uint64, data []byte) (apply.Result, error)) (apply.Result, error) {
-	control := *s.admission
-	if r.Txn != nil {
-		control.Past = limit.KV(ctx, s.machine.KV())
-	}
-	w, step := control.Write(r)
+	w, step := s.admission.Write(r)
 	for {
 		switch step.Do {
 		case admission.CatchUp:
-			if err := s.LinearizableReadNotify(ctx); err != nil || r.Authenticate == nil {
-				step = w.CaughtUp(err)
-			} else if err := limit.InTurn(ctx, func() { step = w.CaughtUp(nil) }); err != nil { // it checks the password
-				return apply.Result{}, err
-			}
+			step = w.CaughtUp(s.LinearizableReadNotify(ctx))
 		case admission.Identify:
 			step = w.Identified(s.AuthInfoFromCtx(ctx))
+		case admission.CheckPassword:
+			step = w.PasswordChecked(s.checkPassword(ctx, r.Authenticate))
 		case admission.Propose:
 			step = w.Applied(propose(ctx, step.ID, step.Data))
 		case admission.Done:

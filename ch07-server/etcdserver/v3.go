@@ -6,7 +6,6 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch07-server/admission"
-	"insideetcd/ch07-server/api/limit"
 	"insideetcd/ch07-server/apply"
 	"insideetcd/ch07-server/auth"
 	"insideetcd/ch07-server/membership"
@@ -25,7 +24,7 @@ func (s *EtcdServer) Range(ctx context.Context, r *pb.RangeRequest) (*apply.Rang
 	}
 	return readPermitted(ctx, s, r.Serializable, permitted, func() (*apply.RangeResponse, error) {
 		s.Cfg.Hop.AtCall(ctx, hop.Read, 0)
-		return apply.Range(limit.KV(ctx, s.machine.KV()), r)
+		return apply.Range(s.machine.KV(), r)
 	})
 }
 
@@ -37,18 +36,13 @@ func (s *EtcdServer) DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest) 
 // Txn executes a transaction. One that writes nothing is a read.
 func (s *EtcdServer) Txn(ctx context.Context, r *pb.TxnRequest) (*apply.TxnResponse, error) {
 	if !apply.IsTxnReadonly(r) {
-		var res apply.Result
-		err := limit.Retry(ctx, func() (err error) { // its reads at old revisions come BEFORE the proposal
-			res, err = s.raftRequest(ctx, &pb.InternalRaftRequest{Txn: r})
-			return err
-		})
-		return responseOf[*apply.TxnResponse](res, err)
+		return responseOf[*apply.TxnResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{Txn: r}))
 	}
 	permitted := func(who *auth.Info) error {
 		return s.admission.Permitted(who, &pb.InternalRaftRequest{Txn: r})
 	}
 	return readPermitted(ctx, s, apply.IsTxnSerializable(r), permitted, func() (*apply.TxnResponse, error) {
-		return apply.ReadTxn(limit.KV(ctx, s.machine.KV()), r)
+		return apply.ReadTxn(s.machine.KV(), r)
 	})
 }
 
@@ -60,11 +54,9 @@ func readPermitted[T any](ctx context.Context, s *EtcdServer, serializable bool,
 		f = admission.Serializable
 	}
 	var resp *T
-	err := s.stepRead(ctx, f, permitted, func() error {
-		return limit.Retry(ctx, func() (err error) {
-			resp, err = read()
-			return err
-		})
+	err := s.stepRead(ctx, f, permitted, func() (err error) {
+		resp, err = read()
+		return err
 	})
 	if err != nil {
 		return nil, err

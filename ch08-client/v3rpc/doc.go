@@ -26,7 +26,7 @@
 //	lock.go, election.go           locks and elections, which use the client in inprocess.go
 //	metrics.go                     counts calls, and logs slow ones
 //	fast_watch.go                  encodes an event once for all watchers
-//	limit_memory.go, limit_txn.go  limits on the memory of calls and on the depth of transactions
+//	limit_txn.go                   rejects a huge transaction before it is decoded
 //
 // Two things differ from generated code, both for speed. The responses of KV carry key-values as they
 // are stored, already encoded. So KV has its own ServiceDesc, whose handlers return ch07's responses,

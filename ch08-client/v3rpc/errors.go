@@ -10,7 +10,6 @@ import (
 	"insideetcd/ch06-storage/backend"
 	"insideetcd/ch06-storage/lease"
 	"insideetcd/ch06-storage/mvcc"
-	"insideetcd/ch07-server/api/limit"
 	"insideetcd/ch07-server/apply"
 	"insideetcd/ch07-server/auth"
 	"insideetcd/ch07-server/etcdserver"
@@ -24,9 +23,6 @@ var errSnapshotOpen = status.Error(codes.FailedPrecondition,
 
 // errNameTooLong does not exist in 3.4, whose members crash.
 var errNameTooLong = status.Error(codes.InvalidArgument, "etcdserver: the name of a user or role has more than 32768 bytes")
-
-// noMemory returns the status for an error about the memory of a response. 3.4 has no such limit.
-func noMemory(err error) error { return status.Error(codes.ResourceExhausted, err.Error()) }
 
 // grpcErrors has the status for each error of the layers below. Other errors are sent with code
 // Unknown and their text. This is intended for ErrTooManyRequests and auth.ErrNoPasswordUser: every
@@ -42,9 +38,8 @@ var grpcErrors = map[error]error{
 
 	backend.ErrSnapshotOpen: errSnapshotOpen,
 
-	limit.ErrResponseDropped:  noMemory(limit.ErrResponseDropped),
-	limit.ErrResponseTooLarge: noMemory(limit.ErrResponseTooLarge),
-	apply.ErrResponseLost:     noMemory(apply.ErrResponseLost),
+	apply.ErrTxnReadsTooMuch: status.Error(codes.ResourceExhausted, apply.ErrTxnReadsTooMuch.Error()),
+	apply.ErrResponseLost:    status.Error(codes.ResourceExhausted, apply.ErrResponseLost.Error()),
 
 	mvcc.ErrCompacted: rpctypes.ErrGRPCCompacted,
 	mvcc.ErrFutureRev: rpctypes.ErrGRPCFutureRev,

@@ -10,10 +10,10 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch07-server/api/limit"
 	"insideetcd/ch07-server/auth"
-	"insideetcd/ch08-client/v3rpc/codec"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
@@ -29,7 +29,7 @@ import (
 // A callTimer measures the whole call, with its handler.
 //
 // The interceptor is added to each method when the service is registered, so that a call costs only a few
-// atomic additions and one small allocation.
+// atomic additions and small allocations.
 type interceptor struct {
 	raft           RaftStatus
 	authorizer     Authorizer
@@ -58,7 +58,6 @@ var servedByLearner = map[string]bool{
 type method struct {
 	servedByLearner bool
 	caller          caller
-	readsKeys       bool // its response gets its memory BEFORE the keys are read
 }
 
 func (g *interceptor) method(service, name string) method {
@@ -67,7 +66,7 @@ func (g *interceptor) method(service, name string) method {
 	if !decided {
 		panic("v3rpc: no rule says who may call " + full)
 	}
-	return method{servedByLearner: servedByLearner[full], caller: c, readsKeys: name == "Range" || name == "Txn"}
+	return method{servedByLearner: servedByLearner[full], caller: c}
 }
 
 // guard returns desc with the interceptor around each of its methods.
@@ -112,21 +111,23 @@ func (g *interceptor) guardUnary(service string, m grpc.MethodDesc) grpc.MethodD
 	return m
 }
 
-// serveUnary calls the handler if the call is admitted, and counts its memory.
+// serveUnary calls the handler if the call is admitted. gRPC starts a call as soon as its header has
+// arrived, and dec waits for the request itself. Only after that does the call protect its connection.
 func (g *interceptor) serveUnary(srv any, ctx context.Context, rules method, handle grpc.MethodHandler, dec func(any) error) (any, error) {
-	call := newIncomingCall(ctx, dec, g.maxTxnOps)
-	defer call.end()
 	if err := g.admit(ctx, rules); err != nil {
-		_ = call.decode(nil) // gRPC would discard the message without a report, and its bytes would stay counted
 		return nil, err
 	}
-	var memory *limit.Response
-	if rules.readsKeys {
-		memory = limit.NewResponse(ctx)
-		ctx = memory
+
+	request := limit.NewRequest(ctx)
+	defer request.End()
+	decode := func(message any) error {
+		defer request.Serve()
+		if txn, ok := message.(*pb.TxnRequest); ok {
+			return decodeTxn(dec, txn, g.maxTxnOps)
+		}
+		return dec(message)
 	}
-	resp, err := handle(srv, ctx, call.decode, nil)
-	return track(ctx, memory, resp, err)
+	return handle(srv, ctx, decode, nil)
 }
 
 func (g *interceptor) guardStream(service string, s grpc.StreamDesc) grpc.StreamDesc {
@@ -137,7 +138,7 @@ func (g *interceptor) guardStream(service string, s grpc.StreamDesc) grpc.Stream
 		counters.started.Inc()
 		g.streams.count(stream.Context())
 		counted := &countedStream{ServerStream: stream, counters: counters, authorizer: g.authorizer}
-		counted.request.Begin(stream.Context())
+		counted.request = limit.NewRequest(stream.Context())
 		defer counted.request.End()
 		ctx := withCredentials(stream.Context())
 		if g.traced {
@@ -215,29 +216,21 @@ func streamKind(s grpc.StreamDesc) string {
 	return "server_stream"
 }
 
-// countedStream counts the messages of a stream and their memory, and has the context of serveStream.
+// countedStream counts the messages of a stream, and has the context of serveStream.
 type countedStream struct {
 	grpc.ServerStream
 	counters   *methodCounters
 	ctx        context.Context
 	authorizer Authorizer
-	request    limit.Request
-	incoming   incomingMessage
+	request    *limit.Request
 	isServed   bool
 }
 
 func (s *countedStream) Context() context.Context { return s.ctx }
 
 func (s *countedStream) SendMsg(m any) error {
-	size, _ := codec.Size(m) // Marshal reports an error
-	sent, err := s.request.Message(s.ctx, size)
-	if err != nil {
-		return err
-	}
-	if sent != nil {
-		m = codec.Tracked{Message: m, Sent: sent}
-	}
-	if err = s.ServerStream.SendMsg(m); err == nil { // waits for a client that does not read
+	err := s.ServerStream.SendMsg(m) // This blocks while the client does not read.
+	if err == nil {
 		s.counters.sent.Inc()
 	}
 	return err
@@ -246,8 +239,7 @@ func (s *countedStream) SendMsg(m any) error {
 // RecvMsg also decides whether the stream protects its connection. Any client can open a stream and
 // keep it forever, so it does only after a message of a user.
 func (s *countedStream) RecvMsg(m any) error {
-	s.incoming = incomingMessage{&s.request, m}
-	if err := s.ServerStream.RecvMsg(&s.incoming); err != nil {
+	if err := s.ServerStream.RecvMsg(m); err != nil {
 		return err
 	}
 	s.counters.received.Inc()

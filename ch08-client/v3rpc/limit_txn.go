@@ -5,6 +5,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
 
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
@@ -16,6 +17,31 @@ import (
 // txnDepthLimit still applies, because no client could read the response: protobuf decoders stop at
 // 10,000 nested messages, and a response has two for each level.
 const txnDepthLimit = 5000
+
+// decodeTxn decodes a request into txn with gRPC's function dec, unless measureTxn rejects it.
+func decodeTxn(dec func(any) error, txn *pb.TxnRequest, maxOps int) error {
+	inspector := &txnInspector{txn: txn, maxOps: maxOps}
+	if err := dec(inspector); err != nil {
+		return err
+	}
+	return inspector.err
+}
+
+// txnInspector is the codec.Inspector of decodeTxn. It keeps its error to itself, because gRPC would
+// report any error from the codec with the code Internal.
+type txnInspector struct {
+	txn    *pb.TxnRequest
+	maxOps int
+	err    error
+}
+
+func (i *txnInspector) Inspect(encoded []byte) any {
+	i.err = measureTxn(encoded, i.maxOps)
+	if i.err != nil {
+		return nil
+	}
+	return i.txn
+}
 
 // The fields from a transaction to a nested one. The field before them has the compares.
 const (
@@ -30,10 +56,10 @@ type txnPart struct {
 	entries int // of a transaction: in its three lists
 }
 
-// measureTxn returns the number of compares and operations in b, a TxnRequest, at all levels. It refuses
-// only what checkTxnShape would refuse, and an invalid encoding: the decoder is more lenient, and might
-// read on where nothing was measured.
-func measureTxn(b []byte, maxOps int) (entries int, err error) {
+// measureTxn returns an error if b, an encoded TxnRequest, has too many operations or levels. It rejects
+// only what checkTxnShape would reject, and invalid encodings. The decoder is more lenient about those,
+// and might continue into a part that has not been measured.
+func measureTxn(b []byte, maxOps int) error {
 	maxLevels := min(maxOps, txnDepthLimit-1) + 1 // the innermost may be empty
 	// The messages around the current position: a transaction at even indexes, its operation at odd ones.
 	around := append(make([]txnPart, 0, 8), txnPart{end: len(b)})
@@ -45,21 +71,21 @@ func measureTxn(b []byte, maxOps int) (entries int, err error) {
 		}
 		field, wireType, n := protowire.ConsumeField(b[at:part.end])
 		if n < 0 {
-			return entries, status.Errorf(codes.Internal, "grpc: error unmarshalling request: %v", protowire.ParseError(n))
+			return status.Errorf(codes.Internal, "grpc: error unmarshalling request: %v", protowire.ParseError(n))
 		}
 		begin := at
 		if at += n; wireType != protowire.BytesType {
 			continue
 		}
 		if inTxn && field <= fieldTxnFailure {
-			entries++
-			if part.entries++; part.entries/3 > maxOps {
-				return entries, rpctypes.ErrGRPCTooManyOps
+			part.entries++
+			if part.entries/3 > maxOps {
+				return rpctypes.ErrGRPCTooManyOps
 			}
 		}
 		if inTxn && (field == fieldTxnSuccess || field == fieldTxnFailure) || !inTxn && field == fieldRequestTxn {
 			if len(around) == 2*maxLevels {
-				return entries, rpctypes.ErrGRPCTooManyOps
+				return rpctypes.ErrGRPCTooManyOps
 			}
 			_, _, tag := protowire.ConsumeTag(b[begin:])
 			inner, _ := protowire.ConsumeBytes(b[begin+tag:])
@@ -67,5 +93,5 @@ func measureTxn(b []byte, maxOps int) (entries int, err error) {
 			at -= len(inner)
 		}
 	}
-	return entries, nil
+	return nil
 }

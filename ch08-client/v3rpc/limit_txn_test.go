@@ -45,8 +45,7 @@ func levels(r *pb.TxnRequest) int {
 
 // deeperThan reports whether measureTxn refuses b if it may have this many levels.
 func deeperThan(b []byte, levels int) bool {
-	_, err := measureTxn(b, levels-1)
-	return err != nil
+	return measureTxn(b, levels-1) != nil
 }
 
 func TestTheDepthOfATransactionIsMeasuredOnItsEncoding(t *testing.T) {
@@ -60,7 +59,7 @@ func TestTheDepthOfATransactionIsMeasuredOnItsEncoding(t *testing.T) {
 		encoded, err := r.MarshalVT()
 		require.NoError(t, err)
 		for maxOps := range 16 {
-			if _, err := measureTxn(encoded, maxOps); err != nil {
+			if err := measureTxn(encoded, maxOps); err != nil {
 				require.Error(t, checkTxnShape(r, maxOps), "only what would be refused anyway is refused")
 			}
 		}
@@ -112,11 +111,10 @@ func TestTooManyOperationsAreRefusedBeforeDecoding(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var got pb.TxnRequest
-			call := newIncomingCall(t.Context(), func(req any) error {
+			dec := func(req any) error {
 				return codec.Codec{}.Unmarshal(mem.BufferSlice{mem.SliceBuffer(c.request)}, req)
-			}, c.maxTxnOps)
-			defer call.end()
-			require.Equal(t, c.want, call.decode(&got), "a transaction with too many operations is not decoded")
+			}
+			require.Equal(t, c.want, decodeTxn(dec, &got, c.maxTxnOps), "a transaction with too many operations is not decoded")
 			require.Equal(t, c.want == nil, got.SizeVT() > 0)
 			require.NoError(t, checkTxnRequest(&got, c.maxTxnOps))
 		})

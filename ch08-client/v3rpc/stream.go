@@ -7,8 +7,6 @@ import (
 
 	"google.golang.org/grpc"
 
-	"insideetcd/ch07-server/api/limit"
-	"insideetcd/ch08-client/v3rpc/codec"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
@@ -24,20 +22,14 @@ type received[Req any] struct {
 func receive[Req any](stream grpc.ServerStream, prepare func(*Req)) <-chan received[Req] {
 	requests := make(chan received[Req])
 	go func() {
-		conn, held := limit.ConnOf(stream.Context()), 0
-		defer func() { conn.Hold(-int64(held)) }()
 		for {
 			in := received[Req]{request: new(Req)}
 			in.err = stream.RecvMsg(in.request)
-			held, _ = codec.Size(in.request) // it waits here while the client does not read
-			conn.Hold(int64(held))
 			if in.err == nil && prepare != nil {
 				prepare(in.request)
 			}
 			select {
 			case requests <- in:
-				conn.Hold(-int64(held))
-				held = 0
 			case <-stream.Context().Done():
 				return
 			}

@@ -16,7 +16,6 @@ import (
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch06-storage/interval"
 	"insideetcd/ch06-storage/mvcc"
-	"insideetcd/ch07-server/api/limit"
 	"insideetcd/ch07-server/auth"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 	"insideetcd/ch08-client/v3rpc/stub"
@@ -83,7 +82,6 @@ func (s *watchServer) Watch(stream grpc.ServerStream) error {
 	sws := &serverWatchStream{
 		hdr:              &s.hdr,
 		stream:           stream,
-		conn:             limit.ConnOf(stream.Context()),
 		watches:          s.watchable.NewWatchStream(),
 		authorizer:       s.authorizer,
 		fragmentBytes:    s.fragmentBytes,
@@ -119,7 +117,6 @@ func spread(d time.Duration) time.Duration { return d + rand.N(d/10+1) }
 type serverWatchStream struct {
 	hdr              *header
 	stream           grpc.ServerStream
-	conn             *limit.Conn
 	watches          mvcc.WatchStream
 	authorizer       Authorizer
 	fragmentBytes    int
@@ -138,23 +135,11 @@ type watcherState struct {
 	keys           interval.Interval
 	fragment       bool
 	progressNotify bool
-	isQuiet        bool  // no response since the last tick
-	bytes          int64 // of its memory
-}
-
-// forget removes a watcher, if it still exists, and releases its memory.
-func (sws *serverWatchStream) forget(id mvcc.WatchID) {
-	if w := sws.watchers[id]; w != nil {
-		sws.conn.Hold(-w.bytes)
-		delete(sws.watchers, id)
-	}
+	isQuiet        bool // no response since the last tick
 }
 
 func (sws *serverWatchStream) close() {
 	sws.watches.Close()
-	for id := range sws.watchers {
-		sws.forget(id)
-	}
 	if sws.ticker != nil {
 		sws.ticker.Stop()
 	}
@@ -225,8 +210,6 @@ func (sws *serverWatchStream) handle(r *pb.WatchRequest) error {
 // continues. For a watch from now on, the first event is after the revision in the header.
 func (sws *serverWatchStream) create(r *pb.WatchCreateRequest) error {
 	sws.hop.AtCall(sws.stream.Context(), hop.Watched, 0)
-	bytes := int64(watcherBytes + 2*(len(r.Key)+len(r.RangeEnd))) // mvcc has a copy of the keys
-	sws.conn.Hold(bytes)                                          // BEFORE it waits for the store, while more requests arrive
 	rev, keys := sws.watches.Rev(), watched(r)
 	id, err := sws.watch(keys, mvcc.WatchOptions{
 		ID:       mvcc.WatchID(r.WatchId),
@@ -238,12 +221,11 @@ func (sws *serverWatchStream) create(r *pb.WatchCreateRequest) error {
 	a := sws.begin(id, rev)
 	a.frame.Created = true
 	if err != nil {
-		sws.conn.Hold(-bytes)
 		a.frame.WatchId = int64(mvcc.InvalidWatchID)
 		a.frame.Canceled, a.frame.CancelReason = true, refusal(err)
 		return sws.send()
 	}
-	sws.watchers[id] = &watcherState{keys: keys, fragment: r.Fragment, progressNotify: r.ProgressNotify, isQuiet: true, bytes: bytes}
+	sws.watchers[id] = &watcherState{keys: keys, fragment: r.Fragment, progressNotify: r.ProgressNotify, isQuiet: true}
 	if r.ProgressNotify && sws.ticker == nil {
 		sws.ticker = time.NewTicker(sws.progressInterval)
 		sws.tick = sws.ticker.C
@@ -303,7 +285,7 @@ func (sws *serverWatchStream) cancel(id mvcc.WatchID) error {
 	if err := sws.watches.Cancel(id); err != nil {
 		return nil
 	}
-	sws.forget(id)
+	delete(sws.watchers, id)
 	sws.begin(id, sws.watches.Rev()).frame.Canceled = true
 	return sws.send()
 }
@@ -339,7 +321,7 @@ func (sws *serverWatchStream) endForbidden() (ended []mvcc.WatchID, err error) {
 		}
 		ended = append(ended, id)
 		_ = sws.watches.Cancel(id) // a compaction may have ended it already
-		sws.forget(id)
+		delete(sws.watchers, id)
 		a := sws.begin(id, sws.watches.Rev())
 		a.frame.Canceled, a.frame.CancelReason = true, refusal(togRPCError(forbidden))
 		if err := sws.send(); err != nil {
@@ -352,7 +334,7 @@ func (sws *serverWatchStream) endForbidden() (ended []mvcc.WatchID, err error) {
 
 func (sws *serverWatchStream) forward(r mvcc.WatchResponse) error {
 	if r.CompactRevision != 0 {
-		sws.forget(r.WatchID)
+		delete(sws.watchers, r.WatchID)
 		a := sws.begin(r.WatchID, 0) // 3.4 sends no revision with it, and no reason
 		a.frame.Canceled, a.frame.CompactRevision = true, r.CompactRevision
 		return sws.send()

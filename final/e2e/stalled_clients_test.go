@@ -218,8 +218,8 @@ func TestStalledClientsDoNotDelayOthers(t *testing.T) {
 	})
 }
 
-// TestGreedyClientsDoNotDelayOthers: the same beside clients that try to use up the connections, the
-// memory and the processors of every member, in all ways at once.
+// TestGreedyClientsDoNotDelayOthers: the same beside clients that try to use up the connections and
+// the processors of every member, or that send requests which are expensive to decode.
 //
 //	INSIDEETCD_ALL=1 go test ./final/e2e -run GreedyClients -v -stalled.for 5m -timeout 20m
 func TestGreedyClientsDoNotDelayOthers(t *testing.T) {

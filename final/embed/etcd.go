@@ -53,7 +53,7 @@ type Etcd struct {
 	mixed      map[string]bool // addresses that serve both TLS and plain text
 
 	cfg          Config
-	budgets      budgets
+	limiters     limiters
 	front        *serve.Server
 	monitor      *serve.Web
 	peers        *serve.Peers
@@ -89,7 +89,7 @@ func StartEtcd(cfg *Config) (e *Etcd, err error) {
 			e = nil
 		}
 	}()
-	if e.budgets, err = newBudgets(&e.cfg); err != nil {
+	if e.limiters, err = newLimiters(&e.cfg); err != nil {
 		return e, err
 	}
 	if err = e.listen(); err != nil {
@@ -125,21 +125,21 @@ func StartEtcd(cfg *Config) (e *Etcd, err error) {
 func (e *Etcd) listen() error {
 	e.clientURLs, e.mixed = ports(e.cfg.ListenClientUrls)
 	for _, kind := range []struct {
-		urls   []url.URL
-		budget *limit.Budget
-		to     *[]net.Listener
+		urls    []url.URL
+		limiter *limit.Limiter
+		to      *[]net.Listener
 	}{
-		{e.cfg.ListenPeerUrls, e.budgets.peers, &e.Peers},
-		{e.clientURLs, e.budgets.clients, &e.Clients},
-		{e.cfg.ListenClientHttpUrls, e.budgets.clients, &e.clientHTTPs},
-		{e.cfg.ListenMetricsUrls, e.budgets.metrics, &e.metrics},
+		{e.cfg.ListenPeerUrls, e.limiters.peers, &e.Peers},
+		{e.clientURLs, e.limiters.clients, &e.Clients},
+		{e.cfg.ListenClientHttpUrls, e.limiters.clients, &e.clientHTTPs},
+		{e.cfg.ListenMetricsUrls, e.limiters.metrics, &e.metrics},
 	} {
 		for _, u := range kind.urls {
 			l, err := serve.Listen(u)
 			if err != nil {
 				return err
 			}
-			*kind.to = append(*kind.to, kind.budget.Listener(l))
+			*kind.to = append(*kind.to, kind.limiter.Listener(l))
 		}
 	}
 	return nil

@@ -26,19 +26,15 @@ func rangeKeys(x *treeIndex, record func(Revision) []byte, firstRev, rev int64, 
 		return RangeResult{Count: -1, Rev: rev}, ErrFutureRev
 	}
 	var res RangeResult
-	var err error
 	switch {
 	case ro.Count:
 	case ro.KeysOnly:
 		kvs, unknown, _ := x.keysOnly(iv, ro.Rev, ro.Limit)
 		lookUpKeysOnly(kvs, unknown, record)
-		res, err = copyRecords(kvs, ro)
+		res = copyRecords(kvs, ro)
 	default:
 		revs, _ := x.Revisions(iv, ro.Rev, ro.Limit)
-		res, err = copyRecords(lookUp(revs, record), ro)
-	}
-	if err != nil {
-		return RangeResult{}, err
+		res = copyRecords(lookUp(revs, record), ro)
 	}
 	res.Rev, res.Count = rev, x.count(iv, ro.Rev)
 	return res, nil

@@ -2,7 +2,6 @@ package ranges
 
 import (
 	"bytes"
-	"errors"
 	"testing"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -67,15 +66,4 @@ func TestResultsAreCopies(t *testing.T) {
 		res, err := w.Range(interval.All(), o)
 		expect(s, ruleCopy, lang.Text{EN: "Framed begins with the tag", ZH: "Framed以FrameTag開頭"}, true, err == nil && bytes.HasPrefix(res.Framed, []byte{18}))
 	}
-
-	s.Tell(lang.Text{EN: "a caller reads, but its Memory is used up", ZH: "呼叫者讀取，但它的Memory已經用完"})
-	_, err := w.Range(interval.All(), options{Memory: usedUp{}})
-	expect(s, ruleCopy, lang.Text{EN: "result", ZH: "結果"}, errUsedUp, err)
 }
-
-var errUsedUp = errors.New("no memory")
-
-// usedUp is a Memory that refuses everything.
-type usedUp struct{ mvcc.Memory }
-
-func (usedUp) Alloc(int) ([]byte, error) { return nil, errUsedUp }

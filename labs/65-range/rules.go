@@ -28,8 +28,8 @@ var (
 		ZH: "寫入交易讀得到自己的變更：以sub revision找出是哪一個，較舊的記錄則在batch裡（任務6.5.2；書中§6.2.1）",
 	})
 	ruleCopy = explain.Rule(lang.Text{
-		EN: "results are copies: every list goes through copyRecords with the caller's options, and its result and error are returned (task 6.5.2; book §6.2.1)",
-		ZH: "結果是副本：每份清單都連同呼叫者的選項交給copyRecords，並傳回它的結果和錯誤（任務6.5.2；書中§6.2.1）",
+		EN: "results are copies: every list goes through copyRecords with the caller's options, and its result is returned (task 6.5.2; book §6.2.1)",
+		ZH: "結果是副本：每份清單都連同呼叫者的選項交給copyRecords，並傳回它的結果（任務6.5.2；書中§6.2.1）",
 	})
 	ruleOrder = explain.Rule(lang.Text{
 		EN: "the order of End: put all records with UnsafeSeqPut, unlock the batch, publish once, unlock writeMu (task 6.5.3; book §6.2.1)",

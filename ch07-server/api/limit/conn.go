@@ -4,6 +4,8 @@ import (
 	"container/list"
 	"context"
 	"net"
+	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -11,143 +13,127 @@ import (
 	"google.golang.org/grpc/peer"
 )
 
-// Conn is a connection of a Budget. A nil Conn has no limits; its exported methods, except those of
-// net.Conn, do nothing.
+const (
+	// minProgress is the number of bytes that count as progress. If a single byte did, a client could
+	// keep a connection forever by sending one now and then.
+	minProgress = 1 << 10
+
+	// maxWrite is the most that is passed to the operating system in one call. A write reports its
+	// progress only when it returns, so a large response would make a slow reader look idle.
+	maxWrite = 64 << 10
+)
+
+// A Conn is a connection that counts toward the cap of a Limiter.
 type Conn struct {
 	net.Conn
-	budget  *Budget
-	element *list.Element // in budget.conns
-	hashing chan struct{} // the turn of this connection's password checks
+	limiter    *Limiter
+	element    *list.Element // its position in limiter.conns
+	acceptedAt time.Time
+	bcrypt     chan struct{} // the connection's own semaphore in RunBcrypt
 
-	held      atomic.Int64 // bytes of memory, in all
-	undecoded atomic.Int64 // of those, received bytes that are not a request yet
-	responses atomic.Int64 // of those, for responses
-	unsent    atomic.Int64 // bytes of responses that wait for the client
+	serving    atomic.Int32 // the number of requests that are being served
+	wasServed  atomic.Bool  // whether a request has ever been served
+	progressAt atomic.Int64 // the time of the last progress, as a Duration since acceptedAt
+	bytes      atomic.Int64 // the number of bytes read and written since then
 
-	pausedAt atomic.Pointer[time.Time] // since when Read waits for memory; nil if it does not
-
-	serving   atomic.Int32 // requests that are being served
-	wasServed atomic.Bool  // there was such a request
-	moved     atomic.Int64 // bytes that were read and written
-
-	// The last progress that inactiveFor has seen; guarded by budget.mu.
-	progressAt  time.Time
-	movedBefore int64
-
-	closing  sync.Once
-	closeErr error
+	closeOnce sync.Once
+	closeErr  error
 }
 
-// connAddr is an address with its connection. The handlers of gRPC and net/http know little more of
-// their connection than its remote address.
+// connAddr is an address that leads back to its connection. Neither gRPC nor net/http gives a handler
+// the connection of a request, but both give it the local address.
 type connAddr struct {
 	net.Addr
 	conn *Conn
 }
 
-// RemoteAddr returns an address from which ConnOf finds c.
-func (c *Conn) RemoteAddr() net.Addr { return connAddr{c.Conn.RemoteAddr(), c} }
-
-func connAt(remote net.Addr) *Conn {
-	a, _ := remote.(connAddr)
-	return a.conn
+// LocalAddr returns the local address, in a form from which ConnOf can find c.
+func (c *Conn) LocalAddr() net.Addr {
+	return connAddr{Addr: c.Conn.LocalAddr(), conn: c}
 }
 
-// ConnOf returns the client's connection for the context of a gRPC call or an HTTP request, nil if
-// it has no budget.
+// ConnOf returns the client's connection, given the context of a gRPC call or an HTTP request. It
+// returns nil if the connection does not belong to a Limiter.
 func ConnOf(ctx context.Context) *Conn {
-	c, _ := origin(ctx)
-	return c
-}
-
-// origin is ConnOf. For a call of the JSON gateway it also returns the context of the HTTP request.
-func origin(ctx context.Context) (c *Conn, gateway context.Context) {
+	var local any
 	if p, ok := peer.FromContext(ctx); ok {
-		if c = connAt(p.Addr); c != nil {
-			return c, nil
-		}
+		local = p.LocalAddr
+	} else {
+		local = ctx.Value(http.LocalAddrContextKey)
 	}
-	if gateway = forwardedFrom(ctx); gateway != nil {
-		ctx = gateway
+	if addr, ok := local.(connAddr); ok {
+		return addr.conn
 	}
-	c, _ = ctx.Value(connKey{}).(*Conn)
-	return c, gateway
+	return forwardedConn(ctx)
 }
 
-// Read is the backpressure on a client whose requests hold too much memory. Its responses do not
-// count here: in HTTP/2 they can only be sent while the client's window updates are read.
+// Read reads from the connection and records the progress.
 func (c *Conn) Read(b []byte) (int, error) {
-	for !c.budget.allows(c.requested(), 0) && !c.hasCredit() { // a closed connection holds nothing
-		c.pausedAt.CompareAndSwap(nil, new(time.Now()))
-		c.awaitLoan()
-	}
-	c.pausedAt.Store(nil)
 	n, err := c.Conn.Read(b)
-	c.moved.Add(int64(n))
+	c.count(n)
 	return n, err
 }
 
-// Write counts the bytes that the client takes.
+// Write writes to the connection and records the progress.
 func (c *Conn) Write(b []byte) (int, error) {
-	n, err := c.Conn.Write(b)
-	c.moved.Add(int64(n))
-	return n, err
+	written := 0
+	for chunk := range slices.Chunk(b, maxWrite) {
+		n, err := c.Conn.Write(chunk)
+		written += n
+		if err != nil {
+			return written, err
+		}
+		c.count(n)
+	}
+	return written, nil
 }
 
-// Close closes the connection, and frees its slot and its memory.
+func (c *Conn) count(bytes int) {
+	if c.bytes.Add(int64(bytes)) >= minProgress {
+		c.recordProgress()
+	}
+}
+
+func (c *Conn) recordProgress() {
+	c.bytes.Store(0)
+	c.progressAt.Store(int64(time.Since(c.acceptedAt)))
+}
+
+// inactiveFor returns the time since the last progress. It is zero while a request is being served,
+// because then the client is waiting for the server.
+func (c *Conn) inactiveFor() time.Duration {
+	if c.serving.Load() > 0 {
+		return 0
+	}
+	return time.Since(c.acceptedAt) - time.Duration(c.progressAt.Load())
+}
+
+// Close closes the connection, which makes room for another one.
 func (c *Conn) Close() error {
-	c.closing.Do(func() {
+	c.closeOnce.Do(func() {
 		c.closeErr = c.Conn.Close()
-		c.budget.remove(c)
+		c.limiter.remove(c)
 	})
 	return c.closeErr
 }
 
-// Refuse closes the connection, and reports why.
-func (c *Conn) Refuse(why Refusal) {
-	if c != nil {
-		c.report(why)
-		_ = c.Close() // the file is closed in any case
+// Refuse closes the connection, and logs and counts the reason. It does nothing if c is nil.
+func (c *Conn) Refuse(reason Refusal) {
+	if c == nil {
+		return
 	}
+	refusals.WithLabelValues(string(reason)).Inc()
+	c.limiter.lg.Warn(logMessages[reason], "remote-addr", c.RemoteAddr().String())
+	_ = c.Close()
 }
 
-// Progress is at least minProgress bytes, and at least the part 1/progressPart of what waits for
-// the client. Otherwise a byte now and then would keep a slot and any amount of memory.
-const (
-	minProgress  = 1 << 10
-	progressPart = 1024
-)
-
-// restartGrace counts as progress: it is the client's turn from now on.
-func (c *Conn) restartGrace() { c.moved.Add(1 << 30) }
-
-// send records that bytes of a response wait for the client.
-func (c *Conn) send(bytes int64) {
-	if c.unsent.Load() == 0 {
-		c.restartGrace()
+// IsCrowded reports whether c's Limiter has reached three quarters of its cap. It returns false if c
+// is nil.
+func (c *Conn) IsCrowded() bool {
+	if c == nil {
+		return false
 	}
-	c.unsent.Add(bytes)
-}
-
-// requested returns the bytes of the client's requests, streams and watchers.
-func (c *Conn) requested() int64 { return c.held.Load() - c.responses.Load() }
-
-// awaited returns the bytes that are in memory until the client sends or reads more.
-func (c *Conn) awaited() int64 { return c.undecoded.Load() + c.unsent.Load() }
-
-// stalledFor returns the time since the last progress. It is only called while something is short,
-// so it counts from the first call that has seen this progress. The caller holds budget.mu.
-func (c *Conn) stalledFor(now time.Time) time.Duration {
-	if moved := c.moved.Load(); moved-c.movedBefore >= max(minProgress, c.awaited()/progressPart) {
-		c.progressAt, c.movedBefore = now, moved
-	}
-	return now.Sub(c.progressAt)
-}
-
-// inactiveFor is stalledFor, except that a client may wait for the server as long as it takes.
-func (c *Conn) inactiveFor(now time.Time) time.Duration {
-	if stalled := c.stalledFor(now); c.serving.Load() == 0 || c.unsent.Load() > 0 {
-		return stalled
-	}
-	return 0
+	c.limiter.mu.Lock()
+	defer c.limiter.mu.Unlock()
+	return 4*c.limiter.conns.Len() > 3*c.limiter.maxConns
 }

@@ -1,23 +1,21 @@
-// Package limit bounds what the clients of a member can use up: connections, memory, and processors
-// for passwords. gRPC, JSON and the v2 API share one Budget. etcd 3.4 limits only the number of
-// connections.
+// Package limit keeps one client from locking the others out of a member. It limits two things that
+// any client can use up without a password: open connections, and the CPU time spent on bcrypt.
 //
-// There is one rule. While there is enough, a client may be as slow as it likes. When there is not,
-// the next client waits, and a connection that makes no progress is closed for it.
+// A member may open only so many files, and it needs some of them for its log and its database, so
+// the number of connections has a cap. At the cap, etcd makes a new client wait until another one
+// leaves, which a few hundred silent connections can prevent forever. This package instead closes a
+// connection that is doing nothing. Below the cap it closes none, however slow a client is.
 //
-// Everything is counted on the connection that causes it. So closing a connection frees all of it,
-// even if gRPC never reports the end of a response.
+// The package does not limit memory. Like etcd, a member bounds the size of each request, but not
+// the sum of all of them. See "Limits for clients" in final/REFERENCE.md.
 //
-// The files, in the order of reading:
+// Read the files in this order:
 //
-//	budget.go      the Budget, which connection is closed for a new one, and why a client is refused
-//	conn.go        a connection, and how its progress is measured
-//	memory.go      how much memory a connection may hold; a loan ends the deadlock when all are paused
-//	request.go     what a request holds
-//	response.go    what a response holds; a large one waits BEFORE it is read from the store
-//	http.go        requests and responses of net/http; the bytes that gRPC has received and not decoded
-//	password.go    password checks take turns
-//	fast_arena.go  large range results are copied in turns, into memory that is used again
+//	limiter.go   the cap, and the choice of the connection to close
+//	conn.go      a connection, and what counts as progress
+//	request.go   how a request protects its connection while the server works on it
+//	http.go      the same for HTTP requests, and for the calls of the JSON gateway
+//	password.go  the semaphore for bcrypt
 //
-// The other files have what differs between operating systems.
+// The other files contain what differs between operating systems.
 package limit

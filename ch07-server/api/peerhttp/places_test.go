@@ -35,9 +35,9 @@ func TestForwardedRequestsLeaveConnectionsForRaft(t *testing.T) {
 		l, err := network.Host("leader").Listen("leader:2380")
 		require.NoError(t, err)
 		raft := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
-		port := rafthttp.Server(lg, NewPeerHandler(lg, recorded, leaderOfNothing{&decided{err: membership.ErrIDNotFound}}, raft))
-		limit.CountRequests(port, true)
-		go func() { _ = port.Serve(limit.NewBudget(lg, places, 1<<20).Listener(l)) }()
+		handler := NewPeerHandler(lg, recorded, leaderOfNothing{&decided{err: membership.ErrIDNotFound}}, raft)
+		port := rafthttp.Server(lg, limit.Protect(handler))
+		go func() { _ = port.Serve(limit.NewLimiter(lg, places).Listener(l)) }()
 		defer port.Close()
 		onNewConnection := func(path string) (isKept bool) {
 			client := &http.Client{Transport: &http.Transport{DialContext: network.Host("follower").DialContext}}

@@ -27,15 +27,19 @@ type Peers struct {
 func NewPeers(lg *slog.Logger) *Peers {
 	p := &Peers{loops: newLoops(), lg: lg}
 	p.http = rafthttp.Server(lg, p)
-	limit.CountRequests(p.http, true) // a snapshot may take long
 	return p
 }
 
 // Answer makes h handle the requests from now on.
 func (p *Peers) Answer(h http.Handler) { p.handler.Store(&h) }
 
-// ServeHTTP calls the handler.
+// ServeHTTP calls the handler. Unlike a client's request, a peer's protects its connection before the
+// body has arrived, because the body may be a snapshot of several gigabytes.
 func (p *Peers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	request := limit.NewRequest(r.Context())
+	request.Serve()
+	defer request.End()
+
 	if h := p.handler.Load(); h != nil {
 		(*h).ServeHTTP(w, r)
 		return
@@ -79,9 +83,7 @@ func NewWeb(lg *slog.Logger, h http.Handler) *Web {
 	if lg == nil {
 		lg = slog.Default()
 	}
-	w := &Web{loops: newLoops(), http: httpServer(lg, h)}
-	limit.CountRequests(w.http, false)
-	return w
+	return &Web{loops: newLoops(), http: httpServer(lg, limit.Protect(h))}
 }
 
 // Serve serves on l. It returns at once.

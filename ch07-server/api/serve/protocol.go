@@ -13,7 +13,6 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"insideetcd/ch04-rafthttp/transport"
-	"insideetcd/ch07-server/api/limit"
 )
 
 // A protocol recognises clients by their first bytes. decided is true when further bytes cannot
@@ -75,15 +74,15 @@ func Credentials() credentials.TransportCredentials { return establishedTLS{} }
 
 type establishedTLS struct{}
 
-// ServerHandshake returns c with a count of its messages, and credentials.TLSInfo if it uses TLS.
+// ServerHandshake returns c unchanged, with a credentials.TLSInfo if it uses TLS.
 func (establishedTLS) ServerHandshake(c net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	if state := tlsOf(c); state != nil {
-		return limit.CountMessages(c), credentials.TLSInfo{
+		return c, credentials.TLSInfo{
 			State:          *state,
 			CommonAuthInfo: credentials.CommonAuthInfo{SecurityLevel: credentials.PrivacyAndIntegrity},
 		}, nil
 	}
-	return limit.CountMessages(c), plain{credentials.CommonAuthInfo{SecurityLevel: credentials.NoSecurity}}, nil
+	return c, plain{credentials.CommonAuthInfo{SecurityLevel: credentials.NoSecurity}}, nil
 }
 
 // tlsOf returns the TLS state of an accepted connection, nil without TLS.

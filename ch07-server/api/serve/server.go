@@ -26,10 +26,6 @@ const (
 	headerTimeout = 5 * time.Second
 	idleTimeout   = 2 * time.Minute
 	headerBytes   = 64 << 10
-	// net/http's buffers for an HTTP/2 connection are outside of every budget; by default they have
-	// 1 MiB each.
-	frameBytes  = 16 << 10
-	windowBytes = 256 << 10
 	// httpDrainTimeout limits the time of running HTTP requests when the server stops.
 	httpDrainTimeout = 500 * time.Millisecond
 )
@@ -47,7 +43,7 @@ func New(lg *slog.Logger, g *grpc.Server, clientHTTP http.Handler) *Server {
 	if lg == nil {
 		lg = slog.Default()
 	}
-	s := &Server{loops: newLoops(), lg: lg, grpc: g, client: httpServer(lg, route(g, clientHTTP))}
+	s := &Server{loops: newLoops(), lg: lg, grpc: g, client: httpServer(lg, route(g, limit.Protect(clientHTTP)))}
 	s.client.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
 		return context.WithValue(ctx, connKey{}, c)
 	}
@@ -55,14 +51,13 @@ func New(lg *slog.Logger, g *grpc.Server, clientHTTP http.Handler) *Server {
 	s.client.Protocols.SetHTTP1(true)
 	s.client.Protocols.SetHTTP2(true)
 	s.client.Protocols.SetUnencryptedHTTP2(true) // net/http does not see the TLS below the splitter
-	limit.CountRequests(s.client, false)
 	return s
 }
 
 // SetMaxStreams sets the number of open requests on an HTTP/2 connection that net/http serves; the
 // gRPC server has its own. It is called BEFORE there is a listener.
 func (s *Server) SetMaxStreams(n uint32) {
-	s.client.HTTP2.MaxConcurrentStreams = int(min(n, math.MaxInt32))
+	s.client.HTTP2 = &http.HTTP2Config{MaxConcurrentStreams: int(min(n, math.MaxInt32))}
 }
 
 type connKey struct{}
@@ -87,7 +82,6 @@ func httpServer(lg *slog.Logger, h http.Handler) *http.Server {
 		ReadHeaderTimeout: headerTimeout,
 		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    headerBytes,
-		HTTP2:             &http.HTTP2Config{MaxReadFrameSize: frameBytes, MaxReceiveBufferPerConnection: windowBytes},
 		ErrorLog:          slog.NewLogLogger(lg.Handler(), slog.LevelDebug),
 	}
 }

@@ -48,6 +48,15 @@ func (s *Store) MayManage(r *http.Request) bool {
 	return s.permitted(r, who, err)
 }
 
+// IsUser reports whether authentication is on and the caller has proved to be one of the users.
+func (s *Store) IsUser(r *http.Request) bool {
+	if !s.Enabled() {
+		return false
+	}
+	who, err := s.caller(r)
+	return err == nil && who.User != ""
+}
+
 func (s *Store) permitted(r *http.Request, who User, err error) bool {
 	if err != nil {
 		s.lg.Warn("refused a v2 request", "method", r.Method, "path", r.URL.Path, "user", who.User, "reason", err)

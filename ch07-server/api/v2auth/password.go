@@ -20,8 +20,8 @@ const maxProven = 1000
 //  1. A right password is hashed once. Later it is checked by a MAC with a key of this process,
 //     which is stored under its hash: a new password has a new hash, so the old MAC is not used
 //     after a change. A wrong password always needs a bcrypt hash, so guessing stays slow.
-//  2. Hashes take turns with those of the v3 API (limit.InTurn). (Etcd 3.4 computes a hash for every
-//     request, all at the same time.)
+//  2. Hashes share the semaphore of the v3 API (limit.RunBcrypt). Etcd 3.4 computes a hash for every
+//     request, all at the same time.
 type passwords struct {
 	cost    int
 	matches func(hash []byte, password string) bool // auth.Matches
@@ -44,9 +44,9 @@ func newPasswords(cost int) *passwords {
 	return p
 }
 
-// hash returns the hash to store. It fails if ctx ends before its turn comes.
+// hash returns the hash to store. It fails if ctx ends while it waits for a CPU.
 func (p *passwords) hash(ctx context.Context, password string) (hash string, err error) {
-	err = limit.InTurn(ctx, func() { hash = auth.HashPassword(password, p.cost) })
+	err = limit.RunBcrypt(ctx, func() { hash = auth.HashPassword(password, p.cost) })
 	return hash, err
 }
 
@@ -55,7 +55,7 @@ func (p *passwords) match(ctx context.Context, hash, password string) (ok bool) 
 	if p.isProven(hash, password) {
 		return true
 	}
-	err := limit.InTurn(ctx, func() {
+	err := limit.RunBcrypt(ctx, func() {
 		// If many connections of one client begin at the same time, only the first one computes the
 		// hash.
 		if ok = p.isProven(hash, password); ok {

@@ -54,6 +54,8 @@ type Guard interface {
 	MayUseKey(r *http.Request, key string, write, recursive bool) bool
 	// MayManage reports whether the client may change members, users and roles.
 	MayManage(r *http.Request) bool
+	// IsUser reports whether the client has authenticated as a user.
+	IsUser(r *http.Request) bool
 }
 
 const (
@@ -114,6 +116,7 @@ type allowAll struct{}
 
 func (allowAll) MayUseKey(*http.Request, string, bool, bool) bool { return true }
 func (allowAll) MayManage(*http.Request) bool                     { return true }
+func (allowAll) IsUser(*http.Request) bool                        { return false }
 func (allowAll) Enabled() bool                                    { return false }
 
 // Functions for all handlers of the v2 API, including those of package v2auth.

@@ -14,6 +14,7 @@ type rights struct{ gone bool }
 
 func (*rights) Enabled() bool                                      { return true }
 func (g *rights) MayUseKey(*http.Request, string, bool, bool) bool { return !g.gone }
+func (g *rights) IsUser(*http.Request) bool                        { return !g.gone }
 func (g *rights) MayManage(*http.Request) bool                     { return !g.gone }
 
 // A member that lags behind applies the revocation of a permission before it checks it. Only reads

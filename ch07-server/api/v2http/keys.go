@@ -53,43 +53,30 @@ func (h *keysHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	countReceived(q.Method)
-	response := limit.NewResponse(r.Context())
-	defer response.Release()
-	e, err := h.do(response, q)
-	if err == nil {
-		err = h.writeKeyEvent(w, response, q, e)
-	}
+	e, err := h.do(r.Context(), q)
 	if err != nil {
 		refusal := asKeyError(err)
 		countFailed(q.Method, refusal.StatusCode())
 		writeKeyError(w, refusal)
 		return
 	}
+	limit.Unprotect(r.Context()) // The response may be large, and the client may never read it.
+	h.writeKeyEvent(w, q, e)
 	countDone(q.Method, start)
 }
 
-// do executes a read or write. A read waits for the memory of its response.
-func (h *keysHandler) do(response *limit.Response, q *keyRequest) (e *v2store.Event, err error) {
+// do executes a read or a write.
+func (h *keysHandler) do(ctx context.Context, q *keyRequest) (*v2store.Event, error) {
 	if q.Method == http.MethodGet || q.Method == http.MethodHead {
-		err = limit.Retry(response, func() error {
-			found, err := h.server.GetV2(q.Path, q.Recursive) // sorted or not: the tree always lists in order
-			if err != nil {
-				return err
-			}
-			if err = response.Grow(eventSize(found)); err == nil {
-				e = found // only now: a read that waits keeps nothing
-			}
-			return err
-		})
-		return e, err
+		return h.server.GetV2(q.Path, q.Recursive) // sorted or not: the tree always lists in order
 	}
 	if q.Method == http.MethodPut && apply.IsAttributesPath(q.Path) {
 		return nil, v2store.NewError(v2store.EcodeKeyIsReserved, q.Path, 0)
 	}
-	return h.server.DoV2(response, &q.Request)
+	return h.server.DoV2(ctx, &q.Request)
 }
 
-func (h *keysHandler) writeKeyEvent(w http.ResponseWriter, response *limit.Response, q *keyRequest, e *v2store.Event) error {
+func (h *keysHandler) writeKeyEvent(w http.ResponseWriter, q *keyRequest, e *v2store.Event) {
 	index, status := e.EtcdIndex, http.StatusOK
 	if e.IsCreated() {
 		status = http.StatusCreated
@@ -97,17 +84,10 @@ func (h *keysHandler) writeKeyEvent(w http.ResponseWriter, response *limit.Respo
 	if q.noValueOnSuccess && leavesNode(e.Action) {
 		e = &v2store.Event{Action: e.Action}
 	}
-	size := eventSize(e)
-	response.Filling(size)
-	body := appendEvent(make([]byte, 0, size), e)
-	response.Filled(size)
-	if err := response.Hold(len(body)); err != nil {
-		return err
-	}
+	body := appendEvent(make([]byte, 0, eventSize(e)), e)
 	h.setIndexHeaders(w, index)
 	w.WriteHeader(status)
-	_ = limit.Write(response, w, body) // an error says that the client has left
-	return nil
+	_, _ = w.Write(body) // An error means that the client has left.
 }
 
 // leavesNode reports whether the node exists after an action.
@@ -158,6 +138,13 @@ func (h *keysHandler) handleKeyWatch(w http.ResponseWriter, r *http.Request, q *
 	defer watcher.Remove()
 	defer context.AfterFunc(r.Context(), watcher.Remove)()
 	defer context.AfterFunc(h.serving, watcher.Remove)()
+
+	// A watch can wait forever, so anonymous clients could fill every connection with one and lock the
+	// users out. Their watches therefore count as idle. A v2 client that is disconnected polls again.
+	if !h.guard.IsUser(r) {
+		limit.Unprotect(r.Context())
+	}
+
 	h.setIndexHeaders(w, watcher.StartIndex())
 	w.WriteHeader(http.StatusOK)
 	conn := http.NewResponseController(w)
@@ -168,7 +155,7 @@ func (h *keysHandler) handleKeyWatch(w http.ResponseWriter, r *http.Request, q *
 		if !h.guard.MayUseKey(r, q.key(), false, q.Recursive) {
 			return
 		}
-		if err := limit.Write(r.Context(), w, h.encoded.of(e)); err != nil || !q.Stream || conn.Flush() != nil {
+		if _, err := w.Write(h.encoded.of(e)); err != nil || !q.Stream || conn.Flush() != nil {
 			return
 		}
 	}

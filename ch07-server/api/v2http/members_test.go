@@ -79,6 +79,7 @@ func (denied) Enabled() bool { return true }
 func (denied) MayUseKey(_ *http.Request, key string, write, _ bool) bool {
 	return !write && !strings.HasPrefix(key, "/secret")
 }
+func (denied) IsUser(*http.Request) bool    { return false }
 func (denied) MayManage(*http.Request) bool { return false }
 
 func TestGuard(t *testing.T) {

@@ -65,6 +65,9 @@ func (c *call) step(w operation, next admission.Step) error {
 				return nil
 			}
 			next = w.identified(c.identify())
+		case admission.CheckPassword:
+			signIn := c.request.(*pb.AuthenticateRequest)
+			next = w.(*write).PasswordChecked(c.m.state.Accounts().CheckPassword(signIn.Name, signIn.Password))
 		case admission.Propose:
 			c.oracle.proposed[next.ID] = *c
 			err := c.m.propose(next.ID, next.Data, func(res apply.Result) error { return c.step(w, w.applied(res, nil)) })

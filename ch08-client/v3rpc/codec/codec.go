@@ -24,8 +24,8 @@ import (
 //	C3  Unmarshal copies every string and byte slice from the received buffer, because
 //	    gRPC recycles that buffer as soon as Unmarshal returns.
 //	C4  gRPC reads the bytes of a message that is encoded already until they are sent. They
-//	    must not change before, and are not from the pool. Tracked tells their owner when
-//	    they are sent.
+//	    must not change before, and are not from the pool. When gRPC has finished with
+//	    them, the Recycle method of the message is called.
 //
 // The zero Codec is ready for use.
 type Codec struct {
@@ -69,25 +69,16 @@ var responseBuffers = func() mem.BufferPool {
 // not, list is nil.
 type splitEncoder interface {
 	Pieces() (before, list, behind []byte)
+	Recycle()
 }
 
-// Tracked is a message to send, and a function to call once when gRPC needs it no more. gRPC accepts
-// a message at once, and keeps it until the client reads it. It does not call Sent if the connection
-// breaks, or if the client cancels at the very moment of the send.
-type Tracked struct {
-	Message any
-	Sent    func()
-	Copied  func() // if not nil, called before Sent if gRPC has a copy of all bytes (C1)
-}
+// recycler is a mem.BufferPool that only takes back one buffer, by calling itself. That is the only
+// way to learn when gRPC has sent a message. If the connection breaks, gRPC may never return the
+// buffer, which is then left to the garbage collector.
+type recycler func()
 
-// marker is an empty last buffer of a tracked message. gRPC gives it back to its "pool" after the
-// others, but only if it has a capacity that is worth a pool.
-var marker = make([]byte, 0, 4<<10)
-
-type markerPool func()
-
-func (sent markerPool) Put(*[]byte) { sent() }
-func (markerPool) Get(int) *[]byte  { panic("codec: the pool of a marker has no memory to give") }
+func (recycle recycler) Put(*[]byte) { recycle() }
+func (recycler) Get(int) *[]byte     { panic("codec: a recycler has no buffers to give") }
 
 // Inspector stands in for a message to receive. It sees the encoding BEFORE it is decoded, and returns
 // the message to decode into; nil to skip that.
@@ -97,23 +88,13 @@ type Inspector interface {
 
 // Marshal encodes v into one buffer (C1), or returns the existing encoding (C4).
 func (c Codec) Marshal(v any) (mem.BufferSlice, error) {
-	switch m := v.(type) {
-	case Tracked:
-		buffers, err := c.Marshal(m.Message)
-		if err != nil {
-			m.Sent()
-			return nil, err
-		}
-		if m.Copied != nil && len(buffers) == 1 {
-			m.Copied()
-		}
-		return append(buffers, mem.NewBuffer(&marker, markerPool(m.Sent))), nil
-	case splitEncoder:
+	if m, ok := v.(splitEncoder); ok {
 		if before, list, behind := m.Pieces(); list != nil {
-			return c.countSent(mem.BufferSlice{mem.SliceBuffer(before), mem.SliceBuffer(list), mem.SliceBuffer(behind)}), nil
+			shared := mem.NewBuffer(&list, recycler(m.Recycle))
+			return c.countSent(mem.BufferSlice{mem.SliceBuffer(before), shared, mem.SliceBuffer(behind)}), nil
 		}
 	}
-	size, err := Size(v)
+	size, err := encodedSize(v)
 	if err != nil {
 		return nil, err
 	}
@@ -146,8 +127,8 @@ func (c Codec) countSent(buffers mem.BufferSlice) mem.BufferSlice {
 	return buffers
 }
 
-// Size returns the length of v's encoding.
-func Size(v any) (int, error) {
+// encodedSize returns the length of v's encoding.
+func encodedSize(v any) (int, error) {
 	switch m := v.(type) {
 	case selfEncoder:
 		return m.Size(), nil

@@ -139,20 +139,37 @@ func TestCodecGivesBuffersBack(t *testing.T) {
 		a := answers(t)[i] // with its own stored bytes
 		want, err := proto.Marshal(a.proto)
 		require.NoError(t, err)
-		sent, copied := 0, false
-		out, err := c.Marshal(Tracked{Message: a.own, Sent: func() { sent++ }, Copied: func() { copied = true }})
+		out, err := c.Marshal(a.own)
 		require.NoError(t, err)
-		if r, ok := a.own.(*apply.RangeResponse); ok && copied { // gRPC still reads the parts (C4)
+		if r, ok := a.own.(*apply.RangeResponse); ok && len(out) == 1 { // Otherwise gRPC still reads the parts (C4).
 			for _, kv := range r.Kvs {
 				clear(kv) // the stored bytes are reused
 			}
 		}
 		require.True(t, bytes.Equal(want, out.Materialize()), a.name)
-		require.Zero(t, sent)
 		out.Free()
-		require.Equal(t, 1, sent, "the owner learns once that it was sent")
 	}
 	require.Zero(t, pool.out, "buffers that were not returned")
+}
+
+// splitMessage is a message that is encoded already, and counts the calls of Recycle.
+type splitMessage struct{ recycled int }
+
+func (m *splitMessage) Pieces() (before, list, behind []byte) { return nil, make([]byte, 16<<10), nil }
+func (m *splitMessage) Recycle()                              { m.recycled++ }
+
+// C4: the memory of an encoded message is not reused until gRPC has finished with it.
+func TestAnEncodedMessageIsRecycledAfterItIsSent(t *testing.T) {
+	message := new(splitMessage)
+	out, err := Codec{}.Marshal(message)
+	require.NoError(t, err)
+
+	out.Ref() // The transport keeps the message while the client does not read.
+	out.Free()
+	require.Zero(t, message.recycled)
+
+	out.Free()
+	require.Equal(t, 1, message.recycled)
 }
 
 // C3: a decoded message does not change when gRPC recycles the receive buffer.

@@ -51,6 +51,6 @@ func TestADeepRequestIsReadOnce(t *testing.T) {
 
 func TestAMillionValuesAreNotDecoded(t *testing.T) {
 	text := `{"compare":[{}` + strings.Repeat(",{}", 1_000_000) + `]}`
-	_, err := newInput(t.Context(), strings.NewReader(text), 4<<20).only(new(pb.TxnRequest).ProtoReflect().Type())
+	_, err := newInput(strings.NewReader(text), 4<<20).only(new(pb.TxnRequest).ProtoReflect().Type())
 	require.ErrorContains(t, err, "too many operations in txn request")
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -21,7 +20,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
-	"insideetcd/ch07-server/api/limit"
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
@@ -74,8 +72,6 @@ func serving(t *testing.T, maxBodyBytes int64) (*upstream, string) {
 	conn, err := grpc.NewClient("passthrough:///"+l.Addr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	require.NoError(t, err)
 	s := httptest.NewUnstartedServer(NewHandler(conn, maxBodyBytes, http.NotFoundHandler()))
-	s.Listener = limit.NewBudget(slog.Default(), 100, 64<<20).Listener(s.Listener)
-	limit.CountRequests(s.Config, false)
 	s.Start()
 	t.Cleanup(func() {
 		s.CloseClientConnections()
@@ -214,7 +210,7 @@ func FuzzDecodeNeverPanics(f *testing.F) {
 	}
 	txn := newRoute(stub.KV_Txn_FullMethodName)
 	f.Fuzz(func(_ *testing.T, body string) {
-		in := newInput(context.Background(), strings.NewReader(body), 1<<20)
+		in := newInput(strings.NewReader(body), 1<<20)
 		if m, err := in.only(txn.request); err == nil {
 			appendMessage(nil, m)
 		}

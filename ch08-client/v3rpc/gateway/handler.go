@@ -64,8 +64,7 @@ func (h *Handler) call(w http.ResponseWriter, r *http.Request, rt route) {
 		return
 	}
 	defer cancel()
-	in := newInput(ctx, r.Body, h.maxBodyBytes)
-	ctx = in.counted.Forward(ctx)
+	in := newInput(r.Body, h.maxBodyBytes)
 	switch {
 	case rt.clientStreams:
 		// In HTTP/1 the rest of a body must not be read as the next request. In HTTP/2 a proxy may be
@@ -79,7 +78,7 @@ func (h *Handler) call(w http.ResponseWriter, r *http.Request, rt route) {
 	default:
 		var response []byte
 		if response, err = h.unary(ctx, w, in, rt); err == nil {
-			_ = limit.Write(ctx, w, response) // a disconnected client needs no response
+			_, _ = w.Write(response) // a disconnected client needs no response
 		}
 	}
 	if err != nil {
@@ -128,7 +127,7 @@ func outgoing(r *http.Request) (context.Context, context.CancelFunc, error) {
 			md.Append(key, values...)
 		}
 	}
-	ctx := metadata.NewOutgoingContext(r.Context(), md)
+	ctx := limit.Forward(metadata.NewOutgoingContext(r.Context(), md))
 	if text := r.Header.Get("Grpc-Timeout"); text != "" {
 		timeout, ok := parseTimeout(text)
 		if !ok {
@@ -143,9 +142,7 @@ func outgoing(r *http.Request) (context.Context, context.CancelFunc, error) {
 
 // input reads JSON values from a body.
 type input struct {
-	ctx     context.Context
 	body    io.Reader
-	counted *limit.Body // the same, if its server has a budget
 	decoder *json.Decoder
 	max     int64
 	left    int64 // bytes left for the current value
@@ -154,17 +151,13 @@ type input struct {
 
 var errTooLarge = errors.New("the JSON value is too large")
 
-// Decoding needs memory for each byte of the text and for each value in it. A text of 4 MiB could
-// have a million values; only a transaction with far too many operations has more than maxValues.
-const (
-	bytesPerByte  = 7
-	bytesPerValue = 256
-	maxValues     = 1 << 17
-)
+// maxValues limits the number of values in a request. A text of 4 MiB could contain a million of them,
+// and decoding takes about 256 bytes for each. Only a transaction with far too many operations comes
+// near the limit.
+const maxValues = 1 << 17
 
-func newInput(ctx context.Context, body io.Reader, maxBytes int64) *input {
-	in := &input{ctx: ctx, body: body, max: maxBytes}
-	in.counted, _ = body.(*limit.Body)
+func newInput(body io.Reader, maxBytes int64) *input {
+	in := &input{body: body, max: maxBytes}
 	in.decoder = json.NewDecoder(in)
 	return in
 }
@@ -190,12 +183,8 @@ func (in *input) next(kind protoreflect.MessageType) (protoreflect.Message, erro
 	if err := in.decoder.Decode(&text); err != nil {
 		return nil, err
 	}
-	values := countValues(text)
-	if values > maxValues {
+	if countValues(text) > maxValues {
 		return nil, errors.New(rpctypes.ErrorDesc(rpctypes.ErrGRPCTooManyOps))
-	}
-	if err := in.counted.Next(in.ctx, bytesPerByte*len(text)+bytesPerValue*values); err != nil {
-		return nil, err
 	}
 	m := kind.New()
 	return m, decodeMessage(newValue(text), m, 1)

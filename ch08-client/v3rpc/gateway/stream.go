@@ -8,8 +8,6 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/reflect/protoreflect"
-
-	"insideetcd/ch07-server/api/limit"
 )
 
 // download makes a call with one request and many responses.
@@ -28,7 +26,7 @@ func (h *Handler) download(ctx context.Context, w http.ResponseWriter, in *input
 	if err := stream.CloseSend(); err != nil {
 		return err
 	}
-	return forward(ctx, w, stream, rt.response)
+	return forward(w, stream, rt.response)
 }
 
 // bidi makes a call with many requests and many responses. It reads the first request before it answers,
@@ -49,7 +47,7 @@ func (h *Handler) bidi(ctx context.Context, cancel context.CancelFunc, w http.Re
 		if err := stream.CloseSend(); err != nil {
 			return err
 		}
-		return forward(ctx, w, stream, rt.response)
+		return forward(w, stream, rt.response)
 	}
 	sent := make(chan struct{})
 	go func() {
@@ -59,7 +57,7 @@ func (h *Handler) bidi(ctx context.Context, cancel context.CancelFunc, w http.Re
 			cancel()
 		}
 	}()
-	err = forward(ctx, w, stream, rt.response)
+	err = forward(w, stream, rt.response)
 	select {
 	case <-sent:
 	default: // the stream ended before the body, whose rest is not read
@@ -80,8 +78,9 @@ func upload(stream grpc.ClientStream, m protoreflect.Message, in *input, kind pr
 	_ = stream.CloseSend()
 }
 
-// forward writes each response as a line, at once.
-func forward(ctx context.Context, w http.ResponseWriter, stream grpc.ClientStream, kind protoreflect.MessageType) error {
+// forward writes each response as one line and flushes it. Each line must be passed to a single Write,
+// which net/http sends as a single HTTP chunk, because some clients parse every chunk as JSON.
+func forward(w http.ResponseWriter, stream grpc.ClientStream, kind protoreflect.MessageType) error {
 	header, err := stream.Header()
 	if err != nil {
 		return err
@@ -105,7 +104,7 @@ func forward(ctx context.Context, w http.ResponseWriter, stream grpc.ClientStrea
 			return nil
 		}
 		line = append(appendMessage(append(line[:0], `{"result":`...), m), '}', '\n')
-		if err := limit.Write(ctx, w, line); err != nil {
+		if _, err := w.Write(line); err != nil {
 			return nil // the client is disconnected; the end of its request ends the call
 		}
 		_ = control.Flush() // the next write returns an error

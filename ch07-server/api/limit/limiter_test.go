@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"net/http"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -19,38 +20,36 @@ import (
 	"insideetcd/ch04-rafthttp/transport"
 )
 
-// testBudget is a Budget with few places and little memory, and a network to connect to it.
-type testBudget struct {
-	t      *testing.T
-	net    *memnet.Network
-	budget *Budget
-	l      net.Listener
+// testPort is a listener whose Limiter allows few connections, and a network to connect to it.
+type testPort struct {
+	t       *testing.T
+	net     *memnet.Network
+	limiter *Limiter
+	l       net.Listener
 }
 
-const testBytes = 256 << 20 // only counted, never allocated
-
-func newTestBudget(t *testing.T, places int) *testBudget {
+func newTestPort(t *testing.T, maxConns int) *testPort {
 	n := memnet.New()
 	below, err := n.Host("server").Listen("server:1")
 	require.NoError(t, err)
-	c := &testBudget{t: t, net: n, budget: NewBudget(slog.New(slog.DiscardHandler), places, testBytes)}
-	c.l = c.budget.Listener(below)
+	c := &testPort{t: t, net: n, limiter: NewLimiter(slog.New(slog.DiscardHandler), maxConns)}
+	c.l = c.limiter.Listener(below)
 	t.Cleanup(func() { _ = c.l.Close() })
 	return c
 }
 
-func (c *testBudget) dial() net.Conn {
+func (c *testPort) dial() net.Conn {
 	conn, err := c.net.Host("client").DialContext(c.t.Context(), "mem", "server:1")
 	require.NoError(c.t, err)
 	return conn
 }
 
 // connect returns both ends of a new connection.
-func (c *testBudget) connect() (client net.Conn, server *Conn) {
+func (c *testPort) connect() (client net.Conn, server *Conn) {
 	client = c.dial()
 	accepted, err := c.l.Accept()
 	require.NoError(c.t, err, "a silent connection, or one with an unread response, is closed for a new one")
-	return client, connAt(accepted.RemoteAddr())
+	return client, accepted.(*Conn)
 }
 
 func count(t *testing.T, r Refusal) float64 {
@@ -61,18 +60,16 @@ func count(t *testing.T, r Refusal) float64 {
 
 // callOn returns the context of a request on a connection.
 func callOn(server *Conn) context.Context {
-	return context.WithValue(context.Background(), connKey{}, server)
+	return context.WithValue(context.Background(), http.LocalAddrContextKey, server.LocalAddr())
 }
 
 // begin records the header of a request.
 func begin(server *Conn) *Request {
-	r := new(Request)
-	r.Begin(callOn(server))
-	return r
+	return NewRequest(callOn(server))
 }
 
 // request records a complete request and its end.
-func (c *testBudget) request(server *Conn) {
+func (c *testPort) request(server *Conn) {
 	r := begin(server)
 	r.Serve()
 	r.End()
@@ -99,7 +96,7 @@ func requireOpen(t *testing.T, c net.Conn, msg string) {
 
 func TestTheLongestSilentConnectionIsClosedFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newTestBudget(t, 3)
+		c := newTestPort(t, 3)
 		refused := count(t, RefusedConnection)
 		used, server := c.connect()
 		c.request(server)
@@ -107,7 +104,7 @@ func TestTheLongestSilentConnectionIsClosedFirst(t *testing.T) {
 		later, _ := c.connect()
 		start := time.Now()
 		newest, _ := c.connect()
-		require.Equal(t, newGrace, time.Since(start), "a new connection has time to send something")
+		require.Equal(t, silentTimeout, time.Since(start), "a new connection has time to send something")
 		requireClosed(t, silent, "room: the connection that was silent for the longest time is closed")
 		for _, other := range []net.Conn{used, later, newest} {
 			requireOpen(t, other, "room: the others stay open")
@@ -118,7 +115,7 @@ func TestTheLongestSilentConnectionIsClosedFirst(t *testing.T) {
 
 func TestARequestInProgressKeepsItsConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newTestBudget(t, 1)
+		c := newTestPort(t, 1)
 		watching, server := c.connect()
 		watch := begin(server)
 		watch.Serve()
@@ -130,7 +127,7 @@ func TestARequestInProgressKeepsItsConnection(t *testing.T) {
 		time.Sleep(time.Minute)
 		requireOpen(t, watching, "watch: it stays open for any time")
 		watch.End()
-		time.Sleep(grace - pollInterval)
+		time.Sleep(idleTimeout - retryInterval)
 		requireOpen(t, watching, "a connection without a request stays for a while")
 		require.NotNil(t, <-accepted)
 		requireClosed(t, watching, "an idle connection is closed for a new one")
@@ -140,20 +137,20 @@ func TestARequestInProgressKeepsItsConnection(t *testing.T) {
 // A client may read its response as slowly as it likes, until its place is needed.
 func TestAClientThatDoesNotReadItsAnswerIsClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newTestBudget(t, 2)
+		c := newTestPort(t, 2)
 		var clients []net.Conn
 		var writers sync.WaitGroup
 		defer writers.Wait()
 		for range 2 {
 			client, server := c.connect()
 			defer server.Close()
-			begin(server).Serve()
-			writers.Go(func() { _ = Write(callOn(server), server, make([]byte, 8<<20)) })
+			c.request(server)
+			writers.Go(func() { _, _ = server.Write(make([]byte, 8<<20)) })
 			clients = append(clients, client)
 		}
 		slow, stalled := clients[0], clients[1]
 		time.Sleep(time.Hour)
-		require.Equal(t, 2, c.budget.conns.Len(), "a client may pause")
+		require.Equal(t, 2, c.limiter.conns.Len(), "a client may pause")
 		writers.Go(func() {
 			for piece := make([]byte, 64<<10); ; time.Sleep(time.Second) {
 				if _, err := io.ReadFull(slow, piece); err != nil {
@@ -162,9 +159,8 @@ func TestAClientThatDoesNotReadItsAnswerIsClosed(t *testing.T) {
 			}
 		})
 		time.AfterFunc(time.Minute, func() { _ = c.l.Close() })
-		start := time.Now()
+		time.Sleep(5 * idleTimeout)
 		c.connect()
-		require.Equal(t, grace, time.Since(start), "unread: it is disconnected if its place is needed")
 		n, _ := io.Copy(io.Discard, stalled)
 		require.Less(t, n, int64(1<<20), "unread: the client that does not read is disconnected, the slow one is not")
 	})
@@ -174,7 +170,7 @@ func TestAClientThatDoesNotReadItsAnswerIsClosed(t *testing.T) {
 // request.
 func TestALongFirstRequestArrives(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newTestBudget(t, 1)
+		c := newTestPort(t, 1)
 		sending, server := c.connect()
 		request := begin(server)
 		c.dial()
@@ -189,7 +185,7 @@ func TestALongFirstRequestArrives(t *testing.T) {
 		for range 100 {
 			_, err := sending.Write(make([]byte, minProgress))
 			require.NoError(t, err, "request: it may arrive slowly")
-			time.Sleep(newGrace / 2)
+			time.Sleep(silentTimeout / 2)
 		}
 		request.Serve()
 		request.End()
@@ -200,7 +196,7 @@ func TestALongFirstRequestArrives(t *testing.T) {
 // A client that sends a handshake or header byte by byte does not keep others out.
 func TestBytesWithoutARequestDoNotKeepAConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newTestBudget(t, 1)
+		c := newTestPort(t, 1)
 		talking, server := c.connect()
 		var talk sync.WaitGroup
 		defer talk.Wait()
@@ -209,7 +205,7 @@ func TestBytesWithoutARequestDoNotKeepAConnection(t *testing.T) {
 				if _, err := talking.Write([]byte("x")); err != nil {
 					return
 				}
-				time.Sleep(newGrace / 2)
+				time.Sleep(silentTimeout / 2)
 			}
 		})
 		go func() { _, _ = io.Copy(io.Discard, server) }()
@@ -230,7 +226,7 @@ func TestBytesWithoutARequestDoNotKeepAConnection(t *testing.T) {
 // A closed listener does not wait for a place.
 func TestCloseEndsAnAcceptThatWaitsForAPlace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newTestBudget(t, 1)
+		c := newTestPort(t, 1)
 		_, server := c.connect()
 		request := begin(server)
 		request.Serve()
@@ -256,7 +252,7 @@ func TestSilentClientsDoNotPreventAHandshake(t *testing.T) {
 				if _, err := c.Write(text); err != nil {
 					return
 				}
-				time.Sleep(newGrace / 2)
+				time.Sleep(silentTimeout / 2)
 			}
 		})
 	})
@@ -272,7 +268,7 @@ func handshakeWhile(t *testing.T, attack func(net.Conn)) {
 	issued := time.Now() // a bubble's clock begins in the year 2000
 	clientConfig.Time = func() time.Time { return issued }
 	synctest.Test(t, func(t *testing.T) {
-		c := newTestBudget(t, 64)
+		c := newTestPort(t, 64)
 		var attackers sync.WaitGroup
 		defer attackers.Wait()
 		secured, err := transport.TLSListener(slog.New(slog.DiscardHandler), c.l, transport.TLSInfo{CertFile: cert, KeyFile: key})
@@ -288,7 +284,38 @@ func handshakeWhile(t *testing.T, attack func(net.Conn)) {
 		go func() { _ = client.HandshakeContext(context.Background()) }()
 		accepted, err := secured.Accept()
 		require.NoError(t, err)
-		require.LessOrEqual(t, time.Since(start), 10*time.Second+2*newGrace, "a normal handshake succeeds")
+		require.LessOrEqual(t, time.Since(start), 10*time.Second+2*silentTimeout, "a normal handshake succeeds")
 		_ = accepted.Close()
+	})
+}
+
+func TestAClientWithManyPasswordsDelaysOthersByOneHash(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newTestPort(t, 2)
+		c.limiter.bcrypt = make(chan struct{}, 1)
+		const hashTime = 50 * time.Millisecond
+		hash := func() { time.Sleep(hashTime) }
+
+		_, guesser := c.connect()
+		guessing, leave := context.WithCancel(callOn(guesser))
+		results := make(chan error, 400)
+		for range cap(results) {
+			go func() { results <- RunBcrypt(guessing, hash) }()
+		}
+		synctest.Wait()
+
+		_, honest := c.connect()
+		start := time.Now()
+		require.NoError(t, RunBcrypt(callOn(honest), hash))
+		require.Equal(t, 2*hashTime, time.Since(start), "another connection waits for one hash")
+
+		leave()
+		hashed := 0
+		for range cap(results) {
+			if <-results == nil {
+				hashed++
+			}
+		}
+		require.LessOrEqual(t, hashed, 2, "the waiting checks end with their caller")
 	})
 }

@@ -1,8 +1,0 @@
-//go:build !linux
-
-package limit
-
-import "net"
-
-// limitUnread does nothing: only Linux has such a limit.
-func limitUnread(net.Conn) {}

@@ -1,0 +1,262 @@
+package gateway_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/base64"
+	"encoding/binary"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"golang.org/x/net/http2"
+	"golang.org/x/net/http2/hpack"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/protobuf/proto"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/support/memnet"
+	"insideetcd/ch07-server/api/limit"
+	"insideetcd/ch07-server/api/serve"
+	"insideetcd/ch07-server/api/v2auth"
+	"insideetcd/ch07-server/api/v2http"
+	"insideetcd/ch07-server/auth"
+	"insideetcd/ch07-server/etcdserver"
+	"insideetcd/ch07-server/etcdserver/servertest"
+	"insideetcd/ch08-client/v3rpc"
+	"insideetcd/ch08-client/v3rpc/gateway"
+	"insideetcd/ch08-client/v3rpc/stub"
+)
+
+// valueBytes is the size of the value of the key "large", in both APIs.
+const valueBytes = 300 << 10
+
+// limited is a member in virtual time that serves gRPC, JSON and the v2 API on a few connections.
+type limited struct {
+	t       *testing.T
+	member  *etcdserver.EtcdServer
+	limiter *limit.Limiter
+	v2Users *v2auth.Store
+	front   *serve.Server
+	host    memnet.Host
+	conns   []net.Conn // those of dial
+}
+
+func withLimits(t *testing.T, maxConns int, test func(*limited)) {
+	dir := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		quiet, cluster := slog.New(slog.DiscardHandler), servertest.New()
+		defer cluster.Close()
+		cfg := cluster.Config(dir, "m1", "m1")
+		tokens, err := auth.NewTokenProvider("simple", time.Minute)
+		require.NoError(t, err)
+		cfg.TokenProvider, cfg.BcryptCost = tokens, auth.MinBcryptCost
+		member, err := cluster.Start(cfg)
+		require.NoError(t, err)
+		<-member.ReadyNotify()
+		m := &limited{t: t, member: member, limiter: limit.NewLimiter(quiet, maxConns), host: cluster.Network().Host("m1")}
+		m.v2Users = v2auth.NewStore(member, v2auth.Options{Logger: quiet, BcryptCost: auth.MinBcryptCost})
+		self := m.client("self")
+		defer self.Close()
+		front := serve.New(quiet, v3rpc.NewServer(member, v3rpc.Options{AdditionalGRPCOptions: []grpc.ServerOption{grpc.Creds(serve.Credentials())}}),
+			gateway.NewHandler(self, 4<<20, v2http.NewHandler(quiet, member, m.v2Users, v2auth.NewHandler(m.v2Users), t.Context())))
+		defer front.Stop()
+		m.front = front
+		front.ServeGRPC(m.listen("self"))
+		front.ServeClients(m.limiter.Listener(m.listen("clients")))
+		defer m.hangUp()
+		_, err = member.Put(t.Context(), &pb.PutRequest{Key: []byte("large"), Value: make([]byte, valueBytes)})
+		require.NoError(t, err)
+		_, err = member.DoV2(t.Context(), &pb.Request{Method: "PUT", Path: "/1/large", Val: strings.Repeat("x", valueBytes)})
+		require.NoError(t, err)
+		test(m)
+	})
+}
+
+func (m *limited) listen(addr string) net.Listener {
+	l, err := m.host.Listen(addr)
+	require.NoError(m.t, err)
+	return l
+}
+
+func (m *limited) client(addr string) *grpc.ClientConn {
+	conn, err := grpc.NewClient("passthrough:///"+addr, grpc.WithTransportCredentials(insecure.NewCredentials()),
+		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) { return m.host.DialContext(ctx, "mem", addr) }))
+	require.NoError(m.t, err)
+	return conn
+}
+
+// dial sends bytes on a new connection, and reads nothing.
+func (m *limited) dial(send []byte) net.Conn {
+	conn, err := m.host.DialContext(m.t.Context(), "mem", "clients")
+	require.NoError(m.t, err)
+	m.conns = append(m.conns, conn)
+	go func() { _, _ = conn.Write(send) }()
+	synctest.Wait()
+	return conn
+}
+
+func (m *limited) hangUp() {
+	for _, conn := range m.conns {
+		_ = conn.Close()
+	}
+}
+
+// calls returns the bytes of a gRPC client that accepts no response: n streams with these messages,
+// the last one without its last missing bytes.
+func calls(n int, method string, missing int, requests ...proto.Message) []byte {
+	var data []byte
+	for _, r := range requests {
+		data = binary.BigEndian.AppendUint32(append(data, 0), uint32(proto.Size(r)))
+		data, _ = proto.MarshalOptions{}.MarshalAppend(data, r)
+	}
+	out := bytes.NewBufferString(http2.ClientPreface)
+	frames := http2.NewFramer(out, nil)
+	_ = frames.WriteSettings(http2.Setting{ID: http2.SettingInitialWindowSize, Val: 0})
+	for id := uint32(1); id < uint32(2*n); id += 2 {
+		var header bytes.Buffer
+		for _, f := range [][2]string{{":method", "POST"}, {":path", "/etcdserverpb." + method}, {":authority", "x"}, {"content-type", "application/grpc"}} {
+			_ = hpack.NewEncoder(&header).WriteField(hpack.HeaderField{Name: f[0], Value: f[1]})
+		}
+		_ = frames.WriteHeaders(http2.HeadersFrameParam{StreamID: id, BlockFragment: header.Bytes(), EndHeaders: true})
+		for rest := data[:len(data)-missing]; len(rest) > 0; {
+			n := min(len(rest), 16<<10)
+			_ = frames.WriteData(id, n == len(rest) && missing == 0 && strings.HasPrefix(method, "KV/"), rest[:n])
+			rest = rest[n:]
+		}
+	}
+	return out.Bytes()
+}
+
+func post(path, body string, missing int) []byte {
+	return fmt.Appendf(nil, "POST %s HTTP/1.1\r\nHost: x\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: %d\r\n\r\n%s", path, len(body)+missing, body)
+}
+
+func get(path string, headers ...string) []byte {
+	return fmt.Appendf(nil, "GET %s HTTP/1.1\r\nHost: x\r\n%s\r\n", path, strings.Join(headers, ""))
+}
+
+func watchOf(key []byte, rev int64) *pb.WatchRequest {
+	return &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{Key: key, StartRevision: rev}}}
+}
+
+func (m *limited) enableAuth() {
+	ctx := m.t.Context()
+	_, err := m.member.UserAdd(ctx, &pb.AuthUserAddRequest{Name: "root", Password: "secret"})
+	require.NoError(m.t, err)
+	_, err = m.member.UserGrantRole(ctx, &pb.AuthUserGrantRoleRequest{User: "root", Role: "root"})
+	require.NoError(m.t, err)
+	_, err = m.member.AuthEnable(ctx, &pb.AuthEnableRequest{})
+	require.NoError(m.t, err)
+}
+
+// Clients without a token take all places. Their streams do not keep root out.
+func TestOnlyTheStreamsOfUsersKeepTheirPlaces(t *testing.T) {
+	for name, send := range map[string][]byte{
+		"a watch without a request": calls(1, "Watch/Watch", 0),
+		"a refused watcher":         calls(1, "Watch/Watch", 0, watchOf([]byte("a"), 0)),
+		"an incomplete call":        calls(1, "KV/Put", 1, &pb.PutRequest{Key: []byte("a")}),
+		"a watch in JSON":           post("/v3/watch", `{"create_request":{"key":"YQ=="}}`, 0),
+		"an empty watch in JSON":    post("/v3/watch", "", 0),
+		"an incomplete body":        post("/v2/keys/a", "value=", 1),
+		"a long poll of v2":         get("/v2/keys/a?wait=true"),
+		"a stream of v2":            get("/v2/keys/a?wait=true&stream=true"),
+		"an unread tree of v2":      get("/v2/keys/?recursive=true"),
+		"an unread range in JSON":   post("/v3/kv/range", `{"key":"bGFyZ2U="}`, 0),
+	} {
+		t.Run(name, func(t *testing.T) {
+			withLimits(t, 2, func(m *limited) {
+				m.enableAuth()
+				m.dial(send)
+				m.dial(send)
+				root := m.client("clients")
+				defer root.Close()
+				ctx, cancel := context.WithTimeout(m.t.Context(), 5*time.Second)
+				defer cancel()
+				_, err := stub.NewAuthClient(root).Authenticate(ctx, &pb.AuthenticateRequest{Name: "root", Password: "secret"})
+				require.NoError(m.t, err, "places: a stream without a user does not keep its connection")
+			})
+		})
+	}
+}
+
+func TestAWatcherKeepsItsPlace(t *testing.T) {
+	withLimits(t, 2, func(m *limited) {
+		m.dial(calls(1, "Watch/Watch", 0, watchOf([]byte("a"), 0)))
+		m.dial(post("/v3/watch", `{"create_request":{"key":"YQ=="}}`, 1))
+		m.requireNoRoom()
+	})
+}
+
+func TestTheLongPollOfAV2UserKeepsItsPlace(t *testing.T) {
+	withLimits(t, 1, func(m *limited) {
+		m.enableV2Auth()
+		password := base64.StdEncoding.EncodeToString([]byte("root:secret"))
+		m.dial(get("/v2/keys/a?wait=true", "Authorization: Basic "+password+"\r\n"))
+		m.requireNoRoom()
+	})
+}
+
+func (m *limited) enableV2Auth() {
+	for _, request := range []*http.Request{
+		httptest.NewRequest("PUT", "/v2/auth/users/root", strings.NewReader(`{"user":"root","password":"secret"}`)),
+		httptest.NewRequest("PUT", "/v2/auth/enable", nil),
+	} {
+		response := httptest.NewRecorder()
+		v2auth.NewHandler(m.v2Users).ServeHTTP(response, request)
+		require.Less(m.t, response.Code, 300, response.Body.String())
+	}
+}
+
+// requireNoRoom asserts that no connection is closed for a new client.
+func (m *limited) requireNoRoom() {
+	other := m.client("clients")
+	defer other.Close()
+	ctx, cancel := context.WithTimeout(m.t.Context(), 10*time.Second)
+	defer cancel()
+	_, err := stub.NewKVClient(other).Put(ctx, &pb.PutRequest{Key: []byte("b")})
+	require.Error(m.t, err, "the new client waits, as in 3.4")
+}
+
+// While its connection is computing another hash, a sign-in waits, and ends with its caller.
+func TestASignInWaitsForItsTurn(t *testing.T) {
+	withLimits(t, 2, func(m *limited) {
+		m.enableAuth()
+		l := m.limiter.Listener(m.listen("other:80"))
+		signIn := &pb.AuthenticateRequest{Name: "root", Password: "secret"}
+		server := &http.Server{Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			ctx, cancel := context.WithTimeout(r.Context(), time.Second)
+			defer cancel()
+			_ = limit.RunBcrypt(ctx, func() {
+				if _, err := m.member.Authenticate(ctx, signIn); err != context.DeadlineExceeded {
+					m.t.Errorf("turns: a sign-in waits for the other password of its connection; got %v", err)
+				}
+			})
+		})}
+		go func() { _ = server.Serve(l) }()
+		defer server.Close()
+		web := &http.Transport{DialContext: m.host.DialContext, DisableKeepAlives: true}
+		resp, err := (&http.Client{Transport: web}).Get("http://other")
+		require.NoError(m.t, err)
+		require.NoError(m.t, resp.Body.Close())
+	})
+}
+
+// A snapshot keeps pages of the database in use, so it has a time limit even if nothing is short.
+func TestAnUnreadSnapshotEnds(t *testing.T) {
+	withLimits(t, 2, func(m *limited) {
+		request := calls(1, "Maintenance/Snapshot", 0, &pb.SnapshotRequest{})
+		m.dial(append(request, 0, 0, 0, byte(http2.FrameData), byte(http2.FlagDataEndStream), 0, 0, 0, 1))
+		require.Error(m.t, m.member.Defrag())
+		time.Sleep(time.Minute)
+		require.NoError(m.t, m.member.Defrag())
+	})
+}
