@@ -12,7 +12,6 @@ import (
 	"insideetcd/ch01-intro/ids"
 	"insideetcd/ch03-etcdraft/raft"
 	"insideetcd/ch03-etcdraft/raftpb"
-	"insideetcd/ch04-rafthttp/transport"
 	"insideetcd/ch05-wal-snap/durable"
 	"insideetcd/ch05-wal-snap/fileutil"
 	"insideetcd/ch05-wal-snap/wal"
@@ -65,7 +64,7 @@ func NewServer(cfg ServerConfig) (*EtcdServer, error) {
 	if err != nil {
 		return nil, err
 	}
-	peers, err := transport.NewTransport(transport.Client{TLS: cfg.PeerTLSInfo, DialTimeout: cfg.peerDialTimeout(), Dial: cfg.PeerDial})
+	peers, renewals, err := newPeerPools(&cfg)
 	if err != nil {
 		return nil, fmt.Errorf("etcdserver: connections to peers: %w", err)
 	}
@@ -76,6 +75,7 @@ func NewServer(cfg ServerConfig) (*EtcdServer, error) {
 	}
 	peers.CloseIdleConnections() // they do not have this member's ID yet
 	cfg.client = &http.Client{Transport: withMemberID{peers, b.id}}
+	cfg.renewalClient = &http.Client{Transport: withMemberID{renewals, b.id}}
 	s, err := newEtcdServer(cfg, b)
 	if err != nil {
 		b.discard(cfg.logger())

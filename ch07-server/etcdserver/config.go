@@ -114,7 +114,8 @@ type ServerConfig struct {
 	Logger *slog.Logger
 	Hop    hop.Hook // receives the hops of requests; nil: they are not traced
 
-	client *http.Client // for single HTTP requests to the peers
+	client        *http.Client // for single HTTP requests to the peers
+	renewalClient *http.Client // for the lease renewals that this member forwards; see newPeerPools
 }
 
 // ReqTimeout is how long a request may wait until its entry is applied: five

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"time"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/api/leasepb"
+	"insideetcd/ch04-rafthttp/transport"
 	"insideetcd/ch06-storage/lease"
 	"insideetcd/ch07-server/api/peerhttp"
 )
@@ -16,6 +18,40 @@ import (
 // not lead passes them on.
 
 const leaderRetry = 50 * time.Millisecond
+
+const (
+	// maxPeerConns is the number of requests, other than renewals, that may be in flight to one peer.
+	maxPeerConns = 32
+	// idleRenewalConns is the number of connections that are kept open for later renewals.
+	idleRenewalConns = 256
+)
+
+// newPeerPools returns two pools of connections to the peers: one for lease renewals, and one for all
+// other requests.
+//
+// The pool for other requests is small, and requests wait for a free connection. Otherwise a burst of
+// client calls would open thousands of connections to the leader.
+//
+// A renewal never waits for a connection, because its lease could expire meanwhile. It must not even
+// wait for other renewals: an etcd 3.4 leader holds the renewal of an expired lease until it has
+// revoked that lease, which can take many seconds.
+func newPeerPools(cfg *ServerConfig) (others, renewals *http.Transport, err error) {
+	client := transport.Client{TLS: cfg.PeerTLSInfo, DialTimeout: cfg.peerDialTimeout(), Dial: cfg.PeerDial}
+
+	others, err = transport.NewTransport(client)
+	if err != nil {
+		return nil, nil, err
+	}
+	others.MaxConnsPerHost = maxPeerConns
+	others.MaxIdleConnsPerHost = maxPeerConns
+
+	renewals, err = transport.NewTransport(client)
+	if err != nil {
+		return nil, nil, err
+	}
+	renewals.MaxIdleConnsPerHost = idleRenewalConns
+	return others, renewals, nil
+}
 
 // onLeader calls here, and atLeader if this member does not lead. If this member becomes the
 // leader in the meantime, it calls here again.
@@ -81,7 +117,8 @@ func (s *EtcdServer) askOnce(ctx context.Context, ask func(ctx context.Context, 
 
 func (s *EtcdServer) renewAtLeader(ctx context.Context, id lease.ID) (ttl int64, err error) {
 	var resp pb.LeaseKeepAliveResponse
-	if err := s.askAboutLease(ctx, peerhttp.LeasePrefix, &pb.LeaseKeepAliveRequest{ID: int64(id)}, &resp); err != nil {
+	request := &pb.LeaseKeepAliveRequest{ID: int64(id)}
+	if err := s.askAboutLease(ctx, s.Cfg.renewalClient, peerhttp.LeasePrefix, request, &resp); err != nil {
 		return -1, err
 	}
 	return resp.TTL, nil
@@ -89,7 +126,8 @@ func (s *EtcdServer) renewAtLeader(ctx context.Context, id lease.ID) (ttl int64,
 
 func (s *EtcdServer) timeToLiveAtLeader(ctx context.Context, r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error) {
 	var resp leasepb.LeaseInternalResponse
-	err := s.askAboutLease(ctx, peerhttp.LeaseInternalPrefix, &leasepb.LeaseInternalRequest{LeaseTimeToLiveRequest: r}, &resp)
+	request := &leasepb.LeaseInternalRequest{LeaseTimeToLiveRequest: r}
+	err := s.askAboutLease(ctx, s.Cfg.client, peerhttp.LeaseInternalPrefix, request, &resp)
 	if err != nil {
 		return nil, err
 	}
@@ -102,13 +140,14 @@ func (s *EtcdServer) timeToLiveAtLeader(ctx context.Context, r *pb.LeaseTimeToLi
 	return resp.LeaseTimeToLiveResponse, nil
 }
 
-func (s *EtcdServer) askAboutLease(ctx context.Context, path string, request, response peerhttp.Message) error {
+func (s *EtcdServer) askAboutLease(ctx context.Context, client *http.Client, path string,
+	request, response peerhttp.Message) error {
 	body, err := request.MarshalVT()
 	if err != nil {
 		return err
 	}
 	return s.askLeader(ctx, func(ctx context.Context, peerURL string) (responded bool, err error) {
-		err = peerhttp.Ask(ctx, s.Cfg.client, peerURL+path, body, response)
+		err = peerhttp.Ask(ctx, client, peerURL+path, body, response)
 		return err == nil || err == lease.ErrLeaseNotFound, err
 	})
 }

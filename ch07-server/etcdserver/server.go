@@ -166,6 +166,7 @@ func (s *EtcdServer) stop() {
 	}
 	s.transport.Stop()
 	s.Cfg.client.CloseIdleConnections()
+	s.Cfg.renewalClient.CloseIdleConnections()
 	s.wg.Wait()
 	s.closeFiles()
 	close(s.done)

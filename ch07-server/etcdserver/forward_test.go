@@ -1,0 +1,64 @@
+package etcdserver_test
+
+import (
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch07-server/etcdserver"
+	"insideetcd/ch07-server/etcdserver/servertest"
+)
+
+func TestAFloodOfForwardedCallsUsesFewConnectionsAndDelaysNoRenewal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const roundTrip = 20 * time.Millisecond
+		c := servertest.New()
+		c.Network().RoundTrip = roundTrip
+		defer time.Sleep(time.Minute) // See Close.
+		defer c.Close()
+		follower := startFollower(t, c)
+		_, err := follower.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{ID: 1, TTL: 100})
+		require.NoError(t, err)
+		connsBefore := c.Network().Open()
+
+		var flood sync.WaitGroup
+		defer flood.Wait()
+		for range 1000 {
+			flood.Go(func() {
+				_, err := follower.LeaseTimeToLive(t.Context(), &pb.LeaseTimeToLiveRequest{ID: 1})
+				assert.NoError(t, err)
+			})
+		}
+		time.Sleep(3 * roundTrip / 2)
+		require.Less(t, c.Network().Open()-connsBefore, 50)
+
+		// A renewal takes one round trip to connect, one to ask, and one for the leader to confirm that it
+		// leads. The flood takes more than thirty.
+		began := time.Now()
+		_, err = follower.LeaseRenew(t.Context(), 1)
+		require.NoError(t, err)
+		require.Less(t, time.Since(began), 10*roundTrip)
+	})
+}
+
+// startFollower starts a cluster of two members, and returns the one that does not lead.
+func startFollower(t *testing.T, c *servertest.Cluster) *etcdserver.EtcdServer {
+	var members []*etcdserver.EtcdServer
+	for _, name := range []string{"m1", "m2"} {
+		s, err := c.Start(c.Config(t.TempDir(), name, "m1", "m2"))
+		require.NoError(t, err)
+		members = append(members, s)
+	}
+	for _, s := range members {
+		<-s.ReadyNotify()
+	}
+	if members[0].Leader() == members[0].ID() {
+		return members[1]
+	}
+	return members[0]
+}
