@@ -32,8 +32,10 @@ func TestAMemberWithChangedDataIsFound(t *testing.T) {
 		c.stop(forged.Name)
 		changeStoredValue(t, forged.BackendPath(), "honest", "forged")
 		forged.InitialCorruptCheck = true
+		began := time.Now()
 		refusing := c.start(forged)
 		<-refusing.StoppingNotify()
+		require.Less(t, time.Since(began), forged.ReqTimeout(), "it does not wait to ask the others again")
 		require.ErrorContains(t, refusing.Err(), "found data inconsistency with peers: data directory "+forged.DataDir, "it checks before it serves")
 		select {
 		case <-refusing.ReadyNotify():

@@ -22,6 +22,7 @@ import (
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/ids"
+	"insideetcd/ch06-storage/interval"
 	"insideetcd/ch06-storage/mvcc"
 	"insideetcd/ch07-server/api/peerhttp"
 	"insideetcd/ch07-server/membership"
@@ -46,8 +47,11 @@ const (
 //  1. Hashes are compared only if they cover the same revisions, and both members have compacted
 //     at the same one.
 //  2. A member that does not answer is not reported as corrupt.
-//  3. Only a difference that lasts counts. While a member of 3.4 compacts, its hash can include
-//     records that it has not removed yet.
+//  3. A member whose hash differs is asked again before an alarm is raised. While an etcd 3.4 member
+//     compacts a store in which every key is deleted, its hash includes the records that it has not
+//     removed yet.
+//  4. Only a new hash can clear a member. If it cannot be compared again, for example because there
+//     was a compaction in between, its first hash stands.
 type Checker struct {
 	Log     *slog.Logger
 	ID      ids.ID
@@ -84,27 +88,24 @@ func (c *Checker) HashHere(revision int64) (peerhttp.Hash, error) {
 	return hash, err
 }
 
-// compareData compares this member's data with those of all others.
-func (c *Checker) compareData(ctx context.Context, timeout time.Duration) []finding {
-	hash, err := c.HashHere(0)
-	if err != nil {
-		return compareHashes(memberHash{member: c.ID, err: err}, nil, 1)
-	}
-	return c.compareWith(ctx, hash, timeout)
+// compareWith compares a hash of this member with those of all others, and confirms any difference.
+func (c *Checker) compareWith(ctx context.Context, hash peerhttp.Hash) []finding {
+	return c.confirm(ctx, hash, hashTimeout, c.compareOnce(ctx, hash, hashTimeout))
 }
 
-// compareWith compares a hash of this member with those of all others. While they differ it asks
-// again, until the same hashes come twice (invariant 3). The timeout is for one round.
-func (c *Checker) compareWith(ctx context.Context, hash peerhttp.Hash, timeout time.Duration) []finding {
-	findings := c.compareOnce(ctx, hash, timeout)
+// confirm repeats a comparison that has found a difference, until the difference disappears or the
+// hashes stop changing (invariants 3 and 4). The timeout applies to each round.
+func (c *Checker) confirm(ctx context.Context, hash peerhttp.Hash, timeout time.Duration, findings []finding) []finding {
 	for repeats := 0; repeats < maxRepeats && len(of(findings, different)) > 0; repeats++ {
 		c.Log.Info("the hashes of the members differ; asking again", "in", c.Patience, "members", list(findings))
 		select {
 		case <-time.After(c.Patience):
-		case <-ctx.Done(): // the next requests fail, so the verdicts are unknown
+		case <-ctx.Done():
+			return findings
 		}
+
 		before := findings
-		findings = c.compareOnce(ctx, hash, timeout)
+		findings = update(before, c.compareOnce(ctx, hash, timeout))
 		if slices.EqualFunc(before, findings, func(a, b finding) bool { return a.sum == b.sum }) {
 			break
 		}
@@ -177,7 +178,20 @@ func (c *Checker) CheckBeforeServing(ctx context.Context, timeout time.Duration)
 	if len(c.Cluster.Members()) == 1 {
 		return nil
 	}
-	findings := c.compareData(ctx, timeout)
+	hash, err := c.HashHere(0)
+	if err != nil {
+		return fmt.Errorf("hashing the data in %s for the initial corruption check: %w", c.DataDir, err)
+	}
+
+	// This member already votes, and could become the leader, so it must not linger with wrong data. If
+	// the others agree with each other, it stops without asking again, unless invariant 3 could explain
+	// their hashes.
+	findings := c.compareOnce(ctx, hash, timeout)
+	isCertain := othersAgree(findings) && c.hasKeys(hash.Revision)
+	if findings[0].verdict == different && !isCertain {
+		findings = c.confirm(ctx, hash, timeout, findings)
+	}
+
 	differ, unsure := of(findings, different), of(findings, unknown)
 	switch {
 	case findings[0].verdict == different:
@@ -194,13 +208,24 @@ func (c *Checker) CheckBeforeServing(ctx context.Context, timeout time.Duration)
 	return nil
 }
 
+// hasKeys reports whether any key existed at the revision. It returns false if that is no longer known.
+func (c *Checker) hasKeys(revision int64) bool {
+	result, err := c.KV.Range(interval.All(), mvcc.RangeOptions{Rev: revision, Count: true})
+	return err == nil && result.Count > 0
+}
+
 // CheckData compares the current data of all members. It raises the alarm CORRUPT for those that
 // differ: then keys cannot be written until an operator disarms it. The leader calls it.
 func (c *Checker) CheckData(ctx context.Context) {
 	if err := c.Server.LinearizableReadNotify(ctx); err != nil {
 		return // it does not lead any more
 	}
-	findings := c.compareData(ctx, hashTimeout)
+	hash, err := c.HashHere(0)
+	if err != nil {
+		c.Log.Warn("could not hash this member's data for the corruption check", "error", err)
+		return
+	}
+	findings := c.compareWith(ctx, hash)
 	if unsure := of(findings, unknown); len(unsure) > 0 {
 		c.Log.Warn("could not compare the data of all members", "members", list(unsure))
 	}

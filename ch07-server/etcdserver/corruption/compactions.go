@@ -65,7 +65,7 @@ func (c *Checker) CheckCompaction(ctx context.Context) {
 	if !ok || hash.Revision == c.compared {
 		return
 	}
-	findings := c.compareWith(ctx, hash, hashTimeout)
+	findings := c.compareWith(ctx, hash)
 	if unsure := of(findings, unknown); len(unsure) == 0 {
 		c.compared = hash.Revision
 	} else {

@@ -66,6 +66,32 @@ func compareHashes(own memberHash, others []memberHash, members int) []finding {
 	return findings
 }
 
+// update combines two comparisons of the same hash of this member. It uses the later hash of each
+// member, or the earlier one if the later one does not count.
+func update(earlier, later []finding) []finding {
+	hashes := make([]memberHash, len(later))
+	for i, f := range later {
+		hashes[i] = f.memberHash
+		j := slices.IndexFunc(earlier, func(e finding) bool { return e.member == f.member })
+		if f.err != nil && j >= 0 {
+			hashes[i] = earlier[j].memberHash
+		}
+	}
+	return compareHashes(hashes[0], hashes[1:], len(hashes))
+}
+
+// othersAgree reports whether at least two members other than this one have hashes that count, and all
+// of those hashes are equal. This member's finding is the first.
+func othersAgree(findings []finding) bool {
+	var sums []uint32
+	for _, f := range findings[1:] {
+		if f.err == nil {
+			sums = append(sums, f.sum)
+		}
+	}
+	return len(sums) >= 2 && slices.Min(sums) == slices.Max(sums)
+}
+
 // differingMembers returns the members whose data differ from those of a majority; member 0 if some
 // differ and there is no majority.
 func differingMembers(findings []finding) []ids.ID {
