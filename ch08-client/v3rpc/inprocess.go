@@ -77,12 +77,13 @@ type inProcessWatcher struct {
 
 // Watch reports events until ctx ends, until they are compacted, or until the caller has no permission
 // any more. It does not apply filters, and does not check the permission at the beginning, because the
-// caller has just read the keys.
+// caller has just read the keys. Like any watch, it survives when authentication is turned on.
 func (w inProcessWatcher) Watch(ctx context.Context, key string, opts ...clientv3.OpOption) clientv3.WatchChan {
 	op := clientv3.OpGet(key, opts...)
 	out := make(chan clientv3.WatchResponse)
 	keys := interval.New(op.KeyBytes(), op.RangeBytes())
 	authVersion := w.authorizer.AuthVersion()
+	predatesAuth := !w.authorizer.AuthEnabled()
 	stream := w.watchable.NewWatchStream()
 	_, err := stream.Watch(keys, mvcc.WatchOptions{StartRev: op.Rev()})
 	go func() {
@@ -95,8 +96,9 @@ func (w inProcessWatcher) Watch(ctx context.Context, key string, opts ...clientv
 			case <-stream.Chan():
 			}
 			responses := stream.Take()
-			if now := w.authorizer.AuthVersion(); now != authVersion {
-				if authVersion = now; w.authorizer.MayRead(ctx, keys) != nil {
+			if now := w.authorizer.AuthVersion(); now != authVersion && !predatesAuth {
+				authVersion = now
+				if w.authorizer.MayRead(ctx, keys) != nil {
 					return // the caller reads again, and gets the error
 				}
 			}

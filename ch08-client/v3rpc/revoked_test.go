@@ -181,6 +181,40 @@ func TestStreamsEndWhenTheirPermissionIsRevoked(t *testing.T) {
 	})
 }
 
+// Operators turn authentication on while their clients are running. The clients sign in when their next
+// call is rejected, but nothing would make them restart a watch.
+func TestStreamsFromBeforeAuthenticationContinue(t *testing.T) {
+	inLateCluster(t, func(t *testing.T, c *cluster) {
+		conn := c.conns[c.late]
+		_, err := stub.NewKVClient(conn).Put(t.Context(), &pb.PutRequest{Key: []byte("e/1")})
+		require.NoError(t, err)
+		observed, err := stub.NewElectionClient(conn).Observe(t.Context(), &v3electionpb.LeaderRequest{Name: []byte("e")})
+		require.NoError(t, err)
+		_, err = observed.Recv()
+		require.NoError(t, err)
+
+		watch, err := stub.NewWatchClient(conn).Watch(t.Context())
+		require.NoError(t, err)
+		next := func() string {
+			r, err := watch.Recv()
+			require.NoError(t, err)
+			return format(r)
+		}
+		request := create(&pb.WatchCreateRequest{Key: []byte("e/1")})
+		require.NoError(t, watch.Send(request))
+		require.Contains(t, next(), "created")
+
+		a := newAccounts(t, c)
+		a.put("e/1", 0)
+		require.Contains(t, next(), "PUT e/1")
+		_, err = observed.Recv()
+		require.NoError(t, err)
+
+		require.NoError(t, watch.Send(request))
+		require.Contains(t, next(), "user name is empty", "a new watcher on the old stream needs a user")
+	})
+}
+
 // accounts lets root change users and roles through the follower that is not late.
 type accounts struct {
 	t     *testing.T

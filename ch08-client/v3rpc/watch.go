@@ -109,6 +109,8 @@ func spread(d time.Duration) time.Duration { return d + rand.N(d/10+1) }
 //
 // A client gets no events after its permission was revoked: before events are sent, the permissions of
 // all watchers are checked again if users or roles have changed. In 3.4 such a watcher continues.
+// The exception is a watcher that was created while authentication was off. It has no user who could
+// lose a permission, and it continues, so that authentication can be turned on without downtime.
 //
 // Invariants:
 //  1. watchers has exactly those for which the client got a created and no canceled response.
@@ -135,6 +137,7 @@ type watcherState struct {
 	keys           interval.Interval
 	fragment       bool
 	progressNotify bool
+	predatesAuth   bool // authentication was off when the watcher was created
 	isQuiet        bool // no response since the last tick
 }
 
@@ -210,6 +213,7 @@ func (sws *serverWatchStream) handle(r *pb.WatchRequest) error {
 // continues. For a watch from now on, the first event is after the revision in the header.
 func (sws *serverWatchStream) create(r *pb.WatchCreateRequest) error {
 	sws.hop.AtCall(sws.stream.Context(), hop.Watched, 0)
+	predatesAuth := !sws.authorizer.AuthEnabled()
 	rev, keys := sws.watches.Rev(), watched(r)
 	id, err := sws.watch(keys, mvcc.WatchOptions{
 		ID:       mvcc.WatchID(r.WatchId),
@@ -225,7 +229,13 @@ func (sws *serverWatchStream) create(r *pb.WatchCreateRequest) error {
 		a.frame.Canceled, a.frame.CancelReason = true, refusal(err)
 		return sws.send()
 	}
-	sws.watchers[id] = &watcherState{keys: keys, fragment: r.Fragment, progressNotify: r.ProgressNotify, isQuiet: true}
+	sws.watchers[id] = &watcherState{
+		keys:           keys,
+		fragment:       r.Fragment,
+		progressNotify: r.ProgressNotify,
+		predatesAuth:   predatesAuth,
+		isQuiet:        true,
+	}
 	if r.ProgressNotify && sws.ticker == nil {
 		sws.ticker = time.NewTicker(sws.progressInterval)
 		sws.tick = sws.ticker.C
@@ -315,7 +325,11 @@ func (sws *serverWatchStream) endForbidden() (ended []mvcc.WatchID, err error) {
 		return nil, nil
 	}
 	for _, id := range slices.Sorted(maps.Keys(sws.watchers)) {
-		forbidden := sws.authorizer.MayRead(sws.stream.Context(), sws.watchers[id].keys)
+		w := sws.watchers[id]
+		if w.predatesAuth {
+			continue
+		}
+		forbidden := sws.authorizer.MayRead(sws.stream.Context(), w.keys)
 		if forbidden == nil {
 			continue
 		}

@@ -106,7 +106,7 @@ func TestOnlyRootChangesTheLogLevel(t *testing.T) {
 
 func TestAV2WatchEndsWithItsPermission(t *testing.T) {
 	w := newWeb(t)
-	before := w.send("", "GET /v2/keys/k?wait=true", "") // before authentication is on
+	before := w.send("", "GET /v2/keys/k?wait=true", "")
 	w.enableV2()
 	stream := bufio.NewReader(w.send("al:p", "GET /v2/keys/k?wait=true&stream=true", "").Body)
 	w.gets(201, "root:p", "PUT /v2/keys/k?value=public", "")
@@ -116,9 +116,11 @@ func TestAV2WatchEndsWithItsPermission(t *testing.T) {
 
 	w.gets(200, "root:p", "PUT /v2/auth/users/al", `{"user":"al","revoke":["reader"]}`)
 	w.gets(200, "root:p", "PUT /v2/keys/k?value=secret", "")
-	for _, watch := range []*bufio.Reader{stream, bufio.NewReader(before.Body)} {
-		event, err = watch.ReadString('\n')
-		require.Empty(t, event)
-		require.Equal(t, io.EOF, err)
-	}
+	event, err = stream.ReadString('\n')
+	require.Empty(t, event)
+	require.Equal(t, io.EOF, err)
+
+	event, err = bufio.NewReader(before.Body).ReadString('\n')
+	require.NoError(t, err, "a watch from before authentication was turned on continues")
+	require.Contains(t, event, "public")
 }

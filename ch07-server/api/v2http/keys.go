@@ -128,8 +128,10 @@ func writeKeyError(w http.ResponseWriter, e *v2store.Error) {
 
 // handleKeyWatch sends the headers at once, and then the first event or, for a stream, all events. It ends
 // when the client disconnects, when the server stops, when the client has lost its permission, or
-// when it is so slow that its buffer of events is full. Then the watcher is removed.
+// when it is so slow that its buffer of events is full. Then the watcher is removed. As in the v3 API,
+// a watch that began while authentication was off continues after it is turned on.
 func (h *keysHandler) handleKeyWatch(w http.ResponseWriter, r *http.Request, q *keyRequest) {
+	predatesAuth := !h.guard.Enabled()
 	watcher, err := h.server.WatchV2(q.Path, q.Recursive, q.Stream, q.Since)
 	if err != nil {
 		writeKeyError(w, asKeyError(err))
@@ -152,7 +154,7 @@ func (h *keysHandler) handleKeyWatch(w http.ResponseWriter, r *http.Request, q *
 		return
 	}
 	for e := range watcher.EventChan() { // until the watcher is removed
-		if !h.guard.MayUseKey(r, q.key(), false, q.Recursive) {
+		if !predatesAuth && !h.guard.MayUseKey(r, q.key(), false, q.Recursive) {
 			return
 		}
 		if _, err := w.Write(h.encoded.of(e)); err != nil || !q.Stream || conn.Flush() != nil {
