@@ -38,9 +38,6 @@ const (
 
 	// greetingTimeout limits the time for the beginning of an HTTP/2 connection.
 	greetingTimeout = 10 * time.Second
-	// idleTimeout is the time without a call after which a client is requested to connect again. No
-	// call is lost by this.
-	idleTimeout = 5 * time.Minute
 
 	// streamWorkers is the number of goroutines that wait for calls. With a new goroutine for each
 	// call, growing its stack would need a sixth of the call's CPU time. More workers than running
@@ -140,9 +137,8 @@ func serverOptions(s EtcdServer, o Options) []grpc.ServerOption {
 		grpc.ConnectionTimeout(greetingTimeout),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: o.KeepAliveMinTime}),
 	}
-	params := keepalive.ServerParameters{MaxConnectionIdle: idleTimeout}
 	if o.KeepAliveInterval > 0 {
-		params.Time, params.Timeout = o.KeepAliveInterval, o.KeepAliveTimeout
+		opts = append(opts, grpc.KeepaliveParams(keepalive.ServerParameters{Time: o.KeepAliveInterval, Timeout: o.KeepAliveTimeout}))
 	}
-	return append(append(opts, grpc.KeepaliveParams(params)), o.AdditionalGRPCOptions...)
+	return append(opts, o.AdditionalGRPCOptions...)
 }

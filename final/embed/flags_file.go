@@ -49,7 +49,7 @@ func SetFromFile(fs *pflag.FlagSet, path string, warn func(string)) error {
 	if err != nil {
 		return fmt.Errorf("--config-file: %w", err)
 	}
-	settings, err := readSettings(text)
+	settings, err := readSettings(text, warn)
 	if err != nil {
 		return fmt.Errorf("--config-file %s: %s", path, strings.Join(strings.Fields(err.Error()), " "))
 	}
@@ -73,9 +73,14 @@ func SetFromFile(fs *pflag.FlagSet, path string, warn func(string)) error {
 
 // readSettings returns the settings of a file, sorted by key. So a key in a group overrides the
 // same flag outside of it. A key without a value counts as absent.
-func readSettings(text []byte) (settings []setting, err error) {
+func readSettings(text []byte, warn func(string)) (settings []setting, err error) {
+	var file yaml.Node
+	if err := yaml.Unmarshal(text, &file); err != nil {
+		return nil, err
+	}
+	dropOverriddenKeys(&file, warn)
 	var keys map[string]yaml.Node
-	if err := yaml.Unmarshal(text, &keys); err != nil {
+	if err := file.Decode(&keys); err != nil {
 		return nil, err
 	}
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
@@ -95,6 +100,28 @@ func readSettings(text []byte) (settings []setting, err error) {
 		}
 	}
 	return slices.DeleteFunc(settings, func(s setting) bool { return s.value.Tag == "!!null" }), nil
+}
+
+// dropOverriddenKeys keeps only the last occurrence of each key, in node and in everything below it.
+// YAML forbids repeated keys, but etcd accepts them, so people change a setting by appending a line.
+func dropOverriddenKeys(node *yaml.Node, warn func(string)) {
+	for _, child := range node.Content {
+		dropOverriddenKeys(child, warn)
+	}
+	if node.Kind != yaml.MappingNode {
+		return
+	}
+
+	// The content of a mapping alternates between keys and values.
+	seen := map[string]bool{}
+	for i := len(node.Content) - 2; i >= 0; i -= 2 {
+		key := node.Content[i]
+		if seen[key.Value] {
+			warn(fmt.Sprintf("%s in line %d of the configuration file is overridden by a later line", key.Value, key.Line))
+			node.Content = slices.Delete(node.Content, i, i+2)
+		}
+		seen[key.Value] = true
+	}
 }
 
 // setFromYAML sets one flag.

@@ -24,7 +24,6 @@ const (
 	// headerTimeout limits the time in which an HTTP client sends the header of a request. There is no
 	// limit for whole requests, because peers send streams.
 	headerTimeout = 5 * time.Second
-	idleTimeout   = 2 * time.Minute
 	headerBytes   = 64 << 10
 	// httpDrainTimeout limits the time of running HTTP requests when the server stops.
 	httpDrainTimeout = 500 * time.Millisecond
@@ -80,7 +79,6 @@ func httpServer(lg *slog.Logger, h http.Handler) *http.Server {
 	return &http.Server{
 		Handler:           h,
 		ReadHeaderTimeout: headerTimeout,
-		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    headerBytes,
 		ErrorLog:          slog.NewLogLogger(lg.Handler(), slog.LevelDebug),
 	}

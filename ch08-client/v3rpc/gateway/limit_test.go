@@ -1,6 +1,7 @@
 package gateway_test
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"encoding/base64"
@@ -186,6 +187,24 @@ func TestOnlyTheStreamsOfUsersKeepTheirPlaces(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Many HTTP clients do not repeat a request when they find that a pooled connection has been closed.
+func TestAnIdleConnectionStaysOpenWhileThereIsRoom(t *testing.T) {
+	withLimits(t, 2, func(m *limited) {
+		request := get("/v2/keys/missing")
+		conn := m.dial(request)
+		responses := bufio.NewReader(conn)
+		resp, err := http.ReadResponse(responses, nil)
+		require.NoError(m.t, err)
+		require.NoError(m.t, resp.Body.Close())
+
+		time.Sleep(time.Hour)
+		_, err = conn.Write(request)
+		require.NoError(m.t, err)
+		_, err = http.ReadResponse(responses, nil)
+		require.NoError(m.t, err)
+	})
 }
 
 func TestAWatcherKeepsItsPlace(t *testing.T) {

@@ -76,11 +76,17 @@ nothing:
 	}
 }
 
+func TestTheLastOfARepeatedKeyWins(t *testing.T) {
+	o, err := parse([]string{"--config-file", file(t, "name: a\nmax-wals: 7\nname: b")}, nil)
+	require.NoError(t, err)
+	require.Equal(t, "b", o.cfg.Name)
+	require.Equal(t, []string{"name in line 1 of the configuration file is overridden by a later line"}, o.warnings)
+}
+
 func TestFilesThatCannotBeRead(t *testing.T) {
 	for text, want := range map[string]string{
 		"a: [":                           "did not find expected node content",
 		"just words":                     "cannot unmarshal",
-		"name: a\nname: b":               `mapping key "name" already defined at line 1`,
 		"snapshot-count: x\nmax-wals: y": `max-wals in line 2: invalid argument "y" for "--max-wals" flag: must be a non-negative integer; snapshot-count in line 1`,
 		"name: {a: b}":                   "name in line 1: a value is wanted, no keys",
 		"peer-transport-security: no":    "peer-transport-security in line 1 has no keys",

@@ -100,12 +100,23 @@ func (c *ctl) selectedEndpoints(all bool) ([]string, error) {
 	return out, err
 }
 
-// firstResponse opens a stream. Its first response has to arrive within --command-timeout. The rest (a
-// download, a watch) has no limit: the stream ends with parent.
+// firstResponse calls open, which makes the first call of a command that runs for a long time, such as
+// a watch. If there is no response within --command-timeout, it fails if the user has set that flag.
+// Otherwise it prints a hint and keeps waiting, because such commands are often started before the
+// server. Whatever follows the first response has no time limit, and ends with parent.
 func firstResponse[Stream any](c *ctl, parent context.Context, client *clientv3.Client, open func(context.Context) (Stream, error)) (Stream, error) {
 	if c.globals.commandTimeout == 0 {
 		return open(parent)
 	}
+
+	if !c.globals.flags.Changed("command-timeout") {
+		hint := time.AfterFunc(c.globals.commandTimeout, func() {
+			printWarning("hint: still waiting (set --command-timeout to give up): %v\n", client.Explain(context.DeadlineExceeded))
+		})
+		defer hint.Stop()
+		return open(parent)
+	}
+
 	ctx, giveUp := context.WithCancel(parent)
 	timer := time.AfterFunc(c.globals.commandTimeout, giveUp)
 	stream, err := open(ctx)

@@ -56,14 +56,11 @@ func (c *ctl) inSession(ttl int, hold func(context.Context, *concurrency.Session
 	return errors.Join(hold(ctx, s), s.Close())
 }
 
-// newSession grants the lease with the timeout of a command; until then it also ends with ctx.
+// newSession grants a lease and returns a session that keeps it alive. ctx applies only to the grant.
 func (c *ctl) newSession(ctx context.Context, client *clientv3.Client, ttl int) (*concurrency.Session, error) {
-	if c.globals.commandTimeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, c.globals.commandTimeout)
-		defer cancel()
-	}
-	lease, err := client.Grant(ctx, int64(ttl))
+	lease, err := firstResponse(c, ctx, client, func(ctx context.Context) (*clientv3.LeaseGrantResponse, error) {
+		return client.Grant(ctx, int64(ttl))
+	})
 	if err != nil {
 		return nil, err
 	}

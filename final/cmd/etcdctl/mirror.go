@@ -80,9 +80,9 @@ func (c *ctl) makeMirror(dest *globals, destination, prefix, destPrefix string) 
 		name   string
 		client *clientv3.Client
 	}{{"source", from}, {"destination", to}} { // later either may be unreachable for a while
-		ctx, cancel := c.globals.context()
-		err := probe(ctx, side.client)
-		cancel()
+		_, err := firstResponse(c, context.Background(), side.client, func(ctx context.Context) (any, error) {
+			return nil, probe(ctx, side.client)
+		})
 		if err != nil {
 			return fmt.Errorf("the %s: %w", side.name, err)
 		}

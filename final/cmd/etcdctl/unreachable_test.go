@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"os"
 	"os/exec"
 	"regexp"
@@ -11,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/testenv/loopback"
+	"insideetcd/ch08-client/clientv3"
 )
 
 // TestEqualsDebiansEtcdctlWithoutServer compares the output of both programs without a server: after
@@ -45,8 +47,8 @@ func TestEqualsDebiansEtcdctlWithoutServer(t *testing.T) {
 	}
 }
 
-// Every command with a stream limits the time for its first answer. It then prints an error and leaves
-// no files behind. In 3.4 most of them wait without a limit.
+// With --command-timeout, every command with a stream limits the time for its first answer. It then
+// prints an error and leaves no files behind. In 3.4 most of them wait without a limit.
 func TestTheWaitForAFirstAnswerIsLimited(t *testing.T) {
 	t.Chdir(t.TempDir())
 	address := loopback.Free(t)
@@ -76,4 +78,25 @@ func TestTheWaitForAFirstAnswerIsLimited(t *testing.T) {
 	left, err := os.ReadDir(".")
 	require.NoError(t, err)
 	require.Empty(t, left, "a snapshot without data")
+}
+
+// A script may start a watch or a lock before the server is up.
+func TestWithoutACommandTimeoutTheFirstResponseIsAwaited(t *testing.T) {
+	client, err := clientv3.New(clientv3.Config{Endpoints: []string{loopback.Free(t)}})
+	require.NoError(t, err)
+	defer client.Close()
+	c := new(ctl)
+	c.rootCommand()
+	c.globals.commandTimeout = time.Millisecond // This changes the default, without setting the flag.
+
+	got, err := firstResponse(c, t.Context(), client, func(ctx context.Context) (string, error) {
+		select {
+		case <-time.After(50 * time.Millisecond):
+			return "late response", nil
+		case <-ctx.Done():
+			return "", ctx.Err()
+		}
+	})
+	require.NoError(t, err)
+	require.Equal(t, "late response", got)
 }
