@@ -18,7 +18,8 @@
 //
 // Opening. bbolt trusts its pages; with a wrong page it panics, or reads beyond the end of the
 // file. So Open checks every page of the tree before bbolt maps the file, and looks for keys that
-// only later versions write. A file that is refused has not been changed.
+// only later versions write. A file that is refused has not been changed. If only the list of free
+// pages is damaged, Open rebuilds it from the tree.
 //
 // Where to read: bucket.go (what is in the file), backend.go (the interface, and the commits),
 // batchtx.go (writing), buffer.go and readtx.go (reading), defrag.go and defrag_file.go (a smaller

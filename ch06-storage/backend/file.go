@@ -29,6 +29,12 @@ type FileInfo struct {
 	InUse    uint64 // number of pages that are not free
 	Tx       uint64 // number of the bbolt transaction that committed the state
 	Freelist bool   // whether the file holds a list of its free pages
+
+	// FreelistErr describes the damage to that list, or is nil. Reading does not need the list, but
+	// File.RepairFreelist must be called before bbolt opens the file for writing.
+	FreelistErr error
+
+	meta meta
 }
 
 // OpenFile opens path for reading, with a shared lock for which it waits lockTimeout (0:
@@ -80,19 +86,47 @@ func prepare(cfg Config) error {
 	if err := finishCreation(cfg.Path, stat.Size(), cfg.Logger); err != nil {
 		return err
 	}
-	return Check(cfg.Path, cfg.LockTimeout)
-}
 
-// Check returns the error with which Open would refuse the file. It changes nothing.
-func Check(path string, lockTimeout time.Duration) error {
-	f, err := OpenFile(path, lockTimeout)
+	f, err := OpenFile(cfg.Path, cfg.LockTimeout)
 	if err != nil {
 		return err
 	}
+	defer f.Close()
 	if err := f.View(checkVersion); err != nil {
-		return errors.Join(fmt.Errorf("backend: %s: %w", path, err), f.Close())
+		return fmt.Errorf("backend: %s: %w", cfg.Path, err)
 	}
-	return f.Close()
+	return f.RepairFreelist(cfg.Path, cfg.Logger) // f's lock keeps other writers out
+}
+
+// RepairFreelist does nothing if the freelist of f is intact. Otherwise it logs a warning and
+// repairs the file at path, which must be f itself or an unchanged copy of f.
+//
+// The repair is a commit that keeps the tree and has no freelist. When bbolt opens such a file for
+// writing, it rebuilds the list from the pages that the tree does not use.
+func (f *File) RepairFreelist(path string, lg *slog.Logger) error {
+	if f.info.FreelistErr == nil {
+		return nil
+	}
+	lg.Warn("rebuilding the damaged list of free pages; check the disk", "path", f.path, "error", f.info.FreelistErr)
+
+	m := f.info.meta
+	m.freelist = noFreelist
+	m.tx++
+	header := page{id: m.tx % 2, kind: metaPage}
+	return overwrite(path, m.append(header.append(nil)), int64(header.id)*int64(m.pageSize))
+}
+
+// overwrite writes data at the given offset of an existing file, and syncs the file.
+func overwrite(path string, data []byte, offset int64) error {
+	file, err := os.OpenFile(path, os.O_WRONLY, 0)
+	if err != nil {
+		return explainOpenError(path, err)
+	}
+	_, err = file.WriteAt(data, offset)
+	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
+		return fmt.Errorf("backend: cannot repair %s: %w", path, err)
+	}
+	return nil
 }
 
 // sector is the unit in which a disk writes.
@@ -115,15 +149,7 @@ func finishCreation(path string, size int64, lg *slog.Logger) error {
 		return nil
 	}
 	lg.Warn("the making of the database was interrupted before anything was stored, making it again", "path", path)
-	file, err := os.OpenFile(path, os.O_WRONLY, 0)
-	if err != nil {
-		return explainOpenError(path, err)
-	}
-	_, err = file.WriteAt(image, 0)
-	if err := errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return fmt.Errorf("backend: cannot finish the making of %s: %w", path, err)
-	}
-	return nil
+	return overwrite(path, image, 0)
 }
 
 // isPartOf reports whether each sector of found is as in image, or zero.

@@ -18,9 +18,12 @@ var ErrDamaged = errors.New("the database file is damaged")
 //  1. The file is as long as its meta says.
 //  2. Every page of the tree is as its parent says: it has the right number, is a branch or a
 //     leaf, and contains its elements.
-//  3. No page is used twice, by the tree or by the freelist.
+//  3. No page is used twice.
 //  4. Keys are ascending, within a page and from page to page.
 //  5. The root contains buckets, and buckets contain no buckets.
+//
+// The freelist can be derived from the tree, so a file whose freelist is damaged still passes.
+// The damage is reported in FileInfo.FreelistErr.
 //
 // A flipped bit within a value is not found: only the meta has a checksum in bbolt.
 func checkPages(file io.ReaderAt, size int64) (FileInfo, error) {
@@ -32,16 +35,19 @@ func checkPages(file io.ReaderAt, size int64) (FileInfo, error) {
 	if err := c.tree(m.root, keyBounds{}, c.bucketOfRoot); err != nil {
 		return FileInfo{}, err
 	}
-	free, err := c.freelist()
-	inUse := uint64(0)
-	for _, used := range c.used {
-		if used {
-			inUse++
-		}
+
+	info := FileInfo{
+		Size: size, PageSize: int(m.pageSize), Pages: m.pages, InUse: c.claimed, Tx: m.tx, meta: m,
+		Freelist: m.freelist != noFreelist,
 	}
-	return FileInfo{
-		Size: size, PageSize: int(m.pageSize), Pages: m.pages, InUse: inUse - free, Tx: m.tx, Freelist: m.freelist != noFreelist,
-	}, err
+	if info.Freelist {
+		listPages, err := c.freelist(m.freelist)
+		if err != nil {
+			info.FreelistErr = fmt.Errorf("freelist on page %d: %w", m.freelist, err)
+		}
+		info.InUse += listPages
+	}
+	return info, nil
 }
 
 func damaged(offset uint64, err error) error {
@@ -95,6 +101,7 @@ type checker struct {
 	file    io.ReaderAt
 	meta    meta
 	used    []bool // by page
+	claimed uint64 // the number of used pages
 	depth   int
 	buffers []*pageBuffer // by depth
 }
@@ -107,7 +114,7 @@ type pageBuffer struct {
 }
 
 func newChecker(file io.ReaderAt, m meta) *checker {
-	c := &checker{file: file, meta: m, used: make([]bool, m.pages)}
+	c := &checker{file: file, meta: m, used: make([]bool, m.pages), claimed: 2}
 	c.used[0], c.used[1] = true, true
 	return c
 }
@@ -142,6 +149,7 @@ func (c *checker) claim(id, overflow uint64) error {
 			return fmt.Errorf("page %d is used twice", p)
 		}
 		c.used[p] = true
+		c.claimed++
 	}
 	return nil
 }
@@ -276,28 +284,22 @@ func pairOfBucket(p *pageBytes, key []byte, e element) error {
 	return nil
 }
 
-// freelist checks the list of free pages, if the file has one, and returns its length.
-func (c *checker) freelist() (free uint64, err error) {
-	id := c.meta.freelist
-	if id == noFreelist {
-		return 0, nil
-	}
-	fail := func(err error) (uint64, error) {
-		return 0, damaged(c.offset(id), fmt.Errorf("freelist on page %d: %w", id, err))
-	}
+// freelist checks the list of free pages that starts on page id, and returns the number of pages
+// that the list itself takes up. It must be called after the tree has claimed its pages.
+func (c *checker) freelist(id uint64) (listPages uint64, err error) {
 	if id >= c.meta.pages {
-		return fail(fmt.Errorf("there are %d pages", c.meta.pages))
+		return 0, fmt.Errorf("there are %d pages", c.meta.pages)
 	}
 	head := make([]byte, pageHeaderSize+8)
 	if _, err := c.file.ReadAt(head, int64(c.offset(id))); err != nil {
-		return fail(err)
+		return 0, err
 	}
 	p := parsePage(head)
 	if p.id != id || p.kind != freelistPage {
-		return fail(fmt.Errorf("it is page %d of kind %#x", p.id, p.kind))
+		return 0, fmt.Errorf("it is page %d of kind %#x", p.id, p.kind)
 	}
 	if err := c.claim(id, p.overflow); err != nil {
-		return fail(err)
+		return 0, err
 	}
 	// A length that does not fit into 16 bits is stored in front of the list.
 	free, start := uint64(p.count), uint64(pageHeaderSize)
@@ -306,16 +308,16 @@ func (c *checker) freelist() (free uint64, err error) {
 	}
 	space := (1+p.overflow)*uint64(c.meta.pageSize) - start
 	if free > space/8 {
-		return fail(fmt.Errorf("%d numbers do not fit in %d bytes", free, space))
+		return 0, fmt.Errorf("%d numbers do not fit in %d bytes", free, space)
 	}
 	list := make([]byte, 8*free)
 	if _, err := c.file.ReadAt(list, int64(c.offset(id)+start)); err != nil {
-		return fail(err)
+		return 0, err
 	}
 	for ; len(list) > 0; list = list[8:] {
 		if err := c.claim(number.Uint64(list), 0); err != nil {
-			return fail(err)
+			return 0, err
 		}
 	}
-	return free, nil
+	return 1 + p.overflow, nil
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"flag"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"testing"
@@ -99,10 +100,12 @@ func TestALongFreelist(t *testing.T) {
 	size := int64(m.pages) * pageSize
 	info, err := checkPages(image, size)
 	require.NoError(t, err)
+	require.NoError(t, info.FreelistErr, "a long freelist is intact")
 	require.Equal(t, m.pages-free, info.InUse, "a long freelist: the pages that are not free")
 	number.PutUint64(image[3*pageSize+16:], listPages*pageSize)
-	_, err = checkPages(image, size)
-	require.ErrorContains(t, err, "do not fit")
+	info, err = checkPages(image, size)
+	require.NoError(t, err)
+	require.ErrorContains(t, info.FreelistErr, "do not fit")
 }
 
 // pageOf returns the first page of a kind that the newest state uses.
@@ -161,12 +164,6 @@ func TestDamageIsNamed(t *testing.T) {
 		}, "is used twice"},
 		{"a child that does not exist", func(t *testing.T, image []byte) []byte { branch(t, image)[16+10] = 0xff; return image }, "page 16"},
 		{"a bucket within a bucket", func(t *testing.T, image []byte) []byte { leaf(t, image)[16] = 1; return image }, "bucket within a bucket"},
-		{"a freelist with a page in use", func(t *testing.T, image []byte) []byte {
-			m, err := newestMeta(bytes.NewReader(image), int64(len(image)))
-			require.NoError(t, err)
-			number.PutUint64(image[m.freelist*1024+16:], m.root)
-			return image
-		}, "freelist on page"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			path := grown(t, true)
@@ -180,6 +177,47 @@ func TestDamageIsNamed(t *testing.T) {
 			require.ErrorContains(t, err, c.want)
 			require.ErrorContains(t, err, "restore it from a snapshot")
 			requireUnchanged(t, path, image)
+		})
+	}
+}
+
+// The freelist can be derived from the tree, so damage to it costs a warning and no data.
+func TestADamagedFreelistIsRebuilt(t *testing.T) {
+	for name, damage := range map[string]func(list []byte, m meta){
+		"zeroed":              func(list []byte, _ meta) { clear(list) },
+		"lists a page in use": func(list []byte, m meta) { number.PutUint64(list[pageHeaderSize:], m.root) },
+		"lists no real page":  func(list []byte, m meta) { number.PutUint64(list[pageHeaderSize:], m.pages) },
+		"too long":            func(list []byte, _ meta) { number.PutUint16(list[10:], 1000) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			path := grown(t, true)
+			want := pairsOf(t, path)
+			intact, err := checkFile(path)
+			require.NoError(t, err)
+			image, err := os.ReadFile(path)
+			require.NoError(t, err)
+			damage(image[intact.meta.freelist*1024:][:1024], intact.meta)
+			require.NoError(t, os.WriteFile(path, image, 0o600))
+
+			f, err := OpenFile(path, 0)
+			require.NoError(t, err)
+			require.ErrorContains(t, f.Info().FreelistErr, "freelist on page")
+			require.NoError(t, f.Close())
+			requireUnchanged(t, path, image)
+
+			var log bytes.Buffer
+			b, err := newBackend(Config{Path: path, UnsafeNoFsync: true, Logger: slog.New(slog.NewTextHandler(&log, nil))})
+			require.NoError(t, err)
+			require.Contains(t, log.String(), `level=WARN msg="rebuilding the damaged list of free pages`)
+			require.Equal(t, want, pairsOf(t, path, b))
+			b.put(BucketKey, "new", "1")
+			require.NoError(t, b.Close())
+
+			repaired, err := checkFile(path)
+			require.NoError(t, err)
+			require.True(t, repaired.Freelist)
+			require.NoError(t, repaired.FreelistErr)
+			require.Equal(t, intact.Pages, repaired.Pages, "the free pages are used again")
 		})
 	}
 }

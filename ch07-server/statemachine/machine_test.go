@@ -1,9 +1,11 @@
 package statemachine
 
 import (
+	"encoding/binary"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -159,4 +161,43 @@ func TestRegression_S4_ASnapshotEndsADefragmentation(t *testing.T) {
 	require.ErrorIs(t, old.Defrag(), backend.ErrDefragStopped)
 	require.NoError(t, m.Backend().Defrag(), "of the new database")
 	require.Equal(t, state.Index, m.Backend().ConsistentIndex())
+}
+
+// A leader sends its file as it is on disk, including damage that the leader has not noticed.
+func TestASnapshotWithADamagedFreelistIsInstalled(t *testing.T) {
+	log := historyOf(t, 1, 60)
+	m, leader := newMember(t), newMember(t)
+	leader.apply(log[:40]...)
+	state := leader.Snapshot()
+	data, err := state.Encode()
+	require.NoError(t, err)
+	require.NoError(t, leader.Close())
+	received := filepath.Join(leader.dir, "db")
+	zeroFreelist(t, received)
+
+	old, err := m.Install(raftpb.Snapshot{Metadata: state.SnapshotMetadata, Data: data}, func() error {
+		return os.Rename(received, filepath.Join(m.dir, "db"))
+	})
+	require.NoError(t, err)
+	require.NoError(t, old.Close())
+	m.voters = slices.Clone(state.ConfState.Voters)
+	m.apply(log...)
+	m.Backend().ForceCommit()
+
+	leader.open() // with a new database
+	leader.apply(log...)
+	require.Empty(t, m.Hash().Differ(leader.Hash()))
+}
+
+// zeroFreelist zeroes the pages of a database file that begin with the header of a freelist.
+func zeroFreelist(t *testing.T, path string) {
+	const freelistKind = 0x10
+	image, err := os.ReadFile(path)
+	require.NoError(t, err)
+	for page := range slices.Chunk(image, os.Getpagesize()) {
+		if len(page) == os.Getpagesize() && binary.NativeEndian.Uint16(page[8:]) == freelistKind {
+			clear(page)
+		}
+	}
+	require.NoError(t, os.WriteFile(path, image, 0o600))
 }

@@ -109,7 +109,9 @@ func databaseOf(path string) (string, error) {
 func (d *dump) describe(path string, info backend.FileInfo) error {
 	fmt.Fprintf(d.out, "%s: %d bytes\n", path, info.Size)
 	freelist := "no list of them in the file"
-	if info.Freelist {
+	if info.FreelistErr != nil {
+		freelist = fmt.Sprintf("the next start rebuilds the damaged %v", info.FreelistErr)
+	} else if info.Freelist {
 		freelist = "listed in the file"
 	}
 	fmt.Fprintf(d.out, "%d pages of %d bytes, %d of them free (%s); bbolt transaction %d\n",

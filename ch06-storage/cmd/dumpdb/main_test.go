@@ -329,3 +329,16 @@ func TestRefused(t *testing.T) {
 		require.Contains(t, errOut, c.want)
 	}
 }
+
+func TestADamagedFreelistIsReported(t *testing.T) {
+	path := made(t, map[string]map[string][]byte{"meta": {"consistent_index": number(7)}})
+	image, err := os.ReadFile(path)
+	require.NoError(t, err)
+	clear(image[5*4096 : 6*4096]) // the first commit writes its tree to page 4 and its freelist to page 5
+	require.NoError(t, os.WriteFile(path, image, 0o600))
+
+	out, _, status := dumped(t, path)
+	require.Zero(t, status)
+	require.Contains(t, out, "the next start rebuilds the damaged freelist on page 5")
+	require.Contains(t, out, "consistent_index")
+}

@@ -1,13 +1,16 @@
 package main
 
 import (
+	"encoding/binary"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/testenv/loopback"
+	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
 // `snapshot save` replaces only regular files, where 3.4 replaces anything.
@@ -41,4 +44,38 @@ func TestAnEmptyFileIsNotADatabase(t *testing.T) {
 	info, err := os.Stat(path)
 	require.NoError(t, err)
 	require.Zero(t, info.Size(), "nothing was written")
+}
+
+// Every command that reads a database file accepts one whose freelist is damaged.
+func TestADamagedFreelistStopsNoCommand(t *testing.T) {
+	t.Chdir(t.TempDir())
+	at := []string{"--endpoints", v3rpctest.Start(t)}
+	prints(t, exitSuccess, append(at, "put", "a", "1")...)
+	prints(t, exitSuccess, append(at, "snapshot", "save", "s.db")...)
+	status := prints(t, exitSuccess, "snapshot", "status", "s.db")
+	zeroFreelist(t, "s.db")
+	require.Equal(t, status, prints(t, exitSuccess, "snapshot", "status", "s.db"))
+
+	const warning, database = "rebuilding the damaged list of free pages", "d/member/snap/db"
+	restore := []string{"snapshot", "restore", "s.db", "--skip-hash-check", "--data-dir", "d"}
+	require.Contains(t, warns(t, exitSuccess, restore...), warning)
+	want := buckets(t, database)
+	require.NotEmpty(t, want)
+
+	zeroFreelist(t, database)
+	require.Contains(t, warns(t, exitSuccess, "defrag", "--data-dir", "d"), warning)
+	require.Equal(t, want, buckets(t, database))
+}
+
+// zeroFreelist zeroes the pages of a database file that begin with the header of a freelist.
+func zeroFreelist(t *testing.T, path string) {
+	const freelistKind = 0x10
+	image, err := os.ReadFile(path)
+	require.NoError(t, err)
+	for page := range slices.Chunk(image, os.Getpagesize()) {
+		if len(page) == os.Getpagesize() && binary.NativeEndian.Uint16(page[8:]) == freelistKind {
+			clear(page)
+		}
+	}
+	require.NoError(t, os.WriteFile(path, image, 0o600))
 }

@@ -63,7 +63,7 @@ func defragDataDir(dir string) error {
 	if err != nil {
 		return fmt.Errorf("failed to defragment etcd data[%s] (%w)", dir, err)
 	}
-	b, err := backend.Open(backend.Config{Path: path, Logger: quiet})
+	b, err := backend.Open(backend.Config{Path: path, Logger: jsonLines(os.Stderr, slog.LevelWarn)})
 	if err != nil {
 		return fmt.Errorf("failed to defragment etcd data[%s] (%w)", dir, err)
 	}

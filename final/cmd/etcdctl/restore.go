@@ -205,10 +205,12 @@ func (f *restoreFlags) write(path string) error {
 	if err != nil {
 		return err
 	}
-	if err := backend.Check(path, 0); err != nil && !errors.Is(err, backend.ErrLaterVersion) {
+	source, err := backend.OpenFile(path, 0) // refuses a damaged file
+	if err != nil {
 		return err
 	}
-	if err := f.restoreDatabase(io.NewSectionReader(file, 0, size)); err != nil {
+	defer source.Close()
+	if err := f.restoreDatabase(source, io.NewSectionReader(file, 0, size)); err != nil {
 		return fmt.Errorf("restore the database: %w", err)
 	}
 	state, err := f.addMembers()
@@ -253,7 +255,7 @@ func (f *restoreFlags) databasePath() string { return filepath.Join(f.memberSnap
 
 // restoreDatabase copies the database and sets its consistent index to the end of the new log, which
 // has one entry for each member.
-func (f *restoreFlags) restoreDatabase(from io.Reader) error {
+func (f *restoreFlags) restoreDatabase(source *backend.File, content io.Reader) error {
 	if err := fileutil.TouchDirAll(f.memberSnap); err != nil {
 		return err
 	}
@@ -261,11 +263,14 @@ func (f *restoreFlags) restoreDatabase(from io.Reader) error {
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(db, from)
+	_, err = io.Copy(db, content)
 	if err == nil {
 		err = db.Sync()
 	}
 	if err := cmp.Or(err, db.Close()); err != nil {
+		return err
+	}
+	if err := source.RepairFreelist(f.databasePath(), jsonLines(os.Stderr, slog.LevelWarn)); err != nil {
 		return err
 	}
 	return f.forgetOldCluster()

@@ -27,14 +27,25 @@ func prints(t *testing.T, status int, args ...string) string {
 	return stdoutOf(t, func() { require.Equal(t, status, run(args, nil), "etcdctl %s", strings.Join(args, " ")) })
 }
 
+// warns is like prints, but returns the command's standard error.
+func warns(t *testing.T, status int, args ...string) string {
+	t.Helper()
+	return outputOf(t, &os.Stderr, func() { prints(t, status, args...) })
+}
+
 func stdoutOf(t *testing.T, do func()) string {
 	t.Helper()
-	terminal := os.Stdout
-	defer func() { os.Stdout = terminal }()
+	return outputOf(t, &os.Stdout, do)
+}
+
+func outputOf(t *testing.T, stream **os.File, do func()) string {
+	t.Helper()
+	terminal := *stream
+	defer func() { *stream = terminal }()
 	out, err := os.CreateTemp(t.TempDir(), "out")
 	require.NoError(t, err)
 	defer out.Close()
-	os.Stdout = out
+	*stream = out
 	do()
 	_, err = out.Seek(0, io.SeekStart)
 	require.NoError(t, err)

@@ -251,5 +251,8 @@ func copyDatabase(from, to string) error {
 		_, err := tx.WriteTo(file)
 		return err
 	})
-	return errors.Join(err, file.Close())
+	if err := errors.Join(err, file.Close()); err != nil {
+		return err
+	}
+	return db.RepairFreelist(to, slog.Default())
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	bolt "go.etcd.io/bbolt"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch03-etcdraft/raftpb"
@@ -73,4 +74,19 @@ func TestABackupNamesAnEmptyDatabase(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(snapDir(dir), "db"), nil, 0o600))
 	b := backup{dataDir: dir, backupDir: filepath.Join(t.TempDir(), "copy"), withV3: true}
 	require.ErrorContains(t, b.run(), "the file is empty")
+}
+
+func TestABackupRebuildsADamagedFreelist(t *testing.T) {
+	dir, _ := memberDir(t)
+	path := filepath.Join(snapDir(dir), "db")
+	db, err := bolt.Open(path, 0o600, nil)
+	require.NoError(t, err)
+	require.NoError(t, db.Close())
+	image, err := os.ReadFile(path)
+	require.NoError(t, err)
+	clear(image[2*os.Getpagesize() : 3*os.Getpagesize()]) // a new file has its freelist on page 2
+	require.NoError(t, os.WriteFile(path, image, 0o600))
+
+	b := backup{dataDir: dir, backupDir: filepath.Join(t.TempDir(), "copy"), withV3: true}
+	require.NoError(t, b.run())
 }
