@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -39,9 +40,15 @@ type batch struct {
 // fewer proposals, waiting would collect too little to be worth its time.
 const busyBatches, busyEntries = 8, 8
 
-// add takes a proposal. It is passed on alone if raft has to check it (its term, its kind), or if a
-// trace has to say which member forwarded it.
+// add takes a proposal. It is passed on alone if it might exceed the limit on uncommitted bytes, if
+// raft has to check it (its term, its kind), or if a trace has to say which member forwarded it.
 func (b *batch) add(p *proposal) {
+	size := payload(p.m.Entries)
+	if size > 0 && b.raft.uncommittedSize+b.bytes+size > b.raft.maxUncommittedSize {
+		b.propose()
+		p.result <- b.proposeEach(p.m)
+		return
+	}
 	isChecked := p.m.Term != 0 || len(p.m.Entries) == 0 || slices.ContainsFunc(p.m.Entries, isConfChange)
 	if isChecked || p.m.From != None && b.raft.hop != nil {
 		b.propose()
@@ -49,9 +56,20 @@ func (b *batch) add(p *proposal) {
 		return
 	}
 	b.proposals, b.entries = append(b.proposals, p), append(b.entries, p.m.Entries...)
-	if b.bytes += payload(p.m.Entries); b.bytes >= b.raft.maxMsgSize {
+	b.bytes += size
+	if b.bytes >= b.raft.maxMsgSize {
 		b.propose()
 	}
+}
+
+// proposeEach passes the entries of m to raft one by one, and returns the first error. Raft accepts
+// or drops a message as a whole, but m may be a follower's batch of unrelated proposals.
+func (b *batch) proposeEach(m pb.Message) (err error) {
+	for entry := range slices.Chunk(m.Entries, 1) {
+		m.Entries = entry
+		err = cmp.Or(err, b.raft.Step(m))
+	}
+	return err
 }
 
 // proposeIfDue passes the batch on, unless it has to wait. Then the caller MUST call propose when

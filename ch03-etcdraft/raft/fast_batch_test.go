@@ -22,11 +22,14 @@ type batcher struct {
 	sent []int      // the number of entries in each append or forwarded proposal for node 2
 }
 
-func inBatcher(t *testing.T, f func(b *batcher)) {
+func inBatcher(t *testing.T, f func(b *batcher)) { inLimitedBatcher(t, noLimit, f) }
+
+func inLimitedBatcher(t *testing.T, maxUncommitted uint64, f func(b *batcher)) {
 	synctest.Test(t, func(t *testing.T) {
 		storage := NewMemoryStorage()
 		c := testConfig(storage)
 		c.MaxBatchDelay, c.MaxSizePerMsg = testBatchDelay, 1000
+		c.MaxUncommittedEntriesSize = maxUncommitted
 		b := &batcher{t: t}
 		b.server = &server{Node: StartNode(c, []Peer{{ID: 1}, {ID: 2}, {ID: 3}}), storage: storage, ended: make(chan struct{})}
 		b.onReady = func(rd Ready) {
@@ -182,5 +185,37 @@ func TestEveryProposalOfADroppedBatchIsTold(t *testing.T) {
 		b.receive(pb.Message{Type: pb.MsgVote, Term: 3, Context: []byte(campaignTransfer)}) // no leader is known now
 		require.ErrorIs(b.t, <-outcomes, ErrProposalDropped)
 		require.ErrorIs(b.t, <-outcomes, ErrProposalDropped)
+	})
+}
+
+// Batching does not change which proposals fit below MaxUncommittedEntriesSize.
+func TestEachProposalOfABatchIsCheckedSeparately(t *testing.T) {
+	for _, uncommitted := range []int{0, 10} {
+		inLimitedBatcher(t, 100, func(b *batcher) {
+			b.propose(1, uncommitted)
+			b.takeSent()
+			b.makeBusy()
+
+			results := make([]error, 3)
+			var proposers sync.WaitGroup
+			for i, size := range []int{1, 200, 2} {
+				proposers.Go(func() { results[i] = b.Propose(b.t.Context(), make([]byte, size)) })
+				synctest.Wait()
+			}
+			proposers.Wait()
+			require.Equal(b.t, []error{nil, ErrProposalDropped, nil}, results, "%d bytes uncommitted", uncommitted)
+		})
+	}
+}
+
+// A follower forwards the proposals of several clients in one message.
+func TestEachForwardedProposalIsCheckedSeparately(t *testing.T) {
+	inLimitedBatcher(t, 100, func(b *batcher) {
+		b.propose(1, 50)
+		b.takeSent()
+
+		entries := []pb.Entry{{Data: make([]byte, 60)}, {Data: []byte("fits")}}
+		b.receive(pb.Message{Type: pb.MsgProp, Entries: entries})
+		require.Equal(b.t, []int{1}, b.takeSent())
 	})
 }
