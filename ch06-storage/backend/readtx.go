@@ -25,7 +25,7 @@ type ReadTx interface {
 	// of them if limit > 0. With a nil endKey it returns the one pair of key.
 	UnsafeRange(bucket Bucket, key, endKey []byte, limit int64) (keys, vals [][]byte)
 	// UnsafeForEach calls visitor for every pair of the bucket in key order and stops
-	// at the first error, which it returns.
+	// at the first error, which it returns. The visitor may read from the same transaction.
 	UnsafeForEach(bucket Bucket, visitor func(k, v []byte) error) error
 }
 
@@ -175,10 +175,13 @@ func (t *concurrentReadTx) UnsafeForEach(bucket Bucket, visitor func(k, v []byte
 // visit merges the committed pairs with the buffered changes, which replace them.
 func (t *concurrentReadTx) visit(bucket Bucket, key, end []byte, fn func(k, v []byte) bool) {
 	changes := t.bufs[bucket].between(key, end)
-	t.at.key = nil
+	var c *bolt.Cursor // not t.cursor, which fn would move by calling UnsafeGet
+	if committed := t.view.buckets[bucket]; committed != nil {
+		c = committed.Cursor()
+	}
 	done := false
 	emit := func(k, v []byte) bool { done = v != nil && !fn(k, v); return !done }
-	visitCommitted(t.cursor(bucket), key, end, func(k, v []byte) bool {
+	visitCommitted(c, key, end, func(k, v []byte) bool {
 		for len(changes) > 0 {
 			order := bytes.Compare(changes[0].key, k)
 			if order > 0 {

@@ -1,11 +1,13 @@
 package backend
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -51,5 +53,32 @@ func TestKeysInAnyOrder(t *testing.T) {
 			require.Nil(t, tx.UnsafeGet(BucketLease, []byte(name(i))), "another bucket")
 		}
 		look(i + 1)
+	}
+}
+
+// A visitor may read from the bucket that it is visiting without disturbing the visit.
+func TestReadsInsideForEach(t *testing.T) {
+	b := withLeases(t)
+	b.ForceCommit()
+	for name, tx := range map[string]ReadTx{"reader": b.ReadTx(), "batch": b.BatchTx()} {
+		for kind, read := range map[string]func(){
+			"get":      func() { assert.Equal(t, "1", string(tx.UnsafeGet(BucketLease, []byte("a")))) },
+			"range":    func() { tx.UnsafeRange(BucketLease, []byte("a"), []byte("b"), 0) },
+			"for each": func() { assert.Len(t, all(t, tx, BucketLease), 3) },
+		} {
+			visited := ""
+			tx.Lock()
+			err := tx.UnsafeForEach(BucketLease, func(k, _ []byte) error {
+				visited += string(k)
+				if len(visited) > 3 {
+					return errors.New("the visit does not end")
+				}
+				read()
+				return nil
+			})
+			tx.Unlock()
+			assert.NoError(t, err, "%s, %s", name, kind)
+			assert.Equal(t, "abc", visited, "%s, %s", name, kind)
+		}
 	}
 }
