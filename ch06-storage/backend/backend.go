@@ -62,6 +62,7 @@ type Config struct {
 	BatchInterval time.Duration // 0: DefaultBatchInterval
 	BatchLimit    int           // number of changes; 0: DefaultBatchLimit
 	DefragSlice   int           // bytes that a step of Defrag copies; 0: DefaultDefragSlice
+	DiskReserve   int64         // bytes of the disk that Defrag leaves free for others (Linux only)
 	FreelistType  string        // "array" (also if empty) or "map"
 	MmapSize      int64         // bytes; 0: DefaultMmapSize; see MmapSizeFor
 	UnsafeNoFsync bool          // a crash of the machine may destroy the file

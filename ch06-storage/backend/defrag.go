@@ -12,9 +12,10 @@ import (
 
 // The reasons for which a defragmentation gives up.
 var (
-	ErrNoSpaceForCopy = errors.New("the disk is nearly full; the copy needs as much space as the data in use")
-	ErrSnapshotOpen   = errors.New("backend: a snapshot is being read; defragment when it has ended")
-	ErrDefragStopped  = errors.New("backend: cannot defragment, the database was closed, or replaced by a snapshot")
+	ErrNoSpaceForCopy = errors.New("the disk is too full for a copy of the data in use; free some space, " +
+		"or stop the member and use 'etcdctl defrag --data-dir', which needs no reserve for the log")
+	ErrSnapshotOpen  = errors.New("backend: a snapshot is being read; defragment when it has ended")
+	ErrDefragStopped = errors.New("backend: cannot defragment, the database was closed, or replaced by a snapshot")
 )
 
 // maxBehind is how many slices' worth of changes are written to the copy while writers continue.
@@ -27,10 +28,6 @@ const maxPairBytes = 8 << 10
 // maxRest limits the rest between two steps. Otherwise a fast writer would make each step, and so
 // each rest, longer than the one before.
 const maxRest = 20 * time.Millisecond
-
-// reservedBytes is the part of the disk that the copy leaves to writers: a failed commit would end
-// the process.
-const reservedBytes = 16 << 20
 
 // defrag copies the file while it is in use. All that the copy lacks goes through one list: the
 // changes of writers, and the next slice of the old pairs. Each step writes this list to the copy.
@@ -193,7 +190,7 @@ func (d *defrag) take() changes {
 // writeCopy commits list to the copy. Each commit syncs: a single sync of the whole copy would keep
 // the disk from the log for seconds.
 func (b *backend) writeCopy(d *defrag, list changes) error {
-	if b.freeBytes(b.cfg.Path)-int64(list.size()) < reservedBytes {
+	if b.freeBytes(b.cfg.Path)-int64(list.size()) < b.cfg.DiskReserve {
 		return ErrNoSpaceForCopy
 	}
 	return d.to.Update(func(tx *bolt.Tx) error {

@@ -353,11 +353,15 @@ func TestTheDiskFillsDuringADefragmentation(t *testing.T) {
 
 func TestTheCopyLeavesSpaceForWriters(t *testing.T) {
 	b := withLeases(t)
-	require.Greater(t, freeBytes(b.cfg.Path), int64(reservedBytes))
+	b.cfg.DiskReserve = 1000
+	require.Greater(t, freeBytes(b.cfg.Path), b.cfg.DiskReserve)
 	b.defragSteps(t, 2)
-	b.freeBytes = func(string) int64 { return reservedBytes + 1 } // the next slice has two bytes
+	b.freeBytes = func(string) int64 { return b.cfg.DiskReserve + 1 } // the next slice has two bytes
 	require.ErrorIs(t, b.Defrag(), ErrNoSpaceForCopy)
 	requireOnlyFile(t, b.cfg.Path)
+
+	b.cfg.DiskReserve, b.freeBytes = 0, func(string) int64 { return 1001 }
+	require.NoError(t, b.Defrag(), "a stopped member needs no reserve")
 }
 
 func TestClosingEndsADefragmentation(t *testing.T) {

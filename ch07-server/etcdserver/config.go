@@ -12,6 +12,7 @@ import (
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch04-rafthttp/transport"
 	"insideetcd/ch05-wal-snap/fileutil"
+	"insideetcd/ch05-wal-snap/wal"
 	"insideetcd/ch06-storage/backend"
 	"insideetcd/ch06-storage/lease"
 	"insideetcd/ch06-storage/mvcc"
@@ -160,6 +161,10 @@ func (c *ServerConfig) BackendPath() string { return filepath.Join(c.SnapDir(), 
 
 const backendName = "db"
 
+// diskReserve is the disk space that a defragmentation must leave free, because a member exits when
+// a write fails. It is enough for the next segment of the log and for the next few commits.
+const diskReserve = wal.DefaultSegmentBytes + 16<<20
+
 // machine returns the configuration of the state machine.
 func (c *ServerConfig) machine() statemachine.Config {
 	return statemachine.Config{
@@ -168,6 +173,7 @@ func (c *ServerConfig) machine() statemachine.Config {
 			Path:          c.BackendPath(),
 			BatchInterval: c.BackendBatchInterval,
 			BatchLimit:    c.BackendBatchLimit,
+			DiskReserve:   diskReserve,
 			FreelistType:  c.BackendFreelistType,
 			MmapSize:      cmp.Or(c.BackendMmapSize, backend.MmapSizeFor(c.QuotaBackendBytes)),
 			UnsafeNoFsync: c.UnsafeNoFsync,

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch05-wal-snap/wal"
 )
 
 // A --data-dir one level below the data is refused; one level above them there is a warning.
@@ -62,4 +64,10 @@ func TestAnEmptyLogDirectoryIsNoDataDirectory(t *testing.T) {
 		<-s.ReadyNotify()
 		s.Stop()
 	}
+}
+
+// The log may start a new segment at any moment of a defragmentation, and must find space for it.
+func TestADefragmentationLeavesSpaceForASegment(t *testing.T) {
+	var cfg ServerConfig
+	require.Greater(t, cfg.machine().Database.DiskReserve, wal.DefaultSegmentBytes)
 }
