@@ -36,8 +36,8 @@ type Backend interface {
 	// ConsistentIndex is the raft index up to which entries have been applied to the batch: Open
 	// reads it from the file, BatchTx.UnsafeSetConsistentIndex changes it.
 	ConsistentIndex() uint64
-	// Defrag rewrites the file without free pages, while readers and writers continue. A second
-	// call waits for the first. If a snapshot is open at the beginning or at the end, it changes
+	// Defrag rewrites the file without free pages, while readers and writers continue. Calls that
+	// arrive during a run wait for one further run, and all return its result. If a snapshot is open at the beginning or at the end, it changes
 	// nothing and returns ErrSnapshotOpen.
 	Defrag() error
 	// DefragStep is one step of Defrag, for a caller that decides when each happens. It begins a
@@ -106,8 +106,11 @@ type backend struct {
 	size, sizeInUse atomic.Int64
 	openSnapshots   atomic.Int64 // including those that are about to begin
 
-	oneDefrag     sync.Mutex // held by Defrag
-	defragMu      sync.Mutex // held for one step of it; guards defragStopped
+	oneDefrag  chan struct{} // a semaphore that Defrag holds; guards defragErr
+	defragRuns atomic.Int64  // how many runs Defrag has begun
+	defragErr  error         // the result of the last run
+
+	defragMu      sync.Mutex // held for one step of a run; guards defragStopped
 	defragStopped bool
 	closeToRename bool // Windows renames no file that is open
 
@@ -145,7 +148,7 @@ func newBackend(cfg Config) (*backend, error) {
 		return nil, errors.Join(err, db.Close())
 	}
 	b := &backend{
-		cfg: cfg, db: db,
+		cfg: cfg, db: db, oneDefrag: make(chan struct{}, 1),
 		kick: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{}),
 		step: func(string) {}, freeBytes: freeBytes, closeToRename: runtime.GOOS == "windows",
 	}

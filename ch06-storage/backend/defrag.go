@@ -25,9 +25,10 @@ const maxBehind = 32
 // are large. Each commit moves the copy's last leaf, and may leave a hole as large as a pair or two.
 const maxPairBytes = 8 << 10
 
-// maxRest limits the rest between two steps. Otherwise a fast writer would make each step, and so
-// each rest, longer than the one before.
-const maxRest = 20 * time.Millisecond
+// busySyncBytes is how much is written to the copy between two syncs while writers are active. A
+// sync of the log may have to wait for a sync of the copy, so those must be short. Without writers
+// speed matters more, and the copy is only synced when bbolt grows the file, every 16 MiB.
+const busySyncBytes = 1 << 20
 
 // defrag copies the file while it is in use. All that the copy lacks goes through one list: the
 // changes of writers, and the next slice of the old pairs. Each step writes this list to the copy.
@@ -49,6 +50,8 @@ type defrag struct {
 	list  changes
 	spare changes // the list of the last step, whose memory is used again
 	read  int     // bytes of slices since the last call of unmapPages
+
+	unsynced int // bytes written to the copy since a step last synced it
 }
 
 // keyRange ends at the last key that its bucket had at the beginning. Later keys are in the list
@@ -67,28 +70,30 @@ func (d *defrag) note(bucket, key, value []byte) {
 }
 
 func (b *backend) Defrag() error {
-	b.oneDefrag.Lock()
-	defer b.oneDefrag.Unlock()
+	runsBefore := b.defragRuns.Load()
+	b.oneDefrag <- struct{}{}
+	defer func() { <-b.oneDefrag }()
+
+	// If another caller has begun a run since we arrived, that run has done our work too.
+	if b.defragRuns.CompareAndSwap(runsBefore, runsBefore+1) {
+		b.defragErr = b.runDefrag()
+	}
+	return b.defragErr
+}
+
+// runDefrag does all the steps of one defragmentation.
+func (b *backend) runDefrag() (err error) {
 	defragInflight.Set(1)
 	defer defragInflight.Set(0)
-	start, before, index := time.Now(), b.Size(), b.ConsistentIndex()
-	var appliedAt time.Time
-	for {
-		stepStart := time.Now()
-		if done, err := b.DefragStep(); err != nil {
+	start, before := time.Now(), b.Size()
+	for done := false; !done; {
+		if done, err = b.DefragStep(); err != nil {
 			return err
-		} else if done {
-			break
-		}
-		if now := b.ConsistentIndex(); now != index {
-			index, appliedAt = now, time.Now()
-		}
-		if time.Since(appliedAt) < time.Second { // entries are applied: two thirds of the time are theirs
-			time.Sleep(min(2*time.Since(stepStart), maxRest))
 		}
 	}
-	defragSeconds.Observe(time.Since(start).Seconds())
-	b.cfg.Logger.Info("defragmented", "path", b.cfg.Path, "bytes_before", before, "bytes_after", b.Size(), "took", time.Since(start))
+	took := time.Since(start)
+	defragSeconds.Observe(took.Seconds())
+	b.cfg.Logger.Info("defragmented", "path", b.cfg.Path, "bytes_before", before, "bytes_after", b.Size(), "took", took)
 	return nil
 }
 
@@ -152,6 +157,7 @@ func (b *backend) beginDefrag() error {
 func (b *backend) copySlice(d *defrag) error {
 	b.readAhead(d)
 	b.batch.Mutex.Lock()
+	busy := len(d.list.all) > 0
 	behind := d.list.size() > maxBehind*b.cfg.DefragSlice
 	d.noteSlice(b.batch.tx, b.cfg.DefragSlice)
 	list := d.take()
@@ -161,7 +167,11 @@ func (b *backend) copySlice(d *defrag) error {
 		b.batch.Mutex.Unlock()
 	}
 	b.step("slice")
-	return b.writeCopy(d, list)
+
+	// The last slice is synced too, so that little is left to sync while writers wait for the switch.
+	d.unsynced += list.size()
+	mustSync := len(d.rest) == 0 || busy && d.unsynced >= busySyncBytes
+	return b.writeCopy(d, list, mustSync)
 }
 
 // noteSlice moves pairs of about size bytes from rest to the list. They are in key order, so the
@@ -187,12 +197,16 @@ func (d *defrag) take() changes {
 	return d.spare
 }
 
-// writeCopy commits list to the copy. Each commit syncs: a single sync of the whole copy would keep
-// the disk from the log for seconds.
-func (b *backend) writeCopy(d *defrag, list changes) error {
+// writeCopy commits list to the copy. Only the last commit needs a sync to be safe, because a crash
+// before the rename discards the copy anyway.
+func (b *backend) writeCopy(d *defrag, list changes, mustSync bool) error {
 	if b.freeBytes(b.cfg.Path)-int64(list.size()) < b.cfg.DiskReserve {
 		return ErrNoSpaceForCopy
 	}
+	if mustSync {
+		d.unsynced = 0
+	}
+	d.to.NoSync = b.cfg.UnsafeNoFsync || !mustSync
 	return d.to.Update(func(tx *bolt.Tx) error {
 		for _, c := range list.all {
 			bucket, err := tx.CreateBucketIfNotExists(c.bucket)
@@ -222,7 +236,7 @@ func (b *backend) switchFiles(d *defrag) error {
 		return ErrSnapshotOpen
 	}
 	b.batch.unsafeCommit(false) // which also notes the consistent index
-	if err := b.writeCopy(d, d.take()); err != nil {
+	if err := b.writeCopy(d, d.take(), true); err != nil {
 		return err
 	}
 	b.step("copied")

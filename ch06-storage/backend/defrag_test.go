@@ -168,21 +168,32 @@ func TestLargeValuesLeaveFewHolesInTheCopy(t *testing.T) {
 	require.InEpsilon(t, 200*len(value), b.Size(), 0.1)
 }
 
-// TestTheRestBetweenTwoStepsIsBounded: writers run freely in it, and the list grows.
-func TestTheRestBetweenTwoStepsIsBounded(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b := withLeases(t)
-		var slices []time.Time
-		b.step = func(step string) {
-			if step == "slice" {
-				slices = append(slices, time.Now())
-				b.write(func(tx BatchTx) { tx.UnsafeSetConsistentIndex(uint64(len(slices))) })
-				time.Sleep(time.Second) // a slow step
-			}
+// A sync may take 10 ms, so the copy is not synced at every step. It is on disk at the switch.
+func TestTheCopyIsSyncedOnlyForWritersAndAtTheEnd(t *testing.T) {
+	b := newTestBackend(t)
+	const steps = 12
+	value := string(make([]byte, busySyncBytes/2))
+	for i := range steps {
+		b.seqPut(BucketKey, fmt.Sprintf("%02d", i), value)
+	}
+	b.cfg.DefragSlice = 1 // one pair in each step
+	b.defragSteps(t, 1)
+	b.cfg.UnsafeNoFsync = false
+	theCopy := b.batch.defrag.to
+
+	var synced []int
+	for step := 1; step <= steps; step++ {
+		if 5 <= step && step <= 8 {
+			b.put(BucketLease, "a", "1")
 		}
-		require.NoError(t, b.Defrag())
-		require.Equal(t, time.Second+maxRest, slices[1].Sub(slices[0]))
-	})
+		b.defragSteps(t, 1)
+		if !theCopy.NoSync {
+			synced = append(synced, step)
+		}
+	}
+	require.Equal(t, []int{5, 7, steps}, synced)
+	require.NoError(t, b.Defrag())
+	require.False(t, b.db.NoSync)
 }
 
 // TestRequestsDoNotWaitForAReaderOfTheOldFile: only Defrag does.
@@ -208,24 +219,38 @@ func TestRequestsDoNotWaitForAReaderOfTheOldFile(t *testing.T) {
 	require.NoError(t, <-done)
 }
 
-// TestTwoDefragmentationsAtOnce run one after the other.
-func TestTwoDefragmentationsAtOnce(t *testing.T) {
-	b := withLeases(t)
-	var steps []string
-	b.ForceCommit()
-	b.step = func(step string) {
-		if step == "copied" || step == "renamed" {
-			steps = append(steps, step)
-		}
+// A run that has already begun may have copied pairs that a later caller wants to be rid of, so
+// that caller needs another run. But one more run is enough for all who are waiting.
+func TestWaitingDefragmentationsShareOneRun(t *testing.T) {
+	for _, wantErr := range []error{nil, ErrNoSpaceForCopy} {
+		synctest.Test(t, func(t *testing.T) {
+			b := withLeases(t)
+			runs, resume := 0, make(chan struct{})
+			b.step = func(step string) {
+				if step == "renamed" {
+					runs++
+					<-resume
+				}
+			}
+			var callers sync.WaitGroup
+			callers.Go(func() { assert.NoError(t, b.Defrag()) })
+			synctest.Wait()
+			for range 5 {
+				callers.Go(func() { assert.ErrorIs(t, b.Defrag(), wantErr) })
+			}
+			synctest.Wait()
+
+			wantRuns := 2
+			if wantErr != nil {
+				b.freeBytes, wantRuns = func(string) int64 { return -1 }, 1
+			}
+			close(resume)
+			callers.Wait()
+			require.Equal(t, wantRuns, runs)
+			require.Len(t, b.now(t, BucketLease), 3)
+			requireOnlyFile(t, b.cfg.Path)
+		})
 	}
-	var both sync.WaitGroup
-	for range 2 {
-		both.Go(func() { assert.NoError(t, b.Defrag()) })
-	}
-	both.Wait()
-	require.Equal(t, []string{"copied", "renamed", "copied", "renamed"}, steps)
-	require.Len(t, b.now(t, BucketLease), 3)
-	requireOnlyFile(t, b.cfg.Path)
 }
 
 // TestRegression_S3_DefragWaitsForAnOpenTransaction, so that it never commits half a transaction.
