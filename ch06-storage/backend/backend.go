@@ -37,8 +37,9 @@ type Backend interface {
 	// reads it from the file, BatchTx.UnsafeSetConsistentIndex changes it.
 	ConsistentIndex() uint64
 	// Defrag rewrites the file without free pages, while readers and writers continue. Calls that
-	// arrive during a run wait for one further run, and all return its result. If a snapshot is open at the beginning or at the end, it changes
-	// nothing and returns ErrSnapshotOpen.
+	// arrive during a run wait for one further run, and all return its result. A snapshot that is
+	// open continues to read the old file, whose disk space is freed when the snapshot is closed.
+	// Windows cannot replace an open file, so there Defrag and all requests wait for the snapshot.
 	Defrag() error
 	// DefragStep is one step of Defrag, for a caller that decides when each happens. It begins a
 	// defragmentation if none runs; an error ends it.
@@ -104,7 +105,6 @@ type backend struct {
 
 	consistentIndex atomic.Uint64
 	size, sizeInUse atomic.Int64
-	openSnapshots   atomic.Int64 // including those that are about to begin
 
 	oneDefrag  chan struct{} // a semaphore that Defrag holds; guards defragErr
 	defragRuns atomic.Int64  // how many runs Defrag has begun
@@ -121,8 +121,9 @@ type backend struct {
 	closeErr  error
 
 	// For tests: step is called between steps, where a crash may happen.
-	step      func(name string)
-	freeBytes func(path string) int64
+	step           func(name string)
+	freeBytes      func(path string) int64
+	oldFileTimeout time.Duration
 }
 
 // Open opens the file, or creates it, and removes what an interrupted Defrag has left. It refuses
@@ -151,6 +152,7 @@ func newBackend(cfg Config) (*backend, error) {
 		cfg: cfg, db: db, oneDefrag: make(chan struct{}, 1),
 		kick: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{}),
 		step: func(string) {}, freeBytes: freeBytes, closeToRename: runtime.GOOS == "windows",
+		oldFileTimeout: oldFileTimeout,
 	}
 	b.batch = &batchTx{backend: b}
 	b.batch.begin()

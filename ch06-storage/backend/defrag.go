@@ -14,7 +14,6 @@ import (
 var (
 	ErrNoSpaceForCopy = errors.New("the disk is too full for a copy of the data in use; free some space, " +
 		"or stop the member and use 'etcdctl defrag --data-dir', which needs no reserve for the log")
-	ErrSnapshotOpen  = errors.New("backend: a snapshot is being read; defragment when it has ended")
 	ErrDefragStopped = errors.New("backend: cannot defragment, the database was closed, or replaced by a snapshot")
 )
 
@@ -109,10 +108,12 @@ func (b *backend) DefragStep() (done bool, err error) {
 		err = b.copySlice(d)
 	default:
 		old := b.db
-		defer keepBlocks(b.cfg.Path)()
+		free := keepBlocks(b.cfg.Path)
 		if err = b.switchFiles(d); err == nil {
-			return true, old.Close() // without the batch lock: it waits for readers, and frees the old file
+			b.closeOldFile(old, free)
+			return true, nil
 		}
+		free()
 	}
 	if err != nil {
 		b.removeCopy()
@@ -130,9 +131,6 @@ func (b *backend) StopDefrag() {
 
 // beginDefrag creates an empty copy. From here on the batch notes its changes.
 func (b *backend) beginDefrag() error {
-	if b.openSnapshots.Load() > 0 {
-		return ErrSnapshotOpen
-	}
 	to, err := createCopy(b.cfg)
 	if err != nil {
 		return err
@@ -227,14 +225,10 @@ func (b *backend) writeCopy(d *defrag, list changes, mustSync bool) error {
 	})
 }
 
-// switchFiles catches up for the last time, and makes the copy the file (invariant 3). It does not
-// wait for a snapshot, whose client may be slow or stopped.
+// switchFiles catches up for the last time, and makes the copy the file (invariant 3).
 func (b *backend) switchFiles(d *defrag) error {
 	b.batch.Mutex.Lock()
 	defer b.batch.Mutex.Unlock()
-	if b.openSnapshots.Load() > 0 {
-		return ErrSnapshotOpen
-	}
 	b.batch.unsafeCommit(false) // which also notes the consistent index
 	if err := b.writeCopy(d, d.take(), true); err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"strings"
+	"time"
 
 	bolt "go.etcd.io/bbolt"
 )
@@ -63,6 +64,30 @@ func (b *backend) replaceFile(to *bolt.DB) {
 	b.beginView()
 	b.mu.Unlock()
 	b.recordSizes(b.batch.tx)
+}
+
+// oldFileTimeout limits how long a defragmentation waits for the replaced file to be closed. It is
+// well below the 5 seconds for which etcdctl waits by default.
+const oldFileTimeout = 2 * time.Second
+
+// closeOldFile closes the replaced file when its last reader has ended, and then calls free. That
+// normally takes a moment, so the disk space is back when Defrag returns. But the reader may be a
+// backup that takes minutes, in which case closeOldFile leaves the work to a goroutine.
+func (b *backend) closeOldFile(old *bolt.DB, free func()) {
+	closed := make(chan struct{})
+	go func() {
+		defer close(closed)
+		defer free()
+		if err := old.Close(); err != nil {
+			b.cfg.Logger.Warn("cannot close the file that a defragmentation has replaced", "error", err)
+		}
+	}()
+
+	select {
+	case <-closed:
+	case <-time.After(b.oldFileTimeout):
+		b.cfg.Logger.Info("the defragmentation is complete, but the old file's disk space will be freed later")
+	}
 }
 
 // syncDir makes a rename durable. Windows cannot sync a directory, and its file systems log

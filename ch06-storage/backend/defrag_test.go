@@ -1,8 +1,8 @@
 package backend
 
 import (
+	"bytes"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -410,35 +410,36 @@ func requireOnlyFile(t *testing.T, path string) {
 	require.Equal(t, []string{filepath.Base(path)}, names)
 }
 
-// TestDefragDoesNotWaitForASnapshot: its client may have stopped reading, and writers would have
-// to wait too.
-func TestDefragDoesNotWaitForASnapshot(t *testing.T) {
-	b := newTestBackend(t)
-	b.put(BucketKey, "a", "1")
-	snapshot := b.Snapshot()
-	require.ErrorIs(t, b.Defrag(), ErrSnapshotOpen, "defragmentation refuses while a snapshot is open")
-	b.put(BucketKey, "b", "2") // the lock is free
-	require.NoError(t, snapshot.Close())
-	require.Error(t, snapshot.Close(), "closed twice, counted once")
-	require.NoError(t, b.Defrag())
-	require.Equal(t, map[string]string{"a": "1", "b": "2"}, b.now(t, BucketKey))
-}
+// A backup may take minutes, or its client may have stopped reading. It holds up neither the
+// defragmentation nor the writers, and it still gets the state in which it began.
+func TestASnapshotOutlivesADefragmentation(t *testing.T) {
+	for _, stepsBefore := range []int{0, 1, 3} {
+		b := withLeases(t)
+		if b.closeToRename || initialMmap(b.cfg) == 0 {
+			t.Skip("here the switch waits for readers")
+		}
+		b.oldFileTimeout = time.Millisecond
+		large := string(make([]byte, 3<<20)) // more than keepBlocks frees at a time
+		b.put(BucketMeta, "large", large)
+		b.defragSteps(t, stepsBefore)
+		snapshot := b.Snapshot()
 
-// TestASnapshotThatBeginsDuringADefragmentation matters only if it is still open at the switch.
-func TestASnapshotThatBeginsDuringADefragmentation(t *testing.T) {
-	b := withLeases(t)
-	b.defragSteps(t, 1)
-	snapshot := b.Snapshot()
-	b.defragSteps(t, 1)
-	require.NoError(t, snapshot.Close())
-	require.NoError(t, b.Defrag())
+		for _, value := range []string{"2", "3"} {
+			b.put(BucketLease, "a", value)
+			require.NoError(t, b.Defrag())
+			require.Equal(t, value, b.now(t, BucketLease)["a"])
+			requireOnlyFile(t, b.cfg.Path)
+		}
 
-	b.defragSteps(t, 1)
-	snapshot = b.Snapshot()
-	require.ErrorIs(t, b.Defrag(), ErrSnapshotOpen)
-	requireOnlyFile(t, b.cfg.Path)
-	_, err := snapshot.WriteTo(io.Discard)
-	require.NoError(t, err)
-	require.NoError(t, snapshot.Close())
-	require.Len(t, b.now(t, BucketLease), 3)
+		var image bytes.Buffer
+		_, err := snapshot.WriteTo(&image)
+		require.NoError(t, err)
+		require.NoError(t, snapshot.Close())
+		path := filepath.Join(t.TempDir(), "backup")
+		require.NoError(t, os.WriteFile(path, image.Bytes(), 0o600))
+		backup := openTest(t, Config{Path: path})
+		require.Equal(t, map[string]string{"a": "1", "b": "1", "c": "1"}, backup.now(t, BucketLease))
+		require.True(t, backup.now(t, BucketMeta)["large"] == large)
+		require.NoError(t, backup.Close())
+	}
 }

@@ -13,8 +13,8 @@ import (
 // the write buffer: they are valid until Unlock and must not be changed.
 //
 // Every ReadTx is for one goroutine. It blocks neither the writer nor other readers. But while it
-// is open, old pages cannot be used again and Defrag does not return, so it must not be kept while
-// waiting for a client.
+// is open, old pages cannot be used again and a file that Defrag has replaced is not freed, so it
+// must not be kept while waiting for a client.
 type ReadTx interface {
 	Lock()
 	Unlock()

@@ -10,7 +10,8 @@ import (
 )
 
 // Snapshot is one committed state of the file. It is read from the file while writes continue;
-// until Close, its pages are not used again.
+// until Close, its pages are not used again. It stays valid if Defrag replaces the file, because
+// bbolt reads from the file that it has open, not from the path.
 type Snapshot interface {
 	// Size is the number of bytes that WriteTo will write.
 	Size() int64
@@ -19,15 +20,11 @@ type Snapshot interface {
 }
 
 type snapshot struct {
-	backend *backend
-	tx      *bolt.Tx
-	begun   time.Time
+	tx    *bolt.Tx
+	begun time.Time
 }
 
-// Snapshot is counted BEFORE it commits: if a Defrag switches files without noticing it, Commit
-// waits for the batch lock, and then for the new file.
 func (b *backend) Snapshot() Snapshot {
-	b.openSnapshots.Add(1)
 	b.batch.Commit()
 	b.mu.Lock() // AFTER Commit, which takes it too; keeps Defrag from replacing db
 	defer b.mu.Unlock()
@@ -35,7 +32,7 @@ func (b *backend) Snapshot() Snapshot {
 	if err != nil {
 		panic(fmt.Sprintf("backend: cannot begin a snapshot of %s: %v", b.cfg.Path, err))
 	}
-	return &snapshot{backend: b, tx: tx, begun: time.Now()}
+	return &snapshot{tx: tx, begun: time.Now()}
 }
 
 func (s *snapshot) Size() int64 { return s.tx.Size() }
@@ -53,7 +50,6 @@ func (s *snapshot) Close() error {
 	if err := s.tx.Rollback(); err != nil {
 		return fmt.Errorf("backend: cannot end a snapshot: %w", err)
 	}
-	s.backend.openSnapshots.Add(-1)
 	return nil
 }
 

@@ -7,7 +7,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"insideetcd/ch06-storage/backend"
 	"insideetcd/ch06-storage/lease"
 	"insideetcd/ch06-storage/mvcc"
 	"insideetcd/ch07-server/api/limit"
@@ -17,10 +16,6 @@ import (
 	"insideetcd/ch07-server/membership"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
-
-// errSnapshotOpen does not exist in 3.4, which waits and answers no client meanwhile.
-var errSnapshotOpen = status.Error(codes.FailedPrecondition,
-	"etcdserver: a snapshot of this member is being read; defragment when it has ended")
 
 // errNameTooLong does not exist in 3.4, whose members crash.
 var errNameTooLong = status.Error(codes.InvalidArgument, "etcdserver: the name of a user or role has more than 32768 bytes")
@@ -39,8 +34,6 @@ var grpcErrors = map[error]error{
 	membership.ErrTooManyLearners:  rpctypes.ErrGRPCTooManyLearners,
 	membership.ErrMemberNotLearner: rpctypes.ErrGRPCMemberNotLearner,
 	membership.ErrLearnerNotReady:  rpctypes.ErrGRPCLearnerNotReady,
-
-	backend.ErrSnapshotOpen: errSnapshotOpen,
 
 	limit.ErrResponseDropped:  noMemory(limit.ErrResponseDropped),
 	limit.ErrResponseTooLarge: noMemory(limit.ErrResponseTooLarge),

@@ -118,7 +118,7 @@ func (s *maintenanceServer) MoveLeader(ctx context.Context, r *pb.MoveLeaderRequ
 const snapshotChunkBytes = 32 << 10
 
 // snapshotChunkTimeout is the time in which a client has to take one response. A snapshot keeps pages of
-// the database in use, and prevents a defragmentation.
+// the database in use, and after a defragmentation the whole old file.
 const snapshotChunkTimeout = 30 * time.Second
 
 // Snapshot sends the database as of one moment, in responses of 32 KiB with the number of remaining

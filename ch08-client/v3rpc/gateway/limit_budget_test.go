@@ -370,9 +370,10 @@ func TestASignInWaitsForItsTurn(t *testing.T) {
 func TestAnUnreadSnapshotEnds(t *testing.T) {
 	withLimits(t, 2, func(m *limited) {
 		request := calls(1, "Maintenance/Snapshot", 0, &pb.SnapshotRequest{})
-		m.dial(append(request, 0, 0, 0, byte(http2.FrameData), byte(http2.FlagDataEndStream), 0, 0, 0, 1))
-		require.Error(m.t, m.member.Defrag())
+		conn := m.dial(append(request, 0, 0, 0, byte(http2.FrameData), byte(http2.FlagDataEndStream), 0, 0, 0, 1))
 		time.Sleep(time.Minute)
-		require.NoError(m.t, m.member.Defrag())
+		require.NoError(m.t, conn.SetReadDeadline(time.Now().Add(time.Second)))
+		_, err := io.Copy(io.Discard, conn)
+		require.NoError(m.t, err, "the server has closed the connection")
 	})
 }
