@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -40,4 +41,18 @@ func TestHintsArePrintedAfterTheResult(t *testing.T) {
 		}
 	}
 	require.Empty(t, hints(nil))
+}
+
+func TestASlowDefragmentationIsNotBlamedOnTheCluster(t *testing.T) {
+	hintsAfter := func(step clientv3.Step) string {
+		err := &clientv3.UnansweredError{
+			Err:                context.DeadlineExceeded,
+			MayHaveTakenEffect: step == clientv3.StepCall,
+			Endpoints:          []*clientv3.EndpointError{{Endpoint: "m1:2379", Step: step, Err: clientv3.ErrSilent}},
+		}
+		return outputOf(t, &os.Stderr, func() { printDefragHints(err) })
+	}
+	require.Contains(t, hintsAfter(clientv3.StepCall), "still defragmenting")
+	require.NotContains(t, hintsAfter(clientv3.StepCall), "leader")
+	require.Contains(t, hintsAfter(clientv3.StepConnect), "check that the host is up")
 }

@@ -38,7 +38,7 @@ func (c *ctl) defrag(all bool) error {
 	failed, err := c.visit(all, func(ctx context.Context, client *clientv3.Client, endpoint string) error {
 		if _, err := client.Defragment(ctx, endpoint); err != nil {
 			printWarning("Failed to defragment etcd member[%s] (%s)\n", endpoint, shortText(err))
-			printHints(err)
+			printDefragHints(err)
 			return err
 		}
 		printLine("Finished defragmenting etcd member[%s]\n", endpoint)
@@ -51,6 +51,18 @@ func (c *ctl) defrag(all bool) error {
 		return alreadyPrinted(exitError)
 	}
 	return nil
+}
+
+// printDefragHints replaces the usual hints for a timeout, which suspect the cluster. A
+// defragmentation involves no other member, and it continues when its caller gives up.
+func printDefragHints(err error) {
+	var unanswered *clientv3.UnansweredError
+	if errors.As(err, &unanswered) && unanswered.MayHaveTakenEffect {
+		printWarning("hint: the member is probably still defragmenting, and its log will show the result. " +
+			"To wait for it next time, raise --command-timeout\n")
+		return
+	}
+	printHints(err)
 }
 
 // defragDataDir defragments the database of a stopped member. A running one has locked the file.

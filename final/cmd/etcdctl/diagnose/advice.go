@@ -32,7 +32,8 @@ func Advice(err error) string {
 	case failure.Step == clientv3.StepConnect:
 		return "start the member, or correct its address: --endpoints=HOST:PORT (its --advertise-client-urls)"
 	case failure.Step == clientv3.StepCall && silent:
-		return "try again: the cluster may be electing a leader. Otherwise a majority may be down, or the leader's disk is slow: etcdctl diagnose"
+		return "try again: the cluster may be electing a leader, or a large request may need a longer --command-timeout. " +
+			"Otherwise a majority may be down, or the leader's disk is slow: etcdctl diagnose"
 	case silent:
 		return "the process is paused, or is overloaded: kill -CONT PID, or restart it"
 	}
