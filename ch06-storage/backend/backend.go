@@ -36,9 +36,10 @@ type Backend interface {
 	// ConsistentIndex is the raft index up to which entries have been applied to the batch: Open
 	// reads it from the file, BatchTx.UnsafeSetConsistentIndex changes it.
 	ConsistentIndex() uint64
-	// Defrag rewrites the file without free pages, while readers and writers continue. A second
-	// call waits for the first. If a snapshot is open at the beginning or at the end, it changes
-	// nothing and returns ErrSnapshotOpen.
+	// Defrag rewrites the file without free pages, while readers and writers continue. Calls that
+	// arrive during a run wait for one further run, and all return its result. A snapshot that is
+	// open continues to read the old file, whose disk space is freed when the snapshot is closed.
+	// Windows cannot replace an open file, so there Defrag and all requests wait for the snapshot.
 	Defrag() error
 	// DefragStep is one step of Defrag, for a caller that decides when each happens. It begins a
 	// defragmentation if none runs; an error ends it.
@@ -62,6 +63,7 @@ type Config struct {
 	BatchInterval time.Duration // 0: DefaultBatchInterval
 	BatchLimit    int           // number of changes; 0: DefaultBatchLimit
 	DefragSlice   int           // bytes that a step of Defrag copies; 0: DefaultDefragSlice
+	DiskReserve   int64         // bytes of the disk that Defrag leaves free for others (Linux only)
 	FreelistType  string        // "array" (also if empty) or "map"
 	MmapSize      int64         // bytes; 0: DefaultMmapSize; see MmapSizeFor
 	UnsafeNoFsync bool          // a crash of the machine may destroy the file
@@ -103,10 +105,12 @@ type backend struct {
 
 	consistentIndex atomic.Uint64
 	size, sizeInUse atomic.Int64
-	openSnapshots   atomic.Int64 // including those that are about to begin
 
-	oneDefrag     sync.Mutex // held by Defrag
-	defragMu      sync.Mutex // held for one step of it; guards defragStopped
+	oneDefrag  chan struct{} // a semaphore that Defrag holds; guards defragErr
+	defragRuns atomic.Int64  // how many runs Defrag has begun
+	defragErr  error         // the result of the last run
+
+	defragMu      sync.Mutex // held for one step of a run; guards defragStopped
 	defragStopped bool
 	closeToRename bool // Windows renames no file that is open
 
@@ -117,8 +121,9 @@ type backend struct {
 	closeErr  error
 
 	// For tests: step is called between steps, where a crash may happen.
-	step      func(name string)
-	freeBytes func(path string) int64
+	step           func(name string)
+	freeBytes      func(path string) int64
+	oldFileTimeout time.Duration
 }
 
 // Open opens the file, or creates it, and removes what an interrupted Defrag has left. It refuses
@@ -144,9 +149,10 @@ func newBackend(cfg Config) (*backend, error) {
 		return nil, errors.Join(err, db.Close())
 	}
 	b := &backend{
-		cfg: cfg, db: db,
+		cfg: cfg, db: db, oneDefrag: make(chan struct{}, 1),
 		kick: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{}),
 		step: func(string) {}, freeBytes: freeBytes, closeToRename: runtime.GOOS == "windows",
+		oldFileTimeout: oldFileTimeout,
 	}
 	b.batch = &batchTx{backend: b}
 	b.batch.begin()

@@ -1,8 +1,8 @@
 package backend
 
 import (
+	"bytes"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -168,21 +168,32 @@ func TestLargeValuesLeaveFewHolesInTheCopy(t *testing.T) {
 	require.InEpsilon(t, 200*len(value), b.Size(), 0.1)
 }
 
-// TestTheRestBetweenTwoStepsIsBounded: writers run freely in it, and the list grows.
-func TestTheRestBetweenTwoStepsIsBounded(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b := withLeases(t)
-		var slices []time.Time
-		b.step = func(step string) {
-			if step == "slice" {
-				slices = append(slices, time.Now())
-				b.write(func(tx BatchTx) { tx.UnsafeSetConsistentIndex(uint64(len(slices))) })
-				time.Sleep(time.Second) // a slow step
-			}
+// A sync may take 10 ms, so the copy is not synced at every step. It is on disk at the switch.
+func TestTheCopyIsSyncedOnlyForWritersAndAtTheEnd(t *testing.T) {
+	b := newTestBackend(t)
+	const steps = 12
+	value := string(make([]byte, busySyncBytes/2))
+	for i := range steps {
+		b.seqPut(BucketKey, fmt.Sprintf("%02d", i), value)
+	}
+	b.cfg.DefragSlice = 1 // one pair in each step
+	b.defragSteps(t, 1)
+	b.cfg.UnsafeNoFsync = false
+	theCopy := b.batch.defrag.to
+
+	var synced []int
+	for step := 1; step <= steps; step++ {
+		if 5 <= step && step <= 8 {
+			b.put(BucketLease, "a", "1")
 		}
-		require.NoError(t, b.Defrag())
-		require.Equal(t, time.Second+maxRest, slices[1].Sub(slices[0]))
-	})
+		b.defragSteps(t, 1)
+		if !theCopy.NoSync {
+			synced = append(synced, step)
+		}
+	}
+	require.Equal(t, []int{5, 7, steps}, synced)
+	require.NoError(t, b.Defrag())
+	require.False(t, b.db.NoSync)
 }
 
 // TestRequestsDoNotWaitForAReaderOfTheOldFile: only Defrag does.
@@ -208,24 +219,38 @@ func TestRequestsDoNotWaitForAReaderOfTheOldFile(t *testing.T) {
 	require.NoError(t, <-done)
 }
 
-// TestTwoDefragmentationsAtOnce run one after the other.
-func TestTwoDefragmentationsAtOnce(t *testing.T) {
-	b := withLeases(t)
-	var steps []string
-	b.ForceCommit()
-	b.step = func(step string) {
-		if step == "copied" || step == "renamed" {
-			steps = append(steps, step)
-		}
+// A run that has already begun may have copied pairs that a later caller wants to be rid of, so
+// that caller needs another run. But one more run is enough for all who are waiting.
+func TestWaitingDefragmentationsShareOneRun(t *testing.T) {
+	for _, wantErr := range []error{nil, ErrNoSpaceForCopy} {
+		synctest.Test(t, func(t *testing.T) {
+			b := withLeases(t)
+			runs, resume := 0, make(chan struct{})
+			b.step = func(step string) {
+				if step == "renamed" {
+					runs++
+					<-resume
+				}
+			}
+			var callers sync.WaitGroup
+			callers.Go(func() { assert.NoError(t, b.Defrag()) })
+			synctest.Wait()
+			for range 5 {
+				callers.Go(func() { assert.ErrorIs(t, b.Defrag(), wantErr) })
+			}
+			synctest.Wait()
+
+			wantRuns := 2
+			if wantErr != nil {
+				b.freeBytes, wantRuns = func(string) int64 { return -1 }, 1
+			}
+			close(resume)
+			callers.Wait()
+			require.Equal(t, wantRuns, runs)
+			require.Len(t, b.now(t, BucketLease), 3)
+			requireOnlyFile(t, b.cfg.Path)
+		})
 	}
-	var both sync.WaitGroup
-	for range 2 {
-		both.Go(func() { assert.NoError(t, b.Defrag()) })
-	}
-	both.Wait()
-	require.Equal(t, []string{"copied", "renamed", "copied", "renamed"}, steps)
-	require.Len(t, b.now(t, BucketLease), 3)
-	requireOnlyFile(t, b.cfg.Path)
 }
 
 // TestRegression_S3_DefragWaitsForAnOpenTransaction, so that it never commits half a transaction.
@@ -353,11 +378,15 @@ func TestTheDiskFillsDuringADefragmentation(t *testing.T) {
 
 func TestTheCopyLeavesSpaceForWriters(t *testing.T) {
 	b := withLeases(t)
-	require.Greater(t, freeBytes(b.cfg.Path), int64(reservedBytes))
+	b.cfg.DiskReserve = 1000
+	require.Greater(t, freeBytes(b.cfg.Path), b.cfg.DiskReserve)
 	b.defragSteps(t, 2)
-	b.freeBytes = func(string) int64 { return reservedBytes + 1 } // the next slice has two bytes
+	b.freeBytes = func(string) int64 { return b.cfg.DiskReserve + 1 } // the next slice has two bytes
 	require.ErrorIs(t, b.Defrag(), ErrNoSpaceForCopy)
 	requireOnlyFile(t, b.cfg.Path)
+
+	b.cfg.DiskReserve, b.freeBytes = 0, func(string) int64 { return 1001 }
+	require.NoError(t, b.Defrag(), "a stopped member needs no reserve")
 }
 
 func TestClosingEndsADefragmentation(t *testing.T) {
@@ -381,35 +410,36 @@ func requireOnlyFile(t *testing.T, path string) {
 	require.Equal(t, []string{filepath.Base(path)}, names)
 }
 
-// TestDefragDoesNotWaitForASnapshot: its client may have stopped reading, and writers would have
-// to wait too.
-func TestDefragDoesNotWaitForASnapshot(t *testing.T) {
-	b := newTestBackend(t)
-	b.put(BucketKey, "a", "1")
-	snapshot := b.Snapshot()
-	require.ErrorIs(t, b.Defrag(), ErrSnapshotOpen, "defragmentation refuses while a snapshot is open")
-	b.put(BucketKey, "b", "2") // the lock is free
-	require.NoError(t, snapshot.Close())
-	require.Error(t, snapshot.Close(), "closed twice, counted once")
-	require.NoError(t, b.Defrag())
-	require.Equal(t, map[string]string{"a": "1", "b": "2"}, b.now(t, BucketKey))
-}
+// A backup may take minutes, or its client may have stopped reading. It holds up neither the
+// defragmentation nor the writers, and it still gets the state in which it began.
+func TestASnapshotOutlivesADefragmentation(t *testing.T) {
+	for _, stepsBefore := range []int{0, 1, 3} {
+		b := withLeases(t)
+		if b.closeToRename || initialMmap(b.cfg) == 0 {
+			t.Skip("here the switch waits for readers")
+		}
+		b.oldFileTimeout = time.Millisecond
+		large := string(make([]byte, 3<<20)) // more than keepBlocks frees at a time
+		b.put(BucketMeta, "large", large)
+		b.defragSteps(t, stepsBefore)
+		snapshot := b.Snapshot()
 
-// TestASnapshotThatBeginsDuringADefragmentation matters only if it is still open at the switch.
-func TestASnapshotThatBeginsDuringADefragmentation(t *testing.T) {
-	b := withLeases(t)
-	b.defragSteps(t, 1)
-	snapshot := b.Snapshot()
-	b.defragSteps(t, 1)
-	require.NoError(t, snapshot.Close())
-	require.NoError(t, b.Defrag())
+		for _, value := range []string{"2", "3"} {
+			b.put(BucketLease, "a", value)
+			require.NoError(t, b.Defrag())
+			require.Equal(t, value, b.now(t, BucketLease)["a"])
+			requireOnlyFile(t, b.cfg.Path)
+		}
 
-	b.defragSteps(t, 1)
-	snapshot = b.Snapshot()
-	require.ErrorIs(t, b.Defrag(), ErrSnapshotOpen)
-	requireOnlyFile(t, b.cfg.Path)
-	_, err := snapshot.WriteTo(io.Discard)
-	require.NoError(t, err)
-	require.NoError(t, snapshot.Close())
-	require.Len(t, b.now(t, BucketLease), 3)
+		var image bytes.Buffer
+		_, err := snapshot.WriteTo(&image)
+		require.NoError(t, err)
+		require.NoError(t, snapshot.Close())
+		path := filepath.Join(t.TempDir(), "backup")
+		require.NoError(t, os.WriteFile(path, image.Bytes(), 0o600))
+		backup := openTest(t, Config{Path: path})
+		require.Equal(t, map[string]string{"a": "1", "b": "1", "c": "1"}, backup.now(t, BucketLease))
+		require.True(t, backup.now(t, BucketMeta)["large"] == large)
+		require.NoError(t, backup.Close())
+	}
 }
