@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/ids"
+	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch03-etcdraft/raft"
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
@@ -123,9 +124,9 @@ func benchmarkStream(b *testing.B, size int) {
 	b.SetBytes(int64(size))
 	b.ReportAllocs()
 	b.ResetTimer()
-	start := cpuTime()
+	start := testenv.CPUTime()
 	sendUpTo(warm + int64(b.N))
-	b.ReportMetric(float64((cpuTime()-start).Nanoseconds())/float64(b.N), "cpu-ns/op")
+	b.ReportMetric(float64((testenv.CPUTime()-start).Nanoseconds())/float64(b.N), "cpu-ns/op")
 }
 
 // BenchmarkTCPCopy is the limit for BenchmarkStream: the same bytes over a plain TCP connection.
@@ -170,9 +171,9 @@ func benchmarkTCP(b *testing.B, kept bool) {
 	read(warm)
 	b.SetBytes(size)
 	b.ResetTimer()
-	start := cpuTime()
+	start := testenv.CPUTime()
 	read(b.N)
-	b.ReportMetric(float64((cpuTime()-start).Nanoseconds())/float64(b.N), "cpu-ns/op")
+	b.ReportMetric(float64((testenv.CPUTime()-start).Nanoseconds())/float64(b.N), "cpu-ns/op")
 }
 
 var snapshotMiB = flag.Int64("rafthttp.snapshot", 64, "MiB of the snapshot that is streamed")

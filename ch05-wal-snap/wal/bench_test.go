@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/fileutil"
 )
@@ -179,14 +180,14 @@ func BenchmarkReadAll(b *testing.B) {
 	require.NoError(b, w.Close())
 	b.SetBytes(written)
 	b.ReportAllocs()
-	start := cpuTime()
+	start := testenv.CPUTime()
 	for b.Loop() {
 		c, err := peek(w.dir)
 		if err != nil || len(c.ents) != entries {
 			b.Fatal(len(c.ents), err)
 		}
 	}
-	used := cpuTime() - start
+	used := testenv.CPUTime() - start
 	b.ReportMetric(float64(used.Nanoseconds())/float64(b.N*entries), "core-ns/entry")
 	b.ReportMetric(float64(written)*float64(b.N)/1e6/used.Seconds(), "core-MB/s")
 }
