@@ -36,8 +36,43 @@ func (s Set) Covers(iv Interval) bool {
 	if iv.IsEmpty() {
 		return true
 	}
-	i := sort.Search(len(s.parts), func(i int) bool { return bytes.Compare(s.parts[i].begin, iv.begin) > 0 })
-	return i > 0 && s.parts[i-1].endsWithOrAfter(iv)
+	part, found := s.partContaining(iv.begin)
+	return found && part.endsWithOrAfter(iv)
+}
+
+// A Seeker searches a sorted collection of keys. It returns the smallest key that is not less than
+// from, or false if there is none.
+type Seeker func(from []byte) (key []byte, found bool)
+
+// CoversAll reports whether every key of a collection is in the set. When it finds a key in one part
+// of the set, it skips all other keys in that part. Its cost therefore depends on the number of parts
+// that hold keys, and not on the number of keys.
+func (s Set) CoversAll(seek Seeker) bool {
+	var from []byte
+	for {
+		key, found := seek(from)
+		if !found {
+			return true
+		}
+		part, found := s.partContaining(key)
+		if !found {
+			return false
+		}
+		end, isBounded := part.End()
+		if !isBounded {
+			return true
+		}
+		from = end
+	}
+}
+
+// partContaining returns the part of the set that contains key, if there is one.
+func (s Set) partContaining(key []byte) (part Interval, found bool) {
+	i := sort.Search(len(s.parts), func(i int) bool { return bytes.Compare(s.parts[i].begin, key) > 0 })
+	if i == 0 {
+		return Interval{}, false
+	}
+	return s.parts[i-1], s.parts[i-1].EndsAfter(key)
 }
 
 // reaches reports whether key is in iv, or is the first key after it.

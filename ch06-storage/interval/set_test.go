@@ -2,6 +2,8 @@ package interval
 
 import (
 	"bytes"
+	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -96,4 +98,51 @@ func TestCoversAllocatesNothing(t *testing.T) {
 			panic("wrong")
 		}
 	}))
+}
+
+// seekerOf returns a Seeker for keys, and the number of times that it has been called.
+func seekerOf(keys []string) (seek Seeker, calls *int) {
+	sorted := slices.Sorted(slices.Values(keys))
+	calls = new(int)
+	return func(from []byte) ([]byte, bool) {
+		*calls++
+		i, _ := slices.BinarySearch(sorted, string(from))
+		if i == len(sorted) {
+			return nil, false
+		}
+		return []byte(sorted[i]), true
+	}, calls
+}
+
+func TestCoversAllAgreesWithCheckingEachKey(t *testing.T) {
+	key := rapid.SampledFrom([]string{"", "\x00", "a", "a\x00", "a\x00\x00", "aa", "b", "b\x00", "c", "\xff"})
+	iv := rapid.Custom(func(t *rapid.T) Interval {
+		return New([]byte(key.Draw(t, "begin")), []byte(key.Draw(t, "end")))
+	})
+	rapid.Check(t, func(t *rapid.T) {
+		intervals := rapid.SliceOfN(iv, 0, 6).Draw(t, "intervals")
+		keys := rapid.SliceOfN(key, 0, 4).Draw(t, "keys")
+
+		want := true
+		for _, k := range keys {
+			want = want && slices.ContainsFunc(intervals, func(iv Interval) bool { return iv.Contains([]byte(k)) })
+		}
+		seek, _ := seekerOf(keys)
+		require.Equal(t, want, NewSet(intervals...).CoversAll(seek))
+	})
+}
+
+func TestCoversAllLooksAtOneKeyInEachPart(t *testing.T) {
+	var keys []string
+	for i := range 1000 {
+		keys = append(keys, fmt.Sprint("a", i), fmt.Sprint("x", i))
+	}
+	set := NewSet(New([]byte("a"), []byte("b")), Point([]byte("k")), New([]byte("x"), []byte("y")))
+
+	seek, calls := seekerOf(keys)
+	require.True(t, set.CoversAll(seek))
+	require.Equal(t, 3, *calls, "it finds a0, then x0, and then nothing")
+
+	seek, _ = seekerOf(append(keys, "b"))
+	require.False(t, set.CoversAll(seek), "b lies between two parts")
 }

@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/google/btree"
 )
 
 // Reasons why a renewal is not possible now. The lessor does what is needed and tries again.
@@ -19,9 +21,9 @@ var (
 type lease struct {
 	// Equal on all members.
 	id        ID
-	ttl       int64                  // seconds
-	remaining int64                  // seconds, the last checkpoint; 0: none
-	items     map[LeaseItem]struct{} // created with the first item
+	ttl       int64                    // seconds
+	remaining int64                    // seconds, the last checkpoint; 0: none
+	items     *btree.BTreeG[LeaseItem] // sorted by key
 
 	// Only on the primary.
 	expiry         time.Time // zero: never
@@ -29,6 +31,10 @@ type lease struct {
 	checkpoint     timer
 	checkpointSent bool // a checkpoint was handed out since the last renewal
 }
+
+// spareNodes is shared by the trees of all leases. Otherwise each tree would allocate a free list of
+// its own, which is larger than a typical lease.
+var spareNodes = btree.NewFreeListG[LeaseItem](btree.DefaultFreeListSize)
 
 func (l *lease) expired(now time.Time) bool {
 	return !l.expiry.IsZero() && !now.Before(l.expiry)
@@ -100,6 +106,7 @@ func (c *core) restore(id ID, ttl, remaining int64) {
 
 func (c *core) add(id ID, ttl, remaining int64) *lease {
 	l := &lease{id: id, ttl: max(ttl, c.minTTL), remaining: remaining}
+	l.items = btree.NewWithFreeListG(16, func(a, b LeaseItem) bool { return a.Key < b.Key }, spareNodes)
 	c.leases[id] = l
 	return l
 }
@@ -110,10 +117,11 @@ func (c *core) revoke(id ID) error {
 	if l == nil {
 		return ErrLeaseNotFound
 	}
-	for item := range l.items {
+	l.items.Ascend(func(item LeaseItem) bool {
 		c.mustOwn(l, item)
 		delete(c.items, item)
-	}
+		return true
+	})
 	c.offers.remove(l)
 	c.checkpoints.remove(l)
 	delete(c.leases, id)
@@ -127,12 +135,25 @@ func (c *core) keys(id ID) (keys []string, err error) {
 	if l == nil {
 		return nil, ErrLeaseNotFound
 	}
-	keys = make([]string, 0, len(l.items))
-	for item := range l.items {
+	keys = make([]string, 0, l.items.Len())
+	l.items.Ascend(func(item LeaseItem) bool {
 		keys = append(keys, item.Key)
-	}
-	slices.Sort(keys)
+		return true
+	})
 	return keys, nil
+}
+
+// seek returns the smallest key of a lease that is not less than from.
+func (c *core) seek(id ID, from []byte) (key []byte, found bool) {
+	l := c.leases[id]
+	if l == nil {
+		return nil, false
+	}
+	l.items.AscendGreaterOrEqual(LeaseItem{string(from)}, func(item LeaseItem) bool {
+		key, found = []byte(item.Key), true
+		return false
+	})
+	return key, found
 }
 
 // attach assigns items to a lease, and removes them from other leases.
@@ -141,12 +162,9 @@ func (c *core) attach(id ID, items []LeaseItem) error {
 	if l == nil {
 		return ErrLeaseNotFound
 	}
-	if l.items == nil {
-		l.items = make(map[LeaseItem]struct{}, len(items))
-	}
 	for _, item := range items {
 		c.release(item)
-		l.items[item] = struct{}{}
+		l.items.ReplaceOrInsert(item)
 		c.items[item] = l
 	}
 	return nil
@@ -187,13 +205,13 @@ func (c *core) release(item LeaseItem) {
 		return
 	}
 	c.mustOwn(l, item)
-	delete(l.items, item)
+	l.items.Delete(item)
 	delete(c.items, item)
 }
 
 // mustOwn checks invariant 1 for an item that is about to be removed from l.
 func (c *core) mustOwn(l *lease, item LeaseItem) {
-	_, owns := l.items[item]
+	owns := l.items.Has(item)
 	if !owns || c.items[item] != l || c.leases[l.id] != l {
 		panic(fmt.Sprintf("lease: invariant 1: key %q and lease %x do not agree on belonging together (lease lists it: %t)", item.Key, uint64(l.id), owns))
 	}

@@ -286,7 +286,7 @@ func TestABrokenInvariantPanicsWithItsNumbers(t *testing.T) {
 	l, err := c.grant(7, 10, start)
 	require.NoError(t, err)
 	require.NoError(t, c.attach(7, []LeaseItem{{"a"}}))
-	delete(l.items, LeaseItem{"a"})
+	l.items.Delete(LeaseItem{"a"})
 	require.PanicsWithValue(t, `lease: invariant 1: key "a" and lease 7 do not agree on belonging together (lease lists it: false)`,
 		func() { _ = c.assign([]byte("a"), NoLease) })
 	require.Panics(t, func() { c.restore(7, 10, 0) })

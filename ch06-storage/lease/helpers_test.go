@@ -28,13 +28,13 @@ var (
 // queues. It returns an error with the number of a broken one.
 func (c *core) check(now time.Time) error {
 	for item, l := range c.items {
-		if _, has := l.items[item]; !has || c.leases[l.id] != l {
+		if !l.items.Has(item) || c.leases[l.id] != l {
 			return fmt.Errorf("invariant 1: key %q has lease %d, which does not have the key or does not exist", item.Key, l.id)
 		}
 	}
 	attached := 0
 	for id, l := range c.leases {
-		attached += len(l.items)
+		attached += l.items.Len()
 		switch {
 		case l.id != id || id == NoLease:
 			return fmt.Errorf("lease %d is kept as %d", l.id, id)

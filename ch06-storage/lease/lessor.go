@@ -60,6 +60,9 @@ type Lessor interface {
 	Lookup(id ID) *Lease
 	// Keys returns the keys of the lease in ascending order, nil if there is no such lease.
 	Keys(id ID) []string
+	// KeySeeker returns a function that searches the keys of the lease without copying all of them.
+	// If there is no such lease, it finds nothing.
+	KeySeeker(id ID) interval.Seeker
 	// GetLease returns the lease to which the item belongs, or NoLease.
 	GetLease(item LeaseItem) ID
 	// Leases returns all leases; on the primary in the order of their expiry.
@@ -377,6 +380,14 @@ func (s *lessor) Lookup(id ID) *Lease {
 func (s *lessor) Keys(id ID) []string {
 	keys, _ := s.keysOf(id)
 	return keys
+}
+
+func (s *lessor) KeySeeker(id ID) interval.Seeker {
+	return func(from []byte) ([]byte, bool) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return s.core.seek(id, from)
+	}
 }
 
 func (s *lessor) GetLease(item LeaseItem) ID {

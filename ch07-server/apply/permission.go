@@ -145,12 +145,13 @@ func (p permission) leaseKeys(who *auth.Info, id int64) error {
 	if lease.ID(id) == lease.NoLease || !p.authStore.Enabled() {
 		return nil
 	}
-	for _, key := range p.lessor.Keys(lease.ID(id)) {
-		if err := p.authStore.MayWrite(who, interval.Point([]byte(key))); err != nil {
-			return err
-		}
+	keys := p.lessor.KeySeeker(lease.ID(id))
+	if _, hasKeys := keys(nil); !hasKeys {
+		// etcd 3.4 checks the caller only as part of checking a key. It therefore applies the revocation
+		// of an empty lease even if the entry has no user or an old auth revision.
+		return nil
 	}
-	return nil
+	return p.authStore.MayWriteAll(who, keys)
 }
 
 // BindToAuthRevision returns a transaction that does the same as r, and whose entry is refused if

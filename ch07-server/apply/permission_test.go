@@ -320,3 +320,40 @@ func TestATxnBoundToAnAuthRevisionHasTheSameAnswer(t *testing.T) {
 	require.EqualValues(t, 2, m.kv.Rev())
 	require.Equal(t, "v", m.value("w"))
 }
+
+// These are the outcomes on etcd 3.4, which checks the keys of a lease one by one.
+func TestRevokingALeaseNeedsWritePermissionForEachKey(t *testing.T) {
+	for _, row := range []struct {
+		name        string
+		keys        []string
+		user        string
+		oldRevision bool
+		want        error
+	}{
+		{name: "keys under two permissions", keys: []string{"b", "w"}, user: "u"},
+		{name: "a forbidden key comes first", keys: []string{"a", "b", "w"}, user: "u", want: denied},
+		{name: "a read-only key is in between", keys: []string{"b", "r", "w"}, user: "u", want: denied},
+		{name: "a forbidden key comes last", keys: []string{"b", "w", "w\x00"}, user: "u", want: denied},
+		{name: "root", keys: []string{"a", "z"}, user: "root"},
+		{name: "an unknown user", keys: []string{"b"}, user: "x", want: denied},
+		{name: "an old auth revision", keys: []string{"b"}, user: "root", oldRevision: true, want: auth.ErrAuthOldRevision},
+		{name: "no keys and an unknown user", user: "x"},
+		{name: "no keys and an old auth revision", user: "u", oldRevision: true},
+	} {
+		t.Run(row.name, func(t *testing.T) {
+			m := newGuardedMember(t)
+			_, err := m.lessor.Grant(3, 1000)
+			require.NoError(t, err)
+			for _, key := range row.keys {
+				require.NoError(t, m.lessor.Assign([]byte(key), 3))
+			}
+			header := &pb.RequestHeader{Username: row.user, AuthRevision: m.authStore.Revision()}
+			if row.oldRevision {
+				header.AuthRevision--
+			}
+
+			revoke := &pb.InternalRaftRequest{Header: header, LeaseRevoke: &pb.LeaseRevokeRequest{ID: 3}}
+			require.Equal(t, row.want, m.apply(revoke).Err)
+		})
+	}
+}

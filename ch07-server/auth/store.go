@@ -204,15 +204,26 @@ func (s *Store) Authenticate(at At, r *pb.InternalAuthenticateRequest) (token st
 
 // MayRead returns an error unless the caller may read all of keys.
 func (s *Store) MayRead(who *Info, keys interval.Interval) error {
-	return s.checkKeys(who, func(r *rights) *interval.Set { return &r.read }, keys)
+	return s.checkKeys(who, func(r *rights) bool { return r.read.Covers(keys) })
 }
 
 // MayWrite returns an error unless the caller may write all of keys.
 func (s *Store) MayWrite(who *Info, keys interval.Interval) error {
-	return s.checkKeys(who, func(r *rights) *interval.Set { return &r.write }, keys)
+	return s.checkKeys(who, func(r *rights) bool { return r.write.Covers(keys) })
 }
 
-func (s *Store) checkKeys(who *Info, those func(*rights) *interval.Set, keys interval.Interval) error {
+// MayReadAll is MayRead for a collection of separate keys, such as those of a lease.
+func (s *Store) MayReadAll(who *Info, keys interval.Seeker) error {
+	return s.checkKeys(who, func(r *rights) bool { return r.read.CoversAll(keys) })
+}
+
+// MayWriteAll is MayWrite for a collection of separate keys, such as those of a lease.
+func (s *Store) MayWriteAll(who *Info, keys interval.Seeker) error {
+	return s.checkKeys(who, func(r *rights) bool { return r.write.CoversAll(keys) })
+}
+
+// checkKeys returns an error unless the caller is a valid user who is root or has sufficient rights.
+func (s *Store) checkKeys(who *Info, sufficient func(*rights) bool) error {
 	a := s.state.Load()
 	switch {
 	case !a.enabled:
@@ -223,7 +234,7 @@ func (s *Store) checkKeys(who *Info, those func(*rights) *interval.Set, keys int
 		return ErrAuthOldRevision
 	}
 	r := a.rights[who.Username]
-	if r == nil || !r.root && !those(r).Covers(keys) {
+	if r == nil || !r.root && !sufficient(r) {
 		return ErrPermissionDenied
 	}
 	return nil

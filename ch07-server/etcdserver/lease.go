@@ -127,11 +127,7 @@ func (s *EtcdServer) LeaseLeases(ctx context.Context, r *pb.LeaseLeasesRequest) 
 	mayReadAll := func(who *auth.Info) error {
 		err := mayRead(s.AuthStore(), who)
 		for i := 0; i < len(leases) && err == nil; i++ {
-			for _, key := range s.machine.Lessor().Keys(leases[i].ID) {
-				if err = s.AuthStore().MayRead(who, interval.Point([]byte(key))); err != nil {
-					break
-				}
-			}
+			err = s.AuthStore().MayReadAll(who, s.machine.Lessor().KeySeeker(leases[i].ID))
 		}
 		return err
 	}
