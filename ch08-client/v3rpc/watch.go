@@ -109,8 +109,8 @@ func spread(d time.Duration) time.Duration { return d + rand.N(d/10+1) }
 // Backpressure: a slow client blocks only this goroutine, in a send. Meanwhile requests wait in
 // HTTP/2, events in the limited outbox of the mvcc stream, and further events in the store's history.
 //
-// A client gets no events after its permission was revoked: before events are sent, the permissions of
-// all watchers are checked again if users or roles have changed. In 3.4 such a watcher continues.
+// A client gets no events after its permission was revoked: before a watcher is sent a response, its
+// permission is checked again if users or roles have changed. In 3.4 such a watcher continues.
 //
 // Invariants:
 //  1. watchers has exactly those for which the client got a created and no canceled response.
@@ -125,17 +125,17 @@ type serverWatchStream struct {
 	fragmentBytes    int
 	progressInterval time.Duration
 
-	watchers    map[mvcc.WatchID]*watcherState
-	authVersion auth.Version     // at which all watchers had permission
-	ticker      *time.Ticker     // nil until a watcher requests progress
-	tick        <-chan time.Time // of ticker
-	hop         hop.Hook
-	response    watchResponse // reused: gRPC has encoded it when SendMsg returns
+	watchers map[mvcc.WatchID]*watcherState
+	ticker   *time.Ticker     // nil until a watcher requests progress
+	tick     <-chan time.Time // of ticker
+	hop      hop.Hook
+	response watchResponse // reused: gRPC has encoded it when SendMsg returns
 }
 
 // watcherState is the state of one watcher.
 type watcherState struct {
 	keys           interval.Interval
+	permittedAt    auth.Version // the state of users and roles when the permission was last checked
 	fragment       bool
 	progressNotify bool
 	isQuiet        bool  // no response since the last tick
@@ -311,7 +311,7 @@ func (sws *serverWatchStream) cancel(id mvcc.WatchID) error {
 // deliver sends the responses from mvcc.
 func (sws *serverWatchStream) deliver() error {
 	responses := sws.watches.Take()
-	ended, err := sws.endForbidden() // AFTER Take: a revocation applies to every later event
+	ended, err := sws.endForbidden(responses) // AFTER Take: a revocation applies to every later event
 	if err != nil {
 		return err
 	}
@@ -326,15 +326,19 @@ func (sws *serverWatchStream) deliver() error {
 	return nil
 }
 
-// endForbidden cancels the watchers whose permission was revoked.
-func (sws *serverWatchStream) endForbidden() (ended []mvcc.WatchID, err error) {
+// endForbidden cancels the recipients of these responses whose permission was revoked. The other
+// watchers of the stream, of which there may be thousands, are checked when they have a response.
+func (sws *serverWatchStream) endForbidden(responses []mvcc.WatchResponse) (ended []mvcc.WatchID, err error) {
 	now := sws.authorizer.AuthVersion()
-	if now == sws.authVersion {
-		return nil, nil
-	}
-	for _, id := range slices.Sorted(maps.Keys(sws.watchers)) {
-		forbidden := sws.authorizer.MayRead(sws.stream.Context(), sws.watchers[id].keys)
+	for _, r := range responses {
+		id := r.WatchID
+		w := sws.watchers[id]
+		if w == nil || w.permittedAt == now {
+			continue
+		}
+		forbidden := sws.authorizer.MayRead(sws.stream.Context(), w.keys)
 		if forbidden == nil {
+			w.permittedAt = now
 			continue
 		}
 		ended = append(ended, id)
@@ -346,7 +350,6 @@ func (sws *serverWatchStream) endForbidden() (ended []mvcc.WatchID, err error) {
 			return ended, err
 		}
 	}
-	sws.authVersion = now
 	return ended, nil
 }
 
