@@ -265,6 +265,9 @@ func (x *treeIndex) visitLive(iv interval.Interval, at, wanted int64, fn func(b 
 		return
 	}
 	x.visit(iv, func(b *block, i, j int) (looked int, more bool) {
+		if b.live == 0 && b.newest <= at {
+			return 1, true // All keys of this block are deleted, and only wait for a compaction.
+		}
 		for k := i; k < j; k++ {
 			if rev, ok := b.keys[k].live(at); ok {
 				fn(b, k, rev)

@@ -100,6 +100,25 @@ func TestCountingLooksIntoFewBlocks(t *testing.T) {
 	require.Equal(t, blocks-1+maxBlockKeys, lookedAt(keys+1), "one block has changed since")
 }
 
+func TestARangeSkipsBlocksOfDeletedKeys(t *testing.T) {
+	x := newTreeIndex()
+	for i := range maxBlockKeys + 1 {
+		x.put(benchKey(i), Revision{Main: 2, Sub: int32(i)}, false)
+	}
+	for i := range maxBlockKeys { // This deletes all keys of the first block.
+		x.tombstone(benchKey(i), Revision{Main: 3, Sub: int32(i), Tombstone: true})
+	}
+	before, _ := x.Revisions(interval.All(), 2, 0)
+	require.Len(t, before, maxBlockKeys+1, "a read before the deletion still finds the keys")
+
+	// Make one of the deleted keys look alive without telling its block. A range would return this key
+	// if it looked into the block.
+	first, _, _ := x.find(benchKey(0))
+	first.keys[0].newest.Tombstone = false
+	after, _ := x.Revisions(interval.All(), 3, 0)
+	require.Equal(t, []Revision{{Main: 2, Sub: maxBlockKeys}}, after)
+}
+
 // plainHistory is what a key index should have: all changes of each key, in a list.
 type plainHistory struct {
 	x       *treeIndex
