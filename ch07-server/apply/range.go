@@ -40,9 +40,12 @@ func Range(view mvcc.ReadView, r *pb.RangeRequest) (*RangeResponse, error) {
 // readLimit returns how many key-values to read: one more than requested, to
 // know whether there are more; all of them when filters or an order come
 // first. A target without an order does not count as one: etcd 3.4 then sorts
-// the first keys, and so does this.
+// the first keys, and so does this. Ascending keys do not count either, because
+// the store already returns them in that order.
 func readLimit(r *pb.RangeRequest) int64 {
-	if r.Limit <= 0 || r.SortOrder != pb.RangeRequest_NONE || filters(r) {
+	ascendingKeys := r.SortTarget == pb.RangeRequest_KEY && r.SortOrder == pb.RangeRequest_ASCEND
+	reorders := r.SortOrder != pb.RangeRequest_NONE && !ascendingKeys
+	if r.Limit <= 0 || reorders || filters(r) {
 		return 0
 	}
 	return r.Limit + 1

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch06-storage/interval"
 	"insideetcd/ch06-storage/mvcc"
 )
 
@@ -32,6 +33,7 @@ func TestTheLimitComesLast(t *testing.T) {
 		want string
 	}{
 		{"no order", &pb.RangeRequest{}, "a+"},
+		{"ascending keys", &pb.RangeRequest{SortOrder: pb.RangeRequest_ASCEND}, "a+"},
 		{"descending keys", &pb.RangeRequest{SortOrder: pb.RangeRequest_DESCEND}, "d+"},
 		{"ascending values", &pb.RangeRequest{SortOrder: pb.RangeRequest_ASCEND, SortTarget: pb.RangeRequest_VALUE}, "d+"},
 		{"newest first", &pb.RangeRequest{SortOrder: pb.RangeRequest_DESCEND, SortTarget: pb.RangeRequest_MOD}, "d+"},
@@ -49,6 +51,32 @@ func TestTheLimitComesLast(t *testing.T) {
 			require.Equal(t, tc.want, keysOf(resp))
 			require.EqualValues(t, 4, resp.Count)
 		})
+	}
+}
+
+// countingView counts the key-value pairs that are read from the store.
+type countingView struct {
+	mvcc.ReadView
+	read int
+}
+
+func (v *countingView) Range(keys interval.Interval, o mvcc.RangeOptions) (mvcc.RangeResult, error) {
+	result, err := v.ReadView.Range(keys, o)
+	v.read += len(result.KVs)
+	return result, err
+}
+
+func TestAPageOfAscendingKeysReadsOnlyOneKeyMore(t *testing.T) {
+	m := newMember(t)
+	for _, key := range []string{"e", "d", "c", "b", "a"} {
+		m.put(key, "v")
+	}
+	for _, order := range []pb.RangeRequest_SortOrder{pb.RangeRequest_NONE, pb.RangeRequest_ASCEND} {
+		view := &countingView{ReadView: m.kv}
+		resp, err := Range(view, &pb.RangeRequest{Key: []byte("a"), RangeEnd: []byte{0}, Limit: 2, SortOrder: order})
+		require.NoError(t, err)
+		require.Equal(t, "ab+", keysOf(resp))
+		require.Equal(t, 3, view.read, "order %v", order)
 	}
 }
 
