@@ -68,20 +68,31 @@ func (d *draft) deleteRole(name string) { d.roles[name] = nil }
 // changesUsersOrRoles reports whether a user or role was changed: then the revision increases.
 func (d *draft) changesUsersOrRoles() bool { return len(d.users)+len(d.roles) > 0 }
 
+func (d *draft) changesRole(name string) bool {
+	_, touched := d.roles[name]
+	return touched
+}
+
 // finished returns the state after the change.
 func (d *draft) finished() *state {
 	next := d.state
 	next.users = merged(next.users, d.users)
 	next.roles = merged(next.roles, d.roles)
-	if len(d.roles) > 0 {
-		next.computeRights()
-		return &next
-	}
+
+	// Computing a user's rights sorts all of the user's permissions, and writes wait in the meantime.
+	// So it is done only for users who have changed, or who have a role that has changed.
 	changed := make(map[string]*rights, len(d.users))
 	for name, u := range d.users {
 		changed[name] = nil
 		if u != nil {
 			changed[name] = rightsOf(u, next.roles)
+		}
+	}
+	if len(d.roles) > 0 {
+		for name, u := range next.users {
+			if slices.ContainsFunc(u.Roles, d.changesRole) {
+				changed[name] = rightsOf(u, next.roles)
+			}
 		}
 	}
 	next.rights = merged(next.rights, changed)

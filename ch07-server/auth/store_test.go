@@ -317,6 +317,23 @@ func TestEmptyPermissionsAreNotProposed(t *testing.T) {
 	}
 }
 
+func TestChangingARoleRecomputesTheRightsOfItsUsersOnly(t *testing.T) {
+	m := newMember(t)
+	m.must(withRoot()...)
+	m.must(roleAdd("a"), userAddWithout("u"), grantRole("u", "a"))
+	m.must(roleAdd("b"), userAddWithout("v"), grantRole("v", "b"), enable)
+	unaffected := m.state.Load().rights["v"]
+
+	m.must(grant("a", writing, "k", ""))
+	require.NoError(t, m.writes("u", "k"))
+	m.must(revoke("a", "k", ""))
+	require.ErrorIs(t, m.writes("u", "k"), ErrPermissionDenied)
+	m.must(grant("a", writing, "k", ""), roleDelete("a"))
+	require.ErrorIs(t, m.writes("u", "k"), ErrPermissionDenied)
+
+	require.Same(t, unaffected, m.state.Load().rights["v"])
+}
+
 // A permission check allocates nothing.
 func TestACheckAllocatesNothing(t *testing.T) {
 	m := newMember(t)
