@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"text/tabwriter"
 	"time"
@@ -107,25 +108,34 @@ func (c costs) print() {
 	defer w.Flush()
 
 	for _, d := range dimensions {
-		fmt.Fprintf(w, "\n%s: %d → %d", d.name, d.n, factor*d.n)
-		for _, caller := range callers {
-			fmt.Fprintf(w, "\t%s", caller)
-		}
-		fmt.Fprintln(w)
-
-		for _, op := range operations {
-			fmt.Fprintf(w, "  %s", op.name)
-			if slices.Contains(d.perItem, op.name) {
-				fmt.Fprint(w, ", per item")
-			}
-			for _, caller := range callers {
-				small := c[measurement{d.name, caller, d.n, op.name}]
-				large := c[measurement{d.name, caller, factor * d.n, op.name}]
-				fmt.Fprintf(w, "\t%s", formatGrowth(small, large))
-			}
-			fmt.Fprintln(w)
+		if rows := c.rows(d); len(rows) > 0 {
+			fmt.Fprintf(w, "\n%s: %d → %d\t%s\n", d.name, d.n, factor*d.n, strings.Join(callers, "\t"))
+			fmt.Fprintln(w, strings.Join(rows, "\n"))
 		}
 	}
+}
+
+// rows returns a row of tab-separated cells for each operation that was measured in dimension d.
+func (c costs) rows(d dimension) []string {
+	var rows []string
+	for _, op := range operations {
+		row := "  " + op.name
+		if slices.Contains(d.perItem, op.name) {
+			row += ", per item"
+		}
+
+		measured := false
+		for _, caller := range callers {
+			small := c[measurement{d.name, caller, d.n, op.name}]
+			large := c[measurement{d.name, caller, factor * d.n, op.name}]
+			row += "\t" + formatGrowth(small, large)
+			measured = measured || small > 0
+		}
+		if measured {
+			rows = append(rows, row)
+		}
+	}
+	return rows
 }
 
 // formatGrowth formats one cell of the table. A cost is zero if the -bench flag left it out.
