@@ -38,8 +38,10 @@ func addKeys(f *fixture, n int) {
 // addDeletedKeys leaves the directory as a queue or a lock would: most of its keys are deleted, but
 // not yet compacted.
 func addDeletedKeys(f *fixture, n int) {
-	addKeys(f, n)
-	f.must(f.client.Delete(f.ctx, directory+"0", clientv3.WithPrefix()))
+	for keys := range slices.Chunk(numbered(directory, n), keysPerTxn) {
+		f.putKeys(keys)
+		f.must(f.client.Delete(f.ctx, keys[0], clientv3.WithRange(directory+"last-")))
+	}
 }
 
 // addRevisions gives a long history to the key that the operations read and write.
