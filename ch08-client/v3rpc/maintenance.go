@@ -81,7 +81,7 @@ func (s *maintenanceServer) HashKV(_ context.Context, r *pb.HashKVRequest) (*pb.
 	return resp, nil
 }
 
-// Alarm reads alarms, which every caller may do, or raises or ends them, which needs the role root.
+// Alarm reads alarms, which every user may do, or raises or ends them, which needs the role root.
 // The response has no header, as in 3.4.
 func (s *maintenanceServer) Alarm(ctx context.Context, r *pb.AlarmRequest) (*pb.AlarmResponse, error) {
 	if r.Action != pb.AlarmRequest_GET {

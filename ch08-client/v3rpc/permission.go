@@ -27,42 +27,42 @@ type caller int
 const (
 	anyCaller caller = iota // also without a token
 	anyUser                 // any user with a valid token
-	leaseUser               // the same, for calls that change no key
+	localUser               // the same, but the member does not catch up, so that it responds during an outage
 	onlyRoot                // a user with the role root
 	localRoot               // the same, for calls to one member, also without a leader
 	byRequest               // EtcdServer checks, mostly by the keys, users or roles in the request
 )
 
-// mayCall has the rule for each method. A comment explains where it differs from 3.4's; the whole
-// table is in REFERENCE.md.
+// mayCall has the rule for each method. REFERENCE.md has the whole table, and shows how much of it
+// was missing in etcd 3.4.23.
 var mayCall = map[string]caller{
 	"/etcdserverpb.KV/Range":       byRequest,
 	"/etcdserverpb.KV/Put":         byRequest,
 	"/etcdserverpb.KV/DeleteRange": byRequest,
 	"/etcdserverpb.KV/Txn":         byRequest,
-	"/etcdserverpb.KV/Compact":     anyUser, // 3.4: every caller, although it removes the history for all
+	"/etcdserverpb.KV/Compact":     onlyRoot, // it removes the history of all keys
 
 	"/etcdserverpb.Watch/Watch": byRequest, // checked for each watcher of the stream
 
-	"/etcdserverpb.Lease/LeaseGrant":      leaseUser, // 3.4: every caller, who can fill the database
-	"/etcdserverpb.Lease/LeaseRevoke":     leaseUser, // and WRITE on its keys; 3.4: every caller for a lease without keys
-	"/etcdserverpb.Lease/LeaseKeepAlive":  leaseUser, // 3.4: every caller, who can keep the keys of others alive
-	"/etcdserverpb.Lease/LeaseTimeToLive": leaseUser, // and READ on its keys, if it lists them; 3.4: every caller
-	"/etcdserverpb.Lease/LeaseLeases":     leaseUser, // and READ on all their keys; 3.4: every caller
+	"/etcdserverpb.Lease/LeaseGrant":      anyUser,
+	"/etcdserverpb.Lease/LeaseRevoke":     anyUser, // and WRITE on its keys
+	"/etcdserverpb.Lease/LeaseKeepAlive":  anyUser, // and WRITE on its keys
+	"/etcdserverpb.Lease/LeaseTimeToLive": anyUser, // and READ on its keys, if it lists them
+	"/etcdserverpb.Lease/LeaseLeases":     anyUser, // and READ on all their keys
 
 	"/etcdserverpb.Cluster/MemberAdd":     byRequest, // root, as for the next three; the v2 API calls the same methods
 	"/etcdserverpb.Cluster/MemberRemove":  byRequest,
 	"/etcdserverpb.Cluster/MemberUpdate":  byRequest,
 	"/etcdserverpb.Cluster/MemberPromote": byRequest,
-	"/etcdserverpb.Cluster/MemberList":    anyCaller, // clients need the members before they sign in
+	"/etcdserverpb.Cluster/MemberList":    localUser,
 
-	"/etcdserverpb.Maintenance/Alarm":      byRequest, // every caller may read alarms, as with /health; root may change them. 3.4: every caller
-	"/etcdserverpb.Maintenance/Status":     anyCaller, // /version and /metrics have the same data
+	"/etcdserverpb.Maintenance/Alarm":      anyUser,   // only root may raise or end an alarm, which the handler checks
+	"/etcdserverpb.Maintenance/Status":     localUser, // as in etcd 3.6.12 and later; 3.4.45 requires root
 	"/etcdserverpb.Maintenance/Defragment": localRoot,
 	"/etcdserverpb.Maintenance/Hash":       localRoot,
 	"/etcdserverpb.Maintenance/HashKV":     localRoot,
 	"/etcdserverpb.Maintenance/Snapshot":   localRoot,
-	"/etcdserverpb.Maintenance/MoveLeader": onlyRoot, // 3.4: every caller
+	"/etcdserverpb.Maintenance/MoveLeader": onlyRoot,
 	"/etcdserverpb.Maintenance/Downgrade":  onlyRoot,
 
 	"/etcdserverpb.Auth/AuthEnable":           onlyRoot,
@@ -84,13 +84,13 @@ var mayCall = map[string]caller{
 	"/etcdserverpb.Auth/RoleRevokePermission": onlyRoot,
 
 	// They read and write keys for the caller, and these calls are checked.
-	"/v3lockpb.Lock/Lock":             leaseUser,
+	"/v3lockpb.Lock/Lock":             anyUser,
 	"/v3lockpb.Lock/Unlock":           byRequest,
-	"/v3electionpb.Election/Campaign": leaseUser,
-	"/v3electionpb.Election/Proclaim": leaseUser,
+	"/v3electionpb.Election/Campaign": anyUser,
+	"/v3electionpb.Election/Proclaim": anyUser,
 	"/v3electionpb.Election/Leader":   byRequest,
 	"/v3electionpb.Election/Observe":  byRequest,
-	"/v3electionpb.Election/Resign":   leaseUser,
+	"/v3electionpb.Election/Resign":   anyUser,
 
 	"/grpc.health.v1.Health/Check": anyCaller,
 	"/grpc.health.v1.Health/List":  anyCaller,
@@ -117,14 +117,14 @@ type Authorizer interface {
 // check returns an error if the caller in ctx may not call a method with the rule c.
 func (c caller) check(ctx context.Context, authorizer Authorizer, hasLeader bool) error {
 	switch {
-	case c == anyCaller, c == byRequest, (c == leaseUser || c == localRoot) && !authorizer.AuthEnabled():
+	case c == anyCaller, c == byRequest, c != onlyRoot && !authorizer.AuthEnabled():
 		return nil
-	case hasLeader, c != localRoot:
+	case c == anyUser, c == onlyRoot, c == localRoot && hasLeader:
 		if err := authorizer.LinearizableReadNotify(ctx); err != nil {
 			return togRPCError(err)
 		}
 	}
-	if c == anyUser || c == leaseUser {
+	if c == anyUser || c == localUser {
 		return togRPCError(authorizer.MustBeUser(ctx))
 	}
 	return togRPCError(authorizer.MustBeRoot(ctx))

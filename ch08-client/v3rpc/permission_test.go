@@ -137,7 +137,7 @@ func TestCredentialsOfACall(t *testing.T) {
 	require.Equal(t, "", auth.CredentialsFrom(withCredentials(context.Background())).Token)
 }
 
-// TestOnlyRootChangesAlarms: every caller may read them.
+// TestOnlyRootChangesAlarms: the handler lets everyone whom mayCall has admitted read them.
 func TestOnlyRootChangesAlarms(t *testing.T) {
 	alarms := alarmRecorder{}
 	s := &maintenanceServer{alarms: &alarms, auth: testAccounts{}}
@@ -146,7 +146,7 @@ func TestOnlyRootChangesAlarms(t *testing.T) {
 		action pb.AlarmRequest_AlarmAction
 		want   codes.Code
 	}{
-		{"", pb.AlarmRequest_GET, codes.OK},
+		{"al", pb.AlarmRequest_GET, codes.OK},
 		{"", pb.AlarmRequest_ACTIVATE, codes.InvalidArgument},
 		{"", pb.AlarmRequest_DEACTIVATE, codes.InvalidArgument},
 		{"al", pb.AlarmRequest_DEACTIVATE, codes.PermissionDenied},

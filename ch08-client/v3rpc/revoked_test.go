@@ -16,6 +16,7 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/api/v3electionpb"
 	"insideetcd/ch01-intro/api/v3lockpb"
+	"insideetcd/ch08-client/v3rpc/rpctypes"
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
@@ -51,7 +52,7 @@ var unnamedCalls = []unnamedCall{
 		}
 		return err
 	}},
-	{"drop the history", false, func(ctx context.Context, c *grpc.ClientConn) error {
+	{"drop the history", true, func(ctx context.Context, c *grpc.ClientConn) error {
 		_, err := stub.NewKVClient(c).Compact(ctx, &pb.CompactionRequest{Revision: 1})
 		return err
 	}},
@@ -124,6 +125,43 @@ func TestEnablingAuthenticationTakesEffectOnEveryMember(t *testing.T) {
 		for range calls {
 			require.Empty(t, <-answers, "a revocation takes effect on every member")
 		}
+	})
+}
+
+// Status, the member list and the alarms need a user, and a compaction needs root (CVE-2026-33413).
+// The first two are what an operator asks during an outage, so they must not wait for a majority.
+func TestTheClusterIsShownOnlyToUsers(t *testing.T) {
+	inLateCluster(t, func(t *testing.T, c *cluster) {
+		a := newAccounts(t, c)
+		a.add("al")
+		al := with(t.Context(), a.signIn("al"))
+		maintenance := stub.NewMaintenanceClient(a.keys)
+		status := func(ctx context.Context) error {
+			_, err := maintenance.Status(ctx, &pb.StatusRequest{})
+			return err
+		}
+		members := func(ctx context.Context) error {
+			_, err := stub.NewClusterClient(a.keys).MemberList(ctx, &pb.MemberListRequest{})
+			return err
+		}
+		alarms := func(ctx context.Context) error {
+			_, err := maintenance.Alarm(ctx, &pb.AlarmRequest{})
+			return err
+		}
+
+		for _, call := range []func(context.Context) error{status, members, alarms} {
+			require.ErrorIs(t, call(t.Context()), rpctypes.ErrGRPCUserEmpty)
+			require.NoError(t, call(al))
+		}
+		_, err := stub.NewKVClient(a.keys).Compact(al, &pb.CompactionRequest{Revision: 1})
+		require.ErrorIs(t, err, rpctypes.ErrGRPCPermissionDenied)
+
+		c.members[c.late].Stop()
+		c.members[(c.late+2)%3].Stop()
+		stopped := time.Now()
+		require.NoError(t, status(al))
+		require.NoError(t, members(al))
+		require.Zero(t, time.Since(stopped), "virtual time has passed, so a call waited for the other members")
 	})
 }
 

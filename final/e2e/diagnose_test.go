@@ -174,3 +174,20 @@ func TestDiagnoseALostMajority(t *testing.T) {
 	require.Equal(t, "TCP", failed[2].Step)
 	require.Equal(t, localcluster.Running, alone.State())
 }
+
+// A member shows its status only to a user, and signing in needs a majority. diagnose has to name the
+// real cause all the same.
+func TestDiagnoseALostMajorityWithAuthentication(t *testing.T) {
+	reference(t)
+	t.Parallel()
+	c := startCluster(t, "oo", "--bcrypt-cost", "4")
+	m1 := c.Member("m1")
+	c.ctl(m1, "user", "add", "root:pw")
+	c.ctl(m1, "user", "add", "al:pw")
+	c.ctl(m1, "auth", "enable")
+	require.Empty(t, runDiagnose(t, "--endpoints", m1.ClientURL, "--user", "al:pw"))
+
+	c.Member("m2").Kill()
+	failed := runDiagnose(t, "--endpoints", m1.ClientURL, "--user", "al:pw")
+	requireFailure(t, failed, "quorum", "no majority", "more than half")
+}

@@ -105,16 +105,13 @@ func (s *Server) ready(ctx context.Context) error {
 		return err
 	}
 	read, err := stub.NewKVClient(s.Conn).Range(ctx, &etcdserverpb.RangeRequest{Key: []byte("ready?")})
-	header := read.GetHeader()
-	if rpctypes.Error(err) == rpctypes.ErrUserEmpty { // it serves reads, but only to signed-in users
-		var status *etcdserverpb.StatusResponse
-		status, err = stub.NewMaintenanceClient(s.Conn).Status(ctx, &etcdserverpb.StatusRequest{})
-		header = status.GetHeader()
+	if rpctypes.Error(err) == rpctypes.ErrUserEmpty {
+		return nil // It serves only users, so the version and the IDs remain those of its previous start.
 	}
 	if err != nil {
 		return fmt.Errorf("first read: %w", err)
 	}
-	s.Version, s.MemberID, s.ClusterID = version, header.MemberId, header.ClusterId
+	s.Version, s.MemberID, s.ClusterID = version, read.Header.MemberId, read.Header.ClusterId
 	return nil
 }
 

@@ -214,13 +214,9 @@ func (m *Member) Leads(ctx context.Context) bool {
 
 const maxResponse = 4 << 20 // bytes
 
+// get sends an HTTP request to the member and returns the body of the response.
 func (m *Member) get(ctx context.Context, path string) ([]byte, error) {
-	return m.ask(ctx, http.MethodGet, path, nil)
-}
-
-// ask sends an HTTP request to the member and returns the body of the response.
-func (m *Member) ask(ctx context.Context, method, path string, question []byte) ([]byte, error) {
-	req, err := http.NewRequestWithContext(ctx, method, m.ClientURL+path, bytes.NewReader(question))
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, m.ClientURL+path, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -245,19 +241,23 @@ type Status struct {
 	Commit uint64 // the commit index
 }
 
-// Status returns the member's status. It works without a majority, too.
+// Status returns the member's status, and works without a majority. It reads /debug/vars because
+// the Status call of the v3 API needs a user once authentication is on.
 func (m *Member) Status(ctx context.Context) (Status, error) {
-	body, err := m.ask(ctx, http.MethodPost, "/v3/maintenance/status", []byte("{}"))
+	body, err := m.get(ctx, "/debug/vars")
 	if err != nil {
 		return Status{}, err
 	}
-	var said struct { // numbers of 64 bits are strings in this JSON
-		Leader uint64 `json:"leader,string"`
-		Term   uint64 `json:"raftTerm,string"`
-		Commit uint64 `json:"raftIndex,string"`
+
+	var vars struct {
+		Raft struct {
+			Lead         string // in hexadecimal
+			Term, Commit uint64
+		} `json:"raft.status"`
 	}
-	if err := json.NewDecoder(bytes.NewReader(body)).Decode(&said); err != nil {
+	if err := json.Unmarshal(body, &vars); err != nil {
 		return Status{}, fmt.Errorf("member %s: status: %w", m.Name, err)
 	}
-	return Status{Leader: ids.ID(said.Leader), Term: said.Term, Commit: said.Commit}, nil
+	leader, err := ids.Parse(vars.Raft.Lead)
+	return Status{Leader: leader, Term: vars.Raft.Term, Commit: vars.Raft.Commit}, err
 }

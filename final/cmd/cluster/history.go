@@ -45,7 +45,7 @@ const (
 	leaderless = "leaderless" // Status does not tell a candidate from a follower that knows no leader
 )
 
-// newMoment has what the call Status tells, which every etcd answers.
+// newMoment builds a moment from the members' statuses, which every etcd reports.
 func newMoment(all []memberStatus, now time.Time) moment {
 	m := moment{At: now.UnixMilli()}
 	m.Leader, m.Term = leaderOf(connected(all))

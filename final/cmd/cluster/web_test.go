@@ -80,7 +80,7 @@ func TestThePageSeesTheClusterAlsoWithoutSources(t *testing.T) {
 	do(client.UserGrantRole(t.Context(), "root", "root"))
 	do(client.AuthEnable(t.Context()))
 	v := awaitView(t, page, func(v view) bool { return v.Locked })
-	require.Equal(t, "m1", v.Leader, "Status needs no user")
+	require.Equal(t, "m1", v.Leader, "the command finds the leader without a user")
 	require.Nil(t, v.Members[0].Inside)
 	require.NotContains(t, c.do("trace put"), "The way of")
 	c.quit()

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/ch08-client/v3rpc/rpctypes"
 	"insideetcd/final/cmd/etcdctl/diagnose"
 )
 
@@ -67,10 +69,13 @@ func (e *alarmedError) hints() (lines []string) {
 	return lines
 }
 
-// alarmsAt reads the alarms from the status of a member. This needs no permission and no entry in the
-// log, unlike a list of alarms.
+// alarmsAt reads the alarms from the status of a member. Unlike a list of alarms, this needs no
+// entry in the log.
 func alarmsAt(ctx context.Context, client *clientv3.Client, endpoint string) error {
 	s, err := client.Status(ctx, endpoint)
+	if errors.Is(err, rpctypes.ErrPermissionDenied) {
+		return nil // etcd 3.4.45 shows its status only to root, which does not make it unhealthy.
+	}
 	if err != nil {
 		return fmt.Errorf("its alarms could not be read: %w", err)
 	}

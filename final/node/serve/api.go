@@ -309,8 +309,9 @@ func (s *Server) clientHandler() http.Handler {
 		}
 		fmt.Fprintf(w, `{"health":"%t"}`, err == nil)
 	})
-	mux.HandleFunc("/v3/maintenance/status", func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprintf(w, `{"leader":"%d","raftTerm":"%d","raftIndex":"%d"}`, s.leaderID(), s.NodeStatus().Term, s.NodeStatus().Commit)
+	mux.HandleFunc("/debug/vars", func(w http.ResponseWriter, _ *http.Request) {
+		status := s.NodeStatus()
+		fmt.Fprintf(w, `{"raft.status":{"lead":"%x","term":%d,"commit":%d}}`, s.leaderID(), status.Term, status.Commit)
 	})
 	mux.HandleFunc("/metrics", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintf(w, "\netcd_server_is_leader %d\n", map[bool]int{true: 1}[s.NodeStatus().Role == "leader"])

@@ -7,6 +7,8 @@
 //
 //	configuration → name → TCP → TLS → HTTP/2 → gRPC → member → leader → sign-in → quorum → clock → disk
 //
+// A member that shows its status only to users makes the sign-in come right after gRPC.
+//
 // Then it compares the responses: alarms, versions, members that were not reached. It changes nothing,
 // and works with every etcd of version 3.
 //

@@ -17,6 +17,7 @@ import (
 // visit examines one endpoint.
 type visit struct {
 	cfg      clientv3.Config // with this endpoint only
+	reader   clientv3.Config // for the status, the members and the alarms; it has a user only if the member requires one
 	endpoint string
 	timeout  time.Duration
 
@@ -41,7 +42,14 @@ func (v *visit) fail(step string, err error) bool {
 }
 
 func (v *visit) run(ctx context.Context) {
-	for _, step := range []func(context.Context) bool{v.configuration, v.connect, v.member, v.leader, v.quorum, v.askAlarms, v.machine} {
+	// Signing in needs a majority, so the visit gets as far as it can without a user.
+	v.reader = v.cfg
+	v.reader.Username, v.reader.Password = "", ""
+
+	steps := []func(context.Context) bool{
+		v.configuration, v.connect, v.signIn, v.member, v.leader, v.quorum, v.askAlarms, v.machine,
+	}
+	for _, step := range steps {
 		if !step(ctx) {
 			return
 		}
@@ -96,23 +104,18 @@ func (v *visit) ask(ctx context.Context, cfg clientv3.Config, call func(context.
 	return call(ctx, client)
 }
 
-// withoutUser returns the configuration without its user, for requests that every client may send.
-func (v *visit) withoutUser() clientv3.Config {
-	cfg := v.cfg
-	cfg.Username, cfg.Password = "", ""
-	return cfg
+func (v *visit) readStatus(ctx context.Context, client *clientv3.Client) (err error) {
+	v.status, err = client.Status(ctx, v.endpoint)
+	return err
 }
 
-// connect reads the member's status, which needs no user and no leader. Without a response the client's
-// error has the step that failed.
+// connect asks for the member's status, which needs no leader. If there is no response, the client's
+// error names the step that failed. A rejection for lack of a user counts as a response.
 func (v *visit) connect(ctx context.Context) bool {
 	begin := time.Now()
-	once := v.withoutUser()
+	once := v.reader
 	once.DisableRetry = true // the first failure is the result
-	err := v.ask(ctx, once, func(ctx context.Context, client *clientv3.Client) (err error) {
-		v.status, err = client.Status(ctx, v.endpoint)
-		return err
-	})
+	err := v.ask(ctx, once, v.readStatus)
 	reached := clientv3.StepCall
 	var unanswered *clientv3.UnansweredError
 	if errors.As(err, &unanswered) {
@@ -128,10 +131,33 @@ func (v *visit) connect(ctx context.Context) bool {
 		failure := unanswered.Endpoints[0]
 		seen, advice := v.identify(ctx, failure)
 		return v.add(reached.String(), Failed, seen, advice)
-	case err != nil:
+	case err != nil && !errors.Is(err, rpctypes.ErrUserEmpty):
 		return v.fail(reached.String(), err)
 	}
 	return v.ok(reached.String(), "answered after %s", time.Since(begin).Round(100*time.Microsecond))
+}
+
+// signIn reads the status as the configured user if the member did not show it to connect.
+func (v *visit) signIn(ctx context.Context) bool {
+	if v.status != nil {
+		return true
+	}
+	v.reader = v.cfg
+
+	err := v.ask(ctx, v.reader, v.readStatus)
+	switch {
+	case err == nil:
+		return true
+	case errors.Is(err, context.DeadlineExceeded):
+		return v.add("quorum", Failed, "no majority has confirmed the sign-in", startMajority)
+	case errors.Is(err, rpctypes.ErrNotSupportedForLearner):
+		v.add("sign-in", Warning, "a learner cannot sign in users", "etcdctl endpoint status --cluster")
+	case errors.Is(err, rpctypes.ErrPermissionDenied):
+		v.add("sign-in", Warning, "this version of etcd shows its status only to root", "--user=root")
+	default:
+		v.fail("sign-in", err)
+	}
+	return false
 }
 
 // hasStep reports whether the endpoint has a step: an IP address needs no name resolution.
@@ -158,7 +184,7 @@ func (v *visit) address() string {
 // member finds out which member answered, and whether this is its port for clients. etcd 3.4 also
 // serves clients at the port for peers, unless --peer-client-cert-auth is set.
 func (v *visit) member(ctx context.Context) bool {
-	err := v.ask(ctx, v.withoutUser(), func(ctx context.Context, client *clientv3.Client) error {
+	err := v.ask(ctx, v.reader, func(ctx context.Context, client *clientv3.Client) error {
 		list, err := client.MemberList(ctx, clientv3.WithSerializable()) // there may be no majority
 		if err == nil {
 			v.members = list.Members
@@ -234,7 +260,7 @@ func (v *visit) quorum(ctx context.Context) bool {
 
 // askAlarms comes after quorum, because etcd 3.4 needs a majority for this list.
 func (v *visit) askAlarms(ctx context.Context) bool {
-	err := v.ask(ctx, v.withoutUser(), func(ctx context.Context, client *clientv3.Client) error {
+	err := v.ask(ctx, v.reader, func(ctx context.Context, client *clientv3.Client) error {
 		list, err := client.AlarmList(ctx)
 		v.alarms = (*pb.AlarmResponse)(list)
 		return err
