@@ -4,7 +4,7 @@
 // version of a cluster is the lowest minor version of its members, and every member must support
 // it. A member also reports the lowest cluster version that it can work with. This server is
 // compatible with etcd 3.4, so it reports the last 3.4 to peers and clients, and its own version in
-// addition.
+// addition. An operator can make it report another version to clients (--emulated-etcd-version).
 package version
 
 import (

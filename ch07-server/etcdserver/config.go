@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/hop"
+	"insideetcd/ch01-intro/version"
 	"insideetcd/ch04-rafthttp/transport"
 	"insideetcd/ch05-wal-snap/fileutil"
 	"insideetcd/ch06-storage/backend"
@@ -96,6 +97,10 @@ type ServerConfig struct {
 	CompactHashCheckTime    time.Duration // the time between two of these checks; 0 means 1 min
 
 	WarningApplyDuration time.Duration // an entry that takes longer is logged; 0 means 100 ms
+
+	// EmulatedVersion is the version that the member reports to clients. Peers never see it. The zero
+	// value means version.Compatible.
+	EmulatedVersion version.Version
 
 	MaxTxnOps       uint
 	MaxRequestBytes uint
@@ -203,6 +208,7 @@ func (c ServerConfig) withDefaults() ServerConfig {
 	c.TickMs = cmp.Or(c.TickMs, 100)
 	c.ElectionTicks = cmp.Or(c.ElectionTicks, 10)
 	c.WarningApplyDuration = cmp.Or(c.WarningApplyDuration, DefaultWarningApplyDuration)
+	c.EmulatedVersion = cmp.Or(c.EmulatedVersion, version.MustParse(version.Compatible))
 	c.MaxTxnOps = cmp.Or(c.MaxTxnOps, DefaultMaxTxnOps)
 	c.MaxRequestBytes = cmp.Or(c.MaxRequestBytes, DefaultMaxRequestBytes)
 	return c

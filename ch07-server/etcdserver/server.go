@@ -233,6 +233,9 @@ func (s *EtcdServer) Cluster() *membership.RaftCluster { return s.machine.Cluste
 // decided.
 func (s *EtcdServer) ClusterVersion() *version.Version { return s.Cluster().Version() }
 
+// EmulatedVersion is the version that this member reports to clients.
+func (s *EtcdServer) EmulatedVersion() version.Version { return s.Cfg.EmulatedVersion }
+
 // KV is the MVCC store. Only the apply loop may write it.
 func (s *EtcdServer) KV() mvcc.KV { return s.machine.KV() }
 

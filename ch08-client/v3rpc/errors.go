@@ -7,6 +7,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"insideetcd/ch01-intro/version"
 	"insideetcd/ch06-storage/backend"
 	"insideetcd/ch06-storage/lease"
 	"insideetcd/ch06-storage/mvcc"
@@ -107,4 +108,13 @@ func togRPCError(err error) error {
 		return err
 	}
 	return status.Error(codes.Unknown, err.Error())
+}
+
+// learnerError returns the error with which a learner rejects a call. etcd 3.6 changed its status code,
+// and the official client tries another endpoint only if the code is that of its own version.
+func learnerError(member RaftStatus) error {
+	if member.EmulatedVersion().Less(version.Version{Major: 3, Minor: 6}) {
+		return rpctypes.ErrGPRCNotSupportedForLearner
+	}
+	return rpctypes.ErrGRPCNotSupportedForLearner
 }

@@ -170,7 +170,7 @@ func (g *interceptor) serveStream(srv any, handle grpc.StreamHandler, stream *co
 // admit applies rules 2 to 4.
 func (g *interceptor) admit(ctx context.Context, m method) error {
 	if !m.servedByLearner && g.raft.IsLearner() {
-		return rpctypes.ErrGPRCNotSupportedForLearner
+		return learnerError(g.raft)
 	}
 	hasLeader := g.raft.Leader() != 0
 	if !hasLeader && wantsLeader(ctx) {

@@ -17,6 +17,7 @@ import (
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/ids"
+	"insideetcd/ch01-intro/version"
 	"insideetcd/ch06-storage/interval"
 	"insideetcd/ch06-storage/mvcc"
 	"insideetcd/ch07-server/auth"
@@ -40,6 +41,8 @@ func (m *member) CommittedIndex() uint64    { return 0 }
 func (m *member) AppliedIndex() uint64      { return 0 }
 func (m *member) IsLearner() bool           { return m.learner }
 func (m *member) Alarms() []*pb.AlarmMember { return nil }
+
+func (m *member) EmulatedVersion() version.Version { return version.MustParse(version.Compatible) }
 
 // open is Accounts without authentication.
 type open struct{}

@@ -8,7 +8,6 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch07-server/apply"
-	"insideetcd/ch08-client/v3rpc/rpctypes"
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
@@ -56,7 +55,7 @@ func newKVServer(s EtcdServer) *kvServer {
 // Range answers a read. A learner may be behind, so it answers only serializable reads.
 func (s *kvServer) Range(ctx context.Context, r *pb.RangeRequest) (*apply.RangeResponse, error) {
 	if !r.Serializable && s.raft.IsLearner() {
-		return nil, rpctypes.ErrGPRCNotSupportedForLearner
+		return nil, learnerError(s.raft)
 	}
 	if err := checkRangeRequest(r); err != nil {
 		return nil, err

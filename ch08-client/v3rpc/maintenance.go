@@ -11,7 +11,6 @@ import (
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/ids"
-	"insideetcd/ch01-intro/version"
 	"insideetcd/ch07-server/api/limit"
 	"insideetcd/ch07-server/etcdserver"
 	"insideetcd/ch08-client/v3rpc/stub"
@@ -38,7 +37,7 @@ func (s *maintenanceServer) Status(context.Context, *pb.StatusRequest) (*pb.Stat
 	be := s.stores.Backend()
 	resp := &pb.StatusResponse{
 		Header:           new(pb.ResponseHeader),
-		Version:          version.Compatible,
+		Version:          s.raft.EmulatedVersion().String(),
 		DbSize:           be.Size(),
 		DbSizeInUse:      be.SizeInUse(),
 		Leader:           uint64(s.raft.Leader()),

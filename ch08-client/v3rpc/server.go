@@ -5,6 +5,7 @@ import (
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/ids"
+	"insideetcd/ch01-intro/version"
 	"insideetcd/ch06-storage/backend"
 	"insideetcd/ch06-storage/mvcc"
 	"insideetcd/ch07-server/apply"
@@ -33,6 +34,7 @@ type RaftStatus interface {
 	CommittedIndex() uint64
 	AppliedIndex() uint64
 	IsLearner() bool
+	EmulatedVersion() version.Version
 	Alarms() []*pb.AlarmMember
 }
 

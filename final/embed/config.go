@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/trace/trail"
+	"insideetcd/ch01-intro/version"
 	"insideetcd/ch04-rafthttp/transport"
 	"insideetcd/ch07-server/auth"
 	"insideetcd/ch07-server/etcdserver"
@@ -123,6 +124,10 @@ type Config struct {
 	// A unary gRPC call that takes longer is logged; 0: none is.
 	WarningUnaryRequestDuration time.Duration
 
+	// EmulatedEtcdVersion is the version that the client URLs report, as MAJOR.MINOR.PATCH. etcd does
+	// not have this setting.
+	EmulatedEtcdVersion string
+
 	MaxTxnOps            uint
 	MaxRequestBytes      uint
 	MaxConcurrentStreams uint32 // per client connection
@@ -201,6 +206,8 @@ func NewConfig() *Config {
 		ExperimentalWatchProgressNotifyInterval: v3rpc.DefaultWatchProgressInterval,
 		ExperimentalWarningApplyDuration:        etcdserver.DefaultWarningApplyDuration,
 		WarningUnaryRequestDuration:             v3rpc.DefaultSlowCall,
+
+		EmulatedEtcdVersion: version.Compatible,
 
 		BackendFreelistType: DefaultBackendFreelistType,
 
@@ -313,6 +320,7 @@ func (c *Config) serverConfig(peers map[string][]string) etcdserver.ServerConfig
 
 		WarningApplyDuration: c.ExperimentalWarningApplyDuration,
 
+		EmulatedVersion: version.MustParse(c.EmulatedEtcdVersion), // Validate has checked it
 		MaxTxnOps:       c.MaxTxnOps,
 		MaxRequestBytes: c.MaxRequestBytes,
 		UnsafeNoFsync:   c.UnsafeNoFsync,

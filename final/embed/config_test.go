@@ -60,6 +60,7 @@ func TestValidateNamesTheMistake(t *testing.T) {
 		want    string
 	}{
 		{"no client listener", func(c *Config) { c.ListenClientUrls = nil }, "--listen-client-urls: no URL is given"},
+		{"half a version", func(c *Config) { c.EmulatedEtcdVersion = "3.6" }, `--emulated-etcd-version: version "3.6": want`},
 		{"no advertised URL", func(c *Config) { c.AdvertiseClientUrls = nil }, "--advertise-client-urls: no URL is given"},
 		{"listening on a name", func(c *Config) { c.ListenPeerUrls = mustURLs("http://foo:2380") }, "--listen-peer-urls: expected IP in URL for binding (http://foo:2380)"},
 		{"peers cannot find a path", func(c *Config) { c.AdvertisePeerUrls = mustURLs("unix:///tmp/x") }, `--initial-advertise-peer-urls: URL address does not have the form "host:port": unix:///tmp/x`},

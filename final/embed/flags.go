@@ -79,6 +79,8 @@ func declareClients(fs *pflag.FlagSet, c *Config) {
 	fs.BoolVar(&c.EnableGRPCGateway, "enable-grpc-gateway", c.EnableGRPCGateway, "serve the v3 API in JSON below /v3 on the client URLs")
 	fs.BoolVar(&c.EnableV2, "enable-v2", c.EnableV2, "serve the v2 API below /v2 on the client URLs")
 	fs.StringSliceVar(&c.HostWhitelist, "host-whitelist", c.HostWhitelist, "names by which requests without TLS may call this server (*: any)")
+	fs.StringVar(&c.EmulatedEtcdVersion, "emulated-etcd-version", c.EmulatedEtcdVersion,
+		"version to report to clients, for those that reject etcd 3.4 as too old")
 	fs.StringVar(&c.Metrics, "metrics", c.Metrics, "basic, or extensive: also how long each method of gRPC takes")
 	fs.BoolVar(&c.EnablePprof, "enable-pprof", c.EnablePprof, "serve profiles below /debug/pprof on the client URLs")
 }

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"strings"
 
+	"insideetcd/ch01-intro/version"
 	"insideetcd/ch04-rafthttp/transport"
 	"insideetcd/ch07-server/auth"
 	"insideetcd/ch07-server/etcdserver/compactor"
@@ -16,6 +17,9 @@ import (
 // Validate checks the configuration without opening files or ports. Each error is one line that
 // names the flag.
 func (c *Config) Validate() error {
+	if _, err := version.Parse(c.EmulatedEtcdVersion); err != nil {
+		return fmt.Errorf("--emulated-etcd-version: %w", err)
+	}
 	for _, check := range []func() error{c.checkURLs, c.checkTimes, c.checkLimits, c.checkCompaction, c.checkExperimental, c.checkCluster, c.checkTLS} {
 		if err := check(); err != nil {
 			return err

@@ -19,6 +19,7 @@ import (
 
 // Server is what the handlers need from a member.
 type Server interface {
+	EmulatedVersion() version.Version
 	ClusterVersion() *version.Version // nil: not decided yet
 	Leader() ids.ID                   // 0: none known
 	IsLearner() bool
@@ -34,7 +35,7 @@ type Server interface {
 // "404 page not found". nil logs to slog's default.
 func NewHandler(lg *slog.Logger, s Server) http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("/version", VersionHandler(s.ClusterVersion))
+	mux.Handle("/version", VersionHandler(s.EmulatedVersion().String(), s.ClusterVersion))
 	mux.Handle("/debug/vars", debugVars(s))
 	addProbes(mux, lg, s)
 	return CleanPaths(mux)
@@ -127,9 +128,9 @@ type versions struct {
 }
 
 // VersionHandler returns the versions of this server and of its cluster, for clients and peers.
-func VersionHandler(cluster func() *version.Version) http.HandlerFunc {
+func VersionHandler(server string, cluster func() *version.Version) http.HandlerFunc {
 	return OnlyGET(func(w http.ResponseWriter, _ *http.Request) {
-		v := versions{Server: version.Compatible, Cluster: notDecided}
+		v := versions{Server: server, Cluster: notDecided}
 		if c := cluster(); c != nil {
 			v.Cluster = c.String()
 		}

@@ -25,6 +25,7 @@ type member struct {
 	hereErr error // of a read of its own store
 }
 
+func (m *member) EmulatedVersion() version.Version     { return version.MustParse(version.Compatible) }
 func (m *member) ClusterVersion() *version.Version     { return m.cluster }
 func (m *member) Leader() ids.ID                       { return m.leader }
 func (m *member) IsLearner() bool                      { return m.learner }

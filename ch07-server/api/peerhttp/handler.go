@@ -63,7 +63,7 @@ func NewPeerHandler(lg *slog.Logger, cluster Cluster, self Member, raft http.Han
 	mux.HandleFunc(hashPath, sparing(etcdhttp.OnlyGET(h.hash)))
 	mux.HandleFunc(LeasePrefix, sparing(h.renew))
 	mux.HandleFunc(LeaseInternalPrefix, sparing(h.timeToLive))
-	mux.HandleFunc(versionPath, etcdhttp.VersionHandler(cluster.Version))
+	mux.HandleFunc(versionPath, etcdhttp.VersionHandler(version.Compatible, cluster.Version))
 	return mux
 }
 

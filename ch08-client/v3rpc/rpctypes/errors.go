@@ -43,8 +43,11 @@ var (
 	ErrGPRCNotSupportedForLearner = status.Error(codes.Unavailable, "etcdserver: rpc not supported for learner")
 	ErrGRPCBadLeaderTransferee    = status.Error(codes.FailedPrecondition, "etcdserver: bad leader transferee")
 	ErrGRPCClusterIdMismatch      = status.Error(codes.FailedPrecondition, "etcdserver: cluster ID mismatch")
-	ErrGRPCClusterIDMismatch      = ErrGRPCClusterIdMismatch      // the spelling of 3.6
-	ErrGRPCNotSupportedForLearner = ErrGPRCNotSupportedForLearner // the spelling of 3.6, which sends FailedPrecondition
+	ErrGRPCClusterIDMismatch      = ErrGRPCClusterIdMismatch // the spelling of 3.6
+
+	// etcd 3.6 corrected the name of ErrGPRCNotSupportedForLearner and changed its code. Error maps
+	// both to ErrNotSupportedForLearner.
+	ErrGRPCNotSupportedForLearner = status.Error(codes.FailedPrecondition, "etcdserver: rpc not supported for learner")
 
 	// Users, roles, tokens.
 	ErrGRPCRootUserNotExist     = status.Error(codes.FailedPrecondition, "etcdserver: root user does not exist")

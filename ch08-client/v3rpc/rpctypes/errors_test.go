@@ -52,9 +52,6 @@ func TestErrorsEqualTheRecordedList(t *testing.T) {
 		f := strings.Split(line, "\t")
 		require.Len(t, f, 3, line)
 		want := [2]string{f[1], f[2]}
-		if f[0] == "ErrGRPCNotSupportedForLearner" {
-			want[0] = "Unavailable" // 3.4's code for the message; 3.6 changed it
-		}
 		require.Equal(t, want, got[f[0]], f[0])
 		rows++
 	}

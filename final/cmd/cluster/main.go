@@ -93,6 +93,10 @@ type options struct {
 
 const maxMembers = 9
 
+// emulatedVersion is the version that this command's own members report to clients. With
+// RejectOldCluster, the official client of etcd 3.7 rejects anything older than 3.6.
+const emulatedVersion = "3.6.14"
+
 // parse adds the flags of every cluster to fs. port is the default of -port.
 func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options, err error) {
 	o.use = map[int]string{}
@@ -198,6 +202,9 @@ func greet(s *screen, o options, c *localcluster.Cluster, page string, hasSource
 	endpoints := strings.ReplaceAll(strings.Join(c.Endpoints(), ","), "127.0.0.1:", ":") // short, for 80 columns
 	s.show(fmt.Sprintf(welcome.In(s.in), help.In(s.in), endpoints, page))
 	s.show("")
+	if o.node == "" && len(o.use) < o.members {
+		s.say(emulating, emulatedVersion)
+	}
 	if !hasSources {
 		s.say(noSources)
 	}
@@ -211,7 +218,7 @@ func startCluster(o options, s *screen) (c *localcluster.Cluster, clean func(), 
 	}
 	cfg := localcluster.Config{Dir: o.dir, BasePort: o.port, Flags: o.flags, Output: s.log}
 	for i := range o.members {
-		command := []string{self, "member"}
+		command := []string{self, "member", "--emulated-etcd-version=" + emulatedVersion}
 		if o.node != "" {
 			command = []string{self, "node", o.node}
 		} else if program := o.use[i+1]; program != "" {

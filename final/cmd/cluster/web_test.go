@@ -43,7 +43,10 @@ func TestThePageSeesTheClusterAlsoWithoutSources(t *testing.T) {
 	t.Parallel()
 	c := start(t, t.TempDir(), "-n", "1", "-root", t.TempDir())
 	page := c.page()
+	c.await(`--emulated-etcd-version`)
 	c.await(`the browser shows only the cluster`)
+	_, versions := call(t, "http://"+c.endpoint()+"/version", "")
+	require.Contains(t, versions, `"etcdserver":"`+emulatedVersion+`"`)
 	_, html := call(t, page, "")
 	require.Contains(t, html, "/static/live.js")
 

@@ -66,6 +66,11 @@ In scripts: curl -X POST %[3]smembers/m1/kill
   help       顯示這份清單
   quit       停止所有成員`,
 	}
+	emulating = lang.Text{
+		EN: "This project's members implement etcd 3.4. They report version %s to clients " +
+			"(--emulated-etcd-version), because some clients reject anything older.",
+		ZH: "本專案的成員實作的是etcd 3.4。有些客戶端不接受舊版本，所以成員對客戶端宣稱的版本是%s（--emulated-etcd-version）。",
+	}
 	noSources = lang.Text{
 		EN: "The project's files are not here, so the browser shows only the cluster. -root names their folder.",
 		ZH: "找不到本專案的檔案，所以瀏覽器只顯示叢集。可以用-root指定專案的資料夾。",
