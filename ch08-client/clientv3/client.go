@@ -26,8 +26,8 @@ import (
 //
 //	C1  After Close no goroutine of the client runs, and every watch and keep-alive
 //	    channel is closed.
-//	C2  A write takes effect at most once. It is sent again only if it was refused because
-//	    of its token: once, after the token was renewed (see retryUnary).
+//	C2  A write takes effect at most once. It is sent again only if it was rejected because
+//	    of its token, or by a learner (see retryUnary).
 type Client struct {
 	KV
 	Lease
@@ -257,7 +257,7 @@ func toErr(ctx context.Context, err error) error {
 }
 
 // isHaltErr reports whether a retry cannot succeed. It may after Unavailable (the member is not
-// reachable) and Internal (the connection broke).
+// reachable), after Internal (the connection broke), and after a learner's rejection.
 func isHaltErr(ctx context.Context, err error) bool {
 	if err == nil {
 		return false
@@ -266,5 +266,5 @@ func isHaltErr(ctx context.Context, err error) bool {
 		return true
 	}
 	code := status.Code(err)
-	return code != codes.Unavailable && code != codes.Internal
+	return code != codes.Unavailable && code != codes.Internal && !isFromLearner(err)
 }

@@ -34,9 +34,9 @@ func isRepeatable(options []grpc.CallOption) bool {
 	return false
 }
 
-// retryUnary retries reads that failed because a member was not available. It retries any call once if
-// it was refused because of an old token: such a call took no effect. The balancer picks the next
-// member for each attempt.
+// retryUnary retries reads that failed because a member was not available. It retries a write only if
+// the write certainly had no effect: once if its token was too old, and at the other endpoints if a
+// learner rejected it. The balancer picks the next member for each attempt.
 func (c *Client) retryUnary(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
 	signedIn := false
 	for attempt := 0; ; attempt++ {
@@ -52,13 +52,19 @@ func (c *Client) retryUnary(ctx context.Context, method string, req, reply any, 
 			signedIn = true
 			continue
 		}
-		if !isRepeatable(options) || status.Code(err) != codes.Unavailable || uint(attempt+1) >= c.cfg.MaxUnaryRetries {
+		mayRetry := isRepeatable(options) && status.Code(err) == codes.Unavailable || c.canAvoidLearner(err)
+		if !mayRetry || uint(attempt+1) >= c.cfg.MaxUnaryRetries {
 			return err
 		}
 		if !c.pause(ctx, attempt) {
 			return err
 		}
 	}
+}
+
+// canAvoidLearner reports whether a learner rejected the call and there is another endpoint to try.
+func (c *Client) canAvoidLearner(err error) bool {
+	return isFromLearner(err) && len(c.endpoints.get()) > 1
 }
 
 // pause waits before the next attempt, unless there is an endpoint that was not tried yet. It returns
@@ -94,3 +100,9 @@ func sleep(ctx context.Context, d time.Duration) bool {
 
 // isNoLeader reports the failure that WithRequireLeader asks for.
 func isNoLeader(err error) bool { return errors.Is(rpctypes.Error(err), rpctypes.ErrNoLeader) }
+
+// isFromLearner reports whether a learner rejected the call. It goes by the message, because the status
+// code is Unavailable up to etcd 3.5 and FailedPrecondition since 3.6.
+func isFromLearner(err error) bool {
+	return errors.Is(rpctypes.Error(err), rpctypes.ErrNotSupportedForLearner)
+}

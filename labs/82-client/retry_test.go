@@ -26,6 +26,11 @@ func TestAWriteIsSentOnce(t *testing.T) {
 		explain.Expect(s, ruleWrite, lang.Text{EN: "calls", ZH: "送出的呼叫與結果"}, "[Put] ok", s.call("Put"))
 		explain.Expect(s, ruleWrite, lang.Text{EN: "calls", ZH: "送出的呼叫與結果"}, "[Put] error", s.call("Put", failing(codes.Unavailable, 1)...))
 	})
+	serve(t, clientv3.Config{Endpoints: []string{"http://learner.invalid:2379"}}, func(s *server) {
+		s.Tell(lang.Text{EN: "one of two endpoints is a learner, which rejects the write", ZH: "兩個端點之中有一個是Learner，它會拒絕寫入"})
+		calls := s.call("Put", rpctypes.ErrGRPCNotSupportedForLearner)
+		explain.Expect(s, ruleLearner, lang.Text{EN: "calls", ZH: "送出的呼叫與結果"}, "[Put Put] ok", calls)
+	})
 }
 
 func TestRetriesEnd(t *testing.T) {

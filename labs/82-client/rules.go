@@ -39,6 +39,10 @@ var (
 		EN: "at most once: a write that may have taken effect is not sent again (task 8.2.3; book §8.2.3)",
 		ZH: "最多一次：可能已經生效的寫入不重送（任務8.2.3；書中§8.2.3）",
 	})
+	ruleLearner = explain.Rule(lang.Text{
+		EN: "learner: a call that a learner has rejected is sent to the next endpoint (task 8.2.3)",
+		ZH: "Learner：被Learner拒絕的呼叫改送給下一個端點（任務8.2.3）",
+	})
 	ruleLimit = explain.Rule(lang.Text{
 		EN: "end of retries: MaxUnaryRetries attempts in all; none more with DisableRetry or after the context has ended (task 8.2.3; book §8.2.3)",
 		ZH: "停止重試：總共最多MaxUnaryRetries次；設定DisableRetry或context結束後不再嘗試（任務8.2.3；書中§8.2.3）",

@@ -184,6 +184,9 @@ func (v *visit) address() string {
 // member finds out which member answered, and whether this is its port for clients. etcd 3.4 also
 // serves clients at the port for peers, unless --peer-client-cert-auth is set.
 func (v *visit) member(ctx context.Context) bool {
+	if v.status.IsLearner { // It does not list the members.
+		return v.ok("member", "%x, a learner, etcd %s", v.status.Header.MemberId, v.status.Version)
+	}
 	err := v.ask(ctx, v.reader, func(ctx context.Context, client *clientv3.Client) error {
 		list, err := client.MemberList(ctx, clientv3.WithSerializable()) // there may be no majority
 		if err == nil {
@@ -203,11 +206,7 @@ func (v *visit) member(ctx context.Context) bool {
 	if err != nil && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, rpctypes.ErrNoLeader) { // without a majority there may be no list
 		return v.fail("member", err)
 	}
-	role := ""
-	if v.status.IsLearner {
-		role = ", a learner"
-	}
-	return v.ok("member", "%s%s, etcd %s, database of %d KiB", name, role, v.status.Version, v.status.DbSize/1024)
+	return v.ok("member", "%s, etcd %s, database of %d KiB", name, v.status.Version, v.status.DbSize/1024)
 }
 
 func names(urls []string, address string) bool {
@@ -260,6 +259,9 @@ func (v *visit) quorum(ctx context.Context) bool {
 
 // askAlarms comes after quorum, because etcd 3.4 needs a majority for this list.
 func (v *visit) askAlarms(ctx context.Context) bool {
+	if v.status.IsLearner {
+		return true
+	}
 	err := v.ask(ctx, v.reader, func(ctx context.Context, client *clientv3.Client) error {
 		list, err := client.AlarmList(ctx)
 		v.alarms = (*pb.AlarmResponse)(list)
