@@ -47,6 +47,7 @@ func (s *EtcdServer) applyAll() error {
 		return err
 	}
 	proposalsApplied.Set(float64(s.AppliedIndex()))
+	setTo(isLearner, s.IsLearner())
 	s.triggerSnapshot()
 	return nil
 }

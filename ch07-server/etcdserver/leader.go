@@ -459,7 +459,6 @@ func (r *raftNode) leaderLostAround(start time.Time) bool {
 func (s *EtcdServer) updateLeadership(lead uint64, leading bool) {
 	setTo(hasLeader, lead != 0)
 	setTo(isLeader, leading)
-	setTo(isLearner, s.IsLearner())
 	s.duties.setLeading(leading)
 	if lead != 0 {
 		leaderChanges.Inc()

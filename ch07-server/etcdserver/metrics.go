@@ -57,6 +57,7 @@ func (s *EtcdServer) reportIdentity() {
 	serverID.WithLabelValues(s.id.String()).Set(1)
 	serverVersion.WithLabelValues(version.Compatible).Set(1)
 	serverGoVersion.WithLabelValues(runtime.Version()).Set(1)
+	setTo(isLearner, s.IsLearner())
 	quotaBackendBytes.Set(float64(s.quotaBytes()))
 }
 

@@ -1,0 +1,43 @@
+package e2e
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// An operator can see that a member is a learner, in its metrics and with diagnose. The members are
+// processes, because all members of one process share their metrics.
+func TestALearnerIsVisibleToOperators(t *testing.T) {
+	reference(t)
+	t.Parallel()
+	c := startCluster(t, "o")
+	voter := c.Member("m1")
+	learner := c.join(voter, oursKind, "--learner")
+	awaitGauge := func(want int) {
+		t.Helper()
+		c.eventually("the gauge has changed", func() error {
+			resp, err := http.Get(learner.ClientURL + "/metrics")
+			if err != nil {
+				return err
+			}
+			defer resp.Body.Close()
+			metrics, err := io.ReadAll(resp.Body)
+			if !strings.Contains(string(metrics), fmt.Sprintf("\netcd_server_is_learner %d\n", want)) {
+				return fmt.Errorf("etcd_server_is_learner is not %d", want)
+			}
+			return err
+		})
+	}
+
+	awaitGauge(1)
+	require.Empty(t, runDiagnose(t, "--endpoints", voter.ClientURL+","+learner.ClientURL))
+	c.restart(learner)
+	awaitGauge(1)
+	c.promote(learner, voter)
+	awaitGauge(0)
+}
