@@ -33,8 +33,8 @@ type Syncer interface {
 	// the last batch. The second one then delivers the error, if there is one, such as
 	// rpctypes.ErrCompacted, and is closed. The end of ctx is not an error.
 	SyncBase(ctx context.Context) (<-chan *clientv3.GetResponse, chan error)
-	// SyncUpdates watches from the revision after that of the base. It panics before SyncBase has
-	// ended.
+	// SyncUpdates watches from the revision after that of the base. If NewSyncer was given no
+	// revision, it panics before SyncBase has ended.
 	SyncUpdates(ctx context.Context) clientv3.WatchChan
 }
 

@@ -23,12 +23,12 @@ const (
 	mirrorRetryPause  = 500 * time.Millisecond
 	// The limits of one transaction at the destination: a server accepts 128 operations and 1.5 MiB. A
 	// value of that size gets its own transaction.
-	mirrorOps   = 100
+	mirrorOps   = 128
 	mirrorBytes = 512 << 10
 )
 
 func (c *ctl) makeMirrorCommand() *cobra.Command {
-	var prefix, destPrefix string
+	m := &mirrorMaker{copied: map[string]int{}}
 	var noPrefix bool
 	dest := c.globals // another cluster, with the same timeouts
 	cmd := &cobra.Command{
@@ -41,20 +41,20 @@ keys are read again, and keys that are gone by then are deleted at the destinati
 			if len(args) != 1 {
 				return badArgs("make-mirror takes one destination argument")
 			}
-			if noPrefix && destPrefix != "" {
+			if noPrefix && m.destPrefix != "" {
 				return badArgs("`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one")
 			}
-			if destPrefix == "" && !noPrefix {
-				destPrefix = prefix
+			if m.destPrefix == "" && !noPrefix {
+				m.destPrefix = m.prefix
 			}
 			dest.flags, dest.dialTimeout = c.globals.flags, c.globals.dialTimeout
 			dest.keepAliveTime, dest.keepAliveTimeout = c.globals.keepAliveTime, c.globals.keepAliveTimeout
-			return c.makeMirror(&dest, args[0], prefix, destPrefix)
+			return c.makeMirror(&dest, args[0], m)
 		},
 	}
 	fs := cmd.Flags()
-	fs.StringVar(&prefix, "prefix", "", "prefix of the keys to mirror")
-	fs.StringVar(&destPrefix, "dest-prefix", "", "prefix at the destination (default: the same)")
+	fs.StringVar(&m.prefix, "prefix", "", "prefix of the keys to mirror")
+	fs.StringVar(&m.destPrefix, "dest-prefix", "", "prefix at the destination (default: the same)")
 	fs.BoolVar(&noPrefix, "no-dest-prefix", false, "no prefix at the destination")
 	fs.StringVar(&dest.cert, "dest-cert", "", "file of the client's certificate for the destination")
 	fs.StringVar(&dest.key, "dest-key", "", "file of the key to that certificate")
@@ -62,10 +62,12 @@ keys are read again, and keys that are gone by then are deleted at the destinati
 	fs.StringVar(&dest.user, "dest-user", "", "username[:password] at the destination")
 	fs.StringVar(&dest.password, "dest-password", "", "password of --dest-user, which then has only the name")
 	fs.BoolVar(&dest.insecureTransport, "dest-insecure-transport", true, "no TLS, unless the destination or a certificate needs it")
+	fs.Int64Var(&m.firstRev, "rev", 0, "copy only the changes since this revision, instead of all keys")
+	fs.IntVar(&m.maxOps, "max-txn-ops", mirrorOps, "largest number of writes in one transaction at the destination")
 	return cmd
 }
 
-func (c *ctl) makeMirror(dest *globals, destination, prefix, destPrefix string) error {
+func (c *ctl) makeMirror(dest *globals, destination string, m *mirrorMaker) error {
 	from, err := c.globals.client()
 	if err != nil {
 		return err
@@ -87,7 +89,7 @@ func (c *ctl) makeMirror(dest *globals, destination, prefix, destPrefix string) 
 			return fmt.Errorf("the %s: %w", side.name, err)
 		}
 	}
-	m := &mirrorMaker{from: from, to: to, prefix: prefix, destPrefix: destPrefix, copied: map[string]int{}}
+	m.from, m.to = from, to
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	go m.report(ctx)
@@ -101,6 +103,8 @@ func (c *ctl) makeMirror(dest *globals, destination, prefix, destPrefix string) 
 type mirrorMaker struct {
 	from, to           *clientv3.Client
 	prefix, destPrefix string
+	firstRev           int64 // if it is above 1, only the changes since this revision are copied
+	maxOps             int   // of one transaction at the destination
 
 	written atomic.Int64
 	copied  map[string]int // keys that it has written, with the last round in which the source had them
@@ -120,8 +124,12 @@ func (m *mirrorMaker) report(ctx context.Context) {
 	}
 }
 
-// run starts again when the source has compacted the next revisions.
+// run starts again when the source has compacted the next revisions. With firstRev it fails instead,
+// because the user did not ask for a copy of all keys.
 func (m *mirrorMaker) run(ctx context.Context) error {
+	if m.firstRev > 1 {
+		return m.copyChanges(ctx, mirror.NewSyncer(m.from, m.prefix, m.firstRev-1))
+	}
 	for {
 		err := m.follow(ctx)
 		if !errors.Is(err, rpctypes.ErrCompacted) {
@@ -150,6 +158,10 @@ func (m *mirrorMaker) follow(ctx context.Context) error {
 	if err := m.deleteGone(ctx); err != nil {
 		return err
 	}
+	return m.copyChanges(ctx, source)
+}
+
+func (m *mirrorMaker) copyChanges(ctx context.Context, source mirror.Syncer) error {
 	for r := range source.SyncUpdates(ctx) {
 		if err := r.Err(); err != nil {
 			return err
@@ -209,7 +221,7 @@ func (m *mirrorMaker) del(key string) clientv3.Op {
 func (m *mirrorMaker) write(ctx context.Context, ops []clientv3.Op) error {
 	for len(ops) > 0 {
 		n, size := 0, 0
-		for n < min(len(ops), mirrorOps) && (n == 0 || size+len(ops[n].ValueBytes()) <= mirrorBytes) {
+		for n == 0 || n < min(len(ops), m.maxOps) && size+len(ops[n].ValueBytes()) <= mirrorBytes {
 			size += len(ops[n].ValueBytes())
 			n++
 		}

@@ -11,6 +11,7 @@ import (
 
 	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/ch08-client/v3rpc/rpctypes"
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
@@ -39,7 +40,7 @@ func TestAMirrorContinuesAfterACompaction(t *testing.T) {
 		put(from, fmt.Sprintf("a/%d", i), "old")
 	}
 	put(to, "b/foreign", "stays")
-	m := &mirrorMaker{from: from, to: to, prefix: "a/", destPrefix: "b/", copied: map[string]int{}}
+	m := &mirrorMaker{from: from, to: to, prefix: "a/", destPrefix: "b/", maxOps: mirrorOps, copied: map[string]int{}}
 	ended := make(chan error)
 	same := func() bool {
 		theirs := strings.ReplaceAll(keysBelow(t, to, "b/")+"\n", "foreign=stays\n", "")
@@ -69,6 +70,27 @@ func TestAMirrorContinuesAfterACompaction(t *testing.T) {
 	<-ended
 }
 
+// With --rev the mirror copies only the changes since that revision, and fails if they are compacted.
+func TestAMirrorStartsAtARevision(t *testing.T) {
+	from, to := v3rpctest.Client(t, v3rpctest.Start(t)), v3rpctest.Client(t, v3rpctest.Start(t))
+	for _, key := range []string{"a/2", "a/3", "a/4"} { // named after their revisions
+		_, err := from.Put(t.Context(), key, "v")
+		require.NoError(t, err)
+	}
+	m := &mirrorMaker{from: from, to: to, prefix: "a/", firstRev: 3, maxOps: 1, copied: map[string]int{}}
+
+	ctx, cancel := context.WithCancel(t.Context())
+	ended := make(chan error)
+	go func() { ended <- m.run(ctx) }()
+	require.Eventually(t, func() bool { return keysBelow(t, to, "") == "3=v\n4=v" }, time.Minute, time.Millisecond)
+	cancel()
+	<-ended
+
+	_, err := from.Compact(t.Context(), 4)
+	require.NoError(t, err)
+	require.ErrorIs(t, m.run(t.Context()), rpctypes.ErrCompacted)
+}
+
 // TestAMirrorWaitsForItsDestination kills the destination and starts it again. The changes of that
 // time arrive.
 func TestAMirrorWaitsForItsDestination(t *testing.T) {
@@ -76,7 +98,7 @@ func TestAMirrorWaitsForItsDestination(t *testing.T) {
 	from, to := v3rpctest.Client(t, v3rpctest.Start(t)), v3rpctest.Client(t, etcd.ClientAddr)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	m := &mirrorMaker{from: from, to: to, copied: map[string]int{}}
+	m := &mirrorMaker{from: from, to: to, maxOps: mirrorOps, copied: map[string]int{}}
 	ended := make(chan error)
 	go func() { ended <- m.run(ctx) }()
 	arrives := func(value string) {
