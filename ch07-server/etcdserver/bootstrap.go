@@ -69,18 +69,27 @@ func NewServer(cfg ServerConfig) (*EtcdServer, error) {
 	if err != nil {
 		return nil, fmt.Errorf("etcdserver: connections to peers: %w", err)
 	}
-	cfg.client = &http.Client{Transport: peers}
+	cfg.client = peerClient(peers)
 	b, err := bootstrap(&cfg, log)
 	if err != nil {
 		return nil, err
 	}
 	peers.CloseIdleConnections() // they do not have this member's ID yet
-	cfg.client = &http.Client{Transport: withMemberID{peers, b.id}}
+	cfg.client = peerClient(withMemberID{peers, b.id})
 	s, err := newEtcdServer(cfg, b)
 	if err != nil {
 		b.discard(cfg.logger())
 	}
 	return s, err
+}
+
+// peerClient returns a client for requests to other members. It follows no redirects. Otherwise a
+// peer could make this member send requests, with its certificate, to any other server.
+func peerClient(rt http.RoundTripper) *http.Client {
+	return &http.Client{
+		Transport:     rt,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
 }
 
 func prepareDirs(cfg *ServerConfig) (*durable.Log, error) {

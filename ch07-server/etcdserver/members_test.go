@@ -275,6 +275,19 @@ func TestRequestsToPeersNameTheirSender(t *testing.T) {
 	require.Equal(t, m.ID().String(), <-from, "the request has the member's ID")
 }
 
+func TestRedirectsOfPeersAreNotFollowed(t *testing.T) {
+	elsewhere := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		t.Error("the member has followed a redirect")
+	}))
+	defer elsewhere.Close()
+	peer := httptest.NewServer(http.RedirectHandler(elsewhere.URL, http.StatusTemporaryRedirect))
+	defer peer.Close()
+
+	m, _ := newMemberAmong(t)
+	_, err := getJSON(t.Context(), &m.Cfg, 10*time.Second, peer.URL, &struct{}{})
+	require.ErrorContains(t, err, "307")
+}
+
 // While a snapshot is on its way, and for a while after, the log stays as it is; and a snapshot
 // contains more than keys.
 func TestASnapshotBringsTheWholeState(t *testing.T) {
