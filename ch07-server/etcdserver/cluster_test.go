@@ -16,6 +16,7 @@ import (
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/snap"
 	"insideetcd/ch06-storage/backend"
+	"insideetcd/ch06-storage/lease"
 	"insideetcd/ch07-server/membership"
 )
 
@@ -194,6 +195,19 @@ func TestAMemberJoinsAndLeaves(t *testing.T) {
 		put(t, members[0], "still", "v")
 		_, err = s.Put(t.Context(), &pb.PutRequest{Key: []byte("gone")})
 		require.ErrorIs(t, err, ErrStopped)
+	})
+}
+
+// A member can lose its leadership between checking it and looking up the lease. It must not report
+// the remaining time of a demoted lessor, which is 292 years.
+func TestADemotedLessorReportsNoTimeToLive(t *testing.T) {
+	inCluster(t, 1, func(t *testing.T, _ *testCluster, members []*EtcdServer) {
+		leader := members[0]
+		grant(t, leader, 7, 60)
+		leader.machine.Lessor().Demote()
+
+		_, err := leader.TimeToLiveHere(t.Context(), &pb.LeaseTimeToLiveRequest{ID: 7})
+		require.ErrorIs(t, err, lease.ErrNotPrimary)
 	})
 }
 

@@ -108,6 +108,9 @@ func (s *EtcdServer) TimeToLiveHere(ctx context.Context, r *pb.LeaseTimeToLiveRe
 	if l == nil {
 		return nil, lease.ErrLeaseNotFound
 	}
+	if l.Remaining == lease.Forever {
+		return nil, lease.ErrNotPrimary // The leadership is changing, and the lessor does not measure time now.
+	}
 	resp := &pb.LeaseTimeToLiveResponse{
 		Header: &pb.ResponseHeader{}, ID: r.ID,
 		TTL: int64(l.Remaining.Seconds()), GrantedTTL: l.TTL,
