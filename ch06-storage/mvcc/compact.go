@@ -135,7 +135,8 @@ func (s *Store) removeUnneeded(c *compaction) (more bool) {
 	took := time.Since(c.began)
 	compactionTotal.Observe(milliseconds(took))
 	compactionLast.SetToCurrentTime()
-	s.lg.Info("compacted", "revision", c.rev, "removed_records", c.removed, "took", took)
+	s.lg.Info("compacted", "revision", c.rev, "removed_records", c.removed, "took", took,
+		"current-db-size-bytes", s.b.Size(), "current-db-size-in-use-bytes", s.b.SizeInUse())
 	s.mu.Lock()
 	s.compactions = s.compactions[1:]
 	s.mu.Unlock()

@@ -3,6 +3,7 @@ package mvcc
 import (
 	"bytes"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"sync"
@@ -16,6 +17,14 @@ import (
 	"github.com/stretchr/testify/require"
 	bolt "go.etcd.io/bbolt"
 )
+
+func TestACompactionLogsTheSizeOfTheDatabase(t *testing.T) {
+	m := newMember(t)
+	var log bytes.Buffer
+	m.lg = slog.New(slog.NewTextHandler(&log, nil))
+	m.compact(m.put("a", "1"))
+	require.Regexp(t, `current-db-size-bytes=\d+ current-db-size-in-use-bytes=\d+`, log.String())
+}
 
 func TestEmptyStore(t *testing.T) {
 	m := newMember(t)

@@ -38,7 +38,7 @@ func TestLinesOfZap(t *testing.T) {
 		lg.With("member", stringer{}).Warn("a \"word\"", "took", 1500*time.Millisecond, "urls", []string{"a", "b"}, "error", errors.New("no"), "n", 7)
 		lg.Debug("not asked for")
 	})
-	require.Regexp(t, regexp.MustCompile(`^\{"level":"warn","ts":"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}(Z|[+-]\d{4})","caller":"etcd/log_test.go:\d+","msg":"a \\"word\\"",`+
+	require.Regexp(t, regexp.MustCompile(`^\{"level":"warn","ts":"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}(Z|[+-]\d{4})","caller":"etcd/log_test.go:\d+","msg":"a \\"word\\"",`+
 		`"member":"8e9e","took":"1.5s","urls":\["a","b"\],"error":"no","n":7\}\n$`), line)
 	var fields map[string]any
 	require.NoError(t, json.Unmarshal([]byte(line), &fields))

@@ -65,7 +65,7 @@ func (z *handler) Handle(ctx context.Context, r slog.Record) error {
 	z.line.mu.Lock()
 	defer z.line.mu.Unlock()
 	z.line.buf.Reset()
-	ts := r.Time.In(z.line.zone).Format("2006-01-02T15:04:05.000Z0700")
+	ts := r.Time.In(z.line.zone).Format("2006-01-02T15:04:05.000000Z0700")
 	fmt.Fprintf(&z.line.buf, `{"level":%q,"ts":%q,`, LevelName(r.Level), ts)
 	head := z.line.buf.Len()
 	if err := z.rest.Handle(ctx, r); err != nil {
