@@ -88,6 +88,7 @@ func TestSameURLs(t *testing.T) {
 	}{
 		{"a name and its address", []string{"http://localhost:2380"}, []string{"http://127.0.0.1:2380"}, true},
 		{"in another order", []string{"http://b.invalid:1", "http://127.0.0.1:2"}, []string{"http://localhost:2", "http://b.invalid:1"}, true},
+		{"two spellings of an IPv6 address", []string{"http://[2001:DB8:0::01]:1"}, []string{"http://[2001:db8::1]:1"}, true},
 		{"another port", []string{"http://localhost:2380"}, []string{"http://127.0.0.1:2381"}, false},
 		{"another scheme", []string{"https://localhost:2380"}, []string{"http://127.0.0.1:2380"}, false},
 		{"a socket file is no host", []string{"unix://localhost:2380"}, []string{"unix://127.0.0.1:2380"}, false},

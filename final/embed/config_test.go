@@ -29,6 +29,7 @@ func TestParseURLs(t *testing.T) {
 	}{
 		{"one", "http://127.0.0.1:2379", []string{"http://127.0.0.1:2379"}, ""},
 		{"sorted, blanks dropped", "http://b:1, http://a:2", []string{"http://a:2", "http://b:1"}, ""},
+		{"named twice", "http://a:1,http://b:1,http://a:1", []string{"http://a:1", "http://b:1"}, ""},
 		{"a socket file", "unix:///tmp/x.sock", []string{"unix:///tmp/x.sock"}, ""},
 		{"IPv6", "http://[::1]:2379", []string{"http://[::1]:2379"}, ""},
 		{"nothing", "", nil, "no URL is given"},

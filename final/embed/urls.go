@@ -13,7 +13,7 @@ import (
 )
 
 // ParseURLs parses the value of a flag, a comma-separated list of URLs. It sorts them as etcd does,
-// because member IDs depend on the order. The texts of the errors are etcd 3.4's.
+// because member IDs depend on the order, and drops duplicates. The texts of the errors are etcd 3.4's.
 func ParseURLs(s string) ([]url.URL, error) { return parseURLs(s, membership.ParseURL) }
 
 // ParsePeerURLs is ParseURLs for URLs that a member advertises to its peers: see
@@ -33,7 +33,7 @@ func parseURLs(s string, parse func(string) (*url.URL, error)) ([]url.URL, error
 		urls = append(urls, *u)
 	}
 	slices.SortFunc(urls, func(a, b url.URL) int { return strings.Compare(a.String(), b.String()) })
-	return urls, nil
+	return slices.Compact(urls), nil
 }
 
 // parseInitialCluster parses name=url,name=url,…; a name with several URLs is repeated. `member
