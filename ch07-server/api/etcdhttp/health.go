@@ -2,7 +2,6 @@ package etcdhttp
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -28,40 +27,19 @@ var (
 	})
 )
 
-// health is the body of /health. Only 3.5 and later have a reason, and some probes compare the
-// whole text with that of 3.4. So the reason is only sent if the request has the parameter
-// serializable, which 3.4 does not know.
-type health struct {
-	Health string  `json:"health"`
-	Reason *string `json:"reason,omitempty"`
-}
-
 // healthHandler reports whether no alarm is on and a majority answers. With serializable=true it
 // checks only this member, and needs no majority: that is for probes that restart a member after a
-// failure.
+// failure. As in 3.4, the reason for a failure appears only in the log.
 func healthHandler(lg *slog.Logger, s Server) http.HandlerFunc {
 	return OnlyGET(func(w http.ResponseWriter, r *http.Request) {
-		query := r.URL.Query()
-		reason := unhealthy(r.Context(), s, query)
-		response := health{Health: "true"}
-		if reason != "" {
-			response.Health = "false"
-		}
-		if query.Has("serializable") {
-			response.Reason = &reason
-		}
-		body, err := json.Marshal(response)
-		if err != nil {
-			panic("etcdhttp: two strings cannot be encoded: " + err.Error())
-		}
-		if reason != "" {
+		if reason := unhealthy(r.Context(), s, r.URL.Query()); reason != "" {
 			healthFailures.Inc()
 			lg.Warn("serving /health false", "reason", reason)
-			http.Error(w, string(body), http.StatusServiceUnavailable)
+			http.Error(w, `{"health":"false"}`, http.StatusServiceUnavailable)
 			return
 		}
 		healthSuccess.Inc()
-		_, _ = w.Write(body) // the client has closed the connection
+		fmt.Fprint(w, `{"health":"true"}`)
 	})
 }
 
