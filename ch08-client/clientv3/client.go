@@ -92,7 +92,7 @@ func New(cfg Config) (*Client, error) {
 // NewCtxClient returns a client without a connection. The caller sets the parts that it needs (KV,
 // Watcher, …) to implementations that need none.
 func NewCtxClient(ctx context.Context) *Client {
-	c := &Client{cfg: Config{Context: ctx}.withDefaults(), token: newToken("", "")}
+	c := &Client{cfg: Config{Context: ctx}.withDefaults(), endpoints: new(endpointList), token: newToken("", "")}
 	c.ctx, c.cancel = context.WithCancel(ctx)
 	return c
 }

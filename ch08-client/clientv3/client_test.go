@@ -223,3 +223,11 @@ func TestMinimumTimeForAConnection(t *testing.T) {
 	require.Equal(t, 20*time.Second, connectParams(0).MinConnectTimeout)
 	require.Equal(t, time.Second, connectParams(time.Second).MinConnectTimeout)
 }
+
+func TestAClientWithoutAConnectionHasEndpoints(t *testing.T) {
+	c := NewCtxClient(t.Context())
+	defer c.Close()
+	require.Empty(t, c.Endpoints())
+	c.SetEndpoints("m1:2379")
+	require.Equal(t, []string{"m1:2379"}, c.Endpoints())
+}

@@ -377,4 +377,8 @@ func TestTokens(t *testing.T) {
 	refused := <-withoutUser.Watch(ctx, "w")
 	require.True(t, refused.Canceled, "a client without a user gets the error")
 	require.ErrorContains(t, refused.Err(), "user name is empty")
+
+	tell("--user", "root:secret", "auth", "disable")
+	_, err = c.Put(ctx, "k", "v")
+	require.NoError(t, err, "the client drops its token when authentication is switched off")
 }

@@ -84,16 +84,17 @@ func (c *Client) signIn() error {
 		ctx, cancel = context.WithTimeout(c.ctx, c.cfg.DialTimeout)
 	}
 	defer cancel()
-	err := c.getToken(ctx)
-	if errors.Is(err, rpctypes.ErrAuthNotEnabled) {
-		return nil
-	}
-	return err
+	return c.getToken(ctx)
 }
 
-// getToken requests a new token.
+// getToken requests a new token. If authentication is off, it drops the old token instead, because
+// etcd before 3.4.28 would keep rejecting it.
 func (c *Client) getToken(ctx context.Context) error {
 	response, err := c.Authenticate(ctx, c.token.username, c.token.password)
+	if errors.Is(err, rpctypes.ErrAuthNotEnabled) {
+		c.token.set("")
+		return nil
+	}
 	if err != nil {
 		return err
 	}

@@ -17,7 +17,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -90,7 +89,7 @@ func (r *serviceResolver) follow(changes endpoints.WatchChannel) {
 			if u.Op == endpoints.Delete {
 				delete(known, u.Key)
 			} else {
-				known[u.Key] = address(u.Endpoint)
+				known[u.Key] = resolver.Address{Addr: u.Endpoint.Addr}
 			}
 		}
 		state := resolver.State{}
@@ -99,15 +98,6 @@ func (r *serviceResolver) follow(changes endpoints.WatchChannel) {
 		}
 		_ = r.conn.UpdateState(state) // gRPC returns an error for an empty list, but uses it
 	}
-}
-
-// address passes the metadata on for balancers, unless it is a list or an object: gRPC compares
-// addresses with ==, which panics for those.
-func address(e endpoints.Endpoint) resolver.Address {
-	if e.Metadata != nil && !reflect.TypeOf(e.Metadata).Comparable() {
-		e.Metadata = nil
-	}
-	return resolver.Address{Addr: e.Addr, Metadata: e.Metadata}
 }
 
 // ResolveNow does nothing: changes arrive through the watch.

@@ -3,6 +3,7 @@ package resolver
 import (
 	"context"
 	"net"
+	"net/url"
 	"testing"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"google.golang.org/grpc/health"
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 	"google.golang.org/grpc/peer"
+	"google.golang.org/grpc/resolver"
 	"google.golang.org/grpc/status"
 
 	"insideetcd/ch08-client/clientv3/naming/endpoints"
@@ -60,6 +62,31 @@ func TestCallsGoToTheListedServers(t *testing.T) {
 		endpoints.NewAddUpdateOpts("team/orders/2", endpoints.Endpoint{Addr: two}), endpoints.NewDeleteUpdateOpts("team/orders/1"),
 	}))
 	callReaches(two)
+}
+
+// addressRecorder receives the addresses that a resolver gives to gRPC.
+type addressRecorder struct {
+	resolver.ClientConn
+	updates chan []resolver.Address
+}
+
+func (r addressRecorder) UpdateState(s resolver.State) error {
+	r.updates <- s.Addresses
+	return nil
+}
+
+// gRPC has deprecated the metadata of an address, so the resolver does not pass it on.
+func TestAddressesHaveNoMetadata(t *testing.T) {
+	client := v3rpctest.Client(t, v3rpctest.Start(t))
+	orders, err := endpoints.NewManager(client, "orders")
+	require.NoError(t, err)
+	require.NoError(t, orders.AddEndpoint(t.Context(), "orders/1", endpoints.Endpoint{Addr: "a:1", Metadata: "eu"}))
+
+	conn := addressRecorder{updates: make(chan []resolver.Address, 1)}
+	r, err := builder{client}.Build(resolver.Target{URL: url.URL{Path: "/orders"}}, conn, resolver.BuildOptions{})
+	require.NoError(t, err)
+	defer r.Close()
+	require.Equal(t, []resolver.Address{{Addr: "a:1"}}, <-conn.updates)
 }
 
 func TestTargetsWithoutAName(t *testing.T) {

@@ -1,0 +1,30 @@
+package clientv3_test
+
+import (
+	"context"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch08-client/v3rpc/v3rpctest"
+)
+
+// uncomparable is a context that makes == panic.
+type uncomparable struct {
+	context.Context
+	_ func()
+}
+
+func TestKeepAliveAcceptsAnyContext(t *testing.T) {
+	client := v3rpctest.Client(t, v3rpctest.Start(t))
+	lease, err := client.Grant(t.Context(), 60)
+	require.NoError(t, err)
+
+	ctx, cancel := context.WithCancel(t.Context())
+	renewals, err := client.KeepAlive(uncomparable{Context: ctx}, lease.ID)
+	require.NoError(t, err)
+	require.NotNil(t, <-renewals)
+	cancel()
+	for range renewals { // The channel is closed once the client has found the context among its readers.
+	}
+}
