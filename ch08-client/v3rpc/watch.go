@@ -1,6 +1,7 @@
 package v3rpc
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -230,7 +231,7 @@ func (sws *serverWatchStream) create(r *pb.WatchCreateRequest) error {
 	rev, keys := sws.watches.Rev(), watched(r)
 	id, err := sws.watch(keys, mvcc.WatchOptions{
 		ID:       mvcc.WatchID(r.WatchId),
-		StartRev: sws.startRev(r.StartRevision, rev),
+		StartRev: cmp.Or(r.StartRevision, rev+1),
 		PrevKV:   r.PrevKv,
 		NoPut:    slices.Contains(r.Filters, pb.WatchCreateRequest_NOPUT),
 		NoDelete: slices.Contains(r.Filters, pb.WatchCreateRequest_NODELETE),
@@ -268,20 +269,6 @@ func watched(r *pb.WatchCreateRequest) interval.Interval {
 		key = []byte{0}
 	}
 	return interval.New(key, r.RangeEnd)
-}
-
-// startRev returns the first revision of the watch. A negative one counts as revision 1, which is
-// compacted after any compaction; 3.4 then creates the watcher and cancels it with the compact
-// revision. Before any compaction, 3.4.23 starts it at an undefined revision. Later versions of 3.4
-// refuse it, and so does mvcc here (regression W7).
-func (sws *serverWatchStream) startRev(wanted, rev int64) int64 {
-	switch {
-	case wanted == 0:
-		return rev + 1
-	case wanted < 0 && sws.hdr.kv().FirstRev() > 1:
-		return 1
-	}
-	return wanted
 }
 
 // refusal returns the reason in the text that clients know.

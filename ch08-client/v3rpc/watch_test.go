@@ -44,7 +44,8 @@ func TestWatchConversations(t *testing.T) {
 			{watch(&pb.WatchCreateRequest{StartRevision: 1}), []string{"id=0 rev=8 created", compacted}},
 			{cancel(0), nil}, // 3.4 confirms it once more
 			{watch(&pb.WatchCreateRequest{}), []string{"id=1 rev=8 created"}}}},
-		{"W7: from revision -1", []step{{watch(&pb.WatchCreateRequest{StartRevision: -1}), []string{"id=0 rev=8 created", compacted}}}},
+		{"W7: from revision -1", []step{{watch(&pb.WatchCreateRequest{StartRevision: -1}),
+			[]string{"id=-1 rev=8 created canceled reason: etcdserver: mvcc: required revision has been compacted"}}}},
 		{"from an old revision", []step{{watch(&pb.WatchCreateRequest{StartRevision: 5}),
 			[]string{"id=0 rev=8 created", "id=0 rev=8 PUT a@5 PUT a@6 PUT a@7"}}}},
 		{"from the last of its revisions", []step{{watch(&pb.WatchCreateRequest{StartRevision: 7}),
