@@ -81,7 +81,7 @@ func (s *maintenanceServer) HashKV(_ context.Context, r *pb.HashKVRequest) (*pb.
 }
 
 // Alarm reads alarms, which every user may do, or raises or ends them, which needs the role root.
-// The response has no header, as in 3.4.
+// The response has a header as in etcd 3.5 and later, because tools for those versions wait for it.
 func (s *maintenanceServer) Alarm(ctx context.Context, r *pb.AlarmRequest) (*pb.AlarmResponse, error) {
 	if r.Action != pb.AlarmRequest_GET {
 		if err := onlyRoot.check(ctx, s.auth, true); err != nil {
@@ -92,7 +92,8 @@ func (s *maintenanceServer) Alarm(ctx context.Context, r *pb.AlarmRequest) (*pb.
 	if err != nil {
 		return nil, togRPCError(err)
 	}
-	resp.Header = nil
+	resp.Header = new(pb.ResponseHeader)
+	s.hdr.fill(resp.Header)
 	return resp, nil
 }
 

@@ -140,7 +140,8 @@ func TestCredentialsOfACall(t *testing.T) {
 // TestOnlyRootChangesAlarms: the handler lets everyone whom mayCall has admitted read them.
 func TestOnlyRootChangesAlarms(t *testing.T) {
 	alarms := alarmRecorder{}
-	s := &maintenanceServer{alarms: &alarms, auth: testAccounts{}}
+	b := newTestServer(t, nil)
+	s := &maintenanceServer{hdr: header{raft: b, kv: b.KV}, alarms: &alarms, auth: testAccounts{}}
 	for _, row := range []struct {
 		token  string
 		action pb.AlarmRequest_AlarmAction

@@ -165,6 +165,21 @@ func TestTheClusterIsShownOnlyToUsers(t *testing.T) {
 	})
 }
 
+// A client may still send an old token when it signs in, or after authentication was switched off.
+func TestAnOldTokenIsIgnoredWhereNoneIsNeeded(t *testing.T) {
+	inLateCluster(t, func(t *testing.T, c *cluster) {
+		a := newAccounts(t, c)
+		old := with(t.Context(), "expired.1")
+		_, err := a.users.Authenticate(old, &pb.AuthenticateRequest{Name: "root", Password: "root"})
+		require.NoError(t, err)
+
+		_, err = a.users.AuthDisable(a.ctx(), &pb.AuthDisableRequest{})
+		require.NoError(t, err)
+		_, err = stub.NewKVClient(a.keys).Put(old, &pb.PutRequest{Key: []byte("a")})
+		require.NoError(t, err)
+	})
+}
+
 // TestStreamsEndWhenTheirPermissionIsRevoked: for streams that are open at the revocation.
 func TestStreamsEndWhenTheirPermissionIsRevoked(t *testing.T) {
 	inLateCluster(t, func(t *testing.T, c *cluster) {

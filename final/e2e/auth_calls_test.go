@@ -19,6 +19,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 	"insideetcd/ch08-client/v3rpc/stub"
 )
@@ -142,6 +143,25 @@ func TestPermissionsOfEveryMethod(t *testing.T) {
 		t.Parallel()
 		tryCalls(t, reference(t), func(method string) string { return table[method].debian })
 	})
+}
+
+// The member list and the status need a user, so --cluster has to send the user's token as well.
+func TestEtcdctlListsTheClusterAsItsUser(t *testing.T) {
+	reference(t)
+	t.Parallel()
+	c := startCluster(t, "o", "--bcrypt-cost", "4")
+	m1 := c.Member("m1")
+	c.ctl(m1, "user", "add", "root:pw")
+	c.ctl(m1, "user", "add", "al:pw")
+	c.ctl(m1, "auth", "enable")
+
+	etcdctl, err := buildOurCtl()
+	require.NoError(t, err)
+	for _, command := range []string{"health", "status"} {
+		args := []string{"--endpoints", m1.ClientURL, "--user", "al:pw", "endpoint", command, "--cluster"}
+		out, err := testenv.Command(t.Context(), etcdctl, args...).CombinedOutput()
+		require.NoError(t, err, "%s", out)
+	}
 }
 
 // allMethods returns the methods of the API that our server has.

@@ -102,6 +102,9 @@ func TestTheAnswersOfDebiansGateway(t *testing.T) {
 	ours := startGateway(t, debian(t))
 	for _, x := range exchanges() {
 		want, got := ask(t, reference, x), ask(t, ours, x)
+		if want.status == http.StatusPreconditionFailed {
+			want.status = http.StatusBadRequest // see JSON-STATUS in DIFFERS.md
+		}
 		require.Equalf(t, want, got, "%s %s %s %s", x.method, x.path, x.body, x.header)
 	}
 }

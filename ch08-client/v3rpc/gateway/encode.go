@@ -99,7 +99,7 @@ var httpStatus = map[codes.Code]int{
 	codes.AlreadyExists:      http.StatusConflict,
 	codes.PermissionDenied:   http.StatusForbidden,
 	codes.ResourceExhausted:  http.StatusTooManyRequests,
-	codes.FailedPrecondition: http.StatusPreconditionFailed,
+	codes.FailedPrecondition: http.StatusBadRequest,
 	codes.Aborted:            http.StatusConflict,
 	codes.OutOfRange:         http.StatusBadRequest,
 	codes.Unimplemented:      http.StatusNotImplemented,

@@ -57,6 +57,7 @@ func TestCommandsOfLaterVersions(t *testing.T) {
 	}
 	require.Contains(t, prints(t, exitSuccess, "--endpoints", member, "member", "list", "--consistency", "l"), "started, m1")
 	require.Contains(t, prints(t, exitSuccess, "--endpoints", member, "auth", "status", "-w", "fields"), `"Enabled" : false`)
+	require.Contains(t, prints(t, exitSuccess, "--endpoints", member, "alarm", "list", "-w", "json"), `{"header":{`)
 	prints(t, exitBadArgs, "--endpoints", member, "get", "a", "--count-only", "--keys-only")
 	prints(t, exitBadConnection, "--endpoints", member, "--user", "a:b", "--auth-jwt-token", "x", "get", "a")
 }
