@@ -47,6 +47,24 @@ func TestRegressionsAreListed(t *testing.T) {
 	require.NoError(t, err)
 }
 
+// The table of etcd's releases names rows of DIFFERS.md in its last column. TestDocumentsNameWhatExists
+// checks its tests.
+func TestReleasesNameDifferencesThatExist(t *testing.T) {
+	differences := readFile(t, "final/e2e/DIFFERS.md")
+	releases := 0
+	for line := range strings.Lines(readFile(t, "final/REGRESSIONS.md")) {
+		if !strings.HasPrefix(line, "| 3.4.") {
+			continue
+		}
+		releases++
+		cells := tableCells(line)
+		for id := range strings.SplitSeq(cells[len(cells)-1], ", ") {
+			require.True(t, id == "–" || strings.Contains(differences, "\n| "+id+" |"), "DIFFERS.md has no row %s", id)
+		}
+	}
+	require.NotZero(t, releases)
+}
+
 func plantedBugs(t *testing.T) map[string]bool {
 	t.Helper()
 	lists, err := filepath.Glob("labs/bugs/*.json")
