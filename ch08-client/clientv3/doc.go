@@ -26,8 +26,8 @@
 // What is retried. A request waits for a connection. A read that failed with Unavailable is sent to
 // the next member. A write that may have taken effect is never sent again: the caller gets the error
 // and has to read whether it did. A call that was refused because of its token is sent once more, with
-// a new token. With Config.DisableRetry nothing waits and nothing is retried, so that a program that
-// records histories sees every failure.
+// a new token, and a call that a learner rejected is sent to the next member. With Config.DisableRetry
+// nothing waits and nothing is retried, so that a program that records histories sees every failure.
 //
 // Terms: a caller opens a watch; a stream is one gRPC stream with many watches; a watch continues
 // after the end of its stream.

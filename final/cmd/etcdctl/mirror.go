@@ -104,7 +104,7 @@ type mirrorMaker struct {
 	from, to           *clientv3.Client
 	prefix, destPrefix string
 	firstRev           int64 // if it is above 1, only the changes since this revision are copied
-	maxOps             int   // of one transaction at the destination
+	maxOps             int   // the largest number of writes in one transaction
 
 	written atomic.Int64
 	copied  map[string]int // keys that it has written, with the last round in which the source had them

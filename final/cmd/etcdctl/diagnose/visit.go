@@ -17,7 +17,7 @@ import (
 // visit examines one endpoint.
 type visit struct {
 	cfg      clientv3.Config // with this endpoint only
-	reader   clientv3.Config // for the status, the members and the alarms; it has a user only if the member requires one
+	reader   clientv3.Config // like cfg, but without the user unless the member requires one
 	endpoint string
 	timeout  time.Duration
 
