@@ -11,7 +11,6 @@ import (
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/ids"
-	"insideetcd/ch01-intro/version"
 	"insideetcd/ch07-server/api/limit"
 	"insideetcd/ch07-server/etcdserver"
 	"insideetcd/ch08-client/v3rpc/stub"
@@ -38,7 +37,7 @@ func (s *maintenanceServer) Status(context.Context, *pb.StatusRequest) (*pb.Stat
 	be := s.stores.Backend()
 	resp := &pb.StatusResponse{
 		Header:           new(pb.ResponseHeader),
-		Version:          version.Compatible,
+		Version:          s.raft.EmulatedVersion().String(),
 		DbSize:           be.Size(),
 		DbSizeInUse:      be.SizeInUse(),
 		Leader:           uint64(s.raft.Leader()),
@@ -81,8 +80,8 @@ func (s *maintenanceServer) HashKV(_ context.Context, r *pb.HashKVRequest) (*pb.
 	return resp, nil
 }
 
-// Alarm reads alarms, which every caller may do, or raises or ends them, which needs the role root.
-// The response has no header, as in 3.4.
+// Alarm reads alarms, which every user may do, or raises or ends them, which needs the role root.
+// The response has a header as in etcd 3.5 and later, because tools for those versions wait for it.
 func (s *maintenanceServer) Alarm(ctx context.Context, r *pb.AlarmRequest) (*pb.AlarmResponse, error) {
 	if r.Action != pb.AlarmRequest_GET {
 		if err := onlyRoot.check(ctx, s.auth, true); err != nil {
@@ -93,7 +92,8 @@ func (s *maintenanceServer) Alarm(ctx context.Context, r *pb.AlarmRequest) (*pb.
 	if err != nil {
 		return nil, togRPCError(err)
 	}
-	resp.Header = nil
+	resp.Header = new(pb.ResponseHeader)
+	s.hdr.fill(resp.Header)
 	return resp, nil
 }
 

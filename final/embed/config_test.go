@@ -29,6 +29,7 @@ func TestParseURLs(t *testing.T) {
 	}{
 		{"one", "http://127.0.0.1:2379", []string{"http://127.0.0.1:2379"}, ""},
 		{"sorted, blanks dropped", "http://b:1, http://a:2", []string{"http://a:2", "http://b:1"}, ""},
+		{"named twice", "http://a:1,http://b:1,http://a:1", []string{"http://a:1", "http://b:1"}, ""},
 		{"a socket file", "unix:///tmp/x.sock", []string{"unix:///tmp/x.sock"}, ""},
 		{"IPv6", "http://[::1]:2379", []string{"http://[::1]:2379"}, ""},
 		{"nothing", "", nil, "no URL is given"},
@@ -60,6 +61,7 @@ func TestValidateNamesTheMistake(t *testing.T) {
 		want    string
 	}{
 		{"no client listener", func(c *Config) { c.ListenClientUrls = nil }, "--listen-client-urls: no URL is given"},
+		{"half a version", func(c *Config) { c.EmulatedEtcdVersion = "3.6" }, `--emulated-etcd-version: version "3.6": want`},
 		{"no advertised URL", func(c *Config) { c.AdvertiseClientUrls = nil }, "--advertise-client-urls: no URL is given"},
 		{"listening on a name", func(c *Config) { c.ListenPeerUrls = mustURLs("http://foo:2380") }, "--listen-peer-urls: expected IP in URL for binding (http://foo:2380)"},
 		{"peers cannot find a path", func(c *Config) { c.AdvertisePeerUrls = mustURLs("unix:///tmp/x") }, `--initial-advertise-peer-urls: URL address does not have the form "host:port": unix:///tmp/x`},
