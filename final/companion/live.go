@@ -64,7 +64,7 @@ var liveWords = map[string]lang.Text{
 	"way":        {EN: "The way of a request", ZH: "請求的路徑"},
 	"wayOfEntry": {EN: "The way of entry %s", ZH: "條目%s的路徑"},
 	"noWay":      {EN: "Send the request above, and see each of its steps here, with its line of code.", ZH: "送出上方的請求，這裡就會顯示它的每一步，以及對應的程式碼。"},
-	"requests":   {EN: "There are put KEY VALUE, get KEY, del KEY, lease, and watch KEY VALUE.", ZH: "可以輸入put 鍵 值、get 鍵、del 鍵、lease，以及watch 鍵 值。"},
+	"requests":   {EN: "Type put KEY VALUE, get KEY, del KEY, watch KEY or lease.", ZH: "可以輸入put 鍵 值、get 鍵、del 鍵、watch 鍵或lease。"},
 	"sending":    {EN: "The request is on its way.", ZH: "請求已經送出。"},
 	"appends":    {EN: "appends, and sends at once", ZH: "加入日誌，同時送出"},
 	"term":       {EN: "t2 and its colour: term 2, the time of one leader", ZH: "t2和它的顏色：任期2，即一任Leader"},

@@ -2,6 +2,7 @@
 package sample
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -13,7 +14,7 @@ import (
 // Request is complete when it returns, except that its lease expires later.
 type Request func(ctx context.Context, c *clientv3.Client, key, value string) error
 
-// Requests has a request of each kind.
+// Requests has a request of each kind. The watch is canceled as soon as the server has created it.
 var Requests = map[string]Request{
 	"del": func(ctx context.Context, c *clientv3.Client, key, _ string) error {
 		_, err := c.Delete(ctx, key)
@@ -32,16 +33,25 @@ var Requests = map[string]Request{
 		return err
 	},
 	"put": put,
-	"watch": func(ctx context.Context, c *clientv3.Client, key, value string) error {
+	"watch": func(ctx context.Context, c *clientv3.Client, key, _ string) error {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		events := c.Watch(ctx, key)
-		if err := put(context.Background(), c, key, value); err != nil { // alone this is "put"
-			return err
-		}
-		event := <-events
-		return event.Err()
+		created := <-c.Watch(ctx, key, clientv3.WithCreatedNotify())
+		return cmp.Or(created.Err(), ctx.Err())
 	},
+}
+
+// WatchAndPut watches a key, writes it, and waits for the event. The put has a context of its own, so that a trace
+// shows only the steps of the watch.
+func WatchAndPut(ctx context.Context, c *clientv3.Client, key, value string) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	events := c.Watch(ctx, key)
+	if err := put(context.Background(), c, key, value); err != nil {
+		return err
+	}
+	event := <-events
+	return event.Err()
 }
 
 func put(ctx context.Context, c *clientv3.Client, key, value string) error {

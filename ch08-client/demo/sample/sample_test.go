@@ -2,6 +2,7 @@ package sample
 
 import (
 	"context"
+	"maps"
 	"strings"
 	"testing"
 
@@ -29,6 +30,8 @@ etcdserver.(*raftNode).run: committed
 etcdserver.(*raftNode).run: confirmed
 etcdserver.(*readers).linearizableReadLoop: caught-up
 `
+	requests := maps.Clone(Requests)
+	requests["watch and put"] = WatchAndPut
 	for kind, want := range map[string]string{
 		"put": `testing.tRunner: sent
 grpc.(*Server).serverWorker: checked accepted proposed
@@ -52,13 +55,16 @@ testing.tRunner: returned
 `,
 		"watch": `testing.tRunner: watching
 grpc.(*Server).serverWorker: watched
+`,
+		"watch and put": `testing.tRunner: watching
+grpc.(*Server).serverWorker: watched
 etcdserver.(*EtcdServer).applyLoop: stored
 grpc.(*Server).serverWorker: taken
 clientv3.(*watchStream).deliver: delivered
 `,
 	} {
 		hops, err := trail.Record(func() error {
-			return Requests[kind](clientv3.WithCallNumber(context.Background(), 1), c, "hello", "world")
+			return requests[kind](clientv3.WithCallNumber(context.Background(), 1), c, "hello", "world")
 		}, member, client)
 		require.NoError(t, err)
 		require.Equal(t, want, goroutines(trail.Follow(hops, 1)), kind)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"regexp"
 	"strconv"
 	"strings"
 	"sync"
@@ -47,17 +48,17 @@ func readCommands(ctx context.Context, c *localcluster.Cluster, s *screen, in io
 
 func execute(ctx context.Context, c *localcluster.Cluster, s *screen, line string, watches *sync.WaitGroup) {
 	command, argument, _ := strings.Cut(line, " ")
-	switch command {
-	case "":
-	case "help", "?":
+	switch {
+	case line == "":
+	case line == "help" || line == "?":
 		s.show(help.In(s.in))
-	case "status":
+	case line == "status":
 		s.show(status(ctx, c))
-	case "put", "get", "del", "watch":
-		request(ctx, c, s, command, argument, watches)
-	case "trace":
+	case command == "put" || command == "get" || command == "del" || command == "watch":
+		sendRequest(ctx, c, s, line, watches)
+	case command == "trace":
 		trace(ctx, c, s, strings.TrimSpace(argument))
-	case "log":
+	case command == "log":
 		if name, count, ok := parseLog(argument); ok && c.Member(name) != nil {
 			s.showLog(name, count)
 		} else {
@@ -65,7 +66,7 @@ func execute(ctx context.Context, c *localcluster.Cluster, s *screen, line strin
 		}
 	default:
 		action, name := parseAction(line)
-		if line == action || action != "" && len(line) == 1 { // without a number
+		if action != "" && name == "" {
 			if name = defaultMember(ctx, c, action); name == "" {
 				s.say(noDefault, line)
 				return
@@ -95,15 +96,22 @@ func parseLog(argument string) (name string, count int, ok bool) {
 	return "m" + strings.TrimPrefix(words[0], "m"), count, true
 }
 
-var letters = map[byte]string{'k': "kill", 's': "stop", 'r': "restart", 'p': "partition", 'h': "heal"}
+var (
+	letters       = map[byte]string{'k': "kill", 's': "stop", 'r': "restart", 'p': "partition", 'h': "heal"}
+	actionPattern = regexp.MustCompile(`^(?:[ksrph]|kill|stop|restart|partition|heal)(?: *m?(\d))?$`)
+)
 
-// parseAction reads a line like "k1", "k 1" or "kill m1". name is "" if the action is unknown.
+// parseAction parses a line such as "k", "k1", "k 1" or "kill m1". The name is empty if the line names no member,
+// and both results are empty if the line is not an action.
 func parseAction(line string) (action, name string) {
-	action, ok := letters[line[0]]
-	if !ok {
+	match := actionPattern.FindStringSubmatch(line)
+	if match == nil {
 		return "", ""
 	}
-	return action, "m" + strings.TrimLeft(strings.TrimPrefix(line, action), line[:1]+" m")
+	if number := match[1]; number != "" {
+		name = "m" + number
+	}
+	return letters[line[0]], name
 }
 
 // defaultMember returns the member that an action without a number is for: the first one that needs a restart or

@@ -3,13 +3,16 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"sync"
 	"time"
 
 	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch01-intro/ids"
+	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/ch08-client/demo/sample"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 	"insideetcd/final/localcluster"
 )
@@ -19,13 +22,46 @@ const (
 	requestTimeout = 8 * time.Second
 )
 
-// request executes put, get, del or watch. typed is what follows that word: a key, and for a put its value.
-func request(ctx context.Context, c *localcluster.Cluster, s *screen, kind, typed string, watches *sync.WaitGroup) {
-	key, value, _ := strings.Cut(strings.TrimSpace(typed), " ")
-	if value = strings.TrimSpace(value); key == "" || (value != "") != (kind == "put") {
-		s.say(requestUsage)
+// request is a request as the user types it, in the terminal or on the live page.
+type request struct {
+	kind, key, value string
+}
+
+// argumentCounts is the number of words that must follow each kind of request.
+var argumentCounts = map[string]int{"put": 2, "get": 1, "del": 1, "watch": 1, "lease": 0}
+
+// parseRequest parses a line such as "put a 1". It never fills in a missing word or ignores an extra one, because
+// that could change a key in a way that the user did not ask for. Its error is a message in the given language.
+func parseRequest(line string, in lang.Language) (request, error) {
+	kind, rest, _ := strings.Cut(line, " ")
+	count, ok := argumentCounts[kind]
+	if !ok {
+		return request{}, fmt.Errorf(noRequest.In(in), printable([]byte(kind)), sample.Kinds())
+	}
+
+	args := strings.Fields(rest)
+	for _, arg := range args {
+		if strings.HasPrefix(arg, "-") {
+			return request{}, fmt.Errorf(noFlags.In(in), printable([]byte(arg)))
+		}
+	}
+	if len(args) != count {
+		return request{}, errors.New(requestUsage.In(in))
+	}
+
+	args = append(args, "", "") // for the kinds that have no key or no value
+	return request{kind: kind, key: args[0], value: args[1]}, nil
+}
+
+// sendRequest executes a line that starts with put, get, del or watch, and shows the result.
+func sendRequest(ctx context.Context, c *localcluster.Cluster, s *screen, line string, watches *sync.WaitGroup) {
+	req, err := parseRequest(line, s.in)
+	if err != nil {
+		s.sayError(err)
 		return
 	}
+	kind, key, value := req.kind, req.key, req.value
+
 	m := awaitMajority(ctx, c)
 	if m == nil {
 		s.say(notSent, len(c.Members())/2+1, len(c.Members()))

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -130,14 +131,33 @@ func TestMembersFailAndReturn(t *testing.T) {
 
 func TestRequestsCanBeTyped(t *testing.T) {
 	c := start(t, t.TempDir(), "-n", "1")
-	for _, wrong := range []string{"put a", "get", "del a b", "watch"} {
-		require.Contains(t, c.do(wrong), "Type put KEY VALUE")
+	for line, message := range map[string]string{
+		"put a":                  "a word is missing, or there are too many",
+		"put a one two":          "a word is missing, or there are too many",
+		"get":                    "a word is missing, or there are too many",
+		"del a b":                "a word is missing, or there are too many",
+		"watch":                  "a word is missing, or there are too many",
+		"trace put":              "a word is missing, or there are too many",
+		"trace put a":            "a word is missing, or there are too many",
+		"trace watch a 1":        "a word is missing, or there are too many",
+		"trace lease 60":         "a word is missing, or there are too many",
+		"put a --lease=1":        `"--lease=1" looks like a flag`,
+		"del --prefix":           `"--prefix" looks like a flag`,
+		"trace del /p/ --prefix": `"--prefix" looks like a flag`,
+		"trace":                  "There is no request",
+		"status m1":              "There is no command",
+		"rm 1":                   "There is no command",
+		"kk1":                    "There is no command",
+		"kill m1 m2":             "There is no command",
+	} {
+		assert.Contains(t, c.do(line), message, line)
 	}
+	c.insist("trace watch a", `(?s)The way of one request \(watch a\).*creates a watcher`)
 	require.Contains(t, c.do("r"), `no member for "r"`)
-	c.insist("del a", `m1 answers: there is no key a. The store is at revision 1`)
-	a := c.insist("put a one two", `m1 answers: a = one two is written, at revision (\d+)`)[1]
+	c.insist("del a", `m1 answers: there is no key a. The store is at revision 1\.`) // nothing has been written
+	a := c.insist("put a one", `m1 answers: a = one is written, at revision (\d+)`)[1]
 	b := c.insist("put b 1", `at revision (\d+)`)[1]
-	c.insist("get a", `a = one two, written at revision `+a+`. The store is at revision `+b)
+	c.insist("get a", `a = one, written at revision `+a+`. The store is at revision `+b)
 	c.insist("watch a", `Watching a from revision \d+ on`)
 	c.insist("del a", `m1 answers: (a is deleted|there is no key a)`) // a del that has failed may have taken effect
 	c.await(`watch, from m1: DELETE a, revision \d+`)

@@ -97,6 +97,11 @@ func (s *screen) say(text lang.Text, args ...any) {
 	s.show(strings.Join(lang.Fold(fmt.Sprintf(text.In(s.in), args...), screenWidth), "\n"))
 }
 
+// sayError shows an error whose text is already in the user's language.
+func (s *screen) sayError(err error) {
+	s.show(strings.Join(lang.Fold(err.Error(), screenWidth), "\n"))
+}
+
 // show shows lines as they are.
 func (s *screen) show(text string) {
 	s.mu.Lock()

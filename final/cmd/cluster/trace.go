@@ -31,7 +31,7 @@ const (
 func trace(ctx context.Context, c *localcluster.Cluster, s *screen, typed string) {
 	w, err := follow(ctx, c, s.in, typed)
 	if err != nil {
-		s.show(strings.Join(lang.Fold(err.Error(), screenWidth), "\n"))
+		s.sayError(err)
 		return
 	}
 	for _, name := range w.untraced {
@@ -69,11 +69,9 @@ var following sync.Mutex
 // follow sends a request, and records its way through all members that can show it. It goes to the leader, if
 // that is one of them. An error is a sentence for the reader.
 func follow(ctx context.Context, c *localcluster.Cluster, in lang.Language, typed string) (w way, err error) {
-	kind, rest, _ := strings.Cut(typed, " ")
-	key, value, _ := strings.Cut(strings.TrimSpace(rest), " ")
-	request := sample.Requests[kind]
-	if request == nil {
-		return w, fmt.Errorf(noRequest.In(in), printable([]byte(kind)), sample.Kinds())
+	req, err := parseRequest(typed, in)
+	if err != nil {
+		return w, err
 	}
 	if !following.TryLock() {
 		return w, errors.New(beingFollowed.In(in))
@@ -92,7 +90,7 @@ func follow(ctx context.Context, c *localcluster.Cluster, in lang.Language, type
 		return w, errors.New(noMember.In(in))
 	}
 	if err := hops.send(ctx, target, func(ctx context.Context, client *clientv3.Client) error {
-		return request(ctx, client, cmp.Or(key, "hello"), cmp.Or(value, "world"))
+		return sample.Requests[req.kind](ctx, client, req.key, req.value)
 	}); err != nil {
 		return w, fmt.Errorf(failed.In(in), target.Name, err)
 	}

@@ -82,7 +82,7 @@ func TestThePageSeesTheClusterAlsoWithoutSources(t *testing.T) {
 	v := awaitView(t, page, func(v view) bool { return v.Locked })
 	require.Equal(t, "m1", v.Leader, "Status needs no user")
 	require.Nil(t, v.Members[0].Inside)
-	require.NotContains(t, c.do("trace put"), "The way of")
+	require.NotContains(t, c.do("trace put a 1"), "The way of")
 	c.quit()
 }
 

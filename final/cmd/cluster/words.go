@@ -50,7 +50,7 @@ In scripts: curl -X POST %[3]smembers/m1/kill
   h, h1      connect a member again
   status     what each member does
   log m1     the last lines that it logged; log m1 50 shows 50 of them
-  trace put  the way of a write through the cluster; or get, del, lease, watch
+  trace ...  every step of a request: trace put a 1, trace get a, trace lease
   help       this list
   quit       stop all members`,
 		ZH: `  put a 1    把鍵a的值寫成1；get a讀取，del a刪除
@@ -62,7 +62,7 @@ In scripts: curl -X POST %[3]smembers/m1/kill
   h, h1      恢復已斷線的成員、成員1的連線
   status     每個成員的狀態
   log m1     成員1最後輸出的幾行；log m1 50顯示50行
-  trace put  一次寫入在叢集中的每一步；也可以用get、del、lease、watch
+  trace ...  顯示請求的每一步：trace put a 1、trace get a、trace lease
   help       顯示這份清單
   quit       停止所有成員`,
 	}
@@ -90,8 +90,16 @@ In scripts: curl -X POST %[3]smembers/m1/kill
 	isBack      = lang.Text{EN: "%s is back in the cluster.", ZH: "%s回到叢集了。"}
 	notRunning  = lang.Text{EN: "%s is not running.", ZH: "%s沒有在執行。"}
 
-	requestUsage = lang.Text{EN: "Type put KEY VALUE, get KEY, del KEY or watch KEY.", ZH: "請輸入put 鍵 值、get 鍵、del 鍵或watch 鍵。"}
-	notSent      = lang.Text{
+	requestUsage = lang.Text{
+		EN: "Not sent: a word is missing, or there are too many. " +
+			"Type put KEY VALUE, get KEY, del KEY or watch KEY. A lease request takes no arguments.",
+		ZH: "請求沒有送出：參數的數量不對。請輸入put 鍵 值、get 鍵、del 鍵或watch 鍵。lease請求不帶參數。",
+	}
+	noFlags = lang.Text{
+		EN: "Not sent: %q looks like a flag, and flags are not supported here. Use etcdctl for this request.",
+		ZH: "請求沒有送出：不支援%q這類以-開頭的選項。請改用etcdctl。",
+	}
+	notSent = lang.Text{
 		EN: "Not sent: there is no leader. Writes and reads need %d of %d members that run and are connected. r starts a member, h connects one.",
 		ZH: "請求沒有送出：現在沒有Leader。寫入和讀取都需要%d個成員（共%d個）在執行，而且互相連線。用r啟動成員，用h恢復連線。",
 	}

@@ -44,6 +44,17 @@ func (c *terminal) await(t testing.TB, pattern string) []string {
 	return nil
 }
 
+// get reads a key and returns the line that the terminal prints. It tries again while there is no leader.
+func (c *terminal) get(t testing.TB, key string) string {
+	t.Helper()
+	for {
+		fmt.Fprintln(c, "get", key)
+		if line := c.await(t, `(answers: .*`+key+`.*)|Not sent|failed`)[1]; line != "" {
+			return line
+		}
+	}
+}
+
 // startCluster runs final/cmd/cluster until the test ends. It returns its pages, and its terminal.
 func startCluster(t testing.TB) (http.Handler, *terminal) {
 	if chromium == nil {
@@ -127,6 +138,8 @@ func TestTheLiveCluster(t *testing.T) {
 		{"what is forgotten is said", whatIsForgottenIsSaid},
 		{"no single key harms a member", noSingleKeyHarmsAMember},
 		{"markup from the terminal is text", markupFromTheTerminalIsText},
+		{"a mistyped request is rejected", aMistypedRequestIsRejected},
+		{"a watch writes nothing", aWatchWritesNothing},
 		{"ten tabs", tenTabsShowTheCluster},
 		{"the server goes and comes back", theServerGoesAndComesBack},
 		{"a put survives the leader", aPutSurvivesTheLeader},
@@ -212,10 +225,42 @@ func noSingleKeyHarmsAMember(t *testing.T, b *liveTab) {
 
 func markupFromTheTerminalIsText(t *testing.T, b *liveTab) {
 	for answer := ""; answer != "is written"; answer = b.terminal.await(t, `is written|Not sent|failed`)[0] {
-		fmt.Fprintln(b.terminal, "put <i>\xff</i> <img src=x>")
+		fmt.Fprintln(b.terminal, "put <i>\xff</i> <img/src=x>")
 	}
 	b.waitFor(`$$("[data-key]").some(key => key.textContent.includes(%q))`, `<i>\xff</i>`)
 	assert.Zero(t, eval[int](b.tab, `$$(".keyspace img, .keyspace i, .logs i").length`))
+}
+
+// send replaces the text in the request field and submits it.
+func (b *liveTab) send(request string) {
+	b.t.Helper()
+	b.waitFor(`$("form input") && ($("form input").value = %q)`, request)
+	b.click("form button")
+}
+
+func aMistypedRequestIsRejected(t *testing.T, b *liveTab) {
+	for _, c := range []struct{ language, request, message string }{
+		{"en", "put mistyped", "Type put KEY VALUE"},
+		{"en", "put mistyped one two", "Type put KEY VALUE"},
+		{"en", "watch mistyped 1", "Type put KEY VALUE"},
+		{"en", "del /p/ --prefix", `"--prefix" looks like a flag`},
+		{"zh-TW", "del /p/ --prefix", "請求沒有送出"},
+		{"zh-CN", "put mistyped", "请求没有"},
+	} {
+		b.open("/" + c.language + "/live")
+		b.send(c.request)
+		assert.Contains(t, b.text("[role=alert]"), c.message, c.request)
+	}
+	b.excuse("/members/follow")
+	assert.Contains(t, b.terminal.get(t, "mistyped"), "there is no key")
+}
+
+func aWatchWritesNothing(t *testing.T, b *liveTab) {
+	b.send("watch watched")
+	// If an election made the request fail, send it again.
+	b.waitFor(`$("[data-step=watched]") || $("[role=alert]") && $("form button").click()`)
+	b.excuse("/members/follow")
+	assert.Contains(t, b.terminal.get(t, "watched"), "there is no key")
 }
 
 // A browser has six connections to a server, for all its tabs.

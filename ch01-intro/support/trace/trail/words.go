@@ -121,8 +121,9 @@ var meaning = map[hop.Step]lang.Text{
 		ZH: "客戶端要求監聽。同一個客戶端的watch共用一條gRPC stream。",
 	},
 	hop.Watched: {
-		EN: "The server creates a watcher in its store. This goroutine serves the stream from now on, and waits for events. Then a client writes the key:",
-		ZH: "伺服器建立一個watcher。從現在起，這個goroutine負責這條stream，等待事件。接著有客戶端寫入這個鍵：",
+		EN: "The server creates a watcher in its store. From now on, this goroutine serves the stream " +
+			"and waits for a client to write the key.",
+		ZH: "伺服器建立一個watcher。從現在起，這個goroutine負責這條stream，等待客戶端寫入這個鍵。",
 	},
 	hop.Taken: {
 		EN: "The event is in the outbox of the watcher's stream, and the goroutine of the stream was signaled over a channel. It takes the event.",
