@@ -17,12 +17,12 @@ var (
 	keysTotal     = gauge("etcd_debugging_mvcc_keys_total", "The number of keys that live.")
 
 	currentRevision = gauge("etcd_debugging_mvcc_current_revision", "The current revision of the store.")
-	compactRevision = gauge("etcd_debugging_mvcc_compact_revision", "The revision of the last compaction, -1 if there was none.")
+	compactRevision = gauge("etcd_debugging_mvcc_compact_revision", "Oldest readable revision; -1 until a compaction.")
 
 	compactionKeys = promauto.NewCounter(prometheus.CounterOpts{
 		Name: "etcd_debugging_mvcc_db_compaction_keys_total", Help: "The number of records removed by compactions.",
 	})
-	compactionLast       = gauge("etcd_debugging_mvcc_db_compaction_last", "The Unix time of the end of the last compaction, in seconds.")
+	compactionLast       = gauge("etcd_debugging_mvcc_db_compaction_last", "When a compaction last finished, in Unix time.")
 	compactionPause      = histogram("etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds", "The duration of slices of a compaction, in milliseconds.", 1, 13)
 	compactionTotal      = histogram("etcd_debugging_mvcc_db_compaction_total_duration_milliseconds", "The duration of compactions, in milliseconds.", 100, 14)
 	indexCompactionPause = histogram("etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds", "The duration of slices of an index compaction, in milliseconds.", 0.5, 14)

@@ -352,5 +352,5 @@ func CheckName(name string) error {
 
 var currentRevision = promauto.NewGauge(prometheus.GaugeOpts{
 	Namespace: "etcd_debugging", Subsystem: "auth", Name: "revision",
-	Help: "The current revision of auth store.",
+	Help: "A number that grows with every change to users, roles or permissions.",
 })

@@ -22,20 +22,20 @@ import (
 var (
 	sentBytes = promauto.NewCounter(prometheus.CounterOpts{
 		Namespace: "etcd", Subsystem: "network", Name: "client_grpc_sent_bytes_total",
-		Help: "The total number of bytes sent to grpc clients.",
+		Help: "Size of all gRPC responses that this member has sent, in bytes.",
 	})
 	receivedBytes = promauto.NewCounter(prometheus.CounterOpts{
 		Namespace: "etcd", Subsystem: "network", Name: "client_grpc_received_bytes_total",
-		Help: "The total number of bytes received from grpc clients.",
+		Help: "Size of all gRPC requests that this member has received, in bytes.",
 	})
 	clientRequests = promauto.NewCounterVec(prometheus.CounterOpts{
 		Namespace: "etcd", Subsystem: "server", Name: "client_requests_total",
-		Help: "The total number of client requests per client version.",
+		Help: "gRPC calls, by the API version that the client reports.",
 	}, []string{"type", "client_api_version"})
 
 	streamFailures = promauto.NewCounterVec(prometheus.CounterOpts{
 		Namespace: "etcd", Subsystem: "network", Name: "server_stream_failures_total",
-		Help: "The total number of stream failures from the local server.",
+		Help: "Watch and keep-alive streams that broke while sending or receiving.",
 	}, []string{"Type", "API"})
 	watchFailures     = newStreamFailures("watch")
 	keepAliveFailures = newStreamFailures("lease-keepalive")
@@ -44,19 +44,19 @@ var (
 
 	rpcsStarted = promauto.NewCounterVec(prometheus.CounterOpts{
 		Name: "grpc_server_started_total",
-		Help: "Total number of RPCs started on the server.",
+		Help: "gRPC calls that have begun, by method.",
 	}, methodLabels)
 	rpcsHandled = promauto.NewCounterVec(prometheus.CounterOpts{
 		Name: "grpc_server_handled_total",
-		Help: "Total number of RPCs completed on the server, regardless of success or failure.",
+		Help: "gRPC calls that have finished, by method and status code.",
 	}, append(methodLabels[:3:3], "grpc_code"))
 	messagesReceived = promauto.NewCounterVec(prometheus.CounterOpts{
 		Name: "grpc_server_msg_received_total",
-		Help: "Total number of RPC stream messages received on the server.",
+		Help: "Request messages that clients have sent, by gRPC method.",
 	}, methodLabels)
 	messagesSent = promauto.NewCounterVec(prometheus.CounterOpts{
 		Name: "grpc_server_msg_sent_total",
-		Help: "Total number of gRPC stream messages sent by the server.",
+		Help: "Response messages that this member has sent, by gRPC method.",
 	}, methodLabels)
 )
 
@@ -167,7 +167,7 @@ const DefaultSlowCall = 300 * time.Millisecond
 var handlingSeconds = sync.OnceValue(func() *prometheus.HistogramVec {
 	return promauto.NewHistogramVec(prometheus.HistogramOpts{
 		Name:    "grpc_server_handling_seconds",
-		Help:    "Histogram of response latency (seconds) of gRPC that had been application-level handled by the server.",
+		Help:    "Time from the start of a gRPC call until its handler returns, by method.",
 		Buckets: prometheus.DefBuckets,
 	}, methodLabels)
 })

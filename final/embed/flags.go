@@ -35,10 +35,12 @@ func declareMember(fs *pflag.FlagSet, c *Config) {
 	fs.UintVar(&c.ElectionMs, "election-timeout", c.ElectionMs, "milliseconds without a leader before an election")
 	fs.BoolVar(&c.InitialElectionTickAdvance, "initial-election-tick-advance", c.InitialElectionTickAdvance, "shorten the first wait for a leader")
 	fs.BoolVar(&c.PreVote, "pre-vote", c.PreVote, "ask before an election whether it could be won")
-	fs.Var((*urls)(&c.ListenPeerUrls), "listen-peer-urls", "URLs to listen on for peers")
-	fs.Var((*urls)(&c.ListenClientUrls), "listen-client-urls", "URLs to listen on for clients")
-	fs.Var((*urls)(&c.ListenClientHttpUrls), "listen-client-http-urls", "URLs to listen on for HTTP of clients; --listen-client-urls serve gRPC alone then")
-	fs.Var((*urls)(&c.ListenMetricsUrls), "listen-metrics-urls", "URLs to listen on for /metrics, /health, /livez and /readyz alone")
+	fs.Var((*urls)(&c.ListenPeerUrls), "listen-peer-urls", "where to accept connections from other members")
+	fs.Var((*urls)(&c.ListenClientUrls), "listen-client-urls", "where to accept connections from clients")
+	fs.Var((*urls)(&c.ListenClientHttpUrls), "listen-client-http-urls",
+		"where to serve HTTP clients; if set, --listen-client-urls serves only gRPC")
+	fs.Var((*urls)(&c.ListenMetricsUrls), "listen-metrics-urls",
+		"where to serve only /metrics, /health, /livez and /readyz")
 	fs.UintVar(&c.MaxSnapFiles, "max-snapshots", c.MaxSnapFiles, "snapshot files to keep (0 keeps all)")
 	fs.UintVar(&c.MaxWalFiles, "max-wals", c.MaxWalFiles, "log files to keep (0 keeps all)")
 	fs.StringVar(&c.TraceFile, "trace-file", "", "append to this file what this member does with each proposal (go run ./ch02-raft trace FILE shows it)")

@@ -36,10 +36,10 @@ func debugVars(s Server) http.HandlerFunc {
 // dashboards for etcd use.
 var (
 	_ = promauto.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "os_fd_used", Help: "The number of used file descriptors.",
+		Name: "os_fd_used", Help: "Files and sockets that this process has open.",
 	}, func() float64 { return processMetric("process_open_fds") })
 	_ = promauto.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "os_fd_limit", Help: "The file descriptor limit.",
+		Name: "os_fd_limit", Help: "How many files and sockets this process may have open.",
 	}, fileLimit)
 )
 

@@ -20,11 +20,11 @@ import (
 var (
 	healthSuccess = promauto.NewCounter(prometheus.CounterOpts{
 		Namespace: "etcd", Subsystem: "server", Name: "health_success",
-		Help: "The total number of successful health checks",
+		Help: "Requests to /health that found this member healthy.",
 	})
 	healthFailures = promauto.NewCounter(prometheus.CounterOpts{
 		Namespace: "etcd", Subsystem: "server", Name: "health_failures",
-		Help: "The total number of failed health checks",
+		Help: "Requests to /health that found this member unhealthy.",
 	})
 )
 

@@ -33,12 +33,13 @@ func newOptions() *options {
 func newFlagSet(o *options) *pflag.FlagSet {
 	fs := o.cfg.FlagSet()
 	fs.Usage = func() {} // main prints usage or one line, never both
-	fs.StringVar(&o.log.level, "log-level", o.log.level, "debug, info, warn, error, panic or fatal")
+	fs.StringVar(&o.log.level, "log-level", o.log.level,
+		"least severe messages to log: fatal, panic, error, warn, info or debug")
 	fs.StringSliceVar(&o.log.outputs, "log-outputs", o.log.outputs, "default (stderr), stdout, stderr, or files")
 	fs.StringVar(&o.log.logger, "logger", o.log.logger, "zap: lines of JSON, as etcd's zap writes them; slog or capnslog: text")
 	fs.StringVar(&o.log.format, "log-format", o.log.format, "json or console (text) (default follows --logger)")
 	fs.BoolVar(&o.log.debug, "debug", false, "old form of --log-level debug")
-	fs.BoolVar(&o.showVersion, "version", false, "print the version and exit")
+	fs.BoolVar(&o.showVersion, "version", false, "show version information instead of starting")
 	fs.StringVar(&o.configFile, "config-file", "", "read all flags from this YAML file; others, and variables, are ignored then")
 	fs.Lookup("debug").Hidden = true
 	return fs
@@ -236,7 +237,7 @@ func printUsage(w io.Writer) {
 	fmt.Fprintf(w, `Usage:
 
   etcd [flags]      run a server
-  etcd --version    print the version
+  etcd --version    show version information
   etcd --help       print this
 
 Every flag can be given as an environment variable: --data-dir is %s; and all of them

@@ -16,7 +16,7 @@ import (
 func (c *ctl) alarmCommand() *cobra.Command {
 	list := &cobra.Command{
 		Use:   "list",
-		Short: "Lists all alarms",
+		Short: "List the active alarms, such as NOSPACE when the database is full",
 		RunE: c.withArgs(0, "alarm list command accepts no arguments",
 			func(ctx context.Context, client *clientv3.Client, _ []string) error {
 				r, err := client.AlarmList(ctx)
@@ -28,7 +28,7 @@ func (c *ctl) alarmCommand() *cobra.Command {
 	}
 	disarm := &cobra.Command{
 		Use:   "disarm",
-		Short: "Disarms all alarms",
+		Short: "Clear every alarm; fix its cause first, or it will be raised again",
 		RunE: c.withArgs(0, "alarm disarm command accepts no arguments",
 			func(ctx context.Context, client *clientv3.Client, _ []string) error {
 				r, err := client.AlarmDisarm(ctx, &clientv3.AlarmMember{})
@@ -41,7 +41,7 @@ func (c *ctl) alarmCommand() *cobra.Command {
 				return c.display.Alarm(r)
 			}),
 	}
-	return group("alarm", "Alarm related commands", list, disarm)
+	return group("alarm", "List and clear the alarms that make a cluster reject requests", list, disarm)
 }
 
 // alarmedError is the error of a member that answers but is not healthy: reads work, and writes may be

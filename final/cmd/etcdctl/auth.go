@@ -15,7 +15,7 @@ import (
 func (c *ctl) authCommand() *cobra.Command {
 	enable := &cobra.Command{
 		Use:   "enable",
-		Short: "Enables authentication",
+		Short: "Require clients to log in, and enforce the permissions of their roles",
 		Long:  "There must be a user root. It gets the role root if that does not exist yet.",
 		RunE: c.withArgs(0, "auth enable command does not accept any arguments",
 			func(ctx context.Context, client *clientv3.Client, _ []string) error {
@@ -28,7 +28,7 @@ func (c *ctl) authCommand() *cobra.Command {
 	}
 	disable := &cobra.Command{
 		Use:   "disable",
-		Short: "Disables authentication",
+		Short: "Let every client do everything without logging in",
 		RunE: c.withArgs(0, "auth disable command does not accept any arguments",
 			func(ctx context.Context, client *clientv3.Client, _ []string) error {
 				if _, err := client.AuthDisable(ctx); err != nil {
@@ -40,7 +40,7 @@ func (c *ctl) authCommand() *cobra.Command {
 	}
 	status := &cobra.Command{
 		Use:   "status",
-		Short: "Prints whether authentication is enabled",
+		Short: "Show whether clients have to log in",
 		Args:  maxArgs(0),
 		RunE: func(*cobra.Command, []string) error {
 			return c.withClient(func(ctx context.Context, client *clientv3.Client) error {
@@ -59,7 +59,7 @@ func (c *ctl) authCommand() *cobra.Command {
 			})
 		},
 	}
-	g := group("auth", "Enable or disable authentication", disable, enable, status)
+	g := group("auth", "Control whether clients have to log in", disable, enable, status)
 	g.Use = "auth <enable, disable or status>"
 	return g
 }

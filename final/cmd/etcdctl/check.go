@@ -37,8 +37,8 @@ func (c *ctl) checkCommand() *cobra.Command {
 	var load, prefix string
 	var compact, defrag bool
 	perf := &cobra.Command{
-		Use:   "perf [options]",
-		Short: "Check the performance of the etcd cluster",
+		Use:   "perf",
+		Short: "Write keys for a minute and judge the throughput and latency",
 		RunE: func(*cobra.Command, []string) error {
 			w, ok := workloads[load]
 			if !ok {
@@ -51,7 +51,7 @@ func (c *ctl) checkCommand() *cobra.Command {
 	perf.Flags().StringVar(&prefix, "prefix", "/etcdctl-check-perf/", "prefix of the keys that are written")
 	perf.Flags().BoolVar(&compact, "auto-compact", false, "compact when done")
 	perf.Flags().BoolVar(&defrag, "auto-defrag", false, "defragment when done")
-	return group("check", "commands for checking properties of the etcd cluster", perf, c.datascaleCommand())
+	return group("check", "Measure a cluster under a test load", perf, c.datascaleCommand())
 }
 
 func (c *ctl) checkPerf(w workload, prefix string, compact, defrag bool) error {
@@ -260,8 +260,8 @@ func (c *ctl) datascaleCommand() *cobra.Command {
 	var load, prefix string
 	var compact, defrag bool
 	cmd := &cobra.Command{
-		Use:   "datascale [options]",
-		Short: "Check the memory usage of holding data for different workloads on a given server endpoint.",
+		Use:   "datascale",
+		Short: "Write many keys and report how much a member's memory grows",
 		Long:  "It measures the memory of the first endpoint, by default that on this machine.",
 		RunE: func(*cobra.Command, []string) error {
 			d, ok := datascales[load]

@@ -14,7 +14,7 @@ import (
 func (c *ctl) diagnoseCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "diagnose",
-		Short: "Finds out why a cluster does not answer, and how to solve it",
+		Short: "Find out why a cluster does not respond, and how to fix it",
 		Long: `Takes the steps of any call to each endpoint, one line a step: configuration, name
 resolution, TCP, TLS, HTTP/2, gRPC, leader, sign-in, quorum, alarms, clock, disk. Below a
 step that failed stands the flag or the command that mends it. Changes nothing. The exit

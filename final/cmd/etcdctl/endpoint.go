@@ -19,25 +19,26 @@ func (c *ctl) endpointCommand() *cobra.Command {
 	health := &cobra.Command{
 		Use:   "health",
 		Args:  maxArgs(0),
-		Short: "Checks the healthiness of endpoints specified in `--endpoints` flag",
+		Short: "Test whether each endpoint can serve a read and is free of alarms",
 		RunE:  func(*cobra.Command, []string) error { return c.endpointHealth(all) },
 	}
 	status := &cobra.Command{
 		Use:   "status",
 		Args:  maxArgs(0),
-		Short: "Prints out the status of endpoints specified in `--endpoints` flag",
-		Long: `With -w simple: endpoint, ID, version, db size, is leader, is learner, raft term,
-raft index, raft applied index, errors.`,
+		Short: "Show each endpoint's version, database size and Raft state",
+		Long: `Each line of the default output has an endpoint, its member's ID and version, the size of its
+database, whether it is the leader, whether it is a learner, its Raft term, its commit index,
+its applied index, and any errors. Use -w table to see these columns with headings.`,
 		RunE: func(*cobra.Command, []string) error { return c.endpointStatus(all) },
 	}
 	hash := &cobra.Command{
 		Use:   "hashkv",
 		Args:  maxArgs(0),
-		Short: "Prints the KV history hash for each endpoint in --endpoints",
+		Short: "Hash each endpoint's keys and their history, to see whether the members agree",
 		RunE:  func(*cobra.Command, []string) error { return c.endpointHashKV(all, rev) },
 	}
 	hash.Flags().Int64Var(&rev, "rev", 0, "last revision to hash (0: the newest)")
-	g := group("endpoint", "Endpoint related commands", health, status, hash)
+	g := group("endpoint", "Inspect each member in --endpoints separately", health, status, hash)
 	g.PersistentFlags().BoolVar(&all, "cluster", false, "all endpoints of the cluster's member list")
 	return g
 }

@@ -46,7 +46,7 @@ func (g *globals) declare(fs *pflag.FlagSet) {
 	g.flags = fs
 	fs.StringSliceVar(&g.endpoints, "endpoints", []string{"127.0.0.1:2379"}, "client URLs of members")
 	fs.BoolVar(&g.debug, "debug", false, "print the flags as environment variables")
-	fs.StringVarP(&g.writeOut, "write-out", "w", "simple", "output format: fields, json, protobuf, simple or table")
+	fs.StringVarP(&g.writeOut, "write-out", "w", "simple", "print results as simple, table, json, fields or protobuf")
 	fs.BoolVar(&g.hex, "hex", false, "print keys and values as \\xNN")
 	fs.DurationVar(&g.dialTimeout, "dial-timeout", 2*time.Second, "time for one attempt to connect")
 	fs.DurationVar(&g.commandTimeout, "command-timeout", 5*time.Second, "timeout of commands that end by themselves")

@@ -30,7 +30,7 @@ type getFlags struct {
 func (f *getFlags) declare(fs *pflag.FlagSet) {
 	fs.StringVar(&f.consistency, "consistency", "l", "l (linearizable) or s (serializable)")
 	fs.StringVar(&f.order, "order", "", "order of the answer: ASCEND or DESCEND")
-	fs.StringVar(&f.sortBy, "sort-by", "", "what to order by: CREATE, KEY, MODIFY, VALUE or VERSION")
+	fs.StringVar(&f.sortBy, "sort-by", "", "sort by KEY, VALUE, VERSION, or the revision of CREATE or MODIFY")
 	fs.Int64Var(&f.limit, "limit", 0, "largest number of keys in the answer (0: no limit)")
 	fs.BoolVar(&f.prefix, "prefix", false, "all keys that begin with the key")
 	fs.BoolVar(&f.fromKey, "from-key", false, "the key and all after it")
@@ -203,9 +203,9 @@ func errPutArgs() error {
 func (c *ctl) getCommand() *cobra.Command {
 	var f getFlags
 	cmd := &cobra.Command{
-		Use:   "get [options] <key> [range_end]",
+		Use:   "get KEY [RANGE_END]",
 		Args:  maxArgs(2),
-		Short: "Gets the key or a range of keys",
+		Short: "Read one key, or all keys from KEY up to but not including RANGE_END",
 		RunE: func(_ *cobra.Command, args []string) error {
 			op, err := f.op(args)
 			if err != nil {
@@ -236,14 +236,13 @@ func (c *ctl) getCommand() *cobra.Command {
 func (c *ctl) putCommand() *cobra.Command {
 	var f putFlags
 	cmd := &cobra.Command{
-		Use:   "put [options] <key> <value> (<value> can also be given from stdin)",
+		Use:   "put KEY [VALUE]",
 		Args:  maxArgs(2),
-		Short: "Puts the given key into the store",
-		Long: `Without <value> the value is read from standard input, up to its end.
-A key or value that begins with '-' looks like a flag; write it after '--':
+		Short: "Write a value to a key, creating the key if necessary",
+		Long: `If you leave out VALUE, all of standard input becomes the value.
+A key or value that begins with '-' looks like a flag, so write it after '--':
 
-$ etcdctl put <key> -- <value>
-$ etcdctl put -- <key> <value>`,
+$ etcdctl put -- temperature -5`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			op, err := f.op(args, os.Stdin)
 			if err != nil {
@@ -263,8 +262,8 @@ $ etcdctl put -- <key> <value>`,
 func (c *ctl) delCommand() *cobra.Command {
 	var f delFlags
 	cmd := &cobra.Command{
-		Use:   "del [options] <key> [range_end]",
-		Short: "Removes the specified key or range of keys [key, range_end)",
+		Use:   "del KEY [RANGE_END]",
+		Short: "Delete one key, or all keys from KEY up to but not including RANGE_END",
 		RunE: func(_ *cobra.Command, args []string) error {
 			op, err := f.op(args)
 			if err != nil {
@@ -284,8 +283,8 @@ func (c *ctl) delCommand() *cobra.Command {
 func (c *ctl) compactionCommand() *cobra.Command {
 	var physical bool
 	cmd := &cobra.Command{
-		Use:   "compaction [options] <revision>",
-		Short: "Compacts the event history in etcd",
+		Use:   "compaction REVISION",
+		Short: "Discard the history before a revision, so that its space can be reused",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return badArgs("compaction command needs 1 argument")

@@ -13,7 +13,7 @@ import (
 )
 
 func (c *ctl) leaseCommand() *cobra.Command {
-	return group("lease", "Lease related commands",
+	return group("lease", "Manage leases, which delete their keys when they expire",
 		c.leaseGrant(), c.leaseRevoke(), c.leaseTimeToLive(), c.leaseList(), c.leaseKeepAlive())
 }
 
@@ -31,9 +31,9 @@ func parseLease(args []string, missing string) (clientv3.LeaseID, error) {
 
 func (c *ctl) leaseGrant() *cobra.Command {
 	return &cobra.Command{
-		Use:   "grant <ttl>",
+		Use:   "grant SECONDS",
 		Args:  maxArgs(1),
-		Short: "Creates leases",
+		Short: "Create a lease that expires unless it is renewed in time, and print its ID",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return badArgs("lease grant command needs TTL argument")
@@ -55,8 +55,8 @@ func (c *ctl) leaseGrant() *cobra.Command {
 
 func (c *ctl) leaseRevoke() *cobra.Command {
 	return &cobra.Command{
-		Use:   "revoke <leaseID>",
-		Short: "Revokes leases",
+		Use:   "revoke LEASE_ID",
+		Short: "End a lease now and delete the keys attached to it",
 		RunE: func(_ *cobra.Command, args []string) error {
 			id, err := parseLease(args, "lease revoke command needs 1 argument")
 			if err != nil {
@@ -76,8 +76,8 @@ func (c *ctl) leaseRevoke() *cobra.Command {
 func (c *ctl) leaseTimeToLive() *cobra.Command {
 	var keys bool
 	cmd := &cobra.Command{
-		Use:   "timetolive <leaseID> [options]",
-		Short: "Get lease information",
+		Use:   "timetolive LEASE_ID",
+		Short: "Show how many seconds a lease has left",
 		RunE: func(_ *cobra.Command, args []string) error {
 			id, err := parseLease(args, "lease timetolive command needs lease ID as argument")
 			if err != nil {
@@ -104,7 +104,7 @@ func (c *ctl) leaseList() *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Args:  maxArgs(0),
-		Short: "List all active leases",
+		Short: "Print the ID of every lease",
 		RunE: func(*cobra.Command, []string) error {
 			return c.withClient(func(ctx context.Context, client *clientv3.Client) error {
 				r, err := client.Leases(ctx)
@@ -120,8 +120,8 @@ func (c *ctl) leaseList() *cobra.Command {
 func (c *ctl) leaseKeepAlive() *cobra.Command {
 	var once bool
 	cmd := &cobra.Command{
-		Use:   "keep-alive [options] <leaseID>",
-		Short: "Keeps leases alive (renew)",
+		Use:   "keep-alive LEASE_ID",
+		Short: "Renew a lease repeatedly until you interrupt the command",
 		RunE: func(_ *cobra.Command, args []string) error {
 			id, err := parseLease(args, "lease keep-alive command needs lease ID as argument")
 			if err != nil {

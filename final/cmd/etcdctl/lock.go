@@ -20,8 +20,8 @@ import (
 func (c *ctl) lockCommand() *cobra.Command {
 	ttl := 10
 	cmd := &cobra.Command{
-		Use:   "lock <lockname> [exec-command arg1 arg2 ...]",
-		Short: "Acquires a named lock",
+		Use:   "lock NAME [PROGRAM [ARGUMENT...]]",
+		Short: "Wait for a lock, then hold it while a program runs or until you interrupt the command",
 		Long: `Without a command the lock is held until a signal comes. A command runs while it is held, with
 ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment. ETCD_LOCK_REV grows from holder to holder: sent
 along with what the command writes, it lets the storage refuse those who had the lock before.`,
@@ -134,8 +134,8 @@ const electTTL = 60
 func (c *ctl) electCommand() *cobra.Command {
 	var listen bool
 	cmd := &cobra.Command{
-		Use:   "elect <election-name> [proposal]",
-		Short: "Observes and participates in leader election",
+		Use:   "elect NAME [VALUE]",
+		Short: "Compete with other clients to become their leader, or see who leads with --listen",
 		RunE: func(_ *cobra.Command, args []string) error {
 			switch {
 			case len(args) != 1 && len(args) != 2:

@@ -76,7 +76,7 @@ func (c *ctl) rootCommand() *cobra.Command {
 	cobra.EnablePrefixMatching = true // `mem list` is `member list`, as in 3.4
 	root := &cobra.Command{
 		Use:               "etcdctl",
-		Short:             "A command line client of the v3 API of etcd.",
+		Short:             "Read and write keys, and manage an etcd cluster, through the v3 API",
 		PersistentPreRunE: c.prepare,
 		SuggestFor:        []string{"etcdctl"},
 	}
@@ -112,7 +112,7 @@ func versionCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Args:  maxArgs(0),
-		Short: "Prints the version of etcdctl",
+		Short: "Show which etcd release and API this program is compatible with",
 		Run: func(*cobra.Command, []string) {
 			fmt.Println("etcdctl version:", version.Compatible)
 			fmt.Println("API version:", apiVersion)
@@ -125,7 +125,7 @@ const apiVersion = "3.4"
 // group returns a command that only contains others. Without a subcommand it prints its usage. An
 // unknown subcommand is an error, so that a script does not take the usage for success, as with 3.4.
 func group(use, short string, subcommands ...*cobra.Command) *cobra.Command {
-	g := &cobra.Command{Use: use + " <subcommand>", Short: short, SuggestionsMinimumDistance: 3}
+	g := &cobra.Command{Use: use + " COMMAND", Short: short, SuggestionsMinimumDistance: 3}
 	g.RunE = func(_ *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return usage(g)

@@ -21,7 +21,7 @@ func (c *ctl) defragCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "defrag",
 		Args:  maxArgs(0),
-		Short: "Defragments the storage of the etcd members with given endpoints",
+		Short: "Shrink a member's database file by giving its unused space back to the file system",
 		RunE: func(*cobra.Command, []string) error {
 			if dataDir != "" {
 				return defragDataDir(dataDir)
@@ -80,8 +80,8 @@ func defragDataDir(dir string) error {
 
 func (c *ctl) moveLeaderCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "move-leader <transferee-member-id>",
-		Short: "Transfers leadership to another etcd cluster member.",
+		Use:   "move-leader MEMBER_ID",
+		Short: "Ask the current leader to let the given member take over",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return badArgs("move-leader command needs 1 argument")

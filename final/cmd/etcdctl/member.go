@@ -14,7 +14,7 @@ import (
 )
 
 func (c *ctl) memberCommand() *cobra.Command {
-	return group("member", "Membership related commands",
+	return group("member", "See and change which members form the cluster",
 		c.memberList(), c.memberAdd(), c.memberRemove(), c.memberUpdate(), c.memberPromote())
 }
 
@@ -23,9 +23,10 @@ func (c *ctl) memberList() *cobra.Command {
 	list := &cobra.Command{
 		Use:   "list",
 		Args:  maxArgs(0),
-		Short: "Lists all members in the cluster",
-		Long: `With -w simple: ID, status, name, peer addresses, client addresses, is learner.
-The list is the one that the asked member has, which is there without a majority, too.`,
+		Short: "Show the ID, name and URLs of every member",
+		Long: `Each line of the default output has a member's ID, whether it has started, its name, its URLs
+for peers and for clients, and whether it is a learner. By default the list comes from a single
+member, so the command also works when the cluster has lost its majority.`,
 		RunE: func(*cobra.Command, []string) error {
 			opts, err := consistencyOption(consistency)
 			if err != nil {
@@ -48,8 +49,8 @@ func (c *ctl) memberAdd() *cobra.Command {
 	var urls []string
 	var learner bool
 	add := &cobra.Command{
-		Use:   "add <memberName> [options]",
-		Short: "Adds a member into the cluster",
+		Use:   "add NAME",
+		Short: "Register a new member; do this before you start it",
 		Long:  "Prints the settings for starting the new member.",
 		RunE: func(_ *cobra.Command, args []string) error {
 			switch {
@@ -82,8 +83,8 @@ func (c *ctl) memberAdd() *cobra.Command {
 			})
 		},
 	}
-	add.Flags().StringSliceVar(&urls, "peer-urls", nil, "comma separated peer URLs for the new member.")
-	add.Flags().BoolVar(&learner, "learner", false, "indicates if the new member is raft learner")
+	add.Flags().StringSliceVar(&urls, "peer-urls", nil, "URLs at which the other members will reach it, separated by commas")
+	add.Flags().BoolVar(&learner, "learner", false, "join as a learner, which cannot vote until it is promoted")
 	return add
 }
 
@@ -125,8 +126,8 @@ func majority(added *clientv3.MemberAddResponse) (running, needed int) {
 
 func (c *ctl) memberRemove() *cobra.Command {
 	return &cobra.Command{
-		Use:   "remove <memberID>",
-		Short: "Removes a member from the cluster",
+		Use:   "remove MEMBER_ID",
+		Short: "Take a member out of the cluster",
 		Long:  "The removal is permanent: the ID cannot be used again. The member stops by itself.",
 		RunE: c.withMember(func(ctx context.Context, client *clientv3.Client, id uint64) error {
 			r, err := client.MemberRemove(ctx, id)
@@ -141,8 +142,8 @@ func (c *ctl) memberRemove() *cobra.Command {
 func (c *ctl) memberUpdate() *cobra.Command {
 	var urls []string
 	update := &cobra.Command{
-		Use:   "update <memberID> [options]",
-		Short: "Updates a member in the cluster",
+		Use:   "update MEMBER_ID",
+		Short: "Change the URLs at which a member's peers reach it",
 		Long:  "Replaces the URLs for the other members. Restart the member with the new --initial-advertise-peer-urls.",
 		RunE: c.withMember(func(ctx context.Context, client *clientv3.Client, id uint64) error {
 			if len(urls) == 0 {
@@ -155,14 +156,14 @@ func (c *ctl) memberUpdate() *cobra.Command {
 			return c.display.MemberUpdate(id, r)
 		}),
 	}
-	update.Flags().StringSliceVar(&urls, "peer-urls", nil, "comma separated peer URLs for the updated member.")
+	update.Flags().StringSliceVar(&urls, "peer-urls", nil, "the member's new URLs, separated by commas")
 	return update
 }
 
 func (c *ctl) memberPromote() *cobra.Command {
 	return &cobra.Command{
-		Use:   "promote <memberID>",
-		Short: "Promotes a non-voting member in the cluster",
+		Use:   "promote MEMBER_ID",
+		Short: "Turn a learner into a member that votes",
 		Long:  "This is possible when the learner has nearly all of the leader's data.",
 		RunE: c.withMember(func(ctx context.Context, client *clientv3.Client, id uint64) error {
 			r, err := client.MemberPromote(ctx, id)

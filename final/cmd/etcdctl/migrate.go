@@ -39,7 +39,7 @@ func migrateCommand() *cobra.Command {
 	var m migration
 	cmd := &cobra.Command{
 		Use:   "migrate",
-		Short: "Migrates keys in a v2 store to a mvcc store",
+		Short: "Copy a stopped member's v2 keys into its v3 database",
 		Long: `Run it for each member, after all of them have stopped. A transformer reads the v2 nodes as
 JSON from its standard input, one object after the other, and writes for each key that is to be:
 the length in 8 bytes, little endian, and a mvccpb.KeyValue.`,

@@ -32,8 +32,8 @@ func (c *ctl) makeMirrorCommand() *cobra.Command {
 	var noPrefix bool
 	dest := c.globals // another cluster, with the same timeouts
 	cmd := &cobra.Command{
-		Use:   "make-mirror [options] <destination>",
-		Short: "Makes a mirror at the destination etcd cluster",
+		Use:   "make-mirror DESTINATION",
+		Short: "Copy keys to another cluster and keep the copies up to date",
 		Long: `Copies all keys, then every change, until it is interrupted. Every 30 seconds it prints how
 many keys it has written. If the source forgets history that was not read yet (a compaction), all
 keys are read again, and keys that are gone by then are deleted at the destination, too.`,

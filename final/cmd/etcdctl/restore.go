@@ -62,8 +62,8 @@ func (f *restoreFlags) declare(fs *pflag.FlagSet) {
 func restoreCommand() *cobra.Command {
 	var f restoreFlags
 	cmd := &cobra.Command{
-		Use:   "restore <filename> [options]",
-		Short: "Restores an etcd member snapshot to an etcd directory",
+		Use:   "restore FILE",
+		Short: "Build a new member's data directory from a backup file",
 		Long: `Makes the data directory of one member of a new cluster. Restore the same file for
 each member, with the same --initial-cluster and --initial-cluster-token.
 

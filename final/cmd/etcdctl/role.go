@@ -12,7 +12,7 @@ import (
 func (c *ctl) roleCommand() *cobra.Command {
 	list := &cobra.Command{
 		Use:   "list",
-		Short: "Lists all roles",
+		Short: "Print the name of every role",
 		RunE: c.withArgs(0, "role list command requires no arguments",
 			func(ctx context.Context, client *clientv3.Client, _ []string) error {
 				r, err := client.RoleList(ctx)
@@ -22,14 +22,14 @@ func (c *ctl) roleCommand() *cobra.Command {
 				return c.display.RoleList(r)
 			}),
 	}
-	return group("role", "Role related commands",
+	return group("role", "Manage roles, which are named sets of permissions",
 		c.roleAdd(), c.roleDelete(), c.roleGet(), list, c.roleGrantPermission(), c.roleRevokePermission())
 }
 
 func (c *ctl) roleAdd() *cobra.Command {
 	return &cobra.Command{
-		Use:   "add <role name>",
-		Short: "Adds a new role",
+		Use:   "add ROLE",
+		Short: "Create a role, which starts out with no permissions",
 		RunE: c.withArgs(1, "role add command requires role name as its argument",
 			func(ctx context.Context, client *clientv3.Client, args []string) error {
 				r, err := client.RoleAdd(ctx, args[0])
@@ -43,8 +43,8 @@ func (c *ctl) roleAdd() *cobra.Command {
 
 func (c *ctl) roleDelete() *cobra.Command {
 	return &cobra.Command{
-		Use:   "delete <role name>",
-		Short: "Deletes a role",
+		Use:   "delete ROLE",
+		Short: "Remove a role, also from the users who have it",
 		RunE: c.withArgs(1, "role delete command requires role name as its argument",
 			func(ctx context.Context, client *clientv3.Client, args []string) error {
 				r, err := client.RoleDelete(ctx, args[0])
@@ -58,8 +58,8 @@ func (c *ctl) roleDelete() *cobra.Command {
 
 func (c *ctl) roleGet() *cobra.Command {
 	return &cobra.Command{
-		Use:   "get <role name>",
-		Short: "Gets detailed information of a role",
+		Use:   "get ROLE",
+		Short: "Show which keys a role may read and write",
 		RunE: c.withArgs(1, "role get command requires role name as its argument",
 			func(ctx context.Context, client *clientv3.Client, args []string) error {
 				r, err := client.RoleGet(ctx, args[0])
@@ -74,9 +74,9 @@ func (c *ctl) roleGet() *cobra.Command {
 func (c *ctl) roleGrantPermission() *cobra.Command {
 	var keys permFlags
 	grant := &cobra.Command{
-		Use:   "grant-permission [options] <role name> <permission type> <key> [endkey]",
-		Short: "Grants a key to a role",
-		Long:  "The permission type is read, write or readwrite.",
+		Use:   "grant-permission ROLE TYPE KEY [RANGE_END]",
+		Short: "Allow a role to read or write one or more keys",
+		Long:  "TYPE is read, write or readwrite.",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) < 3 {
 				return badArgs("role grant command requires role name, permission type, and key [endkey] as its argument")
@@ -105,8 +105,8 @@ func (c *ctl) roleGrantPermission() *cobra.Command {
 func (c *ctl) roleRevokePermission() *cobra.Command {
 	var keys permFlags
 	revoke := &cobra.Command{
-		Use:   "revoke-permission <role name> <key> [endkey]",
-		Short: "Revokes a key from a role",
+		Use:   "revoke-permission ROLE KEY [RANGE_END]",
+		Short: "Take a permission away from a role",
 		Long:  "Revokes the permission that was granted with the same key, end and flags.",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) < 2 {

@@ -21,8 +21,8 @@ import (
 
 func (c *ctl) snapshotCommand() *cobra.Command {
 	save := &cobra.Command{
-		Use:   "save <filename>",
-		Short: "Stores an etcd node backend snapshot to a given file",
+		Use:   "save FILE",
+		Short: "Download one member's database into a backup file",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return badArgs("snapshot save expects one argument")
@@ -31,9 +31,9 @@ func (c *ctl) snapshotCommand() *cobra.Command {
 		},
 	}
 	status := &cobra.Command{
-		Use:   "status <filename>",
-		Short: "Gets backend snapshot status of a given file",
-		Long:  "With -w simple: hash, revision, total keys, total size.",
+		Use:   "status FILE",
+		Short: "Check a backup file and summarize its contents",
+		Long:  "The default output has the file's checksum, its revision, its number of records and its size.",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return badArgs("snapshot status requires exactly one argument")
@@ -48,7 +48,7 @@ func (c *ctl) snapshotCommand() *cobra.Command {
 			return c.display.SnapshotStatus(s)
 		},
 	}
-	return group("snapshot", "Manages etcd node snapshots", save, status, restoreCommand())
+	return group("snapshot", "Back up a cluster and restore it", save, status, restoreCommand())
 }
 
 // snapshotSave writes to FILE.part first, so that FILE is always complete. After an error or an

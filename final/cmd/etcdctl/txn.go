@@ -16,8 +16,8 @@ import (
 func (c *ctl) txnCommand() *cobra.Command {
 	var interactive bool
 	cmd := &cobra.Command{
-		Use:   "txn [options]",
-		Short: "Txn processes all the requests in one transaction",
+		Use:   "txn",
+		Short: "Test conditions and run one of two lists of requests, all in one atomic step",
 		Long: `Reads from standard input: conditions, an empty line, what to do if all of them hold,
 an empty line, what to do if not, an empty line. A condition is one of
 

@@ -17,7 +17,7 @@ import (
 func (c *ctl) userCommand() *cobra.Command {
 	list := &cobra.Command{
 		Use:   "list",
-		Short: "Lists all users",
+		Short: "Print the name of every user",
 		RunE: c.withArgs(0, "user list command requires no arguments",
 			func(ctx context.Context, client *clientv3.Client, _ []string) error {
 				r, err := client.UserList(ctx)
@@ -27,7 +27,7 @@ func (c *ctl) userCommand() *cobra.Command {
 				return c.display.UserList(r)
 			}),
 	}
-	return group("user", "User related commands",
+	return group("user", "Manage users, their passwords and their roles",
 		c.userAdd(), c.userDelete(), c.userGet(), list, c.userPasswd(), c.userGrantRole(), c.userRevokeRole())
 }
 
@@ -35,8 +35,8 @@ func (c *ctl) userAdd() *cobra.Command {
 	var interactive, noPassword bool
 	var given string
 	add := &cobra.Command{
-		Use:   "add <user name or user:password> [options]",
-		Short: "Adds a new user",
+		Use:   "add USER[:PASSWORD]",
+		Short: "Create a user, who starts out with no roles",
 		Long:  "Without a password in the argument or in a flag, etcdctl asks for it twice.",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
@@ -108,8 +108,8 @@ func newPassword(user string, interactive bool) (string, error) {
 
 func (c *ctl) userDelete() *cobra.Command {
 	return &cobra.Command{
-		Use:   "delete <user name>",
-		Short: "Deletes a user",
+		Use:   "delete USER",
+		Short: "Remove a user, who can then no longer log in",
 		RunE: c.withArgs(1, "user delete command requires user name as its argument",
 			func(ctx context.Context, client *clientv3.Client, args []string) error {
 				r, err := client.UserDelete(ctx, args[0])
@@ -124,8 +124,8 @@ func (c *ctl) userDelete() *cobra.Command {
 func (c *ctl) userGet() *cobra.Command {
 	var detail bool
 	get := &cobra.Command{
-		Use:   "get <user name> [options]",
-		Short: "Gets detailed information of a user",
+		Use:   "get USER",
+		Short: "Show which roles a user has",
 		RunE: c.withArgs(1, "user get command requires user name as its argument",
 			func(ctx context.Context, client *clientv3.Client, args []string) error {
 				r, err := client.UserGet(ctx, args[0])
@@ -160,8 +160,8 @@ func (c *ctl) userDetail(ctx context.Context, client *clientv3.Client, name stri
 func (c *ctl) userPasswd() *cobra.Command {
 	var interactive bool
 	passwd := &cobra.Command{
-		Use:   "passwd <user name> [options]",
-		Short: "Changes password of user",
+		Use:   "passwd USER",
+		Short: "Set a new password for a user",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return badArgs("user passwd command requires user name as its argument")
@@ -185,8 +185,8 @@ func (c *ctl) userPasswd() *cobra.Command {
 
 func (c *ctl) userGrantRole() *cobra.Command {
 	return &cobra.Command{
-		Use:   "grant-role <user name> <role name>",
-		Short: "Grants a role to a user",
+		Use:   "grant-role USER ROLE",
+		Short: "Give a user a role, and with it the role's permissions",
 		RunE: c.withArgs(2, "user grant command requires user name and role name as its argument",
 			func(ctx context.Context, client *clientv3.Client, args []string) error {
 				r, err := client.UserGrantRole(ctx, args[0], args[1])
@@ -201,8 +201,8 @@ func (c *ctl) userGrantRole() *cobra.Command {
 
 func (c *ctl) userRevokeRole() *cobra.Command {
 	return &cobra.Command{
-		Use:   "revoke-role <user name> <role name>",
-		Short: "Revokes a role from a user",
+		Use:   "revoke-role USER ROLE",
+		Short: "Take a role away from a user",
 		RunE: c.withArgs(2, "user revoke-role requires user name and role name as its argument",
 			func(ctx context.Context, client *clientv3.Client, args []string) error {
 				r, err := client.UserRevokeRole(ctx, args[0], args[1])

@@ -21,8 +21,8 @@ func (c *ctl) watchCommand() *cobra.Command {
 	var interactive bool
 	var f watchFlags
 	cmd := &cobra.Command{
-		Use:   "watch [options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]",
-		Short: "Watches events stream on keys or prefixes",
+		Use:   "watch [KEY [RANGE_END]] [-- PROGRAM [ARGUMENT...]]",
+		Short: "Print changes to one or more keys as they happen",
 		Long: `The command after -- runs for each event, with ETCD_WATCH_REVISION, ETCD_WATCH_EVENT_TYPE,
 ETCD_WATCH_KEY and ETCD_WATCH_VALUE in its environment. The key may also stand in
 ETCDCTL_WATCH_KEY, the end of the range in ETCDCTL_WATCH_RANGE_END.`,

@@ -59,7 +59,7 @@ func Run(args []string, getenv func(string) string) int {
 func (c *ctl) declare(o *options) {
 	o.Bool(&c.debug, "debug", "print each request as a curl command")
 	o.Bool(&c.noSync, "no-sync", "use only the given endpoints, without the other members")
-	o.String(&c.output, "output,o", "output format: simple, extended or json")
+	o.String(&c.output, "output,o", "how to print results: simple (values only), extended (with metadata) or json")
 	o.String(&c.discoverySRV, "discovery-srv,D", "domain whose SRV records list the members")
 	o.Bool(&c.insecureDiscovery, "insecure-discovery", "accept members without TLS from those records")
 	o.String(&c.peers, "peers,C", "old name of --endpoints")
@@ -71,7 +71,7 @@ func (c *ctl) declare(o *options) {
 	o.String(&c.username, "username,u", "NAME[:PASSWORD]; without the password, etcdctl asks for it")
 	o.Duration(&c.timeout, "timeout", "time for the answer of one member")
 	o.Duration(&c.totalTimeout, "total-timeout", "timeout of commands that end by themselves")
-	o.Bool(&c.version, "version,v", "print the version")
+	o.Bool(&c.version, "version,v", "show which etcd release this program is compatible with")
 }
 
 func (c *ctl) printVersion() (done bool) {

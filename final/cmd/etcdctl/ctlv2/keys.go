@@ -50,7 +50,7 @@ func seconds(ttl int) time.Duration { return time.Duration(max(ttl, 0)) * time.S
 
 func (c *ctl) getCommand() *command {
 	var o clientv2.GetOptions
-	cmd := c.keyCommand("get", "KEY", "print the value of a key",
+	cmd := c.keyCommand("get", "KEY", "read one key and print its value",
 		func(ctx context.Context, keys clientv2.KeysAPI, key string, _ []string) error {
 			r, err := keys.Get(ctx, key, &o)
 			if err != nil {
@@ -126,7 +126,7 @@ func (c *ctl) valueCommand(name, short string, store func(ctx context.Context, k
 func (c *ctl) setCommand() *command {
 	var o clientv2.SetOptions
 	var index int
-	cmd := c.valueCommand("set", "set the value of a key",
+	cmd := c.valueCommand("set", "create or overwrite a key",
 		func(ctx context.Context, keys clientv2.KeysAPI, key, value string, ttl time.Duration) (*clientv2.Response, error) {
 			o.TTL, o.PrevIndex = ttl, uint64(index)
 			return keys.Set(ctx, key, value, &o)
@@ -137,7 +137,7 @@ func (c *ctl) setCommand() *command {
 }
 
 func (c *ctl) updateCommand() *command {
-	return c.valueCommand("update", "set the value of an existing key",
+	return c.valueCommand("update", "overwrite a key, but fail if it does not exist",
 		func(ctx context.Context, keys clientv2.KeysAPI, key, value string, ttl time.Duration) (*clientv2.Response, error) {
 			return keys.Set(ctx, key, value, &clientv2.SetOptions{TTL: ttl, PrevExist: clientv2.PrevExist})
 		})
@@ -167,7 +167,7 @@ func (c *ctl) printed(r *clientv2.Response, err error) error {
 func (c *ctl) rmCommand() *command {
 	var o clientv2.DeleteOptions
 	var index int
-	cmd := c.keyCommand("rm", "KEY", "remove a key or a directory",
+	cmd := c.keyCommand("rm", "KEY", "delete a key; deleting a directory needs --dir or --recursive",
 		func(ctx context.Context, keys clientv2.KeysAPI, key string, _ []string) error {
 			o.PrevIndex = uint64(index)
 			return c.removed(keys.Delete(ctx, key, &o))
@@ -206,7 +206,7 @@ func (c *ctl) makeDirectory(name, short string, exist clientv2.PrevExistType) *c
 }
 
 func (c *ctl) rmdirCommand() *command {
-	return c.keyCommand("rmdir", "KEY", "remove an empty directory, or a key",
+	return c.keyCommand("rmdir", "KEY", "delete a directory that has nothing in it; also works on a key",
 		func(ctx context.Context, keys clientv2.KeysAPI, key string, _ []string) error {
 			return c.removed(keys.Delete(ctx, key, &clientv2.DeleteOptions{Dir: true}))
 		})

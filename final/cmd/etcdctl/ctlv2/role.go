@@ -54,7 +54,7 @@ func (c *ctl) roleGet() *command {
 }
 
 func (c *ctl) roleList() *command {
-	return c.leaf("list", "", "list all roles", exactly(0, noArguments),
+	return c.leaf("list", "", "print the name of every role", exactly(0, noArguments),
 		func(ctx context.Context, client clientv2.Client, _ []string) error {
 			return printLines(clientv2.NewAuthRoleAPI(client).ListRoles(ctx))
 		})

@@ -52,7 +52,7 @@ func (c *ctl) userGet() *command {
 }
 
 func (c *ctl) userList() *command {
-	return c.leaf("list", "", "list all users", exactly(0, noArguments),
+	return c.leaf("list", "", "print the name of every user", exactly(0, noArguments),
 		func(ctx context.Context, client clientv2.Client, _ []string) error {
 			return printLines(clientv2.NewAuthUserAPI(client).ListUsers(ctx))
 		})
@@ -98,7 +98,7 @@ func (c *ctl) userRoles(name, short string, change func(clientv2.AuthUserAPI, co
 }
 
 func (c *ctl) userPasswd() *command {
-	return c.leaf("passwd", "NAME", "change the password of a user", exactly(1, userRequired),
+	return c.leaf("passwd", "NAME", "set a new password for a user", exactly(1, userRequired),
 		func(_ context.Context, client clientv2.Client, args []string) error {
 			password, err := askPassword("New password: ")
 			if err != nil {
