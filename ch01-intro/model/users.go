@@ -123,8 +123,8 @@ func (a *AuthStore) UserDelete(r *pb.AuthUserDeleteRequest) error {
 	return nil
 }
 
-// UserChangePassword changes the password of a user. A user without a password still cannot sign in
-// with one.
+// UserChangePassword sets a new password. A user who was created without a password still cannot
+// sign in with one.
 func (a *AuthStore) UserChangePassword(r *pb.AuthUserChangePasswordRequest) error {
 	u, exists := a.users[r.Name]
 	if !exists {

@@ -34,14 +34,14 @@ type Changer struct {
 // their majorities always have a common member, so no joint configuration is needed.
 func (c Changer) Simple(ccs ...pb.ConfChangeSingle) (tracker.Config, tracker.ProgressMap, error) {
 	if c.Tracker.Joint() {
-		return refuse(errors.New("can't apply simple config change in joint config"))
+		return refuse(errors.New("a simple change must wait until the joint configuration has ended"))
 	}
 	d := c.draft()
 	if err := d.apply(ccs); err != nil {
 		return refuse(err)
 	}
 	if differences(d.config.Voters[0], c.Tracker.Voters[0]) > 1 {
-		return refuse(errors.New("more than one voter changed without entering joint config"))
+		return refuse(errors.New("changing several voters at once requires a joint configuration"))
 	}
 	return d.finish()
 }
@@ -50,10 +50,10 @@ func (c Changer) Simple(ccs ...pb.ConfChangeSingle) (tracker.Config, tracker.Pro
 // With autoLeave raft ends it by itself.
 func (c Changer) EnterJoint(autoLeave bool, ccs ...pb.ConfChangeSingle) (tracker.Config, tracker.ProgressMap, error) {
 	if c.Tracker.Joint() {
-		return refuse(errors.New("config is already joint"))
+		return refuse(errors.New("the previous joint configuration has not ended yet"))
 	}
 	if len(c.Tracker.Voters[0]) == 0 {
-		return refuse(errors.New("can't make a zero-voter config joint"))
+		return refuse(errors.New("a joint configuration needs voters on both sides"))
 	}
 	d := c.draft()
 	d.config.Voters[1] = maps.Clone(d.config.Voters[0])
@@ -68,7 +68,7 @@ func (c Changer) EnterJoint(autoLeave bool, ccs ...pb.ConfChangeSingle) (tracker
 // are in LearnersNext.
 func (c Changer) LeaveJoint() (tracker.Config, tracker.ProgressMap, error) {
 	if !c.Tracker.Joint() {
-		return refuse(errors.New("can't leave a non-joint config"))
+		return refuse(errors.New("there is no joint configuration to leave"))
 	}
 	d := c.draft()
 	outgoing, next := d.config.Voters[1], d.config.LearnersNext
@@ -146,11 +146,11 @@ func (d *draft) apply(ccs []pb.ConfChangeSingle) error {
 			d.remove(cc.NodeID)
 		case pb.ConfChangeUpdateNode: // changes only data of the application
 		default:
-			return fmt.Errorf("unexpected conf type %d", cc.Type)
+			return fmt.Errorf("unknown type of configuration change: %d", cc.Type)
 		}
 	}
 	if had > 0 && len(d.config.Voters[0]) == 0 {
-		return errors.New("removed all voters")
+		return errors.New("the change would leave no voters")
 	}
 	return nil
 }
@@ -221,7 +221,7 @@ func (d *draft) finish() (tracker.Config, tracker.ProgressMap, error) {
 func Restore(c Changer, cs pb.ConfState) (tracker.Config, tracker.ProgressMap, error) {
 	c.Tracker = tracker.MakeProgressTracker(c.Tracker.MaxInflight, c.Tracker.MaxInflightBytes)
 	if len(cs.VotersOutgoing) > 0 && len(cs.Voters) == 0 {
-		return refuse(errors.New("can't make a zero-voter config joint"))
+		return refuse(errors.New("a joint configuration needs voters on both sides"))
 	}
 	d := c.draft()
 	for _, id := range cs.Voters {

@@ -72,14 +72,14 @@ func ExampleChanger() {
 
 func TestChangesThatCannotBeMade(t *testing.T) {
 	for _, row := range []struct{ name, before, step, want string }{
-		{"two voters at once", "v1", "v2 v3", "more than one voter changed without entering joint config"},
-		{"one voter replaced by another", "v1 joint", "v2 r1", "more than one voter changed without entering joint config"},
-		{"the last voter", "v1", "r1", "removed all voters"},
-		{"the last voter becomes a learner", "v1", "l1", "removed all voters"},
-		{"a simple change in a joint configuration", "v1 | joint v2", "v3", "can't apply simple config change in joint config"},
-		{"a joint change in a joint configuration", "v1 | joint v2", "joint v3", "config is already joint"},
-		{"a joint change without voters", "", "joint v1", "can't make a zero-voter config joint"},
-		{"leave without a joint configuration", "v1", "leave", "can't leave a non-joint config"},
+		{"two voters at once", "v1", "v2 v3", "changing several voters at once requires a joint configuration"},
+		{"one voter replaced by another", "v1 joint", "v2 r1", "changing several voters at once requires a joint configuration"},
+		{"the last voter", "v1", "r1", "the change would leave no voters"},
+		{"the last voter becomes a learner", "v1", "l1", "the change would leave no voters"},
+		{"a simple change in a joint configuration", "v1 | joint v2", "v3", "a simple change must wait until the joint configuration has ended"},
+		{"a joint change in a joint configuration", "v1 | joint v2", "joint v3", "the previous joint configuration has not ended yet"},
+		{"a joint change without voters", "", "joint v1", "a joint configuration needs voters on both sides"},
+		{"leave without a joint configuration", "v1", "leave", "there is no joint configuration to leave"},
 	} {
 		steps := strings.Split(strings.TrimSuffix(row.before, " joint"), " | ")
 		if row.before == "" {
@@ -92,7 +92,7 @@ func TestChangesThatCannotBeMade(t *testing.T) {
 	}
 	c := newCluster(t, "v1")
 	_, _, err := c.Simple(pb.ConfChangeSingle{Type: 17, NodeID: 2})
-	require.EqualError(t, err, "unexpected conf type 17")
+	require.EqualError(t, err, "unknown type of configuration change: 17")
 }
 
 func TestChangesThatChangeNothing(t *testing.T) {
@@ -182,7 +182,7 @@ func TestSnapshotsWithImpossibleMembersAreRefused(t *testing.T) {
 		"invariant C1": {Voters: []uint64{1}, Learners: []uint64{1}},
 		"invariant C2": {Voters: []uint64{1}, LearnersNext: []uint64{2}},
 		"invariant C3": {Voters: []uint64{1}, AutoLeave: true},
-		"zero-voter":   {VotersOutgoing: []uint64{1}},
+		"needs voters": {VotersOutgoing: []uint64{1}},
 		"the ID 0":     {Voters: []uint64{0, 1}},
 	} {
 		_, _, err := Restore(newCluster(t).Changer, cs)

@@ -131,7 +131,7 @@ func (c MajorityConfig) majority() int { return len(c)/2 + 1 }
 //	?      0    (id=3)
 func (c MajorityConfig) Describe(l AckedIndexer) string {
 	if len(c) == 0 {
-		return "<empty majority quorum>"
+		return "no voters"
 	}
 	ids := c.Slice()
 	ranked := slices.Clone(ids)

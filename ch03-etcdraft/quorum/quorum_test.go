@@ -117,7 +117,7 @@ func TestCommittedIndexIsWhatItsDefinitionSays(t *testing.T) {
 func TestCommittedIndexWithoutVotersIsInfinite(t *testing.T) {
 	require.Equal(t, "∞", JointConfig{}.CommittedIndex(ackedIndexes{}).String())
 	require.Equal(t, "VoteWon VoteResult(9)", fmt.Sprint(JointConfig{}.VoteResult(nil), VoteResult(9)))
-	require.Equal(t, "<empty majority quorum>", MajorityConfig{}.Describe(ackedIndexes{}))
+	require.Equal(t, "no voters", MajorityConfig{}.Describe(ackedIndexes{}))
 }
 
 func TestCountingAllocatesNothing(t *testing.T) {

@@ -109,19 +109,19 @@ type Config struct {
 func (c *Config) validate() error {
 	switch {
 	case c.ID == None:
-		return errors.New("cannot use none as id")
+		return errors.New("Config.ID must not be 0")
 	case c.HeartbeatTick <= 0:
-		return errors.New("heartbeat tick must be greater than 0")
+		return errors.New("Config.HeartbeatTick must be at least 1")
 	case c.ElectionTick <= c.HeartbeatTick:
-		return errors.New("election tick must be greater than heartbeat tick")
+		return errors.New("Config.ElectionTick must exceed HeartbeatTick")
 	case c.Storage == nil:
-		return errors.New("storage cannot be nil")
+		return errors.New("Config.Storage is missing")
 	case c.MaxInflightMsgs <= 0:
-		return errors.New("max inflight messages must be greater than 0")
+		return errors.New("Config.MaxInflightMsgs must be at least 1")
 	case c.MaxInflightBytes != 0 && c.MaxInflightBytes < c.MaxSizePerMsg:
-		return errors.New("max inflight bytes must be >= max message size")
+		return errors.New("Config.MaxInflightBytes must be 0 or at least MaxSizePerMsg")
 	case c.ReadOnlyOption == ReadOnlyLeaseBased && !c.CheckQuorum:
-		return errors.New("CheckQuorum must be enabled when ReadOnlyOption is ReadOnlyLeaseBased")
+		return errors.New("lease-based reads are unsafe without Config.CheckQuorum")
 	}
 	if c.MaxUncommittedEntriesSize == 0 {
 		c.MaxUncommittedEntriesSize = noLimit

@@ -14,12 +14,12 @@ func TestConfigRefusesWithExactTexts(t *testing.T) {
 		spoil func(*Config)
 		text  string
 	}{
-		{func(c *Config) { c.ID = None }, "cannot use none as id"},
-		{func(c *Config) { c.HeartbeatTick = 0 }, "heartbeat tick must be greater than 0"},
-		{func(c *Config) { c.ElectionTick = 1 }, "election tick must be greater than heartbeat tick"},
-		{func(c *Config) { c.Storage = nil }, "storage cannot be nil"},
-		{func(c *Config) { c.MaxInflightMsgs = 0 }, "max inflight messages must be greater than 0"},
-		{func(c *Config) { c.ReadOnlyOption = ReadOnlyLeaseBased }, "CheckQuorum must be enabled when ReadOnlyOption is ReadOnlyLeaseBased"},
+		{func(c *Config) { c.ID = None }, "Config.ID must not be 0"},
+		{func(c *Config) { c.HeartbeatTick = 0 }, "Config.HeartbeatTick must be at least 1"},
+		{func(c *Config) { c.ElectionTick = 1 }, "Config.ElectionTick must exceed HeartbeatTick"},
+		{func(c *Config) { c.Storage = nil }, "Config.Storage is missing"},
+		{func(c *Config) { c.MaxInflightMsgs = 0 }, "Config.MaxInflightMsgs must be at least 1"},
+		{func(c *Config) { c.ReadOnlyOption = ReadOnlyLeaseBased }, "lease-based reads are unsafe without Config.CheckQuorum"},
 	} {
 		c := testConfig(NewMemoryStorage())
 		row.spoil(c)
@@ -92,8 +92,8 @@ func TestStartRefusesAnImpossibleState(t *testing.T) {
 	}{
 		{"commit beyond the last entry", pb.HardState{Term: 1, Commit: 6}, 0, "HardState.Commit 6 is out of range [3, 5]"},
 		{"commit below the snapshot", pb.HardState{Term: 1, Commit: 2}, 0, "HardState.Commit 2 is out of range [3, 5]"},
-		{"applied beyond commit", pb.HardState{Term: 1, Commit: 4}, 5, "applied(5) is out of range [prevApplied(3), committed(4)]"},
-		{"applied below the snapshot", pb.HardState{Term: 1, Commit: 4}, 2, "applied(2) is out of range"},
+		{"applied beyond commit", pb.HardState{Term: 1, Commit: 4}, 5, "applied index 5 must be between 3 and commit index 4"},
+		{"applied below the snapshot", pb.HardState{Term: 1, Commit: 4}, 2, "applied index 2 must be between"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			s := storageOf(3, 1, []uint64{1}, ents(4, 1, 1))

@@ -112,7 +112,7 @@ func newProposal() any { return &proposal{result: make(chan error, 1)} }
 // joins a running cluster, or was started before, uses RestartNode.
 func StartNode(c *Config, peers []Peer) Node {
 	if len(peers) == 0 {
-		panic("no peers given; use RestartNode instead")
+		panic("raft: StartNode needs the first members; to join or rejoin a cluster, call RestartNode")
 	}
 	rn, _ := NewRawNode(c) // the error is always nil
 	if err := rn.Bootstrap(peers); err != nil {

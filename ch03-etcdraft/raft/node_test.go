@@ -304,7 +304,7 @@ func TestNodeRestart(t *testing.T) {
 		synctest.Wait()
 		require.True(t, s.has("a", "b")())
 	})
-	require.PanicsWithValue(t, "no peers given; use RestartNode instead",
+	require.PanicsWithValue(t, "raft: StartNode needs the first members; to join or rejoin a cluster, call RestartNode",
 		func() { StartNode(testConfig(NewMemoryStorage()), nil) })
 }
 

@@ -97,7 +97,7 @@ func (l *raftLog) appliedTo(i uint64) {
 		return
 	}
 	if i < l.applied || i > l.committed {
-		l.logger.Panicf("applied(%d) is out of range [prevApplied(%d), committed(%d)]", i, l.applied, l.committed)
+		l.logger.Panicf("invariants 1 and 2: applied index %d must be between %d and commit index %d", i, l.applied, l.committed)
 	}
 	l.applied = i
 	l.applying = max(l.applying, i)
@@ -153,7 +153,7 @@ func (l *raftLog) checkStored() {
 	}
 }
 
-// firstIndex returns the index of the first entry that can be read.
+// firstIndex reports where the log begins. Earlier entries can no longer be read.
 func (l *raftLog) firstIndex() uint64 {
 	if i, ok := l.unstable.maybeFirstIndex(); ok {
 		return i
@@ -165,7 +165,7 @@ func (l *raftLog) firstIndex() uint64 {
 	return i
 }
 
-// lastIndex returns the index of the last entry or snapshot.
+// lastIndex reports where the log ends. If the log is empty, that is the snapshot's index.
 func (l *raftLog) lastIndex() uint64 {
 	if i, ok := l.unstable.maybeLastIndex(); ok {
 		return i

@@ -79,8 +79,8 @@ func TestRaftLogMarks(t *testing.T) {
 
 	requirePanicHas(t, func() { l.commitTo(8) },
 		"tocommit(8) is out of range [lastIndex(7)]. Was the raft log corrupted, truncated, or lost?")
-	requirePanicHas(t, func() { l.appliedTo(4) }, "applied(4) is out of range [prevApplied(5), committed(6)]")
-	requirePanicHas(t, func() { l.appliedTo(7) }, "applied(7) is out of range")
+	requirePanicHas(t, func() { l.appliedTo(4) }, "applied index 4 must be between 5 and commit index 6")
+	requirePanicHas(t, func() { l.appliedTo(7) }, "applied index 7 must be between")
 	requirePanicHas(t, func() { l.append(ents(6, 3)) }, "invariant 2")
 	require.NotPanics(t, func() { l.append(ents(7, 3)) }, "7 was not committed")
 }

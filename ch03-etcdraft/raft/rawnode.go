@@ -15,9 +15,9 @@ var (
 	// leader, or the leader has too much uncommitted data. The caller may propose again.
 	ErrProposalDropped = errors.New("raft proposal dropped")
 	// ErrStepLocalMsg refuses a message of a type that must never come from a peer.
-	ErrStepLocalMsg = errors.New("raft: cannot step raft local message")
+	ErrStepLocalMsg = errors.New("raft: this type of message must not come from a peer")
 	// ErrStepPeerNotFound refuses a response from a node that is not a member.
-	ErrStepPeerNotFound = errors.New("raft: cannot step as peer not found")
+	ErrStepPeerNotFound = errors.New("raft: the sender of the response is not a member")
 )
 
 // Peer is a member of a new cluster.
@@ -70,11 +70,11 @@ func NewRawNode(config *Config) (*RawNode, error) {
 // force at once; the changes also come in a Ready, and applying them again changes nothing.
 func (rn *RawNode) Bootstrap(peers []Peer) error {
 	if len(peers) == 0 {
-		return errors.New("must provide at least one peer to Bootstrap")
+		return errors.New("a new cluster needs at least one member")
 	}
 	r := rn.raft
 	if r.raftLog.lastIndex() != 0 {
-		return errors.New("can't bootstrap a nonempty Storage")
+		return errors.New("the Storage already has a log, so this is not a new cluster")
 	}
 	ents := make([]pb.Entry, len(peers))
 	for i, peer := range peers {

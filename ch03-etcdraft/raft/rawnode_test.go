@@ -10,7 +10,7 @@ import (
 
 func TestBootstrapFirstReady(t *testing.T) {
 	rn := newTestRawNode(t, testConfig(NewMemoryStorage()))
-	require.EqualError(t, rn.Bootstrap(nil), "must provide at least one peer to Bootstrap")
+	require.EqualError(t, rn.Bootstrap(nil), "a new cluster needs at least one member")
 	require.NoError(t, rn.Bootstrap([]Peer{{ID: 1, Context: []byte("urls")}}))
 
 	data, err := pb.ConfChange{Type: pb.ConfChangeAddNode, NodeID: 1, Context: []byte("urls")}.Marshal()
@@ -24,7 +24,7 @@ func TestBootstrapFirstReady(t *testing.T) {
 	}, rn.Ready())
 
 	used := newTestRawNode(t, testConfig(storageOf(3, 1, []uint64{1}, nil)))
-	require.EqualError(t, used.Bootstrap([]Peer{{ID: 1}}), "can't bootstrap a nonempty Storage")
+	require.EqualError(t, used.Bootstrap([]Peer{{ID: 1}}), "the Storage already has a log, so this is not a new cluster")
 }
 
 func TestRestartFirstReady(t *testing.T) {

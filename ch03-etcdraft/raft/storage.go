@@ -26,14 +26,14 @@ type Storage interface {
 	// bytes together, but at least one. The error is ErrCompacted if lo is below FirstIndex,
 	// ErrUnavailable if entries are missing.
 	Entries(lo, hi, maxSize uint64) ([]pb.Entry, error)
-	// Term returns the term of the entry at i, for i in [FirstIndex-1, LastIndex]. The term of the
-	// entry just before the first is kept, because an append message has it (Raft §5.3).
+	// Term reports in which term entry i was created. It must also work for FirstIndex-1, although
+	// that entry is gone, because an append message names the term that precedes it (Raft §5.3).
 	Term(i uint64) (uint64, error)
-	// LastIndex returns the index of the last entry, or of the snapshot if no entry
-	// follows it.
+	// LastIndex reports where the log ends. If no entry follows the snapshot, that is the
+	// snapshot's index.
 	LastIndex() (uint64, error)
-	// FirstIndex returns the index of the first entry that is kept: at most one above the
-	// snapshot's index, and one above LastIndex if no entry is kept.
+	// FirstIndex reports where the log begins after compaction. That is at most one above the
+	// snapshot's index, and it is LastIndex+1 if the log is empty.
 	FirstIndex() (uint64, error)
 	// Snapshot returns the newest snapshot, or ErrSnapshotTemporarilyUnavailable.
 	Snapshot() (pb.Snapshot, error)
@@ -42,13 +42,13 @@ type Storage interface {
 // Errors that a Storage returns. It must return these very values.
 var (
 	// ErrCompacted means that the index is below the first index of the log.
-	ErrCompacted = errors.New("requested index is unavailable due to compaction")
+	ErrCompacted = errors.New("raft: the entry has been compacted away")
 	// ErrSnapOutOfDate means that a newer snapshot is there already.
-	ErrSnapOutOfDate = errors.New("requested index is older than the existing snapshot")
+	ErrSnapOutOfDate = errors.New("raft: the storage already has a snapshot at least this new")
 	// ErrUnavailable means that the index is above the last index.
-	ErrUnavailable = errors.New("requested entry at index is unavailable")
+	ErrUnavailable = errors.New("raft: the log does not reach that index")
 	// ErrSnapshotTemporarilyUnavailable means that raft should try again later.
-	ErrSnapshotTemporarilyUnavailable = errors.New("snapshot is temporarily unavailable")
+	ErrSnapshotTemporarilyUnavailable = errors.New("raft: no snapshot is ready yet")
 )
 
 // limitSize returns the longest prefix of ents whose encoded size is at most maxSize bytes, and at
@@ -151,7 +151,7 @@ func (ms *MemoryStorage) EntriesAfter(i uint64) ([]pb.Entry, error) {
 	}
 }
 
-// Term returns the term of entry i; see Storage.
+// Term implements Storage.
 func (ms *MemoryStorage) Term(i uint64) (uint64, error) {
 	ms.Lock()
 	defer ms.Unlock()
@@ -165,7 +165,7 @@ func (ms *MemoryStorage) Term(i uint64) (uint64, error) {
 	}
 }
 
-// LastIndex returns the index of the last entry.
+// LastIndex implements Storage.
 func (ms *MemoryStorage) LastIndex() (uint64, error) {
 	ms.Lock()
 	defer ms.Unlock()
@@ -176,7 +176,7 @@ func (ms *MemoryStorage) lastIndex() uint64 {
 	return ms.ents[0].Index + uint64(len(ms.ents)) - 1
 }
 
-// FirstIndex returns the index of the first entry kept.
+// FirstIndex implements Storage.
 func (ms *MemoryStorage) FirstIndex() (uint64, error) {
 	ms.Lock()
 	defer ms.Unlock()

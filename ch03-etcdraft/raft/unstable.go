@@ -89,11 +89,11 @@ func (u *unstable) truncateAndAppend(ents []pb.Entry) {
 	case first <= u.offset:
 		// Storage has entries from first on. They will be overwritten, because Ready hands out all
 		// entries from offset on.
-		u.logger.Infof("replace the unstable entries from index %d", first)
+		u.logger.Infof("the unstable log now starts at index %d", first)
 		u.offset, u.offsetInProgress = first, first
 		u.entries = append(make([]pb.Entry, 0, max(len(ents), entryChunk)), ents...)
 	case first < end:
-		u.logger.Infof("truncate the unstable entries before index %d", first)
+		u.logger.Infof("new entries overwrite the unstable log from index %d on", first)
 		u.offsetInProgress = min(u.offsetInProgress, first)
 		kept := u.entries[: first-u.offset : first-u.offset] // U4: no capacity is left, so append copies
 		u.entries = append(kept, ents...)

@@ -16,7 +16,7 @@ var (
 	putBytesTotal = gauge("etcd_debugging_mvcc_total_put_size_in_bytes", "The sum of the sizes of keys and values that were put, in bytes.")
 	keysTotal     = gauge("etcd_debugging_mvcc_keys_total", "The number of keys that live.")
 
-	currentRevision = gauge("etcd_debugging_mvcc_current_revision", "The current revision of the store.")
+	currentRevision = gauge("etcd_debugging_mvcc_current_revision", "The store's newest revision.")
 	compactRevision = gauge("etcd_debugging_mvcc_compact_revision", "Oldest readable revision; -1 until a compaction.")
 
 	compactionKeys = promauto.NewCounter(prometheus.CounterOpts{

@@ -24,7 +24,7 @@ func (s *Store) RoleAdd(at At, r *pb.AuthRoleAddRequest) error {
 			return ErrRoleAlreadyExist
 		}
 		d.putRole(&authpb.Role{Name: []byte(r.Name)})
-		s.lg.Info("created a role", "role-name", r.Name)
+		s.lg.Info("role added", "role-name", r.Name)
 		return nil
 	})
 }
@@ -44,7 +44,7 @@ func (s *Store) RoleDelete(at At, r *pb.AuthRoleDeleteRequest) error {
 				d.putUser(u)
 			}
 		}
-		s.lg.Info("deleted a role", "role-name", r.Role)
+		s.lg.Info("role deleted", "role-name", r.Role)
 		return nil
 	})
 }
@@ -72,7 +72,7 @@ func (s *Store) RoleGrantPermission(at At, r *pb.AuthRoleGrantPermissionRequest)
 		}
 		role.KeyPermission = perms
 		d.putRole(role)
-		s.lg.Info("granted a permission to a role", "role-name", r.Name, "permission-name", granted.PermType.String())
+		s.lg.Info("permission granted", "role-name", r.Name, "permission-name", granted.PermType.String())
 		return nil
 	})
 }
@@ -103,7 +103,7 @@ func (s *Store) RoleRevokePermission(at At, r *pb.AuthRoleRevokePermissionReques
 			return ErrPermissionNotGranted
 		}
 		d.putRole(role)
-		s.lg.Info("revoked a permission on range", "role-name", r.Role)
+		s.lg.Info("permission revoked", "role-name", r.Role)
 		return nil
 	})
 }

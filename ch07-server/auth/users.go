@@ -26,7 +26,7 @@ func (s *Store) UserAdd(at At, r *pb.AuthUserAddRequest) error {
 			u.Password = bcryptHash(r.Password, s.cost, saltFor(at, r.Name))
 		}
 		d.putUser(u)
-		s.lg.Info("added a user", "user-name", r.Name)
+		s.lg.Info("user added", "user-name", r.Name)
 		return nil
 	})
 }
@@ -41,7 +41,7 @@ func (s *Store) UserDelete(at At, r *pb.AuthUserDeleteRequest) error {
 			return ErrUserNotFound
 		}
 		d.deleteUser(r.Name)
-		s.lg.Info("deleted a user", "user-name", r.Name)
+		s.lg.Info("user deleted", "user-name", r.Name)
 		return nil
 	})
 	if err == nil {
@@ -50,8 +50,7 @@ func (s *Store) UserDelete(at At, r *pb.AuthUserDeleteRequest) error {
 	return err
 }
 
-// UserChangePassword changes the password of a user, and invalidates the
-// user's tokens.
+// UserChangePassword stores the hash of a new password and invalidates the user's tokens.
 func (s *Store) UserChangePassword(at At, r *pb.AuthUserChangePasswordRequest) error {
 	err := s.change(at, func(d *draft) error {
 		u := d.user(r.Name).CloneVT()
@@ -60,7 +59,7 @@ func (s *Store) UserChangePassword(at At, r *pb.AuthUserChangePasswordRequest) e
 		}
 		u.Password = bcryptHash(r.Password, s.cost, saltFor(at, r.Name))
 		d.putUser(u)
-		s.lg.Info("changed a password of a user", "user-name", r.Name)
+		s.lg.Info("password changed", "user-name", r.Name)
 		return nil
 	})
 	if err == nil {
@@ -86,7 +85,7 @@ func (s *Store) UserGrantRole(at At, r *pb.AuthUserGrantRoleRequest) error {
 		u.Roles = append(u.Roles, r.Role)
 		slices.Sort(u.Roles)
 		d.putUser(u)
-		s.lg.Info("granted a role to a user", "user-name", r.User, "role-name", r.Role)
+		s.lg.Info("role granted", "user-name", r.User, "role-name", r.Role)
 		return nil
 	})
 }
@@ -105,7 +104,7 @@ func (s *Store) UserRevokeRole(at At, r *pb.AuthUserRevokeRoleRequest) error {
 			return ErrRoleNotGranted
 		}
 		d.putUser(u)
-		s.lg.Info("revoked a role from a user", "user-name", r.Name, "role-name", r.Role)
+		s.lg.Info("role revoked", "user-name", r.Name, "role-name", r.Role)
 		return nil
 	})
 }

@@ -26,7 +26,7 @@ func labelled(name, help, label string) *prometheus.GaugeVec {
 var (
 	hasLeader          = gauge("has_leader", "Whether this member knows a leader: 1 yes, 0 no.")
 	isLeader           = gauge("is_leader", "Whether this member is the leader: 1 yes, 0 no.")
-	isLearner          = gauge("is_learner", "1 while this member is a non-voting learner, otherwise 0.")
+	isLearner          = gauge("is_learner", "1 on a learner, 0 on a voting member.")
 	leaderChanges      = counter("leader_changes_seen_total", "Leader changes this member has seen.")
 	proposalsCommitted = gauge("proposals_committed_total", "Raft index up to which entries are committed.")
 	proposalsApplied   = gauge("proposals_applied_total", "Raft index up to which entries are applied.")

@@ -99,19 +99,19 @@ func (s *authServer) UserDelete(ctx context.Context, r *pb.AuthUserDeleteRequest
 	return complete(s, resp, err)
 }
 
-// UserChangePassword changes the password of a user.
+// UserChangePassword sets a new password for a user.
 func (s *authServer) UserChangePassword(ctx context.Context, r *pb.AuthUserChangePasswordRequest) (*pb.AuthUserChangePasswordResponse, error) {
 	resp, err := s.auth.UserChangePassword(ctx, r)
 	return complete(s, resp, err)
 }
 
-// UserGrantRole grants a role to a user.
+// UserGrantRole gives a user a role.
 func (s *authServer) UserGrantRole(ctx context.Context, r *pb.AuthUserGrantRoleRequest) (*pb.AuthUserGrantRoleResponse, error) {
 	resp, err := s.auth.UserGrantRole(ctx, r)
 	return complete(s, resp, err)
 }
 
-// UserRevokeRole revokes a role from a user.
+// UserRevokeRole takes a role away from a user.
 func (s *authServer) UserRevokeRole(ctx context.Context, r *pb.AuthUserRevokeRoleRequest) (*pb.AuthUserRevokeRoleResponse, error) {
 	resp, err := s.auth.UserRevokeRole(ctx, r)
 	return complete(s, resp, err)

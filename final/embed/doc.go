@@ -2,7 +2,7 @@
 // etcd in their own process.
 //
 //	cfg := embed.NewConfig()
-//	cfg.Dir = "default.etcd"
+//	cfg.Dir = "/var/lib/myapp/etcd"
 //	e, err := embed.StartEtcd(cfg)
 //	if err != nil { … }
 //	defer e.Close()

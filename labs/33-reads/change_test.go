@@ -45,7 +45,7 @@ func TestAnImpossibleChangePanics(t *testing.T) {
 	defer func() {
 		text := fmt.Sprint(recover())
 		n.Tell(lang.Text{EN: "it panics with: %s", ZH: "panic的內容：%s"}, text)
-		for _, part := range []string{"cannot apply", "can't leave a non-joint config"} {
+		for _, part := range []string{"cannot apply", "there is no joint configuration to leave"} {
 			expect(n, ruleImpossible, explain.Sprintf(lang.Text{EN: "the text has %q", ZH: "訊息包含%q"}, part), true, strings.Contains(text, part))
 		}
 	}()

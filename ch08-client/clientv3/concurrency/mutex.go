@@ -10,12 +10,12 @@ import (
 )
 
 var (
-	// ErrLocked is returned by TryLock when another session has the lock.
+	// ErrLocked means that TryLock gave up because another session holds the lock.
 	ErrLocked = errors.New("mutex: Locked by another session")
 	// ErrLockReleased is returned by Unlock when the session does not have the lock: it was never
 	// locked, it was unlocked before, or the lease has ended. In the last case the lock did not
 	// protect the work to its end.
-	ErrLockReleased = errors.New("mutex: lock has already been released")
+	ErrLockReleased = errors.New("mutex: this session does not hold the lock")
 )
 
 // Mutex is a lock that one session in the whole cluster has at a time. Alone it does not protect data
