@@ -19,7 +19,10 @@ func TestConfigRefusesWithExactTexts(t *testing.T) {
 		{func(c *Config) { c.ElectionTick = 1 }, "Config.ElectionTick must exceed HeartbeatTick"},
 		{func(c *Config) { c.Storage = nil }, "Config.Storage is missing"},
 		{func(c *Config) { c.MaxInflightMsgs = 0 }, "Config.MaxInflightMsgs must be at least 1"},
-		{func(c *Config) { c.ReadOnlyOption = ReadOnlyLeaseBased }, "lease-based reads are unsafe without Config.CheckQuorum"},
+		{
+			func(c *Config) { c.ReadOnlyOption = ReadOnlyLeaseBased },
+			"lease-based reads are unsafe without Config.CheckQuorum",
+		},
 	} {
 		c := testConfig(NewMemoryStorage())
 		row.spoil(c)

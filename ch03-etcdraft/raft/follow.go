@@ -49,7 +49,7 @@ func (r *raft) checkCommitted(m pb.Message) {
 		return index > l.committed || index+1 < l.firstIndex() || l.matchTerm(index, term)
 	}
 	if !agrees(m.Index, m.LogTerm) {
-		r.panicContradiction(m, "its entry %d differs from ours, which is committed (commit index %d)", m.Index, l.committed)
+		r.panicContradiction(m, "its entry %d differs from our committed one (commit index %d)", m.Index, l.committed)
 	}
 	for i := range m.Entries {
 		e := &m.Entries[i]
@@ -57,7 +57,7 @@ func (r *raft) checkCommitted(m pb.Message) {
 			return
 		}
 		if !agrees(e.Index, e.Term) {
-			r.panicContradiction(m, "its entry %d differs from ours, which is committed (commit index %d)", e.Index, l.committed)
+			r.panicContradiction(m, "its entry %d differs from our committed one (commit index %d)", e.Index, l.committed)
 		}
 	}
 }

@@ -97,7 +97,8 @@ func (l *raftLog) appliedTo(i uint64) {
 		return
 	}
 	if i < l.applied || i > l.committed {
-		l.logger.Panicf("invariants 1 and 2: applied index %d must be between %d and commit index %d", i, l.applied, l.committed)
+		l.logger.Panicf("invariants 1 and 2: applied index %d must be between %d and commit index %d",
+			i, l.applied, l.committed)
 	}
 	l.applied = i
 	l.applying = max(l.applying, i)

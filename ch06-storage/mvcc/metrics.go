@@ -22,7 +22,7 @@ var (
 	compactionKeys = promauto.NewCounter(prometheus.CounterOpts{
 		Name: "etcd_debugging_mvcc_db_compaction_keys_total", Help: "The number of records removed by compactions.",
 	})
-	compactionLast       = gauge("etcd_debugging_mvcc_db_compaction_last", "When a compaction last finished, in Unix time.")
+	compactionLast       = gauge("etcd_debugging_mvcc_db_compaction_last", "Unix time when a compaction last ended.")
 	compactionPause      = histogram("etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds", "The duration of slices of a compaction, in milliseconds.", 1, 13)
 	compactionTotal      = histogram("etcd_debugging_mvcc_db_compaction_total_duration_milliseconds", "The duration of compactions, in milliseconds.", 100, 14)
 	indexCompactionPause = histogram("etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds", "The duration of slices of an index compaction, in milliseconds.", 0.5, 14)

@@ -83,7 +83,7 @@ func (c *ctl) memberAdd() *cobra.Command {
 			})
 		},
 	}
-	add.Flags().StringSliceVar(&urls, "peer-urls", nil, "URLs at which the other members will reach it, separated by commas")
+	add.Flags().StringSliceVar(&urls, "peer-urls", nil, "URLs at which its peers will reach it, separated by commas")
 	add.Flags().BoolVar(&learner, "learner", false, "join as a learner, which cannot vote until it is promoted")
 	return add
 }
