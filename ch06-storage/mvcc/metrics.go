@@ -16,13 +16,13 @@ var (
 	putBytesTotal = gauge("etcd_debugging_mvcc_total_put_size_in_bytes", "The sum of the sizes of keys and values that were put, in bytes.")
 	keysTotal     = gauge("etcd_debugging_mvcc_keys_total", "The number of keys that live.")
 
-	currentRevision = gauge("etcd_debugging_mvcc_current_revision", "The current revision of the store.")
-	compactRevision = gauge("etcd_debugging_mvcc_compact_revision", "The revision of the last compaction, -1 if there was none.")
+	currentRevision = gauge("etcd_debugging_mvcc_current_revision", "The store's newest revision.")
+	compactRevision = gauge("etcd_debugging_mvcc_compact_revision", "Oldest readable revision; -1 until a compaction.")
 
 	compactionKeys = promauto.NewCounter(prometheus.CounterOpts{
 		Name: "etcd_debugging_mvcc_db_compaction_keys_total", Help: "The number of records removed by compactions.",
 	})
-	compactionLast       = gauge("etcd_debugging_mvcc_db_compaction_last", "The Unix time of the end of the last compaction, in seconds.")
+	compactionLast       = gauge("etcd_debugging_mvcc_db_compaction_last", "Unix time when a compaction last ended.")
 	compactionPause      = histogram("etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds", "The duration of slices of a compaction, in milliseconds.", 1, 13)
 	compactionTotal      = histogram("etcd_debugging_mvcc_db_compaction_total_duration_milliseconds", "The duration of compactions, in milliseconds.", 100, 14)
 	indexCompactionPause = histogram("etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds", "The duration of slices of an index compaction, in milliseconds.", 0.5, 14)
