@@ -173,4 +173,16 @@ func TestDiagnoseALostMajority(t *testing.T) {
 	require.Equal(t, "TCP", failed[1].Step)
 	require.Equal(t, "TCP", failed[2].Step)
 	require.Equal(t, localcluster.Running, alone.State())
+
+	// After a power cut, the first member that is back accepts connections but does not serve them yet.
+	alone.Kill()
+	require.NoError(t, alone.Start())
+	c.eventually("its port is open", func() error {
+		failed = runDiagnose(t, "--endpoints", alone.ClientURL)
+		if failed[0].Step == "TCP" {
+			return errors.New(failed[0].Seen)
+		}
+		return nil
+	})
+	requireFailure(t, failed, "HTTP/2", "no answer", "it is waiting for a majority")
 }

@@ -34,7 +34,10 @@ func Advice(err error) string {
 	case failure.Step == clientv3.StepCall && silent:
 		return "try again: the cluster may be electing a leader. Otherwise a majority may be down, or the leader's disk is slow: etcdctl diagnose"
 	case silent:
-		return "the process is paused, or is overloaded: kill -CONT PID, or restart it"
+		// A member opens its port when it starts, but serves it only after it has reached a majority.
+		// Until then, a client cannot tell it from a process that is paused.
+		return "if the other members are down, it is waiting for a majority: start them. " +
+			"Otherwise it is still starting, overloaded or paused: read its log, or kill -CONT PID"
 	}
 	return ""
 }
