@@ -61,8 +61,7 @@ func newPodman(t *testing.T) podman {
 	t.Cleanup(func() {
 		for _, name := range strings.Fields(p.do("ps", "--all", "--format={{.Names}}")) {
 			if t.Failed() {
-				_, log, _ := runOnce(p.command("logs", "--tail=30", name))
-				t.Logf("%s:\n%s", name, log)
+				t.Logf("%s:\n%s", name, p.logs(name))
 			}
 			p.do("rm", "--force", "--time=0", name)
 		}
@@ -85,6 +84,12 @@ func (p podman) do(args ...string) string {
 	return outputOf(p.t, p.command(args...)...)
 }
 
+// logs returns the last lines that a container has written to standard error.
+func (p podman) logs(name string) string {
+	_, log, _ := runOnce(p.command("logs", "--tail=30", name))
+	return log
+}
+
 // start starts a container that has no privileges, and can write only to its volumes. Podman's own
 // limits are higher than some machines allow, and its DNS leaves some questions unanswered.
 func (p podman) start(name string, args ...string) {
@@ -96,8 +101,14 @@ func (p podman) start(name string, args ...string) {
 // awaitGet asks a container's address, as a kubelet or Prometheus does, until the status is 200.
 func (p podman) awaitGet(name, portAndPath string) string {
 	p.t.Helper()
-	pid, ip, _ := strings.Cut(p.do("inspect", "--format={{.State.Pid}} {{.NetworkSettings.Networks.members.IPAddress}}", name), " ")
-	return eventuallySucceeds(p.t, []string{"nsenter", "--net", "--target", pid, "curl", "-fsS", "http://" + ip + ":" + portAndPath})
+	return eventuallySucceeds(p.t, p.curl(name, portAndPath))
+}
+
+// curl returns a command that sends one request to a container's address.
+func (p podman) curl(name, portAndPath string) []string {
+	const format = "--format={{.State.Pid}} {{.NetworkSettings.Networks.members.IPAddress}}"
+	pid, ip, _ := strings.Cut(p.do("inspect", format, name), " ")
+	return []string{"nsenter", "--net", "--target", pid, "curl", "-fsS", "http://" + ip + ":" + portAndPath}
 }
 
 // outputOf runs a command that must succeed, and returns its standard output.

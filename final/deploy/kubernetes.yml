@@ -1,14 +1,6 @@
 # Three members on three nodes, with TLS and a daily backup. Clients use https://etcd.etcd.svc:2379.
-# Push the image (see Dockerfile) to your registry, and write its name in the two lines "image". Then:
-#
-#   kubectl apply -f final/deploy/kubernetes.yml
-#   kubectl -n etcd create secret generic etcd-tls --from-file=ca.crt --from-file=tls.crt --from-file=tls.key
-#
-# tls.crt is valid for servers and for clients, and has these four names:
-#
-#   etcd.etcd.svc etcd-0.peers.etcd.svc etcd-1.peers.etcd.svc etcd-2.peers.etcd.svc
-#
-# A wildcard is not enough: a member resolves the names, to compare them with the address of a peer.
+# KUBERNETES.md explains how to install and repair them. Applying this file never creates a cluster:
+# that is a separate step, which happens once.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -33,21 +25,21 @@ spec:
   selector: {app: etcd}
   ports: [{name: client, port: 2379}]
 ---
-# Counts only for a member without data. To replace one that has lost its volume: "member remove",
-# "member add", and the state "existing". A change here restarts no other member; one of the StatefulSet would.
+# These settings matter only to a member whose volume is empty. Leave the state at "existing": with "new",
+# two members that lost their volumes would start an empty cluster, and clients would write to it.
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: etcd-initial, namespace: etcd}
 data:
-  ETCD_INITIAL_CLUSTER_STATE: new
+  ETCD_INITIAL_CLUSTER_STATE: existing
   ETCD_INITIAL_CLUSTER: etcd-0=https://etcd-0.peers.etcd.svc:2380,etcd-1=https://etcd-1.peers.etcd.svc:2380,etcd-2=https://etcd-2.peers.etcd.svc:2380
 ---
 # For the backup, and for: kubectl -n etcd exec etcd-0 -- etcdctl member list
+# No endpoint is set, so etcdctl talks to the member in its own pod, whether or not that pod is ready.
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: etcdctl, namespace: etcd}
 data:
-  ETCDCTL_ENDPOINTS: https://etcd.etcd.svc:2379
   ETCDCTL_CACERT: /tls/ca.crt
   ETCDCTL_CERT: /tls/tls.crt
   ETCDCTL_KEY: /tls/tls.key
@@ -73,7 +65,11 @@ spec:
       containers:
         - name: etcd
           image: insideetcd
-          envFrom: [{configMapRef: {name: etcd-initial}}, {configMapRef: {name: etcdctl}}]
+          envFrom:
+            - configMapRef: {name: etcdctl}
+            - configMapRef: {name: etcd-initial}
+            # This ConfigMap exists only during the first start, when it overrides the state with "new".
+            - configMapRef: {name: etcd-bootstrap, optional: true}
           env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
           args: # Kubernetes replaces $(POD), without a shell
             - --name=$(POD)
@@ -84,6 +80,8 @@ spec:
             - --listen-metrics-urls=http://0.0.0.0:2381 # without TLS: probes have no certificate
             - --data-dir=/var/lib/etcd/data
             - --auto-compaction-retention=1h
+            - --experimental-initial-corrupt-check
+            - --experimental-corrupt-check-time=10m
             - --cert-file=/tls/tls.crt
             - --key-file=/tls/tls.key
             - --trusted-ca-file=/tls/ca.crt
@@ -118,8 +116,8 @@ kind: PersistentVolumeClaim
 metadata: {name: backups, namespace: etcd}
 spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 64Gi}}}
 ---
-# There is no shell to ask for the date, so a file gets the name of its pod. Nothing here deletes old files:
-# move them out of this Kubernetes cluster, with a pod that mounts the same claim.
+# Saves a backup every night and keeps the newest 14. The second container runs only after the first has
+# succeeded, so a backup that fails never deletes an older one.
 apiVersion: batch/v1
 kind: CronJob
 metadata: {name: backup, namespace: etcd}
@@ -133,15 +131,26 @@ spec:
         spec:
           restartPolicy: OnFailure
           automountServiceAccountToken: false
-          securityContext: {runAsNonRoot: true, fsGroup: 65532, seccompProfile: {type: RuntimeDefault}}
-          containers:
-            - name: backup
+          securityContext: {runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532, seccompProfile: {type: RuntimeDefault}}
+          initContainers:
+            - name: save
               image: insideetcd
-              command: [etcdctl, snapshot, save, /backups/$(POD).db]
+              command: [etcdctl, "--endpoints=https://etcd.etcd.svc:2379", snapshot, save, /backups/new.db]
               envFrom: [{configMapRef: {name: etcdctl}}]
-              env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
               securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
               volumeMounts: [{name: backups, mountPath: /backups}, {name: tls, mountPath: /tls, readOnly: true}]
+          containers:
+            - name: prune
+              image: docker.io/library/busybox:1.37
+              command:
+                - sh
+                - -ec
+                - |
+                  cd /backups
+                  mv new.db backup-$(date -u +%Y%m%d-%H%M%S).db
+                  ls -t backup-*.db | tail -n +15 | xargs rm -f
+              securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+              volumeMounts: [{name: backups, mountPath: /backups}]
           volumes:
             - {name: backups, persistentVolumeClaim: {claimName: backups}}
             - {name: tls, secret: {secretName: etcd-tls}}

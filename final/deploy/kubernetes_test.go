@@ -3,171 +3,271 @@
 package deploy
 
 import (
-	"encoding/json"
 	"fmt"
+	"net/url"
 	"os"
+	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"insideetcd/ch01-intro/support/testenv"
-	"insideetcd/ch01-intro/support/testenv/loopback"
-	"insideetcd/ch01-intro/support/testenv/testcert"
 )
 
-// A real API server, which stores its data in this server, accepts the manifests, and the real controllers
-// make pods of them. There is no node: startPod does what a kubelet would do.
-func TestTheManifestsOfKubernetes(t *testing.T) {
+// TestTheRunbookForKubernetes takes one cluster through all sections of KUBERNETES.md, with authentication
+// on. A real API server, which stores its data in this server, accepts the manifests, and the real controllers
+// make pods of them. After each section, all members must be healthy and have the key that was written first.
+func TestTheRunbookForKubernetes(t *testing.T) {
+	o := newOperator(t)
+	sections := []func(){o.install, o.scrape, o.differentData, o.upgrade, o.backUp, o.lostMajority, o.restore}
+	for _, section := range sections {
+		section()
+		o.await(o.block("health"))
+		o.await("for p in etcd-0 etcd-1 etcd-2; do ctl $p get first | grep -x " + firstValue + " || exit; done")
+	}
+	o.requireAllUsed()
+}
+
+func (o *operator) install() {
+	o.do("ca")
+	o.do("certificate")
+
+	// The manifest alone does not create a cluster.
+	o.sh("k apply --warnings-as-errors -f kubernetes.yml")
+	o.await("k logs etcd-0 --tail=5 | grep 'cannot join the cluster'")
+	o.sh("k wait --for=jsonpath={.status.expectedPods}=3 poddisruptionbudget/etcd")
+	o.do("stop")
+	o.sh("k delete pvc -l app=etcd")
+
+	o.do("bootstrap")
+	o.refused("bootstrap", "already exists")
+	o.sh("ctl etcd-0 put first " + firstValue)
+	o.sh("ctl etcd-0 user add root:secret && ctl etcd-0 user grant-role root root && ctl etcd-0 auth enable")
+	o.do("look")
+
+	o.sh("k create configmap etcd-bootstrap") // as after an interrupted installation
+	o.refused("health", "finish the installation")
+	o.sh("k delete configmap etcd-bootstrap")
+}
+
+// scrape runs this machine's Prometheus in the network of the pods.
+func (o *operator) scrape() {
+	here, err := os.Getwd()
+	require.NoError(o.t, err)
+	o.start("prometheus", "--volume=/usr:/usr:ro", "--volume=/lib:/lib:ro", "--volume=/lib64:/lib64:ro",
+		"--volume="+here+":/config:ro", "--tmpfs=/data", o.shellImage,
+		"/usr/bin/prometheus", "--config.file=/config/prometheus-kubernetes.yml", "--storage.tsdb.path=/data")
+	query := "9090/api/v1/query?query=" + url.QueryEscape(`sum(etcd_server_has_leader{job="etcd"}) == 3`)
+	o.await(strings.Join(o.curl("prometheus", query), " ") + " | grep value")
+	o.podman.do("rm", "--force", "prometheus")
+}
+
+func (o *operator) differentData() {
+	// The periodic check finds damage to a running member. The test does not wait ten minutes for it.
+	o.sh("cp kubernetes.yml shipped.yml && sed -i s/corrupt-check-time=10m/corrupt-check-time=2s/ kubernetes.yml")
+	o.do("upgrade")
+	o.await(damage(o.database("etcd-1")) + "; ctl etcd-0 alarm list | grep CORRUPT")
+
+	// No pod is ready now, so the Service has no endpoints. Each pod's etcdctl still reaches its own member.
+	o.sh("k wait --for=condition=Ready=false pod/etcd-{0,1,2}")
+	o.sh("ctl etcd-1 get first | grep -x " + damagedValue + " && ctl etcd-2 get first | grep -x " + firstValue)
+	o.sh("ctl etcd-1 --endpoints https://etcd-0.peers.etcd.svc:2379 get first | grep -x " + firstValue)
+
+	o.refused("shrink", "the data differ")
+	o.refused("disarm", "the data still differ")
+	o.refused("replace", "first choose a member")
+	o.pod = "etcd-0"
+	o.refused("replace", "this member works")
+	o.replace("etcd-1")
+	o.do("disarm")
+	o.sh("ctl etcd-0 put after repair")
+
+	// The initial check finds damage to a member that was down.
+	o.sh("mv shipped.yml kubernetes.yml")
+	o.do("upgrade")
+	o.switchOff("etcd-2")
+	o.sh(damage(o.database("etcd-2")))
+	clear(o.off)
+	o.await("k logs etcd-2 --tail=5 | grep 'found data inconsistency with peers'")
+	o.replace("etcd-2")
+}
+
+func (o *operator) upgrade() {
+	o.podman.do("tag", "insideetcd", "insideetcd:newer")
+	o.sh("sed -i 's/image: insideetcd/&:newer/' kubernetes.yml")
+	o.do("upgrade")
+	require.Equal(o.t, 3, strings.Count(o.podman.do("ps", "--format={{.Image}}"), "insideetcd:newer"))
+
+	o.do("certificate")
+	o.await("cmp tls.crt " + filepath.Join(o.volumes, "etcd-tls", "tls.crt"))
+	o.do("shrink")
+	o.do("shrink") // there is nothing left to compact
+}
+
+func (o *operator) backUp() {
+	backups := o.claims["backups"]
+	require.NoError(o.t, os.Mkdir(backups, 0o755))
+	o.sh("for day in {10..29}; do touch -t 200101${day}0300 " + backups + "/backup-$day.db; done")
+	o.do("backup")
+
+	kept := o.sh(o.block("list"))
+	require.Equal(o.t, 14, strings.Count(kept, ".db"), kept)
+	require.Contains(o.t, kept, "backup-17.db")
+	require.NotContains(o.t, kept, "backup-16.db")
+}
+
+func (o *operator) lostMajority() {
+	o.sh("ctl etcd-0 put after-the-backup yes")
+
+	// Two members lose their volumes while the third is down, and someone applies the manifest again.
+	o.switchOff("etcd-0", "etcd-1", "etcd-2")
+	o.sh("k apply -f kubernetes.yml && rm -r " + o.claims["data-etcd-1"] + " " + o.claims["data-etcd-2"])
+	o.off = map[string]bool{"etcd-0": true}
+	o.await("k logs etcd-1 --tail=5 | grep 'cannot join the cluster' && k logs etcd-2 --tail=5 | grep 'lost its data'")
+	o.refused("bootstrap", "already exists")
+
+	// The survivor is live although it has no majority. Otherwise it would be restarted while it waits.
+	clear(o.off)
+	o.await("ctl etcd-0 --command-timeout 1s diagnose | grep 'waiting for a majority'")
+	member := get[pod](o.api, "pods/etcd-0").Spec.Containers[0]
+	o.awaitGet("etcd-0", member.StartupProbe.String())
+	o.awaitGet("etcd-0", member.LivenessProbe.String())
+
+	o.pod = "etcd-1"
+	o.refused("replace", "cannot read from etcd-0")
+	o.refused("rescue", "stop the members first")
+	o.do("stop")
+	o.refused("new-volume", "restore.db") // nothing is deleted before the survivor's data are safe
+	o.refused("rescue", "has no keys")
+	o.pod = "etcd-0"
+	o.do("rescue")
+	o.pod = "etcd-1"
+	o.do("new-volume")
+	o.do("restore")
+	o.do("start")
+	o.sh("ctl etcd-2 get after-the-backup | grep yes")
+}
+
+// restore goes back to a backup that is older than the data that lostMajority has restored.
+func (o *operator) restore() {
+	seen := o.sh("ctl etcd-0 del first -w fields | " + printRevision)
+	o.do("fetch")
+	o.refused("restore", "stop the members first")
+	o.do("stop")
+	o.do("restore")
+	o.do("start")
+	o.sh("ctl etcd-0 watch first --rev " + seen + " |& grep compacted")
+}
+
+// replace repeats its blocks, as the runbook says.
+func (o *operator) replace(name string) {
+	o.pod = name
+	o.await(o.block("replace"))
+	o.await(o.block("promote"))
+	o.await("serving $POD")
+}
+
+func (o *operator) switchOff(names ...string) {
+	for _, name := range names {
+		o.off[name] = true
+	}
+	o.sync()
+}
+
+func (o *operator) database(name string) string {
+	return filepath.Join(o.claims["data-"+name], "data", "member", "snap", "db")
+}
+
+// operator runs the blocks of KUBERNETES.md in a folder of its own. The kubelet works while they run.
+type operator struct {
+	*kubelet
+	page
+	t          *testing.T
+	folder     string
+	shellImage string
+	pod        string // the variable POD
+}
+
+func newOperator(t *testing.T) *operator {
 	p := newPodman(t)
-	startControlPlane(t, filepath.Join(p.programs, "etcd"))
-	outputOf(t, "kubectl", "apply", "--warnings-as-errors", "--filename=kubernetes.yml")
-	outputOf(t, "kubectl", "wait", "--for=jsonpath={.status.expectedPods}=3", "--timeout=2m", "poddisruptionbudget/etcd")
+	o := &operator{
+		kubelet:    newKubelet(p, startControlPlane(t, filepath.Join(p.programs, "etcd"))),
+		page:       newPage(t, "KUBERNETES.md"),
+		t:          t,
+		folder:     t.TempDir(),
+		shellImage: findIn(t, "kubernetes-shell.yml", `image: (\S+)`)[0],
+	}
+	outputOf(t, "cp", "kubernetes.yml", "kubernetes-shell.yml", o.folder)
 
-	manifests, err := os.ReadFile("kubernetes.yml")
+	// No registry can be reached, so the image with the shell is made from Debian's static BusyBox.
+	const build = `cd "$0" && mkdir bin && cp /bin/busybox bin &&
+		for name in $(busybox --list | grep -vx busybox); do ln -s busybox bin/$name; done && tar -cf image.tar bin`
+	dir := t.TempDir()
+	outputOf(t, "sh", "-c", build, dir)
+	p.do("import", "--change=ENV PATH=/bin", filepath.Join(dir, "image.tar"), o.shellImage)
+
+	kubectl, err := exec.LookPath("kubectl")
 	require.NoError(t, err)
-	names := strings.Fields(regexp.MustCompile(`#   (etcd\.etcd\.svc .*)`).FindStringSubmatch(string(manifests))[1])
-	ca := testcert.NewCA(t, "etcd")
-	cert, key := ca.Issue(t, testcert.Name{CN: "etcd", IPs: []string{}, Hosts: names})
-	volumes := t.TempDir()
-	for name, file := range map[string]string{"ca.crt": ca.File, "tls.crt": cert, "tls.key": key} {
-		outputOf(t, "install", "-D", "--mode=644", file, filepath.Join(volumes, "etcd-tls", name))
-	}
-	ctl := func(args ...string) []string {
-		return p.command(append([]string{"exec", "etcd-0", "etcdctl"}, args...)...)
-	}
-
-	// A member alone is live. Otherwise it would be restarted while it waits for the others.
-	first := startPod(p, volumes, "etcd-0")
-	p.awaitGet("etcd-0", first.StartupProbe.String())
-	p.awaitGet("etcd-0", first.LivenessProbe.String())
-	startPod(p, volumes, "etcd-1")
-	startPod(p, volumes, "etcd-2")
-	for _, pod := range []string{"etcd-0", "etcd-1", "etcd-2"} {
-		p.awaitGet(pod, first.ReadinessProbe.String())
-	}
-	outputOf(t, ctl("put", "k", "v")...)
-
-	// A pod comes back with its volume, at another address.
-	p.do("rm", "--force", "etcd-1")
-	p.awaitGet("etcd-1", startPod(p, volumes, "etcd-1").ReadinessProbe.String())
-
-	// A pod has lost its volume, and is replaced as the comment of the ConfigMap says.
-	id := regexp.MustCompile(`(\w+), started, etcd-2,`).FindStringSubmatch(outputOf(t, ctl("member", "list")...))[1]
-	p.do("rm", "--force", "etcd-2")
-	require.NoError(t, os.RemoveAll(filepath.Join(volumes, "data-etcd-2")))
-	eventuallySucceeds(t, ctl("member", "remove", id)) // refused until etcd-1 has been connected for some seconds
-	eventuallySucceeds(t, ctl("member", "add", "etcd-2", "--peer-urls=https://etcd-2.peers.etcd.svc:2380"))
-	outputOf(t, "kubectl", "patch", "configmap/etcd-initial", `--patch={"data": {"ETCD_INITIAL_CLUSTER_STATE": "existing"}}`)
-	p.awaitGet("etcd-2", startPod(p, volumes, "etcd-2").ReadinessProbe.String())
-
-	outputOf(t, "kubectl", "create", "job", "backup-1", "--from=cronjob/backup")
-	job := eventuallySucceeds(t, []string{"kubectl", "get", "pods", "--selector=job-name=backup-1", "--output=jsonpath={.items[0].metadata.name}"})
-	startPod(p, volumes, job)
-	require.Equal(t, "0", p.do("wait", job))
-	status := outputOf(t, filepath.Join(p.programs, "etcdctl"), "snapshot", "status", "-w=json", filepath.Join(volumes, "backups", job+".db"))
-	require.Contains(t, status, `"revision":2,`, "the backup has the put")
+	outputOf(t, "cp", "testdata/kubectl", p.programs)
+	t.Setenv("KUBECTL", kubectl)
+	t.Setenv("PODMAN", strings.Join(p.command(), " "))
+	t.Setenv("PATH", p.programs+":"+os.Getenv("PATH"))
+	return o
 }
 
-// startControlPlane starts etcd, the API server and the controllers on loopback, and points kubectl to them.
-func startControlPlane(t *testing.T, etcd string) {
-	store, err := testenv.New(etcd, t.TempDir())
-	require.NoError(t, err)
-	store.CloseAfter(t)
-	require.NoError(t, store.Start())
-
-	addr, err := loopback.FreeAddr()
-	require.NoError(t, err)
-	ca, config := testcert.NewCA(t, "kubernetes"), filepath.Join(t.TempDir(), "config")
-	cert, key := ca.Issue(t, testcert.Name{CN: "admin"})
-	require.NoError(t, os.WriteFile(config, fmt.Appendf(nil, `{current-context: c,
-		contexts: [{name: c, context: {cluster: c, user: u, namespace: etcd}}],
-		clusters: [{name: c, cluster: {server: "https://%s", certificate-authority: %q}}],
-		users: [{name: u, user: {client-certificate: %q, client-key: %q}}]}`, addr, ca.File, cert, key), 0o600))
-	t.Setenv("KUBECONFIG", config)
-	t.Setenv("KUBECACHEDIR", t.TempDir())
-	background := func(program string, args ...string) {
-		var log strings.Builder
-		cmd := testenv.Command(t.Context(), program, args...)
-		cmd.Stderr = &log
-		require.NoError(t, cmd.Start())
-		t.Cleanup(func() {
-			if _ = cmd.Wait(); t.Failed() { // the end of the test has killed it
-				t.Logf("%s: …%s", program, log.String()[max(0, log.Len()-2000):])
-			}
-		})
-	}
-	host, port, _ := strings.Cut(addr, ":")
-	background("kube-apiserver", "--etcd-servers=http://"+store.ClientAddr, "--bind-address="+host, "--secure-port="+port,
-		"--advertise-address="+host, "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/24",
-		"--tls-cert-file="+cert, "--tls-private-key-file="+key, "--client-ca-file="+ca.File,
-		"--service-account-issuer=test", "--service-account-key-file="+cert, "--service-account-signing-key-file="+key)
-	eventuallySucceeds(t, []string{"kubectl", "get", "--raw=/readyz"})
-	background("kube-controller-manager", "--kubeconfig="+config, "--secure-port=0", "--leader-elect=false",
-		"--controllers=serviceaccount,statefulset,disruption,job")
-}
-
-type podContainer struct {
-	Image                                       string
-	Command, Args                               []string
-	EnvFrom                                     []struct{ ConfigMapRef struct{ Name string } }
-	Env                                         []struct{ Name string }
-	VolumeMounts                                []struct{ Name, MountPath string }
-	StartupProbe, LivenessProbe, ReadinessProbe podProbe
-}
-
-type podProbe struct{ HTTPGet struct{ Port, Path any } }
-
-func (p podProbe) String() string { return fmt.Sprintf("%v%v", p.HTTPGet.Port, p.HTTPGet.Path) }
-
-// startPod starts the container of a pod with its names, variables and volumes. Each claim and each secret
-// is a folder in volumes.
-func startPod(p podman, volumes, name string) podContainer {
-	get := func(object string, into any) {
-		require.NoError(p.t, json.Unmarshal([]byte(eventuallySucceeds(p.t, []string{"kubectl", "get", object, "--output=json"})), into))
-	}
-	var pod struct {
-		Spec struct {
-			Hostname, Subdomain string
-			SecurityContext     struct{ FSGroup int }
-			Containers          []podContainer
-			Volumes             []struct {
-				Name                  string
-				Secret                struct{ SecretName string }
-				PersistentVolumeClaim struct{ ClaimName string }
-			}
+// try runs a script in a new shell, and keeps the kubelet working until the script ends.
+func (o *operator) try(script string) (output string, err error) {
+	script = fmt.Sprintf("cd %s\nPOD=%s\n%s%s", o.folder, o.pod, o.block("shell"), script)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		var stdout, stderr string
+		stdout, stderr, err = runOnce([]string{"timeout", "4m", "bash", "-c", script})
+		output = stdout
+		if err != nil {
+			output += "\n" + stderr
+		}
+	}()
+	for {
+		o.sync()
+		select {
+		case <-done:
+			return output, err
+		case <-time.After(300 * time.Millisecond):
 		}
 	}
-	get("pod/"+name, &pod)
-	spec, c := pod.Spec, pod.Spec.Containers[0]
-	var args []string
-	if spec.Subdomain != "" {
-		args = append(args, "--network-alias=etcd.etcd.svc", "--network-alias="+spec.Hostname+"."+spec.Subdomain+".etcd.svc")
-	}
-	for _, from := range c.EnvFrom {
-		var configMap struct{ Data map[string]string }
-		get("configmap/"+from.ConfigMapRef.Name, &configMap)
-		for key, value := range configMap.Data {
-			args = append(args, "--env="+key+"="+value)
+}
+
+func (o *operator) sh(script string) string {
+	o.t.Helper()
+	output, err := o.try(script)
+	require.NoError(o.t, err, "%s\n%s", script, output)
+	return output
+}
+
+func (o *operator) do(name string) {
+	o.t.Helper()
+	o.t.Logf("%s\n%s", name, o.sh(o.block(name)))
+}
+
+func (o *operator) refused(name, reason string) {
+	o.t.Helper()
+	output, err := o.try(o.block(name))
+	require.Error(o.t, err, "%s must be refused\n%s", name, output)
+	require.Contains(o.t, output, reason)
+}
+
+// await repeats a script until it succeeds.
+func (o *operator) await(script string) {
+	o.t.Helper()
+	deadline := time.Now().Add(3 * time.Minute)
+	for {
+		output, err := o.try(script)
+		if err == nil {
+			return
 		}
+		require.True(o.t, time.Now().Before(deadline), "%s\n%s", script, output)
+		time.Sleep(500 * time.Millisecond)
 	}
-	folders := map[string]string{}
-	for _, v := range spec.Volumes {
-		folders[v.Name] = filepath.Join(volumes, v.Secret.SecretName+v.PersistentVolumeClaim.ClaimName)
-	}
-	for _, m := range c.VolumeMounts {
-		outputOf(p.t, "install", "--directory", "--mode=2775", fmt.Sprint("--group=", spec.SecurityContext.FSGroup), folders[m.Name])
-		args = append(args, "--volume="+folders[m.Name]+":"+m.MountPath)
-	}
-	if c.Command != nil {
-		args = append(args, "--entrypoint=")
-	}
-	args = append(args, c.Image)
-	for _, arg := range append(c.Command, c.Args...) {
-		args = append(args, strings.ReplaceAll(arg, "$("+c.Env[0].Name+")", name))
-	}
-	p.start(name, args...)
-	return c
 }
