@@ -8,6 +8,12 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "No majority of the members has a leader: nothing can be written."}
+      # The other rules cannot fire for a member that Prometheus does not know about.
+      - alert: EtcdNotScraped
+        expr: absent(up{job="etcd"}) or count by (job) (up{job="etcd"}) < 3
+        for: 3m
+        labels: {severity: critical}
+        annotations: {summary: "Prometheus has fewer than three targets in the job etcd."}
       - alert: EtcdMemberDown
         expr: up{job="etcd"} == 0
         for: 3m
@@ -36,10 +42,12 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "The member keeps rejecting TLS connections."}
+      # A healthy cloud disk can take 30 ms for its slowest syncs. At 100 ms, which is the default
+      # heartbeat interval, the disk begins to cause elections. A commit syncs twice.
       - alert: EtcdSlowDisk
         expr: |
-          histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.01
-          or histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket[5m])) > 0.025
+          histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.1
+          or histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket[5m])) > 0.25
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "The disk of the member is slow."}

@@ -27,7 +27,7 @@ import (
 )
 
 func TestPromtoolAcceptsTheRules(t *testing.T) {
-	outputOf(t, "promtool", "check", "config", "prometheus.yml")
+	outputOf(t, "promtool", "check", "config", "prometheus.yml", "prometheus-kubernetes.yml")
 	outputOf(t, "promtool", "test", "rules", "alerts_test.yml")
 }
 
@@ -76,7 +76,8 @@ func TestAlertsFire(t *testing.T) {
 	require.NoError(t, m1.Start())
 	fires("EtcdHandshakesRejected", func() { try("curl", secure) })
 
-	slow := testenv.Command(t.Context(), "strace", "-f", "-p", fmt.Sprint(m3.PID()), "--inject=fdatasync:delay_enter=50ms")
+	const delaySyncs = "--inject=fdatasync:delay_enter=200ms"
+	slow := testenv.Command(t.Context(), "strace", "-f", "-p", fmt.Sprint(m3.PID()), delaySyncs)
 	require.NoError(t, slow.Start())
 	fires("EtcdSlowDisk", func() { try("etcdctl", all, "put", "key", "value") })
 	fires("EtcdMemberDown", m3.Kill)

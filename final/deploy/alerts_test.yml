@@ -1,19 +1,25 @@
 # Each test names all alerts that fire after 20 minutes, with their number. A value is "start+step x minutes".
 rule_files: [alerts.yml]
 tests:
-  - name: a healthy member, after a restart, a few elections and an alarm that has ended
+  - name: a healthy member on a cloud disk, after a restart, a few elections and an alarm that has ended
     interval: 1m
     input_series:
-      - {series: 'up{job="etcd"}', values: 1x17 0 1}
-      - {series: 'etcd_server_has_leader{job="etcd"}', values: 1x17 0 1}
+      - {series: 'up{job="etcd",instance="1"}', values: 1x17 0 1}
+      - &up2 {series: 'up{job="etcd",instance="2"}', values: 1x20}
+      - &up3 {series: 'up{job="etcd",instance="3"}', values: 1x20}
+      - {series: 'etcd_server_has_leader{job="etcd",instance="1"}', values: 1x17 0 1}
+      - &leader2 {series: 'etcd_server_has_leader{job="etcd",instance="2"}', values: 1x20}
+      - &leader3 {series: 'etcd_server_has_leader{job="etcd",instance="3"}', values: 1x20}
       - {series: 'etcd_debugging_server_alarms{alarm_type="NOSPACE"}', values: 1x5 0x15}
       - {series: 'etcd_debugging_server_alarms{alarm_type="CORRUPT"}', values: 0x20}
       - {series: etcd_mvcc_db_total_size_in_bytes, values: 79x20}
       - {series: etcd_server_quota_backend_bytes, values: 100x20}
       - {series: insideetcd_network_rejected_handshakes_total, values: 0x17 1x2}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{le="0.008"}', values: 0+100x20}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{le="0.008"}', values: 0+90x20}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{le="0.032"}', values: 0+100x20}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{le="+Inf"}', values: 0+100x20}
-      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{le="0.016"}', values: 0+100x20}
+      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{le="0.016"}', values: 0+90x20}
+      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{le="0.064"}', values: 0+100x20}
       - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{le="+Inf"}', values: 0+100x20}
       - {series: etcd_server_leader_changes_seen_total, values: 1x17 2 3 4}
       - {series: etcd_server_proposals_failed_total, values: 0x17 9x2}
@@ -27,17 +33,30 @@ tests:
   - name: one of three members is down
     interval: 1m
     input_series:
-      - {series: 'up{job="etcd",instance="1"}', values: 0x20}
-      - &up2 {series: 'up{job="etcd",instance="2"}', values: 1x20}
-      - &up3 {series: 'up{job="etcd",instance="3"}', values: 1x20}
-      - {series: 'etcd_server_has_leader{job="etcd",instance="2"}', values: 1x20}
-      - {series: 'etcd_server_has_leader{job="etcd",instance="3"}', values: 1x20}
+      - &down1 {series: 'up{job="etcd",instance="1"}', values: 0x20}
+      - *up2
+      - *up3
+      - *leader2
+      - *leader3
     promql_expr_test:
       - {expr: *firing, eval_time: 20m, exp_samples: [{labels: '{alertname="EtcdMemberDown"}', value: 1}]}
 
-  - name: two members are cut off from each other
+  - name: one target has vanished
+    interval: 1m
+    input_series: [*up2, *up3, *leader2, *leader3]
+    promql_expr_test:
+      - {expr: *firing, eval_time: 20m, exp_samples: &notScraped [{labels: '{alertname="EtcdNotScraped"}', value: 1}]}
+
+  - name: all targets have vanished
+    interval: 1m
+    input_series: [{series: 'up{job="another"}', values: 1x20}]
+    promql_expr_test:
+      - {expr: *firing, eval_time: 20m, exp_samples: *notScraped}
+
+  - name: one member is down, and the other two are cut off from each other
     interval: 1m
     input_series:
+      - *down1
       - *up2
       - *up3
       - {series: 'etcd_server_has_leader{job="etcd",instance="2"}', values: 0x20}
@@ -46,31 +65,39 @@ tests:
       - expr: *firing
         eval_time: 20m
         exp_samples:
+          - {labels: '{alertname="EtcdMemberDown"}', value: 1}
           - {labels: '{alertname="EtcdNoLeader"}', value: 2}
           - {labels: '{alertname="EtcdNoMajority"}', value: 1}
 
   - name: no member is left to report that it has no leader
     interval: 1m
     input_series:
-      - {series: 'up{job="etcd"}', values: 0x20}
+      - *down1
+      - {series: 'up{job="etcd",instance="2"}', values: 0x20}
+      - {series: 'up{job="etcd",instance="3"}', values: 0x20}
     promql_expr_test:
       - expr: *firing
         eval_time: 20m
         exp_samples:
-          - {labels: '{alertname="EtcdMemberDown"}', value: 1}
+          - {labels: '{alertname="EtcdMemberDown"}', value: 3}
           - {labels: '{alertname="EtcdNoMajority"}', value: 1}
 
   - name: every other trouble; a rule with two causes has one on each member
     interval: 1m
     input_series:
+      - {series: 'up{job="etcd",instance="1"}', values: 1x20}
+      - *up2
+      - *up3
+      - *leader2
+      - *leader3
       - {series: 'etcd_debugging_server_alarms{alarm_type="NOSPACE"}', values: 1x20}
       - {series: 'etcd_debugging_server_alarms{alarm_type="CORRUPT"}', values: 1x20}
       - {series: etcd_mvcc_db_total_size_in_bytes, values: 81x20}
       - {series: etcd_server_quota_backend_bytes, values: 100x20}
       - {series: insideetcd_network_rejected_handshakes_total, values: 0+1x20}
-      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="1",le="0.016"}', values: 0+100x20}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="1",le="0.128"}', values: 0+100x20}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_bucket{instance="1",le="+Inf"}', values: 0+100x20}
-      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{instance="2",le="0.032"}', values: 0+100x20}
+      - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{instance="2",le="0.256"}', values: 0+100x20}
       - {series: 'etcd_disk_backend_commit_duration_seconds_bucket{instance="2",le="+Inf"}', values: 0+100x20}
       - {series: etcd_server_leader_changes_seen_total, values: 0+1x20}
       - {series: etcd_server_proposals_failed_total, values: 0+1x20}

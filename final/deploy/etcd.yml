@@ -5,9 +5,10 @@ name: etcd1
 initial-advertise-peer-urls: https://10.0.0.1:2380
 advertise-client-urls: https://10.0.0.1:2379
 
-# These count only while the data directory is empty. A member that joins later has the state "existing".
+# These matter only while the data directory is empty. Leave the state at "existing": with "new", two
+# members that lost their disks would start an empty cluster. RUNBOOK.md sets "new" for the first start only.
 initial-cluster: etcd1=https://10.0.0.1:2380,etcd2=https://10.0.0.2:2380,etcd3=https://10.0.0.3:2380
-initial-cluster-state: new
+initial-cluster-state: existing
 
 data-dir: /var/lib/etcd
 listen-peer-urls: https://0.0.0.0:2380
@@ -18,6 +19,11 @@ listen-metrics-urls: http://0.0.0.0:2381
 # Without compaction the history grows until the database is full.
 auto-compaction-mode: periodic
 auto-compaction-retention: 1h
+
+# The members compare their data whenever one starts, and every ten minutes. The interval is written in
+# nanoseconds because etcd 3.4 does not accept "10m" in a file.
+experimental-initial-corrupt-check: true
+experimental-corrupt-check-time: 600000000000
 
 # member.crt has the address of this host, and is valid for servers and for clients: a member is both.
 # Every certificate of this CA can read and write all keys, so the CA must sign for this cluster alone.

@@ -8,8 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -17,21 +15,23 @@ import (
 	"insideetcd/ch01-intro/support/testenv"
 )
 
-// TestTheRunbook takes one cluster through all sections. After each, all members must be healthy and
-// have the key that was written first.
+// TestTheRunbook takes one cluster through all sections, with authentication on. After each section, all
+// members must be healthy and have the key that was written first.
 func TestTheRunbook(t *testing.T) {
 	r := newRunbook(t)
-	for _, section := range []func(){r.install, r.lostDisk, r.lostMajority, r.differentData, r.restore, r.fullDatabase, r.renew, r.toEtcdAndBack} {
+	sections := []func(){
+		r.install, r.lostDisk, r.lostMajority, r.damagedWhileStopped, r.damagedWhileRunning,
+		r.restore, r.fullDatabase, r.renew, r.upgrade, r.toEtcdAndBack,
+	}
+	for _, section := range sections {
 		section()
 		r.await(1, r.block("health"))
 		for _, n := range allHosts {
 			r.await(n, "etcdctl --endpoints $ME member list | grep -c 'started.*false' | grep -x 3")
-			require.Equal(t, "kept", r.sh(n, "etcdctl --endpoints $ME get first --print-value-only"))
+			require.Equal(t, firstValue, r.sh(n, "etcdctl --endpoints $ME get first --print-value-only"))
 		}
 	}
-	for _, name := range findIn(t, "RUNBOOK.md", "(?m)^```(.+)") {
-		require.True(t, r.used[strings.TrimPrefix(name, "sh ")], "block %q was never run", name)
-	}
+	r.requireAllUsed()
 }
 
 func (r *runbook) install() {
@@ -40,12 +40,23 @@ func (r *runbook) install() {
 	r.twice("send", ownMachine)
 	r.do("install", allHosts...)
 	r.refused("install", "", 1)
+	r.sh(2, "configure data-dir /srv/etcd") // a disk of its own, which the unit does not name
 	r.renewAll()
+
+	// The shipped settings alone do not create a cluster.
+	require.Contains(r.t, r.sh(1, "! systemctl restart etcd"), "cannot join the cluster")
+	r.do("bootstrap", 1)
+	require.Contains(r.t, r.sh(1, "! etcdctl --endpoints $ALL diagnose"), "waiting for a majority")
+	r.do("bootstrap", 2, 3)
+	r.refused("bootstrap", "already exists", 1)
 	r.twice("start", allHosts...)
-	r.await(1, "etcdctl --endpoints $ME put first kept")
+
+	r.await(1, "etcdctl --endpoints $ME put first "+firstValue)
+	for _, command := range []string{"user add root:secret", "user grant-role root root", "auth enable"} {
+		r.sh(1, "etcdctl --endpoints $ME "+command)
+	}
 	r.await(1, r.block("health"))
 	r.do("look", 2)
-	r.twice("founded", 2, 3) // host 1 stays as a new host would be, for lostMajority
 }
 
 func (r *runbook) lostDisk() {
@@ -54,8 +65,9 @@ func (r *runbook) lostDisk() {
 	r.await(1, "serving $ME")
 	r.refused("replace", "this member works", 1)
 	r.refused("alone", "runs", 1, 3)
-	r.refused("quota", "does not serve", 1)
-	r.refused("to-3.4", "does not serve", 1)
+	r.refused("quota", "cannot read from", 1)
+	r.refused("upgrade", "cannot read from", 1)
+	r.refused("to-3.4", "cannot read from", 1)
 	r.await(3, r.block("replace")) // once more below, while it is a learner
 	r.replace(3)
 	r.refused("replace", "this member works", 3)
@@ -68,8 +80,10 @@ func (r *runbook) lostMajority() {
 	r.refused("replace", "no other member answers", 2)
 	r.refused("alone", "10.0.0.2 runs", 1)
 	r.twice("stop", 2)
-	r.do("start", 1)
-	r.await(1, "test -d $DATA/member/wal") // it has made an empty database, and waits for the others
+	for _, n := range []int{1, 3} { // they must not start an empty cluster
+		require.Contains(r.t, r.sh(n, "! systemctl restart etcd"), "lost its data")
+		r.refused("bootstrap", "already exists", n)
+	}
 	r.refused("alone", "has no keys", 1)
 	r.twice("alone", 2)
 	r.replace(1)
@@ -78,31 +92,67 @@ func (r *runbook) lostMajority() {
 	r.sh(2, "systemctl restart etcd") // it must not be alone again
 }
 
-func (r *runbook) differentData() {
-	r.sh(2, `curl -fsS --cacert $ETCDCTL_CACERT --cert $ETCDCTL_CERT --key $ETCDCTL_KEY $ME/v3/maintenance/alarm \
-		-d '{"action": "ACTIVATE", "alarm": "CORRUPT", "memberID": "'$(printf %u 0x$(my_id))'"}'`)
-	r.refused("shrink", "the data differ", 2) // it would end this alarm too
-	r.refused("corrupt", "no alarm names this member", 1)
-	r.await(2, r.block("corrupt"))
-	r.refused("corrupt", "no alarm names this member", 2)
-	r.replace(2)
+func (r *runbook) damagedWhileStopped() {
+	r.do("stop", 3)
+	r.sh(3, damage("$DATA/member/snap/db"))
+	require.Contains(r.t, r.sh(3, "! systemctl restart etcd"), "found data inconsistency with peers")
+	r.replace(3)
 }
 
+func (r *runbook) damagedWhileRunning() {
+	r.reconfigure("s/check-time: 600000000000/check-time: 2000000000/") // the test does not wait ten minutes
+	r.await(2, damage("$DATA/member/snap/db")+"; etcdctl --endpoints $ME alarm list | grep CORRUPT")
+	r.refused("shrink", "the data differ", 2) // it would end this alarm too
+	r.refused("disarm", "the data still differ", 1)
+	r.refused("backup", "are damaged", 2)
+	r.refused("replace", "this member works", 1, 3)
+	r.replace(2)
+	r.twice("disarm", 1)
+	r.reconfigure("s/check-time: 2000000000/check-time: 600000000000/")
+}
+
+// reconfigure edits the settings of each member with a sed script, and restarts the member.
+func (r *runbook) reconfigure(script string) {
+	for _, n := range allHosts {
+		r.sh(n, "sed -i '"+script+"' /etc/etcd/etcd.yml && systemctl restart etcd")
+	}
+}
+
+// restore restores a backup, then one that was made after that restore, and then the first one again. Each
+// time, a watcher that continues from the last revision it has seen must learn that history is missing.
 func (r *runbook) restore() {
+	const keepBackup = "scp $(ls backup-*.db | tail -1) root@10.0.0.0:"
 	r.twice("backup", 1)
-	r.sh(1, "for n in 1 2 3; do scp $(ls backup-*.db | tail -1) root@10.0.0.$n:restore.db; done")
-	r.sh(1, "etcdctl --endpoints $ME del first")
+	r.sh(1, keepBackup+"older.db")
+	r.restoreRefusals()
+
+	for _, backup := range []string{"older.db", "newer.db", "older.db"} {
+		r.sh(1, "etcdctl --endpoints $ME put written since-the-backup")
+		r.do("backup", 1)
+		r.sh(1, keepBackup+"newer.db")
+		seen := r.sh(1, "etcdctl --endpoints $ME del first -w fields | "+printRevision)
+
+		r.do("stop", allHosts...)
+		r.sh(ownMachine, "cp "+backup+" restore.db")
+		r.do("send-backup", ownMachine)
+		r.do("restore", allHosts...)
+		r.refused("restore", "restore.revision", 1) // a revision is never used twice
+		r.do("start", allHosts...)
+		r.await(1, r.block("health"))
+		r.sh(1, "timeout 10 etcdctl --endpoints $ME watch first --rev "+seen+" |& grep compacted")
+	}
+}
+
+func (r *runbook) restoreRefusals() {
 	r.do("stop", 1)
 	r.refused("restore", "runs", 1, 2)
 	r.do("stop", allHosts...)
-	r.sh(3, "mv restore.db whole.db && head -c 8192 whole.db >restore.db")
+	r.sh(ownMachine, "head -c 8192 older.db >restore.db")
+	r.do("send-backup", ownMachine)
 	r.refused("restore", "Error", 3)
-	r.sh(3, "test -d $DATA/member && mv whole.db restore.db")
-	r.twice("restore", allHosts...)
+	r.sh(3, "test -d $DATA/member")
 	r.do("start", allHosts...)
 	r.await(1, r.block("health"))
-	r.refused("restore", "runs", 1)
-	r.sh(1, "etcdctl --endpoints $ME get first --rev 2 |& grep compacted")
 }
 
 func (r *runbook) fullDatabase() {
@@ -112,6 +162,13 @@ func (r *runbook) fullDatabase() {
 	const put = "head -c 500000 /dev/zero | etcdctl --endpoints $ME put large"
 	r.await(1, "while "+put+"; do :; done; etcdctl --endpoints $ME alarm list | grep NOSPACE")
 	r.refused("health", "NOSPACE", 1)
+
+	// The disk of host 2 has no room for a defragmentation, so the alarm must stay.
+	r.sh(2, "mount -o remount,size=$(($(df --output=used /srv | tail -1) + 8000))k /srv")
+	r.refused("shrink", "Failed to defragment", 1)
+	r.refused("health", "NOSPACE", 1)
+	r.sh(2, "mount -o remount,size=50% /srv")
+
 	r.twice("shrink", 2)
 	r.sh(1, put)
 	r.sh(1, "while "+put+"$((++key)); do :; done; etcdctl --endpoints $ME alarm list | grep NOSPACE") // no history to discard
@@ -128,6 +185,19 @@ func (r *runbook) renew() {
 	r.refused("certificate", "IP address mismatch", 1)
 	r.renewAll()
 	require.NotEqual(r.t, before, r.sh(1, served))
+}
+
+func (r *runbook) upgrade() {
+	r.sh(1, "head -c 10 /usr/local/bin/etcd >etcd")
+	r.refused("upgrade", "./etcd", 1)
+	r.sh(1, "serving $ME")
+
+	r.sh(ownMachine, "echo a newer build >>etcd")
+	r.do("send", ownMachine)
+	r.twice("upgrade", allHosts...)
+	for _, n := range allHosts {
+		r.sh(n, "cmp etcd /usr/local/bin/etcd && find -L /proc/[0-9]*/exe -samefile /usr/local/bin/etcd | grep exe")
+	}
 }
 
 func (r *runbook) toEtcdAndBack() {
@@ -160,13 +230,12 @@ const ownMachine = 0
 var allHosts = []int{1, 2, 3}
 
 type runbook struct {
-	t     *testing.T
+	page
 	hosts string // a folder with a link to /proc/PID for each address
-	used  map[string]bool
 }
 
 func newRunbook(t *testing.T) *runbook {
-	r := &runbook{t, t.TempDir(), map[string]bool{}}
+	r := &runbook{newPage(t, "RUNBOOK.md"), t.TempDir()}
 	r.boot(ownMachine)
 	r.sh(ownMachine, "ip link add name switch up type bridge")
 	for _, n := range allHosts {
@@ -190,12 +259,6 @@ func (r *runbook) boot(n int) {
 	r.t.Cleanup(func() { _, _ = power.Close(), host.Wait() })
 	require.True(r.t, bufio.NewScanner(console).Scan(), "host %d has not booted", n)
 	require.NoError(r.t, os.Symlink(fmt.Sprint("/proc/", host.Process.Pid), r.proc(n)))
-}
-
-// block returns the commands after the line ```sh NAME.
-func (r *runbook) block(name string) string {
-	r.used[name] = true
-	return findIn(r.t, "RUNBOOK.md", "(?ms)^```sh "+regexp.QuoteMeta(name)+"\n(.*?)^```")[0]
 }
 
 // login returns the command that runs a script in a new shell of host n.
