@@ -1,7 +1,11 @@
 # Three members on one machine, watched by Prometheus and Grafana. Build the image (see Dockerfile), then:
 #
+#   CLUSTER_STATE=new docker compose -f final/deploy/compose.yml up --wait etcd1 etcd2 etcd3
 #   docker compose -f final/deploy/compose.yml up -d
 #   docker compose -f final/deploy/compose.yml exec etcd1 etcdctl endpoint status --cluster -w table
+#
+# Run the first command only once, to create the cluster. The second restarts the members without that
+# variable, so that two members that lose their volumes cannot start an empty cluster.
 #
 # There is no TLS and no password, so all ports are published on loopback only.
 name: insideetcd
@@ -13,11 +17,14 @@ x-member: &member
   restart: on-failure # not "always": a member that was removed from its cluster ends with status 0
   environment:
     ETCD_INITIAL_CLUSTER: etcd1=http://etcd1:2380,etcd2=http://etcd2:2380,etcd3=http://etcd3:2380
+    ETCD_INITIAL_CLUSTER_STATE: ${CLUSTER_STATE:-existing}
     ETCD_DATA_DIR: /var/lib/etcd/data
     ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
     ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
     ETCD_LISTEN_METRICS_URLS: http://0.0.0.0:2381
     ETCD_AUTO_COMPACTION_RETENTION: 1h
+    ETCD_EXPERIMENTAL_INITIAL_CORRUPT_CHECK: "true"
+    ETCD_EXPERIMENTAL_CORRUPT_CHECK_TIME: 10m
   healthcheck:
     test: [CMD, etcdctl, endpoint, health] # not CMD-SHELL: the image has no shell
     interval: 10s

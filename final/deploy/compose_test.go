@@ -10,19 +10,28 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
+type composeFile struct {
+	Configs  map[string]struct{ Content string }
+	Services map[string]struct {
+		Image       string
+		Command     []string
+		Environment map[string]string
+		Healthcheck struct{ Test []string }
+		Volumes     []struct{ Type, Source, Target string }
+	}
+}
+
+// resolveCompose returns compose.yml as Compose reads it when the variable CLUSTER_STATE has this value.
+func resolveCompose(t *testing.T, state string) (file composeFile) {
+	t.Setenv("CLUSTER_STATE", state)
+	resolved := outputOf(t, "docker-compose", "--file=compose.yml", "config", "--format=json")
+	require.NoError(t, json.Unmarshal([]byte(resolved), &file))
+	return file
+}
+
 // Compose checks the file and resolves it. Without Docker's engine it starts nothing, so podman starts the members.
 func TestTheMembersOfCompose(t *testing.T) {
-	var file struct {
-		Configs  map[string]struct{ Content string }
-		Services map[string]struct {
-			Image       string
-			Command     []string
-			Environment map[string]string
-			Healthcheck struct{ Test []string }
-			Volumes     []struct{ Type, Source, Target string }
-		}
-	}
-	require.NoError(t, json.Unmarshal([]byte(outputOf(t, "docker-compose", "--file=compose.yml", "config", "--format=json")), &file))
+	file := resolveCompose(t, "new")
 	for name, config := range file.Configs {
 		require.NoError(t, yaml.Unmarshal([]byte(config.Content), new(map[string]any)), name)
 	}
@@ -53,6 +62,7 @@ func TestTheMembersOfCompose(t *testing.T) {
 	p.do("exec", "etcd1", "etcdctl", "put", "k", "v")
 
 	// As after "compose down" and "compose up": new containers with other addresses, on the same volumes.
+	file = resolveCompose(t, "")
 	p.do("rm", "--force", "--all")
 	for _, name := range members {
 		start(name)
@@ -60,6 +70,14 @@ func TestTheMembersOfCompose(t *testing.T) {
 	awaitAll()
 	require.Equal(t, "k\nv", p.do("exec", "etcd3", "etcdctl", "get", "k"))
 	eventuallySucceeds(t, p.command("exec", "etcd1", "etcdctl", "endpoint", "status", "--cluster"))
+
+	// Two members that have lost their volumes do not start an empty cluster.
+	p.do("rm", "--force", "--all")
+	p.do("volume", "rm", "etcd1", "etcd2")
+	start("etcd1")
+	start("etcd2")
+	require.Equal(t, "1\n1", p.do("wait", "etcd1", "etcd2"))
+	require.Contains(t, p.logs("etcd1"), "cannot join the cluster")
 
 	for _, service := range file.Services {
 		for _, v := range service.Volumes {
