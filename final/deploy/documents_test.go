@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"os"
+	"path/filepath"
 	"regexp"
 	"testing"
 
@@ -11,8 +12,29 @@ import (
 
 func TestAllLanguagesHaveTheSameCommands(t *testing.T) {
 	const block = "(?ms)^(```.*?^```)"
-	for _, name := range []string{"RUNBOOK.zh-TW.md", "RUNBOOK.zh-CN.md"} {
-		assert.Equal(t, findIn(t, "RUNBOOK.md", block), findIn(t, name, block), name)
+	for _, name := range []string{"RUNBOOK", "KUBERNETES"} {
+		for _, translation := range []string{name + ".zh-TW.md", name + ".zh-CN.md"} {
+			assert.Equal(t, findIn(t, name+".md", block), findIn(t, translation, block), translation)
+		}
+	}
+}
+
+func TestTheReleaseArchiveHasEveryFileThatThePagesLinkTo(t *testing.T) {
+	var archived []string
+	for _, pattern := range findIn(t, "goreleaser.yml", `src: final/deploy/(\S+),`) {
+		files, err := filepath.Glob(pattern)
+		require.NoError(t, err)
+		archived = append(archived, files...)
+	}
+	for _, name := range []string{"README.md", "RUNBOOK.md", "KUBERNETES.md"} {
+		assert.Subset(t, archived, findIn(t, name, `\]\(([^#:)]+)[#)]`), name)
+	}
+}
+
+func TestEveryConfigurationChecksForCorruption(t *testing.T) {
+	for _, name := range []string{"etcd.yml", "compose.yml", "kubernetes.yml"} {
+		assert.Regexp(t, `(?mi)initial.corrupt.check(: "?true"?)?$`, textOf(t, name), name)
+		assert.Regexp(t, `(?i)corrupt.check.time(: |=)[1-9]`, textOf(t, name), name)
 	}
 }
 

@@ -23,7 +23,12 @@ builds:
 
 archives:
   - wrap_in_directory: true
-    files: [{src: final/deploy/*.md, dst: deploy}, {src: final/deploy/etcd.*, dst: deploy}]
+    files:
+      - {src: final/deploy/*.md, dst: deploy}
+      - {src: final/deploy/*.yml, dst: deploy}
+      - {src: final/deploy/*.json, dst: deploy}
+      - {src: final/deploy/*.service, dst: deploy}
+      - {src: final/deploy/Dockerfile, dst: deploy/Dockerfile}
     format_overrides: [{goos: windows, formats: [zip]}]
 
 # With vendor/, the source builds without a network. It is made elsewhere, because the go command would
