@@ -135,7 +135,9 @@ spec:
           initContainers:
             - name: save
               image: insideetcd
-              command: [etcdctl, "--endpoints=https://etcd.etcd.svc:2379", snapshot, save, /backups/new.db]
+              command: [etcdctl, snapshot, save, /backups/new.db]
+              # Without a timeout, the job would wait forever for a cluster that is down.
+              args: ["--endpoints=https://etcd.etcd.svc:2379", --command-timeout=1m]
               envFrom: [{configMapRef: {name: etcdctl}}]
               securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
               volumeMounts: [{name: backups, mountPath: /backups}, {name: tls, mountPath: /tls, readOnly: true}]
