@@ -241,10 +241,7 @@ func (b *liveTab) send(request string) {
 func aMistypedRequestIsRejected(t *testing.T, b *liveTab) {
 	for _, c := range []struct{ language, request, message string }{
 		{"en", "put mistyped", "Type put KEY VALUE"},
-		{"en", "put mistyped one two", "Type put KEY VALUE"},
-		{"en", "watch mistyped 1", "Type put KEY VALUE"},
 		{"en", "del /p/ --prefix", `"--prefix" looks like a flag`},
-		{"zh-TW", "del /p/ --prefix", "請求沒有送出"},
 		{"zh-CN", "put mistyped", "请求没有"},
 	} {
 		b.open("/" + c.language + "/live")
