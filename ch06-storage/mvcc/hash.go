@@ -45,7 +45,7 @@ func (s *Store) hashIn(txn *storeTxnRead, rev int64) (sum uint32, currentRev, co
 	defer func() { hashRevSeconds.Observe(time.Since(start).Seconds()) }()
 	defer txn.End()
 	switch {
-	case rev > 0 && rev <= txn.firstRev:
+	case rev > 0 && rev < txn.firstRev:
 		return 0, 0, txn.firstRev, ErrCompacted
 	case rev > txn.rev:
 		return 0, txn.rev, 0, ErrFutureRev

@@ -142,7 +142,9 @@ func TestCompactAnswers(t *testing.T) {
 	require.ErrorIs(t, err, ErrCompacted)
 	require.Equal(t, "2", m.get("a", 3), "the compact revision itself can be read")
 	_, _, _, err = m.HashByRev(3)
-	require.ErrorIs(t, err, ErrCompacted, "but not hashed")
+	require.NoError(t, err, "and hashed")
+	_, _, _, err = m.HashByRev(2)
+	require.ErrorIs(t, err, ErrCompacted)
 	_, _, _, err = m.HashByRev(9)
 	require.ErrorIs(t, err, ErrFutureRev)
 }

@@ -216,7 +216,7 @@ func (r *snapshotReader) receive() (*pb.SnapshotResponse, error) {
 	case errors.Is(err, io.EOF):
 		return nil, io.EOF
 	case err != nil:
-		r.client.cfg.Logger.Warn("the download of the snapshot was interrupted", "error", err.Error())
+		r.client.cfg.Logger.Warn("failed to receive from snapshot stream; closing", "error", err.Error())
 		return nil, toErr(r.ctx, err)
 	}
 	r.begun = true

@@ -75,17 +75,15 @@ type Server interface {
 	Alarm(ctx context.Context, r *pb.AlarmRequest) (*pb.AlarmResponse, error)
 }
 
-// HashHere implements peerhttp.Hasher. For compacted revisions it returns the hash that was
-// computed at the compaction.
+// HashHere implements peerhttp.Hasher. For the revision of a recent compaction, it returns the hash that
+// was computed just before that compaction.
 func (c *Checker) HashHere(revision int64) (peerhttp.Hash, error) {
-	sum, current, compacted, err := c.KV.HashByRev(revision)
-	hash := peerhttp.Hash{Sum: sum, Revision: current, CompactRevision: compacted}
-	if errors.Is(err, mvcc.ErrCompacted) {
-		if left, ok := c.compactions.at(revision); ok {
-			return peerhttp.Hash{Sum: left.Sum, Revision: c.KV.Rev(), CompactRevision: left.CompactRevision}, nil
-		}
+	if hash, ok := c.compactions.at(revision); ok {
+		hash.Revision = c.KV.Rev()
+		return hash, nil
 	}
-	return hash, err
+	sum, current, compacted, err := c.KV.HashByRev(revision)
+	return peerhttp.Hash{Sum: sum, Revision: current, CompactRevision: compacted}, err
 }
 
 // compareWith compares a hash of this member with those of all others, and confirms any difference.
@@ -154,7 +152,7 @@ func (c *Checker) hashOf(ctx context.Context, m *membership.Member, own peerhttp
 func (c *Checker) askHash(ctx context.Context, m *membership.Member, own peerhttp.Hash) (hash peerhttp.Hash, err error) {
 	revision := own.Revision
 	if revision <= own.CompactRevision {
-		revision = 0 // members refuse the compacted revision itself, even if it is their newest
+		revision = 0 // etcd 3.4.23 rejects the compacted revision itself, even if it is the newest.
 	}
 	err = fmt.Errorf("member %s has no peer URL", m.ID)
 	for _, u := range m.PeerURLs {

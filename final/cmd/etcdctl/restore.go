@@ -67,9 +67,10 @@ func restoreCommand() *cobra.Command {
 		Long: `Makes the data directory of one member of a new cluster. Restore the same file for
 each member, with the same --initial-cluster and --initial-cluster-token.
 
-Clients that watched the old cluster, such as Kubernetes' controllers, know revisions that are
-newer than the snapshot. With --bump-revision 1000000000 --mark-compacted they notice that
-history was lost, and read everything again; without, they wait for revisions that come twice.`,
+Clients that watched the old cluster, such as Kubernetes' controllers, have seen revisions that are
+newer than the snapshot, and would silently miss events. To make them read everything again, pass
+--mark-compacted and a --bump-revision that ends above every revision that they may have seen. The
+runbook derives such a number from the current time.`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return badArgs("snapshot restore requires exactly one argument")

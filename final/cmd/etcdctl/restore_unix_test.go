@@ -22,7 +22,11 @@ func TestAnInterruptedRestoreIsNotStarted(t *testing.T) {
 	restoring.Go(func() { run([]string{"snapshot", "restore", fifo, "--data-dir", dir}, nil) })
 	defer restoring.Wait()
 	defer os.WriteFile(fifo, nil, 0) // lets it go on, and fail
-	require.Eventually(t, func() bool { return isNotEmpty(dir) }, time.Minute, time.Millisecond)
+	isMarked := func() bool {
+		_, err := os.Stat(filepath.Join(dir, "unfinished"))
+		return err == nil
+	}
+	require.Eventually(t, isMarked, time.Minute, time.Millisecond)
 
 	_, err := startIn(t, dir)
 	require.ErrorContains(t, err, "was not finished")
