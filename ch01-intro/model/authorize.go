@@ -18,8 +18,8 @@ import (
 //     the write permission for all of its keys;
 //   - a transaction needs the permissions for all its compares and operations, in both branches and
 //     at any depth: even the choice of a branch reveals something about the data;
-//   - requests about users and roles need the role root. But users may read their own data, and the
-//     permissions of their roles.
+//   - compactions, and requests about users and roles, need the role root. But users may read their
+//     own data, and the permissions of their roles.
 func (s *Store) Authorize(user string, request any) error {
 	if _, signsIn := request.(*pb.AuthenticateRequest); !s.enabled || signsIn {
 		return nil
@@ -38,7 +38,7 @@ func (s *Store) Authorize(user string, request any) error {
 		return s.authorizeDelete(user, r)
 	case *pb.TxnRequest:
 		return s.authorizeTxn(user, r)
-	case *pb.CompactionRequest, *pb.LeaseGrantRequest:
+	case *pb.LeaseGrantRequest:
 		return s.requireUser(user)
 	case *pb.LeaseRevokeRequest:
 		return s.authorizeLeases(user, write, r.ID)

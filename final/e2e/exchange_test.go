@@ -238,7 +238,13 @@ func visibleState(t *testing.T, s *Server) string {
 	for _, kv := range kvs {
 		b.WriteString(printable(strings.Join(fieldsOf(kv.ProtoReflect()), " ")) + "\n")
 	}
+	newest := call(t, s, func(ctx context.Context) (*pb.HashKVResponse, error) {
+		return stub.NewMaintenanceClient(s.Conn).HashKV(ctx, &pb.HashKVRequest{})
+	})
 	for back := range int64(5) {
+		if revision-back == newest.CompactRevision {
+			continue // See HASH-COMPACTED in DIFFERS.md.
+		}
 		answer, err := callGRPC(t.Context(), s.Conn, fmt.Sprintf("Maintenance/HashKV revision:%d", revision-back))
 		require.NoError(t, err)
 		fmt.Fprintf(&b, "hash at %d: %s\n", revision-back, s.Mask(true).Apply(answer))

@@ -82,7 +82,7 @@ func (w *write) CaughtUp(err error) admission.Step {
 
 func (w *write) identified(who *auth.Info, err error) admission.Step {
 	w.entry = 0
-	return w.Identified(who, cmp.Or(err, w.c.mustBeUser(who)))
+	return w.Identified(who, cmp.Or(err, w.c.checkCaller(who)))
 }
 
 func (w *write) applied(res apply.Result, err error) admission.Step {
@@ -97,10 +97,13 @@ func (w *write) response(last admission.Step) (any, span) {
 	return last.Result.Resp, span{w.entry - 1, w.entry}
 }
 
-// mustBeUser returns an error unless the caller is an authenticated user; in a server chapter 8
-// checks this.
-func (c *call) mustBeUser(who *auth.Info) error {
-	if _, compacts := c.request.(*pb.CompactionRequest); compacts || isAboutLease(c.request) {
+// checkCaller applies the rules that chapter 8 enforces in a real server: a compaction needs root, and a
+// request about leases needs a user.
+func (c *call) checkCaller(who *auth.Info) error {
+	if _, compacts := c.request.(*pb.CompactionRequest); compacts {
+		return c.m.state.Accounts().MustBeRoot(who)
+	}
+	if isAboutLease(c.request) {
 		return c.m.state.Accounts().MustBeUser(who)
 	}
 	return nil
@@ -139,7 +142,7 @@ func (c *call) read(needs admission.Freshness, do func() (any, error)) error {
 
 func (r *read) identified(who *auth.Info, err error) admission.Step {
 	permitted := func(who *auth.Info) error {
-		return cmp.Or(r.c.mustBeUser(who), r.c.control().Permitted(who, r.c.asEntry()))
+		return cmp.Or(r.c.checkCaller(who), r.c.control().Permitted(who, r.c.asEntry()))
 	}
 	return r.Identified(who, err, permitted, func() error {
 		r.read, r.shown = true, r.c.m.nowKnown()
