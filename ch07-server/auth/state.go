@@ -16,6 +16,7 @@ import (
 type state struct {
 	enabled  bool
 	revision uint64
+	version  Version
 	users    map[string]*authpb.User
 	roles    map[string]*authpb.Role
 	rights   map[string]*rights

@@ -35,7 +35,8 @@ type Store struct {
 	tokens TokenProvider
 	cost   int // of bcrypt
 
-	state atomic.Pointer[state]
+	state       atomic.Pointer[state]
+	lastVersion Version // of the state that was published last
 }
 
 // NewStore reads users and roles of bg's database, and creates the buckets if there are none. A nil
@@ -78,6 +79,8 @@ func (s *Store) publish(a *state) {
 	if a.enabled {
 		s.tokens.Enable()
 	}
+	s.lastVersion++
+	a.version = s.lastVersion
 	s.state.Store(a)
 	if !a.enabled {
 		s.tokens.Disable()
@@ -130,10 +133,11 @@ func (s *Store) Status() (enabled bool, revision uint64) {
 func (s *Store) Tokens() TokenProvider { return s.tokens }
 
 // Version identifies the current state: two versions are equal if nothing changed between them.
-func (s *Store) Version() Version { return Version{s.state.Load()} }
+func (s *Store) Version() Version { return s.state.Load().version }
 
-// Version is returned by Store.Version. It can only be compared.
-type Version struct{ of *state }
+// Version numbers the states of one Store, starting at 1. Unlike the revision, it is not stored,
+// and it also changes when authentication is enabled or a snapshot is restored.
+type Version uint64
 
 // Enable switches authentication on.
 func (s *Store) Enable(at At) error {

@@ -37,7 +37,6 @@ func playAuth(c *cluster) {
 	reader := c.clientWithToken(token, "reader", "m1")
 	c.expect("get a:", c.get(reader, "a"), "a=1")
 	c.expect("get b:", c.get(reader, "b"), "denied")
-	// BEFORE the next watch: a stream checks all its watchers again at its first event.
 	c.expect("watch a:", report(reader.Watch(c.ctx, "a", clientv3.WithRev(first))), "a=1")
 	watched := report(reader.Watch(c.ctx, "a", clientv3.WithFromKey(), clientv3.WithRev(last)))
 	c.expect("watch all keys from a:", regexp.MustCompile(".* desc = ").ReplaceAllString(watched, ""), "denied")

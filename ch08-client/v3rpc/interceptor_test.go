@@ -49,7 +49,7 @@ type open struct{}
 
 func (open) AuthEnabled() bool                                { return false }
 func (open) LinearizableReadNotify(context.Context) error     { return nil }
-func (open) AuthVersion() auth.Version                        { return auth.Version{} }
+func (open) AuthVersion() auth.Version                        { return 0 }
 func (open) KeepIdentity(ctx context.Context) context.Context { return ctx }
 func (open) MustBeUser(context.Context) error                 { return nil }
 func (open) MustBeRoot(context.Context) error                 { return nil }

@@ -24,7 +24,7 @@ type testAccounts struct{ readable interval.Interval }
 
 func (testAccounts) AuthEnabled() bool                                { return true }
 func (testAccounts) LinearizableReadNotify(context.Context) error     { return nil }
-func (testAccounts) AuthVersion() auth.Version                        { return auth.Version{} }
+func (testAccounts) AuthVersion() auth.Version                        { return 0 }
 func (testAccounts) KeepIdentity(ctx context.Context) context.Context { return ctx }
 
 func (testAccounts) MustBeUser(ctx context.Context) error {

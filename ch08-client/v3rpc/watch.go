@@ -214,6 +214,9 @@ func (sws *serverWatchStream) handle(r *pb.WatchRequest) error {
 // continues. For a watch from now on, the first event is after the revision in the header.
 func (sws *serverWatchStream) create(r *pb.WatchCreateRequest) error {
 	sws.hop.AtCall(sws.stream.Context(), hop.Watched, 0)
+
+	// The version is read before the permission is checked, so that a change in between is not missed.
+	authVersion := sws.authorizer.AuthVersion()
 	predatesAuth := !sws.authorizer.AuthEnabled()
 	rev, keys := sws.watches.Rev(), watched(r)
 	id, err := sws.watch(keys, mvcc.WatchOptions{
@@ -232,6 +235,7 @@ func (sws *serverWatchStream) create(r *pb.WatchCreateRequest) error {
 	}
 	sws.watchers[id] = &watcherState{
 		keys:           keys,
+		permittedAt:    authVersion,
 		fragment:       r.Fragment,
 		progressNotify: r.ProgressNotify,
 		predatesAuth:   predatesAuth,

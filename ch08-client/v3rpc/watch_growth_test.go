@@ -46,6 +46,8 @@ func TestAfterAnAuthChangeOnlyWatchersWithEventsAreCheckedAgain(t *testing.T) {
 		return counter.checks.Load()
 	}
 
+	require.EqualValues(t, 0, checksForEvent("k0"), "nothing has changed since this watcher was created")
+
 	require.NoError(t, counter.store.RoleAdd(auth.At{}, &pb.AuthRoleAddRequest{Name: "r"}))
 	require.EqualValues(t, 1, checksForEvent("k1"))
 	require.EqualValues(t, 0, checksForEvent("k1"), "nothing has changed since this watcher was checked")
