@@ -32,7 +32,7 @@ const (
 // The pool for other requests is small, and requests wait for a free connection. Otherwise a burst of
 // client calls would open thousands of connections to the leader.
 //
-// A renewal never waits for a connection, because its lease could expire meanwhile. It must not even
+// A renewal never waits for the pool, because its lease could expire meanwhile. It must not even
 // wait for other renewals: an etcd 3.4 leader holds the renewal of an expired lease until it has
 // revoked that lease, which can take many seconds.
 func newPeerPools(cfg *ServerConfig) (others, renewals *http.Transport, err error) {

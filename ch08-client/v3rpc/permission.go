@@ -16,10 +16,11 @@ import (
 // handlers, and some checks were missing. Here every method has a row in one table, and a method
 // without a row cannot be registered.
 //
-// After an acknowledged revocation every member refuses. A member that lags behind catches up before
-// the check. This is not necessary for byRequest: the entry of such a call is refused when it is
-// applied, if the auth store has changed. For the others etcd 3.4 does not compare this. (Until a
-// member knows that authentication is enabled, it catches up only before calls with lasting effects.)
+// After an acknowledged revocation every member refuses, except for the local calls, which must work
+// during an outage. A member that lags behind catches up before the check.
+// This is not necessary for byRequest: the entry of such a call is refused when it is applied, if the
+// auth store has changed. For the others etcd 3.4 does not compare this. (Until a member knows that
+// authentication is enabled, it catches up only before calls that require root.)
 
 // caller is the required caller of a method.
 type caller int

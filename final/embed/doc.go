@@ -22,6 +22,6 @@
 //	flags.go              the flags of command etcd, bound to a Config
 //	flags_file.go         the same settings from a YAML file
 //	flags_versions.go     flags of other versions of etcd: renamed, ignored or refused
-//	limit_connections.go  limits on open connections and their memory
+//	limit_connections.go  limits on open connections
 //	metrics.go            metrics of etcd that are always 0 in a server
 package embed

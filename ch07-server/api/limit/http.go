@@ -13,8 +13,8 @@ import (
 type requestKey struct{}
 
 // Protect returns a handler that calls h, and protects the connection from the moment the body has
-// been read until h returns or calls Unprotect. A client therefore gains nothing by leaving a request
-// incomplete.
+// been read until h returns or calls Unprotect, except while h is writing the response. A client
+// therefore gains nothing by leaving a request incomplete or a response unread.
 func Protect(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		request := NewRequest(r.Context())
@@ -26,7 +26,7 @@ func Protect(h http.Handler) http.Handler {
 		} else {
 			r.Body = &body{ReadCloser: r.Body, request: request}
 		}
-		h.ServeHTTP(w, r)
+		h.ServeHTTP(&response{ResponseWriter: w, request: request}, r)
 	})
 }
 
@@ -44,8 +44,27 @@ func (b *body) Read(p []byte) (int, error) {
 	return n, err
 }
 
+// response is a ResponseWriter that suspends the protection during each write, because a write blocks
+// for as long as the client does not read.
+type response struct {
+	http.ResponseWriter
+	request *Request
+}
+
+func (r *response) Write(p []byte) (int, error) {
+	if r.request.suspend() {
+		defer r.request.Serve()
+	}
+	return r.ResponseWriter.Write(p)
+}
+
+// Unwrap lets an http.ResponseController reach the underlying ResponseWriter.
+func (r *response) Unwrap() http.ResponseWriter {
+	return r.ResponseWriter
+}
+
 // Unprotect ends the protection of the HTTP request with the given context. A handler calls it before
-// a wait whose length the client decides, such as the writing of a large response.
+// a wait whose length the client decides, such as an anonymous long poll.
 func Unprotect(ctx context.Context) {
 	if request, ok := ctx.Value(requestKey{}).(*Request); ok {
 		request.End()

@@ -15,9 +15,9 @@ type Request struct {
 	state atomic.Int32
 }
 
-// The states of a Request, in order.
+// The states of a Request.
 const (
-	arriving = iota
+	waitingForClient = iota
 	serving
 	ended
 )
@@ -28,18 +28,33 @@ func NewRequest(ctx context.Context) *Request {
 }
 
 // Serve records that the request has arrived completely and that the server is working on it. It does
-// nothing if Serve or End has been called before.
+// nothing if the request is already being served or has ended.
 func (r *Request) Serve() {
-	if r.conn != nil && r.state.CompareAndSwap(arriving, serving) {
+	if r.conn != nil && r.state.CompareAndSwap(waitingForClient, serving) {
 		r.conn.serving.Add(1)
 		r.conn.wasServed.Store(true)
 	}
 }
 
-// End ends the protection. Having been served counts as progress, however small the request was.
+// suspend lifts the protection until the next call of Serve. It reports whether the request was being
+// served.
+func (r *Request) suspend() bool {
+	if !r.state.CompareAndSwap(serving, waitingForClient) {
+		return false
+	}
+	r.release()
+	return true
+}
+
+// End ends the protection.
 func (r *Request) End() {
 	if r.state.Swap(ended) == serving {
-		r.conn.recordProgress()
-		r.conn.serving.Add(-1)
+		r.release()
 	}
+}
+
+// release undoes Serve. Having been served counts as progress, however small the request was.
+func (r *Request) release() {
+	r.conn.recordProgress()
+	r.conn.serving.Add(-1)
 }

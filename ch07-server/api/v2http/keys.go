@@ -60,7 +60,6 @@ func (h *keysHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		writeKeyError(w, refusal)
 		return
 	}
-	limit.Unprotect(r.Context()) // The response may be large, and the client may never read it.
 	h.writeKeyEvent(w, q, e)
 	countDone(q.Method, start)
 }

@@ -76,9 +76,10 @@ type Server interface {
 }
 
 // HashHere implements peerhttp.Hasher. For the revision of a recent compaction, it returns the hash that
-// was computed just before that compaction.
+// was computed just before that compaction. Revision 0 always means the current revision, even if there
+// was a compaction at revision 0.
 func (c *Checker) HashHere(revision int64) (peerhttp.Hash, error) {
-	if hash, ok := c.compactions.at(revision); ok {
+	if hash, ok := c.compactions.at(revision); ok && revision != 0 {
 		hash.Revision = c.KV.Rev()
 		return hash, nil
 	}

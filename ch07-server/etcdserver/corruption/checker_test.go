@@ -68,3 +68,12 @@ func TestOnlyADifferenceThatLastsRaisesAnAlarm(t *testing.T) {
 		})
 	}
 }
+
+func TestRevisionZeroIsTheCurrentRevisionEvenAfterACompactionAtZero(t *testing.T) {
+	c := &Checker{KV: ownStore{}}
+	c.compactions.add(peerhttp.Hash{Sum: 77, Revision: 0, CompactRevision: -1})
+
+	hash, err := c.HashHere(0)
+	require.NoError(t, err)
+	require.Equal(t, same, hash)
+}

@@ -53,6 +53,8 @@ type ownStore struct {
 	keys int64
 }
 
+func (ownStore) Rev() int64 { return same.Revision }
+
 func (ownStore) HashByRev(int64) (sum uint32, revision, compactRevision int64, err error) {
 	return same.Sum, same.Revision, same.CompactRevision, nil
 }

@@ -172,6 +172,7 @@ func TestOnlyTheStreamsOfUsersKeepTheirPlaces(t *testing.T) {
 		"a long poll of v2":         get("/v2/keys/a?wait=true"),
 		"a stream of v2":            get("/v2/keys/a?wait=true&stream=true"),
 		"an unread tree of v2":      get("/v2/keys/?recursive=true"),
+		"unread errors":             bytes.Repeat(get("/v2/keys/"+strings.Repeat("x", 10<<10)), 100),
 		"an unread range in JSON":   post("/v3/kv/range", `{"key":"bGFyZ2U="}`, 0),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -221,6 +222,18 @@ func TestTheLongPollOfAV2UserKeepsItsPlace(t *testing.T) {
 		m.enableV2Auth()
 		password := base64.StdEncoding.EncodeToString([]byte("root:secret"))
 		m.dial(get("/v2/keys/a?wait=true", "Authorization: Basic "+password+"\r\n"))
+		m.requireNoRoom()
+	})
+}
+
+func TestTheStreamOfAV2UserKeepsItsPlaceAfterAnEvent(t *testing.T) {
+	withLimits(t, 1, func(m *limited) {
+		m.enableV2Auth()
+		password := base64.StdEncoding.EncodeToString([]byte("root:secret"))
+		conn := m.dial(get("/v2/keys/a?wait=true&stream=true", "Authorization: Basic "+password+"\r\n"))
+		go func() { _, _ = io.Copy(io.Discard, conn) }()
+		_, err := m.member.DoV2(m.t.Context(), &pb.Request{Method: "PUT", Path: "/1/a", Val: "1"})
+		require.NoError(m.t, err)
 		m.requireNoRoom()
 	})
 }

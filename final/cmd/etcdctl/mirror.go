@@ -36,7 +36,8 @@ func (c *ctl) makeMirrorCommand() *cobra.Command {
 		Short: "Copy keys to another cluster and keep the copies up to date",
 		Long: `Copies all keys, then every change, until it is interrupted. Every 30 seconds it prints how
 many keys it has written. If the source forgets history that was not read yet (a compaction), all
-keys are read again, and keys that are gone by then are deleted at the destination, too.`,
+keys are read again, and keys that are gone by then are deleted at the destination, too. With
+--rev, a compaction is an error instead.`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return badArgs("make-mirror takes one destination argument")
