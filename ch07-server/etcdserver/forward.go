@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"sync"
 	"time"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
@@ -22,6 +23,10 @@ const leaderRetry = 50 * time.Millisecond
 const (
 	// maxPeerConns is the number of requests, other than renewals, that may be in flight to one peer.
 	maxPeerConns = 32
+	// maxNewRenewals is the number of renewals that may be in flight without being slow.
+	maxNewRenewals = 64
+	// slowRenewal is the time after which a renewal no longer counts toward maxNewRenewals.
+	slowRenewal = 25 * time.Millisecond
 	// idleRenewalConns is the number of connections that are kept open for later renewals.
 	idleRenewalConns = 256
 )
@@ -32,9 +37,8 @@ const (
 // The pool for other requests is small, and requests wait for a free connection. Otherwise a burst of
 // client calls would open thousands of connections to the leader.
 //
-// A renewal never waits for the pool, because its lease could expire meanwhile. It must not even
-// wait for other renewals: an etcd 3.4 leader holds the renewal of an expired lease until it has
-// revoked that lease, which can take many seconds.
+// Renewals must not wait behind those requests, because their leases could expire meanwhile. Their own
+// pool has no limit; renewAtLeader keeps it small.
 func newPeerPools(cfg *ServerConfig) (others, renewals *http.Transport, err error) {
 	client := transport.Client{TLS: cfg.PeerTLSInfo, DialTimeout: cfg.peerDialTimeout(), Dial: cfg.PeerDial}
 
@@ -115,7 +119,16 @@ func (s *EtcdServer) askOnce(ctx context.Context, ask func(ctx context.Context, 
 // A member that does not lead sends lease requests to the leader (package peerhttp has both
 // sides).
 
+// renewAtLeader forwards a renewal. A semaphore lets a burst of renewals share a few connections. A
+// slow renewal releases it early, because an etcd 3.4 leader holds the renewal of an expired lease until
+// it has revoked that lease. That can take many seconds, in which the waiting leases would expire too.
 func (s *EtcdServer) renewAtLeader(ctx context.Context, id lease.ID) (ttl int64, err error) {
+	s.renewals <- struct{}{}
+	release := sync.OnceFunc(func() { <-s.renewals })
+	defer release()
+	timer := time.AfterFunc(slowRenewal, release)
+	defer timer.Stop()
+
 	var resp pb.LeaseKeepAliveResponse
 	request := &pb.LeaseKeepAliveRequest{ID: int64(id)}
 	if err := s.askAboutLease(ctx, s.Cfg.renewalClient, peerhttp.LeasePrefix, request, &resp); err != nil {

@@ -46,6 +46,45 @@ func TestAFloodOfForwardedCallsUsesFewConnectionsAndDelaysNoRenewal(t *testing.T
 	})
 }
 
+func TestABurstOfRenewalsSharesAFewConnections(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, conns := renewInABurst(t, time.Millisecond)
+		require.Less(t, conns, 150)
+	})
+}
+
+func TestSlowRenewalsDoNotWaitForEachOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		// If only 64 renewals were in flight at a time, the burst would take at least 16 round trips.
+		const roundTrip = 100 * time.Millisecond
+		elapsed, _ := renewInABurst(t, roundTrip)
+		require.Less(t, elapsed, 12*roundTrip)
+	})
+}
+
+// renewInABurst sends 1,000 concurrent renewals through a follower. It returns how long they took, and
+// how many connections they left open.
+func renewInABurst(t *testing.T, roundTrip time.Duration) (elapsed time.Duration, conns int) {
+	c := servertest.New()
+	c.Network().RoundTrip = roundTrip
+	defer time.Sleep(time.Minute) // See Close.
+	defer c.Close()
+	follower := startFollower(t, c)
+	_, err := follower.LeaseGrant(t.Context(), &pb.LeaseGrantRequest{ID: 1, TTL: 100})
+	require.NoError(t, err)
+	connsBefore, began := c.Network().Open(), time.Now()
+
+	var burst sync.WaitGroup
+	for range 1000 {
+		burst.Go(func() {
+			_, err := follower.LeaseRenew(t.Context(), 1)
+			assert.NoError(t, err)
+		})
+	}
+	burst.Wait()
+	return time.Since(began), c.Network().Open() - connsBefore
+}
+
 // startFollower starts a cluster of two members, and returns the one that does not lead.
 func startFollower(t *testing.T, c *servertest.Cluster) *etcdserver.EtcdServer {
 	var members []*etcdserver.EtcdServer

@@ -57,6 +57,7 @@ type EtcdServer struct {
 	callers   *callers
 	readers   *readers
 	applied   appliedIndex
+	renewals  chan struct{} // the semaphore of renewAtLeader
 
 	ctx     context.Context // ends when the server stops
 	cancel  context.CancelFunc
@@ -80,6 +81,7 @@ func newEtcdServer(cfg ServerConfig, b *bootstrapped) (*EtcdServer, error) {
 		machine: b.machine, execute: b.machine.Apply,
 		attributes: membership.Attributes{Name: cfg.Name, ClientURLs: cfg.ClientURLs},
 		peerErrors: make(chan error, 1),
+		renewals:   make(chan struct{}, maxNewRenewals),
 		readych:    make(chan struct{}),
 		done:       make(chan struct{}),
 		applyDone:  make(chan struct{}),

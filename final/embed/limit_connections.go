@@ -12,7 +12,7 @@ const (
 	reservedFiles = 150
 	// The peer URLs accept at least minPeerConnections, which come out of reservedFiles. A member of a
 	// cluster of seven has forty when all members are busy. If the process may open many files, peers get
-	// a sixteenth of them, because a follower opens a connection for each lease renewal in flight.
+	// a sixteenth of them, because a follower opens a connection for each lease renewal that is slow.
 	minPeerConnections = 64
 	maxPeerConnections = 1024
 	// metricsConnections limits the connections to the metrics URLs. They are separate, so that
