@@ -41,12 +41,21 @@ func TestMain(m *testing.M) {
 		panic(err)
 	}
 	pages = companion.New(companion.Options{Project: project})
-	if program, err := exec.LookPath("chromium"); err == nil {
+	if program, err := findChromium(); err == nil {
 		defer startChromium(program)()
 	} else {
 		fmt.Println("NOT TESTED:", err)
 	}
 	m.Run()
+}
+
+// findChromium prefers the headless shell, which is Chromium without its own user interface,
+// because the tests need much less CPU time with it.
+func findChromium() (string, error) {
+	if program, err := exec.LookPath("chromium-headless-shell"); err == nil {
+		return program, nil
+	}
+	return exec.LookPath("chromium")
 }
 
 func startChromium(program string) (stop func()) {
