@@ -1,5 +1,6 @@
-// Package browser tests the companion in a real browser, driven by chromedp. It uses chromium-headless-shell or
-// chromium from PATH. It is a module of its own, so that the project's tests need no browser. Run go test in this folder.
+// Package browser tests the companion in a real browser, driven by chromedp. It uses
+// chromium-headless-shell or chromium from PATH. It is a module of its own, so that the
+// project's tests need no browser. Run go test in this folder.
 //
 // A test opens a tab, acts as a reader does, and waits for what the reader would see. It never sleeps. An error in the
 // console fails it.
