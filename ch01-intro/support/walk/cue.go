@@ -94,8 +94,3 @@ func (w Walk) Figure() string { return path.Dir(w.File()) + "/figures/" + w.ID +
 func ReplaceCues(markdown string, with func() string) string {
 	return cueComment.ReplaceAllStringFunc(markdown, func(string) string { return with() })
 }
-
-var cueParagraph = regexp.MustCompile(`\n\n<!-- cue: .+ -->`)
-
-// WithoutCues returns a text for a place that has no picture.
-func WithoutCues(markdown string) string { return cueParagraph.ReplaceAllString(markdown, "") }

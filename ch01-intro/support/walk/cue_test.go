@@ -18,7 +18,6 @@ func TestCues(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []Cue{{"S1 leads.", []string{"S2: follows"}, "election", 3, "", "IS LEADER", "2/t1", Span{"a || b", "c"}, 27}}, w.Cues)
 	require.Contains(t, w.Stops[0].Text.Markdown, "<!-- cue:", "go generate writes the text back")
-	require.Equal(t, "The state.", WithoutCues(w.Stops[0].Text.Markdown))
 	require.Equal(t, "The state.\n\n", w.Stops[0].Text.Prose())
 
 	w, err = parse(lang.Traditional, chinese, "S1當選。")

@@ -30,7 +30,6 @@ func Find(top fs.FS, dir, name string) string {
 // Declaration says where a name is declared.
 type Declaration struct {
 	File      string
-	NameEnd   int    // bytes of the file up to the end of the name
 	Line      int    // of the name
 	FirstLine int    // of Source
 	Source    string // with its comment; for a field, that of the whole type
@@ -202,7 +201,7 @@ func Declarations(fsys fs.FS, name string) (map[string]Declaration, error) {
 		if kind == ".proto" {
 			line := func(offset int) int { return 1 + bytes.Count(source[:offset], []byte("\n")) }
 			for _, m := range ofProto.FindAllSubmatchIndex(source, -1) {
-				declared[string(source[m[2]:m[3]])] = Declaration{file, m[3], line(m[3]), line(m[0]), string(source[m[0]:m[1]])}
+				declared[string(source[m[2]:m[3]])] = Declaration{file, line(m[3]), line(m[0]), string(source[m[0]:m[1]])}
 			}
 		} else if err := ofGo(file, string(source), declared); err != nil {
 			return nil, err
@@ -228,8 +227,7 @@ func ofGo(name, source string, declared map[string]Declaration) error {
 		comment, _, _ := strings.Cut(source[end:], "\n") // in the last line
 		text := source[files.Position(begin).Offset : end+len(comment)]
 		for symbol, ident := range namesOf(d) {
-			at := files.Position(ident.End())
-			declared[symbol] = Declaration{name, at.Offset, at.Line, files.Position(begin).Line, text}
+			declared[symbol] = Declaration{name, files.Position(ident.Pos()).Line, files.Position(begin).Line, text}
 		}
 	}
 	return nil

@@ -235,8 +235,6 @@ const First, Second = 1, 2
 	got := map[string]string{}
 	for symbol, d := range declared {
 		got[symbol] = d.Source
-		name := symbol[strings.Index(symbol, ".")+1:]
-		require.Equal(t, name, string(sources[d.File].Data[d.NameEnd-len(name):d.NameEnd]))
 	}
 	log := "// Log grows.\ntype Log[T any] struct { applied int }"
 	require.Equal(t, map[string]string{

@@ -3,7 +3,6 @@
 //	proto.go   Go code, from the .proto files
 //	walks.go   in each walk: navigation, code and the places in etcd; the walks in Simplified Chinese
 //	guides.go  in each guide: the lists of walks and questions; the guides in Simplified Chinese
-//	tours.go   .tours/, from the walks
 //	recordings.go  the scenes and planted bugs that the companion plays
 //	rules.go   ch03-etcdraft/RULES.md, from package paper and the library
 //
@@ -44,7 +43,7 @@ func main() {
 // run writes what it can, and reports the mistakes of all generators.
 func run(root, chapter string) error {
 	var errs []error
-	for _, generate := range []func(fs.FS) (output, error){protoCode, walks, guides, tours, ruleTable} {
+	for _, generate := range []func(fs.FS) (output, error){protoCode, walks, guides, ruleTable} {
 		files, err := generate(os.DirFS(root))
 		errs = append(errs, err, write(root, files))
 	}

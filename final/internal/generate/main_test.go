@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"encoding/json"
 	"io/fs"
 	"os"
 	"strings"
@@ -96,21 +95,10 @@ func TestAStopThatNoLongerFitsIsNamed(t *testing.T) {
 	}
 }
 
-func TestAWalkBecomesSteps(t *testing.T) {
-	var got tour
-	require.NoError(t, json.Unmarshal(generateTwice(t, tours, repository())[".tours/ch02.en.tour"], &got))
-	require.Len(t, got.Steps, 3)
-	require.Equal(t, "### [2.2 Log](./ch02/book/en/2.2.md)\n\nSee [2.1](./ch02/book/en/2.1.md).\n\n- Why?\n\n"+
-		">> go run ./x\n\n```\ngrows  ← 1\n```\n\nLook.", got.Steps[0].Description)
-	require.Equal(t, "ch02/log/log.go", got.Steps[1].File)
-	require.Equal(t, `^func \(l \*Log\) Append\b`, got.Steps[1].Pattern)
-	require.Equal(t, "^\tterm\\b uint64\n\tlast uint64\n", got.Steps[2].Pattern, "not the field of Entry")
-}
-
 // The generated Go code is compared by .ci/run, because its plugins have to be built.
 func TestDerivedTextIsCurrent(t *testing.T) {
 	top := os.DirFS("../../..")
-	for _, generate := range []func(fs.FS) (output, error){walks, guides, tours, ruleTable} {
+	for _, generate := range []func(fs.FS) (output, error){walks, guides, ruleTable} {
 		files, err := generate(top)
 		assert.NoError(t, err)
 		for name, want := range files {
