@@ -10,21 +10,16 @@ import (
 
 // Difference is a row of DIFFERS.md: an intended difference from etcd 3.4.
 type Difference struct {
-	Topic string // the heading above its table
-	ID    string // which marked steps of scenarios name
-	Why   string
-	Test  string // folder.Name of the test that covers it; "" if a scenario does
+	ID   string // which marked steps of scenarios name
+	Why  string
+	Test string // folder.Name of the test that covers it; "" if a scenario does
 }
 
 // ParseDiffers reads the tables of DIFFERS.md, whose rows are | ID | why | `test` |; the last
 // cell may be left out.
 func ParseDiffers(markdown string) (rows []Difference) {
-	topic := ""
 	for line := range strings.Lines(markdown) {
 		line = strings.TrimSpace(line)
-		if heading, ok := strings.CutPrefix(line, "## "); ok {
-			topic = heading
-		}
 		if !strings.HasPrefix(line, "|") {
 			continue
 		}
@@ -35,7 +30,7 @@ func ParseDiffers(markdown string) (rows []Difference) {
 		if len(cells) < 2 || cells[0] == "ID" || strings.HasPrefix(cells[0], "--") || cells[1] == "" {
 			continue
 		}
-		row := Difference{Topic: topic, ID: cells[0], Why: cells[1]}
+		row := Difference{ID: cells[0], Why: cells[1]}
 		if len(cells) > 2 {
 			row.Test = strings.Trim(cells[2], "`")
 		}
@@ -85,29 +80,4 @@ func testExists(top, test string) bool {
 		}
 	}
 	return false
-}
-
-// The part of REFERENCE.md between these lines is generated from DIFFERS.md.
-const (
-	listBegins = "<!-- made from e2e/DIFFERS.md: go generate ./... -->\n"
-	listEnds   = "<!-- end of what is made from e2e/DIFFERS.md -->\n"
-)
-
-// WithDifferences returns page with the list of differences between its two marks.
-func WithDifferences(page string, rows []Difference) (string, error) {
-	before, rest, begins := strings.Cut(page, listBegins)
-	_, after, ends := strings.Cut(rest, listEnds)
-	if !begins || !ends {
-		return "", fmt.Errorf("the page has no place for the differences, between the lines\n%s%s", listBegins, listEnds)
-	}
-	var list strings.Builder
-	topic := ""
-	for _, row := range rows {
-		if row.Topic != topic {
-			topic = row.Topic
-			fmt.Fprintf(&list, "\n### %s\n\n", topic)
-		}
-		fmt.Fprintf(&list, "- **%s**: %s\n", row.ID, row.Why)
-	}
-	return before + listBegins + list.String() + "\n" + listEnds + after, nil
 }

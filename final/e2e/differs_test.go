@@ -1,17 +1,14 @@
 package e2e
 
 import (
-	"flag"
 	"os"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
-var update = flag.Bool("update", false, "write the generated part of REFERENCE.md")
-
-// top is the root directory of the project, referencePage the reference for operators.
-const top, referencePage = "../..", "../REFERENCE.md"
+// top is the root directory of the project.
+const top = "../.."
 
 func differences(t *testing.T) []Difference {
 	t.Helper()
@@ -35,31 +32,12 @@ func TestEachDifferenceHasATest(t *testing.T) {
 	require.Empty(t, WithoutTest(differences(t), marked, top), "DIFFERS.md")
 }
 
-// TestTheReferenceListsTheDifferences: users read the list in REFERENCE.md.
-func TestTheReferenceListsTheDifferences(t *testing.T) {
-	page, err := os.ReadFile(referencePage)
-	require.NoError(t, err)
-	want, err := WithDifferences(string(page), differences(t))
-	require.NoError(t, err)
-	if *update {
-		require.NoError(t, os.WriteFile(referencePage, []byte(want), 0o644))
-		return
-	}
-	require.True(t, want == string(page), "DIFFERS.md has changed: go generate ./...")
-}
-
 func TestDiffersIsRead(t *testing.T) {
 	rows := ParseDiffers("# Title\n\n## The server\n\n| ID | Why | Test |\n|---|---|---|\n| S9 | a `reason` |\n| M4 | another | `a/b.TestC` |\n| EMPTY |  |\n\n## etcdctl\n| X | y |\n")
 	require.Equal(t, []Difference{
-		{"The server", "S9", "a `reason`", ""}, {"The server", "M4", "another", "a/b.TestC"}, {"etcdctl", "X", "y", ""},
+		{"S9", "a `reason`", ""}, {"M4", "another", "a/b.TestC"}, {"X", "y", ""},
 	}, rows)
 	require.Equal(t, map[string]string{"S9": "a `reason`", "M4": "another", "X": "y"}, Reasons(rows))
-
-	page, err := WithDifferences("before\n"+listBegins+"old\n"+listEnds+"after\n", rows)
-	require.NoError(t, err)
-	require.Equal(t, "before\n"+listBegins+"\n### The server\n\n- **S9**: a `reason`\n- **M4**: another\n\n### etcdctl\n\n- **X**: y\n\n"+listEnds+"after\n", page)
-	_, err = WithDifferences("a page without a place", rows)
-	require.ErrorContains(t, err, "no place")
 }
 
 func TestADifferenceWithoutATestIsReported(t *testing.T) {

@@ -40,9 +40,9 @@ func namesIn(text string) (names []string) {
 
 // TestTheReferenceIsTrue compares REFERENCE.md with a running server, its help and its source.
 func TestTheReferenceIsTrue(t *testing.T) {
-	text, err := os.ReadFile(referencePage)
+	text, err := os.ReadFile("../REFERENCE.md")
 	require.NoError(t, err)
-	page, _, _ := strings.Cut(string(text), listBegins)
+	page, _, _ := strings.Cut(string(text), "\n## Differences from etcd") // the rest is about other programs
 	help, err := exec.Command(ours(t), "--help").Output()
 	require.NoError(t, err)
 
