@@ -3,7 +3,6 @@ package companion
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"html/template"
 	"net/url"
 	"regexp"
@@ -93,7 +92,7 @@ func (c *companion) linkCues(p *page, r *reading, english walk.Walk) {
 		nextLink := func() string {
 			var link strings.Builder
 			if n++; n < len(r.Cues) {
-				if found, err := c.findCue(english, english.Cues[n], s.Stop); err == nil {
+				if found, err := c.findCue(english, english.Cues[n]); err == nil {
 					found.Sentence, found.Notes = r.Cues[n].Sentence, strings.Join(r.Cues[n].Notes, "\n")
 					_ = p.template.ExecuteTemplate(&link, "cue", found) // a builder does not fail
 				}
@@ -105,24 +104,16 @@ func (c *companion) linkCues(p *page, r *reading, english walk.Walk) {
 	}
 }
 
-// findCue plays a cue that stands in a stop, or with stop 0 elsewhere.
-func (c *companion) findCue(w walk.Walk, written walk.Cue, stop int) (cue, error) {
+// findCue finds the moment and the code of a cue.
+func (c *companion) findCue(w walk.Walk, written walk.Cue) (cue, error) {
 	at, err := c.find(w, written)
 	found := cue{moment: at, Mark: written.Mark, Exact: written.Event != ""}
 	if err != nil || written.Code.First == "" {
 		return found, err
 	}
-	for i, s := range w.Stops {
-		if cmp.Or(stop, i+1) != i+1 {
-			continue
-		}
-		d, err := w.Declaration(c.Project, s)
-		if first, last, ok := d.Lines(written.Code); err == nil && ok {
-			found.Stop, found.First, found.Last = stopID(i+1), first, last
-			return found, nil
-		}
-	}
-	return found, fmt.Errorf("the code has no lines %q", written.Code)
+	lines, err := w.LinesOf(c.Project, written)
+	found.Stop, found.First, found.Last = stopID(lines.Stop), lines.First, lines.Last
+	return found, err
 }
 
 // find returns the moment of a cue.

@@ -37,7 +37,7 @@ func TestEveryCueIsPlayed(t *testing.T) {
 		require.True(t, w.Chapter != "ch02-raft" || len(w.Cues) > 0, w.File())
 		for _, written := range w.Cues {
 			at := fmt.Sprint(w.File(), ":", written.Line)
-			found, err := c.findCue(w, written, 0)
+			found, err := c.findCue(w, written)
 			require.NoError(t, err, at)
 			if isFrames(found.Scene) {
 				continue

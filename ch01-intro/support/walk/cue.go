@@ -1,6 +1,8 @@
 package walk
 
 import (
+	"fmt"
+	"io/fs"
 	"path"
 	"regexp"
 	"slices"
@@ -80,6 +82,33 @@ func (r *reader) cues(text string) {
 		}
 		r.walk.Cues = append(r.walk.Cues, c)
 	}
+}
+
+// CueLines are the lines of code that a cue marks.
+type CueLines struct {
+	Stop        int // the stop that shows the code, counted from 1
+	First, Last int // line numbers in that stop's file
+}
+
+// LinesOf finds the code of a cue that has any. If the cue is in the text of a stop, the code must be
+// in that stop's declaration. Otherwise it is taken from the first stop that has it.
+func (w Walk) LinesOf(top fs.FS, c Cue) (CueLines, error) {
+	own := slices.IndexFunc(w.Stops, func(s Stop) bool {
+		return s.Text.Line <= c.Line && c.Line <= s.Text.Line+strings.Count(s.Text.Markdown, "\n")
+	})
+	for i, s := range w.Stops {
+		if own >= 0 && i != own {
+			continue
+		}
+		d, err := w.Declaration(top, s)
+		if err != nil {
+			continue // this mistake is reported for the stop
+		}
+		if first, last, ok := d.Lines(c.Code); ok {
+			return CueLines{i + 1, first, last}, nil
+		}
+	}
+	return CueLines{}, fmt.Errorf("%s:%d: the code has no lines %q … %q for this cue", w.File(), c.Line, c.Code.First, c.Code.Last)
 }
 
 // RecordingFile returns where go generate puts the run of a scene or of a planted bug.

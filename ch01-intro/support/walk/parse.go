@@ -66,9 +66,7 @@ type reader struct {
 // file and line number.
 func Parse(w Walk, text string) (Walk, error) {
 	r := reader{Walk{Chapter: w.Chapter, ID: w.ID, In: w.In}, mistakes{file: w.File()}}
-	text = generated.ReplaceAllStringFunc(text, func(part string) string { // the line numbers stay
-		return strings.Repeat("\n", strings.Count(part, "\n"))
-	})
+	text = WithoutGenerated(text)
 	last := intro
 	for i, chunk := range Chunks(text) {
 		if i == 0 {
@@ -91,6 +89,14 @@ func Parse(w Walk, text string) (Walk, error) {
 	r.marks()
 	r.cues(text)
 	return r.walk, r.joined()
+}
+
+// WithoutGenerated replaces the generated parts of a page with empty lines, so that the other lines keep
+// their numbers.
+func WithoutGenerated(page string) string {
+	return generated.ReplaceAllStringFunc(page, func(part string) string {
+		return strings.Repeat("\n", strings.Count(part, "\n"))
+	})
 }
 
 // title reads the first heading and the introduction.

@@ -1,22 +1,22 @@
-// Command generate writes everything that is derived from other files. `go generate ./...` runs it.
+// Command generate writes every file that is derived from other files. `go generate ./...` runs it.
 //
-//	proto.go   Go code, from the .proto files
-//	walks.go   in each walk: navigation, code and the places in etcd; the walks in Simplified Chinese
-//	guides.go  in each guide: the lists of walks and questions; the guides in Simplified Chinese
-//	recordings.go  the scenes and planted bugs that the companion plays
-//	rules.go   ch03-etcdraft/RULES.md, from package paper and the library
+// It works in three phases, the quick ones first, and stops after a phase that has found mistakes:
 //
-// .ci/run fails if that changes a file.
+//  1. It generates Go code from the .proto files (proto.go).
+//  2. It checks the names and code anchors of all pages. If they are right, it fills in the generated
+//     parts of the walks (walks.go), the guides (guides.go) and RULES.md (rules.go), and converts the
+//     Chinese pages to Simplified Chinese. It also reports English sections that have changed without
+//     their translation (translations.go).
+//  3. It records the scenes that the companion plays, unless they are up to date (recordings.go).
+//
+// .ci/run generates everything from scratch, and fails if that changes a file.
 package main
 
-// The list of differences in final/REFERENCE.md comes second, because its test needs the generated code.
 //go:generate go run . ../../..
-//go:generate go test -count=1 ../../e2e -run TestTheReferenceListsTheDifferences -update
 
 import (
 	"bytes"
 	"errors"
-	"flag"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -25,40 +25,69 @@ import (
 	"slices"
 )
 
-// output has the contents of files by their path from the top, with slashes.
+// output holds the contents of files. The keys are slash-separated paths from the top of the project.
 type output map[string][]byte
 
 func main() {
-	chapter := flag.String("chapter", "", "record only the scenes of this `folder`")
-	if flag.Parse(); flag.NArg() != 1 {
-		fmt.Fprintln(os.Stderr, "use: go generate ./..., or go run ./final/internal/generate -chapter ch06-storage .")
+	if len(os.Args) != 2 {
+		fmt.Fprintln(os.Stderr, "usage: go generate ./...")
 		os.Exit(2)
 	}
-	if err := run(flag.Arg(0), *chapter); err != nil {
-		fmt.Fprintln(os.Stderr, "generate:", err)
+	if err := run(os.Args[1]); err != nil {
+		fmt.Fprintf(os.Stderr, "%v\nFix the mistakes above, and run go generate ./... again.\n", err)
 		os.Exit(1)
 	}
 }
 
-// run writes what it can, and reports the mistakes of all generators.
-func run(root, chapter string) error {
-	var errs []error
-	for _, generate := range []func(fs.FS) (output, error){protoCode, walks, guides, ruleTable} {
-		files, err := generate(os.DirFS(root))
-		errs = append(errs, err, write(root, files))
+// run generates the files of the project whose top folder is root.
+func run(root string) error {
+	if err := os.Chdir(root); err != nil {
+		return err
 	}
-	files, err := recordings(root, chapter)
-	return errors.Join(append(errs, err, write(root, files))...)
+	for _, generate := range []func(fs.FS) (output, error){protoCode, pages} {
+		files, err := generate(os.DirFS("."))
+		if err != nil {
+			return err
+		}
+		if err := write(files); err != nil {
+			return err
+		}
+	}
+	return updateRecordings()
 }
 
-// write touches only the files that have changed.
-func write(root string, files output) error {
+// pages returns all generated pages, or all the mistakes in their sources. It returns no page at all
+// if one has a mistake, because the others would lose their links to that page.
+func pages(top fs.FS) (output, error) {
+	all := output{}
+	var errs []error
+	for _, generate := range []func(fs.FS) (output, error){walks, guides, ruleTable} {
+		files, err := generate(top)
+		maps.Copy(all, files)
+		errs = append(errs, err)
+	}
+	if err := errors.Join(errs...); err != nil {
+		return nil, err
+	}
+
+	sums, err := checkTranslations(top, all)
+	if err != nil {
+		return nil, err
+	}
+	all[sumsFile] = sums
+	return all, nil
+}
+
+// write writes the files whose contents have changed, and leaves the others untouched.
+func write(files output) error {
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		path := filepath.Join(root, name)
-		if old, _ := os.ReadFile(path); bytes.Equal(old, files[name]) {
+		if old, _ := os.ReadFile(name); bytes.Equal(old, files[name]) {
 			continue
 		}
-		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, files[name], 0o644)); err != nil {
+		if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+			return err
+		}
+		if err := os.WriteFile(name, files[name], 0o644); err != nil {
 			return err
 		}
 		fmt.Println("wrote", name)

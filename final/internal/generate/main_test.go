@@ -86,10 +86,11 @@ func TestAStopThatNoLongerFitsIsNamed(t *testing.T) {
 	for _, c := range []struct{ file, old, new, want string }{
 		{"ch02/log/log.go", "Append()", "Grow()", "en/2.2.md:19: log/log.go declares no Log.Append"},
 		{"ch02/book/en/2.2.md", "code: term", "code: gone", `en/2.2.md:23: the code has no lines "gone"`},
-		{walk.BridgeFile, "log.Log.term", "log.Log.last", "en/2.2.md:23: add a row with log.Log.term to " + walk.BridgeFile + "; then go generate"},
+		{walk.BridgeFile, "log.Log.term", "log.Log.last", "en/2.2.md:23: add a row with log.Log.term to " + walk.BridgeFile},
+		{"ch02/book/en/2.2.md", "Two.", "Two.\n\n<!-- cue: It grows. | log | grown | | Append() -->", `en/2.2.md:28: the code has no lines "Append()"`},
 	} {
 		top := repository()
-		top[c.file].Data = bytes.Replace(top[c.file].Data, []byte(c.old), []byte(c.new), 1)
+		edit(top, c.file, c.old, c.new)
 		_, err := walks(top)
 		require.ErrorContains(t, err, c.want)
 	}
@@ -98,18 +99,31 @@ func TestAStopThatNoLongerFitsIsNamed(t *testing.T) {
 // The generated Go code is compared by .ci/run, because its plugins have to be built.
 func TestDerivedTextIsCurrent(t *testing.T) {
 	top := os.DirFS("../../..")
-	for _, generate := range []func(fs.FS) (output, error){walks, guides, ruleTable} {
-		files, err := generate(top)
-		assert.NoError(t, err)
-		for name, want := range files {
-			if got, _ := fs.ReadFile(top, name); err == nil && !bytes.Equal(got, want) {
-				for !bytes.HasPrefix(want, got) {
-					got = got[:bytes.LastIndexByte(got[:len(got)-1], '\n')+1]
-				}
-				t.Errorf("%s:%d: out of date: go generate ./...", name, bytes.Count(got, []byte("\n"))+1)
+	files, err := pages(top)
+	require.NoError(t, err)
+	for name, want := range files {
+		if got, _ := fs.ReadFile(top, name); !bytes.Equal(got, want) {
+			for !bytes.HasPrefix(want, got) {
+				got = got[:bytes.LastIndexByte(got[:len(got)-1], '\n')+1]
 			}
+			t.Errorf("%s:%d: out of date: go generate ./...", name, bytes.Count(got, []byte("\n"))+1)
 		}
 	}
+}
+
+func TestAllMistakesAreReportedAndNoPageIsWritten(t *testing.T) {
+	top := repository()
+	edit(top, "ch02/log/log.go", "Append()", "Grow()")
+	edit(top, "ch02/book/en/2.2.md", "code: term", "code: gone")
+
+	files, err := pages(top)
+	assert.ErrorContains(t, err, "declares no Log.Append")
+	assert.ErrorContains(t, err, `no lines "gone"`)
+	assert.Empty(t, files)
+}
+
+func edit(top fstest.MapFS, file, old, new string) {
+	top[file].Data = bytes.Replace(top[file].Data, []byte(old), []byte(new), 1)
 }
 
 func TestAMistakeInAProtoFileHasItsPlace(t *testing.T) {

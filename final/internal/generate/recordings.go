@@ -2,56 +2,212 @@ package main
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
+	"path"
+	"runtime"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/walk"
 	"insideetcd/ch02-raft/demo/scenario"
 )
 
-// recordings runs the scenes that cues name, for the companion: it starts no program, and cannot plant a bug. Only the
-// scripts of chapter 2 need no recording. A chapter that is not empty limits them to that folder.
-func recordings(root, chapter string) (output, error) {
-	all, err := walk.Read(os.DirFS(root), lang.English)
-	files := output{}
-	for _, w := range all {
-		for _, cue := range w.Cues {
-			file := walk.RecordingFile(w.Chapter, cmp.Or(cue.Bug, cue.Script))
-			if files[file] != nil || cue.Paragraph > 0 && cue.Bug == "" || cmp.Or(chapter, w.Chapter) != w.Chapter {
-				continue
-			}
-			if text, failed := record(root, w.Chapter, cue); failed != nil {
-				err = errors.Join(err, fmt.Errorf("%s:%d: %w", w.File(), cue.Line, failed))
-			} else {
-				files[file] = text
-			}
-		}
-	}
-	return files, err
+// stampFolder has a stamp for each recording that was made in this clone. A stamp is a checksum of the
+// recording and of everything that it was made from, so the recording is up to date as long as its
+// stamp matches. Git ignores the folder. Delete it to record everything again.
+const stampFolder = ".cache/recordings"
+
+// A recording is the output of a scene, stored in a file. The companion plays recordings because it
+// starts no programs, and so cannot run a scene or plant a bug itself.
+type recording struct {
+	file    string
+	cue     string   // file and line of the first cue that needs the recording
+	command []string // the arguments of go run
+	bug     string   // the planted bug, if there is one
+	inputs  []byte   // a checksum of the chapter's source code, and the definition of the bug
 }
 
-func record(root, chapter string, cue walk.Cue) ([]byte, error) {
-	arguments := []string{"./" + chapter, cue.Script, "-frames"}
+// updateRecordings records the scenes whose recordings are not up to date.
+func updateRecordings() error {
+	all, err := neededRecordings()
+	if err != nil {
+		return err
+	}
+	stale := slices.DeleteFunc(all, recording.upToDate)
+	if len(stale) == 0 {
+		return nil
+	}
+	if err := os.MkdirAll(stampFolder, 0o755); err != nil {
+		return err
+	}
+
+	fmt.Printf("The pages are done. Recordings to bring up to date: %d (about a second each).\n", len(stale))
+	errs := make([]error, len(stale))
+	var workers errgroup.Group
+	workers.SetLimit(runtime.NumCPU())
+	for i, r := range stale {
+		workers.Go(func() error {
+			if err := r.record(); err != nil {
+				errs[i] = fmt.Errorf("%s: go run %s: %w", r.cue, strings.Join(r.command, " "), err)
+			}
+			return nil
+		})
+	}
+	_ = workers.Wait() // the errors are in errs, so that all of them are reported
+	return errors.Join(errs...)
+}
+
+// neededRecordings returns the recordings that the cues of all walks refer to.
+func neededRecordings() ([]recording, error) {
+	walks, err := walk.Read(os.DirFS("."), lang.English)
+	if err != nil {
+		return nil, err
+	}
+	bugs, err := bugDefinitions()
+	if err != nil {
+		return nil, err
+	}
+
+	var all []recording
+	sources := map[string][]byte{}
+	for _, w := range walks {
+		if sources[w.Chapter] == nil {
+			if sources[w.Chapter], err = sourceSum(w.Chapter); err != nil {
+				return nil, err
+			}
+		}
+		for _, cue := range w.Cues {
+			r := recording{
+				file:   walk.RecordingFile(w.Chapter, cmp.Or(cue.Bug, cue.Script)),
+				cue:    fmt.Sprintf("%s:%d", w.File(), cue.Line),
+				bug:    cue.Bug,
+				inputs: slices.Concat(sources[w.Chapter], bugs[cue.Bug]),
+			}
+			playedLive := cue.Paragraph > 0 && cue.Bug == "" // the companion runs chapter 2's scripts itself
+			if playedLive || slices.ContainsFunc(all, func(other recording) bool { return other.file == r.file }) {
+				continue
+			}
+			if r.command, err = commandOf(w.Chapter, cue); err != nil {
+				return nil, fmt.Errorf("%s: %w", r.cue, err)
+			}
+			all = append(all, r)
+		}
+	}
+	return all, nil
+}
+
+// commandOf returns the arguments of go run that print the recording for a cue.
+func commandOf(chapter string, cue walk.Cue) ([]string, error) {
+	command := []string{"./" + chapter, cue.Script, "-frames"}
 	if cue.Paragraph > 0 {
 		scene, err := scenario.SceneOf(cue.Script, cue.Paragraph)
 		if err != nil {
 			return nil, err
 		}
-		arguments = []string{"./" + chapter, "record", scene.Name}
+		command = []string{"./" + chapter, "record", scene.Name}
 	}
 	if cue.Bug != "" {
-		arguments = append([]string{"./labs", "without", cue.Bug}, arguments...)
+		command = append([]string{"./labs", "without", cue.Bug}, command...)
 	}
-	run := exec.Command("go", append([]string{"run"}, arguments...)...)
-	run.Dir, run.Stderr = root, os.Stderr
-	text, err := run.Output()
+	return command, nil
+}
+
+// bugDefinitions returns the edit that each planted bug makes, by ID.
+func bugDefinitions() (map[string][]byte, error) {
+	definitions := map[string][]byte{}
+	files, _ := fs.Glob(os.DirFS("."), "labs/bugs/*.json") // the pattern is well-formed
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return nil, err
+		}
+		var bugs []struct{ ID, Package, File, Find, Replace string }
+		if err := json.Unmarshal(text, &bugs); err != nil {
+			return nil, fmt.Errorf("%s: %w", file, err)
+		}
+		for _, bug := range bugs {
+			definitions[bug.ID] = fmt.Appendf(nil, "%q", bug)
+		}
+	}
+	return definitions, nil
+}
+
+// listSources is a template for go list. For a package of this project, it prints the files that are
+// compiled or embedded, one per line.
+const listSources = `{{if and .Module .Module.Main}}{{range .GoFiles}}{{$.Dir}}/{{.}}
+{{end}}{{range .EmbedFiles}}{{$.Dir}}/{{.}}
+{{end}}{{end}}`
+
+// sourceSum returns a checksum of the code that the program of a chapter is built from. The versions in
+// go.mod stand for the code of other modules.
+func sourceSum(chapter string) ([]byte, error) {
+	files, err := goCommand("list", "-deps", "-f", listSources, "./"+chapter)
+	if err != nil {
+		return nil, fmt.Errorf("listing the files of %s: %w", chapter, err)
+	}
+	sum := sha256.New()
+	for file := range strings.Lines("go.mod\n" + string(files)) {
+		text, err := os.ReadFile(strings.TrimSpace(file))
+		if err != nil {
+			return nil, err
+		}
+		sum.Write(text)
+	}
+	return sum.Sum(nil), nil
+}
+
+// record runs the scene, and writes the recording and its stamp.
+func (r recording) record() error {
+	text, err := goCommand(append([]string{"run"}, r.command...)...)
+	if err != nil {
+		return err
+	}
 	var picture struct{ Failure string }
-	if err = cmp.Or(err, json.Unmarshal(text, &picture)); err == nil && cue.Bug == "" && picture.Failure != "" {
-		err = errors.New(picture.Failure)
+	if err := json.Unmarshal(text, &picture); err != nil {
+		return err
 	}
-	return text, err
+	if picture.Failure != "" && r.bug == "" { // with a bug, the failure is what the recording shows
+		return errors.New(picture.Failure)
+	}
+
+	if err := write(output{r.file: text}); err != nil {
+		return err
+	}
+	return os.WriteFile(r.stampFile(), r.stamp(text), 0o644)
+}
+
+func (r recording) upToDate() bool {
+	text, _ := os.ReadFile(r.file) // a missing file matches no stamp
+	stamp, _ := os.ReadFile(r.stampFile())
+	return slices.Equal(stamp, r.stamp(text))
+}
+
+func (r recording) stampFile() string {
+	return path.Join(stampFolder, strings.ReplaceAll(r.file, "/", "_"))
+}
+
+func (r recording) stamp(text []byte) []byte {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s %s", r.command, r.inputs, text))
+	return sum[:]
+}
+
+// goCommand runs the go command, and returns its output. An error includes what it printed to stderr.
+func goCommand(args ...string) ([]byte, error) {
+	var stderr strings.Builder
+	cmd := exec.Command("go", args...)
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("%w\n%s", err, &stderr)
+	}
+	return out, nil
 }

@@ -44,6 +44,12 @@ func walks(top fs.FS) (output, error) {
 			c.labs = emptied[path.Dir(c.file)+" "+s.Symbol]
 			code[w.ID], errs = append(code[w.ID], c), append(errs, err)
 		}
+		for _, cue := range w.Cues {
+			if cue.Code.First != "" {
+				_, err := w.LinesOf(top, cue)
+				errs = append(errs, err)
+			}
+		}
 	}
 	for _, l := range lang.All {
 		all, err := walksIn(top, l)
@@ -89,7 +95,7 @@ func codeOf(top fs.FS, bridge walk.Bridge, w walk.Walk, s walk.Stop) (stopCode, 
 		err = fmt.Errorf("add a row with %s.%s to %s", path.Base(path.Dir(d.File)), s.Symbol, walk.BridgeFile)
 	}
 	if err != nil {
-		err = fmt.Errorf("%s:%d: %w; then go generate ./...", w.File(), s.Line, err)
+		err = fmt.Errorf("%s:%d: %w", w.File(), s.Line, err)
 	}
 	return c, err
 }

@@ -1,0 +1,101 @@
+package main
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"insideetcd/ch01-intro/support/walk"
+)
+
+// sumsFile remembers what the pages said when they were last generated. Each line has the name of an
+// English page, followed by the checksums of its sections in English and in Traditional Chinese.
+// Git merges the file by keeping the lines of both sides (see .gitattributes), so a page may have
+// several lines.
+const sumsFile = "final/internal/generate/translations.sum"
+
+// awaitingTranslation marks an English section whose Chinese counterpart is known to be out of date.
+const awaitingTranslation = "<!-- awaiting translation -->"
+
+var (
+	// notTranslated matches what exists only in English: a code anchor, the moment that a cue names
+	// after its sentence, and the mark above.
+	notTranslated = regexp.MustCompile(`<!-- code: .* -->| \| .* -->|` + awaitingTranslation)
+
+	englishName = strings.NewReplacer("/zh-TW/", "/en/", ".zh-TW.md", ".md")
+)
+
+// section is the part of a page from one second-level heading to the next.
+type section struct {
+	heading string
+	sum     string // does not depend on how the text is wrapped
+	marked  bool   // as awaiting translation
+}
+
+// checkTranslations reports each English section that has changed while its Chinese counterpart has
+// not, unless it is marked as awaiting translation. It returns the new contents of sumsFile.
+func checkTranslations(top fs.FS, pages output) ([]byte, error) {
+	known := readSums(top)
+	var sums []byte
+	var errs []error
+	for _, chineseFile := range slices.Sorted(maps.Keys(pages)) {
+		englishFile := englishName.Replace(chineseFile)
+		if englishFile == chineseFile {
+			continue
+		}
+		english, chinese := sectionsOf(pages[englishFile]), sectionsOf(pages[chineseFile])
+		if len(english) != len(chinese) {
+			errs = append(errs, fmt.Errorf("%s has %d sections, but %s has %d: give both the same sections (a new one may stay in English for now)",
+				englishFile, len(english), chineseFile, len(chinese)))
+			continue
+		}
+
+		line := englishFile
+		for i, s := range english {
+			englishChanged := !slices.Contains(known[englishFile], s.sum)
+			chineseChanged := !slices.Contains(known[englishFile], chinese[i].sum)
+			if englishChanged && !chineseChanged && !s.marked {
+				errs = append(errs, fmt.Errorf(untranslated, englishFile, s.heading, chineseFile, awaitingTranslation, sumsFile))
+			}
+			line += " " + s.sum + " " + chinese[i].sum
+		}
+		sums = append(sums, line+"\n"...)
+	}
+	return sums, errors.Join(errs...)
+}
+
+const untranslated = `%s: the section %q has changed, but its translation has not. Do one of these:
+	- make the same change in %s;
+	- if you do not read Chinese, add the line %s after the paragraph that you changed;
+	- if the translation is still right, delete the page's line from %s`
+
+// readSums returns the checksums in sumsFile by page. If the file is missing, every page counts as new.
+func readSums(top fs.FS) map[string][]string {
+	text, _ := fs.ReadFile(top, sumsFile)
+	known := map[string][]string{}
+	for line := range strings.Lines(string(text)) {
+		page, sums, _ := strings.Cut(line, " ")
+		known[page] = append(known[page], strings.Fields(sums)...)
+	}
+	return known
+}
+
+func sectionsOf(page []byte) []section {
+	var sections []section
+	for _, chunk := range walk.Chunks(walk.WithoutGenerated(string(page))) {
+		words := strings.Fields(notTranslated.ReplaceAllString(chunk.Markdown, ""))
+		sum := sha256.Sum256([]byte(strings.Join(words, " ")))
+		heading, _, _ := strings.Cut(strings.TrimSpace(chunk.Markdown), "\n")
+		sections = append(sections, section{
+			heading: strings.TrimLeft(heading, "# "),
+			sum:     fmt.Sprintf("%x", sum[:3]),
+			marked:  strings.Contains(chunk.Markdown, awaitingTranslation),
+		})
+	}
+	return sections
+}
