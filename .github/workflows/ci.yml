@@ -1,16 +1,38 @@
+# The fast checks of each pull request. nightly.yml runs everything else.
 name: ci
-on: [push, pull_request]
+on:
+  pull_request:
+  push:
+    branches: [main]
 permissions:
   contents: read
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: true
 jobs:
-  all:
-    runs-on: ubuntu-latest
-    timeout-minutes: 60
-    container:
-      image: golang:1.26-bookworm # Debian 12 has the etcd 3.4 that the tests compare with
-      options: --privileged # for the grader's sandbox, and for tests in network namespaces
+  test:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-latest, macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
         with:
-          fetch-depth: 0 # the step "repeated" looks for the packages that have changed
-      - run: git config --global --add safe.directory "$PWD" && bash .ci/run
+          go-version: 1.26.x
+      - run: go test ./...
+
+  lint:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version: 1.26.x
+      - uses: golangci/golangci-lint-action@v8
+        with:
+          version: v2.12.2 # the same as in .ci/run
+      - run: bash .ci/run quick

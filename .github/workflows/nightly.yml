@@ -1,0 +1,31 @@
+name: nightly
+on:
+  schedule:
+    - cron: "17 19 * * *" # UTC, which is the night in China
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  everything:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    container:
+      image: golang:1.26-bookworm # Debian 12 has the etcd 3.4 that the tests compare with
+      options: --privileged # for the grader's sandbox, and for tests in network namespaces
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the step "repeated" looks for the packages that have changed
+      - run: git config --global --add safe.directory "$PWD"
+      - run: bash .ci/run
+
+  vulnerabilities:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version: 1.26.x
+          check-latest: true
+      - run: go run golang.org/x/vuln/cmd/govulncheck@latest ./...
