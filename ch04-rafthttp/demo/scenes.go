@@ -5,16 +5,19 @@
 // what they are called with (stub_member.go), and runs in virtual time (world.go). In the order of
 // the book, the scenes are in timeouts.go, peers.go, channels.go, streams.go, snapshots.go and
 // handlers.go. Their frames for the companion are made in the files *_picture.go.
+//
+// The scenes in httpserver.go and roundtripper.go are different: they use only net/http, on loopback.
 package demo
 
 import (
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
-	"insideetcd/ch04-rafthttp/demo/lessons"
 )
 
 // Scenes are explained by the walks in book/.
-var Scenes = append([]scene.Scene{
+var Scenes = []scene.Scene{
+	httpServerScene,
+	roundTripperScene,
 	{Name: "server", Section: "4.1.1", Virtual: true, Play: inWorld(playServer),
 		About: lang.Text{EN: "time limits against slow clients", ZH: "用時間限制對付太慢的客戶端"}},
 	{Name: "client", Section: "4.1.2", Virtual: true, Play: inWorld(playClient),
@@ -39,7 +42,7 @@ var Scenes = append([]scene.Scene{
 		About: lang.Text{EN: "how an answer becomes a stream", ZH: "回覆如何成為stream"}},
 	{Name: "snapshot-handler", Section: "4.3.3", Virtual: true, Play: inWorld(playSnapshotHandler),
 		About: lang.Text{EN: "receiving a database", ZH: "接收資料庫"}},
-}, lessons.Scenes...)
+}
 
 // The scenes read as the calls that they show: these end a scene that cannot go on.
 var must, check = scene.Must, scene.Check

@@ -1,17 +1,20 @@
 // Package demo has the tour of chapter 8 (tour.go) and its scenes, one in each file: kvserver.go,
 // trace.go, reads.go, client.go, keys.go, failover.go. members.go starts their members and clients.
 // The scenes in calls.go, watches.go and locks.go run in virtual time, on the cluster of cluster.go.
-// The lessons on gRPC are in package lessons.
+// The scenes in protofile.go, grpc_server.go and grpc_client.go introduce gRPC with the small service
+// of package tinykv.
 package demo
 
 import (
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
-	"insideetcd/ch08-client/demo/lessons"
 )
 
 // Scenes are explained by the walks in book/.
-var Scenes = append([]scene.Scene{
+var Scenes = []scene.Scene{
+	protoFileScene,
+	grpcServerScene,
+	grpcClientScene,
 	{Name: "kvserver", Section: "8.2.1", Play: playKVServer,
 		About: lang.Text{EN: "which requests reach the log", ZH: "哪些請求會進入日誌"}},
 	{Name: "auth", Section: "8.2.1", Virtual: true, Play: inCluster(playAuth, "m1"),
@@ -42,4 +45,4 @@ var Scenes = append([]scene.Scene{
 	traceOf("get"),
 	traceOf("watch"),
 	traceOf("lease"),
-}, lessons.Scenes...)
+}

@@ -96,10 +96,10 @@ type Step struct {
 	Run    func() (seen []string, err error)
 }
 
-// Lesson returns the Play of a scene that runs steps until one fails, and then says where the chapter uses
+// PlaySteps returns the Play of a scene that runs steps until one fails, and then says where the chapter uses
 // what they show. An empty line separates the steps, so that `labs without` shows a changed line below the
 // sentence of its own step.
-func Lesson(steps []Step, afterwards lang.Text) func(lang.Story) error {
+func PlaySteps(steps []Step, afterwards lang.Text) func(lang.Story) error {
 	return func(story lang.Story) error {
 		for i, s := range steps {
 			fmt.Fprintf(story.Out, "%d. %s\n", i+1, s.Proves.In(story.In))

@@ -20,9 +20,9 @@ func TestTheCommandLine(t *testing.T) {
 	scenes := []Scene{
 		{Name: "vote", Section: "2.1", About: vote, Play: func(s lang.Story) error { s.Explain(vote); return nil }},
 		{Name: "broken", Section: "2.5.1", Play: func(lang.Story) error { Check(false, "one leader"); return nil }},
-		{Name: "lesson", Play: Lesson([]Step{step("this", nil), step("that", errors.New("it rains")), step("never", nil)}, vote)},
-		{Name: "steps", Play: Lesson([]Step{step("one", nil), step("two", nil), step("three", nil)}, vote)},
-		{Name: "silent", Play: Lesson([]Step{step("", nil)}, vote)},
+		{Name: "rainy", Play: PlaySteps([]Step{step("this", nil), step("that", errors.New("it rains")), step("never", nil)}, vote)},
+		{Name: "steps", Play: PlaySteps([]Step{step("one", nil), step("two", nil), step("three", nil)}, vote)},
+		{Name: "silent", Play: PlaySteps([]Step{step("", nil)}, vote)},
 		{Name: "sim", Tool: func(args []string) int { return len(args) }},
 	}
 	const listed = "vote    §2.1    a vote\n   broken  §2.5.1"
@@ -39,7 +39,7 @@ func TestTheCommandLine(t *testing.T) {
 		{"steps 3 1 -lang en", 0, "\n3. a vote\n   three\n\n1. a vote\n   one\n", ""},
 		{"steps 5", 1, "", "there is no paragraph 5: the scene has 4"},
 		{"broken", 1, "", "error: does not hold: one leader"},
-		{"lesson", 1, "1. a vote\n   this\n\n2. a vote\n   that\n", "step 2 does not hold: it rains"},
+		{"rainy", 1, "1. a vote\n   this\n\n2. a vote\n   that\n", "step 2 does not hold: it rains"},
 		{"silent", 1, "1.", "nothing was seen"},
 		{"sim -a -b -c", 3, "", ""},
 		{"veto", 2, "", "Did you mean vote?"},

@@ -20,7 +20,7 @@ func TestEveryKindOfPageIsAccessibleAndFitsAPhone(t *testing.T) {
 		{"glossary", "/zh-CN/ch01-intro/GLOSSARY.zh-CN.md"},
 		{"questions", "/en/ch01-intro/QUESTIONS.md"},
 		{"lab", "/en/labs/21-election/README.md"},
-		{"source", "/en/ch08-client/demo/lessons/tinykvpb/tinykv_grpc.pb.go#L16"},
+		{"source", "/en/ch08-client/demo/tinykvpb/tinykv_grpc.pb.go#L16"},
 		{"folder", "/en/ch02-raft/paper/"},
 		{"error", "/en/no/such/page/with/an/address/that/is/wider/than/the/window/of/a/phone"},
 	} {

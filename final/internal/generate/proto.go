@@ -42,8 +42,8 @@ var plugins = []plugin{
 	{
 		tool:    "protoc-gen-go-vtproto",
 		options: ",features=marshal+marshal_strict+unmarshal+size+clone+equal",
-		// etcd's messages are in files without services. A file with both is a lesson's
-		// (ch08-client/demo/lessons): there the standard code is enough, and shorter to read.
+		// etcd's messages are in files without services. A file with both is an example
+		// (ch08-client/demo/tinykvpb): there the standard code is enough, and shorter to read.
 		handles: func(f protoreflect.FileDescriptor) bool { return f.Messages().Len() > 0 && f.Services().Len() == 0 },
 	},
 	{

@@ -25,7 +25,7 @@ import (
 //     in the file column.
 //   - A chapter's REFERENCE has such a table.
 func TestDocumentsNameWhatExists(t *testing.T) {
-	for _, name := range glob(t, "*.md", "*/README*.md", "*/REFERENCE.md", "ch*/demo/lessons/README*.md", "final/REGRESSIONS.md") {
+	for _, name := range glob(t, "*.md", "*/README*.md", "*/REFERENCE.md", "final/REGRESSIONS.md") {
 		t.Run(name, func(t *testing.T) {
 			require.Empty(t, misnamed(os.DirFS("."), name, readFile(t, name)))
 		})

@@ -1,10 +1,9 @@
-package lessons
+package demo
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"slices"
 	"time"
@@ -15,8 +14,8 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
-	"insideetcd/ch08-client/demo/lessons/tinykv"
-	pb "insideetcd/ch08-client/demo/lessons/tinykvpb"
+	"insideetcd/ch08-client/demo/tinykv"
+	pb "insideetcd/ch08-client/demo/tinykvpb"
 )
 
 // How a gRPC server calls the methods of a service (book §8.1.2):
@@ -26,22 +25,22 @@ import (
 // The methods are in tinykv/server.go and tinykv/watch.go: read them first. In etcd this is kvServer
 // (ch08-client/v3rpc/key.go). NewServer (ch08-client/v3rpc/grpc.go) registers it with eight other
 // services.
-var serverLesson = scene.Scene{
+var grpcServerScene = scene.Scene{
 	Name: "grpc-server", Section: "8.1.2",
 	About: lang.Text{EN: "how a gRPC server calls its methods", ZH: "gRPC伺服器如何呼叫它的方法"},
-	Play: scene.Lesson(serverSteps, lang.Text{
-		EN: `In etcd: step 1 is NewServer in ch08-client/v3rpc/grpc.go, step 5 Server.StopClients in ch07-server/api/serve/server.go.
+	Play: scene.PlaySteps(serverSteps, lang.Text{
+		EN: `In etcd: step 1 is NewServer in ch08-client/v3rpc/grpc.go, step 4 Server.StopClients in ch07-server/api/serve/server.go.
 Try next: add "rpc Delete(GetRequest) returns (PutResponse);" to the service KV in
-ch08-client/demo/lessons/tinykvpb/tinykv.proto, run
+ch08-client/demo/tinykvpb/tinykv.proto, run
   go generate ./...
-and then this lesson again: the server still compiles, and step 1 lists Delete. Write it in
-ch08-client/demo/lessons/tinykv/server.go.`,
-		ZH: `在etcd中：第1步是ch08-client/v3rpc/grpc.go的NewServer，第5步是ch07-server/api/serve/server.go的Server.StopClients。
-接下來可以試試：在ch08-client/demo/lessons/tinykvpb/tinykv.proto的KV服務中加上
+and then this scene again: the server still compiles, and step 1 lists Delete. Write it in
+ch08-client/demo/tinykv/server.go.`,
+		ZH: `在etcd中：第1步是ch08-client/v3rpc/grpc.go的NewServer，第4步是ch07-server/api/serve/server.go的Server.StopClients。
+接下來可以試試：在ch08-client/demo/tinykvpb/tinykv.proto的KV服務中加上
 「rpc Delete(GetRequest) returns (PutResponse);」，執行
   go generate ./...
-再執行一次這一課：伺服器仍然可以編譯，第1步會列出Delete。請在
-ch08-client/demo/lessons/tinykv/server.go實作它。`,
+再執行一次這個場景：伺服器仍然可以編譯，第1步會列出Delete。請在
+ch08-client/demo/tinykv/server.go實作它。`,
 	}),
 }
 
@@ -57,10 +56,6 @@ var serverSteps = []scene.Step{
 	{Run: callsMeet, Proves: lang.Text{
 		EN: "Each call has its own goroutine: calls run at the same time, so the data need a lock.",
 		ZH: "每個呼叫各有一個goroutine，會同時執行，所以資料需要鎖。",
-	}},
-	{Run: returnEndsTheStream, Proves: lang.Text{
-		EN: "A handler sends any number of answers; the stream ends when the handler returns.",
-		ZH: "handler可以送出任意多個回覆；handler返回，stream就結束。",
 	}},
 	{Run: twoWaysToStop, Proves: lang.Text{
 		EN: "GracefulStop waits for running calls. A watch never ends by itself: only Stop ends it.",
@@ -147,33 +142,6 @@ func callsMeet() (seen []string, err error) {
 		return seen, fmt.Errorf("the calls did not run at the same time: %w", err)
 	}
 	return append(seen, "two calls on one connection: the handler of one has waited for the handler of the other"), nil
-}
-
-func returnEndsTheStream() (seen []string, err error) {
-	store := tinykv.NewServer()
-	addr, stop := tinykv.Start(store)
-	defer stop()
-	for _, key := range []string{"b", "a"} { // the methods are ordinary Go: they can be called without gRPC, too
-		if _, err := store.Put(context.Background(), &pb.PutRequest{Key: key}); err != nil {
-			return seen, err
-		}
-	}
-	kv, closeConn := tinykv.Connect(addr)
-	defer closeConn()
-	stream, err := kv.Snapshot(context.Background(), &pb.SnapshotRequest{})
-	if err != nil {
-		return seen, err
-	}
-	for range 2 {
-		one, err := stream.Recv()
-		if err != nil {
-			return seen, err
-		}
-		seen = append(seen, fmt.Sprintf("received %s of revision %d", one.Key, one.Revision))
-	}
-	_, err = stream.Recv()
-	seen = append(seen, fmt.Sprintf("then: %v, because Server.Snapshot has returned nil", err))
-	return seen, scene.Expect(errors.Is(err, io.EOF), "the stream ends with %v", err)
 }
 
 // slow answers a Get after release.

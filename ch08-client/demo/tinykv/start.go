@@ -1,40 +1,35 @@
-// Package tinykv has the code that the lessons on gRPC share: a small key-value server that implements
+// Package tinykv has the code that the scenes on gRPC share: a small key-value server that implements
 // tinykv.proto (server.go), and the functions that start it and connect to it.
 package tinykv
 
 import (
 	"net"
-	"sync"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
-	pb "insideetcd/ch08-client/demo/lessons/tinykvpb"
+	pb "insideetcd/ch08-client/demo/tinykvpb"
 )
 
 // Start serves kv on a free port of loopback until stop is called; stop returns AFTER the last
 // handler. It panics without a loopback network.
-func Start(kv pb.KVServer, options ...grpc.ServerOption) (addr string, stop func()) {
+func Start(kv pb.KVServer) (addr string, stop func()) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		panic(err)
 	}
-	return l.Addr().String(), StartOn(l, kv, options...)
-}
 
-// StartOn is Start on a listener of the caller.
-func StartOn(l net.Listener, kv pb.KVServer, options ...grpc.ServerOption) (stop func()) {
-	server := grpc.NewServer(append(options, grpc.WaitForHandlers(true))...)
+	server := grpc.NewServer(grpc.WaitForHandlers(true))
 	pb.RegisterKVServer(server, kv)
 	ended := make(chan error, 1)
 	go func() { ended <- server.Serve(l) }()
-	return sync.OnceFunc(func() {
+	return l.Addr().String(), func() {
 		server.Stop()
 		<-ended
-	})
+	}
 }
 
-// Connect returns a client of the server at addr, without TLS unless the options have it. It panics if
+// Connect returns a client of the server at addr, without TLS. It panics if
 // an option is invalid. A missing server is noticed only by the first call.
 func Connect(addr string, options ...grpc.DialOption) (kv pb.KVClient, closeConn func()) {
 	plain := grpc.WithTransportCredentials(insecure.NewCredentials())

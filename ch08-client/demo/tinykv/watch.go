@@ -3,7 +3,7 @@ package tinykv
 import (
 	"google.golang.org/grpc"
 
-	pb "insideetcd/ch08-client/demo/lessons/tinykvpb"
+	pb "insideetcd/ch08-client/demo/tinykvpb"
 )
 
 type watchStream = grpc.BidiStreamingServer[pb.WatchRequest, pb.WatchResponse]

@@ -5,7 +5,7 @@
 // versions:
 // 	protoc-gen-go v1.36.12
 // 	protoc        (unknown)
-// source: ch08-client/demo/lessons/tinykvpb/tinykv.proto
+// source: ch08-client/demo/tinykvpb/tinykv.proto
 
 package tinykvpb
 
@@ -35,7 +35,7 @@ type KeyValue struct {
 
 func (x *KeyValue) Reset() {
 	*x = KeyValue{}
-	mi := &file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_msgTypes[0]
+	mi := &file_ch08_client_demo_tinykvpb_tinykv_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -47,7 +47,7 @@ func (x *KeyValue) String() string {
 func (*KeyValue) ProtoMessage() {}
 
 func (x *KeyValue) ProtoReflect() protoreflect.Message {
-	mi := &file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_msgTypes[0]
+	mi := &file_ch08_client_demo_tinykvpb_tinykv_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -60,7 +60,7 @@ func (x *KeyValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyValue.ProtoReflect.Descriptor instead.
 func (*KeyValue) Descriptor() ([]byte, []int) {
-	return file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_rawDescGZIP(), []int{0}
+	return file_ch08_client_demo_tinykvpb_tinykv_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *KeyValue) GetKey() string {
@@ -94,7 +94,7 @@ type PutRequest struct {
 
 func (x *PutRequest) Reset() {
 	*x = PutRequest{}
-	mi := &file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_msgTypes[1]
+	mi := &file_ch08_client_demo_tinykvpb_tinykv_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -106,7 +106,7 @@ func (x *PutRequest) String() string {
 func (*PutRequest) ProtoMessage() {}
 
 func (x *PutRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_msgTypes[1]
+	mi := &file_ch08_client_demo_tinykvpb_tinykv_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -119,7 +119,7 @@ func (x *PutRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutRequest.ProtoReflect.Descriptor instead.
 func (*PutRequest) Descriptor() ([]byte, []int) {
-	return file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_rawDescGZIP(), []int{1}
+	return file_ch08_client_demo_tinykvpb_tinykv_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *PutRequest) GetKey() string {
@@ -145,7 +145,7 @@ type PutResponse struct {
 
 func (x *PutResponse) Reset() {
 	*x = PutResponse{}
-	mi := &file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_msgTypes[2]
+	mi := &file_ch08_client_demo_tinykvpb_tinykv_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -157,7 +157,7 @@ func (x *PutResponse) String() string {
 func (*PutResponse) ProtoMessage() {}
 
 func (x *PutResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_msgTypes[2]
+	mi := &file_ch08_client_demo_tinykvpb_tinykv_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -170,7 +170,7 @@ func (x *PutResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutResponse.ProtoReflect.Descriptor instead.
 func (*PutResponse) Descriptor() ([]byte, []int) {
-	return file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_rawDescGZIP(), []int{2}
+	return file_ch08_client_demo_tinykvpb_tinykv_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *PutResponse) GetRevision() int64 {
@@ -189,7 +189,7 @@ type GetRequest struct {
 
 func (x *GetRequest) Reset() {
 	*x = GetRequest{}
-	mi := &file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_msgTypes[3]
+	mi := &file_ch08_client_demo_tinykvpb_tinykv_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -201,7 +201,7 @@ func (x *GetRequest) String() string {
 func (*GetRequest) ProtoMessage() {}
 
 func (x *GetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_msgTypes[3]
+	mi := &file_ch08_client_demo_tinykvpb_tinykv_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -214,7 +214,7 @@ func (x *GetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetRequest.ProtoReflect.Descriptor instead.
 func (*GetRequest) Descriptor() ([]byte, []int) {
-	return file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_rawDescGZIP(), []int{3}
+	return file_ch08_client_demo_tinykvpb_tinykv_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *GetRequest) GetKey() string {
@@ -232,7 +232,7 @@ type SnapshotRequest struct {
 
 func (x *SnapshotRequest) Reset() {
 	*x = SnapshotRequest{}
-	mi := &file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_msgTypes[4]
+	mi := &file_ch08_client_demo_tinykvpb_tinykv_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -244,7 +244,7 @@ func (x *SnapshotRequest) String() string {
 func (*SnapshotRequest) ProtoMessage() {}
 
 func (x *SnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_msgTypes[4]
+	mi := &file_ch08_client_demo_tinykvpb_tinykv_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -257,7 +257,7 @@ func (x *SnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRequest.ProtoReflect.Descriptor instead.
 func (*SnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_rawDescGZIP(), []int{4}
+	return file_ch08_client_demo_tinykvpb_tinykv_proto_rawDescGZIP(), []int{4}
 }
 
 type ImportResponse struct {
@@ -269,7 +269,7 @@ type ImportResponse struct {
 
 func (x *ImportResponse) Reset() {
 	*x = ImportResponse{}
-	mi := &file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_msgTypes[5]
+	mi := &file_ch08_client_demo_tinykvpb_tinykv_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -281,7 +281,7 @@ func (x *ImportResponse) String() string {
 func (*ImportResponse) ProtoMessage() {}
 
 func (x *ImportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_msgTypes[5]
+	mi := &file_ch08_client_demo_tinykvpb_tinykv_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -294,7 +294,7 @@ func (x *ImportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportResponse.ProtoReflect.Descriptor instead.
 func (*ImportResponse) Descriptor() ([]byte, []int) {
-	return file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_rawDescGZIP(), []int{5}
+	return file_ch08_client_demo_tinykvpb_tinykv_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ImportResponse) GetStored() int64 {
@@ -313,7 +313,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_msgTypes[6]
+	mi := &file_ch08_client_demo_tinykvpb_tinykv_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -325,7 +325,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_msgTypes[6]
+	mi := &file_ch08_client_demo_tinykvpb_tinykv_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -338,7 +338,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_rawDescGZIP(), []int{6}
+	return file_ch08_client_demo_tinykvpb_tinykv_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *WatchRequest) GetKey() string {
@@ -362,7 +362,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_msgTypes[7]
+	mi := &file_ch08_client_demo_tinykvpb_tinykv_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -374,7 +374,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_msgTypes[7]
+	mi := &file_ch08_client_demo_tinykvpb_tinykv_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -387,7 +387,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_rawDescGZIP(), []int{7}
+	return file_ch08_client_demo_tinykvpb_tinykv_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *WatchResponse) GetAnswer() isWatchResponse_Answer {
@@ -431,11 +431,11 @@ func (*WatchResponse_Created) isWatchResponse_Answer() {}
 
 func (*WatchResponse_Changed) isWatchResponse_Answer() {}
 
-var File_ch08_client_demo_lessons_tinykvpb_tinykv_proto protoreflect.FileDescriptor
+var File_ch08_client_demo_tinykvpb_tinykv_proto protoreflect.FileDescriptor
 
-const file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_rawDesc = "" +
+const file_ch08_client_demo_tinykvpb_tinykv_proto_rawDesc = "" +
 	"\n" +
-	".ch08-client/demo/lessons/tinykvpb/tinykv.proto\x12\x06tinykv\"N\n" +
+	"&ch08-client/demo/tinykvpb/tinykv.proto\x12\x06tinykv\"N\n" +
 	"\bKeyValue\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\x12\x1a\n" +
@@ -463,22 +463,22 @@ const file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_rawDesc = "" +
 	"\x03Get\x12\x12.tinykv.GetRequest\x1a\x10.tinykv.KeyValue\x127\n" +
 	"\bSnapshot\x12\x17.tinykv.SnapshotRequest\x1a\x10.tinykv.KeyValue0\x01\x126\n" +
 	"\x06Import\x12\x12.tinykv.PutRequest\x1a\x16.tinykv.ImportResponse(\x01\x128\n" +
-	"\x05Watch\x12\x14.tinykv.WatchRequest\x1a\x15.tinykv.WatchResponse(\x010\x01B.Z,insideetcd/ch08-client/demo/lessons/tinykvpbb\x06proto3"
+	"\x05Watch\x12\x14.tinykv.WatchRequest\x1a\x15.tinykv.WatchResponse(\x010\x01B&Z$insideetcd/ch08-client/demo/tinykvpbb\x06proto3"
 
 var (
-	file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_rawDescOnce sync.Once
-	file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_rawDescData []byte
+	file_ch08_client_demo_tinykvpb_tinykv_proto_rawDescOnce sync.Once
+	file_ch08_client_demo_tinykvpb_tinykv_proto_rawDescData []byte
 )
 
-func file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_rawDescGZIP() []byte {
-	file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_rawDescOnce.Do(func() {
-		file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_rawDesc), len(file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_rawDesc)))
+func file_ch08_client_demo_tinykvpb_tinykv_proto_rawDescGZIP() []byte {
+	file_ch08_client_demo_tinykvpb_tinykv_proto_rawDescOnce.Do(func() {
+		file_ch08_client_demo_tinykvpb_tinykv_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_ch08_client_demo_tinykvpb_tinykv_proto_rawDesc), len(file_ch08_client_demo_tinykvpb_tinykv_proto_rawDesc)))
 	})
-	return file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_rawDescData
+	return file_ch08_client_demo_tinykvpb_tinykv_proto_rawDescData
 }
 
-var file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
-var file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_goTypes = []any{
+var file_ch08_client_demo_tinykvpb_tinykv_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_ch08_client_demo_tinykvpb_tinykv_proto_goTypes = []any{
 	(*KeyValue)(nil),        // 0: tinykv.KeyValue
 	(*PutRequest)(nil),      // 1: tinykv.PutRequest
 	(*PutResponse)(nil),     // 2: tinykv.PutResponse
@@ -488,7 +488,7 @@ var file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_goTypes = []any{
 	(*WatchRequest)(nil),    // 6: tinykv.WatchRequest
 	(*WatchResponse)(nil),   // 7: tinykv.WatchResponse
 }
-var file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_depIdxs = []int32{
+var file_ch08_client_demo_tinykvpb_tinykv_proto_depIdxs = []int32{
 	0, // 0: tinykv.WatchResponse.changed:type_name -> tinykv.KeyValue
 	1, // 1: tinykv.KV.Put:input_type -> tinykv.PutRequest
 	3, // 2: tinykv.KV.Get:input_type -> tinykv.GetRequest
@@ -507,12 +507,12 @@ var file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_depIdxs = []int32{
 	0, // [0:1] is the sub-list for field type_name
 }
 
-func init() { file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_init() }
-func file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_init() {
-	if File_ch08_client_demo_lessons_tinykvpb_tinykv_proto != nil {
+func init() { file_ch08_client_demo_tinykvpb_tinykv_proto_init() }
+func file_ch08_client_demo_tinykvpb_tinykv_proto_init() {
+	if File_ch08_client_demo_tinykvpb_tinykv_proto != nil {
 		return
 	}
-	file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_msgTypes[7].OneofWrappers = []any{
+	file_ch08_client_demo_tinykvpb_tinykv_proto_msgTypes[7].OneofWrappers = []any{
 		(*WatchResponse_Created)(nil),
 		(*WatchResponse_Changed)(nil),
 	}
@@ -520,17 +520,17 @@ func file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_init() {
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_rawDesc), len(file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ch08_client_demo_tinykvpb_tinykv_proto_rawDesc), len(file_ch08_client_demo_tinykvpb_tinykv_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
-		GoTypes:           file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_goTypes,
-		DependencyIndexes: file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_depIdxs,
-		MessageInfos:      file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_msgTypes,
+		GoTypes:           file_ch08_client_demo_tinykvpb_tinykv_proto_goTypes,
+		DependencyIndexes: file_ch08_client_demo_tinykvpb_tinykv_proto_depIdxs,
+		MessageInfos:      file_ch08_client_demo_tinykvpb_tinykv_proto_msgTypes,
 	}.Build()
-	File_ch08_client_demo_lessons_tinykvpb_tinykv_proto = out.File
-	file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_goTypes = nil
-	file_ch08_client_demo_lessons_tinykvpb_tinykv_proto_depIdxs = nil
+	File_ch08_client_demo_tinykvpb_tinykv_proto = out.File
+	file_ch08_client_demo_tinykvpb_tinykv_proto_goTypes = nil
+	file_ch08_client_demo_tinykvpb_tinykv_proto_depIdxs = nil
 }

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	pb "insideetcd/ch08-client/demo/lessons/tinykvpb"
+	pb "insideetcd/ch08-client/demo/tinykvpb"
 )
 
 // Server is the KV service of tinykv.proto, with the keys in memory. It has one method for each

@@ -5,7 +5,7 @@
 // versions:
 // - protoc-gen-go-grpc v1.6.2
 // - protoc             (unknown)
-// source: ch08-client/demo/lessons/tinykvpb/tinykv.proto
+// source: ch08-client/demo/tinykvpb/tinykv.proto
 
 package tinykvpb
 
@@ -275,5 +275,5 @@ var KV_ServiceDesc = grpc.ServiceDesc{
 			ClientStreams: true,
 		},
 	},
-	Metadata: "ch08-client/demo/lessons/tinykvpb/tinykv.proto",
+	Metadata: "ch08-client/demo/tinykvpb/tinykv.proto",
 }

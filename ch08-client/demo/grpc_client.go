@@ -1,4 +1,4 @@
-package lessons
+package demo
 
 import (
 	"context"
@@ -17,8 +17,8 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
-	"insideetcd/ch08-client/demo/lessons/tinykv"
-	pb "insideetcd/ch08-client/demo/lessons/tinykvpb"
+	"insideetcd/ch08-client/demo/tinykv"
+	pb "insideetcd/ch08-client/demo/tinykvpb"
 )
 
 // How a gRPC client calls the four kinds of methods (book §8.1.3):
@@ -28,16 +28,16 @@ import (
 // The generated client is NewKVClient in tinykvpb/tinykv_grpc.pb.go. etcd's clientv3
 // (ch08-client/clientv3/client.go) is built around such generated clients: it adds endpoints,
 // retries, tokens, and watches that survive their stream.
-var clientLesson = scene.Scene{
+var grpcClientScene = scene.Scene{
 	Name: "grpc-client", Section: "8.1.3",
 	About: lang.Text{EN: "how a gRPC client calls the four kinds of methods", ZH: "gRPC客戶端如何呼叫四種方法"},
-	Play: scene.Lesson(clientSteps, lang.Text{
+	Play: scene.PlaySteps(clientSteps, lang.Text{
 		EN: `In etcd: New in ch08-client/clientv3/client.go makes the connection, step 5 is watchStream in ch08-client/clientv3/watch_stream.go.
-Try next: start a real server with go run ./final/cmd/etcd -data-dir /tmp/lesson.etcd, and call it with the
-generated client of ch08-client/v3rpc/stub, as ch08-client/demo/tour.go does.`,
+Try next: start a real server with go run ./final/cmd/etcd -data-dir /tmp/demo.etcd, and call it with the
+generated client of ch08-client/v3rpc/stub.`,
 		ZH: `在etcd中：ch08-client/clientv3/client.go的New建立連線，第5步是ch08-client/clientv3/watch_stream.go的watchStream。
-接下來可以試試：用go run ./final/cmd/etcd -data-dir /tmp/lesson.etcd啟動真正的伺服器，再仿照
-ch08-client/demo/tour.go，用ch08-client/v3rpc/stub中產生的客戶端呼叫它。`,
+接下來可以試試：用go run ./final/cmd/etcd -data-dir /tmp/demo.etcd啟動真正的伺服器，再用
+ch08-client/v3rpc/stub中產生的客戶端呼叫它。`,
 	}),
 }
 

@@ -1,8 +1,7 @@
-package lessons
+package demo
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -17,16 +16,16 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// This lesson shows the parts of http.Server that chapter 4 uses, in six steps on loopback (book
+// This scene shows the parts of http.Server that chapter 4 uses, in four steps on loopback (book
 // §4.1.1):
 //
 //	go run ./ch04-rafthttp httpserver
-var httpServerLesson = scene.Scene{
+var httpServerScene = scene.Scene{
 	Name: "httpserver", Section: "4.1.1",
-	About: lang.Text{EN: "Go's HTTP server, in six steps", ZH: "Go的HTTP伺服器，共六個步驟"},
-	Play: scene.Lesson(httpServerSteps, lang.Text{
-		EN: "In rafthttp: step 1 is Transport.Handler, 3 is streamHandler, 4 is pipelineHandler, 5 is Server.",
-		ZH: "在rafthttp中：第1步是Transport.Handler，第3步是streamHandler，第4步是pipelineHandler，\n第5步是Server。",
+	About: lang.Text{EN: "Go's HTTP server, in four steps", ZH: "Go的HTTP伺服器，共四個步驟"},
+	Play: scene.PlaySteps(httpServerSteps, lang.Text{
+		EN: "In rafthttp: step 1 is Transport.Handler, and step 3 is streamHandler.",
+		ZH: "在rafthttp中：第1步是Transport.Handler，第3步是streamHandler。",
 	}),
 }
 
@@ -43,14 +42,6 @@ var httpServerSteps = []scene.Step{
 		EN: "Flushed data arrive while the handler still runs, so an answer can be a stream.",
 		ZH: "Flush之後，資料不必等handler返回就會送達，所以回覆可以當成stream。",
 	}},
-	{Run: boundedBody, Proves: lang.Text{
-		EN: "A body is read while it arrives, so a handler can limit its size.",
-		ZH: "body是一邊到達一邊讀取的，所以handler可以限制它的大小。",
-	}},
-	{Run: deadlines, Proves: lang.Text{
-		EN: "A client whose header is too slow is disconnected; a handler notices when its client leaves.",
-		ZH: "標頭送得太慢的客戶端會被中斷連線；客戶端自己斷線時，handler也會知道。",
-	}},
 	{Run: shutdownAndClose, Proves: lang.Text{
 		EN: "Shutdown waits for handlers; a stream that does not end needs Close.",
 		ZH: "Shutdown會等handler返回；不會結束的stream要用Close關閉。",
@@ -61,7 +52,7 @@ var httpServerSteps = []scene.Step{
 func serve(server *http.Server) (addr string, stop func()) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
-		panic(err) // the lesson needs a loopback network
+		panic(err) // the scene needs a loopback network
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- server.Serve(l) }()
@@ -169,77 +160,6 @@ func flushIsStreaming() (seen []string, err error) {
 	_, err = lines.ReadByte()
 	seen = append(seen, fmt.Sprintf("the handler returns: %v", err))
 	return seen, scene.Expect(errors.Is(err, io.EOF), "the stream ends with its handler: %v", err)
-}
-
-func boundedBody() (seen []string, err error) {
-	const most = 1000
-	addr, stop := serve(&http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		n, err := io.Copy(io.Discard, http.MaxBytesReader(w, r.Body, most))
-		if err != nil {
-			http.Error(w, fmt.Sprintf("%d bytes are enough", n), http.StatusRequestEntityTooLarge)
-		}
-	})})
-	defer stop()
-	client, done := newClient()
-	defer done()
-	for _, size := range []int{most, most + 1} {
-		resp, err := client.Post("http://"+addr, "text/plain", bytes.NewReader(make([]byte, size)))
-		if err != nil {
-			return seen, err
-		}
-		_ = resp.Body.Close()
-		seen = append(seen, fmt.Sprintf("%d bytes → %s", size, resp.Status))
-		if err := scene.Expect((resp.StatusCode == 200) == (size <= most), "%d bytes: %s", size, resp.Status); err != nil {
-			return seen, err
-		}
-	}
-	return seen, nil
-}
-
-func deadlines() (seen []string, err error) {
-	addr, stop := serve(&http.Server{ReadHeaderTimeout: 50 * time.Millisecond})
-	defer stop()
-	slow, err := net.Dial("tcp", addr)
-	if err != nil {
-		return seen, err
-	}
-	defer slow.Close()
-	start := time.Now()
-	if _, err := io.WriteString(slow, "GET / HTTP/1.1\r\nHost: "); err != nil { // … and no more
-		return seen, err
-	}
-	_, _ = io.Copy(io.Discard, slow) // ends when the server closes
-	seen = append(seen, "an incomplete header: the server closes the connection")
-	if err := scene.Expect(time.Since(start) < 10*time.Second, "a slow header takes %v", time.Since(start)); err != nil {
-		return seen, err
-	}
-
-	// A second server, without that limit: on a busy machine even a complete header may be late.
-	begun, left := make(chan struct{}), make(chan struct{})
-	addr, stop = serve(&http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		close(begun)
-		<-r.Context().Done() // ends when the client has closed its connection
-		close(left)
-	})})
-	defer stop()
-	client, done := newClient()
-	defer done()
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	go func() {
-		<-begun
-		cancel()
-	}()
-	req, _ := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+addr, nil)
-	_, err = client.Do(req)
-	seen = append(seen, fmt.Sprintf("the client gives up: %v", errors.Is(err, context.Canceled)))
-	select {
-	case <-left:
-		seen = append(seen, "the handler notices, by r.Context()")
-		return seen, nil
-	case <-time.After(10 * time.Second):
-		return seen, errors.New("the handler does not notice that its client has disconnected")
-	}
 }
 
 func shutdownAndClose() (seen []string, err error) {

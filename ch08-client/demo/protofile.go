@@ -1,4 +1,4 @@
-package lessons
+package demo
 
 import (
 	"fmt"
@@ -9,7 +9,7 @@ import (
 	"insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
-	pb "insideetcd/ch08-client/demo/lessons/tinykvpb"
+	pb "insideetcd/ch08-client/demo/tinykvpb"
 )
 
 // What a proto file defines, and which parts of it are sent (book §8.1.1):
@@ -19,18 +19,18 @@ import (
 // Read tinykvpb/tinykv.proto first: 60 lines. `go generate ./...` generates the Go code
 // beside it. etcd's messages are in ch01-intro/api/etcdserverpb, its services in
 // ch08-client/v3rpc/stub.
-var protoFileLesson = scene.Scene{
+var protoFileScene = scene.Scene{
 	Name: "protofile", Section: "8.1.1",
 	About: lang.Text{EN: "what a proto file defines, and what of it is sent", ZH: "proto檔案定義了什麼，其中哪些會送出"},
-	Play: scene.Lesson(protoFileSteps, lang.Text{
+	Play: scene.PlaySteps(protoFileSteps, lang.Text{
 		EN: `In etcd: the services are ch08-client/v3rpc/stub/*.proto, the messages ch01-intro/api/etcdserverpb/*.proto.
-Try next: give PutRequest a field "int64 lease = 3;" in ch08-client/demo/lessons/tinykvpb/tinykv.proto, run
+Try next: give PutRequest a field "int64 lease = 3;" in ch08-client/demo/tinykvpb/tinykv.proto, run
   go generate ./...
-and then this lesson again: step 4 no longer holds, for the field is known now.`,
+and then this scene again: step 4 no longer holds, for the field is known now.`,
 		ZH: `在etcd中：服務定義在ch08-client/v3rpc/stub/*.proto，訊息在ch01-intro/api/etcdserverpb/*.proto。
-接下來可以試試：在ch08-client/demo/lessons/tinykvpb/tinykv.proto為PutRequest加上「int64 lease = 3;」，執行
+接下來可以試試：在ch08-client/demo/tinykvpb/tinykv.proto為PutRequest加上「int64 lease = 3;」，執行
   go generate ./...
-再執行一次這一課：第4步不再成立，因為程式已經認識這個欄位。`,
+再執行一次這個場景：第4步不再成立，因為程式已經認識這個欄位。`,
 	}),
 }
 
@@ -54,7 +54,7 @@ var protoFileSteps = []scene.Step{
 }
 
 func fourKinds() (seen []string, err error) {
-	methods := pb.File_ch08_client_demo_lessons_tinykvpb_tinykv_proto.Services().Get(0).Methods()
+	methods := pb.File_ch08_client_demo_tinykvpb_tinykv_proto.Services().Get(0).Methods()
 	kinds := map[[2]bool]bool{}
 	for i := range methods.Len() {
 		m := methods.Get(i)

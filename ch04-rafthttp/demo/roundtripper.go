@@ -1,9 +1,8 @@
-package lessons
+package demo
 
 import (
 	"bufio"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -12,24 +11,23 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// This lesson shows the parts of http.Transport that chapter 4 uses, in six steps on loopback (book
+// This scene shows the parts of http.Transport that chapter 4 uses, in four steps on loopback (book
 // §4.1.2):
 //
 //	go run ./ch04-rafthttp roundtripper
-var roundTripperLesson = scene.Scene{
+var roundTripperScene = scene.Scene{
 	Name: "roundtripper", Section: "4.1.2",
-	About: lang.Text{EN: "Go's HTTP client, in six steps", ZH: "Go的HTTP客戶端，共六個步驟"},
-	Play: scene.Lesson(roundTripperSteps, lang.Text{
+	About: lang.Text{EN: "Go's HTTP client, in four steps", ZH: "Go的HTTP客戶端，共四個步驟"},
+	Play: scene.PlaySteps(roundTripperSteps, lang.Text{
 		EN: "In rafthttp: Transport.streamRt and pipelineRt are RoundTrippers. With step 3 its tests use a\n" +
-			"network in memory; step 5 is streamReader; step 6 is why the pipeline delivers no message twice.",
+			"network in memory. Step 4 is why the pipeline delivers no message twice.",
 		ZH: "在rafthttp中：Transport.streamRt和pipelineRt都是RoundTripper。測試用第3步換成記憶體中的網路；\n" +
-			"第5步是streamReader；第6步說明pipeline為什麼不會重複送達訊息。",
+			"第4步說明pipeline為什麼不會重複送達訊息。",
 	}),
 }
 
@@ -45,14 +43,6 @@ var roundTripperSteps = []scene.Step{
 	{Run: otherNetwork, Proves: lang.Text{
 		EN: "Transport connects with a function that can be replaced, and with it the network.",
 		ZH: "Transport建立連線的函式可以替換，所以整個網路都可以替換。",
-	}},
-	{Run: wrapped, Proves: lang.Text{
-		EN: "A RoundTripper can wrap another one, for example to add headers, traces or faults.",
-		ZH: "RoundTripper可以包裝另一個RoundTripper，例如加上標頭、追蹤或故障。",
-	}},
-	{Run: cancelled, Proves: lang.Text{
-		EN: "When the context of a request ends, the request ends at once, even in the middle of an answer.",
-		ZH: "請求的context結束時，請求立刻結束，即使回覆只讀到一半。",
 	}},
 	{Run: noRetryOfPost, Proves: lang.Text{
 		EN: "After a lost connection a GET may be sent again. A POST that may have arrived is not.",
@@ -140,74 +130,6 @@ func otherNetwork() (seen []string, err error) {
 	body, err := io.ReadAll(resp.Body)
 	seen = append(seen, fmt.Sprintf("answer: %q", body))
 	return seen, scene.Expect(err == nil && string(body) == "peer:", "the answer is %q, %v", body, err)
-}
-
-// roundTripper is a function that implements http.RoundTripper.
-type roundTripper func(*http.Request) (*http.Response, error)
-
-func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
-
-func wrapped() (seen []string, err error) {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		fmt.Fprint(w, "from member ", r.Header.Get("X-Server-From"))
-	}))
-	defer server.Close()
-	t := &http.Transport{}
-	defer t.CloseIdleConnections()
-	count := 0
-	wrapper := roundTripper(func(r *http.Request) (*http.Response, error) {
-		r = r.Clone(r.Context()) // a RoundTripper MUST NOT change the caller's request
-		r.Header.Set("X-Server-From", "7")
-		if count++; count == 2 {
-			return nil, errors.New("a fault for a test")
-		}
-		return t.RoundTrip(r)
-	})
-	resp, err := get(wrapper, server.URL)
-	if err != nil {
-		return seen, err
-	}
-	body, _ := io.ReadAll(resp.Body)
-	_ = resp.Body.Close()
-	_, fault := get(wrapper, server.URL)
-	seen = append(seen, fmt.Sprintf("first: %q", body), fmt.Sprintf("second: %v", fault))
-	return seen, scene.Expect(string(body) == "from member 7" && fault != nil, "the wrapper was not used")
-}
-
-func cancelled() (seen []string, err error) {
-	gone := make(chan struct{})
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		fmt.Fprintln(w, "first message")
-		_ = http.NewResponseController(w).Flush()
-		<-r.Context().Done()
-		close(gone)
-	}))
-	defer server.Close()
-	t := &http.Transport{}
-	defer t.CloseIdleConnections()
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	req, _ := http.NewRequestWithContext(ctx, http.MethodGet, server.URL, nil)
-	resp, err := t.RoundTrip(req)
-	if err != nil {
-		return seen, err
-	}
-	defer resp.Body.Close()
-	body := bufio.NewReader(resp.Body)
-	line, err := body.ReadString('\n')
-	if err != nil {
-		return seen, err
-	}
-	cancel()
-	_, err = body.ReadString('\n')
-	seen = append(seen, "read "+strings.TrimSpace(line), fmt.Sprintf("then: %v", err))
-	select {
-	case <-gone:
-		seen = append(seen, "the server's handler has ended, too")
-	case <-time.After(10 * time.Second):
-		return seen, errors.New("the server does not notice")
-	}
-	return seen, scene.Expect(errors.Is(err, context.Canceled), "reading ended with %v", err)
 }
 
 func noRetryOfPost() (seen []string, err error) {

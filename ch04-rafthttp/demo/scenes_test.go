@@ -1,0 +1,21 @@
+package demo
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"go.uber.org/goleak"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/scene"
+)
+
+// Every sentence of these scenes holds, and no goroutine is left running.
+func TestEachStepProvesItsSentence(t *testing.T) {
+	for _, s := range []scene.Scene{httpServerScene, roundTripperScene} {
+		t.Run(s.Name, func(t *testing.T) {
+			defer goleak.VerifyNone(t, goleak.IgnoreCurrent())
+			require.NoError(t, s.Play(lang.Story{Out: t.Output()}))
+		})
+	}
+}
