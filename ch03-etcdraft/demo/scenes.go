@@ -68,7 +68,7 @@ func expect(holds bool, what string) error {
 // playScript returns the scene of a script, see package script.
 func playScript(name, section string, about lang.Text) scene.Scene {
 	return scene.Scene{Name: name, Section: section, About: about, Play: func(story lang.Story) error {
-		output, err := script.Draw(story, name, scene.Get(script.Text(name, story.In)))
+		output, err := script.Play(story, name)
 		fmt.Fprintln(story.Out, output)
 		return err
 	}}

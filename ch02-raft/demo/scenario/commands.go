@@ -1,9 +1,7 @@
 package scenario
 
 import (
-	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"insideetcd/ch02-raft/sim"
@@ -15,194 +13,131 @@ import (
 // waits for an event fails.
 const maxRounds = 1000
 
-func (p *Player) tick(words []string) error {
-	count, ids := 1, p.bench.Servers()
-	if len(words) > 1 {
-		n, err := strconv.Atoi(words[1])
-		if err != nil {
-			return fmt.Errorf("%q is not a number of ticks", words[1])
-		}
-		count = n
+func (p *Player) cluster(args Words) {
+	options := args.Options("nodes", "heartbeat", "seed", "prevote", "checkquorum", "lease")
+	config := sim.Config{
+		ElectionTicks:  10,
+		HeartbeatTicks: int(options.Number("heartbeat", 1)),
+		PreVote:        options.Has("prevote"),
+		CheckQuorum:    options.Has("checkquorum") || options.Has("lease"),
+		LeaseRead:      options.Has("lease"),
+		Explain:        true,
 	}
-	if words[0] != "all" {
-		id, err := p.server(words[0])
-		if err != nil {
-			return err
-		}
-		ids = []uint64{id}
+	nodes := int(options.Number("nodes", 3))
+
+	bench, err := sim.NewBench(p.engine, config, nodes, options.Number("seed", 1), nil)
+	if err != nil {
+		Failf("%w", err)
 	}
-	for range count {
-		if err := p.tickAll(ids); err != nil {
-			return err
-		}
-	}
-	return nil
+	bench.Watch(p)
+	p.bench = bench
 }
 
-func (p *Player) tickAll(ids []uint64) error {
+func (p *Player) tick(args Words) {
+	id := p.server(args.At(0))
+	count := uint64(1)
+	if len(args) > 1 {
+		count = args.Number(1)
+	}
+	for range count {
+		p.tickOnce(id)
+	}
+}
+
+func (p *Player) tickOnce(ids ...uint64) {
 	p.bench.Advance(sim.Tick)
 	for _, id := range ids {
 		p.bench.Tick(id)
 	}
-	return p.moved()
+	p.moved()
 }
 
-func (p *Player) run(words []string) error {
-	count, err := strconv.Atoi(words[0])
-	if err != nil {
-		return fmt.Errorf("%q is not a number of ticks", words[0])
+func (p *Player) run(args Words) {
+	for range args.Number(0) {
+		p.tickOnce(p.bench.Servers()...)
+		p.deliverAll()
 	}
-	for range count {
-		if err := p.tickAll(p.bench.Servers()); err != nil {
-			return err
-		}
-		if err := p.deliverAll(); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
-func (p *Player) role(id uint64) string { return p.bench.Frame().Servers[id-1].Role }
-
-func (p *Player) campaign(words []string) error {
-	id, err := p.server(words[0])
-	if err != nil {
-		return err
-	}
-	before := p.bench.Frame().Servers[id-1]
+func (p *Player) campaign(args Words) {
+	id := p.server(args.At(0))
+	before := p.frameOf(id)
 	for range maxRounds {
-		if err := p.tickAll([]uint64{id}); err != nil {
-			return err
-		}
-		now := p.bench.Frame().Servers[id-1]
+		p.tickOnce(id)
+		now := p.frameOf(id)
 		if now.Role == "pre-candidate" || now.Term > before.Term {
-			return nil
+			return
 		}
 	}
-	return fmt.Errorf("S%d did not campaign in %d ticks, it is %s of term %d", id, maxRounds, before.Role, before.Term)
+	Failf("S%d did not campaign in %d ticks, it is %s of term %d", id, maxRounds, before.Role, before.Term)
 }
 
-func (p *Player) elect(words []string) error {
-	id, err := p.server(words[0])
-	if err != nil {
-		return err
-	}
+func (p *Player) elect(args Words) {
+	id := p.server(args.At(0))
 	for range 10 {
-		if err := p.campaign(words); err != nil {
-			return err
-		}
-		if err := p.deliverAll(); err != nil {
-			return err
-		}
-		if p.role(id) == "leader" {
-			return nil
+		p.campaign(args)
+		p.deliverAll()
+		if p.frameOf(id).Role == "leader" {
+			return
 		}
 	}
-	return fmt.Errorf("S%d is not elected, it is %s", id, p.role(id))
+	Failf("S%d is not elected, it is %s", id, p.frameOf(id).Role)
 }
 
-// filter chooses messages under way, oldest first.
-type filter struct {
-	count, from, to, seq int
-	kind                 string
+func (p *Player) deliver(filter Words) {
+	if len(filter) == 0 {
+		p.deliverAll()
+		return
+	}
+	p.eachMessage(filter, p.bench.Deliver)
 }
 
-func parseFilter(words []string) (f filter, err error) {
-	for _, w := range words {
-		switch name, value, _ := strings.Cut(w, "="); name {
-		case "n", "from", "to", "seq":
-			if _, err := option(words, name, 0); err != nil {
-				return f, err
-			}
-		case "kind":
-			f.kind = value
-		default:
-			return f, fmt.Errorf("%s is not a filter; there are n=COUNT, from=N, to=N, kind=NAME and seq=NUMBER", w)
-		}
-	}
-	f.count, _ = option(words, "n", 0)
-	f.from, _ = option(words, "from", 0)
-	f.to, _ = option(words, "to", 0)
-	f.seq, _ = option(words, "seq", 0)
-	return f, nil
-}
-
-func (p *Player) chosen(words []string) ([]sim.Flight, error) {
-	f, err := parseFilter(words)
-	if err != nil {
-		return nil, err
-	}
-	var chosen []sim.Flight
-	for _, m := range p.bench.Wire() {
-		if (f.from == 0 || m.From == uint64(f.from)) && (f.to == 0 || m.To == uint64(f.to)) && (f.kind == "" || m.Kind == f.kind) &&
-			(f.seq == 0 || m.Seq == uint64(f.seq)) && (f.count == 0 || len(chosen) < f.count) {
-			chosen = append(chosen, m)
-		}
-	}
-	return chosen, nil
-}
-
-func (p *Player) deliver(words []string) error {
-	if len(words) == 0 {
-		return p.deliverAll()
-	}
-	chosen, err := p.chosen(words)
-	if err != nil {
-		return err
-	}
-	return p.each(chosen, p.bench.Deliver)
-}
-
-// each delivers or drops messages, one after the other.
-func (p *Player) each(messages []sim.Flight, do func(seq uint64)) error {
-	for _, m := range messages {
-		do(m.Seq)
-		if err := p.moved(); err != nil {
-			return err
-		}
-	}
-	return nil
+func (p *Player) drop(filter Words) {
+	p.eachMessage(filter, p.bench.Drop)
 }
 
 // deliverAll delivers until nothing is under way.
-func (p *Player) deliverAll() error {
+func (p *Player) deliverAll() {
 	for range maxRounds {
-		wire := p.bench.Wire()
-		if len(wire) == 0 || p.bench.Err() != nil {
-			return nil
+		if len(p.bench.Wire()) == 0 || p.bench.Err() != nil {
+			return
 		}
-		if err := p.each(wire, p.bench.Deliver); err != nil {
-			return err
-		}
+		p.eachMessage(nil, p.bench.Deliver)
 	}
-	return fmt.Errorf("every message leads to more messages")
+	Failf("every message leads to more messages")
 }
 
-func (p *Player) drop(words []string) error {
-	chosen, err := p.chosen(words)
-	if err != nil {
-		return err
+// eachMessage delivers or drops the messages that the filter chooses, oldest first.
+func (p *Player) eachMessage(filter Words, do func(seq uint64)) {
+	chosen, _ := Select(p.bench.Wire(), filter, func(m sim.Flight) Header {
+		return Header{From: m.From, To: m.To, Kind: m.Kind, Seq: m.Seq}
+	})
+	for _, m := range chosen {
+		do(m.Seq)
+		p.moved()
 	}
-	return p.each(chosen, p.bench.Drop)
 }
 
-func (p *Player) partition(words []string) error {
-	group := map[uint64]int{}
-	at := 1
-	for _, w := range words {
-		if w == "|" {
-			at++
-			continue
+func (p *Player) partition(args Words) {
+	groupOf := map[uint64]int{}
+	group := 1
+	for _, word := range args {
+		if word == "|" {
+			group++
+		} else {
+			groupOf[p.server(word)] = group
 		}
-		id, err := p.server(w)
-		if err != nil {
-			return err
-		}
-		group[id] = at
 	}
-	p.cutWhere(func(from, to uint64) bool { return group[from] != group[to] })
-	return nil
+	p.cutWhere(func(from, to uint64) bool { return groupOf[from] != groupOf[to] })
+}
+
+func (p *Player) isolate(args Words) {
+	id := p.server(args.At(0))
+	p.cutWhere(func(from, to uint64) bool { return from == id || to == id })
+}
+
+func (p *Player) heal(Words) {
+	p.bench.Heal()
 }
 
 func (p *Player) cutWhere(cut func(from, to uint64) bool) {
@@ -215,104 +150,63 @@ func (p *Player) cutWhere(cut func(from, to uint64) bool) {
 	}
 }
 
-func (p *Player) isolate(words []string) error {
-	id, err := p.server(words[0])
-	if err == nil {
-		p.cutWhere(func(from, to uint64) bool { return from == id || to == id })
-	}
-	return err
+func (p *Player) crash(args Words) {
+	id := p.server(args.At(0))
+	keep := args[1:].Options("keep").Number("keep", 0)
+	p.bench.Crash(id, int(keep))
 }
 
-func (p *Player) cut(words []string) error {
-	from, err := p.server(words[0])
-	if err != nil {
-		return err
+func (p *Player) propose(args Words) {
+	id := p.runningServer(args.At(0))
+	key, value, _ := strings.Cut(args.At(1), "=")
+	if key == "" || value == "" {
+		Failf("%q is not KEY=VALUE", args[1])
 	}
-	to, err := p.server(words[1])
-	if err == nil {
-		p.bench.Cut(from, to)
-	}
-	return err
+	p.bench.Request(id, sim.Op{Kind: "put", Key: key, New: value})
 }
 
-func (p *Player) crash(words []string) error {
-	id, err := p.server(words[0])
-	if err != nil {
-		return err
+func (p *Player) read(args Words) {
+	id := p.runningServer(args.At(0))
+	key := args.At(1)
+	if args[2:].Options("local").Has("local") {
+		p.bench.ReadLocally(id, key)
+	} else {
+		p.bench.Request(id, sim.Op{Kind: "get", Key: key})
 	}
-	keep, err := option(words[1:], "keep", 0)
-	if err == nil {
-		p.bench.Crash(id, keep)
-	}
-	return err
 }
 
-func (p *Player) transfer(words []string) error {
-	id, err := p.server(words[0])
-	if err != nil {
-		return err
-	}
-	to, err := p.server(words[1])
-	if err == nil {
-		p.bench.Transfer(id, to)
-	}
-	return err
+func (p *Player) timeout(args Words) {
+	p.bench.GiveUp(p.request(args.At(0)))
 }
 
-// runningServer reads the number of a server, and returns an error if it is not running.
-func (p *Player) runningServer(word string) (uint64, error) {
-	id, err := p.server(word)
-	if err == nil && !slices.ContainsFunc(p.bench.Frame().Servers, func(s sim.ServerFrame) bool { return s.ID == id && s.Up }) {
-		err = fmt.Errorf("S%d is not running", id)
+// server parses the number of a server.
+func (p *Player) server(word string) uint64 {
+	id := parseNumber(word)
+	if !slices.Contains(p.bench.Servers(), id) {
+		Failf("there is no server %d; the servers are 1 to %d", id, len(p.bench.Servers()))
 	}
-	return id, err
+	return id
 }
 
-func (p *Player) propose(words []string) error {
-	id, err := p.runningServer(words[0])
-	key, value, ok := strings.Cut(words[1], "=")
-	if err == nil && (!ok || key == "" || value == "") {
-		err = fmt.Errorf("%q is not KEY=VALUE", words[1])
+// runningServer parses the number of a server that must be running.
+func (p *Player) runningServer(word string) uint64 {
+	id := p.server(word)
+	if !p.bench.Up(id) {
+		Failf("S%d is not running", id)
 	}
-	if err == nil {
-		p.bench.Request(id, sim.Op{Kind: "put", Key: key, New: value})
-	}
-	return err
+	return id
 }
 
-func (p *Player) cas(words []string) error {
-	id, err := p.runningServer(words[0])
-	if err == nil {
-		p.bench.Request(id, sim.Op{Kind: "cas", Key: words[1], Old: strings.TrimPrefix(words[2], "-"), New: words[3]})
+// request parses the number of a request that a client has made.
+func (p *Player) request(word string) uint64 {
+	n := parseNumber(word)
+	if n == 0 || n > uint64(len(p.bench.History())) {
+		Failf("there was no request %d", n)
 	}
-	return err
+	return n
 }
 
-func (p *Player) read(words []string) error {
-	id, err := p.runningServer(words[0])
-	switch {
-	case err != nil:
-	case len(words) > 2 && words[2] == "local":
-		p.bench.ReadLocally(id, words[1])
-	default:
-		p.bench.Request(id, sim.Op{Kind: "get", Key: words[1]})
-	}
-	return err
-}
-
-func (p *Player) timeout(words []string) error {
-	n, err := p.request(words[0])
-	if err == nil {
-		p.bench.GiveUp(n)
-	}
-	return err
-}
-
-// request reads "3" or "#3".
-func (p *Player) request(word string) (uint64, error) {
-	n, err := strconv.ParseUint(strings.TrimPrefix(word, "#"), 10, 64)
-	if err != nil || n == 0 || n > uint64(len(p.bench.History())) {
-		return 0, fmt.Errorf("there was no request %s", word)
-	}
-	return n, nil
+// frameOf returns the current state of a server.
+func (p *Player) frameOf(id uint64) sim.ServerFrame {
+	return p.bench.Frame().Servers[id-1]
 }

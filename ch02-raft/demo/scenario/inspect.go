@@ -1,9 +1,7 @@
 package scenario
 
 import (
-	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 
 	"insideetcd/ch02-raft/sim"
@@ -11,19 +9,18 @@ import (
 
 // This file shows the state of the cluster, and checks what a script expects of it.
 
-func (p *Player) wire([]string) error {
+func (p *Player) wire(Words) {
 	for _, m := range p.bench.Wire() {
 		fmt.Fprintf(&p.out, "S%d → S%d %s term %d (%v)\n", m.From, m.To, m.Kind, m.Term, m.Body)
 	}
 	if len(p.bench.Wire()) == 0 {
 		fmt.Fprintln(&p.out, "no message is under way")
 	}
-	return nil
 }
 
 // log prints each log: an entry is index/term and what it does, in parentheses if it is not on
 // disk yet. A bar follows the last committed one.
-func (p *Player) log([]string) error {
+func (p *Player) log(Words) {
 	for _, s := range p.bench.Frame().Servers {
 		fmt.Fprintf(&p.out, "S%d", s.ID)
 		if s.Snapshot > 0 {
@@ -40,7 +37,6 @@ func (p *Player) log([]string) error {
 		}
 		p.out.WriteString("\n")
 	}
-	return nil
 }
 
 func entry(e sim.EntryFrame) string {
@@ -51,7 +47,7 @@ func entry(e sim.EntryFrame) string {
 	return text
 }
 
-func (p *Player) status([]string) error {
+func (p *Player) status(Words) {
 	for _, s := range p.bench.Frame().Servers {
 		fmt.Fprintf(&p.out, "S%d %-13s term %d vote %s leader %s commit %d applied %d log %s", s.ID, s.Role, s.Term,
 			name(s.Vote), name(s.Leader), s.Commit, s.Applied, span(s))
@@ -62,7 +58,6 @@ func (p *Player) status([]string) error {
 		}
 		p.out.WriteString("\n")
 	}
-	return nil
 }
 
 func span(s sim.ServerFrame) string {
@@ -79,111 +74,87 @@ func name(id uint64) string {
 	return fmt.Sprintf("S%d", id)
 }
 
-func (p *Player) state([]string) error {
+func (p *Player) state(Words) {
 	for _, s := range p.bench.Frame().Servers {
 		fmt.Fprintf(&p.out, "S%d applied %d: %s\n", s.ID, s.Applied, strings.Join(s.State, " "))
 	}
-	return nil
 }
 
-func (p *Player) history([]string) error {
+func (p *Player) history(Words) {
 	for _, op := range p.bench.History() {
 		fmt.Fprintf(&p.out, "S%d %v\n", op.Node, op)
 	}
-	return nil
 }
 
 // expect checks one expectation of the script.
-func (p *Player) expect(words []string) error {
-	f := p.bench.Frame()
-	rest := strings.Join(words[1:], " ")
-	switch words[0] {
-	case "leader", "no":
-		return p.expectLeader(words, f)
-	case "linearizable":
-		return sim.Linearizable(p.bench.History())
-	case "not":
-		if rest == "linearizable" && sim.Linearizable(p.bench.History()) != nil {
-			return nil
+func (p *Player) expect(args Words) {
+	switch what := args.At(0); {
+	case what == "leader":
+		compare("leader", p.leader(), args.At(1))
+	case what == "no" && args.At(1) == "leader":
+		compare("leader", p.leader(), "0")
+	case what == "linearizable":
+		if err := sim.Linearizable(p.bench.History()); err != nil {
+			Failf("%w", err)
 		}
-		return fmt.Errorf("the requests are linearizable")
-	case "wire":
-		return compare("messages under way", len(p.bench.Wire()), rest)
-	case "answer":
-		return p.expectAnswer(words[1:])
+	case what == "not" && args.At(1) == "linearizable":
+		if sim.Linearizable(p.bench.History()) == nil {
+			Failf("the requests are linearizable")
+		}
+	case what == "wire":
+		compare("messages under way", len(p.bench.Wire()), args.At(1))
+	case what == "answer":
+		n := p.request(args.At(1))
+		line := strings.Fields(p.bench.History()[n-1].String())
+		compare(fmt.Sprintf("answer to #%d", n), line[len(line)-1], args.At(2))
+	default:
+		id := p.server(args.At(1))
+		expectServer(p.frameOf(id), what, args.At(2))
 	}
-	if len(words) < 3 {
-		return fmt.Errorf("%q can be expected of a server: expect %s N VALUE", words[0], words[0])
-	}
-	id, err := p.server(words[1])
-	if err != nil {
-		return err
-	}
-	return expectServer(f.Servers[id-1], words[0], strings.Join(words[2:], " "))
 }
 
-func expectServer(s sim.ServerFrame, what, want string) error {
-	who := fmt.Sprintf("%s of S%d", what, s.ID)
+func expectServer(s sim.ServerFrame, what, want string) {
+	var got any
 	switch what {
 	case "role":
-		return compare(who, s.Role, want)
+		got = s.Role
 	case "term":
-		return compare(who, s.Term, want)
+		got = s.Term
 	case "commit":
-		return compare(who, s.Commit, want)
+		got = s.Commit
 	case "applied":
-		return compare(who, s.Applied, want)
+		got = s.Applied
 	case "first":
-		return compare(who, s.Snapshot+1, want)
+		got = s.Snapshot + 1
 	case "last":
-		return compare(who, s.Snapshot+uint64(len(s.Log)), want)
+		got = s.Snapshot + uint64(len(s.Log))
 	case "value":
 		key, _, _ := strings.Cut(want, "=")
-		got := key + "="
+		got = key + "="
 		for _, pair := range s.State {
 			if strings.HasPrefix(pair, key+"=") {
 				got = pair
 			}
 		}
-		return compare(who, got, want)
+	default:
+		Failf("%q cannot be expected", what)
 	}
-	return fmt.Errorf("%q cannot be expected", what)
+	compare(fmt.Sprintf("%s of S%d", what, s.ID), got, want)
 }
 
-func compare(what string, got any, want string) error {
+func compare(what string, got any, want string) {
 	if fmt.Sprint(got) != want {
-		return fmt.Errorf("expected %s: %s, got: %v", what, want, got)
+		Failf("expected %s: %s, got: %v", what, want, got)
 	}
-	return nil
 }
 
-// expectLeader checks which server leads in the highest term that has a leader.
-func (p *Player) expectLeader(words []string, f sim.Frame) error {
-	leader, term := uint64(0), uint64(0)
-	for _, s := range f.Servers {
-		if s.Up && s.Role == "leader" && s.Term >= term {
-			leader, term = s.ID, s.Term
+// leader returns the running leader with the highest term, or 0 if no server leads.
+func (p *Player) leader() uint64 {
+	var leader sim.ServerFrame
+	for _, s := range p.bench.Frame().Servers {
+		if s.Up && s.Role == "leader" && s.Term >= leader.Term {
+			leader = s
 		}
 	}
-	want := strings.TrimPrefix(strings.Join(words[1:], " "), "S")
-	if words[0] == "no" {
-		if want != "leader" {
-			return errors.New("the only negative expectation is: expect no leader")
-		}
-		return compare("leader", leader, "0")
-	}
-	return compare("leader", leader, want)
-}
-
-func (p *Player) expectAnswer(words []string) error {
-	if len(words) < 2 {
-		return errors.New("expect answer needs a request and its answer")
-	}
-	n, err := p.request(words[0])
-	if err != nil {
-		return err
-	}
-	got := p.bench.History()[n-1].String()
-	got = got[strings.LastIndex(got, " ")+1:]
-	return compare("answer to #"+strconv.FormatUint(n, 10), got, strings.Join(words[1:], " "))
+	return leader.ID
 }

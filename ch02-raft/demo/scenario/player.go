@@ -1,11 +1,11 @@
 package scenario
 
 import (
+	"bytes"
+	"cmp"
+	"errors"
 	"fmt"
-	"runtime/debug"
 	"slices"
-	"strconv"
-	"strings"
 
 	"insideetcd/ch01-intro/support/trace"
 	"insideetcd/ch02-raft/sim"
@@ -17,8 +17,8 @@ type Player struct {
 	engine sim.Engine
 	bench  *sim.Bench
 	hidden map[string]bool
-	out    strings.Builder
-	failed bool
+	out    bytes.Buffer
+	fatal  error // the violated invariant or the panic that has ended the script
 
 	recorder *recorder // gets the events instead of out; may be nil
 }
@@ -30,153 +30,97 @@ func NewPlayer(engine sim.Engine) *Player {
 
 // Play executes commands, one a line, and returns what happened, a line for each event. A failed
 // expectation, a violated invariant and a mistake in the script are in the output and in the error.
-// After a violation no further command is executed.
-func (p *Player) Play(commands string) (output string, err error) {
-	p.out.Reset()
-	for line := range strings.Lines(commands) {
-		words := strings.Fields(line)
-		if len(words) == 0 || p.failed {
-			continue
-		}
-		if problem := p.command(words[0], words[1:]); problem != nil {
-			fmt.Fprintf(&p.out, "error: %v\n", problem)
-			err = fmt.Errorf("scenario: %s: %w", strings.TrimSpace(line), problem)
-			break
-		}
-		if p.bench != nil && p.bench.Err() != nil {
-			p.failed, err = true, p.bench.Err()
-		}
+// After a violation or a panic, no further command is executed.
+func (p *Player) Play(lines string) (output string, err error) {
+	if p.fatal != nil {
+		return "ok\n", nil
 	}
-	if p.out.Len() == 0 {
-		return "ok\n", err
+	output, err = Execute(lines, &p.out, func(command Words) {
+		if p.fatal == nil {
+			p.execute(command)
+			p.fatal = p.bench.Err()
+		}
+	})
+	if errors.Is(err, errPanic) {
+		p.fatal = err
 	}
-	return p.out.String(), err
+	return output, cmp.Or(err, p.fatal)
 }
 
-// verb is a command: how many arguments it needs, and what it does.
-type verb struct {
-	words int
-	do    func(*Player, []string) error
+// execute runs one command. If there is no cluster yet, it starts the default one first.
+func (p *Player) execute(command Words) {
+	c, known := commands[command[0]]
+	if !known {
+		Failf("unknown command %q; package scenario lists them", command[0])
+	}
+	if p.bench == nil && c.effect != newCluster {
+		p.cluster(nil)
+	}
+	c.do(p, command[1:])
 }
 
-// verbs is the table of commands, which the package comment explains.
-func verbs() map[string]verb {
-	return map[string]verb{
-		"cluster":   {0, (*Player).cluster},
-		"show":      {1, func(p *Player, words []string) error { return p.show(words, false) }},
-		"hide":      {1, func(p *Player, words []string) error { return p.show(words, true) }},
-		"tick":      {1, (*Player).tick},
-		"run":       {1, (*Player).run},
-		"campaign":  {1, (*Player).campaign},
-		"elect":     {1, (*Player).elect},
-		"deliver":   {0, (*Player).deliver},
-		"drop":      {0, (*Player).drop},
-		"wire":      {0, (*Player).wire},
-		"partition": {3, (*Player).partition},
-		"isolate":   {1, (*Player).isolate},
-		"cut":       {2, (*Player).cut},
-		"heal":      {0, func(p *Player, _ []string) error { p.bench.Heal(); return nil }},
-		"slow":      {1, serverVerb(func(p *Player, id uint64) { p.bench.Slow(id) })},
-		"sync":      {1, serverVerb(func(p *Player, id uint64) { p.bench.Sync(id) })},
-		"fast":      {1, serverVerb(func(p *Player, id uint64) { p.bench.Fast(id) })},
-		"crash":     {1, (*Player).crash},
-		"restart":   {1, serverVerb(func(p *Player, id uint64) { p.bench.Start(id) })},
-		"propose":   {2, (*Player).propose},
-		"cas":       {4, (*Player).cas},
-		"read":      {2, (*Player).read},
-		"timeout":   {1, (*Player).timeout},
-		"transfer":  {2, (*Player).transfer},
-		"compact":   {1, serverVerb(func(p *Player, id uint64) { p.bench.Compact(id) })},
-		"log":       {0, (*Player).log},
-		"status":    {0, (*Player).status},
-		"state":     {0, (*Player).state},
-		"history":   {0, (*Player).history},
-		"expect":    {1, (*Player).expect},
-	}
+// effect says what a command does to the cluster, and therefore how it is recorded. A move is the unit of
+// a recording, such as one tick, one message or one crash.
+type effect int
+
+const (
+	noChange   effect = iota // The command only prints or checks something.
+	newCluster               // The command replaces the cluster.
+	oneMove                  // The whole command is a single move.
+	manyMoves                // The command calls Player.moved after each of its moves.
+)
+
+// commands is the table of commands, which the package comment explains.
+var commands = map[string]struct {
+	effect effect
+	do     func(p *Player, args Words)
+}{
+	"cluster": {newCluster, (*Player).cluster},
+
+	"tick":     {manyMoves, (*Player).tick},
+	"run":      {manyMoves, (*Player).run},
+	"campaign": {manyMoves, (*Player).campaign},
+	"elect":    {manyMoves, (*Player).elect},
+	"deliver":  {manyMoves, (*Player).deliver},
+	"drop":     {manyMoves, (*Player).drop},
+
+	"partition": {oneMove, (*Player).partition},
+	"isolate":   {oneMove, (*Player).isolate},
+	"cut":       {oneMove, withTwoServers((*sim.Bench).Cut)},
+	"heal":      {oneMove, (*Player).heal},
+	"slow":      {oneMove, withServer((*sim.Bench).Slow)},
+	"sync":      {oneMove, withServer((*sim.Bench).Sync)},
+	"fast":      {oneMove, withServer((*sim.Bench).Fast)},
+	"crash":     {oneMove, (*Player).crash},
+	"restart":   {oneMove, withServer((*sim.Bench).Start)},
+	"propose":   {oneMove, (*Player).propose},
+	"read":      {oneMove, (*Player).read},
+	"timeout":   {oneMove, (*Player).timeout},
+	"transfer":  {oneMove, withTwoServers((*sim.Bench).Transfer)},
+	"compact":   {oneMove, withServer((*sim.Bench).Compact)},
+
+	"show":    {noChange, func(p *Player, args Words) { p.setHidden(args, false) }},
+	"hide":    {noChange, func(p *Player, args Words) { p.setHidden(args, true) }},
+	"wire":    {noChange, (*Player).wire},
+	"log":     {noChange, (*Player).log},
+	"status":  {noChange, (*Player).status},
+	"state":   {noChange, (*Player).state},
+	"history": {noChange, (*Player).history},
+	"expect":  {noChange, (*Player).expect},
 }
 
-func (p *Player) command(name string, words []string) (err error) {
-	v, ok := verbs()[name]
-	if !ok {
-		return fmt.Errorf("unknown command %q; package scenario lists them", name)
-	}
-	if len(words) < v.words {
-		return fmt.Errorf("%s needs %d arguments", name, v.words)
-	}
-	if name != "cluster" && p.bench == nil {
-		if err := p.cluster(nil); err != nil {
-			return err
-		}
-	}
-	defer func() {
-		if panicked := recover(); panicked != nil {
-			p.failed = true
-			err = fmt.Errorf("panic: %v\n%s", panicked, debug.Stack())
-		}
-	}()
-	return v.do(p, words)
-}
-
-// serverVerb is a command whose only argument is a server.
-func serverVerb(do func(*Player, uint64)) func(*Player, []string) error {
-	return func(p *Player, words []string) error {
-		id, err := p.server(words[0])
-		if err == nil {
-			do(p, id)
-		}
-		return err
+// withServer turns a method of the bench into a command whose argument is a server.
+func withServer(method func(*sim.Bench, uint64)) func(*Player, Words) {
+	return func(p *Player, args Words) {
+		method(p.bench, p.server(args.At(0)))
 	}
 }
 
-// server reads "2" or "S2".
-func (p *Player) server(word string) (uint64, error) {
-	id, err := strconv.ParseUint(strings.TrimPrefix(word, "S"), 10, 64)
-	if err != nil || !slices.Contains(p.bench.Servers(), id) {
-		return 0, fmt.Errorf("%q is no server; there are 1 to %d", word, len(p.bench.Servers()))
+// withTwoServers is like withServer, for a method that takes two servers.
+func withTwoServers(method func(*sim.Bench, uint64, uint64)) func(*Player, Words) {
+	return func(p *Player, args Words) {
+		method(p.bench, p.server(args.At(0)), p.server(args.At(1)))
 	}
-	return id, nil
-}
-
-// option is the value of KEY=VALUE, or fallback.
-func option(words []string, key string, fallback int) (int, error) {
-	for _, w := range words {
-		if name, value, ok := strings.Cut(w, "="); ok && name == key {
-			n, err := strconv.Atoi(value)
-			if err != nil || n < 0 {
-				return 0, fmt.Errorf("%s is not a number", w)
-			}
-			return n, nil
-		}
-	}
-	return fallback, nil
-}
-
-func (p *Player) cluster(words []string) error {
-	values := map[string]int{"nodes": 3, "election": 10, "heartbeat": 1, "seed": 1, "drift": 0}
-	for _, w := range words {
-		name, _, hasValue := strings.Cut(w, "=")
-		if _, known := values[name]; hasValue && !known || !hasValue && !slices.Contains([]string{"prevote", "checkquorum", "lease"}, w) {
-			return fmt.Errorf("a cluster has no setting %s", w)
-		}
-		if !hasValue {
-			continue
-		}
-		n, err := option(words, name, 0)
-		if err != nil {
-			return err
-		}
-		values[name] = n
-	}
-	config := sim.Config{ElectionTicks: values["election"], HeartbeatTicks: values["heartbeat"], DriftPercent: values["drift"],
-		PreVote: slices.Contains(words, "prevote"), LeaseRead: slices.Contains(words, "lease"), Explain: true}
-	config.CheckQuorum = config.LeaseRead || slices.Contains(words, "checkquorum")
-	bench, err := sim.NewBench(p.engine, config, values["nodes"], uint64(values["seed"]), nil)
-	if err != nil {
-		return err
-	}
-	bench.Watch(p)
-	p.bench = bench
-	return nil
 }
 
 // topics are the arguments of show and hide, with the kinds of events that they select.
@@ -192,14 +136,13 @@ var topics = map[string][]trace.Kind{
 	"requests": {trace.Call, trace.Return, trace.Refuse, trace.Timeout},
 }
 
-func (p *Player) show(words []string, hide bool) error {
-	for _, w := range words {
-		if topics[w] == nil {
-			return fmt.Errorf("%q cannot be shown or hidden", w)
+func (p *Player) setHidden(names Words, hidden bool) {
+	for _, topic := range names {
+		if topics[topic] == nil {
+			Failf("%q cannot be shown or hidden", topic)
 		}
-		p.hidden[w] = hide
+		p.hidden[topic] = hidden
 	}
-	return nil
 }
 
 // Event prints one event, if its topic is shown.
@@ -216,10 +159,9 @@ func (p *Player) Event(e trace.Event) {
 	fmt.Fprintln(&p.out, record.Line(e))
 }
 
-// moved follows each tick and each message within a command. Its error ends the command there.
-func (p *Player) moved() error {
-	if p.recorder == nil {
-		return nil
+// moved is called after each tick and each message within a command. The recorder may abort the command there.
+func (p *Player) moved() {
+	if p.recorder != nil {
+		p.recorder.moved()
 	}
-	return p.recorder.moved()
 }

@@ -3,7 +3,6 @@ package scenario
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -25,14 +24,8 @@ const (
 	maxUnderWay = 300 // messages
 )
 
-var (
-	// The commands that make their own moves, those that are one move, and those that change nothing.
-	longCommands  = []string{"tick", "run", "campaign", "elect", "deliver", "drop"}
-	shortCommands = []string{"partition", "isolate", "cut", "heal", "slow", "sync", "fast", "crash", "restart", "propose", "cas", "read", "timeout", "transfer", "compact"}
-	onlyPrinting  = []string{"show", "hide", "wire", "log", "status", "state", "history", "expect"}
-
-	errEnough = errors.New("no further move is wanted")
-)
+// errEnough aborts a command in the middle, because the next act is due or the recording has ended.
+var errEnough = errors.New("no further move is wanted")
 
 // Record plays a scene and its branches. After each act the cluster runs on by itself.
 func (s Scene) Record(engine sim.Engine, acts ...Act) (record.Recording, error) {
@@ -72,9 +65,10 @@ func (r *recorder) scene(s Scene) error {
 func (r *recorder) act() error {
 	act := r.acts[0]
 	verb, _, _ := strings.Cut(act.Command, " ")
+	effect := commands[verb].effect
 	switch {
-	case len(act.Command) > maxCommand || !slices.Contains(longCommands, verb) && !slices.Contains(shortCommands, verb):
-		return fmt.Errorf("scenario: %.*q is not an act; acts are short, and begin with one of %v", maxCommand, act.Command, slices.Concat(longCommands, shortCommands))
+	case len(act.Command) > maxCommand || effect != oneMove && effect != manyMoves:
+		return fmt.Errorf("scenario: %.*q is not an act; acts are short commands that change the cluster", maxCommand, act.Command)
 	case r.Full:
 		return fmt.Errorf("scenario: a run ends after %d moves, or with %d messages under way; act at an earlier step", maxMoves, maxUnderWay)
 	case act.After != r.Next.Moves:
@@ -90,19 +84,22 @@ func (r *recorder) act() error {
 }
 
 // play executes commands, until it is time for the next act.
-func (r *recorder) play(commands ...string) error {
-	for _, command := range commands {
-		words := strings.Fields(command)
-		if r.enough() || slices.Contains(onlyPrinting, words[0]) {
+func (r *recorder) play(lines ...string) error {
+	for _, line := range lines {
+		words := strings.Fields(line)
+		c, known := commands[words[0]]
+		if r.enough() || known && c.effect == noChange {
 			continue
 		}
-		r.command = command
-		err := r.player.command(words[0], words[1:])
-		if err == nil && !slices.Contains(longCommands, words[0]) {
-			err = r.moved()
-		}
-		if err != nil && err != errEnough {
-			return fmt.Errorf("scenario: %s: %w", command, err)
+		r.command = line
+		err := catch(func() {
+			r.player.execute(words)
+			if c.effect != manyMoves {
+				r.moved()
+			}
+		})
+		if err != nil && !errors.Is(err, errEnough) {
+			return fmt.Errorf("scenario: %s: %w", line, err)
 		}
 	}
 	return nil
@@ -113,12 +110,12 @@ func (r *recorder) enough() bool {
 	return bench != nil && (r.Full || bench.Err() != nil || len(r.acts) > 0 && r.Next.Moves >= r.acts[0].After)
 }
 
-// moved records a move.
-func (r *recorder) moved() error {
+// moved records a move, and aborts the command if no further move is wanted.
+func (r *recorder) moved() {
 	frame := r.player.bench.Frame()
 	r.Moved(r.command, frame)
-	if r.Full = r.Next.Moves >= maxMoves || len(frame.Wire) >= maxUnderWay; r.enough() {
-		return errEnough
+	r.Full = r.Next.Moves >= maxMoves || len(frame.Wire) >= maxUnderWay
+	if r.enough() {
+		Failf("%w", errEnough)
 	}
-	return nil
 }

@@ -22,20 +22,20 @@ func steps(t *testing.T, s Scene, acts ...Act) record.Recording {
 func TestARecordingShowsWhatItsScriptPrints(t *testing.T) {
 	for _, scene := range Scenes() {
 		r := steps(t, scene)
-		var commands, recorded []string
+		var lines, recorded []string
 		for _, p := range scene.Paragraphs {
-			commands = append(commands, p.commands...)
+			lines = append(lines, p.commands...)
 			require.Equal(t, p.Comment.EN != "", p.Title.ZH != "", "%s %d: a paragraph with a comment needs a title", scene.Script, p.Number)
 		}
-		stale := slices.Contains(commands, "expect not linearizable")
+		stale := slices.Contains(lines, "expect not linearizable")
 		require.Equal(t, stale, r.Steps[len(r.Steps)-1].Broken != 0, scene.Name)
 		require.False(t, r.Full, scene.Name)
 
-		commands = slices.DeleteFunc(commands, func(c string) bool { return slices.Contains(onlyPrinting, strings.Fields(c)[0]) })
-		printed, err := NewPlayer(paperengine.Engine{}).Play(commands[0] + "\nshow terms saves rules\n" + strings.Join(commands[1:], "\n"))
+		lines = slices.DeleteFunc(lines, func(line string) bool { return commands[strings.Fields(line)[0]].effect == noChange })
+		printed, err := NewPlayer(paperengine.Engine{}).Play(lines[0] + "\nshow terms saves rules\n" + strings.Join(lines[1:], "\n"))
 		require.NoError(t, err)
 		for _, step := range r.Steps {
-			if !slices.Contains(commands, step.Lines[0]) {
+			if !slices.Contains(lines, step.Lines[0]) {
 				recorded = append(recorded, step.Lines...)
 			}
 			require.NotContains(t, r.Texts[step.Sentence].EN+r.Texts[step.Sentence].ZH, "{")
@@ -67,7 +67,7 @@ func TestAnActLosesOneMessage(t *testing.T) {
 
 func TestARecordingIsBounded(t *testing.T) {
 	scene := NewScene("nodes=3")
-	for _, endless := range []string{"run 2000000000", "tick all 2000000000"} {
+	for _, endless := range []string{"run 2000000000", "tick 1 2000000000"} {
 		require.True(t, steps(t, scene, Act{1, endless}).Full, endless)
 	}
 	for want, acts := range map[string][]Act{

@@ -17,10 +17,10 @@
 // default settings. Commands (N: a server; arguments in brackets are optional; FILTER: any of
 // n=COUNT from=N to=N kind=NAME seq=NUMBER):
 //
-//	cluster nodes=3 [election=10] [heartbeat=1] [seed=1] [prevote] [checkquorum] [lease] [drift=PERCENT]
+//	cluster nodes=3 [heartbeat=1] [seed=1] [prevote] [checkquorum] [lease]
 //	show|hide WORD…          which events are printed: messages sends terms roles saves commits
 //	                         applies rules requests; at first all but sends, terms, saves and rules
-//	tick N|all [COUNT]       clocks tick, no message arrives
+//	tick N [COUNT]           N's clock ticks, no message arrives
 //	run COUNT                all clocks tick, all messages arrive, COUNT times
 //	campaign N               N's clock ticks until it asks for votes
 //	elect N                  the same, and messages arrive until N leads
@@ -34,17 +34,18 @@
 //	crash N [keep=RECORDS]   N stops; the first RECORDS (0) of what it is writing survive
 //	restart N
 //	propose N KEY=VALUE      a client writes at N
-//	cas N KEY OLD NEW        a client replaces OLD ("-": no value) by NEW
 //	read N KEY [local]       a client reads; local: N answers from its own state, without asking others
 //	timeout REQUEST          the client stops waiting for request number REQUEST
 //	transfer N TO            N is asked to hand over the leadership
 //	compact N                N makes a snapshot and removes the log before it
 //	log | status | state | history
 //	expect leader N | no leader | role N ROLE | term N T | commit N INDEX | applied N INDEX |
-//	       last N INDEX | first N INDEX | value N KEY=VALUE | answer REQUEST TEXT… |
+//	       last N INDEX | first N INDEX | value N KEY=VALUE | answer REQUEST WORD |
 //	       wire COUNT | linearizable | not linearizable
 //
 // A violated invariant is printed where it happens, and ends the script.
+//
+// Chapter 3 has scripts in the same format, with other commands. Its player is also built on [Replay] and [Execute].
 //
 // For a picture, [Scene.Record] returns every step of a script as plain values: scene.go, record.go. There a paragraph
 // has a short title, from a comment that is not printed: "#= English | 中文".

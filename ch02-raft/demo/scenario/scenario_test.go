@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch02-raft/sim"
 	"insideetcd/ch02-raft/sim/paperengine"
 )
 
@@ -129,12 +130,12 @@ func TestExpectationsCanFail(t *testing.T) {
 		"expect wire 1":           "expected messages under way: 1, got: 0",
 		"expect not linearizable": "the requests are linearizable",
 		"expect weather 1 fine":   `"weather" cannot be expected`,
-		"expect role 9 leader":    `"9" is no server`,
+		"expect role 9 leader":    "there is no server 9",
 		"dance":                   `unknown command "dance"`,
 		"propose 1 x":             `"x" is not KEY=VALUE`,
-		"propose":                 "propose needs 2 arguments",
-		"deliver loudly":          "loudly is not a filter",
-		"cluster size=3":          "a cluster has no setting size=3",
+		"propose":                 "an argument is missing",
+		"deliver loudly":          "there is no option loudly",
+		"cluster size=3":          "there is no option size",
 		"timeout 9":               "there was no request 9",
 	} {
 		out, err := play(t, "elect 1", "propose 1 x=5", "run 1", line)
@@ -147,4 +148,15 @@ func TestRunReportsDifferences(t *testing.T) {
 	output, err := Run(paperengine.Engine{}, "# why\nexpect no leader\n----\nok\n\nexpect wire 0\n----\nmany\n")
 	require.ErrorContains(t, err, "\"expect wire 0\" led to\nok\n\ninstead of\nmany")
 	require.Equal(t, "# why\nexpect no leader\n----\nok\n\nexpect wire 0\n----\nok\n", output)
+}
+
+// unfinishedEngine panics, as the code of a lab does before the learner has written it.
+type unfinishedEngine struct{ sim.Engine }
+
+func (unfinishedEngine) Name() string { panic("not written yet") }
+
+func TestAPanicEndsTheScript(t *testing.T) {
+	output, err := Run(unfinishedEngine{}, "elect 1\nlog\n\nelect 2\n")
+	require.ErrorContains(t, err, "elect 1: panic: not written yet")
+	require.Equal(t, 1, strings.Count(output, "error: panic"))
 }

@@ -3,10 +3,9 @@ package script
 import (
 	"bytes"
 	"fmt"
-	"math"
 	"slices"
-	"strings"
 
+	"insideetcd/ch02-raft/demo/scenario"
 	"insideetcd/ch03-etcdraft/raft"
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
@@ -14,7 +13,7 @@ import (
 // cluster has members and a network in which messages wait until a command delivers or drops them.
 type cluster struct {
 	out     *bytes.Buffer
-	options words
+	options scenario.Words
 	ids     []uint64 // in the order in which they joined, so that each run is the same
 	members map[uint64]*member
 	network []pb.Message
@@ -33,7 +32,7 @@ type answer struct {
 	raft.ReadState
 }
 
-func newCluster(out *bytes.Buffer, voters uint64, options words) *cluster {
+func newCluster(out *bytes.Buffer, voters uint64, options scenario.Words) *cluster {
 	c := &cluster{out: out, options: options, members: map[uint64]*member{}}
 	at := pb.SnapshotMetadata{Index: 1, Term: 1}
 	for i := range voters {
@@ -52,10 +51,10 @@ func (c *cluster) join(id uint64, onDisk raft.Ready) {
 	c.ids, c.members[id] = append(c.ids, id), m
 }
 
-func (c *cluster) run(verb string, args words) error {
+func (c *cluster) run(verb string, args scenario.Words) error {
 	switch verb {
 	case "join":
-		c.join(args.number(0), raft.Ready{})
+		c.join(args.Number(0), raft.Ready{})
 	case "deliver":
 		c.deliver(args)
 	case "drop":
@@ -80,16 +79,16 @@ func (c *cluster) run(verb string, args words) error {
 			c.members[id].showLine()
 		}
 	default:
-		return c.runAt(args.number(0), verb, args[1:])
+		return c.runAt(args.Number(0), verb, args[1:])
 	}
 	return nil
 }
 
 // runAt runs a command that names a member.
-func (c *cluster) runAt(id uint64, verb string, args words) error {
+func (c *cluster) runAt(id uint64, verb string, args scenario.Words) error {
 	m := c.members[id]
 	if m == nil {
-		panic(mistake("there is no such member"))
+		scenario.Failf("there is no such member")
 	}
 	switch verb {
 	case "elect":
@@ -99,19 +98,19 @@ func (c *cluster) runAt(id uint64, verb string, args words) error {
 	case "slow", "fast":
 		m.slow = verb == "slow"
 	case "transfer":
-		m.node.TransferLeader(args.number(0))
+		m.node.TransferLeader(args.Number(0))
 	case "unreachable":
-		m.node.ReportUnreachable(args.number(0))
+		m.node.ReportUnreachable(args.Number(0))
 	case "sent":
 		status := raft.SnapshotFinish
 		if slices.Contains(args, "failed") {
 			status = raft.SnapshotFailure
 		}
-		m.node.ReportSnapshot(args.number(0), status)
+		m.node.ReportSnapshot(args.Number(0), status)
 	case "restart":
 		m.start(id, c.options)
 	case "start", "crash":
-		panic(mistake("in a cluster, use restart"))
+		scenario.Failf("in a cluster, use restart")
 	case "progress":
 		m.showProgress()
 	default:
@@ -158,7 +157,7 @@ func (c *cluster) handleReadies() {
 	}
 }
 
-func (c *cluster) deliver(filter words) {
+func (c *cluster) deliver(filter scenario.Words) {
 	for _, msg := range c.take(filter) {
 		if !c.connected(msg.From) || !c.connected(msg.To) {
 			c.lose(msg)
@@ -178,27 +177,9 @@ func (c *cluster) lose(msg pb.Message) {
 func (c *cluster) connected(id uint64) bool { return c.members[id] != nil && !c.members[id].isolated }
 
 // take removes the messages that match from the network; without a filter, all.
-func (c *cluster) take(filter words) (taken []pb.Message) {
-	want, limit := map[string]string{}, math.MaxInt
-	for _, word := range filter {
-		switch name, value, _ := strings.Cut(word, "="); name {
-		case "from", "to", "kind":
-			want[name] = value
-		case "n":
-			limit = int(number(value))
-		default:
-			panic(mistake("there is no filter " + name))
-		}
-	}
-	is := func(name string, value any) bool { return want[name] == "" || want[name] == fmt.Sprint(value) }
-	var left []pb.Message
-	for _, msg := range c.network {
-		if len(taken) < limit && is("from", msg.From) && is("to", msg.To) && is("kind", msg.Type) {
-			taken = append(taken, msg)
-		} else {
-			left = append(left, msg)
-		}
-	}
-	c.network = left
+func (c *cluster) take(filter scenario.Words) (taken []pb.Message) {
+	taken, c.network = scenario.Select(c.network, filter, func(m pb.Message) scenario.Header {
+		return scenario.Header{From: m.From, To: m.To, Kind: m.Type.String()}
+	})
 	return taken
 }

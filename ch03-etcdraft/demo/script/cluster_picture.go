@@ -124,7 +124,7 @@ func (p *painter) paintCluster(c *cluster, err error) {
 	case stale != raft.None:
 		o.Rows[slices.Index(c.ids, stale)].Broken = true
 	case verb == "elect" && err != nil:
-		r := &o.Rows[slices.Index(c.ids, p.command.number(1))]
+		r := &o.Rows[slices.Index(c.ids, p.command.Number(1))]
 		r.Broken, r.Fault, fault = true, "loses", isNotElected.With(p.command[1])
 	}
 	p.draw(verb, o, cmp.Or(fault, answer, p.tellCommand(), o.tellChange(before), tellMessages(events), o.tellRest()))
@@ -137,7 +137,7 @@ func (p *painter) followReads(c *cluster, answers []answer) (sentence lang.Text,
 		for _, m := range c.members {
 			request.committed = max(request.committed, m.node.BasicStatus().Commit)
 		}
-		p.asked[p.command.number(1)] = append(p.asked[p.command.number(1)], request)
+		p.asked[p.command.Number(1)] = append(p.asked[p.command.Number(1)], request)
 	}
 	for _, a := range answers {
 		at := slices.IndexFunc(p.asked[a.id], func(r read) bool { return r.name == string(a.RequestCtx) })

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"insideetcd/ch02-raft/demo/scenario"
 	"insideetcd/ch03-etcdraft/raft"
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
@@ -36,9 +37,9 @@ func newMember(out io.Writer) *member {
 }
 
 // run runs a command for one member.
-func (m *member) run(verb string, args words) error {
+func (m *member) run(verb string, args scenario.Words) error {
 	if m.node == nil && verb != "start" {
-		panic(mistake("the member is not running"))
+		scenario.Failf("the member is not running")
 	}
 	switch verb {
 	case "start":
@@ -46,7 +47,7 @@ func (m *member) run(verb string, args words) error {
 	case "bootstrap":
 		return m.node.Bootstrap([]raft.Peer{{ID: 1}})
 	case "tick":
-		for range args.number(0) {
+		for range args.Number(0) {
 			m.node.Tick()
 		}
 	case "campaign":
@@ -56,11 +57,11 @@ func (m *member) run(verb string, args words) error {
 	case "propose-conf":
 		return m.proposeConf(args)
 	case "read":
-		m.node.ReadIndex([]byte(args.at(0)))
+		m.node.ReadIndex([]byte(args.At(0)))
 	case "ready":
 		m.showReady()
 	case "persist":
-		return m.persist(args.at(0))
+		return m.persist(args.At(0))
 	case "apply":
 		m.apply(m.rd)
 	case "advance":
@@ -73,7 +74,7 @@ func (m *member) run(verb string, args words) error {
 			m.sync(m.rd)
 		}
 	case "compact":
-		return m.compact(args.number(0), slices.Contains(args, "keeplog"))
+		return m.compact(args.Number(0), slices.Contains(args, "keeplog"))
 	case "crash":
 		m.process = process{}
 	case "log":
@@ -81,13 +82,13 @@ func (m *member) run(verb string, args words) error {
 	case "status":
 		fmt.Fprintln(m.out, m.node.Status())
 	default:
-		panic(mistake("there is no such command"))
+		scenario.Failf("there is no such command")
 	}
 	return nil
 }
 
 // start starts a process. It reads the snapshot and only the entries after it.
-func (m *member) start(id uint64, options words) {
+func (m *member) start(id uint64, options scenario.Words) {
 	snap, err := m.disk.Snapshot()
 	must(err)
 	_ = m.disk.Compact(snap.Metadata.Index) // the error is that there are no entries before it
@@ -98,7 +99,7 @@ func (m *member) start(id uint64, options words) {
 	m.process = process{node: node, applied: max(snap.Metadata.Index, c.Applied)}
 }
 
-func (m *member) propose(data words) error {
+func (m *member) propose(data scenario.Words) error {
 	for _, word := range data {
 		if err := m.node.Propose([]byte(word)); err != nil {
 			return fmt.Errorf("%s: %w", word, err)
@@ -107,12 +108,12 @@ func (m *member) propose(data words) error {
 	return nil
 }
 
-func (m *member) proposeConf(args words) error {
+func (m *member) proposeConf(args scenario.Words) error {
 	text, v1 := strings.CutSuffix(strings.Join(args, " "), " v1")
 	text, explicit := strings.CutSuffix(text, " explicit")
 	changes, err := pb.ConfChangesFromString(text)
 	if err != nil {
-		panic(mistake(err.Error()))
+		scenario.Failf("%w", err)
 	}
 	if v1 {
 		return m.node.ProposeConfChange(pb.ConfChange{Type: changes[0].Type, NodeID: changes[0].NodeID})
@@ -139,7 +140,8 @@ func (m *member) persist(part string) error {
 	case "all":
 		return m.disk.Save(m.rd)
 	}
-	panic(mistake("a Ready has no part " + part))
+	scenario.Failf("a Ready has no part %s", part)
+	return nil
 }
 
 // sync does all that rd asks for.

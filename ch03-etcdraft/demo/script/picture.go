@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch02-raft/demo/scenario"
 	"insideetcd/ch03-etcdraft/raft"
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
@@ -38,7 +39,7 @@ type painter struct {
 	view
 	story           lang.Story
 	paragraph, line int
-	command         words
+	command         scenario.Words
 	names           map[string]int // how often each was used
 
 	ruler    Ruler // as drawn last, if the view has a member
@@ -65,7 +66,7 @@ func (p *painter) beginParagraph() {
 	}
 }
 
-func (p *painter) beginCommand(command words) {
+func (p *painter) beginCommand(command scenario.Words) {
 	if p != nil {
 		p.command, p.line = command, p.line+1
 	}

@@ -14,8 +14,7 @@ import (
 // lastFrames plays a script line by line. After each line that begins with the verb, it compares what that line prints with
 // the last frame. No frame may be red.
 func lastFrames[State any](t *testing.T, name, verb string, compare func(state State, printed string)) {
-	text, err := Text(name, lang.English)
-	require.NoError(t, err)
+	text := scriptText(t, name, lang.English)
 	picture, p, compared := &lang.Picture{}, newPlayer(), 0
 	p.painter = newPainter(lang.Story{Picture: picture}, name)
 	for paragraph := range strings.SplitSeq(text, "\n\n") {

@@ -51,8 +51,6 @@ import (
 	"embed"
 	"fmt"
 	"math"
-	"strconv"
-	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch02-raft/demo/scenario"
@@ -62,34 +60,17 @@ import (
 //go:embed testdata
 var files embed.FS
 
-// Names returns the names of the scripts, sorted.
-func Names() (names []string) {
-	found, err := files.ReadDir("testdata")
-	must(err)
-	for _, file := range found {
-		names = append(names, strings.TrimSuffix(file.Name(), ".txt"))
-	}
-	return names
-}
-
-// Text returns a script with the comments of one language. The error lists the known names.
-func Text(name string, language lang.Language) (string, error) {
+// Play plays the named script and returns it, with comments in the story's language and with what the nodes
+// did this time. It also draws the script's picture, if there is one. The error reports wrong commands, and
+// outputs that differ from the recorded ones.
+func Play(story lang.Story, name string) (output string, err error) {
 	text, err := files.ReadFile("testdata/" + name + ".txt")
 	if err != nil {
-		return "", fmt.Errorf("there is no script %q; there are\n  %s", name, strings.Join(Names(), "\n  "))
+		return "", err
 	}
-	return scenario.In(string(text), language), nil
-}
-
-// Run plays a script and returns it with what the nodes did now. The error contains wrong commands, and
-// outputs that differ from the recorded ones.
-func Run(text string) (output string, err error) { return scenario.Replay(text, newPlayer().play) }
-
-// Draw is Run for the script of this name, and draws its picture if it has a view.
-func Draw(story lang.Story, name, text string) (output string, err error) {
 	p := newPlayer()
 	p.painter = newPainter(story, name)
-	return scenario.Replay(text, p.play)
+	return scenario.Replay(scenario.In(string(text), story.In), p.play)
 }
 
 // player runs commands, on one member or on a cluster.
@@ -106,54 +87,43 @@ func newPlayer() *player {
 	return p
 }
 
-// mistake is the panic of a command that is wrong. Errors and panics of raft are output instead, because
-// scripts show them on purpose.
-type mistake string
-
 // play runs the commands of one step and returns their output.
 func (p *player) play(commands string) (string, error) {
-	p.out.Reset()
 	p.painter.beginParagraph()
-	for line := range strings.Lines(commands) {
-		if err := p.playLine(strings.TrimSpace(line)); err != nil {
-			return p.out.String(), err
-		}
-	}
-	if p.out.Len() == 0 {
-		return "ok\n", nil
-	}
-	return p.out.String(), nil
+	return scenario.Execute(commands, &p.out, p.execute)
 }
 
-func (p *player) playLine(line string) (err error) {
+// execute runs one command. If raft returns an error or panics, that is printed but does not fail the
+// script, because some scripts provoke it on purpose.
+func (p *player) execute(command scenario.Words) {
 	defer func() {
 		switch v := recover().(type) {
 		case nil:
-		case mistake:
-			err = fmt.Errorf("script: %q: %s", line, v)
+		case scenario.Failure:
+			panic(v)
 		default:
 			fmt.Fprintf(&p.out, "error: panic: %v\n", v)
 		}
 	}()
-	command, quietly := strings.CutSuffix(line, " quietly")
-	if quietly {
+	p.painter.beginCommand(command)
+
+	last := len(command) - 1
+	if command[last] == "quietly" {
+		command = command[:last]
 		defer p.out.Truncate(p.out.Len())
 	}
-	all := words(strings.Fields(command))
-	p.painter.beginCommand(strings.Fields(line))
-	failure := p.run(all.at(0), all[1:])
-	if failure != nil {
-		fmt.Fprintf(&p.out, "error: %v\n", failure)
+	err := p.run(command.At(0), command[1:])
+	if err != nil {
+		fmt.Fprintf(&p.out, "error: %v\n", err)
 	}
-	p.painter.paint(p.cluster, failure)
-	return nil
+	p.painter.paint(p.cluster, err)
 }
 
-func (p *player) run(verb string, args words) error {
+func (p *player) run(verb string, args scenario.Words) error {
 	switch {
 	case verb == "cluster":
 		defer p.out.Truncate(p.out.Len()) // the log lines of the start
-		p.cluster = newCluster(&p.out, args.number(0), args[1:])
+		p.cluster = newCluster(&p.out, args.Number(0), args[1:])
 		p.cluster.painter = p.painter
 		return nil
 	case p.cluster == nil:
@@ -165,55 +135,22 @@ func (p *player) run(verb string, args words) error {
 	return err
 }
 
-// words are the arguments of a command.
-type words []string
-
-func (w words) at(i int) string {
-	if i >= len(w) {
-		panic(mistake("an argument is missing"))
+// config returns the settings that the options in args describe.
+func config(args scenario.Words) *raft.Config {
+	options := args.Options("prevote", "checkquorum", "stepdown", "applied", "window", "msgsize", "page", "uncommitted")
+	return &raft.Config{
+		ElectionTick:              10,
+		HeartbeatTick:             1,
+		RandIntn:                  func(int) int { return 0 },
+		PreVote:                   options.Has("prevote"),
+		CheckQuorum:               options.Has("checkquorum"),
+		StepDownOnRemoval:         options.Has("stepdown"),
+		Applied:                   options.Number("applied", 0),
+		MaxInflightMsgs:           int(options.Number("window", 256)),
+		MaxSizePerMsg:             options.Number("msgsize", math.MaxUint64),
+		MaxCommittedSizePerReady:  options.Number("page", 0),
+		MaxUncommittedEntriesSize: options.Number("uncommitted", 0),
 	}
-	return w[i]
-}
-
-func (w words) number(i int) uint64 { return number(w.at(i)) }
-
-func number(word string) uint64 {
-	n, err := strconv.ParseUint(word, 10, 31)
-	if err != nil {
-		panic(mistake(strconv.Quote(word) + " is not a number"))
-	}
-	return n
-}
-
-// config returns the settings that the options describe.
-func config(options words) *raft.Config {
-	c := &raft.Config{
-		ElectionTick: 10, HeartbeatTick: 1, MaxSizePerMsg: math.MaxUint64, MaxInflightMsgs: 256,
-		RandIntn: func(int) int { return 0 },
-	}
-	for _, option := range options {
-		switch name, value, _ := strings.Cut(option, "="); name {
-		case "prevote":
-			c.PreVote = true
-		case "checkquorum":
-			c.CheckQuorum = true
-		case "stepdown":
-			c.StepDownOnRemoval = true
-		case "applied":
-			c.Applied = number(value)
-		case "window":
-			c.MaxInflightMsgs = int(number(value))
-		case "msgsize":
-			c.MaxSizePerMsg = number(value)
-		case "page":
-			c.MaxCommittedSizePerReady = number(value)
-		case "uncommitted":
-			c.MaxUncommittedEntriesSize = number(value)
-		default:
-			panic(mistake("there is no option " + name))
-		}
-	}
-	return c
 }
 
 func must(err error) {

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch02-raft/demo/scenario"
 )
 
 // TestScripts plays every script. After a change, read the difference before you accept it with -rewrite.
@@ -24,27 +25,28 @@ func TestScripts(t *testing.T) {
 }
 
 // The demo prints what the tests check, with a comment at the same steps in both languages.
-func TestRunGivesTheRecordedScriptInBothLanguages(t *testing.T) {
+func TestPlayGivesTheRecordedScriptInBothLanguages(t *testing.T) {
 	comment := regexp.MustCompile(`(?m)(^#.*\n)+`)
-	require.Contains(t, Names(), "election")
-	for _, name := range Names() {
+	scripts, err := files.ReadDir("testdata")
+	require.NoError(t, err)
+	for _, file := range scripts {
+		name := strings.TrimSuffix(file.Name(), ".txt")
 		var steps []string
 		for _, l := range []lang.Language{lang.English, lang.Traditional} {
-			text, err := Text(name, l)
-			require.NoError(t, err)
-			output, err := Run(text)
+			output, err := Play(lang.Story{In: l}, name)
 			require.NoError(t, err, name)
-			require.Equal(t, text, output, name)
-			steps = append(steps, comment.ReplaceAllString(text, "#\n"))
+			require.Equal(t, scriptText(t, name, l), output, name)
+			steps = append(steps, comment.ReplaceAllString(output, "#\n"))
 		}
 		require.Equal(t, steps[0], steps[1], name)
 	}
 }
 
-func TestAnUnknownNameListsTheScripts(t *testing.T) {
-	_, err := Text("nothing", lang.English)
-	require.Error(t, err)
-	require.Subset(t, strings.Fields(err.Error()), Names())
+// scriptText returns a script as it is recorded, with the comments of one language.
+func scriptText(t *testing.T, name string, language lang.Language) string {
+	text, err := files.ReadFile("testdata/" + name + ".txt")
+	require.NoError(t, err)
+	return scenario.In(string(text), language)
 }
 
 func TestWrongScriptsAreRefused(t *testing.T) {
@@ -55,10 +57,10 @@ func TestWrongScriptsAreRefused(t *testing.T) {
 		"cluster three":              "not a number",
 		"cluster 3 fast":             "no option fast",
 		"cluster 3\nelect 4":         "no such member",
-		"cluster 3\ndrop via=2":      "no filter via",
+		"cluster 3\ndrop via=2":      "no option via",
 		"cluster 3\n----\n1 leads\n": "instead of",
 	} {
-		_, err := Run(text)
+		_, err := scenario.Replay(text, newPlayer().play)
 		require.ErrorContains(t, err, want, text)
 	}
 }
