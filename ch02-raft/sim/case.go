@@ -11,55 +11,55 @@ const Tick = 10_000
 
 // Case is all that a run depends on: the same case gives the same run, event by event.
 type Case struct {
-	Engine  string   `json:"engine"`
-	Nodes   int      `json:"nodes"`
-	Spares  int      `json:"spares,omitempty"` // how many of Nodes, the last ones, are not members at first
-	Seed    uint64   `json:"seed"`
-	Rates   Rates    `json:"rates"`
-	Actions []Action `json:"actions"`
+	Engine  string
+	Nodes   int
+	Spares  int // how many of Nodes, the last ones, are not members at first
+	Seed    uint64
+	Rates   Rates
+	Actions []Action
 }
 
 // Rates are the settings of a run. Zero switches a fault off. Times are microseconds of
 // virtual time, rates are per mille.
 type Rates struct {
-	Ticks          int64 `json:"ticks"` // length of the first phase, in ticks of an exact clock
-	ElectionTicks  int   `json:"electionTicks"`
-	HeartbeatTicks int   `json:"heartbeatTicks"`
-	PreVote        bool  `json:"preVote,omitempty"`
-	CheckQuorum    bool  `json:"checkQuorum,omitempty"`
-	LeaseRead      bool  `json:"leaseRead,omitempty"`
-	DriftPercent   int   `json:"driftPercent,omitempty"` // each clock runs at its own rate within this bound
+	Ticks          int64 // length of the first phase, in ticks of an exact clock
+	ElectionTicks  int
+	HeartbeatTicks int
+	PreVote        bool
+	CheckQuorum    bool
+	LeaseRead      bool
+	DriftPercent   int // each clock runs at its own rate within this bound
 
-	DelayMin int64 `json:"delayMin"` // of a message
-	DelayMax int64 `json:"delayMax"`
-	Late     int   `json:"late,omitempty"` // messages that take up to LateMax
-	LateMax  int64 `json:"lateMax,omitempty"`
-	Loss     int   `json:"loss,omitempty"`
-	Repeat   int   `json:"repeat,omitempty"` // messages that arrive twice
-	Ordered  bool  `json:"ordered,omitempty"`
+	DelayMin int64 // of a message
+	DelayMax int64
+	Late     int // messages that take up to LateMax
+	LateMax  int64
+	Loss     int
+	Repeat   int // messages that arrive twice
+	Ordered  bool
 
-	SyncMin  int64 `json:"syncMin,omitempty"` // of a write to disk
-	SyncMax  int64 `json:"syncMax,omitempty"`
-	ApplyMax int64 `json:"applyMax,omitempty"` // of a state machine
+	SyncMin  int64 // of a write to disk
+	SyncMax  int64
+	ApplyMax int64 // of a state machine
 	// InstallMax is how much longer it takes to replace the state by another server's.
-	InstallMax int64 `json:"installMax,omitempty"`
-	LoseTail   bool  `json:"loseTail,omitempty"` // a crash loses what is not synced …
-	Torn       bool  `json:"torn,omitempty"`     // … at any record; else whole writes only
+	InstallMax int64
+	LoseTail   bool // a crash loses what is not synced …
+	Torn       bool // … at any record; else whole writes only
 
-	CompactEvery uint64 `json:"compactEvery,omitempty"` // entries between snapshots
-	KeepEvery    uint64 `json:"keepEvery,omitempty"`    // entries between durable states of a state machine
-	TimeoutTicks int64  `json:"timeoutTicks"`           // after which a client gives up
+	CompactEvery uint64 // entries between snapshots
+	KeepEvery    uint64 // entries between durable states of a state machine
+	TimeoutTicks int64  // after which a client gives up
 }
 
 // Action is a fault or a request at a given time.
 type Action struct {
-	At   int64  `json:"at"`
-	Kind string `json:"kind"`
-	Node uint64 `json:"node,omitempty"` // 0: the leader elected last; of requests: see Put
-	Peer uint64 `json:"peer,omitempty"`
-	For  int64  `json:"for,omitempty"` // how long it lasts; 0: until another action ends it
-	Arg  uint64 `json:"arg,omitempty"`
-	Key  string `json:"key,omitempty"`
+	At   int64
+	Kind string
+	Node uint64 // 0: the leader elected last; of requests: see Put
+	Peer uint64
+	For  int64 // how long it lasts; 0: until another action ends it
+	Arg  uint64
+	Key  string
 }
 
 // The kinds of actions.

@@ -67,19 +67,19 @@ type member struct {
 
 // Stats counts what happened in a run.
 type Stats struct {
-	Ticks       int64 `json:"ticks"` // of all servers
-	Micros      int64 `json:"micros"`
-	Messages    int64 `json:"messages"`
-	Dropped     int64 `json:"dropped"`
-	Crashes     int64 `json:"crashes"`
-	Partitions  int64 `json:"partitions"`
-	Elections   int64 `json:"elections"`
-	Requests    int64 `json:"requests"`
-	Answered    int64 `json:"answered"`
-	Snapshots   int64 `json:"snapshots"`
-	LostRecords int64 `json:"lostRecords"`
+	Ticks       int64 // of all servers
+	Micros      int64
+	Messages    int64
+	Dropped     int64
+	Crashes     int64
+	Partitions  int64
+	Elections   int64
+	Requests    int64
+	Answered    int64
+	Snapshots   int64
+	LostRecords int64
 	// HealTicks is the most ticks that any run needed to heal, see Liveness.
-	HealTicks int64 `json:"healTicks"`
+	HealTicks int64
 }
 
 // Add sums up two runs.

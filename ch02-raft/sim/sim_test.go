@@ -1,7 +1,6 @@
 package sim
 
 import (
-	"encoding/json"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -48,15 +47,6 @@ func TestACaseAlwaysGivesTheSameRun(t *testing.T) {
 		require.NotContains(t, hashes, r.Hash, "seeds %d and %d", seed, hashes[r.Hash])
 		hashes[r.Hash] = seed
 	}
-}
-
-func TestACaseSurvivesJSON(t *testing.T) {
-	c := Draw("toy", 5, 7)
-	data, err := json.Marshal(c)
-	require.NoError(t, err)
-	var again Case
-	require.NoError(t, json.Unmarshal(data, &again))
-	require.Equal(t, run(t, toy{}, c).Hash, run(t, toy{}, again).Hash)
 }
 
 func TestACaseThatCannotBeRunIsRefused(t *testing.T) {

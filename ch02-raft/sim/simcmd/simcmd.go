@@ -2,7 +2,7 @@
 // their engines:
 //
 //	go run ./ch02-raft sim -seeds 1000 -nodes 5           1000 seeds; stops at the first violation
-//	go run ./ch02-raft sim -for 10m -resume FILE          for ten minutes, and continues there the next time
+//	go run ./ch02-raft sim -for 10m -first 5000          for ten minutes, starting at seed 5000
 //	go run ./ch02-raft sim -seed 17 -replay               prints one run; if it fails, the smallest case
 //	go run ./ch02-raft sim -seed 17 -replay -format json  the same as a trace (see package trace)
 //
@@ -11,7 +11,6 @@ package simcmd
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -20,7 +19,6 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -59,14 +57,9 @@ type settings struct {
 	nodes        int
 	seed         uint64
 	replay       bool
-	caseFile     string
 	whole        bool
 	format       string
 	limit        time.Duration
-	resume       string
-	parallel     int
-	keepGoing    bool
-	shrinkRuns   int
 	out          string
 }
 
@@ -105,15 +98,10 @@ func (c *Command) parse(args []string) (*settings, error) {
 	f.Uint64Var(&s.first, "first", 1, "the first seed")
 	f.IntVar(&s.nodes, "nodes", 5, "servers of the cluster")
 	f.Uint64Var(&s.seed, "seed", 0, "run this seed only")
-	f.BoolVar(&s.replay, "replay", false, "print what happens in -seed or -case, shrunk if it fails")
-	f.StringVar(&s.caseFile, "case", "", "file of a case to replay, as a failure writes it")
+	f.BoolVar(&s.replay, "replay", false, "print what happens in -seed, shrunk if it fails")
 	f.BoolVar(&s.whole, "whole", false, "replay without shrinking")
 	f.StringVar(&s.format, "format", "text", "of a replay: text (sentences), table (a column a server), json (a trace)")
 	f.DurationVar(&s.limit, "for", 0, "stop after this time, e.g. 10m")
-	f.StringVar(&s.resume, "resume", "", "file that records which seeds are done, to continue from there")
-	f.IntVar(&s.parallel, "parallel", runtime.GOMAXPROCS(0), "how many seeds to run at a time")
-	f.BoolVar(&s.keepGoing, "keep-going", false, "continue after a violation")
-	f.IntVar(&s.shrinkRuns, "shrink", 500, "how many runs to spend on making a failure small")
 	f.StringVar(&s.out, "out", os.TempDir(), "folder for the files of a failure")
 	if err := f.Parse(args); err != nil {
 		return nil, err
@@ -132,10 +120,8 @@ func (c *Command) check(s *settings, extra int, given map[string]bool) error {
 		return fmt.Errorf("unknown engine %q; there are %s", s.engineName, strings.Join(slices.Sorted(maps.Keys(c.Engines)), ", "))
 	case s.nodes < 1 || s.nodes > 63:
 		return fmt.Errorf("-nodes %d: 1 to 63 servers can be simulated", s.nodes)
-	case s.parallel < 1:
-		return fmt.Errorf("-parallel %d: at least 1", s.parallel)
-	case s.replay && s.caseFile == "" && !given["seed"]:
-		return errors.New("-replay needs -seed N or -case FILE")
+	case s.replay && !given["seed"]:
+		return errors.New("-replay needs -seed N")
 	case !slices.Contains(trace.Formats, s.format):
 		return fmt.Errorf("-format %s: text, table or json", s.format)
 	}
@@ -148,53 +134,34 @@ func (c *Command) check(s *settings, extra int, given map[string]bool) error {
 	return nil
 }
 
+// sweep runs one seed after another, until enough are done, one violates an invariant, or ctx ends.
 func (c *Command) sweep(ctx context.Context, s *settings) (ok bool, err error) {
-	t := &Totals{Engine: s.engineName, Nodes: s.nodes, First: s.first}
-	if s.resume != "" {
-		if err := resume(s.resume, t); err != nil {
-			return false, err
-		}
-	}
 	if s.limit > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, s.limit)
 		defer cancel()
 	}
-	known := len(t.Failed) // of an earlier sweep
-	began, told, from := time.Now(), time.Now(), t.Seeds
-	var saving error
-	err = Sweep(ctx, s.engine, t, s.seeds, s.parallel, s.keepGoing || known > 0, func(t *Totals) {
-		if s.resume != "" {
-			saving = errors.Join(saving, save(s.resume, t))
+
+	t := &totals{nodes: s.nodes, first: s.first}
+	began := time.Now()
+	lastProgress := began
+	for t.seeds < s.seeds && len(t.failures) == 0 && ctx.Err() == nil {
+		if err := t.runBatch(s.engine, s.seeds-t.seeds); err != nil {
+			return false, err
 		}
-		if time.Since(told) > 5*time.Second {
-			told = time.Now()
-			fmt.Fprintf(c.Stderr, "%d seeds, %.0f a second, %d violations\n", t.Seeds, float64(t.Seeds-from)/time.Since(began).Seconds(), len(t.Failed))
+		if time.Since(lastProgress) > 5*time.Second {
+			lastProgress = time.Now()
+			fmt.Fprintf(c.Stderr, "%d seeds, %.0f a second\n", t.seeds, float64(t.seeds)/time.Since(began).Seconds())
 		}
-	})
-	if err = errors.Join(err, saving); err != nil {
-		return false, err
 	}
+
 	if len(t.failures) > 0 {
 		if err := c.report(s, t.failures[0]); err != nil {
 			return false, err
 		}
 	}
 	fmt.Fprintln(c.Stdout, t)
-	return len(t.Failed) == 0, nil
-}
-
-// loadCase reads a case that a failure has written.
-func loadCase(file string) (sim.Case, error) {
-	var plan sim.Case
-	data, err := os.ReadFile(file)
-	if err != nil {
-		return plan, fmt.Errorf("case: %w", err)
-	}
-	if err := json.Unmarshal(data, &plan); err != nil {
-		return plan, fmt.Errorf("case: %s is not a case file: %w", file, err)
-	}
-	return plan, nil
+	return len(t.failures) == 0, nil
 }
 
 func (c *Command) fileOf(s *settings, plan sim.Case, ending string) string {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"strconv"
 	"strings"
 	"testing"
@@ -61,31 +62,19 @@ func TestPaperHoldsEveryInvariant(t *testing.T) {
 	}
 }
 
-// The result does not depend on how many seeds run at a time, nor on interruptions.
-func TestASweepIsDeterministicAndCanBeResumed(t *testing.T) {
-	sweep := func(args string) string {
-		status, out, problems := command(t, strings.Fields("-engine paper "+args)...)
+// The result does not depend on how many seeds run at a time.
+func TestASweepIsDeterministic(t *testing.T) {
+	sweep := func(workers int) string {
+		defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(workers))
+		status, out, problems := command(t, "-engine", "paper", "-seeds", "40")
 		require.Zero(t, status, problems)
 		return out
 	}
-	whole := sweep("-seeds 30 -parallel 2")
-	require.Equal(t, whole, sweep("-seeds 30 -parallel 1"))
-	file := filepath.Join(t.TempDir(), "state.json")
-	require.NotEqual(t, whole, sweep("-seeds 14 -resume "+file))
-	require.Equal(t, whole, sweep("-seeds 30 -resume "+file))
-	require.Equal(t, whole, sweep("-seeds 30 -resume "+file), "there is nothing left to do")
-
-	status, _, problems := command(t, "-engine", "paper", "-nodes", "3", "-resume", file)
-	require.Equal(t, 2, status)
-	require.Contains(t, problems, "is of engine paper, 5 servers, seeds from 1 on; choose another file")
-	require.NoError(t, os.WriteFile(file, []byte("{"), 0o600))
-	status, _, problems = command(t, "-engine", "paper", "-resume", file)
-	require.Equal(t, 2, status)
-	require.Contains(t, problems, "is not a file of a sweep")
+	require.Equal(t, sweep(1), sweep(2))
 }
 
 // A failure prints the seed, the invariant, the numbers, the shrunk actions, its files and one
-// command. The command and the files reproduce it.
+// command. The command reproduces it.
 func TestAFailureShowsHowToReplayIt(t *testing.T) {
 	dir := t.TempDir()
 	status, out, _ := command(t, "-engine", "forgetful", "-seeds", "50", "-out", dir)
@@ -119,11 +108,11 @@ func TestAFailureShowsHowToReplayIt(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, trace.Violation, events[len(events)-1].Kind)
 
-	status, again, _ := command(t, "-engine", "forgetful", "-replay", "-whole", "-case", strings.Replace(files[0], "trace.jsonl", "case.json", 1), "-format", "json")
+	status, again, _ := command(t, strings.Fields(replay[1]+" -format json")...)
 	require.Equal(t, 1, status)
 	data, err := os.ReadFile(files[0])
 	require.NoError(t, err)
-	require.Equal(t, string(data), again, "the case gives the trace")
+	require.Equal(t, string(data), again, "the replay gives the trace")
 }
 
 func TestReplayOfAGoodSeed(t *testing.T) {
@@ -142,13 +131,11 @@ func TestReplayOfAGoodSeed(t *testing.T) {
 
 func TestMistakesAreExplained(t *testing.T) {
 	for args, problem := range map[string]string{
-		"-engine best":               `unknown engine "best"; there are forgetful, paper`,
-		"-engine paper -nodes 0":     "1 to 63 servers",
-		"-engine paper -replay":      "-replay needs -seed N or -case FILE",
-		"-engine paper -parallel 0":  "at least 1",
-		"-engine paper -format xml":  "text, table or json",
-		"-engine paper now":          "unexpected arguments",
-		"-replay -case /nonexistent": "case: ",
+		"-engine best":              `unknown engine "best"; there are forgetful, paper`,
+		"-engine paper -nodes 0":    "1 to 63 servers",
+		"-engine paper -replay":     "-replay needs -seed N",
+		"-engine paper -format xml": "text, table or json",
+		"-engine paper now":         "unexpected arguments",
 	} {
 		status, _, problems := command(t, strings.Fields(args)...)
 		require.Equal(t, 2, status, args)
@@ -158,11 +145,9 @@ func TestMistakesAreExplained(t *testing.T) {
 
 // A sweep that is interrupted reports what is done, and is not a failure.
 func TestASweepCanBeInterrupted(t *testing.T) {
-	ctx, cancel := context.WithCancel(context.Background())
-	totals := &Totals{Engine: "paper", Nodes: 3, First: 1}
-	err := Sweep(ctx, paperengine.Engine{}, totals, 1<<40, 1, false, func(*Totals) { cancel() })
-	require.NoError(t, err)
-	require.Equal(t, uint64(32), totals.Seeds)
+	status, out, _ := command(t, "-engine", "paper", "-nodes", "3", "-for", "50ms")
+	require.Zero(t, status)
+	require.Regexp(t, `^\d+ seeds .* 0 violations\n$`, out)
 }
 
 // BenchmarkIdleTicks is three servers under the paper's engine without clients: at least
