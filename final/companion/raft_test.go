@@ -154,7 +154,7 @@ func TestABadRunIsRefused(t *testing.T) {
 		"do=crash":                               "is not an act",
 		"do=1":                                   "is not an act",
 		"do=-1+heal":                             "to follow move",
-		"do=1+crash":                             "needs 1 arguments",
+		"do=1+crash":                             "an argument is missing",
 		"do=1+crash+1,2+propose+1+x=1":           "not running",
 		"do=1+expect+linearizable":               "is not an act",
 		"do=" + strings.Repeat("1+heal,", 1000):  "at most 100",
