@@ -47,16 +47,16 @@ func (r row) name() string { return r.scenario.name + r.shape.suffix }
 func rowNamed(name string) (row, error) {
 	for _, s := range scenarios {
 		for _, sh := range shapes {
-			if r := (row{s, sh}); r.name() == name && (!sh.tls || s.flags == nil) { // the v2 client has no TLS
+			if r := (row{s, sh}); r.name() == name {
 				return r, nil
 			}
 		}
 	}
-	return row{}, fmt.Errorf("no row %q: want a scenario that `benchmark help` lists, alone or followed by -3m or -tls", name)
+	return row{}, fmt.Errorf("no row %q: `benchmark compare --help` lists the rows", name)
 }
 
 func compareCommand() *cobra.Command {
-	var c runner
+	c := runner{options: defaultOptions}
 	var pictureFile string
 	cmd := &cobra.Command{
 		Use:   "compare [ROW…]",
@@ -83,7 +83,6 @@ func compareCommand() *cobra.Command {
 			})
 		},
 	}
-	c.options.register(cmd.Flags())
 	c.register(cmd.Flags())
 	cmd.Flags().StringVar(&pictureFile, "picture", "", "draw the ratios to the best reference into this SVG file")
 	return cmd
@@ -99,9 +98,6 @@ func (c *runner) run(ctx context.Context, rows []row, dir string, out io.Writer)
 		table = append(table, found)
 	}
 	fmt.Fprintln(out, c.conditions())
-	for _, found := range table {
-		fmt.Fprintf(out, "%s: %s\n", found.row.name(), c.amount(found.row))
-	}
 	printTable(out, table)
 	printRatios(out, table)
 	return table, err
@@ -117,32 +113,15 @@ func (c *runner) size(r row) *options {
 	return o
 }
 
-// amount describes the size of a round.
-func (c *runner) amount(r row) string {
-	s, o := r.scenario, c.size(r)
-	text := fmt.Sprintf("%d operations, %d clients, values of %d bytes", o.total, o.clients, o.valueSize)
-	if s.keys != nil {
-		text += fmt.Sprintf(", %d keys", s.keys(o))
-	}
-	if s.watch != nil {
-		text += fmt.Sprintf(", %d deliveries", o.total*s.counted(o))
-	}
-	return text
-}
-
 // compare runs the rounds of one row on new servers. All run all the time, but only one is loaded.
 func (c *runner) compare(ctx context.Context, r row, dir string, number, rows int) (found comparison, err error) {
 	if dir, err = os.MkdirTemp(dir, r.name()+"-"); err != nil {
 		return found, fmt.Errorf("create a data directory: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	servers := c.servers
-	if r.scenario.echo && r.shape == oneMember {
-		servers = append(slices.Clip(servers), echoServer)
-	}
 	found.row = r
-	loads := make([]*load, len(servers))
-	for i, s := range servers {
+	loads := make([]*load, len(c.servers))
+	for i, s := range c.servers {
 		found.sides = append(found.sides, side{server: s})
 		members, endpoints, err := prepareMembers(s, r, filepath.Join(dir, fmt.Sprint(i)))
 		for _, m := range members {
@@ -151,10 +130,7 @@ func (c *runner) compare(ctx context.Context, r row, dir string, number, rows in
 		if err != nil {
 			return found, err
 		}
-		pids, err := startMembers(s, members)
-		if err != nil && s.peer && strings.Contains(err.Error(), "flag provided but not defined") {
-			continue // it lacks what the scenario needs, as etcd 3.7 lacks the v2 API
-		}
+		pids, err := startMembers(members)
 		if err != nil {
 			return found, fmt.Errorf("%s, %s: %w", r.name(), s.name, err)
 		}
@@ -163,17 +139,13 @@ func (c *runner) compare(ctx context.Context, r row, dir string, number, rows in
 			return found, err
 		}
 		defer closeAll()
-		loads[i] = &load{scenario: r.scenario, options: c.size(r), conns: conns, members: len(members), transport: newTransport(), servers: pids}
-		defer loads[i].transport.CloseIdleConnections()
+		loads[i] = &load{scenario: r.scenario, options: c.size(r), conns: conns, members: len(members), servers: pids}
 	}
 	what := fmt.Sprintf("row %d of %d, %s", number, rows, r.name())
-	err = c.inTurn(what, rows-number, servers, func(i int) (string, error) {
-		if loads[i] == nil {
-			return notAvailable, nil
-		}
+	err = c.inTurn(what, rows-number, func(i int) (string, error) {
 		got, err := loads[i].run(ctx)
 		found.sides[i].rounds = append(found.sides[i].rounds, got)
-		return fmt.Sprintf("%.2f s, %s µs CPU an operation", got.elapsed.Seconds(), microseconds(got.cpuPerOp())), err
+		return fmt.Sprintf("%.2f s", got.elapsed.Seconds()), err
 	})
 	return found, err
 }
@@ -191,7 +163,7 @@ func prepareMembers(s server, r row, dir string) (members []*testenv.Server, end
 	var peers []string
 	for i := range r.shape.members {
 		name := fmt.Sprintf("m%d", i+1)
-		m, err := testenv.New(s.program, dir+name, slices.Concat(benchmarkFlags, r.scenario.flags, []string{"--name", name})...)
+		m, err := testenv.New(s.program, dir+name, slices.Concat(benchmarkFlags, []string{"--name", name})...)
 		if err != nil {
 			return members, nil, err
 		}
@@ -222,10 +194,7 @@ func prepareMembers(s server, r row, dir string) (members []*testenv.Server, end
 }
 
 // startMembers starts the members and returns their process IDs when all of them serve.
-func startMembers(s server, members []*testenv.Server) (pids []int, err error) {
-	if s == echoServer {
-		return startEcho(members[0])
-	}
+func startMembers(members []*testenv.Server) (pids []int, err error) {
 	for _, m := range members {
 		if err := m.Launch(); err != nil {
 			return nil, err

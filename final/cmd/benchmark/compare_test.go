@@ -15,21 +15,11 @@ import (
 	"insideetcd/ch01-intro/support/testenv"
 )
 
-// TestMain lets the test program be the echo, as the command is.
-func TestMain(m *testing.M) {
-	if len(os.Args) > 1 && os.Args[1] == "echo" {
-		main()
-		return
-	}
-	m.Run()
-}
-
 // measured returns a side whose rounds took these µs of CPU time for each operation.
 func measured(name string, cpu ...int) side {
 	s := side{server: server{name: name, peer: strings.HasPrefix(name, "etcd")}}
 	for _, us := range cpu {
-		s.rounds = append(s.rounds, result{operations: 1000, elapsed: time.Second, cpu: time.Duration(us) * time.Millisecond,
-			p50: time.Millisecond, p99: 3 * time.Millisecond})
+		s.rounds = append(s.rounds, result{operations: 1000, elapsed: time.Second, cpu: time.Duration(us) * time.Millisecond})
 	}
 	return s
 }
@@ -37,35 +27,35 @@ func measured(name string, cpu ...int) side {
 var exampleTable = []comparison{
 	{row{named("put"), oneMember}, []side{
 		measured("ours", 20, 30, 80), measured("before", 40, 30, 40), measured("etcd 1", 90, 90, 90),
-		measured("etcd 2", 10, 60, 80), measured("echo", 10, 10, 10)}},
-	{row{named("v2-get"), shapes[1]}, []side{measured("ours", 5), measured("etcd 1", 0), measured("etcd 2")}},
+		measured("etcd 2", 10, 60, 80)}},
+	{row{named("get"), shapes[1]}, []side{measured("ours", 5), measured("etcd 1", 0)}},
 }
 
 func TestTheTableShowsMedians(t *testing.T) {
 	var out bytes.Buffer
 	printTable(&out, exampleTable)
 	rows := rowsOf(out.String())
-	require.Equal(t, "put ours 30.0 (20.0–80.0) 1.00 3.00 1000", rows[2])
-	require.Equal(t, []string{"v2-get-3m etcd 1 n/a 1.00 3.00 1000", "v2-get-3m etcd 2 n/a"}, rows[8:])
+	require.Equal(t, "put ours 30.0 (20.0–80.0) 1000", rows[2])
+	require.Equal(t, []string{"get-3m etcd 1 n/a 1000"}, rows[7:])
 }
 
 // The ratios to etcd 2 are 2, 1/2 and 1: their median is not the ratio of the medians. The commit
-// before and the echo are cheaper than etcd 2, but they are no references.
+// before is cheaper than etcd 2, but it is not a reference.
 func TestRatiosAreThoseOfTheRounds(t *testing.T) {
 	var out bytes.Buffer
 	printRatios(&out, exampleTable)
 	require.Equal(t, []string{
 		"",
-		"row best reference ours / best ours / before ours / echo",
-		"put etcd 2 1.00 (0.50–2.00) 1.00 (0.50–2.00) 3.00 (2.00–8.00)",
-		"v2-get-3m n/a n/a n/a n/a",
+		"row best reference ours / best ours / before",
+		"put etcd 2 1.00 (0.50–2.00) 1.00 (0.50–2.00)",
+		"get-3m n/a n/a n/a",
 	}, rowsOf(out.String()))
 }
 
 func TestThePictureHasABarForEachRatio(t *testing.T) {
 	svg := picture(exampleTable, "a < b")
 	require.NoError(t, xml.Unmarshal([]byte(svg), new(struct{})))
-	require.Equal(t, 1, strings.Count(svg, `class="bar"`), "v2-get has no ratio")
+	require.Equal(t, 1, strings.Count(svg, `class="bar"`), "get has no ratio")
 	require.Contains(t, svg, `width="245.0" height="14" class="bar"`, "1.0, where 2.0 is the whole length")
 	require.Contains(t, svg, `M342.5 104v6m0 -3H710.0`, "from 0.5 to 2.0")
 	require.Contains(t, svg, ">a &lt; b<")
@@ -79,9 +69,9 @@ func TestAllRowsOfTheWholeTableExist(t *testing.T) {
 }
 
 func TestAnotherServerGoesFirstInEachRound(t *testing.T) {
-	c := runner{rounds: 3, log: io.Discard}
+	c := runner{rounds: 3, servers: make([]server, 3), log: io.Discard}
 	var order []int
-	require.NoError(t, c.inTurn("put", 0, make([]server, 3), func(i int) (string, error) {
+	require.NoError(t, c.inTurn("put", 0, func(i int) (string, error) {
 		order = append(order, i)
 		return "", nil
 	}))
@@ -107,16 +97,16 @@ func TestMedian(t *testing.T) {
 func TestCompareRealServers(t *testing.T) {
 	testenv.Long(t)
 	etcd, dir := testenv.Reference(t), t.TempDir()
+	t.Setenv("TMPDIR", dir)
 	var out, log bytes.Buffer
 	cmd := command()
-	cmd.SetArgs([]string{"compare", "delete", "v2-watch", "get", "put-1-3m", "put-tls", "--ours", etcd, "--reference", etcd, "--dir", dir,
-		"--rounds", "2", "--total", "200", "--warmup", "20", "--clients", "8", "--conns", "2", "--watchers", "7"})
+	cmd.SetArgs([]string{"compare", "put-1-3m", "put-tls", "--ours", etcd, "--reference", etcd, "--rounds", "2", "--total", "200"})
 	cmd.SetOut(&out)
 	cmd.SetErr(&log)
 	require.NoError(t, cmd.ExecuteContext(t.Context()), log.String())
-	require.Equal(t, 2*(5*2+1), strings.Count(log.String(), " round "), "only get has an echo\n%s", log.String())
-	require.Contains(t, log.String(), "row 5 of 5, put-tls, round 2 of 2")
-	require.Contains(t, out.String(), "delete: 200 operations, 8 clients, values of 256 bytes, 220 keys\n")
+	require.Equal(t, 2*2*2, strings.Count(log.String(), " round "), "rows × rounds × servers\n%s", log.String())
+	require.Contains(t, log.String(), "row 2 of 2, put-tls, round 2 of 2")
+	require.Regexp(t, `put-tls +ours `, out.String())
 
 	left, err := os.ReadDir(dir)
 	require.NoError(t, err)
@@ -129,8 +119,9 @@ func TestCompareSaysWhyAServerDidNotStart(t *testing.T) {
 		return // Windows has none
 	}
 	dir := t.TempDir()
+	t.Setenv("TMPDIR", dir)
 	cmd := command()
-	cmd.SetArgs([]string{"compare", "put", "--ours", falseProgram, "--reference", falseProgram, "--dir", dir})
+	cmd.SetArgs([]string{"compare", "put", "--ours", falseProgram, "--reference", falseProgram})
 	cmd.SetOut(new(bytes.Buffer))
 	cmd.SetErr(new(bytes.Buffer))
 	require.ErrorContains(t, cmd.ExecuteContext(t.Context()), "ended before it was ready")

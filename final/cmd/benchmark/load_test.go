@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"net"
 	"slices"
@@ -29,8 +28,7 @@ type fakeKV struct {
 	kvs      map[string]*mvccpb.KeyValue
 	watchers []func(*mvccpb.KeyValue)
 
-	puts, gets, serializable, deleted, swapped, notSwapped int
-	limited, withoutValues, counts, created, compacted     int
+	puts, gets, serializable, swapped, notSwapped, withoutValues, created int
 
 	refuse error
 }
@@ -74,15 +72,8 @@ func (k *fakeKV) list(r *pb.RangeRequest) *pb.RangeResponse {
 		}
 	}
 	answer.Count = int64(len(answer.Kvs))
-	switch {
-	case r.CountOnly:
-		k.counts++
-		answer.Kvs = nil
-	case r.KeysOnly:
+	if r.KeysOnly {
 		k.withoutValues++
-	case r.Limit > 0 && answer.Count > r.Limit:
-		k.limited++
-		answer.Kvs, answer.More = answer.Kvs[:r.Limit], true
 	}
 	return answer
 }
@@ -93,27 +84,6 @@ func (k *fakeKV) get(r *pb.RangeRequest) *pb.RangeResponse {
 		answer.Kvs = append(answer.Kvs, kv)
 	}
 	return answer
-}
-
-func (k *fakeKV) DeleteRange(_ context.Context, r *pb.DeleteRangeRequest) (*pb.DeleteRangeResponse, error) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if k.kvs[string(r.Key)] == nil {
-		return &pb.DeleteRangeResponse{}, nil
-	}
-	k.deleted++
-	delete(k.kvs, string(r.Key))
-	return &pb.DeleteRangeResponse{Deleted: 1}, k.refuse
-}
-
-func (k *fakeKV) Compact(_ context.Context, r *pb.CompactionRequest) (*pb.CompactionResponse, error) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if r.Revision <= 0 || r.Revision > k.revision {
-		return nil, fmt.Errorf("no revision: %d", r.Revision)
-	}
-	k.compacted++
-	return &pb.CompactionResponse{}, k.refuse
 }
 
 func (k *fakeKV) Txn(_ context.Context, r *pb.TxnRequest) (*pb.TxnResponse, error) {
@@ -172,7 +142,7 @@ func (t fakeWatch) Watch(stream stub.Watch_WatchServer) error {
 	return nil
 }
 
-// start serves k and returns its address.
+// start serves k and returns its URL.
 func (k *fakeKV) start(t *testing.T) string {
 	t.Helper()
 	k.kvs = map[string]*mvccpb.KeyValue{}
@@ -187,7 +157,7 @@ func (k *fakeKV) start(t *testing.T) string {
 		server.Stop()
 		require.NoError(t, <-served)
 	})
-	return listener.Addr().String()
+	return "http://" + listener.Addr().String()
 }
 
 func named(name string) scenario {
@@ -195,7 +165,7 @@ func named(name string) scenario {
 }
 
 func small() *options {
-	return &options{clients: 5, conns: 2, total: 300, warmup: 40, valueSize: 10, keySpaceSize: 150, watchers: 7, seed: 1, timeout: time.Minute}
+	return &options{clients: 5, conns: 2, total: 300, warmup: 40, valueSize: 10, keySpaceSize: 150, watchers: 7, timeout: time.Minute}
 }
 
 func newLoad(t *testing.T, k *fakeKV, name string, o *options) *load {
@@ -220,19 +190,10 @@ func TestScenariosDoExactlyWhatTheyAreAskedFor(t *testing.T) {
 				require.Len(t, kv.Value, o.valueSize)
 			}
 		},
-		"put-compact": func(t *testing.T, k *fakeKV) {
-			require.Equal(t, all, k.puts)
-			require.Equal(t, 1, k.compacted, "after the first of %d puts", compactEvery)
-		},
 		"get": func(t *testing.T, k *fakeKV) {
 			require.Equal(t, all, k.gets)
 			require.Zero(t, k.serializable)
 			require.Len(t, k.kvs, o.keySpaceSize)
-		},
-		"get-serializable": func(t *testing.T, k *fakeKV) { require.Equal(t, all, k.serializable) },
-		"delete": func(t *testing.T, k *fakeKV) {
-			require.Equal(t, all, k.deleted)
-			require.Empty(t, k.kvs)
 		},
 		"txn-cas": func(t *testing.T, k *fakeKV) {
 			require.Equal(t, all, k.swapped)
@@ -242,13 +203,8 @@ func TestScenariosDoExactlyWhatTheyAreAskedFor(t *testing.T) {
 			require.Equal(t, all, k.gets+k.puts)
 			require.InDelta(t, 0.8, float64(k.gets)/float64(all), 0.1)
 		},
-		"list": func(t *testing.T, k *fakeKV) { require.Equal(t, 2, k.gets) },
-		"list-pages": func(t *testing.T, k *fakeKV) {
-			require.Equal(t, 2*3, k.gets, "1100 keys are three pages")
-			require.Equal(t, 2*2, k.limited, "and two of them are not the last")
-		},
-		"list-keys":  func(t *testing.T, k *fakeKV) { require.Equal(t, 4, k.withoutValues) },
-		"list-count": func(t *testing.T, k *fakeKV) { require.Equal(t, 17, k.counts) },
+		"list":      func(t *testing.T, k *fakeKV) { require.Equal(t, 2, k.gets) },
+		"list-keys": func(t *testing.T, k *fakeKV) { require.Equal(t, 4, k.withoutValues) },
 		"watch": func(t *testing.T, k *fakeKV) {
 			require.Equal(t, 6, k.puts)
 			require.Equal(t, o.watchers, k.created)
@@ -262,12 +218,8 @@ func TestScenariosDoExactlyWhatTheyAreAskedFor(t *testing.T) {
 			switch name {
 			case "list":
 				want = 1 // of 300 / 200
-			case "list-pages":
-				o.keySpaceSize, want = 1100, 1
 			case "list-keys":
 				want = 3
-			case "list-count":
-				want = 15
 			case "watch":
 				want = 5 * o.watchers
 			case "watch-own":
@@ -276,7 +228,6 @@ func TestScenariosDoExactlyWhatTheyAreAskedFor(t *testing.T) {
 			r, err := newLoad(t, &k, name, &o).run(t.Context())
 			require.NoError(t, err)
 			require.Equal(t, want, r.operations, "the warm-up does not count")
-			require.True(t, 0 < r.p50 && r.p50 <= r.p90 && r.p90 <= r.p99 && r.p99 <= r.elapsed, "%+v", r)
 			check(t, &k)
 		})
 	}
@@ -284,8 +235,8 @@ func TestScenariosDoExactlyWhatTheyAreAskedFor(t *testing.T) {
 
 func TestEveryScenarioCanBeRunAgain(t *testing.T) {
 	for _, s := range scenarios {
-		if s.flags != nil || slices.Contains(scenariosOfLeases, s.name) {
-			continue // another API, v2_test.go; leases, scenario_test.go
+		if slices.Contains(scenariosOfLeases, s.name) {
+			continue // see scenario_test.go
 		}
 		var k fakeKV
 		l := newLoad(t, &k, s.name, small())
@@ -339,13 +290,13 @@ func TestTheFirstErrorEndsTheLoad(t *testing.T) {
 // TestIncompleteListsAreErrors: an incomplete list ends the load, because its time would be wrong.
 func TestIncompleteListsAreErrors(t *testing.T) {
 	for name, want := range map[string]string{
-		"list": "149 keys, but there are 150", "list-keys": "149 keys", "list-count": "149 keys", "list-pages": "149 keys",
+		"list": "149 keys, but there are 150", "list-keys": "149 keys",
 	} {
 		var k fakeKV
 		l := newLoad(t, &k, name, small())
 		require.NoError(t, l.fill(t.Context(), l.options.keySpaceSize))
 		delete(k.kvs, "benchmk/00000007")
-		l.scenario.keys = nil
+		l.scenario.readsKeys = false
 		_, err := l.run(t.Context())
 		require.ErrorContains(t, err, want, name)
 	}
@@ -355,32 +306,15 @@ func TestTheTimeoutEndsTheLoad(t *testing.T) {
 	o := small()
 	o.total, o.timeout = 10_000_000, 200*time.Millisecond
 	_, err := newLoad(t, new(fakeKV), "put", o).run(t.Context())
-	require.ErrorContains(t, err, "not done after --timeout 200ms")
-}
-
-func TestQuantilesOfTenWaits(t *testing.T) {
-	waits := []time.Duration{1, 2, 3, 4, 5, 6, 7, 8, 9, 10}
-	require.EqualValues(t, 5, quantile(waits, 50))
-	require.EqualValues(t, 9, quantile(waits, 90))
-	require.EqualValues(t, 10, quantile(waits, 99))
-	require.EqualValues(t, 7, quantile([]time.Duration{7}, 50))
+	require.ErrorContains(t, err, "not done after 200ms")
 }
 
 func TestMistakesOnTheCommandLine(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
-		{"put --clients 0", "--clients 0: want 1 to 100000"},
-		{"put --total 0", "--total 0"},
-		{"put --value-size -2", "--value-size -2"},
-		{"watch --watchers 0", "--watchers 0"},
-		{"put --timeout 0s", "--timeout 0s: want more than 0"},
-		{"put --endpoints unix://127.0.0.1:1", "want host:port"},
-		{"put --endpoints 127.0.0.1", "want host:port"},
-		{"put --endpoints 127.0.0.1:1 --total 1 --warmup 0", "Unavailable"},
-		{"put more", "unknown command"},
 		{"fly", "unknown command"},
 		{"compare fly", `no row "fly"`},
-		{"compare v2-get-tls", `no row "v2-get-tls"`},
-		{"compare put --rounds 0", "--rounds 0"},
+		{"compare put --rounds 0", "must be at least 1"},
+		{"compare put --total 0", "must be at least 1"},
 		{"compare put --ours x --reference /no/such/etcd", "/no/such/etcd"},
 	} {
 		cmd := command()
@@ -389,19 +323,4 @@ func TestMistakesOnTheCommandLine(t *testing.T) {
 		cmd.SetErr(new(bytes.Buffer))
 		require.ErrorContains(t, cmd.ExecuteContext(t.Context()), c.want, c.args)
 	}
-}
-
-func TestOneLoadPrintsItsCost(t *testing.T) {
-	var k fakeKV
-	var out, log bytes.Buffer
-	cmd := command()
-	cmd.SetArgs([]string{"put", "--endpoints", "http://" + k.start(t), "--total", "10", "--warmup", "0"})
-	cmd.SetOut(&out)
-	cmd.SetErr(&log)
-	require.NoError(t, cmd.ExecuteContext(t.Context()))
-	require.Regexp(t, `^put: 10 operations of 64 clients over 8 connections in \d\.\d\d s
-throughput   \d+/s
-latency      p50 \d+\.\d\d  p90 \d+\.\d\d  p99 \d+\.\d\d ms
-server CPU   (n/a|\d+\.\d) µs an operation
-$`, out.String())
 }

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// labels describe the scenarios of the whole table in the picture. Others appear with their names.
+// labels describe the scenarios in the picture. A scenario without a label appears with its name.
 var labels = map[string]string{
 	"put-1": "put, one client", "put-16k": "put, 16 KiB", "list-keys": "list, keys only", "txn-cas": "txn", "mixed": "get and put",
 	"watch": "watch, one prefix", "watch-own": "watch, many keys", "lease-grant": "lease grant",

@@ -6,7 +6,6 @@ import (
 	"io"
 	"slices"
 	"text/tabwriter"
-	"time"
 )
 
 // comparison has the results of `compare` for one row. The first side is ours.
@@ -15,7 +14,7 @@ type comparison struct {
 	sides []side
 }
 
-// side has the rounds of one server; none if it lacks what the scenario needs.
+// side has the rounds of one server.
 type side struct {
 	server
 	rounds []result
@@ -63,17 +62,14 @@ func (c comparison) ratios(other side) (all []float64) {
 // printTable prints the medians over the rounds, for each row and server.
 func printTable(w io.Writer, table []comparison) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(t, "\nrow\tserver\tCPU µs/op (least–most)\tp50 ms\tp99 ms\tops/s\t")
+	fmt.Fprintln(t, "\nrow\tserver\tCPU µs/op (least–most)\tops/s\t")
 	for _, c := range table {
 		for _, s := range c.sides {
-			if s.rounds == nil {
-				fmt.Fprintf(t, "%s\t%s\t%s\t\t\t\t\n", c.row.name(), s.name, notAvailable)
-				continue
+			var throughputs []float64
+			for _, r := range s.rounds {
+				throughputs = append(throughputs, r.perSecond())
 			}
-			fmt.Fprintf(t, "%s\t%s\t%s\t%.2f\t%.2f\t%.0f\t\n", c.row.name(), s.name, spread("%.1f", s.cpu()),
-				medianOf(s.rounds, func(r result) float64 { return r.p50.Seconds() * 1000 }),
-				medianOf(s.rounds, func(r result) float64 { return r.p99.Seconds() * 1000 }),
-				medianOf(s.rounds, result.perSecond))
+			fmt.Fprintf(t, "%s\t%s\t%s\t%.0f\t\n", c.row.name(), s.name, spread("%.1f", s.cpu()), median(throughputs))
 		}
 	}
 	t.Flush()
@@ -82,10 +78,10 @@ func printTable(w io.Writer, table []comparison) {
 // printRatios prints one line for each row: our CPU time as a share of that of the others.
 func printRatios(w io.Writer, table []comparison) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(t, "\nrow\tbest reference\tours / best\tours / before\tours / echo\t")
+	fmt.Fprintln(t, "\nrow\tbest reference\tours / best\tours / before\t")
 	for _, c := range table {
 		fmt.Fprintf(t, "%s\t%s\t", c.row.name(), cmp.Or(c.best().name, notAvailable))
-		for _, other := range []side{c.best(), c.side("before"), c.side("echo")} {
+		for _, other := range []side{c.best(), c.side("before")} {
 			fmt.Fprint(t, spread("%.2f", c.ratios(other)), "\t")
 		}
 		fmt.Fprintln(t)
@@ -102,23 +98,6 @@ func spread(format string, values []float64) string {
 }
 
 const notAvailable = "n/a"
-
-func milliseconds(d time.Duration) string { return fmt.Sprintf("%.2f", d.Seconds()*1000) }
-
-func microseconds(us float64) string {
-	if us == 0 {
-		return notAvailable
-	}
-	return fmt.Sprintf("%.1f", us)
-}
-
-func medianOf[T any](rounds []T, of func(T) float64) float64 {
-	values := make([]float64, len(rounds))
-	for i, r := range rounds {
-		values[i] = of(r)
-	}
-	return median(values)
-}
 
 // median returns the middle value, or the mean of the two in the middle.
 func median(values []float64) float64 {

@@ -21,7 +21,6 @@ type runner struct {
 	ours, before string // programs
 	references   []string
 	rounds       int
-	dir          string // data directories go below; "" = the system's directory for temporary files
 	options      options
 	log          io.Writer // progress
 
@@ -42,19 +41,16 @@ func (c *runner) register(flags *pflag.FlagSet) {
 	flags.StringSliceVar(&c.references, "reference", []string{"etcd"}, `an etcd, as a path or a name in $PATH; may be repeated, or "" for none`)
 	flags.StringVar(&c.before, "before", "", "our server of an earlier commit; it does not count as a reference")
 	flags.IntVar(&c.rounds, "rounds", 5, "how often each server is measured")
-	flags.StringVar(&c.dir, "dir", "", "data directories go below; its disk is measured too (default: a temporary directory)")
+	flags.IntVar(&c.options.total, "total", c.options.total, "operations in a round; fewer in scenarios whose operations are expensive")
 }
 
 // withDir checks the options, finds the programs, and calls do with a new directory, which it
 // removes afterwards, also after an error or an interrupt.
 func (c *runner) withDir(ctx context.Context, do func(dir string) error) (err error) {
-	if err := c.options.check(); err != nil {
-		return err
+	if c.rounds < 1 || c.options.total < 1 {
+		return errors.New("--rounds and --total must be at least 1")
 	}
-	if c.rounds < 1 || c.rounds > 1000 {
-		return fmt.Errorf("--rounds %d: want 1 to 1000", c.rounds)
-	}
-	dir, err := os.MkdirTemp(c.dir, "benchmark-")
+	dir, err := os.MkdirTemp("", "benchmark-")
 	if err != nil {
 		return fmt.Errorf("create a directory for the data: %w", err)
 	}
@@ -116,21 +112,21 @@ func (c *runner) conditions() string {
 
 // inTurn calls measure with the index of each server, once in each round. Another server goes first
 // in each round. It logs what measure has found, and how long this row and rowsLeft others will take.
-func (c *runner) inTurn(what string, rowsLeft int, servers []server, measure func(i int) (found string, err error)) error {
+func (c *runner) inTurn(what string, rowsLeft int, measure func(i int) (found string, err error)) error {
 	if c.begun.IsZero() {
 		c.begun = time.Now()
 	}
-	for n := range c.rounds * len(servers) {
-		round := n / len(servers)
-		i := (round + n) % len(servers)
+	for n := range c.rounds * len(c.servers) {
+		round := n / len(c.servers)
+		i := (round + n) % len(c.servers)
 		found, err := measure(i)
 		if err != nil {
-			return fmt.Errorf("%s, round %d, %s: %w", what, round+1, servers[i].name, err)
+			return fmt.Errorf("%s, round %d, %s: %w", what, round+1, c.servers[i].name, err)
 		}
 		c.done++
-		left := c.rounds*(len(servers)+rowsLeft*len(c.servers)) - n - 1
+		left := c.rounds*len(c.servers)*(1+rowsLeft) - n - 1
 		timeLeft := time.Since(c.begun) / time.Duration(c.done) * time.Duration(left)
-		fmt.Fprintf(c.log, "%s, round %d of %d, %s: %s; about %s left\n", what, round+1, c.rounds, servers[i].name, found, timeLeft.Round(time.Second))
+		fmt.Fprintf(c.log, "%s, round %d of %d, %s: %s; about %s left\n", what, round+1, c.rounds, c.servers[i].name, found, timeLeft.Round(time.Second))
 	}
 	return nil
 }
