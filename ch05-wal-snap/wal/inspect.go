@@ -2,9 +2,7 @@ package wal
 
 import (
 	"errors"
-	"fmt"
 	"log/slog"
-	"os"
 	"slices"
 
 	"insideetcd/ch03-etcdraft/raftpb"
@@ -32,24 +30,6 @@ func Scan(lg *slog.Logger, dir string, visit func(Location, walpb.Record) error)
 // Scan is the function Scan on the file system of c.
 func (c Config) Scan(dir string, visit func(Location, walpb.Record) error) error {
 	return c.scanFrom(dir, allSegments, func(d *decoder, rec walpb.Record) error {
-		return visit(d.location(), rec)
-	})
-}
-
-// ScanFile is Scan for a single segment, without those before it: its first checksum cannot be
-// checked.
-func ScanFile(path string, visit func(Location, walpb.Record) error) error {
-	f, err := os.Open(path)
-	if err != nil {
-		return fmt.Errorf("wal: open: %w", err)
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return fmt.Errorf("wal: open: %w", err)
-	}
-	d := newDecoder(source{ReaderAt: f, path: path, size: info.Size()})
-	return scan(d, func(rec walpb.Record) error {
 		return visit(d.location(), rec)
 	})
 }

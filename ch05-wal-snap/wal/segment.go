@@ -49,24 +49,6 @@ func (c Config) Exist(dir string) bool {
 	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return strings.HasSuffix(e.Name(), segmentSuffix) })
 }
 
-// Segment is one file of a log.
-type Segment struct {
-	Path  string
-	Seq   uint64 // position in the sequence, from 0, without gaps
-	Index uint64 // of the first entry that it may contain
-}
-
-// Segments returns the segments of dir in sequence, even if some are missing. It opens none of
-// them.
-func Segments(lg *slog.Logger, dir string) (all []Segment, err error) {
-	c := Config{Logger: lg}.withDefaults()
-	names, err := readWalNames(c.Logger, c.FS, dir)
-	for _, n := range names {
-		all = append(all, Segment{Path: filepath.Join(dir, n.String()), Seq: n.seq, Index: n.index})
-	}
-	return all, err
-}
-
 // readWalNames returns the segments of dir in sequence.
 func readWalNames(lg *slog.Logger, fsys fileutil.FS, dir string) ([]segmentName, error) {
 	entries, err := fsys.ReadDir(dir) // sorted by name, which is the sequence

@@ -47,9 +47,11 @@ func runEtcdUntilSnapshot(t *testing.T) etcdFiles {
 	return w
 }
 
-func (w etcdFiles) walDir() string       { return filepath.Join(w.dir, "member", "wal") }
-func (w etcdFiles) snapDir() string      { return filepath.Join(w.dir, "member", "snap") }
-func (w etcdFiles) from() walpb.Snapshot { return snapFile{meta: w.snapshot.Metadata}.record() }
+func (w etcdFiles) walDir() string  { return filepath.Join(w.dir, "member", "wal") }
+func (w etcdFiles) snapDir() string { return filepath.Join(w.dir, "member", "snap") }
+func (w etcdFiles) from() walpb.Snapshot {
+	return walpb.Snapshot{Index: w.snapshot.Metadata.Index, Term: w.snapshot.Metadata.Term}
+}
 
 // rewrite replaces etcd's log, and the term of its newest snapshot.
 func (w *etcdFiles) rewrite(t *testing.T, term uint64, fill func(*wal.WAL)) {

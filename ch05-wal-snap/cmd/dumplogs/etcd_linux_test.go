@@ -23,7 +23,6 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch03-etcdraft/raftpb"
-	"insideetcd/ch05-wal-snap/cmd/dumplogs/describe"
 	"insideetcd/ch05-wal-snap/snap"
 	"insideetcd/ch05-wal-snap/wal"
 	"insideetcd/ch05-wal-snap/wal/walpb"
@@ -36,7 +35,7 @@ type etcd struct {
 	*testenv.Server
 	t      *testing.T
 	client string   // URL
-	wrote  []string // the requests, as package explain describes them
+	wrote  []string // the requests, as describeEntry describes them
 }
 
 func newEtcd(t *testing.T, data string, flags ...string) *etcd {
@@ -89,27 +88,30 @@ func text(s string) string { return base64.StdEncoding.EncodeToString([]byte(s))
 // round sends a request of every kind.
 func (e *etcd) round(i int) {
 	key, value := fmt.Sprintf("key-%03d", i), fmt.Sprintf("value %d\x00\xff", i)
-	e.v3(fmt.Sprintf("put %q = %q", key, value), "kv/put", map[string]any{"key": text(key), "value": text(value)})
-	e.v2(fmt.Sprintf(`PUT "/1/dir/%d" = "v2 value %d"`, i, i), "PUT", fmt.Sprintf("/dir/%d", i), url.Values{"value": {fmt.Sprintf("v2 value %d", i)}})
-	e.v3(fmt.Sprintf("if version(%q) > 0 then put \"t\" = \"yes\", delete \"u\" else put \"u\" = \"no\"", key), "kv/txn", map[string]any{
+	e.v3(fmt.Sprintf(`put:{key:%q value:%q}`, key, value), "kv/put", map[string]any{"key": text(key), "value": text(value)})
+	e.v2(fmt.Sprintf("v2 PUT \"/1/dir/%d\" value=`v2 value %d`", i, i), "PUT", fmt.Sprintf("/dir/%d", i), url.Values{"value": {fmt.Sprintf("v2 value %d", i)}})
+	txn := fmt.Sprintf(`txn:{compare:{result:GREATER key:%q version:0} `, key) +
+		`success:{request_put:{key:"t" value:"yes"}} success:{request_delete_range:{key:"u"}} ` +
+		`failure:{request_put:{key:"u" value:"no"}}}`
+	e.v3(txn, "kv/txn", map[string]any{
 		"compare": []any{map[string]any{"target": "VERSION", "result": "GREATER", "key": text(key), "version": "0"}},
 		"success": []any{map[string]any{"request_put": map[string]any{"key": text("t"), "value": text("yes")}},
 			map[string]any{"request_delete_range": map[string]any{"key": text("u")}}},
 		"failure": []any{map[string]any{"request_put": map[string]any{"key": text("u"), "value": text("no")}}},
 	})
-	e.v2(fmt.Sprintf(`PUT "/1/dir/%d" = "swapped" if value is "v2 value %d"`, i, i), "PUT",
+	e.v2(fmt.Sprintf("v2 PUT \"/1/dir/%d\" value=`swapped` prevValue=`v2 value %d`", i, i), "PUT",
 		fmt.Sprintf("/dir/%d?prevValue=v2+value+%d", i, i), url.Values{"value": {"swapped"}})
-	e.v2(fmt.Sprintf(`POST "/1/queue" = "%d"`, i), "POST", "/queue", url.Values{"value": {strconv.Itoa(i)}})
+	e.v2(fmt.Sprintf("v2 POST \"/1/queue\" value=`%d`", i), "POST", "/queue", url.Values{"value": {strconv.Itoa(i)}})
 	id := int64(1000 + i)
-	e.v3(fmt.Sprintf("grant lease %x for 6000 s", id), "lease/grant", map[string]any{"ID": id, "TTL": 6000})
-	e.v3(fmt.Sprintf("put \"leased\" = \"%d\" lease %x", i, id), "kv/put", map[string]any{"key": text("leased"), "value": text(strconv.Itoa(i)), "lease": id})
+	e.v3(fmt.Sprintf("lease_grant:{TTL:6000 ID:%d}", id), "lease/grant", map[string]any{"ID": id, "TTL": 6000})
+	e.v3(fmt.Sprintf(`put:{key:"leased" value:"%d" lease:%d}`, i, id), "kv/put", map[string]any{"key": text("leased"), "value": text(strconv.Itoa(i)), "lease": id})
 	if i%3 == 0 {
-		e.v3(fmt.Sprintf("delete keys [\"key-\", %q)", key), "kv/deleterange", map[string]any{"key": text("key-"), "range_end": text(key)})
-		e.v2(fmt.Sprintf(`DELETE "/1/dir/%d"`, i), "DELETE", fmt.Sprintf("/dir/%d", i), nil)
-		e.v3(fmt.Sprintf("revoke lease %x", id), "kv/lease/revoke", map[string]any{"ID": id})
+		e.v3(fmt.Sprintf(`delete_range:{key:"key-" range_end:%q}`, key), "kv/deleterange", map[string]any{"key": text("key-"), "range_end": text(key)})
+		e.v2(fmt.Sprintf(`v2 DELETE "/1/dir/%d"`, i), "DELETE", fmt.Sprintf("/dir/%d", i), nil)
+		e.v3(fmt.Sprintf("lease_revoke:{ID:%d}", id), "kv/lease/revoke", map[string]any{"ID": id})
 	}
 	if i == 7 {
-		e.v3("compact up to revision 5 physical", "kv/compaction", map[string]any{"revision": 5, "physical": true})
+		e.v3("compaction:{revision:5 physical:true}", "kv/compaction", map[string]any{"revision": 5, "physical": true})
 	}
 }
 
@@ -133,8 +135,11 @@ func (e *etcd) contents() string {
 }
 
 // applied returns the index of the last entry that the server has applied.
-func (e *etcd) applied() string {
-	return e.v3("", "maintenance/status", map[string]any{})["raftAppliedIndex"].(string)
+func (e *etcd) applied() uint64 {
+	status := e.v3("", "maintenance/status", map[string]any{})
+	index, err := strconv.ParseUint(status["raftAppliedIndex"].(string), 10, 64)
+	require.NoError(e.t, err)
+	return index
 }
 
 // etcdRun is a directory that Debian's etcd has used, with v2 and v3 requests, snapshots, and on
@@ -143,7 +148,7 @@ type etcdRun struct {
 	dir      string
 	wrote    []string
 	contents string
-	applied  string
+	applied  uint64
 }
 
 func runEtcd(t *testing.T) etcdRun {
@@ -154,8 +159,8 @@ func runEtcd(t *testing.T) etcdRun {
 	}
 	megabyte := strings.Repeat("0123456789abcde\n", 1<<16)
 	for i := range *etcdMegabytes {
-		e.v3(fmt.Sprintf("put \"big\" = %q… (%d bytes)", fmt.Sprint(i, " ", megabyte)[:describe.Short], len(fmt.Sprint(i, " ", megabyte))),
-			"kv/put", map[string]any{"key": text("big"), "value": text(fmt.Sprint(i, " ", megabyte))})
+		value := fmt.Sprint(i, " ", megabyte)
+		e.v3(fmt.Sprintf(`put:{key:"big" value:%q}`, value), "kv/put", map[string]any{"key": text("big"), "value": text(value)})
 		if i%16 == 15 {
 			t.Logf("%d of %d MB", i+1, *etcdMegabytes)
 		}
@@ -166,15 +171,18 @@ func runEtcd(t *testing.T) etcdRun {
 	return w
 }
 
+var (
+	ownEntry      = regexp.MustCompile(`^(empty|v2 SYNC|v2 QGET|v2 PUT "/0/)`)
+	requestHeader = regexp.MustCompile(` header:\{.*\}$`)
+)
+
 // requests describes the entries, except those that the server writes itself.
 func requests(ents []raftpb.Entry) (all []string) {
 	for _, e := range ents {
-		said := describe.Explain(e, describe.Short)
-		own := strings.Contains(said.Text, `"/0/`) || said.Request == "sync" || strings.Contains(said.Text, "/health")
-		if said.Family == describe.Empty || said.Family == describe.Conf || own {
-			continue
+		said := singleSpaced(describeEntry(e))
+		if e.Type == raftpb.EntryNormal && !ownEntry.MatchString(said) {
+			all = append(all, requestHeader.ReplaceAllString(said, ""))
 		}
-		all = append(all, said.Text)
 	}
 	return all
 }
@@ -189,36 +197,31 @@ func TestLogOfDebiansEtcdIsReadCompletely(t *testing.T) {
 
 	named, err := wal.ValidSnapshotEntries(quiet, walDir)
 	require.NoError(t, err)
-	files, err := snapFiles(snapDir)
-	require.NoError(t, err)
-	// etcd saves the file of a snapshot some time before its record: SIGKILL may come between, or
-	// while the file is written. The first record is that of the empty log.
-	files = slices.DeleteFunc(files, func(f snapFile) bool { return !slices.Contains(named[1:], f.record()) })
-	require.GreaterOrEqual(t, len(files), 4, "several snapshots, all complete")
-	for _, f := range files {
-		require.False(t, f.foreign)
-		require.Len(t, f.store.Members, 1)
-		require.Equal(t, "3.4.0", f.store.ClusterVersion)
-		_, _, behind := readLog(t, walDir, f.record())
-		require.Equal(t, ents[f.meta.Index:], behind, "from the snapshot of index %d", f.meta.Index)
+	named = named[1:] // The first record is that of the empty log.
+	require.GreaterOrEqual(t, len(named), 4, "several snapshots, all complete")
+	for _, s := range named {
+		file, err := snap.Read(filepath.Join(snapDir, snap.FileName(s.Term, s.Index)))
+		require.NoError(t, err)
+		require.Len(t, file.Metadata.ConfState.Voters, 1)
+		require.Contains(t, string(file.Data), `"Value":"3.4.0"`, "the cluster version")
+		_, _, behind := readLog(t, walDir, s)
+		require.Equal(t, ents[s.Index:], behind, "from the snapshot of index %d", s.Index)
 	}
 	newest, err := snap.New(quiet, snapDir).LoadNewestAvailable(named)
 	require.NoError(t, err)
-	require.Equal(t, files[len(files)-1].meta, newest.Metadata)
+	require.Equal(t, named[len(named)-1].Index, newest.Metadata.Index)
 
-	segments, err := wal.Segments(quiet, walDir)
+	require.GreaterOrEqual(t, countSegments(t, w.dir), 1+*etcdMegabytes/64)
+	require.NoError(t, wal.CheckComplete(ents[len(ents)-1].Index, st.Commit, w.applied))
+	var out strings.Builder
+	require.NoError(t, dump(&out, w.dir))
+	require.Equal(t, len(ents), strings.Count(out.String(), "  entry  "), "a line for each entry")
+}
+
+func countSegments(t *testing.T, dataDir string) int {
+	segments, err := filepath.Glob(filepath.Join(dataDir, "member", "wal", "*.wal"))
 	require.NoError(t, err)
-	require.GreaterOrEqual(t, len(segments), 1+*etcdMegabytes/64)
-	out, status := dump(t, "-verify", "-applied", w.applied, w.dir)
-	require.Zero(t, status, out)
-	out, status = dump(t, w.dir)
-	require.Zero(t, status, out)
-	require.Len(t, regexp.MustCompile(`(?m)^ +\d+ +\d+ +\d+  `).FindAllString(out, -1), len(ents), "a line for each entry")
-	out, status = dump(t, "-bytes", "-long", "-to", "200", w.dir)
-	require.Zero(t, status)
-	require.NotContains(t, out, "unknown to this version")
-	require.NotContains(t, out, "BUT", "each checksum is the one that we compute")
-	t.Logf("%d entries up to commit %d, %d requests, %d segments, %d snapshots", len(ents), st.Commit, len(w.wrote), len(segments), len(files))
+	return len(segments)
 }
 
 func readLog(t *testing.T, dir string, from walpb.Snapshot) ([]byte, raftpb.HardState, []raftpb.Entry) {
@@ -237,11 +240,7 @@ func TestEtcdStartsOnALogThatWeRewrote(t *testing.T) {
 	theirs := runEtcd(t)
 	ours := filepath.Join(t.TempDir(), "data")
 	copyWithOurWriters(t, filepath.Join(theirs.dir, "member"), filepath.Join(ours, "member"))
-	segments, err := wal.Segments(quiet, filepath.Join(ours, "member", "wal"))
-	require.NoError(t, err)
-	require.Greater(t, len(segments), 5, "many cuts")
-	out, status := dump(t, "-verify", "-applied", theirs.applied, ours)
-	require.Zero(t, status, out)
+	require.Greater(t, countSegments(t, ours), 5, "many cuts")
 
 	e := startEtcd(t, ours, "--snapshot-count", "15")
 	require.Equal(t, theirs.contents, e.contents())
@@ -252,7 +251,6 @@ func TestEtcdStartsOnALogThatWeRewrote(t *testing.T) {
 	e.Kill()
 	_, _, ents := readLog(t, filepath.Join(ours, "member", "wal"), walpb.Snapshot{})
 	require.Equal(t, append(slices.Clone(theirs.wrote), e.wrote...), requests(ents))
-	t.Logf("%d segments of ours, %d entries in the end", len(segments), len(ents))
 }
 
 func copyWithOurWriters(t *testing.T, from, to string) {
@@ -311,9 +309,7 @@ func TestEtcdStartsOnALogOfOurs(t *testing.T) {
 		require.NoError(t, w.Save(raftpb.HardState{Term: 1, Vote: node, Commit: uint64(i + 1)}, ents[i:i+1]))
 	}
 	require.NoError(t, w.Close())
-	segments, err := wal.Segments(quiet, filepath.Join(data, "member", "wal"))
-	require.NoError(t, err)
-	require.Greater(t, len(segments), 10)
+	require.Greater(t, countSegments(t, data), 10)
 	require.NoError(t, os.MkdirAll(filepath.Join(data, "member", "snap"), 0o700))
 
 	e := startEtcd(t, data)
@@ -324,6 +320,5 @@ func TestEtcdStartsOnALogOfOurs(t *testing.T) {
 	require.Equal(t, strconv.Itoa(cluster), all["header"].(map[string]any)["cluster_id"])
 	e.round(0)
 	e.Kill()
-	out, status := dump(t, "-verify", data)
-	require.Zero(t, status, out)
+	require.NoError(t, wal.Verify(quiet, filepath.Join(data, "member", "wal"), walpb.Snapshot{}))
 }

@@ -1,71 +1,55 @@
-// Dumplogs shows what is in a member's log and snapshot files, and whether they are complete. It
-// changes nothing, and can be used while the member runs.
+// Dumplogs prints the records of a member's write-ahead log, one per line and in the order in which
+// they were written:
 //
-//	go run ./ch05-wal-snap/cmd/dumplogs DIR               every record in words
-//	go run ./ch05-wal-snap/cmd/dumplogs -type put,txn -from 100 DIR
-//	go run ./ch05-wal-snap/cmd/dumplogs -bytes -to 5 DIR  every byte with its meaning
-//	go run ./ch05-wal-snap/cmd/dumplogs -verify DIR       can a member start from this?
-//	go run ./ch05-wal-snap/cmd/dumplogs -repair DIR       cut off a torn record, in a copy
+//	go run ./ch05-wal-snap/cmd/dumplogs default.etcd
 //
-// DIR is a data directory (NAME.etcd), its member directory, a log directory, or one .wal or
-// .snap file, of etcd or of this project: the files are the same.
-//
-// Where to read: options.go (the arguments, and where the files are), list.go and bytes.go (the
-// records), snapshots.go (the snapshot files), verify.go (is everything there and does it make
-// sense), repair.go.
-//
-// Exit status: 0 no errors, 1 something is damaged or missing, 2 wrong arguments.
+// The argument is a data directory of this project or of etcd 3.4, or the directory of the log itself.
+// Dumplogs takes no locks and changes nothing, so the member may be running. It never prints the
+// passwords and tokens that the log contains.
 package main
 
 import (
-	"bufio"
-	"errors"
-	"flag"
 	"fmt"
 	"io"
-	"log/slog"
 	"os"
+	"path/filepath"
+
+	"insideetcd/ch05-wal-snap/wal"
+	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
-
-// quiet discards the log lines of the packages: this program reports the same things itself.
-var quiet = slog.New(slog.DiscardHandler)
-
-// errDamaged sets the exit status. The damage was already reported.
-var errDamaged = errors.New("damaged")
-
-func run(args []string, out, errOut io.Writer) int {
-	q, err := parse(args, errOut)
-	if errors.Is(err, flag.ErrHelp) {
-		return 0
+func main() {
+	if len(os.Args) != 2 {
+		fmt.Fprintln(os.Stderr, "usage: dumplogs DATA-DIRECTORY")
+		os.Exit(2)
 	}
-	if err != nil {
-		fmt.Fprintln(errOut, "dumplogs:", err)
-		return 2
+	if err := dump(os.Stdout, os.Args[1]); err != nil {
+		fmt.Fprintln(os.Stderr, "dumplogs:", err)
+		os.Exit(1)
 	}
-	buffered := bufio.NewWriter(out)
-	err = execute(q, buffered)
-	if flushErr := buffered.Flush(); err == nil {
-		err = flushErr
-	}
-	if err == nil {
-		return 0
-	}
-	if err != errDamaged {
-		fmt.Fprintln(errOut, "dumplogs:", err)
-	}
-	return 1
 }
 
-func execute(q options, out io.Writer) error {
-	switch {
-	case q.repair:
-		return repair(q, out)
-	case q.verify:
-		return verify(q.paths, q.applied, out)
-	case q.snapFile != "":
-		return showSnapFile(q, out)
+// dump prints the name of each segment, followed by its records and their offsets in bytes. If the log
+// is damaged, dump prints the records up to the damage and returns an error that says where it is.
+func dump(out io.Writer, dir string) error {
+	walDir := dir
+	if !wal.Exist(walDir) {
+		walDir = filepath.Join(dir, "member", "wal")
 	}
-	return list(q, out)
+	if !wal.Exist(walDir) {
+		return fmt.Errorf("there is no log in %s; name the member's --data-dir, or its --wal-dir if it has one", dir)
+	}
+
+	return wal.Scan(nil, walDir, func(at wal.Location, rec walpb.Record) error {
+		if at.Offset == 0 {
+			fmt.Fprintln(out, filepath.Base(at.File))
+		}
+		text, err := describe(rec)
+		if err != nil {
+			// The bytes are not shown, because they might contain a password.
+			text = fmt.Sprintf("%d bytes in an unknown format", len(rec.Data))
+		}
+		_, err = fmt.Fprintf(out, "%10d  %-8s  %s\n", at.Offset, wal.TypeName(rec.Type), text)
+		return err
+	})
 }
