@@ -1,8 +1,10 @@
 package e2e
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -54,4 +56,31 @@ func TestATotalTimeoutEndsARequest(t *testing.T) {
 		require.Equal(t, "Error:  context deadline exceeded\n", string(out), "%s etcdctl", Side(side))
 		require.ErrorContains(t, err, "exit status 4")
 	}
+}
+
+// Our etcdctl refers to that of etcd 3.4 for migrate, so that program must be able to migrate the v2
+// keys in our snapshots and in our log, and our server must start on the result.
+func TestDebiansEtcdctlMigratesOurDataDirectory(t *testing.T) {
+	programs := bothSides(t)
+	const keyCount = 15
+	s := start(t, programs.Etcd[Ours], Options{Flags: []string{"--enable-v2", "--snapshot-count", "10"}})
+	var want string
+	for i := range keyCount {
+		key := fmt.Sprintf("/dir/%02d", i)
+		require.Equal(t, "v2\nexit status 0", ctl2(t, Debian, "http://"+s.ClientAddr, "set", key, "v2"))
+		want += key + "\nv2\n"
+	}
+	stop(t, s)
+	snapshots, err := filepath.Glob(filepath.Join(s.Dir, "member", "snap", "*.snap"))
+	require.NoError(t, err)
+	require.NotEmpty(t, snapshots)
+
+	out, err := testenv.Command(t.Context(), programs.Etcdctl[Ours], "migrate", "--data-dir", s.Dir).CombinedOutput()
+	require.Error(t, err)
+	require.Regexp(t, `^.*use the etcdctl of etcd 3\.4.*\n$`, string(out))
+	require.Contains(t, etcdctl(t, s, "migrate --data-dir "+s.Dir), "finished transforming keys")
+
+	migrated := open(t, programs.Etcd[Ours], s.Dir, Options{})
+	require.Equal(t, want, etcdctl(t, migrated, "get --prefix /dir/"))
+	put(t, migrated, "new", "v3")
 }

@@ -11,7 +11,7 @@
 //	lock.go, mirror.go                    lock, elect; make-mirror
 //	member.go, endpoint.go, alarm.go      member; endpoint; alarm
 //	maintenance.go, check.go              defrag, move-leader; check
-//	snapshot.go, restore.go, migrate.go   snapshot save and status; snapshot restore; migrate
+//	snapshot.go, restore.go               snapshot save and status; snapshot restore
 //	auth.go, user.go, role.go             auth; user; role
 //	diagnose.go                           diagnose, with the package of that name
 //
@@ -121,6 +121,18 @@ func versionCommand() *cobra.Command {
 }
 
 const apiVersion = "3.4"
+
+// migrateCommand returns a hidden command that only says where to find the real one.
+func migrateCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:                "migrate",
+		Hidden:             true,
+		DisableFlagParsing: true,
+		RunE: func(*cobra.Command, []string) error {
+			return failf(exitError, "migrate is not included; use the etcdctl of etcd 3.4, which works on this server's data directories")
+		},
+	}
+}
 
 // group returns a command that only contains others. Without a subcommand it prints its usage. An
 // unknown subcommand is an error, so that a script does not take the usage for success, as with 3.4.
