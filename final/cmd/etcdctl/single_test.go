@@ -73,6 +73,13 @@ func TestCommandsOfLaterVersions(t *testing.T) {
 	prints(t, exitBadConnection, "--endpoints", member, "--user", "a:b", "--auth-jwt-token", "x", "get", "a")
 }
 
+func TestTheHelpOfV2DoesNotShowThePassword(t *testing.T) {
+	environ := []string{"ETCDCTL_API=2", "ETCDCTL_USERNAME=root:s3cret"}
+	help := stdoutOf(t, func() { require.Equal(t, exitSuccess, run([]string{"--help"}, environ)) })
+	require.Contains(t, help, "-username")
+	require.NotContains(t, help, "s3cret")
+}
+
 // A script that misspells a command must get an error.
 func TestAnUnknownSubcommandIsAnError(t *testing.T) {
 	for _, group := range (&ctl{}).rootCommand().Commands() {

@@ -47,18 +47,18 @@ type backup struct {
 
 func (c *ctl) backupCommand() *command {
 	var b backup
-	cmd := &command{name: "backup", short: "copy a data directory, without the members, for etcd --force-new-cluster", options: newOptions()}
+	cmd := &command{name: "backup", short: "copy a data directory, without the members, for etcd --force-new-cluster", flags: newFlags()}
 	cmd.run = func([]string) error {
 		if err := b.run(); err != nil {
 			return fmt.Errorf("%s%w", console.LogHead('I'), err)
 		}
 		return nil
 	}
-	cmd.options.String(&b.dataDir, "data-dir", "the member's data directory")
-	cmd.options.String(&b.walDir, "wal-dir", "directory of the log, if not in the data directory")
-	cmd.options.String(&b.backupDir, "backup-dir", "data directory to create")
-	cmd.options.String(&b.backupWALDir, "backup-wal-dir", "directory for the log, if not in --backup-dir")
-	cmd.options.Bool(&b.withV3, "with-v3", "also copy the keys of the v3 API; the member must be stopped")
+	cmd.flags.StringVar(&b.dataDir, "data-dir", "", "the member's data directory")
+	cmd.flags.StringVar(&b.walDir, "wal-dir", "", "directory of the log, if not in the data directory")
+	cmd.flags.StringVar(&b.backupDir, "backup-dir", "", "data directory to create")
+	cmd.flags.StringVar(&b.backupWALDir, "backup-wal-dir", "", "directory for the log, if not in --backup-dir")
+	cmd.flags.BoolVar(&b.withV3, "with-v3", false, "also copy the keys of the v3 API; the member must be stopped")
 	return cmd
 }
 

@@ -1,10 +1,11 @@
 package ctlv2
 
 import (
+	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"text/tabwriter"
 )
 
@@ -13,7 +14,7 @@ type command struct {
 	name     string
 	args     string // as in its usage
 	short    string // description in one line
-	options  *options
+	flags    *flag.FlagSet
 	run      func(args []string) error
 	commands []*command
 	before   func() (done bool) // for a group with flags such as --version
@@ -24,14 +25,14 @@ func (c *command) execute(path string, words []string) error {
 	if c.run != nil {
 		return c.runAlone(path, words)
 	}
-	if err := c.options.parse(words); err != nil {
+	if err := c.flags.Parse(words); err != nil {
 		return c.usageError(path, "Incorrect Usage. ", err)
 	}
-	words = c.options.args()
+	words = c.flags.Args()
 	switch {
 	case c.before != nil && c.before():
 		return nil
-	case c.options.help || len(words) == 0:
+	case len(words) == 0:
 		return c.printHelp(path)
 	case words[0] == "help" || words[0] == "h":
 		return c.helpOn(path, words[1:])
@@ -44,13 +45,10 @@ func (c *command) execute(path string, words []string) error {
 }
 
 func (c *command) runAlone(path string, words []string) error {
-	if err := c.options.parse(c.options.flagsFirst(words)); err != nil {
+	if err := c.flags.Parse(flagsFirst(c.flags, words)); err != nil {
 		return c.usageError(path, "Incorrect Usage: ", err)
 	}
-	if c.options.help {
-		return c.printHelp(path)
-	}
-	return c.run(c.options.args())
+	return c.run(c.flags.Args())
 }
 
 func (c *command) find(name string) (*command, error) {
@@ -61,8 +59,12 @@ func (c *command) find(name string) (*command, error) {
 	return c.commands[i], nil
 }
 
-// usageError prints the help of a command, with the error above and below it.
+// usageError prints the help of a command, with the error above and below it. If the "error" is a
+// request for help, it prints only the help and returns nil.
 func (c *command) usageError(path, introduction string, err error) error {
+	if errors.Is(err, flag.ErrHelp) {
+		return c.printHelp(path)
+	}
 	fmt.Printf("%s%v\n\n", introduction, err)
 	_ = c.printHelp(path)
 	return err
@@ -81,30 +83,20 @@ func (c *command) helpOn(path string, topic []string) error {
 
 func (c *command) printHelp(path string) error {
 	w := tabwriter.NewWriter(os.Stdout, 0, 8, 2, ' ', 0)
-	fmt.Fprintf(w, "NAME:\n   %s - %s\n\nUSAGE:\n   %s", path, c.short, path)
-	if len(c.options.listed) > 0 {
-		fmt.Fprint(w, " [options]")
-	}
-	fmt.Fprintf(w, " %s\n", c.args)
+	fmt.Fprintf(w, "NAME:\n   %s - %s\n\nUSAGE:\n   %s [options] %s\n", path, c.short, path, c.args)
 	if len(c.commands) > 0 {
 		fmt.Fprint(w, "\nCOMMANDS:\n")
 		for _, sub := range c.commands {
 			fmt.Fprintf(w, "   %s\t%s\n", sub.name, sub.short)
 		}
 	}
-	if len(c.options.listed) > 0 {
-		fmt.Fprint(w, "\nOPTIONS:\n")
-		for _, o := range c.options.listed {
-			fmt.Fprintf(w, "   %s\t%s\n", o, o.usage)
-		}
-	}
+	fmt.Fprint(w, "\nOPTIONS:\n  -h\tprint this help\n")
+	c.flags.SetOutput(w)
+	c.flags.PrintDefaults()
 	return w.Flush()
 }
 
 // group returns a command that only contains others.
 func group(name, short string, commands ...*command) *command {
-	return &command{name: name, args: "COMMAND [arguments]", short: short, options: newOptions(), commands: commands}
+	return &command{name: name, args: "COMMAND [arguments]", short: short, flags: newFlags(), commands: commands}
 }
-
-// dashed returns a flag with its dashes: one before a single letter, else two.
-func dashed(name string) string { return strings.Repeat("-", min(len(name), 2)) + name }

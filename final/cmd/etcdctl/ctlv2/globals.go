@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"net/http"
 	"os"
@@ -34,44 +35,53 @@ const defaultEndpoints = "http://127.0.0.1:2379,http://127.0.0.1:4001"
 
 // Run is the whole program, and returns the exit status. getenv reads the environment, as os.Getenv does.
 func Run(args []string, getenv func(string) string) int {
-	c := &ctl{
-		endpoints:    getenv("ETCDCTL_ENDPOINTS"),
-		endpoint:     getenv("ETCDCTL_ENDPOINT"),
-		peers:        getenv("ETCDCTL_PEERS"),
-		discoverySRV: getenv("ETCDCTL_DISCOVERY_SRV"),
-		tls:          transport.TLSInfo{CertFile: getenv("ETCDCTL_CERT_FILE"), KeyFile: getenv("ETCDCTL_KEY_FILE"), TrustedCAFile: getenv("ETCDCTL_CA_FILE")},
-		username:     getenv("ETCDCTL_USERNAME"),
-		timeout:      2 * time.Second,
-		totalTimeout: 5 * time.Second,
-		output:       "simple",
-	}
+	c := new(ctl)
 	root := group("etcdctl", "a command line client of the v2 API of etcd",
 		c.backupCommand(), c.healthCommand(),
 		c.mkCommand(), c.mkdirCommand(), c.rmCommand(), c.rmdirCommand(), c.getCommand(), c.lsCommand(),
 		c.setCommand(), c.setdirCommand(), c.updateCommand(), c.updatedirCommand(),
 		c.watchCommand(), c.execWatchCommand(),
 		c.memberCommand(), c.userCommand(), c.roleCommand(), c.authCommand())
-	c.declare(root.options)
+	c.declare(root.flags)
+	c.readEnvironment(getenv)
 	root.before = c.printVersion
 	return exitStatus(root.execute(root.name, args))
 }
 
-func (c *ctl) declare(o *options) {
-	o.Bool(&c.debug, "debug", "print each request as a curl command")
-	o.Bool(&c.noSync, "no-sync", "use only the given endpoints, without the other members")
-	o.String(&c.output, "output,o", "how to print results: simple (values only), extended (with metadata) or json")
-	o.String(&c.discoverySRV, "discovery-srv,D", "domain whose SRV records list the members")
-	o.Bool(&c.insecureDiscovery, "insecure-discovery", "accept members without TLS from those records")
-	o.String(&c.peers, "peers,C", "old name of --endpoints")
-	o.String(&c.endpoint, "endpoint", "old name of --endpoints")
-	o.String(&c.endpoints, "endpoints", "client URLs of members, separated by commas (default "+defaultEndpoints+")")
-	o.String(&c.tls.CertFile, "cert-file", "file of the client's certificate")
-	o.String(&c.tls.KeyFile, "key-file", "file of the key to that certificate")
-	o.String(&c.tls.TrustedCAFile, "ca-file", "file with the authorities for servers' certificates")
-	o.String(&c.username, "username,u", "NAME[:PASSWORD]; without the password, etcdctl asks for it")
-	o.Duration(&c.timeout, "timeout", "time for the answer of one member")
-	o.Duration(&c.totalTimeout, "total-timeout", "timeout of commands that end by themselves")
-	o.Bool(&c.version, "version,v", "show which etcd release this program is compatible with")
+func (c *ctl) declare(flags *flag.FlagSet) {
+	flags.BoolVar(&c.debug, "debug", false, "print each request as a curl command")
+	flags.BoolVar(&c.noSync, "no-sync", false, "use only the given endpoints, without the other members")
+	flags.StringVar(&c.output, "output", "simple", "how to print results: simple (values only), extended (with metadata) or json")
+	alias(flags, "o", "output")
+	flags.StringVar(&c.discoverySRV, "discovery-srv", "", "domain whose SRV records list the members")
+	alias(flags, "D", "discovery-srv")
+	flags.BoolVar(&c.insecureDiscovery, "insecure-discovery", false, "accept members without TLS from those records")
+	flags.StringVar(&c.peers, "peers", "", "old name of --endpoints")
+	alias(flags, "C", "peers")
+	flags.StringVar(&c.endpoint, "endpoint", "", "old name of --endpoints")
+	flags.StringVar(&c.endpoints, "endpoints", "", "client URLs of members, separated by commas (default "+defaultEndpoints+")")
+	flags.StringVar(&c.tls.CertFile, "cert-file", "", "file of the client's certificate")
+	flags.StringVar(&c.tls.KeyFile, "key-file", "", "file of the key to that certificate")
+	flags.StringVar(&c.tls.TrustedCAFile, "ca-file", "", "file with the authorities for servers' certificates")
+	flags.StringVar(&c.username, "username", "", "NAME[:PASSWORD]; without the password, etcdctl asks for it")
+	alias(flags, "u", "username")
+	flags.DurationVar(&c.timeout, "timeout", 2*time.Second, "time for the answer of one member")
+	flags.DurationVar(&c.totalTimeout, "total-timeout", 5*time.Second, "timeout of commands that end by themselves")
+	flags.BoolVar(&c.version, "version", false, "show which etcd release this program is compatible with")
+	alias(flags, "v", "version")
+}
+
+// readEnvironment sets the values that apply if their flags are not given. They are not declared as the
+// flags' defaults, because the help would then print the password in ETCDCTL_USERNAME.
+func (c *ctl) readEnvironment(getenv func(string) string) {
+	c.endpoints = getenv("ETCDCTL_ENDPOINTS")
+	c.endpoint = getenv("ETCDCTL_ENDPOINT")
+	c.peers = getenv("ETCDCTL_PEERS")
+	c.discoverySRV = getenv("ETCDCTL_DISCOVERY_SRV")
+	c.tls.CertFile = getenv("ETCDCTL_CERT_FILE")
+	c.tls.KeyFile = getenv("ETCDCTL_KEY_FILE")
+	c.tls.TrustedCAFile = getenv("ETCDCTL_CA_FILE")
+	c.username = getenv("ETCDCTL_USERNAME")
 }
 
 func (c *ctl) printVersion() (done bool) {

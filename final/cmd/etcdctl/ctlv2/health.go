@@ -18,7 +18,7 @@ const healthInterval = 10 * time.Second
 
 func (c *ctl) healthCommand() *command {
 	var forever bool
-	cmd := &command{name: "cluster-health", short: "check the health of every member", options: newOptions()}
+	cmd := &command{name: "cluster-health", short: "check the health of every member", flags: newFlags()}
 	cmd.run = func([]string) error {
 		c.noSync = true // it uses the member list itself
 		client, err := c.client()
@@ -47,7 +47,8 @@ func (c *ctl) healthCommand() *command {
 		}
 		return nil
 	}
-	cmd.options.Bool(&forever, "forever,f", "check every ten seconds until Ctrl-C")
+	cmd.flags.BoolVar(&forever, "forever", false, "check every ten seconds until Ctrl-C")
+	alias(cmd.flags, "f", "forever")
 	return cmd
 }
 

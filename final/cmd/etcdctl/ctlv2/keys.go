@@ -14,7 +14,7 @@ import (
 // keyCommand returns a command on a key. do gets a context with the timeout --total-timeout, and the
 // arguments after the key.
 func (c *ctl) keyCommand(name, args, short string, do func(ctx context.Context, keys clientv2.KeysAPI, key string, more []string) error) *command {
-	return &command{name: name, args: args, short: short, options: newOptions(), run: func(args []string) error {
+	return &command{name: name, args: args, short: short, flags: newFlags(), run: func(args []string) error {
 		client, err := c.client()
 		if err != nil {
 			return err
@@ -61,8 +61,9 @@ func (c *ctl) getCommand() *command {
 			}
 			return c.print(r)
 		})
-	cmd.options.Bool(&o.Sort, "sort", "has no effect on a single key")
-	cmd.options.Bool(&o.Quorum, "quorum,q", quorumUsage)
+	cmd.flags.BoolVar(&o.Sort, "sort", false, "has no effect on a single key")
+	cmd.flags.BoolVar(&o.Quorum, "quorum", false, quorumUsage)
+	alias(cmd.flags, "q", "quorum")
 	return cmd
 }
 
@@ -88,10 +89,12 @@ func (c *ctl) lsCommand() *command {
 		})
 	run := cmd.run
 	cmd.run = func(args []string) error { return run(append(args, "/")) } // without KEY, the root
-	cmd.options.Bool(&o.Sort, "sort", "sort by key")
-	cmd.options.Bool(&o.Recursive, "recursive,r", "with all keys below")
-	cmd.options.Bool(&slash, "p", "append a slash to directories")
-	cmd.options.Bool(&o.Quorum, "quorum,q", quorumUsage)
+	cmd.flags.BoolVar(&o.Sort, "sort", false, "sort by key")
+	cmd.flags.BoolVar(&o.Recursive, "recursive", false, "with all keys below")
+	alias(cmd.flags, "r", "recursive")
+	cmd.flags.BoolVar(&slash, "p", false, "append a slash to directories")
+	cmd.flags.BoolVar(&o.Quorum, "quorum", false, quorumUsage)
+	alias(cmd.flags, "q", "quorum")
 	return cmd
 }
 
@@ -119,7 +122,7 @@ func (c *ctl) valueCommand(name, short string, store func(ctx context.Context, k
 			}
 			return c.printed(store(ctx, keys, key, value, seconds(ttl)))
 		})
-	cmd.options.Int(&ttl, "ttl", "seconds until the key expires (0: never)")
+	cmd.flags.IntVar(&ttl, "ttl", 0, "seconds until the key expires (0: never)")
 	return cmd
 }
 
@@ -131,8 +134,8 @@ func (c *ctl) setCommand() *command {
 			o.TTL, o.PrevIndex = ttl, uint64(index)
 			return keys.Set(ctx, key, value, &o)
 		})
-	cmd.options.String(&o.PrevValue, "swap-with-value", "only if this is the present value")
-	cmd.options.Int(&index, "swap-with-index", "only if this is the index of the key's last change")
+	cmd.flags.StringVar(&o.PrevValue, "swap-with-value", "", "only if this is the present value")
+	cmd.flags.IntVar(&index, "swap-with-index", 0, "only if this is the index of the key's last change")
 	return cmd
 }
 
@@ -152,7 +155,7 @@ func (c *ctl) mkCommand() *command {
 			}
 			return keys.Set(ctx, key, value, &clientv2.SetOptions{TTL: ttl, PrevExist: clientv2.PrevNoExist})
 		})
-	cmd.options.Bool(&inOrder, "in-order", "KEY is a directory; the new key in it has a name that sorts after all previous ones")
+	cmd.flags.BoolVar(&inOrder, "in-order", false, "KEY is a directory; the new key in it has a name that sorts after all previous ones")
 	return cmd
 }
 
@@ -172,10 +175,11 @@ func (c *ctl) rmCommand() *command {
 			o.PrevIndex = uint64(index)
 			return c.removed(keys.Delete(ctx, key, &o))
 		})
-	cmd.options.Bool(&o.Dir, "dir", "also an empty directory")
-	cmd.options.Bool(&o.Recursive, "recursive,r", "also a directory with its content")
-	cmd.options.String(&o.PrevValue, "with-value", "only if this is the present value")
-	cmd.options.Int(&index, "with-index", "only if this is the index of its last change")
+	cmd.flags.BoolVar(&o.Dir, "dir", false, "also an empty directory")
+	cmd.flags.BoolVar(&o.Recursive, "recursive", false, "also a directory with its content")
+	alias(cmd.flags, "r", "recursive")
+	cmd.flags.StringVar(&o.PrevValue, "with-value", "", "only if this is the present value")
+	cmd.flags.IntVar(&index, "with-index", 0, "only if this is the index of its last change")
 	return cmd
 }
 
@@ -201,7 +205,7 @@ func (c *ctl) makeDirectory(name, short string, exist clientv2.PrevExistType) *c
 			}
 			return c.printed(r, err)
 		})
-	cmd.options.Int(&ttl, "ttl", "seconds until the directory expires with its content (0: never)")
+	cmd.flags.IntVar(&ttl, "ttl", 0, "seconds until the directory expires with its content (0: never)")
 	return cmd
 }
 

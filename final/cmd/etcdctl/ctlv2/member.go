@@ -18,7 +18,7 @@ func (c *ctl) memberCommand() *command {
 
 // leaf returns a command of a group. It checks the arguments BEFORE it sends a request.
 func (c *ctl) leaf(name, args, short string, check func(args []string) error, do func(ctx context.Context, client clientv2.Client, args []string) error) *command {
-	return &command{name: name, args: args, short: short, options: newOptions(), run: func(args []string) error {
+	return &command{name: name, args: args, short: short, flags: newFlags(), run: func(args []string) error {
 		if err := check(args); err != nil {
 			return err
 		}

@@ -3,6 +3,7 @@ package ctlv2
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"path"
 	"strings"
@@ -77,11 +78,12 @@ type access struct {
 	read, write, readWrite bool
 }
 
-func (a *access) declare(o *options) {
-	o.String(&a.path, "path", "a key, or with * at its end all keys with that prefix")
-	o.Bool(&a.read, "read", "to read")
-	o.Bool(&a.write, "write", "to write")
-	o.Bool(&a.readWrite, "readwrite,rw", "both")
+func (a *access) declare(flags *flag.FlagSet) {
+	flags.StringVar(&a.path, "path", "", "a key, or with * at its end all keys with that prefix")
+	flags.BoolVar(&a.read, "read", false, "to read")
+	flags.BoolVar(&a.write, "write", false, "to write")
+	flags.BoolVar(&a.readWrite, "readwrite", false, "both")
+	alias(flags, "rw", "readwrite")
 }
 
 // check returns the type of the permission; exactly one has to be given.
@@ -130,6 +132,6 @@ func (c *ctl) rolePaths(name, short string, change func(clientv2.AuthRoleAPI, co
 			fmt.Printf("Role %s updated\n", args[0])
 			return nil
 		})
-	a.declare(cmd.options)
+	a.declare(cmd.flags)
 	return cmd
 }

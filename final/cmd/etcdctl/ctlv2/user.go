@@ -93,7 +93,10 @@ func (c *ctl) userRoles(name, short string, change func(clientv2.AuthUserAPI, co
 			fmt.Printf("User %s updated\n", args[0])
 			return nil
 		})
-	cmd.options.Each(&roles, "roles", "a role; give the flag once for each")
+	cmd.flags.Func("roles", "a role; give the flag once for each", func(role string) error {
+		roles = append(roles, role)
+		return nil
+	})
 	return cmd
 }
 

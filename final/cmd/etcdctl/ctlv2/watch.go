@@ -3,6 +3,7 @@ package ctlv2
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -18,9 +19,10 @@ type watchOptions struct {
 	recursive  bool
 }
 
-func (w *watchOptions) declare(o *options) {
-	o.Int(&w.afterIndex, "after-index", "report the changes after this index (0: from now on)")
-	o.Bool(&w.recursive, "recursive,r", "also all keys below")
+func (w *watchOptions) declare(flags *flag.FlagSet) {
+	flags.IntVar(&w.afterIndex, "after-index", 0, "report the changes after this index (0: from now on)")
+	flags.BoolVar(&w.recursive, "recursive", false, "also all keys below")
+	alias(flags, "r", "recursive")
 }
 
 // each calls handle for the events of a key until it reports that it is done. Ctrl-C is the normal end
@@ -46,7 +48,7 @@ func (c *ctl) each(client clientv2.Client, key string, w watchOptions, handle fu
 func (c *ctl) watchCommand() *command {
 	var w watchOptions
 	var forever bool
-	cmd := &command{name: "watch", args: "KEY", short: "wait until a key changes, and print it", options: newOptions()}
+	cmd := &command{name: "watch", args: "KEY", short: "wait until a key changes, and print it", flags: newFlags()}
 	cmd.run = func(args []string) error {
 		client, err := c.client()
 		if err != nil {
@@ -65,18 +67,19 @@ func (c *ctl) watchCommand() *command {
 			return !forever, c.print(r)
 		})
 	}
-	cmd.options.Bool(&forever, "forever,f", "print every change until Ctrl-C")
-	w.declare(cmd.options)
+	cmd.flags.BoolVar(&forever, "forever", false, "print every change until Ctrl-C")
+	alias(cmd.flags, "f", "forever")
+	w.declare(cmd.flags)
 	return cmd
 }
 
 func (c *ctl) execWatchCommand() *command {
 	var w watchOptions
 	cmd := &command{
-		name:    "exec-watch",
-		args:    "PROGRAM [ARGUMENT...] KEY, or: exec-watch -r KEY -- PROGRAM [ARGUMENT...]",
-		short:   "run a program whenever a key changes",
-		options: newOptions(),
+		name:  "exec-watch",
+		args:  "PROGRAM [ARGUMENT...] KEY, or: exec-watch -r KEY -- PROGRAM [ARGUMENT...]",
+		short: "run a program whenever a key changes",
+		flags: newFlags(),
 	}
 	cmd.run = func(args []string) error {
 		client, err := c.client()
@@ -95,12 +98,12 @@ func (c *ctl) execWatchCommand() *command {
 			return false, start(program, r)
 		})
 	}
-	w.declare(cmd.options)
+	w.declare(cmd.flags)
 	return cmd
 }
 
 // keyAndProgram splits the arguments: the key is the first one if a -- follows later, else the last
-// one. options.flagsFirst decides about the position of the --.
+// one. flagsFirst decides about the position of the --.
 func keyAndProgram(args []string) (key string, program []string) {
 	switch {
 	case len(args) < 2:

@@ -7,13 +7,6 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// watchFlags returns the flags of exec-watch, where the position of a flag matters most.
-func watchFlags() *options {
-	o := newOptions()
-	new(watchOptions).declare(o)
-	return o
-}
-
 // TestFlagsMayFollowArguments has the examples of flagsFirst, with the resulting key of exec-watch.
 func TestFlagsMayFollowArguments(t *testing.T) {
 	for _, row := range []struct{ typed, moved, key, program string }{
@@ -28,20 +21,16 @@ func TestFlagsMayFollowArguments(t *testing.T) {
 		{"", "", "", ""},
 	} {
 		t.Run(row.typed, func(t *testing.T) {
-			o := watchFlags()
-			words := o.flagsFirst(strings.Fields(row.typed))
+			flags := newFlags()
+			new(watchOptions).declare(flags)
+			words := flagsFirst(flags, strings.Fields(row.typed))
 			require.Equal(t, row.moved, strings.Join(words, " "), "the word after a flag goes with it")
-			require.NoError(t, o.parse(words))
-			key, program := keyAndProgram(o.args())
+			require.NoError(t, flags.Parse(words))
+			key, program := keyAndProgram(flags.Args())
 			require.Equal(t, row.key, key)
 			require.Equal(t, row.program, strings.Join(program, " "))
 		})
 	}
-}
-
-func TestOneNameOfAFlagIsEnough(t *testing.T) {
-	require.NoError(t, watchFlags().parse([]string{"-r", "-r"}))
-	require.ErrorContains(t, watchFlags().parse([]string{"-r", "--recursive"}), "two forms of the same flag: r recursive")
 }
 
 func TestPathsOfRolesAreThoseOfTheServer(t *testing.T) {
