@@ -82,9 +82,6 @@ func (c Changer) LeaveJoint() (tracker.Config, tracker.ProgressMap, error) {
 	return d.finish()
 }
 
-// Describe shows changes as text: v1 l2 r3 u4.
-func Describe(ccs ...pb.ConfChangeSingle) string { return pb.ConfChangesToString(ccs) }
-
 func refuse(err error) (tracker.Config, tracker.ProgressMap, error) {
 	return tracker.Config{}, nil, err
 }

@@ -72,12 +72,6 @@ func hasCode(err error, code int) bool {
 // IsKeyNotFound reports whether a key does not exist.
 func IsKeyNotFound(err error) bool { return hasCode(err, ErrorCodeKeyNotFound) }
 
-// IsCompareFailed reports whether PrevValue or PrevIndex differed from the stored one.
-func IsCompareFailed(err error) bool { return hasCode(err, ErrorCodeTestFailed) }
-
-// IsNodeExist reports whether a key could not be created because it exists.
-func IsNodeExist(err error) bool { return hasCode(err, ErrorCodeNodeExist) }
-
 // IsEventIndexCleared reports whether the events of a watcher are lost: the server remembers the last
 // 1000 of all keys. Follow handles this; see Watcher for the steps.
 func IsEventIndexCleared(err error) bool { return hasCode(err, ErrorCodeEventIndexCleared) }
