@@ -20,12 +20,12 @@ var scenes = map[string]string{
 	"2.1": "./ch02-raft election", "2.2": "./ch02-raft replication",
 	"2.4": "./ch02-raft sim -seeds 100", "2.5": "./ch02-raft sim -seeds 100",
 	"3.1": "./ch07-server replace", "3.2": "./ch07-server replace", "3.3": "./ch03-etcdraft http",
-	"4.2": "./ch04-rafthttp", "4.3": "./ch04-rafthttp",
+	"4.2": "./ch04-rafthttp",
 	"5.1": "./ch05-wal-snap read", "5.2": "./ch05-wal-snap files",
-	"6.1": "./ch06-storage hub", "6.2": "./ch06-storage", "6.3": "./ch08-client progress",
-	"6.4": "./ch06-storage lessor", "6.5": "./ch08-client kubernetes",
+	"6.2": "./ch06-storage", "6.3": "./ch08-client progress",
+	"6.4": "./ch06-storage lessor",
 	"7.2": "./ch07-server replace", "7.3": "./ch08-client reads", "7.4": "./ch07-server v3",
-	"8.2": "./ch08-client client", "8.3": "./ch08-client failover", "8.4": "./ch08-client lock",
+	"8.2": "./ch08-client client", "8.4": "./ch08-client lock",
 }
 
 // runRun shows the learner's code at work. Like check, it exits with status 0 also if that code fails.

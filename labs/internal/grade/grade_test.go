@@ -75,7 +75,7 @@ func TestAnOwnTestMayImportWhatItsHelpersNeed(t *testing.T) {
 		allowed       bool
 	}{
 		{"3.3", "insideetcd/ch03-etcdraft/raftpb", true},
-		{"8.3", "testing/synctest", true},
+		{"8.2", "testing/synctest", true},
 		{"9.1", "insideetcd/ch08-client/clientv3", true},
 		{"9.1", "insideetcd/final/localcluster", false},
 		{"9.1", "insideetcd/ch01-intro/support/testenv", false},
