@@ -94,6 +94,6 @@ var (
 
 var next = []lang.Command{
 	{Line: "go run ./ch02-raft sim -seeds 1000", What: lang.Text{EN: "random faults, and the rules that must always hold", ZH: "隨機的故障，以及必須一直成立的規則"}},
-	{Line: "go run ./labs start 2.1 ../raft-lab", What: lang.Text{EN: "write the election yourself", ZH: "自己動手寫選舉"}},
+	{Line: "go run ./labs start 2A ../raft-lab", What: lang.Text{EN: "write the election yourself", ZH: "自己動手寫選舉"}},
 	{Line: "go run ./ch02-raft list", What: lang.Text{EN: "a script for each section of the book", ZH: "書中每一節各有一個腳本"}},
 }

@@ -234,5 +234,5 @@ var next = []lang.Command{
 	{Line: "go run ./ch03-etcdraft election", What: lang.Text{EN: "several nodes, message by message", ZH: "逐一查看節點之間的訊息"}},
 	{Line: "go run ./ch03-etcdraft sim -seeds 300", What: lang.Text{EN: "this library under random faults", ZH: "用隨機的故障測試這個函式庫"}},
 	{Line: "go run ./ch05-wal-snap", What: lang.Text{EN: "the same entries on a real disk", ZH: "把同樣的條目寫入真正的磁碟"}},
-	{Line: "go run ./labs start 3.1 ../ready-lab", What: lang.Text{EN: "write a part of it yourself", ZH: "自己動手寫其中一部分"}},
+	{Line: "go run ./labs start 3A ../ready-lab", What: lang.Text{EN: "write a part of it yourself", ZH: "自己動手寫其中一部分"}},
 }

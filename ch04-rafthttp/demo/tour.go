@@ -173,5 +173,5 @@ var next = []lang.Command{
 	{Line: "go run ./ch04-rafthttp list", What: lang.Text{EN: "a scene for each section of the book", ZH: "書中每一節各有一個場景"}},
 	{Line: "go run ./ch04-rafthttp httpserver", What: lang.Text{EN: "the parts of http.Server that are used here", ZH: "這裡用到的http.Server功能"}},
 	{Line: "go run ./ch04-rafthttp roundtripper", What: lang.Text{EN: "what a RoundTripper does", ZH: "RoundTripper的作用"}},
-	{Line: "go run ./labs start 4.2 ../rafthttp-lab", What: lang.Text{EN: "write a part of it yourself", ZH: "自己動手寫其中一部分"}},
+	{Line: "go run ./labs start 4A ../rafthttp-lab", What: lang.Text{EN: "write a part of it yourself", ZH: "自己動手寫其中一部分"}},
 }

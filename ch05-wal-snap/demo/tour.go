@@ -272,5 +272,5 @@ var next = []lang.Command{
 	{Line: "go run ./ch05-wal-snap list", What: lang.Text{EN: "scenes for the sections of the book", ZH: "對應書中各節的場景"}},
 	{Line: "go run ./ch05-wal-snap sim -seeds 100", What: lang.Text{EN: "whole clusters on this log, with power failures", ZH: "模擬整個叢集使用這種日誌，隨時可能斷電"}},
 	{Line: "go run ./ch05-wal-snap/cmd/raftexample -help", What: lang.Text{EN: "a small key-value store that survives a crash", ZH: "當機後資料仍在的小型鍵值儲存"}},
-	{Line: "go run ./labs start 5.1 ../wal-lab", What: lang.Text{EN: "decide yourself when a log may be repaired", ZH: "自己動手寫：何時可以修復日誌"}},
+	{Line: "go run ./labs start 5A ../wal-lab", What: lang.Text{EN: "decide yourself when a log may be repaired", ZH: "自己動手寫：何時可以修復日誌"}},
 }

@@ -209,5 +209,5 @@ var (
 var next = []lang.Command{
 	{Line: "go run ./ch06-storage list", What: lang.Text{EN: "a scene for each section of this chapter", ZH: "本章每一節各有一個場景"}},
 	{Line: "go run ./ch07-server", What: lang.Text{EN: "a member that applies its log to this storage", ZH: "成員把日誌套用到這裡的資料庫"}},
-	{Line: "go run ./labs start 6.2 ../index-lab", What: lang.Text{EN: "write a part of it yourself", ZH: "自己動手寫其中一部分"}},
+	{Line: "go run ./labs start 6A ../index-lab", What: lang.Text{EN: "write a part of it yourself", ZH: "自己動手寫其中一部分"}},
 }

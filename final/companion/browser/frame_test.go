@@ -19,7 +19,7 @@ func TestEveryKindOfPageIsAccessibleAndFitsAPhone(t *testing.T) {
 		{"guide", "/en/ch05-wal-snap/README.md"},
 		{"glossary", "/zh-CN/ch01-intro/GLOSSARY.zh-CN.md"},
 		{"questions", "/en/ch01-intro/QUESTIONS.md"},
-		{"lab", "/en/labs/21-election/README.md"},
+		{"lab", "/en/labs/2a-election/README.md"},
 		{"source", "/en/ch08-client/demo/lessons/tinykvpb/tinykv_grpc.pb.go#L16"},
 		{"folder", "/en/ch02-raft/paper/"},
 		{"error", "/en/no/such/page/with/an/address/that/is/wider/than/the/window/of/a/phone"},
@@ -61,10 +61,10 @@ func TestTheMapShowsWhatWasRead(t *testing.T) {
 	next := eval[string](b, `$("a[rel=next]").pathname`)
 	b.click(`.stops [href="#think"]`)
 	b.waitAt("think")
-	b.open("/en/labs/21-election/README.md")
+	b.open("/en/labs/2a-election/README.md")
 	b.click("[data-remember]")
 	b.open("/en/")
-	assert.Equal(t, []string{"21-election", "7.3.2"}, eval[[]string](b, `$$(".done").map(mark => mark.dataset.id)`))
+	assert.Equal(t, []string{"2a-election", "7.3.2"}, eval[[]string](b, `$$(".done").map(mark => mark.dataset.id)`))
 	assert.Equal(t, next, eval[string](b, `$(".resume").pathname`), "a walk that was read to its end leads on")
 	b.resize(390, 800)
 	assert.Zero(t, b.overflow(), "with a long title on the button")

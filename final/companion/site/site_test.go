@@ -32,7 +32,7 @@ func TestLinksLeadFromFileToFile(t *testing.T) {
 		"/zh-CN/playground?a=1&amp;b=2": "../../zh-CN/playground.html?a=1&amp;b=2",
 		"/static/look.css":              "../../static/look.css",
 		"book/en/2.2.md#stop4":          "book/en/2.2.md.html#stop4",
-		"../labs/21-election/":          "../labs/21-election.html",
+		"../labs/2a-election/":          "../labs/2a-election.html",
 		"book/en/figures/2.2.svg":       "book/en/figures/2.2.svg",
 		"#stop1":                        "#stop1",
 		"?scene=figure8":                "?scene=figure8",

@@ -27,12 +27,12 @@ func TestTheZipHasScriptsAndModulesButNoKey(t *testing.T) {
 		_, err := output(t.Context(), root, "git", strings.Fields(command)...)
 		require.NoError(t, err)
 	}
-	packed, err := Gradescope(t.Context(), root, "2.1")
+	packed, err := Gradescope(t.Context(), root, "2A")
 	require.NoError(t, err)
 	archive, err := zip.NewReader(bytes.NewReader(packed), int64(len(packed)))
 	require.NoError(t, err)
 	for name, want := range map[string]string{
-		"setup.sh": "https://go.dev/dl/", "run_autograder": "-lab 2.1 ", module.CommitFile: module.Commit(root),
+		"setup.sh": "https://go.dev/dl/", "run_autograder": "-lab 2A ", module.CommitFile: module.Commit(root),
 		"labs/main.go": "package main", "vendor/a.test/lib/lib.go": "package lib",
 	} {
 		content, err := fs.ReadFile(archive, name)

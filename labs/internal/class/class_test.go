@@ -20,12 +20,12 @@ func TestEveryStudentAndEveryFileHasARow(t *testing.T) {
 		"ANN/.lab.json":     {Data: []byte(`{"student": "bob"}`)},
 		"first/.lab.json":   {Data: []byte(`{"student": "bob"}`)},
 		"second/.lab.json":  {Data: []byte(`{"student": "Bob"}`)},
-		"cy/.lab.json":      {Data: []byte(`{"lab": "3.1"}`)},
+		"cy/.lab.json":      {Data: []byte(`{"lab": "3A"}`)},
 		"unknown/.lab.json": {Data: []byte(`{"student": "zoe"}`)},
 		"=1+1.zip":          {Data: []byte("no zip")},
 		".DS_Store":         {},
 	}))
-	table, err := Class{Subject: &Lab{Grader: grade.Grader{Lab: lab.Lab{ID: "2.1"}}}, Students: []string{"ann", "bob", "cy"}}.collect(dir)
+	table, err := Class{Subject: &Lab{Grader: grade.Grader{Lab: lab.Lab{ID: "2A"}}}, Students: []string{"ann", "bob", "cy"}}.collect(dir)
 	require.NoError(t, err)
 	var written strings.Builder
 	require.NoError(t, table.CSV(&written, lang.English))
@@ -35,7 +35,7 @@ bob,0,0,0,0,0,0,0,0,,first,2 submissions name this student. Remove or rename the
 bob,0,0,0,0,0,0,0,0,,second,2 submissions name this student. Remove or rename the wrong ones.
 cy,,,,,,,,,,,Nothing was handed in.
 ,,,,,,,,,,'=1+1.zip,This is neither a folder nor a zip file: zip: not a valid zip file
-,,,,,,,,,,cy,"Not graded: it is for lab ""3.1""."
+,,,,,,,,,,cy,"Not graded: it is for lab ""3A""."
 ,,,,,,,,,,unknown,Not graded: it names no student of the class. Rename it to the student's ID.
 `, written.String())
 	require.Len(t, headings(lang.Traditional), len(table[0].cells()))

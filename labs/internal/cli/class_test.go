@@ -24,7 +24,7 @@ import (
 
 var classSize = flag.Int("class", 1, "how many submissions TestAClass generates; from 16 on there is one of each kind")
 
-const ownTest, answers = "labs/21-election/mutant_test.go", "labs/21-election/answers.json"
+const ownTest, answers = "labs/2a-election/mutant_test.go", "labs/2a-election/answers.json"
 
 // kinds are the submissions of a class. Each begins as the reference, without an own test and answers.
 var kinds = []struct {
@@ -35,10 +35,10 @@ var kinds = []struct {
 	{"no-build", "0 0 0 0 0 0", func(w *work) { w.inPreVote("missing()"); w.omitted = ownTest }},
 	{"good", "100 45 20 20 10 5", func(w *work) { w.solve(); w.finish() }},
 	{"code-only", "85 45 20 20 0 0", (*work).solve},
-	{"one-task", "10 10 0 0 0 0", func(w *work) { w.cut("2.1.2", "2.1.3") }},
+	{"one-task", "10 10 0 0 0 0", func(w *work) { w.cut("2A.2", "2A.3") }},
 	{"reference", "60 45 0 0 10 5", (*work).finish},
 	{"copied", "45 45 0 0 0 0", func(w *work) { w.values = w.ofAFriend(); w.solve() }},
-	{"two-tasks", "27 27 0 0 0 0", func(w *work) { w.cut("2.1.3") }},
+	{"two-tasks", "27 27 0 0 0 0", func(w *work) { w.cut("2A.3") }},
 	{"good", "100 45 20 20 10 5", func(w *work) { w.solve(); w.finish() }},
 	{"panics", "43 43 0 0 0 0", func(w *work) { w.inPreVote("_ = s.peers[99]") }},
 	{"loops", "43 43 0 0 0 0", func(w *work) { w.inPreVote("for {}") }},
@@ -50,17 +50,17 @@ var kinds = []struct {
 	{"no-file", "0 0 0 0 0 0", func(w *work) { w.omitted = election }},
 }
 
-const editedTest = "labs/21-election/vote_test.go"
+const editedTest = "labs/2a-election/vote_test.go"
 
 var classKey = course.Key("the same key in every run")
 
-// TestAClass grades generated submissions for lab 2.1:
+// TestAClass grades generated submissions for lab 2A:
 //
 //	INSIDEETCD_ALL=1 go test ./labs/internal/cli -run TestAClass -v -timeout 30m -class 40
 func TestAClass(t *testing.T) {
 	testenv.Long(t)
 	teacher, desk, inbox := newLearner(t), t.TempDir(), t.TempDir()
-	l, err := lab.Find(teacher.clone, "2.1")
+	l, err := lab.Find(teacher.clone, "2A")
 	require.NoError(t, err)
 	list, rows := "id\n", []string{}
 	for i := range *classSize {
@@ -79,7 +79,7 @@ func TestAClass(t *testing.T) {
 	teacher.workspace = desk // the results are kept there, and not in the clone
 
 	start := time.Now()
-	table := teacher.runs(fmt.Sprintf("grade -lab 2.1 -all %s -key %s/key -class %[2]s/class.csv", inbox, desk))
+	table := teacher.runs(fmt.Sprintf("grade -lab 2A -all %s -key %s/key -class %[2]s/class.csv", inbox, desk))
 	if strings.HasPrefix(table, "Nothing was graded") {
 		t.Skip(table)
 	}
@@ -131,7 +131,7 @@ func (w *work) handIn(inbox string, zipped bool) {
 	if zipped && w.omitted == "" {
 		packed, err := w.lab.Pack(files, state)
 		require.NoError(w.t, err)
-		write(w.t, inbox, "lab-2.1-"+w.student+".zip", packed)
+		write(w.t, inbox, "lab-2A-"+w.student+".zip", packed)
 		return
 	}
 	delete(files, w.omitted)

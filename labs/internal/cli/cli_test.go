@@ -36,10 +36,10 @@ func newLearner(t *testing.T) *learner {
 	return &learner{t: t, clone: clone, workspace: clone}
 }
 
-// starts creates a workspace for lab 2.1, and goes there.
+// starts creates a workspace for lab 2A, and goes there.
 func (l *learner) starts(flags string) {
 	dir := l.t.TempDir()
-	require.Contains(l.t, l.runs("start 2.1 "+dir+" "+flags), "is ready")
+	require.Contains(l.t, l.runs("start 2A "+dir+" "+flags), "is ready")
 	l.workspace = dir
 }
 
@@ -68,7 +68,7 @@ func (l *learner) runs(command string) string {
 // solves puts the reference's functions of one task into the workspace.
 func (l *learner) solves(task string) {
 	l.t.Helper()
-	found, err := lab.Find(l.clone, "2.1")
+	found, err := lab.Find(l.clone, "2A")
 	require.NoError(l.t, err)
 	files, err := found.Files(l.clone)
 	require.NoError(l.t, err)
@@ -104,37 +104,37 @@ func onlyFunctions(t *testing.T, src []byte, names []string) []byte {
 func TestALearnerSolvesATask(t *testing.T) {
 	testenv.Long(t)
 	l := newLearner(t)
-	require.Contains(t, l.runs("list"), "2.1   Leader election")
-	require.Contains(t, l.runs("-lang=zh-TW list"), "2.1   Leader選舉")
+	require.Contains(t, l.runs("list"), "2A  Leader election")
+	require.Contains(t, l.runs("-lang=zh-TW list"), "2A  Leader選舉")
 	require.Contains(t, l.runs("list -lang fr"), `"fr" is none of en, zh-CN and zh-TW`)
 	require.Contains(t, l.runs("check"), "This is not a workspace")
 	dir := filepath.Join(t.TempDir(), "raft-lab")
-	require.Contains(t, l.runs("start 2.1 "+dir), "ch02-raft/paper/election.go")
-	require.Contains(t, l.runs("start 2.1 "+dir), "is not empty")
-	require.Regexp(t, `workspace\s+would\s+contain`, l.runs("start 2.1 "+filepath.Join(l.clone, "inside")))
+	require.Contains(t, l.runs("start 2A "+dir), "ch02-raft/paper/election.go")
+	require.Contains(t, l.runs("start 2A "+dir), "is not empty")
+	require.Regexp(t, `workspace\s+would\s+contain`, l.runs("start 2A "+filepath.Join(l.clone, "inside")))
 	require.Contains(t, l.runs("start 9.9 x"), "There is no lab")
 	require.Contains(t, l.runs("without"), "\n  ch02-vote-without-up-to-date-check\n")
 	require.Contains(t, l.runs("without ch02-up-to-date-by-length-only"), "There is no \"ch02-up-to-date-by-length-only\" to take away")
 	l.workspace = dir
 
 	require.Contains(t, l.runs("next"), "write     Server.electionTimeout in ch02-raft/paper")
-	require.Contains(t, l.runs("check"), "task      2.1.1  Starting an election")
+	require.Contains(t, l.runs("check"), "task      2A.1  Starting an election")
 	require.Contains(t, l.runs("next -h"), "start LAB DIR", "the list of commands")
 	require.Contains(t, l.runs("hint -h"), "usage: go run ./labs hint [TASK]")
 	require.Contains(t, l.runs("hint 7"), `no task "7"`)
-	require.Contains(t, l.runs("pack -student s1"), "Not passed at the last check: 2.1.1")
+	require.Contains(t, l.runs("pack -student s1"), "Not passed at the last check: 2A.1")
 	for _, want := range []string{"hint 1 of 3", "hint 2 of 3", "hint 3 of 3", "hint 3 of 3"} {
 		require.Contains(t, l.runs("hint"), want)
 	}
-	require.Contains(t, l.runs("reveal"), "2.1.1  Starting an election: shown once")
+	require.Contains(t, l.runs("reveal"), "2A.1  Starting an election: shown once")
 
-	l.solves("2.1.1")
+	l.solves("2A.1")
 	said := l.runs("check")
-	require.Contains(t, said, "✓ 2.1.1")
-	require.Contains(t, said, "task      2.1.2  Granting a vote")
-	require.Contains(t, l.runs("hint"), "2.1.2  Granting a vote, hint 1 of 3", "hints are for the first open task")
-	require.Regexp(t, `(?s)hint 3 of 3.*\n1\. .*\n3\. `, l.runs("hint 2.1.1"))
-	require.Contains(t, l.runs("list"), "✓ 2.1.1")
+	require.Contains(t, said, "✓ 2A.1")
+	require.Contains(t, said, "task      2A.2  Granting a vote")
+	require.Contains(t, l.runs("hint"), "2A.2  Granting a vote, hint 1 of 3", "hints are for the first open task")
+	require.Regexp(t, `(?s)hint 3 of 3.*\n1\. .*\n3\. `, l.runs("hint 2A.1"))
+	require.Contains(t, l.runs("list"), "✓ 2A.1")
 	require.Contains(t, l.runs("reveal"), "are the same as the reference")
 
 	l.replaces("s.startElection(false)", "s.becomeFollower(s.currentTerm)")
@@ -164,7 +164,7 @@ func TestALearnerSolvesATask(t *testing.T) {
 func TestAWorkspaceHasNoSolutionOfItsLab(t *testing.T) {
 	l := newLearner(t)
 	l.starts("")
-	for _, name := range []string{"21-election/alt_election.go", "21-election/lab.json", "21-election/trace_test.go", "bugs/ch02-labs.json"} {
+	for _, name := range []string{"2a-election/alt_election.go", "2a-election/lab.json", "2a-election/trace_test.go", "bugs/ch02-labs.json"} {
 		require.FileExists(t, filepath.Join(l.clone, "labs", name))
 		require.NoFileExists(t, filepath.Join(l.workspace, "labs", name), "solutions and answers stay in the clone")
 	}
@@ -178,7 +178,7 @@ func TestAWorkspaceHasNoSolutionOfItsLab(t *testing.T) {
 
 func TestAWorkspaceRemembersItsLanguage(t *testing.T) {
 	l, dir := newLearner(t), t.TempDir()
-	l.runs("start 2.1 -lang zh-TW " + dir)
+	l.runs("start 2A -lang zh-TW " + dir)
 	l.workspace = dir
 	require.Contains(t, l.runs("hint"), "提示1")
 	require.Contains(t, l.runs("hint -lang en"), "hint 2")
@@ -190,12 +190,12 @@ func TestALearnerIsHelpedToTheEnd(t *testing.T) {
 	testenv.Long(t)
 	l := newLearner(t)
 	l.starts("")
-	solution, err := cutter.Graft(read(t, l.workspace, election), read(t, l.clone, "labs/21-election/alt_election.go"),
+	solution, err := cutter.Graft(read(t, l.workspace, election), read(t, l.clone, "labs/2a-election/alt_election.go"),
 		[]string{"Server.electionTimeout", "Server.onRequestVote", "Server.upToDate", "Server.onRequestVoteReply", "Server.becomeLeader"})
 	require.NoError(t, err)
 	write(t, l.workspace, election, solution)
-	require.Contains(t, l.runs("check"), "✓ 2.1.c  Checkpoint\n\nAll tests pass")
-	require.Contains(t, l.runs("hint"), "2.1.m  Your own test, hint 1 of 3")
+	require.Contains(t, l.runs("check"), "✓ 2A.c  Checkpoint\n\nAll tests pass")
+	require.Contains(t, l.runs("hint"), "2A.m  Your own test, hint 1 of 3")
 	require.Contains(t, l.runs("check -run TestMutant"), "todo      TestMutant", "the learner's test runs, not the reference's")
 	require.Contains(t, l.runs("check -run TestNothing"), "has no test")
 
@@ -210,7 +210,7 @@ func TestALearnerIsHelpedToTheEnd(t *testing.T) {
 	}
 	require.Contains(t, l.runs("pack -student s1"), `imports "log"`)
 	require.Contains(t, l.runs("trace"), "the last 60 events")
-	require.Contains(t, l.runs("hint -lang zh-TW"), "2.1.c  綜合測試，提示1")
+	require.Contains(t, l.runs("hint -lang zh-TW"), "2A.c  綜合測試，提示1")
 	require.Contains(t, l.runs("check"), "rule      reads wait for the empty entry: s.termStart")
 	require.NoError(t, run(t.Context(), l.workspace, io.Discard, []string{"check"}), "go run would print the exit status")
 
@@ -234,7 +234,7 @@ func TestWorkOfAnEarlierCommitIsToldWhatToDo(t *testing.T) {
 	}
 	l.starts("")
 	madeAt := func(commit string) {
-		require.NoError(t, lab.State{Clone: l.clone, Lab: "2.1", Commit: commit}.Write(l.workspace))
+		require.NoError(t, lab.State{Clone: l.clone, Lab: "2A", Commit: commit}.Write(l.workspace))
 	}
 	isTold := func(command, problem string) {
 		said := l.runs(command)

@@ -28,10 +28,10 @@ func TestACourse(t *testing.T) {
 	ann.starts("-assignment " + filepath.Join(desk, "ann.json"))
 	bob.starts("-assignment " + filepath.Join(desk, "bob.json"))
 	write(t, ann.workspace, election, read(t, ann.clone, election))
-	require.Regexp(t, `(?s)▶ 2.1.v.*numbers   longer = \d, shorter = \d`, ann.runs("check"))
+	require.Regexp(t, `(?s)▶ 2A.v.*numbers   longer = \d, shorter = \d`, ann.runs("check"))
 
 	solution := ann.solutionOfTheVariant()
-	for name, student := range map[string]*learner{"lab-2.1-ann.zip": ann, "lab-2.1-bob.zip": bob} {
+	for name, student := range map[string]*learner{"lab-2A-ann.zip": ann, "lab-2A-bob.zip": bob} {
 		write(t, student.workspace, election, solution)
 		require.Contains(t, student.runs("pack"), name)
 		write(t, inbox, name, read(t, student.workspace, name))
@@ -39,27 +39,27 @@ func TestACourse(t *testing.T) {
 
 	teacher.workspace = ann.workspace // the results are kept there, and not in the clone
 	flags += " -sandbox none"         // this test runs on every system
-	table := teacher.runs("grade -lab 2.1 -all " + inbox + flags)
+	table := teacher.runs("grade -lab 2A -all " + inbox + flags)
 	require.Regexp(t, `\nann +85 +45 +20 +20 +0 +0 +\d+ +100 +bob\nbob +45 +45 +0 +0 +0 +0 +\d+ +100 +ann\ncy\n`, table)
 	require.Regexp(t, `Shares 100%, with ann: election.go:\d+-\d+`, table)
 
 	write(t, bob.workspace, election, []byte("package other"))
 	bob.runs("pack")
-	write(t, inbox, "lab-2.1-bob.zip", read(t, bob.workspace, "lab-2.1-bob.zip"))
-	table = teacher.runs("grade -lab 2.1 -format csv -all " + inbox + flags)
+	write(t, inbox, "lab-2A-bob.zip", read(t, bob.workspace, "lab-2A-bob.zip"))
+	table = teacher.runs("grade -lab 2A -format csv -all " + inbox + flags)
 	require.Regexp(t, `\nbob,0,.*without a sandbox.\n.*does not compile`, table, "a changed submission is graded again")
 
 	t.Setenv("PATH", "")
-	require.Equal(t, table, teacher.runs("grade -lab 2.1 -format csv -all "+inbox+flags), "kept results need no compiler")
+	require.Equal(t, table, teacher.runs("grade -lab 2A -format csv -all "+inbox+flags), "kept results need no compiler")
 	for format, want := range map[string]string{
 		"gradescope":  `"ann": {\s+"score": 85,.*"bob": {\s+"score": 0,`,
 		"classroom50": `"ann": {\s+"schema": "classroom50/result/v1",\s+"score": 85,.*"bob": {`,
-		"junit":       `<testsuite name="ann lab 2.1.*<testsuite name="bob lab 2.1`,
+		"junit":       `<testsuite name="ann lab 2A.*<testsuite name="bob lab 2A`,
 	} {
-		require.Regexp(t, "(?s)"+want, teacher.runs("grade -lab 2.1 -format "+format+" -all "+inbox+flags))
+		require.Regexp(t, "(?s)"+want, teacher.runs("grade -lab 2A -format "+format+" -all "+inbox+flags))
 	}
 	for _, what := range []string{"-all " + inbox, "-submission " + ann.workspace} {
-		said := teacher.runs("grade -lab 2.1 " + what + strings.TrimSuffix(flags, " -sandbox none"))
+		said := teacher.runs("grade -lab 2A " + what + strings.TrimSuffix(flags, " -sandbox none"))
 		require.Contains(t, said, "Nothing was graded", "the tools of the sandbox are not in PATH")
 	}
 }
@@ -76,7 +76,7 @@ func (l *learner) solutionOfTheVariant() []byte {
 
 func TestOtherValuesAreNoVariant(t *testing.T) {
 	clone := newLearner(t).clone
-	l, err := lab.Find(clone, "2.1")
+	l, err := lab.Find(clone, "2A")
 	require.NoError(t, err)
 	require.ErrorContains(t, l.Assign(overlay.New(clone), lab.Values{"other": 1}), "is no variant")
 }

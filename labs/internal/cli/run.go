@@ -16,16 +16,16 @@ import (
 // not suit: it calls few of them, or compares its output with a recording from which variants differ. The capstone has
 // none: only its tests start a cluster.
 var scenes = map[string]string{
-	"1.2": "./ch01-intro model",
-	"2.1": "./ch02-raft election", "2.2": "./ch02-raft replication",
-	"2.4": "./ch02-raft sim -seeds 100", "2.5": "./ch02-raft sim -seeds 100",
-	"3.1": "./ch07-server replace", "3.2": "./ch07-server replace", "3.3": "./ch03-etcdraft http",
-	"4.2": "./ch04-rafthttp",
-	"5.1": "./ch05-wal-snap read", "5.2": "./ch05-wal-snap files",
-	"6.2": "./ch06-storage", "6.3": "./ch08-client progress",
-	"6.4": "./ch06-storage lessor",
-	"7.2": "./ch07-server replace", "7.3": "./ch08-client reads", "7.4": "./ch07-server v3",
-	"8.2": "./ch08-client client", "8.4": "./ch08-client lock",
+	"1A": "./ch01-intro model",
+	"2A": "./ch02-raft election", "2B": "./ch02-raft replication",
+	"2C": "./ch02-raft sim -seeds 100", "2D": "./ch02-raft sim -seeds 100",
+	"3A": "./ch07-server replace", "3B": "./ch07-server replace", "3C": "./ch03-etcdraft http",
+	"4A": "./ch04-rafthttp",
+	"5A": "./ch05-wal-snap read", "5B": "./ch05-wal-snap files",
+	"6A": "./ch06-storage", "6B": "./ch08-client progress",
+	"6C": "./ch06-storage lessor",
+	"7A": "./ch07-server replace", "7B": "./ch08-client reads", "7C": "./ch07-server v3",
+	"8A": "./ch08-client client", "8B": "./ch08-client lock",
 }
 
 // runRun shows the learner's code at work. Like check, it exits with status 0 also if that code fails.

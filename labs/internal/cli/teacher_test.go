@@ -34,7 +34,7 @@ func TestEveryLabHasASceneFaultsAndAnswers(t *testing.T) {
 	labs, err := lab.Load(clone)
 	require.NoError(t, err)
 	for _, l := range labs {
-		if l.ID != "9.1" {
+		if l.ID != "9A" {
 			folder, _, _ := strings.Cut(scenes[l.ID], " ")
 			require.FileExists(t, filepath.Join(clone, folder, "main.go"), "the scene of lab %s", l.ID)
 			faults, _ := grade.Grader{Root: clone, Lab: l}.Faults()
@@ -81,13 +81,13 @@ func TestTheTimetablesAgreeAndNameWalksWithPictures(t *testing.T) {
 func TestAnAssignmentComesLater(t *testing.T) {
 	l := newLearner(t)
 	l.workspace = t.TempDir() // of a workspace, only this much is needed
-	require.NoError(t, os.MkdirAll(filepath.Join(l.workspace, "labs", "21-election"), 0o755))
+	require.NoError(t, os.MkdirAll(filepath.Join(l.workspace, "labs", "2a-election"), 0o755))
 	write(t, l.workspace, "go.mod", read(t, l.clone, "go.mod"))
-	require.NoError(t, lab.State{Clone: l.clone, Lab: "2.1", Done: []string{"2.1.1", "2.1.2", "2.1.3", "2.1.v", "2.1.c"}}.Write(l.workspace))
-	write(t, l.workspace, "ann.json", []byte(`{"student": "ann", "labs": {"2.1": {"longer": 3, "shorter": 5}}}`))
+	require.NoError(t, lab.State{Clone: l.clone, Lab: "2A", Done: []string{"2A.1", "2A.2", "2A.3", "2A.v", "2A.c"}}.Write(l.workspace))
+	write(t, l.workspace, "ann.json", []byte(`{"student": "ann", "labs": {"2A": {"longer": 3, "shorter": 5}}}`))
 	require.Contains(t, l.runs("start -assignment "+filepath.Join(l.workspace, "ann.json")), "assignment of ann")
-	require.Regexp(t, `(?s)task      2\.1\.v.*longer = 3, shorter = 5`, l.runs("next"))
-	require.Contains(t, string(read(t, l.workspace, "labs/21-election/variant_test.go")), "var longer = 3")
+	require.Regexp(t, `(?s)task      2A\.v.*longer = 3, shorter = 5`, l.runs("next"))
+	require.Contains(t, string(read(t, l.workspace, "labs/2a-election/variant_test.go")), "var longer = 3")
 }
 
 func TestALabEndsWithARunAndAnOral(t *testing.T) {
@@ -95,13 +95,13 @@ func TestALabEndsWithARunAndAnOral(t *testing.T) {
 	l := newLearner(t)
 	l.starts("")
 	require.NoFileExists(t, filepath.Join(l.workspace, "labs", "ANSWERS.zh-CN.md"))
-	require.Contains(t, l.runs("run"), "task 2.1.1 is still to be written")
+	require.Contains(t, l.runs("run"), "task 2A.1 is still to be written")
 	write(t, l.workspace, election, read(t, l.clone, election))
 	require.Regexp(t, `(?s)S1 leader.*That ran on your code`, l.runs("run"))
 
 	_, key, _ := desk(t)
 	l.runs("pack -student ann")
-	said := l.runs("oral -sandbox none " + filepath.Join(l.workspace, "lab-2.1-ann.zip") + key)
+	said := l.runs("oral -sandbox none " + filepath.Join(l.workspace, "lab-2A-ann.zip") + key)
 	require.Regexp(t, `(?s)1\. Explain your.*func \(s \*Server\).*2\. Leave out.*3\. Leave out.*4\. Your code did.*5\. Show the.*# Answers.*\nrule `, said)
 }
 
@@ -109,7 +109,7 @@ func TestAnExamHasOtherTracesForEachGroup(t *testing.T) {
 	testenv.Long(t)
 	dir, key, _ := desk(t)
 	sheet := func(group string) string {
-		require.Contains(t, newLearner(t).runs("exam 1.2 "+filepath.Join(dir, group)+key), "solutions.md are in")
+		require.Contains(t, newLearner(t).runs("exam 1A "+filepath.Join(dir, group)+key), "solutions.md are in")
 		require.Regexp(t, `\n5\. .* \*\*\d+\*\*\n`, string(read(t, dir, group+"/solutions.md")))
 		_, body, _ := strings.Cut(string(read(t, dir, group+"/exam.md")), "\n## ")
 		require.NotContains(t, body, "**")
@@ -118,17 +118,17 @@ func TestAnExamHasOtherTracesForEachGroup(t *testing.T) {
 	require.NotEqual(t, sheet("a"), sheet("b"))
 }
 
-// TestAPrivateFault replaces the bugs of lab 1.2 by one that only the teacher has.
+// TestAPrivateFault replaces the bugs of lab 1A by one that only the teacher has.
 func TestAPrivateFault(t *testing.T) {
 	testenv.Long(t)
 	l := newLearner(t)
 	dir, key, class := desk(t)
 	t.Setenv("GOFLAGS", "-trimpath") // or each run would compile the copy of the clone again
 	workspace, private := filepath.Join(dir, "ann"), filepath.Join(dir, "private")
-	l.runs("start 1.2 " + workspace)
+	l.runs("start 1A " + workspace)
 	l.workspace = workspace // the copy of the clone is kept there
 
-	found, err := lab.Find(l.clone, "1.2")
+	found, err := lab.Find(l.clone, "1A")
 	require.NoError(t, err)
 	faults, err := grade.Grader{Root: l.clone, Lab: found}.Faults()
 	require.NoError(t, err)
@@ -136,17 +136,17 @@ func TestAPrivateFault(t *testing.T) {
 	f.Bug.ID = "private"
 	bug, err := json.Marshal([]bugs.Bug{f.Bug})
 	require.NoError(t, err)
-	description := read(t, l.clone, "labs/12-history/lab.json")
+	description := read(t, l.clone, "labs/1a-history/lab.json")
 	for _, public := range faults {
 		description = bytes.ReplaceAll(description, []byte(`"`+public.Bug.ID+`"`), []byte(`"private"`))
 	}
-	require.NoError(t, os.CopyFS(private, fstest.MapFS{"labs/bugs/private.json": {Data: bug}, "labs/12-history/lab.json": {Data: description}}))
+	require.NoError(t, os.CopyFS(private, fstest.MapFS{"labs/bugs/private.json": {Data: bug}, "labs/1a-history/lab.json": {Data: description}}))
 	flags := key + " -private " + private
 
-	require.Contains(t, l.runs("fault 1.2 "+dir+class+flags), fmt.Sprintf("ann  %s  %s  private\n", f.Rule, f.Place))
+	require.Contains(t, l.runs("fault 1A "+dir+class+flags), fmt.Sprintf("ann  %s  %s  private\n", f.Rule, f.Place))
 	require.Regexp(t, "(?s)\nexpected .*\ngot [^\n]*\n```", string(read(t, dir, "ann.md")), "the sheet ends before the rule")
 
 	other := f.Near[1-slices.Index(f.Near, f.Place)]
-	write(t, workspace, "labs/12-history/answers.json", fmt.Appendf(nil, `{"rule": %q, "place": %q}`, f.Rule, other))
-	require.Regexp(t, `(?s)30 / 30.*15 / 30.* 0 / 40 +todo +1.2.m1 +kill mutant private`, l.runs("grade -fault -student ann"+flags))
+	write(t, workspace, "labs/1a-history/answers.json", fmt.Appendf(nil, `{"rule": %q, "place": %q}`, f.Rule, other))
+	require.Regexp(t, `(?s)30 / 30.*15 / 30.* 0 / 40 +todo +1A.m1 +kill mutant private`, l.runs("grade -fault -student ann"+flags))
 }

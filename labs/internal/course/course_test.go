@@ -18,7 +18,7 @@ func TestEachStudentHasOtherHiddenSeeds(t *testing.T) {
 	key := Key("a secret of sixteen characters")
 	seen := map[uint64]string{}
 	for _, student := range []string{"s1", "s2", "s1\x000"} {
-		for _, l := range []string{"2.1", "2.2"} {
+		for _, l := range []string{"2A", "2B"} {
 			for i := range 5 {
 				seed := key.Seed(l, student, i)
 				require.NotZero(t, seed, "0 means no seed")
@@ -54,7 +54,7 @@ func TestAKeyIsNeverReplaced(t *testing.T) {
 	second, _ := ReadKey(file)
 	require.Equal(t, first, second)
 
-	_, err = ReadAssignment(file, "2.1")
+	_, err = ReadAssignment(file, "2A")
 	require.ErrorContains(t, err, "is no assignment")
 	require.NoError(t, os.WriteFile(file, []byte("short"), 0o600))
 	_, err = ReadKey(file)
@@ -82,5 +82,5 @@ func TestTheListOfAClass(t *testing.T) {
 }
 
 func TestTheCaseOfAnIDDoesNotMatter(t *testing.T) {
-	require.Equal(t, Key("secret").Seed("2.1", "s12", 0), Key("secret").Seed("2.1", "S12", 0))
+	require.Equal(t, Key("secret").Seed("2A", "s12", 0), Key("secret").Seed("2A", "S12", 0))
 }

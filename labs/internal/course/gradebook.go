@@ -15,13 +15,13 @@ import (
 
 // Weight is the share of the grade that a lab, a stage or an examination has.
 type Weight struct {
-	Name    string // e.g. "2.1", "own.3", "exam"
+	Name    string // e.g. "2A", "own.3", "exam"
 	Percent float64
 }
 
 var weightCells = regexp.MustCompile(`(?m)\|\s*([\w.-]+)\s*\|\s*(\d+(?:\.\d+)?) ?%\s*\|\s*$`)
 
-// Weights reads a timetable in Markdown: the rows whose last two cells are like "| 2.1 | 10 % |".
+// Weights reads a timetable in Markdown: the rows whose last two cells are like "| 2A | 10 % |".
 func Weights(timetable string) (weights []Weight, err error) {
 	sum := 0.0
 	for _, m := range weightCells.FindAllStringSubmatch(timetable, -1) {

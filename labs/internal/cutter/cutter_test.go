@@ -39,7 +39,7 @@ func sorted(v []int) { sort.Ints(v) }
 `
 
 func TestEmptyRemovesOnlyTheBody(t *testing.T) {
-	got, err := Empty([]byte(reference), []string{"Server.Count"}, "todo: task 1.2.3")
+	got, err := Empty([]byte(reference), []string{"Server.Count"}, "todo: task 1A.3")
 	require.NoError(t, err)
 	require.Equal(t, `// Package vote counts.
 package vote
@@ -59,7 +59,7 @@ type Server[T any] struct{ votes []int }
 
 // Count counts. The comment stays.
 func (s *Server[T]) Count(limit int) (n int, err error) {
-	panic("todo: task 1.2.3")
+	panic("todo: task 1A.3")
 }
 
 // Count of another type.

@@ -74,13 +74,13 @@ func TestAnOwnTestMayImportWhatItsHelpersNeed(t *testing.T) {
 		lab, imported string
 		allowed       bool
 	}{
-		{"3.3", "insideetcd/ch03-etcdraft/raftpb", true},
-		{"8.2", "testing/synctest", true},
-		{"9.1", "insideetcd/ch08-client/clientv3", true},
-		{"9.1", "insideetcd/final/localcluster", false},
-		{"9.1", "insideetcd/ch01-intro/support/testenv", false},
-		{"5.1", "os", false},
-		{"2.1", "insideetcd/ch05-wal-snap/fileutil", false},
+		{"3C", "insideetcd/ch03-etcdraft/raftpb", true},
+		{"8A", "testing/synctest", true},
+		{"9A", "insideetcd/ch08-client/clientv3", true},
+		{"9A", "insideetcd/final/localcluster", false},
+		{"9A", "insideetcd/ch01-intro/support/testenv", false},
+		{"5A", "os", false},
+		{"2A", "insideetcd/ch05-wal-snap/fileutil", false},
 	} {
 		l, err := lab.Find("../../..", c.lab)
 		require.NoError(t, err)
@@ -126,7 +126,7 @@ func TestReasonIsTheUsefulPartOfTheOutput(t *testing.T) {
 		result runner.Result
 		want   string
 	}{
-		{runner.Result{Status: runner.Todo, Task: "2.1.2"}, "task 2.1.2 is still to be written"},
+		{runner.Result{Status: runner.Todo, Task: "2A.2"}, "task 2A.2 is still to be written"},
 		{runner.Result{Status: runner.TimedOut}, "an endless loop"},
 		{runner.Result{Status: runner.TooMuch}, "printed more"},
 		{runner.Result{Status: runner.Vanished, Output: "--- PASS"}, "before the test had passed"},
@@ -139,8 +139,8 @@ func TestReasonIsTheUsefulPartOfTheOutput(t *testing.T) {
 }
 
 func TestEachStudentHasAnotherTrace(t *testing.T) {
-	require.NotEqual(t, OpenSeed("2.1", "s1"), OpenSeed("2.1", "s2"))
-	require.Equal(t, OpenSeed("2.1", "s1"), OpenSeed("2.1", "S1"))
+	require.NotEqual(t, OpenSeed("2A", "s1"), OpenSeed("2A", "s2"))
+	require.Equal(t, OpenSeed("2A", "s1"), OpenSeed("2A", "S1"))
 }
 
 func TestAStudentCannotChooseTheVariant(t *testing.T) {

@@ -25,7 +25,7 @@ import (
 
 // Lab is a folder labs/NN-name. Its own Go package holds the tests; it has no TestMain.
 type Lab struct {
-	ID        string    `json:"id"`    // e.g. "2.1"
+	ID        string    `json:"id"`    // e.g. "2A"
 	Book      []string  `json:"book"`  // sections, e.g. "2.1"
 	Hours     int       `json:"hours"` // an estimate, with the reading
 	Tasks     []Task    `json:"tasks"`
@@ -41,7 +41,7 @@ type Lab struct {
 
 // Task is a part of a lab.
 type Task struct {
-	ID        string      `json:"id"`    // e.g. "2.1.1"
+	ID        string      `json:"id"`    // e.g. "2A.1"
 	Walks     []string    `json:"walks"` // to read first, e.g. "ch02-raft/book/2.1"
 	Functions []Function  `json:"functions"`
 	Data      string      `json:"data"` // instead of functions: a text file that the tests embed, from the root

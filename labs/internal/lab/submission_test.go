@@ -30,7 +30,7 @@ func TestASmallZipFileCannotFillTheMemory(t *testing.T) {
 }
 
 func TestAWrappedSubmissionIsFound(t *testing.T) {
-	const answers = "labs/21-election/answers.json"
+	const answers = "labs/2a-election/answers.json"
 	var packed bytes.Buffer
 	archive := zip.NewWriter(&packed)
 	require.NoError(t, addFile(archive, answers, nil))
@@ -38,7 +38,7 @@ func TestAWrappedSubmissionIsFound(t *testing.T) {
 	for name, files := range map[string]fstest.MapFS{
 		"not wrapped":                     {answers: {}, StateFile: {}},
 		"a workspace compressed on macOS": {"raft-lab/" + answers: {}, "__MACOSX/x": {}, ".DS_Store": {}},
-		"an upload in its own folder":     {"lab-2.1-b01.zip": {Data: packed.Bytes()}},
+		"an upload in its own folder":     {"lab-2A-b01.zip": {Data: packed.Bytes()}},
 	} {
 		_, err := ReadFile(unwrap(files), answers)
 		require.NoError(t, err, name)

@@ -16,7 +16,7 @@ import (
 
 // Report is the result of grading one submission.
 type Report struct {
-	Lab     string // e.g. "2.1"
+	Lab     string // e.g. "2A"
 	Title   string
 	Student string // "" if not known
 	Took    time.Duration
@@ -26,7 +26,7 @@ type Report struct {
 
 // Item is one line of the report.
 type Item struct {
-	Number string // e.g. "2.1.3"
+	Number string // e.g. "2A.3"
 	Name   string
 	Points int
 	Max    int

@@ -14,11 +14,11 @@ import (
 )
 
 var example = Report{
-	Lab: "2.1", Title: "Leader election", Student: "s1", Took: 1500 * time.Millisecond, Notes: []string{"a note"},
+	Lab: "2A", Title: "Leader election", Student: "s1", Took: 1500 * time.Millisecond, Notes: []string{"a note"},
 	Items: []Item{
-		{Number: "2.1.1", Name: "TestTimer", Points: 10, Max: 10, Status: "passed", Tags: []string{"public"}},
-		{Number: "2.1.2", Name: "TestVote", Points: 0, Max: 20, Status: "failed", Output: "given <x> & \x16\x00"},
-		{Number: "2.1.h", Name: "seed 1", Points: 5, Max: 5, Status: "passed", Hidden: true},
+		{Number: "2A.1", Name: "TestTimer", Points: 10, Max: 10, Status: "passed", Tags: []string{"public"}},
+		{Number: "2A.2", Name: "TestVote", Points: 0, Max: 20, Status: "failed", Output: "given <x> & \x16\x00"},
+		{Number: "2A.h", Name: "seed 1", Points: 5, Max: 5, Status: "passed", Hidden: true},
 	},
 }
 
@@ -44,7 +44,7 @@ func TestGradescope(t *testing.T) {
 	require.Equal(t, []string{"visible", "hidden", "a note"}, []string{got.Visibility, got.Stdout, got.Output})
 	require.NotNil(t, got.Leaderboard)
 	require.Equal(t, map[string]any{
-		"score": 10.0, "max_score": 10.0, "status": "passed", "name": "TestTimer", "number": "2.1.1", "output": "passed\n",
+		"score": 10.0, "max_score": 10.0, "status": "passed", "name": "TestTimer", "number": "2A.1", "output": "passed\n",
 		"output_format": "text", "tags": []any{"public"}, "visibility": "visible",
 	}, got.Tests[0])
 	require.Equal(t, "failed", got.Tests[1]["status"])
@@ -54,9 +54,9 @@ func TestGradescope(t *testing.T) {
 
 func TestClassroom50(t *testing.T) {
 	require.JSONEq(t, `{"schema": "classroom50/result/v1", "score": 15, "max-score": 35, "tests": [
-		{"test-name": "2.1.1 TestTimer", "passed": true, "score": 10, "max-score": 10},
-		{"test-name": "2.1.2 TestVote", "passed": false, "score": 0, "max-score": 20},
-		{"test-name": "2.1.h seed 1", "passed": true, "score": 5, "max-score": 5}]}`, string(written(t, "classroom50")))
+		{"test-name": "2A.1 TestTimer", "passed": true, "score": 10, "max-score": 10},
+		{"test-name": "2A.2 TestVote", "passed": false, "score": 0, "max-score": 20},
+		{"test-name": "2A.h seed 1", "passed": true, "score": 5, "max-score": 5}]}`, string(written(t, "classroom50")))
 }
 
 func TestJUnit(t *testing.T) {
@@ -71,20 +71,20 @@ func TestJUnit(t *testing.T) {
 func TestCSV(t *testing.T) {
 	rows, err := csv.NewReader(bytes.NewReader(written(t, "csv"))).ReadAll()
 	require.NoError(t, err)
-	require.Equal(t, []string{"2.1", "s1", "2.1.2", "TestVote", "0", "20", "failed", ""}, rows[2])
-	require.Equal(t, []string{"2.1", "s1", "", "sum", "15", "35", "", "1.500"}, rows[4])
+	require.Equal(t, []string{"2A", "s1", "2A.2", "TestVote", "0", "20", "failed", ""}, rows[2])
+	require.Equal(t, []string{"2A", "s1", "", "sum", "15", "35", "", "1.500"}, rows[4])
 }
 
 func TestText(t *testing.T) {
-	require.Equal(t, "Lab 2.1, Leader election\n\n"+
-		"10 / 10  passed  2.1.1   TestTimer\n"+
-		" 0 / 20  failed  2.1.2   TestVote\n"+
-		" 5 / 5   passed  2.1.h   seed 1\n\n15 of 35 points in 1.5s\na note\ngiven <x> & \n", string(written(t, "text")))
+	require.Equal(t, "Lab 2A, Leader election\n\n"+
+		"10 / 10  passed  2A.1    TestTimer\n"+
+		" 0 / 20  failed  2A.2    TestVote\n"+
+		" 5 / 5   passed  2A.h    seed 1\n\n15 of 35 points in 1.5s\na note\ngiven <x> & \n", string(written(t, "text")))
 	require.ErrorContains(t, Write(&bytes.Buffer{}, "pdf", example, lang.English), "there are text, gradescope, junit, csv, classroom50")
 
 	var chinese bytes.Buffer
 	require.NoError(t, Write(&chinese, "text", example, lang.Traditional))
-	require.Contains(t, chinese.String(), "10 / 10  通過    2.1.1   TestTimer\n 0 / 20  未通過  2.1.2   TestVote\n", "a Chinese character takes two columns")
+	require.Contains(t, chinese.String(), "10 / 10  通過    2A.1    TestTimer\n 0 / 20  未通過  2A.2    TestVote\n", "a Chinese character takes two columns")
 }
 
 func TestNoCellIsAFormula(t *testing.T) {

@@ -48,7 +48,7 @@ const (
 // TodoMark begins the panic message of an emptied function. The ID of the task follows.
 const TodoMark = "todo: task "
 
-var todoLine = regexp.MustCompile(regexp.QuoteMeta(TodoMark) + `([\d.]+\d)`)
+var todoLine = regexp.MustCompile(regexp.QuoteMeta(TodoMark) + `([\w.]*\w)`)
 
 // outOfMemory matches the last words of the Go runtime.
 var outOfMemory = regexp.MustCompile(`(?m)^fatal error: .*(out of memory|cannot allocate memory)`)

@@ -27,7 +27,7 @@ import (
 
 func TestGood(t *testing.T)    { t.Log("a log line") }
 func TestWrong(t *testing.T)   { t.Error("rule 7 broken") }
-func TestTodo(t *testing.T)    { panic("todo: task 2.1.3, counting") }
+func TestTodo(t *testing.T)    { panic("todo: task 2A.3, counting") }
 func TestPanic(t *testing.T)   { var p *int; *p = 1 }
 func TestExit0(t *testing.T)   { os.Exit(0) }
 func TestLoop(t *testing.T)    { for { } }
@@ -92,7 +92,7 @@ func TestAResultHasTheTaskAndTheOutput(t *testing.T) {
 	defer binary.Close()
 	result, err := binary.Run(t.Context(), "TestTodo", Limits{})
 	require.NoError(t, err)
-	require.Equal(t, "2.1.3", result.Task)
+	require.Equal(t, "2A.3", result.Task)
 	result, err = binary.Run(t.Context(), "TestWrong", Limits{})
 	require.NoError(t, err)
 	require.Contains(t, result.Output, "rule 7 broken")

@@ -72,7 +72,7 @@ var (
 		ZH: "用法：go run ./labs gradebook -class 名單 -timetable 課表 -o 檔案 目錄\n課表是track、labs、both，或是含有課表的檔案。",
 	}
 	GradebookColumns = lang.Text{EN: "student|name|grade", ZH: "學號|姓名|總成績"}
-	WrongWeights     = lang.Text{EN: "The weights of the timetable add up to %g, not 100. A row ends like: | 2.1 | 10%% |", ZH: "課表的比重合計%g，不是100。每一列的結尾要像這樣：| 2.1 | 10%% |"}
+	WrongWeights     = lang.Text{EN: "The weights of the timetable add up to %g, not 100. A row ends like: | 2A | 10%% |", ZH: "課表的比重合計%g，不是100。每一列的結尾要像這樣：| 2A | 10%% |"}
 	NotGradedYet     = lang.Text{EN: "There is no %s.csv, so it counts as 0.", ZH: "沒有%s.csv，這一項以0分計算。"}
 	NoPoints         = lang.Text{EN: "%s needs the student in the first column, and 0 to 100 points in the second. %.60s", ZH: "%s的第一欄必須是學號，第二欄是0到100的分數。%.60s"}
 	NotInClass       = lang.Text{EN: "%s: %.60q is not in the class.", ZH: "%s：%.60q不在名單裡。"}

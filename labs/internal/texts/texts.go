@@ -127,7 +127,7 @@ var (
 		ZH: "工作區建立於commit %.7s，之後檔案或函式可能已經改名。請建立新的工作區，把你的函式複製過去；或是把clone切換到那個commit，再檢查和評分：\n  git switch --detach %[1]s",
 	}
 	NoLab       = lang.Text{EN: "There is no lab %q; `go run ./labs list` shows them all.", ZH: "沒有%q這個實驗；`go run ./labs list` 會列出所有實驗。"}
-	StartUsage  = lang.Text{EN: "usage: go run ./labs start LAB DIR, for example: start 2.1 ../raft-lab", ZH: "用法：go run ./labs start 實驗 目錄，例如：start 2.1 ../raft-lab"}
+	StartUsage  = lang.Text{EN: "usage: go run ./labs start LAB DIR, for example: start 2A ../raft-lab", ZH: "用法：go run ./labs start 實驗 目錄，例如：start 2A ../raft-lab"}
 	DirNotEmpty = lang.Text{EN: "%s is not empty. Name an empty folder, or a new one.", ZH: "%s不是空的。請指定空的目錄，或是新的目錄。"}
 	DirInClone  = lang.Text{EN: "%s is inside %s, so the workspace would contain itself. Name a folder outside.", ZH: "%s在%s裡面，工作區會包含自己。請指定外面的目錄。"}
 	FileMissing = lang.Text{EN: "A file of this lab is missing: %v", ZH: "缺少這個實驗的檔案：%v"}
@@ -140,7 +140,7 @@ var (
 
 // list, doctor, start, next and hint.
 var (
-	Lab       = lang.Text{EN: "%-5s %s (book §%s, about %d hours)", ZH: "%-5s %s（書中§%s，約%d小時）"}
+	Lab       = lang.Text{EN: "%s  %s (book §%s, about %d hours)", ZH: "%s  %s（書中§%s，約%d小時）"}
 	Comma     = lang.Text{EN: ", ", ZH: "、"}
 	Hours     = lang.Text{EN: "about %d hours", ZH: "約%d小時"}
 	BeginWith = lang.Text{EN: "Begin with: go run ./labs start %s DIR", ZH: "開始第一個實驗：go run ./labs start %s 目錄"}

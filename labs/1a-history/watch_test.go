@@ -1,0 +1,65 @@
+package history
+
+import (
+	"testing"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/model"
+	"insideetcd/ch01-intro/support/lang"
+)
+
+// Task 1A.5: a watch is a function of the history.
+
+func TestAWatchGetsTheChangesOfItsKeys(t *testing.T) {
+	s := example(t)
+	expect(s, ruleEvents, lang.Text{EN: "events", ZH: "事件"}, "3 PUT a, 5 PUT a", changes(s.events(s.watch("a", "", 3))))
+	expect(s, ruleEvents, lang.Text{EN: "events", ZH: "事件"}, "4 PUT c, 4 PUT b, 6 DELETE b", changes(s.events(s.watch("b", "z", 1))))
+	w := s.watch("b", "", 1)
+	s.Tell(lang.Text{EN: "the watch has the filter NOPUT", ZH: "這個watch的過濾條件是NOPUT"})
+	w.Request.Filters = []pb.WatchCreateRequest_FilterType{pb.WatchCreateRequest_NOPUT}
+	expect(s, ruleEvents, lang.Text{EN: "events", ZH: "事件"}, "6 DELETE b", changes(s.events(w)))
+}
+
+func TestAWatcherAdvances(t *testing.T) {
+	for _, c := range []struct{ from, next int64 }{{2, 7}, {6, 7}, {7, 7}, {9, 9}} {
+		s := example(t)
+		w := s.watch("a", "", c.from)
+		s.events(w)
+		expect(s, ruleNext, "Next", c.next, w.Next)
+	}
+}
+
+func TestACompactionEndsAWatchThatIsBehind(t *testing.T) {
+	s := example(t)
+	s.compact(6)
+	expect(s, ruleEnded, lang.Text{EN: "events", ZH: "事件"}, "6 DELETE b", changes(s.events(s.watch("a", "z", 6))))
+	events, w, err := s.Events(*s.watch("a", "z", 5))
+	expect(s, ruleEnded, lang.Text{EN: "error", ZH: "錯誤"}, model.ErrCompacted, err)
+	expect(s, ruleEnded, lang.Text{EN: "events", ZH: "事件"}, "none", changes(events))
+	expect(s, ruleEnded, "Next", 5, w.Next)
+}
+
+func TestAnEventHasThePreviousValue(t *testing.T) {
+	s := example(t)
+	previous := func(key string, from int64, wanted bool) string {
+		t.Helper()
+		w := s.watch(key, "", from)
+		s.Tell(lang.Text{EN: "PrevKv of the request is %t", ZH: "請求的PrevKv是%t"}, wanted)
+		w.Request.PrevKv = wanted
+		events := s.events(w)
+		expect(s, ruleEvents, lang.Text{EN: "there are events", ZH: "有事件"}, true, len(events) > 0)
+		text, past := show(events[0].PrevKv), s.Timeline()
+		s.Tell(lang.Text{EN: "the client overwrites the bytes of the first event", ZH: "客戶端覆寫第一個事件裡的位元組"})
+		clear(events[0].Kv.Value)
+		clear(events[0].PrevKv.GetValue())
+		s.expectHistory(past)
+		return text
+	}
+	what := lang.Text{EN: "PrevKv of the first event", ZH: "第一個事件的PrevKv"}
+	expect(s, rulePrevious, what, "none", previous("a", 3, false))
+	expect(s, rulePrevious, what, "none", previous("a", 2, true))
+	expect(s, rulePrevious, what, "a=x (create 2, mod 2, version 1)", previous("a", 3, true))
+	s.compact(5)
+	expect(s, rulePrevious, what, "none", previous("a", 5, true))
+	expect(s, rulePrevious, what, "b=x (create 4, mod 4, version 1)", previous("b", 6, true))
+}

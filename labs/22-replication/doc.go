@@ -1,3 +1,0 @@
-// Package replication is lab 2.2, log replication: its tests drive one server of ch02-raft/paper by hand, as a
-// leader and as a follower. README.md tells what is to be written.
-package replication

@@ -1,0 +1,78 @@
+//go:build ignore
+
+// Another solution of lab 2A. `go run ./labs verify` proves that it passes, too.
+package paper
+
+// electionTimeout has no early return.
+func (s *Server) electionTimeout() {
+	if s.role == Candidate {
+		s.fire(RuleCandidates4)
+	} else {
+		s.fire(RuleFollowers2)
+	}
+	if s.PreVote {
+		s.startPreVote()
+	} else {
+		s.startElection(false)
+	}
+}
+
+// onRequestVote refuses first, and answers at three places.
+func (s *Server) onRequestVote(m Message) {
+	request := m.Body.(*RequestVote)
+	if s.votedFor != 0 && s.votedFor != m.From {
+		s.reply(m, &RequestVoteReply{})
+		return
+	}
+	if s.votedFor == 0 && s.disrupts(request) || !s.upToDate(request.LastLogIndex, request.LastLogTerm) {
+		s.reply(m, &RequestVoteReply{})
+		return
+	}
+	s.resetElectionTimer()
+	s.votedFor = m.From
+	s.fire(RuleRequestVote2)
+	s.reply(m, &RequestVoteReply{VoteGranted: true})
+}
+
+// upToDate compares two positions.
+func (s *Server) upToDate(lastLogIndex, lastLogTerm uint64) bool {
+	mine := position2{s.log.lastTerm(), s.log.last()}
+	return !position2{lastLogTerm, lastLogIndex}.before(mine)
+}
+
+// position2 is a last entry; positions are ordered by term, then index.
+type position2 struct{ term, index uint64 }
+
+func (p position2) before(o position2) bool {
+	return p.term < o.term || p.term == o.term && p.index < o.index
+}
+
+// onRequestVoteReply counts in a loop.
+func (s *Server) onRequestVoteReply(m Message) {
+	p := s.peer(m.From)
+	p.voteGranted = p.voteGranted || m.Body.(*RequestVoteReply).VoteGranted
+	marks := 0
+	for _, p := range s.peers {
+		if p.voteGranted {
+			marks++
+		}
+	}
+	if 2*marks > len(s.peers) {
+		s.fire(RuleCandidates2)
+		s.becomeLeader()
+	}
+}
+
+// becomeLeader makes a new list of peers, and appends before it changes its role.
+func (s *Server) becomeLeader() {
+	next := s.log.last() + 1
+	peers := make([]peer, 0, len(s.peers))
+	for _, p := range s.peers {
+		peers = append(peers, peer{id: p.id, nextIndex: next, heardAt: s.clock})
+	}
+	s.peers, s.termStart = peers, next
+	s.appendToLog(nil)
+	s.role, s.leader = Leader, s.ID
+	s.fire(RuleLeaders1)
+	s.heartbeat()
+}

@@ -1,0 +1,125 @@
+package election
+
+import (
+	"fmt"
+	"testing"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch02-raft/paper"
+	"insideetcd/labs/internal/explain"
+	"insideetcd/labs/internal/servers"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Task 2A.3: counting votes and becoming leader.
+
+func TestAMajorityMakesALeader(t *testing.T) {
+	for n := 2; n <= 7; n++ {
+		t.Run(fmt.Sprintf("%d servers", n), func(t *testing.T) {
+			s := start(t, n, servers.InTerm(3))
+			s.campaigns(3)
+			needed := map[int]int{2: 2, 3: 2, 4: 3, 5: 3, 6: 4, 7: 4}[n]
+			for votes := 1; votes < needed; votes++ { // its own is the first
+				expect(s, ruleWin, explain.Sprintf(lang.Text{EN: "role with %d of %d votes", ZH: "得到%d票（共%d票）時的角色"}, votes, n), paper.Candidate, s.Status().Role)
+				s.vote(uint64(votes)+1, true)
+			}
+			expect(s, ruleWin, explain.Sprintf(lang.Text{EN: "role with %d of %d votes", ZH: "得到%d票（共%d票）時的角色"}, needed, n), paper.Leader, s.Status().Role)
+			expect(s, ruleWin, lang.Text{EN: "term", ZH: "任期"}, 4, s.Status().Term)
+			expect(s, ruleWin, lang.Text{EN: "leader", ZH: "Leader"}, 1, s.Status().Leader)
+		})
+	}
+}
+
+func TestEachServerCountsOnce(t *testing.T) {
+	s := start(t, 5)
+	s.Receive(2, 1, &paper.AppendEntries{})
+	s.campaigns(1)
+	for range 3 {
+		s.vote(4, true)
+		expect(s, ruleOnce, lang.Text{EN: "role", ZH: "角色"}, paper.Candidate, s.Status().Role)
+	}
+	s.vote(3, false)
+	s.vote(5, false)
+	expect(s, ruleOnce, lang.Text{EN: "role", ZH: "角色"}, paper.Candidate, s.Status().Role)
+	s.vote(2, true)
+	expect(s, ruleOnce, lang.Text{EN: "role with the votes of 1, 4 and 2", ZH: "得到節點1、4、2的票之後的角色"}, paper.Leader, s.Status().Role)
+}
+
+func TestTheFirstEntryOfALeaderIsEmpty(t *testing.T) {
+	s := start(t, 3, servers.WithLog(1, 1))
+	s.campaigns(1)
+	s.vote(3, true)
+	out := s.Output()
+	st := s.Status()
+	expect(s, ruleLeader, lang.Text{EN: "last entry index/term", ZH: "最後一個條目的索引／任期"}, "3/t2", fmt.Sprintf("%d/t%d", st.LastIndex, st.LastTerm))
+	e, _ := s.EntryAt(3)
+	expect(s, ruleLeader, lang.Text{EN: "its command", ZH: "這個條目的命令"}, "none", map[bool]string{true: "none", false: fmt.Sprintf("%q", e.Command)}[e.Command == nil])
+	heartbeats, _ := servers.Sent(out, paper.KindAppendEntries)
+	expect(s, ruleLeader, lang.Text{EN: "AppendEntries to", ZH: "AppendEntries的收件者"}, []uint64{2, 3}, servers.Receivers(heartbeats))
+	s.EachPeer(func(id, next, match uint64) {
+		expect(s, rulePeers, explain.Sprintf(lang.Text{EN: "matchIndex of %d", ZH: "節點%d的matchIndex"}, id), 0, match)
+	})
+	for _, m := range heartbeats {
+		a := m.Body.(*paper.AppendEntries)
+		expect(s, rulePeers, lang.Text{EN: "previous entry in the first AppendEntries", ZH: "第一個AppendEntries所指的前一個條目"}, "2/t1", fmt.Sprintf("%d/t%d", a.PrevLogIndex, a.PrevLogTerm))
+	}
+}
+
+// wins makes the follower the leader of the next term, in a cluster of three.
+func (s *server) wins() {
+	s.T.Helper()
+	s.campaigns(s.Status().Term)
+	s.vote(3, true)
+}
+
+// acknowledge lets server 3 answer the next heartbeat: it has the log up to match. The result is the number
+// of reads that the leader answers then.
+func (s *server) acknowledge(match uint64) (reads int) {
+	s.T.Helper()
+	s.Ticks(s.HeartbeatTicks)
+	out := s.Output()
+	heartbeats, _ := servers.Sent(out, paper.KindAppendEntries)
+	expect(s, ruleLeader, lang.Text{EN: "AppendEntries are sent", ZH: "送出了AppendEntries"}, true, len(heartbeats) > 0)
+	stamp := heartbeats[len(heartbeats)-1].Body.(*paper.AppendEntries).Stamp
+	s.Receive(3, s.Status().Term, &paper.AppendEntriesReply{Success: true, MatchIndex: match, Stamp: stamp})
+	return len(out.Reads) + len(s.Output().Reads)
+}
+
+func (s *server) read() {
+	s.T.Helper()
+	s.Tell(lang.Text{EN: "a client asks for a linearizable read", ZH: "客戶端要求線性一致的讀取"})
+	require.NoError(s.T, s.Read(1))
+}
+
+func TestANewLeaderDoesNotStepDownAtOnce(t *testing.T) {
+	s := start(t, 3, servers.InTerm(1), withCheckQuorum)
+	s.Ticks(shortest)
+	s.wins()
+	s.Ticks(shortest - 1)
+	expect(s, ruleHeard, lang.Text{EN: "role", ZH: "角色"}, paper.Leader, s.Status().Role)
+}
+
+func TestAReadWaitsForTheEmptyEntry(t *testing.T) {
+	s := start(t, 3, servers.WithLog(1, 1))
+	s.Receive(2, 1, &paper.AppendEntries{PrevLogIndex: 2, PrevLogTerm: 1, LeaderCommit: 2})
+	s.wins()
+	s.read()
+	expect(s, ruleTermStart, lang.Text{EN: "reads answered before entry 3 is committed", ZH: "條目3提交之前回覆的讀取數"}, 0, s.acknowledge(2))
+	expect(s, ruleTermStart, lang.Text{EN: "reads answered after entry 3 is committed", ZH: "條目3提交之後回覆的讀取數"}, 1, s.acknowledge(3))
+}
+
+func TestASecondLeadershipResetsThePeers(t *testing.T) {
+	s := start(t, 3, servers.InTerm(1))
+	s.wins()
+	s.acknowledge(1)
+	s.Receive(2, 3, &paper.AppendEntries{})
+	s.wins()
+	s.Output()
+	s.EachPeer(func(id, _, match uint64) {
+		expect(s, rulePeers, explain.Sprintf(lang.Text{EN: "matchIndex of %d", ZH: "節點%d的matchIndex"}, id), 0, match)
+	})
+	s.read()
+	s.Receive(2, 4, &paper.AppendEntriesReply{Success: true, MatchIndex: 2, Stamp: paper.Stamp{Round: 1}})
+	expect(s, rulePeers, lang.Text{EN: "reads answered without a reply to a later heartbeat", ZH: "之後的心跳還沒得到回覆，就已回覆的讀取數"}, 0, len(s.Output().Reads))
+}

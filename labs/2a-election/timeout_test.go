@@ -1,0 +1,63 @@
+package election
+
+import (
+	"testing"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch02-raft/paper"
+	"insideetcd/labs/internal/servers"
+)
+
+// Task 2A.1: starting an election.
+
+func TestAFollowerWithoutALeaderCampaigns(t *testing.T) {
+	s := start(t, 3, servers.WithLog(1, 1, 2))
+	s.Ticks(timeout - 1)
+	expect(s, ruleTimeout, lang.Text{EN: "role", ZH: "角色"}, paper.Follower, s.Status().Role)
+	s.Ticks(1)
+	expect(s, ruleTimeout, lang.Text{EN: "role", ZH: "角色"}, paper.Candidate, s.Status().Role)
+	expect(s, ruleBegin, lang.Text{EN: "term", ZH: "任期"}, 3, s.Status().Term)
+	expect(s, ruleBegin, lang.Text{EN: "vote", ZH: "投票對象"}, 1, s.Status().VotedFor)
+	out := s.Output()
+	asked, afterSave := servers.Sent(out, paper.KindRequestVote)
+	expect(s, ruleBegin, lang.Text{EN: "RequestVote to", ZH: "RequestVote的收件者"}, []uint64{2, 3}, servers.Receivers(asked))
+	expect(s, ruleSaved, lang.Text{EN: "the requests wait for the save", ZH: "請求等到寫入磁碟才送出"}, true, afterSave)
+	expect(s, ruleNoTransfer, "Transfer", false, asked[0].Body.(*paper.RequestVote).Transfer)
+}
+
+func TestAHeartbeatResetsTheTimer(t *testing.T) {
+	s := start(t, 3, servers.InTerm(5))
+	s.Ticks(timeout - 1)
+	s.Receive(2, 5, &paper.AppendEntries{})
+	s.Ticks(timeout - 1)
+	expect(s, ruleTimeout, lang.Text{EN: "role", ZH: "角色"}, paper.Follower, s.Status().Role)
+	s.Ticks(1)
+	expect(s, ruleTimeout, lang.Text{EN: "role", ZH: "角色"}, paper.Candidate, s.Status().Role)
+}
+
+func TestACandidateTriesAgain(t *testing.T) {
+	s := start(t, 5)
+	s.Ticks(timeout)
+	s.Output()
+	s.Ticks(timeout - 1)
+	expect(s, ruleAgain, lang.Text{EN: "term", ZH: "任期"}, 1, s.Status().Term)
+	s.Ticks(1)
+	expect(s, ruleAgain, lang.Text{EN: "term", ZH: "任期"}, 2, s.Status().Term)
+	expect(s, ruleAgain, lang.Text{EN: "role", ZH: "角色"}, paper.Candidate, s.Status().Role)
+	out := s.Output()
+	asked, _ := servers.Sent(out, paper.KindRequestVote)
+	expect(s, ruleAgain, lang.Text{EN: "RequestVote to", ZH: "RequestVote的收件者"}, []uint64{2, 3, 4, 5}, servers.Receivers(asked))
+}
+
+func TestPreVoteComesFirst(t *testing.T) {
+	s := start(t, 3, servers.WithLog(1), func(c *paper.Config, _ *paper.Stored) { c.PreVote = true })
+	s.Ticks(timeout)
+	expect(s, rulePreVote, lang.Text{EN: "role", ZH: "角色"}, paper.PreCandidate, s.Status().Role)
+	expect(s, rulePreVote, lang.Text{EN: "term", ZH: "任期"}, 1, s.Status().Term)
+	expect(s, rulePreVote, lang.Text{EN: "vote", ZH: "投票對象"}, 0, s.Status().VotedFor)
+	out := s.Output()
+	asked, _ := servers.Sent(out, paper.KindPreVote)
+	expect(s, rulePreVote, lang.Text{EN: "PreVote to", ZH: "PreVote的收件者"}, []uint64{2, 3}, servers.Receivers(asked))
+	campaign, _ := servers.Sent(out, paper.KindRequestVote)
+	expect(s, rulePreVote, lang.Text{EN: "RequestVote to", ZH: "RequestVote的收件者"}, []uint64(nil), servers.Receivers(campaign))
+}

@@ -1,0 +1,99 @@
+package election
+
+import (
+	"testing"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch02-raft/paper"
+	"insideetcd/labs/internal/explain"
+	"insideetcd/labs/internal/servers"
+)
+
+// Task 2A.2: granting a vote. Server 1 is asked by others.
+
+// newer is a request whose log is newer by term and by index, so that a mistake in upToDate does not fail
+// the tests of other rules.
+var newer = &paper.RequestVote{LastLogIndex: 1, LastLogTerm: 1}
+
+func TestOneVoteATerm(t *testing.T) {
+	s := start(t, 5, servers.InTerm(7))
+	granted, _ := s.answer(3, 7, newer)
+	expect(s, ruleOneVote, lang.Text{EN: "the vote for 3 is granted", ZH: "同意投給節點3"}, true, granted)
+	expect(s, ruleOneVote, lang.Text{EN: "vote", ZH: "投票對象"}, 3, s.Status().VotedFor)
+	granted, _ = s.answer(2, 7, newer)
+	expect(s, ruleOneVote, lang.Text{EN: "the vote for 2 is granted", ZH: "同意投給節點2"}, false, granted)
+	expect(s, ruleOneVote, lang.Text{EN: "vote", ZH: "投票對象"}, 3, s.Status().VotedFor)
+	granted, _ = s.answer(3, 7, newer)
+	expect(s, ruleOneVote, lang.Text{EN: "the vote for 3, who asks again because the answer was lost, is granted", ZH: "節點3因為回覆遺失而再問一次，仍然同意"}, true, granted)
+}
+
+func TestEachTermHasItsOwnVote(t *testing.T) {
+	s := start(t, 5, servers.InTerm(7))
+	s.answer(3, 7, newer)
+	granted, _ := s.answer(2, 8, newer)
+	expect(s, ruleNewTerm, lang.Text{EN: "the vote for 2 is granted", ZH: "同意投給節點2"}, true, granted)
+	expect(s, ruleNewTerm, lang.Text{EN: "term", ZH: "任期"}, 8, s.Status().Term)
+	expect(s, ruleNewTerm, lang.Text{EN: "vote", ZH: "投票對象"}, 2, s.Status().VotedFor)
+}
+
+func TestAVoteIsSavedBeforeItIsSent(t *testing.T) {
+	s := start(t, 3, servers.InTerm(1))
+	s.Output()
+	s.Receive(3, 2, newer)
+	out := s.Output()
+	_, afterSave := servers.Sent(out, paper.KindRequestVoteReply)
+	expect(s, ruleSaved, lang.Text{EN: "the reply waits for the save", ZH: "回覆等到寫入磁碟才送出"}, true, afterSave)
+	saved := paper.HardState{}
+	if out.Save.State != nil {
+		saved = *out.Save.State
+	}
+	expect(s, ruleSaved, lang.Text{EN: "saved", ZH: "寫入磁碟的狀態"}, paper.HardState{CurrentTerm: 2, VotedFor: 3}, saved)
+}
+
+func TestOnlyAnUpToDateLogGetsTheVote(t *testing.T) {
+	for _, c := range []struct {
+		reason      lang.Text
+		mine        []uint64
+		index, term uint64 // of the candidate's last entry
+		want        bool
+	}{
+		{lang.Text{EN: "both logs are empty", ZH: "兩份日誌都是空的"}, nil, 0, 0, true},
+		{lang.Text{EN: "the same last entry", ZH: "最後一個條目相同"}, []uint64{1, 2}, 2, 2, true},
+		{lang.Text{EN: "the same last term and longer", ZH: "最後的任期相同，Candidate的日誌較長"}, []uint64{1, 2}, 3, 2, true},
+		{lang.Text{EN: "the same last term and shorter", ZH: "最後的任期相同，Candidate的日誌較短"}, []uint64{1, 2, 2}, 2, 2, false},
+		{lang.Text{EN: "a later last term and shorter", ZH: "Candidate最後的任期較新，日誌較短"}, []uint64{1, 1, 1, 1}, 2, 2, true},
+		{lang.Text{EN: "an earlier last term and longer", ZH: "Candidate最後的任期較舊，日誌較長"}, []uint64{1, 3}, 9, 2, false},
+		{lang.Text{EN: "an empty log", ZH: "Candidate的日誌是空的"}, []uint64{1}, 0, 0, false},
+	} {
+		t.Run(c.reason.EN, func(t *testing.T) {
+			s := start(t, 3, servers.WithLog(c.mine...))
+			granted, _ := s.answer(2, 9, &paper.RequestVote{LastLogIndex: c.index, LastLogTerm: c.term})
+			expect(s, ruleUpTo, explain.Sprintf(lang.Text{EN: "granted (%s)", ZH: "同意投票（%s）"}, explain.Phrase(c.reason)), c.want, granted)
+			if !c.want {
+				expect(s, ruleUpTo, lang.Text{EN: "vote", ZH: "投票對象"}, 0, s.Status().VotedFor)
+			}
+		})
+	}
+}
+
+func TestGrantingAVoteResetsTheTimer(t *testing.T) {
+	s := start(t, 3)
+	s.Ticks(timeout - 1)
+	granted, _ := s.answer(3, 2, newer)
+	expect(s, ruleOneVote, lang.Text{EN: "granted", ZH: "同意投票"}, true, granted)
+	s.Ticks(timeout - 1)
+	expect(s, ruleTimer, lang.Text{EN: "role", ZH: "角色"}, paper.Follower, s.Status().Role)
+}
+
+func TestNoVoteWhileALeaderIsHeard(t *testing.T) {
+	s := start(t, 3, servers.InTerm(2), withCheckQuorum)
+	s.Receive(2, 2, &paper.AppendEntries{})
+	granted, _ := s.answer(3, 2, newer)
+	expect(s, ruleDisrupt, lang.Text{EN: "granted", ZH: "同意投票"}, false, granted)
+	s.Ticks(shortest)
+	granted, _ = s.answer(3, 2, newer)
+	expect(s, ruleDisrupt, lang.Text{EN: "granted", ZH: "同意投票"}, true, granted)
+	s.Receive(2, 2, &paper.AppendEntries{})
+	granted, _ = s.answer(3, 2, newer)
+	expect(s, ruleDisrupt, lang.Text{EN: "granted again", ZH: "再次同意投票"}, true, granted)
+}

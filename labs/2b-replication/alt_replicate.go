@@ -1,0 +1,39 @@
+//go:build ignore
+
+// Another solution of lab 2B. `go run ./labs verify` proves that it passes, too.
+package paper
+
+// advanceCommitIndex tries each index, as Figure 2 says it.
+func (s *Server) advanceCommitIndex() {
+	for n := s.log.last(); n > s.commitIndex && s.log.holds(n, s.currentTerm); n-- {
+		copies := 0
+		for _, p := range s.peers {
+			if p.matchIndex >= n {
+				copies++
+			}
+		}
+		if copies >= s.majority() {
+			s.commitIndex = n
+			s.fire(RuleLeaders4)
+			s.confirmReads()
+		}
+	}
+}
+
+// backUp computes which refusals it waits for.
+func (s *Server) backUp(p *peer, r *AppendEntriesReply) {
+	lowest := p.matchIndex + 1
+	if p.probing {
+		lowest = max(lowest, p.nextIndex-1)
+	}
+	if r.PrevLogIndex < lowest || r.PrevLogIndex >= p.nextIndex {
+		return
+	}
+	p.nextIndex, p.probing = r.ConflictIndex, true
+	if index, ok := s.log.lastOfTerm(r.ConflictTerm); ok && r.ConflictTerm > 0 {
+		p.nextIndex = index + 1
+	}
+	p.nextIndex = max(p.nextIndex, p.matchIndex+1)
+	s.sendAppend(p)
+	s.fire(RuleLeaders3Conflict)
+}

@@ -1,0 +1,61 @@
+package replication
+
+import (
+	"testing"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch02-raft/paper"
+)
+
+// Task 2B.1: when an entry is committed.
+
+func TestAMajorityCommits(t *testing.T) {
+	for n := 1; n <= 5; n++ {
+		s := leader(t, n)
+		for id := 2; id <= n/2+1; id++ {
+			s.expectCommit(ruleMajority, 0)
+			s.Acknowledge(uint64(id), 1, 1)
+		}
+		s.expectCommit(ruleMajority, 1)
+	}
+	s := leader(t, 5)
+	s.Write()
+	s.Write()
+	s.Acknowledge(2, 3, 1)
+	s.Acknowledge(4, 2, 1)
+	s.expectCommit(ruleMajority, 2)
+}
+
+func TestTheLeaderCountsOnlyWhatItHasSaved(t *testing.T) {
+	s := start(t, 3)
+	s.Lead()
+	s.Tell(lang.Text{EN: "its own disk is slow", ZH: "它自己的磁碟很慢"})
+	s.Acknowledge(2, 1, 1)
+	s.expectCommit(ruleMajority, 0)
+	s.save()
+	s.expectCommit(ruleMajority, 1)
+}
+
+func TestFigure8(t *testing.T) {
+	s := start(t, 5, 1, 2)
+	s.Tell(lang.Text{EN: "server 5 has led term 3, and has an entry 2/t3 that no other server has", ZH: "節點5當過任期3的Leader，只有它有條目2/t3"})
+	s.Receive(5, 3, &paper.RequestVote{LastLogIndex: 1, LastLogTerm: 1})
+	s.Lead()
+	s.save()
+	s.Acknowledge(2, 2, 1)
+	s.Acknowledge(3, 2, 1)
+	s.Tell(lang.Text{EN: "2/t2 is on a majority, but server 5 can still win the votes of 2, 3 and 4, and replace it", ZH: "2/t2已經複製到多數節點，但節點5仍然可能得到節點2、3、4的票，然後取代這個條目"})
+	s.expectCommit(ruleOwnTerm, 0)
+	s.Acknowledge(2, 3, 1)
+	s.Acknowledge(3, 3, 1)
+	s.expectCommit(ruleOwnTerm, 3)
+}
+
+func TestACommitAnswersWaitingReads(t *testing.T) {
+	s := leader(t, 3)
+	s.Tell(lang.Text{EN: "a client asks for a linearizable read", ZH: "客戶端要求線性一致的讀取"})
+	expect(s, ruleReads, lang.Text{EN: "error", ZH: "錯誤"}, nil, s.Read(1))
+	s.Ticks(s.HeartbeatTicks)
+	s.Acknowledge(2, 1, 2)
+	expect(s, ruleReads, lang.Text{EN: "reads answered", ZH: "已回覆的讀取數"}, 1, len(s.Output().Reads))
+}

@@ -1,0 +1,87 @@
+package snapshots
+
+import (
+	"strings"
+	"testing"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch02-raft/paper"
+	"insideetcd/labs/internal/servers"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Task 2C.2: making a snapshot, and sending it.
+
+func TestASnapshotReplacesTheBeginningOfTheLog(t *testing.T) {
+	s := start(t, 20, 30, 40)
+	s.compact(ruleCompact, 20)
+	s.expectLog(ruleCompact, 20, 50)
+	expect(s, ruleCompact, lang.Text{EN: "snapshot to be saved", ZH: "要寫入磁碟的快照"}, `20/t1 "state 20"`, show(s.Output().Save.Snapshot))
+	s.compact(ruleCompact, 40)
+	s.expectLog(ruleCompact, 40, 50)
+	out := s.Output()
+	expect(s, ruleCompact, lang.Text{EN: "snapshot to be saved", ZH: "要寫入磁碟的快照"}, `40/t2 "state 40"`, show(out.Save.Snapshot))
+	expect(s, ruleCompact, lang.Text{EN: "snapshot for the state machine", ZH: "交給狀態機的快照"}, "none", show(out.Snapshot))
+}
+
+func TestOnlyAppliedEntriesAreCompacted(t *testing.T) {
+	s := start(t, 20, 30, 40)
+	s.Receive(2, leaderTerm, &paper.AppendEntries{PrevLogIndex: 50, PrevLogTerm: 2, LeaderCommit: 50})
+	s.Output()
+	s.Tell(lang.Text{EN: "the entries up to 50 are committed, but the state machine is still at 40", ZH: "條目已提交到50，但狀態機只套用到40"})
+	err := s.Compact(41, stateAt(41))
+	expect(s, ruleApplied, lang.Text{EN: "Compact(41) fails", ZH: "Compact(41)失敗"}, true, err != nil)
+	s.expectLog(ruleApplied, 0, 50)
+	if want := "compact up to 41: applied are entries up to 40"; !strings.Contains(err.Error(), want) {
+		expect(s, ruleErrorText, lang.Text{EN: "error", ZH: "錯誤"}, want, err)
+	}
+}
+
+func TestACompactedIndexChangesNothing(t *testing.T) {
+	s := start(t, 20, 30, 40)
+	for _, index := range []uint64{30, 30, 29, 10} {
+		s.compact(ruleAgain, index)
+		s.expectLog(ruleAgain, 30, 50)
+	}
+}
+
+func TestAFollowerFarBehindIsSentTheSnapshot(t *testing.T) {
+	s := leader(t)
+	s.compact(ruleCompact, 40)
+	s.Ticks(s.HeartbeatTicks)
+	stamp := s.Output().Send[0].Body.(*paper.AppendEntries).Stamp
+	s.refuse(50, 5)
+	sent, waits := servers.Sent(s.Output(), paper.KindInstallSnapshot)
+	expect(s, ruleSend, lang.Text{EN: "InstallSnapshot to", ZH: "InstallSnapshot的接收者"}, "[2]", servers.Receivers(sent))
+	expect(s, ruleSend, lang.Text{EN: "it waits for a save", ZH: "它等資料寫入磁碟才送出"}, false, waits)
+	request := sent[0].Body.(*paper.InstallSnapshot)
+	expect(s, ruleSend, "Snapshot", `40/t2 "state 40"`, show(&request.Snapshot))
+	expect(s, ruleSend, "Stamp", stamp, request.Stamp)
+	next, match := s.progress()
+	expect(s, ruleUnderWay, "nextIndex", 41, next)
+	expect(s, ruleUnderWay, "matchIndex", 0, match)
+
+	s.Tell(lang.Text{EN: "the snapshot is lost", ZH: "快照遺失了"})
+	s.Ticks(s.HeartbeatTicks)
+	s.refuse(40, 5)
+	sent, _ = servers.Sent(s.Output(), paper.KindInstallSnapshot)
+	expect(s, ruleUnderWay, lang.Text{EN: "InstallSnapshot again to", ZH: "再次收到InstallSnapshot的節點"}, "[2]", servers.Receivers(sent))
+}
+
+// A follower that only answers slowly has refused nothing, so the leader is not probing it yet.
+func TestNoEntriesFollowASnapshotUnderWay(t *testing.T) {
+	s := leader(t)
+	for s.Status().LastIndex < 600 {
+		require.NoError(t, s.Propose([]byte("x")))
+	}
+	s.Output()
+	s.Tell(lang.Text{EN: "clients write up to entry 600; server 2 is slow, and is sent only as many as fit into maxWindow", ZH: "客戶端寫入到條目600；節點2很慢，Leader只把maxWindow容得下的條目送給它"})
+	s.Acknowledge(3, 600, 1)
+	s.Output()
+	s.Applied(600)
+	s.compact(ruleCompact, 598)
+	s.Ticks(s.HeartbeatTicks)
+	s.Acknowledge(2, 500, 1)
+	expect(s, ruleUnderWay, lang.Text{EN: "entries sent to server 2", ZH: "送給節點2的條目"}, "[]", s.sentEntries())
+}

@@ -1,0 +1,42 @@
+package extensions
+
+import (
+	"testing"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch02-raft/paper"
+	"insideetcd/labs/internal/servers"
+)
+
+// Task 2D.1: answering a pre-vote.
+
+func TestAPreVoteNeedsSilenceAndAGoodLog(t *testing.T) {
+	s := start(t, 3)
+	s.Receive(2, 3, &paper.RequestVote{LastLogIndex: 2, LastLogTerm: 2})
+	s.Receive(2, 3, &paper.AppendEntries{})
+	s.Ticks(servers.Shortest - 1)
+	expect(s, ruleGrant, lang.Text{EN: "reply", ZH: "回覆"}, "refused", s.preVote(3, 2, 2).Body)
+	s.Ticks(1)
+	expect(s, ruleGrant, lang.Text{EN: "reply", ZH: "回覆"}, "granted", s.preVote(3, 2, 2).Body)
+	expect(s, ruleGrant, lang.Text{EN: "reply", ZH: "回覆"}, "refused", s.preVote(3, 5, 1).Body)
+
+	s = leader(t, 3)
+	expect(s, ruleGrant, lang.Text{EN: "reply", ZH: "回覆"}, "refused", s.preVote(3, 3, 3).Body)
+}
+
+func TestAPreVoteChangesNothing(t *testing.T) {
+	s := start(t, 3)
+	s.Ticks(servers.Timeout - 1)
+	s.preVote(7, 2, 2)
+	expect(s, ruleNoChange, lang.Text{EN: "term", ZH: "任期"}, 2, s.Status().Term)
+	expect(s, ruleNoChange, lang.Text{EN: "vote", ZH: "投票對象"}, 0, s.Status().VotedFor)
+	s.Ticks(1)
+	expect(s, ruleNoChange, lang.Text{EN: "role at its own timeout", ZH: "自己逾時之後的角色"}, paper.Candidate, s.Status().Role)
+}
+
+func TestTheTermOfTheReply(t *testing.T) {
+	s := start(t, 3)
+	s.Ticks(servers.Shortest)
+	expect(s, ruleReply, lang.Text{EN: "term of the grant", ZH: "同意時回覆的任期"}, 7, s.preVote(7, 2, 2).Term)
+	expect(s, ruleReply, lang.Text{EN: "term of the refusal", ZH: "拒絕時回覆的任期"}, 2, s.preVote(7, 1, 1).Term)
+}

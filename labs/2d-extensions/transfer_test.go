@@ -1,0 +1,67 @@
+package extensions
+
+import (
+	"fmt"
+	"testing"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch02-raft/paper"
+	"insideetcd/labs/internal/servers"
+)
+
+// Task 2D.4: leadership transfer.
+
+func TestTheChosenServerGetsTheLogFirst(t *testing.T) {
+	s := leader(t, 3)
+	s.transfer(2)
+	expect(s, ruleHandOver, lang.Text{EN: "TimeoutNow to", ZH: "TimeoutNow的收件者"}, "[2]", s.sentTo(paper.KindTimeoutNow))
+	s.expectPropose(ruleHandOver, paper.ErrTransferring)
+
+	s = leader(t, 3)
+	s.Write()
+	s.transfer(2)
+	var sent []string
+	for _, m := range s.Output().Send {
+		sent = append(sent, fmt.Sprintf("%v to %d", m.Body.Kind(), m.To))
+	}
+	expect(s, ruleHandOver, lang.Text{EN: "sent", ZH: "送出的訊息"}, "[AppendEntries to 2]", sent)
+	s.Acknowledge(2, 4, 1)
+	expect(s, ruleHandOver, lang.Text{EN: "TimeoutNow to", ZH: "TimeoutNow的收件者"}, "[2]", s.sentTo(paper.KindTimeoutNow))
+}
+
+func TestSomeTransfersAreIgnored(t *testing.T) {
+	ignored := func(s *server, to uint64) {
+		t.Helper()
+		s.Output()
+		s.transfer(to)
+		expect(s, ruleIgnored, lang.Text{EN: "messages sent by the last call", ZH: "最後一次呼叫送出的訊息數"}, 0, len(s.Output().Send))
+	}
+	ignored(start(t, 3), 2)
+	s := leader(t, 3)
+	ignored(s, 1)
+	ignored(s, 9)
+	s.expectPropose(ruleIgnored, nil)
+	s.transfer(2)
+	ignored(s, 2)
+}
+
+func TestATransferEnds(t *testing.T) {
+	s := leader(t, 3)
+	for to := uint64(2); to <= 3; to++ {
+		s.Output()
+		s.transfer(to)
+		expect(s, ruleGiveUp, lang.Text{EN: "TimeoutNow to", ZH: "TimeoutNow的收件者"}, []uint64{to}, s.sentTo(paper.KindTimeoutNow))
+		s.Ticks(servers.Shortest - 1)
+		s.expectPropose(ruleGiveUp, paper.ErrTransferring)
+	}
+	s.Ticks(servers.Shortest + 1) // enough for every variant
+	s.expectPropose(ruleGiveUp, nil)
+}
+
+func TestTheChosenServerCampaignsAtOnce(t *testing.T) {
+	s := start(t, 3, withPreVote)
+	s.Receive(2, 2, &paper.TimeoutNow{})
+	asked, _ := servers.Sent(s.Output(), paper.KindRequestVote)
+	expect(s, ruleAtOnce, lang.Text{EN: "RequestVote to", ZH: "RequestVote的收件者"}, "[2 3]", servers.Receivers(asked))
+	expect(s, ruleAtOnce, lang.Text{EN: "request", ZH: "請求"}, "last 2/t2 transfer", asked[0].Body)
+}

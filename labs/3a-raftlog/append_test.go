@@ -1,0 +1,109 @@
+package raftlog
+
+import (
+	"runtime"
+	"slices"
+	"testing"
+
+	"insideetcd/ch01-intro/support/lang"
+	pb "insideetcd/ch03-etcdraft/raftpb"
+)
+
+// Task 3A.2: appending entries and confirming writes. Node 1 follows.
+
+func TestEntriesAreWrittenOnce(t *testing.T) {
+	n := start(t, 1, 1, 1)
+	n.receiveAppend(2, 1, 2, 1, 1, 1)
+	rd := n.takeReady()
+	expect(n, ruleOnce, lang.Text{EN: "to be written", ZH: "要寫入的條目"}, show(entries(3, 1, 1)), show(rd.Entries))
+	n.receiveAppend(2, 1, 4, 1, 1) // while the first two are being written
+	n.finishWrite(rd)
+	rd = n.writeReady()
+	expect(n, ruleOnce, lang.Text{EN: "to be written", ZH: "要寫入的條目"}, show(entries(5, 1)), show(rd.Entries))
+	expect(n, ruleOnce, lang.Text{EN: "on disk", ZH: "磁碟上的條目"}, show(entries(1, 1, 1, 1, 1, 1)), show(n.stored()))
+	expect(n, ruleOnce, lang.Text{EN: "there is something to do", ZH: "是否還有Ready"}, false, n.HasReady())
+}
+
+func TestALateAppendTruncatesNothing(t *testing.T) {
+	n := start(t, 1)
+	n.receiveAppend(2, 1, 0, 0, 1, 1, 1, 1)
+	n.writeReady()
+	n.receiveAppend(2, 1, 0, 0, 1, 1) // an earlier message, come late
+	rd := n.writeReady()
+	expect(n, ruleLate, lang.Text{EN: "to be written", ZH: "要寫入的條目"}, "[]", show(rd.Entries))
+	n.receiveAppend(2, 1, 4, 1, 1)
+	n.writeReady()
+	expect(n, ruleLate, lang.Text{EN: "on disk", ZH: "磁碟上的條目"}, show(entries(1, 1, 1, 1, 1, 1)), show(n.stored()))
+	n.receiveAppend(2, 1, 1, 1, 1, 1, 1, 1, 1) // half known, half new
+	rd = n.writeReady()
+	expect(n, ruleLate, lang.Text{EN: "to be written", ZH: "要寫入的條目"}, show(entries(6, 1)), show(rd.Entries))
+}
+
+func TestAConflictReplacesTheTail(t *testing.T) {
+	for _, c := range []struct {
+		name             string
+		stored, unstable []uint64
+		prev, prevTerm   uint64
+		from             []uint64
+		want             []uint64
+	}{
+		{"in Storage", []uint64{1, 1, 1, 1}, nil, 1, 1, []uint64{3}, []uint64{1, 3}},
+		{"in Storage, below what is not stored", []uint64{1, 1, 1}, []uint64{2, 2}, 2, 1, []uint64{3, 3}, []uint64{1, 1, 3, 3}},
+		{"at the first that is not stored", []uint64{1, 1}, []uint64{2, 2, 2}, 2, 1, []uint64{3}, []uint64{1, 1, 3}},
+		{"among those that are not stored", []uint64{1, 1}, []uint64{2, 2, 2}, 3, 2, []uint64{3, 3}, []uint64{1, 1, 2, 3, 3}},
+		{"behind entries that agree", []uint64{1, 1}, []uint64{2, 2}, 1, 1, []uint64{1, 2, 3}, []uint64{1, 1, 2, 3}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			n := start(t, 1, c.stored...)
+			if len(c.unstable) > 0 {
+				n.receiveAppend(2, 2, uint64(len(c.stored)), c.stored[len(c.stored)-1], c.unstable...)
+			}
+			n.receiveAppend(3, 3, c.prev, c.prevTerm, c.from...)
+			m := n.answer(pb.MsgAppResp) // writes all there is
+			expect(n, ruleConflict, lang.Text{EN: "on disk", ZH: "磁碟上的條目"}, show(entries(1, c.want...)), show(n.stored()))
+			expect(n, ruleConflict, lang.Text{EN: "refused", ZH: "是否拒絕"}, false, m.Reject)
+		})
+	}
+}
+
+func TestAReadyIsNotChangedLater(t *testing.T) {
+	for _, prev := range []uint64{2, 1} { // the term of these entries equals their index
+		n := start(t, 1, 1)
+		n.receiveAppend(2, 2, 1, 1, 2, 2, 2)
+		rd := n.takeReady()
+		before := slices.Clone(rd.Entries)
+		n.receiveAppend(3, 3, prev, prev, 3, 3)
+		expect(n, ruleUnchanged, lang.Text{EN: "the Ready that is being written", ZH: "正在寫入的Ready"}, show(before), show(rd.Entries))
+	}
+}
+
+// A replaced entry is written late: its write is no proof of the one in its place.
+func TestTheWriteOfAReplacedEntryDoesNotCount(t *testing.T) {
+	n := start(t, 1, 1)
+	n.receiveAppend(2, 2, 1, 1, 2, 2)
+	rd := n.takeReady() // 2/t2 and 3/t2 …
+	n.receiveAppend(3, 3, 2, 2, 3)
+	n.finishWrite(rd) // … of which 3/t2 is not in the log any more
+	rd = n.writeReady()
+	expect(n, ruleWritten, lang.Text{EN: "to be written", ZH: "要寫入的條目"}, show(entries(3, 3)), show(rd.Entries))
+	expect(n, ruleWritten, lang.Text{EN: "on disk", ZH: "磁碟上的條目"}, show(entries(1, 1, 2, 3)), show(n.stored()))
+}
+
+// An entry is replaced while it is being written, and a third leader brings it back.
+func TestAReplacedEntryMayComeBack(t *testing.T) {
+	n := start(t, 1, 1)
+	n.receiveAppend(2, 2, 1, 1, 2)
+	rd := n.takeReady()
+	n.receiveAppend(3, 3, 1, 1, 3)
+	n.receiveAppend(2, 4, 1, 1, 2, 4)
+	n.finishWrite(rd)
+	defer func() { // if U5 is broken, Ready slices out of range
+		found := recover()
+		if err, ok := found.(runtime.Error); ok {
+			expect(n, ruleOffsets, lang.Text{EN: "panic of the next Ready", ZH: "下一個Ready的panic"}, nil, err)
+		} else if found != nil {
+			panic(found)
+		}
+	}()
+	expect(n, ruleOffsets, lang.Text{EN: "to be written", ZH: "要寫入的條目"}, show(entries(3, 4)), show(n.takeReady().Entries))
+}

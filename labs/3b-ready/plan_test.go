@@ -1,0 +1,86 @@
+package ready
+
+import (
+	"testing"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch03-etcdraft/raft"
+	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/labs/internal/explain"
+)
+
+// Task 3B.2: what need not wait for the disk.
+
+const now, afterSave = true, false
+
+// expectSend plans rd with messages of these types.
+func (p *planner) expectSend(rule string, early bool, rd raft.Ready, sent ...pb.MessageType) {
+	p.T.Helper()
+	rd.Messages = messages(sent...)
+	plan, want := p.plan(rd), raft.Plan{SendAfterSave: rd.Messages}
+	if early {
+		want = raft.Plan{SendNow: rd.Messages}
+	}
+	expect(p, rule, "SendNow", types(want.SendNow), types(plan.SendNow))
+	expect(p, rule, "SendAfterSave", types(want.SendAfterSave), types(plan.SendAfterSave))
+	expect(p, rulePromise, lang.Text{EN: "one of the two is nil", ZH: "SendNow和SendAfterSave有一個是nil"}, true, plan.SendNow == nil || plan.SendAfterSave == nil)
+}
+
+// expectApply plans rd with the committed entries 4 to 6. The first n of them need not wait.
+func (p *planner) expectApply(rule string, n int, rd raft.Ready) {
+	p.T.Helper()
+	rd.CommittedEntries = entries(4, 6)
+	plan, all := p.plan(rd), []uint64{4, 5, 6}
+	expect(p, rule, "ApplyNow", all[:n], indexes(plan.ApplyNow))
+	expect(p, rule, "ApplyAfterSave", all[n:], indexes(plan.ApplyAfterSave))
+}
+
+func TestANewTermOrVoteMakesEverythingWait(t *testing.T) {
+	for _, role := range []raft.StateType{raft.StateFollower, raft.StateLeader} {
+		for _, state := range []pb.HardState{{Term: 3, Commit: 6}, {Term: 3, Vote: 1, Commit: 6}, {Term: 2, Vote: 3, Commit: 6}} {
+			newPlanner(t, role).expectSend(ruleTerm, afterSave, raft.Ready{HardState: state}, pb.MsgHeartbeatResp)
+			newPlanner(t, role).expectApply(ruleTerm, 0, raft.Ready{HardState: state})
+		}
+	}
+	p := newPlanner(t, raft.StateFollower)
+	p.expectSend(ruleTerm, now, raft.Ready{}, pb.MsgHeartbeatResp)
+	p.expectSend(ruleTerm, now, raft.Ready{HardState: pb.HardState{Term: 2, Commit: 3}}, pb.MsgHeartbeatResp)
+}
+
+func TestPromisesWaitForTheSave(t *testing.T) {
+	for _, role := range []raft.StateType{raft.StateFollower, raft.StateCandidate} {
+		for _, promise := range []pb.MessageType{pb.MsgAppResp, pb.MsgVote, pb.MsgVoteResp, pb.MsgPreVoteResp} {
+			p := newPlanner(t, role)
+			p.expectSend(rulePromise, afterSave, raft.Ready{Entries: entries(1, 2)}, pb.MsgHeartbeatResp, promise, pb.MsgProp)
+			p.expectSend(rulePromise, now, raft.Ready{Entries: entries(3, 4)}, pb.MsgHeartbeatResp, pb.MsgProp)
+		}
+	}
+}
+
+func TestALeaderSendsWhileItWrites(t *testing.T) {
+	p := newPlanner(t, raft.StateLeader)
+	p.expectSend(ruleLeader, now, raft.Ready{Entries: entries(1, 2)}, pb.MsgApp, pb.MsgVoteResp)
+	p.expectSend(ruleLeader, afterSave, raft.Ready{SoftState: &raft.SoftState{RaftState: raft.StateFollower}}, pb.MsgAppResp)
+	p.expectSend(ruleLeader, afterSave, raft.Ready{}, pb.MsgAppResp)
+}
+
+func TestOnlyStoredEntriesAreAppliedAtOnce(t *testing.T) {
+	for _, role := range []raft.StateType{raft.StateFollower, raft.StateLeader} {
+		newPlanner(t, role).expectApply(ruleApply, 3, raft.Ready{})
+		newPlanner(t, role).expectApply(ruleApply, 0, raft.Ready{Snapshot: snapshot(3)})
+		for i, stored := range []int{0, 0, 1, 2, 3, 3} {
+			newPlanner(t, role).expectApply(ruleApply, stored, raft.Ready{Entries: entries(3+uint64(i), 9)})
+		}
+	}
+}
+
+func TestAPlanNamesTheLastChange(t *testing.T) {
+	p := newPlanner(t, raft.StateFollower)
+	p.Tell(lang.Text{EN: "the entries 2, 4 and 6 change the configuration", ZH: "條目2、4、6是成員變更"})
+	log := entries(1, 6)
+	log[1].Type, log[3].Type, log[5].Type = pb.EntryConfChange, pb.EntryConfChangeV2, pb.EntryConfChange
+	for committed, want := range []int{0, 0, 2, 2, 4, 4} {
+		plan := p.Plan(raft.Ready{Entries: log[3:], CommittedEntries: log[:committed]})
+		expect(p, ruleLastChange, explain.Sprintf(lang.Text{EN: "ConfChange for Entries [4 5 6], CommittedEntries %v", ZH: "Entries是[4 5 6]、CommittedEntries是%v時的ConfChange"}, indexes(log[:committed])), want, plan.ConfChange)
+	}
+}

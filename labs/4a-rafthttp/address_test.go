@@ -1,0 +1,72 @@
+package traffic
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/memnet"
+	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/ch04-rafthttp/rafthttp"
+	"insideetcd/labs/internal/explain"
+	"insideetcd/labs/internal/members"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Task 4A.1: choosing a peer URL. Member b listens at one of the addresses that a was given; a
+// dials it for two streams, and both may fail at the same time.
+
+const (
+	refusing = "http://refusing:1" // refuses at once
+	cutOff   = "http://cutoff:1"   // is cut off: a dial fails after a second
+)
+
+// network returns a network in which a cannot reach cutOff.
+func network(t *testing.T) *memnet.Network {
+	n := memnet.New()
+	l, err := n.Host("cutoff").Listen("cutoff:1")
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = l.Close() })
+	n.Cut("cutoff", members.Host(me))
+	return n
+}
+
+// expectStreams reports whether both streams that a dials are there after so long.
+func expectStreams(t *testing.T, rule string, what explain.Words, after time.Duration, urls ...string) {
+	synctest.Test(t, func(t *testing.T) {
+		n := network(t)
+		a, b := start(t, n, me), start(t, n, other)
+		defer b.Stop()
+		defer a.Stop()
+		b.Tr.AddPeer(me, []string{members.URL(me)})
+		synctest.Wait()
+		a.Tr.AddPeer(other, urls)
+		a.Tell(lang.Text{EN: "b's URLs are %v, and only %s works. Both streams of a dial the first URL at the same time", ZH: "b的URL是%v，只有%s能用。a的兩條stream同時連第一個URL"}, urls, members.URL(other))
+		time.Sleep(after)
+		synctest.Wait()
+		streams := b.Tr.Channel(me, pb.MsgApp) + ", " + b.Tr.Channel(me, pb.MsgHeartbeat)
+		expect(a, rule, what, rafthttp.ChannelMsgApp+", "+rafthttp.ChannelMessage, streams)
+	})
+}
+
+func TestTheNextAddressIsTried(t *testing.T) {
+	// With three, two failures that are both counted do not come around to the same address.
+	expectStreams(t, ruleNext, lang.Text{EN: "streams to a after a second", ZH: "一秒後通往a的stream"}, time.Second, refusing, members.URL(other), members.URL(other))
+	expectStreams(t, ruleNext, lang.Text{EN: "streams to a at once", ZH: "一開始通往a的stream"}, 0, members.URL(other))
+}
+
+func TestAStaleFailureChangesNothing(t *testing.T) {
+	expectStreams(t, ruleStale, lang.Text{EN: "streams to a, half a second after both dials have failed", ZH: "兩次連線都失敗的半秒後，通往a的stream"}, 1500*time.Millisecond, cutOff, members.URL(other))
+	synctest.Test(t, func(t *testing.T) {
+		a := start(t, network(t), me)
+		defer a.Stop()
+		a.Tr.AddPeer(other, []string{cutOff})
+		synctest.Wait()
+		a.Tell(lang.Text{EN: "while a dials b, the list of b's URLs becomes empty; then the dial fails", ZH: "a正在連b時，b的URL清單被清空；接著連線失敗"})
+		a.Tr.UpdatePeer(other, nil)
+		time.Sleep(2 * time.Second)
+		expect(a, ruleStale, lang.Text{EN: "b is reachable", ZH: "連得上b"}, false, !a.Tr.ActiveSince(other).IsZero())
+	})
+}

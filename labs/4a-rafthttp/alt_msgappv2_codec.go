@@ -1,0 +1,71 @@
+//go:build ignore
+
+// Another solution of lab 4A. `go run ./labs verify` proves that it passes, too.
+package rafthttp
+
+import (
+	"fmt"
+
+	pb "insideetcd/ch03-etcdraft/raftpb"
+)
+
+// continues compares with the message that the receiver would compute.
+func (s streamPosition) continues(m *pb.Message) bool {
+	rebuilt := [3]uint64{s.term, s.term, s.index}
+	return rebuilt == [3]uint64{m.Term, m.LogTerm, m.Index}
+}
+
+// encode calls advance after both forms.
+func (e *msgAppV2Encoder) encode(m *pb.Message) error {
+	if isLinkHeartbeatMessage(m) {
+		e.buf = append(e.buf, msgTypeLinkHeartbeat)
+		return e.spill()
+	}
+	if e.continues(m) {
+		e.buf = append(e.buf, msgTypeAppEntries)
+		e.uint64(uint64(len(m.Entries)))
+		for _, entry := range m.Entries {
+			b, err := entry.Marshal()
+			if err != nil {
+				return err
+			}
+			e.uint64(uint64(len(b)))
+			e.buf = append(e.buf, b...)
+		}
+		e.uint64(m.Commit)
+	} else {
+		e.buf = append(e.buf, msgTypeApp)
+		e.uint64(uint64(m.Size()))
+		e.buf = m.AppendTo(e.buf)
+	}
+	e.advance(m)
+	return e.spill()
+}
+
+// decodeAppEntries copies what it keeps.
+func (d *msgAppV2Decoder) decodeAppEntries() (m pb.Message, err error) {
+	m.Type, m.From, m.To, m.Term, m.LogTerm, m.Index = pb.MsgApp, d.remote, d.local, d.term, d.term, d.index
+	n, err := readUint64(d.r, &d.scratch)
+	left := uint64(MaxMessageBytes)
+	for ; n > 0 && err == nil; n-- {
+		var size uint64
+		if size, err = readUint64(d.r, &d.scratch); err != nil {
+			break
+		}
+		if size > left || left-size < entryWeight {
+			return m, fmt.Errorf("rafthttp: an append of more than 512 MiB")
+		}
+		left -= size + entryWeight
+		var b []byte
+		var entry pb.Entry
+		if b, err = readBytes(d.r, size); err == nil {
+			err = entry.Unmarshal(b)
+		}
+		m.Entries = append(m.Entries, entry)
+		d.index++
+	}
+	if err == nil {
+		m.Commit, err = readUint64(d.r, &d.scratch)
+	}
+	return m, err
+}

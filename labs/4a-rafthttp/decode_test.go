@@ -1,0 +1,93 @@
+package traffic
+
+import (
+	"fmt"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"insideetcd/ch01-intro/support/lang"
+	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/ch04-rafthttp/rafthttp"
+	"insideetcd/labs/internal/explain"
+	"insideetcd/labs/internal/members"
+)
+
+// Task 4A.4: decoding msgappv2. The peer writes bytes on the msgapp stream, and raft gets messages.
+
+// reads lets a read bytes and compares what its raft gets.
+func reads(t *testing.T, rule string, bytes [][]byte, want []pb.Message) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		a, b := startPair(t)
+		defer stopPair(a, b)
+		for _, piece := range bytes {
+			b.msgapp <- piece
+			a.Tell(lang.Text{EN: "b writes %x", ZH: "b寫入%x"}, piece)
+		}
+		expect(a, rule, lang.Text{EN: "raft gets", ZH: "raft收到"}, fmt.Sprint(want), fmt.Sprint(a.Received()))
+	})
+}
+
+func TestTheShortFormIsReadBack(t *testing.T) {
+	first := appends(other, me, 3, 10, 2, 9, members.Entries(11, 3, 2)...)
+	second := appends(other, me, 3, 12, 3, 12, members.Entries(13, 3, 3)...)
+	empty := appends(other, me, 3, 15, 3, 15)
+	third := appends(other, me, 3, 15, 3, 15, members.Entries(16, 3, 1)...)
+	reads(t, ruleRebuilt, [][]byte{members.Whole(first), members.Short(second.Commit, second.Entries...), members.Short(empty.Commit, empty.Entries...), {0}, members.Short(third.Commit, third.Entries...)},
+		[]pb.Message{first, second, empty, third})
+}
+
+func TestAMessageMayComeInPieces(t *testing.T) {
+	first := appends(other, me, 3, 10, 3, 9, members.Entries(11, 3, 2)...)
+	second := appends(other, me, 3, 12, 3, 12, members.Entries(13, 3, 2)...)
+	var pieces [][]byte
+	for _, b := range append(members.Whole(first), members.Short(second.Commit, second.Entries...)...) {
+		pieces = append(pieces, []byte{b})
+	}
+	reads(t, ruleRebuilt, pieces, []pb.Message{first, second})
+}
+
+func TestAWrongLengthCostsNoMemory(t *testing.T) {
+	const most, entryWeight = rafthttp.MaxMessageBytes, 64
+	word := members.Word
+	firstOfTwo := slices.Concat(word(2), word(2), []byte{8, 0})
+	for _, c := range []struct {
+		what          lang.Text
+		bytes         []byte
+		ends, tooLong bool
+	}{
+		// The small number is first: a decoder that trusts the large one panics.
+		{what: lang.Text{EN: "a million entries", ZH: "一百萬個條目"}, bytes: word(1_000_000)},
+		{what: lang.Text{EN: "2^60 entries", ZH: "2^60個條目"}, bytes: word(1 << 60)},
+		{what: lang.Text{EN: "two entries that are exactly at the limit", ZH: "兩個條目，合計剛好等於上限"}, bytes: slices.Concat(firstOfTwo, word(most-2-2*entryWeight))},
+		{lang.Text{EN: "two entries that are one byte above the limit, with entryWeight", ZH: "兩個條目，連同entryWeight比上限多一個位元組"}, slices.Concat(firstOfTwo, word(most-1-2*entryWeight)), true, true},
+		{lang.Text{EN: "an entry of 2^62 bytes", ZH: "一個2^62位元組的條目"}, slices.Concat(word(1), word(1<<62)), true, true},
+		{lang.Text{EN: "lengths whose sum wraps around", ZH: "加總後會溢位的長度"}, slices.Concat(firstOfTwo, word(1<<64-40)), true, true},
+		{lang.Text{EN: "an entry that is no protobuf", ZH: "一個條目，但內容不是protobuf"}, slices.Concat(word(1), word(2), []byte{0xff, 0xff}), true, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			a, b := startPair(t)
+			defer stopPair(a, b)
+			var before, after runtime.MemStats
+			runtime.ReadMemStats(&before)
+			bytes := append([]byte{1}, c.bytes...)
+			b.msgapp <- bytes
+			a.Tell(lang.Text{EN: "b announces %s: %x", ZH: "b宣稱有%s：%x"}, explain.Phrase(c.what), bytes)
+			got := a.Received()
+			runtime.ReadMemStats(&after)
+			expect(a, ruleLength, lang.Text{EN: "raft gets", ZH: "raft收到"}, fmt.Sprint([]pb.Message(nil)), fmt.Sprint(got))
+			expect(a, ruleLength, lang.Text{EN: "less than 4 MiB were allocated", ZH: "配置的記憶體少於4 MiB"}, true, after.TotalAlloc-before.TotalAlloc < 4<<20)
+			err := a.StreamError()
+			if c.ends {
+				expect(a, ruleLength, lang.Text{EN: "the decoder returns an error at once", ZH: "解碼器立刻傳回錯誤"}, true, err != nil)
+			}
+			if c.tooLong {
+				a.Tell(lang.Text{EN: "the error is %q", ZH: "錯誤是%q"}, err)
+				expect(a, ruleLength, lang.Text{EN: `it contains "append of more than"`, ZH: "錯誤包含「append of more than」"}, true, strings.Contains(err.Error(), "append of more than"))
+			}
+		})
+	}
+}

@@ -1,0 +1,70 @@
+package traffic
+
+import (
+	"encoding/hex"
+	"io"
+	"testing"
+	"testing/synctest"
+
+	"insideetcd/ch01-intro/support/lang"
+	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/labs/internal/members"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Task 4A.3: encoding msgappv2. The peer reads what a writes on the msgapp stream.
+
+// writes sends messages one by one and compares the bytes.
+func writes(t *testing.T, rule string, messages []pb.Message, want [][]byte) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		a, b := startPair(t)
+		defer stopPair(a, b)
+		stream := b.dial("msgapp")
+		defer stream.Close()
+		for i, m := range messages {
+			a.Tr.Send([]pb.Message{m})
+			a.Tell(lang.Text{EN: "a sends %d entries of term %d, after entry %d of term %d", ZH: "a在任期%[2]d送出%[1]d個條目，接在任期%[4]d的條目%[3]d之後"}, len(m.Entries), m.Term, m.Index, m.LogTerm)
+			expect(a, rule, lang.Text{EN: "first byte (01: short, 02: whole)", ZH: "第一個位元組（01是短格式，02是完整格式）"}, hex.EncodeToString(want[i][:1]), hex.EncodeToString(read(t, stream, 1)))
+			expect(a, rule, lang.Text{EN: "the other bytes", ZH: "其餘的位元組"}, hex.EncodeToString(want[i][1:]), hex.EncodeToString(read(t, stream, len(want[i])-1)))
+		}
+	})
+}
+
+func TestConsecutiveAppendsAreShort(t *testing.T) {
+	first := appends(me, other, 3, 10, 2, 9, members.Entries(11, 3, 2)...)
+	second := appends(me, other, 3, 12, 3, 12, members.Entries(13, 3, 3)...)
+	empty := appends(me, other, 3, 15, 3, 15)
+	writes(t, ruleShort, []pb.Message{first, second, empty}, [][]byte{members.Whole(first), members.Short(second.Commit, second.Entries...), members.Short(empty.Commit, empty.Entries...)})
+}
+
+func TestOtherAppendsAreWhole(t *testing.T) {
+	first := appends(me, other, 3, 10, 3, 9, members.Entries(11, 3, 2)...)
+	back := appends(me, other, 3, 11, 3, 9, members.Entries(12, 3, 1)...)
+	gap := appends(me, other, 3, 20, 3, 9, members.Entries(21, 3, 1)...)
+	older := appends(me, other, 3, 21, 2, 9)
+	newTerm := appends(me, other, 4, 21, 3, 9, members.Entries(22, 4, 1)...)
+	next := appends(me, other, 4, 22, 4, 22, members.Entries(23, 4, 1)...)
+	bothTerms := appends(me, other, 5, 23, 5, 22)
+	messages := []pb.Message{first, back, gap, older, newTerm, next, bothTerms}
+	writes(t, ruleBytes, messages, [][]byte{members.Whole(first), members.Whole(back), members.Whole(gap), members.Whole(older), members.Whole(newTerm), members.Short(next.Commit, next.Entries...), members.Whole(bothTerms)})
+}
+
+func TestALinkHeartbeatIsOneByte(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := startPair(t)
+		defer stopPair(a, b)
+		stream := b.dial("msgapp")
+		defer stream.Close()
+		a.Tell(lang.Text{EN: "nothing is sent for five seconds", ZH: "五秒內沒有送出任何訊息"})
+		got := make([]byte, 2)
+		_, err := io.ReadFull(stream, got)
+		require.NoError(t, err)
+		expect(a, ruleBytes, lang.Text{EN: "two link heartbeats", ZH: "兩次連線心跳"}, "0000", hex.EncodeToString(got))
+		m := appends(me, other, 3, 0, 0, 0, members.Entries(1, 3, 1)...)
+		a.Tr.Send([]pb.Message{m})
+		a.Tell(lang.Text{EN: "then an append", ZH: "接著送出一個追加訊息"})
+		expect(a, ruleBytes, lang.Text{EN: "bytes on the stream", ZH: "stream上的位元組"}, hex.EncodeToString(members.Whole(m)), hex.EncodeToString(read(t, stream, len(members.Whole(m)))))
+	})
+}

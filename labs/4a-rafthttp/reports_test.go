@@ -1,0 +1,53 @@
+package traffic
+
+import (
+	"fmt"
+	"testing"
+	"testing/synctest"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch03-etcdraft/raft"
+	pb "insideetcd/ch03-etcdraft/raftpb"
+)
+
+// Task 4A.2: reporting lost messages. The peer takes nothing, so queues fill; what does not fit is
+// dropped.
+
+func TestADroppedMessageIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := startPair(t)
+		defer stopPair(a, b)
+		stream := b.dial("message") // and never reads
+		defer stream.Close()
+		large := make([]byte, 1<<20)
+		sent := 0
+		for range 3 * 256 { // the queue holds 256 MiB, and these share their bytes
+			a.Tr.Send([]pb.Message{{Type: pb.MsgProp, From: uint64(me), To: uint64(other), Entries: []pb.Entry{{Data: large}}}})
+			sent++
+		}
+		a.Tell(lang.Text{EN: "b has opened the message stream and reads nothing; a sends it %d proposals of 1 MiB", ZH: "b建立了message stream卻不讀取；a送給它%d個1 MiB的提案"}, sent)
+		unreachable, _ := a.Reports()
+		expect(a, ruleReported, lang.Text{EN: "raft was told of most of them", ZH: "其中大部分回報給了raft"}, true, unreachable > 256 && unreachable < sent)
+	})
+}
+
+func TestADroppedSnapshotIsReportedAsFailed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := startPair(t)
+		defer stopPair(a, b)
+		for range pipelineHolds {
+			a.Tr.Send([]pb.Message{{Type: pb.MsgSnap, From: uint64(me), To: uint64(other), Term: 1}})
+			synctest.Wait()
+		}
+		a.Tell(lang.Text{EN: "b answers no request; a sends %d snapshots without a database, which is what the pipeline holds", ZH: "b不回覆任何請求；a送出%d個不含資料庫的快照，剛好塞滿pipeline"}, pipelineHolds)
+		unreachable, snapshots := a.Reports()
+		expect(a, ruleReported, lang.Text{EN: "raft was told", ZH: "raft收到的回報（無法連線的次數、快照的結果）"}, "0 unreachable, []", fmt.Sprintf("%d unreachable, %v", unreachable, snapshots))
+		a.Tr.Send([]pb.Message{{Type: pb.MsgSnap, From: uint64(me), To: uint64(other), Term: 1}})
+		a.Tell(lang.Text{EN: "and one more", ZH: "再送一個"})
+		unreachable, snapshots = a.Reports()
+		expect(a, ruleReported, lang.Text{EN: "raft was told that b is unreachable", ZH: "回報b無法連線的次數"}, 1, unreachable)
+		expect(a, ruleSnap, lang.Text{EN: "raft was told of snapshots", ZH: "回報的快照結果"}, []raft.SnapshotStatus{raft.SnapshotFailure}, snapshots)
+		close(b.hold)
+		synctest.Wait()
+	})
+}

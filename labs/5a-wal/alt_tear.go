@@ -1,0 +1,64 @@
+//go:build ignore
+
+// Another solution of lab 5A. `go run ./labs verify` proves that it passes, too.
+package wal
+
+import (
+	"bytes"
+	"encoding/binary"
+)
+
+// isTornEntry looks for the last byte that is not zero, and decides by its position.
+func isTornEntry(tail []byte, offset int64) bool {
+	last := len(tail) - 1
+	for last >= 0 && tail[last] == 0 {
+		last--
+	}
+	if last < lengthFieldBytes {
+		return true
+	}
+	length, _, valid := decodeFrameSize(binary.LittleEndian.Uint64(tail))
+	if !valid {
+		return false
+	}
+	if contradicts(tail[lengthFieldBytes:last+1], length) {
+		return false
+	}
+	if length > int64(len(tail)-lengthFieldBytes) {
+		return true
+	}
+	final := lengthFieldBytes + int(length) - 1 // the record's last byte
+	switch {
+	case last > final:
+		return false
+	case last < final:
+		return true
+	}
+	return hasLostSector(tail[lengthFieldBytes:final+1], offset+lengthFieldBytes)
+}
+
+// contradicts compares the two lengths, if both are there.
+func contradicts(written []byte, recordBytes int64) bool {
+	if int64(len(written)) > recordBytes {
+		written = written[:recordBytes]
+	}
+	h, whole := parseHead(written)
+	if !whole || h.recordBytes() == recordBytes {
+		return false
+	}
+	endsHere := !h.hasData && h.bytes == len(written)
+	return !endsHere || recordBytes <= int64(len(written))
+}
+
+// hasLostSector goes from sector to sector of the file.
+func hasLostSector(record []byte, offset int64) bool {
+	for sector := (offset + sectorBytes - 1) / sectorBytes; ; sector++ {
+		begin := sector*sectorBytes - offset
+		if begin+sectorBytes > int64(len(record)) {
+			return false
+		}
+		if len(bytes.TrimRight(record[begin:begin+sectorBytes], "\x00")) == 0 {
+			return true
+		}
+	}
+}

@@ -1,0 +1,97 @@
+package tornlog
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"insideetcd/ch01-intro/support/lang"
+	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/ch05-wal-snap/wal"
+	"insideetcd/ch05-wal-snap/wal/walpb"
+	"insideetcd/labs/internal/explain"
+
+	"github.com/stretchr/testify/require"
+)
+
+// Task 5A.2: replaying entries.
+
+func TestEntriesComeBackInOrder(t *testing.T) {
+	b := begin(t, 1<<16)
+	b.save(0, entries(1, 1)...)
+	b.save(1, entries(2, 1, 1, 1)...)
+	b.save(4, entries(5, 2, 2)...)
+	b.close().expectEntries(ruleOrder, walpb.Snapshot{}, entries(1, 1, 1, 1, 1, 2, 2))
+}
+
+func TestALaterEntryReplacesTheOldOne(t *testing.T) {
+	for _, c := range []struct {
+		reason string
+		again  [][]pb.Entry
+		want   []pb.Entry
+	}{
+		{"of the last one", [][]pb.Entry{entries(5, 2)}, entries(1, 1, 1, 1, 1, 2)},
+		{"of the last three", [][]pb.Entry{entries(3, 2, 2, 2)}, entries(1, 1, 1, 2, 2, 2)},
+		{"of one, and of all behind it", [][]pb.Entry{entries(3, 2)}, entries(1, 1, 1, 2)},
+		{"of all", [][]pb.Entry{entries(1, 3)}, entries(1, 3)},
+		{"twice", [][]pb.Entry{entries(4, 2, 2), entries(4, 3), entries(2, 4, 4)}, entries(1, 1, 4, 4)},
+		{"and goes on", [][]pb.Entry{entries(2, 2), entries(3, 2, 2)}, entries(1, 1, 2, 2, 2)},
+	} {
+		t.Run(c.reason, func(t *testing.T) {
+			b := begin(t, 1<<16)
+			b.save(1, entries(1, 1, 1, 1, 1, 1)...)
+			for _, list := range c.again {
+				b.save(1, list...)
+			}
+			b.close().expectEntries(ruleReplace, walpb.Snapshot{}, c.want)
+		})
+	}
+}
+
+// snapshotted has entries 1 to 5, a snapshot at 3, and then these.
+func snapshotted(t *testing.T, behind ...pb.Entry) *testLog {
+	b := begin(t, 1<<16)
+	b.save(3, entries(1, 1, 1, 1, 1, 1)...)
+	b.Tell("SaveSnapshot 1/3")
+	require.NoError(t, b.w.SaveSnapshot(walpb.Snapshot{Index: 3, Term: 1}))
+	if len(behind) > 0 {
+		b.save(3, behind...)
+	}
+	return b.close()
+}
+
+func TestOnlyWhatIsBehindTheSnapshotIsReturned(t *testing.T) {
+	at3 := walpb.Snapshot{Index: 3, Term: 1}
+	snapshotted(t).expectEntries(ruleBehind, at3, entries(4, 1, 1))
+	snapshotted(t, entries(6, 1)...).expectEntries(ruleBehind, at3, entries(4, 1, 1, 1))
+	snapshotted(t, entries(4, 2)...).expectEntries(ruleBehind, at3, entries(4, 2))
+	snapshotted(t, entries(4, 2)...).expectEntries(ruleBehind, walpb.Snapshot{}, entries(1, 1, 1, 1, 2))
+}
+
+func TestAGapIsRefused(t *testing.T) {
+	gap := func(b *testLog, from walpb.Snapshot, index, last int) {
+		t.Helper()
+		_, got, err := b.read(from)
+		expect(b, ruleGap, lang.Text{EN: "is the error ErrSliceOutOfRange", ZH: "錯誤是否為ErrSliceOutOfRange"}, true, errors.Is(err, wal.ErrSliceOutOfRange))
+		text := fmt.Sprintf("entry %d follows entry %d", index, last)
+		explain.That(t, strings.Contains(err.Error(), text), explain.Case{Given: b.Given(),
+			Expected: explain.Sprintf(lang.Text{EN: "an error that says %q", ZH: "錯誤的文字包含%q"}, text), Got: err.Error(), Rule: ruleGap})
+		expect(b, ruleGap, lang.Text{EN: "entries", ZH: "條目"}, "[]", show(got))
+		err = b.cfg.Verify(dir, from)
+		expect(b, ruleGap, lang.Text{EN: "is Verify's error ErrSliceOutOfRange", ZH: "Verify的錯誤是否為ErrSliceOutOfRange"}, true, errors.Is(err, wal.ErrSliceOutOfRange))
+	}
+	b := begin(t, 1<<16)
+	b.save(0, entries(2, 1)...)
+	gap(b.close(), walpb.Snapshot{}, 2, 0)
+	b = begin(t, 1<<16)
+	b.save(0, entries(1, 1, 1)...)
+	b.save(0, entries(4, 1)...)
+	gap(b.close(), walpb.Snapshot{}, 4, 2)
+	gap(snapshotted(t, entries(7, 1)...), walpb.Snapshot{Index: 3, Term: 1}, 7, 5)
+	b = begin(t, 1<<16) // 5 has lost its place, so 6 does not follow any more
+	b.save(0, entries(1, 1, 1, 1, 1, 1)...)
+	b.save(0, entries(3, 2)...)
+	b.save(0, entries(6, 2)...)
+	gap(b.close(), walpb.Snapshot{}, 6, 3)
+}

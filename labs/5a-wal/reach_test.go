@@ -1,0 +1,62 @@
+package tornlog
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch05-wal-snap/wal"
+	"insideetcd/labs/internal/explain"
+)
+
+// Task 5A.1: detecting lost entries. The tests ask CheckComplete alone.
+
+func asked(last, commit, applied uint64) string {
+	return explain.Sprintf(lang.Text{EN: "the log ends at index %d, HardState.Commit is %d, the backend's consistent index %d", ZH: "日誌到索引%d為止，提交索引是%d，consistent index是%d"}, last, commit, applied)
+}
+
+func TestALogThatReachesFarEnoughIsComplete(t *testing.T) {
+	for _, c := range []struct {
+		reason                string
+		last, commit, applied uint64
+	}{
+		{"nothing was ever saved", 0, 0, 0},
+		{"a log without a backend", 7, 7, 0},
+		{"all is committed and applied", 7, 7, 7},
+		{"the rest is not committed yet", 7, 3, 3},
+		{"the backend knows of more than the saved commit index, which may lag", 7, 3, 5},
+	} {
+		t.Run(c.reason, func(t *testing.T) {
+			got := wal.CheckComplete(c.last, c.commit, c.applied)
+			explain.That(t, got == nil, explain.Case{Given: asked(c.last, c.commit, c.applied), Expected: explain.Phrase(lang.Text{EN: "no error", ZH: "沒有錯誤"}), Got: fmt.Sprint(got), Rule: ruleReach})
+		})
+	}
+}
+
+func TestMissingEntriesAreReported(t *testing.T) {
+	for _, c := range []struct {
+		reason                string
+		last, commit, applied uint64
+		index                 string // that is beyond
+	}{
+		{"committed, by one", 41, 42, 0, "HardState.Commit is 42"},
+		{"committed, by many", 41, 57, 30, "HardState.Commit is 57"},
+		{"applied, by one", 41, 41, 42, "the backend's consistent index is 42"},
+		{"applied, and the commit index lags", 41, 30, 57, "the backend's consistent index is 57"},
+		{"an empty log", 0, 0, 57, "the backend's consistent index is 57"},
+	} {
+		t.Run(c.reason, func(t *testing.T) {
+			err := wal.CheckComplete(c.last, c.commit, c.applied)
+			says := func(ok bool, expected explain.Words) {
+				t.Helper()
+				explain.That(t, ok, explain.Case{Given: asked(c.last, c.commit, c.applied), Expected: explain.Phrase(expected), Got: fmt.Sprint(err), Rule: rulePromise})
+			}
+			says(err != nil, lang.Text{EN: "an error", ZH: "傳回錯誤"})
+			says(errors.Is(err, wal.ErrLostEntries), lang.Text{EN: "an error that wraps ErrLostEntries", ZH: "包裝ErrLostEntries的錯誤"})
+			text := fmt.Sprintf("the log ends at index %d, %s", c.last, c.index)
+			says(strings.Contains(err.Error(), text), explain.Sprintf(lang.Text{EN: "an error that says %q", ZH: "錯誤的文字包含%q"}, text))
+		})
+	}
+}

@@ -1,0 +1,76 @@
+package keyindex
+
+import (
+	"testing"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/labs/internal/explain"
+)
+
+// Task 6A.3: reads and compaction.
+
+// example is the history in the comment of keyIndex: k is put by 2 and 4, deleted by 5, put by
+// 8, deleted and put again within 9, deleted by 11. Revisions between belong to another key.
+func example(t *testing.T) *store {
+	return stored(t,
+		txn{"+k"}, txn{"+x"}, txn{"+k"}, txn{"-k"}, txn{"+x"}, txn{"+x"}, txn{"+k"},
+		txn{"-k", "+k"}, txn{"+x"}, txn{"-k"}, txn{"+x"}, txn{"+x"})
+}
+
+func TestAReadFindsTheNewestNotAbove(t *testing.T) {
+	s := example(t)
+	for _, c := range []struct {
+		at   int64
+		want string
+	}{
+		{2, "2.0"}, {3, "2.0"}, {4, "4.0"}, {5, "nothing"}, {7, "nothing"}, {8, "8.0"},
+		{9, "9.1"}, {10, "9.1"}, {11, "nothing"}, {13, "nothing"},
+	} {
+		expect(s, ruleRead, explain.Sprintf(lang.Text{EN: "a read of k at %d", ZH: "在%d讀取k"}, c.at), c.want, s.finds("k", c.at))
+	}
+	expect(s, ruleRead, lang.Text{EN: "a read of x at 2", ZH: "在2讀取x"}, "nothing", s.finds("x", 2))
+	expect(s, ruleRead, lang.Text{EN: "a read of x at 13", ZH: "在13讀取x"}, "13.0", s.finds("x", 13))
+
+	s = stored(t, txn{"+x"}, txn{"+k"}) // k has no past
+	expect(s, ruleRead, lang.Text{EN: "a read of k at 2", ZH: "在2讀取k"}, "nothing", s.finds("k", 2))
+	expect(s, ruleRead, lang.Text{EN: "a read of k at 3", ZH: "在3讀取k"}, "3.0", s.finds("k", 3))
+}
+
+func TestCompactionKeepsWhatAReadFinds(t *testing.T) {
+	for _, c := range []struct {
+		at   int64
+		want string
+	}{
+		{3, "2.0 4.0 5.0† 8.0 9.0† 9.1 11.0†"},
+		{4, "4.0 5.0† 8.0 9.0† 9.1 11.0†"},
+		{6, "8.0 9.0† 9.1 11.0†"},
+		{8, "8.0 9.0† 9.1 11.0†"},
+		{10, "9.1 11.0†"},
+		{12, ""},
+	} {
+		s := example(t)
+		s.compact(c.at)
+		expect(s, ruleKeep, lang.Text{EN: "k on disk", ZH: "k在磁碟上的記錄"}, c.want, s.disk("k"))
+	}
+}
+
+func TestTheDeletionAtTheCompactRevisionStays(t *testing.T) {
+	s := example(t)
+	s.compact(5)
+	expect(s, ruleEvent, lang.Text{EN: "k on disk", ZH: "k在磁碟上的記錄"}, "5.0† 8.0 9.0† 9.1 11.0†", s.disk("k"))
+	s = example(t)
+	s.compact(11)
+	expect(s, ruleEvent, lang.Text{EN: "k on disk", ZH: "k在磁碟上的記錄"}, "11.0†", s.disk("k"))
+}
+
+func TestADeletionAndAPutInOneTransaction(t *testing.T) {
+	s := example(t)
+	expect(s, ruleSame, lang.Text{EN: "a read of k at 9", ZH: "在9讀取k"}, "9.1", s.finds("k", 9))
+	s.compact(9)
+	expect(s, ruleSame, lang.Text{EN: "k on disk", ZH: "k在磁碟上的記錄"}, "9.0† 9.1 11.0†", s.disk("k"))
+	expect(s, ruleSame, lang.Text{EN: "a read of k at 9", ZH: "在9讀取k"}, "9.1", s.finds("k", 9))
+
+	s = stored(t, txn{"+k", "-k", "+k"}, txn{"+x"})
+	s.compact(3)
+	expect(s, ruleSame, lang.Text{EN: "k on disk", ZH: "k在磁碟上的記錄"}, "2.2", s.disk("k"))
+}

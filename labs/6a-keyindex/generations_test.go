@@ -1,0 +1,31 @@
+package keyindex
+
+import (
+	"fmt"
+	"testing"
+
+	"insideetcd/ch01-intro/support/lang"
+)
+
+// Task 6A.1: generations of a key.
+
+func expectGenerations(t *testing.T, want string, history ...txn) {
+	t.Helper()
+	s := stored(t, history...)
+	expect(s, ruleGenerations, lang.Text{EN: `generations of "k"`, ZH: "k的generation"}, want, fmt.Sprint(s.Generations([]byte("k"))))
+}
+
+func TestATombstoneEndsAGeneration(t *testing.T) {
+	expectGenerations(t, "[[2.0 3.0 4.0†] [5.0]]", txn{"+k"}, txn{"+k"}, txn{"-k"}, txn{"+k"})
+	expectGenerations(t, "[[2.0 3.0†] [4.0 5.0†]]", txn{"+k"}, txn{"-k"}, txn{"+k"}, txn{"-k"})
+}
+
+func TestAnOpenGenerationIsTheLast(t *testing.T) {
+	expectGenerations(t, "[[2.0]]", txn{"+k"})
+	expectGenerations(t, "[[2.0 3.0 4.0]]", txn{"+k"}, txn{"+k"}, txn{"+k"})
+	expectGenerations(t, "[]", txn{"+another"})
+}
+
+func TestOneTransactionMayEndAGenerationAndBeginOne(t *testing.T) {
+	expectGenerations(t, "[[2.0 3.0†] [3.1 4.0]]", txn{"+k"}, txn{"-k", "+k"}, txn{"+k"})
+}

@@ -1,0 +1,51 @@
+package keyindex
+
+import (
+	"testing"
+
+	"insideetcd/ch01-intro/support/lang"
+)
+
+// Task 6A.2: version and create revision.
+
+func TestAPutContinuesTheOpenGeneration(t *testing.T) {
+	s := stored(t, txn{"+k"}, txn{"+k"})
+	s.do("+k")
+	expect(s, ruleVersion, lang.Text{EN: "the record", ZH: "寫入的記錄"}, "4.0: create revision 2, version 3", s.newestRecord("k"))
+	s.do("+another", "+k")
+	expect(s, ruleVersion, lang.Text{EN: "the record", ZH: "寫入的記錄"}, "5.1: create revision 2, version 4", s.newestRecord("k"))
+	s.do("+another")
+	expect(s, ruleOnce, lang.Text{EN: "the record", ZH: "寫入的記錄"}, "6.0: create revision 5, version 2", s.newestRecord("another"))
+}
+
+func TestAPutBeginsAGeneration(t *testing.T) {
+	s := stored(t, txn{"+k"}, txn{"+k"}, txn{"-k"})
+	s.do("+k")
+	expect(s, ruleVersion, lang.Text{EN: "the record", ZH: "寫入的記錄"}, "5.0: create revision 5, version 1", s.newestRecord("k"))
+	s.do("+k")
+	expect(s, ruleVersion, lang.Text{EN: "the record", ZH: "寫入的記錄"}, "6.0: create revision 5, version 2", s.newestRecord("k"))
+	s.do("+new")
+	expect(s, ruleVersion, lang.Text{EN: "the record", ZH: "寫入的記錄"}, "7.0: create revision 7, version 1", s.newestRecord("new"))
+}
+
+// The put at 2 was compacted; the record of 3 still knows that it is the second one.
+func TestAGenerationContinuesAfterACompaction(t *testing.T) {
+	m := newModel()
+	m.apply(txn{"+k"})
+	m.apply(txn{"+k"})
+	m.compact(3)
+	s := storedModel(t, m)
+	s.Tell(lang.Text{EN: "2.0 was compacted; the record of 3.0 has create revision 2, version 2", ZH: "2.0已被壓縮；3.0這筆記錄的create_revision是2，version是2"})
+	s.do("+k")
+	expect(s, ruleCompacted, lang.Text{EN: "the record", ZH: "寫入的記錄"}, "4.0: create revision 2, version 3", s.newestRecord("k"))
+}
+
+func TestAnAbortedPutChangesNothing(t *testing.T) {
+	s := stored(t, txn{"+k"}, txn{"+k"})
+	s.abort("k")
+	s.do("+k")
+	expect(s, ruleAbort, lang.Text{EN: "the record", ZH: "寫入的記錄"}, "4.0: create revision 2, version 3", s.newestRecord("k"))
+	s.abort("new")
+	s.do("+new")
+	expect(s, ruleAbort, lang.Text{EN: "the record", ZH: "寫入的記錄"}, "5.0: create revision 5, version 1", s.newestRecord("new"))
+}

@@ -1,0 +1,66 @@
+//go:build ignore
+
+// Another solution of lab 6B. `go run ./labs verify` proves that it passes, too.
+package mvcc
+
+func (h *watchHub) progress(w *watcher) {
+	if w.state != synced || w.minRev-1 > h.rev {
+		return
+	}
+	defer h.flush()
+	h.offer(w.stream, WatchResponse{WatchID: w.id, Revision: h.rev})
+}
+
+// deliver serves the last watcher first.
+func (h *watchHub) deliver(rev int64, plain, withPrev []Event) {
+	defer h.flush()
+	for _, w := range slices.Backward(h.matched) {
+		r := WatchResponse{WatchID: w.id, Revision: rev}
+		if w.prevKV {
+			r.Events = w.batch.take(withPrev)
+		} else {
+			r.Events = w.batch.take(plain)
+		}
+		if !h.offerEvents(w.stream, r, &w.last) {
+			h.addVictim(w, h.rev)
+		}
+	}
+	h.matched = slices.Delete(h.matched, 0, len(h.matched))
+}
+
+// advance finishes each watcher before it looks at the next.
+func (h *watchHub) advance(watchers []*watcher, slice historySlice) {
+	h.pass.next = slice.end + 1
+	for _, w := range watchers {
+		if events := w.batch.take(nil); w.state == unsynced && w.minRev <= slice.end {
+			h.advanceOne(w, events, slice)
+		}
+		h.flush()
+		h.progressAll(w.stream)
+	}
+}
+
+func (h *watchHub) advanceOne(w *watcher, events []Event, slice historySlice) {
+	if w.minRev < slice.compactRev {
+		h.endCompacted(w, slice.compactRev)
+		return
+	}
+	if len(events) > 0 {
+		w.last = outboxSlot{}
+		if !h.offerEvents(w.stream, WatchResponse{WatchID: w.id, Events: events, Revision: h.rev}, &w.last) {
+			h.addVictim(w, w.minRev)
+			return
+		}
+	}
+	h.detach(w)
+	w.moveTo(h.pass.next)
+	h.classify(w)
+}
+
+func (h *watchHub) endCompacted(w *watcher, compactRev int64) {
+	if fits := h.offer(w.stream, WatchResponse{WatchID: w.id, Revision: h.rev, CompactRevision: compactRev}); !fits {
+		h.addVictim(w, w.minRev)
+	} else {
+		h.end(w)
+	}
+}

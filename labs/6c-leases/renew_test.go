@@ -1,0 +1,90 @@
+package leases
+
+import (
+	"testing"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch06-storage/lease"
+)
+
+func TestARenewalCountsFromNow(t *testing.T) {
+	play(t, func(m *member) {
+		m.useCheckpoints()
+		m.promote()
+		m.grant(1, 60)
+		m.at(6)
+		expect(m, ruleRenew, lang.Text{EN: "result", ZH: "結果"}, "TTL 60", m.renew(1))
+		expect(m, ruleRenew, lang.Text{EN: "expiry", ZH: "到期時間"}, 66, m.expiry(1))
+		expect(m, ruleClear, lang.Text{EN: "proposed checkpoints", ZH: "提議的checkpoint數"}, 0, m.proposals)
+		m.at(10)
+		expect(m, ruleRenew, lang.Text{EN: "a checkpoint is still due at 10s", ZH: "第10秒仍有該送出的checkpoint"}, false, m.DueCheckpoints() != nil)
+		m.at(5) // a real promotion would need task 6C.1
+		m.tell(lang.Text{EN: "the clock is set back, so that more than one TTL is left, as after a promotion", ZH: "把時鐘往回調，讓剩餘時間超過一個TTL，就像剛成為primary時一樣"})
+		m.renew(1)
+		expect(m, ruleRenew, lang.Text{EN: "expiry", ZH: "到期時間"}, 66, m.expiry(1))
+	})
+}
+
+func TestRefusedRenewals(t *testing.T) {
+	play(t, func(m *member) {
+		follower := m.addMember()
+		m.useCheckpoints()
+		m.promote()
+		m.grant(1, 15)
+		expect(m, ruleRefuse, lang.Text{EN: "result", ZH: "結果"}, lease.ErrNotPrimary, follower.renew(1))
+		expect(m, ruleRefuse, lang.Text{EN: "result", ZH: "結果"}, lease.ErrNotPrimary, follower.renew(2))
+		expect(m, ruleRefuse, lang.Text{EN: "result", ZH: "結果"}, lease.ErrLeaseNotFound, m.renew(2))
+		m.at(10)
+		m.checkpoint(1, 5)
+		m.at(15)
+		expect(m, ruleRefuse, lang.Text{EN: "result", ZH: "結果"}, waits, m.renew(1))
+		expect(m, ruleRefuse, lang.Text{EN: "expiry", ZH: "到期時間"}, 15, m.expiry(1))
+		expect(m, ruleRefuse, lang.Text{EN: "proposed checkpoints", ZH: "提議的checkpoint數"}, 0, m.proposals)
+	})
+}
+
+func TestARenewalClearsTheCheckpoint(t *testing.T) {
+	play(t, func(m *member) {
+		m.useCheckpoints()
+		m.promote()
+		m.grant(1, 60)
+		renew := func(proposals int) {
+			m.proposals = 0
+			expect(m, ruleClear, lang.Text{EN: "result", ZH: "結果"}, "TTL 60", m.renew(1))
+			expect(m, ruleClear, lang.Text{EN: "proposals of the last renewal", ZH: "上一次續約的提議數"}, proposals, m.proposals)
+		}
+		m.at(10)
+		m.checkpoint(1, 50)
+		renew(1)
+		m.at(20)
+		m.tell(lang.Text{EN: "a checkpoint is sent, but not applied yet", ZH: "checkpoint已送出，但還沒套用"})
+		m.DueCheckpoints()
+		renew(1)
+		renew(0)
+
+		m.tell(lang.Text{EN: "S1 turns checkpoints off", ZH: "S1關閉checkpoint"})
+		m.SetCheckpointer(nil)
+		m.checkpoint(1, 50)
+		renew(0)
+		expect(m, ruleClear, lang.Text{EN: "l.remaining", ZH: "l.remaining的值"}, 50, m.Lookup(1).RemainingTTL)
+	})
+}
+
+func TestALeaderWithoutAQuorumStopsRenewing(t *testing.T) {
+	play(t, func(m *member) {
+		m.useConfirmations()
+		m.tell(lang.Text{EN: "S1 is not primary", ZH: "S1不是primary"})
+		expect(m, ruleConfirm, lang.Text{EN: "result", ZH: "結果"}, lease.ErrNotPrimary, m.renew(1))
+		m.promote()
+		m.grant(1, 10)
+		m.at(5)
+		expect(m, ruleConfirm, lang.Text{EN: "result", ZH: "結果"}, "TTL 10", m.renew(1))
+		expect(m, ruleConfirm, lang.Text{EN: "confirmations", ZH: "確認Leader身分的次數"}, 1, m.confirmations)
+		m.tell(lang.Text{EN: "S1 is cut off", ZH: "S1被隔離"})
+		m.leader = nil
+		m.at(5.999)
+		expect(m, ruleConfirm, lang.Text{EN: "result", ZH: "結果"}, "TTL 10", m.renew(1))
+		m.at(6)
+		expect(m, ruleConfirm, lang.Text{EN: "result", ZH: "結果"}, errNoQuorum, m.renew(1))
+	})
+}

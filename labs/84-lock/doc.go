@@ -1,4 +1,0 @@
-// Package lock is lab 8.4, a lock with a fencing token. Its tests run the mutex of
-// ch08-client/clientv3/concurrency on the store of ch01-intro/model, in virtual time. README.md tells
-// what is to be written.
-package lock

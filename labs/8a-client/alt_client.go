@@ -1,0 +1,32 @@
+//go:build ignore
+
+// Another solution of lab 8A. `go run ./labs verify` proves that it passes, too.
+package clientv3
+
+func (c *watchCore) progressOfAll(r *pb.WatchResponse) []report {
+	out := make([]report, len(c.open))
+	for i, w := range sortedByID(c.open) {
+		out[i].to, out[i].response.Header = w, r.Header
+	}
+	return out
+}
+
+func (w *watchState) events(r *pb.WatchResponse) (report, bool) {
+	out := report{to: w, response: WatchResponse{Header: r.Header}}
+	if w.pieces = append(w.pieces, r.Events...); r.Fragment {
+		return out, false
+	}
+	if len(w.pieces) == 0 {
+		w.resume = max(w.resume, r.Header.Revision+1)
+		return out, true
+	}
+	from := w.next
+	for _, e := range w.pieces {
+		if e.Kv.ModRevision >= from {
+			out.response.Events = append(out.response.Events, (*Event)(e))
+			w.next = e.Kv.ModRevision + 1
+		}
+	}
+	w.pieces, w.resume = nil, max(w.resume, w.next)
+	return out, w.next > from
+}

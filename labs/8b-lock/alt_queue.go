@@ -1,0 +1,55 @@
+//go:build ignore
+
+// Another solution of lab 8B. `go run ./labs verify` proves that it passes, too.
+package concurrency
+
+// release returns early.
+func (p *position) release(ctx context.Context) (found bool, err error) {
+	if found, err = p.session.remove(ctx, p.createdAt(p.rev)); err != nil {
+		return false, err
+	}
+	p.rev = 0
+	return found, nil
+}
+
+// tryAcquire reads the oldest key in both branches.
+func (p *position) tryAcquire(ctx context.Context) error {
+	if ctx.Err() != nil || p.session.waitRemoved(ctx, p.key) != nil {
+		return ctx.Err()
+	}
+	bound, cancel := p.session.withSession(ctx)
+	defer cancel()
+	oldest := clientv3.OpGet(p.prefix, clientv3.WithFirstCreate()...)
+	r, err := p.session.client.Txn(bound).If(clientv3.Compare(clientv3.Version(p.prefix).WithPrefix(), "<", 1)).
+		Then(clientv3.OpPut(p.key, "", clientv3.WithLease(p.session.lease)), oldest).Else(oldest).Commit()
+	if err != nil {
+		p.withdraw(ctx, 0)
+		return p.session.reason(ctx, err)
+	}
+	if kv := r.Responses[len(r.Responses)-1].GetResponseRange().Kvs[0]; string(kv.Key) == p.key {
+		p.rev, p.header = kv.CreateRevision, r.Header
+		return nil
+	}
+	return ErrLocked
+}
+
+// look reads the whole queue, without a transaction.
+func (p *position) look(ctx context.Context, rev int64) (view, error) {
+	r, err := p.session.client.Get(ctx, p.prefix, clientv3.WithPrefix(), clientv3.WithSort(clientv3.SortByCreateRevision, clientv3.SortAscend))
+	if err != nil {
+		return view{rev: rev}, err
+	}
+	v := view{header: r.Header, rev: rev}
+	for _, kv := range r.Kvs {
+		if string(kv.Key) == p.key && kv.CreateRevision == rev {
+			return v, nil
+		}
+		v.ahead = string(kv.Key)
+	}
+	return view{}, nil
+}
+
+// waitDeleted skips puts itself.
+func waitDeleted(ctx context.Context, client *clientv3.Client, key string, rev int64) error {
+	return watch(ctx, client, key, rev, func(_ *pb.ResponseHeader, e *clientv3.Event) bool { return e.Type == clientv3.EventTypePut })
+}
