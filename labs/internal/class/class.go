@@ -138,7 +138,10 @@ func (c Class) owner(name string) (string, error) {
 		return "", err
 	}
 	defer closer.Close()
-	state, _ := lab.ReadState(files)                                              // a submission needs none
+	state, _ := lab.ReadState(files) // a submission needs none
+	if err := state.CheckLab(); err != nil {
+		return "", err
+	}
 	if state.Lab != "" && !strings.HasPrefix(c.Subject.ID()+".", state.Lab+".") { // own is handed in for own.3
 		return "", texts.Errorf(texts.OtherLab, state.Lab)
 	}

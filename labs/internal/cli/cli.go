@@ -245,6 +245,9 @@ func (p *program) workspace() (lab.Lab, lab.State, error) {
 	if err != nil {
 		return lab.Lab{}, state, err
 	}
+	if err := state.CheckLab(); err != nil {
+		return lab.Lab{}, state, err
+	}
 	clone, err := p.clone()
 	if err != nil {
 		return lab.Lab{}, state, err

@@ -178,10 +178,12 @@ func TestAWorkspaceHasNoSolutionOfItsLab(t *testing.T) {
 
 func TestAWorkspaceRemembersItsLanguage(t *testing.T) {
 	l, dir := newLearner(t), t.TempDir()
-	l.runs("start 2A -lang zh-TW " + dir)
+	l.runs("start 2a -lang zh-TW " + dir)
 	l.workspace = dir
 	require.Contains(t, l.runs("hint"), "提示1")
 	require.Contains(t, l.runs("hint -lang en"), "hint 2")
+	require.Contains(t, l.runs("hint 2"), "2A.2")
+	require.Contains(t, l.runs("hint 2a.v"), "2A.v")
 	require.Contains(t, l.runs("check -h"), "用法：go run ./labs check")
 }
 

@@ -124,6 +124,9 @@ func runOral(ctx context.Context, p *program, args []string) (err error) {
 	if err != nil {
 		return texts.Errorf(texts.OralUsage)
 	}
+	if err := state.CheckLab(); err != nil {
+		return err
+	}
 	g, err := p.grader(state.Lab, grading{in: p.in, sandbox: cmp.Or(sandbox.Level(*level), sandbox.Full)})
 	if err := cmp.Or(err, g.Sandbox.Check(ctx)); err != nil {
 		return err

@@ -147,6 +147,9 @@ func (p *program) gradeOne(ctx context.Context, w io.Writer, g grading) error {
 	if err != nil && g.lab == "" {
 		return texts.Errorf(texts.WhichLab, g.submission)
 	}
+	if err := state.CheckLab(); err != nil {
+		return err
+	}
 	if g.lab, g.student = cmp.Or(g.lab, state.Lab), cmp.Or(g.student, state.Student); g.key != nil && g.student == "" {
 		return texts.Errorf(texts.WhichStudent)
 	}

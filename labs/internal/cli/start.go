@@ -233,7 +233,10 @@ func runHint(_ context.Context, p *program, args []string) error {
 	}
 	t := current(l, state)
 	if len(args) > 0 {
-		at := slices.IndexFunc(l.Steps(), func(t lab.Task) bool { return t.ID == args[0] })
+		// Within the lab, a task's number is enough: "1" means "2A.1".
+		at := slices.IndexFunc(l.Steps(), func(t lab.Task) bool {
+			return strings.EqualFold(t.ID, args[0]) || t.ID == l.ID+"."+args[0]
+		})
 		if at < 0 {
 			return texts.Errorf(texts.NoTask, args[0])
 		}

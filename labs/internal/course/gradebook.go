@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/texts"
 )
 
@@ -53,10 +54,20 @@ func Gradebook(class, dir string, weights []Weight, in lang.Language) (rows [][]
 		return nil, nil, fmt.Errorf("course: %w", err)
 	}
 	note := func(text lang.Text, args ...any) { notes = append(notes, fmt.Sprintf(text.In(in), args...)) }
+	weights = slices.Clone(weights)
 	for _, f := range files {
 		name, isCSV := strings.CutSuffix(f.Name(), ".csv")
-		if isCSV && !slices.ContainsFunc(weights, func(w Weight) bool { return w.Name == name }) {
-			weights = append(slices.Clip(weights), Weight{Name: name})
+		if !isCSV {
+			continue
+		}
+		at := slices.IndexFunc(weights, func(w Weight) bool { return strings.EqualFold(w.Name, name) })
+		if at >= 0 {
+			weights[at].Name = name // the file for lab 2A may be called 2a.csv
+			continue
+		}
+		weights = append(weights, Weight{Name: name})
+		if err := lab.CheckName(name); err != nil {
+			notes = append(notes, f.Name()+": "+texts.Of(err, in))
 		}
 	}
 	rows = [][]string{strings.Split(texts.GradebookColumns.In(in), "|")}

@@ -23,7 +23,7 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// Lab is a folder labs/NN-name. Its own Go package holds the tests; it has no TestMain.
+// Lab is a folder such as labs/2a-election. Its own Go package holds the tests; it has no TestMain.
 type Lab struct {
 	ID        string    `json:"id"`    // e.g. "2A"
 	Book      []string  `json:"book"`  // sections, e.g. "2.1"
@@ -124,16 +124,19 @@ func Read(root, file string) (Lab, error) {
 	return l, err
 }
 
-// Find returns one lab of the tree at root.
+// Find returns the lab with this name in the tree at root. The case of the name does not matter.
 func Find(root, id string) (Lab, error) {
 	labs, err := Load(root)
 	if err != nil {
 		return Lab{}, err
 	}
 	for _, l := range labs {
-		if l.ID == id {
+		if strings.EqualFold(l.ID, id) {
 			return l, nil
 		}
+	}
+	if err := CheckName(id); err != nil {
+		return Lab{}, err
 	}
 	return Lab{}, texts.Errorf(texts.NoLab, id)
 }

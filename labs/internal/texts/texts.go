@@ -94,7 +94,7 @@ var (
 	FlagWatch      = lang.Text{EN: "check again whenever a file is saved", ZH: "每次存檔後重新檢查"}
 	FlagRun        = lang.Text{EN: "run only this `test`", ZH: "只執行這個`測試`"}
 	FlagSubmission = lang.Text{EN: "folder or zip `file` with the student's work", ZH: "學生繳交的目錄或zip`檔案`"}
-	FlagLab        = lang.Text{EN: "`number` of the lab, if the submission has no .lab.json", ZH: "實驗的`編號`；繳交的目錄沒有.lab.json時需要"}
+	FlagLab        = lang.Text{EN: "`name` of the lab, if the submission has no .lab.json", ZH: "實驗的`名稱`；繳交的目錄沒有.lab.json時需要"}
 	FlagStudent    = lang.Text{EN: "`ID` of the student", ZH: "學生的`學號`"}
 	FlagKey        = lang.Text{EN: "`file` with the teacher's secret key", ZH: "存放教師金鑰的`檔案`"}
 	FlagFormat     = lang.Text{EN: "`format` of the report: %s", ZH: "報告的`格式`：%s"}
@@ -125,6 +125,15 @@ var (
 	Renamed = lang.Text{
 		EN: "Files or functions may have been renamed since commit %.7s, at which the workspace was made. Start a new workspace and copy your functions into it, or check and grade with a clone at that commit:\n  git switch --detach %[1]s",
 		ZH: "工作區建立於commit %.7s，之後檔案或函式可能已經改名。請建立新的工作區，把你的函式複製過去；或是把clone切換到那個commit，再檢查和評分：\n  git switch --detach %[1]s",
+	}
+	LabRenamed = lang.Text{EN: "Lab %s is now called %s. Use the new name.", ZH: "實驗%s已改名為%s，請使用新的名稱。"}
+	LabRemoved = lang.Text{
+		EN: "Lab %s was removed. Walks %s and %s cover its subject, and `go run ./labs list` shows the remaining labs.",
+		ZH: "實驗%s已移除，相關內容請閱讀導讀%s和%s。`go run ./labs list` 會列出現有的實驗。",
+	}
+	WorkOfRenamedLab = lang.Text{
+		EN: "This work was started as lab %s, which is now called %s. To check or grade it as it is, use a clone at the commit that its .lab.json names. Otherwise, create a new workspace and copy the code into it:\n  go run ./labs start %[2]s DIR",
+		ZH: "這份作業是按實驗%s建立的，該實驗現已改名為%s。如果要直接檢查或評分，請把clone切換到作業的.lab.json所記錄的commit；否則請建立新的工作區，再把程式碼複製過去：\n  go run ./labs start %[2]s 目錄",
 	}
 	NoLab       = lang.Text{EN: "There is no lab %q; `go run ./labs list` shows them all.", ZH: "沒有%q這個實驗；`go run ./labs list` 會列出所有實驗。"}
 	StartUsage  = lang.Text{EN: "usage: go run ./labs start LAB DIR, for example: start 2A ../raft-lab", ZH: "用法：go run ./labs start 實驗 目錄，例如：start 2A ../raft-lab"}

@@ -25,7 +25,7 @@ var (
 	anyPath     = regexp.MustCompile(`\b(?:ch\d\d-[\w-]+|labs|final)/[\w./-]*\w`)
 	labsCommand = regexp.MustCompile(`go run \./labs (\w+)`)
 	notGo       = regexp.MustCompile(`[/"$]|\.(go|json)$|^-|^lab\d[a-z]-`) // a path, a string, a variable, a file, a flag, a bug
-	structure   = regexp.MustCompile(`(?m)^(#+|\d+\.|-) `)              // a heading, an item of a list
+	structure   = regexp.MustCompile(`(?m)^(#+|\d+\.|-) `)                 // a heading, an item of a list
 	han         = regexp.MustCompile(`\p{Han}`)
 	halfWidth   = regexp.MustCompile(`\p{Han}[,:;?!()]|[,;?!(]\p{Han}`)
 )
