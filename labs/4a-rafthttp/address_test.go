@@ -10,7 +10,6 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch04-rafthttp/rafthttp"
 	"insideetcd/labs/internal/explain"
-	"insideetcd/labs/internal/members"
 
 	"github.com/stretchr/testify/require"
 )
@@ -29,7 +28,7 @@ func network(t *testing.T) *memnet.Network {
 	l, err := n.Host("cutoff").Listen("cutoff:1")
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = l.Close() })
-	n.Cut("cutoff", members.Host(me))
+	n.Cut("cutoff", hostOf(me))
 	return n
 }
 
@@ -40,10 +39,10 @@ func expectStreams(t *testing.T, rule string, what explain.Words, after time.Dur
 		a, b := start(t, n, me), start(t, n, other)
 		defer b.Stop()
 		defer a.Stop()
-		b.Tr.AddPeer(me, []string{members.URL(me)})
+		b.Tr.AddPeer(me, []string{urlOf(me)})
 		synctest.Wait()
 		a.Tr.AddPeer(other, urls)
-		a.Tell(lang.Text{EN: "b's URLs are %v, and only %s works. Both streams of a dial the first URL at the same time", ZH: "b的URL是%v，只有%s能用。a的兩條stream同時連第一個URL"}, urls, members.URL(other))
+		a.Tell(lang.Text{EN: "b's URLs are %v, and only %s works. Both streams of a dial the first URL at the same time", ZH: "b的URL是%v，只有%s能用。a的兩條stream同時連第一個URL"}, urls, urlOf(other))
 		time.Sleep(after)
 		synctest.Wait()
 		streams := b.Tr.Channel(me, pb.MsgApp) + ", " + b.Tr.Channel(me, pb.MsgHeartbeat)
@@ -53,12 +52,12 @@ func expectStreams(t *testing.T, rule string, what explain.Words, after time.Dur
 
 func TestTheNextAddressIsTried(t *testing.T) {
 	// With three, two failures that are both counted do not come around to the same address.
-	expectStreams(t, ruleNext, lang.Text{EN: "streams to a after a second", ZH: "一秒後通往a的stream"}, time.Second, refusing, members.URL(other), members.URL(other))
-	expectStreams(t, ruleNext, lang.Text{EN: "streams to a at once", ZH: "一開始通往a的stream"}, 0, members.URL(other))
+	expectStreams(t, ruleNext, lang.Text{EN: "streams to a after a second", ZH: "一秒後通往a的stream"}, time.Second, refusing, urlOf(other), urlOf(other))
+	expectStreams(t, ruleNext, lang.Text{EN: "streams to a at once", ZH: "一開始通往a的stream"}, 0, urlOf(other))
 }
 
 func TestAStaleFailureChangesNothing(t *testing.T) {
-	expectStreams(t, ruleStale, lang.Text{EN: "streams to a, half a second after both dials have failed", ZH: "兩次連線都失敗的半秒後，通往a的stream"}, 1500*time.Millisecond, cutOff, members.URL(other))
+	expectStreams(t, ruleStale, lang.Text{EN: "streams to a, half a second after both dials have failed", ZH: "兩次連線都失敗的半秒後，通往a的stream"}, 1500*time.Millisecond, cutOff, urlOf(other))
 	synctest.Test(t, func(t *testing.T) {
 		a := start(t, network(t), me)
 		defer a.Stop()

@@ -12,7 +12,6 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch04-rafthttp/rafthttp"
 	"insideetcd/labs/internal/explain"
-	"insideetcd/labs/internal/members"
 )
 
 // Task 4A.4: decoding msgappv2. The peer writes bytes on the msgapp stream, and raft gets messages.
@@ -32,19 +31,19 @@ func reads(t *testing.T, rule string, bytes [][]byte, want []pb.Message) {
 }
 
 func TestTheShortFormIsReadBack(t *testing.T) {
-	first := appends(other, me, 3, 10, 2, 9, members.Entries(11, 3, 2)...)
-	second := appends(other, me, 3, 12, 3, 12, members.Entries(13, 3, 3)...)
+	first := appends(other, me, 3, 10, 2, 9, newEntries(11, 3, 2)...)
+	second := appends(other, me, 3, 12, 3, 12, newEntries(13, 3, 3)...)
 	empty := appends(other, me, 3, 15, 3, 15)
-	third := appends(other, me, 3, 15, 3, 15, members.Entries(16, 3, 1)...)
-	reads(t, ruleRebuilt, [][]byte{members.Whole(first), members.Short(second.Commit, second.Entries...), members.Short(empty.Commit, empty.Entries...), {0}, members.Short(third.Commit, third.Entries...)},
+	third := appends(other, me, 3, 15, 3, 15, newEntries(16, 3, 1)...)
+	reads(t, ruleRebuilt, [][]byte{wholeForm(first), shortForm(second.Commit, second.Entries...), shortForm(empty.Commit, empty.Entries...), {0}, shortForm(third.Commit, third.Entries...)},
 		[]pb.Message{first, second, empty, third})
 }
 
 func TestAMessageMayComeInPieces(t *testing.T) {
-	first := appends(other, me, 3, 10, 3, 9, members.Entries(11, 3, 2)...)
-	second := appends(other, me, 3, 12, 3, 12, members.Entries(13, 3, 2)...)
+	first := appends(other, me, 3, 10, 3, 9, newEntries(11, 3, 2)...)
+	second := appends(other, me, 3, 12, 3, 12, newEntries(13, 3, 2)...)
 	var pieces [][]byte
-	for _, b := range append(members.Whole(first), members.Short(second.Commit, second.Entries...)...) {
+	for _, b := range append(wholeForm(first), shortForm(second.Commit, second.Entries...)...) {
 		pieces = append(pieces, []byte{b})
 	}
 	reads(t, ruleRebuilt, pieces, []pb.Message{first, second})
@@ -52,7 +51,6 @@ func TestAMessageMayComeInPieces(t *testing.T) {
 
 func TestAWrongLengthCostsNoMemory(t *testing.T) {
 	const most, entryWeight = rafthttp.MaxMessageBytes, 64
-	word := members.Word
 	firstOfTwo := slices.Concat(word(2), word(2), []byte{8, 0})
 	for _, c := range []struct {
 		what          lang.Text

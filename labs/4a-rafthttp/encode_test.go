@@ -8,7 +8,6 @@ import (
 
 	"insideetcd/ch01-intro/support/lang"
 	pb "insideetcd/ch03-etcdraft/raftpb"
-	"insideetcd/labs/internal/members"
 
 	"github.com/stretchr/testify/require"
 )
@@ -33,22 +32,22 @@ func writes(t *testing.T, rule string, messages []pb.Message, want [][]byte) {
 }
 
 func TestConsecutiveAppendsAreShort(t *testing.T) {
-	first := appends(me, other, 3, 10, 2, 9, members.Entries(11, 3, 2)...)
-	second := appends(me, other, 3, 12, 3, 12, members.Entries(13, 3, 3)...)
+	first := appends(me, other, 3, 10, 2, 9, newEntries(11, 3, 2)...)
+	second := appends(me, other, 3, 12, 3, 12, newEntries(13, 3, 3)...)
 	empty := appends(me, other, 3, 15, 3, 15)
-	writes(t, ruleShort, []pb.Message{first, second, empty}, [][]byte{members.Whole(first), members.Short(second.Commit, second.Entries...), members.Short(empty.Commit, empty.Entries...)})
+	writes(t, ruleShort, []pb.Message{first, second, empty}, [][]byte{wholeForm(first), shortForm(second.Commit, second.Entries...), shortForm(empty.Commit, empty.Entries...)})
 }
 
 func TestOtherAppendsAreWhole(t *testing.T) {
-	first := appends(me, other, 3, 10, 3, 9, members.Entries(11, 3, 2)...)
-	back := appends(me, other, 3, 11, 3, 9, members.Entries(12, 3, 1)...)
-	gap := appends(me, other, 3, 20, 3, 9, members.Entries(21, 3, 1)...)
+	first := appends(me, other, 3, 10, 3, 9, newEntries(11, 3, 2)...)
+	back := appends(me, other, 3, 11, 3, 9, newEntries(12, 3, 1)...)
+	gap := appends(me, other, 3, 20, 3, 9, newEntries(21, 3, 1)...)
 	older := appends(me, other, 3, 21, 2, 9)
-	newTerm := appends(me, other, 4, 21, 3, 9, members.Entries(22, 4, 1)...)
-	next := appends(me, other, 4, 22, 4, 22, members.Entries(23, 4, 1)...)
+	newTerm := appends(me, other, 4, 21, 3, 9, newEntries(22, 4, 1)...)
+	next := appends(me, other, 4, 22, 4, 22, newEntries(23, 4, 1)...)
 	bothTerms := appends(me, other, 5, 23, 5, 22)
 	messages := []pb.Message{first, back, gap, older, newTerm, next, bothTerms}
-	writes(t, ruleBytes, messages, [][]byte{members.Whole(first), members.Whole(back), members.Whole(gap), members.Whole(older), members.Whole(newTerm), members.Short(next.Commit, next.Entries...), members.Whole(bothTerms)})
+	writes(t, ruleBytes, messages, [][]byte{wholeForm(first), wholeForm(back), wholeForm(gap), wholeForm(older), wholeForm(newTerm), shortForm(next.Commit, next.Entries...), wholeForm(bothTerms)})
 }
 
 func TestALinkHeartbeatIsOneByte(t *testing.T) {
@@ -62,9 +61,9 @@ func TestALinkHeartbeatIsOneByte(t *testing.T) {
 		_, err := io.ReadFull(stream, got)
 		require.NoError(t, err)
 		expect(a, ruleBytes, lang.Text{EN: "two link heartbeats", ZH: "兩次連線心跳"}, "0000", hex.EncodeToString(got))
-		m := appends(me, other, 3, 0, 0, 0, members.Entries(1, 3, 1)...)
+		m := appends(me, other, 3, 0, 0, 0, newEntries(1, 3, 1)...)
 		a.Tr.Send([]pb.Message{m})
 		a.Tell(lang.Text{EN: "then an append", ZH: "接著送出一個追加訊息"})
-		expect(a, ruleBytes, lang.Text{EN: "bytes on the stream", ZH: "stream上的位元組"}, hex.EncodeToString(members.Whole(m)), hex.EncodeToString(read(t, stream, len(members.Whole(m)))))
+		expect(a, ruleBytes, lang.Text{EN: "bytes on the stream", ZH: "stream上的位元組"}, hex.EncodeToString(wholeForm(m)), hex.EncodeToString(read(t, stream, len(wholeForm(m)))))
 	})
 }

@@ -6,7 +6,6 @@ import (
 	"testing/synctest"
 
 	pb "insideetcd/ch03-etcdraft/raftpb"
-	"insideetcd/labs/internal/members"
 )
 
 // TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
@@ -17,14 +16,14 @@ func TestMutant(t *testing.T) {
 		defer stopPair(a, b)
 		stream := b.dial("msgapp")
 		defer stream.Close()
-		for _, m := range []pb.Message{appends(me, other, 3, 10, 3, 9, members.Entries(11, 3, 1)...), appends(me, other, 3, 11, 2, 9)} {
+		for _, m := range []pb.Message{appends(me, other, 3, 10, 3, 9, newEntries(11, 3, 1)...), appends(me, other, 3, 11, 2, 9)} {
 			a.Tr.Send([]pb.Message{m})
-			expect(a, ruleBytes, "bytes", hex.EncodeToString(members.Whole(m)), hex.EncodeToString(read(t, stream, len(members.Whole(m)))))
+			expect(a, ruleBytes, "bytes", hex.EncodeToString(wholeForm(m)), hex.EncodeToString(read(t, stream, len(wholeForm(m)))))
 		}
 		for last := uint64(11); last <= 12; last++ {
-			m := appends(me, other, 3, last, 3, 9, members.Entries(last+1, 3, 1)...)
+			m := appends(me, other, 3, last, 3, 9, newEntries(last+1, 3, 1)...)
 			a.Tr.Send([]pb.Message{m})
-			want := members.Short(m.Commit, m.Entries...)
+			want := shortForm(m.Commit, m.Entries...)
 			expect(a, ruleShort, "bytes", want, read(t, stream, len(want)))
 		}
 		for range pipelineHolds + 1 {

@@ -13,7 +13,6 @@ import (
 	"insideetcd/ch01-intro/support/memnet"
 	pb "insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/labs/internal/explain"
-	"insideetcd/labs/internal/members"
 
 	"github.com/stretchr/testify/require"
 )
@@ -22,17 +21,6 @@ const (
 	me    ids.ID = 0xa
 	other ids.ID = 0xb
 )
-
-// member is one of the two, and what was done to it.
-type member struct {
-	*explain.Story
-	*members.Member
-}
-
-func start(t testing.TB, n *memnet.Network, id ids.ID) *member {
-	t.Helper()
-	return &member{Story: explain.Begin(t), Member: members.Start(t, n, id)}
-}
 
 // scripted is member b as the test plays it: what it sends on its streams is what the test
 // says, byte by byte.
@@ -52,9 +40,9 @@ func startPair(t testing.TB) (a *member, b *scripted) {
 	a = start(t, n, me)
 	b = &scripted{t: t, msgapp: make(chan []byte), hold: make(chan struct{})}
 	b.ctx, b.end = context.WithCancel(context.Background())
-	b.client = &http.Client{Transport: &http.Transport{DialContext: n.Host(members.Host(other)).DialContext}}
-	b.server = members.Serve(t, n, other, b)
-	a.Tr.AddPeer(other, []string{members.URL(other)})
+	b.client = &http.Client{Transport: &http.Transport{DialContext: n.Host(hostOf(other)).DialContext}}
+	b.server = serve(t, n, other, b)
+	a.Tr.AddPeer(other, []string{urlOf(other)})
 	synctest.Wait()
 	return a, b
 }
@@ -107,9 +95,9 @@ func (b *scripted) play(w http.ResponseWriter, r *http.Request, script chan []by
 
 // dial opens the stream that a writes, and returns its bytes.
 func (b *scripted) dial(stream string) io.ReadCloser {
-	req, err := http.NewRequest(http.MethodGet, members.URL(me)+"/raft/stream/"+stream+"/"+other.String(), nil)
+	req, err := http.NewRequest(http.MethodGet, urlOf(me)+"/raft/stream/"+stream+"/"+other.String(), nil)
 	require.NoError(b.t, err)
-	answer, err := b.client.Do(members.SetHeader(req, other, me))
+	answer, err := b.client.Do(setHeader(req, other, me))
 	require.NoError(b.t, err)
 	require.Equal(b.t, http.StatusOK, answer.StatusCode)
 	synctest.Wait()

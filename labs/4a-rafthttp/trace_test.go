@@ -9,7 +9,6 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 	pb "insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/labs/internal/explain"
-	"insideetcd/labs/internal/members"
 	"insideetcd/labs/internal/seeds"
 
 	"github.com/stretchr/testify/require"
@@ -31,9 +30,9 @@ func TestTrace(t *testing.T) {
 		for i, m := range sent {
 			a.Tr.Send([]pb.Message{m})
 			kind := read(t, stream, 1)
-			want := members.Whole(m)
+			want := wholeForm(m)
 			if kind[0] == 1 {
-				want = members.Short(m.Commit, m.Entries...)
+				want = shortForm(m.Commit, m.Entries...)
 				if shorts++; firstShort == 0 {
 					firstShort = i + 1
 				}

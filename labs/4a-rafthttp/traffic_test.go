@@ -12,7 +12,6 @@ import (
 	"insideetcd/ch01-intro/support/memnet"
 	pb "insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/labs/internal/explain"
-	"insideetcd/labs/internal/members"
 	"insideetcd/labs/internal/seeds"
 )
 
@@ -34,8 +33,8 @@ func play(t *testing.T, seed uint64) {
 	a, b := start(t, n, me), start(t, n, other)
 	defer b.Stop()
 	defer a.Stop()
-	b.Tr.AddPeer(me, []string{members.URL(me)})
-	a.Tr.AddPeer(other, []string{refusing, members.URL(other)})
+	b.Tr.AddPeer(me, []string{urlOf(me)})
+	a.Tr.AddPeer(other, []string{refusing, urlOf(other)})
 	time.Sleep(time.Second)
 	sent := draw(rnd, 20+rnd.IntN(40))
 	broken := 0
@@ -43,7 +42,7 @@ func play(t *testing.T, seed uint64) {
 		a.Tr.Send([]pb.Message{m})
 		synctest.Wait()
 		if i < len(sent)-5 && rnd.IntN(12) == 0 {
-			n.Reset(members.Host(me), members.Host(other))
+			n.Reset(hostOf(me), hostOf(other))
 			broken++
 			if rnd.IntN(2) == 0 {
 				time.Sleep(time.Duration(rnd.IntN(2000)) * time.Millisecond)
@@ -84,7 +83,7 @@ func draw(rnd *rand.Rand, n int) (sent []pb.Message) {
 		case 1:
 			term++
 		}
-		entries := members.Entries(uint64(last+1), term, rnd.IntN(4))
+		entries := newEntries(uint64(last+1), term, rnd.IntN(4))
 		for j, e := range entries {
 			if int(e.Index) == len(terms) {
 				terms = append(terms, term)

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	pb "insideetcd/ch03-etcdraft/raftpb"
-	"insideetcd/labs/internal/members"
 	"insideetcd/labs/internal/seeds"
 )
 
@@ -24,12 +23,12 @@ func TestALongRunOfAppends(t *testing.T) {
 		var want [][]byte
 		last, inARow := rnd.Uint64N(100), 0
 		for i, n := range sizes {
-			m := appends(me, other, 3, last, 3, last, members.Entries(last+1, 3, n)...)
+			m := appends(me, other, 3, last, 3, last, newEntries(last+1, 3, n)...)
 			messages, last = append(messages, m), last+uint64(n)
 			if assigned := mostEntries > 0; i == 0 || assigned && (n > mostEntries || inARow == mostInARow) {
-				want, inARow = append(want, members.Whole(m)), 0
+				want, inARow = append(want, wholeForm(m)), 0
 			} else {
-				want, inARow = append(want, members.Short(m.Commit, m.Entries...)), inARow+1
+				want, inARow = append(want, shortForm(m.Commit, m.Entries...)), inARow+1
 			}
 		}
 		writes(t, ruleLimits, messages, want)

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"insideetcd/labs/internal/autograder"
 	"insideetcd/labs/internal/course"
 	"insideetcd/labs/internal/module"
 	"insideetcd/labs/internal/texts"
@@ -104,7 +103,7 @@ func runExport(ctx context.Context, p *program, args []string) error {
 	if err != nil {
 		return err
 	}
-	packed, err := autograder.Gradescope(ctx, g.Root, g.Lab.ID)
+	packed, err := gradescopeZip(ctx, g.Root, g.Lab.ID)
 	if err != nil {
 		return err
 	}

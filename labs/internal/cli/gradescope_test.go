@@ -1,4 +1,4 @@
-package autograder
+package cli
 
 import (
 	"archive/zip"
@@ -24,10 +24,10 @@ func TestTheZipHasScriptsAndModulesButNoKey(t *testing.T) {
 		"go.sum":       {}, "ch01/README.md": {}, "final/README.md": {}, "labs/course.key": {},
 	}))
 	for _, command := range []string{"init", "add . :!*.key", "-c user.name=a -c user.email=a@a.test commit --no-gpg-sign -m first"} {
-		_, err := output(t.Context(), root, "git", strings.Fields(command)...)
+		_, err := commandOutput(t.Context(), root, "git", strings.Fields(command)...)
 		require.NoError(t, err)
 	}
-	packed, err := Gradescope(t.Context(), root, "2A")
+	packed, err := gradescopeZip(t.Context(), root, "2A")
 	require.NoError(t, err)
 	archive, err := zip.NewReader(bytes.NewReader(packed), int64(len(packed)))
 	require.NoError(t, err)

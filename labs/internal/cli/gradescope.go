@@ -1,5 +1,4 @@
-// Package autograder writes the zip file from which Gradescope builds the grader of a lab.
-package autograder
+package cli
 
 import (
 	"archive/zip"
@@ -19,12 +18,13 @@ import (
 	"insideetcd/labs/internal/module"
 )
 
-//go:embed setup.sh run_autograder
-var scripts embed.FS
+//go:embed gradescope
+var gradescopeScripts embed.FS
 
-// Gradescope returns the zip file: the two scripts, the last commit of the clone at root, and the modules
-// that it needs. Files that are not committed stay out, and so does a key in the clone.
-func Gradescope(ctx context.Context, root, labID string) ([]byte, error) {
+// gradescopeZip returns the zip file from which Gradescope builds the grader of a lab. It contains the two
+// scripts, the last commit of the clone at root, and the modules that it needs. Files that are not committed
+// stay out, and so does a key in the clone.
+func gradescopeZip(ctx context.Context, root, labID string) ([]byte, error) {
 	var packed bytes.Buffer
 	archive := zip.NewWriter(&packed)
 	err := errors.Join(addScripts(archive, labID), addCommit(ctx, archive, root), addVendor(ctx, archive, root), archive.Close())
@@ -33,7 +33,7 @@ func Gradescope(ctx context.Context, root, labID string) ([]byte, error) {
 
 func addScripts(archive *zip.Writer, labID string) error {
 	values := map[string]string{"Lab": labID, "Go": strings.Fields(runtime.Version())[0]}
-	for _, script := range template.Must(template.ParseFS(scripts, "*")).Templates() {
+	for _, script := range template.Must(template.ParseFS(gradescopeScripts, "gradescope/*")).Templates() {
 		header := &zip.FileHeader{Name: script.Name(), Modified: time.Now()}
 		header.SetMode(0o755)
 		w, err := archive.CreateHeader(header)
@@ -48,7 +48,7 @@ func addScripts(archive *zip.Writer, labID string) error {
 }
 
 func addCommit(ctx context.Context, archive *zip.Writer, root string) error {
-	packed, err := output(ctx, root, "git", "archive", "--format=zip", "HEAD", "go.mod", "go.sum", "ch[0-9]*", "final", "labs")
+	packed, err := commandOutput(ctx, root, "git", "archive", "--format=zip", "HEAD", "go.mod", "go.sum", "ch[0-9]*", "final", "labs")
 	if err != nil {
 		return err
 	}
@@ -72,19 +72,19 @@ func addVendor(ctx context.Context, archive *zip.Writer, root string) error {
 		return err
 	}
 	defer os.RemoveAll(scratch)
-	if _, err := output(ctx, root, "go", "mod", "vendor", "-o", filepath.Join(scratch, "vendor")); err != nil {
+	if _, err := commandOutput(ctx, root, "go", "mod", "vendor", "-o", filepath.Join(scratch, "vendor")); err != nil {
 		return err
 	}
 	return archive.AddFS(os.DirFS(scratch))
 }
 
-func output(ctx context.Context, dir, tool string, arguments ...string) ([]byte, error) {
+func commandOutput(ctx context.Context, dir, tool string, arguments ...string) ([]byte, error) {
 	var said strings.Builder
 	cmd := exec.CommandContext(ctx, tool, arguments...)
 	cmd.Dir, cmd.Stderr = dir, &said
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("autograder: %s: %w\n%s", cmd, err, &said)
+		return nil, fmt.Errorf("labs: %s: %w\n%s", cmd, err, &said)
 	}
 	return out, nil
 }
