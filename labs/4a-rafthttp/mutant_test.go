@@ -1,0 +1,39 @@
+package traffic
+
+import (
+	"encoding/hex"
+	"testing"
+	"testing/synctest"
+
+	pb "insideetcd/ch03-etcdraft/raftpb"
+)
+
+// TestMutant is yours. It must pass on the reference, and fail by an assertion on each mutant that
+// README.md lists. The README also names the helpers that it can use.
+func TestMutant(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, b := startPair(t)
+		defer stopPair(a, b)
+		stream := b.dial("msgapp")
+		defer stream.Close()
+		for _, m := range []pb.Message{appends(me, other, 3, 10, 3, 9, newEntries(11, 3, 1)...), appends(me, other, 3, 11, 2, 9)} {
+			a.Tr.Send([]pb.Message{m})
+			expect(a, ruleBytes, "bytes", hex.EncodeToString(wholeForm(m)), hex.EncodeToString(read(t, stream, len(wholeForm(m)))))
+		}
+		for last := uint64(11); last <= 12; last++ {
+			m := appends(me, other, 3, last, 3, 9, newEntries(last+1, 3, 1)...)
+			a.Tr.Send([]pb.Message{m})
+			want := shortForm(m.Commit, m.Entries...)
+			expect(a, ruleShort, "bytes", want, read(t, stream, len(want)))
+		}
+		for range pipelineHolds + 1 {
+			a.Tr.Send([]pb.Message{{Type: pb.MsgSnap, From: uint64(me), To: uint64(other), Term: 1}})
+			synctest.Wait()
+		}
+		unreachable, snapshots := a.Reports()
+		expect(a, ruleReported, "unreachable", 1, unreachable)
+		expect(a, ruleSnap, "snapshots told", 1, len(snapshots))
+		close(b.hold)
+		synctest.Wait()
+	})
+}

@@ -1,0 +1,97 @@
+package traffic
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/memnet"
+	pb "insideetcd/ch03-etcdraft/raftpb"
+	"insideetcd/labs/internal/explain"
+	"insideetcd/labs/internal/seeds"
+)
+
+// The checkpoint: two members, drawn appends, and connections that break.
+
+// TestTraffic plays a seed's own traffic.
+func TestTraffic(t *testing.T) {
+	seeds.Each(30, 6, func(seed uint64, _ int) {
+		synctest.Test(t, func(t *testing.T) { play(t, seed) })
+	})
+	// No seed counts without the central rule of the lab, which a random run may miss.
+	TestADroppedMessageIsReported(t)
+	TestADroppedSnapshotIsReportedAsFailed(t)
+}
+
+func play(t *testing.T, seed uint64) {
+	rnd := rand.New(rand.NewPCG(seed, 42))
+	n := memnet.New()
+	a, b := start(t, n, me), start(t, n, other)
+	defer b.Stop()
+	defer a.Stop()
+	b.Tr.AddPeer(me, []string{urlOf(me)})
+	a.Tr.AddPeer(other, []string{refusing, urlOf(other)})
+	time.Sleep(time.Second)
+	sent := draw(rnd, 20+rnd.IntN(40))
+	broken := 0
+	for i, m := range sent {
+		a.Tr.Send([]pb.Message{m})
+		synctest.Wait()
+		if i < len(sent)-5 && rnd.IntN(12) == 0 {
+			n.Reset(hostOf(me), hostOf(other))
+			broken++
+			if rnd.IntN(2) == 0 {
+				time.Sleep(time.Duration(rnd.IntN(2000)) * time.Millisecond)
+			}
+		}
+		if i == len(sent)-5 {
+			time.Sleep(5 * time.Second) // the rest comes over quiet streams
+		}
+	}
+	got, next := b.Received(), 0
+	wrong := ""
+	for _, m := range got {
+		at := slices.IndexFunc(sent[next:], func(s pb.Message) bool { return fmt.Sprint(s) == fmt.Sprint(m) })
+		if at < 0 {
+			wrong = explain.Sprintf(lang.Text{EN: "%v, behind the %d messages that are right", ZH: "%v，在%d個正確的訊息之後"}, m, next)
+			break
+		}
+		next += at + 1
+	}
+	given := explain.Sprintf(lang.Text{EN: "%d appends, connections broken %d times, %s", ZH: "%d個追加訊息，連線中斷%d次，%s"}, len(sent), broken, seeds.Replay(seed))
+	explain.That(t, wrong == "", explain.Case{Given: given, Expected: explain.Phrase(lang.Text{EN: "what arrives was sent, in that order", ZH: "收到的都是送出過的訊息，順序也相同"}), Got: wrong, Rule: ruleTraffic})
+	explain.That(t, next == len(sent), explain.Case{Given: given, Expected: explain.Phrase(lang.Text{EN: "the last message arrives: streams have come back", ZH: "stream已經恢復，最後一個訊息會送達"}), Got: explain.Sprintf(lang.Text{EN: "the last that arrived is %d of %d", ZH: "最後送達的是第%d個，共送出%d個"}, next, len(sent)), Rule: ruleTraffic})
+	lost := len(sent) - len(got)
+	unreachable, _ := a.Reports()
+	explain.That(t, lost == 0 || unreachable > 0, explain.Case{Given: given, Expected: explain.Phrase(lang.Text{EN: "raft is told if anything was lost", ZH: "有遺失就回報給raft"}), Got: explain.Sprintf(lang.Text{EN: "%d lost, told %d times", ZH: "遺失%d個，回報%d次"}, lost, unreachable), Rule: ruleTraffic})
+}
+
+// draw makes appends as leaders send them: mostly each after the last one, now and then back, or in a new
+// term. Each has a commit index of its own, so no two are alike.
+func draw(rnd *rand.Rand, n int) (sent []pb.Message) {
+	term := uint64(1 + rnd.IntN(3))
+	terms := slices.Repeat([]uint64{term}, 4+rnd.IntN(20)) // of the leader's entries, by index
+	last := len(terms) - 1                                 // that was sent
+	for i := range uint64(n) {
+		switch rnd.IntN(6) {
+		case 0:
+			last = max(1, last-rnd.IntN(3))
+		case 1:
+			term++
+		}
+		entries := newEntries(uint64(last+1), term, rnd.IntN(4))
+		for j, e := range entries {
+			if int(e.Index) == len(terms) {
+				terms = append(terms, term)
+			}
+			entries[j].Term = terms[e.Index] // an entry that is sent again keeps its term
+		}
+		sent = append(sent, appends(me, other, term, uint64(last), terms[last], 1000+i, entries...))
+		last += len(entries)
+	}
+	return sent
+}
