@@ -11,8 +11,8 @@ import (
 	"insideetcd/ch01-intro/api/mvccpb"
 )
 
-// shell is a conversation with a small program.
-func shell(t *testing.T, script string) *conversation {
+// startShell is a conversation with a small program.
+func startShell(t *testing.T, script string) *conversation {
 	t.Helper()
 	c, err := startProgram("sh", exec.Command("sh", "-c", script))
 	require.NoError(t, err)
@@ -22,7 +22,7 @@ func shell(t *testing.T, script string) *conversation {
 
 func TestConversationWithAProgram(t *testing.T) {
 	ctx := t.Context()
-	c := shell(t, `while read line; do echo "<$line>"; done; echo last >&2; printf end; exit 3`)
+	c := startShell(t, `while read line; do echo "<$line>"; done; echo last >&2; printf end; exit 3`)
 	require.NoError(t, c.send("one"))
 	require.NoError(t, c.send("two"))
 	text, err := c.recv(ctx, 2)
@@ -34,7 +34,7 @@ func TestConversationWithAProgram(t *testing.T) {
 }
 
 func TestConversationThatEndsEarlyOrIsSilent(t *testing.T) {
-	early := shell(t, "echo 1; exit 0")
+	early := startShell(t, "echo 1; exit 0")
 	text, err := early.recv(t.Context(), 2)
 	require.NoError(t, err)
 	require.Equal(t, "1\n[exit 0]\n", text, "fewer lines than asked for, and how it ended")
@@ -43,7 +43,7 @@ func TestConversationThatEndsEarlyOrIsSilent(t *testing.T) {
 
 	expired, cancel := context.WithCancel(t.Context())
 	cancel()
-	silent := shell(t, "cat; true") // a child, which outlives the shell
+	silent := startShell(t, "cat; true") // a child, which outlives the shell
 	_, err = silent.recv(expired, 1)
 	require.ErrorContains(t, err, "sh: no more output")
 	silent.kill()

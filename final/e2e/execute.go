@@ -18,6 +18,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"mvdan.cc/sh/v3/shell"
+
 	"insideetcd/ch01-intro/support/testenv"
 )
 
@@ -93,6 +95,20 @@ func (r *run) values(i int) *strings.Replacer {
 	return strings.NewReplacer(pairs...)
 }
 
+var repeatCall = regexp.MustCompile(`\$\(repeat ([^ ()]+) (\d+)\)`)
+
+// expand replaces the variables $EP, $I and so on, and then $(repeat TEXT N).
+func expand(text string, values *strings.Replacer) string {
+	return repeatCall.ReplaceAllStringFunc(values.Replace(text), func(call string) string {
+		m := repeatCall.FindStringSubmatch(call)
+		n, err := strconv.Atoi(m[2])
+		if err != nil {
+			return call
+		}
+		return strings.Repeat(m[1], n)
+	})
+}
+
 func (r *run) once(step Step, i int) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 	defer cancel()
@@ -149,10 +165,14 @@ func (r *run) program(ctx context.Context, step Step, rest, input string) (strin
 
 // command prepares etcdctl, curl or sh.
 func (r *run) command(ctx context.Context, program string, env []string, rest string) (*exec.Cmd, error) {
-	words, err := splitWords(rest)
-	if err != nil {
-		return nil, err
+	words := []string{"-c", rest}
+	if program != "sh" {
+		var err error
+		if words, err = shell.Fields(rest, nil); err != nil {
+			return nil, fmt.Errorf("the arguments must be quoted as in bash: %w", err)
+		}
 	}
+
 	settings := []string{"ETCDCTL_API=" + r.api}
 	switch program {
 	case "etcdctl":
@@ -165,8 +185,7 @@ func (r *run) command(ctx context.Context, program string, env []string, rest st
 		}
 	case "curl":
 		words = append([]string{"--silent", "--show-error"}, words...)
-	case "sh":
-		words = []string{"-c", rest}
+	case "sh": // needs no further arguments
 	default:
 		return nil, fmt.Errorf("unknown program %q", program)
 	}

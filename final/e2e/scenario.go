@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"mvdan.cc/sh/v3/shell"
 )
 
 // Scenario is one script:
@@ -34,6 +36,9 @@ import (
 //	etcdctl-differs: HELP      … or our etcdctl from Debian's, or both
 //	=debian TEXT               … and the output of the reference must contain this
 //	=ours TEXT                 … and this is for outputs in which the marked program is ours
+//
+// Arguments are quoted as in bash, except that $EP and the other variables of the script are
+// replaced first, even between single quotes.
 //
 // Conversations continue across commands (see conversation):
 //
@@ -201,7 +206,7 @@ func (p *parser) header(key, value string) error {
 			p.scenario.NoServer = true
 			return nil
 		}
-		flags, err := splitWords(value)
+		flags, err := shell.Fields(value, nil)
 		p.scenario.ServerFlags = append(p.scenario.ServerFlags, flags...)
 		return err
 	case "api":

@@ -57,12 +57,7 @@ func TestBadScriptsAreRefusedWithTheirLine(t *testing.T) {
 	}
 }
 
-func TestWordsAreCutAsAShellDoes(t *testing.T) {
-	words, err := splitWords(`put  'a b' "c \"d\"" $'\x00\u00e9' e'f'g ''`)
-	require.NoError(t, err)
-	require.Equal(t, []string{"put", "a b", `c "d"`, "\x00é", "efg", ""}, words)
-	_, err = splitWords("put 'a")
-	require.ErrorContains(t, err, "quote without end")
+func TestVariablesAreReplaced(t *testing.T) {
 	require.Equal(t, "put k7 xyxyxy :1", expand("put k$I $(repeat xy 3) $EP", strings.NewReplacer("$I", "7", "$EP", ":1")))
 }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"mvdan.cc/sh/v3/shell"
 
 	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch01-intro/support/testenv/testcert"
@@ -121,7 +122,7 @@ func TestV2UsersShowCertificates(t *testing.T) {
 	answered := func(m secureMember, status, name, line string) {
 		t.Helper()
 		id := shown[name]
-		words, err := splitWords(line)
+		words, err := shell.Fields(line, nil)
 		require.NoError(t, err)
 		words = append([]string{"-s", "-o", "/dev/null", "-w", "%{http_code}", "--cacert", id.ca, "--cert", id.cert, "--key", id.key}, words...)
 		words[len(words)-1] = m.client + "/v2" + words[len(words)-1]
