@@ -143,11 +143,8 @@ func startPrometheus(t *testing.T, members []string) prometheus {
 	rules := regexp.MustCompile(`for: \w+`).ReplaceAllString(textOf(t, "alerts.yml"), "")
 	require.NoError(t, os.WriteFile(dir+"/prometheus.yml", []byte(config), 0o600))
 	require.NoError(t, os.WriteFile(dir+"/alerts.yml", []byte(rules), 0o600))
-	server := testenv.Command(t.Context(), "prometheus", "--config.file", dir+"/prometheus.yml",
+	runInBackground(t, "prometheus", "--config.file", dir+"/prometheus.yml",
 		"--storage.tsdb.path", dir, "--web.listen-address", p.address, "--log.level", "error")
-	server.Stderr = os.Stderr
-	require.NoError(t, server.Start())
-	t.Cleanup(func() { _ = server.Wait() }) // killed by the end of t.Context
 	return p
 }
 

@@ -65,16 +65,7 @@ func startControlPlane(t *testing.T, etcd string) apiServer {
 
 // runInBackground runs a program until the test ends, and shows the end of its log if the test has failed.
 func runInBackground(t *testing.T, program string, args ...string) {
-	var log strings.Builder
-	cmd := testenv.Command(t.Context(), program, args...)
-	cmd.Stderr = &log
-	require.NoError(t, cmd.Start())
-	t.Cleanup(func() {
-		_ = cmd.Wait() // the end of the test has killed it
-		if t.Failed() {
-			t.Logf("%s: …%s", program, log.String()[max(0, log.Len()-2000):])
-		}
-	})
+	testenv.Launch(t, &testenv.Process{Binary: program, Args: args})
 }
 
 // call sends a request and returns the body of the response. It is not an error if the object has been deleted.

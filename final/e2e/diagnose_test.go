@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os/exec"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -100,17 +99,11 @@ func TestDiagnoseOneMember(t *testing.T) {
 		requireFailure(t, at(s.ClientAddr, "--user", "root:guess"), "sign-in", "authentication failed", "etcdctl user passwd")
 		require.Empty(t, at(s.ClientAddr, "--user", "root:pw"))
 
-		signal(t, s.PID(), "STOP")
+		require.NoError(t, s.Pause())
 		requireFailure(t, at(s.ClientAddr), "HTTP/2", "no answer", "kill -CONT")
-		signal(t, s.PID(), "CONT")
+		require.NoError(t, s.Resume())
 		require.Empty(t, at(s.ClientAddr, "--user", "root:pw"))
 	})
-}
-
-func signal(t *testing.T, pid int, name string) {
-	t.Helper()
-	out, err := exec.Command("kill", "-"+name, strconv.Itoa(pid)).CombinedOutput()
-	require.NoError(t, err, "%s", out)
 }
 
 // TestDiagnoseTLS tests wrong and missing certificates of server and client.

@@ -52,24 +52,17 @@ func TestRegression_J4_KilledAtTheFirstStart(t *testing.T) {
 // short to be seen, it kills the process at the latest when the spare segment of the log exists.
 func killWhen(t *testing.T, binary, dir string, reason func() bool) {
 	t.Helper()
-	var output bytes.Buffer
-	cmd := testenv.Command(t.Context(), binary, serverArgs(dir, "--advertise-client-urls", "http://127.0.0.1:2379", // of exchangeOptions
-		"--initial-advertise-peer-urls", "http://127.0.0.1:2380", "--initial-cluster", "default=http://127.0.0.1:2380")...)
-	cmd.Dir, cmd.Stderr = t.TempDir(), &output
-	require.NoError(t, cmd.Start())
-	done := make(chan struct{})
-	go func() { cmd.Wait(); close(done) }()
+	args := serverArgs(dir, "--advertise-client-urls", "http://127.0.0.1:2379", // of exchangeOptions
+		"--initial-advertise-peer-urls", "http://127.0.0.1:2380", "--initial-cluster", "default=http://127.0.0.1:2380")
+	p := testenv.Launch(t, &testenv.Process{Binary: binary, Args: args, WorkDir: t.TempDir()})
 	late := func() bool { _, err := os.Stat(filepath.Join(dir, "member/wal/0.tmp")); return err == nil }
 	for !reason() && !late() {
-		select {
-		case <-done:
-			t.Fatalf("the server ended:\n%s", &output)
-		default:
-			runtime.Gosched()
+		if status := p.ExitStatus(); status != "" {
+			t.Fatalf("the server exited: %s", status)
 		}
+		runtime.Gosched()
 	}
-	require.NoError(t, cmd.Process.Kill())
-	<-done
+	p.Kill()
 }
 
 // requireNewMember starts the member, puts a key, and requires that it is there after a restart.

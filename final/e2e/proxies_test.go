@@ -141,11 +141,7 @@ func behindProxies(t *testing.T, binary string, id identity) []proxyFront {
 
 // startProxy returns when the program listens at the last of its addresses.
 func startProxy(t *testing.T, last, program string, args ...string) {
-	p, err := testenv.New(program, "")
-	require.NoError(t, err)
-	p.CloseAfter(t)
-	p.Args = args
-	require.NoError(t, p.Launch())
+	p := testenv.Launch(t, &testenv.Process{Binary: program, Args: args})
 	require.NoError(t, p.Await(func(context.Context) error {
 		c, err := net.Dial("tcp", last)
 		if err == nil {

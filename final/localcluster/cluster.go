@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/ids"
+	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch01-intro/support/testenv/loopback"
 	"insideetcd/ch07-server/membership"
 )
@@ -103,6 +104,7 @@ func (c *Cluster) prepare(name string, command []string) (*Member, error) {
 	m := &Member{
 		Name: name, Dir: dataDir(c.cfg.Dir, name), Command: command, output: c.cfg.Output, state: Stopped,
 		ClientURL: "http://" + client, PeerURL: "http://" + l.Addr().String(),
+		process: new(testenv.Process),
 	}
 	m.proxy = newProxy(l, name, behind, c.links, c.name)
 	c.mu.Lock()

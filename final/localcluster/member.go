@@ -1,17 +1,13 @@
 package localcluster
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
-	"os"
-	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -21,10 +17,7 @@ import (
 	"insideetcd/ch01-intro/support/testenv"
 )
 
-const (
-	stopTimeout = 20 * time.Second // then it is killed
-	readyPoll   = 50 * time.Millisecond
-)
+const readyPoll = 50 * time.Millisecond
 
 // State is the state of a member's process.
 type State string
@@ -51,10 +44,9 @@ type Member struct {
 	output func(member, line string)
 	proxy  *proxy
 
-	mu    sync.Mutex
-	state State
-	cmd   *exec.Cmd
-	done  chan struct{} // closed when the process has ended and all its output was read
+	mu      sync.Mutex
+	state   State
+	process *testenv.Process // replaced at each start; before the first, one that was never launched
 }
 
 // Start starts the process, unless it is running.
@@ -64,34 +56,51 @@ func (m *Member) Start() error {
 	if m.state == Running {
 		return nil
 	}
-	cmd := testenv.Command(context.Background(), m.Command[0], slices.Concat(m.Command[1:], m.flags, m.Further)...)
-	said, err := cmd.StdoutPipe()
-	if err != nil {
-		return err
+
+	output := &lineWriter{member: m}
+	process := &testenv.Process{
+		Binary: m.Command[0],
+		Args:   slices.Concat(m.Command[1:], m.flags, m.Further),
+		Output: output,
+		OnExit: func() {
+			output.flush()
+			m.exited()
+		},
 	}
-	cmd.Stderr = cmd.Stdout
-	if err := cmd.Start(); err != nil {
+	if err := process.Launch(); err != nil {
 		return fmt.Errorf("start member %s: %w", m.Name, err)
 	}
-	m.cmd, m.state, m.done = cmd, Running, make(chan struct{})
-	go m.readOutput(cmd, said, m.done)
+	m.process = process
+	m.state = Running
 	return nil
 }
 
-// readOutput calls output for each line of the process, and records its end.
-func (m *Member) readOutput(cmd *exec.Cmd, said io.Reader, done chan struct{}) {
-	defer close(done)
-	lines := bufio.NewReader(said)
-	for {
-		line, err := lines.ReadString('\n')
-		if line = strings.TrimRight(line, "\r\n"); line != "" && m.output != nil {
-			m.output(m.Name, line)
-		}
-		if err != nil {
-			break
+// lineWriter passes a member's output to Config.Output line by line.
+type lineWriter struct {
+	member *Member
+	line   []byte // what has arrived of the current line
+}
+
+func (w *lineWriter) Write(data []byte) (int, error) {
+	for piece := range bytes.Lines(data) {
+		w.line = append(w.line, piece...)
+		if bytes.HasSuffix(piece, []byte("\n")) {
+			w.flush()
 		}
 	}
-	_ = cmd.Wait() // the exit status is in cmd.ProcessState
+	return len(data), nil
+}
+
+func (w *lineWriter) flush() {
+	line := strings.TrimRight(string(w.line), "\r\n")
+	w.line = w.line[:0]
+	if line != "" && w.member.output != nil {
+		w.member.output(w.member.Name, line)
+	}
+}
+
+// exited closes the connections that the member's proxy still holds, and records the exit.
+func (m *Member) exited() {
 	m.proxy.reset()
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -100,53 +109,45 @@ func (m *Member) readOutput(cmd *exec.Cmd, said io.Reader, done chan struct{}) {
 	}
 }
 
-// Stop interrupts the process, and waits until it has ended.
-func (m *Member) Stop() { m.end(Stopped, interrupt) }
+// Stop shuts the process down cleanly, and waits until it has exited.
+func (m *Member) Stop() {
+	m.end(Stopped, func(p *testenv.Process) {
+		_, _ = p.Stop() // it kills a process that takes too long
+	})
+}
 
 // Kill kills the process. What it has written to files stays, also without an fsync.
-func (m *Member) Kill() { m.end(Killed, func(p *os.Process) error { return p.Kill() }) }
+func (m *Member) Kill() { m.end(Killed, (*testenv.Process).Kill) }
 
 // Pause stops the process until Resume, like the migration of a virtual machine. Its connections
 // stay open, and the process does not notice the pause.
-func (m *Member) Pause() error { return m.signal(pause) }
+func (m *Member) Pause() error { return m.signal((*testenv.Process).Pause) }
 
 // Resume lets a paused process go on.
-func (m *Member) Resume() error { return m.signal(resume) }
+func (m *Member) Resume() error { return m.signal((*testenv.Process).Resume) }
 
-func (m *Member) signal(how func(*os.Process) error) error {
+func (m *Member) signal(how func(*testenv.Process) error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.state != Running {
 		return fmt.Errorf("member %s does not run: it is %s", m.Name, m.state)
 	}
-	return how(m.cmd.Process)
+	return how(m.process)
 }
 
-func interrupt(p *os.Process) error {
-	if runtime.GOOS == "windows" {
-		return p.Kill() // there is no signal to send
-	}
-	return p.Signal(os.Interrupt)
-}
-
-func (m *Member) end(state State, how func(*os.Process) error) {
+func (m *Member) end(state State, how func(*testenv.Process)) {
 	m.mu.Lock()
-	cmd, done := m.cmd, m.done
-	if m.state != Running {
-		m.mu.Unlock()
-		if done != nil {
-			<-done // another goroutine is stopping it: return only when it can be started again
-		}
-		return
+	process := m.process
+	running := m.state == Running
+	if running {
+		m.state = state
 	}
-	m.state = state
 	m.mu.Unlock()
-	_ = how(cmd.Process) // it may have ended just now
-	select {
-	case <-done:
-	case <-time.After(stopTimeout):
-		_ = cmd.Process.Kill()
-		<-done
+
+	if running {
+		how(process)
+	} else if done := process.Done(); done != nil {
+		<-done // another goroutine is stopping it: return only when it can be started again
 	}
 }
 
@@ -157,17 +158,20 @@ func (m *Member) State() State {
 	return m.state
 }
 
-// Done is closed when the process that runs now has ended.
-func (m *Member) Done() <-chan struct{} {
+func (m *Member) latestProcess() *testenv.Process {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.done
+	return m.process
 }
+
+// Done is closed when the process that runs now has ended.
+func (m *Member) Done() <-chan struct{} { return m.latestProcess().Done() }
 
 // ExitStatus waits for the end of the process and returns its status: "exit status 0".
 func (m *Member) ExitStatus() string {
-	<-m.Done()
-	return m.cmd.ProcessState.String()
+	process := m.latestProcess()
+	<-process.Done()
+	return process.ExitStatus()
 }
 
 // PID returns the process ID, or 0 if the process is not running.
@@ -177,24 +181,15 @@ func (m *Member) PID() int {
 	if m.state != Running {
 		return 0
 	}
-	return m.cmd.Process.Pid
+	return m.process.PID()
 }
 
 // Healthy waits until the member answers linearizable reads.
 func (m *Member) Healthy(ctx context.Context) error {
-	var err error
-	for {
-		if err = m.Health(ctx); err == nil {
-			return nil
-		}
-		select {
-		case <-m.Done():
-			return fmt.Errorf("member %s ended: %s", m.Name, m.cmd.ProcessState)
-		case <-ctx.Done():
-			return fmt.Errorf("member %s is not healthy: %w", m.Name, err)
-		case <-time.After(readyPoll):
-		}
+	if err := m.latestProcess().Poll(ctx, readyPoll, m.Health); err != nil {
+		return fmt.Errorf("member %s: %w", m.Name, err)
 	}
+	return nil
 }
 
 // Health checks once whether the member serves linearizable reads.

@@ -13,7 +13,7 @@ import (
 func TestAMemberThatIsBeingStoppedStartsAfterItHasEnded(t *testing.T) {
 	said := make(chan string, 10)
 	m := &Member{Name: "m1", proxy: &proxy{}, output: func(_, line string) { said <- line }, Command: []string{
-		"/bin/sh", "-c", `trap 'echo stopping; sleep 0.2; echo ended; exit' INT; echo up; while :; do sleep 0.01; done`,
+		"/bin/sh", "-c", `trap 'echo stopping; sleep 0.2; echo ended; exit' TERM; echo up; while :; do sleep 0.01; done`,
 	}}
 	require.NoError(t, m.Start())
 	require.Equal(t, "up", <-said)
@@ -25,4 +25,15 @@ func TestAMemberThatIsBeingStoppedStartsAfterItHasEnded(t *testing.T) {
 	require.Equal(t, "up", <-said)
 	require.Equal(t, Running, m.State())
 	m.Kill()
+}
+
+func TestOutputArrivesInWholeLines(t *testing.T) {
+	var lines []string
+	m := &Member{Name: "m1", proxy: &proxy{}, output: func(_, line string) { lines = append(lines, line) }, Command: []string{
+		"/bin/sh", "-c", `printf 'one\ntw'; sleep 0.05; printf 'o\r\n\nunfinished'`,
+	}}
+	require.NoError(t, m.Start())
+	require.Equal(t, "exit status 0", m.ExitStatus())
+	require.Equal(t, Ended, m.State())
+	require.Equal(t, []string{"one", "two", "unfinished"}, lines)
 }

@@ -107,13 +107,23 @@ func StartReference(t T, dir string, flags ...string) *Server {
 	return s
 }
 
-// CloseAfter closes the server when the test has ended, and shows the log if it failed.
-func (s *Server) CloseAfter(t T) {
+// Launch launches p and returns it. The process is closed when the test ends.
+func Launch(t T, p *Process) *Process {
+	t.Helper()
+	p.CloseAfter(t)
+	if err := p.Launch(); err != nil {
+		t.Fatalf("%v", err)
+	}
+	return p
+}
+
+// CloseAfter closes the process when the test ends, and shows its log if the test has failed.
+func (p *Process) CloseAfter(t T) {
 	t.Cleanup(func() {
-		s.Kill()
+		p.Kill()
 		if t.Failed() {
-			t.Logf("log of %s %s:\n%s", s.Binary, strings.Join(s.Args, " "), s.Log())
+			t.Logf("log of %s %s:\n%s", p.Binary, strings.Join(p.Args, " "), p.Log())
 		}
-		s.Close()
+		p.Close()
 	})
 }

@@ -12,7 +12,6 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -48,7 +47,7 @@ type cluster struct {
 	t         *testing.T
 	dir       string
 	addresses map[int]string // host:port
-	processes map[int]*exec.Cmd
+	processes map[int]*testenv.Process
 	client    http.Client
 
 	mu       sync.Mutex
@@ -59,7 +58,7 @@ type cluster struct {
 
 func newCluster(t *testing.T) *cluster {
 	c := &cluster{
-		t: t, dir: t.TempDir(), addresses: map[int]string{}, processes: map[int]*exec.Cmd{},
+		t: t, dir: t.TempDir(), addresses: map[int]string{}, processes: map[int]*testenv.Process{},
 		client: http.Client{Timeout: 3 * time.Second}, answered: make(chan struct{}, 1<<16),
 	}
 	for id := 1; id <= 3; id++ {
@@ -68,11 +67,6 @@ func newCluster(t *testing.T) *cluster {
 	for id := 1; id <= 3; id++ {
 		c.start(id)
 	}
-	t.Cleanup(func() {
-		for id := range c.processes {
-			c.kill(id)
-		}
-	})
 	return c
 }
 
@@ -81,41 +75,31 @@ func (c *cluster) start(id int) {
 	for i := 1; i <= 3; i++ {
 		members += fmt.Sprintf(",%d=http://%s", i, c.addresses[i])
 	}
-	output, err := os.OpenFile(filepath.Join(c.dir, fmt.Sprint(id, ".out")), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
-	require.NoError(c.t, err)
-	defer output.Close()
-	cmd := exec.Command(os.Args[0], "-id", fmt.Sprint(id), "-cluster", members[1:], "-dir", filepath.Join(c.dir, fmt.Sprint(id)),
-		"-snap-count", "50", "-tick", "20ms", "-timeout", "2s", "-trace-file", c.traceFile(id))
-	cmd.Env = append(os.Environ(), runMember+"=1")
-	cmd.Stdout, cmd.Stderr = output, output
-	require.NoError(c.t, cmd.Start())
-	c.processes[id] = cmd
+	c.processes[id] = testenv.Launch(c.t, &testenv.Process{
+		Binary: os.Args[0],
+		Args: []string{"-id", fmt.Sprint(id), "-cluster", members[1:], "-dir", filepath.Join(c.dir, fmt.Sprint(id)),
+			"-snap-count", "50", "-tick", "20ms", "-timeout", "2s", "-trace-file", c.traceFile(id)},
+		Environ:     []string{runMember + "=1"},
+		ReadyWithin: time.Minute,
+	})
 }
 
 func (c *cluster) traceFile(id int) string { return filepath.Join(c.dir, fmt.Sprint(id, ".trace")) }
 
 // kill is SIGKILL: the process has no chance to finish anything.
 func (c *cluster) kill(id int) {
-	require.NoError(c.t, c.processes[id].Process.Kill())
-	c.processes[id].Wait()
-	delete(c.processes, id)
+	c.processes[id].Kill()
 }
 
 // serves waits until a member answers reads, so that it has caught up.
 func (c *cluster) serves(id int) {
-	require.Eventually(c.t, func() bool {
+	require.NoError(c.t, c.processes[id].Await(func(context.Context) error {
 		code, _ := c.send(id, http.MethodGet, "/kv/a", "")
-		return code == http.StatusOK || code == http.StatusNotFound
-	}, time.Minute, 10*time.Millisecond, "member %d does not serve; its output:\n%s", id, lazy(func() string { return c.output(id) }))
-}
-
-type lazy func() string
-
-func (l lazy) String() string { return l() }
-
-func (c *cluster) output(id int) string {
-	b, _ := os.ReadFile(filepath.Join(c.dir, fmt.Sprint(id, ".out")))
-	return string(b[max(0, len(b)-4000):])
+		if code != http.StatusOK && code != http.StatusNotFound {
+			return fmt.Errorf("member %d answered a read with status %d", id, code)
+		}
+		return nil
+	}))
 }
 
 // send returns the status, 0 if there is none.
@@ -218,7 +202,7 @@ func (c *cluster) waitForAnswers(n int) {
 		select {
 		case <-c.answered:
 		case <-late:
-			require.Fail(c.t, "two of three members are up and clients get no answers", "1: %s\n2: %s\n3: %s", c.output(1), c.output(2), c.output(3))
+			require.Fail(c.t, "two of three members are up and clients get no answers")
 		}
 	}
 }

@@ -19,6 +19,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/ch01-intro/support/testenv/loopback"
 )
 
@@ -60,9 +61,8 @@ func finish(t *testing.T, cmd *exec.Cmd) (stdout, stderr string, status int) {
 
 // server is a running process.
 type server struct {
-	cmd    *exec.Cmd
+	*testenv.Process
 	client string // HOST:PORT
-	log    string // file
 }
 
 func startServer(t *testing.T, args ...string) *server {
@@ -73,29 +73,21 @@ func startServer(t *testing.T, args ...string) *server {
 // startServerIn is startServer with further environment variables.
 func startServerIn(t *testing.T, environ []string, args ...string) *server {
 	t.Helper()
-	s := &server{client: loopback.Free(t)}
-	s.cmd = command(t, append([]string{
-		"--listen-client-urls", "http://" + s.client, "--advertise-client-urls", "http://" + s.client,
-		"--listen-peer-urls", "http://" + loopback.Free(t),
-	}, args...)...)
-	s.cmd.Env = append(s.cmd.Env, environ...)
-	s.log = filepath.Join(s.cmd.Dir, "log")
-	f, err := os.Create(s.log)
+	exe, err := os.Executable()
 	require.NoError(t, err)
-	defer f.Close()
-	s.cmd.Stderr = f
-	require.NoError(t, s.cmd.Start())
-	t.Cleanup(func() { _ = s.cmd.Process.Kill(); _ = s.cmd.Wait() })
-	require.Eventually(t, func() bool { return strings.Contains(s.lines(t), "ready to serve client requests") },
+	s := &server{client: loopback.Free(t)}
+	s.Process = testenv.Launch(t, &testenv.Process{
+		Binary: exe,
+		Args: append([]string{
+			"--listen-client-urls", "http://" + s.client, "--advertise-client-urls", "http://" + s.client,
+			"--listen-peer-urls", "http://" + loopback.Free(t),
+		}, args...),
+		Environ: append(environ, "RUN_AS_THE_COMMAND=1"),
+		WorkDir: t.TempDir(),
+	})
+	require.Eventually(t, func() bool { return strings.Contains(s.Log(), "ready to serve client requests") },
 		10*time.Second, 10*time.Millisecond, "scripts wait for this line")
 	return s
-}
-
-func (s *server) lines(t *testing.T) string {
-	t.Helper()
-	b, err := os.ReadFile(s.log)
-	require.NoError(t, err)
-	return string(b)
 }
 
 // TestReadyMeansReady: the server answers requests when it has logged this line, because scripts
@@ -106,10 +98,10 @@ func TestReadyMeansReady(t *testing.T) {
 	require.NoError(t, err)
 	defer resp.Body.Close()
 	require.Equal(t, 200, resp.StatusCode)
-	require.Contains(t, s.lines(t), "published")
-	require.Eventually(t, func() bool { return strings.Contains(s.lines(t), "enabled capabilities for version") },
+	require.Contains(t, s.Log(), "published")
+	require.Eventually(t, func() bool { return strings.Contains(s.Log(), "enabled capabilities for version") },
 		5*time.Second, 10*time.Millisecond)
-	require.DirExists(t, filepath.Join(s.cmd.Dir, "default.etcd", "member", "wal"))
+	require.DirExists(t, filepath.Join(s.WorkDir, "default.etcd", "member", "wal"))
 }
 
 // TestTheServiceManagerIsNotified: Debian's unit of etcd has the type notify.
@@ -127,11 +119,11 @@ func TestTheServiceManagerIsNotified(t *testing.T) {
 	}
 	s := startServerIn(t, []string{"NOTIFY_SOCKET=" + socket})
 	require.Equal(t, "READY=1", nextState())
-	require.NoError(t, s.cmd.Process.Signal(syscall.SIGTERM))
+	require.NoError(t, s.Signal(syscall.SIGTERM))
 	require.Equal(t, "STOPPING=1", nextState())
 
 	s = startServerIn(t, []string{"NOTIFY_SOCKET=" + socket + ".gone"})
-	require.Eventually(t, func() bool { return strings.Contains(s.lines(t), "tell the service manager READY=1") },
+	require.Eventually(t, func() bool { return strings.Contains(s.Log(), "tell the service manager READY=1") },
 		10*time.Second, 10*time.Millisecond, "a missing socket is only a warning")
 }
 
@@ -139,13 +131,11 @@ func TestSignalsStopCleanlyWithTheirStatus(t *testing.T) {
 	for _, sig := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM} {
 		s := startServer(t)
 		start := time.Now()
-		require.NoError(t, s.cmd.Process.Signal(sig))
-		_ = s.cmd.Wait()
-		ws := s.cmd.ProcessState.Sys().(syscall.WaitStatus)
-		require.True(t, ws.Signaled(), "the signal ends the process, as with etcd: %v", s.cmd.ProcessState)
-		require.Equal(t, sig, ws.Signal())
+		require.NoError(t, s.Signal(sig))
+		<-s.Done()
+		require.Equal(t, "signal: "+sig.String(), s.ExitStatus(), "the signal ends the process, as with etcd")
 		require.Less(t, time.Since(start), 3*time.Second)
-		require.Contains(t, s.lines(t), "msg=stopped")
+		require.Contains(t, s.Log(), "msg=stopped")
 	}
 }
 
@@ -213,7 +203,7 @@ func TestMistakesAreOneLine(t *testing.T) {
 
 func TestADataDirectoryInUse(t *testing.T) {
 	s := startServer(t)
-	cmd := command(t, "--data-dir", filepath.Join(s.cmd.Dir, "default.etcd"),
+	cmd := command(t, "--data-dir", filepath.Join(s.WorkDir, "default.etcd"),
 		"--listen-client-urls", "http://127.0.0.1:0", "--advertise-client-urls", "http://x:1", "--listen-peer-urls", "http://127.0.0.1:0")
 	_, stderr, status := finish(t, cmd)
 	require.Equal(t, 1, status)

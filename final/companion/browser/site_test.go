@@ -1,7 +1,6 @@
 package browser
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"io/fs"
@@ -123,9 +122,7 @@ func startNginx(t *testing.T, root string) http.Handler {
 	require.NoError(t, os.WriteFile(work+"/nginx.conf", fmt.Appendf(nil, `daemon off; master_process off; pid pid; events {}
 		http { include /etc/nginx/mime.types; access_log off; server { listen %s; root %s; }
 		client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; uwsgi_temp_path t; scgi_temp_path t; }`, address, root), 0o600))
-	nginx := testenv.Command(context.Background(), program, "-p", work, "-c", "nginx.conf", "-e", "log")
-	require.NoError(t, nginx.Start())
-	t.Cleanup(func() { nginx.Process.Kill(); nginx.Wait() })
+	testenv.Launch(t, &testenv.Process{Binary: program, Args: []string{"-p", work, "-c", "nginx.conf", "-e", "log"}})
 	require.Eventually(t, func() bool { _, err := http.Head("http://" + address); return err == nil }, patience, 10*time.Millisecond)
 
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: address})
