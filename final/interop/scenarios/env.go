@@ -1,9 +1,10 @@
-package scenarios
+package main
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 	"time"
 
@@ -17,8 +18,16 @@ const scenarioTimeout = 30 * time.Second
 
 // Server is the server on which a scenario runs.
 type Server struct {
-	Endpoint string       // host:port
-	Restart  func() error // ends the process and starts it again; nil: not possible
+	Endpoint   string // host:port
+	RestartURL string // a POST to it returns when the server has been restarted
+}
+
+func (s Server) restart() error {
+	response, err := http.Post(s.RestartURL, "", nil)
+	if err != nil {
+		return fmt.Errorf("restarting the server: %w", err)
+	}
+	return response.Body.Close()
 }
 
 // env is the environment of one scenario: its client, its keys and its transcript.
@@ -58,7 +67,7 @@ func (s *env) tearDown() {
 }
 
 func (s *env) config() clientv3.Config {
-	return clientv3.Config{Endpoints: []string{s.server.Endpoint}, DialTimeout: scenarioTimeout / 2, Context: s.ctx, Logger: silent}
+	return clientv3.Config{Endpoints: []string{s.server.Endpoint}, DialTimeout: scenarioTimeout / 2, Context: s.ctx}
 }
 
 // newClient returns a client with a new connection.

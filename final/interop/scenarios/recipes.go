@@ -1,4 +1,4 @@
-package scenarios
+package main
 
 import (
 	recipe "go.etcd.io/etcd/client/v3/experimental/recipes"

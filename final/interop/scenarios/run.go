@@ -1,13 +1,9 @@
-package scenarios
+package main
 
 import (
 	"context"
-	"embed"
-	"errors"
 	"fmt"
 	"strings"
-
-	"go.uber.org/zap"
 )
 
 // Scenario is a program that uses one feature of etcd.
@@ -17,12 +13,6 @@ type Scenario struct {
 	Restarts bool // it restarts the server
 	play     func(s *env)
 }
-
-// ErrCannotRestart is returned for a scenario that restarts the server, if Server.Restart is nil.
-var ErrCannotRestart = errors.New("the scenario has to restart the server, which is not possible here")
-
-// silent is the logger of all clients: only their results count.
-var silent = zap.NewNop()
 
 // All returns all scenarios, simple ones first.
 func All() []Scenario {
@@ -56,24 +46,9 @@ func All() []Scenario {
 	}
 }
 
-//go:embed transcripts/*.txt
-var transcripts embed.FS
-
-// Expected returns the transcript of etcd 3.4.
-func (sc Scenario) Expected() string {
-	text, err := transcripts.ReadFile("transcripts/" + sc.Name + ".txt")
-	if err != nil {
-		return "" // a new scenario without a recorded transcript
-	}
-	return string(text)
-}
-
 // Play runs the scenario on a server and returns its transcript, which is incomplete after an
 // error.
 func (sc Scenario) Play(ctx context.Context, server Server) (transcript string, err error) {
-	if sc.Restarts && server.Restart == nil {
-		return "", ErrCannotRestart
-	}
 	ctx, cancel := context.WithTimeout(ctx, scenarioTimeout)
 	defer cancel()
 	s, err := setUp(ctx, server, sc.Name)

@@ -1,4 +1,4 @@
-package scenarios
+package main
 
 import (
 	"context"
@@ -115,7 +115,7 @@ func watchRestart(s *env) {
 	s.created("idle", idle)
 	s.events("all", w, 1)
 	for _, value := range []string{"2", "3"} {
-		s.must(s.server.Restart())
+		s.must(s.server.restart())
 		s.record("restarted")
 		writer := s.newClient()
 		_, err = writer.Put(s.ctx, s.key("a"), value, clientv3.WithIgnoreLease())

@@ -1,4 +1,4 @@
-package scenarios
+package main
 
 import (
 	clientv3 "go.etcd.io/etcd/client/v3"

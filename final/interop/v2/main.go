@@ -3,11 +3,8 @@
 //
 //	go run . -endpoint http://127.0.0.1:2379 keys watch     (no names: all uses)
 //
-// The test of this directory builds the program twice: with the official client, and with this
-// project's client, which needs only another import. Both programs run on this project's server and
-// on Debian's etcd. All four outputs have to be equal to transcript.txt.
-//
-// It is a separate module, so that this project does not depend on the official client.
+// The test of the parent directory builds it with the official client and with this project's, and
+// compares the output on both servers with transcript.txt.
 package main
 
 import (

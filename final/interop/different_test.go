@@ -1,4 +1,4 @@
-package main
+package interop
 
 import "strings"
 
@@ -6,7 +6,7 @@ import "strings"
 // another type. The name of a type includes its fields and methods.
 //
 // Some packages are missing as a whole: kubernetes and experimental/recipes can be compiled from
-// etcd's source with our client, as TestAllEqual does; clientv3util is Compare(Version(key), ">",
+// etcd's source with our client, as TestV3 does; clientv3util is Compare(Version(key), ">",
 // 0) and its opposite; snapshot is the command "etcdctl snapshot save"; yaml would need a parser;
 // credentials and mock are internal.
 var different = []struct{ reason, names string }{

@@ -1,4 +1,4 @@
-package main
+package interop
 
 import (
 	"maps"
@@ -7,24 +7,22 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"insideetcd/final/interop/scenarios/swap"
 )
 
 // packages are those of the official client that this project has, too; "" is the client itself.
 var packages = []string{"", "/concurrency", "/mirror", "/namespace", "/naming/endpoints", "/naming/resolver"}
 
-// TestProgramsCompileWithTheOtherImport: our client has every exported name, field and method of
+// TestV3ProgramsCompileWithTheOtherImport: our client has every exported name, field and method of
 // the official one with the same type, except for those in different. It may have more.
-func TestProgramsCompileWithTheOtherImport(t *testing.T) {
+func TestV3ProgramsCompileWithTheOtherImport(t *testing.T) {
 	var paths []string
 	for _, p := range packages {
-		paths = append(paths, officialClient+p, ourClient+p)
+		paths = append(paths, officialV3+p, ourV3+p)
 	}
-	exported, met := swap.Load(t, imports, paths...), knownDifferences()
+	exported, met := Load(t, importsV3, paths...), knownDifferences()
 	equal, others := 0, 0
 	for _, p := range packages {
-		official, ours := exported[officialClient+p], exported[ourClient+p]
+		official, ours := exported[officialV3+p], exported[ourV3+p]
 		require.NotEmpty(t, official, p)
 		for _, name := range slices.Sorted(maps.Keys(official)) {
 			if official[name] == ours[name] {

@@ -1,4 +1,4 @@
-package swap
+package interop
 
 import (
 	"go/importer"

@@ -1,6 +1,4 @@
-// Package swap replaces the official client by this project's: it builds programs for the official
-// client with other imports, and compares the exported names of two packages.
-package swap
+package interop
 
 import (
 	"encoding/json"
@@ -12,6 +10,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 )
+
+// module is the import path of this directory, in which the tests run.
+const module = "insideetcd/final/interop"
 
 // Imports are pairs of import paths: the one in the source, and its replacement. A pair also
 // replaces packages below the path, so a longer path comes before a shorter one.
@@ -26,17 +27,24 @@ func (pairs Imports) in(source string) string {
 	return strings.NewReplacer(quoted...).Replace(source)
 }
 
-// Build builds the program in the working directory, which is the root of its module. The program
-// and the given packages are compiled with the replaced imports. A package whose own path is
-// replaced by one of this module is compiled as that package; its directory need not exist.
-func Build(t *testing.T, imports Imports, packages ...string) (program string) {
+// Build builds the first of the packages, which is a program, and returns the path of the binary. All
+// the packages are compiled with the replaced imports. A package whose own path is replaced by one of
+// this module is compiled as that package; its directory need not exist.
+func Build(t *testing.T, imports Imports, packages ...string) string {
 	dir := t.TempDir()
-	program = filepath.Join(dir, "program.exe")
 	text, err := json.Marshal(map[string]any{"Replace": replaced(t, dir, imports, packages)})
 	require.NoError(t, err)
 	overlay := filepath.Join(dir, "overlay.json")
 	require.NoError(t, os.WriteFile(overlay, text, 0o600))
-	out, err := exec.Command("go", "build", "-o", program, "-overlay", overlay, ".").CombinedOutput()
+	return goBuild(t, ".", "-overlay", overlay, packages[0])
+}
+
+// goBuild runs "go build" with further arguments in dir, and returns the path of the binary.
+func goBuild(t *testing.T, dir string, args ...string) string {
+	program := filepath.Join(t.TempDir(), "program.exe")
+	build := exec.Command("go", append([]string{"build", "-o", program}, args...)...)
+	build.Dir = dir
+	out, err := build.CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	return program
 }
@@ -45,13 +53,10 @@ func Build(t *testing.T, imports Imports, packages ...string) (program string) {
 // that they replace.
 func replaced(t *testing.T, dir string, imports Imports, packages []string) map[string]string {
 	files := map[string]string{}
-	root, module := "", ""
-	for i, p := range list(t, append([]string{"."}, packages...)) {
+	for _, p := range list(t, packages) {
 		place := p.Dir
-		if i == 0 {
-			root, module = p.Dir, p.ImportPath
-		} else if path := strings.Trim(imports.in(`"`+p.ImportPath+`"`), `"`); path != p.ImportPath {
-			place = filepath.Join(root, filepath.FromSlash(strings.TrimPrefix(path, module)))
+		if path := strings.Trim(imports.in(`"`+p.ImportPath+`"`), `"`); path != p.ImportPath {
+			place = strings.TrimPrefix(path, module+"/") // relative to the directory of the build
 		}
 		for _, file := range p.GoFiles {
 			source, err := os.ReadFile(filepath.Join(p.Dir, file))
