@@ -14,6 +14,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/support/testenv"
 )
 
 // The members that a test starts are this program again, as those of the command are.
@@ -105,6 +107,7 @@ func (c *console) insist(line, pattern string) (found []string) {
 }
 
 func TestMembersFailAndReturn(t *testing.T) {
+	t.Parallel()
 	c := start(t, t.TempDir())
 	c.insist("status", `m\d .*running .*leader`)
 	// A follower has received the entry before it is committed.
@@ -130,6 +133,7 @@ func TestMembersFailAndReturn(t *testing.T) {
 }
 
 func TestRequestsCanBeTyped(t *testing.T) {
+	t.Parallel()
 	c := start(t, t.TempDir(), "-n", "1")
 	for line, message := range map[string]string{
 		"put a":                  "a word is missing, or there are too many",
@@ -165,6 +169,8 @@ func TestRequestsCanBeTyped(t *testing.T) {
 }
 
 func TestAWatchGoesOnWhileMembersFail(t *testing.T) {
+	testenv.Long(t)
+	t.Parallel()
 	c := start(t, t.TempDir())
 	c.insist("watch a", `Watching a from revision 2 on`)
 	put := func() (watched string) {
@@ -193,6 +199,7 @@ func TestAWatchGoesOnWhileMembersFail(t *testing.T) {
 
 // The reader's browser can reach every port on loopback.
 func TestAWebPageCanDoNothingToTheCluster(t *testing.T) {
+	t.Parallel()
 	c := start(t, t.TempDir(), "-n", "1", "-v")
 	page, client, peer := c.page(), "http://"+c.endpoint(), c.await(`listen-peer-urls=\S*(http://[0-9.:]+)`)[1]
 	send := func(target string, r http.Request) *http.Response {
@@ -221,6 +228,7 @@ func TestAWebPageCanDoNothingToTheCluster(t *testing.T) {
 
 // The members' data have the URLs of their peers, so the ports must stay the same.
 func TestAClusterKeepsItsAddresses(t *testing.T) {
+	testenv.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
 	var endpoints []string

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/support/testenv"
 )
 
 // startStorm runs the command in an empty folder, which is also that of temporary files.
@@ -21,6 +23,7 @@ func startStorm(t *testing.T, ctx context.Context, args ...string) (*console, ch
 }
 
 func TestAStorm(t *testing.T) {
+	testenv.Long(t)
 	ctx, interrupt := context.WithCancel(t.Context())
 	c, status := startStorm(t, ctx, "-for", "1h", "-faults", "kill,partition,compact")
 	page := c.await(`(http\S+)`)[1]
@@ -38,6 +41,7 @@ func TestAStorm(t *testing.T) {
 }
 
 func TestAStormNoticesAWriteThatItHasNotMade(t *testing.T) {
+	testenv.Long(t)
 	c, status := startStorm(t, t.Context(), "-for", "1h", "-n", "1", "-faults", "", "-clients", "put")
 	endpoint := c.await(`members: (\S+)`)[1]
 	c.await(`violations`)
