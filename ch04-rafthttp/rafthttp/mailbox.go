@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"insideetcd/ch01-intro/ids"
-	"insideetcd/ch01-intro/support/logbound"
+	"insideetcd/ch01-intro/logbound"
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 

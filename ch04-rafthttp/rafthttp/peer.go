@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/ids"
-	"insideetcd/ch01-intro/support/logbound"
+	"insideetcd/ch01-intro/logbound"
 	"insideetcd/ch03-etcdraft/raft"
 	pb "insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch04-rafthttp/rafthttp/stats"

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/ids"
-	"insideetcd/ch01-intro/support/logbound"
+	"insideetcd/ch01-intro/logbound"
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 

@@ -34,7 +34,7 @@ func ready(story lang.Story, m *member) error {
 			return err
 		}, recorder)
 		// trail.Follow learns the index of a call when its entry is applied, which the second never is.
-		hops = slices.DeleteFunc(hops, func(h trail.Hop) bool { return h.Call != call && h.Index != index })
+		hops = slices.DeleteFunc(hops, func(h hop.Hop) bool { return h.Call != call && h.Index != index })
 		drawPaused(story, value, hops, err, early)
 	}
 	story.Scene(twoPuts)

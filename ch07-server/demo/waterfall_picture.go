@@ -7,7 +7,6 @@ import (
 
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/trace/trail"
 )
 
 // Way is a frame of the picture waterfall: the hops of one request, each in the row of its goroutine. It has their order,
@@ -45,7 +44,7 @@ const requestID = "ID #1"
 const Refused hop.Step = "refused"
 
 // WayOf takes the hops of one call at a single member, where each causes the next.
-func WayOf(request string, hops []trail.Hop) Way {
+func WayOf(request string, hops []hop.Hop) Way {
 	w := Way{Request: request}
 	for _, h := range hops {
 		if w.Has(h.Step) { // a slow member repeats a ReadIndex request
@@ -65,7 +64,7 @@ func WayOf(request string, hops []trail.Hop) Way {
 	return w
 }
 
-func rowOf(h trail.Hop) string {
+func rowOf(h hop.Hop) string {
 	rows := map[string]string{
 		"raft.(*node).run": "node", "etcdserver.(*raftNode).run": "loop", "etcdserver.(*raftNode).save": "disk",
 		"etcdserver.(*EtcdServer).applyLoop": "apply", "etcdserver.(*readers).linearizableReadLoop": "reads",
@@ -125,7 +124,7 @@ func (w Way) draw(story lang.Story, name string, sentence lang.Text) {
 }
 
 // drawPaused draws a put of the scene ready. A response that came before the save ends the way.
-func drawPaused(story lang.Story, value string, hops []trail.Hop, err error, early bool) {
+func drawPaused(story lang.Story, value string, hops []hop.Hop, err error, early bool) {
 	w := WayOf("put k "+value, hops)
 	switch {
 	case early:

@@ -93,7 +93,7 @@ func TestARequestIsFollowedThroughAllMembers(t *testing.T) {
 
 // followed returns the hops of the request in do, while there are other
 // requests.
-func followed(t *testing.T, recorder *trail.Recorder, do func(context.Context) error) []trail.Hop {
+func followed(t *testing.T, recorder *trail.Recorder, do func(context.Context) error) []hop.Hop {
 	const call, another = 1, 2
 	hops, err := trail.Record(func() error {
 		if err := do(hop.With(context.Background(), another)); err != nil {
@@ -106,7 +106,7 @@ func followed(t *testing.T, recorder *trail.Recorder, do func(context.Context) e
 }
 
 // byGoroutine has a line for each time that the request goes to another goroutine.
-func byGoroutine(hops []trail.Hop) (lines []string) {
+func byGoroutine(hops []hop.Hop) (lines []string) {
 	last := ""
 	for _, h := range hops {
 		if h.Goroutine == last {
@@ -120,7 +120,7 @@ func byGoroutine(hops []trail.Hop) (lines []string) {
 }
 
 // functionAt is the function that the source has at the place of a hop, as "(*T).F" or "F".
-func functionAt(t *testing.T, h trail.Hop) string {
+func functionAt(t *testing.T, h hop.Hop) string {
 	files := token.NewFileSet()
 	file, err := parser.ParseFile(files, filepath.Join("..", "..", filepath.FromSlash(h.File)), nil, parser.SkipObjectResolution)
 	require.NoError(t, err)

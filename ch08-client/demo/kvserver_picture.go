@@ -5,13 +5,12 @@ import (
 
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/trace/trail"
 	server "insideetcd/ch07-server/demo"
 	"insideetcd/ch08-client/clientv3"
 )
 
 // drawRequest shows how far a request has got: the hops of the member, between the client's call and its return.
-func drawRequest(story lang.Story, name string, hops []trail.Hop, r clientv3.OpResponse, err error) {
+func drawRequest(story lang.Story, name string, hops []hop.Hop, r clientv3.OpResponse, err error) {
 	w, sentence := server.WayOf(name, hops), takesNoEntry
 	switch {
 	case len(hops) == 0:

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"insideetcd/ch01-intro/support/trace/trail"
+	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/version"
 	"insideetcd/ch04-rafthttp/transport"
 	"insideetcd/ch07-server/auth"
@@ -163,12 +163,12 @@ type Config struct {
 	UnsafeNoFsync bool
 
 	// TraceFile receives what this member does with each proposal, and its elections, in the format
-	// of package ch01-intro/support/trace; "": nothing is written.
+	// of hop.File; "": nothing is written.
 	TraceFile string
 
-	// These two are for command cluster. Trail records the way of requests through the server; it may be nil.
+	// These two are for command cluster. Hop is called at each step of a request; it may be nil.
 	// Inside returns the handler of /debug/inside/, for root on this machine; nil: there is no such path.
-	Trail  *trail.Recorder
+	Hop    hop.Hook
 	Inside func(*etcdserver.EtcdServer) http.Handler
 
 	Logger *slog.Logger // nil: slog.Default()

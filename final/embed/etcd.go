@@ -17,11 +17,10 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/test/bufconn"
 
 	"insideetcd/ch01-intro/hop"
-	"insideetcd/ch01-intro/support/logbound"
-	"insideetcd/ch01-intro/support/memnet"
-	"insideetcd/ch01-intro/support/trace"
+	"insideetcd/ch01-intro/logbound"
 	"insideetcd/ch01-intro/version"
 	"insideetcd/ch04-rafthttp/transport"
 	"insideetcd/ch05-wal-snap/wal"
@@ -40,6 +39,10 @@ import (
 
 // drainTimeout is how long running calls may take after Close was called.
 const drainTimeout = 3 * time.Second
+
+// gatewayBufferBytes is the capacity of the connection between the JSON gateway and the gRPC
+// server, in each direction. It does not limit the size of a message: a writer waits for space.
+const gatewayBufferBytes = 64 << 10
 
 // Etcd is a running server.
 type Etcd struct {
@@ -66,7 +69,7 @@ type Etcd struct {
 	wg           sync.WaitGroup
 	once         sync.Once
 
-	trace *trace.File // nil unless TraceFile is set
+	trace *hop.File // nil unless TraceFile is set
 }
 
 // StartEtcd starts a server and returns while it is still starting: ReadyNotify is closed when it
@@ -109,7 +112,7 @@ func StartEtcd(cfg *Config) (e *Etcd, err error) {
 		}
 	}
 	if cfg.TraceFile != "" {
-		if e.trace, err = trace.OpenFile(cfg.TraceFile, "member "+cfg.Name); err != nil {
+		if e.trace, err = hop.OpenFile(cfg.TraceFile, cfg.Name); err != nil {
 			return e, fmt.Errorf("--trace-file: %w", err)
 		}
 	}
@@ -374,14 +377,12 @@ func (e *Etcd) dialSelf() (err error) {
 	if !e.cfg.EnableGRPCGateway {
 		return nil
 	}
-	self := memnet.New().Host("self")
-	if e.selfListener, err = self.Listen("grpc"); err != nil {
-		return fmt.Errorf("connection of the JSON gateway: %w", err)
-	}
+	listener := bufconn.Listen(gatewayBufferBytes)
+	e.selfListener = listener
 	e.self, err = grpc.NewClient("passthrough:///grpc",
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) {
-			return self.DialContext(ctx, "mem", addr)
+		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
+			return listener.DialContext(ctx)
 		}),
 		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(codec.Codec{}),
 			grpc.MaxCallRecvMsgSize(math.MaxInt32), grpc.MaxCallSendMsgSize(math.MaxInt32)))
@@ -426,18 +427,15 @@ func (e *Etcd) Close() {
 	})
 }
 
-// hook is nil unless there is a trace or a trail to write.
+// hook returns the hook that reports hops to the trace file and to Config.Hop. It is nil if
+// neither is set.
 func (e *Etcd) hook() hop.Hook {
-	if e.trace == nil && e.cfg.Trail == nil {
-		return nil
+	if e.trace == nil {
+		return e.cfg.Hop
 	}
 	return func(step hop.Step, of hop.IDs) {
-		if e.trace != nil {
-			e.trace.Hook(step, of)
-		}
-		if e.cfg.Trail != nil {
-			e.cfg.Trail.Hook(step, of)
-		}
+		e.trace.Hook(step, of)
+		e.cfg.Hop.At(step, of)
 	}
 }
 

@@ -1,5 +1,6 @@
 // Package trace defines the format of traces: the events of a cluster in their order. The simulator
-// writes them, a server writes them with --trace-file, and checkers and visualizers read them.
+// writes them, and checkers and visualizers read them. A server started with --trace-file writes
+// hops instead (see package hop), and [Read] converts those to events.
 //
 // # Schema, version 1
 //
@@ -34,13 +35,14 @@
 //	rule       itself                                          text: a rule of the paper that fired
 //	violation  itself                                          text: the invariant and the numbers; value: its number
 //
-// The simulator writes all kinds. The file of a server (file.go) only has the events of its
+// The simulator writes all kinds. The trace of a server only has the events of its
 // proposals, and the elections. There, value is the ID of the request, also at apply.
 //
 // Two traces with the same [Hash] are of the same run. The hash leaves out text and events of kind
 // rule, so it does not depend on whether the engine explains its rules.
 //
-// event.go has the format, file.go the files of servers, and picture.go prints a trace for people.
+// event.go has the format, file.go converts and merges the files of servers, and picture.go prints
+// a trace for people.
 package trace
 
 import (
@@ -50,6 +52,8 @@ import (
 	"fmt"
 	"io"
 	"math/bits"
+
+	"insideetcd/ch01-intro/hop"
 )
 
 // Version of the schema that this package writes, and the newest that it reads.
@@ -143,10 +147,12 @@ func (w *Writer) Flush() error {
 	return errors.Join(w.err, w.buffer.Flush())
 }
 
-// Read reads a whole trace. A last line that is incomplete, after a crash of the writer, is
-// ignored. For any other line that is not an event, the error has its number.
+// Read reads a whole trace, or the file of hops that a server has written. A last line that is
+// incomplete, after a crash of the writer, is ignored. For any other line that is neither an event
+// nor a hop, the error has its number.
 func Read(r io.Reader) ([]Event, error) {
 	var events []Event
+	var server serverRun
 	lines := bufio.NewReader(r)
 	for number := 1; ; number++ {
 		line, err := lines.ReadBytes('\n')
@@ -156,6 +162,15 @@ func Read(r io.Reader) ([]Event, error) {
 		if err != nil {
 			return events, fmt.Errorf("trace: line %d: %w", number, err)
 		}
+
+		var h hop.Hop
+		if json.Unmarshal(line, &h) == nil && h.Step != "" {
+			if e, ok := server.event(h); ok {
+				events = append(events, e)
+			}
+			continue
+		}
+
 		var e Event
 		if err := json.Unmarshal(line, &e); err != nil {
 			return events, fmt.Errorf("trace: line %d is not an event: %w", number, err)

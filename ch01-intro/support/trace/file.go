@@ -2,50 +2,15 @@ package trace
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"os"
 	"slices"
-	"sync"
 	"time"
 
 	"insideetcd/ch01-intro/hop"
-	"insideetcd/ch01-intro/support/trace/trail"
 )
 
-// File is the trace of a running server: its method Hook is the hop.Hook of that server. A server
-// that is started again appends to its file, so the events before a crash are still there.
-type File struct {
-	name string
-
-	mu    sync.Mutex // guards all below
-	file  *os.File
-	lines *Writer
-	began time.Time
-	node  uint64 // ID of the server
-	seq   uint64 // of the last event
-}
-
-// OpenFile opens or creates the trace file of the server with this name.
-func OpenFile(path, name string) (*File, error) {
-	file, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
-	if err != nil {
-		return nil, fmt.Errorf("trace: %w", err)
-	}
-	return &File{name: name, file: file, lines: NewWriter(file)}, nil
-}
-
-// Close closes the file, and returns the first error since OpenFile. Hook MUST NOT be called after
-// it.
-func (f *File) Close() error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return errors.Join(f.lines.Flush(), f.file.Close())
-}
-
-// events maps steps to events. Steps that are not listed, such as those of a read, are not in the
-// file.
-var events = map[hop.Step]Event{
+// eventOfStep has the kind of event for each step that appears in a trace.
+var eventOfStep = map[hop.Step]Event{
 	hop.Started: {Kind: Run},
 
 	hop.Voted:        {Kind: Term},
@@ -67,39 +32,40 @@ var events = map[hop.Step]Event{
 	hop.Answered:     {Kind: Return},
 }
 
-// Hook writes a step of the server. Each line is written at once, so it survives if the process is
-// killed.
-func (f *File) Hook(step hop.Step, of hop.IDs) {
-	e, known := events[step]
-	if !known {
-		return
-	}
-	place := trail.CallSite()
-	e.Place = fmt.Sprint(place.File, ":", place.Line)
-	e.Peer, e.Term, e.Index, e.Value = of.Peer, of.Term, of.Index, of.Request
+// serverRun converts the hops in a server's file (see hop.File) to events.
+type serverRun struct {
+	began time.Time // when the server was last started
+	node  uint64    // the server's ID
+	seq   uint64    // the Seq of the previous event
+}
 
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	now := time.Now()
+// event returns the event for the next hop of the file, or false if traces do not show its step.
+func (r *serverRun) event(h hop.Hop) (Event, bool) {
+	e, known := eventOfStep[h.Step]
+	if !known {
+		return Event{}, false
+	}
+	e.V, e.Place = Version, fmt.Sprint(h.File, ":", h.Line)
+	e.Peer, e.Term, e.Index, e.Value = h.Peer, h.Term, h.Index, h.Request
+
 	switch e.Kind {
 	case Run:
-		f.began, f.node, f.seq = now, of.Peer, 0
-		e.Peer, e.Value, e.Text = 0, uint64(f.began.UnixMicro()), f.name
+		*r = serverRun{began: h.At, node: h.Peer}
+		e.Peer, e.Value, e.Text = 0, uint64(h.At.UnixMicro()), "member "+h.Member
 	case Append:
 		if e.Peer == 0 { // proposed at the leader itself
-			e.Peer = f.node
+			e.Peer = r.node
 		}
 	case Save, Send, Deliver:
-		e.Last, e.Text = of.Index, fmt.Sprint("entry ", of.Index)
+		e.Last, e.Text = h.Index, fmt.Sprint("entry ", h.Index)
 	case Saved:
-		e.Last = of.Index
+		e.Last = h.Index
 	case Commit:
-		e.Index, e.Last = of.Index-1, of.Index
+		e.Index, e.Last = h.Index-1, h.Index
 	}
-	f.seq++
-	e.Node, e.Seq, e.At = f.node, f.seq, now.Sub(f.began).Microseconds()
-	f.lines.Event(e)
-	_ = f.lines.Flush() // Close returns the error
+	r.seq++
+	e.Node, e.Seq, e.At = r.node, r.seq, h.At.Sub(r.began).Microseconds()
+	return e, true
 }
 
 // Merge joins the traces of several servers, in the order of their machines' clocks. It replaces

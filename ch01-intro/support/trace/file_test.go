@@ -14,7 +14,7 @@ import (
 // write passes the steps of a server to its file, with IDs like those of etcd, and returns the
 // events in the file.
 func write(t *testing.T, path, name string, steps func(hop.Hook)) []Event {
-	f, err := OpenFile(path, name)
+	f, err := hop.OpenFile(path, name)
 	require.NoError(t, err)
 	steps(f.Hook)
 	require.NoError(t, f.Close())
@@ -42,6 +42,7 @@ func TestTheFilesOfServersAreMerged(t *testing.T) {
 		hook.At(hop.Saving, hop.IDs{Term: 2, Index: 9})
 		hook.At(hop.Saved, hop.IDs{Term: 2, Index: 9})
 		hook.At(hop.Committed, hop.IDs{Term: 2, Index: 9})
+		hook.At(hop.Applying, hop.IDs{Term: 2, Index: 9}) // in the file, but not in the trace
 		hook.At(hop.Applied, hop.IDs{Term: 2, Index: 9, Request: request})
 	})
 	require.Equal(t, Event{V: Version, Seq: 3, At: follower[2].At, Kind: Save, Node: m2, Term: 2, Index: 9, Last: 9, Text: "entry 9",
@@ -52,12 +53,12 @@ func TestTheFilesOfServersAreMerged(t *testing.T) {
 	for _, e := range Merge(leader, follower) {
 		told.WriteString(strings.Repeat(" ", int(e.Node-1)*30) + Sentence(e) + "\n")
 	}
-	require.Equal(t, `run m1
+	require.Equal(t, `run member m1
 IS LEADER of term 2
 is asked #1 propose
 appends 9, proposed at S1
 → S2 MsgApp term 2 (entry 9)
-                              run m2
+                              run member m2
                               ← S1 MsgApp term 2 (entry 9)
                               writes entry 9
                               has it on disk
@@ -73,4 +74,15 @@ func TestAServerThatStartsAgainAppendsToItsFile(t *testing.T) {
 	events := write(t, path, "m1", start)
 	require.Len(t, events, 2)
 	require.Equal(t, events[1].Value-events[0].Value, uint64(Merge(events)[1].At))
+}
+
+func TestTheFileOfAnIdleServerDoesNotGrow(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "trace")
+	write(t, path, "m1", func(hook hop.Hook) {
+		hook.At(hop.Questioned, hop.IDs{Term: 2}) // a heartbeat
+		hook.AtCall(t.Context(), hop.Admitted, 0) // a health check
+	})
+	text, err := os.ReadFile(path)
+	require.NoError(t, err)
+	require.Empty(t, string(text))
 }

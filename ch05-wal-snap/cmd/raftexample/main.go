@@ -40,7 +40,6 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/hop"
-	"insideetcd/ch01-intro/support/trace"
 	"insideetcd/ch03-etcdraft/raftexample"
 )
 
@@ -166,7 +165,7 @@ func openTrace(o options) (hook hop.Hook, close func() error, err error) {
 	if o.traceFile == "" {
 		return nil, func() error { return nil }, nil
 	}
-	file, err := trace.OpenFile(o.traceFile, fmt.Sprint("member ", o.id))
+	file, err := hop.OpenFile(o.traceFile, fmt.Sprint(o.id))
 	if err != nil {
 		return nil, nil, fmt.Errorf("-trace-file: %w", err)
 	}

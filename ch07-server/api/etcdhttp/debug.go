@@ -9,14 +9,11 @@ import (
 	"net"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 	dto "github.com/prometheus/client_model/go"
-
-	"insideetcd/ch01-intro/support/trace/trail"
 )
 
 // debugVars answers with what Go's expvar package knows of the process, and the state of raft. The
@@ -116,11 +113,8 @@ func refuse(w http.ResponseWriter, message string) {
 	_, _ = w.Write(body) // the client has closed the connection
 }
 
-// Paths on client URLs: all that Inside protects, and TrailHandler.
-const (
-	InsidePath = "/debug/inside/"
-	TrailPath  = InsidePath + "trace"
-)
+// InsidePath is the prefix, on the client URLs, of the paths that Inside protects.
+const InsidePath = "/debug/inside/"
 
 // Inside lets only root use h, with a program on this machine that is no web page.
 func Inside(isRoot func(*http.Request) bool, h http.Handler) http.Handler {
@@ -132,43 +126,6 @@ func Inside(isRoot func(*http.Request) bool, h http.Handler) http.Handler {
 			http.Error(w, "Authentication is on: only root may look inside.", http.StatusUnauthorized)
 		default:
 			h.ServeHTTP(w, r)
-		}
-	})
-}
-
-// Limits of one trace: its duration, and the number of hops.
-const (
-	trailTime = 10 * time.Second
-	trailHops = 10_000
-)
-
-// TrailHandler answers a GET with the hops of requests at this member from now on, one line of
-// JSON each, until the client closes the connection. Hops contain no keys or values.
-func TrailHandler(r *trail.Recorder) http.Handler {
-	return OnlyGET(func(w http.ResponseWriter, request *http.Request) {
-		hops, end, ok := r.Open(trailHops)
-		if !ok {
-			http.Error(w, "requests are being followed already", http.StatusConflict)
-			return
-		}
-		defer end()
-		flush := http.NewResponseController(w).Flush
-		if flush() != nil { // the client may send its request now
-			return
-		}
-		over := time.After(trailTime)
-		lines := json.NewEncoder(w)
-		for range trailHops {
-			select {
-			case h := <-hops:
-				if lines.Encode(h) != nil || flush() != nil {
-					return
-				}
-			case <-over:
-				return
-			case <-request.Context().Done():
-				return
-			}
 		}
 	})
 }

@@ -1,7 +1,6 @@
 package etcdhttp
 
 import (
-	"bufio"
 	"encoding/json"
 	"log/slog"
 	"net/http"
@@ -10,9 +9,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"insideetcd/ch01-intro/hop"
-	"insideetcd/ch01-intro/support/trace/trail"
 )
 
 func serve(h http.Handler, method, target, body string) *httptest.ResponseRecorder {
@@ -58,28 +54,6 @@ func TestDebugVarsAreJSON(t *testing.T) {
 	}
 }
 
-func TestHopsAreSentWhileAClientReadsThem(t *testing.T) {
-	recorder := &trail.Recorder{Member: "m1"}
-	server := httptest.NewServer(TrailHandler(recorder))
-	defer server.Close()
-	recorder.Hook(hop.Saved, hop.IDs{Index: 1}) // no client reads
-	answer, err := http.Get(server.URL)
-	require.NoError(t, err)
-	recorder.Hook(hop.Saved, hop.IDs{Index: 2})
-	line, err := bufio.NewReader(answer.Body).ReadBytes('\n')
-	require.NoError(t, err)
-	var heard trail.Hop
-	require.NoError(t, json.Unmarshal(line, &heard))
-	require.Equal(t, "m1", heard.Member)
-	require.Equal(t, hop.IDs{Index: 2}, heard.IDs)
-
-	another, err := http.Get(server.URL)
-	require.NoError(t, err)
-	require.NoError(t, another.Body.Close())
-	require.Equal(t, http.StatusConflict, another.StatusCode)
-	require.NoError(t, answer.Body.Close())
-}
-
 func TestOnlyRootOnThisMachineLooksInside(t *testing.T) {
 	isRoot := func(r *http.Request) bool { return r.Header.Get("Authorization") == "" }
 	for name, row := range map[string]struct {
@@ -91,7 +65,7 @@ func TestOnlyRootOnThisMachineLooksInside(t *testing.T) {
 		"another machine": {func(r *http.Request) { r.RemoteAddr = "192.0.2.1:1" }, http.StatusForbidden},
 		"a web page":      {func(r *http.Request) { r.Header.Set("Origin", "http://example.com") }, http.StatusForbidden},
 	} {
-		request := httptest.NewRequest(http.MethodGet, TrailPath, nil)
+		request := httptest.NewRequest(http.MethodGet, InsidePath, nil)
 		request.RemoteAddr = "127.0.0.1:1"
 		row.change(request)
 		answer := httptest.NewRecorder()

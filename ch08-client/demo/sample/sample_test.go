@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/trace/trail"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
@@ -71,7 +72,7 @@ clientv3.(*watchStream).deliver: delivered
 	}
 }
 
-func goroutines(hops []trail.Hop) string {
+func goroutines(hops []hop.Hop) string {
 	var b strings.Builder
 	before := ""
 	for _, h := range hops {

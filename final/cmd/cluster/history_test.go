@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/trace/trail"
 )
 
 // cutOff disconnects a member, which has reached a term and follows a leader, or 0.
@@ -57,7 +57,7 @@ func TestTheSentenceFollowsAnEntry(t *testing.T) {
 func TestTheLastRequestsAreKept(t *testing.T) {
 	var past history
 	for at := range int64(mostWays + 1) {
-		past.addWay(way{hops: []trail.Hop{{At: time.UnixMilli(at)}}})
+		past.addWay(way{hops: []hop.Hop{{At: time.UnixMilli(at)}}})
 	}
 	require.Empty(t, past.way(0).hops)
 	require.NotEmpty(t, past.way(1).hops)

@@ -2,11 +2,13 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
 	"sync"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -21,14 +23,54 @@ import (
 	"insideetcd/ch07-server/etcdserver"
 )
 
-const statePath = etcdhttp.InsidePath + "state"
+const (
+	statePath = etcdhttp.InsidePath + "state"
+	trailPath = etcdhttp.InsidePath + "trace"
+)
 
 // inside runs in a member, and tells what no API of etcd does. It only reads, and only when it is asked.
 func inside(s *etcdserver.EtcdServer, hops *trail.Recorder) http.Handler {
 	mux, reader := http.NewServeMux(), &insideReader{server: s}
-	mux.Handle(etcdhttp.TrailPath, etcdhttp.TrailHandler(hops))
+	mux.Handle(trailPath, trailHandler(hops))
 	mux.HandleFunc(statePath, func(w http.ResponseWriter, r *http.Request) { respond(w, reader.read(r.Context())) })
 	return mux
+}
+
+// Limits of one trace: its duration, and the number of hops.
+const (
+	trailTime = 10 * time.Second
+	trailHops = 10_000
+)
+
+// trailHandler answers a GET with the hops of requests at this member from now on, one line of
+// JSON each, until the client closes the connection. Hops contain no keys or values.
+func trailHandler(r *trail.Recorder) http.Handler {
+	return etcdhttp.OnlyGET(func(w http.ResponseWriter, request *http.Request) {
+		hops, end, ok := r.Open(trailHops)
+		if !ok {
+			http.Error(w, "requests are being followed already", http.StatusConflict)
+			return
+		}
+		defer end()
+		flush := http.NewResponseController(w).Flush
+		if flush() != nil { // the client may send its request now
+			return
+		}
+		over := time.After(trailTime)
+		lines := json.NewEncoder(w)
+		for range trailHops {
+			select {
+			case h := <-hops:
+				if lines.Encode(h) != nil || flush() != nil {
+					return
+				}
+			case <-over:
+				return
+			case <-request.Context().Done():
+				return
+			}
+		}
+	})
 }
 
 // state is what a member tells: its raft node, the end of its log, and a few keys.

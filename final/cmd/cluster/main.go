@@ -254,8 +254,9 @@ func runMember(args []string, out io.Writer, withInside bool) int {
 	cfg.Logger = slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: slog.LevelInfo, ReplaceAttr: withoutTime}))
 	cfg.CORS, cfg.NoWebPages = nil, true
 	if withInside {
-		cfg.Trail = &trail.Recorder{Member: cfg.Name}
-		cfg.Inside = func(s *etcdserver.EtcdServer) http.Handler { return inside(s, cfg.Trail) }
+		recorder := &trail.Recorder{Member: cfg.Name}
+		cfg.Hop = recorder.Hook
+		cfg.Inside = func(s *etcdserver.EtcdServer) http.Handler { return inside(s, recorder) }
 	}
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)

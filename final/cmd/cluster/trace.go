@@ -15,7 +15,6 @@ import (
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/trace/trail"
-	"insideetcd/ch07-server/api/etcdhttp"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/demo/sample"
 	"insideetcd/final/localcluster"
@@ -46,8 +45,8 @@ func trace(ctx context.Context, c *localcluster.Cluster, s *screen, typed string
 // way is what has happened to one request.
 type way struct {
 	typed    string
-	hops     []trail.Hop // the first is the client's
-	untraced []string    // members that run, and do not show their part
+	hops     []hop.Hop // the first is the client's
+	untraced []string  // members that run, and do not show their part
 }
 
 // at is when the request was sent, in milliseconds since 1970. The page knows a way by this time.
@@ -100,10 +99,10 @@ func follow(ctx context.Context, c *localcluster.Cluster, in lang.Language, type
 // collector has the hops of all members, and of the client.
 type collector struct {
 	mu   sync.Mutex
-	hops []trail.Hop
+	hops []hop.Hop
 }
 
-func (c *collector) add(hops ...trail.Hop) {
+func (c *collector) add(hops ...hop.Hop) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.hops = append(c.hops, hops...)
@@ -131,7 +130,7 @@ func (c *collector) listenToAll(ctx context.Context, cluster *localcluster.Clust
 
 // listen adds the hops of a member until ctx ends. It returns when the member has begun to record them.
 func (c *collector) listen(ctx context.Context, m *localcluster.Member, reading *sync.WaitGroup) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, m.ClientURL+etcdhttp.TrailPath, nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, m.ClientURL+trailPath, nil)
 	if err != nil {
 		return err
 	}
@@ -144,8 +143,8 @@ func (c *collector) listen(ctx context.Context, m *localcluster.Member, reading 
 	}
 	reading.Go(func() {
 		defer response.Body.Close()
-		var h trail.Hop
-		for lines := json.NewDecoder(response.Body); lines.Decode(&h) == nil; h = (trail.Hop{}) {
+		var h hop.Hop
+		for lines := json.NewDecoder(response.Body); lines.Decode(&h) == nil; h = (hop.Hop{}) {
 			c.add(h)
 		}
 	})
@@ -170,7 +169,7 @@ func (c *collector) send(ctx context.Context, m *localcluster.Member, request fu
 
 // complete returns the hops of the request once no further ones arrive: a follower may be slower
 // than the response.
-func (c *collector) complete() []trail.Hop {
+func (c *collector) complete() []hop.Hop {
 	for count := -1; ; time.Sleep(quietTime) {
 		c.mu.Lock()
 		hops := trail.Follow(c.hops, callNumber)

@@ -123,7 +123,7 @@ func newWaterfall(w way, members int, in lang.Language) waterfall {
 }
 
 // rowsOf puts the client first, then the member that it has asked, then the others.
-func rowsOf(hops []trail.Hop) (rows []row) {
+func rowsOf(hops []hop.Hop) (rows []row) {
 	var members []string
 	for _, h := range hops {
 		members = append(members, h.Member)
@@ -138,18 +138,18 @@ func rowsOf(hops []trail.Hop) (rows []row) {
 
 // linksOf links two hops whose steps belong together, unless one of the steps is repeated between them. So a
 // follower that acknowledges after the commit has no link: the leader has not waited for it.
-func linksOf(hops []trail.Hop) []link {
+func linksOf(hops []hop.Hop) []link {
 	links := []link{}
 	for i, from := range hops {
 		for j := i + 1; j < len(hops); j++ {
 			to := hops[j]
 			kind := kinds[[2]hop.Step{from.Step, to.Step}]
 			travels := kind == "request" || kind == "reply"
-			repeats := func(h trail.Hop) bool {
+			repeats := func(h hop.Hop) bool {
 				return h.Step == from.Step && h.Member == from.Member || h.Step == to.Step && h.Member == to.Member
 			}
 			// A reply goes to the member that has asked. If that is another etcd, its hops are missing.
-			asks := func(h trail.Hop) bool {
+			asks := func(h hop.Hop) bool {
 				return h.Member == to.Member && (h.Step == hop.Replicated || h.Step == hop.Confirming)
 			}
 			if kind != "" && travels == (from.Member != to.Member) && !slices.ContainsFunc(hops[i+1:j], repeats) &&

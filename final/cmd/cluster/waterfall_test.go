@@ -11,14 +11,13 @@ import (
 
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/trace/trail"
 )
 
 // hopsOf reads "client:sent m1:checked".
-func hopsOf(texts string) (hops []trail.Hop) {
+func hopsOf(texts string) (hops []hop.Hop) {
 	for i, text := range strings.Fields(texts) {
 		member, step, _ := strings.Cut(text, ":")
-		hops = append(hops, trail.Hop{At: time.UnixMilli(int64(i)), Member: member, Step: hop.Step(step)})
+		hops = append(hops, hop.Hop{At: time.UnixMilli(int64(i)), Member: member, Step: hop.Step(step)})
 	}
 	return hops
 }

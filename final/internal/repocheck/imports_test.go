@@ -87,6 +87,29 @@ func TestTheLabsProgramLinksNoServer(t *testing.T) {
 	require.Empty(t, partsOfTheServer(strings.Fields(string(out))))
 }
 
+// notOfTheServer matches the packages that exist only to teach or to test.
+var notOfTheServer = regexp.MustCompile(`^` + module + `/(.*/)?(support|book|demo|sim)(/|$)`)
+
+// TestTheServerStandsAlone checks that the server links no part of the course, even indirectly.
+func TestTheServerStandsAlone(t *testing.T) {
+	for _, system := range []string{"linux", "darwin", "windows"} {
+		list := exec.Command("go", "list", "-deps", "-f", `{{.ImportPath}} {{join .Imports " "}}`, "./final/cmd/etcd")
+		list.Env = append(os.Environ(), "GOOS="+system, "GOARCH=amd64", "CGO_ENABLED=0")
+		out, err := list.Output()
+		require.NoError(t, err)
+		require.Contains(t, string(out), module+"/ch07-server/etcdserver")
+
+		for line := range strings.Lines(string(out)) {
+			paths := strings.Fields(line)
+			for _, imported := range paths[1:] {
+				if notOfTheServer.MatchString(imported) {
+					t.Errorf("on %s, %s imports %s: move what the server needs out of that folder", system, paths[0], imported)
+				}
+			}
+		}
+	}
+}
+
 func partsOfTheServer(packages []string) (parts []string) {
 	for _, p := range packages {
 		if r := chapterOf(p); r >= "ch02" && r <= "ch07" || p == module+"/ch08-client/v3rpc" {

@@ -12,7 +12,7 @@ import (
 // Follow returns the hops of one call, in the order of time. For example, call 7 is proposed under
 // ID 52, and the apply loop finds ID 52 in the entry of term 2 with index 9. So all hops of that
 // entry, on any member, belong to call 7.
-func Follow(hops []Hop, call uint64) []Hop {
+func Follow(hops []hop.Hop, call uint64) []hop.Hop {
 	known := knownIDs{call, map[uint64]bool{}, map[uint64]uint64{}, map[[2]uint64]bool{}, map[int64]bool{}}
 	for before := -1; before < known.count(); {
 		before = known.count()
@@ -22,21 +22,21 @@ func Follow(hops []Hop, call uint64) []Hop {
 			}
 		}
 	}
-	hops = slices.DeleteFunc(slices.Clone(hops), func(h Hop) bool { return !known.match(h.IDs) })
-	slices.SortStableFunc(hops, func(a, b Hop) int { return a.At.Compare(b.At) }) // clocks may be coarse
+	hops = slices.DeleteFunc(slices.Clone(hops), func(h hop.Hop) bool { return !known.match(h.IDs) })
+	slices.SortStableFunc(hops, func(a, b hop.Hop) int { return a.At.Compare(b.At) }) // clocks may be coarse
 	return relevantHops(hops)
 }
 
 // relevantHops leaves out hops on which the response does not depend: every member applies the entry,
 // but only the one that received the request answers with the result. Sending an entry to several
 // followers counts as one hop.
-func relevantHops(hops []Hop) []Hop {
+func relevantHops(hops []hop.Hop) []hop.Hop {
 	asked, follows := map[string]bool{}, map[string]bool{}
 	for _, h := range hops {
 		asked[h.Member] = asked[h.Member] || h.Call != 0
 		follows[h.Member] = follows[h.Member] || h.Step == hop.Received
 	}
-	hops = slices.DeleteFunc(hops, func(h Hop) bool {
+	hops = slices.DeleteFunc(hops, func(h hop.Hop) bool {
 		switch h.Step {
 		case hop.Applying, hop.Stored, hop.Applied:
 			return !asked[h.Member]
@@ -47,7 +47,7 @@ func relevantHops(hops []Hop) []Hop {
 		}
 		return false
 	})
-	return slices.CompactFunc(hops, func(a, b Hop) bool {
+	return slices.CompactFunc(hops, func(a, b hop.Hop) bool {
 		a.Peer = b.Peer
 		return a.Member == b.Member && a.Step == b.Step && a.IDs == b.IDs
 	})
@@ -103,8 +103,8 @@ const (
 
 // Print prints hops for people. Each goroutine is a paragraph: between two of them the request went
 // through a channel, a queue or the network.
-func Print(out io.Writer, in lang.Language, hops []Hop) {
-	var before Hop
+func Print(out io.Writer, in lang.Language, hops []hop.Hop) {
+	var before hop.Hop
 	for _, h := range hops {
 		if h.Member != before.Member || h.Goroutine != before.Goroutine {
 			fmt.Fprintf(out, "\n%s  goroutine %s\n", h.Member, h.Goroutine)
@@ -118,7 +118,7 @@ func Print(out io.Writer, in lang.Language, hops []Hop) {
 }
 
 // since returns the time between two hops, "" for the first.
-func since(before, h Hop) string {
+func since(before, h hop.Hop) string {
 	if before.At.IsZero() {
 		return ""
 	}

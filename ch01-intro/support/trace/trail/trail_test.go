@@ -18,7 +18,7 @@ import (
 )
 
 // recorded are the hops of all members: m1 is the leader, and two clients write at the same time.
-var recorded = []Hop{
+var recorded = []hop.Hop{
 	{Member: "m1", At: at(1), Step: hop.Accepted, IDs: hop.IDs{Call: 7}},
 	{Member: "m1", At: at(2), Step: hop.Proposed, IDs: hop.IDs{Call: 7, Request: 52}},
 	{Member: "m1", At: at(3), Step: hop.Proposed, IDs: hop.IDs{Call: 8, Request: 53}},
@@ -57,7 +57,7 @@ func TestACallIsFollowedByAllItsIDs(t *testing.T) {
 }
 
 func TestEachGoroutineIsAParagraph(t *testing.T) {
-	hops := []Hop{
+	hops := []hop.Hop{
 		{At: at(0), Member: "m1", Goroutine: "a.run", Function: "f", File: "a/a.go", Line: 1, Step: hop.Proposed, IDs: hop.IDs{Call: 1, Request: 0x1f}},
 		{At: at(2), Member: "m1", Goroutine: "a.run", Function: "g", File: "a/b.go", Line: 2, Step: hop.Appended, IDs: hop.IDs{Term: 2, Index: 9}},
 		{At: at(3), Member: "m2", Goroutine: "a.run", Function: "g", File: "a/b.go", Line: 2, Step: hop.Answered},

@@ -1,0 +1,67 @@
+package hop
+
+import (
+	"path"
+	"runtime"
+	"strings"
+	"time"
+)
+
+// Hop is a step together with the time and the place at which it happened.
+type Hop struct {
+	At        time.Time
+	Member    string
+	Goroutine string // the function for which it was started
+	Function  string
+	File      string // relative to the root folder
+	Line      int
+	Step      Step
+	IDs
+}
+
+const (
+	module    = "insideetcd/"
+	maxFrames = 64 // frames of a stack
+)
+
+// Capture returns the Hop for a step that is being reported right now. It must be called from
+// within a Hook, because it reads the place from the stack. The goroutine is named after the
+// outermost function on the stack that is not a function literal.
+func Capture(member string, step Step, of IDs) Hop {
+	h := Hop{At: time.Now(), Member: member, Step: step, IDs: of}
+	pcs := make([]uintptr, maxFrames)
+	frames := runtime.CallersFrames(pcs[:runtime.Callers(0, pcs)])
+	for more := true; more; {
+		var f runtime.Frame
+		f, more = frames.Next()
+		folder, name := split(f.Function)
+		switch {
+		case folder == "runtime":
+			continue
+		case folder == module+"ch01-intro/hop":
+			// The frames so far belong to the hook. The step was reported further out.
+			h.Function, h.Goroutine = "", ""
+			continue
+		case h.Function == "":
+			h.Function, h.Line = enclosingFunction(name), f.Line
+			h.File = path.Join(strings.TrimPrefix(folder, module), path.Base(f.File))
+		}
+		if name == enclosingFunction(name) || h.Goroutine == "" {
+			h.Goroutine = path.Base(folder) + "." + enclosingFunction(name)
+		}
+	}
+	return h
+}
+
+// split cuts "a/b.(*T).M" into "a/b" and "(*T).M".
+func split(function string) (folder, name string) {
+	begin := strings.LastIndexByte(function, '/') + 1
+	folder, name, _ = strings.Cut(function[begin:], ".")
+	return function[:begin] + folder, name
+}
+
+// enclosingFunction returns the declared function that contains a function literal.
+func enclosingFunction(name string) string {
+	name, _, _ = strings.Cut(name, ".func")
+	return name
+}
