@@ -11,6 +11,7 @@ import (
 
 	intro "insideetcd/ch01-intro/demo"
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/trace/trail"
 )
 
 // lastFrame plays a scene, and returns what it prints.
@@ -23,7 +24,7 @@ func lastFrame(t *testing.T, play func(lang.Story) error, state any) string {
 }
 
 func TestTheWaterfallHasThePrintedHops(t *testing.T) {
-	var w Way
+	var w trail.Way
 	printed := lastFrame(t, traceOf("put").Play, &w)
 	var rows []string
 	for _, h := range w.Hops {

@@ -75,3 +75,30 @@ func pausedPut(story lang.Story, m *member, value string, meanwhile func()) (ear
 }
 
 var errBroken = errors.New("the disk is broken")
+
+// drawPaused draws a put of the scene ready. A response that came before the save ends the way.
+func drawPaused(story lang.Story, value string, hops []hop.Hop, err error, early bool) {
+	w := trail.WayOf("put k "+value, hops)
+	switch {
+	case early:
+		w.Hops = slices.DeleteFunc(w.Hops, func(h trail.Box) bool { return h.Step == hop.Saving || h.Step == hop.Saved })
+		for i := range w.Hops {
+			if h := &w.Hops[i]; h.Step == hop.Committed {
+				h.Sentence = isQueuedEarly
+			} else if h.Step == hop.Answered {
+				h.Value, h.Broken, h.Sentence = outcome(err), true, isAnsweredEarly
+			}
+		}
+	case err != nil:
+		w.Hops = append(w.Hops, trail.Box{Row: "disk", Step: hop.Saved, Broken: true, Sentence: syncFails},
+			trail.Box{Row: "call", Step: hop.Answered, Value: "error", Sentence: isStopped.With(err)})
+	}
+	w.DrawHops(story, value)
+}
+
+var (
+	isQueuedEarly   = lang.Text{EN: "The entry goes to the apply loop, although it is not saved.", ZH: "條目還沒寫入磁碟，就交給了套用迴圈。"}
+	isAnsweredEarly = lang.Text{EN: "The caller has its OK, and the entry is on no disk.", ZH: "呼叫端得到OK，條目卻不在任何磁碟上。"}
+	syncFails       = lang.Text{EN: "The sync fails. The member stops, and applies nothing more.", ZH: "fsync失敗。成員停止，不再套用任何條目。"}
+	isStopped       = lang.Text{EN: "The wait ends without an OK: %v.", ZH: "等待結束，得到的不是OK，而是%v。"}
+)

@@ -78,7 +78,7 @@ func trace(story lang.Story, m *member, kind string) error {
 	hops = trail.Follow(hops, call)
 	trail.Print(story.Out, story.In, hops)
 	if kind == "put" || kind == "get" { // the others are more than one chain of hops
-		WayOf(kind+" hello", hops).DrawHops(story, "")
+		trail.WayOf(kind+" hello", hops).DrawHops(story, "")
 	}
 	return nil
 }

@@ -5,16 +5,16 @@ import (
 
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/lang"
-	server "insideetcd/ch07-server/demo"
+	"insideetcd/ch01-intro/support/trace/trail"
 	"insideetcd/ch08-client/clientv3"
 )
 
 // drawRequest shows how far a request has got: the hops of the member, between the client's call and its return.
 func drawRequest(story lang.Story, name string, hops []hop.Hop, r clientv3.OpResponse, err error) {
-	w, sentence := server.WayOf(name, hops), takesNoEntry
+	w, sentence := trail.WayOf(name, hops), takesNoEntry
 	switch {
 	case len(hops) == 0:
-		w.Hops, sentence = []server.Hop{{Row: "call", Step: server.Refused}}, isRefusedAtOnce
+		w.Hops, sentence = []trail.Box{{Row: "call", Step: trail.Refused}}, isRefusedAtOnce
 	case err != nil:
 		sentence = failsAtApply
 	case r.Put() != nil:
@@ -25,7 +25,7 @@ func drawRequest(story lang.Story, name string, hops []hop.Hop, r clientv3.OpRes
 			w.Hops[i].Broken = w.Hops[i].Step == hop.Stored
 		}
 	}
-	w.Hops = slices.Concat([]server.Hop{{Row: "client", Step: hop.Sent}}, w.Hops, []server.Hop{{Row: "client", Step: hop.Returned}})
+	w.Hops = slices.Concat([]trail.Box{{Row: "client", Step: hop.Sent}}, w.Hops, []trail.Box{{Row: "client", Step: hop.Returned}})
 	w.DrawWhole(story, outcome(r, err), sentence.With(name))
 }
 

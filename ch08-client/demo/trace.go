@@ -6,7 +6,6 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
 	"insideetcd/ch01-intro/support/trace/trail"
-	server "insideetcd/ch07-server/demo"
 	"insideetcd/ch07-server/etcdserver"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/demo/sample"
@@ -43,7 +42,7 @@ func trace(story lang.Story, kind string) error {
 		hops = trail.Follow(hops, call)
 		trail.Print(story.Out, story.In, hops)
 		if kind == "put" || kind == "get" { // the others are more than one chain of hops
-			server.WayOf(kind+" hello", hops).DrawHops(story, "")
+			trail.WayOf(kind+" hello", hops).DrawHops(story, "")
 		}
 		return nil
 	})

@@ -30,7 +30,6 @@
 //	inside.go       runs in a member, and tells its log; inside_keys.go adds its keys
 //	history.go      the moments of the last minute, and the last requests; strip.go makes lanes of the moments
 //	sentence.go     says what is true at a moment
-//	waterfall.go    arranges the hops of a request
 package main
 
 import (

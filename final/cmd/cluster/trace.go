@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -51,16 +50,6 @@ type way struct {
 
 // at is when the request was sent, in milliseconds since 1970. The page knows a way by this time.
 func (w way) at() int64 { return w.hops[0].At.UnixMilli() }
-
-// made returns the index and the term of the request's entry, and its revision. What it has not made is 0.
-func (w way) made() (ids hop.IDs) {
-	for _, h := range w.hops {
-		if ids.Revision = cmp.Or(ids.Revision, h.Revision); ids.Index == 0 && h.Term != 0 {
-			ids.Index, ids.Term = h.Index, h.Term
-		}
-	}
-	return ids
-}
 
 // following is held while a request is followed: a member tells its hops to one reader at a time.
 var following sync.Mutex

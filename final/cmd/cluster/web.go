@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/trace/trail"
 	"insideetcd/final/companion"
 	"insideetcd/final/localcluster"
 )
@@ -80,7 +81,7 @@ func (h web) moment(w http.ResponseWriter, r *http.Request) {
 	if at := timeOf(r, "at"); at != 0 {
 		m = momentAt(all, at)
 	}
-	e := h.past.way(timeOf(r, "way")).made()
+	e := trail.Made(h.past.way(timeOf(r, "way")).hops)
 	respond(w, view{m, describe(m, e.Index, e.Term, in), m.holders(e.Index, e.Term), newStrip(all, in)})
 }
 
@@ -103,6 +104,13 @@ func (h web) follow(w http.ResponseWriter, r *http.Request) {
 	respond(w, way.at())
 }
 
+// waterfall is what the live page shows of a request that was followed.
+type waterfall struct {
+	trail.Timeline
+	At    int64  `json:"at"`
+	Typed string `json:"typed"`
+}
+
 // way responds with the waterfall of a request that was followed. So a page that is loaded again sends nothing again.
 func (h web) way(w http.ResponseWriter, r *http.Request) {
 	way, in := h.past.way(timeOf(r, "way")), languageOf(r)
@@ -110,7 +118,8 @@ func (h web) way(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, fmt.Sprintf(forgotten.In(in), mostWays), http.StatusNotFound)
 		return
 	}
-	respond(w, newWaterfall(way, len(h.cluster.Members()), in))
+	timeline := trail.NewTimeline(way.hops, len(h.cluster.Members()), way.untraced, in)
+	respond(w, waterfall{Timeline: timeline, At: way.at(), Typed: way.typed})
 }
 
 var (

@@ -1,9 +1,11 @@
-// Package trail prints the steps of one request through the system.
+// Package trail follows one request through the system, and makes every picture of its hops.
 //
-//	recorder := &trail.Recorder{Member: "m1"}                    recorder.Hook is the hook of m1
-//	hops, err := trail.Record(func() error { … }, recorder)      what has passed meanwhile
-//	trail.Print(os.Stdout, lang.English, trail.Follow(hops, call))
+// A [Recorder] is the hook of one member. [Record] collects the hops of several recorders while a
+// function runs, and [Follow] picks those that belong to one call. They can be shown in three ways:
 //
-// Follow finds the hops of one call among those of all members (follow.go). The explanations are in
-// words.go.
+//   - [Print] writes them to a terminal, with one paragraph per goroutine.
+//   - [Way] is the picture in a walk, with one row per goroutine of a single member.
+//   - [Timeline] is the picture on the live page of a cluster, with all members and real times.
+//
+// All three take their texts from the table in steps.go.
 package trail

@@ -1,12 +1,10 @@
 package trail
 
 import (
-	"fmt"
-	"io"
+	"cmp"
 	"slices"
 
 	"insideetcd/ch01-intro/hop"
-	"insideetcd/ch01-intro/support/lang"
 )
 
 // Follow returns the hops of one call, in the order of time. For example, call 7 is proposed under
@@ -25,6 +23,18 @@ func Follow(hops []hop.Hop, call uint64) []hop.Hop {
 	hops = slices.DeleteFunc(slices.Clone(hops), func(h hop.Hop) bool { return !known.match(h.IDs) })
 	slices.SortStableFunc(hops, func(a, b hop.Hop) int { return a.At.Compare(b.At) }) // clocks may be coarse
 	return relevantHops(hops)
+}
+
+// Made returns the index and term of the entry that a request has created, and its revision. They
+// are 0 if the request has created none.
+func Made(hops []hop.Hop) (ids hop.IDs) {
+	for _, h := range hops {
+		ids.Revision = cmp.Or(ids.Revision, h.Revision)
+		if ids.Index == 0 && h.Term != 0 {
+			ids.Index, ids.Term = h.Index, h.Term
+		}
+	}
+	return ids
 }
 
 // relevantHops leaves out hops on which the response does not depend: every member applies the entry,
@@ -94,47 +104,4 @@ func (n knownIDs) add(of hop.IDs) {
 	if of.Revision != 0 {
 		n.revisions[of.Revision] = true
 	}
-}
-
-const (
-	margin = 13 // columns before the text of a hop: the time
-	page   = 79
-)
-
-// Print prints hops for people. Each goroutine is a paragraph: between two of them the request went
-// through a channel, a queue or the network.
-func Print(out io.Writer, in lang.Language, hops []hop.Hop) {
-	var before hop.Hop
-	for _, h := range hops {
-		if h.Member != before.Member || h.Goroutine != before.Goroutine {
-			fmt.Fprintf(out, "\n%s  goroutine %s\n", h.Member, h.Goroutine)
-		}
-		fmt.Fprintf(out, "%*s%s:%d  %s\n", -margin, since(before, h), h.File, h.Line, h.Function)
-		for _, line := range append(lang.Fold(meaning[h.Step].In(in), page-margin), newIDs(h.IDs, before.IDs)...) {
-			fmt.Fprintf(out, "%*s%s\n", margin, "", line)
-		}
-		before = h
-	}
-}
-
-// since returns the time between two hops, "" for the first.
-func since(before, h hop.Hop) string {
-	if before.At.IsZero() {
-		return ""
-	}
-	return fmt.Sprintf("%8.3f ms", h.At.Sub(before.At).Seconds()*1000)
-}
-
-// newIDs returns the IDs of the request that the previous hop did not have.
-func newIDs(of, before hop.IDs) (lines []string) {
-	if of.Request != 0 && of.Request != before.Request {
-		lines = append(lines, fmt.Sprintf("request=%x", of.Request))
-	}
-	if of.Index != 0 && of.Term != 0 && of.Index != before.Index {
-		lines = append(lines, fmt.Sprintf("term=%d index=%d", of.Term, of.Index))
-	}
-	if of.Revision != 0 && of.Revision != before.Revision {
-		lines = append(lines, fmt.Sprintf("revision=%d", of.Revision))
-	}
-	return lines
 }

@@ -84,16 +84,16 @@ m2  goroutine a.run
 func TestEveryStepIsExplained(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "../../../hop/hop.go", nil, 0)
 	require.NoError(t, err)
-	steps := 0
+	declared := 0
 	ast.Inspect(file, func(n ast.Node) bool {
 		if spec, ok := n.(*ast.ValueSpec); ok && fmt.Sprint(spec.Type) == "Step" {
-			steps++
+			declared++
 			name, _ := strconv.Unquote(spec.Values[0].(*ast.BasicLit).Value)
-			require.Contains(t, meaning, hop.Step(name))
+			require.Contains(t, steps, hop.Step(name))
 		}
 		return true
 	})
-	require.Len(t, meaning, steps)
+	require.Len(t, steps, declared)
 }
 
 func TestARecorderKeepsABoundedNumberOfHopsWhileItIsOpen(t *testing.T) {

@@ -1,5 +1,5 @@
 // The hops of one request in their order, each in the row of its goroutine. The state is Way in
-// ch07-server/demo/waterfall_picture.go. A mark names steps, such as "proposed applied"; without one the last hop is yellow.
+// ch01-intro/support/trace/trail/way.go. A mark names steps, such as "proposed applied"; without one the last hop is yellow.
 
 import { html } from "../vendor/preact-htm.js";
 import { Cross, Handle, Part, fit, hue } from "../draw.js";

@@ -1,4 +1,4 @@
-package main
+package trail
 
 import (
 	"cmp"
@@ -7,20 +7,18 @@ import (
 
 	"insideetcd/ch01-intro/hop"
 	"insideetcd/ch01-intro/support/lang"
-	"insideetcd/ch01-intro/support/trace/trail"
 )
 
-// waterfall is the way of a request, with a row for each layer of each member that it has passed.
-type waterfall struct {
-	At       int64    `json:"at"`
-	Typed    string   `json:"typed"`
+// Timeline is the path of a request through a cluster, with one row for each layer of each member
+// that it has passed. final/companion/static/live-way.js draws it.
+type Timeline struct {
 	Index    uint64   `json:"index"` // of its entry; 0 if it has none
 	Term     uint64   `json:"term"`
 	Revision int64    `json:"revision"` // that it has made; may be 0
 	Rows     []row    `json:"rows"`
 	Hops     []point  `json:"hops"` // in the order of time
 	Links    []link   `json:"links"`
-	Untraced []string `json:"untraced"`
+	Untraced []string `json:"untraced"` // the members whose hops are missing
 }
 
 type row struct {
@@ -49,25 +47,6 @@ type link struct {
 
 var layers = []string{"", "gRPC", "server", "raft", "WAL", "store"} // from the top; the client has only one
 
-// places has the layer of each step, and the section that explains it.
-var places = map[hop.Step]struct{ layer, walk string }{
-	hop.Sent: {"", "8.2.3a"}, hop.Returned: {"", "8.2.3a"}, hop.Watching: {"", "8.2.3b"}, hop.Delivered: {"", "8.2.3b"},
-
-	hop.Checked: {"gRPC", "8.2.1"}, hop.Replied: {"gRPC", "8.2.1"}, hop.Watched: {"gRPC", "6.2.2"}, hop.Taken: {"gRPC", "6.2.2"},
-
-	hop.Accepted: {"server", "8.2.2"}, hop.Proposed: {"server", "8.2.2"}, hop.Answered: {"server", "8.2.2"},
-	hop.Admitted: {"server", "8.2.2"}, hop.Waiting: {"server", "8.2.2"}, hop.Woken: {"server", "8.2.2"},
-	hop.Renewed: {"server", "6.2.3"},
-
-	hop.Appended: {"raft", "3.1.5c"}, hop.Replicated: {"raft", "7.1"}, hop.Committed: {"raft", "2.2#stop4"},
-	hop.Asked: {"raft", "3.1.5d"}, hop.Confirming: {"raft", "3.1.5d"}, hop.Questioned: {"raft", "3.1.5d"},
-	hop.Confirmed: {"raft", "3.1.5d"}, hop.CaughtUp: {"raft", "3.1.5d"},
-
-	hop.Received: {"WAL", "4.2.5"}, hop.Saving: {"WAL", "7.1"}, hop.Saved: {"WAL", "5.1.4"}, hop.Acknowledged: {"WAL", "7.1"},
-
-	hop.Applying: {"store", "7.3.3b"}, hop.Stored: {"store", "6.2.1d"}, hop.Applied: {"store", "7.3.3b"}, hop.Read: {"store", "6.2.1d"},
-}
-
 // kinds says which steps are linked. A request and a reply go to another member.
 var kinds = map[[2]hop.Step]string{
 	{hop.Sent, hop.Returned}: "wait", {hop.Watching, hop.Delivered}: "wait", {hop.Checked, hop.Replied}: "wait",
@@ -77,38 +56,30 @@ var kinds = map[[2]hop.Step]string{
 	{hop.Acknowledged, hop.Committed}: "reply", {hop.Questioned, hop.Confirmed}: "reply",
 }
 
-// notes name the result of a row, by its last step that has one.
-var notes = map[hop.Step]lang.Text{
-	hop.Returned:   {EN: "has the answer", ZH: "收到回覆"},
-	hop.Delivered:  {EN: "has the event", ZH: "收到事件"},
-	hop.Replied:    {EN: "answers", ZH: "回覆"},
-	hop.Answered:   {EN: "is woken", ZH: "被喚醒"},
-	hop.Woken:      {EN: "is woken", ZH: "被喚醒"},
-	hop.Committed:  {EN: "committed", ZH: "已提交"},
-	hop.Confirmed:  {EN: "still the leader", ZH: "仍是Leader"},
-	hop.Questioned: {EN: "confirms", ZH: "確認"},
-	hop.Saved:      {EN: "on disk", ZH: "已寫入磁碟"},
-	hop.Applied:    {EN: "applied", ZH: "已套用"},
-	hop.Read:       {EN: "reads", ZH: "讀取"},
-}
-
 var (
 	onDisks      = lang.Text{EN: "committed: %d of %d disks suffice", ZH: "已提交：%d個磁碟即可（共%d個）"}
 	notWaitedFor = lang.Text{EN: "on disk, not waited for", ZH: "已寫入磁碟，不必等它"}
 	newRevision  = lang.Text{EN: "makes revision %d", ZH: "產生revision %d"}
 )
 
-func newWaterfall(w way, members int, in lang.Language) waterfall {
-	made := w.made()
-	f := waterfall{w.at(), w.typed, made.Index, made.Term, made.Revision, rowsOf(w.hops), nil, linksOf(w.hops), w.untraced}
+// NewTimeline arranges the hops that Follow has found in a cluster with the given number of members.
+func NewTimeline(hops []hop.Hop, members int, untraced []string, in lang.Language) Timeline {
+	made := Made(hops)
+	f := Timeline{
+		Index: made.Index, Term: made.Term, Revision: made.Revision,
+		Rows: rowsOf(hops), Links: linksOf(hops), Untraced: untraced,
+	}
 	passed := map[hop.Step]int{}
-	for _, h := range w.hops {
-		place, note := places[h.Step], notes[h.Step].In(in)
-		at := slices.IndexFunc(f.Rows, func(r row) bool { return r.Member == h.Member && r.Layer == place.layer })
-		millis := h.At.Sub(w.hops[0].At).Seconds() * 1000
-		f.Hops = append(f.Hops, point{at, millis, h.Step, trail.Meaning(h.Step).In(in), h.File, h.Line, place.walk})
-		switch passed[h.Step]++; {
-		case h.Step == hop.Committed && passed[hop.Saved] > members/2 && w.untraced == nil:
+	for _, h := range hops {
+		step := steps[h.Step]
+		at := slices.IndexFunc(f.Rows, func(r row) bool { return r.Member == h.Member && r.Layer == step.layer })
+		millis := h.At.Sub(hops[0].At).Seconds() * 1000
+		f.Hops = append(f.Hops, point{at, millis, h.Step, step.meaning.In(in), h.File, h.Line, step.walk})
+
+		passed[h.Step]++
+		note := step.result.In(in)
+		switch {
+		case h.Step == hop.Committed && passed[hop.Saved] > members/2 && untraced == nil:
 			note = fmt.Sprintf(onDisks.In(in), members/2+1, members)
 		case h.Step == hop.Saved && passed[hop.Committed] > 0:
 			note = notWaitedFor.In(in)
@@ -116,7 +87,7 @@ func newWaterfall(w way, members int, in lang.Language) waterfall {
 			note = fmt.Sprintf(newRevision.In(in), f.Revision)
 		}
 		if note != "" || f.Rows[at].Walk == "" {
-			f.Rows[at].Note, f.Rows[at].Walk = note, place.walk
+			f.Rows[at].Note, f.Rows[at].Walk = note, step.walk
 		}
 	}
 	return f
@@ -127,7 +98,7 @@ func rowsOf(hops []hop.Hop) (rows []row) {
 	var members []string
 	for _, h := range hops {
 		members = append(members, h.Member)
-		rows = append(rows, row{Member: h.Member, Layer: places[h.Step].layer})
+		rows = append(rows, row{Member: h.Member, Layer: steps[h.Step].layer})
 	}
 	order := func(r row) string {
 		return fmt.Sprint(min(slices.Index(members, r.Member), 2), r.Member, slices.Index(layers, r.Layer))

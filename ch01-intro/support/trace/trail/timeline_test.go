@@ -1,4 +1,4 @@
-package main
+package trail
 
 import (
 	"fmt"
@@ -25,7 +25,7 @@ func hopsOf(texts string) (hops []hop.Hop) {
 func TestTheLeaderDoesNotWaitForTheSlowerFollower(t *testing.T) {
 	hops := hopsOf(`client:sent m2:saving m2:replicated m3:received m1:received m2:saved m3:saved
 		m3:acknowledged m2:committed m1:saved m1:acknowledged client:returned`)
-	f := newWaterfall(way{hops: hops}, 3, lang.English)
+	f := NewTimeline(hops, 3, nil, lang.English)
 	require.Equal(t, []row{
 		{"client", "", "has the answer", "8.2.3a"},
 		{"m2", "raft", "committed: 2 of 3 disks suffice", "2.2#stop4"},
@@ -48,9 +48,9 @@ func TestAFollowerGetsNoReplyFromAnotherFollower(t *testing.T) {
 }
 
 func TestEveryHopLeadsToAWalk(t *testing.T) {
-	for step, place := range places {
+	for step, place := range steps {
 		id, _, _ := strings.Cut(place.walk, "#")
-		walks, _ := filepath.Glob("../../../ch*/book/en/" + id + ".md")
+		walks, _ := filepath.Glob("../../../../ch*/book/en/" + id + ".md")
 		require.Len(t, walks, 1, step)
 		require.Contains(t, layers, place.layer)
 	}

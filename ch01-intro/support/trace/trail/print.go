@@ -1,0 +1,52 @@
+package trail
+
+import (
+	"fmt"
+	"io"
+
+	"insideetcd/ch01-intro/hop"
+	"insideetcd/ch01-intro/support/lang"
+)
+
+const (
+	margin = 13 // columns before the text of a hop: the time
+	page   = 79
+)
+
+// Print prints hops for people. Each goroutine is a paragraph: between two of them the request went
+// through a channel, a queue or the network.
+func Print(out io.Writer, in lang.Language, hops []hop.Hop) {
+	var before hop.Hop
+	for _, h := range hops {
+		if h.Member != before.Member || h.Goroutine != before.Goroutine {
+			fmt.Fprintf(out, "\n%s  goroutine %s\n", h.Member, h.Goroutine)
+		}
+		fmt.Fprintf(out, "%*s%s:%d  %s\n", -margin, since(before, h), h.File, h.Line, h.Function)
+		for _, line := range append(lang.Fold(Meaning(h.Step).In(in), page-margin), newIDs(h.IDs, before.IDs)...) {
+			fmt.Fprintf(out, "%*s%s\n", margin, "", line)
+		}
+		before = h
+	}
+}
+
+// since returns the time between two hops, "" for the first.
+func since(before, h hop.Hop) string {
+	if before.At.IsZero() {
+		return ""
+	}
+	return fmt.Sprintf("%8.3f ms", h.At.Sub(before.At).Seconds()*1000)
+}
+
+// newIDs returns the IDs of the request that the previous hop did not have.
+func newIDs(of, before hop.IDs) (lines []string) {
+	if of.Request != 0 && of.Request != before.Request {
+		lines = append(lines, fmt.Sprintf("request=%x", of.Request))
+	}
+	if of.Index != 0 && of.Term != 0 && of.Index != before.Index {
+		lines = append(lines, fmt.Sprintf("term=%d index=%d", of.Term, of.Index))
+	}
+	if of.Revision != 0 && of.Revision != before.Revision {
+		lines = append(lines, fmt.Sprintf("revision=%d", of.Revision))
+	}
+	return lines
+}

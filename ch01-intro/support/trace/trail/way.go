@@ -1,0 +1,128 @@
+package trail
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"insideetcd/ch01-intro/hop"
+	"insideetcd/ch01-intro/support/lang"
+)
+
+// Way is a frame of the drawing "waterfall": the hops of one request, each in the row of its
+// goroutine. It keeps their order, but not their times or the request's ID, because a recorded
+// scene must be the same in every run.
+type Way struct {
+	Request  string `json:"request"`
+	Hops     []Box  `json:"hops"`
+	At       int    `json:"at"` // the last hop that has happened
+	Term     uint64 `json:"term,omitempty"`
+	Code     *code  `json:"code,omitempty"` // of that hop
+	Response string `json:"response,omitempty"`
+}
+
+// Box is a step in a Way: one that a hook has reported, or one that the scene has added.
+type Box struct {
+	Row    string   `json:"row"`
+	Step   hop.Step `json:"step"`
+	Value  string   `json:"value,omitempty"` // that the request has got here, or is known by
+	Broken bool     `json:"broken,omitempty"`
+
+	// Sentence, if set, is shown instead of the Meaning of the step.
+	Sentence lang.Text `json:"-"`
+
+	code *code
+}
+
+type code struct {
+	Function string `json:"function"`
+	File     string `json:"file"`
+	Line     int    `json:"line"`
+}
+
+// requestID stands for the ID of the one request in a picture.
+const requestID = "ID #1"
+
+// Refused is the step of a request that a gRPC service does not pass on.
+const Refused hop.Step = "refused"
+
+// WayOf takes the hops of one call at a single member, where each causes the next.
+func WayOf(request string, hops []hop.Hop) Way {
+	w := Way{Request: request}
+	for _, h := range hops {
+		if w.has(h.Step) { // a slow member repeats a ReadIndex request
+			continue
+		}
+		drawn := Box{Row: rowOf(h), Step: h.Step, code: &code{h.Function, h.File, h.Line}}
+		switch h.Step {
+		case hop.Proposed, hop.Applied:
+			drawn.Value = requestID
+		case hop.Appended:
+			drawn.Value, w.Term = fmt.Sprintf("t%d, index %d", h.Term, h.Index), h.Term
+		case hop.Stored:
+			drawn.Value = fmt.Sprint("revision ", h.Revision)
+		}
+		w.Hops = append(w.Hops, drawn)
+	}
+	return w
+}
+
+func rowOf(h hop.Hop) string {
+	rows := map[string]string{
+		"raft.(*node).run": "node", "etcdserver.(*raftNode).run": "loop", "etcdserver.(*raftNode).save": "disk",
+		"etcdserver.(*EtcdServer).applyLoop": "apply", "etcdserver.(*readers).linearizableReadLoop": "reads",
+	}
+	if h.Member == "client" {
+		return "client"
+	} else if row, ok := rows[h.Goroutine]; ok {
+		return row
+	}
+	return "call"
+}
+
+// has reports whether the request has taken a step.
+func (w Way) has(step hop.Step) bool {
+	return slices.ContainsFunc(w.Hops, func(h Box) bool { return h.Step == step })
+}
+
+// DrawHops draws the frame "NAME STEP" for each hop. The name may be empty.
+func (w Way) DrawHops(story lang.Story, name string) {
+	for i, h := range w.Hops {
+		w.At, w.Code = i, h.code
+		w.draw(story, strings.TrimSpace(name+" "+string(h.Step)), cmp.Or(h.Sentence, Meaning(h.Step)))
+	}
+}
+
+// DrawWhole draws one frame, which has the name of the request.
+func (w Way) DrawWhole(story lang.Story, response string, sentence lang.Text) {
+	w.At, w.Response = len(w.Hops)-1, response
+	w.draw(story, w.Request, sentence)
+}
+
+func (w Way) draw(story lang.Story, name string, sentence lang.Text) {
+	words := map[string]lang.Text{
+		"hint":     {EN: "Each row is a goroutine. Each arrow is a channel, a queue or the network.", ZH: "每一行是一個goroutine，每個箭頭是channel、佇列或網路。"},
+		"client":   {EN: "Client", ZH: "客戶端"},
+		"call":     {EN: "The call", ZH: "這次呼叫"},
+		"reads":    {EN: "Read loop", ZH: "讀取迴圈"},
+		"node":     {EN: "Raft node", ZH: "raft節點"},
+		"loop":     {EN: "Raft loop", ZH: "raft迴圈"},
+		"disk":     identifier("WAL"),
+		"apply":    {EN: "Apply loop", ZH: "套用迴圈"},
+		"waits":    {EN: "blocks; wait list: " + requestID + " → its channel", ZH: "阻塞；等待列表：" + requestID + " → channel"},
+		"carries":  {EN: "carries " + requestID, ZH: "帶著" + requestID},
+		"round":    {EN: "waits for a round", ZH: "等待這一輪"},
+		"now":      {EN: "Now", ZH: "現在"},
+		"code":     {EN: "Last hop", ZH: "最後一步"},
+		"refused":  {EN: "refuse", ZH: "拒絕"},
+		"response": {EN: "Response", ZH: "回覆"},
+	}
+	for step, s := range steps {
+		if s.label.EN != "" {
+			words[string(step)] = s.label
+		}
+	}
+	story.Drawing("waterfall", words)
+	story.Draw(name, w, sentence)
+}
