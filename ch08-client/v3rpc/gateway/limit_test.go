@@ -22,6 +22,7 @@ import (
 	"golang.org/x/net/http2/hpack"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/test/bufconn"
 	"google.golang.org/protobuf/proto"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
@@ -66,13 +67,16 @@ func withLimits(t *testing.T, maxConns int, test func(*limited)) {
 		<-member.ReadyNotify()
 		m := &limited{t: t, member: member, limiter: limit.NewLimiter(quiet, maxConns), host: cluster.Network().Host("m1")}
 		m.v2Users = v2auth.NewStore(member, v2auth.Options{Logger: quiet, BcryptCost: auth.MinBcryptCost})
-		self := m.client("self")
+		selfListener := bufconn.Listen(64 << 10) // as in package embed
+		self, err := grpc.NewClient("passthrough:///self", grpc.WithTransportCredentials(insecure.NewCredentials()),
+			grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return selfListener.DialContext(ctx) }))
+		require.NoError(t, err)
 		defer self.Close()
 		front := serve.New(quiet, v3rpc.NewServer(member, v3rpc.Options{AdditionalGRPCOptions: []grpc.ServerOption{grpc.Creds(serve.Credentials())}}),
 			gateway.NewHandler(self, 4<<20, v2http.NewHandler(quiet, member, m.v2Users, v2auth.NewHandler(m.v2Users), t.Context())))
 		defer front.Stop()
 		m.front = front
-		front.ServeGRPC(m.listen("self"))
+		front.ServeGRPC(selfListener)
 		front.ServeClients(m.limiter.Listener(m.listen("clients")))
 		defer m.hangUp()
 		_, err = member.Put(t.Context(), &pb.PutRequest{Key: []byte("large"), Value: make([]byte, valueBytes)})
