@@ -24,8 +24,10 @@ export function pressable(label, act) {
 
 const chinese = /[^\0-\u2e7f]/; // twice as wide
 
-// widthOf returns about how many pixels a text takes.
-export const widthOf = text => [...text].reduce((sum, letter) => sum + (chinese.test(letter) ? 13.5 : 7), 0);
+// widthOf estimates how many pixels a text takes, given the widths of a Latin letter and a Chinese character in its font.
+export function widthOf(text, latinWidth = 7, chineseWidth = 13.5) {
+  return [...text].reduce((sum, letter) => sum + (chinese.test(letter) ? chineseWidth : latinWidth), 0);
+}
 
 // fit shortens a text to about so many pixels.
 export function fit(text, pixels) {
@@ -35,15 +37,16 @@ export function fit(text, pixels) {
 
 export const Icon = ({ d, ...rest }) => html`<svg class="icon" viewBox="0 0 14 14" aria-hidden="true"><path d=${d} ...${rest} /></svg>`;
 
-// useSize measures an element. Pictures are drawn to the pixel, so that their text never shrinks.
-export function useSize() {
+// Sized is a <div> whose child is a function of the div's width and height. Pictures use it to draw in pixels, so that
+// their text never shrinks.
+export function Sized({ children: draw, ...attributes }) {
   const ref = useRef(), [size, setSize] = useState({ width: 0, height: 0 });
   useLayoutEffect(() => {
     const observer = new ResizeObserver(([{ contentRect: { width, height } }]) => setSize({ width, height }));
     observer.observe(ref.current);
     return () => observer.disconnect();
   }, []);
-  return [ref, size];
+  return html`<div ref=${ref} ...${attributes}>${size.width > 0 && draw(Math.floor(size.width), Math.floor(size.height))}</div>`;
 }
 
 // pointerIn returns how far the pointer is from the left edge of an element, in the pixels in which that is drawn.
@@ -67,7 +70,7 @@ export function Fields({ x, y, fields, pitch = 24 }) {
 // Handle is a pill at x, y with a line down to bottom. It is dragged to the nearest of its stops: {x, step}. The keys that
 // move it are those of the page.
 export function Handle({ x, y, bottom, label, stops, width, step, go }) {
-  const half = 22 + [...label].reduce((sum, letter) => sum + (chinese.test(letter) ? 7 : 3.7), 0), middle = Math.max(half, Math.min(x, width - half));
+  const half = 22 + widthOf(label, 7.4, 14) / 2, middle = Math.max(half, Math.min(x, width - half));
   const drag = event => {
     const pill = event.currentTarget, at = pointerIn(pill.ownerSVGElement, event);
     if (event.type === "pointerdown") pill.setPointerCapture(event.pointerId);
@@ -152,7 +155,7 @@ function Cut({ from, to }) {
 function wayOf(message, from, to, isPassed) {
   const aside = 6, way = between(from, to, aside), tip = Math.max(9, way.length * message.at);
   const cos = Math.cos(way.angle * Math.PI / 180), sin = Math.sin(way.angle * Math.PI / 180);
-  const half = 6 + [...message.load ?? ""].reduce((sum, letter) => sum + (chinese.test(letter) ? 7 : 4), 0);
+  const half = 6 + widthOf(message.load ?? "", 8, 14) / 2;
   const behind = 16 + half * Math.abs(cos) + 8 * Math.abs(sin), far = way.gap + tip - behind;
   const out = isPassed ? Math.max(0, half * Math.abs(sin) + 10 * Math.abs(cos) - 9) : 0; // clear of the arrow that comes back
   return { ...way, tip, half, behind, out, x: from.x + far * cos - (aside + out) * sin, y: from.y + far * sin + (aside + out) * cos };

@@ -1,8 +1,8 @@
 // The keys by revision. A value is a capsule, from the bead of its revision to the next one.
 
 import { html } from "./vendor/preact-htm.js";
-import { fit, pressable } from "./draw.js";
-import { say, Sized, Walk } from "./live-parts.js";
+import { fit, pressable, Sized } from "./draw.js";
+import { say, Walk } from "./live-parts.js";
 
 // Keys marks and explains the value that is chosen: {key, revision}; or else the revision that a request has made.
 // The keys are those of the chosen member, or else of the leader, or else of the member that knows most.

@@ -1,8 +1,8 @@
 // The members: their ring, their logs, and what can be done to each.
 
 import { html } from "./vendor/preact-htm.js";
-import { fit, hue, Logs, Ring } from "./draw.js";
-import { roleShape, say, Sized } from "./live-parts.js";
+import { fit, hue, Logs, Ring, Sized } from "./draw.js";
+import { roleShape, say } from "./live-parts.js";
 
 const heading = 24; // pixels above the first row of Logs
 

@@ -1,8 +1,8 @@
 // The last minute, as a lane for each member. It is also the slider that shows an earlier moment.
 
 import { html } from "./vendor/preact-htm.js";
-import { fit, Lanes, lanesHeight, timeAt } from "./draw.js";
-import { roleShape, say, Sized } from "./live-parts.js";
+import { fit, Lanes, lanesHeight, timeAt, Sized } from "./draw.js";
+import { roleShape, say } from "./live-parts.js";
 import { isSite } from "./server.js";
 
 export function Strip({ strip, at, way, onTime, onPause }) {

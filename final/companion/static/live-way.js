@@ -1,8 +1,8 @@
 // The way of a request, as a waterfall. Each hop leads to its line of code, and to the walk that explains it.
 
 import { html } from "./vendor/preact-htm.js";
-import { hue, pressable } from "./draw.js";
-import { hasSources, say, Sized, Walk, walkAt } from "./live-parts.js";
+import { hue, pressable, Sized } from "./draw.js";
+import { hasSources, say, Walk, walkAt } from "./live-parts.js";
 import * as Server from "./server.js";
 
 export function Way({ way, hop, sending, onHop, onStep }) {

@@ -2,7 +2,7 @@
 // Raft (raftpane.js), or a frame that a module of drawings/ draws.
 
 import { html } from "./vendor/preact-htm.js";
-import { Icon, useSize } from "./draw.js";
+import { Icon, Sized } from "./draw.js";
 import { Menu } from "./raftmenu.js";
 import * as Raft from "./raftpane.js";
 
@@ -38,10 +38,11 @@ export function Pane(props) {
 //   say            returns one of the scene's words, with values in the place of each {}
 //   go             shows another frame
 function Frame({ run, step, cue, say, on }) {
-  const [ref, size] = useSize(), frame = run.steps[step];
-  return html`<div class="stage" ref=${ref}>${size.width > 0 && html`<svg class="picture" role="group" aria-label=${frame.sentence} data-drawing=${run.drawing} ...${size}>
-    <${run.Drawing} state=${frame.state} frames=${run.steps} mark=${cue?.dataset.mark} go=${to => on.go(to, false, true)} ...${{ step, say, ...size }} />
-  </svg>`}</div>`;
+  const frame = run.steps[step];
+  const draw = (width, height) => html`<svg class="picture" role="group" aria-label=${frame.sentence} data-drawing=${run.drawing} ...${{ width, height }}>
+    <${run.Drawing} state=${frame.state} frames=${run.steps} mark=${cue?.dataset.mark} go=${to => on.go(to, false, true)} ...${{ step, say, width, height }} />
+  </svg>`;
+  return html`<${Sized} class="stage">${draw}<//>`;
 }
 
 function Transport(props) {

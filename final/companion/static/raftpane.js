@@ -1,7 +1,7 @@
 // The parts of the pane that show a run of Raft: its choices, the ring and the logs, and the time strip.
 
 import { html } from "./vendor/preact-htm.js";
-import { Cross, Icon, Lanes, Logs, Ring, lanesHeight, placeOf, pointerIn, timeAt, useSize } from "./draw.js";
+import { Cross, Icon, Lanes, Logs, Ring, Sized, lanesHeight, placeOf, pointerIn, timeAt } from "./draw.js";
 import { actsOf, deposedAt, inWords, logsAt, nameOf, ringAt } from "./raftrun.js";
 
 // story is the comment of the script, or what the reader has done instead.
@@ -38,7 +38,7 @@ export function Choices({ place, scenes, planted, isPlayground, say, on }) {
 }
 
 // boxes places the ring beside the logs. On a phone the ring stands above them in the playground, and goes beside a walk.
-function boxes({ width, height }, count, isPlayground) {
+function boxes(width, height, count, isPlayground) {
   const beside = Math.min(width * .37, height * 1.15, 460), ring = { width: beside, height: Math.min(height, beside) };
   const logs = (x, y) => ({ x, y, width: width - x, height: Math.min(height - y, 24 + 72 * count) });
   if (width >= 600) return { ring, logs: logs(beside, 0) };
@@ -46,19 +46,23 @@ function boxes({ width, height }, count, isPlayground) {
 }
 
 export function Stage({ run, step, motion, cue, isPlayground, say, on }) {
-  const [ref, size] = useSize(), { ring, logs } = boxes(size, run.lanes.length, isPlayground);
   const drawn = motion === "arrives" ? step - 1 : step, told = drawn === step ? cue?.dataset : {};
   const mark = told ? told.mark : nameOf(run.steps[step].subject); // without a cue, the node of the sentence
   const arriving = (motion === "arrives" || motion === "leaves") && run.steps[drawn + 1].arrival;
   const menu = what => !run.fixed && ((it, event) => on.menu({ [what]: it, box: event.currentTarget.getBoundingClientRect() }));
-  const left = ring ? 104 : 92, room = Math.floor((logs.width - left) / 74); // columns keep their places while they fit
-  return html`<div class="stage" ref=${ref}>${size.width > 0 && html`
-    <svg class="picture ${motion}" role="group" aria-label=${say("picture")} ...${size}>
+
+  function draw(width, height) {
+    const { ring, logs } = boxes(width, height, run.lanes.length, isPlayground);
+    const left = ring ? 104 : 92, room = Math.floor((logs.width - left) / 74); // columns keep their places while they fit
+    return html`<svg class="picture ${motion}" role="group" aria-label=${say("picture")} ...${{ width, height }}>
       ${ring && html`<${Ring} ...${ringAt(run, drawn, arriving, mark, say)} ...${ring} onNode=${menu("node")} onMessage=${menu("message")} />`}
       <g transform="translate(${logs.x} ${logs.y})">
         <${Logs} ...${logsAt(run, drawn, mark, told?.notes, say)} ...${logs} left=${left} corner=${say("index")} narrowest=${74} atLeast=${Math.max(2, Math.min(Math.max(run.longest, isPlayground ? 8 : 0), room))} />
       </g>
-    </svg>`}</div>`;
+    </svg>`;
+  }
+
+  return html`<${Sized} class="stage">${draw}<//>`;
 }
 
 // Key has the newest requests of clients, and says what the shapes mean.
@@ -87,17 +91,22 @@ export function Events({ run, step, say }) {
 
 // Strip is the slider. The keys that move it are those of the page.
 export function Strip({ run, step, say, on }) {
-  const [ref, { width }] = useSize(), time = { from: 0, to: run.steps.length - 1, width };
-  const drag = event => {
-    if (event.type === "pointerdown") ref.current.setPointerCapture(event.pointerId);
-    if (ref.current.hasPointerCapture(event.pointerId)) on.go(Math.round(timeAt(pointerIn(ref.current, event), time)), false, true);
-  };
+  const last = run.steps.length - 1, height = lanesHeight(run.lanes.length);
   const here = run.labels.findLast(l => l.at <= step);
-  return html`<div class="strip broad" ref=${ref} onpointerdown=${drag} onpointermove=${drag} role="slider" tabindex="0" aria-label=${say("time")}
-      aria-valuemin="0" aria-valuemax=${time.to} aria-valuenow=${step} aria-valuetext="${step}: ${run.steps[step].lines[0]}">
-    <svg class="picture" width="100%" height=${lanesHeight(run.lanes.length)} aria-hidden="true">
-      ${width > 0 && html`<${Lanes} lanes=${run.lanes} flights=${run.flights} labels=${run.labels.map(l => ({ ...l, strong: l === here }))} now=${step} ...${time} />`}
-      ${width > 0 && run.breaks >= 0 && html`<${Cross} x=${placeOf(run.breaks, time)} y=${9} r=${5} />`}
-    </svg>
-  </div>`;
+
+  function draw(width) {
+    const time = { from: 0, to: last, width };
+    const drag = event => {
+      const svg = event.currentTarget;
+      if (event.type === "pointerdown") svg.setPointerCapture(event.pointerId);
+      if (svg.hasPointerCapture(event.pointerId)) on.go(Math.round(timeAt(pointerIn(svg, event), time)), false, true);
+    };
+    return html`<svg class="picture" width="100%" height=${height} aria-hidden="true" onpointerdown=${drag} onpointermove=${drag}>
+      <${Lanes} lanes=${run.lanes} flights=${run.flights} labels=${run.labels.map(l => ({ ...l, strong: l === here }))} now=${step} ...${time} />
+      ${run.breaks >= 0 && html`<${Cross} x=${placeOf(run.breaks, time)} y=${9} r=${5} />`}
+    </svg>`;
+  }
+
+  return html`<${Sized} class="strip broad" style=${{ height: height + "px" }} role="slider" tabindex="0" aria-label=${say("time")}
+    aria-valuemin="0" aria-valuemax=${last} aria-valuenow=${step} aria-valuetext="${step}: ${run.steps[step].lines[0]}">${draw}<//>`;
 }

@@ -4,10 +4,10 @@
 // A cue marks a box by its text. Otherwise the newest call is marked.
 
 import { html } from "../vendor/preact-htm.js";
-import { Cross, Part, hue, pressable } from "../draw.js";
+import { Cross, Part, hue, pressable, widthOf } from "../draw.js";
 
 const leading = 17;
-const pixels = text => [...text].reduce((sum, letter) => sum + (letter > "\u2e7f" ? 13.5 : 7.5), 0);
+const letterWidth = 7.5;
 
 export function Drawing({ state, frames, step, width, height, mark, say, go }) {
   const wide = width >= 600, left = wide ? 132 : 86, room = width - left;
@@ -53,11 +53,11 @@ function columnOf(call, most) {
     const label = kind === "reply" && call.reply && call.lost === "ask" ? "→ " + call.reply : call[kind];
     for (const word of label?.split(" ") ?? []) {
       const last = lines.at(-1);
-      if (last?.kind === kind && pixels(`${last.text} ${word}`) <= most) last.text += " " + word;
+      if (last?.kind === kind && widthOf(`${last.text} ${word}`, letterWidth) <= most) last.text += " " + word;
       else lines.push({ kind, text: word });
     }
   }
-  return { lines, width: Math.max(...lines.map(line => pixels(line.text))) + (call.ask && call.reply ? 38 : 26) };
+  return { lines, width: Math.max(...lines.map(line => widthOf(line.text, letterWidth))) + (call.ask && call.reply ? 38 : 26) };
 }
 
 // Call has its request at the left and its reply at the right, each with its label. The error of a lost request stands below that.
@@ -81,14 +81,14 @@ function Arrow({ x, from, to, lost, reply }) {
 
 // Row leaves out its first boxes if there is no room for all.
 function Row({ row, left, room, wide, mark, say }) {
-  const tall = wide ? 32 : 22, gap = wide ? 10 : 5, bead = wide ? 28 : 22, widthOf = b => pixels(b.text) * 1.05 + (wide ? 20 : 8) + (b.rev ? bead : 0);
-  const span = boxes => boxes.reduce((sum, b) => sum + widthOf(b) + gap, 0), all = row.boxes ?? [];
+  const tall = wide ? 32 : 22, gap = wide ? 10 : 5, bead = wide ? 28 : 22, boxWidth = b => widthOf(b.text, letterWidth) * 1.05 + (wide ? 20 : 8) + (b.rev ? bead : 0);
+  const span = boxes => boxes.reduce((sum, b) => sum + boxWidth(b) + gap, 0), all = row.boxes ?? [];
   const boxes = all.filter((_, i) => i === all.length - 1 || span(all.slice(i)) <= room + gap);
   return html`<text y="5" class=${wide ? "strong" : "soft"}>${row.name}</text>
     ${boxes.length < all.length && html`<text x=${left - 3} y="5" class="end faint">…</text>`}
     ${!all.length && html`<text x=${left} y="5" class="faint">${say("nothing")}</text>`}
     ${boxes.map((b, i) => {
-      const across = widthOf(b), rx = b.rev ? tall / 2 : 5;
+      const across = boxWidth(b), rx = b.rev ? tall / 2 : 5;
       return html`<g transform="translate(${left + span(boxes.slice(0, i))})" data-box=${b.text}>
         ${b.text === mark && html`<rect class="marked" x="-4" y=${-tall / 2 - 4} width=${across + 8} height=${tall + 8} rx=${rx + 3} />`}
         <g class="${b.wrong ? "" : b.look ?? ""} ${hue(b.term)}"><rect class=${b.wrong ? "broken" : b.look ? "" : b.text === mark ? "marked" : "record"} y=${-tall / 2} width=${across} height=${tall} rx=${rx} />
