@@ -20,6 +20,11 @@
 // package admission as in a server, with one event for each step. An oracle applies the committed log
 // to the model of chapter 1, and so knows what every member must answer.
 //
+// The simulator runs neither package etcdserver nor raft.Node, so it cannot find bugs in their
+// goroutines, in the batching of proposals and reads, or in backpressure. It also leaves out the
+// network protocols, alarms, several duties of the leader, and unusual starts. The section "What the
+// simulator does not cover" in ch07-server/REFERENCE.md has the details.
+//
 // The files, in the order of reading:
 //
 //	run.go               the engine, one run, its initial state, and what it counts
