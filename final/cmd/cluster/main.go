@@ -30,7 +30,6 @@
 //	inside.go       runs in a member, and tells its log; inside_keys.go adds its keys
 //	history.go      the moments of the last minute, and the last requests; strip.go makes lanes of the moments
 //	sentence.go     says what is true at a moment
-//	waterfall.go    arranges the hops of a request
 package main
 
 import (
@@ -254,8 +253,9 @@ func runMember(args []string, out io.Writer, withInside bool) int {
 	cfg.Logger = slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: slog.LevelInfo, ReplaceAttr: withoutTime}))
 	cfg.CORS, cfg.NoWebPages = nil, true
 	if withInside {
-		cfg.Trail = &trail.Recorder{Member: cfg.Name}
-		cfg.Inside = func(s *etcdserver.EtcdServer) http.Handler { return inside(s, cfg.Trail) }
+		recorder := &trail.Recorder{Member: cfg.Name}
+		cfg.Hop = recorder.Hook
+		cfg.Inside = func(s *etcdserver.EtcdServer) http.Handler { return inside(s, recorder) }
 	}
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)

@@ -18,7 +18,7 @@ import (
 )
 
 // recorded are the hops of all members: m1 is the leader, and two clients write at the same time.
-var recorded = []Hop{
+var recorded = []hop.Hop{
 	{Member: "m1", At: at(1), Step: hop.Accepted, IDs: hop.IDs{Call: 7}},
 	{Member: "m1", At: at(2), Step: hop.Proposed, IDs: hop.IDs{Call: 7, Request: 52}},
 	{Member: "m1", At: at(3), Step: hop.Proposed, IDs: hop.IDs{Call: 8, Request: 53}},
@@ -57,7 +57,7 @@ func TestACallIsFollowedByAllItsIDs(t *testing.T) {
 }
 
 func TestEachGoroutineIsAParagraph(t *testing.T) {
-	hops := []Hop{
+	hops := []hop.Hop{
 		{At: at(0), Member: "m1", Goroutine: "a.run", Function: "f", File: "a/a.go", Line: 1, Step: hop.Proposed, IDs: hop.IDs{Call: 1, Request: 0x1f}},
 		{At: at(2), Member: "m1", Goroutine: "a.run", Function: "g", File: "a/b.go", Line: 2, Step: hop.Appended, IDs: hop.IDs{Term: 2, Index: 9}},
 		{At: at(3), Member: "m2", Goroutine: "a.run", Function: "g", File: "a/b.go", Line: 2, Step: hop.Answered},
@@ -84,16 +84,16 @@ m2  goroutine a.run
 func TestEveryStepIsExplained(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "../../../hop/hop.go", nil, 0)
 	require.NoError(t, err)
-	steps := 0
+	declared := 0
 	ast.Inspect(file, func(n ast.Node) bool {
 		if spec, ok := n.(*ast.ValueSpec); ok && fmt.Sprint(spec.Type) == "Step" {
-			steps++
+			declared++
 			name, _ := strconv.Unquote(spec.Values[0].(*ast.BasicLit).Value)
-			require.Contains(t, meaning, hop.Step(name))
+			require.Contains(t, steps, hop.Step(name))
 		}
 		return true
 	})
-	require.Len(t, meaning, steps)
+	require.Len(t, steps, declared)
 }
 
 func TestARecorderKeepsABoundedNumberOfHopsWhileItIsOpen(t *testing.T) {
