@@ -89,7 +89,7 @@ func rowsOfV2(tree *v2.Tree, paths ...string) []*Row {
 }
 
 // changeSheet is for the first four paragraphs of the scene model. Column i has revision i+2, while requests change keys.
-func changeSheet(store *model.Store) *Sheet {
+func changeSheet(story lang.Story, store *model.Store) *Sheet {
 	return NewSheet(story, "request", rowsOfV3(store), rowsOfKey(store, "size", allFields...),
 		rowsOfKey(store, "lang", "value", "mod_revision"), rowsOfKey(store, "by", "value", "mod_revision"))
 }
@@ -130,7 +130,7 @@ func (s *Sheet) drawCompaction(store *model.Store) {
 }
 
 // logSheet is for the timeline. Term and index come from addEntry.
-func logSheet(store *model.Store, tree *v2.Tree) *Sheet {
+func logSheet(story lang.Story, store *model.Store, tree *v2.Tree) *Sheet {
 	return NewSheet(story, "entry", []*Row{
 		{Owner: "raft", Name: "term"}, {Owner: "raft", Name: "index"},
 	}, rowsOfV3(store), rowsOfKey(store, "color", allFields...), rowsOfV2(tree, "/color"))
@@ -143,7 +143,7 @@ func (s *Sheet) addEntry(index int, e entry) {
 }
 
 // drawIntervals has a column for each key, in their order, and a row for each get.
-func drawIntervals(store *model.Store, gets []interval) {
+func drawIntervals(story lang.Story, store *model.Store, gets []interval) {
 	s, all := NewSheet(story, "keys"), keysIn(store, "\x00", "\x00")
 	for _, key := range all {
 		s.Columns = append(s.Columns, [2]string{key})

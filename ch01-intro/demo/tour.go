@@ -1,340 +1,49 @@
 package demo
 
 import (
-	"bytes"
-	"errors"
-	"fmt"
-	"strings"
-	"time"
-
-	pb "insideetcd/ch01-intro/api/etcdserverpb"
-	"insideetcd/ch01-intro/api/mvccpb"
-	"insideetcd/ch01-intro/model"
-	v2 "insideetcd/ch01-intro/model/v2"
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/scene"
 )
 
-var story lang.Story // of the tour
-
-// Tour shows the data model of etcd, with package model. A store is a list of
-// changes, and everything else is a way to read this list. Then one log feeds two databases, and a
-// timeline shows all their numbers, which are easily confused.
-func Tour(out lang.Story) error {
-	must(dataModel(out))
-	out.Next(next...)
-	return nil
-}
-
-func dataModel(out lang.Story) error {
-	story = out
-	store := model.New()
-	picture := changeSheet(store)
-	generations(store, picture)
-	transaction(store, picture)
-	watch(store, picture)
-	compaction(store, picture)
-	leases(model.New())
-	timeline()
-	prefixes(model.New())
-	return nil
-}
-
-func generations(store *model.Store, picture *Sheet) {
-	story.Scene(changesScene)
-	do(store, put("size", "small"))
-	picture.Add("put", "size", isCreated)
-	do(store, put("size", "large"))
-	picture.Add("put", "size", isPutAgain)
-	do(store, del("size"))
-	picture.Add("delete", "size", isDeleted)
-	do(store, put("size", "medium"))
-	picture.Add("put", "size", isReborn)
-	do(store, put("lang", "Go"))
-	picture.Add("put", "lang", isOtherKey)
-	picture.drawReads(store)
-	grid(store, []string{"put", "put", "delete", "put", "put"}, "size", "lang")
-	story.Explain(changesMeaning)
-	at5, at6 := get(store, "size", 5), get(store, "size", 6)
-	check(at5.Version == 1 && at5.CreateRevision == 5, "a put after a delete begins a generation")
-	check(store.Rev() == 6 && at6.ModRevision == 5, "a put of another key moves the revision, not this key's mod_revision")
-}
-
-func transaction(store *model.Store, picture *Sheet) {
-	story.Scene(txnScene)
-	for _, client := range []struct{ name, lang string }{{"first", "Rust"}, {"second", "Zig"}} {
-		resp, err := store.Txn(&pb.TxnRequest{
-			Compare: []*pb.Compare{modIs("lang", 6)},
-			Success: []*pb.RequestOp{putOp("lang", client.lang), putOp("by", client.name)},
-			Failure: []*pb.RequestOp{getOp("lang")},
-		})
-		must(err)
-		story.Show("%-6s  succeeded %-5v  revision now %d", client.name, resp.Succeeded, store.Rev())
-		picture.Add("txn", client.name, txnOutcomes[resp.Succeeded])
-		check(resp.Succeeded == (client.name == "first"), "only the first transaction succeeds")
-	}
-	for _, change := range lastChanges(store, 2) {
-		story.Show("%s", change)
-	}
-	story.Explain(txnMeaning)
-	check(store.Rev() == 7 && value(store, "lang") == "Rust", "a transaction happens as a whole, or not at all")
-}
-
-func watch(store *model.Store, picture *Sheet) {
-	story.Scene(watchScene)
-	w, err := store.Watch(&pb.WatchCreateRequest{Key: []byte("size"), StartRevision: 3, PrevKv: true})
-	must(err)
-	events, w, err := store.Events(w)
-	must(err)
-	for _, e := range events {
-		story.Show("revision %d  %-6s  %-6v  before it: %v", e.Kv.ModRevision, e.Type, orDot(string(e.Kv.Value)), orDot(string(e.PrevKv.GetValue())))
-	}
-	picture.drawWatch(store, 3, events)
-	check(len(events) == 3 && w.Next == 8, "a watch misses no event, and continues after the last one")
-}
-
-func compaction(store *model.Store, picture *Sheet) {
-	story.Scene(compactionScene)
-	do(store, &pb.CompactionRequest{Revision: 5})
-	picture.drawCompaction(store)
-	_, err := store.Range(&pb.RangeRequest{Key: []byte("size"), Revision: 4})
-	story.Show("read at 4    %v", err)
-	check(errors.Is(err, model.ErrCompacted), "a read below the compact revision is refused")
-	w, err := store.Watch(&pb.WatchCreateRequest{Key: []byte("size"), StartRevision: 3})
-	must(err)
-	_, _, err = store.Events(w)
-	story.Show("watch from 3 %v", err)
-	check(errors.Is(err, model.ErrCompacted), "a watch that would miss events is refused")
-	story.Show("read now     size = %s, revision still %d", value(store, "size"), store.Rev())
-	check(value(store, "size") == "medium" && store.Rev() == 7, "a compaction does not change the present data")
-}
-
-func leases(store *model.Store) {
-	story.Scene(leaseScene)
-	do(store, &pb.LeaseGrantRequest{ID: 7, TTL: 10}, putLeased("host/a", 7), putLeased("host/b", 7))
-	for _, second := range []time.Duration{6, 15, 16} {
-		store.Advance(second * time.Second)
-		if second == 6 {
-			do(store, &pb.LeaseKeepAliveRequest{ID: 7})
-		}
-		left := store.LeaseTimeToLive(&pb.LeaseTimeToLiveRequest{ID: 7, Keys: true})
-		story.Show("second %2d  TTL %2d  revision %d  keys: %s", second, left.TTL, store.Rev(), orDot(string(bytes.Join(left.Keys, []byte(" ")))))
-	}
-	check(store.Rev() == 4 && value(store, "host/a")+value(store, "host/b") == "", "the end of a lease deletes its keys at one revision")
-	story.Explain(leaseMeaning)
-}
-
-// interval is a get, with the number of keys that it is to find.
-type interval struct {
-	asked, key, end string
-	want            int
-}
-
-func prefixes(store *model.Store) {
-	story.Scene(prefixScene)
-	do(store, put("web/b", ""), put("web2", ""), put("web/a/log", ""), put("web/a", ""))
-	gets := []interval{{"key web", "web", "", 0}, {"prefix web/", "web/", "web0", 3}, {"prefix web", "web", "wec", 4}}
-	drawIntervals(store, gets)
-	for _, r := range gets {
-		keys := keysIn(store, r.key, r.end)
-		story.Show("%-11s  key %-4s  range_end %-4s  %v", r.asked, r.key, orDot(r.end), keys)
-		check(len(keys) == r.want, "a prefix is an interval")
-	}
-}
-
-// entry is one entry in the log of a cluster: every member executes the same entries, in the order
-// of their index.
-type entry struct {
-	term    uint64 // of the leader that wrote it
-	text    string
-	request any // of the v3 API, or a setV2; nil: nothing for the stores
-}
-
-// setV2 sets a file of the v2 tree.
-type setV2 struct{ path, value string }
-
-var log = []entry{
-	{1, "the first member joins", nil},
-	{2, "a leader begins: empty entry", nil},
-	{2, "v3 put color = red", put("color", "red")},
-	{2, "v2 set /color = red", setV2{"/color", "red"}},
-	{2, "v3 put color = blue", put("color", "blue")},
-	{3, "another leader: empty entry", nil},
-	{3, "v3 put shape = round", put("shape", "round")},
-	{3, "v3 delete color", del("color")},
-	{3, "v3 put color = green", put("color", "green")},
-}
-
-// timeline executes the log on both databases, and prints after each entry the numbers that are
-// often confused.
-func timeline() {
-	story.Scene(timelineScene)
-	story.Show("raft                                       v3        key color               v2     file /color")
-	story.Show("index  term  entry                         revision  mod_revision  version   index  modifiedIndex")
-	store, tree := model.New(), v2.New(0, time.Time{})
-	picture := logSheet(store, tree)
-	for i, e := range log {
-		rev, index := store.Rev(), tree.Index()
-		execute(store, tree, e.request)
-		color, file := get(store, "color", 0), getV2(tree, "/color")
-		story.Show("%5d  %4d  %-28s %9d %13v %8v %7d %14v", i+1, e.term, e.text, store.Rev(),
-			orDot(color.GetModRevision()), orDot(color.GetVersion()), tree.Index(), orDot(file.ModifiedIndex))
-		picture.addEntry(i+1, e)
-		moved := store.Rev() - rev + int64(tree.Index()-index)
-		check(moved <= 1 && (moved == 1) == (e.request != nil), "a change moves the number of its own database, and nothing else does")
-	}
-	check(value(store, "color") == "green" && *getV2(tree, "/color").Value == "red", "v2 and v3 do not see each other's writes")
-	story.Explain(timelineMeaning)
-}
-
-func execute(store *model.Store, tree *v2.Tree, request any) {
-	switch r := request.(type) {
-	case nil:
-	case setV2:
-		_, err := tree.Set(r.path, v2.Write{Value: r.value})
-		must(err)
-	default:
-		do(store, r)
-	}
-}
-
-// getV2 returns the node at a path of the tree, an empty one if there is none.
-func getV2(tree *v2.Tree, path string) *v2.Node {
-	e, err := tree.Get(path, false)
-	if refusal := (&v2.Error{}); errors.As(err, &refusal) && refusal.Code == v2.KeyNotFound {
-		return &v2.Node{}
-	}
-	must(err)
-	return e.Node
-}
-
-// grid prints the keys at each revision, by reading each revision. The changes are those of
-// revision 2 and after.
-func grid(store *model.Store, changes []string, keys ...string) {
-	row := func(name string, cell func(rev int64) any) {
-		var b strings.Builder
-		for rev := int64(2); rev <= store.Rev(); rev++ {
-			fmt.Fprintf(&b, "%8v", cell(rev))
-		}
-		story.Show("%-12s%s", name, &b)
-	}
-	row("revision", func(rev int64) any { return rev })
-	row("", func(rev int64) any { return changes[rev-2] })
-	for _, key := range keys {
-		row(key, func(rev int64) any { return orDot(string(get(store, key, rev).GetValue())) })
-		row("  create", func(rev int64) any { return orDot(get(store, key, rev).GetCreateRevision()) })
-		row("  mod", func(rev int64) any { return orDot(get(store, key, rev).GetModRevision()) })
-		row("  version", func(rev int64) any { return orDot(get(store, key, rev).GetVersion()) })
-	}
-}
-
-// orDot replaces a zero value by a dot.
-func orDot[T comparable](v T) any {
-	var zero T
-	if v == zero {
-		return "·"
-	}
-	return v
-}
-
-func lastChanges(store *model.Store, n int) []string {
-	lines := strings.Split(strings.TrimSpace(store.Timeline()), "\n")
-	return lines[len(lines)-n:]
-}
-
-// get returns a key at a revision, 0 is now; nil if it does not exist there.
-func get(store *model.Store, key string, rev int64) *mvccpb.KeyValue {
-	resp, err := store.Range(&pb.RangeRequest{Key: []byte(key), Revision: rev})
-	must(err)
-	if len(resp.Kvs) == 0 {
-		return nil
-	}
-	return resp.Kvs[0]
-}
-
-func value(store *model.Store, key string) string { return string(get(store, key, 0).GetValue()) }
-
-func put(key, value string) *pb.PutRequest {
-	return &pb.PutRequest{Key: []byte(key), Value: []byte(value)}
-}
-
-func putLeased(key string, lease int64) *pb.PutRequest {
-	return &pb.PutRequest{Key: []byte(key), Value: []byte("up"), Lease: lease}
-}
-
-func del(key string) *pb.DeleteRangeRequest { return &pb.DeleteRangeRequest{Key: []byte(key)} }
-
-func modIs(key string, rev int64) *pb.Compare {
-	return &pb.Compare{Key: []byte(key), Target: pb.Compare_MOD, TargetUnion: &pb.Compare_ModRevision{ModRevision: rev}}
-}
-
-func putOp(key, value string) *pb.RequestOp {
-	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: put(key, value)}}
-}
-
-func getOp(key string) *pb.RequestOp {
-	return &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: []byte(key)}}}
-}
-
-func do(store *model.Store, requests ...any) {
-	for _, r := range requests {
-		_, err := store.Do(r)
-		must(err)
-	}
-}
-
-// What the demonstration explains, in the order in which it is printed.
-var (
-	aboutModel   = lang.Text{EN: "the data model, as in the tour", ZH: "資料模型，內容與本章的導覽相同"}
-	changesScene = lang.Text{
-		EN: "1. A store is a list of changes. Every change has the next revision, and every revision can be read:",
-		ZH: "1. etcd儲存的是一連串變更。每次變更都有新的revision，而且每個revision的資料都可以讀取：",
-	}
-	changesMeaning = lang.Text{
-		EN: "The revision belongs to the whole store: it increases when any key changes. The three numbers below a key belong to that key. The delete ended the first generation of the key size, so all three numbers begin again at revision 5.",
-		ZH: "revision屬於整個鍵空間：任何一個鍵改變，它都會增加。鍵下面的三個數字只屬於那個鍵。revision 4刪除size，結束了它的第一代；revision 5重新建立size，三個數字都重新計算。",
-	}
-	txnScene = lang.Text{
-		EN: "2. Two clients have read lang at mod_revision 6. Both now send: if it is still 6, put two keys.",
-		ZH: "2. 兩個客戶端都讀到lang的mod_revision是6，也都送出交易：如果仍然是6，就寫入兩個鍵。",
-	}
-	txnMeaning = lang.Text{
-		EN: "Only the first client succeeded. Both its puts have revision 7: a transaction has one revision, with sub revisions 0 and 1. The second client changed nothing, so it used no revision. It received the present value instead.",
-		ZH: "只有第一個客戶端成功。它寫入的兩個鍵，revision都是7：一筆交易只有一個revision，其中的變更以sub revision 0和1區分。第二個客戶端沒有改變資料，所以revision沒有增加；它得到的是目前的值。",
-	}
-	watchScene = lang.Text{
-		EN: "3. A watch reads the same list from a revision on. This one begins at 3, which is in the past:",
-		ZH: "3. watch從指定的revision開始，依序收到這些變更。這裡從過去的revision 3開始：",
-	}
-	compactionScene = lang.Text{
-		EN: "4. A list that only grows fills the disk. A compaction at 5 removes the history before revision 5:",
-		ZH: "4. 變更只增不減，會占滿磁碟。在revision 5壓縮，就會刪除5之前的歷史，之後無法再讀取：",
-	}
-	leaseScene = lang.Text{
-		EN: "5. A lease deletes its keys when it expires. Two keys share a lease of 10 seconds, renewed once:",
-		ZH: "5. 租約到期時，會刪除附在上面的鍵。兩個鍵共用一個10秒的租約，續約一次：",
-	}
-	leaseMeaning = lang.Text{
-		EN: "No client deleted the keys. A process that dies stops renewing its lease, and the addresses that it had registered disappear.",
-		ZH: "沒有客戶端刪除這些鍵。服務可以這樣註冊自己的位址：程式停止後不再續約，位址就會自動刪除。",
-	}
-	timelineScene = lang.Text{
-		EN: "6. One log, two databases: v3 and v2. Each line shows all the numbers after one entry:",
-		ZH: "6. 一份日誌，兩個資料庫：v3與v2。每一行是套用一個條目之後的所有編號：",
-	}
-	timelineMeaning = lang.Text{
-		EN: "Index and term belong to the log. The revision increases when a v3 key changes, the v2 index when the v2 tree changes. Entry 1 adds the first member, and entries 2 and 6 are the empty entries of new leaders. They change no data, so the index increases faster than the other numbers. mod_revision is a revision. version counts the writes of one generation, so it alone can fall. At entry 4 color was red in both databases. At the end v3 says green, and v2 still says red.",
-		ZH: "索引與任期屬於日誌。v3的鍵改變時revision增加，v2的樹改變時v2的索引增加。條目1加入第一個成員，條目2和6是新Leader的空條目；這三個條目都不改變資料，所以索引比其他編號增加得快。mod_revision是最後一次寫入的revision；version是同一代中的寫入次數，所以只有version會變小。在條目4，兩個資料庫的color都是red；最後v3是green，v2仍然是red。",
-	}
-	prefixScene = lang.Text{
-		EN: "7. v3 has no directories. The keys are sorted, and a prefix is an interval of them:",
-		ZH: "7. v3沒有目錄。鍵是排好順序的，前綴就是其中的一個區間：",
-	}
-)
-
-var next = []lang.Command{
-	{Line: "go run ./ch01-intro list", What: lang.Text{EN: "what etcd is used for; the map of the code", ZH: "etcd的用途、程式碼的結構"}},
-	{Line: "go run ./ch01-intro/cmd/doctor", What: lang.Text{EN: "is this machine ready?", ZH: "檢查這台電腦能不能執行本專案"}},
-	{Line: "go run ./ch02-raft", What: lang.Text{EN: "how servers agree on one log", ZH: "伺服器如何得到一致的日誌"}},
-	{Line: "go run ./ch06-storage", What: lang.Text{EN: "the same model on disk", ZH: "同樣的資料模型，存放在磁碟上"}},
-	{Line: "go run ./final/cmd/etcd", What: lang.Text{EN: "a server that etcdctl can talk to", ZH: "可以用etcdctl操作的伺服器"}},
+// Tour shows what etcd is used for, and then the data model that makes those uses possible.
+var Tour = scene.Tour{
+	Chapter: "ch01-intro",
+	Opening: lang.Text{
+		EN: "etcd is a key-value store for the small amount of data that all the programs of a distributed system must agree on. This tour plays a few scenes, which are short programs that run the chapter's code. Each one appears below the command that plays it alone.",
+		ZH: "分散式系統裡總有少量資料，所有程式都必須對它們有一致的看法，etcd就是存放這類資料的鍵值儲存系統。下面會播放幾個場景，也就是執行本章程式碼的小程式；每個場景上方都列出了單獨播放它的命令。",
+	},
+	Parts: []scene.Part{
+		{
+			Intro: lang.Text{
+				EN: "Here are three typical uses. In the first one, notice that every write gets a number, called its revision.",
+				ZH: "先看三種典型的用途。請留意第一種：每次寫入都會得到一個編號，稱為revision。",
+			},
+			Scene: "uses",
+		},
+		{
+			Intro: lang.Text{
+				EN: "Revisions are the heart of etcd, because a write never overwrites the old value. In the table, each column shows the keys size and lang at one revision, and a dot means that the key did not exist.",
+				ZH: "revision是etcd的核心，因為寫入從不覆蓋舊的值。下表的每一欄是size和lang這兩個鍵在某個revision的狀態，圓點表示當時鍵不存在。",
+			},
+			Scene: "model 1",
+		},
+		{
+			Intro: lang.Text{
+				EN: "Because each key remembers the revision of its last change (mod), a client can write on the condition that nobody has changed the key in the meantime. This is a transaction, and the lock above was one too.",
+				ZH: "每個鍵都記得自己最後一次修改的revision（mod），所以客戶端可以要求：只有在別人沒改過這個鍵時才寫入。這就是交易，前面的鎖也是用它實現的。",
+			},
+			Scene: "model 2",
+		},
+		{
+			Intro: lang.Text{
+				EN: "The old values also let a client that was disconnected catch up on every change that it missed, as long as that part of the history has been kept.",
+				ZH: "保留舊的值還有一個好處：只要那段歷史還在，斷線的客戶端就能補上它錯過的每一次變更。",
+			},
+			Scene: "model 3 4",
+		},
+	},
+	Next: []scene.Command{
+		{Line: "go run ./final/cmd/etcd", Purpose: lang.Text{EN: "a server that etcdctl can talk to", ZH: "啟動伺服器，用etcdctl操作它"}},
+		{Line: "go run ./ch02-raft", Purpose: lang.Text{EN: "next: how several servers agree on these changes", ZH: "下一章：多台伺服器如何對這些變更達成一致"}},
+	},
 }

@@ -2,8 +2,12 @@
 package demo
 
 import (
+	"fmt"
+	"strings"
+
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
+	"insideetcd/ch02-raft/demo/scenario"
 	"insideetcd/ch02-raft/sim"
 	"insideetcd/ch02-raft/sim/paperengine"
 	"insideetcd/ch02-raft/sim/simcmd"
@@ -26,4 +30,28 @@ var Scenes = []scene.Scene{
 		map[string]sim.Engine{"paper": paperengine.Engine{}}),
 	{Name: "record", Tool: printRecording, About: lang.Text{EN: "print the steps of a scene as a file for the companion", ZH: "把場景的每一步輸出成檔案，供網頁顯示"}},
 	{Name: "trace", Tool: showTraces, About: lang.Text{EN: "print the trace files of a simulation or a cluster", ZH: "顯示模擬器或叢集的軌跡檔"}},
+}
+
+// playScript returns the scene of a script. The cluster really runs each time; the scene fails if it
+// behaves differently from the script.
+func playScript(name, section string, about lang.Text) scene.Scene {
+	return scene.Scene{Name: name, Section: section, About: about, Play: func(story lang.Story) error {
+		output, err := run(name, story.In)
+		for line := range strings.Lines(output) {
+			fmt.Fprintln(story.Out, strings.Join(lang.Fold(strings.TrimSuffix(line, "\n"), 100), "\n   "))
+		}
+		if err != nil {
+			fmt.Fprintln(story.Out) // before the error
+		}
+		return err
+	}}
+}
+
+// run plays a script and compares it with its record.
+func run(name string, in lang.Language) (string, error) {
+	text, err := scenario.Text(name)
+	if err != nil {
+		return "", err
+	}
+	return scenario.Run(paperengine.Engine{}, scenario.In(text, in))
 }

@@ -1,99 +1,42 @@
 package demo
 
 import (
-	"fmt"
-	"strings"
-
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
-	"insideetcd/ch02-raft/demo/scenario"
-	"insideetcd/ch02-raft/sim/paperengine"
 )
 
-var story lang.Story // of the tour
-
-// Tour shows how a leader is elected, and what a network partition does.
-func Tour(out lang.Story) error {
-	story = out
-	story.Explain(notation)
-	for i, part := range tourParts {
-		output, err := run(part.name, story.In)
-		steps := strings.Split(strings.TrimSpace(output), "\n\n")
-		story.Scene(part.headline, i+1)
-		for _, step := range steps[:part.steps] {
-			showStep(step)
-		}
-		fmt.Fprintln(story.Out)
-		story.Explain(rest, len(steps)-part.steps, part.name)
-		if err != nil {
-			return err
-		}
-	}
-	story.Next(next...)
-	return nil
-}
-
-// playScript returns the scene of a script. The cluster really runs each time; the scene fails if it
-// behaves differently from the script.
-func playScript(name, section string, about lang.Text) scene.Scene {
-	return scene.Scene{Name: name, Section: section, About: about, Play: func(story lang.Story) error {
-		output, err := run(name, story.In)
-		for line := range strings.Lines(output) {
-			fmt.Fprintln(story.Out, strings.Join(lang.Fold(strings.TrimSuffix(line, "\n"), 100), "\n   "))
-		}
-		if err != nil {
-			fmt.Fprintln(story.Out) // before the error
-		}
-		return err
-	}}
-}
-
-// run plays a script and compares it with its record.
-func run(name string, in lang.Language) (string, error) {
-	text, err := scenario.Text(name)
-	if err != nil {
-		return "", err
-	}
-	return scenario.Run(paperengine.Engine{}, scenario.In(text, in))
-}
-
-// showStep shows a step of a script without its commands.
-func showStep(step string) {
-	said, led, _ := strings.Cut(step, "\n----\n")
-	fmt.Fprintln(story.Out)
-	for line := range strings.Lines(said) {
-		if comment, ok := strings.CutPrefix(line, "# "); ok {
-			story.Show("%s", strings.TrimSpace(comment))
-		}
-	}
-	for line := range strings.Lines(strings.TrimSpace(led)) {
-		story.Show("    %s", strings.TrimSuffix(line, "\n"))
-	}
-}
-
-// tourParts are the first steps of two scripts.
-var tourParts = []struct {
-	name     string
-	steps    int
-	headline lang.Text
-}{
-	{"election", 4, lang.Text{EN: "%d. How a leader is elected", ZH: "%d. 如何選出Leader"}},
-	{"partition", 4, lang.Text{EN: "%d. What a network partition does", ZH: "%d. 網路分區會造成什麼影響"}},
-}
-
-var (
-	notation = lang.Text{
-		EN: "S1 to S5 are nodes, and #1 is the first request. In the logs, 2/t1 is the entry with index 2 and term 1. The entries before | are committed.",
-		ZH: "S1到S5是節點，#1是第一個請求：is asked表示收到請求，answers表示回覆。commits是提交，applies是套用。日誌中的2/t1是索引2、任期1的條目；「|」之前的條目已經提交。",
-	}
-	rest = lang.Text{
-		EN: "… %d more steps: go run ./ch02-raft %s",
-		ZH: "… 還有%d步：go run ./ch02-raft %s",
-	}
-)
-
-var next = []lang.Command{
-	{Line: "go run ./ch02-raft sim -seeds 1000", What: lang.Text{EN: "random faults, and the rules that must always hold", ZH: "隨機的故障，以及必須一直成立的規則"}},
-	{Line: "go run ./labs start 2.1 ../raft-lab", What: lang.Text{EN: "write the election yourself", ZH: "自己動手寫選舉"}},
-	{Line: "go run ./ch02-raft list", What: lang.Text{EN: "a script for each section of the book", ZH: "書中每一節各有一個腳本"}},
+// Tour follows a cluster through an election, a write and a network partition.
+var Tour = scene.Tour{
+	Chapter: "ch02-raft",
+	Opening: lang.Text{
+		EN: "To survive a failure, etcd keeps its data on several nodes. Raft makes them agree on one log of writes. The scenes below are scripts that control the nodes S1, S2 and so on. Each step has a comment (#), then the script's commands, and below the dashes what the nodes did.",
+		ZH: "為了容忍故障，etcd把資料存放在多個節點上，再用Raft讓它們對同一份寫入日誌達成一致。下面的場景是操控S1、S2等節點的腳本：每一步先是說明（#），再來是腳本的命令，虛線以下是節點的反應。",
+	},
+	Parts: []scene.Part{
+		{
+			Intro: lang.Text{
+				EN: "Three nodes start by electing a leader, which will decide the order of the writes. Every election has a new number, called its term. In the messages, 1/t1 means log entry 1, written in term 1.",
+				ZH: "三個節點首先要選出Leader，由它決定寫入的順序。每次選舉都有新的編號，稱為任期（term）。訊息中的1/t1表示第1個日誌條目，寫於任期1。",
+			},
+			Scene: "election 2 3",
+		},
+		{
+			Intro: lang.Text{
+				EN: "Now a client asks the leader to write x=5, and the leader copies that entry to the others. The last three lines show the logs. A node knows that the entries before the | are committed, which means that they are final.",
+				ZH: "接著，客戶端請Leader寫入x=5，Leader把這個條目複製給其他節點。最後三行是各節點的日誌；「|」之前是該節點確定已經提交的條目，它們不會再改變。",
+			},
+			Scene: "replication 2",
+		},
+		{
+			Intro: lang.Text{
+				EN: "Why wait for a majority? Take a cluster of five, in which the network cuts S1 and S2 off and the other three elect S3. One client writes x=small at S1, and another writes x=large at S3. At most one side can have a majority, so the two sides cannot commit conflicting entries.",
+				ZH: "為什麼要等多數節點？換一個五節點的叢集來看：網路把S1、S2隔開了，另外三個節點選出了S3。一個客戶端向S1寫入x=small，另一個向S3寫入x=large。最多只有一邊能湊成多數，所以兩邊不可能提交互相衝突的條目。",
+			},
+			Scene: "partition 4",
+		},
+	},
+	Next: []scene.Command{
+		{Line: "go run ./ch02-raft partition 5", Purpose: lang.Text{EN: "what becomes of x=small when the network heals", ZH: "網路恢復之後，x=small會怎樣"}},
+		{Line: "go run ./ch03-etcdraft", Purpose: lang.Text{EN: "next: Raft as a library that a server can use", ZH: "下一章：把Raft做成伺服器可用的函式庫"}},
+	},
 }

@@ -85,7 +85,7 @@ func playChannels(w *world) {
 // repairDrops shows that raft itself sends again what the transport has dropped.
 func repairDrops(w *world) {
 	n := memnet.New()
-	all := []*raftMember{startRaftMember(n, 1, peers), startRaftMember(n, 2, peers), startRaftMember(n, 3, peers)}
+	all := []*raftMember{startRaftMember(n, 1), startRaftMember(n, 2), startRaftMember(n, 3)}
 	for _, m := range all {
 		defer m.stop()
 		for _, o := range all {

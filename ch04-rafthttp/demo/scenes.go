@@ -1,8 +1,8 @@
 // Package demo has the tour of chapter 4 (tour.go) and its scenes.
 // Both run the real Transport on a network in memory.
 //
-// The tour has raft nodes behind its Transports (raft_member.go). A scene has stubs that only note
-// what they are called with (stub_member.go), and runs in virtual time (world.go). In the order of
+// Behind a Transport is a raft node (raft_member.go) or, in most scenes, a stub that only notes
+// what it is called with (stub_member.go). Scenes run in virtual time (world.go). In the order of
 // the book, the scenes are in timeouts.go, peers.go, channels.go, streams.go, snapshots.go and
 // handlers.go. Their frames for the companion are made in the files *_picture.go.
 package demo

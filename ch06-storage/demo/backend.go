@@ -3,6 +3,7 @@ package demo
 import (
 	"os"
 	"path/filepath"
+	"time"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch06-storage/interval"
@@ -24,7 +25,7 @@ var (
 const backendLeftover = "db.tmp.123"
 
 func playBackend(story lang.Story) error {
-	s := openStorage(storageConfig{manual: true})
+	s := openStorage(time.Now)
 	defer s.remove()
 	picture := newBatchPicture(story, s)
 	step := func(name string, sentence lang.Text, do func()) {
@@ -65,7 +66,7 @@ func playBackend(story lang.Story) error {
 func (s *storage) openCopy(name string) *storage {
 	dir, err := os.MkdirTemp(s.dir, "crashed")
 	must(err)
-	crashed := &storage{dir: dir, cfg: s.cfg}
+	crashed := &storage{dir: dir, now: s.now}
 	s.copyFile(name, filepath.Join(crashed.dir, "db"))
 	crashed.start()
 	return crashed

@@ -144,7 +144,7 @@ func newCluster(story lang.Story) *cluster {
 }
 
 func (c *cluster) newMember() *member {
-	m := &member{openStorage(storageConfig{manual: true, now: c.clock.now}), c}
+	m := &member{openStorage(c.clock.now), c}
 	m.lessor.SetLeadership(m)
 	return m
 }

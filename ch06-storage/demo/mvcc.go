@@ -3,6 +3,7 @@ package demo
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch01-intro/support/lang"
@@ -24,7 +25,7 @@ var (
 )
 
 func playMVCC(story lang.Story) error {
-	s := openStorage(storageConfig{manual: true})
+	s := openStorage(time.Now)
 	defer s.remove()
 
 	story.Drawing("keyindex", historyWords)

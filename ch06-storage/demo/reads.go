@@ -2,6 +2,7 @@ package demo
 
 import (
 	"log/slog"
+	"time"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch06-storage/backend"
@@ -18,7 +19,7 @@ var (
 )
 
 func playReads(story lang.Story) error {
-	s := openStorage(storageConfig{manual: true})
+	s := openStorage(time.Now)
 	defer s.remove()
 	s.fill(1)
 	counter := &countingBackend{Backend: s.backend}

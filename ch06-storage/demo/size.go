@@ -1,6 +1,8 @@
 package demo
 
 import (
+	"time"
+
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch06-storage/interval"
 )
@@ -8,7 +10,7 @@ import (
 var sizeSteps = lang.Text{EN: "The size of a database with 1024 keys:", ZH: "有1024個鍵的資料庫，大小的變化："}
 
 func playSize(story lang.Story) error {
-	s := openStorage(storageConfig{manual: true})
+	s := openStorage(time.Now)
 	defer s.remove()
 	step := func(name string, moment sizeMoment, do func()) int64 {
 		do()

@@ -26,36 +26,31 @@ type storage struct {
 	lessor  lease.Lessor
 
 	dir string
-	cfg storageConfig
+	now func() time.Time // the clock of the lessor
 }
 
-// storageConfig says what drives a storage. With the zero value it has goroutines and the real clock.
-type storageConfig struct {
-	manual bool             // no goroutines: the caller commits, compacts, syncs watchers and expires leases
-	now    func() time.Time // of the lessor
-}
-
-// openStorage returns an empty storage. The caller removes it.
-func openStorage(cfg storageConfig) *storage {
+// openStorage returns an empty storage, which the caller must remove. The storage starts no goroutines,
+// so the caller commits, compacts, syncs watchers and expires leases itself.
+func openStorage(now func() time.Time) *storage {
 	dir, err := os.MkdirTemp("", "ch06-storage")
 	must(err)
 	// A file keeps the size of its pages. The backend would take that of the machine.
 	db, err := bolt.Open(filepath.Join(dir, "db"), 0o600, &bolt.Options{PageSize: pageSize, NoFreelistSync: true})
 	must(err)
 	must(db.Close())
-	s := &storage{dir: dir, cfg: cfg}
+	s := &storage{dir: dir, now: now}
 	s.start()
 	return s
 }
 
 func (s *storage) start() {
 	var err error
-	quiet, manual := slog.New(slog.DiscardHandler), s.cfg.manual
-	s.backend, err = backend.Open(backend.Config{Path: filepath.Join(s.dir, "db"), Logger: quiet, Manual: manual})
+	quiet := slog.New(slog.DiscardHandler)
+	s.backend, err = backend.Open(backend.Config{Path: filepath.Join(s.dir, "db"), Logger: quiet, Manual: true})
 	must(err)
-	s.lessor, err = lease.NewLessor(quiet, s.backend, lease.Config{Manual: manual, Now: s.cfg.now})
+	s.lessor, err = lease.NewLessor(quiet, s.backend, lease.Config{Manual: true, Now: s.now})
 	must(err)
-	s.WatchableStore, err = mvcc.NewWatchableStore(quiet, s.backend, mvcc.Config{Manual: manual, OnCommit: s.assignLeases})
+	s.WatchableStore, err = mvcc.NewWatchableStore(quiet, s.backend, mvcc.Config{Manual: true, OnCommit: s.assignLeases})
 	must(err)
 	s.lessor.SetRangeDeleter(func() lease.TxnDelete { return s.Write() })
 }
@@ -129,19 +124,12 @@ func (s *storage) fill(rounds int) {
 	}
 }
 
-// compact compacts a manual storage, and removes the records.
+// compact compacts the storage, and removes the records.
 func (s *storage) compact(rev int64) {
 	_, err := s.Compact(rev)
 	must(err)
 	for s.CompactStep() {
 	}
-}
-
-// hash is the hash of the whole history.
-func (s *storage) hash() uint32 {
-	sum, _, _, err := s.HashByRev(0)
-	must(err)
-	return sum
 }
 
 // records visits the pairs of the bucket "key" as a reader sees them, committed or not.

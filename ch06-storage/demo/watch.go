@@ -3,6 +3,7 @@ package demo
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch06-storage/interval"
@@ -36,7 +37,7 @@ var (
 var watchKeys = interval.New([]byte("a"), []byte("c"))
 
 func playWatch(story lang.Story) error {
-	s := openStorage(storageConfig{manual: true})
+	s := openStorage(time.Now)
 	defer s.remove()
 	w := watching{story: story, store: s, stream: s.NewWatchStream()}
 	defer w.stream.Close()
@@ -85,7 +86,7 @@ func playWatch(story lang.Story) error {
 }
 
 func showSnapshot(story lang.Story) {
-	leader, follower := openStorage(storageConfig{manual: true}), openStorage(storageConfig{manual: true})
+	leader, follower := openStorage(time.Now), openStorage(time.Now)
 	defer leader.remove()
 	defer follower.remove()
 	for range 4 {

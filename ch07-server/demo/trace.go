@@ -67,7 +67,7 @@ func trace(story lang.Story, m *member, kind string) error {
 	recorder := &trail.Recorder{Member: "m1"}
 	m.cfg.Hop = recorder.Hook
 	m.cfg.LogFS, m.cfg.UnsafeNoFsync = nil, false // the times include a real fsync
-	if err := showStart(story, m); err != nil {
+	if err := m.start(); err != nil {
 		return err
 	}
 	hops, err := trail.Record(func() error { return requests[kind](hop.With(ctx, call), m.EtcdServer) }, recorder)

@@ -52,16 +52,15 @@ func TestAChineseCharacterTakesTwoColumns(t *testing.T) {
 
 func TestAStoryIsPrintedInOneLanguage(t *testing.T) {
 	for in, want := range map[Language]string{
-		English:     "\nS1 leads\n   It has\n   2 votes.\n   votes=2\n\nTry next\n   ls      files\n   go run  the demo\n",
-		Simplified:  "\nS1当选\n   它有\n   2票。\n   votes=2\n\n接下来可以试试\n   ls      文件\n   go run  演示\n",
-		Traditional: "\nS1當選\n   它有\n   2票。\n   votes=2\n\n接下來可以試試\n   ls      檔案\n   go run  示範\n",
+		English:     "\nS1 leads\n   It has\n   2 votes.\n   votes=2\n",
+		Simplified:  "\nS1当选\n   它有\n   2票。\n   votes=2\n",
+		Traditional: "\nS1當選\n   它有\n   2票。\n   votes=2\n",
 	} {
 		var out strings.Builder
 		story := Story{Out: &out, In: in}
 		story.Scene(Text{EN: "S%d leads", ZH: "S%d當選"}, 1)
 		story.Explain(Text{EN: "It has\n%d votes.", ZH: "它有\n%d票。"}, 2)
 		story.Show("votes=%d", 2)
-		story.Next(Command{"ls", Text{"files", "檔案"}}, Command{"go run", Text{"the demo", "示範"}})
 		require.Equal(t, want, out.String())
 	}
 }

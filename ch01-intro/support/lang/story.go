@@ -46,21 +46,3 @@ func (s Story) lines(parts []string, hang string) {
 		fmt.Fprintln(s.Out, indent+part)
 	}
 }
-
-// Next prints commands to try, at the end.
-func (s Story) Next(commands ...Command) {
-	s.Scene(Text{EN: "Try next", ZH: "接下來可以試試"})
-	width := 0
-	for _, c := range commands {
-		width = max(width, len(c.Line))
-	}
-	for _, c := range commands {
-		s.Show("%s  %s", Pad(c.Line, width), c.What.In(s.In))
-	}
-}
-
-// Command is a command with its purpose.
-type Command struct {
-	Line string
-	What Text
-}

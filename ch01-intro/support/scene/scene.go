@@ -1,7 +1,7 @@
 // Package scene is the command line of the chapters. A scene drives the code of a section of the book and
 // prints what happens; the walk of that section explains the lines.
 //
-//	go run ./ch05-wal-snap                    the tour of the chapter
+//	go run ./ch05-wal-snap                    plays a few scenes as a story, see Tour
 //	go run ./ch05-wal-snap list               names its scenes
 //	go run ./ch05-wal-snap create -lang en    plays one
 //	go run ./ch02-raft replication 1 2        prints only these paragraphs of it
@@ -41,8 +41,8 @@ type Scene struct {
 
 // Main does what the command line says, and exits: with status 1 if the scene fails, and with 2 if the
 // command line is wrong.
-func Main(tour func(lang.Story) error, scenes ...Scene) {
-	os.Exit(run(Scene{Play: tour}, scenes, os.Args[1:], os.Stdout, os.Stderr))
+func Main(tour Tour, scenes ...Scene) {
+	os.Exit(run(Scene{Play: tour.play}, scenes, os.Args[1:], os.Stdout, os.Stderr))
 }
 
 func run(tour Scene, scenes []Scene, args []string, stdout, stderr io.Writer) (status int) {

@@ -1,0 +1,103 @@
+package scene
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+
+	"insideetcd/ch01-intro/support/lang"
+)
+
+// A Tour is what a chapter's program shows when no scene is named. It introduces the chapter to a newcomer
+// by playing a few of its scenes.
+type Tour struct {
+	// Chapter is the chapter's folder, such as "ch05-wal-snap".
+	Chapter string
+	// Opening says which problem the chapter solves.
+	Opening lang.Text
+	// Parts are played in order.
+	Parts []Part
+	// Next suggests commands to try afterward.
+	Next []Command
+}
+
+// A Part of a tour plays one scene, or some of its paragraphs.
+type Part struct {
+	// Intro connects the scene to the previous part, and says what to look for in its output.
+	Intro lang.Text
+	// Scene selects what to play, as on the command line. For example, "read 2 3" selects the second and
+	// third paragraphs of the scene named read.
+	Scene string
+}
+
+// A Command is a command line that the reader may want to try, together with its purpose.
+type Command struct {
+	Line    string
+	Purpose lang.Text
+}
+
+var (
+	closing = lang.Text{
+		EN: "%s lists the chapter's walks, which explain these scenes step by step in the code. You can also try:",
+		ZH: "%s列出了本章的導讀，它們會對照程式碼逐步講解這些場景。你也可以試試：",
+	}
+	allScenes = lang.Text{EN: "all the scenes of this chapter", ZH: "本章的所有場景"}
+	allLabs   = lang.Text{EN: "labs in which you write the code yourself", ZH: "需要自己寫程式的實驗"}
+)
+
+// play prints the tour. It stops at the first scene that fails.
+func (t Tour) play(story lang.Story) error {
+	program := "go run ./" + t.Chapter
+
+	narrate(story, t.Opening.In(story.In))
+	for _, part := range t.Parts {
+		narrate(story, part.Intro.In(story.In))
+		fmt.Fprintf(story.Out, "\n$ %s %s\n", program, part.Scene)
+		if err := part.play(story); err != nil {
+			return fmt.Errorf("playing scene %q: %w", part.Scene, err)
+		}
+	}
+
+	readme := story.In.Document(t.Chapter + "/README")
+	narrate(story, fmt.Sprintf(closing.In(story.In), readme))
+	commands := []Command{{program + " list", allScenes}, {"go run ./labs list", allLabs}}
+	showCommands(story, append(commands, t.Next...))
+	return nil
+}
+
+// play prints the part's scene behind a bar, which sets it apart from the narration.
+//
+// It runs the scene by starting this program again, because a scene in virtual time exits its process
+// when it is done (see inVirtualTime).
+func (p Part) play(story lang.Story) error {
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	args := append(strings.Fields(p.Scene), "-lang", story.In.String())
+	output, err := exec.Command(self, args...).CombinedOutput()
+
+	// The output is printed even if the scene failed, because it ends with the reason.
+	for line := range strings.SplitSeq(strings.Trim(string(output), "\n"), "\n") {
+		fmt.Fprintln(story.Out, strings.TrimSpace("│ "+line))
+	}
+	return err
+}
+
+// narrate prints text as a paragraph of its own.
+func narrate(story lang.Story, text string) {
+	const columns = 100
+	fmt.Fprintf(story.Out, "\n%s\n", strings.Join(lang.Fold(text, columns), "\n"))
+}
+
+// showCommands prints the commands and their purposes in two columns.
+func showCommands(story lang.Story, commands []Command) {
+	width := 0
+	for _, c := range commands {
+		width = max(width, len(c.Line))
+	}
+	for _, c := range commands {
+		story.Show("%-*s  %s", width, c.Line, c.Purpose.In(story.In))
+	}
+}

@@ -1,0 +1,76 @@
+package scene
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"insideetcd/ch01-intro/support/lang"
+)
+
+// asChapter is the environment variable that turns the test binary into a chapter's program, so that a
+// tour can start it to play a scene.
+const asChapter = "SCENE_TEST_AS_CHAPTER"
+
+func TestMain(m *testing.M) {
+	if os.Getenv(asChapter) == "" {
+		os.Exit(m.Run())
+	}
+	night := func(story lang.Story) error {
+		story.Scene(lang.Text{EN: "Evening", ZH: "晚上"})
+		time.Sleep(8 * time.Hour)
+		story.Scene(lang.Text{EN: "Morning", ZH: "早上"})
+		story.Show("%s", time.Now().UTC().Format(time.Kitchen))
+		return nil
+	}
+	broken := func(lang.Story) error {
+		Check(false, "one leader")
+		return nil
+	}
+	Main(Tour{}, Scene{Name: "night", Play: night, Virtual: true}, Scene{Name: "broken", Play: broken})
+}
+
+func TestATourContinuesAfterASceneInVirtualTime(t *testing.T) {
+	t.Setenv(asChapter, "1")
+	tour := Tour{
+		Chapter: "ch00-sleep",
+		Opening: lang.Text{ZH: "開場"},
+		Parts:   []Part{{lang.Text{ZH: "首先"}, "night 1"}, {lang.Text{ZH: "然後"}, "night 2"}},
+		Next:    []Command{{"go run ./ch01-intro", lang.Text{ZH: "下一章"}}},
+	}
+
+	var out strings.Builder
+	require.NoError(t, tour.play(lang.Story{Out: &out, In: lang.Traditional}))
+
+	require.Contains(t, out.String(), `
+開場
+
+首先
+
+$ go run ./ch00-sleep night 1
+│ 晚上
+
+然後
+
+$ go run ./ch00-sleep night 2
+│ 早上
+│    8:00AM
+
+ch00-sleep/README.zh-TW.md`)
+	require.Contains(t, out.String(), "go run ./ch01-intro       下一章")
+}
+
+func TestATourStopsAtASceneThatFails(t *testing.T) {
+	t.Setenv(asChapter, "1")
+	tour := Tour{Parts: []Part{{Scene: "broken"}, {Scene: "night"}}}
+
+	var out strings.Builder
+	err := tour.play(lang.Story{Out: &out})
+
+	require.ErrorContains(t, err, `playing scene "broken"`)
+	require.Contains(t, out.String(), "does not hold: one leader")
+	require.NotContains(t, out.String(), "night")
+}
