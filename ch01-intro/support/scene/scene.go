@@ -136,11 +136,18 @@ func refuse(story lang.Story, scenes []Scene, typed string) {
 
 // Suggest prints the names that are nearest to what was typed, if there are any.
 func Suggest(story lang.Story, typed string, names []string) {
+	if near := Similar(typed, names); len(near) > 0 {
+		story.Explain(nearest, strings.Join(near, ", "))
+	}
+}
+
+// Similar returns up to eight of the names that begin with what was typed, or that differ from it in at
+// most two characters.
+func Similar(typed string, names []string) []string {
 	known := &cobra.Command{SuggestionsMinimumDistance: 2}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		known.AddCommand(&cobra.Command{Use: name, Run: func(*cobra.Command, []string) {}})
 	}
-	if near := known.SuggestionsFor(typed); len(near) > 0 {
-		story.Explain(nearest, strings.Join(near[:min(len(near), 8)], ", "))
-	}
+	near := known.SuggestionsFor(typed)
+	return near[:min(len(near), 8)]
 }

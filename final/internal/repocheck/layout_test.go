@@ -16,7 +16,7 @@ import (
 var ofTheCourse = regexp.MustCompile(`^` + module + `/ch[^/]*($|/(book|demo|sim|cmd)(/|$))`)
 
 // toolsOfChapters are the only programs beside a chapter's own. Whatever shows something is a scene.
-var toolsOfChapters = regexp.MustCompile(`/cmd/(doctor|dumplogs|raftexample|dumpdb)$`)
+var toolsOfChapters = regexp.MustCompile(`/cmd/(dumplogs|raftexample|dumpdb)$`)
 
 // TestAChapterShowsTheBook holds the rule of ARCHITECTURE.md.
 func TestAChapterShowsTheBook(t *testing.T) {
