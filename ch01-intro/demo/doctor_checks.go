@@ -139,7 +139,7 @@ var (
 		ZH: "請在本專案的資料夾執行doctor。如果是下載失敗，請改用連得上的代理，例如：go env -w GOPROXY=https://goproxy.cn,direct",
 	}
 
-	fsyncTakes     = lang.Text{EN: "99%% of fsyncs take at most %v", ZH: "99%%的fsync不超過%v"}
+	fsyncTakes     = lang.Text{EN: "99 of 100 fsyncs take at most %v", ZH: "每100次fsync有99次不超過%v"}
 	cannotWrite    = lang.Text{EN: "cannot write a file: %v", ZH: "無法寫入檔案：%v"}
 	nameAnotherDir = lang.Text{
 		EN: "Use -dir to name a directory that exists and that you can write to.",

@@ -36,8 +36,8 @@ var Tour = scene.Tour{
 		},
 		{
 			Intro: lang.Text{
-				EN: "Three such members with an HTTP interface make a replicated store. A PUT returns the previous value, and with ?prev= it writes only if that value matches. A member that is cut off would rather time out than return a value that may be stale.",
-				ZH: "三個這樣的成員加上HTTP介面，就是一個多副本的儲存系統。PUT會傳回原來的值；加上?prev=時，只有原來的值相符才會寫入。被隔離的成員寧可逾時，也不會傳回可能已經過期的值。",
+				EN: "Three such members with an HTTP interface make a replicated store. A PUT returns the previous value, and with the parameter prev it writes only if that value matches. A member that is cut off would rather time out than return a value that may be stale.",
+				ZH: "三個這樣的成員加上HTTP介面，就是一個多副本的儲存系統。PUT會傳回原來的值；帶有prev參數時，只有原來的值相符才會寫入。被隔離的成員寧可逾時，也不會傳回可能已經過期的值。",
 			},
 			Scene: "http 2 3",
 		},
