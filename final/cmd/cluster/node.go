@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/csv"
 	"fmt"
 	"net/http"
 	"os"
@@ -46,18 +45,13 @@ func nodeConfig(flags *embed.Config, program string) serve.Config {
 
 // nodeCommand reads the name of a file, or a command line. That may have double quotes, and begin with variables.
 func nodeCommand(program string) *exec.Cmd {
-	line := csv.NewReader(strings.NewReader(program))
-	line.Comma, line.TrimLeadingSpace = ' ', true
-	words, err := line.Read()
+	words, err := node.SplitCommand(program)
 	if _, errFile := os.Stat(program); err != nil || errFile == nil {
 		words = []string{program}
 	}
-	env := os.Environ()
-	for ; len(words) > 1 && strings.Contains(words[0], "="); words = words[1:] {
-		env = append(env, words[0])
-	}
+	variables, words := node.CutVariables(words)
 	cmd := exec.Command(words[0], words[1:]...)
-	cmd.Env, cmd.Stderr = env, os.Stderr
+	cmd.Env, cmd.Stderr = append(os.Environ(), variables...), os.Stderr
 	return cmd
 }
 

@@ -3,7 +3,6 @@ package track
 import (
 	"cmp"
 	"context"
-	"encoding/csv"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"insideetcd/final/node"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/sandbox"
 	"insideetcd/labs/internal/similar"
@@ -85,9 +85,9 @@ func (p Program) Launch(empty string) (*exec.Cmd, error) {
 }
 
 func command(ctx context.Context, level sandbox.Level, box sandbox.Box, words []string) (*exec.Cmd, error) {
-	program := max(0, slices.IndexFunc(words, func(word string) bool { return !strings.Contains(word, "=") }))
-	box.Env = slices.Concat(box.Env, words[:program])
-	return level.Command(ctx, box, words[program:])
+	variables, words := node.CutVariables(words)
+	box.Env = slices.Concat(box.Env, variables)
+	return level.Command(ctx, box, words)
 }
 
 // Local builds the node of a workspace, for its own student. The error may be texts.DoesNotBuild.
@@ -96,9 +96,7 @@ func (all Languages) Local(ctx context.Context, workspace string) (Program, erro
 	if l, known := all[line]; known {
 		return l.build(ctx, sandbox.Trusted, workspace, "")
 	}
-	words := csv.NewReader(strings.NewReader(line))
-	words.Comma, words.TrimLeadingSpace = ' ', true
-	command, err := words.Read()
+	command, err := node.SplitCommand(line)
 	if err != nil {
 		return Program{}, texts.Errorf(texts.NoNodeLine, NodeFile)
 	}

@@ -1,0 +1,25 @@
+package node
+
+import (
+	"encoding/csv"
+	"strings"
+)
+
+// SplitCommand splits a node's command line at its spaces, except for those within double quotes.
+// Unlike in a Unix shell, a backslash has no special meaning, so a Windows path needs no escaping.
+func SplitCommand(line string) ([]string, error) {
+	words := csv.NewReader(strings.NewReader(line))
+	words.Comma = ' '
+	words.TrimLeadingSpace = true
+	return words.Read()
+}
+
+// CutVariables separates the environment variables at the start of a command, such as
+// GOMAXPROCS=1, from the program and its arguments. The last word is never taken for a variable.
+func CutVariables(words []string) (variables, command []string) {
+	n := 0
+	for n < len(words)-1 && strings.Contains(words[n], "=") {
+		n++
+	}
+	return words[:n], words[n:]
+}

@@ -1,0 +1,16 @@
+package node
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestACommandMayHaveVariablesQuotesAndBackslashes(t *testing.T) {
+	words, err := SplitCommand(`SEED=1  "C:\Program Files\node.exe" -dir=C:\data`)
+	require.NoError(t, err)
+
+	variables, command := CutVariables(words)
+	require.Equal(t, []string{"SEED=1"}, variables)
+	require.Equal(t, []string{`C:\Program Files\node.exe`, `-dir=C:\data`}, command)
+}
