@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"insideetcd/ch01-intro/support/testenv"
 	"insideetcd/labs/internal/judge"
 	"insideetcd/labs/internal/track"
 )
@@ -22,6 +23,7 @@ func TestMain(m *testing.M) {
 }
 
 // TestStages has a few seeds of each check. `go run ./labs bugs "own-*"` shows that it can fail.
+// Unless long tests are asked for, it runs only the first check of each stage.
 func TestStages(t *testing.T) {
 	self, err := os.Executable()
 	require.NoError(t, err)
@@ -30,9 +32,12 @@ func TestStages(t *testing.T) {
 			return exec.Command(self, fmt.Sprint("-early=", stage < 6), "node"), nil
 		}
 		points := 0
-		for _, c := range (judge.Judge{}).Checks(stage) {
+		for i, c := range (judge.Judge{}).Checks(stage) {
 			points += c.Points
 			t.Run(fmt.Sprintf("own.%d/%s", stage, c.Name), func(t *testing.T) {
+				if i > 0 {
+					testenv.Long(t)
+				}
 				v, err := judge.Judge{}.Try(t.Context(), track.Trial{Stage: stage, Check: c.Name, Seed: 1, Runs: min(c.Runs, 6), Workers: 2, Launch: launch})
 				require.NoError(t, err)
 				if f := v.Failure; f != nil {
