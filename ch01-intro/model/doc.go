@@ -27,6 +27,6 @@
 // Read in this order: store.go (the list), range.go, write.go (with compaction), txn.go, check.go
 // (what is refused), watch.go, lease.go; then users.go, authorize.go and do.go. A request takes some
 // microseconds. The real stores are compared with this model (package compare, with random requests
-// of package draw), and recorded histories of clients are checked with it (final/storm). Tests
-// in final/e2e compare the model itself with Debian's etcd.
+// of package draw), and recorded histories of clients are checked with it (final/consistency).
+// Tests in final/e2e compare the model itself with Debian's etcd.
 package model

@@ -20,34 +20,61 @@ var Errors = map[string]*model.Error{
 }
 
 // Execute executes any request but a watch, and returns the response without an ID.
-func Execute(s *model.Store, r Request) Response {
-	response, err := s.Do(r.message())
+func Execute(s *model.Store, r Request) Response { return ResponseOf(s.Do(r.Message())) }
+
+// ResponseOf translates the model's response or error. It panics if the request was invalid, because
+// a host never sends such a request.
+func ResponseOf(message any, err error) Response {
 	for word, known := range Errors {
 		if err == error(known) {
 			return Response{Error: word}
 		}
 	}
 	if err != nil {
-		panic(err) // a host sends no invalid request
+		panic(err)
 	}
-	out := responseOf(response)
-	if out.Revision = s.Rev(); r.Op == "keepalive" && out.TTL == 0 {
+	if renewal, ok := message.(*pb.LeaseKeepAliveResponse); ok && renewal.TTL == 0 {
 		return Response{Error: LeaseNotFound}
 	}
+
+	out := responseOf(message)
+	out.Revision = message.(interface{ GetHeader() *pb.ResponseHeader }).GetHeader().Revision
 	return out
 }
 
 // Changes returns the events of a watch from its revision on; false if some may be compacted.
 func Changes(s *model.Store, watch Request) (events []KV, ok bool) {
-	all, _, err := s.Events(model.Watcher{Request: &pb.WatchCreateRequest{Key: []byte(watch.Key), RangeEnd: []byte(watch.End)}, Next: watch.Revision})
-	for _, e := range all {
-		events = append(events, kvsOf(e.Kv)...)
-	}
-	return events, err == nil
+	all, _, err := s.Events(model.Watcher{Request: watch.Watch(), Next: watch.Revision})
+	return EventsOf(all), err == nil
 }
 
-// message returns the request of etcd's API.
-func (r Request) message() any {
+// EventsOf translates events of etcd's API.
+func EventsOf(events []*mvccpb.Event) (kvs []KV) {
+	for _, e := range events {
+		kvs = append(kvs, kvsOf(e.Kv)...)
+	}
+	return kvs
+}
+
+// Event returns the event of etcd's API that has made this version of a key.
+func (kv KV) Event() *mvccpb.Event {
+	e := &mvccpb.Event{Kv: &mvccpb.KeyValue{
+		Key: []byte(kv.Key), Value: []byte(kv.Value), Lease: kv.Lease,
+		CreateRevision: kv.Create, ModRevision: kv.Mod, Version: kv.Version,
+	}}
+	if kv.Version == 0 {
+		e.Type = mvccpb.Event_DELETE
+	}
+	return e
+}
+
+// Watch returns the request of etcd's API that watches the keys of r.
+func (r Request) Watch() *pb.WatchCreateRequest {
+	return &pb.WatchCreateRequest{Key: []byte(r.Key), RangeEnd: []byte(r.End)}
+}
+
+// Message returns the request of etcd's API, for any request but a watch.
+func (r Request) Message() any {
 	switch r.Op {
 	case "put":
 		return r.op().GetRequestPut()
@@ -85,7 +112,7 @@ func (r Request) op() *pb.RequestOp {
 	case "delete":
 		return &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: key, RangeEnd: end, PrevKv: true}}}
 	}
-	read := &pb.RangeRequest{Key: key, RangeEnd: end, Revision: r.Revision, Limit: r.Limit, MaxCreateRevision: r.MaxCreate}
+	read := &pb.RangeRequest{Key: key, RangeEnd: end, Revision: r.Revision, Limit: r.Limit, MaxCreateRevision: r.MaxCreate, Serializable: r.Serializable}
 	if order := slices.Index([]string{"", "create", "-create"}, r.Sort); order > 0 {
 		read.SortTarget, read.SortOrder = pb.RangeRequest_CREATE, pb.RangeRequest_SortOrder(order)
 	}

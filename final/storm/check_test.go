@@ -64,25 +64,34 @@ func TestTheCheckerFindsEachLieAndNothingElse(t *testing.T) {
 	}{
 		"the truth":                  {func(s *story) { s.get(); s.del(); s.del(); s.put("a", "3"); s.get() }, ""},
 		"a read of the past":         {func(s *story) { s.do(&pb.RangeRequest{Key: []byte("a"), Revision: 2}) }, ""},
-		"a stale read":               {func(s *story) { s.staleRead() }, "linearizable.*had been seen"},
+		"a stale read":               {func(s *story) { s.staleRead() }, "linearizable.*old state.*saw revision 4"},
 		"which was serializable":     {func(s *story) { s.staleRead().request.(*pb.RangeRequest).Serializable = true }, ""},
 		"which began before the put": {func(s *story) { s.staleRead().call -= time.Second }, ""},
-		"a wrong value":              {func(s *story) { s.get().response.(*pb.RangeResponse).Kvs = nil }, "linearizable.*the model says"},
-		"a lost write":               {func(s *story) { s.put("a", "3").request.(*pb.PutRequest).Value = []byte("other") }, "linearizable.*that is lost"},
+		"a wrong value":              {func(s *story) { s.get().response.(*pb.RangeResponse).Kvs = nil }, "linearizable.*response is wrong"},
+		"a lost write":               {func(s *story) { s.put("a", "3").request.(*pb.PutRequest).Value = []byte("other") }, "linearizable.*write is lost"},
 		"writes without a response":  {func(s *story) { s.put("a", "3").response = nil; s.del().response = nil; s.get() }, ""},
-		"one that happens twice":     {func(s *story) { s.put("a", "3").response = nil; s.put("a", "3"); s.operations = s.operations[:3] }, "linearizable.*no request explains revision 5"},
-		"one before it was sent":     {func(s *story) { op := s.del(); op.response, op.call = nil, time.Hour }, "linearizable.*no request explains"},
+		"one that happens twice":     {func(s *story) { s.put("a", "3").response = nil; s.put("a", "3"); s.operations = s.operations[:3] }, "once.*Revision 5 .*no request explains"},
+		"one before it was sent":     {func(s *story) { op := s.del(); op.response, op.call = nil, time.Hour }, "once.*no request explains"},
+		"one revision for two writes": {func(s *story) {
+			s.put("a", "3").response = s.operations[1].response
+			s.operations[2].call -= time.Second
+		}, "linearizable.*both told"},
+		"the server writes a lock": {func(s *story) { s.put(lockName+"/1", ""); s.operations = s.operations[:2] }, ""},
 		"a wrong version": {func(s *story) {
-			s.changes[0].events = []*mvccpb.Event{{Kv: &mvccpb.KeyValue{Key: []byte("a"), Value: []byte("1")}}}
-		}, "linearizable.*the model makes"},
-		"a lease ends in time":        {func(s *story) { s.expire(2) }, ""},
-		"a lease ends early":          {func(s *story) { s.expire(3) }, "lease.*999ms before"},
+			s.changes[0].events = []*mvccpb.Event{{Kv: &mvccpb.KeyValue{Key: []byte("a"), Value: []byte("1"), CreateRevision: 2, ModRevision: 2, Version: 7}}}
+		}, "linearizable.*expected.*version:1.*got.*version:7"},
+		"a lease ends in time": {func(s *story) { s.expire(2) }, ""},
+		"a lease ends early":   {func(s *story) { s.expire(3) }, "lease.*4.001s. It was promised until 5s"},
+		"a key outlives its lease": {func(s *story) {
+			s.expire(2)
+			s.operations = append(s.operations, &operation{request: &pb.LeaseRevokeRequest{ID: 7}, response: &pb.LeaseRevokeResponse{Header: &pb.ResponseHeader{Revision: 4}}, end: time.Hour})
+		}, "lease.*still has this lease"},
 		"tokens grow":                 {func(s *story) { s.put(register, "5 x"); s.put(register, "5 y"); s.put(register, "10 z") }, ""},
 		"an older token":              {func(s *story) { s.put(register, "10 x"); s.put(register, "5 y") }, "fencing.*token 5"},
-		"an event twice":              {func(s *story) { s.tell(s.watches[0].responses[1]) }, "watch.*should get\n0 events"},
-		"an event is missing":         {func(s *story) { s.watches[0].responses = s.watches[0].responses[1:] }, "watch.*should get\n2 events"},
+		"an event twice":              {func(s *story) { s.tell(s.watches[0].responses[1]) }, "watch.*expected +0 events"},
+		"an event is missing":         {func(s *story) { s.watches[0].responses = s.watches[0].responses[1:] }, "watch.*expected +2 events"},
 		"true progress":               {func(s *story) { s.tell(&pb.WatchResponse{Header: &pb.ResponseHeader{Revision: 3}}) }, ""},
-		"progress before its events":  {func(s *story) { s.tell(&pb.WatchResponse{Header: &pb.ResponseHeader{Revision: 4}}); s.put("a", "3") }, "watch.*gets\n0 events"},
+		"progress before its events":  {func(s *story) { s.tell(&pb.WatchResponse{Header: &pb.ResponseHeader{Revision: 4}}); s.put("a", "3") }, "watch.*got +0 events"},
 		"a compaction ends a watch":   {func(s *story) { s.compacted = 9; s.tell(&pb.WatchResponse{Canceled: true, CompactRevision: 9}) }, ""},
 		"which needs nothing of that": {func(s *story) { s.compacted = 4; s.tell(&pb.WatchResponse{Canceled: true, CompactRevision: 4}) }, "watch.*ended by a compaction"},
 	} {

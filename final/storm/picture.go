@@ -8,9 +8,11 @@ import (
 	"time"
 
 	"github.com/anishathalye/porcupine"
+	"google.golang.org/protobuf/proto"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/api/mvccpb"
+	"insideetcd/ch01-intro/support/oracle/compare"
 )
 
 // Draw writes a page of HTML with the requests around a violation. Porcupine looks for their order, and shows where that ends.
@@ -46,7 +48,7 @@ func around(v Violation, all []*operation) []*operation {
 	near := slices.DeleteFunc(slices.Clone(v.wrong), func(op *operation) bool { return op == nil })
 	for _, op := range all {
 		read, isRead := op.request.(*pb.RangeRequest)
-		isOrdered := isRead && !read.Serializable || signatureOf(op.request) != ""
+		isOrdered := isRead && !read.Serializable || slices.Contains([]string{"Put", "DeleteRange", "Txn"}, op.kind())
 		if at := revisionOf(op.response); isOrdered && at > 0 && v.revision-4 < at && at < v.revision+4 && len(near) < 24 && !slices.Contains(near, op) {
 			near = append(near, op)
 		}
@@ -68,11 +70,28 @@ func (op *operation) brief() string {
 }
 
 func (op *operation) String() string {
-	return fmt.Sprintf("%s{%v}, sent to %s at %v, returns {%.400s}", op.kind(), op.request, op.member, op.call.Round(time.Millisecond), fmt.Sprint(op.response))
+	return fmt.Sprintf("%s{%v}, sent to %s at %v", op.kind(), op.request, op.member, op.call.Round(time.Millisecond))
 }
 
-// listed shows the ends of a list of events.
+// show shortens the arguments of a violation.
+func show(arg any) any {
+	switch arg := arg.(type) {
+	case []*mvccpb.Event:
+		return listed(arg)
+	case *watch:
+		return arg.request
+	case proto.Message, compare.Outcome:
+		return fmt.Sprintf("{%.1000v}", arg)
+	}
+	return arg
+}
+
+// listed shows a few events in full, and only the keys and revisions at both ends of a longer list.
 func listed(events []*mvccpb.Event) string {
+	if len(events) <= 3 {
+		return fmt.Sprintf("%d events %v", len(events), events)
+	}
+
 	var words []string
 	for _, e := range events {
 		words = append(words, fmt.Sprintf("%s %s@%d", e.Type, e.Kv.GetKey(), e.Kv.GetModRevision()))

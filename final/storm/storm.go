@@ -9,6 +9,7 @@
 // It reports these rules:
 //
 //	linearizable  each response is that of chapter 1's model, in an order that agrees with real time
+//	once          every revision was made by one request, or by the end of a lease
 //	watch         events are ordered, unique, complete and atomic, and a progress notification is true
 //	lease         a lease does not end before its time, and does end after it
 //	fencing       a register that asks for the lock's token never accepts an older one
@@ -16,10 +17,12 @@
 //	hash          all members hold the same history
 //	health        no member ends by itself, and after the faults all serve again without help
 //
+// Package consistency checks the first four rules, and explains how.
+//
 // A killed process loses nothing that it has written, synced or not. Power failures are for the simulator of chapter 7.
 //
 //	storm.go    the rounds          clients.go  what clients send      history.go  what is recorded
-//	faults.go   what goes wrong     watches.go  and what they watch    check.go    the judge; picture.go draws
+//	faults.go   what goes wrong     watches.go  and what they watch    check.go    what is checked; picture.go draws
 package storm
 
 import (

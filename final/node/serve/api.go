@@ -141,7 +141,7 @@ func (a *api) execute(ctx context.Context, message any) (node.Response, error) {
 
 func keyValues(kvs []node.KV) (all []*mvccpb.KeyValue) {
 	for _, kv := range kvs {
-		all = append(all, &mvccpb.KeyValue{Key: []byte(kv.Key), Value: []byte(kv.Value), CreateRevision: kv.Create, ModRevision: kv.Mod, Version: kv.Version, Lease: kv.Lease})
+		all = append(all, kv.Event().Kv)
 	}
 	return all
 }

@@ -119,9 +119,9 @@ func (s *watchStream) follow(ctx context.Context, w *watch, r node.Response, res
 
 // event returns nil if the watch filters it out.
 func (s *watchStream) event(ctx context.Context, w *watch, kv node.KV) *mvccpb.Event {
-	e, filter := &mvccpb.Event{Kv: keyValues([]node.KV{kv})[0]}, pb.WatchCreateRequest_NOPUT
-	if kv.Version == 0 {
-		e.Type, filter = mvccpb.Event_DELETE, pb.WatchCreateRequest_NODELETE
+	e, filter := kv.Event(), pb.WatchCreateRequest_NOPUT
+	if e.Type == mvccpb.Event_DELETE {
+		filter = pb.WatchCreateRequest_NODELETE
 	}
 	if slices.Contains(w.Filters, filter) {
 		return nil

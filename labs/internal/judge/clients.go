@@ -59,7 +59,7 @@ func (op *operation) String() string   { return compact(op.request) }
 
 // begin makes a client send a request, first to a given member.
 func (r *run) begin(request node.Request, to *member) *operation {
-	op := &operation{request: request, to: to, sent: r.now(), began: int64(len(r.story)) + 1, floor: r.history.highest()}
+	op := &operation{request: request, to: to, sent: r.now(), began: int64(len(r.story)) + 1, floor: r.history.Highest()}
 	if op.isWrite() {
 		client := int64(1)
 		for slices.ContainsFunc(r.open, func(other *operation) bool { return other.request.Client == client }) {

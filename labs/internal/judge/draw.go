@@ -119,7 +119,7 @@ func (r *run) draw(a sim.Action) {
 
 // observe begins the watch of all keys, from which the history learns when leases end.
 func (r *run) observe() {
-	r.history.observer = r.begin(node.Request{Op: "watch", Key: "\x00", End: "\x00", Revision: r.history.known() + 1}, r.members[0])
+	r.history.observer = r.begin(node.Request{Op: "watch", Key: "\x00", End: "\x00", Revision: r.history.Head() + 1}, r.members[0])
 }
 
 // watch begins one, or moves one to another node, or ends one.
@@ -145,7 +145,7 @@ func (d drawing) request() node.Request {
 	case d.sometimes(leases, 2):
 		return d.leaseRequest()
 	case d.sometimes(past, 12):
-		return node.Request{Op: "compact", Revision: pick(d, min(d.revision(), d.history.known()), d.history.known(), d.history.known()/2+1, 9999)}
+		return node.Request{Op: "compact", Revision: pick(d, min(d.revision(), d.history.Head()), d.history.Head(), d.history.Head()/2+1, 9999)}
 	case d.sometimes(txns, 4):
 		return d.txn()
 	case d.sometimes(ranges, 7):
@@ -189,7 +189,7 @@ func (d drawing) read() node.Request {
 
 // revision is one near the newest, or near the last compaction: there a store is most easily wrong.
 func (d drawing) revision() int64 {
-	return max(1, pick(d, d.history.known()+1-d.Int64N(8), d.history.compacted(never)-1+d.Int64N(3)))
+	return max(1, pick(d, d.history.Head()+1-d.Int64N(8), d.history.compacted(never)-1+d.Int64N(3)))
 }
 
 // txn has compares that often hold, and writes no key twice.

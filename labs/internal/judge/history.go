@@ -2,63 +2,54 @@ package judge
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"time"
 
-	"insideetcd/ch01-intro/model"
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/api/mvccpb"
+	"insideetcd/final/consistency"
 	"insideetcd/final/node"
 )
 
-// history checks the responses of a run. It needs no search for an order, because each response tells its revision and
-// every write is answered in the end. The responses are linearizable if
-//
-//  1. none has a revision that was already past when its request was sent, unless it is serializable;
-//  2. each revision was made by one request, or by the end of a lease;
-//  3. each response is that of the model at its revision.
-//
-// A response waits for rule 3 until all revisions before it are explained.
+// history checks the responses of a run. It passes those that report success to package consistency,
+// and decides by itself whether an error was justified.
 type history struct {
-	run       *run
-	states    []*model.Store // by revision, as far as they are explained; never compacted
-	sightings []sighting     // in the order of time and of revisions
-	makers    map[int64]*operation
-	waiting   []*operation // that have changed nothing
-	batches   []batch
+	*consistency.Checker
+	run *run
 
 	compactions []*operation
-	leases      []*lease // by ID, from 1
-	observer    *operation
-	observed    map[int64][]node.KV // its events, by revision
-}
-
-// sighting is the first time that a client has seen a revision, or a later one.
-type sighting struct{ revision, at int64 }
-
-// batch is a response with events. The revision of the watch is the one that it needed next.
-type batch struct {
-	watch  node.Request
-	events []node.KV
-	from   int
+	leases      []*lease   // by ID, from 1
+	observer    *operation // the watch of all keys
 }
 
 func newHistory(r *run) *history {
-	return &history{run: r, states: []*model.Store{nil, model.New()}, sightings: []sighting{{1, 0}}, makers: map[int64]*operation{}, observed: map[int64][]node.KV{}}
+	config := consistency.Config{Compare: compareResponse, Show: show, Sequential: r.Stage == 1}
+	return &history{Checker: consistency.New(config), run: r}
 }
 
-// known is the last revision that is explained, highest the last that a client has seen.
-func (h *history) known() int64   { return int64(len(h.states) - 1) }
-func (h *history) highest() int64 { return h.sightings[len(h.sightings)-1].revision }
+func compareResponse(op consistency.Operation, want any, err error) (any, bool) {
+	expected := compact(essence(op.Source.(*operation).request, node.ResponseOf(want, err)))
+	return expected, expected == op.Response
+}
 
-func (h *history) read(r node.Request) []node.KV { return node.Execute(h.states[h.known()], r).KVs }
-
-func (h *history) see(revision int64) {
-	if revision > h.highest() {
-		h.sightings = append(h.sightings, sighting{revision, h.run.now()})
+// show translates the arguments of a violation into the terms of PROTOCOL.md.
+func show(arg any) any {
+	switch arg := arg.(type) {
+	case time.Duration:
+		return fmt.Sprintf("tick %.2f", ticks(int64(arg)))
+	case []*mvccpb.Event:
+		return compact(node.EventsOf(arg))
+	case *pb.RangeResponse:
+		return compact(node.ResponseOf(arg, nil).KVs)
 	}
+	return arg
 }
 
-func (h *history) seen(revision int64) int64 {
-	return h.sightings[slices.IndexFunc(h.sightings, func(s sighting) bool { return s.revision >= revision })].at
-}
+// read executes a range at the newest revision whose cause is known.
+func (h *history) read(r node.Request) []node.KV { return node.Execute(h.Store(), r).KVs }
+
+func (h *history) see(revision int64) { h.See(revision, time.Duration(h.run.now()), nil) }
 
 func (h *history) begin(op *operation) {
 	if op.request.Op == "compact" {
@@ -117,34 +108,32 @@ func (h *history) answered(op *operation) {
 	r, response := h.run, *op.response
 	op.ended = int64(len(r.story))
 	may, must := h.refusals(op)
-	arrived := response.Revision
-	if hasChanged(op.request, response) {
-		arrived--
-	}
 	switch {
 	case must != "" && response.Error != must:
 		h.wrong(op, node.Response{Error: must})
 	case response.Error == node.LeaseNotFound && !slices.Contains(may, response.Error) && leaseOf(op.request) != 0:
-		r.fail(leaseRule, op.from, notFoundEarly, op, ticks(h.leases[leaseOf(op.request)-1].promised))
+		r.fail(leaseRule, op.from, notFoundEarly, op, ticks(int64(h.Promised(leaseOf(op.request)))))
 	case response.Error != "" && must == "" && !slices.Contains(may, response.Error):
 		r.fail(h.rule(), op.from, noReason, op, response.Error)
 	case response.Error != "":
 	case op.request.Op == "keepalive":
 		h.renewed(op)
-	case r.Stage == 1: // one request at a time, so the model knows the revision too
-		h.check(op, h.known())
-	case arrived < op.floor && !op.request.Serializable:
-		r.fail(linearizability, op.from, stale, op, compact(response), op.floor, ticks(h.seen(op.floor)), ticks(op.sent))
-	case arrived < 1:
+	case op.request.Serializable && response.Revision < 1:
 		r.fail(linearizability, op.from, noRevision, op, compact(response))
-	case arrived == response.Revision:
-		h.waiting = append(h.waiting, op)
-	case h.makers[response.Revision] != nil:
-		r.fail(linearizability, op.from, madeTwice, response.Revision, h.makers[response.Revision], op)
 	default:
-		h.makers[response.Revision] = op
+		h.Add(consistency.Operation{
+			Source:   op,
+			Request:  op.request.Message(),
+			Response: compact(response),
+			Sent:     time.Duration(op.sent),
+			Floor:    op.floor,
+			Revision: response.Revision,
+			Changed:  hasChanged(op.request, response),
+		})
 	}
-	if h.see(response.Revision); response.Error == "" {
+
+	h.see(response.Revision)
+	if response.Error == "" {
 		h.acknowledgeLease(op)
 	}
 	h.advance()
@@ -167,58 +156,31 @@ func (h *history) rule() *rule {
 }
 
 func (h *history) wrong(op *operation, want node.Response) {
-	h.run.fail(h.rule(), op.from, wrongResponse, op, compact(want), compact(op.response), compact(h.read(everything)), h.known())
+	h.run.fail(h.rule(), op.from, consistency.WrongResponse, op, compact(want), compact(op.response), compact(h.read(everything)), h.Head())
 }
 
-// check holds rule 3 for a request that has arrived at a revision. If it makes the next one, that is explained.
-func (h *history) check(op *operation, at int64) {
-	store, want := h.states[at].Clone(), node.Response{Revision: at}
-	switch op.request.Op {
-	case "compact", "grant":
-	case "revoke":
-		h.checkRevoked(op, at)
-	default:
-		h.lend(store, op.request, at)
-		want = essence(op.request, node.Execute(store, op.request))
-	}
-	if compact(want) != compact(op.response) {
-		h.states = h.states[:at+1] // the run is over, and the failure shows the keys at that time
-		h.wrong(op, want)
-	} else if store.Rev() > h.known() {
-		h.states = append(h.states, store)
-	}
-}
-
-// advance explains revisions, and checks all that has waited for them.
+// advance checks everything that no longer depends on a write that awaits its response.
 func (h *history) advance() {
-	r := h.run
-	for before := int64(0); before != h.known() && h.known() < h.highest() && !r.isOver(); {
-		before = h.known()
-		next := before + 1
-		mayMake := func(op *operation) bool { return op.isWrite() && !op.isAnswered() && op.sent <= h.seen(next) }
-		if op := h.makers[next]; op != nil {
-			h.check(op, before)
-		} else if !slices.ContainsFunc(r.open, mayMake) {
-			h.explainByLease(next)
+	openSince := consistency.Never
+	for _, op := range h.run.open {
+		if op.isWrite() && !op.isAnswered() {
+			openSince = min(openSince, time.Duration(op.sent))
 		}
 	}
-	h.waiting = slices.DeleteFunc(h.waiting, func(op *operation) bool {
-		due := op.response.Revision <= h.known() && !r.isOver()
-		if due {
-			h.check(op, op.response.Revision)
+
+	for _, v := range h.Advance(openSince) {
+		rules := map[string]*rule{
+			consistency.Linearizable: h.rule(),
+			consistency.Once:         once,
+			consistency.Lease:        leaseRule,
+			consistency.Watch:        watchRule,
 		}
-		return due
-	})
-	h.batches = slices.DeleteFunc(h.batches, func(b batch) bool {
-		through := b.events[len(b.events)-1].Mod
-		if through > h.known() {
-			return false
+		from := 0
+		if op, ok := v.Source.(*operation); ok {
+			from = op.from
 		}
-		if want, _ := node.Changes(h.states[through], b.watch); !slices.Equal(want, b.events) {
-			r.fail(watchRule, b.from, wrongEvents, compact(b.watch), compact(want), compact(b.events))
-		}
-		return true
-	})
+		h.run.fail(rules[v.Rule], from, v.Text, v.Args...)
+	}
 }
 
 // watched takes a response to a watch.
@@ -229,30 +191,41 @@ func (h *history) watched(c *call, response node.Response) {
 		op.request.Revision = cmp.Or(op.request.Revision, response.Revision+1)
 		h.see(response.Revision)
 	}
-	switch n := len(response.Events); {
+	switch {
 	case isFirst && response.Revision < 1:
 		r.fail(watchRule, c.at.id, noRevision, op, compact(response))
 	case response.Error != "" && (response.Error != node.Compacted || op.request.Revision == 0 || !h.mayBeCompacted(op.request.Revision, nil)):
 		r.fail(watchRule, c.at.id, noReason, op, response.Error)
 	case response.Error != "" && (response.Revision <= op.request.Revision || !h.mayBeCompacted(response.Revision-1, nil)):
 		r.fail(watchRule, c.at.id, noCompactRevision, op, compact(response))
-	case n > 0 && response.Events[n-1].Mod < op.request.Revision:
-		r.fail(watchRule, c.at.id, wrongEvents, op, "[…]", compact(response.Events))
-	case n > 0:
-		h.batches = append(h.batches, batch{op.request, response.Events, c.at.id})
-		for _, e := range response.Events {
-			if op == h.observer {
-				h.observed[e.Mod] = append(h.observed[e.Mod], e)
-			}
-		}
-		op.request.Revision = response.Events[n-1].Mod + 1
-		h.see(response.Events[n-1].Mod)
+	case len(response.Events) > 0:
+		h.addEvents(c, response.Events)
 	}
 	h.advance()
 }
 
+// addEvents takes the events of one response, and moves the watch to the revision after them.
+func (h *history) addEvents(c *call, events []node.KV) {
+	op := c.op
+	batch := consistency.Batch{
+		Source:  &operation{request: op.request, from: c.at.id}, // a copy, because op moves on
+		Watch:   op.request.Watch(),
+		From:    op.request.Revision,
+		Through: events[len(events)-1].Mod,
+	}
+	for _, kv := range events {
+		batch.Events = append(batch.Events, kv.Event())
+	}
+
+	h.AddBatch(batch)
+	if op == h.observer {
+		h.AddChange(batch.Events)
+	}
+	h.see(batch.Through)
+	op.request.Revision = max(op.request.Revision, batch.Through+1)
+}
+
 // owes reports whether a watch has not received all its events.
 func (h *history) owes(watch *operation) bool {
-	events, _ := node.Changes(h.states[h.known()], watch.request)
-	return len(events) > 0
+	return len(h.Events(watch.request.Watch(), max(watch.request.Revision, 1), h.Head())) > 0
 }

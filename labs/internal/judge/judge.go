@@ -9,7 +9,7 @@
 //	           then all faults end, and the cluster must recover                           run.go
 //	a member   turns the simulator's calls into events, and effects into a sim.Ready       member.go
 //	clients    send requests until they are answered                                       clients.go, draw.go
-//	a history  holds the responses against the model                                       history.go, leases.go
+//	a history  passes the responses to final/consistency, which checks them                history.go, leases.go
 //	a failure  names a rule, is shrunk, and is told                                        rules.go, judge.go, story.go
 package judge
 

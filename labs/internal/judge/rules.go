@@ -139,21 +139,10 @@ var (
 	notElected    = lang.Text{EN: "It leads term %d, in which it has heard from %d of its %d peers.", ZH: "它是任期%d的Leader，但是在這個任期只收到%d個節點的訊息（其他節點共%d個）。"}
 	notReplicated = lang.Text{EN: "Entry %d/t%d is committed, but only these logs have it now: %s.\n%s", ZH: "條目%d/t%d已經提交，現在卻只有這些節點的日誌有它：%s。\n%s"}
 
-	wrongResponse = lang.Text{EN: "A response is wrong.\n request   %v\n expected  %s\n got       %s\n keys      %s (at revision %d)", ZH: "回覆不正確。\n 請求  %v\n 預期  %s\n 實際  %s\n 鍵    %s（revision %d）"}
 	noReason      = lang.Text{EN: "It refuses %v with %.40q, for which there is no reason.", ZH: "它拒絕%v，錯誤是%.40q，但是沒有理由這麼做。"}
 	noRevision    = lang.Text{EN: "The response to %v lacks the store's revision: %s.", ZH: "%v的回覆缺少目前的revision：%s。"}
-	stale         = lang.Text{
-		EN: "It responds from an old state.\n request   %v\n response  %s\nA client saw revision %d at tick %.2f, and this request was sent at tick %.2f.",
-		ZH: "它用過時的狀態回覆。\n 請求  %v\n 回覆  %s\n有客戶端已經看到revision %d（tick %.2f），而這個請求在tick %.2f才送出。"}
-	madeTwice     = lang.Text{EN: "Two writes were told that they have made revision %d.\n %v\n %v", ZH: "兩次寫入都被告知自己產生了revision %d。\n %v\n %v"}
 	otherResponse = lang.Text{EN: "A write was sent twice, and got two different responses.\n request  %v\n first    %s\n second   %s", ZH: "同一次寫入送了兩次，得到不同的回覆。\n 請求    %v\n 第一次  %s\n 第二次  %s"}
-	unexplained   = lang.Text{
-		EN: "Revision %d existed at tick %.2f, but no write was told that it has made it. Was one executed twice?",
-		ZH: "revision %d在tick %.2f已經存在，卻沒有任何寫入被告知自己產生了它。是不是有寫入執行了兩次？"}
 
-	wrongEvents       = lang.Text{EN: "A watch gets wrong events. Its revision here is the next that it needs.\n watch     %v\n expected  %s\n got       %s", ZH: "watch收到錯誤的事件。這裡的revision是它接下來需要的那一個。\n watch  %v\n 預期   %s\n 實際   %s"}
 	noCompactRevision = lang.Text{EN: "It ends the watch %v with %s, which must have the revision of the compaction.", ZH: "它結束了watch %v，回覆是%s；回覆必須帶有壓縮的revision。"}
 	notFoundEarly     = lang.Text{EN: "It does not find the lease of %v, which must live until tick %.2f.", ZH: "它找不到%v的租約，但是這個租約必須存活到tick %.2f。"}
-	endedEarly        = lang.Text{EN: "Lease %d has ended with revision %d, by tick %.2f. It was promised until tick %.2f.", ZH: "租約%d在revision %d結束，時間不晚於tick %.2f。但是它被保證存活到tick %.2f。"}
-	keyStays          = lang.Text{EN: "It answers %v with %s, but at that revision the key %q still has this lease.", ZH: "它對%v回覆%s，但是在那個revision，鍵%q還屬於這個租約。"}
 )

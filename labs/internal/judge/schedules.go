@@ -226,7 +226,7 @@ func boundedDisk(d *director) {
 	var sizes [3][2]int64 // the greatest in each third, of the two nodes
 	for i := range 240 {
 		if d.write(1); i%10 == 0 {
-			d.ask(node.Request{Op: "compact", Revision: d.history.known()})
+			d.ask(node.Request{Op: "compact", Revision: d.history.Head()})
 		}
 		for n, m := range all[:2] {
 			sizes[i/80][n] = max(sizes[i/80][n], m.files.Bytes())

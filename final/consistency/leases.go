@@ -1,0 +1,96 @@
+package consistency
+
+import (
+	"slices"
+	"time"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/api/mvccpb"
+	"insideetcd/ch01-intro/model"
+)
+
+// lease is what clients know about a lease.
+type lease struct {
+	promised time.Duration // the time until which it must live
+	revoked  time.Duration // when a client first asked to revoke it
+	end      sighting      // the revision that deleted its keys; zero until then
+}
+
+func (c *Checker) lease(id int64) *lease {
+	if c.leases[id] == nil {
+		c.leases[id] = &lease{revoked: Never}
+	}
+	return c.leases[id]
+}
+
+// Promise records that a grant or a renewal was acknowledged, so that the lease must live until the
+// given time.
+func (c *Checker) Promise(id int64, until time.Duration) {
+	l := c.lease(id)
+	l.promised = max(l.promised, until)
+	c.verifyPromise(id)
+}
+
+// Promised returns the time until which a lease must live, or 0 if nothing was promised.
+func (c *Checker) Promised(id int64) time.Duration { return c.lease(id).promised }
+
+// Revoking records that a client sent a request to revoke a lease. From then on the lease may end,
+// whether or not the client gets a response.
+func (c *Checker) Revoking(id int64, sent time.Duration) {
+	l := c.lease(id)
+	l.revoked = min(l.revoked, sent)
+}
+
+// HasLeasedKeys reports whether any key has a lease at Head.
+func (c *Checker) HasLeasedKeys() bool {
+	return slices.ContainsFunc(c.keysAt(c.head).Kvs, func(kv *mvccpb.KeyValue) bool { return kv.Lease != 0 })
+}
+
+// verifyPromise checks that a lease did not end early. It is called for the end and for each
+// promise, because a faulty cluster may acknowledge a renewal after the lease has ended.
+func (c *Checker) verifyPromise(id int64) {
+	l := c.lease(id)
+	if l.end.revision != 0 && l.end.at < min(l.promised, l.revoked) {
+		c.report(Violation{Rule: Lease, Revision: l.end.revision}, endedEarly, id, l.end.revision, l.end.at, l.promised)
+	}
+}
+
+// verifyRevoked checks that a revoked lease has no keys at the given revision.
+func (c *Checker) verifyRevoked(op Operation, id, at int64) {
+	response := c.stores[at].LeaseTimeToLive(&pb.LeaseTimeToLiveRequest{ID: id, Keys: true})
+	if len(response.Keys) > 0 {
+		c.report(op.blame(Lease, nil), keyRemains, op.Source, op.Response, response.Keys[0])
+	}
+}
+
+// leaseEndedBy returns the lease of the key that an event of the next revision deletes. It returns
+// 0 if the event is a put, or the key has no lease.
+func (c *Checker) leaseEndedBy(e *mvccpb.Event) int64 {
+	if e.Type != mvccpb.Event_DELETE {
+		return 0
+	}
+	response, _ := c.Store().Range(&pb.RangeRequest{Key: e.Kv.Key})
+	if len(response.GetKvs()) == 0 {
+		return 0
+	}
+	return response.Kvs[0].Lease
+}
+
+// grantLeases gives a store the leases that the puts of a request name, unless they have ended by
+// the store's revision. A grant does not make a revision, so its exact place in the order is unknown.
+func (c *Checker) grantLeases(store *model.Store, request any) {
+	switch r := request.(type) {
+	case *pb.TxnRequest:
+		for _, op := range r.Success {
+			c.grantLeases(store, op.GetRequestPut())
+		}
+	case *pb.PutRequest:
+		id := r.GetLease()
+		if id == 0 {
+			return
+		}
+		if end := c.lease(id).end.revision; end == 0 || end > store.Rev() {
+			store.LeaseGrant(&pb.LeaseGrantRequest{ID: id}) // this fails harmlessly if the store has it
+		}
+	}
+}

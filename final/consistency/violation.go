@@ -1,0 +1,78 @@
+package consistency
+
+import "insideetcd/ch01-intro/support/lang"
+
+// The names under which violations are reported.
+const (
+	Linearizable = "linearizable" // rules 1 and 2, and claims that contradict rule 3
+	Once         = "once"         // a revision without a cause (rule 3)
+	Lease        = "lease"        // rule 4
+	Watch        = "watch"        // rule 5
+)
+
+// A Violation is a breach of one of the rules in the package comment.
+type Violation struct {
+	Rule     string
+	Revision int64
+	Source   any // the Source of the operation or batch that is wrong; may be nil
+	Witness  any // the Source of another operation that proves it; may be nil
+
+	// Text describes the violation. It is a format for Args.
+	Text lang.Text
+	Args []any
+}
+
+func (c *Checker) report(v Violation, text lang.Text, args ...any) {
+	v.Text = text
+	for _, arg := range args {
+		v.Args = append(v.Args, c.Show(arg))
+	}
+	c.found = append(c.found, v)
+}
+
+// blame returns a violation of a rule by op.
+func (op Operation) blame(rule string, witness any) Violation {
+	return Violation{Rule: rule, Revision: op.Revision, Source: op.Source, Witness: witness}
+}
+
+// WrongResponse is the text for a response that differs from the model's. Its arguments are the
+// request, the expected response, the actual response, the keys in the store, and their revision.
+var WrongResponse = lang.Text{
+	EN: "A response is wrong.\n request   %v\n expected  %v\n got       %v\n keys      %v (at revision %d)",
+	ZH: "回覆不正確。\n 請求  %v\n 預期  %v\n 實際  %v\n 鍵    %v（revision %d）",
+}
+
+var (
+	stale = lang.Text{
+		EN: "A response comes from an old state.\n request   %v\n response  %v\nA client saw revision %d at %v, and this request was sent at %v.",
+		ZH: "回覆來自過時的狀態。\n 請求  %v\n 回覆  %v\n有客戶端已經看到revision %d（%v），而這個請求在%v才送出。",
+	}
+	claimedTwice = lang.Text{
+		EN: "Two writes were both told that they made revision %d.\n %v\n %v",
+		ZH: "兩次寫入都被告知自己產生了revision %d。\n %v\n %v",
+	}
+	lostWrite = lang.Text{
+		EN: "A write is lost. It was told that it made revision %d, but a watch reports other events for that revision.\n request   %v\n expected  %v\n got       %v",
+		ZH: "有一次寫入遺失了。它被告知自己產生了revision %d，但是watch在這個revision收到的是別的事件。\n 請求  %v\n 預期  %v\n 實際  %v",
+	}
+	unexplained = lang.Text{
+		EN: "Revision %d existed at %v, but no write was told that it made that revision. Was a write executed twice?",
+		ZH: "revision %d在%v已經存在，卻沒有任何寫入被告知自己產生了它。是不是有寫入執行了兩次？",
+	}
+	unexplainedEvents = lang.Text{
+		EN: "Revision %d existed at %v, but no request explains it. Was a write executed twice?\n events  %v",
+		ZH: "revision %d在%v已經存在，卻沒有任何請求能解釋它。是不是有寫入執行了兩次？\n 事件  %v",
+	}
+	endedEarly = lang.Text{
+		EN: "Lease %d ended at revision %d, no later than %v. It was promised until %v.",
+		ZH: "租約%d在revision %d結束，時間不晚於%v。但是它被保證存活到%v。",
+	}
+	keyRemains = lang.Text{
+		EN: "The response to %v is %v, but at that revision the key %q still has this lease.",
+		ZH: "%v得到的回覆是%v，但是在那個revision，鍵%q還屬於這個租約。",
+	}
+	wrongEvents = lang.Text{
+		EN: "A watch gets wrong events. It needs revision %d next, and the response reaches revision %d.\n watch     %v\n expected  %v\n got       %v",
+		ZH: "watch收到錯誤的事件。它接下來需要revision %d，而這個回覆涵蓋到revision %d。\n watch  %v\n 預期   %v\n 實際   %v",
+	}
+)

@@ -1,0 +1,62 @@
+package consistency
+
+import (
+	"slices"
+
+	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/api/mvccpb"
+	"insideetcd/ch01-intro/model"
+)
+
+// A Batch is one response to a watch. It must contain all events of the watched keys in the
+// revisions from From through Through.
+type Batch struct {
+	Source        any // the caller's own record, which is printed as the watch in a violation
+	Watch         *pb.WatchCreateRequest
+	From, Through int64
+	Events        []*mvccpb.Event
+
+	// Compacted is the highest revision at which the store may have been compacted. Events up to
+	// that revision may lack their previous value.
+	Compacted int64
+}
+
+var allKeys = &pb.WatchCreateRequest{Key: []byte{0}, RangeEnd: []byte{0}}
+
+// AddBatch keeps a batch for Advance.
+func (c *Checker) AddBatch(b Batch) { c.batches = append(c.batches, b) }
+
+// verifyBatch checks rule 5.
+func (c *Checker) verifyBatch(b Batch) {
+	if b.From <= c.head && c.stores[b.From] == nil {
+		return // Forget has dropped that revision
+	}
+
+	want := c.Events(b.Watch, b.From, b.Through)
+	isCorrect := slices.EqualFunc(want, b.Events, func(want, got *mvccpb.Event) bool {
+		isCompacted := got.PrevKv == nil && want.Kv.ModRevision <= b.Compacted
+		return sameEvent(want, got) && (isCompacted || want.PrevKv.EqualVT(got.PrevKv))
+	})
+	if !isCorrect {
+		v := Violation{Rule: Watch, Revision: b.From, Source: b.Source}
+		c.report(v, wrongEvents, b.From, b.Through, b.Source, want, b.Events)
+	}
+}
+
+// Events returns the events that a watch must receive for a range of revisions, which must not
+// extend beyond Head.
+func (c *Checker) Events(watch *pb.WatchCreateRequest, from, through int64) []*mvccpb.Event {
+	var events []*mvccpb.Event
+	for revision := from; revision <= through; revision++ {
+		events = append(events, eventsAt(c.stores[revision], revision, watch)...)
+	}
+	return events
+}
+
+// eventsAt returns the events that a watch receives for a store's newest revision.
+func eventsAt(store *model.Store, revision int64, watch *pb.WatchCreateRequest) []*mvccpb.Event {
+	events, _, _ := store.Events(model.Watcher{Request: watch, Next: revision}) // the store is never compacted
+	return events
+}
+
+func sameEvent(a, b *mvccpb.Event) bool { return a.Type == b.Type && a.Kv.EqualVT(b.Kv) }
