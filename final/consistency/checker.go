@@ -4,7 +4,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"sort"
 	"time"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
@@ -74,13 +73,6 @@ type Operation struct {
 	Changed  bool  // whether the response says that the request made that revision
 }
 
-// A sighting is the first time that a client saw a revision or any later one.
-type sighting struct {
-	revision int64
-	at       time.Duration
-	witness  any
-}
-
 // New returns a checker for a cluster that is at revision 1.
 func New(config Config) *Checker {
 	return &Checker{
@@ -101,37 +93,6 @@ func (c *Checker) Head() int64 { return c.head }
 // caller must not change it.
 func (c *Checker) Store() *model.Store { return c.stores[c.head] }
 
-// See records that a client saw a revision at the given time. The witness is the Source of the
-// operation whose response showed it, or nil.
-func (c *Checker) See(revision int64, at time.Duration, witness any) {
-	if revision <= c.HighestAt(at) {
-		return
-	}
-	// The new sighting replaces those that came later and showed no more.
-	from := c.sightingsUntil(at)
-	to := c.sightingsBelow(revision + 1)
-	c.sightings = slices.Replace(c.sightings, from, to, sighting{revision, at, witness})
-}
-
-// HighestAt returns the highest revision that any client had seen by the given time.
-func (c *Checker) HighestAt(at time.Duration) int64 {
-	return c.sightings[max(c.sightingsUntil(at)-1, 0)].revision
-}
-
-// Highest returns the highest revision that any client has seen.
-func (c *Checker) Highest() int64 { return c.HighestAt(Never) }
-
-// firstSeen returns the sighting of a revision, which must not be above Highest.
-func (c *Checker) firstSeen(revision int64) sighting { return c.sightings[c.sightingsBelow(revision)] }
-
-func (c *Checker) sightingsUntil(at time.Duration) int {
-	return sort.Search(len(c.sightings), func(i int) bool { return c.sightings[i].at > at })
-}
-
-func (c *Checker) sightingsBelow(revision int64) int {
-	return sort.Search(len(c.sightings), func(i int) bool { return c.sightings[i].revision >= revision })
-}
-
 // Add takes an operation that succeeded. It checks rule 1, and keeps the operation for Advance.
 func (c *Checker) Add(op Operation) {
 	executedAt := op.Revision
@@ -143,7 +104,8 @@ func (c *Checker) Add(op Operation) {
 
 	switch {
 	case c.Sequential:
-		if after := c.verify(op, c.head); after != nil && op.Changed {
+		after := c.verify(op, c.head)
+		if after != nil && op.Changed {
 			c.extend(after)
 		}
 	case executedAt < op.Floor && !read.GetSerializable():
@@ -231,7 +193,8 @@ func (c *Checker) keysAt(revision int64) *pb.RangeResponse {
 }
 
 // execute runs a request on a copy of the model at the given revision. It returns the copy, and the
-// response or the error.
+// response or the error. The copy forgets old versions first, so it stays small however long the
+// history is, and yet it knows the events of the request and their previous values.
 func (c *Checker) execute(request any, at int64) (*model.Store, any, error) {
 	store := c.stores[at].Clone()
 	store.Forget()

@@ -35,5 +35,5 @@
 // and the storm after every round.
 //
 // Read checker.go (rules 1 and 2) first, then causes.go (rule 3), leases.go and watches.go.
-// violation.go has the reports.
+// sightings.go records when each revision was first seen, and violation.go has the reports.
 package consistency

@@ -52,8 +52,8 @@ var (
 		ZH: "兩次寫入都被告知自己產生了revision %d。\n %v\n %v",
 	}
 	lostWrite = lang.Text{
-		EN: "A write is lost. It was told that it made revision %d, but a watch reports other events for that revision.\n request   %v\n expected  %v\n got       %v",
-		ZH: "有一次寫入遺失了。它被告知自己產生了revision %d，但是watch在這個revision收到的是別的事件。\n 請求  %v\n 預期  %v\n 實際  %v",
+		EN: "A write is lost or had the wrong effect. It was told that it made revision %d, but a watch reports other events for that revision.\n request   %v\n expected  %v\n got       %v",
+		ZH: "有一次寫入遺失了，或是效果不正確。它被告知自己產生了revision %d，但是watch在這個revision收到的是別的事件。\n 請求  %v\n 預期  %v\n 實際  %v",
 	}
 	unexplained = lang.Text{
 		EN: "Revision %d existed at %v, but no write was told that it made that revision. Was a write executed twice?",

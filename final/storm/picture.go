@@ -86,12 +86,9 @@ func show(arg any) any {
 	return arg
 }
 
-// listed shows a few events in full, and only the keys and revisions at both ends of a longer list.
+// listed shows the keys and revisions at both ends of a list of events. A short list is also shown
+// in full, because the difference may be in a value or a version.
 func listed(events []*mvccpb.Event) string {
-	if len(events) <= 3 {
-		return fmt.Sprintf("%d events %v", len(events), events)
-	}
-
 	var words []string
 	for _, e := range events {
 		words = append(words, fmt.Sprintf("%s %s@%d", e.Type, e.Kv.GetKey(), e.Kv.GetModRevision()))
@@ -99,5 +96,10 @@ func listed(events []*mvccpb.Event) string {
 	if len(words) > 6 {
 		words = slices.Replace(words, 3, len(words)-3, "…")
 	}
-	return fmt.Sprintf("%d events [%s]", len(events), strings.Join(words, ", "))
+
+	text := fmt.Sprintf("%d events [%s]", len(events), strings.Join(words, ", "))
+	if len(events) > 0 && len(events) <= 3 {
+		text += fmt.Sprintf(", in full: %v", events)
+	}
+	return text
 }

@@ -1,0 +1,47 @@
+package consistency
+
+import (
+	"slices"
+	"sort"
+	"time"
+)
+
+// A sighting is the first time that a client saw a revision or any later one.
+type sighting struct {
+	revision int64
+	at       time.Duration
+	witness  any
+}
+
+// See records that a client saw a revision at the given time. The witness is the Source of the
+// operation whose response showed it, or nil.
+func (c *Checker) See(revision int64, at time.Duration, witness any) {
+	if revision <= c.HighestAt(at) {
+		return
+	}
+	// The new sighting replaces those that came later and showed no more.
+	from := c.sightingsUntil(at)
+	to := c.sightingsBelow(revision + 1)
+	c.sightings = slices.Replace(c.sightings, from, to, sighting{revision, at, witness})
+}
+
+// HighestAt returns the highest revision that any client had seen by the given time.
+func (c *Checker) HighestAt(at time.Duration) int64 {
+	return c.sightings[max(c.sightingsUntil(at)-1, 0)].revision
+}
+
+// Highest returns the highest revision that any client has seen.
+func (c *Checker) Highest() int64 { return c.HighestAt(Never) }
+
+// firstSeen returns the sighting of a revision, which must not be above Highest.
+func (c *Checker) firstSeen(revision int64) sighting { return c.sightings[c.sightingsBelow(revision)] }
+
+// sightingsUntil counts the sightings up to and including a time.
+func (c *Checker) sightingsUntil(at time.Duration) int {
+	return sort.Search(len(c.sightings), func(i int) bool { return c.sightings[i].at > at })
+}
+
+// sightingsBelow counts the sightings below a revision.
+func (c *Checker) sightingsBelow(revision int64) int {
+	return sort.Search(len(c.sightings), func(i int) bool { return c.sightings[i].revision >= revision })
+}
