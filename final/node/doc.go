@@ -12,7 +12,6 @@
 //
 //	protocol.go   the lines, and the node's side; each workspace in Go gets a copy of this file
 //	process.go    the host's side, which trusts nothing that a node writes
-//	command.go    the command line that starts a node
 //	disk.go       the files of a node
 //	model.go      what a request means, in the terms of chapter 1's model
 package node

@@ -14,6 +14,7 @@ import (
 	"insideetcd/ch07-server/membership"
 	"insideetcd/final/embed"
 	"insideetcd/final/node"
+	"insideetcd/final/node/cmdline"
 	"insideetcd/final/node/serve"
 )
 
@@ -45,11 +46,11 @@ func nodeConfig(flags *embed.Config, program string) serve.Config {
 
 // nodeCommand reads the name of a file, or a command line. That may have double quotes, and begin with variables.
 func nodeCommand(program string) *exec.Cmd {
-	words, err := node.SplitCommand(program)
+	words, err := cmdline.Split(program)
 	if _, errFile := os.Stat(program); err != nil || errFile == nil {
 		words = []string{program}
 	}
-	variables, words := node.CutVariables(words)
+	variables, words := cmdline.CutVariables(words)
 	cmd := exec.Command(words[0], words[1:]...)
 	cmd.Env, cmd.Stderr = append(os.Environ(), variables...), os.Stderr
 	return cmd

@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"insideetcd/final/node"
+	"insideetcd/final/node/cmdline"
 	"insideetcd/labs/internal/lab"
 	"insideetcd/labs/internal/sandbox"
 	"insideetcd/labs/internal/similar"
@@ -85,7 +85,7 @@ func (p Program) Launch(empty string) (*exec.Cmd, error) {
 }
 
 func command(ctx context.Context, level sandbox.Level, box sandbox.Box, words []string) (*exec.Cmd, error) {
-	variables, words := node.CutVariables(words)
+	variables, words := cmdline.CutVariables(words)
 	box.Env = slices.Concat(box.Env, variables)
 	return level.Command(ctx, box, words)
 }
@@ -96,7 +96,7 @@ func (all Languages) Local(ctx context.Context, workspace string) (Program, erro
 	if l, known := all[line]; known {
 		return l.build(ctx, sandbox.Trusted, workspace, "")
 	}
-	command, err := node.SplitCommand(line)
+	command, err := cmdline.Split(line)
 	if err != nil {
 		return Program{}, texts.Errorf(texts.NoNodeLine, NodeFile)
 	}

@@ -1,4 +1,4 @@
-package node
+package cmdline
 
 import (
 	"testing"
@@ -7,7 +7,7 @@ import (
 )
 
 func TestACommandMayHaveVariablesQuotesAndBackslashes(t *testing.T) {
-	words, err := SplitCommand(`SEED=1  "C:\Program Files\node.exe" -dir=C:\data`)
+	words, err := Split(`SEED=1  "C:\Program Files\node.exe" -dir=C:\data`)
 	require.NoError(t, err)
 
 	variables, command := CutVariables(words)

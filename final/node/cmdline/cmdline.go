@@ -1,13 +1,15 @@
-package node
+// Package cmdline reads the command line that starts a student's node. It is separate from package
+// node so that the labs program can use it without linking the model and the disk code.
+package cmdline
 
 import (
 	"encoding/csv"
 	"strings"
 )
 
-// SplitCommand splits a node's command line at its spaces, except for those within double quotes.
+// Split splits a node's command line at its spaces, except for those within double quotes.
 // Unlike in a Unix shell, a backslash has no special meaning, so a Windows path needs no escaping.
-func SplitCommand(line string) ([]string, error) {
+func Split(line string) ([]string, error) {
 	words := csv.NewReader(strings.NewReader(line))
 	words.Comma = ' '
 	words.TrimLeadingSpace = true
