@@ -8,16 +8,21 @@ linters:
   default: standard # errcheck, govet, ineffassign, staticcheck and unused
   enable:
     - copyloopvar
-    - durationcheck
     - nolintlint
-    - unconvert
   settings:
     staticcheck:
       # ST1005 wants error messages to begin in lower case. Some of ours begin with a name such as S1,
       # and some must match etcd's. The QF checks are an editor's suggestions, not mistakes.
       checks: [all, -ST1000, -ST1003, -ST1005, -ST1016, -ST1020, -ST1021, -ST1022, -QF*]
+    errcheck:
+      exclude-functions:
+        - (*insideetcd/final/storm.client).ask # records the error in the storm's history
   exclusions:
     presets: [std-error-handling] # Close, Flush, Print and Remove
+    rules:
+      # Examples leave out error handling, and misbehaving clients expect their calls to fail.
+      - path: (_test|/stalled_clients)\.go$
+        linters: [errcheck]
 
 formatters:
   enable: [gofmt]

@@ -123,7 +123,7 @@ func (s *Store) Advance(now time.Duration) {
 	s.now = max(s.now, now)
 	for _, id := range s.inOrderOfExpiry() {
 		if s.leases[id].expires <= s.now {
-			s.LeaseRevoke(&pb.LeaseRevokeRequest{ID: id})
+			_, _ = s.LeaseRevoke(&pb.LeaseRevokeRequest{ID: id})
 		}
 	}
 }

@@ -52,8 +52,8 @@ var Scenes = []scene.Scene{
 		map[string]sim.Engine{"paper": paperengine.Engine{}, "raft": raftengine.Engine{Tune: raftengine.DrawLimits}}),
 }
 
-// The scenes read as the calls that they show: these end a scene that cannot go on.
-var must, check = scene.Must, scene.Check
+// must ends a scene that cannot continue, so that the scenes read as the calls that they show.
+var must = scene.Must
 
 var background = context.Background()
 

@@ -49,7 +49,7 @@ func (h *httpKVAPI) get(w http.ResponseWriter, r *http.Request) {
 	case !result.Found:
 		http.Error(w, "no such key", http.StatusNotFound)
 	default:
-		io.WriteString(w, result.Value)
+		_, _ = io.WriteString(w, result.Value)
 	}
 }
 
@@ -73,7 +73,7 @@ func (h *httpKVAPI) put(w http.ResponseWriter, r *http.Request) {
 	if result.Refused {
 		w.WriteHeader(http.StatusPreconditionFailed)
 	}
-	io.WriteString(w, result.Value)
+	_, _ = io.WriteString(w, result.Value)
 }
 
 func (h *httpKVAPI) members(w http.ResponseWriter, r *http.Request) {
@@ -91,7 +91,7 @@ func (h *httpKVAPI) showStatus(w http.ResponseWriter, r *http.Request, pick func
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	json.NewEncoder(w).Encode(pick(status))
+	_ = json.NewEncoder(w).Encode(pick(status))
 }
 
 func (h *httpKVAPI) addMember(w http.ResponseWriter, r *http.Request) {

@@ -119,7 +119,7 @@ func covers(hosts []string, name string) bool {
 
 // revocationList is the content of a CRL.
 //
-//lint:ignore SA1019 Only the deprecated parser reads lists of version 1: see readCRL.
+//nolint:staticcheck // Only the deprecated parser reads lists of version 1: see readCRL.
 type revocationList = pkix.TBSCertificateList
 
 // checkRevoked returns an error if every chain to a trusted CA has a revoked certificate, which may
@@ -175,7 +175,7 @@ func readCRL(path string) (lists []revocationList, err error) {
 		ders = [][]byte{text}
 	}
 	for _, der := range ders {
-		//lint:ignore SA1019 ParseRevocationList refuses version 1, which openssl writes without a crlnumber.
+		//nolint:staticcheck // ParseRevocationList refuses version 1, which openssl writes without a crlnumber.
 		list, err := x509.ParseDERCRL(der)
 		if err != nil {
 			return nil, fmt.Errorf("transport: %s is not a revocation list in PEM or DER form: %w", path, err)

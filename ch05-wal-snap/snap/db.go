@@ -73,7 +73,7 @@ func (s *Snapshotter) receive(r io.Reader, name string) (n int64, err error) {
 		err = s.publish(tmp, name)
 	}
 	if err != nil {
-		s.fs.Remove(tmp)
+		_ = s.fs.Remove(tmp)
 	}
 	return n, err
 }

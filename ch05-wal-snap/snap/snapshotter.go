@@ -72,7 +72,7 @@ func (s *Snapshotter) SaveSnap(snapshot raftpb.Snapshot) error {
 	name := FileName(snapshot.Metadata.Term, snapshot.Metadata.Index)
 	err := timed(saveSeconds, func() error {
 		var b []byte
-		timed(marshalSeconds, func() error { b = encode(snapshot); return nil })
+		_ = timed(marshalSeconds, func() error { b = encode(snapshot); return nil })
 		return s.write(name, b)
 	})
 	if err != nil {
@@ -89,7 +89,7 @@ func (s *Snapshotter) write(name string, b []byte) error {
 		err = s.fs.Rename(tmp, filepath.Join(s.dir, name))
 	}
 	if err != nil {
-		s.fs.Remove(tmp)
+		_ = s.fs.Remove(tmp)
 		return err
 	}
 	return s.fs.SyncDir(s.dir)

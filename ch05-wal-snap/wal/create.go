@@ -44,8 +44,8 @@ func (c Config) Create(dir string, metadata []byte) (*WAL, error) {
 	if err := w.openFirst(first); err != nil {
 		broken := stage.to + ".broken." + time.Now().Format("20060102.150405.000000")
 		c.Logger.Error("a new log could not be opened, so it is set aside", "log", stage.to, "as", broken, "error", err)
-		w.closeFiles()
-		c.FS.Rename(stage.to, broken)
+		_ = w.closeFiles()
+		_ = c.FS.Rename(stage.to, broken)
 		return nil, fmt.Errorf("wal: create %s: %w", dir, err)
 	}
 	return w, nil

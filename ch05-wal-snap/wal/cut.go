@@ -158,7 +158,7 @@ func (fp *filePipeline) Close() {
 	fp.closed = true
 	if fp.spare.File != nil {
 		fp.spare.Close()
-		fp.disk.Remove(fp.spare.path)
+		_ = fp.disk.Remove(fp.spare.path)
 		fp.spare = spareFile{}
 	}
 }
@@ -172,7 +172,7 @@ func (w *WAL) Prepare() error { return w.fp.prepare() }
 // in a goroutine.
 func (w *WAL) KeepPrepared(ctx context.Context) {
 	for ctx.Err() == nil {
-		w.Prepare() // a failure was logged, and the cut tries again
+		_ = w.Prepare() // a failure was logged, and the cut tries again
 		select {
 		case <-ctx.Done():
 		case <-w.fp.taken:

@@ -159,7 +159,7 @@ func (d *decoder) record(recordBytes int64) (walpb.Record, error) {
 func (d *decoder) next(n int) ([]byte, error) {
 	if n <= d.r.Size() {
 		b, err := d.r.Peek(n)
-		d.r.Discard(len(b))
+		_, _ = d.r.Discard(len(b))
 		return b, err
 	}
 	d.buf = slices.Grow(d.buf[:0], n)[:n]
@@ -202,7 +202,7 @@ func (d *decoder) requireZerosToEnd() error {
 		if len(b) == 0 {
 			return io.EOF
 		}
-		d.r.Discard(len(b))
+		_, _ = d.r.Discard(len(b))
 	}
 }
 

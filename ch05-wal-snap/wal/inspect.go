@@ -118,7 +118,7 @@ func (c Config) scanFrom(dir string, pick func(string, []segmentName) ([]segment
 	}
 	defer func() {
 		for _, c := range closers {
-			c()
+			_ = c()
 		}
 	}()
 	d := newDecoder(sources...)

@@ -92,7 +92,7 @@ func openSources(fsys fileutil.FS, dir string, names []segmentName) (sources []s
 		}
 		if err != nil {
 			for _, c := range closers {
-				c()
+				_ = c()
 			}
 			return nil, nil, fmt.Errorf("wal: open: %w", err)
 		}

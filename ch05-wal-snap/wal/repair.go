@@ -109,7 +109,7 @@ func (c Config) keepCopy(from fileutil.File, to string) error {
 		err = out.Sync()
 	}
 	if err = errors.Join(err, out.Close()); err != nil {
-		c.FS.Remove(to) // an incomplete copy is of no use
+		_ = c.FS.Remove(to) // an incomplete copy is of no use
 	}
 	return err
 }

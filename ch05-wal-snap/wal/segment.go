@@ -111,7 +111,7 @@ func createSegment(fsys fileutil.FS, path string, size int64) (fileutil.File, er
 	}
 	if err != nil {
 		f.Close()
-		fsys.Remove(path) // free the space: the disk may be full
+		_ = fsys.Remove(path) // free the space: the disk may be full
 		return nil, err
 	}
 	return f, nil

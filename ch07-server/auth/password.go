@@ -8,7 +8,7 @@ import (
 	"fmt"
 
 	"golang.org/x/crypto/bcrypt"
-	//lint:ignore SA1019 bcrypt is built on Blowfish, and package bcrypt takes no given salt
+	//nolint:staticcheck // bcrypt is built on Blowfish, and package bcrypt takes no given salt
 	"golang.org/x/crypto/blowfish"
 )
 

@@ -172,7 +172,7 @@ func (p *page) render(status int, name string) {
 	}
 	p.w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	p.w.WriteHeader(status)
-	p.w.Write(html.Bytes())
+	_, _ = p.w.Write(html.Bytes())
 }
 
 var (

@@ -54,7 +54,7 @@ func (c *companion) serveRun(p *page) {
 		return
 	}
 	p.w.Header().Set("Content-Type", "application/json")
-	p.w.Write(text)
+	_, _ = p.w.Write(text)
 }
 
 func (c *companion) runIn(address url.Values, l lang.Language) ([]byte, error) {

@@ -19,7 +19,7 @@ func Serve(port int, handler http.Handler) (url string, stop func(), err error) 
 		return "", nil, fmt.Errorf("%w; -port 0 takes a free port", err)
 	}
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}
-	go server.Serve(listener) // ends with Close
+	go func() { _ = server.Serve(listener) }() // ends with Close
 	return "http://" + listener.Addr().String() + "/", func() { server.Close() }, nil
 }
 
@@ -35,6 +35,6 @@ func OpenBrowser(url string) error {
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("%w; open %s yourself", err, url)
 	}
-	go cmd.Wait() // some of these stay as long as the browser
+	go func() { _ = cmd.Wait() }() // some of these stay as long as the browser
 	return nil
 }

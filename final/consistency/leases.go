@@ -90,7 +90,7 @@ func (c *Checker) grantLeases(store *model.Store, request any) {
 			return
 		}
 		if end := c.lease(id).end.revision; end == 0 || end > store.Rev() {
-			store.LeaseGrant(&pb.LeaseGrantRequest{ID: id}) // this fails harmlessly if the store has it
+			_, _ = store.LeaseGrant(&pb.LeaseGrantRequest{ID: id}) // this fails harmlessly if the store has it
 		}
 	}
 }

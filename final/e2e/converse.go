@@ -106,7 +106,7 @@ func startProgram(name string, cmd *exec.Cmd) (*conversation, error) {
 	go func() {
 		defer close(done)
 		readLines(stdout, items, stopped)
-		cmd.Wait() // its error is the exit status, read from ProcessState
+		_ = cmd.Wait() // its error is the exit status, read from ProcessState
 		close(items)
 	}()
 	return &conversation{
@@ -123,7 +123,7 @@ func startProgram(name string, cmd *exec.Cmd) (*conversation, error) {
 		stop: func() error { return cmd.Process.Signal(os.Interrupt) },
 		kill: sync.OnceFunc(func() {
 			close(stopped)
-			cmd.Process.Kill() // an error means it has ended already
+			_ = cmd.Process.Kill() // an error means it has ended already
 			stdin.Close()
 			stdout.Close() // which a child may hold too
 			<-done

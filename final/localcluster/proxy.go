@@ -125,8 +125,8 @@ func (p *proxy) carry(to io.Writer, from io.Reader, way pair, gone <-chan struct
 // readHead reads the head of the first request and returns its sender. Requests without a sender,
 // such as probes and those of a new member, have the sender "": their connections are never cut.
 func (p *proxy) readHead(c net.Conn) (head []byte, from string, err error) {
-	c.SetReadDeadline(time.Now().Add(headTimeout))
-	defer c.SetReadDeadline(time.Time{})
+	_ = c.SetReadDeadline(time.Now().Add(headTimeout))
+	defer func() { _ = c.SetReadDeadline(time.Time{}) }()
 	buf := make([]byte, 4<<10)
 	for !bytes.Contains(head, []byte("\r\n\r\n")) {
 		if len(head) > headLimit {

@@ -131,7 +131,7 @@ func Respond(r Response)    { emit("respond", r) }
 func Disk(op FileOp)        { emit("disk", op) }
 
 func emit(name string, value any) {
-	out.WriteString(`{"` + name + `":` + string(encode(value)) + "}\n")
+	_, _ = out.WriteString(`{"` + name + `":` + string(encode(value)) + "}\n")
 }
 
 func encode(value any) json.RawMessage {

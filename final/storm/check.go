@@ -152,7 +152,7 @@ func (c *checker) checkFencing(kv *mvccpb.KeyValue) {
 		return
 	}
 	before := c.token
-	fmt.Sscan(string(kv.Value), &c.token)
+	_, _ = fmt.Sscan(string(kv.Value), &c.token) // the storm wrote this value itself
 	if c.token < before {
 		v := Violation{Rule: "fencing", revision: kv.ModRevision}
 		c.report(v, "at revision %d the owner with token %d writes after that with %d", kv.ModRevision, c.token, before)

@@ -118,7 +118,7 @@ func pause(ctx context.Context, b *Blow) (string, error) {
 	if b.victim.Pause() != nil { // it is down, or this is Windows
 		return "", nil
 	}
-	defer b.victim.Resume()
+	defer func() { _ = b.victim.Resume() }()
 	return b.hold(ctx, b.victim.Name)
 }
 
@@ -158,7 +158,7 @@ func slowDisk(ctx context.Context, b *Blow) (string, error) {
 		return "", nil
 	}
 	said, _ := b.hold(ctx, b.victim.Name)
-	strace.Process.Kill()
+	_ = strace.Process.Kill()
 	if exit := new(exec.ExitError); errors.As(strace.Wait(), &exit) && exit.ExitCode() == 1 { // it could not attach
 		return "", nil
 	}
@@ -216,7 +216,7 @@ func rolling(ctx context.Context, b *Blow) (string, error) {
 			return "", err
 		}
 		waiting, cancel := context.WithTimeout(ctx, 5*time.Second)
-		m.Healthy(waiting)
+		_ = m.Healthy(waiting)
 		cancel()
 	}
 	return "all", nil

@@ -84,7 +84,7 @@ func (d *Disk) finishSnapshot() error {
 // backgroundWork does some of what a real member does in the background while it saves entries.
 func (d *Disk) backgroundWork() error {
 	if d.random.IntN(3) == 0 {
-		d.log.Prepare() // if it fails, the cut reports it
+		_ = d.log.Prepare() // if it fails, the cut reports it
 	}
 	if d.random.IntN(4) == 0 {
 		d.log.Purge()

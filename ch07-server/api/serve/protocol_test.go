@@ -61,14 +61,14 @@ func reportRoute(t *testing.T) *Server {
 
 // likeAProxy returns one connection of HTTP/2.
 //
-//lint:ignore SA1019 the test sends both kinds of requests on one connection that it has dialed
+//nolint:staticcheck // the test sends both kinds of requests on one connection that it has dialed
 func likeAProxy(t *testing.T, l net.Listener, config *tls.Config, alpn ...string) *http2.ClientConn {
 	config = config.Clone()
 	config.NextProtos = alpn
 	c, err := tls.Dial("tcp", l.Addr().String(), config)
 	require.NoError(t, err)
 	require.Equal(t, "h2", c.ConnectionState().NegotiatedProtocol, "one connection serves gRPC and HTTP")
-	//lint:ignore SA1019 the test sends both kinds of requests on one connection that it has dialed
+	//nolint:staticcheck // the test sends both kinds of requests on one connection that it has dialed
 	conn, err := new(http2.Transport).NewClientConn(c)
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = conn.Close() })
@@ -77,7 +77,7 @@ func likeAProxy(t *testing.T, l net.Listener, config *tls.Config, alpn ...string
 
 // post returns the body of a response, followed by its gRPC message.
 //
-//lint:ignore SA1019 the test sends both kinds of requests on one connection that it has dialed
+//nolint:staticcheck // the test sends both kinds of requests on one connection that it has dialed
 func post(t *testing.T, conn *http2.ClientConn, contentType string) string {
 	r, _ := http.NewRequestWithContext(t.Context(), "POST", "https://x/a/b", strings.NewReader(""))
 	r.Header.Set("Content-Type", contentType)

@@ -118,7 +118,7 @@ func (r *run) CheckHistory(history []sim.Op) error {
 // Close implements sim.Application.
 func (r *run) Close() {
 	for _, m := range r.members {
-		m.abandon()
+		_ = m.abandon()
 	}
 	r.files.remove()
 	r.counts.add(r.happened)

@@ -195,9 +195,9 @@ func TestSnapshotStatusSurvivesDamage(t *testing.T) {
 	whole, err := os.ReadFile(savedSnapshot(t, buildOurs(t)))
 	require.NoError(t, err)
 	path := filepath.Join(t.TempDir(), "s.db")
-	want, refused := snapshotStatus{}, 0
+	refused := 0
 	require.NoError(t, os.WriteFile(path, whole, 0o600))
-	want, err = readSnapshotStatus(path)
+	want, err := readSnapshotStatus(path)
 	require.NoError(t, err)
 	for size := 0; size < len(whole)-32; size += 512 {
 		require.NoError(t, os.WriteFile(path, whole[:size], 0o600))

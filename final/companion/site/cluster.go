@@ -30,7 +30,7 @@ func (s site) recordCluster() error {
 	for lines := bufio.NewScanner(screen); r.page == "" && lines.Scan(); {
 		r.page = firstPage.FindString(lines.Text())
 	}
-	go io.Copy(io.Discard, screen)
+	go func() { _, _ = io.Copy(io.Discard, screen) }()
 	r.play()
 	for _, l := range lang.All {
 		recording, _ := json.Marshal(map[string]any{"way": r.ask("GET", "way", l, ""), "views": r.views[l]}) // they were JSON

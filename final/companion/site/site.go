@@ -73,7 +73,7 @@ func addressesOf(project fs.FS) []string {
 		scene := strings.NewReplacer("ch02-raft/book/recordings/", "", "book/recordings/", "", ".json", "").Replace(file)
 		all = append(all, "run.json?scene="+scene)
 	}
-	fs.WalkDir(project, ".", func(name string, entry fs.DirEntry, err error) error {
+	_ = fs.WalkDir(project, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || name == "." {
 			return nil
 		} else if entry.IsDir() && strings.HasPrefix(entry.Name(), ".") {

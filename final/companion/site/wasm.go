@@ -28,7 +28,7 @@ func (s site) buildRaft() error {
 	program, err3 := os.ReadFile(built)
 	var packed bytes.Buffer
 	packer, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // the level exists, and a buffer does not fail
-	packer.Write(program)
+	_, _ = packer.Write(program)
 	packer.Close()
 	return errors.Join(err1, err2, err3, s.save("static/wasm_exec.js", starter), s.save("static/raft.wasm.gzipped", packed.Bytes()))
 }

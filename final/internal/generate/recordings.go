@@ -50,7 +50,7 @@ func updateRecordings() error {
 		return err
 	}
 
-	fmt.Printf("The pages are done. Recordings to bring up to date: %d (about a second each).\n", len(stale))
+	fmt.Printf("The pages are done. Recordings to bring up to date: %d. This can take a few minutes.\n", len(stale))
 	errs := make([]error, len(stale))
 	var workers errgroup.Group
 	workers.SetLimit(runtime.NumCPU())

@@ -108,7 +108,7 @@ func Run(ctx context.Context, cfg Config) error {
 		}
 	}
 	peerPort, clientPort := &http.Server{Handler: s.peerHandler()}, clientport.New(slog.Default(), newAPI(s, self), s.clientHandler())
-	go peerPort.Serve(peers)
+	go func() { _ = peerPort.Serve(peers) }()
 	defer peerPort.Close()
 	clientPort.ServeClients(clients)
 	defer clientPort.Stop()

@@ -128,7 +128,7 @@ func (ca *CA) RevokeV1(t testing.TB, certFiles ...string) string { return ca.rev
 
 func (ca *CA) revoke(t testing.TB, version int, certFiles []string) string {
 	now := time.Now().UTC()
-	//lint:ignore SA1019 x509.CreateRevocationList cannot write a list of version 1.
+	//nolint:staticcheck // x509.CreateRevocationList cannot write a list of version 1.
 	list := pkix.TBSCertificateList{
 		Version: version - 1, Signature: ecdsaWithSHA256, Issuer: ca.cert.Subject.ToRDNSequence(),
 		ThisUpdate: now.Add(-time.Hour), NextUpdate: now.Add(time.Hour),
