@@ -13,8 +13,8 @@ import (
 
 // Reasons why a renewal is not possible now. The lessor does what is needed and tries again.
 var (
-	errExpired      = errors.New("lease has expired and waits to be revoked")
-	errCheckpointed = errors.New("lease has a checkpoint, which must be taken back first")
+	errExpired      = errors.New("lease has expired and is waiting to be revoked")
+	errCheckpointed = errors.New("lease has a checkpoint that must be cleared first")
 )
 
 // lease is the state of a lease in core.
@@ -213,7 +213,8 @@ func (c *core) release(item LeaseItem) {
 func (c *core) mustOwn(l *lease, item LeaseItem) {
 	owns := l.items.Has(item)
 	if !owns || c.items[item] != l || c.leases[l.id] != l {
-		panic(fmt.Sprintf("lease: invariant 1: key %q and lease %x do not agree on belonging together (lease lists it: %t)", item.Key, uint64(l.id), owns))
+		panic(fmt.Sprintf("lease: invariant 1: key %q and lease %x are linked inconsistently (lease lists it: %t)",
+			item.Key, uint64(l.id), owns))
 	}
 }
 

@@ -287,7 +287,7 @@ func TestABrokenInvariantPanicsWithItsNumbers(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, c.attach(7, []LeaseItem{{"a"}}))
 	l.items.Delete(LeaseItem{"a"})
-	require.PanicsWithValue(t, `lease: invariant 1: key "a" and lease 7 do not agree on belonging together (lease lists it: false)`,
+	require.PanicsWithValue(t, `lease: invariant 1: key "a" and lease 7 are linked inconsistently (lease lists it: false)`,
 		func() { _ = c.assign([]byte("a"), NoLease) })
 	require.Panics(t, func() { c.restore(7, 10, 0) })
 	c.promote(start, 0)

@@ -168,7 +168,8 @@ func (l *lease) checkpointValue(now time.Time) (remaining int64) {
 	if left <= 0 {
 		return l.remaining // it is about to be revoked
 	}
-	if remaining = ceilSeconds(left); remaining >= l.ttl {
+	remaining = ceilSeconds(left)
+	if remaining >= l.ttl {
 		return 0
 	}
 	return remaining

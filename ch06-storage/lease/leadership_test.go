@@ -103,7 +103,7 @@ func TestARenewalFailsWithoutAConfirmation(t *testing.T) {
 
 		q.deposed = time.Time{}
 		q.roundTrip = 2 * time.Second
-		require.ErrorContains(t, m.renew(1), "took 2s, longer than the 1s")
+		require.ErrorContains(t, m.renew(1), "took 2s, but a new leader would extend leases by only 1s")
 		ctx, cancel := context.WithCancel(context.Background())
 		cancel()
 		_, err := m.Renew(ctx, 1)

@@ -166,12 +166,15 @@ type lessor struct {
 	stopped      bool
 
 	leadership     Leadership
-	extend         time.Duration // of the last promotion
-	confirmedUntil time.Time     // a next leader keeps renewals up to this time
-	confirming     chan struct{} // held while the leadership is confirmed
+	extend         time.Duration // the extension passed to the last Promote
+	confirmedUntil time.Time     // renewals before this time will survive a change of leader
 
 	// checkpointing is held while checkpoints are read and proposed. A renewal clears a
 	// checkpoint under the read lock, so that no new one comes between that and the renewal.
+	confirming chan struct{} // semaphore that allows one confirmation at a time
+
+	// checkpointing is write-locked while checkpoints are collected and proposed. A renewal holds
+	// the read lock, so that no new checkpoint can slip in after it has cleared the old one.
 	checkpointing sync.RWMutex
 
 	expiredC chan []*Lease
@@ -229,14 +232,14 @@ func (s *lessor) checkpointInterval() time.Duration {
 
 // write calls fn under the batch lock and mu, and writes the record of the returned lease if
 // isWritten is true.
-func (s *lessor) write(fn func(c *core) (l *lease, isWritten bool, err error)) error {
+func (s *lessor) write(fn func(c *core) (l *lease, persist bool, err error)) error {
 	tx := s.batchTx()
 	tx.Lock()
 	defer tx.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	l, isWritten, err := fn(s.core)
-	if err != nil || !isWritten {
+	l, persist, err := fn(s.core)
+	if err != nil || !persist {
 		return err
 	}
 	l.persistTo(tx)

@@ -372,7 +372,7 @@ func TestADemotionEndsACheckpointUnderWay(t *testing.T) {
 		synctest.Wait()
 		require.Zero(t, hanging)
 		le.Stop()
-		require.Contains(t, logged.String(), "checkpoints of leases were not agreed on")
+		require.Contains(t, logged.String(), "failed to commit lease checkpoints")
 	})
 }
 

@@ -69,7 +69,7 @@ func (s *lessor) sendCheckpoints() {
 	for {
 		n, err := s.sendCheckpointBatch()
 		if err != nil {
-			s.lg.Warn("checkpoints of leases were not agreed on", "leases", n, "error", err)
+			s.lg.Warn("failed to commit lease checkpoints", "leases", n, "error", err)
 			return
 		}
 		if n < checkpointsPerRequest {

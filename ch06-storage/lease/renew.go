@@ -62,7 +62,7 @@ func (s *lessor) waitFor(id ID) <-chan struct{} {
 
 // clearCheckpointAndRenew first clears the checkpoint of the lease on all members. Otherwise the
 // next primary would end the lease earlier than the renewal promises.
-func (s *lessor) clearCheckpointAndRenew(ctx context.Context, id ID) (ttlSeconds int64, changed <-chan struct{}, err error) {
+func (s *lessor) clearCheckpointAndRenew(ctx context.Context, id ID) (int64, <-chan struct{}, error) {
 	s.checkpointing.RLock()
 	defer s.checkpointing.RUnlock()
 	s.mu.Lock()
@@ -71,7 +71,7 @@ func (s *lessor) clearCheckpointAndRenew(ctx context.Context, id ID) (ttlSeconds
 	if cp != nil {
 		err := cp(ctx, &pb.LeaseCheckpointRequest{Checkpoints: []*pb.LeaseCheckpoint{{ID: int64(id)}}})
 		if err != nil {
-			return 0, nil, fmt.Errorf("lease: the checkpoint of lease %x cannot be taken back, so it is not renewed: %w", uint64(id), err)
+			return 0, nil, fmt.Errorf("lease: cannot renew lease %x: clearing its checkpoint: %w", uint64(id), err)
 		}
 	}
 	return s.tryRenew(id, true)
@@ -118,7 +118,7 @@ type Leadership interface {
 }
 
 // errUnconfirmed: renew again after Leadership.ConfirmLeadership has returned nil.
-var errUnconfirmed = errors.New("leadership is to be confirmed first")
+var errUnconfirmed = errors.New("leadership must be confirmed first")
 
 // A renewal promises that the lease lives for its TTL from now on, even if the leader changes. If
 // another leader is elected right after a confirmation began, it does not know of later renewals.
@@ -181,7 +181,8 @@ func (s *lessor) recordConfirmation(began time.Time, term context.Context, err e
 	}
 	s.confirmedUntil = began.Add(s.extend)
 	if took := s.cfg.Now().Sub(began); took >= s.extend {
-		return fmt.Errorf("lease: not renewed: to confirm the leadership took %v, longer than the %v for which a next leader would make up", took, s.extend)
+		return fmt.Errorf("lease: not renewed: confirming the leadership took %v, but a new leader would extend leases by only %v",
+			took, s.extend)
 	}
 	return nil
 }
