@@ -11,25 +11,25 @@ import (
 	"github.com/google/btree"
 )
 
-// Reasons why a renewal is not possible now. The lessor does what is needed and tries again.
+// These errors never reach a client. The lessor removes their cause and retries the renewal.
 var (
 	errExpired      = errors.New("lease has expired and is waiting to be revoked")
 	errCheckpointed = errors.New("lease has a checkpoint that must be cleared first")
 )
 
-// lease is the state of a lease in core.
+// lease is the mutable state of one lease. Callers outside the package see copies of type [Lease].
 type lease struct {
-	// Equal on all members.
+	// These fields are the same on all members.
 	id        ID
-	ttl       int64                    // seconds
-	remaining int64                    // seconds, the last checkpoint; 0: none
-	items     *btree.BTreeG[LeaseItem] // sorted by key
+	ttl       int64                    // in seconds
+	remaining int64                    // seconds left at the last checkpoint, or 0 if there is none
+	items     *btree.BTreeG[LeaseItem] // attached keys, in order
 
-	// Only on the primary.
-	expiry         time.Time // zero: never
-	offer          timer     // at the expiry; after an offer, at the next one
-	checkpoint     timer
-	checkpointSent bool // a checkpoint was handed out since the last renewal
+	// These fields are used only on the primary.
+	expiry         time.Time // the zero time means that the lease does not expire
+	offer          timer     // when to offer the lease to the server for revocation
+	checkpoint     timer     // when the next checkpoint is due
+	checkpointSent bool      // whether a checkpoint has been proposed since the last renewal
 }
 
 // spareNodes is shared by the trees of all leases. Otherwise each tree would allocate a free list of
@@ -40,26 +40,26 @@ func (l *lease) expired(now time.Time) bool {
 	return !l.expiry.IsZero() && !now.Before(l.expiry)
 }
 
-// core has all leases. It has no locks, no goroutines and no clock: the caller passes the time,
-// which must not decrease.
+// core keeps track of all leases. It has no locks, no goroutines and no clock. The caller passes in
+// the current time, which must never go backward.
 //
 // Invariants:
-//  1. A key belongs to at most one lease: items[k] = l if and only if l.items has k, and l is one
-//     of leases.
-//  2. id, ttl, remaining and items change only in restore, grant, revoke, setRemaining, attach,
-//     detach and assign, which depend neither on the time nor on primary. So they are equal on
-//     all members that applied the same entries.
-//  3. Primary: every lease has an expiry and is in offers, at its expiry or later, so it is never
-//     offered early. Not primary: no lease has an expiry and both queues are empty, so nothing is
-//     offered.
-//  4. Primary: an expired lease stays expired until it is revoked or the lessor is demoted. It
-//     cannot be renewed, because the server may be about to delete its keys.
-//  5. An expired lease is offered repeatedly: only revoke removes it from offers.
-//  6. Primary: its checkpoints never say less than the remaining time. If a checkpoint of an
-//     earlier primary is applied late and says less, it is corrected.
+//  1. A key belongs to at most one lease: items[k] is l if and only if l is in leases and l.items
+//     contains k.
+//  2. A lease's id, ttl, remaining and items change only in restore, grant, revoke, setRemaining,
+//     attach, detach and assign, and never in a way that depends on the time or on being primary.
+//     They are therefore the same on all members that have applied the same entries.
+//  3. On the primary, every lease has an expiry time and is queued in offers for that time or a
+//     later one, so it is never offered early. On other members, no lease has an expiry time and
+//     both queues are empty.
+//  4. An expired lease stays expired until it is revoked or the primary is demoted. It cannot be
+//     renewed, because the server may be about to delete its keys.
+//  5. An expired lease is offered again and again until it is revoked, in case a proposal is lost.
+//  6. The primary's checkpoints never understate the time that a lease has left. If a late
+//     checkpoint from an earlier primary does, the primary sends a correction.
 type core struct {
-	minTTL             int64         // seconds
-	checkpointInterval time.Duration // 0: no checkpoints
+	minTTL             int64         // in seconds
+	checkpointInterval time.Duration // 0 disables checkpoints
 
 	primary     bool
 	leases      map[ID]*lease
@@ -78,8 +78,8 @@ func newCore(minTTL int64) *core {
 	}
 }
 
-// grant creates a lease. A TTL below the minimum, even 0 or a negative one, is raised to it. The
-// order of the checks is that of 3.4.
+// grant creates a lease. A TTL below the minimum is raised to the minimum, even if it is zero or
+// negative. The arguments are checked in the same order as in etcd 3.4.
 func (c *core) grant(id ID, ttl int64, now time.Time) (*lease, error) {
 	switch {
 	case id == NoLease:
@@ -89,6 +89,7 @@ func (c *core) grant(id ID, ttl int64, now time.Time) (*lease, error) {
 	case c.leases[id] != nil:
 		return nil, ErrLeaseExists
 	}
+
 	l := c.add(id, ttl, 0)
 	if c.primary {
 		c.start(l, now.Add(seconds(l.ttl)), now)
@@ -96,7 +97,7 @@ func (c *core) grant(id ID, ttl int64, now time.Time) (*lease, error) {
 	return l, nil
 }
 
-// restore creates a lease that was read from disk, before the lessor is used.
+// restore adds a lease that was read from disk. It must be called before the lessor is in use.
 func (c *core) restore(id ID, ttl, remaining int64) {
 	if c.primary || c.leases[id] != nil {
 		panic(fmt.Sprintf("lease: restoring lease %x (primary %t, already there %t)", uint64(id), c.primary, c.leases[id] != nil))
@@ -117,24 +118,27 @@ func (c *core) revoke(id ID) error {
 	if l == nil {
 		return ErrLeaseNotFound
 	}
+
 	l.items.Ascend(func(item LeaseItem) bool {
 		c.mustOwn(l, item)
 		delete(c.items, item)
 		return true
 	})
+
 	c.offers.remove(l)
 	c.checkpoints.remove(l)
 	delete(c.leases, id)
 	return nil
 }
 
-// keys returns the keys of a lease in ascending order. They are deleted in this order, which
-// determines the sub revisions, so it must be the same on all members.
+// keys returns the keys of a lease in ascending order. Revoking the lease deletes them in this
+// order, which determines their sub revisions, so it must be the same on all members.
 func (c *core) keys(id ID) (keys []string, err error) {
 	l := c.leases[id]
 	if l == nil {
 		return nil, ErrLeaseNotFound
 	}
+
 	keys = make([]string, 0, l.items.Len())
 	l.items.Ascend(func(item LeaseItem) bool {
 		keys = append(keys, item.Key)
@@ -149,6 +153,7 @@ func (c *core) seek(id ID, from []byte) (key []byte, found bool) {
 	if l == nil {
 		return nil, false
 	}
+
 	l.items.AscendGreaterOrEqual(LeaseItem{string(from)}, func(item LeaseItem) bool {
 		key, found = []byte(item.Key), true
 		return false
@@ -156,12 +161,13 @@ func (c *core) seek(id ID, from []byte) (key []byte, found bool) {
 	return key, found
 }
 
-// attach assigns items to a lease, and removes them from other leases.
+// attach assigns items to a lease, taking them away from any lease that they had before.
 func (c *core) attach(id ID, items []LeaseItem) error {
 	l := c.leases[id]
 	if l == nil {
 		return ErrLeaseNotFound
 	}
+
 	for _, item := range items {
 		c.release(item)
 		l.items.ReplaceOrInsert(item)
@@ -170,12 +176,13 @@ func (c *core) attach(id ID, items []LeaseItem) error {
 	return nil
 }
 
-// detach removes items from a lease; items of other leases are not changed.
+// detach removes items from a lease. It ignores items that belong to another lease.
 func (c *core) detach(id ID, items []LeaseItem) error {
 	l := c.leases[id]
 	if l == nil {
 		return ErrLeaseNotFound
 	}
+
 	for _, item := range items {
 		if c.items[item] == l {
 			c.release(item)
@@ -184,14 +191,15 @@ func (c *core) detach(id ID, items []LeaseItem) error {
 	return nil
 }
 
-// assign is attach for one key. With NoLease, or if the lease does not exist, the key then
-// belongs to no lease.
+// assign moves a single key to the given lease. If id is NoLease, or if that lease does not exist,
+// the key ends up without a lease.
 func (c *core) assign(key []byte, id ID) error {
 	if l := c.items[LeaseItem{string(key)}]; l != nil && l.id == id {
 		return nil
 	} else if l != nil {
 		c.release(LeaseItem{string(key)})
 	}
+
 	if id == NoLease {
 		return nil
 	}
@@ -204,6 +212,7 @@ func (c *core) release(item LeaseItem) {
 	if l == nil {
 		return
 	}
+
 	c.mustOwn(l, item)
 	l.items.Delete(item)
 	delete(c.items, item)
@@ -218,13 +227,14 @@ func (c *core) mustOwn(l *lease, item LeaseItem) {
 	}
 }
 
-// setRemaining applies a checkpoint; 0 clears it. It does not change the expiry on the primary,
-// which is more exact.
+// setRemaining applies a checkpoint, or clears it if remaining is 0. It leaves the expiry time
+// alone, because the primary knows that more precisely than any checkpoint does.
 func (c *core) setRemaining(id ID, remaining int64, now time.Time) (*lease, error) {
 	l := c.leases[id]
 	if l == nil {
 		return nil, ErrLeaseNotFound
 	}
+
 	l.remaining = remaining
 	if c.primary && c.checkpointInterval > 0 && remaining > 0 && seconds(remaining) < l.expiry.Sub(now) {
 		c.checkpoints.set(l, now) // invariant 6
@@ -232,7 +242,7 @@ func (c *core) setRemaining(id ID, remaining int64, now time.Time) (*lease, erro
 	return l, nil
 }
 
-// snapshot returns the state of a lease at this time.
+// snapshot returns a copy of the lease's state as of now.
 func (l *lease) snapshot(now time.Time) *Lease {
 	left := Forever
 	if !l.expiry.IsZero() {

@@ -1,29 +1,32 @@
-// Package lease deletes keys whose client no longer renews them: a client grants a lease with a
-// time to live, attaches keys to it and renews it. When it stops renewing, the lease expires and
-// its keys are deleted (book §6.2.3).
+// Package lease deletes keys when their owner stops renewing them (book §6.2.3). A client asks for a
+// lease with a time to live (TTL), attaches keys to it, and renews it regularly. If the renewals
+// stop, the lease expires and its keys are deleted. The TTL is a minimum: the keys exist for at
+// least that long after a grant or a renewal.
 //
-// Vocabulary. The TTL is a minimum: the keys exist at least this long after a grant or a renewal.
-// The lessor has all leases of a member. The primary lessor is that of the raft leader; only it
-// decides that a lease has expired. It offers expired leases to the server, which proposes to
-// revoke them. A checkpoint is the number of seconds that a lease has left; all members get it.
+// Every member has a [Lessor], which holds its leases. The lessor of the Raft leader is called the
+// primary, and it alone decides when a lease has expired. It does not delete anything itself.
+// Instead it offers the expired lease to the server, which proposes to revoke it.
 //
-// What all members must agree on goes through the raft log: Grant, Revoke, Checkpoint and Assign
-// do not depend on a clock, so the same entries give the same leases. What only the
-// primary decides does not: Renew, the expiries, the two queues. So a renewal is cheap, but a new
-// leader does not know when a lease was renewed; it gives every lease its whole TTL again. Then a
-// lease of one day would never expire if the leader changed once a day. Checkpoints prevent this.
+// Anything that the members must agree on goes through the Raft log. Grant, Revoke, Checkpoint and
+// Assign do not depend on the clock, so members that apply the same entries have the same leases.
+// Renewals and expiry times, on the other hand, exist only in the primary's memory. That makes a
+// renewal cheap, but it also means that a new leader cannot know when a lease was last renewed, and
+// has to give every lease its full TTL again. A one-day lease would then never expire in a cluster
+// whose leader changed daily. To prevent this, the primary periodically sends a checkpoint through
+// the log, which records how many seconds a lease has left.
 //
-// The life of a lease:
+// A lease goes through these steps:
 //
-//	Grant          writes a record to the bucket "lease"; the primary sets the expiry
-//	Assign         the store assigns a key to its lease, at a put and when it is opened
-//	Renew          the primary sets a new expiry; nothing is written. Once in an election
-//	               timeout a quorum has to confirm that this member is still the leader
-//	ExpiredLeasesC the lease has expired: it is offered repeatedly until it is revoked
-//	               ConfirmExpired: still leader? still expired? then LeaseRevoke is proposed
-//	Revoke         deletes keys and record in one transaction, on every member
+//  1. Grant writes a record to the "lease" bucket, and the primary sets the expiry time.
+//  2. The store calls Assign to attach a key, both on a put and when it loads its keys from disk.
+//  3. Renew moves the expiry time, normally without writing anything. Once per election timeout, a
+//     quorum has to confirm that this member is still the leader.
+//  4. When the lease expires, ExpiredLeasesC offers it to the server, and keeps doing so until it is
+//     revoked. The server checks the offer with ConfirmExpired, and then proposes a LeaseRevoke.
+//  5. On every member, Revoke deletes the keys and the record in one transaction.
 //
-// Where to read: lease.go (the types, and the disk form), core.go (the leases, without locks and
-// clock), queue.go and expiry.go (what the primary decides); then lessor.go, renew.go (why a
-// renewal can be trusted), loop.go (the goroutine), metrics.go.
+// Start reading with lease.go, which has the types and the on-disk format, and core.go, which keeps
+// track of the leases without using locks or a clock. The primary's decisions are in queue.go and
+// expiry.go. Then lessor.go adds the locking, renew.go explains why a renewal can be trusted, and
+// loop.go runs the background goroutine.
 package lease

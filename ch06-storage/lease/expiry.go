@@ -8,20 +8,23 @@ import (
 )
 
 const (
-	// revokeRate is the number of leases that are offered in a second. Each becomes a raft entry,
-	// and clients have to write too.
+	// revokeRate is the maximum number of leases offered per second. Each one becomes a Raft
+	// entry, so without a limit a mass expiry would crowd out the writes of clients.
 	revokeRate = 1000
-	// promotedRate is how many leases may expire in one second after a promotion. It is less than
-	// revokeRate, so that leases granted later do not have to wait for them.
+
+	// promotedRate is the maximum number of leases that expire per second after a promotion. It is
+	// lower than revokeRate, to leave room for leases that are granted later.
 	promotedRate = revokeRate * 3 / 4
-	// retryInterval is the time after which a lease that was offered is offered again.
+
+	// retryInterval is how long to wait before offering an expired lease again.
 	retryInterval = 3 * time.Second
 )
 
-// This file has the functions of the primary that depend on time. They keep invariant 3 of core.
+// This file contains the primary's time-dependent logic, which maintains invariant 3 of core.
 
-// start sets the expiry of a lease, but never to an earlier time. Otherwise a renewal right after a
-// promotion would remove extend, while the old primary may still renew the lease.
+// start sets the expiry time of a lease and queues it. It never moves the expiry time backward.
+// Otherwise a renewal right after a promotion would cancel the extension (see promote), even though
+// the old primary may still be renewing the lease.
 func (c *core) start(l *lease, expiry, now time.Time) {
 	if expiry.After(l.expiry) {
 		l.expiry = expiry
@@ -30,8 +33,8 @@ func (c *core) start(l *lease, expiry, now time.Time) {
 	c.scheduleCheckpoint(l, now)
 }
 
-// life returns how long a lease lives after a promotion. If checkpoints are off, the checkpoint
-// of an earlier primary is not used, because a renewal could not clear it.
+// life returns how long a lease should live after a promotion. If checkpoints are disabled, it
+// ignores any checkpoint left by an earlier primary, because renewals would not have cleared it.
 func (c *core) life(l *lease) time.Duration {
 	if c.checkpointInterval > 0 && l.remaining > 0 {
 		return seconds(l.remaining)
@@ -39,17 +42,17 @@ func (c *core) life(l *lease) time.Duration {
 	return seconds(l.ttl)
 }
 
-// promote sets the expiry of all leases. Only the old primary knew when each was last renewed, so
-// each gets its whole TTL again, plus extend: the time for which the old primary may have
-// continued to renew leases.
+// promote makes this lessor the primary, and gives every lease an expiry time. Only the old primary
+// knew when each lease was last renewed, so each one gets its full TTL (or its checkpoint) again,
+// plus extend, which covers the time during which the old primary may still be renewing leases.
 //
-// Then many leases would expire at the same moment. To prevent this, the i-th one expires at
-// least one second after the (i-promotedRate)-th. So at most promotedRate leases expire in any
-// second, and none earlier than before. (3.4 delays them by another formula, for the same
-// reason.)
+// On its own, that would make all leases with the same TTL expire at the same moment. To spread them
+// out, each lease expires at least one second after the one that is promotedRate places ahead of it.
+// This only ever delays an expiry. (etcd 3.4 spreads them too, but with a different formula.)
 func (c *core) promote(now time.Time, extend time.Duration) {
 	c.demote()
 	c.primary = true
+
 	list := c.sortedByLife()
 	for i, next := range list {
 		expiry := now.Add(next.life).Add(extend)
@@ -62,8 +65,8 @@ func (c *core) promote(now time.Time, extend time.Duration) {
 	}
 }
 
-// leaseLife is a lease with the values by which it is sorted: they are computed once, because
-// clients wait during a promotion.
+// leaseLife is a lease together with its sort keys. The keys are computed in advance to keep the
+// sort fast, because clients are blocked during a promotion.
 type leaseLife struct {
 	life time.Duration
 	id   ID
@@ -85,7 +88,7 @@ func (c *core) sortedByLife() []leaseLife {
 	return list
 }
 
-// demote removes the expiry of all leases.
+// demote gives up the role of primary, after which no lease expires on this member.
 func (c *core) demote() {
 	if !c.primary {
 		return
@@ -98,8 +101,8 @@ func (c *core) demote() {
 	}
 }
 
-// renew sets a new expiry and returns the TTL in seconds. After errExpired or errCheckpointed the
-// caller tries again later; cleared says that the checkpoint has been cleared.
+// renew extends a lease and returns its TTL in seconds. If it returns errExpired or errCheckpointed,
+// the caller should try again later. The caller sets cleared once it has cleared the checkpoint.
 func (c *core) renew(id ID, now time.Time, cleared bool) (ttl int64, err error) {
 	l := c.leases[id]
 	switch {
@@ -112,12 +115,14 @@ func (c *core) renew(id ID, now time.Time, cleared bool) (ttl int64, err error) 
 	case c.checkpointInterval > 0 && (l.remaining > 0 || l.checkpointSent) && !cleared:
 		return 0, errCheckpointed
 	}
+
 	l.checkpointSent = false
 	c.start(l, now.Add(seconds(l.ttl)), now)
 	return l.ttl, nil
 }
 
-// expired offers at most limit expired leases, in the order of their expiry.
+// expired returns up to limit leases that are due to be offered, earliest first, and schedules each
+// of them to be offered again.
 func (c *core) expired(now time.Time, limit int) (list []*Lease) {
 	for len(list) < limit {
 		l := c.offers.first()
@@ -125,21 +130,23 @@ func (c *core) expired(now time.Time, limit int) (list []*Lease) {
 			break
 		}
 		if !c.primary || !l.expired(now) {
-			panic(fmt.Sprintf("lease: invariant 3: lease %x would be offered at %v, expires at %v (primary %t)", uint64(l.id), now, l.expiry, c.primary))
+			panic(fmt.Sprintf("lease: invariant 3: lease %x would be offered at %v, expires at %v (primary %t)",
+				uint64(l.id), now, l.expiry, c.primary))
 		}
+
 		c.offers.set(l, now.Add(retryInterval)) // invariant 5
 		list = append(list, l.snapshot(now))
 	}
 	return list
 }
 
-// isExpired reports whether the lease has expired and is not revoked yet.
+// isExpired reports whether the lease has expired but has not been revoked yet.
 func (c *core) isExpired(id ID, now time.Time) bool {
 	l := c.leases[id]
 	return l != nil && l.expired(now)
 }
 
-// checkpoint is the number of whole seconds that a lease has left; 0 clears an earlier one.
+// A checkpoint records how many whole seconds a lease has left. A value of 0 clears the previous one.
 type checkpoint struct {
 	id        ID
 	remaining int64
@@ -152,6 +159,7 @@ func (c *core) dueCheckpoints(now time.Time, limit int) (list []checkpoint) {
 		if l == nil || l.checkpoint.at.After(now) {
 			break
 		}
+
 		c.scheduleCheckpoint(l, now)
 		if remaining := l.checkpointValue(now); remaining != l.remaining {
 			l.checkpointSent = true
@@ -161,8 +169,8 @@ func (c *core) dueCheckpoints(now time.Time, limit int) (list []checkpoint) {
 	return list
 }
 
-// checkpointValue returns the checkpoint that members should have. It is 0 for a lease that has
-// its whole TTL left, or more after a promotion.
+// checkpointValue returns the checkpoint that the members should have for l. A lease that still has
+// its full TTL left (or more, after a promotion) needs none, so the result is 0.
 func (l *lease) checkpointValue(now time.Time) (remaining int64) {
 	left := l.expiry.Sub(now)
 	if left <= 0 {
@@ -175,8 +183,8 @@ func (l *lease) checkpointValue(now time.Time) (remaining int64) {
 	return remaining
 }
 
-// scheduleCheckpoint schedules the next checkpoint of a lease in one interval, if it lives that
-// long: for a shorter life a raft entry would cost too much.
+// scheduleCheckpoint schedules the lease's next checkpoint for one interval from now. A lease that
+// expires before then gets none, because it would not be worth a Raft entry.
 func (c *core) scheduleCheckpoint(l *lease, now time.Time) {
 	if c.checkpointInterval > 0 && l.expiry.Sub(now) > c.checkpointInterval {
 		c.checkpoints.set(l, now.Add(c.checkpointInterval))
@@ -185,7 +193,7 @@ func (c *core) scheduleCheckpoint(l *lease, now time.Time) {
 	c.checkpoints.remove(l)
 }
 
-// setCheckpointInterval turns checkpoints on, or off with 0.
+// setCheckpointInterval enables checkpoints, or disables them if interval is 0.
 func (c *core) setCheckpointInterval(interval time.Duration, now time.Time) {
 	c.checkpointInterval = interval
 	if c.primary {

@@ -11,60 +11,62 @@ import (
 	"insideetcd/ch06-storage/backend"
 )
 
-// ID names a lease. Clients may choose it, negative numbers too, but not NoLease.
+// ID identifies a lease. A client may choose any value except NoLease, including a negative one.
 type ID int64
 
 // NoLease means that a key belongs to no lease.
 const NoLease ID = 0
 
 const (
-	// MaxTTL is the longest TTL, in seconds: 285 years. In nanoseconds it fits into a
+	// MaxTTL is the longest allowed TTL, in seconds. It is about 285 years, which still fits in a
 	// time.Duration.
 	MaxTTL = 9_000_000_000
-	// Forever is the remaining time of a lease on a member that is not primary, because this
-	// member does not end it.
+
+	// Forever is the remaining time of every lease on a member that is not the primary, because
+	// leases do not expire there.
 	Forever = time.Duration(math.MaxInt64)
 )
 
 var (
-	// ErrLeaseNotFound: there is no lease with this ID.
+	// ErrLeaseNotFound is returned when there is no lease with the given ID.
 	ErrLeaseNotFound = errors.New("lease not found")
-	// ErrLeaseExists: the ID is in use. A repeated grant changes nothing.
+	// ErrLeaseExists is returned by Grant when the ID is taken. The existing lease is unchanged.
 	ErrLeaseExists = errors.New("lease already exists")
-	// ErrLeaseTTLTooLarge: the TTL is above MaxTTL.
+	// ErrLeaseTTLTooLarge is returned by Grant when the TTL exceeds MaxTTL.
 	ErrLeaseTTLTooLarge = errors.New("too large lease TTL")
-	// ErrNotPrimary: only the lessor of the leader can do this.
+	// ErrNotPrimary is returned by Renew on a member that is not the leader.
 	ErrNotPrimary = errors.New("not a primary lessor")
 )
 
-// LeaseItem is what can belong to a lease: a key.
+// LeaseItem is a key that can be attached to a lease.
 type LeaseItem struct {
 	Key string
 }
 
-// Lease is the state of a lease when it was read. The lessor does not change it afterwards.
+// Lease is a copy of a lease's state at the time it was read. The lessor never modifies it.
 type Lease struct {
 	ID           ID
-	TTL          int64 // seconds, as granted
-	RemainingTTL int64 // seconds, the last checkpoint; 0: none since the last renewal
-	// Remaining is the time left; Forever if this member is not primary. It is 0 or less for a
-	// lease that has expired and is not revoked yet.
+	TTL          int64 // in seconds, as granted
+	RemainingTTL int64 // seconds left at the last checkpoint, or 0 if there is none
+
+	// Remaining is the time until the lease expires, or Forever if this member is not the primary.
+	// It is zero or negative if the lease has expired but has not been revoked yet.
 	Remaining time.Duration
 }
 
-// MinTTL returns the shortest TTL in seconds that a server may grant: a new leader must be
-// elected before leases expire. With 10 ticks of 100 ms it is 2.
+// MinTTL returns the shortest TTL that a server should grant, in seconds. It leaves enough time to
+// elect a new leader before a lease expires. With 10 ticks of 100 ms each, the result is 2.
 func MinTTL(electionTicks int, heartbeat time.Duration) int64 {
 	return ceilSeconds(time.Duration(3*electionTicks/2) * heartbeat)
 }
 
-// seconds converts a TTL to a duration. A checkpoint comes from another member, a record from a
-// file, so the conversion must not overflow.
+// seconds converts a TTL to a duration. It guards against overflow, because the value may have come
+// from another member or from a file.
 func seconds(n int64) time.Duration {
 	return time.Duration(min(n, MaxTTL)) * time.Second
 }
 
-// ceilSeconds rounds up, so that a client is never told too few seconds.
+// ceilSeconds converts d to seconds. It rounds up, so that the time left is never understated.
 func ceilSeconds(d time.Duration) int64 {
 	n := int64(d / time.Second)
 	if d%time.Second > 0 {
@@ -73,14 +75,14 @@ func ceilSeconds(d time.Duration) int64 {
 	return n
 }
 
-// The bucket "lease" maps the ID, 8 bytes big endian, to a leasepb.Lease. It does not have the keys
-// of a lease: each key has its lease (mvccpb.KeyValue.lease).
+// The "lease" bucket maps each ID, encoded as 8 big-endian bytes, to a leasepb.Lease. The attached
+// keys are not stored there. Instead, each key's own record (mvccpb.KeyValue) names its lease.
 
 func recordKey(id ID) []byte {
 	return binary.BigEndian.AppendUint64(nil, uint64(id))
 }
 
-// record returns the disk form of a lease, the same as in 3.4.
+// record encodes the lease in the on-disk format of etcd 3.4.
 func (l *lease) record() []byte {
 	pb := leasepb.Lease{ID: int64(l.id), TTL: l.ttl, RemainingTTL: l.remaining}
 	b, err := pb.MarshalVTStrict()
@@ -90,7 +92,7 @@ func (l *lease) record() []byte {
 	return b
 }
 
-// persistTo writes the record of a lease. The caller holds the lock of tx.
+// persistTo writes the lease's record. The caller must have locked tx.
 func (l *lease) persistTo(tx backend.BatchTx) {
 	tx.UnsafePut(backend.BucketLease, recordKey(l.id), l.record())
 }
@@ -100,6 +102,7 @@ func (c *core) readRecord(k, v []byte) error {
 	damaged := func(what string) error {
 		return fmt.Errorf("lease: record of lease %x is damaged (%s): restore the member from a snapshot", k, what)
 	}
+
 	if len(k) != 8 {
 		return damaged(fmt.Sprintf("its key has %d bytes, want 8", len(k)))
 	}
@@ -111,12 +114,13 @@ func (c *core) readRecord(k, v []byte) error {
 	if ID(pb.ID) != id || id == NoLease {
 		return damaged(fmt.Sprintf("it names lease %x", uint64(pb.ID)))
 	}
+
 	c.restore(id, pb.TTL, pb.RemainingTTL)
 	return nil
 }
 
-// initAndRecover reads all leases of a backend, for a lessor that is not primary. The store
-// attaches the keys when it reads them.
+// initAndRecover loads all leases from a backend, and returns a core that is not primary. The leases
+// have no keys yet: the store attaches those as it loads them.
 func initAndRecover(b backend.Backend, minTTL int64) (*core, error) {
 	c := newCore(minTTL)
 	tx := b.BatchTx()

@@ -15,123 +15,125 @@ import (
 // DefaultCheckpointInterval is the time between two checkpoints of a lease.
 const DefaultCheckpointInterval = 5 * time.Minute
 
-// TxnDelete is the write transaction in which the keys of a lease are deleted; mvcc.TxnWrite is
-// one. It holds the lock of the lessor's backend from its beginning to its end, so that the
-// record of the lease is deleted with the keys.
+// TxnDelete is the write transaction that deletes a lease's keys, such as an mvcc.TxnWrite. It must
+// hold the lock on the lessor's backend from start to finish, so that the lease's record is deleted
+// atomically with its keys.
 type TxnDelete interface {
 	DeleteRange(iv interval.Interval) (n, rev int64)
 	// End makes the deletions visible.
 	End()
-	// Abort undoes the deletions; after End it does nothing.
+	// Abort undoes the deletions. It does nothing if End has been called.
 	Abort()
 }
 
-// RangeDeleter begins a TxnDelete. The server sets the consistent index in it.
+// RangeDeleter begins a TxnDelete. The server's implementation also updates the consistent index.
 type RangeDeleter func() TxnDelete
 
-// Checkpointer proposes checkpoints, and returns when this member has applied them. It must
-// return when ctx is done. Each member then calls Checkpoint.
+// Checkpointer proposes checkpoints, and returns once this member has applied them or ctx is done.
+// Every member calls [Lessor.Checkpoint] when it applies the proposal.
 type Checkpointer func(ctx context.Context, r *pb.LeaseCheckpointRequest) error
 
-// Lessor has all leases of a member (book §6.2.3). Its methods are safe for concurrent use. Those
-// of the first block are called only when an entry is applied.
+// A Lessor manages the leases of one member (book §6.2.3). It is safe for concurrent use. The methods
+// from Grant to Assign change replicated state, so they may be called only while applying an entry
+// or loading the store. They return ErrLeaseNotFound if the lease that they refer to does not exist.
 type Lessor interface {
-	// Grant creates a lease that lasts at least ttlSeconds from now on. A TTL below the minimum
-	// is raised to it. Errors: ErrLeaseNotFound for the ID NoLease, ErrLeaseTTLTooLarge,
-	// ErrLeaseExists.
+	// Grant creates a lease that lasts for at least ttlSeconds. A TTL below the minimum is raised
+	// to the minimum. It returns ErrLeaseNotFound if id is NoLease, ErrLeaseTTLTooLarge if the TTL
+	// exceeds MaxTTL, and ErrLeaseExists if the ID is taken.
 	Grant(id ID, ttlSeconds int64) (*Lease, error)
-	// Revoke deletes the lease and its keys, in ascending order of keys, in one
-	// transaction. Error: ErrLeaseNotFound.
+	// Revoke deletes a lease and its keys in one transaction, in ascending order of key.
 	Revoke(id ID) error
-	// Checkpoint records the remaining time of a lease; 0 clears it. Error: ErrLeaseNotFound.
+	// Checkpoint records how long a lease has left. A value of 0 clears the checkpoint.
 	Checkpoint(id ID, remainingTTLSeconds int64) error
-	// Attach assigns keys to a lease, and removes them from other leases. Error:
-	// ErrLeaseNotFound.
+	// Attach assigns keys to a lease, taking them away from any lease that they had before.
 	Attach(id ID, items []LeaseItem) error
-	// Detach removes keys from a lease; keys of other leases are not changed. Error:
-	// ErrLeaseNotFound.
+	// Detach removes keys from a lease. It ignores keys that belong to another lease.
 	Detach(id ID, items []LeaseItem) error
-	// Assign sets the lease of a key. The store calls it for every record that it writes, or
-	// reads when it is opened. With NoLease, as for a tombstone, the key belongs to no lease; the
-	// same is true after ErrLeaseNotFound.
+	// Assign sets the lease of a key. The store calls it for every record that it writes or loads.
+	// If id is NoLease (as it is for a tombstone), or if the lease does not exist, the key ends up
+	// without a lease.
 	Assign(key []byte, id ID) error
 
-	// Lookup returns the lease, nil if there is none.
+	// Lookup returns the lease with the given ID, or nil if there is none.
 	Lookup(id ID) *Lease
-	// Keys returns the keys of the lease in ascending order, nil if there is no such lease.
+	// Keys returns the keys of a lease in ascending order, or nil if there is no such lease.
 	Keys(id ID) []string
-	// KeySeeker returns a function that searches the keys of the lease without copying all of them.
-	// If there is no such lease, it finds nothing.
+	// KeySeeker returns a function that searches the keys of a lease without copying all of them.
+	// If there is no such lease, the function finds nothing.
 	KeySeeker(id ID) interval.Seeker
-	// GetLease returns the lease to which the item belongs, or NoLease.
+	// GetLease returns the lease that the item belongs to, or NoLease.
 	GetLease(item LeaseItem) ID
-	// Leases returns all leases; on the primary in the order of their expiry.
+	// Leases returns all leases. On the primary, they are sorted by expiry time.
 	Leases() []*Lease
 
-	// Promote makes this lessor primary: its member is the raft leader. Every lease lives for its
-	// whole TTL again, or for its checkpoint, plus extend: the time for which the old primary may
-	// have continued (an election timeout). The expiries are spread so that few leases expire in
-	// the same second.
+	// Promote makes this lessor the primary, and is called when its member becomes the leader.
+	// Every lease gets its full TTL again (or its checkpoint, if it has one), plus extend. The
+	// extension covers the time during which the old primary may still be renewing leases, which
+	// is one election timeout. Expiry times are spread out, so that not too many fall together.
 	Promote(extend time.Duration)
-	// Demote makes it a normal lessor again, on which no lease expires.
+	// Demote undoes Promote. Afterward, no lease expires on this member.
 	Demote()
-	// Renew lets the lease live for its whole TTL from now on, and returns the TTL in seconds. If
-	// the lease has expired, Renew waits until it is revoked or the leader changes. Errors:
-	// ErrLeaseNotFound, ErrNotPrimary (also after Stop), those of ctx and of the Checkpointer.
+	// Renew restarts a lease's TTL, and returns the TTL in seconds. If the lease has already
+	// expired, Renew waits until it is revoked or the leader changes. It returns ErrLeaseNotFound,
+	// ErrNotPrimary (also after Stop), or an error from ctx, the Checkpointer or the Leadership.
 	//
-	// A member learns late that it is no longer the leader. If a Leadership was set, Renew
-	// confirms it, once for all renewals within extend (see Promote), and returns its error;
-	// otherwise the caller must confirm the leadership BEFORE.
+	// A member may not know yet that it has lost the leadership. If a Leadership has been set,
+	// Renew checks it, and one confirmation covers all renewals for the duration of extend (see
+	// Promote). Otherwise, the caller must confirm the leadership before calling Renew.
 	Renew(ctx context.Context, id ID) (ttlSeconds int64, err error)
-	// ExpiredLeasesC offers expired leases, at most 1000 a second. A lease is offered again every
-	// 3 seconds until it is revoked; it cannot be renewed in the meantime.
+	// ExpiredLeasesC returns the channel on which expired leases are offered, at a rate of up to
+	// 1,000 per second. A lease is offered again every 3 seconds until it is revoked, and cannot be
+	// renewed in the meantime.
 	ExpiredLeasesC() <-chan []*Lease
-	// IsExpired reports whether the lease has expired and is not revoked yet.
+	// IsExpired reports whether the lease has expired but has not been revoked yet.
 	IsExpired(id ID) bool
-	// ConfirmExpired is IsExpired after the Leadership was confirmed. The server calls it right
-	// BEFORE it proposes to revoke: if the process was paused after the offer, the lease may have
-	// been renewed since, by another leader or by this one after a second promotion (regression
-	// L1). Errors: those of ctx and of the Leadership.
+	// ConfirmExpired is like IsExpired, but confirms the leadership first. The server calls it
+	// just before proposing a revocation. If the process was paused after the offer, the lease may
+	// have been renewed since, either by another leader or by this one after a second promotion
+	// (regression L1). It returns an error if the leadership cannot be confirmed.
 	ConfirmExpired(ctx context.Context, id ID) (bool, error)
 
-	// Expired offers leases once, like ExpiredLeasesC in every tick: at most 500.
+	// Expired returns up to 500 leases that are due to be offered. It replaces ExpiredLeasesC
+	// when Config.Manual is set.
 	Expired() []*Lease
-	// DueCheckpoints returns the checkpoints that are due, at most 1000; nil if there are none.
-	// The caller proposes them.
+	// DueCheckpoints returns up to 1,000 checkpoints for the caller to propose, or nil if none
+	// are due.
 	DueCheckpoints() *pb.LeaseCheckpointRequest
 
-	// SetLeadership sets how the leadership is confirmed. Promote's extend must be longer than a
-	// confirmation takes. Without a Leadership nothing is confirmed.
+	// SetLeadership sets the means of confirming the leadership. Until it is called, nothing is
+	// confirmed. A confirmation must take less time than the extension passed to Promote.
 	SetLeadership(ls Leadership)
 
-	// SetRangeDeleter MUST be called before the first key is attached.
+	// SetRangeDeleter tells Revoke how to delete keys. It must be called before any are attached.
 	SetRangeDeleter(rd RangeDeleter)
-	// SetCheckpointer turns checkpoints on.
+	// SetCheckpointer enables checkpoints.
 	SetCheckpointer(cp Checkpointer)
-	// Recover replaces all leases by those of another backend, after a snapshot was received. The
-	// keys must be attached again. After an error nothing has changed. No entry may be applied in
-	// the meantime.
+	// Recover replaces all leases with those in another backend, after a snapshot has arrived.
+	// The caller must attach the keys again, and must not apply entries concurrently. If Recover
+	// fails, the lessor is unchanged.
 	Recover(b backend.Backend, rd RangeDeleter) error
-	// Stop demotes the lessor and ends its goroutine. The methods for applying entries still
-	// work.
+	// Stop demotes the lessor and stops its goroutine. Entries can still be applied afterward.
 	Stop()
 }
 
 // Config is the configuration of a Lessor. The zero value is valid.
 type Config struct {
-	MinTTL             int64         // seconds, see MinTTL; 0: 2, as with the default timings
-	CheckpointInterval time.Duration // 0: DefaultCheckpointInterval
+	MinTTL             int64         // in seconds (see the function MinTTL); the default is 2
+	CheckpointInterval time.Duration // the default is DefaultCheckpointInterval
+
 	// CheckpointPersist writes checkpoints to the backend, so that they survive a restart.
 	CheckpointPersist bool
-	// OnWrite, if set, is called under the batch lock after Grant or Checkpoint wrote a record.
-	// The server sets the consistent index there, so that both are committed together. (To apply
-	// such an entry twice would do no harm: regression L6.)
+
+	// OnWrite, if set, is called with the batch lock held, after Grant or Checkpoint has written a
+	// record. The server uses it to commit the consistent index together with the record. (Even
+	// without that, applying such an entry twice would be harmless. See regression L6.)
 	OnWrite func(tx backend.BatchTx)
-	// Now is the clock; nil: time.Now.
+
+	// Now returns the current time. The default is time.Now.
 	Now func() time.Time
-	// Manual starts no goroutine: ExpiredLeasesC offers nothing and due checkpoints are not
-	// proposed; the owner calls Expired and DueCheckpoints instead. Renew still calls the
-	// Checkpointer to clear a checkpoint.
+
+	// Manual disables the background goroutine, for use in simulations. The owner must then poll
+	// Expired and DueCheckpoints itself. Renew still uses the Checkpointer to clear a checkpoint.
 	Manual bool
 }
 
@@ -149,28 +151,26 @@ func (c *Config) fillDefaults() {
 
 // lessor adds locks, a clock, the bucket and a goroutine (runLoop) to core.
 //
-// Lock order: the store's locks, the batch lock, mu. mu is held for a few instructions, never
-// while a transaction begins or ends, because the store calls Assign at its end.
+// The locks are acquired in this order: the store's locks, the batch lock, and mu. mu must not be
+// held while a transaction begins or ends, because the store calls Assign at the end of one.
 type lessor struct {
 	lg  *slog.Logger
 	cfg Config
 
-	mu           sync.Mutex // guards:
+	mu           sync.Mutex // guards the fields from here to confirmedUntil
 	core         *core
 	b            backend.Backend
 	rangeDeleter RangeDeleter
 	checkpointer Checkpointer
 	term         context.Context // done when this lessor is no longer primary
 	endTerm      context.CancelFunc
-	waiting      map[ID]chan struct{} // for renewals of expired leases; closed when they should try again
+	waiting      map[ID]chan struct{} // closed to wake up the renewals of an expired lease
 	stopped      bool
 
 	leadership     Leadership
 	extend         time.Duration // the extension passed to the last Promote
 	confirmedUntil time.Time     // renewals before this time will survive a change of leader
 
-	// checkpointing is held while checkpoints are read and proposed. A renewal clears a
-	// checkpoint under the read lock, so that no new one comes between that and the renewal.
 	confirming chan struct{} // semaphore that allows one confirmation at a time
 
 	// checkpointing is write-locked while checkpoints are collected and proposed. A renewal holds
@@ -182,8 +182,8 @@ type lessor struct {
 	done     chan struct{}
 }
 
-// NewLessor reads the leases in b, which it uses until Stop or Recover and does not close. The lessor
-// is not primary. A nil lg means slog.Default().
+// NewLessor loads the leases in b, and returns a lessor that is not the primary. The lessor uses b
+// until Stop or Recover is called, but does not close it. If lg is nil, slog.Default() is used.
 func NewLessor(lg *slog.Logger, b backend.Backend, cfg Config) (Lessor, error) {
 	if lg == nil {
 		lg = slog.Default()
@@ -193,13 +193,21 @@ func NewLessor(lg *slog.Logger, b backend.Backend, cfg Config) (Lessor, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	term, endTerm := context.WithCancel(context.Background())
 	endTerm()
 	s := &lessor{
-		lg: lg, cfg: cfg,
-		core: c, b: b, term: term, endTerm: endTerm, waiting: map[ID]chan struct{}{},
+		lg:         lg,
+		cfg:        cfg,
+		core:       c,
+		b:          b,
+		term:       term,
+		endTerm:    endTerm,
+		waiting:    map[ID]chan struct{}{},
 		confirming: make(chan struct{}, 1),
-		expiredC:   make(chan []*Lease), stop: make(chan struct{}), done: make(chan struct{}),
+		expiredC:   make(chan []*Lease),
+		stop:       make(chan struct{}),
+		done:       make(chan struct{}),
 	}
 	if cfg.Manual {
 		close(s.done)
@@ -222,7 +230,7 @@ func (s *lessor) SetCheckpointer(cp Checkpointer) {
 	s.core.setCheckpointInterval(s.checkpointInterval(), s.cfg.Now())
 }
 
-// checkpointInterval needs mu.
+// checkpointInterval returns 0 if checkpoints are disabled. The caller must hold mu.
 func (s *lessor) checkpointInterval() time.Duration {
 	if s.checkpointer == nil {
 		return 0
@@ -230,14 +238,14 @@ func (s *lessor) checkpointInterval() time.Duration {
 	return s.cfg.CheckpointInterval
 }
 
-// write calls fn under the batch lock and mu, and writes the record of the returned lease if
-// isWritten is true.
+// write calls fn with the batch lock and mu held. If fn asks for it, write then saves the lease.
 func (s *lessor) write(fn func(c *core) (l *lease, persist bool, err error)) error {
 	tx := s.batchTx()
 	tx.Lock()
 	defer tx.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	l, persist, err := fn(s.core)
 	if err != nil || !persist {
 		return err
@@ -279,16 +287,17 @@ func (s *lessor) Checkpoint(id ID, remainingTTLSeconds int64) error {
 	})
 }
 
-// Revoke changes the lease and its record right BEFORE the end of the transaction, when nothing
-// can fail any more. So if the transaction is aborted, the lease does not change.
+// Revoke implements [Lessor]. It removes the lease and its record at the very end of the transaction,
+// when nothing else can fail, so that an aborted transaction leaves the lease as it was.
 func (s *lessor) Revoke(id ID) error {
 	if s.Lookup(id) == nil { // no transaction is needed
 		return ErrLeaseNotFound
 	}
 	txn := s.beginDelete()
 	defer txn.Abort()
-	// Keys are attached at the end of transactions. No other transaction is open, so the list
-	// does not change until the end of this one.
+
+	// The store attaches keys only at the end of a transaction. Ours is the only one that is open,
+	// so the list cannot change while we are using it.
 	keys, err := s.keysOf(id)
 	if err != nil {
 		return err
@@ -296,6 +305,7 @@ func (s *lessor) Revoke(id ID) error {
 	for _, key := range keys {
 		txn.DeleteRange(interval.Point([]byte(key)))
 	}
+
 	s.batchTx().UnsafeDelete(backend.BucketLease, recordKey(id))
 	if err := s.forget(id); err != nil {
 		panic(fmt.Sprintf("lease: lease %x with %d keys went away while it was revoked: %v", uint64(id), len(keys), err))
@@ -316,7 +326,7 @@ func (s *lessor) beginDelete() TxnDelete {
 	return rd()
 }
 
-// recordTxn is the transaction of a lessor without a store: it has no keys.
+// recordTxn is the transaction of a lessor that has no store, and therefore no keys to delete.
 type recordTxn struct {
 	tx   backend.BatchTx
 	done bool
@@ -419,6 +429,7 @@ func (s *lessor) Recover(b backend.Backend, rd RangeDeleter) error {
 	if err != nil {
 		return err
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.changeTerm()

@@ -8,10 +8,10 @@ import (
 )
 
 const (
-	// tickInterval is how often the goroutine looks for expired leases. So it may notice an
-	// expiry this much later, which is allowed: a TTL is a minimum.
+	// tickInterval is how often the goroutine looks for expired leases. Noticing an expiry this
+	// late is acceptable, because a TTL is only a minimum.
 	tickInterval = 500 * time.Millisecond
-	// offersPerTick is the number of leases offered in one tick, for revokeRate.
+	// offersPerTick is the number of offers per tick that adds up to revokeRate.
 	offersPerTick = int(revokeRate * tickInterval / time.Second)
 	// checkpointsPerRequest limits the size of raft entries.
 	checkpointsPerRequest = 1000
@@ -25,13 +25,14 @@ type offer struct {
 	term   context.Context
 }
 
-// runLoop is the lessor's goroutine. It makes a new offer only after the last one was taken, and
-// withdraws an offer when the lessor is demoted. A receiver may have taken it just before: see
-// IsExpired.
+// runLoop is the lessor's background goroutine. It makes a new offer only after the server has taken
+// the previous one, and withdraws a pending offer when the lessor is demoted. The server may take an
+// offer just before that happens, which is why it must call ConfirmExpired.
 func (s *lessor) runLoop() {
 	defer close(s.done)
 	ticker := time.NewTicker(tickInterval)
 	defer ticker.Stop()
+
 	var next offer
 	for {
 		var out chan<- []*Lease
@@ -39,6 +40,7 @@ func (s *lessor) runLoop() {
 		if len(next.leases) > 0 {
 			out, withdrawn = s.expiredC, next.term.Done()
 		}
+
 		select {
 		case <-ticker.C:
 			if len(next.leases) == 0 {
@@ -63,8 +65,8 @@ func (s *lessor) nextOffer() offer {
 	return offer{leases: s.core.expired(s.cfg.Now(), offersPerTick), term: s.term}
 }
 
-// sendCheckpoints proposes all checkpoints that are due, one request after the other. After a
-// failed request they are sent again one interval later.
+// sendCheckpoints proposes all the checkpoints that are due, one batch at a time. The checkpoints of
+// a batch that fails are sent again after one checkpoint interval.
 func (s *lessor) sendCheckpoints() {
 	for {
 		n, err := s.sendCheckpointBatch()
@@ -93,8 +95,8 @@ func (s *lessor) DueCheckpoints() *pb.LeaseCheckpointRequest {
 	return r
 }
 
-// nextCheckpoints returns the checkpoints that are due, nil if there are none, the Checkpointer,
-// and the term in which they are valid.
+// nextCheckpoints returns the checkpoints that are due, the Checkpointer to send them with, and the
+// term in which they are valid. All three are nil if nothing is due.
 func (s *lessor) nextCheckpoints() (*pb.LeaseCheckpointRequest, Checkpointer, context.Context) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -5,25 +5,25 @@ import (
 	"time"
 )
 
-// queue is a heap of leases by time. Every change costs O(log n): a lease knows its position in
-// the heap, so there is no search.
+// queue is a min-heap of leases, ordered by time. Each lease remembers its position in the heap, so
+// moving or removing one needs no search and takes O(log n) time.
 //
 // Invariants:
 //  1. leases[i] has position i+1 in this queue; a lease that is not in it has position 0.
-//  2. leases[0] is the next one. For equal times it is the one with the smallest ID, so that a
-//     run can be repeated.
+//  2. leases[0] is the lease that is due first. Ties go to the smallest ID, which keeps simulations
+//     deterministic.
 type queue struct {
 	leases []*lease
-	of     func(*lease) *timer // the timer of a lease for this queue
+	of     func(*lease) *timer // returns the lease's timer for this queue
 }
 
-// timer is the time of a lease in a queue, and its position in the heap.
+// A timer holds the time at which a lease is due in one queue, and its position in that queue.
 type timer struct {
 	at       time.Time
-	position int // 1 is the head; 0: not queued
+	position int // index in the heap plus one, or 0 if the lease is not queued
 }
 
-// first returns the next lease, nil if there is none.
+// first returns the lease that is due first, or nil if the queue is empty.
 func (q *queue) first() *lease {
 	if len(q.leases) == 0 {
 		return nil
@@ -31,7 +31,7 @@ func (q *queue) first() *lease {
 	return q.leases[0]
 }
 
-// set adds l, or moves it if it is already in the queue.
+// set queues l for the given time, moving it if it is already in the queue.
 func (q *queue) set(l *lease, at time.Time) {
 	a := q.of(l)
 	a.at = at
@@ -57,7 +57,7 @@ func (q *queue) clear() {
 	q.leases = nil
 }
 
-// The methods below are for container/heap.
+// The remaining methods implement heap.Interface.
 
 func (q *queue) Len() int { return len(q.leases) }
 

@@ -9,8 +9,9 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// Renew succeeds only in core.renew, under mu, under which Revoke removes leases too: at that
-// moment the lease exists, has not expired, and gets a new expiry (regression L2).
+// Renew implements [Lessor]. A renewal can succeed only inside core.renew, while mu is held. Revoke
+// needs the same lock to remove a lease, so a client is never told that a revoked lease was renewed
+// (regression L2).
 func (s *lessor) Renew(ctx context.Context, id ID) (int64, error) {
 	for {
 		ttlSeconds, changed, err := s.tryRenew(id, false)
@@ -29,6 +30,7 @@ func (s *lessor) Renew(ctx context.Context, id ID) (int64, error) {
 			}
 			return ttlSeconds, err
 		}
+
 		select {
 		case <-changed:
 		case <-ctx.Done():
@@ -37,7 +39,8 @@ func (s *lessor) Renew(ctx context.Context, id ID) (int64, error) {
 	}
 }
 
-// tryRenew renews once. After errExpired, changed is closed when the caller should try again.
+// tryRenew makes one attempt to renew a lease. If it returns errExpired, the changed channel will be
+// closed when it is worth trying again.
 func (s *lessor) tryRenew(id ID, cleared bool) (ttlSeconds int64, changed <-chan struct{}, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -45,6 +48,7 @@ func (s *lessor) tryRenew(id ID, cleared bool) (ttlSeconds int64, changed <-chan
 	if !s.mayRenew(now) {
 		return 0, nil, errUnconfirmed
 	}
+
 	ttlSeconds, err = s.core.renew(id, now, cleared)
 	if errors.Is(err, errExpired) {
 		changed = s.waitFor(id)
@@ -52,7 +56,8 @@ func (s *lessor) tryRenew(id ID, cleared bool) (ttlSeconds int64, changed <-chan
 	return ttlSeconds, changed, err
 }
 
-// waitFor needs mu.
+// waitFor returns a channel that is closed when the lease is revoked or the primary changes. The
+// caller must hold mu.
 func (s *lessor) waitFor(id ID) <-chan struct{} {
 	if s.waiting[id] == nil {
 		s.waiting[id] = make(chan struct{})
@@ -60,14 +65,15 @@ func (s *lessor) waitFor(id ID) <-chan struct{} {
 	return s.waiting[id]
 }
 
-// clearCheckpointAndRenew first clears the checkpoint of the lease on all members. Otherwise the
-// next primary would end the lease earlier than the renewal promises.
+// clearCheckpointAndRenew clears the lease's checkpoint on all members before renewing it. Otherwise
+// the next primary would trust the old checkpoint, and expire the lease sooner than promised.
 func (s *lessor) clearCheckpointAndRenew(ctx context.Context, id ID) (int64, <-chan struct{}, error) {
 	s.checkpointing.RLock()
 	defer s.checkpointing.RUnlock()
 	s.mu.Lock()
 	cp := s.checkpointer
 	s.mu.Unlock()
+
 	if cp != nil {
 		err := cp(ctx, &pb.LeaseCheckpointRequest{Checkpoints: []*pb.LeaseCheckpoint{{ID: int64(id)}}})
 		if err != nil {
@@ -96,36 +102,39 @@ func (s *lessor) Demote() {
 	s.core.demote()
 }
 
-// changeTerm ends what the primary has under way; the caller holds mu. Waiting renewals try
-// again: they fail, or succeed if there was a promotion.
+// changeTerm cancels everything that the primary has in progress. It also wakes up waiting renewals,
+// which then fail after a demotion and may succeed after a promotion. The caller must hold mu.
 func (s *lessor) changeTerm() {
 	s.endTerm()
-	s.confirmedUntil = time.Time{} // a new confirmation also waits until entries of other leaders are applied
+	// Require a new confirmation, which also waits until the entries of other leaders are applied.
+	s.confirmedUntil = time.Time{}
 	for id, waiting := range s.waiting {
 		close(waiting)
 		delete(s.waiting, id)
 	}
 }
 
-// Leadership says whether this member is the leader. Only a quorum knows: a leader that was
-// paused, or cut off, believes that it leads until it hears of its successor. The server
-// implements it with raft.
+// Leadership tells the lessor whether this member is still the leader. That takes a quorum, because
+// a leader that was paused or cut off believes that it is in charge until it hears from its
+// successor. The server implements this interface with Raft.
 type Leadership interface {
-	// ConfirmLeadership returns nil if a quorum has confirmed, AFTER the call began, that this
-	// member is the leader, and if everything committed until then is applied. It must return
-	// when ctx is done.
+	// ConfirmLeadership returns nil once a quorum has confirmed that this member is the leader,
+	// and everything committed up to that point has been applied. A confirmation from before the
+	// call does not count. It must return when ctx is done.
 	ConfirmLeadership(ctx context.Context) error
 }
 
-// errUnconfirmed: renew again after Leadership.ConfirmLeadership has returned nil.
+// errUnconfirmed means that the renewal must be retried after a successful ConfirmLeadership.
 var errUnconfirmed = errors.New("leadership must be confirmed first")
 
-// A renewal promises that the lease lives for its TTL from now on, even if the leader changes. If
-// another leader is elected right after a confirmation began, it does not know of later renewals.
-// But it gives every lease its TTL plus extend, from its promotion on (Promote). So renewals within
-// extend after the beginning of a confirmation are safe, and one confirmation in an election
-// timeout is enough for all renewals (regressions L1, L2). 3.4.23 confirms no renewal; the first
-// fix, in a later 3.4, confirmed each one, which was slow.
+// A renewal promises that the lease will live for another TTL, even if the leader changes. Suppose
+// that another leader is elected just after a confirmation begins. It never hears of the renewals
+// that we accept afterward, but when it is promoted it gives every lease its TTL plus extend. A
+// renewal is therefore safe as long as it happens within extend of the start of a confirmation, and
+// one confirmation per election timeout covers all renewals (regressions L1 and L2).
+//
+// etcd 3.4.23 does not confirm renewals at all. The first fix, in a later 3.4 release, confirmed
+// every one of them, which was slow.
 //
 //	confirmation begins      another leader is promoted, at the earliest
 //	        │                       │
@@ -140,14 +149,14 @@ func (s *lessor) SetLeadership(ls Leadership) {
 	s.confirmedUntil = time.Time{}
 }
 
-// mayRenew reports whether the leadership is confirmed for a renewal. The caller holds mu, and
-// MUST renew before it releases mu: the process may be paused at any moment.
+// mayRenew reports whether a renewal can proceed without a new confirmation. The caller must hold
+// mu, and must renew before releasing it, because the process could be paused at any moment.
 func (s *lessor) mayRenew(now time.Time) bool {
 	return s.leadership == nil || !s.core.primary || now.Before(s.confirmedUntil)
 }
 
-// confirm confirms the leadership, once for all renewals that wait for it. After nil, renew
-// again: if the lessor was demoted in the meantime, that returns the error.
+// confirm confirms the leadership on behalf of all the renewals that are waiting for it. A nil result
+// means only that the caller should try again. If the lessor was demoted meanwhile, the retry fails.
 func (s *lessor) confirm(ctx context.Context) error {
 	select {
 	case s.confirming <- struct{}{}:
@@ -155,6 +164,7 @@ func (s *lessor) confirm(ctx context.Context) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
+
 	began := s.cfg.Now()
 	s.mu.Lock()
 	ls, term, isDone := s.leadership, s.term, s.mayRenew(began)
@@ -162,14 +172,15 @@ func (s *lessor) confirm(ctx context.Context) error {
 	if isDone {
 		return nil
 	}
+
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer context.AfterFunc(term, func() { cancel(ErrNotPrimary) })()
 	return s.recordConfirmation(began, term, ls.ConfirmLeadership(ctx))
 }
 
-// recordConfirmation records the result of a confirmation that began at began. It is ignored if
-// the term has ended since.
+// recordConfirmation records the result of a confirmation that started at the given time. It ignores
+// the result if the term has ended since then.
 func (s *lessor) recordConfirmation(began time.Time, term context.Context, err error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -179,6 +190,7 @@ func (s *lessor) recordConfirmation(began time.Time, term context.Context, err e
 	if err != nil {
 		return err
 	}
+
 	s.confirmedUntil = began.Add(s.extend)
 	if took := s.cfg.Now().Sub(began); took >= s.extend {
 		return fmt.Errorf("lease: not renewed: confirming the leadership took %v, but a new leader would extend leases by only %v",
