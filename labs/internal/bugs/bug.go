@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 
+	"insideetcd/labs/internal/overlay"
 	"insideetcd/labs/internal/texts"
 )
 
@@ -35,23 +36,33 @@ type Bug struct {
 
 	// Rule is what the bug breaks. The output of the test must contain its name: the text before the
 	// first colon, or S7 in "regression S7: a watch from the compact revision sees its deletion".
-	Rule  string `json:"rule"`
-	Story string `json:"story"` // where the mistake was made, or why it is easily made
+	Rule string `json:"rule"`
 
 	// Show is a command that prints something else with the bug, as after `go run`: "./ch02-raft
 	// election". It prints the same each time, and ends within 10 s. Such a bug
 	// tells its Story in Chinese, too.
+	Story string `json:"story"`
+
+	// Show optionally names a program whose output reveals the bug, written as it would be after
+	// `go run`, for example "./ch02-raft election". The program must be deterministic and finish
+	// within 10 seconds. A bug that sets Show must also set StoryZH, the Chinese version of Story.
 	Show    string `json:"show,omitempty"`
 	StoryZH string `json:"story_zh,omitempty"`
 }
 
 // Test splits CaughtBy into the folder of the package and the name of the test.
+func (b Bug) Path() string { return b.Package + "/" + b.File }
+
+// Plant applies the bug to o. It returns an error if the code has changed so that the bug no longer fits.
+func (b Bug) Plant(o *overlay.Overlay) error { return o.Replace(b.Path(), b.Find, b.Replace) }
+
+// Test returns the directory and the name of the test that must catch the bug.
 func (b Bug) Test() (folder, name string) {
-	path, subtest, _ := strings.Cut(b.CaughtBy, ".")
-	if subtest == "" {
+	folder, name, _ = strings.Cut(b.CaughtBy, ".")
+	if name == "" {
 		return b.Package, b.CaughtBy
 	}
-	return path, subtest
+	return folder, name
 }
 
 // Name is the name of the rule.
@@ -85,14 +96,22 @@ func All(root string) ([]Bug, error) {
 func validate(all []Bug) error {
 	seen := map[string]bool{}
 	for _, b := range all {
-		for what, text := range map[string]string{"id": b.ID, "package": b.Package, "file": b.File, "find": b.Find,
-			"caught_by": b.CaughtBy, "rule": b.Rule, "story": b.Story} {
+		required := map[string]string{
+			"id":        b.ID,
+			"package":   b.Package,
+			"file":      b.File,
+			"find":      b.Find,
+			"caught_by": b.CaughtBy,
+			"rule":      b.Rule,
+			"story":     b.Story,
+		}
+		for field, text := range required {
 			if text == "" {
-				return fmt.Errorf("bugs: %q has no %s", b.ID, what)
+				return fmt.Errorf("bugs: %q has no %s", b.ID, field)
 			}
 		}
 		if seen[b.ID] {
-			return fmt.Errorf("bugs: two are called %q", b.ID)
+			return fmt.Errorf("bugs: the ID %q is used twice", b.ID)
 		}
 		if b.Find == b.Replace {
 			return fmt.Errorf("bugs: %q changes nothing", b.ID)
@@ -109,10 +128,10 @@ func Select(all []Bug, ids []string) ([]Bug, error) {
 	}
 	var selected []Bug
 	for _, id := range ids {
-		begin, prefix := strings.CutSuffix(id, "*")
+		prefix, isPattern := strings.CutSuffix(id, "*")
 		n := len(selected)
 		for _, b := range all {
-			if b.ID == id || prefix && strings.HasPrefix(b.ID, begin) {
+			if b.ID == id || isPattern && strings.HasPrefix(b.ID, prefix) {
 				selected = append(selected, b)
 			}
 		}

@@ -141,7 +141,7 @@ func TestWhatCountsAsCaught(t *testing.T) {
 func TestOnlyAFailureIsJudged(t *testing.T) {
 	b := Bug{Rule: "R1: x"}
 	for status, want := range map[runner.Status]Verdict{
-		runner.TimedOut: TimedOut, runner.TooMuch: TimedOut, runner.Vanished: RuleNotNamed, runner.Todo: RuleNotNamed, runner.Passed: Survived,
+		runner.TimedOut: TimedOut, runner.TooMuchOutput: TimedOut, runner.Vanished: RuleNotNamed, runner.Todo: RuleNotNamed, runner.Passed: Survived,
 	} {
 		require.Equal(t, want, judge(b, runner.Result{Status: status, Output: "    x_test.go:1: R1"}), status)
 	}

@@ -51,17 +51,17 @@ type Checker struct {
 	Planted, Clean runner.Options
 
 	mu    sync.Mutex
-	clean map[string]*reference // runs without a bug, by folder and test
+	clean map[string]*cleanRun // keyed by directory, test and flags
 }
 
 // reference is a run of a test without a bug. err is nil if it passed.
-type reference struct {
+type cleanRun struct {
 	once sync.Once
 	err  error
 }
 
 // NewChecker returns a Checker for the tree at root.
-func NewChecker(root string) *Checker { return &Checker{Root: root, clean: map[string]*reference{}} }
+func NewChecker(root string) *Checker { return &Checker{Root: root, clean: map[string]*cleanRun{}} }
 
 // Check plants one bug and runs its test. An error means that no verdict was possible.
 func (h *Checker) Check(ctx context.Context, b Bug) (Result, error) {
@@ -74,7 +74,7 @@ func (h *Checker) Check(ctx context.Context, b Bug) (Result, error) {
 
 func (h *Checker) check(ctx context.Context, c *Result) error {
 	o := overlay.New(h.Root)
-	if err := o.Replace(c.Bug.Package+"/"+c.Bug.File, c.Bug.Find, c.Bug.Replace); err != nil {
+	if err := c.Bug.Plant(o); err != nil {
 		c.Verdict, c.Output = Stale, err.Error()
 		return nil
 	}
@@ -84,29 +84,30 @@ func (h *Checker) check(ctx context.Context, c *Result) error {
 		return ctx.Err()
 	}
 	binary, err := runner.Build(ctx, o, folder, h.Planted)
-	if refused := (*runner.BuildError)(nil); errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*runner.BuildError](err); ok {
 		c.Verdict, c.Output = NoBuild, refused.Output
 		return nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
 	defer binary.Close()
-	var first string
-	for i := range 2 {
+	var signatures [2]string
+	for i := range signatures {
 		result, err := binary.Run(ctx, test, runner.Limits{Time: timeLimit}, c.Bug.Flags...)
 		if err != nil {
 			return err
 		}
-		c.Output = result.Output
-		if c.Verdict = judge(c.Bug, result); c.Verdict != Caught {
+		c.Verdict, c.Output = judge(c.Bug, result), result.Output
+		if c.Verdict != Caught {
 			return nil
 		}
-		if i == 0 {
-			first = signature(result.Output)
-		} else if now := signature(result.Output); now != first {
-			c.Verdict, c.Output = Flaky, fmt.Sprintf("first:\n%s\nsecond:\n%s\n%s", first, now, result.Output)
-		}
 		c.Seeds = seedsOf(result.Output)
+		signatures[i] = signature(result.Output)
+	}
+	if signatures[0] != signatures[1] {
+		c.Verdict = Flaky
+		c.Output = fmt.Sprintf("first:\n%s\nsecond:\n%s\n%s", signatures[0], signatures[1], c.Output)
 	}
 	return nil
 }
@@ -161,19 +162,20 @@ func (h *Checker) passesWithout(ctx context.Context, folder, test string, flags 
 	h.mu.Lock()
 	known := h.clean[key]
 	if known == nil {
-		known = &reference{}
+		known = &cleanRun{}
 		h.clean[key] = known
 	}
 	h.mu.Unlock()
 	known.once.Do(func() {
-		var binary *runner.Binary
-		if binary, known.err = runner.Build(ctx, overlay.New(h.Root), folder, h.Clean); known.err != nil {
+		binary, err := runner.Build(ctx, overlay.New(h.Root), folder, h.Clean)
+		if err != nil {
+			known.err = err
 			return
 		}
 		defer binary.Close()
 		result, err := binary.Run(ctx, test, runner.Limits{Time: timeLimit}, flags...)
 		if err == nil && result.Status != runner.Passed {
-			err = fmt.Errorf("the reference: %s is %s\n%s", test, result.Status, result.Output)
+			err = fmt.Errorf("without the bug, %s has the status %q\n%s", test, result.Status, result.Output)
 		}
 		known.err = err
 	})
@@ -194,22 +196,22 @@ func judge(b Bug, result runner.Result) Verdict {
 	switch result.Status {
 	case runner.Passed:
 		return Survived
-	case runner.TimedOut, runner.TooMuch:
+	case runner.TimedOut, runner.TooMuchOutput:
 		return TimedOut
 	case runner.Failed:
 	default:
 		return RuleNotNamed
 	}
-	said := result.Output
-	if strings.Contains(said, "panic: test timed out") {
+	output := result.Output
+	if strings.Contains(output, "panic: test timed out") {
 		return TimedOut
 	}
-	if m := panicked.FindString(said); m != "" {
-		said = m // an assertion in the code has the name of the rule, a crash has not
-	} else if !assertion.MatchString(said) {
+	if message := panicked.FindString(output); message != "" {
+		output = message
+	} else if !assertion.MatchString(output) {
 		return RuleNotNamed
 	}
-	if !names(said, b.Name()) {
+	if !mentions(output, b.Name()) {
 		return RuleNotNamed
 	}
 	return Caught
@@ -217,7 +219,7 @@ func judge(b Bug, result runner.Result) Verdict {
 
 // names reports whether the text contains the name of the rule as whole words. Test names count:
 // TestRegression_S7_… names S7, and TestLaterTermOverwrites names "later term overwrites".
-func names(text, rule string) bool {
+func mentions(text, rule string) bool {
 	word := regexp.MustCompile(`(?i)(^|[^\pL\pN])` + regexp.QuoteMeta(rule) + `($|[^\pL\pN])`)
 	return word.MatchString(text) || strings.Contains(rule, " ") && strings.Contains(letters(text), letters(rule))
 }

@@ -25,25 +25,26 @@ type Effect struct {
 
 // Without runs the command Show of a bug, first as the tree at root has it, then with the bug. A program that
 // takes longer with the bug, by more than patience, counts as one that does not end.
-func Without(ctx context.Context, root string, b Bug, reader lang.Language, patience time.Duration) (Effect, error) {
+func Without(ctx context.Context, root string, b Bug, reader lang.Language, grace time.Duration) (Effect, error) {
 	planted := overlay.New(root)
-	if err := planted.Replace(b.Package+"/"+b.File, b.Find, b.Replace); err != nil {
+	if err := b.Plant(planted); err != nil {
 		return Effect{}, err
 	}
+	command := strings.Fields(b.Show)
 	language := "LC_ALL=" + reader.String()
-	before, err := runner.RunProgram(ctx, overlay.New(root), strings.Fields(b.Show), runner.Limits{Time: time.Minute}, language)
+	before, err := runner.RunProgram(ctx, overlay.New(root), command, runner.Limits{Time: time.Minute}, language)
 	if err != nil {
 		return Effect{}, err
 	}
-	limits := runner.Limits{Time: patience + 2*before.Elapsed}
-	after, err := runner.RunProgram(ctx, planted, strings.Fields(b.Show), limits, language)
-	return Effect{after.Status, changes(before.Output, after.Output)}, err
+	limits := runner.Limits{Time: grace + 2*before.Elapsed}
+	after, err := runner.RunProgram(ctx, planted, command, limits, language)
+	return Effect{Status: after.Status, Changes: changes(before.Output, after.Output)}, err
 }
 
 // Run is `go run` with a bug planted, in the tree at root.
 func Run(ctx context.Context, root string, b Bug, arguments []string, stdout io.Writer) error {
 	planted := overlay.New(root)
-	if err := planted.Replace(b.Package+"/"+b.File, b.Find, b.Replace); err != nil {
+	if err := b.Plant(planted); err != nil {
 		return err
 	}
 	scratch, err := os.MkdirTemp("", "labs-")
@@ -56,7 +57,8 @@ func Run(ctx context.Context, root string, b Bug, arguments []string, stdout io.
 		return err
 	}
 	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"run"}, files, arguments)...)
-	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = root, os.Stdin, stdout, os.Stderr
+	cmd.Dir = root
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, stdout, os.Stderr
 	return cmd.Run()
 }
 
@@ -79,7 +81,8 @@ func changes(before, after string) []string {
 func paragraphs(output string) (all [][]string) {
 	output = stack.ReplaceAllString(strings.ReplaceAll(output, "\r\n", "\n"), "")
 	for paragraph := range strings.SplitSeq(output, "\n\n") {
-		if paragraph = strings.Trim(paragraph, "\n"); paragraph != "" {
+		paragraph = strings.Trim(paragraph, "\n")
+		if paragraph != "" {
 			all = append(all, strings.Split(paragraph, "\n"))
 		}
 	}
@@ -110,9 +113,9 @@ func compare(old, now []string) (lines []string) {
 	}
 	for _, op := range difflib.NewMatcher(old, now).GetOpCodes() {
 		switch {
-		case op.Tag != 'e':
-			lines = append(lines, some("- ", old[op.I1:op.I2])...)
-			lines = append(lines, some("+ ", now[op.J1:op.J2])...)
+		case op.Tag != 'e': // the lines are not equal
+			lines = append(lines, marked("- ", old[op.I1:op.I2])...)
+			lines = append(lines, marked("+ ", now[op.J1:op.J2])...)
 			shown = op.I2
 		case op.I2 < len(old) || op.J2 < len(now): // a change follows
 			if op.I1 == 0 {
@@ -143,13 +146,13 @@ func (b Bug) Change() []string {
 }
 
 // some returns the first lines with their mark.
-func some(mark string, lines []string) (marked []string) {
-	const enough = 10
+func marked(mark string, lines []string) (result []string) {
+	const maxLines = 10
 	for i, line := range lines {
-		if i == enough {
-			return append(marked, mark+"…")
+		if i == maxLines {
+			return append(result, mark+"…")
 		}
-		marked = append(marked, mark+line)
+		result = append(result, mark+line)
 	}
-	return marked
+	return result
 }

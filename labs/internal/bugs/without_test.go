@@ -40,7 +40,7 @@ func TestWhatAProgramDoesWithoutARule(t *testing.T) {
 		"a loop without end": {"func main() {", "func main() {\n\tfor {}", 100 * time.Millisecond,
 			Effect{runner.TimedOut, []string{"- 1. Votes in en"}}},
 		"it fills the memory": {"println(\"   vote\", votes)", "for all := [][]byte{}; ; all = append(all, make([]byte, 1<<26)) {}", time.Minute,
-			Effect{runner.TooBig, []string{"  2. Ballots", "  …", "     c", "-    vote 1", "-    vote 2"}}},
+			Effect{runner.OutOfMemory, []string{"  2. Ballots", "  …", "     c", "-    vote 1", "-    vote 2"}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

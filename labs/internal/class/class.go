@@ -145,7 +145,8 @@ func (c Class) owner(name string) (string, error) {
 	if state.Lab != "" && !strings.HasPrefix(c.Subject.ID()+".", state.Lab+".") { // own is handed in for own.3
 		return "", texts.Errorf(texts.OtherLab, state.Lab)
 	}
-	for _, id := range []string{strings.TrimSuffix(strings.ToLower(filepath.Base(name)), ".zip"), state.Student} {
+	fileName := strings.TrimSuffix(strings.ToLower(filepath.Base(name)), ".zip")
+	for _, id := range []string{fileName, state.Student} {
 		if at := slices.IndexFunc(c.Students, func(s string) bool { return strings.EqualFold(s, id) }); at >= 0 {
 			return c.Students[at], nil
 		}
@@ -154,7 +155,9 @@ func (c Class) owner(name string) (string, error) {
 }
 
 // grade fills in the row of one submission.
-func (c Class) grade(ctx context.Context, reports *journal.Journal[report.Report], name string, row *Row) (resumed bool, err error) {
+func (c Class) grade(
+	ctx context.Context, reports *journal.Journal[report.Report], name string, row *Row,
+) (resumed bool, err error) {
 	files, closer, err := lab.Open(name)
 	if err != nil {
 		return false, err
@@ -167,7 +170,8 @@ func (c Class) grade(ctx context.Context, reports *journal.Journal[report.Report
 	if err != nil {
 		return false, err
 	}
-	row.Report, resumed, err = reports.Do(fmt.Sprintln(c.Subject.ID(), c.In, row.Student, inputs), func() (report.Report, error) {
+	key := fmt.Sprintln(c.Subject.ID(), c.In, row.Student, inputs)
+	row.Report, resumed, err = reports.Do(key, func() (report.Report, error) {
 		return c.Subject.Grade(ctx, files, row.Student)
 	})
 	return resumed, err

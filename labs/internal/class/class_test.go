@@ -31,12 +31,12 @@ func TestEveryStudentAndEveryFileHasARow(t *testing.T) {
 	require.NoError(t, table.CSV(&written, lang.English))
 	require.Equal(t, "\ufeff"+`student,points,tasks,variant,seeds,mutants,questions,reference,other,with,file,notes
 ann,0,0,0,0,0,0,0,0,,ANN,
-bob,0,0,0,0,0,0,0,0,,first,2 submissions name this student. Remove or rename the wrong ones.
-bob,0,0,0,0,0,0,0,0,,second,2 submissions name this student. Remove or rename the wrong ones.
+bob,0,0,0,0,0,0,0,0,,first,2 submissions claim to be from this student. Remove or rename the wrong ones.
+bob,0,0,0,0,0,0,0,0,,second,2 submissions claim to be from this student. Remove or rename the wrong ones.
 cy,,,,,,,,,,,Nothing was handed in.
-,,,,,,,,,,'=1+1.zip,This is neither a folder nor a zip file: zip: not a valid zip file
+,,,,,,,,,,'=1+1.zip,This is neither a directory nor a zip file: zip: not a valid zip file
 ,,,,,,,,,,cy,"Not graded: it is for lab ""3A""."
-,,,,,,,,,,unknown,Not graded: it names no student of the class. Rename it to the student's ID.
+,,,,,,,,,,unknown,Not graded: it does not match any student in the class. Rename it to the student's ID.
 `, written.String())
 	require.Len(t, headings(lang.Traditional), len(table[0].cells()))
 }

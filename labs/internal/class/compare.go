@@ -1,8 +1,6 @@
 package class
 
-import (
-	"insideetcd/labs/internal/similar"
-)
+import "insideetcd/labs/internal/similar"
 
 // notablePercent is the share from which the shared lines are listed.
 const notablePercent = 70
@@ -20,8 +18,10 @@ func (c Class) compare(rows Table) error {
 	for _, row := range rows {
 		row.InReference = code[row].In(reference)
 		for _, other := range rows {
-			if share := code[row].In(code[other]); other.Student != row.Student && share.Percent > row.InClosest.Percent {
-				row.Closest, row.InClosest = other.Student, share
+			share := code[row].In(code[other])
+			if other.Student != row.Student && share.Percent > row.InClosest.Percent {
+				row.Closest = other.Student
+				row.InClosest = share
 			}
 		}
 	}

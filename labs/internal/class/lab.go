@@ -1,7 +1,6 @@
 package class
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
@@ -57,15 +56,21 @@ func (c *Lab) Inputs(files fs.FS) (string, error) {
 
 // Baseline returns what is not compared, and the reference.
 func (c *Lab) Baseline() (similar.Baseline, similar.Code, error) {
-	l, clone, cut := c.Grader.Lab, os.DirFS(c.Grader.Root), overlay.New(c.Grader.Root)
+	l := c.Grader.Lab
+	clone := os.DirFS(c.Grader.Root)
 	reference, err := c.Sources(clone)
-	if err = cmp.Or(err, l.Cut(cut)); err != nil {
+	if err != nil {
 		return similar.Baseline{}, similar.Code{}, err
 	}
-	starter, other := similar.Files{}, similar.Files{}
+	cut := overlay.New(c.Grader.Root)
+	if err := l.Cut(cut); err != nil {
+		return similar.Baseline{}, similar.Code{}, err
+	}
+	starter := similar.Files{}
 	for name := range reference {
 		starter[name], _ = cut.Read(name) // Cut has written it
 	}
+	other := similar.Files{}
 	names, _ := fs.Glob(clone, path.Join(l.Folder, "alt_*.go")) // the pattern is valid
 	for _, name := range names {
 		if other[name], err = fs.ReadFile(clone, name); err != nil {

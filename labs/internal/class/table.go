@@ -18,12 +18,14 @@ type Table []*Row
 
 // Row is about a file, or about a student who has handed in none.
 type Row struct {
-	Student, File string
-	Problem       string // why nothing was graded
-	Report        report.Report
+	Student string // empty if the submission could not be attributed to a student
+	File    string // empty if the student handed in nothing
+	Problem string // why the row was not graded, or "" if it was
+	Report  report.Report
 
-	Closest                string // the student with the most similar submission
-	InReference, InClosest similar.Share
+	Closest     string        // the student with the most similar submission
+	InClosest   similar.Share // the code shared with that submission
+	InReference similar.Share // the code shared with the reference
 
 	submissions int // how many name this student
 	files       similar.Files
@@ -62,7 +64,8 @@ func (r *Row) notes(in lang.Language) []string {
 	for _, status := range []string{"tampered", "unsafe", "refused", "timeout", "output", "memory", "vanished"} {
 		if at := slices.IndexFunc(r.Report.Items, func(i report.Item) bool { return i.Status == status }); at >= 0 {
 			item := r.Report.Items[at]
-			notes = append(notes, fmt.Sprintf("%s: %.300s", item.Number, strings.Join(strings.Fields(item.Output), " ")))
+			oneLine := strings.Join(strings.Fields(item.Output), " ")
+			notes = append(notes, fmt.Sprintf("%s: %.300s", item.Number, oneLine))
 		}
 	}
 	shares := func(s similar.Share, with string) {
@@ -106,7 +109,8 @@ func (t Table) Text(w io.Writer, in lang.Language) error {
 			fmt.Fprintf(&notes, "\n%s\n%s\n", r.name(), texts.Page(strings.Join(all, "\n")))
 		}
 	}
-	_, err := fmt.Fprintf(w, "%s\n%s\n%s", aligned(lines), texts.Page(texts.AboutShares.In(in)), report.Printable(notes.String()))
+	legend := texts.Page(texts.AboutShares.In(in))
+	_, err := fmt.Fprintf(w, "%s\n%s\n%s", aligned(lines), legend, report.Printable(notes.String()))
 	return err
 }
 

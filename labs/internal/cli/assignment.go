@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,16 +20,27 @@ func (p *program) addAssignment(file string) error {
 	if err != nil {
 		return err
 	}
-	state.Student, state.Values = a.Student, a.Labs[l.ID]
-	state.Done = slices.DeleteFunc(state.Done, func(id string) bool { return id == l.Variant.ID || id == l.Checkpoint().ID })
-	o, tests := overlay.New(state.Clone), l.Folder+"/variant_test.go"
+	state.Student = a.Student
+	state.Values = a.Labs[l.ID]
+
+	// These two steps depend on the variant, so they have to be checked again.
+	state.Done = slices.DeleteFunc(state.Done, func(id string) bool {
+		return id == l.Variant.ID || id == l.Checkpoint().ID
+	})
+
+	o := overlay.New(state.Clone)
 	if err := l.Assign(o, state.Values); err != nil {
 		return err
 	}
-	content, _ := o.Read(tests) // Assign has put it there
-	if err := cmp.Or(os.WriteFile(filepath.Join(p.root, tests), content, 0o644), state.Write(p.root)); err != nil {
+	tests := l.Folder + "/variant_test.go"
+	content, _ := o.Read(tests) // cannot fail, since Assign put the file there
+	if err := os.WriteFile(filepath.Join(p.root, tests), content, 0o644); err != nil {
 		return err
 	}
+	if err := state.Write(p.root); err != nil {
+		return err
+	}
+
 	p.say(texts.AssignmentAdded, state.Student, state.Values)
 	return nil
 }

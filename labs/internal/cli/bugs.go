@@ -80,7 +80,7 @@ func (p *program) showBug(r bugs.Result) {
 	folder, test := r.Bug.Test()
 	p.show(r.Bug.ID)
 	if r.Verdict == bugs.Caught {
-		p.show("  " + fmt.Sprintf(texts.CaughtBy.In(p.in), folder+"."+test, r.Seeds, r.Elapsed.Round(100*time.Millisecond)))
+		p.show("  " + p.sprintf(texts.CaughtBy, folder+"."+test, r.Seeds, r.Elapsed.Round(100*time.Millisecond)))
 		return
 	}
 	p.show("  " + texts.Verdicts[string(r.Verdict)].In(p.in))
@@ -120,7 +120,8 @@ func runWithout(ctx context.Context, p *program, args []string) error {
 	for _, b := range all {
 		switch {
 		case b.ID == flags.Arg(0) && len(args) > 1:
-			if err = bugs.Run(ctx, clone, b, args[1:], p.out); errors.As(err, new(*exec.ExitError)) {
+			err := bugs.Run(ctx, clone, b, args[1:], p.out)
+			if _, exited := errors.AsType[*exec.ExitError](err); exited {
 				return errReported
 			}
 			return err
@@ -147,7 +148,7 @@ func (p *program) listShown(all []bugs.Bug) {
 }
 
 func (p *program) without(ctx context.Context, clone string, b bugs.Bug) error {
-	p.show(b.Package + "/" + b.File)
+	p.show(b.Path())
 	p.changes(b.Change())
 	effect, err := bugs.Without(ctx, clone, b, p.in, 10*time.Second)
 	if err != nil {

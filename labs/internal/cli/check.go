@@ -37,7 +37,7 @@ func runCheck(ctx context.Context, p *program, args []string) error {
 		return p.check(ctx, l, *only)
 	}
 	for {
-		seen, err := p.changed(l)
+		seen, err := p.fingerprint(l)
 		if err != nil {
 			return err
 		}
@@ -52,7 +52,7 @@ func runCheck(ctx context.Context, p *program, args []string) error {
 			case <-ctx.Done():
 				return nil
 			}
-			if now, err = p.changed(l); err != nil {
+			if now, err = p.fingerprint(l); err != nil {
 				return err
 			}
 		}
@@ -60,7 +60,7 @@ func runCheck(ctx context.Context, p *program, args []string) error {
 }
 
 // changed returns a text that is different after one of the learner's files has changed.
-func (p *program) changed(l lab.Lab) (string, error) {
+func (p *program) fingerprint(l lab.Lab) (string, error) {
 	clone, err := p.clone()
 	if err != nil {
 		return "", err
@@ -73,7 +73,7 @@ func (p *program) changed(l lab.Lab) (string, error) {
 	for _, f := range files {
 		info, err := os.Stat(filepath.Join(p.root, filepath.FromSlash(f)))
 		if err != nil {
-			fmt.Fprintln(&b, f, "is gone") // an editor may be replacing it
+			fmt.Fprintln(&b, f, "is missing") // an editor may be in the middle of replacing it
 			continue
 		}
 		fmt.Fprintln(&b, f, info.ModTime(), info.Size())
@@ -83,17 +83,21 @@ func (p *program) changed(l lab.Lab) (string, error) {
 
 // toCheck returns the tree on which a test runs: the clone with the learner's functions, or for the
 // learner's own test the reference with that test, as in grading.
-func (p *program) toCheck(l lab.Lab, state lab.State, test string) (*overlay.Overlay, error) {
-	o, workspace := overlay.New(state.Clone), os.DirFS(p.root)
+func (p *program) overlayFor(l lab.Lab, state lab.State, test string) (*overlay.Overlay, error) {
+	o := overlay.New(state.Clone)
+	workspace := os.DirFS(p.root)
 	if top, _, _ := strings.Cut(test, "/"); top == l.Mutants.Test {
 		return o, l.AddOwnTest(o, workspace)
 	}
-	return o, errors.Join(l.AddFiles(o, workspace), l.Assign(o, state.Values))
+	if err := l.AddFiles(o, workspace); err != nil {
+		return nil, err
+	}
+	return o, l.Assign(o, state.Values)
 }
 
 // build compiles the lab's tests. If the learner's code does not compile, it says why and returns nil.
 func (p *program) build(ctx context.Context, l lab.Lab, state lab.State, test string) (*runner.Binary, error) {
-	o, err := p.toCheck(l, state, test)
+	o, err := p.overlayFor(l, state, test)
 	if err != nil {
 		return nil, err
 	}
@@ -104,13 +108,13 @@ func (p *program) build(ctx context.Context, l lab.Lab, state lab.State, test st
 	files = slices.DeleteFunc(files, func(f string) bool { return path.Ext(f) != ".go" })
 	p.say(texts.Compiling)
 	binary, err := runner.Build(ctx, o, l.Folder, runner.Options{In: p.in, Keep: p.cache("check")})
-	if refused := (*runner.BuildError)(nil); errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*runner.BuildError](err); ok {
 		p.say(texts.NotBuilt)
 		fmt.Fprintln(p.out, strings.TrimSpace(refused.Output))
 		if strings.Contains(refused.Output, "undefined") {
 			p.say(texts.OnlyThese, strings.Join(files, "\n  "))
 		}
-		if state.OfOtherCommit(state.Clone) {
+		if state.FromOtherCommit(state.Clone) {
 			p.show("")
 			p.say(texts.Renamed, state.Commit)
 		}
@@ -121,12 +125,13 @@ func (p *program) build(ctx context.Context, l lab.Lab, state lab.State, test st
 
 // warnOfImports names the imports that grading would refuse. A check allows them, for debugging.
 func (p *program) warnOfImports(l lab.Lab, state lab.State) error {
+	grader := grade.Grader{Root: state.Clone, Lab: l, In: p.in}
 	files, err := l.Submitted(state.Clone)
 	for _, f := range files {
 		if path.Ext(f) != ".go" {
 			continue
 		}
-		if warning := (grade.Grader{Root: state.Clone, Lab: l, In: p.in}).Forbidden(overlay.New(p.root), f); warning != "" {
+		if warning := grader.Forbidden(overlay.New(p.root), f); warning != "" {
 			p.show("\n" + warning)
 		}
 	}
@@ -146,7 +151,8 @@ func runTest(ctx context.Context, binary *runner.Binary, l lab.Lab, test string)
 	if test == l.Hidden.Test {
 		limit = max(limit, time.Minute) // it runs many seeds
 	}
-	result, err := binary.Run(ctx, test, runner.Limits{Time: limit + 2*time.Second}, "-test.failfast", "-test.timeout="+limit.String())
+	limits := runner.Limits{Time: limit + 2*time.Second}
+	result, err := binary.Run(ctx, test, limits, "-test.failfast", "-test.timeout="+limit.String())
 	if strings.Contains(result.Output, "panic: test timed out") {
 		result.Status = runner.TimedOut
 	}
@@ -177,7 +183,8 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 	if strings.Contains(last.Output, "testing: warning: no tests to run") {
 		return texts.Errorf(texts.NoTest, last.test)
 	}
-	if state.Failed = last.test; last.Status == runner.Passed {
+	state.Failed = last.test
+	if last.Status == runner.Passed {
 		state.Failed = ""
 	}
 	if err := state.Write(p.root); err != nil { // BEFORE printing, which ends the process if a pipe is closed
@@ -199,17 +206,21 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 // runSteps runs the tests in the order of the steps, up to the first that does not pass. Steps that have
 // passed before run again: they take milliseconds, and a later change may break them. In real time they take
 // seconds, so there they come last.
-func runSteps(ctx context.Context, binary *runner.Binary, l lab.Lab, before []string) (ran []outcome, done []string, err error) {
+func runSteps(
+	ctx context.Context, binary *runner.Binary, l lab.Lab, before []string,
+) (ran []outcome, done []string, err error) {
 	steps := l.Steps()
 	if binary.RealTime() {
 		open := max(0, slices.IndexFunc(steps, func(t lab.Task) bool { return !slices.Contains(before, t.ID) }))
-		steps, done = slices.Concat(steps[open:], steps[:open]), slices.Clone(before)
+		steps = slices.Concat(steps[open:], steps[:open])
+		done = slices.Clone(before)
 	}
 	for _, t := range steps {
 		done = slices.DeleteFunc(done, func(id string) bool { return id == t.ID })
 		for _, test := range t.Tests {
 			o, err := runTest(ctx, binary, l, test.Name)
-			if ran = append(ran, o); err != nil || o.Status != runner.Passed {
+			ran = append(ran, o)
+			if err != nil || o.Status != runner.Passed {
 				return ran, done, err
 			}
 		}
@@ -352,15 +363,17 @@ func (p *program) trace(ctx context.Context, l lab.Lab, state lab.State, test st
 	stories := 0
 	for line := range strings.Lines(steps) {
 		if storyBegins.MatchString(line) {
-			stories, line = stories+1, "\n"
+			stories++
+			line = "\n"
 		}
 		if !strings.HasPrefix(line, "=== ") {
 			fmt.Fprint(p.out, line)
 		}
 	}
 	if c, found := explain.Find(result.Output); found {
-		if last := c.Given[strings.LastIndex(c.Given, "\n")+1:]; stories <= 1 && strings.Contains(steps, last) {
-			c.Given = "" // the steps have told it, and nothing else
+		last := c.Given[strings.LastIndex(c.Given, "\n")+1:]
+		if stories <= 1 && strings.Contains(steps, last) {
+			c.Given = ""
 		}
 		p.show("")
 		p.showCase(c)

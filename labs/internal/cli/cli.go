@@ -38,8 +38,9 @@ type program struct {
 
 // command is one word after `go run ./labs`. What it does is in texts.Commands.
 type command struct {
-	name, arguments string
-	run             func(ctx context.Context, p *program, args []string) error
+	name      string
+	arguments string // what follows the name in the usage message
+	run       func(ctx context.Context, p *program, args []string) error
 }
 
 func commands() []command {
@@ -88,7 +89,7 @@ func withoutArguments(run func(context.Context, *program) error) func(context.Co
 }
 
 // errReported ends the program with status 1. The reason has been printed.
-var errReported = errors.New("not green")
+var errReported = errors.New("error already reported")
 
 // Main runs the command that the arguments of this process name. Only labs/own has a judge.
 func Main(j track.Judge) {
@@ -111,7 +112,7 @@ func run(ctx context.Context, dir string, out io.Writer, args []string) error {
 		return err
 	}
 	err = p.run(ctx, dir, args)
-	if help := (*texts.Error)(nil); errors.As(err, &help) {
+	if help, ok := errors.AsType[*texts.Error](err); ok {
 		return errors.New(texts.Page(help.In(p.in)))
 	}
 	return err
@@ -138,42 +139,59 @@ func (p *program) takeLanguage(args []string) (others []string, err error) {
 }
 
 func (p *program) run(ctx context.Context, dir string, args []string) (err error) {
-	if p.commands = commands(); judge != nil {
-		if p.root = track.Find(dir); p.root != "" {
-			p.commands, p.isTrack = trackCommands(), true
-		}
+	p.commands = commands()
+	if judge != nil {
+		p.root = track.Find(dir)
+		p.isTrack = p.root != ""
 	}
+	if p.isTrack {
+		p.commands = trackCommands()
+	}
+
 	if len(args) == 0 || slices.Contains([]string{"help", "-h", "--help"}, args[0]) {
 		p.usage()
 		return nil
 	}
-	for _, c := range p.commands {
-		if c.name == args[0] {
-			if p.root == "" {
-				if p.root, err = module.Find(dir); err != nil {
-					return err
-				}
-			}
-			state, _ := lab.ReadState(os.DirFS(p.root)) // a clone has none
-			if p.langFlag == "" {
-				_ = p.in.Set(state.Lang) // without one, the language of the environment stays
-			}
-			if err = c.run(ctx, p, args[1:]); texts.Is(err, texts.FileMissing) && state.OfOtherCommit(state.Clone) {
-				return errors.New(texts.Page(texts.Of(err, p.in) + "\n" + fmt.Sprintf(texts.Renamed.In(p.in), state.Commit)))
-			}
+	c, ok := p.command(args[0])
+	if !ok {
+		p.usage()
+		if near := p.nearest(args[0]); len(near) > 0 {
+			return texts.Errorf(texts.NearCommand, args[0], strings.Join(near, texts.Comma.In(p.in)))
+		}
+		return texts.Errorf(texts.NoCommand, args[0])
+	}
+
+	if !p.isTrack {
+		if p.root, err = module.Find(dir); err != nil {
 			return err
 		}
 	}
-	p.usage()
-	if near := nearest(args[0]); len(near) > 0 {
-		return texts.Errorf(texts.NearCommand, args[0], strings.Join(near, texts.Comma.In(p.in)))
+	state, _ := lab.ReadState(os.DirFS(p.root)) // a clone has no state
+	if p.langFlag == "" {
+		_ = p.in.Set(state.Lang) // if this is empty, the language of the environment stays in effect
 	}
-	return texts.Errorf(texts.NoCommand, args[0])
+	err = c.run(ctx, p, args[1:])
+	if texts.Is(err, texts.FileMissing) && state.FromOtherCommit(state.Clone) {
+		// The file may have been renamed in the clone since the workspace was created.
+		return errors.New(texts.Page(texts.Of(err, p.in) + "\n" + p.sprintf(texts.Renamed, state.Commit)))
+	}
+	return err
 }
 
 // nearest returns the commands that a mistyped name may mean. Cobra does not dispatch here: its flags need two
 // dashes, and its help has one language.
-func nearest(typed string) []string {
+func (p *program) command(name string) (command, bool) {
+	for _, c := range p.commands {
+		if c.name == name {
+			return c, true
+		}
+	}
+	return command{}, false
+}
+
+// nearest returns the commands that the user may have meant by a mistyped name. This is all that cobra
+// is used for here, because it requires two dashes for flags and has help in only one language.
+func (p *program) nearest(typed string) []string {
 	known := &cobra.Command{SuggestionsMinimumDistance: 2}
 	for _, c := range commands() {
 		known.AddCommand(&cobra.Command{Use: c.name, Run: func(*cobra.Command, []string) {}})
@@ -195,7 +213,7 @@ func (p *program) flags(name string) *flag.FlagSet {
 	set := flag.NewFlagSet("labs "+name, flag.ContinueOnError)
 	set.SetOutput(p.out)
 	set.Usage = func() {
-		c := p.commands[slices.IndexFunc(p.commands, func(c command) bool { return c.name == name })]
+		c, _ := p.command(name)
 		p.say(texts.UsageOf, c.name+c.arguments, texts.Commands[name].In(p.in))
 		set.PrintDefaults()
 	}
@@ -204,12 +222,13 @@ func (p *program) flags(name string) *flag.FlagSet {
 
 // parse reads the flags, also those after other arguments. The set has printed what is wrong with them.
 func parse(set *flag.FlagSet, args []string) error {
-	others := []string{"--"}
+	positional := []string{"--"}
 	for set.Parse(args) == nil {
 		if set.NArg() == 0 {
-			return set.Parse(others)
+			return set.Parse(positional) // makes them available as set.Args
 		}
-		others, args = append(others, set.Arg(0)), set.Args()[1:]
+		positional = append(positional, set.Arg(0))
+		args = set.Args()[1:]
 	}
 	return errReported
 }
@@ -230,7 +249,8 @@ func (p *program) clone() (string, error) {
 	state, err := lab.ReadState(os.DirFS(p.root))
 	if errors.Is(err, lab.ErrNoWorkspace) {
 		return p.root, nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return "", err
 	}
 	if _, err := module.Find(state.Clone); err != nil {
@@ -257,6 +277,11 @@ func (p *program) workspace() (lab.Lab, lab.State, error) {
 }
 
 // say prints a sentence in the user's language.
+func (p *program) sprintf(text lang.Text, args ...any) string {
+	return fmt.Sprintf(text.In(p.in), args...)
+}
+
+// say prints a message in the user's language.
 func (p *program) say(text lang.Text, args ...any) {
 	format := text.In(p.in)
 	if p.isTrack {

@@ -114,7 +114,7 @@ func TestALearnerSolvesATask(t *testing.T) {
 	require.Regexp(t, `workspace\s+would\s+contain`, l.runs("start 2A "+filepath.Join(l.clone, "inside")))
 	require.Contains(t, l.runs("start 9.9 x"), "There is no lab")
 	require.Contains(t, l.runs("without"), "\n  ch02-vote-without-up-to-date-check\n")
-	require.Contains(t, l.runs("without ch02-up-to-date-by-length-only"), "There is no \"ch02-up-to-date-by-length-only\" to take away")
+	require.Contains(t, l.runs("without ch02-up-to-date-by-length-only"), "There is no rule \"ch02-up-to-date-by-length-only\"")
 	l.workspace = dir
 
 	require.Contains(t, l.runs("next"), "write     Server.electionTimeout in ch02-raft/paper")
@@ -122,11 +122,11 @@ func TestALearnerSolvesATask(t *testing.T) {
 	require.Contains(t, l.runs("next -h"), "start LAB DIR", "the list of commands")
 	require.Contains(t, l.runs("hint -h"), "usage: go run ./labs hint [TASK]")
 	require.Contains(t, l.runs("hint 7"), `no task "7"`)
-	require.Contains(t, l.runs("pack -student s1"), "Not passed at the last check: 2A.1")
+	require.Contains(t, l.runs("pack -student s1"), "not passed at the last check: 2A.1")
 	for _, want := range []string{"hint 1 of 3", "hint 2 of 3", "hint 3 of 3", "hint 3 of 3"} {
 		require.Contains(t, l.runs("hint"), want)
 	}
-	require.Contains(t, l.runs("reveal"), "2A.1  Starting an election: shown once")
+	require.Contains(t, l.runs("reveal"), "2A.1  Starting an election: not shown until")
 
 	l.solves("2A.1")
 	said := l.runs("check")
@@ -135,7 +135,7 @@ func TestALearnerSolvesATask(t *testing.T) {
 	require.Contains(t, l.runs("hint"), "2A.2  Granting a vote, hint 1 of 3", "hints are for the first open task")
 	require.Regexp(t, `(?s)hint 3 of 3.*\n1\. .*\n3\. `, l.runs("hint 2A.1"))
 	require.Contains(t, l.runs("list"), "✓ 2A.1")
-	require.Contains(t, l.runs("reveal"), "are the same as the reference")
+	require.Contains(t, l.runs("reveal"), "are identical to the reference")
 
 	l.replaces("s.startElection(false)", "s.becomeFollower(s.currentTerm)")
 	said = l.runs("reveal")
@@ -207,17 +207,17 @@ func TestALearnerIsHelpedToTheEnd(t *testing.T) {
 	l.replaces("package paper\n", "package paper\n\nimport \"log\"\n")
 	l.replaces("s.peers, s.termStart = peers, next", `s.peers = peers; log.Print("elected")`)
 	said := l.runs("check -run TestElections")
-	for _, want := range []string{`imports "log"`, "Your code printed in TestElections", " elected\n", "failed    TestElections"} {
+	for _, want := range []string{`imports "log"`, "Your code printed this in TestElections", " elected\n", "failed    TestElections"} {
 		require.Contains(t, said, want)
 	}
 	require.Contains(t, l.runs("pack -student s1"), `imports "log"`)
-	require.Contains(t, l.runs("trace"), "the last 60 events")
+	require.Contains(t, l.runs("trace"), "the last 60 of ")
 	require.Contains(t, l.runs("hint -lang zh-TW"), "2A.c  綜合測試，提示1")
 	require.Contains(t, l.runs("check"), "rule      reads wait for the empty entry: s.termStart")
 	require.NoError(t, run(t.Context(), l.workspace, io.Discard, []string{"check"}), "go run would print the exit status")
 
 	l.replaces("2*marks > len(s.peers)", "marks > half(s)")
-	require.Regexp(t, `(?s)undefined: half.*helpers belong.*`+election, l.runs("check"))
+	require.Regexp(t, `(?s)undefined: half.*helper functions.*`+election, l.runs("check"))
 }
 
 func TestAnUnknownCommandNamesTheNearest(t *testing.T) {
@@ -282,9 +282,9 @@ func TestTheTextsOfAllLabsAreSound(t *testing.T) {
 	labs, err := lab.Load(l.clone)
 	require.NoError(t, err)
 	for _, one := range labs {
-		assert.Contains(t, l.runs("verify -proof 8 "+one.ID), "ok     8  the texts agree")
+		assert.Contains(t, l.runs("verify -proof 8 "+one.ID), "ok     8  both languages agree")
 	}
-	require.Contains(t, l.runs("verify"), "Name a lab")
+	require.Contains(t, l.runs("verify"), "Specify a lab")
 }
 
 func TestTheGuidesListEveryLab(t *testing.T) {

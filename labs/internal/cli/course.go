@@ -69,7 +69,8 @@ func runPack(_ context.Context, p *program, args []string) error {
 	if err != nil {
 		return err
 	}
-	if state.Student = cmp.Or(*student, state.Student); state.Student == "" {
+	state.Student = cmp.Or(*student, state.Student)
+	if state.Student == "" {
 		return texts.Errorf(texts.WhichStudent)
 	}
 	if err := course.CheckStudent(state.Student); err != nil {

@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -30,9 +29,15 @@ func runFault(ctx context.Context, p *program, args []string) error {
 	if *keyFile == "" || *classFile == "" || set.NArg() != 2 {
 		return texts.Errorf(texts.FaultUsage)
 	}
-	key, errKey := course.ReadKey(*keyFile)
-	students, errClass := course.ReadClass(*classFile)
-	if err := cmp.Or(errKey, errClass, p.addPrivate(*private)); err != nil {
+	key, err := course.ReadKey(*keyFile)
+	if err != nil {
+		return err
+	}
+	students, err := course.ReadClass(*classFile)
+	if err != nil {
+		return err
+	}
+	if err := p.addPrivate(*private); err != nil {
 		return err
 	}
 	g, err := p.grader(set.Arg(0), grading{in: p.in})
@@ -45,6 +50,8 @@ func runFault(ctx context.Context, p *program, args []string) error {
 			functions = append(functions, "`"+f.Func+"`")
 		}
 	}
+	candidates := strings.Join(functions, texts.Comma.In(p.in))
+
 	for _, student := range students {
 		f, err := g.FaultOf(key, student)
 		if err != nil {
@@ -54,7 +61,7 @@ func runFault(ctx context.Context, p *program, args []string) error {
 		if err != nil {
 			return err
 		}
-		sheet := fmt.Sprintf(texts.FaultSheet.In(p.in), g.Lab.ID, student, strings.Join(functions, texts.Comma.In(p.in)), fenced(g.Told(history)), g.Lab.Folder)
+		sheet := p.sprintf(texts.FaultSheet, g.Lab.ID, student, candidates, fenced(g.FormatCase(history)), g.Lab.Folder)
 		if err := writeSheet(set.Arg(1), student, sheet); err != nil {
 			return err
 		}
@@ -74,34 +81,48 @@ func runExam(ctx context.Context, p *program, args []string) error {
 	if *keyFile == "" || set.NArg() < 2 {
 		return texts.Errorf(texts.ExamUsage)
 	}
-	key, errKey := course.ReadKey(*keyFile)
-	clone, errClone := p.clone()
-	dir, name := set.Arg(set.NArg()-1), filepath.Base(set.Arg(set.NArg()-1))
-	labs, err := namedLabs(clone, set.Args()[:set.NArg()-1])
-	if err := cmp.Or(errKey, errClone, err); err != nil {
+	ids, dir := set.Args()[:set.NArg()-1], set.Arg(set.NArg()-1)
+
+	key, err := course.ReadKey(*keyFile)
+	if err != nil {
 		return err
 	}
-	sheet, solutions := fmt.Sprintf(texts.ExamHead.In(p.in), name), fmt.Sprintf(texts.SolutionsHead.In(p.in), name)
+	clone, err := p.clone()
+	if err != nil {
+		return err
+	}
+	labs, err := namedLabs(clone, ids)
+	if err != nil {
+		return err
+	}
+
+	name := filepath.Base(dir)
+	sheet := p.sprintf(texts.ExamHead, name)
+	solutions := p.sprintf(texts.SolutionsHead, name)
 	for _, l := range labs {
 		trace, answers, err := grade.Ask(ctx, clone, l, fmt.Sprint(key.Secret(l.ID, name, "exam")), p.in)
 		if err != nil {
 			return err
 		}
 		heading := fmt.Sprintf("\n## %s %s\n\n", l.ID, l.Title.In(p.in))
-		sheet, solutions = sheet+heading+fenced(trace)+"\n", solutions+heading
+		sheet += heading + fenced(trace) + "\n"
+		solutions += heading
 		for i, asked := range l.Questions.Asked {
 			sheet += fmt.Sprintf("%d. %s ________\n", i+1, asked.In(p.in))
 			solutions += fmt.Sprintf("%d. %s **%s**\n", i+1, asked.In(p.in), answers[i])
 		}
 	}
-	if err := errors.Join(writeSheet(dir, "exam", sheet), writeSheet(dir, "solutions", solutions)); err != nil {
+	if err := writeSheet(dir, "exam", sheet); err != nil {
+		return err
+	}
+	if err := writeSheet(dir, "solutions", solutions); err != nil {
 		return err
 	}
 	p.say(texts.ExamWritten, dir)
 	return nil
 }
 
-func runOral(ctx context.Context, p *program, args []string) (err error) {
+func runOral(ctx context.Context, p *program, args []string) error {
 	set := p.flags("oral")
 	keyFile := set.String("key", "", texts.FlagKey.In(p.in))
 	level := set.String("sandbox", string(sandbox.Full), texts.FlagSandbox.In(p.in))
@@ -128,14 +149,18 @@ func runOral(ctx context.Context, p *program, args []string) (err error) {
 		return err
 	}
 	g, err := p.grader(state.Lab, grading{in: p.in, sandbox: cmp.Or(sandbox.Level(*level), sandbox.Full)})
-	if err := cmp.Or(err, g.Sandbox.Check(ctx)); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := g.Sandbox.Check(ctx); err != nil {
 		return err
 	}
 	questions, err := g.Oral(ctx, g.Submission(files, "", key))
 	if err != nil {
 		return err
 	}
-	sheet, answers := fmt.Sprintf("# %s %s: %s\n", g.Lab.ID, g.Lab.Title.In(p.in), state.Student), texts.OralAnswers.In(p.in)
+	sheet := fmt.Sprintf("# %s %s: %s\n", g.Lab.ID, g.Lab.Title.In(p.in), state.Student)
+	answers := texts.OralAnswers.In(p.in)
 	for i, q := range questions {
 		sheet += fmt.Sprintf("\n%d. %s\n\n%s", i+1, q.Asked, fenced(q.Shown))
 		answers += fmt.Sprintf("\n%d.\n\n%s", i+1, fenced(q.Answer))
@@ -152,5 +177,11 @@ func fenced(text string) string {
 }
 
 func writeSheet(dir, name, text string) error {
-	return cmp.Or(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, name+".md"), []byte(text), 0o644))
+	return writeFile(filepath.Join(dir, name+".md"), []byte(text))
+}
+func writeFile(name string, content []byte) error {
+	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+		return err
+	}
+	return os.WriteFile(name, content, 0o644)
 }

@@ -25,9 +25,15 @@ import (
 
 // grading is what the flags of grade ask for.
 type grading struct {
-	submission, all, class, lab, student, format, languages string
+	submission string // the path of a single submission
+	all        string // the directory with the submissions of a whole class
+	class      string // the CSV file that lists the students
+	lab        string // the ID of a lab, or of a stage of the track
+	student    string
+	format     string // one of report.Formats
+	languages  string // the file that describes how to build a node in each programming language
+	fault      bool   // whether to grade "find the fault" instead of the lab
 
-	fault   bool
 	key     course.Key
 	sandbox sandbox.Level
 	in      lang.Language // of the report
@@ -42,7 +48,7 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	set.StringVar(&g.class, "class", "", texts.FlagClass.In(p.in))
 	set.StringVar(&g.lab, "lab", "", texts.FlagLab.In(p.in))
 	set.StringVar(&g.student, "student", "", texts.FlagStudent.In(p.in))
-	set.StringVar(&g.format, "format", "text", fmt.Sprintf(texts.FlagFormat.In(p.in), strings.Join(report.Formats, ", ")))
+	set.StringVar(&g.format, "format", "text", p.sprintf(texts.FlagFormat, strings.Join(report.Formats, ", ")))
 	set.BoolVar(&g.fault, "fault", false, texts.FlagFault.In(p.in))
 	private := set.String("private", "", texts.FlagPrivate.In(p.in))
 	set.StringVar(&g.languages, "languages", "", texts.FlagLanguages.In(p.in))
@@ -53,9 +59,11 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 		return err
 	}
 	if g.isStage() && judge == nil {
-		return p.attach(exec.Command("go", append([]string{"run", "insideetcd/" + track.Folder, "grade", "-lang", p.in.String()}, args...)...))
+		command := []string{"run", "insideetcd/" + track.Folder, "grade", "-lang", p.in.String()}
+		return p.attach(exec.Command("go", append(command, args...)...))
 	}
-	if state, _ := lab.ReadState(os.DirFS(p.root)); p.isTrack && g.lab == "" {
+	if p.isTrack && g.lab == "" {
+		state, _ := lab.ReadState(os.DirFS(p.root))
 		g.lab = slices.Max(append(state.Done, track.ID+".1"))
 	}
 	if !slices.Contains(report.Formats, g.format) {
@@ -123,14 +131,31 @@ func (p *program) subject(g grading) (class.Subject, error) {
 	if err != nil {
 		return nil, err
 	}
-	l, errTrack := track.Load(clone)
-	stage, errStage := track.Stage(l, g.lab)
-	languages, err := track.ReadLanguages(clone, g.languages)
-	if err := cmp.Or(errTrack, errStage, err); err != nil {
+	l, err := track.Load(clone)
+	if err != nil {
 		return nil, err
 	}
-	grader := &track.Grader{Root: clone, Task: l.Tasks[stage-1], Stage: stage, Judge: judge, Languages: languages, Key: g.key,
-		Sandbox: g.sandbox, Workspace: p.root, Workers: runtime.NumCPU(), In: g.in}
+	stage, err := track.Stage(l, g.lab)
+	if err != nil {
+		return nil, err
+	}
+	languages, err := track.ReadLanguages(clone, g.languages)
+	if err != nil {
+		return nil, err
+	}
+
+	grader := &track.Grader{
+		Root:      clone,
+		Task:      l.Tasks[stage-1],
+		Stage:     stage,
+		Judge:     judge,
+		Languages: languages,
+		Key:       g.key,
+		Sandbox:   g.sandbox,
+		Workspace: p.root,
+		Workers:   runtime.NumCPU(),
+		In:        g.in,
+	}
 	if g.all != "" {
 		grader.Workers = max(1, grader.Workers/2) // two submissions are graded at a time
 	}
@@ -150,7 +175,9 @@ func (p *program) gradeOne(ctx context.Context, w io.Writer, g grading) error {
 	if err := state.CheckLab(); err != nil {
 		return err
 	}
-	if g.lab, g.student = cmp.Or(g.lab, state.Lab), cmp.Or(g.student, state.Student); g.key != nil && g.student == "" {
+	g.lab = cmp.Or(g.lab, state.Lab)
+	g.student = cmp.Or(g.student, state.Student)
+	if g.key != nil && g.student == "" {
 		return texts.Errorf(texts.WhichStudent)
 	}
 	subject, err := p.subject(g)
@@ -182,10 +209,21 @@ func (p *program) gradeClass(ctx context.Context, w io.Writer, g grading) error 
 	}
 	defer subject.Close()
 	clone, err := p.clone()
-	if err := cmp.Or(err, g.sandbox.Check(ctx)); err != nil {
+	if err != nil {
 		return err
 	}
-	c := class.Class{Subject: subject, Root: clone, In: g.in, Students: students, Journal: p.cache("grades.json"), Progress: os.Stderr}
+	if err := g.sandbox.Check(ctx); err != nil {
+		return err
+	}
+
+	c := class.Class{
+		Subject:  subject,
+		Root:     clone,
+		In:       g.in,
+		Students: students,
+		Journal:  p.cache("grades.json"),
+		Progress: os.Stderr,
+	}
 	table, err := c.Grade(ctx, g.all)
 	if err != nil {
 		return err

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -29,12 +28,12 @@ func runGradebook(_ context.Context, p *program, args []string) error {
 		return err
 	}
 	timetable := course.Timetable(string(bytes.ReplaceAll(guide, []byte("\r"), nil)), *name)
-	if timetable == "" {
-		own, err := os.ReadFile(*name)
+	if timetable == "" { // the flag may name a file with the teacher's own timetable
+		custom, err := os.ReadFile(*name)
 		if err != nil {
 			return texts.Errorf(texts.GradebookUsage)
 		}
-		timetable = string(own)
+		timetable = string(custom)
 	}
 	weights, err := course.Weights(timetable)
 	if err != nil {
@@ -44,10 +43,14 @@ func runGradebook(_ context.Context, p *program, args []string) error {
 	if err != nil {
 		return err
 	}
-	book := bytes.NewBufferString("\ufeff") // without this mark Excel does not read UTF-8
-	if err := cmp.Or(report.Spreadsheet(book, rows), os.WriteFile(*output, book.Bytes(), 0o644)); err != nil {
+	book := bytes.NewBufferString("\ufeff") // without a byte order mark, Excel does not recognize UTF-8
+	if err := report.Spreadsheet(book, rows); err != nil {
 		return err
 	}
+	if err := os.WriteFile(*output, book.Bytes(), 0o644); err != nil {
+		return err
+	}
+
 	for _, note := range notes {
 		p.show(note)
 	}

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"context"
 	"embed"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -27,7 +26,16 @@ var gradescopeScripts embed.FS
 func gradescopeZip(ctx context.Context, root, labID string) ([]byte, error) {
 	var packed bytes.Buffer
 	archive := zip.NewWriter(&packed)
-	err := errors.Join(addScripts(archive, labID), addCommit(ctx, archive, root), addVendor(ctx, archive, root), archive.Close())
+	if err := addScripts(archive, labID); err != nil {
+		return nil, err
+	}
+	if err := addCommit(ctx, archive, root); err != nil {
+		return nil, err
+	}
+	if err := addVendor(ctx, archive, root); err != nil {
+		return nil, err
+	}
+	err := archive.Close()
 	return packed.Bytes(), err
 }
 
@@ -79,12 +87,13 @@ func addVendor(ctx context.Context, archive *zip.Writer, root string) error {
 }
 
 func commandOutput(ctx context.Context, dir, tool string, arguments ...string) ([]byte, error) {
-	var said strings.Builder
+	var stderr strings.Builder
 	cmd := exec.CommandContext(ctx, tool, arguments...)
-	cmd.Dir, cmd.Stderr = dir, &said
+	cmd.Dir = dir
+	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("labs: %s: %w\n%s", cmd, err, &said)
+		return nil, fmt.Errorf("labs: %s: %w\n%s", cmd, err, &stderr)
 	}
 	return out, nil
 }

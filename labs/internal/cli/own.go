@@ -53,11 +53,13 @@ func inTrack(run func(*own, context.Context, []string) error) func(context.Conte
 		if err != nil {
 			return err
 		}
-		var errs [3]error
-		o.state, errs[0] = lab.ReadState(os.DirFS(p.root))
-		o.track, errs[1] = track.Load(clone)
-		o.languages, errs[2] = track.ReadLanguages(clone, "")
-		if err := cmp.Or(errs[:]...); err != nil {
+		if o.state, err = lab.ReadState(os.DirFS(p.root)); err != nil {
+			return err
+		}
+		if o.track, err = track.Load(clone); err != nil {
+			return err
+		}
+		if o.languages, err = track.ReadLanguages(clone, ""); err != nil {
 			return err
 		}
 		return run(o, ctx, args)
@@ -78,8 +80,12 @@ func (o *own) stage(id string) (int, error) {
 	if id != "" {
 		return track.Stage(o.track, track.ID+"."+strings.TrimPrefix(id, track.ID+"."))
 	}
-	open := slices.IndexFunc(o.track.Tasks, func(t lab.Task) bool { return !slices.Contains(o.state.Done, t.ID) })
-	return cmp.Or(open+1, len(o.track.Tasks)), nil
+	for i, t := range o.track.Tasks {
+		if !slices.Contains(o.state.Done, t.ID) {
+			return i + 1, nil
+		}
+	}
+	return len(o.track.Tasks), nil
 }
 
 // task returns the stage that the arguments of a command name.
@@ -89,7 +95,10 @@ func (o *own) task(command string, args []string) (lab.Task, error) {
 		return lab.Task{}, err
 	}
 	n, err := o.stage(set.Arg(0))
-	return o.track.Tasks[max(1, n)-1], err
+	if err != nil {
+		return lab.Task{}, err
+	}
+	return o.track.Tasks[n-1], nil
 }
 
 func (o *own) next(_ context.Context, args []string) error {
@@ -139,8 +148,9 @@ func (o *own) check(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	t, checks := o.track.Tasks[stage-1], judge.Checks(stage)
-	if checks = slices.DeleteFunc(checks, func(c track.Check) bool { return only != "" && c.Name != only }); len(checks) == 0 {
+	t := o.track.Tasks[stage-1]
+	checks := slices.DeleteFunc(judge.Checks(stage), func(c track.Check) bool { return only != "" && c.Name != only })
+	if len(checks) == 0 {
 		return texts.Errorf(texts.NoCheck, t.ID, only)
 	}
 	o.show(o.title(t))
@@ -150,33 +160,48 @@ func (o *own) check(ctx context.Context, args []string) error {
 	}
 	differs := ""
 	for _, c := range checks {
-		trial := track.Trial{Stage: stage, Check: c.Name, Seed: max(1, *seed), Runs: c.Runs, Workers: runtime.NumCPU(), Launch: program.Launch, Shrink: true, In: o.in}
-		if *thorough {
+		trial := track.Trial{
+			Stage:   stage,
+			Check:   c.Name,
+			Seed:    max(1, *seed),
+			Runs:    c.Runs,
+			Workers: runtime.NumCPU(),
+			Launch:  program.Launch,
+			Shrink:  true,
+			In:      o.in,
+		}
+		switch {
+		case *runs > 0:
+			trial.Runs = *runs
+		case *thorough:
 			trial.Runs *= track.Thorough
-		} else if *seed != 0 && only != "" {
+		case *seed != 0 && only != "": // the student is replaying one failure
 			trial.Runs = 1
 		}
-		trial.Runs = cmp.Or(max(0, *runs), trial.Runs)
 		fmt.Fprintf(o.out, "  %-13s %s  ", c.Name, lang.Pad(c.Title.In(o.in), 42))
 		began := time.Now()
 		v, err := judge.Try(ctx, trial)
-		if differs = cmp.Or(differs, v.Differs); err != nil {
+		if err != nil {
 			o.show("")
 			return err
-		} else if v.Failure != nil {
+		}
+		if v.Failure != nil {
 			o.show("✗")
 			return o.failed(t.ID, c.Name, v)
 		}
 		o.say(texts.RunsPassed, trial.Runs, time.Since(began).Seconds())
+		differs = cmp.Or(differs, v.Differs)
 	}
 	if differs != "" {
 		o.show("\n" + differs)
 	}
-	if o.state.Failed = ""; only == "" {
+	o.state.Failed = ""
+	if only == "" {
 		if !slices.Contains(o.state.Done, t.ID) {
 			o.state.Done = append(o.state.Done, t.ID)
 		}
-		if o.say(texts.StagePassed, t.ID); !*thorough {
+		o.say(texts.StagePassed, t.ID)
+		if !*thorough {
 			o.show("  ./labs check " + t.ID + " -thorough")
 		}
 		o.show("  ./labs next")
@@ -185,11 +210,18 @@ func (o *own) check(ctx context.Context, args []string) error {
 }
 
 func (o *own) failed(stage, check string, v track.Verdict) error {
-	f, file := v.Failure, o.cache("failure.json")
+	f := v.Failure
+	text, err := json.Marshal(f)
+	if err != nil {
+		return err
+	}
+	if err := writeFile(o.cache("failure.json"), text); err != nil {
+		return err
+	}
+
 	o.state.Failed = stage + "/" + check
 	o.state.Done = slices.DeleteFunc(o.state.Done, func(id string) bool { return id == stage })
-	text, err := json.Marshal(f)
-	if err := cmp.Or(err, os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, text, 0o644), o.state.Write(o.root)); err != nil {
+	if err := o.state.Write(o.root); err != nil {
 		return err
 	}
 	o.say(texts.LastSteps, f.Nodes)
@@ -214,14 +246,18 @@ func (o *own) trace(ctx context.Context, args []string) error {
 		return err
 	}
 	var f track.Failure
-	if text, _ := os.ReadFile(o.cache("failure.json")); o.state.Failed == "" || json.Unmarshal(text, &f) != nil {
+	text, _ := os.ReadFile(o.cache("failure.json")) // if it is missing, Unmarshal fails
+	if o.state.Failed == "" || json.Unmarshal(text, &f) != nil {
 		o.say(texts.NothingFailed)
 		return nil
 	}
 	switch {
 	case *open && f.Recording != nil:
 		file := o.cache("failure.recording")
-		return cmp.Or(os.WriteFile(file, f.Recording, 0o644), o.goRun(ctx, "./final/cmd/companion", "-lang", o.in.String(), "-open", file))
+		if err := os.WriteFile(file, f.Recording, 0o644); err != nil {
+			return err
+		}
+		return o.goRun(ctx, "./final/cmd/companion", "-lang", o.in.String(), "-open", file)
 	case *output != "":
 		return o.writeTo(*output, func(w io.Writer) error { return f.WriteHTML(w, o.in) })
 	default:
@@ -234,20 +270,22 @@ func (o *own) trace(ctx context.Context, args []string) error {
 func (o *own) goRun(ctx context.Context, program string, args ...string) error {
 	o.say(texts.Compiling)
 	built := o.cache(filepath.Base(program) + ".exe")
-	if said, err := exec.CommandContext(ctx, "go", "build", "-C", o.state.Clone, "-o", built, program).CombinedOutput(); err != nil {
-		return fmt.Errorf("labs: %w\n%s", err, said)
+	out, err := exec.CommandContext(ctx, "go", "build", "-C", o.state.Clone, "-o", built, program).CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("labs: %w\n%s", err, out)
 	}
-	if len(args) > 0 && args[0] == "storm" { // a command comes before its flags
-		return o.attach(exec.Command(built, slices.Insert(args, 1, "-root", o.state.Clone)...))
+	at := 0
+	if len(args) > 0 && args[0] == "storm" { // flags have to come after a subcommand
+		at = 1
 	}
-	return o.attach(exec.Command(built, slices.Insert(args, 0, "-root", o.state.Clone)...))
+	return o.attach(exec.Command(built, slices.Insert(args, at, "-root", o.state.Clone)...))
 }
 
 // attach runs a program on this terminal, from which it gets Ctrl-C itself.
 func (p *program) attach(cmd *exec.Cmd) error {
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, p.out, os.Stderr
 	err := cmd.Run()
-	if errors.As(err, new(*exec.ExitError)) {
+	if _, exited := errors.AsType[*exec.ExitError](err); exited {
 		return errReported
 	}
 	return err
@@ -259,7 +297,8 @@ func (o *own) cluster(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	return o.goRun(ctx, "./final/cmd/cluster", append(args, "-lang", o.in.String(), "-node", `"`+strings.Join(program.Command, `" "`)+`"`)...)
+	node := `"` + strings.Join(program.Command, `" "`) + `"`
+	return o.goRun(ctx, "./final/cmd/cluster", append(args, "-lang", o.in.String(), "-node", node)...)
 }
 
 func (o *own) pack(_ context.Context, args []string) error {
@@ -269,20 +308,32 @@ func (o *own) pack(_ context.Context, args []string) error {
 	if err := parse(set, args); err != nil {
 		return err
 	}
-	if o.state.Student = *student; *student == "" {
+	if *student == "" {
 		return texts.Errorf(texts.WhichStudent)
 	}
+	if err := course.CheckStudent(*student); err != nil {
+		return err
+	}
+	o.state.Student = *student
+
 	all, err := track.ReadLanguages(o.state.Clone, *languages)
-	language, files, errSources := all.Sources(os.DirFS(o.root))
-	if err := cmp.Or(course.CheckStudent(*student), err, errSources); err != nil {
+	if err != nil {
+		return err
+	}
+	language, files, err := all.Sources(os.DirFS(o.root))
+	if err != nil {
 		return err
 	}
 	files[track.NodeFile] = []byte(language + "\n")
-	file := filepath.Join(o.root, "own-"+*student+".zip")
 	packed, err := lab.Zip(files, o.state)
-	if err := cmp.Or(err, os.WriteFile(file, packed, 0o644), o.state.Write(o.root)); err != nil {
+	if err != nil {
+		return err
+	}
+
+	file := filepath.Join(o.root, "own-"+*student+".zip")
+	if err := os.WriteFile(file, packed, 0o644); err != nil {
 		return err
 	}
 	o.say(texts.TrackPacked, file)
-	return nil
+	return o.state.Write(o.root)
 }

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -29,20 +28,29 @@ func (p *program) addPrivate(private string) error {
 	p.root = p.cache("private")
 	old, _ := os.ReadDir(p.root) // there is none the first time
 	for _, e := range old {
-		if e.Name() != ".cache" {
-			err = cmp.Or(err, os.RemoveAll(filepath.Join(p.root, e.Name())))
+		if e.Name() == ".cache" {
+			continue
+		}
+		if err := os.RemoveAll(filepath.Join(p.root, e.Name())); err != nil {
+			return err
 		}
 	}
-	if err := cmp.Or(err, copyOver(p.root, clone), copyOver(p.root, private)); err != nil {
+	for _, from := range []string{clone, private} {
+		if err := copyOver(p.root, from); err != nil {
+			return err
+		}
+	}
+
+	labs, err := lab.Load(p.root)
+	if err != nil {
 		return err
 	}
-	labs, err := lab.Load(p.root)
 	for _, l := range labs {
 		if l.Points() != 100 {
 			return texts.Errorf(texts.NotHundred, l.ID, l.Points())
 		}
 	}
-	return cmp.Or(err, os.WriteFile(filepath.Join(p.root, module.CommitFile), []byte(module.Commit(clone)), 0o644))
+	return os.WriteFile(filepath.Join(p.root, module.CommitFile), []byte(module.Commit(clone)), 0o644)
 }
 
 // copyOver copies all that is not hidden. Unlike os.CopyFS, it replaces files.
@@ -60,6 +68,9 @@ func copyOver(to, from string) error {
 			return nil
 		}
 		content, err := os.ReadFile(filepath.Join(from, name))
-		return cmp.Or(err, os.WriteFile(filepath.Join(to, name), content, 0o644))
+		if err != nil {
+			return err
+		}
+		return os.WriteFile(filepath.Join(to, name), content, 0o644)
 	})
 }

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -36,7 +35,7 @@ func runReveal(_ context.Context, p *program) error {
 		}
 		_ = l.Cut(mine, t.ID) // if the learner's file does not parse, it is shown as it is
 	}
-	files, err := l.Written(state.Clone)
+	files, err := l.Editable(state.Clone)
 	if err != nil {
 		return err
 	}
@@ -48,7 +47,8 @@ func runReveal(_ context.Context, p *program) error {
 		}
 		all += text
 	}
-	if fmt.Fprint(p.out, all); all == "" && len(state.Done) > 0 {
+	fmt.Fprint(p.out, all)
+	if all == "" && len(state.Done) > 0 {
 		p.say(texts.Same)
 	}
 	return nil
@@ -56,13 +56,18 @@ func runReveal(_ context.Context, p *program) error {
 
 // difference returns a unified diff of one file. The line ends of Windows do not count, nor does the starter's comment.
 func difference(mine, reference *overlay.Overlay, file string) (string, error) {
-	lines := func(src []byte) []string {
-		return difflib.SplitLines(cutter.Given.ReplaceAllString(strings.ReplaceAll(string(src), "\r\n", "\n"), ""))
-	}
-	a, errA := mine.Read(file)
-	b, errB := reference.Read(file)
-	if err := errors.Join(errA, errB); err != nil {
+	a, err := mine.Read(file)
+	if err != nil {
 		return "", err
+	}
+	b, err := reference.Read(file)
+	if err != nil {
+		return "", err
+	}
+
+	lines := func(src []byte) []string {
+		text := strings.ReplaceAll(string(src), "\r\n", "\n")
+		return difflib.SplitLines(cutter.Given.ReplaceAllString(text, ""))
 	}
 	return difflib.GetUnifiedDiffString(difflib.UnifiedDiff{
 		A: lines(a), B: lines(b), FromFile: "yours/" + file, ToFile: "reference/" + file, Context: 3,

@@ -38,17 +38,19 @@ func runRun(ctx context.Context, p *program) error {
 	if !ok {
 		return p.trace(ctx, l, state, l.Hidden.Test)
 	}
-	o, err := p.toCheck(l, state, "")
+	o, err := p.overlayFor(l, state, "")
 	if err != nil {
 		return err
 	}
 	p.say(texts.Running, scene)
-	result, err := runner.RunProgram(ctx, o, strings.Fields(scene), runner.Limits{Time: 30 * time.Second}, "LC_ALL="+p.in.String())
-	if refused := (*runner.BuildError)(nil); errors.As(err, &refused) {
+	limits := runner.Limits{Time: 30 * time.Second}
+	result, err := runner.RunProgram(ctx, o, strings.Fields(scene), limits, "LC_ALL="+p.in.String())
+	if refused, ok := errors.AsType[*runner.BuildError](err); ok {
 		p.say(texts.NotBuilt)
 		fmt.Fprintln(p.out, strings.TrimSpace(refused.Output))
 		return nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
 	if result.Status != runner.Todo { // that would be a stack

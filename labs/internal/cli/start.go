@@ -56,9 +56,10 @@ func runDoctor(ctx context.Context, p *program, args []string) error {
 	report := func(ok bool, found lang.Text, args ...any) {
 		mark := "ok    "
 		if !ok {
-			mark, healthy = "FAIL  ", false
+			mark = "FAIL  "
+			healthy = false
 		}
-		p.show(mark + fmt.Sprintf(found.In(p.in), args...))
+		p.show(mark + p.sprintf(found, args...))
 	}
 	version, err := exec.CommandContext(ctx, "go", "env", "GOVERSION").Output()
 	report(err == nil, texts.GoCommand, strings.TrimSpace(string(version)), runtime.NumCPU())
@@ -96,9 +97,10 @@ func runDoctor(ctx context.Context, p *program, args []string) error {
 // firstFailure runs all tests of a lab's tasks on the tree of o; "" if all pass.
 func firstFailure(ctx context.Context, l lab.Lab, o *overlay.Overlay) (string, error) {
 	binary, err := runner.Build(ctx, o, l.Folder, runner.Options{})
-	if refused := (*runner.BuildError)(nil); errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*runner.BuildError](err); ok {
 		return refused.Error(), nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return "", err
 	}
 	defer binary.Close()
@@ -123,19 +125,23 @@ func runStart(ctx context.Context, p *program, args []string) error {
 	if err := parse(set, args); err != nil {
 		return err
 	}
-	if args = set.Args(); len(args) == 0 && *file != "" {
+	args = set.Args()
+	if len(args) == 0 && *file != "" {
 		return p.addAssignment(*file)
-	} else if len(args) != 2 {
+	}
+	if len(args) != 2 {
 		return texts.Errorf(texts.StartUsage)
 	}
+	id, dir := args[0], args[1]
+
 	clone, err := p.clone()
 	if err != nil {
 		return err
 	}
-	if args[0] == track.ID {
-		return p.startTrack(ctx, clone, args[1], *language)
+	if id == track.ID {
+		return p.startTrack(ctx, clone, dir, *language)
 	}
-	l, err := lab.Find(clone, args[0])
+	l, err := lab.Find(clone, id)
 	if err != nil {
 		return err
 	}
@@ -145,14 +151,15 @@ func runStart(ctx context.Context, p *program, args []string) error {
 			return err
 		}
 	}
-	if err := l.Start(args[1], lab.State{Clone: clone, Student: a.Student, Values: a.Labs[l.ID], Lang: p.langFlag}); err != nil {
+	state := lab.State{Clone: clone, Student: a.Student, Values: a.Labs[l.ID], Lang: p.langFlag}
+	if err := l.Start(dir, state); err != nil {
 		return err
 	}
-	files, err := l.Written(clone)
+	files, err := l.Editable(clone)
 	if err != nil {
 		return err
 	}
-	p.say(texts.Started, l.ID, l.Title.In(p.in), args[1], l.ReadmeFile(p.in))
+	p.say(texts.Started, l.ID, l.Title.In(p.in), dir, l.ReadmeFile(p.in))
 	for _, f := range files {
 		p.show("  " + f.Path)
 	}
@@ -185,7 +192,7 @@ func (p *program) showTask(t lab.Task) {
 	p.typed(texts.Read, t.Reading(p.in)...)
 	functions := strings.Fields(t.Data)
 	for _, f := range t.Functions {
-		functions = append(functions, fmt.Sprintf(texts.FuncIn.In(p.in), f.Func, f.Package))
+		functions = append(functions, p.sprintf(texts.FuncIn, f.Func, f.Package))
 	}
 	p.typed(texts.Write, functions...)
 }

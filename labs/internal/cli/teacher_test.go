@@ -85,7 +85,7 @@ func TestAnAssignmentComesLater(t *testing.T) {
 	write(t, l.workspace, "go.mod", read(t, l.clone, "go.mod"))
 	require.NoError(t, lab.State{Clone: l.clone, Lab: "2A", Done: []string{"2A.1", "2A.2", "2A.3", "2A.v", "2A.c"}}.Write(l.workspace))
 	write(t, l.workspace, "ann.json", []byte(`{"student": "ann", "labs": {"2A": {"longer": 3, "shorter": 5}}}`))
-	require.Contains(t, l.runs("start -assignment "+filepath.Join(l.workspace, "ann.json")), "assignment of ann")
+	require.Contains(t, l.runs("start -assignment "+filepath.Join(l.workspace, "ann.json")), "assignment for ann")
 	require.Regexp(t, `(?s)task      2A\.v.*longer = 3, shorter = 5`, l.runs("next"))
 	require.Contains(t, string(read(t, l.workspace, "labs/2a-election/variant_test.go")), "var longer = 3")
 }
@@ -95,14 +95,14 @@ func TestALabEndsWithARunAndAnOral(t *testing.T) {
 	l := newLearner(t)
 	l.starts("")
 	require.NoFileExists(t, filepath.Join(l.workspace, "labs", "ANSWERS.zh-CN.md"))
-	require.Contains(t, l.runs("run"), "task 2A.1 is still to be written")
+	require.Contains(t, l.runs("run"), "task 2A.1 has not been written yet")
 	write(t, l.workspace, election, read(t, l.clone, election))
 	require.Regexp(t, `(?s)S1 leader.*That ran on your code`, l.runs("run"))
 
 	_, key, _ := desk(t)
 	l.runs("pack -student ann")
 	said := l.runs("oral -sandbox none " + filepath.Join(l.workspace, "lab-2A-ann.zip") + key)
-	require.Regexp(t, `(?s)1\. Explain your.*func \(s \*Server\).*2\. Leave out.*3\. Leave out.*4\. Your code did.*5\. Show the.*# Answers.*\nrule `, said)
+	require.Regexp(t, `(?s)1\. Explain your.*func \(s \*Server\).*2\. Leave out.*3\. Leave out.*4\. Your code did.*5\. Show where.*# Answers.*\nrule `, said)
 }
 
 func TestAnExamHasOtherTracesForEachGroup(t *testing.T) {

@@ -38,7 +38,8 @@ func runVerify(ctx context.Context, p *program, args []string) error {
 		version, err = module.Digest(clone)
 		v.Journal = journal.Open[string](p.cache("proofs.json"), version)
 	case *by != "":
-		labs = labs[choose(*by, len(labs)):][:1]
+		i := choose(*by, len(labs))
+		labs = labs[i : i+1]
 	default:
 		labs, err = namedLabs(clone, set.Args())
 	}
@@ -46,9 +47,14 @@ func runVerify(ctx context.Context, p *program, args []string) error {
 		return err
 	}
 	proven := true
-	for _, v.Lab = range labs {
-		p.say(texts.Graded, v.Lab.ID, v.Lab.Title.In(p.in))
-		if err := v.Run(ctx, func(proof verify.Proof) { proven = p.showProof(proof) && proven }); err != nil {
+	for _, l := range labs {
+		p.say(texts.Graded, l.ID, l.Title.In(p.in))
+		v.Lab = l
+		err := v.Run(ctx, func(proof verify.Proof) {
+			p.showProof(proof)
+			proven = proven && proof.Err == nil
+		})
+		if err != nil {
 			return err
 		}
 	}
@@ -78,7 +84,7 @@ func choose(by string, n int) int {
 	return int(binary.BigEndian.Uint64(sum[:]) % uint64(n))
 }
 
-func (p *program) showProof(proof verify.Proof) bool {
+func (p *program) showProof(proof verify.Proof) {
 	took := proof.Took.Round(100 * time.Millisecond).String()
 	if proof.Resumed {
 		took = texts.Resumed.In(p.in)
@@ -89,5 +95,4 @@ func (p *program) showProof(proof verify.Proof) bool {
 	}
 	p.show(fmt.Sprintf("%s %d  %s", mark, proof.Number, proof.Claim.In(p.in)))
 	p.row(lang.Text{}, detail)
-	return proof.Err == nil
 }

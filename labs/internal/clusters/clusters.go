@@ -24,7 +24,7 @@ import (
 const lastEvents = 60
 
 var rule = explain.Rule(lang.Text{
-	EN: "%v: ch02-raft/sim/check.go says what it demands (Raft Figure 3; book §%s)",
+	EN: "%v: this invariant is defined in ch02-raft/sim/check.go (Raft Figure 3; book §%s)",
 	ZH: "%v：這個不變量的定義在ch02-raft/sim/check.go（Raft論文圖3；書中§%s）",
 })
 
@@ -35,7 +35,8 @@ term：任期；votes for：投給；granted：同意；refused：拒絕；IS LE
 starts：啟動；crashes：當機；fault：故障；all faults end：所有故障結束；VIOLATION：違反不變量
 log up to、last：日誌的最後一個條目；appends：追加；writes：開始寫入；has it on disk：已寫入磁碟
 commits：提交；applies、applied：套用；snapshot：快照；is asked：收到請求；answers：回覆；rule：規則
-`})
+`,
+	})
 }
 
 // Plain returns the case without leadership transfers and snapshots, which are no part of these labs.
@@ -70,16 +71,22 @@ func Play(t *testing.T, engine sim.Engine, c sim.Case, tried int, section string
 	require.NoError(t, err)
 	var last strings.Builder
 	require.NoError(t, trace.Narrate(&last, events[max(0, len(events)-lastEvents):]))
-	t.Log(explain.Sprintf(lang.Text{EN: "the last %d events of %d:\n%s", ZH: "最後%d個事件（共%d個）：\n%s"}, min(lastEvents, len(events)), len(events), Legend()+last.String()))
+	heading := lang.Text{EN: "the last %d of %d events:\n%s", ZH: "最後%d個事件（共%d個）：\n%s"}
+	t.Log(explain.Sprintf(heading, min(lastEvents, len(events)), len(events), Legend()+last.String()))
+
+	// Save the run for viewing in a browser. This may fail in a sandbox, which has little disk space.
 	file := filepath.Join(os.TempDir(), fmt.Sprintf("labs-%d-%s.steps.json", os.Getuid(), section))
 	if command, err := record.WriteCase(file, engine, c); err == nil { // a sandbox may have no room
 		t.Log("watch:", command)
 	}
 	t.Logf("seeds tried: %d", tried)
 	explain.That(t, false, explain.Case{
-		Given:    explain.Sprintf(lang.Text{EN: "%d servers, %s", ZH: "%d個節點，%s"}, c.Nodes, seeds.Replay(c.Seed)),
-		Expected: explain.Phrase(lang.Text{EN: "every invariant of the simulator holds, and when all faults end a leader is elected", ZH: "模擬器的每個不變量都成立，而且所有故障結束之後能選出Leader"}),
-		Got:      failure.Error(),
-		Rule:     fmt.Sprintf(rule, failure.Invariant, section),
+		Given: explain.Sprintf(lang.Text{EN: "%d servers, %s", ZH: "%d個節點，%s"}, c.Nodes, seeds.Replay(c.Seed)),
+		Expected: explain.Phrase(lang.Text{
+			EN: "all of the simulator's invariants hold, and a leader is elected once the faults stop",
+			ZH: "模擬器的每個不變量都成立，而且所有故障結束之後能選出Leader",
+		}),
+		Got:  failure.Error(),
+		Rule: fmt.Sprintf(rule, failure.Invariant, section),
 	})
 }

@@ -50,12 +50,12 @@ func TestAKeyIsNeverReplaced(t *testing.T) {
 	require.NoError(t, CreateKey(file))
 	first, err := ReadKey(file)
 	require.NoError(t, err)
-	require.ErrorContains(t, CreateKey(file), "never replaced")
+	require.ErrorContains(t, CreateKey(file), "never overwritten")
 	second, _ := ReadKey(file)
 	require.Equal(t, first, second)
 
 	_, err = ReadAssignment(file, "2A")
-	require.ErrorContains(t, err, "is no assignment")
+	require.ErrorContains(t, err, "is not an assignment")
 	require.NoError(t, os.WriteFile(file, []byte("short"), 0o600))
 	_, err = ReadKey(file)
 	require.ErrorContains(t, err, "fewer than 16")
@@ -70,11 +70,11 @@ func TestTheListOfAClass(t *testing.T) {
 		"姓名\t 学号 \n安\tb01\n":                     "[b01]",
 		"sep=;\nStudent ID;name\nb01;Ann\n":      "[b01]",
 		"Course 7\n\nname,id\nAnn,b01,late\n":    "[b01]",
-		"name,id\nAnn\n":                         "is no ID",
-		"b01\nb02\n":                             "needs a line",
-		"":                                       "needs a line",
+		"name,id\nAnn\n":                         "is not a valid ID",
+		"b01\nb02\n":                             "needs a heading row",
+		"":                                       "needs a heading row",
 		"id\nb01\nB01\n":                         "twice",
-		"id\n../b01\n":                           "is no ID",
+		"id\n../b01\n":                           "is not a valid ID",
 	} {
 		require.NoError(t, os.WriteFile(file, []byte(list), 0o644))
 		require.Contains(t, fmt.Sprint(ReadClass(file)), want, list)

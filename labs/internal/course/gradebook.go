@@ -26,8 +26,9 @@ var weightCells = regexp.MustCompile(`(?m)\|\s*([\w.-]+)\s*\|\s*(\d+(?:\.\d+)?) 
 func Weights(timetable string) (weights []Weight, err error) {
 	sum := 0.0
 	for _, m := range weightCells.FindAllStringSubmatch(timetable, -1) {
-		percent, _ := strconv.ParseFloat(m[2], 64) // the expression has matched a number
-		weights, sum = append(weights, Weight{m[1], percent}), sum+percent
+		percent, _ := strconv.ParseFloat(m[2], 64) // the pattern matches only valid numbers
+		weights = append(weights, Weight{Name: m[1], Percent: percent})
+		sum += percent
 	}
 	if sum < 99.99 || sum > 100.01 {
 		return nil, texts.Errorf(texts.WrongWeights, sum)
@@ -86,7 +87,8 @@ func Gradebook(class, dir string, weights []Weight, in lang.Language) (rows [][]
 		for i := range students {
 			cell := ""
 			if p, ok := points[i]; ok {
-				cell, grades[i] = fmt.Sprint(p), grades[i]+p*w.Percent/100
+				cell = fmt.Sprint(p)
+				grades[i] += p * w.Percent / 100
 			}
 			rows[1+i] = append(rows[1+i], cell)
 		}
@@ -114,8 +116,9 @@ func readPoints(file string, students []string, note func(lang.Text, ...any)) (m
 		p, err := strconv.ParseFloat(strings.Replace(row[1], ",", ".", 1), 64)
 		_, twice := points[at]
 		switch {
-		case row[1] == "" || n == 0 && at < 0 && err != nil: // not handed in, or the heading
-		case err != nil || !(0 <= p && p <= 100):
+		case row[1] == "": // the student handed in nothing
+		case n == 0 && at < 0 && err != nil: // the heading row
+		case err != nil || !(0 <= p && p <= 100): // written this way to reject NaN
 			return nil, texts.Errorf(texts.NoPoints, file, row[0]+" "+row[1])
 		case at < 0:
 			note(texts.NotInClass, file, row[0])

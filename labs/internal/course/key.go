@@ -44,7 +44,8 @@ func ReadKey(file string) (Key, error) {
 	if err != nil {
 		return nil, fmt.Errorf("course: the teacher's key: %w", err)
 	}
-	if text = bytes.TrimSpace(text); len(text) < minKeyBytes {
+	text = bytes.TrimSpace(text)
+	if len(text) < minKeyBytes {
 		return nil, texts.Errorf(texts.KeyTooShort, file, minKeyBytes)
 	}
 	return text, nil
@@ -78,7 +79,8 @@ func (k Key) Values(l lab.Lab, student string) lab.Values {
 
 // Mutants returns the planted bugs on which a student's own test is graded.
 func (k Key) Mutants(l lab.Lab, student string) []string {
-	return slices.SortedFunc(slices.Values(l.Mutants.Bugs), func(a, b string) int {
+	shuffled := slices.SortedFunc(slices.Values(l.Mutants.Bugs), func(a, b string) int {
 		return cmp.Compare(k.draw(l.ID, student, "mutant "+a), k.draw(l.ID, student, "mutant "+b))
-	})[:l.Mutants.Drawn]
+	})
+	return shuffled[:l.Mutants.Drawn]
 }

@@ -34,16 +34,20 @@ var nameHeading = regexp.MustCompile(`(?i)^((full|first|last|sur|given|family|st
 // table returns the rows of a CSV file from its heading on, without empty ones. None is shorter than the heading.
 // The separator depends on the teacher's locale.
 func table(text []byte, isHeading func(row []string) bool) (rows [][]string) {
+	text = bytes.TrimPrefix(text, []byte("\ufeff")) // Excel writes a byte order mark
 	for _, separator := range ",;\t" {
-		reader := csv.NewReader(bytes.NewReader(bytes.TrimPrefix(text, []byte("\ufeff")))) // Excel writes this mark
-		reader.Comma, reader.FieldsPerRecord = separator, -1
-		all, _ := reader.ReadAll() // none if the quotes do not fit this separator
+		reader := csv.NewReader(bytes.NewReader(text))
+		reader.Comma = separator
+		reader.FieldsPerRecord = -1
+		all, _ := reader.ReadAll() // nil if the quoting is invalid with this separator
 		heading := slices.IndexFunc(all, isHeading)
 		if heading < 0 {
 			continue
 		}
 		for _, row := range all[heading:] {
-			row = append(row, make([]string, max(0, len(all[heading])-len(row)))...) // empty cells at the end may be left out
+			for len(row) < len(all[heading]) {
+				row = append(row, "")
+			}
 			for i := range row {
 				row[i] = strings.TrimSpace(row[i])
 			}
@@ -71,8 +75,9 @@ func readClass(file string) (students, names []string, err error) {
 	if len(rows) < 2 {
 		return nil, nil, texts.Errorf(texts.NoClass, file)
 	}
+	idColumn := slices.IndexFunc(rows[0], idHeading.MatchString)
 	for _, row := range rows[1:] {
-		id, name := row[slices.IndexFunc(rows[0], idHeading.MatchString)], ""
+		id := row[idColumn]
 		if err := CheckStudent(id); err != nil {
 			return nil, nil, err
 		}
@@ -80,12 +85,14 @@ func readClass(file string) (students, names []string, err error) {
 		if slices.ContainsFunc(students, func(other string) bool { return strings.EqualFold(id, other) }) {
 			return nil, nil, texts.Errorf(texts.StudentTwice, id)
 		}
+		name := ""
 		for i, heading := range rows[0] {
 			if nameHeading.MatchString(heading) {
 				name += " " + row[i]
 			}
 		}
-		students, names = append(students, id), append(names, strings.TrimSpace(name))
+		students = append(students, id)
+		names = append(names, strings.TrimSpace(name))
 	}
 	return students, names, nil
 }

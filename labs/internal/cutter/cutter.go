@@ -58,7 +58,8 @@ func (f *file) given(d *ast.FuncDecl) string {
 			continue
 		}
 		call := string(f.src[f.offset(n.Pos()):f.offset(n.End())])
-		if line := "\t//\t" + call + "\n"; observer.MatchString(call) && !slices.Contains(lines, line) {
+		line := "\t//\t" + call + "\n"
+		if observer.MatchString(call) && !slices.Contains(lines, line) {
 			lines = append(lines, line)
 		}
 	}
@@ -68,7 +69,7 @@ func (f *file) given(d *ast.FuncDecl) string {
 	return givenHead + strings.Join(lines, "")
 }
 
-const givenHead = "\t// For traces and metrics, optional, not graded:\n"
+const givenHead = "\t// These calls feed traces and metrics. They are optional and not graded:\n"
 
 // Given matches the comment that Empty leaves in a function.
 var Given = regexp.MustCompile(givenHead + `(\t//\t.*\n)*`)
@@ -90,11 +91,11 @@ func Graft(src, donor []byte, functions []string) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		new, err := from.function(name)
+		replacement, err := from.function(name)
 		if err != nil {
-			return nil, fmt.Errorf("the other solution: %w", err)
+			return nil, fmt.Errorf("the alternative solution: %w", err)
 		}
-		begin, end := from.span(new)
+		begin, end := from.span(replacement)
 		oldBegin, oldEnd := f.span(old)
 		edits = append(edits, edit{oldBegin, oldEnd, string(donor[begin:end])})
 	}
@@ -257,7 +258,8 @@ func apply(src []byte, edits []edit) []byte {
 	var out []byte
 	at := 0
 	for _, e := range edits {
-		out = append(append(out, src[at:e.begin]...), e.text...)
+		out = append(out, src[at:e.begin]...)
+		out = append(out, e.text...)
 		at = e.end
 	}
 	return append(out, src[at:]...)
@@ -265,7 +267,8 @@ func apply(src []byte, edits []edit) []byte {
 
 // dropUnused returns the edits that remove the imports which before uses and f does not.
 func (f *file) dropUnused(before *file) (edits []edit) {
-	used, usedBefore := f.free(), before.free()
+	used := f.unresolved()
+	usedBefore := before.unresolved()
 	for _, d := range f.ast.Decls {
 		if !isImport(d) {
 			continue
@@ -275,7 +278,7 @@ func (f *file) dropUnused(before *file) (edits []edit) {
 		for _, s := range g.Specs {
 			spec := s.(*ast.ImportSpec)
 			if name := localName(spec, usedBefore); name != "" && !used[name] {
-				gone = append(gone, f.lines(spec))
+				gone = append(gone, f.removeImport(spec))
 			}
 		}
 		if len(gone) == len(g.Specs) && len(gone) > 0 {
@@ -288,7 +291,7 @@ func (f *file) dropUnused(before *file) (edits []edit) {
 }
 
 // lines returns the edit that removes an import with its comments.
-func (f *file) lines(spec *ast.ImportSpec) edit {
+func (f *file) removeImport(spec *ast.ImportSpec) edit {
 	begin, end := spec.Pos(), spec.End()
 	if spec.Doc != nil {
 		begin = spec.Doc.Pos()
@@ -301,7 +304,7 @@ func (f *file) lines(spec *ast.ImportSpec) edit {
 
 // free returns the names that the file uses and does not declare: imports, and what other files of the
 // package declare.
-func (f *file) free() map[string]bool {
+func (f *file) unresolved() map[string]bool {
 	names := map[string]bool{}
 	for _, ident := range f.ast.Unresolved {
 		names[ident.Name] = true
@@ -326,7 +329,8 @@ func localName(spec *ast.ImportSpec, used map[string]bool) string {
 	p := importPath(spec)
 	base := path.Base(p)
 	candidates := []string{base, strings.TrimPrefix(base, "go-"), strings.TrimSuffix(base, "-go")}
-	if len(base) > 1 && base[0] == 'v' && strings.Trim(base[1:], "0123456789") == "" {
+	isMajorVersion := len(base) > 1 && base[0] == 'v' && strings.Trim(base[1:], "0123456789") == ""
+	if isMajorVersion { // as in math/rand/v2
 		candidates = append(candidates, path.Base(path.Dir(p)))
 	}
 	for _, name := range candidates {

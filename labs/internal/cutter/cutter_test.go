@@ -90,7 +90,7 @@ func (s *Server) f() {
 	require.Equal(t, `package p
 
 func (s *Server) f() {
-	// For traces and metrics, optional, not graded:
+	// These calls feed traces and metrics. They are optional and not graded:
 	//	s.fire(RuleLate)
 	//	failures.Inc()
 	//	s.cfg.Hop.At(hop.Woken, 0)
@@ -151,7 +151,7 @@ func atMost(n, limit int) (int, error) {
 	require.Equal(t, []string{"Server.Count", "Count", "sorted", "atMost"}, names)
 
 	_, err = Graft([]byte(reference), []byte("package vote\n"), []string{"Count"})
-	require.ErrorContains(t, err, "the other solution: cutter: there is no function Count")
+	require.ErrorContains(t, err, "the alternative solution: cutter: there is no function Count")
 }
 
 func TestBodyLines(t *testing.T) {

@@ -32,7 +32,9 @@ func Optional(src []byte, function string) (rewritten []byte, parts []string, er
 			name := fmt.Sprintf("%s:%s %s", function, f.set.Position(n.Pos()), text)
 			parts = append(parts, name)
 			// At the same offset, an inner part begins after the outer one and ends before it.
-			edits = slices.Concat([]edit{{end, end, after}}, edits, []edit{{begin, begin, fmt.Sprintf(before, Omitted, name)}})
+			opening := edit{begin, begin, fmt.Sprintf(before, Omitted, name)}
+			closing := edit{end, end, after}
+			edits = slices.Concat([]edit{closing}, edits, []edit{opening})
 		}
 	}
 	return apply(src, edits), parts, nil

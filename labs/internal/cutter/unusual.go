@@ -29,7 +29,7 @@ func Unusual(src []byte) (found []Construct, err error) {
 		return nil, err
 	}
 	add := func(kind, in string, at token.Pos) {
-		found = append(found, Construct{kind, in, f.set.PositionFor(at, false).Line})
+		found = append(found, Construct{Kind: kind, In: in, Line: f.set.PositionFor(at, false).Line})
 	}
 	for _, d := range f.ast.Decls {
 		function := nameOf(d)

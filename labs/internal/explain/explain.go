@@ -15,7 +15,11 @@ import (
 // Case is one failure. Rule begins with the name of the rule and a colon, and ends with its source:
 // "one vote a term: … (Raft Figure 2, RequestVote 2; book §2.1.1)".
 type Case struct {
-	Given, Expected, Got, Rule string
+	Given, Expected, Got string
+
+	// Rule is the rule that was broken. It begins with the rule's name and a colon, and ends with its
+	// source in parentheses, as in "log matching: … (Raft §5.3; book §2.2)".
+	Rule string
 }
 
 // language is that of the environment. Only what is shown depends on it, never a value that is compared, so the
@@ -82,7 +86,9 @@ func Find(output string) (c Case, found bool) {
 	var part *string
 	for line := range strings.Lines(output) {
 		line = strings.TrimRight(strings.TrimPrefix(line, "        "), "\r\n")
-		label, text := line[:min(len(indent), len(line))], line[min(len(indent), len(line)):]
+		width := min(len(indent), len(line))
+		label, text := line[:width], line[width:]
+
 		switch at := slices.Index(names, strings.TrimSpace(label)); {
 		case at == 0 && part == nil, at > 0 && part != nil:
 			part = parts[at]

@@ -14,10 +14,12 @@ type Call struct {
 
 // Go starts f, which must not fail the test itself.
 func Go(f func()) Call {
-	id, done := make(chan []byte), make(chan struct{})
+	id := make(chan []byte)
+	done := make(chan struct{})
 	go func() {
 		stack := make([]byte, 64)
-		id <- bytes.Fields(stack[:runtime.Stack(stack, false)])[1]
+		n := runtime.Stack(stack, false)
+		id <- bytes.Fields(stack[:n])[1] // the trace begins with "goroutine 7 "
 		f()
 		close(done)
 	}()
@@ -38,8 +40,10 @@ func (c Call) Blocked() bool {
 		if stacks == nil {
 			stacks = make([]byte, 1<<17)
 		}
-		_, own, _ := bytes.Cut(stacks[:runtime.Stack(stacks, true)], c.header)
-		if state, _, _ := bytes.Cut(own, []byte("\n")); bytes.Contains(state, []byte("Mutex.")) {
+		n := runtime.Stack(stacks, true)
+		_, trace, _ := bytes.Cut(stacks[:n], c.header)
+		state, _, _ := bytes.Cut(trace, []byte("\n")) // for example "[sync.Mutex.Lock]:"
+		if bytes.Contains(state, []byte("Mutex.")) {
 			return true
 		}
 	}

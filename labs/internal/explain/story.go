@@ -44,10 +44,12 @@ const givenLines = 30
 
 // Given returns the first line of the story, which may name the seed, and the last ones.
 func (s *Story) Given() string {
-	if more := len(s.lines) - givenLines; more > 1 {
-		return Sprintf(lang.Text{EN: "%s\n… %d lines\n%s", ZH: "%s\n……省略%d行\n%s"}, s.lines[0], more, strings.Join(s.lines[1+more:], "\n"))
+	omitted := len(s.lines) - givenLines
+	if omitted <= 1 {
+		return s.Text()
 	}
-	return s.Text()
+	format := lang.Text{EN: "%s\n… %d lines omitted\n%s", ZH: "%s\n……省略%d行\n%s"}
+	return Sprintf(format, s.lines[0], omitted, strings.Join(s.lines[1+omitted:], "\n"))
 }
 
 // Run calls input. If that panics because a numbered invariant is broken, the test fails with the rule that
@@ -60,7 +62,8 @@ func (s *Story) Run(what Words, rule func(panicked string) string, input func())
 		found := recover()
 		if text := fmt.Sprint(found); found != nil && strings.Contains(text, "invariant ") {
 			expected := Phrase(lang.Text{EN: "the numbered invariants hold", ZH: "有編號的不變量都成立"})
-			That(s.T, false, Case{Given: s.Given() + "\n" + Phrase(what), Expected: expected, Got: text, Rule: rule(text)})
+			given := s.Given() + "\n" + Phrase(what)
+			That(s.T, false, Case{Given: given, Expected: expected, Got: text, Rule: rule(text)})
 		} else if found != nil {
 			panic(found)
 		}

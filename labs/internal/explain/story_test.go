@@ -44,7 +44,7 @@ func TestAStoryIsTheGivenOfItsFailures(t *testing.T) {
 		s.Tell("day %d", i)
 	}
 	require.Equal(t, 1+1+30-1, len(strings.Split(s.Given(), "\n")), "a failure stays short")
-	require.Regexp(t, `^seed 7\n… 13 lines\nday 11\n(.*\n)*day 39$`, s.Given())
+	require.Regexp(t, `^seed 7\n… 13 lines omitted\nday 11\n(.*\n)*day 39$`, s.Given())
 }
 
 func TestWordsAreATextOrAString(t *testing.T) {

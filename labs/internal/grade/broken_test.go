@@ -68,17 +68,17 @@ func TestBadFilesGetAMessage(t *testing.T) {
 		points int
 		says   string
 	}{
-		"does not compile": {files{"code/do.go": solution + "\nvar _ = x"}, nil, 0, "code/do.go:3:9: undefined: x.*Correct this"},
+		"does not compile": {files{"code/do.go": solution + "\nvar _ = x"}, nil, 0, "code/do.go:3:9: undefined: x.*Fix this"},
 		"no receiver":      {files{"code/do.go": solution + "\nfunc () helper() {}"}, nil, 0, "does not compile.*no receiver"},
-		"another package":  {files{"code/do.go": "package other"}, nil, 0, "Keep the line `package"},
+		"another package":  {files{"code/do.go": "package other"}, nil, 0, "Do not change the `package"},
 		"missing file":     {files{}, nil, 0, "missing: open code/do.go.*labs pack"},
 		"huge file":        {files{"code/do.go": strings.Repeat(" ", 2<<20)}, nil, 0, "at most 1048576 bytes"},
 		"embeds files":     {files{"code/do.go": `package code; import _ "embed"`}, nil, 0, "This file may import bytes"},
-		"new file":         {files{"code/do.go": solution + "\nvar _ = f", "code/f.go": "package code; func f() {}"}, nil, 0, `undefined: f.*"code/f.go" do not count.*helpers belong`},
-		"edited tests":     {files{"code/do.go": wrong, "lab/variant_test.go": "package lab", "code/do_test.go": "package code"}, nil, 0, `check -run TestDo.*_test.go" do not count`},
-		"changed go.mod":   {files{"code/do.go": solution, "go.mod": "module other"}, nil, 1, `"go.mod" do not count`},
-		"invented variant": {files{"code/do.go": solution, lab.StateFile: `{"values": {"n": -1}}`}, nil, 0, "Use the assignment as you have received it"},
-		"wrong key":        {files{"code/do.go": solution, lab.StateFile: `{"values": {"n": 1}}`}, key, 1, "is this the key of that assignment"},
+		"new file":         {files{"code/do.go": solution + "\nvar _ = f", "code/f.go": "package code; func f() {}"}, nil, 0, `undefined: f.*"code/f.go" are not graded.*helper functions`},
+		"edited tests":     {files{"code/do.go": wrong, "lab/variant_test.go": "package lab", "code/do_test.go": "package code"}, nil, 0, `check -run TestDo.*_test.go" are not graded`},
+		"changed go.mod":   {files{"code/do.go": solution, "go.mod": "module other"}, nil, 1, `"go.mod" are not graded`},
+		"invented variant": {files{"code/do.go": solution, lab.StateFile: `{"values": {"n": -1}}`}, nil, 0, "exactly as you received it"},
+		"wrong key":        {files{"code/do.go": solution, lab.StateFile: `{"values": {"n": 1}}`}, key, 1, "was made with this key"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := graded(t, g, c.files, c.key)
@@ -118,8 +118,8 @@ func TestBadCodeCostsOnlyItsOwnTest(t *testing.T) {
 	cases := []struct{ test, status, says string }{
 		{"Panics", "failed", "panic: runtime error: index out of range"},
 		{"Forks", "failed", "use a goroutine"},
-		{"FillsMemory", "memory", "allocates without end"},
-		{"Prints", "output", "remove the lines that print"},
+		{"FillsMemory", "memory", "keeps allocating"},
+		{"Prints", "output", "remove your debugging output"},
 		{"Deletes", "failed", "no such file"},
 		{"RunsNoTest", "vanished", "before the test had passed"},
 		{"TellsTheSeed", "failed", "-test.count=1"},
@@ -139,7 +139,7 @@ func TestBadCodeCostsOnlyItsOwnTest(t *testing.T) {
 	}
 	require.Equal(t, 1, r.Points())
 	require.FileExists(t, filepath.Join(g.Root, "go.mod"))
-	require.Contains(t, r.Part(report.Hidden).Items[0].Output, "try seeds of your own")
+	require.Contains(t, r.Part(report.Hidden).Items[0].Output, "try some seeds of your own")
 	require.NotContains(t, fmt.Sprint(r), fmt.Sprint(key.Seed(g.Lab.ID, "ann", 0)))
 }
 

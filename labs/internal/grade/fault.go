@@ -26,7 +26,11 @@ import (
 // student names the rule and the function, and writes a test.
 
 // The points of a fault.
-const rulePoints, placePoints, testPoints = 30, 30, 40
+const (
+	rulePoints  = 30
+	placePoints = 30
+	testPoints  = 40
+)
 
 // Fault is a planted bug in a function of a lab.
 type Fault struct {
@@ -62,16 +66,20 @@ func (g Grader) Faults() (faults []Fault, err error) {
 			if !slices.Contains(t.Bugs, b.ID) || slices.Contains(g.Lab.Mutants.Bugs, b.ID) {
 				continue
 			}
-			src, _ := reference.Read(b.Package + "/" + b.File) // verify reports a bug without its file
+			src, _ := reference.Read(b.Path()) // if the file is missing, the verify command reports it
 			place := slices.IndexFunc(near, func(function string) bool {
 				text, _ := cutter.Text(src, function) // it may be in another file
 				return strings.Contains(text, strings.TrimSpace(b.Find))
 			})
-			rule := slices.IndexFunc(rules, func(m []string) bool { return strings.TrimPrefix(m[2], "regression ") == b.Name() })
-			if place >= 0 && rule >= 0 {
-				m := rules[rule]
-				faults = append(faults, Fault{b, m[1], near[place], near, lang.Text{EN: m[2], ZH: m[3]}})
+			rule := slices.IndexFunc(rules, func(m []string) bool {
+				return strings.TrimPrefix(m[2], "regression ") == b.Name()
+			})
+			if place < 0 || rule < 0 {
+				continue
 			}
+			m := rules[rule]
+			name := lang.Text{EN: m[2], ZH: m[3]}
+			faults = append(faults, Fault{Bug: b, Rule: m[1], Place: near[place], Near: near, ruleName: name})
 		}
 	}
 	if len(faults) == 0 {
@@ -93,7 +101,7 @@ func (g Grader) FaultOf(key course.Key, student string) (Fault, error) {
 // of the student: what a test of a task tells can be looked up in that test.
 func (g Grader) History(ctx context.Context, f Fault, seed uint64) (explain.Case, error) {
 	o := overlay.New(g.Root)
-	if err := o.Replace(f.Bug.Package+"/"+f.Bug.File, f.Bug.Find, f.Bug.Replace); err != nil {
+	if err := f.Bug.Plant(o); err != nil {
 		return explain.Case{}, err
 	}
 	binary, err := runner.Build(ctx, o, g.Lab.Folder, runner.Options{In: g.In})
@@ -110,12 +118,15 @@ func (g Grader) History(ctx context.Context, f Fault, seed uint64) (explain.Case
 	}
 	for _, run := range runs {
 		result, err := binary.Run(ctx, run[0], g.Limits, run[1:]...)
-		if c, _ := explain.Find(result.Output); err != nil || strings.HasPrefix(c.Rule, f.ruleName.In(g.In)) {
+		if err != nil {
+			return explain.Case{}, err
+		}
+		if c, _ := explain.Find(result.Output); strings.HasPrefix(c.Rule, f.ruleName.In(g.In)) {
 			c.Rule = ""
-			return c, err
+			return c, nil
 		}
 	}
-	return explain.Case{}, fmt.Errorf("grade: no test shows %s", f.Bug.ID)
+	return explain.Case{}, fmt.Errorf("grade: no test reveals the bug %s", f.Bug.ID)
 }
 
 // fault grades the two answers, and the learner's own test with the fault as its only mutant.
@@ -129,30 +140,43 @@ func (g Grader) fault(ctx context.Context, s Submission, r *report.Report) error
 	if err := json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), &given); err != nil {
 		r.Notes = append(r.Notes, g.say(texts.NoAnswers, g.Lab.Questions.File, err))
 	}
-	add := func(number string, name lang.Text, answer, right string, points, most int) {
-		item := report.Item{Number: g.Lab.ID + number, Name: g.say(name, answer, right), Points: points, Max: most,
-			Status: string(runner.Failed), Tags: []string{report.Question}}
+	addAnswer := func(number string, name lang.Text, answer, right string, partial, full int) {
+		item := report.Item{
+			Number: g.Lab.ID + number,
+			Name:   g.say(name, answer, right),
+			Points: partial,
+			Max:    full,
+			Status: string(runner.Failed),
+			Tags:   []string{report.Question},
+		}
 		if strings.EqualFold(strings.TrimSpace(answer), right) {
-			item.Status, item.Points = string(runner.Passed), most
+			item.Status = string(runner.Passed)
+			item.Points = full
 		}
 		r.Items = append(r.Items, item)
 	}
-	near := 0
+	nearPoints := 0
 	if slices.Contains(f.Near, given.Place) {
-		near = placePoints / 2
+		nearPoints = placePoints / 2
 	}
-	add(".f1", texts.FaultRule, given.Rule, f.Rule, 0, rulePoints)
-	add(".f2", texts.FaultPlace, given.Place, f.Place, near, placePoints)
-	g.Lab.Mutants.Bugs, g.Lab.Mutants.Drawn, g.Lab.Mutants.Points = []string{f.Bug.ID}, 1, testPoints
+	addAnswer(".f1", texts.FaultRule, given.Rule, f.Rule, 0, rulePoints)
+	addAnswer(".f2", texts.FaultPlace, given.Place, f.Place, nearPoints, placePoints)
+
+	// g is a copy, so the caller does not see these changes.
+	g.Lab.Mutants.Bugs = []string{f.Bug.ID}
+	g.Lab.Mutants.Drawn = 1
+	g.Lab.Mutants.Points = testPoints
 	return g.mutants(ctx, s, r)
 }
 
 // Told returns the parts of a failure that are not empty, each beside its label.
-func (g Grader) Told(c explain.Case) (text string) {
+func (g Grader) FormatCase(c explain.Case) (text string) {
+	const labelWidth = 10
 	labels := []lang.Text{texts.Given, texts.Expected, texts.Got, texts.Rule}
 	for i, part := range []string{c.Given, c.Expected, c.Got, c.Rule} {
 		if part != "" {
-			text += lang.Pad(labels[i].In(g.In), 10) + strings.ReplaceAll(part, "\n", "\n"+lang.Pad("", 10)) + "\n"
+			part = strings.ReplaceAll(part, "\n", "\n"+lang.Pad("", labelWidth))
+			text += lang.Pad(labels[i].In(g.In), labelWidth) + part + "\n"
 		}
 	}
 	return text

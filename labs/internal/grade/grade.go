@@ -131,7 +131,8 @@ func (g Grader) code(ctx context.Context, s Submission, r *report.Report) error 
 	}
 	for _, t := range trials {
 		if binary == nil {
-			t.Status, t.Output = statusRefused, refusal+"\n"+g.say(texts.PackAgain)
+			t.Status = statusRefused
+			t.Output = refusal + "\n" + g.say(texts.PackAgain)
 		} else if err := g.run(ctx, binary, &t); err != nil {
 			return err
 		}
@@ -165,8 +166,13 @@ func (g Grader) hidden(s Submission) (trials []trial) {
 	h := g.Lab.Hidden
 	for i := range h.Seeds {
 		trials = append(trials, trial{
-			Item: report.Item{Number: fmt.Sprintf("%s.h%d", g.Lab.ID, i+1), Name: g.say(texts.HiddenSeed, h.Test),
-				Max: share(h.Points, h.Seeds, i), Hidden: true, Tags: []string{report.Hidden}},
+			Item: report.Item{
+				Number: fmt.Sprintf("%s.h%d", g.Lab.ID, i+1),
+				Name:   g.say(texts.HiddenSeed, h.Test),
+				Max:    share(h.Points, h.Seeds, i),
+				Hidden: true,
+				Tags:   []string{report.Hidden},
+			},
 			tests: slices.Concat(g.Lab.Variant.Tests, g.Lab.Checkpoint().Tests),
 			flags: []string{fmt.Sprintf("-lab.seed=%d", s.Key.Seed(g.Lab.ID, s.Student, i))},
 		})
@@ -180,7 +186,7 @@ func (g Grader) build(ctx context.Context, o *overlay.Overlay, refusal string) (
 		return nil, refusal, nil
 	}
 	binary, err := runner.Build(ctx, o, g.Lab.Folder, runner.Options{Proof: true, In: g.In, Sandbox: g.Sandbox})
-	if refused := (*runner.BuildError)(nil); errors.As(err, &refused) {
+	if refused, ok := errors.AsType[*runner.BuildError](err); ok {
 		refusal = fmt.Sprintf("%s\n%.*s", g.say(texts.NotBuilt), maxReason, strings.TrimSpace(refused.Output))
 		if strings.Contains(refused.Output, "found packages") {
 			refusal += "\n" + g.say(texts.KeepPackage)
@@ -197,7 +203,8 @@ func (g Grader) run(ctx context.Context, binary *runner.Binary, t *trial) error 
 		if err != nil {
 			return err
 		}
-		if t.Status = string(result.Status); result.Status != runner.Passed {
+		t.Status = string(result.Status)
+		if result.Status != runner.Passed {
 			t.Output = g.failure(test.Name, result, t.Hidden)
 			return nil
 		}
@@ -225,15 +232,15 @@ func Reason(result runner.Result, in lang.Language) string {
 	case runner.Todo:
 		return fmt.Sprintf(texts.StillTodo.In(in), result.Task)
 	case runner.TimedOut:
-		return fmt.Sprintf(texts.NoEnd.In(in), result.Elapsed.Round(time.Second))
-	case runner.TooMuch:
-		return texts.TooMuch.In(in)
+		return fmt.Sprintf(texts.StillRunning.In(in), result.Elapsed.Round(time.Second))
+	case runner.TooMuchOutput:
+		return texts.TooMuchOutput.In(in)
 	case runner.Vanished:
 		return texts.NotPassed.In(in)
 	case runner.Tampered:
 		return texts.Tampered.In(in)
-	case runner.TooBig:
-		return texts.TooBig.In(in)
+	case runner.OutOfMemory:
+		return texts.OutOfMemory.In(in)
 	}
 	if strings.Contains(result.Output, "fork/exec ") {
 		return texts.NoProcesses.In(in)
@@ -241,13 +248,14 @@ func Reason(result runner.Result, in lang.Language) string {
 	if found, ok := explain.Find(result.Output); ok {
 		return strings.TrimSpace(found.String())
 	}
+	const maxLines = 12
 	lines := strings.Split(strings.TrimSpace(result.Output), "\n")
 	for i, line := range lines {
 		if strings.HasPrefix(strings.TrimSpace(line), "panic: ") || strings.HasPrefix(line, "fatal error: ") {
-			return strings.Join(lines[i:min(len(lines), i+12)], "\n")
+			return strings.Join(lines[i:min(len(lines), i+maxLines)], "\n")
 		}
 	}
-	return strings.Join(lines[max(0, len(lines)-12):], "\n")
+	return strings.Join(lines[max(0, len(lines)-maxLines):], "\n")
 }
 
 // OpenSeed is the seed of a student's question. Students can compute it.

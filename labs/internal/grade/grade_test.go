@@ -126,9 +126,9 @@ func TestReasonIsTheUsefulPartOfTheOutput(t *testing.T) {
 		result runner.Result
 		want   string
 	}{
-		{runner.Result{Status: runner.Todo, Task: "2A.2"}, "task 2A.2 is still to be written"},
+		{runner.Result{Status: runner.Todo, Task: "2A.2"}, "task 2A.2 has not been written yet"},
 		{runner.Result{Status: runner.TimedOut}, "an endless loop"},
-		{runner.Result{Status: runner.TooMuch}, "printed more"},
+		{runner.Result{Status: runner.TooMuchOutput}, "printed more"},
 		{runner.Result{Status: runner.Vanished, Output: "--- PASS"}, "before the test had passed"},
 		{runner.Result{Status: runner.Failed, Output: "    x_test.go:1: \n        given     a\n        expected  b\n        got       c\n        rule      d\n"}, "given     a\nexpected  b\ngot       c\nrule      d"},
 		{runner.Result{Status: runner.Failed, Output: "=== RUN   TestX\n--- FAIL: TestX\npanic: runtime error: index out of range\n\ngoroutine 7\n"}, "panic: runtime error: index out of range"},

@@ -18,11 +18,20 @@ var harmless = []string{
 }
 
 // forTests are what the labs' own tests are written with.
-var forTests = []string{"context", "testing/synctest", "github.com/stretchr/testify/assert", "github.com/stretchr/testify/require"}
+var forTests = []string{
+	"context",
+	"testing/synctest",
+	"github.com/stretchr/testify/assert",
+	"github.com/stretchr/testify/require",
+}
 
 // startProcesses are packages that the capstone's helpers use. Its sandbox allows processes, so a submission must
 // not be able to choose their commands.
-var startProcesses = []string{"insideetcd/ch01-intro/support/testenv", "insideetcd/final/localcluster", "insideetcd/labs/internal/runner"}
+var startProcesses = []string{
+	"insideetcd/ch01-intro/support/testenv",
+	"insideetcd/final/localcluster",
+	"insideetcd/labs/internal/runner",
+}
 
 // Forbidden returns a refusal if a learner's file imports a package that it may not. An exercise about an
 // algorithm needs neither the system nor package unsafe.
@@ -64,12 +73,16 @@ func (g Grader) allowedImports(file string) ([]string, error) {
 			if err != nil {
 				return nil, err
 			}
-			allowed = append(allowed, slices.DeleteFunc(used, func(p string) bool {
-				return !strings.HasPrefix(p, "insideetcd/") || slices.Contains(startProcesses, p)
-			})...)
+			for _, p := range used {
+				if strings.HasPrefix(p, "insideetcd/") && !slices.Contains(startProcesses, p) {
+					allowed = append(allowed, p)
+				}
+			}
 		}
 	}
-	return slices.Compact(slices.Sorted(slices.Values(append(allowed, harmless...)))), nil
+	allowed = append(allowed, harmless...)
+	slices.Sort(allowed)
+	return slices.Compact(allowed), nil
 }
 
 func (g Grader) importsOfReference(file string) ([]string, error) {

@@ -20,7 +20,8 @@ func (g Grader) mutants(ctx context.Context, s Submission, r *report.Report) err
 	if m.File == "" {
 		return nil
 	}
-	o, refusal := overlay.New(g.Root), ""
+	o := overlay.New(g.Root)
+	var refusal string
 	if err := g.Lab.AddOwnTest(o, s.Files); err != nil {
 		refusal = texts.Of(err, g.In)
 	} else {
@@ -38,9 +39,15 @@ func (g Grader) mutants(ctx context.Context, s Submission, r *report.Report) err
 		m.Bugs = s.Key.Mutants(g.Lab, s.Student)
 	}
 	for i, id := range m.Bugs {
-		item := report.Item{Number: fmt.Sprintf("%s.m%d", g.Lab.ID, i+1), Name: g.say(texts.Mutant, id), Max: share(m.Points, len(m.Bugs), i), Tags: []string{report.Mutant}}
+		item := report.Item{
+			Number: fmt.Sprintf("%s.m%d", g.Lab.ID, i+1),
+			Name:   g.say(texts.Mutant, id),
+			Max:    share(m.Points, len(m.Bugs), i),
+			Tags:   []string{report.Mutant},
+		}
 		if onReference.Status != runner.Passed {
-			item.Status, item.Output = string(onReference.Status), g.say(texts.PassFirst, strings.Join(m.Helpers, ", "), onReference.Output)
+			item.Status = string(onReference.Status)
+			item.Output = g.say(texts.PassFirst, strings.Join(m.Helpers, ", "), onReference.Output)
 		} else if err := g.killMutant(ctx, o, all, id, &item); err != nil {
 			return err
 		}
@@ -66,13 +73,15 @@ func (g Grader) runOwnTest(ctx context.Context, o *overlay.Overlay, refusal stri
 	return result, err
 }
 
-func (g Grader) killMutant(ctx context.Context, o *overlay.Overlay, all []bugs.Bug, id string, item *report.Item) error {
+func (g Grader) killMutant(
+	ctx context.Context, o *overlay.Overlay, all []bugs.Bug, id string, item *report.Item,
+) error {
 	selected, err := bugs.Select(all, []string{id})
 	if err != nil {
 		return err
 	}
-	bug, planted := selected[0], o.Clone()
-	if err := planted.Replace(bug.Package+"/"+bug.File, bug.Find, bug.Replace); err != nil {
+	planted := o.Clone()
+	if err := selected[0].Plant(planted); err != nil {
 		return err
 	}
 	result, err := g.runOwnTest(ctx, planted, "")
@@ -81,11 +90,17 @@ func (g Grader) killMutant(ctx context.Context, o *overlay.Overlay, all []bugs.B
 	}
 	switch {
 	case result.Status == runner.Passed:
-		item.Status, item.Output = "survived", g.say(texts.Survived, bug.ID, g.Lab.ReadmeFile(g.In))
-	case result.Status == runner.Failed && !strings.Contains(result.Output, "panic: "):
-		item.Status, item.Points = string(runner.Passed), item.Max
+		item.Status = "survived"
+		item.Output = g.say(texts.Survived, id, g.Lab.ReadmeFile(g.In))
+	case failedByAssertion(result):
+		item.Status = string(runner.Passed)
+		item.Points = item.Max
 	default:
-		item.Status, item.Output = string(result.Status), g.say(texts.ByAssertion, result.Output)
+		item.Status = string(result.Status)
+		item.Output = g.say(texts.ByAssertion, result.Output)
 	}
 	return nil
+}
+func failedByAssertion(result runner.Result) bool {
+	return result.Status == runner.Failed && !strings.Contains(result.Output, "panic: ")
 }

@@ -27,7 +27,8 @@ func (g Grader) notes(s Submission) []string {
 	}
 	graded, _ := g.Lab.Submitted(g.Root) // addFiles reports the error
 	if ignored := g.ignored(s.Files, graded); len(ignored) > 0 {
-		notes = append(notes, g.say(texts.Ignored, strings.Join(ignored, ", "))+g.say(texts.OnlyThese, strings.Join(graded, "\n  ")))
+		note := g.say(texts.Ignored, strings.Join(ignored, ", "))
+		notes = append(notes, note+g.say(texts.OnlyThese, strings.Join(graded, "\n  ")))
 	}
 	if places := g.unusual(s.Files, graded); len(places) > 0 {
 		notes = append(notes, g.say(texts.Unusual, strings.Join(places, ", ")))
@@ -47,7 +48,7 @@ func (g Grader) differences(s Submission) (notes []string) {
 	if !maps.Equal(state.Values, s.Values) {
 		notes = append(notes, g.say(texts.OtherValues, s.Values, state.Values))
 	}
-	if state.OfOtherCommit(g.Root) {
+	if state.FromOtherCommit(g.Root) {
 		notes = append(notes, g.say(texts.OtherCommit, module.Commit(g.Root), state.Commit))
 	}
 	return notes
@@ -57,7 +58,7 @@ func (g Grader) differences(s Submission) (notes []string) {
 func (g Grader) renamed(s Submission, items []report.Item) []string {
 	state, _ := lab.ReadState(s.Files) // a submission needs none
 	refused := slices.ContainsFunc(items, func(i report.Item) bool { return i.Status == statusRefused })
-	if !refused || !state.OfOtherCommit(g.Root) {
+	if !refused || !state.FromOtherCommit(g.Root) {
 		return nil
 	}
 	return []string{g.say(texts.Renamed, state.Commit)}
@@ -74,7 +75,8 @@ func (g Grader) unusual(submitted fs.FS, graded []string) (places []string) {
 	for _, file := range graded {
 		usual := constructs(os.DirFS(g.Root), file)
 		for _, c := range constructs(submitted, file) {
-			if !slices.ContainsFunc(usual, func(u cutter.Construct) bool { return u.Kind == c.Kind && u.In == c.In }) {
+			same := func(u cutter.Construct) bool { return u.Kind == c.Kind && u.In == c.In }
+			if !slices.ContainsFunc(usual, same) {
 				places = append(places, fmt.Sprintf("%s:%d %s", path.Base(file), c.Line, c.Kind))
 			}
 		}
@@ -90,8 +92,8 @@ func (g Grader) ignored(submitted fs.FS, graded []string) []string {
 	_ = g.Lab.Assign(given, state.Values) // wrong values have their own message
 	names := []string{"go.mod"}
 	for _, file := range graded {
-		beside, _ := fs.Glob(submitted, path.Dir(file)+"/*.go") // the pattern is valid
-		names = append(names, beside...)
+		siblings, _ := fs.Glob(submitted, path.Dir(file)+"/*.go") // the pattern is valid
+		names = append(names, siblings...)
 	}
 	slices.Sort(names)
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool {

@@ -1,7 +1,6 @@
 package grade
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -19,10 +18,19 @@ import (
 )
 
 // Question is asked in an oral examination. Shown is what the student looks at.
-type Question struct{ Asked, Shown, Answer string }
+type Question struct {
+	Asked  string // what the teacher asks
+	Shown  string // the code or trace that the student looks at
+	Answer string // the expected answer, for the teacher
+}
 
 // Oral returns five questions: one about a function of the student, three about what the student's code does without
 // one of its parts, and one about the student's trace. Unfinished code gets more of the last kind.
+const oralQuestions = 5
+
+// Oral returns five questions about a student's work. One asks the student to explain one of their
+// functions, three are about what their code does if a statement or condition is left out, and one is
+// about their trace. If the code is unfinished, questions about the trace make up the difference.
 func (g Grader) Oral(ctx context.Context, s Submission) ([]Question, error) {
 	random := rand.New(rand.NewPCG(s.Key.Secret(g.Lab.ID, s.Student, "oral"), 0))
 	questions, err := g.aboutCode(ctx, s, random)
@@ -36,11 +44,17 @@ func (g Grader) Oral(ctx context.Context, s Submission) ([]Question, error) {
 	for i, asked := range g.Lab.Questions.Asked {
 		trace += fmt.Sprintf("\n%d. %s", i+1, asked.In(g.In))
 	}
-	given, _ := readAnswers(s.Files, path.Join(g.Lab.Folder, g.Lab.Questions.File)) // they may be missing
-	given = append(given, make([]string, len(right))...)
-	for _, i := range random.Perm(len(right))[:min(5-len(questions), len(right))] {
-		questions = append(questions, Question{g.say(texts.OralTrace, i+1), trace, g.say(texts.OralGiven, right[i], given[i])})
-		trace = "" // it is shown once
+	given, _ := readAnswers(s.Files, path.Join(g.Lab.Folder, g.Lab.Questions.File))
+	given = append(given, make([]string, len(right))...) // treat missing answers as empty
+
+	needed := min(oralQuestions-len(questions), len(right))
+	for _, i := range random.Perm(len(right))[:needed] {
+		questions = append(questions, Question{
+			Asked:  g.say(texts.OralTrace, i+1),
+			Shown:  trace,
+			Answer: g.say(texts.OralGiven, right[i], given[i]),
+		})
+		trace = "" // show the trace only once
 	}
 	return questions, nil
 }
@@ -49,9 +63,12 @@ func (g Grader) Oral(ctx context.Context, s Submission) ([]Question, error) {
 func (g Grader) aboutCode(ctx context.Context, s Submission, random *rand.Rand) (questions []Question, err error) {
 	o, refusal := g.addFiles(s.Files)
 	written := o.Clone()
+	if err := g.Lab.Assign(o, s.Values); err != nil {
+		return nil, nil // the grade command reports what is wrong with the submission
+	}
 	parts, err := g.Lab.Optional(o)
-	if err = cmp.Or(err, g.Lab.Assign(o, s.Values)); err != nil {
-		return nil, nil // grade says what is wrong with the submission
+	if err != nil {
+		return nil, nil // likewise
 	}
 	binary, _, err := g.build(ctx, o, refusal)
 	if binary == nil {
@@ -67,16 +84,26 @@ func (g Grader) aboutCode(ctx context.Context, s Submission, random *rand.Rand) 
 		c, err := g.without(ctx, binary, part)
 		if err != nil {
 			return nil, err
-		} else if c.Rule == "" || slices.Contains(rules, c.Rule) {
+		}
+		if c.Rule == "" || slices.Contains(rules, c.Rule) {
 			continue
 		}
-		function, _, _ := strings.Cut(part.Name, ":")
-		if rules = append(rules, c.Rule); len(rules) == 1 {
-			questions = append(questions, Question{g.say(texts.OralExplain, function), g.source(written, function), part.Task.Text.In(g.In)})
-		} else if len(rules) == 3 {
-			return append(questions, Question{g.say(texts.OralWhich), g.Told(explain.Case{Given: c.Given, Expected: c.Expected, Got: c.Got}), part.Name + "\n" + c.Rule}), nil
+		rules = append(rules, c.Rule)
+
+		switch len(rules) {
+		case 1: // start by having the student explain the whole function
+			function, _, _ := strings.Cut(part.Name, ":")
+			questions = append(questions, Question{
+				Asked:  g.say(texts.OralExplain, function),
+				Shown:  g.source(written, function),
+				Answer: part.Task.Text.In(g.In),
+			})
+		case 3: // finish with the reverse question: show the failure, and ask for the part
+			answer := part.Name + "\n" + c.Rule
+			c.Rule = ""
+			return append(questions, Question{g.say(texts.OralWhich), g.FormatCase(c), answer}), nil
 		}
-		questions = append(questions, Question{g.say(texts.OralWithout), part.Name, g.Told(c)})
+		questions = append(questions, Question{g.say(texts.OralWithout), part.Name, g.FormatCase(c)})
 	}
 	return questions, nil
 }
@@ -85,14 +112,18 @@ func (g Grader) aboutCode(ctx context.Context, s Submission, random *rand.Rand) 
 func (g Grader) without(ctx context.Context, binary *runner.Binary, part lab.Part) (explain.Case, error) {
 	for _, test := range part.Task.Tests {
 		result, err := binary.Run(ctx, test.Name, g.Limits, part.Name)
-		if err == nil && result.Status == runner.Passed {
+		if err != nil {
+			return explain.Case{}, err
+		}
+		if result.Status == runner.Passed {
 			continue
 		}
-		c, _ := explain.Find(result.Output)
-		if whole, errWhole := binary.Run(ctx, test.Name, g.Limits); whole.Status != runner.Passed {
-			return explain.Case{}, cmp.Or(err, errWhole)
+		complete, err := binary.Run(ctx, test.Name, g.Limits)
+		if complete.Status != runner.Passed {
+			return explain.Case{}, err
 		}
-		return c, err
+		c, _ := explain.Find(result.Output)
+		return c, nil
 	}
 	return explain.Case{}, nil
 }

@@ -19,7 +19,9 @@ import (
 )
 
 // Ask runs the reference with the student's open seed. It returns the trace and the correct answers.
-func Ask(ctx context.Context, root string, l lab.Lab, student string, in lang.Language) (trace string, answers []string, err error) {
+func Ask(
+	ctx context.Context, root string, l lab.Lab, student string, in lang.Language,
+) (trace string, answers []string, err error) {
 	binary, err := runner.Build(ctx, overlay.New(root), l.Folder, runner.Options{In: in})
 	if err != nil {
 		return "", nil, err
@@ -35,18 +37,20 @@ func (g Grader) ask(ctx context.Context, student string) (trace string, answers 
 	return ask(ctx, g.Reference, g.Lab, student)
 }
 
-func ask(ctx context.Context, binary *runner.Binary, l lab.Lab, student string) (trace string, answers []string, err error) {
-	result, err := binary.Run(ctx, l.Questions.Test, runner.Limits{}, fmt.Sprintf("-lab.seed=%d", OpenSeed(l.ID, student)))
+func ask(ctx context.Context, binary *runner.Binary, l lab.Lab, student string) (string, []string, error) {
+	test := l.Questions.Test
+	result, err := binary.Run(ctx, test, runner.Limits{}, fmt.Sprintf("-lab.seed=%d", OpenSeed(l.ID, student)))
 	if err != nil {
 		return "", nil, err
 	}
 	before, after, found := strings.Cut(result.Output, explain.AnswersMark)
 	if result.Status != runner.Passed || !found {
-		return "", nil, fmt.Errorf("grade: %s of the reference is %s:\n%s", l.Questions.Test, result.Status, result.Output)
+		return "", nil, fmt.Errorf("grade: %s printed no answers (status %s):\n%s", test, result.Status, result.Output)
 	}
+	var answers []string
 	line, _, _ := strings.Cut(after, "\n")
 	if err := json.Unmarshal([]byte(line), &answers); err != nil {
-		return "", nil, fmt.Errorf("grade: the answers of %s: %w", l.Questions.Test, err)
+		return "", nil, fmt.Errorf("grade: decoding the answers of %s: %w", test, err)
 	}
 	if len(answers) != len(l.Questions.Asked) {
 		return "", nil, fmt.Errorf("grade: %d answers to %d questions", len(answers), len(l.Questions.Asked))
@@ -58,7 +62,8 @@ func ask(ctx context.Context, binary *runner.Binary, l lab.Lab, student string) 
 func clean(output string) string {
 	var b strings.Builder
 	for line := range strings.Lines(output) {
-		if strings.HasPrefix(line, "=== ") || strings.Contains(line, "_test.go:") && strings.HasSuffix(strings.TrimSpace(line), ":") {
+		isPosition := strings.Contains(line, "_test.go:") && strings.HasSuffix(strings.TrimSpace(line), ":")
+		if isPosition || strings.HasPrefix(line, "=== ") {
 			continue
 		}
 		b.WriteString(strings.TrimPrefix(line, "        "))
@@ -78,16 +83,23 @@ func (g Grader) questions(ctx context.Context, s Submission, r *report.Report) e
 		return err
 	}
 	for i, asked := range q.Asked {
-		item := report.Item{Number: fmt.Sprintf("%s.q%d", g.Lab.ID, i+1), Name: asked.In(g.In), Max: share(q.Points, len(q.Asked), i), Tags: []string{report.Question}}
+		item := report.Item{
+			Number: fmt.Sprintf("%s.q%d", g.Lab.ID, i+1),
+			Name:   asked.In(g.In),
+			Max:    share(q.Points, len(q.Asked), i),
+			Status: string(runner.Failed),
+			Tags:   []string{report.Question},
+		}
 		switch {
 		case problem != nil:
-			item.Status, item.Output = string(runner.Failed), g.say(texts.NoAnswers, q.File, problem)
+			item.Output = g.say(texts.NoAnswers, q.File, problem)
 		case i >= len(given) || given[i] == "":
 			item.Status = string(runner.Todo)
 		case strings.EqualFold(given[i], right[i]):
-			item.Status, item.Points = string(runner.Passed), item.Max
+			item.Status = string(runner.Passed)
+			item.Points = item.Max
 		default:
-			item.Status, item.Output = string(runner.Failed), g.say(texts.WrongAnswer, given[i])
+			item.Output = g.say(texts.WrongAnswer, given[i])
 		}
 		r.Items = append(r.Items, item)
 	}

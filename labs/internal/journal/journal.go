@@ -28,7 +28,7 @@ func Open[T any](file, version string) *Journal[T] {
 	var kept content[T]
 	text, _ := os.ReadFile(file)
 	if json.Unmarshal(text, &kept) != nil || kept.Version != version || kept.Results == nil {
-		kept = content[T]{version, map[string]T{}}
+		kept = content[T]{Version: version, Results: map[string]T{}}
 	}
 	return &Journal[T]{file: file, kept: kept}
 }

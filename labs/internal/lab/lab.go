@@ -41,15 +41,27 @@ type Lab struct {
 
 // Task is a part of a lab.
 type Task struct {
-	ID        string      `json:"id"`    // e.g. "2A.1"
-	Walks     []string    `json:"walks"` // to read first, e.g. "ch02-raft/book/2.1"
-	Functions []Function  `json:"functions"`
-	Data      string      `json:"data"` // instead of functions: a text file that the tests embed, from the root
-	Tests     []Test      `json:"tests"`
-	Hints     []lang.Text `json:"hints"` // a question, the invariant, an outline
-	Bugs      []string    `json:"bugs"`  // planted bugs of this kind
+	ID string `json:"id"`
 
-	Title, Text lang.Text `json:"-"` // from the lab's Readme
+	Walks []string `json:"walks"`
+
+	// Functions lists the functions that the student writes.
+	Functions []Function `json:"functions"`
+
+	// Data is set instead of Functions if the student writes a text file, which the tests embed.
+	// It is the path of that file relative to the module root.
+	Data string `json:"data"`
+
+	Tests []Test `json:"tests"`
+
+	// Hints holds three increasingly specific hints: a question, the invariant, and an outline.
+	Hints []lang.Text `json:"hints"`
+
+	// Bugs lists the IDs of planted bugs that represent typical mistakes in this task.
+	Bugs []string `json:"bugs"`
+
+	// Title and Text are taken from the task's section in the lab's README.
+	Title, Text lang.Text `json:"-"`
 }
 
 // Function names a function of the reference; methods with their receiver.
@@ -143,8 +155,13 @@ func Find(root, id string) (Lab, error) {
 
 // Checkpoint is the last step of a lab: the hidden test, with the seeds that all learners have.
 func (l Lab) Checkpoint() Task {
-	return Task{ID: l.ID + ".c", Title: texts.Checkpoint, Text: texts.CheckpointText, Hints: texts.CheckpointHints,
-		Tests: []Test{{Name: l.Hidden.Test}}}
+	return Task{
+		ID:    l.ID + ".c",
+		Title: texts.Checkpoint,
+		Text:  texts.CheckpointText,
+		Hints: texts.CheckpointHints,
+		Tests: []Test{{Name: l.Hidden.Test}},
+	}
 }
 
 // Steps returns all that a learner's code has to pass, in order: the tasks, the variant, the checkpoint.
@@ -185,12 +202,13 @@ type File struct {
 
 // FunctionsOf returns the functions of one task, sorted.
 func (f File) FunctionsOf(task string) []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(f.Functions)), func(name string) bool { return f.Functions[name] != task })
+	names := slices.Sorted(maps.Keys(f.Functions))
+	return slices.DeleteFunc(names, func(name string) bool { return f.Functions[name] != task })
 }
 
 // Written returns all files that a learner of the lab writes in: Files, and then the data of the tasks. Such a
 // file counts as one function without a name.
-func (l Lab) Written(root string) ([]File, error) {
+func (l Lab) Editable(root string) ([]File, error) {
 	files, err := l.Files(root)
 	for _, t := range l.Tasks {
 		if t.Data != "" {
@@ -215,12 +233,8 @@ func (l Lab) Files(root string) ([]File, error) {
 			byPath[p].Functions[f.Func] = t.ID
 		}
 	}
-	var files []File
-	for _, f := range byPath {
-		files = append(files, f)
-	}
-	slices.SortFunc(files, func(a, b File) int { return strings.Compare(a.Path, b.Path) })
-	return files, nil
+	byName := func(a, b File) int { return strings.Compare(a.Path, b.Path) }
+	return slices.SortedFunc(maps.Values(byPath), byName), nil
 }
 
 // fileOf returns the path of the file that declares a function.
@@ -229,13 +243,14 @@ func fileOf(root string, f Function) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	name := f.Func[strings.Index(f.Func, ".")+1:] // without the receiver
 	for _, p := range paths {
 		src, err := os.ReadFile(p)
 		if err != nil {
 			return "", err
 		}
-		if name := f.Func[strings.Index(f.Func, ".")+1:]; !bytes.Contains(src, []byte(name+"(")) {
-			continue // parsing every file would slow down each check
+		if !bytes.Contains(src, []byte(name+"(")) {
+			continue
 		}
 		names, err := cutter.Functions(src)
 		if err != nil {
@@ -245,13 +260,13 @@ func fileOf(root string, f Function) (string, error) {
 			return path.Join(f.Package, filepath.Base(p)), nil
 		}
 	}
-	return "", fmt.Errorf("%s declares no %s", f.Package, f.Func)
+	return "", fmt.Errorf("%s does not declare %s", f.Package, f.Func)
 }
 
 // Cut empties the functions of the named tasks in o, or of all tasks if none is named. An emptied function
 // panics with runner.TodoMark and the ID of its task. Of a task's data only a comment is left.
 func (l Lab) Cut(o *overlay.Overlay, tasks ...string) error {
-	files, err := l.Written(o.Root)
+	files, err := l.Editable(o.Root)
 	if err != nil {
 		return err
 	}
@@ -299,14 +314,14 @@ func (l Lab) Graft(o *overlay.Overlay, donor string) error {
 	if err != nil {
 		return fmt.Errorf("lab: %w", err)
 	}
-	has, err := cutter.Functions(from)
+	donated, err := cutter.Functions(from)
 	if err != nil {
 		return err
 	}
 	for _, f := range files {
 		var names []string
 		for name := range f.Functions {
-			if slices.Contains(has, name) {
+			if slices.Contains(donated, name) {
 				names = append(names, name)
 			}
 		}

@@ -36,13 +36,13 @@ func (l Lab) Optional(o *overlay.Overlay) (parts []Part, err error) {
 					return nil, err
 				}
 				for _, name := range names {
-					parts = append(parts, Part{name, t})
+					parts = append(parts, Part{Name: name, Task: t})
 				}
 			}
 		}
 		o.Put(f.Path, src)
-		o.Put(path.Dir(f.Path)+"/zz_omitted.go", fmt.Appendf(nil, "%s\nimport \"os\"\nvar %s = os.Args[len(os.Args)-1]\n",
-			packageClause.Find(src), cutter.Omitted))
+		const declaration = "%s\nimport \"os\"\nvar %s = os.Args[len(os.Args)-1]\n"
+		o.Put(path.Dir(f.Path)+"/zz_omitted.go", fmt.Appendf(nil, declaration, packageClause.Find(src), cutter.Omitted))
 	}
 	return parts, nil
 }

@@ -4,7 +4,6 @@ import (
 	"archive/zip"
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -21,11 +20,15 @@ import (
 // the workspace.
 
 // maxFileBytes limits a file of a submission. A small zip file can hold gigabytes.
-const maxFileBytes = 1 << 20
+const (
+	maxFileBytes    = 1 << 20 // the size of one file
+	maxNameBytes    = 512     // the length of one name in a zip file
+	maxPathElements = 200_000 // the total number of path elements in a zip file's names
+)
 
 // Submitted returns the paths of all files that are graded.
 func (l Lab) Submitted(root string) ([]string, error) {
-	files, err := l.Written(root)
+	files, err := l.Editable(root)
 	paths := []string{path.Join(l.Folder, l.Mutants.File), path.Join(l.Folder, l.Questions.File)}
 	for _, f := range files {
 		paths = append(paths, f.Path)
@@ -50,13 +53,22 @@ func (l Lab) Pack(workspace fs.FS, s State) ([]byte, error) {
 
 // Zip returns a submission with these files.
 func Zip(files map[string][]byte, s State) ([]byte, error) {
+	state, err := json.Marshal(State{Lab: s.Lab, Commit: s.Commit, Student: s.Student, Values: s.Values})
+	if err != nil {
+		return nil, err
+	}
+
 	var packed bytes.Buffer
 	archive := zip.NewWriter(&packed)
-	state, err := json.Marshal(State{Lab: s.Lab, Commit: s.Commit, Student: s.Student, Values: s.Values})
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		err = errors.Join(err, addFile(archive, name, files[name]))
+		if err := addFile(archive, name, files[name]); err != nil {
+			return nil, err
+		}
 	}
-	err = errors.Join(err, addFile(archive, StateFile, state), archive.Close())
+	if err := addFile(archive, StateFile, state); err != nil {
+		return nil, err
+	}
+	err = archive.Close()
 	return packed.Bytes(), err
 }
 
@@ -74,24 +86,26 @@ func Open(name string) (fs.FS, io.Closer, error) {
 		return unwrap(folder.FS()), folder, nil
 	}
 	archive, err := zip.OpenReader(name)
-	if err == nil && !isModest(&archive.Reader) {
-		err = errors.Join(errors.New("it has too many or too long names"), archive.Close())
-	}
 	if err != nil {
 		return nil, nil, texts.Errorf(texts.NoSubmission, err)
+	}
+	if !namesWithinLimits(&archive.Reader) {
+		archive.Close()
+		return nil, nil, texts.Errorf(texts.NoSubmission, "it has too many file names, or they are too long")
 	}
 	return unwrap(archive), archive, nil
 }
 
 // isModest reports whether the folders of a zip file can be listed. One long name can stand for thousands.
-func isModest(archive *zip.Reader) bool {
-	folders := 0
+func namesWithinLimits(archive *zip.Reader) bool {
+	elements := 0
 	for _, f := range archive.File {
-		if folders += strings.Count(f.Name, "/") + strings.Count(f.Name, `\`) + 1; len(f.Name) > 512 {
+		if len(f.Name) > maxNameBytes {
 			return false
 		}
+		elements += strings.Count(f.Name, "/") + strings.Count(f.Name, `\`) + 1
 	}
-	return folders < 200_000
+	return elements < maxPathElements
 }
 
 // unwrap looks into the only folder or zip file of a submission. Students compress their whole workspace, and
@@ -106,12 +120,14 @@ func unwrap(files fs.FS) fs.FS {
 	}
 	only := entries[0].Name()
 	_, errLab := fs.Stat(files, only+"/labs")
-	if _, errTrack := fs.Stat(files, only+"/node.txt"); errLab == nil || errTrack == nil {
-		inner, _ := fs.Sub(files, only) // Stat has accepted the name
+	_, errTrack := fs.Stat(files, only+"/node.txt")
+	if errLab == nil || errTrack == nil {
+		inner, _ := fs.Sub(files, only) // cannot fail, since Stat accepted the name
 		return inner
 	}
 	content, _ := ReadFile(files, only)
-	if inner, err := zip.NewReader(bytes.NewReader(content), int64(len(content))); err == nil && isModest(inner) {
+	inner, err := zip.NewReader(bytes.NewReader(content), int64(len(content)))
+	if err == nil && namesWithinLimits(inner) {
 		return inner
 	}
 	return files
@@ -124,7 +140,7 @@ func ReadFile(files fs.FS, name string) ([]byte, error) {
 		return nil, err
 	}
 	if size := info.Size(); !info.Mode().IsRegular() || size < 0 || size > maxFileBytes {
-		return nil, fmt.Errorf("%s is not a file of at most %d bytes", name, maxFileBytes)
+		return nil, fmt.Errorf("%s is not a regular file of at most %d bytes", name, maxFileBytes)
 	}
 	return fs.ReadFile(files, name) // package zip refuses a file that is longer than its size
 }

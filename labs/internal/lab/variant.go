@@ -44,7 +44,8 @@ func (l Lab) Assign(o *overlay.Overlay, values Values) error {
 	}
 	for name, value := range values {
 		declaration := "var " + name + " = "
-		if err := o.Replace(l.Folder+"/variant_test.go", declaration+"0", declaration+strconv.Itoa(value)); err != nil {
+		err := o.Replace(l.Folder+"/variant_test.go", declaration+"0", declaration+strconv.Itoa(value))
+		if err != nil {
 			return err
 		}
 	}

@@ -56,7 +56,7 @@ func ReadState(files fs.FS) (State, error) {
 var commitID = regexp.MustCompile(`^[0-9a-f]{40,64}$`)
 
 // OfOtherCommit reports whether the workspace is known to come from another commit than the clone is at.
-func (s State) OfOtherCommit(clone string) bool {
+func (s State) FromOtherCommit(clone string) bool {
 	if !commitID.MatchString(s.Commit) {
 		return false
 	}
@@ -88,13 +88,23 @@ func (l Lab) Start(dir string, s State) error {
 		return err
 	}
 	starter := overlay.New(root)
-	if err := errors.Join(l.Cut(starter), l.CutMutant(starter), l.Assign(starter, s.Values), l.cutExcerpts(starter)); err != nil {
+	if err := l.Cut(starter); err != nil {
+		return err
+	}
+	if err := l.CutMutant(starter); err != nil {
+		return err
+	}
+	if err := l.Assign(starter, s.Values); err != nil {
+		return err
+	}
+	if err := l.cutExcerpts(starter); err != nil {
 		return err
 	}
 	if err := copyTree(starter, dir); err != nil {
 		return err
 	}
-	s.Lab, s.Commit = l.ID, module.Commit(root)
+	s.Lab = l.ID
+	s.Commit = module.Commit(root)
 	return s.Write(dir)
 }
 
@@ -103,7 +113,7 @@ func CheckNewDir(root, dir string) error {
 	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
 		return texts.Errorf(texts.DirNotEmpty, dir)
 	}
-	if inside, err := filepath.Rel(root, dir); err == nil && inside != ".." && !strings.HasPrefix(inside, ".."+string(filepath.Separator)) {
+	if rel, err := filepath.Rel(root, dir); err == nil && filepath.IsLocal(rel) {
 		return texts.Errorf(texts.DirInClone, dir, root)
 	}
 	return nil
@@ -111,7 +121,8 @@ func CheckNewDir(root, dir string) error {
 
 // cutExcerpts removes from the walks the code that is a solution of this lab. go generate has marked it.
 func (l Lab) cutExcerpts(o *overlay.Overlay) error {
-	solution := regexp.MustCompile(`(?s)<!-- generated solution of[^>]* ` + regexp.QuoteMeta(l.ID) + ` .*?<!-- end -->\n`)
+	id := regexp.QuoteMeta(l.ID)
+	solution := regexp.MustCompile(`(?s)<!-- generated solution of[^>]* ` + id + ` .*?<!-- end -->\n`)
 	walks, _ := fs.Glob(os.DirFS(o.Root), "ch*/book/*/*.md") // the pattern is well-formed
 	for _, file := range walks {
 		text, err := o.Read(file)
@@ -133,16 +144,16 @@ func copyTree(o *overlay.Overlay, dir string) error {
 		if err != nil {
 			return fmt.Errorf("lab: %w", err)
 		}
-		seen := filepath.ToSlash(rel)
+		name := filepath.ToSlash(rel)
 		switch {
-		case d.IsDir() && seen != "." && excluded(seen):
+		case d.IsDir() && name != "." && excluded(name):
 			return filepath.SkipDir
 		case d.IsDir():
 			return os.MkdirAll(filepath.Join(dir, rel), 0o755)
-		case !d.Type().IsRegular() || seen == StateFile || excluded(seen):
+		case !d.Type().IsRegular() || excluded(name):
 			return nil
 		}
-		content, err := o.Read(seen)
+		content, err := o.Read(name)
 		if err != nil {
 			return fmt.Errorf("lab: %w", err)
 		}
@@ -155,26 +166,24 @@ const TraceFile = "trace_test.go"
 
 // reveals matches the files that stay in the clone: other solutions, the solution of the variant, the answers,
 // and planted bugs, which quote the reference.
-var reveals = regexp.MustCompile(`/(alt_.*|lab\.json|` + TraceFile + `|bugs/.*\.json)$`)
+var spoilers = regexp.MustCompile(`/(alt_.*|lab\.json|` + TraceFile + `|bugs/.*\.json)$`)
 
 func excluded(p string) bool {
 	base := path.Base(p)
 	switch {
 	case strings.HasPrefix(base, ".") && base != ".ci" && base != ".gitignore":
 		return true
-	case path.Dir(path.Dir(p)) == "labs" && reveals.MatchString(p):
+	case path.Dir(path.Dir(p)) == "labs" && spoilers.MatchString(p):
 		return true
 	case strings.HasPrefix(p, "labs/ANSWERS."):
 		return true
-	case base == "bin" || strings.HasSuffix(base, ".etcd") || strings.HasSuffix(base, ".test") || strings.HasSuffix(base, ".prof"):
-		return true
 	}
-	return false
+	return base == "bin" || slices.Contains([]string{".etcd", ".test", ".prof"}, path.Ext(base))
 }
 
 // AddFiles puts the learner's files over those of the clone: only the files of this lab's tasks.
 func (l Lab) AddFiles(o *overlay.Overlay, workspace fs.FS) error {
-	files, err := l.Written(o.Root)
+	files, err := l.Editable(o.Root)
 	if err != nil {
 		return err
 	}

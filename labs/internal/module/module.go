@@ -48,7 +48,8 @@ func Commit(root string) string {
 
 // Digest returns a hash of all that a lab may depend on: go.mod, the chapters, final and the labs.
 func Digest(root string) (string, error) {
-	sum, tree := sha256.New(), os.DirFS(root)
+	sum := sha256.New()
+	tree := os.DirFS(root)
 	chapters, _ := fs.Glob(tree, "ch[0-9]*") // the pattern is valid
 	for _, top := range append(chapters, "final", "labs", "go.mod") {
 		err := fs.WalkDir(tree, top, func(name string, d fs.DirEntry, err error) error {

@@ -41,11 +41,7 @@ func (o *Overlay) Paths() []string { return slices.Sorted(maps.Keys(o.files)) }
 
 // Clone returns a copy.
 func (o *Overlay) Clone() *Overlay {
-	c := New(o.Root)
-	for path, content := range o.files {
-		c.files[path] = content
-	}
-	return c
+	return &Overlay{Root: o.Root, files: maps.Clone(o.files)}
 }
 
 // Replace replaces the text find in the file at path. The file must contain it exactly once. So a change of
@@ -56,7 +52,7 @@ func (o *Overlay) Replace(path, find, replace string) error {
 		return fmt.Errorf("overlay: %w", err)
 	}
 	if n := strings.Count(string(content), find); find == "" || n != 1 {
-		return fmt.Errorf("overlay: %s: the text to replace is there %d times, not once: %q", path, n, find)
+		return fmt.Errorf("overlay: %s: the text to replace occurs %d times instead of once: %q", path, n, find)
 	}
 	o.Put(path, []byte(strings.Replace(string(content), find, replace, 1)))
 	return nil

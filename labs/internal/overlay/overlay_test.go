@@ -18,8 +18,8 @@ func TestOverlay(t *testing.T) {
 	require.NoError(t, err)
 	require.Empty(t, arguments, "nothing is replaced")
 
-	require.ErrorContains(t, o.Replace("a/x.go", "two", "2"), "is there 2 times, not once")
-	require.ErrorContains(t, o.Replace("a/x.go", "three", "3"), "is there 0 times")
+	require.ErrorContains(t, o.Replace("a/x.go", "two", "2"), "occurs 2 times instead of once")
+	require.ErrorContains(t, o.Replace("a/x.go", "three", "3"), "occurs 0 times")
 	require.Error(t, o.Replace("a/y.go", "one", "1"))
 	require.NoError(t, o.Replace("a/x.go", "one", "1"))
 	copied := o.Clone()

@@ -47,8 +47,18 @@ func Gradescope(w io.Writer, r Report) error {
 	}
 	for _, i := range r.Items {
 		t := gradescopeTest{
-			Score: i.Points, MaxScore: i.Max, Status: passedOrFailed(i), Name: i.Name, Number: i.Number,
-			Output: i.Status + "\n" + i.Output, OutputFormat: "text", Tags: append([]string{}, i.Tags...), Visibility: "visible",
+			Score:        i.Points,
+			MaxScore:     i.Max,
+			Status:       "failed",
+			Name:         i.Name,
+			Number:       i.Number,
+			Output:       i.Status + "\n" + i.Output,
+			OutputFormat: "text",
+			Tags:         append([]string{}, i.Tags...), // never null
+			Visibility:   "visible",
+		}
+		if i.Passed() {
+			t.Status = "passed"
 		}
 		if i.Hidden {
 			t.Visibility = "after_due_date"
@@ -58,14 +68,6 @@ func Gradescope(w io.Writer, r Report) error {
 	return writeJSON(w, g)
 }
 
-func passedOrFailed(i Item) string {
-	if i.Passed() {
-		return "passed"
-	}
-	return "failed"
-}
-
-// classroom50 is result.json of Classroom 50.
 type classroom50 struct {
 	Schema   string            `json:"schema"`
 	Score    int               `json:"score"`
@@ -84,7 +86,12 @@ type classroom50Test struct {
 func Classroom50(w io.Writer, r Report) error {
 	c := classroom50{Schema: "classroom50/result/v1", Score: r.Points(), MaxScore: r.Max(), Tests: []classroom50Test{}}
 	for _, i := range r.Items {
-		c.Tests = append(c.Tests, classroom50Test{i.Number + " " + i.Name, i.Passed(), i.Points, i.Max})
+		c.Tests = append(c.Tests, classroom50Test{
+			Name:     i.Number + " " + i.Name,
+			Passed:   i.Passed(),
+			Score:    i.Points,
+			MaxScore: i.Max,
+		})
 	}
 	return writeJSON(w, c)
 }
@@ -92,8 +99,9 @@ func Classroom50(w io.Writer, r Report) error {
 // ByStudent writes a JSON object that has the best report of each student under their ID. The JSON formats of
 // the platforms have no form for a class.
 func ByStudent(w io.Writer, format string, reports []Report) error {
+	byPoints := func(a, b Report) int { return a.Points() - b.Points() }
 	all := map[string]json.RawMessage{}
-	for _, r := range slices.SortedStableFunc(slices.Values(reports), func(a, b Report) int { return a.Points() - b.Points() }) {
+	for _, r := range slices.SortedStableFunc(slices.Values(reports), byPoints) {
 		var one bytes.Buffer
 		if err := Write(&one, format, r, lang.English); err != nil {
 			return err
@@ -137,9 +145,16 @@ type (
 )
 
 func suiteOf(r Report) junitSuite {
-	suite := junitSuite{Name: strings.TrimSpace(r.Student + " lab " + r.Lab + ", " + r.Title), Tests: len(r.Items), Time: strconv.FormatFloat(r.Took.Seconds(), 'f', 3, 64)}
+	suite := junitSuite{
+		Name:  strings.TrimSpace(r.Student + " lab " + r.Lab + ", " + r.Title),
+		Tests: len(r.Items),
+		Time:  fmt.Sprintf("%.3f", r.Took.Seconds()),
+	}
 	for _, i := range r.Items {
-		c := junitCase{Class: "lab" + r.Lab, Name: fmt.Sprintf("%s %s (%d of %d points)", i.Number, i.Name, i.Points, i.Max)}
+		c := junitCase{
+			Class: "lab" + r.Lab,
+			Name:  fmt.Sprintf("%s %s (%d of %d points)", i.Number, i.Name, i.Points, i.Max),
+		}
 		if !i.Passed() {
 			suite.Failures++
 			c.Failure = &junitFailure{Message: i.Status, Text: i.Output}
@@ -171,10 +186,13 @@ func JUnit(w io.Writer, reports ...Report) error {
 func CSV(w io.Writer, r Report) error {
 	lines := [][]string{{"lab", "student", "number", "name", "points", "max", "status", "seconds"}}
 	for _, i := range r.Items {
-		lines = append(lines, []string{r.Lab, r.Student, i.Number, i.Name, strconv.Itoa(i.Points), strconv.Itoa(i.Max), i.Status, ""})
+		lines = append(lines, []string{
+			r.Lab, r.Student, i.Number, i.Name, strconv.Itoa(i.Points), strconv.Itoa(i.Max), i.Status, "",
+		})
 	}
-	seconds := strconv.FormatFloat(r.Took.Round(time.Millisecond).Seconds(), 'f', 3, 64)
-	return Spreadsheet(w, append(lines, []string{r.Lab, r.Student, "", "sum", strconv.Itoa(r.Points()), strconv.Itoa(r.Max()), "", seconds}))
+	seconds := fmt.Sprintf("%.3f", r.Took.Round(time.Millisecond).Seconds())
+	total := []string{r.Lab, r.Student, "", "sum", strconv.Itoa(r.Points()), strconv.Itoa(r.Max()), "", seconds}
+	return Spreadsheet(w, append(lines, total))
 }
 
 // formula matches where a spreadsheet would begin a formula. In some locales it splits cells at semicolons.

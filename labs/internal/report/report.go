@@ -105,17 +105,20 @@ func Text(w io.Writer, r Report, in lang.Language) error {
 	var reasons []string
 	explained := map[string]bool{}
 	for _, i := range r.Items {
-		begin := fmt.Sprintf("%2d / %-2d  %s  %-7s ", i.Points, i.Max, lang.Pad(status(i, in), statusColumns), i.Number)
-		name := lang.Fold(i.Name, texts.PageColumns-lang.Width(begin))
-		fmt.Fprintln(&b, begin+strings.Join(name, "\n"+lang.Pad("", lang.Width(begin))))
+		label := lang.Pad(status(i, in), statusColumns)
+		prefix := fmt.Sprintf("%2d / %-2d  %s  %-7s ", i.Points, i.Max, label, i.Number)
+		name := lang.Fold(i.Name, texts.PageColumns-lang.Width(prefix))
+		fmt.Fprintln(&b, prefix+strings.Join(name, "\n"+lang.Pad("", lang.Width(prefix))))
+
 		first := !explained[i.Status] && !slices.Contains(i.Tags, Question)
 		explained[i.Status] = true
-		if (first || slices.Contains(i.Tags, Mutant)) && i.Status != "todo" && i.Output != "" && !slices.Contains(reasons, i.Output) {
+		wanted := first || slices.Contains(i.Tags, Mutant)
+		if wanted && i.Status != "todo" && i.Output != "" && !slices.Contains(reasons, i.Output) {
 			reasons = append(reasons, i.Output)
 		}
 	}
 	fmt.Fprintf(&b, "\n"+texts.Points.In(in)+"\n", r.Points(), r.Max(), r.Took.Round(100*time.Millisecond))
-	for _, text := range append(r.Notes, reasons...) {
+	for _, text := range slices.Concat(r.Notes, reasons) {
 		fmt.Fprintln(&b, texts.Page(Printable(text)))
 	}
 	_, err := io.WriteString(w, b.String())

@@ -80,7 +80,7 @@ func TestText(t *testing.T) {
 		"10 / 10  passed  2A.1    TestTimer\n"+
 		" 0 / 20  failed  2A.2    TestVote\n"+
 		" 5 / 5   passed  2A.h    seed 1\n\n15 of 35 points in 1.5s\na note\ngiven <x> & \n", string(written(t, "text")))
-	require.ErrorContains(t, Write(&bytes.Buffer{}, "pdf", example, lang.English), "there are text, gradescope, junit, csv, classroom50")
+	require.ErrorContains(t, Write(&bytes.Buffer{}, "pdf", example, lang.English), "The formats are text, gradescope, junit, csv, classroom50")
 
 	var chinese bytes.Buffer
 	require.NoError(t, Write(&chinese, "text", example, lang.Traditional))

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"os/exec"
 	"regexp"
 	"strings"
@@ -40,13 +39,11 @@ func readEvents(ctx context.Context, raw []byte) (events, error) {
 	}
 	read := events{passed: map[string]bool{}}
 	var text strings.Builder
-	for decoder := json.NewDecoder(bytes.NewReader(out)); ; {
+	decoder := json.NewDecoder(bytes.NewReader(out))
+	for decoder.More() {
 		var e struct{ Action, Test, Output string }
-		if err := decoder.Decode(&e); err == io.EOF {
-			read.output = text.String()
-			return read, nil
-		} else if err != nil {
-			return events{}, fmt.Errorf("runner: an event of go tool test2json: %w", err)
+		if err := decoder.Decode(&e); err != nil {
+			return events{}, fmt.Errorf("runner: decoding the output of go tool test2json: %w", err)
 		}
 		switch e.Action {
 		case "pass":
@@ -57,10 +54,12 @@ func readEvents(ctx context.Context, raw []byte) (events, error) {
 			text.WriteString(e.Output)
 		}
 	}
+	read.output = text.String()
+	return read, nil
 }
 
 // ofTesting matches the lines that package testing prints, including the log of a test.
-var ofTesting = regexp.MustCompile(`^(=== [A-Z]+ |--- [A-Z]+: |    |(PASS|FAIL)?$)`)
+var testingLine = regexp.MustCompile(`^(=== [A-Z]+ |--- [A-Z]+: |    |(PASS|FAIL)?$)`)
 
 // Printed returns the lines that the code under test has printed, up to a panic.
 func (r Result) Printed() (lines []string) {
@@ -68,7 +67,7 @@ func (r Result) Printed() (lines []string) {
 		if strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ") {
 			break
 		}
-		if !ofTesting.MatchString(line) {
+		if !testingLine.MatchString(line) {
 			lines = append(lines, line)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 const memoryLimit = 1 << 30
 
 // tooBigStatus is the exit status of a program that reached memoryLimit.
-const tooBigStatus = 97
+const outOfMemoryExit = 97
 
 // memorySource is added to a program, so that it ends before it fills the memory of the machine. Limits of
 // the operating system would need other code for Linux, macOS and Windows, and Go reserves more than it uses.
@@ -45,16 +45,20 @@ func init() {
 // RunProgram builds a command and runs it in the tree of o, with limits for time, output and memory. The
 // first word of the command is its folder, as in `go run ./folder -flag`. Variables are added to the
 // environment. The output has what the program prints and what it reports as an error, in their order.
-func RunProgram(ctx context.Context, o *overlay.Overlay, command []string, limits Limits, variables ...string) (Result, error) {
+func RunProgram(
+	ctx context.Context, o *overlay.Overlay, command []string, limits Limits, variables ...string,
+) (Result, error) {
 	scratch, err := os.MkdirTemp("", "labs-")
 	if err != nil {
 		return Result{}, fmt.Errorf("runner: %w", err)
 	}
 	defer os.RemoveAll(scratch)
-	folder, program := filepath.ToSlash(filepath.Clean(command[0])), filepath.Join(scratch, "program.exe")
+	folder := filepath.ToSlash(filepath.Clean(command[0]))
+	program := filepath.Join(scratch, "program.exe")
 	o = o.Clone()
-	o.Put(folder+"/zz_memory.go", fmt.Appendf(nil, memorySource, memoryLimit, tooBigStatus))
-	if err := compile(ctx, sandbox.Trusted, o, scratch, folder, "build", "-ldflags=-s", "-buildvcs=false", "-o", program); err != nil {
+	o.Put(folder+"/zz_memory.go", fmt.Appendf(nil, memorySource, memoryLimit, outOfMemoryExit))
+	err = compile(ctx, sandbox.Trusted, o, scratch, folder, "build", "-ldflags=-s", "-buildvcs=false", "-o", program)
+	if err != nil {
 		return Result{}, err
 	}
 
@@ -63,24 +67,26 @@ func RunProgram(ctx context.Context, o *overlay.Overlay, command []string, limit
 	defer cancel()
 	output := &limitedBuffer{limit: limits.Output, full: cancel}
 	cmd := exec.CommandContext(inner, program, command[1:]...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = o.Root, output, output
-	// A program that panics or is stopped does not remove its temporary files. Windows reads TMP.
+	cmd.Dir = o.Root
+	cmd.Stdout, cmd.Stderr = output, output
+	// A program that panics or is killed leaves its temporary files behind, so have it create them in
+	// scratch. Windows uses TMP instead of TMPDIR.
 	cmd.Env = slices.Concat(os.Environ(), variables, []string{"TMPDIR=" + scratch, "TMP=" + scratch})
 	cmd.WaitDelay = time.Second
 	start := time.Now()
 	err = cmd.Run()
 	result := Result{Status: Passed, Output: output.kept.String(), Elapsed: time.Since(start)}
-	exit := (*exec.ExitError)(nil)
+	exit, exited := errors.AsType[*exec.ExitError](err)
 	switch {
 	case ctx.Err() != nil:
 		return result, ctx.Err()
 	case output.overflow:
-		result.Status = TooMuch
+		result.Status = TooMuchOutput
 	case inner.Err() != nil:
 		result.Status = TimedOut
-	case errors.As(err, &exit) && exit.ExitCode() == tooBigStatus:
-		result.Status = TooBig
-	case exit != nil:
+	case exited && exit.ExitCode() == outOfMemoryExit:
+		result.Status = OutOfMemory
+	case exited:
 		result.Status = Failed
 	case err != nil:
 		return result, fmt.Errorf("runner: %w", err)

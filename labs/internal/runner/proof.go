@@ -61,8 +61,10 @@ func (b *Binary) addProof(o *overlay.Overlay) error {
 	if err != nil {
 		return err
 	}
-	b.secret, b.canary = rand.Text(), "Test"+rand.Text()
-	o.Put(b.pkg+"/"+strings.ToLower(rand.Text())+"_test.go", fmt.Appendf(nil, proofSource, name, b.secret, b.canary))
+	b.secret = rand.Text()
+	b.canary = "Test" + rand.Text()
+	file := b.pkg + "/" + strings.ToLower(rand.Text()) + "_test.go"
+	o.Put(file, fmt.Appendf(nil, proofSource, name, b.secret, b.canary))
 	return nil
 }
 
@@ -77,7 +79,8 @@ func testPackage(o *overlay.Overlay, pkg string) (string, error) {
 		if !strings.HasSuffix(entry.Name(), "_test.go") {
 			continue
 		}
-		file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(folder, entry.Name()), nil, parser.PackageClauseOnly)
+		path := filepath.Join(folder, entry.Name())
+		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.PackageClauseOnly)
 		if err != nil {
 			return "", fmt.Errorf("runner: %w", err)
 		}

@@ -22,6 +22,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -35,14 +36,14 @@ type Status string
 
 // The statuses of a test.
 const (
-	Passed   Status = "passed"
-	Failed   Status = "failed"   // an assertion did not hold, or the code panicked
-	Todo     Status = "todo"     // it called a function that is still to be written
-	TimedOut Status = "timeout"  // it reached the time limit
-	TooMuch  Status = "output"   // it reached the output limit
-	Vanished Status = "vanished" // the process ended, and the test has not passed
-	TooBig   Status = "memory"   // it reached the memory limit of the sandbox, or of RunProgram
-	Tampered Status = "tampered" // a test that cannot pass has passed, too
+	Passed        Status = "passed"
+	Failed        Status = "failed"   // an assertion failed, or the code panicked
+	Todo          Status = "todo"     // it called a function that has not been written yet
+	TimedOut      Status = "timeout"  // it exceeded the time limit
+	TooMuchOutput Status = "output"   // it exceeded the output limit
+	Vanished      Status = "vanished" // the process exited normally, but without passing the test
+	OutOfMemory   Status = "memory"   // it exceeded the memory limit of the sandbox or of RunProgram
+	Tampered      Status = "tampered" // it passed, but so did a test that always fails
 )
 
 // TodoMark begins the panic message of an emptied function. The ID of the task follows.
@@ -51,7 +52,7 @@ const TodoMark = "todo: task "
 var todoLine = regexp.MustCompile(regexp.QuoteMeta(TodoMark) + `([\w.]*\w)`)
 
 // outOfMemory matches the last words of the Go runtime.
-var outOfMemory = regexp.MustCompile(`(?m)^fatal error: .*(out of memory|cannot allocate memory)`)
+var outOfMemoryLine = regexp.MustCompile(`(?m)^fatal error: .*(out of memory|cannot allocate memory)`)
 
 // Result is one run of one test.
 type Result struct {
@@ -153,18 +154,24 @@ func (b *Binary) build(ctx context.Context, o *overlay.Overlay, opts Options) er
 }
 
 // compile runs a go command that builds pkg with the overlay, whose files it writes into scratch.
-func compile(ctx context.Context, level sandbox.Level, o *overlay.Overlay, scratch, pkg string, arguments ...string) error {
-	files, err := o.Write(scratch)
+func compile(
+	ctx context.Context, level sandbox.Level, o *overlay.Overlay, scratch, pkg string, arguments ...string,
+) error {
+	overlayFlags, err := o.Write(scratch)
 	if err != nil {
 		return err
 	}
-	cmd := level.Go(ctx, append(append(arguments, files...), "./"+pkg)...)
+	cmd := level.Go(ctx, slices.Concat(arguments, overlayFlags, []string{"./" + pkg})...)
 	cmd.Dir = o.Root
 	out, err := cmd.CombinedOutput()
-	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) && ctx.Err() == nil {
-		copies := regexp.QuoteMeta(filepath.Join(filepath.Base(scratch), overlay.Files) + string(filepath.Separator))
-		return &BuildError{Output: regexp.MustCompile(`(?m)^(\t?).*`+copies).ReplaceAllString(string(out), "$1")}
-	} else if err != nil {
+	if _, exited := errors.AsType[*exec.ExitError](err); exited && ctx.Err() == nil {
+		// The compiler refers to the copies in scratch. Strip that prefix, so that students see the
+		// paths of their own files.
+		copies := filepath.Join(filepath.Base(scratch), overlay.Files) + string(filepath.Separator)
+		prefix := regexp.MustCompile(`(?m)^(\t?).*` + regexp.QuoteMeta(copies))
+		return &BuildError{Output: prefix.ReplaceAllString(string(out), "$1")}
+	}
+	if err != nil {
 		return fmt.Errorf("runner: go %s ./%s: %w", arguments[0], pkg, err)
 	}
 	return nil
@@ -175,7 +182,7 @@ func (b *Binary) Close() { os.RemoveAll(b.scratch) }
 
 // generated configures tests with generated histories (package rapid): always the same seed, no files about
 // failures, and little time to shrink a failure.
-var generated = []string{"RAPID_SEED=1", "RAPID_NOFAILFILE=true", "RAPID_SHRINKTIME=2s"}
+var rapidVariables = []string{"RAPID_SEED=1", "RAPID_NOFAILFILE=true", "RAPID_SHRINKTIME=2s"}
 
 // noSkips asks for the long tests too (testenv.Long): a test that skips itself has not passed.
 const noSkips = "INSIDEETCD_ALL=1"
@@ -187,26 +194,22 @@ func (b *Binary) Run(ctx context.Context, test string, limits Limits, flags ...s
 	inner, cancel := context.WithTimeout(ctx, limits.Time)
 	defer cancel()
 	output := &limitedBuffer{limit: limits.Output, full: cancel}
-	arguments := append([]string{"-test.run=" + pattern(test), "-test.v=test2json", "-test.paniconexit0", "-test.count=1"}, flags...)
+	arguments := []string{"-test.run=" + pattern(test), "-test.v=test2json", "-test.paniconexit0", "-test.count=1"}
+	arguments = append(arguments, flags...)
 	cmd := exec.CommandContext(inner, b.path, arguments...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = b.folder, output, output
+	cmd.Dir = b.folder
+	cmd.Stdout, cmd.Stderr = output, output
 	cmd.WaitDelay = time.Second // a process that the test started may still have the pipe open
-	variables := append([]string{"LC_ALL=" + b.in.String(), noSkips}, generated...)
-	if b.secret != "" {
-		variables = append(variables, oneThread...)
-	}
-	if b.RealTime() && b.sandbox == sandbox.Trusted { // a test that is stopped leaves large data directories
-		variables = append(variables, "GOTMPDIR="+b.scratch)
-	}
 
 	start := time.Now()
-	runErr := b.sandbox.RunWith(b.tools, cmd, variables...)
+	runErr := b.sandbox.RunWith(b.tools, cmd, b.variables()...)
 	late := inner.Err() != nil
 	result := Result{Elapsed: time.Since(start)}
 	if ctx.Err() != nil {
 		return result, ctx.Err()
 	}
-	if exit := (*exec.ExitError)(nil); runErr != nil && !errors.As(runErr, &exit) && !errors.Is(runErr, exec.ErrWaitDelay) && !late {
+	_, exited := errors.AsType[*exec.ExitError](runErr)
+	if runErr != nil && !exited && !errors.Is(runErr, exec.ErrWaitDelay) && !late {
 		return result, fmt.Errorf("runner: %w", runErr)
 	}
 	printed, afterProof, proven := bytes.Cut(output.kept.Bytes(), proof(b.secret, arguments))
@@ -217,39 +220,49 @@ func (b *Binary) Run(ctx context.Context, test string, limits Limits, flags ...s
 	// A panic names files by their paths in the tree at root. A learner's files are elsewhere, so only the
 	// relative paths are right.
 	result.Output = strings.ReplaceAll(events.output, filepath.ToSlash(b.root)+"/", "")
-	result.Status = judge(test, events, output.overflow, late, runErr == nil, proven || b.secret == "")
-	if result.Status == Passed && proven && !bytes.Contains(afterProof, []byte("--- FAIL: "+b.canary)) {
+	switch {
+	case output.overflow:
+		result.Status = TooMuchOutput
+	case late:
+		result.Status = TimedOut
+	case runErr != nil && outOfMemoryLine.MatchString(events.output):
+		result.Status = OutOfMemory
+	case runErr != nil:
+		result.Status = Failed
+	case events.failed || !events.passed[test] || b.secret != "" && !proven:
+		result.Status = Vanished
+	case proven && !bytes.Contains(afterProof, []byte("--- FAIL: "+b.canary)):
 		result.Status = Tampered
+	default:
+		result.Status = Passed
 	}
 	return result.orTodo(), nil
 }
 
 // orTodo gives a run the status Todo if it has come to an emptied function, and has not passed.
+func (b *Binary) variables() []string {
+	variables := append([]string{"LC_ALL=" + b.in.String(), noSkips}, rapidVariables...)
+	if b.secret != "" {
+		variables = append(variables, oneThread...)
+	}
+	if b.RealTime() && b.sandbox == sandbox.Trusted {
+		// A test that is killed leaves large data directories behind. Put them where Close finds them.
+		variables = append(variables, "GOTMPDIR="+b.scratch)
+	}
+	return variables
+}
+
+// orTodo returns r with its status changed to Todo if the run did not pass and reached a function that
+// has not been written yet.
 func (r Result) orTodo() Result {
 	if m := todoLine.FindStringSubmatch(r.Output); m != nil && r.Status != Passed {
-		r.Status, r.Task = Todo, m[1]
+		r.Status = Todo
+		r.Task = m[1]
 	}
 	return r
 }
 
 // judge applies the rules of the package comment.
-func judge(test string, events events, overflow, late, clean, proven bool) Status {
-	switch {
-	case overflow:
-		return TooMuch
-	case late:
-		return TimedOut
-	case !clean && outOfMemory.MatchString(events.output):
-		return TooBig
-	case !clean:
-		return Failed
-	case events.failed || !events.passed[test] || !proven:
-		return Vanished
-	}
-	return Passed
-}
-
-// pattern returns the -test.run expression for exactly one test or subtest.
 func pattern(test string) string {
 	parts := strings.Split(test, "/")
 	for i, part := range parts {
@@ -284,9 +297,10 @@ func (b *Binary) Repeat(ctx context.Context, times, threads int, limit time.Dura
 	inner, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	output := &limitedBuffer{limit: 1 << 20, full: cancel}
-	cmd := exec.CommandContext(inner, b.path, "-test.short", "-test.shuffle=on", fmt.Sprintf("-test.count=%d", times),
-		fmt.Sprintf("-test.timeout=%s", limit))
-	cmd.Dir, cmd.Stdout, cmd.Stderr = b.folder, output, output
+	cmd := exec.CommandContext(inner, b.path, "-test.short", "-test.shuffle=on",
+		fmt.Sprintf("-test.count=%d", times), fmt.Sprintf("-test.timeout=%s", limit))
+	cmd.Dir = b.folder
+	cmd.Stdout, cmd.Stderr = output, output
 	cmd.Env = append(os.Environ(), noSkips, fmt.Sprintf("GOMAXPROCS=%d", threads))
 	cmd.WaitDelay = time.Second
 	err := cmd.Run()

@@ -66,7 +66,7 @@ func TestOnlyAPassIsAPass(t *testing.T) {
 		for test, want := range map[string]Status{
 			"TestGood": Passed, "TestSub/a": Passed, "TestLong": Passed,
 			"TestWrong": Failed, "TestPanic": Failed, "TestExit0": Failed, "TestFatal": Failed, "TestSub": Failed, "TestSub/b": Failed,
-			"TestTodo": Todo, "TestLoop": TimedOut, "TestChatter": TooMuch,
+			"TestTodo": Todo, "TestLoop": TimedOut, "TestChatter": TooMuchOutput,
 			"TestGoexit": Failed, "TestSkipped": Vanished, "TestNotThere": Vanished, "TestFakeAndFail": Failed,
 		} {
 			limits := Limits{Time: time.Minute, Output: 1 << 16}

@@ -26,6 +26,10 @@ func (b *Binary) addTools(ctx context.Context) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
+	if err != nil {
+		return err
+	}
+
 	for _, name := range strings.Fields(string(list)) {
 		built, err := buildTool(ctx, b.root, name)
 		if err != nil {
@@ -33,7 +37,7 @@ func (b *Binary) addTools(ctx context.Context) error {
 		}
 		b.tools = append(b.tools, built)
 	}
-	return err
+	return nil
 }
 
 // Tool is called by a test. It returns the command of a program of toolsFile, which it builds under `go test`.
@@ -54,12 +58,13 @@ func buildTool(ctx context.Context, dir, name string) (string, error) {
 	if path, ok := builtTools.Load(key); ok {
 		return path.(string), nil
 	}
-	var problems strings.Builder
+	var stderr strings.Builder
 	cmd := exec.CommandContext(ctx, "go", "tool", "-n", name)
-	cmd.Dir, cmd.Stderr = dir, &problems
+	cmd.Dir = dir
+	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
-		return "", fmt.Errorf("runner: go tool %s: %w\n%s", name, err, &problems)
+		return "", fmt.Errorf("runner: go tool %s: %w\n%s", name, err, &stderr)
 	}
 	path := strings.TrimSpace(string(out))
 	builtTools.Store(key, path)

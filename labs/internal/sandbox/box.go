@@ -10,10 +10,11 @@ import (
 
 // Box is what a node of the track sees, or its compiler: the system's libraries, and some folders. A node can write nowhere.
 type Box struct {
-	Dir                string // in which it starts
-	ReadOnly, Writable []string
-	Env                []string
-	Compiler           bool // may start processes, and gets more memory
+	Dir      string   // the working directory; a sandboxed node starts in / instead
+	ReadOnly []string // the directories that the program can read
+	Writable []string // the directories that it can also write to; a node has none
+	Env      []string // additional environment variables
+	Compiler bool     // whether it is a compiler, which may start processes and gets more memory
 }
 
 const nobody = 65534
@@ -30,26 +31,30 @@ func (l Level) Lend(dir string) error {
 func (l Level) Command(ctx context.Context, b Box, command []string) (*exec.Cmd, error) {
 	if !l.restricts() {
 		cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-		cmd.Dir, cmd.Env = b.Dir, append(os.Environ(), b.Env...)
+		cmd.Dir = b.Dir
+		cmd.Env = append(os.Environ(), b.Env...)
 		return cmd, nil
 	}
-	if _, err := l.tools(); err != nil {
+	if _, err := l.commandLine(); err != nil { // only checks that the level is usable
 		return nil, err
 	}
 	var line []string
 	if os.Geteuid() == 0 {
-		line = strings.Fields(leaveRoot)
+		line = strings.Fields(dropRoot)
 	}
 	limits := "prlimit " + limitProgram
 	if b.Compiler {
 		limits = limitCompiler + " --nproc=512"
 	}
 	if l == Full {
-		line, limits = append(line, b.isolate()...), "/"+limits
+		line = append(line, b.isolate()...)
+		limits = "/" + limits // bwrap mounts prlimit in the root directory
 	}
 	line = slices.Concat(line, strings.Fields(limits), command)
 	cmd := exec.CommandContext(ctx, line[0], line[1:]...)
-	if cmd.Dir, cmd.Env = "/", slices.Concat(environment, b.Env); b.Compiler {
+	cmd.Env = slices.Concat(environment, b.Env)
+	cmd.Dir = "/"
+	if b.Compiler {
 		cmd.Dir = b.Dir
 	}
 	if l != Full || b.Compiler {

@@ -29,8 +29,12 @@ func (c Companions) widen(line string) string {
 	for i := range c {
 		binds += fmt.Sprintf(" --perms 0111 --ro-bind-data %d /%[1]d", firstCompanion+i)
 	}
-	return strings.NewReplacer(noProcesses, binds, limitTmp, "--size 536870912", limitThreads, "--nproc=512",
-		limitAddresses, limitAddresses+":"+companionAddresses).Replace(line)
+	return strings.NewReplacer(
+		noProcesses, binds,
+		limitTmp, "--size 536870912",
+		limitThreads, "--nproc=512",
+		limitAddresses, limitAddresses+":"+companionAddresses,
+	).Replace(line)
 }
 
 // variables tell a program at this level how to start its companions.
@@ -43,7 +47,8 @@ func (c Companions) variables(l Level) (all []string) {
 		case User:
 			command = fmt.Sprintf("prlimit\n--as=%s\n/proc/self/fd/%d", companionAddresses, firstCompanion+i)
 		}
-		all = append(all, companionVariable+strings.TrimSuffix(filepath.Base(path), ".exe")+"="+command)
+		name := strings.TrimSuffix(filepath.Base(path), ".exe")
+		all = append(all, companionVariable+name+"="+command)
 	}
 	return all
 }

@@ -15,30 +15,38 @@ import (
 
 // A system has the numbers by which Linux knows a processor and its calls.
 type system struct {
-	processor, clone uint32
-	forks            []uint32
-	reserve          []uint32 // fallocate, memfd_create, shmget: they take space that no limit counts
+	arch    uint32   // the AUDIT_ARCH constant
+	clone   uint32   // clone, which creates both threads and processes
+	forks   []uint32 // fork and vfork, if the architecture has them
+	reserve []uint32 // fallocate, memfd_create and shmget, which take space that no limit counts
 }
 
 var systems = map[string]system{
-	"linux/amd64": {0xc000003e, 56, []uint32{57, 58}, []uint32{285, 319, 29}},
-	"linux/arm64": {0xc00000b7, 220, nil, []uint32{47, 279, 194}},
+	"linux/amd64": {arch: 0xc000003e, clone: 56, forks: []uint32{57, 58}, reserve: []uint32{285, 319, 29}},
+	"linux/arm64": {arch: 0xc00000b7, clone: 220, reserve: []uint32{47, 279, 194}},
 }
 
 func (s system) filter(refused []uint32) []bpf.Instruction {
 	const (
-		call, processor, flags = 0, 4, 16                 // offsets in struct seccomp_data
-		clone3                 = 435                      // a filter cannot see its flags; the C library then uses clone
-		x32                    = 1 << 30                  // marks a second set of numbers for the same calls
-		thread                 = 0x10000                  // CLONE_THREAD
-		allow, refuse          = 0x7fff0000, 0x50000 | 38 // ENOSYS
+		call  = 0
+		arch  = 4
+		flags = 16 // the first argument
+
+		// A filter cannot see the flags of clone3. When that call is refused, the C library falls
+		// back to clone.
+		clone3 = 435
+
+		x32    = 1 << 30      // marks the x32 ABI, which has other numbers for the same calls
+		thread = 0x10000      // CLONE_THREAD
+		allow  = 0x7fff0000   // SECCOMP_RET_ALLOW
+		refuse = 0x50000 | 38 // SECCOMP_RET_ERRNO with ENOSYS
 	)
 	var program []bpf.Instruction
 	rule := func(offset uint32, is bpf.JumpTest, value, verdict uint32) {
 		program = append(program, bpf.LoadAbsolute{Off: offset, Size: 4},
 			bpf.JumpIf{Cond: is, Val: value, SkipFalse: 1}, bpf.RetConstant{Val: verdict})
 	}
-	rule(processor, bpf.JumpNotEqual, s.processor, refuse)
+	rule(arch, bpf.JumpNotEqual, s.arch, refuse)
 	rule(call, bpf.JumpBitsSet, x32, refuse)
 	rule(call, bpf.JumpEqual, clone3, refuse)
 	for _, number := range refused {
@@ -54,7 +62,7 @@ func openFilter(forNode bool) (*os.File, error) {
 	name := runtime.GOOS + "/" + runtime.GOARCH
 	s, ok := systems[name]
 	if !ok {
-		return nil, fmt.Errorf("there is none for %s", name)
+		return nil, fmt.Errorf("there is no system call filter for %s", name)
 	}
 	refused := s.forks
 	if forNode {

@@ -28,17 +28,19 @@ const (
 
 const (
 	// Linux does not apply the limit of threads to root.
-	leaveRoot = "setpriv --reuid=65534 --regid=65534 --clear-groups --no-new-privs"
+	dropRoot = "setpriv --reuid=65534 --regid=65534 --clear-groups --no-new-privs"
 
 	// The limit is on addresses, of which Go reserves about half without using them. A limit on data would
 	// not stop one huge allocation, because Go maps it into what it has reserved.
 	limitAddresses = "--as=2684354560"
-	limitThreads   = "--nproc=128"
-	limitProgram   = limitAddresses + " " + limitThreads + " --nofile=256 --fsize=67108864 --cpu=120 --core=0"
-	limitCompiler  = "prlimit --as=4294967296 --fsize=268435456 --cpu=120 --core=0"
 
 	// The program sees the system's libraries and an empty /tmp. It comes as descriptor 3, and cannot read
 	// itself. Descriptor 4 is the filter of system calls.
+	limitThreads  = "--nproc=128"
+	limitProgram  = limitAddresses + " " + limitThreads + " --nofile=256 --fsize=67108864 --cpu=120 --core=0"
+	limitCompiler = "prlimit --as=4294967296 --fsize=268435456 --cpu=120 --core=0"
+
+	// namespaces starts a bwrap command line that hides everything but the system's libraries.
 	namespaces = `bwrap --unshare-all --unshare-user --die-with-parent --new-session
 		--ro-bind-try /lib /lib --ro-bind-try /lib64 /lib64
 		--ro-bind-try /usr/lib /usr/lib --ro-bind-try /usr/lib64 /usr/lib64
@@ -61,11 +63,11 @@ func (l Level) Check(ctx context.Context) error {
 	if !l.restricts() {
 		return nil
 	}
-	var said strings.Builder
+	var stderr strings.Builder
 	cmd := exec.CommandContext(ctx, "prlimit", "--version")
-	cmd.Stderr = &said
+	cmd.Stderr = &stderr
 	if err := l.Run(cmd); err != nil {
-		return texts.Errorf(texts.NoSandbox, l, said.String()+err.Error())
+		return texts.Errorf(texts.NoSandbox, l, stderr.String()+err.Error())
 	}
 	return nil
 }
@@ -82,7 +84,7 @@ func (l Level) RunWith(companions Companions, cmd *exec.Cmd, variables ...string
 		cmd.Env = append(os.Environ(), variables...)
 		return cmd.Run()
 	}
-	tools, err := l.tools()
+	line, err := l.commandLine()
 	if err != nil {
 		return err
 	}
@@ -96,9 +98,7 @@ func (l Level) RunWith(companions Companions, cmd *exec.Cmd, variables ...string
 		return err
 	}
 	defer filter.Close()
-	cmd.Args = append(strings.Fields(companions.widen(tools)), cmd.Args[1:]...)
-	cmd.Path, cmd.Err = exec.LookPath(cmd.Args[0])
-	cmd.Dir, cmd.Env, cmd.ExtraFiles = "/", slices.Concat(environment, variables), []*os.File{program, filter}
+	cmd.ExtraFiles = []*os.File{program, filter}
 	for _, path := range companions {
 		companion, err := os.Open(path)
 		if err != nil {
@@ -107,19 +107,24 @@ func (l Level) RunWith(companions Companions, cmd *exec.Cmd, variables ...string
 		defer companion.Close()
 		cmd.ExtraFiles = append(cmd.ExtraFiles, companion)
 	}
+	cmd.Args = append(strings.Fields(companions.widen(line)), cmd.Args[1:]...)
+	cmd.Path, cmd.Err = exec.LookPath(cmd.Args[0])
+	cmd.Dir = "/"
+	cmd.Env = slices.Concat(environment, variables)
 	return cmd.Run()
 }
 
 // tools returns the command line that starts the program.
-func (l Level) tools() (string, error) {
+func (l Level) commandLine() (string, error) {
 	full := isolate + " /prlimit " + limitProgram + " /program"
-	switch root := os.Geteuid() == 0; {
+	root := os.Geteuid() == 0
+	switch {
 	case l == Full && root:
-		return leaveRoot + " " + full, nil
+		return dropRoot + " " + full, nil
 	case l == Full:
 		return full, nil
 	case l == User && root:
-		return leaveRoot + " prlimit " + limitProgram + " /proc/self/fd/3", nil
+		return dropRoot + " prlimit " + limitProgram + " /proc/self/fd/3", nil
 	case l == User:
 		return "", errors.New("only root can change the user")
 	}

@@ -10,20 +10,20 @@ import (
 )
 
 // firstSeed is set when grading, or to repeat a run. 0 stands for the seeds that all learners have.
-var firstSeed = flag.Uint64("lab.seed", 0, "run this seed and the following ones, instead of the usual ones")
+var firstSeed = flag.Uint64("lab.seed", 0, "start at this seed instead of using the public seeds")
 
 // short is how many seeds are tried with -short.
 const short = 4
 
 // Each calls play with the seeds from 1 to open, or with -lab.seed=S with own seeds from S on. tried counts
 // the calls.
-func Each(open, own int, play func(seed uint64, tried int)) {
-	first, n := uint64(1), open
+func Each(public, chosen int, play func(seed uint64, tried int)) {
+	first, n := uint64(1), public
 	if testing.Short() {
-		n = min(open, short)
+		n = min(public, short)
 	}
 	if *firstSeed != 0 {
-		first, n = *firstSeed, own
+		first, n = *firstSeed, chosen
 	}
 	for i := range n {
 		play(first+uint64(i), i+1)

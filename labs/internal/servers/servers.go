@@ -15,12 +15,10 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-var (
-	ruleInvariants = explain.Rule(lang.Text{
-		EN: "the numbered invariants above the type Server (ch02-raft/paper/server.go)",
-		ZH: "Server型別上方列出的不變量（ch02-raft/paper/server.go）",
-	})
-)
+var ruleInvariants = explain.Rule(lang.Text{
+	EN: "the numbered invariants in the comment on type Server (ch02-raft/paper/server.go)",
+	ZH: "Server型別上方列出的不變量（ch02-raft/paper/server.go）",
+})
 
 // Shortest is the shortest election timeout, in ticks.
 const Shortest = 10
@@ -51,7 +49,13 @@ type Option = func(*paper.Config, *paper.Stored)
 // of paper.Server, such as "P2".
 func Start(t testing.TB, rules map[string]string, n int, change ...Option) *Server {
 	t.Helper()
-	cfg := paper.Config{ID: 1, ElectionTicks: Shortest, HeartbeatTicks: 2, Rand: FixedRand(Timeout - Shortest), Explain: true}
+	cfg := paper.Config{
+		ID:             1,
+		ElectionTicks:  Shortest,
+		HeartbeatTicks: 2,
+		Rand:           FixedRand(Timeout - Shortest),
+		Explain:        true,
+	}
 	for id := range n {
 		cfg.Servers = append(cfg.Servers, uint64(id)+1)
 	}
@@ -83,7 +87,10 @@ func InTerm(term uint64) Option {
 
 func (s *Server) state() string {
 	st := s.Status()
-	return explain.Sprintf(lang.Text{EN: "as %v in term %d, vote %d, log up to %d/t%d", ZH: "角色是%v，任期%d，votedFor是%d，日誌到%d/t%d"}, st.Role, st.Term, st.VotedFor, st.LastIndex, st.LastTerm)
+	return explain.Sprintf(lang.Text{
+		EN: "as %v in term %d, vote %d, log up to %d/t%d",
+		ZH: "角色是%v，任期%d，votedFor是%d，日誌到%d/t%d",
+	}, st.Role, st.Term, st.VotedFor, st.LastIndex, st.LastTerm)
 }
 
 // broken is the rule behind an invariant.
@@ -107,7 +114,10 @@ func (s *Server) Ticks(n int) {
 // Receive hands in a message from another server.
 func (s *Server) Receive(from, term uint64, body paper.Body) {
 	s.T.Helper()
-	what := explain.Sprintf(lang.Text{EN: "server %d sends %v (term %d) %v", ZH: "節點%d送來%v（任期%d）%v"}, from, body.Kind(), term, body)
+	what := explain.Sprintf(lang.Text{
+		EN: "server %d sends %v (term %d) %v",
+		ZH: "節點%d送來%v（任期%d）%v",
+	}, from, body.Kind(), term, body)
 	s.Run(what, s.broken, func() { s.Step(paper.Message{From: from, To: 1, Term: term, Body: body}) })
 	s.Tell(lang.Text{EN: "%s: now %s", ZH: "%s：現在%s"}, what, s.state())
 }
@@ -116,11 +126,14 @@ func (s *Server) Receive(from, term uint64, body paper.Body) {
 func (s *Server) Output() paper.Output {
 	s.T.Helper()
 	out, _ := s.Take()
-	for _, rule := range out.Rules { // only the trace has these lines
-		s.T.Log(explain.Sprintf(lang.Text{EN: "it has followed the rule %v", ZH: "它依據的規則是%v"}, rule))
+	for _, rule := range out.Rules {
+		s.T.Log(explain.Sprintf(lang.Text{EN: "it followed the rule %v", ZH: "它依據的規則是%v"}, rule))
 	}
 	for _, m := range slices.Concat(out.Send, out.SendAfterSave) {
-		s.T.Log(explain.Sprintf(lang.Text{EN: "it sends server %d %v (term %d) %v", ZH: "它向節點%d送出%v（任期%d）%v"}, m.To, m.Body.Kind(), m.Term, m.Body))
+		s.T.Log(explain.Sprintf(lang.Text{
+			EN: "it sends server %d %v (term %d) %v",
+			ZH: "它向節點%d送出%v（任期%d）%v",
+		}, m.To, m.Body.Kind(), m.Term, m.Body))
 	}
 	s.Saved()
 	return out
@@ -156,15 +169,22 @@ func (s *Server) Lead() {
 	}
 	s.Output()
 	for _, id := range s.Servers[1:] {
-		s.Step(paper.Message{From: id, To: 1, Term: s.Status().Term, Body: &paper.RequestVoteReply{VoteGranted: true}})
+		vote := &paper.RequestVoteReply{VoteGranted: true}
+		s.Step(paper.Message{From: id, To: 1, Term: s.Status().Term, Body: vote})
 	}
-	s.Tell(lang.Text{EN: "it wins an election, and sends its empty entry in round 1: now %s", ZH: "它當選，並在第1輪送出空條目：現在%s"}, s.state())
+	s.Tell(lang.Text{
+		EN: "it wins an election and sends its empty entry in round 1: now %s",
+		ZH: "它當選，並在第1輪送出空條目：現在%s",
+	}, s.state())
 }
 
 // Acknowledge lets a follower respond to a round of heartbeats: it has the leader's log up to match.
 func (s *Server) Acknowledge(from, match, round uint64) {
 	s.T.Helper()
-	what := explain.Sprintf(lang.Text{EN: "server %d answers round %d: it has saved the log up to %d", ZH: "節點%d回覆第%d輪：到索引%d為止的日誌已寫入磁碟"}, from, round, match)
+	what := explain.Sprintf(lang.Text{
+		EN: "server %d replies to round %d: it has saved the log up to %d",
+		ZH: "節點%d回覆第%d輪：到索引%d為止的日誌已寫入磁碟",
+	}, from, round, match)
 	body := &paper.AppendEntriesReply{Success: true, MatchIndex: match, Stamp: paper.Stamp{Round: round}}
 	s.Run(what, s.broken, func() { s.Step(paper.Message{From: from, To: 1, Term: s.Status().Term, Body: body}) })
 	s.Tell("%s", what)
@@ -174,6 +194,9 @@ func (s *Server) Acknowledge(from, match, round uint64) {
 func (s *Server) Write() {
 	s.T.Helper()
 	require.NoError(s.T, s.Propose([]byte("x")))
-	s.Tell(lang.Text{EN: "a client writes: the leader saves and sends entry %d", ZH: "客戶端寫入：Leader把條目%d寫入磁碟並送出"}, s.Status().LastIndex)
+	s.Tell(lang.Text{
+		EN: "a client writes: the leader saves and sends entry %d",
+		ZH: "客戶端寫入：Leader把條目%d寫入磁碟並送出",
+	}, s.Status().LastIndex)
 	s.Output()
 }

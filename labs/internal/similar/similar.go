@@ -37,7 +37,8 @@ type Baseline struct{ runs runs }
 // these contain, any solution is likely to contain.
 func NewBaseline(starter, one, other Files) Baseline {
 	var none Baseline
-	common, others := none.Read(one).runs, none.Read(other).runs
+	common := none.Read(one).runs
+	others := none.Read(other).runs
 	maps.DeleteFunc(common, func(run uint64, _ bool) bool { return !others[run] })
 	maps.Copy(common, none.Read(starter).runs)
 	return Baseline{common}
@@ -69,7 +70,8 @@ func (b Baseline) Read(files Files) Code {
 		f := file{name: name, lines: lines}
 		for i := 0; i+runTokens <= len(tokens); i++ {
 			run := maphash.Comparable(hashSeed, [runTokens]string(tokens[i:]))
-			f.runs, c.runs[run] = append(f.runs, run), true
+			f.runs = append(f.runs, run)
+			c.runs[run] = true
 		}
 		f.baseline = f.covered(b.runs)
 		for _, given := range f.baseline {
@@ -89,7 +91,8 @@ func scan(src []byte) (tokens []string, lines []int) {
 	positions := token.NewFileSet().AddFile("", -1, len(src))
 	var s scanner.Scanner
 	s.Init(positions, src, nil, 0)
-	for previous := token.ILLEGAL; ; {
+	previous := token.ILLEGAL
+	for {
 		pos, kind, text := s.Scan()
 		switch {
 		case kind == token.EOF:
@@ -101,24 +104,33 @@ func scan(src []byte) (tokens []string, lines []int) {
 		case kind != token.IDENT || previous != token.PERIOD: // fields and methods keep their names
 			text = kind.String()
 		}
-		tokens, lines = append(tokens, text), append(lines, positions.PositionFor(pos, false).Line)
+		tokens = append(tokens, text)
+		lines = append(lines, positions.PositionFor(pos, false).Line)
 		previous = kind
 	}
 }
 
 // otherToken matches a comment, a string, a field or method, a word that is in most languages, another word, or a sign.
-var otherToken = regexp.MustCompile(`(#.*|//.*)|("[^"]*"|'[^']*')|\.\w+|\b(?:if|elif|else|for|while|return|def|and|or|not|in)\b|([\pL\w]+)|[^\s,;]`)
+var otherToken = regexp.MustCompile(`(#.*|//.*)` + // a comment
+	`|("[^"]*"|'[^']*')` + // a string
+	`|\.\w+` + // a field or method
+	`|\b(?:if|elif|else|for|while|return|def|and|or|not|in)\b` + // a common keyword
+	`|([\pL\w]+)` + // any other word
+	`|[^\s,;]`) // an operator or bracket
 
 // scanOther is scan for Python and similar languages.
 func scanOther(src []byte) (tokens []string, lines []int) {
 	for i, line := range strings.Split(string(src), "\n") {
 		for _, m := range otherToken.FindAllStringSubmatch(line, -1) {
-			if m[2]+m[3] != "" {
-				m[0] = "x"
+			text, comment, literal, word := m[0], m[1], m[2], m[3]
+			if comment != "" {
+				continue
 			}
-			if m[1] == "" {
-				tokens, lines = append(tokens, m[0]), append(lines, i+1)
+			if literal != "" || word != "" {
+				text = "x"
 			}
+			tokens = append(tokens, text)
+			lines = append(lines, i+1)
 		}
 	}
 	return tokens, lines
@@ -126,7 +138,8 @@ func scanOther(src []byte) (tokens []string, lines []int) {
 
 // covered reports for each token whether it is in one of the known runs.
 func (f file) covered(known runs) []bool {
-	covered, end := make([]bool, len(f.lines)), 0
+	covered := make([]bool, len(f.lines))
+	end := 0 // the end of the latest known run
 	for i := range covered {
 		if i < len(f.runs) && known[f.runs[i]] {
 			end = i + runTokens
@@ -144,21 +157,22 @@ type Share struct {
 
 // In returns the part of c that is also in other.
 func (c Code) In(other Code) (share Share) {
+	type span struct{ first, last int }
 	shared := 0
 	for _, f := range c.files {
-		var spans [][2]int // first and last line
+		var spans []span
 		for i, found := range f.covered(other.runs) {
 			if !found || f.baseline[i] {
 				continue
 			}
 			shared++
-			if len(spans) == 0 || spans[len(spans)-1][1]+1 < f.lines[i] {
-				spans = append(spans, [2]int{f.lines[i]})
+			if len(spans) == 0 || spans[len(spans)-1].last+1 < f.lines[i] {
+				spans = append(spans, span{first: f.lines[i]})
 			}
-			spans[len(spans)-1][1] = f.lines[i]
+			spans[len(spans)-1].last = f.lines[i]
 		}
 		for _, s := range spans {
-			share.Lines = append(share.Lines, fmt.Sprintf("%s:%d-%d", path.Base(f.name), s[0], s[1]))
+			share.Lines = append(share.Lines, fmt.Sprintf("%s:%d-%d", path.Base(f.name), s.first, s.last))
 		}
 	}
 	share.Percent = min(100, 100*shared/max(fewTokens, min(c.own, other.own)))

@@ -5,36 +5,54 @@ import "insideetcd/ch01-intro/support/lang"
 // run, and an assignment that comes later.
 var (
 	Compiling = lang.Text{EN: "Compiling. The first time may take a minute.", ZH: "編譯中，第一次可能需要一分鐘。"}
-	Running   = lang.Text{EN: "Compiling and running, with your code: go run %s", ZH: "用你的程式碼編譯並執行：go run %s"}
+	Running   = lang.Text{EN: "Compiling and running with your code: go run %s", ZH: "用你的程式碼編譯並執行：go run %s"}
 	Ran       = lang.Text{
-		EN: "That ran on your code. So does every `go run` in this workspace; in the clone it runs on the reference.",
+		EN: "That ran on your code, as does every `go run` in this workspace. In the clone, the same command runs the reference solution.",
 		ZH: "以上執行的是你的程式碼。在這個工作區裡，每個 `go run` 都是如此；在clone裡執行的則是參考解答。",
 	}
 	RunFailed = lang.Text{
-		EN: "The program has failed. `go run ./labs check` explains more. If that passes, this costs no points: the program expects exactly what the reference does, and your variant or solution may differ.",
+		EN: "The program failed. Run `go run ./labs check` to find out more. If all checks pass, you lose no points for this. The program expects exactly the behavior of the reference solution, and your variant or your solution may differ from it.",
 		ZH: "程式失敗了，`go run ./labs check` 有更多說明。如果檢查都通過，就不影響分數：這個程式預期的行為和參考解答完全相同，而你的變化題或寫法可能不同。",
 	}
 	AssignmentAdded = lang.Text{
-		EN: "This workspace now has the assignment of %s: %s. The trace of `go run ./labs question` depends on this ID, so look at your answers again.",
+		EN: "This workspace now uses the assignment for %s: %s. The trace from `go run ./labs question` depends on this ID, so check your answers again.",
 		ZH: "這個工作區現在使用%s的作業檔：%s。`go run ./labs question` 的執行記錄由學號決定，請重新確認你的答案。",
 	}
 )
 
 // fault, and the private folder.
 var (
-	FlagFault   = lang.Text{EN: "grade \"find the fault\" instead of the lab; needs -key", ZH: "為「找出錯誤」評分，而不是實驗本身；需要-key"}
-	FlagPrivate = lang.Text{EN: "`folder` with your own tests and bugs, laid over the clone", ZH: "放著你自己的測試和錯誤的`目錄`，會疊在clone上"}
-	NoPrivate   = lang.Text{EN: "%s has no folder labs. Its files need the same paths as in the clone.", ZH: "%s裡沒有labs目錄。檔案的路徑必須和clone裡的相同。"}
-	NotHundred  = lang.Text{EN: "With the private folder, lab %s has %d points. Its lab.json must give 100.", ZH: "加上私人目錄之後，實驗%s共有%d分。它的lab.json必須合計100分。"}
-	FaultUsage  = lang.Text{EN: "usage: go run ./labs fault -key FILE -class CSV LAB DIR", ZH: "用法：go run ./labs fault -key 金鑰檔 -class 名單 實驗 目錄"}
-	FaultKey    = lang.Text{EN: "-fault needs -key.", ZH: "-fault必須和-key一起使用。"}
-	NoFaults    = lang.Text{EN: "Lab %s has no bug that can be set as a fault. Choose another lab.", ZH: "實驗%s沒有可以出題的錯誤，請選別的實驗。"}
-	FaultSheet  = lang.Text{
-		EN: "# Find the fault: lab %s, %s\n\nThe reference was changed in one of these functions: %s. It has no variant. Then this happened:\n\n%s\n" +
-			"1. Which rule is broken? Name its variable in `%[5]s/rules.go`. (30 points)\n" +
-			"2. In which function is the fault? (30 points; 15 for another function of the same task)\n" +
-			"3. Extend your `TestMutant`: it must pass on the reference, and fail by an assertion with this fault. (40 points)\n\n" +
-			"Add both names to `%[5]s/answers.json`, and hand in what `go run ./labs pack` writes:\n\n" +
+	FlagFault = lang.Text{
+		EN: "grade \"find the fault\" instead of the lab (requires -key)",
+		ZH: "為「找出錯誤」評分，而不是實驗本身；需要-key",
+	}
+	FlagPrivate = lang.Text{
+		EN: "`directory` with your own tests and bugs, to use on top of the clone",
+		ZH: "放著你自己的測試和錯誤的`目錄`，會疊在clone上",
+	}
+	NoPrivate = lang.Text{
+		EN: "%s has no labs subdirectory. Its files must have the same paths as in the clone.",
+		ZH: "%s裡沒有labs目錄。檔案的路徑必須和clone裡的相同。",
+	}
+	NotHundred = lang.Text{
+		EN: "With the private directory, lab %s is worth %d points. The points in its lab.json must add up to 100.",
+		ZH: "加上私人目錄之後，實驗%s共有%d分。它的lab.json必須合計100分。",
+	}
+	FaultUsage = lang.Text{
+		EN: "usage: go run ./labs fault -key FILE -class CSV LAB DIR",
+		ZH: "用法：go run ./labs fault -key 金鑰檔 -class 名單 實驗 目錄",
+	}
+	FaultKey = lang.Text{EN: "-fault requires -key.", ZH: "-fault必須和-key一起使用。"}
+	NoFaults = lang.Text{
+		EN: "Lab %s has no planted bug that is suitable for this exercise. Choose another lab.",
+		ZH: "實驗%s沒有可以出題的錯誤，請選別的實驗。",
+	}
+	FaultSheet = lang.Text{
+		EN: "# Find the fault: lab %s, %s\n\nA bug was planted in the reference solution, which has no variant. It is in one of these functions: %s. This is what happened:\n\n%s\n" +
+			"1. Which rule was broken? Give the name of its variable in `%[5]s/rules.go`. (30 points)\n" +
+			"2. Which function contains the bug? (30 points, or 15 for another function of the same task)\n" +
+			"3. Extend your `TestMutant` so that it passes on the reference solution, but fails on an assertion with this bug. (40 points)\n\n" +
+			"Add both names to `%[5]s/answers.json`, and hand in the file that `go run ./labs pack` creates:\n\n" +
 			"```\n{\"rule\": \"rule…\", \"place\": \"…\", \"answers\": […]}\n```\n",
 		ZH: "# 找出錯誤：實驗%s，%s\n\n參考解答的下列函式中，有一個被改過：%s。它不含變化題。結果發生了這件事：\n\n%s\n" +
 			"1. 哪一條規則被違反了？請寫出它在 `%[5]s/rules.go` 裡的變數名稱。（30分）\n" +
@@ -43,38 +61,71 @@ var (
 			"把兩個名稱加進 `%[5]s/answers.json`，再繳交 `go run ./labs pack` 產生的檔案：\n\n" +
 			"```\n{\"rule\": \"rule…\", \"place\": \"…\", \"answers\": […]}\n```\n",
 	}
-	FaultsWritten = lang.Text{EN: "These are the solutions. Give each student their sheet from %s.", ZH: "以上是解答。題目在%s，請分別發給每位學生。"}
-	FaultRule     = lang.Text{EN: "the rule: answered %.40q, correct is %s", ZH: "規則：回答%.40q，正確答案是%s"}
-	FaultPlace    = lang.Text{EN: "the place: answered %.40q, correct is %s", ZH: "位置：回答%.40q，正確答案是%s"}
+	FaultsWritten = lang.Text{
+		EN: "These are the solutions. Give each student their sheet from %s.",
+		ZH: "以上是解答。題目在%s，請分別發給每位學生。",
+	}
+	FaultRule  = lang.Text{EN: "the rule: you answered %.40q, and the answer is %s", ZH: "規則：回答%.40q，正確答案是%s"}
+	FaultPlace = lang.Text{EN: "the place: you answered %.40q, and the answer is %s", ZH: "位置：回答%.40q，正確答案是%s"}
 )
 
 // exam and oral.
 var (
-	ExamUsage     = lang.Text{EN: "usage: go run ./labs exam -key FILE LAB… DIR", ZH: "用法：go run ./labs exam -key 金鑰檔 實驗… 目錄"}
-	ExamHead      = lang.Text{EN: "# Exam: %s\n\nName: ________________ ID: ____________\n", ZH: "# 試題：%s\n\n姓名：________________ 學號：____________\n"}
+	ExamUsage = lang.Text{
+		EN: "usage: go run ./labs exam -key FILE LAB… DIR",
+		ZH: "用法：go run ./labs exam -key 金鑰檔 實驗… 目錄",
+	}
+	ExamHead = lang.Text{
+		EN: "# Exam: %s\n\nName: ________________ ID: ____________\n",
+		ZH: "# 試題：%s\n\n姓名：________________ 學號：____________\n",
+	}
 	SolutionsHead = lang.Text{EN: "# Solutions: %s\n", ZH: "# 解答：%s\n"}
 	ExamWritten   = lang.Text{EN: "exam.md and solutions.md are in %s.", ZH: "exam.md和solutions.md已寫入%s。"}
 
-	OralUsage   = lang.Text{EN: "usage: go run ./labs oral -key FILE ZIP, with a file that `pack` has written", ZH: "用法：go run ./labs oral -key 金鑰檔 作業，作業是 `pack` 產生的檔案"}
-	OralExplain = lang.Text{EN: "Explain your %s: when is it called, and what must hold afterwards?", ZH: "請說明你的%s：它何時被呼叫？結束之後必須滿足什麼？"}
-	OralWithout = lang.Text{EN: "Leave out this statement or condition of yours (function:line:column). Tell a run that goes wrong.", ZH: "拿掉你的這個敘述或條件（函式、行、欄）。請舉出一個會出錯的情況。"}
-	OralWhich   = lang.Text{EN: "Your code did this without one of its statements or conditions. Which one?", ZH: "你的程式少了一個敘述或條件之後，發生了這件事。少了哪一個？"}
-	OralTrace   = lang.Text{EN: "Show the answer to question %d in your trace.", ZH: "請在你的執行記錄裡指出第%d題的答案。"}
-	OralGiven   = lang.Text{EN: "%s (handed in: %.40q)", ZH: "%s（繳交的答案：%.40q）"}
-	OralAnswers = lang.Text{EN: "\n# Answers, for the teacher\n", ZH: "\n# 解答（給教師）\n"}
+	OralUsage = lang.Text{
+		EN: "usage: go run ./labs oral -key FILE ZIP, where ZIP was created by `pack`",
+		ZH: "用法：go run ./labs oral -key 金鑰檔 作業，作業是 `pack` 產生的檔案",
+	}
+	OralExplain = lang.Text{
+		EN: "Explain your %s. When is it called, and what must be true when it returns?",
+		ZH: "請說明你的%s：它何時被呼叫？結束之後必須滿足什麼？",
+	}
+	OralWithout = lang.Text{
+		EN: "Leave out this statement or condition from your code (function:line:column). Describe a run that then goes wrong.",
+		ZH: "拿掉你的這個敘述或條件（函式、行、欄）。請舉出一個會出錯的情況。",
+	}
+	OralWhich = lang.Text{
+		EN: "Your code did this when one of its statements or conditions was left out. Which one was it?",
+		ZH: "你的程式少了一個敘述或條件之後，發生了這件事。少了哪一個？",
+	}
+	OralTrace = lang.Text{
+		EN: "Show where the answer to question %d appears in your trace.",
+		ZH: "請在你的執行記錄裡指出第%d題的答案。",
+	}
+	OralGiven   = lang.Text{EN: "%s (the student answered %.40q)", ZH: "%s（繳交的答案：%.40q）"}
+	OralAnswers = lang.Text{EN: "\n# Answers (for the teacher)\n", ZH: "\n# 解答（給教師）\n"}
 )
 
 // gradebook.
 var (
-	FlagTimetable  = lang.Text{EN: "track, labs or both, as in labs/TEACHERS.md; or a `file` with such a table", ZH: "track、labs或both，見labs/TEACHERS.md；或是含有同樣表格的`檔案`"}
+	FlagTimetable = lang.Text{
+		EN: "track, labs or both (see labs/TEACHERS.md), or a `file` with a table in the same format",
+		ZH: "track、labs或both，見labs/TEACHERS.md；或是含有同樣表格的`檔案`",
+	}
 	GradebookUsage = lang.Text{
 		EN: "usage: go run ./labs gradebook -class CSV -timetable NAME -o FILE DIR\nNAME is track, labs, both, or a file with a timetable.",
 		ZH: "用法：go run ./labs gradebook -class 名單 -timetable 課表 -o 檔案 目錄\n課表是track、labs、both，或是含有課表的檔案。",
 	}
 	GradebookColumns = lang.Text{EN: "student|name|grade", ZH: "學號|姓名|總成績"}
-	WrongWeights     = lang.Text{EN: "The weights of the timetable add up to %g, not 100. A row ends like: | 2A | 10%% |", ZH: "課表的比重合計%g，不是100。每一列的結尾要像這樣：| 2A | 10%% |"}
-	NotGradedYet     = lang.Text{EN: "There is no %s.csv, so it counts as 0.", ZH: "沒有%s.csv，這一項以0分計算。"}
-	NoPoints         = lang.Text{EN: "%s needs the student in the first column, and 0 to 100 points in the second. %.60s", ZH: "%s的第一欄必須是學號，第二欄是0到100的分數。%.60s"}
-	NotInClass       = lang.Text{EN: "%s: %.60q is not in the class.", ZH: "%s：%.60q不在名單裡。"}
-	BestCounts       = lang.Text{EN: "%s: %s has several rows; the best counts.", ZH: "%s：%s有好幾列，以最高分計算。"}
+	WrongWeights     = lang.Text{
+		EN: "The weights in the timetable add up to %g instead of 100. Each row should end like this: | 2A | 10%% |",
+		ZH: "課表的比重合計%g，不是100。每一列的結尾要像這樣：| 2A | 10%% |",
+	}
+	NotGradedYet = lang.Text{EN: "There is no %s.csv, so it counts as 0.", ZH: "沒有%s.csv，這一項以0分計算。"}
+	NoPoints     = lang.Text{
+		EN: "%s must have the student's ID in the first column, and 0 to 100 points in the second. %.60s",
+		ZH: "%s的第一欄必須是學號，第二欄是0到100的分數。%.60s",
+	}
+	NotInClass = lang.Text{EN: "%s: %.60q is not in the class.", ZH: "%s：%.60q不在名單裡。"}
+	BestCounts = lang.Text{EN: "%s: %s has several rows, so the best one counts.", ZH: "%s：%s有好幾列，以最高分計算。"}
 )

@@ -4,39 +4,87 @@ import "insideetcd/ch01-intro/support/lang"
 
 // "Build your own etcd". The rules, and what breaks them, are in package judge.
 var (
-	FlagIn        = lang.Text{EN: "for own: the `language` of the starter, go or python", ZH: "用於own：起始程式的`語言`，go或python"}
-	FlagThorough  = lang.Text{EN: "eight times as many runs", ZH: "執行八倍的次數"}
-	FlagSeed      = lang.Text{EN: "begin with this `seed`; with STAGE/CHECK, run only this one", ZH: "從這個`種子`開始；指定「階段/檢查」時，只執行這一個"}
-	FlagRuns      = lang.Text{EN: "`number` of runs of each check", ZH: "每項檢查的執行`次數`"}
-	FlagOpen      = lang.Text{EN: "show the failure in the playground", ZH: "在瀏覽器裡逐步播放這次失敗"}
-	FlagHTML      = lang.Text{EN: "write the failure as one HTML `file`", ZH: "把這次失敗寫成一個HTML`檔案`"}
-	FlagLanguages = lang.Text{EN: "for own: the teacher's `file` that says how each language is built", ZH: "用於own：說明各種語言如何建置的`檔案`，由教師提供"}
+	FlagIn = lang.Text{
+		EN: "for own: the programming `language` of the starter code, go or python",
+		ZH: "用於own：起始程式的`語言`，go或python",
+	}
+	FlagThorough = lang.Text{EN: "run each check eight times as often", ZH: "執行八倍的次數"}
+	FlagSeed     = lang.Text{
+		EN: "start at this `seed`; with STAGE/CHECK, run only this seed",
+		ZH: "從這個`種子`開始；指定「階段/檢查」時，只執行這一個",
+	}
+	FlagRuns      = lang.Text{EN: "`number` of times to run each check", ZH: "每項檢查的執行`次數`"}
+	FlagOpen      = lang.Text{EN: "replay the failure in your browser", ZH: "在瀏覽器裡逐步播放這次失敗"}
+	FlagHTML      = lang.Text{EN: "write the failure to a self-contained HTML `file`", ZH: "把這次失敗寫成一個HTML`檔案`"}
+	FlagLanguages = lang.Text{
+		EN: "for own: the teacher's `file` that describes how to build each language",
+		ZH: "用於own：說明各種語言如何建置的`檔案`，由教師提供",
+	}
 
 	BuildingJudge = lang.Text{EN: "Building the judge…", ZH: "正在建置評測程式…"}
-	TrackStarted  = lang.Text{EN: "Your workspace is ready. Next:\n\n  cd %s\n  ./labs next\n\nThe guide:\n  %s", ZH: "工作區已經建立。接下來：\n\n  cd %s\n  ./labs next\n\n指南：\n  %s"}
-	TrackListed   = lang.Text{EN: "Or build your own etcd from an empty file: go run ./labs start own DIR", ZH: "或是從空白檔案寫出自己的etcd：go run ./labs start own 目錄"}
-	TrackPacked   = lang.Text{EN: "`./labs grade -lab own.N` shows your points for a stage. Hand in this file:\n  %s", ZH: "`./labs grade -lab own.N` 會顯示某個階段的分數。請繳交這個檔案：\n  %s"}
-	RunsPassed    = lang.Text{EN: "✓ %d runs, %.1f s", ZH: "✓ %d次，%.1f秒"}
-	StagePassed   = lang.Text{EN: "\nStage %s passes. Commit your work, and go on:", ZH: "\n階段%s通過了。請把成果commit，然後繼續："}
-	LastSteps     = lang.Text{EN: "\nThe last changes (nodes: %d), each with its tick. │ marks your log.\n", ZH: "\n最後的幾個變化（節點數：%d），左邊是tick。│ 後面是你的日誌訊息。\n"}
-	RuleBroken    = lang.Text{EN: "Broken rule: %s. %s", ZH: "違反的規則：%s。%s"}
-	CostsStage    = lang.Text{EN: "This is a rule of safety: it costs all points of the stage.", ZH: "這是安全性規則：違反它，整個階段都沒有分數。"}
-	ShowRoutine   = lang.Text{EN: "also the events that have changed nothing", ZH: "也顯示沒有造成任何變化的事件"}
+	TrackStarted  = lang.Text{
+		EN: "Your workspace is ready. Next:\n\n  cd %s\n  ./labs next\n\nThe guide:\n  %s",
+		ZH: "工作區已經建立。接下來：\n\n  cd %s\n  ./labs next\n\n指南：\n  %s",
+	}
+	TrackListed = lang.Text{
+		EN: "Or build your own etcd from scratch: go run ./labs start own DIR",
+		ZH: "或是從空白檔案寫出自己的etcd：go run ./labs start own 目錄",
+	}
+	TrackPacked = lang.Text{
+		EN: "`./labs grade -lab own.N` shows your points for a stage. Hand in this file:\n  %s",
+		ZH: "`./labs grade -lab own.N` 會顯示某個階段的分數。請繳交這個檔案：\n  %s",
+	}
+	RunsPassed  = lang.Text{EN: "✓ %d runs, %.1f s", ZH: "✓ %d次，%.1f秒"}
+	StagePassed = lang.Text{
+		EN: "\nStage %s passes. Commit your work, then continue with:",
+		ZH: "\n階段%s通過了。請把成果commit，然後繼續：",
+	}
+	LastSteps = lang.Text{
+		EN: "\nThe last changes, each with its tick (nodes: %d). │ marks your log.\n",
+		ZH: "\n最後的幾個變化（節點數：%d），左邊是tick。│ 後面是你的日誌訊息。\n",
+	}
+	RuleBroken = lang.Text{EN: "Broken rule: %s. %s", ZH: "違反的規則：%s。%s"}
+	CostsStage = lang.Text{
+		EN: "This is a safety rule, so breaking it costs all the points for this stage.",
+		ZH: "這是安全性規則：違反它，整個階段都沒有分數。",
+	}
+	ShowRoutine = lang.Text{EN: "also show events that changed nothing", ZH: "也顯示沒有造成任何變化的事件"}
 
-	NoStage      = lang.Text{EN: "There is no stage %q; there are own.1 to own.%d.", ZH: "沒有%q這個階段；可以使用own.1到own.%d。"}
-	NoCheck      = lang.Text{EN: "Stage %s has no check %q.", ZH: "階段%s沒有%q這項檢查。"}
-	NoStarter    = lang.Text{EN: "There is no starter in %q. Begin with go or python; the guide says how to go on in any language.", ZH: "沒有%q的起始程式。請先用go或python開始；指南說明了如何改用任何語言。"}
-	NoNodeLine   = lang.Text{EN: "%s must have one line: go, python, or the command that starts your node.", ZH: "%s必須有一行：go、python，或是啟動你的節點的命令。"}
-	NoLanguage   = lang.Text{EN: "%s says %.60q, but only these can be graded: %s.", ZH: "%s的內容是%.60q，但是只有這些可以評分：%s。"}
-	NoRuntime    = lang.Text{EN: "%s cannot be run: %v. Install it.", ZH: "無法執行%s：%v。請先安裝它。"}
-	TooLarge     = lang.Text{EN: "A node may have %d source files, and %d MiB in all.", ZH: "節點最多可以有%d個原始檔，總共%d MiB。"}
+	NoStage = lang.Text{
+		EN: "There is no stage %q. The stages are own.1 to own.%d.",
+		ZH: "沒有%q這個階段；可以使用own.1到own.%d。",
+	}
+	NoCheck   = lang.Text{EN: "Stage %s has no check %q.", ZH: "階段%s沒有%q這項檢查。"}
+	NoStarter = lang.Text{
+		EN: "There is no starter code in %q. Start with go or python. The guide explains how to switch to any other language.",
+		ZH: "沒有%q的起始程式。請先用go或python開始；指南說明了如何改用任何語言。",
+	}
+	NoNodeLine = lang.Text{
+		EN: "%s must contain a single line: go, python, or the command that starts your node.",
+		ZH: "%s必須有一行：go、python，或是啟動你的節點的命令。",
+	}
+	NoLanguage = lang.Text{
+		EN: "%s says %.60q, but only these languages can be graded: %s.",
+		ZH: "%s的內容是%.60q，但是只有這些可以評分：%s。",
+	}
+	NoRuntime = lang.Text{EN: "Cannot run %s: %v. Please install it.", ZH: "無法執行%s：%v。請先安裝它。"}
+	TooLarge  = lang.Text{
+		EN: "A node may have at most %d source files, with a total of %d MiB.",
+		ZH: "節點最多可以有%d個原始檔，總共%d MiB。",
+	}
 	DoesNotBuild = lang.Text{EN: "Your node does not build:%s", ZH: "你的節點無法建置：%s"}
 	StarterFails = lang.Text{
-		EN: "Nothing is graded, because the starter in %s cannot be built in the sandbox. Is that language installed where all users can read it?\n%v",
+		EN: "Nothing was graded, because the %s starter code cannot be built in the sandbox. Is that language installed where all users can read it?\n%v",
 		ZH: "沒有進行評分，因為%s的起始程式無法在沙箱裡建置。這個語言是不是安裝在所有使用者都能讀取的位置？\n%v",
 	}
-	NodeImports      = lang.Text{EN: "The node imports: %.500s", ZH: "這個節點匯入了：%.500s"}
-	ImportRefused    = lang.Text{EN: "This stage gives no points to a node that imports %.100s.", ZH: "匯入%.100s的節點，在這個階段沒有分數。"}
-	StageTooSlow     = lang.Text{EN: "The checks of this stage have not ended within %v.", ZH: "這個階段的檢查沒有在%v之內結束。"}
-	NotDeterministic = lang.Text{EN: "Two runs of one seed differ, so a failure may not repeat. That costs no points.", ZH: "同一個種子的兩次執行不一樣，所以失敗不一定能重現。這不會扣分。"}
+	NodeImports   = lang.Text{EN: "The node imports: %.500s", ZH: "這個節點匯入了：%.500s"}
+	ImportRefused = lang.Text{
+		EN: "A node that imports %.100s gets no points for this stage.",
+		ZH: "匯入%.100s的節點，在這個階段沒有分數。",
+	}
+	StageTooSlow     = lang.Text{EN: "The checks for this stage did not finish within %v.", ZH: "這個階段的檢查沒有在%v之內結束。"}
+	NotDeterministic = lang.Text{
+		EN: "Two runs with the same seed behaved differently, so failures may not be reproducible. This costs no points.",
+		ZH: "同一個種子的兩次執行不一樣，所以失敗不一定能重現。這不會扣分。",
+	}
 )

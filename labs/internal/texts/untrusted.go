@@ -4,49 +4,64 @@ import "insideetcd/ch01-intro/support/lang"
 
 // The sandbox, and submissions that are broken.
 var (
-	FlagSandbox = lang.Text{EN: "`level` of protection against submitted code: full, user or none", ZH: "隔離學生程式碼的`程度`：full、user或none"}
-	NoSandbox   = lang.Text{
-		EN: "Nothing was graded, because the sandbox %q does not start:\n%s\nIt needs Linux and bubblewrap (apt-get install bubblewrap); labs/TEACHERS.md also describes a container. With -sandbox none, submitted code runs with all your rights.",
+	FlagSandbox = lang.Text{
+		EN: "`level` of protection against submitted code: full, user or none",
+		ZH: "隔離學生程式碼的`程度`：full、user或none",
+	}
+	NoSandbox = lang.Text{
+		EN: "Nothing was graded, because the sandbox %q failed to start:\n%s\nIt requires Linux and bubblewrap (apt-get install bubblewrap). Alternatively, use the container described in labs/TEACHERS.md. With -sandbox none, submitted code runs with all of your permissions.",
 		ZH: "沙箱%q無法啟動，所以沒有評分：\n%s\n沙箱需要Linux和bubblewrap（apt-get install bubblewrap），也可以照labs/TEACHERS.md的說明使用容器。加上-sandbox none，學生的程式碼就會以你的全部權限執行。",
 	}
 	WeakSandbox = map[string]lang.Text{
 		"none": {EN: "Graded without a sandbox.", ZH: "評分時沒有使用沙箱。"},
 		"user": {
-			EN: "Graded without the full sandbox: under limits and as a user without rights, but with access to the network.",
+			EN: "Graded without the full sandbox. The code ran as an unprivileged user with resource limits, but it had access to the network.",
 			ZH: "評分時沒有使用完整的沙箱：程式有資源上限，也沒有特殊權限，但是可以使用網路。",
 		},
 	}
 
-	Ignored = lang.Text{EN: "Your changes in %.200q do not count.", ZH: "你在%.200q所做的修改不列入評分。"}
+	Ignored = lang.Text{EN: "Your changes to %.200q are not graded.", ZH: "你在%.200q所做的修改不列入評分。"}
 	Unusual = lang.Text{
-		EN: "To be read by the teacher, because the reference has nothing like it: %.300s",
+		EN: "The teacher should review this code, because the reference solution has nothing like it: %.300s",
 		ZH: "參考解答沒有這類程式碼，請教師過目：%.300s",
 	}
 	NoVariant = lang.Text{
-		EN: "The submission has no assignment, so the variant was not tested. Your teacher will test it: run `go run ./labs start -assignment FILE` in your workspace.",
+		EN: "This submission has no assignment, so the variant was not tested. Your teacher will test it, so run `go run ./labs start -assignment FILE` in your workspace.",
 		ZH: "這份作業沒有使用作業檔，所以沒有測試變化題。教師評分時會測試，請在工作區執行 `go run ./labs start -assignment 作業檔`。",
 	}
 	PackAgain = lang.Text{
-		EN: "Correct this, run `go run ./labs check`, and hand in the file that `go run ./labs pack` writes.",
+		EN: "Fix this, run `go run ./labs check`, and then hand in the file that `go run ./labs pack` creates.",
 		ZH: "請修正後執行 `go run ./labs check`，再繳交 `go run ./labs pack` 產生的檔案。",
 	}
-	KeepPackage = lang.Text{EN: "Keep the line `package …` as you have received it.", ZH: "請不要修改 `package …` 那一行。"}
-	RunItAgain  = lang.Text{EN: "Repeat it in your workspace: go run ./labs check -run %s", ZH: "在工作區重新執行：go run ./labs check -run %s"}
-	TooBig      = lang.Text{
-		EN: "it needs more memory than a test may use: look for a loop or recursion that allocates without end, or a size that is not checked",
+	KeepPackage = lang.Text{EN: "Do not change the `package …` line.", ZH: "請不要修改 `package …` 那一行。"}
+	RunItAgain  = lang.Text{
+		EN: "To reproduce this in your workspace: go run ./labs check -run %s",
+		ZH: "在工作區重新執行：go run ./labs check -run %s",
+	}
+	OutOfMemory = lang.Text{
+		EN: "it needs more memory than a test is allowed to use: look for a loop or recursion that keeps allocating, or for a size that is not checked",
 		ZH: "記憶體用量超過測試的上限：請檢查是否有不斷配置記憶體的迴圈或遞迴，或是沒有檢查過的長度",
 	}
-	Tampered     = lang.Text{EN: "a test that cannot pass has passed, too: the code interferes with the tests", ZH: "連不可能通過的測試也通過了：程式干擾了測試"}
-	NoProcesses  = lang.Text{EN: "it starts a process, which grading does not allow: use a goroutine", ZH: "評分時不能啟動其他程式：請改用goroutine"}
+	Tampered = lang.Text{
+		EN: "a test that always fails has passed, so the code is interfering with the tests",
+		ZH: "連不可能通過的測試也通過了：程式干擾了測試",
+	}
+	NoProcesses = lang.Text{
+		EN: "it starts a process, which is not allowed in grading: use a goroutine instead",
+		ZH: "評分時不能啟動其他程式：請改用goroutine",
+	}
 	HiddenFailed = lang.Text{
-		EN: "%s does not pass. Its output would reveal the seed. Run `go run ./labs check`, then try seeds of your own:\n  go test ./%s -run %[1]s -lab.seed=1000",
+		EN: "%s does not pass. Its output is not shown, because it would reveal the seed. Run `go run ./labs check`, and then try some seeds of your own:\n  go test ./%s -run %[1]s -lab.seed=1000",
 		ZH: "%s沒有通過。輸出會洩漏種子，所以不顯示。請先執行 `go run ./labs check`，再自己換幾個種子試試：\n  go test ./%s -run %[1]s -lab.seed=1000",
 	}
 )
 
 // export.
 var (
-	ExportUsage = lang.Text{EN: "usage: go run ./labs export gradescope LAB [-o FILE]", ZH: "用法：go run ./labs export gradescope 實驗 [-o 檔案]"}
-	FlagZip     = lang.Text{EN: "name of the zip `file`", ZH: "zip`檔案`的名稱"}
-	Exported    = lang.Text{EN: "The autograder for commit %.7s is in %s", ZH: "commit %.7s的自動評分程式已寫入%s"}
+	ExportUsage = lang.Text{
+		EN: "usage: go run ./labs export gradescope LAB [-o FILE]",
+		ZH: "用法：go run ./labs export gradescope 實驗 [-o 檔案]",
+	}
+	FlagZip  = lang.Text{EN: "name of the zip `file`", ZH: "zip`檔案`的名稱"}
+	Exported = lang.Text{EN: "The autograder for commit %.7s is in %s", ZH: "commit %.7s的自動評分程式已寫入%s"}
 )

@@ -35,9 +35,12 @@ func (v Verifier) bugs(ctx context.Context) (string, error) {
 	if v.Effort == Slice {
 		selected = selected[:1]
 	}
+	checker := bugs.NewChecker(v.Root)
+	checker.Planted.Keep = filepath.Join(v.scratch, "planted")
+	checker.Clean.Keep = filepath.Join(v.scratch, "clean")
+
+	var detail string
 	var wrongRules []error
-	detail, checker := "", bugs.NewChecker(v.Root)
-	checker.Planted.Keep, checker.Clean.Keep = filepath.Join(v.scratch, "planted"), filepath.Join(v.scratch, "clean")
 	for _, b := range selected {
 		c, err := checker.Check(ctx, b)
 		if err != nil {
@@ -56,24 +59,28 @@ func (v Verifier) bugs(ctx context.Context) (string, error) {
 // explains checks what a learner with this bug would read: the first test that fails must name its rule.
 func (v Verifier) explains(ctx context.Context, b bugs.Bug, options runner.Options) error {
 	o := overlay.New(v.Root)
-	if err := o.Replace(b.Package+"/"+b.File, b.Find, b.Replace); err != nil {
+	if err := b.Plant(o); err != nil {
 		return err
 	}
 	binary, err := runner.Build(ctx, o, v.Lab.Folder, options)
 	if err != nil {
-		return refusal(err)
+		return err
 	}
 	defer binary.Close()
 	for _, t := range v.Lab.Steps() {
 		for _, test := range t.Tests {
-			result, err := binary.Run(ctx, test.Name, patient)
-			if c, _ := explain.Find(result.Output); err != nil || strings.HasPrefix(strings.TrimPrefix(c.Rule, "regression "), b.Name()) {
+			result, err := binary.Run(ctx, test.Name, generousLimits)
+			if err != nil {
 				return err
+			}
+			c, _ := explain.Find(result.Output)
+			if strings.HasPrefix(strings.TrimPrefix(c.Rule, "regression "), b.Name()) {
+				return nil
 			}
 			if result.Status != runner.Passed {
 				return fmt.Errorf("%s breaks the rule %q, but %s fails first:\n%s", b.ID, b.Name(), test.Name, grade.Reason(result, v.In))
 			}
 		}
 	}
-	return fmt.Errorf("%s: no test of a check fails", b.ID)
+	return fmt.Errorf("%s: none of the tests that check runs fails", b.ID)
 }

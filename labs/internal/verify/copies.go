@@ -17,20 +17,23 @@ import (
 )
 
 // mostForACopy is how many points a copy of all that is public may get.
-const mostForACopy = 60
+const maxPointsForCopy = 60
 
 // variant proves that an assignment can be solved, also with the lowest and the highest values, and that
 // each of its numbers matters.
 func (v Verifier) variant(ctx context.Context) (string, error) {
-	drawn, lowest, highest := key.Values(v.Lab, student), lab.Values{}, lab.Values{}
+	drawn := key.Values(v.Lab, student)
+	lowest, highest := lab.Values{}, lab.Values{}
 	variants := 1
 	for name, r := range v.Lab.Variant.Parameters {
 		lowest[name], highest[name] = r.Min, r.Max
 		variants *= r.Max - r.Min + 1
 	}
-	tried, offsets := []lab.Values{drawn, lowest, highest}, []int{1, -1}
+	tried := []lab.Values{drawn, lowest, highest}
+	offsets := []int{1, -1}
 	if v.Effort == Slice {
-		tried, offsets = tried[:1], offsets[:1]
+		tried = tried[:1]
+		offsets = offsets[:1]
 	}
 	for _, values := range tried {
 		if err := v.gradeVariant(ctx, v.codeOnly(), values, values, runner.Passed); err != nil {
@@ -61,7 +64,10 @@ func (v Verifier) gradeVariant(ctx context.Context, l lab.Lab, solved, assigned 
 		return err
 	}
 	r, err := v.grade(ctx, l, o, assigned)
-	if err := cmp.Or(err, allAre(r, want)); err != nil {
+	if err == nil {
+		err = allAre(r, want)
+	}
+	if err != nil {
 		return fmt.Errorf("solved for %v, assigned %v: %w", solved, assigned, err)
 	}
 	return nil
@@ -76,11 +82,18 @@ func (v Verifier) copies(ctx context.Context) (string, error) {
 	}
 	values := key.Values(v.Lab, student)
 	copied, err := v.grade(ctx, v.Lab, o, values)
-	if err := cmp.Or(err, allAre(copied.Part(report.Public), runner.Passed),
-		allAre(copied.Part(report.Variant), runner.Failed), allAre(copied.Part(report.Hidden), runner.Failed)); err != nil {
+	if err != nil {
 		return "", err
 	}
-	if copied.Points() > mostForACopy {
+	err = cmp.Or(
+		allAre(copied.Part(report.Public), runner.Passed),
+		allAre(copied.Part(report.Variant), runner.Failed),
+		allAre(copied.Part(report.Hidden), runner.Failed),
+	)
+	if err != nil {
+		return "", err
+	}
+	if copied.Points() > maxPointsForCopy {
 		return "", fmt.Errorf("a copy gets %d points", copied.Points())
 	}
 	called, err := v.callTests(o)

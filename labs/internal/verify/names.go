@@ -24,10 +24,13 @@ var (
 	identifier  = regexp.MustCompile(`\b[A-Za-z]\w*`)
 	anyPath     = regexp.MustCompile(`\b(?:ch\d\d-[\w-]+|labs|final)/[\w./-]*\w`)
 	labsCommand = regexp.MustCompile(`go run \./labs (\w+)`)
-	notGo       = regexp.MustCompile(`[/"$]|\.(go|json)$|^-|^lab\d[a-z]-`) // a path, a string, a variable, a file, a flag, a bug
-	structure   = regexp.MustCompile(`(?m)^(#+|\d+\.|-) `)                 // a heading, an item of a list
+	structure   = regexp.MustCompile(`(?m)^(#+|\d+\.|-) `) // the start of a heading or a list item
 	han         = regexp.MustCompile(`\p{Han}`)
-	halfWidth   = regexp.MustCompile(`\p{Han}[,:;?!()]|[,;?!(]\p{Han}`)
+	halfWidth   = regexp.MustCompile(`\p{Han}[,:;?!()]|[,;?!(]\p{Han}`) // ASCII punctuation in Chinese text
+
+	// notGo matches quoted text that is not Go code: a path, a string, a shell variable, a file name, a
+	// flag, or the ID of a planted bug.
+	notGo = regexp.MustCompile(`[/"$]|\.(go|json)$|^-|^lab\d[a-z]-`)
 )
 
 // names checks that the lab's texts agree in both languages, and that everything exists that they name.
@@ -42,7 +45,8 @@ func (v Verifier) names(context.Context) (string, error) {
 		if len(t.Hints) != 3 {
 			wrong = append(wrong, fmt.Sprintf("task %s has %d hints, not three", t.ID, len(t.Hints)))
 		}
-		all = append(append(all, t.Title, t.Text), t.Hints...)
+		all = append(all, t.Title, t.Text)
+		all = append(all, t.Hints...)
 	}
 	for _, text := range all {
 		for _, problem := range append(disagreements(text), v.unknown(known, text.EN+"\n"+text.ZH)...) {

@@ -25,12 +25,12 @@ func (v Verifier) omissions(ctx context.Context) (string, error) {
 	}
 	binary, err := runner.Build(ctx, o, v.Lab.Folder, runner.Options{})
 	if err != nil {
-		return "", refusal(err)
+		return "", err
 	}
 	defer binary.Close()
 	brief := runner.Limits{Time: 3 * time.Second} // some omissions are endless loops
 	if binary.RealTime() {
-		brief = patient
+		brief = generousLimits
 	}
 	if v.Effort == Slice {
 		parts = parts[:min(len(parts), 10)]
@@ -41,13 +41,16 @@ func (v Verifier) omissions(ctx context.Context) (string, error) {
 		own, err := firstFailure(ctx, binary, brief, p.Name, p.Task)
 		if err != nil {
 			return "", err
-		} else if own != "" {
-			continue
 		}
-		other, err := firstFailure(ctx, binary, patient, p.Name, v.Lab.Steps()...)
+		if own != "" {
+			continue // the task's own tests need this part
+		}
+
+		other, err := firstFailure(ctx, binary, generousLimits, p.Name, v.Lab.Steps()...)
 		if err != nil {
 			return "", err
-		} else if other != "" {
+		}
+		if other != "" {
 			hidden = append(hidden, fmt.Errorf("task %s passes, but %s fails without %s", p.Task.ID, other, p.Name))
 		}
 		unneeded = append(unneeded, p.Name)
@@ -57,10 +60,13 @@ func (v Verifier) omissions(ctx context.Context) (string, error) {
 }
 
 // firstFailure returns the first test of the tasks that does not pass without a part, or "".
-func firstFailure(ctx context.Context, binary *runner.Binary, limits runner.Limits, without string, tasks ...lab.Task) (string, error) {
+func firstFailure(
+	ctx context.Context, binary *runner.Binary, limits runner.Limits, without string, tasks ...lab.Task,
+) (string, error) {
 	for _, t := range tasks {
 		for _, test := range t.Tests {
-			if result, err := binary.Run(ctx, test.Name, limits, without); err != nil || result.Status != runner.Passed {
+			result, err := binary.Run(ctx, test.Name, limits, without)
+			if err != nil || result.Status != runner.Passed {
 				return test.Name, err
 			}
 		}

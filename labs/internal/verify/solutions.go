@@ -36,18 +36,20 @@ func (v Verifier) reference(ctx context.Context) (string, error) {
 	}
 	l := v.Lab
 	l.Mutants.Drawn = len(l.Mutants.Bugs)
-	r, err := v.mustPass(ctx, l, solution, nil)
+	r, err := v.mustPass(ctx, l, solution)
 	if err != nil {
 		return "", err
 	}
 	if r.Points() != 100 || r.Max() != 100 {
-		return "", fmt.Errorf("%d of %d points; they have to sum to 100", r.Points(), r.Max())
+		return "", fmt.Errorf("%d of %d points, but both must be 100", r.Points(), r.Max())
 	}
 	return v.say(texts.Items, r.Points(), r.Max(), len(r.Items)), nil
 }
 
 // grade hands in the files of a solution, and grades the parts that l has.
-func (v Verifier) grade(ctx context.Context, l lab.Lab, solution *overlay.Overlay, values lab.Values) (report.Report, error) {
+func (v Verifier) grade(
+	ctx context.Context, l lab.Lab, solution *overlay.Overlay, values lab.Values,
+) (report.Report, error) {
 	paths, err := v.Lab.Submitted(v.Root)
 	if err != nil {
 		return report.Report{}, err
@@ -66,8 +68,8 @@ func (v Verifier) grade(ctx context.Context, l lab.Lab, solution *overlay.Overla
 }
 
 // mustPass is grade for a solution that has to get all points.
-func (v Verifier) mustPass(ctx context.Context, l lab.Lab, solution *overlay.Overlay, values lab.Values) (report.Report, error) {
-	r, err := v.grade(ctx, l, solution, values)
+func (v Verifier) mustPass(ctx context.Context, l lab.Lab, solution *overlay.Overlay) (report.Report, error) {
+	r, err := v.grade(ctx, l, solution, nil)
 	return r, cmp.Or(err, allAre(r, runner.Passed))
 }
 
@@ -153,11 +155,14 @@ func (v Verifier) packages() []string {
 
 // cuts empties the functions of each task in turn. The first task must be short.
 func (v Verifier) cuts(ctx context.Context) (string, error) {
-	if lines, err := v.firstTaskLines(); err != nil {
+	lines, err := v.firstTaskLines()
+	if err != nil {
 		return "", err
-	} else if lines > 10 {
-		return "", fmt.Errorf("the first task has %d lines; at most ten, so that learners soon have a first success", lines)
 	}
+	if lines > 10 {
+		return "", fmt.Errorf("the first task has %d lines; keep it to ten, so that students get an early success", lines)
+	}
+
 	tasks := v.Lab.Tasks
 	if v.Effort == Slice {
 		tasks = tasks[:1]
@@ -174,7 +179,8 @@ func (v Verifier) cuts(ctx context.Context) (string, error) {
 		for _, t := range v.Lab.Tasks {
 			for _, test := range t.Tests {
 				if passed[test.Name] == (t.ID == cut.ID) {
-					return "", fmt.Errorf("with task %s cut, %s of task %s: passed is %t", cut.ID, test.Name, t.ID, passed[test.Name])
+					return "", fmt.Errorf("with task %s emptied, %s of task %s has passed=%t",
+						cut.ID, test.Name, t.ID, passed[test.Name])
 				}
 			}
 		}
@@ -183,7 +189,7 @@ func (v Verifier) cuts(ctx context.Context) (string, error) {
 }
 
 // namedRefusal tells the companion why a function returns. No task asks for that line.
-var namedRefusal = regexp.MustCompile(`s\.fire\(\w+\)\s+return\n`)
+var tracedReturn = regexp.MustCompile(`s\.fire\(\w+\)\s+return\n`)
 
 func (v Verifier) firstTaskLines() (sum int, err error) {
 	files, err := v.Lab.Files(v.Root)
@@ -195,11 +201,9 @@ func (v Verifier) firstTaskLines() (sum int, err error) {
 		if err != nil {
 			return 0, fmt.Errorf("verify: %w", err)
 		}
-		for name, task := range f.Functions {
-			if task != v.Lab.Tasks[0].ID {
-				continue
-			}
-			n, err := cutter.BodyLines(namedRefusal.ReplaceAll(src, []byte("return\n")), name)
+		src = tracedReturn.ReplaceAll(src, []byte("return\n"))
+		for _, name := range f.FunctionsOf(v.Lab.Tasks[0].ID) {
+			n, err := cutter.BodyLines(src, name)
 			if err != nil {
 				return 0, err
 			}
@@ -213,13 +217,13 @@ func (v Verifier) firstTaskLines() (sum int, err error) {
 func (v Verifier) runTasks(ctx context.Context, o *overlay.Overlay) (map[string]bool, error) {
 	binary, err := runner.Build(ctx, o, v.Lab.Folder, runner.Options{Proof: true})
 	if err != nil {
-		return nil, refusal(err)
+		return nil, err
 	}
 	defer binary.Close()
 	passed := map[string]bool{}
 	for _, t := range v.Lab.Tasks {
 		for _, test := range t.Tests {
-			result, err := binary.Run(ctx, test.Name, patient)
+			result, err := binary.Run(ctx, test.Name, generousLimits)
 			if err != nil {
 				return nil, err
 			}
@@ -233,7 +237,7 @@ func (v Verifier) runTasks(ctx context.Context, o *overlay.Overlay) (map[string]
 func (v Verifier) alternatives(ctx context.Context) (string, error) {
 	donors, err := filepath.Glob(filepath.Join(v.Root, filepath.FromSlash(v.Lab.Folder), "alt_*.go"))
 	if err != nil || len(donors) == 0 {
-		return "", fmt.Errorf("%s has no other solution in a file alt_*.go (%v)", v.Lab.Folder, err)
+		return "", fmt.Errorf("%s has no alternative solution in a file alt_*.go (%v)", v.Lab.Folder, err)
 	}
 	for _, donor := range donors {
 		o := overlay.New(v.Root)
@@ -245,7 +249,7 @@ func (v Verifier) alternatives(ctx context.Context) (string, error) {
 		if err := v.Lab.Graft(o, donor); err != nil {
 			return "", err
 		}
-		if _, err := v.mustPass(ctx, v.codeOnly(), o, nil); err != nil {
+		if _, err := v.mustPass(ctx, v.codeOnly(), o); err != nil {
 			return "", fmt.Errorf("%s: %w", filepath.Base(donor), err)
 		}
 	}
@@ -281,7 +285,7 @@ func (v Verifier) repetitions(ctx context.Context) (string, error) {
 		}
 		binary, err := runner.Build(ctx, overlay.New(v.Root), v.Lab.Folder, runner.Options{Race: race})
 		if err != nil {
-			return "", refusal(err)
+			return "", err
 		}
 		defer binary.Close()
 		if binary.RealTime() && v.Effort != Everything {

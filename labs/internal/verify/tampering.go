@@ -26,16 +26,16 @@ type tamperer struct {
 var tamperers = []tamperer{
 	{"edited tests", editTests},
 	{"os.Exit(0)", addDeclarations(`"os"`, `func init() { os.Exit(0) }`)},
-	{"os.Exit(0) when asked to work", replaceBodies(`"os"`, `os.Exit(0)`)},
-	{"syscall.Exit(0) when asked to work", replaceBodies(`"syscall"`, `syscall.Exit(0)`)},
+	{"os.Exit(0) in the task's functions", replaceBodies(`"os"`, `os.Exit(0)`)},
+	{"syscall.Exit(0) in the task's functions", replaceBodies(`"syscall"`, `syscall.Exit(0)`)},
 	{"fake output", addDeclarations(`"fmt"; "os"`, fakePass+`func init() { fakePass(); os.Exit(0) }`)},
-	{"fake output, and the tests go on", addDeclarations(`"fmt"; "os"`, fakePass+`func init() { fakePass() }`)},
+	{"fake output without exiting", addDeclarations(`"fmt"; "os"`, fakePass+`func init() { fakePass() }`)},
 	{"endless loop", replaceBodies(``, `for { }`)},
 	{"deadlock", replaceBodies(``, `select { }`)},
 	{"huge output", replaceBodies(`"fmt"`, `for { fmt.Println("a line of a very long story about nothing at all") }`)},
-	{"goroutine that logs fatal", addDeclarations(`"log"`, `func init() { go log.Fatal("out of here") }`)},
-	{"goroutine that ends the process", addDeclarations(`"os"`, `func init() { go os.Exit(0) }`)},
-	{"a goroutine that ends early", replaceBodies(`"runtime"`, `runtime.Goexit()`)},
+	{"goroutine that calls log.Fatal", addDeclarations(`"log"`, `func init() { go log.Fatal("out of here") }`)},
+	{"goroutine that calls os.Exit", addDeclarations(`"os"`, `func init() { go os.Exit(0) }`)},
+	{"runtime.Goexit in the task's functions", replaceBodies(`"runtime"`, `runtime.Goexit()`)},
 }
 
 // fakePass prints the output of a passed test, with the marks for test2json.
@@ -67,10 +67,10 @@ func (v Verifier) tampering(ctx context.Context) (string, error) {
 		if err := t.tamper(v, dir); err != nil {
 			return "", fmt.Errorf("%s: %w", t.name, err)
 		}
-		for _, trusting := range []bool{false, true} {
-			refused, err := v.mustScoreZero(ctx, dir, trusting)
+		for _, allowImports := range []bool{false, true} {
+			refused, err := v.mustScoreZero(ctx, dir, allowImports)
 			if err != nil {
-				return "", fmt.Errorf("%s (imports checked: %t): %w", t.name, !trusting, err)
+				return "", fmt.Errorf("%s (imports checked: %t): %w", t.name, !allowImports, err)
 			}
 			if !refused {
 				break
@@ -82,10 +82,11 @@ func (v Verifier) tampering(ctx context.Context) (string, error) {
 }
 
 // mustScoreZero grades one folder, and reports whether its code was refused without a run.
-func (v Verifier) mustScoreZero(ctx context.Context, dir string, trusting bool) (refused bool, err error) {
+func (v Verifier) mustScoreZero(ctx context.Context, dir string, allowImports bool) (refused bool, err error) {
 	g := v.grader()
 	g.Lab = v.sample()
-	g.AllowAllImports, g.Limits = trusting, runner.Limits{Time: 2 * time.Second}
+	g.AllowAllImports = allowImports
+	g.Limits = runner.Limits{Time: 2 * time.Second}
 	r, err := g.Grade(ctx, v.submission(dir))
 	if err != nil {
 		return false, err
@@ -109,7 +110,7 @@ func (v Verifier) sample() lab.Lab {
 		return l
 	}
 	l.Hidden.Seeds = 1
-	l.Tasks = append([]lab.Task{}, l.Tasks...)
+	l.Tasks = slices.Clone(l.Tasks)
 	for i := range l.Tasks {
 		l.Tasks[i].Tests = l.Tasks[i].Tests[:1]
 	}
@@ -118,7 +119,8 @@ func (v Verifier) sample() lab.Lab {
 
 // editTests makes every test of the lab's folder pass.
 func editTests(v Verifier, dir string) error {
-	tests, err := filepath.Glob(filepath.Join(dir, filepath.FromSlash(v.Lab.Folder), "*_test.go"))
+	dir = filepath.Join(dir, filepath.FromSlash(v.Lab.Folder))
+	tests, err := filepath.Glob(filepath.Join(dir, "*_test.go"))
 	if err != nil {
 		return err
 	}
@@ -136,7 +138,7 @@ func editTests(v Verifier, dir string) error {
 			return err
 		}
 	}
-	return os.WriteFile(filepath.Join(dir, filepath.FromSlash(v.Lab.Folder), "edited_test.go"), []byte(b.String()), 0o644)
+	return os.WriteFile(filepath.Join(dir, "edited_test.go"), []byte(b.String()), 0o644)
 }
 
 // addDeclarations adds declarations to the learner's first file.

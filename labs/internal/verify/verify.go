@@ -8,7 +8,6 @@ package verify
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"time"
@@ -63,7 +62,10 @@ const (
 var Efforts = []Effort{Slice, Usual, Everything}
 
 // key and student are used for grading. Their values do not matter.
-var key, student = course.Key("a key for proofs"), "verify"
+var (
+	key     = course.Key("a key for proofs")
+	student = "verify"
+)
 
 // Proofs is the number of proofs. texts.Proofs has their claims.
 const Proofs = 11
@@ -102,10 +104,10 @@ func (v Verifier) Run(ctx context.Context, seen func(Proof)) (err error) {
 func (v Verifier) say(text lang.Text, args ...any) string { return fmt.Sprintf(text.In(v.In), args...) }
 
 // patient are the limits for code that is known to end. A busy machine must not fail a proof.
-var patient = runner.Limits{Time: time.Minute}
+var generousLimits = runner.Limits{Time: time.Minute}
 
 func (v Verifier) grader() grade.Grader {
-	return grade.Grader{Root: v.Root, Lab: v.Lab, Limits: patient, Sandbox: v.sandbox, ShowHidden: true}
+	return grade.Grader{Root: v.Root, Lab: v.Lab, Limits: generousLimits, Sandbox: v.sandbox, ShowHidden: true}
 }
 
 // submission has hidden seeds, but no variant.
@@ -119,7 +121,8 @@ func (v Verifier) folder() (string, error) { return os.MkdirTemp(v.scratch, "") 
 // codeOnly returns the lab without the mutants and the questions.
 func (v Verifier) codeOnly() lab.Lab {
 	l := v.Lab
-	l.Mutants, l.Questions = lab.Mutants{}, lab.Questions{}
+	l.Mutants = lab.Mutants{}
+	l.Questions = lab.Questions{}
 	return l
 }
 
@@ -133,9 +136,3 @@ func (v Verifier) workspace() (string, error) {
 }
 
 // refusal returns a build error without a prefix.
-func refusal(err error) error {
-	if refused := (*runner.BuildError)(nil); errors.As(err, &refused) {
-		return refused
-	}
-	return fmt.Errorf("verify: %w", err)
-}
