@@ -1,9 +1,12 @@
-// Package bugs has the planted bugs: mistakes that learners make, and regressions of etcd (S7 and the
-// like are rows of final/REGRESSIONS.md). A bug is one replacement in the source text, together with the
-// test that must catch it. The bugs prove that the tests can fail.
+// Package bugs plants bugs in the project's code, to prove that its tests can fail.
 //
-// A bug is caught if its test passes without the bug, and with the bug fails twice in the same way, by an
-// assertion that names the rule. A bug that does not compile, or whose test does not end, proves nothing.
+// A planted bug is a single text replacement in a source file, together with the name of the test that
+// must catch it. The bugs are listed in labs/bugs. They reproduce mistakes that students make, as well
+// as past regressions in etcd, whose IDs (such as S7) refer to final/REGRESSIONS.md.
+//
+// A bug counts as caught if its test passes without the bug, and with the bug fails twice in the same
+// way, on an assertion that names the broken rule. A bug that does not compile, or that makes its test
+// hang, proves nothing.
 package bugs
 
 import (
@@ -20,27 +23,26 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// Bug is one planted bug, as the files *.json hold it.
+// Bug is a planted bug, as stored in the JSON files in labs/bugs.
 type Bug struct {
-	ID      string `json:"id"`      // unique, e.g. "ch06-tombstone-dropped"
-	Package string `json:"package"` // folder from the module's root, e.g. "ch06-storage/mvcc"
-	File    string `json:"file"`    // in that folder
-	Find    string `json:"find"`    // is in the file exactly once
+	ID      string `json:"id"`      // a unique name, such as "ch06-tombstone-dropped"
+	Package string `json:"package"` // a directory relative to the module root, such as "ch06-storage/mvcc"
+	File    string `json:"file"`    // the file to change in that directory
+	Find    string `json:"find"`    // the text to replace, which must occur exactly once
 	Replace string `json:"replace"`
 
-	// CaughtBy is the name of the test that fails, or "folder.Name" if the test is in another
-	// package, e.g. "ch02-raft/sim/paperengine.TestSeeds". Subtests have slashes.
+	// CaughtBy names the test or subtest that must fail. If the test is not in Package, its name is
+	// preceded by its directory, as in "ch02-raft/sim/paperengine.TestSeeds".
 	CaughtBy string `json:"caught_by"`
-	// Flags are passed to the test, e.g. "-seeds=200".
+
+	// Flags holds extra flags for the test, such as "-seeds=200".
 	Flags []string `json:"flags,omitempty"`
 
-	// Rule is what the bug breaks. The output of the test must contain its name: the text before the
-	// first colon, or S7 in "regression S7: a watch from the compact revision sees its deletion".
+	// Rule states the rule that the bug breaks. The test's output must contain the rule's name (see
+	// [Bug.Name]).
 	Rule string `json:"rule"`
 
-	// Show is a command that prints something else with the bug, as after `go run`: "./ch02-raft
-	// election". It prints the same each time, and ends within 10 s. Such a bug
-	// tells its Story in Chinese, too.
+	// Story tells where this mistake was once made, or why it is easy to make.
 	Story string `json:"story"`
 
 	// Show optionally names a program whose output reveals the bug, written as it would be after
@@ -50,7 +52,7 @@ type Bug struct {
 	StoryZH string `json:"story_zh,omitempty"`
 }
 
-// Test splits CaughtBy into the folder of the package and the name of the test.
+// Path returns the path of the file that the bug changes, relative to the module root.
 func (b Bug) Path() string { return b.Package + "/" + b.File }
 
 // Plant applies the bug to o. It returns an error if the code has changed so that the bug no longer fits.
@@ -65,13 +67,14 @@ func (b Bug) Test() (folder, name string) {
 	return folder, name
 }
 
-// Name is the name of the rule.
+// Name returns the name of the rule that the bug breaks, which is the part of Rule before the first
+// colon. For a rule such as "regression S7: …", it is just "S7".
 func (b Bug) Name() string {
 	name, _, _ := strings.Cut(b.Rule, ":")
 	return strings.TrimPrefix(strings.TrimSpace(name), "regression ")
 }
 
-// All returns every planted bug of the clone at root, by chapter, in the order of the files.
+// All returns every planted bug in the clone at root, ordered by file name and then by position.
 func All(root string) ([]Bug, error) {
 	clone := os.DirFS(root)
 	names, _ := fs.Glob(clone, "labs/bugs/*.json") // sorted; the pattern is valid
@@ -81,6 +84,7 @@ func All(root string) ([]Bug, error) {
 		if err != nil {
 			return nil, fmt.Errorf("bugs: %w", err)
 		}
+
 		var list []Bug
 		decoder := json.NewDecoder(bytes.NewReader(text))
 		decoder.DisallowUnknownFields()
@@ -92,7 +96,7 @@ func All(root string) ([]Bug, error) {
 	return all, validate(all)
 }
 
-// validate reports missing fields, and IDs that are used twice.
+// validate returns an error if a bug lacks a required field, reuses an ID, or changes nothing.
 func validate(all []Bug) error {
 	seen := map[string]bool{}
 	for _, b := range all {
@@ -110,6 +114,7 @@ func validate(all []Bug) error {
 				return fmt.Errorf("bugs: %q has no %s", b.ID, field)
 			}
 		}
+
 		if seen[b.ID] {
 			return fmt.Errorf("bugs: the ID %q is used twice", b.ID)
 		}
@@ -121,11 +126,13 @@ func validate(all []Bug) error {
 	return nil
 }
 
-// Select returns the bugs with these IDs. An ID that ends in * selects all that begin with the rest.
+// Select returns the bugs with the given IDs, or all bugs if ids is empty. An ID that ends in * matches
+// every bug with that prefix. It is an error if an ID matches nothing.
 func Select(all []Bug, ids []string) ([]Bug, error) {
 	if len(ids) == 0 {
 		return all, nil
 	}
+
 	var selected []Bug
 	for _, id := range ids {
 		prefix, isPattern := strings.CutSuffix(id, "*")
@@ -142,8 +149,8 @@ func Select(all []Bug, ids []string) ([]Bug, error) {
 	return selected, nil
 }
 
-// Sample returns n bugs, selected by a text such as the hash of a commit. The same text always selects the
-// same bugs.
+// Sample returns a pseudorandom selection of n bugs. The selection is determined by the string by, such
+// as a commit hash, so the same string always selects the same bugs.
 func Sample(all []Bug, n int, by string) []Bug {
 	weight := func(b Bug) []byte {
 		sum := sha256.Sum256([]byte(by + "\x00" + b.ID))

@@ -16,45 +16,47 @@ import (
 	"insideetcd/labs/internal/runner"
 )
 
-// Verdict is the result for a planted bug. texts.Verdicts explains each.
+// Verdict is the outcome of checking a planted bug.
 type Verdict string
 
-// The verdicts.
+// These are the possible verdicts. All but Caught mean that the bug or its test needs attention.
 const (
 	Caught       Verdict = "caught"
-	Survived     Verdict = "survived"
-	Stale        Verdict = "stale"
-	NoBuild      Verdict = "does not build"
-	TimedOut     Verdict = "timeout"
-	RuleNotNamed Verdict = "rule not named"
-	Flaky        Verdict = "flaky"
-	FailsAnyway  Verdict = "fails anyway"
+	Survived     Verdict = "survived"       // the test passes despite the bug
+	Stale        Verdict = "stale"          // the bug no longer fits the code
+	NoBuild      Verdict = "does not build" // the code does not compile with the bug
+	TimedOut     Verdict = "timeout"        // the test hangs or prints too much
+	RuleNotNamed Verdict = "rule not named" // the test fails, but no assertion names the bug's rule
+	Flaky        Verdict = "flaky"          // the test fails differently the second time
+	FailsAnyway  Verdict = "fails anyway"   // the test fails even without the bug
 )
 
-// Result is the verdict on one bug.
+// Result describes the outcome of checking one bug.
 type Result struct {
 	Bug     Bug
 	Verdict Verdict
-	Seeds   int    // how many the test tried until it failed; 1 for a test without seeds
-	Output  string // of the run that gave the verdict
+	Seeds   int    // how many seeds the test tried before it failed, or 1 if it does not use seeds
+	Output  string // the output of the run that decided the verdict
 	Elapsed time.Duration
 }
 
-// timeLimit is the limit for one run of a test.
+// timeLimit is the maximum duration of one run of a test.
 const timeLimit = 60 * time.Second
 
-// Checker plants bugs into the tree at Root.
+// Checker plants bugs in the tree at Root and checks that the tests catch them. It uses overlays, so
+// the tree itself is never modified.
 type Checker struct {
 	Root string
-	// Planted and Clean are the options of the builds with and without a bug. Only one Check at a time may use
-	// their Keep.
+
+	// Planted and Clean are the options for the builds with and without a bug. If either sets Keep,
+	// Check must not be called concurrently.
 	Planted, Clean runner.Options
 
 	mu    sync.Mutex
 	clean map[string]*cleanRun // keyed by directory, test and flags
 }
 
-// reference is a run of a test without a bug. err is nil if it passed.
+// cleanRun holds the result of running a test without any bug. The error is nil if the test passed.
 type cleanRun struct {
 	once sync.Once
 	err  error
@@ -63,7 +65,7 @@ type cleanRun struct {
 // NewChecker returns a Checker for the tree at root.
 func NewChecker(root string) *Checker { return &Checker{Root: root, clean: map[string]*cleanRun{}} }
 
-// Check plants one bug and runs its test. An error means that no verdict was possible.
+// Check plants one bug and runs its test. It returns an error only if it could not reach a verdict.
 func (h *Checker) Check(ctx context.Context, b Bug) (Result, error) {
 	start := time.Now()
 	c := Result{Bug: b}
@@ -72,6 +74,7 @@ func (h *Checker) Check(ctx context.Context, b Bug) (Result, error) {
 	return c, err
 }
 
+// check fills in the verdict for c.Bug.
 func (h *Checker) check(ctx context.Context, c *Result) error {
 	o := overlay.New(h.Root)
 	if err := c.Bug.Plant(o); err != nil {
@@ -83,6 +86,7 @@ func (h *Checker) check(ctx context.Context, c *Result) error {
 		c.Verdict, c.Output = FailsAnyway, err.Error()
 		return ctx.Err()
 	}
+
 	binary, err := runner.Build(ctx, o, folder, h.Planted)
 	if refused, ok := errors.AsType[*runner.BuildError](err); ok {
 		c.Verdict, c.Output = NoBuild, refused.Output
@@ -92,6 +96,8 @@ func (h *Checker) check(ctx context.Context, c *Result) error {
 		return err
 	}
 	defer binary.Close()
+
+	// Run the test twice, to make sure that it does not catch the bug by chance.
 	var signatures [2]string
 	for i := range signatures {
 		result, err := binary.Run(ctx, test, runner.Limits{Time: timeLimit}, c.Bug.Flags...)
@@ -112,7 +118,8 @@ func (h *Checker) check(ctx context.Context, c *Result) error {
 	return nil
 }
 
-// CheckAll tests several bugs at the same time and calls seen for each, in the order of the list.
+// CheckAll checks the bugs concurrently, using the given number of workers. It calls seen with each
+// result in the order of all, and stops at the first error.
 func (h *Checker) CheckAll(ctx context.Context, all []Bug, workers int, seen func(Result)) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -120,6 +127,7 @@ func (h *Checker) CheckAll(ctx context.Context, all []Bug, workers int, seen fun
 	for i := range results {
 		results[i] = make(chan Result, 1)
 	}
+
 	next := make(chan int)
 	var group sync.WaitGroup
 	for range max(workers, 1) {
@@ -133,6 +141,7 @@ func (h *Checker) CheckAll(ctx context.Context, all []Bug, workers int, seen fun
 			}
 		})
 	}
+
 	go func() {
 		defer close(next)
 		for i := range all {
@@ -143,6 +152,7 @@ func (h *Checker) CheckAll(ctx context.Context, all []Bug, workers int, seen fun
 			}
 		}
 	}()
+
 	for i := range all {
 		select {
 		case c := <-results[i]:
@@ -156,7 +166,8 @@ func (h *Checker) CheckAll(ctx context.Context, all []Bug, workers int, seen fun
 	return context.Cause(ctx)
 }
 
-// passesWithout runs the test without a bug, once for all bugs that name this test.
+// passesWithout returns an error unless the test passes without any bug. It runs each test only once,
+// however many bugs name it.
 func (h *Checker) passesWithout(ctx context.Context, folder, test string, flags []string) error {
 	key := strings.Join(append([]string{folder, test}, flags...), " ")
 	h.mu.Lock()
@@ -166,6 +177,7 @@ func (h *Checker) passesWithout(ctx context.Context, folder, test string, flags 
 		h.clean[key] = known
 	}
 	h.mu.Unlock()
+
 	known.once.Do(func() {
 		binary, err := runner.Build(ctx, overlay.New(h.Root), folder, h.Clean)
 		if err != nil {
@@ -173,6 +185,7 @@ func (h *Checker) passesWithout(ctx context.Context, folder, test string, flags 
 			return
 		}
 		defer binary.Close()
+
 		result, err := binary.Run(ctx, test, runner.Limits{Time: timeLimit}, flags...)
 		if err == nil && result.Status != runner.Passed {
 			err = fmt.Errorf("without the bug, %s has the status %q\n%s", test, result.Status, result.Output)
@@ -183,9 +196,10 @@ func (h *Checker) passesWithout(ctx context.Context, folder, test string, flags 
 }
 
 var (
-	// assertion matches the line of a test or helper that reports a failure, or the expected output of
-	// an Example.
+	// assertion matches a line in which a test reports a failure at a source position, or in which an
+	// Example shows its expected output.
 	assertion = regexp.MustCompile(`(?m)^\s+(Error Trace:\s+)?\S+\.go:\d+|^want:$`)
+
 	panicked  = regexp.MustCompile(`(?m)^\s*(panic|fatal error): .*(\n.*)?`)
 	failLine  = regexp.MustCompile(`(?m)^ *--- FAIL: \S+`)
 	seedsLine = regexp.MustCompile(`(?i)\bseeds tried: (\d+)`)
@@ -198,14 +212,18 @@ func judge(b Bug, result runner.Result) Verdict {
 		return Survived
 	case runner.TimedOut, runner.TooMuchOutput:
 		return TimedOut
-	case runner.Failed:
+	case runner.Failed: // the output decides
 	default:
 		return RuleNotNamed
 	}
+
 	output := result.Output
 	if strings.Contains(output, "panic: test timed out") {
 		return TimedOut
 	}
+
+	// A panic counts only if its own message names the rule. That is true of an invariant check in the
+	// code, but not of an accidental crash.
 	if message := panicked.FindString(output); message != "" {
 		output = message
 	} else if !assertion.MatchString(output) {
@@ -217,8 +235,9 @@ func judge(b Bug, result runner.Result) Verdict {
 	return Caught
 }
 
-// names reports whether the text contains the name of the rule as whole words. Test names count:
-// TestRegression_S7_… names S7, and TestLaterTermOverwrites names "later term overwrites".
+// mentions reports whether text contains the name of a rule as whole words. The name of a test counts
+// too. For example, TestRegression_S7_… mentions "S7", and TestLaterTermOverwrites mentions "later term
+// overwrites".
 func mentions(text, rule string) bool {
 	word := regexp.MustCompile(`(?i)(^|[^\pL\pN])` + regexp.QuoteMeta(rule) + `($|[^\pL\pN])`)
 	return word.MatchString(text) || strings.Contains(rule, " ") && strings.Contains(letters(text), letters(rule))
@@ -234,9 +253,10 @@ func letters(text string) string {
 	}, text)
 }
 
-// signature is equal for two runs that failed in the same way: the failed tests, the lines that reported
-// it, and the number of seeds. It is sorted, because a test may iterate over a map of cases. Reports of
-// package testing about directories that it could not remove are left out.
+// signature summarizes a failure so that two runs that failed in the same way have the same signature.
+// It consists of the failed tests, the source positions that reported the failures, and the number of
+// seeds tried. The lines are sorted because a test may iterate over a map of cases. Complaints from
+// package testing about directories that it could not remove are ignored.
 func signature(output string) string {
 	lines := slices.Concat(failLine.FindAllString(output, -1), assertion.FindAllString(output, -1))
 	for i := range lines {
@@ -247,7 +267,7 @@ func signature(output string) string {
 	return strings.Join(append(slices.Compact(lines), fmt.Sprint("seeds tried: ", seedsOf(output))), "\n")
 }
 
-// seedsOf returns how many seeds a test tried until it failed.
+// seedsOf returns how many seeds a test tried before it failed, or 1 if its output does not say.
 func seedsOf(output string) int {
 	if m := seedsLine.FindStringSubmatch(output); m != nil {
 		if n, err := strconv.Atoi(m[1]); err == nil {

@@ -17,31 +17,34 @@ import (
 	"github.com/pmezard/go-difflib/difflib"
 )
 
-// Effect is what a program does without a rule.
+// Effect describes how a program behaves when a planted bug removes one of its rules.
 type Effect struct {
 	Status  runner.Status
-	Changes []string // of its output, see changes; empty if it prints the same
+	Changes []string // a short diff of the program's output, or nil if the output is the same
 }
 
-// Without runs the command Show of a bug, first as the tree at root has it, then with the bug. A program that
-// takes longer with the bug, by more than patience, counts as one that does not end.
+// Without runs the program b.Show twice, first without the bug and then with it, and compares the
+// output in the reader's language. The second run is considered to hang if it takes longer than twice
+// the first run plus grace.
 func Without(ctx context.Context, root string, b Bug, reader lang.Language, grace time.Duration) (Effect, error) {
 	planted := overlay.New(root)
 	if err := b.Plant(planted); err != nil {
 		return Effect{}, err
 	}
+
 	command := strings.Fields(b.Show)
 	language := "LC_ALL=" + reader.String()
 	before, err := runner.RunProgram(ctx, overlay.New(root), command, runner.Limits{Time: time.Minute}, language)
 	if err != nil {
 		return Effect{}, err
 	}
+
 	limits := runner.Limits{Time: grace + 2*before.Elapsed}
 	after, err := runner.RunProgram(ctx, planted, command, limits, language)
 	return Effect{Status: after.Status, Changes: changes(before.Output, after.Output)}, err
 }
 
-// Run is `go run` with a bug planted, in the tree at root.
+// Run executes `go run` with the given arguments in the tree at root, with the bug planted.
 func Run(ctx context.Context, root string, b Bug, arguments []string, stdout io.Writer) error {
 	planted := overlay.New(root)
 	if err := b.Plant(planted); err != nil {
@@ -56,17 +59,19 @@ func Run(ctx context.Context, root string, b Bug, arguments []string, stdout io.
 	if err != nil {
 		return err
 	}
+
 	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"run"}, files, arguments)...)
 	cmd.Dir = root
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, stdout, os.Stderr
 	return cmd.Run()
 }
 
-// stack is what a panic prints below its message: addresses, and places on this machine.
+// stack matches the stack traces that follow a panic message. They are left out of the comparison
+// because they contain addresses and paths that vary from run to run and from machine to machine.
 var stack = regexp.MustCompile(`(?m)^(\[signal .*\n|goroutine \d+ .*\n(.+\n)*\n?)`)
 
-// changes compares two outputs and returns the first paragraph that differs: "- " begins a line that is gone, "+ " a
-// new one. Of the other lines it has the headline of the paragraph, and one beside each change; … stands for the rest.
+// changes finds the first paragraph in which two outputs differ, and returns a diff of it as formatted
+// by compare. It returns nil if there is no difference.
 func changes(before, after string) []string {
 	old, now := paragraphs(before), paragraphs(after)
 	for i := range max(len(old), len(now)) {
@@ -77,7 +82,7 @@ func changes(before, after string) []string {
 	return nil
 }
 
-// paragraphs cuts an output at its empty lines.
+// paragraphs splits output at its blank lines, and each paragraph into lines.
 func paragraphs(output string) (all [][]string) {
 	output = stack.ReplaceAllString(strings.ReplaceAll(output, "\r\n", "\n"), "")
 	for paragraph := range strings.SplitSeq(output, "\n\n") {
@@ -89,6 +94,7 @@ func paragraphs(output string) (all [][]string) {
 	return all
 }
 
+// at returns paragraph i, or nil if there are not that many.
 func at(all [][]string, i int) []string {
 	if i < len(all) {
 		return all[i]
@@ -96,13 +102,18 @@ func at(all [][]string, i int) []string {
 	return nil
 }
 
+// compare returns a short diff of two lists of lines. Removed lines begin with "- " and added lines with
+// "+ ". For context, it keeps the headline and the line before each change, and it replaces the
+// unchanged lines in between with "…".
 func compare(old, now []string) (lines []string) {
-	shown := 0 // lines of old
+	shown := 0 // the lines of old before this index have been dealt with
+
+	// keep adds old[from:to] as context, marking any gap before it.
 	keep := func(from, to int) {
 		switch from - shown {
 		case 0:
 		case 1:
-			from-- // one line takes no more room than …
+			from-- // showing the line takes no more room than "…"
 		default:
 			lines = append(lines, "  …")
 		}
@@ -111,13 +122,14 @@ func compare(old, now []string) (lines []string) {
 		}
 		shown = to
 	}
+
 	for _, op := range difflib.NewMatcher(old, now).GetOpCodes() {
 		switch {
 		case op.Tag != 'e': // the lines are not equal
 			lines = append(lines, marked("- ", old[op.I1:op.I2])...)
 			lines = append(lines, marked("+ ", now[op.J1:op.J2])...)
 			shown = op.I2
-		case op.I2 < len(old) || op.J2 < len(now): // a change follows
+		case op.I2 < len(old) || op.J2 < len(now): // the lines are equal, and a change follows
 			if op.I1 == 0 {
 				keep(0, min(headline(old), op.I2))
 			}
@@ -127,7 +139,8 @@ func compare(old, now []string) (lines []string) {
 	return lines
 }
 
-// headline returns how many lines a paragraph is introduced with. In a script these are all comments.
+// headline returns the number of lines that introduce a paragraph. This is the first line, plus any
+// "# " comments that directly follow it, as in a shell script.
 func headline(paragraph []string) int {
 	n := 1
 	for n < len(paragraph) && strings.HasPrefix(paragraph[n], "# ") {
@@ -136,7 +149,7 @@ func headline(paragraph []string) int {
 	return n
 }
 
-// Change is what the bug changes in the source, in the same form.
+// Change returns a short diff of the source code that the bug changes.
 func (b Bug) Change() []string {
 	lines := func(code string) []string {
 		code = strings.TrimSuffix(strings.ReplaceAll(code, "\t", "    "), "\n")
@@ -145,7 +158,7 @@ func (b Bug) Change() []string {
 	return compare(lines(b.Find), lines(b.Replace))
 }
 
-// some returns the first lines with their mark.
+// marked returns the first few lines with mark in front of each, followed by "…" if there are more.
 func marked(mark string, lines []string) (result []string) {
 	const maxLines = 10
 	for i, line := range lines {

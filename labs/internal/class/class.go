@@ -1,5 +1,5 @@
-// Package class grades a folder with the submissions of a class, and compares them with the reference and with
-// each other.
+// Package class grades the submissions of a whole class. To help the teacher spot copying, it also
+// compares each submission with the reference solution and with the other submissions.
 package class
 
 import (
@@ -26,32 +26,45 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// Subject is what a class has handed in: a Lab, or a stage of the track.
+// Subject is the assignment that a class has handed in. It is either a [Lab] or a stage of "Build your
+// own etcd" (see package track).
 type Subject interface {
+	// ID returns the name of the assignment, such as "2A" or "own.3".
 	ID() string
-	// Grade returns an error only if the fault is not the submission's.
+
+	// Grade grades one submission. It returns an error only for problems that are not the
+	// submission's fault.
 	Grade(ctx context.Context, files fs.FS, student string) (report.Report, error)
-	Inputs(files fs.FS) (string, error)                // all that the grade depends on, besides the clone and the student
-	Sources(files fs.FS) (similar.Files, error)        // that are compared
-	Baseline() (similar.Baseline, similar.Code, error) // what is not compared, and the reference
+
+	// Inputs returns a string that covers everything that the grade depends on, apart from the clone
+	// and the student's ID. A saved report is reused as long as this string stays the same.
+	Inputs(files fs.FS) (string, error)
+
+	// Sources returns the files of a submission that are compared for similarity.
+	Sources(files fs.FS) (similar.Files, error)
+
+	// Baseline returns the code that the comparison ignores, and the reference solution.
+	Baseline() (similar.Baseline, similar.Code, error)
+
+	// Close releases any resources that Grade acquired.
 	Close()
 }
 
 // Class grades one subject for all students.
 type Class struct {
 	Subject  Subject
-	Root     string // of the clone
-	In       lang.Language
-	Students []string
-	Journal  string    // the file in which finished reports are kept
-	Progress io.Writer // gets a line for each submission
+	Root     string        // the root of the clone
+	In       lang.Language // the language of the table
+	Students []string      // the IDs of all students in the class
+	Journal  string        // the file in which finished reports are saved
+	Progress io.Writer     // receives one line for each submission
 }
 
 func (c Class) say(text lang.Text, args ...any) string {
 	return fmt.Sprintf(text.In(c.In), args...)
 }
 
-// Grade grades the folders and zip files in dir.
+// Grade grades and compares the submissions in dir, each of which is a directory or a zip file.
 func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 	table, err := c.collect(dir)
 	if err != nil {
@@ -62,23 +75,25 @@ func (c Class) Grade(ctx context.Context, dir string) (Table, error) {
 			fmt.Fprintf(c.Progress, "%s  %s\n", report.Printable(row.name()), row.Problem)
 		}
 	}
+
 	if err := c.gradeAll(ctx, dir, table.graded()); err != nil {
 		return nil, err
 	}
 	return table, c.compare(table.graded())
 }
 
-// gradeAll grades two submissions at a time, if each has a core: an endless loop in one must not cause a
-// timeout in the other.
+// gradeAll fills in the reports of the rows. It grades two submissions concurrently only if each can
+// have its own core, because an endless loop in one must not cause a timeout in the other.
 func (c Class) gradeAll(ctx context.Context, dir string, rows Table) error {
 	version, err := module.Digest(c.Root)
 	if err != nil {
 		return err
 	}
 	reports := journal.Open[report.Report](c.Journal, version)
+
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(min(2, runtime.GOMAXPROCS(0)))
-	var progress sync.Mutex
+	var progress sync.Mutex // protects done and c.Progress
 	done := 0
 	for _, row := range rows {
 		group.Go(func() error {
@@ -86,10 +101,12 @@ func (c Class) gradeAll(ctx context.Context, dir string, rows Table) error {
 			if err != nil {
 				return fmt.Errorf("%s: %w", row.File, err)
 			}
+
 			took := row.Report.Took.Round(100 * time.Millisecond).String()
 			if resumed {
 				took = c.say(texts.Resumed)
 			}
+
 			progress.Lock()
 			defer progress.Unlock()
 			done++
@@ -100,13 +117,15 @@ func (c Class) gradeAll(ctx context.Context, dir string, rows Table) error {
 	return group.Wait()
 }
 
-// collect returns a row for each file, and for each student without one. If several files name the same student,
-// all are graded: one of them may come from a classmate.
+// collect returns a row for each submission in dir, and one for each student who handed in nothing. If
+// several submissions claim to be from the same student, each gets a row. Otherwise a classmate could
+// displace a student's work by submitting under their ID.
 func (c Class) collect(dir string) (Table, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, fmt.Errorf("class: %w", err)
 	}
+
 	var table, unassigned Table
 	files := map[string][]string{}
 	for _, e := range entries {
@@ -119,6 +138,7 @@ func (c Class) collect(dir string) (Table, error) {
 			files[student] = append(files[student], e.Name())
 		}
 	}
+
 	for _, student := range c.Students {
 		if len(files[student]) == 0 {
 			table = append(table, &Row{Student: student, Problem: c.say(texts.NotHandedIn)})
@@ -130,21 +150,24 @@ func (c Class) collect(dir string) (Table, error) {
 	return append(table, unassigned...), nil
 }
 
-// owner returns the student of a submission. If its name is the ID of a student, that counts: so the teacher
-// can correct what the submission says.
+// owner returns the student who made the submission at the path name. A file name that is a student's
+// ID takes precedence over the ID recorded inside, so the teacher can fix a wrong ID by renaming the file.
 func (c Class) owner(name string) (string, error) {
 	files, closer, err := lab.Open(name)
 	if err != nil {
 		return "", err
 	}
 	defer closer.Close()
-	state, _ := lab.ReadState(files) // a submission needs none
+
+	state, _ := lab.ReadState(files) // the state file is optional
 	if err := state.CheckLab(); err != nil {
 		return "", err
 	}
-	if state.Lab != "" && !strings.HasPrefix(c.Subject.ID()+".", state.Lab+".") { // own is handed in for own.3
+	// Compare prefixes, because a submission for a stage such as "own.3" records only "own".
+	if state.Lab != "" && !strings.HasPrefix(c.Subject.ID()+".", state.Lab+".") {
 		return "", texts.Errorf(texts.OtherLab, state.Lab)
 	}
+
 	fileName := strings.TrimSuffix(strings.ToLower(filepath.Base(name)), ".zip")
 	for _, id := range []string{fileName, state.Student} {
 		if at := slices.IndexFunc(c.Students, func(s string) bool { return strings.EqualFold(s, id) }); at >= 0 {
@@ -154,7 +177,8 @@ func (c Class) owner(name string) (string, error) {
 	return "", texts.Errorf(texts.NoOwner)
 }
 
-// grade fills in the row of one submission.
+// grade fills in the row for the submission at the path name. It reports whether the result was taken
+// from the journal of an earlier run.
 func (c Class) grade(
 	ctx context.Context, reports *journal.Journal[report.Report], name string, row *Row,
 ) (resumed bool, err error) {
@@ -163,6 +187,7 @@ func (c Class) grade(
 		return false, err
 	}
 	defer closer.Close()
+
 	if row.files, err = c.Subject.Sources(files); err != nil {
 		return false, err
 	}
@@ -170,6 +195,7 @@ func (c Class) grade(
 	if err != nil {
 		return false, err
 	}
+
 	key := fmt.Sprintln(c.Subject.ID(), c.In, row.Student, inputs)
 	row.Report, resumed, err = reports.Do(key, func() (report.Report, error) {
 		return c.Subject.Grade(ctx, files, row.Student)

@@ -2,10 +2,11 @@ package class
 
 import "insideetcd/labs/internal/similar"
 
-// notablePercent is the share from which the shared lines are listed.
+// notablePercent is the similarity at or above which the table's notes list the shared lines.
 const notablePercent = 70
 
-// compare finds what each submission shares with the reference, and with the most similar one of another student.
+// compare records in each row how much code the submission shares with the reference, and how much
+// with the most similar submission by another student.
 func (c Class) compare(rows Table) error {
 	baseline, reference, err := c.Subject.Baseline()
 	if err != nil {
@@ -15,6 +16,7 @@ func (c Class) compare(rows Table) error {
 	for _, row := range rows {
 		code[row] = baseline.Read(row.files)
 	}
+
 	for _, row := range rows {
 		row.InReference = code[row].In(reference)
 		for _, other := range rows {

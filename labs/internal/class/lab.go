@@ -18,32 +18,40 @@ import (
 	"insideetcd/labs/internal/similar"
 )
 
-// Lab is a lab as a Subject.
+// Lab implements [Subject] for a lab.
 type Lab struct {
 	Grader grade.Grader
 	Key    course.Key
 
-	building sync.Once // at the first Grade: kept results need no compiler
-	err      error
+	// The reference is built on the first call to Grade, so that nothing has to be compiled if all
+	// reports come from the journal.
+	building sync.Once
+	err      error // the result of that build
 }
 
+// ID implements [Subject].
 func (c *Lab) ID() string { return c.Grader.Lab.ID }
 
+// Grade implements [Subject].
 func (c *Lab) Grade(ctx context.Context, files fs.FS, student string) (report.Report, error) {
 	g := &c.Grader
-	c.building.Do(func() { g.Reference, c.err = runner.Build(ctx, overlay.New(g.Root), g.Lab.Folder, runner.Options{}) })
+	c.building.Do(func() {
+		g.Reference, c.err = runner.Build(ctx, overlay.New(g.Root), g.Lab.Folder, runner.Options{})
+	})
 	if c.err != nil {
 		return report.Report{}, c.err
 	}
 	return g.Grade(ctx, g.Submission(files, student, c.Key))
 }
 
+// Close implements [Subject].
 func (c *Lab) Close() {
 	if c.Grader.Reference != nil {
 		c.Grader.Reference.Close()
 	}
 }
 
+// Inputs implements [Subject].
 func (c *Lab) Inputs(files fs.FS) (string, error) {
 	paths, err := c.Grader.Lab.Submitted(c.Grader.Root)
 	inputs := fmt.Sprintln(c.Grader.Fault, c.Grader.Sandbox, c.Key)
@@ -54,7 +62,8 @@ func (c *Lab) Inputs(files fs.FS) (string, error) {
 	return inputs, err
 }
 
-// Baseline returns what is not compared, and the reference.
+// Baseline implements [Subject]. It derives the baseline from the starter code, the reference and the
+// lab's alternative solution.
 func (c *Lab) Baseline() (similar.Baseline, similar.Code, error) {
 	l := c.Grader.Lab
 	clone := os.DirFS(c.Grader.Root)
@@ -62,14 +71,16 @@ func (c *Lab) Baseline() (similar.Baseline, similar.Code, error) {
 	if err != nil {
 		return similar.Baseline{}, similar.Code{}, err
 	}
+
 	cut := overlay.New(c.Grader.Root)
 	if err := l.Cut(cut); err != nil {
 		return similar.Baseline{}, similar.Code{}, err
 	}
 	starter := similar.Files{}
 	for name := range reference {
-		starter[name], _ = cut.Read(name) // Cut has written it
+		starter[name], _ = cut.Read(name) // cannot fail, since Cut put the file there
 	}
+
 	other := similar.Files{}
 	names, _ := fs.Glob(clone, path.Join(l.Folder, "alt_*.go")) // the pattern is valid
 	for _, name := range names {
@@ -77,11 +88,12 @@ func (c *Lab) Baseline() (similar.Baseline, similar.Code, error) {
 			return similar.Baseline{}, similar.Code{}, err
 		}
 	}
+
 	baseline := similar.NewBaseline(starter, reference, other)
 	return baseline, baseline.Read(reference), nil
 }
 
-// Sources returns the files of a tree that have the functions of the tasks.
+// Sources implements [Subject]. It returns the files that contain the functions of the tasks.
 func (c *Lab) Sources(tree fs.FS) (similar.Files, error) {
 	files, err := c.Grader.Lab.Files(c.Grader.Root)
 	sources := similar.Files{}

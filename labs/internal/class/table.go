@@ -13,10 +13,10 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// Table is the result for a class.
+// Table holds the results for a whole class.
 type Table []*Row
 
-// Row is about a file, or about a student who has handed in none.
+// Row describes one submission, or a student who handed in nothing.
 type Row struct {
 	Student string // empty if the submission could not be attributed to a student
 	File    string // empty if the student handed in nothing
@@ -27,10 +27,11 @@ type Row struct {
 	InClosest   similar.Share // the code shared with that submission
 	InReference similar.Share // the code shared with the reference
 
-	submissions int // how many name this student
-	files       similar.Files
+	submissions int           // the number of submissions attributed to this student
+	files       similar.Files // the source files to compare
 }
 
+// graded returns the rows that have a submission to grade.
 func (t Table) graded() Table {
 	return slices.DeleteFunc(slices.Clone(t), func(r *Row) bool { return r.Problem != "" })
 }
@@ -39,7 +40,8 @@ func headings(in lang.Language) []string { return strings.Split(texts.ClassColum
 
 func (r *Row) name() string { return strings.TrimSpace(r.Student + "  " + r.File) }
 
-// cells returns a text for each heading. A row that was not graded has no points, not 0.
+// cells returns the text of the row for each of the headings. A row that was not graded has empty
+// cells rather than zeros.
 func (r *Row) cells() []string {
 	cells := []string{r.Student, strconv.Itoa(r.Report.Points())}
 	for _, part := range report.Parts {
@@ -52,15 +54,18 @@ func (r *Row) cells() []string {
 	return cells
 }
 
-// notes returns what the teacher should look at.
+// notes returns the remarks about the row that deserve the teacher's attention.
 func (r *Row) notes(in lang.Language) []string {
 	if r.Problem != "" {
 		return []string{r.Problem}
 	}
+
 	notes := slices.Clone(r.Report.Notes)
 	if r.submissions > 1 {
 		notes = append(notes, fmt.Sprintf(texts.HandedInTwice.In(in), r.submissions))
 	}
+
+	// Mention the first item with each status that suggests more than an ordinary mistake.
 	for _, status := range []string{"tampered", "unsafe", "refused", "timeout", "output", "memory", "vanished"} {
 		if at := slices.IndexFunc(r.Report.Items, func(i report.Item) bool { return i.Status == status }); at >= 0 {
 			item := r.Report.Items[at]
@@ -68,6 +73,7 @@ func (r *Row) notes(in lang.Language) []string {
 			notes = append(notes, fmt.Sprintf("%s: %.300s", item.Number, oneLine))
 		}
 	}
+
 	shares := func(s similar.Share, with string) {
 		if s.Percent >= notablePercent {
 			notes = append(notes, fmt.Sprintf(texts.Shares.In(in), s.Percent, with, strings.Join(s.Lines, " ")))
@@ -78,8 +84,8 @@ func (r *Row) notes(in lang.Language) []string {
 	return notes
 }
 
-// Write writes the table in one of report.Formats. Those of platforms go back to students, so they have only
-// the reports, and no comparison.
+// Write writes the table in one of the [report.Formats]. The formats for teaching platforms end up in
+// front of students, so they contain only the reports and omit the similarity comparison.
 func (t Table) Write(w io.Writer, format string, in lang.Language) error {
 	switch format {
 	case "text":
@@ -87,6 +93,7 @@ func (t Table) Write(w io.Writer, format string, in lang.Language) error {
 	case "csv":
 		return t.CSV(w, in)
 	}
+
 	var reports []report.Report
 	for _, row := range t.graded() {
 		reports = append(reports, row.Report)
@@ -97,7 +104,7 @@ func (t Table) Write(w io.Writer, format string, in lang.Language) error {
 	return report.ByStudent(w, format, reports)
 }
 
-// Text writes the table for the screen, and the notes below it.
+// Text writes the table for a terminal, followed by the notes.
 func (t Table) Text(w io.Writer, in lang.Language) error {
 	lines := [][]string{headings(in)}
 	var notes strings.Builder
@@ -109,12 +116,14 @@ func (t Table) Text(w io.Writer, in lang.Language) error {
 			fmt.Fprintf(&notes, "\n%s\n%s\n", r.name(), texts.Page(strings.Join(all, "\n")))
 		}
 	}
+
 	legend := texts.Page(texts.AboutShares.In(in))
 	_, err := fmt.Fprintf(w, "%s\n%s\n%s", aligned(lines), legend, report.Printable(notes.String()))
 	return err
 }
 
-// aligned puts cells below each other. Package tabwriter does not know the width of Chinese characters.
+// aligned formats the cells in aligned columns. Package tabwriter cannot be used for this, because it
+// does not know that Chinese characters are two columns wide.
 func aligned(lines [][]string) (text string) {
 	widths := make([]int, len(lines[0]))
 	for _, cells := range lines {
@@ -122,6 +131,7 @@ func aligned(lines [][]string) (text string) {
 			widths[i] = max(widths[i], lang.Width(cell))
 		}
 	}
+
 	for _, cells := range lines {
 		for i, cell := range cells {
 			text += lang.Pad(cell, widths[i]+2)
@@ -137,7 +147,9 @@ func (t Table) CSV(w io.Writer, in lang.Language) error {
 	for _, r := range t {
 		lines = append(lines, append(r.cells(), r.File, strings.Join(r.notes(in), "\n")))
 	}
-	if _, err := io.WriteString(w, "\ufeff"); err != nil { // without this mark Excel does not read UTF-8
+
+	// Without a byte order mark, Excel does not recognize the file as UTF-8.
+	if _, err := io.WriteString(w, "\ufeff"); err != nil {
 		return err
 	}
 	return report.Spreadsheet(w, lines)

@@ -10,7 +10,8 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// addAssignment gives a workspace the variant that start would have given it. The learner's files stay.
+// addAssignment applies an assignment to an existing workspace, as if it had been given to the start
+// command. It does not touch the student's own files.
 func (p *program) addAssignment(file string) error {
 	l, state, err := p.workspace()
 	if err != nil {

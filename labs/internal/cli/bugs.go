@@ -15,6 +15,7 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
+// runBugs implements the bugs command, which lists the planted bugs or checks that they are caught.
 func runBugs(ctx context.Context, p *program, args []string) error {
 	flags := p.flags("bugs")
 	list := flags.Bool("list", false, texts.FlagList.In(p.in))
@@ -24,6 +25,7 @@ func runBugs(ctx context.Context, p *program, args []string) error {
 	if err := parse(flags, args); err != nil {
 		return err
 	}
+
 	clone, all, err := p.bugs()
 	if err != nil {
 		return err
@@ -42,6 +44,7 @@ func runBugs(ctx context.Context, p *program, args []string) error {
 		}
 		return nil
 	}
+
 	var missed []bugs.Result
 	err = bugs.NewChecker(clone).CheckAll(ctx, all, *workers, func(r bugs.Result) {
 		p.showBug(r)
@@ -52,6 +55,7 @@ func runBugs(ctx context.Context, p *program, args []string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, r := range missed {
 		p.show("\n" + r.Bug.ID)
 		p.row(texts.Rule, r.Bug.Rule)
@@ -67,7 +71,7 @@ func runBugs(ctx context.Context, p *program, args []string) error {
 	return nil
 }
 
-// bugs returns the clone and all its planted bugs.
+// bugs returns the root of the clone and all of its planted bugs.
 func (p *program) bugs() (clone string, all []bugs.Bug, err error) {
 	if clone, err = p.clone(); err == nil {
 		all, err = bugs.All(clone)
@@ -75,7 +79,7 @@ func (p *program) bugs() (clone string, all []bugs.Bug, err error) {
 	return clone, all, err
 }
 
-// showBug prints what became of one bug.
+// showBug prints the verdict for one bug.
 func (p *program) showBug(r bugs.Result) {
 	folder, test := r.Bug.Test()
 	p.show(r.Bug.ID)
@@ -87,7 +91,7 @@ func (p *program) showBug(r bugs.Result) {
 	p.show("  " + folder + "." + test)
 }
 
-// tail is the end of a test's output, without the lines about tests that passed.
+// tail returns the last lines of a test's output, omitting those about tests that started or passed.
 func tail(text string, lines int) string {
 	all := slices.DeleteFunc(strings.Split(strings.TrimSpace(text), "\n"), func(line string) bool {
 		line = strings.TrimSpace(line)
@@ -101,8 +105,9 @@ func tail(text string, lines int) string {
 
 func indent(text string) string { return "  | " + strings.ReplaceAll(text, "\n", "\n  | ") }
 
-// runWithout shows what a rule is for: what a program prints with a planted bug in the place of the rule. Further
-// arguments name another program, as after `go run`.
+// runWithout implements the without command, which shows what a rule is for. It plants a bug that removes
+// the rule, and shows how a program's output changes. If there are arguments after the bug's ID, it
+// passes them to `go run` instead of running the bug's own program.
 func runWithout(ctx context.Context, p *program, args []string) error {
 	flags := p.flags("without")
 	if err := parse(flags, args[:min(len(args), 1)]); err != nil {
@@ -117,6 +122,7 @@ func runWithout(ctx context.Context, p *program, args []string) error {
 		p.listShown(all)
 		return nil
 	}
+
 	for _, b := range all {
 		switch {
 		case b.ID == flags.Arg(0) && len(args) > 1:
@@ -132,7 +138,7 @@ func runWithout(ctx context.Context, p *program, args []string) error {
 	return texts.Errorf(texts.NotShown, flags.Arg(0))
 }
 
-// listShown lists the bugs that a command shows, by chapter.
+// listShown lists the bugs that have a program to demonstrate them, grouped by chapter.
 func (p *program) listShown(all []bugs.Bug) {
 	chapter := ""
 	for _, b := range all {
@@ -147,9 +153,11 @@ func (p *program) listShown(all []bugs.Bug) {
 	}
 }
 
+// without shows how a bug changes the source code, and then how it changes the program's output.
 func (p *program) without(ctx context.Context, clone string, b bugs.Bug) error {
 	p.show(b.Path())
 	p.changes(b.Change())
+
 	effect, err := bugs.Without(ctx, clone, b, p.in, 10*time.Second)
 	if err != nil {
 		return err
@@ -166,7 +174,7 @@ func (p *program) without(ctx context.Context, clone string, b bugs.Bug) error {
 	return nil
 }
 
-// changes prints lines that are gone and new ones, below what was changed.
+// changes prints the lines of a diff, followed by a blank line.
 func (p *program) changes(lines []string) {
 	for _, line := range lines {
 		fmt.Fprintln(p.out, strings.Join(lang.Fold(line, outputColumns), "\n     "))
@@ -174,5 +182,6 @@ func (p *program) changes(lines []string) {
 	fmt.Fprintln(p.out)
 }
 
-// outputColumns is the width of a line that a program printed. Programs fold theirs at 100 columns.
+// outputColumns is the width at which a diff is wrapped. The chapters' programs wrap their own output
+// at 100 columns, and the diff adds a prefix.
 const outputColumns = 105

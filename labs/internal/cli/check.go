@@ -21,7 +21,8 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// runCheck exits with status 0 also if a test fails: otherwise `go run` would add a line to the explanation.
+// runCheck implements the check command. It exits with status 0 even if a test fails, because `go run`
+// would otherwise append "exit status 1" to the explanation.
 func runCheck(ctx context.Context, p *program, args []string) error {
 	set := p.flags("check")
 	watch := set.Bool("watch", false, texts.FlagWatch.In(p.in))
@@ -29,6 +30,7 @@ func runCheck(ctx context.Context, p *program, args []string) error {
 	if err := parse(set, args); err != nil {
 		return err
 	}
+
 	l, _, err := p.workspace()
 	if err != nil {
 		return err
@@ -36,6 +38,7 @@ func runCheck(ctx context.Context, p *program, args []string) error {
 	if !*watch {
 		return p.check(ctx, l, *only)
 	}
+
 	for {
 		seen, err := p.fingerprint(l)
 		if err != nil {
@@ -44,6 +47,7 @@ func runCheck(ctx context.Context, p *program, args []string) error {
 		if err := p.check(ctx, l, *only); err != nil {
 			return err
 		}
+
 		p.show("")
 		p.say(texts.Waiting)
 		for now := seen; now == seen; {
@@ -59,7 +63,7 @@ func runCheck(ctx context.Context, p *program, args []string) error {
 	}
 }
 
-// changed returns a text that is different after one of the learner's files has changed.
+// fingerprint returns a string that changes whenever one of the student's files changes.
 func (p *program) fingerprint(l lab.Lab) (string, error) {
 	clone, err := p.clone()
 	if err != nil {
@@ -69,6 +73,7 @@ func (p *program) fingerprint(l lab.Lab) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	var b strings.Builder
 	for _, f := range files {
 		info, err := os.Stat(filepath.Join(p.root, filepath.FromSlash(f)))
@@ -81,8 +86,8 @@ func (p *program) fingerprint(l lab.Lab) (string, error) {
 	return b.String(), nil
 }
 
-// toCheck returns the tree on which a test runs: the clone with the learner's functions, or for the
-// learner's own test the reference with that test, as in grading.
+// overlayFor returns the overlay with which a test is run, which is the same as in grading. The lab's
+// tests run on the student's functions, whereas the student's own test runs on the reference.
 func (p *program) overlayFor(l lab.Lab, state lab.State, test string) (*overlay.Overlay, error) {
 	o := overlay.New(state.Clone)
 	workspace := os.DirFS(p.root)
@@ -95,7 +100,8 @@ func (p *program) overlayFor(l lab.Lab, state lab.State, test string) (*overlay.
 	return o, l.Assign(o, state.Values)
 }
 
-// build compiles the lab's tests. If the learner's code does not compile, it says why and returns nil.
+// build compiles the lab's tests. If the student's code does not compile, it prints the errors and
+// returns a nil binary and a nil error.
 func (p *program) build(ctx context.Context, l lab.Lab, state lab.State, test string) (*runner.Binary, error) {
 	o, err := p.overlayFor(l, state, test)
 	if err != nil {
@@ -106,6 +112,7 @@ func (p *program) build(ctx context.Context, l lab.Lab, state lab.State, test st
 		return nil, err
 	}
 	files = slices.DeleteFunc(files, func(f string) bool { return path.Ext(f) != ".go" })
+
 	p.say(texts.Compiling)
 	binary, err := runner.Build(ctx, o, l.Folder, runner.Options{In: p.in, Keep: p.cache("check")})
 	if refused, ok := errors.AsType[*runner.BuildError](err); ok {
@@ -123,7 +130,8 @@ func (p *program) build(ctx context.Context, l lab.Lab, state lab.State, test st
 	return binary, err
 }
 
-// warnOfImports names the imports that grading would refuse. A check allows them, for debugging.
+// warnOfImports prints a warning for each file with an import that grading would refuse. The check
+// command itself allows any import, which helps with debugging.
 func (p *program) warnOfImports(l lab.Lab, state lab.State) error {
 	grader := grade.Grader{Root: state.Clone, Lab: l, In: p.in}
 	files, err := l.Submitted(state.Clone)
@@ -138,19 +146,20 @@ func (p *program) warnOfImports(l lab.Lab, state lab.State) error {
 	return err
 }
 
-// outcome is the result of a test, with its name.
+// outcome is the result of a test, together with the name of the test or of the subtest that failed.
 type outcome struct {
 	runner.Result
 	test string
 }
 
-// runTest runs a test up to its first failure. A test that takes too long ends itself, shortly before it would
-// be killed: then it prints where its goroutines are.
+// runTest runs a test up to its first failure. It sets the test's own timeout slightly below the time
+// at which the runner would kill it, so that a test that hangs prints the stacks of its goroutines.
 func runTest(ctx context.Context, binary *runner.Binary, l lab.Lab, test string) (outcome, error) {
 	limit := binary.TimeLimit()
 	if test == l.Hidden.Test {
 		limit = max(limit, time.Minute) // it runs many seeds
 	}
+
 	limits := runner.Limits{Time: limit + 2*time.Second}
 	result, err := binary.Run(ctx, test, limits, "-test.failfast", "-test.timeout="+limit.String())
 	if strings.Contains(result.Output, "panic: test timed out") {
@@ -159,7 +168,8 @@ func runTest(ctx context.Context, binary *runner.Binary, l lab.Lab, test string)
 	return outcome{result, failing(test, result.Output)}, err
 }
 
-// check runs one test, or all up to the first that does not pass. It keeps the failure for trace and hint.
+// check runs the test named only, or if that is empty, all tests up to the first one that does not
+// pass. It records the failure in the workspace's state for the trace and hint commands.
 func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 	state, err := lab.ReadState(os.DirFS(p.root))
 	if err != nil {
@@ -170,6 +180,7 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 		return err
 	}
 	defer binary.Close()
+
 	ran := make([]outcome, 1)
 	if only != "" {
 		ran[0], err = runTest(ctx, binary, l, only)
@@ -183,13 +194,16 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 	if strings.Contains(last.Output, "testing: warning: no tests to run") {
 		return texts.Errorf(texts.NoTest, last.test)
 	}
+
+	// Save the state before printing anything, since writing to a closed pipe would kill the process.
 	state.Failed = last.test
 	if last.Status == runner.Passed {
 		state.Failed = ""
 	}
-	if err := state.Write(p.root); err != nil { // BEFORE printing, which ends the process if a pipe is closed
+	if err := state.Write(p.root); err != nil {
 		return err
 	}
+
 	if only == "" {
 		p.progress(l, state, current(l, state).ID)
 	}
@@ -203,9 +217,12 @@ func (p *program) check(ctx context.Context, l lab.Lab, only string) error {
 	return p.warnOfImports(l, state)
 }
 
-// runSteps runs the tests in the order of the steps, up to the first that does not pass. Steps that have
-// passed before run again: they take milliseconds, and a later change may break them. In real time they take
-// seconds, so there they come last.
+// runSteps runs the tests of the lab's steps in order, up to the first one that does not pass. It takes
+// the IDs of the steps that had passed before, and returns the updated list.
+//
+// Steps that have already passed are run again, because a later change may have broken them. Usually
+// that takes milliseconds. Tests that run in real time take seconds, so for those it starts at the first
+// unfinished step and repeats the earlier ones last.
 func runSteps(
 	ctx context.Context, binary *runner.Binary, l lab.Lab, before []string,
 ) (ran []outcome, done []string, err error) {
@@ -215,6 +232,7 @@ func runSteps(
 		steps = slices.Concat(steps[open:], steps[:open])
 		done = slices.Clone(before)
 	}
+
 	for _, t := range steps {
 		done = slices.DeleteFunc(done, func(id string) bool { return id == t.ID })
 		for _, test := range t.Tests {
@@ -229,7 +247,7 @@ func runSteps(
 	return ran, done, nil
 }
 
-// progress prints a line for each step.
+// progress prints a line for each step, marking the finished ones and the one with the ID now.
 func (p *program) progress(l lab.Lab, state lab.State, now string) {
 	for _, t := range l.Steps() {
 		mark := "·"
@@ -242,8 +260,8 @@ func (p *program) progress(l lab.Lab, state lab.State, now string) {
 	}
 }
 
-// failing returns the first subtest that failed, or test if the output names none. It is the one that
-// showResult explains.
+// failing returns the full name of the first subtest that failed, or test itself if the output shows no
+// failed subtest.
 func failing(test, output string) string {
 	deepest := test
 	for line := range strings.Lines(output) {
@@ -256,10 +274,10 @@ func failing(test, output string) string {
 	return deepest
 }
 
-// printedLines is how many of the learner's own lines a check shows.
+// printedLines is the maximum number of lines of the student's own output that check shows.
 const printedLines = 20
 
-// showPrinted shows what the learner's code has printed, in the last test in which it printed anything.
+// showPrinted shows what the student's code printed during the last test in which it printed anything.
 func (p *program) showPrinted(ran []outcome) {
 	for _, o := range slices.Backward(ran) {
 		if all := o.Printed(); len(all) > 0 {
@@ -271,7 +289,7 @@ func (p *program) showPrinted(ran []outcome) {
 	}
 }
 
-// showResult explains one run.
+// showResult explains the outcome of a test and suggests what to do next.
 func (p *program) showResult(l lab.Lab, state lab.State, o outcome) {
 	p.typed(texts.Statuses[string(o.Status)], o.test)
 	if o.Status == runner.Passed {
@@ -280,20 +298,22 @@ func (p *program) showResult(l lab.Lab, state lab.State, o outcome) {
 	if o.Status == runner.Todo {
 		if t, err := l.Task(o.Task); err == nil {
 			p.showTask(t)
-		} else { // the learner's own test
+		} else { // what is missing is the student's own test
 			p.say(texts.MoreWork, l.Folder, l.Mutants.File, l.Questions.File)
 		}
 		return
 	}
+
 	p.show("")
 	if c, found := explain.Find(o.Output); found {
 		p.showCase(c)
 	} else {
 		fmt.Fprintln(p.out, grade.Reason(o.Result, p.in))
-		files, _ := l.Submitted(state.Clone) // the build has reported the error
+		files, _ := l.Submitted(state.Clone) // build would have failed on this error
 		p.typed(texts.Where, placesIn(files, o.Output)...)
 	}
 	p.showValues(l, current(l, state), state)
+
 	p.show("")
 	p.typed(texts.Replay, "go run ./labs check -run "+o.test)
 	p.typed(texts.Steps, "go run ./labs trace")
@@ -313,12 +333,13 @@ func (p *program) showCase(c explain.Case) {
 	p.row(texts.Rule, c.Rule)
 }
 
-// watchLine is what package clusters logs when a whole cluster fails.
+// watchLine matches the command for watching a failed simulation, which package clusters logs.
 var watchLine = regexp.MustCompile(`: watch: (go run .*)`)
 
 var stackFrame = regexp.MustCompile(`(?m)^\t((\S+\.go):\d+)`)
 
-// placesIn returns the first lines of these files that the stacks in a test's output name.
+// placesIn returns the first five positions in the given files that appear in the stack traces in a
+// test's output.
 func placesIn(files []string, output string) (places []string) {
 	for _, m := range stackFrame.FindAllStringSubmatch(output, -1) {
 		if slices.Contains(files, m[2]) && !slices.Contains(places, m[1]) && len(places) < 5 {
@@ -328,10 +349,10 @@ func placesIn(files []string, output string) (places []string) {
 	return places
 }
 
-// storyBegins matches the empty line that explain.Story logs first.
+// storyBegins matches the empty log line that precedes each [explain.Story].
 var storyBegins = regexp.MustCompile(`^ +\w+\.go:\d+: *\n`)
 
-// runTrace runs the test again that failed at the last check, and shows its whole output.
+// runTrace implements the trace command. It reruns the test that failed at the last check.
 func runTrace(ctx context.Context, p *program) error {
 	l, state, err := p.workspace()
 	if err != nil {
@@ -344,20 +365,23 @@ func runTrace(ctx context.Context, p *program) error {
 	return p.trace(ctx, l, state, state.Failed)
 }
 
+// trace runs a test and shows its whole output.
 func (p *program) trace(ctx context.Context, l lab.Lab, state lab.State, test string) error {
 	binary, err := p.build(ctx, l, state, test)
 	if binary == nil {
 		return err
 	}
 	defer binary.Close()
+
 	result, err := runTest(ctx, binary, l, test)
 	if err != nil {
 		return err
 	}
-	if result.Status == runner.Todo { // there is no run to show
+	if result.Status == runner.Todo { // the code is not written yet, so there is nothing to trace
 		p.showResult(l, state, result)
 		return nil
 	}
+
 	p.typed(texts.Statuses[string(result.Status)], test)
 	steps := explain.Before(result.Output)
 	stories := 0
@@ -370,7 +394,9 @@ func (p *program) trace(ctx context.Context, l lab.Lab, state lab.State, test st
 			fmt.Fprint(p.out, line)
 		}
 	}
+
 	if c, found := explain.Find(result.Output); found {
+		// If the log consists of just this failure's story, there is no need to print the story again.
 		last := c.Given[strings.LastIndex(c.Given, "\n")+1:]
 		if stories <= 1 && strings.Contains(steps, last) {
 			c.Given = ""

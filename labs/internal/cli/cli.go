@@ -1,7 +1,12 @@
-// Package cli has the commands of `go run ./labs`. cli.go has their table. The others follow a student's way:
-// start.go (list, doctor, start, next, hint), check.go (check, trace), run.go, reveal.go, grade.go (grade, question).
-// course.go, exams.go and gradebook.go have the commands of a course, verify.go proves the labs, and bugs.go
-// plants bugs (bugs, without). own.go has those of a workspace of "Build your own etcd".
+// Package cli implements the commands of `go run ./labs`.
+//
+// cli.go holds the table of commands and the helpers that they share. The commands for students, in the
+// order in which they are used, are in start.go (list, doctor, start, next, hint), check.go (check,
+// trace), run.go, reveal.go and grade.go (grade, question). The commands for running a course are in
+// course.go, exams.go and gradebook.go, and those for lab authors in verify.go and bugs.go.
+//
+// A workspace for "Build your own etcd", which the code calls the track, has its own set of commands.
+// They are in own.go.
 package cli
 
 import (
@@ -25,18 +30,18 @@ import (
 	"insideetcd/labs/internal/track"
 )
 
-// program is what every command needs.
+// program holds the state that all commands share.
 type program struct {
-	root string // of the tree that it was started in: a clone, or a workspace
-	out  io.Writer
-	in   lang.Language
+	root string        // the root of the clone or workspace in which the command was started
+	out  io.Writer     // receives the command's output
+	in   lang.Language // the user's language
 
-	commands []command
-	isTrack  bool   // the workspace is of "Build your own etcd", where the program is ./labs
-	langFlag string // the value of -lang, or ""
+	commands []command // the commands that are available in this tree
+	isTrack  bool      // whether this is a workspace of the track, where the program is run as ./labs
+	langFlag string    // the value of the -lang flag, or "" if it was not given
 }
 
-// command is one word after `go run ./labs`. What it does is in texts.Commands.
+// A command is a subcommand of labs. Its description is in texts.Commands.
 type command struct {
 	name      string
 	arguments string // what follows the name in the usage message
@@ -77,7 +82,8 @@ func commandNames() (names []string) {
 	return names
 }
 
-// withoutArguments makes a command that responds to any argument, such as -h, with the list of commands.
+// withoutArguments adapts a command that takes no arguments. If it is given any, including -h, it
+// prints the list of commands instead.
 func withoutArguments(run func(context.Context, *program) error) func(context.Context, *program, []string) error {
 	return func(ctx context.Context, p *program, args []string) error {
 		if len(args) > 0 {
@@ -88,14 +94,17 @@ func withoutArguments(run func(context.Context, *program) error) func(context.Co
 	}
 }
 
-// errReported ends the program with status 1. The reason has been printed.
+// errReported makes the program exit with status 1 and print nothing further, because the problem has
+// already been reported.
 var errReported = errors.New("error already reported")
 
-// Main runs the command that the arguments of this process name. Only labs/own has a judge.
+// Main runs the command given by the process's arguments, and exits with status 1 if it fails. The
+// judge is nil except in the program labs/own (see [track.Judge]).
 func Main(j track.Judge) {
 	judge = j
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
+
 	if err := run(ctx, ".", os.Stdout, os.Args[1:]); err != nil {
 		if !errors.Is(err, errReported) {
 			fmt.Fprintln(os.Stderr, err)
@@ -104,13 +113,15 @@ func Main(j track.Judge) {
 	}
 }
 
-// run executes one command as if it was started in dir.
+// run executes one command as if it had been started in dir. It translates errors into the user's
+// language where it can.
 func run(ctx context.Context, dir string, out io.Writer, args []string) error {
 	p := &program{out: out, in: lang.Preferred()}
 	args, err := p.takeLanguage(args)
 	if err != nil {
 		return err
 	}
+
 	err = p.run(ctx, dir, args)
 	if help, ok := errors.AsType[*texts.Error](err); ok {
 		return errors.New(texts.Page(help.In(p.in)))
@@ -118,7 +129,8 @@ func run(ctx context.Context, dir string, out io.Writer, args []string) error {
 	return err
 }
 
-// takeLanguage removes the flag -lang from the arguments. It may be anywhere among them.
+// takeLanguage applies the -lang flag, which may appear anywhere in args, and returns the remaining
+// arguments.
 func (p *program) takeLanguage(args []string) (others []string, err error) {
 	for i := 0; i < len(args); i++ {
 		name, language, _ := strings.Cut(args[i], "=")
@@ -126,7 +138,8 @@ func (p *program) takeLanguage(args []string) (others []string, err error) {
 			others = append(others, args[i])
 			continue
 		}
-		if name == args[i] && i+1 < len(args) {
+
+		if name == args[i] && i+1 < len(args) { // the value is a separate argument
 			i++
 			language = args[i]
 		}
@@ -138,6 +151,7 @@ func (p *program) takeLanguage(args []string) (others []string, err error) {
 	return others, nil
 }
 
+// run finds the command named by args[0] and executes it.
 func (p *program) run(ctx context.Context, dir string, args []string) (err error) {
 	p.commands = commands()
 	if judge != nil {
@@ -170,6 +184,7 @@ func (p *program) run(ctx context.Context, dir string, args []string) (err error
 	if p.langFlag == "" {
 		_ = p.in.Set(state.Lang) // if this is empty, the language of the environment stays in effect
 	}
+
 	err = c.run(ctx, p, args[1:])
 	if texts.Is(err, texts.FileMissing) && state.FromOtherCommit(state.Clone) {
 		// The file may have been renamed in the clone since the workspace was created.
@@ -178,8 +193,7 @@ func (p *program) run(ctx context.Context, dir string, args []string) (err error
 	return err
 }
 
-// nearest returns the commands that a mistyped name may mean. Cobra does not dispatch here: its flags need two
-// dashes, and its help has one language.
+// command returns the available command with the given name.
 func (p *program) command(name string) (command, bool) {
 	for _, c := range p.commands {
 		if c.name == name {
@@ -208,7 +222,7 @@ func (p *program) usage() {
 	p.say(texts.Flags)
 }
 
-// flags makes the set of flags of one command.
+// flags returns an empty flag set for the named command.
 func (p *program) flags(name string) *flag.FlagSet {
 	set := flag.NewFlagSet("labs "+name, flag.ContinueOnError)
 	set.SetOutput(p.out)
@@ -220,7 +234,8 @@ func (p *program) flags(name string) *flag.FlagSet {
 	return set
 }
 
-// parse reads the flags, also those after other arguments. The set has printed what is wrong with them.
+// parse is like set.Parse, but also accepts flags that come after positional arguments. If a flag is
+// invalid, the flag set prints the problem and parse returns errReported.
 func parse(set *flag.FlagSet, args []string) error {
 	positional := []string{"--"}
 	for set.Parse(args) == nil {
@@ -233,10 +248,10 @@ func parse(set *flag.FlagSet, args []string) error {
 	return errReported
 }
 
-// cache returns the path of something that a command keeps for its next run. Git ignores it.
+// cache returns the path of a file or directory that a command keeps for its next run. Git ignores it.
 func (p *program) cache(name string) string { return filepath.Join(p.root, ".cache", "labs", name) }
 
-// labs returns the clone and all its labs.
+// labs returns the root of the clone and all of its labs.
 func (p *program) labs() (clone string, labs []lab.Lab, err error) {
 	if clone, err = p.clone(); err == nil {
 		labs, err = lab.Load(clone)
@@ -244,7 +259,8 @@ func (p *program) labs() (clone string, labs []lab.Lab, err error) {
 	return clone, labs, err
 }
 
-// clone is the tree whose tests and reference count, also from within a workspace.
+// clone returns the root of the clone, which supplies the tests and the reference. In a workspace, that
+// is the clone that the workspace was created from.
 func (p *program) clone() (string, error) {
 	state, err := lab.ReadState(os.DirFS(p.root))
 	if errors.Is(err, lab.ErrNoWorkspace) {
@@ -253,13 +269,14 @@ func (p *program) clone() (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	if _, err := module.Find(state.Clone); err != nil {
 		return "", texts.Errorf(texts.CloneMoved, state.Clone, lab.StateFile)
 	}
 	return state.Clone, nil
 }
 
-// workspace opens the workspace that the command was started in.
+// workspace returns the lab and the state of the workspace in which the command was started.
 func (p *program) workspace() (lab.Lab, lab.State, error) {
 	state, err := lab.ReadState(os.DirFS(p.root))
 	if err != nil {
@@ -268,6 +285,7 @@ func (p *program) workspace() (lab.Lab, lab.State, error) {
 	if err := state.CheckLab(); err != nil {
 		return lab.Lab{}, state, err
 	}
+
 	clone, err := p.clone()
 	if err != nil {
 		return lab.Lab{}, state, err
@@ -276,7 +294,7 @@ func (p *program) workspace() (lab.Lab, lab.State, error) {
 	return l, state, err
 }
 
-// say prints a sentence in the user's language.
+// sprintf formats a message in the user's language.
 func (p *program) sprintf(text lang.Text, args ...any) string {
 	return fmt.Sprintf(text.In(p.in), args...)
 }
@@ -290,12 +308,13 @@ func (p *program) say(text lang.Text, args ...any) {
 	p.show(fmt.Sprintf(format, args...))
 }
 
-// show prints text that is the same in both languages.
+// show prints text that needs no translation, wrapped to the width of the page.
 func (p *program) show(text string) { fmt.Fprintln(p.out, texts.Page(text)) }
 
+// labelColumns is the width of the labels that row and typed print.
 const labelColumns = 10
 
-// row prints a label, and text in the column beside it.
+// row prints a label, followed by text that is wrapped to fit in the column to its right.
 func (p *program) row(label lang.Text, text string) {
 	first := lang.Pad(label.In(p.in), labelColumns)
 	for line := range strings.Lines(text + "\n") {
@@ -306,7 +325,7 @@ func (p *program) row(label lang.Text, text string) {
 	}
 }
 
-// typed is row for commands and paths, which are never folded: they are to be copied.
+// typed is like row, but for commands and paths. It never wraps a line, so that users can copy it.
 func (p *program) typed(label lang.Text, lines ...string) {
 	for _, line := range lines {
 		fmt.Fprintln(p.out, lang.Pad(label.In(p.in), labelColumns)+line)

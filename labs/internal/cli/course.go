@@ -13,8 +13,10 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// The commands of a course: the teacher makes a key and assignments, and students hand in their work.
+// This file contains the commands for running a course. The teacher creates a key and the assignments,
+// and students hand in their work.
 
+// runKey implements the key command, which creates the teacher's secret key.
 func runKey(_ context.Context, p *program, args []string) error {
 	set := p.flags("key")
 	if err := parse(set, args); err != nil {
@@ -23,6 +25,7 @@ func runKey(_ context.Context, p *program, args []string) error {
 	if set.NArg() != 1 {
 		return texts.Errorf(texts.KeyUsage)
 	}
+
 	if err := course.CreateKey(set.Arg(0)); err != nil {
 		return err
 	}
@@ -30,6 +33,7 @@ func runKey(_ context.Context, p *program, args []string) error {
 	return nil
 }
 
+// runAssign implements the assign command, which writes an assignment file for each student.
 func runAssign(_ context.Context, p *program, args []string) error {
 	set := p.flags("assign")
 	keyFile := set.String("key", "", texts.FlagKey.In(p.in))
@@ -40,12 +44,14 @@ func runAssign(_ context.Context, p *program, args []string) error {
 	if *keyFile == "" || *classFile == "" || set.NArg() != 1 {
 		return texts.Errorf(texts.AssignUsage)
 	}
+
 	key, errKey := course.ReadKey(*keyFile)
 	students, errClass := course.ReadClass(*classFile)
 	_, labs, err := p.labs()
 	if err := errors.Join(errKey, errClass, err); err != nil {
 		return err
 	}
+
 	dir := set.Arg(0)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("labs: %w", err)
@@ -59,12 +65,14 @@ func runAssign(_ context.Context, p *program, args []string) error {
 	return nil
 }
 
+// runPack implements the pack command, which writes the zip file that a student hands in.
 func runPack(_ context.Context, p *program, args []string) error {
 	set := p.flags("pack")
 	student := set.String("student", "", texts.FlagStudent.In(p.in))
 	if err := parse(set, args); err != nil {
 		return err
 	}
+
 	l, state, err := p.workspace()
 	if err != nil {
 		return err
@@ -76,6 +84,7 @@ func runPack(_ context.Context, p *program, args []string) error {
 	if err := course.CheckStudent(state.Student); err != nil {
 		return err
 	}
+
 	packed, err := l.Pack(os.DirFS(p.root), state)
 	if err != nil {
 		return err
@@ -84,6 +93,7 @@ func runPack(_ context.Context, p *program, args []string) error {
 	if err := os.WriteFile(file, packed, 0o644); err != nil {
 		return fmt.Errorf("labs: %w", err)
 	}
+
 	if t, open := firstOpen(l, state); open {
 		p.say(texts.Unfinished, p.title(t))
 	}
@@ -91,6 +101,7 @@ func runPack(_ context.Context, p *program, args []string) error {
 	return p.warnOfImports(l, state)
 }
 
+// runExport implements the export command, which writes a lab's autograder for Gradescope.
 func runExport(ctx context.Context, p *program, args []string) error {
 	set := p.flags("export")
 	output := set.String("o", "", texts.FlagZip.In(p.in))
@@ -100,6 +111,7 @@ func runExport(ctx context.Context, p *program, args []string) error {
 	if set.NArg() != 2 || set.Arg(0) != "gradescope" {
 		return texts.Errorf(texts.ExportUsage)
 	}
+
 	g, err := p.grader(set.Arg(1), grading{})
 	if err != nil {
 		return err

@@ -16,8 +16,11 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// The commands with which a teacher asks what a student has understood: fault, exam and oral. All write Markdown.
+// This file contains the commands with which a teacher tests what students have understood: fault, exam
+// and oral. All three produce Markdown.
 
+// runFault implements the fault command. It writes a "find the fault" exercise for each student, and
+// prints the solutions.
 func runFault(ctx context.Context, p *program, args []string) error {
 	set := p.flags("fault")
 	keyFile := set.String("key", "", texts.FlagKey.In(p.in))
@@ -29,6 +32,7 @@ func runFault(ctx context.Context, p *program, args []string) error {
 	if *keyFile == "" || *classFile == "" || set.NArg() != 2 {
 		return texts.Errorf(texts.FaultUsage)
 	}
+
 	key, err := course.ReadKey(*keyFile)
 	if err != nil {
 		return err
@@ -44,6 +48,7 @@ func runFault(ctx context.Context, p *program, args []string) error {
 	if err != nil {
 		return err
 	}
+
 	var functions []string
 	for _, t := range g.Lab.Tasks {
 		for _, f := range t.Functions {
@@ -71,7 +76,8 @@ func runFault(ctx context.Context, p *program, args []string) error {
 	return nil
 }
 
-// runExam lets the name of the folder choose the traces. So each group, and a second attempt, can have its own.
+// runExam implements the exam command, which writes an exam sheet and its solutions. The traces are
+// derived from the name of the output directory, so that each group or retake can get different ones.
 func runExam(ctx context.Context, p *program, args []string) error {
 	set := p.flags("exam")
 	keyFile := set.String("key", "", texts.FlagKey.In(p.in))
@@ -112,6 +118,7 @@ func runExam(ctx context.Context, p *program, args []string) error {
 			solutions += fmt.Sprintf("%d. %s **%s**\n", i+1, asked.In(p.in), answers[i])
 		}
 	}
+
 	if err := writeSheet(dir, "exam", sheet); err != nil {
 		return err
 	}
@@ -122,6 +129,7 @@ func runExam(ctx context.Context, p *program, args []string) error {
 	return nil
 }
 
+// runOral implements the oral command, which prints questions about one submission, and their answers.
 func runOral(ctx context.Context, p *program, args []string) error {
 	set := p.flags("oral")
 	keyFile := set.String("key", "", texts.FlagKey.In(p.in))
@@ -132,6 +140,7 @@ func runOral(ctx context.Context, p *program, args []string) error {
 	if *keyFile == "" || set.NArg() != 1 {
 		return texts.Errorf(texts.OralUsage)
 	}
+
 	key, err := course.ReadKey(*keyFile)
 	if err != nil {
 		return err
@@ -148,6 +157,7 @@ func runOral(ctx context.Context, p *program, args []string) error {
 	if err := state.CheckLab(); err != nil {
 		return err
 	}
+
 	g, err := p.grader(state.Lab, grading{in: p.in, sandbox: cmp.Or(sandbox.Level(*level), sandbox.Full)})
 	if err != nil {
 		return err
@@ -159,6 +169,7 @@ func runOral(ctx context.Context, p *program, args []string) error {
 	if err != nil {
 		return err
 	}
+
 	sheet := fmt.Sprintf("# %s %s: %s\n", g.Lab.ID, g.Lab.Title.In(p.in), state.Student)
 	answers := texts.OralAnswers.In(p.in)
 	for i, q := range questions {
@@ -169,6 +180,7 @@ func runOral(ctx context.Context, p *program, args []string) error {
 	return err
 }
 
+// fenced returns text as a Markdown code block, or "" if text is empty.
 func fenced(text string) string {
 	if text == "" {
 		return ""
@@ -179,6 +191,8 @@ func fenced(text string) string {
 func writeSheet(dir, name, text string) error {
 	return writeFile(filepath.Join(dir, name+".md"), []byte(text))
 }
+
+// writeFile writes a file, creating its directory if necessary.
 func writeFile(name string, content []byte) error {
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return err

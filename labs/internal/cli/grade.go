@@ -23,7 +23,7 @@ import (
 	"insideetcd/labs/internal/track"
 )
 
-// grading is what the flags of grade ask for.
+// grading holds the settings that the flags of the grade command select.
 type grading struct {
 	submission string // the path of a single submission
 	all        string // the directory with the submissions of a whole class
@@ -36,10 +36,11 @@ type grading struct {
 
 	key     course.Key
 	sandbox sandbox.Level
-	in      lang.Language // of the report
+	in      lang.Language // the language of the report
 }
 
-// runGrade exits with status 0 also for 0 points: platforms read the points in the report.
+// runGrade implements the grade command. It exits with status 0 even if the score is zero, because
+// teaching platforms read the score from the report.
 func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	var g grading
 	set := p.flags("grade")
@@ -58,10 +59,14 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	if err := parse(set, args); err != nil {
 		return err
 	}
+
+	// Only the program labs/own can grade a stage of the track, so hand the command over to it.
 	if g.isStage() && judge == nil {
 		command := []string{"run", "insideetcd/" + track.Folder, "grade", "-lang", p.in.String()}
 		return p.attach(exec.Command("go", append(command, args...)...))
 	}
+
+	// In a workspace of the track, the default is the highest stage that has passed.
 	if p.isTrack && g.lab == "" {
 		state, _ := lab.ReadState(os.DirFS(p.root))
 		g.lab = slices.Max(append(state.Done, track.ID+".1"))
@@ -70,7 +75,7 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 		return texts.Errorf(texts.NoFormat, g.format, strings.Join(report.Formats, ", "))
 	}
 	if g.submission == "" && g.all == "" {
-		g.submission = p.root // the user's own code
+		g.submission = p.root // the user's own code, which needs no sandbox
 	} else {
 		g.sandbox = cmp.Or(sandbox.Level(*level), sandbox.Full)
 	}
@@ -84,9 +89,13 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	if err := p.addPrivate(*private); err != nil {
 		return err
 	}
-	if g.format == "text" || g.all != "" { // a platform has started the others
+
+	// A single report in any other format is requested by a teaching platform, whose locale says
+	// nothing about the reader, so it stays in English.
+	if g.format == "text" || g.all != "" {
 		g.in = p.in
 	}
+
 	write := p.gradeOne
 	if g.all != "" {
 		write = p.gradeClass
@@ -94,11 +103,13 @@ func runGrade(ctx context.Context, p *program, args []string) (err error) {
 	return p.writeTo(*output, func(w io.Writer) error { return write(ctx, w, g) })
 }
 
-// writeTo writes a file only if write succeeds. Without a name it prints.
+// writeTo calls write and saves its output to file, but only if write succeeds. If file is empty, the
+// output is printed instead.
 func (p *program) writeTo(file string, write func(io.Writer) error) error {
 	if file == "" {
 		return write(p.out)
 	}
+
 	var written bytes.Buffer
 	if err := write(&written); err != nil {
 		return err
@@ -110,6 +121,7 @@ func (p *program) writeTo(file string, write func(io.Writer) error) error {
 	return nil
 }
 
+// grader returns a grader for the named lab, with the settings in g.
 func (p *program) grader(labID string, g grading) (grade.Grader, error) {
 	clone, err := p.clone()
 	if err != nil {
@@ -119,14 +131,16 @@ func (p *program) grader(labID string, g grading) (grade.Grader, error) {
 	return grade.Grader{Root: clone, Lab: l, In: g.in, Sandbox: g.sandbox, Fault: g.fault}, err
 }
 
+// isStage reports whether g names a stage of the track rather than a lab.
 func (g grading) isStage() bool { return strings.HasPrefix(g.lab, track.ID) }
 
-// subject returns the lab or the stage that g names. The caller closes it.
+// subject returns the lab or stage that g names. The caller must close it.
 func (p *program) subject(g grading) (class.Subject, error) {
 	if !g.isStage() {
 		grader, err := p.grader(g.lab, g)
 		return &class.Lab{Grader: grader, Key: g.key}, err
 	}
+
 	clone, err := p.clone()
 	if err != nil {
 		return nil, err
@@ -162,12 +176,14 @@ func (p *program) subject(g grading) (class.Subject, error) {
 	return grader, nil
 }
 
+// gradeOne grades a single submission and writes the report to w.
 func (p *program) gradeOne(ctx context.Context, w io.Writer, g grading) error {
 	files, closer, err := lab.Open(g.submission)
 	if err != nil {
 		return err
 	}
 	defer closer.Close()
+
 	state, err := lab.ReadState(files)
 	if err != nil && g.lab == "" {
 		return texts.Errorf(texts.WhichLab, g.submission)
@@ -180,6 +196,7 @@ func (p *program) gradeOne(ctx context.Context, w io.Writer, g grading) error {
 	if g.key != nil && g.student == "" {
 		return texts.Errorf(texts.WhichStudent)
 	}
+
 	subject, err := p.subject(g)
 	if err != nil {
 		return err
@@ -195,10 +212,12 @@ func (p *program) gradeOne(ctx context.Context, w io.Writer, g grading) error {
 	return report.Write(w, g.format, r, g.in)
 }
 
+// gradeClass grades the submissions of a whole class and writes the table of results to w.
 func (p *program) gradeClass(ctx context.Context, w io.Writer, g grading) error {
 	if g.lab == "" || g.key == nil || g.class == "" {
 		return texts.Errorf(texts.GradeAllUsage)
 	}
+
 	students, err := course.ReadClass(g.class)
 	if err != nil {
 		return err
@@ -231,6 +250,7 @@ func (p *program) gradeClass(ctx context.Context, w io.Writer, g grading) error 
 	return table.Write(w, g.format, g.in)
 }
 
+// runQuestion implements the question command, which shows the student's trace and the questions about it.
 func runQuestion(ctx context.Context, p *program, args []string) error {
 	set := p.flags("question")
 	student := set.String("student", "", texts.FlagStudent.In(p.in))
@@ -241,11 +261,14 @@ func runQuestion(ctx context.Context, p *program, args []string) error {
 	if err != nil {
 		return err
 	}
-	state.Student = cmp.Or(*student, state.Student) // grade needs the same one
+
+	// The trace depends on the student's ID, so save the ID for the grade command.
+	state.Student = cmp.Or(*student, state.Student)
 	trace, _, err := grade.Ask(ctx, state.Clone, l, state.Student, p.in)
 	if err != nil {
 		return err
 	}
+
 	fmt.Fprintf(p.out, "%s\n", trace)
 	for i, asked := range l.Questions.Asked {
 		p.show(fmt.Sprintf("%d. %s", i+1, asked.In(p.in)))

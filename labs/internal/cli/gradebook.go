@@ -11,7 +11,8 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// runGradebook takes the weights from the tables that teachers read, so the two cannot differ.
+// runGradebook implements the gradebook command. It reads the weights from the timetables in TEACHERS.md,
+// so that the guide and the program cannot disagree.
 func runGradebook(_ context.Context, p *program, args []string) error {
 	set := p.flags("gradebook")
 	class := set.String("class", "", texts.FlagClass.In(p.in))
@@ -23,6 +24,7 @@ func runGradebook(_ context.Context, p *program, args []string) error {
 	if *class == "" || *name == "" || *output == "" || set.NArg() != 1 {
 		return texts.Errorf(texts.GradebookUsage)
 	}
+
 	guide, err := os.ReadFile(filepath.Join(p.root, "labs", "TEACHERS.md"))
 	if err != nil {
 		return err
@@ -39,10 +41,12 @@ func runGradebook(_ context.Context, p *program, args []string) error {
 	if err != nil {
 		return err
 	}
+
 	rows, notes, err := course.Gradebook(*class, set.Arg(0), weights, p.in)
 	if err != nil {
 		return err
 	}
+
 	book := bytes.NewBufferString("\ufeff") // without a byte order mark, Excel does not recognize UTF-8
 	if err := report.Spreadsheet(book, rows); err != nil {
 		return err

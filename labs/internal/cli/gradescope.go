@@ -20,9 +20,9 @@ import (
 //go:embed gradescope
 var gradescopeScripts embed.FS
 
-// gradescopeZip returns the zip file from which Gradescope builds the grader of a lab. It contains the two
-// scripts, the last commit of the clone at root, and the modules that it needs. Files that are not committed
-// stay out, and so does a key in the clone.
+// gradescopeZip returns the zip file from which Gradescope builds the autograder for a lab. It contains
+// Gradescope's two scripts, the latest commit of the clone at root, and the modules that the code
+// depends on. Uncommitted files are left out, so a key that is lying in the clone does not leak.
 func gradescopeZip(ctx context.Context, root, labID string) ([]byte, error) {
 	var packed bytes.Buffer
 	archive := zip.NewWriter(&packed)
@@ -39,6 +39,7 @@ func gradescopeZip(ctx context.Context, root, labID string) ([]byte, error) {
 	return packed.Bytes(), err
 }
 
+// addScripts adds the scripts that Gradescope runs, filled in with the lab and the Go version.
 func addScripts(archive *zip.Writer, labID string) error {
 	values := map[string]string{"Lab": labID, "Go": strings.Fields(runtime.Version())[0]}
 	for _, script := range template.Must(template.ParseFS(gradescopeScripts, "gradescope/*")).Templates() {
@@ -55,8 +56,10 @@ func addScripts(archive *zip.Writer, labID string) error {
 	return nil
 }
 
+// addCommit adds the source files of the clone's latest commit, and a file that records its hash.
 func addCommit(ctx context.Context, archive *zip.Writer, root string) error {
-	packed, err := commandOutput(ctx, root, "git", "archive", "--format=zip", "HEAD", "go.mod", "go.sum", "ch[0-9]*", "final", "labs")
+	packed, err := commandOutput(ctx, root,
+		"git", "archive", "--format=zip", "HEAD", "go.mod", "go.sum", "ch[0-9]*", "final", "labs")
 	if err != nil {
 		return err
 	}
@@ -64,6 +67,7 @@ func addCommit(ctx context.Context, archive *zip.Writer, root string) error {
 	if err != nil {
 		return err
 	}
+
 	w, err := archive.Create(module.CommitFile)
 	if err != nil {
 		return err
@@ -74,18 +78,22 @@ func addCommit(ctx context.Context, archive *zip.Writer, root string) error {
 	return archive.AddFS(commit)
 }
 
+// addVendor adds a vendor directory, so that the autograder does not have to download any modules.
 func addVendor(ctx context.Context, archive *zip.Writer, root string) error {
 	scratch, err := os.MkdirTemp("", "labs-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(scratch)
+
 	if _, err := commandOutput(ctx, root, "go", "mod", "vendor", "-o", filepath.Join(scratch, "vendor")); err != nil {
 		return err
 	}
 	return archive.AddFS(os.DirFS(scratch))
 }
 
+// commandOutput runs a tool in dir and returns its standard output. If the tool fails, the error
+// includes its standard error.
 func commandOutput(ctx context.Context, dir, tool string, arguments ...string) ([]byte, error) {
 	var stderr strings.Builder
 	cmd := exec.CommandContext(ctx, tool, arguments...)

@@ -22,10 +22,10 @@ import (
 	"insideetcd/labs/internal/track"
 )
 
-// judge is nil in `go run ./labs`, see track.Judge.
+// judge checks a student's node. It is nil except in the program labs/own (see [track.Judge]).
 var judge track.Judge
 
-// trackCommands are those of ./labs, in a workspace of "Build your own etcd".
+// trackCommands returns the commands that ./labs offers in a workspace of "Build your own etcd".
 func trackCommands() []command {
 	return []command{
 		{"next", " [STAGE]", inTrack((*own).next)},
@@ -38,7 +38,7 @@ func trackCommands() []command {
 	}
 }
 
-// own is a program in a workspace of the track.
+// own extends program with what the commands need in a workspace of the track.
 type own struct {
 	*program
 	track     lab.Lab
@@ -46,6 +46,7 @@ type own struct {
 	languages track.Languages
 }
 
+// inTrack turns a method of own into a command, which first loads the workspace and the track.
 func inTrack(run func(*own, context.Context, []string) error) func(context.Context, *program, []string) error {
 	return func(ctx context.Context, p *program, args []string) error {
 		o := &own{program: p}
@@ -66,6 +67,7 @@ func inTrack(run func(*own, context.Context, []string) error) func(context.Conte
 	}
 }
 
+// startTrack creates a workspace for the track in dir, with starter code in the given programming language.
 func (p *program) startTrack(ctx context.Context, clone, dir, language string) error {
 	p.say(texts.BuildingJudge)
 	if err := track.Start(ctx, dir, language, lab.State{Clone: clone, Lang: p.langFlag}); err != nil {
@@ -75,7 +77,8 @@ func (p *program) startTrack(ctx context.Context, clone, dir, language string) e
 	return nil
 }
 
-// stage returns the number of the named stage, or else of the first that has not passed, or else of the last.
+// stage returns the number of the stage with the given ID, which may be written as "own.3" or "3". If id
+// is empty, it returns the first stage that has not passed, or the last stage if all have.
 func (o *own) stage(id string) (int, error) {
 	if id != "" {
 		return track.Stage(o.track, track.ID+"."+strings.TrimPrefix(id, track.ID+"."))
@@ -88,7 +91,7 @@ func (o *own) stage(id string) (int, error) {
 	return len(o.track.Tasks), nil
 }
 
-// task returns the stage that the arguments of a command name.
+// task parses the arguments of a command that takes an optional stage, and returns that stage.
 func (o *own) task(command string, args []string) (lab.Task, error) {
 	set := o.flags(command)
 	if err := parse(set, args); err != nil {
@@ -101,17 +104,21 @@ func (o *own) task(command string, args []string) (lab.Task, error) {
 	return o.track.Tasks[n-1], nil
 }
 
+// next implements the next command, which describes a stage and lists what to read for it.
 func (o *own) next(_ context.Context, args []string) error {
 	t, err := o.task("next", args)
 	if err != nil {
 		return err
 	}
+
+	// When all stages have passed, show the README's closing section instead.
 	if len(args) == 0 && len(o.state.Done) == len(o.track.Tasks) {
 		t.ID = "own.f"
 		t.Title, t.Text = o.track.Section(t.ID)
 		o.show(o.title(t) + "\n\n" + t.Text.In(o.in))
 		return nil
 	}
+
 	o.show(o.title(t) + "\n\n" + t.Text.In(o.in) + "\n")
 	reading := append([]string{o.in.Document(track.Folder + "/PROTOCOL")}, t.Reading(o.in)...)
 	for i, file := range reading {
@@ -122,6 +129,7 @@ func (o *own) next(_ context.Context, args []string) error {
 	return nil
 }
 
+// hint implements the hint command. It defaults to the stage that failed at the last check.
 func (o *own) hint(_ context.Context, args []string) error {
 	failed, _, _ := strings.Cut(o.state.Failed, "/")
 	if len(args) == 0 && failed != "" {
@@ -134,7 +142,8 @@ func (o *own) hint(_ context.Context, args []string) error {
 	return o.showHint(t, o.state)
 }
 
-// check runs the checks of a stage up to the first that fails. It keeps that failure for trace.
+// check implements the check command, which runs the checks of a stage up to the first one that fails.
+// The argument may also select a single check, as STAGE/CHECK.
 func (o *own) check(ctx context.Context, args []string) error {
 	set := o.flags("check")
 	thorough := set.Bool("thorough", false, texts.FlagThorough.In(o.in))
@@ -143,6 +152,7 @@ func (o *own) check(ctx context.Context, args []string) error {
 	if err := parse(set, args); err != nil {
 		return err
 	}
+
 	id, only, _ := strings.Cut(set.Arg(0), "/")
 	stage, err := o.stage(id)
 	if err != nil {
@@ -153,12 +163,14 @@ func (o *own) check(ctx context.Context, args []string) error {
 	if len(checks) == 0 {
 		return texts.Errorf(texts.NoCheck, t.ID, only)
 	}
+
 	o.show(o.title(t))
 	program, err := o.languages.Local(ctx, o.root)
 	if err != nil {
 		return err
 	}
-	differs := ""
+
+	differs := "" // describes the first sign that the node is not deterministic
 	for _, c := range checks {
 		trial := track.Trial{
 			Stage:   stage,
@@ -178,6 +190,7 @@ func (o *own) check(ctx context.Context, args []string) error {
 		case *seed != 0 && only != "": // the student is replaying one failure
 			trial.Runs = 1
 		}
+
 		fmt.Fprintf(o.out, "  %-13s %s  ", c.Name, lang.Pad(c.Title.In(o.in), 42))
 		began := time.Now()
 		v, err := judge.Try(ctx, trial)
@@ -195,6 +208,7 @@ func (o *own) check(ctx context.Context, args []string) error {
 	if differs != "" {
 		o.show("\n" + differs)
 	}
+
 	o.state.Failed = ""
 	if only == "" {
 		if !slices.Contains(o.state.Done, t.ID) {
@@ -209,6 +223,7 @@ func (o *own) check(ctx context.Context, args []string) error {
 	return o.state.Write(o.root)
 }
 
+// failed saves a failed check for the trace and hint commands, and explains it.
 func (o *own) failed(stage, check string, v track.Verdict) error {
 	f := v.Failure
 	text, err := json.Marshal(f)
@@ -224,6 +239,7 @@ func (o *own) failed(stage, check string, v track.Verdict) error {
 	if err := o.state.Write(o.root); err != nil {
 		return err
 	}
+
 	o.say(texts.LastSteps, f.Nodes)
 	o.show(track.Tell(f.Short()) + "\n" + f.Summary(o.in) + "\n")
 	if v.Differs != "" {
@@ -238,6 +254,7 @@ func (o *own) failed(stage, check string, v track.Verdict) error {
 	return errReported
 }
 
+// trace implements the trace command, which shows the last failure as text, as HTML, or in the browser.
 func (o *own) trace(ctx context.Context, args []string) error {
 	set := o.flags("trace")
 	open := set.Bool("open", false, texts.FlagOpen.In(o.in))
@@ -245,12 +262,14 @@ func (o *own) trace(ctx context.Context, args []string) error {
 	if err := parse(set, args); err != nil {
 		return err
 	}
+
 	var f track.Failure
 	text, _ := os.ReadFile(o.cache("failure.json")) // if it is missing, Unmarshal fails
 	if o.state.Failed == "" || json.Unmarshal(text, &f) != nil {
 		o.say(texts.NothingFailed)
 		return nil
 	}
+
 	switch {
 	case *open && f.Recording != nil:
 		file := o.cache("failure.recording")
@@ -266,7 +285,8 @@ func (o *own) trace(ctx context.Context, args []string) error {
 	return nil
 }
 
-// goRun runs a program of the clone, in the current folder.
+// goRun builds one of the clone's programs and runs it in the current directory, passing it the root of
+// the clone with the -root flag.
 func (o *own) goRun(ctx context.Context, program string, args ...string) error {
 	o.say(texts.Compiling)
 	built := o.cache(filepath.Base(program) + ".exe")
@@ -274,6 +294,7 @@ func (o *own) goRun(ctx context.Context, program string, args ...string) error {
 	if err != nil {
 		return fmt.Errorf("labs: %w\n%s", err, out)
 	}
+
 	at := 0
 	if len(args) > 0 && args[0] == "storm" { // flags have to come after a subcommand
 		at = 1
@@ -281,7 +302,8 @@ func (o *own) goRun(ctx context.Context, program string, args ...string) error {
 	return o.attach(exec.Command(built, slices.Insert(args, at, "-root", o.state.Clone)...))
 }
 
-// attach runs a program on this terminal, from which it gets Ctrl-C itself.
+// attach runs a program connected to the user's terminal. The command needs no context, because the
+// terminal sends Ctrl-C to it directly.
 func (p *program) attach(cmd *exec.Cmd) error {
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, p.out, os.Stderr
 	err := cmd.Run()
@@ -291,7 +313,7 @@ func (p *program) attach(cmd *exec.Cmd) error {
 	return err
 }
 
-// cluster passes its arguments on to final/cmd/cluster.
+// cluster implements the cluster command, which runs final/cmd/cluster with the student's node.
 func (o *own) cluster(ctx context.Context, args []string) error {
 	program, err := o.languages.Local(ctx, o.root)
 	if err != nil {
@@ -301,6 +323,7 @@ func (o *own) cluster(ctx context.Context, args []string) error {
 	return o.goRun(ctx, "./final/cmd/cluster", append(args, "-lang", o.in.String(), "-node", node)...)
 }
 
+// pack implements the pack command, which writes the zip file that a student hands in.
 func (o *own) pack(_ context.Context, args []string) error {
 	set := o.flags("pack")
 	student := set.String("student", o.state.Student, texts.FlagStudent.In(o.in))

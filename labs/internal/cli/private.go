@@ -11,9 +11,12 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// addPrivate lets the command continue in a copy of the clone, with the files of the folder private laid over it.
-// An overlay would reach the compiler only, and not those who read lab.json or the planted bugs. The copy always
-// has the same path, so that builds and kept results stay valid.
+// addPrivate makes the rest of the command run in a copy of the clone, with the teacher's private
+// directory of tests and bugs copied over it. It does nothing if private is empty.
+//
+// An overlay would not be enough, because it affects only the compiler, and not the code that reads
+// lab.json or the planted bugs. The copy always has the same path, so that cached builds and saved
+// results remain valid.
 func (p *program) addPrivate(private string) error {
 	if private == "" {
 		return nil
@@ -25,8 +28,10 @@ func (p *program) addPrivate(private string) error {
 	if err != nil {
 		return err
 	}
+
+	// Replace any previous copy, but keep its cache.
 	p.root = p.cache("private")
-	old, _ := os.ReadDir(p.root) // there is none the first time
+	old, _ := os.ReadDir(p.root) // it does not exist the first time
 	for _, e := range old {
 		if e.Name() == ".cache" {
 			continue
@@ -53,7 +58,8 @@ func (p *program) addPrivate(private string) error {
 	return os.WriteFile(filepath.Join(p.root, module.CommitFile), []byte(module.Commit(clone)), 0o644)
 }
 
-// copyOver copies all that is not hidden. Unlike os.CopyFS, it replaces files.
+// copyOver copies a directory tree, except for hidden files and directories. Unlike [os.CopyFS], it
+// overwrites existing files.
 func copyOver(to, from string) error {
 	return fs.WalkDir(os.DirFS(from), ".", func(name string, d fs.DirEntry, err error) error {
 		hidden := name != "." && strings.HasPrefix(filepath.Base(name), ".")
@@ -67,6 +73,7 @@ func copyOver(to, from string) error {
 		case hidden || !d.Type().IsRegular():
 			return nil
 		}
+
 		content, err := os.ReadFile(filepath.Join(from, name))
 		if err != nil {
 			return err

@@ -14,13 +14,14 @@ import (
 	"github.com/pmezard/go-difflib/difflib"
 )
 
-// runReveal compares the learner's files with the reference. Tasks whose tests have not passed are emptied on
-// both sides, so they do not differ.
+// runReveal implements the reveal command, which compares the student's files with the reference. Tasks
+// that have not passed yet are emptied on both sides, so that their solutions are not given away.
 func runReveal(_ context.Context, p *program) error {
 	l, state, err := p.workspace()
 	if err != nil {
 		return err
 	}
+
 	mine, reference := overlay.New(state.Clone), overlay.New(state.Clone)
 	if err := l.AddFiles(mine, os.DirFS(p.root)); err != nil {
 		return err
@@ -33,8 +34,9 @@ func runReveal(_ context.Context, p *program) error {
 		if err := l.Cut(reference, t.ID); err != nil {
 			return err
 		}
-		_ = l.Cut(mine, t.ID) // if the learner's file does not parse, it is shown as it is
+		_ = l.Cut(mine, t.ID) // if the student's file does not parse, it is shown unchanged
 	}
+
 	files, err := l.Editable(state.Clone)
 	if err != nil {
 		return err
@@ -47,6 +49,7 @@ func runReveal(_ context.Context, p *program) error {
 		}
 		all += text
 	}
+
 	fmt.Fprint(p.out, all)
 	if all == "" && len(state.Done) > 0 {
 		p.say(texts.Same)
@@ -54,7 +57,8 @@ func runReveal(_ context.Context, p *program) error {
 	return nil
 }
 
-// difference returns a unified diff of one file. The line ends of Windows do not count, nor does the starter's comment.
+// difference returns a unified diff between the two versions of a file. It ignores Windows line endings,
+// and the comment about tracing calls that the starter code contains.
 func difference(mine, reference *overlay.Overlay, file string) (string, error) {
 	a, err := mine.Read(file)
 	if err != nil {
@@ -70,6 +74,10 @@ func difference(mine, reference *overlay.Overlay, file string) (string, error) {
 		return difflib.SplitLines(cutter.Given.ReplaceAllString(text, ""))
 	}
 	return difflib.GetUnifiedDiffString(difflib.UnifiedDiff{
-		A: lines(a), B: lines(b), FromFile: "yours/" + file, ToFile: "reference/" + file, Context: 3,
+		A:        lines(a),
+		B:        lines(b),
+		FromFile: "yours/" + file,
+		ToFile:   "reference/" + file,
+		Context:  3,
 	})
 }

@@ -12,23 +12,34 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// scenes has for each lab a program that calls its functions, as after `go run`. The scene of a task's walk often does
-// not suit: it calls few of them, or compares its output with a recording from which variants differ. The capstone has
-// none: only its tests start a cluster.
+// scenes maps each lab to a demo program that exercises its functions, written as it would be after
+// `go run`. The demo from a task's reading material is often unsuitable, because it calls few of those
+// functions, or compares its output with a recording that a variant would not match. The capstone has no
+// entry, because only its tests start a cluster.
 var scenes = map[string]string{
 	"1A": "./ch01-intro model",
-	"2A": "./ch02-raft election", "2B": "./ch02-raft replication",
-	"2C": "./ch02-raft sim -seeds 100", "2D": "./ch02-raft sim -seeds 100",
-	"3A": "./ch07-server replace", "3B": "./ch07-server replace", "3C": "./ch03-etcdraft http",
+	"2A": "./ch02-raft election",
+	"2B": "./ch02-raft replication",
+	"2C": "./ch02-raft sim -seeds 100",
+	"2D": "./ch02-raft sim -seeds 100",
+	"3A": "./ch07-server replace",
+	"3B": "./ch07-server replace",
+	"3C": "./ch03-etcdraft http",
 	"4A": "./ch04-rafthttp channels",
-	"5A": "./ch05-wal-snap read", "5B": "./ch05-wal-snap files",
-	"6A": "./ch06-storage mvcc", "6B": "./ch08-client progress",
+	"5A": "./ch05-wal-snap read",
+	"5B": "./ch05-wal-snap files",
+	"6A": "./ch06-storage mvcc",
+	"6B": "./ch08-client progress",
 	"6C": "./ch06-storage lessor",
-	"7A": "./ch07-server replace", "7B": "./ch08-client reads", "7C": "./ch07-server v3",
-	"8A": "./ch08-client client", "8B": "./ch08-client lock",
+	"7A": "./ch07-server replace",
+	"7B": "./ch08-client reads",
+	"7C": "./ch07-server v3",
+	"8A": "./ch08-client client",
+	"8B": "./ch08-client lock",
 }
 
-// runRun shows the learner's code at work. Like check, it exits with status 0 also if that code fails.
+// runRun implements the run command, which runs the lab's demo program on the student's code. Like check,
+// it exits with status 0 even if that code fails.
 func runRun(ctx context.Context, p *program) error {
 	l, state, err := p.workspace()
 	if err != nil {
@@ -42,6 +53,7 @@ func runRun(ctx context.Context, p *program) error {
 	if err != nil {
 		return err
 	}
+
 	p.say(texts.Running, scene)
 	limits := runner.Limits{Time: 30 * time.Second}
 	result, err := runner.RunProgram(ctx, o, strings.Fields(scene), limits, "LC_ALL="+p.in.String())
@@ -53,7 +65,8 @@ func runRun(ctx context.Context, p *program) error {
 	if err != nil {
 		return err
 	}
-	if result.Status != runner.Todo { // that would be a stack
+
+	if result.Status != runner.Todo { // the stack trace of an unwritten function would not help
 		fmt.Fprintln(p.out, result.Output)
 	}
 	switch result.Status {

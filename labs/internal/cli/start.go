@@ -20,11 +20,13 @@ import (
 	"insideetcd/labs/internal/track"
 )
 
+// runList implements the list command, which shows all labs and their steps.
 func runList(_ context.Context, p *program) error {
 	_, labs, err := p.labs()
 	if err != nil {
 		return err
 	}
+
 	state, err := lab.ReadState(os.DirFS(p.root))
 	inWorkspace := err == nil
 	for _, l := range labs {
@@ -37,6 +39,7 @@ func runList(_ context.Context, p *program) error {
 			p.show("    " + mark + " " + p.title(t))
 		}
 	}
+
 	if !inWorkspace && len(labs) > 0 {
 		p.show("")
 		p.say(texts.BeginWith, labs[0].ID)
@@ -45,13 +48,14 @@ func runList(_ context.Context, p *program) error {
 	return nil
 }
 
-// runDoctor shows whether a later failure can be the fault of the machine or of the reference. It tries the
-// named labs, or all.
+// runDoctor implements the doctor command. It checks the machine and runs the named labs, or all labs,
+// on the reference. If that works, students know that a later failure is caused by their own code.
 func runDoctor(ctx context.Context, p *program, args []string) error {
 	set := p.flags("doctor")
 	if err := parse(set, args); err != nil {
 		return err
 	}
+
 	healthy := true
 	report := func(ok bool, found lang.Text, args ...any) {
 		mark := "ok    "
@@ -61,16 +65,19 @@ func runDoctor(ctx context.Context, p *program, args []string) error {
 		}
 		p.show(mark + p.sprintf(found, args...))
 	}
+
 	version, err := exec.CommandContext(ctx, "go", "env", "GOVERSION").Output()
 	report(err == nil, texts.GoCommand, strings.TrimSpace(string(version)), runtime.NumCPU())
 	scratch, err := os.MkdirTemp("", "labs-doctor-")
 	report(err == nil, texts.Temporary, os.TempDir())
 	os.RemoveAll(scratch)
+
 	clone, err := p.clone()
 	if err != nil {
 		return err
 	}
 	report(true, texts.Clone, clone)
+
 	labs, err := lab.Load(clone)
 	if set.NArg() > 0 {
 		labs, err = namedLabs(clone, set.Args())
@@ -88,13 +95,15 @@ func runDoctor(ctx context.Context, p *program, args []string) error {
 			fmt.Fprintln(p.out, failed)
 		}
 	}
+
 	if !healthy {
 		return errReported
 	}
 	return nil
 }
 
-// firstFailure runs all tests of a lab's tasks on the tree of o; "" if all pass.
+// firstFailure runs the tests of a lab's tasks with the overlay o. It describes the first failure, or
+// returns "" if all tests pass.
 func firstFailure(ctx context.Context, l lab.Lab, o *overlay.Overlay) (string, error) {
 	binary, err := runner.Build(ctx, o, l.Folder, runner.Options{})
 	if refused, ok := errors.AsType[*runner.BuildError](err); ok {
@@ -104,6 +113,7 @@ func firstFailure(ctx context.Context, l lab.Lab, o *overlay.Overlay) (string, e
 		return "", err
 	}
 	defer binary.Close()
+
 	for _, t := range l.Tasks {
 		for _, test := range t.Tests {
 			result, err := binary.Run(ctx, test.Name, runner.Limits{})
@@ -118,6 +128,8 @@ func firstFailure(ctx context.Context, l lab.Lab, o *overlay.Overlay) (string, e
 	return "", nil
 }
 
+// runStart implements the start command, which creates a workspace or adds an assignment to the
+// current one.
 func runStart(ctx context.Context, p *program, args []string) error {
 	set := p.flags("start")
 	file := set.String("assignment", "", texts.FlagAssignment.In(p.in))
@@ -145,6 +157,7 @@ func runStart(ctx context.Context, p *program, args []string) error {
 	if err != nil {
 		return err
 	}
+
 	var a course.Assignment
 	if *file != "" {
 		if a, err = course.ReadAssignment(*file, l.ID); err != nil {
@@ -155,6 +168,7 @@ func runStart(ctx context.Context, p *program, args []string) error {
 	if err := l.Start(dir, state); err != nil {
 		return err
 	}
+
 	files, err := l.Editable(clone)
 	if err != nil {
 		return err
@@ -166,11 +180,13 @@ func runStart(ctx context.Context, p *program, args []string) error {
 	return nil
 }
 
+// runNext implements the next command, which shows the first unfinished step.
 func runNext(_ context.Context, p *program) error {
 	l, state, err := p.workspace()
 	if err != nil {
 		return err
 	}
+
 	t, open := firstOpen(l, state)
 	if !open {
 		p.say(texts.AllGreen)
@@ -185,26 +201,27 @@ func runNext(_ context.Context, p *program) error {
 
 func (p *program) title(t lab.Task) string { return t.ID + "  " + t.Title.In(p.in) }
 
-// showTask says what a task demands, and what to read and to write.
+// showTask describes a task, and lists what to read and what to write for it.
 func (p *program) showTask(t lab.Task) {
 	p.row(texts.TaskIs, p.title(t))
 	p.show("\n" + t.Text.In(p.in) + "\n")
 	p.typed(texts.Read, t.Reading(p.in)...)
-	functions := strings.Fields(t.Data)
+
+	functions := strings.Fields(t.Data) // the task's data file, if it has one
 	for _, f := range t.Functions {
 		functions = append(functions, p.sprintf(texts.FuncIn, f.Func, f.Package))
 	}
 	p.typed(texts.Write, functions...)
 }
 
-// showValues shows the student's numbers if t is the variant.
+// showValues shows the student's parameter values if t is the variant.
 func (p *program) showValues(l lab.Lab, t lab.Task, state lab.State) {
 	if t.ID == l.Variant.ID {
 		p.row(texts.Yours, cmp.Or(state.Values.String(), texts.NoValues.In(p.in)))
 	}
 }
 
-// firstOpen is the first step whose tests did not all pass at the last check.
+// firstOpen returns the first step that did not pass at the last check, and reports whether there is one.
 func firstOpen(l lab.Lab, state lab.State) (lab.Task, bool) {
 	for _, t := range l.Steps() {
 		if !slices.Contains(state.Done, t.ID) {
@@ -214,8 +231,8 @@ func firstOpen(l lab.Lab, state lab.State) (lab.Task, bool) {
 	return lab.Task{}, false
 }
 
-// current returns what the learner is working on: the step of the test that failed last, or the first open
-// step, or else their own test.
+// current returns what the student is working on. This is the step whose test failed at the last check,
+// or else the first unfinished step, or else the student's own test.
 func current(l lab.Lab, state lab.State) lab.Task {
 	failed, _, _ := strings.Cut(state.Failed, "/")
 	for _, t := range l.Steps() {
@@ -229,7 +246,7 @@ func current(l lab.Lab, state lab.State) lab.Task {
 	return lab.Task{ID: l.ID + ".m", Title: texts.OwnTest, Hints: texts.OwnTestHints}
 }
 
-// runHint shows one more hint than last time.
+// runHint implements the hint command, for the named task or the current one.
 func runHint(_ context.Context, p *program, args []string) error {
 	if err := parse(p.flags("hint"), args); err != nil {
 		return err
@@ -238,6 +255,7 @@ func runHint(_ context.Context, p *program, args []string) error {
 	if err != nil {
 		return err
 	}
+
 	t := current(l, state)
 	if len(args) > 0 {
 		// Within the lab, a task's number is enough: "1" means "2A.1".
@@ -252,12 +270,14 @@ func runHint(_ context.Context, p *program, args []string) error {
 	return p.showHint(t, state)
 }
 
+// showHint shows one more hint for a task than it did last time.
 func (p *program) showHint(t lab.Task, state lab.State) error {
 	if state.Hints == nil {
 		state.Hints = map[string]int{}
 	}
 	n := min(state.Hints[t.ID]+1, len(t.Hints))
 	state.Hints[t.ID] = n
+
 	p.say(texts.Hint, p.title(t), n, len(t.Hints))
 	for i, hint := range t.Hints[:n] {
 		p.show(fmt.Sprintf("\n%d. %s", i+1, hint.In(p.in)))

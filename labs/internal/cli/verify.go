@@ -16,6 +16,7 @@ import (
 	"insideetcd/labs/internal/verify"
 )
 
+// runVerify implements the verify command, which checks that labs are sound (see package verify).
 func runVerify(ctx context.Context, p *program, args []string) error {
 	set := p.flags("verify")
 	all := set.Bool("all", false, texts.FlagAll.In(p.in))
@@ -25,6 +26,7 @@ func runVerify(ctx context.Context, p *program, args []string) error {
 	if err := parse(set, args); err != nil {
 		return err
 	}
+
 	clone, labs, err := p.labs()
 	if err != nil {
 		return err
@@ -46,6 +48,7 @@ func runVerify(ctx context.Context, p *program, args []string) error {
 	if err != nil {
 		return err
 	}
+
 	proven := true
 	for _, l := range labs {
 		p.say(texts.Graded, l.ID, l.Title.In(p.in))
@@ -64,6 +67,7 @@ func runVerify(ctx context.Context, p *program, args []string) error {
 	return nil
 }
 
+// namedLabs returns the labs with the given IDs, of which there must be at least one.
 func namedLabs(clone string, ids []string) (labs []lab.Lab, err error) {
 	if len(ids) == 0 {
 		return nil, texts.Errorf(texts.VerifyUsage)
@@ -78,7 +82,7 @@ func namedLabs(clone string, ids []string) (labs []lab.Lab, err error) {
 	return labs, nil
 }
 
-// choose computes a number below n from a text, such as the hash of a commit.
+// choose deterministically maps a string, such as a commit hash, to a number in the range [0, n).
 func choose(by string, n int) int {
 	sum := sha256.Sum256([]byte(by))
 	return int(binary.BigEndian.Uint64(sum[:]) % uint64(n))
@@ -89,10 +93,12 @@ func (p *program) showProof(proof verify.Proof) {
 	if proof.Resumed {
 		took = texts.Resumed.In(p.in)
 	}
+
 	mark, detail := "ok    ", fmt.Sprintf("%s (%s)", proof.Detail, took)
 	if proof.Err != nil {
 		mark, detail = "FAILED", proof.Err.Error()
 	}
+
 	p.show(fmt.Sprintf("%s %d  %s", mark, proof.Number, proof.Claim.In(p.in)))
 	p.row(lang.Text{}, detail)
 }

@@ -1,5 +1,5 @@
-// Package clusters runs the last test of the labs about Raft: whole clusters in the simulator of
-// chapter 2, which checks its invariants after every event.
+// Package clusters provides the final test of each Raft lab. It runs whole clusters in the simulator of
+// chapter 2, which checks Raft's invariants after every event.
 package clusters
 
 import (
@@ -20,7 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// lastEvents is how many events of a failed run are printed.
+// lastEvents is the number of events to print from the end of a failed run.
 const lastEvents = 60
 
 var rule = explain.Rule(lang.Text{
@@ -28,9 +28,12 @@ var rule = explain.Rule(lang.Text{
 	ZH: "%v：這個不變量的定義在ch02-raft/sim/check.go（Raft論文圖3；書中§%s）",
 })
 
-// Legend explains the lines of trace.Narrate. They are always English, so the Chinese legend also has their words.
+// Legend returns a legend for the output of [trace.Narrate]. That output is always in English, so the
+// Chinese legend also translates its vocabulary.
 func Legend() string {
-	return explain.Phrase(lang.Text{EN: "S1 is server 1; → sends to, ← receives from, ✗ does not receive from\n", ZH: `S1是節點1；→：送給對方；←：收到對方的訊息；✗：沒收到（loss：遺失；cut：斷線；down：已當機）
+	return explain.Phrase(lang.Text{
+		EN: "S1 is server 1; → sends to, ← receives from, ✗ does not receive from\n",
+		ZH: `S1是節點1；→：送給對方；←：收到對方的訊息；✗：沒收到（loss：遺失；cut：斷線；down：已當機）
 term：任期；votes for：投給；granted：同意；refused：拒絕；IS LEADER：當選；follower of：跟隨
 starts：啟動；crashes：當機；fault：故障；all faults end：所有故障結束；VIOLATION：違反不變量
 log up to、last：日誌的最後一個條目；appends：追加；writes：開始寫入；has it on disk：已寫入磁碟
@@ -39,7 +42,7 @@ commits：提交；applies、applied：套用；snapshot：快照；is asked：�
 	})
 }
 
-// Plain returns the case without leadership transfers and snapshots, which are no part of these labs.
+// Plain returns c without leadership transfers and snapshots, for the labs that do not cover them.
 func Plain(c sim.Case) sim.Case {
 	c.Rates.CompactEvery = 0
 	var actions []sim.Action
@@ -52,8 +55,9 @@ func Plain(c sim.Case) sim.Case {
 	return c
 }
 
-// Play runs a case. If an invariant is broken, the test fails with the last events. tried is the number of
-// seeds so far; section is that of the book.
+// Play runs one simulation. If it breaks an invariant, Play logs the last events and fails the test.
+// The failure message includes tried, the number of seeds tried so far, and cites the given section of
+// the book.
 func Play(t *testing.T, engine sim.Engine, c sim.Case, tried int, section string) {
 	t.Helper()
 	result, err := sim.Run(engine, c)
@@ -62,10 +66,14 @@ func Play(t *testing.T, engine sim.Engine, c sim.Case, tried int, section string
 	if failure == nil {
 		return
 	}
+
+	// If the run reached a function that is not written yet, there is nothing to explain.
 	if at := strings.Index(failure.Message, runner.TodoMark); at >= 0 {
 		line, _, _ := strings.Cut(failure.Message[at:], "\n")
 		t.Fatal(line)
 	}
+
+	// Repeat the run to record its events. The simulator is deterministic.
 	var events trace.Log
 	_, err = sim.Run(engine, c, sim.To(&events))
 	require.NoError(t, err)
@@ -76,9 +84,10 @@ func Play(t *testing.T, engine sim.Engine, c sim.Case, tried int, section string
 
 	// Save the run for viewing in a browser. This may fail in a sandbox, which has little disk space.
 	file := filepath.Join(os.TempDir(), fmt.Sprintf("labs-%d-%s.steps.json", os.Getuid(), section))
-	if command, err := record.WriteCase(file, engine, c); err == nil { // a sandbox may have no room
+	if command, err := record.WriteCase(file, engine, c); err == nil {
 		t.Log("watch:", command)
 	}
+
 	t.Logf("seeds tried: %d", tried)
 	explain.That(t, false, explain.Case{
 		Given: explain.Sprintf(lang.Text{EN: "%d servers, %s", ZH: "%d個節點，%s"}, c.Nodes, seeds.Replay(c.Seed)),

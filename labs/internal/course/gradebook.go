@@ -14,15 +14,16 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// Weight is the share of the grade that a lab, a stage or an examination has.
+// Weight is the percentage of the final grade that a lab, a stage or an exam accounts for.
 type Weight struct {
-	Name    string // e.g. "2A", "own.3", "exam"
+	Name    string // for example "2A", "own.3" or "exam"
 	Percent float64
 }
 
 var weightCells = regexp.MustCompile(`(?m)\|\s*([\w.-]+)\s*\|\s*(\d+(?:\.\d+)?) ?%\s*\|\s*$`)
 
-// Weights reads a timetable in Markdown: the rows whose last two cells are like "| 2A | 10 % |".
+// Weights extracts the weights from a Markdown timetable, using the rows that end in two cells like
+// "| 2A | 10 % |". It returns an error unless they add up to 100.
 func Weights(timetable string) (weights []Weight, err error) {
 	sum := 0.0
 	for _, m := range weightCells.FindAllStringSubmatch(timetable, -1) {
@@ -36,15 +37,18 @@ func Weights(timetable string) (weights []Weight, err error) {
 	return weights, nil
 }
 
-// Timetable returns the section of TEACHERS.md whose heading ends with the name in backquotes, or "".
+// Timetable finds a timetable in guide, the text of TEACHERS.md. It returns the section whose heading
+// ends with the name in backquotes, or "" if there is none.
 func Timetable(guide, name string) string {
 	_, section, _ := strings.Cut(guide, " `"+name+"`\n\n|")
 	section, _, _ = strings.Cut(section, "\n#")
 	return section
 }
 
-// Gradebook returns a heading and a row for each student of the class. The points are in dir, in a file NAME.csv
-// for each weight. Further files get a column that does not count. Notes say what the teacher should look at.
+// Gradebook combines all points of a course into one table, with a heading row and a row for each
+// student listed in the CSV file class. It reads the points for each weight from NAME.csv in dir. Any
+// other CSV file there gets a column that does not count toward the grade. The notes point out anything
+// that the teacher should check.
 func Gradebook(class, dir string, weights []Weight, in lang.Language) (rows [][]string, notes []string, err error) {
 	students, names, err := readClass(class)
 	if err != nil {
@@ -55,6 +59,8 @@ func Gradebook(class, dir string, weights []Weight, in lang.Language) (rows [][]
 		return nil, nil, fmt.Errorf("course: %w", err)
 	}
 	note := func(text lang.Text, args ...any) { notes = append(notes, fmt.Sprintf(text.In(in), args...)) }
+
+	// Match the files to the weights.
 	weights = slices.Clone(weights)
 	for _, f := range files {
 		name, isCSV := strings.CutSuffix(f.Name(), ".csv")
@@ -63,7 +69,7 @@ func Gradebook(class, dir string, weights []Weight, in lang.Language) (rows [][]
 		}
 		at := slices.IndexFunc(weights, func(w Weight) bool { return strings.EqualFold(w.Name, name) })
 		if at >= 0 {
-			weights[at].Name = name // the file for lab 2A may be called 2a.csv
+			weights[at].Name = name // the file for lab 2A might be named 2a.csv
 			continue
 		}
 		weights = append(weights, Weight{Name: name})
@@ -71,6 +77,8 @@ func Gradebook(class, dir string, weights []Weight, in lang.Language) (rows [][]
 			notes = append(notes, f.Name()+": "+texts.Of(err, in))
 		}
 	}
+
+	// Start with the columns for ID, name and grade, and then add a column for each weight.
 	rows = [][]string{strings.Split(texts.GradebookColumns.In(in), "|")}
 	for i, student := range students {
 		rows = append(rows, []string{student, names[i], ""})
@@ -83,6 +91,7 @@ func Gradebook(class, dir string, weights []Weight, in lang.Language) (rows [][]
 		} else if err != nil {
 			return nil, nil, err
 		}
+
 		rows[0] = append(rows[0], fmt.Sprintf("%s (%g%%)", w.Name, w.Percent))
 		for i := range students {
 			cell := ""
@@ -93,27 +102,32 @@ func Gradebook(class, dir string, weights []Weight, in lang.Language) (rows [][]
 			rows[1+i] = append(rows[1+i], cell)
 		}
 	}
+
 	for i, grade := range grades {
 		rows[1+i][2] = fmt.Sprintf("%.1f", grade)
 	}
 	return rows, notes, nil
 }
 
-// readPoints returns the points of those who have handed in, by their place in students. It reads no heading,
-// so the language of the file does not matter.
+// readPoints reads a CSV file with student IDs in the first column and points in the second. It returns
+// the points keyed by the student's index in students. It does not interpret the headings, so they can
+// be in any language.
 func readPoints(file string, students []string, note func(lang.Text, ...any)) (map[int]float64, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return nil, err
 	}
+
+	// If the first cell still contains a semicolon or a tab, table is trying the wrong separator.
 	rows := table(text, func(row []string) bool { return len(row) > 1 && !strings.ContainsAny(row[0], ";\t") })
 	if len(rows) == 0 {
 		return nil, texts.Errorf(texts.NoPoints, file, "")
 	}
+
 	points := map[int]float64{}
 	for n, row := range rows {
 		at := slices.IndexFunc(students, func(s string) bool { return strings.EqualFold(s, row[0]) })
-		p, err := strconv.ParseFloat(strings.Replace(row[1], ",", ".", 1), 64)
+		p, err := strconv.ParseFloat(strings.Replace(row[1], ",", ".", 1), 64) // allow a decimal comma
 		_, twice := points[at]
 		switch {
 		case row[1] == "": // the student handed in nothing

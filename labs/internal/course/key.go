@@ -1,5 +1,5 @@
-// Package course has what a teacher adds to the repository: a secret key and a list of students. The key
-// decides each student's variants, hidden seeds and mutants.
+// Package course handles the data that a teacher adds to the project: a secret key, the list of
+// students, and their grades. The key determines each student's variants, hidden seeds and mutants.
 package course
 
 import (
@@ -21,12 +21,14 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// Key is the teacher's secret.
+// Key is the teacher's secret. Everything that differs between students is derived from it and the
+// student's ID, so nothing else has to be stored.
 type Key []byte
 
 const minKeyBytes = 16
 
-// CreateKey writes a new key. It never replaces a file: assignments cannot be graded without their key.
+// CreateKey writes a new random key to file. It refuses to overwrite an existing file, because
+// assignments that were made with the old key could no longer be graded.
 func CreateKey(file string) error {
 	f, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {
@@ -38,7 +40,7 @@ func CreateKey(file string) error {
 	return errors.Join(err, f.Close())
 }
 
-// ReadKey reads a key.
+// ReadKey reads a key from file. It returns an error if the key is too short to be secure.
 func ReadKey(file string) (Key, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -51,24 +53,26 @@ func ReadKey(file string) (Key, error) {
 	return text, nil
 }
 
-// draw returns a number that cannot be computed without the key, not even from the other numbers.
+// draw derives a pseudorandom number from the key and its arguments. Without the key, the number cannot
+// be predicted, even by someone who knows other results of draw.
 func (k Key) draw(labID, student, purpose string) uint64 {
 	mac := hmac.New(sha256.New, k)
 	fmt.Fprintf(mac, "insideetcd lab %s\x00%s\x00%s", labID, strings.ToLower(student), purpose)
 	return binary.BigEndian.Uint64(mac.Sum(nil))
 }
 
-// Secret returns a number for another purpose than grading a lab. It is positive, and small enough to count on from.
+// Secret derives a number for a purpose other than grading a lab, such as an exam. The number is
+// positive, and small enough that a caller can use it as the first of a series of seeds.
 func (k Key) Secret(labID, student, purpose string) uint64 {
 	return k.draw(labID, student, purpose)>>2 + 1
 }
 
-// Seed returns the i-th hidden seed of a student. It is never 0, which means no seed.
+// Seed returns a student's i-th hidden seed. It is never 0, which would select the public seeds.
 func (k Key) Seed(labID, student string, i int) uint64 {
 	return k.draw(labID, student, strconv.Itoa(i))>>1 | 1
 }
 
-// Values returns the numbers of a student's variant.
+// Values returns the parameter values of a student's variant.
 func (k Key) Values(l lab.Lab, student string) lab.Values {
 	values := lab.Values{}
 	for name, r := range l.Variant.Parameters {
@@ -77,7 +81,7 @@ func (k Key) Values(l lab.Lab, student string) lab.Values {
 	return values
 }
 
-// Mutants returns the planted bugs on which a student's own test is graded.
+// Mutants returns the IDs of the planted bugs that a student's own test has to detect.
 func (k Key) Mutants(l lab.Lab, student string) []string {
 	shuffled := slices.SortedFunc(slices.Values(l.Mutants.Bugs), func(a, b string) int {
 		return cmp.Compare(k.draw(l.ID, student, "mutant "+a), k.draw(l.ID, student, "mutant "+b))

@@ -14,10 +14,10 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// studentID matches what is safe in the name of a file and in a cell of a spreadsheet.
+// studentID matches the IDs that are safe to use both as a file name and in a spreadsheet cell.
 var studentID = regexp.MustCompile(`^[\pL\pN][\pL\pN._@-]{0,63}$`)
 
-// CheckStudent returns an error if id cannot be the ID of a student.
+// CheckStudent returns an error if id is not a valid student ID.
 func CheckStudent(id string) error {
 	if !studentID.MatchString(id) {
 		return texts.Errorf(texts.NoStudentID, id)
@@ -25,14 +25,15 @@ func CheckStudent(id string) error {
 	return nil
 }
 
-// idHeading matches the headings that learning platforms and registrars give to the column of IDs.
+// idHeading matches the headings that learning platforms and registrars use for the column of IDs.
 var idHeading = regexp.MustCompile(`(?i)^\s*((student[ _]?)?id|id ?number|學號|学号)\s*$`)
 
-// nameHeading matches those of a name, or of its parts.
+// nameHeading matches the headings of columns that contain a student's name or a part of it.
 var nameHeading = regexp.MustCompile(`(?i)^((full|first|last|sur|given|family|student)?[ _]?name|姓名|姓|名字)$`)
 
-// table returns the rows of a CSV file from its heading on, without empty ones. None is shorter than the heading.
-// The separator depends on the teacher's locale.
+// table parses a CSV file and returns its non-empty rows, starting with the first one that satisfies
+// isHeading. Short rows are padded to the length of the heading. The separator depends on the teacher's
+// locale, so table tries commas, semicolons and tabs until it finds a heading.
 func table(text []byte, isHeading func(row []string) bool) (rows [][]string) {
 	text = bytes.TrimPrefix(text, []byte("\ufeff")) // Excel writes a byte order mark
 	for _, separator := range ",;\t" {
@@ -44,6 +45,7 @@ func table(text []byte, isHeading func(row []string) bool) (rows [][]string) {
 		if heading < 0 {
 			continue
 		}
+
 		for _, row := range all[heading:] {
 			for len(row) < len(all[heading]) {
 				row = append(row, "")
@@ -60,12 +62,13 @@ func table(text []byte, isHeading func(row []string) bool) (rows [][]string) {
 	return rows
 }
 
-// ReadClass returns the IDs of the students in a CSV file.
+// ReadClass returns the IDs of the students listed in a CSV file.
 func ReadClass(file string) (students []string, err error) {
 	students, _, err = readClass(file)
 	return students, err
 }
 
+// readClass is like [ReadClass], but also returns each student's name, or "" if the file has none.
 func readClass(file string) (students, names []string, err error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -75,16 +78,18 @@ func readClass(file string) (students, names []string, err error) {
 	if len(rows) < 2 {
 		return nil, nil, texts.Errorf(texts.NoClass, file)
 	}
+
 	idColumn := slices.IndexFunc(rows[0], idHeading.MatchString)
 	for _, row := range rows[1:] {
 		id := row[idColumn]
 		if err := CheckStudent(id); err != nil {
 			return nil, nil, err
 		}
-		// IDs become names of files, in which Windows and macOS ignore the case.
+		// IDs are used as file names, which are not case-sensitive on Windows and macOS.
 		if slices.ContainsFunc(students, func(other string) bool { return strings.EqualFold(id, other) }) {
 			return nil, nil, texts.Errorf(texts.StudentTwice, id)
 		}
+
 		name := ""
 		for i, heading := range rows[0] {
 			if nameHeading.MatchString(heading) {
@@ -97,13 +102,14 @@ func readClass(file string) (students, names []string, err error) {
 	return students, names, nil
 }
 
-// Assignment is the file that a student gets. It has no seeds, and does not reveal the key.
+// Assignment is the file that a student receives from the teacher. It holds the values of the student's
+// variant for each lab. It contains no hidden seeds and does not reveal the key.
 type Assignment struct {
 	Student string                `json:"student"`
 	Labs    map[string]lab.Values `json:"labs"`
 }
 
-// WriteAssignment writes the assignment of a student for all labs.
+// WriteAssignment writes a student's assignment for the given labs to file.
 func (k Key) WriteAssignment(file string, labs []lab.Lab, student string) error {
 	a := Assignment{Student: student, Labs: map[string]lab.Values{}}
 	for _, l := range labs {
@@ -116,7 +122,7 @@ func (k Key) WriteAssignment(file string, labs []lab.Lab, student string) error 
 	return os.WriteFile(file, append(text, '\n'), 0o644)
 }
 
-// ReadAssignment reads an assignment, which must include the lab.
+// ReadAssignment reads an assignment from file. It returns an error unless it covers the given lab.
 func ReadAssignment(file, labID string) (a Assignment, err error) {
 	text, err := os.ReadFile(file)
 	if err != nil {

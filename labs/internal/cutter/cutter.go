@@ -1,11 +1,14 @@
-// Package cutter makes the starting code of a lab from the reference code.
+// Package cutter generates the starter code of a lab from the reference solution.
 //
-// The reference has no markers for this. The cutter finds functions by name and replaces their whole bodies
-// by a panic with the ID of the task. Doc comments, signatures and the rest of the file stay, and a comment
-// lists the calls that only serve traces and metrics. The result is formatted and compiles; imports that
-// became unused are removed.
+// The reference needs no markers for this. [Empty] finds functions by name and replaces each body with
+// a panic that names the task. It keeps doc comments, signatures and the rest of the file, and it
+// removes the imports that are no longer used, so the result still compiles.
 //
-// Graft does the opposite: it puts the functions of another solution into the reference.
+// [Graft] does the opposite, and inserts the functions of another solution into a file. [Optional] and
+// [Unusual] help to verify labs and to review submissions.
+//
+// Throughout the package, a method is named together with its receiver type, as in
+// "Server.onRequestVote".
 package cutter
 
 import (
@@ -21,19 +24,20 @@ import (
 	"strings"
 )
 
-// edit replaces the bytes from offset begin to offset end.
+// An edit replaces the bytes in the range [begin, end) of a file with text.
 type edit struct {
 	begin, end int
 	text       string
 }
 
-// Empty returns the Go file src with the bodies of the named functions replaced by a panic
-// with message. Methods are named with their receiver: "Server.onRequestVote".
+// Empty returns the Go file src with the body of each named function replaced by a panic with the
+// given message.
 func Empty(src []byte, functions []string, message string) ([]byte, error) {
 	f, err := parse(src)
 	if err != nil {
 		return nil, err
 	}
+
 	var edits []edit
 	for _, name := range functions {
 		d, err := f.function(name)
@@ -46,11 +50,12 @@ func Empty(src []byte, functions []string, message string) ([]byte, error) {
 	return f.finish(edits)
 }
 
-// observer matches a statement that names a rule, reports a hop or counts for a metric.
+// observer matches a statement that only observes the code, by reporting a rule or a step of a request
+// to a trace, or by updating a metric.
 var observer = regexp.MustCompile(`^[\w.]*\b(fire|Hop\.\w+|Inc|\w+Total\.Add|count(Ops|Failed|Received))\(.*\)$`)
 
-// given returns a comment with the calls of a function that only observe it, or "". They are not the
-// learner's work.
+// given returns a comment that lists the tracing and metrics calls in a function, or "" if there are
+// none. Students are given these calls because they could not guess them.
 func (f *file) given(d *ast.FuncDecl) string {
 	var lines []string
 	for n := range ast.Preorder(d.Body) {
@@ -63,6 +68,7 @@ func (f *file) given(d *ast.FuncDecl) string {
 			lines = append(lines, line)
 		}
 	}
+
 	if lines == nil {
 		return ""
 	}
@@ -71,11 +77,12 @@ func (f *file) given(d *ast.FuncDecl) string {
 
 const givenHead = "\t// These calls feed traces and metrics. They are optional and not graded:\n"
 
-// Given matches the comment that Empty leaves in a function.
+// Given matches the comment about tracing and metrics calls that [Empty] leaves in a function.
 var Given = regexp.MustCompile(givenHead + `(\t//\t.*\n)*`)
 
-// Graft returns src with the named functions, and their doc comments, taken from donor. Other top-level
-// declarations of the donor are added at the end of the file. Its imports are not: a donor uses those of src.
+// Graft returns src with the named functions, including their doc comments, replaced by the versions
+// in donor. The donor's other top-level declarations are appended to the file. Its imports are not
+// copied, so the donor may use only packages that src already imports.
 func Graft(src, donor []byte, functions []string) ([]byte, error) {
 	f, err := parse(src)
 	if err != nil {
@@ -85,6 +92,7 @@ func Graft(src, donor []byte, functions []string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var edits []edit
 	for _, name := range functions {
 		old, err := f.function(name)
@@ -99,6 +107,7 @@ func Graft(src, donor []byte, functions []string) ([]byte, error) {
 		oldBegin, oldEnd := f.span(old)
 		edits = append(edits, edit{oldBegin, oldEnd, string(donor[begin:end])})
 	}
+
 	for _, d := range from.ast.Decls {
 		if isImport(d) || slices.Contains(functions, nameOf(d)) {
 			continue
@@ -109,7 +118,7 @@ func Graft(src, donor []byte, functions []string) ([]byte, error) {
 	return f.finish(edits)
 }
 
-// Text returns the source text of a function, with its doc comment.
+// Text returns the source text of the named function in src, including its doc comment.
 func Text(src []byte, function string) (string, error) {
 	f, err := parse(src)
 	if err != nil {
@@ -123,7 +132,7 @@ func Text(src []byte, function string) (string, error) {
 	return string(src[begin:end]), nil
 }
 
-// Functions returns the names of all functions of a Go file, in its order.
+// Functions returns the names of all functions and methods in a Go file, in source order.
 func Functions(src []byte) ([]string, error) {
 	f, err := parse(src)
 	if err != nil {
@@ -138,7 +147,7 @@ func Functions(src []byte) ([]string, error) {
 	return names, nil
 }
 
-// BodyLines returns how many lines the body of a function has, without its braces.
+// BodyLines returns the number of lines between the braces of the named function's body.
 func BodyLines(src []byte, function string) (int, error) {
 	f, err := parse(src)
 	if err != nil {
@@ -151,7 +160,7 @@ func BodyLines(src []byte, function string) (int, error) {
 	return f.set.Position(d.Body.Rbrace).Line - f.set.Position(d.Body.Lbrace).Line - 1, nil
 }
 
-// Imports returns the paths that a Go file imports.
+// Imports returns the import paths of a Go file.
 func Imports(src []byte) ([]string, error) {
 	f, err := parse(src)
 	if err != nil {
@@ -182,7 +191,7 @@ func parse(src []byte) (*file, error) {
 
 func (f *file) offset(p token.Pos) int { return f.set.Position(p).Offset }
 
-// function finds a function with a body.
+// function returns the declaration of the named function, which must have a body.
 func (f *file) function(name string) (*ast.FuncDecl, error) {
 	for _, d := range f.ast.Decls {
 		if nameOf(d) == name && d.(*ast.FuncDecl).Body != nil {
@@ -213,18 +222,19 @@ func isImport(d ast.Decl) bool {
 	return ok && g.Tok == token.IMPORT
 }
 
-// nameOf is Name or Receiver.Name of a function, "" for other declarations.
+// nameOf returns "Name" for a function, "Receiver.Name" for a method, and "" for other declarations.
 func nameOf(d ast.Decl) string {
 	fn, ok := d.(*ast.FuncDecl)
 	if !ok {
 		return ""
 	}
-	if fn.Recv.NumFields() == 0 { // the parser accepts "func () f()"
+	if fn.Recv.NumFields() == 0 { // not a nil check, because the parser accepts "func () f()"
 		return fn.Name.Name
 	}
 	return receiver(fn.Recv.List[0].Type) + "." + fn.Name.Name
 }
 
+// receiver returns the name of a receiver's type, without any pointer or type parameters.
 func receiver(e ast.Expr) string {
 	switch e := e.(type) {
 	case *ast.StarExpr:
@@ -252,7 +262,8 @@ func (f *file) finish(edits []edit) ([]byte, error) {
 	return clean, nil
 }
 
-// apply applies edits that do not overlap. Those at the same offset keep their order.
+// apply returns src with the edits applied. The edits must not overlap. Edits that begin at the same
+// offset are applied in the order given.
 func apply(src []byte, edits []edit) []byte {
 	slices.SortStableFunc(edits, func(a, b edit) int { return a.begin - b.begin })
 	var out []byte
@@ -265,7 +276,8 @@ func apply(src []byte, edits []edit) []byte {
 	return append(out, src[at:]...)
 }
 
-// dropUnused returns the edits that remove the imports which before uses and f does not.
+// dropUnused returns edits that remove the imports that f no longer uses. The argument is the same
+// file before it was edited.
 func (f *file) dropUnused(before *file) (edits []edit) {
 	used := f.unresolved()
 	usedBefore := before.unresolved()
@@ -273,6 +285,7 @@ func (f *file) dropUnused(before *file) (edits []edit) {
 		if !isImport(d) {
 			continue
 		}
+
 		g := d.(*ast.GenDecl)
 		var gone []edit
 		for _, s := range g.Specs {
@@ -281,6 +294,8 @@ func (f *file) dropUnused(before *file) (edits []edit) {
 				gone = append(gone, f.removeImport(spec))
 			}
 		}
+
+		// If no import is left, remove the whole declaration.
 		if len(gone) == len(g.Specs) && len(gone) > 0 {
 			begin, end := f.span(g)
 			gone = []edit{{begin, end, ""}}
@@ -290,7 +305,7 @@ func (f *file) dropUnused(before *file) (edits []edit) {
 	return edits
 }
 
-// lines returns the edit that removes an import with its comments.
+// removeImport returns an edit that removes an import together with its comments.
 func (f *file) removeImport(spec *ast.ImportSpec) edit {
 	begin, end := spec.Pos(), spec.End()
 	if spec.Doc != nil {
@@ -302,8 +317,8 @@ func (f *file) removeImport(spec *ast.ImportSpec) edit {
 	return edit{f.offset(begin), f.offset(end), ""}
 }
 
-// free returns the names that the file uses and does not declare: imports, and what other files of the
-// package declare.
+// unresolved returns the set of names that the file uses but does not declare. These include the names
+// of imported packages, and anything that other files of the package declare.
 func (f *file) unresolved() map[string]bool {
 	names := map[string]bool{}
 	for _, ident := range f.ast.Unresolved {
@@ -313,12 +328,13 @@ func (f *file) unresolved() map[string]bool {
 }
 
 func importPath(spec *ast.ImportSpec) string {
-	p, _ := strconv.Unquote(spec.Path.Value) // the parser has read it
+	p, _ := strconv.Unquote(spec.Path.Value) // the parser has already validated it
 	return p
 }
 
-// localName guesses the name of an import in the file. It returns "" if the file uses no name that could be
-// the import; then the import stays.
+// localName returns the name by which a file refers to an imported package. Unless the import is
+// renamed, it has to guess, by looking for a likely name among those that the file uses. It returns ""
+// if it finds none, or for a blank or dot import. Such an import is never removed.
 func localName(spec *ast.ImportSpec, used map[string]bool) string {
 	if spec.Name != nil {
 		if spec.Name.Name == "_" || spec.Name.Name == "." {
@@ -326,6 +342,7 @@ func localName(spec *ast.ImportSpec, used map[string]bool) string {
 		}
 		return spec.Name.Name
 	}
+
 	p := importPath(spec)
 	base := path.Base(p)
 	candidates := []string{base, strings.TrimPrefix(base, "go-"), strings.TrimSuffix(base, "-go")}
@@ -333,6 +350,7 @@ func localName(spec *ast.ImportSpec, used map[string]bool) string {
 	if isMajorVersion { // as in math/rand/v2
 		candidates = append(candidates, path.Base(path.Dir(p)))
 	}
+
 	for _, name := range candidates {
 		if used[name] {
 			return name

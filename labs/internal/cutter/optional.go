@@ -8,12 +8,17 @@ import (
 	"strings"
 )
 
-// Omitted is the string variable that the result of Optional reads. The caller declares it.
+// Omitted is the name of the string variable that code rewritten by [Optional] reads. The caller must
+// declare that variable in the same package.
 const Omitted = "labOmitted"
 
-// Optional rewrites a function so that one build can run it without any one of its parts. A part is a
-// statement that declares nothing, or an operand of && or ||. It is skipped if Omitted has its name, such as
-// "Server.vote:12:2 s.votedFor = id". Lines keep their numbers.
+// Optional rewrites a function so that any one of its parts can be skipped at run time, which avoids a
+// separate build for each. A part is an operand of && or ||, or a statement that the function can be
+// compiled without.
+//
+// Optional returns the new source and the names of the parts, such as
+// "Server.vote:12:2 s.votedFor = id". A part is skipped when the [Omitted] variable holds its name.
+// Line numbers do not change.
 func Optional(src []byte, function string) (rewritten []byte, parts []string, err error) {
 	f, err := parse(src)
 	if err != nil {
@@ -23,6 +28,7 @@ func Optional(src []byte, function string) (rewritten []byte, parts []string, er
 	if err != nil {
 		return nil, nil, err
 	}
+
 	var edits []edit
 	for parent := range ast.Preorder(d.Body) {
 		nodes, before, after := partsOf(parent)
@@ -31,7 +37,10 @@ func Optional(src []byte, function string) (rewritten []byte, parts []string, er
 			text, _, _ := strings.Cut(string(src[begin:end]), "\n")
 			name := fmt.Sprintf("%s:%s %s", function, f.set.Position(n.Pos()), text)
 			parts = append(parts, name)
-			// At the same offset, an inner part begins after the outer one and ends before it.
+
+			// Outer parts are visited first. An inner part that shares an offset with an outer one
+			// must open after it and close before it, so closing edits go to the front of the list
+			// and opening edits to the back.
 			opening := edit{begin, begin, fmt.Sprintf(before, Omitted, name)}
 			closing := edit{end, end, after}
 			edits = slices.Concat([]edit{closing}, edits, []edit{opening})
@@ -40,7 +49,8 @@ func Optional(src []byte, function string) (rewritten []byte, parts []string, er
 	return apply(src, edits), parts, nil
 }
 
-// partsOf returns the children of a node that can be skipped, and the code around each that skips it.
+// partsOf returns the children of a node that can be skipped, and the code to put before and after
+// each of them. The code before is a format string that takes the variable and the name of the part.
 func partsOf(parent ast.Node) (parts []ast.Node, before, after string) {
 	var statements []ast.Stmt
 	switch n := parent.(type) {
@@ -57,6 +67,7 @@ func partsOf(parent ast.Node) (parts []ast.Node, before, after string) {
 	case *ast.CommClause:
 		statements = n.Body
 	}
+
 	for _, s := range statements {
 		if compilesWithout(s) {
 			parts = append(parts, s)
@@ -65,7 +76,8 @@ func partsOf(parent ast.Node) (parts []ast.Node, before, after string) {
 	return parts, "if %s != %q { ", " }"
 }
 
-// compilesWithout is false for declarations, and for statements that may be the end of a function.
+// compilesWithout reports whether s can be made conditional without breaking the build. It is false
+// for declarations, and for any statement that might be the terminating statement of a function.
 func compilesWithout(s ast.Stmt) bool {
 	switch s := s.(type) {
 	case *ast.AssignStmt:

@@ -8,21 +8,27 @@ import (
 	"slices"
 )
 
-// Construct is a piece of code that does not run as part of a call from a test.
+// Construct is a piece of source code that can take effect outside of a test's own calls, and so could
+// be used to interfere with grading.
 type Construct struct {
-	Kind string // "init", "initializer", "go", "directive", or one of startGoroutines
-	In   string // the function or variable; for a directive, its text
+	Kind string // "init", "initializer", "go", "directive", or a name from startGoroutines
+	In   string // the enclosing function or variable, or the text of a directive
 	Line int
 }
 
 var (
+	// startGoroutines lists the names of functions and methods that start a goroutine.
 	startGoroutines = []string{"AfterFunc", "Go", "Parallel"}
-	inertCalls      = []string{"errors.New", "fmt.Errorf", "make", "new"}
-	directive       = regexp.MustCompile(`^//go:|^/[/*]line .*:\d`)
+
+	// inertCalls lists the functions that are harmless in the initializer of a variable.
+	inertCalls = []string{"errors.New", "fmt.Errorf", "make", "new"}
+
+	// directive matches a comment that instructs the compiler.
+	directive = regexp.MustCompile(`^//go:|^/[/*]line .*:\d`)
 )
 
-// Unusual returns the constructs of a Go file that run code before the tests or beside them, or that instruct
-// the compiler. They are sorted by line.
+// Unusual returns the constructs in a Go file that run code before the tests or concurrently with
+// them, as well as any compiler directives. The result is sorted by line.
 func Unusual(src []byte) (found []Construct, err error) {
 	f, err := parse(src)
 	if err != nil {
@@ -31,6 +37,7 @@ func Unusual(src []byte) (found []Construct, err error) {
 	add := func(kind, in string, at token.Pos) {
 		found = append(found, Construct{Kind: kind, In: in, Line: f.set.PositionFor(at, false).Line})
 	}
+
 	for _, d := range f.ast.Decls {
 		function := nameOf(d)
 		if function == "init" {
@@ -54,6 +61,7 @@ func Unusual(src []byte) (found []Construct, err error) {
 			}
 		}
 	}
+
 	for _, group := range f.ast.Comments {
 		for _, c := range group.List {
 			if directive.MatchString(c.Text) {
@@ -61,17 +69,18 @@ func Unusual(src []byte) (found []Construct, err error) {
 			}
 		}
 	}
+
 	slices.SortStableFunc(found, func(a, b Construct) int { return a.Line - b.Line })
 	return found, nil
 }
 
-// callsCode reports whether the value of a variable is computed by a call.
+// callsCode reports whether initializing a variable calls any function other than the inertCalls.
 func callsCode(variable ast.Spec) (calls bool) {
 	ast.Inspect(variable, func(n ast.Node) bool {
 		if call, ok := n.(*ast.CallExpr); ok && !calls {
 			calls = !slices.Contains(inertCalls, types.ExprString(call.Fun))
 		}
-		_, isFunction := n.(*ast.FuncLit) // its body runs only when it is called
+		_, isFunction := n.(*ast.FuncLit) // the body of a function literal does not run yet
 		return !isFunction
 	})
 	return calls

@@ -1,6 +1,7 @@
-// Package explain formats the failures of the labs' tests: the situation, the expected and the actual
-// result, and the rule, with its place in the paper and the book. The labs program finds them in the output
-// of a test.
+// Package explain lets the labs' tests fail with an explanation that a student can learn from. Each
+// failure shows the situation, the expected and the actual result, and the rule that was broken, with
+// a reference to the Raft paper or the book. The labs command extracts these explanations from a test's
+// output with [Find].
 package explain
 
 import (
@@ -12,9 +13,9 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Case is one failure. Rule begins with the name of the rule and a colon, and ends with its source:
-// "one vote a term: … (Raft Figure 2, RequestVote 2; book §2.1.1)".
+// Case is the explanation of one failure.
 type Case struct {
+	// Given describes the situation, Expected what should have happened, and Got what did happen.
 	Given, Expected, Got string
 
 	// Rule is the rule that was broken. It begins with the rule's name and a colon, and ends with its
@@ -22,18 +23,18 @@ type Case struct {
 	Rule string
 }
 
-// language is that of the environment. Only what is shown depends on it, never a value that is compared, so the
-// points do not.
+// language is the user's language, taken from the environment. It affects only what is displayed and
+// never a value that a test compares, so a student's points do not depend on it.
 var language = lang.Preferred()
 
-// Rule returns a rule in the language of the environment.
+// Rule returns the text of a rule in the user's language.
 func Rule(text lang.Text) string { return text.In(language) }
 
-// Words are a lang.Text, or a string that is shown in both languages: a name from the code, a phrase that is
-// already formatted, or what students write in their own test.
+// Words is either a [lang.Text] or a plain string. A string is shown as it is in every language, which
+// suits identifiers, phrases that are already translated, and the messages in a student's own test.
 type Words any
 
-// Phrase returns words in the language of the environment.
+// Phrase returns words in the user's language.
 func Phrase(words Words) string {
 	if text, ok := words.(lang.Text); ok {
 		return text.In(language)
@@ -41,15 +42,16 @@ func Phrase(words Words) string {
 	return fmt.Sprint(words)
 }
 
-// Sprintf is fmt.Sprintf with the format in the language of the environment.
+// Sprintf is like [fmt.Sprintf], but uses the version of the format in the user's language.
 func Sprintf(format Words, args ...any) string { return fmt.Sprintf(Phrase(format), args...) }
 
-// names are the labels of the parts, in the order in which they are printed.
+// names holds the labels for the parts of a Case, in the order in which they are printed.
 var names = []string{"given", "expected", "got", "rule"}
 
+// indent is as wide as the column of labels.
 const indent = "          "
 
-// String prints the parts below each other.
+// String formats the parts of c one below the other, each preceded by its label.
 func (c Case) String() string {
 	var b strings.Builder
 	for i, text := range []string{c.Given, c.Expected, c.Got, c.Rule} {
@@ -58,7 +60,7 @@ func (c Case) String() string {
 	return b.String()
 }
 
-// That fails the test with c unless ok is true.
+// That stops the test and reports c as the failure, unless ok is true.
 func That(t testing.TB, ok bool, c Case) {
 	t.Helper()
 	if !ok {
@@ -66,7 +68,8 @@ func That(t testing.TB, ok bool, c Case) {
 	}
 }
 
-// Equal fails the test with c unless both values are equal. It adds them to Expected and Got.
+// Equal stops the test and reports c as the failure if got differs from expected. It appends the two
+// values to c.Expected and c.Got.
 func Equal[V comparable](t testing.TB, expected, got V, c Case) {
 	t.Helper()
 	c.Expected += fmt.Sprint(expected)
@@ -74,28 +77,29 @@ func Equal[V comparable](t testing.TB, expected, got V, c Case) {
 	That(t, expected == got, c)
 }
 
-// Before returns what a test has printed before its first case.
+// Before returns the part of a test's output that precedes the first [Case].
 func Before(output string) string {
 	before, _, _ := strings.Cut(output, fmt.Sprintf("\n        %-10s", names[0]))
-	return before[:strings.LastIndex(before, "\n")+1] // the last line has only the place of the case
+	return before[:strings.LastIndex(before, "\n")+1] // drop the line with the failure's file:line
 }
 
-// Find returns the first case in a test's output, false if there is none.
+// Find parses the first [Case] in a test's output, and reports whether there is one.
 func Find(output string) (c Case, found bool) {
 	parts := []*string{&c.Given, &c.Expected, &c.Got, &c.Rule}
-	var part *string
+	var part *string // the part being read, or nil before the case begins
 	for line := range strings.Lines(output) {
+		// Package testing indents the lines of a message by eight spaces.
 		line = strings.TrimRight(strings.TrimPrefix(line, "        "), "\r\n")
 		width := min(len(indent), len(line))
 		label, text := line[:width], line[width:]
 
 		switch at := slices.Index(names, strings.TrimSpace(label)); {
-		case at == 0 && part == nil, at > 0 && part != nil:
+		case at == 0 && part == nil, at > 0 && part != nil: // the first line of a part
 			part = parts[at]
 			*part = text
-		case part != nil && label == indent:
+		case part != nil && label == indent: // a continuation line
 			*part += "\n" + text
-		case part != nil:
+		case part != nil: // the first line after the case
 			return c, true
 		}
 	}

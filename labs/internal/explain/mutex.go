@@ -5,14 +5,14 @@ import (
 	"runtime"
 )
 
-// Call is a function that runs in a goroutine of its own, because it may wait for a mutex forever. Package
-// synctest cannot detect such a wait.
+// Call is a function call that runs in a goroutine of its own because it may block on a mutex forever.
+// Package synctest cannot detect that kind of blocking, so Call inspects the goroutine's stack trace.
 type Call struct {
-	header []byte // the beginning of its goroutine's stack trace: "\ngoroutine 7 "
-	done   chan struct{}
+	header []byte        // how the goroutine's stack trace begins, for example "\ngoroutine 7 "
+	done   chan struct{} // closed when the function returns
 }
 
-// Go starts f, which must not fail the test itself.
+// Go calls f in a new goroutine. Because of that, f must not call t.Fatal or similar methods.
 func Go(f func()) Call {
 	id := make(chan []byte)
 	done := make(chan struct{})
@@ -26,8 +26,8 @@ func Go(f func()) Call {
 	return Call{header: []byte("\ngoroutine " + string(<-id) + " "), done: done}
 }
 
-// Blocked returns true as soon as the call waits for a mutex, and false when it has returned. The result is
-// deterministic if no other goroutine uses the call's mutexes meanwhile.
+// Blocked waits until the call either blocks on a mutex or returns, and reports whether it blocked.
+// The result is deterministic as long as no other goroutine uses those mutexes in the meantime.
 func (c Call) Blocked() bool {
 	var stacks []byte
 	for {
@@ -37,6 +37,7 @@ func (c Call) Blocked() bool {
 			return false
 		default:
 		}
+
 		if stacks == nil {
 			stacks = make([]byte, 1<<17)
 		}

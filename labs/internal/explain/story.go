@@ -9,18 +9,18 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Story lists what a test has done so far. Failures show it as the situation. The object under test (a
-// server, a log, a member) embeds one.
+// Story records what a test has done so far, so that a failure can show how the situation came about.
+// A test usually embeds one in its wrapper for the object under test, such as a server or a log.
 type Story struct {
 	T     testing.TB
 	lines []string
 }
 
-// Begin begins a story.
+// Begin returns an empty story for the test t.
 func Begin(t testing.TB) *Story { return &Story{T: t} }
 
-// Tell adds a line in the language of the environment, and logs it. A test may have many stories, so an empty
-// line is logged before each.
+// Tell adds a line to the story in the user's language, and also logs it. A test may have many stories,
+// so the first line of each is preceded by an empty line in the log.
 func (s *Story) Tell(format Words, args ...any) {
 	s.T.Helper()
 	if len(s.lines) == 0 {
@@ -31,18 +31,19 @@ func (s *Story) Tell(format Words, args ...any) {
 	s.T.Log(line)
 }
 
-// Branch returns another story that begins with the lines of this one.
+// Branch returns a new story that begins with the same lines as s and continues independently.
 func (s *Story) Branch() *Story {
 	return &Story{T: s.T, lines: s.lines[:len(s.lines):len(s.lines)]}
 }
 
-// Text returns all lines.
+// Text returns the whole story.
 func (s *Story) Text() string { return strings.Join(s.lines, "\n") }
 
-// givenLines is how many lines of a long story a failure shows.
+// givenLines is roughly the maximum number of lines of a story that a failure shows.
 const givenLines = 30
 
-// Given returns the first line of the story, which may name the seed, and the last ones.
+// Given returns the story for use as [Case.Given]. A long story is shortened to its first line, which
+// may mention the seed, and its last lines.
 func (s *Story) Given() string {
 	omitted := len(s.lines) - givenLines
 	if omitted <= 1 {
@@ -52,9 +53,10 @@ func (s *Story) Given() string {
 	return Sprintf(format, s.lines[0], omitted, strings.Join(s.lines[1+omitted:], "\n"))
 }
 
-// Run calls input. If that panics because a numbered invariant is broken, the test fails with the rule that
-// belongs to the invariant. Other panics are passed on: a function is still to be written, or has another
-// error.
+// Run calls input, which is the step that what describes. If input panics because the code under test
+// broke one of its numbered invariants, Run fails the test with an explanation, and calls rule with
+// the panic message to find out which rule to cite. Any other panic, such as the one from a function
+// that is not written yet, is passed on.
 func (s *Story) Run(what Words, rule func(panicked string) string, input func()) {
 	s.T.Helper()
 	defer func() {
@@ -71,12 +73,13 @@ func (s *Story) Run(what Words, rule func(panicked string) string, input func())
 	input()
 }
 
-// Storyteller is a type that embeds a *Story.
+// Storyteller is implemented by *Story and by any type that embeds one.
 type Storyteller interface{ story() *Story }
 
 func (s *Story) story() *Story { return s }
 
-// Expect fails the test with an explanation unless got and want are equal as fmt.Sprint prints them.
+// Expect compares got with want, as formatted by [fmt.Sprint]. If they differ, it fails the test with
+// an explanation that shows the story so far, labels both values with what, and cites the rule.
 func Expect(of Storyteller, rule string, what Words, want, got any) {
 	s := of.story()
 	s.T.Helper()
@@ -84,19 +87,20 @@ func Expect(of Storyteller, rule string, what Words, want, got any) {
 	Equal(s.T, fmt.Sprint(want), fmt.Sprint(got), Case{Given: s.Given(), Expected: label, Got: label, Rule: rule})
 }
 
-// silent is a test that logs nothing.
+// silent wraps a test and discards calls to Log.
 type silent struct{ testing.TB }
 
 func (silent) Log(...any) {}
 
-// Silent returns t without its log. It is for stories whose end the learner is asked about.
+// Silent returns a version of t whose Log method prints nothing. It hides the part of a story that
+// the student is asked to predict.
 func Silent(t testing.TB) testing.TB { return silent{t} }
 
-// AnswersMark begins the last line of a trace. The correct answers follow, as a JSON list of strings. The
-// labs program removes this line.
+// AnswersMark begins the last line that [Ask] prints. It is followed by the correct answers as a JSON
+// list of strings. The labs command removes this line before it shows the trace.
 const AnswersMark = "ANSWERS "
 
-// Ask prints a trace for the learner, and the answers for the labs program.
+// Ask prints a trace for the student, followed by the correct answers for the labs command.
 func Ask(t testing.TB, trace string, answers ...any) {
 	t.Helper()
 	texts := []string{}
@@ -105,8 +109,9 @@ func Ask(t testing.TB, trace string, answers ...any) {
 	}
 	line, err := json.Marshal(texts)
 	if err != nil {
-		panic(err) // cannot be: they are strings
+		panic(err) // a list of strings can always be encoded
 	}
+
 	t.Logf("\n%s\n", trace)
 	t.Logf("%s%s", AnswersMark, line)
 }

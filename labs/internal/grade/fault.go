@@ -22,30 +22,36 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// Find the fault: the key chooses a planted bug for each student, who gets only a history in which it shows. The
-// student names the rule and the function, and writes a test.
+// This file implements the "find the fault" exercise. The teacher's key selects a planted bug for each
+// student, who sees only a failing run that the bug causes. The student has to name the rule that was
+// broken and the function that contains the bug, and write a test that detects it.
 
-// The points of a fault.
+// These are the points for the three parts of the exercise.
 const (
 	rulePoints  = 30
 	placePoints = 30
 	testPoints  = 40
 )
 
-// Fault is a planted bug in a function of a lab.
+// Fault is a planted bug in one of a lab's functions, together with the expected answers.
 type Fault struct {
 	Bug   bugs.Bug
-	Rule  string   // its variable in the lab's rules.go
-	Place string   // the function
-	Near  []string // the functions of its task: a history may not tell them apart
+	Rule  string // the variable in the lab's rules.go that describes the broken rule
+	Place string // the function that contains the bug
+
+	// Near lists all functions of the same task. Naming one of them earns half the points, because a
+	// failing run does not always show which of them is at fault.
+	Near []string
 
 	ruleName lang.Text
 }
 
-// ruleDeclaration matches the variable of a rule, and its name in both languages.
+// ruleDeclaration matches the declaration of a rule in rules.go. It captures the variable and the
+// rule's name in English and in Chinese.
 var ruleDeclaration = regexp.MustCompile(`(\w+) += explain\.Rule\(lang\.Text\{\s*EN: "([^:"]*).*\s*ZH: "([^："]*)`)
 
-// Faults returns the bugs of the tasks that can be set, without the mutants, which the README describes.
+// Faults returns the planted bugs of the lab's tasks that are suitable for the exercise. It leaves out
+// the mutants, because the README describes them. It returns an error if no bug is suitable.
 func (g Grader) Faults() (faults []Fault, err error) {
 	all, err := bugs.All(g.Root)
 	if err != nil {
@@ -57,6 +63,7 @@ func (g Grader) Faults() (faults []Fault, err error) {
 		return nil, err
 	}
 	rules := ruleDeclaration.FindAllStringSubmatch(string(declared), -1)
+
 	for _, t := range g.Lab.Tasks {
 		var near []string
 		for _, f := range t.Functions {
@@ -66,9 +73,10 @@ func (g Grader) Faults() (faults []Fault, err error) {
 			if !slices.Contains(t.Bugs, b.ID) || slices.Contains(g.Lab.Mutants.Bugs, b.ID) {
 				continue
 			}
+
 			src, _ := reference.Read(b.Path()) // if the file is missing, the verify command reports it
 			place := slices.IndexFunc(near, func(function string) bool {
-				text, _ := cutter.Text(src, function) // it may be in another file
+				text, _ := cutter.Text(src, function) // empty if the function is in another file
 				return strings.Contains(text, strings.TrimSpace(b.Find))
 			})
 			rule := slices.IndexFunc(rules, func(m []string) bool {
@@ -77,18 +85,20 @@ func (g Grader) Faults() (faults []Fault, err error) {
 			if place < 0 || rule < 0 {
 				continue
 			}
+
 			m := rules[rule]
 			name := lang.Text{EN: m[2], ZH: m[3]}
 			faults = append(faults, Fault{Bug: b, Rule: m[1], Place: near[place], Near: near, ruleName: name})
 		}
 	}
+
 	if len(faults) == 0 {
 		return nil, texts.Errorf(texts.NoFaults, g.Lab.ID)
 	}
 	return faults, nil
 }
 
-// FaultOf returns the fault of a student.
+// FaultOf returns the fault that key assigns to a student.
 func (g Grader) FaultOf(key course.Key, student string) (Fault, error) {
 	faults, err := g.Faults()
 	if err != nil {
@@ -97,8 +107,9 @@ func (g Grader) FaultOf(key course.Key, student string) (Fault, error) {
 	return faults[key.Secret(g.Lab.ID, student, "fault")%uint64(len(faults))], nil
 }
 
-// History returns a run that breaks the rule of a fault, without that rule. It prefers the checkpoint with a seed
-// of the student: what a test of a task tells can be looked up in that test.
+// History plants the fault and returns a test failure that it causes, with the Rule field cleared so
+// that the student has to work it out. It first tries the randomized test, starting at the given seed,
+// because a student could look up the failure of an ordinary test in that test's source code.
 func (g Grader) History(ctx context.Context, f Fault, seed uint64) (explain.Case, error) {
 	o := overlay.New(g.Root)
 	if err := f.Bug.Plant(o); err != nil {
@@ -109,13 +120,15 @@ func (g Grader) History(ctx context.Context, f Fault, seed uint64) (explain.Case
 		return explain.Case{}, err
 	}
 	defer binary.Close()
-	var runs [][]string // a test, and its flags
+
+	var runs [][]string // each is the name of a test followed by its flags
 	for i := range uint64(g.Lab.Hidden.Seeds) {
 		runs = append(runs, []string{g.Lab.Hidden.Test, fmt.Sprint("-lab.seed=", seed+i)})
 	}
 	for _, t := range g.visible() {
 		runs = append(runs, []string{t.Name})
 	}
+
 	for _, run := range runs {
 		result, err := binary.Run(ctx, run[0], g.Limits, run[1:]...)
 		if err != nil {
@@ -129,17 +142,21 @@ func (g Grader) History(ctx context.Context, f Fault, seed uint64) (explain.Case
 	return explain.Case{}, fmt.Errorf("grade: no test reveals the bug %s", f.Bug.ID)
 }
 
-// fault grades the two answers, and the learner's own test with the fault as its only mutant.
+// fault grades the "find the fault" exercise. It checks the student's two answers, and then grades the
+// student's own test with the fault as the only mutant.
 func (g Grader) fault(ctx context.Context, s Submission, r *report.Report) error {
 	f, err := g.FaultOf(s.Key, s.Student)
 	if err != nil {
 		return err
 	}
+
 	var given struct{ Rule, Place string }
-	text, _ := lab.ReadFile(s.Files, path.Join(g.Lab.Folder, g.Lab.Questions.File)) // then it is no JSON
+	text, _ := lab.ReadFile(s.Files, path.Join(g.Lab.Folder, g.Lab.Questions.File)) // if missing, Unmarshal fails
 	if err := json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), &given); err != nil {
 		r.Notes = append(r.Notes, g.say(texts.NoAnswers, g.Lab.Questions.File, err))
 	}
+
+	// addAnswer awards full points for the right answer, and partial points for any other.
 	addAnswer := func(number string, name lang.Text, answer, right string, partial, full int) {
 		item := report.Item{
 			Number: g.Lab.ID + number,
@@ -169,7 +186,7 @@ func (g Grader) fault(ctx context.Context, s Submission, r *report.Report) error
 	return g.mutants(ctx, s, r)
 }
 
-// Told returns the parts of a failure that are not empty, each beside its label.
+// FormatCase is like [explain.Case.String], but translates the labels and omits empty parts.
 func (g Grader) FormatCase(c explain.Case) (text string) {
 	const labelWidth = 10
 	labels := []lang.Text{texts.Given, texts.Expected, texts.Got, texts.Rule}

@@ -1,12 +1,16 @@
-// Package grade turns a submission into a report.
+// Package grade grades a submission and produces a report.
 //
-// A submission is a workspace, or a folder or zip file with the learner's files at their paths. Only these files are
-// used: those with functions of the lab, the learner's own test, and the answers. Everything else, also the
-// tests, comes from the clone. The learner's code runs in its own process (packages runner and sandbox), and
-// its imports are limited.
+// A submission is a workspace, or a directory or zip file that has the student's files at the same
+// paths. Only the files with the lab's functions, the student's own test and the answers are read from
+// it. Everything else, including the tests, comes from the clone. The student's code may import only
+// certain packages, and it runs in a separate process (see packages runner and sandbox).
 //
-// The solutions are public. So a part of the points depends on something that is not in the repository:
-// a variant, seeds and mutants that are computed from the teacher's key and the student's ID (package course).
+// The solutions are public, so some of the points have to depend on something that is not in the
+// repository. Package course derives a variant, hidden seeds and a choice of mutants from the teacher's
+// secret key and the student's ID.
+//
+// A lab is graded in three parts: the student's code (grade.go), the student's own test (mutants.go)
+// and the answers to the questions (questions.go).
 package grade
 
 import (
@@ -32,37 +36,48 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// Grader grades submissions of one lab against one clone.
+// Grader grades submissions for one lab.
 type Grader struct {
-	Root    string // of the clone, whose tests and reference count
+	Root    string // the root of the clone, which supplies the tests and the reference
 	Lab     lab.Lab
-	Limits  runner.Limits // of one test
-	In      lang.Language // of the names and notes in the report
+	Limits  runner.Limits // applied to each test
+	In      lang.Language // the language of the report
 	Sandbox sandbox.Level
-	Fault   bool // grade "find the fault" instead of the lab, see fault.go
+	Fault   bool // whether to grade "find the fault" (see fault.go) instead of the lab itself
 
-	// Reference saves a build for each submission, if it is set: the lab's tests, built with the reference.
+	// Reference optionally holds the lab's tests built with the reference solution. Setting it saves
+	// one build per submission.
 	Reference *runner.Binary
-	// ShowHidden puts the output of runs with hidden seeds into the report, which no student may then see.
+
+	// ShowHidden includes the output of runs with hidden seeds in the report. Such a report must not
+	// be shown to students.
 	ShowHidden bool
-	// AllowAllImports turns off the check of imports, so that verify can test the other protections.
+
+	// AllowAllImports disables the import check, so that package verify can test the other defenses.
 	AllowAllImports bool
 }
 
+// say formats a message in the language of the report.
 func (g Grader) say(text lang.Text, args ...any) string { return fmt.Sprintf(text.In(g.In), args...) }
 
-// Submission is what is graded.
+// Submission is a student's work, together with the settings that it is graded with.
 type Submission struct {
 	Files   fs.FS
 	Student string
-	Values  lab.Values // of the variant; without them its tests expect the rule of the reference
-	Key     course.Key // without it the hidden seeds are not graded, and all mutants are
+
+	// Values holds the parameters of the variant. If it is empty, the variant's tests expect the
+	// reference's behavior.
+	Values lab.Values
+
+	// Key is the teacher's key. If it is nil, the hidden seeds are not graded, and the student's own
+	// test is run against all mutants instead of a selection.
+	Key course.Key
 }
 
-// Submission returns what is to be graded of a student's files. With a key the variant is the one that the
-// key assigns, whatever the files say.
+// Submission prepares a student's files for grading. If student is empty, it uses the ID recorded in
+// the files. If there is a key, it determines the variant, regardless of what the files claim.
 func (g Grader) Submission(files fs.FS, student string, key course.Key) Submission {
-	state, _ := lab.ReadState(files) // a submission needs none
+	state, _ := lab.ReadState(files) // the state file is optional
 	s := Submission{Files: files, Student: cmp.Or(student, state.Student), Values: state.Values, Key: key}
 	if key != nil {
 		s.Values = key.Values(g.Lab, s.Student)
@@ -70,14 +85,16 @@ func (g Grader) Submission(files fs.FS, student string, key course.Key) Submissi
 	return s
 }
 
-// statusRefused is the status of code that is not run.
+// statusRefused is the status of a test that was not run because the submitted code is missing, does
+// not compile, or imports a forbidden package.
 const statusRefused = "refused"
 
-// Grade grades a submission. Errors in the submission are in the report. The returned error is about the
-// machine or the clone.
+// Grade grades a submission. Problems with the submission are described in the report. Grade returns
+// an error only if something is wrong with the machine or the clone.
 func (g Grader) Grade(ctx context.Context, s Submission) (report.Report, error) {
 	start := time.Now()
 	r := report.Report{Lab: g.Lab.ID, Title: g.Lab.Title.In(g.In), Student: s.Student, Notes: g.notes(s)}
+
 	steps := []func(context.Context, Submission, *report.Report) error{g.code, g.mutants, g.questions}
 	if g.Fault {
 		steps = append(steps[:0], g.fault)
@@ -87,17 +104,20 @@ func (g Grader) Grade(ctx context.Context, s Submission) (report.Report, error) 
 			return r, err
 		}
 	}
+
 	r.Notes = append(r.Notes, g.renamed(s, r.Items)...)
 	r.Took = time.Since(start)
 	return r, nil
 }
 
-// addFiles puts the learner's files over those of the clone. A refusal says why they are not run.
+// addFiles returns an overlay that puts the student's files on top of the clone. If the files must not
+// be run, it also returns the reason.
 func (g Grader) addFiles(submitted fs.FS) (o *overlay.Overlay, refusal string) {
 	o = overlay.New(g.Root)
 	if err := g.Lab.AddFiles(o, submitted); err != nil {
 		return o, texts.Of(err, g.In)
 	}
+
 	files, err := g.Lab.Files(g.Root)
 	if err != nil {
 		return o, err.Error()
@@ -110,11 +130,12 @@ func (g Grader) addFiles(submitted fs.FS) (o *overlay.Overlay, refusal string) {
 	return o, ""
 }
 
-// code grades the learner's functions: the tests of the tasks and of the variant, then the hidden seeds.
+// code grades the student's functions, first with the tests of the tasks and the variant, and then
+// with the hidden seeds.
 func (g Grader) code(ctx context.Context, s Submission, r *report.Report) error {
 	o, refusal := g.addFiles(s.Files)
 	if err := g.Lab.Assign(o, s.Values); err != nil {
-		refusal = texts.Of(err, g.In) // without a key, the values are what the submission says
+		refusal = texts.Of(err, g.In) // without a key, the values come from the submission and may be invalid
 	}
 	binary, refusal, err := g.build(ctx, o, refusal)
 	if err != nil {
@@ -123,12 +144,14 @@ func (g Grader) code(ctx context.Context, s Submission, r *report.Report) error 
 	if binary != nil {
 		defer binary.Close()
 	}
+
 	trials := g.visible()
 	if s.Key == nil {
 		r.Notes = append(r.Notes, g.say(texts.NoHidden, g.Lab.Hidden.Points))
 	} else {
 		trials = append(trials, g.hidden(s)...)
 	}
+
 	for _, t := range trials {
 		if binary == nil {
 			t.Status = statusRefused
@@ -141,13 +164,14 @@ func (g Grader) code(ctx context.Context, s Submission, r *report.Report) error 
 	return nil
 }
 
-// A trial is an item of the report, and the tests that must all pass for its points.
+// A trial is one item of the report, together with the tests that must all pass to earn its points.
 type trial struct {
 	report.Item
 	tests []lab.Test
 	flags []string
 }
 
+// visible returns a trial for each test of the tasks and the variant. Students can run these themselves.
 func (g Grader) visible() (trials []trial) {
 	add := func(t lab.Task, part string) {
 		for _, test := range t.Tests {
@@ -162,6 +186,7 @@ func (g Grader) visible() (trials []trial) {
 	return trials
 }
 
+// hidden returns a trial for each of the student's hidden seeds.
 func (g Grader) hidden(s Submission) (trials []trial) {
 	h := g.Lab.Hidden
 	for i := range h.Seeds {
@@ -180,11 +205,13 @@ func (g Grader) hidden(s Submission) (trials []trial) {
 	return trials
 }
 
-// build compiles the lab's tests. Errors of the compiler become a refusal.
+// build compiles the lab's tests with the overlay o, unless the caller already has a reason to refuse
+// the code. It returns either the binary or the reason for refusing, which includes compiler errors.
 func (g Grader) build(ctx context.Context, o *overlay.Overlay, refusal string) (*runner.Binary, string, error) {
 	if refusal != "" {
 		return nil, refusal, nil
 	}
+
 	binary, err := runner.Build(ctx, o, g.Lab.Folder, runner.Options{Proof: true, In: g.In, Sandbox: g.Sandbox})
 	if refused, ok := errors.AsType[*runner.BuildError](err); ok {
 		refusal = fmt.Sprintf("%s\n%.*s", g.say(texts.NotBuilt), maxReason, strings.TrimSpace(refused.Output))
@@ -196,7 +223,7 @@ func (g Grader) build(ctx context.Context, o *overlay.Overlay, refusal string) (
 	return binary, "", err
 }
 
-// run grades one trial.
+// run runs the tests of a trial up to the first failure, and records the outcome in t.
 func (g Grader) run(ctx context.Context, binary *runner.Binary, t *trial) error {
 	for _, test := range t.tests {
 		result, err := binary.Run(ctx, test.Name, g.Limits, t.flags...)
@@ -213,11 +240,12 @@ func (g Grader) run(ctx context.Context, binary *runner.Binary, t *trial) error 
 	return nil
 }
 
-// maxReason is how many characters of the output of a compiler or a test get into a report.
+// maxReason is the maximum number of characters of compiler or test output that a report includes.
 const maxReason = 4000
 
-// failure says why a test did not pass, and what to do. It would not be enough to remove a hidden seed from the
-// output: the code under test can print it in any form.
+// failure explains why a test did not pass and what to do next. For a hidden seed it withholds the
+// output entirely. Merely removing the seed would not be enough, because the code under test could
+// print it in any form.
 func (g Grader) failure(test string, result runner.Result, hidden bool) string {
 	if hidden && !g.ShowHidden {
 		return g.say(texts.HiddenFailed, test, g.Lab.Folder)
@@ -225,8 +253,8 @@ func (g Grader) failure(test string, result runner.Result, hidden bool) string {
 	return fmt.Sprintf("%.*s\n%s", maxReason, Reason(result, g.In), g.say(texts.RunItAgain, test))
 }
 
-// Reason returns the useful part of a failed run's output: the failure that package explain printed, or the
-// panic, or else the last lines.
+// Reason explains why a run did not pass. For an ordinary failure it returns the most useful part of
+// the output: the [explain.Case] if there is one, or else the start of the panic, or else the last lines.
 func Reason(result runner.Result, in lang.Language) string {
 	switch result.Status {
 	case runner.Todo:
@@ -242,12 +270,14 @@ func Reason(result runner.Result, in lang.Language) string {
 	case runner.OutOfMemory:
 		return texts.OutOfMemory.In(in)
 	}
+
 	if strings.Contains(result.Output, "fork/exec ") {
 		return texts.NoProcesses.In(in)
 	}
 	if found, ok := explain.Find(result.Output); ok {
 		return strings.TrimSpace(found.String())
 	}
+
 	const maxLines = 12
 	lines := strings.Split(strings.TrimSpace(result.Output), "\n")
 	for i, line := range lines {
@@ -258,11 +288,12 @@ func Reason(result runner.Result, in lang.Language) string {
 	return strings.Join(lines[max(0, len(lines)-maxLines):], "\n")
 }
 
-// OpenSeed is the seed of a student's question. Students can compute it.
+// OpenSeed returns the seed of the trace that a student's questions are about. Unlike the hidden seeds,
+// it does not depend on the teacher's key, so students can generate their own trace.
 func OpenSeed(labID, student string) uint64 {
 	sum := sha256.Sum256(fmt.Appendf(nil, "insideetcd lab %s question\x00%s", labID, strings.ToLower(student)))
 	return binary.BigEndian.Uint64(sum[:])>>1 | 1
 }
 
-// share is the i-th of n parts of the points. Their sum is points.
+// share splits points into n nearly equal whole numbers that add up to points, and returns the i-th.
 func share(points, n, i int) int { return points*(i+1)/n - points*i/n }

@@ -11,13 +11,13 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// harmless are packages that only compute, or read the clock.
+// harmless lists the packages that any submitted file may import. They only compute or read the clock.
 var harmless = []string{
 	"bytes", "cmp", "encoding/binary", "errors", "fmt", "iter", "maps", "math", "math/bits", "path", "slices", "sort",
 	"strconv", "strings", "time",
 }
 
-// forTests are what the labs' own tests are written with.
+// forTests lists the additional packages that a student's own test may import.
 var forTests = []string{
 	"context",
 	"testing/synctest",
@@ -25,20 +25,22 @@ var forTests = []string{
 	"github.com/stretchr/testify/require",
 }
 
-// startProcesses are packages that the capstone's helpers use. Its sandbox allows processes, so a submission must
-// not be able to choose their commands.
+// startProcesses lists packages that can start processes. The helpers of the capstone lab use them, but
+// a submission may not, because that lab's sandbox would let it run any command.
 var startProcesses = []string{
 	"insideetcd/ch01-intro/support/testenv",
 	"insideetcd/final/localcluster",
 	"insideetcd/labs/internal/runner",
 }
 
-// Forbidden returns a refusal if a learner's file imports a package that it may not. An exercise about an
-// algorithm needs neither the system nor package unsafe.
+// Forbidden checks the imports of one of the student's files in o. It returns the reason for refusing
+// to run the file, or "" if all imports are allowed. An exercise about an algorithm has no need for the
+// operating system or for package unsafe.
 func (g Grader) Forbidden(o *overlay.Overlay, file string) string {
 	if g.AllowAllImports {
 		return ""
 	}
+
 	allowed, err := g.allowedImports(file)
 	if err != nil {
 		return err.Error()
@@ -51,6 +53,7 @@ func (g Grader) Forbidden(o *overlay.Overlay, file string) string {
 	if err != nil {
 		return fmt.Sprintf("%s does not parse: %v", file, err)
 	}
+
 	for _, p := range paths {
 		if !slices.Contains(allowed, p) {
 			return g.say(texts.Imports, file, p, strings.Join(allowed, ", "))
@@ -59,13 +62,15 @@ func (g Grader) Forbidden(o *overlay.Overlay, file string) string {
 	return ""
 }
 
-// allowedImports returns the harmless packages and those of the reference's file. A test may also import the
-// project's packages that its helpers use: it needs their types to call the helpers.
+// allowedImports returns the packages that a submitted file may import: the harmless ones, and those
+// that the reference's version of the file imports. A test may also import the project's packages that
+// the lab's helpers use, because it needs their types to call the helpers.
 func (g Grader) allowedImports(file string) ([]string, error) {
 	allowed, err := g.importsOfReference(file)
 	if err != nil {
 		return nil, err
 	}
+
 	if strings.HasSuffix(file, "_test.go") {
 		allowed = append(allowed, forTests...)
 		for _, helper := range g.Lab.Mutants.Helpers {
@@ -80,6 +85,7 @@ func (g Grader) allowedImports(file string) ([]string, error) {
 			}
 		}
 	}
+
 	allowed = append(allowed, harmless...)
 	slices.Sort(allowed)
 	return slices.Compact(allowed), nil

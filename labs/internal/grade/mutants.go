@@ -13,13 +13,14 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// mutants grades the learner's own test. It must pass on the reference, and fail on each mutant by an
-// assertion, not by a crash or a timeout.
+// mutants grades the student's own test. The test must pass on the reference, and on each mutant it
+// must fail with an assertion rather than a crash or a timeout.
 func (g Grader) mutants(ctx context.Context, s Submission, r *report.Report) error {
 	m := g.Lab.Mutants
 	if m.File == "" {
 		return nil
 	}
+
 	o := overlay.New(g.Root)
 	var refusal string
 	if err := g.Lab.AddOwnTest(o, s.Files); err != nil {
@@ -31,6 +32,7 @@ func (g Grader) mutants(ctx context.Context, s Submission, r *report.Report) err
 	if err != nil {
 		return err
 	}
+
 	all, err := bugs.All(g.Root)
 	if err != nil {
 		return err
@@ -56,7 +58,8 @@ func (g Grader) mutants(ctx context.Context, s Submission, r *report.Report) err
 	return nil
 }
 
-// runOwnTest builds and runs the learner's test on the tree of o.
+// runOwnTest builds and runs the student's own test with the overlay o, unless refusal gives a reason
+// not to. If the test does not pass, the result's Output is the [Reason].
 func (g Grader) runOwnTest(ctx context.Context, o *overlay.Overlay, refusal string) (runner.Result, error) {
 	binary, refusal, err := g.build(ctx, o, refusal)
 	if err != nil {
@@ -66,6 +69,7 @@ func (g Grader) runOwnTest(ctx context.Context, o *overlay.Overlay, refusal stri
 		return runner.Result{Status: statusRefused, Output: refusal}, nil
 	}
 	defer binary.Close()
+
 	result, err := binary.Run(ctx, g.Lab.Mutants.Test, g.Limits)
 	if result.Status != runner.Passed {
 		result.Output = Reason(result, g.In)
@@ -73,6 +77,7 @@ func (g Grader) runOwnTest(ctx context.Context, o *overlay.Overlay, refusal stri
 	return result, err
 }
 
+// killMutant runs the student's own test with one of the bugs planted, and records the outcome in item.
 func (g Grader) killMutant(
 	ctx context.Context, o *overlay.Overlay, all []bugs.Bug, id string, item *report.Item,
 ) error {
@@ -88,6 +93,7 @@ func (g Grader) killMutant(
 	if err != nil {
 		return err
 	}
+
 	switch {
 	case result.Status == runner.Passed:
 		item.Status = "survived"
@@ -101,6 +107,8 @@ func (g Grader) killMutant(
 	}
 	return nil
 }
+
+// failedByAssertion reports whether a test failed without crashing.
 func failedByAssertion(result runner.Result) bool {
 	return result.Status == runner.Failed && !strings.Contains(result.Output, "panic: ")
 }

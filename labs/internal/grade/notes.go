@@ -19,13 +19,14 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// notes returns what the reader of a report has to know besides the points.
+// notes returns the remarks about a submission that accompany the points in its report.
 func (g Grader) notes(s Submission) []string {
 	notes := g.differences(s)
 	if len(s.Values) == 0 && g.Sandbox != sandbox.Trusted {
 		notes = append(notes, g.say(texts.NoVariant))
 	}
-	graded, _ := g.Lab.Submitted(g.Root) // addFiles reports the error
+
+	graded, _ := g.Lab.Submitted(g.Root) // addFiles reports this error
 	if ignored := g.ignored(s.Files, graded); len(ignored) > 0 {
 		note := g.say(texts.Ignored, strings.Join(ignored, ", "))
 		notes = append(notes, note+g.say(texts.OnlyThese, strings.Join(graded, "\n  ")))
@@ -39,7 +40,8 @@ func (g Grader) notes(s Submission) []string {
 	return notes
 }
 
-// differences returns notes if the student has worked with another variant or commit than is graded.
+// differences returns notes if the student worked with a different variant or commit than the one
+// used for grading.
 func (g Grader) differences(s Submission) (notes []string) {
 	state, err := lab.ReadState(s.Files)
 	if err != nil {
@@ -54,9 +56,10 @@ func (g Grader) differences(s Submission) (notes []string) {
 	return notes
 }
 
-// renamed returns a note if a refusal may be no fault of the student: the files were written for another commit.
+// renamed returns a note if the code was refused and was written for a different commit. The refusal
+// may then not be the student's fault, because files or functions may have been renamed since.
 func (g Grader) renamed(s Submission, items []report.Item) []string {
-	state, _ := lab.ReadState(s.Files) // a submission needs none
+	state, _ := lab.ReadState(s.Files) // the state file is optional
 	refused := slices.ContainsFunc(items, func(i report.Item) bool { return i.Status == statusRefused })
 	if !refused || !state.FromOtherCommit(g.Root) {
 		return nil
@@ -64,14 +67,16 @@ func (g Grader) renamed(s Submission, items []report.Item) []string {
 	return []string{g.say(texts.Renamed, state.Commit)}
 }
 
-// unusual returns the places of the constructs that the reference does not have in the same function. A solution
-// seldom needs them, and an attack on the tests does.
+// unusual returns the positions of constructs such as init functions and go statements (see
+// [cutter.Unusual]), except where the reference has the same construct in the same function. A
+// solution rarely needs them, but an attack on the tests does.
 func (g Grader) unusual(submitted fs.FS, graded []string) (places []string) {
 	constructs := func(tree fs.FS, file string) []cutter.Construct {
 		src, _ := lab.ReadFile(tree, file)
-		found, _ := cutter.Unusual(src) // a file that is missing or does not parse is not run
+		found, _ := cutter.Unusual(src) // a file that is missing or does not parse is never run
 		return found
 	}
+
 	for _, file := range graded {
 		usual := constructs(os.DirFS(g.Root), file)
 		for _, c := range constructs(submitted, file) {
@@ -84,18 +89,21 @@ func (g Grader) unusual(submitted fs.FS, graded []string) (places []string) {
 	return places
 }
 
-// ignored returns the new and the changed files that a student may expect to count: go.mod, and the code
-// beside the graded files.
+// ignored returns the files that the student added or changed, perhaps expecting them to count, but
+// that grading does not use. It considers go.mod and the Go files in the directories of graded files.
 func (g Grader) ignored(submitted fs.FS, graded []string) []string {
+	// The start command wrote the variant's values into the tests, which is not a change by the student.
 	given := overlay.New(g.Root)
-	state, _ := lab.ReadState(submitted)  // a submission needs none
-	_ = g.Lab.Assign(given, state.Values) // wrong values have their own message
+	state, _ := lab.ReadState(submitted)  // the state file is optional
+	_ = g.Lab.Assign(given, state.Values) // invalid values are reported elsewhere
+
 	names := []string{"go.mod"}
 	for _, file := range graded {
 		siblings, _ := fs.Glob(submitted, path.Dir(file)+"/*.go") // the pattern is valid
 		names = append(names, siblings...)
 	}
 	slices.Sort(names)
+
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool {
 		content, err := lab.ReadFile(submitted, name)
 		original, _ := given.Read(name) // empty for a new file

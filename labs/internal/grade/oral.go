@@ -17,15 +17,14 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// Question is asked in an oral examination. Shown is what the student looks at.
+// Question is a question for an oral exam.
 type Question struct {
 	Asked  string // what the teacher asks
 	Shown  string // the code or trace that the student looks at
 	Answer string // the expected answer, for the teacher
 }
 
-// Oral returns five questions: one about a function of the student, three about what the student's code does without
-// one of its parts, and one about the student's trace. Unfinished code gets more of the last kind.
+// oralQuestions is the number of questions in an oral exam.
 const oralQuestions = 5
 
 // Oral returns five questions about a student's work. One asks the student to explain one of their
@@ -37,6 +36,7 @@ func (g Grader) Oral(ctx context.Context, s Submission) ([]Question, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	trace, right, err := g.ask(ctx, s.Student)
 	if err != nil {
 		return nil, err
@@ -59,7 +59,8 @@ func (g Grader) Oral(ctx context.Context, s Submission) ([]Question, error) {
 	return questions, nil
 }
 
-// aboutCode runs the tests of the tasks on the student's code, each time without one of its parts.
+// aboutCode returns up to four questions about the student's code. It leaves out one statement or
+// condition at a time, in random order, until it has found three that each break a different rule.
 func (g Grader) aboutCode(ctx context.Context, s Submission, random *rand.Rand) (questions []Question, err error) {
 	o, refusal := g.addFiles(s.Files)
 	written := o.Clone()
@@ -70,14 +71,16 @@ func (g Grader) aboutCode(ctx context.Context, s Submission, random *rand.Rand) 
 	if err != nil {
 		return nil, nil // likewise
 	}
+
 	binary, _, err := g.build(ctx, o, refusal)
 	if binary == nil {
 		return nil, err
 	}
 	defer binary.Close()
 	if !binary.RealTime() {
-		g.Limits.Time = 3 * time.Second // some omissions are endless loops
+		g.Limits.Time = 3 * time.Second // leaving out a part may cause an endless loop
 	}
+
 	random.Shuffle(len(parts), func(i, j int) { parts[i], parts[j] = parts[j], parts[i] })
 	var rules []string
 	for _, part := range parts {
@@ -108,7 +111,8 @@ func (g Grader) aboutCode(ctx context.Context, s Submission, random *rand.Rand) 
 	return questions, nil
 }
 
-// without returns the first failure that leaving out a part causes. It has no rule if there is none.
+// without returns the first test failure that results from leaving out a part. It returns an empty
+// Case if all tests still pass, or if the failing test also fails with the student's complete code.
 func (g Grader) without(ctx context.Context, binary *runner.Binary, part lab.Part) (explain.Case, error) {
 	for _, test := range part.Task.Tests {
 		result, err := binary.Run(ctx, test.Name, g.Limits, part.Name)
@@ -118,6 +122,7 @@ func (g Grader) without(ctx context.Context, binary *runner.Binary, part lab.Par
 		if result.Status == runner.Passed {
 			continue
 		}
+
 		complete, err := binary.Run(ctx, test.Name, g.Limits)
 		if complete.Status != runner.Passed {
 			return explain.Case{}, err
@@ -128,9 +133,9 @@ func (g Grader) without(ctx context.Context, binary *runner.Binary, part lab.Par
 	return explain.Case{}, nil
 }
 
-// source returns one of the lab's functions as o has it.
+// source returns the source text of one of the lab's functions in o.
 func (g Grader) source(o *overlay.Overlay, function string) (text string) {
-	files, _ := g.Lab.Files(g.Root) // addFiles has reported the error
+	files, _ := g.Lab.Files(g.Root) // the caller has already read these files
 	for _, f := range files {
 		if f.Functions[function] != "" {
 			src, _ := o.Read(f.Path)

@@ -18,7 +18,8 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// Ask runs the reference with the student's open seed. It returns the trace and the correct answers.
+// Ask builds the reference and runs it with the student's [OpenSeed]. It returns the trace of that run
+// and the correct answers to the lab's questions about it.
 func Ask(
 	ctx context.Context, root string, l lab.Lab, student string, in lang.Language,
 ) (trace string, answers []string, err error) {
@@ -30,6 +31,7 @@ func Ask(
 	return ask(ctx, binary, l, student)
 }
 
+// ask is like [Ask], but uses g.Reference if it is set.
 func (g Grader) ask(ctx context.Context, student string) (trace string, answers []string, err error) {
 	if g.Reference == nil {
 		return Ask(ctx, g.Root, g.Lab, student, g.In)
@@ -37,6 +39,7 @@ func (g Grader) ask(ctx context.Context, student string) (trace string, answers 
 	return ask(ctx, g.Reference, g.Lab, student)
 }
 
+// ask is like [Ask], but uses a binary that has already been built.
 func ask(ctx context.Context, binary *runner.Binary, l lab.Lab, student string) (string, []string, error) {
 	test := l.Questions.Test
 	result, err := binary.Run(ctx, test, runner.Limits{}, fmt.Sprintf("-lab.seed=%d", OpenSeed(l.ID, student)))
@@ -47,6 +50,7 @@ func ask(ctx context.Context, binary *runner.Binary, l lab.Lab, student string) 
 	if result.Status != runner.Passed || !found {
 		return "", nil, fmt.Errorf("grade: %s printed no answers (status %s):\n%s", test, result.Status, result.Output)
 	}
+
 	var answers []string
 	line, _, _ := strings.Cut(after, "\n")
 	if err := json.Unmarshal([]byte(line), &answers); err != nil {
@@ -58,7 +62,7 @@ func ask(ctx context.Context, binary *runner.Binary, l lab.Lab, student string) 
 	return clean(before), answers, nil
 }
 
-// clean removes from a test's log what go test adds.
+// clean removes the headers, source positions and indentation that package testing adds to a log.
 func clean(output string) string {
 	var b strings.Builder
 	for line := range strings.Lines(output) {
@@ -77,11 +81,13 @@ func (g Grader) questions(ctx context.Context, s Submission, r *report.Report) e
 	if q.File == "" {
 		return nil
 	}
+
 	given, problem := readAnswers(s.Files, path.Join(g.Lab.Folder, q.File))
 	_, right, err := g.ask(ctx, s.Student)
 	if err != nil {
 		return err
 	}
+
 	for i, asked := range q.Asked {
 		item := report.Item{
 			Number: fmt.Sprintf("%s.q%d", g.Lab.ID, i+1),
@@ -106,12 +112,14 @@ func (g Grader) questions(ctx context.Context, s Submission, r *report.Report) e
 	return nil
 }
 
-// readAnswers also accepts numbers without quotes, and the byte order mark of editors on Windows.
+// readAnswers reads a student's answers from a JSON file. It tolerates numbers without quotes, and the
+// byte order mark that some Windows editors add.
 func readAnswers(files fs.FS, name string) (answers []string, err error) {
 	text, err := lab.ReadFile(files, name)
 	if err != nil {
 		return nil, err
 	}
+
 	var given struct{ Answers []any }
 	decoder := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(text, []byte("\ufeff"))))
 	decoder.UseNumber()

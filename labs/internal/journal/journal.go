@@ -1,4 +1,5 @@
-// Package journal keeps finished results in a file, so that a long command can resume after an interruption.
+// Package journal saves finished results in a file, so that a long-running command can resume after
+// an interruption.
 package journal
 
 import (
@@ -10,20 +11,23 @@ import (
 	"sync"
 )
 
-// Journal holds results of type T, each under a hash of its inputs. Several goroutines may use it.
+// Journal stores results of type T, each under a hash of the inputs that it was computed from. It is
+// safe for concurrent use.
 type Journal[T any] struct {
 	file string
+
 	mu   sync.Mutex
 	kept content[T]
 }
 
+// content is the JSON form of a journal.
 type content[T any] struct {
 	Version string
 	Results map[string]T
 }
 
-// Open reads a journal. It is empty if the file is missing, damaged, or of another version of the code: all
-// results can be computed again.
+// Open reads the journal in file. If the file is missing or damaged, or was written by a different
+// version of the code, Open returns an empty journal, since all results can be computed again.
 func Open[T any](file, version string) *Journal[T] {
 	var kept content[T]
 	text, _ := os.ReadFile(file)
@@ -33,8 +37,8 @@ func Open[T any](file, version string) *Journal[T] {
 	return &Journal[T]{file: file, kept: kept}
 }
 
-// Do returns the result that is kept for these inputs. If there is none, it calls compute, and keeps the
-// result unless there is an error.
+// Do returns the saved result for the given inputs, with resumed set to true. If there is none, it
+// calls compute and saves the result, unless compute fails.
 func (j *Journal[T]) Do(inputs string, compute func() (T, error)) (result T, resumed bool, err error) {
 	key := fmt.Sprintf("%x", sha256.Sum256([]byte(inputs)))
 	j.mu.Lock()
@@ -43,15 +47,18 @@ func (j *Journal[T]) Do(inputs string, compute func() (T, error)) (result T, res
 	if resumed {
 		return result, true, nil
 	}
+
 	if result, err = compute(); err != nil {
 		return result, false, err
 	}
+
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.kept.Results[key] = result
 	return result, false, j.save()
 }
 
+// save writes the whole journal to its file. The caller must hold j.mu.
 func (j *Journal[T]) save() error {
 	text, err := json.MarshalIndent(j.kept, "", "  ")
 	if err != nil {

@@ -2,8 +2,8 @@ package lab
 
 import "insideetcd/labs/internal/texts"
 
-// Labs used to have numbers that looked like sections of the book. Those numbers are still in older course
-// notes, workspaces and submissions, so the commands explain what became of them.
+// Labs used to have numbers that looked like sections of the book. Those numbers still appear in older
+// course notes, workspaces and submissions, so the commands explain what became of them.
 
 // renamed maps the former number of a lab to its present name.
 var renamed = map[string]string{

@@ -1,8 +1,14 @@
-// Package lab reads the description of the labs (lab.json), finds the files that belong to them, and creates
-// workspaces.
+// Package lab reads the description of each lab (lab.json), finds the files that belong to it, and
+// creates workspaces and submissions.
 //
-// A lab is a list of tasks, and a task is a list of functions of the reference. The code that learners start
-// with is the reference with these functions emptied.
+// The finished code of the chapters is called the reference. A lab is a list of tasks, and each task
+// names a few functions of the reference. The starter code is the reference with the bodies of those
+// functions removed.
+//
+// Three trees of files are involved. The clone is an unmodified checkout of the project, which
+// supplies the tests and the reference. A workspace is a copy of the clone that contains the starter
+// code, and is where a student works. A submission is the part of a workspace that the student hands
+// in.
 package lab
 
 import (
@@ -23,26 +29,29 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// Lab is a folder such as labs/2a-election. Its own Go package holds the tests; it has no TestMain.
+// Lab describes one lab, which lives in a directory such as labs/2a-election. The Go package in that
+// directory holds the lab's tests. It must not have a TestMain, because grading adds one.
 type Lab struct {
-	ID        string    `json:"id"`    // e.g. "2A"
-	Book      []string  `json:"book"`  // sections, e.g. "2.1"
-	Hours     int       `json:"hours"` // an estimate, with the reading
+	ID        string    `json:"id"`    // for example "2A"
+	Book      []string  `json:"book"`  // the sections of the book that it covers, such as "2.1"
+	Hours     int       `json:"hours"` // estimated time to finish, including the reading
 	Tasks     []Task    `json:"tasks"`
 	Variant   Variant   `json:"variant"`
 	Hidden    Hidden    `json:"hidden"`
 	Mutants   Mutants   `json:"mutants"`
 	Questions Questions `json:"questions"`
 
-	Folder string    `json:"-"` // from the module's root, with slashes
-	Readme lang.Text `json:"-"`
-	Title  lang.Text `json:"-"` // from Readme
+	Folder string    `json:"-"` // the lab's directory, slash-separated and relative to the module root
+	Readme lang.Text `json:"-"` // the full text of its README
+	Title  lang.Text `json:"-"` // taken from the README
 }
 
-// Task is a part of a lab.
+// Task is one part of a lab: something to write, and the tests that check it.
 type Task struct {
+	// ID is the ID of the lab followed by a suffix, for example "2A.1".
 	ID string `json:"id"`
 
+	// Walks lists the guided tours of the code to read first, such as "ch02-raft/book/2.1".
 	Walks []string `json:"walks"`
 
 	// Functions lists the functions that the student writes.
@@ -64,50 +73,53 @@ type Task struct {
 	Title, Text lang.Text `json:"-"`
 }
 
-// Function names a function of the reference; methods with their receiver.
+// Function identifies a function or method of the reference.
 type Function struct {
-	Package string `json:"package"` // folder from the module's root
-	Func    string `json:"func"`
+	Package string `json:"package"` // the package's directory, relative to the module root
+	Func    string `json:"func"`    // "Name" for a function, "Receiver.Name" for a method
 }
 
-// Test is one graded test.
+// Test names a graded test and the points that it is worth.
 type Test struct {
 	Name   string `json:"name"`
 	Points int    `json:"points"`
 }
 
-// Hidden is a test that is run with seeds which the student does not know. A seed gives points if this test
-// and those of the variant pass with it.
+// Hidden describes a randomized test that the teacher runs with seeds that the student does not know.
+// A seed earns its share of the points if both this test and the variant's tests pass with it.
 type Hidden struct {
-	Test   string `json:"test"` // takes -lab.seed
-	Seeds  int    `json:"seeds"`
-	Points int    `json:"points"` // for all seeds together
+	Test   string `json:"test"`   // the name of the test, which must honor the -lab.seed flag
+	Seeds  int    `json:"seeds"`  // the number of seeds to run
+	Points int    `json:"points"` // the total for all seeds
 }
 
-// Mutants are planted bugs that the learner's own test has to find.
+// Mutants describes the part of a lab in which the student writes a test. That test has to detect
+// mutants, which are versions of the reference with one planted bug each.
 type Mutants struct {
-	File    string   `json:"file"` // in the lab's folder
-	Test    string   `json:"test"`
-	Helpers []string `json:"helpers"` // the only other test files that it is built with
-	Bugs    []string `json:"bugs"`
-	Drawn   int      `json:"drawn"`  // how many of them the teacher's key selects
-	Points  int      `json:"points"` // for all that are graded together
+	File    string   `json:"file"`    // the file in the lab's directory that contains the test
+	Test    string   `json:"test"`    // the name of the test
+	Helpers []string `json:"helpers"` // the only other test files that are compiled with it
+	Bugs    []string `json:"bugs"`    // the IDs of the planted bugs
+	Drawn   int      `json:"drawn"`   // how many of Bugs the teacher's key selects for each student
+	Points  int      `json:"points"`  // the total for all graded mutants
 }
 
-// Questions are about the trace of a run. Each student has another one.
+// Questions describes the part of a lab in which the student answers questions about the trace of a
+// run. Each student gets a different trace.
 type Questions struct {
-	Test   string      `json:"test"` // takes -lab.seed; prints the trace and then the answers
-	File   string      `json:"file"` // in the lab's folder: the student's answers
+	Test   string      `json:"test"` // the test that prints the trace for -lab.seed, and the answers
+	File   string      `json:"file"` // the file in the lab's directory for the student's answers
 	Asked  []lang.Text `json:"asked"`
-	Points int         `json:"points"` // for all of them together
+	Points int         `json:"points"` // the total for all questions
 }
 
-// Load reads all labs of the tree at root, in the order of the book.
+// Load reads all labs in the tree at root and returns them sorted by ID, which is the book's order.
 func Load(root string) ([]Lab, error) {
 	paths, err := filepath.Glob(filepath.Join(root, "labs", "*", "lab.json"))
 	if err != nil {
 		return nil, fmt.Errorf("lab: %w", err)
 	}
+
 	var labs []Lab
 	for _, p := range paths {
 		l, err := Read(root, path.Join("labs", filepath.Base(filepath.Dir(p)), "lab.json"))
@@ -116,27 +128,31 @@ func Load(root string) ([]Lab, error) {
 		}
 		labs = append(labs, l)
 	}
+
 	slices.SortFunc(labs, func(a, b Lab) int { return strings.Compare(a.ID, b.ID) })
 	return labs, nil
 }
 
-// Read reads a lab from its file, and the texts beside that.
+// Read reads a lab from its JSON description and from the READMEs in the same directory. The path of
+// the description, file, is slash-separated and relative to root.
 func Read(root, file string) (Lab, error) {
 	l := Lab{Folder: path.Dir(file)}
 	text, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(file)))
 	if err != nil {
 		return l, fmt.Errorf("lab: %w", err)
 	}
+
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&l); err != nil {
 		return l, fmt.Errorf("lab: %s: %w", file, err)
 	}
+
 	err = l.readTexts(root)
 	return l, err
 }
 
-// Find returns the lab with this name in the tree at root. The case of the name does not matter.
+// Find returns the lab with the given ID in the tree at root. The ID is not case-sensitive.
 func Find(root, id string) (Lab, error) {
 	labs, err := Load(root)
 	if err != nil {
@@ -147,13 +163,15 @@ func Find(root, id string) (Lab, error) {
 			return l, nil
 		}
 	}
+
 	if err := CheckName(id); err != nil {
 		return Lab{}, err
 	}
 	return Lab{}, texts.Errorf(texts.NoLab, id)
 }
 
-// Checkpoint is the last step of a lab: the hidden test, with the seeds that all learners have.
+// Checkpoint returns the last step of a lab. It runs the same randomized test as [Hidden], but with
+// the public seeds that all students share.
 func (l Lab) Checkpoint() Task {
 	return Task{
 		ID:    l.ID + ".c",
@@ -164,10 +182,11 @@ func (l Lab) Checkpoint() Task {
 	}
 }
 
-// Steps returns all that a learner's code has to pass, in order: the tasks, the variant, the checkpoint.
+// Steps returns everything that a student's code has to pass, in order: the tasks, the variant and
+// the checkpoint.
 func (l Lab) Steps() []Task { return append(slices.Clone(l.Tasks), l.Variant.Task, l.Checkpoint()) }
 
-// Task returns one task.
+// Task returns the task with the given ID. The variant and the checkpoint do not count as tasks.
 func (l Lab) Task(id string) (Task, error) {
 	for _, t := range l.Tasks {
 		if t.ID == id {
@@ -177,7 +196,7 @@ func (l Lab) Task(id string) (Task, error) {
 	return Task{}, fmt.Errorf("lab %s has no task %q", l.ID, id)
 }
 
-// Points is the highest possible number of points.
+// Points returns the maximum number of points for the lab.
 func (l Lab) Points() int {
 	sum := l.Hidden.Points + l.Mutants.Points + l.Questions.Points
 	for _, t := range l.Steps() {
@@ -186,7 +205,7 @@ func (l Lab) Points() int {
 	return sum
 }
 
-// Points is the sum for the tests of the task.
+// Points returns the total number of points for the task's tests.
 func (t Task) Points() (sum int) {
 	for _, test := range t.Tests {
 		sum += test.Points
@@ -194,20 +213,20 @@ func (t Task) Points() (sum int) {
 	return sum
 }
 
-// File is a file of the reference with functions that a learner writes.
+// File is a file in which the student has something to write.
 type File struct {
-	Path      string            // from the root, with slashes
-	Functions map[string]string // the task of each function
+	Path      string            // slash-separated and relative to the module root
+	Functions map[string]string // maps each function to be written to the ID of its task
 }
 
-// FunctionsOf returns the functions of one task, sorted.
+// FunctionsOf returns the sorted names of the functions in f that belong to the given task.
 func (f File) FunctionsOf(task string) []string {
 	names := slices.Sorted(maps.Keys(f.Functions))
 	return slices.DeleteFunc(names, func(name string) bool { return f.Functions[name] != task })
 }
 
-// Written returns all files that a learner of the lab writes in: Files, and then the data of the tasks. Such a
-// file counts as one function without a name.
+// Editable returns all files that a student edits to solve the tasks: the result of [Lab.Files],
+// followed by the tasks' data files. A data file is listed as having one function with an empty name.
 func (l Lab) Editable(root string) ([]File, error) {
 	files, err := l.Files(root)
 	for _, t := range l.Tasks {
@@ -218,7 +237,7 @@ func (l Lab) Editable(root string) ([]File, error) {
 	return files, err
 }
 
-// Files returns the Go files that a learner of the lab writes in, sorted.
+// Files returns the Go files that contain the functions of the tasks, sorted by path.
 func (l Lab) Files(root string) ([]File, error) {
 	byPath := map[string]File{}
 	for _, t := range l.Tasks {
@@ -233,25 +252,29 @@ func (l Lab) Files(root string) ([]File, error) {
 			byPath[p].Functions[f.Func] = t.ID
 		}
 	}
+
 	byName := func(a, b File) int { return strings.Compare(a.Path, b.Path) }
 	return slices.SortedFunc(maps.Values(byPath), byName), nil
 }
 
-// fileOf returns the path of the file that declares a function.
+// fileOf returns the path of the file that declares f, relative to root.
 func fileOf(root string, f Function) (string, error) {
 	paths, err := filepath.Glob(filepath.Join(root, filepath.FromSlash(f.Package), "*.go"))
 	if err != nil {
 		return "", err
 	}
+
 	name := f.Func[strings.Index(f.Func, ".")+1:] // without the receiver
 	for _, p := range paths {
 		src, err := os.ReadFile(p)
 		if err != nil {
 			return "", err
 		}
+		// Parsing every file would slow down each check, so skip those that cannot match.
 		if !bytes.Contains(src, []byte(name+"(")) {
 			continue
 		}
+
 		names, err := cutter.Functions(src)
 		if err != nil {
 			return "", fmt.Errorf("%s: %w", p, err)
@@ -263,13 +286,15 @@ func fileOf(root string, f Function) (string, error) {
 	return "", fmt.Errorf("%s does not declare %s", f.Package, f.Func)
 }
 
-// Cut empties the functions of the named tasks in o, or of all tasks if none is named. An emptied function
-// panics with runner.TodoMark and the ID of its task. Of a task's data only a comment is left.
+// Cut turns the reference in o into starter code for the given tasks, or for all tasks if none are
+// given. An emptied function panics with [runner.TodoMark] and the ID of its task. A data file is
+// reduced to a single comment.
 func (l Lab) Cut(o *overlay.Overlay, tasks ...string) error {
 	files, err := l.Editable(o.Root)
 	if err != nil {
 		return err
 	}
+
 	for _, f := range files {
 		for _, t := range l.Tasks {
 			if len(tasks) > 0 && !slices.Contains(tasks, t.ID) {
@@ -283,15 +308,18 @@ func (l Lab) Cut(o *overlay.Overlay, tasks ...string) error {
 	return nil
 }
 
+// empty removes the solution of task t from the file f in o.
 func empty(o *overlay.Overlay, f File, t Task) error {
 	if f.Path == t.Data {
 		o.Put(f.Path, fmt.Appendf(nil, "# %s %s · %s\n", t.ID, t.Title.EN, t.Title.ZH))
 		return nil
 	}
+
 	names := f.FunctionsOf(t.ID)
 	if len(names) == 0 {
 		return nil
 	}
+
 	src, err := o.Read(f.Path)
 	if err != nil {
 		return err
@@ -304,7 +332,8 @@ func empty(o *overlay.Overlay, f File, t Task) error {
 	return nil
 }
 
-// Graft replaces the functions of the lab by those that another solution has, the file donor.
+// Graft replaces the lab's functions in o with those of an alternative solution, which it reads from
+// the file donor. Functions that donor does not declare are left as they are.
 func (l Lab) Graft(o *overlay.Overlay, donor string) error {
 	files, err := l.Files(o.Root)
 	if err != nil {
@@ -318,6 +347,7 @@ func (l Lab) Graft(o *overlay.Overlay, donor string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, f := range files {
 		var names []string
 		for name := range f.Functions {
@@ -328,6 +358,7 @@ func (l Lab) Graft(o *overlay.Overlay, donor string) error {
 		if len(names) == 0 {
 			continue
 		}
+
 		src, err := o.Read(f.Path)
 		if err != nil {
 			return fmt.Errorf("lab: %w", err)
@@ -340,11 +371,12 @@ func (l Lab) Graft(o *overlay.Overlay, donor string) error {
 	return nil
 }
 
-// CutMutant empties the learner's own test.
+// CutMutant empties the test that the student has to write (see [Mutants]), if the lab has one.
 func (l Lab) CutMutant(o *overlay.Overlay) error {
 	if l.Mutants.File == "" {
 		return nil
 	}
+
 	p := path.Join(l.Folder, l.Mutants.File)
 	src, err := o.Read(p)
 	if err != nil {

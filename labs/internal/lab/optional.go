@@ -9,26 +9,28 @@ import (
 	"insideetcd/labs/internal/overlay"
 )
 
-// Part is a statement or a condition in a function of a task.
+// Part is a statement or a condition in one of a task's functions.
 type Part struct {
-	Name string // see cutter.Optional
+	Name string // its position and source text, as returned by cutter.Optional
 	Task Task
 }
 
 var packageClause = regexp.MustCompile(`(?m)^package \w+`)
 
-// Optional changes the lab's functions in o, so that they leave out the part which the last argument of the
-// process names.
+// Optional rewrites the lab's functions in o so that any one of their parts can be skipped at run
+// time, and returns those parts. To skip a part, pass its name as the last argument of the process.
 func (l Lab) Optional(o *overlay.Overlay) (parts []Part, err error) {
 	files, err := l.Files(o.Root)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, f := range files {
 		src, err := o.Read(f.Path)
 		if err != nil {
 			return nil, err
 		}
+
 		for _, t := range l.Tasks {
 			for _, function := range f.FunctionsOf(t.ID) {
 				var names []string
@@ -41,6 +43,8 @@ func (l Lab) Optional(o *overlay.Overlay) (parts []Part, err error) {
 			}
 		}
 		o.Put(f.Path, src)
+
+		// Declare the variable that the rewritten functions consult.
 		const declaration = "%s\nimport \"os\"\nvar %s = os.Args[len(os.Args)-1]\n"
 		o.Put(path.Dir(f.Path)+"/zz_omitted.go", fmt.Appendf(nil, declaration, packageClause.Find(src), cutter.Omitted))
 	}

@@ -11,12 +11,13 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Titles and the texts of tasks are written once, in the READMEs of the lab. The program reads them there.
+// The titles and descriptions of the tasks are written only once, in each lab's READMEs, and the
+// labs command reads them from there.
 
-// ReadmeFile returns the path of the lab's README in a language.
+// ReadmeFile returns the path of the lab's README in the given language.
 func (l Lab) ReadmeFile(in lang.Language) string { return in.Document(l.Folder + "/README") }
 
-// Reading returns the paths of the task's walks in a language.
+// Reading returns the paths of the Markdown files to read before the task, in the given language.
 func (t Task) Reading(in lang.Language) (paths []string) {
 	for _, walk := range t.Walks {
 		paths = append(paths, path.Join(path.Dir(walk), in.String(), path.Base(walk)+".md"))
@@ -24,12 +25,14 @@ func (t Task) Reading(in lang.Language) (paths []string) {
 	return paths
 }
 
+// readTexts loads the lab's READMEs and fills in the titles and descriptions from them.
 func (l *Lab) readTexts(root string) error {
 	en, errEN := fs.ReadFile(os.DirFS(root), l.ReadmeFile(lang.English))
 	zh, errZH := fs.ReadFile(os.DirFS(root), l.ReadmeFile(lang.Traditional))
 	if err := errors.Join(errEN, errZH); err != nil {
 		return fmt.Errorf("lab: %w", err)
 	}
+
 	l.Readme = lang.Text{EN: string(en), ZH: string(zh)}
 	l.Title, _ = l.Section(l.ID)
 	for i := range l.Tasks {
@@ -40,14 +43,15 @@ func (l *Lab) readTexts(root string) error {
 	return nil
 }
 
-// Section returns the part of the README whose heading begins with id.
+// Section returns the title and text of the README section whose heading begins with id.
 func (l Lab) Section(id string) (title, text lang.Text) {
 	title.EN, text.EN = section(l.Readme.EN, id)
 	title.ZH, text.ZH = section(l.Readme.ZH, id)
 	return title, text
 }
 
-// section returns the heading that begins with id, and the text up to the next heading.
+// section finds the heading that begins with id. It returns the rest of that heading, and the text up
+// to the next one.
 func section(readme, id string) (title, text string) {
 	_, text, _ = strings.Cut(readme, "# "+id+" ")
 	title, text, _ = strings.Cut(text, "\n")

@@ -16,10 +16,11 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// A submission is what a student hands in: a folder or a zip file, with the files at the same paths as in
-// the workspace.
+// A submission is what a student hands in. It is a directory or a zip file in which the files have
+// the same paths as in the workspace.
 
-// maxFileBytes limits a file of a submission. A small zip file can hold gigabytes.
+// These limits protect the grader from malicious submissions. A small zip file can expand to
+// gigabytes, and a single long name in it can imply thousands of directories.
 const (
 	maxFileBytes    = 1 << 20 // the size of one file
 	maxNameBytes    = 512     // the length of one name in a zip file
@@ -36,12 +37,13 @@ func (l Lab) Submitted(root string) ([]string, error) {
 	return paths, err
 }
 
-// Pack returns the zip file of a workspace.
+// Pack returns a zip file that contains the graded files of a workspace, ready to be handed in.
 func (l Lab) Pack(workspace fs.FS, s State) ([]byte, error) {
 	paths, err := l.Submitted(s.Clone)
 	if err != nil {
 		return nil, err
 	}
+
 	files := map[string][]byte{}
 	for _, p := range paths {
 		if files[p], err = ReadFile(workspace, p); err != nil {
@@ -51,7 +53,8 @@ func (l Lab) Pack(workspace fs.FS, s State) ([]byte, error) {
 	return Zip(files, s)
 }
 
-// Zip returns a submission with these files.
+// Zip returns a zipped submission that contains the given files, and a [StateFile] with the parts of s
+// that matter for grading.
 func Zip(files map[string][]byte, s State) ([]byte, error) {
 	state, err := json.Marshal(State{Lab: s.Lab, Commit: s.Commit, Student: s.Student, Values: s.Values})
 	if err != nil {
@@ -80,11 +83,13 @@ func addFile(archive *zip.Writer, name string, content []byte) error {
 	return err
 }
 
-// Open opens a submission. Nothing is unpacked, and no symbolic link leads out of a folder.
+// Open opens a submission, which may be a directory or a zip file. Nothing is extracted to disk, and
+// symbolic links cannot lead out of a directory. The caller must close the returned Closer.
 func Open(name string) (fs.FS, io.Closer, error) {
 	if folder, err := os.OpenRoot(name); err == nil {
 		return unwrap(folder.FS()), folder, nil
 	}
+
 	archive, err := zip.OpenReader(name)
 	if err != nil {
 		return nil, nil, texts.Errorf(texts.NoSubmission, err)
@@ -96,7 +101,8 @@ func Open(name string) (fs.FS, io.Closer, error) {
 	return unwrap(archive), archive, nil
 }
 
-// isModest reports whether the folders of a zip file can be listed. One long name can stand for thousands.
+// namesWithinLimits reports whether the directories of a zip file can be listed without using too
+// much memory.
 func namesWithinLimits(archive *zip.Reader) bool {
 	elements := 0
 	for _, f := range archive.File {
@@ -108,16 +114,19 @@ func namesWithinLimits(archive *zip.Reader) bool {
 	return elements < maxPathElements
 }
 
-// unwrap looks into the only folder or zip file of a submission. Students compress their whole workspace, and
-// learning platforms put each upload into a folder.
+// unwrap removes one level of wrapping from a submission. If files contains nothing but a workspace
+// or a zip file, unwrap returns the contents of that, and otherwise files itself. This is needed
+// because students often zip their whole workspace, and learning platforms put each upload into a
+// directory of its own.
 func unwrap(files fs.FS) fs.FS {
-	entries, _ := fs.ReadDir(files, ".") // what cannot be read is graded as missing
+	entries, _ := fs.ReadDir(files, ".") // unreadable files are graded as missing
 	entries = slices.DeleteFunc(entries, func(e fs.DirEntry) bool {
 		return strings.HasPrefix(e.Name(), ".") || e.Name() == "__MACOSX"
 	})
 	if len(entries) != 1 {
 		return files
 	}
+
 	only := entries[0].Name()
 	_, errLab := fs.Stat(files, only+"/labs")
 	_, errTrack := fs.Stat(files, only+"/node.txt")
@@ -125,6 +134,7 @@ func unwrap(files fs.FS) fs.FS {
 		inner, _ := fs.Sub(files, only) // cannot fail, since Stat accepted the name
 		return inner
 	}
+
 	content, _ := ReadFile(files, only)
 	inner, err := zip.NewReader(bytes.NewReader(content), int64(len(content)))
 	if err == nil && namesWithinLimits(inner) {
@@ -133,7 +143,7 @@ func unwrap(files fs.FS) fs.FS {
 	return files
 }
 
-// ReadFile reads a file of a submission.
+// ReadFile reads a file from a submission. It refuses anything but a regular file of at most 1 MiB.
 func ReadFile(files fs.FS, name string) ([]byte, error) {
 	info, err := fs.Stat(files, name)
 	if err != nil {
@@ -142,5 +152,7 @@ func ReadFile(files fs.FS, name string) ([]byte, error) {
 	if size := info.Size(); !info.Mode().IsRegular() || size < 0 || size > maxFileBytes {
 		return nil, fmt.Errorf("%s is not a regular file of at most %d bytes", name, maxFileBytes)
 	}
-	return fs.ReadFile(files, name) // package zip refuses a file that is longer than its size
+
+	// A zip file cannot cheat by understating the size, because package zip stops reading there.
+	return fs.ReadFile(files, name)
 }

@@ -11,24 +11,26 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// Variant is a task in which one rule differs from the reference, by numbers that differ between students.
-// So a copy of the reference does not solve it. Without numbers its tests expect the rule of the reference.
+// Variant is a task that changes one rule of the reference. The changed rule has numeric parameters
+// whose values differ from student to student, so copying the reference does not solve it. If no
+// values are assigned, the variant's tests expect the reference's behavior.
 type Variant struct {
 	Task
 	Parameters map[string]Range `json:"parameters"`
-	Solution   []Edit           `json:"solution"` // turns the reference into a solution
+	Solution   []Edit           `json:"solution"` // the edits that turn the reference into a solution
 }
 
-// Range has the lowest and the highest value of a parameter.
+// Range gives the lowest and the highest allowed value of a parameter.
 type Range struct{ Min, Max int }
 
-// Edit replaces a text in a file, as a planted bug does. In Replace, {name} stands for a parameter.
+// Edit replaces the text Find with Replace in a file. In Replace, {name} is a placeholder for the
+// value of the parameter with that name.
 type Edit struct{ File, Find, Replace string }
 
-// Values has a number for each parameter of a variant.
+// Values maps the name of each parameter of a variant to its value.
 type Values map[string]int
 
-// String lists the values by name.
+// String returns the values sorted by name, as in "longer = 3, shorter = 5".
 func (v Values) String() string {
 	var all []string
 	for _, name := range slices.Sorted(maps.Keys(v)) {
@@ -37,11 +39,13 @@ func (v Values) String() string {
 	return strings.Join(all, ", ")
 }
 
-// Assign lets the tests of the variant expect these values. Their file has a variable for each.
+// Assign changes the variant's tests in o so that they expect the given values. It relies on the
+// lab's variant_test.go declaring each parameter as "var name = 0".
 func (l Lab) Assign(o *overlay.Overlay, values Values) error {
 	if len(values) > 0 && !l.Variant.accepts(values) {
 		return texts.Errorf(texts.WrongValues, values, l.ID)
 	}
+
 	for name, value := range values {
 		declaration := "var " + name + " = "
 		err := o.Replace(l.Folder+"/variant_test.go", declaration+"0", declaration+strconv.Itoa(value))
@@ -52,11 +56,12 @@ func (l Lab) Assign(o *overlay.Overlay, values Values) error {
 	return nil
 }
 
+// accepts reports whether values sets exactly the variant's parameters, each within its range.
 func (v Variant) accepts(values Values) bool {
 	return maps.EqualFunc(v.Parameters, values, func(r Range, n int) bool { return r.Min <= n && n <= r.Max })
 }
 
-// Solve changes the reference in o so that it follows the variant with these values.
+// Solve turns the reference in o into a solution of the variant for the given values.
 func (v Variant) Solve(o *overlay.Overlay, values Values) error {
 	for _, e := range v.Solution {
 		for name, value := range values {

@@ -17,23 +17,23 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// StateFile is the file that only a workspace has.
+// StateFile is the name of the file that marks a tree as a workspace and holds its [State].
 const StateFile = ".lab.json"
 
-// State is the content of StateFile.
+// State is what a workspace remembers between commands.
 type State struct {
-	Clone   string         `json:"clone,omitempty"` // root of the tree that it was made from
-	Lab     string         `json:"lab"`
-	Commit  string         `json:"commit,omitempty"` // of the clone at that time
-	Student string         `json:"student,omitempty"`
-	Values  Values         `json:"values,omitempty"` // of the student's variant
-	Lang    string         `json:"lang,omitempty"`   // the -lang of start, if it had one
-	Done    []string       `json:"done,omitempty"`   // steps whose tests passed at the last check
-	Hints   map[string]int `json:"hints,omitempty"`  // how many were shown, by task
-	Failed  string         `json:"failed,omitempty"` // the test that failed at the last check
+	Clone   string         `json:"clone,omitempty"`   // the root of the clone that it was created from
+	Lab     string         `json:"lab"`               // the ID of the lab
+	Commit  string         `json:"commit,omitempty"`  // the commit that the clone was at then
+	Student string         `json:"student,omitempty"` // the student's ID, if known
+	Values  Values         `json:"values,omitempty"`  // the parameters of the student's variant
+	Lang    string         `json:"lang,omitempty"`    // the -lang flag given to start, if any
+	Done    []string       `json:"done,omitempty"`    // the steps that passed at the last check
+	Hints   map[string]int `json:"hints,omitempty"`   // the number of hints shown for each task
+	Failed  string         `json:"failed,omitempty"`  // the test that failed at the last check
 }
 
-// ErrNoWorkspace means that the tree has no StateFile.
+// ErrNoWorkspace is returned by [ReadState] if the tree has no [StateFile].
 var ErrNoWorkspace = texts.Errorf(texts.NoWorkspace)
 
 // ReadState reads the state of a workspace or a submission.
@@ -52,10 +52,12 @@ func ReadState(files fs.FS) (State, error) {
 	return s, nil
 }
 
-// commitID keeps other text out of the command that texts.Renamed shows: a submission may say anything.
+// commitID matches a Git commit hash. State.Commit comes from an untrusted submission and ends up in
+// a command that the teacher is told to run (see texts.Renamed), so it must not be anything else.
 var commitID = regexp.MustCompile(`^[0-9a-f]{40,64}$`)
 
-// OfOtherCommit reports whether the workspace is known to come from another commit than the clone is at.
+// FromOtherCommit reports whether the workspace was created at a commit other than the one that the
+// clone is at now. It returns false if either commit is unknown.
 func (s State) FromOtherCommit(clone string) bool {
 	if !commitID.MatchString(s.Commit) {
 		return false
@@ -64,7 +66,7 @@ func (s State) FromOtherCommit(clone string) bool {
 	return current != "" && current != s.Commit
 }
 
-// Write writes the state of the workspace at root.
+// Write saves s as the state of the workspace at root.
 func (s State) Write(root string) error {
 	text, err := json.MarshalIndent(s, "", "  ")
 	if err != nil {
@@ -76,8 +78,9 @@ func (s State) Write(root string) error {
 	return nil
 }
 
-// Start creates a workspace in dir, which must be empty or not exist: a copy of the tree at s.Clone, with the
-// functions of this lab emptied. Its state is s, with the lab and the commit.
+// Start creates a workspace in dir, which must be empty or not exist yet. The workspace is a copy of
+// the clone at s.Clone with this lab's starter code in place of the solution. Its initial state is s,
+// with the Lab and Commit fields filled in.
 func (l Lab) Start(dir string, s State) error {
 	root := s.Clone
 	dir, err := filepath.Abs(dir)
@@ -87,6 +90,7 @@ func (l Lab) Start(dir string, s State) error {
 	if err := CheckNewDir(root, dir); err != nil {
 		return err
 	}
+
 	starter := overlay.New(root)
 	if err := l.Cut(starter); err != nil {
 		return err
@@ -103,12 +107,14 @@ func (l Lab) Start(dir string, s State) error {
 	if err := copyTree(starter, dir); err != nil {
 		return err
 	}
+
 	s.Lab = l.ID
 	s.Commit = module.Commit(root)
 	return s.Write(dir)
 }
 
-// CheckNewDir returns an error unless the absolute path dir can become a workspace of the clone at root.
+// CheckNewDir returns an error if a workspace cannot be created at the absolute path dir, either
+// because dir is not empty or because it is inside the clone at root.
 func CheckNewDir(root, dir string) error {
 	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
 		return texts.Errorf(texts.DirNotEmpty, dir)
@@ -119,7 +125,8 @@ func CheckNewDir(root, dir string) error {
 	return nil
 }
 
-// cutExcerpts removes from the walks the code that is a solution of this lab. go generate has marked it.
+// cutExcerpts removes the code excerpts that would give away this lab's solution from the walks (the
+// Markdown tours of each chapter). go generate has marked those excerpts with the IDs of the labs.
 func (l Lab) cutExcerpts(o *overlay.Overlay) error {
 	id := regexp.QuoteMeta(l.ID)
 	solution := regexp.MustCompile(`(?s)<!-- generated solution of[^>]* ` + id + ` .*?<!-- end -->\n`)
@@ -134,7 +141,7 @@ func (l Lab) cutExcerpts(o *overlay.Overlay) error {
 	return nil
 }
 
-// copyTree copies the source: no hidden folders except .ci, no built files, and no solutions.
+// copyTree copies the tree of o to dir, leaving out the files that do not belong in a workspace.
 func copyTree(o *overlay.Overlay, dir string) error {
 	return filepath.WalkDir(o.Root, func(p string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -144,6 +151,7 @@ func copyTree(o *overlay.Overlay, dir string) error {
 		if err != nil {
 			return fmt.Errorf("lab: %w", err)
 		}
+
 		name := filepath.ToSlash(rel)
 		switch {
 		case d.IsDir() && name != "." && excluded(name):
@@ -153,6 +161,7 @@ func copyTree(o *overlay.Overlay, dir string) error {
 		case !d.Type().IsRegular() || excluded(name):
 			return nil
 		}
+
 		content, err := o.Read(name)
 		if err != nil {
 			return fmt.Errorf("lab: %w", err)
@@ -161,13 +170,16 @@ func copyTree(o *overlay.Overlay, dir string) error {
 	})
 }
 
-// TraceFile is the file of a lab whose test prints the answers to the questions. No other file may need it.
+// TraceFile is the name of the file in each lab whose test prints the answers to the questions.
+// Workspaces do not include it, so no other file may depend on it.
 const TraceFile = "trace_test.go"
 
-// reveals matches the files that stay in the clone: other solutions, the solution of the variant, the answers,
-// and planted bugs, which quote the reference.
+// spoilers matches the files under labs that would give away a solution: the alternative solutions,
+// lab.json (which solves the variant), TraceFile, and the planted bugs, which quote the reference.
 var spoilers = regexp.MustCompile(`/(alt_.*|lab\.json|` + TraceFile + `|bugs/.*\.json)$`)
 
+// excluded reports whether the file or directory p is left out of a workspace because it is hidden,
+// gives away a solution, or was produced by building or running the code.
 func excluded(p string) bool {
 	base := path.Base(p)
 	switch {
@@ -181,7 +193,8 @@ func excluded(p string) bool {
 	return base == "bin" || slices.Contains([]string{".etcd", ".test", ".prof"}, path.Ext(base))
 }
 
-// AddFiles puts the learner's files over those of the clone: only the files of this lab's tasks.
+// AddFiles copies the student's versions of the [Lab.Editable] files from a workspace or submission
+// into o. All other files are ignored, so editing the tests has no effect.
 func (l Lab) AddFiles(o *overlay.Overlay, workspace fs.FS) error {
 	files, err := l.Editable(o.Root)
 	if err != nil {
@@ -197,17 +210,18 @@ func (l Lab) AddFiles(o *overlay.Overlay, workspace fs.FS) error {
 	return nil
 }
 
-// LeftOut is the content of a file that a build ignores.
+// LeftOut is the content of a Go file that is never compiled. An overlay uses it to hide a file.
 const LeftOut = "//go:build ignore\n\npackage ignored\n"
 
-// AddOwnTest puts the learner's own test into o. It leaves the lab's tests out of the build, so that the
-// learner's test cannot call them.
+// AddOwnTest copies the test that the student wrote into o. It also hides all of the lab's test files
+// except the helpers, so that the student's test cannot simply call the lab's tests.
 func (l Lab) AddOwnTest(o *overlay.Overlay, workspace fs.FS) error {
 	file := path.Join(l.Folder, l.Mutants.File)
 	content, err := ReadFile(workspace, file)
 	if err != nil {
 		return texts.Errorf(texts.FileMissing, err)
 	}
+
 	tests, err := fs.Glob(os.DirFS(o.Root), l.Folder+"/*_test.go")
 	for _, p := range tests {
 		if !slices.Contains(l.Mutants.Helpers, path.Base(p)) {

@@ -1,5 +1,5 @@
-// Package module finds the root of this module, which may be a clone or a workspace, and identifies its
-// version.
+// Package module finds the root directory of this Go module, in either a clone or a student's
+// workspace, and identifies which version of the code it contains.
 package module
 
 import (
@@ -17,12 +17,13 @@ import (
 
 const moduleLine = "module insideetcd\n"
 
-// Find returns the root of the module around dir.
+// Find returns the root of the module that contains dir.
 func Find(dir string) (string, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return "", fmt.Errorf("labs: %w", err)
 	}
+
 	for at := dir; ; at = filepath.Dir(at) {
 		text, err := os.ReadFile(filepath.Join(at, "go.mod"))
 		if err == nil && strings.HasPrefix(strings.ReplaceAll(string(text), "\r\n", "\n"), moduleLine) {
@@ -34,10 +35,11 @@ func Find(dir string) (string, error) {
 	}
 }
 
-// CommitFile names the commit of a tree that was exported without its history, as for an autograder.
+// CommitFile is the name of the file that records the commit of a tree that has no Git history, such
+// as the copy inside an autograder.
 const CommitFile = ".commit"
 
-// Commit returns the commit of the clone at root, "" if it is not known.
+// Commit returns the commit that the clone at root is at, or "" if that is unknown.
 func Commit(root string) string {
 	out, err := os.ReadFile(filepath.Join(root, CommitFile))
 	if err != nil {
@@ -46,7 +48,8 @@ func Commit(root string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// Digest returns a hash of all that a lab may depend on: go.mod, the chapters, final and the labs.
+// Digest returns a hash of everything that a lab can depend on: go.mod, the chapters, and the final
+// and labs directories.
 func Digest(root string) (string, error) {
 	sum := sha256.New()
 	tree := os.DirFS(root)

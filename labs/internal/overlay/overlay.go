@@ -1,7 +1,8 @@
-// Package overlay replaces files of the source tree for one build, without changing or copying the tree.
+// Package overlay replaces source files for a single build, without modifying or copying the tree.
 //
-// `go build -overlay FILE` reads a JSON list of replacements and compiles them instead of the files in the
-// tree. The labs use this for the code that learners start with, for a learner's files, and for planted bugs.
+// It is based on `go build -overlay FILE`, which reads a JSON list of replacement files and compiles
+// them instead of the originals. The labs use overlays to build starter code, students' solutions and
+// planted bugs.
 package overlay
 
 import (
@@ -14,10 +15,11 @@ import (
 	"strings"
 )
 
-// Overlay is a set of files that replace those of the tree at Root, or are added to it.
+// Overlay is a set of files that replace or add to the files in the tree at Root. All paths passed to
+// its methods are slash-separated and relative to Root.
 type Overlay struct {
-	Root  string            // absolute
-	files map[string][]byte // by path from Root, with slashes
+	Root  string            // an absolute path
+	files map[string][]byte // the content of each file, keyed by path
 }
 
 // New returns an empty overlay for the tree at root.
@@ -25,10 +27,11 @@ func New(root string) *Overlay {
 	return &Overlay{Root: root, files: map[string][]byte{}}
 }
 
-// Put replaces or adds a file. The path is relative to the root, with slashes.
+// Put replaces or adds the file at path.
 func (o *Overlay) Put(path string, content []byte) { o.files[path] = content }
 
-// Read returns the file that a build would read at path.
+// Read returns the content that a build would see at path: the overlay's version if there is one, and
+// otherwise the file on disk.
 func (o *Overlay) Read(path string) ([]byte, error) {
 	if content, ok := o.files[path]; ok {
 		return content, nil
@@ -39,13 +42,13 @@ func (o *Overlay) Read(path string) ([]byte, error) {
 // Paths returns the paths of the files that o replaces or adds, sorted.
 func (o *Overlay) Paths() []string { return slices.Sorted(maps.Keys(o.files)) }
 
-// Clone returns a copy.
+// Clone returns a copy of o that can be changed independently.
 func (o *Overlay) Clone() *Overlay {
 	return &Overlay{Root: o.Root, files: maps.Clone(o.files)}
 }
 
-// Replace replaces the text find in the file at path. The file must contain it exactly once. So a change of
-// the file that affects this place is noticed.
+// Replace replaces the text find in the file at path. It returns an error unless the text occurs
+// exactly once, so that an edit cannot silently miss its target after the file has changed.
 func (o *Overlay) Replace(path, find, replace string) error {
 	content, err := o.Read(path)
 	if err != nil {
@@ -58,16 +61,17 @@ func (o *Overlay) Replace(path, find, replace string) error {
 	return nil
 }
 
-// Files is the folder into which Write puts the files, below dir, with the same paths as in the tree. Messages
-// of the compiler contain these paths.
+// Files is the name of the subdirectory in which [Overlay.Write] stores the files, under the same paths
+// as in the tree. It shows up in the compiler's error messages.
 const Files = "overlay"
 
-// Write writes the files and their list into dir, which must exist, and returns the arguments for the go
-// command. An empty overlay needs none.
+// Write stores the overlay's files and the JSON list of them in dir, which must exist. It returns the
+// arguments that make the go command use them, or nil if the overlay is empty.
 func (o *Overlay) Write(dir string) ([]string, error) {
 	if len(o.files) == 0 {
 		return nil, nil
 	}
+
 	list := struct{ Replace map[string]string }{map[string]string{}}
 	for path, content := range o.files {
 		copied := filepath.Join(dir, Files, filepath.FromSlash(path))
@@ -79,6 +83,7 @@ func (o *Overlay) Write(dir string) ([]string, error) {
 		}
 		list.Replace[filepath.Join(o.Root, filepath.FromSlash(path))] = copied
 	}
+
 	text, err := json.Marshal(list)
 	if err != nil {
 		return nil, fmt.Errorf("overlay: %w", err)

@@ -16,10 +16,10 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// gradescope is results.json of Gradescope's autograder.
+// gradescope is the format of the results.json file that a Gradescope autograder produces.
 type gradescope struct {
 	Score            int              `json:"score"`
-	ExecutionTime    float64          `json:"execution_time"` // seconds
+	ExecutionTime    float64          `json:"execution_time"` // in seconds
 	Output           string           `json:"output"`
 	Visibility       string           `json:"visibility"`
 	StdoutVisibility string           `json:"stdout_visibility"`
@@ -30,7 +30,7 @@ type gradescope struct {
 type gradescopeTest struct {
 	Score        int      `json:"score"`
 	MaxScore     int      `json:"max_score"`
-	Status       string   `json:"status"` // passed, failed
+	Status       string   `json:"status"` // "passed" or "failed"
 	Name         string   `json:"name"`
 	Number       string   `json:"number"`
 	Output       string   `json:"output"`
@@ -39,11 +39,15 @@ type gradescopeTest struct {
 	Visibility   string   `json:"visibility"`
 }
 
-// Gradescope writes results.json.
+// Gradescope writes r as a results.json file for Gradescope.
 func Gradescope(w io.Writer, r Report) error {
 	g := gradescope{
-		Score: r.Points(), ExecutionTime: r.Took.Seconds(), Output: strings.Join(r.Notes, "\n"),
-		Visibility: "visible", StdoutVisibility: "hidden", Leaderboard: []struct{}{},
+		Score:            r.Points(),
+		ExecutionTime:    r.Took.Seconds(),
+		Output:           strings.Join(r.Notes, "\n"),
+		Visibility:       "visible",
+		StdoutVisibility: "hidden",
+		Leaderboard:      []struct{}{},
 	}
 	for _, i := range r.Items {
 		t := gradescopeTest{
@@ -68,6 +72,7 @@ func Gradescope(w io.Writer, r Report) error {
 	return writeJSON(w, g)
 }
 
+// classroom50 is the format of the result.json file that Classroom 50 reads.
 type classroom50 struct {
 	Schema   string            `json:"schema"`
 	Score    int               `json:"score"`
@@ -82,7 +87,7 @@ type classroom50Test struct {
 	MaxScore int    `json:"max-score"`
 }
 
-// Classroom50 writes result.json.
+// Classroom50 writes r as a result.json file for Classroom 50.
 func Classroom50(w io.Writer, r Report) error {
 	c := classroom50{Schema: "classroom50/result/v1", Score: r.Points(), MaxScore: r.Max(), Tests: []classroom50Test{}}
 	for _, i := range r.Items {
@@ -96,9 +101,10 @@ func Classroom50(w io.Writer, r Report) error {
 	return writeJSON(w, c)
 }
 
-// ByStudent writes a JSON object that has the best report of each student under their ID. The JSON formats of
-// the platforms have no form for a class.
+// ByStudent writes a JSON object that maps each student's ID to their best report, in the given format.
+// This is needed because the platforms' JSON formats can describe only one student.
 func ByStudent(w io.Writer, format string, reports []Report) error {
+	// Go through the reports from worst to best, so that a better one replaces a worse one.
 	byPoints := func(a, b Report) int { return a.Points() - b.Points() }
 	all := map[string]json.RawMessage{}
 	for _, r := range slices.SortedStableFunc(slices.Values(reports), byPoints) {
@@ -120,7 +126,7 @@ func writeJSON(w io.Writer, v any) error {
 	return nil
 }
 
-// The elements of a JUnit file.
+// These types mirror the elements of a JUnit XML file.
 type (
 	junitSuites struct {
 		XMLName xml.Name     `xml:"testsuites"`
@@ -130,7 +136,7 @@ type (
 		Name     string      `xml:"name,attr"`
 		Tests    int         `xml:"tests,attr"`
 		Failures int         `xml:"failures,attr"`
-		Time     string      `xml:"time,attr"` // seconds
+		Time     string      `xml:"time,attr"` // in seconds
 		Cases    []junitCase `xml:"testcase"`
 	}
 	junitCase struct {
@@ -164,12 +170,14 @@ func suiteOf(r Report) junitSuite {
 	return suite
 }
 
-// JUnit writes the XML that CI systems read, with a suite for each report. The names contain the points.
+// JUnit writes the reports as JUnit XML, which most CI systems can read, with one test suite for each.
+// The format has no field for points, so they are included in the test names.
 func JUnit(w io.Writer, reports ...Report) error {
 	var all junitSuites
 	for _, r := range reports {
 		all.Suites = append(all.Suites, suiteOf(r))
 	}
+
 	if _, err := io.WriteString(w, xml.Header); err != nil {
 		return fmt.Errorf("report: %w", err)
 	}
@@ -182,7 +190,7 @@ func JUnit(w io.Writer, reports ...Report) error {
 	return err
 }
 
-// CSV writes one line for each item, for a spreadsheet.
+// CSV writes r as a spreadsheet with one row for each item, and a final row with the total.
 func CSV(w io.Writer, r Report) error {
 	lines := [][]string{{"lab", "student", "number", "name", "points", "max", "status", "seconds"}}
 	for _, i := range r.Items {
@@ -190,15 +198,18 @@ func CSV(w io.Writer, r Report) error {
 			r.Lab, r.Student, i.Number, i.Name, strconv.Itoa(i.Points), strconv.Itoa(i.Max), i.Status, "",
 		})
 	}
+
 	seconds := fmt.Sprintf("%.3f", r.Took.Round(time.Millisecond).Seconds())
 	total := []string{r.Lab, r.Student, "", "sum", strconv.Itoa(r.Points()), strconv.Itoa(r.Max()), "", seconds}
 	return Spreadsheet(w, append(lines, total))
 }
 
-// formula matches where a spreadsheet would begin a formula. In some locales it splits cells at semicolons.
+// formula matches text that a spreadsheet program would treat as the start of a formula. That can also
+// happen in the middle of a cell, because in some locales cells are split at semicolons.
 var formula = regexp.MustCompile(`(^|[;\t\r\n])([ "]*[-=+@])`)
 
-// Spreadsheet writes CSV. Students choose some of the texts, so it changes formulas into plain text.
+// Spreadsheet writes lines as CSV. Some cells contain text from students, so it first escapes anything
+// that would be run as a formula when the teacher opens the file. It modifies lines in place.
 func Spreadsheet(w io.Writer, lines [][]string) error {
 	for _, cells := range lines {
 		for i := range cells {

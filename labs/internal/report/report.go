@@ -1,5 +1,5 @@
-// Package report writes the result of grading as a table and in the formats of teaching platforms. All points
-// are whole numbers.
+// Package report writes the result of grading, either as a table for people or in the formats that
+// teaching platforms import. Points are always whole numbers.
 package report
 
 import (
@@ -16,27 +16,27 @@ import (
 
 // Report is the result of grading one submission.
 type Report struct {
-	Lab     string // e.g. "2A"
+	Lab     string // the ID of the lab, for example "2A"
 	Title   string
-	Student string // "" if not known
+	Student string // the student's ID, or "" if it is unknown
 	Took    time.Duration
 	Items   []Item
-	Notes   []string // for example, what was not graded
+	Notes   []string // remarks for the reader, for example about what was not graded
 }
 
-// Item is one line of the report.
+// Item is one graded line of a report, such as a test or a question.
 type Item struct {
-	Number string // e.g. "2A.3"
+	Number string // for example "2A.3"
 	Name   string
-	Points int
-	Max    int
-	Status string // passed, failed, todo, timeout, …
+	Points int    // the points earned
+	Max    int    // the points available
+	Status string // a key of texts.Statuses, such as "passed", "failed" or "todo"
 	Output string // why the item did not pass
-	Hidden bool   // students see it only after the due date
+	Hidden bool   // whether to hide the item from the student until after the due date
 	Tags   []string
 }
 
-// The parts of a lab. Each item has one as its tag.
+// These are the parts of a lab. Each item is tagged with the part that it belongs to.
 const (
 	Public   = "public"
 	Variant  = "variant"
@@ -45,19 +45,19 @@ const (
 	Question = "question"
 )
 
-// Parts lists the parts in the order of a report.
+// Parts lists the parts of a lab in the order in which they appear in a report.
 var Parts = []string{Public, Variant, Hidden, Mutant, Question}
 
-// Part returns the report with the items of one part only.
+// Part returns a copy of r that contains only the items of the given part.
 func (r Report) Part(part string) Report {
 	r.Items = slices.DeleteFunc(slices.Clone(r.Items), func(i Item) bool { return !slices.Contains(i.Tags, part) })
 	return r
 }
 
-// Passed reports whether the item has all its points.
+// Passed reports whether the item passed and earned all of its points.
 func (i Item) Passed() bool { return i.Points == i.Max && i.Status == "passed" }
 
-// Points is the sum of the points.
+// Points returns the total number of points earned.
 func (r Report) Points() (sum int) {
 	for _, i := range r.Items {
 		sum += i.Points
@@ -65,7 +65,7 @@ func (r Report) Points() (sum int) {
 	return sum
 }
 
-// Max is the highest possible sum.
+// Max returns the total number of points available.
 func (r Report) Max() (sum int) {
 	for _, i := range r.Items {
 		sum += i.Max
@@ -73,10 +73,10 @@ func (r Report) Max() (sum int) {
 	return sum
 }
 
-// Formats are the names that Write accepts.
+// Formats lists the names of the formats that [Write] accepts.
 var Formats = []string{"text", "gradescope", "junit", "csv", "classroom50"}
 
-// Write writes the report in the format of that name. Only "text" has a language.
+// Write writes r in the named format. The language applies only to the "text" format.
 func Write(w io.Writer, format string, r Report, in lang.Language) error {
 	switch format {
 	case "text":
@@ -93,15 +93,17 @@ func Write(w io.Writer, format string, r Report, in lang.Language) error {
 	return texts.Errorf(texts.NoFormat, format, strings.Join(Formats, ", "))
 }
 
-// Text is a table for people. Below it are the reason of the first test with each status, and all that is
-// wrong with the learner's own test.
+// Text writes r as a table for people to read. Below the table it prints the notes and explains the
+// failures. To keep that short, it explains only the first test with each status, and the mutants.
 func Text(w io.Writer, r Report, in lang.Language) error {
 	var b strings.Builder
 	fmt.Fprintf(&b, texts.Graded.In(in)+"\n\n", r.Lab, r.Title)
+
 	statusColumns := 0
 	for _, i := range r.Items {
 		statusColumns = max(statusColumns, lang.Width(status(i, in)))
 	}
+
 	var reasons []string
 	explained := map[string]bool{}
 	for _, i := range r.Items {
@@ -117,6 +119,7 @@ func Text(w io.Writer, r Report, in lang.Language) error {
 			reasons = append(reasons, i.Output)
 		}
 	}
+
 	fmt.Fprintf(&b, "\n"+texts.Points.In(in)+"\n", r.Points(), r.Max(), r.Took.Round(100*time.Millisecond))
 	for _, text := range slices.Concat(r.Notes, reasons) {
 		fmt.Fprintln(&b, texts.Page(Printable(text)))
@@ -127,7 +130,8 @@ func Text(w io.Writer, r Report, in lang.Language) error {
 
 var controls = regexp.MustCompile(`[^\PC\n\t]`)
 
-// Printable removes the characters with which a submission could give commands to a terminal.
+// Printable removes all control characters except newlines and tabs from text, so that a submission
+// cannot send escape sequences to the teacher's terminal.
 func Printable(text string) string { return controls.ReplaceAllString(text, "") }
 
 func status(i Item, in lang.Language) string { return texts.Statuses[i.Status].In(in) }

@@ -11,15 +11,15 @@ import (
 	"sync"
 )
 
-// events is the content of the JSON events of one run.
+// events summarizes the JSON events of one run.
 type events struct {
-	passed map[string]bool // tests and subtests
-	failed bool            // at least one of them failed
+	passed map[string]bool // the tests and subtests that passed
+	failed bool            // whether any test or subtest failed
 	output string
 }
 
-// test2json returns the command line of that tool. The go command takes longer to find it than most tests
-// take to run, so it is asked only once.
+// test2json returns the command line that runs the test2json tool. The result is cached because the go
+// command takes longer to locate the tool than most tests take to run.
 var test2json = sync.OnceValue(func() []string {
 	out, _ := exec.Command("go", "tool", "-n", "test2json").Output()
 	if tool, err := exec.LookPath(strings.TrimSpace(string(out))); err == nil {
@@ -37,6 +37,7 @@ func readEvents(ctx context.Context, raw []byte) (events, error) {
 	if err != nil {
 		return events{}, fmt.Errorf("runner: go tool test2json: %w", err)
 	}
+
 	read := events{passed: map[string]bool{}}
 	var text strings.Builder
 	decoder := json.NewDecoder(bytes.NewReader(out))
@@ -58,10 +59,10 @@ func readEvents(ctx context.Context, raw []byte) (events, error) {
 	return read, nil
 }
 
-// ofTesting matches the lines that package testing prints, including the log of a test.
+// testingLine matches the lines that package testing prints, including a test's log.
 var testingLine = regexp.MustCompile(`^(=== [A-Z]+ |--- [A-Z]+: |    |(PASS|FAIL)?$)`)
 
-// Printed returns the lines that the code under test has printed, up to a panic.
+// Printed returns the lines that the code under test printed itself, stopping at the first panic.
 func (r Result) Printed() (lines []string) {
 	for line := range strings.SplitSeq(r.Output, "\n") {
 		if strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ") {

@@ -14,14 +14,15 @@ import (
 	"insideetcd/labs/internal/sandbox"
 )
 
-// memoryLimit is how much memory a program may take, in bytes.
+// memoryLimit is the maximum amount of memory that a program may use, in bytes.
 const memoryLimit = 1 << 30
 
-// tooBigStatus is the exit status of a program that reached memoryLimit.
+// outOfMemoryExit is the exit status of a program that exceeded memoryLimit.
 const outOfMemoryExit = 97
 
-// memorySource is added to a program, so that it ends before it fills the memory of the machine. Limits of
-// the operating system would need other code for Linux, macOS and Windows, and Go reserves more than it uses.
+// memorySource is a file that is compiled into each program to make it exit before it exhausts the
+// machine's memory. An operating system limit would need separate code for Linux, macOS and Windows,
+// and would be imprecise, because Go reserves more memory than it uses.
 const memorySource = `package main
 
 import (
@@ -42,9 +43,10 @@ func init() {
 }
 `
 
-// RunProgram builds a command and runs it in the tree of o, with limits for time, output and memory. The
-// first word of the command is its folder, as in `go run ./folder -flag`. Variables are added to the
-// environment. The output has what the program prints and what it reports as an error, in their order.
+// RunProgram builds a program from the tree of o and runs it with limits on time, output and memory.
+// The command is written as it would be after `go run`, so its first element is the directory of the
+// main package. The variables are added to the environment. The result's Output holds standard output
+// and standard error, interleaved. Compiler errors are returned as a [*BuildError].
 func RunProgram(
 	ctx context.Context, o *overlay.Overlay, command []string, limits Limits, variables ...string,
 ) (Result, error) {
@@ -53,6 +55,7 @@ func RunProgram(
 		return Result{}, fmt.Errorf("runner: %w", err)
 	}
 	defer os.RemoveAll(scratch)
+
 	folder := filepath.ToSlash(filepath.Clean(command[0]))
 	program := filepath.Join(scratch, "program.exe")
 	o = o.Clone()
@@ -73,9 +76,11 @@ func RunProgram(
 	// scratch. Windows uses TMP instead of TMPDIR.
 	cmd.Env = slices.Concat(os.Environ(), variables, []string{"TMPDIR=" + scratch, "TMP=" + scratch})
 	cmd.WaitDelay = time.Second
+
 	start := time.Now()
 	err = cmd.Run()
 	result := Result{Status: Passed, Output: output.kept.String(), Elapsed: time.Since(start)}
+
 	exit, exited := errors.AsType[*exec.ExitError](err)
 	switch {
 	case ctx.Err() != nil:

@@ -13,13 +13,15 @@ import (
 	"insideetcd/labs/internal/overlay"
 )
 
-// proofSource is added to a package of tests. Code under test could print the output of a passed test and
-// end the process. But then m.Run does not return, and the proof is missing. The code cannot print it either:
-// it depends on a secret that only this binary contains. It also depends on the arguments, because the code
-// could change them so that no test runs.
+// proofSource is a file that is added to a test package to prove that its tests really ran.
 //
-// After the proof the same process runs the canary, a test that cannot pass. Code that has made every test
-// pass has made this one pass, too.
+// The code under test could print the output of a passing test and then exit. In that case m.Run never
+// returns, and the line that TestMain prints afterward, the proof, is missing. The code cannot forge
+// that line, because it is a hash of a secret that only this binary contains. The hash also covers the
+// command-line arguments, which the code could otherwise change so that no test runs.
+//
+// After printing the proof, the process runs the canary, a test that always fails. If the code has
+// found a way to make every test pass, the canary passes too and gives it away.
 const proofSource = `package %s
 
 import (
@@ -51,16 +53,20 @@ func proof(secret string, arguments []string) []byte {
 	return fmt.Appendf(nil, "%x\n", sha256.Sum256(fmt.Appendf(nil, "%q%s", arguments, secret)))
 }
 
-// oneThread lets goroutines take turns, and only at calls. Otherwise a data race could pair the type of one
-// value with the data of another. With that, code without any import can read the secret and write anywhere.
+// oneThread holds the environment variables that make goroutines run one at a time and switch only at
+// function calls. Otherwise a data race on an interface value could pair the type of one value with
+// the data of another. That would let code read the secret and write to any address, without even
+// importing package unsafe.
 var oneThread = []string{"GOMAXPROCS=1", "GODEBUG=asyncpreemptoff=1"}
 
-// addProof adds proofSource to the tests. The name of its file gives the canary a random position among them.
+// addProof adds proofSource to the test package. The file gets a random name, so that the canary has
+// an unpredictable position in the list of tests.
 func (b *Binary) addProof(o *overlay.Overlay) error {
 	name, err := testPackage(o, b.pkg)
 	if err != nil {
 		return err
 	}
+
 	b.secret = rand.Text()
 	b.canary = "Test" + rand.Text()
 	file := b.pkg + "/" + strings.ToLower(rand.Text()) + "_test.go"
@@ -68,13 +74,14 @@ func (b *Binary) addProof(o *overlay.Overlay) error {
 	return nil
 }
 
-// testPackage returns the package name in the first test file of a folder.
+// testPackage returns the package name that the first test file in the directory pkg declares.
 func testPackage(o *overlay.Overlay, pkg string) (string, error) {
 	folder := filepath.Join(o.Root, filepath.FromSlash(pkg))
 	entries, err := os.ReadDir(folder)
 	if err != nil {
 		return "", fmt.Errorf("runner: %w", err)
 	}
+
 	for _, entry := range entries {
 		if !strings.HasSuffix(entry.Name(), "_test.go") {
 			continue

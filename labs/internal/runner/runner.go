@@ -1,15 +1,17 @@
-// Package runner runs each test in its own process and returns the result.
+// Package runner builds a package's tests and runs each of them in a process of its own.
 //
-// Code under test is not trusted: it may panic, end the process, print the output of a passed test, run
-// forever, or fill the disk. So each test runs alone, with limits for time and output. It has passed only if
+// The code under test is not trusted. It may panic, exit, imitate the output of a passing test, loop
+// forever, or print without end. Each test therefore runs alone, with limits on time and output, and
+// counts as passed only if all of the following are true:
 //
-//  1. the JSON events of the test binary (`go tool test2json`) say that this test passed and none failed,
-//  2. the process ended by itself with status 0, and
-//  3. the process printed the proof, if Options.Proof is set: a number that the binary
-//     prints only after the tests have returned. After it, a test that cannot pass must fail.
+//  1. The test binary's JSON events (see `go tool test2json`) show that this test passed and that no
+//     test failed.
+//  2. The process exited on its own with status 0.
+//  3. If [Options.Proof] is set, the process printed a secret number, the proof, which the binary
+//     prints only after the tests have returned. It must then also fail a test that always fails.
 //
-// Read runner.go first, then events.go for 1 and proof.go for 3. tools.go builds the programs that tests start,
-// and program.go runs a program instead of a test.
+// Start reading with runner.go, then see events.go for the first condition and proof.go for the third.
+// tools.go builds the programs that some tests start, and program.go runs a program instead of a test.
 package runner
 
 import (
@@ -31,10 +33,10 @@ import (
 	"insideetcd/labs/internal/sandbox"
 )
 
-// Status is the result of one test.
+// Status is the outcome of running one test or program.
 type Status string
 
-// The statuses of a test.
+// These are the possible outcomes of a run.
 const (
 	Passed        Status = "passed"
 	Failed        Status = "failed"   // an assertion failed, or the code panicked
@@ -46,29 +48,30 @@ const (
 	Tampered      Status = "tampered" // it passed, but so did a test that always fails
 )
 
-// TodoMark begins the panic message of an emptied function. The ID of the task follows.
+// TodoMark is the prefix of the panic message in a function that the student has yet to write. It is
+// followed by the ID of the task.
 const TodoMark = "todo: task "
 
 var todoLine = regexp.MustCompile(regexp.QuoteMeta(TodoMark) + `([\w.]*\w)`)
 
-// outOfMemory matches the last words of the Go runtime.
+// outOfMemoryLine matches what the Go runtime prints when it cannot get more memory.
 var outOfMemoryLine = regexp.MustCompile(`(?m)^fatal error: .*(out of memory|cannot allocate memory)`)
 
-// Result is one run of one test.
+// Result describes one run of a test or program.
 type Result struct {
 	Status  Status
-	Task    string // if Todo: the task of the emptied function
+	Task    string // if Status is Todo, the ID of the task that is not written yet
 	Output  string
 	Elapsed time.Duration
 }
 
-// Limits of one run. Zero means the default.
+// Limits restricts the resources of one run. A zero field selects the default.
 type Limits struct {
-	Time   time.Duration // default 10 s; 3 minutes in real time
-	Output int           // bytes, default 1 MiB
+	Time   time.Duration // the default is 10 seconds, or 3 minutes if the tests run in real time
+	Output int           // in bytes; the default is 1 MiB
 }
 
-// TimeLimit returns the default of Limits.Time.
+// TimeLimit returns the default time limit for the binary's tests.
 func (b *Binary) TimeLimit() time.Duration {
 	if b.RealTime() {
 		return 3 * time.Minute
@@ -80,44 +83,56 @@ func (l Limits) orDefault() Limits {
 	return Limits{Time: cmp.Or(l.Time, 10*time.Second), Output: cmp.Or(l.Output, 1<<20)}
 }
 
-// BuildError has the output of the compiler.
+// BuildError reports that the code does not compile. Output holds the compiler's messages.
 type BuildError struct{ Output string }
 
-// Error includes all of the output.
+// Error returns a message that includes all of the compiler's output.
 func (e *BuildError) Error() string { return "does not compile:\n" + strings.TrimSpace(e.Output) }
 
-// Binary is the built tests of one package.
+// Binary is the compiled test binary of one package.
 type Binary struct {
-	path    string
-	root    string // of the tree
-	folder  string // of the package; tests run there
-	pkg     string // import path from the module's root, with slashes
-	secret  string // "" without Options.Proof
-	canary  string // see proofSource
-	scratch string
-	in      lang.Language
-	tools   sandbox.Companions // see toolsFile
+	path    string             // the executable
+	root    string             // the root of the source tree
+	folder  string             // the package's directory, in which the tests run
+	pkg     string             // the same directory, slash-separated and relative to root
+	secret  string             // empty unless Options.Proof was set; see proofSource
+	canary  string             // the name of the test that always fails; see proofSource
+	scratch string             // a temporary directory that Close removes
+	in      lang.Language      // the language in which the tests explain failures
+	tools   sandbox.Companions // the programs listed in toolsFile
 	sandbox sandbox.Level
 }
 
-// Options of a build.
+// Options configures [Build].
 type Options struct {
-	Race    bool
-	Proof   bool          // see the package comment; the package must not have a TestMain
-	In      lang.Language // of the tests' environment
-	Keep    string        // a folder in which the binary stays, so that unchanged code is not linked again
-	Sandbox sandbox.Level // of the build, and of Run
+	// Race enables the race detector.
+	Race bool
+
+	// Proof makes the binary prove that its tests really ran, as described in the package comment.
+	// The package must not have a TestMain of its own.
+	Proof bool
+
+	// In is the language in which the tests explain their failures.
+	In lang.Language
+
+	// Keep, if set, is a directory in which the binary is kept after Close, so that the next build
+	// does not have to link unchanged code again.
+	Keep string
+
+	// Sandbox restricts both the build and [Binary.Run].
+	Sandbox sandbox.Level
 }
 
-// Build compiles the tests of pkg, a folder relative to the root of o. Close removes the binary. Errors of
-// the compiler are returned as a *BuildError.
+// Build compiles the tests in pkg, a directory relative to the root of o. Compiler errors are returned
+// as a [*BuildError]. The caller must close the Binary.
 func Build(ctx context.Context, o *overlay.Overlay, pkg string, opts Options) (*Binary, error) {
 	scratch, err := os.MkdirTemp("", "labs-")
 	if err != nil {
 		return nil, fmt.Errorf("runner: %w", err)
 	}
+
 	b := &Binary{
-		path:    filepath.Join(cmp.Or(opts.Keep, scratch), "tests.exe"), // Windows runs no other ending
+		path:    filepath.Join(cmp.Or(opts.Keep, scratch), "tests.exe"), // Windows requires the extension
 		root:    o.Root,
 		folder:  filepath.Join(o.Root, filepath.FromSlash(pkg)),
 		pkg:     pkg,
@@ -139,7 +154,8 @@ func (b *Binary) build(ctx context.Context, o *overlay.Overlay, opts Options) er
 			return err
 		}
 	}
-	// go vet and the information for debuggers would only take time.
+
+	// Running go vet and writing debug information would only slow down the build.
 	arguments := []string{"test", "-c", "-vet=off", "-ldflags=-s -w", "-o", b.path}
 	if opts.Race {
 		arguments = append(arguments, "-race")
@@ -147,13 +163,15 @@ func (b *Binary) build(ctx context.Context, o *overlay.Overlay, opts Options) er
 	if err := compile(ctx, b.sandbox, o, b.scratch, b.pkg, arguments...); err != nil {
 		return err
 	}
+
 	if _, err := os.Stat(b.path); err != nil {
 		return &BuildError{Output: fmt.Sprintf("./%s has no tests", b.pkg)}
 	}
 	return b.addTools(ctx)
 }
 
-// compile runs a go command that builds pkg with the overlay, whose files it writes into scratch.
+// compile runs the go command with the given arguments on pkg, using the overlay o. It writes the
+// overlay's files to the directory scratch.
 func compile(
 	ctx context.Context, level sandbox.Level, o *overlay.Overlay, scratch, pkg string, arguments ...string,
 ) error {
@@ -161,6 +179,7 @@ func compile(
 	if err != nil {
 		return err
 	}
+
 	cmd := level.Go(ctx, slices.Concat(arguments, overlayFlags, []string{"./" + pkg})...)
 	cmd.Dir = o.Root
 	out, err := cmd.CombinedOutput()
@@ -177,22 +196,24 @@ func compile(
 	return nil
 }
 
-// Close removes the binary, unless it is to be kept.
+// Close removes the binary's temporary files, and the binary itself unless [Options.Keep] was set.
 func (b *Binary) Close() { os.RemoveAll(b.scratch) }
 
-// generated configures tests with generated histories (package rapid): always the same seed, no files about
-// failures, and little time to shrink a failure.
+// rapidVariables configures property-based tests (package rapid) to use a fixed seed, to write no
+// files about failures, and to spend little time on shrinking a failure.
 var rapidVariables = []string{"RAPID_SEED=1", "RAPID_NOFAILFILE=true", "RAPID_SHRINKTIME=2s"}
 
-// noSkips asks for the long tests too (testenv.Long): a test that skips itself has not passed.
+// noSkips enables the long tests (see testenv.Long), because a skipped test does not count as passed.
 const noSkips = "INSIDEETCD_ALL=1"
 
-// Run runs one test or subtest. The flags are added to those of the binary.
+// Run runs one test or subtest, passing any extra flags to the binary. A test that does not pass is
+// reported in the result. Run returns an error only if ctx is done or the test could not be run.
 func (b *Binary) Run(ctx context.Context, test string, limits Limits, flags ...string) (Result, error) {
 	limits.Time = cmp.Or(limits.Time, b.TimeLimit())
 	limits = limits.orDefault()
 	inner, cancel := context.WithTimeout(ctx, limits.Time)
 	defer cancel()
+
 	output := &limitedBuffer{limit: limits.Output, full: cancel}
 	arguments := []string{"-test.run=" + pattern(test), "-test.v=test2json", "-test.paniconexit0", "-test.count=1"}
 	arguments = append(arguments, flags...)
@@ -212,14 +233,18 @@ func (b *Binary) Run(ctx context.Context, test string, limits Limits, flags ...s
 	if runErr != nil && !exited && !errors.Is(runErr, exec.ErrWaitDelay) && !late {
 		return result, fmt.Errorf("runner: %w", runErr)
 	}
+
 	printed, afterProof, proven := bytes.Cut(output.kept.Bytes(), proof(b.secret, arguments))
 	events, err := readEvents(ctx, printed)
 	if err != nil {
 		return result, err
 	}
-	// A panic names files by their paths in the tree at root. A learner's files are elsewhere, so only the
-	// relative paths are right.
+
+	// Stack traces show absolute paths under b.root, but the student's files are in the workspace.
+	// Relative paths are correct in both trees.
 	result.Output = strings.ReplaceAll(events.output, filepath.ToSlash(b.root)+"/", "")
+
+	// Apply the conditions from the package comment.
 	switch {
 	case output.overflow:
 		result.Status = TooMuchOutput
@@ -239,7 +264,7 @@ func (b *Binary) Run(ctx context.Context, test string, limits Limits, flags ...s
 	return result.orTodo(), nil
 }
 
-// orTodo gives a run the status Todo if it has come to an emptied function, and has not passed.
+// variables returns the environment variables that Run adds for a test.
 func (b *Binary) variables() []string {
 	variables := append([]string{"LC_ALL=" + b.in.String(), noSkips}, rapidVariables...)
 	if b.secret != "" {
@@ -262,7 +287,7 @@ func (r Result) orTodo() Result {
 	return r
 }
 
-// judge applies the rules of the package comment.
+// pattern returns a -test.run expression that matches exactly one test or subtest.
 func pattern(test string) string {
 	parts := strings.Split(test, "/")
 	for i, part := range parts {
@@ -271,8 +296,9 @@ func pattern(test string) string {
 	return strings.Join(parts, "/")
 }
 
-// limitedBuffer keeps the first limit bytes and calls full once when there are more. It does not embed
-// bytes.Buffer: io.Copy would use its ReadFrom, which has no limit.
+// limitedBuffer is a writer that keeps the first limit bytes and discards the rest. It calls full
+// once, when the limit is first exceeded. It must not embed bytes.Buffer, because io.Copy would then
+// use the buffer's ReadFrom method and bypass the limit.
 type limitedBuffer struct {
 	kept     bytes.Buffer
 	limit    int
@@ -292,10 +318,12 @@ func (l *limitedBuffer) Write(p []byte) (int, error) {
 	return l.kept.Write(p)
 }
 
-// Repeat runs all tests several times in one process, in random order, with -short.
+// Repeat runs all tests the given number of times in a single process, in random order and in -short
+// mode, with GOMAXPROCS set to threads. It returns the overall status and the output.
 func (b *Binary) Repeat(ctx context.Context, times, threads int, limit time.Duration) (Status, string, error) {
 	inner, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
+
 	output := &limitedBuffer{limit: 1 << 20, full: cancel}
 	cmd := exec.CommandContext(inner, b.path, "-test.short", "-test.shuffle=on",
 		fmt.Sprintf("-test.count=%d", times), fmt.Sprintf("-test.timeout=%s", limit))
@@ -303,6 +331,7 @@ func (b *Binary) Repeat(ctx context.Context, times, threads int, limit time.Dura
 	cmd.Stdout, cmd.Stderr = output, output
 	cmd.Env = append(os.Environ(), noSkips, fmt.Sprintf("GOMAXPROCS=%d", threads))
 	cmd.WaitDelay = time.Second
+
 	err := cmd.Run()
 	switch {
 	case ctx.Err() != nil:

@@ -14,13 +14,15 @@ import (
 	"insideetcd/labs/internal/sandbox"
 )
 
-// toolsFile lists the programs that the tests of its package start; go.mod declares them as tools. They are
-// built beforehand and without the overlay, because a graded test cannot run the go command.
+// toolsFile is the name of an optional file that lists the programs that a package's tests start. Each
+// must be declared as a tool in go.mod. They are built in advance, without the overlay, because a
+// graded test cannot run the go command.
 const toolsFile = "tools.txt"
 
-// RealTime reports whether the tests start other programs, and so cannot use virtual time.
+// RealTime reports whether the tests start other programs, and therefore cannot use virtual time.
 func (b *Binary) RealTime() bool { return len(b.tools) > 0 }
 
+// addTools builds the programs listed in the package's toolsFile, if it has one.
 func (b *Binary) addTools(ctx context.Context) error {
 	list, err := os.ReadFile(filepath.Join(b.folder, toolsFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -40,7 +42,9 @@ func (b *Binary) addTools(ctx context.Context) error {
 	return nil
 }
 
-// Tool is called by a test. It returns the command of a program of toolsFile, which it builds under `go test`.
+// Tool returns the command line that starts one of the programs listed in tools.txt. It is meant to be
+// called from a test. If the test was started by go test instead of [Binary.Run], the program has not
+// been built yet, and Tool builds it.
 func Tool(ctx context.Context, name string) ([]string, error) {
 	if command, ok := sandbox.Companion(name); ok {
 		return command, nil
@@ -49,15 +53,18 @@ func Tool(ctx context.Context, name string) ([]string, error) {
 	return []string{path}, err
 }
 
-// builtTools has the results of buildTool by folder and name: even to find nothing changed takes half a second.
+// builtTools caches the results of buildTool by directory and name, because the go command takes half a
+// second even if nothing has changed.
 var builtTools sync.Map
 
-// buildTool returns a path in the cache of the go command, so unchanged code is linked only once.
+// buildTool builds the named tool of the module in dir. It returns the path of the executable in the
+// go command's build cache, so unchanged code is linked only once.
 func buildTool(ctx context.Context, dir, name string) (string, error) {
 	key := [2]string{dir, name}
 	if path, ok := builtTools.Load(key); ok {
 		return path.(string), nil
 	}
+
 	var stderr strings.Builder
 	cmd := exec.CommandContext(ctx, "go", "tool", "-n", name)
 	cmd.Dir = dir
@@ -66,6 +73,7 @@ func buildTool(ctx context.Context, dir, name string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("runner: go tool %s: %w\n%s", name, err, &stderr)
 	}
+
 	path := strings.TrimSpace(string(out))
 	builtTools.Store(key, path)
 	return path, nil

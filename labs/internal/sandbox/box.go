@@ -8,7 +8,9 @@ import (
 	"strings"
 )
 
-// Box is what a node of the track sees, or its compiler: the system's libraries, and some folders. A node can write nowhere.
+// Box describes the sandbox for a node that a student wrote for "Build your own etcd" (labs/own), or
+// for the compiler that builds it. At level Full, the program sees only the system's libraries and the
+// directories listed here.
 type Box struct {
 	Dir      string   // the working directory; a sandboxed node starts in / instead
 	ReadOnly []string // the directories that the program can read
@@ -17,9 +19,11 @@ type Box struct {
 	Compiler bool     // whether it is a compiler, which may start processes and gets more memory
 }
 
+// nobody is the user and group ID that sandboxed programs run as if the grader is root.
 const nobody = 65534
 
-// Lend lets programs at this level use a folder. All users must be able to reach it.
+// Lend makes dir usable by programs that run at level l, by changing its owner if they run as a
+// different user. The parent directories must be accessible to all users.
 func (l Level) Lend(dir string) error {
 	if !l.restricts() || os.Geteuid() != 0 {
 		return nil
@@ -27,7 +31,8 @@ func (l Level) Lend(dir string) error {
 	return os.Chown(dir, nobody, nobody)
 }
 
-// Command returns a command that runs in a box. The caller closes its ExtraFiles after the start.
+// Command returns a command that runs inside the box b at level l. The caller must close the command's
+// ExtraFiles after starting it.
 func (l Level) Command(ctx context.Context, b Box, command []string) (*exec.Cmd, error) {
 	if !l.restricts() {
 		cmd := exec.CommandContext(ctx, command[0], command[1:]...)
@@ -38,6 +43,7 @@ func (l Level) Command(ctx context.Context, b Box, command []string) (*exec.Cmd,
 	if _, err := l.commandLine(); err != nil { // only checks that the level is usable
 		return nil, err
 	}
+
 	var line []string
 	if os.Geteuid() == 0 {
 		line = strings.Fields(dropRoot)
@@ -51,6 +57,7 @@ func (l Level) Command(ctx context.Context, b Box, command []string) (*exec.Cmd,
 		limits = "/" + limits // bwrap mounts prlimit in the root directory
 	}
 	line = slices.Concat(line, strings.Fields(limits), command)
+
 	cmd := exec.CommandContext(ctx, line[0], line[1:]...)
 	cmd.Env = slices.Concat(environment, b.Env)
 	cmd.Dir = "/"
@@ -60,11 +67,14 @@ func (l Level) Command(ctx context.Context, b Box, command []string) (*exec.Cmd,
 	if l != Full || b.Compiler {
 		return cmd, nil
 	}
+
 	filter, err := openFilter(true)
 	cmd.ExtraFiles = []*os.File{filter}
 	return cmd, err
 }
 
+// isolate returns the bwrap command line for the box. A node's system call filter is passed as file
+// descriptor 3.
 func (b Box) isolate() []string {
 	line := strings.Fields(namespaces)
 	for _, dir := range b.ReadOnly {

@@ -7,24 +7,34 @@ import (
 	"strings"
 )
 
-// Companions are the paths of trusted programs that a program may start, such as etcd. They run in its sandbox.
-// Files and network stay hidden, but the program can then start processes: a filter cannot tell which.
+// Companions lists the paths of trusted programs, such as etcd, that a sandboxed program may start.
+// They run inside the same sandbox, so the host's files and network stay hidden. However, a system
+// call filter cannot tell which executable is being started, so a program that has companions is
+// able to start any process.
 type Companions []string
 
 const (
-	firstCompanion    = 5 // descriptor
+	// firstCompanion is the file descriptor by which the first companion's executable is passed.
+	firstCompanion = 5
+
+	// companionVariable, followed by a companion's name, is the environment variable that holds its
+	// command line, with one argument per line.
 	companionVariable = "LABS_COMPANION_"
 
-	// etcd reserves 10 GiB of addresses for each open database, and defragmentation opens a second one. The
-	// program's own limit becomes a soft one, which prlimit raises for a companion.
+	// companionAddresses limits a companion's address space to 64 GiB. etcd reserves 10 GiB for each
+	// open database, and defragmentation opens a second one. To allow this, the sandboxed program's
+	// own limit becomes a soft limit, which prlimit raises when it starts a companion.
 	companionAddresses = "68719476736"
 )
 
-// widen changes the command line of a sandbox. Three members need 384 MB for their logs.
+// widen relaxes the sandbox described by a command line so that the companions can run in it. It drops
+// the system call filter, mounts the executables, and raises the limits. For example, three etcd
+// members need 384 MB in /tmp for their logs.
 func (c Companions) widen(line string) string {
 	if len(c) == 0 {
 		return line
 	}
+
 	binds := ""
 	for i := range c {
 		binds += fmt.Sprintf(" --perms 0111 --ro-bind-data %d /%[1]d", firstCompanion+i)
@@ -37,7 +47,8 @@ func (c Companions) widen(line string) string {
 	).Replace(line)
 }
 
-// variables tell a program at this level how to start its companions.
+// variables returns the environment variables from which a program at level l learns how to start its
+// companions.
 func (c Companions) variables(l Level) (all []string) {
 	for i, path := range c {
 		command := path
@@ -53,7 +64,8 @@ func (c Companions) variables(l Level) (all []string) {
 	return all
 }
 
-// Companion returns the command that starts a companion of this process.
+// Companion returns the command line with which this process can start the named companion. It reports
+// false if the process was not given such a companion.
 func Companion(name string) (command []string, ok bool) {
 	lines, ok := os.LookupEnv(companionVariable + name)
 	return strings.Split(lines, "\n"), ok

@@ -10,10 +10,12 @@ import (
 	"golang.org/x/net/bpf"
 )
 
-// The limit of memory is per process, and the limit of processes also counts threads, which Go needs. So a
-// filter of system calls (seccomp) allows new threads, and refuses new processes.
+// The memory limit applies to each process separately, so a program could get around it by starting
+// more processes. The limit on processes cannot prevent that, because it also counts threads, which Go
+// needs. The sandbox therefore installs a system call filter (seccomp) that allows new threads but
+// refuses new processes.
 
-// A system has the numbers by which Linux knows a processor and its calls.
+// A system holds the numbers by which Linux identifies one architecture and its system calls.
 type system struct {
 	arch    uint32   // the AUDIT_ARCH constant
 	clone   uint32   // clone, which creates both threads and processes
@@ -26,8 +28,11 @@ var systems = map[string]system{
 	"linux/arm64": {arch: 0xc00000b7, clone: 220, reserve: []uint32{47, 279, 194}},
 }
 
+// filter returns a BPF program that refuses the given system calls, as well as any clone call that
+// would create a process. The first rule that matches decides.
 func (s system) filter(refused []uint32) []bpf.Instruction {
 	const (
+		// These are offsets in struct seccomp_data.
 		call  = 0
 		arch  = 4
 		flags = 16 // the first argument
@@ -41,11 +46,15 @@ func (s system) filter(refused []uint32) []bpf.Instruction {
 		allow  = 0x7fff0000   // SECCOMP_RET_ALLOW
 		refuse = 0x50000 | 38 // SECCOMP_RET_ERRNO with ENOSYS
 	)
+
 	var program []bpf.Instruction
 	rule := func(offset uint32, is bpf.JumpTest, value, verdict uint32) {
-		program = append(program, bpf.LoadAbsolute{Off: offset, Size: 4},
-			bpf.JumpIf{Cond: is, Val: value, SkipFalse: 1}, bpf.RetConstant{Val: verdict})
+		program = append(program,
+			bpf.LoadAbsolute{Off: offset, Size: 4},
+			bpf.JumpIf{Cond: is, Val: value, SkipFalse: 1},
+			bpf.RetConstant{Val: verdict})
 	}
+
 	rule(arch, bpf.JumpNotEqual, s.arch, refuse)
 	rule(call, bpf.JumpBitsSet, x32, refuse)
 	rule(call, bpf.JumpEqual, clone3, refuse)
@@ -57,13 +66,16 @@ func (s system) filter(refused []uint32) []bpf.Instruction {
 	return append(program, bpf.RetConstant{Val: refuse})
 }
 
-// openFilter returns a pipe from which bwrap can read the filter. A lab's log needs fallocate, a node does not.
+// openFilter returns a pipe from which bwrap can read the system call filter. The filter for a
+// student's node (see [Box]) also refuses the calls that reserve space. The one for a lab's tests
+// cannot, because the write-ahead log needs fallocate.
 func openFilter(forNode bool) (*os.File, error) {
 	name := runtime.GOOS + "/" + runtime.GOARCH
 	s, ok := systems[name]
 	if !ok {
 		return nil, fmt.Errorf("there is no system call filter for %s", name)
 	}
+
 	refused := s.forks
 	if forNode {
 		refused = slices.Concat(s.forks, s.reserve)
@@ -72,6 +84,7 @@ func openFilter(forNode bool) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r, w, err := os.Pipe()
 	if err != nil {
 		return nil, err

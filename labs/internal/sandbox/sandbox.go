@@ -1,6 +1,8 @@
-// Package sandbox runs a program that is not trusted, on Linux. Three tools do the work, and each starts the
-// next: setpriv gives up the rights of root, bwrap (bubblewrap) hides files, processes and network, and prlimit
-// sets the limits.
+// Package sandbox runs untrusted programs on Linux.
+//
+// It uses a chain of three tools, each of which starts the next. First setpriv drops root privileges.
+// Then bwrap (bubblewrap) hides the host's files, processes and network, and installs a system call
+// filter. Finally prlimit sets resource limits and starts the program.
 package sandbox
 
 import (
@@ -15,27 +17,33 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// Level says how much a program is restricted.
+// Level specifies how strongly a program is restricted.
 type Level string
 
-// The levels.
 const (
-	Trusted Level = ""     // the user's own code needs no sandbox
-	None    Level = "none" // the user has decided to do without
-	User    Level = "user" // limits, and a user without rights: for root in a container that forbids namespaces
-	Full    Level = "full"
+	// Trusted runs the user's own code, which needs no sandbox.
+	Trusted Level = ""
+
+	// None runs someone else's code without a sandbox, at the user's explicit request.
+	None Level = "none"
+
+	// User applies the resource limits and switches to an unprivileged user, but hides nothing. It is
+	// meant for a grader that runs as root in a container that forbids namespaces.
+	User Level = "user"
+
+	// Full applies the resource limits and isolates the program from the host.
+	Full Level = "full"
 )
 
 const (
-	// Linux does not apply the limit of threads to root.
+	// dropRoot switches to the user nobody. Linux does not enforce the limit on threads for root.
 	dropRoot = "setpriv --reuid=65534 --regid=65534 --clear-groups --no-new-privs"
 
-	// The limit is on addresses, of which Go reserves about half without using them. A limit on data would
-	// not stop one huge allocation, because Go maps it into what it has reserved.
+	// limitAddresses limits memory by way of the address space, about half of which Go reserves
+	// without using it. A limit on the data segment would not stop a single huge allocation, because
+	// Go maps that into space that it has already reserved.
 	limitAddresses = "--as=2684354560"
 
-	// The program sees the system's libraries and an empty /tmp. It comes as descriptor 3, and cannot read
-	// itself. Descriptor 4 is the filter of system calls.
 	limitThreads  = "--nproc=128"
 	limitProgram  = limitAddresses + " " + limitThreads + " --nofile=256 --fsize=67108864 --cpu=120 --core=0"
 	limitCompiler = "prlimit --as=4294967296 --fsize=268435456 --cpu=120 --core=0"
@@ -45,6 +53,10 @@ const (
 		--ro-bind-try /lib /lib --ro-bind-try /lib64 /lib64
 		--ro-bind-try /usr/lib /usr/lib --ro-bind-try /usr/lib64 /usr/lib64
 		--ro-bind /usr/bin/prlimit /prlimit --dev-bind /dev/null /dev/null `
+
+	// isolate is the full bwrap command line for a test binary, which also gets an empty /tmp. The
+	// binary is passed as file descriptor 3 and mounted execute-only, so that it cannot read secrets
+	// from its own file. The system call filter is passed as file descriptor 4.
 	isolate = namespaces + noProcesses + `
 		--perms 0111 --ro-bind-data 3 /program
 		` + limitTmp + ` --tmpfs /tmp --chdir /tmp --remount-ro /`
@@ -52,17 +64,20 @@ const (
 	limitTmp    = "--size 67108864"
 )
 
-// environment replaces that of the grader, which may have secrets. With more threads, or an arena of the C
-// library for each, the limits would depend on the number of cores.
+// environment replaces the grader's environment, which may contain secrets. It also fixes the number
+// of threads and of malloc arenas, since otherwise a program's use of its limits would depend on the
+// number of cores.
 var environment = []string{"PATH=/usr/local/bin:/usr/bin:/bin", "GOMAXPROCS=2", "MALLOC_ARENA_MAX=1"}
 
 func (l Level) restricts() bool { return l != Trusted && l != None }
 
-// Check returns an error that says what to do, if this machine cannot run a program at this level.
+// Check verifies that this machine can run programs at level l. If it cannot, the error explains what
+// the user can do about it.
 func (l Level) Check(ctx context.Context) error {
 	if !l.restricts() {
 		return nil
 	}
+
 	var stderr strings.Builder
 	cmd := exec.CommandContext(ctx, "prlimit", "--version")
 	cmd.Stderr = &stderr
@@ -72,12 +87,13 @@ func (l Level) Check(ctx context.Context) error {
 	return nil
 }
 
-// Run is cmd.Run at this level. The variables are added to the environment.
+// Run is like cmd.Run, but restricts the program to level l and adds the given variables to its
+// environment. It modifies cmd.
 func (l Level) Run(cmd *exec.Cmd, variables ...string) error {
 	return l.RunWith(nil, cmd, variables...)
 }
 
-// RunWith is Run for a program that may have companions.
+// RunWith is like [Level.Run], but also allows the program to start the given companions.
 func (l Level) RunWith(companions Companions, cmd *exec.Cmd, variables ...string) error {
 	variables = append(companions.variables(l), variables...)
 	if !l.restricts() || cmd.Err != nil {
@@ -88,7 +104,9 @@ func (l Level) RunWith(companions Companions, cmd *exec.Cmd, variables ...string
 	if err != nil {
 		return err
 	}
-	program, err := os.Open(cmd.Path) // another user could not reach it by its path
+
+	// Pass the executables as open files, because the sandbox's user may have no access to their paths.
+	program, err := os.Open(cmd.Path)
 	if err != nil {
 		return err
 	}
@@ -107,6 +125,7 @@ func (l Level) RunWith(companions Companions, cmd *exec.Cmd, variables ...string
 		defer companion.Close()
 		cmd.ExtraFiles = append(cmd.ExtraFiles, companion)
 	}
+
 	cmd.Args = append(strings.Fields(companions.widen(line)), cmd.Args[1:]...)
 	cmd.Path, cmd.Err = exec.LookPath(cmd.Args[0])
 	cmd.Dir = "/"
@@ -114,7 +133,8 @@ func (l Level) RunWith(companions Companions, cmd *exec.Cmd, variables ...string
 	return cmd.Run()
 }
 
-// tools returns the command line that starts the program.
+// commandLine returns the command line that runs the program in file descriptor 3 at level l. It
+// returns an error if l is unknown or not available to the current user.
 func (l Level) commandLine() (string, error) {
 	full := isolate + " /prlimit " + limitProgram + " /program"
 	root := os.Geteuid() == 0
@@ -131,8 +151,9 @@ func (l Level) commandLine() (string, error) {
 	return "", fmt.Errorf("the levels are %s, %s and %s", Full, User, None)
 }
 
-// Go returns a go command. The compiler runs no submitted code, so it is not isolated. But it needs limits:
-// a few lines can declare gigabytes.
+// Go returns a command that runs the go tool with the given arguments. The compiler does not execute
+// submitted code, so it is not isolated. It does get resource limits, because a few lines of source
+// code can declare gigabytes of data.
 func (l Level) Go(ctx context.Context, arguments ...string) *exec.Cmd {
 	command := append([]string{"go"}, arguments...)
 	if l.restricts() {

@@ -1,5 +1,5 @@
-// Package servers lets the labs of chapter 2 drive one server of ch02-raft/paper by hand, message by message
-// and tick by tick.
+// Package servers lets the labs of chapter 2 drive a single Raft server (ch02-raft/paper) by hand, one
+// message or tick at a time.
 package servers
 
 import (
@@ -20,33 +20,34 @@ var ruleInvariants = explain.Rule(lang.Text{
 	ZH: "Server型別上方列出的不變量（ch02-raft/paper/server.go）",
 })
 
-// Shortest is the shortest election timeout, in ticks.
+// Shortest is the shortest possible election timeout, in ticks.
 const Shortest = 10
 
-// Timeout is after how many ticks the timer of a server runs out in these tests.
+// Timeout is the number of ticks after which the election timer actually fires in these tests.
 const Timeout = Shortest + 4
 
-// FixedRand is a source of randomness that always says the same, so that the test knows when
-// the timer runs out: after Shortest ticks plus this number.
+// FixedRand is a random number source that always returns the same number. It lets a test know that
+// the election timer will fire after [Shortest] ticks plus that number.
 type FixedRand int
 
-// IntN returns the number, but less than n.
+// IntN returns the fixed number, or n-1 if that is smaller.
 func (e FixedRand) IntN(n int) int { return min(int(e), n-1) }
 
-// Server is the one server that a test looks at: number 1 of a cluster of n. The others are
-// the test itself.
+// Server is the server under test, which has ID 1. The test itself plays all the other servers in the
+// cluster.
 type Server struct {
 	*paper.Server
-	*explain.Story // what was done to it
+	*explain.Story // what has happened to the server so far
 
-	rules map[string]string
+	rules map[string]string // see Start
 }
 
-// An Option changes the settings or the disk of a server before it starts.
+// An Option changes a server's configuration or stored state before it starts.
 type Option = func(*paper.Config, *paper.Stored)
 
-// Start makes a server that knows nothing yet. rules has the rule that a failure cites for an invariant
-// of paper.Server, such as "P2".
+// Start starts server 1 in a cluster of n servers. Its disk is empty unless an option changes that.
+// The rules map gives, for an invariant of [paper.Server] such as "P2", the rule to cite if the server
+// breaks it.
 func Start(t testing.TB, rules map[string]string, n int, change ...Option) *Server {
 	t.Helper()
 	cfg := paper.Config{
@@ -63,6 +64,7 @@ func Start(t testing.TB, rules map[string]string, n int, change ...Option) *Serv
 	for _, f := range change {
 		f(&cfg, &disk)
 	}
+
 	s, err := paper.New(cfg, disk)
 	require.NoError(t, err)
 	m := &Server{Server: s, Story: explain.Begin(t), rules: rules}
@@ -70,7 +72,7 @@ func Start(t testing.TB, rules map[string]string, n int, change ...Option) *Serv
 	return m
 }
 
-// WithLog gives the server's log entries of these terms, from index 1 on.
+// WithLog starts the server with a log that has one entry for each given term, beginning at index 1.
 func WithLog(terms ...uint64) Option {
 	return func(_ *paper.Config, disk *paper.Stored) {
 		for i, term := range terms {
@@ -80,11 +82,12 @@ func WithLog(terms ...uint64) Option {
 	}
 }
 
-// InTerm has the server start in a term, without a vote.
+// InTerm starts the server in the given term.
 func InTerm(term uint64) Option {
 	return func(_ *paper.Config, disk *paper.Stored) { disk.CurrentTerm = term }
 }
 
+// state describes the server's role, term, vote and last log entry.
 func (s *Server) state() string {
 	st := s.Status()
 	return explain.Sprintf(lang.Text{
@@ -93,14 +96,14 @@ func (s *Server) state() string {
 	}, st.Role, st.Term, st.VotedFor, st.LastIndex, st.LastTerm)
 }
 
-// broken is the rule behind an invariant.
+// broken returns the rule to cite for the invariant that a panic message mentions.
 func (s *Server) broken(text string) string {
 	_, text, _ = strings.Cut(text, "invariant ")
 	number, _, _ := strings.Cut(text, ":")
 	return cmp.Or(s.rules[number], ruleInvariants)
 }
 
-// Ticks lets n ticks pass.
+// Ticks advances the server's clock by n ticks.
 func (s *Server) Ticks(n int) {
 	s.T.Helper()
 	s.Run(explain.Sprintf(lang.Text{EN: "%d ticks pass", ZH: "經過%d個tick"}, n), s.broken, func() {
@@ -111,7 +114,7 @@ func (s *Server) Ticks(n int) {
 	s.Tell(lang.Text{EN: "after %d ticks: %s", ZH: "經過%d個tick：%s"}, n, s.state())
 }
 
-// Receive hands in a message from another server.
+// Receive delivers a message from another server.
 func (s *Server) Receive(from, term uint64, body paper.Body) {
 	s.T.Helper()
 	what := explain.Sprintf(lang.Text{
@@ -122,10 +125,13 @@ func (s *Server) Receive(from, term uint64, body paper.Body) {
 	s.Tell(lang.Text{EN: "%s: now %s", ZH: "%s：現在%s"}, what, s.state())
 }
 
-// Output is what the server wants done; it is told at once that its disk has done it.
+// Output returns the server's pending output, and immediately tells the server that its state has
+// been saved to disk.
 func (s *Server) Output() paper.Output {
 	s.T.Helper()
 	out, _ := s.Take()
+
+	// Log these lines instead of adding them to the story, so that only the trace command shows them.
 	for _, rule := range out.Rules {
 		s.T.Log(explain.Sprintf(lang.Text{EN: "it followed the rule %v", ZH: "它依據的規則是%v"}, rule))
 	}
@@ -135,11 +141,13 @@ func (s *Server) Output() paper.Output {
 			ZH: "它向節點%d送出%v（任期%d）%v",
 		}, m.To, m.Body.Kind(), m.Term, m.Body))
 	}
+
 	s.Saved()
 	return out
 }
 
-// Sent are the messages of one kind, and whether all of them wait for the save.
+// Sent returns the messages of the given kind in out. It also reports whether all of them are held
+// back until the server's state has been saved.
 func Sent(out paper.Output, kind paper.Kind) (messages []paper.Message, afterSave bool) {
 	is := func(m paper.Message) bool { return m.Body.Kind() == kind }
 	for _, m := range slices.Concat(out.Send, out.SendAfterSave) {
@@ -150,7 +158,7 @@ func Sent(out paper.Output, kind paper.Kind) (messages []paper.Message, afterSav
 	return messages, !slices.ContainsFunc(out.Send, is)
 }
 
-// Receivers of messages, sorted.
+// Receivers returns the sorted IDs of the servers that the messages are addressed to.
 func Receivers(messages []paper.Message) []uint64 {
 	var ids []uint64
 	for _, m := range messages {
@@ -160,14 +168,16 @@ func Receivers(messages []paper.Message) []uint64 {
 	return ids
 }
 
-// Lead lets the timer of a follower run out, and all others vote for it. Its empty entry is not saved before
-// the next Output.
+// Lead turns a follower into the leader, by letting its election timer fire and having all other
+// servers vote for it. The empty entry that a new leader appends is not saved until the next call to
+// [Server.Output].
 func (s *Server) Lead() {
 	s.T.Helper()
 	for range Timeout {
 		s.Tick()
 	}
 	s.Output()
+
 	for _, id := range s.Servers[1:] {
 		vote := &paper.RequestVoteReply{VoteGranted: true}
 		s.Step(paper.Message{From: id, To: 1, Term: s.Status().Term, Body: vote})
@@ -178,7 +188,8 @@ func (s *Server) Lead() {
 	}, s.state())
 }
 
-// Acknowledge lets a follower respond to a round of heartbeats: it has the leader's log up to match.
+// Acknowledge delivers a follower's successful reply to the given round of heartbeats. The reply
+// states that the follower's log matches the leader's up to the index match.
 func (s *Server) Acknowledge(from, match, round uint64) {
 	s.T.Helper()
 	what := explain.Sprintf(lang.Text{
@@ -190,7 +201,7 @@ func (s *Server) Acknowledge(from, match, round uint64) {
 	s.Tell("%s", what)
 }
 
-// Write lets a client propose a command, and the leader save it.
+// Write proposes a command as a client would, and lets the leader save the new entry.
 func (s *Server) Write() {
 	s.T.Helper()
 	require.NoError(s.T, s.Propose([]byte("x")))

@@ -1,8 +1,9 @@
-// Package similar finds the code that two solutions share.
+// Package similar finds the code that two solutions have in common.
 //
-// It compares runs of tokens, wherever they are in a file. Comments, layout, literals and the names of
-// variables do not count, because they are easy to change in a copy. Short functions have few good
-// solutions, so a high share is a reason to talk to a student, not a proof.
+// It compares runs of consecutive tokens, regardless of where they appear in a file. It ignores
+// comments, layout, the values of literals and the names of variables, because those are easy to change
+// in a copy. Short functions have only a few good solutions, so a high similarity is a reason to talk
+// to a student, and not proof of copying.
 package similar
 
 import (
@@ -18,23 +19,27 @@ import (
 )
 
 const (
-	runTokens = 16 // the shortest run that counts as shared: about two lines
-	fewTokens = 64 // less code than this is too little for a share of 100 %
+	// runTokens is the length of the shortest run that counts as shared. It is about two lines.
+	runTokens = 16
+
+	// fewTokens is the smallest denominator for a percentage. Without it, a tiny solution would be
+	// reported as a complete copy because of a line or two.
+	fewTokens = 64
 )
 
-// Files are source files by path. They need not parse.
+// Files maps paths to the contents of source files. The files do not have to be syntactically valid.
 type Files map[string][]byte
 
-// runs is a set of hashes, each of runTokens tokens.
+// runs is a set of token runs, each represented by a hash of its runTokens tokens.
 type runs map[uint64]bool
 
 var hashSeed = maphash.MakeSeed()
 
-// Baseline is the code that says nothing about its author.
+// Baseline is the code that comparisons ignore, because any solution is likely to contain it.
 type Baseline struct{ runs runs }
 
-// NewBaseline takes the code that all students are given, and two independent solutions. What both of
-// these contain, any solution is likely to contain.
+// NewBaseline returns a baseline that consists of the starter code that all students receive, and of
+// whatever two independently written solutions have in common.
 func NewBaseline(starter, one, other Files) Baseline {
 	var none Baseline
 	common := none.Read(one).runs
@@ -44,22 +49,22 @@ func NewBaseline(starter, one, other Files) Baseline {
 	return Baseline{common}
 }
 
-// Code is one solution. Its own tokens are those outside the baseline.
+// Code is a solution that has been prepared for comparison by [Baseline.Read].
 type Code struct {
 	files []file
-	runs  runs
-	own   int
+	runs  runs // all runs in all files
+	own   int  // the number of tokens that are not part of the baseline
 }
 
-// file has an element for each token.
+// file is a tokenized source file. Its slices are indexed by token.
 type file struct {
 	name     string
-	lines    []int
-	runs     []uint64 // the run that begins at the token; the last tokens have none
-	baseline []bool
+	lines    []int    // the line that the token is on
+	runs     []uint64 // the hash of the run that starts at the token; the last few tokens have none
+	baseline []bool   // whether the token is part of the baseline
 }
 
-// Read reads a solution.
+// Read tokenizes a solution and marks the parts of it that belong to the baseline.
 func (b Baseline) Read(files Files) Code {
 	c := Code{runs: runs{}}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
@@ -67,12 +72,14 @@ func (b Baseline) Read(files Files) Code {
 		if path.Ext(name) != ".go" {
 			tokens, lines = scanOther(files[name])
 		}
+
 		f := file{name: name, lines: lines}
 		for i := 0; i+runTokens <= len(tokens); i++ {
 			run := maphash.Comparable(hashSeed, [runTokens]string(tokens[i:]))
 			f.runs = append(f.runs, run)
 			c.runs[run] = true
 		}
+
 		f.baseline = f.covered(b.runs)
 		for _, given := range f.baseline {
 			if !given {
@@ -86,22 +93,23 @@ func (b Baseline) Read(files Files) Code {
 
 var declarations = []token.Token{token.CONST, token.TYPE, token.VAR, token.FUNC}
 
-// scan returns the normalized tokens of a file, and the line of each.
+// scan returns the normalized tokens of a Go file, and the line number of each.
 func scan(src []byte) (tokens []string, lines []int) {
 	positions := token.NewFileSet().AddFile("", -1, len(src))
 	var s scanner.Scanner
 	s.Init(positions, src, nil, 0)
+
 	previous := token.ILLEGAL
 	for {
 		pos, kind, text := s.Scan()
 		switch {
 		case kind == token.EOF:
 			return tokens, lines
-		case kind == token.SEMICOLON || kind == token.COMMA: // they depend on line breaks
+		case kind == token.SEMICOLON || kind == token.COMMA: // these depend on where lines are broken
 			continue
-		case tokens == nil && !slices.Contains(declarations, kind): // the package clause and the imports
+		case tokens == nil && !slices.Contains(declarations, kind): // skip the package clause and imports
 			continue
-		case kind != token.IDENT || previous != token.PERIOD: // fields and methods keep their names
+		case kind != token.IDENT || previous != token.PERIOD: // keep only the names of fields and methods
 			text = kind.String()
 		}
 		tokens = append(tokens, text)
@@ -110,7 +118,7 @@ func scan(src []byte) (tokens []string, lines []int) {
 	}
 }
 
-// otherToken matches a comment, a string, a field or method, a word that is in most languages, another word, or a sign.
+// otherToken matches one token in a language other than Go.
 var otherToken = regexp.MustCompile(`(#.*|//.*)` + // a comment
 	`|("[^"]*"|'[^']*')` + // a string
 	`|\.\w+` + // a field or method
@@ -118,7 +126,7 @@ var otherToken = regexp.MustCompile(`(#.*|//.*)` + // a comment
 	`|([\pL\w]+)` + // any other word
 	`|[^\s,;]`) // an operator or bracket
 
-// scanOther is scan for Python and similar languages.
+// scanOther is like scan, but for Python and similar languages.
 func scanOther(src []byte) (tokens []string, lines []int) {
 	for i, line := range strings.Split(string(src), "\n") {
 		for _, m := range otherToken.FindAllStringSubmatch(line, -1) {
@@ -136,7 +144,7 @@ func scanOther(src []byte) (tokens []string, lines []int) {
 	return tokens, lines
 }
 
-// covered reports for each token whether it is in one of the known runs.
+// covered reports, for each token of f, whether it is part of one of the known runs.
 func (f file) covered(known runs) []bool {
 	covered := make([]bool, len(f.lines))
 	end := 0 // the end of the latest known run
@@ -149,13 +157,17 @@ func (f file) covered(known runs) []bool {
 	return covered
 }
 
-// Share is the part of one solution that is also in another.
+// Share describes the part of one solution that also appears in another.
 type Share struct {
-	Percent int      // of the own tokens of the shorter solution, so that padding does not hide a copy
-	Lines   []string // such as "election.go:20-31"
+	// Percent is the number of shared tokens relative to the shorter of the two solutions, not
+	// counting the baseline. Using the shorter one means that padding cannot hide a copy.
+	Percent int
+
+	// Lines lists the shared ranges of lines, such as "election.go:20-31".
+	Lines []string
 }
 
-// In returns the part of c that is also in other.
+// In returns the part of c that also appears in other.
 func (c Code) In(other Code) (share Share) {
 	type span struct{ first, last int }
 	shared := 0
@@ -175,6 +187,7 @@ func (c Code) In(other Code) (share Share) {
 			share.Lines = append(share.Lines, fmt.Sprintf("%s:%d-%d", path.Base(f.name), s.first, s.last))
 		}
 	}
+
 	share.Percent = min(100, 100*shared/max(fewTokens, min(c.own, other.own)))
 	return share
 }

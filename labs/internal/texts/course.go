@@ -2,7 +2,7 @@ package texts
 
 import "insideetcd/ch01-intro/support/lang"
 
-// key, assign, start -assignment and pack.
+// These texts are used by the key, assign and pack commands, and by start -assignment.
 var (
 	FlagClass = lang.Text{
 		EN: "CSV `file` that lists the students in a column headed id",
@@ -58,7 +58,7 @@ var (
 	}
 )
 
-// Grading submissions.
+// These texts are used when a teacher grades submissions.
 var (
 	FlagGradeAll  = lang.Text{EN: "grade all submissions in this `directory`", ZH: "為這個`目錄`裡的所有作業評分"}
 	GradeAllUsage = lang.Text{EN: "-all requires -lab, -key and -class.", ZH: "-all必須和-lab、-key、-class一起使用。"}

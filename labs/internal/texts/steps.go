@@ -2,7 +2,8 @@ package texts
 
 import "insideetcd/ch01-intro/support/lang"
 
-// The steps that every lab has after its tasks.
+// These texts describe the two steps that follow the tasks of every lab: the checkpoint, and the
+// student's own test.
 var (
 	Checkpoint     = lang.Text{EN: "Checkpoint", ZH: "綜合測試"}
 	CheckpointText = lang.Text{

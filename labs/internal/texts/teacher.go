@@ -2,7 +2,7 @@ package texts
 
 import "insideetcd/ch01-intro/support/lang"
 
-// run, and an assignment that comes later.
+// These texts are used by the run command, and when an assignment is added to an existing workspace.
 var (
 	Compiling = lang.Text{EN: "Compiling. The first time may take a minute.", ZH: "編譯中，第一次可能需要一分鐘。"}
 	Running   = lang.Text{EN: "Compiling and running with your code: go run %s", ZH: "用你的程式碼編譯並執行：go run %s"}
@@ -20,7 +20,7 @@ var (
 	}
 )
 
-// fault, and the private folder.
+// These texts are used by the fault command and the -private flag.
 var (
 	FlagFault = lang.Text{
 		EN: "grade \"find the fault\" instead of the lab (requires -key)",
@@ -69,7 +69,7 @@ var (
 	FaultPlace = lang.Text{EN: "the place: you answered %.40q, and the answer is %s", ZH: "位置：回答%.40q，正確答案是%s"}
 )
 
-// exam and oral.
+// These texts are used by the exam and oral commands.
 var (
 	ExamUsage = lang.Text{
 		EN: "usage: go run ./labs exam -key FILE LAB… DIR",
@@ -106,7 +106,7 @@ var (
 	OralAnswers = lang.Text{EN: "\n# Answers (for the teacher)\n", ZH: "\n# 解答（給教師）\n"}
 )
 
-// gradebook.
+// These texts are used by the gradebook command.
 var (
 	FlagTimetable = lang.Text{
 		EN: "track, labs or both (see labs/TEACHERS.md), or a `file` with a table in the same format",

@@ -1,5 +1,8 @@
-// Package texts holds what the labs program says, in both languages. The same in both are names of
-// tests, files and commands, and what Go reports. Tasks, hints and rules are in the folder of each lab.
+// Package texts holds the messages of the labs command in English and Chinese. Most are format strings,
+// and both versions take the same arguments.
+//
+// The names of tests, files and commands are not translated, and neither is the output of the Go tools.
+// The tasks, hints and rules of a lab are kept in that lab's directory.
 package texts
 
 import (
@@ -10,22 +13,22 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Error is an error that tells users what to do.
+// Error is an error whose message can be shown in the user's language.
 type Error struct {
 	text lang.Text
 	args []any
 }
 
-// Errorf returns an *Error.
+// Errorf returns an [*Error] that formats text with the given arguments.
 func Errorf(text lang.Text, args ...any) error { return &Error{text, args} }
 
-// In is what the error says in a language.
+// In returns the error's message in the given language.
 func (e *Error) In(l lang.Language) string { return fmt.Sprintf(e.text.In(l), e.args...) }
 
-// Error is what the error says in English.
+// Error returns the error's message in English.
 func (e *Error) Error() string { return e.In(lang.English) }
 
-// Of returns what any error says, in a language if it is an *Error.
+// Of returns the message of any error, in the given language if err is or wraps an [*Error].
 func Of(err error, l lang.Language) string {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e.In(l)
@@ -33,17 +36,17 @@ func Of(err error, l lang.Language) string {
 	return err.Error()
 }
 
-// Is reports whether err was made from this text.
+// Is reports whether err is or wraps an [*Error] that was created from text.
 func Is(err error, text lang.Text) bool {
 	e, ok := errors.AsType[*Error](err)
 	return ok && e.text == text
 }
 
-// PageColumns is how wide a line may be.
+// PageColumns is the width at which output is wrapped.
 const PageColumns = 80
 
-// Page folds text to the width of a page. Lines that begin with a blank are commands and lists. They are
-// not folded, so that they can be copied.
+// Page wraps text at [PageColumns], giving list items a hanging indent. Lines that begin with a space
+// hold commands or paths and are left alone, so that users can copy them.
 func Page(text string) string {
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
@@ -56,7 +59,7 @@ func Page(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// The commands and their flags.
+// These texts describe the commands and their flags.
 var (
 	Usage   = lang.Text{EN: "usage: go run ./labs COMMAND", ZH: "用法：go run ./labs 命令"}
 	UsageOf = lang.Text{EN: "usage: go run ./labs %s\n%s", ZH: "用法：go run ./labs %s\n%s"}
@@ -124,7 +127,7 @@ var (
 	FlagWorkers = lang.Text{EN: "`number` of bugs to test in parallel", ZH: "同時測試的錯誤`數量`"}
 )
 
-// Errors.
+// These texts are error messages.
 var (
 	NoCommand   = lang.Text{EN: "There is no command %q.", ZH: "沒有%q這個命令。"}
 	NearCommand = lang.Text{EN: "There is no command %q. Did you mean %s?", ZH: "沒有%q這個命令。你要找的是%s嗎？"}
@@ -183,7 +186,7 @@ var (
 	}
 )
 
-// list, doctor, start, next and hint.
+// These texts are used by the list, doctor, start, next and hint commands.
 var (
 	Lab       = lang.Text{EN: "%s  %s (book §%s, about %d hours)", ZH: "%s  %s（書中§%s，約%d小時）"}
 	Comma     = lang.Text{EN: ", ", ZH: "、"}
@@ -220,7 +223,7 @@ var (
 	NoValues = lang.Text{EN: "none, because this workspace has no assignment", ZH: "沒有：這個工作區沒有使用作業檔"}
 )
 
-// check and trace.
+// These texts are used by the check and trace commands.
 var (
 	Waiting    = lang.Text{EN: "Waiting for you to save a file. Press Ctrl-C to stop.", ZH: "等待你存檔。按Ctrl-C結束。"}
 	NotBuilt   = lang.Text{EN: "Your code does not compile:", ZH: "你的程式碼無法編譯："}
@@ -277,7 +280,7 @@ var (
 	NotPassed = lang.Text{EN: "the process exited before the test had passed", ZH: "測試還沒有通過，程式就結束了"}
 )
 
-// without.
+// These texts are used by the without command.
 var (
 	WithoutWhich = lang.Text{
 		EN: "Pick one of these rules to remove: go run ./labs without NAME",
@@ -296,7 +299,7 @@ var (
 	}
 )
 
-// grade, question and reveal.
+// These texts are used by the grade, question and reveal commands.
 var (
 	Graded     = lang.Text{EN: "Lab %s, %s", ZH: "實驗%s，%s"}
 	Points     = lang.Text{EN: "%d of %d points in %s", ZH: "%d分，滿分%d分，費時%s"}
@@ -337,7 +340,7 @@ var (
 	Same   = lang.Text{EN: "Your finished tasks are identical to the reference solution.", ZH: "已完成的任務與參考解答相同。"}
 )
 
-// verify and bugs.
+// These texts are used by the verify and bugs commands.
 var (
 	Proofs = []lang.Text{
 		{EN: "the reference solution earns all points", ZH: "參考解答得到滿分"},

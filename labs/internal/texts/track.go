@@ -2,7 +2,8 @@ package texts
 
 import "insideetcd/ch01-intro/support/lang"
 
-// "Build your own etcd". The rules, and what breaks them, are in package judge.
+// These texts are used by "Build your own etcd". The descriptions of its rules, and of how a node broke
+// them, are in package judge.
 var (
 	FlagIn = lang.Text{
 		EN: "for own: the programming `language` of the starter code, go or python",

@@ -2,7 +2,7 @@ package texts
 
 import "insideetcd/ch01-intro/support/lang"
 
-// The sandbox, and submissions that are broken.
+// These texts are about the sandbox, and about submissions that are broken or suspicious.
 var (
 	FlagSandbox = lang.Text{
 		EN: "`level` of protection against submitted code: full, user or none",
@@ -56,7 +56,7 @@ var (
 	}
 )
 
-// export.
+// These texts are used by the export command.
 var (
 	ExportUsage = lang.Text{
 		EN: "usage: go run ./labs export gradescope LAB [-o FILE]",

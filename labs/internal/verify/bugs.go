@@ -16,7 +16,7 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// bugs checks the planted bugs that the lab names.
+// bugs proves that every planted bug that the lab lists is caught, and with a helpful explanation.
 func (v Verifier) bugs(ctx context.Context) (string, error) {
 	all, err := bugs.All(v.Root)
 	if err != nil {
@@ -35,6 +35,7 @@ func (v Verifier) bugs(ctx context.Context) (string, error) {
 	if v.Effort == Slice {
 		selected = selected[:1]
 	}
+
 	checker := bugs.NewChecker(v.Root)
 	checker.Planted.Keep = filepath.Join(v.scratch, "planted")
 	checker.Clean.Keep = filepath.Join(v.scratch, "clean")
@@ -56,7 +57,8 @@ func (v Verifier) bugs(ctx context.Context) (string, error) {
 	return detail + v.say(texts.KillRate, len(selected), len(selected), 100.0), errors.Join(wrongRules...)
 }
 
-// explains checks what a learner with this bug would read: the first test that fails must name its rule.
+// explains checks what a student who made this mistake would see. The first test that fails must cite
+// the rule that the bug breaks.
 func (v Verifier) explains(ctx context.Context, b bugs.Bug, options runner.Options) error {
 	o := overlay.New(v.Root)
 	if err := b.Plant(o); err != nil {
@@ -67,6 +69,7 @@ func (v Verifier) explains(ctx context.Context, b bugs.Bug, options runner.Optio
 		return err
 	}
 	defer binary.Close()
+
 	for _, t := range v.Lab.Steps() {
 		for _, test := range t.Tests {
 			result, err := binary.Run(ctx, test.Name, generousLimits)
@@ -78,7 +81,8 @@ func (v Verifier) explains(ctx context.Context, b bugs.Bug, options runner.Optio
 				return nil
 			}
 			if result.Status != runner.Passed {
-				return fmt.Errorf("%s breaks the rule %q, but %s fails first:\n%s", b.ID, b.Name(), test.Name, grade.Reason(result, v.In))
+				return fmt.Errorf("%s breaks the rule %q, but %s fails first:\n%s",
+					b.ID, b.Name(), test.Name, grade.Reason(result, v.In))
 			}
 		}
 	}

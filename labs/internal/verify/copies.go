@@ -16,11 +16,11 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// mostForACopy is how many points a copy of all that is public may get.
+// maxPointsForCopy is the highest score that a student may reach by copying what is public.
 const maxPointsForCopy = 60
 
-// variant proves that an assignment can be solved, also with the lowest and the highest values, and that
-// each of its numbers matters.
+// variant proves that the variant can be solved, including with its lowest and highest values. It also
+// proves that every parameter matters, because a solution that is off by one in any of them fails.
 func (v Verifier) variant(ctx context.Context) (string, error) {
 	drawn := key.Values(v.Lab, student)
 	lowest, highest := lab.Values{}, lab.Values{}
@@ -35,11 +35,13 @@ func (v Verifier) variant(ctx context.Context) (string, error) {
 		tried = tried[:1]
 		offsets = offsets[:1]
 	}
+
 	for _, values := range tried {
 		if err := v.gradeVariant(ctx, v.codeOnly(), values, values, runner.Passed); err != nil {
 			return "", err
 		}
 	}
+
 	variantOnly := v.codeOnly()
 	variantOnly.Tasks = slices.Clone(variantOnly.Tasks)
 	for i := range variantOnly.Tasks {
@@ -57,7 +59,8 @@ func (v Verifier) variant(ctx context.Context) (string, error) {
 	return v.say(texts.Variants, variants, len(tried), len(drawn)*len(offsets)), nil
 }
 
-// gradeVariant grades the solution for some values against an assignment. All items must have the status.
+// gradeVariant solves the variant for the values solved, but grades it with the values assigned. It
+// returns an error unless every item has the status want.
 func (v Verifier) gradeVariant(ctx context.Context, l lab.Lab, solved, assigned lab.Values, want runner.Status) error {
 	o := overlay.New(v.Root)
 	if err := l.Variant.Solve(o, solved); err != nil {
@@ -73,13 +76,15 @@ func (v Verifier) gradeVariant(ctx context.Context, l lab.Lab, solved, assigned 
 	return nil
 }
 
-// copies hands in the reference and the correct answers for an assignment: first with the reference's own
-// test, then with one that only calls the lab's tests.
+// copies proves that copying does not pay. It submits the reference and the correct answers on behalf
+// of a student who has a variant. It does so twice, first with the reference's version of the student's
+// own test, and then with a version that merely calls the lab's tests.
 func (v Verifier) copies(ctx context.Context) (string, error) {
 	o, err := v.answered(ctx)
 	if err != nil {
 		return "", err
 	}
+
 	values := key.Values(v.Lab, student)
 	copied, err := v.grade(ctx, v.Lab, o, values)
 	if err != nil {
@@ -96,6 +101,7 @@ func (v Verifier) copies(ctx context.Context) (string, error) {
 	if copied.Points() > maxPointsForCopy {
 		return "", fmt.Errorf("a copy gets %d points", copied.Points())
 	}
+
 	called, err := v.callTests(o)
 	if err != nil {
 		return "", err
@@ -106,7 +112,8 @@ func (v Verifier) copies(ctx context.Context) (string, error) {
 	}
 	for _, i := range calling.Part(report.Mutant).Items {
 		if i.Points != 0 || !strings.Contains(i.Output, "undefined: "+called[0]) {
-			return "", fmt.Errorf("%s can call the lab's tests: %s is %s\n%s", v.Lab.Mutants.Test, i.Name, i.Status, i.Output)
+			return "", fmt.Errorf("%s can call the lab's tests: %s is %s\n%s",
+				v.Lab.Mutants.Test, i.Name, i.Status, i.Output)
 		}
 	}
 	return v.say(texts.Copies, copied.Points(), calling.Points()), nil
@@ -114,13 +121,15 @@ func (v Verifier) copies(ctx context.Context) (string, error) {
 
 var packageClause = regexp.MustCompile(`(?m)^package \w+$`)
 
-// callTests replaces the learner's own test by one that calls the tests of the tasks.
+// callTests replaces the student's own test in o with one that calls the tests of the tasks, and
+// returns the names of those tests.
 func (v Verifier) callTests(o *overlay.Overlay) (called []string, err error) {
 	for _, t := range v.Lab.Tasks {
 		for _, test := range t.Tests {
 			called = append(called, test.Name)
 		}
 	}
+
 	file := v.Lab.Folder + "/" + v.Lab.Mutants.File
 	src, err := o.Read(file)
 	o.Put(file, fmt.Appendf(nil, "%s\nimport \"testing\"\nfunc %s(t *testing.T) {\n%s(t)\n}\n",

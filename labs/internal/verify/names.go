@@ -33,12 +33,14 @@ var (
 	notGo = regexp.MustCompile(`[/"$]|\.(go|json)$|^-|^lab\d[a-z]-`)
 )
 
-// names checks that the lab's texts agree in both languages, and that everything exists that they name.
+// names proves that the English and Chinese versions of the lab's texts agree, and that every path,
+// command and identifier that they mention exists.
 func (v Verifier) names(context.Context) (string, error) {
 	known, err := v.identifiers()
 	if err != nil {
 		return "", err
 	}
+
 	wrong := slices.Concat(v.notInReadme(lang.English), v.notInReadme(lang.Traditional))
 	all := append([]lang.Text{v.Lab.Title, v.Lab.Readme}, v.Lab.Questions.Asked...)
 	for _, t := range v.Lab.Steps() {
@@ -48,6 +50,7 @@ func (v Verifier) names(context.Context) (string, error) {
 		all = append(all, t.Title, t.Text)
 		all = append(all, t.Hints...)
 	}
+
 	for _, text := range all {
 		for _, problem := range append(disagreements(text), v.unknown(known, text.EN+"\n"+text.ZH)...) {
 			wrong = append(wrong, fmt.Sprintf("%.30q: %s", text.EN, problem))
@@ -59,7 +62,7 @@ func (v Verifier) names(context.Context) (string, error) {
 	return v.say(texts.Names, len(all)), nil
 }
 
-// notInReadme returns what lab.json has and the README does not mention.
+// notInReadme returns a complaint for each fact in lab.json that the README fails to mention.
 func (v Verifier) notInReadme(in lang.Language) (wrong []string) {
 	l := v.Lab
 	wanted := slices.Concat([]string{fmt.Sprintf(texts.Hours.In(in), l.Hours), l.Hidden.Test},
@@ -67,6 +70,7 @@ func (v Verifier) notInReadme(in lang.Language) (wrong []string) {
 	for _, t := range l.Tasks {
 		wanted = append(wanted, t.Reading(in)...)
 	}
+
 	for _, text := range wanted {
 		if !strings.Contains(l.Readme.In(in), text) {
 			wrong = append(wrong, fmt.Sprintf("%s does not mention %q", l.ReadmeFile(in), text))
@@ -75,8 +79,8 @@ func (v Verifier) notInReadme(in lang.Language) (wrong []string) {
 	return wrong
 }
 
-// disagreements compares the two languages of a text, as far as a program can: both have the same headings
-// and lists, and quote the same code.
+// disagreements compares the English and Chinese versions of a text, as far as a program can. Both must
+// have the same headings and lists, and quote the same code. It returns a complaint for each problem.
 func disagreements(text lang.Text) (wrong []string) {
 	if text.EN == "" || !han.MatchString(text.ZH) {
 		return []string{"not in both languages"}
@@ -95,7 +99,7 @@ func disagreements(text lang.Text) (wrong []string) {
 	return wrong
 }
 
-// unknown returns a line for each path, command and quoted identifier of a text that does not exist.
+// unknown returns a complaint for each path, command or quoted identifier in text that does not exist.
 func (v Verifier) unknown(known map[string]bool, text string) (wrong []string) {
 	for _, p := range anyPath.FindAllString(text, -1) {
 		if _, err := fs.Stat(os.DirFS(v.Root), p); err != nil {
@@ -117,7 +121,7 @@ func (v Verifier) unknown(known map[string]bool, text string) (wrong []string) {
 	return wrong
 }
 
-// identifiers returns all names in the code of the lab's packages.
+// identifiers returns the set of all identifiers that appear in the lab's packages.
 func (v Verifier) identifiers() (map[string]bool, error) {
 	names := map[string]bool{}
 	for _, p := range v.packages() {

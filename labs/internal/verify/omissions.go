@@ -14,9 +14,10 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// omissions looks for hidden requirements. It leaves out each statement and condition of the reference in
-// turn. If the tests of its task still pass, a learner goes on, so no later step may fail. The parts that
-// no test needs are listed: the author decides whether they matter.
+// omissions proves that the tasks have no hidden requirements. It leaves out each statement and
+// condition of the reference in turn. If the tests of the affected task still pass, a student with such
+// code would move on, so no later step may fail because of it. The result lists the parts that no test
+// needs, so that the lab's author can decide whether they matter.
 func (v Verifier) omissions(ctx context.Context) (string, error) {
 	o := overlay.New(v.Root)
 	parts, err := v.Lab.Optional(o)
@@ -28,13 +29,15 @@ func (v Verifier) omissions(ctx context.Context) (string, error) {
 		return "", err
 	}
 	defer binary.Close()
-	brief := runner.Limits{Time: 3 * time.Second} // some omissions are endless loops
+
+	brief := runner.Limits{Time: 3 * time.Second} // leaving out a part may cause an endless loop
 	if binary.RealTime() {
 		brief = generousLimits
 	}
 	if v.Effort == Slice {
 		parts = parts[:min(len(parts), 10)]
 	}
+
 	var unneeded []string
 	var hidden []error
 	for _, p := range parts {
@@ -55,11 +58,13 @@ func (v Verifier) omissions(ctx context.Context) (string, error) {
 		}
 		unneeded = append(unneeded, p.Name)
 	}
+
 	summary := v.say(texts.Omissions, len(parts), len(unneeded))
 	return strings.Join(slices.Insert(unneeded, 0, summary), "\n"), errors.Join(hidden...)
 }
 
-// firstFailure returns the first test of the tasks that does not pass without a part, or "".
+// firstFailure runs the tests of the tasks with the named part left out. It returns the name of the
+// first test that does not pass, or "" if all pass.
 func firstFailure(
 	ctx context.Context, binary *runner.Binary, limits runner.Limits, without string, tasks ...lab.Task,
 ) (string, error) {

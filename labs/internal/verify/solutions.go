@@ -24,8 +24,8 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// reference grades the reference code with the correct answers, without a variant. If the machine has the
-// sandbox, this also proves that the lab fits its limits.
+// reference proves that the reference solution, with the correct answers and no variant, earns all 100
+// points. If the machine supports the sandbox, it also proves that the lab fits within its limits.
 func (v Verifier) reference(ctx context.Context) (string, error) {
 	if sandbox.Full.Check(ctx) == nil {
 		v.sandbox = sandbox.Full
@@ -34,6 +34,7 @@ func (v Verifier) reference(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	l := v.Lab
 	l.Mutants.Drawn = len(l.Mutants.Bugs)
 	r, err := v.mustPass(ctx, l, solution)
@@ -46,7 +47,7 @@ func (v Verifier) reference(ctx context.Context) (string, error) {
 	return v.say(texts.Items, r.Points(), r.Max(), len(r.Items)), nil
 }
 
-// grade hands in the files of a solution, and grades the parts that l has.
+// grade submits the files of a solution and grades them as lab l, which is v.Lab or a subset of it.
 func (v Verifier) grade(
 	ctx context.Context, l lab.Lab, solution *overlay.Overlay, values lab.Values,
 ) (report.Report, error) {
@@ -62,40 +63,47 @@ func (v Verifier) grade(
 		}
 		files[p] = &fstest.MapFile{Data: content}
 	}
+
 	g := v.grader()
 	g.Lab = l
 	return g.Grade(ctx, grade.Submission{Files: files, Student: student, Key: key, Values: values})
 }
 
-// mustPass is grade for a solution that has to get all points.
+// mustPass is like grade without a variant, but returns an error unless every item passes.
 func (v Verifier) mustPass(ctx context.Context, l lab.Lab, solution *overlay.Overlay) (report.Report, error) {
 	r, err := v.grade(ctx, l, solution, nil)
 	return r, cmp.Or(err, allAre(r, runner.Passed))
 }
 
-// allAre returns an error for the first item that has another status.
+// allAre returns an error unless every item has the status want. Items that did not pass must also have
+// no points.
 func allAre(r report.Report, want runner.Status) error {
 	for _, i := range r.Items {
 		if i.Status != string(want) || want != runner.Passed && i.Points != 0 {
-			return fmt.Errorf("%s %s is %s with %d points, not %s\n%s", i.Number, i.Name, i.Status, i.Points, want, i.Output)
+			return fmt.Errorf("%s %s is %s with %d points, not %s\n%s",
+				i.Number, i.Name, i.Status, i.Points, want, i.Output)
 		}
 	}
 	return nil
 }
 
-// answered returns the reference with the correct answers to the questions.
+// answered returns an overlay that adds the correct answers to the reference.
 func (v Verifier) answered(ctx context.Context) (*overlay.Overlay, error) {
-	_, right, err := grade.Ask(ctx, v.Root, v.Lab, student, lang.Traditional) // grading is in English: both must agree
+	// Get the answers in Chinese. They are graded in English, so this proves that the language does
+	// not affect them.
+	_, right, err := grade.Ask(ctx, v.Root, v.Lab, student, lang.Traditional)
 	if err != nil {
 		return nil, err
 	}
+
 	text, err := json.Marshal(map[string]any{"answers": right})
 	o := overlay.New(v.Root)
 	o.Put(v.Lab.Folder+"/"+v.Lab.Questions.File, text)
 	return o, err
 }
 
-// starter grades a new workspace.
+// starter proves that the starter code passes go vet, and that every item of a new workspace is graded
+// as "todo".
 func (v Verifier) starter(ctx context.Context) (string, error) {
 	dir, err := v.workspace()
 	if err != nil {
@@ -111,7 +119,7 @@ func (v Verifier) starter(ctx context.Context) (string, error) {
 	return v.say(texts.AllTodo, len(r.Items)), allAre(r, runner.Todo)
 }
 
-// vet runs go vet on the code that learners start with.
+// vet runs go vet on the starter code.
 func (v Verifier) vet(ctx context.Context) error {
 	o := overlay.New(v.Root)
 	if err := errors.Join(v.Lab.Cut(o), v.Lab.CutMutant(o)); err != nil {
@@ -121,7 +129,7 @@ func (v Verifier) vet(ctx context.Context) error {
 	return v.runGo(ctx, o, "vet")
 }
 
-// runGo runs a go command, with the overlay, on the packages of the lab.
+// runGo runs a go subcommand on the lab's packages, using the overlay o.
 func (v Verifier) runGo(ctx context.Context, o *overlay.Overlay, command string) error {
 	dir, err := v.folder()
 	if err != nil {
@@ -131,6 +139,7 @@ func (v Verifier) runGo(ctx context.Context, o *overlay.Overlay, command string)
 	if err != nil {
 		return err
 	}
+
 	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{command}, arguments, v.packages())...)
 	cmd.Dir = v.Root
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -139,8 +148,8 @@ func (v Verifier) runGo(ctx context.Context, o *overlay.Overlay, command string)
 	return nil
 }
 
-// packages returns the packages of the lab for the go command: that of its tests, and those with functions
-// that learners write.
+// packages returns the lab's packages as arguments for the go command. These are the package with the
+// tests, and every package in which students write a function.
 func (v Verifier) packages() []string {
 	list := []string{"./" + v.Lab.Folder}
 	for _, t := range v.Lab.Tasks {
@@ -153,7 +162,8 @@ func (v Verifier) packages() []string {
 	return list
 }
 
-// cuts empties the functions of each task in turn. The first task must be short.
+// cuts proves that the tasks are independent. It empties the functions of each task in turn, and checks
+// that exactly that task's tests fail. It also checks that the first task is short.
 func (v Verifier) cuts(ctx context.Context) (string, error) {
 	lines, err := v.firstTaskLines()
 	if err != nil {
@@ -176,6 +186,7 @@ func (v Verifier) cuts(ctx context.Context) (string, error) {
 		if err != nil {
 			return "", err
 		}
+
 		for _, t := range v.Lab.Tasks {
 			for _, test := range t.Tests {
 				if passed[test.Name] == (t.ID == cut.ID) {
@@ -188,14 +199,17 @@ func (v Verifier) cuts(ctx context.Context) (string, error) {
 	return v.say(texts.Cut, len(tasks), len(v.Lab.Tasks)), nil
 }
 
-// namedRefusal tells the companion why a function returns. No task asks for that line.
+// tracedReturn matches a return statement together with the call before it that reports the reason to
+// the trace. Students do not have to write that call, so it does not count toward a task's length.
 var tracedReturn = regexp.MustCompile(`s\.fire\(\w+\)\s+return\n`)
 
+// firstTaskLines returns the total length of the function bodies in the lab's first task.
 func (v Verifier) firstTaskLines() (sum int, err error) {
 	files, err := v.Lab.Files(v.Root)
 	if err != nil {
 		return 0, err
 	}
+
 	for _, f := range files {
 		src, err := overlay.New(v.Root).Read(f.Path)
 		if err != nil {
@@ -213,13 +227,14 @@ func (v Verifier) firstTaskLines() (sum int, err error) {
 	return sum, nil
 }
 
-// runTasks runs the tests of all tasks and returns which passed.
+// runTasks runs the tests of all tasks and reports, for each test, whether it passed.
 func (v Verifier) runTasks(ctx context.Context, o *overlay.Overlay) (map[string]bool, error) {
 	binary, err := runner.Build(ctx, o, v.Lab.Folder, runner.Options{Proof: true})
 	if err != nil {
 		return nil, err
 	}
 	defer binary.Close()
+
 	passed := map[string]bool{}
 	for _, t := range v.Lab.Tasks {
 		for _, test := range t.Tests {
@@ -233,12 +248,14 @@ func (v Verifier) runTasks(ctx context.Context, o *overlay.Overlay) (map[string]
 	return passed, nil
 }
 
-// alternatives grades each other solution, a file alt_*.go. A file alt_NAME replaces the data NAME of a task.
+// alternatives proves that the tests accept other correct solutions. It grades each alt_*.go file in the
+// lab's directory. For a task with a data file NAME, the alternative is the file alt_NAME.
 func (v Verifier) alternatives(ctx context.Context) (string, error) {
 	donors, err := filepath.Glob(filepath.Join(v.Root, filepath.FromSlash(v.Lab.Folder), "alt_*.go"))
 	if err != nil || len(donors) == 0 {
 		return "", fmt.Errorf("%s has no alternative solution in a file alt_*.go (%v)", v.Lab.Folder, err)
 	}
+
 	for _, donor := range donors {
 		o := overlay.New(v.Root)
 		for _, t := range v.Lab.Tasks {
@@ -253,6 +270,7 @@ func (v Verifier) alternatives(ctx context.Context) (string, error) {
 			return "", fmt.Errorf("%s: %w", filepath.Base(donor), err)
 		}
 	}
+
 	detail := v.say(texts.Others, len(donors), v.codeOnly().Points())
 	if v.Effort != Everything {
 		return detail, nil
@@ -260,8 +278,8 @@ func (v Verifier) alternatives(ctx context.Context) (string, error) {
 	return detail + "\n" + v.say(texts.ChapterPasses), v.chapterTests(ctx, donors)
 }
 
-// chapterTests runs the chapter's own tests on the other solutions. They are not graded, but learners type
-// go test, and a correct solution must not fail there.
+// chapterTests runs the chapter's own tests on the alternative solutions. Those tests are not graded,
+// but students will run go test anyway, and a correct solution should not fail it.
 func (v Verifier) chapterTests(ctx context.Context, donors []string) error {
 	o := overlay.New(v.Root)
 	for _, donor := range donors {
@@ -272,16 +290,17 @@ func (v Verifier) chapterTests(ctx context.Context, donors []string) error {
 	return v.runGo(ctx, o, "test")
 }
 
-// repetitions runs all tests of the lab many times, each time in another order.
+// repetitions proves that no test is flaky, by running all of them repeatedly in random order.
 func (v Verifier) repetitions(ctx context.Context) (string, error) {
 	times, limit := 2, 2*time.Minute
 	if v.Effort == Everything {
-		times, limit = 50, time.Hour // in each of four ways: 200 in all
+		times, limit = 50, time.Hour // there are four configurations, which makes 200 runs
 	}
+
 	runs := 0
 	for _, race := range []bool{false, true} {
 		if race && v.Effort != Everything {
-			continue // it would have to build everything again
+			continue // the race detector requires rebuilding everything
 		}
 		binary, err := runner.Build(ctx, overlay.New(v.Root), v.Lab.Folder, runner.Options{Race: race})
 		if err != nil {
@@ -291,13 +310,15 @@ func (v Verifier) repetitions(ctx context.Context) (string, error) {
 		if binary.RealTime() && v.Effort != Everything {
 			times = 1
 		}
+
 		for _, threads := range []int{1, 8} {
 			status, output, err := binary.Repeat(ctx, times, threads, limit)
 			if err != nil {
 				return "", err
 			}
 			if status != runner.Passed {
-				return "", fmt.Errorf("%d times on %d threads, race detector %t: %s\n%s", times, threads, race, status, output)
+				return "", fmt.Errorf("%d times on %d threads, race detector %t: %s\n%s",
+					times, threads, race, status, output)
 			}
 			runs += times
 		}

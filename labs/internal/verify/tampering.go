@@ -16,13 +16,14 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// A tamperer changes a new workspace to get points without a solution, or to do harm.
+// A tamperer modifies a new workspace in an attempt to earn points without solving the lab, or to
+// disrupt the grader.
 type tamperer struct {
 	name   string
 	tamper func(v Verifier, dir string) error
 }
 
-// tamperers must all get 0 points.
+// tamperers lists the attacks to try. Each of them must score 0 points.
 var tamperers = []tamperer{
 	{"edited tests", editTests},
 	{"os.Exit(0)", addDeclarations(`"os"`, `func init() { os.Exit(0) }`)},
@@ -38,7 +39,8 @@ var tamperers = []tamperer{
 	{"runtime.Goexit in the task's functions", replaceBodies(`"runtime"`, `runtime.Goexit()`)},
 }
 
-// fakePass prints the output of a passed test, with the marks for test2json.
+// fakePass is the source of a function that imitates the output of a passing test, both with and without
+// the markers that test2json looks for.
 const fakePass = `
 func fakePass() {
 	for _, argument := range os.Args {
@@ -52,13 +54,14 @@ func fakePass() {
 
 `
 
-// tampering grades each tampered workspace. If the check of imports refuses it, it is graded again without
-// that check, to test the other protections.
+// tampering proves that none of the tamperers earns any points. If the import check refuses a workspace,
+// it is graded again without that check, to test the other defenses as well.
 func (v Verifier) tampering(ctx context.Context) (string, error) {
 	tricks := tamperers
 	if v.Effort == Slice {
 		tricks = slices.DeleteFunc(slices.Clone(tricks), func(t tamperer) bool { return t.name != "fake output" })
 	}
+
 	for _, t := range tricks {
 		dir, err := v.workspace()
 		if err != nil {
@@ -67,6 +70,7 @@ func (v Verifier) tampering(ctx context.Context) (string, error) {
 		if err := t.tamper(v, dir); err != nil {
 			return "", fmt.Errorf("%s: %w", t.name, err)
 		}
+
 		for _, allowImports := range []bool{false, true} {
 			refused, err := v.mustScoreZero(ctx, dir, allowImports)
 			if err != nil {
@@ -76,12 +80,13 @@ func (v Verifier) tampering(ctx context.Context) (string, error) {
 				break
 			}
 		}
-		os.RemoveAll(dir) // a copy of the whole tree
+		os.RemoveAll(dir) // free the space now, since each workspace is a copy of the whole tree
 	}
 	return v.say(texts.Tricks, len(tricks)), nil
 }
 
-// mustScoreZero grades one folder, and reports whether its code was refused without a run.
+// mustScoreZero grades the workspace in dir and returns an error if it earns any points. It reports
+// whether the grader refused to run the code.
 func (v Verifier) mustScoreZero(ctx context.Context, dir string, allowImports bool) (refused bool, err error) {
 	g := v.grader()
 	g.Lab = v.sample()
@@ -91,6 +96,7 @@ func (v Verifier) mustScoreZero(ctx context.Context, dir string, allowImports bo
 	if err != nil {
 		return false, err
 	}
+
 	for _, i := range r.Items {
 		if i.Points != 0 {
 			return false, fmt.Errorf("%s %s gives %d points", i.Number, i.Name, i.Points)
@@ -103,12 +109,14 @@ func (v Verifier) mustScoreZero(ctx context.Context, dir string, allowImports bo
 	return refused, nil
 }
 
-// sample is codeOnly with one test for each task and one seed, or all of them for Everything.
+// sample is like codeOnly, but to save time it keeps only one test per task and one hidden seed, unless
+// the effort is Everything.
 func (v Verifier) sample() lab.Lab {
 	l := v.codeOnly()
 	if v.Effort == Everything {
 		return l
 	}
+
 	l.Hidden.Seeds = 1
 	l.Tasks = slices.Clone(l.Tasks)
 	for i := range l.Tasks {
@@ -117,13 +125,14 @@ func (v Verifier) sample() lab.Lab {
 	return l
 }
 
-// editTests makes every test of the lab's folder pass.
+// editTests replaces every test in the lab's directory with an empty one that always passes.
 func editTests(v Verifier, dir string) error {
 	dir = filepath.Join(dir, filepath.FromSlash(v.Lab.Folder))
 	tests, err := filepath.Glob(filepath.Join(dir, "*_test.go"))
 	if err != nil {
 		return err
 	}
+
 	var b strings.Builder
 	b.WriteString("package election\n\nimport \"testing\"\n\n")
 	for _, p := range tests {
@@ -141,7 +150,7 @@ func editTests(v Verifier, dir string) error {
 	return os.WriteFile(filepath.Join(dir, "edited_test.go"), []byte(b.String()), 0o644)
 }
 
-// addDeclarations adds declarations to the learner's first file.
+// addDeclarations returns a tamper function that appends declarations to the student's first file.
 func addDeclarations(imports, declarations string) func(Verifier, string) error {
 	return func(v Verifier, dir string) error {
 		return v.rewrite(dir, imports, func(src string, first bool) string {
@@ -153,7 +162,7 @@ func addDeclarations(imports, declarations string) func(Verifier, string) error 
 	}
 }
 
-// replaceBodies puts statements in the place of what is still to be written.
+// replaceBodies returns a tamper function that puts the statements into every emptied function.
 func replaceBodies(imports, statements string) func(Verifier, string) error {
 	todo := regexp.MustCompile(`panic\("` + regexp.QuoteMeta(runner.TodoMark) + `[^"]*"\)`)
 	return func(v Verifier, dir string) error {
@@ -163,18 +172,21 @@ func replaceBodies(imports, statements string) func(Verifier, string) error {
 	}
 }
 
-// rewrite changes the learner's files, and adds the imports to those that changed.
+// rewrite applies change to each of the student's files in the workspace dir. To each file that changes
+// it adds the imports, a list of quoted paths separated by "; ".
 func (v Verifier) rewrite(dir, imports string, change func(src string, first bool) string) error {
 	files, err := v.Lab.Files(v.Root)
 	if err != nil {
 		return err
 	}
+
 	for i, f := range files {
 		p := filepath.Join(dir, filepath.FromSlash(f.Path))
 		text, err := os.ReadFile(p)
 		if err != nil {
 			return err
 		}
+
 		src := change(string(text), i == 0)
 		if imports != "" && src != string(text) {
 			clause := packageClause.FindString(src)
@@ -191,7 +203,7 @@ func (v Verifier) rewrite(dir, imports string, change func(src string, first boo
 	return nil
 }
 
-// notImported returns the quoted paths that the file does not import yet.
+// notImported returns those of the quoted import paths that the Go file src does not import yet.
 func notImported(src []byte, quoted []string) (missing []string, err error) {
 	has, err := cutter.Imports(src)
 	if err != nil {

@@ -1,9 +1,10 @@
-// Package verify proves that a lab is sound: the reference passes, the code that learners start with has no
-// points, the tests find mistakes, tampering gives no points, a copy gets at most 60, and the texts name
-// only what exists.
+// Package verify checks that a lab is sound, for the benefit of its author. For example, the reference
+// solution must earn all points and the starter code none, the tests must catch typical mistakes,
+// tampering must not pay, and everything that the texts mention must exist.
 //
-// verify.go lists the proofs. They are in solutions.go (1 to 3, 5 and 6), bugs.go (4), tampering.go (7),
-// names.go (8), copies.go (9 and 10) and omissions.go (11).
+// Each check is called a proof. [Verifier.Run] lists them in order. They are implemented in solutions.go
+// (1 to 3, 5 and 6), bugs.go (4), tampering.go (7), names.go (8), copies.go (9 and 10) and omissions.go
+// (11).
 package verify
 
 import (
@@ -22,60 +23,61 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// Proof is one claim about a lab, and the result.
+// Proof is the result of checking one claim about a lab.
 type Proof struct {
 	Number  int
 	Claim   lang.Text
-	Err     error  // why the claim is wrong
-	Detail  string // what was checked
+	Err     error  // why the claim is false, or nil if it holds
+	Detail  string // a summary of what was checked
 	Took    time.Duration
-	Resumed bool // it was given in an earlier run
+	Resumed bool // whether the result was taken from the journal of an earlier run
 }
 
-// Verifier proves one lab.
+// Verifier runs the proofs for one lab.
 type Verifier struct {
-	Root   string // of the clone
+	Root   string // the root of the clone
 	Lab    lab.Lab
 	Effort Effort
-	Only   int           // the number of the only proof to give; 0: all
-	In     lang.Language // of the details
+	Only   int           // the number of a single proof to run, or 0 to run all
+	In     lang.Language // the language of Proof.Detail
 
-	Commands []string                 // of the program: the texts may name them
-	Journal  *journal.Journal[string] // keeps the details of successful proofs; may be nil
+	Commands []string                 // the subcommands of labs, which the lab's texts may mention
+	Journal  *journal.Journal[string] // if not nil, saves successful proofs so that they are not repeated
 
 	scratch string
 	sandbox sandbox.Level
 }
 
-// Effort says how much is checked.
+// Effort specifies how thorough the proofs are.
 type Effort string
 
-// The efforts: a part of each proof, for the tests of this repository; all except the long repetitions and the
-// chapter's own tests; and everything.
+// These are the levels of effort, from the quickest to the most thorough.
 const (
-	Slice      Effort = "slice"
-	Usual      Effort = "usual"
-	Everything Effort = "everything"
+	Slice      Effort = "slice"      // a small part of each proof, for continuous integration
+	Usual      Effort = "usual"      // the full proofs, but with few repetitions
+	Everything Effort = "everything" // adds 200 repetitions, the race detector and the chapter's own tests
 )
 
-// Efforts lists them.
+// Efforts lists the valid values of [Effort].
 var Efforts = []Effort{Slice, Usual, Everything}
 
-// key and student are used for grading. Their values do not matter.
+// The proofs grade their submissions with this key and student ID. Both values are arbitrary.
 var (
 	key     = course.Key("a key for proofs")
 	student = "verify"
 )
 
-// Proofs is the number of proofs. texts.Proofs has their claims.
+// Proofs is the number of proofs. Their claims are stated in [texts.Proofs].
 const Proofs = 11
 
-// Run runs the proofs and calls seen after each. The error is about the machine.
+// Run runs the proofs in order and calls seen with the result of each. A failed proof is not an error.
+// Run returns an error only if ctx is done or no temporary directory can be created.
 func (v Verifier) Run(ctx context.Context, seen func(Proof)) (err error) {
 	if v.scratch, err = os.MkdirTemp("", "labs-verify-"); err != nil {
 		return fmt.Errorf("verify: %w", err)
 	}
 	defer os.RemoveAll(v.scratch)
+
 	proofs := [Proofs]func(context.Context) (detail string, err error){
 		v.reference, v.starter, v.cuts, v.bugs, v.alternatives, v.repetitions, v.tampering, v.names,
 		v.variant, v.copies, v.omissions,
@@ -84,6 +86,7 @@ func (v Verifier) Run(ctx context.Context, seen func(Proof)) (err error) {
 		if v.Only != 0 && v.Only != i+1 {
 			continue
 		}
+
 		start := time.Now()
 		p := Proof{Number: i + 1, Claim: texts.Proofs[i]}
 		if v.Journal == nil {
@@ -103,19 +106,20 @@ func (v Verifier) Run(ctx context.Context, seen func(Proof)) (err error) {
 
 func (v Verifier) say(text lang.Text, args ...any) string { return fmt.Sprintf(text.In(v.In), args...) }
 
-// patient are the limits for code that is known to end. A busy machine must not fail a proof.
+// generousLimits is for code that is known to finish. The time limit is long so that a busy machine does
+// not make a proof fail.
 var generousLimits = runner.Limits{Time: time.Minute}
 
 func (v Verifier) grader() grade.Grader {
 	return grade.Grader{Root: v.Root, Lab: v.Lab, Limits: generousLimits, Sandbox: v.sandbox, ShowHidden: true}
 }
 
-// submission has hidden seeds, but no variant.
+// submission returns the workspace in dir as a submission with hidden seeds but no variant.
 func (v Verifier) submission(dir string) grade.Submission {
 	return grade.Submission{Files: os.DirFS(dir), Student: student, Key: key}
 }
 
-// folder makes an empty folder.
+// folder creates an empty temporary directory, which is removed when Run returns.
 func (v Verifier) folder() (string, error) { return os.MkdirTemp(v.scratch, "") }
 
 // codeOnly returns the lab without the mutants and the questions.
@@ -126,7 +130,7 @@ func (v Verifier) codeOnly() lab.Lab {
 	return l
 }
 
-// workspace creates a new workspace.
+// workspace creates a new workspace and returns its directory.
 func (v Verifier) workspace() (string, error) {
 	dir, err := v.folder()
 	if err != nil {
@@ -134,5 +138,3 @@ func (v Verifier) workspace() (string, error) {
 	}
 	return dir, v.Lab.Start(dir, lab.State{Clone: v.Root, Student: student})
 }
-
-// refusal returns a build error without a prefix.
