@@ -6,7 +6,8 @@ package model
 // put begins with a copy of the old version.
 func (s *Store) put(r *pb.PutRequest, rev int64) *pb.PutResponse {
 	r = r.CloneVT()
-	resp, kv := &pb.PutResponse{}, s.get(r.Key, rev).CloneVT()
+	resp := &pb.PutResponse{}
+	kv := s.get(r.Key, rev).CloneVT()
 	if r.PrevKv {
 		resp.PrevKv = kv.CloneVT()
 	}

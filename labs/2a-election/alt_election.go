@@ -70,7 +70,9 @@ func (s *Server) becomeLeader() {
 	for _, p := range s.peers {
 		peers = append(peers, peer{id: p.id, nextIndex: next, heardAt: s.clock})
 	}
-	s.peers, s.termStart = peers, next
+	s.peers = peers
+	s.termStart = next
+
 	s.appendToLog(nil)
 	s.role, s.leader = Leader, s.ID
 	s.fire(RuleLeaders1)

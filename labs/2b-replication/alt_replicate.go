@@ -29,7 +29,8 @@ func (s *Server) backUp(p *peer, r *AppendEntriesReply) {
 	if r.PrevLogIndex < lowest || r.PrevLogIndex >= p.nextIndex {
 		return
 	}
-	p.nextIndex, p.probing = r.ConflictIndex, true
+	p.probing = true
+	p.nextIndex = r.ConflictIndex
 	if index, ok := s.log.lastOfTerm(r.ConflictTerm); ok && r.ConflictTerm > 0 {
 		p.nextIndex = index + 1
 	}

@@ -10,12 +10,15 @@ func (s *Server) onPreVote(m Message) {
 		return
 	}
 	s.fire(RulePreVote2)
-	s.out.SendAfterSave = append(s.out.SendAfterSave, Message{From: s.ID, To: m.From, Term: m.Term, Body: &PreVoteReply{VoteGranted: true}})
+	grant := Message{From: s.ID, To: m.From, Term: m.Term, Body: &PreVoteReply{VoteGranted: true}}
+	s.out.SendAfterSave = append(s.out.SendAfterSave, grant)
 }
 
 // startPreVote does not become a follower first.
 func (s *Server) startPreVote() {
-	s.role, s.leader, s.reading = PreCandidate, 0, reads{}
+	s.role = PreCandidate
+	s.leader = 0
+	s.reading = reads{}
 	for _, id := range s.Servers {
 		s.peer(id).voteGranted = false
 		if id != s.ID {

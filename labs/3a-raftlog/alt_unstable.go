@@ -35,7 +35,8 @@ func (u *unstable) stableTo(i, t uint64) {
 	if u.entries[n-1].Term != t {
 		return
 	}
-	u.entries, u.offset = u.entries[n:], u.offset+n
+	u.entries = u.entries[n:]
+	u.offset += n
 	if len(u.entries) == 0 && cap(u.entries) > entryChunk {
 		u.entries = nil
 	}

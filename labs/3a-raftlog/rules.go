@@ -8,27 +8,27 @@ import (
 // The rules that the failures of this lab cite, with their sources.
 var (
 	ruleInvariants = explain.Rule(lang.Text{
-		EN: "the numbered invariants above raftLog and unstable: 1 to 3, U1 to U5 (ch03-etcdraft/raft/raftlog.go, ch03-etcdraft/raft/unstable.go)",
+		EN: "the numbered invariants in the comments on raftLog and unstable: 1 to 3, and U1 to U5 (ch03-etcdraft/raft/raftlog.go, ch03-etcdraft/raft/unstable.go)",
 		ZH: "raftLog和unstable上方列出的不變量：1到3、U1到U5（ch03-etcdraft/raft/raftlog.go、ch03-etcdraft/raft/unstable.go）",
 	})
 	ruleAnswer = explain.Rule(lang.Text{
-		EN: "answer: each request gets an answer (Raft Figure 2)",
+		EN: "response: every request gets a response (Raft Figure 2)",
 		ZH: "回覆：每個請求都要有回覆（Raft論文圖2）",
 	})
 	ruleUpTo = explain.Rule(lang.Text{
-		EN: "up-to-date: the candidate's last entry has a later term, or the same term and at least the same index (Raft §5.4.1)",
+		EN: "up-to-date: the candidate's last entry must have a later term than the voter's, or the same term and an index that is at least as high (Raft §5.4.1)",
 		ZH: "日誌夠新：Candidate最後一個條目的任期較大；或是任期相同，而索引至少一樣大（Raft論文§5.4.1）",
 	})
 	ruleLate = explain.Rule(lang.Text{
-		EN: "late append: entries that the log already has stay as they are; only a conflict deletes entries (Raft Figure 2, AppendEntries 3)",
+		EN: "late append: entries that the log already contains stay as they are, and only a conflict deletes entries (Raft Figure 2, AppendEntries 3)",
 		ZH: "遲到的追加：日誌已有的條目保持不變，只有衝突才會刪除條目（Raft論文圖2，AppendEntries 3）",
 	})
 	ruleConflict = explain.Rule(lang.Text{
-		EN: "conflict: an entry of another term at the same index deletes the one that is there and all that follow (Raft Figure 2, AppendEntries 3)",
+		EN: "conflict: a new entry with the same index but a different term deletes the existing entry and all that follow it (Raft Figure 2, AppendEntries 3)",
 		ZH: "衝突：索引相同而任期不同時，刪除原有的條目和它之後的所有條目（Raft論文圖2，AppendEntries 3）",
 	})
 	ruleOnce = explain.Rule(lang.Text{
-		EN: "handed out once: an entry goes to the disk once, and again only if it was replaced (book §3.1.3)",
+		EN: "handed out once: each entry is written to disk once, and an index is written again only if its entry was replaced (book §3.1.3)",
 		ZH: "只交出一次：每個條目只寫入磁碟一次，被取代時才再寫（書中§3.1.3）",
 	})
 	ruleUnchanged = explain.Rule(lang.Text{
@@ -36,23 +36,23 @@ var (
 		ZH: "U4：已經透過Ready交出的條目不可以被覆寫（ch03-etcdraft/raft/unstable.go）",
 	})
 	ruleOffsets = explain.Rule(lang.Text{
-		EN: "U5: offsetInProgress is never below offset, also after stableTo (ch03-etcdraft/raft/unstable.go)",
+		EN: "U5: offsetInProgress is never below offset, not even after stableTo (ch03-etcdraft/raft/unstable.go)",
 		ZH: "U5：offsetInProgress不可以低於offset，stableTo之後也一樣（ch03-etcdraft/raft/unstable.go）",
 	})
 	ruleWritten = explain.Rule(lang.Text{
-		EN: "regression R8: a write counts only for the entry that was written; stableTo compares the term, and the entry that replaces it is handed out, too (etcd #1690)",
+		EN: "regression R8: a write counts only for the entry that was actually written; stableTo must compare the term, and an entry that replaces it must be handed out too (etcd #1690)",
 		ZH: "regression R8：寫入只對真正寫下的那個條目有效；stableTo要比較任期，取代它的條目也要交出（etcd #1690）",
 	})
 	ruleHint = explain.Rule(lang.Text{
-		EN: "hint: a refusal names the last entry that may agree, the newest whose term is not above the one asked about, and its term; it is never beyond the end of the log (Raft §5.3; book §3.1.4)",
+		EN: "hint: a rejection gives the index and term of the last entry that might match, which is the newest one whose term is not above the requested term; the hint is never past the end of the log (Raft §5.3; book §3.1.4)",
 		ZH: "RejectHint：拒絕時要附上最後一個可能一致的條目和它的任期，也就是任期不大於所問任期的最新條目；它不會超過日誌的最後一個條目（Raft論文§5.3；書中§3.1.4）",
 	})
 	ruleRefuse = explain.Rule(lang.Text{
-		EN: "refusal: it names the index that was asked about, goes to the sender, and changes nothing (Raft Figure 2, AppendEntries 2)",
+		EN: "rejection: it goes back to the sender, contains the requested index, and changes nothing (Raft Figure 2, AppendEntries 2)",
 		ZH: "拒絕：回覆給送出的節點，附上所問的索引，而且不改變任何狀態（Raft論文圖2，AppendEntries 2）",
 	})
 	ruleFar = explain.Rule(lang.Text{
-		EN: "distant hint: it is the last entry that may agree; with an assignment it is at most `back` entries before m.Index, or in a shorter log `backFromEnd` entries before its end (task 3A.v)",
+		EN: "distant hint: the hint is the last entry that might match; with an assignment, it is at most `back` entries before m.Index, or if the log is shorter than that, at most `backFromEnd` entries before the end of the log (task 3A.v)",
 		ZH: "很遠的RejectHint：它是最後一個可能一致的條目；有作業檔時，最多從m.Index往回 `back` 個條目，日誌較短時最多從結尾往回 `backFromEnd` 個（任務3A.v）",
 	})
 )

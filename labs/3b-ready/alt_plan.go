@@ -5,7 +5,11 @@ package raft
 
 // Plan begins with a plan in which everything waits.
 func (p *Planner) Plan(rd Ready) (plan Plan) {
-	plan = Plan{ApplyAfterSave: rd.CommittedEntries, SendAfterSave: rd.Messages, ConfChange: lastConfChange(rd.CommittedEntries)}
+	plan = Plan{
+		ApplyAfterSave: rd.CommittedEntries,
+		SendAfterSave:  rd.Messages,
+		ConfChange:     lastConfChange(rd.CommittedEntries),
+	}
 	if rd.SoftState != nil {
 		p.isLeader = rd.RaftState == StateLeader
 	}

@@ -56,12 +56,14 @@ func (r *raft) answerConfirmedReads() {
 func (ro *readOnly) advance(confirmed uint64) []readIndexStatus {
 	for ; ro.confirmed < confirmed; ro.confirmed++ {
 		if ro.leaseTicks > 0 {
-			ro.leaseUntil, ro.roundStarts = ro.roundStarts[0]+ro.leaseTicks, ro.roundStarts[1:]
+			ro.leaseUntil = ro.roundStarts[0] + ro.leaseTicks
+			ro.roundStarts = ro.roundStarts[1:]
 		}
 	}
 	var taken []readIndexStatus
 	for len(ro.readIndexQueue) > 0 && ro.readIndexQueue[0].round <= confirmed {
-		taken, ro.readIndexQueue = append(taken, ro.readIndexQueue[0]), ro.readIndexQueue[1:]
+		taken = append(taken, ro.readIndexQueue[0])
+		ro.readIndexQueue = ro.readIndexQueue[1:]
 	}
 	return taken
 }

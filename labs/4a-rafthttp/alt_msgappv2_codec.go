@@ -44,7 +44,7 @@ func (e *msgAppV2Encoder) encode(m *pb.Message) error {
 
 // decodeAppEntries copies what it keeps.
 func (d *msgAppV2Decoder) decodeAppEntries() (m pb.Message, err error) {
-	m.Type, m.From, m.To, m.Term, m.LogTerm, m.Index = pb.MsgApp, d.remote, d.local, d.term, d.term, d.index
+	m = pb.Message{Type: pb.MsgApp, From: d.remote, To: d.local, Term: d.term, LogTerm: d.term, Index: d.index}
 	n, err := readUint64(d.r, &d.scratch)
 	left := uint64(MaxMessageBytes)
 	for ; n > 0 && err == nil; n-- {

@@ -8,43 +8,43 @@ import (
 // The rules that the failures of this lab cite, with their sources.
 var (
 	ruleNext = explain.Rule(lang.Text{
-		EN: "next address: if the URL in use fails, the next one is used, and after the last one the first (book §4.2.2, urlPicker)",
+		EN: "next address: when the current URL fails, the next one is used, wrapping around to the first after the last (book §4.2.2, urlPicker)",
 		ZH: "下一個位址：使用中的URL失敗時改用下一個，最後一個之後回到第一個（書中§4.2.2，urlPicker）",
 	})
 	ruleStale = explain.Rule(lang.Text{
-		EN: "stale failure: the failure of a URL that is no longer in use changes nothing, also if the list is empty by now (book §4.2.2, urlPicker)",
+		EN: "stale failure: a failure of a URL that is no longer the current one changes nothing, even if the list has become empty (book §4.2.2, urlPicker)",
 		ZH: "過時的失敗：已經不再使用的URL失敗時，什麼都不改變，即使清單已經空了（書中§4.2.2，urlPicker）",
 	})
 	ruleReported = explain.Rule(lang.Text{
-		EN: "told: each message that was not delivered is reported to raft, with the ID of its recipient (book §4.2.2; Raft interface)",
+		EN: "losses are reported: every message that could not be delivered is reported to raft, with the ID of its recipient (book §4.2.2; Raft interface)",
 		ZH: "回報：每個沒有送達的訊息都要回報給raft，並附上接收者的ID（書中§4.2.2；Raft介面）",
 	})
 	ruleSnap = explain.Rule(lang.Text{
-		EN: "snapshot told: for a MsgSnap the outcome is reported too, or raft would send that member no more entries (book §4.2.6)",
+		EN: "snapshots are reported: for a MsgSnap, the outcome must be reported as well, or raft would never send that member any more entries (book §4.2.6)",
 		ZH: "回報快照：MsgSnap還要回報結果，否則raft不會再送條目給那個成員（書中§4.2.6）",
 	})
 	ruleShort = explain.Rule(lang.Text{
-		EN: "short form: an append that begins where the last one ended, in the same term, is sent without its header, and moves the position by its entries (book §4.2.4, msgAppV2Encoder)",
+		EN: "short form: an append that starts where the previous one ended, in the same term, is sent without its header, and advances the position by its number of entries (book §4.2.4, msgAppV2Encoder)",
 		ZH: "短格式：任期相同、緊接著上一個的追加訊息，送出時省略標頭，位置也隨條目數前進（書中§4.2.4，msgAppV2Encoder）",
 	})
 	ruleBytes = explain.Rule(lang.Text{
-		EN: "etcd's bytes: each message on the msgapp stream is as etcd 3.4 writes it; an append is short only if Index, LogTerm and Term all continue the last one (ch04-rafthttp/rafthttp/msgappv2_codec.go)",
+		EN: "etcd's bytes: every message on the msgapp stream is encoded exactly as etcd 3.4 would; an append uses the short form only if its Index, LogTerm and Term all continue from the previous one (ch04-rafthttp/rafthttp/msgappv2_codec.go)",
 		ZH: "與etcd相容的格式：msgapp stream上的訊息要和etcd 3.4寫的一樣；Index、LogTerm和Term都接續上一個，才用短格式（ch04-rafthttp/rafthttp/msgappv2_codec.go）",
 	})
 	ruleRebuilt = explain.Rule(lang.Text{
-		EN: "rebuilt: the short form stands for the append that begins where the last one ended (book §4.2.5, msgAppV2Decoder)",
+		EN: "rebuilding an append: the short form represents an append that starts where the previous one ended (book §4.2.5, msgAppV2Decoder)",
 		ZH: "還原：短格式代表緊接著上一個的追加訊息（書中§4.2.5，msgAppV2Decoder）",
 	})
 	ruleLength = explain.Rule(lang.Text{
-		EN: "a length that lies: memory is allocated only for bytes that have arrived, and an impossible length or entry ends the stream (ch04-rafthttp/rafthttp/codec.go)",
+		EN: "untrusted lengths: memory is allocated only for bytes that have actually arrived, and an impossible length or an invalid entry ends the stream (ch04-rafthttp/rafthttp/codec.go)",
 		ZH: "不實的長度：只為已經收到的位元組配置記憶體；遇到不可能的長度或條目就結束stream（ch04-rafthttp/rafthttp/codec.go）",
 	})
 	ruleTraffic = explain.Rule(lang.Text{
-		EN: "traffic: messages arrive as they were sent, in that order, and never twice; a loss is reported (ch04-rafthttp/rafthttp/doc.go)",
+		EN: "traffic: messages arrive unchanged, in the order in which they were sent, and never twice; any loss is reported (ch04-rafthttp/rafthttp/doc.go)",
 		ZH: "傳輸：收到的訊息，內容和順序都與送出時相同，而且不重複；有遺失就要回報（ch04-rafthttp/rafthttp/doc.go）",
 	})
 	ruleLimits = explain.Rule(lang.Text{
-		EN: "long runs: an append that continues the last one is short; with an assignment it is whole if it has more than `mostEntries` entries, or follows `mostInARow` short ones; every whole append restarts the count (task 4A.v)",
+		EN: "long runs: an append that continues the previous one uses the short form; with an assignment, it uses the full form if it has more than `mostEntries` entries or follows `mostInARow` short ones, and every full append restarts that count (task 4A.v)",
 		ZH: "連續追加：接續上一個的追加訊息用短格式；有作業檔時，條目超過 `mostEntries` 個，或前面已連續 `mostInARow` 次短格式，就用完整格式；每次完整格式都重新計數（任務4A.v）",
 	})
 )

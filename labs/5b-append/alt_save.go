@@ -7,7 +7,9 @@ package wal
 func (w *WAL) Save(st raftpb.HardState, ents []raftpb.Entry) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	old, hasState, err := w.state, st != raftpb.HardState{}, w.writable()
+	old := w.state
+	hasState := st != raftpb.HardState{}
+	err := w.writable()
 	if err != nil || !hasState && len(ents) == 0 {
 		return err
 	}
@@ -29,10 +31,12 @@ func (w *WAL) Save(st raftpb.HardState, ents []raftpb.Entry) error {
 
 func (w *WAL) append(st raftpb.HardState, hasState bool, ents []raftpb.Entry) (err error) {
 	for ; len(ents) > 0 && err == nil; ents = ents[1:] {
-		w.enti, err = ents[0].Index, w.encoder.entry(&ents[0])
+		w.enti = ents[0].Index
+		err = w.encoder.entry(&ents[0])
 	}
 	if err == nil && hasState {
-		w.state, err = st, w.encoder.state(st)
+		w.state = st
+		err = w.encoder.state(st)
 	}
 	return err
 }

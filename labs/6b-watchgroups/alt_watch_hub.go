@@ -32,7 +32,8 @@ func (h *watchHub) deliver(rev int64, plain, withPrev []Event) {
 func (h *watchHub) advance(watchers []*watcher, slice historySlice) {
 	h.pass.next = slice.end + 1
 	for _, w := range watchers {
-		if events := w.batch.take(nil); w.state == unsynced && w.minRev <= slice.end {
+		events := w.batch.take(nil)
+		if w.state == unsynced && w.minRev <= slice.end {
 			h.advanceOne(w, events, slice)
 		}
 		h.flush()
@@ -58,9 +59,9 @@ func (h *watchHub) advanceOne(w *watcher, events []Event, slice historySlice) {
 }
 
 func (h *watchHub) endCompacted(w *watcher, compactRev int64) {
-	if fits := h.offer(w.stream, WatchResponse{WatchID: w.id, Revision: h.rev, CompactRevision: compactRev}); !fits {
-		h.addVictim(w, w.minRev)
-	} else {
+	if h.offer(w.stream, WatchResponse{WatchID: w.id, Revision: h.rev, CompactRevision: compactRev}) {
 		h.end(w)
+	} else {
+		h.addVictim(w, w.minRev)
 	}
 }

@@ -12,8 +12,10 @@ import (
 )
 
 func (c *RaftCluster) UpdateConfChange(id ids.ID, peerURLs []string) raftpb.ConfChange {
-	old, m := c.Member(id), &Member{ID: id}
-	m.PeerURLs, m.IsLearner = slices.Clone(peerURLs), old != nil && old.IsLearner
+	old := c.Member(id)
+	m := &Member{ID: id}
+	m.PeerURLs = slices.Clone(peerURLs)
+	m.IsLearner = old != nil && old.IsLearner
 	slices.Sort(m.PeerURLs)
 	cc := AddConfChange(m)
 	cc.Type = raftpb.ConfChangeUpdateNode

@@ -5,7 +5,8 @@ package admission
 
 // Read chooses the step first.
 func (c *Control) Read(needs Freshness) (Read, Step) {
-	r, step := Read{c: c, needs: needs}, Step{Do: CatchUp}
+	r := Read{c: c, needs: needs}
+	step := Step{Do: CatchUp}
 	if needs != Linearizable {
 		step = r.identify()
 	}
@@ -33,7 +34,8 @@ func (r *Read) Identified(who *auth.Info, err error, permitted func(*auth.Info) 
 		if r.hasRead {
 			return refuse(r.outcome)
 		}
-		r.hasRead, r.outcome = true, do()
+		r.hasRead = true
+		r.outcome = do()
 	}
 	if r.c.State.Accounts().Version() != r.accountsVersion {
 		return r.identify()

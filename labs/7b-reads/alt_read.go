@@ -29,7 +29,9 @@ func (r *readers) catchUp(changed <-chan struct{}) error {
 }
 
 // awaitAnswer calls itself after an answer that does not count.
-func (r *readers) awaitAnswer(attempts []uint64, retry <-chan time.Time, leaderChanged <-chan struct{}, deadline context.Context) (index uint64, answered bool, err error) {
+func (r *readers) awaitAnswer(
+	attempts []uint64, retry <-chan time.Time, leaderChanged <-chan struct{}, deadline context.Context,
+) (index uint64, answered bool, err error) {
 	select {
 	case rs := <-r.raft.readStateC:
 		if !slices.Contains(attempts, questionOf(rs.RequestCtx)) {

@@ -6,14 +6,16 @@ package clientv3
 func (c *watchCore) progressOfAll(r *pb.WatchResponse) []report {
 	out := make([]report, len(c.open))
 	for i, w := range sortedByID(c.open) {
-		out[i].to, out[i].response.Header = w, r.Header
+		out[i].to = w
+		out[i].response.Header = r.Header
 	}
 	return out
 }
 
 func (w *watchState) events(r *pb.WatchResponse) (report, bool) {
 	out := report{to: w, response: WatchResponse{Header: r.Header}}
-	if w.pieces = append(w.pieces, r.Events...); r.Fragment {
+	w.pieces = append(w.pieces, r.Events...)
+	if r.Fragment {
 		return out, false
 	}
 	if len(w.pieces) == 0 {
@@ -27,6 +29,7 @@ func (w *watchState) events(r *pb.WatchResponse) (report, bool) {
 			w.next = e.Kv.ModRevision + 1
 		}
 	}
-	w.pieces, w.resume = nil, max(w.resume, w.next)
+	w.pieces = nil
+	w.resume = max(w.resume, w.next)
 	return out, w.next > from
 }

@@ -35,7 +35,8 @@ func (p *position) tryAcquire(ctx context.Context) error {
 
 // look reads the whole queue, without a transaction.
 func (p *position) look(ctx context.Context, rev int64) (view, error) {
-	r, err := p.session.client.Get(ctx, p.prefix, clientv3.WithPrefix(), clientv3.WithSort(clientv3.SortByCreateRevision, clientv3.SortAscend))
+	oldestFirst := clientv3.WithSort(clientv3.SortByCreateRevision, clientv3.SortAscend)
+	r, err := p.session.client.Get(ctx, p.prefix, clientv3.WithPrefix(), oldestFirst)
 	if err != nil {
 		return view{rev: rev}, err
 	}

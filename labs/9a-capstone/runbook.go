@@ -56,7 +56,8 @@ func parse(runbook string) (commands []command, err error) {
 		if !slices.Contains(forms, c.form) || c.String() != line {
 			return nil, fmt.Errorf("line %d: %.100q", c.line, line)
 		}
-		if commands = append(commands, c); len(commands) > maxCommands {
+		commands = append(commands, c)
+		if len(commands) > maxCommands {
 			return nil, fmt.Errorf("more than %d commands", maxCommands)
 		}
 	}

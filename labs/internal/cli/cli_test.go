@@ -205,7 +205,7 @@ func TestALearnerIsHelpedToTheEnd(t *testing.T) {
 	require.NoError(t, err, "the tests of the package demand no more than the lab:\n%s", out)
 
 	l.replaces("package paper\n", "package paper\n\nimport \"log\"\n")
-	l.replaces("s.peers, s.termStart = peers, next", `s.peers = peers; log.Print("elected")`)
+	l.replaces("s.termStart = next", `log.Print("elected")`)
 	said := l.runs("check -run TestElections")
 	for _, want := range []string{`imports "log"`, "Your code printed this in TestElections", " elected\n", "failed    TestElections"} {
 		require.Contains(t, said, want)
