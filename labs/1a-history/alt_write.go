@@ -1,9 +1,10 @@
 //go:build ignore
 
-// Another solution of lab 1A. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 1A, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package model
 
-// put begins with a copy of the old version.
+// put builds the new version of the key by modifying a copy of the old one.
 func (s *Store) put(r *pb.PutRequest, rev int64) *pb.PutResponse {
 	r = r.CloneVT()
 	resp := &pb.PutResponse{}
@@ -11,6 +12,7 @@ func (s *Store) put(r *pb.PutRequest, rev int64) *pb.PutResponse {
 	if r.PrevKv {
 		resp.PrevKv = kv.CloneVT()
 	}
+
 	if kv == nil {
 		kv = &mvccpb.KeyValue{Key: r.Key, CreateRevision: rev}
 	}
@@ -22,12 +24,13 @@ func (s *Store) put(r *pb.PutRequest, rev int64) *pb.PutResponse {
 	if !r.IgnoreLease {
 		kv.Lease = r.Lease
 	}
+
 	s.add(&mvccpb.Event{Kv: kv})
 	resp.Header = s.header()
 	return resp
 }
 
-// deleteRange has one loop.
+// deleteRange deletes the keys and builds the response in a single loop.
 func (s *Store) deleteRange(r *pb.DeleteRangeRequest, rev int64) *pb.DeleteRangeResponse {
 	resp := &pb.DeleteRangeResponse{}
 	for _, kv := range s.find(r.Key, r.RangeEnd, rev) {

@@ -1,3 +1,4 @@
-// Package history is lab 1A, the data model: its tests send requests to the store of ch01-intro/model, and
-// say which answers follow from its list of changes. README.md tells what is to be written.
+// Package history contains the tests of lab 1A, which is about etcd's data model. They send requests to
+// the store in ch01-intro/model, and check that the responses follow from its list of changes. The
+// tasks are described in README.md.
 package history

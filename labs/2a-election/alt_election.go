@@ -1,9 +1,10 @@
 //go:build ignore
 
-// Another solution of lab 2A. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 2A, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package paper
 
-// electionTimeout has no early return.
+// electionTimeout starts a pre-vote or an election, using if-else instead of an early return.
 func (s *Server) electionTimeout() {
 	if s.role == Candidate {
 		s.fire(RuleCandidates4)
@@ -17,7 +18,7 @@ func (s *Server) electionTimeout() {
 	}
 }
 
-// onRequestVote refuses first, and answers at three places.
+// onRequestVote handles each reason for refusing first, and grants the vote if none applies.
 func (s *Server) onRequestVote(m Message) {
 	request := m.Body.(*RequestVote)
 	if s.votedFor != 0 && s.votedFor != m.From {
@@ -28,29 +29,31 @@ func (s *Server) onRequestVote(m Message) {
 		s.reply(m, &RequestVoteReply{})
 		return
 	}
+
 	s.resetElectionTimer()
 	s.votedFor = m.From
 	s.fire(RuleRequestVote2)
 	s.reply(m, &RequestVoteReply{VoteGranted: true})
 }
 
-// upToDate compares two positions.
+// upToDate compares the two logs by the positions of their last entries.
 func (s *Server) upToDate(lastLogIndex, lastLogTerm uint64) bool {
 	mine := position2{s.log.lastTerm(), s.log.last()}
 	return !position2{lastLogTerm, lastLogIndex}.before(mine)
 }
 
-// position2 is a last entry; positions are ordered by term, then index.
+// position2 is the position of a log's last entry. Positions are ordered by term, and then by index.
 type position2 struct{ term, index uint64 }
 
 func (p position2) before(o position2) bool {
 	return p.term < o.term || p.term == o.term && p.index < o.index
 }
 
-// onRequestVoteReply counts in a loop.
+// onRequestVoteReply records the vote, and then counts all votes again.
 func (s *Server) onRequestVoteReply(m Message) {
 	p := s.peer(m.From)
 	p.voteGranted = p.voteGranted || m.Body.(*RequestVoteReply).VoteGranted
+
 	marks := 0
 	for _, p := range s.peers {
 		if p.voteGranted {
@@ -63,7 +66,7 @@ func (s *Server) onRequestVoteReply(m Message) {
 	}
 }
 
-// becomeLeader makes a new list of peers, and appends before it changes its role.
+// becomeLeader builds a new list of peers, and appends the empty entry before it changes the role.
 func (s *Server) becomeLeader() {
 	next := s.log.last() + 1
 	peers := make([]peer, 0, len(s.peers))

@@ -1,4 +1,4 @@
-// Package election is lab 2A, leader election: its tests drive one server of
-// ch02-raft/paper by hand, message by message and tick by tick, and say what Raft expects
-// of it. README.md tells what is to be written.
+// Package election contains the tests of lab 2A, which is about leader election. They drive a single
+// Raft server (ch02-raft/paper) one message or tick at a time, and check that it follows Raft's rules.
+// The tasks are described in README.md.
 package election

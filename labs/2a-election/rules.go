@@ -5,7 +5,8 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// The rules that the failures of this lab cite, with their sources.
+// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
+// rule's name, by which the planted bugs in labs/bugs refer to it.
 var (
 	ruleTimeout = explain.Rule(lang.Text{
 		EN: "election timeout: a follower starts an election when a full election timeout passes without it hearing from the leader or granting a vote, and not before (Raft Figure 2, Followers 2; §5.2; book §2.1)",

@@ -1,9 +1,10 @@
 //go:build ignore
 
-// Another solution of lab 2B. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 2B, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package paper
 
-// store appends one entry at a time.
+// store checks and appends the entries one at a time.
 func (s *Server) store(entries []Entry) (ok bool) {
 	for _, e := range entries {
 		if term, has := s.log.term(e.Index); has && term != e.Term {

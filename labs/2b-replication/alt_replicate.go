@@ -1,9 +1,10 @@
 //go:build ignore
 
-// Another solution of lab 2B. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 2B, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package paper
 
-// advanceCommitIndex tries each index, as Figure 2 says it.
+// advanceCommitIndex tries each index in turn, following Figure 2 of the Raft paper literally.
 func (s *Server) advanceCommitIndex() {
 	for n := s.log.last(); n > s.commitIndex && s.log.holds(n, s.currentTerm); n-- {
 		copies := 0
@@ -20,7 +21,7 @@ func (s *Server) advanceCommitIndex() {
 	}
 }
 
-// backUp computes which refusals it waits for.
+// backUp first computes the range of indexes for which it expects a refusal, and ignores any other.
 func (s *Server) backUp(p *peer, r *AppendEntriesReply) {
 	lowest := p.matchIndex + 1
 	if p.probing {
@@ -29,6 +30,7 @@ func (s *Server) backUp(p *peer, r *AppendEntriesReply) {
 	if r.PrevLogIndex < lowest || r.PrevLogIndex >= p.nextIndex {
 		return
 	}
+
 	p.probing = true
 	p.nextIndex = r.ConflictIndex
 	if index, ok := s.log.lastOfTerm(r.ConflictTerm); ok && r.ConflictTerm > 0 {

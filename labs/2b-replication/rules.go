@@ -5,7 +5,8 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// The rules that the failures of this lab cite, with their sources.
+// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
+// rule's name, by which the planted bugs in labs/bugs refer to it.
 var (
 	ruleMajority = explain.Rule(lang.Text{
 		EN: "majority: the leader commits the highest index that more than half of all servers have saved, and it uses matchIndex to count its own copy too (Raft Figure 2, Leaders 4; book §2.2)",

@@ -1,9 +1,10 @@
 //go:build ignore
 
-// Another solution of lab 2C. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 2C, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package paper
 
-// Compact asks the log whether it still has the entry.
+// Compact detects an index that is already compacted by checking whether the log still has that entry.
 func (s *Server) Compact(index uint64, state []byte) error {
 	if s.lastApplied < index {
 		return fmt.Errorf("compact up to %d: applied are entries up to %d", index, s.lastApplied)
@@ -14,7 +15,8 @@ func (s *Server) Compact(index uint64, state []byte) error {
 	return nil
 }
 
-// onInstallSnapshot replies first: the reply waits for the save in any case.
+// onInstallSnapshot queues its reply first. That is safe because the reply is held back until the state
+// has been saved.
 func (s *Server) onInstallSnapshot(m Message) {
 	s.followLeader(m.From)
 	r := m.Body.(*InstallSnapshot)

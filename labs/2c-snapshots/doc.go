@@ -1,3 +1,3 @@
-// Package snapshots is lab 2C, log compaction and InstallSnapshot: its tests drive one server of
-// ch02-raft/paper by hand. README.md tells what is to be written.
+// Package snapshots contains the tests of lab 2C, which is about log compaction and InstallSnapshot.
+// They drive a single Raft server (ch02-raft/paper) by hand. The tasks are described in README.md.
 package snapshots

@@ -5,7 +5,8 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// The rules that the failures of this lab cite, with their sources.
+// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
+// rule's name, by which the planted bugs in labs/bugs refer to it.
 var (
 	ruleResume = explain.Rule(lang.Text{
 		EN: "replication resumes: the leader continues after the reply's MatchIndex, and matchIndex never decreases; see the method replicated (task 2C.1; Raft Figure 2, Leaders 3)",

@@ -1,20 +1,22 @@
 //go:build ignore
 
-// Another solution of lab 2D. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 2D, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package paper
 
-// onPreVote refuses with an ordinary reply.
+// onPreVote uses s.reply for a refusal, and builds the message by hand only for a grant.
 func (s *Server) onPreVote(m Message) {
 	if ask := m.Body.(*PreVote); s.mayHaveLeader() || !s.upToDate(ask.LastLogIndex, ask.LastLogTerm) {
 		s.reply(m, &PreVoteReply{})
 		return
 	}
+
 	s.fire(RulePreVote2)
 	grant := Message{From: s.ID, To: m.From, Term: m.Term, Body: &PreVoteReply{VoteGranted: true}}
 	s.out.SendAfterSave = append(s.out.SendAfterSave, grant)
 }
 
-// startPreVote does not become a follower first.
+// startPreVote resets the necessary fields directly, instead of becoming a follower first.
 func (s *Server) startPreVote() {
 	s.role = PreCandidate
 	s.leader = 0

@@ -1,9 +1,10 @@
 //go:build ignore
 
-// Another solution of lab 2D. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 2D, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package paper
 
-// confirmedRound stores nothing for the leader itself.
+// confirmedRound counts the leader as having acknowledged the current round, without storing that.
 func (s *Server) confirmedRound() uint64 {
 	return reachedByMajority(s, func(p *peer) uint64 {
 		if p.id == s.ID {

@@ -1,3 +1,4 @@
-// Package extensions is lab 2D: PreVote, ReadIndex and leadership transfer. Its tests drive one server of
-// ch02-raft/paper by hand. README.md tells what is to be written.
+// Package extensions contains the tests of lab 2D, which is about PreVote, ReadIndex and leadership
+// transfer. They drive a single Raft server (ch02-raft/paper) by hand. The tasks are described in
+// README.md.
 package extensions

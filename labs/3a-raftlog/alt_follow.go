@@ -1,11 +1,12 @@
 //go:build ignore
 
-// Another solution of lab 3A. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 3A, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package raft
 
 import pb "insideetcd/ch03-etcdraft/raftpb"
 
-// refuseAppend logs nothing.
+// refuseAppend sends the rejection without logging it.
 func (r *raft) refuseAppend(m pb.Message) {
 	answer := pb.Message{Type: pb.MsgAppResp, To: m.From, Index: m.Index, Reject: true}
 	answer.RejectHint = r.raftLog.findConflictByTerm(m.Index, m.LogTerm)

@@ -1,11 +1,12 @@
 //go:build ignore
 
-// Another solution of lab 3A. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 3A, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package raft
 
 import pb "insideetcd/ch03-etcdraft/raftpb"
 
-// isUpToDate checks one case after the other.
+// isUpToDate handles equal and different terms as separate cases.
 func (l *raftLog) isUpToDate(index, term uint64) bool {
 	mine := l.lastTerm()
 	if term == mine {
@@ -14,7 +15,7 @@ func (l *raftLog) isUpToDate(index, term uint64) bool {
 	return mine < term
 }
 
-// findConflict counts the entries that agree.
+// findConflict counts how many of the entries match the log.
 func (l *raftLog) findConflict(ents []pb.Entry) uint64 {
 	agree := 0
 	for agree < len(ents) && l.matchTerm(ents[agree].Index, ents[agree].Term) {
@@ -26,7 +27,7 @@ func (l *raftLog) findConflict(ents []pb.Entry) uint64 {
 	return ents[agree].Index
 }
 
-// findConflictByTerm calls itself.
+// findConflictByTerm searches backward by recursion instead of a loop.
 func (l *raftLog) findConflictByTerm(index, term uint64) uint64 {
 	if last := l.lastIndex(); index > last {
 		return l.findConflictByTerm(last, term)

@@ -1,11 +1,13 @@
 //go:build ignore
 
-// Another solution of lab 3A. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 3A, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package raft
 
 import pb "insideetcd/ch03-etcdraft/raftpb"
 
-// truncateAndAppend allocates a new array whenever it replaces entries, so entries in a Ready are never overwritten.
+// truncateAndAppend allocates a new array whenever it replaces entries, so that the entries in an earlier
+// Ready are never overwritten.
 func (u *unstable) truncateAndAppend(ents []pb.Entry) {
 	first, end := ents[0].Index, u.offset+uint64(len(u.entries))
 	if first > end {
@@ -16,6 +18,7 @@ func (u *unstable) truncateAndAppend(ents []pb.Entry) {
 		u.entries = append(u.entries, ents...)
 		return
 	}
+
 	var kept []pb.Entry
 	if first > u.offset {
 		kept = u.entries[:first-u.offset]
@@ -26,7 +29,7 @@ func (u *unstable) truncateAndAppend(ents []pb.Entry) {
 	u.entries = append(append([]pb.Entry(nil), kept...), ents...)
 }
 
-// stableTo returns at once unless the written entry is still in the log.
+// stableTo does nothing unless the entry that was written is still among the unstable entries.
 func (u *unstable) stableTo(i, t uint64) {
 	if i < u.offset || i >= u.offset+uint64(len(u.entries)) {
 		return
@@ -35,6 +38,7 @@ func (u *unstable) stableTo(i, t uint64) {
 	if u.entries[n-1].Term != t {
 		return
 	}
+
 	u.entries = u.entries[n:]
 	u.offset += n
 	if len(u.entries) == 0 && cap(u.entries) > entryChunk {

@@ -1,4 +1,4 @@
-// Package raftlog is lab 3A, the log of etcd's raft library: its tests drive one node of
-// ch03-etcdraft/raft by hand, message by message and Ready by Ready, and say what Raft
-// and the library's own contract expect of its log. README.md tells what is to be written.
+// Package raftlog contains the tests of lab 3A, which is about the log in etcd's Raft library. They
+// drive a single node (ch03-etcdraft/raft) one message or Ready at a time, and check its log against
+// Raft's rules and the library's own contract. The tasks are described in README.md.
 package raftlog

@@ -5,7 +5,8 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// The rules that the failures of this lab cite, with their sources.
+// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
+// rule's name, by which the planted bugs in labs/bugs refer to it.
 var (
 	ruleInvariants = explain.Rule(lang.Text{
 		EN: "the numbered invariants in the comments on raftLog and unstable: 1 to 3, and U1 to U5 (ch03-etcdraft/raft/raftlog.go, ch03-etcdraft/raft/unstable.go)",

@@ -1,9 +1,10 @@
 //go:build ignore
 
-// Another solution of lab 3B. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 3B, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package raft
 
-// confChangeRefusal looks at the change first.
+// confChangeRefusal validates the change first, and only then checks whether another one is pending.
 func (r *raft) confChangeRefusal(e pb.Entry) string {
 	cc, err := decodeConfChange(e)
 	if err == nil {

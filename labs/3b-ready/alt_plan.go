@@ -1,9 +1,10 @@
 //go:build ignore
 
-// Another solution of lab 3B. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 3B, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package raft
 
-// Plan begins with a plan in which everything waits.
+// Plan starts with a plan in which everything waits for the save, and then moves forward what it can.
 func (p *Planner) Plan(rd Ready) (plan Plan) {
 	plan = Plan{
 		ApplyAfterSave: rd.CommittedEntries,
@@ -17,6 +18,7 @@ func (p *Planner) Plan(rd Ready) (plan Plan) {
 		p.saved = rd.HardState
 		return plan
 	}
+
 	n := countStored(rd)
 	plan.ApplyNow, plan.ApplyAfterSave = rd.CommittedEntries[:n], rd.CommittedEntries[n:]
 	if p.isLeader || slices.IndexFunc(rd.Messages, isPromise) < 0 {
@@ -25,7 +27,7 @@ func (p *Planner) Plan(rd Ready) (plan Plan) {
 	return plan
 }
 
-// countStored looks at each entry.
+// countStored counts the committed entries that are already on disk, by examining each of them.
 func countStored(rd Ready) (n int) {
 	for _, e := range rd.CommittedEntries {
 		if IsEmptySnap(rd.Snapshot) && (len(rd.Entries) == 0 || e.Index < rd.Entries[0].Index) {

@@ -1,9 +1,11 @@
 //go:build ignore
 
-// Another solution of lab 3B. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 3B, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package tracker
 
-// IsPaused relies on ResetState, which clears the fields of the other states.
+// IsPaused does not need to switch on the state, because ResetState clears the fields that belong to the
+// other states.
 func (pr *Progress) IsPaused() bool {
 	return pr.State == StateSnapshot || pr.ProbeSent || pr.Inflights.Full()
 }

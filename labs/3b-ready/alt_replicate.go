@@ -1,9 +1,10 @@
 //go:build ignore
 
-// Another solution of lab 3B. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 3B, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package raft
 
-// noteSent counts the entries.
+// noteSent advances Next by the number of entries, instead of reading the index of the last one.
 func (r *raft) noteSent(pr *tracker.Progress, ents []pb.Entry) {
 	pr.ProbeSent = pr.State == tracker.StateProbe
 	if pr.State == tracker.StateReplicate && len(ents) > 0 {
@@ -12,7 +13,7 @@ func (r *raft) noteSent(pr *tracker.Progress, ents []pb.Entry) {
 	}
 }
 
-// fillWindow is recursive.
+// fillWindow uses recursion instead of a loop.
 func (r *raft) fillWindow(to uint64, pr *tracker.Progress) {
 	if r.needsAppend(pr) && !pr.IsPaused() && r.sendAppend(to, pr) {
 		r.fillWindow(to, pr)

@@ -1,3 +1,3 @@
-// Package ready is lab 3B: the order in which a Ready is handled, flow control, and changes of the
-// configuration in ch03-etcdraft. README.md tells what is to be written.
+// Package ready contains the tests of lab 3B, which is about the order in which a Ready is handled, flow
+// control, and configuration changes in ch03-etcdraft. The tasks are described in README.md.
 package ready

@@ -5,7 +5,8 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// The rules that the failures of this lab cite, with their sources.
+// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
+// rule's name, by which the planted bugs in labs/bugs refer to it.
 var (
 	ruleOrder = explain.Rule(lang.Text{
 		EN: "order of writes: a non-empty snapshot is saved first, and then HardState and Entries in a single call; otherwise a crash could leave a commit index past the end of the log (task 3B.1)",

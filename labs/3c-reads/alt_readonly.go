@@ -1,6 +1,7 @@
 //go:build ignore
 
-// Another solution of lab 3C. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 3C, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package raft
 
 import (
@@ -60,6 +61,7 @@ func (ro *readOnly) advance(confirmed uint64) []readIndexStatus {
 			ro.roundStarts = ro.roundStarts[1:]
 		}
 	}
+
 	var taken []readIndexStatus
 	for len(ro.readIndexQueue) > 0 && ro.readIndexQueue[0].round <= confirmed {
 		taken = append(taken, ro.readIndexQueue[0])

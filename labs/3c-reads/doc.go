@@ -1,3 +1,3 @@
-// Package reads is lab 3C: reads and changes of members in etcd's raft library.
-// README.md has the tasks.
+// Package reads contains the tests of lab 3C, which is about reads and membership changes in etcd's Raft
+// library. The tasks are described in README.md.
 package reads

@@ -5,7 +5,8 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// The rules that the failures of this lab cite.
+// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
+// rule's name, by which the planted bugs in labs/bugs refer to it.
 var (
 	ruleForward = explain.Rule(lang.Text{
 		EN: "forwarding: a follower forwards only its own reads, and only if it knows the leader (task 3C.1)",

@@ -1,6 +1,7 @@
 //go:build ignore
 
-// Another solution of lab 4A. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 4A, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package rafthttp
 
 import (
@@ -9,18 +10,19 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// continues compares with the message that the receiver would compute.
+// continues compares m with the header that the receiver would rebuild from the short form.
 func (s streamPosition) continues(m *pb.Message) bool {
 	rebuilt := [3]uint64{s.term, s.term, s.index}
 	return rebuilt == [3]uint64{m.Term, m.LogTerm, m.Index}
 }
 
-// encode calls advance after both forms.
+// encode updates the stream position in one place, for both the short and the full form.
 func (e *msgAppV2Encoder) encode(m *pb.Message) error {
 	if isLinkHeartbeatMessage(m) {
 		e.buf = append(e.buf, msgTypeLinkHeartbeat)
 		return e.spill()
 	}
+
 	if e.continues(m) {
 		e.buf = append(e.buf, msgTypeAppEntries)
 		e.uint64(uint64(len(m.Entries)))
@@ -42,7 +44,7 @@ func (e *msgAppV2Encoder) encode(m *pb.Message) error {
 	return e.spill()
 }
 
-// decodeAppEntries copies what it keeps.
+// decodeAppEntries reads each entry into a buffer of its own, so that no memory is shared.
 func (d *msgAppV2Decoder) decodeAppEntries() (m pb.Message, err error) {
 	m = pb.Message{Type: pb.MsgApp, From: d.remote, To: d.local, Term: d.term, LogTerm: d.term, Index: d.index}
 	n, err := readUint64(d.r, &d.scratch)
@@ -56,6 +58,7 @@ func (d *msgAppV2Decoder) decodeAppEntries() (m pb.Message, err error) {
 			return m, fmt.Errorf("rafthttp: an append of more than 512 MiB")
 		}
 		left -= size + entryWeight
+
 		var b []byte
 		var entry pb.Entry
 		if b, err = readBytes(d.r, size); err == nil {
@@ -64,6 +67,7 @@ func (d *msgAppV2Decoder) decodeAppEntries() (m pb.Message, err error) {
 		m.Entries = append(m.Entries, entry)
 		d.index++
 	}
+
 	if err == nil {
 		m.Commit, err = readUint64(d.r, &d.scratch)
 	}

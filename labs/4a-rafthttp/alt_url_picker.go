@@ -1,11 +1,12 @@
 //go:build ignore
 
-// Another solution of lab 4A. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 4A, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package rafthttp
 
 import "net/url"
 
-// unreachable moves the failed address to the end of the list.
+// unreachable rotates the list so that the failed address comes last.
 func (p *urlPicker) unreachable(u url.URL) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -1,4 +1,4 @@
-// Package traffic is lab 4A, messages between members: its tests put one member's Transport beside
-// a scripted peer on a network in memory, and say byte by byte what etcd 3.4 would send, read
-// and be told. README.md tells what is to be written.
+// Package traffic contains the tests of lab 4A, which is about the messages between members. They
+// connect one member's Transport to a scripted peer over an in-memory network, and check that it sends
+// and accepts exactly the same bytes as etcd 3.4. The tasks are described in README.md.
 package traffic

@@ -1,11 +1,12 @@
 //go:build ignore
 
-// Another solution of lab 5A. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 5A, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package wal
 
 import "fmt"
 
-// CheckComplete checks one index after the other.
+// CheckComplete applies the same check to each of the two indexes in turn.
 func CheckComplete(lastIndex, commit, consistentIndex uint64) error {
 	beyond := func(index uint64, witness string) error {
 		if index <= lastIndex {

@@ -1,6 +1,7 @@
 //go:build ignore
 
-// Another solution of lab 5A. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 5A, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package wal
 
 import (
@@ -10,9 +11,9 @@ import (
 	"insideetcd/ch03-etcdraft/raftpb"
 )
 
-// place cuts the list to the entry's place, then appends it.
+// place truncates the list at the entry's position, and then appends the entry.
 func (r *replay) place(e raftpb.Entry) error {
-	before := e.Index - r.start.Index - 1 // how many entries stand in front of it
+	before := e.Index - r.start.Index - 1 // the number of entries that precede it
 	if before > r.length {
 		return fmt.Errorf("entry %d follows entry %d: %w", e.Index, r.start.Index+r.length, ErrSliceOutOfRange)
 	}

@@ -1,6 +1,7 @@
 //go:build ignore
 
-// Another solution of lab 5A. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 5A, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package wal
 
 import (
@@ -8,7 +9,7 @@ import (
 	"encoding/binary"
 )
 
-// isTornEntry looks for the last byte that is not zero, and decides by its position.
+// isTornEntry finds the last nonzero byte, and decides based on where in the record that byte is.
 func isTornEntry(tail []byte, offset int64) bool {
 	last := len(tail) - 1
 	for last >= 0 && tail[last] == 0 {
@@ -17,6 +18,7 @@ func isTornEntry(tail []byte, offset int64) bool {
 	if last < lengthFieldBytes {
 		return true
 	}
+
 	length, _, valid := decodeFrameSize(binary.LittleEndian.Uint64(tail))
 	if !valid {
 		return false
@@ -27,6 +29,7 @@ func isTornEntry(tail []byte, offset int64) bool {
 	if length > int64(len(tail)-lengthFieldBytes) {
 		return true
 	}
+
 	final := lengthFieldBytes + int(length) - 1 // the record's last byte
 	switch {
 	case last > final:
@@ -37,7 +40,8 @@ func isTornEntry(tail []byte, offset int64) bool {
 	return hasLostSector(tail[lengthFieldBytes:final+1], offset+lengthFieldBytes)
 }
 
-// contradicts compares the two lengths, if both are there.
+// contradicts reports whether the length inside a record disagrees with recordBytes, the length from its
+// frame. It returns false if too little of the record was written to tell.
 func contradicts(written []byte, recordBytes int64) bool {
 	if int64(len(written)) > recordBytes {
 		written = written[:recordBytes]
@@ -50,7 +54,7 @@ func contradicts(written []byte, recordBytes int64) bool {
 	return !endsHere || recordBytes <= int64(len(written))
 }
 
-// hasLostSector goes from sector to sector of the file.
+// hasLostSector checks each of the file's sectors that lies entirely within the record.
 func hasLostSector(record []byte, offset int64) bool {
 	for sector := (offset + sectorBytes - 1) / sectorBytes; ; sector++ {
 		begin := sector*sectorBytes - offset

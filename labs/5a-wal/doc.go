@@ -1,5 +1,4 @@
-// Package tornlog is lab 5A, torn records and lost records: its tests write logs with
-// ch05-wal-snap/wal on a simulated disk, damage them or cut the power, and say what the book
-// and the library's own rules expect when they are read again. README.md tells what is to
-// be written.
+// Package tornlog contains the tests of lab 5A, which is about torn and lost records. They write a log
+// (ch05-wal-snap/wal) to a simulated disk, damage it or cut the power, and check what happens when it
+// is read back. The tasks are described in README.md.
 package tornlog

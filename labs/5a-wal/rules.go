@@ -5,7 +5,8 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// The rules that the failures of this lab cite, with their sources.
+// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
+// rule's name, by which the planted bugs in labs/bugs refer to it.
 var (
 	rulePromise = explain.Rule(lang.Text{
 		EN: "lost entries: an entry is committed or applied only after it has been synced, so a log that ends before such an index has lost entries; the error must wrap ErrLostEntries (ch05-wal-snap/wal/errors.go)",

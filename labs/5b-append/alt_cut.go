@@ -1,6 +1,7 @@
 //go:build ignore
 
-// Another solution of lab 5B. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 5B, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package wal
 
 func (w *WAL) finishTail() error {
@@ -14,7 +15,7 @@ func (w *WAL) finishTail() error {
 	return err
 }
 
-// fillHead defers the Close.
+// fillHead closes the spare file in a deferred call.
 func (w *WAL) fillHead(spare spareFile) (enc *encoder, err error) {
 	defer func() { err = errors.Join(err, spare.Close()) }()
 	enc = newEncoder(spare.File, 0, w.encoder.crc)

@@ -1,9 +1,10 @@
 //go:build ignore
 
-// Another solution of lab 5B. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 5B, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package wal
 
-// ValidSnapshotEntries reads the log twice: first the states, then the snapshots.
+// ValidSnapshotEntries reads the log twice, first to find the last state and then to collect the snapshots.
 func (c Config) ValidSnapshotEntries(dir string) (valid []walpb.Snapshot, err error) {
 	var last raftpb.HardState
 	for _, wanted := range []int64{StateType, SnapshotType} {

@@ -1,9 +1,10 @@
 //go:build ignore
 
-// Another solution of lab 5B. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 5B, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package wal
 
-// Save keeps the old state, and reports all failures in one place.
+// Save decides whether to sync by comparing with the old state, and handles all failures in one place.
 func (w *WAL) Save(st raftpb.HardState, ents []raftpb.Entry) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -13,6 +14,7 @@ func (w *WAL) Save(st raftpb.HardState, ents []raftpb.Entry) error {
 	if err != nil || !hasState && len(ents) == 0 {
 		return err
 	}
+
 	validates := old.Commit < w.snapshotIndex && st.Commit >= w.snapshotIndex
 	if validates {
 		err = w.saveSnapshotCommit(st, ents)

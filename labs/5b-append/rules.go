@@ -5,7 +5,8 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// The rules that the failures of this lab cite, with their sources.
+// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
+// rule's name, by which the planted bugs in labs/bugs refer to it.
 var (
 	ruleNamed = explain.Rule(lang.Text{
 		EN: "recorded in the log: load the newest readable snapshot file whose index and term both match one of the log's snapshot records (task 5B.1; book §5.2)",

@@ -1,9 +1,10 @@
 //go:build ignore
 
-// Another solution of lab 6A. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 6A, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package mvcc
 
-// generations goes backwards: what it meets first is the open generation, or the last end.
+// generations splits the revisions from newest to oldest, so it finds the last generation first.
 func (ki *keyIndex) generations() [][]Revision {
 	var all [][]Revision
 	revs := ki.revs()
@@ -18,7 +19,7 @@ func (ki *keyIndex) generations() [][]Revision {
 	return all
 }
 
-// open handles the two simple cases first.
+// open first handles a key that does not exist, and then looks at whether the key has a past.
 func (ki *keyIndex) open() generation {
 	if ki.newest.Main == 0 || ki.newest.Tombstone {
 		return generation{}
@@ -29,7 +30,7 @@ func (ki *keyIndex) open() generation {
 	return generation{created: ki.newest.Main, ver: 1}
 }
 
-// put makes the generation that the key has afterwards in one go.
+// put computes the key's new generation from the open one, and then records the revision.
 func (ki *keyIndex) put(rev Revision) generation {
 	before := ki.open()
 	after := generation{created: rev.Main, ver: before.ver + 1}
@@ -40,7 +41,7 @@ func (ki *keyIndex) put(rev Revision) generation {
 	return after
 }
 
-// newestAt looks at one revision after the other, from the newest on.
+// newestAt does a linear search, starting at the newest revision.
 func (ki *keyIndex) newestAt(at int64) (Revision, bool) {
 	revs := ki.revs()
 	for i := len(revs) - 1; i >= 0; i-- {
@@ -51,7 +52,8 @@ func (ki *keyIndex) newestAt(at int64) (Revision, bool) {
 	return Revision{}, false
 }
 
-// needs checks whether anything up to the compact revision has replaced the change.
+// needs keeps a change below the compact revision only if it is a put that no other change up to that
+// revision has superseded.
 func (ki *keyIndex) needs(rev Revision, compactRev int64) bool {
 	if rev.Main < compactRev && rev.Tombstone {
 		return false

@@ -1,4 +1,4 @@
-// Package keyindex is lab 6A, the key index and compaction: its tests put histories on disk,
-// open the store of ch06-storage/mvcc on them, and say what reads, puts and compactions have to
-// find. README.md tells what is to be written.
+// Package keyindex contains the tests of lab 6A, which is about the key index and compaction. They write
+// a history of changes to disk, open a store (ch06-storage/mvcc) on it, and check the results of reads,
+// puts and compactions. The tasks are described in README.md.
 package keyindex

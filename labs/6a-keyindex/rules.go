@@ -5,7 +5,8 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// The rules that the failures of this lab cite, with their sources.
+// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
+// rule's name, by which the planted bugs in labs/bugs refer to it.
 var (
 	ruleGenerations = explain.Rule(lang.Text{
 		EN: "a tombstone ends a generation: the next put starts a new one; the last generation may still be open, and no generation is empty (book §6.2.1, keyIndex)",

@@ -1,6 +1,7 @@
 //go:build ignore
 
-// Another solution of lab 6B. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 6B, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package mvcc
 
 func (h *watchHub) progress(w *watcher) {
@@ -11,7 +12,7 @@ func (h *watchHub) progress(w *watcher) {
 	h.offer(w.stream, WatchResponse{WatchID: w.id, Revision: h.rev})
 }
 
-// deliver serves the last watcher first.
+// deliver serves the matched watchers in reverse order.
 func (h *watchHub) deliver(rev int64, plain, withPrev []Event) {
 	defer h.flush()
 	for _, w := range slices.Backward(h.matched) {
@@ -28,7 +29,7 @@ func (h *watchHub) deliver(rev int64, plain, withPrev []Event) {
 	h.matched = slices.Delete(h.matched, 0, len(h.matched))
 }
 
-// advance finishes each watcher before it looks at the next.
+// advance completely handles each watcher, including the flush, before it moves on to the next.
 func (h *watchHub) advance(watchers []*watcher, slice historySlice) {
 	h.pass.next = slice.end + 1
 	for _, w := range watchers {

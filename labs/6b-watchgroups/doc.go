@@ -1,4 +1,4 @@
-// Package watchgroups is lab 6B, the watchers of v3: its tests drive a store of ch06-storage/mvcc by
-// hand, write by write and slice by slice, and say what a receiver must get. README.md tells what is to
-// be written.
+// Package watchgroups contains the tests of lab 6B, which is about watchers in the v3 store. They drive a
+// store (ch06-storage/mvcc) one write or catch-up step at a time, and check what each receiver gets. The
+// tasks are described in README.md.
 package watchgroups

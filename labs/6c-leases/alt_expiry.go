@@ -1,6 +1,7 @@
 //go:build ignore
 
-// Another solution of lab 6C. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 6C, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package lease
 
 func (c *core) life(l *lease) time.Duration {
@@ -11,7 +12,7 @@ func (c *core) life(l *lease) time.Duration {
 	return seconds(n)
 }
 
-// expired takes the leases out of the queue, and puts them back at the end.
+// expired removes the due leases from the queue, and schedules their next offers in a second loop.
 func (c *core) expired(now time.Time, limit int) (list []*Lease) {
 	for l := c.offers.first(); l != nil && len(list) < limit && !now.Before(l.offer.at); l = c.offers.first() {
 		if !l.expired(now) {

@@ -1,3 +1,4 @@
-// Package leases is lab 6C, the lessor: its tests drive lessors of ch06-storage/lease by hand, with their
-// own clock, and say when a lease may end. README.md tells what is to be written.
+// Package leases contains the tests of lab 6C, which is about the lessor. They drive lessors
+// (ch06-storage/lease) by hand with a fake clock, and check when leases expire. The tasks are described
+// in README.md.
 package leases

@@ -5,7 +5,8 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// The rules that the failures of this lab cite, with their sources.
+// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
+// rule's name, by which the planted bugs in labs/bugs refer to it.
 var (
 	ruleLife = explain.Rule(lang.Text{
 		EN: "life after a promotion: it is the checkpoint if checkpoints are enabled and there is one, and otherwise the full TTL; convert it with `seconds`, and leave it to the caller to add extend (task 6C.1; book §6.2.3)",

@@ -1,11 +1,12 @@
 //go:build ignore
 
-// Another solution of lab 7A. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 7A, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package membership
 
 import "insideetcd/ch01-intro/ids"
 
-// RemoveMember begins with the memory.
+// RemoveMember updates the maps in memory before it updates the stores.
 func (c *RaftCluster) RemoveMember(id ids.ID) {
 	places := c.stores()
 	c.mu.Lock()

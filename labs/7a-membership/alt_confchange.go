@@ -1,6 +1,7 @@
 //go:build ignore
 
-// Another solution of lab 7A. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 7A, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package membership
 
 import (
@@ -22,7 +23,7 @@ func (c *RaftCluster) UpdateConfChange(id ids.ID, peerURLs []string) raftpb.Conf
 	return cc
 }
 
-// validate is one list of cases.
+// validate expresses all of its checks as a single switch statement.
 func validate(cc raftpb.ConfChange, members map[ids.ID]*Member, removed map[ids.ID]bool) error {
 	ctx, err := decodeContext(cc)
 	adds := cc.Type == raftpb.ConfChangeAddNode || cc.Type == raftpb.ConfChangeAddLearnerNode

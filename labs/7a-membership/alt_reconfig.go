@@ -1,6 +1,7 @@
 //go:build ignore
 
-// Another solution of lab 7A. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 7A, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package membership
 
 import (

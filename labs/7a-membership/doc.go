@@ -1,3 +1,4 @@
-// Package reconfig is lab 7A, changes of members: its tests say which changes a RaftCluster of
-// ch07-server/membership may propose and apply. README.md tells what is to be written.
+// Package reconfig contains the tests of lab 7A, which is about membership changes. They check which
+// changes a RaftCluster (ch07-server/membership) allows to be proposed and applied. The tasks are
+// described in README.md.
 package reconfig

@@ -5,7 +5,8 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// The rules that the failures of this lab cite, with their sources.
+// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
+// rule's name, by which the planted bugs in labs/bugs refer to it.
 var (
 	ruleUpdate = explain.Rule(lang.Text{
 		EN: "an update is only a proposal: it is a ConfChangeUpdateNode for the ID, whose context is the member with a sorted copy of the URLs (task 7A.1; book §7.2)",

@@ -1,9 +1,10 @@
 //go:build ignore
 
-// Another solution of lab 7B. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 7B, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package admission
 
-// Read chooses the step first.
+// Read assumes that the first step is to catch up, and replaces that step if the read does not need it.
 func (c *Control) Read(needs Freshness) (Read, Step) {
 	r := Read{c: c, needs: needs}
 	step := Step{Do: CatchUp}
@@ -13,7 +14,7 @@ func (c *Control) Read(needs Freshness) (Read, Step) {
 	return r, step
 }
 
-// CaughtUp begins with the success.
+// CaughtUp handles the successful case first.
 func (r *Read) CaughtUp(err error) Step {
 	if err == nil {
 		return r.identify()
@@ -21,11 +22,12 @@ func (r *Read) CaughtUp(err error) Step {
 	return refuse(cmp.Or(r.refusal, err))
 }
 
-// Identified keeps the refusal apart from the error of the read.
+// Identified tracks a denied permission separately from an error in the read itself.
 func (r *Read) Identified(who *auth.Info, err error, permitted func(*auth.Info) error, do func() error) Step {
 	if err != nil {
 		return refuse(err)
 	}
+
 	var refusal error
 	if r.c.State.Accounts().Enabled() {
 		refusal = permitted(who)
@@ -37,6 +39,7 @@ func (r *Read) Identified(who *auth.Info, err error, permitted func(*auth.Info) 
 		r.hasRead = true
 		r.outcome = do()
 	}
+
 	if r.c.State.Accounts().Version() != r.accountsVersion {
 		return r.identify()
 	}

@@ -1,9 +1,10 @@
 //go:build ignore
 
-// Another solution of lab 7B. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 7B, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package etcdserver
 
-// linearizableReadLoop leaves each round to a helper.
+// linearizableReadLoop leaves the waiting in each round to the helper catchUp.
 func (r *readers) linearizableReadLoop() {
 	for {
 		select {
@@ -28,7 +29,7 @@ func (r *readers) catchUp(changed <-chan struct{}) error {
 	return r.applied.wait(r.callers.running, index)
 }
 
-// awaitAnswer calls itself after an answer that does not count.
+// awaitAnswer calls itself again after a response that belongs to another round, instead of looping.
 func (r *readers) awaitAnswer(
 	attempts []uint64, retry <-chan time.Time, leaderChanged <-chan struct{}, deadline context.Context,
 ) (index uint64, answered bool, err error) {

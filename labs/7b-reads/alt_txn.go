@@ -1,9 +1,10 @@
 //go:build ignore
 
-// Another solution of lab 7B. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 7B, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package apply
 
-// IsTxnSerializable searches twice instead of counting.
+// IsTxnSerializable searches the operations twice instead of counting them.
 func IsTxnSerializable(r *pb.TxnRequest) bool {
 	local := func(op *pb.RequestOp) bool { return op.GetRequestRange().GetSerializable() }
 	return anyOp(r, local) && !anyOp(r, func(op *pb.RequestOp) bool { return !local(op) })

@@ -1,4 +1,4 @@
-// Package reads is lab 7B, linearizable reads in the server. Its tests run a follower of
-// ch07-server/etcdserver in virtual time, and take the place of its leader. README.md tells what is to be
-// written.
+// Package reads contains the tests of lab 7B, which is about linearizable reads in the server. They run
+// a follower (ch07-server/etcdserver) in virtual time, and play the role of its leader. The tasks are
+// described in README.md.
 package reads

@@ -5,7 +5,8 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// The rules that the failures of this lab cite, with their sources.
+// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
+// rule's name, by which the planted bugs in labs/bugs refer to it.
 var (
 	ruleSerializable = explain.Rule(lang.Text{
 		EN: "serializable transaction: it has at least one operation, and every operation is a serializable range, in both branches and in nested transactions (task 7B.1; book §8.2.2)",

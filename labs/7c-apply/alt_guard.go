@@ -1,6 +1,7 @@
 //go:build ignore
 
-// Another solution of lab 7C. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 7C, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package apply
 
 func (g *guardedApplierV3) Apply(index uint64, r *pb.InternalRaftRequest) Result {

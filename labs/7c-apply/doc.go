@@ -1,3 +1,3 @@
-// Package applying has the tests of lab 7C, "Applying an entry".
-// README.md tells what is to be written.
+// Package applying contains the tests of lab 7C, which is about applying a committed entry. The tasks
+// are described in README.md.
 package applying

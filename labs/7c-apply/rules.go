@@ -5,7 +5,8 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// The rules that the failures of this lab cite, with their sources.
+// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
+// rule's name, by which the planted bugs in labs/bugs refer to it.
 var (
 	ruleCost = explain.Rule(lang.Text{
 		EN: "larger branch: the cost of a transaction is the total cost of its more expensive branch (task 7C.1; book §7.4.2)",

@@ -1,6 +1,7 @@
 //go:build ignore
 
-// Another solution of lab 8A. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 8A, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package clientv3
 
 func (c *watchCore) progressOfAll(r *pb.WatchResponse) []report {
@@ -22,6 +23,7 @@ func (w *watchState) events(r *pb.WatchResponse) (report, bool) {
 		w.resume = max(w.resume, r.Header.Revision+1)
 		return out, true
 	}
+
 	from := w.next
 	for _, e := range w.pieces {
 		if e.Kv.ModRevision >= from {

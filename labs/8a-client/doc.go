@@ -1,3 +1,3 @@
-// Package client has the tests of lab 8A, "A client that resumes and retries".
-// README.md tells what is to be written.
+// Package client contains the tests of lab 8A, which is about a client that resumes watches and retries
+// calls. The tasks are described in README.md.
 package client

@@ -5,7 +5,8 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// The rules that the failures of this lab cite, with their sources.
+// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
+// rule's name, by which the planted bugs in labs/bugs refer to it.
 var (
 	ruleAll = explain.Rule(lang.Text{
 		EN: "progress for all watches: every open watch gets the header, and the revision at which it would resume does not change (task 8A.1; book §8.2.3)",

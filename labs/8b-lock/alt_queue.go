@@ -1,9 +1,10 @@
 //go:build ignore
 
-// Another solution of lab 8B. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 8B, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package concurrency
 
-// release returns early.
+// release returns early if the key could not be removed.
 func (p *position) release(ctx context.Context) (found bool, err error) {
 	if found, err = p.session.remove(ctx, p.createdAt(p.rev)); err != nil {
 		return false, err
@@ -12,13 +13,14 @@ func (p *position) release(ctx context.Context) (found bool, err error) {
 	return found, nil
 }
 
-// tryAcquire reads the oldest key in both branches.
+// tryAcquire reads the oldest key in both branches of the transaction, and then checks whether it is its own.
 func (p *position) tryAcquire(ctx context.Context) error {
 	if ctx.Err() != nil || p.session.waitRemoved(ctx, p.key) != nil {
 		return ctx.Err()
 	}
 	bound, cancel := p.session.withSession(ctx)
 	defer cancel()
+
 	oldest := clientv3.OpGet(p.prefix, clientv3.WithFirstCreate()...)
 	r, err := p.session.client.Txn(bound).If(clientv3.Compare(clientv3.Version(p.prefix).WithPrefix(), "<", 1)).
 		Then(clientv3.OpPut(p.key, "", clientv3.WithLease(p.session.lease)), oldest).Else(oldest).Commit()
@@ -33,7 +35,7 @@ func (p *position) tryAcquire(ctx context.Context) error {
 	return ErrLocked
 }
 
-// look reads the whole queue, without a transaction.
+// look reads the whole queue with a single Get instead of a transaction.
 func (p *position) look(ctx context.Context, rev int64) (view, error) {
 	oldestFirst := clientv3.WithSort(clientv3.SortByCreateRevision, clientv3.SortAscend)
 	r, err := p.session.client.Get(ctx, p.prefix, clientv3.WithPrefix(), oldestFirst)
@@ -50,7 +52,9 @@ func (p *position) look(ctx context.Context, rev int64) (view, error) {
 	return view{}, nil
 }
 
-// waitDeleted skips puts itself.
+// waitDeleted skips put events in its callback, instead of having the server filter them out.
 func waitDeleted(ctx context.Context, client *clientv3.Client, key string, rev int64) error {
-	return watch(ctx, client, key, rev, func(_ *pb.ResponseHeader, e *clientv3.Event) bool { return e.Type == clientv3.EventTypePut })
+	return watch(ctx, client, key, rev, func(_ *pb.ResponseHeader, e *clientv3.Event) bool {
+		return e.Type == clientv3.EventTypePut
+	})
 }

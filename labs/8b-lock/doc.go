@@ -1,4 +1,4 @@
-// Package lock is lab 8B, a lock with a fencing token. Its tests run the mutex of
-// ch08-client/clientv3/concurrency on the store of ch01-intro/model, in virtual time. README.md tells
-// what is to be written.
+// Package lock contains the tests of lab 8B, which is about a lock with a fencing token. They run the
+// mutex in ch08-client/clientv3/concurrency against the store in ch01-intro/model, in virtual time. The
+// tasks are described in README.md.
 package lock

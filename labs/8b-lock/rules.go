@@ -5,7 +5,8 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// The rules that the failures of this lab cite, with their sources.
+// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
+// rule's name, by which the planted bugs in labs/bugs refer to it.
 var (
 	ruleFence = explain.Rule(lang.Text{
 		EN: "fencing: the condition is true for exactly as long as the key that was created at the token's revision exists (task 8B.1)",

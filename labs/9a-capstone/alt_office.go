@@ -1,9 +1,11 @@
 //go:build ignore
 
-// Another solution of lab 9A. `go run ./labs verify` proves that it passes, too.
+// This is an alternative solution to lab 9A, which `go run ./labs verify` uses to prove that the tests
+// accept more than one correct answer.
 package office
 
-// Sell has a key for each seat instead of a counter, and tries again by itself after a failed transaction.
+// Sell uses one key per seat instead of a counter. It ignores the result of its transaction, and finds out
+// whether it succeeded by looking up the order again.
 func (o Office) Sell(ctx context.Context, order Order) (int, error) {
 	missing := func(key string) clientv3.Cmp { return clientv3.Compare(clientv3.Version(key), "=", 0) }
 	for {

@@ -1,6 +1,7 @@
-// Package capstone is lab 9A: a service on a cluster of real processes, and the runbooks that repair this
-// cluster. README.md tells what is to be written.
+// Package capstone contains the tests of lab 9A, in which students write a service that runs on a cluster
+// of real processes, and the runbooks that repair that cluster. The tasks are described in README.md.
 //
-// It is the only lab in real time. Its tests wait for conditions, and decide from the member list, not from
-// a timeout, that a majority is missing. So a mistake is reported at once, and a slow machine is none.
+// This is the only lab that runs in real time. Its tests wait for conditions rather than for fixed
+// periods, and they detect a lost majority from the member list rather than from a timeout. As a result,
+// a mistake is reported immediately, and a slow machine does not cause a failure.
 package capstone

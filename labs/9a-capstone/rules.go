@@ -5,7 +5,8 @@ import (
 	"insideetcd/labs/internal/explain"
 )
 
-// The rules that the failures of this lab cite, with their sources.
+// These are the rules that the lab's tests cite when they fail. The text before the first colon is the
+// rule's name, by which the planted bugs in labs/bugs refer to it.
 var (
 	ruleRecord = explain.Rule(lang.Text{
 		EN: "the record of a sale: an order's key holds its seat number, and an order without a key has seat 0 (task 9A.1)",

@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// forms are all lines that a runbook may have; $X stands for $A, $B or $C. No word of them is free, so a
-// runbook cannot name a file, an address or a program.
+// forms lists every line that a runbook may contain. $X is a placeholder for one of the members $A, $B
+// and $C. No form has a free argument, so a submitted runbook cannot refer to an arbitrary file, address
+// or program.
 var forms = []string{
 	"cluster stop $X",
 	"cluster kill $X",
@@ -35,16 +36,17 @@ const maxCommands = 30
 
 // command is one line of a runbook.
 type command struct {
-	line int
-	form string
-	role string // what $X stands for, if the form has it
+	line int    // the line number, starting at 1
+	form string // one of forms
+	role string // the member that replaces $X, or "" if the form has no $X
 }
 
 func (c command) String() string { return strings.ReplaceAll(c.form, "$X", c.role) }
 
 var anyRole = regexp.MustCompile(`\$[ABC]`)
 
-// parse reads a runbook. Editors on Windows may begin it with a byte order mark.
+// parse parses a runbook, ignoring comments, extra spaces, and the byte order mark that some Windows
+// editors add. It accepts both "--flag value" and "--flag=value".
 func parse(runbook string) (commands []command, err error) {
 	for i, line := range strings.Split(strings.TrimPrefix(runbook, "\ufeff"), "\n") {
 		line, _, _ = strings.Cut(line, "#")
@@ -52,7 +54,9 @@ func parse(runbook string) (commands []command, err error) {
 		if line == "" {
 			continue
 		}
+
 		c := command{line: i + 1, form: anyRole.ReplaceAllLiteralString(line, "$X"), role: anyRole.FindString(line)}
+		// The second condition rejects a line that mentions two different members.
 		if !slices.Contains(forms, c.form) || c.String() != line {
 			return nil, fmt.Errorf("line %d: %.100q", c.line, line)
 		}

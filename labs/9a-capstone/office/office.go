@@ -1,4 +1,5 @@
-// Package office sells numbered seats. Many offices work at the same time, and share only an etcd cluster.
+// Package office sells numbered seats. Many ticket offices run concurrently, and the only thing that they
+// share is an etcd cluster.
 package office
 
 import (
@@ -13,16 +14,17 @@ import (
 // Office is one ticket office.
 type Office struct{ KV clientv3.KV }
 
-// Order asks for one seat. A customer who gets no answer repeats it, perhaps at another office.
+// Order is a request for one seat. A customer who gets no response repeats the order, possibly at a
+// different office. Neither field contains a slash.
 type Order struct{ Customer, ID string }
 
-// Key has the seat of the order, as a decimal number. Neither name contains a slash.
+// Key returns the etcd key that stores the order's seat, as a decimal number.
 func (o Order) Key() string { return "orders/" + o.Customer + "/" + o.ID }
 
-// lastKey has the seat that was sold last.
+// lastKey is the etcd key that stores the number of the most recently sold seat.
 const lastKey = "last"
 
-// ErrLimit refuses an order. Only the variant of the lab has a limit.
+// ErrLimit is returned if a customer has bought too many seats. Only the lab's variant has such a limit.
 var ErrLimit = errors.New("office: the customer may buy no more seats")
 
 // Seat returns the seat of an order, or 0 if it has none.
@@ -35,11 +37,12 @@ func (o Office) Seat(ctx context.Context, order Order) (int, error) {
 	return seat, nil
 }
 
-// Sell returns the seat of an order, and sells it the next one if it has none. After an error of the cluster
-// the seat may be sold or not.
+// Sell sells the next free seat to an order and returns its number. If the order already has a seat, Sell
+// returns that one. If Sell returns an error from the cluster, the seat may or may not have been sold.
 func (o Office) Sell(ctx context.Context, order Order) (int, error) {
 	for {
-		// Every sale changes lastKey. It is read first, so comparing it protects the later reads, too.
+		// Every sale changes lastKey. Because it is read first, checking that it has not changed also
+		// guarantees that the later reads are still valid.
 		last, err := o.KV.Get(ctx, lastKey)
 		if err != nil {
 			return 0, err
@@ -66,8 +69,8 @@ func (o Office) Sell(ctx context.Context, order Order) (int, error) {
 	}
 }
 
-// number returns the value of the key that a read has found, and the revision of its last change. Both are 0
-// for a missing key.
+// number returns the numeric value of the key that a read found, and the revision at which it was last
+// modified. Both are 0 if the key does not exist.
 func number(found []*mvccpb.KeyValue) (n int, modRevision int64) {
 	if len(found) == 0 {
 		return 0, 0
