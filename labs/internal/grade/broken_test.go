@@ -213,3 +213,24 @@ func TestADataRaceCannotForgeAPointer(t *testing.T) {
 	r := graded(t, smallLab(t, "Do"), files{"code/do.go": races}, key)
 	require.Zero(t, r.Points(), "graded code is memory safe")
 }
+
+func TestATestThatDeadlocksDoesNotKillAMutant(t *testing.T) {
+	t.Parallel()
+	const ownTest = `package lab; import ("testing"; "small/code")
+		func TestMutant(t *testing.T) { if code.Do("") != 7 { t.Fail() } }`
+	const bug = `{"id": %q, "package": "code", "file": "do.go", "find": "return 7", "replace": %q,
+		"caught_by": "lab.TestMutant", "rule": "seven", "story": "none"}`
+
+	g := smallLab(t)
+	g.Lab.Mutants = lab.Mutants{File: "mutant_test.go", Test: "TestMutant", Bugs: []string{"wrong", "deadlock"}, Points: 2}
+	require.NoError(t, os.CopyFS(g.Root, files{
+		"lab/mutant_test.go":   ownTest,
+		"labs/bugs/small.json": fmt.Sprintf("["+bug+","+bug+"]", "wrong", "return 8", "deadlock", "select {}"),
+	}.tree()))
+
+	var r report.Report
+	require.NoError(t, g.mutants(t.Context(), Submission{Files: os.DirFS(g.Root)}, &r))
+	require.Equal(t, 1, r.Items[0].Points, r.Items[0].Output)
+	require.Zero(t, r.Items[1].Points)
+	require.Contains(t, r.Items[1].Output, "must fail on an assertion")
+}

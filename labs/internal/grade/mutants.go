@@ -108,7 +108,9 @@ func (g Grader) killMutant(
 	return nil
 }
 
-// failedByAssertion reports whether a test failed without crashing.
+// failedByAssertion reports whether a test failed without crashing. A crash is either a panic or a fatal
+// error of the runtime, such as a deadlock or a stack overflow.
 func failedByAssertion(result runner.Result) bool {
-	return result.Status == runner.Failed && !strings.Contains(result.Output, "panic: ")
+	crashed := strings.Contains(result.Output, "panic: ") || strings.Contains(result.Output, "fatal error: ")
+	return result.Status == runner.Failed && !crashed
 }
