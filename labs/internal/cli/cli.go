@@ -207,7 +207,7 @@ func (p *program) command(name string) (command, bool) {
 // is used for here, because it requires two dashes for flags and has help in only one language.
 func (p *program) nearest(typed string) []string {
 	known := &cobra.Command{SuggestionsMinimumDistance: 2}
-	for _, c := range commands() {
+	for _, c := range p.commands {
 		known.AddCommand(&cobra.Command{Use: c.name, Run: func(*cobra.Command, []string) {}})
 	}
 	return known.SuggestionsFor(typed)

@@ -227,6 +227,12 @@ func TestAnUnknownCommandNamesTheNearest(t *testing.T) {
 	require.Contains(t, l.runs("chekc -lang zh-TW"), "你要找的是check嗎？")
 }
 
+func TestOnlyAvailableCommandsAreSuggested(t *testing.T) {
+	p := &program{commands: trackCommands()}
+	require.Equal(t, []string{"cluster"}, p.nearest("clustr"))
+	require.Empty(t, p.nearest("reveal"), "only the workspace of a lab has this command")
+}
+
 func TestWorkOfAnEarlierCommitIsToldWhatToDo(t *testing.T) {
 	testenv.Long(t)
 	l := newLearner(t)
