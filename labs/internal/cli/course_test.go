@@ -41,7 +41,7 @@ func TestACourse(t *testing.T) {
 	flags += " -sandbox none"         // this test runs on every system
 	table := teacher.runs("grade -lab 2A -all " + inbox + flags)
 	require.Regexp(t, `\nann +85 +45 +20 +20 +0 +0 +\d+ +100 +bob\nbob +45 +45 +0 +0 +0 +0 +\d+ +100 +ann\ncy\n`, table)
-	require.Regexp(t, `Shares 100% of its code with ann: election.go:\d+-\d+`, table)
+	require.Regexp(t, `Shares code \(100%\) with ann: election.go:\d+-\d+`, table)
 
 	write(t, bob.workspace, election, []byte("package other"))
 	bob.runs("pack")

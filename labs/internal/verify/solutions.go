@@ -1,10 +1,8 @@
 package verify
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os/exec"
 	"path/filepath"
@@ -72,7 +70,10 @@ func (v Verifier) grade(
 // mustPass is like grade without a variant, but returns an error unless every item passes.
 func (v Verifier) mustPass(ctx context.Context, l lab.Lab, solution *overlay.Overlay) (report.Report, error) {
 	r, err := v.grade(ctx, l, solution, nil)
-	return r, cmp.Or(err, allAre(r, runner.Passed))
+	if err != nil {
+		return r, err
+	}
+	return r, allAre(r, runner.Passed)
 }
 
 // allAre returns an error unless every item has the status want. Items that did not pass must also have
@@ -122,7 +123,10 @@ func (v Verifier) starter(ctx context.Context) (string, error) {
 // vet runs go vet on the starter code.
 func (v Verifier) vet(ctx context.Context) error {
 	o := overlay.New(v.Root)
-	if err := errors.Join(v.Lab.Cut(o), v.Lab.CutMutant(o)); err != nil {
+	if err := v.Lab.Cut(o); err != nil {
+		return err
+	}
+	if err := v.Lab.CutMutant(o); err != nil {
 		return err
 	}
 	o.Put(v.Lab.Folder+"/"+lab.TraceFile, []byte(lab.LeftOut))
