@@ -94,7 +94,10 @@ func (l *Log) Load(snapshot raftpb.Snapshot, consistentIndex uint64) (Found, err
 		return Found{}, err
 	}
 	l.setWAL(w)
-	l.commit, l.recorded, l.valid = found.HardState.Commit, recordOf(snapshot), recordOf(snapshot)
+	l.commit = found.HardState.Commit
+	l.recorded = recordOf(snapshot)
+	l.valid = l.recorded
+
 	found.HardState.Commit = max(found.HardState.Commit, consistentIndex)
 	return found, nil
 }

@@ -19,25 +19,25 @@ func (l *Log) Purge() {
 	valid := l.valid
 	l.mu.Unlock()
 	if err := l.snapshotter.ReleaseSnapDBs(valid.Index); err != nil {
-		l.lg.Warn("databases of older snapshots stay", "error", err)
+		l.lg.Warn("could not remove the databases of older snapshots", "error", err)
 	}
 	if keep := l.cfg.KeepSnapshots; keep > 0 {
-		l.logPurged(l.SnapDir(), ".snap")(l.snapshotter.Purge(valid, keep))
+		removed, err := l.snapshotter.Purge(valid, keep)
+		l.logPurged(l.SnapDir(), ".snap", removed, err)
 	}
 	if keep := l.cfg.KeepSegments; keep > 0 {
-		l.logPurged(l.WALDir(), ".wal")(fileutil.PurgeOnce(l.cfg.FS, l.WALDir(), ".wal", keep))
+		removed, err := fileutil.PurgeOnce(l.cfg.FS, l.WALDir(), ".wal", keep)
+		l.logPurged(l.WALDir(), ".wal", removed, err)
 	}
 }
 
 // logPurged logs which files of one kind were removed.
-func (l *Log) logPurged(dir, suffix string) func(removed []string, err error) {
-	return func(removed []string, err error) {
-		for _, path := range removed {
-			l.lg.Info("purged an old file", "path", path)
-		}
-		if err != nil {
-			l.lg.Warn("could not purge old files", "dir", dir, "suffix", suffix, "error", err)
-		}
+func (l *Log) logPurged(dir, suffix string, removed []string, err error) {
+	for _, path := range removed {
+		l.lg.Info("purged an old file", "path", path)
+	}
+	if err != nil {
+		l.lg.Warn("could not purge old files", "dir", dir, "suffix", suffix, "error", err)
 	}
 }
 

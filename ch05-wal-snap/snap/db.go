@@ -105,11 +105,11 @@ func (s *Snapshotter) writeFrom(r io.Reader, path string) (n int64, err error) {
 func (s *Snapshotter) publish(tmp, name string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	there, err := s.has(name)
+	exists, err := s.has(name)
 	if err != nil {
 		return err
 	}
-	if there {
+	if exists {
 		return s.fs.Remove(tmp)
 	}
 	if err := s.fs.Rename(tmp, filepath.Join(s.dir, name)); err != nil {
@@ -127,11 +127,11 @@ func (s *Snapshotter) has(name string) (bool, error) {
 // there is none, the error wraps ErrNoDBSnapshot. Call HoldDB to use the file.
 func (s *Snapshotter) DBFilePath(index uint64) (string, error) {
 	path := filepath.Join(s.dir, DBFileName(index))
-	there, err := s.has(DBFileName(index))
+	exists, err := s.has(DBFileName(index))
 	if err != nil {
 		return "", fmt.Errorf("snap: %w", err)
 	}
-	if !there {
+	if !exists {
 		return "", fmt.Errorf("%w: %s", ErrNoDBSnapshot, path)
 	}
 	return path, nil
@@ -215,8 +215,8 @@ func (s *Snapshotter) ReleaseSnapDBs(index uint64) error {
 		return fmt.Errorf("snap: %w", err)
 	}
 	for _, e := range entries {
-		of, ok := parseDBName(e.Name())
-		if !ok || e.IsDir() || of >= index {
+		dbIndex, ok := parseDBName(e.Name())
+		if !ok || e.IsDir() || dbIndex >= index {
 			continue
 		}
 		path := filepath.Join(s.dir, e.Name())
@@ -247,14 +247,17 @@ func parseDBName(name string) (index uint64, ok bool) {
 // database. If it is below the snapshot, the member stopped after the log named a snapshot from
 // the leader and before its database was installed; that database still exists (D2). RecoverDB
 // MUST be called BEFORE the database is opened.
-func (s *Snapshotter) RecoverDB(snapshot raftpb.Snapshot, consistentIndex uint64, name string) (replaced bool, err error) {
+func (s *Snapshotter) RecoverDB(
+	snapshot raftpb.Snapshot, consistentIndex uint64, name string,
+) (replaced bool, err error) {
 	want := snapshot.Metadata.Index
 	if consistentIndex >= want {
 		return false, nil
 	}
 	d, err := s.HoldDB(want)
 	if err != nil {
-		return false, fmt.Errorf("%s holds what was written up to index %d, and this member starts from the snapshot at %d; "+
+		return false, fmt.Errorf("%s holds what was written up to index %d, "+
+			"and this member starts from the snapshot at %d; "+
 			"restore it from a backup, or remove it from the cluster and add it again empty: %w",
 			filepath.Join(s.dir, name), consistentIndex, want, err)
 	}
@@ -267,11 +270,12 @@ func (s *Snapshotter) RecoverDB(snapshot raftpb.Snapshot, consistentIndex uint64
 // RemoveLeftovers removes unfinished files that a crash has left. It MUST be called at the start,
 // BEFORE the first SaveSnap or SaveDBFrom: it would also remove files that are being written.
 func (s *Snapshotter) RemoveLeftovers() error {
-	return fileutil.RemoveMatchingIn(s.fs, s.lg, s.dir, func(name string) bool { return strings.HasPrefix(name, TempPrefix) })
+	isTemporary := func(name string) bool { return strings.HasPrefix(name, TempPrefix) }
+	return fileutil.RemoveMatchingIn(s.fs, s.lg, s.dir, isTemporary)
 }
 
 // ErrStreamLength: a database had another number of bytes than announced.
-var ErrStreamLength = errors.New("snap: the database has another length than announced")
+var ErrStreamLength = errors.New("snap: the length of the database differs from the announced length")
 
 // Database is a consistent copy of a database: a read transaction of the backend (ch06) that can
 // write all of it. Close ends the transaction. While it is open the database file cannot reuse

@@ -23,7 +23,7 @@ var (
 	})
 	fsyncSeconds = promauto.NewHistogram(prometheus.HistogramOpts{
 		Name:    "etcd_snap_fsync_duration_seconds",
-		Help:    "Time of one sync of a snapshot file.",
+		Help:    "Time to sync a snapshot file.",
 		Buckets: diskBuckets,
 	})
 	dbSaveSeconds = promauto.NewHistogram(prometheus.HistogramOpts{
@@ -33,7 +33,7 @@ var (
 	})
 	dbFsyncSeconds = promauto.NewHistogram(prometheus.HistogramOpts{
 		Name:    "etcd_snap_db_fsync_duration_seconds",
-		Help:    "Time of the sync of a database from a peer.",
+		Help:    "Time to sync a database received from a peer.",
 		Buckets: diskBuckets,
 	})
 )

@@ -72,7 +72,10 @@ func (s *Snapshotter) SaveSnap(snapshot raftpb.Snapshot) error {
 	name := FileName(snapshot.Metadata.Term, snapshot.Metadata.Index)
 	err := timed(saveSeconds, func() error {
 		var b []byte
-		_ = timed(marshalSeconds, func() error { b = encode(snapshot); return nil })
+		_ = timed(marshalSeconds, func() error {
+			b = encode(snapshot)
+			return nil
+		})
 		return s.write(name, b)
 	})
 	if err != nil {
@@ -235,7 +238,7 @@ func decode(b []byte) (*raftpb.Snapshot, error) {
 		return nil, ErrEmptySnapshot
 	}
 	if crc := crc32.Checksum(outer.Data, castagnoli); crc != outer.Crc {
-		return nil, fmt.Errorf("%w: the file says %08x, its data give %08x", ErrCRCMismatch, outer.Crc, crc)
+		return nil, fmt.Errorf("%w: the file has checksum %08x, but its data gives %08x", ErrCRCMismatch, outer.Crc, crc)
 	}
 	var s raftpb.Snapshot
 	if err := s.Unmarshal(outer.Data); err != nil {

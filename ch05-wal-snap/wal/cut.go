@@ -147,7 +147,7 @@ func (fp *filePipeline) alloc() error {
 		return fmt.Errorf("reserve the next segment: %w", err)
 	}
 	fp.count++
-	fp.spare = spareFile{f, path}
+	fp.spare = spareFile{File: f, path: path}
 	return nil
 }
 

@@ -78,7 +78,8 @@ func (d *decoder) decode() (walpb.Record, error) {
 	if err == nil || err == io.EOF {
 		return rec, err
 	}
-	if damage := (*DamageError)(nil); !errors.As(err, &damage) {
+	var damage *DamageError
+	if !errors.As(err, &damage) {
 		return rec, err
 	}
 	s := d.brs[0]
@@ -180,7 +181,8 @@ func (d *decoder) check(rec walpb.Record) error {
 		crc = rec.Crc // reading begins here: there is nothing to compare with
 	}
 	if crc != rec.Crc {
-		return fmt.Errorf("%w: %s record says %08x, its data give %08x", ErrCRCMismatch, TypeName(rec.Type), rec.Crc, crc)
+		return fmt.Errorf("%w: %s record has checksum %08x, but its data gives %08x",
+			ErrCRCMismatch, TypeName(rec.Type), rec.Crc, crc)
 	}
 	d.crc = crc
 	d.head.crc = d.head.crc || rec.Type == CrcType
@@ -197,7 +199,7 @@ func (d *decoder) requireZerosToEnd() error {
 			return d.readError(err)
 		}
 		if !bytes.Equal(b, zero[:len(b)]) {
-			return d.damage(errors.New("the log ends here in zeros, but more records stand behind them"))
+			return d.damage(errors.New("the log ends here in zeros, but more records follow them"))
 		}
 		if len(b) == 0 {
 			return io.EOF

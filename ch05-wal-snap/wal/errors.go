@@ -84,10 +84,14 @@ func (e sizeMismatch) Error() string {
 // always synced before either number is written. So if one of them is larger than lastIndex,
 // synced entries are missing.
 func CheckComplete(lastIndex, commit, consistentIndex uint64) error {
-	for _, proof := range []struct {
+	proofs := []struct {
 		name  string
 		index uint64
-	}{{"HardState.Commit", commit}, {"the backend's consistent index", consistentIndex}} {
+	}{
+		{"HardState.Commit", commit},
+		{"the backend's consistent index", consistentIndex},
+	}
+	for _, proof := range proofs {
 		if proof.index > lastIndex {
 			return fmt.Errorf("%w: the log ends at index %d, %s is %d", ErrLostEntries, lastIndex, proof.name, proof.index)
 		}

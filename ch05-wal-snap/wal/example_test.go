@@ -1,9 +1,11 @@
 package wal_test
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
+	"path/filepath"
 
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/fileutil"
@@ -38,7 +40,7 @@ func names(c wal.Config) {
 	entries, err := c.FS.ReadDir("/wal")
 	must(err)
 	for _, e := range entries {
-		if e.Name()[1] != '.' { // 0.tmp and 1.tmp, prepared segments
+		if filepath.Ext(e.Name()) == ".wal" {
 			fmt.Println(e.Name())
 		}
 	}
@@ -67,6 +69,58 @@ func Example() {
 // A worked example for book §5.1.2: a segment is named after its position in
 // the sequence and the first entry that it may contain, and a reader who starts at a snapshot
 // needs the newest segment that begins at or before it, and all later ones.
+func ExampleRepair() {
+	dir, err := os.MkdirTemp("", "wal")
+	must(err)
+	defer os.RemoveAll(dir)
+	lg := slog.New(slog.DiscardHandler)
+
+	w, err := wal.Create(lg, dir, []byte("member 1"))
+	must(err)
+	must(w.Save(raftpb.HardState{Term: 1, Commit: 1}, []raftpb.Entry{{Index: 1, Term: 1, Data: []byte("put a")}}))
+	must(w.Save(raftpb.HardState{}, []raftpb.Entry{{Index: 2, Term: 1, Data: []byte("put b")}}))
+	must(w.Close())
+
+	// Simulate the crash by cutting the last record in half.
+	var last wal.Location
+	must(wal.Scan(lg, dir, func(at wal.Location, _ walpb.Record) error {
+		last = at
+		return nil
+	}))
+	must(os.Truncate(last.File, last.Offset+last.Bytes/2))
+
+	// Restart from the newest valid snapshot, which here is the beginning of the log.
+	snaps, err := wal.ValidSnapshotEntries(lg, dir)
+	must(err)
+	start := snaps[len(snaps)-1]
+
+	w, err = wal.Open(lg, dir, start)
+	must(err)
+	_, state, entries, err := w.ReadAll()
+	if errors.Is(err, wal.ErrTorn) {
+		fmt.Println("repairing a torn record")
+		must(w.Close())
+		_, err = wal.Repair(lg, dir)
+		must(err)
+
+		w, err = wal.Open(lg, dir, start)
+		must(err)
+		_, state, entries, err = w.ReadAll()
+	}
+	must(err)
+	defer w.Close()
+
+	lastIndex := start.Index + uint64(len(entries))
+	must(wal.CheckComplete(lastIndex, state.Commit, 0))
+	fmt.Println("the log ends at entry", lastIndex)
+	// Output:
+	// repairing a torn record
+	// the log ends at entry 1
+}
+
+// A segment is named after its position in the sequence and the first entry that it may contain
+// (book §5.1.2). Reading from a snapshot requires the newest segment that begins at or before the
+// snapshot's index, and all later segments.
 func ExampleWAL_segments() {
 	c, w := exampleLog()
 	save(w, 1, 9, 1, 9)

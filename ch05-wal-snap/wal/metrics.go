@@ -13,17 +13,17 @@ var diskBuckets = prometheus.ExponentialBuckets(0.001, 2, 14)
 var (
 	fsyncSeconds = promauto.NewHistogram(prometheus.HistogramOpts{
 		Name:    "etcd_disk_wal_fsync_duration_seconds",
-		Help:    "Time of one sync of the write-ahead log.",
+		Help:    "The duration of syncs of the write-ahead log.",
 		Buckets: diskBuckets,
 	})
 	writeSeconds = promauto.NewHistogram(prometheus.HistogramOpts{
 		Name:    "etcd_disk_wal_write_duration_seconds",
-		Help:    "Time of one write call on the write-ahead log.",
+		Help:    "The duration of write calls on the write-ahead log.",
 		Buckets: diskBuckets,
 	})
 	writtenBytes = promauto.NewGauge(prometheus.GaugeOpts{
 		Name: "etcd_disk_wal_write_bytes_total",
-		Help: "Bytes handed to the write-ahead log's file.",
+		Help: "The number of bytes written to the write-ahead log.",
 	})
 )
 

@@ -81,7 +81,9 @@ func (w *WAL) selectWALFiles() ([]segmentName, error) {
 }
 
 // openSources opens segments for reading only.
-func openSources(fsys fileutil.FS, dir string, names []segmentName) (sources []source, closers []func() error, err error) {
+func openSources(fsys fileutil.FS, dir string, names []segmentName) ([]source, []func() error, error) {
+	var sources []source
+	var closers []func() error
 	for _, n := range names {
 		path := filepath.Join(dir, n.String())
 		var size int64

@@ -102,15 +102,22 @@ func scan(d *decoder, visit func(walpb.Record) error) error {
 
 // replay collects the content of the log, record by record.
 type replay struct {
-	start     walpb.Snapshot
-	found     bool   // whether the record of start was read
-	baseTerm  uint64 // of the last written entry at start's index, or of start once it is valid; 0: there is none
-	replaced  bool   // start replaced another entry, or none: see snapshot
+	start     walpb.Snapshot // the snapshot to start from
+	countOnly bool           // whether to count the entries instead of keeping them
+	found     bool           // whether start's record has been read
+
+	// baseTerm is the term of the entry that the log currently has at start.Index, or 0 if it has
+	// none. Once a HardState has made start valid, it is start.Term.
+	baseTerm uint64
+
+	// replaced reports whether start appears to have replaced the entries in ents. They are not
+	// dropped until that is certain. See the snapshot method.
+	replaced bool
+
 	metadata  []byte
 	state     raftpb.HardState
-	ents      []raftpb.Entry
-	countOnly bool   // count the entries, but do not keep them
-	length    uint64 // number of entries, also if they are not kept
+	ents      []raftpb.Entry // the entries after start
+	length    uint64         // number of entries after start, even if countOnly is set
 	lastIndex uint64
 }
 
@@ -142,7 +149,7 @@ func (r *replay) hardState(data []byte) error {
 		return fmt.Errorf("%w: %w", ErrWrongType, err)
 	}
 	if st.Size() != len(data) || st.Term == 0 {
-		return fmt.Errorf("%w: %x is no HardState", ErrWrongType, data[:min(len(data), 64)])
+		return fmt.Errorf("%w: %x is not a HardState", ErrWrongType, data[:min(len(data), 64)])
 	}
 	r.state = st
 	if r.found && r.start.Index <= st.Commit { // the snapshot is valid from here on
@@ -161,7 +168,7 @@ func (r *replay) entry(data []byte) error {
 		return fmt.Errorf("%w: %w", ErrWrongType, err)
 	}
 	if e.Term == 0 || e.Type == raftpb.EntryConfChange && len(e.Data) == 0 || e.Type > raftpb.EntryConfChangeV2 {
-		return fmt.Errorf("%w: %x is no entry", ErrWrongType, data[:min(len(data), 64)])
+		return fmt.Errorf("%w: %x is not an entry", ErrWrongType, data[:min(len(data), 64)])
 	}
 	r.lastIndex = e.Index
 	r.replaced = false
@@ -189,8 +196,9 @@ func (r *replay) place(e raftpb.Entry) error {
 		return nil
 	}
 	e.Data = bytes.Clone(e.Data)
-	if r.ents = r.ents[:at]; len(r.ents) == cap(r.ents) {
-		r.ents = slices.Grow(r.ents, max(len(r.ents), 1024)) // append would copy much more
+	r.ents = r.ents[:at]
+	if len(r.ents) == cap(r.ents) {
+		r.ents = slices.Grow(r.ents, max(len(r.ents), 1024)) // append grows large slices too slowly
 	}
 	r.ents = append(r.ents, e)
 	return nil
@@ -211,7 +219,8 @@ func (r *replay) snapshot(data []byte) error {
 		return nil
 	}
 	if s.Term != r.start.Term {
-		return fmt.Errorf("%w: index %d has term %d in the log, term %d is wanted", ErrSnapshotMismatch, s.Index, s.Term, r.start.Term)
+		return fmt.Errorf("%w: index %d has term %d in the log, want term %d",
+			ErrSnapshotMismatch, s.Index, s.Term, r.start.Term)
 	}
 	r.replaced = r.baseTerm != s.Term
 	r.found = true
@@ -219,7 +228,11 @@ func (r *replay) snapshot(data []byte) error {
 }
 
 // drop removes the entries so far.
-func (r *replay) drop() { r.ents, r.length, r.replaced = r.ents[:0], 0, false }
+func (r *replay) drop() {
+	r.ents = r.ents[:0]
+	r.length = 0
+	r.replaced = false
+}
 
 // dropReplaced removes the entries if the snapshot replaced them.
 func (r *replay) dropReplaced() {

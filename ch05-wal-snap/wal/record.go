@@ -42,11 +42,17 @@ const (
 	maxPadBytes = 7
 
 	// The tags of the fields of walpb.Record: number<<3 | wire type.
-	typeTag, crcTag, dataTag = 1<<3 | varintType, 2<<3 | varintType, 3<<3 | bytesType
-	varintType, bytesType    = 0, 2
+	typeTag = 1<<3 | varintType
+	crcTag  = 2<<3 | varintType
+	dataTag = 3<<3 | bytesType
 
 	// crcFieldBytes is the space reserved for the checksum's varint: fifteen of sixteen checksums
 	// (those of 2^28 and above) need five bytes.
+	varintType = 0
+	bytesType  = 2
+
+	// crcFieldBytes is the space reserved for the checksum, which is encoded as a varint. Checksums
+	// of 2^28 and above, which are fifteen out of sixteen, need all five bytes.
 	crcFieldBytes = 5
 )
 

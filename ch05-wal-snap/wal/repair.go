@@ -26,7 +26,7 @@ func (r RepairReport) String() string {
 	if !r.Repaired {
 		return "nothing to repair"
 	}
-	return fmt.Sprintf("cut %s off at byte %d (%v); as it was: %s", r.File, r.Offset, r.Reason, r.Backup)
+	return fmt.Sprintf("cut %s off at byte %d (%v); the original is in %s", r.File, r.Offset, r.Reason, r.Backup)
 }
 
 // Repair cuts a torn record off the end of the log in dir and keeps a copy of the damaged segment
@@ -56,7 +56,13 @@ func (c Config) Repair(dir string) (RepairReport, error) {
 	if damage == nil {
 		return RepairReport{}, nil
 	}
-	report := RepairReport{Repaired: true, File: path, Backup: path + ".broken", Offset: damage.Offset, Reason: damage.Reason}
+	report := RepairReport{
+		Repaired: true,
+		File:     path,
+		Backup:   path + ".broken",
+		Offset:   damage.Offset,
+		Reason:   damage.Reason,
+	}
 	if err := c.cutOff(f, report); err != nil {
 		return RepairReport{}, fmt.Errorf("wal: repair %s: %w", path, err)
 	}
@@ -108,7 +114,8 @@ func (c Config) keepCopy(from fileutil.File, to string) error {
 	if err == nil {
 		err = out.Sync()
 	}
-	if err = errors.Join(err, out.Close()); err != nil {
+	err = errors.Join(err, out.Close())
+	if err != nil {
 		_ = c.FS.Remove(to) // an incomplete copy is of no use
 	}
 	return err

@@ -31,7 +31,8 @@ func (n segmentName) String() string {
 
 func parseWalName(name string) (segmentName, error) {
 	var n segmentName
-	if _, err := fmt.Sscanf(name, "%016x-%016x"+segmentSuffix, &n.seq, &n.index); err != nil || n.String() != name {
+	_, err := fmt.Sscanf(name, "%016x-%016x"+segmentSuffix, &n.seq, &n.index)
+	if err != nil || n.String() != name {
 		return segmentName{}, fmt.Errorf("wal: %q is not the name of a segment", name)
 	}
 	return n, nil
@@ -83,7 +84,8 @@ func segmentsFrom(dir string, names []segmentName, index uint64) ([]segmentName,
 		}
 	}
 	if first < 0 {
-		return nil, fmt.Errorf("%w: %s begins at index %d, index %d is wanted", ErrFileNotFound, dir, names[0].index, index)
+		return nil, fmt.Errorf("%w: %s begins at index %d, but index %d is needed",
+			ErrFileNotFound, dir, names[0].index, index)
 	}
 	return contiguous(dir, names[first:])
 }

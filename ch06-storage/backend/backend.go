@@ -60,16 +60,21 @@ type Backend interface {
 // Config says how to open a file. Only Path is required.
 type Config struct {
 	Path          string
-	BatchInterval time.Duration // 0: DefaultBatchInterval
-	BatchLimit    int           // number of changes; 0: DefaultBatchLimit
-	DefragSlice   int           // bytes that a step of Defrag copies; 0: DefaultDefragSlice
-	DiskReserve   int64         // bytes of the disk that Defrag leaves free for others (Linux only)
-	FreelistType  string        // "array" (also if empty) or "map"
-	MmapSize      int64         // bytes; 0: DefaultMmapSize; see MmapSizeFor
-	UnsafeNoFsync bool          // a crash of the machine may destroy the file
-	LockTimeout   time.Duration // 0: DefaultLockTimeout
-	Manual        bool          // no goroutine: only a full batch and ForceCommit commit
-	Logger        *slog.Logger  // nil: slog.Default()
+	BatchInterval time.Duration // time from the first change in a batch to its commit
+	BatchLimit    int           // number of changes that triggers an immediate commit
+	DefragChunk   int           // number of bytes that one step of Defrag copies
+	DiskReserve   int64         // bytes of disk space that Defrag must leave free (Linux only)
+	FreelistType  string        // "array" (the default) or "map"
+	MmapSize      int64         // bytes of address space to reserve for the file; see MmapSizeFor
+	LockTimeout   time.Duration // how long to wait for another process to close the file
+	Logger        *slog.Logger  // defaults to slog.Default()
+
+	// UnsafeNoFsync disables syncs, so a power failure may corrupt the file.
+	UnsafeNoFsync bool
+
+	// Manual disables the goroutine that commits after BatchInterval. A batch is then committed
+	// only when it is full, or by a call such as ForceCommit.
+	Manual bool
 }
 
 func (c *Config) fillDefaults() {
@@ -79,8 +84,8 @@ func (c *Config) fillDefaults() {
 	if c.BatchLimit == 0 {
 		c.BatchLimit = DefaultBatchLimit
 	}
-	if c.DefragSlice == 0 {
-		c.DefragSlice = DefaultDefragSlice
+	if c.DefragChunk == 0 {
+		c.DefragChunk = DefaultDefragChunk
 	}
 	if c.LockTimeout == 0 {
 		c.LockTimeout = DefaultLockTimeout
@@ -106,9 +111,9 @@ type backend struct {
 	consistentIndex atomic.Uint64
 	size, sizeInUse atomic.Int64
 
-	oneDefrag  chan struct{} // a semaphore that Defrag holds; guards defragErr
-	defragRuns atomic.Int64  // how many runs Defrag has begun
-	defragErr  error         // the result of the last run
+	defragSem  chan struct{} // held for a whole run of Defrag; guards defragErr
+	defragRuns atomic.Int64  // number of runs that Defrag has started
+	defragErr  error         // result of the last run
 
 	defragMu      sync.Mutex // held for one step of a run; guards defragStopped
 	defragStopped bool
@@ -149,9 +154,15 @@ func newBackend(cfg Config) (*backend, error) {
 		return nil, errors.Join(err, db.Close())
 	}
 	b := &backend{
-		cfg: cfg, db: db, oneDefrag: make(chan struct{}, 1),
-		kick: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{}),
-		step: func(string) {}, freeBytes: freeBytes, closeToRename: runtime.GOOS == "windows",
+		cfg:            cfg,
+		db:             db,
+		defragSem:      make(chan struct{}, 1),
+		closeToRename:  runtime.GOOS == "windows",
+		kick:           make(chan struct{}, 1),
+		stop:           make(chan struct{}),
+		stopped:        make(chan struct{}),
+		step:           func(string) {},
+		freeBytes:      freeBytes,
 		oldFileTimeout: oldFileTimeout,
 	}
 	b.batch = &batchTx{backend: b}
@@ -175,7 +186,8 @@ func (b *backend) readConsistentIndex() error {
 		return nil
 	}
 	if len(value) != 8 {
-		return fmt.Errorf("backend: consistent index in %s has %d bytes (%x), want 8: the file is damaged, restore it from a snapshot", b.cfg.Path, len(value), value)
+		return fmt.Errorf("backend: consistent index in %s has %d bytes (%x), want 8: "+
+			"the file is damaged, restore it from a snapshot", b.cfg.Path, len(value), value)
 	}
 	b.batch.index = binary.BigEndian.Uint64(value)
 	b.consistentIndex.Store(b.batch.index)

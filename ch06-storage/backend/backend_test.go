@@ -161,7 +161,7 @@ func (l *history) Commit(*rapid.T) {
 }
 
 func (l *history) Defrag(t *rapid.T) {
-	if d := l.b.batch.defrag; d != nil && len(d.rest) == 0 {
+	if d := l.b.batch.defrag; d != nil && len(d.remaining) == 0 {
 		l.endReaders() // the last step waits for them
 	}
 	l.endReadersBeforeCommit()
@@ -198,7 +198,7 @@ func TestReadersSeeOneState(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		dir, err := os.MkdirTemp(t.TempDir(), "")
 		require.NoError(rt, err)
-		cfg := Config{Path: filepath.Join(dir, "db"), BatchLimit: rapid.IntRange(1, 20).Draw(rt, "limit"), DefragSlice: 30}
+		cfg := Config{Path: filepath.Join(dir, "db"), BatchLimit: rapid.IntRange(1, 20).Draw(rt, "limit"), DefragChunk: 30}
 		if rapid.Bool().Draw(rt, "small map") {
 			cfg.MmapSize = 1 // every commit may move the map, so it waits for readers
 		}

@@ -145,7 +145,8 @@ func (t *batchTx) unsafeCommit(stop bool) {
 // write ends tx. If there are no changes, the file is not written: a process that opens the file
 // and finds that it must not use it does not change it.
 func (t *batchTx) write() {
-	start, cfg := time.Now(), t.backend.cfg
+	start := time.Now()
+	cfg := t.backend.cfg
 	if t.pending == 0 {
 		if err := t.tx.Rollback(); err != nil {
 			fatal("backend: cannot end a transaction without changes on %s: %v", cfg.Path, err)
@@ -154,7 +155,8 @@ func (t *batchTx) write() {
 	}
 	t.backend.step("commit")
 	if err := t.tx.Commit(); err != nil {
-		fatal("backend: commit of %d changes (%d bytes) to %s failed: %v; free the disk or repair it and start again, the log has what is missing",
+		fatal("backend: commit of %d changes (%d bytes) to %s failed: %v; "+
+			"free some space or repair the disk and restart, and the changes will be recovered from the log",
 			t.pending, t.bytes, cfg.Path, err)
 	}
 	observeCommit(t.tx.Stats(), time.Since(start))
@@ -178,7 +180,7 @@ func (t *batchTx) UnsafeCreateBucket(bucket Bucket) {
 	if _, err := t.tx.CreateBucketIfNotExists(bucket.Name()); err != nil {
 		panic(fmt.Sprintf("backend: cannot create bucket %s: %v", bucket, err))
 	}
-	t.defrag.note(bucket.Name(), nil, nil)
+	t.defrag.enqueue(bucket.Name(), nil, nil)
 	t.pending++
 }
 
@@ -221,7 +223,7 @@ func (t *batchTx) put(bucket Bucket, key, value []byte) {
 	if err := handle.Put(key, value); err != nil {
 		panic(fmt.Sprintf("backend: cannot put key %x to bucket %s: %v", key, bucket, err))
 	}
-	t.defrag.note(bucket.Name(), key, value)
+	t.defrag.enqueue(bucket.Name(), key, value)
 	t.pending++
 	t.bytes += int64(len(key) + len(value))
 }
@@ -239,7 +241,7 @@ func (t *batchTx) delete(bucket Bucket, key []byte) {
 	if err := handle.Delete(key); err != nil {
 		panic(fmt.Sprintf("backend: cannot delete key %x from bucket %s: %v", key, bucket, err))
 	}
-	t.defrag.note(bucket.Name(), key, nil)
+	t.defrag.enqueue(bucket.Name(), key, nil)
 	t.pending++
 }
 

@@ -61,7 +61,8 @@ const (
 	DefaultBatchLimit = 10_000
 	// DefaultDefragSlice is the number of bytes that one step of a defragmentation copies; but
 	// it copies at least 16 pairs.
-	DefaultDefragSlice = 128 << 10
+	DefaultDefragChunk = 128 << 10
+
 	// DefaultLockTimeout is how long Open waits for another process to close the file.
 	DefaultLockTimeout = time.Second
 	// DefaultMmapSize is the address space, in bytes, that is reserved for the file.

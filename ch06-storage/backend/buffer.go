@@ -53,7 +53,8 @@ func (w *writeBuffer) set(b Bucket, change kv) {
 func (w *writeBuffer) append(b Bucket, key, val []byte) {
 	buf := &w.buckets[b]
 	if n := len(buf.seq); n > 0 && bytes.Compare(buf.seq[n-1].key, key) >= 0 {
-		panic(fmt.Sprintf("backend: UnsafeSeqPut to bucket %s: key %x after %x does not rise", b, key, buf.seq[n-1].key))
+		panic(fmt.Sprintf("backend: UnsafeSeqPut to bucket %s: key %x is not greater than the previous key %x",
+			b, key, buf.seq[n-1].key))
 	}
 	buf.seq = append(buf.seq, kv{key, val})
 	w.dirty[b] = true

@@ -97,7 +97,7 @@ func (r *crashRun) killTwice(at int) {
 		return
 	}
 	r.counts.atStep++
-	if last := steps[len(steps)-1]; last == "slice" || last == "copied" || last == "renamed" {
+	if last := steps[len(steps)-1]; last == "chunk" || last == "copied" || last == "renamed" {
 		r.counts.inDefrag++
 	}
 	r.check(path)
@@ -224,7 +224,7 @@ const mmapSize = 1
 
 func openCrashStore(t require.TestingT, path string) *crashStore {
 	quiet := slog.New(slog.DiscardHandler)
-	b, err := backend.Open(backend.Config{Path: path, BatchLimit: 6, BatchInterval: time.Millisecond, DefragSlice: 600, MmapSize: mmapSize, UnsafeNoFsync: true, Logger: quiet})
+	b, err := backend.Open(backend.Config{Path: path, BatchLimit: 6, BatchInterval: time.Millisecond, DefragChunk: 600, MmapSize: mmapSize, UnsafeNoFsync: true, Logger: quiet})
 	require.NoError(t, err)
 	tx := b.BatchTx()
 	tx.Lock()

@@ -18,7 +18,7 @@ var (
 )
 
 // maxBehind is how many slices' worth of changes are written to the copy while writers continue.
-const maxBehind = 32
+const maxBacklogChunks = 32
 
 // maxPairBytes is the most that a pair counts towards a slice, which so has many pairs even if they
 // are large. Each commit moves the copy's last leaf, and may leave a hole as large as a pair or two.
@@ -44,13 +44,13 @@ const busySyncBytes = 1 << 20
 //     writer comes between the last commit and the switch (regression S3).
 //  4. There is no rename after StopDefrag (regression S4).
 type defrag struct {
-	to    *bolt.DB   // the copy
-	rest  []keyRange // what has not been in a slice yet
-	list  changes
-	spare changes // the list of the last step, whose memory is used again
-	read  int     // bytes of slices since the last call of unmapPages
+	dst       *bolt.DB   // the copy
+	remaining []keyRange // keys that have not been in a chunk yet, as one range per bucket
+	queue     changes    // changes that are waiting to be applied to the copy
+	spare     changes    // the previous step's queue, kept so that its memory can be reused
 
-	unsynced int // bytes written to the copy since a step last synced it
+	mappedBytes   int // bytes read from the original since the last call to unmapPages
+	unsyncedBytes int // bytes written to the copy since a step last synced it
 }
 
 // keyRange ends at the last key that its bucket had at the beginning. Later keys are in the list
@@ -62,16 +62,16 @@ type change struct{ bucket, key, value []byte }
 
 // note appends to the list, if a defragmentation runs. It copies key and value, which may be in
 // pages that are used again after the next commit.
-func (d *defrag) note(bucket, key, value []byte) {
+func (d *defrag) enqueue(bucket, key, value []byte) {
 	if d != nil {
-		d.list.all = append(d.list.all, change{bucket, d.list.keep(key), d.list.keep(value)})
+		d.queue.all = append(d.queue.all, change{bucket, d.queue.keep(key), d.queue.keep(value)})
 	}
 }
 
 func (b *backend) Defrag() error {
 	runsBefore := b.defragRuns.Load()
-	b.oneDefrag <- struct{}{}
-	defer func() { <-b.oneDefrag }()
+	b.defragSem <- struct{}{}
+	defer func() { <-b.defragSem }()
 
 	// If another caller has begun a run since we arrived, that run has done our work too.
 	if b.defragRuns.CompareAndSwap(runsBefore, runsBefore+1) {
@@ -84,9 +84,11 @@ func (b *backend) Defrag() error {
 func (b *backend) runDefrag() (err error) {
 	defragInflight.Set(1)
 	defer defragInflight.Set(0)
-	start, before := time.Now(), b.Size()
+	start := time.Now()
+	before := b.Size()
 	for done := false; !done; {
-		if done, err = b.DefragStep(); err != nil {
+		done, err = b.DefragStep()
+		if err != nil {
 			return err
 		}
 	}
@@ -104,12 +106,13 @@ func (b *backend) DefragStep() (done bool, err error) {
 		return false, ErrDefragStopped
 	case d == nil:
 		err = b.beginDefrag()
-	case len(d.rest) > 0:
-		err = b.copySlice(d)
+	case len(d.remaining) > 0:
+		err = b.copyChunk(d)
 	default:
 		old := b.db
 		free := keepBlocks(b.cfg.Path)
-		if err = b.switchFiles(d); err == nil {
+		err = b.switchFiles(d)
+		if err == nil {
 			b.closeOldFile(old, free)
 			return true, nil
 		}
@@ -131,11 +134,12 @@ func (b *backend) StopDefrag() {
 
 // beginDefrag creates an empty copy. From here on the batch notes its changes.
 func (b *backend) beginDefrag() error {
-	to, err := createCopy(b.cfg)
+	dst, err := createCopy(b.cfg)
 	if err != nil {
 		return err
 	}
-	d := &defrag{to: to}
+	d := &defrag{dst: dst}
+
 	b.batch.Mutex.Lock()
 	defer b.batch.Mutex.Unlock()
 	b.batch.unsafeCommit(false) // Last must not meet pages that the batch has emptied
@@ -143,8 +147,8 @@ func (b *backend) beginDefrag() error {
 	return b.batch.tx.ForEach(func(name []byte, bucket *bolt.Bucket) error {
 		name = bytes.Clone(name)
 		last, _ := bucket.Cursor().Last()
-		d.rest = append(d.rest, keyRange{bucket: name, last: bytes.Clone(last)})
-		d.note(name, nil, nil)
+		d.remaining = append(d.remaining, keyRange{bucket: name, last: bytes.Clone(last)})
+		d.enqueue(name, nil, nil) // create the bucket even if it is empty
 		return nil
 	})
 }
@@ -152,61 +156,62 @@ func (b *backend) beginDefrag() error {
 // copySlice writes the next slice to the copy, with the changes since the last one. Writers wait
 // only while the slice is read, unless they are faster than the copy: the list must not grow
 // without end.
-func (b *backend) copySlice(d *defrag) error {
+func (b *backend) copyChunk(d *defrag) error {
 	b.readAhead(d)
 	b.batch.Mutex.Lock()
-	busy := len(d.list.all) > 0
-	behind := d.list.size() > maxBehind*b.cfg.DefragSlice
-	d.noteSlice(b.batch.tx, b.cfg.DefragSlice)
-	list := d.take()
-	if behind {
+	writersActive := len(d.queue.all) > 0
+	fallingBehind := d.queue.size() > maxBacklogChunks*b.cfg.DefragChunk
+	d.enqueueChunk(b.batch.tx, b.cfg.DefragChunk)
+	queued := d.takeQueue()
+	if fallingBehind {
 		defer b.batch.Mutex.Unlock()
 	} else {
 		b.batch.Mutex.Unlock()
 	}
-	b.step("slice")
+	b.step("chunk")
 
 	// The last slice is synced too, so that little is left to sync while writers wait for the switch.
-	d.unsynced += list.size()
-	mustSync := len(d.rest) == 0 || busy && d.unsynced >= busySyncBytes
-	return b.writeCopy(d, list, mustSync)
+	d.unsyncedBytes += queued.size()
+	mustSync := len(d.remaining) == 0 || writersActive && d.unsyncedBytes >= busySyncBytes
+	return b.writeCopy(d, queued, mustSync)
 }
 
 // noteSlice moves pairs of about size bytes from rest to the list. They are in key order, so the
 // pages of the copy are filled one after the other.
-func (d *defrag) noteSlice(tx *bolt.Tx, size int) {
-	for ; len(d.rest) > 0; d.rest = d.rest[1:] {
-		r := &d.rest[0]
+func (d *defrag) enqueueChunk(tx *bolt.Tx, size int) {
+	for ; len(d.remaining) > 0; d.remaining = d.remaining[1:] {
+		r := &d.remaining[0]
 		c := tx.Bucket(r.bucket).Cursor()
 		for k, v := c.Seek(r.from); k != nil && bytes.Compare(k, r.last) <= 0; k, v = c.Next() {
 			if size <= 0 {
 				r.from = bytes.Clone(k)
 				return
 			}
-			d.note(r.bucket, k, v)
+			d.enqueue(r.bucket, k, v)
 			size -= min(len(k)+len(v), maxPairBytes)
 		}
 	}
 }
 
 // take empties the list. What it returns is valid until the next step.
-func (d *defrag) take() changes {
-	d.list, d.spare = d.spare.emptied(), d.list
+func (d *defrag) takeQueue() changes {
+	d.queue, d.spare = d.spare.emptied(), d.queue
 	return d.spare
 }
 
 // writeCopy commits list to the copy. Only the last commit needs a sync to be safe, because a crash
 // before the rename discards the copy anyway.
-func (b *backend) writeCopy(d *defrag, list changes, mustSync bool) error {
-	if b.freeBytes(b.cfg.Path)-int64(list.size()) < b.cfg.DiskReserve {
+func (b *backend) writeCopy(d *defrag, queued changes, mustSync bool) error {
+	if b.freeBytes(b.cfg.Path)-int64(queued.size()) < b.cfg.DiskReserve {
 		return ErrNoSpaceForCopy
 	}
 	if mustSync {
-		d.unsynced = 0
+		d.unsyncedBytes = 0
 	}
-	d.to.NoSync = b.cfg.UnsafeNoFsync || !mustSync
-	return d.to.Update(func(tx *bolt.Tx) error {
-		for _, c := range list.all {
+	d.dst.NoSync = b.cfg.UnsafeNoFsync || !mustSync
+
+	return d.dst.Update(func(tx *bolt.Tx) error {
+		for _, c := range queued.all {
 			bucket, err := tx.CreateBucketIfNotExists(c.bucket)
 			if err != nil {
 				return err
@@ -229,13 +234,13 @@ func (b *backend) writeCopy(d *defrag, list changes, mustSync bool) error {
 func (b *backend) switchFiles(d *defrag) error {
 	b.batch.Mutex.Lock()
 	defer b.batch.Mutex.Unlock()
-	b.batch.unsafeCommit(false) // which also notes the consistent index
-	if err := b.writeCopy(d, d.take(), true); err != nil {
+	b.batch.unsafeCommit(false)
+	if err := b.writeCopy(d, d.takeQueue(), true); err != nil {
 		return err
 	}
 	b.step("copied")
 	b.batch.defrag = nil
-	b.replaceFile(d.to)
+	b.replaceFile(d.dst)
 	return nil
 }
 
@@ -246,9 +251,10 @@ func (b *backend) removeCopy() {
 	b.batch.defrag = nil
 	b.batch.Mutex.Unlock()
 	if d != nil {
-		path := d.to.Path()
-		if err := errors.Join(d.to.Close(), os.Remove(path)); err != nil {
-			b.cfg.Logger.Warn("cannot remove the copy of a defragmentation; the next start will", "error", err)
+		path := d.dst.Path()
+		closeErr := d.dst.Close()
+		if err := errors.Join(closeErr, os.Remove(path)); err != nil {
+			b.cfg.Logger.Warn("cannot remove the copy of a defragmentation; the next start will retry", "error", err)
 		}
 	}
 }

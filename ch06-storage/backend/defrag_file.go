@@ -35,17 +35,17 @@ func createCopy(cfg Config) (*bolt.DB, error) {
 // replaceFile renames the copy over the file, and continues with it. The copy stays open, so no
 // other process can lock it. Running readers keep the old file, which the caller closes; it holds
 // the batch lock. A failure ends the process: the next start finds one of the two files, complete.
-func (b *backend) replaceFile(to *bolt.DB) {
+func (b *backend) replaceFile(dst *bolt.DB) {
 	must := func(err error) {
 		if err != nil {
 			fatal("backend: cannot replace %s by its defragmented copy: %v", b.cfg.Path, err)
 		}
 	}
-	path := to.Path()
-	b.batch.unsafeCommit(true)
+	path := dst.Path()
+	b.batch.unsafeCommit(true) // end the write transaction on the old file
 	if b.closeToRename {
 		b.excludeReaders()
-		must(errors.Join(b.db.Close(), to.Close()))
+		must(errors.Join(b.db.Close(), dst.Close()))
 	}
 	must(os.Rename(path, b.cfg.Path))
 	b.step("renamed")
@@ -53,13 +53,13 @@ func (b *backend) replaceFile(to *bolt.DB) {
 	if b.closeToRename {
 		opts, err := boltOptions(b.cfg)
 		must(err)
-		to, err = openBolt(b.cfg.Path, opts)
+		dst, err = openBolt(b.cfg.Path, opts)
 		must(err)
 	} else {
 		b.mu.Lock()
 		b.view.release()
 	}
-	b.db = to
+	b.db = dst
 	b.batch.begin()
 	b.beginView()
 	b.mu.Unlock()

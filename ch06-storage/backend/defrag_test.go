@@ -29,7 +29,7 @@ func (b *backend) defragSteps(t *testing.T, n int) {
 // withLeases returns a backend with a=1 b=1 c=1, whose slices have two pairs.
 func withLeases(t *testing.T) *backend {
 	b := newTestBackend(t)
-	b.cfg.DefragSlice = 4
+	b.cfg.DefragChunk = 4
 	for _, key := range []string{"a", "b", "c"} {
 		b.put(BucketLease, key, "1")
 	}
@@ -48,7 +48,7 @@ func (b *backend) isLocked() bool {
 // TestTheCopyCatchesUp is the example of type defrag, with the other kinds of changes.
 func TestTheCopyCatchesUp(t *testing.T) {
 	for _, windows := range []bool{false, true} {
-		b := openTest(t, Config{Path: filepath.Join(t.TempDir(), "db"), DefragSlice: 4, LockTimeout: time.Nanosecond})
+		b := openTest(t, Config{Path: filepath.Join(t.TempDir(), "db"), DefragChunk: 4, LockTimeout: time.Nanosecond})
 		b.closeToRename = b.closeToRename || windows
 		b.write(func(tx BatchTx) {
 			tx.UnsafeCreateBucket(BucketLease)
@@ -83,7 +83,7 @@ func TestTheCopyCatchesUp(t *testing.T) {
 // together, and the index never falls.
 func TestRegression_S3_CrashInDefragLosesNothingAndInventsNothing(t *testing.T) {
 	b := newTestBackend(t)
-	b.cfg.DefragSlice = 20
+	b.cfg.DefragChunk = 20
 	entry := uint64(0)
 	apply := func() {
 		entry++
@@ -101,7 +101,7 @@ func TestRegression_S3_CrashInDefragLosesNothingAndInventsNothing(t *testing.T) 
 		if step == "unlock" {
 			return
 		}
-		assert.True(t, step == "slice" || b.isLocked(), "at %q a writer could come in between", step)
+		assert.True(t, step == "chunk" || b.isLocked(), "at %q a writer could come in between", step)
 		steps = append(steps, step)
 		b.afterCrash(t, func(again *backend) {
 			assert.GreaterOrEqual(t, again.ConsistentIndex(), onDisk, "crash at %q", step)
@@ -116,7 +116,7 @@ func TestRegression_S3_CrashInDefragLosesNothingAndInventsNothing(t *testing.T) 
 		done, err = b.DefragStep()
 		require.NoError(t, err)
 	}
-	require.Equal(t, []string{"commit", "committed", "slice", "slice", "slice", "commit", "committed", "copied", "renamed"}, steps)
+	require.Equal(t, []string{"commit", "committed", "chunk", "chunk", "chunk", "commit", "committed", "copied", "renamed"}, steps)
 	require.Equal(t, entry, onDisk)
 }
 
@@ -126,9 +126,9 @@ func TestAWriterThatIsFasterThanTheCopy(t *testing.T) {
 	for _, c := range []struct {
 		pairs int // between two steps; each is as large as a slice
 		waits bool
-	}{{2, false}, {2 * maxBehind, true}} {
+	}{{2, false}, {2 * maxBacklogChunks, true}} {
 		b := newTestBackend(t)
-		b.cfg.DefragSlice = 5
+		b.cfg.DefragChunk = 5
 		written := 0
 		write := func(pairs int) {
 			for range pairs {
@@ -138,7 +138,7 @@ func TestAWriterThatIsFasterThanTheCopy(t *testing.T) {
 		}
 		var waited []bool
 		b.step = func(step string) {
-			if step == "slice" {
+			if step == "chunk" {
 				waited = append(waited, b.isLocked())
 			}
 		}
@@ -176,10 +176,10 @@ func TestTheCopyIsSyncedOnlyForWritersAndAtTheEnd(t *testing.T) {
 	for i := range steps {
 		b.seqPut(BucketKey, fmt.Sprintf("%02d", i), value)
 	}
-	b.cfg.DefragSlice = 1 // one pair in each step
+	b.cfg.DefragChunk = 1 // one pair in each step
 	b.defragSteps(t, 1)
 	b.cfg.UnsafeNoFsync = false
-	theCopy := b.batch.defrag.to
+	theCopy := b.batch.defrag.dst
 
 	var synced []int
 	for step := 1; step <= steps; step++ {
@@ -365,7 +365,7 @@ func TestTheDiskFillsDuringADefragmentation(t *testing.T) {
 	for _, steps := range []int{2, 3} {
 		b := withLeases(t)
 		b.defragSteps(t, steps)
-		b.batch.defrag.to.MaxSize = 1
+		b.batch.defrag.dst.MaxSize = 1
 		b.put(BucketLease, "large", string(make([]byte, 1<<20)))
 		_, err := b.DefragStep()
 		require.ErrorContains(t, err, "failed, the file is unchanged")

@@ -29,14 +29,14 @@ func (c *changes) emptied() changes { return changes{c.all[:0], c.data[:0]} }
 // readAhead reads the next slice without the batch lock, and drops it. If its pages have to come
 // from the disk, no writer waits for them.
 func (b *backend) readAhead(d *defrag) {
-	_ = b.db.View(func(tx *bolt.Tx) error { // it fails only if the file is closed
-		if d.read > unmapBytes {
-			d.read = 0
+	_ = b.db.View(func(tx *bolt.Tx) error { // View fails only if the file is closed
+		if d.mappedBytes > unmapBytes {
+			d.mappedBytes = 0
 			unmapPages(tx)
 		}
-		ahead := defrag{rest: slices.Clone(d.rest), list: d.spare.emptied()}
-		ahead.noteSlice(tx, b.cfg.DefragSlice)
-		d.read += ahead.list.size()
+		ahead := defrag{remaining: slices.Clone(d.remaining), queue: d.spare.emptied()}
+		ahead.enqueueChunk(tx, b.cfg.DefragChunk)
+		d.mappedBytes += ahead.queue.size()
 		return nil
 	})
 }

@@ -148,7 +148,7 @@ func finishCreation(path string, size int64, lg *slog.Logger) error {
 	if _, err := newestMeta(bytes.NewReader(found), size); err == nil || !isPartOf(image, found) {
 		return nil
 	}
-	lg.Warn("the making of the database was interrupted before anything was stored, making it again", "path", path)
+	lg.Warn("creation of the database was interrupted before anything was stored; creating it again", "path", path)
 	return overwrite(path, image, 0)
 }
 
@@ -157,7 +157,8 @@ func isPartOf(image, found []byte) bool {
 	zeros := make([]byte, sector)
 	for at := 0; at < len(found); at += sector {
 		end := min(at+sector, len(found))
-		if part := found[at:end]; !bytes.Equal(part, image[at:end]) && !bytes.Equal(part, zeros[:len(part)]) {
+		part := found[at:end]
+		if !bytes.Equal(part, image[at:end]) && !bytes.Equal(part, zeros[:len(part)]) {
 			return false
 		}
 	}

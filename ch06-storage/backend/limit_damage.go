@@ -77,9 +77,9 @@ func newestMeta(file io.ReaderAt, size int64) (meta, error) {
 	}
 	switch {
 	case !found:
-		return meta{}, fmt.Errorf("neither of the two meta pages is one: %w", err)
+		return meta{}, fmt.Errorf("neither of the two meta pages is valid: %w", err)
 	case newest.pageSize < 1<<10 || newest.pageSize&(newest.pageSize-1) != 0:
-		return meta{}, fmt.Errorf("page size %d is no power of two above 1023", newest.pageSize)
+		return meta{}, fmt.Errorf("page size %d is not a power of two of at least 1024", newest.pageSize)
 	case newest.pages > uint64(size)/uint64(newest.pageSize):
 		return meta{}, fmt.Errorf("the file should have %d pages of %d bytes, and has %d bytes: its end is missing", newest.pages, newest.pageSize, size)
 	case newest.pages < 3 || newest.root >= newest.pages:
@@ -257,7 +257,7 @@ func (c *checker) descend(p *pageBytes, elements []element, keys [][]byte, bound
 // it is small.
 func (c *checker) bucketOfRoot(p *pageBytes, name []byte, e element) error {
 	if !e.isBucket {
-		return damaged(p.offset, fmt.Errorf("page %d: %q at the top is no bucket", p.id, name))
+		return damaged(p.offset, fmt.Errorf("page %d: top-level key %q is not a bucket", p.id, name))
 	}
 	value, err := p.at(e.at+e.keySize, e.size-e.keySize)
 	if err != nil || len(value) < bucketHeaderSize {
@@ -270,9 +270,16 @@ func (c *checker) bucketOfRoot(p *pageBytes, name []byte, e element) error {
 	if len(inline) < pageHeaderSize {
 		return damaged(p.offset, fmt.Errorf("page %d: bucket %q has a page of %d bytes", p.id, name, len(inline)))
 	}
-	within := &pageBytes{page: parsePage(inline), file: c.file, offset: p.offset, size: uint64(len(inline)), first: inline}
+	within := &pageBytes{
+		page:   parsePage(inline),
+		file:   c.file,
+		offset: p.offset,
+		size:   uint64(len(inline)),
+		first:  inline,
+	}
 	if within.kind != leafPage {
-		return damaged(p.offset, fmt.Errorf("page %d: bucket %q lies within a page of kind %#x", p.id, name, within.kind))
+		return damaged(p.offset, fmt.Errorf("page %d: bucket %q has an inline page of kind %#x",
+			p.id, name, within.kind))
 	}
 	return c.elements(within, new(pageBuffer), keyBounds{}, pairOfBucket)
 }

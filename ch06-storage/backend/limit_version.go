@@ -60,7 +60,8 @@ func checkVersion(tx *bolt.Tx) error {
 	if err != nil {
 		return fmt.Errorf("%w: %s/%s is %q: %w", ErrDamaged, BucketCluster, clusterVersion, text, err)
 	}
-	if version.MustParse(maxRestoredVersion).Less(version.Version{Major: agreed.Major, Minor: agreed.Minor}) {
+	release := version.Version{Major: agreed.Major, Minor: agreed.Minor}
+	if version.MustParse(maxRestoredVersion).Less(release) {
 		return fmt.Errorf("%w: its cluster has agreed on version %s; %s", ErrLaterVersion, text, wayOut)
 	}
 	return nil

@@ -9,17 +9,29 @@ import (
 )
 
 var (
-	commitSeconds    = histogram("etcd_disk_backend_commit_duration_seconds", "The duration of commits of the backend.", 0.001, 14)
-	rebalanceSeconds = histogram("etcd_debugging_disk_backend_commit_rebalance_duration_seconds", "The rebalancing part of backend commits.", 0.001, 14)
-	spillSeconds     = histogram("etcd_debugging_disk_backend_commit_spill_duration_seconds", "The page-splitting part of backend commits.", 0.001, 14)
-	writeSeconds     = histogram("etcd_debugging_disk_backend_commit_write_duration_seconds", "The writing part of backend commits.", 0.001, 14)
-	defragSeconds    = histogram("etcd_disk_backend_defrag_duration_seconds", "The duration of defragmentations of the backend.", 0.1, 13)
-	snapshotSeconds  = histogram("etcd_disk_backend_snapshot_duration_seconds", "The duration of streaming snapshots of the backend.", 0.01, 17)
-	defragInflight   = gauge("etcd_disk_defrag_inflight", "1 while a defragmentation runs.")
-	dbSize           = gauge("etcd_mvcc_db_total_size_in_bytes", "The size of the backend file, in bytes.")
-	dbSizeOld        = gauge("etcd_debugging_mvcc_db_total_size_in_bytes", "Old name of etcd_mvcc_db_total_size_in_bytes.")
-	dbSizeInUse      = gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "The size of the backend file without its free pages, in bytes.")
-	openReadTxs      = gauge("etcd_mvcc_db_open_read_transactions", "The number of open bbolt read transactions.")
+	commitSeconds = histogram("etcd_disk_backend_commit_duration_seconds",
+		"The duration of backend commits.", 0.001, 14)
+	rebalanceSeconds = histogram("etcd_debugging_disk_backend_commit_rebalance_duration_seconds",
+		"The time that backend commits spend rebalancing pages.", 0.001, 14)
+	spillSeconds = histogram("etcd_debugging_disk_backend_commit_spill_duration_seconds",
+		"The time that backend commits spend splitting pages.", 0.001, 14)
+	writeSeconds = histogram("etcd_debugging_disk_backend_commit_write_duration_seconds",
+		"The time that backend commits spend writing pages.", 0.001, 14)
+	defragSeconds = histogram("etcd_disk_backend_defrag_duration_seconds",
+		"The duration of backend defragmentations.", 0.1, 13)
+	snapshotSeconds = histogram("etcd_disk_backend_snapshot_duration_seconds",
+		"The time taken to stream a backend snapshot.", 0.01, 17)
+
+	defragInflight = gauge("etcd_disk_defrag_inflight",
+		"Whether a defragmentation is running (1) or not (0).")
+	dbSize = gauge("etcd_mvcc_db_total_size_in_bytes",
+		"The size of the backend file, in bytes.")
+	dbSizeOld = gauge("etcd_debugging_mvcc_db_total_size_in_bytes",
+		"Old name of etcd_mvcc_db_total_size_in_bytes.")
+	dbSizeInUse = gauge("etcd_mvcc_db_total_size_in_use_in_bytes",
+		"The size of the backend file without its free pages, in bytes.")
+	openReadTxs = gauge("etcd_mvcc_db_open_read_transactions",
+		"The number of open bbolt read transactions.")
 )
 
 // histogram registers a histogram whose buckets begin at start seconds and double.

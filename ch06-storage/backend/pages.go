@@ -48,7 +48,12 @@ type page struct {
 }
 
 func parsePage(b []byte) page {
-	return page{number.Uint64(b), number.Uint16(b[8:]), int(number.Uint16(b[10:])), uint64(number.Uint32(b[12:]))}
+	return page{
+		id:       number.Uint64(b),
+		kind:     number.Uint16(b[8:]),
+		count:    int(number.Uint16(b[10:])),
+		overflow: uint64(number.Uint32(b[12:])),
+	}
 }
 
 func (p page) append(b []byte) []byte {
@@ -126,10 +131,11 @@ func initialImage(pageSize int) []byte {
 
 // element is one entry of a branch or a leaf; offsets are from the start of the page.
 type element struct {
-	at            uint64 // offset of the key
-	keySize, size uint64 // size: key and value together
-	child         uint64 // of a branch
-	isBucket      bool   // of a leaf
+	at       uint64 // offset of the key from the start of the page
+	keySize  uint64
+	size     uint64 // combined size of the key and the value
+	child    uint64 // in a branch, the page that the element points to
+	isBucket bool   // in a leaf, whether the value is a bucket
 }
 
 // parseElement reads element i, which is at the start of b.
@@ -137,11 +143,18 @@ func parseElement(kind uint16, i int, b []byte) element {
 	own := uint64(pageHeaderSize + i*elementSize) // in the file, offsets are from the element itself
 	if kind == branchPage {
 		keySize := uint64(number.Uint32(b[4:]))
-		return element{own + uint64(number.Uint32(b)), keySize, keySize, number.Uint64(b[8:]), false}
+		return element{
+			at:      own + uint64(number.Uint32(b)),
+			keySize: keySize,
+			size:    keySize,
+			child:   number.Uint64(b[8:]),
+		}
 	}
 	keySize := uint64(number.Uint32(b[8:]))
 	return element{
-		own + uint64(number.Uint32(b[4:])), keySize, keySize + uint64(number.Uint32(b[12:])), 0,
-		number.Uint32(b)&bucketElement != 0,
+		at:       own + uint64(number.Uint32(b[4:])),
+		keySize:  keySize,
+		size:     keySize + uint64(number.Uint32(b[12:])),
+		isBucket: number.Uint32(b)&bucketElement != 0,
 	}
 }

@@ -24,7 +24,7 @@ func TestPowerCutsWithinACommit(t *testing.T) {
 	var before []byte
 	var cuts []powerCut
 	backend.Instrument(s.b, func(name string) {
-		if name == "slice" { // the only step without the batch lock
+		if name == "chunk" { // the only step without the batch lock
 			return
 		}
 		image, err := os.ReadFile(path)

@@ -129,11 +129,13 @@ func (t *concurrentReadTx) committed(bucket Bucket, key []byte) []byte {
 	if at := t.at; at.key != nil && at.bucket == bucket && bytes.Compare(at.key, key) < 0 {
 		for range maxSteps {
 			k, v := c.Next()
-			if order := bytes.Compare(k, key); order == 0 && k != nil {
+			order := bytes.Compare(k, key)
+			if k == nil || order > 0 {
+				break
+			}
+			if order == 0 {
 				t.at.key = k
 				return v
-			} else if order > 0 || k == nil {
-				break
 			}
 		}
 	}
@@ -163,7 +165,8 @@ func (t *concurrentReadTx) UnsafeForEach(bucket Bucket, visitor func(k, v []byte
 	visited := 0 // bytes since the last call of unmapPages
 	return forEach(visitor, func(fn func(k, v []byte) bool) {
 		t.visit(bucket, nil, nil, func(k, v []byte) bool {
-			if visited += len(k) + len(v); visited >= unmapBytes {
+			visited += len(k) + len(v)
+			if visited >= unmapBytes {
 				unmapPages(t.view.tx)
 				visited = 0
 			}
@@ -180,7 +183,11 @@ func (t *concurrentReadTx) visit(bucket Bucket, key, end []byte, fn func(k, v []
 		c = committed.Cursor()
 	}
 	done := false
-	emit := func(k, v []byte) bool { done = v != nil && !fn(k, v); return !done }
+	emit := func(k, v []byte) bool {
+		done = v != nil && !fn(k, v)
+		return !done
+	}
+
 	visitCommitted(c, key, end, func(k, v []byte) bool {
 		for len(changes) > 0 {
 			order := bytes.Compare(changes[0].key, k)

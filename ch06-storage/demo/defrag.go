@@ -61,7 +61,7 @@ func playDefrag(story lang.Story) error {
 
 // openSliced opens a file whose defragmentation copies two of the scene's pairs in each step.
 func openSliced(path string) backend.Backend {
-	b, err := backend.Open(backend.Config{Path: path, DefragSlice: 4, Manual: true, Logger: slog.New(slog.DiscardHandler)})
+	b, err := backend.Open(backend.Config{Path: path, DefragChunk: 4, Manual: true, Logger: slog.New(slog.DiscardHandler)})
 	must(err)
 	return b
 }

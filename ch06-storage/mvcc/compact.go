@@ -53,16 +53,29 @@ type compaction struct {
 func (s *Store) startCompaction(rev int64) <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	previous, olderReaders := s.compacted, s.readers
-	c := &compaction{rev: rev, olderReaders: olderReaders.gone, done: make(chan struct{}), from: Revision{}.AppendTo(nil)}
-	s.compactRev, s.readers, s.compacted = rev, newReaders(), c.done
+	previous := s.compacted
+	olderReaders := s.readers
+	c := &compaction{
+		rev:          rev,
+		olderReaders: olderReaders.gone,
+		done:         make(chan struct{}),
+		from:         Revision{}.AppendTo(nil),
+	}
+
+	s.compactRev = rev
+	s.readers = newReaders()
+	s.compacted = c.done
 	s.compactions = append(s.compactions, c)
 	olderReaders.seal()
 	observeRevisions(s.currentRev, s.compactRev)
 	if !s.cfg.Manual {
 		s.jobs.Go(func() {
-			if s.await(previous) && s.await(c.olderReaders) {
-				for s.removeUnneeded(c) && s.pause() {
+			if !s.await(previous) || !s.await(c.olderReaders) {
+				return
+			}
+			for s.removeUnneeded(c) {
+				if !s.pause() {
+					return
 				}
 			}
 		})
@@ -127,7 +140,8 @@ func (s *Store) removeUnneeded(c *compaction) (more bool) {
 	}
 	found, next := s.findUnneeded(c.from, c.rev)
 	s.remove(found, c.rev, next == nil)
-	c.from, c.removed = next, c.removed+len(found)
+	c.from = next
+	c.removed += len(found)
 	compactionPause.Observe(milliseconds(time.Since(start)))
 	if next != nil {
 		return true
@@ -171,7 +185,8 @@ func (s *Store) remove(found []unneeded, compactRev int64, last bool) {
 	tx := s.b.BatchTx()
 	tx.Lock()
 	defer tx.Unlock()
-	start, waited := time.Now(), time.Duration(0)
+	start := time.Now()
+	var waited time.Duration
 	for _, v := range found {
 		if s.writers.Load() > 0 {
 			waited += yieldLock(tx)

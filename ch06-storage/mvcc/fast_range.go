@@ -24,7 +24,8 @@ func copyRecords(kvs []mvccpb.RawKeyValue, ro RangeOptions) RangeResult {
 	}
 	size := 0
 	for _, kv := range kvs {
-		if size += len(kv); ro.FrameTag != 0 {
+		size += len(kv)
+		if ro.FrameTag != 0 {
 			size += 1 + protowire.SizeVarint(uint64(len(kv)))
 		}
 	}

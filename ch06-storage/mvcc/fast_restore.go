@@ -84,7 +84,7 @@ func (x *treeIndex) restore(changes []restoredChange) {
 	defer x.mu.Unlock()
 	w := new(blockWriter)
 	for len(changes) > 0 {
-		p, next := x.neighbours(changes[0].key)
+		p, next := x.neighbors(changes[0].key)
 		n := len(changes)
 		if next.block != nil {
 			n, _ = slices.BinarySearchFunc(changes, next.from, func(c restoredChange, from []byte) int { return bytes.Compare(c.key, from) })
@@ -95,9 +95,12 @@ func (x *treeIndex) restore(changes []restoredChange) {
 }
 
 // neighbours returns the block of key and the next one, which may not exist.
-func (x *treeIndex) neighbours(key []byte) (p, next treeItem) {
+func (x *treeIndex) neighbors(key []byte) (p, next treeItem) {
 	p, _, _ = x.find(key)
-	x.tree.AscendGreaterOrEqual(p, func(at treeItem) bool { next = at; return at.block == p.block })
+	x.tree.AscendGreaterOrEqual(p, func(at treeItem) bool {
+		next = at
+		return at.block == p.block
+	})
 	if next.block == p.block {
 		next = treeItem{}
 	}
@@ -108,8 +111,10 @@ func (x *treeIndex) neighbours(key []byte) (p, next treeItem) {
 func (x *treeIndex) merge(p treeItem, changes []restoredChange, w *blockWriter) {
 	atMost := len(p.keys) + len(changes)
 	blocks := (atMost + x.blockLimit - 1) / x.blockLimit
-	w.limit, w.blocks = (atMost+blocks-1)/blocks, w.blocks[:0]
-	copied := 0 // keys of p
+	w.limit = (atMost + blocks - 1) / blocks
+	w.blocks = w.blocks[:0]
+
+	copied := 0 // number of p's keys that have been passed to w
 	for len(changes) > 0 {
 		key := changes[0].key
 		i, found := p.search(key)
@@ -168,7 +173,9 @@ func (w *blockWriter) add(key []byte, history keyIndex, leased bool) {
 // end finishes a block, with no more memory than it needs.
 func (w *blockWriter) end() {
 	b := w.next
-	b.names, b.ends, b.keys = slices.Clone(b.names), slices.Clone(b.ends), slices.Clone(b.keys)
+	b.names = slices.Clone(b.names)
+	b.ends = slices.Clone(b.ends)
+	b.keys = slices.Clone(b.keys)
 	w.blocks = append(w.blocks, &b)
 	w.next = block{names: w.next.names[:0], ends: w.next.ends[:0], keys: w.next.keys[:0]}
 }

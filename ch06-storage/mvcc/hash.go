@@ -52,13 +52,20 @@ func (s *Store) hashIn(txn *storeTxnRead, rev int64) (sum uint32, currentRev, co
 	case rev == 0:
 		rev = txn.rev
 	}
-	h := historyHash{kvindex: s.kvindex, upTo: rev, compactRev: txn.firstRev, liveAt: rev, crc: crc32.New(castagnoli)}
+	h := historyHash{
+		kvindex:    s.kvindex,
+		upTo:       rev,
+		compactRev: txn.firstRev,
+		liveAt:     rev,
+		crc:        crc32.New(castagnoli),
+	}
 	if !s.kvindex.anyLive(rev) {
 		// 3.4 does not filter then: everything that a compaction left on disk is included.
 		h.liveAt = h.compactRev
 	}
 	h.crc.Write(backend.BucketKey.Name())
-	if err := txn.pin().UnsafeForEach(backend.BucketKey, h.add); err != nil && !errors.Is(err, errLaterRevision) {
+	err = txn.pin().UnsafeForEach(backend.BucketKey, h.add)
+	if err != nil && !errors.Is(err, errLaterRevision) {
 		return 0, txn.rev, 0, err
 	}
 	return h.crc.Sum32(), txn.rev, txn.firstRev, nil

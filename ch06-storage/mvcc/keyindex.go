@@ -106,7 +106,8 @@ func (ki *keyIndex) append(rev Revision, open generation) {
 		}
 		ki.past.older = append(ki.past.older, ki.newest)
 	}
-	ki.newest, ki.past.open = rev, open
+	ki.newest = rev
+	ki.past.open = open
 }
 
 // undo removes the newest change; before is the generation that was open before it.
@@ -116,7 +117,9 @@ func (ki *keyIndex) undo(before generation) {
 		return
 	}
 	n := len(ki.past.older) - 1
-	ki.newest, ki.past.older, ki.past.open = ki.past.older[n], ki.past.older[:n], before
+	ki.newest = ki.past.older[n]
+	ki.past.older = ki.past.older[:n]
+	ki.past.open = before
 	ki.dropEmptyPast()
 }
 
@@ -217,7 +220,8 @@ func (p *keyPast) dropOlder(i int) {
 // generations splits the history at its tombstones, for demonstrations and tools.
 func (ki *keyIndex) generations() [][]Revision {
 	var all [][]Revision
-	revs, begin := ki.revs(), 0
+	revs := ki.revs()
+	begin := 0
 	for i, rev := range revs {
 		if rev.Tombstone || i == len(revs)-1 {
 			all = append(all, revs[begin:i+1:i+1])

@@ -17,13 +17,11 @@ var (
 // RangeOptions say how to read an interval. The zero value reads all of it, at the current
 // revision.
 type RangeOptions struct {
-	Limit int64 // largest number of keys; 0 or less: all
-	Rev   int64 // read at this revision; 0 or less: the view's revision
-	Count bool  // only count
+	Limit    int64 // maximum number of keys to return; there is no limit unless it is positive
+	Rev      int64 // revision to read at; the view's own revision is used unless it is positive
+	Count    bool  // return only the number of keys
+	KeysOnly bool  // omit the values
 
-	KeysOnly bool // leave the values out
-	// FrameTag, if not 0, requests RangeResult.Framed. It is the tag of a repeated field of
-	// messages.
 	FrameTag byte
 }
 

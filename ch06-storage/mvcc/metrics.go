@@ -13,21 +13,28 @@ var (
 	deleteTotal = twoNames("delete_total", "The number of deletes.")
 	txnTotal    = twoNames("txn_total", "The number of transactions with more than one operation.")
 
-	putBytesTotal = gauge("etcd_debugging_mvcc_total_put_size_in_bytes", "The sum of the sizes of keys and values that were put, in bytes.")
-	keysTotal     = gauge("etcd_debugging_mvcc_keys_total", "The number of keys that live.")
+	putBytesTotal = gauge("etcd_debugging_mvcc_total_put_size_in_bytes",
+		"The total size of the keys and values that have been put, in bytes.")
+	keysTotal = gauge("etcd_debugging_mvcc_keys_total", "The number of keys that currently exist.")
 
 	currentRevision = gauge("etcd_debugging_mvcc_current_revision", "The store's newest revision.")
-	compactRevision = gauge("etcd_debugging_mvcc_compact_revision", "Oldest readable revision; -1 until a compaction.")
+	compactRevision = gauge("etcd_debugging_mvcc_compact_revision",
+		"The oldest readable revision, or -1 before the first compaction.")
 
 	compactionKeys = promauto.NewCounter(prometheus.CounterOpts{
 		Name: "etcd_debugging_mvcc_db_compaction_keys_total", Help: "The number of records removed by compactions.",
 	})
-	compactionLast       = gauge("etcd_debugging_mvcc_db_compaction_last", "Unix time when a compaction last ended.")
-	compactionPause      = histogram("etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds", "The duration of slices of a compaction, in milliseconds.", 1, 13)
-	compactionTotal      = histogram("etcd_debugging_mvcc_db_compaction_total_duration_milliseconds", "The duration of compactions, in milliseconds.", 100, 14)
-	indexCompactionPause = histogram("etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds", "The duration of slices of an index compaction, in milliseconds.", 0.5, 14)
-	hashSeconds          = histogram("etcd_mvcc_hash_duration_seconds", "The duration of hashing the whole file.", 0.01, 15)
-	hashRevSeconds       = histogram("etcd_mvcc_hash_rev_duration_seconds", "The duration of hashing the history.", 0.01, 15)
+	compactionLast = gauge("etcd_debugging_mvcc_db_compaction_last",
+		"The Unix time at which the last compaction finished.")
+	compactionPause = histogram("etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds",
+		"The duration of each chunk of a compaction, in milliseconds.", 1, 13)
+	compactionTotal = histogram("etcd_debugging_mvcc_db_compaction_total_duration_milliseconds",
+		"The duration of compactions, in milliseconds.", 100, 14)
+	indexCompactionPause = histogram("etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds",
+		"The time that each chunk of a compaction spends removing records, in milliseconds.", 0.5, 14)
+
+	hashSeconds    = histogram("etcd_mvcc_hash_duration_seconds", "The time taken to hash the whole file.", 0.01, 15)
+	hashRevSeconds = histogram("etcd_mvcc_hash_rev_duration_seconds", "The time taken to hash the history.", 0.01, 15)
 )
 
 // Counted when it happens, read when the metrics are requested.
@@ -35,7 +42,7 @@ var (
 	watchStreamTotal = countGauge("watch_stream_total", "The number of open watch streams.")
 	watcherTotal     = countGauge("watcher_total", "The number of watchers.")
 	slowWatcherTotal = countGauge("slow_watcher_total", "The number of watchers that are not synced.")
-	pendingEvents    = countGauge("pending_events_total", "The number of watch events that wait to be taken from their streams.")
+	pendingEvents    = countGauge("pending_events_total", "The number of watch events waiting to be taken.")
 	eventsTotal      = new(atomic.Int64)
 
 	_ = promauto.NewCounterFunc(prometheus.CounterOpts{

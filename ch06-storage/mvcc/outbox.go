@@ -28,15 +28,15 @@ type outbox struct {
 	limit int
 	ready chan struct{} // capacity 1
 
-	mu      sync.Mutex // held between hold and release, and by the receiver; guards:
-	waiting []WatchResponse
-	taken   []WatchResponse // used by the receiver until the next take
-	bytes   int
-	events  int
-	counted int     // number of events that the gauge includes
-	newest  []Event // the events last counted
-	hasNews bool
-	closed  bool
+	mu            sync.Mutex // guards the following fields
+	waiting       []WatchResponse
+	taken         []WatchResponse // the result of the last take, which the receiver may still be using
+	bytes         int             // size charged for the waiting responses
+	events        int             // number of events in them
+	counted       int             // how many of those the pendingEvents metric includes
+	newest        []Event         // the list of events that was last charged to bytes
+	needsFollowUp bool            // see invariant 3
+	closed        bool
 
 	round    uint64 // changes when slots in waiting change their meaning
 	joinFrom int    // events are added only to responses in this slot or later
@@ -80,24 +80,25 @@ func (o *outbox) add(r WatchResponse, last *outboxSlot) bool {
 		cost += responseBytes
 	}
 	if len(o.waiting) > 0 && o.bytes+cost > o.limit {
-		o.hasNews = true
+		o.needsFollowUp = true
 		return false
 	}
 	if len(r.Events) > 0 {
 		o.newest = r.Events
 	}
-	o.hasNews = o.hasNews || r.CompactRevision != 0
+	o.needsFollowUp = o.needsFollowUp || r.CompactRevision != 0
 	o.bytes += cost
 	o.events += len(r.Events)
 	if isJoined {
-		o.waiting[last.at].Events, o.waiting[last.at].Revision = joined, r.Revision
+		o.waiting[last.at].Events = joined
+		o.waiting[last.at].Revision = r.Revision
 		return true
 	}
 	o.waiting = append(o.waiting, r)
 	if len(r.Events) == 0 {
 		o.joinFrom = len(o.waiting)
 	} else {
-		*last = outboxSlot{o.round, len(o.waiting) - 1}
+		*last = outboxSlot{round: o.round, at: len(o.waiting) - 1}
 	}
 	return true
 }
@@ -113,7 +114,7 @@ func (o *outbox) join(r WatchResponse, last *outboxSlot) (joined []Event, ok boo
 
 // take empties the outbox. hasNews says that a response was refused, or that the end of a watcher
 // is among the responses.
-func (o *outbox) take() (responses []WatchResponse, hasNews bool) {
+func (o *outbox) take() (responses []WatchResponse, needsFollowUp bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	clear(o.taken) // release the events
@@ -123,15 +124,18 @@ func (o *outbox) take() (responses []WatchResponse, hasNews bool) {
 	}
 	o.taken, o.waiting = o.waiting, free
 	eventsTotal.Add(int64(o.events))
-	hasNews, o.hasNews = o.hasNews, false
-	o.bytes, o.events, o.newest = 0, 0, nil
+	needsFollowUp = o.needsFollowUp
+	o.needsFollowUp = false
+	o.bytes, o.events = 0, 0
+	o.newest = nil
 	o.round++
-	o.joinFrom, o.joiner = 0, joiner{}
+	o.joinFrom = 0
+	o.joiner = joiner{}
 	o.count()
 	if len(o.taken) == 0 {
-		return nil, hasNews
+		return nil, needsFollowUp
 	}
-	return o.taken, hasNews
+	return o.taken, needsFollowUp
 }
 
 // drop removes the responses that have this ID, and returns their number.
@@ -159,7 +163,9 @@ func (o *outbox) close() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.closed = true
-	o.waiting, o.events, o.bytes, o.newest, o.joiner = nil, 0, 0, nil, joiner{}
+	o.waiting, o.newest = nil, nil
+	o.events, o.bytes = 0, 0
+	o.joiner = joiner{}
 	o.count()
 	close(o.ready)
 }

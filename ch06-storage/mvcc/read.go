@@ -17,13 +17,15 @@ type readers struct {
 func newReaders() *readers { return &readers{gone: make(chan struct{})} }
 
 func (r *readers) end() {
-	if r.open--; r.open == 0 && r.sealed {
+	r.open--
+	if r.open == 0 && r.sealed {
 		close(r.gone)
 	}
 }
 
 func (r *readers) seal() {
-	if r.sealed = true; r.open == 0 {
+	r.sealed = true
+	if r.open == 0 {
 		close(r.gone)
 	}
 }
@@ -84,7 +86,9 @@ func (t *storeTxnRead) End() {
 	t.readers.end()
 	t.s.mu.Unlock()
 	countOps(t.ranges, 0, 0)
-	t.pinned, t.readers, t.ranges = false, nil, 0
+	t.pinned = false
+	t.readers = nil
+	t.ranges = 0
 }
 
 func (t *storeTxnRead) Range(iv interval.Interval, ro RangeOptions) (RangeResult, error) {
@@ -108,7 +112,9 @@ func (t *storeTxnRead) record(rev Revision) []byte {
 
 // rangeKeys is Range for a reader at revision rev. record returns a record, whose bytes are valid
 // only until the caller's transaction ends.
-func rangeKeys(x *treeIndex, record func(Revision) []byte, firstRev, rev int64, iv interval.Interval, ro RangeOptions) (RangeResult, error) {
+func rangeKeys(
+	x *treeIndex, record func(Revision) []byte, firstRev, rev int64, iv interval.Interval, ro RangeOptions,
+) (RangeResult, error) {
 	at := ro.Rev
 	switch {
 	case at > rev:

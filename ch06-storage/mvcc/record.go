@@ -39,7 +39,11 @@ func encodePut(rev Revision, open generation, key, value []byte, lease int64) en
 	b = appendHead(b, rev, open, key)
 	b = appendBytes(b, fieldValue, value)
 	b = appendInt(b, fieldLease, lease)
-	return encodedChange{revision: b[:revisionBytes:revisionBytes], record: b[record:], event: b[revisionBytes:]}
+	return encodedChange{
+		revision: b[:revisionBytes:revisionBytes],
+		record:   b[record:],
+		event:    b[revisionBytes:],
+	}
 }
 
 // appendHead appends the record of a put up to its value: everything that the key index knows of
@@ -60,7 +64,11 @@ func encodeTombstone(rev Revision, key []byte) encodedChange {
 	b = appendBytes(b, fieldKey, key)
 	end := len(b)
 	b = appendInt(b, fieldModRevision, rev.Main)
-	return encodedChange{revision: b[:tombstoneBytes:tombstoneBytes], record: b[record:end:end], event: b[tombstoneBytes:]}
+	return encodedChange{
+		revision: b[:tombstoneBytes:tombstoneBytes],
+		record:   b[record:end:end],
+		event:    b[tombstoneBytes:],
+	}
 }
 
 // All six field numbers take a tag of one byte.

@@ -56,7 +56,7 @@ func (s *Store) restore() error {
 	keysTotal.Set(float64(s.kvindex.count(interval.All(), s.currentRev)))
 	observeRevisions(s.currentRev, s.compactRev)
 	if scheduled > finished {
-		s.lg.Info("taking up an unfinished compaction", "revision", scheduled)
+		s.lg.Info("resuming an unfinished compaction", "revision", scheduled)
 		s.startCompaction(scheduled)
 	}
 	return nil
@@ -116,11 +116,12 @@ func readRecord(k, v []byte) (restoredChange, error) {
 		return restoredChange{}, fmt.Errorf("%w: record %v: revisions begin at %d", backend.ErrDamaged, rev, firstRevision)
 	}
 	if len(v) == 0 && !rev.Tombstone {
-		return restoredChange{nil, rev, generation{created: rev.Main, ver: 1}, true}, nil
+		return restoredChange{rev: rev, open: generation{created: rev.Main, ver: 1}, leased: true}, nil
 	}
 	record, whole := mvccpb.RawKeyValue(v).Header()
 	if len(record.Key) == 0 || !whole {
-		return restoredChange{}, fmt.Errorf("%w: record %v is no key-value: %x", backend.ErrDamaged, rev, v[:min(len(v), 64)])
+		return restoredChange{}, fmt.Errorf("%w: record %v is not a key-value: %x",
+			backend.ErrDamaged, rev, v[:min(len(v), 64)])
 	}
 	var open generation
 	if !rev.Tombstone {
@@ -130,7 +131,7 @@ func readRecord(k, v []byte) (restoredChange, error) {
 				backend.ErrDamaged, rev, open.created, record.ModRevision, open.ver)
 		}
 	}
-	return restoredChange{record.Key, rev, open, record.HasOtherFields}, nil
+	return restoredChange{key: record.Key, rev: rev, open: open, leased: record.HasOtherFields}, nil
 }
 
 func readCompactRev(tx backend.ReadTx, key []byte) (int64, error) {

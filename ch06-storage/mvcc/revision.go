@@ -57,7 +57,7 @@ func (r Revision) AppendTo(b []byte) []byte {
 func ParseRevision(b []byte) (Revision, error) {
 	isTombstone := len(b) == tombstoneBytes && b[revisionBytes] == 't'
 	if (len(b) != revisionBytes && !isTombstone) || b[8] != '_' {
-		return Revision{}, fmt.Errorf("mvcc: %x is no revision", b)
+		return Revision{}, fmt.Errorf("mvcc: %x is not a revision", b)
 	}
 	main, sub := binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[9:])
 	if main > math.MaxInt64 || sub > math.MaxInt32 {

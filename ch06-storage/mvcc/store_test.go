@@ -109,13 +109,13 @@ func TestResultsBelongToTheCaller(t *testing.T) {
 
 func TestLimitAndCount(t *testing.T) {
 	m := newMember(t)
-	for i := range 2*walkSlice + 1 { // more than one slice of the walk
+	for i := range 2*chunkSteps + 1 { // more than one slice of the walk
 		m.put(fmt.Sprintf("k%04d", i), "x")
 	}
-	for _, limit := range []int64{0, 1, walkSlice, walkSlice + 1, 5000} {
+	for _, limit := range []int64{0, 1, chunkSteps, chunkSteps + 1, 5000} {
 		res, err := m.Range(interval.New([]byte("k"), []byte("l")), RangeOptions{Limit: limit})
 		require.NoError(t, err)
-		want := int64(2*walkSlice + 1)
+		want := int64(2*chunkSteps + 1)
 		require.Equal(t, want, res.Count)
 		if limit > 0 {
 			want = min(want, limit)

@@ -47,7 +47,10 @@ func newTreeIndex() *treeIndex {
 // find returns the block of key, and the key's position in it; if the key does not exist, where it
 // belongs. The caller holds mu.
 func (x *treeIndex) find(key []byte) (p treeItem, i int, found bool) {
-	x.tree.DescendLessOrEqual(treeItem{from: key}, func(at treeItem) bool { p = at; return false })
+	x.tree.DescendLessOrEqual(treeItem{from: key}, func(at treeItem) bool {
+		p = at
+		return false
+	})
 	i, found = p.search(key)
 	return p, i, found
 }
@@ -167,16 +170,23 @@ func (x *treeIndex) removeIfEmpty(p treeItem, i int) {
 	case len(p.keys) == 0 && p.from != nil:
 		x.tree.Delete(p)
 	case len(p.keys) <= x.blockLimit/4:
-		x.joinNeighbour(p)
+		x.joinNeighbor(p)
 	}
 }
 
 // joinNeighbour joins a small block with a neighbour, so that deletions do not leave many small
 // blocks.
-func (x *treeIndex) joinNeighbour(p treeItem) {
+func (x *treeIndex) joinNeighbor(p treeItem) {
 	previous, next := p, p
-	x.tree.DescendLessOrEqual(p, func(at treeItem) bool { previous = at; return at.block == p.block })
-	x.tree.AscendGreaterOrEqual(p, func(at treeItem) bool { next = at; return at.block == p.block })
+	x.tree.DescendLessOrEqual(p, func(at treeItem) bool {
+		previous = at
+		return at.block == p.block
+	})
+	x.tree.AscendGreaterOrEqual(p, func(at treeItem) bool {
+		next = at
+		return at.block == p.block
+	})
+
 	for _, pair := range [][2]treeItem{{p, next}, {previous, p}} {
 		left, right := pair[0], pair[1]
 		fits := len(left.keys)+len(right.keys) <= x.blockLimit/2 && len(left.names)+len(right.names) <= maxBlockBytes
@@ -206,7 +216,7 @@ func (x *treeIndex) len() int {
 // walkSlice is the number of steps under one hold of the lock; a step is a key, or a block that
 // can be counted without looking at its keys. So a writer waits for a slice, not for a walk
 // through everything.
-const walkSlice = 512
+const chunkSteps = 512
 
 // Revisions returns the revisions that a read of iv at revision at returns, in key order, at most
 // limit if limit > 0, and their number without the limit.
@@ -234,13 +244,17 @@ const keyOnlyBytes = 48
 
 // keysOnly is Revisions for a read without values: it returns the records themselves. Those that
 // have to be read from disk are nil, and listed in unknown.
-func (x *treeIndex) keysOnly(iv interval.Interval, at, limit int64) (kvs []mvccpb.RawKeyValue, unknown []unknownRecord, total int64) {
+func (x *treeIndex) keysOnly(
+	iv interval.Interval, at, limit int64,
+) (kvs []mvccpb.RawKeyValue, unknown []unknownRecord, total int64) {
 	wanted, total := x.wanted(iv, at, limit)
 	kvs = make([]mvccpb.RawKeyValue, 0, wanted)
 	memory := make([]byte, 0, wanted*keyOnlyBytes) // if it grows, earlier records keep the old memory
 	x.visitLive(iv, at, wanted, func(b *block, i int, rev Revision) {
-		begin, isKnown := len(memory), false
-		if memory, isKnown = b.appendKeyOnly(memory, i, rev); isKnown {
+		begin := len(memory)
+		var isKnown bool
+		memory, isKnown = b.appendKeyOnly(memory, i, rev)
+		if isKnown {
 			kvs = append(kvs, memory[begin:])
 			return
 		}
@@ -271,7 +285,8 @@ func (x *treeIndex) visitLive(iv interval.Interval, at, wanted int64, fn func(b 
 		for k := i; k < j; k++ {
 			if rev, ok := b.keys[k].live(at); ok {
 				fn(b, k, rev)
-				if wanted--; wanted == 0 {
+				wanted--
+				if wanted == 0 {
 					return k - i, false
 				}
 			}
@@ -326,7 +341,11 @@ func (x *treeIndex) liveRevision(key []byte, at int64) (Revision, bool) {
 // visit calls fn for the blocks of iv in order, with the positions of the keys that are in iv:
 // from i to j, without j. fn returns at how many it has looked, and whether it wants more. The lock
 // is released after every slice; the next slice continues after the last key.
-func (x *treeIndex) visit(iv interval.Interval, fn func(b *block, i, j int) (looked int, more bool)) {
+type blockVisitor func(b *block, i, j int) (looked int, more bool)
+
+// visit calls fn for each block that overlaps iv, in order, passing the positions of the keys that
+// are in iv. It releases the lock between chunks.
+func (x *treeIndex) visit(iv interval.Interval, fn blockVisitor) {
 	switch {
 	case iv.IsEmpty():
 		return
@@ -340,14 +359,14 @@ func (x *treeIndex) visit(iv interval.Interval, fn func(b *block, i, j int) (loo
 	}
 	from := iv.Begin()
 	for isMore := true; isMore; {
-		from, isMore = x.visitSlice(iv, from, fn)
+		from, isMore = x.visitChunk(iv, from, fn)
 	}
 }
 
 // visitSlice begins at the key from, stops after walkSlice steps, and returns where the next
 // slice begins. It first finds the end of the interval, so that the names in the blocks before it
 // need not be compared.
-func (x *treeIndex) visitSlice(iv interval.Interval, from []byte, fn func(b *block, i, j int) (looked int, more bool)) (next []byte, isMore bool) {
+func (x *treeIndex) visitChunk(iv interval.Interval, from []byte, fn blockVisitor) (next []byte, isMore bool) {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
 	first, i, _ := x.find(from)
@@ -357,7 +376,7 @@ func (x *treeIndex) visitSlice(iv interval.Interval, from []byte, fn func(b *blo
 	}
 	total := 0
 	x.tree.AscendGreaterOrEqual(first, func(p treeItem) bool {
-		if total >= walkSlice {
+		if total >= chunkSteps {
 			next, isMore = p.from, true
 			return false
 		}

@@ -285,7 +285,7 @@ func (s *watched) requireHubInvariants(streams ...*receivers) {
 				slow++
 			case victim:
 				require.Same(s.t, w, st.victims[w.slot])
-				require.True(s.t, st.box.hasNews, "outbox invariant 3: the victim would never be resumed")
+				require.True(s.t, st.box.needsFollowUp, "outbox invariant 3: the victim would never be resumed")
 				slow++
 			case gone:
 				isEnd := func(r WatchResponse) bool { return r.WatchID == id && r.CompactRevision != 0 }

@@ -121,7 +121,7 @@ func TestRandomWatchHistories(t *testing.T) {
 		defer h.stopAll()
 		h.limits = syncLimits{
 			watchers: rapid.IntRange(1, 4).Draw(rt, "watchers"), nearLag: rapid.Int64Range(0, 4).Draw(rt, "near lag"),
-			far: sliceLimit{bytes: 40, deliveries: 4}, near: sliceLimit{bytes: 20, deliveries: 2},
+			far: chunkLimit{bytes: 40, deliveries: 4}, near: chunkLimit{bytes: 20, deliveries: 2},
 		}
 		for _, bytes := range []int{0, 200, outboxBytes} {
 			h.streams = append(h.streams, h.watched.stream().roomFor(bytes))

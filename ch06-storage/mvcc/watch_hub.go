@@ -255,8 +255,9 @@ func (h *watchHub) progressAll(st *watchStream) {
 		}
 	}
 	if h.offer(st, WatchResponse{WatchID: InvalidWatchID, Revision: h.rev}) {
-		st.progressRequested, st.progressPending = false, true
-	} // else it is sent after the receiver has taken the responses
+		st.progressRequested = false
+		st.progressPending = true
+	}
 	h.flush()
 }
 
@@ -265,9 +266,14 @@ func (h *watchHub) progressAll(st *watchStream) {
 // in the future continue to wait (regression W5).
 func (h *watchHub) storeReplaced(rev int64) {
 	seen := h.rev
-	h.rev, h.pass = rev, syncPass{}
+	h.rev = rev
+	h.pass = syncPass{}
+
 	all := h.synced.all()
-	h.unsynced.Ascend(func(w *watcher) bool { all = append(all, w); return true })
+	h.unsynced.Ascend(func(w *watcher) bool {
+		all = append(all, w)
+		return true
+	})
 	slices.SortFunc(all, func(a, b *watcher) int { return cmp.Compare(a.seq, b.seq) })
 	for _, w := range all {
 		minRev := w.minRev
@@ -307,20 +313,21 @@ func (h *watchHub) nextUnsynced(limit int) (next []*watcher) {
 }
 
 // advance sends the watchers what was found in the history up to slice.end.
-func (h *watchHub) advance(watchers []*watcher, slice historySlice) {
+func (h *watchHub) advance(watchers []*watcher, chunk historyChunk) {
 	for _, w := range watchers {
 		batch := w.batch.take(nil)
-		w.last = outboxSlot{} // a slice of history is a response by itself
+		w.last = outboxSlot{} // never merge a chunk of history into an earlier response
+		r := WatchResponse{WatchID: w.id, Events: batch, Revision: h.rev}
 		switch {
-		case w.state != unsynced: // canceled in the meantime
-		case w.minRev < slice.compactRev:
-			h.endCompacted(w, slice.compactRev)
-		case w.minRev > slice.end: // the slice ended before it
-		case len(batch) > 0 && !h.offerEvents(w.stream, WatchResponse{WatchID: w.id, Events: batch, Revision: h.rev}, &w.last):
+		case w.state != unsynced: // it was canceled while the chunk was being read
+		case w.minRev < chunk.compactRev:
+			h.endCompacted(w, chunk.compactRev)
+		case w.minRev > chunk.end: // the chunk ended before the revision that it needs
+		case len(batch) > 0 && !h.offerEvents(w.stream, r, &w.last):
 			h.addVictim(w, w.minRev)
 		default:
 			h.detach(w)
-			w.moveTo(slice.end + 1)
+			w.moveTo(chunk.end + 1)
 			h.classify(w)
 		}
 	}
@@ -328,7 +335,7 @@ func (h *watchHub) advance(watchers []*watcher, slice historySlice) {
 	for _, w := range watchers {
 		h.progressAll(w.stream)
 	}
-	h.pass.next = slice.end + 1
+	h.pass.next = chunk.end + 1
 }
 
 // endCompacted tells a watcher that the history it needs was compacted. If the response does not

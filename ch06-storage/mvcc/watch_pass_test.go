@@ -10,7 +10,7 @@ import (
 // that need many are added continuously.
 func TestAPassReadsEachRevisionOnce(t *testing.T) {
 	s := newWatched(t)
-	s.limits = syncLimits{watchers: 1, far: sliceLimit{bytes: 1}, near: sliceLimit{bytes: 1}}
+	s.limits = syncLimits{watchers: 1, far: chunkLimit{bytes: 1}, near: chunkLimit{bytes: 1}}
 	for range 20 {
 		s.put("k", "v") // 2 to 21
 	}
@@ -29,7 +29,7 @@ func TestAPassReadsEachRevisionOnce(t *testing.T) {
 // one, even if watchers that need fewer revisions are added continuously.
 func TestNewWatchersDoNotProlongAPass(t *testing.T) {
 	s := newWatched(t)
-	s.limits = syncLimits{watchers: 1, far: sliceLimit{bytes: 1}, near: sliceLimit{bytes: 1}}
+	s.limits = syncLimits{watchers: 1, far: chunkLimit{bytes: 1}, near: chunkLimit{bytes: 1}}
 	for range 10 {
 		s.put("k", "v") // 2 to 11
 	}

@@ -103,11 +103,11 @@ func (st *watchStream) Chan() <-chan struct{} { return st.box.ready }
 // Take locks the store only if necessary, and AFTER it has released the outbox: a goroutine that
 // holds the store's lock may be waiting for the outbox.
 func (st *watchStream) Take() []WatchResponse {
-	responses, hasNews := st.box.take()
+	responses, needsFollowUp := st.box.take()
 	for i := range responses {
 		st.s.cfg.Hop.At(hop.Taken, hop.IDs{Revision: responses[i].Revision})
 	}
-	if hasNews {
+	if needsFollowUp {
 		st.taken(responses)
 	}
 	return responses
@@ -191,7 +191,7 @@ func (s *WatchableStore) Describe(stream WatchStream) StreamState {
 		if w.state == synced { // invariant 1 of watcher
 			next = max(next, s.hub.rev+1)
 		}
-		state.Watchers = append(state.Watchers, WatcherState{id, names[w.state], next})
+		state.Watchers = append(state.Watchers, WatcherState{ID: id, State: names[w.state], Next: next})
 	}
 	return state
 }

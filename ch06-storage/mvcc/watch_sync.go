@@ -12,31 +12,32 @@ import (
 // writer and all other watchers continue. Only if the watchers are almost synced, a small slice
 // is read under the lock; otherwise a writer could always be faster than the loop.
 type syncLimits struct {
-	watchers  int   // number of watchers served by one slice
-	nearLag   int64 // below this lag in revisions a slice is read under the lock
-	far, near sliceLimit
+	watchers  int        // maximum number of watchers served in one round
+	nearLag   int64      // watchers fewer than this many revisions behind have nearly caught up
+	far, near chunkLimit // limits for a chunk that is read without and with the lock
 }
 
 // sliceLimit limits a slice. It ends with the revision that exceeds a limit, because a
 // transaction is not divided.
-type sliceLimit struct {
-	bytes      int // length of the records read
-	deliveries int // events, counted for each watcher
+type chunkLimit struct {
+	bytes      int // total size of the records read
+	deliveries int // number of events, counted once for each watcher that gets them
 }
 
 var defaultSyncLimits = syncLimits{
-	watchers: 512, nearLag: 64,
-	far:  sliceLimit{bytes: 1 << 20, deliveries: 64 << 10},
-	near: sliceLimit{bytes: 64 << 10, deliveries: 4 << 10},
+	watchers: 512,
+	nearLag:  64,
+	far:      chunkLimit{bytes: 1 << 20, deliveries: 64 << 10},
+	near:     chunkLimit{bytes: 64 << 10, deliveries: 4 << 10},
 }
 
 // scanChunk is the number of records read from the backend in one call.
-const scanChunk = 256
+const scanRecords = 256
 
 // historySlice describes the slice that was read.
-type historySlice struct {
-	end        int64 // last revision in it, with all its changes
-	compactRev int64 // earlier revisions cannot be read
+type historyChunk struct {
+	end        int64 // last revision in the chunk, all of whose changes were read
+	compactRev int64 // the store's compact revision at the time
 }
 
 func (s *WatchableStore) wakeSyncLoop() {
@@ -75,10 +76,10 @@ func (s *WatchableStore) SyncWatchers() bool {
 	defer s.reading.Unlock()
 	watchers, target, isServed := s.planRound()
 	if len(watchers) > 0 && !isServed {
-		slice := s.store.Load().readSlice(watchers, target, s.limits.far)
+		chunk := s.store.Load().readChunk(watchers, target, s.limits.far)
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.hub.advance(watchers, slice)
+		s.hub.advance(watchers, chunk)
 	}
 	return len(watchers) > 0
 }
@@ -88,9 +89,11 @@ func (s *WatchableStore) SyncWatchers() bool {
 func (s *WatchableStore) planRound() (watchers []*watcher, target int64, isServed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	watchers, target = s.hub.nextUnsynced(s.limits.watchers), s.hub.rev
+	watchers = s.hub.nextUnsynced(s.limits.watchers)
+	target = s.hub.rev
 	if len(watchers) > 0 && target-watchers[0].minRev < s.limits.nearLag {
-		s.hub.advance(watchers, s.store.Load().readSlice(watchers, target, s.limits.near))
+		chunk := s.store.Load().readChunk(watchers, target, s.limits.near)
+		s.hub.advance(watchers, chunk)
 		return watchers, target, true
 	}
 	return watchers, target, false
@@ -99,11 +102,11 @@ func (s *WatchableStore) planRound() (watchers []*watcher, target int64, isServe
 // readSlice reads the history for watchers, the first of which needs the oldest revision, up to
 // revision target. It adds to each batch the events that the watcher wants. An event is encoded
 // at most once.
-func (s *Store) readSlice(watchers []*watcher, target int64, limit sliceLimit) historySlice {
+func (s *Store) readChunk(watchers []*watcher, target int64, limit chunkLimit) historyChunk {
 	t := s.newReadTxn()
 	t.begin()
 	defer t.End()
-	slice := historySlice{end: target, compactRev: t.firstRev}
+	chunk := historyChunk{end: target, compactRev: t.firstRev}
 	group := newWatcherGroup()
 	for _, w := range watchers {
 		if w.minRev >= t.firstRev {
@@ -111,17 +114,17 @@ func (s *Store) readSlice(watchers []*watcher, target int64, limit sliceLimit) h
 		}
 	}
 	if group.size == 0 {
-		return slice
+		return chunk
 	}
 	m := matcher{group: group, t: t}
 	for rev, record := range t.history(max(watchers[0].minRev, t.firstRev), target) {
 		if rev.Main > m.rev && (m.bytes > limit.bytes || m.deliveries > limit.deliveries) {
-			slice.end = m.rev
+			chunk.end = m.rev
 			break
 		}
 		m.add(rev, record)
 	}
-	return slice
+	return chunk
 }
 
 // matcher adds records to the batches of the watchers that want them.
@@ -167,16 +170,17 @@ func (t *storeTxnRead) history(from, to int64) iter.Seq2[Revision, mvccpb.RawKey
 		next := Revision{Main: max(0, from)}.AppendTo(nil)
 		end := Revision{Main: to + 1}.AppendTo(nil)
 		for {
-			keys, records := t.pin().UnsafeRange(backend.BucketKey, next, end, scanChunk)
+			keys, records := t.pin().UnsafeRange(backend.BucketKey, next, end, scanRecords)
 			for i, k := range keys {
 				if !yield(mustParse(k), records[i]) {
 					return
 				}
 			}
-			if len(keys) < scanChunk {
+			if len(keys) < scanRecords {
 				return
 			}
-			next = append(append(next[:0], keys[len(keys)-1]...), 0)
+			next = append(next[:0], keys[len(keys)-1]...)
+			next = append(next, 0) // the smallest key after the last one read
 		}
 	}
 }

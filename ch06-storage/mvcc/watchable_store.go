@@ -86,7 +86,7 @@ type WatcherCounts struct{ Synced, Unsynced, Victims int }
 func (s *WatchableStore) Watchers() WatcherCounts {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return WatcherCounts{s.hub.synced.size, s.hub.unsynced.Len(), s.hub.victims}
+	return WatcherCounts{Synced: s.hub.synced.size, Unsynced: s.hub.unsynced.Len(), Victims: s.hub.victims}
 }
 
 // WatcherMoves returns how often watchers entered each state since the store was opened, so that

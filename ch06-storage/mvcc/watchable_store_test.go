@@ -34,7 +34,7 @@ func inBubble(t *testing.T, fn func(t *testing.T, s *watched)) {
 // slow one has everything too.
 func TestASlowReceiver(t *testing.T) {
 	inBubble(t, func(t *testing.T, s *watched) {
-		s.limits.far, s.limits.near = sliceLimit{bytes: 1000, deliveries: 100}, sliceLimit{bytes: 1000, deliveries: 100}
+		s.limits.far, s.limits.near = chunkLimit{bytes: 1000, deliveries: 100}, chunkLimit{bytes: 1000, deliveries: 100}
 		slow, quick := s.stream().roomFor(3000), s.stream()
 		id, quickID := slow.watch("k", "", WatchOptions{PrevKV: true}), quick.watch("k", "", WatchOptions{})
 		wasVictim := false
@@ -220,7 +220,7 @@ func TestAWatcherWithASmallLagIsServedUnderTheLock(t *testing.T) {
 	far := a.watch("k", "", WatchOptions{StartRev: 2})
 	watchers, target, isServed := s.planRound()
 	require.False(t, isServed)
-	slice := s.store.Load().readSlice(watchers, target, s.limits.far)
+	slice := s.store.Load().readChunk(watchers, target, s.limits.far)
 	s.put("k", "meanwhile")
 	s.mu.Lock()
 	s.hub.advance(watchers, slice)
@@ -236,7 +236,7 @@ func TestAWatcherWithASmallLagIsServedUnderTheLock(t *testing.T) {
 // TestASliceServesAllWatchersInItsRange: the second watcher begins after the end of the slice.
 func TestASliceServesAllWatchersInItsRange(t *testing.T) {
 	s := newWatched(t)
-	s.limits.far, s.limits.near = sliceLimit{bytes: 1}, sliceLimit{bytes: 1}
+	s.limits.far, s.limits.near = chunkLimit{bytes: 1}, chunkLimit{bytes: 1}
 	for range 9 {
 		s.put("k", "v") // 2 to 10
 	}
@@ -515,8 +515,8 @@ func TestTheEndOfAWatcherDoesNotAffectOthers(t *testing.T) {
 	_, err := st.Watch(a, WatchOptions{ID: 5, StartRev: 1})
 	require.NoError(t, err)
 	s.syncAll()
-	responses, hasNews := st.box.take()
-	require.True(t, hasNews)
+	responses, needsFollowUp := st.box.take()
+	require.True(t, needsFollowUp)
 	require.NoError(t, st.Cancel(5))
 	_, err = st.Watch(a, WatchOptions{ID: 5})
 	require.NoError(t, err)

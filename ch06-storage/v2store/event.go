@@ -72,8 +72,8 @@ func (e *Event) concerns(nodePath string, recursive bool) bool {
 	case recursive && isBelow(key, nodePath):
 		return true
 	}
-	ended := e.Action == Delete || e.Action == Expire
-	return ended && e.PrevNode != nil && e.PrevNode.Dir && isBelow(nodePath, key)
+	removed := e.Action == Delete || e.Action == Expire
+	return removed && e.PrevNode != nil && e.PrevNode.Dir && isBelow(nodePath, key)
 }
 
 // Clone copies the event with its nodes. The copy does not have Refresh, which is not part of a

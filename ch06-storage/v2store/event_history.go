@@ -72,7 +72,8 @@ func (h *EventHistory) scan(nodePath string, recursive bool, index uint64, all b
 	first := sort.Search(q.Size, func(i int) bool { return q.at(i).Index() >= index })
 	for i := first; i < q.Size; i++ {
 		if e := q.at(i); !e.Refresh && e.concerns(nodePath, recursive) {
-			if found = append(found, e); !all {
+			found = append(found, e)
+			if !all {
 				break
 			}
 		}

@@ -188,7 +188,7 @@ func (n *node) check(nodePath string) error {
 		}
 		childPath := path.Join(n.Path, name)
 		if path.Base(childPath) != name {
-			return fmt.Errorf("%s has a child of the impossible name %q", n.Path, name)
+			return fmt.Errorf("%s has a child with the impossible name %q", n.Path, name)
 		}
 		if err := child.check(childPath); err != nil {
 			return err

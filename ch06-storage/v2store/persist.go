@@ -99,7 +99,9 @@ func (s *store) Recovery(state []byte) error {
 	}
 	saved.Root.setParents(nil)
 	s.WatcherHub.replace(saved.WatcherHub.EventHistory, s.CurrentIndex)
-	s.Root, s.Stats, s.CurrentIndex = saved.Root, saved.Stats, saved.CurrentIndex
+	s.Root = saved.Root
+	s.Stats = saved.Stats
+	s.CurrentIndex = saved.CurrentIndex
 	s.ttlKeyHeap.fill(s.Root)
 	return nil
 }
@@ -135,16 +137,19 @@ func (s *store) Hash() uint32 {
 	s.worldLock.RLock()
 	defer s.worldLock.RUnlock()
 	b := binary.BigEndian.AppendUint64(nil, s.CurrentIndex)
-	b = s.Root.appendTo(binary.BigEndian.AppendUint64(b, s.WatcherHub.EventHistory.StartIndex))
+	b = binary.BigEndian.AppendUint64(b, s.WatcherHub.EventHistory.StartIndex)
+	b = s.Root.appendTo(b)
 	return crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli))
 }
 
 // appendTo appends the fields of n and its children, each string after its length.
 func (n *node) appendTo(b []byte) []byte {
 	for _, text := range []string{n.Path, n.Value} {
-		b = append(binary.BigEndian.AppendUint64(b, uint64(len(text))), text...)
+		b = binary.BigEndian.AppendUint64(b, uint64(len(text)))
+		b = append(b, text...)
 	}
-	for _, number := range []uint64{n.CreatedIndex, n.ModifiedIndex, uint64(n.ExpireTime.UnixNano()), uint64(len(n.Children))} {
+	expiry := uint64(n.ExpireTime.UnixNano())
+	for _, number := range []uint64{n.CreatedIndex, n.ModifiedIndex, expiry, uint64(len(n.Children))} {
 		b = binary.BigEndian.AppendUint64(b, number)
 	}
 	if n.isDir() {

@@ -72,25 +72,28 @@ func (s *Stats) clone() *Stats {
 func (s *Stats) json() []byte {
 	b, err := json.Marshal(s)
 	if err != nil {
-		panic(fmt.Sprintf("v2store: sixteen numbers did not encode: %v", err))
+		panic(fmt.Sprintf("v2store: cannot encode the statistics: %v", err))
 	}
 	return b
 }
 
 var (
-	readsTotal        = counter("reads_total", "v2 reads by action")
-	readsFailedTotal  = counter("reads_failed_total", "failed v2 reads by action")
-	writesTotal       = counter("writes_total", "v2 writes by action")
-	writesFailedTotal = counter("writes_failed_total", "failed v2 writes by action")
+	readsTotal        = counter("reads_total", "The number of v2 reads, by action.")
+	readsFailedTotal  = counter("reads_failed_total", "The number of failed v2 reads, by action.")
+	writesTotal       = counter("writes_total", "The number of v2 writes, by action.")
+	writesFailedTotal = counter("writes_failed_total", "The number of failed v2 writes, by action.")
 
 	expiresTotal = promauto.NewCounter(prometheus.CounterOpts{
-		Namespace: "etcd_debugging", Subsystem: "store", Name: "expires_total", Help: "v2 keys expired",
+		Name: "etcd_debugging_store_expires_total",
+		Help: "The number of v2 keys that have expired.",
 	})
 	watchRequestsTotal = promauto.NewCounter(prometheus.CounterOpts{
-		Namespace: "etcd_debugging", Subsystem: "store", Name: "watch_requests_total", Help: "v2 watch requests",
+		Name: "etcd_debugging_store_watch_requests_total",
+		Help: "The number of v2 watch requests.",
 	})
 	watching = promauto.NewGauge(prometheus.GaugeOpts{
-		Namespace: "etcd_debugging", Subsystem: "store", Name: "watchers", Help: "active v2 watchers",
+		Name: "etcd_debugging_store_watchers",
+		Help: "The number of active v2 watchers.",
 	})
 )
 

@@ -32,9 +32,9 @@ type ttlKeyHeap struct {
 
 // set changes the expiry of a node, and adds it to the heap, moves it or removes it. Permanent
 // means no expiry.
-func (h *ttlKeyHeap) set(n *node, end time.Time) {
+func (h *ttlKeyHeap) set(n *node, expiry time.Time) {
 	wasIn := !n.isPermanent()
-	n.ExpireTime = end
+	n.ExpireTime = expiry
 	switch {
 	case wasIn && n.isPermanent():
 		heap.Remove(h, n.heapIndex)

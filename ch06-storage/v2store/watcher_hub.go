@@ -86,14 +86,14 @@ func (h *watcherHub) notify(e *Event, removed *node) {
 // notifyPath sends an event to the watchers of nodePath, which is the event's path or a directory
 // above it.
 func (h *watcherHub) notifyPath(nodePath string, e *Event) {
-	there := h.watchers[nodePath]
-	if there == nil {
+	watchers := h.watchers[nodePath]
+	if watchers == nil {
 		return
 	}
-	itself := nodePath == e.Node.Key
-	shown := !isHidden(e.Node.Key, nodePath)
-	each(there, func(w *watcher) {
-		if (itself || w.recursive && shown) && e.Index() >= w.sinceIndex {
+	isOwnPath := nodePath == e.Node.Key
+	visible := !isHidden(e.Node.Key, nodePath)
+	each(watchers, func(w *watcher) {
+		if (isOwnPath || w.recursive && visible) && e.Index() >= w.sinceIndex {
 			w.send(e)
 		}
 	})
@@ -101,8 +101,8 @@ func (h *watcherHub) notifyPath(nodePath string, e *Event) {
 
 // notifyRemoved sends the removal of a directory to the watchers of a path in it.
 func (h *watcherHub) notifyRemoved(nodePath string, e *Event) {
-	if there := h.watchers[nodePath]; there != nil {
-		each(there, func(w *watcher) {
+	if watchers := h.watchers[nodePath]; watchers != nil {
+		each(watchers, func(w *watcher) {
 			if e.Index() >= w.sinceIndex {
 				w.send(e)
 			}
@@ -120,12 +120,12 @@ func each(watchers *list.List, visit func(*watcher)) {
 }
 
 func (h *watcherHub) add(w *watcher) {
-	there := h.watchers[w.path]
-	if there == nil {
-		there = list.New()
-		h.watchers[w.path] = there
+	watchers := h.watchers[w.path]
+	if watchers == nil {
+		watchers = list.New()
+		h.watchers[w.path] = watchers
 	}
-	w.element = there.PushBack(w)
+	w.element = watchers.PushBack(w)
 	h.count++
 	watching.Inc()
 }
@@ -135,9 +135,9 @@ func (h *watcherHub) remove(w *watcher) {
 	if w.element == nil {
 		return
 	}
-	there := h.watchers[w.path]
-	there.Remove(w.element)
-	if there.Len() == 0 {
+	watchers := h.watchers[w.path]
+	watchers.Remove(w.element)
+	if watchers.Len() == 0 {
 		delete(h.watchers, w.path)
 	}
 	w.element = nil
@@ -160,14 +160,15 @@ func (h *watcherHub) replace(history *EventHistory, index uint64) {
 	h.EventHistory = history
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
-	for _, there := range h.watchers {
-		each(there, func(w *watcher) {
+	for _, watchers := range h.watchers {
+		each(watchers, func(w *watcher) {
 			skipped, err := history.scan(w.path, w.recursive, max(w.sinceIndex, index+1), true)
 			if err != nil {
 				h.remove(w)
 			}
 			for _, e := range skipped {
-				if w.element != nil && !(isBelow(e.Node.Key, w.path) && isHidden(e.Node.Key, w.path)) {
+				hidden := isBelow(e.Node.Key, w.path) && isHidden(e.Node.Key, w.path)
+				if w.element != nil && !hidden {
 					w.send(e)
 				}
 			}

@@ -54,7 +54,9 @@ func (s *store) Update(nodePath, newValue string, opts TTLOptionSet) (e *Event, 
 	return s.change(Update, n, newValue, opts), nil
 }
 
-func (s *store) CompareAndSwap(nodePath, prevValue string, prevIndex uint64, value string, opts TTLOptionSet) (e *Event, err error) {
+func (s *store) CompareAndSwap(
+	nodePath, prevValue string, prevIndex uint64, value string, opts TTLOptionSet,
+) (e *Event, err error) {
 	s.worldLock.Lock()
 	defer s.worldLock.Unlock()
 	defer func() {

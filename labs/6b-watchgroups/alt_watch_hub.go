@@ -29,20 +29,20 @@ func (h *watchHub) deliver(rev int64, plain, withPrev []Event) {
 }
 
 // advance finishes each watcher before it looks at the next.
-func (h *watchHub) advance(watchers []*watcher, slice historySlice) {
-	h.pass.next = slice.end + 1
+func (h *watchHub) advance(watchers []*watcher, chunk historyChunk) {
+	h.pass.next = chunk.end + 1
 	for _, w := range watchers {
-		if events := w.batch.take(nil); w.state == unsynced && w.minRev <= slice.end {
-			h.advanceOne(w, events, slice)
+		if events := w.batch.take(nil); w.state == unsynced && w.minRev <= chunk.end {
+			h.advanceOne(w, events, chunk)
 		}
 		h.flush()
 		h.progressAll(w.stream)
 	}
 }
 
-func (h *watchHub) advanceOne(w *watcher, events []Event, slice historySlice) {
-	if w.minRev < slice.compactRev {
-		h.endCompacted(w, slice.compactRev)
+func (h *watchHub) advanceOne(w *watcher, events []Event, chunk historyChunk) {
+	if w.minRev < chunk.compactRev {
+		h.endCompacted(w, chunk.compactRev)
 		return
 	}
 	if len(events) > 0 {

@@ -56,7 +56,8 @@ func (l *diskLog) load() (found durable.Found, err error) {
 	}
 	found, err = l.Log.Load(snapshot, 0) // all state is in the snapshot
 	if err == nil && string(found.Metadata) != l.owner {
-		return durable.Found{}, fmt.Errorf("name the right directory with -dir, or the right member with -id: %w: %s is that of %q, and this is %q",
+		return durable.Found{}, fmt.Errorf("name the right directory with -dir, or the right member with -id: "+
+			"%w: %s belongs to %q, but this is %q",
 			errForeign, l.dir, found.Metadata, l.owner)
 	}
 	return found, err

@@ -73,21 +73,24 @@ type options struct {
 func parse(args []string, stderr io.Writer) (o options, err error) {
 	f := flag.NewFlagSet("raftexample", flag.ContinueOnError)
 	f.SetOutput(stderr)
-	f.Uint64Var(&o.id, "id", 1, "ID of this member, above 0")
+	f.Uint64Var(&o.id, "id", 1, "ID of this member, which must be positive")
 	cluster := f.String("cluster", "1=http://127.0.0.1:9121", "all members and where they listen: ID=URL,ID=URL")
-	f.StringVar(&o.dir, "dir", "", "directory of this member (default raftexample-ID)")
-	f.StringVar(&o.listen, "listen", "", "host:port to listen on (default that of this member in -cluster)")
-	f.BoolVar(&o.join, "join", false, "join a cluster that runs, and was told of this member by POST /members/ID")
-	f.Uint64Var(&o.snapCount, "snap-count", 10_000, "entries between snapshots")
-	f.DurationVar(&o.tick, "tick", 100*time.Millisecond, "between heartbeats; an election takes 10 to 20 of them")
+	f.StringVar(&o.dir, "dir", "", "data directory of this member (default raftexample-ID)")
+	f.StringVar(&o.listen, "listen", "", "host:port to listen on (default: this member's address in -cluster)")
+	f.BoolVar(&o.join, "join", false, "join a running cluster, after adding this member with POST /members/ID")
+	f.Uint64Var(&o.snapCount, "snap-count", 10_000, "number of entries between snapshots")
+	f.DurationVar(&o.tick, "tick", 100*time.Millisecond,
+		"time between heartbeats; the election timeout is 10 to 20 ticks")
 	f.DurationVar(&o.timeout, "timeout", 5*time.Second, "how long a request may take")
-	f.BoolVar(&o.verbose, "v", false, "say more")
-	f.StringVar(&o.traceFile, "trace-file", "", "write what the member does to this file; go run ./ch02-raft trace FILE shows it")
+	f.BoolVar(&o.verbose, "v", false, "log debug messages")
+	f.StringVar(&o.traceFile, "trace-file", "",
+		"record what the member does in this file; view it with go run ./ch02-raft trace FILE")
+
 	if err := f.Parse(args); err != nil {
 		return o, err
 	}
 	if f.NArg() > 0 {
-		return o, fmt.Errorf("%q is no flag; all settings are, see -help", f.Arg(0))
+		return o, fmt.Errorf("unexpected argument %q; all settings are flags, see -help", f.Arg(0))
 	}
 	if o.cluster, err = parseCluster(*cluster); err != nil {
 		return o, err
@@ -147,8 +150,17 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err erro
 	}
 	defer func() { err = errors.Join(err, closeTrace()) }()
 	member, err := raftexample.Start(raftexample.Config{
-		Hop: hook, ID: o.id, Peers: o.cluster, Join: o.join, Log: log, Transport: transport, Logger: lg,
-		Tick: o.tick, RequestTimeout: o.timeout, SnapCount: o.snapCount, CatchUpEntries: o.snapCount / 2,
+		ID:             o.id,
+		Peers:          o.cluster,
+		Join:           o.join,
+		Log:            log,
+		Transport:      transport,
+		Logger:         lg,
+		Hop:            hook,
+		Tick:           o.tick,
+		RequestTimeout: o.timeout,
+		SnapCount:      o.snapCount,
+		CatchUpEntries: o.snapCount / 2,
 	})
 	if err != nil {
 		return err
@@ -180,7 +192,9 @@ func logger(w io.Writer, verbose bool) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: level}))
 }
 
-func serve(ctx context.Context, listener net.Listener, member *raftexample.Server, transport *raftexample.HTTPTransport) error {
+func serve(
+	ctx context.Context, listener net.Listener, member *raftexample.Server, transport *raftexample.HTTPTransport,
+) error {
 	mux := http.NewServeMux()
 	mux.Handle("/", raftexample.NewHTTPHandler(member))
 	mux.Handle("/raft", transport.Handler())

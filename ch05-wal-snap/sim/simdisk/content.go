@@ -100,11 +100,15 @@ func (n *content) sync() {
 // failSync writes some of the pending sectors and marks all of them as clean.
 func (n *content) failSync(loss Loss, random uint64) {
 	n.durable = n.afterPowerCut(loss, random)
-	n.pending, n.dropped = nil, true
+	n.pending = nil
+	n.dropped = true
 }
 
 // dropCache makes processes see what is on the disk.
 func (n *content) dropCache() {
-	n.seen, n.pending, n.dropped, n.lockedBy = n.durable.clone(), nil, false, nil
+	n.seen = n.durable.clone()
+	n.pending = nil
+	n.dropped = false
+	n.lockedBy = nil
 	n.reserved = n.seen.size
 }

@@ -204,7 +204,8 @@ func (d *Disk) SyncDir(dir string) error {
 	if !ok {
 		return pathError(c, os.ErrNotExist)
 	}
-	t.durable, t.pending = maps.Clone(t.seen), nil
+	t.durable = maps.Clone(t.seen)
+	t.pending = nil
 	return nil
 }
 
@@ -223,5 +224,5 @@ func (e entry) Type() fs.FileMode {
 	return 0
 }
 func (e entry) Info() (fs.FileInfo, error) {
-	return nil, errors.New("simdisk: of a file only name and length are known")
+	return nil, errors.New("simdisk: file metadata is not simulated")
 }

@@ -87,12 +87,12 @@ func (d *Disk) SetCapacity(bytes int64) {
 
 // SetBefore sets a function that is called before every call, without locks. It may wait; if it
 // returns an error, the call fails with it. nil removes the function.
-func (d *Disk) SetBefore(ask func(Call) error) {
-	if ask == nil {
+func (d *Disk) SetBefore(hook func(Call) error) {
+	if hook == nil {
 		d.before.Store(nil)
 		return
 	}
-	d.before.Store(&ask)
+	d.before.Store(&hook)
 }
 
 // newID returns a number for a new file or directory. It depends only on the path and on how
@@ -105,8 +105,8 @@ func (d *Disk) newID(path string) uint64 {
 // begin starts every call: it calls the function given to SetBefore, takes the lock and checks
 // that the disk runs.
 func (d *Disk) begin(c Call) error {
-	if ask := d.before.Load(); ask != nil {
-		if err := (*ask)(c); err != nil {
+	if hook := d.before.Load(); hook != nil {
+		if err := (*hook)(c); err != nil {
 			d.mu.Lock()
 			return pathError(c, err)
 		}
@@ -164,12 +164,14 @@ func (d *Disk) open(path string, flag int, lock bool) (fileutil.File, error) {
 }
 
 func (d *Disk) handle(n *content, c Call, flag int, lock bool) (fileutil.File, error) {
-	f := &file{disk: d, content: n, path: c.Path, epoch: d.epoch, readOnly: flag&(os.O_RDWR|os.O_WRONLY) == 0}
+	readOnly := flag&(os.O_RDWR|os.O_WRONLY) == 0
+	f := &file{disk: d, content: n, path: c.Path, epoch: d.epoch, readOnly: readOnly}
 	if lock {
 		if n.lockedBy != nil && n.lockedBy.epoch == d.epoch {
 			return nil, fmt.Errorf("lock %s: %w", c.Path, fileutil.ErrLocked)
 		}
-		n.lockedBy, f.readOnly = f, false
+		n.lockedBy = f
+		f.readOnly = false // as with a real file, locking implies write access
 	}
 	if flag&os.O_TRUNC != 0 {
 		n.resize(0)

@@ -63,8 +63,8 @@ func (f *file) WriteAt(b []byte, offset int64) (int, error) {
 	if err != nil || len(b) == 0 {
 		return 0, err
 	}
-	more := offset + int64(len(b)) - f.content.reserved
-	lack := max(0, more) - f.disk.available(max(0, more))
+	growth := max(0, offset+int64(len(b))-f.content.reserved)
+	lack := growth - f.disk.available(growth)
 	fits := max(0, int64(len(b))-lack)
 	if fits > 0 {
 		f.content.write(b[:fits], offset)
@@ -109,7 +109,8 @@ func (f *file) flush(op Op) error {
 	case err == nil:
 		f.content.sync()
 	case !f.disk.stopped && f.epoch == f.disk.epoch && !f.closed:
-		f.content.failSync(f.disk.FailedSync, mix(f.disk.seed, f.content.id, f.disk.epoch, uint64(len(f.content.pending))))
+		random := mix(f.disk.seed, f.content.id, f.disk.epoch, uint64(len(f.content.pending)))
+		f.content.failSync(f.disk.FailedSync, random)
 	}
 	return err
 }

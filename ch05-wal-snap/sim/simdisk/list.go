@@ -27,10 +27,12 @@ func (d *Disk) list(t *directory, path string) (all []Listed) {
 		switch n := t.seen[name].(type) {
 		case *directory:
 			l.IsDir = true
-			all = append(append(all, l), d.list(n, l.Path)...)
+			all = append(all, l)
+			all = append(all, d.list(n, l.Path)...)
 		case *content:
 			l.Locked = n.lockedBy != nil && n.lockedBy.epoch == d.epoch
-			l.Seen, l.Durable = make([]byte, n.seen.size), make([]byte, n.durable.size)
+			l.Seen = make([]byte, n.seen.size)
+			l.Durable = make([]byte, n.durable.size)
 			n.seen.readAt(l.Seen, 0)
 			n.durable.readAt(l.Durable, 0)
 			all = append(all, l)

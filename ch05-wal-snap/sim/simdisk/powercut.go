@@ -26,7 +26,9 @@ func (t *directory) powerCut(loss Loss, random uint64) {
 			c.apply(t.durable)
 		}
 	}
-	t.seen, t.pending = maps.Clone(t.durable), nil
+	t.seen = maps.Clone(t.durable)
+	t.pending = nil
+
 	for _, name := range slices.Sorted(maps.Keys(t.durable)) {
 		switch n := t.durable[name].(type) {
 		case *directory:
@@ -121,9 +123,11 @@ func (n *content) versions(sector int64, kept int) (versions [][]byte, low, high
 	if begin < int64(len(n.durable.data)) {
 		copy(now, n.durable.data[begin:])
 	}
-	versions, high = append(versions, slices.Clone(now)), -1
+	versions = append(versions, slices.Clone(now))
+	high = -1
 	for i, c := range n.pending {
-		from, to := max(begin, c.offset), min(begin+sectorBytes, c.offset+int64(len(c.data)))
+		from := max(begin, c.offset)
+		to := min(begin+sectorBytes, c.offset+int64(len(c.data)))
 		switch {
 		case c.data != nil && from < to:
 			copy(now[from-begin:to-begin], c.data[from-c.offset:])

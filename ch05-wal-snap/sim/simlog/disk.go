@@ -41,17 +41,30 @@ const segmentBytes = 1024
 
 // Numbers counts what happened to disks.
 type Numbers struct {
-	Crashes, PowerCuts, Kills, FailedSyncs, Interrupted, Repaired, Snapshots int64
-	Late                                                                     int64               // snapshots with saves between their two steps
-	BetweenSteps                                                             int64               // crashes between the two steps
-	Restarts                                                                 int64               // that were interrupted by another crash
-	Moments                                                                  [len(moments)]int64 // in the order of moments
-	Calls                                                                    uint64              // hash of all calls in their order; the sum over all disks
+	Crashes      int64
+	PowerCuts    int64
+	Kills        int64
+	FailedSyncs  int64
+	Interrupted  int64 // crashes in the middle of a save
+	Repaired     int64 // restarts that had to repair the log
+	Snapshots    int64
+	Late         int64 // snapshots that had a save between their two steps
+	BetweenSteps int64 // crashes between the two steps of a snapshot
+	Restarts     int64 // restarts that were interrupted by another crash
+
+	// Moments counts the faults that struck each kind of call, in the same order as moments.
+	Moments [len(moments)]int64
+
+	// Calls is a hash of a disk's sequence of calls, for checking that runs are deterministic. For
+	// several disks, it is the sum of their hashes.
+	Calls uint64
 }
 
 // moments are the calls of a running log before which a crash may happen.
-var moments = [...]simdisk.Op{simdisk.Create, simdisk.Open, simdisk.Write, simdisk.Truncate, simdisk.Preallocate,
-	simdisk.Sync, simdisk.Datasync, simdisk.Rename, simdisk.Remove, simdisk.SyncDir}
+var moments = [...]simdisk.Op{
+	simdisk.Create, simdisk.Open, simdisk.Write, simdisk.Truncate, simdisk.Preallocate,
+	simdisk.Sync, simdisk.Datasync, simdisk.Rename, simdisk.Remove, simdisk.SyncDir,
+}
 
 // Counts adds up the Numbers of all runs that have ended.
 type Counts struct {
@@ -107,7 +120,12 @@ var calls = crc64.MakeTable(crc64.ECMA)
 var errSync = errors.New("input/output error")
 
 func newDisk(id, seed uint64, counts *Counts) (*Disk, error) {
-	d := &Disk{disk: simdisk.New(seed<<8 | id), random: rand.New(rand.NewPCG(seed, id)), counts: counts, calls: -1}
+	d := &Disk{
+		disk:   simdisk.New(seed<<8 | id),
+		random: rand.New(rand.NewPCG(seed, id)),
+		counts: counts,
+		calls:  -1,
+	}
 	d.disk.SetBefore(d.before)
 	if err := d.open(); err != nil {
 		return nil, err
@@ -161,7 +179,7 @@ func (d *Disk) start() (sim.Stored, error) {
 		return sim.Stored{}, err
 	}
 	stored := toStored(found)
-	d.held = held{stored.Snapshot.Index, slices.Clone(stored.Entries)}
+	d.held = held{base: stored.Snapshot.Index, entries: slices.Clone(stored.Entries)}
 	return stored, nil
 }
 

@@ -70,7 +70,10 @@ func toSimSnapshot(s raftpb.Snapshot) sim.Snapshot {
 
 func toRaftSnapshot(s sim.Snapshot) raftpb.Snapshot {
 	members, _ := s.Engine.(raftpb.ConfState)
-	return raftpb.Snapshot{Data: s.State, Metadata: raftpb.SnapshotMetadata{Index: s.Index, Term: s.Term, ConfState: members}}
+	return raftpb.Snapshot{
+		Data:     s.State,
+		Metadata: raftpb.SnapshotMetadata{Index: s.Index, Term: s.Term, ConfState: members},
+	}
 }
 
 // Owner is a server that has a database as well as a log, like a member. Its methods may be

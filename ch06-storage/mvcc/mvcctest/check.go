@@ -76,7 +76,7 @@ func Check(h *History, w Watch, stream []Response) []Violation {
 		c.at = at
 		switch {
 		case c.ended:
-			c.violated(Ordered, "something comes after the watch was ended by a compaction")
+			c.violated(Ordered, "a response follows the one that canceled the watch")
 		case isProgress:
 			c.progress(r)
 		case r.CompactRevision != 0:
@@ -106,7 +106,12 @@ type checker struct {
 }
 
 func (c *checker) violated(g Guarantee, format string, args ...any) {
-	c.violations = append(c.violations, Violation{g, c.w.ID, c.at, fmt.Sprintf(format, args...)})
+	c.violations = append(c.violations, Violation{
+		Guarantee: g,
+		WatchID:   c.w.ID,
+		At:        c.at,
+		Detail:    fmt.Sprintf(format, args...),
+	})
 }
 
 func (c *checker) progress(r Response) {
@@ -126,10 +131,12 @@ func (c *checker) progress(r Response) {
 func (c *checker) compacted(r Response) {
 	c.ended = true
 	if needed := c.reached + 1; needed >= r.CompactRevision {
-		c.violated(Resumable, "ended by the compaction at %d, but revision %d is what it needs next", r.CompactRevision, needed)
+		c.violated(Resumable, "canceled by the compaction at %d, but it only needs revision %d next",
+			r.CompactRevision, needed)
 	}
 	if r.CompactRevision > c.h.compacted {
-		c.violated(Resumable, "ended by a compaction at %d, but there was none after %d", r.CompactRevision, c.h.compacted)
+		c.violated(Resumable, "canceled by a compaction at %d, but there was none after %d",
+			r.CompactRevision, c.h.compacted)
 	}
 }
 
@@ -137,7 +144,7 @@ func (c *checker) events(r Response) {
 	for _, e := range r.Events {
 		c.event(e)
 		if rev := e.GetKv().GetModRevision(); r.Revision < rev {
-			c.violated(Ordered, "the response says revision %d, its event %s", r.Revision, show(e))
+			c.violated(Ordered, "a response at revision %d contains %s", r.Revision, show(e))
 		}
 	}
 }
@@ -150,7 +157,7 @@ func (c *checker) event(e *mvccpb.Event) {
 		return
 	}
 	if !isNew {
-		c.violated(Unique, "sent twice, before in response %d: %s", c.sentIn[i], show(e))
+		c.violated(Unique, "already sent in response %d: %s", c.sentIn[i], show(e))
 		return
 	}
 	switch {
@@ -159,7 +166,7 @@ func (c *checker) event(e *mvccpb.Event) {
 	case rev <= c.bookmark:
 		c.violated(Bookmarkable, "%s after progress at %d", show(e), c.bookmark)
 	case rev < c.w.StartRev:
-		c.violated(Resumable, "begins at %d, but is sent %s", c.w.StartRev, show(e))
+		c.violated(Resumable, "the watch starts at %d, but was sent %s", c.w.StartRev, show(e))
 	}
 	c.requireAtomic(i, rev)
 	c.requireContent(e, c.h.events[i])
@@ -193,7 +200,7 @@ func (c *checker) requireAtomic(i int, rev int64) {
 	from, to := c.h.at(rev)
 	for j := from; j < to; j++ {
 		if at, wasSent := c.sentIn[j]; wasSent && j != i && at != c.at {
-			c.violated(Atomic, "%s and %s are of one transaction, but in the responses %d and %d",
+			c.violated(Atomic, "%s and %s belong to one transaction, but are in responses %d and %d",
 				show(c.h.events[j]), show(c.h.events[i]), at, c.at)
 			return
 		}
@@ -214,7 +221,7 @@ func (c *checker) requireContent(e, known *mvccpb.Event) {
 	case e.PrevKv != nil && !c.w.PrevKV:
 		c.violated(Faithful, "prev_kv was not asked for: %s", show(e))
 	case !e.PrevKv.EqualVT(known.PrevKv):
-		c.violated(Faithful, "%s has prev_kv {%v}, but before there was {%v}", show(e), e.PrevKv, known.PrevKv)
+		c.violated(Faithful, "%s has prev_kv {%v}, want {%v}", show(e), e.PrevKv, known.PrevKv)
 	}
 }
 
@@ -226,10 +233,10 @@ func (c *checker) missed() {
 	}
 	for i := range c.due(through) {
 		e := c.h.events[i]
-		switch rev := e.Kv.ModRevision; {
-		case rev < c.firstRev:
-			c.violated(Resumable, "begins at %d, but the first event sent is of %d; before it happened %s", c.w.StartRev, c.firstRev, show(e))
-		default:
+		if e.Kv.ModRevision < c.firstRev {
+			c.violated(Resumable, "the watch starts at %d, but its first event is at %d, which skips %s",
+				c.w.StartRev, c.firstRev, show(e))
+		} else {
 			c.violated(Reliable, "left out: %s", show(e))
 		}
 	}

@@ -83,7 +83,9 @@ func (h *History) Rev() int64 {
 // at returns the range of the events of a revision.
 func (h *History) at(rev int64) (from, to int) {
 	from = sort.Search(len(h.events), func(i int) bool { return h.events[i].Kv.ModRevision >= rev })
-	for to = from; to < len(h.events) && h.events[to].Kv.ModRevision == rev; to++ {
+	to = from
+	for to < len(h.events) && h.events[to].Kv.ModRevision == rev {
+		to++
 	}
 	return from, to
 }

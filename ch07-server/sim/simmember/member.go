@@ -76,7 +76,7 @@ func (m *member) config() statemachine.Config {
 	return statemachine.Config{
 		Logger: slog.New(slog.DiscardHandler), Member: m.ID(), Cluster: clusterID,
 		Manual: true, Now: m.now,
-		Database:   backend.Config{Path: m.path, UnsafeNoFsync: true, MmapSize: 64 << 20, BatchLimit: m.batchLimit, DefragSlice: 256},
+		Database:   backend.Config{Path: m.path, UnsafeNoFsync: true, MmapSize: 64 << 20, BatchLimit: m.batchLimit, DefragChunk: 256},
 		BcryptCost: auth.MinBcryptCost, Tokens: newTokens(m.dice),
 	}
 }
