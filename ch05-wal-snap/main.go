@@ -1,7 +1,7 @@
-// Chapter 5: the write-ahead log and the snapshot files.
+// This program runs the demos for chapter 5, which covers the write-ahead log and snapshot files.
 //
-//	go run ./ch05-wal-snap         the tour
-//	go run ./ch05-wal-snap list    its scenes
+//	go run ./ch05-wal-snap         # plays a guided tour
+//	go run ./ch05-wal-snap list    # lists the individual demos, called scenes
 package main
 
 import (

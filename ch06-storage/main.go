@@ -1,7 +1,7 @@
-// Chapter 6: the v2 store, and the v3 store with its watchers and leases.
+// This program runs the demos for chapter 6, which covers how etcd stores keys, watches and leases.
 //
-//	go run ./ch06-storage         the tour
-//	go run ./ch06-storage list    its scenes
+//	go run ./ch06-storage         # plays a guided tour
+//	go run ./ch06-storage list    # lists the individual demos, called scenes
 package main
 
 import (

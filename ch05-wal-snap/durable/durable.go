@@ -1,19 +1,18 @@
-// Package durable saves what a member must not forget: its log and its snapshots. Packages wal
-// and snap write the files; this package decides in which order.
+// Package durable manages a member's persistent Raft state, which consists of its log and its
+// snapshots. Packages wal and snap write the individual files. This package calls them in an order
+// that is safe against a crash at any point.
 //
-//	LoadSnapshot        the newest valid snapshot; then the owner makes its database match it
-//	Load                the log after it, without a torn record; is it complete?
-//	Save                entries and HardState, with one sync; then older segments may be removed
-//	SaveSnapshotFile    the file, synced, while entries are saved
-//	RecordSnapshot      the log names it, synced, between two saves
-//	Prepare, Purge      reserve the next segment; remove what no start needs
+// On the first start, a member calls Create. On later starts it calls LoadSnapshot, brings its
+// database up to that snapshot with RecoverDB, and then calls Load to read the rest of the log. While
+// running, it calls Save for each Ready. It saves a snapshot in two steps, so that the slow one can
+// overlap with Save: SaveSnapshotFile writes the file, and RecordSnapshot records it in the log.
 //
-// A snapshot is valid when the log has a HardState whose Commit is at least its index. Until then
-// a restart uses the older snapshot and all entries after it.
+// A snapshot becomes valid once the log also has a HardState whose Commit is at least the snapshot's
+// index. Until then, a restart uses the previous snapshot and all the entries after it.
 //
-// This package starts no goroutines. The simulator (package simlog) decides when the next segment
-// is prepared and old files are purged, and crashes before any call to the disk. A real member
-// has a goroutine for each of the two: KeepPrepared and KeepPurged.
+// The package starts no goroutines. A real member runs KeepPrepared and KeepPurged in the background,
+// to reserve space for the next log segment and to delete old files. The simulator (package simlog)
+// calls Prepare and Purge instead, at moments of its own choosing.
 package durable
 
 import (
@@ -28,48 +27,48 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// Config says where a member keeps its files.
+// Config holds the settings for a [Log].
 type Config struct {
-	Logger        *slog.Logger
-	FS            fileutil.FS // nil: this machine's
-	Dir           string      // holds snap/, and wal/ unless WALDir says otherwise
-	WALDir        string      // the log's own directory; "": Dir/wal
-	SegmentBytes  int64       // 0: as etcd
-	KeepSegments  uint        // number of segments to keep, even if they are not needed; 0: all
-	KeepSnapshots uint        // like KeepSegments
-	UnsafeNoFsync bool        // for experiments: a power failure may lose what was saved
+	Logger        *slog.Logger // defaults to slog.Default()
+	FS            fileutil.FS  // defaults to the operating system's file system
+	Dir           string       // parent of the snap directory, and by default of the wal directory
+	WALDir        string       // directory of the write-ahead log; defaults to Dir/wal
+	SegmentBytes  int64        // defaults to wal.DefaultSegmentBytes
+	KeepSegments  uint         // minimum number of segments that Purge keeps, or 0 to keep all
+	KeepSnapshots uint         // minimum number of snapshots that Purge keeps, or 0 to keep all
+	UnsafeNoFsync bool         // disables syncs of the log, so a power failure may lose entries
 }
 
-// Log is the log and the snapshots of one member.
+// A Log holds the write-ahead log and the snapshots of one member.
 //
-// Save is for one goroutine: with two at the same time the order of the entries would be
-// undefined. After Create or Load the other methods may run at the same time, in any goroutine.
-// The file of a snapshot is written while entries are saved, and its record is written between
-// two saves. Only the file of the same snapshot must not be written twice at the same time.
+// Once Create or Load has returned, its methods are safe for concurrent use, with two exceptions.
+// Calls to Save must not overlap, because the order of their entries would be undefined. Nor may two
+// goroutines write the file for the same snapshot.
 //
-// Invariants
+// Invariants:
 //
-//	D1  A snapshot's file is on disk BEFORE the log names it, and older segments are removed
-//	    only AFTER a synced HardState.Commit makes the snapshot valid. So a restart at any
-//	    moment finds the new snapshot, or everything that it replaces.
-//	D2  A torn record is cut off only if the rest of the log is complete.
-//	D3  When Save returns nil, the log can be read: every entry follows an entry or a valid
-//	    snapshot.
-//	D4  Purge keeps the newest valid snapshot and all newer ones, which may become valid soon.
+//	D1  A snapshot's file is on disk before the log records it, and older segments are removed only
+//	    after a synced HardState has made the snapshot valid. A restart therefore always finds either
+//	    the new snapshot or everything that it replaces.
+//	D2  A torn record is removed only if no synced entries are missing from the rest of the log.
+//	D3  Whenever Save succeeds, the log has no gaps. Every entry follows either another entry or a
+//	    valid snapshot.
+//	D4  Purge keeps the newest valid snapshot, and all newer ones, since those may soon become valid.
 type Log struct {
 	cfg         Config
 	lg          *slog.Logger
-	wal         *wal.WAL // nil before Create or Load
+	wal         *wal.WAL // nil until Create or Load has succeeded
 	snapshotter *snap.Snapshotter
-	saving      atomic.Bool // Save is running
+	saving      atomic.Bool // whether a call to Save is in progress
 
-	mu       fileutil.Mutex
+	mu       fileutil.Mutex // guards the following fields
 	commit   uint64         // the last HardState.Commit that was saved
-	recorded walpb.Snapshot // the newest snapshot that the log names
-	valid    walpb.Snapshot // the newest valid snapshot: the segments before it are released
+	recorded walpb.Snapshot // the newest snapshot that the log has a record of
+	valid    walpb.Snapshot // the newest valid snapshot, whose older segments have been unlocked
 }
 
-// New creates the directories. Create or Load opens the log in them.
+// New returns a Log for the directories in cfg, and creates the snapshot directory if necessary. The
+// caller must then open the log with Create or Load.
 func New(cfg Config) (*Log, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.Default()
@@ -80,6 +79,7 @@ func New(cfg Config) (*Log, error) {
 	if cfg.WALDir == "" {
 		cfg.WALDir = filepath.Join(cfg.Dir, "wal")
 	}
+
 	l := &Log{cfg: cfg, lg: cfg.Logger, mu: fileutil.NewMutex()}
 	if err := fileutil.TouchDirAllIn(cfg.FS, l.SnapDir()); err != nil {
 		return nil, err
@@ -88,15 +88,17 @@ func New(cfg Config) (*Log, error) {
 	return l, nil
 }
 
-// WALDir and SnapDir are the directories of the files.
-func (l *Log) WALDir() string  { return l.cfg.WALDir }
+// WALDir returns the directory that holds the write-ahead log.
+func (l *Log) WALDir() string { return l.cfg.WALDir }
+
+// SnapDir returns the directory that holds the snapshots.
 func (l *Log) SnapDir() string { return filepath.Join(l.cfg.Dir, "snap") }
 
 func (l *Log) files() wal.Config {
 	return wal.Config{Logger: l.lg, FS: l.cfg.FS, SegmentBytes: l.cfg.SegmentBytes}
 }
 
-// setWAL uses a log that is open for writing.
+// setWAL adopts w, which must be open for appending.
 func (l *Log) setWAL(w *wal.WAL) {
 	if l.cfg.UnsafeNoFsync {
 		w.SetUnsafeNoFsync()

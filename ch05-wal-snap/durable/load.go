@@ -10,16 +10,16 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// Found is the state from which a member starts. Entries follow the snapshot without a gap. If
-// the snapshot came from the leader, the entries that it replaced are not included.
+// Found is the state that a member finds on disk when it starts. The entries follow the snapshot
+// without a gap. They do not include any that were replaced by a snapshot from the leader.
 type Found struct {
-	Metadata  []byte          // that the log was created with
-	Snapshot  raftpb.Snapshot // index 0: none
+	Metadata  []byte          // the metadata that was passed to Create
+	Snapshot  raftpb.Snapshot // has index 0 if there is no snapshot
 	HardState raftpb.HardState
 	Entries   []raftpb.Entry
 }
 
-// LastIndex returns the last index in the log, or the snapshot's index.
+// LastIndex returns the index of the last entry, or of the snapshot if there are no entries.
 func (f Found) LastIndex() uint64 {
 	if n := len(f.Entries); n > 0 {
 		return f.Entries[n-1].Index
@@ -27,27 +27,29 @@ func (f Found) LastIndex() uint64 {
 	return f.Snapshot.Metadata.Index
 }
 
-// NeverUsed reports whether the log has no state of raft: the member stopped during its first
-// write and has promised nothing. If there are entries, the member writes them again when it
-// begins.
+// NeverUsed reports whether the log has neither a snapshot nor a HardState. That means that the member
+// stopped before it finished its first Save, and so has not promised anything to anyone. It can start
+// afresh, and will overwrite any entries that are there.
 func (f Found) NeverUsed() bool {
 	return f.Snapshot.Metadata.Index == 0 && f.HardState == (raftpb.HardState{})
 }
 
-// Exist reports whether there is a log. Call Load if there is one, otherwise Create.
+// Exist reports whether a log exists. If it does, the member should call Load, and otherwise Create.
 func (l *Log) Exist() bool { return l.files().Exist(l.WALDir()) }
 
-// Create creates a log. metadata says to which member it belongs. If there is a snapshot, the log
-// has been lost, and with it the member's votes and acknowledged entries; then Create returns an
-// error.
+// Create creates a new log, with metadata that identifies its owner. It fails with
+// [wal.ErrLostEntries] if it finds a snapshot, because the member must then have had a log before,
+// and has lost its votes and acknowledged entries along with it.
 func (l *Log) Create(metadata []byte) error {
 	s, err := l.snapshotter.Load()
 	if err == nil {
-		return fmt.Errorf("%w: %s has a snapshot of index %d, but there is no log in %s", wal.ErrLostEntries, l.SnapDir(), s.Metadata.Index, l.WALDir())
+		return fmt.Errorf("%w: %s has a snapshot of index %d, but there is no log in %s",
+			wal.ErrLostEntries, l.SnapDir(), s.Metadata.Index, l.WALDir())
 	}
 	if !errors.Is(err, snap.ErrNoSnapshot) {
 		return err
 	}
+
 	w, err := l.files().Create(l.WALDir(), metadata)
 	if err != nil {
 		return fmt.Errorf("cannot create the write-ahead log: %w", err)
@@ -56,12 +58,13 @@ func (l *Log) Create(metadata []byte) error {
 	return nil
 }
 
-// LoadSnapshot returns the newest valid snapshot; its index is 0 if there is none. It MUST be
-// called BEFORE Load. The owner's database has to match the snapshot by then (RecoverDB).
+// LoadSnapshot returns the newest valid snapshot, or one with index 0 if there is none. A member that
+// has a database must bring it up to this snapshot with RecoverDB before it calls Load.
 func (l *Log) LoadSnapshot() (raftpb.Snapshot, error) {
 	if err := l.snapshotter.RemoveLeftovers(); err != nil {
 		return raftpb.Snapshot{}, err
 	}
+
 	named, err := l.files().ValidSnapshotEntries(l.WALDir())
 	if err != nil {
 		return raftpb.Snapshot{}, l.unreadable(err)
@@ -76,15 +79,17 @@ func (l *Log) LoadSnapshot() (raftpb.Snapshot, error) {
 	return *snapshot, nil
 }
 
-// Load reads the log after the snapshot that LoadSnapshot returned, and opens it for saving.
-// consistentIndex is the index of the last entry in the owner's database, 0 without a database.
-// If it, or HardState.Commit, is larger than the last index, synced entries are missing; then
-// Load returns an error and does not change the log. After an error no file stays open.
+// Load reads the log that follows the snapshot returned by LoadSnapshot, and opens it for saving. It
+// repairs a torn last record if necessary. If it fails, it leaves no files open.
 //
-// Entries in the database were committed, even if the HardState that said so was not synced; so
-// the returned HardState.Commit is at least consistentIndex. Otherwise a new leader could wait
-// for ever: for a majority to confirm entries, while one of these members waits for a snapshot of
-// them.
+// The consistentIndex is the last entry in the member's database, or 0 if it has no database. If the
+// log ends before that entry or before HardState.Commit, then synced entries have been lost, and Load
+// fails without modifying the log.
+//
+// The entries in the database must have been committed, even if the HardState that said so was never
+// synced. Load therefore raises the returned Commit to at least consistentIndex. Otherwise a new leader
+// could wait forever for a majority to confirm those entries, while one member of that majority waits
+// for a snapshot that contains them.
 func (l *Log) Load(snapshot raftpb.Snapshot, consistentIndex uint64) (Found, error) {
 	found, w, err := l.read(snapshot, l.files().Open, consistentIndex)
 	if errors.Is(err, wal.ErrTorn) {
@@ -93,6 +98,7 @@ func (l *Log) Load(snapshot raftpb.Snapshot, consistentIndex uint64) (Found, err
 	if err != nil {
 		return Found{}, err
 	}
+
 	l.setWAL(w)
 	l.commit = found.HardState.Commit
 	l.recorded = recordOf(snapshot)
@@ -104,12 +110,14 @@ func (l *Log) Load(snapshot raftpb.Snapshot, consistentIndex uint64) (Found, err
 
 type opener func(string, walpb.Snapshot) (*wal.WAL, error)
 
-// read opens the log after the snapshot, and leaves it open if it is complete.
+// read opens the log at the snapshot and reads it. It returns the open log only if no entries are
+// missing, and closes it otherwise.
 func (l *Log) read(snapshot raftpb.Snapshot, open opener, consistentIndex uint64) (Found, *wal.WAL, error) {
 	w, err := open(l.WALDir(), recordOf(snapshot))
 	if err != nil {
 		return Found{}, nil, l.unreadable(err)
 	}
+
 	found := Found{Snapshot: snapshot}
 	found.Metadata, found.HardState, found.Entries, err = w.ReadAll()
 	if err != nil {
@@ -123,16 +131,17 @@ func (l *Log) read(snapshot raftpb.Snapshot, open opener, consistentIndex uint64
 	return found, w, nil
 }
 
-// repair cuts off a record that a crash left incomplete. The rest of the log must be complete
-// (D2), because a log that lost its end can look torn too.
+// repair removes a torn record and reads the log again. It first checks that the log would be complete
+// without that record (D2), because a log that has lost its end can look torn too.
 func (l *Log) repair(snapshot raftpb.Snapshot, consistentIndex uint64) (Found, *wal.WAL, error) {
 	_, rest, err := l.read(snapshot, l.files().OpenForRead, consistentIndex)
 	if err == nil {
-		err = rest.Close() // on Windows an open file cannot be shortened
+		err = rest.Close() // on Windows, an open file cannot be truncated
 	}
 	if err != nil {
 		return Found{}, nil, err
 	}
+
 	if _, err := l.files().Repair(l.WALDir()); err != nil {
 		return Found{}, nil, fmt.Errorf("cannot repair the write-ahead log: %w", err)
 	}

@@ -7,17 +7,18 @@ import (
 	"insideetcd/ch05-wal-snap/fileutil"
 )
 
-// PurgeInterval is the time between two purges, as in etcd.
+// PurgeInterval is how often KeepPurged calls Purge. It is the same as in etcd.
 const PurgeInterval = 30 * time.Second
 
-// Purge removes the oldest segments and snapshots as far as the Config wants it and no restart
-// needs them (D4), and databases that came with snapshots older than those. It takes as long as the
-// file system needs to give back gigabytes, and no Save waits for it. What fails is logged: too
-// many old files are no reason to stop serving.
+// Purge removes old segments and snapshots beyond the numbers that the Config asks to keep, but never
+// one that a restart needs (D4). It also removes received databases that are older than the valid
+// snapshot. Freeing gigabytes can be slow, so Purge does not block Save. It only logs errors, because
+// having too many old files is no reason to stop serving.
 func (l *Log) Purge() {
 	l.mu.Lock()
 	valid := l.valid
 	l.mu.Unlock()
+
 	if err := l.snapshotter.ReleaseSnapDBs(valid.Index); err != nil {
 		l.lg.Warn("could not remove the databases of older snapshots", "error", err)
 	}
@@ -31,7 +32,7 @@ func (l *Log) Purge() {
 	}
 }
 
-// logPurged logs which files of one kind were removed.
+// logPurged logs the outcome of purging one kind of file.
 func (l *Log) logPurged(dir, suffix string, removed []string, err error) {
 	for _, path := range removed {
 		l.lg.Info("purged an old file", "path", path)
@@ -41,7 +42,7 @@ func (l *Log) logPurged(dir, suffix string, removed []string, err error) {
 	}
 }
 
-// KeepPurged calls Purge now and then every PurgeInterval, until ctx is done.
+// KeepPurged calls Purge immediately and then once every [PurgeInterval], until ctx is done.
 func (l *Log) KeepPurged(ctx context.Context) {
 	ticker := time.NewTicker(PurgeInterval)
 	defer ticker.Stop()
@@ -55,9 +56,9 @@ func (l *Log) KeepPurged(ctx context.Context) {
 	}
 }
 
-// Prepare reserves space for the next segment, unless that was done; a Save that fills the
-// current segment then does not have to wait for it.
+// Prepare reserves disk space for the next segment in advance, so that the Save that fills the current
+// segment does not have to wait for it.
 func (l *Log) Prepare() error { return l.wal.Prepare() }
 
-// KeepPrepared calls Prepare now and after each new segment, until ctx is done.
+// KeepPrepared calls Prepare immediately and again whenever a new segment is started, until ctx is done.
 func (l *Log) KeepPrepared(ctx context.Context) { l.wal.KeepPrepared(ctx) }

@@ -9,13 +9,14 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// Save appends to the log, with one sync for everything, or none if only the commit index has
-// changed.
+// Save appends entries and a HardState to the log, and syncs it as described for [wal.WAL.Save]. If
+// the HardState makes a snapshot valid, Save also allows the older segments to be purged.
 func (l *Log) Save(st raftpb.HardState, entries []raftpb.Entry) error {
 	if !l.saving.CompareAndSwap(false, true) {
 		panic("durable: two saves at the same time: the order of their entries is undefined")
 	}
 	defer l.saving.Store(false)
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err := l.wal.Save(st, entries); err != nil {
@@ -27,8 +28,8 @@ func (l *Log) Save(st raftpb.HardState, entries []raftpb.Entry) error {
 	return l.release()
 }
 
-// SaveSnapshot does both steps of saving a snapshot. A snapshot from the leader comes with a
-// HardState, which is saved AFTER it.
+// SaveSnapshot calls SaveSnapshotFile and then RecordSnapshot. If the snapshot came from the leader,
+// the HardState in the same Ready must be saved afterward.
 func (l *Log) SaveSnapshot(snapshot raftpb.Snapshot) error {
 	file, err := l.SaveSnapshotFile(snapshot)
 	if err != nil {
@@ -37,10 +38,10 @@ func (l *Log) SaveSnapshot(snapshot raftpb.Snapshot) error {
 	return l.RecordSnapshot(file)
 }
 
-// SnapshotFile is a snapshot whose file is on disk, so that the log may name it (D1).
+// A SnapshotFile is proof that a snapshot's file is on disk, so that it can be recorded in the log (D1).
 type SnapshotFile struct{ record walpb.Snapshot }
 
-// SaveSnapshotFile writes the file of a snapshot. Entries can be saved at the same time.
+// SaveSnapshotFile writes a snapshot to its file. It may run concurrently with Save.
 func (l *Log) SaveSnapshotFile(snapshot raftpb.Snapshot) (SnapshotFile, error) {
 	if err := l.snapshotter.SaveSnap(snapshot); err != nil {
 		return SnapshotFile{}, fmt.Errorf("save snapshot %d: %w", snapshot.Metadata.Index, err)
@@ -48,8 +49,8 @@ func (l *Log) SaveSnapshotFile(snapshot raftpb.Snapshot) (SnapshotFile, error) {
 	return SnapshotFile{recordOf(snapshot)}, nil
 }
 
-// RecordSnapshot writes to the log that the snapshot exists, so that a restart may begin with it.
-// If a newer snapshot was recorded in the meantime, this has no effect.
+// RecordSnapshot records a snapshot in the log, so that a restart can begin from it. It is harmless
+// to record a snapshot after a newer one.
 func (l *Log) RecordSnapshot(file SnapshotFile) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -62,9 +63,9 @@ func (l *Log) RecordSnapshot(file SnapshotFile) error {
 	return l.release()
 }
 
-// release releases the segments that the newest snapshot replaces, once it is valid. The
-// HardState that makes it valid is synced: if it was saved before the snapshot's record, by that
-// record; otherwise by wal.Save (invariant 6 there).
+// release unlocks the segments that the newest recorded snapshot replaces, once that snapshot is
+// valid. The HardState that makes it valid is known to be on disk. If it was saved before the snapshot
+// was recorded, it was synced along with the record. Otherwise WAL.Save synced it (WAL invariant 6).
 func (l *Log) release() error {
 	if l.recorded.Index == l.valid.Index || l.commit < l.recorded.Index {
 		return nil
@@ -76,26 +77,26 @@ func (l *Log) release() error {
 	return nil
 }
 
-// A snapshot from the leader comes with a database, which is kept in a file of its own until it is
-// installed; see db.go of package snap. The methods are in the order of their use.
+// The remaining methods handle the database that accompanies a snapshot from the leader, and appear in
+// the order in which they are used. See db.go in package snap for the whole procedure.
 
-// SaveDBFrom saves the database that came with the snapshot of an entry; see snap.SaveDBFrom.
+// SaveDBFrom saves the database for the snapshot at index. See [snap.Snapshotter.SaveDBFrom].
 func (l *Log) SaveDBFrom(r io.Reader, index uint64) (int64, error) {
 	return l.snapshotter.SaveDBFrom(r, index)
 }
 
-// HasDB returns nil if a database came with the snapshot of an entry.
+// HasDB returns nil if a database has been received for the snapshot at index, and an error otherwise.
 func (l *Log) HasDB(index uint64) error {
 	_, err := l.snapshotter.DBFilePath(index)
 	return err
 }
 
-// HoldDB locks that database until it is installed. It MUST be called BEFORE SaveSnapshot,
-// because the purge may remove a database that is not locked.
+// HoldDB locks the database for the snapshot at index until it is installed. It must be called before
+// SaveSnapshot, because Purge may remove a database that is not locked.
 func (l *Log) HoldDB(index uint64) (*snap.HeldDB, error) { return l.snapshotter.HoldDB(index) }
 
-// RecoverDB makes the database of that name match the snapshot that LoadSnapshot returned, and
-// reports whether it was replaced. It MUST be called BEFORE Load, while the database is closed.
+// RecoverDB brings the named database up to the snapshot that LoadSnapshot returned, and reports
+// whether it had to replace the database. It must be called before Load, while the database is closed.
 func (l *Log) RecoverDB(snapshot raftpb.Snapshot, consistentIndex uint64, name string) (bool, error) {
 	return l.snapshotter.RecoverDB(snapshot, consistentIndex, name)
 }

@@ -8,14 +8,14 @@ import (
 	"path/filepath"
 )
 
+// These are the permissions for data directories and files, which only their owner may access.
 const (
-	// PrivateDirMode and PrivateFileMode are the modes of data: only its owner may read it.
 	PrivateDirMode  os.FileMode = 0o700
 	PrivateFileMode os.FileMode = 0o600
 )
 
-// isDirWriteable returns nil if a file can be created in dir, by creating and removing `.touch`.
-// Mode bits alone do not tell.
+// isDirWriteable returns nil if files can be created in dir. The permission bits alone cannot answer
+// that, so it actually creates a file, and removes it again.
 func isDirWriteable(fsys FS, dir string) error {
 	name := filepath.Join(dir, ".touch")
 	f, err := fsys.OpenFile(name, os.O_WRONLY|os.O_CREATE, PrivateFileMode)
@@ -25,12 +25,12 @@ func isDirWriteable(fsys FS, dir string) error {
 	return errors.Join(f.Close(), fsys.Remove(name))
 }
 
-// TouchDirAll makes sure that dir exists, is private and writable, and survives a power failure:
-// the name of each new directory is synced in its parent. Without that a power failure removes
-// the directory with everything in it.
+// TouchDirAll creates dir and any missing parents, and checks that dir is writable. New directories
+// are private. Each one is synced in its parent, because a power failure could otherwise make it
+// disappear along with everything in it.
 func TouchDirAll(dir string) error { return TouchDirAllIn(OS, dir) }
 
-// TouchDirAllIn is TouchDirAll in any file system.
+// TouchDirAllIn is like [TouchDirAll], but uses the given file system.
 func TouchDirAllIn(fsys FS, dir string) error {
 	if err := MakeDirAllIn(fsys, filepath.Clean(dir)); err != nil {
 		return fmt.Errorf("create directory: %w", err)
@@ -38,14 +38,15 @@ func TouchDirAllIn(fsys FS, dir string) error {
 	return isDirWriteable(fsys, dir)
 }
 
-// MakeDirAllIn makes dir, which must be a clean path, with its parents, and syncs the name of
-// each new directory. An existing directory is not changed.
+// MakeDirAllIn creates dir and any missing parents, and syncs each new directory in its parent. It
+// leaves existing directories alone. The path must be clean, in the sense of filepath.Clean.
 func MakeDirAllIn(fsys FS, dir string) error {
 	_, err := fsys.ReadDir(dir)
 	parent := filepath.Dir(dir)
 	if !os.IsNotExist(err) || parent == dir {
 		return err
 	}
+
 	if err := MakeDirAllIn(fsys, parent); err != nil {
 		return err
 	}
@@ -55,17 +56,18 @@ func MakeDirAllIn(fsys FS, dir string) error {
 	return fsys.SyncDir(parent)
 }
 
-// RemoveMatching removes the files in dir whose name match accepts, and logs each. It is for
-// files that a crash has left and that are never read. A missing directory is no error.
+// RemoveMatching removes and logs each file in dir whose name satisfies match. It is meant for cleaning
+// up after a crash. It is not an error if dir does not exist.
 func RemoveMatching(lg *slog.Logger, dir string, match func(name string) bool) error {
 	return RemoveMatchingIn(OS, lg, dir, match)
 }
 
-// RemoveMatchingIn is RemoveMatching in any file system.
+// RemoveMatchingIn is like [RemoveMatching], but uses the given file system.
 func RemoveMatchingIn(fsys FS, lg *slog.Logger, dir string, match func(name string) bool) error {
 	if lg == nil {
 		lg = slog.Default()
 	}
+
 	entries, err := fsys.ReadDir(dir)
 	if os.IsNotExist(err) {
 		return nil
@@ -73,6 +75,7 @@ func RemoveMatchingIn(fsys FS, lg *slog.Logger, dir string, match func(name stri
 	if err != nil {
 		return fmt.Errorf("look for leftover files: %w", err)
 	}
+
 	for _, e := range entries {
 		if e.IsDir() || !match(e.Name()) {
 			continue

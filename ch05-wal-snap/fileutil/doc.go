@@ -1,11 +1,12 @@
-// Package fileutil has the file operations on which the log and the snapshots rely and for which
-// each operating system has other calls.
+// Package fileutil provides portable versions of the file operations that the write-ahead log and the
+// snapshots depend on.
 //
-// A file can be *locked* (only this process uses it), *preallocated* (its blocks are reserved, so
-// that a full disk is noticed early and a sync need not write a new file size), *synced* (its
-// content survives a power failure) and *purged* (removed, because there are enough newer ones).
-// The name of a file is durable only after its directory has been synced: a sync of the file does
-// not write the directory.
+// Locking a file keeps other processes from using it. Preallocating it reserves its disk blocks, so
+// that a full disk is noticed early and a sync does not have to update the file's size. Syncing it
+// makes its contents survive a power failure. That does not cover the file's name, which is durable
+// only once the directory has been synced too. Purging deletes the oldest files of a series.
+//
+// Each operating system has its own calls for these operations:
 //
 //	operation             Linux                macOS               Windows
 //	lock                  OFD lock             flock               LockFileEx
@@ -13,9 +14,9 @@
 //	sync data only        fdatasync            F_FULLFSYNC         FlushFileBuffers
 //	sync a directory      fsync                F_FULLFSYNC         not needed (NTFS journals names)
 //
-// A lock belongs to the open file, not to the process: two handles of one process exclude each
-// other like two processes. The purge relies on this.
+// A lock belongs to the open file rather than to the process, so two handles in one process exclude
+// each other just as two processes do. Purging relies on this to detect files that are still in use.
 //
-// fs.go has the interfaces through which the log uses all this; file.go, dir.go and purge.go have
-// the operations. The other files have the calls of each operating system.
+// The interfaces that callers use are in fs.go, and the operations are in file.go, dir.go and purge.go.
+// The remaining files contain the system calls for each platform.
 package fileutil

@@ -11,8 +11,8 @@ import (
 // that wrap it name the file.
 var ErrLocked = errors.New("file is locked by another process")
 
-// TryLockFile opens a file and takes its exclusive lock, or returns an error that wraps
-// ErrLocked and names the file. It never waits. Close releases the lock.
+// TryLockFile opens a file and locks it exclusively until it is closed. It never waits. If the file is
+// already locked, it returns an error that wraps [ErrLocked] and names the file.
 func TryLockFile(path string, flag int, perm os.FileMode) (*os.File, error) {
 	// An exclusive lock needs a writable handle (fcntl(2)), even if the caller only reads.
 	if flag&(os.O_WRONLY|os.O_RDWR) == 0 {
@@ -29,9 +29,9 @@ func TryLockFile(path string, flag int, perm os.FileMode) (*os.File, error) {
 	return f, nil
 }
 
-// Preallocate reserves the blocks of the first size bytes of a file. The file becomes at least size
-// bytes long and reads as zeros beyond its old end; it is never shortened. If the file system
-// cannot reserve blocks, only the length is set; then a full disk is noticed later.
+// Preallocate reserves disk blocks for the first size bytes of f, and extends the file with zeros if it
+// is shorter than that. If the file system cannot reserve blocks, Preallocate only sets the length, and
+// a full disk is then not noticed until the data is written.
 func Preallocate(f *os.File, size int64) error {
 	if size <= 0 {
 		return nil
@@ -43,7 +43,7 @@ func Preallocate(f *os.File, size int64) error {
 	return reserveAndExtend(f, info.Size(), size)
 }
 
-// extendTo sets the length alone.
+// extendTo grows f from have to want bytes, without reserving any blocks. It never shrinks the file.
 func extendTo(f *os.File, have, want int64) error {
 	if have >= want {
 		return nil
@@ -51,8 +51,8 @@ func extendTo(f *os.File, have, want int64) error {
 	return f.Truncate(want)
 }
 
-// SyncDir makes the names in a directory durable. It MUST follow every creation and rename that
-// has to survive a power failure.
+// SyncDir makes the names in a directory durable. Until it has been called, a power failure may undo
+// the creation, renaming or removal of a file.
 func SyncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {
@@ -60,14 +60,15 @@ func SyncDir(dir string) error {
 	}
 	defer d.Close()
 	if runtime.GOOS == "windows" {
-		return nil // Windows refuses to flush a directory handle, and NTFS journals changes of names itself
+		return nil // Windows cannot flush a directory, but NTFS journals name changes anyway
 	}
 	return d.Sync()
 }
 
-// Mutex is a lock that may be held during a sync. It is a channel because of tests in virtual time
-// (testing/synctest), where a slow sync is a sleep: their clock advances while goroutines wait for
-// channels, but stands still for ever if one of them waits for a sync.Mutex of the sleeper.
+// A Mutex is a lock that may be held during a sync. It is built on a channel for the sake of tests that
+// run in virtual time (testing/synctest), where a slow sync is simulated by sleeping. Their clock
+// advances while goroutines are blocked on channels, but not while one is blocked on a sync.Mutex, so
+// a sleeper that held such a mutex would never wake up.
 type Mutex chan struct{}
 
 // NewMutex returns an unlocked Mutex.

@@ -5,44 +5,53 @@ import (
 	"os"
 )
 
-// FS has the operations of a file system that the log and the snapshots use. OS is the real one;
-// package simdisk has one that simulates power failures. Errors are those of package os, with the
-// path, so os.IsNotExist and errors.Is work.
+// FS is the part of a file system that the log and the snapshots use. [OS] is the real implementation,
+// and package simdisk provides one that simulates power failures. Errors are the same as in package
+// os, so os.IsNotExist and errors.Is work on them.
 //
-// The content of a File survives a power failure after Sync or Datasync; a name (created, removed
-// or renamed) after SyncDir of its directory.
+// A file's contents survive a power failure only after Sync or Datasync. Its creation, renaming or
+// removal survives only after SyncDir has been called for its directory.
 type FS interface {
-	// OpenFile opens or, with os.O_CREATE, makes a file, as os.OpenFile does.
+	// OpenFile is like os.OpenFile.
 	OpenFile(path string, flag int, perm os.FileMode) (File, error)
-	// TryLockFile also takes the file's lock, until Close. It never waits: if another handle has
-	// the lock, the error wraps ErrLocked.
+
+	// TryLockFile is like OpenFile, but also locks the file until it is closed. It never waits. If
+	// another handle holds the lock, the error wraps ErrLocked.
 	TryLockFile(path string, flag int, perm os.FileMode) (File, error)
-	// ReadDir lists a directory, sorted by name.
+
+	// ReadDir returns the entries of a directory, sorted by name.
 	ReadDir(dir string) ([]os.DirEntry, error)
-	// MkdirAll makes a private directory, with its parents.
+
+	// MkdirAll creates a directory and any missing parents, with PrivateDirMode.
 	MkdirAll(dir string) error
-	// Rename renames a file or a directory within its directory, atomically.
+
+	// Rename atomically renames a file or directory. Both paths must have the same parent.
 	Rename(from, to string) error
+
+	// Remove is like os.Remove.
 	Remove(path string) error
+
+	// RemoveAll is like os.RemoveAll.
 	RemoveAll(path string) error
+
 	// SyncDir makes the names in a directory durable.
 	SyncDir(dir string) error
 }
 
-// File is an open file of an FS.
+// A File is an open file in an [FS].
 type File interface {
 	io.ReaderAt
 	io.WriterAt
 	io.Closer
 	Size() (bytes int64, err error)
-	// Preallocate reserves space and makes the file at least this long; see the function.
+	// Preallocate reserves space and extends the file, like the package-level Preallocate.
 	Preallocate(bytes int64) error
 	Truncate(bytes int64) error
-	Sync() error     // content, length and times
-	Datasync() error // content, and the length if it is needed to read the content
+	Sync() error     // makes the contents and all metadata durable
+	Datasync() error // like Sync, but skips metadata that is not needed to read the contents
 }
 
-// OS is the file system of this machine.
+// OS is the operating system's file system.
 var OS FS = osFS{}
 
 type osFS struct{}
@@ -83,7 +92,7 @@ func (f osFile) Size() (int64, error) {
 func (f osFile) Preallocate(bytes int64) error { return Preallocate(f.File, bytes) }
 func (f osFile) Datasync() error               { return Fdatasync(f.File) }
 
-// ReadFile returns the whole content of a file.
+// ReadFile returns the entire contents of a file.
 func ReadFile(fsys FS, path string) ([]byte, error) {
 	f, err := fsys.OpenFile(path, os.O_RDONLY, 0)
 	if err != nil {

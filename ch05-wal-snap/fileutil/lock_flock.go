@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// flock takes a BSD lock, which belongs to the open file as an OFD lock does.
+// flock takes a BSD lock. Like a Linux OFD lock, it belongs to the open file rather than the process.
 func flock(f *os.File) error {
 	for {
 		err := unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)

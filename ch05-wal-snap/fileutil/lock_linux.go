@@ -7,14 +7,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// wholeFile is the range that etcd locks: from the first byte to the end, wherever that will be.
+// wholeFile describes a write lock on the entire file, however much it grows. It is the same range that
+// etcd locks.
 func wholeFile() unix.Flock_t {
 	return unix.Flock_t{Type: unix.F_WRLCK, Whence: int16(io.SeekStart), Start: 0, Len: 0}
 }
 
-// lock takes an open file description lock (fcntl(2), F_OFD_SETLK) on the same range as etcd, so
-// that the two programs exclude each other. flock(2) would not: on a local file system the two
-// kinds of lock are independent.
+// lock takes an open file description (OFD) lock, as etcd does, so that the two programs exclude each
+// other. A lock taken with flock(2) would not achieve that, because on a local file system the two
+// kinds of lock are independent. See F_OFD_SETLK in fcntl(2).
 func lock(f *os.File) error {
 	for {
 		l := wholeFile()
@@ -22,7 +23,7 @@ func lock(f *os.File) error {
 		switch err {
 		case unix.EINTR:
 			continue
-		case unix.EINVAL: // a kernel before 3.15 has no OFD locks
+		case unix.EINVAL: // kernels before 3.15 do not support OFD locks
 			return flock(f)
 		case unix.EAGAIN, unix.EACCES:
 			return ErrLocked

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// lock takes a byte-range lock over the whole file. Windows locks are mandatory: another
-// handle can then neither read nor write the file.
+// lock takes a byte-range lock on the whole file. Windows locks are mandatory, so other handles can
+// then neither read nor write the file.
 func lock(f *os.File) error {
 	const flags = windows.LOCKFILE_EXCLUSIVE_LOCK | windows.LOCKFILE_FAIL_IMMEDIATELY
 	err := windows.LockFileEx(windows.Handle(f.Fd()), flags, 0, math.MaxUint32, math.MaxUint32, new(windows.Overlapped))

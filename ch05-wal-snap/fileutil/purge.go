@@ -9,16 +9,18 @@ import (
 	"strings"
 )
 
-// PurgeOnce removes the oldest files of dir that end in suffix until keep of them are left, and
-// returns what it removed. Names MUST sort by age, as those of segments and snapshots do.
+// PurgeOnce removes the oldest files in dir whose names end in suffix, until only keep of them are
+// left, and returns the paths that it removed. The names must sort from oldest to newest, as those of
+// segments and snapshots do.
 //
-// It stops at the first locked file: that file is still in use, and removing later ones would
-// leave a gap in the log.
+// It stops at the first locked file. That file is still in use, and removing later ones would leave a
+// gap in the log.
 func PurgeOnce(fsys FS, dir, suffix string, keep uint) (removed []string, err error) {
 	names, err := namesEndingIn(fsys, dir, suffix)
 	if err != nil {
 		return nil, err
 	}
+
 	for len(names) > int(keep) {
 		path := filepath.Join(dir, names[0])
 		err := RemoveUnlocked(fsys, path)
@@ -48,13 +50,13 @@ func namesEndingIn(fsys FS, dir, suffix string) ([]string, error) {
 	return names, nil
 }
 
-// changeWhileOpen says whether an open file can be removed or renamed.
+// changeWhileOpen reports whether this system allows an open file to be removed or renamed.
 const changeWhileOpen = runtime.GOOS != "windows"
 
-// RemoveUnlocked removes a file unless its lock is held; then the error wraps ErrLocked.
+// RemoveUnlocked removes a file, unless it is locked, in which case the error wraps [ErrLocked].
 //
-// It holds the lock until the file is removed. On Windows an open file cannot be removed, so the
-// lock is released first; if another process opens the file in between, the removal fails.
+// It holds the lock itself while it removes the file. Windows cannot remove an open file, so there it
+// releases the lock first, and the removal fails if another process opens the file in between.
 func RemoveUnlocked(fsys FS, path string) error {
 	f, err := fsys.TryLockFile(path, os.O_WRONLY, PrivateFileMode)
 	if err != nil {
@@ -68,9 +70,9 @@ func RemoveUnlocked(fsys FS, path string) error {
 	return fsys.Remove(path)
 }
 
-// RenameLocked renames the file from, whose lock f holds, to the name to, replaces a file of that
-// name, and closes f. The lock is held until the file is renamed, except on Windows, where an
-// open file cannot be renamed. The new name is durable after SyncDir.
+// RenameLocked renames a locked file, replacing any file that has the new name, and closes f, the handle
+// that holds the lock. The lock is held during the rename, except on Windows, which cannot rename an
+// open file. The caller must call SyncDir to make the new name durable.
 func RenameLocked(fsys FS, f File, from, to string) error {
 	if changeWhileOpen {
 		defer f.Close()

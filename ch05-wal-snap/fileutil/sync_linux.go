@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Fdatasync writes a file's content, and only the metadata that is needed to read it (the length,
-// not the times). For a preallocated file this saves a journal entry.
+// Fdatasync syncs a file's contents, along with only the metadata that is needed to read them, such as
+// the length but not the timestamps. For a preallocated file, this avoids a write to the journal.
 func Fdatasync(f *os.File) error {
 	for {
 		err := unix.Fdatasync(int(f.Fd()))

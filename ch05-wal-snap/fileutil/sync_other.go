@@ -4,6 +4,6 @@ package fileutil
 
 import "os"
 
-// Fdatasync is a full sync where the system has no cheaper call. On macOS os.File.Sync uses
-// F_FULLFSYNC, the only call there that also empties the drive's own cache.
+// Fdatasync performs a full sync, because this system has no cheaper call that is safe. On macOS,
+// os.File.Sync uses F_FULLFSYNC, which is the only call there that also flushes the drive's own cache.
 func Fdatasync(f *os.File) error { return f.Sync() }

@@ -15,44 +15,48 @@ import (
 	"insideetcd/ch05-wal-snap/fileutil"
 )
 
-// If a leader's log no longer has the entries that a follower needs, the leader sends two things:
-// the .snap, and the database as of that entry. The database is saved to a file of its own, because
-// it arrives first and is used last:
+// When a leader's log no longer has the entries that a follower needs, the leader sends a Raft
+// snapshot together with a copy of its database as of that snapshot. The database arrives first but
+// is used last, so it waits in a file of its own. The follower goes through these steps:
 //
-//	SaveDBFrom      INDEX.snap.db, whole and synced       a peer's HTTP handler
-//	HoldDB          raft has the snapshot; the file is in use
-//	SaveSnap        TERM-INDEX.snap
-//	wal             snapshot record, HardState            a restart begins here from now on
-//	  Install       INDEX.snap.db becomes db              the apply loop
-//	ReleaseSnapDBs  removes older files                   after each snapshot
+//  1. The peer HTTP handler calls SaveDBFrom, which writes and syncs INDEX.snap.db.
+//  2. Once Raft has accepted the snapshot, HoldDB locks that file.
+//  3. SaveSnap writes TERM-INDEX.snap.
+//  4. The snapshot record and the HardState are written to the log. From now on, a restart begins
+//     at this snapshot.
+//  5. The apply loop calls Install, which renames INDEX.snap.db to db.
+//  6. ReleaseSnapDBs later removes any older databases that were never installed.
 //
-// Invariants
+// Invariants:
 //
 //	D1  A file whose name ends in .snap.db is complete and synced.
-//	D2  From when the log names a snapshot until its database is installed, the file exists:
-//	    a restart at any moment finds either the old db with the file, or the new db.
-//	D3  A file that is in use is locked, and a locked file is never removed, neither for a
-//	    newer snapshot nor by the purge.
+//	D2  The file exists from the time the log records its snapshot until it is installed. A restart
+//	    therefore always finds either the new db, or the old db together with this file.
+//	D3  A file that is in use is locked, and a locked file is never removed.
 
 const (
 	dbSuffix  = ".snap.db"
-	copyBytes = 256 * 1024 // copied at a time
+	copyBytes = 256 * 1024 // size of the buffer for receiving a database
 )
 
 var (
-	// ErrNoDBSnapshot: no database was received for that entry, or it is already installed.
+	// ErrNoDBSnapshot means that no database was received for a snapshot, or that it has already
+	// been installed.
 	ErrNoDBSnapshot = errors.New("snap: no database was received with this snapshot")
-	// ErrEmptyDB: the stream of a database ended before its first byte.
+
+	// ErrEmptyDB means that the stream of a database ended before its first byte.
 	ErrEmptyDB = errors.New("snap: a database of 0 bytes")
 )
 
-// DBFileName returns the name of the database that was received with the snapshot of an entry.
+// DBFileName returns the file name for the database that accompanies the snapshot at index.
 func DBFileName(index uint64) string { return fmt.Sprintf("%016x%s", index, dbSuffix) }
 
-// SaveDBFrom saves the database that r yields until io.EOF, and returns its length in bytes. When
-// it returns nil, the file survives a power failure; raft MUST get the snapshot only AFTER that.
-// An existing database of the same entry is kept. If r returns any error but io.EOF, no file is
-// left; so r must not report a broken connection as io.EOF.
+// SaveDBFrom reads a database from r and saves it for the snapshot at index. It returns the number
+// of bytes read. The snapshot must not be passed to Raft until SaveDBFrom has succeeded, which means
+// that the file is on disk. If there is already a database for this index, that one is kept.
+//
+// If r fails with any error other than io.EOF, no file is left behind. It is therefore essential that
+// r does not report a broken connection as io.EOF.
 func (s *Snapshotter) SaveDBFrom(r io.Reader, index uint64) (n int64, err error) {
 	begun := time.Now()
 	name := DBFileName(index)
@@ -60,6 +64,7 @@ func (s *Snapshotter) SaveDBFrom(r io.Reader, index uint64) (n int64, err error)
 	if err != nil {
 		return n, fmt.Errorf("snap: save %s: %w", filepath.Join(s.dir, name), err)
 	}
+
 	took := time.Since(begun)
 	dbSaveSeconds.Observe(took.Seconds())
 	s.lg.Info("saved a database received from a peer", "path", filepath.Join(s.dir, name), "bytes", n, "took", took)
@@ -78,7 +83,8 @@ func (s *Snapshotter) receive(r io.Reader, name string) (n int64, err error) {
 	return n, err
 }
 
-// tempName returns a new name for each stream, even for two streams of one index.
+// tempName returns a temporary path that is unique even if the same database arrives twice
+// concurrently.
 func (s *Snapshotter) tempName(name string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -101,7 +107,7 @@ func (s *Snapshotter) writeFrom(r io.Reader, path string) (n int64, err error) {
 	return n, errors.Join(err, f.Close())
 }
 
-// publish renames the finished file, so that it can be found. An existing database is kept.
+// publish gives the finished file tmp its final name. If that name already exists, it discards tmp.
 func (s *Snapshotter) publish(tmp, name string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -109,9 +115,11 @@ func (s *Snapshotter) publish(tmp, name string) error {
 	if err != nil {
 		return err
 	}
+
 	if exists {
 		return s.fs.Remove(tmp)
 	}
+
 	if err := s.fs.Rename(tmp, filepath.Join(s.dir, name)); err != nil {
 		return err
 	}
@@ -123,8 +131,8 @@ func (s *Snapshotter) has(name string) (bool, error) {
 	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() == name && !e.IsDir() }), err
 }
 
-// DBFilePath returns the path of the database that was received with the snapshot of an entry; if
-// there is none, the error wraps ErrNoDBSnapshot. Call HoldDB to use the file.
+// DBFilePath returns the path of the database that was received for the snapshot at index. If there
+// is none, the error wraps [ErrNoDBSnapshot]. To keep the file from being removed, use HoldDB instead.
 func (s *Snapshotter) DBFilePath(index uint64) (string, error) {
 	path := filepath.Join(s.dir, DBFileName(index))
 	exists, err := s.has(DBFileName(index))
@@ -137,24 +145,25 @@ func (s *Snapshotter) DBFilePath(index uint64) (string, error) {
 	return path, nil
 }
 
-// HeldDB is a received database that is in use: its file is not removed until it is installed or
-// closed (D3).
+// A HeldDB is a received database that is protected from removal until it is installed or closed (D3).
 type HeldDB struct {
 	s    *Snapshotter
 	path string
-	file fileutil.File // locked; nil after Install or Close
+	file fileutil.File // holds the lock; nil after Install or Close
 }
 
-// HoldDB locks the database that was received with the snapshot of an entry. It MUST be called
-// BEFORE the log names that snapshot, or the purge could remove the file (D2). So the loop that
-// saves snapshots calls it, not the apply loop, which may be far behind.
+// HoldDB locks the database that was received for the snapshot at index. It must be called before the
+// log records that snapshot, or a purge could remove a file that a restart needs (D2). It is therefore
+// called by the loop that saves snapshots rather than by the apply loop, which may be far behind.
 func (s *Snapshotter) HoldDB(index uint64) (*HeldDB, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	path, err := s.DBFilePath(index)
 	if err != nil {
 		return nil, err
 	}
+
 	f, err := s.fs.TryLockFile(path, os.O_RDWR, 0)
 	if errors.Is(err, os.ErrNotExist) {
 		err = fmt.Errorf("%w: %s", ErrNoDBSnapshot, path)
@@ -162,7 +171,8 @@ func (s *Snapshotter) HoldDB(index uint64) (*HeldDB, error) {
 	if err != nil {
 		return nil, fmt.Errorf("snap: hold: %w", err)
 	}
-	// The purge may have removed it before it was locked.
+
+	// A purge may have removed the file after we opened it but before we got the lock.
 	if _, err := s.DBFilePath(index); err != nil {
 		f.Close()
 		return nil, err
@@ -173,12 +183,13 @@ func (s *Snapshotter) HoldDB(index uint64) (*HeldDB, error) {
 // Path returns the path of the file.
 func (d *HeldDB) Path() string { return d.path }
 
-// Install replaces the database of that name in the same directory. No process may have the old
-// one open (Windows), or write to it (other systems). When Install returns nil, the change
-// survives a power failure. The file is unlocked in any case.
+// Install renames the held database to name, in the same directory, replacing the old database. No
+// process may be writing to the old one or, on Windows, have it open at all. If Install succeeds, the
+// change survives a power failure. The lock is released whether it succeeds or not.
 func (d *HeldDB) Install(name string) error {
 	d.s.mu.Lock()
 	defer d.s.mu.Unlock()
+
 	path := filepath.Join(d.s.dir, name)
 	err := fileutil.RenameLocked(d.s.fs, d.file, d.path, path)
 	d.file = nil
@@ -188,11 +199,12 @@ func (d *HeldDB) Install(name string) error {
 	if err != nil {
 		return fmt.Errorf("snap: install %s as %s: %w", d.path, path, err)
 	}
+
 	d.s.lg.Info("installed the database of a snapshot", "path", path, "from", d.path)
 	return nil
 }
 
-// Close unlocks the file, so that it can be removed. After Install, and for nil, it does nothing.
+// Close unlocks the file, so that it can be removed. It does nothing if d is nil or has been installed.
 func (d *HeldDB) Close() error {
 	if d == nil || d.file == nil {
 		return nil
@@ -205,8 +217,8 @@ func (d *HeldDB) Close() error {
 	return nil
 }
 
-// ReleaseSnapDBs removes the received databases that are older than the valid snapshot with this
-// index: a restart does not need them. Databases that are in use stay (D3).
+// ReleaseSnapDBs removes the received databases that are older than the valid snapshot at index, since
+// no restart will need them. It skips those that are currently held (D3).
 func (s *Snapshotter) ReleaseSnapDBs(index uint64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -214,11 +226,13 @@ func (s *Snapshotter) ReleaseSnapDBs(index uint64) error {
 	if err != nil {
 		return fmt.Errorf("snap: %w", err)
 	}
+
 	for _, e := range entries {
 		dbIndex, ok := parseDBName(e.Name())
 		if !ok || e.IsDir() || dbIndex >= index {
 			continue
 		}
+
 		path := filepath.Join(s.dir, e.Name())
 		err := fileutil.RemoveUnlocked(s.fs, path)
 		if errors.Is(err, fileutil.ErrLocked) {
@@ -242,11 +256,13 @@ func parseDBName(name string) (index uint64, ok bool) {
 	return index, err == nil && DBFileName(index) == name
 }
 
-// RecoverDB makes the database of that name match the snapshot from which a member starts, and
-// reports whether it was replaced. consistentIndex is the index of the last entry in the
-// database. If it is below the snapshot, the member stopped after the log named a snapshot from
-// the leader and before its database was installed; that database still exists (D2). RecoverDB
-// MUST be called BEFORE the database is opened.
+// RecoverDB makes sure that the database with the given name is at least as new as the snapshot that
+// the member is starting from, and reports whether it had to replace the database. It must be called
+// while the database is closed.
+//
+// The consistentIndex is the last entry that the database contains. If that is below the snapshot's
+// index, the member crashed after recording a snapshot from the leader but before installing the
+// database that came with it. That database still exists (D2), so RecoverDB installs it now.
 func (s *Snapshotter) RecoverDB(
 	snapshot raftpb.Snapshot, consistentIndex uint64, name string,
 ) (replaced bool, err error) {
@@ -267,42 +283,41 @@ func (s *Snapshotter) RecoverDB(
 	return true, nil
 }
 
-// RemoveLeftovers removes unfinished files that a crash has left. It MUST be called at the start,
-// BEFORE the first SaveSnap or SaveDBFrom: it would also remove files that are being written.
+// RemoveLeftovers removes the unfinished files left by a crash. It must be called at startup, before
+// the first SaveSnap or SaveDBFrom, because it would also remove files that are still being written.
 func (s *Snapshotter) RemoveLeftovers() error {
 	isTemporary := func(name string) bool { return strings.HasPrefix(name, TempPrefix) }
 	return fileutil.RemoveMatchingIn(s.fs, s.lg, s.dir, isTemporary)
 }
 
-// ErrStreamLength: a database had another number of bytes than announced.
+// ErrStreamLength means that a database wrote more or fewer bytes than its Size method announced.
 var ErrStreamLength = errors.New("snap: the length of the database differs from the announced length")
 
-// Database is a consistent copy of a database: a read transaction of the backend (ch06) that can
-// write all of it. Close ends the transaction. While it is open the database file cannot reuse
-// pages and grows, so it MUST be closed soon after the last byte.
+// A Database is a consistent view of a database that can write itself out, such as a snapshot of the
+// backend in chapter 6. It should be closed promptly after the last byte, because as long as it is
+// open the database file cannot reuse its pages, and keeps growing.
 type Database interface {
 	io.WriterTo
-	Size() int64 // bytes that WriteTo will write
+	Size() int64 // number of bytes that WriteTo will write
 	Close() error
 }
 
-// DBStream is a database that is being sent to a peer. It makes an io.Reader, as the body of an
-// HTTP request needs it, from a database that writes itself (WriteTo). Its length is known in
-// advance, so the receiver can tell whether it has everything.
+// A DBStream turns a [Database] into an io.Reader, so that it can be sent to a peer as the body of an
+// HTTP request. Its length is known in advance, so the receiver can tell whether it got everything.
 //
-// Invariants
+// Invariants:
 //
-//	T1  Read returns io.EOF only after exactly Size bytes. Every other end is an error.
-//	T2  The database is closed exactly once, when the copy has ended for any reason.
+//	T1  Read returns io.EOF only if the database wrote exactly Size bytes.
+//	T2  The database is closed exactly once, when copying stops for any reason.
 type DBStream struct {
 	size int64
 	pipe *io.PipeReader
-	done chan struct{} // closed when the database is
-	err  error         // of closing the database; valid after done is closed
+	done chan struct{} // closed once the database has been closed
+	err  error         // result of closing the database, valid once done is closed
 }
 
-// NewDBStream begins to copy db, which the stream closes. Close MUST be called, even after
-// io.EOF.
+// NewDBStream starts copying db, and takes over the responsibility for closing it. The caller must
+// close the stream, even after reading it to the end.
 func NewDBStream(db Database) *DBStream {
 	r, w := io.Pipe()
 	s := &DBStream{size: db.Size(), pipe: r, done: make(chan struct{})}
@@ -317,7 +332,7 @@ func (s *DBStream) copy(db Database, w *io.PipeWriter) {
 		err = fmt.Errorf("%w: %d bytes, not %d", ErrStreamLength, n, s.size)
 	}
 	s.err = db.Close()
-	w.CloseWithError(err) // nil is io.EOF
+	w.CloseWithError(err) // if err is nil, the reader gets io.EOF
 }
 
 // Size returns the length of the whole database in bytes.
@@ -326,7 +341,7 @@ func (s *DBStream) Size() int64 { return s.size }
 // Read implements io.Reader.
 func (s *DBStream) Read(b []byte) (int, error) { return s.pipe.Read(b) }
 
-// Close ends the copy and returns after the database is closed.
+// Close stops the copying, and waits until the database has been closed.
 func (s *DBStream) Close() error {
 	s.pipe.Close()
 	<-s.done

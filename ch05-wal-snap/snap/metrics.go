@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// diskBuckets go from 1 ms to 8 s, as in etcd, so that dashboards made for it fit.
+// diskBuckets range from 1 ms to 8 s. They match etcd's, so that existing dashboards work.
 var diskBuckets = prometheus.ExponentialBuckets(0.001, 2, 14)
 
 var (
@@ -38,7 +38,7 @@ var (
 	})
 )
 
-// timed runs f and observes how long it took if it succeeded.
+// timed calls f and, if it succeeds, records its duration in h.
 func timed(h prometheus.Observer, f func() error) error {
 	start := time.Now()
 	if err := f(); err != nil {

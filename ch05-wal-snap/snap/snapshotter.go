@@ -17,40 +17,39 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// ErrNoSnapshot: the directory has no snapshot that can be used. A member then starts from the
-// beginning of its log.
+// ErrNoSnapshot means that the directory has no usable snapshot, in which case a member starts from
+// the beginning of its log.
 var ErrNoSnapshot = errors.New("snap: no available snapshot")
 
 const (
 	snapSuffix   = ".snap"
 	brokenSuffix = ".broken"
 
-	// TempPrefix begins the name of a file that is still being written. Such a file that exists
-	// at the start is left from a crash; it is never read.
+	// TempPrefix is the name prefix of files that are still being written. Any such file found at
+	// startup was left by a crash, and is never read.
 	TempPrefix = "tmp"
 )
 
-// Snapshotter saves and loads the snapshot files of one directory. The databases that peers send
-// with snapshots are in db.go.
+// A Snapshotter saves and loads the snapshot files in one directory. It also manages the databases
+// that arrive with snapshots from the leader (see db.go).
 //
-// Invariants
-//
+// Invariants:
 //  1. A file whose name ends in .snap is complete and synced.
-//  2. What Load returns has passed its checksum. A file that has not is renamed, so that it is
-//     not read again, and kept for examination.
+//  2. Load returns only snapshots that pass their checksum. A file that fails is renamed, so that it
+//     is not read again but can still be examined.
 type Snapshotter struct {
 	lg  *slog.Logger
 	dir string
 	fs  fileutil.FS
 
 	mu       fileutil.Mutex // held while a .snap.db file is created or removed
-	received uint64         // databases so far; gives each a temporary name of its own
+	received uint64         // number of databases received, used to make temporary names unique
 }
 
 // New returns a Snapshotter for dir, which must exist before the first SaveSnap.
 func New(lg *slog.Logger, dir string) *Snapshotter { return NewOn(fileutil.OS, lg, dir) }
 
-// NewOn is New on another file system.
+// NewOn is like [New], but uses the given file system.
 func NewOn(fsys fileutil.FS, lg *slog.Logger, dir string) *Snapshotter {
 	if lg == nil {
 		lg = slog.Default()
@@ -58,17 +57,18 @@ func NewOn(fsys fileutil.FS, lg *slog.Logger, dir string) *Snapshotter {
 	return &Snapshotter{mu: fileutil.NewMutex(), lg: lg, dir: dir, fs: fsys}
 }
 
-// FileName returns the name of the snapshot file of an entry.
+// FileName returns the file name for the snapshot with the given term and index.
 func FileName(term, index uint64) string {
 	return fmt.Sprintf("%016x-%016x%s", term, index, snapSuffix)
 }
 
-// SaveSnap writes a snapshot file; when it returns nil, the file survives a power failure. An
-// empty snapshot (index 0) is not saved. wal.SaveSnapshot MUST be called AFTER it.
+// SaveSnap writes a snapshot file and makes it durable. It does nothing for an empty snapshot, whose
+// index is 0. The caller should then record the snapshot in the log, with WAL.SaveSnapshot.
 func (s *Snapshotter) SaveSnap(snapshot raftpb.Snapshot) error {
 	if snapshot.Metadata.Index == 0 {
 		return nil
 	}
+
 	name := FileName(snapshot.Metadata.Term, snapshot.Metadata.Index)
 	err := timed(saveSeconds, func() error {
 		var b []byte
@@ -84,7 +84,7 @@ func (s *Snapshotter) SaveSnap(snapshot raftpb.Snapshot) error {
 	return nil
 }
 
-// write creates a complete file, or none.
+// write creates the named file atomically, so that it is either complete or absent.
 func (s *Snapshotter) write(name string, b []byte) error {
 	tmp := filepath.Join(s.dir, TempPrefix+"."+name+".part")
 	err := s.writeSynced(tmp, b)
@@ -115,11 +115,13 @@ func (s *Snapshotter) Load() (*raftpb.Snapshot, error) {
 	return s.loadMatching(func(raftpb.SnapshotMetadata) bool { return true })
 }
 
-// LoadNewestAvailable returns the newest snapshot that can be read and that the log names, or
-// ErrNoSnapshot. walSnaps is the result of wal.ValidSnapshotEntries.
+// LoadNewestAvailable is like Load, but considers only the snapshots in walSnaps, which should be the
+// result of wal.ValidSnapshotEntries.
 func (s *Snapshotter) LoadNewestAvailable(walSnaps []walpb.Snapshot) (*raftpb.Snapshot, error) {
 	return s.loadMatching(func(m raftpb.SnapshotMetadata) bool {
-		return slices.ContainsFunc(walSnaps, func(w walpb.Snapshot) bool { return w.Index == m.Index && w.Term == m.Term })
+		return slices.ContainsFunc(walSnaps, func(w walpb.Snapshot) bool {
+			return w.Index == m.Index && w.Term == m.Term
+		})
 	})
 }
 
@@ -128,6 +130,7 @@ func (s *Snapshotter) loadMatching(wanted func(raftpb.SnapshotMetadata) bool) (*
 	if err != nil {
 		return nil, err
 	}
+
 	for _, name := range slices.Backward(names) {
 		snapshot, err := s.loadSnap(name)
 		if err != nil {
@@ -140,7 +143,7 @@ func (s *Snapshotter) loadMatching(wanted func(raftpb.SnapshotMetadata) bool) (*
 	return nil, ErrNoSnapshot
 }
 
-// snapNames lists the snapshot files from old to new.
+// snapNames returns the names of the snapshot files, oldest first.
 func (s *Snapshotter) snapNames() ([]string, error) {
 	entries, err := s.fs.ReadDir(s.dir) // sorted by name
 	if err != nil {
@@ -155,8 +158,8 @@ func (s *Snapshotter) snapNames() ([]string, error) {
 	return names, nil
 }
 
-// loadSnap returns nil for a damaged file, and renames it. If the disk returns an error, the file is
-// not renamed.
+// loadSnap reads one snapshot file. If the file is corrupt, loadSnap renames it and returns nil with
+// no error. If it cannot be read at all, the problem may be temporary, so the file is left alone.
 func (s *Snapshotter) loadSnap(name string) (*raftpb.Snapshot, error) {
 	path := filepath.Join(s.dir, name)
 	b, err := fileutil.ReadFile(s.fs, path)
@@ -167,15 +170,17 @@ func (s *Snapshotter) loadSnap(name string) (*raftpb.Snapshot, error) {
 	if reason == nil {
 		return snapshot, nil
 	}
-	s.lg.Warn("a snapshot file cannot be read and is set aside", "path", path, "reason", reason, "as", path+brokenSuffix)
+
+	s.lg.Warn("a snapshot file cannot be read and is set aside",
+		"path", path, "reason", reason, "as", path+brokenSuffix)
 	if err := s.fs.Rename(path, path+brokenSuffix); err != nil {
 		return nil, fmt.Errorf("snap: set a broken file aside: %w", err)
 	}
 	return nil, nil
 }
 
-// Purge removes the oldest snapshot files until keep are left. It never removes the file of the
-// valid snapshot, from which a restart begins, or a newer one.
+// Purge removes the oldest snapshot files until only keep are left, and returns their paths. It never
+// removes valid, which is the snapshot that a restart would use, or any newer snapshot.
 func (s *Snapshotter) Purge(valid walpb.Snapshot, keep uint) (removed []string, err error) {
 	names, err := s.snapNames()
 	if err != nil {
@@ -185,7 +190,7 @@ func (s *Snapshotter) Purge(valid walpb.Snapshot, keep uint) (removed []string, 
 	return fileutil.PurgeOnce(s.fs, s.dir, snapSuffix, max(keep, uint(len(names)-older)))
 }
 
-// Read returns the snapshot of one file. It changes nothing.
+// Read returns the snapshot in the file at path. Unlike Load, it does not rename a corrupt file.
 func Read(path string) (*raftpb.Snapshot, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
@@ -199,20 +204,21 @@ func Read(path string) (*raftpb.Snapshot, error) {
 }
 
 var (
-	// ErrEmptySnapshot: the file, or the snapshot in it, is empty.
+	// ErrEmptySnapshot means that a snapshot file is empty, or contains no snapshot.
 	ErrEmptySnapshot = errors.New("snap: empty snapshot")
-	// ErrCRCMismatch: the file is not what was written.
+
+	// ErrCRCMismatch means that a snapshot file has changed since it was written.
 	ErrCRCMismatch = errors.New("snap: crc mismatch")
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// unknownField is a field that every reader skips.
+// unknownField is an encoded protobuf field that is not part of a snapshot, so decoders skip it.
 var unknownField = wire.AppendVarint(nil, 15, 0)
 
-// encode returns the bytes of a snapshot file. 3.4 reads a checksum of 0 as a missing one and
-// refuses the file. One snapshot in 2^32 has this checksum; it gets an additional field, which
-// changes it.
+// encode returns the contents of a snapshot file. etcd 3.4 mistakes a checksum of 0 for a missing one,
+// and rejects the file. One snapshot in 2^32 really has that checksum, so in that case encode adds a
+// meaningless field to change it.
 func encode(s raftpb.Snapshot) []byte {
 	data := s.AppendTo(make([]byte, 0, s.Size()))
 	crc := crc32.Checksum(data, castagnoli)
@@ -224,8 +230,9 @@ func encode(s raftpb.Snapshot) []byte {
 	return outer.AppendTo(make([]byte, 0, outer.Size()))
 }
 
-// decode reads the bytes of a snapshot file. A checksum of 0 is valid here: a file of zeros has
-// no data, and if a file has lost its checksum, the checksum of its data is not 0.
+// decode parses and verifies the contents of a snapshot file. Unlike etcd 3.4, it needs no special
+// case for a checksum of 0. A zeroed file is rejected anyway, and a file that has lost only its
+// checksum fails the comparison.
 func decode(b []byte) (*raftpb.Snapshot, error) {
 	if len(b) == 0 {
 		return nil, ErrEmptySnapshot
@@ -234,12 +241,14 @@ func decode(b []byte) (*raftpb.Snapshot, error) {
 	if err := outer.Unmarshal(b); err != nil {
 		return nil, fmt.Errorf("snap: %w", err)
 	}
+
 	if len(outer.Data) == 0 {
 		return nil, ErrEmptySnapshot
 	}
 	if crc := crc32.Checksum(outer.Data, castagnoli); crc != outer.Crc {
 		return nil, fmt.Errorf("%w: the file has checksum %08x, but its data gives %08x", ErrCRCMismatch, outer.Crc, crc)
 	}
+
 	var s raftpb.Snapshot
 	if err := s.Unmarshal(outer.Data); err != nil {
 		return nil, fmt.Errorf("snap: %w", err)

@@ -13,22 +13,24 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// Create creates a log in dir (book §5.1.1) and opens it for appending. metadata says to which
-// member the log belongs; ReadAll returns it. If dir already has a log, the error is os.ErrExist.
+// Create creates a log in dir and opens it for appending (book §5.1.1). The metadata identifies the
+// log's owner, and is returned by [WAL.ReadAll]. If dir already contains a log, the error wraps
+// [os.ErrExist]. If lg is nil, the default logger is used.
 //
-// The log is complete or does not exist: it is built under a temporary name (staging), and
-// renamed after it was synced. The next Create removes what a crash has left.
+// Creation is atomic: the log is built under a temporary name, and renamed only after it has been
+// synced. If a crash interrupts this, the next Create removes the leftovers.
 func Create(lg *slog.Logger, dir string, metadata []byte) (*WAL, error) {
 	return Config{Logger: lg}.Create(dir, metadata)
 }
 
-// Create is the function Create on the file system of c.
+// Create is like the package-level [Create], but uses the settings in c.
 func (c Config) Create(dir string, metadata []byte) (*WAL, error) {
 	c = c.withDefaults()
 	dir = filepath.Clean(dir)
 	if c.Exist(dir) {
 		return nil, fmt.Errorf("wal: create %s: %w", dir, os.ErrExist)
 	}
+
 	w := &WAL{lg: c.Logger, disk: c.FS, dir: dir, segmentBytes: c.SegmentBytes, metadata: metadata}
 	stage, err := w.chooseStaging()
 	if err != nil {
@@ -41,6 +43,7 @@ func (c Config) Create(dir string, metadata []byte) (*WAL, error) {
 	if err := w.publish(stage); err != nil {
 		return nil, fmt.Errorf("wal: create %s: %w", dir, err)
 	}
+
 	if err := w.openFirst(first); err != nil {
 		broken := stage.to + ".broken." + time.Now().Format("20060102.150405.000000")
 		c.Logger.Error("a new log could not be opened, so it is set aside", "log", stage.to, "as", broken, "error", err)
@@ -51,16 +54,16 @@ func (c Config) Create(dir string, metadata []byte) (*WAL, error) {
 	return w, nil
 }
 
-// staging says where a new log is built until it is complete. Then from is renamed to to: this is
-// a directory, or, if the directory already existed, the first segment.
+// staging describes where a new log is built. Once the log is complete, from is renamed to to. These
+// are the paths of the whole directory or, if the directory already existed, of the first segment.
 type staging struct {
-	segment  string // path of the first segment until then
+	segment  string // temporary path of the first segment
 	from, to string
 }
 
-// chooseStaging keeps an existing directory: it may be a file system that was mounted for
-// --wal-dir, which can be neither removed nor renamed. The directory has to be empty, because
-// other files in it are not ours to delete.
+// chooseStaging decides where to build the log. If the log's directory already exists, the log is
+// built inside it, because it may be a mount point for --wal-dir, which can be neither removed nor
+// renamed. Such a directory must be empty, since any other files in it are not ours to delete.
 func (w *WAL) chooseStaging() (staging, error) {
 	name := segmentName{}.String()
 	entries, err := w.disk.ReadDir(w.dir)
@@ -70,8 +73,9 @@ func (w *WAL) chooseStaging() (staging, error) {
 	if err != nil {
 		return staging{}, fmt.Errorf("something is in the way: %w", err)
 	}
+
 	for _, e := range entries {
-		// Allowed are the leftovers of an earlier Create, and lost+found of a mounted file system.
+		// Tolerate the leftovers of an earlier Create, and a mounted file system's lost+found.
 		if !strings.HasPrefix(e.Name(), name) && e.Name() != "lost+found" {
 			return staging{}, fmt.Errorf("something is in the way: the directory holds %q; empty it or choose another", e.Name())
 		}
@@ -80,7 +84,8 @@ func (w *WAL) chooseStaging() (staging, error) {
 	return staging{segment: segment, from: segment, to: filepath.Join(w.dir, name)}, nil
 }
 
-// buildFirst writes the first segment of the log, and returns the encoder after its last record.
+// buildFirst writes and syncs the log's first segment. It returns the encoder that it used, whose
+// offset and checksum are where the log continues.
 func (w *WAL) buildFirst(stage staging) (*encoder, error) {
 	if err := w.disk.RemoveAll(stage.from); err != nil {
 		return nil, err
@@ -92,6 +97,7 @@ func (w *WAL) buildFirst(stage staging) (*encoder, error) {
 	if err := w.disk.MkdirAll(within); err != nil {
 		return nil, err
 	}
+
 	f, err := createSegment(w.disk, stage.segment, w.segmentBytes)
 	if err != nil {
 		return nil, err
@@ -107,7 +113,8 @@ func (w *WAL) buildFirst(stage staging) (*encoder, error) {
 	if err == nil {
 		err = f.Sync()
 	}
-	// Closed before the rename: Windows does not rename a directory that has an open file.
+
+	// Close the file now, because Windows cannot rename a directory that contains an open file.
 	if closeErr := f.Close(); err == nil {
 		err = closeErr
 	}
@@ -129,7 +136,7 @@ func (w *WAL) writeHead(enc *encoder, st raftpb.HardState) error {
 	return enc.state(st)
 }
 
-// publish gives the finished log its name, and syncs the directory above.
+// publish gives the finished log its final name, and makes the rename durable.
 func (w *WAL) publish(stage staging) error {
 	if err := w.disk.Rename(stage.from, stage.to); err != nil {
 		return err
@@ -137,6 +144,7 @@ func (w *WAL) publish(stage staging) error {
 	return w.disk.SyncDir(filepath.Dir(stage.to))
 }
 
+// openFirst reopens the first segment under its final name, to append after what built has written.
 func (w *WAL) openFirst(built *encoder) error {
 	f, err := openSegment(w.disk, w.path(segmentName{}))
 	if err != nil {

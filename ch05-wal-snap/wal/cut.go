@@ -11,20 +11,21 @@ import (
 	"insideetcd/ch05-wal-snap/fileutil"
 )
 
-// cut ends the current segment and begins the next one (book §5.1.5).
+// cut finishes the current segment and starts the next one (book §5.1.5). It takes three steps:
 //
-//	1  Cut the old segment off after its last record, and sync it: it is complete now.
-//	2  Write the head of the new one under its .tmp name: checksum, metadata and HardState, so
-//	   that older segments can be removed later. Sync it BEFORE it gets its name: a segment
-//	   that exists has a complete head.
-//	3  Rename it, and sync the directory.
+//  1. Truncate the old segment after its last record, and sync it.
+//  2. Write the head of the new segment while the file still has its temporary name. The head
+//     repeats the checksum, the metadata and the HardState, so that older segments can be purged.
+//     It is synced before the rename, so every segment that exists has a complete head.
+//  3. Rename the new segment, and sync the directory.
 //
-// After a crash before step 3 the old segment is still the last one. The .tmp file is overwritten
-// later, and the next Save cuts again.
+// If a crash happens before step 3, the old segment is still the last one. The next Save then cuts
+// again, and the temporary file is overwritten.
 func (w *WAL) cut() error {
 	if err := w.finishTail(); err != nil {
 		return fmt.Errorf("finish a full segment: %w", err)
 	}
+
 	spare, err := w.fp.Open()
 	if err != nil {
 		return err
@@ -33,11 +34,13 @@ func (w *WAL) cut() error {
 	if err != nil {
 		return fmt.Errorf("fill the next segment: %w", err)
 	}
+
 	name := segmentName{seq: w.tail().name.seq + 1, index: w.enti + 1}
 	f, err := w.nameSegment(spare.path, name)
 	if err != nil {
 		return fmt.Errorf("name the next segment: %w", err)
 	}
+
 	w.locks = append(w.locks, lockedSegment{name: name, File: f})
 	w.encoder.continueIn(f, next.offset, next.crc)
 	w.lg.Info("began a new log segment", "path", w.path(name))
@@ -66,8 +69,9 @@ func (w *WAL) fillHead(spare spareFile) (*encoder, error) {
 	if err == nil {
 		err = spare.Sync()
 	}
-	// Closed before the rename, for Windows. No other process can take the lock in the meantime:
-	// to open this log it needs the lock of the previous segment first.
+
+	// Windows cannot rename an open file, so close it first. That releases its lock, but no other
+	// process can take over, because opening the log also requires the previous segment's lock.
 	return enc, errors.Join(err, spare.Close())
 }
 
@@ -81,24 +85,24 @@ func (w *WAL) nameSegment(tmp string, name segmentName) (fileutil.File, error) {
 	return openSegment(w.disk, w.path(name))
 }
 
-// filePipeline prepares the next segment before it is needed: reserving 64 MB may take longer
-// than a client waits for a put. It has no goroutine, so that a simulation can decide when it
-// works. Its files are called 0.tmp and 1.tmp in turn, because the previous one may not have been
-// renamed yet.
+// A filePipeline prepares the next segment before it is needed, because reserving 64 MB can take
+// longer than a client is willing to wait for a put. It has no goroutine of its own, so that a
+// simulation can decide when the work happens. Its files alternate between the names 0.tmp and
+// 1.tmp, because the previous file may not have been renamed yet.
 type filePipeline struct {
 	lg    *slog.Logger
 	disk  fileutil.FS
 	dir   string
 	size  int64
-	taken chan struct{} // has an element if a file was taken since KeepPrepared last prepared one
+	taken chan struct{} // tells KeepPrepared that the spare file has been taken
 
-	mu     sync.Mutex // held while a file is made
-	count  int        // files made so far
-	spare  spareFile  // File is nil: none is ready
+	mu     sync.Mutex // guards the following fields, and is held while a file is being created
+	count  int        // number of files created so far
+	spare  spareFile  // its File is nil if no file is ready
 	closed bool
 }
 
-// spareFile is an empty file.
+// A spareFile is a preallocated file that is waiting to become a segment.
 type spareFile struct {
 	fileutil.File
 	path string
@@ -108,21 +112,22 @@ func newFilePipeline(lg *slog.Logger, d fileutil.FS, dir string, size int64) *fi
 	return &filePipeline{lg: lg, disk: d, dir: dir, size: size, taken: make(chan struct{}, 1)}
 }
 
-// prepare creates the next file if there is none.
+// prepare creates the spare file, unless one is already waiting.
 func (fp *filePipeline) prepare() error {
 	fp.mu.Lock()
 	defer fp.mu.Unlock()
 	return fp.alloc()
 }
 
-// Open returns the next file. If it could not be prepared, Open tries again: there may be free
-// space now.
+// Open hands over the spare file. If none is ready, Open creates one now. This is worth trying even
+// if prepare has failed, because disk space may have been freed since.
 func (fp *filePipeline) Open() (spareFile, error) {
 	fp.mu.Lock()
 	defer fp.mu.Unlock()
 	if err := fp.alloc(); err != nil {
 		return spareFile{}, err
 	}
+
 	f := fp.spare
 	fp.spare = spareFile{}
 	select {
@@ -139,19 +144,21 @@ func (fp *filePipeline) alloc() error {
 	case fp.spare.File != nil:
 		return nil
 	}
+
 	path := filepath.Join(fp.dir, fmt.Sprintf("%d.tmp", fp.count%2))
 	f, err := createSegment(fp.disk, path, fp.size)
 	if err != nil {
-		// Logged now, because there is still time to free space: the current segment is not full.
+		// Warn now, while the current segment may still have room and there is time to free space.
 		fp.lg.Warn("cannot reserve space for the next log segment", "path", path, "bytes", fp.size, "error", err)
 		return fmt.Errorf("reserve the next segment: %w", err)
 	}
+
 	fp.count++
 	fp.spare = spareFile{File: f, path: path}
 	return nil
 }
 
-// Close removes the file that was not used.
+// Close shuts down the pipeline and removes the spare file, if there is one.
 func (fp *filePipeline) Close() {
 	fp.mu.Lock()
 	defer fp.mu.Unlock()
@@ -163,16 +170,16 @@ func (fp *filePipeline) Close() {
 	}
 }
 
-// Prepare reserves space for the next segment, unless that was done. It may run at the same time
-// as every other method. A Save waits for it only if it fills the current segment; if nothing is
-// prepared, Save reserves the space itself. The log MUST be open for writing.
+// Prepare reserves disk space for the next segment, unless that has already been done. Calling it is
+// optional, since Save otherwise reserves the space when it needs it. Prepare delays a concurrent
+// Save only if that Save fills the current segment. The log must be open for appending.
 func (w *WAL) Prepare() error { return w.fp.prepare() }
 
-// KeepPrepared calls Prepare now and after each cut, until ctx is done. The log's owner runs it
-// in a goroutine.
+// KeepPrepared calls [WAL.Prepare] immediately and again whenever a new segment is started, until
+// ctx is done. The owner of the log typically runs it in its own goroutine.
 func (w *WAL) KeepPrepared(ctx context.Context) {
 	for ctx.Err() == nil {
-		_ = w.Prepare() // a failure was logged, and the cut tries again
+		_ = w.Prepare() // a failure has already been logged, and the next cut will try again
 		select {
 		case <-ctx.Done():
 		case <-w.fp.taken:

@@ -13,40 +13,40 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// source is a segment that the decoder reads. Its size was taken when it was opened.
+// A source is a segment for the decoder to read.
 type source struct {
 	io.ReaderAt
 	path  string
-	size  int64
-	index uint64 // of the first entry that it may contain, from its name
+	size  int64  // size of the file when it was opened
+	index uint64 // first entry that the segment may contain, according to its name
 }
 
-// readBytes is the number of bytes read in one call.
+// readBytes is the size of the decoder's read buffer.
 const readBytes = 128 * 1024
 
-// decoder reads the records from the first segment to the last, and checks each against the
-// running checksum.
+// A decoder reads the records of a series of segments, and checks each record against the running
+// checksum.
 //
-// Invariants
+// Invariants:
 //
-//	D1  Every record before lastValidOff in the current segment was returned and is intact.
-//	D2  Memory is limited by the longest record, and a record by the rest of its file: a wrong
-//	    length costs an error, not the memory of the machine. Every record that was written can
-//	    be read again, however long it is.
-//	D3  io.EOF is returned only if the last segment has nothing but zeros after lastValidOff.
-//	    Everything else that cannot be read is a *DamageError.
+//	D1  Every record before lastValidOff in the current segment is intact and has been returned.
+//	D2  The decoder never allocates more for a record than the rest of its file could hold, so a
+//	    corrupt length causes an error instead of exhausting memory. There is no other limit, so
+//	    any record that was written can be read back, however long it is.
+//	D3  decode returns io.EOF only if the last segment contains nothing but zeros after
+//	    lastValidOff. Any other contents that it cannot decode cause a *DamageError.
 type decoder struct {
-	brs          []source // current segment first
+	brs          []source // the current segment, followed by those not yet read
 	r            *bufio.Reader
-	lastValidOff int64
+	lastValidOff int64 // offset just past the last intact frame
 	crc          uint32
-	buf          []byte // for a record that does not fit into r
-	frameOff     int64  // where the frame of the last record begins
+	buf          []byte // holds a record that is too large for r's buffer
+	frameOff     int64  // offset of the frame that was last returned
 	head         headSeen
 }
 
-// headSeen says which of the first two records of a segment were read. They were synced before
-// the segment got its name, so a crash cannot have left them incomplete.
+// headSeen records whether the first two records of the current segment have been read. They are
+// synced before the segment gets its name, so damage to them can never be the result of a crash.
 type headSeen struct{ crc, metadata bool }
 
 func (h headSeen) complete() bool { return h.crc && h.metadata }
@@ -65,14 +65,14 @@ func (d *decoder) startSegment() {
 	}
 }
 
-// path returns the path of the segment of the last record.
+// path returns the path of the current segment.
 func (d *decoder) path() string { return d.brs[0].path }
 
-// decode returns the next record; its Data is valid until the next call. io.EOF is the end of the
-// log.
+// decode returns the next record, or io.EOF at the end of the log. The record's Data is valid until
+// the next call.
 //
-// If a record looks damaged, it is read once more: another process may be writing the log. Then
-// the first read may have returned old bytes next to new ones, which looks like a gap.
+// A record that looks damaged is read a second time, because another process may be writing the log.
+// In that case the first read may have seen a mixture of old and new bytes, which looks like a gap.
 func (d *decoder) decode() (walpb.Record, error) {
 	rec, err := d.decodeOnce()
 	if err == nil || err == io.EOF {
@@ -82,6 +82,7 @@ func (d *decoder) decode() (walpb.Record, error) {
 	if !errors.As(err, &damage) {
 		return rec, err
 	}
+
 	s := d.brs[0]
 	d.r.Reset(io.NewSectionReader(s, d.lastValidOff, max(0, s.size-d.lastValidOff)))
 	return d.decodeOnce()
@@ -96,6 +97,7 @@ func (d *decoder) decodeOnce() (walpb.Record, error) {
 		if err != io.EOF {
 			return walpb.Record{}, err
 		}
+
 		if !d.head.complete() {
 			return walpb.Record{}, d.damage(errors.New("the segment ends before its crc and metadata records"))
 		}
@@ -107,21 +109,23 @@ func (d *decoder) decodeOnce() (walpb.Record, error) {
 	}
 }
 
-// length reads the next length field. io.EOF is the end of the segment.
+// length reads the next length field. It returns io.EOF at the end of the current segment.
 func (d *decoder) length() (recordBytes int64, err error) {
 	rest := d.brs[0].size - d.lastValidOff
 	if rest <= 0 {
 		return 0, io.EOF
 	}
+
 	n := int(min(rest, lengthFieldBytes))
 	b, err := d.next(n)
 	if err != nil {
 		return 0, d.readError(err)
 	}
-	var whole [lengthFieldBytes]byte // zeros beyond the end of the file
+	var whole [lengthFieldBytes]byte // bytes past the end of the file count as zeros
 	copy(whole[:], b)
 	field := binary.LittleEndian.Uint64(whole[:])
 	recordBytes, _, ok := decodeFrameSize(field)
+
 	switch {
 	case field == 0:
 		return 0, d.requireZerosToEnd()
@@ -130,19 +134,21 @@ func (d *decoder) length() (recordBytes int64, err error) {
 	case !ok:
 		return 0, d.damage(fmt.Errorf("%016x is not a length field", field))
 	case recordBytes > rest-lengthFieldBytes:
-		return 0, d.damage(fmt.Errorf("a record of %d bytes, but the file ends after %d", recordBytes, rest-lengthFieldBytes))
+		return 0, d.damage(fmt.Errorf("a record of %d bytes, but the file ends after %d",
+			recordBytes, rest-lengthFieldBytes))
 	}
 	return recordBytes, nil
 }
 
-// record reads and checks a record of this length. If only its padding is missing at the end of
-// the file, the record is complete.
+// record reads and checks a record of the given length. A record at the end of the file counts as
+// complete even if its padding is missing.
 func (d *decoder) record(recordBytes int64) (walpb.Record, error) {
 	_, pad := encodeFrameSize(int(recordBytes))
 	b, err := d.next(int(recordBytes) + pad)
 	if err != nil && (int64(len(b)) < recordBytes || !isEnd(err)) {
 		return walpb.Record{}, d.readError(err)
 	}
+
 	var rec walpb.Record
 	if err := rec.UnmarshalAliased(b[:recordBytes]); err != nil {
 		return walpb.Record{}, d.damage(err)
@@ -150,13 +156,14 @@ func (d *decoder) record(recordBytes int64) (walpb.Record, error) {
 	if err := d.check(rec); err != nil {
 		return walpb.Record{}, d.damage(err)
 	}
+
 	d.frameOff = d.lastValidOff
 	d.lastValidOff += lengthFieldBytes + recordBytes + int64(pad)
 	return rec, nil
 }
 
-// next returns the next n bytes from the reader's buffer, and copies them only if they do not fit
-// into it. They are valid until the next call. Without an error there are n bytes.
+// next returns the next n bytes, or fewer along with an error. The bytes are valid until the next
+// call, because they are copied only if they do not fit in the reader's buffer.
 func (d *decoder) next(n int) ([]byte, error) {
 	if n <= d.r.Size() {
 		b, err := d.r.Peek(n)
@@ -168,29 +175,33 @@ func (d *decoder) next(n int) ([]byte, error) {
 	return d.buf[:got], err
 }
 
-// check compares a record with the running checksum, and updates the checksum. The checksum does
-// not cover the record's type.
+// check verifies rec against the running checksum, and then advances the checksum. The checksum
+// covers only a record's data, not its type.
 func (d *decoder) check(rec walpb.Record) error {
 	if !knownType(rec.Type) {
 		return fmt.Errorf("record of unknown type %d", rec.Type)
 	}
+
 	crc := d.crc
 	if rec.Type != CrcType {
 		crc = crc32.Update(crc, castagnoli, rec.Data)
 	} else if crc == 0 {
-		crc = rec.Crc // reading begins here: there is nothing to compare with
+		crc = rec.Crc // this is the first segment read, so there is nothing to compare with
 	}
 	if crc != rec.Crc {
 		return fmt.Errorf("%w: %s record has checksum %08x, but its data gives %08x",
 			ErrCRCMismatch, TypeName(rec.Type), rec.Crc, crc)
 	}
+
 	d.crc = crc
 	d.head.crc = d.head.crc || rec.Type == CrcType
 	d.head.metadata = d.head.metadata || rec.Type == MetadataType
 	return nil
 }
 
-// requireZerosToEnd returns io.EOF if the rest of the segment is zero, as in a preallocated file.
+// requireZerosToEnd is called after a length field of zero. It returns io.EOF if the rest of the
+// segment is all zeros too, as in a preallocated file. Otherwise the zeros have replaced part of the
+// log, and treating them as its end would silently drop the records after them.
 func (d *decoder) requireZerosToEnd() error {
 	var zero [pageBytes]byte
 	for {
@@ -208,15 +219,16 @@ func (d *decoder) requireZerosToEnd() error {
 	}
 }
 
-// damage returns the error for the frame at lastValidOff, and says in it whether Repair may cut
-// the log off there.
+// damage returns a *DamageError for the frame at lastValidOff. The error is marked as torn if the
+// frame is in the last segment, comes after the segment's head, and looks like an interrupted write.
 func (d *decoder) damage(reason error) error {
 	s := d.brs[0]
 	e := &DamageError{File: s.path, Offset: d.lastValidOff, Reason: reason}
 	if len(d.brs) > 1 || !d.head.complete() {
 		return e
 	}
-	d.buf = nil // D2
+
+	d.buf = nil // let go of one large buffer before allocating another (D2)
 	tail := make([]byte, max(0, s.size-d.lastValidOff))
 	if _, err := s.ReadAt(tail, d.lastValidOff); err != nil && !isEnd(err) {
 		return d.readError(err)

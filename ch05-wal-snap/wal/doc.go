@@ -1,26 +1,32 @@
-// Package wal is the write-ahead log. A member writes here what it promises to others, before it
-// makes the promise.
+// Package wal implements the write-ahead log, which keeps a member's Raft entries and HardState on
+// disk (book §5.1).
 //
-// A member that answers "I have this entry" or "you have my vote" must still know it after a
-// power failure (Raft figure 2, persistent state). So everything in a raft Ready is first
-// appended to the log and synced; only then are messages sent and clients answered. While the
-// member runs, the log is only written. It is read once, at the start, from a snapshot to its
-// end.
+// A member that tells another "I have this entry" or "you have my vote" must still know that after
+// a power failure (Raft Figure 2, persistent state). The contents of each Ready are therefore
+// appended to the log and synced before the member sends such messages or responds to clients. The
+// log is read only once, when the member starts. After that it is only appended to.
 //
-// # The life of a log
+// # Using a log
 //
-//	Create   crc | metadata | snapshot{0,0}            in wal.tmp, renamed to wal when complete
-//	Save     … entry entry entry state | entry state   appended; one fdatasync a call
-//	cut      the segment is full: crc | metadata | state begin the next one
-//	Open     lock the segments from a snapshot on
-//	ReadAll  read, check, find the end; only then is the log open for Save
-//	Repair   cut off a record that a crash left incomplete, and nothing else
+// On the first start, when [Exist] reports false, call [Create]. On every later start:
 //
-// # On disk
+//  1. Choose a snapshot to start from. [ValidSnapshotEntries] lists the candidates, and the zero
+//     [walpb.Snapshot] means the beginning of the log.
+//  2. Call [Open] and then [WAL.ReadAll], which returns the entries after that snapshot.
+//  3. If ReadAll fails with [ErrTorn], close the log, call [Repair], and go back to step 2.
+//  4. Call [CheckComplete] to make sure that no entries are missing from the end.
 //
-// A segment is named seq-index.wal, two numbers of 16 hex digits: its position in the sequence, and
-// the index of the first entry that it may contain. It is preallocated, so it ends in zeros; a
-// length of zero is the end of what was written. Each record is in a frame:
+// Then call [WAL.Save] for each Ready. After writing a snapshot file, record it with
+// [WAL.SaveSnapshot], and call [WAL.ReleaseLockTo] so that [fileutil.PurgeOnce] can delete the files
+// that the snapshot makes unnecessary. Package durable does all of this for a Raft node.
+//
+// # File format
+//
+// The log is a directory of files called segments. A segment is named seq-index.wal, where seq is
+// its position in the sequence and index is the first entry that it may contain, each as 16 hex
+// digits. When a segment is full, the log continues in a new one, which is called a cut. Segments
+// are preallocated, so the last one ends in zeros, and a length field of zero marks the end of the
+// data. Each record is stored in a frame:
 //
 //	 8 bytes           length bytes                                   pad bytes
 //	+---------------+------------------------------------------------+--------+
@@ -28,33 +34,28 @@
 //	+---------------+------------------------------------------------+--------+
 //	  little endian   walpb.Record (protobuf)                          to 8n bytes
 //
-// A record of 31 bytes needs one byte of padding, and its length field is 1f 00 00 00 00 00 00
-// 81: the low 56 bits are the length, the top byte is 0x80|pad if there is padding. The length of
-// a frame is a multiple of eight bytes, so a length field is never divided between two sectors of
-// the disk: it is there or it is not.
+// The low 56 bits of the length field hold the length of the record. The top byte is 0x80|pad if
+// there is any padding. For example, a record of 31 bytes needs one byte of padding, so its length
+// field is 1f 00 00 00 00 00 00 81. The padding makes every frame a multiple of eight bytes long.
+// As a result a length field never straddles two disk sectors, and cannot be half written.
 //
-// The crc (CRC-32C) covers the data of all records so far, through all segments. So no record can
-// be missing, repeated or replaced without being noticed. Each segment begins with a crc record,
-// which has the checksum of everything before it.
+// The checksum (CRC-32C) in each record covers the data of all records so far, across segments, so
+// a record in the middle of the log cannot be dropped, repeated or replaced unnoticed. Each segment
+// begins with a head: a crc record that carries the checksum over from the previous segment, the
+// metadata, and the latest HardState, if there is one.
 //
-// # A torn record is not a lost one
+// # Torn records and lost records
 //
-// A crash may leave the last write incomplete. It was not synced, so nothing in it was
-// acknowledged, and it may be cut off. Any other damage means that something is lost which was
-// synced, and perhaps acknowledged. Then the log refuses to open and names the file and the byte:
-// a member that forgets its promises without an error is worse than one that does not start. File
-// tear.go distinguishes the two cases.
+// A crash can leave the last write incomplete, or torn. That write was never synced, so nothing in
+// it was acknowledged, and it is safe to discard. Any other damage may have destroyed data that was
+// synced and acknowledged. In that case reading fails with an error that names the file and the
+// offset, because a member that silently forgets its promises is worse than one that does not start.
 //
-// # Where to start reading
+// # Reading the source
 //
-//	wal.go                  the type, its invariants, and Config
-//	create.go, open.go, read.go, save.go, cut.go
-//	                        the steps of the book's §5.1.1 to §5.1.5, in order
-//	segment.go              the names of the files, and which of them a reader needs
-//	record.go               the bytes of a record, as pure functions
-//	encoder.go, decoder.go  these add the running checksum and the files
-//	tear.go, repair.go      what may be cut off, and cutting it off
-//	inspect.go, errors.go   reading without opening the log; what can be wrong with it
-//
-// metrics.go may be skipped.
+// Start with wal.go, which defines the type and its invariants. Then create.go, open.go, read.go,
+// save.go and cut.go follow §5.1.1 to §5.1.5 of the book, and segment.go deals with file names.
+// The byte format is in record.go, and encoder.go and decoder.go connect it to files. Finally,
+// tear.go decides whether a damaged record is torn, repair.go removes such a record, and inspect.go
+// reads a log without locking it.
 package wal

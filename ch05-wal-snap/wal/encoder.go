@@ -7,20 +7,24 @@ import (
 )
 
 const (
+	// pageBytes is the size of a page in the operating system's cache.
 	pageBytes = 8 * sectorBytes
-	// spillBytes is the amount of data after which full pages are written, even without a flush.
+
+	// spillBytes is how much data the encoder buffers before it writes without waiting for a flush.
 	spillBytes = 512 * 1024
-	// keepBytes is the largest buffer that is kept after a large batch.
+
+	// keepBytes is the largest buffer that the encoder keeps for reuse.
 	keepBytes = 1024 * 1024
 )
 
-// encoder collects records in memory and writes them to the segment in as few calls as possible.
+// An encoder buffers records in memory, so that it can write them to the segment in as few system
+// calls as possible.
 //
-// Invariants
+// Invariants:
 //
-//	E1  buf follows offset in the file; offset + len(buf) is the end of the log.
-//	E2  A write before a flush ends at a page. Pages reach the disk as a whole, so a written page
-//	    is not written again while the next one may still be on its way to the disk.
+//	E1  The contents of buf belong at offset in the file, so the log ends at offset + len(buf).
+//	E2  A write that happens before a flush ends on a page boundary. Pages go to the disk as a
+//	    whole, so a partly filled page would otherwise have to be written a second time.
 //	E3  crc covers every record up to the end of the log.
 type encoder struct {
 	file   io.WriterAt
@@ -33,8 +37,8 @@ func newEncoder(file io.WriterAt, offset int64, crc uint32) *encoder {
 	return &encoder{file: file, offset: offset, crc: crc, buf: make([]byte, 0, pageBytes)}
 }
 
-// continueIn continues in another segment, after its head. The empty buffer is used again, so a
-// new segment makes no garbage.
+// continueIn switches the encoder to another segment, whose head ends at offset. The buffer must be
+// empty. It is reused, so that a cut creates no garbage.
 func (e *encoder) continueIn(file io.WriterAt, offset int64, crc uint32) {
 	e.file, e.offset, e.crc = file, offset, crc
 }
@@ -57,13 +61,13 @@ func (e *encoder) data(typ int64, m message) error {
 	return e.spill()
 }
 
-// empty writes a record without data.
+// empty appends a record that has no data.
 func (e *encoder) empty(typ int64) {
 	e.buf = appendEmptyFrame(e.buf, e.crc, typ)
 }
 
-// spill limits the memory of a large batch: it writes the full pages and keeps the beginning of
-// the last one.
+// spill limits the memory used by a large batch. Once the buffer holds spillBytes, spill writes all
+// complete pages and keeps only the partial page at the end.
 func (e *encoder) spill() error {
 	if len(e.buf) < spillBytes {
 		return nil
@@ -71,13 +75,15 @@ func (e *encoder) spill() error {
 	return e.write(len(e.buf) - int(e.end()%pageBytes))
 }
 
-// flush writes everything to the operating system. It does not sync.
+// flush hands all buffered records to the operating system. It does not sync.
 func (e *encoder) flush() error { return e.write(len(e.buf)) }
 
+// write writes the first n bytes of the buffer to the segment, and removes them from the buffer.
 func (e *encoder) write(n int) error {
 	if n <= 0 {
 		return nil
 	}
+
 	timer := startTimer(writeSeconds)
 	written, err := e.file.WriteAt(e.buf[:n], e.offset)
 	timer.stop()
@@ -85,6 +91,7 @@ func (e *encoder) write(n int) error {
 	if err != nil {
 		return err
 	}
+
 	e.offset += int64(n)
 	rest := copy(e.buf, e.buf[n:])
 	e.buf = e.buf[:rest]

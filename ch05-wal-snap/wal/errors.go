@@ -6,42 +6,56 @@ import (
 )
 
 var (
-	// ErrFileNotFound: the directory has no segments from the wanted index on.
+	// ErrFileNotFound means that a segment needed to read from the requested snapshot is missing.
 	ErrFileNotFound = errors.New("wal: file not found")
-	// ErrSnapshotNotFound: the log does not name the wanted snapshot.
+
+	// ErrSnapshotNotFound means that the log has no record of the requested snapshot.
 	ErrSnapshotNotFound = errors.New("wal: snapshot not found")
-	// ErrSnapshotMismatch: in the log the wanted snapshot has another term.
+
+	// ErrSnapshotMismatch means that the log records a different term for the requested snapshot.
 	ErrSnapshotMismatch = errors.New("wal: snapshot mismatch")
-	// ErrMetadataConflict: the directory has segments of different members.
+
+	// ErrMetadataConflict means that the directory contains segments from different logs.
 	ErrMetadataConflict = errors.New("wal: conflicting metadata found")
-	// ErrSliceOutOfRange: an entry is missing between two others.
+
+	// ErrSliceOutOfRange means that there is a gap between the indexes of two entries.
 	ErrSliceOutOfRange = errors.New("wal: slice bounds out of range")
-	// ErrCRCMismatch: this record or an earlier one has changed since it was written.
+
+	// ErrCRCMismatch means that a record, or one before it, has changed since it was written.
 	ErrCRCMismatch = errors.New("wal: crc mismatch")
-	// ErrWrongType: a record's data do not match its type, which the checksum does not cover.
+
+	// ErrWrongType means that a record's data does not match its type. The checksum cannot detect
+	// this, because it does not cover the type.
 	ErrWrongType = errors.New("wal: the type of a record does not fit its data")
-	// ErrTorn: a crash left the last record incomplete; Repair cuts it off.
+
+	// ErrTorn means that a crash left the last record incomplete. [Repair] removes such a record.
 	ErrTorn = errors.New("wal: torn write at the end of the log")
-	// ErrLostEntries: synced entries are missing at the end of the log.
+
+	// ErrLostEntries means that entries which had been synced are missing from the end of the log.
 	ErrLostEntries = errors.New("wal: synced entries are missing")
-	// ErrClosed: the log was used after Close.
+
+	// ErrClosed is returned when a log is written to after Close.
 	ErrClosed = errors.New("wal: closed")
-	// ErrNotReadable: ReadAll was called twice, or on a log that was just created.
+
+	// ErrNotReadable is returned when ReadAll is called a second time, or on a newly created log.
 	ErrNotReadable = errors.New("wal: nothing to read: a log is read once, after it was opened")
-	// ErrNotWritable: Save was called BEFORE ReadAll, or the log was opened for reading.
+
+	// ErrNotWritable is returned when a log is written to before ReadAll has succeeded, or when it
+	// was opened with [OpenForRead].
 	ErrNotWritable = errors.New("wal: not open for writing: ReadAll must have returned first")
 )
 
-// DamageError says where a log stops being readable. errors.Is(err, ErrTorn) reports whether
-// Repair may cut it off there.
+// A DamageError describes the place at which a log stops being readable. Use errors.Is(err, ErrTorn)
+// to find out whether [Repair] can fix it.
 type DamageError struct {
 	File   string // path of the segment
-	Offset int64  // of the frame that cannot be read, in bytes
-	Torn   bool   // it looks like an incomplete write
-	Reason error
+	Offset int64  // byte offset of the unreadable frame
+	Torn   bool   // whether the damage looks like an interrupted write
+	Reason error  // what is wrong with the frame
 }
 
-// Error names the file and the byte and, unless the record is torn, what may have been lost.
+// Error returns a message with the file and the offset. Unless the record is torn, the message also
+// warns that entries may have been lost.
 func (e *DamageError) Error() string {
 	if e.Torn {
 		return fmt.Sprintf("%v: %s, byte %d: %v", ErrTorn, e.File, e.Offset, e.Reason)
@@ -57,8 +71,8 @@ func (e *DamageError) Is(target error) bool { return target == ErrTorn && e.Torn
 // Unwrap returns the reason, for example ErrCRCMismatch.
 func (e *DamageError) Unwrap() error { return e.Reason }
 
-// recordError adds file and offset to the error of a record that passed its checksum. If the record
-// cannot have been written like this, the log is damaged.
+// recordError adds the file and offset to an error about a record that passed its checksum. If no
+// correct writer could have produced the record, the result is a *DamageError.
 func recordError(err error, file string, offset int64) error {
 	for _, impossible := range []error{ErrMetadataConflict, ErrSliceOutOfRange, ErrWrongType} {
 		if errors.Is(err, impossible) {
@@ -68,6 +82,7 @@ func recordError(err error, file string, offset int64) error {
 	return fmt.Errorf("%w (%s, byte %d)", err, file, offset)
 }
 
+// sizeMismatch is the panic value for a message whose Size and AppendTo methods disagree.
 type sizeMismatch struct {
 	typ                int64
 	announced, written int
@@ -77,12 +92,14 @@ func (e sizeMismatch) Error() string {
 	return fmt.Sprintf("wal: %s record: Size() is %d, AppendTo wrote %d bytes", TypeName(e.typ), e.announced, e.written)
 }
 
-// CheckComplete checks that the log has not lost entries at its end. A log that was cut off
-// between two records can be read without an error, so other numbers are needed: lastIndex is the
-// index of the last entry (or of the snapshot, if that is newer); commit is HardState.Commit;
-// consistentIndex is the index of the last entry in the database, 0 if there is none. An entry is
-// always synced before either number is written. So if one of them is larger than lastIndex,
-// synced entries are missing.
+// CheckComplete returns an error that wraps [ErrLostEntries] if entries are missing from the end of
+// the log. ReadAll cannot detect this by itself, because a log that was truncated between two
+// records looks perfectly valid.
+//
+// Pass the index of the last entry (or of the snapshot, if that is newer) as lastIndex, the
+// HardState's Commit as commit, and the index of the last entry applied to the database as
+// consistentIndex, or 0 if there is no database. An entry is always synced before either of the
+// last two numbers can reach it, so neither can exceed lastIndex unless synced entries were lost.
 func CheckComplete(lastIndex, commit, consistentIndex uint64) error {
 	proofs := []struct {
 		name  string
@@ -93,7 +110,8 @@ func CheckComplete(lastIndex, commit, consistentIndex uint64) error {
 	}
 	for _, proof := range proofs {
 		if proof.index > lastIndex {
-			return fmt.Errorf("%w: the log ends at index %d, %s is %d", ErrLostEntries, lastIndex, proof.name, proof.index)
+			return fmt.Errorf("%w: the log ends at index %d, %s is %d",
+				ErrLostEntries, lastIndex, proof.name, proof.index)
 		}
 	}
 	return nil

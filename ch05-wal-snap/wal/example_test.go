@@ -14,7 +14,7 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// exampleLog is on a disk in memory; its segments are full at 400 bytes.
+// exampleLog creates a log on an in-memory disk, with segments of only 400 bytes.
 func exampleLog() (wal.Config, *wal.WAL) {
 	c := wal.Config{FS: simdisk.New(1), Logger: slog.New(slog.DiscardHandler), SegmentBytes: 400}
 	w, err := c.Create("/wal", []byte("me"))
@@ -28,14 +28,14 @@ func must(err error) {
 	}
 }
 
-// save saves entries of a term, one by one.
+// save saves the entries with indexes from through to, one at a time.
 func save(w *wal.WAL, term, commit, from, to uint64) {
 	for i := from; i <= to; i++ {
 		must(w.Save(raftpb.HardState{Term: term, Commit: commit}, []raftpb.Entry{{Index: i, Term: term, Data: []byte("put")}}))
 	}
 }
 
-// names prints the segments.
+// names prints the names of the segments.
 func names(c wal.Config) {
 	entries, err := c.FS.ReadDir("/wal")
 	must(err)
@@ -46,7 +46,7 @@ func names(c wal.Config) {
 	}
 }
 
-// The life of a log: a member creates it, saves a Ready, and finds the Ready again at its next start.
+// A member creates a log, saves a Ready in it, and finds the Ready again after a restart.
 func Example() {
 	dir, err := os.MkdirTemp("", "wal")
 	must(err)
@@ -66,9 +66,7 @@ func Example() {
 	// Output: member 1: term 1, entry 1: put a
 }
 
-// A worked example for book §5.1.2: a segment is named after its position in
-// the sequence and the first entry that it may contain, and a reader who starts at a snapshot
-// needs the newest segment that begins at or before it, and all later ones.
+// This example shows a complete restart after a crash has torn the last record.
 func ExampleRepair() {
 	dir, err := os.MkdirTemp("", "wal")
 	must(err)
@@ -130,7 +128,7 @@ func ExampleWAL_segments() {
 	names(c)
 
 	oldest := "/wal/0000000000000000-0000000000000000.wal"
-	must(c.FS.Remove(oldest)) // the purge loop
+	must(c.FS.Remove(oldest)) // as purging would
 	w, err := c.Open("/wal", walpb.Snapshot{Index: 9, Term: 1})
 	must(err)
 	_, _, entries, err := w.ReadAll()
@@ -145,11 +143,11 @@ func ExampleWAL_segments() {
 	// 0000000000000002-000000000000000d.wal
 	// 0000000000000003-0000000000000013.wal
 	// from the snapshot at 9: entries 10 to 18
-	// from the beginning: wal: file not found: /wal begins at index 7, index 0 is wanted
+	// from the beginning: wal: file not found: /wal begins at index 7, but index 0 is needed
 }
 
-// The worked example of §5.1.3: an entry whose index is there already replaces the earlier one
-// and all that follow it.
+// An entry overwrites any earlier entry with the same index, and all entries after that one
+// (book §5.1.3).
 func ExampleWAL_ReadAll() {
 	c, w := exampleLog()
 	save(w, 1, 0, 1, 4)
@@ -168,8 +166,8 @@ func ExampleWAL_ReadAll() {
 	// 1/1 2/2 2/3 term 2, commit 1
 }
 
-// The worked example of §5.1.5: the segments that a snapshot replaces may be purged, except the
-// one before the first that is needed.
+// After a snapshot, the segments that it covers can be purged, except for the newest one that
+// begins below the snapshot's index (book §5.1.5).
 func ExampleWAL_ReleaseLockTo() {
 	c, w := exampleLog()
 	save(w, 1, 29, 1, 30)

@@ -9,38 +9,39 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// Location says where a record is on the disk.
+// A Location is the position of a record on disk.
 type Location struct {
 	File   string // path of the segment
-	Offset int64  // of its frame, in bytes
-	Bytes  int64  // of the frame: length field, record and padding
+	Offset int64  // byte offset of the record's frame
+	Bytes  int64  // size of the frame, including the length field and padding
 }
 
-// location returns the Location of the last record.
+// location returns the position of the record that was last decoded.
 func (d *decoder) location() Location {
 	return Location{File: d.path(), Offset: d.frameOff, Bytes: d.lastValidOff - d.frameOff}
 }
 
-// Scan calls visit for every record in dir, oldest first, after checking its checksum. The
-// record's Data is valid only during the call. Scan takes no locks.
+// Scan calls visit for every record of the log in dir, oldest first, after verifying the record's
+// checksum. If a segment is missing, it starts after the gap. The record's Data is valid only during
+// the call. Scan takes no locks, and stops at the first error.
 func Scan(lg *slog.Logger, dir string, visit func(Location, walpb.Record) error) error {
 	return Config{Logger: lg}.Scan(dir, visit)
 }
 
-// Scan is the function Scan on the file system of c.
+// Scan is like the package-level [Scan], but uses the settings in c.
 func (c Config) Scan(dir string, visit func(Location, walpb.Record) error) error {
 	return c.scanFrom(dir, allSegments, func(d *decoder, rec walpb.Record) error {
 		return visit(d.location(), rec)
 	})
 }
 
-// Verify reads the log in dir from snap to its end like ReadAll, and returns the error that
-// ReadAll would return. It does not keep the entries.
+// Verify checks the log in dir from snap to its end, and returns the error that [WAL.ReadAll] would
+// return. Unlike ReadAll, it does not keep the entries in memory.
 func Verify(lg *slog.Logger, dir string, snap walpb.Snapshot) error {
 	return Config{Logger: lg}.Verify(dir, snap)
 }
 
-// Verify is the function Verify on the file system of c.
+// Verify is like the package-level [Verify], but uses the settings in c.
 func (c Config) Verify(dir string, snap walpb.Snapshot) error {
 	needed := func(dir string, names []segmentName) ([]segmentName, error) {
 		return segmentsFrom(dir, names, snap.Index)
@@ -53,18 +54,19 @@ func (c Config) Verify(dir string, snap walpb.Snapshot) error {
 	return log.finish()
 }
 
-// ValidSnapshotEntries returns the snapshots from which a member may start, oldest first: those
-// that the log names and whose index is at most the last HardState.Commit. For a later one the
-// Ready was not finished. A torn record is treated as the end of the log, because it was never
-// acknowledged.
+// ValidSnapshotEntries returns the snapshots that a member can start from, in the order in which the
+// log records them. A snapshot qualifies only if the last HardState commits its index. Otherwise the
+// member crashed before it had finished saving the Ready that contained the snapshot. A torn record
+// is treated as the end of the log, because it was never acknowledged.
 //
-// A snapshot that was never committed may be followed by entries of its own index and later ones.
-// It is not valid either: reading from it would begin in a segment after its record.
+// After such a crash, the member may receive the same entries one by one, and so commit the
+// snapshot's index after all. The snapshot is still left out if [Open] would then skip the segment
+// that holds its record.
 func ValidSnapshotEntries(lg *slog.Logger, dir string) ([]walpb.Snapshot, error) {
 	return Config{Logger: lg}.ValidSnapshotEntries(dir)
 }
 
-// ValidSnapshotEntries is the function ValidSnapshotEntries on the file system of c.
+// ValidSnapshotEntries is like the package-level [ValidSnapshotEntries], but uses the settings in c.
 func (c Config) ValidSnapshotEntries(dir string) ([]walpb.Snapshot, error) {
 	var snaps []walpb.Snapshot
 	var state raftpb.HardState
@@ -88,12 +90,13 @@ func (c Config) ValidSnapshotEntries(dir string) ([]walpb.Snapshot, error) {
 	return slices.DeleteFunc(snaps, func(s walpb.Snapshot) bool { return s.Index > state.Commit }), nil
 }
 
-// skippedFrom reports whether a log that is opened at index begins after the current segment.
+// skippedFrom reports whether opening the log at index would skip the current segment.
 func (d *decoder) skippedFrom(index uint64) bool {
 	return slices.ContainsFunc(d.brs[1:], func(later source) bool { return later.index <= index })
 }
 
-// allSegments returns the newest segments without a gap: those before a gap cannot be used.
+// allSegments returns the segments after the last gap in the sequence, or all of them if there is
+// no gap. Segments before a gap are unusable.
 func allSegments(dir string, names []segmentName) ([]segmentName, error) {
 	first := len(names) - 1
 	for first > 0 && names[first-1].seq+1 == names[first].seq {
@@ -102,6 +105,7 @@ func allSegments(dir string, names []segmentName) ([]segmentName, error) {
 	return names[first:], nil
 }
 
+// scanFrom calls visit for every record in the segments that pick selects. It takes no locks.
 func (c Config) scanFrom(dir string, pick func(string, []segmentName) ([]segmentName, error),
 	visit func(*decoder, walpb.Record) error) error {
 	c = c.withDefaults()
@@ -112,6 +116,7 @@ func (c Config) scanFrom(dir string, pick func(string, []segmentName) ([]segment
 	if names, err = pick(dir, names); err != nil {
 		return err
 	}
+
 	sources, closers, err := openSources(c.FS, dir, names)
 	if err != nil {
 		return err
@@ -121,6 +126,7 @@ func (c Config) scanFrom(dir string, pick func(string, []segmentName) ([]segment
 			_ = c()
 		}
 	}()
+
 	d := newDecoder(sources...)
 	return scan(d, func(rec walpb.Record) error { return visit(d, rec) })
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// diskBuckets go from 1 ms to 8 s, as in etcd, so that dashboards made for it fit.
+// diskBuckets range from 1 ms to 8 s. They match etcd's, so that existing dashboards work.
 var diskBuckets = prometheus.ExponentialBuckets(0.001, 2, 14)
 
 var (
@@ -27,6 +27,7 @@ var (
 	})
 )
 
+// A timer measures one operation and records its duration in a histogram.
 type timer struct {
 	histogram prometheus.Observer
 	start     time.Time

@@ -11,21 +11,24 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// Open opens the log in dir for reading from snap on, and then for appending (book §5.1.2). The
-// log must name snap; the zero Snapshot is the beginning. The segments are locked; if another
-// process has a lock, the error wraps fileutil.ErrLocked and names the file. ReadAll MUST be
-// called BEFORE Save.
+// Open opens the log in dir (book §5.1.2). The caller must read it with [WAL.ReadAll] before
+// appending to it. Reading starts at snap, which must be either a snapshot that was recorded with
+// [WAL.SaveSnapshot] or the zero Snapshot, which means the beginning of the log.
+//
+// Open locks the segments that it needs. If another process has one of them locked, the error wraps
+// [fileutil.ErrLocked] and names the file. If lg is nil, the default logger is used.
 func Open(lg *slog.Logger, dir string, snap walpb.Snapshot) (*WAL, error) {
 	return Config{Logger: lg}.Open(dir, snap)
 }
 
-// Open is the function Open on the file system of c.
+// Open is like the package-level [Open], but uses the settings in c.
 func (c Config) Open(dir string, snap walpb.Snapshot) (*WAL, error) {
 	w := c.reader(dir, snap)
 	names, err := w.selectWALFiles()
 	if err != nil {
 		return nil, err
 	}
+
 	var sources []source
 	for _, n := range names {
 		f, err := openSegment(w.disk, w.path(n))
@@ -39,23 +42,26 @@ func (c Config) Open(dir string, snap walpb.Snapshot) (*WAL, error) {
 		}
 		sources = append(sources, source{ReaderAt: f, path: w.path(n), size: size, index: n.index})
 	}
+
 	w.decoder = newDecoder(sources...)
 	return w, nil
 }
 
-// OpenForRead opens the log in dir for reading from snap on, without locks: another process may
-// be writing it. So an incomplete last record is not an error, but the end.
+// OpenForRead is like [Open], but the log can only be read. It takes no locks, so another process
+// may be writing the log at the same time. For that reason ReadAll treats an incomplete last record
+// as the end of the log rather than as an error.
 func OpenForRead(lg *slog.Logger, dir string, snap walpb.Snapshot) (*WAL, error) {
 	return Config{Logger: lg}.OpenForRead(dir, snap)
 }
 
-// OpenForRead is the function OpenForRead on the file system of c.
+// OpenForRead is like the package-level [OpenForRead], but uses the settings in c.
 func (c Config) OpenForRead(dir string, snap walpb.Snapshot) (*WAL, error) {
 	w := c.reader(dir, snap)
 	names, err := w.selectWALFiles()
 	if err != nil {
 		return nil, err
 	}
+
 	sources, closers, err := openSources(w.disk, w.dir, names)
 	if err != nil {
 		return nil, err
@@ -71,7 +77,7 @@ func (c Config) reader(dir string, snap walpb.Snapshot) *WAL {
 	return &WAL{lg: c.Logger, disk: c.FS, dir: filepath.Clean(dir), start: snap, segmentBytes: c.SegmentBytes}
 }
 
-// selectWALFiles returns the segments that are needed to read from w.start on.
+// selectWALFiles returns the segments that are needed to read the log starting at w.start.
 func (w *WAL) selectWALFiles() ([]segmentName, error) {
 	names, err := readWalNames(w.lg, w.disk, w.dir)
 	if err != nil {
@@ -80,7 +86,8 @@ func (w *WAL) selectWALFiles() ([]segmentName, error) {
 	return segmentsFrom(w.dir, names, w.start.Index)
 }
 
-// openSources opens segments for reading only.
+// openSources opens the named segments read-only, without locking them. It also returns a function
+// for closing each one.
 func openSources(fsys fileutil.FS, dir string, names []segmentName) ([]source, []func() error, error) {
 	var sources []source
 	var closers []func() error

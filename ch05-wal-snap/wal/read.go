@@ -13,16 +13,17 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// ReadAll reads the log from the snapshot at which it was opened to its end (book §5.1.3). It
-// returns the metadata, the last HardState, and the entries after the snapshot. A log opened with
-// Open can be written afterwards.
+// ReadAll reads the log to its end (book §5.1.3). It returns the metadata, the last HardState, and
+// the entries that follow the snapshot passed to [Open]. Once it has succeeded, a log opened with
+// Open can be appended to.
 //
-// Errors: a *DamageError (ErrTorn if Repair may help), ErrSnapshotNotFound, ErrSnapshotMismatch,
-// ErrMetadataConflict, ErrSliceOutOfRange. After an error nothing is returned and the log can
-// only be closed.
+// If the log is damaged, ReadAll returns a [*DamageError], which matches [ErrTorn] if [Repair] can
+// fix the damage. If the log has no record of the snapshot, or records a different term for it, the
+// error wraps [ErrSnapshotNotFound] or [ErrSnapshotMismatch]. After an error, the log can only be
+// closed.
 //
-// A log that was cut off between two records can be read without an error, so the caller MUST
-// also call CheckComplete.
+// A log that was truncated between two records reads without any error, so the caller must also
+// call [CheckComplete].
 func (w *WAL) ReadAll() (metadata []byte, state raftpb.HardState, ents []raftpb.Entry, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -31,10 +32,11 @@ func (w *WAL) ReadAll() (metadata []byte, state raftpb.HardState, ents []raftpb.
 	}
 	d := w.decoder
 	w.decoder = nil
+
 	log := replay{start: w.start}
 	err = scan(d, log.record)
 	if readOnly := len(w.locks) == 0; readOnly && errors.Is(err, ErrTorn) {
-		err = nil // it may just be being written
+		err = nil // another process may be in the middle of writing the record
 	}
 	if err == nil {
 		err = log.finish()
@@ -48,28 +50,31 @@ func (w *WAL) ReadAll() (metadata []byte, state raftpb.HardState, ents []raftpb.
 	return log.metadata, log.state, log.ents, nil
 }
 
-// becomeWritable creates the encoder where the decoder stopped. The decoder has
-// checked that only zeros follow.
+// becomeWritable prepares the log for appending at the point where the decoder stopped, unless the
+// log is read-only. The decoder has already checked that only zeros follow that point.
 func (w *WAL) becomeWritable(d *decoder, log *replay) error {
 	w.metadata, w.state, w.enti = log.metadata, log.state, log.lastIndex
 	if len(w.locks) == 0 {
 		return nil
 	}
-	// The segment may have been cut off, by Repair or by a cut that a crash interrupted.
+
+	// The segment may have been truncated, either by Repair or by a cut that a crash interrupted.
 	if err := w.tail().Preallocate(w.segmentBytes); err != nil {
 		return fmt.Errorf("wal: %w", err)
 	}
 	if err := w.syncWhatWasRead(); err != nil {
 		return fmt.Errorf("wal: %w", err)
 	}
+
 	w.encoder = newEncoder(w.tail(), d.lastValidOff, d.crc)
 	w.fp = newFilePipeline(w.lg, w.disk, w.dir, w.segmentBytes)
 	return nil
 }
 
-// syncWhatWasRead syncs what a killed process may not have synced: its last writes, the name of
-// its last segment, the name of its log. ReadAll has returned them and the member will rely on
-// them, so they must survive a power failure (invariant 5).
+// syncWhatWasRead syncs the last segment, the log's directory, and that directory's parent. If the
+// previous process was killed before it could sync them, ReadAll may have read data that exists only
+// in the operating system's cache. The member is about to rely on that data, so it must be made to
+// survive a power failure (invariant 5).
 func (w *WAL) syncWhatWasRead() error {
 	if err := w.tail().Sync(); err != nil {
 		return err
@@ -79,7 +84,7 @@ func (w *WAL) syncWhatWasRead() error {
 	}
 	err := w.disk.SyncDir(filepath.Dir(w.dir))
 	if errors.Is(err, os.ErrPermission) {
-		return nil // the directory above belongs to another user
+		return nil // the parent directory belongs to another user
 	}
 	return err
 }
@@ -100,7 +105,7 @@ func scan(d *decoder, visit func(walpb.Record) error) error {
 	}
 }
 
-// replay collects the content of the log, record by record.
+// A replay reconstructs the contents of the log from its records.
 type replay struct {
 	start     walpb.Snapshot // the snapshot to start from
 	countOnly bool           // whether to count the entries instead of keeping them
@@ -129,7 +134,8 @@ func (r *replay) record(rec walpb.Record) error {
 		return r.hardState(rec.Data)
 	case MetadataType:
 		if r.metadata != nil && !bytes.Equal(r.metadata, rec.Data) {
-			return fmt.Errorf("%w: %.80q after %.80q; this is the log of another member or cluster", ErrMetadataConflict, rec.Data, r.metadata)
+			return fmt.Errorf("%w: %.80q after %.80q; this is the log of another member or cluster",
+				ErrMetadataConflict, rec.Data, r.metadata)
 		}
 		r.metadata = bytes.Clone(rec.Data)
 	case SnapshotType:
@@ -139,10 +145,11 @@ func (r *replay) record(rec walpb.Record) error {
 	return nil
 }
 
-// hardState and entry also check the record's type, which the checksum does not cover. If a bit
-// of the type changes, an entry could be read as a state, or a state as an entry that replaces
-// others. A HardState always has exactly its three fields, and a term; an entry has a term too,
-// and a membership change has data.
+// hardState handles a state record.
+//
+// The checksum does not cover a record's type, so a flipped bit could turn an entry into a state, or
+// a state into an entry that overwrites others. Both hardState and entry therefore check that the
+// data is plausible. A real HardState consists of exactly its three fields and has a nonzero term.
 func (r *replay) hardState(data []byte) error {
 	var st raftpb.HardState
 	if err := st.Unmarshal(data); err != nil {
@@ -151,30 +158,34 @@ func (r *replay) hardState(data []byte) error {
 	if st.Size() != len(data) || st.Term == 0 {
 		return fmt.Errorf("%w: %x is not a HardState", ErrWrongType, data[:min(len(data), 64)])
 	}
+
 	r.state = st
-	if r.found && r.start.Index <= st.Commit { // the snapshot is valid from here on
+	if r.found && r.start.Index <= st.Commit { // st makes the snapshot valid
 		r.dropReplaced()
 		r.baseTerm = r.start.Term
 	}
 	return nil
 }
 
-// entry adds the next entry of the log. An entry that the snapshot includes is not kept, but like
-// any other it replaces the entries after it. 3.4 does not do that: there, entries of a former
-// leader return after the snapshot.
+// entry handles an entry record. An entry that the snapshot covers is not kept, but like any other
+// entry it overwrites all entries with higher indexes. (etcd 3.4 just skips it, which can bring a
+// former leader's overwritten entries back to life.)
 func (r *replay) entry(data []byte) error {
 	var e raftpb.Entry
 	if err := e.UnmarshalAliased(data); err != nil {
 		return fmt.Errorf("%w: %w", ErrWrongType, err)
 	}
+	// A real entry has a term and a known type, and a membership change is never empty.
 	if e.Term == 0 || e.Type == raftpb.EntryConfChange && len(e.Data) == 0 || e.Type > raftpb.EntryConfChangeV2 {
 		return fmt.Errorf("%w: %x is not an entry", ErrWrongType, data[:min(len(data), 64)])
 	}
+
 	r.lastIndex = e.Index
 	r.replaced = false
 	if e.Index > r.start.Index {
 		return r.place(e)
 	}
+
 	r.drop()
 	r.baseTerm = 0
 	if e.Index == r.start.Index {
@@ -183,9 +194,9 @@ func (r *replay) entry(data []byte) error {
 	return nil
 }
 
-// place adds an entry after the snapshot. An entry whose index is there already has a later term;
-// it replaces the earlier one and all that follow it (Raft §5.3). e.Data is valid only during the
-// call.
+// place adds an entry that comes after the snapshot. If there is already an entry with the same
+// index, e overwrites that entry and all that follow it (Raft §5.3). The entry's data has to be
+// copied, because it points into the decoder's buffer.
 func (r *replay) place(e raftpb.Entry) error {
 	at := e.Index - r.start.Index - 1
 	if at > r.length {
@@ -195,6 +206,7 @@ func (r *replay) place(e raftpb.Entry) error {
 	if r.countOnly {
 		return nil
 	}
+
 	e.Data = bytes.Clone(e.Data)
 	r.ents = r.ents[:at]
 	if len(r.ents) == cap(r.ents) {
@@ -204,16 +216,19 @@ func (r *replay) place(e raftpb.Entry) error {
 	return nil
 }
 
-// snapshot handles the record of start. If the log has another entry at its index, or none, the
-// snapshot came from the leader and replaced the whole log: entries after that index are from a
-// former leader and must not return. The exception: if the next entry continues them, a crash
-// happened between the record and the HardState that makes the snapshot valid, and the log
-// continued without it. The leader may send it again.
+// snapshot handles a snapshot record. Only the record for r.start affects the entries.
+//
+// If the log has no entry at the snapshot's index, or one with a different term, then the snapshot
+// came from the leader and replaced the whole log. Any entries after that index belong to a former
+// leader and must be dropped, but not yet. The member may have crashed between this record and the
+// HardState that makes the snapshot valid, and then carried on with its old log. That is the case if
+// an entry record comes next, so for now the entries are only marked as replaced.
 func (r *replay) snapshot(data []byte) error {
 	var s walpb.Snapshot
 	if err := s.Unmarshal(data); err != nil {
 		return fmt.Errorf("%w: %w", ErrWrongType, err)
 	}
+
 	r.lastIndex = max(r.lastIndex, s.Index)
 	if s.Index != r.start.Index {
 		return nil
@@ -222,25 +237,27 @@ func (r *replay) snapshot(data []byte) error {
 		return fmt.Errorf("%w: index %d has term %d in the log, want term %d",
 			ErrSnapshotMismatch, s.Index, s.Term, r.start.Term)
 	}
+
 	r.replaced = r.baseTerm != s.Term
 	r.found = true
 	return nil
 }
 
-// drop removes the entries so far.
+// drop discards the entries collected so far.
 func (r *replay) drop() {
 	r.ents = r.ents[:0]
 	r.length = 0
 	r.replaced = false
 }
 
-// dropReplaced removes the entries if the snapshot replaced them.
+// dropReplaced discards the entries if they are marked as replaced by the snapshot.
 func (r *replay) dropReplaced() {
 	if r.replaced {
 		r.drop()
 	}
 }
 
+// finish must be called after the last record. It fails if the log had no record of r.start.
 func (r *replay) finish() error {
 	r.dropReplaced()
 	if !r.found {

@@ -8,21 +8,24 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// The types of records (walpb.Record.Type).
+// These are the values of walpb.Record.Type. The type determines what a record's data contains.
 const (
-	MetadataType int64 = 1 // the owner of the log: the same bytes at the head of every segment
+	MetadataType int64 = 1 // the metadata passed to Create, repeated in the head of every segment
 	EntryType    int64 = 2 // a raftpb.Entry
 	StateType    int64 = 3 // a raftpb.HardState
-	CrcType      int64 = 4 // no data: the running checksum at the end of the previous segment
-	SnapshotType int64 = 5 // a walpb.Snapshot: a snapshot file with this index and term exists
+	CrcType      int64 = 4 // no data; the record carries the checksum over from the previous segment
+	SnapshotType int64 = 5 // a walpb.Snapshot, which identifies a snapshot file
 )
 
 var recordTypeNames = [...]string{
-	MetadataType: "metadata", EntryType: "entry", StateType: "state", CrcType: "crc", SnapshotType: "snapshot",
+	MetadataType: "metadata",
+	EntryType:    "entry",
+	StateType:    "state",
+	CrcType:      "crc",
+	SnapshotType: "snapshot",
 }
 
-// TypeName returns the name of a record type, "unknown" for a type that this version does not
-// know.
+// TypeName returns the name of a record type, or "unknown" if t is not one of the defined types.
 func TypeName(t int64) string {
 	if !knownType(t) {
 		return "unknown"
@@ -38,16 +41,15 @@ const (
 	lengthFieldBytes = 8
 	lengthMask       = 1<<56 - 1
 
-	// maxPadBytes is the longest padding.
+	// maxPadBytes is the most padding that a frame can need.
 	maxPadBytes = 7
 
-	// The tags of the fields of walpb.Record: number<<3 | wire type.
+	// These are the protobuf tags of walpb.Record's fields. A tag is the field number shifted left
+	// by three bits, combined with the wire type.
 	typeTag = 1<<3 | varintType
 	crcTag  = 2<<3 | varintType
 	dataTag = 3<<3 | bytesType
 
-	// crcFieldBytes is the space reserved for the checksum's varint: fifteen of sixteen checksums
-	// (those of 2^28 and above) need five bytes.
 	varintType = 0
 	bytesType  = 2
 
@@ -56,7 +58,8 @@ const (
 	crcFieldBytes = 5
 )
 
-// encodeFrameSize returns the length field of a record, and the length of the padding after it.
+// encodeFrameSize returns the length field for a record of the given size, and the number of
+// padding bytes that must follow the record.
 func encodeFrameSize(recordBytes int) (field uint64, padBytes int) {
 	padBytes = -recordBytes & 7
 	field = uint64(recordBytes)
@@ -66,37 +69,41 @@ func encodeFrameSize(recordBytes int) (field uint64, padBytes int) {
 	return field, padBytes
 }
 
-// decodeFrameSize is the inverse of encodeFrameSize. ok is false for a field that encodeFrameSize never
-// returns.
+// decodeFrameSize is the inverse of encodeFrameSize. It reports false if field is not a value that
+// encodeFrameSize could have returned.
 func decodeFrameSize(field uint64) (recordBytes int64, padBytes int, ok bool) {
 	recordBytes = int64(field & lengthMask)
 	want, padBytes := encodeFrameSize(int(recordBytes))
 	return recordBytes, padBytes, want == field
 }
 
-// message is encoded directly into a record, without an intermediate copy.
+// A message is a value that can be encoded directly into a record, without an intermediate copy.
 type message interface {
 	Size() int
 	AppendTo([]byte) []byte
 }
 
-// bytesMessage is data that is already encoded. If it is nil, the record has no data field.
+// bytesMessage adapts bytes that are already encoded to the message interface.
 type bytesMessage []byte
 
 func (m bytesMessage) Size() int                { return len(m) }
 func (m bytesMessage) AppendTo(b []byte) []byte { return append(b, m...) }
 
-// appendFrame appends the frame of one record to b and returns the new running checksum.
+// appendFrame appends a frame that contains m to b. It returns the extended buffer and the updated
+// running checksum.
 //
-// The checksum is BEFORE the data that it covers, and its varint has no fixed size. So the data
-// is encoded to where it belongs if the checksum needs five bytes, and moved in the one case of
-// sixteen where it needs fewer. Only b is allocated.
+// The checksum comes before the data that it covers, and its encoded size varies, so the position of
+// the data is not known until the data has been encoded. To avoid a temporary buffer, appendFrame
+// assumes that the checksum will take five bytes, and encodes the data in place. In the one case out
+// of sixteen where the checksum turns out shorter, it moves the data to close the gap.
 func appendFrame[M message](b []byte, crc uint32, typ int64, m M) ([]byte, uint32) {
 	start := len(b)
 	dataBytes := m.Size()
+	// The head consists of the type with its tag, the checksum with its tag, and the data's tag and length.
 	headBytes := 2 + 1 + crcFieldBytes + 1 + protowire.SizeVarint(uint64(dataBytes))
 	dataStart := start + lengthFieldBytes + headBytes
-	b = slices.Grow(b, lengthFieldBytes+headBytes+dataBytes+maxPadBytes) // enough for every append below
+	b = slices.Grow(b, lengthFieldBytes+headBytes+dataBytes+maxPadBytes) // no append below reallocates
+
 	b = m.AppendTo(b[:dataStart])
 	if len(b)-dataStart != dataBytes {
 		panic(sizeMismatch{typ: typ, announced: dataBytes, written: len(b) - dataStart})
@@ -112,8 +119,8 @@ func appendFrame[M message](b []byte, crc uint32, typ int64, m M) ([]byte, uint3
 	return closeFrame(b, start), crc
 }
 
-// appendEmptyFrame appends the frame of a record without data; the running checksum does not
-// change.
+// appendEmptyFrame appends a frame whose record has no data, and so leaves the running checksum
+// unchanged.
 func appendEmptyFrame(b []byte, crc uint32, typ int64) []byte {
 	start := len(b)
 	b = append(b, make([]byte, lengthFieldBytes)...)
@@ -126,37 +133,40 @@ func appendHead(b []byte, typ int64, crc uint32) []byte {
 
 var padding [maxPadBytes]byte
 
-// closeFrame writes the length field of the frame that begins at start, and the padding.
+// closeFrame fills in the length field of the frame that begins at b[start], and appends the padding.
 func closeFrame(b []byte, start int) []byte {
 	field, pad := encodeFrameSize(len(b) - start - lengthFieldBytes)
 	binary.LittleEndian.PutUint64(b[start:], field)
 	return append(b, padding[:pad]...)
 }
 
-// head is a record without its data, as every etcd writes it: type, crc, data, in this order.
+// head describes the bytes of a record that precede its data. Every version of etcd writes the
+// fields in the same order: type, checksum, data.
 type head struct {
 	typ       int64
 	crc       uint32
 	hasData   bool
 	dataBytes int64
-	bytes     int // of the head itself
+	bytes     int // encoded size of the head
 }
 
 // recordBytes returns the length of the whole record.
 func (h head) recordBytes() int64 { return int64(h.bytes) + h.dataBytes }
 
-// parseHead reads a head from the beginning of b, which may be cut off. ok is false if b does not
-// begin with a complete head.
+// parseHead parses the head of the record in b, which may be truncated. It reports false if b does
+// not begin with a complete head.
 func parseHead(b []byte) (h head, ok bool) {
 	typ, n := fieldVarint(b, 0, typeTag)
 	crc, n := fieldVarint(b, n, crcTag)
 	if n < 0 || crc > 1<<32-1 {
 		return head{}, false
 	}
+
 	h = head{typ: int64(typ), crc: uint32(crc), bytes: n}
 	if n == len(b) {
-		return h, true // a record without data; the caller knows whether b was the whole of it
+		return h, true // either the record has no data, or b was truncated exactly here
 	}
+
 	size, n := fieldVarint(b, n, dataTag)
 	if n < 0 || size > lengthMask {
 		return head{}, false
@@ -165,8 +175,9 @@ func parseHead(b []byte) (h head, ok bool) {
 	return h, true
 }
 
-// fieldVarint reads a tag and a varint of the shortest form at b[at:], and returns where it ends,
-// or -1 if it is not there. If at is -1, so is the result; this allows several calls in a row.
+// fieldVarint expects b[at:] to begin with tag and a minimally encoded varint. It returns the value
+// and the offset just past it, or an offset of -1 if it finds anything else. Passing -1 as at also
+// yields -1, so that calls can be chained and checked once at the end.
 func fieldVarint(b []byte, at int, tag byte) (v uint64, end int) {
 	if at < 0 || at >= len(b) || b[at] != tag {
 		return 0, -1

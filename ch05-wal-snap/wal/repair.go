@@ -12,16 +12,16 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// RepairReport says what Repair did. The zero value means that there was nothing to repair.
+// A RepairReport describes what [Repair] did. The zero value means that there was nothing to repair.
 type RepairReport struct {
 	Repaired bool
 	File     string // path of the segment
 	Backup   string // path of the copy made before the repair
-	Offset   int64  // where it was cut off, in bytes
-	Reason   error  // why the rest could not be read
+	Offset   int64  // byte offset at which the segment was truncated
+	Reason   error  // why the record at Offset could not be read
 }
 
-// String returns the report in one line, for an operator.
+// String returns a one-line summary for an operator.
 func (r RepairReport) String() string {
 	if !r.Repaired {
 		return "nothing to repair"
@@ -29,14 +29,14 @@ func (r RepairReport) String() string {
 	return fmt.Sprintf("cut %s off at byte %d (%v); the original is in %s", r.File, r.Offset, r.Reason, r.Backup)
 }
 
-// Repair cuts a torn record off the end of the log in dir and keeps a copy of the damaged segment
-// as NAME.broken. Other damage (see isTornEntry) is not changed, but returned as a *DamageError. The log
-// must not be open.
+// Repair removes a torn record from the end of the log in dir, after saving a copy of the last
+// segment with ".broken" added to its name. If that segment has any other kind of damage, Repair
+// changes nothing and returns a [*DamageError]. The log must not be open.
 func Repair(lg *slog.Logger, dir string) (RepairReport, error) {
 	return Config{Logger: lg}.Repair(dir)
 }
 
-// Repair is the function Repair on the file system of c.
+// Repair is like the package-level [Repair], but uses the settings in c.
 func (c Config) Repair(dir string) (RepairReport, error) {
 	c = c.withDefaults()
 	names, err := readWalNames(c.Logger, c.FS, dir)
@@ -49,6 +49,7 @@ func (c Config) Repair(dir string) (RepairReport, error) {
 		return RepairReport{}, fmt.Errorf("wal: repair: %w", err)
 	}
 	defer f.Close()
+
 	damage, err := findDamage(f, path)
 	if err != nil {
 		return RepairReport{}, err
@@ -56,6 +57,7 @@ func (c Config) Repair(dir string) (RepairReport, error) {
 	if damage == nil {
 		return RepairReport{}, nil
 	}
+
 	report := RepairReport{
 		Repaired: true,
 		File:     path,
@@ -71,8 +73,8 @@ func (c Config) Repair(dir string) (RepairReport, error) {
 	return report, nil
 }
 
-// findDamage returns where the last segment is torn, nil if it is not, and an error for other
-// damage.
+// findDamage scans a segment. It returns the damage as its first result if the segment ends in a
+// torn record, and as an error if it is damaged in any other way. Both are nil if it is intact.
 func findDamage(f fileutil.File, path string) (*DamageError, error) {
 	size, err := f.Size()
 	if err != nil {
@@ -87,7 +89,8 @@ func findDamage(f fileutil.File, path string) (*DamageError, error) {
 	return nil, err
 }
 
-// cutOff makes a synced copy BEFORE it shortens the file, so that a crash loses nothing.
+// cutOff truncates the segment at r.Offset. It first makes a durable backup, so that a crash in
+// the middle of the repair loses nothing.
 func (c Config) cutOff(f fileutil.File, r RepairReport) error {
 	if err := c.keepCopy(f, r.Backup); err != nil {
 		return err
@@ -110,6 +113,7 @@ func (c Config) keepCopy(from fileutil.File, to string) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = io.Copy(io.NewOffsetWriter(out, 0), io.NewSectionReader(from, 0, size))
 	if err == nil {
 		err = out.Sync()

@@ -5,31 +5,35 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// Save appends the entries of a Ready and then its HardState (book §5.1.4), with one sync for
-// both if a sync is needed. It MUST return BEFORE the Ready's messages are sent (except that a
-// leader may send MsgApp earlier, §10.2.1 of the Raft thesis) and before its entries count as
-// saved.
+// Save appends the entries of a Ready to the log, followed by its HardState (book §5.1.4). An empty
+// st means that the state has not changed. The caller must wait for Save to return before it sends
+// the Ready's messages or treats the entries as stable. The only exception is that a leader may send
+// MsgApp earlier (Raft thesis §10.2.1).
 //
-// An empty st means that the state has not changed. If only Commit has changed, nothing is
-// synced: after a crash the member learns the commit index again. There is one exception: a
-// Commit that makes a snapshot valid is synced.
+// Save syncs the log if there are entries, or if the term or the vote has changed. A change to
+// Commit alone is not synced, because a member can learn the commit index again after a crash,
+// unless the new Commit makes a snapshot valid.
 func (w *WAL) Save(st raftpb.HardState, ents []raftpb.Entry) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if err := w.writable(); err != nil {
 		return err
 	}
+
 	hasState := st != raftpb.HardState{}
 	if !hasState && len(ents) == 0 {
 		return nil
 	}
+
 	mustSync := len(ents) > 0 || hasState && (st.Vote != w.state.Vote || st.Term != w.state.Term)
-	if w.state.Commit < w.snapshotIndex && w.snapshotIndex <= st.Commit { // st makes a snapshot valid (invariant 6)
+	if w.state.Commit < w.snapshotIndex && w.snapshotIndex <= st.Commit {
+		// st makes a snapshot valid (invariant 6).
 		mustSync = true
 		if err := w.saveSnapshotCommit(st, ents); err != nil {
 			return w.fail(err)
 		}
 	}
+
 	if err := w.append(st, hasState, ents); err != nil {
 		return w.fail(err)
 	}
@@ -38,20 +42,22 @@ func (w *WAL) Save(st raftpb.HardState, ents []raftpb.Entry) error {
 			return w.fail(err)
 		}
 	}
+
 	if w.encoder.end() < w.segmentBytes {
 		return nil
 	}
 	return w.fail(w.cut())
 }
 
-// saveSnapshotCommit writes, BEFORE the entries of a Save, that the snapshot before them is
-// committed. These entries follow the snapshot, not the entries in the log. If a crash happened
-// between them and st, a reader would ignore the snapshot and find a gap. (3.4 has that gap.)
+// saveSnapshotCommit writes an extra HardState that commits the latest snapshot, ahead of the
+// entries that Save is about to append. Those entries continue from the snapshot, not from the
+// entries already in the log. If they came first and a crash lost the HardState after them, a reader
+// would ignore the snapshot as invalid and find a gap in the log. (etcd 3.4 has this problem.)
 func (w *WAL) saveSnapshotCommit(st raftpb.HardState, ents []raftpb.Entry) error {
 	if len(ents) == 0 {
 		return nil
 	}
-	st.Commit = w.snapshotIndex // not more: the entries up to st.Commit may be lost in a crash
+	st.Commit = w.snapshotIndex // no further, because a crash could still lose the entries
 	return w.append(st, true, nil)
 }
 
@@ -69,20 +75,25 @@ func (w *WAL) append(st raftpb.HardState, hasState bool, ents []raftpb.Entry) er
 	return w.encoder.state(st)
 }
 
-// SaveSnapshot writes and syncs a record that a snapshot file exists. It MUST be called AFTER the
-// file was saved and synced: a start reads only snapshots that the log names.
+// SaveSnapshot records in the log that the snapshot file for s exists, and syncs the log. The file
+// must already have been saved and synced, because a restart relies on the snapshots that the log
+// records. The snapshot becomes valid once a saved HardState has a Commit of at least s.Index.
 func (w *WAL) SaveSnapshot(s walpb.Snapshot) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if err := w.writable(); err != nil {
 		return err
 	}
+
 	if err := w.encoder.data(SnapshotType, s); err != nil {
 		return w.fail(err)
 	}
-	// The log never gets the entries that a snapshot from the leader replaces, so the name of the
-	// next segment must be after them.
+
+	// The entries that a snapshot from the leader covers will never be written to this log, so the
+	// index in the next segment's name has to skip past them.
 	w.enti = max(w.enti, s.Index)
-	w.snapshotIndex = max(w.snapshotIndex, s.Index) // the record of an older one may come later: files are written while entries are saved
+
+	// Snapshot files are written concurrently with Save, so an older one may be recorded later.
+	w.snapshotIndex = max(w.snapshotIndex, s.Index)
 	return w.fail(w.sync())
 }

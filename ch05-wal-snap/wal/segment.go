@@ -15,14 +15,15 @@ import (
 
 const (
 	segmentSuffix = ".wal"
-	// DefaultSegmentBytes is the size at which a segment is full: 64 million, not 64 MiB.
+
+	// DefaultSegmentBytes is the default size at which a segment is full. It is 64 MB, not 64 MiB.
 	DefaultSegmentBytes int64 = 64 * 1000 * 1000
 )
 
 // segmentName is the file name of a segment.
 type segmentName struct {
-	seq   uint64 // position in the sequence, from 0, without gaps
-	index uint64 // of the first entry that it may contain
+	seq   uint64 // position in the sequence of segments, starting at 0
+	index uint64 // first entry that the segment may contain
 }
 
 func (n segmentName) String() string {
@@ -38,10 +39,10 @@ func parseWalName(name string) (segmentName, error) {
 	return n, nil
 }
 
-// Exist reports whether dir has a log: at least one file whose name ends in .wal.
+// Exist reports whether dir contains a log, that is, at least one file whose name ends in .wal.
 func Exist(dir string) bool { return Config{}.Exist(dir) }
 
-// Exist is the function Exist on the file system of c.
+// Exist is like the package-level [Exist], but uses the file system in c.
 func (c Config) Exist(dir string) bool {
 	entries, err := c.withDefaults().FS.ReadDir(dir)
 	if err != nil {
@@ -50,12 +51,13 @@ func (c Config) Exist(dir string) bool {
 	return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return strings.HasSuffix(e.Name(), segmentSuffix) })
 }
 
-// readWalNames returns the segments of dir in sequence.
+// readWalNames returns the names of the segments in dir, oldest first.
 func readWalNames(lg *slog.Logger, fsys fileutil.FS, dir string) ([]segmentName, error) {
-	entries, err := fsys.ReadDir(dir) // sorted by name, which is the sequence
+	entries, err := fsys.ReadDir(dir) // sorted by name, and therefore by sequence number
 	if err != nil {
 		return nil, fmt.Errorf("wal: list segments: %w", err)
 	}
+
 	var names []segmentName
 	for _, e := range entries {
 		if !strings.HasSuffix(e.Name(), segmentSuffix) {
@@ -68,14 +70,15 @@ func readWalNames(lg *slog.Logger, fsys fileutil.FS, dir string) ([]segmentName,
 		}
 		names = append(names, n)
 	}
+
 	if len(names) == 0 {
 		return nil, fmt.Errorf("%w: no segments in %s", ErrFileNotFound, dir)
 	}
 	return names, nil
 }
 
-// segmentsFrom returns the segments that are needed to read from index on: the newest one that
-// begins at or before it, and all later ones.
+// segmentsFrom returns the segments that are needed to read the log starting at index. These are
+// the newest segment that begins at or before index, and all later ones.
 func segmentsFrom(dir string, names []segmentName, index uint64) ([]segmentName, error) {
 	first := -1
 	for i, n := range names {
@@ -90,7 +93,8 @@ func segmentsFrom(dir string, names []segmentName, index uint64) ([]segmentName,
 	return contiguous(dir, names[first:])
 }
 
-// contiguous refuses a sequence with a gap: the missing entries were acknowledged.
+// contiguous returns names unchanged, or an error if a segment is missing from the sequence. The
+// entries in a missing segment were acknowledged, so the log must not be read without them.
 func contiguous(dir string, names []segmentName) ([]segmentName, error) {
 	for i := 1; i < len(names); i++ {
 		if names[i].seq != names[i-1].seq+1 {
@@ -100,29 +104,31 @@ func contiguous(dir string, names []segmentName) ([]segmentName, error) {
 	return names, nil
 }
 
-// createSegment creates a locked file that is size bytes long and all zeros. An existing file of
-// this name is left from a crash; it is emptied, but only after its lock was taken.
+// createSegment creates and locks a file that consists of size zero bytes. If a crash has left a
+// file with the same name, createSegment empties it, but only after acquiring its lock.
 func createSegment(fsys fileutil.FS, path string, size int64) (fileutil.File, error) {
 	f, err := fsys.TryLockFile(path, os.O_RDWR|os.O_CREATE, fileutil.PrivateFileMode)
 	if err != nil {
 		return nil, err
 	}
+
 	err = f.Truncate(0)
 	if err == nil {
 		err = f.Preallocate(size)
 	}
 	if err != nil {
 		f.Close()
-		_ = fsys.Remove(path) // free the space: the disk may be full
+		_ = fsys.Remove(path) // give the space back, since the disk may be full
 		return nil, err
 	}
 	return f, nil
 }
 
-// openSegment opens an existing segment for reading and writing, and locks it. While this process
-// starts another program, that program has all open files with their locks between fork and exec,
-// even files that are closed here in the meantime. So a lock that is not free is tried again for
-// a moment.
+// openSegment opens and locks an existing segment for reading and writing.
+//
+// If the file is already locked, openSegment keeps trying for about half a second, because the lock
+// may be our own. When this process starts another program, the child shares all open files and
+// their locks between fork and exec, even if we close them in the meantime.
 func openSegment(fsys fileutil.FS, path string) (fileutil.File, error) {
 	for pause := time.Millisecond; ; pause *= 2 {
 		f, err := fsys.TryLockFile(path, os.O_RDWR, fileutil.PrivateFileMode)

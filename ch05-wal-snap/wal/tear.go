@@ -8,37 +8,38 @@ import (
 // sectorBytes is the unit in which a disk writes.
 const sectorBytes = 512
 
-// isTornEntry reports whether a damaged record may be the result of a write that a crash interrupted.
-// tail is the last segment from the record's length field to the end of the file; offset is its
-// position in the file.
+// isTornEntry reports whether a damaged record could be the result of a write that was interrupted
+// by a crash. The tail argument holds the last segment from the record's length field to the end of
+// the file, and offset is the position of that length field.
 //
-// An interrupted write leaves some parts as they should be and the rest as the file was before:
-// zeros, or no file at all. Nothing can follow it, because it was the last write. So the record
-// is torn if
+// An interrupted write leaves some parts of the file written and the rest as they were before, which
+// means zeroed or missing. Nothing can follow it, because it was the last write. A record is
+// therefore torn if all of the following are true:
 //
-//	T1  the end of the file cuts it off, or it ends in zeros that go on to the end of the
-//	    file, or it has an all-zero sector (sectors reach the disk in any order), and
-//	T2  nothing but zeros follows it, and
-//	T3  what is left of it is consistent: the length field and the lengths inside the record
-//	    agree. Otherwise a flipped bit in the length of an old record would make the rest of
-//	    the log look like a torn record.
+//	T1  It is cut short by the end of the file, or it ends in zeros that continue to the end of the
+//	    file, or it contains an all-zero sector (sectors can reach the disk in any order).
+//	T2  Nothing but zeros follows it.
+//	T3  What is left of it is consistent, meaning that the length field agrees with the lengths
+//	    inside the record. Otherwise a flipped bit in the length of an old record would make the
+//	    whole rest of the log look like one torn record.
 //
-// All other damage is refused: the record may have been acknowledged. This includes an
-// interrupted write whose later sectors reached the disk, but not the sector with the length
-// field. The bytes alone do not show whether that was an interrupted write or an old sector that
-// was lost.
+// No other damage counts as torn, because the record may have been acknowledged. That even goes for
+// an interrupted write whose later sectors reached the disk while the one with the length field did
+// not. The bytes alone cannot distinguish such a write from the loss of an old sector.
 func isTornEntry(tail []byte, offset int64) bool {
 	written := len(bytes.TrimRight(tail, "\x00"))
 	if written <= lengthFieldBytes {
-		return true // the zeros, or the end of the file, begin within the length field or right after it
+		return true // nothing was written beyond the length field
 	}
+
 	recordBytes, _, ok := decodeFrameSize(binary.LittleEndian.Uint64(tail))
 	if !ok || contradicts(tail[lengthFieldBytes:written], recordBytes) {
 		return false
 	}
 	if recordBytes > int64(len(tail)-lengthFieldBytes) {
-		return true
+		return true // the file ends in the middle of the record
 	}
+
 	end := lengthFieldBytes + int(recordBytes)
 	if written != end {
 		return written < end // only zeros follow
@@ -46,8 +47,8 @@ func isTornEntry(tail []byte, offset int64) bool {
 	return hasLostSector(tail[lengthFieldBytes:end], offset+lengthFieldBytes)
 }
 
-// contradicts reports whether the head of the record is intact and gives another length than the
-// length field. written is the part of the record that is not lost.
+// contradicts reports whether the record's head is intact and implies a length other than
+// recordBytes, the value in the length field. The part of the record that survived is in written.
 func contradicts(written []byte, recordBytes int64) bool {
 	if recordBytes < int64(len(written)) {
 		written = written[:recordBytes]
@@ -57,16 +58,16 @@ func contradicts(written []byte, recordBytes int64) bool {
 		return false
 	}
 	if !h.hasData && h.bytes == len(written) && recordBytes > int64(len(written)) {
-		return false // the data field may be lost
+		return false // the write may have stopped just before the data field
 	}
 	return h.recordBytes() != recordBytes
 }
 
-// hasLostSector reports whether a sector of the file that is completely within the record is
-// zero.
+// hasLostSector reports whether record, which begins at the given file offset, contains a whole
+// disk sector of zeros.
 func hasLostSector(record []byte, offset int64) bool {
 	var zero [sectorBytes]byte
-	at := int(-offset & (sectorBytes - 1))
+	at := int(-offset & (sectorBytes - 1)) // distance to the next sector boundary
 	for ; at+sectorBytes <= len(record); at += sectorBytes {
 		if bytes.Equal(record[at:at+sectorBytes], zero[:]) {
 			return true

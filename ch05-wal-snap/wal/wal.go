@@ -13,24 +13,22 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// WAL is an open log: first it is read once (ReadAll), then it is only appended to. A new log can
-// be appended to at once. All methods may be called from any goroutine; they wait only for the
-// disk.
+// A WAL is an open write-ahead log. A log returned by [Create] is ready for appending, whereas one
+// returned by [Open] must first be read with [WAL.ReadAll]. A WAL is safe for concurrent use.
 //
-// Invariants
-//
-//  1. When Save or SaveSnapshot returns nil and had to sync, everything saved so far survives a
+// Invariants:
+//  1. When Save or SaveSnapshot has synced and returned nil, everything saved so far survives a
 //     power failure.
-//  2. After a write or a sync has failed, every later call returns that error. The operating
-//     system may have dropped the unwritten pages and report success for the next sync, so
-//     repeating it would prove nothing.
-//  3. All segments but the last end exactly after their last record; the last one ends in zeros.
-//  4. Segments that are needed to read from the newest released snapshot are locked, so the
-//     purge, which skips locked files, never removes one of them.
-//  5. When ReadAll returns nil for a log that is open for appending, everything that it returned
+//  2. After a write or a sync has failed, every later attempt returns the same error. Retrying
+//     would prove nothing, because the operating system may have dropped the unwritten pages and
+//     would then report success for the next sync.
+//  3. Every segment except the last ends right after its last record. The last one ends in zeros.
+//  4. The segments needed to read from the index last passed to ReleaseLockTo are locked. Purging
+//     stops at a locked file, so it never removes them.
+//  5. When ReadAll succeeds on a log that is open for appending, everything that it returned
 //     survives a power failure.
-//  6. A HardState whose Commit makes a snapshot valid is synced, and comes before the entries
-//     after that snapshot. So the log never has a gap.
+//  6. A snapshot becomes valid when a HardState commits its index. That HardState is synced, and is
+//     written before the entries that follow the snapshot, so a reader never finds a gap.
 type WAL struct {
 	lg           *slog.Logger
 	disk         fileutil.FS
@@ -38,16 +36,16 @@ type WAL struct {
 	segmentBytes int64
 
 	metadata []byte         // written at the head of each segment
-	start    walpb.Snapshot // reading starts after it
-	decoder  *decoder       // nil after the log was read
-	closers  []func() error // closes the files of a log that is only read
+	start    walpb.Snapshot // ReadAll returns the entries after this snapshot
+	decoder  *decoder       // nil once the log has been read
+	closers  []func() error // functions that close the segments of a read-only log
 
 	mu            sync.Mutex
-	state         raftpb.HardState // the last one saved
+	state         raftpb.HardState // the last HardState saved
 	enti          uint64           // index of the last entry saved
-	snapshotIndex uint64           // of the last snapshot saved
-	encoder       *encoder         // nil if the log cannot be written
-	locks         []lockedSegment  // in sequence; the last one is written to
+	snapshotIndex uint64           // highest index passed to SaveSnapshot
+	encoder       *encoder         // nil if the log is not open for appending
+	locks         []lockedSegment  // oldest first; records are appended to the last one
 	fp            *filePipeline
 	unsafeNoFsync bool
 	failed        error // the first failure of a write or sync, or ErrClosed
@@ -58,23 +56,24 @@ type lockedSegment struct {
 	fileutil.File
 }
 
-// slowSync is the longest sync that is not logged. For comparison: heartbeats are due
-// every 100 ms.
+// slowSync is how long a sync may take before a warning is logged. For comparison, the leader sends
+// a heartbeat every 100 ms by default.
 const slowSync = time.Second
 
+// tail returns the segment that records are appended to.
 func (w *WAL) tail() lockedSegment { return w.locks[len(w.locks)-1] }
 
 func (w *WAL) path(n segmentName) string { return filepath.Join(w.dir, n.String()) }
 
-// SetUnsafeNoFsync turns syncs off: a power failure may then lose acknowledged entries (invariant
-// 1). For experiments and tests.
+// SetUnsafeNoFsync stops the log from syncing the records that it saves, so a power failure may
+// lose acknowledged entries. It is meant for experiments and tests.
 func (w *WAL) SetUnsafeNoFsync() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.unsafeNoFsync = true
 }
 
-// writable returns nil if the log can be appended to.
+// writable returns the reason why the log cannot be appended to, or nil if it can.
 func (w *WAL) writable() error {
 	if w.failed != nil {
 		return w.failed
@@ -85,7 +84,8 @@ func (w *WAL) writable() error {
 	return nil
 }
 
-// fail keeps the first failure (invariant 2).
+// fail remembers err if it is the log's first failure (invariant 2). It returns the first failure,
+// or nil if there has been none.
 func (w *WAL) fail(err error) error {
 	if err != nil && w.failed == nil {
 		w.failed = fmt.Errorf("wal: %s can no longer be trusted to keep what is written, restart this member: %w",
@@ -94,7 +94,7 @@ func (w *WAL) fail(err error) error {
 	return w.failed
 }
 
-// Sync syncs everything that was saved.
+// Sync flushes everything that has been saved to disk.
 func (w *WAL) Sync() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -111,6 +111,7 @@ func (w *WAL) sync() error {
 	if w.unsafeNoFsync {
 		return nil
 	}
+
 	t := startTimer(fsyncSeconds)
 	err := w.tail().Datasync()
 	if took := t.stop(); took > slowSync {
@@ -119,13 +120,15 @@ func (w *WAL) sync() error {
 	return err
 }
 
-// Close writes and syncs what is left and releases the locks.
+// Close syncs any remaining records, closes the segments and releases their locks. Calling it again
+// has no effect.
 func (w *WAL) Close() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if errors.Is(w.failed, ErrClosed) {
 		return nil
 	}
+
 	var errs []error
 	if w.fp != nil {
 		w.fp.Close()
@@ -133,6 +136,7 @@ func (w *WAL) Close() error {
 	if w.encoder != nil && w.failed == nil {
 		errs = append(errs, w.fail(w.sync()))
 	}
+
 	errs = append(errs, w.closeFiles())
 	w.failed = ErrClosed
 	return errors.Join(errs...)
@@ -150,19 +154,21 @@ func (w *WAL) closeFiles() error {
 	return errors.Join(errs...)
 }
 
-// ReleaseLockTo releases the segments that are not needed to read from the snapshot with this
-// index, so that the purge may remove them. The newest segment that begins below index stays
-// locked, and so do all later ones. Open needs it, unless the next one begins exactly at index.
+// ReleaseLockTo unlocks the segments that are not needed to read from the snapshot at index, which
+// allows them to be purged. The newest segment that begins below index stays locked, because it may
+// contain the snapshot's record and the entries right after it. All later segments stay locked too.
 func (w *WAL) ReleaseLockTo(index uint64) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	older := 0 // segments whose name is below index
+
+	older := 0 // number of segments that begin below index
 	for _, l := range w.locks {
 		if l.name.index >= index {
 			break
 		}
 		older++
 	}
+
 	for ; older > 1; older-- {
 		if err := w.locks[0].Close(); err != nil {
 			return fmt.Errorf("wal: release segment %s: %w", w.locks[0].name, err)
@@ -172,13 +178,18 @@ func (w *WAL) ReleaseLockTo(index uint64) error {
 	return nil
 }
 
-// Config says where logs are and how they are written. The functions of this package use the zero
-// Config: the file system of this machine, segments of the usual size, the default logger.
-// Simulations use another file system (package simdisk), tests smaller segments.
+// Config holds optional settings for a log. Its methods mirror the package-level functions, which
+// use the defaults for everything except the logger.
 type Config struct {
-	Logger       *slog.Logger
-	FS           fileutil.FS
-	SegmentBytes int64 // at which a segment is full
+	// Logger receives the log's messages. If nil, slog.Default() is used.
+	Logger *slog.Logger
+
+	// FS is the file system that holds the log. If nil, the operating system's is used.
+	// Simulations substitute one from package simdisk.
+	FS fileutil.FS
+
+	// SegmentBytes is the size at which a segment is full. If zero, DefaultSegmentBytes is used.
+	SegmentBytes int64
 }
 
 func (c Config) withDefaults() Config {

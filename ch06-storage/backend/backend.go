@@ -16,48 +16,66 @@ import (
 // ErrInUse is returned by Open if another process holds the file.
 var ErrInUse = errors.New("data directory in use by another process")
 
-// Backend is the file. Its methods are safe for concurrent use.
+// A Backend is an open database file. Its methods are safe for concurrent use.
 type Backend interface {
-	// ReadTx returns a handle that is not locked yet; Lock pins the newest state.
+	// ReadTx returns a new read transaction, which the caller must Lock before using it.
 	ReadTx() ReadTx
-	// ConcurrentReadTx returns a handle already locked; the caller must Unlock it.
+
+	// ConcurrentReadTx is like ReadTx, but the transaction is already locked. The caller must
+	// Unlock it.
 	ConcurrentReadTx() ReadTx
+
+	// BatchTx returns the write transaction, which is shared by all writers.
 	BatchTx() BatchTx
 
-	// Snapshot commits and returns this state of the file, for streaming. The caller closes it.
+	// Snapshot commits the batch and returns the resulting state of the file, for streaming. The
+	// caller must close the snapshot.
 	Snapshot() Snapshot
-	// Hash commits and returns a CRC-32C over all buckets: names and pairs, in order. Pairs for
-	// which ignore returns true are left out; ignore may be nil.
+
+	// Hash commits the batch and returns a CRC-32C of the names, keys and values of all buckets, in
+	// order. If ignore is not nil, the pairs for which it returns true are left out.
 	Hash(ignore func(bucket, key []byte) bool) (uint32, error)
-	// Size is the number of bytes of the file, free pages included.
+
+	// Size returns the size of the database in bytes, including free pages.
 	Size() int64
-	// SizeInUse is Size without the free pages.
+
+	// SizeInUse is like Size, but does not count free pages.
 	SizeInUse() int64
-	// ConsistentIndex is the raft index up to which entries have been applied to the batch: Open
-	// reads it from the file, BatchTx.UnsafeSetConsistentIndex changes it.
+
+	// ConsistentIndex returns the index of the last Raft entry that has been applied to the batch.
+	// Open reads it from the file, and BatchTx.UnsafeSetConsistentIndex advances it.
 	ConsistentIndex() uint64
-	// Defrag rewrites the file without free pages, while readers and writers continue. Calls that
-	// arrive during a run wait for one further run, and all return its result. A snapshot that is
-	// open continues to read the old file, whose disk space is freed when the snapshot is closed.
-	// Windows cannot replace an open file, so there Defrag and all requests wait for the snapshot.
+
+	// Defrag shrinks the file by rewriting it without its free pages, while reads and writes
+	// continue. Calls that arrive during a run wait for one more run, and share its result.
+	//
+	// An open snapshot keeps reading the old file, whose disk space is freed when the snapshot is
+	// closed. Windows cannot replace an open file, so there Defrag and all requests wait for the
+	// snapshot instead.
 	Defrag() error
-	// DefragStep is one step of Defrag, for a caller that decides when each happens. It begins a
-	// defragmentation if none runs; an error ends it.
+
+	// DefragStep performs a single step of Defrag, for callers that need to control the timing. It
+	// starts a defragmentation if none is in progress. An error aborts the defragmentation.
 	DefragStep() (done bool, err error)
-	// StopDefrag ends a running defragmentation, and all later ones, with ErrDefragStopped. It MUST
-	// be called BEFORE another file is moved to this one's path. Close and Abandon call it.
+
+	// StopDefrag aborts any running defragmentation and makes all later ones fail, in both cases
+	// with ErrDefragStopped. It must be called before another file is moved to the backend's path,
+	// or a defragmentation could overwrite that file. Close and Abandon call it.
 	StopDefrag()
-	// ForceCommit writes everything pending to disk.
+
+	// ForceCommit writes all pending changes to disk.
 	ForceCommit()
-	// Close commits and closes the file. All read transactions and snapshots must have
-	// ended. A second call does nothing.
+
+	// Close commits the batch and closes the file. All read transactions and snapshots must have
+	// ended. Calling Close again has no effect.
 	Close() error
-	// Abandon closes the file without a commit, so that it is as after a crash. All read
-	// transactions and snapshots must have ended.
+
+	// Abandon is like Close, but discards the batch, which leaves the file as a crash would.
 	Abandon() error
 }
 
-// Config says how to open a file. Only Path is required.
+// Config holds the settings for [Open]. Only Path is required. A duration, limit or size that is
+// zero is replaced by the corresponding default, such as [DefaultBatchInterval].
 type Config struct {
 	Path          string
 	BatchInterval time.Duration // time from the first change in a batch to its commit
@@ -95,18 +113,18 @@ func (c *Config) fillDefaults() {
 	}
 }
 
-// backend connects the batch, the readers and the committing goroutine.
+// backend implements Backend. It coordinates the batch, the readers and the goroutine that commits.
 //
-// Lock order: oneDefrag, defragMu, batch (the batch lock), mu. mu is held for a few instructions,
-// except while no readers are allowed (excludeReaders).
+// Locks are acquired in this order: defragSem, defragMu, the batch lock, mu. Normally mu is held for
+// only a few instructions. The exception is excludeReaders, which uses it to keep readers out.
 type backend struct {
 	cfg   Config
-	db    *bolt.DB // replaced by a defragmentation only, under defragMu, the batch lock and mu
+	db    *bolt.DB // a defragmentation replaces it while holding defragMu, the batch lock and mu
 	batch *batchTx
 
-	mu        sync.Mutex // guards view and published:
-	view      *boltView
-	published [numBuckets]bucketBuffer
+	mu        sync.Mutex               // guards view and published
+	view      *boltView                // the last commit, as new readers see it
+	published [numBuckets]bucketBuffer // the changes since then, as of the batch's last Unlock
 
 	consistentIndex atomic.Uint64
 	size, sizeInUse atomic.Int64
@@ -115,25 +133,25 @@ type backend struct {
 	defragRuns atomic.Int64  // number of runs that Defrag has started
 	defragErr  error         // result of the last run
 
-	defragMu      sync.Mutex // held for one step of a run; guards defragStopped
+	defragMu      sync.Mutex // held for one step of a defragmentation; guards defragStopped
 	defragStopped bool
-	closeToRename bool // Windows renames no file that is open
+	closeToRename bool // set on Windows, which cannot rename an open file
 
-	kick      chan struct{} // the batch has something to commit
+	kick      chan struct{} // signals that the batch has something to commit
 	stop      chan struct{}
 	stopped   chan struct{}
 	closeOnce sync.Once
 	closeErr  error
 
-	// For tests: step is called between steps, where a crash may happen.
-	step           func(name string)
+	// Tests replace the following fields.
+	step           func(name string) // called at each point where a test may simulate a crash
 	freeBytes      func(path string) int64
 	oldFileTimeout time.Duration
 }
 
-// Open opens the file, or creates it, and removes what an interrupted Defrag has left. It refuses
-// a file that is damaged (ErrDamaged), that a later version has written (ErrLaterVersion), or
-// that is in use (ErrInUse), and does not change it.
+// Open opens or creates the database file, and removes any leftovers of an interrupted Defrag. If
+// the file is damaged, was written by a later version of etcd, or is in use, Open leaves it
+// unchanged and returns an error that wraps [ErrDamaged], [ErrLaterVersion] or [ErrInUse].
 func Open(cfg Config) (Backend, error) { return newBackend(cfg) }
 
 func newBackend(cfg Config) (*backend, error) {
@@ -149,10 +167,13 @@ func newBackend(cfg Config) (*backend, error) {
 	if err != nil {
 		return nil, err
 	}
-	// AFTER the file's lock is held: another process may be defragmenting.
+
+	// This is safe only now that we hold the file's lock. Until then, the temporary files might have
+	// belonged to another process that was in the middle of a defragmentation.
 	if err := removeDefragLeftovers(cfg); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
+
 	b := &backend{
 		cfg:            cfg,
 		db:             db,
@@ -172,6 +193,7 @@ func newBackend(cfg Config) (*backend, error) {
 	}
 	b.beginView()
 	b.recordSizes(b.batch.tx)
+
 	if cfg.Manual {
 		close(b.stopped)
 	} else {
@@ -204,11 +226,11 @@ func (b *backend) ConcurrentReadTx() ReadTx {
 	return tx
 }
 
-// beginView gives readers a view of the last commit, with empty buffers. The caller holds mu, or
-// b is not in use yet, and has released the previous view.
+// beginView gives new readers a view of the last commit, with empty buffers. The caller must have
+// released the previous view, and must hold mu unless b is not yet in use.
 //
-// It is called AFTER the next write transaction has begun. At that moment bbolt frees the pages
-// that no reader needs, and there is no new reader yet.
+// It should be called after the next write transaction has begun. That is when bbolt reclaims the
+// pages that no reader needs, and an open view could keep some of them from being reclaimed.
 func (b *backend) beginView() {
 	tx, err := b.db.Begin(false)
 	if err != nil {
@@ -225,24 +247,24 @@ func (b *backend) publish() {
 	b.mu.Unlock()
 }
 
-// mapMayMove reports whether committing the batch may make the file larger than the reserved
-// address space. Then bbolt moves its memory map, and waits for all read transactions first; it
-// would deadlock on a view that stays open. If the address space is certainly large enough,
-// reads continue during the commit.
+// mapMayMove reports whether committing the batch could grow the file beyond its reserved address
+// space. bbolt then has to remap the file, and first waits for all read transactions to end, so a
+// commit with the shared view still open would deadlock. When mapMayMove returns false, reads can
+// safely continue during the commit.
 func (b *backend) mapMayMove(newBytes int64, changes int) bool {
 	growth := maxGrowth(b.SizeInUse(), newBytes, changes, b.db.Info().PageSize)
 	return b.Size() > initialMmap(b.cfg)-growth
 }
 
-// excludeReaders takes mu, so that no new readers can begin, and ends the view after its last
-// reader. The caller begins the next view and unlocks mu.
+// excludeReaders locks mu to keep new readers out, and waits for the current readers to finish. The
+// caller must then call beginView and unlock mu.
 func (b *backend) excludeReaders() {
 	b.mu.Lock()
 	b.view.release()
 	<-b.view.closed
 }
 
-// scheduleCommit wakes the committing goroutine, which waits for the batch interval.
+// scheduleCommit tells the run goroutine to commit the batch after the batch interval.
 func (b *backend) scheduleCommit() {
 	select {
 	case b.kick <- struct{}{}:
@@ -250,8 +272,8 @@ func (b *backend) scheduleCommit() {
 	}
 }
 
-// run commits each batch one interval after its first change. An idle backend
-// has no timer running.
+// run commits each batch one BatchInterval after its first change. No timer runs while the backend
+// is idle.
 func (b *backend) run() {
 	defer close(b.stopped)
 	for {
@@ -277,17 +299,20 @@ func (b *backend) Close() error { return b.closeAfter(b.batch.CommitAndStop) }
 
 func (b *backend) Abandon() error { return b.closeAfter(b.batch.abandon) }
 
-// closeAfter calls endBatch and then closes the file.
+// closeAfter stops all background work, calls endBatch, and closes the file. Only the first call has
+// any effect.
 func (b *backend) closeAfter(endBatch func()) error {
 	b.closeOnce.Do(func() {
 		b.StopDefrag()
 		close(b.stop)
 		<-b.stopped
 		endBatch()
+
 		b.mu.Lock()
 		b.view.release()
 		b.view = nil
 		b.mu.Unlock()
+
 		if err := b.db.Close(); err != nil {
 			b.closeErr = fmt.Errorf("backend: cannot close %s: %w", b.cfg.Path, err)
 		}
@@ -299,7 +324,8 @@ func (b *backend) Size() int64             { return b.size.Load() }
 func (b *backend) SizeInUse() int64        { return b.sizeInUse.Load() }
 func (b *backend) ConsistentIndex() uint64 { return b.consistentIndex.Load() }
 
-// recordSizes measures the file at the beginning of a batch; tx is nil after the last one.
+// recordSizes updates the sizes and their metrics from tx, the transaction of a batch that has just
+// begun. It does nothing if tx is nil, which is the case after the final commit.
 func (b *backend) recordSizes(tx *bolt.Tx) {
 	if tx == nil {
 		return

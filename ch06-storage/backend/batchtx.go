@@ -10,60 +10,75 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// BatchTx is the only write transaction. All Unsafe methods need the lock. It reads its own
-// writes; what it returns is valid until the next write or Unlock. Keys and values that were
-// written must not be changed afterwards, because readers use the same memory.
+// BatchTx is the backend's only write transaction. Callers must hold its lock while they call any of
+// the Unsafe methods. Reads see the transaction's own writes, and their results are valid until the
+// next write or Unlock. A key or value must not be modified after it has been written, because
+// readers share its memory.
 type BatchTx interface {
 	ReadTx
+
 	// UnsafeHasBucket reports whether the bucket exists, even if it is empty.
 	UnsafeHasBucket(bucket Bucket) bool
+
 	// UnsafeCreateBucket creates the bucket if it does not exist.
 	UnsafeCreateBucket(bucket Bucket)
+
+	// UnsafePut sets the value of key. The bucket must exist.
 	UnsafePut(bucket Bucket, key, value []byte)
-	// UnsafeSeqPut is UnsafePut for a key that is greater than all earlier keys of the bucket.
+
+	// UnsafeSeqPut is a faster UnsafePut for a key that is greater than all keys in the bucket.
 	UnsafeSeqPut(bucket Bucket, key, value []byte)
+
+	// UnsafeDelete removes key, if it is present. The bucket must exist.
 	UnsafeDelete(bucket Bucket, key []byte)
-	// UnsafeSetConsistentIndex says that the data of all raft entries up to index were written
-	// under this lock or an earlier one. The index is committed together with them. It must not
+
+	// UnsafeSetConsistentIndex records that all Raft entries up to index will have been written by
+	// the time the lock is released. The index is committed together with their data. It must never
 	// decrease.
 	UnsafeSetConsistentIndex(index uint64)
-	// Commit takes the lock and writes everything pending to disk.
+
+	// Commit writes all pending changes to disk. The caller must not hold the lock.
 	Commit()
-	// CommitAndStop is the last Commit: afterwards the batch cannot be used.
+
+	// CommitAndStop is like Commit, but the transaction cannot be used afterward.
 	CommitAndStop()
 }
 
-// batchTx is guarded by its mutex.
+// batchTx implements BatchTx. Its mutex, called the batch lock, guards all of its fields.
 //
 // Invariants:
-//  1. Everything that was written to tx since it began is also in buf, so that view + published
-//     buffer = tx, as of the last Unlock.
-//  2. index covers exactly the data in tx: it is set under the lock that guards the data, and
-//     written in the same tx, right BEFORE tx is committed. If it were committed or stored
-//     anywhere else, a log entry could be skipped or applied twice after a crash (regression S1).
+//  1. Every put and delete by a caller since tx began is also in buf. The backend's view and
+//     published buffers together therefore show the contents of tx as of the last Unlock.
+//  2. index covers exactly the data in tx. It is set under the lock that guards the data, and is
+//     written to tx just before tx is committed. If it were stored or committed separately, a log
+//     entry could be skipped or applied twice after a crash (regression S1).
 type batchTx struct {
 	sync.Mutex
 	backend    *backend
 	tx         *bolt.Tx // nil once stopped
 	buf        writeBuffer
 	buckets    [numBuckets]*bolt.Bucket
-	cursors    [numBuckets]*bolt.Cursor // only for Seek: their position is invalid after a write
-	pending    int                      // changes in tx
-	bytes      int64                    // their keys and values
-	index      uint64
-	indexDirty bool
-	defrag     *defrag // nil if none runs; set under defragMu too
+	cursors    [numBuckets]*bolt.Cursor // used only for Seek, because a write invalidates their position
+	pending    int                      // number of changes in tx
+	bytes      int64                    // total size of the keys and values put in tx
+	index      uint64                   // the consistent index
+	indexDirty bool                     // whether index has changed since the last commit
+	defrag     *defrag                  // the running defragmentation, or nil; changing it also requires defragMu
 }
 
+// begin starts a new, empty batch.
 func (t *batchTx) begin() {
 	tx, err := t.backend.db.Begin(true)
 	if err != nil {
 		fatal("backend: cannot begin a write transaction on %s: %v", t.backend.cfg.Path, err)
 	}
 	t.tx = tx
-	// Without the freelist a commit is smaller, but the next start has to read the whole file.
+
+	// Leave a long freelist out of the commit. That keeps commits small, at the price of making the
+	// next start scan the whole file to rebuild the list.
 	free := t.backend.db.Stats()
 	t.backend.db.NoFreelistSync = free.FreePageN+free.PendingPageN > maxFreelist
+
 	t.buckets = [numBuckets]*bolt.Bucket{}
 	t.cursors = [numBuckets]*bolt.Cursor{}
 	t.pending, t.bytes = 0, 0
@@ -95,7 +110,7 @@ func (t *batchTx) CommitAndStop() {
 	t.unsafeCommit(true)
 }
 
-// abandon ends the last batch without a commit.
+// abandon rolls back the batch, and does not start another.
 func (t *batchTx) abandon() {
 	t.Mutex.Lock()
 	defer t.Mutex.Unlock()
@@ -107,13 +122,14 @@ func (t *batchTx) abandon() {
 
 func (t *batchTx) isDirty() bool { return t.pending > 0 || t.indexDirty }
 
-// unsafeCommit writes the batch to disk and, unless it is the last one, begins a new one. If the
-// commit fails, memory is ahead of a disk that cannot be trusted, so the process ends; the
-// missing data are in the log.
+// unsafeCommit writes the batch to disk and, unless stop is set, begins a new one. The caller must
+// hold the batch lock. If the commit fails, the process exits, because its memory is now ahead of a
+// disk that cannot be trusted. The lost changes are still in the write-ahead log.
 func (t *batchTx) unsafeCommit(stop bool) {
 	if t.tx == nil || (!t.isDirty() && !stop) {
 		return
 	}
+
 	if t.indexDirty {
 		t.UnsafeCreateBucket(BucketMeta)
 		t.put(BucketMeta, MetaConsistentIndex, binary.BigEndian.AppendUint64(nil, t.index))
@@ -122,6 +138,8 @@ func (t *batchTx) unsafeCommit(stop bool) {
 		}
 		t.indexDirty = false
 	}
+
+	// Either branch below ends up holding mu, with the old view released.
 	b := t.backend
 	mapMayMove := b.mapMayMove(t.bytes, t.pending)
 	if mapMayMove {
@@ -132,6 +150,7 @@ func (t *batchTx) unsafeCommit(stop bool) {
 		b.mu.Lock()
 		b.view.release()
 	}
+
 	t.tx = nil
 	t.buf.reset()
 	if !stop {
@@ -142,8 +161,8 @@ func (t *batchTx) unsafeCommit(stop bool) {
 	b.recordSizes(t.tx)
 }
 
-// write ends tx. If there are no changes, the file is not written: a process that opens the file
-// and finds that it must not use it does not change it.
+// write commits tx, or rolls it back if it contains no changes. That way a process that opens the
+// file and then decides not to use it leaves the file untouched.
 func (t *batchTx) write() {
 	start := time.Now()
 	cfg := t.backend.cfg
@@ -153,6 +172,7 @@ func (t *batchTx) write() {
 		}
 		return
 	}
+
 	t.backend.step("commit")
 	if err := t.tx.Commit(); err != nil {
 		fatal("backend: commit of %d changes (%d bytes) to %s failed: %v; "+
@@ -163,9 +183,10 @@ func (t *batchTx) write() {
 	t.backend.step("committed")
 }
 
-// fatal ends the process while the transaction is locked. A panic in this goroutine would first
-// run deferred functions: one of them unlocks, the next writer panics because the transaction is
-// closed, and the operator would read that message, which does not mention the disk.
+// fatal crashes the process without releasing the batch lock. It panics in a new goroutine because
+// a panic in this one would run deferred calls first, and one of those would unlock the batch. The
+// next writer would then panic on the closed transaction, and the operator would see that message
+// instead of the one about the disk.
 func fatal(format string, args ...any) {
 	go panic(fmt.Sprintf(format, args...))
 	select {}
@@ -184,7 +205,7 @@ func (t *batchTx) UnsafeCreateBucket(bucket Bucket) {
 	t.pending++
 }
 
-// bucket returns the handle of a bucket, which must exist if it is to be written.
+// bucket returns the bbolt handle for a bucket, or nil if the bucket does not exist.
 func (t *batchTx) bucket(bucket Bucket) *bolt.Bucket {
 	if t.buckets[bucket] == nil {
 		t.buckets[bucket] = t.tx.Bucket(bucket.Name())
@@ -204,7 +225,7 @@ func (t *batchTx) UnsafeSeqPut(bucket Bucket, key, value []byte) {
 	t.put(bucket, key, value)
 }
 
-// notNil distinguishes an empty value from a missing one.
+// notNil converts a nil value to an empty one, because nil means "deleted" in the write buffer.
 func notNil(value []byte) []byte {
 	if value == nil {
 		return []byte{}
@@ -223,6 +244,7 @@ func (t *batchTx) put(bucket Bucket, key, value []byte) {
 	if err := handle.Put(key, value); err != nil {
 		panic(fmt.Sprintf("backend: cannot put key %x to bucket %s: %v", key, bucket, err))
 	}
+
 	t.defrag.enqueue(bucket.Name(), key, value)
 	t.pending++
 	t.bytes += int64(len(key) + len(value))
@@ -279,8 +301,8 @@ func (t *batchTx) UnsafeForEach(bucket Bucket, visitor func(k, v []byte) error) 
 	return forEach(visitor, func(fn func(k, v []byte) bool) { visitCommitted(t.cursor(bucket), nil, nil, fn) })
 }
 
-// maxGrowth returns the largest number of bytes by which a commit can enlarge the file: at worst
-// every page in use is written again, and the new pairs fill half of each of their pages.
+// maxGrowth returns an upper bound on the number of bytes by which a commit can grow the file. In
+// the worst case every page in use is rewritten, and the new pairs fill their pages only halfway.
 func maxGrowth(inUse, newBytes int64, changes, pageSize int) int64 {
 	const slack = 64 << 20 // bbolt enlarges the file in steps of 16 MiB
 	growth := inUse + 2*newBytes + 4*int64(changes)*int64(pageSize) + slack

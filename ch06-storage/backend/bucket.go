@@ -9,16 +9,16 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// Bucket names one of the top-level buckets of the file.
+// A Bucket identifies one of the file's top-level buckets, each of which is a separate key space.
 type Bucket uint8
 
-// The buckets of etcd 3.4 and their contents. The package that uses a bucket defines the formats
-// of its keys and values.
+// These are the buckets of etcd 3.4. The format of a bucket's keys and values is defined by the
+// package that uses the bucket.
 const (
 	BucketKey            Bucket = iota // revision → mvccpb.KeyValue (mvcc)
 	BucketMeta                         // consistent_index, scheduledCompactRev, finishedCompactRev
 	BucketLease                        // lease ID → leasepb.Lease
-	BucketAlarm                        // marshalled AlarmMember → nothing
+	BucketAlarm                        // marshaled AlarmMember → empty value
 	BucketAuth                         // authEnabled, authRevision
 	BucketAuthUsers                    // user name → authpb.User
 	BucketAuthRoles                    // role name → authpb.Role
@@ -41,13 +41,13 @@ var bucketNames = [numBuckets][]byte{
 	BucketMembersRemoved: []byte("members_removed"),
 }
 
-// Name is the bucket's name in the file.
+// Name returns the bucket's name in the file.
 func (b Bucket) Name() []byte { return bucketNames[b] }
 
-// String is Name as text, for messages.
+// String returns the bucket's name as a string.
 func (b Bucket) String() string { return string(bucketNames[b]) }
 
-// Keys of the meta bucket.
+// These are the keys in [BucketMeta].
 var (
 	MetaConsistentIndex     = []byte("consistent_index")    // uint64, big endian
 	MetaScheduledCompactRev = []byte("scheduledCompactRev") // revision, 17 bytes
@@ -57,27 +57,31 @@ var (
 const (
 	// DefaultBatchInterval is the time from the first change of a batch to its commit.
 	DefaultBatchInterval = 100 * time.Millisecond
+
 	// DefaultBatchLimit is the number of changes after which a batch is committed.
 	DefaultBatchLimit = 10_000
-	// DefaultDefragSlice is the number of bytes that one step of a defragmentation copies; but
-	// it copies at least 16 pairs.
+
+	// DefaultDefragChunk is the number of bytes that one step of a defragmentation copies. A step
+	// copies more if that is necessary to include 16 pairs.
 	DefaultDefragChunk = 128 << 10
 
 	// DefaultLockTimeout is how long Open waits for another process to close the file.
 	DefaultLockTimeout = time.Second
+
 	// DefaultMmapSize is the address space, in bytes, that is reserved for the file.
 	DefaultMmapSize = 10 << 30
 
-	// maxFreelist is the largest number of free pages that a commit lists in the file (64 KiB).
+	// maxFreelist is the largest number of free pages for which a commit writes the list of free
+	// pages to the file. A list of this length takes 64 KiB.
 	maxFreelist = 8 << 10
 
-	// keyFillPercent is high because revisions only increase: nothing is added to a page after it
-	// was split.
+	// keyFillPercent is how full bbolt leaves a page of the key bucket when it splits the page. It
+	// can be high because revisions only increase, so nothing is ever inserted into an older page.
 	keyFillPercent = 0.9
 )
 
-// MmapSizeFor returns the address space, in bytes, to reserve for a quota in bytes; 0 or less
-// means no quota.
+// MmapSizeFor returns how many bytes of address space to reserve for a database with the given
+// quota in bytes. A quota of zero or less means that there is no quota.
 func MmapSizeFor(quota int64) int64 {
 	if quota <= 0 {
 		return DefaultMmapSize
@@ -85,12 +89,13 @@ func MmapSizeFor(quota int64) int64 {
 	return max(DefaultMmapSize, 3*quota)
 }
 
-// boltOptions is used by Open and Defrag, so that a defragmented file has the same options.
+// boltOptions returns the bbolt options for cfg. Both Open and Defrag use it, so that
+// defragmenting a file does not change its options.
 func boltOptions(cfg Config) (*bolt.Options, error) {
 	opts := &bolt.Options{
 		Timeout:         cfg.LockTimeout,
 		InitialMmapSize: int(initialMmap(cfg)),
-		NoFreelistSync:  true, // the file may have no freelist; each batch decides, see maxFreelist
+		NoFreelistSync:  true, // batchTx.begin decides this again for each batch
 		NoSync:          cfg.UnsafeNoFsync,
 		NoGrowSync:      cfg.UnsafeNoFsync,
 	}
@@ -105,9 +110,9 @@ func boltOptions(cfg Config) (*bolt.Options, error) {
 	return opts, nil
 }
 
-// initialMmap returns the reserved address space in bytes. It is 0 on Windows, where the file
-// would become as large as the mapping, and on 32-bit systems: there bbolt maps memory as the
-// file grows.
+// initialMmap returns how many bytes of address space to reserve for the file. It returns 0, which
+// makes bbolt map memory as the file grows, on Windows (where the file would become as large as the
+// mapping) and when the size is too large for a 32-bit system.
 func initialMmap(cfg Config) int64 {
 	size := cfg.MmapSize
 	if size == 0 {

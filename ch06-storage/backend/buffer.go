@@ -14,24 +14,23 @@ type kv struct{ key, val []byte }
 
 func lessKV(a, b kv) bool { return bytes.Compare(a.key, b.key) < 0 }
 
-// bucketBuffer has the changes of one bucket since the last commit.
+// A bucketBuffer holds the changes made to one bucket since the last commit.
 //
 // Invariants:
-//  1. seq is sorted by key, strictly ascending, and only appended to: a copy of the slice header
-//     always shows the same records.
-//  2. tree is not changed after it was published; the writer uses a clone, which copies a node
-//     before changing it.
-//  3. If a key is in both, the change in tree is newer.
+//  1. The keys in seq are strictly ascending, and seq is only ever appended to. A copy of the slice
+//     header therefore always shows the same changes.
+//  2. A published tree never changes. It is a clone of the writer's tree, and the writer copies any
+//     shared node before modifying it.
+//  3. If a key is in both seq and tree, the change in tree is the newer one.
 type bucketBuffer struct {
 	seq  []kv
 	tree *btree.BTreeG[kv] // nil until the first change that is not an append
 }
 
-// writeBuffer has the writer's changes of all buckets, and says which buckets have changed since
-// they were last published. The batch lock guards it.
+// A writeBuffer is the writer's set of buffers, one for each bucket. It is guarded by the batch lock.
 type writeBuffer struct {
 	buckets [numBuckets]bucketBuffer
-	dirty   [numBuckets]bool
+	dirty   [numBuckets]bool // whether each bucket has changed since it was last published
 }
 
 func (w *writeBuffer) put(b Bucket, key, val []byte) {
@@ -49,7 +48,7 @@ func (w *writeBuffer) set(b Bucket, change kv) {
 	w.dirty[b] = true
 }
 
-// append is put for ascending keys: it does not search or copy.
+// append is a faster put for keys that arrive in ascending order.
 func (w *writeBuffer) append(b Bucket, key, val []byte) {
 	buf := &w.buckets[b]
 	if n := len(buf.seq); n > 0 && bytes.Compare(buf.seq[n-1].key, key) >= 0 {
@@ -60,8 +59,8 @@ func (w *writeBuffer) append(b Bucket, key, val []byte) {
 	w.dirty[b] = true
 }
 
-// publish copies what new readers may see. The caller holds the mutex under which readers copy
-// it.
+// publish updates the buffers in to, which are the ones that new readers see. The caller must hold
+// backend.mu.
 func (w *writeBuffer) publish(to *[numBuckets]bucketBuffer) {
 	for b := range w.buckets {
 		if !w.dirty[b] {
@@ -75,8 +74,8 @@ func (w *writeBuffer) publish(to *[numBuckets]bucketBuffer) {
 	}
 }
 
-// reset empties the buffer after a commit. Readers keep the old slices and trees; the new slices
-// have the size of the last batch.
+// reset empties the buffer after a commit. It allocates new slices, sized for a batch like the last
+// one, because readers may still be using the old ones.
 func (w *writeBuffer) reset() {
 	for b := range w.buckets {
 		w.buckets[b] = bucketBuffer{seq: make([]kv, 0, len(w.buckets[b].seq))}
@@ -84,7 +83,7 @@ func (w *writeBuffer) reset() {
 	}
 }
 
-// get returns the change of key, if there is one.
+// get returns the buffered change to key, if there is one.
 func (b *bucketBuffer) get(key []byte) (kv, bool) {
 	if b.tree != nil {
 		if change, ok := b.tree.Get(kv{key: key}); ok {
@@ -103,8 +102,8 @@ func (b *bucketBuffer) search(key []byte) int {
 	return sort.Search(len(b.seq), func(i int) bool { return bytes.Compare(b.seq[i].key, key) >= 0 })
 }
 
-// between returns the changes with key <= k < end in key order; a nil end means no upper limit.
-// The result is shared and must not be changed.
+// between returns the changes to keys in the range [key, end), in key order. A nil end means that
+// there is no upper bound. The caller must not modify the result.
 func (b *bucketBuffer) between(key, end []byte) []kv {
 	from, to := b.search(key), len(b.seq)
 	if end != nil {
@@ -114,6 +113,7 @@ func (b *bucketBuffer) between(key, end []byte) []kv {
 	if b.tree == nil {
 		return seq
 	}
+
 	var fromTree []kv
 	b.tree.AscendGreaterOrEqual(kv{key: key}, func(change kv) bool {
 		if end != nil && bytes.Compare(change.key, end) >= 0 {
@@ -125,7 +125,8 @@ func (b *bucketBuffer) between(key, end []byte) []kv {
 	if len(fromTree) == 0 {
 		return seq
 	}
-	// The sort is stable and the tree comes first, so for a key in both the tree's change is kept.
+
+	// If a key is in both, keep the change from the tree. It comes first, and the sort is stable.
 	merged := append(fromTree, seq...)
 	slices.SortStableFunc(merged, func(x, y kv) int { return bytes.Compare(x.key, y.key) })
 	return slices.CompactFunc(merged, func(x, y kv) bool { return bytes.Equal(x.key, y.key) })

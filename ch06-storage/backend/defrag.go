@@ -10,39 +10,66 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// The reasons for which a defragmentation gives up.
 var (
+	// ErrNoSpaceForCopy means that a defragmentation gave up because its copy of the database would
+	// have left less than Config.DiskReserve bytes free.
 	ErrNoSpaceForCopy = errors.New("the disk is too full for a copy of the data in use; free some space, " +
 		"or stop the member and use 'etcdctl defrag --data-dir', which needs no reserve for the log")
+
+	// ErrDefragStopped is returned by a defragmentation after StopDefrag has been called.
 	ErrDefragStopped = errors.New("backend: cannot defragment, the database was closed, or replaced by a snapshot")
 )
 
-// maxBehind is how many slices' worth of changes are written to the copy while writers continue.
+// maxBacklogChunks is how large the queue of changes may grow, measured in chunks, before a step
+// makes writers wait for the copy to catch up.
 const maxBacklogChunks = 32
 
-// maxPairBytes is the most that a pair counts towards a slice, which so has many pairs even if they
-// are large. Each commit moves the copy's last leaf, and may leave a hole as large as a pair or two.
+// maxPairBytes caps how much a single key-value pair counts toward the size of a chunk, so that a
+// chunk holds many pairs even when the values are large. Every commit rewrites the last leaf page of
+// the copy and can leave a hole behind. With only a few pairs per commit, those holes would make the
+// defragmented file much larger than its contents.
 const maxPairBytes = 8 << 10
 
-// busySyncBytes is how much is written to the copy between two syncs while writers are active. A
-// sync of the log may have to wait for a sync of the copy, so those must be short. Without writers
-// speed matters more, and the copy is only synced when bbolt grows the file, every 16 MiB.
+// busySyncBytes is how much is written to the copy between syncs while writers are active. A sync
+// of the write-ahead log may have to wait for a sync of the copy, so the latter must be kept short.
+// When there are no writers, speed matters more, and the copy is synced only when bbolt grows the
+// file, which it does every 16 MiB.
 const busySyncBytes = 1 << 20
 
-// defrag copies the file while it is in use. All that the copy lacks goes through one list: the
-// changes of writers, and the next slice of the old pairs. Each step writes this list to the copy.
+// A defrag is the state of a running defragmentation.
 //
-//	the file        the list            the copy
-//	a=1 b=1 c=1     a=1 b=1 (a slice)   a=1 b=1
-//	b=1 c=2         delete a, c=2       b=1 c=2
+// bbolt reuses free pages but never returns them to the file system, so the only way to shrink the
+// database is to copy its key-value pairs to a new file. Blocking writers for the whole copy could
+// stall the member for many seconds. Instead the work is divided into short steps (see DefragStep),
+// and writes continue in between:
+//
+//  1. beginDefrag creates the empty copy. From then on, every write to the batch is also appended
+//     to a queue.
+//  2. copyChunk appends the next chunk of existing pairs to the same queue, and then applies the
+//     whole queue to the copy. It is repeated until no pairs remain.
+//  3. switchFiles blocks writers, applies the queue one last time, and renames the copy over the
+//     original file.
+//
+// Because chunks and writes share one queue, an old value can never overwrite a newer one. A write
+// that happens after its key was copied follows the chunk in the queue. A write that happens earlier
+// is already reflected in the chunk, since chunks are read from the batch. For example:
+//
+//	event               database      added to the queue   copy, once the queue is applied
+//	first chunk         a=1 b=1 c=1   a=1, b=1             a=1 b=1
+//	delete a, put c=2   b=1 c=2       delete a, c=2        b=1 c=2
+//	second chunk        b=1 c=2       c=2                  b=1 c=2
 //
 // Invariants:
-//  1. The list is appended to under the batch lock, so its order is that of the batch. The copy
-//     with the list applied has the same pairs as the batch, except for keys in rest.
-//  2. Until the rename the file alone counts. A crash leaves a copy that the next Open removes.
-//  3. At the rename both files are on disk, with the same pairs and the same consistent index: no
-//     writer comes between the last commit and the switch (regression S3).
-//  4. There is no rename after StopDefrag (regression S4).
+//  1. The queue is appended to only under the batch lock, so it has the same order as the writes.
+//     Applying it to the copy yields the same pairs as the batch has, except for keys in remaining.
+//  2. Until the rename, only the original file matters. If the process crashes, the next Open
+//     removes the unfinished copy.
+//  3. At the time of the rename, both files are on disk with the same pairs and the same consistent
+//     index, because no writer can run between the last commit and the switch (regression S3).
+//  4. No rename happens after StopDefrag (regression S4). Otherwise the copy could overwrite a
+//     snapshot from the leader that has been moved to the same path.
+//
+// The queue is guarded by the batch lock, and the other fields by backend.defragMu.
 type defrag struct {
 	dst       *bolt.DB   // the copy
 	remaining []keyRange // keys that have not been in a chunk yet, as one range per bucket
@@ -53,15 +80,19 @@ type defrag struct {
 	unsyncedBytes int // bytes written to the copy since a step last synced it
 }
 
-// keyRange ends at the last key that its bucket had at the beginning. Later keys are in the list
-// anyway, and the slices might never overtake a writer that appends.
+// A keyRange is the part of a bucket that remains to be copied. Both bounds are inclusive. The upper
+// bound is the last key that the bucket had when the defragmentation began. Greater keys reach the
+// copy through the queue anyway, and without a fixed end the chunks might never catch up with a
+// writer that keeps appending.
 type keyRange struct{ bucket, from, last []byte }
 
-// change is a put. Without a value it is a delete, and without a key it only creates the bucket.
+// A change is an operation to apply to the copy. It is normally a put. If value is nil, it deletes
+// the key, and if key is nil too, it only creates the bucket.
 type change struct{ bucket, key, value []byte }
 
-// note appends to the list, if a defragmentation runs. It copies key and value, which may be in
-// pages that are used again after the next commit.
+// enqueue appends a change to the queue. It does nothing if d is nil, so that the batch can call it
+// without checking whether a defragmentation is running. It copies key and value, because they may
+// point into pages that are reused after the next commit. The caller must hold the batch lock.
 func (d *defrag) enqueue(bucket, key, value []byte) {
 	if d != nil {
 		d.queue.all = append(d.queue.all, change{bucket, d.queue.keep(key), d.queue.keep(value)})
@@ -73,17 +104,18 @@ func (b *backend) Defrag() error {
 	b.defragSem <- struct{}{}
 	defer func() { <-b.defragSem }()
 
-	// If another caller has begun a run since we arrived, that run has done our work too.
+	// If another caller started a run while we were waiting, that run has done our work too.
 	if b.defragRuns.CompareAndSwap(runsBefore, runsBefore+1) {
 		b.defragErr = b.runDefrag()
 	}
 	return b.defragErr
 }
 
-// runDefrag does all the steps of one defragmentation.
+// runDefrag performs all the steps of one defragmentation.
 func (b *backend) runDefrag() (err error) {
 	defragInflight.Set(1)
 	defer defragInflight.Set(0)
+
 	start := time.Now()
 	before := b.Size()
 	for done := false; !done; {
@@ -92,6 +124,7 @@ func (b *backend) runDefrag() (err error) {
 			return err
 		}
 	}
+
 	took := time.Since(start)
 	defragSeconds.Observe(took.Seconds())
 	b.cfg.Logger.Info("defragmented", "path", b.cfg.Path, "bytes_before", before, "bytes_after", b.Size(), "took", took)
@@ -101,6 +134,7 @@ func (b *backend) runDefrag() (err error) {
 func (b *backend) DefragStep() (done bool, err error) {
 	b.defragMu.Lock()
 	defer b.defragMu.Unlock()
+
 	switch d := b.batch.defrag; {
 	case b.defragStopped:
 		return false, ErrDefragStopped
@@ -109,6 +143,7 @@ func (b *backend) DefragStep() (done bool, err error) {
 	case len(d.remaining) > 0:
 		err = b.copyChunk(d)
 	default:
+		// Everything has been copied. keepBlocks has to open the old file while it still has a name.
 		old := b.db
 		free := keepBlocks(b.cfg.Path)
 		err = b.switchFiles(d)
@@ -118,6 +153,7 @@ func (b *backend) DefragStep() (done bool, err error) {
 		}
 		free()
 	}
+
 	if err != nil {
 		b.removeCopy()
 		err = fmt.Errorf("backend: defragmentation of %s failed, the file is unchanged: %w", b.cfg.Path, err)
@@ -132,7 +168,8 @@ func (b *backend) StopDefrag() {
 	b.removeCopy()
 }
 
-// beginDefrag creates an empty copy. From here on the batch notes its changes.
+// beginDefrag creates the empty copy, records which keys have to be copied, and makes the batch
+// start queuing its changes.
 func (b *backend) beginDefrag() error {
 	dst, err := createCopy(b.cfg)
 	if err != nil {
@@ -142,7 +179,9 @@ func (b *backend) beginDefrag() error {
 
 	b.batch.Mutex.Lock()
 	defer b.batch.Mutex.Unlock()
-	b.batch.unsafeCommit(false) // Last must not meet pages that the batch has emptied
+
+	// Commit first, because Cursor.Last is unreliable on pages that uncommitted deletes have emptied.
+	b.batch.unsafeCommit(false)
 	b.batch.defrag = d
 	return b.batch.tx.ForEach(func(name []byte, bucket *bolt.Bucket) error {
 		name = bytes.Clone(name)
@@ -153,11 +192,14 @@ func (b *backend) beginDefrag() error {
 	})
 }
 
-// copySlice writes the next slice to the copy, with the changes since the last one. Writers wait
-// only while the slice is read, unless they are faster than the copy: the list must not grow
-// without end.
+// copyChunk writes the next chunk to the copy, along with the changes queued since the last step.
+//
+// Normally writers are blocked only while the chunk is read, not while it is written. But if they
+// produce changes faster than the copy absorbs them, the queue would grow without bound. When the
+// backlog is too large, copyChunk therefore keeps the batch lock until it has finished writing.
 func (b *backend) copyChunk(d *defrag) error {
 	b.readAhead(d)
+
 	b.batch.Mutex.Lock()
 	writersActive := len(d.queue.all) > 0
 	fallingBehind := d.queue.size() > maxBacklogChunks*b.cfg.DefragChunk
@@ -170,21 +212,21 @@ func (b *backend) copyChunk(d *defrag) error {
 	}
 	b.step("chunk")
 
-	// The last slice is synced too, so that little is left to sync while writers wait for the switch.
+	// Always sync the last chunk, so that little is left to sync while switchFiles blocks writers.
 	d.unsyncedBytes += queued.size()
 	mustSync := len(d.remaining) == 0 || writersActive && d.unsyncedBytes >= busySyncBytes
 	return b.writeCopy(d, queued, mustSync)
 }
 
-// noteSlice moves pairs of about size bytes from rest to the list. They are in key order, so the
-// pages of the copy are filled one after the other.
+// enqueueChunk reads about size bytes of the remaining pairs from tx and appends them to the queue.
+// It reads them in key order, so that the copy's pages are filled one after another.
 func (d *defrag) enqueueChunk(tx *bolt.Tx, size int) {
 	for ; len(d.remaining) > 0; d.remaining = d.remaining[1:] {
 		r := &d.remaining[0]
 		c := tx.Bucket(r.bucket).Cursor()
 		for k, v := c.Seek(r.from); k != nil && bytes.Compare(k, r.last) <= 0; k, v = c.Next() {
 			if size <= 0 {
-				r.from = bytes.Clone(k)
+				r.from = bytes.Clone(k) // the next chunk starts here
 				return
 			}
 			d.enqueue(r.bucket, k, v)
@@ -193,18 +235,21 @@ func (d *defrag) enqueueChunk(tx *bolt.Tx, size int) {
 	}
 }
 
-// take empties the list. What it returns is valid until the next step.
+// takeQueue returns the queued changes and leaves the queue empty. The result is valid until the
+// next step, which reuses its memory. The caller must hold the batch lock.
 func (d *defrag) takeQueue() changes {
 	d.queue, d.spare = d.spare.emptied(), d.queue
 	return d.spare
 }
 
-// writeCopy commits list to the copy. Only the last commit needs a sync to be safe, because a crash
-// before the rename discards the copy anyway.
+// writeCopy applies the queued changes to the copy in one transaction, and syncs it if mustSync is
+// set. Only the final sync is needed for safety, because a crash before the rename discards the copy
+// anyway. The earlier ones just keep unsynced data from piling up.
 func (b *backend) writeCopy(d *defrag, queued changes, mustSync bool) error {
 	if b.freeBytes(b.cfg.Path)-int64(queued.size()) < b.cfg.DiskReserve {
 		return ErrNoSpaceForCopy
 	}
+
 	if mustSync {
 		d.unsyncedBytes = 0
 	}
@@ -230,26 +275,32 @@ func (b *backend) writeCopy(d *defrag, queued changes, mustSync bool) error {
 	})
 }
 
-// switchFiles catches up for the last time, and makes the copy the file (invariant 3).
+// switchFiles brings the copy fully up to date, and replaces the original file with it. It holds the
+// batch lock throughout, since a write in between would be missing from the copy (invariant 3).
 func (b *backend) switchFiles(d *defrag) error {
 	b.batch.Mutex.Lock()
 	defer b.batch.Mutex.Unlock()
+
+	// The commit writes the consistent index to the batch, and thereby adds it to the queue.
 	b.batch.unsafeCommit(false)
 	if err := b.writeCopy(d, d.takeQueue(), true); err != nil {
 		return err
 	}
 	b.step("copied")
+
 	b.batch.defrag = nil
 	b.replaceFile(d.dst)
 	return nil
 }
 
-// removeCopy ends the defragmentation, if one runs. The caller holds defragMu.
+// removeCopy aborts the running defragmentation, if any, and deletes its copy. The caller must hold
+// defragMu.
 func (b *backend) removeCopy() {
 	b.batch.Mutex.Lock()
 	d := b.batch.defrag
 	b.batch.defrag = nil
 	b.batch.Mutex.Unlock()
+
 	if d != nil {
 		path := d.dst.Path()
 		closeErr := d.dst.Close()

@@ -12,44 +12,57 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// createCopy opens an empty database beside the file, with the same options. It has a new name
-// each time, so it is never a file that a crash has left (regression S5).
+// createCopy creates an empty database in the same directory as the original, with the same options.
+// It picks a new name every time. A fixed name could reopen a copy left behind by a crash, and so
+// bring back keys that have since been deleted (regression S5).
 func createCopy(cfg Config) (*bolt.DB, error) {
 	opts, err := boltOptions(cfg)
 	if err != nil {
 		return nil, err
 	}
+
 	f, err := os.CreateTemp(filepath.Dir(cfg.Path), filepath.Base(cfg.Path)+".tmp.*")
 	if err != nil {
 		return nil, err
 	}
 	_ = f.Close() // nothing was written
+
 	db, err := bolt.Open(f.Name(), 0o600, opts)
 	if err != nil {
 		return nil, errors.Join(err, os.Remove(f.Name()))
 	}
-	db.NoFreelistSync = false // the list is short
+	db.NoFreelistSync = false // a new file has few free pages, so listing them is cheap
 	return db, nil
 }
 
-// replaceFile renames the copy over the file, and continues with it. The copy stays open, so no
-// other process can lock it. Running readers keep the old file, which the caller closes; it holds
-// the batch lock. A failure ends the process: the next start finds one of the two files, complete.
+// replaceFile renames dst over the original file and switches the backend to it. The caller must
+// hold the batch lock, and is responsible for closing the old database, which readers that have
+// already started continue to use. Except on Windows, dst stays open throughout, so no other process
+// gets a chance to lock it.
+//
+// Any failure crashes the process. The next start then finds either the original or the copy at the
+// path, and both are complete.
 func (b *backend) replaceFile(dst *bolt.DB) {
 	must := func(err error) {
 		if err != nil {
 			fatal("backend: cannot replace %s by its defragmented copy: %v", b.cfg.Path, err)
 		}
 	}
+
 	path := dst.Path()
 	b.batch.unsafeCommit(true) // end the write transaction on the old file
 	if b.closeToRename {
 		b.excludeReaders()
 		must(errors.Join(b.db.Close(), dst.Close()))
 	}
+
+	// The rename must be durable before anything is committed to the new file. Otherwise a power
+	// failure could bring back the old file, which lacks those commits.
 	must(os.Rename(path, b.cfg.Path))
 	b.step("renamed")
-	must(syncDir(filepath.Dir(b.cfg.Path))) // BEFORE anything is committed to the new file alone
+	must(syncDir(filepath.Dir(b.cfg.Path)))
+
+	// Either branch ends up holding mu, with the old view released.
 	if b.closeToRename {
 		opts, err := boltOptions(b.cfg)
 		must(err)
@@ -59,6 +72,7 @@ func (b *backend) replaceFile(dst *bolt.DB) {
 		b.mu.Lock()
 		b.view.release()
 	}
+
 	b.db = dst
 	b.batch.begin()
 	b.beginView()
@@ -70,9 +84,9 @@ func (b *backend) replaceFile(dst *bolt.DB) {
 // well below the 5 seconds for which etcdctl waits by default.
 const oldFileTimeout = 2 * time.Second
 
-// closeOldFile closes the replaced file when its last reader has ended, and then calls free. That
-// normally takes a moment, so the disk space is back when Defrag returns. But the reader may be a
-// backup that takes minutes, in which case closeOldFile leaves the work to a goroutine.
+// closeOldFile closes the replaced file once its last reader has finished, and then calls free. That
+// normally takes only a moment, so the disk space is available again when Defrag returns. But the
+// reader may be a backup that takes minutes, in which case the work finishes in the background.
 func (b *backend) closeOldFile(old *bolt.DB, free func()) {
 	closed := make(chan struct{})
 	go func() {
@@ -90,8 +104,9 @@ func (b *backend) closeOldFile(old *bolt.DB, free func()) {
 	}
 }
 
-// syncDir makes a rename durable. Windows cannot sync a directory, and its file systems log
-// renames. (fileutil has the same function, but the storage does not depend on chapter 5.)
+// syncDir makes a rename in the directory durable. It does nothing on Windows, which cannot sync a
+// directory and whose file systems journal renames. It duplicates a function in package fileutil,
+// so that this chapter does not depend on chapter 5.
 func syncDir(path string) error {
 	if runtime.GOOS == "windows" {
 		return nil
@@ -103,6 +118,7 @@ func syncDir(path string) error {
 	return errors.Join(dir.Sync(), dir.Close())
 }
 
+// removeDefragLeftovers deletes the copies left behind by interrupted defragmentations.
 func removeDefragLeftovers(cfg Config) error {
 	left, err := filepath.Glob(globQuote(cfg.Path) + ".tmp.*")
 	if err != nil {
@@ -117,8 +133,8 @@ func removeDefragLeftovers(cfg Config) error {
 	return nil
 }
 
-// globQuote returns a pattern that matches only path. Windows has no escape character, but names
-// there contain neither * nor ?.
+// globQuote returns a glob pattern that matches only path. Patterns on Windows have no escape
+// character, but file names there cannot contain * or ? anyway.
 func globQuote(path string) string {
 	quote := strings.NewReplacer("*", `\*`, "?", `\?`, "[", "[[]", `\`, `\\`)
 	if os.PathSeparator == '\\' {

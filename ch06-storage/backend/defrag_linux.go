@@ -8,9 +8,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// keepBlocks opens a file that is about to lose its name, so that bbolt's Close does not free all
-// its blocks at once: with 1 GB on ext4, that stops the syncs of the log for 300 ms. free gives
-// them back in pieces. It changes nothing if the file still has a name, or is open elsewhere.
+// keepBlocks opens a file that is about to be replaced, to keep its disk blocks allocated after
+// bbolt closes it. Otherwise the kernel would free them all in one go, which for 1 GB on ext4 stalls
+// syncs of the write-ahead log for 300 ms.
+//
+// The returned function shrinks the file gradually and then closes it. It leaves the contents alone
+// if the file still has a name or is open elsewhere.
 func keepBlocks(path string) (free func()) {
 	const piece = 1 << 20
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
@@ -24,20 +27,22 @@ func keepBlocks(path string) (free func()) {
 			return
 		}
 		if _, err := unix.FcntlInt(f.Fd(), unix.F_SETLEASE, unix.F_WRLCK); err != nil {
-			return // only the one user of a file gets this lease
+			return // the kernel grants a write lease only if nobody else has the file open
 		}
+
 		for size := stat.Size - piece; size > 0; size -= piece {
 			start := time.Now()
-			_ = f.Truncate(size) // Close frees what is left
-			time.Sleep(time.Since(start))
+			_ = f.Truncate(size)          // if this fails, Close frees the rest
+			time.Sleep(time.Since(start)) // leave half of the disk's time to others
 		}
 	}
 }
 
-// freeBytes returns the space that is left on the disk of path.
+// freeBytes returns the free space on the file system that holds path, or math.MaxInt64 if that is
+// unknown.
 func freeBytes(path string) int64 {
 	var fs unix.Statfs_t
-	if unix.Statfs(path, &fs) != nil || fs.Blocks == 0 { // not known
+	if unix.Statfs(path, &fs) != nil || fs.Blocks == 0 {
 		return math.MaxInt64
 	}
 	return int64(min(fs.Bavail*uint64(fs.Bsize), math.MaxInt64))

@@ -4,6 +4,9 @@ package backend
 
 import "math"
 
-func keepBlocks(string) (free func()) { return func() {} } // the file is freed at once
+// keepBlocks does nothing on this system, so a replaced file is freed as soon as it is closed.
+func keepBlocks(string) (free func()) { return func() {} }
 
-func freeBytes(string) int64 { return math.MaxInt64 } // the copy fails when the disk is full
+// freeBytes reports unlimited space on this system, so a defragmentation fails only when the disk is
+// actually full.
+func freeBytes(string) int64 { return math.MaxInt64 }

@@ -1,31 +1,38 @@
-// Package backend stores the data of version 3 on disk: in one bbolt file, with one batch
-// transaction for all writes and any number of readers.
+// Package backend stores etcd's v3 data on disk, in a single bbolt file. All writes go through one
+// batch transaction, and any number of readers can run concurrently with it.
 //
-// Writing. bbolt syncs the disk at every commit, which takes a hundred times longer than a put.
-// So puts are collected: BatchTx is a bbolt write transaction that stays open, and is committed
-// when it has 10,000 changes or 100 ms after the first one. A crash loses what is not committed;
-// but the same changes are in the write-ahead log (ch05) and are applied again. For this the file
-// must say which log entries it contains: the consistent index. It is set under the same lock as
-// the data and written in the same bbolt transaction, so they are always committed together.
+// # Writing
 //
-// Reading. A bbolt read transaction sees the last commit, not the open batch. So each change is
-// also written to a buffer in memory. A reader takes, under a mutex that is held for nanoseconds,
-// a bbolt read transaction and the buffer as of the last Unlock, and reads the buffer first. This
-// is zero-copy, because the buffer's parts do not change: revisions, whose keys only increase,
-// are in an append-only slice, of which the reader keeps pointer and length; all other changes
-// are in a copy-on-write B-tree. The writer continues, and so does a commit: readers keep the old
-// pair until the new one is published.
+// bbolt syncs the disk on every commit, which takes about a hundred times longer than a put. Writes
+// are therefore batched. A [BatchTx] is a bbolt write transaction that stays open until it holds
+// 10,000 changes, or until 100 ms after its first change. A crash loses the uncommitted changes, but
+// they are also in the write-ahead log (chapter 5) and are applied again. For that to work, the file
+// has to record the last log entry that it contains, which is called the consistent index. The index
+// is set under the same lock as the data and written in the same bbolt transaction, so the two are
+// always committed together.
 //
-// Opening. bbolt trusts its pages; with a wrong page it panics, or reads beyond the end of the
-// file. So Open checks every page of the tree before bbolt maps the file, and looks for keys that
-// only later versions write. A file that is refused has not been changed. If only the list of free
-// pages is damaged, Open rebuilds it from the tree.
+// # Reading
 //
-// Where to read: bucket.go (what is in the file), backend.go (the interface, and the commits),
-// batchtx.go (writing), buffer.go and readtx.go (reading), defrag.go and defrag_file.go (a smaller
-// file, while both continue), snapshot.go (the whole file, streamed or hashed), file.go (opening).
+// A bbolt read transaction sees the last commit but not the open batch, so every change is also
+// written to a buffer in memory. A reader briefly takes a mutex to pick up a bbolt read transaction
+// and the buffer as of the writer's last Unlock, and then looks in the buffer first. The buffer does
+// not have to be copied, because the part that a reader sees never changes. Revisions, whose keys
+// only increase, go into an append-only slice, and all other changes go into a copy-on-write B-tree.
+// Readers block neither writes nor commits. They simply keep the transaction and the buffer that
+// they started with.
 //
-// These may be skipped: limit_damage.go and limit_version.go (which files are refused), with
-// pages.go (the bytes of the file); fast_unmap_linux.go, fast_defrag.go, defrag_linux.go, metrics.go,
-// inspect.go.
+// # Opening
+//
+// bbolt trusts its pages, and a corrupt one can make it panic or read past the end of the file. Open
+// therefore checks every page of the tree before bbolt uses it. It also looks for keys that only
+// later versions of etcd write. Open never modifies a file that it rejects. If only the list of free
+// pages is damaged, Open has it rebuilt from the tree.
+//
+// # Reading the source
+//
+// Start with bucket.go, which lists what the file contains, and backend.go, which defines the
+// interface and schedules commits. Writing is in batchtx.go, and reading in buffer.go and readtx.go.
+// Then defrag.go and defrag_file.go shrink the file while it is in use, snapshot.go streams or
+// hashes it, and file.go opens it. The remaining files can be skipped. They decide which files to
+// reject (limit_damage.go, limit_version.go and pages.go), or contain optimizations and metrics.
 package backend

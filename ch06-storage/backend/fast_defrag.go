@@ -6,14 +6,15 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// changes is a list whose keys and values share one buffer. With a copy of each, a defragmentation
-// would turn the whole database into garbage, and requests would wait for the collector.
+// changes is a list of changes whose keys and values share one reusable buffer. If each were
+// allocated separately, a defragmentation would produce as much garbage as the database is large,
+// and the garbage collector would slow down requests.
 type changes struct {
 	all  []change
 	data []byte
 }
 
-// keep returns a copy of b, which is nil only if b is.
+// keep copies b into the shared buffer and returns the copy, which is nil only if b is nil.
 func (c *changes) keep(b []byte) []byte {
 	if len(b) == 0 {
 		return slices.Clone(b)
@@ -22,18 +23,22 @@ func (c *changes) keep(b []byte) []byte {
 	return c.data[len(c.data)-len(b):]
 }
 
+// size returns the total size of the keys and values in bytes.
 func (c *changes) size() int { return len(c.data) }
 
+// emptied returns an empty list that reuses c's memory.
 func (c *changes) emptied() changes { return changes{c.all[:0], c.data[:0]} }
 
-// readAhead reads the next slice without the batch lock, and drops it. If its pages have to come
-// from the disk, no writer waits for them.
+// readAhead reads the next chunk without holding the batch lock, and throws the result away. This
+// brings the chunk's pages into memory, so that writers do not have to wait for the disk when
+// copyChunk reads them again under the lock.
 func (b *backend) readAhead(d *defrag) {
 	_ = b.db.View(func(tx *bolt.Tx) error { // View fails only if the file is closed
 		if d.mappedBytes > unmapBytes {
 			d.mappedBytes = 0
 			unmapPages(tx)
 		}
+
 		ahead := defrag{remaining: slices.Clone(d.remaining), queue: d.spare.emptied()}
 		ahead.enqueueChunk(tx, b.cfg.DefragChunk)
 		d.mappedBytes += ahead.queue.size()

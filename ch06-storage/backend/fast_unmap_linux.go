@@ -5,10 +5,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// unmapPages releases the memory in which pages of the file are mapped. They stay in the cache of
-// the operating system, and are mapped again when they are read. It MUST be called while tx is
-// open: afterwards bbolt may move its memory map.
+// unmapPages removes the file's pages from the process's resident memory. They stay in the operating
+// system's cache, and are mapped again when they are next read. The transaction must still be open,
+// because otherwise bbolt might move its memory map.
 func unmapPages(tx *bolt.Tx) {
-	// An error does no harm: the memory stays in use.
+	// An error is harmless, since the pages simply stay resident.
 	_, _, _ = unix.Syscall(unix.SYS_MADVISE, tx.DB().Info().Data, uintptr(tx.Size()), unix.MADV_DONTNEED)
 }

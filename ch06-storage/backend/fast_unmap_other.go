@@ -4,4 +4,5 @@ package backend
 
 import bolt "go.etcd.io/bbolt"
 
-func unmapPages(*bolt.Tx) {} // other systems free the memory when they need it
+// unmapPages does nothing on this system, which reclaims the memory when it needs it.
+func unmapPages(*bolt.Tx) {}

@@ -13,21 +13,21 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 )
 
-// File is a database file that is only read: by Open, before it writes, and by tools. Other
-// processes can read it at the same time, but not write it.
+// A File is a database file that is open for reading only. Tools use it, and so does Open, to check
+// a file before writing to it. While it is open, other processes can read the file but not write it.
 type File struct {
 	path string
 	db   *bolt.DB
 	info FileInfo
 }
 
-// FileInfo describes the state that is read.
+// FileInfo describes a database file and its newest committed state.
 type FileInfo struct {
-	Size     int64  // bytes of the file
-	PageSize int    // bytes
-	Pages    uint64 // number of pages of the database; the file may be longer
+	Size     int64  // size of the file in bytes
+	PageSize int    // size of a page in bytes
+	Pages    uint64 // number of pages in the database; the file may be longer
 	InUse    uint64 // number of pages that are not free
-	Tx       uint64 // number of the bbolt transaction that committed the state
+	Tx       uint64 // ID of the bbolt transaction that committed the state
 	Freelist bool   // whether the file holds a list of its free pages
 
 	// FreelistErr describes the damage to that list, or is nil. Reading does not need the list, but
@@ -37,9 +37,9 @@ type FileInfo struct {
 	meta meta
 }
 
-// OpenFile opens path for reading, with a shared lock for which it waits lockTimeout (0:
-// DefaultLockTimeout). It returns ErrInUse if a server has the file, and ErrDamaged if it cannot
-// be read safely, see checkPages.
+// OpenFile opens path for reading and checks its pages. It waits up to lockTimeout for a shared
+// lock, or up to [DefaultLockTimeout] if lockTimeout is zero. The error wraps [ErrInUse] if a server
+// has the file open, and [ErrDamaged] if the file cannot be read safely.
 func OpenFile(path string, lockTimeout time.Duration) (*File, error) {
 	if lockTimeout == 0 {
 		lockTimeout = DefaultLockTimeout
@@ -77,11 +77,12 @@ func (f *File) View(fn func(tx *bolt.Tx) error) error { return f.db.View(fn) }
 // Close closes the file.
 func (f *File) Close() error { return f.db.Close() }
 
-// prepare checks the file before it is opened for writing. A file that it refuses is not changed.
+// prepare checks the file before it is opened for writing, and repairs an interrupted creation or a
+// damaged freelist. It never modifies a file that it rejects.
 func prepare(cfg Config) error {
 	stat, err := os.Stat(cfg.Path)
-	if err != nil || stat.Size() == 0 { // there is none, or opening it returns the error
-		return nil
+	if err != nil || stat.Size() == 0 {
+		return nil // bbolt will either create the file or report the error
 	}
 	if err := finishCreation(cfg.Path, stat.Size(), cfg.Logger); err != nil {
 		return err
@@ -132,10 +133,10 @@ func overwrite(path string, data []byte, offset int64) error {
 // sector is the unit in which a disk writes.
 const sector = 512
 
-// finishCreation repairs a new file whose creation was interrupted by a power failure: it is no
-// longer than bbolt's first write, has no valid meta, and each sector is either written or still
-// zero. Nothing can have been committed, because a commit needs a fifth page. So the first write
-// is repeated.
+// finishCreation repairs a new file whose creation was interrupted by a power failure, by repeating
+// bbolt's initial write. It recognizes such a file by three signs: it is no longer than that write,
+// it has no valid meta page, and each of its sectors is either correctly written or still zero. No
+// data can be lost, because any commit would have added a fifth page.
 func finishCreation(path string, size int64, lg *slog.Logger) error {
 	image := initialImage(os.Getpagesize())
 	if size > int64(len(image)) {
@@ -148,11 +149,12 @@ func finishCreation(path string, size int64, lg *slog.Logger) error {
 	if _, err := newestMeta(bytes.NewReader(found), size); err == nil || !isPartOf(image, found) {
 		return nil
 	}
+
 	lg.Warn("creation of the database was interrupted before anything was stored; creating it again", "path", path)
 	return overwrite(path, image, 0)
 }
 
-// isPartOf reports whether each sector of found is as in image, or zero.
+// isPartOf reports whether every sector of found either matches image or is all zeros.
 func isPartOf(image, found []byte) bool {
 	zeros := make([]byte, sector)
 	for at := 0; at < len(found); at += sector {
@@ -165,7 +167,7 @@ func isPartOf(image, found []byte) bool {
 	return true
 }
 
-// openBolt opens a bbolt file, with errors that say what to do.
+// openBolt is like bolt.Open, but its errors tell the operator what to do.
 func openBolt(path string, opts *bolt.Options) (*bolt.DB, error) {
 	db, err := bolt.Open(path, 0o600, opts)
 	if err != nil {
@@ -178,7 +180,8 @@ func explainOpenError(path string, err error) error {
 	switch {
 	case errors.Is(err, bolterrors.ErrTimeout):
 		return fmt.Errorf("backend: %w: %s is locked; stop the other process, or use another data directory", ErrInUse, path)
-	case errors.Is(err, bolterrors.ErrInvalid), errors.Is(err, bolterrors.ErrChecksum), errors.Is(err, bolterrors.ErrVersionMismatch), errors.Is(err, io.EOF):
+	case errors.Is(err, bolterrors.ErrInvalid), errors.Is(err, bolterrors.ErrChecksum),
+		errors.Is(err, bolterrors.ErrVersionMismatch), errors.Is(err, io.EOF):
 		return fmt.Errorf("backend: cannot open %s: %w", path, damaged(0, err))
 	case errors.Is(err, os.ErrPermission):
 		return fmt.Errorf("backend: cannot open %s: %w; run as the owner of the data directory, or give it to this user", path, err)

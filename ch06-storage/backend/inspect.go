@@ -1,22 +1,24 @@
 package backend
 
-// What the pictures of the companion ask. A server needs none of it.
+// The functions in this file let the demos draw the backend's internals. A server does not use them.
 
-// IsBuffered reports whether a reader finds key in its buffer, and so does not look into the file.
-// tx is locked, and is from ReadTx or ConcurrentReadTx.
+// IsBuffered reports whether tx would find key in its buffer, without looking in the file. The
+// transaction must come from ReadTx or ConcurrentReadTx, and must be locked.
 func IsBuffered(tx ReadTx, bucket Bucket, key []byte) bool {
 	_, ok := tx.(*concurrentReadTx).bufs[bucket].get(key)
 	return ok
 }
 
-// InspectMeta returns the transaction and the root page that page 0 or 1 names.
+// InspectMeta returns the transaction ID and the root page number that are stored in a meta page,
+// which is page 0 or 1 of the file.
 func InspectMeta(page []byte) (tx, root int, err error) {
 	m, err := parseMeta(page[pageHeaderSize:])
 	return int(m.tx), int(m.root), err
 }
 
-// InspectPage returns the keys of the intact branch or leaf with which b begins, and the pages
-// that it leads to: the children of a branch, or the roots of the buckets in a leaf.
+// InspectPage parses the branch or leaf page at the start of b, which must be intact. It returns the
+// page's keys and the numbers of the pages that it points to. Those are the children of a branch, or
+// the roots of the buckets in a leaf.
 func InspectPage(b []byte) (keys [][]byte, below []int) {
 	p := parsePage(b)
 	for i := range p.count {

@@ -7,17 +7,17 @@ import (
 	"io"
 )
 
-// ErrDamaged says that the file is not a complete database.
+// ErrDamaged means that a file is not a complete and consistent database.
 var ErrDamaged = errors.New("the database file is damaged")
 
-// checkPages reads the whole tree of the newest state. bbolt trusts the pages that it maps: with
-// a damaged file it would read outside of it, loop for ever or panic. checkPages refuses such a
-// file. It neither maps nor writes anything.
+// checkPages verifies the whole tree of the newest committed state, without mapping or writing the
+// file. This is necessary because bbolt trusts the pages that it maps. Given a damaged file, it
+// could read out of bounds, loop forever or panic.
 //
 // A file that passes has these properties:
-//  1. The file is as long as its meta says.
-//  2. Every page of the tree is as its parent says: it has the right number, is a branch or a
-//     leaf, and contains its elements.
+//  1. The file is at least as long as its meta page claims.
+//  2. Every page in the tree has the number that its parent expects, is a branch or a leaf, and is
+//     large enough for its elements.
 //  3. No page is used twice.
 //  4. Keys are ascending, within a page and from page to page.
 //  5. The root contains buckets, and buckets contain no buckets.
@@ -25,7 +25,7 @@ var ErrDamaged = errors.New("the database file is damaged")
 // The freelist can be derived from the tree, so a file whose freelist is damaged still passes.
 // The damage is reported in FileInfo.FreelistErr.
 //
-// A flipped bit within a value is not found: only the meta has a checksum in bbolt.
+// A flipped bit inside a value goes undetected, because bbolt has checksums only for its meta pages.
 func checkPages(file io.ReaderAt, size int64) (FileInfo, error) {
 	m, err := newestMeta(file, size)
 	if err != nil {
@@ -37,7 +37,12 @@ func checkPages(file io.ReaderAt, size int64) (FileInfo, error) {
 	}
 
 	info := FileInfo{
-		Size: size, PageSize: int(m.pageSize), Pages: m.pages, InUse: c.claimed, Tx: m.tx, meta: m,
+		Size:     size,
+		PageSize: int(m.pageSize),
+		Pages:    m.pages,
+		InUse:    c.claimed,
+		Tx:       m.tx,
+		meta:     m,
 		Freelist: m.freelist != noFreelist,
 	}
 	if info.Freelist {
@@ -54,13 +59,15 @@ func damaged(offset uint64, err error) error {
 	return fmt.Errorf("%w: at offset %d: %w; restore it from a snapshot or from another member", ErrDamaged, offset, err)
 }
 
-// newestMeta returns the state that bbolt would open.
+// newestMeta returns the meta that bbolt would use, which is the newer of the valid ones.
 func newestMeta(file io.ReaderAt, size int64) (meta, error) {
 	if size == 0 {
 		return meta{}, errors.New("the file is empty, nothing was ever stored in it")
 	}
+
 	first, err := metaAt(file, 0)
-	// Without the first meta the page size is unknown, so the second may be anywhere.
+	// The second meta is one page into the file. If the first is damaged, the page size is unknown,
+	// so every possible size has to be tried.
 	offsets := []int64{int64(first.pageSize)}
 	if err != nil {
 		offsets = offsets[:0]
@@ -68,6 +75,7 @@ func newestMeta(file io.ReaderAt, size int64) (meta, error) {
 			offsets = append(offsets, offset)
 		}
 	}
+
 	newest, found := first, err == nil
 	for _, offset := range offsets {
 		second, secondErr := metaAt(file, offset)
@@ -75,13 +83,15 @@ func newestMeta(file io.ReaderAt, size int64) (meta, error) {
 			newest, found = second, true
 		}
 	}
+
 	switch {
 	case !found:
 		return meta{}, fmt.Errorf("neither of the two meta pages is valid: %w", err)
 	case newest.pageSize < 1<<10 || newest.pageSize&(newest.pageSize-1) != 0:
 		return meta{}, fmt.Errorf("page size %d is not a power of two of at least 1024", newest.pageSize)
 	case newest.pages > uint64(size)/uint64(newest.pageSize):
-		return meta{}, fmt.Errorf("the file should have %d pages of %d bytes, and has %d bytes: its end is missing", newest.pages, newest.pageSize, size)
+		return meta{}, fmt.Errorf("the file should have %d pages of %d bytes, and has %d bytes: its end is missing",
+			newest.pages, newest.pageSize, size)
 	case newest.pages < 3 || newest.root >= newest.pages:
 		return meta{}, fmt.Errorf("root page %d of %d pages", newest.root, newest.pages)
 	}
@@ -96,17 +106,17 @@ func metaAt(file io.ReaderAt, offset int64) (meta, error) {
 	return parseMeta(b[pageHeaderSize:])
 }
 
-// checker walks through the tree.
+// A checker holds the state of a depth-first walk through the tree.
 type checker struct {
 	file    io.ReaderAt
 	meta    meta
-	used    []bool // by page
-	claimed uint64 // the number of used pages
+	used    []bool // indexed by page number
+	claimed uint64 // number of pages that are marked as used
 	depth   int
-	buffers []*pageBuffer // by depth
+	buffers []*pageBuffer // one for each level of the tree
 }
 
-// pageBuffer is memory for one page. It is used again for the next page of the same depth.
+// A pageBuffer is scratch memory for checking one page. It is reused for all pages at the same depth.
 type pageBuffer struct {
 	page     []byte
 	elements []element
@@ -119,7 +129,7 @@ func newChecker(file io.ReaderAt, m meta) *checker {
 	return c
 }
 
-// enter returns the memory for a page of the next level.
+// enter descends one level, and returns the buffer for that level.
 func (c *checker) enter() *pageBuffer {
 	if c.depth == len(c.buffers) {
 		c.buffers = append(c.buffers, &pageBuffer{page: make([]byte, c.meta.pageSize)})
@@ -130,7 +140,7 @@ func (c *checker) enter() *pageBuffer {
 
 func (c *checker) leave() { c.depth-- }
 
-// keyBounds limits the keys of a page: low <= key < high; nil means no limit.
+// keyBounds is the range [low, high) that a page's keys must lie in. A nil bound means no limit.
 type keyBounds struct{ low, high []byte }
 
 func (k keyBounds) contains(key []byte) bool {
@@ -154,8 +164,9 @@ func (c *checker) claim(id, overflow uint64) error {
 	return nil
 }
 
-// pageBytes is a page in memory. If it has overflow pages, only the first page is read, and other
-// bytes when they are needed: long pages contain long values, which are not checked.
+// pageBytes gives access to the contents of a page. If the page has overflow pages, only the first
+// is kept in memory, and the rest are read on demand. They mostly contain large values, which are
+// not checked.
 type pageBytes struct {
 	page
 	file   io.ReaderAt
@@ -164,6 +175,7 @@ type pageBytes struct {
 	first  []byte
 }
 
+// at returns n bytes at the given offset within the page.
 func (p *pageBytes) at(offset, n uint64) ([]byte, error) {
 	switch {
 	case offset > p.size || n > p.size-offset:
@@ -178,13 +190,14 @@ func (p *pageBytes) at(offset, n uint64) ([]byte, error) {
 	return b, nil
 }
 
-// tree checks the page id and everything below it; visit is called for each element of a leaf.
+// tree checks page id and all pages below it, and calls visit for each element of each leaf.
 func (c *checker) tree(id uint64, bounds keyBounds, visit leafVisitor) error {
 	if id >= c.meta.pages {
 		return damaged(0, fmt.Errorf("page %d of %d", id, c.meta.pages))
 	}
 	memory := c.enter()
 	defer c.leave()
+
 	p := &pageBytes{file: c.file, offset: c.offset(id), first: memory.page}
 	if _, err := c.file.ReadAt(p.first, int64(p.offset)); err != nil {
 		return damaged(p.offset, fmt.Errorf("cannot read page %d: %w", id, err))
@@ -196,13 +209,16 @@ func (c *checker) tree(id uint64, bounds keyBounds, visit leafVisitor) error {
 	if err := c.claim(id, p.overflow); err != nil {
 		return damaged(p.offset, err)
 	}
+
 	p.size = (1 + p.overflow) * uint64(c.meta.pageSize)
 	return c.elements(p, memory, bounds, visit)
 }
 
-// leafVisitor checks the value of an element of a leaf.
+// A leafVisitor checks the value of one element in a leaf page.
 type leafVisitor func(p *pageBytes, key []byte, e element) error
 
+// elements checks that p's elements lie within the page and that their keys are in order, and then
+// descends into them.
 func (c *checker) elements(p *pageBytes, memory *pageBuffer, bounds keyBounds, visit leafVisitor) error {
 	fail := func(format string, args ...any) error { return damaged(p.offset, fmt.Errorf(format, args...)) }
 	if p.kind != branchPage && p.kind != leafPage {
@@ -211,6 +227,7 @@ func (c *checker) elements(p *pageBytes, memory *pageBuffer, bounds keyBounds, v
 	if p.kind == branchPage && p.count == 0 {
 		return fail("branch page %d has no elements", p.id)
 	}
+
 	elements, keys := memory.elements[:0], memory.keys[:0]
 	for i := range p.count {
 		b, err := p.at(uint64(pageHeaderSize+i*elementSize), elementSize)
@@ -230,10 +247,12 @@ func (c *checker) elements(p *pageBytes, memory *pageBuffer, bounds keyBounds, v
 		}
 		elements, keys = append(elements, e), append(keys, key)
 	}
+
 	memory.elements, memory.keys = elements, keys
 	return c.descend(p, elements, keys, bounds, visit)
 }
 
+// descend visits the elements of a leaf, or checks the subtrees of a branch.
 func (c *checker) descend(p *pageBytes, elements []element, keys [][]byte, bounds keyBounds, visit leafVisitor) error {
 	for i, e := range elements {
 		if p.kind == leafPage {
@@ -253,8 +272,8 @@ func (c *checker) descend(p *pageBytes, elements []element, keys [][]byte, bound
 	return nil
 }
 
-// bucketOfRoot checks the tree of a bucket. It has pages of its own, or is in the value itself if
-// it is small.
+// bucketOfRoot is the leafVisitor for the root bucket, whose elements must all be buckets. A bucket
+// either has pages of its own or, if it is small, is stored inline in the element's value.
 func (c *checker) bucketOfRoot(p *pageBytes, name []byte, e element) error {
 	if !e.isBucket {
 		return damaged(p.offset, fmt.Errorf("page %d: top-level key %q is not a bucket", p.id, name))
@@ -266,6 +285,7 @@ func (c *checker) bucketOfRoot(p *pageBytes, name []byte, e element) error {
 	if root := number.Uint64(value); root != 0 {
 		return c.tree(root, keyBounds{}, pairOfBucket)
 	}
+
 	inline := value[bucketHeaderSize:]
 	if len(inline) < pageHeaderSize {
 		return damaged(p.offset, fmt.Errorf("page %d: bucket %q has a page of %d bytes", p.id, name, len(inline)))
@@ -284,6 +304,7 @@ func (c *checker) bucketOfRoot(p *pageBytes, name []byte, e element) error {
 	return c.elements(within, new(pageBuffer), keyBounds{}, pairOfBucket)
 }
 
+// pairOfBucket is the leafVisitor for all other buckets, which must not contain nested buckets.
 func pairOfBucket(p *pageBytes, key []byte, e element) error {
 	if e.isBucket {
 		return damaged(p.offset, fmt.Errorf("page %d: key %x holds a bucket within a bucket", p.id, key))
@@ -308,6 +329,7 @@ func (c *checker) freelist(id uint64) (listPages uint64, err error) {
 	if err := c.claim(id, p.overflow); err != nil {
 		return 0, err
 	}
+
 	// A length that does not fit into 16 bits is stored in front of the list.
 	free, start := uint64(p.count), uint64(pageHeaderSize)
 	if p.count == 0xFFFF {
@@ -317,6 +339,7 @@ func (c *checker) freelist(id uint64) (listPages uint64, err error) {
 	if free > space/8 {
 		return 0, fmt.Errorf("%d numbers do not fit in %d bytes", free, space)
 	}
+
 	list := make([]byte, 8*free)
 	if _, err := c.file.ReadAt(list, int64(c.offset(id)+start)); err != nil {
 		return 0, err

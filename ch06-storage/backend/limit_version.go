@@ -12,10 +12,10 @@ import (
 // ErrLaterVersion is returned by Open for a file that a later etcd has written.
 var ErrLaterVersion = errors.New("the database was written by a later version of etcd")
 
-// laterVersionKeys are keys that only later versions write. 3.4 would not update them when the
-// data change, and a later etcd that opens the file again would rely on them: in 3.5 whether a
-// downgrade is under way, in 3.6 the version of the file format. So a file with one of them is
-// not written.
+// laterVersionKeys lists keys that only later versions of etcd write. Version 3.5 records whether a
+// downgrade is in progress, and 3.6 records the version of the file format. We would not keep these
+// keys up to date, yet a later etcd that reopened the file would trust them. Open therefore rejects
+// a file that contains any of them.
 var laterVersionKeys = []struct {
 	bucket Bucket
 	key    string
@@ -25,21 +25,23 @@ var laterVersionKeys = []struct {
 	{BucketCluster, "downgrade", "3.5"},
 }
 
-// termAndConfState are keys of 3.5 that belong to the entry with the consistent index: its term,
-// and the members as of that entry. They are also in every directory that the tools of 3.5
-// restore from a snapshot, which 3.4 can use. They are wrong as soon as the index changes, so
-// they are deleted then.
+// termAndConfState lists two keys in which etcd 3.5 stores the term and the membership as of the
+// consistent index. They are no reason to reject a file, because the 3.5 tools also write them when
+// they restore a snapshot, and 3.4 can use the result. But they become stale as soon as the index
+// changes, so the batch deletes them whenever it writes the index.
 var termAndConfState = [][]byte{[]byte("term"), []byte("confState")}
 
-// clusterVersion, in the bucket cluster, is the version on which all members have agreed. In a
-// restored directory it is the old cluster's version, so 3.5 is accepted here; the version of the
-// new cluster is in its log.
 const (
-	clusterVersion     = "clusterVersion"
+	// clusterVersion is the key in BucketCluster that holds the version all members have agreed on.
+	clusterVersion = "clusterVersion"
+
+	// maxRestoredVersion is the highest cluster version that Open accepts. It is 3.5 rather than 3.4
+	// because a directory restored from a snapshot still has the old cluster's version. The new
+	// cluster's version is in its log.
 	maxRestoredVersion = "3.5.0"
 )
 
-// checkVersion refuses a file that a server of 3.4 must not write.
+// checkVersion returns an error if a 3.4 server must not write to the file.
 func checkVersion(tx *bolt.Tx) error {
 	const wayOut = "open it with that version, or start a new cluster from it with 'etcdctl snapshot restore'"
 	for _, mark := range laterVersionKeys {
@@ -48,6 +50,7 @@ func checkVersion(tx *bolt.Tx) error {
 				ErrLaterVersion, mark.bucket, mark.key, mark.since, version.Cluster, wayOut)
 		}
 	}
+
 	bucket := tx.Bucket(BucketCluster.Name())
 	if bucket == nil {
 		return nil
@@ -56,6 +59,7 @@ func checkVersion(tx *bolt.Tx) error {
 	if text == nil {
 		return nil
 	}
+
 	agreed, err := version.Parse(string(text))
 	if err != nil {
 		return fmt.Errorf("%w: %s/%s is %q: %w", ErrDamaged, BucketCluster, clusterVersion, text, err)
@@ -67,12 +71,14 @@ func checkVersion(tx *bolt.Tx) error {
 	return nil
 }
 
-// RemoveLaterVersion turns a copy of a later version's file into one of 3.4, for a new cluster. Keys,
-// leases, users and alarms have the same format up to 3.7; only the marks of the version have to go.
+// RemoveLaterVersion converts a copy of a file from a later version of etcd to the 3.4 format, so
+// that a new cluster can start from it. Keys, leases, users and alarms have the same format up to
+// 3.7, so only the version markers have to be removed.
 func RemoveLaterVersion(tx *bolt.Tx) (err error) {
 	if !errors.Is(checkVersion(tx), ErrLaterVersion) {
 		return nil
 	}
+
 	remove := func(from Bucket, key string) {
 		if bucket := tx.Bucket(from.Name()); bucket != nil {
 			err = errors.Join(err, bucket.Delete([]byte(key)))

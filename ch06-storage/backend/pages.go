@@ -6,18 +6,19 @@ import (
 	"hash/fnv"
 )
 
-// bbolt's file consists of pages of one size. Pages 0 and 1 each have a meta, with the root of the
-// tree of one committed state. A commit writes the changed pages to free pages, and then its meta
-// over the older of the two. So after a crash at any moment one of them has a complete tree.
+// A bbolt file consists of equally sized pages. Pages 0 and 1 are meta pages, each of which points
+// to the root of one committed tree. A commit first writes its changes to free pages, and then
+// overwrites the older meta page. Whenever a crash happens, at least one of the two therefore still
+// points to a complete tree. The layouts are as follows:
 //
-//	page     16 bytes: own number, kind, number of elements, pages that follow and belong to it
-//	meta     magic, version, page size, root page, freelist page, number of pages, transaction, FNV-64a
-//	branch   elements (offset, key size, page), then the keys
-//	leaf     elements (kind, offset, key size, value size), then keys and values
-//	bucket   the value of its name: root page and a sequence; or, if the root page is 0, the
-//	         whole page follows within the value
+//	header   page number, kind, number of elements, number of overflow pages (16 bytes)
+//	meta     magic, version, page size, root page, freelist page, page count, transaction, FNV-64a
+//	branch   elements (offset, key size, child page), followed by the keys
+//	leaf     elements (kind, offset, key size, value size), followed by the keys and values
+//	bucket   root page and sequence number, stored as the value of the bucket's name; if the root
+//	         page is 0, the bucket's only page follows inline
 //
-// Numbers have the byte order of the processor.
+// All numbers are in the processor's native byte order.
 const (
 	pageHeaderSize   = 16
 	elementSize      = 16
@@ -26,7 +27,10 @@ const (
 
 	boltMagic   = 0xED0CDAED
 	boltVersion = 2
-	noFreelist  = ^uint64(0) // in a meta: there is no list; the free pages are those that the tree does not use
+
+	// noFreelist in place of a page number means that the file has no list of free pages. Any page
+	// that the tree does not use is then free.
+	noFreelist = ^uint64(0)
 
 	branchPage   = 0x01
 	leafPage     = 0x02
@@ -36,7 +40,7 @@ const (
 	bucketElement = 0x01
 )
 
-// number reads and writes the numbers of the file.
+// number is the byte order of the numbers in the file.
 var number = binary.NativeEndian
 
 // page is the header of a page.
@@ -44,7 +48,7 @@ type page struct {
 	id       uint64
 	kind     uint16
 	count    int
-	overflow uint64 // number of following pages that belong to this one
+	overflow uint64 // number of additional pages that continue this one
 }
 
 func parsePage(b []byte) page {
@@ -66,13 +70,13 @@ func (p page) append(b []byte) []byte {
 // meta describes one committed state.
 type meta struct {
 	pageSize uint32
-	root     uint64 // page of the bucket of buckets
+	root     uint64 // root page of the bucket that contains all other buckets
 	freelist uint64
 	pages    uint64 // number of pages, including free ones
 	tx       uint64
 }
 
-// parseMeta reads what follows the header of page 0 or 1.
+// parseMeta parses and validates a meta page. The page header must already have been removed from b.
 func parseMeta(b []byte) (meta, error) {
 	if len(b) < metaSize {
 		return meta{}, fmt.Errorf("%d bytes are too few for a meta", len(b))
@@ -83,9 +87,13 @@ func parseMeta(b []byte) (meta, error) {
 	if version := number.Uint32(b[4:]); version != boltVersion {
 		return meta{}, fmt.Errorf("file format %d, want %d", version, boltVersion)
 	}
+
 	m := meta{
-		pageSize: number.Uint32(b[8:]), root: number.Uint64(b[16:]), freelist: number.Uint64(b[32:]),
-		pages: number.Uint64(b[40:]), tx: number.Uint64(b[48:]),
+		pageSize: number.Uint32(b[8:]),
+		root:     number.Uint64(b[16:]),
+		freelist: number.Uint64(b[32:]),
+		pages:    number.Uint64(b[40:]),
+		tx:       number.Uint64(b[48:]),
 	}
 	if sum := metaSum(b); sum != number.Uint64(b[56:]) {
 		return meta{}, fmt.Errorf("checksum %016x, want %016x", number.Uint64(b[56:]), sum)
@@ -116,7 +124,8 @@ func metaSum(b []byte) uint64 {
 // initialPages is the number of pages that bbolt writes to a new file.
 const initialPages = 4
 
-// initialImage returns a new file of bbolt: two metas, an empty freelist, an empty root.
+// initialImage returns the contents of a newly created bbolt file: two meta pages, an empty freelist
+// and an empty root.
 func initialImage(pageSize int) []byte {
 	image := make([]byte, initialPages*pageSize)
 	put := func(p page, rest []byte) { copy(image[int(p.id)*pageSize:], append(p.append(nil), rest...)) }
@@ -129,7 +138,7 @@ func initialImage(pageSize int) []byte {
 	return image
 }
 
-// element is one entry of a branch or a leaf; offsets are from the start of the page.
+// An element is one entry in a branch or leaf page.
 type element struct {
 	at       uint64 // offset of the key from the start of the page
 	keySize  uint64
@@ -140,7 +149,7 @@ type element struct {
 
 // parseElement reads element i, which is at the start of b.
 func parseElement(kind uint16, i int, b []byte) element {
-	own := uint64(pageHeaderSize + i*elementSize) // in the file, offsets are from the element itself
+	own := uint64(pageHeaderSize + i*elementSize) // stored offsets are relative to the element
 	if kind == branchPage {
 		keySize := uint64(number.Uint32(b[4:]))
 		return element{
@@ -150,6 +159,7 @@ func parseElement(kind uint16, i int, b []byte) element {
 			child:   number.Uint64(b[8:]),
 		}
 	}
+
 	keySize := uint64(number.Uint32(b[8:]))
 	return element{
 		at:       own + uint64(number.Uint32(b[4:])),

@@ -8,36 +8,42 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// ReadTx reads one state of the file: that at Lock, including all changes of batch transactions
-// that were unlocked before, and none of later ones. Returned slices refer to the memory map or
-// the write buffer: they are valid until Unlock and must not be changed.
+// A ReadTx reads a fixed state of the database. It sees every change that the batch had made by its
+// last Unlock before the ReadTx was locked, and no later ones. The slices that it returns point into
+// the memory map or the write buffer, so they are valid only until Unlock and must not be modified.
 //
-// Every ReadTx is for one goroutine. It blocks neither the writer nor other readers. But while it
-// is open, old pages cannot be used again and a file that Defrag has replaced is not freed, so it
-// must not be kept while waiting for a client.
+// A ReadTx is not safe for concurrent use. It blocks neither the writer nor other readers. While it
+// is locked, however, old pages cannot be reused and a file that Defrag has replaced cannot be
+// freed, so it must not be held while waiting for a client.
 type ReadTx interface {
+	// Lock begins the transaction.
 	Lock()
+
+	// Unlock ends the transaction.
 	Unlock()
-	// UnsafeGet returns the value of key, nil if there is none. It is faster if many keys are
-	// read in ascending order.
+
+	// UnsafeGet returns the value of key, or nil if there is none. A series of calls is faster if
+	// the keys are in ascending order.
 	UnsafeGet(bucket Bucket, key []byte) []byte
-	// UnsafeRange returns the pairs with key <= k < endKey in key order, at most limit
-	// of them if limit > 0. With a nil endKey it returns the one pair of key.
+
+	// UnsafeRange returns the pairs in the range [key, endKey), in key order. If limit is positive,
+	// it returns at most that many. If endKey is nil, it looks up key alone.
 	UnsafeRange(bucket Bucket, key, endKey []byte, limit int64) (keys, vals [][]byte)
-	// UnsafeForEach calls visitor for every pair of the bucket in key order and stops
-	// at the first error, which it returns. The visitor may read from the same transaction.
+
+	// UnsafeForEach calls visitor for every pair in the bucket, in key order. It stops at the first
+	// error and returns it. The visitor may read from the same transaction.
 	UnsafeForEach(bucket Bucket, visitor func(k, v []byte) error) error
 }
 
-// boltView is a bbolt read transaction that all readers between two commits share. The backend
-// has one reference until the view is replaced. The transaction ends when the last reference is
-// released.
+// A boltView is a bbolt read transaction that is shared by all readers that start between two
+// commits. Each reader holds a reference to it, and so does the backend until it replaces the view.
+// The transaction ends when the last reference is released.
 type boltView struct {
 	tx      *bolt.Tx
-	buckets [numBuckets]*bolt.Bucket // nil if the bucket did not exist then
-	cursors [numBuckets]sync.Pool    // unused *bolt.Cursor
+	buckets [numBuckets]*bolt.Bucket // nil for a bucket that does not exist in tx
+	cursors [numBuckets]sync.Pool    // idle *bolt.Cursor values
 	refs    atomic.Int64
-	closed  chan struct{}
+	closed  chan struct{} // closed when tx has ended
 }
 
 func newBoltView(tx *bolt.Tx) *boltView {
@@ -59,19 +65,19 @@ func (v *boltView) release() {
 	close(v.closed)
 }
 
-// concurrentReadTx has a shared view and the write buffer that belongs to it.
+// concurrentReadTx implements ReadTx by combining a view with the changes buffered on top of it.
 type concurrentReadTx struct {
 	backend *backend
-	view    *boltView // nil: not locked
+	view    *boltView // nil while the transaction is not locked
 	bufs    [numBuckets]bucketBuffer
 	cursors [numBuckets]*bolt.Cursor
 	at      cursorPosition
 }
 
-// cursorPosition is where the last UnsafeGet has left the cursor of its bucket.
+// A cursorPosition records the key on which the last UnsafeGet left its bucket's cursor.
 type cursorPosition struct {
 	bucket Bucket
-	key    []byte // nil: unknown
+	key    []byte // nil if the position is unknown
 }
 
 func (t *concurrentReadTx) Lock() {
@@ -96,7 +102,7 @@ func (t *concurrentReadTx) Unlock() {
 	view.release()
 }
 
-// cursor returns a cursor for the committed pairs of the bucket, nil if there are none.
+// cursor returns a cursor over the bucket's committed pairs, or nil if the view has no such bucket.
 func (t *concurrentReadTx) cursor(bucket Bucket) *bolt.Cursor {
 	if t.cursors[bucket] == nil && t.view.buckets[bucket] != nil {
 		if c, ok := t.view.cursors[bucket].Get().(*bolt.Cursor); ok {
@@ -115,17 +121,18 @@ func (t *concurrentReadTx) UnsafeGet(bucket Bucket, key []byte) []byte {
 	return t.committed(bucket, key)
 }
 
-// maxSteps is how many pairs after the last one are tried before the tree is searched. A search
-// costs as much as ten steps.
+// maxSteps is how far the committed method moves the cursor forward before it gives up and searches
+// from the root of the tree. A search costs about as much as ten steps.
 const maxSteps = 4
 
-// committed returns the value of key from the committed pairs. If keys are read in ascending
-// order, the next one is mostly a few steps after the last.
+// committed looks up key among the committed pairs. When keys are read in ascending order, the next
+// key is usually just after the previous one, so it tries a few steps forward before searching.
 func (t *concurrentReadTx) committed(bucket Bucket, key []byte) []byte {
 	c := t.cursor(bucket)
 	if c == nil {
 		return nil
 	}
+
 	if at := t.at; at.key != nil && at.bucket == bucket && bytes.Compare(at.key, key) < 0 {
 		for range maxSteps {
 			k, v := c.Next()
@@ -139,6 +146,7 @@ func (t *concurrentReadTx) committed(bucket Bucket, key []byte) []byte {
 			}
 		}
 	}
+
 	k, v := c.Seek(key)
 	if !bytes.Equal(k, key) {
 		t.at.key = nil
@@ -148,7 +156,7 @@ func (t *concurrentReadTx) committed(bucket Bucket, key []byte) []byte {
 	return v
 }
 
-// unmapBytes is how many bytes of pairs are visited between two calls of unmapPages.
+// unmapBytes is how many bytes of keys and values a long scan reads between calls to unmapPages.
 const unmapBytes = 32 << 20
 
 func (t *concurrentReadTx) UnsafeRange(bucket Bucket, key, endKey []byte, limit int64) (keys, vals [][]byte) {
@@ -158,9 +166,9 @@ func (t *concurrentReadTx) UnsafeRange(bucket Bucket, key, endKey []byte, limit 
 	return collect(limit, func(fn func(k, v []byte) bool) { t.visit(bucket, key, endKey, fn) })
 }
 
-// UnsafeForEach may read the whole file, as it does at every start. So it releases the memory of
-// the pages that were read; if visitor has kept slices of them, they are mapped again when they
-// are used.
+// UnsafeForEach implements ReadTx. It may read the whole file, as it does on every start, so it
+// periodically unmaps the pages that it has read. Slices that the visitor has kept remain valid,
+// because their pages are mapped again on demand.
 func (t *concurrentReadTx) UnsafeForEach(bucket Bucket, visitor func(k, v []byte) error) error {
 	visited := 0 // bytes since the last call of unmapPages
 	return forEach(visitor, func(fn func(k, v []byte) bool) {
@@ -175,13 +183,16 @@ func (t *concurrentReadTx) UnsafeForEach(bucket Bucket, visitor func(k, v []byte
 	})
 }
 
-// visit merges the committed pairs with the buffered changes, which replace them.
+// visit calls fn for each pair in the range [key, end) until fn returns false. It merges the
+// committed pairs with the buffered changes, which take precedence.
 func (t *concurrentReadTx) visit(bucket Bucket, key, end []byte, fn func(k, v []byte) bool) {
 	changes := t.bufs[bucket].between(key, end)
-	var c *bolt.Cursor // not t.cursor, which fn would move by calling UnsafeGet
+	var c *bolt.Cursor // a separate cursor, because fn may move t's by calling UnsafeGet
 	if committed := t.view.buckets[bucket]; committed != nil {
 		c = committed.Cursor()
 	}
+
+	// emit passes a pair to fn, unless it is a deletion, and reports whether to continue.
 	done := false
 	emit := func(k, v []byte) bool {
 		done = v != nil && !fn(k, v)
@@ -200,18 +211,19 @@ func (t *concurrentReadTx) visit(bucket Bucket, key, end []byte, fn func(k, v []
 				return false
 			}
 			if order == 0 {
-				return true
+				return true // the change replaces the committed pair
 			}
 		}
 		return emit(k, v)
 	})
+
 	for !done && len(changes) > 0 {
 		emit(changes[0].key, changes[0].val)
 		changes = changes[1:]
 	}
 }
 
-// get finds key with a cursor that may be used again; nil if it is not there.
+// get uses c to look up key. It returns nil if the key does not exist or c is nil.
 func get(c *bolt.Cursor, key []byte) []byte {
 	if c == nil {
 		return nil
@@ -222,8 +234,8 @@ func get(c *bolt.Cursor, key []byte) []byte {
 	return nil
 }
 
-// visitCommitted calls fn for the pairs with key <= k < end until it returns false; a nil end
-// means no upper limit.
+// visitCommitted calls fn for each of c's pairs in the range [key, end) until fn returns false. A
+// nil end means that there is no upper bound.
 func visitCommitted(c *bolt.Cursor, key, end []byte, fn func(k, v []byte) bool) {
 	if c == nil {
 		return
@@ -238,6 +250,7 @@ func visitCommitted(c *bolt.Cursor, key, end []byte, fn func(k, v []byte) bool) 
 	}
 }
 
+// one returns a single pair in the form of a range result, which is empty if val is nil.
 func one(key, val []byte) (keys, vals [][]byte) {
 	if val == nil {
 		return nil, nil
@@ -245,6 +258,7 @@ func one(key, val []byte) (keys, vals [][]byte) {
 	return [][]byte{key}, [][]byte{val}
 }
 
+// collect returns the pairs that visit produces. If limit is positive, it stops after that many.
 func collect(limit int64, visit func(fn func(k, v []byte) bool)) (keys, vals [][]byte) {
 	visit(func(k, v []byte) bool {
 		keys, vals = append(keys, k), append(vals, v)
@@ -253,6 +267,7 @@ func collect(limit int64, visit func(fn func(k, v []byte) bool)) (keys, vals [][
 	return keys, vals
 }
 
+// forEach passes the pairs that visit produces to visitor, and stops at the first error.
 func forEach(visitor func(k, v []byte) error, visit func(fn func(k, v []byte) bool)) (err error) {
 	visit(func(k, v []byte) bool {
 		err = visitor(k, v)

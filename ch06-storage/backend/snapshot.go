@@ -9,13 +9,17 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// Snapshot is one committed state of the file. It is read from the file while writes continue;
-// until Close, its pages are not used again. It stays valid if Defrag replaces the file, because
-// bbolt reads from the file that it has open, not from the path.
+// A Snapshot is one committed state of the file, which can be streamed while writes continue. Its
+// pages are not reused until it is closed. It remains valid even if Defrag replaces the file, because
+// bbolt reads through its open file descriptor rather than by path.
 type Snapshot interface {
-	// Size is the number of bytes that WriteTo will write.
+	// Size returns the number of bytes that WriteTo will write.
 	Size() int64
+
+	// WriteTo writes the snapshot to w, as a complete database file.
 	WriteTo(w io.Writer) (int64, error)
+
+	// Close releases the snapshot.
 	Close() error
 }
 
@@ -26,7 +30,9 @@ type snapshot struct {
 
 func (b *backend) Snapshot() Snapshot {
 	b.batch.Commit()
-	b.mu.Lock() // AFTER Commit, which takes it too; keeps Defrag from replacing db
+
+	// Holding mu keeps Defrag from replacing db. It cannot be locked earlier, because Commit needs it.
+	b.mu.Lock()
 	defer b.mu.Unlock()
 	tx, err := b.db.Begin(false)
 	if err != nil {
@@ -60,12 +66,12 @@ func (b *backend) Hash(ignore func(bucket, key []byte) bool) (uint32, error) {
 	tx := &concurrentReadTx{backend: b}
 	tx.Lock()
 	defer tx.Unlock()
-	// A change after the commit is only in the buffer, and is not included.
+	// Any change made since the commit is only in the buffer, and so is not included in the hash.
 	return hashBolt(tx.view.tx, ignore)
 }
 
-// hashBolt covers every bucket in the file, including unknown ones: the name, then each key and
-// value.
+// hashBolt hashes every bucket in the file, including those that this package does not know about.
+// For each bucket it hashes the name, followed by every key and value.
 func hashBolt(tx *bolt.Tx, ignore func(bucket, key []byte) bool) (uint32, error) {
 	h := crc32.New(castagnoli)
 	err := tx.ForEach(func(name []byte, bucket *bolt.Bucket) error {

@@ -1,11 +1,13 @@
-// Package interval has the type for a set of adjacent keys that all layers use.
+// Package interval defines the type that every layer uses for a contiguous set of keys.
 //
-// In the API a set of keys is a pair (key, range_end) with three forms: an empty range_end means
-// the single key, the byte 0x00 means all keys from key on, anything else means the half-open
-// range [key, range_end). If each layer interprets the pair, two layers can disagree: etcd once
-// checked the permission for one set of keys and then watched another (GHSA-xg4h-6gfc-h4m8), and
-// it ignored the open end when it looked for puts and deletes that overlap. So New interprets the
-// pair once, and permissions, overlap checks and execution use the same value.
+// The API describes such a set with a pair (key, range_end), which has three forms. An empty range_end
+// means just that key, a single 0x00 byte means all keys from that key on, and anything else means the
+// half-open range [key, range_end).
+//
+// If every layer interpreted the pair for itself, two layers could disagree. etcd once checked
+// permissions for one set of keys and then watched another (GHSA-xg4h-6gfc-h4m8), and it overlooked
+// open-ended ranges when checking whether puts and deletes overlap. Here [New] interprets the pair
+// once, and permission checks, overlap checks and execution all use the resulting value.
 package interval
 
 import (
@@ -13,13 +15,13 @@ import (
 	"fmt"
 )
 
-// Interval is a set of adjacent keys. The zero value is the empty set. An Interval refers to the
-// slices from which it was made; the caller must not change them while it is in use.
+// An Interval is a contiguous set of keys. The zero value is the empty set. An Interval retains the
+// slices that it was made from, so the caller must not modify them while it is in use.
 //
-// Invariants, established by New:
-//  1. Two intervals with the same keys have the same shape: [k, k+0x00) is the point k, [k, e)
-//     with e <= k is empty.
-//  2. begin is the smallest key; end is set only if shape is bounded.
+// Invariants:
+//  1. Intervals that contain the same keys have the same shape. For example, New turns [k, k+0x00)
+//     into the point k, and [k, e) with e <= k into the empty set.
+//  2. begin is the smallest key in the set, and end is set only if the shape is bounded.
 type Interval struct {
 	shape shape
 	begin []byte
@@ -35,7 +37,7 @@ const (
 	unbounded       // begin <= k
 )
 
-// New converts the pair of the API.
+// New returns the set of keys that the API denotes by the pair (key, rangeEnd).
 func New(key, rangeEnd []byte) Interval {
 	switch {
 	case len(rangeEnd) == 0:
@@ -50,10 +52,10 @@ func New(key, rangeEnd []byte) Interval {
 	return Interval{shape: bounded, begin: key, end: rangeEnd}
 }
 
-// Point is the set of exactly this key.
+// Point returns the set that contains only key.
 func Point(key []byte) Interval { return Interval{shape: point, begin: key} }
 
-// All is the set of all keys.
+// All returns the set of all keys.
 func All() Interval { return Interval{shape: unbounded} }
 
 // isSuccessor reports whether next is the smallest key greater than key.
@@ -61,17 +63,17 @@ func isSuccessor(key, next []byte) bool {
 	return len(next) == len(key)+1 && next[len(key)] == 0 && bytes.HasPrefix(next, key)
 }
 
-// IsPoint reports whether the set has exactly one key, Begin.
+// IsPoint reports whether the set contains exactly one key, which Begin returns.
 func (iv Interval) IsPoint() bool { return iv.shape == point }
 
-// IsEmpty reports whether the set has no key.
+// IsEmpty reports whether the set contains no keys.
 func (iv Interval) IsEmpty() bool { return iv.shape == empty }
 
-// Begin is the smallest key of the set; nil if the set is empty.
+// Begin returns the smallest key in the set, or nil if the set is empty.
 func (iv Interval) Begin() []byte { return iv.begin }
 
-// End is the smallest key above the set. If the set has no upper limit, end is nil and isBounded
-// false. For an empty set end is nil and isBounded true.
+// End returns the smallest key that is greater than all keys in the set. It returns (nil, false) if the
+// set has no upper bound, and (nil, true) if the set is empty.
 func (iv Interval) End() (end []byte, isBounded bool) {
 	switch iv.shape {
 	case point:
@@ -87,7 +89,7 @@ func (iv Interval) Contains(key []byte) bool {
 	return iv.shape != empty && bytes.Compare(iv.begin, key) <= 0 && iv.EndsAfter(key)
 }
 
-// EndsAfter reports whether key is below the end of the set; it may also be below Begin.
+// EndsAfter reports whether key is less than the set's upper bound. It ignores the lower bound.
 func (iv Interval) EndsAfter(key []byte) bool {
 	switch iv.shape {
 	case point:

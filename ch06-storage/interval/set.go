@@ -6,20 +6,21 @@ import (
 	"sort"
 )
 
-// Set is a union of intervals. It tells whether it contains all keys of an interval: [a,c) and
-// [c,e) together cover [b,d), which neither of them does. The zero Set is empty. A Set never
-// changes, so it needs no lock.
+// A Set is a union of intervals. It can tell whether an interval is covered by several others together,
+// in the way that [a,c) and [c,e) cover [b,d) although neither does alone. The zero Set is empty. A Set
+// is immutable, and so is safe for concurrent use.
 //
 // Invariants:
-//  1. parts are in ascending order, none empty.
-//  2. Between two parts there is a key that is in neither. So an interval is covered by one part,
-//     or not at all.
+//  1. The parts are nonempty and in ascending order.
+//  2. Any two parts are separated by at least one key that is in neither. An interval is therefore
+//     covered either by a single part or not at all.
 type Set struct{ parts []Interval }
 
 // NewSet returns the union of intervals.
 func NewSet(intervals ...Interval) Set {
 	sorted := slices.DeleteFunc(slices.Clone(intervals), Interval.IsEmpty)
 	slices.SortFunc(sorted, func(a, b Interval) int { return bytes.Compare(a.begin, b.begin) })
+
 	var parts []Interval
 	for _, iv := range sorted {
 		if n := len(parts); n > 0 && parts[n-1].reaches(iv.begin) {
@@ -31,7 +32,7 @@ func NewSet(intervals ...Interval) Set {
 	return Set{parts: slices.Clip(parts)}
 }
 
-// Covers reports whether every key of iv is in the set; it takes O(log n) and allocates nothing.
+// Covers reports whether every key in iv is in the set. It takes O(log n) time and does not allocate.
 func (s Set) Covers(iv Interval) bool {
 	if iv.IsEmpty() {
 		return true
@@ -86,7 +87,7 @@ func (iv Interval) reaches(key []byte) bool {
 	return bytes.Equal(iv.end, key)
 }
 
-// extendedTo returns the union of iv with an interval that begins in it or at its end.
+// extendedTo returns the union of iv and next, which must begin inside iv or exactly where it ends.
 func (iv Interval) extendedTo(next Interval) Interval {
 	if iv.endsWithOrAfter(next) {
 		return iv
@@ -98,14 +99,14 @@ func (iv Interval) extendedTo(next Interval) Interval {
 	return New(iv.begin, end)
 }
 
-// endsWithOrAfter reports whether no key of other, which is not empty, is above iv.
+// endsWithOrAfter reports whether iv extends at least as far as other, which must not be empty.
 func (iv Interval) endsWithOrAfter(other Interval) bool {
 	switch {
 	case iv.shape == unbounded || other.shape == unbounded:
 		return iv.shape == unbounded
 	case other.shape == point:
 		return iv.EndsAfter(other.begin)
-	case iv.shape == point: // other has a second key, so it may end after this one
+	case iv.shape == point: // other is bounded
 		return bytes.Compare(other.end, iv.begin) <= 0 || isSuccessor(iv.begin, other.end)
 	}
 	return bytes.Compare(iv.end, other.end) >= 0

@@ -2,12 +2,11 @@ package interval
 
 import "bytes"
 
-// Tree finds the intervals that contain a key. It has one value for each interval; the zero Tree
-// is empty. It needs a lock if several goroutines use it.
+// A Tree maps intervals to values, and can efficiently find all intervals that contain a given key. The
+// zero Tree is empty and ready to use. A Tree is not safe for concurrent use.
 //
-// It is an AVL tree (balanced as by Adelson-Velsky and Landis), ordered by the beginning of the
-// intervals, then by their end. Each node also has the latest end in its subtree. One example, a
-// to g from left to right:
+// It is an AVL tree, ordered by the beginning of each interval and then by its end. Each node also
+// records the latest end in its subtree. Here is an example with seven intervals, labeled a to g:
 //
 //	                d [4,6)  latest end 9
 //	              /                      \
@@ -15,16 +14,18 @@ import "bytes"
 //	    /        \                   /       \
 //	a [1,2)    c [3,4)          e [5,6)     g [7,8)
 //
-// Which of them contain 6? At d: something below it ends after 6, so look left and right. At b: b
-// contains 6; a and c and everything below them end too early and are not visited further. At f:
-// f contains 6; e ends too early, and g begins too late, like everything to the right of it.
+// To find the intervals that contain 6, start at d. It does not contain 6, but something in its subtree
+// ends later, so both sides are searched. On the left, b matches, while the subtrees of a and c end too
+// early and are skipped. On the right, f matches, e ends too early, and g begins too late, as would
+// anything to the right of it.
 //
-// A search visits O(log n) nodes if it finds nothing, and at most O(log n) more for each interval
-// found; if the m intervals found are next to each other, it visits O(log n + m).
+// A search visits O(log n) nodes, plus at most O(log n) for each interval that it finds. If the m
+// intervals found are adjacent in the tree, it visits only O(log n + m).
 //
 // Invariants:
-//  1. Smaller intervals are to the left of a node, greater ones to the right; none is empty.
-//  2. latest is the latest end in the node's subtree.
+//  1. A node's left subtree holds smaller intervals and its right subtree greater ones. No interval
+//     is empty.
+//  2. A node's latest field is the greatest end in its subtree.
 //  3. The heights of two siblings differ by at most one.
 type Tree[V any] struct {
 	root *node[V]
@@ -40,7 +41,7 @@ type node[V any] struct {
 	left, right *node[V]
 }
 
-// bound is the smallest key above a set; open means that there is no upper limit.
+// A bound is the exclusive upper end of an interval. If open is set, the interval has no upper end.
 type bound struct {
 	key  []byte
 	open bool
@@ -68,7 +69,7 @@ func boundOf(iv Interval) bound {
 // Len returns the number of intervals.
 func (t *Tree[V]) Len() int { return t.size }
 
-// Get returns the value of an equal interval.
+// Get returns the value stored for exactly this interval, if there is one.
 func (t *Tree[V]) Get(iv Interval) (value V, found bool) {
 	end := boundOf(iv)
 	for n := t.root; n != nil; {
@@ -84,8 +85,8 @@ func (t *Tree[V]) Get(iv Interval) (value V, found bool) {
 	return value, false
 }
 
-// Set sets the value of an interval, and replaces an older one. The tree keeps the interval's
-// keys, which the caller must not change. An empty interval is ignored.
+// Set stores a value for iv, replacing any previous one. It does nothing if iv is empty. The tree
+// retains the interval's keys, so the caller must not modify them.
 func (t *Tree[V]) Set(iv Interval, value V) {
 	if !iv.IsEmpty() {
 		t.root = t.set(t.root, iv, boundOf(iv), value)
@@ -131,7 +132,7 @@ func (t *Tree[V]) delete(n *node[V], iv Interval, end bound) *node[V] {
 	case n.right == nil:
 		t.size--
 		return n.left
-	default: // the next greater interval takes its place
+	default: // replace n with its successor
 		t.size--
 		right, next := n.right.withoutFirst()
 		next.left, next.right = n.left, right
@@ -140,8 +141,8 @@ func (t *Tree[V]) delete(n *node[V], iv Interval, end bound) *node[V] {
 	return n.balanced()
 }
 
-// AppendContaining appends the values of the intervals that contain key, in the order of
-// the intervals.
+// AppendContaining appends the values of all intervals that contain key, in interval order, and returns
+// the extended slice.
 func (t *Tree[V]) AppendContaining(values []V, key []byte) []V {
 	return t.root.appendContaining(values, key)
 }
@@ -160,7 +161,7 @@ func (n *node[V]) appendContaining(values []V, key []byte) []V {
 	return n.right.appendContaining(values, key)
 }
 
-// AppendAll appends all values, in the order of the intervals.
+// AppendAll appends all values in the tree, in interval order, and returns the extended slice.
 func (t *Tree[V]) AppendAll(values []V) []V { return t.root.appendAll(values) }
 
 func (n *node[V]) appendAll(values []V) []V {
@@ -171,7 +172,8 @@ func (n *node[V]) appendAll(values []V) []V {
 	return n.right.appendAll(values)
 }
 
-// compare returns on which side of n the interval belongs: negative is left.
+// compare returns a negative number if iv belongs to the left of n, a positive number if it belongs to
+// the right, and zero if it is n's own interval.
 func (n *node[V]) compare(iv Interval, end bound) int {
 	if c := bytes.Compare(iv.begin, n.iv.begin); c != 0 {
 		return c
@@ -179,7 +181,7 @@ func (n *node[V]) compare(iv Interval, end bound) int {
 	return end.compare(n.end)
 }
 
-// withoutFirst removes the smallest interval from the subtree.
+// withoutFirst removes the smallest node from n's subtree. It returns the new subtree and that node.
 func (n *node[V]) withoutFirst() (rest, first *node[V]) {
 	if n.left == nil {
 		return n.right, n
@@ -223,7 +225,7 @@ func (n *node[V]) rotatedRight() *node[V] {
 	return top
 }
 
-// balance returns how much higher the right side is.
+// balance returns the height of n's right subtree minus that of its left subtree.
 func (n *node[V]) balance() int { return n.right.levels() - n.left.levels() }
 
 func (n *node[V]) levels() int {

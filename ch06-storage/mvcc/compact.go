@@ -9,11 +9,12 @@ import (
 	"insideetcd/ch06-storage/backend"
 )
 
-// Compact implements KV. It returns after new readers can no longer read revisions before rev,
-// and after the disk says so. The records are removed later.
+// Compact makes all revisions before rev unreadable, and returns once that fact is on disk. The
+// returned channel is closed when the obsolete records have been removed. See [KV] for details.
 func (s *Store) Compact(rev int64) (<-chan struct{}, error) {
 	s.writeMu.Lock()
 	defer s.writeMu.Unlock()
+
 	s.mu.Lock()
 	currentRev, compactRev, begun := s.currentRev, s.compactRev, s.compacted
 	s.mu.Unlock()
@@ -23,8 +24,10 @@ func (s *Store) Compact(rev int64) (<-chan struct{}, error) {
 	if rev > currentRev {
 		return nil, ErrFutureRev
 	}
-	// On disk BEFORE the first record is removed: a restart in the middle of the compaction must
-	// know its revision, and the current revision (regression S6).
+
+	// Commit the compaction's revision before any record is removed. After a crash in the middle,
+	// the store needs it both to resume the compaction and to work out its current revision, whose
+	// only record may be gone by then (regression S6).
 	tx := s.b.BatchTx()
 	tx.Lock()
 	tx.UnsafePut(backend.BucketMeta, backend.MetaScheduledCompactRev, Revision{Main: rev}.AppendTo(nil))
@@ -32,27 +35,30 @@ func (s *Store) Compact(rev int64) (<-chan struct{}, error) {
 		s.cfg.OnCompact(tx)
 	}
 	tx.Unlock()
+
 	s.b.ForceCommit()
 	return s.startCompaction(rev), nil
 }
 
-// compaction removes the records that are no longer needed after the store was compacted at rev.
+// A compaction tracks the removal of the records that became obsolete when the store was compacted
+// at rev.
 type compaction struct {
 	rev          int64
-	olderReaders <-chan struct{} // closed when the last reader has ended that may read before rev
+	olderReaders <-chan struct{} // closed when no open transaction can read before rev any longer
 	done         chan struct{}
 
-	from    []byte    // where the next slice begins
-	began   time.Time // of the first slice
-	removed int       // number of records
+	from    []byte    // backend key at which the next chunk begins
+	began   time.Time // when the first chunk began
+	removed int       // number of records removed so far
 }
 
-// startCompaction makes revisions before rev unreadable for new readers. Their records are
-// removed AFTER the previous compaction is done, and AFTER the last reader that may still read
-// them.
+// startCompaction makes revisions before rev unreadable for new transactions, and schedules the
+// removal of their records. The removal waits for the previous compaction to finish, and for all
+// transactions that can still read those revisions to end.
 func (s *Store) startCompaction(rev int64) <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	previous := s.compacted
 	olderReaders := s.readers
 	c := &compaction{
@@ -68,6 +74,7 @@ func (s *Store) startCompaction(rev int64) <-chan struct{} {
 	s.compactions = append(s.compactions, c)
 	olderReaders.seal()
 	observeRevisions(s.currentRev, s.compactRev)
+
 	if !s.cfg.Manual {
 		s.jobs.Go(func() {
 			if !s.await(previous) || !s.await(c.olderReaders) {
@@ -83,7 +90,7 @@ func (s *Store) startCompaction(rev int64) <-chan struct{} {
 	return c.done
 }
 
-// await waits for c; false means that the store was closed first.
+// await waits until c is closed. It returns false if the store is closed first.
 func (s *Store) await(c <-chan struct{}) bool {
 	select {
 	case <-c:
@@ -93,8 +100,8 @@ func (s *Store) await(c <-chan struct{}) bool {
 	}
 }
 
-// pause waits between two slices, so that other work continues; false means that the store was
-// closed.
+// pause sleeps between two chunks to leave time for other work. It returns false if the store is
+// closed in the meantime.
 func (s *Store) pause() bool {
 	timer := time.NewTimer(s.cfg.CompactionSleepInterval)
 	defer timer.Stop()
@@ -106,8 +113,9 @@ func (s *Store) pause() bool {
 	}
 }
 
-// CompactStep removes the next slice of a store that was opened with Config.Manual. It returns
-// false if there is nothing to remove, or if a reader may still need the records.
+// CompactStep removes the next chunk of compacted records from a store that was opened with
+// Config.Manual. It returns false if no compaction is pending, or if an open read transaction may
+// still need the records.
 func (s *Store) CompactStep() bool {
 	s.mu.Lock()
 	begun := s.compactions
@@ -124,20 +132,20 @@ func (s *Store) CompactStep() bool {
 	}
 }
 
-// unneeded is a record to be removed.
+// unneeded identifies a record that a compaction is about to remove.
 type unneeded struct {
 	key []byte
 	rev Revision
 }
 
-// removeUnneeded handles the next slice of the records up to the compact revision. A record is
-// removed from the key index and from disk under one batch lock. The last slice also writes, in
-// the same batch, that the compaction is finished.
+// removeUnneeded processes the next chunk of records up to the compact revision, and reports whether
+// there are more. After the last chunk it marks the compaction as finished.
 func (s *Store) removeUnneeded(c *compaction) (more bool) {
 	start := time.Now()
 	if c.began.IsZero() {
 		c.began = start
 	}
+
 	found, next := s.findUnneeded(c.from, c.rev)
 	s.remove(found, c.rev, next == nil)
 	c.from = next
@@ -146,11 +154,13 @@ func (s *Store) removeUnneeded(c *compaction) (more bool) {
 	if next != nil {
 		return true
 	}
+
 	took := time.Since(c.began)
 	compactionTotal.Observe(milliseconds(took))
 	compactionLast.SetToCurrentTime()
 	s.lg.Info("compacted", "revision", c.rev, "removed_records", c.removed, "took", took,
 		"current-db-size-bytes", s.b.Size(), "current-db-size-in-use-bytes", s.b.SizeInUse())
+
 	s.mu.Lock()
 	s.compactions = s.compactions[1:]
 	s.mu.Unlock()
@@ -158,14 +168,16 @@ func (s *Store) removeUnneeded(c *compaction) (more bool) {
 	return false
 }
 
-// findUnneeded looks at one slice of records, from the disk key from on. next is where the
-// following slice begins, nil after the last.
+// findUnneeded examines one chunk of records, starting at the backend key from, and returns those
+// that can be removed. It also returns the key at which the next chunk begins, or nil if this was the
+// last.
 func (s *Store) findUnneeded(from []byte, compactRev int64) (found []unneeded, next []byte) {
 	tx := s.b.ConcurrentReadTx()
 	defer tx.Unlock()
 	end := Revision{Main: compactRev + 1}.AppendTo(nil)
 	limit := s.cfg.CompactionBatchLimit
 	keys, records := tx.UnsafeRange(backend.BucketKey, from, end, int64(limit))
+
 	for i := range keys {
 		rev := mustParse(keys[i])
 		key := mvccpb.RawKeyValue(records[i]).Key()
@@ -176,15 +188,17 @@ func (s *Store) findUnneeded(from []byte, compactRev int64) (found []unneeded, n
 	if len(keys) < limit {
 		return found, nil
 	}
-	return found, append(bytes.Clone(keys[len(keys)-1]), 0)
+	return found, append(bytes.Clone(keys[len(keys)-1]), 0) // the smallest key after the last one read
 }
 
-// remove removes records from disk and from the key index. A writer that waits in the meantime
-// waits for one record, not for all.
+// remove deletes records from both the backend and the key index. If last is set, it also records in
+// the backend that the compaction has finished. It yields the batch lock to any writer that is
+// waiting, so a writer is delayed by one deletion rather than by the whole chunk.
 func (s *Store) remove(found []unneeded, compactRev int64, last bool) {
 	tx := s.b.BatchTx()
 	tx.Lock()
 	defer tx.Unlock()
+
 	start := time.Now()
 	var waited time.Duration
 	for _, v := range found {
@@ -194,6 +208,7 @@ func (s *Store) remove(found []unneeded, compactRev int64, last bool) {
 		tx.UnsafeDelete(backend.BucketKey, v.rev.AppendTo(nil))
 		s.kvindex.forget(v.key, v.rev)
 	}
+
 	indexCompactionPause.Observe(milliseconds(time.Since(start) - waited))
 	compactionKeys.Add(float64(len(found)))
 	if last {
@@ -201,16 +216,18 @@ func (s *Store) remove(found []unneeded, compactRev int64, last bool) {
 	}
 }
 
-// yieldLock releases the batch lock while a writer waits for it.
+// yieldLock briefly releases the batch lock so that a waiting writer can take it. It returns how long
+// it took to get the lock back.
 func yieldLock(tx backend.BatchTx) time.Duration {
 	start := time.Now()
 	tx.Unlock()
-	runtime.Gosched() // otherwise the waiting writer would be too late to take it
+	runtime.Gosched() // otherwise we would retake the lock before the writer woke up
 	tx.Lock()
 	return time.Since(start)
 }
 
-// mustParse parses a disk key that was checked by NewStore or written by this store.
+// mustParse parses a key from the "key" bucket. It cannot fail, because every such key was either
+// validated by NewStore or written by this store.
 func mustParse(b []byte) Revision {
 	rev, err := ParseRevision(b)
 	if err != nil {

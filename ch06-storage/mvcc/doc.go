@@ -1,57 +1,66 @@
-// Package mvcc is the store of version 3. It keeps all changes of a key, not only its value, so a
-// reader needs no lock against the writer: multi-version concurrency control, MVCC.
+// Package mvcc implements etcd's v3 key-value store. It keeps every version of a key rather than
+// just the latest, so clients can read the past and watch for changes, and readers do not block the
+// writer. This technique is called multi-version concurrency control (MVCC).
 //
-// Vocabulary. A revision is the store's logical clock: it starts at 1, and every write
-// transaction that changes something increases it by one, however many changes it makes; main
-// revision 7 with changes 0, 1, 2 is 7.0, 7.1, 7.2. A record is an encoded mvccpb.KeyValue. A
-// tombstone is the record of a deletion. A generation is the time from the first put of a key to
-// its tombstone.
+// # Using a store
 //
-// There are two structures. On disk (package backend) the bucket "key" maps revision → record: a
-// log of all changes in their order. In memory the key index maps key → revisions. A read at
-// revision r looks up in the key index the newest revision of each key at r, and reads those
-// records. Everything in the key index is also on disk: NewStore rebuilds it by reading the
-// bucket once.
+// Open a file with [backend.Open] and pass it to [NewWatchableStore], or to [NewStore] if you do not
+// need watches. [Store.Write] begins a write transaction, and [Store.Range] reads the keys in an
+// [interval.Interval]. Changes reach the disk with the backend's next commit, which [Store.Commit]
+// forces. Call [Store.Compact] now and then to discard old history. When you are done, close the
+// store and then the backend.
 //
-// The path of a put:
+// # Revisions and records
 //
-//	txn := store.Write()             one writer; the batch lock is held until End
-//	defer txn.Abort()                does nothing after End
-//	txn.Put(key, value, lease)       key index: one revision more; record: kept in the txn
-//	txn.SetConsistentIndex(entry)    the index of the log entry
-//	txn.End()                        records and consistent index go to the batch under its lock,
-//	                                 readers see them, the revision increases
+// A revision is the store's logical clock. It starts at 1, and every write transaction that changes
+// anything advances it by one. The changes within a transaction are numbered by sub revision, so the
+// three changes of revision 7 would be written 7.0, 7.1 and 7.2. Each change is stored as a record,
+// which is an encoded mvccpb.KeyValue. The record of a deletion is called a tombstone, and the life
+// of a key from its creation to its tombstone is called a generation.
 //
-// Before End nothing of the transaction is in the batch, so nothing of it can be committed; its
-// revisions in the key index are in the future of every reader.
+// The store consists of two structures. On disk, the backend's "key" bucket maps revisions to
+// records, which makes it a log of all changes. In memory, the key index maps each key to its
+// revisions. A read at revision r asks the key index for each key's newest revision as of r, and then
+// fetches those records. The key index is not saved. NewStore rebuilds it by scanning the bucket.
 //
-// The history grows until it is compacted: Compact(r) makes every revision before r unreadable at
-// once, and removes from disk, in small slices, what no read at r or later can need.
+// A put goes through these steps:
 //
-// A client that wants to know about changes creates a watcher. A watcher has an interval of keys
-// and a revision to begin at, and gets every event from there on: once, in order, and all events
-// of a transaction together. An event is encoded once, with the record of its change; all
-// watchers share the bytes.
+//	txn := store.Write()           // waits for other writers, and locks the backend's batch
+//	defer txn.Abort()              // does nothing after End
+//	txn.Put(key, value, lease)     // adds a revision to the key index; the record stays in txn
+//	txn.SetConsistentIndex(index)  // names the Raft entry being applied, if there is one
+//	txn.End()                      // writes the records to the batch, and advances the revision
 //
-// The path of an event:
+// Until End, no part of the transaction is in the batch, so none of it can be committed. Its entries
+// in the key index are invisible, because their revision is still in the future for every reader.
 //
-//	End of the put                   OnCommit passes the changes to the hub
-//	watcherGroup                     finds the watchers of this key, or of an interval with it
-//	outbox of each stream            one response for each watcher; Chan signals once. Responses
-//	                                 that wait there also get the events of later commits
-//	stream.Take()                    the receiver takes everything
+// The history grows until it is compacted. Compact(r) immediately makes all revisions before r
+// unreadable. The records that are no longer needed are then removed in the background, in chunks.
 //
-// If a receiver is slow, its outbox fills up, and its watchers become victims: they keep only the
-// revision that they need next. After the receiver has taken the responses, they are unsynced:
-// the sync loop reads the history on disk for them, in slices, as it does for a watcher that
-// begins in the past. When they have everything, they are synced again. So a slow receiver uses
-// limited memory, and does not slow down others.
+// # Watches
 //
-// Where to read: revision.go, keyindex.go (with the worked example), treeindex.go, record.go; then
-// kv.go (the interfaces), store.go, restore.go, read.go, write.go, compact.go, hash.go; for watches
-// watch.go (the interfaces), event.go, watcher.go (the three states), watcher_group.go, outbox.go,
-// watch_hub.go (the core), watch_stream.go, watchable_store.go, watch_sync.go (the sync loop).
+// A watcher has an interval of keys and a start revision. It receives every matching event from that
+// revision on, exactly once and in order, and the events of one transaction arrive together.
+// Watchers belong to a [WatchStream], which has a single receiver. An event travels as follows:
 //
-// These may be skipped: fast_block.go (keys that can be counted), fast_range.go (the memory of a
-// result), fast_restore.go (a quick start), fast_join_responses.go (fewer responses), metrics.go.
+//  1. When a write transaction ends, it passes its changes to the hub, which knows all watchers.
+//  2. The hub looks up the watchers of each changed key.
+//  3. It puts a response for each watcher into the outbox of that watcher's stream, and signals the
+//     stream's channel. The event is encoded only once, and all responses share its bytes.
+//  4. The receiver calls Take, which empties the outbox.
+//
+// Watchers that are served in this way are called synced. If a receiver is slow, its outbox fills up
+// and its watchers become victims, which remember only the next revision that they need. Once the
+// receiver has emptied the outbox, they become unsynced, as is any watcher that starts in the past.
+// A goroutine called the sync loop reads the history from disk for unsynced watchers until they have
+// caught up. A slow receiver therefore uses a bounded amount of memory, and delays no one else.
+//
+// # Reading the source
+//
+// Start with the data structures in revision.go, keyindex.go (which has a worked example),
+// treeindex.go and record.go. Then kv.go defines the interfaces, and store.go, restore.go, read.go,
+// write.go, compact.go and hash.go implement them. For watches, read watch.go, event.go, watcher.go,
+// watcher_group.go and outbox.go, then the core in watch_hub.go, and finally the shell around it in
+// watch_stream.go, watchable_store.go and watch_sync.go. The files whose names begin with fast_ are
+// optimizations, and can be skipped.
 package mvcc

@@ -8,20 +8,20 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// Field numbers of mvccpb.Event.
+// These are the protobuf field numbers of mvccpb.Event.
 const (
 	fieldEventType   = 1
 	fieldEventKV     = 2
 	fieldEventPrevKV = 3
 )
 
-// Event is an encoded mvccpb.Event. All its watchers share the bytes, so they must not be
-// changed; a response to a watcher contains a tag, a length and these bytes.
+// An Event is an encoded mvccpb.Event, which can be placed in a response without encoding it again.
+// Its bytes are shared by all watchers that receive it, and must not be modified. For example:
 //
 //	12 0c | 0a 01 6b 10 02 18 02 20 01 2a 01 76     put: kv is the stored record
 //	08 01 12 05 | 0a 01 6b | 18 03                  deletion: type, key, mod_revision
 //
-// A watcher with prev_kv gets the same bytes with one more field:
+// A watcher that asked for previous values gets the same bytes, followed by one more field:
 //
 //	… | 1a 0c | 0a 01 6b 10 02 18 02 20 01 2a 01 76     prev_kv: a stored record too
 type Event []byte
@@ -31,11 +31,13 @@ func (e Event) IsDelete() bool {
 	return len(e) > 1 && e[0] == fieldEventType<<3 && e[1] == byte(mvccpb.Event_DELETE)
 }
 
-// KV returns the key-value, for a deletion only key and mod revision; it aliases e.
+// KV returns the key-value that the event is about, which points into e. For a deletion, only the key
+// and the mod revision are set.
 func (e Event) KV() mvccpb.RawKeyValue { return e.field(fieldEventKV) }
 
-// PrevKV returns the key-value before the transaction of this event; nil if there was none, if it
-// was compacted, or if the watcher did not ask for it. It aliases e.
+// PrevKV returns the key-value as it was before the event's transaction, which points into e. It
+// returns nil if the key did not exist then, if that revision has been compacted, or if the watcher
+// did not set WatchOptions.PrevKV.
 func (e Event) PrevKV() mvccpb.RawKeyValue { return e.field(fieldEventPrevKV) }
 
 // Decode returns the event as a message that shares no memory with e.
@@ -47,7 +49,7 @@ func (e Event) Decode() (*mvccpb.Event, error) {
 	return event, nil
 }
 
-// DecodeEvents decodes all of them.
+// DecodeEvents calls [Event.Decode] on each of the events.
 func DecodeEvents(events []Event) ([]*mvccpb.Event, error) {
 	decoded := make([]*mvccpb.Event, len(events))
 	for i, e := range events {
@@ -59,6 +61,7 @@ func DecodeEvents(events []Event) ([]*mvccpb.Event, error) {
 	return decoded, nil
 }
 
+// field returns the contents of a length-delimited field, or nil if e does not have that field.
 func (e Event) field(want protowire.Number) []byte {
 	for rest := []byte(e); len(rest) > 0; {
 		num, typ, n := protowire.ConsumeTag(rest)
@@ -78,7 +81,7 @@ func (e Event) field(want protowire.Number) []byte {
 	return nil
 }
 
-// withPrevKV returns a copy of e with the field prev_kv; e itself if there is no record.
+// withPrevKV returns a copy of e whose prev_kv field is record. If record is nil, it returns e itself.
 func (e Event) withPrevKV(record mvccpb.RawKeyValue) Event {
 	if record == nil {
 		return e
@@ -88,8 +91,8 @@ func (e Event) withPrevKV(record mvccpb.RawKeyValue) Event {
 	return protowire.AppendBytes(b, record)
 }
 
-// eventOf encodes the event of a record that was read from the backend; the event shares
-// no memory with it.
+// eventOf encodes the event for a record that was read from the backend. The result shares no memory
+// with the record.
 func eventOf(rev Revision, record mvccpb.RawKeyValue) Event {
 	if rev.Tombstone {
 		return encodeTombstone(rev, record.Key()).event
@@ -98,8 +101,8 @@ func eventOf(rev Revision, record mvccpb.RawKeyValue) Event {
 	return append(appendEventFrame(b, rev, len(record)), record...)
 }
 
-// appendEventFrame appends what precedes a key-value of size bytes in an event. The type of a put
-// is zero, so it is left out.
+// appendEventFrame appends the bytes of an event that come before its key-value, which is size bytes
+// long. The type of a put is zero, and so is omitted.
 func appendEventFrame(b []byte, rev Revision, size int) []byte {
 	if rev.Tombstone {
 		b = appendInt(b, fieldEventType, int64(mvccpb.Event_DELETE))

@@ -12,7 +12,7 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// A put overwrites nothing: the old value can be read, and watched, until it is compacted.
+// openStore opens a store in a temporary directory, and returns a function that removes it again.
 func openStore() (store *mvcc.WatchableStore, cleanup func()) {
 	dir, err := os.MkdirTemp("", "mvcc")
 	if err != nil {
@@ -51,7 +51,7 @@ func Example() {
 	}
 	defer store.Close()
 
-	for _, value := range []string{"Ada", "Grace"} { // the revisions 2 and 3
+	for _, value := range []string{"Ada", "Grace"} { // revisions 2 and 3
 		txn := store.Write()
 		txn.Put([]byte("name"), []byte(value), 0)
 		txn.End()
@@ -85,6 +85,8 @@ func Example() {
 	// event of 3: Grace
 	// read at 2: mvcc: required revision has been compacted
 }
+
+// All changes in a transaction share one revision, and become visible together when it ends.
 func ExampleStore_Write() {
 	store, cleanup := openStore()
 	defer cleanup()

@@ -8,45 +8,46 @@ import (
 )
 
 const (
-	// maxBlockKeys is the largest number of keys in a block.
+	// maxBlockKeys is the maximum number of keys in a block.
 	maxBlockKeys = 128
-	// maxBlockBytes is the largest length of all their names together, unless a single one is
-	// longer.
+
+	// maxBlockBytes limits the total size of a block's keys, although a single key may exceed it.
 	maxBlockBytes = 16 << 10
 )
 
-// block has adjacent keys, and what is needed to count them without looking at each one.
+// A block holds a run of adjacent keys with their histories, and a summary that allows them to be
+// counted without looking at each one.
 //
-// One example, of three keys of which the second is deleted:
+// For example, here is a block of three keys, the second of which has been deleted:
 //
-//	names    apple banana cherry      one after the other
+//	names    apple banana cherry      (concatenated)
 //	ends         5     11     17
 //	keys       7.0    3.0†   9.1
 //
 //	live 2   newest 9
 //
-// A read at revision 9 or later finds two keys here without looking at them. A read at revision 8
-// does not know what change 9 has done, and looks at each of the three.
+// A count at revision 9 or later can simply use live. A count at revision 8 cannot tell from the
+// summary what revision 9 changed, so it has to look at all three keys.
 //
 // Invariants:
-//  1. Keys are strictly ascending, and each has a history. In a tree only the first block may be
-//     empty.
+//  1. The keys are strictly ascending, and each has a history. Only the first block of a tree may
+//     be empty.
 //  2. live is the number of keys whose newest revision is a put.
-//  3. No revision of a key in the block is above newest. newest may be too high: an undone or
-//     removed revision does not lower it.
-//  4. Unless leased is set, the newest record of a live key has nothing but its name, its
-//     revisions, its version and its value. leased is never reset: keys with a lease are mostly
-//     adjacent, like all keys of one kind.
+//  3. No key in the block has a revision above newest. It is only an upper bound, because undoing
+//     or removing a revision does not lower it.
+//  4. Unless leased is set, the newest record of each live key consists of just its name, revisions,
+//     version and value. One flag for the whole block, which is never cleared, is good enough
+//     because keys with leases tend to share a prefix.
 type block struct {
 	live   int
 	newest int64
 	leased bool
-	keys   []keyIndex
-	names  []byte
-	ends   []uint32
+	keys   []keyIndex // the history of each key
+	names  []byte     // all keys, concatenated
+	ends   []uint32   // the offset in names at which each key ends
 }
 
-// name returns key i. It is valid until the next key is added or removed.
+// name returns the i'th key. The result is valid until a key is added to or removed from the block.
 func (b *block) name(i int) []byte {
 	begin := uint32(0)
 	if i > 0 {
@@ -55,18 +56,19 @@ func (b *block) name(i int) []byte {
 	return b.names[begin:b.ends[i]:b.ends[i]]
 }
 
-// search returns the position of key, or where it belongs.
+// search returns the position at which key is or would be inserted, and whether it is there.
 func (b *block) search(key []byte) (i int, found bool) {
 	i = sort.Search(len(b.ends), func(i int) bool { return bytes.Compare(b.name(i), key) >= 0 })
 	return i, i < len(b.ends) && bytes.Equal(b.name(i), key)
 }
 
-// add inserts a key without history at position i. The name is copied.
+// add inserts a copy of key at position i, with an empty history.
 func (b *block) add(i int, key []byte) {
 	begin := 0
 	if i > 0 {
 		begin = int(b.ends[i-1])
 	}
+
 	b.names = slices.Insert(b.names, begin, key...)
 	b.ends = slices.Insert(b.ends, i, uint32(begin))
 	for j := i; j < len(b.ends); j++ {
@@ -75,11 +77,12 @@ func (b *block) add(i int, key []byte) {
 	b.keys = slices.Insert(b.keys, i, keyIndex{})
 }
 
-// remove removes key i, which must not have a history.
+// remove removes the i'th key, whose history must be empty.
 func (b *block) remove(i int) {
 	if b.keys[i].newest.Main != 0 {
 		panic(fmt.Sprintf("mvcc: key %q is removed while it has the history %v", b.name(i), b.keys[i].revs()))
 	}
+
 	end := b.ends[i]
 	length := uint32(len(b.name(i)))
 	b.names = slices.Delete(b.names, int(end-length), int(end))
@@ -90,7 +93,8 @@ func (b *block) remove(i int) {
 	b.keys = slices.Delete(b.keys, i, i+1)
 }
 
-// updateCounts updates live and newest after a change of key i; wasLive is its state before.
+// updateCounts updates the summary after the i'th key has changed. The caller passes in whether the
+// key was live before the change.
 func (b *block) updateCounts(i int, wasLive bool) {
 	switch isLive := b.keys[i].isLive(); {
 	case isLive && !wasLive:
@@ -101,8 +105,8 @@ func (b *block) updateCounts(i int, wasLive bool) {
 	b.newest = max(b.newest, b.keys[i].newest.Main)
 }
 
-// countLive returns the number of keys from position i to j that are live at revision at, and at how
-// many it has looked. If the whole block has not changed since, the number is known.
+// countLive returns how many of the keys at positions [i, j) exist at revision at, and how many steps
+// it took to find out. Counting a whole block that has not changed since at takes only one step.
 func (b *block) countLive(i, j int, at int64) (n int64, looked int) {
 	if i == 0 && j == len(b.keys) && b.newest <= at {
 		return int64(b.live), 1
@@ -115,8 +119,8 @@ func (b *block) countLive(i, j int, at int64) (n int64, looked int) {
 	return n, j - i
 }
 
-// appendKeyOnly appends the record of key i at rev, without its value. It returns false if the
-// record may have more than the index knows.
+// appendKeyOnly appends the record of the i'th key at rev, minus its value. It returns false if the
+// index does not know enough to reconstruct that record.
 func (b *block) appendKeyOnly(to []byte, i int, rev Revision) ([]byte, bool) {
 	if key := &b.keys[i]; !b.leased && key.newest == rev {
 		return appendHead(to, rev, key.open(), b.name(i)), true
@@ -124,12 +128,12 @@ func (b *block) appendKeyOnly(to []byte, i int, rev Revision) ([]byte, bool) {
 	return to, false
 }
 
-// isFull reports whether one more key would be too many.
+// isFull reports whether adding key would exceed either the given number of keys or maxBlockBytes.
 func (b *block) isFull(key []byte, limit int) bool {
 	return len(b.keys) >= limit || len(b.keys) > 0 && len(b.names)+len(key) > maxBlockBytes
 }
 
-// split moves the keys at position at and after it to a new block.
+// split moves the keys from position at onward to a new block, and returns that block.
 func (b *block) split(at int) *block {
 	begin := len(b.names)
 	if at == 0 {
@@ -137,6 +141,7 @@ func (b *block) split(at int) *block {
 	} else if at < len(b.ends) {
 		begin = int(b.ends[at-1])
 	}
+
 	right := &block{
 		leased: b.leased,
 		names:  slices.Clone(b.names[begin:]),
@@ -146,14 +151,15 @@ func (b *block) split(at int) *block {
 	for i := range right.ends {
 		right.ends[i] -= uint32(begin)
 	}
-	clear(b.keys[at:]) // release the histories
+
+	clear(b.keys[at:]) // let the histories be garbage collected
 	b.names, b.ends, b.keys = b.names[:begin], b.ends[:at], b.keys[:at]
 	b.recount()
 	right.recount()
 	return right
 }
 
-// join adds the keys of the next block.
+// join appends the keys of right, which must be the block that follows b.
 func (b *block) join(right *block) {
 	begin := uint32(len(b.names))
 	b.names = append(b.names, right.names...)

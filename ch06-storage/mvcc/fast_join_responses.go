@@ -1,37 +1,37 @@
 package mvcc
 
-// This file joins the responses that wait for one watcher, so that a receiver that comes late has
-// fewer to send. Without it there would be one response for each commit.
+// This file merges responses that are waiting for the same watcher, so that a receiver that has
+// fallen behind has fewer to send. Otherwise there would be one response per watcher and commit.
 
 const (
-	// joinedEvents is the largest number of events in a response to which events of later commits
-	// are added.
+	// joinedEvents is the maximum number of events in a merged response.
 	joinedEvents = 64
-	// joinedBytes is their largest length.
+
+	// joinedBytes is the maximum total size of the events in a merged response.
 	joinedBytes = 64 << 10
 )
 
-// outboxSlot is where a watcher's newest events are in the outbox of its stream. If they have
-// not been taken by the next commit, its events are added to them: for a thousand watchers and
-// ten commits these are a thousand responses and not ten thousand.
+// An outboxSlot is the position of a watcher's latest response in its stream's outbox. If that
+// response is still waiting at the next commit, the new events are appended to it. With a thousand
+// watchers and ten commits, that makes a thousand responses instead of ten thousand.
 type outboxSlot struct {
-	round uint64 // of the outbox; changes when the receiver takes the responses
-	at    int
+	round uint64 // the slot is valid only while this equals outbox.round
+	at    int    // index into outbox.waiting
 }
 
-// joiner joins the events of two responses to one list. All watchers with the same two responses
-// share the list.
+// A joiner concatenates two lists of events. It caches the last result, because watchers of the same
+// keys ask for the same concatenation one after another, and can then share a single list:
 //
-//	[5.0] and [6.0] → [5.0 6.0]     for the first watcher
-//	[5.0] and [6.0] → the same      for all others of the prefix
-//	[5.0 6.0] and [7.0] → [5.0 6.0 7.0], in the memory after 6.0
+//	[5.0] and [6.0] → [5.0 6.0]            for the first watcher
+//	[5.0] and [6.0] → the same list        for all the others
+//	[5.0 6.0] and [7.0] → [5.0 6.0 7.0]    extended in place if there is room
 //
-// Lists are equal if they have the same address. The receiver may keep its lists, so a
-// joiner is used only until the receiver takes the responses.
+// Lists are compared by address. The receiver may keep the lists that it takes, so the joiner is
+// reset whenever the outbox is emptied.
 type joiner struct {
-	first, second []Event
-	list          []Event // nil: they are too many for one response
-	bytes         int     // of list
+	first, second []Event // the arguments of the last call
+	list          []Event // their concatenation, or nil if it is too large for one response
+	bytes         int     // total size of the events in list
 }
 
 func (j *joiner) join(first, second []Event) (list []Event, ok bool) {
@@ -55,7 +55,7 @@ func (j *joiner) make(first, second []Event) {
 		j.list = nil
 		return
 	case !isLonger:
-		first = first[:len(first):len(first)] // the memory after it belongs to others
+		first = first[:len(first):len(first)] // force a copy, since the spare capacity is not ours
 	}
 	j.list, j.bytes = append(first, second...), bytes
 }

@@ -10,11 +10,11 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// This file fetches the records of a range: it reads them in the order in which they are on disk,
-// and copies them once, to an arena that the server can send without encoding it again.
+// This file fetches the records for a range. It reads them in the order in which they are stored on
+// disk, and copies them once, into a buffer (an arena) that the server can send as it is.
 
-// copyRecords copies records from the backend to one block of memory. With a tag they are framed,
-// and this memory can be sent as it is:
+// copyRecords copies records out of the backend into a single arena. If ro.FrameTag is set, each
+// record is preceded by the tag and its length, which makes the arena a valid protobuf encoding:
 //
 //	12 0c | 0a 01 61 …   12 0d | 0a 01 62 …      tag, length, record; tag, length, record
 //	        └ KVs[0]             └ KVs[1]
@@ -22,6 +22,7 @@ func copyRecords(kvs []mvccpb.RawKeyValue, ro RangeOptions) RangeResult {
 	if len(kvs) == 0 {
 		return RangeResult{}
 	}
+
 	size := 0
 	for _, kv := range kvs {
 		size += len(kv)
@@ -29,6 +30,7 @@ func copyRecords(kvs []mvccpb.RawKeyValue, ro RangeOptions) RangeResult {
 			size += 1 + protowire.SizeVarint(uint64(len(kv)))
 		}
 	}
+
 	arena := newArena(size)
 	for i, kv := range kvs {
 		if ro.FrameTag != 0 {
@@ -39,6 +41,7 @@ func copyRecords(kvs []mvccpb.RawKeyValue, ro RangeOptions) RangeResult {
 		arena = append(arena, kv...)
 		kvs[i] = arena[begin:len(arena):len(arena)]
 	}
+
 	if ro.FrameTag != 0 {
 		return RangeResult{KVs: kvs, Framed: arena}
 	}
@@ -50,7 +53,7 @@ func copyRecords(kvs []mvccpb.RawKeyValue, ro RangeOptions) RangeResult {
 // garbage collector runs every few lists.
 var arenas sync.Pool
 
-// minPooledBytes is the size of the smallest result that is worth a look into the pool.
+// minPooledBytes is the smallest result for which it is worth checking the pool.
 const minPooledBytes = 16 << 10
 
 // newArena returns an empty slice with room for size bytes.
@@ -70,8 +73,8 @@ func Recycle(framed []byte) {
 	arenas.Put(&framed)
 }
 
-// lookUp returns the records of revs. It reads them in the order of their revisions, as they are
-// in the backend, while revs is in key order.
+// lookUp returns the records for revs, which is in key order. It fetches them in revision order,
+// because that is how the backend stores them.
 func lookUp(revs []Revision, record func(Revision) []byte) []mvccpb.RawKeyValue {
 	kvs := make([]mvccpb.RawKeyValue, len(revs))
 	if slices.IsSortedFunc(revs, Revision.Compare) {
@@ -80,6 +83,7 @@ func lookUp(revs []Revision, record func(Revision) []byte) []mvccpb.RawKeyValue 
 		}
 		return kvs
 	}
+
 	order := make([]int32, len(revs))
 	for i := range order {
 		order[i] = int32(i)
@@ -91,8 +95,8 @@ func lookUp(revs []Revision, record func(Revision) []byte) []mvccpb.RawKeyValue 
 	return kvs
 }
 
-// lookUpKeysOnly is lookUp for the records of a range without values that the key index does not
-// know completely.
+// lookUpKeysOnly fills the gaps that treeIndex.keysOnly left in kvs, by fetching the unknown records
+// and stripping their values.
 func lookUpKeysOnly(kvs []mvccpb.RawKeyValue, unknown []unknownRecord, record func(Revision) []byte) {
 	slices.SortFunc(unknown, func(a, b unknownRecord) int { return a.rev.Compare(b.rev) })
 	var memory []byte

@@ -7,31 +7,31 @@ import (
 	"slices"
 )
 
-// This file makes a start fast: restore.go reads the records in batches, which are sorted by key
-// here and merged into the key index block by block.
+// This file speeds up opening a store. The batches of records that restore.go reads are sorted by key
+// here, and merged into the key index one block at a time.
 
-// flush adds the batch to the key index. The records of one key stay in their order.
+// flush adds the batch to the key index, and empties it.
 func (r *restorer) flush() {
 	changes := r.batch
 	if !slices.IsSortedFunc(r.batch, func(a, b restoredChange) int { return bytes.Compare(a.key, b.key) }) {
-		r.sorted = slices.Grow(r.sorted[:0], len(r.batch)) // the keys are not in order
+		r.sorted = slices.Grow(r.sorted[:0], len(r.batch))
 		for _, entry := range r.byKey() {
 			r.sorted = append(r.sorted, r.batch[entry.i])
 		}
 		changes = r.sorted
 	}
+
 	r.s.kvindex.restore(changes)
 	r.batch, r.names = r.batch[:0], r.names[:0]
 }
 
-// sortEntry is sorted instead of the records: the position of a record in the batch, and eight
-// bytes of its key, which are enough to compare most keys.
+// A sortEntry stands in for a record during sorting. It is small, and so is cheap to move.
 type sortEntry struct {
-	head uint64
-	i    int
+	head uint64 // the eight bytes of the key after the common prefix, which decide most comparisons
+	i    int    // position of the record in the batch
 }
 
-// byKey returns the positions in the batch, by key and then by revision.
+// byKey returns an entry for each record in the batch, sorted by key and then by revision.
 func (r *restorer) byKey() []sortEntry {
 	skip := r.commonPrefix()
 	entries := make([]sortEntry, len(r.batch))
@@ -40,6 +40,7 @@ func (r *restorer) byKey() []sortEntry {
 		copy(head[:], r.batch[i].key[skip:])
 		entries[i] = sortEntry{binary.BigEndian.Uint64(head[:]), i}
 	}
+
 	slices.SortFunc(entries, func(a, b sortEntry) int {
 		if a.head != b.head {
 			return cmp.Compare(a.head, b.head)
@@ -66,19 +67,16 @@ func (r *restorer) commonPrefix() int {
 	return n
 }
 
-// restoredChange is a change read from disk; for a put, open is its generation.
+// A restoredChange is what the key index needs to know about a record that was read from disk.
 type restoredChange struct {
 	key    []byte
 	rev    Revision
-	open   generation
-	leased bool // see treeIndex.put
+	open   generation // the key's open generation after the change
+	leased bool       // whether the record has a lease, or anything else that the index does not store
 }
 
-// restore adds changes read from disk, sorted by key, and for one key by revision. It copies the
-// names.
-//
-// All changes that belong to one block are added together: the block is written once, and if it
-// becomes too large, as several of equal size.
+// restore adds changes to the index, copying their keys. The changes must be sorted by key and then
+// by revision. All changes that belong to the same block are merged into it in a single pass.
 func (x *treeIndex) restore(changes []restoredChange) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -87,14 +85,17 @@ func (x *treeIndex) restore(changes []restoredChange) {
 		p, next := x.neighbors(changes[0].key)
 		n := len(changes)
 		if next.block != nil {
-			n, _ = slices.BinarySearchFunc(changes, next.from, func(c restoredChange, from []byte) int { return bytes.Compare(c.key, from) })
+			n, _ = slices.BinarySearchFunc(changes, next.from, func(c restoredChange, from []byte) int {
+				return bytes.Compare(c.key, from)
+			})
 		}
 		x.merge(p, changes[:n], w)
 		changes = changes[n:]
 	}
 }
 
-// neighbours returns the block of key and the next one, which may not exist.
+// neighbors returns the block that key belongs to and the block after it. If there is no such block,
+// next is the zero treeItem.
 func (x *treeIndex) neighbors(key []byte) (p, next treeItem) {
 	p, _, _ = x.find(key)
 	x.tree.AscendGreaterOrEqual(p, func(at treeItem) bool {
@@ -107,7 +108,8 @@ func (x *treeIndex) neighbors(key []byte) (p, next treeItem) {
 	return p, next
 }
 
-// merge adds changes of keys that belong to p.
+// merge replaces p with a block that also contains the given changes, all of which must be in p's
+// range. If one block is not enough, it creates several of about the same size.
 func (x *treeIndex) merge(p treeItem, changes []restoredChange, w *blockWriter) {
 	atMost := len(p.keys) + len(changes)
 	blocks := (atMost + x.blockLimit - 1) / x.blockLimit
@@ -120,6 +122,7 @@ func (x *treeIndex) merge(p treeItem, changes []restoredChange, w *blockWriter) 
 		i, found := p.search(key)
 		w.copy(p.block, copied, i)
 		copied = i
+
 		var history keyIndex
 		leased := false
 		if found {
@@ -137,6 +140,7 @@ func (x *treeIndex) merge(p treeItem, changes []restoredChange, w *blockWriter) 
 	}
 	w.copy(p.block, copied, len(p.keys))
 	w.end()
+
 	for i, b := range w.blocks {
 		from := p.from
 		if i > 0 {
@@ -146,11 +150,11 @@ func (x *treeIndex) merge(p treeItem, changes []restoredChange, w *blockWriter) 
 	}
 }
 
-// blockWriter makes blocks of keys that are added in their order.
+// A blockWriter packs keys, which must be added in ascending order, into blocks.
 type blockWriter struct {
-	limit  int // keys in a block
-	next   block
-	blocks []*block
+	limit  int      // maximum number of keys per block
+	next   block    // the block being filled
+	blocks []*block // finished blocks
 }
 
 func (w *blockWriter) copy(b *block, i, j int) {
@@ -170,7 +174,8 @@ func (w *blockWriter) add(key []byte, history keyIndex, leased bool) {
 	w.next.updateCounts(len(w.next.keys)-1, false)
 }
 
-// end finishes a block, with no more memory than it needs.
+// end finishes the current block. It copies the block's slices so that they have no spare capacity,
+// and reuses the originals for the next block.
 func (w *blockWriter) end() {
 	b := w.next
 	b.names = slices.Clone(b.names)

@@ -13,7 +13,7 @@ import (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Hash implements KV. It commits first, and hashes every bucket.
+// Hash implements [KV]. It commits any pending changes first.
 func (s *Store) Hash() (sum uint32, rev int64, err error) {
 	start := time.Now()
 	defer func() { hashSeconds.Observe(time.Since(start).Seconds()) }()
@@ -23,17 +23,19 @@ func (s *Store) Hash() (sum uint32, rev int64, err error) {
 	return sum, s.Rev(), err
 }
 
-// HashByRev implements KV. Two members may have compacted at the same revision, but not have
-// removed the same records yet. So the hash covers what a finished compaction leaves, as in 3.4:
-// of the records up to the compact revision only those that are live. 3.4 removes a tombstone of
-// the compact revision itself, this store keeps it (regression S7); it is not live, so it is not
-// included.
+// HashByRev implements [KV].
+//
+// Two members that have compacted at the same revision may not have removed the same records yet. To
+// get the same result anyway, the hash skips every record up to the compact revision that is not a
+// key's live version, as etcd 3.4 does. That includes a tombstone at the compact revision itself,
+// which 3.4 removes but this store keeps (regression S7).
 func (s *Store) HashByRev(rev int64) (sum uint32, currentRev, compactRev int64, err error) {
 	return s.BeginHash(rev)()
 }
 
-// BeginHash is HashByRev of the current state, which is hashed later: when the caller calls the
-// returned function, which it MUST do once. Until then a new compaction removes nothing.
+// BeginHash splits HashByRev into two steps. It captures the store's state now, and returns a function
+// that does the slow work of hashing that state. The caller must call the function exactly once.
+// Until then, later compactions cannot remove any records.
 func (s *Store) BeginHash(rev int64) (finish func() (sum uint32, currentRev, compactRev int64, err error)) {
 	txn := s.newReadTxn()
 	txn.begin()
@@ -44,6 +46,7 @@ func (s *Store) hashIn(txn *storeTxnRead, rev int64) (sum uint32, currentRev, co
 	start := time.Now()
 	defer func() { hashRevSeconds.Observe(time.Since(start).Seconds()) }()
 	defer txn.End()
+
 	switch {
 	case rev > 0 && rev < txn.firstRev:
 		return 0, 0, txn.firstRev, ErrCompacted
@@ -52,6 +55,7 @@ func (s *Store) hashIn(txn *storeTxnRead, rev int64) (sum uint32, currentRev, co
 	case rev == 0:
 		rev = txn.rev
 	}
+
 	h := historyHash{
 		kvindex:    s.kvindex,
 		upTo:       rev,
@@ -60,9 +64,11 @@ func (s *Store) hashIn(txn *storeTxnRead, rev int64) (sum uint32, currentRev, co
 		crc:        crc32.New(castagnoli),
 	}
 	if !s.kvindex.anyLive(rev) {
-		// 3.4 does not filter then: everything that a compaction left on disk is included.
+		// If no key exists at rev, etcd 3.4 does not filter at all, and hashes whatever the compaction
+		// left on disk. Those are the records that were live at the compact revision.
 		h.liveAt = h.compactRev
 	}
+
 	h.crc.Write(backend.BucketKey.Name())
 	err = txn.pin().UnsafeForEach(backend.BucketKey, h.add)
 	if err != nil && !errors.Is(err, errLaterRevision) {
@@ -71,15 +77,16 @@ func (s *Store) hashIn(txn *storeTxnRead, rev int64) (sum uint32, currentRev, co
 	return h.crc.Sum32(), txn.rev, txn.firstRev, nil
 }
 
-// historyHash hashes the records of the bucket "key" in the order of revisions.
+// A historyHash accumulates a checksum of the records in the "key" bucket, in revision order.
 type historyHash struct {
 	kvindex    *treeIndex
-	upTo       int64 // later records are not included
-	compactRev int64 // records up to here are included only if they are live
-	liveAt     int64 // at this revision
+	upTo       int64 // last revision to include
+	compactRev int64 // records up to this revision are included only if they are live at liveAt
+	liveAt     int64
 	crc        hash.Hash32
 }
 
+// errLaterRevision stops the scan at the first record after historyHash.upTo.
 var errLaterRevision = errors.New("mvcc: beyond the hashed revision")
 
 func (h *historyHash) add(k, v []byte) error {

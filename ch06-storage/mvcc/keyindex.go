@@ -6,18 +6,18 @@ import (
 	"sort"
 )
 
-// generation is what the next record of a key needs to know about its open generation, the one
-// without a tombstone.
+// A generation describes a key's life since it was last created. A generation is open until the key
+// is deleted. Only the open one is tracked, since the key's next record needs these two numbers.
 type generation struct {
-	created int64 // main revision of its first put
-	ver     int64 // number of puts
+	created int64 // main revision of the put that created the key
+	ver     int64 // number of puts since then, including that one
 }
 
-// keyIndex is the history of one key: the revisions of its changes, oldest first, and the open
-// generation. Other generations need no structure: they end at a tombstone.
+// A keyIndex is the history of one key. It holds the revisions at which the key changed, and the open
+// generation. Earlier generations need no structure of their own, because tombstones separate them.
 //
-// One example. Key "k" is put by transactions 2 and 4, deleted by 5, put by 8, deleted and put
-// again within transaction 9, deleted by 11:
+// For example, suppose that a key is put at revisions 2 and 4, deleted at 5, put at 8, deleted and
+// put again within transaction 9, and finally deleted at 11:
 //
 //	revs: 2.0 4.0 5.0†   8.0 9.0†   9.1 11.0†   open: none
 //	      └ generation ┘ └─ gen. ─┘ └─ gen. ─┘
@@ -26,39 +26,39 @@ type generation struct {
 //
 //	at 1: none      at 3: 2.0      at 5: 5.0†, so none      at 9: 9.1      at 20: none
 //
-// A compaction at C removes every revision that no read or watch from C on can need:
+// A compaction at revision C removes every revision that no read or watch at C or later can need:
 //
-//	C = 3:  (all stay: 2.0 is what a read at 3 gets)
+//	C = 3:  removes nothing            2.0 stays, because a read at 3 returns it
 //	C = 4:  removes 2.0
-//	C = 5:  removes 2.0 4.0            5.0† stays: it is an event of revision 5
+//	C = 5:  removes 2.0 4.0            5.0† stays, because a watch from 5 needs it
 //	C = 6:  removes 2.0 4.0 5.0†       nothing is left of the first generation
 //	C = 9:  removes … 8.0              9.0† and 9.1 stay
-//	C = 11: removes … 9.1              11.0† stays, until C = 12 removes it, and the key
+//	C = 11: removes … 9.1              11.0† stays until C = 12, which removes the whole key
 //
-// Most keys of most stores are put once. So the newest revision, which nearly every read needs,
-// is in the keyIndex itself; everything else is in past, which most keys do not have. A key that
-// was put once takes 24 bytes besides its name.
+// In most stores, most keys are put only once, and nearly every read wants the newest revision. That
+// revision is therefore stored inline, and everything else is in past, which is usually nil. A key
+// that has been put once takes 24 bytes in addition to its name.
 //
-// Invariants, checked where the history grows and shrinks:
+// Invariants:
 //  1. The revisions are strictly ascending.
-//  2. The first revision, and each after a tombstone, is a put or, if a compaction has removed
-//     the puts before it, a tombstone.
-//  3. A generation is open if and only if the last revision is a put.
-//  4. A key in the key index has at least one revision: newest is not zero.
-//  5. past is nil if there are no older revisions and the open generation, if any, began with
-//     newest.
+//  2. Every generation begins with a put, unless a compaction has removed all of its puts and left
+//     only its tombstone.
+//  3. There is an open generation if and only if the newest revision is a put.
+//  4. Every key in the key index has at least one revision, so newest is not zero.
+//  5. past is nil if it would add no information, that is, if there are no older revisions and the
+//     open generation (if any) began with newest.
 type keyIndex struct {
 	newest Revision
 	past   *keyPast
 }
 
-// keyPast has the older revisions of a key.
+// keyPast holds the part of a key's history that most keys do not have.
 type keyPast struct {
-	open  generation // valid if the newest revision is a put
-	older []Revision // all revisions but the newest, oldest first
+	open  generation // meaningful only if the newest revision is a put
+	older []Revision // all revisions except the newest, oldest first
 }
 
-// open returns the open generation, the zero value if there is none.
+// open returns the open generation, or the zero value if there is none.
 func (ki *keyIndex) open() generation {
 	switch {
 	case !ki.isLive():
@@ -69,10 +69,10 @@ func (ki *keyIndex) open() generation {
 	return ki.past.open
 }
 
-// isLive reports whether the key exists after all its changes.
+// isLive reports whether the key currently exists, that is, whether its newest change is a put.
 func (ki *keyIndex) isLive() bool { return ki.newest.Main != 0 && !ki.newest.Tombstone }
 
-// put adds a put at rev and returns its generation.
+// put records a put at rev, and returns the updated open generation.
 func (ki *keyIndex) put(rev Revision) generation {
 	open := ki.open()
 	if open.ver == 0 {
@@ -83,7 +83,7 @@ func (ki *keyIndex) put(rev Revision) generation {
 	return open
 }
 
-// tombstone adds a deletion at rev, which ends the open generation.
+// tombstone records a deletion at rev, which closes the open generation.
 func (ki *keyIndex) tombstone(rev Revision) {
 	if !ki.isLive() {
 		panic(fmt.Sprintf("mvcc: deletion at %v of a key that does not exist: %v", rev, ki.revs()))
@@ -91,15 +91,16 @@ func (ki *keyIndex) tombstone(rev Revision) {
 	ki.append(rev, generation{})
 }
 
-// append adds a revision; open is the open generation afterwards.
+// append makes rev the newest revision, and open the open generation.
 func (ki *keyIndex) append(rev Revision, open generation) {
 	switch {
 	case ki.newest.Main == 0 && (rev.Tombstone || open == generation{rev.Main, 1}):
-		ki.newest = rev // newest says everything
+		ki.newest = rev // there is no need for past (invariant 5)
 		return
 	case ki.past == nil:
 		ki.past = new(keyPast)
 	}
+
 	if ki.newest.Main != 0 {
 		if ki.newest.Compare(rev) >= 0 {
 			panic(fmt.Sprintf("mvcc: revision %v does not come after %v (invariant 1)", rev, ki.newest))
@@ -110,12 +111,13 @@ func (ki *keyIndex) append(rev Revision, open generation) {
 	ki.past.open = open
 }
 
-// undo removes the newest change; before is the generation that was open before it.
+// undo removes the newest change, and restores before as the open generation.
 func (ki *keyIndex) undo(before generation) {
 	if ki.past == nil || len(ki.past.older) == 0 {
 		*ki = keyIndex{}
 		return
 	}
+
 	n := len(ki.past.older) - 1
 	ki.newest = ki.past.older[n]
 	ki.past.older = ki.past.older[:n]
@@ -123,7 +125,7 @@ func (ki *keyIndex) undo(before generation) {
 	ki.dropEmptyPast()
 }
 
-// dropEmptyPast establishes invariant 5.
+// dropEmptyPast frees ki.past if it no longer adds any information (invariant 5).
 func (ki *keyIndex) dropEmptyPast() {
 	if len(ki.past.older) > 0 {
 		return
@@ -145,9 +147,10 @@ func (ki *keyIndex) revs() []Revision {
 	return append(slices.Clone(ki.past.older), ki.newest)
 }
 
-// newestAt returns the newest revision whose main part is at most at, even if it is a tombstone.
+// newestAt returns the key's newest revision as of main revision at, which may be a tombstone. It
+// reports false if the key has no revision that old.
 func (ki *keyIndex) newestAt(at int64) (Revision, bool) {
-	if ki.newest.Main <= at { // most reads need the last one
+	if ki.newest.Main <= at { // the common case
 		return ki.newest, ki.newest.Main != 0
 	}
 	if ki.past == nil {
@@ -161,22 +164,21 @@ func (ki *keyIndex) newestAt(at int64) (Revision, bool) {
 	return older[n-1], true
 }
 
-// live returns the revision of the record that a read at revision at returns, if there is one:
-// the newest, unless it is a tombstone.
+// live returns the revision of the record that a read at main revision at should see. It reports
+// false if the key did not exist at that time.
 func (ki *keyIndex) live(at int64) (Revision, bool) {
 	rev, ok := ki.newestAt(at)
 	return rev, ok && !rev.Tombstone
 }
 
-// needs reports whether a store compacted at revision compactRev needs the change rev of this
-// key.
+// needs reports whether the key's change rev must be kept when the store is compacted at compactRev.
 func (ki *keyIndex) needs(rev Revision, compactRev int64) bool {
-	// Changes from compactRev on are needed, because they may be read or watched. Of the earlier
-	// ones only the newest can be needed: if nothing replaced it up to compactRev and it is a put,
-	// reads return it.
+	// Changes at or after compactRev can still be read or watched. An earlier change is needed only
+	// if it is the put that a read at compactRev returns.
 	//
-	// The rule is about single changes, not generations. So it keeps the tombstone of compactRev
-	// itself (regression S7), and a put that shares its transaction with a deletion (regression S9).
+	// This rule deliberately looks at single changes rather than whole generations. That way it
+	// keeps a tombstone at compactRev itself (regression S7), and a put that shares its transaction
+	// with a deletion (regression S9).
 	if rev.Main >= compactRev {
 		return true
 	}
@@ -184,14 +186,15 @@ func (ki *keyIndex) needs(rev Revision, compactRev int64) bool {
 	return ok && newest == rev && !rev.Tombstone
 }
 
-// forget removes a revision that is no longer needed. A compaction goes from the oldest to the
-// newest. The newest is removed only if nothing older is left: a change before a tombstone is
-// never needed longer than the tombstone.
+// forget removes a revision that is no longer needed. The newest revision can be removed only when no
+// older ones are left. Compaction satisfies this, because it proceeds from oldest to newest, and no
+// change is needed for longer than the tombstone that follows it.
 func (ki *keyIndex) forget(rev Revision) {
 	if ki.newest == rev && (ki.past == nil || len(ki.past.older) == 0) {
 		*ki = keyIndex{}
 		return
 	}
+
 	i, found := 0, false
 	if ki.past != nil {
 		i, found = slices.BinarySearchFunc(ki.past.older, rev, Revision.Compare)
@@ -203,9 +206,9 @@ func (ki *keyIndex) forget(rev Revision) {
 	ki.dropEmptyPast()
 }
 
-// dropOlder removes revision i of older. Nearly always it is the first; then no other revision
-// has to be moved, even if there are a million. When the number has halved, the memory is
-// released.
+// dropOlder removes p.older[i]. That is almost always the first element, which is dropped without
+// moving the others, since there may be millions of them. To release the unused memory, the slice is
+// reallocated whenever its length falls to a power of two.
 func (p *keyPast) dropOlder(i int) {
 	if i > 0 {
 		p.older = slices.Delete(p.older, i, i+1)
@@ -217,7 +220,7 @@ func (p *keyPast) dropOlder(i int) {
 	}
 }
 
-// generations splits the history at its tombstones, for demonstrations and tools.
+// generations returns the key's revisions, grouped by generation. It is used by demos and tools.
 func (ki *keyIndex) generations() [][]Revision {
 	var all [][]Revision
 	revs := ki.revs()

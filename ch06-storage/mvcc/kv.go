@@ -8,110 +8,147 @@ import (
 )
 
 var (
-	// ErrCompacted: the requested revision is before the compact revision.
+	// ErrCompacted means that the requested revision is no longer available, because the store has
+	// been compacted past it.
 	ErrCompacted = errors.New("mvcc: required revision has been compacted")
-	// ErrFutureRev: the requested revision is after the current one.
+
+	// ErrFutureRev means that the store has not reached the requested revision yet.
 	ErrFutureRev = errors.New("mvcc: required revision is a future revision")
 )
 
-// RangeOptions say how to read an interval. The zero value reads all of it, at the current
-// revision.
+// RangeOptions control how an interval is read. The zero value reads all of its keys and values at
+// the current revision.
 type RangeOptions struct {
 	Limit    int64 // maximum number of keys to return; there is no limit unless it is positive
 	Rev      int64 // revision to read at; the view's own revision is used unless it is positive
 	Count    bool  // return only the number of keys
 	KeysOnly bool  // omit the values
 
+	// FrameTag, if nonzero, asks for RangeResult.Framed to be set. It is the protobuf tag of the
+	// repeated field in which the caller is going to send the records.
 	FrameTag byte
 }
 
-// RangeResult is the result of a range.
+// A RangeResult holds the keys that were read from an interval.
 type RangeResult struct {
-	// KVs are the stored records in key order. They are copies in one block of memory: keeping
-	// one of them keeps all.
+	// KVs holds copies of the records, in key order. They share one allocation, so retaining any
+	// of them retains them all.
 	KVs []mvccpb.RawKeyValue
-	// Framed is this memory: each record after its tag and its length, so that it can be sent as
-	// it is. A caller that has finished with the result may pass it to Recycle.
+
+	// Framed is the memory that KVs points into, and is set only if RangeOptions.FrameTag was. Each
+	// record in it is preceded by the tag and its length, so it can be sent without further
+	// encoding. A caller that has finished with the result may pass Framed to Recycle.
 	Framed []byte
-	// Count is the number of keys that match, whatever the limit.
+
+	// Count is the number of keys in the interval, regardless of the limit.
 	Count int64
-	// Rev is the revision of the view, even if the result is of an older one.
+
+	// Rev is the revision of the view, even if the keys were read at an older one.
 	Rev int64
 }
 
-// ReadView reads one state of the store.
+// A ReadView provides read access to the store.
 type ReadView interface {
-	// FirstRev is the compact revision: the oldest that can be read, -1 if there was no
-	// compaction.
+	// FirstRev returns the compact revision, which is the oldest revision that can be read. It
+	// returns -1 if the store has never been compacted.
 	FirstRev() int64
-	// Rev is the revision of the view. In a write transaction it is the revision at its beginning
-	// until the first change, and one more from then on.
+
+	// Rev returns the revision of the view. In a write transaction, it increases by one with the
+	// transaction's first change.
 	Rev() int64
-	// Range returns ErrCompacted or ErrFutureRev if ro.Rev cannot be read.
+
+	// Range reads the keys in iv. It returns ErrCompacted or ErrFutureRev if ro.Rev is not available.
 	Range(iv interval.Interval, ro RangeOptions) (RangeResult, error)
 }
 
-// TxnRead is a view that does not change until End. A goroutine must not begin a write
-// transaction while it has one: a compaction, a defragmentation or a commit may be waiting for
-// the reader, and the writer for them.
+// A TxnRead is a read transaction. It sees the same revision from beginning to end, and is not safe
+// for concurrent use.
+//
+// A goroutine must not begin a write transaction while it has a read transaction open. That can
+// deadlock, because the writer may have to wait for a commit or a defragmentation, which in turn may
+// be waiting for the reader.
 type TxnRead interface {
 	ReadView
+
+	// End ends the transaction. In a write transaction, it makes all changes visible atomically.
 	End()
 }
 
-// TxnWrite changes the store. There is one at a time; it holds the batch lock of the backend from
-// Write to End. It reads its own writes. Before End other readers see nothing of it, and nothing
-// of it is committed.
+// A TxnWrite is a write transaction. Only one can be open at a time, and it holds the backend's batch
+// lock until it ends. It reads its own writes, but they are neither visible to other readers nor
+// committed to disk before End.
 type TxnWrite interface {
-	TxnRead // End makes all changes visible at once
-	// Put writes key with a lease ID, 0 for none, and returns the revision of the change.
+	TxnRead
+
+	// Put sets the value of key, and returns the revision of the change. The lease ID is stored with
+	// the key, and is 0 for a key without a lease.
 	Put(key, value []byte, lease int64) (rev int64)
-	// DeleteRange deletes the keys of iv and returns their number, and the transaction's
+
+	// DeleteRange deletes the keys in iv. It returns how many there were, and the transaction's
 	// revision.
 	DeleteRange(iv interval.Interval) (n, rev int64)
-	// Changes is the number of puts and deletions so far.
+
+	// Changes returns the number of keys that have been put or deleted so far.
 	Changes() int
-	// SetConsistentIndex sets the index of the raft entry that this transaction applies; End writes
-	// it together with the changes, even if there are none.
+
+	// SetConsistentIndex sets the index of the Raft entry that the transaction applies. End writes
+	// the index atomically with the changes, and does so even if there are no changes.
 	SetConsistentIndex(index uint64)
-	// Abort undoes all changes and releases the locks; after End it does nothing. It should be
-	// deferred right after Write, so that a panic leaves no incomplete transaction.
+
+	// Abort undoes all changes and ends the transaction. It does nothing after End. Defer it right
+	// after calling Write, so that a panic cannot leave a transaction half done.
 	Abort()
 }
 
-// Change is one put or deletion of a transaction that has ended.
+// A Change is a single put or deletion that was made by a completed transaction.
 type Change struct {
 	Rev    Revision
-	Record mvccpb.RawKeyValue // of a deletion: the key alone
-	Event  Event              // what watchers get; it contains the record
+	Record mvccpb.RawKeyValue // contains only the key if the change is a deletion
+	Event  Event              // the event that watchers receive
 }
 
-// KV is the store for the layers above.
+// KV is the interface through which the layers above use the store. Its methods are safe for
+// concurrent use.
 type KV interface {
 	ReadView
+
 	// Read begins a read transaction at the current revision.
 	Read() TxnRead
-	// Write begins a write transaction, after the previous one has ended.
+
+	// Write waits for any other write transaction to end, and then begins a new one.
 	Write() TxnWrite
-	// Compact makes all revisions before rev unreadable. It returns when this is on disk; the
-	// channel is closed when the records that are no longer needed are removed. If the store is
-	// closed before that, the channel stays open. ErrCompacted says that rev is not above the
-	// compact revision; then the channel waits for the compactions already begun.
+
+	// Compact makes all revisions before rev unreadable, and returns once that fact is on disk. The
+	// obsolete records are removed in the background, and the returned channel is closed when they
+	// are gone. It stays open if the store is closed first.
 	//
-	// The consistent index of the entry MUST be set by Config.OnCompact, or AFTER Compact:
-	// compacting twice is harmless, skipping a compaction after a crash is not.
+	// If rev is in the future, Compact returns ErrFutureRev. If the store is already compacted at
+	// rev or later, it returns ErrCompacted, along with a channel for the earlier compactions.
+	//
+	// A caller that is applying a Raft entry must set the consistent index in Config.OnCompact or
+	// after Compact returns, never before. Repeating a compaction after a crash is harmless, but
+	// skipping it is not.
 	Compact(rev int64) (<-chan struct{}, error)
-	// SetConsistentIndex records a raft entry that was applied without a transaction. The caller
-	// must not have one open.
+
+	// SetConsistentIndex records that a Raft entry has been applied without a transaction. The
+	// caller must not have a transaction open.
 	SetConsistentIndex(index uint64)
+
+	// ConsistentIndex returns the index of the last Raft entry that was applied.
 	ConsistentIndex() uint64
-	// Hash is the hash over the whole file except the consistent index.
+
+	// Hash returns a checksum of the whole database except for the consistent index, and the
+	// current revision.
 	Hash() (hash uint32, rev int64, err error)
-	// HashByRev is the hash over the history up to rev, 0 for now; before the first revision
-	// there is none. It is equal on all members with the same compact revision.
+
+	// HashByRev returns a checksum of the history up to rev, or up to the current revision if rev
+	// is 0. A negative rev selects no history at all. The checksum is the same on all members that
+	// have the same compact revision.
 	HashByRev(rev int64) (hash uint32, currentRev, compactRev int64, err error)
-	// Commit writes everything pending to disk.
+
+	// Commit writes all pending changes to disk.
 	Commit()
-	// Close ends the background work. The backend stays open.
+
+	// Close stops the store's background work. It does not close the backend.
 	Close() error
 }

@@ -22,7 +22,8 @@ var (
 		"The oldest readable revision, or -1 before the first compaction.")
 
 	compactionKeys = promauto.NewCounter(prometheus.CounterOpts{
-		Name: "etcd_debugging_mvcc_db_compaction_keys_total", Help: "The number of records removed by compactions.",
+		Name: "etcd_debugging_mvcc_db_compaction_keys_total",
+		Help: "The number of records removed by compactions.",
 	})
 	compactionLast = gauge("etcd_debugging_mvcc_db_compaction_last",
 		"The Unix time at which the last compaction finished.")
@@ -37,7 +38,8 @@ var (
 	hashRevSeconds = histogram("etcd_mvcc_hash_rev_duration_seconds", "The time taken to hash the history.", 0.01, 15)
 )
 
-// Counted when it happens, read when the metrics are requested.
+// These metrics are updated on hot paths, so they are plain atomic integers that Prometheus reads on
+// demand.
 var (
 	watchStreamTotal = countGauge("watch_stream_total", "The number of open watch streams.")
 	watcherTotal     = countGauge("watcher_total", "The number of watchers.")
@@ -46,7 +48,8 @@ var (
 	eventsTotal      = new(atomic.Int64)
 
 	_ = promauto.NewCounterFunc(prometheus.CounterOpts{
-		Name: "etcd_debugging_mvcc_events_total", Help: "The number of watch events taken from their streams.",
+		Name: "etcd_debugging_mvcc_events_total",
+		Help: "The number of watch events taken from their streams.",
 	}, func() float64 { return float64(eventsTotal.Load()) })
 )
 
@@ -57,7 +60,7 @@ func countGauge(name, help string) *atomic.Int64 {
 	return count
 }
 
-// twoNames registers a counter under its name and under the one it had before 3.4.
+// twoNames registers a counter under both its current name and the name that it had before etcd 3.4.
 func twoNames(name, help string) *atomic.Int64 {
 	count := new(atomic.Int64)
 	read := func() float64 { return float64(count.Load()) }

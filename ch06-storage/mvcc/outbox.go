@@ -3,30 +3,33 @@ package mvcc
 import "sync"
 
 const (
-	// outboxBytes is the limit for the responses that one stream keeps for its receiver. Events
-	// that watchers share are counted once.
+	// outboxBytes limits the size of the responses waiting in one stream's outbox. A list of events
+	// that consecutive responses share is counted only once.
 	outboxBytes = 4 << 20
-	// responseBytes is the size of a response without its events.
+
+	// responseBytes is the size charged for a response, in addition to its events.
 	responseBytes = 48
-	// smallOutbox is the number of responses for which unused memory is kept.
+
+	// smallOutbox is the capacity, in responses, up to which an outbox always keeps its memory.
 	smallOutbox = 256
 )
 
-// outbox has the responses of a stream that its receiver has not taken yet. It never blocks: a
-// response that does not fit is refused. So a slow receiver puts no backpressure on the writer.
+// An outbox holds the responses that a stream's receiver has not taken yet. When it is full, it
+// refuses a response instead of blocking, so a slow receiver cannot slow down the writer.
 //
 // Invariants:
 //  1. Responses are taken in the order in which they were added.
-//  2. It has at most limit bytes, or one response: a single one is always accepted, however
-//     large, because a transaction is not divided.
-//  3. After a refusal, and if it has the end of a watcher, the next take returns hasNews.
-//  4. If it has responses and is not held, ready has been signalled.
-//  5. Events that are added to an earlier response of their watcher come before everything that
-//     was added after that response. But they never overtake a response without events, because
-//     it says something about a revision.
+//  2. The outbox holds at most limit bytes, except that an empty outbox accepts a response of any
+//     size, because the events of a transaction cannot be split.
+//  3. If a response has been refused, or a watcher's final response is waiting, the next take
+//     reports needsFollowUp.
+//  4. If responses are waiting and the outbox is not held, ready has been signaled.
+//  5. Events that are merged into their watcher's earlier response overtake the responses added in
+//     between. They never overtake a response without events, however, because such a response
+//     makes a statement about everything before it.
 type outbox struct {
 	limit int
-	ready chan struct{} // capacity 1
+	ready chan struct{} // has a capacity of 1
 
 	mu            sync.Mutex // guards the following fields
 	waiting       []WatchResponse
@@ -38,8 +41,8 @@ type outbox struct {
 	needsFollowUp bool            // see invariant 3
 	closed        bool
 
-	round    uint64 // changes when slots in waiting change their meaning
-	joinFrom int    // events are added only to responses in this slot or later
+	round    uint64 // incremented to invalidate all outboxSlots
+	joinFrom int    // first index in waiting that events may be merged into (invariant 5)
 	joiner   joiner
 }
 
@@ -47,29 +50,30 @@ func newOutbox(limit int) *outbox {
 	return &outbox{limit: limit, ready: make(chan struct{}, 1), round: 1}
 }
 
-// hold locks the outbox until release, so that everything added in between is taken together and
-// signalled once.
+// hold locks the outbox until release is called. The receiver gets everything that is added in
+// between together, and is signaled only once.
 func (o *outbox) hold() { o.mu.Lock() }
 
+// release signals the receiver if responses are waiting, and unlocks the outbox.
 func (o *outbox) release() {
 	if len(o.waiting) > 0 && !o.closed {
 		select {
 		case o.ready <- struct{}{}:
-		default: // already signalled
+		default: // already signaled
 		}
 	}
 	o.count()
 	o.mu.Unlock()
 }
 
-// count updates the gauge.
+// count brings the pendingEvents metric up to date.
 func (o *outbox) count() {
 	pendingEvents.Add(int64(o.events - o.counted))
 	o.counted = o.events
 }
 
-// add returns false if the response does not fit. The caller holds the outbox. last, for a
-// response with events, is the slot of the newest events of the same watcher.
+// add adds a response, or returns false if it does not fit. The caller must hold the outbox. If r has
+// events, last must point to the watcher's slot, which add uses to merge responses and then updates.
 func (o *outbox) add(r WatchResponse, last *outboxSlot) bool {
 	cost := 0
 	if len(r.Events) > 0 && !isSameList(o.newest, r.Events) {
@@ -83,12 +87,14 @@ func (o *outbox) add(r WatchResponse, last *outboxSlot) bool {
 		o.needsFollowUp = true
 		return false
 	}
+
 	if len(r.Events) > 0 {
 		o.newest = r.Events
 	}
 	o.needsFollowUp = o.needsFollowUp || r.CompactRevision != 0
 	o.bytes += cost
 	o.events += len(r.Events)
+
 	if isJoined {
 		o.waiting[last.at].Events = joined
 		o.waiting[last.at].Revision = r.Revision
@@ -103,8 +109,8 @@ func (o *outbox) add(r WatchResponse, last *outboxSlot) bool {
 	return true
 }
 
-// join returns the events that wait for the watcher together with those of r, if they can be one
-// response.
+// join returns the events of the response in slot last, followed by those of r. It reports false if
+// the two responses cannot be merged.
 func (o *outbox) join(r WatchResponse, last *outboxSlot) (joined []Event, ok bool) {
 	if len(r.Events) == 0 || last.round != o.round || last.at < o.joinFrom || last.at >= len(o.waiting) {
 		return nil, false
@@ -112,18 +118,21 @@ func (o *outbox) join(r WatchResponse, last *outboxSlot) (joined []Event, ok boo
 	return o.joiner.join(o.waiting[last.at].Events, r.Events)
 }
 
-// take empties the outbox. hasNews says that a response was refused, or that the end of a watcher
-// is among the responses.
+// take empties the outbox. It also reports whether the stream has to follow up, either by resuming
+// watchers whose responses were refused, or by removing a watcher whose final response was taken.
 func (o *outbox) take() (responses []WatchResponse, needsFollowUp bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	clear(o.taken) // release the events
+
+	// Reuse the slice from the previous take, unless it is left over from a burst.
+	clear(o.taken)
 	free := o.taken[:0]
 	if cap(free) > smallOutbox && len(o.waiting) < cap(free)/4 {
-		free = nil // a burst is over
+		free = nil
 	}
 	o.taken, o.waiting = o.waiting, free
 	eventsTotal.Add(int64(o.events))
+
 	needsFollowUp = o.needsFollowUp
 	o.needsFollowUp = false
 	o.bytes, o.events = 0, 0
@@ -132,16 +141,18 @@ func (o *outbox) take() (responses []WatchResponse, needsFollowUp bool) {
 	o.joinFrom = 0
 	o.joiner = joiner{}
 	o.count()
+
 	if len(o.taken) == 0 {
 		return nil, needsFollowUp
 	}
 	return o.taken, needsFollowUp
 }
 
-// drop removes the responses that have this ID, and returns their number.
+// drop removes all waiting responses with the given ID, and returns how many there were.
 func (o *outbox) drop(id WatchID) (dropped int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	kept := o.waiting[:0]
 	for _, r := range o.waiting {
 		if r.WatchID != id {
@@ -153,7 +164,8 @@ func (o *outbox) drop(id WatchID) (dropped int) {
 	dropped = len(o.waiting) - len(kept)
 	clear(o.waiting[len(kept):])
 	o.waiting = kept
-	o.round++ // the remaining responses have other slots now
+
+	o.round++ // the remaining responses may have moved
 	o.joinFrom = 0
 	o.count()
 	return dropped

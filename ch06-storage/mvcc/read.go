@@ -6,12 +6,12 @@ import (
 	"insideetcd/ch06-storage/interval"
 )
 
-// readers counts the read transactions that began between two compactions, so that the second one
-// can wait for the last of them. Guarded by Store.mu.
+// readers counts the open read transactions that began between two calls to Compact, so that the
+// second compaction can wait for them to end. It is guarded by Store.mu.
 type readers struct {
 	open   int
-	sealed bool          // no more will begin
-	gone   chan struct{} // closed when sealed and none is open
+	sealed bool          // whether new transactions are now counted elsewhere
+	gone   chan struct{} // closed once sealed is set and open is zero
 }
 
 func newReaders() *readers { return &readers{gone: make(chan struct{})} }
@@ -30,29 +30,32 @@ func (r *readers) seal() {
 	}
 }
 
-// storeTxnRead is a read transaction. Its revision is set BEFORE a backend transaction begins, so
-// that the latter has at least the changes up to that revision; later changes are not visible,
-// because the key index does not return them. A read that needs no record, such as a count, needs
-// no backend transaction.
+// storeTxnRead implements TxnRead.
+//
+// Its revision is fixed before its backend transaction begins, so the backend transaction contains
+// at least all changes up to that revision. It may contain later ones too, but the key index never
+// points to those. The backend transaction begins only when the first record is read, so a read that
+// needs no records, such as a count, never starts one.
 type storeTxnRead struct {
 	s        *Store
 	tx       backend.ReadTx
-	pinned   bool // tx is locked: not before the first record is read
+	pinned   bool // whether tx has been locked
 	firstRev int64
 	rev      int64
-	readers  *readers // nil once ended
-	scratch  []byte   // for a revision's disk form
-	ranges   int
+	readers  *readers // where this transaction is counted; nil once it has ended
+	scratch  []byte   // buffer for encoding revisions
+	ranges   int      // number of calls to Range, for metrics
 }
 
-// Read begins a read transaction at the current revision.
+// Read begins a read transaction at the current revision. The caller must End it.
 func (s *Store) Read() TxnRead {
 	t := s.newReadTxn()
 	t.begin()
 	return t
 }
 
-// Range reads in a transaction of its own, whose memory is used again.
+// Range reads the keys in iv, in a transaction of its own. It returns [ErrCompacted] or
+// [ErrFutureRev] if ro.Rev is not available.
 func (s *Store) Range(iv interval.Interval, ro RangeOptions) (RangeResult, error) {
 	t := s.idleReads.Get().(*storeTxnRead)
 	defer s.idleReads.Put(t)
@@ -74,17 +77,19 @@ func (t *storeTxnRead) begin() {
 func (t *storeTxnRead) FirstRev() int64 { return t.firstRev }
 func (t *storeTxnRead) Rev() int64      { return t.rev }
 
-// End ends the transaction; a second call does nothing.
+// End ends the transaction. Calling it again has no effect.
 func (t *storeTxnRead) End() {
 	if t.readers == nil {
 		return
 	}
+
 	if t.pinned {
 		t.tx.Unlock()
 	}
 	t.s.mu.Lock()
 	t.readers.end()
 	t.s.mu.Unlock()
+
 	countOps(t.ranges, 0, 0)
 	t.pinned = false
 	t.readers = nil
@@ -96,7 +101,7 @@ func (t *storeTxnRead) Range(iv interval.Interval, ro RangeOptions) (RangeResult
 	return rangeKeys(t.s.kvindex, t.record, t.firstRev, t.rev, iv, ro)
 }
 
-// pin begins the backend transaction if it has not begun yet.
+// pin returns the backend transaction, after beginning it if necessary.
 func (t *storeTxnRead) pin() backend.ReadTx {
 	if !t.pinned {
 		t.tx.Lock()
@@ -110,8 +115,9 @@ func (t *storeTxnRead) record(rev Revision) []byte {
 	return t.pin().UnsafeGet(backend.BucketKey, t.scratch)
 }
 
-// rangeKeys is Range for a reader at revision rev. record returns a record, whose bytes are valid
-// only until the caller's transaction ends.
+// rangeKeys implements Range for both kinds of transaction, where rev is the transaction's revision.
+// It calls record to fetch each record, and copies the results because their bytes are valid only
+// until the transaction ends.
 func rangeKeys(
 	x *treeIndex, record func(Revision) []byte, firstRev, rev int64, iv interval.Interval, ro RangeOptions,
 ) (RangeResult, error) {
@@ -124,6 +130,7 @@ func rangeKeys(
 	case at < firstRev:
 		return RangeResult{Count: -1}, ErrCompacted
 	}
+
 	if ro.Count {
 		return RangeResult{Count: x.count(iv, at), Rev: rev}, nil
 	}
@@ -138,6 +145,7 @@ func rangeKeys(
 		revs, total = x.Revisions(iv, at, ro.Limit)
 		kvs = lookUp(revs, record)
 	}
+
 	list := copyRecords(kvs, ro)
 	list.Count, list.Rev = total, rev
 	return list, nil

@@ -6,7 +6,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// Field numbers of mvccpb.KeyValue.
+// These are the protobuf field numbers of mvccpb.KeyValue.
 const (
 	fieldKey            = 1
 	fieldCreateRevision = 2
@@ -16,9 +16,9 @@ const (
 	fieldLease          = 6
 )
 
-// encodedChange is a change on disk, revision and record, and the event for its watchers. They
-// are in one allocation, because they are needed equally long. The record is a part of the event,
-// so it is encoded only once.
+// An encodedChange holds the three encodings of a change: its key on disk (the revision), its value on
+// disk (the record), and its watch event. They have similar lifetimes, so they share one allocation.
+// The record is embedded in the event, and so is encoded only once. The layouts are:
 //
 //	put:       revision | 12 len | record
 //	deletion:  revision | 08 01 12 len | record | mod_revision
@@ -28,17 +28,19 @@ type encodedChange struct {
 	event    Event
 }
 
-// encodePut encodes the record of a put as 3.4 does: fields in order, without an empty value or a
-// zero lease.
+// encodePut encodes a put. The record is byte for byte what etcd 3.4 would write, with the fields in
+// order and an empty value or zero lease omitted.
 func encodePut(rev Revision, open generation, key, value []byte, lease int64) encodedChange {
 	size := bytesSize(key) + intSize(open.created) + intSize(rev.Main) +
 		intSize(open.ver) + bytesSize(value) + intSize(lease)
 	b := rev.AppendTo(make([]byte, 0, revisionBytes+eventFrameSize(rev, size)+size))
 	b = appendEventFrame(b, rev, size)
+
 	record := len(b)
 	b = appendHead(b, rev, open, key)
 	b = appendBytes(b, fieldValue, value)
 	b = appendInt(b, fieldLease, lease)
+
 	return encodedChange{
 		revision: b[:revisionBytes:revisionBytes],
 		record:   b[record:],
@@ -46,8 +48,8 @@ func encodePut(rev Revision, open generation, key, value []byte, lease int64) en
 	}
 }
 
-// appendHead appends the record of a put up to its value: everything that the key index knows of
-// it.
+// appendHead appends the fields of a put's record that come before the value. These are exactly the
+// fields that the key index knows.
 func appendHead(b []byte, rev Revision, open generation, key []byte) []byte {
 	b = appendBytes(b, fieldKey, key)
 	b = appendInt(b, fieldCreateRevision, open.created)
@@ -55,15 +57,18 @@ func appendHead(b []byte, rev Revision, open generation, key []byte) []byte {
 	return appendInt(b, fieldVersion, open.ver)
 }
 
-// encodeTombstone encodes the record of a deletion, which has only the key.
+// encodeTombstone encodes a deletion. Its record contains only the key, but its event also has the
+// revision.
 func encodeTombstone(rev Revision, key []byte) encodedChange {
 	size := bytesSize(key) + intSize(rev.Main)
 	b := rev.AppendTo(make([]byte, 0, tombstoneBytes+eventFrameSize(rev, size)+size))
 	b = appendEventFrame(b, rev, size)
+
 	record := len(b)
 	b = appendBytes(b, fieldKey, key)
 	end := len(b)
 	b = appendInt(b, fieldModRevision, rev.Main)
+
 	return encodedChange{
 		revision: b[:tombstoneBytes:tombstoneBytes],
 		record:   b[record:end:end],
@@ -71,7 +76,8 @@ func encodeTombstone(rev Revision, key []byte) encodedChange {
 	}
 }
 
-// All six field numbers take a tag of one byte.
+// The following helpers omit a field whose value is zero or empty, as proto3 does. The sizes include
+// the field's tag, which is always one byte because the field numbers are small.
 
 func bytesSize(v []byte) int {
 	if len(v) == 0 {

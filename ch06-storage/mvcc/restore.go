@@ -9,33 +9,38 @@ import (
 	"insideetcd/ch06-storage/interval"
 )
 
-// requireBuckets creates the two buckets of the store if neither exists. If only one exists, the
-// file is damaged.
+// requireBuckets creates the store's two buckets if neither exists. They are always created together,
+// so a file that has only one of them is damaged.
 func (s *Store) requireBuckets() error {
 	tx := s.b.BatchTx()
 	tx.Lock()
 	defer tx.Unlock()
+
 	there, missing := backend.BucketKey, backend.BucketMeta
 	if !tx.UnsafeHasBucket(there) {
 		there, missing = missing, there
 	}
 	if tx.UnsafeHasBucket(there) && !tx.UnsafeHasBucket(missing) {
-		return fmt.Errorf("%w: it has a bucket %s and no bucket %s; restore it from a snapshot or from another member", backend.ErrDamaged, there, missing)
+		return fmt.Errorf("%w: it has a bucket %s and no bucket %s; restore it from a snapshot or from another member",
+			backend.ErrDamaged, there, missing)
 	}
+
 	tx.UnsafeCreateBucket(there)
 	tx.UnsafeCreateBucket(missing)
 	return nil
 }
 
-// restore reads the whole backend once.
+// restore rebuilds the key index and the store's revisions from the backend.
 //
-// The current revision is the largest found anywhere. The records alone are not enough: a
-// compaction may have removed the newest one, a tombstone, and may have been interrupted before
-// it wrote that it is finished. But it wrote before that it was scheduled.
+// The records alone are not enough to determine the current revision, because a compaction may have
+// removed the newest one if it was a tombstone. The compact revision therefore counts too. So does
+// that of a compaction that was only scheduled, since it may have removed the record and then been
+// interrupted.
 func (s *Store) restore() error {
 	if err := s.requireBuckets(); err != nil {
 		return err
 	}
+
 	tx := s.b.ConcurrentReadTx()
 	defer tx.Unlock()
 	finished, err := readCompactRev(tx, backend.MetaFinishedCompactRev)
@@ -48,6 +53,7 @@ func (s *Store) restore() error {
 	}
 	s.compactRev = max(finished, scheduled)
 	s.currentRev = max(firstRevision, s.compactRev)
+
 	r := restorer{s: s, limit: restoreBatch}
 	if err = tx.UnsafeForEach(backend.BucketKey, r.add); err != nil {
 		return err
@@ -55,6 +61,7 @@ func (s *Store) restore() error {
 	r.flush()
 	keysTotal.Set(float64(s.kvindex.count(interval.All(), s.currentRev)))
 	observeRevisions(s.currentRev, s.compactRev)
+
 	if scheduled > finished {
 		s.lg.Info("resuming an unfinished compaction", "revision", scheduled)
 		s.startCompaction(scheduled)
@@ -63,26 +70,27 @@ func (s *Store) restore() error {
 }
 
 const (
-	// restoreBatch is the number of records that are added to the key index together.
+	// restoreBatch is the maximum number of records that are added to the key index together.
 	restoreBatch = 128 << 10
-	// restoreBytes is the largest length of their keys together, unless a single one is longer.
+
+	// restoreBytes limits the total size of their keys, although a single key may exceed it.
 	restoreBytes = 16 << 20
 )
 
-// restorer reads the history from disk, where it is in the order of revisions, into the key
-// index, which is in key order. If records were added one by one, each would go to another block,
-// which is no longer in the processor's cache. So they are collected and sorted by key, and those
-// for one block are added together (fast_restore.go).
+// A restorer loads the history from disk into the key index. The records arrive in revision order,
+// but the index is in key order. Adding them one at a time would touch a different block for each
+// record, and miss the processor's cache every time. Instead they are collected in batches and sorted
+// by key, so that each block is updated once per batch (see fast_restore.go).
 type restorer struct {
 	s      *Store
-	limit  int    // largest length of batch
-	last   []byte // newest disk key
+	limit  int    // maximum length of batch
+	last   []byte // backend key of the previous record
 	batch  []restoredChange
-	names  []byte // the keys of batch
-	sorted []restoredChange
+	names  []byte           // storage for the keys in batch
+	sorted []restoredChange // scratch space for sorting batch
 }
 
-// add adds the next record.
+// add validates the next pair from the "key" bucket, and adds it to the batch.
 func (r *restorer) add(k, v []byte) error {
 	if r.last != nil && bytes.HasPrefix(k, r.last) {
 		return fmt.Errorf("%w: revision %x is a put and a deletion", backend.ErrDamaged, r.last)
@@ -92,29 +100,32 @@ func (r *restorer) add(k, v []byte) error {
 	if err != nil {
 		return err
 	}
+
 	r.s.currentRev = max(r.s.currentRev, record.rev.Main)
 	if len(r.batch) == r.limit || len(r.names)+len(record.key) > restoreBytes {
 		r.flush()
 	}
 	r.names = append(r.names, record.key...)
-	record.key = r.names[len(r.names)-len(record.key):] // the file's pages need not stay in memory
+	record.key = r.names[len(r.names)-len(record.key):] // a copy, so that the file's pages can be unmapped
 	r.batch = append(r.batch, record)
 	return nil
 }
 
-// readRecord decodes a record for the key index; an error says what is wrong with it.
+// readRecord decodes and validates the parts of a record that the key index needs.
 //
-// `snapshot restore --bump-revision` of 3.4.27 and later writes a record without content: a put
-// without a key, which shows how far the revision was raised. Clients cannot read that key, but
-// it has to be in the key index, because HashKV includes it.
+// It accepts one odd kind of record. In etcd 3.4.27 and later, "snapshot restore --bump-revision"
+// writes a put with no key and no other contents, just to raise the revision. Clients cannot read
+// that record, but it has to be in the key index because HashKV includes it.
 func readRecord(k, v []byte) (restoredChange, error) {
 	rev, err := ParseRevision(k)
 	if err != nil {
 		return restoredChange{}, fmt.Errorf("%w: %w", backend.ErrDamaged, err)
 	}
 	if rev.Main <= 0 {
-		return restoredChange{}, fmt.Errorf("%w: record %v: revisions begin at %d", backend.ErrDamaged, rev, firstRevision)
+		return restoredChange{}, fmt.Errorf("%w: record %v: revisions begin at %d",
+			backend.ErrDamaged, rev, firstRevision)
 	}
+
 	if len(v) == 0 && !rev.Tombstone {
 		return restoredChange{rev: rev, open: generation{created: rev.Main, ver: 1}, leased: true}, nil
 	}
@@ -123,6 +134,7 @@ func readRecord(k, v []byte) (restoredChange, error) {
 		return restoredChange{}, fmt.Errorf("%w: record %v is not a key-value: %x",
 			backend.ErrDamaged, rev, v[:min(len(v), 64)])
 	}
+
 	var open generation
 	if !rev.Tombstone {
 		open = generation{created: record.CreateRevision, ver: record.Version}

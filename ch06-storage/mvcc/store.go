@@ -12,72 +12,84 @@ import (
 )
 
 const (
-	// DefaultCompactionBatchLimit is the number of records checked between two pauses.
+	// DefaultCompactionBatchLimit is how many records a compaction examines between pauses.
 	DefaultCompactionBatchLimit = 1000
-	// DefaultCompactionSleepInterval is the length of the pause.
+
+	// DefaultCompactionSleepInterval is how long each of those pauses lasts.
 	DefaultCompactionSleepInterval = 10 * time.Millisecond
 
 	// firstRevision is the revision of an empty store.
 	firstRevision = 1
-	// noRevision is the compact revision if there was no compaction.
+
+	// noRevision is the compact revision of a store that has never been compacted.
 	noRevision = -1
 )
 
-// Config is the configuration of a Store. The zero value is valid.
+// Config holds the settings for a store. The zero value is ready to use.
 type Config struct {
-	CompactionBatchLimit    int           // records; 0: DefaultCompactionBatchLimit
-	CompactionSleepInterval time.Duration // 0: DefaultCompactionSleepInterval
-	// Manual starts no goroutine: the owner of the store calls CompactStep to remove records, and
-	// SyncWatchers to serve unsynced watchers.
+	// CompactionBatchLimit is how many records a compaction examines between pauses. If zero,
+	// DefaultCompactionBatchLimit is used.
+	CompactionBatchLimit int
+
+	// CompactionSleepInterval is how long a compaction pauses. If zero,
+	// DefaultCompactionSleepInterval is used.
+	CompactionSleepInterval time.Duration
+
+	// Manual disables the store's goroutines. The owner must then call CompactStep to remove
+	// compacted records, and SyncWatchers to serve unsynced watchers.
 	Manual bool
-	// OnCommit, if set, is called at the end of every transaction with changes, in the order of
-	// revisions, after readers can see them and BEFORE the next transaction begins. It may read,
-	// but not begin a write transaction.
+
+	// OnCommit, if not nil, is called at the end of every transaction that changed something. It
+	// runs after the changes have become visible to readers, and before the next write transaction
+	// can begin. It may read from the store, but must not write to it.
 	OnCommit func(rev int64, changes []Change)
-	// OnCompact, if set, is called in the transaction that makes a compaction durable, to set the
-	// consistent index of its entry.
+
+	// OnCompact, if not nil, is called with the batch locked when a compaction is recorded in it.
+	// This lets the caller set the consistent index atomically with the compaction.
 	OnCompact func(backend.BatchTx)
-	// Hop, if not nil, is called for every new revision.
+
+	// Hop, if not nil, is told when a revision is stored and when a watch response is taken, so
+	// that requests can be traced.
 	Hop hop.Hook
 }
 
-// Store implements KV on a backend.
+// A Store implements [KV] on top of a backend. It is safe for concurrent use.
 //
 // Invariants:
-//  1. currentRev is the main revision of the newest change that readers may see, and never
-//     decreases, even after a restart (regression S6).
-//  2. If no transaction is open, the key index is equal to one rebuilt from the backend, even
-//     during a compaction, because a record is removed from both under one lock.
-//  3. compactRev <= currentRev, and nothing that a read from compactRev on can need is ever
-//     removed.
+//  1. currentRev is the main revision of the newest change that readers may see. It never
+//     decreases, even across a restart (regression S6).
+//  2. When no write transaction is open, the key index matches the backend. This holds even during
+//     a compaction, because each record is removed from both while the batch is locked.
+//  3. compactRev <= currentRev, and no record is removed that a read at compactRev or later needs.
 //
-// Lock order: writeMu, the batch lock, mu. No lock is taken while a read transaction of the
-// backend is open.
+// Locks are acquired in this order: writeMu, the batch lock, mu. A goroutine that has a backend read
+// transaction open must not wait for the first two, because a commit may be waiting for that reader.
 type Store struct {
 	lg      *slog.Logger
 	b       backend.Backend
 	cfg     Config
 	kvindex *treeIndex
 
-	writeMu sync.Mutex   // held from Write to End, and by Compact
-	writers atomic.Int32 // number of writers that wait for the batch lock
+	writeMu sync.Mutex   // held by the open write transaction, and by Compact
+	writers atomic.Int32 // number of write transactions waiting for the batch lock
 
-	mu          sync.Mutex // held for a few instructions; guards:
+	mu          sync.Mutex // guards the following fields, and is held only briefly
 	currentRev  int64
 	compactRev  int64
-	readers     *readers        // those that began since the last compaction
-	compactions []*compaction   // begun and not done, in order
-	compacted   <-chan struct{} // closed when all compactions begun so far are done
+	readers     *readers        // read transactions that began since the last call to Compact
+	compactions []*compaction   // unfinished compactions, oldest first
+	compacted   <-chan struct{} // closed when all compactions started so far have finished
 
-	idleReads sync.Pool // *storeTxnRead, for Store.Range
+	idleReads sync.Pool // reusable *storeTxnRead values
 
 	stop     chan struct{}
 	stopOnce sync.Once
 	jobs     sync.WaitGroup
 }
 
-// NewStore reads the history in b and builds the key index from it. It continues an unfinished
-// compaction. The store uses b until Close and does not close it.
+// NewStore opens the store in b, which may be empty. It scans the history to build the key index, and
+// resumes any unfinished compaction. The caller must keep b open until the store has been closed. If
+// lg is nil, the default logger is used.
 func NewStore(lg *slog.Logger, b backend.Backend, cfg Config) (*Store, error) {
 	if lg == nil {
 		lg = slog.Default()
@@ -88,39 +100,47 @@ func NewStore(lg *slog.Logger, b backend.Backend, cfg Config) (*Store, error) {
 	if cfg.CompactionSleepInterval <= 0 {
 		cfg.CompactionSleepInterval = DefaultCompactionSleepInterval
 	}
+
 	done := make(chan struct{})
 	close(done)
 	s := &Store{
-		lg: lg, b: b, cfg: cfg, kvindex: newTreeIndex(),
-		currentRev: firstRevision, compactRev: noRevision,
-		readers: newReaders(), compacted: done, stop: make(chan struct{}),
+		lg:         lg,
+		b:          b,
+		cfg:        cfg,
+		kvindex:    newTreeIndex(),
+		currentRev: firstRevision,
+		compactRev: noRevision,
+		readers:    newReaders(),
+		compacted:  done,
+		stop:       make(chan struct{}),
 	}
 	s.idleReads.New = func() any { return s.newReadTxn() }
+
 	if err := s.restore(); err != nil {
 		return nil, fmt.Errorf("mvcc: cannot restore the store: %w", err)
 	}
 	return s, nil
 }
 
-// FirstRev is the compact revision.
+// FirstRev returns the compact revision, or -1 if the store has never been compacted.
 func (s *Store) FirstRev() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.compactRev
 }
 
-// Rev is the current revision.
+// Rev returns the current revision.
 func (s *Store) Rev() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.currentRev
 }
 
-// Generations returns the generations of a key, oldest first, as far as they are not compacted,
-// for demonstrations and tools.
+// Generations returns the revisions of key that compaction has not yet removed, grouped by generation
+// and oldest first. It is meant for demos and tools.
 func (s *Store) Generations(key []byte) [][]Revision { return s.kvindex.generations(key) }
 
-// SetConsistentIndex implements KV; the index is on disk after the next commit.
+// SetConsistentIndex implements [KV]. The index reaches the disk with the next commit.
 func (s *Store) SetConsistentIndex(index uint64) {
 	tx := s.b.BatchTx()
 	tx.Lock()
@@ -128,13 +148,13 @@ func (s *Store) SetConsistentIndex(index uint64) {
 	tx.Unlock()
 }
 
-// ConsistentIndex implements KV.
+// ConsistentIndex implements [KV].
 func (s *Store) ConsistentIndex() uint64 { return s.b.ConsistentIndex() }
 
-// Commit implements KV.
+// Commit writes all pending changes to disk.
 func (s *Store) Commit() { s.b.ForceCommit() }
 
-// Close implements KV; a second call does nothing.
+// Close stops any running compaction, but leaves the backend open. Calling it again has no effect.
 func (s *Store) Close() error {
 	s.stopOnce.Do(func() { close(s.stop) })
 	s.jobs.Wait()

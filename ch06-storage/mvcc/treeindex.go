@@ -12,24 +12,24 @@ import (
 	"insideetcd/ch06-storage/interval"
 )
 
-// treeIndex is the key index: it finds the revisions of keys. It is safe for concurrent use; the
-// methods that change it are called only under the batch lock, so there is one writer.
+// treeIndex is the key index, which maps each key to its history. It is safe for concurrent use.
+// There is only one writer at a time, because it is modified only while the batch lock is held.
 //
-// A reader at revision r is not disturbed by a writer, because new revisions are above r; nor by
-// a compaction, because it removes revisions only after all readers below it have ended.
+// A reader at revision r gets consistent results even though it does not hold mu throughout. Writers
+// only add revisions above r, and a compaction waits for all older readers before it removes anything.
 //
-// The keys are in a B-tree of blocks (fast_block.go), so that they can be counted quickly.
-// Each block has a range of keys, which ends where that of the next block begins; its first key
-// may be greater than the beginning of the range. The first range begins before all keys and is
-// never removed, so every key belongs to a block.
+// The keys are grouped into blocks (see fast_block.go) so that they can be counted quickly, and the
+// blocks are kept in a B-tree. Each block is responsible for the range from its treeItem's from up to
+// that of the next block. The first block's range has no lower bound, and that block is never removed,
+// so every possible key belongs to some block.
 type treeIndex struct {
 	mu         sync.RWMutex
 	tree       *btree.BTreeG[treeItem]
 	keysTotal  int
-	blockLimit int // largest number of keys in a block
+	blockLimit int // maximum number of keys in a block
 }
 
-// treeItem is a block, and the beginning of its range.
+// A treeItem pairs a block with the lower bound of its range, which may be less than its first key.
 type treeItem struct {
 	from []byte
 	*block
@@ -44,8 +44,8 @@ func newTreeIndex() *treeIndex {
 	return x
 }
 
-// find returns the block of key, and the key's position in it; if the key does not exist, where it
-// belongs. The caller holds mu.
+// find returns the block that key belongs to, and the position in it where key is or would be
+// inserted. The caller must hold mu.
 func (x *treeIndex) find(key []byte) (p treeItem, i int, found bool) {
 	x.tree.DescendLessOrEqual(treeItem{from: key}, func(at treeItem) bool {
 		p = at
@@ -55,7 +55,7 @@ func (x *treeIndex) find(key []byte) (p treeItem, i int, found bool) {
 	return p, i, found
 }
 
-// mustFind is find for a key that must exist.
+// mustFind is like find, but panics if the key is not in the index.
 func (x *treeIndex) mustFind(key []byte, why string) (treeItem, int) {
 	p, i, found := x.find(key)
 	if !found {
@@ -64,13 +64,14 @@ func (x *treeIndex) mustFind(key []byte, why string) (treeItem, int) {
 	return p, i
 }
 
-// findOrAdd is find for a key that is added if it does not exist. Its name is copied, because the
-// caller may use its buffer again.
+// findOrAdd is like find, but adds the key if it is missing. It stores a copy of the key, because the
+// caller may reuse its buffer.
 func (x *treeIndex) findOrAdd(key []byte) (*block, int) {
 	p, i, found := x.find(key)
 	if found {
 		return p.block, i
 	}
+
 	x.keysTotal++
 	if p.isFull(key, x.blockLimit) {
 		return x.addToFull(p.block, i, key)
@@ -79,13 +80,15 @@ func (x *treeIndex) findOrAdd(key []byte) (*block, int) {
 	return p.block, i
 }
 
-// addToFull divides the block. Keys are often added in their order; then a new key after a full
-// block begins a new block, so that blocks do not stay half full.
+// addToFull splits the full block b to make room for key at position i, and returns where the key
+// ended up. It normally splits the block in half. But if the key goes at the very end, it gets a new
+// block to itself, because keys are often added in order and would leave every block half empty.
 func (x *treeIndex) addToFull(b *block, i int, key []byte) (*block, int) {
 	at := len(b.keys) / 2
 	if i == len(b.keys) {
 		at = i
 	}
+
 	right := b.split(at)
 	target := right
 	if i <= at && len(right.keys) > 0 {
@@ -98,7 +101,7 @@ func (x *treeIndex) addToFull(b *block, i int, key []byte) (*block, int) {
 	return target, i
 }
 
-// historyOf returns the history of key, nil if there is none. The caller holds mu.
+// historyOf returns the history of key, or nil if there is none. The caller must hold mu.
 func (x *treeIndex) historyOf(key []byte) *keyIndex {
 	if p, i, found := x.find(key); found {
 		return &p.keys[i]
@@ -106,8 +109,9 @@ func (x *treeIndex) historyOf(key []byte) *keyIndex {
 	return nil
 }
 
-// put adds a put. before is the generation that was open until then, which undo needs. leased
-// says that the record has a lease, which the key index does not know.
+// put records a put of key at rev. It returns the key's open generation after the put, and also the
+// one before it, which undo needs. The caller sets leased if the record has a lease, in which case
+// the record cannot be reconstructed from the index alone.
 func (x *treeIndex) put(key []byte, rev Revision, leased bool) (open, before generation) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -119,7 +123,7 @@ func (x *treeIndex) put(key []byte, rev Revision, leased bool) (open, before gen
 	return open, before
 }
 
-// tombstone adds a deletion; before is as for put.
+// tombstone records a deletion of key at rev. It returns the generation that it closed, for undo.
 func (x *treeIndex) tombstone(key []byte, rev Revision) (before generation) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -130,7 +134,7 @@ func (x *treeIndex) tombstone(key []byte, rev Revision) (before generation) {
 	return before
 }
 
-// undo removes the newest change of key, whose transaction was aborted.
+// undo removes the newest change to key, when the transaction that made it is aborted.
 func (x *treeIndex) undo(key []byte, before generation) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -141,7 +145,7 @@ func (x *treeIndex) undo(key []byte, before generation) {
 	x.removeIfEmpty(b, i)
 }
 
-// needs and forget serve compaction, see keyIndex.
+// needs reports whether key's change rev must be kept when the store is compacted at compactRev.
 func (x *treeIndex) needs(key []byte, rev Revision, compactRev int64) bool {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
@@ -149,6 +153,7 @@ func (x *treeIndex) needs(key []byte, rev Revision, compactRev int64) bool {
 	return ki != nil && ki.needs(rev, compactRev)
 }
 
+// forget removes key's change rev during a compaction, and the key itself if no other change is left.
 func (x *treeIndex) forget(key []byte, rev Revision) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -159,11 +164,13 @@ func (x *treeIndex) forget(key []byte, rev Revision) {
 	x.removeIfEmpty(b, i)
 }
 
-// removeIfEmpty removes a key without history, and its block if that is empty.
+// removeIfEmpty removes key i from p if its history is empty. If that leaves the block empty or
+// small, the block is removed or merged with a neighbor.
 func (x *treeIndex) removeIfEmpty(p treeItem, i int) {
 	if p.keys[i].newest.Main != 0 {
 		return
 	}
+
 	x.keysTotal--
 	p.remove(i)
 	switch {
@@ -174,8 +181,8 @@ func (x *treeIndex) removeIfEmpty(p treeItem, i int) {
 	}
 }
 
-// joinNeighbour joins a small block with a neighbour, so that deletions do not leave many small
-// blocks.
+// joinNeighbor merges the small block p with an adjacent block, if the result is not too large.
+// Otherwise deletions would leave the tree full of tiny blocks.
 func (x *treeIndex) joinNeighbor(p treeItem) {
 	previous, next := p, p
 	x.tree.DescendLessOrEqual(p, func(at treeItem) bool {
@@ -213,13 +220,13 @@ func (x *treeIndex) len() int {
 	return x.keysTotal
 }
 
-// walkSlice is the number of steps under one hold of the lock; a step is a key, or a block that
-// can be counted without looking at its keys. So a writer waits for a slice, not for a walk
-// through everything.
+// chunkSteps limits how much work a scan does before it releases the lock, so that a writer never
+// has to wait for a whole scan. A step is one key, or one block that can be counted without looking
+// at its keys.
 const chunkSteps = 512
 
-// Revisions returns the revisions that a read of iv at revision at returns, in key order, at most
-// limit if limit > 0, and their number without the limit.
+// Revisions returns the revisions of the records that a read of iv at revision at should see, in key
+// order. If limit is positive, it returns at most that many. The total ignores the limit.
 func (x *treeIndex) Revisions(iv interval.Interval, at, limit int64) (revs []Revision, total int64) {
 	if iv.IsPoint() {
 		if rev, ok := x.liveRevision(iv.Begin(), at); ok {
@@ -227,29 +234,31 @@ func (x *treeIndex) Revisions(iv interval.Interval, at, limit int64) (revs []Rev
 		}
 		return nil, 0
 	}
+
 	wanted, total := x.wanted(iv, at, limit)
 	revs = make([]Revision, 0, wanted)
 	x.visitLive(iv, at, wanted, func(_ *block, _ int, rev Revision) { revs = append(revs, rev) })
 	return revs, total
 }
 
-// unknownRecord is a record that has to be read from disk, and its position in a result.
+// An unknownRecord is a record that the index cannot reconstruct, and that must be read from disk.
 type unknownRecord struct {
-	i   int
+	i   int // position in the result
 	rev Revision
 }
 
-// keyOnlyBytes is the length of most records without their values.
+// keyOnlyBytes is an estimate of a record's size without its value, used for preallocation.
 const keyOnlyBytes = 48
 
-// keysOnly is Revisions for a read without values: it returns the records themselves. Those that
-// have to be read from disk are nil, and listed in unknown.
+// keysOnly is like Revisions, but for a read that needs no values. It builds the records directly
+// from the index where it can. The others are left nil in kvs, and are listed in unknown.
 func (x *treeIndex) keysOnly(
 	iv interval.Interval, at, limit int64,
 ) (kvs []mvccpb.RawKeyValue, unknown []unknownRecord, total int64) {
 	wanted, total := x.wanted(iv, at, limit)
 	kvs = make([]mvccpb.RawKeyValue, 0, wanted)
-	memory := make([]byte, 0, wanted*keyOnlyBytes) // if it grows, earlier records keep the old memory
+	memory := make([]byte, 0, wanted*keyOnlyBytes) // earlier records stay valid if this is reallocated
+
 	x.visitLive(iv, at, wanted, func(b *block, i int, rev Revision) {
 		begin := len(memory)
 		var isKnown bool
@@ -264,7 +273,8 @@ func (x *treeIndex) keysOnly(
 	return kvs, unknown, total
 }
 
-// wanted returns the number of keys in a result, with the limit and without.
+// wanted returns how many keys a read of iv should return, and how many it would return without the
+// limit.
 func (x *treeIndex) wanted(iv interval.Interval, at, limit int64) (wanted, total int64) {
 	total = x.count(iv, at)
 	if limit > 0 {
@@ -273,14 +283,14 @@ func (x *treeIndex) wanted(iv interval.Interval, at, limit int64) (wanted, total
 	return total, total
 }
 
-// visitLive calls fn for the first wanted keys of iv that are live at revision at.
+// visitLive calls fn for each key in iv that exists at revision at, and stops after wanted keys.
 func (x *treeIndex) visitLive(iv interval.Interval, at, wanted int64, fn func(b *block, i int, rev Revision)) {
 	if wanted == 0 {
 		return
 	}
 	x.visit(iv, func(b *block, i, j int) (looked int, more bool) {
 		if b.live == 0 && b.newest <= at {
-			return 1, true // All keys of this block are deleted, and only wait for a compaction.
+			return 1, true // every key in this block is deleted and waiting to be compacted
 		}
 		for k := i; k < j; k++ {
 			if rev, ok := b.keys[k].live(at); ok {
@@ -295,7 +305,7 @@ func (x *treeIndex) visitLive(iv interval.Interval, at, wanted int64, fn func(b 
 	})
 }
 
-// count returns the number of keys of iv that are live at revision at.
+// count returns the number of keys in iv that exist at revision at.
 func (x *treeIndex) count(iv interval.Interval, at int64) (total int64) {
 	x.visit(iv, func(b *block, i, j int) (looked int, more bool) {
 		n, looked := b.countLive(i, j, at)
@@ -305,14 +315,14 @@ func (x *treeIndex) count(iv interval.Interval, at int64) (total int64) {
 	return total
 }
 
-// keys returns the keys of iv that are live at revision at. They must not be changed, and are
-// valid until put adds a key, or undo or forget removes one.
+// keys returns the keys in iv that exist at revision at. They point into the index, so they must not
+// be modified, and are valid only until a key is added to or removed from the index.
 func (x *treeIndex) keys(iv interval.Interval, at int64) (keys [][]byte) {
 	x.visitLive(iv, at, math.MaxInt64, func(b *block, i int, _ Revision) { keys = append(keys, b.name(i)) })
 	return keys
 }
 
-// anyLive reports whether any key is live at revision at.
+// anyLive reports whether any key exists at revision at.
 func (x *treeIndex) anyLive(at int64) (found bool) {
 	x.visit(interval.All(), func(b *block, i, j int) (looked int, more bool) {
 		n, looked := b.countLive(i, j, at)
@@ -328,7 +338,7 @@ func (x *treeIndex) isLive(key []byte, rev Revision, at int64) bool {
 	return ok && found == rev
 }
 
-// liveRevision is Revisions for one key.
+// liveRevision is like Revisions, but for a single key.
 func (x *treeIndex) liveRevision(key []byte, at int64) (Revision, bool) {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
@@ -338,9 +348,8 @@ func (x *treeIndex) liveRevision(key []byte, at int64) (Revision, bool) {
 	return Revision{}, false
 }
 
-// visit calls fn for the blocks of iv in order, with the positions of the keys that are in iv:
-// from i to j, without j. fn returns at how many it has looked, and whether it wants more. The lock
-// is released after every slice; the next slice continues after the last key.
+// A blockVisitor processes the keys at positions [i, j) of a block. It returns how many steps of work
+// it did (see chunkSteps), and whether the scan should continue.
 type blockVisitor func(b *block, i, j int) (looked int, more bool)
 
 // visit calls fn for each block that overlaps iv, in order, passing the positions of the keys that
@@ -357,23 +366,26 @@ func (x *treeIndex) visit(iv interval.Interval, fn blockVisitor) {
 		}
 		return
 	}
+
 	from := iv.Begin()
 	for isMore := true; isMore; {
 		from, isMore = x.visitChunk(iv, from, fn)
 	}
 }
 
-// visitSlice begins at the key from, stops after walkSlice steps, and returns where the next
-// slice begins. It first finds the end of the interval, so that the names in the blocks before it
-// need not be compared.
+// visitChunk does up to chunkSteps of visit's work, starting at the key from. If there is more to do,
+// it returns the key at which to resume. It locates the end of the interval in advance, so that it
+// does not have to compare keys along the way.
 func (x *treeIndex) visitChunk(iv interval.Interval, from []byte, fn blockVisitor) (next []byte, isMore bool) {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
+
 	first, i, _ := x.find(from)
 	last, end := treeItem{}, 0
 	if key, isBounded := iv.End(); isBounded {
 		last, end, _ = x.find(key)
 	}
+
 	total := 0
 	x.tree.AscendGreaterOrEqual(first, func(p treeItem) bool {
 		if total >= chunkSteps {

@@ -7,68 +7,82 @@ import (
 )
 
 var (
-	// ErrWatcherNotExist: the stream has no watcher with this ID.
+	// ErrWatcherNotExist means that the stream has no watcher with the given ID.
 	ErrWatcherNotExist = errors.New("mvcc: watcher does not exist")
-	// ErrEmptyWatcherRange: the interval to be watched is empty.
+
+	// ErrEmptyWatcherRange means that the interval to be watched cannot contain any key.
 	ErrEmptyWatcherRange = errors.New("mvcc: watcher range is empty")
-	// ErrWatcherDuplicateID: another watcher of the stream has the chosen ID.
+
+	// ErrWatcherDuplicateID means that the requested ID is already in use on the stream.
 	ErrWatcherDuplicateID = errors.New("mvcc: duplicate watch ID provided on the WatchStream")
-	// ErrWatchStreamClosed: the stream was closed.
+
+	// ErrWatchStreamClosed is returned by Watch after the stream has been closed.
 	ErrWatchStreamClosed = errors.New("mvcc: watch stream is closed")
 )
 
-// WatchID identifies a watcher on its stream.
+// A WatchID identifies a watcher within its stream.
 type WatchID int64
 
 const (
-	// AutoWatchID lets the stream choose the next free ID: 0, 1, 2 and so on.
+	// AutoWatchID asks the stream to assign the next unused ID, counting up from 0.
 	AutoWatchID WatchID = 0
-	// InvalidWatchID means all watchers of a stream in a response to RequestProgressAll, and no
-	// watcher in an error.
+
+	// InvalidWatchID is the ID that Watch returns along with an error. It is also the ID of the
+	// response to RequestProgressAll, which applies to every watcher on the stream.
 	InvalidWatchID WatchID = -1
 )
 
-// WatchOptions say what to watch. The zero value means all changes from now on.
+// WatchOptions control which events a watcher receives. The zero value asks for all future changes.
 type WatchOptions struct {
-	ID       WatchID
-	StartRev int64 // first revision of which events are wanted; 0: the next one
-	PrevKV   bool  // events have the key-value before their transaction
-	NoPut    bool  // leave puts out
-	NoDelete bool  // leave deletions out
+	ID       WatchID // the ID to give the watcher, or AutoWatchID
+	StartRev int64   // first revision to report, or 0 to start after the current one
+	PrevKV   bool    // include each key's previous value in its events
+	NoPut    bool    // omit puts
+	NoDelete bool    // omit deletions
 }
 
-// WatchResponse is one of three things: events of one or more whole transactions, in their order;
-// progress, without events; or the end of a watcher, with a CompactRevision.
+// A WatchResponse is a message for one watcher. It either carries the events of one or more complete
+// transactions, or reports progress, or announces that a compaction has canceled the watcher.
 type WatchResponse struct {
 	WatchID WatchID
-	// Events may be shared with other watchers: they must not be changed, but can be kept.
+
+	// Events lists the events in order. It may be shared with other watchers, so the receiver may
+	// keep it but must not modify it.
 	Events []Event
-	// Revision is the store's revision when the response was made. If there are no events, all
-	// events up to this revision were put on the stream before (regression W1).
+
+	// Revision is the store's revision at the time of the response. In a progress response, it is a
+	// promise that all events up to that revision are earlier in the stream (regression W1).
 	Revision int64
-	// CompactRevision, if not 0, ends the watcher: the next revision that it needs was compacted.
-	// It is the last response with this ID.
+
+	// CompactRevision is nonzero if the watcher has been canceled because the next revision that it
+	// needed was compacted. No more responses follow for that watcher.
 	CompactRevision int64
 }
 
-// IsProgress reports whether the response only says how far the stream has come.
+// IsProgress reports whether r is a progress response, which carries only a revision.
 func (r WatchResponse) IsProgress() bool { return len(r.Events) == 0 && r.CompactRevision == 0 }
 
-// WatchStream sends the responses of any number of watchers to one receiver, in one order. All
-// methods may be called from any goroutine, Take from one at a time.
+// A WatchStream delivers the responses for any number of watchers to a single receiver, in order. Its
+// methods are safe for concurrent use, except that only one goroutine at a time may call Take.
 type WatchStream interface {
-	// Watch adds a watcher and returns its ID. Its first responses may be on the stream before
-	// Watch returns. It returns ErrEmptyWatcherRange, ErrWatcherDuplicateID,
-	// ErrWatchStreamClosed, and for a negative StartRev ErrCompacted. If StartRev was compacted,
-	// a response says so. The keys of iv are copied.
+	// Watch adds a watcher for the keys in iv, and returns its ID. Responses for the watcher may
+	// appear on the stream even before Watch returns. Watch does not retain iv.
+	//
+	// It can fail with ErrEmptyWatcherRange, ErrWatcherDuplicateID or ErrWatchStreamClosed, or with
+	// ErrCompacted if StartRev is negative. A StartRev that really has been compacted is not an
+	// error, and is reported in a response instead.
 	Watch(iv interval.Interval, o WatchOptions) (WatchID, error)
-	// Cancel removes a watcher, or returns ErrWatcherNotExist. Afterwards Take returns none of
-	// its responses, so its ID can be used again.
+
+	// Cancel removes a watcher, or returns ErrWatcherNotExist. It also discards the watcher's
+	// waiting responses, so the ID can be reused immediately.
 	Cancel(id WatchID) error
-	// Chan is signalled when there are responses to take, once for many, and is closed by Close.
+
+	// Chan returns a channel that receives a value when there are responses to take. One value may
+	// stand for many responses. Close closes the channel.
 	Chan() <-chan struct{}
-	// Take returns all responses on the stream, nil if there are none. The slice is valid until
-	// the next call of Take.
+
+	// Take removes and returns all waiting responses, or nil if there are none. The slice is valid
+	// until the next call to Take. A typical receiver looks like this:
 	//
 	//	for range stream.Chan() {
 	//		for _, response := range stream.Take() {
@@ -76,26 +90,32 @@ type WatchStream interface {
 	//		}
 	//	}
 	Take() []WatchResponse
-	// RequestProgress puts a progress response of this watcher on the stream, if the watcher is
-	// synced and its start is not in the future. Otherwise it does nothing; the client gets
-	// events, or asks again.
+
+	// RequestProgress asks for a progress response for one watcher. It does nothing if the watcher
+	// is still catching up or starts at a future revision, so the client may have to ask again.
 	RequestProgress(id WatchID)
-	// RequestProgressAll requests one progress response for all watchers of the stream, with
-	// InvalidWatchID. If some watchers are not synced, it is sent when all are. It is not sent if
-	// one waits for a future revision, because its client would take that revision as seen.
+
+	// RequestProgressAll asks for a single progress response, with InvalidWatchID, that covers all
+	// watchers on the stream. The response is delayed until they have all caught up. It is not sent
+	// at all if a watcher starts at a future revision, because the client would then resume that
+	// watcher from the reported revision, which is too early.
 	RequestProgressAll()
-	// Rev is the revision up to which synced watchers have all events.
+
+	// Rev returns the revision up to which synced watchers have been sent all their events.
 	Rev() int64
-	// Close removes all watchers and everything on the stream; a second call does nothing.
+
+	// Close cancels all watchers and discards their responses. Calling it again has no effect.
 	Close()
 }
 
-// Watchable makes streams; the gRPC server opens one for each stream of a client.
+// Watchable is implemented by a store that can be watched.
 type Watchable interface {
+	// NewWatchStream returns a stream with no watchers, which the caller must close. The gRPC server
+	// opens one for each Watch call from a client.
 	NewWatchStream() WatchStream
 }
 
-// WatchableKV is a store that can be watched.
+// WatchableKV combines [KV] and [Watchable].
 type WatchableKV interface {
 	KV
 	Watchable

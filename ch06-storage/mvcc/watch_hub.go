@@ -11,41 +11,43 @@ import (
 	"github.com/google/btree"
 )
 
-// watchHub has all watchers of a store, and decides which responses they get. It puts them into
-// the outboxes of the streams. It has no lock, goroutine or clock: those are in WatchableStore.
+// A watchHub keeps track of a store's watchers, decides which responses they get, and puts those into
+// the streams' outboxes. It has no lock, goroutine or clock of its own. WatchableStore supplies them.
 //
 // Invariants:
-//  1. A watcher is in exactly one set: synced, unsynced, or the victims of its stream. Its
-//     state says in which.
-//  2. Synced watchers have been sent everything up to rev. rev is increased by each commit.
-//  3. Every watcher is in the watchers of its stream until it is canceled, or its end was taken;
-//     slow of the stream counts those that are unsynced or victims.
+//  1. Every active watcher is in exactly one of synced, unsynced and its stream's victims, as
+//     indicated by its state.
+//  2. Synced watchers have been sent everything up to rev, and each commit advances rev by one.
+//  3. A watcher stays in its stream's watchers map until it is canceled or its final response has
+//     been taken. The stream's slow field counts those that are unsynced or victims.
 type watchHub struct {
 	rev      int64
 	synced   *watcherGroup
-	unsynced *btree.BTreeG[*watcher] // by minRev, then by age
-	victims  int
-	moves    WatcherCounts // how often watchers entered each state
+	unsynced *btree.BTreeG[*watcher] // sorted by minRev, and then by seq
+	victims  int                     // number of victims on all streams
+	moves    WatcherCounts           // how many times a watcher has entered each state
 	nextSeq  uint64
 	pass     syncPass
 
-	// Memory that each commit uses again:
+	// These slices are scratch space that every commit reuses.
 	sets    []*watcherSet
-	matched []*watcher
-	held    []*watchStream
+	matched []*watcher     // watchers that have events in the current commit
+	held    []*watchStream // streams whose outboxes are locked until the next flush
 }
 
 func newWatchHub(rev int64) *watchHub {
 	return &watchHub{
-		rev: rev, synced: newWatcherGroup(),
+		rev:    rev,
+		synced: newWatcherGroup(),
 		unsynced: btree.NewG(16, func(a, b *watcher) bool {
 			return cmp.Or(cmp.Compare(a.minRev, b.minRev), cmp.Compare(a.seq, b.seq)) < 0
 		}),
 	}
 }
 
-// add adds a new watcher. If it starts in the future, it is synced at once: its events come with
-// later commits, and wants refuses earlier ones (regression W3).
+// add registers a new watcher. One that starts at a future revision counts as synced right away,
+// because all of its events will come from later commits. Its wants method filters out those before
+// the start revision (regression W3).
 func (h *watchHub) add(w *watcher, startRev int64) {
 	h.nextSeq++
 	w.seq, w.minRev = h.nextSeq, startRev
@@ -57,13 +59,13 @@ func (h *watchHub) add(w *watcher, startRev int64) {
 	h.classify(w)
 }
 
-// end ends a watcher. Its ID stays in use.
+// end stops a watcher, but leaves its ID in use on the stream.
 func (h *watchHub) end(w *watcher) {
 	h.detach(w)
 	watcherTotal.Add(-1)
 }
 
-// cancelWatcher removes a watcher from its stream.
+// cancelWatcher stops a watcher if it is still active, and frees its ID.
 func (h *watchHub) cancelWatcher(w *watcher) {
 	if w.state != gone {
 		h.end(w)
@@ -71,7 +73,7 @@ func (h *watchHub) cancelWatcher(w *watcher) {
 	delete(w.stream.watchers, w.id)
 }
 
-// classify makes a watcher synced or unsynced, depending on its minRev.
+// classify files a detached watcher under synced or unsynced, depending on its minRev.
 func (h *watchHub) classify(w *watcher) {
 	if w.minRev > h.rev {
 		h.synced.add(w)
@@ -79,16 +81,18 @@ func (h *watchHub) classify(w *watcher) {
 		h.moves.Synced++
 		return
 	}
+
 	h.unsynced.ReplaceOrInsert(w)
 	w.state = unsynced
 	h.moves.Unsynced++
 	h.addSlow(w, 1)
 }
 
-// addVictim makes a watcher a victim that needs everything from minRev on.
+// addVictim turns w into a victim that will resume at minRev.
 func (h *watchHub) addVictim(w *watcher, minRev int64) {
 	h.detach(w)
 	w.moveTo(minRev)
+
 	st := w.stream
 	w.slot = len(st.victims)
 	st.victims = append(st.victims, w)
@@ -98,7 +102,8 @@ func (h *watchHub) addVictim(w *watcher, minRev int64) {
 	h.addSlow(w, 1)
 }
 
-// detach removes a watcher from the set of its state.
+// detach removes a watcher from the set that it is in, and marks it as gone until it is added to
+// another.
 func (h *watchHub) detach(w *watcher) {
 	switch st := w.stream; w.state {
 	case synced:
@@ -127,11 +132,11 @@ func (h *watchHub) addSlow(w *watcher, n int) {
 	slowWatcherTotal.Add(int64(n))
 }
 
-// offer puts a response on the watcher's stream if it fits. Receivers see it only after flush.
+// offer puts a response without events on a stream, and reports whether it fit. The receiver does not
+// see it until flush is called.
 func (h *watchHub) offer(st *watchStream, r WatchResponse) bool { return h.offerEvents(st, r, nil) }
 
-// offerEvents is offer for a response with events; last is the slot of the watcher's newest
-// events.
+// offerEvents is like offer, but r may have events, in which case last is the watcher's outbox slot.
 func (h *watchHub) offerEvents(st *watchStream, r WatchResponse, last *outboxSlot) bool {
 	if !st.held {
 		st.held = true
@@ -141,7 +146,8 @@ func (h *watchHub) offerEvents(st *watchStream, r WatchResponse, last *outboxSlo
 	return st.box.add(r, last)
 }
 
-// flush makes the new responses visible to receivers: everything of one commit at once.
+// flush releases the outboxes that responses have been offered to. Each receiver thus gets all of a
+// commit's responses together.
 func (h *watchHub) flush() {
 	for i, st := range h.held {
 		st.held = false
@@ -151,19 +157,21 @@ func (h *watchHub) flush() {
 	h.held = h.held[:0]
 }
 
-// pastReader reads the record that a change has replaced: see Store.previousRecord.
+// A pastReader looks up the record that a change replaced. It is implemented by Store.
 type pastReader interface {
 	previousRecord(Change) mvccpb.RawKeyValue
 }
 
-// commit sends the changes of a transaction to the synced watchers. past is used at most once for
-// each change, and only if a watcher wants prev_kv.
+// commit sends the changes of a transaction to the synced watchers. It consults past at most once per
+// change, and only if a watcher has asked for previous values.
 func (h *watchHub) commit(rev int64, changes []Change, past pastReader) {
 	if rev != h.rev+1 {
-		panic(fmt.Sprintf("mvcc: commit of revision %d reaches the watchers after revision %d (invariant 2)", rev, h.rev))
+		panic(fmt.Sprintf("mvcc: commit of revision %d reaches the watchers after revision %d (invariant 2)",
+			rev, h.rev))
 	}
 	h.rev = rev
-	var plain, withPrev []Event
+
+	var plain, withPrev []Event // the events without and with previous values, built on demand
 	for i, change := range changes {
 		h.sets = h.synced.appendSets(h.sets[:0], change.Record.Key())
 		for _, set := range h.sets {
@@ -184,6 +192,7 @@ func (h *watchHub) commit(rev int64, changes []Change, past pastReader) {
 			}
 		}
 	}
+
 	h.deliver(rev, plain, withPrev)
 }
 
@@ -195,6 +204,7 @@ func eventsOf(changes []Change) []Event {
 	return events
 }
 
+// match adds the transaction's i'th event to w's batch, and remembers w for deliver.
 func (h *watchHub) match(w *watcher, i int, plain, withPrev []Event) {
 	if w.batch.isEmpty() {
 		h.matched = append(h.matched, w)
@@ -223,8 +233,8 @@ func (h *watchHub) deliver(rev int64, plain, withPrev []Event) {
 	h.flush()
 }
 
-// resumeVictims makes the victims of a stream unsynced, after its receiver has taken the
-// responses.
+// resumeVictims lets a stream's victims start catching up. It is called after the receiver has
+// emptied the outbox.
 func (h *watchHub) resumeVictims(st *watchStream) {
 	for len(st.victims) > 0 {
 		w := st.victims[len(st.victims)-1]
@@ -234,7 +244,7 @@ func (h *watchHub) resumeVictims(st *watchStream) {
 	h.progressAll(st)
 }
 
-// progress puts a progress response of w on its stream, if w has all events up to now.
+// progress sends w a progress response, provided that it is synced and does not start in the future.
 func (h *watchHub) progress(w *watcher) {
 	if w.state == synced && w.minRev <= h.rev+1 {
 		h.offer(w.stream, WatchResponse{WatchID: w.id, Revision: h.rev})
@@ -242,18 +252,22 @@ func (h *watchHub) progress(w *watcher) {
 	}
 }
 
-// progressAll responds to a waiting request for progress of all watchers of the stream. All of
-// them are synced, so the response follows all events up to its revision (regression W1).
+// progressAll answers the stream's pending RequestProgressAll, if there is one. It waits until all of
+// the stream's watchers are synced. Otherwise the response could overtake events up to its revision,
+// and a client that resumed from that revision would miss them (regression W1).
 func (h *watchHub) progressAll(st *watchStream) {
 	if !st.progressRequested || st.slow > 0 || st.closed {
 		return
 	}
+
 	for _, w := range st.watchers {
 		if w.minRev > h.rev+1 {
 			st.progressRequested = false
 			return
 		}
 	}
+
+	// If the response does not fit, the request stays pending until the outbox has been emptied.
 	if h.offer(st, WatchResponse{WatchID: InvalidWatchID, Revision: h.rev}) {
 		st.progressRequested = false
 		st.progressPending = true
@@ -261,9 +275,9 @@ func (h *watchHub) progressAll(st *watchStream) {
 	h.flush()
 }
 
-// storeReplaced handles a store whose contents were replaced; it now has revision rev. Synced
-// watchers do not get events again that they have seen (regression W2), and watchers that start
-// in the future continue to wait (regression W5).
+// storeReplaced reclassifies the watchers after the store's contents have been replaced by a snapshot
+// at revision rev. Synced watchers are not sent events that they have already seen (regression W2),
+// and watchers that start in the future keep waiting (regression W5).
 func (h *watchHub) storeReplaced(rev int64) {
 	seen := h.rev
 	h.rev = rev
@@ -275,6 +289,7 @@ func (h *watchHub) storeReplaced(rev int64) {
 		return true
 	})
 	slices.SortFunc(all, func(a, b *watcher) int { return cmp.Compare(a.seq, b.seq) })
+
 	for _, w := range all {
 		minRev := w.minRev
 		if w.state == synced {
@@ -286,16 +301,16 @@ func (h *watchHub) storeReplaced(rev int64) {
 	}
 }
 
-// syncPass is one pass of the sync loop through the history, from the oldest revision that a
-// watcher needs to the revision of the store at its beginning. A pass never goes back, so
-// watchers do not have to wait for those that come later.
+// A syncPass is one sweep of the sync loop through the history. It runs from the oldest revision that
+// any watcher needs to the revision that the store had when the pass began. A pass never moves
+// backward, so a steady supply of new watchers with old start revisions cannot starve the others.
 type syncPass struct {
 	next int64 // next revision to read
 	end  int64 // last revision of the pass
 }
 
-// nextUnsynced returns the watchers to be served next, at most limit, the one with the lowest
-// revision first; nil if there is no unsynced watcher.
+// nextUnsynced returns up to limit watchers for the sync loop to serve next, sorted by minRev. It
+// starts a new pass if the current one has no watchers left, and returns nil if none are unsynced.
 func (h *watchHub) nextUnsynced(limit int) (next []*watcher) {
 	pick := func(w *watcher) bool {
 		if w.minRev > h.pass.end || len(next) == limit {
@@ -304,6 +319,7 @@ func (h *watchHub) nextUnsynced(limit int) (next []*watcher) {
 		next = append(next, w)
 		return true
 	}
+
 	h.unsynced.AscendGreaterOrEqual(&watcher{minRev: h.pass.next}, pick)
 	if len(next) == 0 && h.unsynced.Len() > 0 {
 		h.pass = syncPass{next: math.MinInt64, end: h.rev}
@@ -312,7 +328,7 @@ func (h *watchHub) nextUnsynced(limit int) (next []*watcher) {
 	return next
 }
 
-// advance sends the watchers what was found in the history up to slice.end.
+// advance sends each watcher the events that readChunk collected for it, and moves it past the chunk.
 func (h *watchHub) advance(watchers []*watcher, chunk historyChunk) {
 	for _, w := range watchers {
 		batch := w.batch.take(nil)
@@ -331,6 +347,7 @@ func (h *watchHub) advance(watchers []*watcher, chunk historyChunk) {
 			h.classify(w)
 		}
 	}
+
 	h.flush()
 	for _, w := range watchers {
 		h.progressAll(w.stream)
@@ -338,10 +355,10 @@ func (h *watchHub) advance(watchers []*watcher, chunk historyChunk) {
 	h.pass.next = chunk.end + 1
 }
 
-// endCompacted tells a watcher that the history it needs was compacted. If the response does not
-// fit, the watcher becomes a victim and gets it later (regression W4). Its ID stays in use until
-// the receiver has taken the response; otherwise the client could take it for the end of the next
-// watcher.
+// endCompacted cancels a watcher whose next revision has been compacted, and sends it a final
+// response. If that does not fit, the watcher becomes a victim and gets the response later
+// (regression W4). Its ID stays in use until the response has been taken, because the client could
+// otherwise mistake the response for the end of a new watcher with the same ID.
 func (h *watchHub) endCompacted(w *watcher, compactRev int64) {
 	if h.offer(w.stream, WatchResponse{WatchID: w.id, CompactRevision: compactRev, Revision: h.rev}) {
 		h.end(w)

@@ -9,23 +9,23 @@ import (
 	"insideetcd/ch06-storage/interval"
 )
 
-// watchStream implements WatchStream. Everything except the outbox is guarded by the mu of its
-// store.
+// watchStream implements WatchStream. The outbox has its own lock, and all other mutable fields are
+// guarded by WatchableStore.mu.
 type watchStream struct {
 	s   *WatchableStore
 	box *outbox
 
-	held              bool // the hub has locked box
+	held              bool // whether the hub currently has box locked
 	watchers          map[WatchID]*watcher
 	nextID            WatchID
 	victims           []*watcher
-	slow              int  // watchers that are not synced
-	progressRequested bool // RequestProgressAll was called and has no response yet
-	progressPending   bool // its response may not have been taken yet
+	slow              int  // number of watchers that are unsynced or victims
+	progressRequested bool // whether a RequestProgressAll is waiting to be answered
+	progressPending   bool // whether the answer to one may still be in the outbox
 	closed            bool
 }
 
-// NewWatchStream implements Watchable. The caller closes the stream.
+// NewWatchStream returns a stream with no watchers. The caller must close it.
 func (s *WatchableStore) NewWatchStream() WatchStream {
 	watchStreamTotal.Add(1)
 	return &watchStream{s: s, box: newOutbox(s.streamBytes), watchers: map[WatchID]*watcher{}}
@@ -39,6 +39,7 @@ func (st *watchStream) Watch(iv interval.Interval, o WatchOptions) (WatchID, err
 		return InvalidWatchID, fmt.Errorf("watch from revision %d: %w", o.StartRev, ErrCompacted)
 	}
 	w := &watcher{stream: st, iv: cloneInterval(iv), prevKV: o.PrevKV, noPut: o.NoPut, noDelete: o.NoDelete}
+
 	st.s.mu.Lock()
 	defer st.s.mu.Unlock()
 	if st.closed {
@@ -48,6 +49,7 @@ func (st *watchStream) Watch(iv interval.Interval, o WatchOptions) (WatchID, err
 	if err != nil {
 		return InvalidWatchID, err
 	}
+
 	w.id = id
 	st.s.hub.add(w, o.StartRev)
 	st.s.wakeSyncLoop()
@@ -55,8 +57,9 @@ func (st *watchStream) Watch(iv interval.Interval, o WatchOptions) (WatchID, err
 	return id, nil
 }
 
-// withdrawProgress removes a progress response for all watchers that the receiver has not taken
-// yet, because it does not cover the new watcher. It is sent again when it covers that one too.
+// withdrawProgress is called after a watcher has been added. If a response to RequestProgressAll is
+// still in the outbox, the client would wrongly take it to cover the new watcher too. The response is
+// therefore removed, and sent again once it is true for all watchers.
 func (st *watchStream) withdrawProgress() {
 	if !st.progressPending {
 		return
@@ -69,7 +72,7 @@ func (st *watchStream) withdrawProgress() {
 }
 
 func (st *watchStream) chooseID(wanted WatchID) (WatchID, error) {
-	if wanted == InvalidWatchID { // means all watchers of the stream
+	if wanted == InvalidWatchID { // reserved for responses that apply to all watchers
 		return InvalidWatchID, ErrWatcherDuplicateID
 	}
 	if wanted != AutoWatchID {
@@ -78,6 +81,7 @@ func (st *watchStream) chooseID(wanted WatchID) (WatchID, error) {
 		}
 		return wanted, nil
 	}
+
 	for st.watchers[st.nextID] != nil {
 		st.nextID++
 	}
@@ -100,8 +104,8 @@ func (st *watchStream) Cancel(id WatchID) error {
 
 func (st *watchStream) Chan() <-chan struct{} { return st.box.ready }
 
-// Take locks the store only if necessary, and AFTER it has released the outbox: a goroutine that
-// holds the store's lock may be waiting for the outbox.
+// Take implements WatchStream. It locks the store only if there is something to follow up, and only
+// after releasing the outbox, because the holder of the store's lock may be waiting for the outbox.
 func (st *watchStream) Take() []WatchResponse {
 	responses, needsFollowUp := st.box.take()
 	for i := range responses {
@@ -113,8 +117,9 @@ func (st *watchStream) Take() []WatchResponse {
 	return responses
 }
 
-// taken removes the watchers whose end was among the responses. The ID of one of them may belong
-// to another watcher by now.
+// taken follows up on a Take. It frees the IDs of watchers whose final responses were taken, and
+// resumes the victims. It checks that a watcher is really gone, because its ID may have been canceled
+// and given to a new watcher in the meantime.
 func (st *watchStream) taken(responses []WatchResponse) {
 	st.s.mu.Lock()
 	defer st.s.mu.Unlock()
@@ -162,33 +167,34 @@ func (st *watchStream) Close() {
 	watchStreamTotal.Add(-1)
 }
 
-// StreamState is a copy of what a stream holds.
+// StreamState is a snapshot of a stream's internal state, for demos and tests.
 type StreamState struct {
-	Watchers     []WatcherState  // by ID
-	Waiting      []WatchResponse // not taken yet
-	Bytes, Limit int             // of the waiting responses
+	Watchers     []WatcherState  // sorted by ID
+	Waiting      []WatchResponse // responses that have not been taken yet
+	Bytes, Limit int             // current and maximum size of the waiting responses
 }
 
-// WatcherState says where a watcher is.
+// WatcherState describes how far a watcher has gotten.
 type WatcherState struct {
 	ID    WatchID
-	State string // "synced", "unsynced", "victim", or "gone" until its end is taken
-	Next  int64  // the first revision that it has not been sent
+	State string // "synced", "unsynced", "victim", or "gone" if its final response is waiting
+	Next  int64  // the first revision that the watcher has not been sent
 }
 
-// Describe returns the state of a stream of this store, and changes nothing.
+// Describe returns the current state of a stream, which must have been created by s.
 func (s *WatchableStore) Describe(stream WatchStream) StreamState {
 	st := stream.(*watchStream)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	st.box.mu.Lock()
 	defer st.box.mu.Unlock()
+
 	state := StreamState{Waiting: slices.Clone(st.box.waiting), Bytes: st.box.bytes, Limit: st.box.limit}
 	names := [...]string{gone: "gone", synced: "synced", unsynced: "unsynced", victim: "victim"}
 	for _, id := range slices.Sorted(maps.Keys(st.watchers)) {
 		w := st.watchers[id]
 		next := w.minRev
-		if w.state == synced { // invariant 1 of watcher
+		if w.state == synced { // minRev is not kept up to date; see invariant 1 of watcher
 			next = max(next, s.hub.rev+1)
 		}
 		state.Watchers = append(state.Watchers, WatcherState{ID: id, State: names[w.state], Next: next})

@@ -7,18 +7,20 @@ import (
 	"insideetcd/ch06-storage/backend"
 )
 
-// syncLimits limits the rounds of the sync loop, which reads the history for unsynced watchers in
-// slices. A slice serves several watchers and is read without the store's lock, so that the
-// writer and all other watchers continue. Only if the watchers are almost synced, a small slice
-// is read under the lock; otherwise a writer could always be faster than the loop.
+// syncLimits bounds the work in one round of the sync loop.
+//
+// Each round reads one chunk of history on behalf of several unsynced watchers. It normally does so
+// without holding WatchableStore.mu, so that the writer and other watchers can continue. But then a
+// busy writer could stay ahead of the loop forever. Once the watchers have nearly caught up, a smaller
+// chunk is therefore read with the lock held.
 type syncLimits struct {
 	watchers  int        // maximum number of watchers served in one round
 	nearLag   int64      // watchers fewer than this many revisions behind have nearly caught up
 	far, near chunkLimit // limits for a chunk that is read without and with the lock
 }
 
-// sliceLimit limits a slice. It ends with the revision that exceeds a limit, because a
-// transaction is not divided.
+// A chunkLimit bounds the size of a chunk of history. A chunk can exceed it by one revision, because
+// the events of a transaction are never split.
 type chunkLimit struct {
 	bytes      int // total size of the records read
 	deliveries int // number of events, counted once for each watcher that gets them
@@ -31,10 +33,10 @@ var defaultSyncLimits = syncLimits{
 	near:     chunkLimit{bytes: 64 << 10, deliveries: 4 << 10},
 }
 
-// scanChunk is the number of records read from the backend in one call.
+// scanRecords is the number of records that history fetches from the backend at a time.
 const scanRecords = 256
 
-// historySlice describes the slice that was read.
+// A historyChunk describes the part of the history that readChunk has read.
 type historyChunk struct {
 	end        int64 // last revision in the chunk, all of whose changes were read
 	compactRev int64 // the store's compact revision at the time
@@ -50,8 +52,8 @@ func (s *WatchableStore) wakeSyncLoop() {
 	}
 }
 
-// syncWatchersLoop works until there are no unsynced watchers, then sleeps. It gets there,
-// because each round advances its watchers or makes them victims.
+// syncWatchersLoop is the sync loop. Whenever it is woken, it runs rounds until no unsynced watchers
+// are left. Every round makes progress, by either advancing its watchers or making them victims.
 func (s *WatchableStore) syncWatchersLoop() {
 	for {
 		select {
@@ -69,8 +71,9 @@ func (s *WatchableStore) syncWatchersLoop() {
 	}
 }
 
-// SyncWatchers reads one slice for some unsynced watchers; it returns false if there are none. The
-// sync loop calls it, or the owner of a store that was opened with Config.Manual.
+// SyncWatchers runs one round of the sync loop, in which some unsynced watchers are sent a chunk of
+// history. It returns false if there are no unsynced watchers. Only the owner of a store that was
+// opened with Config.Manual needs to call it.
 func (s *WatchableStore) SyncWatchers() bool {
 	s.reading.Lock()
 	defer s.reading.Unlock()
@@ -84,11 +87,12 @@ func (s *WatchableStore) SyncWatchers() bool {
 	return len(watchers) > 0
 }
 
-// planRound returns the watchers that are served next, and up to which revision. If they are
-// almost synced, it serves them itself, while the writer waits.
+// planRound chooses the watchers for the next round, and the revision that they should reach. If they
+// have nearly caught up, it serves them itself while it still holds the lock, and sets isServed.
 func (s *WatchableStore) planRound() (watchers []*watcher, target int64, isServed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	watchers = s.hub.nextUnsynced(s.limits.watchers)
 	target = s.hub.rev
 	if len(watchers) > 0 && target-watchers[0].minRev < s.limits.nearLag {
@@ -99,13 +103,13 @@ func (s *WatchableStore) planRound() (watchers []*watcher, target int64, isServe
 	return watchers, target, false
 }
 
-// readSlice reads the history for watchers, the first of which needs the oldest revision, up to
-// revision target. It adds to each batch the events that the watcher wants. An event is encoded
-// at most once.
+// readChunk reads the history up to revision target, or until it reaches the limit, and adds the
+// events that each watcher wants to that watcher's batch. The watchers must be sorted by minRev.
 func (s *Store) readChunk(watchers []*watcher, target int64, limit chunkLimit) historyChunk {
 	t := s.newReadTxn()
 	t.begin()
 	defer t.End()
+
 	chunk := historyChunk{end: target, compactRev: t.firstRev}
 	group := newWatcherGroup()
 	for _, w := range watchers {
@@ -116,6 +120,7 @@ func (s *Store) readChunk(watchers []*watcher, target int64, limit chunkLimit) h
 	if group.size == 0 {
 		return chunk
 	}
+
 	m := matcher{group: group, t: t}
 	for rev, record := range t.history(max(watchers[0].minRev, t.firstRev), target) {
 		if rev.Main > m.rev && (m.bytes > limit.bytes || m.deliveries > limit.deliveries) {
@@ -127,20 +132,22 @@ func (s *Store) readChunk(watchers []*watcher, target int64, limit chunkLimit) h
 	return chunk
 }
 
-// matcher adds records to the batches of the watchers that want them.
+// A matcher distributes records to the batches of the watchers that want them. It encodes each
+// record's event only once, however many watchers get it.
 type matcher struct {
 	group *watcherGroup
 	t     *storeTxnRead
 	sets  []*watcherSet
 
-	rev               int64 // of the newest record
-	bytes, deliveries int
+	rev               int64 // main revision of the last record added
+	bytes, deliveries int   // totals so far, for comparison with a chunkLimit
 }
 
 func (m *matcher) add(rev Revision, record mvccpb.RawKeyValue) {
 	m.rev = rev.Main
 	m.bytes += len(record)
 	m.sets = m.group.appendSets(m.sets[:0], record.Key())
+
 	var plain, withPrev Event
 	for _, set := range m.sets {
 		for _, w := range set.list {
@@ -163,8 +170,8 @@ func (m *matcher) add(rev Revision, record mvccpb.RawKeyValue) {
 	}
 }
 
-// history yields the records of the revisions in [from, to], in order. They are valid until the
-// transaction ends.
+// history yields the records of revisions from through to, inclusive and in order. The records are
+// valid until the transaction ends.
 func (t *storeTxnRead) history(from, to int64) iter.Seq2[Revision, mvccpb.RawKeyValue] {
 	return func(yield func(Revision, mvccpb.RawKeyValue) bool) {
 		next := Revision{Main: max(0, from)}.AppendTo(nil)
@@ -185,9 +192,9 @@ func (t *storeTxnRead) history(from, to int64) iter.Seq2[Revision, mvccpb.RawKey
 	}
 }
 
-// previousRecord returns the record of the key before the transaction of revision rev, valid
-// until the transaction ends. It is nil where 3.4 has no prev_kv: if the key was created, also by
-// a put after a deletion in the same transaction, and if the revision before was compacted.
+// previousRecord returns the record that the key had before the transaction containing rev. The
+// result is valid until t ends. As in etcd 3.4, it is nil if the previous revision has been compacted
+// or if the change created the key, even when the same transaction had just deleted it.
 func (t *storeTxnRead) previousRecord(rev Revision, record mvccpb.RawKeyValue) mvccpb.RawKeyValue {
 	before := rev.Main - 1
 	created := !rev.Tombstone && record.CreateRevision() == rev.Main

@@ -10,24 +10,24 @@ import (
 	"insideetcd/ch06-storage/interval"
 )
 
-// WatchableStore is a Store that can be watched. The hub decides what is sent; this type has the
-// lock, and the goroutine that reads the history for unsynced watchers.
+// A WatchableStore is like a [Store], but can also be watched. It is safe for concurrent use. It wraps
+// the hub, which decides what each watcher is sent, with a lock and the sync loop.
 //
-// Lock order: the locks of Store; reading, then mu, then an outbox. A read transaction may begin while
-// mu is held, but mu MUST NOT be taken while one is open: the writer may hold mu and wait for a
-// commit, which waits for readers: a deadlock.
+// Locks are acquired in this order: those of Store, reading, mu, an outbox. A read transaction may
+// begin while mu is held, but mu must not be acquired while one is open. That could deadlock, because
+// the holder of mu may be waiting for a commit, which in turn may be waiting for the open transaction.
 type WatchableStore struct {
 	lg          *slog.Logger
 	cfg         Config
 	limits      syncLimits
-	streamBytes int
-	store       atomic.Pointer[Store] // replaced by Restore only
+	streamBytes int                   // size limit for each stream's outbox
+	store       atomic.Pointer[Store] // replaced only by Restore
 
-	// replacing is read-locked while a read transaction begins: after Restore has locked it, no
-	// new one uses the old backend.
+	// replacing is read-locked while a read transaction begins, and write-locked by Restore. That
+	// way no new transaction can use the old backend once Restore has returned.
 	replacing sync.RWMutex
 
-	mu  sync.Mutex
+	mu  sync.Mutex // guards hub, and all streams and watchers
 	hub *watchHub
 
 	reading sync.Mutex // held by the sync loop while it uses store
@@ -37,15 +37,20 @@ type WatchableStore struct {
 	done    sync.WaitGroup
 }
 
-// NewWatchableStore is NewStore for a store that can be watched.
+// NewWatchableStore is like [NewStore], but returns a store that can be watched.
 func NewWatchableStore(lg *slog.Logger, b backend.Backend, cfg Config) (*WatchableStore, error) {
 	if lg == nil {
 		lg = slog.Default()
 	}
 	s := &WatchableStore{
-		lg: lg, cfg: cfg, limits: defaultSyncLimits, streamBytes: outboxBytes,
-		wake: make(chan struct{}, 1), stop: make(chan struct{}),
+		lg:          lg,
+		cfg:         cfg,
+		limits:      defaultSyncLimits,
+		streamBytes: outboxBytes,
+		wake:        make(chan struct{}, 1),
+		stop:        make(chan struct{}),
 	}
+
 	store, err := s.open(b)
 	if err != nil {
 		return nil, err
@@ -58,8 +63,8 @@ func NewWatchableStore(lg *slog.Logger, b backend.Backend, cfg Config) (*Watchab
 	return s, nil
 }
 
-// open opens a store that calls cfg.OnCommit for each commit, and then notifies the watchers:
-// when they get an event, everything that follows from the change has been done.
+// open opens a Store that notifies the watchers of each commit. It calls the owner's OnCommit first,
+// so that by the time a watcher sees an event, all consequences of the change have taken effect.
 func (s *WatchableStore) open(b backend.Backend) (*Store, error) {
 	cfg := s.cfg
 	cfg.OnCommit = func(rev int64, changes []Change) {
@@ -71,43 +76,45 @@ func (s *WatchableStore) open(b backend.Backend) (*Store, error) {
 	return NewStore(s.lg, b, cfg)
 }
 
-// notify is called at the end of a write transaction; the next one waits for it. No compaction
-// can begin in the meantime, so the previous records can be read.
+// notify passes a transaction's changes to the hub. It runs while the transaction still holds the
+// write lock, so no compaction can start and make the previous records unreadable.
 func (s *WatchableStore) notify(rev int64, changes []Change) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.hub.commit(rev, changes, s.store.Load())
 }
 
-// WatcherCounts has the number of watchers in each state.
+// WatcherCounts holds a count for each state that a watcher can be in.
 type WatcherCounts struct{ Synced, Unsynced, Victims int }
 
-// Watchers counts the watchers of all streams.
+// Watchers returns the number of watchers in each state, across all streams.
 func (s *WatchableStore) Watchers() WatcherCounts {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return WatcherCounts{Synced: s.hub.synced.size, Unsynced: s.hub.unsynced.Len(), Victims: s.hub.victims}
 }
 
-// WatcherMoves returns how often watchers entered each state since the store was opened, so that
-// changes between two calls of Watchers are not missed. A watcher that catches up enters unsynced
-// once for each slice of history.
+// WatcherMoves returns how many times a watcher has entered each state since the store was opened.
+// This reveals transitions that polling Watchers would miss. A watcher that is catching up reenters
+// the unsynced state after each chunk of history.
 func (s *WatchableStore) WatcherMoves() WatcherCounts {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.hub.moves
 }
 
-// Restore continues with the contents of another backend, which replace everything, after a
-// snapshot from the leader. Watchers stay: they get what they have not seen yet of the new
-// history, or a response that it was compacted. The caller makes sure that no write transaction
-// is open or begins in the meantime. Open read transactions continue with the old backend, which
-// may be closed afterwards: closing it waits for them.
+// Restore replaces the store's contents with those of b, typically a snapshot from the leader.
+// Existing watchers are kept. Each receives the events that it has not seen yet, or is canceled if
+// those have been compacted.
+//
+// The caller must ensure that no write transaction is open during the call. Open read transactions
+// continue to use the old backend. The caller may close that backend afterward, which waits for them.
 func (s *WatchableStore) Restore(b backend.Backend) error {
 	store, err := s.open(b)
 	if err != nil {
 		return err
 	}
+
 	s.reading.Lock()
 	defer s.reading.Unlock()
 	s.replacing.Lock()
@@ -117,28 +124,29 @@ func (s *WatchableStore) Restore(b backend.Backend) error {
 	s.wakeSyncLoop()
 	s.mu.Unlock()
 	s.replacing.Unlock()
+
 	return old.Close()
 }
 
-// Close ends the background work. The caller closes the streams.
+// Close stops the store's background work. It closes neither the streams nor the backend.
 func (s *WatchableStore) Close() error {
 	s.once.Do(func() { close(s.stop) })
 	s.done.Wait()
 	return s.store.Load().Close()
 }
 
-// The methods of KV call the current store.
+// The remaining methods delegate to the current Store.
 
-// FirstRev is the compact revision.
+// FirstRev returns the compact revision, or -1 if the store has never been compacted.
 func (s *WatchableStore) FirstRev() int64 { return s.store.Load().FirstRev() }
 
-// Rev is the current revision.
+// Rev returns the current revision.
 func (s *WatchableStore) Rev() int64 { return s.store.Load().Rev() }
 
-// Write begins a write transaction; its End sends the events to the synced watchers.
+// Write begins a write transaction. Ending the transaction sends its events to the synced watchers.
 func (s *WatchableStore) Write() TxnWrite { return s.store.Load().Write() }
 
-// Commit writes everything pending to disk.
+// Commit writes all pending changes to disk.
 func (s *WatchableStore) Commit() { s.store.Load().Commit() }
 
 // Read begins a read transaction, which keeps its backend even if Restore replaces it.
@@ -150,40 +158,40 @@ func (s *WatchableStore) Read() TxnRead {
 	return t
 }
 
-// Range reads in a transaction of its own; Restore waits for it.
+// Range is like [Store.Range].
 func (s *WatchableStore) Range(iv interval.Interval, ro RangeOptions) (RangeResult, error) {
 	s.replacing.RLock()
 	defer s.replacing.RUnlock()
 	return s.store.Load().Range(iv, ro)
 }
 
-// Compact is Store.Compact. A watcher that still needs earlier revisions ends.
+// Compact is like [Store.Compact]. Watchers that still need an earlier revision are canceled.
 func (s *WatchableStore) Compact(rev int64) (<-chan struct{}, error) {
 	return s.store.Load().Compact(rev)
 }
 
-// CompactStep is Store.CompactStep.
+// CompactStep is like [Store.CompactStep].
 func (s *WatchableStore) CompactStep() bool { return s.store.Load().CompactStep() }
 
-// SetConsistentIndex records a raft entry that was applied without a transaction.
+// SetConsistentIndex records that a Raft entry has been applied without a transaction.
 func (s *WatchableStore) SetConsistentIndex(index uint64) { s.store.Load().SetConsistentIndex(index) }
 
-// ConsistentIndex is the index of the last raft entry that was applied.
+// ConsistentIndex returns the index of the last Raft entry that was applied.
 func (s *WatchableStore) ConsistentIndex() uint64 { return s.store.Load().ConsistentIndex() }
 
-// Hash is Store.Hash; Restore waits for it.
+// Hash is like [Store.Hash]. A concurrent Restore waits for it to finish.
 func (s *WatchableStore) Hash() (hash uint32, rev int64, err error) {
 	s.replacing.RLock()
 	defer s.replacing.RUnlock()
 	return s.store.Load().Hash()
 }
 
-// HashByRev is Store.HashByRev; Restore waits for it.
+// HashByRev is like [Store.HashByRev]. A concurrent Restore waits for it to finish.
 func (s *WatchableStore) HashByRev(rev int64) (hash uint32, currentRev, compactRev int64, err error) {
 	return s.BeginHash(rev)()
 }
 
-// BeginHash is Store.BeginHash.
+// BeginHash is like [Store.BeginHash]. Restore blocks until the returned function has been called.
 func (s *WatchableStore) BeginHash(rev int64) (finish func() (hash uint32, currentRev, compactRev int64, err error)) {
 	s.replacing.RLock()
 	hash := s.store.Load().BeginHash(rev)
@@ -193,13 +201,13 @@ func (s *WatchableStore) BeginHash(rev int64) (finish func() (hash uint32, curre
 	}
 }
 
-// Generations is Store.Generations.
+// Generations is like [Store.Generations].
 func (s *WatchableStore) Generations(key []byte) [][]Revision {
 	return s.store.Load().Generations(key)
 }
 
-// previousRecord returns a copy of the record that a change has replaced; see
-// storeTxnRead.previousRecord.
+// previousRecord returns a copy of the record that c replaced, or nil. See
+// storeTxnRead.previousRecord for details.
 func (s *Store) previousRecord(c Change) mvccpb.RawKeyValue {
 	t := s.idleReads.Get().(*storeTxnRead)
 	defer s.idleReads.Put(t)

@@ -7,7 +7,7 @@ import (
 	"insideetcd/ch06-storage/interval"
 )
 
-// watchState says how a watcher gets its next events.
+// A watchState determines how a watcher gets its next events. The transitions are:
 //
 //	Watch: start now or later              Watch: start in the past
 //	           │                                       │
@@ -22,31 +22,34 @@ import (
 type watchState uint8
 
 const (
-	// gone: it was canceled or closed, or what it needs was compacted.
+	// A gone watcher has been canceled, either by its client or by a compaction.
 	gone watchState = iota
-	// synced: it has been sent everything; each commit sends it the new events.
+
+	// A synced watcher is up to date, and is sent its events as each transaction ends.
 	synced
-	// unsynced: it needs events from history, which the sync loop reads.
+
+	// An unsynced watcher needs past events, which the sync loop reads from the backend.
 	unsynced
-	// victim: its stream was full. It keeps no events, only the revision that it needs next, and
-	// costs nothing until the receiver takes the responses.
+
+	// A victim is a watcher whose stream was full. It buffers no events and remembers only the next
+	// revision that it needs, so it costs nothing while it waits for the receiver.
 	victim
 )
 
-// watcher is one interval of keys watched on one stream. Guarded by WatchableStore.mu, except
-// fields that never change; while the watcher is unsynced, batch belongs to the sync loop.
+// A watcher watches one interval of keys on behalf of one stream. Its mutable fields are guarded by
+// WatchableStore.mu, except that the sync loop owns batch while the watcher is unsynced.
 //
 // Invariants:
-//  1. It has been sent all its events of revisions before minRev, each once and in order, and
-//     none of minRev or later. While it is synced, minRev is not updated: then the same holds for
-//     the hub's revision plus one.
-//  2. minRev never decreases, nor is it below the start that the client requested (regressions
-//     W2, W3).
-//  3. An event is put on its stream only after all earlier ones; while something is missing, the
-//     watcher is unsynced or a victim.
+//  1. The watcher has been sent all of its events before minRev, once each and in order, and none
+//     from minRev on. To keep commits cheap, minRev is not updated while the watcher is synced. Its
+//     effective value is then at least the hub's revision plus one.
+//  2. minRev never decreases, and is never below the start revision that the client requested
+//     (regressions W2, W3).
+//  3. An event is put on the stream only after all of the watcher's earlier events. As long as any
+//     of those are missing, the watcher is unsynced or a victim.
 type watcher struct {
 	id       WatchID
-	seq      uint64 // in the order of creation
+	seq      uint64 // numbers all watchers in the order of their creation
 	stream   *watchStream
 	iv       interval.Interval
 	prevKV   bool
@@ -54,13 +57,14 @@ type watcher struct {
 	noDelete bool
 
 	state  watchState
-	minRev int64 // see invariant 1
-	batch  eventBatch
-	slot   int        // in its watcherSet, or among its stream's victims
-	last   outboxSlot // of its newest events, if they have not been taken
+	minRev int64      // the next revision that the watcher needs (invariant 1)
+	batch  eventBatch // events collected for its next response
+	slot   int        // its index in its watcherSet, or in its stream's victims
+	last   outboxSlot // where its latest response is waiting in the outbox
 }
 
-// wants reports whether the watcher gets an event of revision rev in its interval.
+// wants reports whether the watcher should get an event at revision rev. The caller has already
+// checked that the key is in the watcher's interval.
 func (w *watcher) wants(rev int64, isDelete bool) bool {
 	if isDelete {
 		return rev >= w.minRev && !w.noDelete
@@ -68,23 +72,24 @@ func (w *watcher) wants(rev int64, isDelete bool) bool {
 	return rev >= w.minRev && !w.noPut
 }
 
-// moveTo says that the watcher has been sent everything before minRev. The caller has removed it
-// from its set, whose order depends on minRev.
+// moveTo records that the watcher has been sent everything before minRev. The caller must detach the
+// watcher first, because the set of unsynced watchers is sorted by minRev.
 func (w *watcher) moveTo(minRev int64) {
 	if minRev < w.minRev {
-		panic(fmt.Sprintf("mvcc: watcher %d would fall back from revision %d to %d (invariant 2)", w.id, w.minRev, minRev))
+		panic(fmt.Sprintf("mvcc: watcher %d would fall back from revision %d to %d (invariant 2)",
+			w.id, w.minRev, minRev))
 	}
 	w.minRev = minRev
 }
 
-// eventBatch collects the events of one response. If they are adjacent in the list of all events
-// of a transaction, it only has their range, so that watchers share the list.
+// An eventBatch collects the events for one response. As long as they are adjacent in the
+// transaction's list of events, it stores only their range, so that watchers can share that list.
 type eventBatch struct {
 	from, to int
-	copied   []Event // set if they are not adjacent
+	copied   []Event // used instead of the range if the events are not adjacent
 }
 
-// add adds the event at position i of the transaction's list.
+// add adds list[i] to the batch, where list holds all events of the transaction.
 func (b *eventBatch) add(i int, list []Event) {
 	switch {
 	case b.copied != nil:
@@ -98,7 +103,7 @@ func (b *eventBatch) add(i int, list []Event) {
 	}
 }
 
-// isEmpty reports whether nothing was added.
+// isEmpty reports whether the batch has no events.
 func (b *eventBatch) isEmpty() bool { return b.to == 0 && b.copied == nil }
 
 // take returns the events and empties the batch.
@@ -111,7 +116,7 @@ func (b *eventBatch) take(list []Event) []Event {
 	return events
 }
 
-// cloneInterval copies the keys of iv.
+// cloneInterval returns a copy of iv that shares no memory with it.
 func cloneInterval(iv interval.Interval) interval.Interval {
 	if iv.IsPoint() {
 		return interval.Point(bytes.Clone(iv.Begin()))

@@ -2,8 +2,8 @@ package mvcc
 
 import "insideetcd/ch06-storage/interval"
 
-// watcherSet has the watchers of one interval. It is a slice, not a map, because every event
-// iterates over it, always in the same order.
+// A watcherSet holds the watchers of one interval. It uses a slice rather than a map, because every
+// event iterates over it, and the order must be deterministic.
 type watcherSet struct{ list []*watcher }
 
 func (s *watcherSet) add(w *watcher) {
@@ -11,7 +11,7 @@ func (s *watcherSet) add(w *watcher) {
 	s.list = append(s.list, w)
 }
 
-// remove fills the gap with the last watcher.
+// remove removes w in constant time, by moving the last watcher into its slot.
 func (s *watcherSet) remove(w *watcher) {
 	last := len(s.list) - 1
 	s.list[w.slot] = s.list[last]
@@ -20,9 +20,9 @@ func (s *watcherSet) remove(w *watcher) {
 	s.list = s.list[:last]
 }
 
-// watcherGroup finds the watchers of a key: those of exactly this key in a map, those of
-// intervals that contain it in a tree. Ten thousand watchers of other keys cost nothing; a
-// thousand of the same interval are one node in the tree.
+// A watcherGroup indexes watchers by the keys that they watch. Watchers of a single key are in a map,
+// and watchers of a range are in an interval tree, where all those with the same range share a node.
+// Finding the watchers of a key therefore stays fast, however many are watching other keys.
 type watcherGroup struct {
 	keyWatchers map[string]*watcherSet
 	ranges      interval.Tree[*watcherSet]
@@ -58,7 +58,7 @@ func (g *watcherGroup) delete(w *watcher) {
 	}
 }
 
-// setOf returns the watchers of exactly this interval, nil if there are none.
+// setOf returns the watchers of exactly this interval, or nil if there are none.
 func (g *watcherGroup) setOf(iv interval.Interval) *watcherSet {
 	if iv.IsPoint() {
 		return g.keyWatchers[string(iv.Begin())]
@@ -67,7 +67,7 @@ func (g *watcherGroup) setOf(iv interval.Interval) *watcherSet {
 	return set
 }
 
-// appendSets appends the sets whose watchers watch key.
+// appendSets appends every set whose interval contains key.
 func (g *watcherGroup) appendSets(sets []*watcherSet, key []byte) []*watcherSet {
 	if set := g.keyWatchers[string(key)]; set != nil {
 		sets = append(sets, set)
@@ -75,7 +75,7 @@ func (g *watcherGroup) appendSets(sets []*watcherSet, key []byte) []*watcherSet 
 	return g.ranges.AppendContaining(sets, key)
 }
 
-// all returns all watchers, in no order.
+// all returns all watchers in the group, in no particular order.
 func (g *watcherGroup) all() []*watcher {
 	list := make([]*watcher, 0, g.size)
 	for _, set := range g.keyWatchers {

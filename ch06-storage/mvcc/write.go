@@ -6,43 +6,45 @@ import (
 	"insideetcd/ch06-storage/interval"
 )
 
-// storeTxnWrite is a write transaction.
+// storeTxnWrite implements TxnWrite.
 //
 // Invariants:
-//  1. Before End nothing of it is in the backend. It is in the key index, at a revision that
-//     readers cannot read yet. So to abort the transaction is to undo its changes of the key
-//     index.
-//  2. changes[i] has revision (beginRev+1).i, so the transaction finds its own records by their
-//     sub revision.
+//  1. Until End, none of the changes are in the backend. They are in the key index, but at a
+//     revision that readers cannot see yet. Aborting therefore only has to undo them in the index.
+//  2. changes[i] has main revision beginRev+1 and sub revision i, so the transaction can find its
+//     own records by sub revision.
 type storeTxnWrite struct {
 	s               *Store
 	batch           backend.BatchTx
 	firstRev        int64
 	beginRev        int64
 	changes         []pendingChange
-	consistentIndex uint64 // of the raft entry; 0: not set
+	consistentIndex uint64 // index of the Raft entry being applied, or 0 if it has not been set
 	scratch         []byte
 	done            bool
 
+	// These fields are only for metrics.
 	ranges, puts, deletes int
 	putBytes              int
-	keys                  int // change of the number of keys
+	keys                  int // net change in the number of keys
 }
 
-// pendingChange is a change, and what is needed to undo it.
+// A pendingChange is a change that has not been written to the backend yet.
 type pendingChange struct {
 	rev    Revision
 	data   encodedChange
-	before generation
+	before generation // the key's open generation before the change, for undoing it
 }
 
-// Write begins a write transaction, after the previous one has ended.
+// Write waits for any other write transaction to end, and then begins a new one. The caller must End
+// or Abort it.
 func (s *Store) Write() TxnWrite {
 	s.writeMu.Lock()
 	batch := s.b.BatchTx()
 	s.writers.Add(1)
 	batch.Lock()
 	s.writers.Add(-1)
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return &storeTxnWrite{s: s, batch: batch, firstRev: s.compactRev, beginRev: s.currentRev}
@@ -66,7 +68,7 @@ func (t *storeTxnWrite) Range(iv interval.Interval, ro RangeOptions) (RangeResul
 	return rangeKeys(t.s.kvindex, t.record, t.firstRev, t.Rev(), iv, ro)
 }
 
-// record returns the transaction's own records from its changes, all others from the batch.
+// record returns the record at rev, which is either one of the transaction's own or in the batch.
 func (t *storeTxnWrite) record(rev Revision) []byte {
 	if rev.Main > t.beginRev {
 		return t.changes[rev.Sub].data.record
@@ -82,6 +84,7 @@ func (t *storeTxnWrite) nextRevision() Revision {
 func (t *storeTxnWrite) Put(key, value []byte, lease int64) (rev int64) {
 	t.puts++
 	t.putBytes += len(key) + len(value)
+
 	next := t.nextRevision()
 	open, before := t.s.kvindex.put(key, next, lease != 0)
 	if open.ver == 1 {
@@ -104,17 +107,19 @@ func (t *storeTxnWrite) DeleteRange(iv interval.Interval) (n, rev int64) {
 	return int64(len(keys)), t.Rev()
 }
 
-// End writes the changes to the batch and releases the locks, in this order: the batch has all
-// changes and the consistent index BEFORE it is unlocked, because it may be committed from then
-// on; readers can read the records BEFORE the revision increases, so that a reader at the new
-// revision finds them.
+// End writes the changes to the batch and releases the locks. The order matters in two ways. All
+// changes and the consistent index must be in the batch before it is unlocked, because it can be
+// committed at any moment after that. And it must be unlocked before the revision advances, so that
+// a reader at the new revision can find the records.
 func (t *storeTxnWrite) End() {
 	if t.done {
 		return
 	}
-	// From here on Abort does nothing: if a put to the batch panics, the locks stay held, and the
-	// incomplete transaction can never be committed.
+
+	// From here on, Abort does nothing. If a put to the batch panics, the locks therefore stay held,
+	// and the incomplete transaction can never be committed.
 	t.done = true
+
 	for _, change := range t.changes {
 		t.batch.UnsafeSeqPut(backend.BucketKey, change.data.revision, change.data.record)
 	}
@@ -122,21 +127,25 @@ func (t *storeTxnWrite) End() {
 		t.batch.UnsafeSetConsistentIndex(t.consistentIndex)
 	}
 	t.batch.Unlock()
+
 	if len(t.changes) > 0 {
 		t.publish()
 	}
 	t.s.writeMu.Unlock()
+
 	countOps(t.ranges, t.puts, t.deletes)
 	putBytesTotal.Add(float64(t.putBytes))
 	keysTotal.Add(float64(t.keys))
 }
 
+// publish advances the store's revision, which makes the changes visible, and calls the hooks.
 func (t *storeTxnWrite) publish() {
 	s := t.s
 	s.mu.Lock()
 	s.currentRev = t.beginRev + 1
 	observeRevisions(s.currentRev, s.compactRev)
 	s.mu.Unlock()
+
 	s.cfg.Hop.At(hop.Stored, hop.IDs{Index: t.consistentIndex, Revision: t.beginRev + 1})
 	if s.cfg.OnCommit == nil {
 		return

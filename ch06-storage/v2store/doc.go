@@ -1,33 +1,31 @@
-// Package v2store is etcd's first data model: a tree of files and directories in memory, like a
-// small file system (book §6.1).
+// Package v2store implements etcd's original data model, an in-memory tree that resembles a small file
+// system (book §6.1).
 //
-// Vocabulary. A node is a file (it has a value) or a directory (it has children). The index is
-// the store's clock: every successful write increases it by one, and a node has the index that
-// created it and the index that last modified it. An Event describes what one operation did. The
-// history keeps the last 1000 events, so that a client that was disconnected for a moment gets
-// what it missed. A watcher waits for the events at a path.
+// Each node in the tree is either a file, which has a value, or a directory, which has children. The
+// store's logical clock is its index, which every successful write advances by one. A node remembers
+// the indexes at which it was created and last modified. Each operation produces an [Event] that
+// describes what it did, and a [Watcher] receives the events for a path. The store keeps a history of
+// the last 1000 events, so that a client that was briefly disconnected can catch up.
 //
-// The life of one write: Set, Create, Update, CompareAndSwap, Delete or CompareAndDelete is
-// called for an operation that Raft has committed. It takes worldLock, finds or creates the node,
-// increases the index, builds the Event, adds it to the history and sends it to the watchers.
-// After an error neither the tree nor the index has changed.
+// The server calls a write method, such as Set or Delete, once Raft has committed the operation. The
+// method locks the whole store, finds or creates the node, advances the index, and publishes an event
+// to the history and the watchers. If it fails, neither the tree nor the index changes.
 //
-// Nodes can expire, but a store never decides this by its own clock, because the members would
-// disagree. A node has its expiry time, as the log entry said it, and is in a heap with the
-// earliest expiry on top. Twice a second the leader proposes the current time; all members call
-// DeleteExpiredKeys with the time of that entry, and remove the same nodes in the same order. The
-// clock of a store is used only for the remaining seconds (ttl) in its responses.
+// Nodes can expire, but the store never decides that by its own clock, because members would then
+// disagree. Instead each node's expiry time comes from a log entry, and twice a second the leader
+// proposes a SYNC entry that contains its current time. Every member passes that time to
+// DeleteExpiredKeys, and so removes the same nodes in the same order. The local clock is used only to
+// compute the remaining TTL that is shown in responses.
 //
-// The server and the clients share one tree: the server's own data are below /0 (members, removed
-// members, cluster version), the clients' keys below /1. These namespaces are read-only: nodes
-// can be added to them, but they cannot be replaced or removed.
+// The server and its clients share one tree. The server's own data, such as the members and the cluster
+// version, is under /0, and the clients' keys are under /1. These top-level directories are called
+// namespaces. Nodes can be added to them, but they themselves cannot be replaced or removed.
 //
-// The package has no file. What survives a restart is the JSON of the whole store, which is the
-// data of every Raft snapshot: Save writes it, Recovery reads it. It is the same as in etcd 3.4,
-// byte for byte, because other members of a cluster and Debian's etcd read it too; the exported
-// fields of the unexported types are its fields.
+// The package does no I/O. Save encodes the whole store as JSON, which becomes the data of a Raft
+// snapshot, and Recovery loads it again. The JSON is byte for byte the same as etcd 3.4's, because
+// members of a mixed cluster exchange it. That is why some unexported types have exported fields.
 //
-// Where to read: node.go, event.go and event_history.go, watcher.go and watcher_hub.go; then
-// store.go (the interface, and reads), path.go (finding a node), write.go, ttl_heap.go,
-// persist.go (the JSON, and the hash), stats.go, error.go.
+// Start reading with the data structures in node.go, event.go, event_history.go, watcher.go and
+// watcher_hub.go. Then store.go has the interface and the reads, path.go looks up nodes, write.go has
+// the writes, ttl_heap.go handles expiry, and persist.go saves and recovers the store.
 package v2store

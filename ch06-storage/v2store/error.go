@@ -5,9 +5,8 @@ import (
 	"net/http"
 )
 
-// Codes of v2 errors. Clients match on these numbers. The store itself returns those from 100 on
-// and EcodeEventIndexCleared; those from 200 on mean that a request could not be read, those from
-// 300 on are errors of the server.
+// These are the v2 error codes, which clients depend on. The 100s describe operations that were rejected,
+// the 200s malformed requests, the 300s failures of the server, and the 400s watches that cannot be served.
 const (
 	EcodeKeyNotFound   = 100
 	EcodeTestFailed    = 101
@@ -34,8 +33,8 @@ const (
 	EcodeEventIndexCleared = 401
 )
 
-// codes has the message and the HTTP status of each code; status 0 means 400, as for most. Codes
-// without a name here are no longer returned, but must not be used again.
+// codes gives the message and the HTTP status for each code. A status of 0 stands for 400, the most common
+// one. Codes that have no named constant are no longer returned, but their numbers must not be reused.
 var codes = map[int]struct {
 	message string
 	status  int
@@ -77,17 +76,17 @@ var codes = map[int]struct {
 	500:                    {"Client Internal Error", 0},
 }
 
-// Error is a refused operation. Its JSON is the body of the response.
+// An Error describes why an operation was rejected. Its JSON encoding is the body of the v2 response.
 type Error struct {
 	ErrorCode int    `json:"errorCode"`
 	Message   string `json:"message"`
-	// Cause is the path that was wrong, or another reason.
+	// Cause gives the details, which are usually the offending path.
 	Cause string `json:"cause,omitempty"`
-	// Index is the store's index when the operation was refused.
+	// Index is the store's index at the time of the error.
 	Index uint64 `json:"index"`
 }
 
-// NewError returns the error of a code, with its standard message; index is the store's index.
+// NewError returns an error with the standard message for code. The index is the store's current index.
 func NewError(code int, cause string, index uint64) *Error {
 	return &Error{ErrorCode: code, Message: codes[code].message, Cause: cause, Index: index}
 }
@@ -95,7 +94,7 @@ func NewError(code int, cause string, index uint64) *Error {
 // Error implements error.
 func (e *Error) Error() string { return e.Message + " (" + e.Cause + ")" }
 
-// StatusCode returns the HTTP status of the response.
+// StatusCode returns the HTTP status code that corresponds to the error.
 func (e *Error) StatusCode() int {
 	if status := codes[e.ErrorCode].status; status != 0 {
 		return status
@@ -109,5 +108,5 @@ func IsCode(err error, code int) bool {
 	return errors.As(err, &e) && e.ErrorCode == code
 }
 
-// IsKeyNotFound reports whether err says that a path does not exist.
+// IsKeyNotFound reports whether err means that a path does not exist.
 func IsKeyNotFound(err error) bool { return IsCode(err, EcodeKeyNotFound) }

@@ -2,7 +2,7 @@ package v2store
 
 import "time"
 
-// The actions that events report.
+// These are the values of Event.Action.
 const (
 	Get    = "get"
 	Create = "create"
@@ -12,36 +12,39 @@ const (
 
 	CompareAndSwap   = "compareAndSwap"
 	CompareAndDelete = "compareAndDelete"
-	// Expire is a deletion because the node has expired.
+
+	// Expire is the deletion of a node whose expiry time has passed.
 	Expire = "expire"
 )
 
-// Event describes what one operation did (book §6.1.2). Its JSON, with the fields in this order,
-// is the body of a response and the form in which the history is saved.
+// An Event describes what one operation did (book §6.1.2). Its JSON encoding is both the body of a v2
+// response and the form in which the history is saved, so the order of the fields matters.
 type Event struct {
 	Action string      `json:"action"`
 	Node   *NodeExtern `json:"node,omitempty"`
-	// PrevNode is the node before the operation, nil if there was none. A directory has no
-	// children in it.
+
+	// PrevNode is the node as it was before the operation, or nil if it did not exist. It never
+	// includes a directory's children.
 	PrevNode *NodeExtern `json:"prevNode,omitempty"`
+
 	// EtcdIndex is the store's index after the operation.
 	EtcdIndex uint64 `json:"-"`
-	// Refresh marks a write that only changed the expiry: it is in the history, but watchers do
-	// not get it.
+
+	// Refresh is set if the write changed only the expiry time. Such an event is recorded in the
+	// history, but is not sent to watchers.
 	Refresh bool `json:"refresh,omitempty"`
 }
 
-// NodeExtern is a copy of a node for responses.
+// A NodeExtern is a copy of a node, in the form in which it appears in responses.
 type NodeExtern struct {
 	Key string `json:"key,omitempty"`
-	// Value is nil for directories and for deleted nodes; an empty file has "".
+	// Value is nil for a directory or a deleted node. For an empty file, it points to "".
 	Value      *string       `json:"value,omitempty"`
 	Dir        bool          `json:"dir,omitempty"`
 	Expiration *time.Time    `json:"expiration,omitempty"`
-	TTL        int64         `json:"ttl,omitempty"` // seconds, rounded up
+	TTL        int64         `json:"ttl,omitempty"` // in seconds, rounded up
 	Nodes      []*NodeExtern `json:"nodes,omitempty"`
-	// ModifiedIndex and CreatedIndex are left out when 0: the root and the
-	// namespaces have always been there.
+	// ModifiedIndex and CreatedIndex are 0 for the root and the namespaces, which have always existed.
 	ModifiedIndex uint64 `json:"modifiedIndex,omitempty"`
 	CreatedIndex  uint64 `json:"createdIndex,omitempty"`
 }
@@ -53,8 +56,8 @@ func newEvent(action, key string, modifiedIndex, createdIndex uint64) *Event {
 	}
 }
 
-// IsCreated reports whether the operation created a node where there was none; the v2 API responds
-// to such a request with 201 instead of 200.
+// IsCreated reports whether the operation created a node that did not exist before. The v2 API responds
+// to such a request with status 201 instead of 200.
 func (e *Event) IsCreated() bool {
 	return e.Action == Create || (e.Action == Set && e.PrevNode == nil)
 }
@@ -62,8 +65,9 @@ func (e *Event) IsCreated() bool {
 // Index returns the store index at which the event happened.
 func (e *Event) Index() uint64 { return e.Node.ModifiedIndex }
 
-// concerns reports whether a past event matters to a path: it happened there; or below it, if
-// recursive is set; or above it, if a directory was removed with everything in it.
+// concerns reports whether a watcher of nodePath should get e from the history. That is the case if e
+// happened at that path, if it happened below the path and recursive is set, or if it removed a directory
+// above the path.
 func (e *Event) concerns(nodePath string, recursive bool) bool {
 	key := e.Node.Key
 	switch {
@@ -76,15 +80,17 @@ func (e *Event) concerns(nodePath string, recursive bool) bool {
 	return removed && e.PrevNode != nil && e.PrevNode.Dir && isBelow(nodePath, key)
 }
 
-// Clone copies the event with its nodes. The copy does not have Refresh, which is not part of a
-// response.
+// Clone returns a deep copy of the event. It leaves Refresh unset, because that is not part of a response.
 func (e *Event) Clone() *Event {
 	return &Event{
-		Action: e.Action, Node: e.Node.Clone(), PrevNode: e.PrevNode.Clone(), EtcdIndex: e.EtcdIndex,
+		Action:    e.Action,
+		Node:      e.Node.Clone(),
+		PrevNode:  e.PrevNode.Clone(),
+		EtcdIndex: e.EtcdIndex,
 	}
 }
 
-// Clone copies the node with everything in it; the clone of nil is nil.
+// Clone returns a deep copy of n, or nil if n is nil.
 func (n *NodeExtern) Clone() *NodeExtern {
 	if n == nil {
 		return nil

@@ -5,12 +5,12 @@ import (
 	"sort"
 )
 
-// historyCapacity is the number of events that the store remembers. Writes of the server itself
-// (members, version) are included.
+// historyCapacity is the number of events that the store remembers. That includes the server's own
+// writes, such as membership changes.
 const historyCapacity = 1000
 
-// EventHistory has the newest events of the whole store, all namespaces together (book §6.1.2).
-// The store's worldLock guards it: events are added under the write lock, in their order.
+// An EventHistory holds the most recent events from all namespaces, in order (book §6.1.2). It is guarded
+// by the store's worldLock.
 type EventHistory struct {
 	Queue eventQueue
 	// StartIndex and LastIndex are the indexes of the oldest and the newest event.
@@ -18,15 +18,15 @@ type EventHistory struct {
 	LastIndex  uint64
 }
 
-// eventQueue is a ring. Worked example, with a capacity of 3, after events a to e:
+// An eventQueue is a ring buffer. For example, with a capacity of 3, adding events a through e gives:
 //
 //	Events  d e c     Size 3   Front 2 (c, the oldest)   Back 2 (next to be overwritten)
 //
-// Invariants
+// Invariants:
 //  1. 0 <= Front, Back < Capacity and Size <= Capacity = len(Events).
 //  2. Back = (Front + Size) mod Capacity.
 //
-// The array is saved as it is: 1000 slots, the unused ones null.
+// The buffer is saved as it is, with null for each unused slot.
 type eventQueue struct {
 	Events   []*Event
 	Size     int
@@ -39,7 +39,7 @@ func newEventHistory(capacity int) *EventHistory {
 	return &EventHistory{Queue: eventQueue{Events: make([]*Event, capacity), Capacity: capacity}}
 }
 
-// addEvent appends e; if the ring is full, the oldest event is dropped.
+// addEvent appends e to the history, dropping the oldest event if the history is full.
 func (h *EventHistory) addEvent(e *Event) {
 	h.Queue.insert(e)
 	h.LastIndex = e.Index()
@@ -56,17 +56,17 @@ func (q *eventQueue) insert(e *Event) {
 	}
 }
 
-// scan returns the events from an index on that matter to a path: the first one, or all of them.
-// Refreshes are left out.
+// scan returns the first event at or after index that concerns nodePath, or all such events if all is
+// set. It skips refreshes.
 //
-// These are more events than a waiting watcher gets (notifyPath, notifyRemoved): events of hidden
-// nodes are included, and the removal of a directory above the path also if nothing was at the
-// path itself.
+// It matches slightly more events than a waiting watcher would have been sent. It includes events for
+// hidden nodes, and it includes the removal of a directory above nodePath even if nodePath did not exist.
 func (h *EventHistory) scan(nodePath string, recursive bool, index uint64, all bool) ([]*Event, *Error) {
 	if index < h.StartIndex {
 		cause := fmt.Sprintf("the requested history has been cleared [%d/%d]", h.StartIndex, index)
 		return nil, NewError(EcodeEventIndexCleared, cause, 0)
 	}
+
 	var found []*Event
 	q := &h.Queue
 	first := sort.Search(q.Size, func(i int) bool { return q.at(i).Index() >= index })
@@ -81,11 +81,10 @@ func (h *EventHistory) scan(nodePath string, recursive bool, index uint64, all b
 	return found, nil
 }
 
-// at returns the i-th event, counted from the oldest.
+// at returns the i'th oldest event.
 func (q *eventQueue) at(i int) *Event { return q.Events[(q.Front+i)%q.Capacity] }
 
-// valid reports whether the invariants hold. It is called for a ring that was read from a saved
-// store.
+// valid reports whether a queue that was decoded from a saved store satisfies the invariants.
 func (q *eventQueue) valid() bool {
 	if q.Capacity <= 0 || len(q.Events) != q.Capacity || q.Size < 0 || q.Size > q.Capacity {
 		return false
@@ -101,7 +100,7 @@ func (q *eventQueue) valid() bool {
 	return true
 }
 
-// clone copies the ring; the events in it never change and are shared.
+// clone returns a copy of the history. The events themselves are immutable, and so are shared.
 func (h *EventHistory) clone() *EventHistory {
 	c := *h
 	c.Queue.Events = append([]*Event(nil), h.Queue.Events...)

@@ -12,37 +12,44 @@ import (
 // Permanent is the expiry time of a node that lives until it is deleted.
 var Permanent time.Time
 
-// node is a file or a directory (book §6.1.1).
+// A node is a file or a directory (book §6.1.1). Its exported fields, in this order, make up its JSON in
+// a saved store.
 //
-// Invariants
-//  1. Children is nil for a file and not nil for a directory, even an empty one.
-//  2. Path is the parent's path joined with the name under which the parent has it.
+// Invariants:
+//  1. Children is nil for a file, and non-nil for a directory, even an empty one.
+//  2. Path is the parent's path joined with the node's key in the parent's Children.
 //  3. CreatedIndex <= ModifiedIndex <= the store's CurrentIndex.
-//
-// The exported fields, in this order, are the node's JSON in a saved store.
 type node struct {
 	Path          string
 	CreatedIndex  uint64
 	ModifiedIndex uint64
-	Parent        *node `json:"-"` // not saved; Recovery sets it
+	Parent        *node `json:"-"` // not saved, but reconstructed by Recovery
 	ExpireTime    time.Time
 	Value         string
 	Children      map[string]*node
 
-	heapIndex int // in the heap of nodes with an expiry, if it has one
+	heapIndex int // position in the store's ttlKeyHeap, if the node has an expiry time
 }
 
 func newKV(nodePath, value string, index uint64, parent *node, expire time.Time) *node {
 	return &node{
-		Path: nodePath, CreatedIndex: index, ModifiedIndex: index,
-		Parent: parent, ExpireTime: expire, Value: value,
+		Path:          nodePath,
+		CreatedIndex:  index,
+		ModifiedIndex: index,
+		Parent:        parent,
+		ExpireTime:    expire,
+		Value:         value,
 	}
 }
 
 func newDir(nodePath string, index uint64, parent *node, expire time.Time) *node {
 	return &node{
-		Path: nodePath, CreatedIndex: index, ModifiedIndex: index,
-		Parent: parent, ExpireTime: expire, Children: make(map[string]*node),
+		Path:          nodePath,
+		CreatedIndex:  index,
+		ModifiedIndex: index,
+		Parent:        parent,
+		ExpireTime:    expire,
+		Children:      make(map[string]*node),
 	}
 }
 
@@ -50,13 +57,13 @@ func (n *node) isDir() bool { return n.Children != nil }
 
 func (n *node) name() string { return path.Base(n.Path) }
 
-// isHidden reports whether listings leave the node out; a request for its own path returns it.
+// isHidden reports whether the node is omitted from directory listings. It can still be read by its path.
 func (n *node) isHidden() bool { return strings.HasPrefix(n.name(), "_") }
 
 func (n *node) isPermanent() bool { return n.ExpireTime.Equal(Permanent) }
 
-// mismatch says which condition a file does not meet, the value first: "[wanted != is]"; "" if it
-// meets both. An empty value and the index 0 are not compared.
+// mismatch describes how the file differs from the expected value and index, as "[want != got]" for each,
+// or returns "" if it matches. An empty prevValue or a zero prevIndex matches anything.
 func (n *node) mismatch(prevValue string, prevIndex uint64) string {
 	var wrong []string
 	if prevValue != "" && prevValue != n.Value {
@@ -68,18 +75,19 @@ func (n *node) mismatch(prevValue string, prevIndex uint64) string {
 	return strings.Join(wrong, " ")
 }
 
-// add makes child a child of n; it replaces one of the same name.
+// add adds child to the directory n, replacing any child that has the same name.
 func (n *node) add(child *node) { n.Children[child.name()] = child }
 
-// detach removes n, with everything below it, from the tree.
+// detach removes n and its descendants from the tree.
 func (n *node) detach() { delete(n.Parent.Children, n.name()) }
 
-// expirationAndTTL returns the expiry time in UTC and the remaining whole seconds, rounded up; nil and
-// 0 for a permanent node.
+// expirationAndTTL returns the node's expiry time in UTC, and the number of seconds until then, rounded
+// up. For a permanent node it returns nil and 0.
 func (n *node) expirationAndTTL(now time.Time) (*time.Time, int64) {
 	if n.isPermanent() {
 		return nil, 0
 	}
+
 	left := n.ExpireTime.Sub(now)
 	ttlSeconds := int64(left / time.Second)
 	if left%time.Second > 0 {
@@ -89,7 +97,7 @@ func (n *node) expirationAndTTL(now time.Time) (*time.Time, int64) {
 	return &utc, ttlSeconds
 }
 
-// walk visits a node and everything below it, in random order.
+// walk calls visit for n and then for all of its descendants, in no particular order.
 func (n *node) walk(visit func(*node)) {
 	visit(n)
 	for _, child := range n.Children {
@@ -97,7 +105,7 @@ func (n *node) walk(visit func(*node)) {
 	}
 }
 
-// deeperThan returns a node more than levels below n, nil if there is none.
+// deeperThan returns a node that is more than the given number of levels below n, or nil if there is none.
 func (n *node) deeperThan(levels int) *node {
 	if levels < 0 {
 		return n
@@ -110,17 +118,18 @@ func (n *node) deeperThan(levels int) *node {
 	return nil
 }
 
-// Depths of repr.
+// These are values for the depth argument of repr.
 const (
 	itself     = 0
 	oneLevel   = 1
 	everything = -1
 )
 
-// repr copies the node for a response, with depth levels of its children; a negative depth means
-// all. Children are sorted by name: clients may ask for this order, and must not rely on another.
+// repr returns a copy of the node for use in a response. It includes depth levels of descendants, or all
+// of them if depth is negative. Children are always sorted by name, because clients may ask for that
+// order and are not promised any other.
 func (n *node) repr(depth int, now time.Time) *NodeExtern {
-	// A copy and the value that it points to are one allocation.
+	// Allocate the copy together with the string that its Value points to.
 	shown := &struct {
 		NodeExtern
 		value string
@@ -134,6 +143,7 @@ func (n *node) repr(depth int, now time.Time) *NodeExtern {
 		out.Value = &shown.value
 		return out
 	}
+
 	out.Dir = true
 	if depth == itself || len(n.Children) == 0 {
 		return out
@@ -147,15 +157,14 @@ func (n *node) repr(depth int, now time.Time) *NodeExtern {
 	return out
 }
 
-// sortedChildren returns the children of a directory, sorted by path, which is the order of their
-// names.
+// sortedChildren returns the children of a directory, sorted by name.
 func (n *node) sortedChildren() []*node {
 	children := slices.Collect(maps.Values(n.Children))
 	slices.SortFunc(children, func(a, b *node) int { return strings.Compare(a.Path, b.Path) })
 	return children
 }
 
-// clone copies the subtree, so that it can be saved while the original changes.
+// clone returns a deep copy of n's subtree, which can be saved while the original changes.
 func (n *node) clone(parent *node) *node {
 	c := *n
 	c.Parent = parent
@@ -168,7 +177,7 @@ func (n *node) clone(parent *node) *node {
 	return &c
 }
 
-// setParents sets the parents in a subtree that was read from JSON.
+// setParents restores the Parent pointers in a subtree that was decoded from JSON.
 func (n *node) setParents(parent *node) {
 	n.Parent = parent
 	for _, child := range n.Children {
@@ -176,8 +185,8 @@ func (n *node) setParents(parent *node) {
 	}
 }
 
-// check returns an error for the first node in a subtree read from JSON that breaks invariant 2,
-// or that is missing.
+// check validates a subtree that was decoded from JSON and belongs at nodePath. It returns an error if
+// any node is nil or violates invariant 2.
 func (n *node) check(nodePath string) error {
 	if n.Path != nodePath {
 		return fmt.Errorf("the node at %s says that its path is %s", nodePath, n.Path)

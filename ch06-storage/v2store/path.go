@@ -5,13 +5,13 @@ import (
 	"strings"
 )
 
-// descend follows a clean path as far as there are nodes. It returns the node itself, or the last
-// existing one on the way and the rest of the path.
+// descend follows a clean path from the root as far as it exists. It returns the last node that it
+// reached and the rest of the path, which is empty if the whole path exists.
 func (s *store) descend(nodePath string) (n *node, rest string) {
 	n = s.Root
 	for rest = nodePath[1:]; rest != ""; {
 		name, below, _ := strings.Cut(rest, "/")
-		child := n.Children[name] // of a file there are none
+		child := n.Children[name] // always nil if n is a file
 		if child == nil {
 			return n, rest
 		}
@@ -20,8 +20,8 @@ func (s *store) descend(nodePath string) (n *node, rest string) {
 	return n, ""
 }
 
-// internalGet returns the node at a clean path. The cause of its errors is the first path on the
-// way that is missing, or that is a file instead of a directory.
+// internalGet returns the node at a clean path. If it fails, the error's Cause is the shortest prefix of
+// the path that is either missing or a file where a directory is needed.
 func (s *store) internalGet(nodePath string) (*node, error) {
 	n, rest := s.descend(nodePath)
 	switch {
@@ -34,7 +34,7 @@ func (s *store) internalGet(nodePath string) (*node, error) {
 	return nil, NewError(EcodeKeyNotFound, path.Join(n.Path, missing), s.CurrentIndex)
 }
 
-// findWritable is internalGet for a node that is to be changed or removed.
+// findWritable is like internalGet, but rejects the root and the namespaces, which cannot be modified.
 func (s *store) findWritable(nodePath string) (*node, error) {
 	if s.readonlySet[nodePath] {
 		return nil, NewError(EcodeRootROnly, "/", s.CurrentIndex)
@@ -42,9 +42,9 @@ func (s *store) findWritable(nodePath string) (*node, error) {
 	return s.internalGet(nodePath)
 }
 
-// makeDirs creates the missing directories between n and the last name of nodePath; below is the
-// part of nodePath below n. It returns the innermost one. Their paths are parts of the string
-// nodePath: copies would use gigabytes for one long path.
+// makeDirs creates the missing ancestors of nodePath, and returns its parent. The deepest existing
+// ancestor is n, and below is the rest of nodePath after it. The new directories' paths are substrings of
+// nodePath, because separate copies could take gigabytes for a single very deep path.
 func (s *store) makeDirs(n *node, nodePath, below string) *node {
 	for {
 		_, rest, more := strings.Cut(below, "/")
@@ -64,14 +64,14 @@ func clean(nodePath string) string {
 	return path.Clean(nodePath)
 }
 
-// isBelow reports whether a clean path is in the directory dir, at any depth.
+// isBelow reports whether the clean path nodePath is a descendant of dir.
 func isBelow(nodePath, dir string) bool {
 	return len(nodePath) > len(dir) && strings.HasPrefix(nodePath, dir) &&
 		(dir == "/" || nodePath[len(dir)] == '/')
 }
 
-// isHidden reports whether nodePath, which is dir or below it, is hidden in a listing of dir: one
-// of the names after dir begins with an underscore.
+// isHidden reports whether nodePath is omitted from a listing of dir, because one of its elements after
+// dir begins with an underscore. The path must be dir itself or a descendant of it.
 func isHidden(nodePath, dir string) bool {
 	return strings.Contains(path.Join("/", nodePath[len(dir):]), "/_")
 }

@@ -12,26 +12,27 @@ import (
 	"unicode/utf8"
 )
 
-// Limits of CheckSavable. Go's decoder reads JSON up to 10,000 levels, and a level of the tree is
-// two of them. And every node has its whole path, so the directories of one deep key of a megabyte
-// would need gigabytes.
 const (
+	// CheckSavable enforces maxDepth and maxPathBytes. Every node is saved with its full path, so the
+	// directories above a single very deep key of one megabyte would take gigabytes.
 	maxDepth     = 1000
 	maxPathBytes = 32 << 10
 
-	// The deepest file that Go's decoder can read.
+	// maxSavedDepth is the deepest tree that can be recovered. Go's JSON decoder allows 10,000 levels
+	// of nesting, and each level of the tree takes two.
 	maxSavedDepth = 4998
 )
 
-// ErrTooDeep is returned for a store that could be saved, but not recovered. This happens only
-// after entries that were proposed without CheckSavable.
+// ErrTooDeep is returned when saving a store that is too deep to be recovered. That can happen only if
+// entries were proposed without calling [CheckSavable].
 var ErrTooDeep = errors.New("v2store: the tree is too deep: it could not be read back from JSON")
 
-// CheckSavable refuses writes that the store would accept but a saved store would not return: a
-// path or a value that is not UTF-8 (JSON would replace the bytes, and the store would differ
-// from one that was not recovered), and a path so deep or long that the saved tree would be too
-// large. The store itself does not refuse them, because other members would not. So the server
-// MUST call CheckSavable BEFORE it proposes.
+// CheckSavable returns an error for a write that would not survive saving and recovering the store. The
+// path and value must be valid UTF-8, because JSON replaces invalid bytes, and a recovered member would
+// then differ from the others. The path must also not be too deep or too long.
+//
+// The store cannot reject such writes itself, because it has to apply every entry exactly as etcd 3.4
+// does. The server must therefore call CheckSavable before it proposes a write.
 func CheckSavable(nodePath, value string) error {
 	nodePath = clean(nodePath)
 	var cause string
@@ -65,7 +66,7 @@ func (s *store) SaveNoCopy() ([]byte, error) {
 	return b, nil
 }
 
-// Clone copies the tree, the history and the counts.
+// Clone returns a copy of the tree, the history and the statistics.
 func (s *store) Clone() Store {
 	s.worldLock.RLock()
 	defer s.worldLock.RUnlock()
@@ -84,19 +85,20 @@ func (s *store) Clone() Store {
 	return c
 }
 
-// Recovery replaces the store by a saved one. The namespaces are those given to New; a state
-// without one of them is refused. Watchers stay, and get the events between the old state and the
-// new one.
+// Recovery replaces the store's contents with a saved state, which must contain all the namespaces that
+// were passed to New. Existing watchers are kept, and are sent the events between the two states.
 func (s *store) Recovery(state []byte) error {
 	var saved store
 	if err := json.Unmarshal(state, &saved); err != nil {
 		return fmt.Errorf("v2store: decode a saved store of %d bytes: %w", len(state), err)
 	}
+
 	s.worldLock.Lock()
 	defer s.worldLock.Unlock()
 	if err := saved.check(s.readonlySet); err != nil {
 		return fmt.Errorf("v2store: saved store of %d bytes is not usable: %w", len(state), err)
 	}
+
 	saved.Root.setParents(nil)
 	s.WatcherHub.replace(saved.WatcherHub.EventHistory, s.CurrentIndex)
 	s.Root = saved.Root
@@ -106,8 +108,8 @@ func (s *store) Recovery(state []byte) error {
 	return nil
 }
 
-// check returns an error if something is missing that a later operation needs, so that a damaged
-// file never makes the store panic.
+// check validates a store that was decoded from JSON, so that a damaged snapshot causes an error now
+// rather than a panic later.
 func (s *store) check(readonly map[string]bool) error {
 	if s.Root == nil || s.WatcherHub == nil || s.WatcherHub.EventHistory == nil || s.Stats == nil {
 		return errors.New("Root, WatcherHub, EventHistory or Stats is missing")
@@ -130,9 +132,8 @@ func (s *store) check(readonly map[string]bool) error {
 	return nil
 }
 
-// Hash is a CRC-32C over everything that is equal on members that have applied the same entries:
-// the tree, the store's index, and the oldest index of the history. The counts and the watchers
-// differ.
+// Hash returns a CRC-32C of the tree, the store's index and the oldest index in the history. It leaves out
+// the statistics and the watchers, which differ from member to member.
 func (s *store) Hash() uint32 {
 	s.worldLock.RLock()
 	defer s.worldLock.RUnlock()
@@ -142,7 +143,7 @@ func (s *store) Hash() uint32 {
 	return crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli))
 }
 
-// appendTo appends the fields of n and its children, each string after its length.
+// appendTo appends an unambiguous encoding of n and its descendants to b, for hashing.
 func (n *node) appendTo(b []byte) []byte {
 	for _, text := range []string{n.Path, n.Value} {
 		b = binary.BigEndian.AppendUint64(b, uint64(len(text)))

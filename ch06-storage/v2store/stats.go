@@ -9,15 +9,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// Stats counts the operations by kind and result. It is saved with the store, so the counts
-// continue after a restart. Writes are in the replicated log, so their counts are equal on all
-// members; the counts of Get are not, and include reads of the server itself.
+// Stats counts operations by kind and outcome. It is saved with the store, so the counts survive a restart.
+// Writes go through the log, so their counts are the same on all members. The counts for Get are local to
+// a member, and include the server's own reads. They are updated atomically, since Gets run concurrently.
 //
-// A refused operation is counted as failed, and each operation once. etcd 3.4 counts a refused
-// update of a directory, and a refused update or delete of the root, as successful, and counts a
-// create below a file also as a failed set.
-//
-// Gets run at the same time under the read lock, so every count is changed atomically.
+// Each operation is counted once, and a rejected one always counts as a failure. This differs from etcd
+// 3.4, which counts some rejected updates and deletes as successes, and counts a create below a file as a
+// failed set as well.
 type Stats struct {
 	GetSuccess              uint64 `json:"getsSuccess"`
 	GetFail                 uint64 `json:"getsFail"`
@@ -37,7 +35,7 @@ type Stats struct {
 	Watchers                uint64 `json:"watchers"`
 }
 
-// count increases the count of the result.
+// count increments success if err is nil, and fail otherwise.
 func count(success, fail *uint64, err error) {
 	if err != nil {
 		atomic.AddUint64(fail, 1)
@@ -46,8 +44,8 @@ func count(success, fail *uint64, err error) {
 	atomic.AddUint64(success, 1)
 }
 
-// clone copies the counts. The caller holds worldLock at least for reading, so only the two
-// counts of Get can change in the meantime.
+// clone returns a copy of the counts. The caller must hold worldLock at least for reading, so that only
+// the two counts for Get can change concurrently.
 func (s *Stats) clone() *Stats {
 	return &Stats{
 		GetSuccess:              atomic.LoadUint64(&s.GetSuccess),
@@ -103,7 +101,7 @@ func counter(name, help string) *prometheus.CounterVec {
 	}, []string{"action"})
 }
 
-// reportRead counts a Get.
+// reportRead updates the metrics for a Get.
 func reportRead(recursive bool, err error) {
 	action := Get
 	if recursive {
@@ -114,7 +112,7 @@ func reportRead(recursive bool, err error) {
 
 func reportWrite(action string, err error) { report(writesTotal, writesFailedTotal, action, err) }
 
-// report counts every operation in total, and a refused one in failed as well.
+// report increments total for every operation, and also failed if err is not nil.
 func report(total, failed *prometheus.CounterVec, action string, err error) {
 	total.WithLabelValues(action).Inc()
 	if err != nil {

@@ -6,80 +6,97 @@ import (
 	"time"
 )
 
-// CurrentVersion is the version of the saved layout; there has been no other since
-// etcd 0.5.
+// CurrentVersion is the version of the saved JSON format. It has not changed since etcd 0.5.
 const CurrentVersion = 2
 
-// Store is the v2 tree. All methods may be called from any goroutine. Refusals are of type
-// *Error. A returned Event is shared with the history and with watchers; change only a Clone of
-// it.
+// A Store is a v2 tree. Its methods are safe for concurrent use. When it rejects an operation, the
+// error has type [*Error]. The events that it returns are shared with the history and with watchers, so
+// a caller that wants to modify one must Clone it first.
 type Store interface {
-	// Version returns the version of the saved layout.
+	// Version returns the version of the saved JSON format.
 	Version() int
+
 	// Index returns the index of the last write.
 	Index() uint64
 
-	// Get returns a node; for a directory with its children, and with recursive with everything
-	// below it.
+	// Get returns the node at nodePath. A directory includes its children or, if recursive is set,
+	// all of its descendants.
 	Get(nodePath string, recursive bool) (*Event, error)
-	// Set puts a file or, with dir, an empty directory at nodePath, and replaces an older file.
-	// The new node has a new CreatedIndex even if it replaces one.
+
+	// Set creates a file at nodePath, or an empty directory if dir is set. It replaces any file that
+	// is already there, and the new node gets a new CreatedIndex.
 	Set(nodePath string, dir bool, value string, opts TTLOptionSet) (*Event, error)
-	// Update changes the value and expiry of a file, or the expiry of a directory.
+
+	// Update changes the value and expiry time of a file, or the expiry time of a directory.
 	Update(nodePath, newValue string, opts TTLOptionSet) (*Event, error)
-	// Create is Set for a path that does not exist. With unique, nodePath is a directory and the
-	// name of the new node in it is the index of this write, 20 digits.
+
+	// Create is like Set, but fails if the node already exists. If unique is set, the node is created
+	// inside the directory nodePath, and is named after the index of this write, padded to 20 digits.
 	Create(nodePath string, dir bool, value string, unique bool, opts TTLOptionSet) (*Event, error)
-	// CompareAndSwap is Update of a file that has the value prevValue and was last
-	// modified at prevIndex. An empty prevValue and a prevIndex of 0 are not compared.
+
+	// CompareAndSwap updates a file only if its value is prevValue and it was last modified at
+	// prevIndex. An empty prevValue or a zero prevIndex matches anything.
 	CompareAndSwap(nodePath, prevValue string, prevIndex uint64, value string, opts TTLOptionSet) (*Event, error)
-	// Delete removes a file, with dir an empty directory, with recursive a subtree.
+
+	// Delete removes a file. If dir is set it can also remove an empty directory, and if recursive is
+	// set it can remove a directory with all of its contents.
 	Delete(nodePath string, dir, recursive bool) (*Event, error)
-	// CompareAndDelete removes a file that meets the conditions of CompareAndSwap.
+
+	// CompareAndDelete removes a file under the same conditions as CompareAndSwap.
 	CompareAndDelete(nodePath, prevValue string, prevIndex uint64) (*Event, error)
-	// Watch waits for events at nodePath, with recursive also for those below it: the first one
-	// from sinceIndex on, with stream all of them. A sinceIndex of 0 means from now on. If the
-	// history no longer has sinceIndex, Watch returns EcodeEventIndexCleared.
+
+	// Watch returns a watcher for the events at nodePath, and also below it if recursive is set. The
+	// watcher gets the first such event at or after sinceIndex, or all of them if stream is set. A
+	// sinceIndex of 0 means the next write. If the history no longer goes back to sinceIndex, Watch
+	// fails with EcodeEventIndexCleared.
 	Watch(nodePath string, recursive, stream bool, sinceIndex uint64) (Watcher, error)
 
 	// Save returns the whole store as JSON.
 	Save() ([]byte, error)
-	// Recovery replaces the whole store by a saved one, or changes nothing.
+
+	// Recovery replaces the store's contents with a saved state. If it fails, the store is unchanged.
 	Recovery(state []byte) error
-	// Clone copies the store, without its watchers, so that SaveNoCopy of the copy does not block
-	// writers.
+
+	// Clone returns a copy of the store without its watchers. The copy can be saved without blocking
+	// writes to the original.
 	Clone() Store
-	// SaveNoCopy is Save without a copy first. Only for a clone that is not changed.
+
+	// SaveNoCopy is like Save, but does not lock or copy the store. It is safe only on a clone that
+	// nobody modifies.
 	SaveNoCopy() ([]byte, error)
-	// Hash is equal on members that have applied the same entries.
+
+	// Hash returns a checksum that is the same on all members that have applied the same entries.
 	Hash() uint32
-	// JsonStats returns the operation counts, and how many watchers wait, as JSON.
+
+	// JsonStats returns the operation counts and the number of watchers, as JSON.
 	JsonStats() []byte
 
-	// DeleteExpiredKeys removes every node whose expiry is at or before cutoff, the earliest
-	// first. Each increases the index by one; the nodes in a directory are removed with it.
+	// DeleteExpiredKeys removes every node that expires at or before cutoff, earliest first. Each
+	// removal advances the index by one. A directory is removed together with its contents.
 	DeleteExpiredKeys(cutoff time.Time)
-	// HasTTLKeys reports whether any node has an expiry. If none has, the leader does not have to
-	// propose the time.
+
+	// HasTTLKeys reports whether any node has an expiry time. If none does, the leader need not
+	// propose SYNC entries.
 	HasTTLKeys() bool
 }
 
-// TTLOptionSet says how long a written node lives.
+// TTLOptionSet controls the expiry of a node that is being written.
 type TTLOptionSet struct {
-	// ExpireTime is when the node expires; a time before the year 2000 means never.
+	// ExpireTime is when the node expires. Any time before the year 2000 means never.
 	ExpireTime time.Time
-	// Refresh keeps the value and only changes the expiry. Watchers do not get an event.
+
+	// Refresh changes only the expiry time. The value is kept, and watchers are not notified.
 	Refresh bool
 }
 
-// store implements Store (book §6.1.4). The exported fields, in this order, are the saved JSON.
+// store implements Store (book §6.1.4). Its exported fields, in this order, make up the saved JSON.
 //
-// Invariants, whenever worldLock is free
-//  1. CurrentIndex increases by exactly one with each successful write and each expired node, and
-//     never otherwise.
-//  2. The newest event of the history happened at CurrentIndex, or there is none.
+// Invariants, which hold whenever no write is in progress:
+//  1. CurrentIndex advances by exactly one for each successful write and each expired node, and at no
+//     other time.
+//  2. The newest event in the history, if there is one, happened at CurrentIndex.
 //  3. The namespaces exist and are directories.
-//  4. The heap has exactly those nodes of the tree that are not permanent.
+//  4. ttlKeyHeap contains exactly those nodes in the tree that have an expiry time.
 type store struct {
 	Root           *node
 	WatcherHub     *watcherHub
@@ -88,16 +105,15 @@ type store struct {
 	CurrentVersion int
 
 	ttlKeyHeap  ttlKeyHeap
-	worldLock   sync.RWMutex // one writer, or any number of readers
+	worldLock   sync.RWMutex // guards the whole store
 	clock       func() time.Time
-	readonlySet map[string]bool
+	readonlySet map[string]bool // paths of the root and the namespaces
 }
 
-// New returns an empty store with the given namespaces ("/0", "/1"), which exist from index 0 on.
+// New returns an empty store that has the given namespaces, such as "/0" and "/1".
 func New(namespaces ...string) Store { return newStore(time.Now, namespaces...) }
 
-// NewWithClock is New with a clock other than time.Now. It is used only for the remaining seconds
-// in responses.
+// NewWithClock is like [New], but uses clock instead of time.Now to compute the TTLs in responses.
 func NewWithClock(clock func() time.Time, namespaces ...string) Store {
 	return newStore(clock, namespaces...)
 }
@@ -133,6 +149,7 @@ func (s *store) Get(nodePath string, recursive bool) (e *Event, err error) {
 		count(&s.Stats.GetSuccess, &s.Stats.GetFail, err)
 		reportRead(recursive, err)
 	}()
+
 	n, err := s.internalGet(clean(nodePath))
 	if err != nil {
 		return nil, err
@@ -174,8 +191,8 @@ func (s *store) JsonStats() []byte {
 	return stats.json()
 }
 
-// commit increases the index and publishes the event (invariants 1 and 2). removed is the node
-// that was removed from the tree, if any.
+// commit completes a write by advancing the index and publishing e (invariants 1 and 2). If the write
+// removed a node from the tree, the caller passes that node as removed.
 func (s *store) commit(e *Event, removed *node) *Event {
 	s.CurrentIndex++
 	if e.Index() != s.CurrentIndex {

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// minExpireTime is the earliest expiry time; an earlier time, such as the zero of a request
-// without one, means permanent.
+// minExpireTime is the earliest meaningful expiry time. Anything earlier, such as the zero value in a
+// request that has no TTL, means that the node is permanent.
 var minExpireTime = time.Date(2000, time.January, 1, 0, 0, 0, 0, time.UTC)
 
 func expireTime(opts TTLOptionSet) time.Time {
@@ -16,22 +16,21 @@ func expireTime(opts TTLOptionSet) time.Time {
 	return opts.ExpireTime
 }
 
-// ttlKeyHeap orders the nodes with an expiry, the earliest on top (book §6.1.4), so that a SYNC
-// finds the expired nodes without looking at the rest of the tree.
+// A ttlKeyHeap is a min-heap of the nodes that have an expiry time (book §6.1.4). It lets DeleteExpiredKeys
+// find the expired nodes without searching the tree.
 //
-// Nodes that expire at the same moment are ordered by path. So a store that was recovered from a
-// snapshot removes them in the same order, with the same indexes, as one that was not. A
-// directory comes before its children.
+// Nodes that expire at the same moment are ordered by path, which puts a directory before its children.
+// Without that tiebreaker, a member that had recovered from a snapshot could remove them in a different
+// order than the others, and assign them different indexes.
 //
-// Invariants
+// Invariants:
 //  1. array[i].heapIndex == i.
-//  2. array[i] does not expire before array[(i-1)/2] (the rule of a heap).
+//  2. array[i] does not expire before its parent in the heap, array[(i-1)/2].
 type ttlKeyHeap struct {
 	array []*node
 }
 
-// set changes the expiry of a node, and adds it to the heap, moves it or removes it. Permanent
-// means no expiry.
+// set changes n's expiry time, which may be Permanent, and updates the heap to match.
 func (h *ttlKeyHeap) set(n *node, expiry time.Time) {
 	wasIn := !n.isPermanent()
 	n.ExpireTime = expiry
@@ -45,7 +44,7 @@ func (h *ttlKeyHeap) set(n *node, expiry time.Time) {
 	}
 }
 
-// fill adds all nodes of a tree that have an expiry.
+// fill rebuilds the heap from the tree at root.
 func (h *ttlKeyHeap) fill(root *node) {
 	h.array = nil
 	root.walk(func(n *node) {
@@ -56,7 +55,7 @@ func (h *ttlKeyHeap) fill(root *node) {
 	heap.Init(h)
 }
 
-// top returns the node that expires first; nil if there is none.
+// top returns the node that expires first, or nil if the heap is empty.
 func (h *ttlKeyHeap) top() *node {
 	if len(h.array) == 0 {
 		return nil
@@ -64,7 +63,7 @@ func (h *ttlKeyHeap) top() *node {
 	return h.array[0]
 }
 
-// What follows is heap.Interface.
+// The following methods implement heap.Interface.
 
 func (h *ttlKeyHeap) Len() int { return len(h.array) }
 
@@ -90,7 +89,7 @@ func (h *ttlKeyHeap) Push(x any) {
 func (h *ttlKeyHeap) Pop() any {
 	last := len(h.array) - 1
 	n := h.array[last]
-	h.array[last] = nil // release it
+	h.array[last] = nil // let the node be garbage collected
 	h.array = h.array[:last]
 	return n
 }

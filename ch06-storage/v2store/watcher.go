@@ -2,37 +2,39 @@ package v2store
 
 import "container/list"
 
-// watchBuffer is the number of events that can wait for the receiver of a watcher.
+// watchBuffer is the number of new events that can be waiting for a watcher's receiver.
 const watchBuffer = 100
 
-// Watcher receives the events at a path (book §6.1.3).
+// A Watcher receives the events for a path (book §6.1.3).
 type Watcher interface {
-	// EventChan returns the events in their order. It is closed when no more will come: after the
-	// first event if the watcher is not a stream, after Remove, and after the last event that
-	// fitted if the receiver is so slow that 100 events wait for it. So a stream never has a gap:
-	// it ends, and the client watches again from the index after the last event.
+	// EventChan returns a channel that delivers the events in order. The channel is closed after
+	// Remove, after the first event if the watcher is not a stream, and when the receiver is so slow
+	// that the channel overflows. A stream therefore ends rather than skipping events, and the client
+	// can watch again from the index after the last event that it got.
 	EventChan() <-chan *Event
-	// StartIndex is the index of the store when the watch began.
+
+	// StartIndex returns the store's index at the time that the watch began.
 	StartIndex() uint64
-	// Remove ends the watcher. Removing it again does nothing.
+
+	// Remove cancels the watcher. Calling it again has no effect.
 	Remove()
 }
 
-// watcher implements Watcher. The hub's mutex guards it.
+// watcher implements Watcher. It is guarded by the hub's mutex.
 //
-// Invariants
-//  1. It is in the hub if and only if its channel is open.
-//  2. Only the hub sends, and it never waits for a receiver: a write must not depend on the
-//     slowest client.
+// Invariants:
+//  1. A watcher is in the hub if and only if its channel is open.
+//  2. Only the hub sends on the channel, and it never blocks, because a write must not have to wait for
+//     the slowest client.
 type watcher struct {
 	eventChan  chan *Event
 	path       string
 	recursive  bool
 	stream     bool
-	sinceIndex uint64 // the first index of interest
+	sinceIndex uint64 // events before this index are not sent
 	startIndex uint64
 	hub        *watcherHub
-	element    *list.Element // among the watchers of the same path; nil: not in the hub
+	element    *list.Element // its entry in the hub's list for path, or nil if it is not in the hub
 }
 
 func (w *watcher) EventChan() <-chan *Event { return w.eventChan }
@@ -45,8 +47,8 @@ func (w *watcher) Remove() {
 	w.hub.remove(w)
 }
 
-// send sends an event, and ends the watcher if that was its only one, or if its channel is full
-// (invariant 2).
+// send delivers e without blocking (invariant 2). It removes the watcher if the channel is full, or if the
+// watcher wanted only one event.
 func (w *watcher) send(e *Event) {
 	select {
 	case w.eventChan <- e:

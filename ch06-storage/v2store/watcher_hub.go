@@ -5,22 +5,21 @@ import (
 	"sync"
 )
 
-// watcherHub publishes events (book §6.1.3): every event is added to the history and sent to the
-// watchers.
+// A watcherHub publishes events by adding them to the history and sending them to watchers (book §6.1.3).
 //
-// Watchers are grouped by their path. An event is sent to those of its own path and of each
-// directory above: for /a/b/c these are /, /a, /a/b and /a/b/c. So the cost of an event depends
-// on its depth, not on the number of other watchers. Only if a directory is removed, watchers
-// below it get the event too: each removed path is looked up.
+// Watchers are grouped by path. An event goes to the watchers of its own path and of each directory above
+// it, so an event for /a/b/c looks up /, /a, /a/b and /a/b/c. Its cost therefore depends on its depth, and
+// not on the number of unrelated watchers. When a directory is removed, the hub also looks up the path of
+// every node that was in it.
 //
-// The history is guarded by the store's worldLock. The mutex guards the watchers, which clients
-// remove at any time. It is taken while worldLock is held, never the other way round.
+// The history is guarded by the store's worldLock. The watchers have their own mutex, because clients can
+// remove them at any time. If both locks are needed, worldLock is acquired first.
 type watcherHub struct {
 	EventHistory *EventHistory
 
 	mutex    sync.Mutex
-	watchers map[string]*list.List // of *watcher, in the order in which they were added
-	count    int
+	watchers map[string]*list.List // the *watcher values for each path, oldest first
+	count    int                   // total number of watchers
 }
 
 func newWatchHub(capacity int) *watcherHub { return hubOf(newEventHistory(capacity)) }
@@ -29,18 +28,24 @@ func hubOf(history *EventHistory) *watcherHub {
 	return &watcherHub{EventHistory: history, watchers: make(map[string]*list.List)}
 }
 
-// watch adds a watcher for events from index on; storeIndex is the store's current index. Past
-// events come from the history: the first one that matters, or for a stream all of them. They
-// have the current index of the store.
+// watch returns a watcher for the events at or after index. If the history has matching events, the
+// watcher gets the first one immediately, or all of them if it is a stream. Their EtcdIndex is set to
+// storeIndex, the store's current index.
 func (h *watcherHub) watch(nodePath string, recursive, stream bool, index, storeIndex uint64) (*watcher, error) {
 	past, err := h.EventHistory.scan(nodePath, recursive, index, stream)
 	if err != nil {
 		err.Index = storeIndex
 		return nil, err
 	}
+
 	w := &watcher{
-		eventChan: make(chan *Event, watchBuffer+len(past)), path: nodePath, recursive: recursive, stream: stream,
-		sinceIndex: index, startIndex: storeIndex, hub: h,
+		eventChan:  make(chan *Event, watchBuffer+len(past)),
+		path:       nodePath,
+		recursive:  recursive,
+		stream:     stream,
+		sinceIndex: index,
+		startIndex: storeIndex,
+		hub:        h,
 	}
 	for _, e := range past {
 		shown := *e
@@ -51,23 +56,26 @@ func (h *watcherHub) watch(nodePath string, recursive, stream bool, index, store
 		close(w.eventChan)
 		return w, nil
 	}
+
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
 	h.add(w)
 	return w, nil
 }
 
-// notify publishes a new event. removed is the node that was removed from the tree, if any.
+// notify publishes a new event. If the event removed a node from the tree, removed is that node.
 func (h *watcherHub) notify(e *Event, removed *node) {
 	h.EventHistory.addEvent(e)
 	if e.Refresh {
 		return
 	}
+
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
 	if h.count == 0 {
 		return
 	}
+
 	key := e.Node.Key
 	h.notifyPath("/", e)
 	for i := 1; i < len(key); i++ {
@@ -76,6 +84,7 @@ func (h *watcherHub) notify(e *Event, removed *node) {
 		}
 	}
 	h.notifyPath(key, e)
+
 	if removed != nil {
 		for _, child := range removed.Children {
 			child.walk(func(n *node) { h.notifyRemoved(n.Path, e) })
@@ -83,13 +92,14 @@ func (h *watcherHub) notify(e *Event, removed *node) {
 	}
 }
 
-// notifyPath sends an event to the watchers of nodePath, which is the event's path or a directory
-// above it.
+// notifyPath sends e to the interested watchers of nodePath, which is either the event's own path or a
+// directory above it.
 func (h *watcherHub) notifyPath(nodePath string, e *Event) {
 	watchers := h.watchers[nodePath]
 	if watchers == nil {
 		return
 	}
+
 	isOwnPath := nodePath == e.Node.Key
 	visible := !isHidden(e.Node.Key, nodePath)
 	each(watchers, func(w *watcher) {
@@ -99,7 +109,7 @@ func (h *watcherHub) notifyPath(nodePath string, e *Event) {
 	})
 }
 
-// notifyRemoved sends the removal of a directory to the watchers of a path in it.
+// notifyRemoved sends e, the removal of a directory, to the watchers of a path inside that directory.
 func (h *watcherHub) notifyRemoved(nodePath string, e *Event) {
 	if watchers := h.watchers[nodePath]; watchers != nil {
 		each(watchers, func(w *watcher) {
@@ -110,7 +120,7 @@ func (h *watcherHub) notifyRemoved(nodePath string, e *Event) {
 	}
 }
 
-// each visits the watchers of a path; the visit may remove them.
+// each calls visit for every watcher in the list. It is safe for visit to remove that watcher.
 func each(watchers *list.List, visit func(*watcher)) {
 	for el := watchers.Front(); el != nil; {
 		next := el.Next()
@@ -130,11 +140,12 @@ func (h *watcherHub) add(w *watcher) {
 	watching.Inc()
 }
 
-// remove ends a watcher; a second call does nothing.
+// remove takes w out of the hub and closes its channel, unless that has already been done.
 func (h *watcherHub) remove(w *watcher) {
 	if w.element == nil {
 		return
 	}
+
 	watchers := h.watchers[w.path]
 	watchers.Remove(w.element)
 	if watchers.Len() == 0 {
@@ -153,13 +164,14 @@ func (h *watcherHub) watcherCount() int {
 	return h.count
 }
 
-// replace replaces a history that ended at index, after the store was recovered from a newer
-// snapshot. Watchers get the events that were skipped. A watcher whose events may be missing
-// ends, so that it does not wait for events that have already happened.
+// replace switches to the history from a snapshot, when the store jumps forward from index. Watchers are
+// sent the events that they have skipped. If the new history does not go back far enough for a watcher,
+// the watcher is removed, so that it does not keep waiting for an event that has already happened.
 func (h *watcherHub) replace(history *EventHistory, index uint64) {
 	h.EventHistory = history
 	h.mutex.Lock()
 	defer h.mutex.Unlock()
+
 	for _, watchers := range h.watchers {
 		each(watchers, func(w *watcher) {
 			skipped, err := history.scan(w.path, w.recursive, max(w.sinceIndex, index+1), true)
@@ -176,5 +188,5 @@ func (h *watcherHub) replace(history *EventHistory, index uint64) {
 	}
 }
 
-// clone copies the history, without watchers.
+// clone returns a hub with a copy of the history and no watchers.
 func (h *watcherHub) clone() *watcherHub { return hubOf(h.EventHistory.clone()) }

@@ -12,6 +12,7 @@ func (s *store) Set(nodePath string, dir bool, value string, opts TTLOptionSet) 
 		count(&s.Stats.SetSuccess, &s.Stats.SetFail, err)
 		reportWrite(Set, err)
 	}()
+
 	nodePath = clean(nodePath)
 	old, err := s.internalGet(nodePath)
 	if err != nil && (opts.Refresh || !IsKeyNotFound(err)) {
@@ -30,10 +31,11 @@ func (s *store) Create(nodePath string, dir bool, value string, unique bool, opt
 		count(&s.Stats.CreateSuccess, &s.Stats.CreateFail, err)
 		reportWrite(Create, err)
 	}()
+
 	if unique {
 		nodePath += fmt.Sprintf("/%020d", s.CurrentIndex+1)
 	}
-	opts.Refresh = false // the node is new
+	opts.Refresh = false // a new node has nothing to refresh
 	return s.internalCreate(Create, clean(nodePath), dir, value, opts)
 }
 
@@ -44,6 +46,7 @@ func (s *store) Update(nodePath, newValue string, opts TTLOptionSet) (e *Event, 
 		count(&s.Stats.UpdateSuccess, &s.Stats.UpdateFail, err)
 		reportWrite(Update, err)
 	}()
+
 	n, err := s.findWritable(clean(nodePath))
 	if err != nil {
 		return nil, err
@@ -63,6 +66,7 @@ func (s *store) CompareAndSwap(
 		count(&s.Stats.CompareAndSwapSuccess, &s.Stats.CompareAndSwapFail, err)
 		reportWrite(CompareAndSwap, err)
 	}()
+
 	n, err := s.findWritable(clean(nodePath))
 	if err != nil {
 		return nil, err
@@ -73,8 +77,8 @@ func (s *store) CompareAndSwap(
 	return s.change(CompareAndSwap, n, value, opts), nil
 }
 
-// compare refuses a node that is not a file with this value and index. An empty value and the
-// index 0 are not compared.
+// compare returns an error unless n is a file with the given value and modified index. An empty
+// prevValue or a zero prevIndex matches anything.
 func (s *store) compare(n *node, prevValue string, prevIndex uint64) error {
 	if n.isDir() {
 		return NewError(EcodeNotFile, n.Path, s.CurrentIndex)
@@ -85,14 +89,17 @@ func (s *store) compare(n *node, prevValue string, prevIndex uint64) error {
 	return nil
 }
 
-// internalCreate is the common part of Set, which replaces files, and Create, which does not.
-// It checks the whole path BEFORE it creates the first missing directory.
+// internalCreate implements both Set, which may replace a file, and Create, which may not. It checks the
+// whole path before it creates any missing directories, so that a failure leaves the tree unchanged.
 func (s *store) internalCreate(action, nodePath string, dir bool, value string, opts TTLOptionSet) (*Event, error) {
 	if s.readonlySet[nodePath] {
 		return nil, NewError(EcodeRootROnly, "/", s.CurrentIndex)
 	}
+
 	index := s.CurrentIndex + 1
 	e := newEvent(action, nodePath, index, index)
+
+	// If rest is empty, the node already exists, and descend has returned it rather than its parent.
 	parent, rest := s.descend(nodePath)
 	switch old := parent; {
 	case rest != "" && !parent.isDir():
@@ -105,9 +112,10 @@ func (s *store) internalCreate(action, nodePath string, dir bool, value string, 
 		return nil, NewError(EcodeNotFile, nodePath, s.CurrentIndex)
 	default:
 		e.PrevNode = old.repr(itself, s.clock())
-		s.ttlKeyHeap.set(old, Permanent) // invariant 4: it is removed from the tree
+		s.ttlKeyHeap.set(old, Permanent) // the old node is leaving the tree (invariant 4)
 		parent = old.Parent
 	}
+
 	var n *node
 	if dir {
 		n = newDir(nodePath, index, parent, Permanent)
@@ -117,27 +125,29 @@ func (s *store) internalCreate(action, nodePath string, dir bool, value string, 
 		e.Node.Value = &value
 	}
 	parent.add(n)
+
 	s.ttlKeyHeap.set(n, expireTime(opts))
 	e.Node.Expiration, e.Node.TTL = n.expirationAndTTL(s.clock())
 	e.Refresh = opts.Refresh
 	return s.commit(e, nil), nil
 }
 
-// change is the common part of Update and CompareAndSwap. The node stays the same one and keeps
-// its CreatedIndex.
+// change implements both Update and CompareAndSwap. It modifies n in place, so n keeps its CreatedIndex.
 func (s *store) change(action string, n *node, value string, opts TTLOptionSet) *Event {
 	if opts.Refresh {
 		value = n.Value
 	}
+
 	e := newEvent(action, n.Path, s.CurrentIndex+1, n.CreatedIndex)
 	e.PrevNode = n.repr(itself, s.clock())
 	if n.isDir() {
-		// A directory keeps its ModifiedIndex: only its expiry changes.
+		// A directory keeps its ModifiedIndex, because only its expiry time changes.
 		e.Node.Dir = true
 	} else {
 		n.Value, n.ModifiedIndex = value, s.CurrentIndex+1
 		e.Node.Value = &value
 	}
+
 	s.ttlKeyHeap.set(n, expireTime(opts))
 	e.Node.Expiration, e.Node.TTL = n.expirationAndTTL(s.clock())
 	e.Refresh = opts.Refresh
@@ -151,6 +161,7 @@ func (s *store) Delete(nodePath string, dir, recursive bool) (e *Event, err erro
 		count(&s.Stats.DeleteSuccess, &s.Stats.DeleteFail, err)
 		reportWrite(Delete, err)
 	}()
+
 	n, err := s.findWritable(clean(nodePath))
 	if err != nil {
 		return nil, err
@@ -164,8 +175,8 @@ func (s *store) Delete(nodePath string, dir, recursive bool) (e *Event, err erro
 	return s.remove(Delete, n), nil
 }
 
-// CompareAndDelete does not check for the namespaces: they are directories, which compare
-// refuses.
+// CompareAndDelete implements Store. It needs no special check for the namespaces, because compare
+// rejects all directories.
 func (s *store) CompareAndDelete(nodePath, prevValue string, prevIndex uint64) (e *Event, err error) {
 	s.worldLock.Lock()
 	defer s.worldLock.Unlock()
@@ -173,6 +184,7 @@ func (s *store) CompareAndDelete(nodePath, prevValue string, prevIndex uint64) (
 		count(&s.Stats.CompareAndDeleteSuccess, &s.Stats.CompareAndDeleteFail, err)
 		reportWrite(CompareAndDelete, err)
 	}()
+
 	n, err := s.internalGet(clean(nodePath))
 	if err != nil {
 		return nil, err
@@ -183,8 +195,8 @@ func (s *store) CompareAndDelete(nodePath, prevValue string, prevIndex uint64) (
 	return s.remove(CompareAndDelete, n), nil
 }
 
-// DeleteExpiredKeys applies the log entry SYNC. The time is from the entry, and so from the
-// leader's clock; it is the same on all members.
+// DeleteExpiredKeys applies a SYNC entry. The cutoff comes from the entry, and hence from the leader's
+// clock, so it is the same on all members.
 func (s *store) DeleteExpiredKeys(cutoff time.Time) {
 	s.worldLock.Lock()
 	defer s.worldLock.Unlock()
@@ -195,12 +207,13 @@ func (s *store) DeleteExpiredKeys(cutoff time.Time) {
 	}
 }
 
-// remove removes a node with everything below it. Its event has the node without a value, at the
-// index of the removal.
+// remove removes n and all of its descendants. In the resulting event, the node has no value, and its
+// ModifiedIndex is the index of the removal.
 func (s *store) remove(action string, n *node) *Event {
 	e := newEvent(action, n.Path, s.CurrentIndex+1, n.CreatedIndex)
 	e.Node.Dir = n.isDir()
 	e.PrevNode = n.repr(itself, s.clock())
+
 	n.detach()
 	if s.ttlKeyHeap.Len() > 0 {
 		n.walk(func(m *node) { s.ttlKeyHeap.set(m, Permanent) }) // invariant 4

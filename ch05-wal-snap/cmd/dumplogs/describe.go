@@ -16,7 +16,7 @@ import (
 // hidden is printed in place of a secret.
 const hidden = "(not shown)"
 
-// describe returns the content of a record as one line.
+// describe returns a one-line description of a record's contents.
 func describe(rec walpb.Record) (string, error) {
 	switch rec.Type {
 	case wal.MetadataType:
@@ -39,8 +39,8 @@ func describe(rec walpb.Record) (string, error) {
 	return fmt.Sprintf("%08x", rec.Crc), nil // A record of CrcType has no data.
 }
 
-// describeEntry returns the request or membership change in an entry. If it finds neither, as in the
-// log of a program other than etcd, it returns only the size of the data.
+// describeEntry describes the request or membership change in an entry. If it finds neither, as in
+// the log of a program other than etcd, it gives only the size of the data.
 func describeEntry(e raftpb.Entry) string {
 	unknown := fmt.Sprintf("%v with %d bytes of data", e.Type, len(e.Data))
 	if e.Type == raftpb.EntryConfChange {
@@ -92,7 +92,7 @@ func hideSecrets(m protoreflect.Message) {
 func describeV2(r pb.Request) string {
 	text := fmt.Sprintf("v2 %s %q", r.Method, r.Path)
 	if strings.HasPrefix(r.Path, "/2/users/") {
-		return text + " " + hidden // The value of a user contains the hash of the password.
+		return text + " " + hidden // A user's value contains their password hash.
 	}
 	if r.Val != "" {
 		text += fmt.Sprintf(" value=%#q", r.Val)

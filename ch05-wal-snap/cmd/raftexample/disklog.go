@@ -11,21 +11,21 @@ import (
 	"insideetcd/ch05-wal-snap/wal"
 )
 
-// diskLog is a raftexample.Log on disk: package durable, with error messages for this command.
+// diskLog adapts a durable.Log to raftexample.Log, and rewords its errors for this command's users.
 type diskLog struct {
 	*durable.Log
 	dir   string
-	owner string
+	owner string // stored as the log's metadata, to detect a directory that belongs to another member
 }
 
 const keepFiles = 5 // number of segments and of snapshots to keep, even if they are not needed
 
 var _ raftexample.Log = (*diskLog)(nil)
 
-// errForeign: the directory belongs to another member.
+// errForeign means that the directory belongs to another member.
 var errForeign = errors.New("the log of another member")
 
-// openLog creates the directory of a member. Load opens the log in it.
+// openLog prepares a member's directory. The log itself is not opened until Load is called.
 func openLog(lg *slog.Logger, dir string, id uint64) (*diskLog, error) {
 	l, err := durable.New(durable.Config{Logger: lg, Dir: dir, KeepSegments: keepFiles, KeepSnapshots: keepFiles})
 	if err != nil {
@@ -34,7 +34,7 @@ func openLog(lg *slog.Logger, dir string, id uint64) (*diskLog, error) {
 	return &diskLog{Log: l, dir: dir, owner: fmt.Sprintf("raftexample member %d", id)}, nil
 }
 
-// Load reads what the member has saved, or creates a log.
+// Load returns what the member has saved. If there is no log yet, it creates an empty one.
 func (l *diskLog) Load() (raftexample.Saved, error) {
 	found, err := l.load()
 	switch {
@@ -50,11 +50,12 @@ func (l *diskLog) load() (found durable.Found, err error) {
 	if !l.Exist() {
 		return found, l.Create([]byte(l.owner))
 	}
+
 	snapshot, err := l.LoadSnapshot()
 	if err != nil {
 		return found, err
 	}
-	found, err = l.Log.Load(snapshot, 0) // all state is in the snapshot
+	found, err = l.Log.Load(snapshot, 0) // this store has no database, and so no consistent index
 	if err == nil && string(found.Metadata) != l.owner {
 		return durable.Found{}, fmt.Errorf("name the right directory with -dir, or the right member with -id: "+
 			"%w: %s belongs to %q, but this is %q",

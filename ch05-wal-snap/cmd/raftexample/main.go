@@ -1,25 +1,25 @@
-// Command raftexample is the replicated store of book §3.3 with the log and the snapshots of
-// this chapter: it can be killed at any moment and keeps everything that it has acknowledged.
+// Command raftexample runs the replicated store of book §3.3 on top of this chapter's log and
+// snapshots. It can be killed at any moment without losing a write that it has acknowledged.
 //
 //	go run ./ch05-wal-snap/cmd/raftexample
 //	curl -X PUT --data-binary hello http://127.0.0.1:9121/kv/greeting
 //	curl http://127.0.0.1:9121/kv/greeting
 //
-// Three members, each in its own terminal:
+// To run three members, start each in its own terminal:
 //
 //	C=1=http://127.0.0.1:9121,2=http://127.0.0.1:9122,3=http://127.0.0.1:9123
 //	go run ./ch05-wal-snap/cmd/raftexample -id 1 -cluster $C
 //	go run ./ch05-wal-snap/cmd/raftexample -id 2 -cluster $C
 //	go run ./ch05-wal-snap/cmd/raftexample -id 3 -cluster $C
 //
-// A fourth member joins: first add it to the cluster, then start it.
+// To add a fourth member, first tell the cluster about it, and then start it:
 //
 //	curl -X POST -d http://127.0.0.1:9124 http://127.0.0.1:9121/members/4
 //	go run ./ch05-wal-snap/cmd/raftexample -id 4 -join -cluster $C,4=http://127.0.0.1:9124
 //
-// Clients and members use the same address, without TLS or passwords: use it only in a
-// network that you trust. A member that lost its directory must not start again under its
-// ID: remove it (DELETE /members/ID) and let a new ID join.
+// Clients and peers share one address, with no TLS or passwords, so use this command only on a network
+// that you trust. A member that has lost its directory must not restart under its old ID. Remove it
+// with DELETE /members/ID, and add a member with a new ID instead.
 package main
 
 import (
@@ -56,7 +56,7 @@ func main() {
 	}
 }
 
-// options are the arguments of the command.
+// options holds the command-line flags.
 type options struct {
 	id        uint64
 	cluster   map[uint64]string
@@ -92,6 +92,7 @@ func parse(args []string, stderr io.Writer) (o options, err error) {
 	if f.NArg() > 0 {
 		return o, fmt.Errorf("unexpected argument %q; all settings are flags, see -help", f.Arg(0))
 	}
+
 	if o.cluster, err = parseCluster(*cluster); err != nil {
 		return o, err
 	}
@@ -126,29 +127,33 @@ func parseCluster(s string) (map[uint64]string, error) {
 	return members, nil
 }
 
-// run connects the parts and serves until ctx is done or the member fails.
+// run starts a member and serves requests until ctx is done or the member fails.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err error) {
 	o, err := parse(args, stderr)
 	if err != nil {
 		return err
 	}
+
 	lg := logger(stderr, o.verbose)
 	listener, err := net.Listen("tcp", o.listen)
 	if err != nil {
 		return fmt.Errorf("cannot listen; choose another address with -listen, or in -cluster: %w", err)
 	}
 	defer listener.Close()
+
 	log, err := openLog(lg, o.dir, o.id)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
+
 	transport := raftexample.NewHTTPTransport(lg, nil)
 	hook, closeTrace, err := openTrace(o)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, closeTrace()) }()
+
 	member, err := raftexample.Start(raftexample.Config{
 		ID:             o.id,
 		Peers:          o.cluster,
@@ -165,14 +170,16 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err erro
 	if err != nil {
 		return err
 	}
-	defer member.Stop() // BEFORE the log is closed
+	defer member.Stop() // runs before the log is closed
+
 	go log.KeepPrepared(ctx)
 	go log.KeepPurged(ctx)
-	fmt.Fprintf(stdout, "member %d of %d listens on http://%s, with its log in %s\n", o.id, len(o.cluster), listener.Addr(), o.dir)
+	fmt.Fprintf(stdout, "member %d of %d listens on http://%s, with its log in %s\n",
+		o.id, len(o.cluster), listener.Addr(), o.dir)
 	return serve(ctx, listener, member, transport)
 }
 
-// openTrace opens the file for -trace-file. hook is nil without that flag.
+// openTrace opens the file named by -trace-file. If that flag is not set, it returns a nil hook.
 func openTrace(o options) (hook hop.Hook, close func() error, err error) {
 	if o.traceFile == "" {
 		return nil, func() error { return nil }, nil
@@ -199,9 +206,11 @@ func serve(
 	mux.Handle("/", raftexample.NewHTTPHandler(member))
 	mux.Handle("/raft", transport.Handler())
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute}
+
 	failed := make(chan error, 1)
 	go func() { failed <- server.Serve(listener) }()
 	defer server.Close()
+
 	select {
 	case <-ctx.Done():
 		return nil

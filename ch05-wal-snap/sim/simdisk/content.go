@@ -7,7 +7,7 @@ import (
 // sectorBytes is the unit in which a disk writes.
 const sectorBytes = 512
 
-// image is the content of a file: data, then zeros up to size.
+// An image is one version of a file's contents. It consists of data, followed by zeros up to size.
 type image struct {
 	size int64
 	data []byte
@@ -25,11 +25,11 @@ func (m *image) writeAt(b []byte, offset int64) {
 func (m *image) resize(size int64) {
 	m.size = size
 	if int64(len(m.data)) > size {
-		m.data = slices.Clip(m.data[:size]) // what is added later must not find the old bytes
+		m.data = slices.Clip(m.data[:size]) // growing the file again must not bring back the old bytes
 	}
 }
 
-// readAt fills b from offset on, up to the end of the file.
+// readAt copies the bytes at offset into b, and returns how many there were before the end of the file.
 func (m *image) readAt(b []byte, offset int64) (n int) {
 	n = int(max(0, min(int64(len(b)), m.size-offset)))
 	clear(b[:n])
@@ -41,11 +41,11 @@ func (m *image) readAt(b []byte, offset int64) (n int) {
 
 func (m *image) clone() image { return image{m.size, slices.Clone(m.data)} }
 
-// change is a write, or with nil data a new length.
+// A change is a write to a file or, if data is nil, a change of its length.
 type change struct {
 	data   []byte
-	offset int64 // of data
-	size   int64 // the length afterwards
+	offset int64 // where data is written
+	size   int64 // length of the file after the change
 }
 
 func (c *change) apply(m *image) {
@@ -56,19 +56,19 @@ func (c *change) apply(m *image) {
 	}
 }
 
-// content is the content of a file, whatever its names are.
+// content is a file without its name, like an inode.
 //
-// Invariants
+// Invariants:
 //
-//	C1  seen is durable with pending applied in order, unless dropped.
+//	C1  Unless dropped is set, applying pending to durable, in order, yields seen.
 type content struct {
 	id       uint64
 	seen     image // what processes read
 	durable  image // what is on the disk
 	pending  []change
-	reserved int64 // bytes of the disk
-	dropped  bool  // a failed sync marked pages as clean that were not written
-	lockedBy *file
+	reserved int64 // disk space that the file occupies, in bytes
+	dropped  bool  // whether a failed sync has marked unwritten pages as clean
+	lockedBy *file // the handle that holds the lock, if any
 }
 
 func (n *content) write(b []byte, offset int64) {
@@ -88,8 +88,8 @@ func (n *content) resize(size int64) {
 	n.reserved = size
 }
 
-// sync makes the pending changes durable. Pages that a failed sync has marked as clean are not
-// written.
+// sync makes the pending changes durable. That does not include changes lost by an earlier failed sync,
+// which are no longer pending.
 func (n *content) sync() {
 	for i := range n.pending {
 		n.pending[i].apply(&n.durable)
@@ -104,7 +104,7 @@ func (n *content) failSync(loss Loss, random uint64) {
 	n.dropped = true
 }
 
-// dropCache makes processes see what is on the disk.
+// dropCache discards the cached version of the file, so that processes see the version on disk.
 func (n *content) dropCache() {
 	n.seen = n.durable.clone()
 	n.pending = nil

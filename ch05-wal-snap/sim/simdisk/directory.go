@@ -11,14 +11,14 @@ import (
 	"syscall"
 )
 
-// node is a *directory or a *content.
+// A node is either a *directory or a *content.
 type node any
 
-// directory maps names to nodes: as processes see them, and as they are on the disk.
+// A directory maps names to nodes. Processes see the names in seen, and those in durable are on disk.
 //
-// Invariants
+// Invariants:
 //
-//	N1  seen is durable with pending applied in order.
+//	N1  Applying pending to durable, in order, yields seen.
 type directory struct {
 	id      uint64
 	seen    map[string]node
@@ -30,15 +30,16 @@ func newDirectory(id uint64) *directory {
 	return &directory{id: id, seen: map[string]node{}, durable: map[string]node{}}
 }
 
-// nameChange gives a node the name to and removes its name from; either may be empty. It survives
-// a power failure as a whole or not at all, as in a journaling file system.
+// A nameChange renames a node. If from is empty it creates the node instead, and if to is empty it
+// removes the node. As in a journaling file system, it survives a power failure entirely or not at all.
 type nameChange struct {
 	from, to string
 	node     node
 }
 
 func (c nameChange) apply(names map[string]node) {
-	if c.from != "" { // by node: an earlier rename may have been lost
+	if c.from != "" {
+		// Look for the node rather than its name, because an earlier rename may have been lost.
 		maps.DeleteFunc(names, func(_ string, n node) bool { return n == c.node })
 	}
 	if c.to != "" {
@@ -51,8 +52,8 @@ func (t *directory) change(c nameChange) {
 	t.pending = append(t.pending, c)
 }
 
-// nth counts the earlier pending changes of the same names, so that each change has a random
-// number of its own.
+// nth returns how many pending changes before the i'th involve the same names. It lets otherwise
+// identical changes get different random numbers.
 func (t *directory) nth(i int) (n uint64) {
 	for _, c := range t.pending[:i] {
 		if c.from == t.pending[i].from && c.to == t.pending[i].to {
@@ -77,7 +78,7 @@ func split(path string) []string {
 	return strings.FieldsFunc(filepath.Clean(path), func(r rune) bool { return r == filepath.Separator })
 }
 
-// find returns the node at a path.
+// find returns the node at path, or nil if there is none.
 func (d *Disk) find(path string) node {
 	var at node = d.root
 	for _, name := range split(path) {
@@ -90,7 +91,7 @@ func (d *Disk) find(path string) node {
 	return at
 }
 
-// parent returns the directory of the last name of a path, whether or not that name exists.
+// parent returns the directory that contains path, and the last element of path, which need not exist.
 func (d *Disk) parent(path string) (*directory, string, error) {
 	t, ok := d.find(filepath.Dir(filepath.Clean(path))).(*directory)
 	if !ok {
@@ -107,6 +108,7 @@ func (d *Disk) MkdirAll(dir string) error {
 	if err != nil {
 		return err
 	}
+
 	t, path := d.root, ""
 	for _, name := range split(dir) {
 		path += "/" + name
@@ -136,6 +138,7 @@ func (d *Disk) ReadDir(dir string) ([]os.DirEntry, error) {
 	if !ok {
 		return nil, pathError(c, os.ErrNotExist)
 	}
+
 	var entries []os.DirEntry
 	for _, name := range slices.Sorted(maps.Keys(t.seen)) {
 		_, isDir := t.seen[name].(*directory)
@@ -144,7 +147,7 @@ func (d *Disk) ReadDir(dir string) ([]os.DirEntry, error) {
 	return entries, nil
 }
 
-// Rename implements fileutil.FS. An existing file of the new name is replaced.
+// Rename implements fileutil.FS. It replaces any file that already has the new name.
 func (d *Disk) Rename(from, to string) error {
 	c := Call{Op: Rename, Path: filepath.Clean(from)}
 	err := d.begin(c)
@@ -152,6 +155,7 @@ func (d *Disk) Rename(from, to string) error {
 	if err != nil {
 		return err
 	}
+
 	t, name, err := d.parent(from)
 	if err != nil || t.seen[name] == nil {
 		return pathError(c, os.ErrNotExist)
@@ -181,6 +185,7 @@ func (d *Disk) remove(path string, all bool) error {
 	if err != nil {
 		return err
 	}
+
 	t, name, err := d.parent(path)
 	if err != nil || t.seen[name] == nil {
 		return pathError(c, os.ErrNotExist)
@@ -200,6 +205,7 @@ func (d *Disk) SyncDir(dir string) error {
 	if err != nil {
 		return err
 	}
+
 	t, ok := d.find(dir).(*directory)
 	if !ok {
 		return pathError(c, os.ErrNotExist)
@@ -209,7 +215,7 @@ func (d *Disk) SyncDir(dir string) error {
 	return nil
 }
 
-// entry is a name in a directory.
+// entry implements os.DirEntry.
 type entry struct {
 	name  string
 	isDir bool

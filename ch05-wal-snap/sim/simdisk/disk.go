@@ -12,13 +12,13 @@ import (
 	"insideetcd/ch05-wal-snap/fileutil"
 )
 
-// ErrStopped: the process or its machine has stopped.
+// ErrStopped is returned by calls that are made after a simulated crash.
 var ErrStopped = errors.New("simdisk: stopped")
 
-// Op is what a Call does.
+// An Op is a kind of file system operation.
 type Op string
 
-// The calls for which the function given to SetBefore is called.
+// These are the operations that are reported to the function passed to [Disk.SetBefore].
 const (
 	Create      Op = "create" // open with os.O_CREATE
 	Open        Op = "open"
@@ -33,60 +33,59 @@ const (
 	SyncDir     Op = "syncDir"
 )
 
-// Call is a call that is about to be executed. Path is the name under which the file was opened,
-// or the directory; Bytes is the number of bytes to be written, or the new length.
+// A Call describes an operation that is about to be executed.
 type Call struct {
 	Op     Op
-	Path   string
-	Bytes  int64
-	Offset int64 // of a write
+	Path   string // the file or directory; for an open file, the name under which it was opened
+	Bytes  int64  // the number of bytes to write, or the file's new length
+	Offset int64  // the position of a write
 }
 
-// String returns the call in one line.
+// String returns a one-line description of the call.
 func (c Call) String() string { return fmt.Sprintf("%s %s %d", c.Op, c.Path, c.Bytes) }
 
-// Disk is a disk with the cache of the operating system. It is a fileutil.FS; all methods may be
-// called from any goroutine.
+// A Disk simulates a disk together with the operating system's cache. It implements fileutil.FS, and is
+// safe for concurrent use.
 //
-// Invariants
-//
-//  1. What was synced survives everything: PowerCut does not change it.
-//  2. After a PowerCut the disk holds only bytes that were written.
-//  3. A handle that was opened before the last Restart or PowerCut fails every call.
+// Invariants:
+//  1. PowerCut never loses anything that was successfully synced.
+//  2. After a PowerCut, files contain only zeros and bytes that were written to them.
+//  3. A handle that was opened before the last Restart or PowerCut fails every call except Close.
 type Disk struct {
-	// FailedSync says how sectors are lost when a sync fails. Set it while the disk is not in
-	// use.
+	// FailedSync selects how pending writes are lost when a sync fails. It must not be changed while
+	// the disk is in use.
 	FailedSync Loss
 
 	before atomic.Pointer[func(Call) error]
 
 	mu       sync.Mutex
 	seed     uint64
-	capacity int64 // bytes for the content of files; 0 = no limit
+	capacity int64 // total space for file contents in bytes, or 0 for no limit
 	root     *directory
-	epoch    uint64 // number of Restarts and PowerCuts
+	epoch    uint64 // number of calls to Restart and PowerCut so far
 	stopped  bool
-	made     map[string]uint64 // how many files and directories were made under a path
+	made     map[string]uint64 // how many times each path has been created
 }
 
 var _ fileutil.FS = (*Disk)(nil)
 
-// New makes an empty disk with a root directory.
+// New returns a disk that contains only an empty root directory.
 func New(seed uint64) *Disk {
 	d := &Disk{seed: seed, made: map[string]uint64{}}
 	d.root = newDirectory(d.newID("/"))
 	return d
 }
 
-// SetCapacity limits the space for files, in bytes; 0 means no limit. Existing files stay.
+// SetCapacity limits the total size of all files, in bytes, or removes the limit if bytes is 0. It does
+// not affect data that has already been written.
 func (d *Disk) SetCapacity(bytes int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.capacity = bytes
 }
 
-// SetBefore sets a function that is called before every call, without locks. It may wait; if it
-// returns an error, the call fails with it. nil removes the function.
+// SetBefore installs a function that runs before each [Call], or removes it if hook is nil. No locks are
+// held while it runs, so it may block. If it returns an error, the call fails with that error.
 func (d *Disk) SetBefore(hook func(Call) error) {
 	if hook == nil {
 		d.before.Store(nil)
@@ -95,15 +94,15 @@ func (d *Disk) SetBefore(hook func(Call) error) {
 	d.before.Store(&hook)
 }
 
-// newID returns a number for a new file or directory. It depends only on the path and on how
-// often that path was created before.
+// newID returns an ID for a new file or directory. It depends only on the seed, the path, and the number
+// of times that the path has been created before.
 func (d *Disk) newID(path string) uint64 {
 	d.made[path]++
 	return mix(d.seed, hash(path), d.made[path])
 }
 
-// begin starts every call: it calls the function given to SetBefore, takes the lock and checks
-// that the disk runs.
+// begin runs the SetBefore hook for c, locks d.mu, and checks that the disk has not been stopped. It
+// returns with the lock held even if it fails, so the caller must always unlock it.
 func (d *Disk) begin(c Call) error {
 	if hook := d.before.Load(); hook != nil {
 		if err := (*hook)(c); err != nil {
@@ -142,6 +141,7 @@ func (d *Disk) open(path string, flag int, lock bool) (fileutil.File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	dir, name, err := d.parent(path)
 	if err != nil {
 		return nil, pathError(c, err)
@@ -155,6 +155,7 @@ func (d *Disk) open(path string, flag int, lock bool) (fileutil.File, error) {
 	case *directory:
 		return nil, pathError(c, syscall.EISDIR)
 	}
+
 	if flag&os.O_CREATE == 0 {
 		return nil, pathError(c, os.ErrNotExist)
 	}
@@ -179,18 +180,18 @@ func (d *Disk) handle(n *content, c Call, flag int, lock bool) (fileutil.File, e
 	return f, nil
 }
 
-// Stop ends all processes: every call fails until Restart or PowerCut. Their files can still be
-// closed, and MUST be closed before that, because a later Close would act on files of the next
-// run.
+// Stop simulates a crash. Every call except Close then fails, until Restart or PowerCut is called. The
+// caller must shut down whatever was using the disk before that, because cleanup code that ran later
+// would act on the files of the next run.
 func (d *Disk) Stop() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.stopped = true
 }
 
-// Restart starts the machine's processes again after they were killed: old handles fail, locks
-// are free, the cache is unchanged. Only pages that a failed sync has marked as clean may have
-// been evicted; then the old content returns.
+// Restart brings the disk back after its processes were killed. Old handles stay invalid and their locks
+// are released, but the cache is preserved. The exception is a file whose sync failed. Its pages were
+// marked as clean and may since have been evicted, in which case the contents on disk reappear.
 func (d *Disk) Restart() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -203,7 +204,8 @@ func (d *Disk) Restart() {
 	})
 }
 
-// PowerCut starts the machine again after a power failure, with what survived.
+// PowerCut brings the disk back after a power failure. The cache is lost, and only some of the pending
+// changes survive.
 func (d *Disk) PowerCut(loss Loss) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -212,7 +214,7 @@ func (d *Disk) PowerCut(loss Loss) {
 	d.root.powerCut(loss, mix(d.seed, d.epoch))
 }
 
-// available returns how many of the wanted bytes the disk can still take.
+// available returns how many of the wanted bytes still fit on the disk.
 func (d *Disk) available(wanted int64) int64 {
 	if d.capacity == 0 {
 		return wanted

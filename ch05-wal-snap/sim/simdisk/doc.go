@@ -1,41 +1,35 @@
-// Package simdisk is a file system in memory that simulates the failures of real ones: it loses
-// what was not synced, tears sectors, forgets names, fails to sync, and runs full. The log and
-// the snapshots use it through fileutil.FS, without changes. A seed decides all faults.
+// Package simdisk provides an in-memory file system that fails in the ways that real ones do. It can
+// lose unsynced data, tear sectors, forget file names, fail to sync, and run out of space. It
+// implements fileutil.FS, so the log and the snapshots run on it unchanged. A seed determines the
+// outcome of every fault.
 //
 // # Cache and disk
 //
-// Every file and directory exists twice: as processes see it (in the cache of the operating
-// system) and as it is on the disk. A write changes the cache; a sync writes it to the disk.
-// Until then a change is pending:
+// Every file and directory has two versions: the one in the operating system's cache, which processes
+// see, and the one on disk. A change goes to the cache, and is called pending until a sync copies it to
+// the disk. Writes and length changes are pending until Sync or Datasync is called on the file. Creating,
+// renaming or removing a name is pending until SyncDir is called on its directory.
 //
-//	file        writes, in sectors of 512 bytes, and changes of the length     until Sync, Datasync
-//	directory   names created, removed or changed                             until SyncDir
+// Stop simulates a crash, after which all calls fail. There are two ways to continue. Restart assumes
+// that only the processes died, so old handles and locks are gone but the cache is intact. PowerCut
+// assumes that the machine lost power, so only some of the pending changes survive. A [Loss] value
+// selects whether a file's writes survive in order or sector by sector. Pending name changes always
+// survive independently of one another. A part of a file that did not survive reads as zeros, or as
+// its older contents.
 //
-// Stop ends all processes. Restart begins again after only the processes ended: handles fail and
-// locks are free, the cache stays. PowerCut begins again after the machine stopped: some pending
-// changes survive and others do not, as the seed decides. Loss says in which order a file's
-// writes survive:
+// # Injecting faults
 //
-//	InOrder    the writes survive up to some byte, which may be within a sector
-//	AnyOrder   each sector is old, new, or a version in between; one may be torn
-//
-// Changes of names have no order: each survives or does not. The length of a file and its sectors
-// survive independently; a sector that is missing reads as zeros.
-//
-// # Faults on demand
-//
-// The function given to Disk.SetBefore is called before every call that changes something or
-// makes it durable. It may wait (a slow disk), stop the disk, or return an error. If it makes a
-// sync fail, the disk does what Linux does: some of the pending sectors are written, all of them
-// count as clean, and the next sync succeeds. A program that relies on that second sync loses
-// data in a power failure.
+// The function passed to [Disk.SetBefore] runs before every call that opens, changes or syncs something.
+// It can sleep to simulate a slow disk, stop the disk, or return an error. If it makes a sync fail, the
+// disk behaves like Linux: some of the pending sectors are written, all of them are marked as clean, and
+// the next sync succeeds. A program that trusts that second sync loses data in a power failure.
 //
 // # Determinism
 //
-// Each sector and each name has its own random numbers, which depend on the seed, the path and a
-// count. So a file that another goroutine creates at any moment, for example the next segment of
-// the log, does not change what happens to other files.
+// Each sector and each name gets its own random numbers, derived from the seed, the path and a counter.
+// A file that another goroutine creates at an unpredictable moment, such as the log's next segment,
+// therefore does not affect what happens to other files.
 //
-// Read disk.go, then file.go and content.go (the pending writes), directory.go (the pending
-// names), and powercut.go (what survives).
+// Start reading with disk.go. Then file.go and content.go keep track of pending writes, directory.go
+// does the same for names, and powercut.go decides what survives.
 package simdisk

@@ -11,12 +11,12 @@ type file struct {
 	disk     *Disk
 	content  *content
 	path     string
-	epoch    uint64 // of the disk when the file was opened
+	epoch    uint64 // the disk's epoch when the file was opened
 	readOnly bool
 	closed   bool
 }
 
-// begin also checks that the file can still be used.
+// begin is like Disk.begin, but also checks that the file is still usable.
 func (f *file) begin(op Op, bytes, offset int64) error {
 	c := Call{Op: op, Path: f.path, Bytes: bytes, Offset: offset}
 	if err := f.disk.begin(c); err != nil {
@@ -56,13 +56,14 @@ func (f *file) Size() (int64, error) {
 	return f.content.seen.size, f.usable(Call{Op: "stat", Path: f.path})
 }
 
-// WriteAt writes as much as fits on the disk.
+// WriteAt implements io.WriterAt. If the disk is full, it writes as much as fits and returns ENOSPC.
 func (f *file) WriteAt(b []byte, offset int64) (int, error) {
 	err := f.begin(Write, int64(len(b)), offset)
 	defer f.disk.mu.Unlock()
 	if err != nil || len(b) == 0 {
 		return 0, err
 	}
+
 	growth := max(0, offset+int64(len(b))-f.content.reserved)
 	lack := growth - f.disk.available(growth)
 	fits := max(0, int64(len(b))-lack)
@@ -109,13 +110,14 @@ func (f *file) flush(op Op) error {
 	case err == nil:
 		f.content.sync()
 	case !f.disk.stopped && f.epoch == f.disk.epoch && !f.closed:
+		// The sync itself failed, as opposed to being cut short by a crash.
 		random := mix(f.disk.seed, f.content.id, f.disk.epoch, uint64(len(f.content.pending)))
 		f.content.failSync(f.disk.FailedSync, random)
 	}
 	return err
 }
 
-// Close releases the lock. It works even after the process has ended.
+// Close closes the file and releases its lock. It works even after a simulated crash.
 func (f *file) Close() error {
 	f.disk.mu.Lock()
 	defer f.disk.mu.Unlock()

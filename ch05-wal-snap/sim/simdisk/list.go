@@ -5,16 +5,17 @@ import (
 	"slices"
 )
 
-// Listed is a file or a directory, in the cache and on the disk.
+// Listed describes the state of a file or directory, both in the cache and on disk.
 type Listed struct {
 	Path          string
 	IsDir         bool
-	Named         bool // its name is on the disk
+	Named         bool // whether its name is on disk yet
 	Locked        bool
-	Seen, Durable []byte
+	Seen, Durable []byte // its contents in the cache and on disk
 }
 
-// List returns all files and directories, in the order of their paths. It is no Call and changes nothing.
+// List returns all files and directories, sorted by path. It does not run the SetBefore hook, so
+// calling it has no effect on a simulation.
 func (d *Disk) List() []Listed {
 	d.mu.Lock()
 	defer d.mu.Unlock()

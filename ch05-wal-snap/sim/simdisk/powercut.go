@@ -6,20 +6,21 @@ import (
 	"slices"
 )
 
-// Loss says in which order the pending writes of a file survive a power failure.
+// A Loss is a model of which pending writes to a file can survive a power failure.
 type Loss uint8
 
 const (
-	// InOrder: a file's writes survive up to some byte.
+	// InOrder keeps the writes in the order in which they were made, up to some arbitrary byte.
 	InOrder Loss = iota
-	// AnyOrder: each sector survives independently of the others.
+
+	// AnyOrder treats each sector independently. It may be old, new, in between, or torn.
 	AnyOrder
 )
 
-// String returns the words for the order in which writes survive.
+// String returns "in order" or "in any order".
 func (l Loss) String() string { return [...]string{"in order", "in any order"}[l] }
 
-// powerCut applies the losses of a power failure to a directory and everything below it.
+// powerCut simulates a power failure for the directory and everything below it.
 func (t *directory) powerCut(loss Loss, random uint64) {
 	for i, c := range t.pending {
 		if mix(random, t.id, hash(c.from), hash(c.to), t.nth(i))&1 == 0 {
@@ -40,7 +41,7 @@ func (t *directory) powerCut(loss Loss, random uint64) {
 	}
 }
 
-// afterPowerCut returns what a power failure leaves of a file.
+// afterPowerCut returns a version of the file that a power failure could leave behind.
 func (n *content) afterPowerCut(loss Loss, random uint64) image {
 	if len(n.pending) == 0 {
 		return n.durable.clone()
@@ -51,7 +52,8 @@ func (n *content) afterPowerCut(loss Loss, random uint64) image {
 	return n.anySectors(random)
 }
 
-// prefix returns the file after some of its changes, the last one up to some byte.
+// prefix implements InOrder. It applies a random number of the pending changes, and then part of the
+// next one.
 func (n *content) prefix(random uint64) image {
 	m := n.durable.clone()
 	whole := reduce(mix(random, 1), len(n.pending)+1)
@@ -66,15 +68,16 @@ func (n *content) prefix(random uint64) image {
 	return m
 }
 
-// anySectors returns the file with the length that it had after some of the changes. Each sector
-// has the content that it had after some of them.
+// anySectors implements AnyOrder. It picks one of the lengths that the file has had since the last sync,
+// and for each sector one of the contents that the sector has had.
 func (n *content) anySectors(random uint64) image {
-	kept := reduce(mix(random, 1), len(n.pending)+1) // number of length changes that survive
+	kept := reduce(mix(random, 1), len(n.pending)+1) // the length is as it was after this many changes
 	m := n.durable.clone()
 	for _, sector := range n.changedSectors() {
 		now := n.sector(sector, kept, mix(random, 2, uint64(sector)))
 		m.writeAt(now, sector*sectorBytes)
 	}
+
 	size := n.durable.size
 	if kept > 0 {
 		size = n.pending[kept-1].size
@@ -83,7 +86,7 @@ func (n *content) anySectors(random uint64) image {
 	return m
 }
 
-// changedSectors lists the sectors that were written or cut off.
+// changedSectors returns the sorted numbers of the sectors that pending changes wrote or truncated.
 func (n *content) changedSectors() []int64 {
 	sectors := map[int64]bool{}
 	add := func(from, to int64) {
@@ -101,10 +104,8 @@ func (n *content) changedSectors() []int64 {
 	return slices.Sorted(maps.Keys(sectors))
 }
 
-// sector chooses what is left of one sector: one of its versions, sometimes with only the first
-// bytes of the last write. If a change of the length that cuts the sector off has survived, the
-// versions before it are impossible; if it was lost, the versions after it are, because the freed
-// space may have been used for another file.
+// sector chooses the surviving contents of one sector. That is usually one of its possible versions, but
+// occasionally a torn mixture of a version and the one before it.
 func (n *content) sector(sector int64, kept int, random uint64) []byte {
 	versions, low, high := n.versions(sector, kept)
 	v := low + reduce(mix(random, 1), high-low+1)
@@ -115,17 +116,22 @@ func (n *content) sector(sector int64, kept int, random uint64) []byte {
 	return append(slices.Clone(versions[v][:torn]), versions[v-1][torn:]...)
 }
 
-// versions returns what the sector contained since the last sync, and the range of versions that
-// may survive.
+// versions returns every version of the sector since the last sync, and the inclusive range of those
+// that can survive if the file's length is as it was after the first kept changes.
+//
+// If a truncation that cut into the sector survived, the versions before it cannot. If it was lost, the
+// versions after it cannot, because they may have been written to different disk blocks.
 func (n *content) versions(sector int64, kept int) (versions [][]byte, low, high int) {
 	begin := sector * sectorBytes
 	now := make([]byte, sectorBytes)
 	if begin < int64(len(n.durable.data)) {
 		copy(now, n.durable.data[begin:])
 	}
+
 	versions = append(versions, slices.Clone(now))
 	high = -1
 	for i, c := range n.pending {
+		// The change overlaps the sector in the byte range [from, to).
 		from := max(begin, c.offset)
 		to := min(begin+sectorBytes, c.offset+int64(len(c.data)))
 		switch {
@@ -143,13 +149,14 @@ func (n *content) versions(sector int64, kept int) (versions [][]byte, low, high
 		}
 		versions = append(versions, slices.Clone(now))
 	}
+
 	if high < 0 {
 		high = len(versions) - 1
 	}
 	return versions, low, high
 }
 
-// mix turns numbers into one pseudo-random number (splitmix64).
+// mix hashes its arguments into one pseudo-random number, using splitmix64.
 func mix(parts ...uint64) uint64 {
 	x := uint64(0)
 	for _, p := range parts {
@@ -161,7 +168,7 @@ func mix(parts ...uint64) uint64 {
 	return x
 }
 
-// reduce returns a number in [0, n) for a pseudo-random number.
+// reduce maps a pseudo-random number to the range [0, n).
 func reduce(random uint64, n int) int { return int(random % uint64(n)) }
 
 func hash(s string) uint64 {

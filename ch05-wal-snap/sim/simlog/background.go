@@ -6,24 +6,24 @@ import (
 	"insideetcd/ch05-wal-snap/durable"
 )
 
-// ownSnapshot is a server's own snapshot while it is being saved. Other saves continue between
-// its steps.
+// ownSnapshot tracks a snapshot that the server has made itself, while it is being saved. That takes
+// two steps, and other saves may happen in between. At most one of made and file is set.
 type ownSnapshot struct {
-	made  *sim.Snapshot         // step 1 is next: write the file
-	file  *durable.SnapshotFile // step 2 is next: write its record to the log
-	saves int                   // since step 1
+	made  *sim.Snapshot         // a snapshot whose file has yet to be written
+	file  *durable.SnapshotFile // a file that has yet to be recorded in the log
+	saves int                   // number of saves since the file was written
 }
 
-// held has the entries that the log holds after a snapshot.
+// held is an in-memory copy of the entries that the log contains after a snapshot.
 type held struct {
 	base    uint64 // the snapshot's index
 	entries []sim.Entry
 }
 
-// covers reports whether s is a server's own snapshot, which replaces entries of its log. For a
-// snapshot from the leader it is false: raft installs none whose entry the log already has.
+// covers reports whether the log contains the last entry of s, which means that the server made s
+// itself. Raft never installs a snapshot from the leader if it already has that entry.
 func (h *held) covers(s sim.Snapshot) bool {
-	at := s.Index - h.base - 1 // beyond any length if it is below the base
+	at := s.Index - h.base - 1 // wraps around to a huge number if s is not after base
 	return at < uint64(len(h.entries)) && h.entries[at].Term == s.Term
 }
 
@@ -41,9 +41,12 @@ func (d *Disk) Save(s sim.Save) error {
 			return err
 		}
 	}
-	if err := d.backgroundWork(); err != nil { // also between a snapshot from the leader and its HardState
+
+	// Background work can also happen between a snapshot from the leader and its HardState.
+	if err := d.backgroundWork(); err != nil {
 		return err
 	}
+
 	var state raftpb.HardState
 	if s.State != nil {
 		state = raftpb.HardState{Term: s.State.Term, Vote: s.State.Vote, Commit: s.State.Commit}
@@ -67,7 +70,8 @@ func (d *Disk) saveSnapshot(s sim.Snapshot) error {
 		}
 		return d.log.SaveSnapshot(toRaftSnapshot(s))
 	}
-	err := d.finishSnapshot() // a member makes one at a time
+
+	err := d.finishSnapshot() // a member saves only one snapshot of its own at a time
 	d.own.made = &s
 	return err
 }
@@ -81,10 +85,10 @@ func (d *Disk) finishSnapshot() error {
 	return nil
 }
 
-// backgroundWork does some of what a real member does in the background while it saves entries.
+// backgroundWork randomly performs some of the tasks that a real member runs concurrently with Save.
 func (d *Disk) backgroundWork() error {
 	if d.random.IntN(3) == 0 {
-		_ = d.log.Prepare() // if it fails, the cut reports it
+		_ = d.log.Prepare() // the next cut will try again, and report any error
 	}
 	if d.random.IntN(4) == 0 {
 		d.log.Purge()
@@ -95,7 +99,7 @@ func (d *Disk) backgroundWork() error {
 	return nil
 }
 
-// step does the next step of the server's own snapshot.
+// step performs the next step of saving the server's own snapshot, if one is in progress.
 func (d *Disk) step() error {
 	switch own := &d.own; {
 	case own.made != nil:

@@ -1,22 +1,20 @@
-// Package simlog runs servers of chapter 2's simulator on this chapter's log: what a server saves
-// goes through the packages wal and snap to a simulated disk (simdisk). After a crash the server
-// starts with what they read back.
+// Package simlog connects this chapter's log to the Raft simulator of chapter 2. Whatever a simulated
+// server saves goes through packages durable, wal and snap to a simulated disk (package simdisk), and
+// after a crash the server restarts with whatever they read back.
 //
-// A seed chooses each crash:
+// A seed chooses the disk call before which each crash happens, and one of three kinds of crash:
 //
-//	power       the machine stops before a call to the disk, or after the last one;
-//	            what was not synced survives up to some byte
-//	kill        the process stops there; the cache of the operating system survives
-//	sync        a sync fails. The server stops at once (a failed sync is never repeated),
-//	            and its machine is restarted
+//   - In a power failure, unsynced writes survive only up to some byte.
+//   - If the process is killed, the operating system's cache survives.
+//   - If the call (typically a sync) fails with an I/O error, the server stops without retrying, and
+//     its machine is restarted.
 //
-// The seed also decides when the background work of a member happens between the saves: the two
-// steps of its own snapshot, the preparation of the next segment, a purge (file background.go).
+// The seed also decides when a member's background work happens between saves. That work consists of
+// saving its own snapshots, preparing the next segment, and purging old files (see background.go).
 //
-// Then the server starts like a member: Load, with a repair if the log is torn. The simulator
-// compares what it finds with what was saved (sim.Disk), and continues to check its invariants.
-// At the end there must be one order of all requests that explains every response that clients
-// received.
+// After a crash, the server loads its log just as a real member does, and repairs it if it is torn. The
+// simulator compares the result with what was saved, and then continues to check Raft's invariants. At
+// the end, a single order of all requests must explain every response that the clients received.
 package simlog
 
 import (
@@ -35,11 +33,10 @@ import (
 	"insideetcd/ch05-wal-snap/sim/simdisk"
 )
 
-// segmentBytes is small, so that a run of a few hundred entries cuts, releases and purges
-// segments.
+// segmentBytes is small enough that a run of a few hundred entries fills and purges several segments.
 const segmentBytes = 1024
 
-// Numbers counts what happened to disks.
+// Numbers counts the events that have happened to one or more disks.
 type Numbers struct {
 	Crashes      int64
 	PowerCuts    int64
@@ -60,13 +57,13 @@ type Numbers struct {
 	Calls uint64
 }
 
-// moments are the calls of a running log before which a crash may happen.
+// moments lists the kinds of disk call that a fault can strike.
 var moments = [...]simdisk.Op{
 	simdisk.Create, simdisk.Open, simdisk.Write, simdisk.Truncate, simdisk.Preallocate,
 	simdisk.Sync, simdisk.Datasync, simdisk.Rename, simdisk.Remove, simdisk.SyncDir,
 }
 
-// Counts adds up the Numbers of all runs that have ended.
+// Counts accumulates the [Numbers] of all disks that have been closed. It is safe for concurrent use.
 type Counts struct {
 	mu  sync.Mutex
 	sum Numbers
@@ -98,19 +95,19 @@ func (c *Counts) add(n Numbers) {
 	}
 }
 
-// Disk is the disk of one server; it is a sim.Disk.
+// A Disk is the storage of one simulated server. It implements sim.Disk.
 type Disk struct {
 	disk    *simdisk.Disk
 	log     *durable.Log
 	held    held
 	own     ownSnapshot
-	owner   Owner // nil: the server has only a log
+	owner   Owner // nil if the server has no database
 	random  *rand.Rand
 	counts  *Counts
 	numbers Numbers
-	backups int
-	calls   int // number of calls until the fault; -1: no fault
-	fault   func() error
+	backups int          // number of backup files that repairs have left in the log's directory
+	calls   int          // number of calls that will succeed before the fault, or negative if none is scheduled
+	fault   func() error // triggers the scheduled fault
 }
 
 var _ sim.Disk = (*Disk)(nil)
@@ -133,13 +130,14 @@ func newDisk(id, seed uint64, counts *Counts) (*Disk, error) {
 	return d, d.log.Create([]byte("member"))
 }
 
-// before counts the calls until the fault.
+// before is the simulated disk's hook. It counts down to the scheduled fault, and then triggers it.
 func (d *Disk) before(c simdisk.Call) error {
 	d.numbers.Calls = crc64.Update(d.numbers.Calls, calls, []byte(c.String()))
 	moment := slices.Index(moments[:], c.Op)
 	if moment < 0 {
 		return nil
 	}
+
 	d.calls--
 	if d.calls != -1 {
 		return nil
@@ -151,7 +149,12 @@ func (d *Disk) before(c simdisk.Call) error {
 func (d *Disk) open() error {
 	d.held, d.own = held{}, ownSnapshot{}
 	log, err := durable.New(durable.Config{
-		Logger: slog.New(slog.DiscardHandler), FS: d.disk, Dir: "/member", SegmentBytes: segmentBytes, KeepSegments: 1, KeepSnapshots: 1,
+		Logger:        slog.New(slog.DiscardHandler),
+		FS:            d.disk,
+		Dir:           "/member",
+		SegmentBytes:  segmentBytes,
+		KeepSegments:  1,
+		KeepSnapshots: 1,
 	})
 	if err == nil {
 		d.log = log
@@ -159,7 +162,7 @@ func (d *Disk) open() error {
 	return err
 }
 
-// start reads what a member reads when it starts again.
+// start loads the server's state from disk, in the same way as a restarting member.
 func (d *Disk) start() (sim.Stored, error) {
 	if err := d.open(); err != nil {
 		return sim.Stored{}, err
@@ -168,12 +171,14 @@ func (d *Disk) start() (sim.Stored, error) {
 	if err != nil {
 		return sim.Stored{}, err
 	}
+
 	consistentIndex := uint64(0)
 	if d.owner != nil {
 		if consistentIndex, err = d.owner.Recover(snapshot); err != nil {
 			return sim.Stored{}, err
 		}
 	}
+
 	found, err := d.log.Load(snapshot, consistentIndex)
 	if err != nil {
 		return sim.Stored{}, err
@@ -183,13 +188,15 @@ func (d *Disk) start() (sim.Stored, error) {
 	return stored, nil
 }
 
-// Crash implements sim.Disk. The fault may also hit the background work.
+// Crash implements sim.Disk. If whole is set, the saves in writing complete first, and the fault can
+// strike only the background work that follows them.
 func (d *Disk) Crash(writing []sim.Save, whole bool) (sim.Stored, error) {
 	d.numbers.Crashes++
 	kill := d.random.IntN(3) == 0
 	if !whole {
 		kill = d.scheduleFault(kill)
 	}
+
 	err := d.write(writing)
 	if whole {
 		kill = d.scheduleFault(kill)
@@ -200,6 +207,7 @@ func (d *Disk) Crash(writing []sim.Save, whole bool) (sim.Stored, error) {
 	if err == nil && d.owner != nil {
 		err = d.owner.Finish()
 	}
+
 	if err != nil && !isFault(err) {
 		return sim.Stored{}, err
 	}
@@ -209,12 +217,13 @@ func (d *Disk) Crash(writing []sim.Save, whole bool) (sim.Stored, error) {
 	return d.restart(kill)
 }
 
-// restart stops the server and starts it again. The start may crash too.
+// restart stops the server and starts it again. Sometimes it crashes the server again during startup.
 func (d *Disk) restart(kill bool) (sim.Stored, error) {
 	d.end(kill)
 	if d.random.IntN(6) == 0 {
 		kill = d.scheduleFault(kill)
 	}
+
 	found, err := d.start()
 	if isFault(err) {
 		d.numbers.Restarts++
@@ -224,6 +233,7 @@ func (d *Disk) restart(kill bool) (sim.Stored, error) {
 	if err != nil {
 		return found, fmt.Errorf("it cannot start again: %w", err)
 	}
+
 	if d.random.IntN(4) == 0 {
 		if err := d.requireSameAfterPowerCut(found); err != nil {
 			return found, err
@@ -232,11 +242,12 @@ func (d *Disk) restart(kill bool) (sim.Stored, error) {
 	return found, d.countRepairs()
 }
 
-// end stops the server, and unless it was only killed also its machine.
+// end stops the server. Unless kill is set, it also cuts the machine's power.
 func (d *Disk) end(kill bool) {
 	d.disk.Stop()
 	d.log.Close()
 	d.calls = -1
+
 	if kill {
 		d.numbers.Kills++
 		d.disk.Restart()
@@ -270,14 +281,16 @@ func (d *Disk) write(writing []sim.Save) error {
 	return nil
 }
 
-// scheduleFault chooses the call before which the fault happens. After a failed sync the machine
-// is restarted too: its cache may contain pages that were never written.
+// scheduleFault chooses a fault and the call that it will strike. It returns whether the crash should
+// still count as a mere kill. An I/O error never does, because afterward the cache may contain pages
+// that were never written, so the machine has to be restarted too.
 func (d *Disk) scheduleFault(kill bool) bool {
-	d.calls = d.random.IntN(1 + d.random.IntN(12)) // most saves are a write and a sync
+	d.calls = d.random.IntN(1 + d.random.IntN(12)) // favor small numbers, since most saves make two calls
 	d.fault = func() error {
 		d.disk.Stop()
 		return simdisk.ErrStopped
 	}
+
 	if d.random.IntN(6) > 0 {
 		return kill
 	}
@@ -288,7 +301,7 @@ func (d *Disk) scheduleFault(kill bool) bool {
 	return false
 }
 
-// countRepairs counts repairs by the copies that they keep.
+// countRepairs detects whether the last start repaired the log, by looking for a new backup file.
 func (d *Disk) countRepairs() error {
 	entries, err := d.disk.ReadDir(d.log.WALDir())
 	n := 0

@@ -7,7 +7,7 @@ import (
 	"insideetcd/ch05-wal-snap/fileutil"
 )
 
-// Engine is an engine whose servers save to this chapter's log.
+// Engine wraps a sim.Engine so that its servers keep their state in this chapter's log.
 type Engine struct {
 	sim.Engine
 	Counts *Counts
@@ -19,7 +19,7 @@ var (
 	_ sim.ConfigAdjuster   = Engine{}
 )
 
-// On returns an engine whose servers save to this chapter's log. counts may be shared.
+// On wraps engine in an [Engine]. Several engines may share the same counts.
 func On(engine sim.Engine, counts *Counts) Engine { return Engine{engine, counts} }
 
 // Name implements sim.Engine.
@@ -42,7 +42,7 @@ func (e Engine) AdjustConfig(c sim.Config) sim.Config {
 	return c
 }
 
-// toStored converts what was found for the simulator.
+// toStored converts the state found on disk to the simulator's types.
 func toStored(f durable.Found) sim.Stored {
 	s := sim.Stored{
 		State:    sim.HardState{Term: f.HardState.Term, Vote: f.HardState.Vote, Commit: f.HardState.Commit},
@@ -76,23 +76,25 @@ func toRaftSnapshot(s sim.Snapshot) raftpb.Snapshot {
 	}
 }
 
-// Owner is a server that has a database as well as a log, like a member. Its methods may be
-// interrupted by a crash: they MUST return the error of the disk.
+// An Owner is a simulated server that has a database in addition to its log, as an etcd member does. A
+// fault may interrupt any of its methods, which must then return the disk's error.
 type Owner interface {
-	// Recover makes the database match the snapshot that a start begins with, and returns the
-	// consistent index. It is called between durable.Log.RecoverDB and Load.
+	// Recover brings the database up to the snapshot that the server is starting from, and returns
+	// its consistent index. It is called between durable.Log.LoadSnapshot and durable.Log.Load.
 	Recover(snapshot raftpb.Snapshot) (consistentIndex uint64, err error)
-	// Hold locks the database that came with a snapshot from the leader, before the log names the
-	// snapshot: see durable.Log.HoldDB.
+
+	// Hold locks the database that came with a snapshot from the leader. It is called before the
+	// snapshot is recorded in the log. See durable.Log.HoldDB.
 	Hold(index uint64) error
-	// Finish completes the background work that is under way when the crash happens.
+
+	// Finish completes any background work that is in progress. It is called just before a crash.
 	Finish() error
 }
 
-// SetOwner sets the server of the disk. It MUST be called BEFORE the first save.
+// SetOwner sets the server that owns the disk. It must be called before the first Save.
 func (d *Disk) SetOwner(o Owner) { d.owner = o }
 
-// Log returns the log that is open now.
+// Log returns the log that is currently open. Each restart opens a new one.
 func (d *Disk) Log() *durable.Log { return d.log }
 
 // FS returns the simulated disk.

@@ -1,16 +1,17 @@
-// Package snappb has the message that a snapshot file contains: the bytes of a raftpb.Snapshot
-// and their checksum. It is encoded and decoded like the messages of package raftpb.
+// Package snappb defines the protobuf message that is stored in a snapshot file. It is encoded in the
+// same way as the messages of package raftpb.
 package snappb
 
 import "insideetcd/ch01-intro/api/wire"
 
-// Snapshot is the content of a .snap file. Crc is the CRC-32C of Data, started at 0.
+// A Snapshot is the contents of a .snap file. Data is an encoded raftpb.Snapshot, and Crc is its
+// CRC-32C.
 type Snapshot struct {
 	Crc  uint32 `json:"crc"`
 	Data []byte `json:"data,omitempty"`
 }
 
-// Size is the length of the encoding in bytes.
+// Size returns the length of the encoding in bytes.
 func (s Snapshot) Size() int { return wire.SizeVarint(1, uint64(s.Crc)) + wire.SizeBytes(2, s.Data) }
 
 // AppendTo appends the encoding to b.
@@ -30,22 +31,21 @@ func (s *Snapshot) decode(d wire.Decoder) error {
 	return d.Err()
 }
 
-// Marshal returns the encoding; it never fails.
+// Marshal returns the encoding of s. The error is always nil.
 func (s Snapshot) Marshal() ([]byte, error) { return wire.Marshal(s) }
 
-// MarshalTo writes the encoding to the beginning of b and returns its length; too short
-// a buffer is an error that wraps io.ErrShortBuffer.
+// MarshalTo writes the encoding to the beginning of b and returns its length. If b is too short,
+// the error wraps io.ErrShortBuffer.
 func (s Snapshot) MarshalTo(b []byte) (int, error) { return wire.MarshalTo(s, b) }
 
-// Unmarshal replaces s by the decoded message; it copies the data. After an error the content of
-// s is undefined.
+// Unmarshal decodes b into s, copying the data. After an error, the contents of s are undefined.
 func (s *Snapshot) Unmarshal(b []byte) error {
 	*s = Snapshot{}
 	return s.decode(wire.NewDecoder("snappb.Snapshot", b))
 }
 
-// UnmarshalAliased is Unmarshal without the copy: Data refers to b, which must not change
-// afterwards.
+// UnmarshalAliased is like Unmarshal, but s.Data points into b, so b must not be modified while s
+// is in use.
 func (s *Snapshot) UnmarshalAliased(b []byte) error {
 	*s = Snapshot{}
 	return s.decode(wire.NewDecoder("snappb.Snapshot", b).Aliasing())

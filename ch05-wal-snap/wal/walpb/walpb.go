@@ -1,29 +1,29 @@
-// Package walpb has the two messages that the write-ahead log adds to those of raft: Record,
-// which contains everything that is written, and Snapshot, which says in the log that a snapshot
-// file exists.
+// Package walpb defines the two protobuf messages that the write-ahead log needs in addition to
+// Raft's own. [Record] wraps everything that is written to the log, and [Snapshot] records that a
+// snapshot file exists.
 //
-// They are encoded and decoded like the messages of package raftpb: proto2 fields are always
-// written, in ascending order; unknown fields are skipped. So the field conf_state that 3.5 adds
-// to Snapshot is read without an error, and never written.
+// They are encoded in the same way as the messages of package raftpb: proto2 fields are always
+// written, in ascending order, and unknown fields are skipped when decoding. For example, the
+// conf_state field that etcd 3.5 adds to Snapshot is ignored on reading and never written.
 package walpb
 
 import "insideetcd/ch01-intro/api/wire"
 
-// Record is the unit of the log. Crc is the running CRC-32C over the Data of all records so far,
-// including this one, across segments; see package wal.
+// A Record is the unit in which the log is written. Crc is the running CRC-32C of the Data in all
+// records up to and including this one, across segments. Package wal defines the values of Type.
 type Record struct {
 	Type int64  `json:"type"`
 	Crc  uint32 `json:"crc"`
 	Data []byte `json:"data,omitempty"`
 }
 
-// Snapshot says that there is a snapshot file up to the entry with this index and term.
+// A Snapshot identifies a snapshot file by the index and term of the last entry that it covers.
 type Snapshot struct {
 	Index uint64 `json:"index"`
 	Term  uint64 `json:"term"`
 }
 
-// Size is the length of the encoding in bytes.
+// Size returns the length of the encoding in bytes.
 func (r Record) Size() int {
 	return wire.SizeVarint(1, uint64(r.Type)) + wire.SizeVarint(2, uint64(r.Crc)) + wire.SizeBytes(3, r.Data)
 }
@@ -49,28 +49,27 @@ func (r *Record) decode(d wire.Decoder) error {
 	return d.Err()
 }
 
-// Marshal returns the encoding; it never fails.
+// Marshal returns the encoding of r. The error is always nil.
 func (r Record) Marshal() ([]byte, error) { return wire.Marshal(r) }
 
-// MarshalTo writes the encoding to the beginning of b and returns its length; too short
-// a buffer is an error that wraps io.ErrShortBuffer.
+// MarshalTo writes the encoding to the beginning of b and returns its length. If b is too short,
+// the error wraps io.ErrShortBuffer.
 func (r Record) MarshalTo(b []byte) (int, error) { return wire.MarshalTo(r, b) }
 
-// Unmarshal replaces r by the decoded message; it copies the data. After an error the content of
-// r is undefined.
+// Unmarshal decodes b into r, copying the data. After an error, the contents of r are undefined.
 func (r *Record) Unmarshal(b []byte) error {
 	*r = Record{}
 	return r.decode(wire.NewDecoder("walpb.Record", b))
 }
 
-// UnmarshalAliased is Unmarshal without the copy: Data refers to b, which must not change
-// afterwards.
+// UnmarshalAliased is like Unmarshal, but r.Data points into b, so b must not be modified while r
+// is in use.
 func (r *Record) UnmarshalAliased(b []byte) error {
 	*r = Record{}
 	return r.decode(wire.NewDecoder("walpb.Record", b).Aliasing())
 }
 
-// Size is the length of the encoding in bytes.
+// Size returns the length of the encoding in bytes.
 func (s Snapshot) Size() int { return wire.SizeVarint(1, s.Index) + wire.SizeVarint(2, s.Term) }
 
 // AppendTo appends the encoding to b.
@@ -90,14 +89,14 @@ func (s *Snapshot) decode(d wire.Decoder) error {
 	return d.Err()
 }
 
-// Marshal returns the encoding; it never fails.
+// Marshal returns the encoding of s. The error is always nil.
 func (s Snapshot) Marshal() ([]byte, error) { return wire.Marshal(s) }
 
-// MarshalTo writes the encoding to the beginning of b and returns its length; too short
-// a buffer is an error that wraps io.ErrShortBuffer.
+// MarshalTo writes the encoding to the beginning of b and returns its length. If b is too short,
+// the error wraps io.ErrShortBuffer.
 func (s Snapshot) MarshalTo(b []byte) (int, error) { return wire.MarshalTo(s, b) }
 
-// Unmarshal replaces s by the decoded message. After an error the content of s is undefined.
+// Unmarshal decodes b into s. After an error, the contents of s are undefined.
 func (s *Snapshot) Unmarshal(b []byte) error {
 	*s = Snapshot{}
 	return s.decode(wire.NewDecoder("walpb.Snapshot", b))

@@ -7,10 +7,10 @@ import (
 	"insideetcd/ch01-intro/api/mvccpb"
 )
 
-// Guarantee is one of the seven guarantees.
+// A Guarantee is one of the promises that etcd makes about watches.
 type Guarantee string
 
-// The package comment says what each of them means.
+// These are the seven guarantees. The package documentation defines them.
 const (
 	Ordered      Guarantee = "ordered"
 	Unique       Guarantee = "unique"
@@ -21,27 +21,30 @@ const (
 	Faithful     Guarantee = "faithful"
 )
 
-// AllWatches is the watch ID of a progress response for all watches of a stream.
+// AllWatches is the watch ID of a progress response that applies to every watch on a stream.
 const AllWatches int64 = -1
 
-// Watch has the request of a watcher, as in the API.
+// A Watch describes what a client asked to watch, in the same terms as the API.
 type Watch struct {
 	ID       int64
 	Key      []byte
-	RangeEnd []byte // empty: the one key; a zero byte: everything from the key on
-	// StartRev is the first revision of which events are due. For a watch from now on, it
-	// is one more than the revision in the header of the response that created it.
+	RangeEnd []byte // empty for just Key, or a zero byte for all keys from Key on
+
+	// StartRev is the first revision whose events the watch should get. If the client gave no start
+	// revision, it is one more than the revision in the response that confirmed the watch.
 	StartRev int64
+
 	PrevKV   bool
 	NoPut    bool
 	NoDelete bool
-	// Through, if not 0, says that the test waited until the events of this revision must have
-	// arrived. Otherwise an event is missed only if a later one, or progress, has arrived.
+
+	// Through, if nonzero, is a revision whose events must all have arrived, because the test waited
+	// for them. Beyond it, an event counts as missing only if a later event or progress has arrived.
 	Through int64
 }
 
-// Response is one message on a stream, with its fragments joined. Without events and without a
-// compact revision it is progress.
+// A Response is one message on a stream, after any fragments have been joined. If it has neither events
+// nor a compact revision, it is a progress response.
 type Response struct {
 	WatchID         int64
 	Revision        int64
@@ -49,22 +52,21 @@ type Response struct {
 	Events          []*mvccpb.Event
 }
 
-// Violation is a broken guarantee. At is the position of the response on the stream, or -1 for
-// events that were missing at its end.
+// A Violation describes a broken guarantee.
 type Violation struct {
 	Guarantee Guarantee
 	WatchID   int64
-	At        int
+	At        int // index of the offending response, or -1 if events were missing at the end
 	Detail    string
 }
 
-// String says in one line which response broke which guarantee.
+// String returns a one-line description of the violation.
 func (v Violation) String() string {
 	return fmt.Sprintf("watch %d, response %d: not %s: %s", v.WatchID, v.At, v.Guarantee, v.Detail)
 }
 
-// Check returns every broken guarantee of the watch; nil if there is none. Responses to other
-// watches on the stream are ignored.
+// Check compares the responses on a stream with the history, and returns all violations that affect w,
+// or nil if there are none. It ignores responses to other watches.
 func Check(h *History, w Watch, stream []Response) []Violation {
 	c := &checker{h: h, w: w, sentIn: map[int]int{}, reached: w.StartRev - 1}
 	for at, r := range stream {
@@ -73,6 +75,7 @@ func Check(h *History, w Watch, stream []Response) []Violation {
 		if r.WatchID != w.ID && !isForAll {
 			continue
 		}
+
 		c.at = at
 		switch {
 		case c.ended:
@@ -85,23 +88,24 @@ func Check(h *History, w Watch, stream []Response) []Violation {
 			c.events(r)
 		}
 	}
+
 	c.at = -1
 	c.missed()
 	return c.violations
 }
 
-// checker checks one stream.
+// A checker holds the state of one call to Check. Events are identified by their position in h.events.
 type checker struct {
 	h          *History
 	w          Watch
-	at         int // of the response
-	sentIn     map[int]int
-	newest     int   // position in the history of the newest event sent, plus one
-	reached    int64 // the client has everything up to here, and would resume after it
-	bookmark   int64 // of the newest progress
-	settled    int   // position in the history: missing events before it are reported
-	firstRev   int64 // of the first event sent
-	ended      bool
+	at         int         // index of the response being checked
+	sentIn     map[int]int // for each event that has been sent, the index of its response
+	newest     int         // one past the position of the newest event that has been sent
+	reached    int64       // the revision after which the client would resume
+	bookmark   int64       // highest revision in any progress response so far
+	settled    int         // missing events before this position have already been reported
+	firstRev   int64       // revision of the first event that was sent
+	ended      bool        // whether a compaction has canceled the watch
 	violations []Violation
 }
 
@@ -160,6 +164,7 @@ func (c *checker) event(e *mvccpb.Event) {
 		c.violated(Unique, "already sent in response %d: %s", c.sentIn[i], show(e))
 		return
 	}
+
 	switch {
 	case i < c.newest-1:
 		c.violated(Ordered, "%s after %s", show(e), show(c.h.events[c.newest-1]))
@@ -170,6 +175,7 @@ func (c *checker) event(e *mvccpb.Event) {
 	}
 	c.requireAtomic(i, rev)
 	c.requireContent(e, c.h.events[i])
+
 	c.sentIn[i] = c.at
 	c.newest = max(c.newest, i+1)
 	c.reached = max(c.reached, rev)
@@ -178,8 +184,8 @@ func (c *checker) event(e *mvccpb.Event) {
 	}
 }
 
-// find returns the position of the event in the history. If a transaction has the same change of a
-// key several times, they are matched in their order.
+// find returns the position of e in the history, and whether it is being sent for the first time. If a
+// transaction changed the same key in the same way several times, those events are matched in order.
 func (c *checker) find(e *mvccpb.Event) (position int, isNew, found bool) {
 	from, to := c.h.at(e.GetKv().GetModRevision())
 	for i := from; i < to; i++ {
@@ -195,7 +201,7 @@ func (c *checker) find(e *mvccpb.Event) (position int, isNew, found bool) {
 	return position, false, found
 }
 
-// requireAtomic checks that no other response has events of the same transaction.
+// requireAtomic checks that no earlier response contained part of the same transaction as event i.
 func (c *checker) requireAtomic(i int, rev int64) {
 	from, to := c.h.at(rev)
 	for j := from; j < to; j++ {
@@ -207,7 +213,7 @@ func (c *checker) requireAtomic(i int, rev int64) {
 	}
 }
 
-// requireContent compares an event with what happened, and with the request.
+// requireContent checks that e was requested, and that it matches known, the event in the history.
 func (c *checker) requireContent(e, known *mvccpb.Event) {
 	if !c.w.wants(known) {
 		c.violated(Faithful, "not asked for: %s", show(e))
@@ -215,6 +221,7 @@ func (c *checker) requireContent(e, known *mvccpb.Event) {
 	if !e.Kv.EqualVT(known.Kv) {
 		c.violated(Faithful, "sent {%v}, but it is {%v}", e.Kv, known.Kv)
 	}
+
 	mayBeMissing := known.Kv.ModRevision-1 < c.h.compacted
 	switch {
 	case e.PrevKv == nil && (!c.w.PrevKV || known.PrevKv == nil || mayBeMissing):
@@ -242,8 +249,8 @@ func (c *checker) missed() {
 	}
 }
 
-// due yields the positions of events up to rev that the watch should get, and that were neither
-// sent nor reported as missing.
+// due yields the positions of the events up to rev that the watch should have gotten but did not. It
+// skips those that have already been reported as missing.
 func (c *checker) due(rev int64) func(yield func(int) bool) {
 	return func(yield func(int) bool) {
 		first, _ := c.h.at(c.w.StartRev)

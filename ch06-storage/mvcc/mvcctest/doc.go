@@ -1,25 +1,24 @@
-// Package mvcctest checks what watchers were sent. A test records the streams of its watches,
-// from the store, from the server over gRPC or from a client that reconnects, and the history of
-// all changes. Check compares the two and returns every broken guarantee.
+// Package mvcctest checks that watchers were sent the right events. A test records the history of all
+// changes, and the responses that its watches received, whether directly from the store, over gRPC, or
+// through a client that reconnects. [Check] compares the two and reports every broken guarantee.
 //
-// The seven guarantees:
+// There are seven guarantees:
 //
-//	ordered       the revisions of a watch never decrease
-//	unique        no event comes twice
-//	reliable      no event is left out
-//	atomic        the events of a transaction come together
-//	resumable     a watch may begin at any revision that is not compacted, and begins there
-//	bookmarkable  progress at r means: all events up to r were sent, none comes later
-//	faithful      an event says what happened: key, value, revisions, prev_kv; and it was
-//	              requested
+//   - Ordered: the revisions of a watch's events never decrease.
+//   - Unique: no event is sent twice.
+//   - Reliable: no event is left out.
+//   - Atomic: the events of a transaction arrive in the same response.
+//   - Resumable: a watch can start at any revision that has not been compacted.
+//   - Bookmarkable: a progress response at revision r comes after all events up to r.
+//   - Faithful: every event was requested, and has the right key, value, revisions and prev_kv.
 //
-// In a test:
+// A test uses the package like this:
 //
 //	history := mvcctest.NewHistory()
-//	history.Add(events...)                  for each transaction, in order
-//	history.Compacted(rev)                  if there was a compaction
+//	history.Add(events...) // for each transaction, in order
+//	history.Compacted(rev) // for each compaction
 //	violations := mvcctest.Check(history, watch, responses)
 //
-// The package does not use the code that serves watches, so that it cannot have the same faults:
-// it takes messages, and intervals as in the API.
+// The package works only with API messages, and shares no code with the implementation of watches, so
+// that the two cannot have the same bugs.
 package mvcctest

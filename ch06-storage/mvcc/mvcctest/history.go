@@ -7,22 +7,23 @@ import (
 	"insideetcd/ch01-intro/api/mvccpb"
 )
 
-// History has all changes in their order.
+// A History records every change that was made to a store, in order.
 //
 // Invariants:
-//  1. events are ordered by mod revision, those of a transaction as it made them.
-//  2. The PrevKv of each is the key-value before its transaction, even if a watch may not get it.
+//  1. The events are sorted by mod revision, and within a transaction by the order of the changes.
+//  2. Each event's PrevKv is the key-value from before its transaction, whether or not a watch would
+//     be sent it.
 type History struct {
 	events    []*mvccpb.Event
-	live      map[string]*mvccpb.KeyValue // now
-	compacted int64
+	live      map[string]*mvccpb.KeyValue // the keys that exist after the last event
+	compacted int64                       // revision of the latest compaction
 }
 
 // NewHistory returns an empty history.
 func NewHistory() *History { return &History{live: map[string]*mvccpb.KeyValue{}} }
 
-// Add appends the events of one transaction. They have the same mod revision, which is above all
-// earlier ones. Their previous key-values are not used but computed.
+// Add appends the events of one transaction. They must all have the same mod revision, which must be
+// greater than that of all earlier events. Add ignores their PrevKv fields, and computes its own.
 func (h *History) Add(events ...*mvccpb.Event) error {
 	if len(events) == 0 {
 		return nil
@@ -31,6 +32,7 @@ func (h *History) Add(events ...*mvccpb.Event) error {
 	if rev <= h.Rev() {
 		return fmt.Errorf("mvcctest: revision %d is added after revision %d", rev, h.Rev())
 	}
+
 	before := len(h.events)
 	for _, e := range events {
 		if e.GetKv().GetModRevision() != rev {
@@ -42,6 +44,7 @@ func (h *History) Add(events ...*mvccpb.Event) error {
 		}
 		h.events = append(h.events, known)
 	}
+
 	for _, e := range h.events[before:] {
 		if e.Type == mvccpb.Event_DELETE {
 			delete(h.live, string(e.Kv.Key))
@@ -52,8 +55,7 @@ func (h *History) Add(events ...*mvccpb.Event) error {
 	return nil
 }
 
-// HistoryOf returns the history of all events of all keys, in the order in which a watch of all
-// keys gets them.
+// HistoryOf builds a history from a complete list of events, such as a watch on all keys would receive.
 func HistoryOf(events []*mvccpb.Event) (*History, error) {
 	h := NewHistory()
 	for len(events) > 0 {
@@ -68,11 +70,11 @@ func HistoryOf(events []*mvccpb.Event) (*History, error) {
 	return h, nil
 }
 
-// Compacted records a compaction at rev. Events before the newest compaction may be missing: a
-// watch that needs them may be ended, and a prev_kv may be left out.
+// Compacted records a compaction at rev. From then on, Check allows a watch that needs an earlier
+// revision to be canceled, and a prev_kv from an earlier revision to be missing.
 func (h *History) Compacted(rev int64) { h.compacted = max(h.compacted, rev) }
 
-// Rev is the revision of the newest change; 1 if there is none.
+// Rev returns the revision of the newest change, or 1 if there is none.
 func (h *History) Rev() int64 {
 	if len(h.events) == 0 {
 		return 1
@@ -80,7 +82,7 @@ func (h *History) Rev() int64 {
 	return h.events[len(h.events)-1].Kv.ModRevision
 }
 
-// at returns the range of the events of a revision.
+// at returns the positions [from, to) of the events at revision rev.
 func (h *History) at(rev int64) (from, to int) {
 	from = sort.Search(len(h.events), func(i int) bool { return h.events[i].Kv.ModRevision >= rev })
 	to = from
@@ -90,8 +92,8 @@ func (h *History) at(rev int64) (from, to int) {
 	return from, to
 }
 
-// isCreate reports whether e creates its key. Such a put has no prev_kv, even if the transaction
-// deleted the key before.
+// isCreate reports whether e creates its key. Such a put has no prev_kv, even if the key existed until
+// the same transaction deleted it.
 func isCreate(e *mvccpb.Event) bool {
 	return e.Type == mvccpb.Event_PUT && e.Kv.CreateRevision == e.Kv.ModRevision
 }
