@@ -14,8 +14,14 @@ import (
 
 var (
 	appendAbout = lang.Text{EN: "the bytes of a record, and which Save syncs", ZH: "記錄的位元組；哪些Save需要fsync"}
-	appendCalls = lang.Text{EN: "1. Four calls of Save, and what each asks of the disk:", ZH: "1. 四次呼叫Save，以及每一次對磁碟做了什麼："}
-	appendBytes = lang.Text{EN: "2. The beginning of the file, one record a line:", ZH: "2. 檔案的開頭，一行是一筆記錄："}
+	appendCalls = lang.Text{
+		EN: "1. Four calls to Save, and the disk calls that each one makes:",
+		ZH: "1. 四次呼叫Save，以及每一次對磁碟做了什麼：",
+	}
+	appendBytes = lang.Text{
+		EN: "2. The beginning of the file, one record per line:",
+		ZH: "2. 檔案的開頭，一行是一筆記錄：",
+	}
 )
 
 func playAppend(story lang.Story) error {
@@ -29,12 +35,12 @@ func playAppend(story lang.Story) error {
 		saves++
 		m.disk.SetBefore(func(call simdisk.Call) error {
 			calls = append(calls, string(call.Op))
-			moments = append(moments, saveMoment{saves, call.Op, m.segment()})
+			moments = append(moments, saveMoment{save: saves, before: call.Op, segment: m.segment()})
 			return nil
 		})
 		defer m.disk.SetBefore(nil)
 		must(m.log.Save(state, entries))
-		moments = append(moments, saveMoment{saves, "return", m.segment()})
+		moments = append(moments, saveMoment{save: saves, before: "return", segment: m.segment()})
 		story.Show("%-18s %v", what, calls)
 		return strings.Join(calls, " ")
 	}
@@ -52,7 +58,8 @@ func playAppend(story lang.Story) error {
 	const shownBytes = 120 // up to the end of the first Save
 	must(m.wal.Scan(walDir, func(at wal.Location, rec walpb.Record) error {
 		if at.Offset < shownBytes {
-			frame := scene.Get(fileutil.ReadFile(m.disk, at.File))[at.Offset:][:at.Bytes]
+			segment := scene.Get(fileutil.ReadFile(m.disk, at.File))
+			frame := segment[at.Offset:][:at.Bytes]
 			story.Show("%3d  %-8s  %x  %x", at.Offset, wal.TypeName(rec.Type), frame[:8], frame[8:])
 		}
 		return nil

@@ -24,10 +24,14 @@ func drawSaves(story lang.Story, moments []saveMoment, whole []byte) {
 		written, _ := recordsOf(at.segment.Seen)
 		f := logFrame{Records: firstSaves(all, at.save), Read: endOf(synced), Written: endOf(written)}
 		afterCut, cutState := restartOn(at.segment.Durable, 0)
-		afterKill, killState := restartOn(at.segment.Seen, 0)
-		afterCut.State, afterKill.State = stateText(cutState), stateText(killState)
+		afterCut.State = stateText(cutState)
 		afterCut.Lost = at.before == "return" && f.Read < f.Written
-		f.Restart, f.Killed = afterCut, afterKill
+		f.Restart = afterCut
+
+		afterKill, killState := restartOn(at.segment.Seen, 0)
+		afterKill.State = stateText(killState)
+		f.Killed = afterKill
+
 		sentence := isSynced
 		switch {
 		case afterCut.Lost:
@@ -45,14 +49,18 @@ func drawSaves(story lang.Story, moments []saveMoment, whole []byte) {
 
 // firstSaves returns the records of so many Saves. The entries of a batch become one record, with the bytes of the first.
 func firstSaves(all []logRecord, saves int) (records []logRecord) {
+	isEntry := func(r logRecord) bool { return strings.Contains(r.Text, "/") }
 	for i, r := range all {
-		if strings.Contains(r.Text, "/") && strings.Contains(all[i-1].Text, "/") {
+		if isEntry(r) && isEntry(all[i-1]) {
 			batch := &records[len(records)-1]
-			batch.Text, batch.Size = strings.Fields(batch.Text)[0]+" … "+r.Text, batch.Size+r.Size
+			batch.Text = strings.Fields(batch.Text)[0] + " … " + r.Text
+			batch.Size += r.Size
 			continue
 		}
-		if records = append(records, r); r.Text == "state" {
-			if saves--; saves == 0 {
+		records = append(records, r)
+		if r.Text == "state" {
+			saves--
+			if saves == 0 {
 				break
 			}
 		}
@@ -61,14 +69,29 @@ func firstSaves(all []logRecord, saves int) (records []logRecord) {
 }
 
 var (
-	isBuffered    = lang.Text{EN: "Save %d: %d bytes wait in the buffer.", ZH: "第%d次Save：%d個位元組在緩衝區中等待。"}
-	isWritten     = lang.Text{EN: "After one write they survive a kill, but maybe not a power cut.", ZH: "一次write之後，行程被終止也不會遺失，斷電則不一定。"}
-	isSynced      = lang.Text{EN: "After one sync they are on disk, and Save returns.", ZH: "一次同步之後，它們已在磁碟上，Save返回。"}
-	staysBuffered = lang.Text{EN: "Only Commit has changed, so the record stays in the buffer.", ZH: "只有Commit改變：Save返回，記錄留在緩衝區。"}
-	returnsEarly  = lang.Text{EN: "Save has returned, but its records are not on disk.", ZH: "Save已經返回，記錄卻還不在磁碟上。"}
+	isBuffered = lang.Text{EN: "Save %d: %d bytes wait in the buffer.", ZH: "第%d次Save：%d個位元組在緩衝區中等待。"}
+	isWritten  = lang.Text{
+		EN: "After one write they survive a kill, but maybe not a power cut.",
+		ZH: "一次write之後，行程被終止也不會遺失，斷電則不一定。",
+	}
+	isSynced = lang.Text{
+		EN: "After one sync they are on disk, and Save returns.",
+		ZH: "一次同步之後，它們已在磁碟上，Save返回。",
+	}
+	staysBuffered = lang.Text{
+		EN: "Only Commit has changed, so the record stays in the buffer.",
+		ZH: "只有Commit改變：Save返回，記錄留在緩衝區。",
+	}
+	returnsEarly = lang.Text{
+		EN: "Save has returned, but its records are not on disk.",
+		ZH: "Save已經返回，記錄卻還不在磁碟上。",
+	}
 
 	saveWords = withWords(recordWords, map[string]lang.Text{
-		"hint":    {EN: "Step through four calls of Save. Click a record for its bytes.", ZH: "逐步查看四次Save。點擊記錄可以看它的位元組。"},
+		"hint": {
+			EN: "Step through four calls to Save. Click a record for its bytes.",
+			ZH: "逐步查看四次Save。點擊記錄可以看它的位元組。",
+		},
 		"buffer":  {EN: "Buffer", ZH: "緩衝區"},
 		"written": {EN: "Written", ZH: "已寫入"},
 		"synced":  {EN: "Synced", ZH: "已同步"},

@@ -45,7 +45,12 @@ type outcome struct {
 func (m *member) directory() directory {
 	var d directory
 	for _, l := range m.disk.List() {
-		f := file{Path: short(l.Path), Unnamed: !l.Named, Unsynced: !slices.Equal(l.Seen, l.Durable), Locked: l.Locked}
+		f := file{
+			Path:     short(l.Path),
+			Unnamed:  !l.Named,
+			Unsynced: !slices.Equal(l.Seen, l.Durable),
+			Locked:   l.Locked,
+		}
 		switch {
 		case l.Path == "/member":
 			continue
@@ -57,7 +62,8 @@ func (m *member) directory() directory {
 			for _, r := range seen {
 				f.Records = strings.TrimSpace(f.Records + " " + r.Text)
 			}
-			f.Synced, f.Zeros = len(synced), len(l.Seen) > endOf(seen)
+			f.Synced = len(synced)
+			f.Zeros = len(l.Seen) > endOf(seen)
 		case strings.HasSuffix(l.Path, "db"):
 			f.Applied = int(l.Seen[0])
 		}
@@ -80,7 +86,8 @@ func (d directory) since(before directory) directory {
 
 // gives adds what a function returns, or with "", what a restart finds.
 func (d directory) gives(asked, text string, wrong bool) directory {
-	d.Asked, d.Found = asked, []outcome{{text, wrong}}
+	d.Asked = asked
+	d.Found = []outcome{{Text: text, Wrong: wrong}}
 	return d
 }
 
@@ -100,11 +107,13 @@ func (p powerCuts) draw(story lang.Story, calls []simdisk.Call, found [][]string
 	after := append(before[1:], m.directory())
 	promised := result(p.restart(m))
 	for i, call := range calls {
-		d, sentence := after[i], afterCall[call.Op].With(path.Base(short(call.Path)))
+		d := after[i]
 		d.Call = string(call.Op)
+		sentence := afterCall[call.Op].With(path.Base(short(call.Path)))
 		for _, text := range found[i] {
 			wrong := i == len(calls)-1 && text != promised
-			if d.Found = append(d.Found, outcome{text, wrong}); wrong {
+			d.Found = append(d.Found, outcome{Text: text, Wrong: wrong})
+			if wrong {
 				sentence = breaksPromise
 			}
 		}
@@ -134,47 +143,101 @@ func drawSnapshots(story lang.Story) {
 }
 
 var afterCall = map[simdisk.Op]lang.Text{
-	simdisk.Remove:      {EN: "If an earlier start has left a %s, it is removed.", ZH: "先前的啟動如果留下了%s，就把它刪除。"},
-	simdisk.Mkdir:       {EN: "The directory %s is made.", ZH: "建立目錄%s。"},
+	simdisk.Remove: {
+		EN: "Any %s left by an earlier start is removed.",
+		ZH: "先前的啟動如果留下了%s，就把它刪除。",
+	},
+	simdisk.Mkdir:       {EN: "The directory %s is created.", ZH: "建立目錄%s。"},
 	simdisk.Create:      {EN: "%s is created. Its name is not on disk yet.", ZH: "建立%s，它的名稱還不在磁碟上。"},
-	simdisk.Truncate:    {EN: "%s is truncated: it has no unused bytes.", ZH: "截斷%s，不留下沒用到的位元組。"},
-	simdisk.Preallocate: {EN: "%s gets its full size, in zeros.", ZH: "%s取得完整的大小，內容全是零。"},
+	simdisk.Truncate:    {EN: "%s is truncated to remove any unused bytes.", ZH: "截斷%s，不留下沒用到的位元組。"},
+	simdisk.Preallocate: {EN: "%s is extended to its full size with zeros.", ZH: "%s取得完整的大小，內容全是零。"},
 	simdisk.Write:       {EN: "%s is written, but not synced.", ZH: "%s已寫入，但還沒同步。"},
-	simdisk.Sync:        {EN: "The content of %s is on disk.", ZH: "%s的內容已在磁碟上。"},
+	simdisk.Sync:        {EN: "The contents of %s are on disk.", ZH: "%s的內容已在磁碟上。"},
 	simdisk.Datasync:    {EN: "The new records of %s are on disk.", ZH: "%s的新記錄已在磁碟上。"},
-	simdisk.Rename:      {EN: "%s is renamed. A power cut may still undo that.", ZH: "%s改名了，但斷電仍可能讓它變回去。"},
-	simdisk.SyncDir:     {EN: "The names in the directory %s are on disk.", ZH: "目錄%s中的名稱已在磁碟上。"},
-	simdisk.Open:        {EN: "%s is opened and locked.", ZH: "開啟並鎖住%s。"},
+	simdisk.Rename: {
+		EN: "%s is renamed. A power cut may still undo that.",
+		ZH: "%s改名了，但斷電仍可能讓它變回去。",
+	},
+	simdisk.SyncDir: {EN: "The names in the directory %s are on disk.", ZH: "目錄%s中的名稱已在磁碟上。"},
+	simdisk.Open:    {EN: "%s is opened and locked.", ZH: "開啟並鎖住%s。"},
 }
 
 var (
-	powerCutHint  = lang.Text{EN: "Drag the power cut from call to call. What is dashed is not synced yet.", ZH: "把斷電的位置拖到每一次呼叫之後。虛線表示尚未同步。"}
-	breaksPromise = lang.Text{EN: "Save has returned, yet a power cut can lose the entry.", ZH: "Save已經返回，斷電卻仍可能遺失這個條目。"}
+	powerCutHint = lang.Text{
+		EN: "Drag the power cut from call to call. Dashed items are not synced yet.",
+		ZH: "把斷電的位置拖到每一次呼叫之後。虛線表示尚未同步。",
+	}
+	breaksPromise = lang.Text{
+		EN: "Save has returned, yet a power cut can lose the entry.",
+		ZH: "Save已經返回，斷電卻仍可能遺失這個條目。",
+	}
 
-	isStopped   = lang.Text{EN: "A stopped member has four segments, and a snapshot at 7.", ZH: "停止的成員有四個日誌檔案，和索引7的快照。"}
-	isOpened    = lang.Text{EN: "Open locks the segments that it has chosen. Save must wait for ReadAll.", ZH: "Open鎖住選出的日誌檔案；ReadAll之後才能Save。"}
-	isRead      = lang.Text{EN: "ReadAll looks for the record of snapshot 7, and for the entries after it.", ZH: "ReadAll尋找快照7的記錄，以及它之後的條目。"}
-	isLockedOut = lang.Text{EN: "A second Open stops at the first lock.", ZH: "第二次Open遇到第一個鎖就失敗。"}
-	readsBeside = lang.Text{EN: "OpenForRead takes no locks.", ZH: "OpenForRead不加鎖。"}
-	hasGap      = lang.Text{EN: "Segment 2 is deleted.", ZH: "序號2的日誌檔案被刪除了。"}
+	isStopped = lang.Text{
+		EN: "A stopped member has four segments, and a snapshot at 7.",
+		ZH: "停止的成員有四個日誌檔案，和索引7的快照。",
+	}
+	isOpened = lang.Text{
+		EN: "Open locks the segments that it has chosen. Save must wait for ReadAll.",
+		ZH: "Open鎖住選出的日誌檔案；ReadAll之後才能Save。",
+	}
+	isRead = lang.Text{
+		EN: "ReadAll looks for the record of snapshot 7, and for the entries after it.",
+		ZH: "ReadAll尋找快照7的記錄，以及它之後的條目。",
+	}
+	isLockedOut   = lang.Text{EN: "A second Open stops at the first lock.", ZH: "第二次Open遇到第一個鎖就失敗。"}
+	readsUnlocked = lang.Text{EN: "OpenForRead takes no locks.", ZH: "OpenForRead不加鎖。"}
+	hasGap        = lang.Text{EN: "Segment 2 is deleted.", ZH: "序號2的日誌檔案被刪除了。"}
 
-	keepsLocked = lang.Text{EN: "Without a snapshot all segments are locked, and the purge removes none.", ZH: "沒有快照時，所有日誌檔案都鎖著，一個也清理不掉。"}
-	isReleased  = lang.Text{EN: "Snapshot 8 has released the two oldest segments.", ZH: "快照8釋放了最舊的兩個日誌檔案。"}
-	isPurged    = lang.Text{EN: "The purge removes the segments that are not locked.", ZH: "清理會刪除沒有鎖住的日誌檔案。"}
+	keepsLocked = lang.Text{
+		EN: "Without a snapshot all segments are locked, and the purge removes none.",
+		ZH: "沒有快照時，所有日誌檔案都鎖著，一個也清理不掉。",
+	}
+	isReleased = lang.Text{
+		EN: "Snapshot 8 has released the two oldest segments.",
+		ZH: "快照8釋放了最舊的兩個日誌檔案。",
+	}
+	isPurged = lang.Text{
+		EN: "The purge removes the segments that are not locked.",
+		ZH: "清理會刪除沒有鎖住的日誌檔案。",
+	}
 	isNeeded    = lang.Text{EN: "Without %s the member does not start.", ZH: "少了%s，成員無法啟動。"}
-	isForgotten = lang.Text{EN: "Without %s the member starts, and has forgotten entries.", ZH: "少了%s，成員照樣啟動，卻忘了一些條目。"}
+	isForgotten = lang.Text{
+		EN: "Without %s the member starts, but has forgotten entries.",
+		ZH: "少了%s，成員照樣啟動，卻忘了一些條目。",
+	}
 
-	isOwn       = lang.Text{EN: "Another member has made a snapshot of its own. That has no v3 keys: they are in db.", ZH: "另一個成員建立了自己的快照。快照不含v3的鍵，它們在db裡。"}
-	isBackup    = lang.Text{EN: "A backup is a copy of db with a checksum, without WAL and .snap.", ZH: "備份是db的副本加上檢查碼，不含WAL和.snap。"}
-	isInstalled = lang.Text{EN: "9.snap.db is renamed to db. The old db is gone.", ZH: "9.snap.db被改名為db，舊的db不在了。"}
+	isOwn = lang.Text{
+		EN: "Another member has made its own snapshot. The v3 keys are not in it, but in db.",
+		ZH: "另一個成員建立了自己的快照。快照不含v3的鍵，它們在db裡。",
+	}
+	isBackup = lang.Text{
+		EN: "A backup is a copy of db with a checksum, without WAL and .snap.",
+		ZH: "備份是db的副本加上檢查碼，不含WAL和.snap。",
+	}
+	isInstalled = lang.Text{
+		EN: "9.snap.db is renamed to db. The old db is gone.",
+		ZH: "9.snap.db被改名為db，舊的db不在了。",
+	}
 
-	isSetAside  = lang.Text{EN: "The damaged file is set aside, and the restart uses the older snapshot.", ZH: "損壞的檔案被改名擱置，重新啟動改用較舊的快照。"}
-	isReceived  = lang.Text{EN: "Snapshot 9 is saved, but its database has not replaced db yet.", ZH: "快照9已在磁碟上，但它的資料庫還沒取代db。"}
-	isRecovered = lang.Text{EN: "The restart begins at snapshot 9, with a database at %d.", ZH: "重新啟動從快照9開始，資料庫在%d。"}
+	isSetAside = lang.Text{
+		EN: "The damaged file is set aside, and the restart uses the older snapshot.",
+		ZH: "損壞的檔案被改名擱置，重新啟動改用較舊的快照。",
+	}
+	isReceived = lang.Text{
+		EN: "Snapshot 9 is saved, but its database has not replaced db yet.",
+		ZH: "快照9已在磁碟上，但它的資料庫還沒取代db。",
+	}
+	isRecovered = lang.Text{
+		EN: "The restart begins at snapshot 9, with a database at %d.",
+		ZH: "重新啟動從快照9開始，資料庫在%d。",
+	}
 )
 
 var directoryWords = map[string]lang.Text{
-	"hint":     {EN: "Step through the scene. What is hatched is unused or deleted.", ZH: "逐步查看這個場景。斜線表示沒用到或已刪除。"},
+	"hint": {
+		EN: "Step through the scene. Hatched items are unused or deleted.",
+		ZH: "逐步查看這個場景。斜線表示沒用到或已刪除。",
+	},
 	"calls":    {EN: "Disk calls", ZH: "磁碟呼叫"},
 	"cut":      {EN: "Power cut after {}", ZH: "{}之後斷電"},
 	"locked":   {EN: "locked", ZH: "已鎖定"},
@@ -189,12 +252,15 @@ var directoryWords = map[string]lang.Text{
 	"backup":   {EN: "db + SHA-256", ZH: "db加SHA-256"},
 	"keys":     {EN: "v3 keys to entry {}", ZH: "v3的鍵，到條目{}"},
 	"outside":  {EN: "Backup", ZH: "備份"},
-	"saved":    {EN: "by etcdctl snapshot save, outside the data directory", ZH: "由etcdctl snapshot save產生，在資料目錄之外"},
-	"broken":   {EN: "set aside", ZH: "已擱置"},
-	"part":     {EN: "temporary", ZH: "暫存檔"},
-	"restart":  {EN: "A restart finds", ZH: "重新啟動讀到"},
-	"or":       {EN: "or", ZH: "或"},
-	"no log":   {EN: "no log: a new member", ZH: "沒有日誌：當成新成員"},
-	"nothing":  {EN: "a log without entries", ZH: "沒有條目的日誌"},
-	"wrong":    {EN: "something is lost", ZH: "有內容遺失了"},
+	"saved": {
+		EN: "by etcdctl snapshot save, outside the data directory",
+		ZH: "由etcdctl snapshot save產生，在資料目錄之外",
+	},
+	"broken":  {EN: "set aside", ZH: "已擱置"},
+	"part":    {EN: "temporary", ZH: "暫存檔"},
+	"restart": {EN: "A restart finds", ZH: "重新啟動讀到"},
+	"or":      {EN: "or", ZH: "或"},
+	"no log":  {EN: "no log: a new member", ZH: "沒有日誌：當成新成員"},
+	"nothing": {EN: "a log without entries", ZH: "沒有條目的日誌"},
+	"wrong":   {EN: "something is lost", ZH: "有內容遺失了"},
 }

@@ -44,7 +44,8 @@ func playFiles(story lang.Story) error {
 		m := memberWithFiles()
 		m.log.Purge()
 		must(m.log.Close())
-		before, name := m.directory(), short(path.Base(file))
+		before := m.directory()
+		name := short(path.Base(file))
 		must(m.disk.Remove(file))
 		left := m.directory().since(before)
 		found, err := loadSnapshot(m)
@@ -54,7 +55,8 @@ func playFiles(story lang.Story) error {
 		if err == nil {
 			sentence = isForgotten
 		}
-		story.Draw("deleted "+name, left.gives("", found, err == nil && found != whole), sentence.With(name))
+		silentLoss := err == nil && found != whole
+		story.Draw("deleted "+name, left.gives("", found, silentLoss), sentence.With(name))
 		check(found != whole, "each file that the purge leaves is needed")
 	}
 	drawSnapshots(story)

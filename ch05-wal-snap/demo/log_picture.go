@@ -56,9 +56,11 @@ type restart struct {
 }
 
 const (
-	starts, repairs, refuses = "starts", "repairs", "refuses"
-	firstSegment             = walDir + "/0000000000000000-0000000000000000.wal"
+	starts  = "starts"
+	repairs = "repairs"
+	refuses = "refuses"
 )
+const firstSegment = walDir + "/0000000000000000-0000000000000000.wal"
 
 // segment returns the first segment of the member's log.
 func (m *member) segment() simdisk.Listed {
@@ -75,19 +77,28 @@ func threeEntries() []byte {
 // memberOn returns a member whose log is a copy of a segment. A picture asks it, and so leaves the scene's member alone.
 func memberOn(segment []byte) *member {
 	m := newMember(0, largeSegment)
-	must(errors.Join(m.disk.MkdirAll(walDir), m.write(firstSegment, 0, segment), m.start()))
+	must(m.disk.MkdirAll(walDir))
+	must(m.write(firstSegment, 0, segment))
+	must(m.start())
 	return m
 }
 
 // recordsOf returns the records that the decoder accepts, and why it stops.
 func recordsOf(segment []byte) (records []logRecord, err error) {
+	const lengthEnd = 8
+	const typeEnd = lengthEnd + 2 // a tag and a one-byte value
+
 	err = memberOn(segment).wal.Scan(walDir, func(at wal.Location, rec walpb.Record) error {
-		text, _ := recordText(rec) // the replay judges the data
-		const afterType = 8 + 2    // the length field; tag and type
+		text, _ := recordText(rec) // malformed data will show up in the restart's verdict
+		crcEnd := typeEnd + 1 + protowire.SizeVarint(uint64(rec.Crc))
 		records = append(records, logRecord{
-			Text: text, At: int(at.Offset), Size: int(at.Bytes), Bytes: hex.EncodeToString(segment[at.Offset:][:at.Bytes]),
-			Ends: [3]int{afterType, afterType + 1 + protowire.SizeVarint(uint64(rec.Crc)), 8 + rec.Size()},
-			Crc:  fmt.Sprintf("%08x", rec.Crc), Data: dataText(rec),
+			Text:  text,
+			At:    int(at.Offset),
+			Size:  int(at.Bytes),
+			Bytes: hex.EncodeToString(segment[at.Offset:][:at.Bytes]),
+			Ends:  [3]int{typeEnd, crcEnd, lengthEnd + rec.Size()},
+			Crc:   fmt.Sprintf("%08x", rec.Crc),
+			Data:  dataText(rec),
 		})
 		return nil
 	})
@@ -114,25 +125,33 @@ func endOf(records []logRecord) int {
 	if len(records) == 0 {
 		return 0
 	}
-	return records[len(records)-1].At + records[len(records)-1].Size
+	last := records[len(records)-1]
+	return last.At + last.Size
 }
 
 // restartOn starts a member on a segment, with a database that has applied so many entries.
 func restartOn(segment []byte, applied uint64) (restart, raftpb.HardState) {
-	m, r := memberOn(segment), restart{Verdict: starts}
+	m := memberOn(segment)
 	found, err := m.log.Load(raftpb.Snapshot{}, applied)
+	r := restart{Verdict: starts}
 	if err != nil {
 		r.Verdict = refuses
 	} else if strings.Contains(m.list(walDir), ".broken") {
 		r.Verdict = repairs
 		_, err = recordsOf(segment)
 	}
-	if damage := (*wal.DamageError)(nil); errors.As(err, &damage) {
+	var damage *wal.DamageError
+	if errors.As(err, &damage) {
 		err = damage.Reason
 	}
-	r.Reason = strings.TrimPrefix(strings.TrimPrefix(result("", err), "cannot read the write-ahead log wal: "), "wal: ")
-	if r.Entries = strings.Fields(strings.Trim(entriesText(found.Entries), "[]")); len(r.Entries) > 3 {
-		r.Entries = []string{r.Entries[0] + " … " + r.Entries[len(r.Entries)-1]}
+	r.Reason = strings.TrimPrefix(result("", err), "cannot read the write-ahead log wal: ")
+	r.Reason = strings.TrimPrefix(r.Reason, "wal: ")
+
+	for _, e := range found.Entries {
+		r.Entries = append(r.Entries, entryText(e))
+	}
+	if n := len(r.Entries); n > 3 {
+		r.Entries = []string{r.Entries[0] + " … " + r.Entries[n-1]}
 	}
 	return r, found.HardState
 }
@@ -149,8 +168,11 @@ func compare(intact, damaged []byte, damage string, at int, applied uint64) logF
 	f := logOf(intact)
 	saved := f.Restart.Entries
 	accepted, err := recordsOf(damaged)
-	f.Damage, f.At, f.Read, f.Zeros = damage, at, endOf(accepted), len(bytes.TrimRight(damaged, "\x00"))
 	hit := f.Records[slices.IndexFunc(f.Records, func(r logRecord) bool { return at < r.At+r.Size })]
+	f.Damage = damage
+	f.At = at
+	f.Read = endOf(accepted)
+	f.Zeros = len(bytes.TrimRight(damaged, "\x00"))
 	f.Bytes = hex.EncodeToString(damaged[hit.At:][:hit.Size])
 	f.Restart, _ = restartOn(damaged, applied)
 	f.Restart.Lost = damage != "cut" && f.Restart.Verdict != refuses && !slices.Equal(f.Restart.Entries, saved)
@@ -164,18 +186,26 @@ func compare(intact, damaged []byte, damage string, at int, applied uint64) logF
 // conditionsOf tells which of T1 to T3 of wal's isTornEntry hold for the record at a byte. The first two are where the
 // final zeros begin. For T3 the package is asked about a copy in which those two hold.
 func conditionsOf(segment []byte, at, zeros int) []bool {
-	end := at + 8 + int(binary.LittleEndian.Uint64(segment[at:])<<8>>8) // the highest byte is about the padding
+	const lengthMask = 1<<56 - 1 // the top byte of a length field describes the padding
+	end := at + 8 + int(binary.LittleEndian.Uint64(segment[at:])&lengthMask)
+	incomplete := zeros < end
+	onlyZerosFollow := zeros <= end
+
+	// To test T3 on its own, ask package wal about a copy that has been made to satisfy T1 and T2.
 	cut := slices.Clone(segment)
 	clear(cut[min(end-1, len(cut)):])
 	_, err := recordsOf(cut)
-	return []bool{zeros < end, zeros <= end, err == nil || errors.Is(err, wal.ErrTorn)}
+	consistent := err == nil || errors.Is(err, wal.ErrTorn)
+
+	return []bool{incomplete, onlyZerosFollow, consistent}
 }
 
 // frame is that of a log of three entries with this damage.
 func (d damage) frame(m *member, kind string, applied uint64) logFrame {
 	intact := threeEntries()
 	records, _ := recordsOf(intact)
-	entry := records[slices.IndexFunc(records, func(r logRecord) bool { return r.Text == fmt.Sprint(d.entry, "/t1") })]
+	label := fmt.Sprint(d.entry, "/t1")
+	entry := records[slices.IndexFunc(records, func(r logRecord) bool { return r.Text == label })]
 	return compare(intact, m.segment().Seen, kind, entry.At+int(d.offset), applied)
 }
 
@@ -198,15 +228,42 @@ func (f logFrame) sentence() lang.Text {
 }
 
 var (
-	isReplaced     = lang.Text{EN: "The file has entry 2 twice. The later one wins.", ZH: "檔案中有兩個條目2，以後面的為準。"}
-	isRepaired     = lang.Text{EN: "Repair has cut the log off at byte %d. It can be read again.", ZH: "Repair在位元組%d截斷了日誌，它又可以讀取了。"}
-	isTorn         = lang.Text{EN: "The record at %d is torn, so it is cut off.", ZH: "位於%d的記錄不完整，所以被截掉。"}
-	endsWhole      = lang.Text{EN: "Every record is whole or absent: nothing to repair.", ZH: "記錄不是完整就是不存在，不必修復。"}
-	isPadding      = lang.Text{EN: "Nothing checks the padding, and nothing needs it.", ZH: "填充的位元組不被檢查，也用不到。"}
-	endsEarly      = lang.Text{EN: "Every record is intact, but the database knows of a later entry.", ZH: "每筆記錄都完好，資料庫卻知道更晚的條目。"}
-	failsChecksum  = lang.Text{EN: "A checksum is wrong, and no crash explains it.", ZH: "檢查碼不符，而且不是當機造成的。"}
-	isMalformed    = lang.Text{EN: "A record is malformed, and no crash explains it.", ZH: "記錄的格式不對，而且不是當機造成的。"}
-	isSilentlyLost = lang.Text{EN: "The member starts, and has lost synced entries.", ZH: "成員啟動了，卻遺失了已同步的條目。"}
+	isReplaced = lang.Text{
+		EN: "The file has entry 2 twice. The later one wins.",
+		ZH: "檔案中有兩個條目2，以後面的為準。",
+	}
+	isRepaired = lang.Text{
+		EN: "Repair has cut the log off at byte %d. It can be read again.",
+		ZH: "Repair在位元組%d截斷了日誌，它又可以讀取了。",
+	}
+	isTorn = lang.Text{
+		EN: "The record at %d is torn, so it is cut off.",
+		ZH: "位於%d的記錄不完整，所以被截掉。",
+	}
+	endsWhole = lang.Text{
+		EN: "No record is half written, so there is nothing to repair.",
+		ZH: "記錄不是完整就是不存在，不必修復。",
+	}
+	isPadding = lang.Text{
+		EN: "Nothing checks the padding, and nothing needs it.",
+		ZH: "填充的位元組不被檢查，也用不到。",
+	}
+	endsEarly = lang.Text{
+		EN: "Every record is intact, but the database has applied a later entry.",
+		ZH: "每筆記錄都完好，資料庫卻知道更晚的條目。",
+	}
+	failsChecksum = lang.Text{
+		EN: "A checksum is wrong, and a crash cannot explain it.",
+		ZH: "檢查碼不符，而且不是當機造成的。",
+	}
+	isMalformed = lang.Text{
+		EN: "A record is malformed, and a crash cannot explain it.",
+		ZH: "記錄的格式不對，而且不是當機造成的。",
+	}
+	isSilentlyLost = lang.Text{
+		EN: "The member starts, but has lost synced entries.",
+		ZH: "成員啟動了，卻遺失了已同步的條目。",
+	}
 )
 
 var (
@@ -225,7 +282,10 @@ var (
 		"lost":     {EN: "promised records are missing", ZH: "少了承諾過的記錄"},
 	}
 	logWords = withWords(recordWords, map[string]lang.Text{
-		"hint":      {EN: "Step through five kinds of damage. A real restart gives each verdict.", ZH: "逐步查看五種損壞。每個結論都來自真正的重新啟動。"},
+		"hint": {
+			EN: "Step through five kinds of damage. A real restart gives each verdict.",
+			ZH: "逐步查看五種損壞。每個結論都來自真正的重新啟動。",
+		},
 		"scale":     {EN: "to scale", ZH: "按實際比例"},
 		"cut":       {EN: "Power cut at {}", ZH: "寫到{}時斷電"},
 		"flip":      {EN: "Flip a bit in byte {}", ZH: "翻轉位元組{}的一個位元"},

@@ -1,7 +1,6 @@
 package demo
 
 import (
-	"errors"
 	"fmt"
 	"runtime"
 
@@ -14,15 +13,18 @@ import (
 var (
 	readAbout    = lang.Text{EN: "replaced entries, and five kinds of damage", ZH: "被取代的條目，以及五種損壞"}
 	readReplaced = lang.Text{
-		EN: "1. A member saves three entries. Then a new leader sends another entry 2:",
+		EN: "1. A member saves three entries. Then a new leader sends a different entry 2:",
 		ZH: "1. 成員儲存了三個條目，之後新的Leader送來另一個條目2：",
 	}
 	readTorn = lang.Text{
-		EN: "2. Another log has three entries. The end of entry 3, and all after it, is zero:",
+		EN: "2. Another log has three entries. It is zeroed from the middle of entry 3 onward:",
 		ZH: "2. 另一份日誌有三個條目，但是條目3的結尾和之後的內容全是零：",
 	}
-	readChanged = lang.Text{EN: "3. Instead, one byte of entry 2 changes:", ZH: "3. 換一種損壞，條目2有一個位元組變了："}
-	readLost    = lang.Text{
+	readChanged = lang.Text{
+		EN: "3. Instead, one byte of entry 2 changes:",
+		ZH: "3. 換一種損壞，條目2有一個位元組變了：",
+	}
+	readLost = lang.Text{
 		EN: "4. Instead, the log ends exactly before entry 2, which the database has applied:",
 		ZH: "4. 再換一種，日誌恰好在條目2之前結束，而資料庫已經套用了條目2：",
 	}
@@ -40,37 +42,31 @@ func playRead(story lang.Story) error {
 	const inData = 20 // offset in a frame: after length, type and checksum, before the padding
 	zeros := make([]byte, 200)
 	story.Drawing("log", logWords)
-	return errors.Join(
-		showReplaced(story),
-		showRepair(story, readTorn, "cut", damage{entry: 3, offset: inData, bytes: zeros}),
-		showRepair(story, readChanged, "changed", damage{entry: 2, offset: inData, bytes: []byte("X")}),
-		showLost(story, damage{entry: 2, bytes: zeros}),
-		showLength(story, readZeroLength, "zero length", damage{entry: 2, bytes: zeros[:8]}),
-		showLength(story, readLongLength, "long length", damage{entry: 2, offset: 3, bytes: []byte{2}}),
-	)
+	showReplaced(story)
+	showRepair(story, readTorn, "cut", damage{entry: 3, offset: inData, bytes: zeros})
+	showRepair(story, readChanged, "changed", damage{entry: 2, offset: inData, bytes: []byte("X")})
+	showLost(story, damage{entry: 2, bytes: zeros})
+	showLength(story, readZeroLength, "zero length", damage{entry: 2, bytes: zeros[:8]})
+	showLength(story, readLongLength, "long length", damage{entry: 2, offset: 3, bytes: []byte{2}})
+	return nil
 }
 
-func showReplaced(story lang.Story) error {
+func showReplaced(story lang.Story) {
 	story.Scene(readReplaced)
 	m := newMember(0, largeSegment)
-	if err := m.startWith(1); err != nil {
-		return err
-	}
-	err := errors.Join(
-		m.log.Save(committed(1), []raftpb.Entry{{Index: 2, Term: 1}, {Index: 3, Term: 1}}),
-		m.log.Save(raftpb.HardState{Term: 2, Commit: 1}, []raftpb.Entry{{Index: 2, Term: 2}}),
-		m.log.Close(), m.showRecords(story))
+	must(m.startWith(1))
+	must(m.log.Save(committed(1), []raftpb.Entry{{Index: 2, Term: 1}, {Index: 3, Term: 1}}))
+	must(m.log.Save(raftpb.HardState{Term: 2, Commit: 1}, []raftpb.Entry{{Index: 2, Term: 2}}))
+	must(m.log.Close())
+
+	must(m.showRecords(story))
 	m.showReadAll(story)
 	story.Draw("replaced", logOf(m.segment().Seen), isReplaced)
-	return err
 }
 
-func showRepair(story lang.Story, headline lang.Text, name string, d damage) error {
+func showRepair(story lang.Story, headline lang.Text, name string, d damage) {
 	story.Scene(headline)
-	m, err := memberWith(d)
-	if err != nil {
-		return err
-	}
+	m := memberWith(d)
 	m.showReadAll(story)
 	f := d.frame(m, name, 0)
 	story.Draw(name, f, f.sentence())
@@ -81,33 +77,24 @@ func showRepair(story lang.Story, headline lang.Text, name string, d damage) err
 		m.showReadAll(story)
 		story.Draw("repaired", logOf(m.segment().Seen), isRepaired.With(report.Offset))
 	}
-	return nil
 }
 
-func showLost(story lang.Story, d damage) error {
+func showLost(story lang.Story, d damage) {
 	story.Scene(readLost)
-	m, err := memberWith(d)
-	if err != nil {
-		return err
-	}
+	m := memberWith(d)
 	m.showReadAll(story)
-	if err := m.start(); err != nil {
-		return err
-	}
+	must(m.start())
 	const consistentIndex = 2
-	_, err = m.log.Load(raftpb.Snapshot{}, consistentIndex)
+	_, err := m.log.Load(raftpb.Snapshot{}, consistentIndex)
 	story.Show("restart: %s", result("ok", err))
 	f := d.frame(m, "lost", consistentIndex)
 	story.Draw("lost", f, f.sentence())
-	return nil
 }
 
-func showLength(story lang.Story, headline lang.Text, name string, d damage) error {
+func showLength(story lang.Story, headline lang.Text, name string, d damage) {
 	story.Scene(headline)
-	m, err := memberWith(d)
-	if err != nil {
-		return err
-	}
+	m := memberWith(d)
+
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	m.showReadAll(story)
@@ -118,7 +105,6 @@ func showLength(story lang.Story, headline lang.Text, name string, d damage) err
 		f.Allocated = 32
 	}
 	story.Draw(name, f, f.sentence())
-	return nil
 }
 
 func (m *member) showReadAll(story lang.Story) {
@@ -133,21 +119,20 @@ type damage struct {
 }
 
 // memberWith returns a stopped member whose log of three entries has this damage.
-func memberWith(d damage) (*member, error) {
+func memberWith(d damage) *member {
 	m := newMember(0, largeSegment)
-	if err := m.startWith(3); err != nil {
-		return nil, err
-	}
+	must(m.startWith(3))
+	must(m.log.Close())
+
 	var entries []wal.Location
-	err := m.wal.Scan(walDir, func(at wal.Location, rec walpb.Record) error {
+	must(m.wal.Scan(walDir, func(at wal.Location, rec walpb.Record) error {
 		if rec.Type == wal.EntryType {
 			entries = append(entries, at)
 		}
 		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
+	}))
+
 	at := entries[d.entry-1]
-	return m, errors.Join(m.log.Close(), m.write(at.File, at.Offset+d.offset, d.bytes))
+	must(m.write(at.File, at.Offset+d.offset, d.bytes))
+	return m
 }

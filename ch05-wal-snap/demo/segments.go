@@ -1,7 +1,6 @@
 package demo
 
 import (
-	"errors"
 	"path/filepath"
 
 	"insideetcd/ch01-intro/support/lang"
@@ -12,32 +11,29 @@ import (
 )
 
 var (
-	createAbout = lang.Text{EN: "a new log is complete, or it does not exist", ZH: "新的日誌不是完整存在，就是完全不存在"}
+	createAbout = lang.Text{EN: "a new log is either complete or absent", ZH: "新的日誌不是完整存在，就是完全不存在"}
 	createCalls = lang.Text{EN: "1. A member creates its log and saves entry 1.", ZH: "1. 成員建立日誌，並儲存條目1。"}
-	createAgain = lang.Text{EN: "2. The records of a new log, and a second Create:", ZH: "2. 新日誌中的記錄，以及第二次呼叫Create的結果："}
+	createAgain = lang.Text{
+		EN: "2. The records of a new log, and a second Create:",
+		ZH: "2. 新日誌中的記錄，以及第二次呼叫Create的結果：",
+	}
 )
 
 func playCreate(story lang.Story) error {
 	story.Scene(createCalls)
-	err := powerCuts{
+	creating := powerCuts{
 		segmentBytes: largeSegment,
 		before:       (*member).start,
 		action:       func(m *member) error { return m.create(1) },
 		restart:      loadEntries,
-	}.show(story)
-	if err != nil {
-		return err
 	}
+	must(creating.show(story))
 
 	story.Scene(createAgain)
 	m := newMember(0, largeSegment)
-	if err := m.startWith(0); err != nil {
-		return err
-	}
-	if err := m.showRecords(story); err != nil {
-		return err
-	}
-	_, err = m.wal.Create(walDir, []byte("S2"))
+	must(m.startWith(0))
+	must(m.showRecords(story))
+	_, err := m.wal.Create(walDir, []byte("S2"))
 	story.Show("Create: %s", result("ok", err))
 	return nil
 }
@@ -60,9 +56,18 @@ var (
 		EN: "1. A member saves entries 1 to 5, the leader's snapshot at index 7, and entries 8 to 11:",
 		ZH: "1. 成員依序儲存條目1到5、Leader送來的索引7的快照，以及條目8到11：",
 	}
-	openAt     = lang.Text{EN: "2. It restarts, and opens the log at that snapshot:", ZH: "2. 成員重新啟動，從這個快照開啟日誌："}
-	openSecond = lang.Text{EN: "3. The log is still open, and is opened a second time:", ZH: "3. 日誌還開著，又被開啟一次："}
-	openGap    = lang.Text{EN: "4. The member has stopped, and a segment is deleted:", ZH: "4. 成員停止之後，有一個日誌檔案被刪除："}
+	openAt = lang.Text{
+		EN: "2. It restarts, and opens the log at that snapshot:",
+		ZH: "2. 成員重新啟動，從這個快照開啟日誌：",
+	}
+	openSecond = lang.Text{
+		EN: "3. The log is still open, and is opened a second time:",
+		ZH: "3. 日誌還開著，又被開啟一次：",
+	}
+	openGap = lang.Text{
+		EN: "4. The member has stopped, and a segment is deleted:",
+		ZH: "4. 成員停止之後，有一個日誌檔案被刪除：",
+	}
 )
 
 var snapshot7 = walpb.Snapshot{Index: 7, Term: 1}
@@ -70,14 +75,12 @@ var snapshot7 = walpb.Snapshot{Index: 7, Term: 1}
 func playOpen(story lang.Story) error {
 	story.Scene(openFiles)
 	m := newMember(0, smallSegment)
-	if err := m.startWith(5); err != nil {
-		return err
-	}
-	err := errors.Join(m.log.SaveSnapshot(snapshotAt(7)), m.log.Save(committed(7), nil), m.save(8, 11),
-		m.log.Close(), m.showRecords(story))
-	if err != nil {
-		return err
-	}
+	must(m.startWith(5))
+	must(m.log.SaveSnapshot(snapshotAt(7)))
+	must(m.log.Save(committed(7), nil))
+	must(m.save(8, 11))
+	must(m.log.Close())
+	must(m.showRecords(story))
 
 	story.Drawing("directory", directoryWords)
 	stopped := m.directory()
@@ -89,21 +92,18 @@ func playOpen(story lang.Story) error {
 
 	story.Scene(openAt)
 	w, opened, err := openAndWatch(m)
-	if err != nil {
-		return err
-	}
+	must(err)
 	story.Show("Open:        %v", opened)
 	show("opened", "Save", result("ok", w.Save(committed(11), nil)), isOpened)
 	show("read", "ReadAll", result(readAll(w)), isRead)
 
 	story.Scene(openSecond)
 	show("second", "Open", result(readFrom(m.wal.Open, snapshot7)), isLockedOut)
-	show("beside", "OpenForRead", result(readFrom(m.wal.OpenForRead, snapshot7)), readsBeside)
+	show("beside", "OpenForRead", result(readFrom(m.wal.OpenForRead, snapshot7)), readsUnlocked)
 
 	story.Scene(openGap)
-	if err := errors.Join(w.Close(), m.disk.Remove(walDir+"/0000000000000002-0000000000000008.wal")); err != nil {
-		return err
-	}
+	must(w.Close())
+	must(m.disk.Remove(walDir + "/0000000000000002-0000000000000008.wal"))
 	show("gap", "Open", result(readFrom(m.wal.Open, snapshot7)), hasGap)
 	return nil
 }
@@ -148,27 +148,27 @@ var (
 
 func playCut(story lang.Story) error {
 	story.Scene(cutCalls)
-	err := powerCuts{
+	cutting := powerCuts{
 		segmentBytes: smallSegment,
 		before:       func(m *member) error { return m.startWith(2) },
-		action:       func(m *member) error { return errors.Join(m.log.Prepare(), m.save(3, 4)) },
-		restart:      loadEntries,
-	}.show(story)
-	if err != nil {
-		return err
+		action: func(m *member) error {
+			if err := m.log.Prepare(); err != nil {
+				return err
+			}
+			return m.save(3, 4)
+		},
+		restart: loadEntries,
 	}
+	must(cutting.show(story))
 
 	story.Scene(cutPurge)
 	m := newMember(0, smallSegment)
-	if err := errors.Join(m.startWith(10), m.showRecords(story)); err != nil {
-		return err
-	}
+	must(m.startWith(10))
+	must(m.showRecords(story))
 	m.log.Purge()
 	story.Show("left without a snapshot: %s", m.list(walDir))
 	story.Draw("locked", m.directory(), keepsLocked)
-	if err := m.log.SaveSnapshot(snapshotAt(8)); err != nil {
-		return err
-	}
+	must(m.log.SaveSnapshot(snapshotAt(8)))
 	released := m.directory()
 	story.Draw("released", released, isReleased)
 	m.log.Purge()

@@ -12,12 +12,15 @@ import (
 )
 
 var (
-	snapshotAbout = lang.Text{EN: "from which snapshot a restart begins", ZH: "重新啟動時從哪一個快照開始"}
+	snapshotAbout = lang.Text{EN: "which snapshot a restart uses", ZH: "重新啟動時從哪一個快照開始"}
 	snapshotOwn   = lang.Text{
 		EN: "1. A member has a snapshot at index 2, and saves one at index 4.",
 		ZH: "1. 成員已有索引2的快照，現在儲存索引4的快照。",
 	}
-	snapshotBroken   = lang.Text{EN: "2. One byte of the newer file changes:", ZH: "2. 較新的快照檔案有一個位元組變了："}
+	snapshotBroken = lang.Text{
+		EN: "2. One byte of the newer file changes:",
+		ZH: "2. 較新的快照檔案有一個位元組變了：",
+	}
 	snapshotReceived = lang.Text{
 		EN: "3. The leader sends a snapshot at index 9. The member stops before it installs the database:",
 		ZH: "3. Leader送來索引9的快照。成員還沒換上收到的資料庫就停止了：",
@@ -35,29 +38,19 @@ func playSnapshot(story lang.Story) error {
 		action:       func(m *member) error { return m.log.SaveSnapshot(snapshotAt(4)) },
 		restart:      loadSnapshot,
 	}
-	if err := saving.show(story); err != nil {
-		return err
-	}
+	must(saving.show(story))
 
 	story.Scene(snapshotBroken)
 	m, _, err := saving.run(0, -1)
-	if err != nil {
-		return err
-	}
+	must(err)
 	const firstDataByte = 10
-	if err := m.write(snapDir+"/"+snap.FileName(1, 4), firstDataByte, []byte("X")); err != nil {
-		return err
-	}
+	must(m.write(snapDir+"/"+snap.FileName(1, 4), firstDataByte, []byte("X")))
 	found, _, err := showRestart(story, m)
-	if err != nil {
-		return err
-	}
+	must(err)
 	story.Draw("broken", m.directory().gives("", found, false), isSetAside)
 
 	story.Scene(snapshotReceived)
-	if err := receiveSnapshot(m, 9); err != nil {
-		return err
-	}
+	must(receiveSnapshot(m, 9))
 	story.Draw("received", m.directory(), isReceived)
 	found, index, err := showRestart(story, m)
 	story.Draw("recovered", m.directory().gives("", found, index < 9), isRecovered.With(index))
@@ -69,7 +62,10 @@ func startWithSnapshot(m *member) error {
 	if err := m.startWith(5); err != nil {
 		return err
 	}
-	return errors.Join(m.write(dbPath, 0, []byte{4}), m.log.SaveSnapshot(snapshotAt(2)))
+	if err := m.write(dbPath, 0, []byte{4}); err != nil {
+		return err
+	}
+	return m.log.SaveSnapshot(snapshotAt(2))
 }
 
 // receiveSnapshot does what a follower does with the leader's snapshot, except the last step, Install.
@@ -82,7 +78,10 @@ func receiveSnapshot(m *member, index uint64) error {
 		return err
 	}
 	defer held.Close()
-	return errors.Join(m.log.SaveSnapshot(snapshotAt(index)), m.log.Save(committed(index), nil))
+	if err := m.log.SaveSnapshot(snapshotAt(index)); err != nil {
+		return err
+	}
+	return m.log.Save(committed(index), nil)
 }
 
 // showRestart returns what a restart finds, and the consistent index after it.

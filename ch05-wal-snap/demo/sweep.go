@@ -19,7 +19,10 @@ var (
 		EN: "A log has three entries. The lowest bit of each byte flips in turn. What the restarts do:",
 		ZH: "日誌有三個條目，輪流翻轉每一個位元組的最低位元。重新啟動的結果：",
 	}
-	sweepHint = lang.Text{EN: "Drag the handle along the bytes. A real restart gives each verdict.", ZH: "沿著位元組拖動把手。每個結論都來自真正的重新啟動。"}
+	sweepHint = lang.Text{
+		EN: "Drag the handle along the bytes. A real restart gives each verdict.",
+		ZH: "沿著位元組拖動把手。每個結論都來自真正的重新啟動。",
+	}
 )
 
 func playTear(story lang.Story) error {
@@ -42,8 +45,9 @@ func playFlip(story lang.Story) error {
 // sweep damages a log of three entries at each byte from first on, and counts what the restarts do.
 func sweep(story lang.Story, kind string, first int, damage func(rest []byte)) (frames []logFrame) {
 	story.Drawing("log", withWords(logWords, map[string]lang.Text{"hint": sweepHint}))
-	intact, counts := threeEntries(), map[string]int{}
+	intact := threeEntries()
 	records, _ := recordsOf(intact)
+	counts := map[string]int{}
 	for at := first; at < endOf(records); at++ {
 		damaged := slices.Clone(intact)
 		damage(damaged[at:])

@@ -43,7 +43,13 @@ var Tour = scene.Tour{
 		},
 	},
 	Next: []scene.Command{
-		{Line: "go run ./ch05-wal-snap tear", Purpose: lang.Text{EN: "a power failure at every byte of a log", ZH: "在日誌的每一個位元組斷電"}},
-		{Line: "go run ./ch06-storage", Purpose: lang.Text{EN: "next: where the keys and values are stored", ZH: "下一章：鍵和值存放在哪裡"}},
+		{
+			Line:    "go run ./ch05-wal-snap tear",
+			Purpose: lang.Text{EN: "a power failure at every byte of a log", ZH: "在日誌的每一個位元組斷電"},
+		},
+		{
+			Line:    "go run ./ch06-storage",
+			Purpose: lang.Text{EN: "next: where the keys and values are stored", ZH: "下一章：鍵和值存放在哪裡"},
+		},
 	},
 }

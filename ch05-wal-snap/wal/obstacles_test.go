@@ -34,7 +34,7 @@ func TestErrorsNameTheCause(t *testing.T) {
 		}, ErrFileNotFound, []string{"0000000000000001-0000000000000003.wal is followed by 0000000000000003-0000000000000007.wal"}},
 		{"the first segment is missing", func(t *testing.T, dir string, s []string) {
 			require.NoError(t, os.Remove(s[0]))
-		}, ErrFileNotFound, []string{"begins at index 3, index 0 is wanted"}},
+		}, ErrFileNotFound, []string{"begins at index 3, but index 0 is needed"}},
 		{"two segments have each other's name", func(t *testing.T, dir string, s []string) {
 			require.NoError(t, os.Rename(s[1], s[1]+".x"))
 			require.NoError(t, os.Rename(s[2], s[1]))

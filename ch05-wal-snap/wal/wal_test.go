@@ -109,7 +109,7 @@ func TestOpenNamesWhatIsMissing(t *testing.T) {
 	require.ErrorContains(t, err, fmt.Sprintf("%s is followed by %s", names[1], names[3]))
 	require.NoError(t, os.Remove(w.path(names[0])))
 	_, err = Open(quiet, w.dir, walpb.Snapshot{})
-	require.ErrorContains(t, err, "index 0 is wanted")
+	require.ErrorContains(t, err, "index 0 is needed")
 }
 
 func TestALogIsReadOnceAndBeforeWriting(t *testing.T) {

@@ -48,7 +48,7 @@ func TestFullDiskEndsTheProcess(t *testing.T) {
 	require.Regexp(t, "^panic: backend: commit of ", said.String(), "the panic names the disk")
 	require.NotContains(t, said.String(), "tx closed", "the panic names the disk, not later errors")
 	require.Contains(t, said.String(), "file too large")
-	require.Contains(t, said.String(), "free the disk or repair it and start again, the log has what is missing")
+	require.Contains(t, said.String(), "free some space or repair the disk and restart")
 	index := run.check(path)
 	require.Less(t, index, uint64(crashEntries))
 	require.Positive(t, index)

@@ -17,7 +17,7 @@ var (
 		ZH: "三次put，兩次提交。新開始的讀取看到什麼，當機後又會剩下什麼：",
 	}
 	backendDefrag = lang.Text{
-		EN: "An interrupted defragmentation has left a copy of the file. Later there is another one:",
+		EN: "An interrupted defragmentation has left a copy of the file. Later, a new one runs:",
 		ZH: "一次碎片整理被中斷，留下了檔案的副本。之後又做了一次碎片整理：",
 	}
 )
@@ -55,7 +55,10 @@ func playBackend(story lang.Story) error {
 	story.Scene(backendDefrag)
 	s.copyFile("db", filepath.Join(s.dir, backendLeftover))
 	step("delete a", batchDeletes, func() { s.apply("a", "", lease.NoLease) })
-	step("put b=4, compact", batchCompacts, func() { s.apply("b", "4", lease.NoLease); s.compact(s.Rev()) })
+	step("put b=4, compact", batchCompacts, func() {
+		s.apply("b", "4", lease.NoLease)
+		s.compact(s.Rev())
+	})
 	step("defragment", batchDefrags, func() { must(s.backend.Defrag()) })
 	step("restart", batchRestarts, s.restart)
 	check(s.value("a", 0) == "", "a deleted key stays deleted")

@@ -44,7 +44,7 @@ type batchPicture struct {
 
 func newBatchPicture(story lang.Story, s *storage) *batchPicture {
 	story.Drawing("batch", batchWords)
-	return &batchPicture{story, s, map[int64][]byte{}, batchRecords{}}
+	return &batchPicture{story: story, s: s, keys: map[int64][]byte{}, gone: batchRecords{}}
 }
 
 // draw adds a frame in which a reader has got this result.
@@ -52,14 +52,24 @@ func (p *batchPicture) draw(name string, read mvcc.RangeResult, sentence lang.Te
 	if p.story.Picture == nil {
 		return
 	}
-	f := batchFrame{Read: batchRecords{}, Older: read.Rev < p.s.Rev(), File: p.file("db"), Gone: maps.Clone(p.gone)}
+	f := batchFrame{
+		Step:  cmp.Or(batchSteps[name], lang.Text{EN: name, ZH: name}),
+		Read:  batchRecords{},
+		Older: read.Rev < p.s.Rev(),
+		File:  p.file("db"),
+		Gone:  maps.Clone(p.gone),
+	}
 	for _, kv := range read.KVs {
 		f.Read[kv.ModRevision()] = batchText(kv)
 	}
 	if _, err := os.Stat(filepath.Join(p.s.dir, backendLeftover)); err == nil {
 		f.Copy = p.file(backendLeftover)
 	}
-	f.Buffer, f.Batch = p.buffer(), p.batch(f.File.Records)
+	f.Buffer = p.buffer()
+	f.Batch = p.batch(f.File.Records)
+
+	// Records never change, so a record that is in both the file and the batch is being removed. If one
+	// reappears later, a planted bug has brought it back.
 	for rev, saved := range f.File.Records {
 		if _, isRemoved := f.Batch.Records[rev]; isRemoved {
 			p.gone[rev] = saved
@@ -67,7 +77,6 @@ func (p *batchPicture) draw(name string, read mvcc.RangeResult, sentence lang.Te
 			sentence = batchIsBack.With(pairsOf(read))
 		}
 	}
-	f.Step = cmp.Or(batchSteps[name], lang.Text{EN: name, ZH: name})
 	if slices.ContainsFunc(p.story.Picture.Frames, func(drawn lang.Frame) bool { return drawn.Name == name }) {
 		name += " again"
 	}
@@ -80,14 +89,15 @@ func (p *batchPicture) file(name string) batchPlace {
 	defer crashed.remove()
 	tx := crashed.backend.ConcurrentReadTx()
 	defer tx.Unlock()
-	return batchPlace{p.records(tx), crashed.ConsistentIndex()}
+	return batchPlace{Records: p.records(tx), Index: crashed.ConsistentIndex()}
 }
 
 // buffer returns the changes that a new reader finds there.
 func (p *batchPicture) buffer() batchRecords {
 	tx := p.s.backend.ConcurrentReadTx()
 	defer tx.Unlock()
-	seen, changes := p.records(tx), batchRecords{}
+	seen := p.records(tx)
+	changes := batchRecords{}
 	for rev, key := range p.keys {
 		if backend.IsBuffered(tx, backend.BucketKey, key) {
 			changes[rev] = seen[rev]
@@ -101,13 +111,14 @@ func (p *batchPicture) batch(file batchRecords) batchPlace {
 	tx := p.s.backend.BatchTx()
 	tx.Lock()
 	defer tx.Unlock()
-	seen, changes := p.records(tx), batchRecords{}
+	seen := p.records(tx)
+	changes := batchRecords{}
 	for rev := range p.keys {
 		if seen[rev] != file[rev] {
 			changes[rev] = seen[rev]
 		}
 	}
-	return batchPlace{changes, p.s.backend.ConsistentIndex()}
+	return batchPlace{Records: changes, Index: p.s.backend.ConsistentIndex()}
 }
 
 // records returns those that a transaction sees, and notes their keys.
@@ -115,7 +126,8 @@ func (p *batchPicture) records(tx backend.ReadTx) batchRecords {
 	records := batchRecords{}
 	must(tx.UnsafeForEach(backend.BucketKey, func(k, v []byte) error {
 		rev, err := mvcc.ParseRevision(k)
-		records[rev.Main], p.keys[rev.Main] = batchText(v), slices.Clone(k)
+		records[rev.Main] = batchText(v)
+		p.keys[rev.Main] = slices.Clone(k)
 		return err
 	}))
 	return records
@@ -129,17 +141,47 @@ func batchText(kv mvccpb.RawKeyValue) string {
 }
 
 var (
-	batchFirstPut  = lang.Text{EN: "a=1 can be read at once, but is not in the file.", ZH: "a=1立刻就能讀到，但還不在檔案裡。"}
+	batchFirstPut = lang.Text{
+		EN: "a=1 can be read immediately, but is not in the file yet.",
+		ZH: "a=1立刻就能讀到，但還不在檔案裡。",
+	}
 	batchSecondPut = lang.Text{EN: "The next put joins the same batch.", ZH: "下一個put加入同一筆批次交易。"}
-	batchCommits   = lang.Text{EN: "One commit writes both puts to the file, and empties the buffer.", ZH: "一次提交把兩個put寫入檔案，並清空緩衝區。"}
-	batchMerges    = lang.Text{EN: "A reader finds c in the buffer, and a and b in the file.", ZH: "讀取時，c在緩衝區中找到，a和b來自檔案。"}
-	batchOlder     = lang.Text{EN: "A reader that began before the put does not see c.", ZH: "在put之前開始的讀取看不到c。"}
-	batchCaughtUp  = lang.Text{EN: "After a commit, the file has all that readers see.", ZH: "提交之後，讀得到的資料都在檔案裡。"}
-	batchDeletes   = lang.Text{EN: "An interrupted defragmentation has left a copy. Then a is deleted.", ZH: "中斷的碎片整理留下了副本。之後a被刪除。"}
-	batchCompacts  = lang.Text{EN: "A compaction commits first. Its three removals wait in the next batch.", ZH: "壓縮先做一次提交，它的三個刪除則留在下一筆批次交易中。"}
-	batchDefrags   = lang.Text{EN: "A defragmentation commits, and copies the records into a new file.", ZH: "碎片整理先提交，再把記錄複製到新的檔案。"}
-	batchRestarts  = lang.Text{EN: "The next start removes the old copy. a stays deleted.", ZH: "下一次啟動時刪除舊副本。a沒有再出現。"}
-	batchIsBack    = lang.Text{EN: "Removed records are back in the file. A reader gets %s.", ZH: "已刪除的記錄又回到檔案裡。讀到的是%s。"}
+	batchCommits   = lang.Text{
+		EN: "One commit writes both puts to the file, and empties the buffer.",
+		ZH: "一次提交把兩個put寫入檔案，並清空緩衝區。",
+	}
+	batchMerges = lang.Text{
+		EN: "A reader finds c in the buffer, and a and b in the file.",
+		ZH: "讀取時，c在緩衝區中找到，a和b來自檔案。",
+	}
+	batchOlder = lang.Text{
+		EN: "A reader that began before the put does not see c.",
+		ZH: "在put之前開始的讀取看不到c。",
+	}
+	batchCaughtUp = lang.Text{
+		EN: "After a commit, the file has everything that readers see.",
+		ZH: "提交之後，讀得到的資料都在檔案裡。",
+	}
+	batchDeletes = lang.Text{
+		EN: "An interrupted defragmentation has left a copy. Then a is deleted.",
+		ZH: "中斷的碎片整理留下了副本。之後a被刪除。",
+	}
+	batchCompacts = lang.Text{
+		EN: "A compaction commits first. Its three removals wait in the next batch.",
+		ZH: "壓縮先做一次提交，它的三個刪除則留在下一筆批次交易中。",
+	}
+	batchDefrags = lang.Text{
+		EN: "A defragmentation commits, and copies the records into a new file.",
+		ZH: "碎片整理先提交，再把記錄複製到新的檔案。",
+	}
+	batchRestarts = lang.Text{
+		EN: "The next start removes the old copy. a stays deleted.",
+		ZH: "下一次啟動時刪除舊副本。a沒有再出現。",
+	}
+	batchIsBack = lang.Text{
+		EN: "Removed records are back in the file. A reader gets %s.",
+		ZH: "已刪除的記錄又回到檔案裡。讀到的是%s。",
+	}
 )
 
 var batchSteps = map[string]lang.Text{
@@ -151,7 +193,10 @@ var batchSteps = map[string]lang.Text{
 }
 
 var batchWords = map[string]lang.Text{
-	"hint":        {EN: "Drag the handle through puts, commits and a defragmentation. Dashed is in memory only.", ZH: "拖動把手，查看put、提交與碎片整理。虛線表示只在記憶體中。"},
+	"hint": {
+		EN: "Drag the handle through puts, commits and a defragmentation. Dashed items are only in memory.",
+		ZH: "拖動把手，查看put、提交與碎片整理。虛線表示只在記憶體中。",
+	},
 	"step":        {EN: "Step", ZH: "步驟"},
 	"read":        {EN: "Reader", ZH: "讀取"},
 	"read note":   {EN: "begins now", ZH: "現在開始"},

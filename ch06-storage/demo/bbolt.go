@@ -20,7 +20,10 @@ var (
 		ZH: "每次提交之後的頁。M是meta，R是根，B是分支，L是葉子，-是空閒頁；*表示剛剛寫入：",
 	}
 	bboltReader = lang.Text{EN: "A read transaction stays open:", ZH: "一筆讀取交易一直沒有結束："}
-	bboltTorn   = lang.Text{EN: "The power fails while the last meta page is written:", ZH: "最後一個meta頁寫到一半時斷電："}
+	bboltTorn   = lang.Text{
+		EN: "The power fails while the last meta page is written:",
+		ZH: "最後一個meta頁寫到一半時斷電：",
+	}
 )
 
 const pageSize = 4096
@@ -32,7 +35,10 @@ func playBbolt(story lang.Story) error {
 	var reader *bolt.Tx
 	commit := func(n int, sentence lang.Text) {
 		before := f.bytes()
-		f.commit(n, 800, func(int) []byte { records++; return revisionKey(records) })
+		f.commit(n, 800, func(int) []byte {
+			records++
+			return revisionKey(records)
+		})
 		story.Show("%2d records  %s", records, f.pages(before))
 		f.draw(story, bboltAfter.With(records), before, reader, sentence)
 	}
@@ -57,7 +63,8 @@ func playBbolt(story lang.Story) error {
 	story.Scene(bboltTorn)
 	image := f.bytes()
 	must(f.Close())
-	clear(image[newest%2*pageSize+48:][:32]) // the second half of the meta, with its checksum
+	metaPage := image[newest%2*pageSize:] // commits alternate between pages 0 and 1
+	clear(metaPage[48:80])                // the second half of the meta, which includes its checksum
 	must(os.WriteFile(f.path, image, 0o600))
 	f.open()
 	f.draw(story, bboltCut, image, nil, bboltSurvive)
@@ -84,7 +91,12 @@ func openBoltFile() *boltFile {
 
 func (f *boltFile) open() {
 	var err error
-	f.DB, err = bolt.Open(f.path, 0o600, &bolt.Options{PageSize: pageSize, InitialMmapSize: 1 << 20, NoFreelistSync: true, NoSync: true})
+	f.DB, err = bolt.Open(f.path, 0o600, &bolt.Options{
+		PageSize:        pageSize,
+		InitialMmapSize: 1 << 20,
+		NoFreelistSync:  true,
+		NoSync:          true,
+	})
 	must(err)
 }
 
@@ -115,18 +127,20 @@ func (f *boltFile) commit(n, size int, key func(i int) []byte) int64 {
 }
 
 // pages returns a letter for each page, and marks those that differ from before.
+var pageLetters = map[string]string{"meta": "M", "branch": "B", "leaf": "L", "free": "-"}
+
+// pages returns a letter for each page of the file, with an asterisk for each that has changed since before.
 func (f *boltFile) pages(before []byte) (line string) {
 	now := f.bytes()
-	before = append(before, make([]byte, len(now))...)
 	must(f.View(func(tx *bolt.Tx) error {
 		for id := range int(tx.Size() / pageSize) {
 			page, err := tx.Page(id)
 			must(err)
-			letter := map[string]string{"meta": "M", "branch": "B", "leaf": "L", "free": "-"}[page.Type]
+			letter := pageLetters[page.Type]
 			if id == int(tx.Cursor().Bucket().Root()) {
 				letter = "R"
 			}
-			if !bytes.Equal(before[id*pageSize:][:pageSize], now[id*pageSize:][:pageSize]) {
+			if pageChanged(before, now, id) {
 				letter += "*"
 			}
 			line += fmt.Sprintf("%-3s", letter)
@@ -134,6 +148,12 @@ func (f *boltFile) pages(before []byte) (line string) {
 		return nil
 	}))
 	return strings.TrimSpace(line)
+}
+
+func pageChanged(before, now []byte, id int) bool {
+	old := make([]byte, pageSize)
+	copy(old, before[min(id*pageSize, len(before)):])
+	return !bytes.Equal(old, now[id*pageSize:][:pageSize])
 }
 
 func revisionKey(main int) []byte { return mvcc.Revision{Main: int64(main)}.AppendTo(nil) }

@@ -1,7 +1,6 @@
 package demo
 
 import (
-	"bytes"
 	"slices"
 
 	bolt "go.etcd.io/bbolt"
@@ -40,27 +39,30 @@ type bboltPage struct {
 func (f *boltFile) draw(story lang.Story, step lang.Text, before []byte, reader *bolt.Tx, sentence lang.Text) {
 	frame := bboltFrame{Step: step}
 	now := f.bytes()
-	before = append(before, make([]byte, len(now))...)
+	if reader != nil {
+		root := int(reader.Cursor().Bucket().Root())
+		frame.Trees = append(frame.Trees, bboltTree{Meta: -1, Tx: reader.ID(), Root: root})
+	}
+
 	must(f.View(func(tx *bolt.Tx) error {
 		for id := range int(tx.Size() / pageSize) {
 			page, err := tx.Page(id)
 			must(err)
-			written := !bytes.Equal(before[id*pageSize:][:pageSize], now[id*pageSize:][:pageSize])
+			written := pageChanged(before, now, id)
 			frame.Pages = append(frame.Pages, bboltPage{Free: page.Type == "free", Written: written})
 		}
 		for id := range 2 {
-			number, root, err := backend.InspectMeta(now[id*pageSize:])
 			frame.Pages[id].Kind = "meta"
+			txID, root, err := backend.InspectMeta(now[id*pageSize:])
+			tree := bboltTree{Meta: id, Tx: txID, Root: root, Current: txID == tx.ID()}
 			if err != nil {
-				frame.Trees = append(frame.Trees, bboltTree{Meta: id, Tx: tx.ID() + 1, Torn: true})
-			} else {
-				frame.Trees = append(frame.Trees, bboltTree{Meta: id, Tx: number, Root: root, Current: number == tx.ID()})
+				tree = bboltTree{Meta: id, Tx: tx.ID() + 1, Torn: true}
 			}
+			frame.Trees = append(frame.Trees, tree)
 		}
 		return nil
 	}))
 	if reader != nil {
-		frame.Trees = slices.Insert(frame.Trees, 0, bboltTree{Meta: -1, Tx: reader.ID(), Root: int(reader.Cursor().Bucket().Root())})
 		frame.Pending = f.Stats().PendingPageN
 	}
 	slices.SortStableFunc(frame.Trees, func(a, b bboltTree) int { return a.Tx - b.Tx })
@@ -76,13 +78,16 @@ func (f *boltFile) draw(story lang.Story, step lang.Text, before []byte, reader 
 func (frame *bboltFrame) follow(image []byte, id int, isRoot bool) {
 	page := &frame.Pages[id]
 	keys, below := backend.InspectPage(image[id*pageSize:])
-	switch page.Below = below; {
+	page.Below = below
+
+	switch {
 	case isRoot:
 		page.Kind = "root"
 	case len(below) > 0:
 		page.Kind = "branch"
 	default:
-		page.Kind, page.Records = "leaf", nil
+		page.Kind = "leaf"
+		page.Records = nil // several trees may share this leaf
 		for _, key := range keys {
 			rev, err := mvcc.ParseRevision(key)
 			must(err)
@@ -99,17 +104,41 @@ var (
 	bboltRead  = lang.Text{EN: "reader begins", ZH: "開始讀取"}
 	bboltCut   = lang.Text{EN: "power cut", ZH: "斷電"}
 
-	bboltFirst   = lang.Text{EN: "Nine records lie in three leaves. A meta page leads to them.", ZH: "九筆記錄放在三個葉子裡，從meta頁可以找到它們。"}
-	bboltCopies  = lang.Text{EN: "One more record: its leaf and the path above it are written to other pages.", ZH: "多一筆記錄：它的葉子和上面的路徑都寫到別的頁。"}
-	bboltReuses  = lang.Text{EN: "The next commit uses the free pages 6, 7 and 8 again.", ZH: "下一次提交重新使用空閒的第6、7、8頁。"}
-	bboltBegins  = lang.Text{EN: "A reader begins: it copies the newest meta, and so remembers root 10.", ZH: "讀取交易開始：它複製最新的meta，記住了第10頁的根。"}
-	bboltGrows   = lang.Text{EN: "While the reader is open, the free list is pending. So the file grows.", ZH: "讀取交易還開著，free list中的頁都是pending，所以檔案變大。"}
-	bboltKeeps   = lang.Text{EN: "No meta leads to the reader's tree any more, but its pages are unchanged.", ZH: "已經沒有meta指向讀取交易的樹，但它的頁都沒有改變。"}
-	bboltSurvive = lang.Text{EN: "Meta 0 is torn. Meta 1 still leads to a complete tree, with 12 records.", ZH: "meta 0只寫了一半。meta 1仍然指向完整的樹，有12筆記錄。"}
+	bboltFirst = lang.Text{
+		EN: "Nine records fill three leaves. A meta page leads to them.",
+		ZH: "九筆記錄放在三個葉子裡，從meta頁可以找到它們。",
+	}
+	bboltCopies = lang.Text{
+		EN: "One more record: its leaf and the path above it are written to other pages.",
+		ZH: "多一筆記錄：它的葉子和上面的路徑都寫到別的頁。",
+	}
+	bboltReuses = lang.Text{
+		EN: "The next commit uses the free pages 6, 7 and 8 again.",
+		ZH: "下一次提交重新使用空閒的第6、7、8頁。",
+	}
+	bboltBegins = lang.Text{
+		EN: "A reader begins: it copies the newest meta, and so remembers root 10.",
+		ZH: "讀取交易開始：它複製最新的meta，記住了第10頁的根。",
+	}
+	bboltGrows = lang.Text{
+		EN: "While the reader is open, freed pages cannot be reused, so the file grows.",
+		ZH: "讀取交易還開著，free list中的頁都是pending，所以檔案變大。",
+	}
+	bboltKeeps = lang.Text{
+		EN: "No meta leads to the reader's tree any more, but its pages are unchanged.",
+		ZH: "已經沒有meta指向讀取交易的樹，但它的頁都沒有改變。",
+	}
+	bboltSurvive = lang.Text{
+		EN: "Meta 0 is torn. Meta 1 still leads to a complete tree, with 12 records.",
+		ZH: "meta 0只寫了一半。meta 1仍然指向完整的樹，有12筆記錄。",
+	}
 )
 
 var bboltWords = map[string]lang.Text{
-	"hint":    {EN: "Drag the handle from commit to commit. * was just written; hatched is on the free list.", ZH: "拖動把手，查看每一次提交。*是剛寫入的頁，畫線的頁在free list中。"},
+	"hint": {
+		EN: "Drag the handle from commit to commit. * was just written; hatched is on the free list.",
+		ZH: "拖動把手，查看每一次提交。*是剛寫入的頁，畫線的頁在free list中。",
+	},
 	"step":    {EN: "Step", ZH: "步驟"},
 	"meta":    {EN: "Meta", ZH: "meta"},
 	"root":    {EN: "Root", ZH: "根"},
@@ -124,5 +153,8 @@ var bboltWords = map[string]lang.Text{
 	"current": {EN: "tx {}, current", ZH: "tx {}，使用中"},
 	"torn":    {EN: "wrong checksum", ZH: "檢查碼不對"},
 	"free":    {EN: "Free list (hatched): {}", ZH: "free list（畫線的頁）：{}"},
-	"pending": {EN: "{} pages are pending: not reused while the reader is open", ZH: "{}頁是pending：讀取交易結束前不能使用"},
+	"pending": {
+		EN: "{} pages are pending: not reused while the reader is open",
+		ZH: "{}頁是pending：讀取交易結束前不能使用",
+	},
 }

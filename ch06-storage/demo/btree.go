@@ -27,7 +27,10 @@ func playBtree(story lang.Story) error {
 	}
 	rev := 0
 	byKey := func(k int) []byte { return fmt.Appendf(nil, "/registry/%07d", k) }
-	byRevision := func(int) []byte { rev++; return revisionKey(rev) }
+	byRevision := func(int) []byte {
+		rev++
+		return revisionKey(rev)
+	}
 
 	story.Drawing("strips", btreeWords)
 	story.Scene(btreeCost)

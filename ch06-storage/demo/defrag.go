@@ -21,7 +21,7 @@ func playDefrag(story lang.Story) error {
 	dir, err := os.MkdirTemp("", "ch06-storage")
 	must(err)
 	defer os.RemoveAll(dir)
-	b := openSliced(filepath.Join(dir, "db"))
+	b := openWithTinyChunks(filepath.Join(dir, "db"))
 	defer b.Close()
 	write := func(change func(tx backend.BatchTx)) {
 		tx := b.BatchTx()
@@ -60,8 +60,13 @@ func playDefrag(story lang.Story) error {
 }
 
 // openSliced opens a file whose defragmentation copies two of the scene's pairs in each step.
-func openSliced(path string) backend.Backend {
-	b, err := backend.Open(backend.Config{Path: path, DefragChunk: 4, Manual: true, Logger: slog.New(slog.DiscardHandler)})
+func openWithTinyChunks(path string) backend.Backend {
+	b, err := backend.Open(backend.Config{
+		Path:        path,
+		DefragChunk: 4,
+		Manual:      true,
+		Logger:      slog.New(slog.DiscardHandler),
+	})
 	must(err)
 	return b
 }
@@ -88,7 +93,7 @@ func leasesOfCopy(dir string) string {
 	must(err)
 	duplicate := filepath.Join(dir, "duplicate")
 	must(os.WriteFile(duplicate, bytes, 0o600))
-	b := openSliced(duplicate)
+	b := openWithTinyChunks(duplicate)
 	defer b.Close()
 	return leasesOf(b)
 }

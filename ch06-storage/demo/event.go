@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"insideetcd/ch01-intro/support/lang"
+	"insideetcd/ch01-intro/support/scene"
 	"insideetcd/ch06-storage/v2store"
 )
 
@@ -19,7 +20,7 @@ var (
 		ZH: "錯過這些事件的客戶端，從較早的索引開始watch：",
 	}
 	eventRing = lang.Text{
-		EN: "Another file is written 999 times. The client asks the same again:",
+		EN: "Another file is written 999 times. The client repeats its requests:",
 		ZH: "另一個檔案寫入999次之後，客戶端再問一次：",
 	}
 )
@@ -30,25 +31,18 @@ func playEvent(story lang.Story) error {
 	p.members = []v2Member{{store: s}}
 
 	story.Scene(eventWrites)
-	red, err1 := s.Set("/app/color", file, "red", permanent)
-	p.draw("red", "set /app/color", outcome(red, err1))
-	blue, err2 := s.Set("/app/color", file, "blue", permanent)
-	p.draw("blue", "set /app/color", outcome(blue, err2))
-	deleted, err3 := s.Delete("/app", dir, recursive)
-	p.draw("delete", "delete /app", outcome(deleted, err3))
-	if err := errors.Join(err1, err2, err3); err != nil {
-		return err
-	}
+	red := scene.Get(s.Set("/app/color", file, "red", permanent))
+	p.draw("red", "set /app/color", describe(red.Node))
+	blue := scene.Get(s.Set("/app/color", file, "blue", permanent))
+	p.draw("blue", "set /app/color", describe(blue.Node))
+	deleted := scene.Get(s.Delete("/app", dir, recursive))
+	p.draw("delete", "delete /app", describe(deleted.Node))
+
 	for _, e := range []*v2store.Event{red, blue, deleted} {
-		node, err1 := json.Marshal(e.Node)
-		prevNode, err2 := json.Marshal(e.PrevNode)
-		if err := errors.Join(err1, err2); err != nil {
-			return err
-		}
 		story.Show("event %d: %s", e.Index(), e.Action)
-		story.Show("  node     %s", node)
+		story.Show("  node     %s", scene.Get(json.Marshal(e.Node)))
 		if e.PrevNode != nil {
-			story.Show("  prevNode %s", prevNode)
+			story.Show("  prevNode %s", scene.Get(json.Marshal(e.PrevNode)))
 		}
 	}
 
@@ -66,15 +60,19 @@ func playEvent(story lang.Story) error {
 	return watchThePast(p, s, "late from")
 }
 
-func watchThePast(p *v2Picture, s v2store.Store, frames string) error {
+func watchThePast(p *v2Picture, s v2store.Store, prefix string) error {
 	for _, index := range []uint64{2, 3} {
-		frame, operation := fmt.Sprint(frames, " ", index), fmt.Sprint("watch /app/color from ", index)
+		frame := fmt.Sprint(prefix, " ", index)
+		operation := fmt.Sprint("watch /app/color from ", index)
+
 		w, err := s.Watch("/app/color", exact, once, index)
-		if refusal := new(v2store.Error); errors.As(err, &refusal) {
+		var refusal *v2store.Error
+		if errors.As(err, &refusal) {
 			p.expect(index < 3, "event 1001")
 			p.show(frame, operation, fmt.Sprintf("error %d: %s", refusal.ErrorCode, refusal.Cause))
 			continue
-		} else if err != nil {
+		}
+		if err != nil {
 			return err
 		}
 		p.watchers = []*v2Watcher{{Name: "W", Path: "/app/color", source: w}}

@@ -21,23 +21,29 @@ var (
 
 func playHub(story lang.Story) error {
 	p := newV2Picture(story, hubFrames, 7)
-	return errors.Join(showReceivers(p), showSlowClient(p))
+	if err := showReceivers(p); err != nil {
+		return err
+	}
+	return showSlowClient(p)
 }
 
 func showReceivers(p *v2Picture) error {
 	p.Scene(hubPaths)
 	s := v2store.New()
 	p.members = []v2Member{{store: s}}
-	for i, w := range []struct {
-		path              string
-		recursive, stream bool
-	}{{"/app/host", exact, once}, {"/app/host", exact, stream}, {"/app", recursive, stream}, {"/app", exact, stream}} {
-		watcher, err := s.Watch(w.path, w.recursive, w.stream, 0)
+	p.watchers = []*v2Watcher{
+		{Name: "A", Path: "/app/host"},
+		{Name: "B", Path: "/app/host", Stream: true},
+		{Name: "C", Path: "/app", Recursive: true, Stream: true},
+		{Name: "D", Path: "/app", Stream: true},
+	}
+	for _, w := range p.watchers {
+		source, err := s.Watch(w.Path, w.Recursive, w.Stream, 0)
 		if err != nil {
 			return err
 		}
-		p.watchers = append(p.watchers, &v2Watcher{Name: string(rune('A' + i)), Path: w.path, Recursive: w.recursive, Stream: w.stream, source: watcher})
-		p.Show("%c watches %-9s  recursive=%-5t  stream=%t", 'A'+i, w.path, w.recursive, w.stream)
+		w.source = source
+		p.Show("%s watches %-9s  recursive=%-5t  stream=%t", w.Name, w.Path, w.Recursive, w.Stream)
 	}
 	p.draw("watch", "4 × watch", "")
 	receivers := func(_ *v2store.Event, err error) string {
@@ -69,7 +75,8 @@ func showSlowClient(p *v2Picture) error {
 		return err
 	}
 	w := &v2Watcher{Name: "E", Path: "/n", Stream: stream, source: source}
-	p.members, p.watchers = []v2Member{{store: s}}, []*v2Watcher{w}
+	p.members = []v2Member{{store: s}}
+	p.watchers = []*v2Watcher{w}
 	p.draw("slow", "watch /n", "")
 	for _, writes := range []int{105, 2} {
 		if err := writeOften(s, writes); err != nil {
@@ -81,7 +88,8 @@ func showSlowClient(p *v2Picture) error {
 		}
 		first, last := events[0].Index(), events[len(events)-1].Index()
 		p.expect(w.Closed || last == s.Index(), w.Name)
-		p.showWatchers(fmt.Sprint(writes, " writes"), fmt.Sprintf("%d writes, client reads", writes), fmt.Sprintf("events %d to %d", first, last))
+		request := fmt.Sprintf("%d writes, client reads", writes)
+		p.showWatchers(fmt.Sprint(writes, " writes"), request, fmt.Sprintf("events %d to %d", first, last))
 		if w.Closed {
 			p.Show("channel closed, client watches again from %d", last+1)
 			if w.source, err = s.Watch("/n", exact, stream, last+1); err != nil {

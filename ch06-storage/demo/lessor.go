@@ -21,7 +21,7 @@ var (
 		ZH: "十分鐘的租約一直沒有續約。五分鐘後更換Leader：",
 	}
 	lessorCheckpoints = lang.Text{
-		EN: "The same with checkpoints:",
+		EN: "The same again, with checkpoints enabled:",
 		ZH: "同樣的過程，但是啟用checkpoint：",
 	}
 )
@@ -53,7 +53,10 @@ func showChangeOfLeader(story lang.Story) error {
 	c.at(8).renewAtS1()
 	c.at(9).s1.lessor.Demote()
 	c.show("demote", "S1 is back, and demoted")
-	return errors.Join(c.at(17).expireAtS2(), c.at(17.5).expireAtS2())
+	if err := c.at(17).expireAtS2(); err != nil {
+		return err
+	}
+	return c.at(17.5).expireAtS2()
 }
 
 func showLongLease(story lang.Story, checkpoints bool) error {
@@ -80,18 +83,20 @@ func showLongLease(story lang.Story, checkpoints bool) error {
 }
 
 func (c *cluster) renewAtS1() {
-	if ttl, err := c.s1.lessor.Renew(context.Background(), leaseID); err != nil {
+	ttl, err := c.s1.lessor.Renew(context.Background(), leaseID)
+	if err != nil {
 		c.frame.Refused = true
 		c.show("renew", fmt.Sprint("renew at S1: ", err))
-	} else {
-		c.frame.Promised = c.after(float64(ttl))
-		c.show("renew", fmt.Sprint("renew at S1: ok, TTL ", ttl))
+		return
 	}
+	c.frame.Promised = c.after(float64(ttl))
+	c.show("renew", fmt.Sprint("renew at S1: ok, TTL ", ttl))
 }
 
 // expireAtS2 does what the server of a leader does with expired leases.
 func (c *cluster) expireAtS2() error {
-	offered, step := c.s2.lessor.Expired(), "look"
+	offered := c.s2.lessor.Expired()
+	step := "look"
 	if len(offered) > 0 {
 		step = "expire"
 	}
@@ -100,9 +105,8 @@ func (c *cluster) expireAtS2() error {
 		if expired, err := c.s2.lessor.ConfirmExpired(context.Background(), l.ID); !expired {
 			return err
 		}
-		if err := errors.Join(c.s1.lessor.Revoke(l.ID), c.s2.lessor.Revoke(l.ID)); err != nil {
-			return err
-		}
+		must(c.s1.lessor.Revoke(l.ID))
+		must(c.s2.lessor.Revoke(l.ID))
 		c.show("revoke", fmt.Sprintf("log: revoke, lock=%q", c.s2.value("lock", 0)))
 	}
 	return nil
@@ -144,7 +148,7 @@ func newCluster(story lang.Story) *cluster {
 }
 
 func (c *cluster) newMember() *member {
-	m := &member{openStorage(c.clock.now), c}
+	m := &member{storage: openStorage(c.clock.now), cluster: c}
 	m.lessor.SetLeadership(m)
 	return m
 }
@@ -174,7 +178,8 @@ func (c *cluster) grant(ttlSeconds int64) error {
 		}
 		m.apply("lock", "A", leaseID)
 	}
-	c.frame.TTL, c.frame.Promised = ttlSeconds, c.after(float64(ttlSeconds))
+	c.frame.TTL = ttlSeconds
+	c.frame.Promised = c.after(float64(ttlSeconds))
 	c.show("grant", fmt.Sprintf("log: grant TTL %d, put lock", ttlSeconds))
 	return nil
 }
@@ -183,9 +188,8 @@ func (c *cluster) grant(ttlSeconds int64) error {
 func (c *cluster) checkpoint(_ context.Context, r *pb.LeaseCheckpointRequest) error {
 	for _, cp := range r.Checkpoints {
 		id, left := lease.ID(cp.ID), cp.Remaining_TTL
-		if err := errors.Join(c.s1.lessor.Checkpoint(id, left), c.s2.lessor.Checkpoint(id, left)); err != nil {
-			return err
-		}
+		must(c.s1.lessor.Checkpoint(id, left))
+		must(c.s2.lessor.Checkpoint(id, left))
 		c.show("checkpoint", fmt.Sprintf("log: checkpoint, %ds left", left))
 	}
 	return nil

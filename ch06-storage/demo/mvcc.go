@@ -49,8 +49,9 @@ func playMVCC(story lang.Story) error {
 	var read []history
 	for rev := int64(2); rev <= 5; rev++ {
 		story.Show("all keys at %d: %s", rev, s.pairs(rev))
-		read = append(read, historyOf(s, saved, rev))
-		story.Draw(fmt.Sprint("read ", rev), historyOf(s, saved, rev), reads.With(rev, s.pairs(rev)))
+		frame := historyOf(s, saved, rev)
+		read = append(read, frame)
+		story.Draw(fmt.Sprint("read ", rev), frame, reads.With(rev, s.pairs(rev)))
 	}
 
 	story.Scene(mvccCrash)
@@ -68,8 +69,9 @@ func playMVCC(story lang.Story) error {
 		rev := before.Read
 		s.compact(rev)
 		state, sentence := compacted(s, before)
-		if story.Draw(fmt.Sprint("compact ", rev), state, sentence); rev < 4 { // the text tells of the last two
-			continue
+		story.Draw(fmt.Sprint("compact ", rev), state, sentence)
+		if rev < 4 {
+			continue // only the last two compactions are printed
 		}
 		story.Scene(mvccCompact, rev)
 		_, err := s.Range(interval.All(), mvcc.RangeOptions{Rev: rev - 1})
@@ -113,7 +115,8 @@ func eventsFrom(s *storage, rev int64) string {
 
 func showRecords(story lang.Story, s *storage) {
 	s.records(func(rev mvcc.Revision, _, record []byte) {
-		if kv := mvccpb.RawKeyValue(record); rev.Tombstone {
+		kv := mvccpb.RawKeyValue(record)
+		if rev.Tombstone {
 			story.Show("record %-4v  %s", rev, kv.Key())
 		} else {
 			story.Show("record %-4v  %s=%s (created %d, version %d)", rev, kv.Key(), kv.Value(), kv.CreateRevision(), kv.Version())

@@ -27,7 +27,7 @@ type commit struct {
 	Index uint64 `json:"index"` // the consistent index
 }
 
-func (s *storage) reached() commit { return commit{s.Rev(), s.ConsistentIndex()} }
+func (s *storage) reached() commit { return commit{Rev: s.Rev(), Index: s.ConsistentIndex()} }
 
 type record struct {
 	Rev     string    `json:"rev"`
@@ -50,11 +50,17 @@ func historyOf(s *storage, saved commit, read int64) history {
 	must(err)
 	s.records(func(rev mvcc.Revision, k, v []byte) {
 		kv := mvccpb.RawKeyValue(v)
-		r := record{Rev: rev.String(), Main: rev.Main, Bytes: fmt.Sprintf("% x", k), Key: string(kv.Key()), Value: string(kv.Value()), Created: kv.CreateRevision(), Version: kv.Version()}
-		for _, found := range res.KVs {
-			r.Found = r.Found || read > 0 && string(found.Key()) == r.Key && found.ModRevision() == r.Main
-		}
-		h.Records = append(h.Records, r)
+		isThisRecord := func(found mvccpb.RawKeyValue) bool { return slices.Equal(found, kv) }
+		h.Records = append(h.Records, record{
+			Rev:     rev.String(),
+			Main:    rev.Main,
+			Bytes:   fmt.Sprintf("% x", k),
+			Key:     string(kv.Key()),
+			Value:   string(kv.Value()),
+			Created: kv.CreateRevision(),
+			Version: kv.Version(),
+			Found:   read > 0 && slices.ContainsFunc(res.KVs, isThisRecord),
+		})
 	})
 	for _, key := range []string{"color", "size"} {
 		h.Keys[key] = [][]string{}
@@ -71,13 +77,17 @@ func historyOf(s *storage, saved commit, read int64) history {
 
 // compacted compares the store with what a read at the compact revision found before any compaction.
 func compacted(s *storage, before history) (history, lang.Text) {
-	h, removed := historyOf(s, s.reached(), 0), 0
+	h := historyOf(s, s.reached(), 0)
 	kept := h.Records
-	h.Compacted, h.Records = before.Read, slices.Clone(before.Records)
+	h.Compacted = before.Read
+	h.Records = slices.Clone(before.Records)
+
+	removed := 0
 	sentence := removesNothing.With(h.Compacted)
 	for i := range h.Records {
 		r := &h.Records[i]
-		r.Gone, r.Needed = !slices.ContainsFunc(kept, func(k record) bool { return k.Rev == r.Rev }), r.Found || r.Main >= h.Compacted
+		r.Gone = !slices.ContainsFunc(kept, func(k record) bool { return k.Rev == r.Rev })
+		r.Needed = r.Found || r.Main >= h.Compacted
 		switch {
 		case r.Main > h.Compacted:
 			r.Why = isNewer.With(h.Compacted)
@@ -100,16 +110,40 @@ func compacted(s *storage, before history) (history, lang.Text) {
 }
 
 var (
-	isTransaction  = lang.Text{EN: "One transaction puts two keys: one revision, two records.", ZH: "一筆交易寫入兩個鍵：一個revision，兩筆記錄。"}
-	isChange       = lang.Text{EN: "A put overwrites nothing. It adds a record.", ZH: "put不會覆寫任何東西，只是增加一筆記錄。"}
-	isDelete       = lang.Text{EN: "A delete adds a record too: a tombstone, which ends a generation.", ZH: "刪除也是增加一筆記錄：墓碑，它結束一個generation。"}
-	isNewLife      = lang.Text{EN: "size is put again. That begins a new generation, with version 1.", ZH: "再次寫入size：新的generation開始，version是1。"}
-	reads          = lang.Text{EN: "A read at revision %d returns %s.", ZH: "在revision %d讀取，得到%s。"}
-	hasCrashed     = lang.Text{EN: "After a crash only the committed records are left. The key index is built from them.", ZH: "當機後只剩下已提交的記錄，鍵索引由它們重建。"}
-	isReplayed     = lang.Text{EN: "The entries after the consistent index are applied again, and make the same revisions.", ZH: "consistent index之後的條目再套用一次，得到同樣的revision。"}
+	isTransaction = lang.Text{
+		EN: "One transaction puts two keys: one revision, two records.",
+		ZH: "一筆交易寫入兩個鍵：一個revision，兩筆記錄。",
+	}
+	isChange = lang.Text{
+		EN: "A put overwrites nothing. It adds a record.",
+		ZH: "put不會覆寫任何東西，只是增加一筆記錄。",
+	}
+	isDelete = lang.Text{
+		EN: "A delete adds a record too: a tombstone, which ends a generation.",
+		ZH: "刪除也是增加一筆記錄：墓碑，它結束一個generation。",
+	}
+	isNewLife = lang.Text{
+		EN: "size is put again. That begins a new generation, with version 1.",
+		ZH: "再次寫入size：新的generation開始，version是1。",
+	}
+	reads      = lang.Text{EN: "A read at revision %d returns %s.", ZH: "在revision %d讀取，得到%s。"}
+	hasCrashed = lang.Text{
+		EN: "After a crash only the committed records are left. The key index is built from them.",
+		ZH: "當機後只剩下已提交的記錄，鍵索引由它們重建。",
+	}
+	isReplayed = lang.Text{
+		EN: "The entries after the consistent index are applied again, and get the same revisions.",
+		ZH: "consistent index之後的條目再套用一次，得到同樣的revision。",
+	}
 	removesNothing = lang.Text{EN: "A compaction at %d removes nothing.", ZH: "在%d壓縮，沒有刪除任何記錄。"}
-	removes        = lang.Text{EN: "A compaction at %d removes %d of %d records, but not the oldest.", ZH: "在%d壓縮，刪除了%d筆記錄（共%d筆），最舊的卻還在。"}
-	removesTooMuch = lang.Text{EN: "A compaction at %d has removed %s, which is still needed.", ZH: "在%d壓縮，刪除了仍然需要的%s。"}
+	removes        = lang.Text{
+		EN: "A compaction at %d removes %d of %d records, but not the oldest.",
+		ZH: "在%d壓縮，刪除了%d筆記錄（共%d筆），最舊的卻還在。",
+	}
+	removesTooMuch = lang.Text{
+		EN: "A compaction at %d has removed %s, which is still needed.",
+		ZH: "在%d壓縮，刪除了仍然需要的%s。",
+	}
 
 	isNewer    = lang.Text{EN: "newer than %d", ZH: "比%d新"}
 	isWatched  = lang.Text{EN: "a watch needs it", ZH: "watch需要它"}
@@ -118,7 +152,10 @@ var (
 )
 
 var historyWords = map[string]lang.Text{
-	"hint":       {EN: "Step through writes, reads, a crash and compactions. Drag the handle; click a record for its bytes.", ZH: "逐步查看寫入、讀取、當機與壓縮。把手可以拖動；點擊記錄可以看它的位元組。"},
+	"hint": {
+		EN: "Step through writes, reads, a crash and compactions. Drag the handle; click a record for its bytes.",
+		ZH: "逐步查看寫入、讀取、當機與壓縮。把手可以拖動；點擊記錄可以看它的位元組。",
+	},
 	"revision":   {EN: "Revisions", ZH: "各個revision"},
 	"index":      {EN: "Key index", ZH: "鍵索引"},
 	"memory":     {EN: "in memory", ZH: "在記憶體中"},

@@ -12,10 +12,13 @@ import (
 
 var (
 	readsCost = lang.Text{
-		EN: "1024 keys have values of 800 bytes. What each read fetches from the backend:",
+		EN: "1024 keys have values of 800 bytes. Here is what each read fetches from the backend:",
 		ZH: "1024個鍵，每個值800位元組。各種讀取要從backend取出多少記錄：",
 	}
-	readsLong = lang.Text{EN: "A long read is under way while all keys are written again:", ZH: "一次很長的讀取還沒結束，所有的鍵又被寫入一次："}
+	readsLong = lang.Text{
+		EN: "A long read is under way while all keys are written again:",
+		ZH: "一次很長的讀取還沒結束，所有的鍵又被寫入一次：",
+	}
 )
 
 func playReads(story lang.Story) error {

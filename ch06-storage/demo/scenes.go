@@ -11,32 +11,90 @@ import (
 
 // Scenes are explained by the walks in book/.
 var Scenes = []scene.Scene{
-	{Name: "node", Section: "6.1.1", Play: playNode,
-		About: lang.Text{EN: "v2: files, directories and their indexes", ZH: "v2：檔案、目錄和它們的索引"}},
-	{Name: "event", Section: "6.1.2", Play: playEvent,
-		About: lang.Text{EN: "v2: events, and the history of the last 1000", ZH: "v2：事件，以及最近1000個事件的歷史"}},
-	{Name: "hub", Section: "6.1.3", Play: playHub,
-		About: lang.Text{EN: "v2: which watchers get an event", ZH: "v2：哪些watcher會收到事件"}},
-	{Name: "store", Section: "6.1.4", Play: playStore,
-		About: lang.Text{EN: "v2: writes, expiry and snapshots", ZH: "v2：寫入、到期與快照"}},
-	{Name: "bbolt", Section: "6.2.1", Play: playBbolt,
-		About: lang.Text{EN: "v3: the pages of the file, commit by commit", ZH: "v3：每次提交之後檔案中的頁"}},
-	{Name: "backend", Section: "6.2.1", Play: playBackend,
-		About: lang.Text{EN: "v3: batch, buffer and defragmentation", ZH: "v3：批次交易、緩衝區與碎片整理"}},
-	{Name: "mvcc", Section: "6.2.1", Play: playMVCC,
-		About: lang.Text{EN: "v3: records, key index, a crash and compactions", ZH: "v3：記錄、鍵索引、當機與壓縮"}},
-	{Name: "btree", Section: "6.2.1", Play: playBtree,
-		About: lang.Text{EN: "v3: how many pages 100 puts write", ZH: "v3：100次put要寫入多少頁"}},
-	{Name: "reads", Section: "6.2.1", Play: playReads,
-		About: lang.Text{EN: "v3: what a read fetches from the file", ZH: "v3：讀取要從檔案取出什麼"}},
-	{Name: "size", Section: "6.2.1", Play: playSize,
-		About: lang.Text{EN: "v3: when the file grows and shrinks", ZH: "v3：檔案什麼時候變大、變小"}},
-	{Name: "defrag", Section: "6.2.1", Play: playDefrag,
-		About: lang.Text{EN: "v3: a defragmentation beside a writer", ZH: "v3：一邊寫入，一邊做碎片整理"}},
-	{Name: "watch", Section: "6.2.2", Play: playWatch,
-		About: lang.Text{EN: "v3: a watcher is synced, unsynced or a victim", ZH: "v3：watcher的synced、unsynced與victim狀態"}},
-	{Name: "lessor", Section: "6.2.3", Play: playLessor,
-		About: lang.Text{EN: "v3: a lease while the leader changes", ZH: "v3：更換Leader時的租約"}},
+	{
+		Name:    "node",
+		Section: "6.1.1",
+		Play:    playNode,
+		About:   lang.Text{EN: "v2: files, directories and their indexes", ZH: "v2：檔案、目錄和它們的索引"},
+	},
+	{
+		Name:    "event",
+		Section: "6.1.2",
+		Play:    playEvent,
+		About: lang.Text{
+			EN: "v2: events, and the history of the last 1000",
+			ZH: "v2：事件，以及最近1000個事件的歷史",
+		},
+	},
+	{
+		Name:    "hub",
+		Section: "6.1.3",
+		Play:    playHub,
+		About:   lang.Text{EN: "v2: which watchers get an event", ZH: "v2：哪些watcher會收到事件"},
+	},
+	{
+		Name:    "store",
+		Section: "6.1.4",
+		Play:    playStore,
+		About:   lang.Text{EN: "v2: writes, expiry and snapshots", ZH: "v2：寫入、到期與快照"},
+	},
+	{
+		Name:    "bbolt",
+		Section: "6.2.1",
+		Play:    playBbolt,
+		About:   lang.Text{EN: "v3: the pages of the file, commit by commit", ZH: "v3：每次提交之後檔案中的頁"},
+	},
+	{
+		Name:    "backend",
+		Section: "6.2.1",
+		Play:    playBackend,
+		About:   lang.Text{EN: "v3: batch, buffer and defragmentation", ZH: "v3：批次交易、緩衝區與碎片整理"},
+	},
+	{
+		Name:    "mvcc",
+		Section: "6.2.1",
+		Play:    playMVCC,
+		About:   lang.Text{EN: "v3: records, key index, a crash and compactions", ZH: "v3：記錄、鍵索引、當機與壓縮"},
+	},
+	{
+		Name:    "btree",
+		Section: "6.2.1",
+		Play:    playBtree,
+		About:   lang.Text{EN: "v3: how many pages 100 puts write", ZH: "v3：100次put要寫入多少頁"},
+	},
+	{
+		Name:    "reads",
+		Section: "6.2.1",
+		Play:    playReads,
+		About:   lang.Text{EN: "v3: what a read fetches from the file", ZH: "v3：讀取要從檔案取出什麼"},
+	},
+	{
+		Name:    "size",
+		Section: "6.2.1",
+		Play:    playSize,
+		About:   lang.Text{EN: "v3: when the file grows and shrinks", ZH: "v3：檔案什麼時候變大、變小"},
+	},
+	{
+		Name:    "defrag",
+		Section: "6.2.1",
+		Play:    playDefrag,
+		About:   lang.Text{EN: "v3: defragmenting while writes continue", ZH: "v3：一邊寫入，一邊做碎片整理"},
+	},
+	{
+		Name:    "watch",
+		Section: "6.2.2",
+		Play:    playWatch,
+		About: lang.Text{
+			EN: "v3: a watcher is synced, unsynced or a victim",
+			ZH: "v3：watcher的synced、unsynced與victim狀態",
+		},
+	},
+	{
+		Name:    "lessor",
+		Section: "6.2.3",
+		Play:    playLessor,
+		About:   lang.Text{EN: "v3: a lease while the leader changes", ZH: "v3：更換Leader時的租約"},
+	},
 }
 
 // The scenes read as the calls that they show: these end a scene that cannot go on.
@@ -49,5 +107,6 @@ func (c *clock) now() time.Time { return second(float64(*c)) }
 
 // second returns a moment of a scene. It is after the year 2000: for v2 an earlier expiry means never.
 func second(n float64) time.Time {
-	return time.Date(2020, time.January, 1, 0, 0, 0, 0, time.UTC).Add(time.Duration(n * float64(time.Second)))
+	start := time.Date(2020, time.January, 1, 0, 0, 0, 0, time.UTC)
+	return start.Add(time.Duration(n * float64(time.Second)))
 }

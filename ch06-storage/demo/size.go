@@ -18,7 +18,8 @@ func playSize(story lang.Story) error {
 			s.SetConsistentIndex(s.ConsistentIndex() + 1)
 			s.Commit()
 		}
-		size, inUse := float64(s.backend.Size())/(1<<20), float64(s.backend.SizeInUse())/(1<<20)
+		size := float64(s.backend.Size()) / (1 << 20)
+		inUse := float64(s.backend.SizeInUse()) / (1 << 20)
 		story.Show("%-26s  size %2.0f MiB  in use %2.0f MiB", name, size, inUse)
 		moment.draw(story, s, size, inUse)
 		return s.backend.Size()

@@ -55,32 +55,75 @@ func (m sizeMoment) draw(story lang.Story, s *storage, size, inUse float64) {
 	must(db.Close())
 	if m == sizeDefragmented { // the new file has the machine's page size, so it is drawn in whole MiB, as it is printed
 		pages := func(mib float64) int { return int(math.Round(mib)) << 20 / pageSize }
-		strip.Pages, strip.Ink = pages(size), [][2]int{{0, pages(inUse)}}
+		strip.Pages = pages(size)
+		strip.Ink = [][2]int{{0, pages(inUse)}}
 	}
 	story.Draw(m.name, strip, m.sentence)
 }
 
 var (
-	sizeFilled = sizeMoment{"put", lang.Text{EN: "put each key", ZH: "每個鍵寫入1次"},
-		lang.Text{EN: "1,024 keys take 1 MiB.", ZH: "1,024個鍵佔用1 MiB。"}}
-	sizeRewritten = sizeMoment{"put again", lang.Text{EN: "put each 9 more times", ZH: "再寫入9次"},
-		lang.Text{EN: "The same keys now take 10 MiB: each put has added a record.", ZH: "同樣的鍵現在佔用10 MiB：每個put都增加一筆記錄。"}}
-	sizeDeleted = sizeMoment{"delete", lang.Text{EN: "delete all keys", ZH: "刪除所有的鍵"},
-		lang.Text{EN: "A delete frees nothing. It adds tombstones.", ZH: "刪除不會空出任何空間，只是增加墓碑。"}}
-	sizeCompacted = sizeMoment{"compact", lang.Text{EN: "compact", ZH: "壓縮"},
-		lang.Text{EN: "A compaction frees pages, but the file is as large as before.", ZH: "壓縮空出了頁，檔案卻還是一樣大。"}}
-	sizeReused = sizeMoment{"reuse", lang.Text{EN: "put each key 3 times", ZH: "每個鍵寫入3次"},
-		lang.Text{EN: "New records go to free pages. The file does not grow.", ZH: "新的記錄寫入空閒頁，檔案不再變大。"}}
-	sizeGaps = sizeMoment{"compact again", sizeCompacted.label,
-		lang.Text{EN: "The pages in use stay where they are, between the free ones.", ZH: "使用中的頁留在原處，前後都是空閒頁。"}}
-	sizeDefragmented = sizeMoment{"defragment", lang.Text{EN: "defragment", ZH: "碎片整理"},
-		lang.Text{EN: "A defragmentation copies what is in use into a new, small file.", ZH: "碎片整理把使用中的內容複製到新的小檔案。"}}
+	sizeFilled = sizeMoment{
+		name:     "put",
+		label:    lang.Text{EN: "put each key", ZH: "每個鍵寫入1次"},
+		sentence: lang.Text{EN: "1,024 keys take 1 MiB.", ZH: "1,024個鍵佔用1 MiB。"},
+	}
+	sizeRewritten = sizeMoment{
+		name:  "put again",
+		label: lang.Text{EN: "put each 9 more times", ZH: "再寫入9次"},
+		sentence: lang.Text{
+			EN: "The same keys now take 10 MiB: each put has added a record.",
+			ZH: "同樣的鍵現在佔用10 MiB：每個put都增加一筆記錄。",
+		},
+	}
+	sizeDeleted = sizeMoment{
+		name:  "delete",
+		label: lang.Text{EN: "delete all keys", ZH: "刪除所有的鍵"},
+		sentence: lang.Text{
+			EN: "A delete frees nothing. It adds tombstones.",
+			ZH: "刪除不會空出任何空間，只是增加墓碑。",
+		},
+	}
+	sizeCompacted = sizeMoment{
+		name:  "compact",
+		label: lang.Text{EN: "compact", ZH: "壓縮"},
+		sentence: lang.Text{
+			EN: "A compaction frees pages, but the file does not shrink.",
+			ZH: "壓縮空出了頁，檔案卻還是一樣大。",
+		},
+	}
+	sizeReused = sizeMoment{
+		name:  "reuse",
+		label: lang.Text{EN: "put each key 3 times", ZH: "每個鍵寫入3次"},
+		sentence: lang.Text{
+			EN: "New records go to free pages. The file does not grow.",
+			ZH: "新的記錄寫入空閒頁，檔案不再變大。",
+		},
+	}
+	sizeGaps = sizeMoment{
+		name:  "compact again",
+		label: sizeCompacted.label,
+		sentence: lang.Text{
+			EN: "The pages in use stay where they are, between the free ones.",
+			ZH: "使用中的頁留在原處，前後都是空閒頁。",
+		},
+	}
+	sizeDefragmented = sizeMoment{
+		name:  "defragment",
+		label: lang.Text{EN: "defragment", ZH: "碎片整理"},
+		sentence: lang.Text{
+			EN: "A defragmentation copies what is in use into a new, small file.",
+			ZH: "碎片整理把使用中的內容複製到新的小檔案。",
+		},
+	}
 
 	sizeNote = lang.Text{EN: "%.0f MiB, %.0f in use", ZH: "%.0f MiB，使用%.0f MiB"}
 )
 
 var sizeWords = map[string]lang.Text{
-	"hint": {EN: "Each row is the file after a step, page by page and to scale. Click a row to go there.", ZH: "每一行是一個步驟之後的檔案，按比例畫出每一頁。點擊一行可以跳到那一步。"},
+	"hint": {
+		EN: "Each row is the file after a step, page by page and to scale. Click a row to go there.",
+		ZH: "每一行是一個步驟之後的檔案，按比例畫出每一頁。點擊一行可以跳到那一步。",
+	},
 	"ink":  {EN: "pages in use", ZH: "使用中的頁"},
 	"rest": {EN: "free pages", ZH: "空閒頁"},
 }

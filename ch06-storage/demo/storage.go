@@ -2,7 +2,6 @@ package demo
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -50,7 +49,8 @@ func (s *storage) start() {
 	must(err)
 	s.lessor, err = lease.NewLessor(quiet, s.backend, lease.Config{Manual: true, Now: s.now})
 	must(err)
-	s.WatchableStore, err = mvcc.NewWatchableStore(quiet, s.backend, mvcc.Config{Manual: true, OnCommit: s.assignLeases})
+	cfg := mvcc.Config{Manual: true, OnCommit: s.assignLeases}
+	s.WatchableStore, err = mvcc.NewWatchableStore(quiet, s.backend, cfg)
 	must(err)
 	s.lessor.SetRangeDeleter(func() lease.TxnDelete { return s.Write() })
 }
@@ -63,7 +63,8 @@ func (s *storage) assignLeases(_ int64, changes []mvcc.Change) {
 
 func (s *storage) stop() {
 	s.lessor.Stop()
-	must(errors.Join(s.Close(), s.backend.Abandon()))
+	must(s.Close())
+	must(s.backend.Abandon())
 }
 
 // restart opens the file again as after a crash: what was not committed is lost. Unlike a server, it
@@ -96,10 +97,10 @@ func (s *storage) apply(key, value string, id lease.ID) {
 func (s *storage) value(key string, rev int64) string {
 	res, err := s.Range(interval.Point([]byte(key)), mvcc.RangeOptions{Rev: rev})
 	must(err)
-	for _, kv := range res.KVs {
-		return string(kv.Value())
+	if len(res.KVs) == 0 {
+		return ""
 	}
-	return ""
+	return string(res.KVs[0].Value())
 }
 
 // pairs returns all keys with their values at a revision, 0 for now.

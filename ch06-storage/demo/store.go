@@ -10,15 +10,15 @@ import (
 
 var (
 	storeWrites = lang.Text{
-		EN: "Writes to a store with the namespaces /0 and /1, as a server has them:",
+		EN: "Writes to a store that has the namespaces /0 and /1, like a server's:",
 		ZH: "和伺服器一樣，這個儲存有/0和/1兩個命名空間。對它寫入：",
 	}
 	storeClocks = lang.Text{
-		EN: "Two members apply the same entries. The clock of S1 says 4s, that of S2 says 6s:",
+		EN: "Two members apply the same entries. S1's clock reads 4s, and S2's reads 6s:",
 		ZH: "兩個成員套用相同的條目。S1的時鐘是第4秒，S2的時鐘是第6秒：",
 	}
 	storeSnapshot = lang.Text{
-		EN: "S3 is recovered from the JSON of S1, and applies the next entry:",
+		EN: "S3 is recovered from S1's JSON, and applies the next entry:",
 		ZH: "S3從S1的JSON還原，再套用下一個條目：",
 	}
 	storeTies = lang.Text{
@@ -97,10 +97,12 @@ func expire(s v2store.Store) string {
 // tries to take the lock.
 func competeForLock(p *v2Picture, member string, now clock) v2store.Store {
 	s := v2store.NewWithClock(now.now, "/0", "/1")
-	p.members = append(p.members, v2Member{member, &now, s})
-	p.show(member+" A", member+" create /1/lock=A until 5s", outcome(s.Create("/1/lock", file, "A", named, until(5))))
+	p.members = append(p.members, v2Member{name: member, clock: &now, store: s})
+
+	e, err := s.Create("/1/lock", file, "A", named, until(5))
+	p.show(member+" A", member+" create /1/lock=A until 5s", outcome(e, err))
 	applySync(p, member, s, 4)
-	e, err := s.Create("/1/lock", file, "B", named, permanent)
+	e, err = s.Create("/1/lock", file, "B", named, permanent)
 	p.expect(err != nil, "/1/lock")
 	p.show(member+" B", member+" create /1/lock=B", outcome(e, err))
 	return s

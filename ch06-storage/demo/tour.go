@@ -43,8 +43,20 @@ var Tour = scene.Tour{
 		},
 	},
 	Next: []scene.Command{
-		{Line: "go run ./ch06-storage lessor", Purpose: lang.Text{EN: "how a lease survives a change of leader", ZH: "更換Leader時，租約如何延續"}},
-		{Line: "go run ./ch06-storage node", Purpose: lang.Text{EN: "the older v2 store, which is a tree of files", ZH: "較早的v2儲存：一棵檔案樹"}},
-		{Line: "go run ./ch07-server", Purpose: lang.Text{EN: "next: the server that joins the log and the store", ZH: "下一章：把日誌和資料庫組合成伺服器"}},
+		{
+			Line:    "go run ./ch06-storage lessor",
+			Purpose: lang.Text{EN: "how a lease survives a change of leader", ZH: "更換Leader時，租約如何延續"},
+		},
+		{
+			Line:    "go run ./ch06-storage node",
+			Purpose: lang.Text{EN: "the older v2 store, which is a tree of files", ZH: "較早的v2儲存：一棵檔案樹"},
+		},
+		{
+			Line: "go run ./ch07-server",
+			Purpose: lang.Text{
+				EN: "next: the server that joins the log and the store",
+				ZH: "下一章：把日誌和資料庫組合成伺服器",
+			},
+		},
 	},
 }

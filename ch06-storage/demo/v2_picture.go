@@ -61,8 +61,9 @@ type v2Watcher struct {
 
 // read is drain, and remembers the result for the next frame.
 func (w *v2Watcher) read() (events []*v2store.Event) {
+	events, w.Closed = drain(w.source)
 	w.Got = nil
-	if events, w.Closed = drain(w.source); len(events) > 0 {
+	if len(events) > 0 {
 		w.Got = []uint64{events[0].Index(), events[len(events)-1].Index()}
 	}
 	return events
@@ -113,12 +114,14 @@ func (p *v2Picture) draw(frame, request, response string) {
 	if p.Picture == nil || p.ended {
 		return
 	}
-	f, sentence := v2Frame{Request: request, Response: response, Watchers: p.watchers, Broken: p.broken}, p.sentences[frame]
+	f := v2Frame{Request: request, Response: response, Watchers: p.watchers, Broken: p.broken}
 	for _, m := range p.members {
 		f.Stores = append(f.Stores, m.state(p.recent))
 	}
+	sentence := p.sentences[frame]
 	if p.broken != "" {
-		sentence, p.ended = p.sentences["damage"], true
+		sentence = p.sentences["damage"]
+		p.ended = true
 	}
 	p.Draw(frame, f, sentence)
 }
@@ -135,7 +138,15 @@ func (m v2Member) state(recent int) v2State {
 	must(json.Unmarshal(text, &saved))
 	must(json.Unmarshal(m.store.JsonStats(), &stats))
 	q := saved.WatcherHub.EventHistory.Queue
-	s := v2State{Name: m.name, Clock: m.clock, Index: m.store.Index(), InHub: stats.Watchers, Nodes: saved.Root.list(), Front: q.Front, Back: q.Back}
+	s := v2State{
+		Name:  m.name,
+		Clock: m.clock,
+		Index: m.store.Index(),
+		InHub: stats.Watchers,
+		Nodes: saved.Root.list(),
+		Front: q.Front,
+		Back:  q.Back,
+	}
 	if recent == 0 {
 		return s
 	}
@@ -143,10 +154,16 @@ func (m v2Member) state(recent int) v2State {
 	for age := 1; age <= min(recent, q.Size); age++ {
 		slots = append(slots, (q.Back-age+q.Capacity)%q.Capacity)
 	}
-	for _, at := range append(slots, q.Capacity-1, q.Front+1) {
+	slots = append(slots, q.Capacity-1, q.Front+1)
+
+	for _, at := range slots {
 		slot := v2Slot{Slot: at}
 		if e := q.Events[at]; e != nil {
-			slot = v2Slot{at, e.Index(), e.Action, e.Node.Key, e.Node.Value, e.Refresh}
+			slot.Index = e.Index()
+			slot.Action = e.Action
+			slot.Path = e.Node.Key
+			slot.Value = e.Node.Value
+			slot.Refresh = e.Refresh
 		}
 		if !slices.ContainsFunc(s.Slots, func(other v2Slot) bool { return other.Slot == at }) {
 			s.Slots = append(s.Slots, slot)
@@ -163,10 +180,17 @@ type savedNode struct {
 }
 
 func (n savedNode) list() []v2Node {
-	nodes := []v2Node{{Path: n.Path, Dir: n.Children != nil, Value: n.Value, Created: n.CreatedIndex, Modified: n.ModifiedIndex}}
-	if !n.ExpireTime.IsZero() {
-		nodes[0].Expires = n.ExpireTime.Sub(second(0)).Seconds()
+	node := v2Node{
+		Path:     n.Path,
+		Dir:      n.Children != nil,
+		Value:    n.Value,
+		Created:  n.CreatedIndex,
+		Modified: n.ModifiedIndex,
 	}
+	if !n.ExpireTime.IsZero() {
+		node.Expires = n.ExpireTime.Sub(second(0)).Seconds()
+	}
+	nodes := []v2Node{node}
 	for _, name := range slices.Sorted(maps.Keys(n.Children)) {
 		nodes = append(nodes, n.Children[name].list()...)
 	}
@@ -174,81 +198,201 @@ func (n savedNode) list() []v2Node {
 }
 
 var v2Words = map[string]lang.Text{
-	"hint":      {EN: "Step through the requests, and see what each does to the store.", ZH: "逐步播放，看每個請求帶來的改變。"},
-	"request":   {EN: "Request", ZH: "請求"},
-	"response":  {EN: "Result", ZH: "結果"},
-	"tree":      {EN: "Tree", ZH: "樹"},
-	"index":     {EN: "store index {}", ZH: "store索引{}"},
-	"clock":     {EN: "clock {} s", ZH: "時鐘{}秒"},
-	"expires":   {EN: "until {} s", ZH: "{}秒到期"},
-	"absent":    {EN: "not in the tree", ZH: "不在樹中"},
-	"hub":       {EN: "Watchers of each path. {} are still in the hub.", ZH: "各路徑的watcher。其中{}個還在hub中。"},
-	"once":      {EN: "once", ZH: "單次"},
-	"got":       {EN: "gets {}", ZH: "收到{}"},
-	"event":     {EN: "event {}", ZH: "事件{}"},
-	"closed":    {EN: "ended", ZH: "已結束"},
-	"history":   {EN: "History", ZH: "歷史"},
-	"ring":      {EN: "a ring of 1000 slots: after slot 999 comes slot 0", ZH: "1000個槽位的環形佇列：槽位999之後是槽位0"},
+	"hint": {
+		EN: "Step through the requests, and see what each does to the store.",
+		ZH: "逐步播放，看每個請求帶來的改變。",
+	},
+	"request":  {EN: "Request", ZH: "請求"},
+	"response": {EN: "Result", ZH: "結果"},
+	"tree":     {EN: "Tree", ZH: "樹"},
+	"index":    {EN: "store index {}", ZH: "store索引{}"},
+	"clock":    {EN: "clock {} s", ZH: "時鐘{}秒"},
+	"expires":  {EN: "until {} s", ZH: "{}秒到期"},
+	"absent":   {EN: "not in the tree", ZH: "不在樹中"},
+	"hub":      {EN: "Watchers of each path. {} are still in the hub.", ZH: "各路徑的watcher。其中{}個還在hub中。"},
+	"once":     {EN: "once", ZH: "單次"},
+	"got":      {EN: "gets {}", ZH: "收到{}"},
+	"event":    {EN: "event {}", ZH: "事件{}"},
+	"closed":   {EN: "ended", ZH: "已結束"},
+	"history":  {EN: "History", ZH: "歷史"},
+	"ring": {
+		EN: "a ring of 1000 slots: after slot 999 comes slot 0",
+		ZH: "1000個槽位的環形佇列：槽位999之後是槽位0",
+	},
 	"slot":      {EN: "slot {}", ZH: "槽位{}"},
 	"frontback": {EN: "Front: oldest event. Back: written next.", ZH: "Front：最舊的事件。Back：下一個寫入的位置。"},
 }
 
 var nodeFrames = map[string]lang.Text{
-	"host":        {EN: "One write creates a file and two directories, all with index 1.", ZH: "一次寫入建立了一個檔案和兩個目錄，索引都是1。"},
-	"owner":       {EN: "The second write has index 2. The directory above it does not change.", ZH: "第二次寫入的索引是2，它上層的目錄不變。"},
-	"note":        {EN: "A name that begins with _ makes a hidden file.", ZH: "名稱以_開頭的檔案是隱藏的。"},
-	"list":        {EN: "The listing leaves out _note, although it is in the tree.", ZH: "_note在樹中，列出目錄時卻沒有它。"},
-	"get note":    {EN: "A client that knows the path can read the hidden file.", ZH: "知道路徑的客戶端，仍然讀得到隱藏的檔案。"},
-	"below":       {EN: "Nothing can be below a file.", ZH: "檔案之下不能有任何節點。"},
-	"swap A":      {EN: "owner was modified at 2, as A expects. Now it is modified at 4.", ZH: "owner的modified是2，符合A的條件；寫入後變成4。"},
-	"swap B":      {EN: "B expects 2 and finds 4. It is refused, and nothing changes.", ZH: "B的條件是2，實際卻是4：請求被拒絕，樹沒有改變。"},
+	"host": {
+		EN: "One write creates a file and two directories, all with index 1.",
+		ZH: "一次寫入建立了一個檔案和兩個目錄，索引都是1。",
+	},
+	"owner": {
+		EN: "The second write has index 2. The directory above it does not change.",
+		ZH: "第二次寫入的索引是2，它上層的目錄不變。",
+	},
+	"note": {EN: "A name that begins with _ makes a hidden file.", ZH: "名稱以_開頭的檔案是隱藏的。"},
+	"list": {
+		EN: "The listing leaves out _note, although it is in the tree.",
+		ZH: "_note在樹中，列出目錄時卻沒有它。",
+	},
+	"get note": {
+		EN: "A client that knows the path can read the hidden file.",
+		ZH: "知道路徑的客戶端，仍然讀得到隱藏的檔案。",
+	},
+	"below": {EN: "A file cannot have children.", ZH: "檔案之下不能有任何節點。"},
+	"swap A": {
+		EN: "owner was modified at 2, as A expects. Now it is modified at 4.",
+		ZH: "owner的modified是2，符合A的條件；寫入後變成4。",
+	},
+	"swap B": {
+		EN: "B expects 2 and finds 4. It is refused, and nothing changes.",
+		ZH: "B的條件是2，實際卻是4：請求被拒絕，樹沒有改變。",
+	},
 	"session 0":   {EN: "The file stores when it expires: at second 5.", ZH: "檔案記下的是到期的時刻：第5秒。"},
 	"session 4.5": {EN: "Half a second is left, which is rounded up to 1.", ZH: "還剩半秒，進位成1。"},
-	"session 7":   {EN: "At second 7 the file is still there: a read removes nothing.", ZH: "到了第7秒，檔案還在：讀取不會移除節點。"},
-	"damage":      {EN: "B overwrites A. Both believe that they are the owner.", ZH: "B覆蓋了A的值，兩者都以為自己是擁有者。"},
+	"session 7": {
+		EN: "At second 7 the file is still there: a read removes nothing.",
+		ZH: "到了第7秒，檔案還在：讀取不會移除節點。",
+	},
+	"damage": {
+		EN: "B overwrites A. Both believe that they are the owner.",
+		ZH: "B覆蓋了A的值，兩者都以為自己是擁有者。",
+	},
 }
 
 var eventFrames = map[string]lang.Text{
-	"red":         {EN: "A write changes the tree, and adds its event to the history.", ZH: "一次寫入改變了樹，也把它的事件加入歷史。"},
-	"blue":        {EN: "The tree has only blue. Event 1 still says red.", ZH: "樹中只有blue，事件1記的仍然是red。"},
-	"delete":      {EN: "Deleting a directory is one event. It does not name the file.", ZH: "刪除目錄只有一個事件，其中沒有提到檔案。"},
-	"from 2":      {EN: "A watch from 2 gets blue from the history, although the file is gone.", ZH: "檔案已經不在了，從2開始的watch仍從歷史得到blue。"},
-	"from 3":      {EN: "A watch from 3 gets the deletion of the directory above its path.", ZH: "從3開始的watch，收到上層目錄被刪除的事件。"},
-	"full":        {EN: "Events 1001 and 1002 have overwritten events 1 and 2.", ZH: "事件1001和1002覆蓋了事件1和2。"},
-	"late from 2": {EN: "The oldest event is now 3, so the watch from 2 is refused.", ZH: "現在最舊的事件是3，所以從2開始的watch被拒絕。"},
-	"late from 3": {EN: "Event 3 is still in the ring, so the watch from 3 gets it.", ZH: "事件3還在環形佇列中，從3開始的watch仍然收得到。"},
-	"damage":      {EN: "Front points at event 1001. The watch is refused, although event 3 is there.", ZH: "Front指向事件1001。事件3還在，watch卻被拒絕。"},
+	"red": {
+		EN: "A write changes the tree, and adds its event to the history.",
+		ZH: "一次寫入改變了樹，也把它的事件加入歷史。",
+	},
+	"blue": {
+		EN: "The tree now holds only blue, but event 1 still holds red.",
+		ZH: "樹中只有blue，事件1記的仍然是red。",
+	},
+	"delete": {
+		EN: "Deleting a directory is one event. It does not name the file.",
+		ZH: "刪除目錄只有一個事件，其中沒有提到檔案。",
+	},
+	"from 2": {
+		EN: "A watch from 2 gets blue from the history, although the file is gone.",
+		ZH: "檔案已經不在了，從2開始的watch仍從歷史得到blue。",
+	},
+	"from 3": {
+		EN: "A watch from 3 gets the deletion of the directory above its path.",
+		ZH: "從3開始的watch，收到上層目錄被刪除的事件。",
+	},
+	"full": {EN: "Events 1001 and 1002 have overwritten events 1 and 2.", ZH: "事件1001和1002覆蓋了事件1和2。"},
+	"late from 2": {
+		EN: "The oldest event is now 3, so the watch from 2 is refused.",
+		ZH: "現在最舊的事件是3，所以從2開始的watch被拒絕。",
+	},
+	"late from 3": {
+		EN: "Event 3 is still in the ring, so the watch from 3 gets it.",
+		ZH: "事件3還在環形佇列中，從3開始的watch仍然收得到。",
+	},
+	"damage": {
+		EN: "Front points at event 1001. The watch is refused, although event 3 is there.",
+		ZH: "Front指向事件1001。事件3還在，watch卻被拒絕。",
+	},
 }
 
 var hubFrames = map[string]lang.Text{
-	"watch":      {EN: "Four watchers wait at two paths, which need not exist.", ZH: "四個watcher在兩個路徑上等待，路徑不必存在。"},
-	"set":        {EN: "A and B watch the file, and C all below /app. They get event 1.", ZH: "A和B在檔案的路徑上，C涵蓋整個/app，三者都收到事件1。"},
-	"again":      {EN: "A has ended with its first event. The streams B and C get event 2.", ZH: "A收到第一個事件就結束了；B和C是stream，收到事件2。"},
-	"refresh":    {EN: "A refresh takes an index and a slot, but no watcher gets it.", ZH: "refresh用掉一個索引和歷史中的一個槽位，但沒有watcher收到它。"},
-	"hidden":     {EN: "_note is hidden from the watchers above it, even from C.", ZH: "上層的watcher看不到_note，連C也收不到。"},
-	"delete":     {EN: "The deletion of /app also reaches B, which waits below it.", ZH: "刪除/app的事件，也送給了在它之下等待的B。"},
-	"slow":       {EN: "In a new store, E watches /n. Its client does not read yet.", ZH: "在新的儲存中，E在/n上等待，它的客戶端還沒有讀取。"},
-	"105 writes": {EN: "The channel of E holds 100 events. Event 101 did not fit, and ended E.", ZH: "E的channel只能放100個事件；事件101放不下，E因此結束。"},
-	"2 writes":   {EN: "A new stream from 101 gets five events from the history, and two new ones.", ZH: "從101開始的新stream，收到歷史中的五個事件和兩個新事件。"},
-	"damage":     {EN: "The stream is open, but its client has not got all events.", ZH: "stream還開著，客戶端卻沒有收到所有的事件。"},
+	"watch": {
+		EN: "Four watchers wait at two paths, which need not exist.",
+		ZH: "四個watcher在兩個路徑上等待，路徑不必存在。",
+	},
+	"set": {
+		EN: "A and B watch the file, and C everything under /app. They get event 1.",
+		ZH: "A和B在檔案的路徑上，C涵蓋整個/app，三者都收到事件1。",
+	},
+	"again": {
+		EN: "A ended after its first event. The streams B and C get event 2.",
+		ZH: "A收到第一個事件就結束了；B和C是stream，收到事件2。",
+	},
+	"refresh": {
+		EN: "A refresh takes an index and a slot, but no watcher gets it.",
+		ZH: "refresh用掉一個索引和歷史中的一個槽位，但沒有watcher收到它。",
+	},
+	"hidden": {
+		EN: "_note is hidden from the watchers above it, even from C.",
+		ZH: "上層的watcher看不到_note，連C也收不到。",
+	},
+	"delete": {
+		EN: "The deletion of /app also reaches B, which waits below it.",
+		ZH: "刪除/app的事件，也送給了在它之下等待的B。",
+	},
+	"slow": {
+		EN: "In a new store, E watches /n. Its client does not read yet.",
+		ZH: "在新的儲存中，E在/n上等待，它的客戶端還沒有讀取。",
+	},
+	"105 writes": {
+		EN: "E's channel holds 100 events. Event 101 did not fit, so E was closed.",
+		ZH: "E的channel只能放100個事件；事件101放不下，E因此結束。",
+	},
+	"2 writes": {
+		EN: "A new stream from 101 gets five events from the history, and two new ones.",
+		ZH: "從101開始的新stream，收到歷史中的五個事件和兩個新事件。",
+	},
+	"damage": {
+		EN: "The stream is open, but its client has missed some events.",
+		ZH: "stream還開著，客戶端卻沒有收到所有的事件。",
+	},
 }
 
 var storeFrames = map[string]lang.Text{
-	"create":     {EN: "/0 and /1 have always been there. The first write has index 1.", ZH: "/0和/1一開始就存在，第一次寫入的索引是1。"},
-	"exists":     {EN: "create refuses a path that exists. That uses no index.", ZH: "create拒絕已經存在的路徑，不會用掉索引。"},
-	"update":     {EN: "update changes the node, which is still created at 1.", ZH: "update修改原有的節點，created仍然是1。"},
-	"set":        {EN: "set replaces the node by a new one, created at 3.", ZH: "set換上一個新的節點，created是3。"},
-	"unique":     {EN: "A unique node is named after the index of its write.", ZH: "unique的節點以這次寫入的索引命名。"},
-	"read only":  {EN: "The namespace /1 cannot be deleted.", ZH: "命名空間/1不能刪除。"},
-	"S1 A":       {EN: "On S1, client A takes the lock until second 5.", ZH: "在S1上，客戶端A取得鎖，第5秒到期。"},
-	"S1 SYNC":    {EN: "The leader's time is second 4, so the lock stays.", ZH: "Leader的時間是第4秒，所以鎖還在。"},
-	"S1 B":       {EN: "S1 refuses client B.", ZH: "S1拒絕了客戶端B。"},
-	"S2 A":       {EN: "S2 applies the same entries. Its clock already says second 6.", ZH: "S2套用相同的條目，它的時鐘已經是第6秒。"},
-	"S2 SYNC":    {EN: "S2 goes by the time in the entry, not by its clock.", ZH: "S2依據的是條目中的時間，不是自己的時鐘。"},
-	"S2 B":       {EN: "S2 refuses client B, too. Both members have the same tree.", ZH: "S2也拒絕了客戶端B，兩個成員的樹相同。"},
-	"recovered":  {EN: "The snapshot of S1 gives S3 the tree, the history and the expiry.", ZH: "S3從S1的快照得到了樹、歷史和到期時間。"},
-	"S3 SYNC":    {EN: "SYNC 5s removes the lock on S3. S1 has not applied this entry yet.", ZH: "SYNC 5s移除了S3上的鎖；S1還沒有套用這個條目。"},
-	"expired":    {EN: "The expiry was a change like any other, with an index and an event.", ZH: "到期和其他改變一樣，有自己的索引和事件。"},
-	"equal ends": {EN: "Twelve files have expired at once, in the same order on both members.", ZH: "十二個檔案同時到期，在兩個成員上的順序相同。"},
-	"damage":     {EN: "The same entries have given the lock to A on S1, and to B on S2.", ZH: "條目相同，鎖在S1上屬於A，在S2上卻屬於B。"},
+	"create": {
+		EN: "/0 and /1 have always been there. The first write has index 1.",
+		ZH: "/0和/1一開始就存在，第一次寫入的索引是1。",
+	},
+	"exists": {
+		EN: "create rejects an existing path. The index does not advance.",
+		ZH: "create拒絕已經存在的路徑，不會用掉索引。",
+	},
+	"update": {
+		EN: "update changes the node, but its created index stays 1.",
+		ZH: "update修改原有的節點，created仍然是1。",
+	},
+	"set": {EN: "set replaces the node with a new one, created at 3.", ZH: "set換上一個新的節點，created是3。"},
+	"unique": {
+		EN: "A unique node is named after the index of its write.",
+		ZH: "unique的節點以這次寫入的索引命名。",
+	},
+	"read only": {EN: "The namespace /1 cannot be deleted.", ZH: "命名空間/1不能刪除。"},
+	"S1 A":      {EN: "On S1, client A takes the lock until second 5.", ZH: "在S1上，客戶端A取得鎖，第5秒到期。"},
+	"S1 SYNC":   {EN: "The leader's time is second 4, so the lock stays.", ZH: "Leader的時間是第4秒，所以鎖還在。"},
+	"S1 B":      {EN: "S1 refuses client B.", ZH: "S1拒絕了客戶端B。"},
+	"S2 A": {
+		EN: "S2 applies the same entries. Its clock already reads second 6.",
+		ZH: "S2套用相同的條目，它的時鐘已經是第6秒。",
+	},
+	"S2 SYNC": {
+		EN: "S2 goes by the time in the entry, not by its clock.",
+		ZH: "S2依據的是條目中的時間，不是自己的時鐘。",
+	},
+	"S2 B": {
+		EN: "S2 refuses client B, too. Both members have the same tree.",
+		ZH: "S2也拒絕了客戶端B，兩個成員的樹相同。",
+	},
+	"recovered": {
+		EN: "S1's snapshot gives S3 the tree, the history and the expiry.",
+		ZH: "S3從S1的快照得到了樹、歷史和到期時間。",
+	},
+	"S3 SYNC": {
+		EN: "SYNC 5s removes the lock on S3. S1 has not applied this entry yet.",
+		ZH: "SYNC 5s移除了S3上的鎖；S1還沒有套用這個條目。",
+	},
+	"expired": {
+		EN: "The expiry was a change like any other, with an index and an event.",
+		ZH: "到期和其他改變一樣，有自己的索引和事件。",
+	},
+	"equal ends": {
+		EN: "Twelve files have expired together, in the same order on both members.",
+		ZH: "十二個檔案同時到期，在兩個成員上的順序相同。",
+	},
+	"damage": {
+		EN: "The same entries have given the lock to A on S1, and to B on S2.",
+		ZH: "條目相同，鎖在S1上屬於A，在S2上卻屬於B。",
+	},
 }

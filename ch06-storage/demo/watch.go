@@ -25,7 +25,7 @@ var (
 		ZH: "第二個watcher請求的歷史已經被壓縮：",
 	}
 	watchFull = lang.Text{
-		EN: "The same while a large event fills the stream:",
+		EN: "The same request, while a large event fills the stream:",
 		ZH: "同樣的請求，但是stream已經被一個很大的事件佔滿：",
 	}
 	watchSnapshot = lang.Text{
@@ -92,7 +92,8 @@ func showSnapshot(story lang.Story) {
 	for range 4 {
 		leader.apply("a", "x", lease.NoLease)
 	}
-	w := watching{story, follower, follower.NewWatchStream(), watchPicture{follower: true}}
+	w := watching{story: story, store: follower, stream: follower.NewWatchStream()}
+	w.follower = true
 	defer w.stream.Close()
 	must(w.watchFrom(2))
 	w.put("a", 1)

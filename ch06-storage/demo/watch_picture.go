@@ -69,54 +69,87 @@ type watchPicture struct {
 
 // draw adds the frame after a step. A step that is repeated gets a number: "sync", "sync 2".
 func (w *watching) draw(step string) {
+	w.recordNewPuts()
+
+	name := step
+	for n := 2; slices.Contains(w.drawn, name); n++ {
+		name = fmt.Sprint(step, " ", n)
+	}
+	w.drawn = append(w.drawn, name)
+	if w.follower {
+		name = "follower " + name
+	}
+
+	f := w.frame(step == "take")
+	w.story.Draw(name, f, f.sentence(step))
+}
+
+// recordNewPuts brings w.history up to date. Each revision in this scene is a single put, and the first is 2.
+func (w *watching) recordNewPuts() {
 	for rev := int64(len(w.history)) + 2; rev <= w.store.Rev(); rev++ {
 		res, err := w.store.Range(interval.All(), mvcc.RangeOptions{Rev: rev})
 		must(err)
 		for _, kv := range res.KVs {
 			if kv.ModRevision() == rev {
-				w.history = append(w.history, watchEvent{string(kv.Key()), rev, len(kv.Value()) >> 20, !watchKeys.Contains(kv.Key())})
+				w.history = append(w.history, watchEvent{
+					Key:     string(kv.Key()),
+					Rev:     rev,
+					MiB:     len(kv.Value()) >> 20,
+					Outside: !watchKeys.Contains(kv.Key()),
+				})
 			}
 		}
 	}
-	name := step
-	for n := 2; slices.Contains(w.drawn, name); n++ {
-		name = fmt.Sprint(step, " ", n)
-	}
-	if w.drawn = append(w.drawn, name); w.follower {
-		name = "follower " + name
-	}
-	f := w.frame(step == "take")
-	w.story.Draw(name, f, f.sentence(step))
 }
 
 // frame asks the store. The stream forgets a watcher when its end is taken; the frame of that step still has it.
 func (w *watching) frame(hasTaken bool) watchFrame {
 	stream := w.store.Describe(w.stream)
-	f := watchFrame{Follower: w.follower, Rev: w.store.Rev(), Compacted: max(0, w.store.FirstRev()), Bytes: stream.Bytes, Limit: stream.Limit, History: w.history}
+	f := watchFrame{
+		Follower:  w.follower,
+		Rev:       w.store.Rev(),
+		Compacted: max(0, w.store.FirstRev()),
+		Bytes:     stream.Bytes,
+		Limit:     stream.Limit,
+		History:   w.history,
+	}
+
+	// The stream forgets a canceled watcher as soon as its final response is taken. Show it one last time.
 	if last := len(w.taken) - 1; hasTaken && last >= 0 && w.taken[last].CompactRevision != 0 {
 		stream.Watchers = append(stream.Watchers, mvcc.WatcherState{ID: w.taken[last].WatchID, State: "gone"})
 	}
 	for _, watcher := range stream.Watchers {
-		row := watchRow{Name: fmt.Sprint("W", watcher.ID+1), State: watcher.State, Next: watcher.Next,
-			Waiting: watchEventsOf(watcher.ID, stream.Waiting), Received: watchEventsOf(watcher.ID, w.taken)}
-		sent := map[string]int{}
-		for _, e := range slices.Concat(row.Received, row.Waiting) {
-			sent[e.String()]++
+		row := watchRow{
+			Name:     fmt.Sprint("W", watcher.ID+1),
+			State:    watcher.State,
+			Next:     watcher.Next,
+			Waiting:  watchEventsOf(watcher.ID, stream.Waiting),
+			Received: watchEventsOf(watcher.ID, w.taken),
 		}
-		for _, put := range w.history {
-			switch {
-			case sent[put.String()] > 1:
-				row.Twice = append(row.Twice, put.Rev)
-			case sent[put.String()] == 0 && !put.Outside && put.Rev < row.Next:
-				row.Lost = append(row.Lost, put.Rev)
-			}
-		}
+		row.findFaults(w.history)
 		f.Watchers = append(f.Watchers, row)
 	}
 	return f
 }
 
 // sentence tells what a step has done to the newest watcher.
+func (row *watchRow) findFaults(history []watchEvent) {
+	sent := map[string]int{}
+	for _, e := range slices.Concat(row.Received, row.Waiting) {
+		sent[e.String()]++
+	}
+
+	for _, put := range history {
+		switch {
+		case sent[put.String()] > 1:
+			row.Twice = append(row.Twice, put.Rev)
+		case sent[put.String()] == 0 && !put.Outside && put.Rev < row.Next:
+			row.Lost = append(row.Lost, put.Rev)
+		}
+	}
+}
+
+// sentence returns the frame's caption, which describes what the step did to the newest watcher.
 func (f watchFrame) sentence(step string) lang.Text {
 	if len(f.Watchers) == 0 {
 		return watchNone.With(f.Rev)
@@ -146,42 +179,96 @@ func (f watchFrame) sentence(step string) lang.Text {
 // watchSentences are by step and the state after it. Their values are the watcher, the revision that it needs, that of
 // the store, and the compact revision.
 var watchSentences = map[[2]string]lang.Text{
-	{"watch", "unsynced"}:    {EN: "%[1]s watches [a,c) from revision %[2]d, in the past: it is unsynced.", ZH: "%[1]s從revision %[2]d開始watch區間[a,c)。那已經過去了，所以它是unsynced。"},
-	{"watch", "synced"}:      {EN: "A new run, on a follower. %[1]s has missed nothing, so it is synced.", ZH: "在Follower上重新開始。%[1]s什麼都沒錯過，所以是synced。"},
-	{"sync", "synced"}:       {EN: "The sync loop reads what %[1]s lacks from the history. It is synced.", ZH: "同步迴圈從歷史讀出%[1]s缺少的事件，它成為synced。"},
-	{"sync", "gone"}:         {EN: "%[1]s needs %[2]d, but the history begins at %[4]d. It ends with an error.", ZH: "%[1]s需要revision %[2]d，歷史卻從%[4]d開始，所以它以錯誤結束。"},
-	{"sync", "victim"}:       {EN: "Not even the error for %[1]s fits into the stream. It waits as a victim.", ZH: "stream連給%[1]s的錯誤都放不下，它成為victim，繼續等待。"},
-	{"take", "synced"}:       {EN: "The client takes what waits. It has all events of %[1]s up to %[3]d.", ZH: "客戶端取走排隊的事件。%[1]s到revision %[3]d為止的事件都收到了。"},
-	{"take", "unsynced"}:     {EN: "The client makes room. %[1]s still needs %[2]d, so it is unsynced.", ZH: "客戶端取走事件，有空間了。%[1]s還需要%[2]d，所以是unsynced。"},
-	{"take", "gone"}:         {EN: "The client learns that %[1]s has ended. It must read its keys again.", ZH: "客戶端得知%[1]s已經結束，必須重新讀取它的鍵。"},
-	{"compact", "synced"}:    {EN: "A compaction at %[4]d does not harm %[1]s, which needs only %[2]d and later.", ZH: "在%[4]d壓縮不影響%[1]s，它不需要%[2]d之前的歷史。"},
-	{"snapshot", "unsynced"}: {EN: "A snapshot brings the store to %[3]d. %[1]s is unsynced, and needs %[2]d.", ZH: "快照讓store跳到revision %[3]d。%[1]s成為unsynced，從%[2]d繼續。"},
+	{"watch", "unsynced"}: {
+		EN: "%[1]s watches [a,c) from revision %[2]d, in the past: it is unsynced.",
+		ZH: "%[1]s從revision %[2]d開始watch區間[a,c)。那已經過去了，所以它是unsynced。",
+	},
+	{"watch", "synced"}: {
+		EN: "A new run, on a follower. %[1]s has missed nothing, so it is synced.",
+		ZH: "在Follower上重新開始。%[1]s什麼都沒錯過，所以是synced。",
+	},
+	{"sync", "synced"}: {
+		EN: "The sync loop reads the events that %[1]s missed. It is now synced.",
+		ZH: "同步迴圈從歷史讀出%[1]s缺少的事件，它成為synced。",
+	},
+	{"sync", "gone"}: {
+		EN: "%[1]s needs %[2]d, but the history begins at %[4]d. It ends with an error.",
+		ZH: "%[1]s需要revision %[2]d，歷史卻從%[4]d開始，所以它以錯誤結束。",
+	},
+	{"sync", "victim"}: {
+		EN: "Not even the error for %[1]s fits into the stream. It waits as a victim.",
+		ZH: "stream連給%[1]s的錯誤都放不下，它成為victim，繼續等待。",
+	},
+	{"take", "synced"}: {
+		EN: "The client takes the responses, and has all events for %[1]s up to %[3]d.",
+		ZH: "客戶端取走排隊的事件。%[1]s到revision %[3]d為止的事件都收到了。",
+	},
+	{"take", "unsynced"}: {
+		EN: "The client makes room. %[1]s still needs %[2]d, so it is unsynced.",
+		ZH: "客戶端取走事件，有空間了。%[1]s還需要%[2]d，所以是unsynced。",
+	},
+	{"take", "gone"}: {
+		EN: "The client learns that %[1]s has ended. It must read its keys again.",
+		ZH: "客戶端得知%[1]s已經結束，必須重新讀取它的鍵。",
+	},
+	{"compact", "synced"}: {
+		EN: "A compaction at %[4]d does not harm %[1]s, which needs only %[2]d and later.",
+		ZH: "在%[4]d壓縮不影響%[1]s，它不需要%[2]d之前的歷史。",
+	},
+	{"snapshot", "unsynced"}: {
+		EN: "A snapshot brings the store to %[3]d. %[1]s is unsynced, and needs %[2]d.",
+		ZH: "快照讓store跳到revision %[3]d。%[1]s成為unsynced，從%[2]d繼續。",
+	},
 }
 
 var (
-	watchNone      = lang.Text{EN: "No watcher exists yet, but the history keeps revision %d.", ZH: "還沒有watcher。歷史保留著revision %d，之後的watcher也讀得到。"}
-	watchNotifies  = lang.Text{EN: "The write itself puts %s on the stream, because %s is synced.", ZH: "寫入本身就把%s放進stream，因為%s是synced。"}
-	watchIgnores   = lang.Text{EN: "%s is outside [a,c). %s gets no event, and stays synced.", ZH: "%s不在watch的區間內。%s不會收到事件，仍然是synced。"}
-	watchOverflows = lang.Text{EN: "%s does not fit. %s becomes a victim, and keeps only the number %d.", ZH: "stream放不下%s。%s成為victim，只記住%d這個數字。"}
-	watchPassesBy  = lang.Text{EN: "%s goes only into the history. The write does not wait for %s.", ZH: "%s只寫進歷史，寫入不會等待%s。"}
-	watchLoses     = lang.Text{EN: "%s counts as synced, but has missed %d events and gets no error.", ZH: "%s被當成synced，卻遺失了%d個事件，也收不到錯誤。"}
-	watchRepeats   = lang.Text{EN: "%s gets %d of its events a second time.", ZH: "%s重複收到了%d個事件。"}
+	watchNone = lang.Text{
+		EN: "No watcher exists yet, but the history keeps revision %d.",
+		ZH: "還沒有watcher。歷史保留著revision %d，之後的watcher也讀得到。",
+	}
+	watchNotifies = lang.Text{
+		EN: "The write itself puts %s on the stream, because %s is synced.",
+		ZH: "寫入本身就把%s放進stream，因為%s是synced。",
+	}
+	watchIgnores = lang.Text{
+		EN: "%s is outside [a,c). %s gets no event, and stays synced.",
+		ZH: "%s不在watch的區間內。%s不會收到事件，仍然是synced。",
+	}
+	watchOverflows = lang.Text{
+		EN: "%s does not fit. %s becomes a victim, and remembers only revision %d.",
+		ZH: "stream放不下%s。%s成為victim，只記住%d這個數字。",
+	}
+	watchPassesBy = lang.Text{
+		EN: "%s goes only into the history. The write does not wait for %s.",
+		ZH: "%s只寫進歷史，寫入不會等待%s。",
+	}
+	watchLoses = lang.Text{
+		EN: "%s counts as synced, but has missed %d events and gets no error.",
+		ZH: "%s被當成synced，卻遺失了%d個事件，也收不到錯誤。",
+	}
+	watchRepeats = lang.Text{EN: "%s gets %d of its events a second time.", ZH: "%s重複收到了%d個事件。"}
 )
 
 var watchWords = map[string]lang.Text{
-	"hint":        {EN: "A watcher of [a,c) stands in the row of its state, below the revision that it needs next.", ZH: "每個watcher都watch區間[a,c)。它的高度表示狀態，左右的位置是它接下來需要的revision。"},
-	"now":         {EN: "Now: {}", ZH: "現在：{}"},
-	"history":     {EN: "History", ZH: "歷史"},
-	"store":       {EN: "in the store", ZH: "在store中"},
-	"follower":    {EN: "of a follower", ZH: "在Follower上"},
-	"compacted":   {EN: "compacted: the events are gone, current values stay", ZH: "已壓縮：事件不在了，鍵目前的值還在"},
+	"hint": {
+		EN: "Each watcher of [a,c) is drawn in the row for its state, below the revision that it needs next.",
+		ZH: "每個watcher都watch區間[a,c)。它的高度表示狀態，左右的位置是它接下來需要的revision。",
+	},
+	"now":      {EN: "Now: {}", ZH: "現在：{}"},
+	"history":  {EN: "History", ZH: "歷史"},
+	"store":    {EN: "in the store", ZH: "在store中"},
+	"follower": {EN: "of a follower", ZH: "在Follower上"},
+	"compacted": {
+		EN: "compacted: the events are gone, current values stay",
+		ZH: "已壓縮：事件不在了，鍵目前的值還在",
+	},
 	"synced":      {EN: "served by writes", ZH: "由寫入通知"},
 	"unsynced":    {EN: "by the sync loop", ZH: "由同步迴圈補上"},
 	"victim":      {EN: "waits for room", ZH: "等待空間"},
 	"needs":       {EN: "needs {}", ZH: "需要{}"},
 	"free":        {EN: "{} KiB free", ZH: "還有{} KiB"},
 	"outside":     {EN: "outside", ZH: "區間外"},
-	"empty":       {EN: "nothing waits", ZH: "沒有排隊的回覆"},
+	"empty":       {EN: "nothing waiting", ZH: "沒有排隊的回覆"},
 	"refused":     {EN: "no room", ZH: "放不下"},
 	"too large":   {EN: "no room for {} MiB", ZH: "放不下{} MiB"},
 	"client":      {EN: "Client", ZH: "客戶端"},

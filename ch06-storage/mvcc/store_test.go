@@ -246,12 +246,12 @@ func TestDamagedFileIsRefused(t *testing.T) {
 		damage func(tx *bolt.Tx) error
 		want   string
 	}{
-		"a key that is no revision":    {func(tx *bolt.Tx) error { return tx.Bucket([]byte("key")).Put([]byte("x"), nil) }, "78 is no revision"},
+		"a key that is not a revision": {func(tx *bolt.Tx) error { return tx.Bucket([]byte("key")).Put([]byte("x"), nil) }, "78 is not a revision"},
 		"a record of another revision": {at(nine, put(Revision{Main: 8})), "record 9.0: create revision 1, mod revision 8, version 1"},
-		"a record that is no message":  {at(nine, []byte{0xff, 0xff}), "record 9.0 is no key-value: ffff"},
-		"a record that is cut":         {at(nine, put(nine)[:12]), "record 9.0 is no key-value"},
-		"a record without a key":       {at(nine, put(nine)[3:]), "record 9.0 is no key-value"},
-		"a tombstone without a key":    {at(Revision{Main: 9, Tombstone: true}, nil), "record 9.0† is no key-value"},
+		"a record that is no message":  {at(nine, []byte{0xff, 0xff}), "record 9.0 is not a key-value: ffff"},
+		"a record that is cut":         {at(nine, put(nine)[:12]), "record 9.0 is not a key-value"},
+		"a record without a key":       {at(nine, put(nine)[3:]), "record 9.0 is not a key-value"},
+		"a tombstone without a key":    {at(Revision{Main: 9, Tombstone: true}, nil), "record 9.0† is not a key-value"},
 		"an impossible revision":       {at(Revision{Tombstone: true}, []byte("\x0a\x01k")), "record 0.0†: revisions begin at 1"},
 		"a put that is also a deletion": {func(tx *bolt.Tx) error {
 			if err := at(nine, put(nine))(tx); err != nil {

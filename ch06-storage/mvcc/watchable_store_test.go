@@ -383,7 +383,7 @@ func TestOpenWatchableRefusesWhatOpenRefuses(t *testing.T) {
 	tx.UnsafePut(0, []byte("no revision"), nil)
 	tx.Unlock()
 	_, err := NewWatchableStore(nil, s.b, Config{})
-	require.ErrorContains(t, err, "no revision")
+	require.ErrorContains(t, err, "not a revision")
 	require.Error(t, s.Restore(s.b))
 	require.EqualValues(t, 1, s.Rev(), "a failed restore does not change the store")
 }

@@ -283,7 +283,7 @@ func TestErrorsSayHowToSolveThem(t *testing.T) {
 		"-cluster 1=127.0.0.1:1":        "is not of the form ID=http://HOST:PORT",
 		"-cluster " + free + ",2=":      "is not of the form",
 		"-cluster " + free + "," + free: "each ID belongs to one member",
-		"serve":                         "is no flag",
+		"serve":                         "unexpected argument",
 		"-cluster 1=http://" + taken.Addr().String() + " -dir " + dir:         "choose another address with -listen",
 		"-cluster " + free + " -dir " + busy:                                  "another process uses",
 		"-cluster " + free + " -dir " + filepath.Join("process_test.go", "x"): "choose another with -dir",
