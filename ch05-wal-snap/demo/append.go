@@ -24,10 +24,12 @@ var (
 	}
 )
 
+// playAppend shows which disk calls Save makes, and then the bytes that it wrote.
 func playAppend(story lang.Story) error {
 	story.Scene(appendCalls)
 	m := newMember(0, 2*largeSegment)
 	must(m.startWith(0))
+
 	var moments []saveMoment
 	saves := 0
 	save := func(what string, state raftpb.HardState, entries []raftpb.Entry) string {
@@ -39,15 +41,18 @@ func playAppend(story lang.Story) error {
 			return nil
 		})
 		defer m.disk.SetBefore(nil)
+
 		must(m.log.Save(state, entries))
 		moments = append(moments, saveMoment{save: saves, before: "return", segment: m.segment()})
 		story.Show("%-18s %v", what, calls)
 		return strings.Join(calls, " ")
 	}
+
 	var batch []raftpb.Entry
 	for i := range uint64(100) {
 		batch = append(batch, raftpb.Entry{Index: i + 2, Term: 1})
 	}
+
 	one := save("1 entry:", committed(0), []raftpb.Entry{{Index: 1, Term: 1, Data: []byte("to")}})
 	many := save("100 entries:", committed(1), batch)
 	commit := save("only Commit:", committed(101), nil)
@@ -55,7 +60,7 @@ func playAppend(story lang.Story) error {
 	drawSaves(story, moments, m.segment().Seen)
 
 	story.Scene(appendBytes)
-	const shownBytes = 120 // up to the end of the first Save
+	const shownBytes = 120 // this is where the first Save ends
 	must(m.wal.Scan(walDir, func(at wal.Location, rec walpb.Record) error {
 		if at.Offset < shownBytes {
 			segment := scene.Get(fileutil.ReadFile(m.disk, at.File))

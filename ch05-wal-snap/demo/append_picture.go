@@ -8,14 +8,15 @@ import (
 	"insideetcd/ch05-wal-snap/sim/simdisk"
 )
 
-// saveMoment is the segment before a call to the disk, or with "return", at the end of a Save.
+// A saveMoment captures the log's segment at one point during a Save.
 type saveMoment struct {
-	save    int
-	before  simdisk.Op
+	save    int        // the number of the Save, counting from 1
+	before  simdisk.Op // the disk call that is about to happen, or "return" at the end of the Save
 	segment simdisk.Listed
 }
 
-// drawSaves draws the moments of Saves that each end with a HardState. The whole segment tells what their buffer held.
+// drawSaves draws a frame for each moment, showing which records are buffered, written and synced. The
+// encoder's buffer cannot be inspected, so its contents are taken from whole, the final state of the segment.
 func drawSaves(story lang.Story, moments []saveMoment, whole []byte) {
 	story.Drawing("log", saveWords)
 	all, _ := recordsOf(whole)
@@ -23,6 +24,8 @@ func drawSaves(story lang.Story, moments []saveMoment, whole []byte) {
 		synced, _ := recordsOf(at.segment.Durable)
 		written, _ := recordsOf(at.segment.Seen)
 		f := logFrame{Records: firstSaves(all, at.save), Read: endOf(synced), Written: endOf(written)}
+
+		// A power failure may leave only what was synced, whereas a kill leaves all that was written.
 		afterCut, cutState := restartOn(at.segment.Durable, 0)
 		afterCut.State = stateText(cutState)
 		afterCut.Lost = at.before == "return" && f.Read < f.Written
@@ -47,7 +50,8 @@ func drawSaves(story lang.Story, moments []saveMoment, whole []byte) {
 	}
 }
 
-// firstSaves returns the records of so many Saves. The entries of a batch become one record, with the bytes of the first.
+// firstSaves returns the records up to the end of the given number of Saves, each of which ends with a state
+// record. To save space in the picture, it merges consecutive entries into one record.
 func firstSaves(all []logRecord, saves int) (records []logRecord) {
 	isEntry := func(r logRecord) bool { return strings.Contains(r.Text, "/") }
 	for i, r := range all {
@@ -57,6 +61,7 @@ func firstSaves(all []logRecord, saves int) (records []logRecord) {
 			batch.Size += r.Size
 			continue
 		}
+
 		records = append(records, r)
 		if r.Text == "state" {
 			saves--

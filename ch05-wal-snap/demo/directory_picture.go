@@ -14,34 +14,39 @@ import (
 	"insideetcd/ch05-wal-snap/sim/simdisk"
 )
 
-// directory is a frame of the picture directory: the files of a member, and what it reads from them.
+// A directory is one frame of the "directory" picture. It shows a member's files, and the result of reading
+// them.
 type directory struct {
-	Call  string    `json:"call,omitempty"` // to the disk, after which the power fails
+	Call  string    `json:"call,omitempty"` // the disk call after which the power fails, if it does
 	Files []file    `json:"files"`
-	Asked string    `json:"asked,omitempty"` // the function that has these outcomes; empty for a restart
-	Found []outcome `json:"found,omitempty"`
+	Asked string    `json:"asked,omitempty"` // the function that reads the files, or "" for a restart
+	Found []outcome `json:"found,omitempty"` // its possible results
 }
 
-// file is a file, or with a slash at the end of its path, a directory.
+// A file describes a file or, if its path ends in a slash, a directory.
 type file struct {
 	Path     string `json:"path"`
-	Unnamed  bool   `json:"unnamed,omitempty"`  // its name is not synced
-	Unsynced bool   `json:"unsynced,omitempty"` // its content is not
+	Unnamed  bool   `json:"unnamed,omitempty"`  // whether its name has yet to be synced
+	Unsynced bool   `json:"unsynced,omitempty"` // whether its contents have yet to be synced
 	Locked   bool   `json:"locked,omitempty"`
-	Gone     bool   `json:"gone,omitempty"`
+	Gone     bool   `json:"gone,omitempty"` // whether it has just been removed
 
-	Records string `json:"records,omitempty"` // of a segment,
-	Synced  int    `json:"synced,omitempty"`  // how many of them are on disk,
-	Zeros   bool   `json:"zeros,omitempty"`   // and whether there is room after them
-	Applied int    `json:"applied,omitempty"` // by a database
+	// These fields are set only for a segment.
+	Records string `json:"records,omitempty"` // the labels of its records, separated by spaces
+	Synced  int    `json:"synced,omitempty"`  // how many of the records are on disk
+	Zeros   bool   `json:"zeros,omitempty"`   // whether unused space follows them
+
+	// Applied is set only for a database, and is its consistent index.
+	Applied int `json:"applied,omitempty"`
 }
 
+// An outcome is one result of reading a member's files.
 type outcome struct {
-	Text  string `json:"text"`            // as the scene prints it
-	Wrong bool   `json:"wrong,omitempty"` // it is no error, but the member has lost something
+	Text  string `json:"text"`            // the result, as the scene prints it
+	Wrong bool   `json:"wrong,omitempty"` // whether the member lost something without reporting an error
 }
 
-// directory asks the disk what it has.
+// directory returns a frame that shows the member's current files.
 func (m *member) directory() directory {
 	var d directory
 	for _, l := range m.disk.List() {
@@ -72,7 +77,7 @@ func (m *member) directory() directory {
 	return d
 }
 
-// since adds the files that are gone.
+// since returns d with the files added that were in an earlier frame but no longer exist, marked as gone.
 func (d directory) since(before directory) directory {
 	for _, f := range before.Files {
 		if !slices.ContainsFunc(d.Files, func(now file) bool { return now.Path == f.Path }) {
@@ -84,20 +89,22 @@ func (d directory) since(before directory) directory {
 	return d
 }
 
-// gives adds what a function returns, or with "", what a restart finds.
+// gives returns d with the result of calling the function named asked, or of a restart if asked is "".
 func (d directory) gives(asked, text string, wrong bool) directory {
 	d.Asked = asked
 	d.Found = []outcome{{Text: text, Wrong: wrong}}
 	return d
 }
 
-// draw draws the files after each call, with all that the restarts have found. After the last call the action has
-// returned, so a restart must find what it finds without a power failure.
+// draw draws a frame for each disk call, showing the files after calls[i] and the restart results found[i].
 func (p powerCuts) draw(story lang.Story, calls []simdisk.Call, found [][]string) {
 	story.Drawing("directory", withWords(directoryWords, map[string]lang.Text{"hint": powerCutHint}))
+
+	// Run the action once more, without a power failure. The hook sees the files before each call, which is
+	// how the previous call left them.
 	m := newMember(0, p.segmentBytes)
 	must(p.before(m))
-	var before []directory // each call
+	var before []directory
 	m.disk.SetBefore(func(simdisk.Call) error {
 		before = append(before, m.directory())
 		return nil
@@ -105,6 +112,8 @@ func (p powerCuts) draw(story lang.Story, calls []simdisk.Call, found [][]string
 	must(p.action(m))
 	m.disk.SetBefore(nil)
 	after := append(before[1:], m.directory())
+
+	// After its last call, the action has succeeded. From then on, a power failure must make no difference.
 	promised := result(p.restart(m))
 	for i, call := range calls {
 		d := after[i]
@@ -121,17 +130,19 @@ func (p powerCuts) draw(story lang.Story, calls []simdisk.Call, found [][]string
 	}
 }
 
-// drawSnapshots gives one member all that is called a snapshot: its own, a backup, and the leader's.
+// drawSnapshots draws the three different things that are called a snapshot: the one that a member makes
+// for itself, a backup, and the one that the leader sends.
 func drawSnapshots(story lang.Story) {
 	if story.Picture == nil {
 		return
 	}
+
 	m := newMember(0, largeSegment)
 	must(startWithSnapshot(m))
 	story.Draw("own", m.directory(), isOwn)
 
 	db := scene.Get(fileutil.ReadFile(m.disk, dbPath))
-	sum := sha256.Sum256(db) // as in the file of etcdctl snapshot save
+	sum := sha256.Sum256(db) // "etcdctl snapshot save" appends this checksum too
 	must(m.write("/backup.db", 0, append(db, sum[:]...)))
 	must(m.disk.SyncDir("/"))
 	story.Draw("backup", m.directory(), isBackup)
@@ -142,6 +153,7 @@ func drawSnapshots(story lang.Story) {
 	story.Draw("installed", m.directory(), isInstalled)
 }
 
+// afterCall holds the caption for each kind of disk call. The argument is the file's name.
 var afterCall = map[simdisk.Op]lang.Text{
 	simdisk.Remove: {
 		EN: "Any %s left by an earlier start is removed.",

@@ -20,6 +20,7 @@ var (
 	}
 )
 
+// playFiles shows which files a purge removes, and that a restart needs every one of the others.
 func playFiles(story lang.Story) error {
 	story.Scene(filesPurged)
 	m := memberWithFiles()
@@ -28,6 +29,7 @@ func playFiles(story lang.Story) error {
 	story.Drawing("directory", directoryWords)
 	released := m.directory()
 	story.Draw("released", released, isReleased)
+
 	m.log.Purge()
 	story.Show("purged:  %s", m.list(walDir))
 	purged := m.directory().since(released)
@@ -44,6 +46,7 @@ func playFiles(story lang.Story) error {
 		m := memberWithFiles()
 		m.log.Purge()
 		must(m.log.Close())
+
 		before := m.directory()
 		name := short(path.Base(file))
 		must(m.disk.Remove(file))
@@ -51,6 +54,7 @@ func playFiles(story lang.Story) error {
 		found, err := loadSnapshot(m)
 		found = result(found, err)
 		story.Show("%-9s %s", name+":", found)
+
 		sentence := isNeeded
 		if err == nil {
 			sentence = isForgotten
@@ -59,10 +63,12 @@ func playFiles(story lang.Story) error {
 		story.Draw("deleted "+name, left.gives("", found, silentLoss), sentence.With(name))
 		check(found != whole, "each file that the purge leaves is needed")
 	}
+
 	drawSnapshots(story)
 	return nil
 }
 
+// memberWithFiles returns a running member with 11 entries, and with a snapshot and a database at index 8.
 func memberWithFiles() *member {
 	m := newMember(0, smallSegment)
 	must(m.startWith(8))

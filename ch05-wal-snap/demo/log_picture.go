@@ -19,47 +19,54 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// logFrame is a frame of the picture log: the records of one segment, the bytes of one record, and what a restart does.
+// A logFrame is one frame of the "log" picture. It shows the records in a segment, any damage to them, and
+// what a restart makes of the result. All offsets are in bytes from the start of the segment.
 type logFrame struct {
-	Records []logRecord `json:"records,omitempty"` // as they were saved; a sweep has them only in its first frame
-	Read    int         `json:"read"`              // the decoder accepts the bytes before this one
+	Records []logRecord `json:"records,omitempty"` // the records before any damage; sweep sets this only once
+	Read    int         `json:"read"`              // the offset up to which the decoder accepts the segment
 	Restart restart     `json:"restart"`
 
-	Damage     string `json:"damage,omitempty"` // cut, flip, or the name of another kind
-	At         int    `json:"at,omitempty"`     // where it begins
-	Bytes      string `json:"bytes,omitempty"`  // of the record there, as they are now
-	Zeros      int    `json:"zeros,omitempty"`  // from here to the end of the file
-	Conditions []bool `json:"conditions,omitempty"`
-	Allocated  int    `json:"allocated,omitempty"` // MiB
+	// These fields are set only if the segment is damaged.
+	Damage     string `json:"damage,omitempty"`     // the kind of damage, such as "cut" or "flip"
+	At         int    `json:"at,omitempty"`         // the offset at which it begins
+	Bytes      string `json:"bytes,omitempty"`      // the damaged record, in hex
+	Zeros      int    `json:"zeros,omitempty"`      // the offset from which the file contains only zeros
+	Conditions []bool `json:"conditions,omitempty"` // see conditionsOf
+	Allocated  int    `json:"allocated,omitempty"`  // MiB that reading allocated, if that was excessive
 
-	Written int     `json:"written,omitempty"` // during a Save. Read is then what is synced, and Restart follows a power cut
-	Killed  restart `json:"killed,omitzero"`
+	// These fields are set only during a Save. Read is then the end of the synced records, and Restart is
+	// the outcome of a power failure.
+	Written int     `json:"written,omitempty"` // the end of the records that have been written
+	Killed  restart `json:"killed,omitzero"`   // the outcome of killing the process
 }
 
+// A logRecord describes one record for the picture.
 type logRecord struct {
-	Text  string `json:"text"`
-	At    int    `json:"at"`
+	Text  string `json:"text"` // a short label, such as "state" or "2/t1"
+	At    int    `json:"at"`   // the offset of its frame
 	Size  int    `json:"size"`
-	Bytes string `json:"bytes"`
-	Ends  [3]int `json:"ends"` // of type, checksum and data
+	Bytes string `json:"bytes"` // the whole frame, in hex
+	Ends  [3]int `json:"ends"`  // the offsets within the frame at which the type, checksum and data end
 	Crc   string `json:"crc"`
-	Data  string `json:"data"`
+	Data  string `json:"data"` // the decoded entry or HardState
 }
 
-// restart is what durable.Log.Load makes of a log.
+// A restart is the outcome of calling durable.Log.Load on a log.
 type restart struct {
-	Verdict string   `json:"verdict"`
-	Reason  string   `json:"reason,omitempty"`
+	Verdict string   `json:"verdict"`          // starts, repairs or refuses
+	Reason  string   `json:"reason,omitempty"` // what was wrong with the log
 	Entries []string `json:"entries,omitempty"`
 	State   string   `json:"state,omitempty"`
-	Lost    bool     `json:"lost,omitempty"` // something that the member has promised
+	Lost    bool     `json:"lost,omitempty"` // whether the member has forgotten something that it promised
 }
 
+// These are the values of restart.Verdict.
 const (
 	starts  = "starts"
 	repairs = "repairs"
 	refuses = "refuses"
 )
+
 const firstSegment = walDir + "/0000000000000000-0000000000000000.wal"
 
 // segment returns the first segment of the member's log.
@@ -68,13 +75,15 @@ func (m *member) segment() simdisk.Listed {
 	return all[slices.IndexFunc(all, func(l simdisk.Listed) bool { return l.Path == firstSegment })]
 }
 
+// threeEntries returns the contents of an intact segment with three entries.
 func threeEntries() []byte {
 	m := newMember(0, largeSegment)
 	must(m.startWith(3))
 	return m.segment().Seen
 }
 
-// memberOn returns a member whose log is a copy of a segment. A picture asks it, and so leaves the scene's member alone.
+// memberOn returns a new member whose log is a copy of segment. Pictures experiment on such a copy, so that
+// they do not disturb the member in the scene.
 func memberOn(segment []byte) *member {
 	m := newMember(0, largeSegment)
 	must(m.disk.MkdirAll(walDir))
@@ -83,7 +92,7 @@ func memberOn(segment []byte) *member {
 	return m
 }
 
-// recordsOf returns the records that the decoder accepts, and why it stops.
+// recordsOf returns the records in segment that the decoder accepts, and the error that stopped it, if any.
 func recordsOf(segment []byte) (records []logRecord, err error) {
 	const lengthEnd = 8
 	const typeEnd = lengthEnd + 2 // a tag and a one-byte value
@@ -121,6 +130,7 @@ func stateText(s raftpb.HardState) string {
 	return fmt.Sprintf("Term %d, Vote %d, Commit %d", s.Term, s.Vote, s.Commit)
 }
 
+// endOf returns the offset just past the last record, or 0 if there are none.
 func endOf(records []logRecord) int {
 	if len(records) == 0 {
 		return 0
@@ -129,17 +139,20 @@ func endOf(records []logRecord) int {
 	return last.At + last.Size
 }
 
-// restartOn starts a member on a segment, with a database that has applied so many entries.
+// restartOn restarts a member on a copy of segment, pretending that its database has the given consistent
+// index. It returns the outcome and the HardState that the member found.
 func restartOn(segment []byte, applied uint64) (restart, raftpb.HardState) {
 	m := memberOn(segment)
 	found, err := m.log.Load(raftpb.Snapshot{}, applied)
+
 	r := restart{Verdict: starts}
 	if err != nil {
 		r.Verdict = refuses
 	} else if strings.Contains(m.list(walDir), ".broken") {
 		r.Verdict = repairs
-		_, err = recordsOf(segment)
+		_, err = recordsOf(segment) // find out what needed repairing
 	}
+
 	var damage *wal.DamageError
 	if errors.As(err, &damage) {
 		err = damage.Reason
@@ -156,17 +169,18 @@ func restartOn(segment []byte, applied uint64) (restart, raftpb.HardState) {
 	return r, found.HardState
 }
 
-// logOf is the frame of a segment without damage.
+// logOf returns the frame for an undamaged segment.
 func logOf(segment []byte) logFrame {
 	records, _ := recordsOf(segment)
 	r, _ := restartOn(segment, 0)
 	return logFrame{Records: records, Read: endOf(records), Restart: r}
 }
 
-// compare is the frame of a segment that has some damage at a byte.
+// compare returns the frame for a segment that has the named kind of damage at offset at.
 func compare(intact, damaged []byte, damage string, at int, applied uint64) logFrame {
 	f := logOf(intact)
 	saved := f.Restart.Entries
+
 	accepted, err := recordsOf(damaged)
 	hit := f.Records[slices.IndexFunc(f.Records, func(r logRecord) bool { return at < r.At+r.Size })]
 	f.Damage = damage
@@ -174,17 +188,21 @@ func compare(intact, damaged []byte, damage string, at int, applied uint64) logF
 	f.Read = endOf(accepted)
 	f.Zeros = len(bytes.TrimRight(damaged, "\x00"))
 	f.Bytes = hex.EncodeToString(damaged[hit.At:][:hit.Size])
+
+	// Entries that a power failure cut off were never acknowledged, so they do not count as lost.
 	f.Restart, _ = restartOn(damaged, applied)
 	f.Restart.Lost = damage != "cut" && f.Restart.Verdict != refuses && !slices.Equal(f.Restart.Entries, saved)
-	hasHead := len(accepted) >= 2 && accepted[0].Text == "crc" // without it, no record counts as torn
+
+	// A record can be torn only if it comes after the segment's crc and metadata records.
+	hasHead := len(accepted) >= 2 && accepted[0].Text == "crc"
 	if errors.As(err, new(*wal.DamageError)) && hasHead {
 		f.Conditions = conditionsOf(damaged, f.Read, f.Zeros)
 	}
 	return f
 }
 
-// conditionsOf tells which of T1 to T3 of wal's isTornEntry hold for the record at a byte. The first two are where the
-// final zeros begin. For T3 the package is asked about a copy in which those two hold.
+// conditionsOf reports whether the record at offset at meets each of the conditions T1 to T3 that package wal
+// requires of a torn record (see isTornEntry there). The segment's trailing zeros begin at offset zeros.
 func conditionsOf(segment []byte, at, zeros int) []bool {
 	const lengthMask = 1<<56 - 1 // the top byte of a length field describes the padding
 	end := at + 8 + int(binary.LittleEndian.Uint64(segment[at:])&lengthMask)
@@ -200,7 +218,7 @@ func conditionsOf(segment []byte, at, zeros int) []bool {
 	return []bool{incomplete, onlyZerosFollow, consistent}
 }
 
-// frame is that of a log of three entries with this damage.
+// frame returns the frame for m, which must have come from memberWith(d).
 func (d damage) frame(m *member, kind string, applied uint64) logFrame {
 	intact := threeEntries()
 	records, _ := recordsOf(intact)
@@ -209,6 +227,7 @@ func (d damage) frame(m *member, kind string, applied uint64) logFrame {
 	return compare(intact, m.segment().Seen, kind, entry.At+int(d.offset), applied)
 }
 
+// sentence returns the caption for a frame that shows damage.
 func (f logFrame) sentence() lang.Text {
 	switch {
 	case f.Restart.Lost:
@@ -266,6 +285,7 @@ var (
 	}
 )
 
+// These are the labels that the drawing uses. It replaces each {} with a value.
 var (
 	recordWords = map[string]lang.Text{
 		"record":   {EN: "Record", ZH: "記錄"},
@@ -307,6 +327,7 @@ var (
 	})
 )
 
+// withWords returns a copy of common with the entries of own added, replacing any that have the same key.
 func withWords(common, own map[string]lang.Text) map[string]lang.Text {
 	all := maps.Clone(common)
 	maps.Copy(all, own)

@@ -23,15 +23,15 @@ import (
 const (
 	walDir       = "/member/wal"
 	snapDir      = "/member/snap"
-	smallSegment = 200  // bytes; full after three entries
-	largeSegment = 4096 // no scene fills it
+	smallSegment = 200  // a segment of this many bytes is full after three entries
+	largeSegment = 4096 // no scene fills a segment of this size
 )
 
-// member is the disk of a member, with two ways to its log.
+// A member is a simulated disk with a log on it. Scenes can use the log at either of two levels.
 type member struct {
 	disk *simdisk.Disk
-	wal  wal.Config   // the log alone
-	log  *durable.Log // log and snapshots, as the server uses them; nil before start
+	wal  wal.Config   // for using package wal directly
+	log  *durable.Log // for using the log and snapshots as the server does; nil until start is called
 }
 
 func newMember(seed uint64, segmentBytes int64) *member {
@@ -40,16 +40,20 @@ func newMember(seed uint64, segmentBytes int64) *member {
 	return &member{disk: disk, wal: wal.Config{Logger: quiet, FS: disk, SegmentBytes: segmentBytes}}
 }
 
-// start begins a new process, which has not opened the log yet.
+// start simulates starting the member's process. It does not open the log yet.
 func (m *member) start() (err error) {
 	m.disk.Restart()
 	m.log, err = durable.New(durable.Config{
-		Logger: m.wal.Logger, FS: m.disk, Dir: "/member", SegmentBytes: m.wal.SegmentBytes, KeepSegments: 1,
+		Logger:       m.wal.Logger,
+		FS:           m.disk,
+		Dir:          "/member",
+		SegmentBytes: m.wal.SegmentBytes,
+		KeepSegments: 1,
 	})
 	return err
 }
 
-// startWith begins a new member, and saves the entries up to last.
+// startWith starts a brand-new member, and saves entries 1 through last.
 func (m *member) startWith(last uint64) error {
 	if err := m.start(); err != nil {
 		return err
@@ -57,7 +61,7 @@ func (m *member) startWith(last uint64) error {
 	return m.create(last)
 }
 
-// create creates the log, and saves the entries up to last.
+// create creates the log, and saves entries 1 through last.
 func (m *member) create(last uint64) error {
 	if err := m.log.Create([]byte("S1")); err != nil {
 		return err
@@ -65,7 +69,7 @@ func (m *member) create(last uint64) error {
 	return m.save(1, last)
 }
 
-// save saves entries of term 1 one by one. Each Save commits the entry before.
+// save saves entries first through last in term 1, one at a time. Each Save commits the previous entry.
 func (m *member) save(first, last uint64) error {
 	for i := first; i <= last; i++ {
 		if err := m.log.Save(committed(i-1), []raftpb.Entry{{Index: i, Term: 1}}); err != nil {
@@ -75,7 +79,7 @@ func (m *member) save(first, last uint64) error {
 	return nil
 }
 
-// write changes bytes of a file, and syncs it.
+// write writes b to a file at the given offset, and syncs the file.
 func (m *member) write(path string, offset int64, b []byte) error {
 	f, err := m.disk.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
@@ -129,7 +133,7 @@ func entriesText(entries []raftpb.Entry) string {
 	return fmt.Sprint(texts)
 }
 
-// list returns the names in a directory.
+// list returns the shortened names of the files in a directory, separated by spaces.
 func (m *member) list(dir string) string {
 	files, err := m.disk.ReadDir(dir)
 	var names []string
@@ -139,7 +143,8 @@ func (m *member) list(dir string) string {
 	return result(strings.Join(names, " "), err)
 }
 
-// result returns the text, or if there is an error, its part before the advice to an operator.
+// result returns text if err is nil. Otherwise it returns the error message up to the first semicolon,
+// which leaves out any advice for the operator.
 func result(text string, err error) string {
 	if err != nil {
 		text, _, _ = strings.Cut(short(err.Error()), ";")
@@ -149,10 +154,12 @@ func result(text string, err error) string {
 
 var numberInName = regexp.MustCompile(`[0-9a-f]{16}`)
 
-// short leaves out of paths what all have in common: the member's directory, and leading zeros.
+// short abbreviates the paths in text, by dropping the member's directory and the leading zeros in names.
 func short(text string) string {
 	text = strings.ReplaceAll(filepath.ToSlash(text), "/member/", "")
-	return numberInName.ReplaceAllStringFunc(text, func(n string) string { return cmp.Or(strings.TrimLeft(n, "0"), "0") })
+	return numberInName.ReplaceAllStringFunc(text, func(n string) string {
+		return cmp.Or(strings.TrimLeft(n, "0"), "0")
+	})
 }
 
 var columns = lang.Text{
@@ -160,24 +167,27 @@ var columns = lang.Text{
 	ZH: "左欄：對磁碟的每一次呼叫。右欄：如果在這次呼叫之後斷電，重新啟動時讀到什麼。",
 }
 
-// seeds is how often each power failure is tried. The seed decides which unsynced changes survive.
+// seeds is the number of times that each power failure is tried. Each try uses a different seed, which
+// decides which unsynced changes survive.
 const seeds = 32
 
-// powerCuts is an experiment: the power fails after each call that an action makes to the disk.
+// powerCuts is an experiment that repeats an action many times, cutting the power after each of its disk
+// calls in turn, to find out what a restart can see.
 type powerCuts struct {
 	segmentBytes int64
-	before       func(*member) error
-	action       func(*member) error
-	restart      func(*member) (found string, err error)
+	before       func(*member) error                     // sets up the member
+	action       func(*member) error                     // is interrupted by the power failure
+	restart      func(*member) (found string, err error) // restarts the member and describes its state
 }
 
-// show prints a line for each call, with all results that a restart had.
+// show runs the experiment, and prints a line for each disk call with the distinct results of the restarts.
 func (p powerCuts) show(story lang.Story) error {
 	story.Explain(columns)
 	_, calls, err := p.run(0, -1)
 	if err != nil {
 		return err
 	}
+
 	var all [][]string
 	for i, call := range calls {
 		found := map[string]bool{}
@@ -192,16 +202,19 @@ func (p powerCuts) show(story lang.Story) error {
 		all = append(all, slices.Sorted(maps.Keys(found)))
 		story.Show("%-11s %-22s  %s", call.Op, short(call.Path), strings.Join(all[i], " | "))
 	}
+
 	p.draw(story, calls, all)
 	return nil
 }
 
-// run runs the action on a new disk, which stops after limit calls; with -1 it does not stop.
+// run performs the action on a new disk that stops after limit calls, or never if limit is -1. It returns
+// the calls that were executed.
 func (p powerCuts) run(seed uint64, limit int) (m *member, calls []simdisk.Call, err error) {
 	m = newMember(seed, p.segmentBytes)
 	if err := p.before(m); err != nil {
 		return nil, nil, err
 	}
+
 	m.disk.SetBefore(func(call simdisk.Call) error {
 		if len(calls) == limit {
 			m.disk.Stop()
@@ -211,6 +224,7 @@ func (p powerCuts) run(seed uint64, limit int) (m *member, calls []simdisk.Call,
 		return nil
 	})
 	defer m.disk.SetBefore(nil)
+
 	err = p.action(m)
 	return m, calls, err
 }

@@ -38,9 +38,11 @@ var (
 	}
 )
 
+// playRead shows how ReadAll handles overwritten entries, and then five kinds of damage.
 func playRead(story lang.Story) error {
-	const inData = 20 // offset in a frame: after length, type and checksum, before the padding
+	const inData = 20 // an offset that lies within the data of an entry's frame
 	zeros := make([]byte, 200)
+
 	story.Drawing("log", logWords)
 	showReplaced(story)
 	showRepair(story, readTorn, "cut", damage{entry: 3, offset: inData, bytes: zeros})
@@ -64,12 +66,14 @@ func showReplaced(story lang.Story) {
 	story.Draw("replaced", logOf(m.segment().Seen), isReplaced)
 }
 
+// showRepair shows what ReadAll and then Repair make of a damaged log.
 func showRepair(story lang.Story, headline lang.Text, name string, d damage) {
 	story.Scene(headline)
 	m := memberWith(d)
 	m.showReadAll(story)
 	f := d.frame(m, name, 0)
 	story.Draw(name, f, f.sentence())
+
 	report, err := m.wal.Repair(walDir)
 	done := fmt.Sprintf("cut off at byte %d, copy in %s", report.Offset, short(report.Backup))
 	story.Show("Repair:  %s", result(done, err))
@@ -79,10 +83,12 @@ func showRepair(story lang.Story, headline lang.Text, name string, d damage) {
 	}
 }
 
+// showLost shows a log that looks intact to ReadAll, but that ends before the database's last entry.
 func showLost(story lang.Story, d damage) {
 	story.Scene(readLost)
 	m := memberWith(d)
 	m.showReadAll(story)
+
 	must(m.start())
 	const consistentIndex = 2
 	_, err := m.log.Load(raftpb.Snapshot{}, consistentIndex)
@@ -91,6 +97,8 @@ func showLost(story lang.Story, d damage) {
 	story.Draw("lost", f, f.sentence())
 }
 
+// showLength shows what ReadAll makes of a corrupt length field. It also reports if ReadAll allocates a
+// huge buffer, which happens only if the decoder has been changed to trust the field.
 func showLength(story lang.Story, headline lang.Text, name string, d damage) {
 	story.Scene(headline)
 	m := memberWith(d)
@@ -99,6 +107,7 @@ func showLength(story lang.Story, headline lang.Text, name string, d damage) {
 	runtime.ReadMemStats(&before)
 	m.showReadAll(story)
 	runtime.ReadMemStats(&after)
+
 	f := d.frame(m, name, 0)
 	if after.TotalAlloc-before.TotalAlloc >= 32<<20 {
 		story.Show("memory:  32 MiB or more, for a file of %d bytes", largeSegment)
@@ -111,14 +120,14 @@ func (m *member) showReadAll(story lang.Story) {
 	story.Show("ReadAll: %s", result(readFrom(m.wal.Open, walpb.Snapshot{})))
 }
 
-// damage is bytes that overwrite the log, at an offset from the beginning of an entry's frame.
+// damage describes how to corrupt a log, by overwriting part of it.
 type damage struct {
-	entry  int
-	offset int64
-	bytes  []byte
+	entry  int    // index of the entry in which the damage begins
+	offset int64  // position within that entry's frame
+	bytes  []byte // what to write there
 }
 
-// memberWith returns a stopped member whose log of three entries has this damage.
+// memberWith returns a stopped member that has a log of three entries, with the given damage.
 func memberWith(d damage) *member {
 	m := newMember(0, largeSegment)
 	must(m.startWith(3))

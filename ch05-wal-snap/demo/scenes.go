@@ -1,5 +1,8 @@
-// Package demo has the tour of chapter 5 (tour.go) and its scenes.
-// The scenes run on a simulated disk (member.go); they are in segments.go, read.go, sweep.go, append.go, snapshot.go and files.go.
+// Package demo contains the demos for chapter 5. Each demo, called a scene, runs the real log on a
+// simulated disk (see member.go) and prints what happens. The tour in tour.go plays a few of them.
+//
+// A scene can also produce a picture for the browser, as a series of frames that hold plain data. The
+// files whose names end in _picture.go build those frames, and JavaScript in final/companion draws them.
 package demo
 
 import (
@@ -11,7 +14,7 @@ import (
 	"insideetcd/ch05-wal-snap/sim/simlog"
 )
 
-// Scenes are explained by the walks in book/.
+// Scenes lists the chapter's scenes. The pages in ../book explain them.
 var Scenes = []scene.Scene{
 	{Name: "create", Section: "5.1.1", About: createAbout, Play: playCreate},
 	{Name: "open", Section: "5.1.2", About: openAbout, Play: playOpen},
@@ -22,11 +25,13 @@ var Scenes = []scene.Scene{
 	{Name: "cut", Section: "5.1.5", About: cutAbout, Play: playCut},
 	{Name: "snapshot", Section: "5.2", About: snapshotAbout, Play: playSnapshot},
 	{Name: "files", Section: "5.2", About: filesAbout, Play: playFiles},
-	// The engine of the paper cannot use this log: it does not save its commit index, and without one no
-	// snapshot becomes valid.
-	simcmd.Scene("ch05-wal-snap", lang.Text{EN: "whole clusters on this log, with power failures", ZH: "模擬整個叢集使用這份日誌，包括斷電"},
+	// Chapter 2's Raft cannot run on this log. It does not save its commit index, so none of its
+	// snapshots would ever become valid.
+	simcmd.Scene("ch05-wal-snap",
+		lang.Text{EN: "whole clusters on this log, with power failures", ZH: "模擬整個叢集使用這份日誌，包括斷電"},
 		map[string]sim.Engine{"raft": simlog.On(raftengine.Engine{Tune: raftengine.DrawLimits}, new(simlog.Counts))}),
 }
 
-// The scenes read as the calls that they show: these end a scene that cannot go on.
+// must and check abort a scene when a call fails or an expectation is not met. They keep error handling
+// from hiding the calls that a scene is meant to show.
 var must, check = scene.Must, scene.Check

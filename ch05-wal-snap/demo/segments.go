@@ -19,6 +19,7 @@ var (
 	}
 )
 
+// playCreate shows that a power failure during Create leaves either a complete log or none at all.
 func playCreate(story lang.Story) error {
 	story.Scene(createCalls)
 	creating := powerCuts{
@@ -38,7 +39,7 @@ func playCreate(story lang.Story) error {
 	return nil
 }
 
-// loadEntries restarts a member that has no snapshot. Load repairs a torn record.
+// loadEntries restarts a member that has no snapshot, and describes the entries that it finds.
 func loadEntries(m *member) (string, error) {
 	if err := m.start(); err != nil {
 		return "", err
@@ -72,6 +73,7 @@ var (
 
 var snapshot7 = walpb.Snapshot{Index: 7, Term: 1}
 
+// playOpen shows which segments Open chooses, and what happens if they are locked or missing.
 func playOpen(story lang.Story) error {
 	story.Scene(openFiles)
 	m := newMember(0, smallSegment)
@@ -108,7 +110,7 @@ func playOpen(story lang.Story) error {
 	return nil
 }
 
-// openAndWatch opens the log, and returns for which files the disk was asked.
+// openAndWatch opens the log at snapshot7, and also returns the names of the files that were opened.
 func openAndWatch(m *member) (w *wal.WAL, opened []string, err error) {
 	m.disk.SetBefore(func(call simdisk.Call) error {
 		opened = append(opened, short(filepath.Base(call.Path)))
@@ -146,6 +148,7 @@ var (
 	}
 )
 
+// playCut shows that starting a new segment is safe against power failures, and when old ones are purged.
 func playCut(story lang.Story) error {
 	story.Scene(cutCalls)
 	cutting := powerCuts{
@@ -168,6 +171,7 @@ func playCut(story lang.Story) error {
 	m.log.Purge()
 	story.Show("left without a snapshot: %s", m.list(walDir))
 	story.Draw("locked", m.directory(), keepsLocked)
+
 	must(m.log.SaveSnapshot(snapshotAt(8)))
 	released := m.directory()
 	story.Draw("released", released, isReleased)

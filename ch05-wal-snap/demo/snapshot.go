@@ -27,9 +27,12 @@ var (
 	}
 )
 
-// The database is the subject of chapter 6. Here it is a file of one byte: its consistent index.
+// dbPath is the member's database. Real databases are the subject of chapter 6, so this one is just a
+// single byte that holds its consistent index.
 const dbPath = snapDir + "/db"
 
+// playSnapshot shows which snapshot a restart uses after a power failure, after damage to a snapshot file,
+// and after a crash in the middle of installing a snapshot from the leader.
 func playSnapshot(story lang.Story) error {
 	story.Scene(snapshotOwn)
 	saving := powerCuts{
@@ -57,7 +60,7 @@ func playSnapshot(story lang.Story) error {
 	return err
 }
 
-// startWithSnapshot begins a member with five entries, of which four are applied, and a snapshot.
+// startWithSnapshot starts a member that has five entries, a database at index 4, and a snapshot at index 2.
 func startWithSnapshot(m *member) error {
 	if err := m.startWith(5); err != nil {
 		return err
@@ -68,7 +71,8 @@ func startWithSnapshot(m *member) error {
 	return m.log.SaveSnapshot(snapshotAt(2))
 }
 
-// receiveSnapshot does what a follower does with the leader's snapshot, except the last step, Install.
+// receiveSnapshot handles a snapshot from the leader as a follower would, but stops before the last step,
+// which is to install the database.
 func receiveSnapshot(m *member, index uint64) error {
 	if _, err := m.log.SaveDBFrom(bytes.NewReader([]byte{byte(index)}), index); err != nil {
 		return err
@@ -78,13 +82,15 @@ func receiveSnapshot(m *member, index uint64) error {
 		return err
 	}
 	defer held.Close()
+
 	if err := m.log.SaveSnapshot(snapshotAt(index)); err != nil {
 		return err
 	}
 	return m.log.Save(committed(index), nil)
 }
 
-// showRestart returns what a restart finds, and the consistent index after it.
+// showRestart restarts the member, and prints its snapshot files before and after. It returns a description
+// of what the restart found, and the database's consistent index afterward.
 func showRestart(story lang.Story, m *member) (found string, index uint64, err error) {
 	story.Show("files:   %s", m.list(snapDir))
 	if found, err = loadSnapshot(m); err != nil {
@@ -97,7 +103,8 @@ func showRestart(story lang.Story, m *member) (found string, index uint64, err e
 	return found, index, err
 }
 
-// loadSnapshot restarts a member in the order of the server: snapshot, database, log.
+// loadSnapshot restarts a member in the same order as the server does: first the snapshot, then the
+// database, and then the log. It returns a description of what it found.
 func loadSnapshot(m *member) (string, error) {
 	if err := m.start(); err != nil {
 		return "", err
@@ -106,6 +113,7 @@ func loadSnapshot(m *member) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	index, err := consistentIndex(m)
 	if err != nil {
 		return "", err
@@ -113,6 +121,7 @@ func loadSnapshot(m *member) (string, error) {
 	if _, err := m.log.RecoverDB(snapshot, index, "db"); err != nil {
 		return "", err
 	}
+
 	found, err := m.log.Load(snapshot, index)
 	return fmt.Sprintf("snapshot %d %s", snapshot.Metadata.Index, entriesText(found.Entries)), err
 }

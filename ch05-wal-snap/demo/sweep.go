@@ -25,15 +25,17 @@ var (
 	}
 )
 
+// playTear shows that a member can restart wherever a power failure cuts off its log.
 func playTear(story lang.Story) error {
 	story.Scene(tearAll)
-	const firstSave = 64 // the records before it were synced before the log got its name
+	const firstSave = 64 // the bytes before this offset are synced by Create, so they cannot be torn
 	for _, f := range sweep(story, "cut", firstSave, func(rest []byte) { clear(rest) }) {
 		check(f.Restart.Verdict != refuses, "a member starts after every power failure")
 	}
 	return nil
 }
 
+// playFlip shows that a flipped bit never makes a member lose an entry without noticing.
 func playFlip(story lang.Story) error {
 	story.Scene(flipAll)
 	for _, f := range sweep(story, "flip", 0, func(rest []byte) { rest[0] ^= 1 }) {
@@ -42,23 +44,26 @@ func playFlip(story lang.Story) error {
 	return nil
 }
 
-// sweep damages a log of three entries at each byte from first on, and counts what the restarts do.
+// sweep damages a log of three entries at each offset from first on, one at a time, and prints how often
+// the restart had each outcome. The damage function is given the log's bytes from that offset on.
 func sweep(story lang.Story, kind string, first int, damage func(rest []byte)) (frames []logFrame) {
 	story.Drawing("log", withWords(logWords, map[string]lang.Text{"hint": sweepHint}))
 	intact := threeEntries()
 	records, _ := recordsOf(intact)
+
 	counts := map[string]int{}
 	for at := first; at < endOf(records); at++ {
 		damaged := slices.Clone(intact)
 		damage(damaged[at:])
 		f := compare(intact, damaged, kind, at, 0)
 		if at > first {
-			f.Records = nil
+			f.Records = nil // they are the same in every frame
 		}
 		story.Draw(fmt.Sprint(kind, " ", at), f, f.sentence())
 		frames = append(frames, f)
 		counts[fmt.Sprintf("%-7s %v", f.Restart.Verdict, f.Restart.Entries)]++
 	}
+
 	for _, verdict := range slices.Sorted(maps.Keys(counts)) {
 		story.Show("%3d bytes: %s", counts[verdict], verdict)
 	}

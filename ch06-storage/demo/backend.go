@@ -22,12 +22,16 @@ var (
 	}
 )
 
+// backendLeftover is the name of a copy that an interrupted defragmentation might have left behind.
 const backendLeftover = "db.tmp.123"
 
+// playBackend shows how the batch runs ahead of the file, and that a defragmentation ignores an old copy.
 func playBackend(story lang.Story) error {
 	s := openStorage(time.Now)
 	defer s.remove()
 	picture := newBatchPicture(story, s)
+
+	// step calls do, and then prints what a reader sees and what would survive a crash.
 	step := func(name string, sentence lang.Text, do func()) {
 		do()
 		crashed := s.openCopy("db")
@@ -39,10 +43,11 @@ func playBackend(story lang.Story) error {
 	}
 
 	story.Scene(backendBatch)
-	s.Commit() // the buckets
+	s.Commit() // put the empty buckets on disk
 	step("put a=1", batchFirstPut, func() { s.apply("a", "1", lease.NoLease) })
 	step("put b=2", batchSecondPut, func() { s.apply("b", "2", lease.NoLease) })
 	step("commit", batchCommits, s.Commit)
+
 	old := s.Read()
 	step("put c=3", batchMerges, func() { s.apply("c", "3", lease.NoLease) })
 	seen, err := old.Range(interval.All(), mvcc.RangeOptions{})
@@ -65,7 +70,8 @@ func playBackend(story lang.Story) error {
 	return nil
 }
 
-// openCopy starts another storage with a copy of a file, as after a crash. The caller removes it.
+// openCopy opens a second storage on a copy of the named file, to see what would survive a crash. The caller
+// must remove it.
 func (s *storage) openCopy(name string) *storage {
 	dir, err := os.MkdirTemp(s.dir, "crashed")
 	must(err)
@@ -75,7 +81,7 @@ func (s *storage) openCopy(name string) *storage {
 	return crashed
 }
 
-// copyFile copies a file of the storage as it is on disk.
+// copyFile copies the named file from the storage's directory to the path to.
 func (s *storage) copyFile(name, to string) {
 	bytes, err := os.ReadFile(filepath.Join(s.dir, name))
 	must(err)

@@ -14,32 +14,33 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// batchFrame is a frame of the picture batch: the places in which a record can be.
+// A batchFrame is one frame of the "batch" picture. It shows each of the places where a record can be.
 type batchFrame struct {
 	Step   lang.Text    `json:"step"`
-	Read   batchRecords `json:"read"`
-	Older  bool         `json:"older,omitempty"` // the reader began before the last put
+	Read   batchRecords `json:"read"`            // what a reader gets
+	Older  bool         `json:"older,omitempty"` // whether that reader began before the last put
 	Buffer batchRecords `json:"buffer"`
-	Batch  batchPlace   `json:"batch"` // its changes
+	Batch  batchPlace   `json:"batch"` // the changes that have not been committed yet
 	File   batchPlace   `json:"file"`
-	Copy   batchPlace   `json:"copy,omitzero"` // that a defragmentation has left
-	Gone   batchRecords `json:"gone"`          // removed in an earlier step
+	Copy   batchPlace   `json:"copy,omitzero"` // the leftover of an interrupted defragmentation
+	Gone   batchRecords `json:"gone"`          // records that were removed in an earlier step
 }
 
-// batchRecords are texts such as a=1, by their revision. Among changes, "" removes a record.
+// batchRecords maps revisions to labels such as "a=1". In a set of changes, an empty label is a removal.
 type batchRecords map[int64]string
 
+// A batchPlace is the contents of a file or of the batch.
 type batchPlace struct {
 	Records batchRecords `json:"records"`
 	Index   uint64       `json:"index"` // the consistent index
 }
 
-// batchPicture draws the steps of a storage.
+// A batchPicture draws the frames of the backend scene.
 type batchPicture struct {
 	story lang.Story
 	s     *storage
-	keys  map[int64][]byte // in bbolt, of all records so far
-	gone  batchRecords
+	keys  map[int64][]byte // the backend key of every record seen so far, by revision
+	gone  batchRecords     // the records that have been removed so far
 }
 
 func newBatchPicture(story lang.Story, s *storage) *batchPicture {
@@ -47,11 +48,12 @@ func newBatchPicture(story lang.Story, s *storage) *batchPicture {
 	return &batchPicture{story: story, s: s, keys: map[int64][]byte{}, gone: batchRecords{}}
 }
 
-// draw adds a frame in which a reader has got this result.
+// draw adds a frame for the storage's current state, in which a reader has gotten the result read.
 func (p *batchPicture) draw(name string, read mvcc.RangeResult, sentence lang.Text) {
 	if p.story.Picture == nil {
 		return
 	}
+
 	f := batchFrame{
 		Step:  cmp.Or(batchSteps[name], lang.Text{EN: name, ZH: name}),
 		Read:  batchRecords{},
@@ -77,13 +79,15 @@ func (p *batchPicture) draw(name string, read mvcc.RangeResult, sentence lang.Te
 			sentence = batchIsBack.With(pairsOf(read))
 		}
 	}
+
+	// Each frame needs a name of its own.
 	if slices.ContainsFunc(p.story.Picture.Frames, func(drawn lang.Frame) bool { return drawn.Name == name }) {
 		name += " again"
 	}
 	p.story.Draw(name, f, sentence)
 }
 
-// file returns what a member would find that started with this file.
+// file returns what a member would find if it started from the named file.
 func (p *batchPicture) file(name string) batchPlace {
 	crashed := p.s.openCopy(name)
 	defer crashed.remove()
@@ -92,10 +96,11 @@ func (p *batchPicture) file(name string) batchPlace {
 	return batchPlace{Records: p.records(tx), Index: crashed.ConsistentIndex()}
 }
 
-// buffer returns the changes that a new reader finds there.
+// buffer returns the changes that a new reader would find in the write buffer.
 func (p *batchPicture) buffer() batchRecords {
 	tx := p.s.backend.ConcurrentReadTx()
 	defer tx.Unlock()
+
 	seen := p.records(tx)
 	changes := batchRecords{}
 	for rev, key := range p.keys {
@@ -106,11 +111,12 @@ func (p *batchPicture) buffer() batchRecords {
 	return changes
 }
 
-// batch returns how bbolt's write transaction differs from the file.
+// batch returns the differences between the open write transaction and the records in the file.
 func (p *batchPicture) batch(file batchRecords) batchPlace {
 	tx := p.s.backend.BatchTx()
 	tx.Lock()
 	defer tx.Unlock()
+
 	seen := p.records(tx)
 	changes := batchRecords{}
 	for rev := range p.keys {
@@ -121,7 +127,7 @@ func (p *batchPicture) batch(file batchRecords) batchPlace {
 	return batchPlace{Records: changes, Index: p.s.backend.ConsistentIndex()}
 }
 
-// records returns those that a transaction sees, and notes their keys.
+// records returns the records that tx sees, and adds their keys to p.keys.
 func (p *batchPicture) records(tx backend.ReadTx) batchRecords {
 	records := batchRecords{}
 	must(tx.UnsafeForEach(backend.BucketKey, func(k, v []byte) error {
@@ -133,6 +139,7 @@ func (p *batchPicture) records(tx backend.ReadTx) batchRecords {
 	return records
 }
 
+// batchText returns the label for a record, which is "a=1" for a put and "a †" for a tombstone.
 func batchText(kv mvccpb.RawKeyValue) string {
 	if kv.Version() == 0 {
 		return fmt.Sprintf("%s †", kv.Key())

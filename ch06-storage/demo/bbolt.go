@@ -28,9 +28,11 @@ var (
 
 const pageSize = 4096
 
+// playBbolt shows how bbolt's copy-on-write commits protect both open readers and the file itself.
 func playBbolt(story lang.Story) error {
 	f := openBoltFile()
 	defer f.remove()
+
 	records := 0
 	var reader *bolt.Tx
 	commit := func(n int, sentence lang.Text) {
@@ -57,7 +59,7 @@ func playBbolt(story lang.Story) error {
 	commit(1, bboltGrows)
 	commit(1, bboltKeeps)
 	story.Show("the reader sees %d records", countRecords(reader))
-	newest := reader.ID() + 2
+	newest := reader.ID() + 2 // there have been two commits since the reader began
 	must(reader.Rollback())
 
 	story.Scene(bboltTorn)
@@ -75,7 +77,8 @@ func playBbolt(story lang.Story) error {
 	})
 }
 
-// boltFile is bbolt without a backend, with the same page size on every machine.
+// A boltFile is a temporary bbolt database that is used directly, without a backend. It has the same page
+// size on every machine.
 type boltFile struct {
 	*bolt.DB
 	path string
@@ -111,22 +114,25 @@ func (f *boltFile) bytes() []byte {
 	return b
 }
 
-// commit puts n values of a size in one transaction, and returns how many pages it wrote, with the meta page.
+// commit puts n values of the given size in one transaction. It returns the number of pages written,
+// including the meta page.
 func (f *boltFile) commit(n, size int, key func(i int) []byte) int64 {
 	tx, err := f.Begin(true)
 	must(err)
 	bucket, err := tx.CreateBucketIfNotExists(backend.BucketKey.Name())
 	must(err)
 	bucket.FillPercent = 0.9
+
 	for i := range n {
 		must(bucket.Put(key(i), bytes.Repeat([]byte("x"), size)))
 	}
 	must(tx.Commit())
+
 	stats := tx.Stats()
 	return stats.GetPageAlloc()/pageSize + 1
 }
 
-// pages returns a letter for each page, and marks those that differ from before.
+// pageLetters abbreviates bbolt's page types.
 var pageLetters = map[string]string{"meta": "M", "branch": "B", "leaf": "L", "free": "-"}
 
 // pages returns a letter for each page of the file, with an asterisk for each that has changed since before.
@@ -150,6 +156,8 @@ func (f *boltFile) pages(before []byte) (line string) {
 	return strings.TrimSpace(line)
 }
 
+// pageChanged reports whether page id differs between two versions of a file. If the file has grown, the
+// new pages count as having been zero before.
 func pageChanged(before, now []byte, id int) bool {
 	old := make([]byte, pageSize)
 	copy(old, before[min(id*pageSize, len(before)):])

@@ -10,35 +10,38 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// bboltFrame is a frame of the picture pages: the trees that can be reached, above the pages of the file.
+// A bboltFrame is one frame of the "pages" picture. It shows the file's pages, and the trees that they form.
 type bboltFrame struct {
 	Step    lang.Text   `json:"step"`
-	Trees   []bboltTree `json:"trees"` // the oldest first
+	Trees   []bboltTree `json:"trees"` // oldest first
 	Pages   []bboltPage `json:"pages"`
-	Pending int         `json:"pending,omitempty"` // pages of the free list, while a reader is open
+	Pending int         `json:"pending,omitempty"` // free pages that cannot be reused because of a reader
 }
 
-// bboltTree begins at a meta page, or at a reader's copy of one.
+// A bboltTree is one version of the database, as seen from a meta page or by an open reader.
 type bboltTree struct {
-	Meta    int  `json:"meta"` // the page; -1 for a reader
+	Meta    int  `json:"meta"` // the number of the meta page, or -1 for a reader
 	Tx      int  `json:"tx"`
 	Root    int  `json:"root"`
-	Current bool `json:"current,omitempty"` // a new transaction begins here
-	Torn    bool `json:"torn,omitempty"`
+	Current bool `json:"current,omitempty"` // whether a new transaction would see this version
+	Torn    bool `json:"torn,omitempty"`    // whether the meta page is corrupt
 }
 
+// A bboltPage describes one page of the file.
 type bboltPage struct {
-	Kind    string  `json:"kind,omitempty"` // meta, root, branch or leaf; none if no tree has the page
+	Kind    string  `json:"kind,omitempty"` // "meta", "root", "branch" or "leaf", or "" if no tree uses it
 	Free    bool    `json:"free,omitempty"`
-	Written bool    `json:"written,omitempty"` // by the last commit
-	Below   []int   `json:"below,omitempty"`
-	Records []int64 `json:"records,omitempty"` // of a leaf
+	Written bool    `json:"written,omitempty"` // whether the last commit wrote it
+	Below   []int   `json:"below,omitempty"`   // the pages that it points to
+	Records []int64 `json:"records,omitempty"` // in a leaf, the revisions of its records
 }
 
-// draw adds a frame. before is the file before the last commit; the reader may be nil.
+// draw adds a frame for the file's current state. It finds the pages that were just written by comparing the
+// file with before. If reader is not nil, the frame includes the tree that the reader sees.
 func (f *boltFile) draw(story lang.Story, step lang.Text, before []byte, reader *bolt.Tx, sentence lang.Text) {
 	frame := bboltFrame{Step: step}
 	now := f.bytes()
+
 	if reader != nil {
 		root := int(reader.Cursor().Bucket().Root())
 		frame.Trees = append(frame.Trees, bboltTree{Meta: -1, Tx: reader.ID(), Root: root})
@@ -51,6 +54,7 @@ func (f *boltFile) draw(story lang.Story, step lang.Text, before []byte, reader 
 			written := pageChanged(before, now, id)
 			frame.Pages = append(frame.Pages, bboltPage{Free: page.Type == "free", Written: written})
 		}
+
 		for id := range 2 {
 			frame.Pages[id].Kind = "meta"
 			txID, root, err := backend.InspectMeta(now[id*pageSize:])
@@ -65,6 +69,7 @@ func (f *boltFile) draw(story lang.Story, step lang.Text, before []byte, reader 
 	if reader != nil {
 		frame.Pending = f.Stats().PendingPageN
 	}
+
 	slices.SortStableFunc(frame.Trees, func(a, b bboltTree) int { return a.Tx - b.Tx })
 	for _, tree := range frame.Trees {
 		if !tree.Torn {
@@ -74,7 +79,7 @@ func (f *boltFile) draw(story lang.Story, step lang.Text, before []byte, reader 
 	story.Draw(step.EN, frame, sentence)
 }
 
-// follow describes a page, and those below it.
+// follow fills in the description of page id and all pages below it, by parsing the file's contents in image.
 func (frame *bboltFrame) follow(image []byte, id int, isRoot bool) {
 	page := &frame.Pages[id]
 	keys, below := backend.InspectPage(image[id*pageSize:])
@@ -94,6 +99,7 @@ func (frame *bboltFrame) follow(image []byte, id int, isRoot bool) {
 			page.Records = append(page.Records, rev.Main)
 		}
 	}
+
 	for _, child := range below {
 		frame.follow(image, child, false)
 	}

@@ -11,7 +11,10 @@ var btreeCost = lang.Text{
 	ZH: "B+樹中有10,000個200位元組的值。修改其中彼此相隔很遠的100個：",
 }
 
+// playBtree shows why etcd batches its writes and orders its records by revision, by counting the pages that
+// bbolt writes for 100 changes.
 func playBtree(story lang.Story) error {
+	// cost makes the changes in the given number of commits, and returns how many pages were written.
 	cost := func(order string, commits int, key func(clientKey int) []byte) (pages int64) {
 		f := openBoltFile()
 		defer f.remove()
@@ -20,11 +23,13 @@ func playBtree(story lang.Story) error {
 		for c := range commits {
 			pages += f.commit(100/commits, 200, func(i int) []byte { return key(100 * (c + i)) })
 		}
+
 		story.Show("ordered by %-9s  commits %3d  pages written %3d", order, commits, pages)
 		name := fmt.Sprint(order, " ", commits)
 		story.Draw(name, btreeStrip(btreeLabels[name], before, f.leaves(), pages), btreeSentences[name].With(pages))
 		return pages
 	}
+
 	rev := 0
 	byKey := func(k int) []byte { return fmt.Appendf(nil, "/registry/%07d", k) }
 	byRevision := func(int) []byte {
@@ -37,6 +42,7 @@ func playBtree(story lang.Story) error {
 	each := cost("key", 100, byKey)
 	batched := cost("key", 1, byKey)
 	appended := cost("revision", 1, byRevision)
-	check(appended < batched && batched < each, "a batch writes fewer pages, and a batch at the end of the tree the fewest")
+	check(appended < batched && batched < each,
+		"a batch writes fewer pages, and a batch at the end of the tree the fewest")
 	return nil
 }

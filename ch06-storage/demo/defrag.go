@@ -17,12 +17,14 @@ var defragSteps = lang.Text{
 	ZH: "碎片整理每一步複製兩個鍵值，寫入同時繼續進行：",
 }
 
+// playDefrag runs a defragmentation step by step, to show how writes in between reach the copy.
 func playDefrag(story lang.Story) error {
 	dir, err := os.MkdirTemp("", "ch06-storage")
 	must(err)
 	defer os.RemoveAll(dir)
 	b := openWithTinyChunks(filepath.Join(dir, "db"))
 	defer b.Close()
+
 	write := func(change func(tx backend.BatchTx)) {
 		tx := b.BatchTx()
 		tx.Lock()
@@ -43,6 +45,7 @@ func playDefrag(story lang.Story) error {
 	for _, key := range []string{"a", "b", "c", "d"} {
 		put(key, "1")
 	}
+
 	step() // creates the copy
 	step()
 	show("step")
@@ -52,6 +55,7 @@ func playDefrag(story lang.Story) error {
 	show("step")
 	put("b", "2")
 	show("put b=2")
+
 	before := leasesOf(b)
 	step()
 	show("switch")
@@ -59,7 +63,7 @@ func playDefrag(story lang.Story) error {
 	return nil
 }
 
-// openSliced opens a file whose defragmentation copies two of the scene's pairs in each step.
+// openWithTinyChunks opens a backend whose defragmentation copies only two of the scene's pairs per step.
 func openWithTinyChunks(path string) backend.Backend {
 	b, err := backend.Open(backend.Config{
 		Path:        path,
@@ -82,13 +86,14 @@ func leasesOf(b backend.Backend) string {
 	return cmp.Or(strings.Join(pairs, " "), "-")
 }
 
-// leasesOfCopy reads a duplicate of the defragmentation's copy, which is locked.
+// leasesOfCopy lists the pairs in the defragmentation's copy. That file is locked, so it reads a duplicate.
 func leasesOfCopy(dir string) string {
 	copies, err := filepath.Glob(filepath.Join(dir, "db.tmp.*"))
 	must(err)
 	if len(copies) == 0 {
 		return "-"
 	}
+
 	bytes, err := os.ReadFile(copies[0])
 	must(err)
 	duplicate := filepath.Join(dir, "duplicate")

@@ -25,6 +25,7 @@ var (
 	}
 )
 
+// playEvent shows what events contain, and how far back the history lets a client watch.
 func playEvent(story lang.Story) error {
 	s := v2store.New()
 	p := newV2Picture(story, eventFrames, 4)
@@ -60,6 +61,8 @@ func playEvent(story lang.Story) error {
 	return watchThePast(p, s, "late from")
 }
 
+// watchThePast watches /app/color from index 2 and from index 3, and shows the results. The names of the
+// frames begin with prefix.
 func watchThePast(p *v2Picture, s v2store.Store, prefix string) error {
 	for _, index := range []uint64{2, 3} {
 		frame := fmt.Sprint(prefix, " ", index)
@@ -75,6 +78,7 @@ func watchThePast(p *v2Picture, s v2store.Store, prefix string) error {
 		if err != nil {
 			return err
 		}
+
 		p.watchers = []*v2Watcher{{Name: "W", Path: "/app/color", source: w}}
 		for _, e := range p.watchers[0].read() {
 			p.show(frame, operation, e.Action+" "+describe(e.Node))

@@ -19,6 +19,7 @@ var (
 	}
 )
 
+// playHub shows which watchers get an event, and what happens to one whose client is slow.
 func playHub(story lang.Story) error {
 	p := newV2Picture(story, hubFrames, 7)
 	if err := showReceivers(p); err != nil {
@@ -46,6 +47,8 @@ func showReceivers(p *v2Picture) error {
 		p.Show("%s watches %-9s  recursive=%-5t  stream=%t", w.Name, w.Path, w.Recursive, w.Stream)
 	}
 	p.draw("watch", "4 × watch", "")
+
+	// receivers takes the results of a write, and lists the watchers that got its event.
 	receivers := func(_ *v2store.Event, err error) string {
 		if err != nil {
 			return err.Error()
@@ -58,6 +61,7 @@ func showReceivers(p *v2Picture) error {
 		}
 		return fmt.Sprint(names)
 	}
+
 	refresh := v2store.TTLOptionSet{ExpireTime: second(5), Refresh: true}
 	p.showWatchers("set", "set /app/host", receivers(s.Set("/app/host", file, "h1", permanent)))
 	p.showWatchers("again", "set /app/host again", receivers(s.Set("/app/host", file, "h2", permanent)))
@@ -78,6 +82,7 @@ func showSlowClient(p *v2Picture) error {
 	p.members = []v2Member{{store: s}}
 	p.watchers = []*v2Watcher{w}
 	p.draw("slow", "watch /n", "")
+
 	for _, writes := range []int{105, 2} {
 		if err := writeOften(s, writes); err != nil {
 			return err
@@ -86,6 +91,7 @@ func showSlowClient(p *v2Picture) error {
 		if len(events) == 0 {
 			return errors.New("the watcher got no event")
 		}
+
 		first, last := events[0].Index(), events[len(events)-1].Index()
 		p.expect(w.Closed || last == s.Index(), w.Name)
 		request := fmt.Sprintf("%d writes, client reads", writes)

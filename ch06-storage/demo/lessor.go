@@ -26,16 +26,19 @@ var (
 	}
 )
 
+// playLessor shows what happens to a lease when the leader changes, both with and without checkpoints.
 func playLessor(story lang.Story) error {
 	story.Drawing("leases", leaseWords)
 	story.Scene(lessorChange)
 	if err := showChangeOfLeader(story); err != nil {
 		return err
 	}
+
 	story.Scene(lessorLong)
 	if err := showLongLease(story, false); err != nil {
 		return err
 	}
+
 	story.Scene(lessorCheckpoints)
 	return showLongLease(story, true)
 }
@@ -46,6 +49,7 @@ func showChangeOfLeader(story lang.Story) error {
 	if err := c.grant(10); err != nil {
 		return err
 	}
+
 	c.at(6).renewAtS1()
 	c.at(6.5).elect(c.s2)
 	c.show("promote", "S2 is promoted")
@@ -53,6 +57,7 @@ func showChangeOfLeader(story lang.Story) error {
 	c.at(8).renewAtS1()
 	c.at(9).s1.lessor.Demote()
 	c.show("demote", "S1 is back, and demoted")
+
 	if err := c.at(17).expireAtS2(); err != nil {
 		return err
 	}
@@ -68,6 +73,7 @@ func showLongLease(story lang.Story, checkpoints bool) error {
 		c.s1.lessor.SetCheckpointer(c.checkpoint)
 		c.s2.lessor.SetCheckpointer(c.checkpoint)
 	}
+
 	if err := c.grant(600); err != nil {
 		return err
 	}
@@ -76,6 +82,7 @@ func showLongLease(story lang.Story, checkpoints bool) error {
 			return err
 		}
 	}
+
 	c.s1.lessor.Demote()
 	c.elect(c.s2)
 	c.show("promote", "S2 is promoted")
@@ -93,7 +100,7 @@ func (c *cluster) renewAtS1() {
 	c.show("renew", fmt.Sprint("renew at S1: ok, TTL ", ttl))
 }
 
-// expireAtS2 does what the server of a leader does with expired leases.
+// expireAtS2 looks for expired leases on S2 and revokes them, as the leader's server would.
 func (c *cluster) expireAtS2() error {
 	offered := c.s2.lessor.Expired()
 	step := "look"
@@ -101,6 +108,7 @@ func (c *cluster) expireAtS2() error {
 		step = "expire"
 	}
 	c.show(step, fmt.Sprintf("S2 finds %d expired, lock=%q", len(offered), c.s2.value("lock", 0)))
+
 	for _, l := range offered {
 		if expired, err := c.s2.lessor.ConfirmExpired(context.Background(), l.ID); !expired {
 			return err
@@ -117,13 +125,13 @@ const (
 	electionTimeout = time.Second
 )
 
-// cluster has two of the three members of the scene "lessor", and takes the place of Raft: it knows
-// which member has a quorum, and applies each entry to both.
+// A cluster models two of the three members in the lessor scene. It stands in for Raft, by deciding which
+// member has a quorum and by applying each entry to both.
 type cluster struct {
 	story          lang.Story
 	clock          clock
 	s1, s2, leader *member
-	frame          leaseFrame
+	frame          leaseFrame // the picture's state, which carries over from step to step
 }
 
 type member struct {
@@ -158,19 +166,19 @@ func (c *cluster) remove() {
 	c.s2.remove()
 }
 
-// at sets the clock.
+// at sets the clock, and returns c so that the next step can be written on the same line.
 func (c *cluster) at(now clock) *cluster {
 	c.clock = now
 	return c
 }
 
-// elect does not demote the old leader, which learns of the election only later.
+// elect makes m the leader. It does not demote the old leader, which finds out about the election only later.
 func (c *cluster) elect(m *member) {
 	c.leader = m
 	m.lessor.Promote(electionTimeout)
 }
 
-// grant applies two entries: the lease, and a key that is attached to it.
+// grant applies two entries. The first grants the lease, and the second attaches the key "lock" to it.
 func (c *cluster) grant(ttlSeconds int64) error {
 	for _, m := range []*member{c.s1, c.s2} {
 		if _, err := m.lessor.Grant(leaseID, ttlSeconds); err != nil {
@@ -178,13 +186,14 @@ func (c *cluster) grant(ttlSeconds int64) error {
 		}
 		m.apply("lock", "A", leaseID)
 	}
+
 	c.frame.TTL = ttlSeconds
 	c.frame.Promised = c.after(float64(ttlSeconds))
 	c.show("grant", fmt.Sprintf("log: grant TTL %d, put lock", ttlSeconds))
 	return nil
 }
 
-// checkpoint is a lease.Checkpointer.
+// checkpoint is a lease.Checkpointer that applies the checkpoints to both members.
 func (c *cluster) checkpoint(_ context.Context, r *pb.LeaseCheckpointRequest) error {
 	for _, cp := range r.Checkpoints {
 		id, left := lease.ID(cp.ID), cp.Remaining_TTL
@@ -201,6 +210,7 @@ func (c *cluster) show(step, line string) {
 	c.draw(step)
 }
 
+// expiry describes when the lease will expire according to m.
 func (c *cluster) expiry(m *member) string {
 	switch l := m.lessor.Lookup(leaseID); {
 	case l == nil:

@@ -9,49 +9,51 @@ import (
 	"insideetcd/ch06-storage/lease"
 )
 
-// leaseFrame is a frame of the picture leases: one lease as the client, two members and their store see it. Times are
-// seconds since the run began. The scene notes what its calls return; draw asks the lessors for the rest.
+// A leaseFrame is one frame of the "leases" picture. It shows a single lease from the point of view of the
+// client and of two members. All times are in seconds since the start of the run. The scene fills in the
+// results of its own calls, and draw gets the rest from the lessors.
 type leaseFrame struct {
-	Run      string  `json:"run"` // "", "long" or "checkpoints"
+	Run      string  `json:"run"` // the part of the scene: "", "long" or "checkpoints"
 	Step     string  `json:"step"`
 	Now      float64 `json:"now"`
 	TTL      int64   `json:"ttl"`
-	Promised float64 `json:"promised"`          // to the client, by the grant or the last renewal
-	Asked    bool    `json:"asked,omitempty"`   // a quorum, in this step
-	Refused  bool    `json:"refused,omitempty"` // the renewal of this step
-	Lock     string  `json:"lock"`              // its value on S2
+	Promised float64 `json:"promised"`          // until when the client has been promised the lease
+	Asked    bool    `json:"asked,omitempty"`   // whether a lessor asked for a quorum in this step
+	Refused  bool    `json:"refused,omitempty"` // whether this step was a renewal that failed
+	Lock     string  `json:"lock"`              // the value of the key "lock" on S2
 
 	Members [2]leaseHolder `json:"members"`
 	Fault   *leaseFault    `json:"fault,omitempty"`
 }
 
-// leaseHolder is the lessor of a member.
+// A leaseHolder describes what one member's lessor knows about the lease.
 type leaseHolder struct {
 	Name       string  `json:"name"`
-	Knows      bool    `json:"knows"` // the lease
+	Knows      bool    `json:"knows"` // whether the lease exists on this member
 	Primary    bool    `json:"primary"`
-	CutOff     bool    `json:"cutOff,omitempty"`
-	Checkpoint int64   `json:"checkpoint,omitempty"`
+	CutOff     bool    `json:"cutOff,omitempty"`     // whether it acts as primary although it has no quorum
+	Checkpoint int64   `json:"checkpoint,omitempty"` // seconds left at the last checkpoint
 	Expiry     float64 `json:"expiry,omitempty"`
-	Since      float64 `json:"since"`              // when the expiry was set,
-	Sum        string  `json:"sum,omitempty"`      // and its parts,
-	Extended   float64 `json:"extended,omitempty"` // of which a promotion has added this one
+	Since      float64 `json:"since"`              // when Expiry was last set
+	Sum        string  `json:"sum,omitempty"`      // how Expiry was calculated, such as "6 + 10"
+	Extended   float64 `json:"extended,omitempty"` // the extra time that a promotion added to it
 }
 
-// leaseFault is a time in which a promise is not kept, or the lease should have ended.
+// A leaseFault marks a period in which the lease ends too early or lasts too long, because of a planted bug.
 type leaseFault struct {
-	Row  string    `json:"row"`
+	Row  string    `json:"row"` // "client" or the name of a member
 	From float64   `json:"from"`
 	To   float64   `json:"to"`
 	Text lang.Text `json:"text"`
 }
 
-// after returns the time so many seconds from now, to a tenth.
+// after returns the time that is the given number of seconds from now, rounded to a tenth of a second.
 func (c *cluster) after(seconds float64) float64 {
 	return math.Round(10*(float64(c.clock)+seconds)) / 10
 }
 
-// draw adds the frame after a step. Its name has the run, the step and the time: "long promote 300".
+// draw adds the frame for a step that has just finished. The frame's name consists of the run, the step and
+// the time, as in "long promote 300".
 func (c *cluster) draw(step string) {
 	f := &c.frame
 	f.Step = step
@@ -61,13 +63,14 @@ func (c *cluster) draw(step string) {
 		f.Members[i].Name = fmt.Sprint("S", i+1)
 		c.updateHolder(&f.Members[i], m)
 	}
+
 	judged := f.judged()
 	name := strings.TrimSpace(fmt.Sprintf("%s %s %g", f.Run, step, f.Now))
 	c.story.Draw(name, judged, judged.sentence())
 	f.Asked, f.Refused = false, false
 }
 
-// judged holds the expiry on S2, once it leads, against the promise and the checkpoint.
+// updateHolder updates h, which describes m as of the previous frame, to match m's lessor.
 func (c *cluster) updateHolder(h *leaseHolder, m *member) {
 	l := m.lessor.Lookup(leaseID)
 	h.Knows = l != nil
@@ -117,6 +120,7 @@ func (f leaseFrame) judged() leaseFrame {
 	return f
 }
 
+// sentence returns the frame's caption.
 func (f leaseFrame) sentence() lang.Text {
 	s1, s2 := f.Members[0], f.Members[1]
 	switch {

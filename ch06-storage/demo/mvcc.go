@@ -24,6 +24,7 @@ var (
 	mvccCompact = lang.Text{EN: "A compaction at revision %d:", ZH: "在revision %d壓縮："}
 )
 
+// playMVCC follows the records and the key index through writes, reads, a crash and compactions.
 func playMVCC(story lang.Story) error {
 	s := openStorage(time.Now)
 	defer s.remove()
@@ -36,6 +37,7 @@ func playMVCC(story lang.Story) error {
 	txn.SetConsistentIndex(1)
 	txn.End()
 	story.Draw("write 2", historyOf(s, commit{}, 0), isTransaction)
+
 	applySizes(s, 2)
 	s.Commit()
 	saved := s.reached()
@@ -44,8 +46,10 @@ func playMVCC(story lang.Story) error {
 	story.Draw("write 4", historyOf(s, saved, 0), isDelete)
 	applySizes(s, 4)
 	story.Draw("write 5", historyOf(s, saved, 0), isNewLife)
+
 	showRecords(story, s)
 	showKeyIndex(story, s)
+
 	var read []history
 	for rev := int64(2); rev <= 5; rev++ {
 		story.Show("all keys at %d: %s", rev, s.pairs(rev))
@@ -73,6 +77,7 @@ func playMVCC(story lang.Story) error {
 		if rev < 4 {
 			continue // only the last two compactions are printed
 		}
+
 		story.Scene(mvccCompact, rev)
 		_, err := s.Range(interval.All(), mvcc.RangeOptions{Rev: rev - 1})
 		story.Show("read at %d: %v", rev-1, err)
@@ -84,15 +89,15 @@ func playMVCC(story lang.Story) error {
 	return nil
 }
 
-// applySizes applies the entries up to last that the backend does not have yet.
+// applySizes applies the scene's log entries for the key "size", from the consistent index up to last.
 func applySizes(s *storage, last uint64) {
-	sizes := map[uint64]string{2: "M", 3: "", 4: "L"} // by the entry's index; "" is a deletion
+	sizes := map[uint64]string{2: "M", 3: "", 4: "L"} // the value in each entry, where "" is a deletion
 	for s.ConsistentIndex() < last {
 		s.apply("size", sizes[s.ConsistentIndex()+1], lease.NoLease)
 	}
 }
 
-// eventsFrom returns what a watch of all keys gets from the history.
+// eventsFrom lists the events that a watch on all keys gets if it starts at rev.
 func eventsFrom(s *storage, rev int64) string {
 	stream := s.NewWatchStream()
 	defer stream.Close()
@@ -100,6 +105,7 @@ func eventsFrom(s *storage, rev int64) string {
 	must(err)
 	for s.SyncWatchers() {
 	}
+
 	var events []string
 	for _, r := range stream.Take() {
 		for _, e := range r.Events {
@@ -119,7 +125,8 @@ func showRecords(story lang.Story, s *storage) {
 		if rev.Tombstone {
 			story.Show("record %-4v  %s", rev, kv.Key())
 		} else {
-			story.Show("record %-4v  %s=%s (created %d, version %d)", rev, kv.Key(), kv.Value(), kv.CreateRevision(), kv.Version())
+			story.Show("record %-4v  %s=%s (created %d, version %d)",
+				rev, kv.Key(), kv.Value(), kv.CreateRevision(), kv.Version())
 		}
 	})
 }
@@ -129,5 +136,6 @@ func showKeyIndex(story lang.Story, s *storage) {
 }
 
 func showState(story lang.Story, s *storage, moment string) {
-	story.Show("%-10s consistent index %d, revision %d, size=%s", moment+":", s.ConsistentIndex(), s.Rev(), s.value("size", 0))
+	story.Show("%-10s consistent index %d, revision %d, size=%s",
+		moment+":", s.ConsistentIndex(), s.Rev(), s.value("size", 0))
 }

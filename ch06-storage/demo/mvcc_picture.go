@@ -10,18 +10,18 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// history is a frame of the picture keyindex: the key index above the records of the file.
+// A history is one frame of the "keyindex" picture. It shows the key index and the records that it points to.
 type history struct {
 	Rev       int64  `json:"rev"`
 	Saved     commit `json:"saved"`
-	Compacted int64  `json:"compacted,omitempty"`
-	Read      int64  `json:"read,omitempty"`
+	Compacted int64  `json:"compacted,omitempty"` // the compact revision, if the frame shows a compaction
+	Read      int64  `json:"read,omitempty"`      // the revision being read, if the frame shows a read
 
-	Keys    map[string][][]string `json:"keys"` // the generations of each
+	Keys    map[string][][]string `json:"keys"` // each key's revisions, grouped by generation
 	Records []record              `json:"records"`
 }
 
-// commit is how far the store was at the backend's last commit.
+// A commit records how far the store had gotten when the backend last committed.
 type commit struct {
 	Rev   int64  `json:"rev"`
 	Index uint64 `json:"index"` // the consistent index
@@ -29,25 +29,30 @@ type commit struct {
 
 func (s *storage) reached() commit { return commit{Rev: s.Rev(), Index: s.ConsistentIndex()} }
 
+// A record describes one record in the "key" bucket.
 type record struct {
-	Rev     string    `json:"rev"`
-	Main    int64     `json:"main"`
-	Bytes   string    `json:"bytes"` // of its key in bbolt
-	Key     string    `json:"key"`
-	Value   string    `json:"value"`
-	Created int64     `json:"created"` // 0 in a tombstone
-	Version int64     `json:"version"`
-	Found   bool      `json:"found,omitempty"`  // by the read
-	Gone    bool      `json:"gone,omitempty"`   // a compaction has removed it,
-	Needed  bool      `json:"needed,omitempty"` // although a read or a watch would get it
-	Why     lang.Text `json:"why,omitzero"`
+	Rev     string `json:"rev"`
+	Main    int64  `json:"main"`
+	Bytes   string `json:"bytes"` // its backend key, in hex
+	Key     string `json:"key"`
+	Value   string `json:"value"`
+	Created int64  `json:"created"` // 0 for a tombstone
+	Version int64  `json:"version"`
+	Found   bool   `json:"found,omitempty"` // whether the frame's read returns it
+
+	// These fields are set only in a frame that shows a compaction.
+	Gone   bool      `json:"gone,omitempty"`   // whether the record has been removed
+	Needed bool      `json:"needed,omitempty"` // whether a read or a watch could still ask for it
+	Why    lang.Text `json:"why,omitzero"`     // why it is or is not needed
 }
 
-// historyOf asks the store what it has, and what a read at a revision finds; 0 is no read.
+// historyOf returns a frame for the store's current state. If read is not 0, the frame marks the records that
+// a read at that revision returns.
 func historyOf(s *storage, saved commit, read int64) history {
 	h := history{Rev: s.Rev(), Saved: saved, Read: read, Keys: map[string][][]string{}}
 	res, err := s.Range(interval.All(), mvcc.RangeOptions{Rev: read})
 	must(err)
+
 	s.records(func(rev mvcc.Revision, k, v []byte) {
 		kv := mvccpb.RawKeyValue(v)
 		isThisRecord := func(found mvccpb.RawKeyValue) bool { return slices.Equal(found, kv) }
@@ -62,6 +67,7 @@ func historyOf(s *storage, saved commit, read int64) history {
 			Found:   read > 0 && slices.ContainsFunc(res.KVs, isThisRecord),
 		})
 	})
+
 	for _, key := range []string{"color", "size"} {
 		h.Keys[key] = [][]string{}
 		for _, generation := range s.Generations([]byte(key)) {
@@ -75,7 +81,9 @@ func historyOf(s *storage, saved commit, read int64) history {
 	return h
 }
 
-// compacted compares the store with what a read at the compact revision found before any compaction.
+// compacted returns the frame and the caption for a store that has just been compacted. The argument before
+// is the frame for a read at the compact revision, made before any compaction. Comparing the two reveals which
+// records were removed, and whether any of them were still needed.
 func compacted(s *storage, before history) (history, lang.Text) {
 	h := historyOf(s, s.reached(), 0)
 	kept := h.Records
@@ -103,6 +111,7 @@ func compacted(s *storage, before history) (history, lang.Text) {
 			sentence = removes.With(h.Compacted, removed, len(h.Records))
 		}
 	}
+
 	if at := slices.IndexFunc(h.Records, func(r record) bool { return r.Gone && r.Needed }); at >= 0 {
 		sentence = removesTooMuch.With(h.Compacted, h.Records[at].Rev)
 	}

@@ -23,6 +23,7 @@ var (
 	}
 )
 
+// playNode shows files and directories, compare-and-swap, and TTLs.
 func playNode(story lang.Story) error {
 	var now clock
 	s := v2store.NewWithClock(now.now)
@@ -63,7 +64,7 @@ func playNode(story lang.Story) error {
 	return nil
 }
 
-// showTree prints a listing, and returns its paths.
+// showTree prints n and its descendants as an indented listing, and returns their paths.
 func showTree(story lang.Story, n *v2store.NodeExtern, indent string) []string {
 	story.Show("%s%s", indent, describe(n))
 	paths := []string{n.Key}

@@ -21,10 +21,12 @@ var (
 	}
 )
 
+// playReads shows how many records different reads fetch, and that a long read does not block writes.
 func playReads(story lang.Story) error {
 	s := openStorage(time.Now)
 	defer s.remove()
 	s.fill(1)
+
 	counter := &countingBackend{Backend: s.backend}
 	counted, err := mvcc.NewStore(slog.New(slog.DiscardHandler), counter, mvcc.Config{Manual: true})
 	must(err)
@@ -54,7 +56,7 @@ func playReads(story lang.Story) error {
 	return nil
 }
 
-// countingBackend counts the records that read transactions fetch.
+// A countingBackend wraps a backend, and counts the records that its read transactions fetch.
 type countingBackend struct {
 	backend.Backend
 	records, bytes int

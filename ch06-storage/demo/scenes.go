@@ -1,5 +1,9 @@
-// Package demo has the tour of chapter 6 (tour.go) and its scenes, each in the file of its name.
-// v2.go has what the scenes of the v2 store share, storage.go what those of v3 share.
+// Package demo contains the demos for chapter 6. Each demo, called a scene, is in the file of the same name,
+// and prints what happens as it uses a real store. The v2 scenes share the helpers in v2.go, and the v3
+// scenes those in storage.go. The tour in tour.go plays a few of the scenes.
+//
+// A scene can also produce a picture for the browser, as a series of frames that hold plain data. The files
+// whose names end in _picture.go build those frames, and JavaScript in final/companion draws them.
 package demo
 
 import (
@@ -9,7 +13,7 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// Scenes are explained by the walks in book/.
+// Scenes lists the chapter's scenes. The pages in ../book explain them.
 var Scenes = []scene.Scene{
 	{
 		Name:    "node",
@@ -97,15 +101,17 @@ var Scenes = []scene.Scene{
 	},
 }
 
-// The scenes read as the calls that they show: these end a scene that cannot go on.
+// must and check abort a scene when a call fails or an expectation is not met. They keep error handling
+// from hiding the calls that a scene is meant to show.
 var must, check = scene.Must, scene.Check
 
-// clock is the number of seconds since a scene began. It moves only when the scene sets it.
+// A clock is a fake clock that counts the seconds since a scene began. It moves only when the scene sets it.
 type clock float64
 
 func (c *clock) now() time.Time { return second(float64(*c)) }
 
-// second returns a moment of a scene. It is after the year 2000: for v2 an earlier expiry means never.
+// second returns the time n seconds after the start of a scene. Scenes start in 2020, because the v2 store
+// treats an expiry time before 2000 as never.
 func second(n float64) time.Time {
 	start := time.Date(2020, time.January, 1, 0, 0, 0, 0, time.UTC)
 	return start.Add(time.Duration(n * float64(time.Second)))

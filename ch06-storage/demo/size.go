@@ -9,15 +9,19 @@ import (
 
 var sizeSteps = lang.Text{EN: "The size of a database with 1024 keys:", ZH: "有1024個鍵的資料庫，大小的變化："}
 
+// playSize shows how puts, deletes, compaction and defragmentation affect the size of the file.
 func playSize(story lang.Story) error {
 	s := openStorage(time.Now)
 	defer s.remove()
+
+	// step calls do, commits, and then prints and returns the file's size.
 	step := func(name string, moment sizeMoment, do func()) int64 {
 		do()
-		for range 2 { // the pages that a commit gives up count as free only after the next one
+		for range 2 { // the pages that one commit releases count as free only after the next
 			s.SetConsistentIndex(s.ConsistentIndex() + 1)
 			s.Commit()
 		}
+
 		size := float64(s.backend.Size()) / (1 << 20)
 		inUse := float64(s.backend.SizeInUse()) / (1 << 20)
 		story.Show("%-26s  size %2.0f MiB  in use %2.0f MiB", name, size, inUse)

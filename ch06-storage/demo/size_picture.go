@@ -9,40 +9,43 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// pageStrip is a frame of the picture strips: a row of pages to scale, some of them in ink. The scenes size and btree draw it.
+// A pageStrip is one frame of the "strips" picture, which the size and btree scenes share. It shows a line of
+// pages, some of which are highlighted (drawn in ink).
 type pageStrip struct {
 	Label lang.Text `json:"label"`
 	Note  lang.Text `json:"note"`
 	Pages int       `json:"pages"`
-	Ink   [][2]int  `json:"ink"`            // from, up to
-	Free  bool      `json:"free,omitempty"` // the others are
+	Ink   [][2]int  `json:"ink"`            // the half-open ranges of highlighted pages
+	Free  bool      `json:"free,omitempty"` // whether to draw the other pages as free space
 }
 
-// add appends a page.
+// add appends a page to the strip.
 func (s *pageStrip) add(isInk bool) {
 	if last := len(s.Ink) - 1; isInk && last >= 0 && s.Ink[last][1] == s.Pages {
-		s.Ink[last][1]++
+		s.Ink[last][1]++ // extend the last range
 	} else if isInk {
 		s.Ink = append(s.Ink, [2]int{s.Pages, s.Pages + 1})
 	}
 	s.Pages++
 }
 
-// sizeMoment is what the picture says about a step of the scene.
+// A sizeMoment holds the texts for one step of the size scene.
 type sizeMoment struct {
 	name            string
 	label, sentence lang.Text
 }
 
-// draw asks bbolt which pages of the file are free.
+// draw adds a frame that shows which pages of the storage's file are in use. Both sizes are in MiB.
 func (m sizeMoment) draw(story lang.Story, s *storage, size, inUse float64) {
 	if story.Picture == nil {
 		return
 	}
-	path := filepath.Join(s.dir, "picture") // the file itself is locked
+
+	path := filepath.Join(s.dir, "picture") // the file itself is locked, so open a copy
 	s.copyFile("db", path)
 	db, err := bolt.Open(path, 0o600, &bolt.Options{ReadOnly: true, PreLoadFreelist: true})
 	must(err)
+
 	strip := pageStrip{Label: m.label, Note: sizeNote.With(size, inUse), Free: true}
 	must(db.View(func(tx *bolt.Tx) error {
 		for id := range int(tx.Size()) / db.Info().PageSize {
@@ -53,7 +56,9 @@ func (m sizeMoment) draw(story lang.Story, s *storage, size, inUse float64) {
 		return nil
 	}))
 	must(db.Close())
-	if m == sizeDefragmented { // the new file has the machine's page size, so it is drawn in whole MiB, as it is printed
+
+	if m == sizeDefragmented {
+		// The new file uses the machine's page size. To get the same picture everywhere, round to whole MiB.
 		pages := func(mib float64) int { return int(math.Round(mib)) << 20 / pageSize }
 		strip.Pages = pages(size)
 		strip.Ink = [][2]int{{0, pages(inUse)}}

@@ -17,15 +17,15 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// storage is what a member keeps, connected as a server does it: a file, the store in it, and a lessor
-// that gets the lease of each written key and deletes the keys of revoked leases.
+// A storage is a member's v3 state, wired together as in the server. It consists of a backend, the store on
+// top of it, and a lessor that is told about every key's lease and deletes the keys of revoked leases.
 type storage struct {
 	*mvcc.WatchableStore
 	backend backend.Backend
 	lessor  lease.Lessor
 
 	dir string
-	now func() time.Time // the clock of the lessor
+	now func() time.Time // the lessor's clock
 }
 
 // openStorage returns an empty storage, which the caller must remove. The storage starts no goroutines,
@@ -33,10 +33,13 @@ type storage struct {
 func openStorage(now func() time.Time) *storage {
 	dir, err := os.MkdirTemp("", "ch06-storage")
 	must(err)
-	// A file keeps the size of its pages. The backend would take that of the machine.
+
+	// Create the file with a fixed page size, so that scenes print the same on every machine. The backend
+	// would use the machine's page size, but keeps that of an existing file.
 	db, err := bolt.Open(filepath.Join(dir, "db"), 0o600, &bolt.Options{PageSize: pageSize, NoFreelistSync: true})
 	must(err)
 	must(db.Close())
+
 	s := &storage{dir: dir, now: now}
 	s.start()
 	return s
@@ -67,20 +70,20 @@ func (s *storage) stop() {
 	must(s.backend.Abandon())
 }
 
-// restart opens the file again as after a crash: what was not committed is lost. Unlike a server, it
-// does not attach the stored keys to their leases again.
+// restart simulates a crash and reopens the file, so uncommitted changes are lost. Unlike a server, it does
+// not reattach the stored keys to their leases.
 func (s *storage) restart() {
 	s.stop()
 	s.start()
 }
 
-// remove closes the storage and removes its folder.
+// remove closes the storage and deletes its directory.
 func (s *storage) remove() {
 	s.stop()
 	must(os.RemoveAll(s.dir))
 }
 
-// apply is the transaction of the next log entry: a put, or with "" a deletion.
+// apply applies the next log entry, which puts key or, if value is empty, deletes it.
 func (s *storage) apply(key, value string, id lease.ID) {
 	txn := s.Write()
 	defer txn.Abort() // does nothing after End
@@ -93,7 +96,7 @@ func (s *storage) apply(key, value string, id lease.ID) {
 	txn.End()
 }
 
-// value returns the value of key at a revision, 0 for now; "" if there is none.
+// value returns the value of key at revision rev (0 means the current one), or "" if it does not exist.
 func (s *storage) value(key string, rev int64) string {
 	res, err := s.Range(interval.Point([]byte(key)), mvcc.RangeOptions{Rev: rev})
 	must(err)
@@ -103,7 +106,7 @@ func (s *storage) value(key string, rev int64) string {
 	return string(res.KVs[0].Value())
 }
 
-// pairs returns all keys with their values at a revision, 0 for now.
+// pairs lists all keys and their values at revision rev, where 0 means the current one.
 func (s *storage) pairs(rev int64) string {
 	res, err := s.Range(interval.All(), mvcc.RangeOptions{Rev: rev})
 	must(err)
@@ -118,14 +121,14 @@ func pairsOf(res mvcc.RangeResult) string {
 	return cmp.Or(strings.Join(pairs, " "), "-")
 }
 
-// fill puts 1024 keys several times. The records of each round take 1 MiB of the file.
+// fill puts the same 1024 keys once per round. Each round adds about 1 MiB of records to the file.
 func (s *storage) fill(rounds int) {
 	for i := range rounds * 1024 {
 		s.apply(fmt.Sprintf("k%04d", i%1024), strings.Repeat("x", 800), lease.NoLease)
 	}
 }
 
-// compact compacts the storage, and removes the records.
+// compact compacts the store at rev, and removes all obsolete records before it returns.
 func (s *storage) compact(rev int64) {
 	_, err := s.Compact(rev)
 	must(err)
@@ -133,7 +136,7 @@ func (s *storage) compact(rev int64) {
 	}
 }
 
-// records visits the pairs of the bucket "key" as a reader sees them, committed or not.
+// records calls visit for each record in the "key" bucket, whether or not it has been committed.
 func (s *storage) records(visit func(rev mvcc.Revision, k, v []byte)) {
 	tx := s.backend.ConcurrentReadTx()
 	defer tx.Unlock()

@@ -27,6 +27,8 @@ var (
 	}
 )
 
+// playStore shows the different writes, and that members expire the same keys in the same order, regardless
+// of their clocks and of whether they were recovered from a snapshot.
 func playStore(story lang.Story) error {
 	story.Scene(storeWrites)
 	s := v2store.New("/0", "/1")
@@ -72,6 +74,7 @@ func showEqualExpiries(p *v2Picture) {
 	saved, err := s4.Save()
 	must(err)
 	must(s5.Recovery(saved))
+
 	order4, order5 := expire(s4), expire(s5)
 	show(p.Story, "S4 events 13 to 24", order4)
 	show(p.Story, "S5 events 13 to 24", order5)
@@ -80,7 +83,7 @@ func showEqualExpiries(p *v2Picture) {
 	check(order4 == order5, "both members have the same events")
 }
 
-// expire applies SYNC 5s, and returns the paths in the order of their events.
+// expire applies a SYNC entry for second 5, and returns the paths that expired, in order.
 func expire(s v2store.Store) string {
 	w, err := s.Watch("/", recursive, stream, 0)
 	must(err)
@@ -93,8 +96,8 @@ func expire(s v2store.Store) string {
 	return strings.Join(paths, " ")
 }
 
-// competeForLock applies three entries to a new store: A takes a lock, the leader says the time, and B
-// tries to take the lock.
+// competeForLock applies three entries to a new store whose clock shows now. Client A takes a lock, the leader
+// announces its time with a SYNC entry, and client B tries to take the lock.
 func competeForLock(p *v2Picture, member string, now clock) v2store.Store {
 	s := v2store.NewWithClock(now.now, "/0", "/1")
 	p.members = append(p.members, v2Member{name: member, clock: &now, store: s})

@@ -8,7 +8,7 @@ import (
 	"insideetcd/ch06-storage/v2store"
 )
 
-// Names for the arguments of v2store.Store.
+// These constants make the boolean arguments of v2store.Store's methods readable.
 const (
 	file, dir        = false, true
 	exact, recursive = false, true
@@ -23,7 +23,7 @@ func until(n float64) v2store.TTLOptionSet { return v2store.TTLOptionSet{ExpireT
 // show prints an operation and its result in two columns.
 func show(story lang.Story, operation, result string) { story.Show("%-28s → %s", operation, result) }
 
-// outcome describes the result of an operation.
+// outcome describes the node that an operation returned, or its error.
 func outcome(e *v2store.Event, err error) string {
 	if err != nil {
 		return err.Error()
@@ -42,7 +42,7 @@ func describe(n *v2store.NodeExtern) string {
 	return fmt.Sprintf("%s (created %d, modified %d)", text, n.CreatedIndex, n.ModifiedIndex)
 }
 
-// writeOften sets the file /n a number of times.
+// writeOften sets the file /n the given number of times.
 func writeOften(s v2store.Store, times int) error {
 	for i := range times {
 		if _, err := s.Set("/n", file, strconv.Itoa(i), permanent); err != nil {
@@ -52,7 +52,8 @@ func writeOften(s v2store.Store, times int) error {
 	return nil
 }
 
-// drain takes the events of a watcher. It need not wait: a write sends its event before it returns.
+// drain returns the events that are waiting for w, and whether its channel has been closed. It does not have
+// to block, because a write sends its event before it returns.
 func drain(w v2store.Watcher) (events []*v2store.Event, closed bool) {
 	for {
 		select {

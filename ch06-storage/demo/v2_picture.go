@@ -10,35 +10,39 @@ import (
 	"insideetcd/ch06-storage/v2store"
 )
 
-// v2Frame is a frame of the picture v2: the stores after a request to the last of them.
+// A v2Frame is one frame of the "v2" picture. It shows one or more stores, just after the last of them has
+// handled a request.
 type v2Frame struct {
 	Request  string       `json:"request,omitempty"`
 	Response string       `json:"response,omitempty"`
 	Stores   []v2State    `json:"stores"`
 	Watchers []*v2Watcher `json:"watchers,omitempty"`
-	Broken   string       `json:"broken,omitempty"` // in the last store: a path, a watcher, or "event 1001"
+	Broken   string       `json:"broken,omitempty"` // the part to mark as wrong; see v2Picture.expect
 }
 
+// A v2State describes one store.
 type v2State struct {
 	Name  string   `json:"name,omitempty"`
 	Clock *clock   `json:"clock,omitempty"`
 	Index uint64   `json:"index"`
 	InHub int      `json:"inHub"` // the number of watchers
-	Nodes []v2Node `json:"nodes"` // a directory comes before its children
-	Slots []v2Slot `json:"slots"` // some of the ring, the most important first
-	Front int      `json:"front"`
-	Back  int      `json:"back"`
+	Nodes []v2Node `json:"nodes"` // all nodes, with each directory before its children
+	Slots []v2Slot `json:"slots"` // a selection of the history's slots, most important first
+	Front int      `json:"front"` // the slot of the oldest event
+	Back  int      `json:"back"`  // the slot that will be written next
 }
 
+// A v2Node describes a file or a directory.
 type v2Node struct {
 	Path     string  `json:"path"`
 	Dir      bool    `json:"dir,omitempty"`
 	Value    string  `json:"value,omitempty"`
 	Created  uint64  `json:"created"`
 	Modified uint64  `json:"modified"`
-	Expires  float64 `json:"expires,omitempty"` // at this second
+	Expires  float64 `json:"expires,omitempty"` // in seconds since the start of the scene
 }
 
+// A v2Slot describes one slot in the history's ring buffer, and the event in it.
 type v2Slot struct {
 	Slot    int     `json:"slot"`
 	Index   uint64  `json:"index,omitempty"` // 0 if the slot is empty
@@ -48,18 +52,19 @@ type v2Slot struct {
 	Refresh bool    `json:"refresh,omitempty"`
 }
 
+// A v2Watcher describes a watcher and what its client has just read.
 type v2Watcher struct {
 	Name      string   `json:"name"`
 	Path      string   `json:"path"`
 	Recursive bool     `json:"recursive,omitempty"`
 	Stream    bool     `json:"stream,omitempty"`
-	Got       []uint64 `json:"got,omitempty"` // the first and the last event that its client has just read
+	Got       []uint64 `json:"got,omitempty"` // the indexes of the first and last events read
 	Closed    bool     `json:"closed,omitempty"`
 
 	source v2store.Watcher
 }
 
-// read is drain, and remembers the result for the next frame.
+// read returns the events that are waiting for the watcher, and remembers them for the next frame.
 func (w *v2Watcher) read() (events []*v2store.Event) {
 	events, w.Closed = drain(w.source)
 	w.Got = nil
@@ -69,21 +74,22 @@ func (w *v2Watcher) read() (events []*v2store.Event) {
 	return events
 }
 
+// A v2Member is a store that appears in the picture.
 type v2Member struct {
 	name  string
-	clock *clock // or nil
+	clock *clock // nil if the picture should not show a clock
 	store v2store.Store
 }
 
-// v2Picture draws the stores of a scene. The sentence of a frame is found by its name.
+// A v2Picture prints the steps of a v2 scene, and draws a frame for each.
 type v2Picture struct {
 	lang.Story
-	sentences map[string]lang.Text
+	sentences map[string]lang.Text // the caption for each frame, by name
 	members   []v2Member
 	watchers  []*v2Watcher
-	recent    int    // so many of the newest events are drawn; with 0, the ring is left out
-	broken    string // a frame with damage is the last: the later sentences would not be true
-	ended     bool
+	recent    int    // how many of the newest events to draw, or 0 to leave out the history
+	broken    string // set by a failed expect
+	ended     bool   // whether a broken frame has been drawn, after which the captions would be untrue
 }
 
 func newV2Picture(story lang.Story, sentences map[string]lang.Text, recent int) *v2Picture {
@@ -97,13 +103,15 @@ func (p *v2Picture) show(frame, request, response string) {
 	p.draw(frame, request, response)
 }
 
-// showWatchers is show for a response that says who has got which events. The watchers in the picture say that themselves.
+// showWatchers is like show, for a response that lists who got which events. It leaves the response out of
+// the frame, because the picture already shows that on the watchers themselves.
 func (p *v2Picture) showWatchers(frame, request, response string) {
 	show(p.Story, request, response)
 	p.draw(frame, request, "")
 }
 
-// expect makes a place of the next frame red, unless a rule holds. That frame then has the sentence "damage".
+// expect checks a rule that a planted bug might break. If the rule does not hold, the next frame marks place
+// as wrong, gets the "damage" caption, and ends the picture. A place is a path, a watcher or an event.
 func (p *v2Picture) expect(holds bool, place string) {
 	if !holds {
 		p.broken = place
@@ -114,10 +122,12 @@ func (p *v2Picture) draw(frame, request, response string) {
 	if p.Picture == nil || p.ended {
 		return
 	}
+
 	f := v2Frame{Request: request, Response: response, Watchers: p.watchers, Broken: p.broken}
 	for _, m := range p.members {
 		f.Stores = append(f.Stores, m.state(p.recent))
 	}
+
 	sentence := p.sentences[frame]
 	if p.broken != "" {
 		sentence = p.sentences["damage"]
@@ -126,7 +136,8 @@ func (p *v2Picture) draw(frame, request, response string) {
 	p.Draw(frame, f, sentence)
 }
 
-// state reads the JSON of a snapshot, which has the whole tree and the whole ring.
+// state describes the member's store, including up to recent of its newest events. It gets at the store's
+// internals by decoding a snapshot, which contains the whole tree and the whole history.
 func (m v2Member) state(recent int) v2State {
 	var saved struct {
 		Root       savedNode
@@ -137,6 +148,7 @@ func (m v2Member) state(recent int) v2State {
 	must(err)
 	must(json.Unmarshal(text, &saved))
 	must(json.Unmarshal(m.store.JsonStats(), &stats))
+
 	q := saved.WatcherHub.EventHistory.Queue
 	s := v2State{
 		Name:  m.name,
@@ -150,6 +162,9 @@ func (m v2Member) state(recent int) v2State {
 	if recent == 0 {
 		return s
 	}
+
+	// Choose the slots in order of importance: the two ends of the queue, the newest events, the last slot
+	// before the ring wraps around, and the second oldest event.
 	slots := []int{q.Front, q.Back}
 	for age := 1; age <= min(recent, q.Size); age++ {
 		slots = append(slots, (q.Back-age+q.Capacity)%q.Capacity)
@@ -172,6 +187,7 @@ func (m v2Member) state(recent int) v2State {
 	return s
 }
 
+// A savedNode is a node as it appears in a snapshot's JSON.
 type savedNode struct {
 	Path, Value                 string
 	CreatedIndex, ModifiedIndex uint64
@@ -179,6 +195,7 @@ type savedNode struct {
 	Children                    map[string]savedNode
 }
 
+// list returns n and all of its descendants, with each directory before its children.
 func (n savedNode) list() []v2Node {
 	node := v2Node{
 		Path:     n.Path,
@@ -190,6 +207,7 @@ func (n savedNode) list() []v2Node {
 	if !n.ExpireTime.IsZero() {
 		node.Expires = n.ExpireTime.Sub(second(0)).Seconds()
 	}
+
 	nodes := []v2Node{node}
 	for _, name := range slices.Sorted(maps.Keys(n.Children)) {
 		nodes = append(nodes, n.Children[name].list()...)

@@ -36,6 +36,7 @@ var (
 
 var watchKeys = interval.New([]byte("a"), []byte("c"))
 
+// playWatch follows watchers as they move between the synced, unsynced and victim states.
 func playWatch(story lang.Story) error {
 	s := openStorage(time.Now)
 	defer s.remove()
@@ -85,6 +86,7 @@ func playWatch(story lang.Story) error {
 	return nil
 }
 
+// showSnapshot shows that a watcher continues without gaps or repeats when its store is replaced.
 func showSnapshot(story lang.Story) {
 	leader, follower := openStorage(time.Now), openStorage(time.Now)
 	defer leader.remove()
@@ -92,6 +94,7 @@ func showSnapshot(story lang.Story) {
 	for range 4 {
 		leader.apply("a", "x", lease.NoLease)
 	}
+
 	w := watching{story: story, store: follower, stream: follower.NewWatchStream()}
 	w.follower = true
 	defer w.stream.Close()
@@ -99,6 +102,7 @@ func showSnapshot(story lang.Story) {
 	w.put("a", 1)
 	w.put("a", 1)
 	w.take()
+
 	must(follower.Restore(leader.backend))
 	w.show(fmt.Sprint("snapshot of revision ", follower.Rev()))
 	w.draw("snapshot")
@@ -106,7 +110,8 @@ func showSnapshot(story lang.Story) {
 	w.take()
 }
 
-// watching is a store with one stream. Each step prints how many watchers are in each state afterwards.
+// watching runs the steps of the watch scene on a store with a single stream. After each step, it prints how
+// many watchers are in each state.
 type watching struct {
 	story  lang.Story
 	store  *storage
@@ -133,7 +138,7 @@ func (w *watching) watchFrom(rev int64) error {
 	return err
 }
 
-// sync does what the goroutine of the sync loop does in a server.
+// sync lets all unsynced watchers catch up, as the sync loop would in a server.
 func (w *watching) sync() {
 	for w.store.SyncWatchers() {
 	}

@@ -9,41 +9,43 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// watchFrame is a frame of the picture watchers: each watcher below the revision that it needs next, and what is on
-// the way to the client.
+// A watchFrame is one frame of the "watchers" picture. It shows the store's history, how far each watcher has
+// gotten in it, and the responses that are on their way to the client.
 type watchFrame struct {
-	Follower  bool  `json:"follower,omitempty"` // the store of the last paragraph
+	Follower  bool  `json:"follower,omitempty"` // whether this is the follower in the last part of the scene
 	Rev       int64 `json:"rev"`
 	Compacted int64 `json:"compacted"`
-	Bytes     int   `json:"bytes"` // on the stream
-	Limit     int   `json:"limit"`
+	Bytes     int   `json:"bytes"` // the size of the responses waiting in the stream
+	Limit     int   `json:"limit"` // the most that the stream can hold
 
 	History  []watchEvent `json:"history,omitempty"`
 	Watchers []watchRow   `json:"watchers,omitempty"`
 }
 
-// watchEvent is a put, or the response that ends a watcher. That has no key, and the compact revision.
+// A watchEvent describes a put. If Key is empty, it instead describes the response that cancels a watcher, and
+// Rev is the compact revision.
 type watchEvent struct {
 	Key string `json:"key,omitempty"`
 	Rev int64  `json:"rev"`
 
-	MiB     int  `json:"mib,omitempty"`
-	Outside bool `json:"outside,omitempty"` // of the watched keys
+	MiB     int  `json:"mib,omitempty"`     // the size of the value
+	Outside bool `json:"outside,omitempty"` // whether the key is outside the watched range
 }
 
 func (e watchEvent) String() string { return fmt.Sprintf("%s@%d", e.Key, e.Rev) }
 
-// watchRow is one watcher. All of this scene watch [a,c) from revision 2.
+// A watchRow describes one watcher. Every watcher in this scene watches [a,c) from revision 2.
 type watchRow struct {
 	Name     string       `json:"name"`
 	State    string       `json:"state"`
-	Next     int64        `json:"next"`
-	Waiting  []watchEvent `json:"waiting,omitempty"`
-	Received []watchEvent `json:"received,omitempty"`
-	Lost     []int64      `json:"lost,omitempty"`  // revisions that it has passed without event or error
-	Twice    []int64      `json:"twice,omitempty"` // revisions that were sent again
+	Next     int64        `json:"next"`               // the revision that it needs next
+	Waiting  []watchEvent `json:"waiting,omitempty"`  // events that are still in the stream
+	Received []watchEvent `json:"received,omitempty"` // events that the client has taken
+	Lost     []int64      `json:"lost,omitempty"`     // revisions that it skipped without an event or an error
+	Twice    []int64      `json:"twice,omitempty"`    // revisions that it was sent more than once
 }
 
+// watchEventsOf extracts one watcher's events from a stream's responses.
 func watchEventsOf(id mvcc.WatchID, responses []mvcc.WatchResponse) (events []watchEvent) {
 	for _, r := range responses {
 		if r.WatchID != id {
@@ -59,15 +61,16 @@ func watchEventsOf(id mvcc.WatchID, responses []mvcc.WatchResponse) (events []wa
 	return events
 }
 
-// watchPicture is what the store cannot be asked for later.
+// watchPicture remembers the things that the picture needs but that the store does not keep.
 type watchPicture struct {
 	follower bool
-	history  []watchEvent         // also what is compacted by now
-	taken    []mvcc.WatchResponse // by the client
-	drawn    []string             // the steps so far
+	history  []watchEvent         // every put so far, including those that have been compacted
+	taken    []mvcc.WatchResponse // every response that the client has taken
+	drawn    []string             // the names of the frames so far
 }
 
-// draw adds the frame after a step. A step that is repeated gets a number: "sync", "sync 2".
+// draw adds the frame for a step that has just finished. The frame is named after the step, with a number
+// added if the step has occurred before, as in "sync 2".
 func (w *watching) draw(step string) {
 	w.recordNewPuts()
 
@@ -102,7 +105,7 @@ func (w *watching) recordNewPuts() {
 	}
 }
 
-// frame asks the store. The stream forgets a watcher when its end is taken; the frame of that step still has it.
+// frame returns a frame for the current state of the store and the stream.
 func (w *watching) frame(hasTaken bool) watchFrame {
 	stream := w.store.Describe(w.stream)
 	f := watchFrame{
@@ -118,6 +121,7 @@ func (w *watching) frame(hasTaken bool) watchFrame {
 	if last := len(w.taken) - 1; hasTaken && last >= 0 && w.taken[last].CompactRevision != 0 {
 		stream.Watchers = append(stream.Watchers, mvcc.WatcherState{ID: w.taken[last].WatchID, State: "gone"})
 	}
+
 	for _, watcher := range stream.Watchers {
 		row := watchRow{
 			Name:     fmt.Sprint("W", watcher.ID+1),
@@ -132,7 +136,8 @@ func (w *watching) frame(hasTaken bool) watchFrame {
 	return f
 }
 
-// sentence tells what a step has done to the newest watcher.
+// findFaults sets Lost and Twice by comparing what the watcher was sent with the history. Both stay empty
+// unless the store has a planted bug.
 func (row *watchRow) findFaults(history []watchEvent) {
 	sent := map[string]int{}
 	for _, e := range slices.Concat(row.Received, row.Waiting) {
@@ -154,6 +159,7 @@ func (f watchFrame) sentence(step string) lang.Text {
 	if len(f.Watchers) == 0 {
 		return watchNone.With(f.Rev)
 	}
+
 	w := f.Watchers[len(f.Watchers)-1]
 	switch {
 	case w.Lost != nil:
@@ -161,9 +167,12 @@ func (f watchFrame) sentence(step string) lang.Text {
 	case w.Twice != nil:
 		return watchRepeats.With(w.Name, len(w.Twice))
 	}
+
 	if text, found := watchSentences[[2]string{step, w.State}]; found {
 		return text.With(w.Name, w.Next, f.Rev, f.Compacted)
 	}
+
+	// The step was a put.
 	switch put := f.History[len(f.History)-1]; {
 	case w.State == "victim" && w.Next == put.Rev:
 		return watchOverflows.With(put, w.Name, w.Next)
@@ -176,8 +185,8 @@ func (f watchFrame) sentence(step string) lang.Text {
 	}
 }
 
-// watchSentences are by step and the state after it. Their values are the watcher, the revision that it needs, that of
-// the store, and the compact revision.
+// watchSentences holds the captions for steps other than puts, keyed by the step and the watcher's state after
+// it. The arguments are the watcher's name, its next revision, the store's revision and the compact revision.
 var watchSentences = map[[2]string]lang.Text{
 	{"watch", "unsynced"}: {
 		EN: "%[1]s watches [a,c) from revision %[2]d, in the past: it is unsynced.",

@@ -53,7 +53,7 @@
 // and its watchers become victims, which remember only the next revision that they need. Once the
 // receiver has emptied the outbox, they become unsynced, as is any watcher that starts in the past.
 // A goroutine called the sync loop reads the history from disk for unsynced watchers until they have
-// caught up. A slow receiver therefore uses a bounded amount of memory, and delays no one else.
+// caught up. A slow receiver therefore uses a bounded amount of memory, and does not delay others.
 //
 // # Reading the source
 //
