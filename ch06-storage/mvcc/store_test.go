@@ -246,7 +246,7 @@ func TestDamagedFileIsRefused(t *testing.T) {
 		damage func(tx *bolt.Tx) error
 		want   string
 	}{
-		"a key that is not a revision":    {func(tx *bolt.Tx) error { return tx.Bucket([]byte("key")).Put([]byte("x"), nil) }, "78 is not a revision"},
+		"a key that is no revision":    {func(tx *bolt.Tx) error { return tx.Bucket([]byte("key")).Put([]byte("x"), nil) }, "78 is not a revision"},
 		"a record of another revision": {at(nine, put(Revision{Main: 8})), "record 9.0: create revision 1, mod revision 8, version 1"},
 		"a record that is no message":  {at(nine, []byte{0xff, 0xff}), "record 9.0 is not a key-value: ffff"},
 		"a record that is cut":         {at(nine, put(nine)[:12]), "record 9.0 is not a key-value"},
