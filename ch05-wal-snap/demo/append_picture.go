@@ -15,8 +15,9 @@ type saveMoment struct {
 	segment simdisk.Listed
 }
 
-// drawSaves draws a frame for each moment, showing which records are buffered, written and synced. The
-// encoder's buffer cannot be inspected, so its contents are taken from whole, the final state of the segment.
+// drawSaves draws a frame for each moment, showing which records are buffered, written and synced.
+// The encoder's buffer cannot be inspected, so its contents are taken from whole, the final state
+// of the segment.
 func drawSaves(story lang.Story, moments []saveMoment, whole []byte) {
 	story.Drawing("log", saveWords)
 	all, _ := recordsOf(whole)
@@ -50,8 +51,8 @@ func drawSaves(story lang.Story, moments []saveMoment, whole []byte) {
 	}
 }
 
-// firstSaves returns the records up to the end of the given number of Saves, each of which ends with a state
-// record. To save space in the picture, it merges consecutive entries into one record.
+// firstSaves returns the records up to the end of the given number of Saves, each of which ends
+// with a state record. To save space in the picture, it merges consecutive entries into one record.
 func firstSaves(all []logRecord, saves int) (records []logRecord) {
 	isEntry := func(r logRecord) bool { return strings.Contains(r.Text, "/") }
 	for i, r := range all {

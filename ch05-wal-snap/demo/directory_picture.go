@@ -14,8 +14,8 @@ import (
 	"insideetcd/ch05-wal-snap/sim/simdisk"
 )
 
-// A directory is one frame of the "directory" picture. It shows a member's files, and the result of reading
-// them.
+// A directory is one frame of the "directory" picture. It shows a member's files, and the result of
+// reading them.
 type directory struct {
 	Call  string    `json:"call,omitempty"` // the disk call after which the power fails, if it does
 	Files []file    `json:"files"`
@@ -77,7 +77,8 @@ func (m *member) directory() directory {
 	return d
 }
 
-// since returns d with the files added that were in an earlier frame but no longer exist, marked as gone.
+// since returns d with the files added that were in an earlier frame but no longer exist, marked as
+// gone.
 func (d directory) since(before directory) directory {
 	for _, f := range before.Files {
 		if !slices.ContainsFunc(d.Files, func(now file) bool { return now.Path == f.Path }) {
@@ -89,19 +90,21 @@ func (d directory) since(before directory) directory {
 	return d
 }
 
-// gives returns d with the result of calling the function named asked, or of a restart if asked is "".
+// gives returns d with the result of calling the function named asked, or of a restart if asked is
+// "".
 func (d directory) gives(asked, text string, wrong bool) directory {
 	d.Asked = asked
 	d.Found = []outcome{{Text: text, Wrong: wrong}}
 	return d
 }
 
-// draw draws a frame for each disk call, showing the files after calls[i] and the restart results found[i].
+// draw draws a frame for each disk call, showing the files after calls[i] and the restart results
+// found[i].
 func (p powerCuts) draw(story lang.Story, calls []simdisk.Call, found [][]string) {
 	story.Drawing("directory", withWords(directoryWords, map[string]lang.Text{"hint": powerCutHint}))
 
-	// Run the action once more, without a power failure. The hook sees the files before each call, which is
-	// how the previous call left them.
+	// Run the action once more, without a power failure. The hook sees the files before each call,
+	// which is how the previous call left them.
 	m := newMember(0, p.segmentBytes)
 	must(p.before(m))
 	var before []directory
@@ -113,7 +116,8 @@ func (p powerCuts) draw(story lang.Story, calls []simdisk.Call, found [][]string
 	m.disk.SetBefore(nil)
 	after := append(before[1:], m.directory())
 
-	// After its last call, the action has succeeded. From then on, a power failure must make no difference.
+	// After its last call, the action has succeeded. From then on, a power failure must make no
+	// difference.
 	promised := result(p.restart(m))
 	for i, call := range calls {
 		d := after[i]
@@ -130,8 +134,8 @@ func (p powerCuts) draw(story lang.Story, calls []simdisk.Call, found [][]string
 	}
 }
 
-// drawSnapshots draws the three different things that are called a snapshot: the one that a member makes
-// for itself, a backup, and the one that the leader sends.
+// drawSnapshots draws the three different things that are called a snapshot: the one that a member
+// makes for itself, a backup, and the one that the leader sends.
 func drawSnapshots(story lang.Story) {
 	if story.Picture == nil {
 		return

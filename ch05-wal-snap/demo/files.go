@@ -68,7 +68,8 @@ func playFiles(story lang.Story) error {
 	return nil
 }
 
-// memberWithFiles returns a running member with 11 entries, and with a snapshot and a database at index 8.
+// memberWithFiles returns a running member with 11 entries, and with a snapshot and a database at
+// index 8.
 func memberWithFiles() *member {
 	m := newMember(0, smallSegment)
 	must(m.startWith(8))

@@ -19,8 +19,9 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// A logFrame is one frame of the "log" picture. It shows the records in a segment, any damage to them, and
-// what a restart makes of the result. All offsets are in bytes from the start of the segment.
+// A logFrame is one frame of the "log" picture. It shows the records in a segment, any damage to
+// them, and what a restart makes of the result. All offsets are in bytes from the start of the
+// segment.
 type logFrame struct {
 	Records []logRecord `json:"records,omitempty"` // the records before any damage; sweep sets this only once
 	Read    int         `json:"read"`              // the offset up to which the decoder accepts the segment
@@ -34,8 +35,8 @@ type logFrame struct {
 	Conditions []bool `json:"conditions,omitempty"` // see conditionsOf
 	Allocated  int    `json:"allocated,omitempty"`  // MiB that reading allocated, if that was excessive
 
-	// These fields are set only during a Save. Read is then the end of the synced records, and Restart is
-	// the outcome of a power failure.
+	// These fields are set only during a Save. Read is then the end of the synced records, and
+	// Restart is the outcome of a power failure.
 	Written int     `json:"written,omitempty"` // the end of the records that have been written
 	Killed  restart `json:"killed,omitzero"`   // the outcome of killing the process
 }
@@ -82,8 +83,8 @@ func threeEntries() []byte {
 	return m.segment().Seen
 }
 
-// memberOn returns a new member whose log is a copy of segment. Pictures experiment on such a copy, so that
-// they do not disturb the member in the scene.
+// memberOn returns a new member whose log is a copy of segment. Pictures experiment on such a copy,
+// so that they do not disturb the member in the scene.
 func memberOn(segment []byte) *member {
 	m := newMember(0, largeSegment)
 	must(m.disk.MkdirAll(walDir))
@@ -92,7 +93,8 @@ func memberOn(segment []byte) *member {
 	return m
 }
 
-// recordsOf returns the records in segment that the decoder accepts, and the error that stopped it, if any.
+// recordsOf returns the records in segment that the decoder accepts, and the error that stopped it,
+// if any.
 func recordsOf(segment []byte) (records []logRecord, err error) {
 	const lengthEnd = 8
 	const typeEnd = lengthEnd + 2 // a tag and a one-byte value
@@ -139,8 +141,8 @@ func endOf(records []logRecord) int {
 	return last.At + last.Size
 }
 
-// restartOn restarts a member on a copy of segment, pretending that its database has the given consistent
-// index. It returns the outcome and the HardState that the member found.
+// restartOn restarts a member on a copy of segment, pretending that its database has the given
+// consistent index. It returns the outcome and the HardState that the member found.
 func restartOn(segment []byte, applied uint64) (restart, raftpb.HardState) {
 	m := memberOn(segment)
 	found, err := m.log.Load(raftpb.Snapshot{}, applied)
@@ -201,8 +203,9 @@ func compare(intact, damaged []byte, damage string, at int, applied uint64) logF
 	return f
 }
 
-// conditionsOf reports whether the record at offset at meets each of the conditions T1 to T3 that package wal
-// requires of a torn record (see isTornEntry there). The segment's trailing zeros begin at offset zeros.
+// conditionsOf reports whether the record at offset at meets each of the conditions T1 to T3 that
+// package wal requires of a torn record (see isTornEntry there). The segment's trailing zeros begin
+// at offset zeros.
 func conditionsOf(segment []byte, at, zeros int) []bool {
 	const lengthMask = 1<<56 - 1 // the top byte of a length field describes the padding
 	end := at + 8 + int(binary.LittleEndian.Uint64(segment[at:])&lengthMask)
@@ -327,7 +330,8 @@ var (
 	})
 )
 
-// withWords returns a copy of common with the entries of own added, replacing any that have the same key.
+// withWords returns a copy of common with the entries of own added, replacing any that have the
+// same key.
 func withWords(common, own map[string]lang.Text) map[string]lang.Text {
 	all := maps.Clone(common)
 	maps.Copy(all, own)

@@ -69,7 +69,8 @@ func (m *member) create(last uint64) error {
 	return m.save(1, last)
 }
 
-// save saves entries first through last in term 1, one at a time. Each Save commits the previous entry.
+// save saves entries first through last in term 1, one at a time. Each Save commits the previous
+// entry.
 func (m *member) save(first, last uint64) error {
 	for i := first; i <= last; i++ {
 		if err := m.log.Save(committed(i-1), []raftpb.Entry{{Index: i, Term: 1}}); err != nil {
@@ -143,8 +144,8 @@ func (m *member) list(dir string) string {
 	return result(strings.Join(names, " "), err)
 }
 
-// result returns text if err is nil. Otherwise it returns the error message up to the first semicolon,
-// which leaves out any advice for the operator.
+// result returns text if err is nil. Otherwise it returns the error message up to the first
+// semicolon, which leaves out any advice for the operator.
 func result(text string, err error) string {
 	if err != nil {
 		text, _, _ = strings.Cut(short(err.Error()), ";")
@@ -154,7 +155,8 @@ func result(text string, err error) string {
 
 var numberInName = regexp.MustCompile(`[0-9a-f]{16}`)
 
-// short abbreviates the paths in text, by dropping the member's directory and the leading zeros in names.
+// short abbreviates the paths in text, by dropping the member's directory and the leading zeros in
+// names.
 func short(text string) string {
 	text = strings.ReplaceAll(filepath.ToSlash(text), "/member/", "")
 	return numberInName.ReplaceAllStringFunc(text, func(n string) string {
@@ -167,12 +169,12 @@ var columns = lang.Text{
 	ZH: "左欄：對磁碟的每一次呼叫。右欄：如果在這次呼叫之後斷電，重新啟動時讀到什麼。",
 }
 
-// seeds is the number of times that each power failure is tried. Each try uses a different seed, which
-// decides which unsynced changes survive.
+// seeds is the number of times that each power failure is tried. Each try uses a different seed,
+// which decides which unsynced changes survive.
 const seeds = 32
 
-// powerCuts is an experiment that repeats an action many times, cutting the power after each of its disk
-// calls in turn, to find out what a restart can see.
+// powerCuts is an experiment that repeats an action many times, cutting the power after each of its
+// disk calls in turn, to find out what a restart can see.
 type powerCuts struct {
 	segmentBytes int64
 	before       func(*member) error                     // sets up the member
@@ -180,7 +182,8 @@ type powerCuts struct {
 	restart      func(*member) (found string, err error) // restarts the member and describes its state
 }
 
-// show runs the experiment, and prints a line for each disk call with the distinct results of the restarts.
+// show runs the experiment, and prints a line for each disk call with the distinct results of the
+// restarts.
 func (p powerCuts) show(story lang.Story) error {
 	story.Explain(columns)
 	_, calls, err := p.run(0, -1)
@@ -207,8 +210,8 @@ func (p powerCuts) show(story lang.Story) error {
 	return nil
 }
 
-// run performs the action on a new disk that stops after limit calls, or never if limit is -1. It returns
-// the calls that were executed.
+// run performs the action on a new disk that stops after limit calls, or never if limit is -1. It
+// returns the calls that were executed.
 func (p powerCuts) run(seed uint64, limit int) (m *member, calls []simdisk.Call, err error) {
 	m = newMember(seed, p.segmentBytes)
 	if err := p.before(m); err != nil {

@@ -97,8 +97,8 @@ func showLost(story lang.Story, d damage) {
 	story.Draw("lost", f, f.sentence())
 }
 
-// showLength shows what ReadAll makes of a corrupt length field. It also reports if ReadAll allocates a
-// huge buffer, which happens only if the decoder has been changed to trust the field.
+// showLength shows what ReadAll makes of a corrupt length field. It also reports if ReadAll
+// allocates a huge buffer, which happens only if the decoder has been changed to trust the field.
 func showLength(story lang.Story, headline lang.Text, name string, d damage) {
 	story.Scene(headline)
 	m := memberWith(d)

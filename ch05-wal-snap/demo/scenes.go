@@ -1,8 +1,9 @@
 // Package demo contains the demos for chapter 5. Each demo, called a scene, runs the real log on a
 // simulated disk (see member.go) and prints what happens. The tour in tour.go plays a few of them.
 //
-// A scene can also produce a picture for the browser, as a series of frames that hold plain data. The
-// files whose names end in _picture.go build those frames, and JavaScript in final/companion draws them.
+// A scene can also produce a picture for the browser, as a series of frames that hold plain data.
+// The files whose names end in _picture.go build those frames, and JavaScript in final/companion
+// draws them.
 package demo
 
 import (
@@ -32,6 +33,6 @@ var Scenes = []scene.Scene{
 		map[string]sim.Engine{"raft": simlog.On(raftengine.Engine{Tune: raftengine.DrawLimits}, new(simlog.Counts))}),
 }
 
-// must and check abort a scene when a call fails or an expectation is not met. They keep error handling
-// from hiding the calls that a scene is meant to show.
+// must and check abort a scene when a call fails or an expectation is not met. They keep error
+// handling from hiding the calls that a scene is meant to show.
 var must, check = scene.Must, scene.Check

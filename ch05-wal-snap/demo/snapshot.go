@@ -31,8 +31,8 @@ var (
 // single byte that holds its consistent index.
 const dbPath = snapDir + "/db"
 
-// playSnapshot shows which snapshot a restart uses after a power failure, after damage to a snapshot file,
-// and after a crash in the middle of installing a snapshot from the leader.
+// playSnapshot shows which snapshot a restart uses after a power failure, after damage to a
+// snapshot file, and after a crash in the middle of installing a snapshot from the leader.
 func playSnapshot(story lang.Story) error {
 	story.Scene(snapshotOwn)
 	saving := powerCuts{
@@ -60,7 +60,8 @@ func playSnapshot(story lang.Story) error {
 	return err
 }
 
-// startWithSnapshot starts a member that has five entries, a database at index 4, and a snapshot at index 2.
+// startWithSnapshot starts a member that has five entries, a database at index 4, and a snapshot at
+// index 2.
 func startWithSnapshot(m *member) error {
 	if err := m.startWith(5); err != nil {
 		return err
@@ -71,8 +72,8 @@ func startWithSnapshot(m *member) error {
 	return m.log.SaveSnapshot(snapshotAt(2))
 }
 
-// receiveSnapshot handles a snapshot from the leader as a follower would, but stops before the last step,
-// which is to install the database.
+// receiveSnapshot handles a snapshot from the leader as a follower would, but stops before the last
+// step, which is to install the database.
 func receiveSnapshot(m *member, index uint64) error {
 	if _, err := m.log.SaveDBFrom(bytes.NewReader([]byte{byte(index)}), index); err != nil {
 		return err
@@ -89,8 +90,8 @@ func receiveSnapshot(m *member, index uint64) error {
 	return m.log.Save(committed(index), nil)
 }
 
-// showRestart restarts the member, and prints its snapshot files before and after. It returns a description
-// of what the restart found, and the database's consistent index afterward.
+// showRestart restarts the member, and prints its snapshot files before and after. It returns a
+// description of what the restart found, and the database's consistent index afterward.
 func showRestart(story lang.Story, m *member) (found string, index uint64, err error) {
 	story.Show("files:   %s", m.list(snapDir))
 	if found, err = loadSnapshot(m); err != nil {

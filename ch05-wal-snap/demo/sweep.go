@@ -44,8 +44,9 @@ func playFlip(story lang.Story) error {
 	return nil
 }
 
-// sweep damages a log of three entries at each offset from first on, one at a time, and prints how often
-// the restart had each outcome. The damage function is given the log's bytes from that offset on.
+// sweep damages a log of three entries at each offset from first on, one at a time, and prints how
+// often the restart had each outcome. The damage function is given the log's bytes from that offset
+// on.
 func sweep(story lang.Story, kind string, first int, damage func(rest []byte)) (frames []logFrame) {
 	story.Drawing("log", withWords(logWords, map[string]lang.Text{"hint": sweepHint}))
 	intact := threeEntries()

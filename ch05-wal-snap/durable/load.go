@@ -27,9 +27,9 @@ func (f Found) LastIndex() uint64 {
 	return f.Snapshot.Metadata.Index
 }
 
-// NeverUsed reports whether the log has neither a snapshot nor a HardState. That means that the member
-// stopped before it finished its first Save, and so has not promised anything to anyone. It can start
-// afresh, and will overwrite any entries that are there.
+// NeverUsed reports whether the log has neither a snapshot nor a HardState. That means that the
+// member stopped before it finished its first Save, and so has not promised anything to anyone. It
+// can start afresh, and will overwrite any entries that are there.
 func (f Found) NeverUsed() bool {
 	return f.Snapshot.Metadata.Index == 0 && f.HardState == (raftpb.HardState{})
 }
@@ -86,10 +86,10 @@ func (l *Log) LoadSnapshot() (raftpb.Snapshot, error) {
 // log ends before that entry or before HardState.Commit, then synced entries have been lost, and Load
 // fails without modifying the log.
 //
-// The entries in the database must have been committed, even if the HardState that said so was never
-// synced. Load therefore raises the returned Commit to at least consistentIndex. Otherwise a new leader
-// could wait forever for a majority to confirm those entries, while one member of that majority waits
-// for a snapshot that contains them.
+// The entries in the database must have been committed, even if the HardState that said so was
+// never synced. Load therefore raises the returned Commit to at least consistentIndex. Otherwise a
+// new leader could wait forever for a majority to confirm those entries, while one member of that
+// majority waits for a snapshot that contains them.
 func (l *Log) Load(snapshot raftpb.Snapshot, consistentIndex uint64) (Found, error) {
 	found, w, err := l.read(snapshot, l.files().Open, consistentIndex)
 	if errors.Is(err, wal.ErrTorn) {
@@ -131,8 +131,8 @@ func (l *Log) read(snapshot raftpb.Snapshot, open opener, consistentIndex uint64
 	return found, w, nil
 }
 
-// repair removes a torn record and reads the log again. It first checks that the log would be complete
-// without that record (D2), because a log that has lost its end can look torn too.
+// repair removes a torn record and reads the log again. It first checks that the log would be
+// complete without that record (D2), because a log that has lost its end can look torn too.
 func (l *Log) repair(snapshot raftpb.Snapshot, consistentIndex uint64) (Found, *wal.WAL, error) {
 	_, rest, err := l.read(snapshot, l.files().OpenForRead, consistentIndex)
 	if err == nil {

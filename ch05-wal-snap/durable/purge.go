@@ -56,9 +56,10 @@ func (l *Log) KeepPurged(ctx context.Context) {
 	}
 }
 
-// Prepare reserves disk space for the next segment in advance, so that the Save that fills the current
-// segment does not have to wait for it.
+// Prepare reserves disk space for the next segment in advance, so that the Save that fills the
+// current segment does not have to wait for it.
 func (l *Log) Prepare() error { return l.wal.Prepare() }
 
-// KeepPrepared calls Prepare immediately and again whenever a new segment is started, until ctx is done.
+// KeepPrepared calls Prepare immediately and again whenever a new segment is started, until ctx is
+// done.
 func (l *Log) KeepPrepared(ctx context.Context) { l.wal.KeepPrepared(ctx) }

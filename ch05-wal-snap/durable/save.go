@@ -38,7 +38,8 @@ func (l *Log) SaveSnapshot(snapshot raftpb.Snapshot) error {
 	return l.RecordSnapshot(file)
 }
 
-// A SnapshotFile is proof that a snapshot's file is on disk, so that it can be recorded in the log (D1).
+// A SnapshotFile is proof that a snapshot's file is on disk, so that it can be recorded in the log
+// (D1).
 type SnapshotFile struct{ record walpb.Snapshot }
 
 // SaveSnapshotFile writes a snapshot to its file. It may run concurrently with Save.
@@ -64,8 +65,9 @@ func (l *Log) RecordSnapshot(file SnapshotFile) error {
 }
 
 // release unlocks the segments that the newest recorded snapshot replaces, once that snapshot is
-// valid. The HardState that makes it valid is known to be on disk. If it was saved before the snapshot
-// was recorded, it was synced along with the record. Otherwise WAL.Save synced it (WAL invariant 6).
+// valid. The HardState that makes it valid is known to be on disk. If it was saved before the
+// snapshot was recorded, it was synced along with the record. Otherwise WAL.Save synced it (WAL
+// invariant 6).
 func (l *Log) release() error {
 	if l.recorded.Index == l.valid.Index || l.commit < l.recorded.Index {
 		return nil
@@ -77,15 +79,16 @@ func (l *Log) release() error {
 	return nil
 }
 
-// The remaining methods handle the database that accompanies a snapshot from the leader, and appear in
-// the order in which they are used. See db.go in package snap for the whole procedure.
+// The remaining methods handle the database that accompanies a snapshot from the leader, and appear
+// in the order in which they are used. See db.go in package snap for the whole procedure.
 
 // SaveDBFrom saves the database for the snapshot at index. See [snap.Snapshotter.SaveDBFrom].
 func (l *Log) SaveDBFrom(r io.Reader, index uint64) (int64, error) {
 	return l.snapshotter.SaveDBFrom(r, index)
 }
 
-// HasDB returns nil if a database has been received for the snapshot at index, and an error otherwise.
+// HasDB returns nil if a database has been received for the snapshot at index, and an error
+// otherwise.
 func (l *Log) HasDB(index uint64) error {
 	_, err := l.snapshotter.DBFilePath(index)
 	return err
@@ -96,7 +99,8 @@ func (l *Log) HasDB(index uint64) error {
 func (l *Log) HoldDB(index uint64) (*snap.HeldDB, error) { return l.snapshotter.HoldDB(index) }
 
 // RecoverDB brings the named database up to the snapshot that LoadSnapshot returned, and reports
-// whether it had to replace the database. It must be called before Load, while the database is closed.
+// whether it had to replace the database. It must be called before Load, while the database is
+// closed.
 func (l *Log) RecoverDB(snapshot raftpb.Snapshot, consistentIndex uint64, name string) (bool, error) {
 	return l.snapshotter.RecoverDB(snapshot, consistentIndex, name)
 }

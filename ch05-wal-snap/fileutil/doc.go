@@ -17,6 +17,6 @@
 // A lock belongs to the open file rather than to the process, so two handles in one process exclude
 // each other just as two processes do. Purging relies on this to detect files that are still in use.
 //
-// The interfaces that callers use are in fs.go, and the operations are in file.go, dir.go and purge.go.
-// The remaining files contain the system calls for each platform.
+// The interfaces that callers use are in fs.go, and the operations are in file.go, dir.go and
+// purge.go. The remaining files contain the system calls for each platform.
 package fileutil

@@ -11,8 +11,8 @@ import (
 // that wrap it name the file.
 var ErrLocked = errors.New("file is locked by another process")
 
-// TryLockFile opens a file and locks it exclusively until it is closed. It never waits. If the file is
-// already locked, it returns an error that wraps [ErrLocked] and names the file.
+// TryLockFile opens a file and locks it exclusively until it is closed. It never waits. If the file
+// is already locked, it returns an error that wraps [ErrLocked] and names the file.
 func TryLockFile(path string, flag int, perm os.FileMode) (*os.File, error) {
 	// An exclusive lock needs a writable handle (fcntl(2)), even if the caller only reads.
 	if flag&(os.O_WRONLY|os.O_RDWR) == 0 {
@@ -29,9 +29,9 @@ func TryLockFile(path string, flag int, perm os.FileMode) (*os.File, error) {
 	return f, nil
 }
 
-// Preallocate reserves disk blocks for the first size bytes of f, and extends the file with zeros if it
-// is shorter than that. If the file system cannot reserve blocks, Preallocate only sets the length, and
-// a full disk is then not noticed until the data is written.
+// Preallocate reserves disk blocks for the first size bytes of f, and extends the file with zeros
+// if it is shorter than that. If the file system cannot reserve blocks, Preallocate only sets the
+// length, and a full disk is then not noticed until the data is written.
 func Preallocate(f *os.File, size int64) error {
 	if size <= 0 {
 		return nil
@@ -65,10 +65,10 @@ func SyncDir(dir string) error {
 	return d.Sync()
 }
 
-// A Mutex is a lock that may be held during a sync. It is built on a channel for the sake of tests that
-// run in virtual time (testing/synctest), where a slow sync is simulated by sleeping. Their clock
-// advances while goroutines are blocked on channels, but not while one is blocked on a sync.Mutex, so
-// a sleeper that held such a mutex would never wake up.
+// A Mutex is a lock that may be held during a sync. It is built on a channel for the sake of tests
+// that run in virtual time (testing/synctest), where a slow sync is simulated by sleeping. Their
+// clock advances while goroutines are blocked on channels, but not while one is blocked on a
+// sync.Mutex, so a sleeper that held such a mutex would never wake up.
 type Mutex chan struct{}
 
 // NewMutex returns an unlocked Mutex.

@@ -5,9 +5,9 @@ import (
 	"os"
 )
 
-// FS is the part of a file system that the log and the snapshots use. [OS] is the real implementation,
-// and package simdisk provides one that simulates power failures. Errors are the same as in package
-// os, so os.IsNotExist and errors.Is work on them.
+// FS is the part of a file system that the log and the snapshots use. [OS] is the real
+// implementation, and package simdisk provides one that simulates power failures. Errors are the
+// same as in package os, so os.IsNotExist and errors.Is work on them.
 //
 // A file's contents survive a power failure only after Sync or Datasync. Its creation, renaming or
 // removal survives only after SyncDir has been called for its directory.

@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// wholeFile describes a write lock on the entire file, however much it grows. It is the same range that
-// etcd locks.
+// wholeFile describes a write lock on the entire file, however much it grows. It is the same range
+// that etcd locks.
 func wholeFile() unix.Flock_t {
 	return unix.Flock_t{Type: unix.F_WRLCK, Whence: int16(io.SeekStart), Start: 0, Len: 0}
 }

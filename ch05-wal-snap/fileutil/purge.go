@@ -70,9 +70,9 @@ func RemoveUnlocked(fsys FS, path string) error {
 	return fsys.Remove(path)
 }
 
-// RenameLocked renames a locked file, replacing any file that has the new name, and closes f, the handle
-// that holds the lock. The lock is held during the rename, except on Windows, which cannot rename an
-// open file. The caller must call SyncDir to make the new name durable.
+// RenameLocked renames a locked file, replacing any file that has the new name, and closes f, the
+// handle that holds the lock. The lock is held during the rename, except on Windows, which cannot
+// rename an open file. The caller must call SyncDir to make the new name durable.
 func RenameLocked(fsys FS, f File, from, to string) error {
 	if changeWhileOpen {
 		defer f.Close()

@@ -132,7 +132,8 @@ func (s *Snapshotter) has(name string) (bool, error) {
 }
 
 // DBFilePath returns the path of the database that was received for the snapshot at index. If there
-// is none, the error wraps [ErrNoDBSnapshot]. To keep the file from being removed, use HoldDB instead.
+// is none, the error wraps [ErrNoDBSnapshot]. To keep the file from being removed, use HoldDB
+// instead.
 func (s *Snapshotter) DBFilePath(index uint64) (string, error) {
 	path := filepath.Join(s.dir, DBFileName(index))
 	exists, err := s.has(DBFileName(index))
@@ -145,16 +146,18 @@ func (s *Snapshotter) DBFilePath(index uint64) (string, error) {
 	return path, nil
 }
 
-// A HeldDB is a received database that is protected from removal until it is installed or closed (D3).
+// A HeldDB is a received database that is protected from removal until it is installed or closed
+// (D3).
 type HeldDB struct {
 	s    *Snapshotter
 	path string
 	file fileutil.File // holds the lock; nil after Install or Close
 }
 
-// HoldDB locks the database that was received for the snapshot at index. It must be called before the
-// log records that snapshot, or a purge could remove a file that a restart needs (D2). It is therefore
-// called by the loop that saves snapshots rather than by the apply loop, which may be far behind.
+// HoldDB locks the database that was received for the snapshot at index. It must be called before
+// the log records that snapshot, or a purge could remove a file that a restart needs (D2). It is
+// therefore called by the loop that saves snapshots rather than by the apply loop, which may be far
+// behind.
 func (s *Snapshotter) HoldDB(index uint64) (*HeldDB, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -204,7 +207,8 @@ func (d *HeldDB) Install(name string) error {
 	return nil
 }
 
-// Close unlocks the file, so that it can be removed. It does nothing if d is nil or has been installed.
+// Close unlocks the file, so that it can be removed. It does nothing if d is nil or has been
+// installed.
 func (d *HeldDB) Close() error {
 	if d == nil || d.file == nil {
 		return nil
@@ -217,8 +221,8 @@ func (d *HeldDB) Close() error {
 	return nil
 }
 
-// ReleaseSnapDBs removes the received databases that are older than the valid snapshot at index, since
-// no restart will need them. It skips those that are currently held (D3).
+// ReleaseSnapDBs removes the received databases that are older than the valid snapshot at index,
+// since no restart will need them. It skips those that are currently held (D3).
 func (s *Snapshotter) ReleaseSnapDBs(index uint64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -216,9 +216,9 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // unknownField is an encoded protobuf field that is not part of a snapshot, so decoders skip it.
 var unknownField = wire.AppendVarint(nil, 15, 0)
 
-// encode returns the contents of a snapshot file. etcd 3.4 mistakes a checksum of 0 for a missing one,
-// and rejects the file. One snapshot in 2^32 really has that checksum, so in that case encode adds a
-// meaningless field to change it.
+// encode returns the contents of a snapshot file. etcd 3.4 mistakes a checksum of 0 for a missing
+// one, and rejects the file. One snapshot in 2^32 really has that checksum, so in that case encode
+// adds a meaningless field to change it.
 func encode(s raftpb.Snapshot) []byte {
 	data := s.AppendTo(make([]byte, 0, s.Size()))
 	crc := crc32.Checksum(data, castagnoli)

@@ -99,7 +99,8 @@ func (m bytesMessage) AppendTo(b []byte) []byte { return append(b, m...) }
 func appendFrame[M message](b []byte, crc uint32, typ int64, m M) ([]byte, uint32) {
 	start := len(b)
 	dataBytes := m.Size()
-	// The head consists of the type with its tag, the checksum with its tag, and the data's tag and length.
+	// The head consists of the type with its tag, the checksum with its tag, and the data's tag and
+	// length.
 	headBytes := 2 + 1 + crcFieldBytes + 1 + protowire.SizeVarint(uint64(dataBytes))
 	dataStart := start + lengthFieldBytes + headBytes
 	b = slices.Grow(b, lengthFieldBytes+headBytes+dataBytes+maxPadBytes) // no append below reallocates

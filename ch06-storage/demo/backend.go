@@ -25,7 +25,8 @@ var (
 // backendLeftover is the name of a copy that an interrupted defragmentation might have left behind.
 const backendLeftover = "db.tmp.123"
 
-// playBackend shows how the batch runs ahead of the file, and that a defragmentation ignores an old copy.
+// playBackend shows how the batch runs ahead of the file, and that a defragmentation ignores an old
+// copy.
 func playBackend(story lang.Story) error {
 	s := openStorage(time.Now)
 	defer s.remove()
@@ -70,8 +71,8 @@ func playBackend(story lang.Story) error {
 	return nil
 }
 
-// openCopy opens a second storage on a copy of the named file, to see what would survive a crash. The caller
-// must remove it.
+// openCopy opens a second storage on a copy of the named file, to see what would survive a crash.
+// The caller must remove it.
 func (s *storage) openCopy(name string) *storage {
 	dir, err := os.MkdirTemp(s.dir, "crashed")
 	must(err)

@@ -14,7 +14,8 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// A batchFrame is one frame of the "batch" picture. It shows each of the places where a record can be.
+// A batchFrame is one frame of the "batch" picture. It shows each of the places where a record can
+// be.
 type batchFrame struct {
 	Step   lang.Text    `json:"step"`
 	Read   batchRecords `json:"read"`            // what a reader gets
@@ -26,7 +27,8 @@ type batchFrame struct {
 	Gone   batchRecords `json:"gone"`          // records that were removed in an earlier step
 }
 
-// batchRecords maps revisions to labels such as "a=1". In a set of changes, an empty label is a removal.
+// batchRecords maps revisions to labels such as "a=1". In a set of changes, an empty label is a
+// removal.
 type batchRecords map[int64]string
 
 // A batchPlace is the contents of a file or of the batch.
@@ -70,8 +72,8 @@ func (p *batchPicture) draw(name string, read mvcc.RangeResult, sentence lang.Te
 	f.Buffer = p.buffer()
 	f.Batch = p.batch(f.File.Records)
 
-	// Records never change, so a record that is in both the file and the batch is being removed. If one
-	// reappears later, a planted bug has brought it back.
+	// Records never change, so a record that is in both the file and the batch is being removed. If
+	// one reappears later, a planted bug has brought it back.
 	for rev, saved := range f.File.Records {
 		if _, isRemoved := f.Batch.Records[rev]; isRemoved {
 			p.gone[rev] = saved

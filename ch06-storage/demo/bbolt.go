@@ -77,8 +77,8 @@ func playBbolt(story lang.Story) error {
 	})
 }
 
-// A boltFile is a temporary bbolt database that is used directly, without a backend. It has the same page
-// size on every machine.
+// A boltFile is a temporary bbolt database that is used directly, without a backend. It has the
+// same page size on every machine.
 type boltFile struct {
 	*bolt.DB
 	path string
@@ -135,7 +135,8 @@ func (f *boltFile) commit(n, size int, key func(i int) []byte) int64 {
 // pageLetters abbreviates bbolt's page types.
 var pageLetters = map[string]string{"meta": "M", "branch": "B", "leaf": "L", "free": "-"}
 
-// pages returns a letter for each page of the file, with an asterisk for each that has changed since before.
+// pages returns a letter for each page of the file, with an asterisk for each that has changed
+// since before.
 func (f *boltFile) pages(before []byte) (line string) {
 	now := f.bytes()
 	must(f.View(func(tx *bolt.Tx) error {
@@ -156,8 +157,8 @@ func (f *boltFile) pages(before []byte) (line string) {
 	return strings.TrimSpace(line)
 }
 
-// pageChanged reports whether page id differs between two versions of a file. If the file has grown, the
-// new pages count as having been zero before.
+// pageChanged reports whether page id differs between two versions of a file. If the file has
+// grown, the new pages count as having been zero before.
 func pageChanged(before, now []byte, id int) bool {
 	old := make([]byte, pageSize)
 	copy(old, before[min(id*pageSize, len(before)):])

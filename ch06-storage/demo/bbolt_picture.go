@@ -10,7 +10,8 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// A bboltFrame is one frame of the "pages" picture. It shows the file's pages, and the trees that they form.
+// A bboltFrame is one frame of the "pages" picture. It shows the file's pages, and the trees that
+// they form.
 type bboltFrame struct {
 	Step    lang.Text   `json:"step"`
 	Trees   []bboltTree `json:"trees"` // oldest first
@@ -36,8 +37,9 @@ type bboltPage struct {
 	Records []int64 `json:"records,omitempty"` // in a leaf, the revisions of its records
 }
 
-// draw adds a frame for the file's current state. It finds the pages that were just written by comparing the
-// file with before. If reader is not nil, the frame includes the tree that the reader sees.
+// draw adds a frame for the file's current state. It finds the pages that were just written by
+// comparing the file with before. If reader is not nil, the frame includes the tree that the reader
+// sees.
 func (f *boltFile) draw(story lang.Story, step lang.Text, before []byte, reader *bolt.Tx, sentence lang.Text) {
 	frame := bboltFrame{Step: step}
 	now := f.bytes()
@@ -79,7 +81,8 @@ func (f *boltFile) draw(story lang.Story, step lang.Text, before []byte, reader 
 	story.Draw(step.EN, frame, sentence)
 }
 
-// follow fills in the description of page id and all pages below it, by parsing the file's contents in image.
+// follow fills in the description of page id and all pages below it, by parsing the file's contents
+// in image.
 func (frame *bboltFrame) follow(image []byte, id int, isRoot bool) {
 	page := &frame.Pages[id]
 	keys, below := backend.InspectPage(image[id*pageSize:])

@@ -11,8 +11,8 @@ var btreeCost = lang.Text{
 	ZH: "B+樹中有10,000個200位元組的值。修改其中彼此相隔很遠的100個：",
 }
 
-// playBtree shows why etcd batches its writes and orders its records by revision, by counting the pages that
-// bbolt writes for 100 changes.
+// playBtree shows why etcd batches its writes and orders its records by revision, by counting the
+// pages that bbolt writes for 100 changes.
 func playBtree(story lang.Story) error {
 	// cost makes the changes in the given number of commits, and returns how many pages were written.
 	cost := func(order string, commits int, key func(clientKey int) []byte) (pages int64) {

@@ -63,7 +63,8 @@ func playDefrag(story lang.Story) error {
 	return nil
 }
 
-// openWithTinyChunks opens a backend whose defragmentation copies only two of the scene's pairs per step.
+// openWithTinyChunks opens a backend whose defragmentation copies only two of the scene's pairs per
+// step.
 func openWithTinyChunks(path string) backend.Backend {
 	b, err := backend.Open(backend.Config{
 		Path:        path,
@@ -86,7 +87,8 @@ func leasesOf(b backend.Backend) string {
 	return cmp.Or(strings.Join(pairs, " "), "-")
 }
 
-// leasesOfCopy lists the pairs in the defragmentation's copy. That file is locked, so it reads a duplicate.
+// leasesOfCopy lists the pairs in the defragmentation's copy. That file is locked, so it reads a
+// duplicate.
 func leasesOfCopy(dir string) string {
 	copies, err := filepath.Glob(filepath.Join(dir, "db.tmp.*"))
 	must(err)

@@ -26,7 +26,8 @@ var (
 	}
 )
 
-// playLessor shows what happens to a lease when the leader changes, both with and without checkpoints.
+// playLessor shows what happens to a lease when the leader changes, both with and without
+// checkpoints.
 func playLessor(story lang.Story) error {
 	story.Drawing("leases", leaseWords)
 	story.Scene(lessorChange)
@@ -125,8 +126,8 @@ const (
 	electionTimeout = time.Second
 )
 
-// A cluster models two of the three members in the lessor scene. It stands in for Raft, by deciding which
-// member has a quorum and by applying each entry to both.
+// A cluster models two of the three members in the lessor scene. It stands in for Raft, by deciding
+// which member has a quorum and by applying each entry to both.
 type cluster struct {
 	story          lang.Story
 	clock          clock
@@ -172,13 +173,15 @@ func (c *cluster) at(now clock) *cluster {
 	return c
 }
 
-// elect makes m the leader. It does not demote the old leader, which finds out about the election only later.
+// elect makes m the leader. It does not demote the old leader, which finds out about the election
+// only later.
 func (c *cluster) elect(m *member) {
 	c.leader = m
 	m.lessor.Promote(electionTimeout)
 }
 
-// grant applies two entries. The first grants the lease, and the second attaches the key "lock" to it.
+// grant applies two entries. The first grants the lease, and the second attaches the key "lock" to
+// it.
 func (c *cluster) grant(ttlSeconds int64) error {
 	for _, m := range []*member{c.s1, c.s2} {
 		if _, err := m.lessor.Grant(leaseID, ttlSeconds); err != nil {

@@ -9,9 +9,9 @@ import (
 	"insideetcd/ch06-storage/lease"
 )
 
-// A leaseFrame is one frame of the "leases" picture. It shows a single lease from the point of view of the
-// client and of two members. All times are in seconds since the start of the run. The scene fills in the
-// results of its own calls, and draw gets the rest from the lessors.
+// A leaseFrame is one frame of the "leases" picture. It shows a single lease from the point of view
+// of the client and of two members. All times are in seconds since the start of the run. The scene
+// fills in the results of its own calls, and draw gets the rest from the lessors.
 type leaseFrame struct {
 	Run      string  `json:"run"` // the part of the scene: "", "long" or "checkpoints"
 	Step     string  `json:"step"`
@@ -39,7 +39,8 @@ type leaseHolder struct {
 	Extended   float64 `json:"extended,omitempty"` // the extra time that a promotion added to it
 }
 
-// A leaseFault marks a period in which the lease ends too early or lasts too long, because of a planted bug.
+// A leaseFault marks a period in which the lease ends too early or lasts too long, because of a
+// planted bug.
 type leaseFault struct {
 	Row  string    `json:"row"` // "client" or the name of a member
 	From float64   `json:"from"`
@@ -47,13 +48,14 @@ type leaseFault struct {
 	Text lang.Text `json:"text"`
 }
 
-// after returns the time that is the given number of seconds from now, rounded to a tenth of a second.
+// after returns the time that is the given number of seconds from now, rounded to a tenth of a
+// second.
 func (c *cluster) after(seconds float64) float64 {
 	return math.Round(10*(float64(c.clock)+seconds)) / 10
 }
 
-// draw adds the frame for a step that has just finished. The frame's name consists of the run, the step and
-// the time, as in "long promote 300".
+// draw adds the frame for a step that has just finished. The frame's name consists of the run, the
+// step and the time, as in "long promote 300".
 func (c *cluster) draw(step string) {
 	f := &c.frame
 	f.Step = step
@@ -75,7 +77,8 @@ func (c *cluster) updateHolder(h *leaseHolder, m *member) {
 	l := m.lessor.Lookup(leaseID)
 	h.Knows = l != nil
 	if l == nil {
-		// Without a lease there is no way to tell whether the lessor is primary, so leave that unchanged.
+		// Without a lease there is no way to tell whether the lessor is primary, so leave that
+		// unchanged.
 		h.Expiry = 0
 		return
 	}
@@ -104,8 +107,8 @@ func (c *cluster) updateHolder(h *leaseHolder, m *member) {
 	}
 }
 
-// judged returns f with Fault set if S2 is the primary and has the wrong expiry time. That time must be no
-// earlier than the client was promised, and no later than the last checkpoint allows.
+// judged returns f with Fault set if S2 is the primary and has the wrong expiry time. That time
+// must be no earlier than the client was promised, and no later than the last checkpoint allows.
 func (f leaseFrame) judged() leaseFrame {
 	s2 := f.Members[1]
 	end := max(s2.Expiry, f.Now)

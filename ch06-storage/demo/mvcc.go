@@ -89,7 +89,8 @@ func playMVCC(story lang.Story) error {
 	return nil
 }
 
-// applySizes applies the scene's log entries for the key "size", from the consistent index up to last.
+// applySizes applies the scene's log entries for the key "size", from the consistent index up to
+// last.
 func applySizes(s *storage, last uint64) {
 	sizes := map[uint64]string{2: "M", 3: "", 4: "L"} // the value in each entry, where "" is a deletion
 	for s.ConsistentIndex() < last {

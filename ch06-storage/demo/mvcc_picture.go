@@ -10,7 +10,8 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// A history is one frame of the "keyindex" picture. It shows the key index and the records that it points to.
+// A history is one frame of the "keyindex" picture. It shows the key index and the records that it
+// points to.
 type history struct {
 	Rev       int64  `json:"rev"`
 	Saved     commit `json:"saved"`
@@ -46,8 +47,8 @@ type record struct {
 	Why    lang.Text `json:"why,omitzero"`     // why it is or is not needed
 }
 
-// historyOf returns a frame for the store's current state. If read is not 0, the frame marks the records that
-// a read at that revision returns.
+// historyOf returns a frame for the store's current state. If read is not 0, the frame marks the
+// records that a read at that revision returns.
 func historyOf(s *storage, saved commit, read int64) history {
 	h := history{Rev: s.Rev(), Saved: saved, Read: read, Keys: map[string][][]string{}}
 	res, err := s.Range(interval.All(), mvcc.RangeOptions{Rev: read})
@@ -81,9 +82,9 @@ func historyOf(s *storage, saved commit, read int64) history {
 	return h
 }
 
-// compacted returns the frame and the caption for a store that has just been compacted. The argument before
-// is the frame for a read at the compact revision, made before any compaction. Comparing the two reveals which
-// records were removed, and whether any of them were still needed.
+// compacted returns the frame and the caption for a store that has just been compacted. The
+// argument before is the frame for a read at the compact revision, made before any compaction.
+// Comparing the two reveals which records were removed, and whether any of them were still needed.
 func compacted(s *storage, before history) (history, lang.Text) {
 	h := historyOf(s, s.reached(), 0)
 	kept := h.Records

@@ -9,8 +9,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A pageStrip is one frame of the "strips" picture, which the size and btree scenes share. It shows a line of
-// pages, some of which are highlighted (drawn in ink).
+// A pageStrip is one frame of the "strips" picture, which the size and btree scenes share. It shows
+// a line of pages, some of which are highlighted (drawn in ink).
 type pageStrip struct {
 	Label lang.Text `json:"label"`
 	Note  lang.Text `json:"note"`
@@ -58,7 +58,8 @@ func (m sizeMoment) draw(story lang.Story, s *storage, size, inUse float64) {
 	must(db.Close())
 
 	if m == sizeDefragmented {
-		// The new file uses the machine's page size. To get the same picture everywhere, round to whole MiB.
+		// The new file uses the machine's page size. To get the same picture everywhere, round to
+		// whole MiB.
 		pages := func(mib float64) int { return int(math.Round(mib)) << 20 / pageSize }
 		strip.Pages = pages(size)
 		strip.Ink = [][2]int{{0, pages(inUse)}}

@@ -17,8 +17,9 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// A storage is a member's v3 state, wired together as in the server. It consists of a backend, the store on
-// top of it, and a lessor that is told about every key's lease and deletes the keys of revoked leases.
+// A storage is a member's v3 state, wired together as in the server. It consists of a backend, the
+// store on top of it, and a lessor that is told about every key's lease and deletes the keys of
+// revoked leases.
 type storage struct {
 	*mvcc.WatchableStore
 	backend backend.Backend
@@ -28,14 +29,14 @@ type storage struct {
 	now func() time.Time // the lessor's clock
 }
 
-// openStorage returns an empty storage, which the caller must remove. The storage starts no goroutines,
-// so the caller commits, compacts, syncs watchers and expires leases itself.
+// openStorage returns an empty storage, which the caller must remove. The storage starts no
+// goroutines, so the caller commits, compacts, syncs watchers and expires leases itself.
 func openStorage(now func() time.Time) *storage {
 	dir, err := os.MkdirTemp("", "ch06-storage")
 	must(err)
 
-	// Create the file with a fixed page size, so that scenes print the same on every machine. The backend
-	// would use the machine's page size, but keeps that of an existing file.
+	// Create the file with a fixed page size, so that scenes print the same on every machine. The
+	// backend would use the machine's page size, but keeps that of an existing file.
 	db, err := bolt.Open(filepath.Join(dir, "db"), 0o600, &bolt.Options{PageSize: pageSize, NoFreelistSync: true})
 	must(err)
 	must(db.Close())
@@ -70,8 +71,8 @@ func (s *storage) stop() {
 	must(s.backend.Abandon())
 }
 
-// restart simulates a crash and reopens the file, so uncommitted changes are lost. Unlike a server, it does
-// not reattach the stored keys to their leases.
+// restart simulates a crash and reopens the file, so uncommitted changes are lost. Unlike a server,
+// it does not reattach the stored keys to their leases.
 func (s *storage) restart() {
 	s.stop()
 	s.start()
@@ -96,7 +97,8 @@ func (s *storage) apply(key, value string, id lease.ID) {
 	txn.End()
 }
 
-// value returns the value of key at revision rev (0 means the current one), or "" if it does not exist.
+// value returns the value of key at revision rev (0 means the current one), or "" if it does not
+// exist.
 func (s *storage) value(key string, rev int64) string {
 	res, err := s.Range(interval.Point([]byte(key)), mvcc.RangeOptions{Rev: rev})
 	must(err)

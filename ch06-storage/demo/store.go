@@ -27,8 +27,8 @@ var (
 	}
 )
 
-// playStore shows the different writes, and that members expire the same keys in the same order, regardless
-// of their clocks and of whether they were recovered from a snapshot.
+// playStore shows the different writes, and that members expire the same keys in the same order,
+// regardless of their clocks and of whether they were recovered from a snapshot.
 func playStore(story lang.Story) error {
 	story.Scene(storeWrites)
 	s := v2store.New("/0", "/1")
@@ -96,8 +96,8 @@ func expire(s v2store.Store) string {
 	return strings.Join(paths, " ")
 }
 
-// competeForLock applies three entries to a new store whose clock shows now. Client A takes a lock, the leader
-// announces its time with a SYNC entry, and client B tries to take the lock.
+// competeForLock applies three entries to a new store whose clock shows now. Client A takes a lock,
+// the leader announces its time with a SYNC entry, and client B tries to take the lock.
 func competeForLock(p *v2Picture, member string, now clock) v2store.Store {
 	s := v2store.NewWithClock(now.now, "/0", "/1")
 	p.members = append(p.members, v2Member{name: member, clock: &now, store: s})

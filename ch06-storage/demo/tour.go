@@ -5,7 +5,8 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// Tour shows how the v3 store keeps the history of its keys, and how crashes and watchers depend on it.
+// Tour shows how the v3 store keeps the history of its keys, and how crashes and watchers depend on
+// it.
 var Tour = scene.Tour{
 	Chapter: "ch06-storage",
 	Opening: lang.Text{

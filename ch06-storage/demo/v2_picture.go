@@ -10,8 +10,8 @@ import (
 	"insideetcd/ch06-storage/v2store"
 )
 
-// A v2Frame is one frame of the "v2" picture. It shows one or more stores, just after the last of them has
-// handled a request.
+// A v2Frame is one frame of the "v2" picture. It shows one or more stores, just after the last of
+// them has handled a request.
 type v2Frame struct {
 	Request  string       `json:"request,omitempty"`
 	Response string       `json:"response,omitempty"`
@@ -103,15 +103,16 @@ func (p *v2Picture) show(frame, request, response string) {
 	p.draw(frame, request, response)
 }
 
-// showWatchers is like show, for a response that lists who got which events. It leaves the response out of
-// the frame, because the picture already shows that on the watchers themselves.
+// showWatchers is like show, for a response that lists who got which events. It leaves the response
+// out of the frame, because the picture already shows that on the watchers themselves.
 func (p *v2Picture) showWatchers(frame, request, response string) {
 	show(p.Story, request, response)
 	p.draw(frame, request, "")
 }
 
-// expect checks a rule that a planted bug might break. If the rule does not hold, the next frame marks place
-// as wrong, gets the "damage" caption, and ends the picture. A place is a path, a watcher or an event.
+// expect checks a rule that a planted bug might break. If the rule does not hold, the next frame
+// marks place as wrong, gets the "damage" caption, and ends the picture. A place is a path, a
+// watcher or an event.
 func (p *v2Picture) expect(holds bool, place string) {
 	if !holds {
 		p.broken = place
@@ -136,8 +137,8 @@ func (p *v2Picture) draw(frame, request, response string) {
 	p.Draw(frame, f, sentence)
 }
 
-// state describes the member's store, including up to recent of its newest events. It gets at the store's
-// internals by decoding a snapshot, which contains the whole tree and the whole history.
+// state describes the member's store, including up to recent of its newest events. It gets at the
+// store's internals by decoding a snapshot, which contains the whole tree and the whole history.
 func (m v2Member) state(recent int) v2State {
 	var saved struct {
 		Root       savedNode
@@ -163,8 +164,8 @@ func (m v2Member) state(recent int) v2State {
 		return s
 	}
 
-	// Choose the slots in order of importance: the two ends of the queue, the newest events, the last slot
-	// before the ring wraps around, and the second oldest event.
+	// Choose the slots in order of importance: the two ends of the queue, the newest events, the
+	// last slot before the ring wraps around, and the second oldest event.
 	slots := []int{q.Front, q.Back}
 	for age := 1; age <= min(recent, q.Size); age++ {
 		slots = append(slots, (q.Back-age+q.Capacity)%q.Capacity)

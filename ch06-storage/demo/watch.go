@@ -110,8 +110,8 @@ func showSnapshot(story lang.Story) {
 	w.take()
 }
 
-// watching runs the steps of the watch scene on a store with a single stream. After each step, it prints how
-// many watchers are in each state.
+// watching runs the steps of the watch scene on a store with a single stream. After each step, it
+// prints how many watchers are in each state.
 type watching struct {
 	story  lang.Story
 	store  *storage

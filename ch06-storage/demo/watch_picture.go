@@ -9,8 +9,8 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// A watchFrame is one frame of the "watchers" picture. It shows the store's history, how far each watcher has
-// gotten in it, and the responses that are on their way to the client.
+// A watchFrame is one frame of the "watchers" picture. It shows the store's history, how far each
+// watcher has gotten in it, and the responses that are on their way to the client.
 type watchFrame struct {
 	Follower  bool  `json:"follower,omitempty"` // whether this is the follower in the last part of the scene
 	Rev       int64 `json:"rev"`
@@ -22,8 +22,8 @@ type watchFrame struct {
 	Watchers []watchRow   `json:"watchers,omitempty"`
 }
 
-// A watchEvent describes a put. If Key is empty, it instead describes the response that cancels a watcher, and
-// Rev is the compact revision.
+// A watchEvent describes a put. If Key is empty, it instead describes the response that cancels a
+// watcher, and Rev is the compact revision.
 type watchEvent struct {
 	Key string `json:"key,omitempty"`
 	Rev int64  `json:"rev"`
@@ -69,8 +69,8 @@ type watchPicture struct {
 	drawn    []string             // the names of the frames so far
 }
 
-// draw adds the frame for a step that has just finished. The frame is named after the step, with a number
-// added if the step has occurred before, as in "sync 2".
+// draw adds the frame for a step that has just finished. The frame is named after the step, with a
+// number added if the step has occurred before, as in "sync 2".
 func (w *watching) draw(step string) {
 	w.recordNewPuts()
 
@@ -87,7 +87,8 @@ func (w *watching) draw(step string) {
 	w.story.Draw(name, f, f.sentence(step))
 }
 
-// recordNewPuts brings w.history up to date. Each revision in this scene is a single put, and the first is 2.
+// recordNewPuts brings w.history up to date. Each revision in this scene is a single put, and the
+// first is 2.
 func (w *watching) recordNewPuts() {
 	for rev := int64(len(w.history)) + 2; rev <= w.store.Rev(); rev++ {
 		res, err := w.store.Range(interval.All(), mvcc.RangeOptions{Rev: rev})
@@ -117,7 +118,8 @@ func (w *watching) frame(hasTaken bool) watchFrame {
 		History:   w.history,
 	}
 
-	// The stream forgets a canceled watcher as soon as its final response is taken. Show it one last time.
+	// The stream forgets a canceled watcher as soon as its final response is taken. Show it one
+	// last time.
 	if last := len(w.taken) - 1; hasTaken && last >= 0 && w.taken[last].CompactRevision != 0 {
 		stream.Watchers = append(stream.Watchers, mvcc.WatcherState{ID: w.taken[last].WatchID, State: "gone"})
 	}
@@ -136,8 +138,8 @@ func (w *watching) frame(hasTaken bool) watchFrame {
 	return f
 }
 
-// findFaults sets Lost and Twice by comparing what the watcher was sent with the history. Both stay empty
-// unless the store has a planted bug.
+// findFaults sets Lost and Twice by comparing what the watcher was sent with the history. Both stay
+// empty unless the store has a planted bug.
 func (row *watchRow) findFaults(history []watchEvent) {
 	sent := map[string]int{}
 	for _, e := range slices.Concat(row.Received, row.Waiting) {
@@ -185,8 +187,9 @@ func (f watchFrame) sentence(step string) lang.Text {
 	}
 }
 
-// watchSentences holds the captions for steps other than puts, keyed by the step and the watcher's state after
-// it. The arguments are the watcher's name, its next revision, the store's revision and the compact revision.
+// watchSentences holds the captions for steps other than puts, keyed by the step and the watcher's
+// state after it. The arguments are the watcher's name, its next revision, the store's revision and
+// the compact revision.
 var watchSentences = map[[2]string]lang.Text{
 	{"watch", "unsynced"}: {
 		EN: "%[1]s watches [a,c) from revision %[2]d, in the past: it is unsynced.",

@@ -1,8 +1,8 @@
 // Package interval defines the type that every layer uses for a contiguous set of keys.
 //
-// The API describes such a set with a pair (key, range_end), which has three forms. An empty range_end
-// means just that key, a single 0x00 byte means all keys from that key on, and anything else means the
-// half-open range [key, range_end).
+// The API describes such a set with a pair (key, range_end), which has three forms. An empty
+// range_end means just that key, a single 0x00 byte means all keys from that key on, and anything
+// else means the half-open range [key, range_end).
 //
 // If every layer interpreted the pair for itself, two layers could disagree. etcd once checked
 // permissions for one set of keys and then watched another (GHSA-xg4h-6gfc-h4m8), and it overlooked
@@ -72,8 +72,8 @@ func (iv Interval) IsEmpty() bool { return iv.shape == empty }
 // Begin returns the smallest key in the set, or nil if the set is empty.
 func (iv Interval) Begin() []byte { return iv.begin }
 
-// End returns the smallest key that is greater than all keys in the set. It returns (nil, false) if the
-// set has no upper bound, and (nil, true) if the set is empty.
+// End returns the smallest key that is greater than all keys in the set. It returns (nil, false) if
+// the set has no upper bound, and (nil, true) if the set is empty.
 func (iv Interval) End() (end []byte, isBounded bool) {
 	switch iv.shape {
 	case point:

@@ -6,9 +6,9 @@ import (
 	"sort"
 )
 
-// A Set is a union of intervals. It can tell whether an interval is covered by several others together,
-// in the way that [a,c) and [c,e) cover [b,d) although neither does alone. The zero Set is empty. A Set
-// is immutable, and so is safe for concurrent use.
+// A Set is a union of intervals. It can tell whether an interval is covered by several others
+// together, in the way that [a,c) and [c,e) cover [b,d) although neither does alone. The zero Set
+// is empty. A Set is immutable, and so is safe for concurrent use.
 //
 // Invariants:
 //  1. The parts are nonempty and in ascending order.

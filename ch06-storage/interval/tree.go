@@ -2,8 +2,8 @@ package interval
 
 import "bytes"
 
-// A Tree maps intervals to values, and can efficiently find all intervals that contain a given key. The
-// zero Tree is empty and ready to use. A Tree is not safe for concurrent use.
+// A Tree maps intervals to values, and can efficiently find all intervals that contain a given key.
+// The zero Tree is empty and ready to use. A Tree is not safe for concurrent use.
 //
 // It is an AVL tree, ordered by the beginning of each interval and then by its end. Each node also
 // records the latest end in its subtree. Here is an example with seven intervals, labeled a to g:
@@ -14,10 +14,10 @@ import "bytes"
 //	    /        \                   /       \
 //	a [1,2)    c [3,4)          e [5,6)     g [7,8)
 //
-// To find the intervals that contain 6, start at d. It does not contain 6, but something in its subtree
-// ends later, so both sides are searched. On the left, b matches, while the subtrees of a and c end too
-// early and are skipped. On the right, f matches, e ends too early, and g begins too late, as would
-// anything to the right of it.
+// To find the intervals that contain 6, start at d. It does not contain 6, but something in its
+// subtree ends later, so both sides are searched. On the left, b matches, while the subtrees of a
+// and c end too early and are skipped. On the right, f matches, e ends too early, and g begins too
+// late, as would anything to the right of it.
 //
 // A search visits O(log n) nodes, plus at most O(log n) for each interval that it finds. If the m
 // intervals found are adjacent in the tree, it visits only O(log n + m).
@@ -141,8 +141,8 @@ func (t *Tree[V]) delete(n *node[V], iv Interval, end bound) *node[V] {
 	return n.balanced()
 }
 
-// AppendContaining appends the values of all intervals that contain key, in interval order, and returns
-// the extended slice.
+// AppendContaining appends the values of all intervals that contain key, in interval order, and
+// returns the extended slice.
 func (t *Tree[V]) AppendContaining(values []V, key []byte) []V {
 	return t.root.appendContaining(values, key)
 }
@@ -172,8 +172,8 @@ func (n *node[V]) appendAll(values []V) []V {
 	return n.right.appendAll(values)
 }
 
-// compare returns a negative number if iv belongs to the left of n, a positive number if it belongs to
-// the right, and zero if it is n's own interval.
+// compare returns a negative number if iv belongs to the left of n, a positive number if it belongs
+// to the right, and zero if it is n's own interval.
 func (n *node[V]) compare(iv Interval, end bound) int {
 	if c := bytes.Compare(iv.begin, n.iv.begin); c != 0 {
 		return c

@@ -81,7 +81,8 @@ func (e Event) field(want protowire.Number) []byte {
 	return nil
 }
 
-// withPrevKV returns a copy of e whose prev_kv field is record. If record is nil, it returns e itself.
+// withPrevKV returns a copy of e whose prev_kv field is record. If record is nil, it returns e
+// itself.
 func (e Event) withPrevKV(record mvccpb.RawKeyValue) Event {
 	if record == nil {
 		return e

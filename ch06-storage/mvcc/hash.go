@@ -33,9 +33,9 @@ func (s *Store) HashByRev(rev int64) (sum uint32, currentRev, compactRev int64, 
 	return s.BeginHash(rev)()
 }
 
-// BeginHash splits HashByRev into two steps. It captures the store's state now, and returns a function
-// that does the slow work of hashing that state. The caller must call the function exactly once.
-// Until then, later compactions cannot remove any records.
+// BeginHash splits HashByRev into two steps. It captures the store's state now, and returns a
+// function that does the slow work of hashing that state. The caller must call the function exactly
+// once. Until then, later compactions cannot remove any records.
 func (s *Store) BeginHash(rev int64) (finish func() (sum uint32, currentRev, compactRev int64, err error)) {
 	txn := s.newReadTxn()
 	txn.begin()
@@ -64,8 +64,8 @@ func (s *Store) hashIn(txn *storeTxnRead, rev int64) (sum uint32, currentRev, co
 		crc:        crc32.New(castagnoli),
 	}
 	if !s.kvindex.anyLive(rev) {
-		// If no key exists at rev, etcd 3.4 does not filter at all, and hashes whatever the compaction
-		// left on disk. Those are the records that were live at the compact revision.
+		// If no key exists at rev, etcd 3.4 does not filter at all, and hashes whatever the
+		// compaction left on disk. Those are the records that were live at the compact revision.
 		h.liveAt = h.compactRev
 	}
 

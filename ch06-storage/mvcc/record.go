@@ -16,9 +16,9 @@ const (
 	fieldLease          = 6
 )
 
-// An encodedChange holds the three encodings of a change: its key on disk (the revision), its value on
-// disk (the record), and its watch event. They have similar lifetimes, so they share one allocation.
-// The record is embedded in the event, and so is encoded only once. The layouts are:
+// An encodedChange holds the three encodings of a change: its key on disk (the revision), its value
+// on disk (the record), and its watch event. They have similar lifetimes, so they share one
+// allocation. The record is embedded in the event, and so is encoded only once. The layouts are:
 //
 //	put:       revision | 12 len | record
 //	deletion:  revision | 08 01 12 len | record | mod_revision

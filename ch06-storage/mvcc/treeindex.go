@@ -15,13 +15,14 @@ import (
 // treeIndex is the key index, which maps each key to its history. It is safe for concurrent use.
 // There is only one writer at a time, because it is modified only while the batch lock is held.
 //
-// A reader at revision r gets consistent results even though it does not hold mu throughout. Writers
-// only add revisions above r, and a compaction waits for all older readers before it removes anything.
+// A reader at revision r gets consistent results even though it does not hold mu throughout.
+// Writers only add revisions above r, and a compaction waits for all older readers before it
+// removes anything.
 //
 // The keys are grouped into blocks (see fast_block.go) so that they can be counted quickly, and the
-// blocks are kept in a B-tree. Each block is responsible for the range from its treeItem's from up to
-// that of the next block. The first block's range has no lower bound, and that block is never removed,
-// so every possible key belongs to some block.
+// blocks are kept in a B-tree. Each block is responsible for the range from its treeItem's from up
+// to that of the next block. The first block's range has no lower bound, and that block is never
+// removed, so every possible key belongs to some block.
 type treeIndex struct {
 	mu         sync.RWMutex
 	tree       *btree.BTreeG[treeItem]

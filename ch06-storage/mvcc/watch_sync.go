@@ -11,8 +11,8 @@ import (
 //
 // Each round reads one chunk of history on behalf of several unsynced watchers. It normally does so
 // without holding WatchableStore.mu, so that the writer and other watchers can continue. But then a
-// busy writer could stay ahead of the loop forever. Once the watchers have nearly caught up, a smaller
-// chunk is therefore read with the lock held.
+// busy writer could stay ahead of the loop forever. Once the watchers have nearly caught up, a
+// smaller chunk is therefore read with the lock held.
 type syncLimits struct {
 	watchers  int        // maximum number of watchers served in one round
 	nearLag   int64      // watchers fewer than this many revisions behind have nearly caught up

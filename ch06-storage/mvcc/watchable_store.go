@@ -10,12 +10,13 @@ import (
 	"insideetcd/ch06-storage/interval"
 )
 
-// A WatchableStore is like a [Store], but can also be watched. It is safe for concurrent use. It wraps
-// the hub, which decides what each watcher is sent, with a lock and the sync loop.
+// A WatchableStore is like a [Store], but can also be watched. It is safe for concurrent use. It
+// wraps the hub, which decides what each watcher is sent, with a lock and the sync loop.
 //
 // Locks are acquired in this order: those of Store, reading, mu, an outbox. A read transaction may
-// begin while mu is held, but mu must not be acquired while one is open. That could deadlock, because
-// the holder of mu may be waiting for a commit, which in turn may be waiting for the open transaction.
+// begin while mu is held, but mu must not be acquired while one is open. That could deadlock,
+// because the holder of mu may be waiting for a commit, which in turn may be waiting for the open
+// transaction.
 type WatchableStore struct {
 	lg          *slog.Logger
 	cfg         Config

@@ -1,5 +1,5 @@
-// Package v2store implements etcd's original data model, an in-memory tree that resembles a small file
-// system (book §6.1).
+// Package v2store implements etcd's original data model, an in-memory tree that resembles a small
+// file system (book §6.1).
 //
 // Each node in the tree is either a file, which has a value, or a directory, which has children. The
 // store's logical clock is its index, which every successful write advances by one. A node remembers
@@ -17,9 +17,9 @@
 // DeleteExpiredKeys, and so removes the same nodes in the same order. The local clock is used only to
 // compute the remaining TTL that is shown in responses.
 //
-// The server and its clients share one tree. The server's own data, such as the members and the cluster
-// version, is under /0, and the clients' keys are under /1. These top-level directories are called
-// namespaces. Nodes can be added to them, but they themselves cannot be replaced or removed.
+// The server and its clients share one tree. The server's own data, such as the members and the
+// cluster version, is under /0, and the clients' keys are under /1. These top-level directories are
+// called namespaces. Nodes can be added to them, but they themselves cannot be replaced or removed.
 //
 // The package does no I/O. Save encodes the whole store as JSON, which becomes the data of a Raft
 // snapshot, and Recovery loads it again. The JSON is byte for byte the same as etcd 3.4's, because

@@ -5,8 +5,9 @@ import (
 	"net/http"
 )
 
-// These are the v2 error codes, which clients depend on. The 100s describe operations that were rejected,
-// the 200s malformed requests, the 300s failures of the server, and the 400s watches that cannot be served.
+// These are the v2 error codes, which clients depend on. The 100s describe operations that were
+// rejected, the 200s malformed requests, the 300s failures of the server, and the 400s watches that
+// cannot be served.
 const (
 	EcodeKeyNotFound   = 100
 	EcodeTestFailed    = 101
@@ -33,8 +34,9 @@ const (
 	EcodeEventIndexCleared = 401
 )
 
-// codes gives the message and the HTTP status for each code. A status of 0 stands for 400, the most common
-// one. Codes that have no named constant are no longer returned, but their numbers must not be reused.
+// codes gives the message and the HTTP status for each code. A status of 0 stands for 400, the most
+// common one. Codes that have no named constant are no longer returned, but their numbers must not
+// be reused.
 var codes = map[int]struct {
 	message string
 	status  int
@@ -86,7 +88,8 @@ type Error struct {
 	Index uint64 `json:"index"`
 }
 
-// NewError returns an error with the standard message for code. The index is the store's current index.
+// NewError returns an error with the standard message for code. The index is the store's current
+// index.
 func NewError(code int, cause string, index uint64) *Error {
 	return &Error{ErrorCode: code, Message: codes[code].message, Cause: cause, Index: index}
 }

@@ -44,7 +44,8 @@ type NodeExtern struct {
 	Expiration *time.Time    `json:"expiration,omitempty"`
 	TTL        int64         `json:"ttl,omitempty"` // in seconds, rounded up
 	Nodes      []*NodeExtern `json:"nodes,omitempty"`
-	// ModifiedIndex and CreatedIndex are 0 for the root and the namespaces, which have always existed.
+	// ModifiedIndex and CreatedIndex are 0 for the root and the namespaces, which have always
+	// existed.
 	ModifiedIndex uint64 `json:"modifiedIndex,omitempty"`
 	CreatedIndex  uint64 `json:"createdIndex,omitempty"`
 }
@@ -56,8 +57,8 @@ func newEvent(action, key string, modifiedIndex, createdIndex uint64) *Event {
 	}
 }
 
-// IsCreated reports whether the operation created a node that did not exist before. The v2 API responds
-// to such a request with status 201 instead of 200.
+// IsCreated reports whether the operation created a node that did not exist before. The v2 API
+// responds to such a request with status 201 instead of 200.
 func (e *Event) IsCreated() bool {
 	return e.Action == Create || (e.Action == Set && e.PrevNode == nil)
 }
@@ -65,9 +66,9 @@ func (e *Event) IsCreated() bool {
 // Index returns the store index at which the event happened.
 func (e *Event) Index() uint64 { return e.Node.ModifiedIndex }
 
-// concerns reports whether a watcher of nodePath should get e from the history. That is the case if e
-// happened at that path, if it happened below the path and recursive is set, or if it removed a directory
-// above the path.
+// concerns reports whether a watcher of nodePath should get e from the history. That is the case if
+// e happened at that path, if it happened below the path and recursive is set, or if it removed a
+// directory above the path.
 func (e *Event) concerns(nodePath string, recursive bool) bool {
 	key := e.Node.Key
 	switch {
@@ -80,7 +81,8 @@ func (e *Event) concerns(nodePath string, recursive bool) bool {
 	return removed && e.PrevNode != nil && e.PrevNode.Dir && isBelow(nodePath, key)
 }
 
-// Clone returns a deep copy of the event. It leaves Refresh unset, because that is not part of a response.
+// Clone returns a deep copy of the event. It leaves Refresh unset, because that is not part of a
+// response.
 func (e *Event) Clone() *Event {
 	return &Event{
 		Action:    e.Action,

@@ -9,8 +9,8 @@ import (
 // writes, such as membership changes.
 const historyCapacity = 1000
 
-// An EventHistory holds the most recent events from all namespaces, in order (book §6.1.2). It is guarded
-// by the store's worldLock.
+// An EventHistory holds the most recent events from all namespaces, in order (book §6.1.2). It is
+// guarded by the store's worldLock.
 type EventHistory struct {
 	Queue eventQueue
 	// StartIndex and LastIndex are the indexes of the oldest and the newest event.
@@ -59,8 +59,9 @@ func (q *eventQueue) insert(e *Event) {
 // scan returns the first event at or after index that concerns nodePath, or all such events if all is
 // set. It skips refreshes.
 //
-// It matches slightly more events than a waiting watcher would have been sent. It includes events for
-// hidden nodes, and it includes the removal of a directory above nodePath even if nodePath did not exist.
+// It matches slightly more events than a waiting watcher would have been sent. It includes events
+// for hidden nodes, and it includes the removal of a directory above nodePath even if nodePath did
+// not exist.
 func (h *EventHistory) scan(nodePath string, recursive bool, index uint64, all bool) ([]*Event, *Error) {
 	if index < h.StartIndex {
 		cause := fmt.Sprintf("the requested history has been cleared [%d/%d]", h.StartIndex, index)

@@ -12,8 +12,8 @@ import (
 // Permanent is the expiry time of a node that lives until it is deleted.
 var Permanent time.Time
 
-// A node is a file or a directory (book §6.1.1). Its exported fields, in this order, make up its JSON in
-// a saved store.
+// A node is a file or a directory (book §6.1.1). Its exported fields, in this order, make up its
+// JSON in a saved store.
 //
 // Invariants:
 //  1. Children is nil for a file, and non-nil for a directory, even an empty one.
@@ -57,13 +57,14 @@ func (n *node) isDir() bool { return n.Children != nil }
 
 func (n *node) name() string { return path.Base(n.Path) }
 
-// isHidden reports whether the node is omitted from directory listings. It can still be read by its path.
+// isHidden reports whether the node is omitted from directory listings. It can still be read by its
+// path.
 func (n *node) isHidden() bool { return strings.HasPrefix(n.name(), "_") }
 
 func (n *node) isPermanent() bool { return n.ExpireTime.Equal(Permanent) }
 
-// mismatch describes how the file differs from the expected value and index, as "[want != got]" for each,
-// or returns "" if it matches. An empty prevValue or a zero prevIndex matches anything.
+// mismatch describes how the file differs from the expected value and index, as "[want != got]" for
+// each, or returns "" if it matches. An empty prevValue or a zero prevIndex matches anything.
 func (n *node) mismatch(prevValue string, prevIndex uint64) string {
 	var wrong []string
 	if prevValue != "" && prevValue != n.Value {
@@ -81,8 +82,8 @@ func (n *node) add(child *node) { n.Children[child.name()] = child }
 // detach removes n and its descendants from the tree.
 func (n *node) detach() { delete(n.Parent.Children, n.name()) }
 
-// expirationAndTTL returns the node's expiry time in UTC, and the number of seconds until then, rounded
-// up. For a permanent node it returns nil and 0.
+// expirationAndTTL returns the node's expiry time in UTC, and the number of seconds until then,
+// rounded up. For a permanent node it returns nil and 0.
 func (n *node) expirationAndTTL(now time.Time) (*time.Time, int64) {
 	if n.isPermanent() {
 		return nil, 0
@@ -105,7 +106,8 @@ func (n *node) walk(visit func(*node)) {
 	}
 }
 
-// deeperThan returns a node that is more than the given number of levels below n, or nil if there is none.
+// deeperThan returns a node that is more than the given number of levels below n, or nil if there
+// is none.
 func (n *node) deeperThan(levels int) *node {
 	if levels < 0 {
 		return n
@@ -125,9 +127,9 @@ const (
 	everything = -1
 )
 
-// repr returns a copy of the node for use in a response. It includes depth levels of descendants, or all
-// of them if depth is negative. Children are always sorted by name, because clients may ask for that
-// order and are not promised any other.
+// repr returns a copy of the node for use in a response. It includes depth levels of descendants,
+// or all of them if depth is negative. Children are always sorted by name, because clients may ask
+// for that order and are not promised any other.
 func (n *node) repr(depth int, now time.Time) *NodeExtern {
 	// Allocate the copy together with the string that its Value points to.
 	shown := &struct {
@@ -185,8 +187,8 @@ func (n *node) setParents(parent *node) {
 	}
 }
 
-// check validates a subtree that was decoded from JSON and belongs at nodePath. It returns an error if
-// any node is nil or violates invariant 2.
+// check validates a subtree that was decoded from JSON and belongs at nodePath. It returns an error
+// if any node is nil or violates invariant 2.
 func (n *node) check(nodePath string) error {
 	if n.Path != nodePath {
 		return fmt.Errorf("the node at %s says that its path is %s", nodePath, n.Path)

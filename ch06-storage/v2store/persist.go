@@ -23,13 +23,13 @@ const (
 	maxSavedDepth = 4998
 )
 
-// ErrTooDeep is returned when saving a store that is too deep to be recovered. That can happen only if
-// entries were proposed without calling [CheckSavable].
+// ErrTooDeep is returned when saving a store that is too deep to be recovered. That can happen only
+// if entries were proposed without calling [CheckSavable].
 var ErrTooDeep = errors.New("v2store: the tree is too deep: it could not be read back from JSON")
 
-// CheckSavable returns an error for a write that would not survive saving and recovering the store. The
-// path and value must be valid UTF-8, because JSON replaces invalid bytes, and a recovered member would
-// then differ from the others. The path must also not be too deep or too long.
+// CheckSavable returns an error for a write that would not survive saving and recovering the store.
+// The path and value must be valid UTF-8, because JSON replaces invalid bytes, and a recovered
+// member would then differ from the others. The path must also not be too deep or too long.
 //
 // The store cannot reject such writes itself, because it has to apply every entry exactly as etcd 3.4
 // does. The server must therefore call CheckSavable before it proposes a write.
@@ -85,8 +85,9 @@ func (s *store) Clone() Store {
 	return c
 }
 
-// Recovery replaces the store's contents with a saved state, which must contain all the namespaces that
-// were passed to New. Existing watchers are kept, and are sent the events between the two states.
+// Recovery replaces the store's contents with a saved state, which must contain all the namespaces
+// that were passed to New. Existing watchers are kept, and are sent the events between the two
+// states.
 func (s *store) Recovery(state []byte) error {
 	var saved store
 	if err := json.Unmarshal(state, &saved); err != nil {
@@ -132,8 +133,8 @@ func (s *store) check(readonly map[string]bool) error {
 	return nil
 }
 
-// Hash returns a CRC-32C of the tree, the store's index and the oldest index in the history. It leaves out
-// the statistics and the watchers, which differ from member to member.
+// Hash returns a CRC-32C of the tree, the store's index and the oldest index in the history. It
+// leaves out the statistics and the watchers, which differ from member to member.
 func (s *store) Hash() uint32 {
 	s.worldLock.RLock()
 	defer s.worldLock.RUnlock()

@@ -9,13 +9,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// Stats counts operations by kind and outcome. It is saved with the store, so the counts survive a restart.
-// Writes go through the log, so their counts are the same on all members. The counts for Get are local to
-// a member, and include the server's own reads. They are updated atomically, since Gets run concurrently.
+// Stats counts operations by kind and outcome. It is saved with the store, so the counts survive a
+// restart. Writes go through the log, so their counts are the same on all members. The counts for
+// Get are local to a member, and include the server's own reads. They are updated atomically, since
+// Gets run concurrently.
 //
-// Each operation is counted once, and a rejected one always counts as a failure. This differs from etcd
-// 3.4, which counts some rejected updates and deletes as successes, and counts a create below a file as a
-// failed set as well.
+// Each operation is counted once, and a rejected one always counts as a failure. This differs from
+// etcd 3.4, which counts some rejected updates and deletes as successes, and counts a create below
+// a file as a failed set as well.
 type Stats struct {
 	GetSuccess              uint64 `json:"getsSuccess"`
 	GetFail                 uint64 `json:"getsFail"`
@@ -44,8 +45,8 @@ func count(success, fail *uint64, err error) {
 	atomic.AddUint64(success, 1)
 }
 
-// clone returns a copy of the counts. The caller must hold worldLock at least for reading, so that only
-// the two counts for Get can change concurrently.
+// clone returns a copy of the counts. The caller must hold worldLock at least for reading, so that
+// only the two counts for Get can change concurrently.
 func (s *Stats) clone() *Stats {
 	return &Stats{
 		GetSuccess:              atomic.LoadUint64(&s.GetSuccess),

@@ -10,8 +10,8 @@ import (
 const CurrentVersion = 2
 
 // A Store is a v2 tree. Its methods are safe for concurrent use. When it rejects an operation, the
-// error has type [*Error]. The events that it returns are shared with the history and with watchers, so
-// a caller that wants to modify one must Clone it first.
+// error has type [*Error]. The events that it returns are shared with the history and with
+// watchers, so a caller that wants to modify one must Clone it first.
 type Store interface {
 	// Version returns the version of the saved JSON format.
 	Version() int

@@ -16,12 +16,12 @@ func expireTime(opts TTLOptionSet) time.Time {
 	return opts.ExpireTime
 }
 
-// A ttlKeyHeap is a min-heap of the nodes that have an expiry time (book §6.1.4). It lets DeleteExpiredKeys
-// find the expired nodes without searching the tree.
+// A ttlKeyHeap is a min-heap of the nodes that have an expiry time (book §6.1.4). It lets
+// DeleteExpiredKeys find the expired nodes without searching the tree.
 //
-// Nodes that expire at the same moment are ordered by path, which puts a directory before its children.
-// Without that tiebreaker, a member that had recovered from a snapshot could remove them in a different
-// order than the others, and assign them different indexes.
+// Nodes that expire at the same moment are ordered by path, which puts a directory before its
+// children. Without that tiebreaker, a member that had recovered from a snapshot could remove them
+// in a different order than the others, and assign them different indexes.
 //
 // Invariants:
 //  1. array[i].heapIndex == i.

@@ -24,8 +24,8 @@ type Watcher interface {
 //
 // Invariants:
 //  1. A watcher is in the hub if and only if its channel is open.
-//  2. Only the hub sends on the channel, and it never blocks, because a write must not have to wait for
-//     the slowest client.
+//  2. Only the hub sends on the channel, and it never blocks, because a write must not have to wait
+//     for the slowest client.
 type watcher struct {
 	eventChan  chan *Event
 	path       string
@@ -47,8 +47,8 @@ func (w *watcher) Remove() {
 	w.hub.remove(w)
 }
 
-// send delivers e without blocking (invariant 2). It removes the watcher if the channel is full, or if the
-// watcher wanted only one event.
+// send delivers e without blocking (invariant 2). It removes the watcher if the channel is full, or
+// if the watcher wanted only one event.
 func (w *watcher) send(e *Event) {
 	select {
 	case w.eventChan <- e:

@@ -5,15 +5,16 @@ import (
 	"sync"
 )
 
-// A watcherHub publishes events by adding them to the history and sending them to watchers (book §6.1.3).
+// A watcherHub publishes events by adding them to the history and sending them to watchers
+// (book §6.1.3).
 //
-// Watchers are grouped by path. An event goes to the watchers of its own path and of each directory above
-// it, so an event for /a/b/c looks up /, /a, /a/b and /a/b/c. Its cost therefore depends on its depth, and
-// not on the number of unrelated watchers. When a directory is removed, the hub also looks up the path of
-// every node that was in it.
+// Watchers are grouped by path. An event goes to the watchers of its own path and of each directory
+// above it, so an event for /a/b/c looks up /, /a, /a/b and /a/b/c. Its cost therefore depends on
+// its depth, and not on the number of unrelated watchers. When a directory is removed, the hub also
+// looks up the path of every node that was in it.
 //
-// The history is guarded by the store's worldLock. The watchers have their own mutex, because clients can
-// remove them at any time. If both locks are needed, worldLock is acquired first.
+// The history is guarded by the store's worldLock. The watchers have their own mutex, because
+// clients can remove them at any time. If both locks are needed, worldLock is acquired first.
 type watcherHub struct {
 	EventHistory *EventHistory
 
@@ -92,8 +93,8 @@ func (h *watcherHub) notify(e *Event, removed *node) {
 	}
 }
 
-// notifyPath sends e to the interested watchers of nodePath, which is either the event's own path or a
-// directory above it.
+// notifyPath sends e to the interested watchers of nodePath, which is either the event's own path
+// or a directory above it.
 func (h *watcherHub) notifyPath(nodePath string, e *Event) {
 	watchers := h.watchers[nodePath]
 	if watchers == nil {
@@ -164,9 +165,10 @@ func (h *watcherHub) watcherCount() int {
 	return h.count
 }
 
-// replace switches to the history from a snapshot, when the store jumps forward from index. Watchers are
-// sent the events that they have skipped. If the new history does not go back far enough for a watcher,
-// the watcher is removed, so that it does not keep waiting for an event that has already happened.
+// replace switches to the history from a snapshot, when the store jumps forward from index.
+// Watchers are sent the events that they have skipped. If the new history does not go back far
+// enough for a watcher, the watcher is removed, so that it does not keep waiting for an event that
+// has already happened.
 func (h *watcherHub) replace(history *EventHistory, index uint64) {
 	h.EventHistory = history
 	h.mutex.Lock()

@@ -89,8 +89,9 @@ func (s *store) compare(n *node, prevValue string, prevIndex uint64) error {
 	return nil
 }
 
-// internalCreate implements both Set, which may replace a file, and Create, which may not. It checks the
-// whole path before it creates any missing directories, so that a failure leaves the tree unchanged.
+// internalCreate implements both Set, which may replace a file, and Create, which may not. It
+// checks the whole path before it creates any missing directories, so that a failure leaves the
+// tree unchanged.
 func (s *store) internalCreate(action, nodePath string, dir bool, value string, opts TTLOptionSet) (*Event, error) {
 	if s.readonlySet[nodePath] {
 		return nil, NewError(EcodeRootROnly, "/", s.CurrentIndex)
@@ -132,7 +133,8 @@ func (s *store) internalCreate(action, nodePath string, dir bool, value string, 
 	return s.commit(e, nil), nil
 }
 
-// change implements both Update and CompareAndSwap. It modifies n in place, so n keeps its CreatedIndex.
+// change implements both Update and CompareAndSwap. It modifies n in place, so n keeps its
+// CreatedIndex.
 func (s *store) change(action string, n *node, value string, opts TTLOptionSet) *Event {
 	if opts.Refresh {
 		value = n.Value
@@ -195,8 +197,8 @@ func (s *store) CompareAndDelete(nodePath, prevValue string, prevIndex uint64) (
 	return s.remove(CompareAndDelete, n), nil
 }
 
-// DeleteExpiredKeys applies a SYNC entry. The cutoff comes from the entry, and hence from the leader's
-// clock, so it is the same on all members.
+// DeleteExpiredKeys applies a SYNC entry. The cutoff comes from the entry, and hence from the
+// leader's clock, so it is the same on all members.
 func (s *store) DeleteExpiredKeys(cutoff time.Time) {
 	s.worldLock.Lock()
 	defer s.worldLock.Unlock()

@@ -17,9 +17,9 @@
 //	curl -X POST -d http://127.0.0.1:9124 http://127.0.0.1:9121/members/4
 //	go run ./ch05-wal-snap/cmd/raftexample -id 4 -join -cluster $C,4=http://127.0.0.1:9124
 //
-// Clients and peers share one address, with no TLS or passwords, so use this command only on a network
-// that you trust. A member that has lost its directory must not restart under its old ID. Remove it
-// with DELETE /members/ID, and add a member with a new ID instead.
+// Clients and peers share one address, with no TLS or passwords, so use this command only on a
+// network that you trust. A member that has lost its directory must not restart under its old ID.
+// Remove it with DELETE /members/ID, and add a member with a new ID instead.
 package main
 
 import (

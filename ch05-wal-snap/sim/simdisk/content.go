@@ -29,7 +29,8 @@ func (m *image) resize(size int64) {
 	}
 }
 
-// readAt copies the bytes at offset into b, and returns how many there were before the end of the file.
+// readAt copies the bytes at offset into b, and returns how many there were before the end of the
+// file.
 func (m *image) readAt(b []byte, offset int64) (n int) {
 	n = int(max(0, min(int64(len(b)), m.size-offset)))
 	clear(b[:n])
@@ -88,8 +89,8 @@ func (n *content) resize(size int64) {
 	n.reserved = size
 }
 
-// sync makes the pending changes durable. That does not include changes lost by an earlier failed sync,
-// which are no longer pending.
+// sync makes the pending changes durable. That does not include changes lost by an earlier failed
+// sync, which are no longer pending.
 func (n *content) sync() {
 	for i := range n.pending {
 		n.pending[i].apply(&n.durable)

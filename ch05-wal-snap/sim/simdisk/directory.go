@@ -31,7 +31,8 @@ func newDirectory(id uint64) *directory {
 }
 
 // A nameChange renames a node. If from is empty it creates the node instead, and if to is empty it
-// removes the node. As in a journaling file system, it survives a power failure entirely or not at all.
+// removes the node. As in a journaling file system, it survives a power failure entirely or not at
+// all.
 type nameChange struct {
 	from, to string
 	node     node
@@ -91,7 +92,8 @@ func (d *Disk) find(path string) node {
 	return at
 }
 
-// parent returns the directory that contains path, and the last element of path, which need not exist.
+// parent returns the directory that contains path, and the last element of path, which need not
+// exist.
 func (d *Disk) parent(path string) (*directory, string, error) {
 	t, ok := d.find(filepath.Dir(filepath.Clean(path))).(*directory)
 	if !ok {

@@ -44,8 +44,8 @@ type Call struct {
 // String returns a one-line description of the call.
 func (c Call) String() string { return fmt.Sprintf("%s %s %d", c.Op, c.Path, c.Bytes) }
 
-// A Disk simulates a disk together with the operating system's cache. It implements fileutil.FS, and is
-// safe for concurrent use.
+// A Disk simulates a disk together with the operating system's cache. It implements fileutil.FS,
+// and is safe for concurrent use.
 //
 // Invariants:
 //  1. PowerCut never loses anything that was successfully synced.
@@ -76,16 +76,17 @@ func New(seed uint64) *Disk {
 	return d
 }
 
-// SetCapacity limits the total size of all files, in bytes, or removes the limit if bytes is 0. It does
-// not affect data that has already been written.
+// SetCapacity limits the total size of all files, in bytes, or removes the limit if bytes is 0. It
+// does not affect data that has already been written.
 func (d *Disk) SetCapacity(bytes int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.capacity = bytes
 }
 
-// SetBefore installs a function that runs before each [Call], or removes it if hook is nil. No locks are
-// held while it runs, so it may block. If it returns an error, the call fails with that error.
+// SetBefore installs a function that runs before each [Call], or removes it if hook is nil. No
+// locks are held while it runs, so it may block. If it returns an error, the call fails with that
+// error.
 func (d *Disk) SetBefore(hook func(Call) error) {
 	if hook == nil {
 		d.before.Store(nil)
@@ -94,8 +95,8 @@ func (d *Disk) SetBefore(hook func(Call) error) {
 	d.before.Store(&hook)
 }
 
-// newID returns an ID for a new file or directory. It depends only on the seed, the path, and the number
-// of times that the path has been created before.
+// newID returns an ID for a new file or directory. It depends only on the seed, the path, and the
+// number of times that the path has been created before.
 func (d *Disk) newID(path string) uint64 {
 	d.made[path]++
 	return mix(d.seed, hash(path), d.made[path])
@@ -180,18 +181,19 @@ func (d *Disk) handle(n *content, c Call, flag int, lock bool) (fileutil.File, e
 	return f, nil
 }
 
-// Stop simulates a crash. Every call except Close then fails, until Restart or PowerCut is called. The
-// caller must shut down whatever was using the disk before that, because cleanup code that ran later
-// would act on the files of the next run.
+// Stop simulates a crash. Every call except Close then fails, until Restart or PowerCut is called.
+// The caller must shut down whatever was using the disk before that, because cleanup code that ran
+// later would act on the files of the next run.
 func (d *Disk) Stop() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.stopped = true
 }
 
-// Restart brings the disk back after its processes were killed. Old handles stay invalid and their locks
-// are released, but the cache is preserved. The exception is a file whose sync failed. Its pages were
-// marked as clean and may since have been evicted, in which case the contents on disk reappear.
+// Restart brings the disk back after its processes were killed. Old handles stay invalid and their
+// locks are released, but the cache is preserved. The exception is a file whose sync failed. Its
+// pages were marked as clean and may since have been evicted, in which case the contents on disk
+// reappear.
 func (d *Disk) Restart() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -204,8 +206,8 @@ func (d *Disk) Restart() {
 	})
 }
 
-// PowerCut brings the disk back after a power failure. The cache is lost, and only some of the pending
-// changes survive.
+// PowerCut brings the disk back after a power failure. The cache is lost, and only some of the
+// pending changes survive.
 func (d *Disk) PowerCut(loss Loss) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

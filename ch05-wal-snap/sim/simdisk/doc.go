@@ -5,10 +5,11 @@
 //
 // # Cache and disk
 //
-// Every file and directory has two versions: the one in the operating system's cache, which processes
-// see, and the one on disk. A change goes to the cache, and is called pending until a sync copies it to
-// the disk. Writes and length changes are pending until Sync or Datasync is called on the file. Creating,
-// renaming or removing a name is pending until SyncDir is called on its directory.
+// Every file and directory has two versions: the one in the operating system's cache, which
+// processes see, and the one on disk. A change goes to the cache, and is called pending until a
+// sync copies it to the disk. Writes and length changes are pending until Sync or Datasync is
+// called on the file. Creating, renaming or removing a name is pending until SyncDir is called on
+// its directory.
 //
 // Stop simulates a crash, after which all calls fail. There are two ways to continue. Restart assumes
 // that only the processes died, so old handles and locks are gone but the cache is intact. PowerCut
@@ -19,16 +20,17 @@
 //
 // # Injecting faults
 //
-// The function passed to [Disk.SetBefore] runs before every call that opens, changes or syncs something.
-// It can sleep to simulate a slow disk, stop the disk, or return an error. If it makes a sync fail, the
-// disk behaves like Linux: some of the pending sectors are written, all of them are marked as clean, and
-// the next sync succeeds. A program that trusts that second sync loses data in a power failure.
+// The function passed to [Disk.SetBefore] runs before every call that opens, changes or syncs
+// something. It can sleep to simulate a slow disk, stop the disk, or return an error. If it makes a
+// sync fail, the disk behaves like Linux: some of the pending sectors are written, all of them are
+// marked as clean, and the next sync succeeds. A program that trusts that second sync loses data in
+// a power failure.
 //
 // # Determinism
 //
-// Each sector and each name gets its own random numbers, derived from the seed, the path and a counter.
-// A file that another goroutine creates at an unpredictable moment, such as the log's next segment,
-// therefore does not affect what happens to other files.
+// Each sector and each name gets its own random numbers, derived from the seed, the path and a
+// counter. A file that another goroutine creates at an unpredictable moment, such as the log's next
+// segment, therefore does not affect what happens to other files.
 //
 // Start reading with disk.go. Then file.go and content.go keep track of pending writes, directory.go
 // does the same for names, and powercut.go decides what survives.

@@ -68,8 +68,8 @@ func (n *content) prefix(random uint64) image {
 	return m
 }
 
-// anySectors implements AnyOrder. It picks one of the lengths that the file has had since the last sync,
-// and for each sector one of the contents that the sector has had.
+// anySectors implements AnyOrder. It picks one of the lengths that the file has had since the last
+// sync, and for each sector one of the contents that the sector has had.
 func (n *content) anySectors(random uint64) image {
 	kept := reduce(mix(random, 1), len(n.pending)+1) // the length is as it was after this many changes
 	m := n.durable.clone()
@@ -104,8 +104,8 @@ func (n *content) changedSectors() []int64 {
 	return slices.Sorted(maps.Keys(sectors))
 }
 
-// sector chooses the surviving contents of one sector. That is usually one of its possible versions, but
-// occasionally a torn mixture of a version and the one before it.
+// sector chooses the surviving contents of one sector. That is usually one of its possible
+// versions, but occasionally a torn mixture of a version and the one before it.
 func (n *content) sector(sector int64, kept int, random uint64) []byte {
 	versions, low, high := n.versions(sector, kept)
 	v := low + reduce(mix(random, 1), high-low+1)
@@ -119,8 +119,8 @@ func (n *content) sector(sector int64, kept int, random uint64) []byte {
 // versions returns every version of the sector since the last sync, and the inclusive range of those
 // that can survive if the file's length is as it was after the first kept changes.
 //
-// If a truncation that cut into the sector survived, the versions before it cannot. If it was lost, the
-// versions after it cannot, because they may have been written to different disk blocks.
+// If a truncation that cut into the sector survived, the versions before it cannot. If it was lost,
+// the versions after it cannot, because they may have been written to different disk blocks.
 func (n *content) versions(sector int64, kept int) (versions [][]byte, low, high int) {
 	begin := sector * sectorBytes
 	now := make([]byte, sectorBytes)

@@ -12,9 +12,10 @@
 // The seed also decides when a member's background work happens between saves. That work consists of
 // saving its own snapshots, preparing the next segment, and purging old files (see background.go).
 //
-// After a crash, the server loads its log just as a real member does, and repairs it if it is torn. The
-// simulator compares the result with what was saved, and then continues to check Raft's invariants. At
-// the end, a single order of all requests must explain every response that the clients received.
+// After a crash, the server loads its log just as a real member does, and repairs it if it is torn.
+// The simulator compares the result with what was saved, and then continues to check Raft's
+// invariants. At the end, a single order of all requests must explain every response that the
+// clients received.
 package simlog
 
 import (

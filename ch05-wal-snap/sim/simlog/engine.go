@@ -76,8 +76,8 @@ func toRaftSnapshot(s sim.Snapshot) raftpb.Snapshot {
 	}
 }
 
-// An Owner is a simulated server that has a database in addition to its log, as an etcd member does. A
-// fault may interrupt any of its methods, which must then return the disk's error.
+// An Owner is a simulated server that has a database in addition to its log, as an etcd member
+// does. A fault may interrupt any of its methods, which must then return the disk's error.
 type Owner interface {
 	// Recover brings the database up to the snapshot that the server is starting from, and returns
 	// its consistent index. It is called between durable.Log.LoadSnapshot and durable.Log.Load.

@@ -43,8 +43,8 @@ type Watch struct {
 	Through int64
 }
 
-// A Response is one message on a stream, after any fragments have been joined. If it has neither events
-// nor a compact revision, it is a progress response.
+// A Response is one message on a stream, after any fragments have been joined. If it has neither
+// events nor a compact revision, it is a progress response.
 type Response struct {
 	WatchID         int64
 	Revision        int64
@@ -65,8 +65,8 @@ func (v Violation) String() string {
 	return fmt.Sprintf("watch %d, response %d: not %s: %s", v.WatchID, v.At, v.Guarantee, v.Detail)
 }
 
-// Check compares the responses on a stream with the history, and returns all violations that affect w,
-// or nil if there are none. It ignores responses to other watches.
+// Check compares the responses on a stream with the history, and returns all violations that affect
+// w, or nil if there are none. It ignores responses to other watches.
 func Check(h *History, w Watch, stream []Response) []Violation {
 	c := &checker{h: h, w: w, sentIn: map[int]int{}, reached: w.StartRev - 1}
 	for at, r := range stream {
@@ -94,7 +94,8 @@ func Check(h *History, w Watch, stream []Response) []Violation {
 	return c.violations
 }
 
-// A checker holds the state of one call to Check. Events are identified by their position in h.events.
+// A checker holds the state of one call to Check. Events are identified by their position in
+// h.events.
 type checker struct {
 	h          *History
 	w          Watch
@@ -184,8 +185,9 @@ func (c *checker) event(e *mvccpb.Event) {
 	}
 }
 
-// find returns the position of e in the history, and whether it is being sent for the first time. If a
-// transaction changed the same key in the same way several times, those events are matched in order.
+// find returns the position of e in the history, and whether it is being sent for the first time.
+// If a transaction changed the same key in the same way several times, those events are matched in
+// order.
 func (c *checker) find(e *mvccpb.Event) (position int, isNew, found bool) {
 	from, to := c.h.at(e.GetKv().GetModRevision())
 	for i := from; i < to; i++ {

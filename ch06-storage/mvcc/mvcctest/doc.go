@@ -1,6 +1,7 @@
-// Package mvcctest checks that watchers were sent the right events. A test records the history of all
-// changes, and the responses that its watches received, whether directly from the store, over gRPC, or
-// through a client that reconnects. [Check] compares the two and reports every broken guarantee.
+// Package mvcctest checks that watchers were sent the right events. A test records the history of
+// all changes, and the responses that its watches received, whether directly from the store, over
+// gRPC, or through a client that reconnects. [Check] compares the two and reports every broken
+// guarantee.
 //
 // There are seven guarantees:
 //

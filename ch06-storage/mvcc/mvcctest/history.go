@@ -55,7 +55,8 @@ func (h *History) Add(events ...*mvccpb.Event) error {
 	return nil
 }
 
-// HistoryOf builds a history from a complete list of events, such as a watch on all keys would receive.
+// HistoryOf builds a history from a complete list of events, such as a watch on all keys would
+// receive.
 func HistoryOf(events []*mvccpb.Event) (*History, error) {
 	h := NewHistory()
 	for len(events) > 0 {
@@ -92,8 +93,8 @@ func (h *History) at(rev int64) (from, to int) {
 	return from, to
 }
 
-// isCreate reports whether e creates its key. Such a put has no prev_kv, even if the key existed until
-// the same transaction deleted it.
+// isCreate reports whether e creates its key. Such a put has no prev_kv, even if the key existed
+// until the same transaction deleted it.
 func isCreate(e *mvccpb.Event) bool {
 	return e.Type == mvccpb.Event_PUT && e.Kv.CreateRevision == e.Kv.ModRevision
 }
