@@ -19,46 +19,56 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// logFrame is a frame of the picture log: the records of one segment, the bytes of one record, and what a restart does.
+// A logFrame is one frame of the "log" picture. It shows the records in a segment, any damage to
+// them, and what a restart makes of the result. All offsets are in bytes from the start of the
+// segment.
 type logFrame struct {
-	Records []logRecord `json:"records,omitempty"` // as they were saved; a sweep has them only in its first frame
-	Read    int         `json:"read"`              // the decoder accepts the bytes before this one
+	Records []logRecord `json:"records,omitempty"` // the records before any damage; sweep sets this only once
+	Read    int         `json:"read"`              // the offset up to which the decoder accepts the segment
 	Restart restart     `json:"restart"`
 
-	Damage     string `json:"damage,omitempty"` // cut, flip, or the name of another kind
-	At         int    `json:"at,omitempty"`     // where it begins
-	Bytes      string `json:"bytes,omitempty"`  // of the record there, as they are now
-	Zeros      int    `json:"zeros,omitempty"`  // from here to the end of the file
-	Conditions []bool `json:"conditions,omitempty"`
-	Allocated  int    `json:"allocated,omitempty"` // MiB
+	// These fields are set only if the segment is damaged.
+	Damage     string `json:"damage,omitempty"`     // the kind of damage, such as "cut" or "flip"
+	At         int    `json:"at,omitempty"`         // the offset at which it begins
+	Bytes      string `json:"bytes,omitempty"`      // the damaged record, in hex
+	Zeros      int    `json:"zeros,omitempty"`      // the offset from which the file contains only zeros
+	Conditions []bool `json:"conditions,omitempty"` // see conditionsOf
+	Allocated  int    `json:"allocated,omitempty"`  // MiB that reading allocated, if that was excessive
 
-	Written int     `json:"written,omitempty"` // during a Save. Read is then what is synced, and Restart follows a power cut
-	Killed  restart `json:"killed,omitzero"`
+	// These fields are set only during a Save. Read is then the end of the synced records, and
+	// Restart is the outcome of a power failure.
+	Written int     `json:"written,omitempty"` // the end of the records that have been written
+	Killed  restart `json:"killed,omitzero"`   // the outcome of killing the process
 }
 
+// A logRecord describes one record for the picture.
 type logRecord struct {
-	Text  string `json:"text"`
-	At    int    `json:"at"`
+	Text  string `json:"text"` // a short label, such as "state" or "2/t1"
+	At    int    `json:"at"`   // the offset of its frame
 	Size  int    `json:"size"`
-	Bytes string `json:"bytes"`
-	Ends  [3]int `json:"ends"` // of type, checksum and data
+	Bytes string `json:"bytes"` // the whole frame, in hex
+	Ends  [3]int `json:"ends"`  // the offsets within the frame at which the type, checksum and data end
 	Crc   string `json:"crc"`
-	Data  string `json:"data"`
+	Data  string `json:"data"` // the decoded entry or HardState
 }
 
-// restart is what durable.Log.Load makes of a log.
+// A restart is the outcome of calling durable.Log.Load on a log.
 type restart struct {
-	Verdict string   `json:"verdict"`
-	Reason  string   `json:"reason,omitempty"`
+	Verdict string   `json:"verdict"`          // starts, repairs or refuses
+	Reason  string   `json:"reason,omitempty"` // what was wrong with the log
 	Entries []string `json:"entries,omitempty"`
 	State   string   `json:"state,omitempty"`
-	Lost    bool     `json:"lost,omitempty"` // something that the member has promised
+	Lost    bool     `json:"lost,omitempty"` // whether the member has forgotten something that it promised
 }
 
+// These are the values of restart.Verdict.
 const (
-	starts, repairs, refuses = "starts", "repairs", "refuses"
-	firstSegment             = walDir + "/0000000000000000-0000000000000000.wal"
+	starts  = "starts"
+	repairs = "repairs"
+	refuses = "refuses"
 )
+
+const firstSegment = walDir + "/0000000000000000-0000000000000000.wal"
 
 // segment returns the first segment of the member's log.
 func (m *member) segment() simdisk.Listed {
@@ -66,28 +76,40 @@ func (m *member) segment() simdisk.Listed {
 	return all[slices.IndexFunc(all, func(l simdisk.Listed) bool { return l.Path == firstSegment })]
 }
 
+// threeEntries returns the contents of an intact segment with three entries.
 func threeEntries() []byte {
 	m := newMember(0, largeSegment)
 	must(m.startWith(3))
 	return m.segment().Seen
 }
 
-// memberOn returns a member whose log is a copy of a segment. A picture asks it, and so leaves the scene's member alone.
+// memberOn returns a new member whose log is a copy of segment. Pictures experiment on such a copy,
+// so that they do not disturb the member in the scene.
 func memberOn(segment []byte) *member {
 	m := newMember(0, largeSegment)
-	must(errors.Join(m.disk.MkdirAll(walDir), m.write(firstSegment, 0, segment), m.start()))
+	must(m.disk.MkdirAll(walDir))
+	must(m.write(firstSegment, 0, segment))
+	must(m.start())
 	return m
 }
 
-// recordsOf returns the records that the decoder accepts, and why it stops.
+// recordsOf returns the records in segment that the decoder accepts, and the error that stopped it,
+// if any.
 func recordsOf(segment []byte) (records []logRecord, err error) {
+	const lengthEnd = 8
+	const typeEnd = lengthEnd + 2 // a tag and a one-byte value
+
 	err = memberOn(segment).wal.Scan(walDir, func(at wal.Location, rec walpb.Record) error {
-		text, _ := recordText(rec) // the replay judges the data
-		const afterType = 8 + 2    // the length field; tag and type
+		text, _ := recordText(rec) // malformed data will show up in the restart's verdict
+		crcEnd := typeEnd + 1 + protowire.SizeVarint(uint64(rec.Crc))
 		records = append(records, logRecord{
-			Text: text, At: int(at.Offset), Size: int(at.Bytes), Bytes: hex.EncodeToString(segment[at.Offset:][:at.Bytes]),
-			Ends: [3]int{afterType, afterType + 1 + protowire.SizeVarint(uint64(rec.Crc)), 8 + rec.Size()},
-			Crc:  fmt.Sprintf("%08x", rec.Crc), Data: dataText(rec),
+			Text:  text,
+			At:    int(at.Offset),
+			Size:  int(at.Bytes),
+			Bytes: hex.EncodeToString(segment[at.Offset:][:at.Bytes]),
+			Ends:  [3]int{typeEnd, crcEnd, lengthEnd + rec.Size()},
+			Crc:   fmt.Sprintf("%08x", rec.Crc),
+			Data:  dataText(rec),
 		})
 		return nil
 	})
@@ -110,75 +132,105 @@ func stateText(s raftpb.HardState) string {
 	return fmt.Sprintf("Term %d, Vote %d, Commit %d", s.Term, s.Vote, s.Commit)
 }
 
+// endOf returns the offset just past the last record, or 0 if there are none.
 func endOf(records []logRecord) int {
 	if len(records) == 0 {
 		return 0
 	}
-	return records[len(records)-1].At + records[len(records)-1].Size
+	last := records[len(records)-1]
+	return last.At + last.Size
 }
 
-// restartOn starts a member on a segment, with a database that has applied so many entries.
+// restartOn restarts a member on a copy of segment, pretending that its database has the given
+// consistent index. It returns the outcome and the HardState that the member found.
 func restartOn(segment []byte, applied uint64) (restart, raftpb.HardState) {
-	m, r := memberOn(segment), restart{Verdict: starts}
+	m := memberOn(segment)
 	found, err := m.log.Load(raftpb.Snapshot{}, applied)
+
+	r := restart{Verdict: starts}
 	if err != nil {
 		r.Verdict = refuses
 	} else if strings.Contains(m.list(walDir), ".broken") {
 		r.Verdict = repairs
-		_, err = recordsOf(segment)
+		_, err = recordsOf(segment) // find out what needed repairing
 	}
-	if damage := (*wal.DamageError)(nil); errors.As(err, &damage) {
+
+	var damage *wal.DamageError
+	if errors.As(err, &damage) {
 		err = damage.Reason
 	}
-	r.Reason = strings.TrimPrefix(strings.TrimPrefix(result("", err), "cannot read the write-ahead log wal: "), "wal: ")
-	if r.Entries = strings.Fields(strings.Trim(entriesText(found.Entries), "[]")); len(r.Entries) > 3 {
-		r.Entries = []string{r.Entries[0] + " … " + r.Entries[len(r.Entries)-1]}
+	r.Reason = strings.TrimPrefix(result("", err), "cannot read the write-ahead log wal: ")
+	r.Reason = strings.TrimPrefix(r.Reason, "wal: ")
+
+	for _, e := range found.Entries {
+		r.Entries = append(r.Entries, entryText(e))
+	}
+	if n := len(r.Entries); n > 3 {
+		r.Entries = []string{r.Entries[0] + " … " + r.Entries[n-1]}
 	}
 	return r, found.HardState
 }
 
-// logOf is the frame of a segment without damage.
+// logOf returns the frame for an undamaged segment.
 func logOf(segment []byte) logFrame {
 	records, _ := recordsOf(segment)
 	r, _ := restartOn(segment, 0)
 	return logFrame{Records: records, Read: endOf(records), Restart: r}
 }
 
-// compare is the frame of a segment that has some damage at a byte.
+// compare returns the frame for a segment that has the named kind of damage at offset at.
 func compare(intact, damaged []byte, damage string, at int, applied uint64) logFrame {
 	f := logOf(intact)
 	saved := f.Restart.Entries
+
 	accepted, err := recordsOf(damaged)
-	f.Damage, f.At, f.Read, f.Zeros = damage, at, endOf(accepted), len(bytes.TrimRight(damaged, "\x00"))
 	hit := f.Records[slices.IndexFunc(f.Records, func(r logRecord) bool { return at < r.At+r.Size })]
+	f.Damage = damage
+	f.At = at
+	f.Read = endOf(accepted)
+	f.Zeros = len(bytes.TrimRight(damaged, "\x00"))
 	f.Bytes = hex.EncodeToString(damaged[hit.At:][:hit.Size])
+
+	// Entries that a power failure cut off were never acknowledged, so they do not count as lost.
 	f.Restart, _ = restartOn(damaged, applied)
 	f.Restart.Lost = damage != "cut" && f.Restart.Verdict != refuses && !slices.Equal(f.Restart.Entries, saved)
-	hasHead := len(accepted) >= 2 && accepted[0].Text == "crc" // without it, no record counts as torn
+
+	// A record can be torn only if it comes after the segment's crc and metadata records.
+	hasHead := len(accepted) >= 2 && accepted[0].Text == "crc"
 	if errors.As(err, new(*wal.DamageError)) && hasHead {
 		f.Conditions = conditionsOf(damaged, f.Read, f.Zeros)
 	}
 	return f
 }
 
-// conditionsOf tells which of T1 to T3 of wal's isTornEntry hold for the record at a byte. The first two are where the
-// final zeros begin. For T3 the package is asked about a copy in which those two hold.
+// conditionsOf reports whether the record at offset at meets each of the conditions T1 to T3 that
+// package wal requires of a torn record (see isTornEntry there). The segment's trailing zeros begin
+// at offset zeros.
 func conditionsOf(segment []byte, at, zeros int) []bool {
-	end := at + 8 + int(binary.LittleEndian.Uint64(segment[at:])<<8>>8) // the highest byte is about the padding
+	const lengthMask = 1<<56 - 1 // the top byte of a length field describes the padding
+	end := at + 8 + int(binary.LittleEndian.Uint64(segment[at:])&lengthMask)
+	incomplete := zeros < end
+	onlyZerosFollow := zeros <= end
+
+	// To test T3 on its own, ask package wal about a copy that has been made to satisfy T1 and T2.
 	cut := slices.Clone(segment)
 	clear(cut[min(end-1, len(cut)):])
 	_, err := recordsOf(cut)
-	return []bool{zeros < end, zeros <= end, err == nil || errors.Is(err, wal.ErrTorn)}
+	consistent := err == nil || errors.Is(err, wal.ErrTorn)
+
+	return []bool{incomplete, onlyZerosFollow, consistent}
 }
 
-// frame is that of a log of three entries with this damage.
+// frame returns the frame for m, which must have come from memberWith(d).
 func (d damage) frame(m *member, kind string, applied uint64) logFrame {
 	intact := threeEntries()
 	records, _ := recordsOf(intact)
-	entry := records[slices.IndexFunc(records, func(r logRecord) bool { return r.Text == fmt.Sprint(d.entry, "/t1") })]
+	label := fmt.Sprint(d.entry, "/t1")
+	entry := records[slices.IndexFunc(records, func(r logRecord) bool { return r.Text == label })]
 	return compare(intact, m.segment().Seen, kind, entry.At+int(d.offset), applied)
 }
 
+// sentence returns the caption for a frame that shows damage.
 func (f logFrame) sentence() lang.Text {
 	switch {
 	case f.Restart.Lost:
@@ -198,17 +250,45 @@ func (f logFrame) sentence() lang.Text {
 }
 
 var (
-	isReplaced     = lang.Text{EN: "The file has entry 2 twice. The later one wins.", ZH: "檔案中有兩個條目2，以後面的為準。"}
-	isRepaired     = lang.Text{EN: "Repair has cut the log off at byte %d. It can be read again.", ZH: "Repair在位元組%d截斷了日誌，它又可以讀取了。"}
-	isTorn         = lang.Text{EN: "The record at %d is torn, so it is cut off.", ZH: "位於%d的記錄不完整，所以被截掉。"}
-	endsWhole      = lang.Text{EN: "Every record is whole or absent: nothing to repair.", ZH: "記錄不是完整就是不存在，不必修復。"}
-	isPadding      = lang.Text{EN: "Nothing checks the padding, and nothing needs it.", ZH: "填充的位元組不被檢查，也用不到。"}
-	endsEarly      = lang.Text{EN: "Every record is intact, but the database knows of a later entry.", ZH: "每筆記錄都完好，資料庫卻知道更晚的條目。"}
-	failsChecksum  = lang.Text{EN: "A checksum is wrong, and no crash explains it.", ZH: "檢查碼不符，而且不是當機造成的。"}
-	isMalformed    = lang.Text{EN: "A record is malformed, and no crash explains it.", ZH: "記錄的格式不對，而且不是當機造成的。"}
-	isSilentlyLost = lang.Text{EN: "The member starts, and has lost synced entries.", ZH: "成員啟動了，卻遺失了已同步的條目。"}
+	isReplaced = lang.Text{
+		EN: "The file has entry 2 twice. The later one wins.",
+		ZH: "檔案中有兩個條目2，以後面的為準。",
+	}
+	isRepaired = lang.Text{
+		EN: "Repair has cut the log off at byte %d. It can be read again.",
+		ZH: "Repair在位元組%d截斷了日誌，它又可以讀取了。",
+	}
+	isTorn = lang.Text{
+		EN: "The record at %d is torn, so it is cut off.",
+		ZH: "位於%d的記錄不完整，所以被截掉。",
+	}
+	endsWhole = lang.Text{
+		EN: "No record is half written, so there is nothing to repair.",
+		ZH: "記錄不是完整就是不存在，不必修復。",
+	}
+	isPadding = lang.Text{
+		EN: "Nothing checks the padding, and nothing needs it.",
+		ZH: "填充的位元組不被檢查，也用不到。",
+	}
+	endsEarly = lang.Text{
+		EN: "Every record is intact, but the database has applied a later entry.",
+		ZH: "每筆記錄都完好，資料庫卻知道更晚的條目。",
+	}
+	failsChecksum = lang.Text{
+		EN: "A checksum is wrong, and a crash cannot explain it.",
+		ZH: "檢查碼不符，而且不是當機造成的。",
+	}
+	isMalformed = lang.Text{
+		EN: "A record is malformed, and a crash cannot explain it.",
+		ZH: "記錄的格式不對，而且不是當機造成的。",
+	}
+	isSilentlyLost = lang.Text{
+		EN: "The member starts, but has lost synced entries.",
+		ZH: "成員啟動了，卻遺失了已同步的條目。",
+	}
 )
 
+// These are the labels that the drawing uses. It replaces each {} with a value.
 var (
 	recordWords = map[string]lang.Text{
 		"record":   {EN: "Record", ZH: "記錄"},
@@ -225,7 +305,10 @@ var (
 		"lost":     {EN: "promised records are missing", ZH: "少了承諾過的記錄"},
 	}
 	logWords = withWords(recordWords, map[string]lang.Text{
-		"hint":      {EN: "Step through five kinds of damage. A real restart gives each verdict.", ZH: "逐步查看五種損壞。每個結論都來自真正的重新啟動。"},
+		"hint": {
+			EN: "Step through five kinds of damage. A real restart gives each verdict.",
+			ZH: "逐步查看五種損壞。每個結論都來自真正的重新啟動。",
+		},
 		"scale":     {EN: "to scale", ZH: "按實際比例"},
 		"cut":       {EN: "Power cut at {}", ZH: "寫到{}時斷電"},
 		"flip":      {EN: "Flip a bit in byte {}", ZH: "翻轉位元組{}的一個位元"},
@@ -247,6 +330,8 @@ var (
 	})
 )
 
+// withWords returns a copy of common with the entries of own added, replacing any that have the
+// same key.
 func withWords(common, own map[string]lang.Text) map[string]lang.Text {
 	all := maps.Clone(common)
 	maps.Copy(all, own)

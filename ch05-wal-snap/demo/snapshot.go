@@ -12,21 +12,27 @@ import (
 )
 
 var (
-	snapshotAbout = lang.Text{EN: "from which snapshot a restart begins", ZH: "重新啟動時從哪一個快照開始"}
+	snapshotAbout = lang.Text{EN: "which snapshot a restart uses", ZH: "重新啟動時從哪一個快照開始"}
 	snapshotOwn   = lang.Text{
 		EN: "1. A member has a snapshot at index 2, and saves one at index 4.",
 		ZH: "1. 成員已有索引2的快照，現在儲存索引4的快照。",
 	}
-	snapshotBroken   = lang.Text{EN: "2. One byte of the newer file changes:", ZH: "2. 較新的快照檔案有一個位元組變了："}
+	snapshotBroken = lang.Text{
+		EN: "2. One byte of the newer file changes:",
+		ZH: "2. 較新的快照檔案有一個位元組變了：",
+	}
 	snapshotReceived = lang.Text{
 		EN: "3. The leader sends a snapshot at index 9. The member stops before it installs the database:",
 		ZH: "3. Leader送來索引9的快照。成員還沒換上收到的資料庫就停止了：",
 	}
 )
 
-// The database is the subject of chapter 6. Here it is a file of one byte: its consistent index.
+// dbPath is the member's database. Real databases are the subject of chapter 6, so this one is just a
+// single byte that holds its consistent index.
 const dbPath = snapDir + "/db"
 
+// playSnapshot shows which snapshot a restart uses after a power failure, after damage to a
+// snapshot file, and after a crash in the middle of installing a snapshot from the leader.
 func playSnapshot(story lang.Story) error {
 	story.Scene(snapshotOwn)
 	saving := powerCuts{
@@ -35,44 +41,39 @@ func playSnapshot(story lang.Story) error {
 		action:       func(m *member) error { return m.log.SaveSnapshot(snapshotAt(4)) },
 		restart:      loadSnapshot,
 	}
-	if err := saving.show(story); err != nil {
-		return err
-	}
+	must(saving.show(story))
 
 	story.Scene(snapshotBroken)
 	m, _, err := saving.run(0, -1)
-	if err != nil {
-		return err
-	}
+	must(err)
 	const firstDataByte = 10
-	if err := m.write(snapDir+"/"+snap.FileName(1, 4), firstDataByte, []byte("X")); err != nil {
-		return err
-	}
+	must(m.write(snapDir+"/"+snap.FileName(1, 4), firstDataByte, []byte("X")))
 	found, _, err := showRestart(story, m)
-	if err != nil {
-		return err
-	}
+	must(err)
 	story.Draw("broken", m.directory().gives("", found, false), isSetAside)
 
 	story.Scene(snapshotReceived)
-	if err := receiveSnapshot(m, 9); err != nil {
-		return err
-	}
+	must(receiveSnapshot(m, 9))
 	story.Draw("received", m.directory(), isReceived)
 	found, index, err := showRestart(story, m)
 	story.Draw("recovered", m.directory().gives("", found, index < 9), isRecovered.With(index))
 	return err
 }
 
-// startWithSnapshot begins a member with five entries, of which four are applied, and a snapshot.
+// startWithSnapshot starts a member that has five entries, a database at index 4, and a snapshot at
+// index 2.
 func startWithSnapshot(m *member) error {
 	if err := m.startWith(5); err != nil {
 		return err
 	}
-	return errors.Join(m.write(dbPath, 0, []byte{4}), m.log.SaveSnapshot(snapshotAt(2)))
+	if err := m.write(dbPath, 0, []byte{4}); err != nil {
+		return err
+	}
+	return m.log.SaveSnapshot(snapshotAt(2))
 }
 
-// receiveSnapshot does what a follower does with the leader's snapshot, except the last step, Install.
+// receiveSnapshot handles a snapshot from the leader as a follower would, but stops before the last
+// step, which is to install the database.
 func receiveSnapshot(m *member, index uint64) error {
 	if _, err := m.log.SaveDBFrom(bytes.NewReader([]byte{byte(index)}), index); err != nil {
 		return err
@@ -82,10 +83,15 @@ func receiveSnapshot(m *member, index uint64) error {
 		return err
 	}
 	defer held.Close()
-	return errors.Join(m.log.SaveSnapshot(snapshotAt(index)), m.log.Save(committed(index), nil))
+
+	if err := m.log.SaveSnapshot(snapshotAt(index)); err != nil {
+		return err
+	}
+	return m.log.Save(committed(index), nil)
 }
 
-// showRestart returns what a restart finds, and the consistent index after it.
+// showRestart restarts the member, and prints its snapshot files before and after. It returns a
+// description of what the restart found, and the database's consistent index afterward.
 func showRestart(story lang.Story, m *member) (found string, index uint64, err error) {
 	story.Show("files:   %s", m.list(snapDir))
 	if found, err = loadSnapshot(m); err != nil {
@@ -98,7 +104,8 @@ func showRestart(story lang.Story, m *member) (found string, index uint64, err e
 	return found, index, err
 }
 
-// loadSnapshot restarts a member in the order of the server: snapshot, database, log.
+// loadSnapshot restarts a member in the same order as the server does: first the snapshot, then the
+// database, and then the log. It returns a description of what it found.
 func loadSnapshot(m *member) (string, error) {
 	if err := m.start(); err != nil {
 		return "", err
@@ -107,6 +114,7 @@ func loadSnapshot(m *member) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	index, err := consistentIndex(m)
 	if err != nil {
 		return "", err
@@ -114,6 +122,7 @@ func loadSnapshot(m *member) (string, error) {
 	if _, err := m.log.RecoverDB(snapshot, index, "db"); err != nil {
 		return "", err
 	}
+
 	found, err := m.log.Load(snapshot, index)
 	return fmt.Sprintf("snapshot %d %s", snapshot.Metadata.Index, entriesText(found.Entries)), err
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// diskBuckets go from 1 ms to 8 s, as in etcd, so that dashboards made for it fit.
+// diskBuckets range from 1 ms to 8 s. They match etcd's, so that existing dashboards work.
 var diskBuckets = prometheus.ExponentialBuckets(0.001, 2, 14)
 
 var (
@@ -23,7 +23,7 @@ var (
 	})
 	fsyncSeconds = promauto.NewHistogram(prometheus.HistogramOpts{
 		Name:    "etcd_snap_fsync_duration_seconds",
-		Help:    "Time of one sync of a snapshot file.",
+		Help:    "Time to sync a snapshot file.",
 		Buckets: diskBuckets,
 	})
 	dbSaveSeconds = promauto.NewHistogram(prometheus.HistogramOpts{
@@ -33,12 +33,12 @@ var (
 	})
 	dbFsyncSeconds = promauto.NewHistogram(prometheus.HistogramOpts{
 		Name:    "etcd_snap_db_fsync_duration_seconds",
-		Help:    "Time of the sync of a database from a peer.",
+		Help:    "Time to sync a database received from a peer.",
 		Buckets: diskBuckets,
 	})
 )
 
-// timed runs f and observes how long it took if it succeeded.
+// timed calls f and, if it succeeds, records its duration in h.
 func timed(h prometheus.Observer, f func() error) error {
 	start := time.Now()
 	if err := f(); err != nil {

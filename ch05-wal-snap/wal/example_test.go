@@ -1,9 +1,11 @@
 package wal_test
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
+	"path/filepath"
 
 	"insideetcd/ch03-etcdraft/raftpb"
 	"insideetcd/ch05-wal-snap/fileutil"
@@ -12,7 +14,7 @@ import (
 	"insideetcd/ch05-wal-snap/wal/walpb"
 )
 
-// exampleLog is on a disk in memory; its segments are full at 400 bytes.
+// exampleLog creates a log on an in-memory disk, with segments of only 400 bytes.
 func exampleLog() (wal.Config, *wal.WAL) {
 	c := wal.Config{FS: simdisk.New(1), Logger: slog.New(slog.DiscardHandler), SegmentBytes: 400}
 	w, err := c.Create("/wal", []byte("me"))
@@ -26,25 +28,25 @@ func must(err error) {
 	}
 }
 
-// save saves entries of a term, one by one.
+// save saves the entries with indexes from through to, one at a time.
 func save(w *wal.WAL, term, commit, from, to uint64) {
 	for i := from; i <= to; i++ {
 		must(w.Save(raftpb.HardState{Term: term, Commit: commit}, []raftpb.Entry{{Index: i, Term: term, Data: []byte("put")}}))
 	}
 }
 
-// names prints the segments.
+// names prints the names of the segments.
 func names(c wal.Config) {
 	entries, err := c.FS.ReadDir("/wal")
 	must(err)
 	for _, e := range entries {
-		if e.Name()[1] != '.' { // 0.tmp and 1.tmp, prepared segments
+		if filepath.Ext(e.Name()) == ".wal" {
 			fmt.Println(e.Name())
 		}
 	}
 }
 
-// The life of a log: a member creates it, saves a Ready, and finds the Ready again at its next start.
+// A member creates a log, saves a Ready in it, and finds the Ready again after a restart.
 func Example() {
 	dir, err := os.MkdirTemp("", "wal")
 	must(err)
@@ -64,9 +66,59 @@ func Example() {
 	// Output: member 1: term 1, entry 1: put a
 }
 
-// A worked example for book §5.1.2: a segment is named after its position in
-// the sequence and the first entry that it may contain, and a reader who starts at a snapshot
-// needs the newest segment that begins at or before it, and all later ones.
+// This example shows a complete restart after a crash has torn the last record.
+func ExampleRepair() {
+	dir, err := os.MkdirTemp("", "wal")
+	must(err)
+	defer os.RemoveAll(dir)
+	lg := slog.New(slog.DiscardHandler)
+
+	w, err := wal.Create(lg, dir, []byte("member 1"))
+	must(err)
+	must(w.Save(raftpb.HardState{Term: 1, Commit: 1}, []raftpb.Entry{{Index: 1, Term: 1, Data: []byte("put a")}}))
+	must(w.Save(raftpb.HardState{}, []raftpb.Entry{{Index: 2, Term: 1, Data: []byte("put b")}}))
+	must(w.Close())
+
+	// Simulate the crash by cutting the last record in half.
+	var last wal.Location
+	must(wal.Scan(lg, dir, func(at wal.Location, _ walpb.Record) error {
+		last = at
+		return nil
+	}))
+	must(os.Truncate(last.File, last.Offset+last.Bytes/2))
+
+	// Restart from the newest valid snapshot, which here is the beginning of the log.
+	snaps, err := wal.ValidSnapshotEntries(lg, dir)
+	must(err)
+	start := snaps[len(snaps)-1]
+
+	w, err = wal.Open(lg, dir, start)
+	must(err)
+	_, state, entries, err := w.ReadAll()
+	if errors.Is(err, wal.ErrTorn) {
+		fmt.Println("repairing a torn record")
+		must(w.Close())
+		_, err = wal.Repair(lg, dir)
+		must(err)
+
+		w, err = wal.Open(lg, dir, start)
+		must(err)
+		_, state, entries, err = w.ReadAll()
+	}
+	must(err)
+	defer w.Close()
+
+	lastIndex := start.Index + uint64(len(entries))
+	must(wal.CheckComplete(lastIndex, state.Commit, 0))
+	fmt.Println("the log ends at entry", lastIndex)
+	// Output:
+	// repairing a torn record
+	// the log ends at entry 1
+}
+
+// A segment is named after its position in the sequence and the first entry that it may contain
+// (book §5.1.2). Reading from a snapshot requires the newest segment that begins at or before the
+// snapshot's index, and all later segments.
 func ExampleWAL_segments() {
 	c, w := exampleLog()
 	save(w, 1, 9, 1, 9)
@@ -76,7 +128,7 @@ func ExampleWAL_segments() {
 	names(c)
 
 	oldest := "/wal/0000000000000000-0000000000000000.wal"
-	must(c.FS.Remove(oldest)) // the purge loop
+	must(c.FS.Remove(oldest)) // as purging would
 	w, err := c.Open("/wal", walpb.Snapshot{Index: 9, Term: 1})
 	must(err)
 	_, _, entries, err := w.ReadAll()
@@ -91,11 +143,11 @@ func ExampleWAL_segments() {
 	// 0000000000000002-000000000000000d.wal
 	// 0000000000000003-0000000000000013.wal
 	// from the snapshot at 9: entries 10 to 18
-	// from the beginning: wal: file not found: /wal begins at index 7, index 0 is wanted
+	// from the beginning: wal: file not found: /wal begins at index 7, but index 0 is needed
 }
 
-// The worked example of §5.1.3: an entry whose index is there already replaces the earlier one
-// and all that follow it.
+// An entry overwrites any earlier entry with the same index, and all entries after that one
+// (book §5.1.3).
 func ExampleWAL_ReadAll() {
 	c, w := exampleLog()
 	save(w, 1, 0, 1, 4)
@@ -114,8 +166,8 @@ func ExampleWAL_ReadAll() {
 	// 1/1 2/2 2/3 term 2, commit 1
 }
 
-// The worked example of §5.1.5: the segments that a snapshot replaces may be purged, except the
-// one before the first that is needed.
+// After a snapshot, the segments that it covers can be purged, except for the newest one that
+// begins below the snapshot's index (book §5.1.5).
 func ExampleWAL_ReleaseLockTo() {
 	c, w := exampleLog()
 	save(w, 1, 29, 1, 30)

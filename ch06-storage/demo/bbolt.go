@@ -20,19 +20,27 @@ var (
 		ZH: "每次提交之後的頁。M是meta，R是根，B是分支，L是葉子，-是空閒頁；*表示剛剛寫入：",
 	}
 	bboltReader = lang.Text{EN: "A read transaction stays open:", ZH: "一筆讀取交易一直沒有結束："}
-	bboltTorn   = lang.Text{EN: "The power fails while the last meta page is written:", ZH: "最後一個meta頁寫到一半時斷電："}
+	bboltTorn   = lang.Text{
+		EN: "The power fails while the last meta page is written:",
+		ZH: "最後一個meta頁寫到一半時斷電：",
+	}
 )
 
 const pageSize = 4096
 
+// playBbolt shows how bbolt's copy-on-write commits protect both open readers and the file itself.
 func playBbolt(story lang.Story) error {
 	f := openBoltFile()
 	defer f.remove()
+
 	records := 0
 	var reader *bolt.Tx
 	commit := func(n int, sentence lang.Text) {
 		before := f.bytes()
-		f.commit(n, 800, func(int) []byte { records++; return revisionKey(records) })
+		f.commit(n, 800, func(int) []byte {
+			records++
+			return revisionKey(records)
+		})
 		story.Show("%2d records  %s", records, f.pages(before))
 		f.draw(story, bboltAfter.With(records), before, reader, sentence)
 	}
@@ -51,13 +59,14 @@ func playBbolt(story lang.Story) error {
 	commit(1, bboltGrows)
 	commit(1, bboltKeeps)
 	story.Show("the reader sees %d records", countRecords(reader))
-	newest := reader.ID() + 2
+	newest := reader.ID() + 2 // there have been two commits since the reader began
 	must(reader.Rollback())
 
 	story.Scene(bboltTorn)
 	image := f.bytes()
 	must(f.Close())
-	clear(image[newest%2*pageSize+48:][:32]) // the second half of the meta, with its checksum
+	metaPage := image[newest%2*pageSize:] // commits alternate between pages 0 and 1
+	clear(metaPage[48:80])                // the second half of the meta, which includes its checksum
 	must(os.WriteFile(f.path, image, 0o600))
 	f.open()
 	f.draw(story, bboltCut, image, nil, bboltSurvive)
@@ -68,7 +77,8 @@ func playBbolt(story lang.Story) error {
 	})
 }
 
-// boltFile is bbolt without a backend, with the same page size on every machine.
+// A boltFile is a temporary bbolt database that is used directly, without a backend. It has the
+// same page size on every machine.
 type boltFile struct {
 	*bolt.DB
 	path string
@@ -84,7 +94,12 @@ func openBoltFile() *boltFile {
 
 func (f *boltFile) open() {
 	var err error
-	f.DB, err = bolt.Open(f.path, 0o600, &bolt.Options{PageSize: pageSize, InitialMmapSize: 1 << 20, NoFreelistSync: true, NoSync: true})
+	f.DB, err = bolt.Open(f.path, 0o600, &bolt.Options{
+		PageSize:        pageSize,
+		InitialMmapSize: 1 << 20,
+		NoFreelistSync:  true,
+		NoSync:          true,
+	})
 	must(err)
 }
 
@@ -99,34 +114,40 @@ func (f *boltFile) bytes() []byte {
 	return b
 }
 
-// commit puts n values of a size in one transaction, and returns how many pages it wrote, with the meta page.
+// commit puts n values of the given size in one transaction. It returns the number of pages written,
+// including the meta page.
 func (f *boltFile) commit(n, size int, key func(i int) []byte) int64 {
 	tx, err := f.Begin(true)
 	must(err)
 	bucket, err := tx.CreateBucketIfNotExists(backend.BucketKey.Name())
 	must(err)
 	bucket.FillPercent = 0.9
+
 	for i := range n {
 		must(bucket.Put(key(i), bytes.Repeat([]byte("x"), size)))
 	}
 	must(tx.Commit())
+
 	stats := tx.Stats()
 	return stats.GetPageAlloc()/pageSize + 1
 }
 
-// pages returns a letter for each page, and marks those that differ from before.
+// pageLetters abbreviates bbolt's page types.
+var pageLetters = map[string]string{"meta": "M", "branch": "B", "leaf": "L", "free": "-"}
+
+// pages returns a letter for each page of the file, with an asterisk for each that has changed
+// since before.
 func (f *boltFile) pages(before []byte) (line string) {
 	now := f.bytes()
-	before = append(before, make([]byte, len(now))...)
 	must(f.View(func(tx *bolt.Tx) error {
 		for id := range int(tx.Size() / pageSize) {
 			page, err := tx.Page(id)
 			must(err)
-			letter := map[string]string{"meta": "M", "branch": "B", "leaf": "L", "free": "-"}[page.Type]
+			letter := pageLetters[page.Type]
 			if id == int(tx.Cursor().Bucket().Root()) {
 				letter = "R"
 			}
-			if !bytes.Equal(before[id*pageSize:][:pageSize], now[id*pageSize:][:pageSize]) {
+			if pageChanged(before, now, id) {
 				letter += "*"
 			}
 			line += fmt.Sprintf("%-3s", letter)
@@ -134,6 +155,14 @@ func (f *boltFile) pages(before []byte) (line string) {
 		return nil
 	}))
 	return strings.TrimSpace(line)
+}
+
+// pageChanged reports whether page id differs between two versions of a file. If the file has
+// grown, the new pages count as having been zero before.
+func pageChanged(before, now []byte, id int) bool {
+	old := make([]byte, pageSize)
+	copy(old, before[min(id*pageSize, len(before)):])
+	return !bytes.Equal(old, now[id*pageSize:][:pageSize])
 }
 
 func revisionKey(main int) []byte { return mvcc.Revision{Main: int64(main)}.AppendTo(nil) }

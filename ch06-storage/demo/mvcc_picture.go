@@ -10,52 +10,65 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// history is a frame of the picture keyindex: the key index above the records of the file.
+// A history is one frame of the "keyindex" picture. It shows the key index and the records that it
+// points to.
 type history struct {
 	Rev       int64  `json:"rev"`
 	Saved     commit `json:"saved"`
-	Compacted int64  `json:"compacted,omitempty"`
-	Read      int64  `json:"read,omitempty"`
+	Compacted int64  `json:"compacted,omitempty"` // the compact revision, if the frame shows a compaction
+	Read      int64  `json:"read,omitempty"`      // the revision being read, if the frame shows a read
 
-	Keys    map[string][][]string `json:"keys"` // the generations of each
+	Keys    map[string][][]string `json:"keys"` // each key's revisions, grouped by generation
 	Records []record              `json:"records"`
 }
 
-// commit is how far the store was at the backend's last commit.
+// A commit records how far the store had gotten when the backend last committed.
 type commit struct {
 	Rev   int64  `json:"rev"`
 	Index uint64 `json:"index"` // the consistent index
 }
 
-func (s *storage) reached() commit { return commit{s.Rev(), s.ConsistentIndex()} }
+func (s *storage) reached() commit { return commit{Rev: s.Rev(), Index: s.ConsistentIndex()} }
 
+// A record describes one record in the "key" bucket.
 type record struct {
-	Rev     string    `json:"rev"`
-	Main    int64     `json:"main"`
-	Bytes   string    `json:"bytes"` // of its key in bbolt
-	Key     string    `json:"key"`
-	Value   string    `json:"value"`
-	Created int64     `json:"created"` // 0 in a tombstone
-	Version int64     `json:"version"`
-	Found   bool      `json:"found,omitempty"`  // by the read
-	Gone    bool      `json:"gone,omitempty"`   // a compaction has removed it,
-	Needed  bool      `json:"needed,omitempty"` // although a read or a watch would get it
-	Why     lang.Text `json:"why,omitzero"`
+	Rev     string `json:"rev"`
+	Main    int64  `json:"main"`
+	Bytes   string `json:"bytes"` // its backend key, in hex
+	Key     string `json:"key"`
+	Value   string `json:"value"`
+	Created int64  `json:"created"` // 0 for a tombstone
+	Version int64  `json:"version"`
+	Found   bool   `json:"found,omitempty"` // whether the frame's read returns it
+
+	// These fields are set only in a frame that shows a compaction.
+	Gone   bool      `json:"gone,omitempty"`   // whether the record has been removed
+	Needed bool      `json:"needed,omitempty"` // whether a read or a watch could still ask for it
+	Why    lang.Text `json:"why,omitzero"`     // why it is or is not needed
 }
 
-// historyOf asks the store what it has, and what a read at a revision finds; 0 is no read.
+// historyOf returns a frame for the store's current state. If read is not 0, the frame marks the
+// records that a read at that revision returns.
 func historyOf(s *storage, saved commit, read int64) history {
 	h := history{Rev: s.Rev(), Saved: saved, Read: read, Keys: map[string][][]string{}}
 	res, err := s.Range(interval.All(), mvcc.RangeOptions{Rev: read})
 	must(err)
+
 	s.records(func(rev mvcc.Revision, k, v []byte) {
 		kv := mvccpb.RawKeyValue(v)
-		r := record{Rev: rev.String(), Main: rev.Main, Bytes: fmt.Sprintf("% x", k), Key: string(kv.Key()), Value: string(kv.Value()), Created: kv.CreateRevision(), Version: kv.Version()}
-		for _, found := range res.KVs {
-			r.Found = r.Found || read > 0 && string(found.Key()) == r.Key && found.ModRevision() == r.Main
-		}
-		h.Records = append(h.Records, r)
+		isThisRecord := func(found mvccpb.RawKeyValue) bool { return slices.Equal(found, kv) }
+		h.Records = append(h.Records, record{
+			Rev:     rev.String(),
+			Main:    rev.Main,
+			Bytes:   fmt.Sprintf("% x", k),
+			Key:     string(kv.Key()),
+			Value:   string(kv.Value()),
+			Created: kv.CreateRevision(),
+			Version: kv.Version(),
+			Found:   read > 0 && slices.ContainsFunc(res.KVs, isThisRecord),
+		})
 	})
+
 	for _, key := range []string{"color", "size"} {
 		h.Keys[key] = [][]string{}
 		for _, generation := range s.Generations([]byte(key)) {
@@ -69,15 +82,21 @@ func historyOf(s *storage, saved commit, read int64) history {
 	return h
 }
 
-// compacted compares the store with what a read at the compact revision found before any compaction.
+// compacted returns the frame and the caption for a store that has just been compacted. The
+// argument before is the frame for a read at the compact revision, made before any compaction.
+// Comparing the two reveals which records were removed, and whether any of them were still needed.
 func compacted(s *storage, before history) (history, lang.Text) {
-	h, removed := historyOf(s, s.reached(), 0), 0
+	h := historyOf(s, s.reached(), 0)
 	kept := h.Records
-	h.Compacted, h.Records = before.Read, slices.Clone(before.Records)
+	h.Compacted = before.Read
+	h.Records = slices.Clone(before.Records)
+
+	removed := 0
 	sentence := removesNothing.With(h.Compacted)
 	for i := range h.Records {
 		r := &h.Records[i]
-		r.Gone, r.Needed = !slices.ContainsFunc(kept, func(k record) bool { return k.Rev == r.Rev }), r.Found || r.Main >= h.Compacted
+		r.Gone = !slices.ContainsFunc(kept, func(k record) bool { return k.Rev == r.Rev })
+		r.Needed = r.Found || r.Main >= h.Compacted
 		switch {
 		case r.Main > h.Compacted:
 			r.Why = isNewer.With(h.Compacted)
@@ -93,6 +112,7 @@ func compacted(s *storage, before history) (history, lang.Text) {
 			sentence = removes.With(h.Compacted, removed, len(h.Records))
 		}
 	}
+
 	if at := slices.IndexFunc(h.Records, func(r record) bool { return r.Gone && r.Needed }); at >= 0 {
 		sentence = removesTooMuch.With(h.Compacted, h.Records[at].Rev)
 	}
@@ -100,16 +120,40 @@ func compacted(s *storage, before history) (history, lang.Text) {
 }
 
 var (
-	isTransaction  = lang.Text{EN: "One transaction puts two keys: one revision, two records.", ZH: "一筆交易寫入兩個鍵：一個revision，兩筆記錄。"}
-	isChange       = lang.Text{EN: "A put overwrites nothing. It adds a record.", ZH: "put不會覆寫任何東西，只是增加一筆記錄。"}
-	isDelete       = lang.Text{EN: "A delete adds a record too: a tombstone, which ends a generation.", ZH: "刪除也是增加一筆記錄：墓碑，它結束一個generation。"}
-	isNewLife      = lang.Text{EN: "size is put again. That begins a new generation, with version 1.", ZH: "再次寫入size：新的generation開始，version是1。"}
-	reads          = lang.Text{EN: "A read at revision %d returns %s.", ZH: "在revision %d讀取，得到%s。"}
-	hasCrashed     = lang.Text{EN: "After a crash only the committed records are left. The key index is built from them.", ZH: "當機後只剩下已提交的記錄，鍵索引由它們重建。"}
-	isReplayed     = lang.Text{EN: "The entries after the consistent index are applied again, and make the same revisions.", ZH: "consistent index之後的條目再套用一次，得到同樣的revision。"}
+	isTransaction = lang.Text{
+		EN: "One transaction puts two keys: one revision, two records.",
+		ZH: "一筆交易寫入兩個鍵：一個revision，兩筆記錄。",
+	}
+	isChange = lang.Text{
+		EN: "A put overwrites nothing. It adds a record.",
+		ZH: "put不會覆寫任何東西，只是增加一筆記錄。",
+	}
+	isDelete = lang.Text{
+		EN: "A delete adds a record too: a tombstone, which ends a generation.",
+		ZH: "刪除也是增加一筆記錄：墓碑，它結束一個generation。",
+	}
+	isNewLife = lang.Text{
+		EN: "size is put again. That begins a new generation, with version 1.",
+		ZH: "再次寫入size：新的generation開始，version是1。",
+	}
+	reads      = lang.Text{EN: "A read at revision %d returns %s.", ZH: "在revision %d讀取，得到%s。"}
+	hasCrashed = lang.Text{
+		EN: "After a crash only the committed records are left. The key index is built from them.",
+		ZH: "當機後只剩下已提交的記錄，鍵索引由它們重建。",
+	}
+	isReplayed = lang.Text{
+		EN: "The entries after the consistent index are applied again, and get the same revisions.",
+		ZH: "consistent index之後的條目再套用一次，得到同樣的revision。",
+	}
 	removesNothing = lang.Text{EN: "A compaction at %d removes nothing.", ZH: "在%d壓縮，沒有刪除任何記錄。"}
-	removes        = lang.Text{EN: "A compaction at %d removes %d of %d records, but not the oldest.", ZH: "在%d壓縮，刪除了%d筆記錄（共%d筆），最舊的卻還在。"}
-	removesTooMuch = lang.Text{EN: "A compaction at %d has removed %s, which is still needed.", ZH: "在%d壓縮，刪除了仍然需要的%s。"}
+	removes        = lang.Text{
+		EN: "A compaction at %d removes %d of %d records, but not the oldest.",
+		ZH: "在%d壓縮，刪除了%d筆記錄（共%d筆），最舊的卻還在。",
+	}
+	removesTooMuch = lang.Text{
+		EN: "A compaction at %d has removed %s, which is still needed.",
+		ZH: "在%d壓縮，刪除了仍然需要的%s。",
+	}
 
 	isNewer    = lang.Text{EN: "newer than %d", ZH: "比%d新"}
 	isWatched  = lang.Text{EN: "a watch needs it", ZH: "watch需要它"}
@@ -118,7 +162,10 @@ var (
 )
 
 var historyWords = map[string]lang.Text{
-	"hint":       {EN: "Step through writes, reads, a crash and compactions. Drag the handle; click a record for its bytes.", ZH: "逐步查看寫入、讀取、當機與壓縮。把手可以拖動；點擊記錄可以看它的位元組。"},
+	"hint": {
+		EN: "Step through writes, reads, a crash and compactions. Drag the handle; click a record for its bytes.",
+		ZH: "逐步查看寫入、讀取、當機與壓縮。把手可以拖動；點擊記錄可以看它的位元組。",
+	},
 	"revision":   {EN: "Revisions", ZH: "各個revision"},
 	"index":      {EN: "Key index", ZH: "鍵索引"},
 	"memory":     {EN: "in memory", ZH: "在記憶體中"},

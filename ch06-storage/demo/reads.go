@@ -12,16 +12,21 @@ import (
 
 var (
 	readsCost = lang.Text{
-		EN: "1024 keys have values of 800 bytes. What each read fetches from the backend:",
+		EN: "1024 keys have values of 800 bytes. Here is what each read fetches from the backend:",
 		ZH: "1024個鍵，每個值800位元組。各種讀取要從backend取出多少記錄：",
 	}
-	readsLong = lang.Text{EN: "A long read is under way while all keys are written again:", ZH: "一次很長的讀取還沒結束，所有的鍵又被寫入一次："}
+	readsLong = lang.Text{
+		EN: "A long read is under way while all keys are written again:",
+		ZH: "一次很長的讀取還沒結束，所有的鍵又被寫入一次：",
+	}
 )
 
+// playReads shows how many records different reads fetch, and that a long read does not block writes.
 func playReads(story lang.Story) error {
 	s := openStorage(time.Now)
 	defer s.remove()
 	s.fill(1)
+
 	counter := &countingBackend{Backend: s.backend}
 	counted, err := mvcc.NewStore(slog.New(slog.DiscardHandler), counter, mvcc.Config{Manual: true})
 	must(err)
@@ -51,7 +56,7 @@ func playReads(story lang.Story) error {
 	return nil
 }
 
-// countingBackend counts the records that read transactions fetch.
+// A countingBackend wraps a backend, and counts the records that its read transactions fetch.
 type countingBackend struct {
 	backend.Backend
 	records, bytes int

@@ -1,25 +1,25 @@
-// Command raftexample is the replicated store of book §3.3 with the log and the snapshots of
-// this chapter: it can be killed at any moment and keeps everything that it has acknowledged.
+// Command raftexample runs the replicated store of book §3.3 on top of this chapter's log and
+// snapshots. It can be killed at any moment without losing a write that it has acknowledged.
 //
 //	go run ./ch05-wal-snap/cmd/raftexample
 //	curl -X PUT --data-binary hello http://127.0.0.1:9121/kv/greeting
 //	curl http://127.0.0.1:9121/kv/greeting
 //
-// Three members, each in its own terminal:
+// To run three members, start each in its own terminal:
 //
 //	C=1=http://127.0.0.1:9121,2=http://127.0.0.1:9122,3=http://127.0.0.1:9123
 //	go run ./ch05-wal-snap/cmd/raftexample -id 1 -cluster $C
 //	go run ./ch05-wal-snap/cmd/raftexample -id 2 -cluster $C
 //	go run ./ch05-wal-snap/cmd/raftexample -id 3 -cluster $C
 //
-// A fourth member joins: first add it to the cluster, then start it.
+// To add a fourth member, first tell the cluster about it, and then start it:
 //
 //	curl -X POST -d http://127.0.0.1:9124 http://127.0.0.1:9121/members/4
 //	go run ./ch05-wal-snap/cmd/raftexample -id 4 -join -cluster $C,4=http://127.0.0.1:9124
 //
-// Clients and members use the same address, without TLS or passwords: use it only in a
-// network that you trust. A member that lost its directory must not start again under its
-// ID: remove it (DELETE /members/ID) and let a new ID join.
+// Clients and peers share one address, with no TLS or passwords, so use this command only on a
+// network that you trust. A member that has lost its directory must not restart under its old ID.
+// Remove it with DELETE /members/ID, and add a member with a new ID instead.
 package main
 
 import (
@@ -56,7 +56,7 @@ func main() {
 	}
 }
 
-// options are the arguments of the command.
+// options holds the command-line flags.
 type options struct {
 	id        uint64
 	cluster   map[uint64]string
@@ -73,22 +73,26 @@ type options struct {
 func parse(args []string, stderr io.Writer) (o options, err error) {
 	f := flag.NewFlagSet("raftexample", flag.ContinueOnError)
 	f.SetOutput(stderr)
-	f.Uint64Var(&o.id, "id", 1, "ID of this member, above 0")
+	f.Uint64Var(&o.id, "id", 1, "ID of this member, which must be positive")
 	cluster := f.String("cluster", "1=http://127.0.0.1:9121", "all members and where they listen: ID=URL,ID=URL")
-	f.StringVar(&o.dir, "dir", "", "directory of this member (default raftexample-ID)")
-	f.StringVar(&o.listen, "listen", "", "host:port to listen on (default that of this member in -cluster)")
-	f.BoolVar(&o.join, "join", false, "join a cluster that runs, and was told of this member by POST /members/ID")
-	f.Uint64Var(&o.snapCount, "snap-count", 10_000, "entries between snapshots")
-	f.DurationVar(&o.tick, "tick", 100*time.Millisecond, "between heartbeats; an election takes 10 to 20 of them")
+	f.StringVar(&o.dir, "dir", "", "data directory of this member (default raftexample-ID)")
+	f.StringVar(&o.listen, "listen", "", "host:port to listen on (default: this member's address in -cluster)")
+	f.BoolVar(&o.join, "join", false, "join a running cluster, after adding this member with POST /members/ID")
+	f.Uint64Var(&o.snapCount, "snap-count", 10_000, "number of entries between snapshots")
+	f.DurationVar(&o.tick, "tick", 100*time.Millisecond,
+		"time between heartbeats; the election timeout is 10 to 20 ticks")
 	f.DurationVar(&o.timeout, "timeout", 5*time.Second, "how long a request may take")
-	f.BoolVar(&o.verbose, "v", false, "say more")
-	f.StringVar(&o.traceFile, "trace-file", "", "write what the member does to this file; go run ./ch02-raft trace FILE shows it")
+	f.BoolVar(&o.verbose, "v", false, "log debug messages")
+	f.StringVar(&o.traceFile, "trace-file", "",
+		"record what the member does in this file; view it with go run ./ch02-raft trace FILE")
+
 	if err := f.Parse(args); err != nil {
 		return o, err
 	}
 	if f.NArg() > 0 {
-		return o, fmt.Errorf("%q is no flag; all settings are, see -help", f.Arg(0))
+		return o, fmt.Errorf("unexpected argument %q; all settings are flags, see -help", f.Arg(0))
 	}
+
 	if o.cluster, err = parseCluster(*cluster); err != nil {
 		return o, err
 	}
@@ -123,44 +127,59 @@ func parseCluster(s string) (map[uint64]string, error) {
 	return members, nil
 }
 
-// run connects the parts and serves until ctx is done or the member fails.
+// run starts a member and serves requests until ctx is done or the member fails.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) (err error) {
 	o, err := parse(args, stderr)
 	if err != nil {
 		return err
 	}
+
 	lg := logger(stderr, o.verbose)
 	listener, err := net.Listen("tcp", o.listen)
 	if err != nil {
 		return fmt.Errorf("cannot listen; choose another address with -listen, or in -cluster: %w", err)
 	}
 	defer listener.Close()
+
 	log, err := openLog(lg, o.dir, o.id)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
+
 	transport := raftexample.NewHTTPTransport(lg, nil)
 	hook, closeTrace, err := openTrace(o)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, closeTrace()) }()
+
 	member, err := raftexample.Start(raftexample.Config{
-		Hop: hook, ID: o.id, Peers: o.cluster, Join: o.join, Log: log, Transport: transport, Logger: lg,
-		Tick: o.tick, RequestTimeout: o.timeout, SnapCount: o.snapCount, CatchUpEntries: o.snapCount / 2,
+		ID:             o.id,
+		Peers:          o.cluster,
+		Join:           o.join,
+		Log:            log,
+		Transport:      transport,
+		Logger:         lg,
+		Hop:            hook,
+		Tick:           o.tick,
+		RequestTimeout: o.timeout,
+		SnapCount:      o.snapCount,
+		CatchUpEntries: o.snapCount / 2,
 	})
 	if err != nil {
 		return err
 	}
-	defer member.Stop() // BEFORE the log is closed
+	defer member.Stop() // runs before the log is closed
+
 	go log.KeepPrepared(ctx)
 	go log.KeepPurged(ctx)
-	fmt.Fprintf(stdout, "member %d of %d listens on http://%s, with its log in %s\n", o.id, len(o.cluster), listener.Addr(), o.dir)
+	fmt.Fprintf(stdout, "member %d of %d listens on http://%s, with its log in %s\n",
+		o.id, len(o.cluster), listener.Addr(), o.dir)
 	return serve(ctx, listener, member, transport)
 }
 
-// openTrace opens the file for -trace-file. hook is nil without that flag.
+// openTrace opens the file named by -trace-file. If that flag is not set, it returns a nil hook.
 func openTrace(o options) (hook hop.Hook, close func() error, err error) {
 	if o.traceFile == "" {
 		return nil, func() error { return nil }, nil
@@ -180,14 +199,18 @@ func logger(w io.Writer, verbose bool) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: level}))
 }
 
-func serve(ctx context.Context, listener net.Listener, member *raftexample.Server, transport *raftexample.HTTPTransport) error {
+func serve(
+	ctx context.Context, listener net.Listener, member *raftexample.Server, transport *raftexample.HTTPTransport,
+) error {
 	mux := http.NewServeMux()
 	mux.Handle("/", raftexample.NewHTTPHandler(member))
 	mux.Handle("/raft", transport.Handler())
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute}
+
 	failed := make(chan error, 1)
 	go func() { failed <- server.Serve(listener) }()
 	defer server.Close()
+
 	select {
 	case <-ctx.Done():
 		return nil

@@ -5,16 +5,17 @@ import (
 	"slices"
 )
 
-// Listed is a file or a directory, in the cache and on the disk.
+// Listed describes the state of a file or directory, both in the cache and on disk.
 type Listed struct {
 	Path          string
 	IsDir         bool
-	Named         bool // its name is on the disk
+	Named         bool // whether its name is on disk yet
 	Locked        bool
-	Seen, Durable []byte
+	Seen, Durable []byte // its contents in the cache and on disk
 }
 
-// List returns all files and directories, in the order of their paths. It is no Call and changes nothing.
+// List returns all files and directories, sorted by path. It does not run the SetBefore hook, so
+// calling it has no effect on a simulation.
 func (d *Disk) List() []Listed {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -27,10 +28,12 @@ func (d *Disk) list(t *directory, path string) (all []Listed) {
 		switch n := t.seen[name].(type) {
 		case *directory:
 			l.IsDir = true
-			all = append(append(all, l), d.list(n, l.Path)...)
+			all = append(all, l)
+			all = append(all, d.list(n, l.Path)...)
 		case *content:
 			l.Locked = n.lockedBy != nil && n.lockedBy.epoch == d.epoch
-			l.Seen, l.Durable = make([]byte, n.seen.size), make([]byte, n.durable.size)
+			l.Seen = make([]byte, n.seen.size)
+			l.Durable = make([]byte, n.durable.size)
 			n.seen.readAt(l.Seen, 0)
 			n.durable.readAt(l.Durable, 0)
 			all = append(all, l)

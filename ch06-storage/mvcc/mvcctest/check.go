@@ -7,10 +7,10 @@ import (
 	"insideetcd/ch01-intro/api/mvccpb"
 )
 
-// Guarantee is one of the seven guarantees.
+// A Guarantee is one of the promises that etcd makes about watches.
 type Guarantee string
 
-// The package comment says what each of them means.
+// These are the seven guarantees. The package documentation defines them.
 const (
 	Ordered      Guarantee = "ordered"
 	Unique       Guarantee = "unique"
@@ -21,27 +21,30 @@ const (
 	Faithful     Guarantee = "faithful"
 )
 
-// AllWatches is the watch ID of a progress response for all watches of a stream.
+// AllWatches is the watch ID of a progress response that applies to every watch on a stream.
 const AllWatches int64 = -1
 
-// Watch has the request of a watcher, as in the API.
+// A Watch describes what a client asked to watch, in the same terms as the API.
 type Watch struct {
 	ID       int64
 	Key      []byte
-	RangeEnd []byte // empty: the one key; a zero byte: everything from the key on
-	// StartRev is the first revision of which events are due. For a watch from now on, it
-	// is one more than the revision in the header of the response that created it.
+	RangeEnd []byte // empty for just Key, or a zero byte for all keys from Key on
+
+	// StartRev is the first revision whose events the watch should get. If the client gave no start
+	// revision, it is one more than the revision in the response that confirmed the watch.
 	StartRev int64
+
 	PrevKV   bool
 	NoPut    bool
 	NoDelete bool
-	// Through, if not 0, says that the test waited until the events of this revision must have
-	// arrived. Otherwise an event is missed only if a later one, or progress, has arrived.
+
+	// Through, if nonzero, is a revision whose events must all have arrived, because the test waited
+	// for them. Beyond it, an event counts as missing only if a later event or progress has arrived.
 	Through int64
 }
 
-// Response is one message on a stream, with its fragments joined. Without events and without a
-// compact revision it is progress.
+// A Response is one message on a stream, after any fragments have been joined. If it has neither
+// events nor a compact revision, it is a progress response.
 type Response struct {
 	WatchID         int64
 	Revision        int64
@@ -49,22 +52,21 @@ type Response struct {
 	Events          []*mvccpb.Event
 }
 
-// Violation is a broken guarantee. At is the position of the response on the stream, or -1 for
-// events that were missing at its end.
+// A Violation describes a broken guarantee.
 type Violation struct {
 	Guarantee Guarantee
 	WatchID   int64
-	At        int
+	At        int // index of the offending response, or -1 if events were missing at the end
 	Detail    string
 }
 
-// String says in one line which response broke which guarantee.
+// String returns a one-line description of the violation.
 func (v Violation) String() string {
 	return fmt.Sprintf("watch %d, response %d: not %s: %s", v.WatchID, v.At, v.Guarantee, v.Detail)
 }
 
-// Check returns every broken guarantee of the watch; nil if there is none. Responses to other
-// watches on the stream are ignored.
+// Check compares the responses on a stream with the history, and returns all violations that affect
+// w, or nil if there are none. It ignores responses to other watches.
 func Check(h *History, w Watch, stream []Response) []Violation {
 	c := &checker{h: h, w: w, sentIn: map[int]int{}, reached: w.StartRev - 1}
 	for at, r := range stream {
@@ -73,10 +75,11 @@ func Check(h *History, w Watch, stream []Response) []Violation {
 		if r.WatchID != w.ID && !isForAll {
 			continue
 		}
+
 		c.at = at
 		switch {
 		case c.ended:
-			c.violated(Ordered, "something comes after the watch was ended by a compaction")
+			c.violated(Ordered, "a response follows the one that canceled the watch")
 		case isProgress:
 			c.progress(r)
 		case r.CompactRevision != 0:
@@ -85,28 +88,35 @@ func Check(h *History, w Watch, stream []Response) []Violation {
 			c.events(r)
 		}
 	}
+
 	c.at = -1
 	c.missed()
 	return c.violations
 }
 
-// checker checks one stream.
+// A checker holds the state of one call to Check. Events are identified by their position in
+// h.events.
 type checker struct {
 	h          *History
 	w          Watch
-	at         int // of the response
-	sentIn     map[int]int
-	newest     int   // position in the history of the newest event sent, plus one
-	reached    int64 // the client has everything up to here, and would resume after it
-	bookmark   int64 // of the newest progress
-	settled    int   // position in the history: missing events before it are reported
-	firstRev   int64 // of the first event sent
-	ended      bool
+	at         int         // index of the response being checked
+	sentIn     map[int]int // for each event that has been sent, the index of its response
+	newest     int         // one past the position of the newest event that has been sent
+	reached    int64       // the revision after which the client would resume
+	bookmark   int64       // highest revision in any progress response so far
+	settled    int         // missing events before this position have already been reported
+	firstRev   int64       // revision of the first event that was sent
+	ended      bool        // whether a compaction has canceled the watch
 	violations []Violation
 }
 
 func (c *checker) violated(g Guarantee, format string, args ...any) {
-	c.violations = append(c.violations, Violation{g, c.w.ID, c.at, fmt.Sprintf(format, args...)})
+	c.violations = append(c.violations, Violation{
+		Guarantee: g,
+		WatchID:   c.w.ID,
+		At:        c.at,
+		Detail:    fmt.Sprintf(format, args...),
+	})
 }
 
 func (c *checker) progress(r Response) {
@@ -126,10 +136,12 @@ func (c *checker) progress(r Response) {
 func (c *checker) compacted(r Response) {
 	c.ended = true
 	if needed := c.reached + 1; needed >= r.CompactRevision {
-		c.violated(Resumable, "ended by the compaction at %d, but revision %d is what it needs next", r.CompactRevision, needed)
+		c.violated(Resumable, "canceled by the compaction at %d, but it only needs revision %d next",
+			r.CompactRevision, needed)
 	}
 	if r.CompactRevision > c.h.compacted {
-		c.violated(Resumable, "ended by a compaction at %d, but there was none after %d", r.CompactRevision, c.h.compacted)
+		c.violated(Resumable, "canceled by a compaction at %d, but there was none after %d",
+			r.CompactRevision, c.h.compacted)
 	}
 }
 
@@ -137,7 +149,7 @@ func (c *checker) events(r Response) {
 	for _, e := range r.Events {
 		c.event(e)
 		if rev := e.GetKv().GetModRevision(); r.Revision < rev {
-			c.violated(Ordered, "the response says revision %d, its event %s", r.Revision, show(e))
+			c.violated(Ordered, "a response at revision %d contains %s", r.Revision, show(e))
 		}
 	}
 }
@@ -150,19 +162,21 @@ func (c *checker) event(e *mvccpb.Event) {
 		return
 	}
 	if !isNew {
-		c.violated(Unique, "sent twice, before in response %d: %s", c.sentIn[i], show(e))
+		c.violated(Unique, "already sent in response %d: %s", c.sentIn[i], show(e))
 		return
 	}
+
 	switch {
 	case i < c.newest-1:
 		c.violated(Ordered, "%s after %s", show(e), show(c.h.events[c.newest-1]))
 	case rev <= c.bookmark:
 		c.violated(Bookmarkable, "%s after progress at %d", show(e), c.bookmark)
 	case rev < c.w.StartRev:
-		c.violated(Resumable, "begins at %d, but is sent %s", c.w.StartRev, show(e))
+		c.violated(Resumable, "the watch starts at %d, but was sent %s", c.w.StartRev, show(e))
 	}
 	c.requireAtomic(i, rev)
 	c.requireContent(e, c.h.events[i])
+
 	c.sentIn[i] = c.at
 	c.newest = max(c.newest, i+1)
 	c.reached = max(c.reached, rev)
@@ -171,8 +185,9 @@ func (c *checker) event(e *mvccpb.Event) {
 	}
 }
 
-// find returns the position of the event in the history. If a transaction has the same change of a
-// key several times, they are matched in their order.
+// find returns the position of e in the history, and whether it is being sent for the first time.
+// If a transaction changed the same key in the same way several times, those events are matched in
+// order.
 func (c *checker) find(e *mvccpb.Event) (position int, isNew, found bool) {
 	from, to := c.h.at(e.GetKv().GetModRevision())
 	for i := from; i < to; i++ {
@@ -188,19 +203,19 @@ func (c *checker) find(e *mvccpb.Event) (position int, isNew, found bool) {
 	return position, false, found
 }
 
-// requireAtomic checks that no other response has events of the same transaction.
+// requireAtomic checks that no earlier response contained part of the same transaction as event i.
 func (c *checker) requireAtomic(i int, rev int64) {
 	from, to := c.h.at(rev)
 	for j := from; j < to; j++ {
 		if at, wasSent := c.sentIn[j]; wasSent && j != i && at != c.at {
-			c.violated(Atomic, "%s and %s are of one transaction, but in the responses %d and %d",
+			c.violated(Atomic, "%s and %s belong to one transaction, but are in responses %d and %d",
 				show(c.h.events[j]), show(c.h.events[i]), at, c.at)
 			return
 		}
 	}
 }
 
-// requireContent compares an event with what happened, and with the request.
+// requireContent checks that e was requested, and that it matches known, the event in the history.
 func (c *checker) requireContent(e, known *mvccpb.Event) {
 	if !c.w.wants(known) {
 		c.violated(Faithful, "not asked for: %s", show(e))
@@ -208,13 +223,14 @@ func (c *checker) requireContent(e, known *mvccpb.Event) {
 	if !e.Kv.EqualVT(known.Kv) {
 		c.violated(Faithful, "sent {%v}, but it is {%v}", e.Kv, known.Kv)
 	}
+
 	mayBeMissing := known.Kv.ModRevision-1 < c.h.compacted
 	switch {
 	case e.PrevKv == nil && (!c.w.PrevKV || known.PrevKv == nil || mayBeMissing):
 	case e.PrevKv != nil && !c.w.PrevKV:
 		c.violated(Faithful, "prev_kv was not asked for: %s", show(e))
 	case !e.PrevKv.EqualVT(known.PrevKv):
-		c.violated(Faithful, "%s has prev_kv {%v}, but before there was {%v}", show(e), e.PrevKv, known.PrevKv)
+		c.violated(Faithful, "%s has prev_kv {%v}, want {%v}", show(e), e.PrevKv, known.PrevKv)
 	}
 }
 
@@ -226,17 +242,17 @@ func (c *checker) missed() {
 	}
 	for i := range c.due(through) {
 		e := c.h.events[i]
-		switch rev := e.Kv.ModRevision; {
-		case rev < c.firstRev:
-			c.violated(Resumable, "begins at %d, but the first event sent is of %d; before it happened %s", c.w.StartRev, c.firstRev, show(e))
-		default:
+		if e.Kv.ModRevision < c.firstRev {
+			c.violated(Resumable, "the watch starts at %d, but its first event is at %d, which skips %s",
+				c.w.StartRev, c.firstRev, show(e))
+		} else {
 			c.violated(Reliable, "left out: %s", show(e))
 		}
 	}
 }
 
-// due yields the positions of events up to rev that the watch should get, and that were neither
-// sent nor reported as missing.
+// due yields the positions of the events up to rev that the watch should have gotten but did not. It
+// skips those that have already been reported as missing.
 func (c *checker) due(rev int64) func(yield func(int) bool) {
 	return func(yield func(int) bool) {
 		first, _ := c.h.at(c.w.StartRev)
