@@ -85,7 +85,8 @@ func (u *httpAuthUserAPI) put(ctx context.Context, change *User) (*User, error) 
 }
 
 func (u *httpAuthUserAPI) RemoveUser(ctx context.Context, username string) error {
-	return callJSON(ctx, u.client, &jsonAction{http.MethodDelete, keyPath(usersPath, username), nil}, nil, http.StatusOK)
+	act := &jsonAction{method: http.MethodDelete, path: keyPath(usersPath, username)}
+	return callJSON(ctx, u.client, act, nil, http.StatusOK)
 }
 
 func (u *httpAuthUserAPI) GetUser(ctx context.Context, username string) (*User, error) {
@@ -97,7 +98,8 @@ func (u *httpAuthUserAPI) call(ctx context.Context, method, username string, bod
 		User  string     `json:"user"`
 		Roles []roleName `json:"roles"`
 	}
-	if err := callJSON(ctx, u.client, &jsonAction{method, keyPath(usersPath, username), body}, &response, statuses...); err != nil {
+	act := &jsonAction{method: method, path: keyPath(usersPath, username), body: body}
+	if err := callJSON(ctx, u.client, act, &response, statuses...); err != nil {
 		return nil, err
 	}
 	user := &User{User: response.User}
@@ -190,11 +192,15 @@ func (r *httpAuthRoleAPI) GetRole(ctx context.Context, role string) (*Role, erro
 	return r.call(ctx, http.MethodGet, role, nil)
 }
 
-func (r *httpAuthRoleAPI) GrantRoleKV(ctx context.Context, role string, prefixes []string, permType PermissionType) (*Role, error) {
+func (r *httpAuthRoleAPI) GrantRoleKV(
+	ctx context.Context, role string, prefixes []string, permType PermissionType,
+) (*Role, error) {
 	return r.call(ctx, http.MethodPut, role, &Role{Role: role, Grant: permissions(prefixes, permType)})
 }
 
-func (r *httpAuthRoleAPI) RevokeRoleKV(ctx context.Context, role string, prefixes []string, permType PermissionType) (*Role, error) {
+func (r *httpAuthRoleAPI) RevokeRoleKV(
+	ctx context.Context, role string, prefixes []string, permType PermissionType,
+) (*Role, error) {
 	return r.call(ctx, http.MethodPut, role, &Role{Role: role, Revoke: permissions(prefixes, permType)})
 }
 

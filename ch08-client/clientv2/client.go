@@ -71,7 +71,7 @@ func newHTTPClientFactory(cfg Config) httpClientFactory {
 				transport:     transport,
 				endpoint:      requestURL(endpoint),
 				headerTimeout: cfg.HeaderTimeoutPerRequest,
-				maxBytes:      cfg.MaxAnswerBytes,
+				maxBytes:      cfg.MaxResponseBytes,
 			},
 			checkRedirect: cfg.CheckRedirect,
 		}
@@ -160,7 +160,8 @@ func (c *httpClusterClient) SetEndpoints(eps []string) error {
 	case EndpointSelectionRandom:
 		c.rand(len(endpoints), func(i, j int) { endpoints[i], endpoints[j] = endpoints[j], endpoints[i] })
 	case EndpointSelectionPrioritizeLeader:
-		if next.pinned, err = c.getLeaderEndpoint(endpoints); err != nil {
+		next.pinned, err = c.getLeaderEndpoint(endpoints)
+		if err != nil {
 			return err
 		}
 	default:
@@ -174,9 +175,12 @@ func (c *httpClusterClient) SetEndpoints(eps []string) error {
 func (c *httpClusterClient) getLeaderEndpoint(endpoints []url.URL) (int, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), DefaultRequestTimeout)
 	defer cancel()
-	asks := &httpClusterClient{clientFactory: c.clientFactory, credentials: c.credentials,
-		pinnedEndpoints: pinnedEndpoints{endpoints: endpoints}}
-	leader, err := (&httpMembersAPI{asks}).Leader(ctx)
+	candidates := &httpClusterClient{
+		clientFactory:   c.clientFactory,
+		credentials:     c.credentials,
+		pinnedEndpoints: pinnedEndpoints{endpoints: endpoints},
+	}
+	leader, err := (&httpMembersAPI{candidates}).Leader(ctx)
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w", ErrNoLeaderEndpoint, err)
 	}
@@ -208,7 +212,7 @@ func (c *httpClusterClient) Sync(ctx context.Context) error {
 
 func (c *httpClusterClient) AutoSync(ctx context.Context, interval time.Duration) error {
 	if interval <= 0 {
-		return fmt.Errorf("client: AutoSync: the interval is %v; it has to be positive", interval)
+		return fmt.Errorf("client: AutoSync: the interval must be positive, not %v", interval)
 	}
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
@@ -275,7 +279,7 @@ type Config struct {
 	SelectionMode EndpointSelectionMode
 
 	// MaxAnswerBytes limits the body of a response; 0 is 256 MiB.
-	MaxAnswerBytes int64
+	MaxResponseBytes int64
 }
 
 // EndpointSelectionMode selects the first endpoint for a request. The others are used when it fails.
@@ -304,8 +308,13 @@ var DefaultRequestTimeout = 5 * time.Second
 var DefaultTransport CancelableTransport = &http.Transport{
 	Proxy: http.ProxyFromEnvironment,
 	DialContext: (&net.Dialer{
-		Timeout:         30 * time.Second,
-		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 20 * time.Second, Interval: 10 * time.Second, Count: 3},
+		Timeout: 30 * time.Second,
+		KeepAliveConfig: net.KeepAliveConfig{
+			Enable:   true,
+			Idle:     20 * time.Second,
+			Interval: 10 * time.Second,
+			Count:    3,
+		},
 	}).DialContext,
 	TLSHandshakeTimeout: 10 * time.Second,
 	MaxIdleConnsPerHost: 16,
@@ -321,8 +330,8 @@ func (c Config) withDefaults() Config {
 	if c.CheckRedirect == nil {
 		c.CheckRedirect = DefaultCheckRedirect
 	}
-	if c.MaxAnswerBytes <= 0 {
-		c.MaxAnswerBytes = defaultMaxResponseBytes
+	if c.MaxResponseBytes <= 0 {
+		c.MaxResponseBytes = defaultMaxResponseBytes
 	}
 	return c
 }

@@ -112,7 +112,7 @@ func TestDiscovery(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []string{"https://one.example.org:2379", "http://[::1]:1"}, endpoints)
 	_, err = d.Discover("example.org", "")
-	require.ErrorContains(t, err, "no SRV records of example.org")
+	require.ErrorContains(t, err, "no SRV records for example.org")
 }
 
 func TestTTL(t *testing.T) {
@@ -125,7 +125,7 @@ func TestTTL(t *testing.T) {
 	}
 	keys := &httpKeysAPI{client: &scriptedClient{}}
 	_, err := keys.Set(t.Context(), "k", "v", &SetOptions{TTL: -time.Second})
-	require.ErrorContains(t, err, "TTL of -1s", "a negative TTL does not create a key without expiry")
+	require.ErrorContains(t, err, "must not be negative (got -1s)", "a negative TTL does not create a key without expiry")
 	_, err = keys.CreateInOrder(t.Context(), "k", "v", &CreateInOrderOptions{TTL: -1})
 	require.ErrorContains(t, err, "TTL")
 }

@@ -139,13 +139,16 @@ func unmarshalFailedKeysResponse(resp *http.Response, body []byte) error {
 
 // notJSON returns the error for a response that is not from etcd's API.
 func notJSON(resp *http.Response, body []byte) error {
-	const shown = 80
-	from, text := displayURL(resp.Request.URL), strings.TrimSpace(string(body))
+	const maxQuoted = 80
+	from := displayURL(resp.Request.URL)
+	text := strings.TrimSpace(string(body))
 	switch {
 	case resp.StatusCode == http.StatusNotFound && text == "404 page not found":
 		return fmt.Errorf("client: %s is not served; was the member started with --enable-v2? (%w)", from, ErrInvalidJSON)
 	case text == "":
-		return fmt.Errorf("%w: %s answers %d %s", ErrEmptyBody, from, resp.StatusCode, http.StatusText(resp.StatusCode))
+		return fmt.Errorf("%w: %s returned %d %s",
+			ErrEmptyBody, from, resp.StatusCode, http.StatusText(resp.StatusCode))
 	}
-	return fmt.Errorf("%w: %s answers %d %s: %.*q", ErrInvalidJSON, from, resp.StatusCode, http.StatusText(resp.StatusCode), shown, text)
+	return fmt.Errorf("%w: %s returned %d %s: %.*q",
+		ErrInvalidJSON, from, resp.StatusCode, http.StatusText(resp.StatusCode), maxQuoted, text)
 }

@@ -107,7 +107,7 @@ func TestOnlyReadsAreRetriedOnTheNextMember(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			t.Parallel()
 			first, second := newMember(t, row.first), newMember(t, healthy)
-			cfg := Config{MaxAnswerBytes: 1 << 16}
+			cfg := Config{MaxResponseBytes: 1 << 16}
 			keys := NewKeysAPI(open(t, cfg, first.URL, second.URL))
 			_, err := keys.Get(soon(t), "k", nil)
 			require.NoError(t, err)
@@ -173,7 +173,7 @@ func TestAnswersOfOtherServersAreErrors(t *testing.T) {
 		body       string
 		want       error
 	}{
-		{"the page of a hotel", `/v2/keys/k?quorum=false&recursive=false&sorted=false answers 200 OK: "<html>sign in`, 200, "<html>sign in" + strings.Repeat(" please", 1000), ErrInvalidJSON},
+		{"the page of a hotel", `/v2/keys/k?quorum=false&recursive=false&sorted=false returned 200 OK: "<html>sign in`, 200, "<html>sign in" + strings.Repeat(" please", 1000), ErrInvalidJSON},
 		{"JSON of something else", `{\"ok\":true}`, 200, `{"ok":true}`, ErrInvalidJSON},
 		{"an event about nothing", `{\"action\":\"get\"}`, 200, `{"action":"get"}`, ErrInvalidJSON},
 		{"nothing", "empty", 200, "", ErrEmptyBody},

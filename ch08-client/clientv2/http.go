@@ -41,7 +41,7 @@ type simpleHTTPClient struct {
 
 var (
 	errHeaderTimeout = errors.New("no header within HeaderTimeoutPerRequest")
-	errTooLong       = errors.New("the answer is longer than Config.MaxAnswerBytes")
+	errTooLong       = errors.New("the response is longer than Config.MaxResponseBytes")
 )
 
 // Do sends the request once. With an *UnansweredError it was sent; with any other error there was no
@@ -124,7 +124,9 @@ func (t *connectionTrace) hooks() *httptrace.ClientTrace {
 
 // newRequest returns a request for an endpoint. path is absolute, below that of the endpoint, and not
 // escaped. The body is a form or JSON.
-func newRequest(method string, endpoint url.URL, path string, query url.Values, contentType, body string) *http.Request {
+func newRequest(
+	method string, endpoint url.URL, path string, query url.Values, contentType, body string,
+) *http.Request {
 	endpoint.Path = strings.TrimSuffix(endpoint.Path, "/") + path
 	endpoint.RawPath = ""
 	endpoint.RawQuery = query.Encode()
@@ -162,7 +164,8 @@ func printcURL(req *http.Request) {
 }
 
 func curlCommand(req *http.Request) string {
-	command, to := "curl", *req.URL
+	command := "curl"
+	to := *req.URL
 	if path, ok := socketOf(to.Host); ok {
 		command += " --unix-socket " + path
 		to.Host = "localhost"

@@ -113,7 +113,9 @@ func (k *httpKeysAPI) Update(ctx context.Context, key, value string) (*Response,
 	return k.Set(ctx, key, value, &SetOptions{PrevExist: PrevExist})
 }
 
-func (k *httpKeysAPI) CreateInOrder(ctx context.Context, dir, value string, opts *CreateInOrderOptions) (*Response, error) {
+func (k *httpKeysAPI) CreateInOrder(
+	ctx context.Context, dir, value string, opts *CreateInOrderOptions,
+) (*Response, error) {
 	act := &createInOrderAction{prefix: k.prefix, dir: dir, value: value, options: orZero(opts)}
 	if err := checkTTL(act.options.TTL); err != nil {
 		return nil, err
@@ -143,7 +145,7 @@ func orZero[T any](options *T) (zero T) {
 // checkTTL refuses a negative TTL: the server would create a key without expiry.
 func checkTTL(ttl time.Duration) error {
 	if ttl < 0 {
-		return fmt.Errorf("client: a TTL of %v: want 0, which is none, or more", ttl)
+		return fmt.Errorf("client: the TTL must not be negative (got %v)", ttl)
 	}
 	return nil
 }
@@ -170,12 +172,13 @@ type setAction struct {
 
 func (s *setAction) HTTPRequest(endpoint url.URL) *http.Request {
 	o := s.options
-	query, form := conditions(o.PrevValue, o.PrevIndex), url.Values{}
+	query := conditions(o.PrevValue, o.PrevIndex)
 	if o.PrevExist != PrevIgnore {
 		query.Set("prevExist", string(o.PrevExist))
 	}
 	setFlag(query, "dir", o.Dir)
 	setFlag(query, "noValueOnSuccess", o.NoValueOnSuccess)
+	form := url.Values{}
 	setFlag(form, "refresh", o.Refresh)
 	if !o.Dir && !(o.Refresh && s.value == "") {
 		form.Set("value", s.value)
@@ -295,10 +298,13 @@ type Nodes []*Node
 // Len, Less and Swap implement sort.Interface.
 func (ns Nodes) Len() int           { return len(ns) }
 func (ns Nodes) Less(i, j int) bool { return ns[i].Key < ns[j].Key }
-func (ns Nodes) Swap(i, j int)      { ns[i], ns[j] = ns[j], ns[i] }
 
 // unmarshalHTTPResponse converts an HTTP response of the keys API to a Response or an error. A body
 // without a Node is not from etcd, and is refused: programs use the Node without a check.
+func (ns Nodes) Swap(i, j int) { ns[i], ns[j] = ns[j], ns[i] }
+
+// unmarshalHTTPResponse converts an HTTP response from the keys API to a Response or an error. It rejects
+// a body that unexpectedly has no node. etcd never sends one, and callers use Node without checking it.
 func unmarshalHTTPResponse(resp *http.Response, body []byte) (*Response, error) {
 	if resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusCreated {
 		return nil, unmarshalFailedKeysResponse(resp, body)

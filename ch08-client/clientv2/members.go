@@ -65,16 +65,19 @@ func (m *httpMembersAPI) Add(ctx context.Context, peerURL string) (*Member, erro
 }
 
 func (m *httpMembersAPI) Remove(ctx context.Context, mID string) error {
-	return callJSON(ctx, m.client, &jsonAction{http.MethodDelete, keyPath(membersPath, mID), nil}, nil, http.StatusNoContent, http.StatusGone)
+	act := &jsonAction{method: http.MethodDelete, path: keyPath(membersPath, mID)}
+	return callJSON(ctx, m.client, act, nil, http.StatusNoContent, http.StatusGone)
 }
 
 func (m *httpMembersAPI) Update(ctx context.Context, mID string, urls []string) error {
-	return callJSON(ctx, m.client, &jsonAction{http.MethodPut, keyPath(membersPath, mID), peerURLs{urls}}, nil, http.StatusNoContent)
+	act := &jsonAction{method: http.MethodPut, path: keyPath(membersPath, mID), body: peerURLs{urls}}
+	return callJSON(ctx, m.client, act, nil, http.StatusNoContent)
 }
 
 func (m *httpMembersAPI) Leader(ctx context.Context) (*Member, error) {
 	leader := &Member{}
-	if err := callJSON(ctx, m.client, &jsonAction{http.MethodGet, membersPath + "/leader", nil}, leader, http.StatusOK); err != nil {
+	act := &jsonAction{method: http.MethodGet, path: membersPath + "/leader"}
+	if err := callJSON(ctx, m.client, act, leader, http.StatusOK); err != nil {
 		return nil, err
 	}
 	return leader, nil
@@ -139,7 +142,7 @@ func (d srvDiscover) Discover(domain, serviceName string) ([]string, error) {
 	secure, errSecure := d.endpoints("https", "etcd-client-ssl"+suffix, domain)
 	plain, errPlain := d.endpoints("http", "etcd-client"+suffix, domain)
 	if errSecure != nil && errPlain != nil {
-		return nil, fmt.Errorf("client: no SRV records of %s: %w", domain, errors.Join(errSecure, errPlain))
+		return nil, fmt.Errorf("client: no SRV records for %s: %w", domain, errors.Join(errSecure, errPlain))
 	}
 	return append(secure, plain...), nil
 }

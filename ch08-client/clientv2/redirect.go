@@ -38,7 +38,8 @@ func (r *redirectFollowingHTTPClient) Do(ctx context.Context, act httpAction) (*
 		}
 		location, err := resp.Location()
 		if err != nil {
-			return nil, nil, fmt.Errorf("client: %s answers %s without a valid Location: %w", resp.Request.URL.Host, resp.Status, err)
+			return nil, nil, fmt.Errorf("client: %s returned %s without a valid Location: %w",
+				resp.Request.URL.Host, resp.Status, err)
 		}
 		next = &redirectedHTTPAction{act, *location}
 	}

@@ -43,12 +43,12 @@ type UnansweredError struct {
 }
 
 func unanswered(req *http.Request, err error) error {
-	return &UnansweredError{req.Method, displayURL(req.URL), err}
+	return &UnansweredError{Method: req.Method, URL: displayURL(req.URL), Err: err}
 }
 
 // Error also says if the request was a write, which may have taken effect.
 func (e *UnansweredError) Error() string {
-	s := fmt.Sprintf("%s %s: no complete answer: %v", e.Method, e.URL, e.Err)
+	s := fmt.Sprintf("%s %s: no complete response: %v", e.Method, e.URL, e.Err)
 	if !isReadOnly(e.Method) {
 		s += " (the write may have taken effect)"
 	}
@@ -67,7 +67,12 @@ type ServerError struct {
 }
 
 func newServerError(resp *http.Response, body []byte) error {
-	return &ServerError{resp.Request.Method, displayURL(resp.Request.URL), resp.StatusCode, unmarshalFailedKeysResponse(resp, body)}
+	return &ServerError{
+		Method:     resp.Request.Method,
+		URL:        displayURL(resp.Request.URL),
+		StatusCode: resp.StatusCode,
+		Err:        unmarshalFailedKeysResponse(resp, body),
+	}
 }
 
 // Error has the request, the status and the member's error.

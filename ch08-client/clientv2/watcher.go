@@ -60,7 +60,8 @@ func (hw *httpWatcher) Next(ctx context.Context) (*Response, error) {
 		resp, body, err := hw.client.Do(ctx, hw.nextWait)
 		if err == nil {
 			var event *Response
-			if event, err = unmarshalHTTPResponse(resp, body); err == nil {
+			event, err = unmarshalHTTPResponse(resp, body)
+			if err == nil {
 				hw.nextWait.waitIndex = event.Node.ModifiedIndex + 1
 				return event, nil
 			}

@@ -69,7 +69,9 @@ type Auth interface {
 	UserRevokeRole(ctx context.Context, name, role string) (*AuthUserRevokeRoleResponse, error)
 
 	RoleAdd(ctx context.Context, name string) (*AuthRoleAddResponse, error)
-	RoleGrantPermission(ctx context.Context, name, key, rangeEnd string, permType PermissionType) (*AuthRoleGrantPermissionResponse, error)
+	RoleGrantPermission(
+		ctx context.Context, name, key, rangeEnd string, permType PermissionType,
+	) (*AuthRoleGrantPermissionResponse, error)
 	RoleGet(ctx context.Context, role string) (*AuthRoleGetResponse, error)
 	RoleList(ctx context.Context) (*AuthRoleListResponse, error)
 	// RoleRevokePermission removes the permission for exactly this interval.
@@ -101,8 +103,11 @@ func (a *auth) UserAdd(ctx context.Context, name, password string) (*AuthUserAdd
 	return a.UserAddWithOptions(ctx, name, password, &UserAddOptions{})
 }
 
-func (a *auth) UserAddWithOptions(ctx context.Context, name, password string, opt *UserAddOptions) (*AuthUserAddResponse, error) {
-	r, err := a.remote.UserAdd(ctx, &pb.AuthUserAddRequest{Name: name, Password: password, Options: (*authpb.UserAddOptions)(opt)})
+func (a *auth) UserAddWithOptions(
+	ctx context.Context, name, password string, opt *UserAddOptions,
+) (*AuthUserAddResponse, error) {
+	request := &pb.AuthUserAddRequest{Name: name, Password: password, Options: (*authpb.UserAddOptions)(opt)}
+	r, err := a.remote.UserAdd(ctx, request)
 	return (*AuthUserAddResponse)(r), toErr(ctx, err)
 }
 
@@ -141,10 +146,15 @@ func (a *auth) RoleAdd(ctx context.Context, name string) (*AuthRoleAddResponse, 
 	return (*AuthRoleAddResponse)(r), toErr(ctx, err)
 }
 
-func (a *auth) RoleGrantPermission(ctx context.Context, name, key, rangeEnd string, permType PermissionType) (*AuthRoleGrantPermissionResponse, error) {
-	r, err := a.remote.RoleGrantPermission(ctx, &pb.AuthRoleGrantPermissionRequest{Name: name, Perm: &authpb.Permission{
-		Key: []byte(key), RangeEnd: []byte(rangeEnd), PermType: authpb.Permission_Type(permType),
-	}})
+func (a *auth) RoleGrantPermission(
+	ctx context.Context, name, key, rangeEnd string, permType PermissionType,
+) (*AuthRoleGrantPermissionResponse, error) {
+	perm := &authpb.Permission{
+		Key:      []byte(key),
+		RangeEnd: []byte(rangeEnd),
+		PermType: authpb.Permission_Type(permType),
+	}
+	r, err := a.remote.RoleGrantPermission(ctx, &pb.AuthRoleGrantPermissionRequest{Name: name, Perm: perm})
 	return (*AuthRoleGrantPermissionResponse)(r), toErr(ctx, err)
 }
 
@@ -158,8 +168,11 @@ func (a *auth) RoleList(ctx context.Context) (*AuthRoleListResponse, error) {
 	return (*AuthRoleListResponse)(r), toErr(ctx, err)
 }
 
-func (a *auth) RoleRevokePermission(ctx context.Context, role, key, rangeEnd string) (*AuthRoleRevokePermissionResponse, error) {
-	r, err := a.remote.RoleRevokePermission(ctx, &pb.AuthRoleRevokePermissionRequest{Role: role, Key: []byte(key), RangeEnd: []byte(rangeEnd)})
+func (a *auth) RoleRevokePermission(
+	ctx context.Context, role, key, rangeEnd string,
+) (*AuthRoleRevokePermissionResponse, error) {
+	request := &pb.AuthRoleRevokePermissionRequest{Role: role, Key: []byte(key), RangeEnd: []byte(rangeEnd)}
+	r, err := a.remote.RoleRevokePermission(ctx, request)
 	return (*AuthRoleRevokePermissionResponse)(r), toErr(ctx, err)
 }
 

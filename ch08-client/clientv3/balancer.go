@@ -32,13 +32,13 @@ type endpoint struct {
 func parseEndpoint(s string) endpoint {
 	for _, scheme := range []string{"unixs:", "unix:"} {
 		if rest, ok := strings.CutPrefix(s, scheme); ok {
-			return endpoint{"unix", strings.TrimPrefix(rest, "//"), scheme == "unixs:"}
+			return endpoint{network: "unix", address: strings.TrimPrefix(rest, "//"), secure: scheme == "unixs:"}
 		}
 	}
 	if u, err := url.Parse(s); err == nil && strings.Contains(s, "://") {
-		return endpoint{"tcp", u.Host, u.Scheme == "https"}
+		return endpoint{network: "tcp", address: u.Host, secure: u.Scheme == "https"}
 	}
-	return endpoint{"tcp", s, false}
+	return endpoint{network: "tcp", address: s}
 }
 
 // authority is the :authority of calls to the endpoint. It has the port, because proxies route by
@@ -64,8 +64,11 @@ type endpointList struct {
 	mu        sync.Mutex
 	endpoints []string
 	conn      resolver.ClientConn // nil until gRPC calls Build
-	silences  map[string]*silence // by endpoint; never removed, because gRPC compares addresses with their attributes
-	probes    chan<- *silence     // read by the client
+	probes    chan<- *silence     // requests for Client.probeSilent
+
+	// silences is indexed by endpoint. Entries are never removed, because gRPC compares the attributes
+	// of addresses, and would take an endpoint with a new silence for a different one.
+	silences map[string]*silence
 }
 
 const endpointScheme = "etcd-endpoints"
@@ -79,7 +82,9 @@ func (l *endpointList) target() string {
 func (*endpointList) Scheme() string { return endpointScheme }
 
 // Build implements resolver.Builder. gRPC calls it once for each ClientConn; a client has one.
-func (l *endpointList) Build(_ resolver.Target, conn resolver.ClientConn, _ resolver.BuildOptions) (resolver.Resolver, error) {
+func (l *endpointList) Build(
+	_ resolver.Target, conn resolver.ClientConn, _ resolver.BuildOptions,
+) (resolver.Resolver, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.conn = conn
@@ -170,7 +175,8 @@ type connected struct {
 
 func (t *picker) Pick(call balancer.PickInfo) (balancer.PickResult, error) {
 	only, isProbe := call.Ctx.Value(probeOf{}).(*silence)
-	first, now := uint64(t.next.Add(1)), time.Since(processStart)
+	first := uint64(t.next.Add(1))
+	now := time.Since(processStart)
 	member := func(i int) connected { return t.members[(first+uint64(i))%uint64(len(t.members))] }
 	chosen := member(0)
 	for i := range t.members {
@@ -253,17 +259,18 @@ type probeOf struct{}
 // probeSilent sends each silent member a linearizable read. Any response ends the silence. Without one,
 // the call lasts long enough for gRPC's pings to close the connection.
 func (c *Client) probeSilent(probes <-chan *silence) {
-	patience := max(c.cfg.DialKeepAliveTime, 10*time.Second) + c.cfg.DialKeepAliveTimeout + time.Second
-	var asking sync.WaitGroup
-	defer asking.Wait()
+	timeout := max(c.cfg.DialKeepAliveTime, 10*time.Second) + c.cfg.DialKeepAliveTimeout + time.Second
+	var running sync.WaitGroup
+	defer running.Wait()
+
 	for {
 		select {
 		case <-c.ctx.Done():
 			return
 		case s := <-probes:
-			asking.Go(func() {
+			running.Go(func() {
 				defer s.probing.Store(false)
-				ctx, cancel := context.WithTimeout(context.WithValue(c.ctx, probeOf{}, s), patience)
+				ctx, cancel := context.WithTimeout(context.WithValue(c.ctx, probeOf{}, s), timeout)
 				defer cancel()
 				_, _ = stub.NewKVClient(c.conn).Range(ctx, &pb.RangeRequest{Key: []byte("health")})
 			})

@@ -57,7 +57,11 @@ func New(cfg Config) (*Client, error) {
 	}
 	cfg = cfg.withDefaults()
 	probes := make(chan *silence, 1)
-	c := &Client{cfg: cfg, endpoints: &endpointList{endpoints: slices.Clone(cfg.Endpoints), probes: probes}, attempts: newAttempts()}
+	c := &Client{
+		cfg:       cfg,
+		endpoints: &endpointList{endpoints: slices.Clone(cfg.Endpoints), probes: probes},
+		attempts:  newAttempts(),
+	}
 	c.ctx, c.cancel = context.WithCancel(cfg.Context)
 	if cfg.TLS != nil {
 		c.endpoints.serverName = cfg.TLS.ServerName
@@ -108,7 +112,12 @@ func connectParams(dialTimeout time.Duration) grpc.ConnectParams {
 		dialTimeout = 20 * time.Second
 	}
 	return grpc.ConnectParams{
-		Backoff:           backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 3 * time.Second},
+		Backoff: backoff.Config{
+			BaseDelay:  100 * time.Millisecond,
+			Multiplier: 1.6,
+			Jitter:     0.2,
+			MaxDelay:   3 * time.Second,
+		},
 		MinConnectTimeout: dialTimeout,
 	}
 }
@@ -221,7 +230,7 @@ func (c *Client) autoSync() {
 		case <-ticker.C:
 			ctx, cancel := context.WithTimeout(c.ctx, 5*time.Second)
 			if err := c.Sync(ctx); err != nil && c.ctx.Err() == nil {
-				c.cfg.Logger.Warn("could not read the member list for new endpoints", "error", err.Error())
+				c.cfg.Logger.Warn("failed to update the endpoints from the member list", "error", err.Error())
 			}
 			cancel()
 		}

@@ -16,7 +16,7 @@ import (
 // Errors of New about its Config.
 var (
 	ErrNoAvailableEndpoints = errors.New("etcdclient: no available endpoints")
-	ErrMutuallyExclusiveCfg = errors.New("etcdclient: either Username and Password, or a Token")
+	ErrMutuallyExclusiveCfg = errors.New("etcdclient: set either Username and Password or Token, not both")
 )
 
 // Config has the endpoints of a cluster and the settings of the connection. Its names in JSON are

@@ -121,8 +121,9 @@ func (q *queue[T]) pop(ctx context.Context) (item T, ok bool) {
 		q.mu.Lock()
 		if len(q.items) > 0 {
 			item = q.items[0]
-			clear(q.items[:1]) // else the array keeps taken items in memory
-			if q.items = q.items[1:]; len(q.items) == 0 {
+			clear(q.items[:1]) // so that the underlying array does not keep the item alive
+			q.items = q.items[1:]
+			if len(q.items) == 0 {
 				q.items = nil
 			}
 			q.mu.Unlock()

@@ -70,8 +70,13 @@ type leaseReader struct {
 
 func newKeeper(c *Client, remote stub.LeaseClient) *keeper {
 	firstTimeout := cmp.Or(max(0, c.cfg.DialTimeout), 5*time.Second) + time.Second
-	k := &keeper{client: c, remote: remote, inbox: newQueue[keeperInput](),
-		table: newRenewals(firstTimeout), readers: map[LeaseID][]*leaseReader{}}
+	k := &keeper{
+		client:  c,
+		remote:  remote,
+		inbox:   newQueue[keeperInput](),
+		table:   newRenewals(firstTimeout),
+		readers: map[LeaseID][]*leaseReader{},
+	}
 	k.ctx, k.cancel = context.WithCancel(c.ctx)
 	return k
 }
@@ -145,11 +150,12 @@ func (k *keeper) connections() *connections[pb.LeaseKeepAliveRequest, pb.LeaseKe
 
 // next waits for an input or for the next deadline; then ok is false.
 func (k *keeper) next() (keeperInput, bool) {
-	ctx, cancel := k.ctx, context.CancelFunc(func() {})
+	ctx := k.ctx
 	if at, ok := k.table.wakeAt(); ok {
-		ctx, cancel = context.WithDeadline(k.ctx, at)
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, at)
+		defer cancel()
 	}
-	defer cancel()
 	return k.inbox.pop(ctx)
 }
 
@@ -181,8 +187,8 @@ func (k *keeper) answered(a *pb.LeaseKeepAliveResponse) {
 	}
 	for _, r := range k.readers[id] {
 		select {
-		case r.out <- &LeaseKeepAliveResponse{a.Header, id, a.TTL}:
-		default: // the reader is slow; renewals continue
+		case r.out <- &LeaseKeepAliveResponse{ResponseHeader: a.Header, ID: id, TTL: a.TTL}:
+		default: // a slow reader misses the response, but does not hold up the renewals
 		}
 	}
 }

@@ -68,12 +68,14 @@ func (r *renewals) wakeAt() (at time.Time, ok bool) {
 // advance returns the leases for which a request has to be sent now, and those that are given up.
 func (r *renewals) advance(now time.Time) (due, overdue []LeaseID) {
 	for l, ok := r.byWake.Min(); ok && !l.wake.After(now); l, ok = r.byWake.Min() {
-		switch patience := r.lastResponse.Add(r.firstTimeout); {
+		firstDeadline := r.lastResponse.Add(r.firstTimeout)
+		switch {
 		case !l.requested:
-			due, l.requested = append(due, l.id), true
+			due = append(due, l.id)
+			l.requested = true
 			r.schedule(l, cmp.Or(l.deadline, now.Add(r.firstTimeout)))
-		case l.deadline.IsZero() && patience.After(now): // K3
-			r.schedule(l, patience)
+		case l.deadline.IsZero() && firstDeadline.After(now): // K3
+			r.schedule(l, firstDeadline)
 		default:
 			overdue = append(overdue, l.id)
 			r.remove(l.id)
@@ -89,7 +91,8 @@ func (r *renewals) answered(id LeaseID, ttl int64, now time.Time) {
 		r.remove(id)
 	} else if l := r.leases[id]; l != nil {
 		life := time.Duration(ttl) * time.Second
-		l.requested, l.deadline = false, now.Add(life)
+		l.requested = false
+		l.deadline = now.Add(life)
 		r.schedule(l, now.Add(life/3))
 	}
 }

@@ -46,15 +46,23 @@ type OpResponse struct {
 func (r OpResponse) Put() *PutResponse    { return r.put }
 func (r OpResponse) Get() *GetResponse    { return r.get }
 func (r OpResponse) Del() *DeleteResponse { return r.del }
-func (r OpResponse) Txn() *TxnResponse    { return r.txn }
 
 // OpResponse converts the response to a call into the response to an Op.
-func (r *PutResponse) OpResponse() OpResponse    { return OpResponse{put: r} }
-func (r *GetResponse) OpResponse() OpResponse    { return OpResponse{get: r} }
+func (r OpResponse) Txn() *TxnResponse { return r.txn }
+
+// OpResponse wraps r in an [OpResponse].
+func (r *PutResponse) OpResponse() OpResponse { return OpResponse{put: r} }
+
+// OpResponse wraps r in an [OpResponse].
+func (r *GetResponse) OpResponse() OpResponse { return OpResponse{get: r} }
+
+// OpResponse wraps r in an [OpResponse].
 func (r *DeleteResponse) OpResponse() OpResponse { return OpResponse{del: r} }
-func (r *TxnResponse) OpResponse() OpResponse    { return OpResponse{txn: r} }
 
 // CompactOption changes a compaction.
+func (r *TxnResponse) OpResponse() OpResponse { return OpResponse{txn: r} }
+
+// CompactOption is an option for [KV.Compact].
 type CompactOption func(*pb.CompactionRequest)
 
 // WithCompactPhysical delays the response until the old revisions are removed from the database.

@@ -93,7 +93,7 @@ type lessor struct {
 // NewLease returns the Lease of a client's connection.
 func NewLease(c *Client) Lease {
 	remote := stub.NewLeaseClient(c.conn)
-	return &lessor{c, remote, newKeeper(c, remote)}
+	return &lessor{client: c, remote: remote, keeper: newKeeper(c, remote)}
 }
 
 func (l *lessor) Grant(ctx context.Context, ttl int64) (*LeaseGrantResponse, error) {
@@ -101,7 +101,7 @@ func (l *lessor) Grant(ctx context.Context, ttl int64) (*LeaseGrantResponse, err
 	if err != nil {
 		return nil, toErr(ctx, err)
 	}
-	return &LeaseGrantResponse{r.Header, LeaseID(r.ID), r.TTL, r.Error}, nil
+	return &LeaseGrantResponse{ResponseHeader: r.Header, ID: LeaseID(r.ID), TTL: r.TTL, Error: r.Error}, nil
 }
 
 func (l *lessor) Revoke(ctx context.Context, id LeaseID) (*LeaseRevokeResponse, error) {
@@ -118,7 +118,13 @@ func (l *lessor) TimeToLive(ctx context.Context, id LeaseID, opts ...LeaseOption
 	if err != nil {
 		return nil, toErr(ctx, err)
 	}
-	return &LeaseTimeToLiveResponse{r.Header, LeaseID(r.ID), r.TTL, r.GrantedTTL, r.Keys}, nil
+	return &LeaseTimeToLiveResponse{
+		ResponseHeader: r.Header,
+		ID:             LeaseID(r.ID),
+		TTL:            r.TTL,
+		GrantedTTL:     r.GrantedTTL,
+		Keys:           r.Keys,
+	}, nil
 }
 
 func (l *lessor) Leases(ctx context.Context) (*LeaseLeasesResponse, error) {
@@ -175,7 +181,7 @@ func (l *lessor) renew(ctx context.Context, id LeaseID) (*LeaseKeepAliveResponse
 		return nil, err
 	}
 	l.client.cfg.Hop.AtCall(ctx, hop.Returned, 0)
-	return &LeaseKeepAliveResponse{r.Header, LeaseID(r.ID), r.TTL}, nil
+	return &LeaseKeepAliveResponse{ResponseHeader: r.Header, ID: LeaseID(r.ID), TTL: r.TTL}, nil
 }
 
 func (l *lessor) Close() error {

@@ -119,10 +119,16 @@ func (c *Client) Dial(endpoint string) (*grpc.ClientConn, error) {
 	if len(endpoint) == 0 {
 		return nil, ErrNoAvailableEndpoints
 	}
-	one := &Client{cfg: c.cfg, endpoints: &endpointList{endpoints: []string{endpoint}}, attempts: newAttempts(), token: c.token, ctx: c.ctx}
+	one := &Client{
+		cfg:       c.cfg,
+		conn:      c.conn,
+		endpoints: &endpointList{endpoints: []string{endpoint}},
+		attempts:  newAttempts(),
+		token:     c.token,
+		ctx:       c.ctx,
+	}
 	one.cfg.Endpoints = one.endpoints.endpoints
 	// A token is renewed over the client's own connection.
-	one.conn = c.conn
 	conn, err := grpc.NewClient(one.endpoints.target(), one.dialSetupOpts()...)
 	if err != nil {
 		return nil, fmt.Errorf("etcdclient: endpoint %q: %w", endpoint, err)
@@ -169,7 +175,7 @@ func (m *maintenance) SnapshotWithVersion(ctx context.Context) (*SnapshotRespons
 		r.cancel()
 		return nil, err
 	}
-	return &SnapshotResponse{first.Header, r, first.Version}, nil
+	return &SnapshotResponse{Header: first.Header, Snapshot: r, Version: first.Version}, nil
 }
 
 // snapshotReader reads from the stream. A Read without data left receives the next message.
@@ -178,10 +184,10 @@ type snapshotReader struct {
 	cancel  context.CancelFunc
 	client  *Client
 	remote  stub.MaintenanceClient
-	begun   bool // data arrived, or the token was renewed: there is no second attempt
 	stream  grpc.ServerStreamingClient[pb.SnapshotResponse]
-	rest    []byte
-	missing uint64 // bytes that the server has announced and not sent
+	begun   bool   // set once data has arrived or the stream has been reopened; prevents a retry
+	rest    []byte // unread part of the latest message
+	missing uint64 // bytes that the server has announced but not yet sent
 }
 
 func (r *snapshotReader) open() (err error) {
@@ -206,7 +212,8 @@ func (r *snapshotReader) receive() (*pb.SnapshotResponse, error) {
 	m, err := r.stream.Recv()
 	if err != nil && !r.begun && r.client.renewToken(r.ctx, err) {
 		r.begun = true
-		if err = r.open(); err == nil {
+		err = r.open()
+		if err == nil {
 			m, err = r.stream.Recv()
 		}
 	}

@@ -25,23 +25,29 @@ type Op struct {
 	end []byte
 
 	// of a range
+	rev    int64 // revision at which a get reads or a watch starts
+	prevKV bool  // applies to puts, deletes and watches
+
+	// These fields apply to gets.
 	limit                      int64
 	sort                       *SortOption
 	serializable               bool
 	keysOnly, countOnly        bool
 	minModRev, maxModRev       int64
 	minCreateRev, maxCreateRev int64
-	rev                        int64 // of a watch: where to start
-	prevKV                     bool  // also of watch, put, delete
-	fragment                   bool  // of a watch, as are the next four
+	fragment                   bool
 	progressNotify             bool
 	createdNotify              bool
 	filterPut, filterDelete    bool
-	val                        []byte // of a put, as are the next three
-	leaseID                    LeaseID
-	ignoreValue, ignoreLease   bool
-	cmps                       []Cmp // of a transaction
-	thenOps, elseOps           []Op
+
+	// These fields apply to puts.
+	val                      []byte
+	leaseID                  LeaseID
+	ignoreValue, ignoreLease bool
+
+	// These fields apply to transactions.
+	cmps             []Cmp
+	thenOps, elseOps []Op
 }
 
 // IsTxn, IsPut, IsGet and IsDelete report the type of the operation.
@@ -73,14 +79,17 @@ func (op Op) IsFilterDelete() bool       { return op.filterDelete }
 func (op Op) Txn() ([]Cmp, []Op, []Op)   { return op.cmps, op.thenOps, op.elseOps }
 func (op *Op) WithKeyBytes(key []byte)   { op.key = key }
 func (op *Op) WithRangeBytes(end []byte) { op.end = end }
-func (op *Op) WithValueBytes(v []byte)   { op.val = v }
 
 // OpGet reads a key or a range. Like OpDelete and OpPut, it panics if an option does not apply to it.
+func (op *Op) WithValueBytes(v []byte) { op.val = v }
+
+// OpGet returns an operation that reads a key or a range of keys. It panics if it is given an option
+// that is meant for a put.
 func OpGet(key string, opts ...OpOption) Op {
 	op := Op{t: tRange, key: []byte(key)}
 	op.apply(opts)
 	if op.ignoreValue || op.ignoreLease || op.leaseID != 0 {
-		panic("clientv3: a lease, WithIgnoreValue and WithIgnoreLease belong to a put, not a get")
+		panic("clientv3: WithLease, WithIgnoreValue and WithIgnoreLease apply to a put, not a get")
 	}
 	return op
 }
@@ -91,10 +100,10 @@ func OpDelete(key string, opts ...OpOption) Op {
 	op.apply(opts)
 	switch {
 	case op.leaseID != 0, op.ignoreValue, op.ignoreLease:
-		panic("clientv3: a lease, WithIgnoreValue and WithIgnoreLease belong to a put, not a delete")
+		panic("clientv3: WithLease, WithIgnoreValue and WithIgnoreLease apply to a put, not a delete")
 	case op.limit != 0, op.rev != 0, op.sort != nil, op.serializable, op.countOnly,
 		op.minModRev != 0, op.maxModRev != 0, op.minCreateRev != 0, op.maxCreateRev != 0:
-		panic("clientv3: a delete takes a range of keys and WithPrevKV, no other options")
+		panic("clientv3: a delete accepts only a range of keys and WithPrevKV")
 	}
 	return op
 }
@@ -107,7 +116,7 @@ func OpPut(key, val string, opts ...OpOption) Op {
 	case op.end != nil:
 		panic("clientv3: a put writes one key, not a range")
 	case op.limit != 0, op.rev != 0, op.sort != nil, op.serializable, op.countOnly, op.keysOnly:
-		panic("clientv3: a put takes a lease, WithPrevKV, WithIgnoreValue and WithIgnoreLease, no other options")
+		panic("clientv3: a put accepts only WithLease, WithPrevKV, WithIgnoreValue and WithIgnoreLease")
 	}
 	return op
 }
@@ -123,7 +132,7 @@ func OpWatch(key string, opts ...OpOption) Op {
 	op := Op{t: tRange, key: []byte(key)}
 	op.apply(opts)
 	if op.leaseID != 0 || op.limit != 0 || op.sort != nil || op.serializable || op.countOnly || op.keysOnly {
-		panic("clientv3: a watch takes a range of keys, a revision and what to report, no other options")
+		panic("clientv3: a watch does not accept the options of a get or a put")
 	}
 	return op
 }
@@ -157,14 +166,21 @@ func (op Op) toRangeRequest() *pb.RangeRequest {
 		MinCreateRevision: op.minCreateRev, MaxCreateRevision: op.maxCreateRev,
 	}
 	if op.sort != nil {
-		r.SortOrder, r.SortTarget = pb.RangeRequest_SortOrder(op.sort.Order), pb.RangeRequest_SortTarget(op.sort.Target)
+		r.SortOrder = pb.RangeRequest_SortOrder(op.sort.Order)
+		r.SortTarget = pb.RangeRequest_SortTarget(op.sort.Target)
 	}
 	return r
 }
 
 func (op Op) toPutRequest() *pb.PutRequest {
-	return &pb.PutRequest{Key: op.key, Value: op.val, Lease: int64(op.leaseID), PrevKv: op.prevKV,
-		IgnoreValue: op.ignoreValue, IgnoreLease: op.ignoreLease}
+	return &pb.PutRequest{
+		Key:         op.key,
+		Value:       op.val,
+		Lease:       int64(op.leaseID),
+		PrevKv:      op.prevKV,
+		IgnoreValue: op.ignoreValue,
+		IgnoreLease: op.ignoreLease,
+	}
 }
 
 func (op Op) toDeleteRequest() *pb.DeleteRangeRequest {
@@ -185,7 +201,7 @@ func (op Op) toTxnRequest() *pb.TxnRequest {
 	return r
 }
 
-var errUnknownOp = errors.New("etcdclient: an Op that no Op function made")
+var errUnknownOp = errors.New("etcdclient: Op was not created by OpGet, OpPut, OpDelete or OpTxn")
 
 // toRequestOp returns an empty request for the zero Op; the server refuses it.
 func (op Op) toRequestOp() *pb.RequestOp {
@@ -206,11 +222,11 @@ func (op Op) toRequestOp() *pb.RequestOp {
 type OpOption func(*Op)
 
 // SortTarget and SortOrder have the values of the protobuf enums.
-type (
-	SortTarget int
-	SortOrder  int
-)
+type SortTarget int
 
+type SortOrder int
+
+// These are the arguments for [WithSort].
 const (
 	SortNone    = SortOrder(pb.RangeRequest_NONE)
 	SortAscend  = SortOrder(pb.RangeRequest_ASCEND)

@@ -37,7 +37,10 @@ func isRepeatable(options []grpc.CallOption) bool {
 // retryUnary retries reads that failed because a member was not available. It retries a write only if
 // the write certainly had no effect: once if its token was too old, and at the other endpoints if a
 // learner rejected it. The balancer picks the next member for each attempt.
-func (c *Client) retryUnary(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+func (c *Client) retryUnary(
+	ctx context.Context, method string, req, reply any,
+	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
+) error {
 	signedIn := false
 	for attempt := 0; ; attempt++ {
 		err := invoke(ctx, method, req, reply, conn, options...)
@@ -70,10 +73,11 @@ func (c *Client) canAvoidLearner(err error) bool {
 // pause waits before the next attempt, unless there is an endpoint that was not tried yet. It returns
 // false when the context ended first.
 func (c *Client) pause(ctx context.Context, attempt int) bool {
-	round := (attempt + 1) / max(1, len(c.endpoints.get()))
-	if (attempt+1)%max(1, len(c.endpoints.get())) != 0 {
+	endpoints := max(1, len(c.endpoints.get()))
+	if (attempt+1)%endpoints != 0 {
 		return true
 	}
+	round := (attempt + 1) / endpoints
 	return sleep(ctx, pauseBefore(round, c.cfg.BackoffWaitBetween, c.cfg.BackoffJitterFraction))
 }
 

@@ -79,11 +79,12 @@ func (c *Client) signIn() error {
 	if c.token.username == "" {
 		return nil
 	}
-	ctx, cancel := c.ctx, context.CancelFunc(func() {})
+	ctx := c.ctx
 	if c.cfg.DialTimeout > 0 {
-		ctx, cancel = context.WithTimeout(c.ctx, c.cfg.DialTimeout)
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, c.cfg.DialTimeout)
+		defer cancel()
 	}
-	defer cancel()
 	return c.getToken(ctx)
 }
 
@@ -109,12 +110,13 @@ type AuthenticateResponse pb.AuthenticateResponse
 // since an unused token does no harm. Otherwise watches would end after the restart of a member, which
 // loses its tokens and often its leader at the same time.
 func (c *Client) Authenticate(ctx context.Context, name, password string) (*AuthenticateResponse, error) {
-	response, err := stub.NewAuthClient(c.conn).Authenticate(ctx, &pb.AuthenticateRequest{Name: name, Password: password}, repeatable{})
+	request := &pb.AuthenticateRequest{Name: name, Password: password}
+	response, err := stub.NewAuthClient(c.conn).Authenticate(ctx, request, repeatable{})
 	if err != nil {
 		return nil, toErr(ctx, err)
 	}
 	if response.Token == "" {
-		return nil, fmt.Errorf("etcdclient: the server answered an empty token for user %q", name)
+		return nil, fmt.Errorf("etcdclient: the server returned an empty token for user %q", name)
 	}
 	return (*AuthenticateResponse)(response), nil
 }

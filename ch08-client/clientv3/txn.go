@@ -18,6 +18,14 @@ type Txn interface {
 }
 
 // txn belongs to one goroutine, from KV.Txn to Commit.
+const (
+	stageIf = iota + 1
+	stageThen
+	stageElse
+	stageCommit
+)
+
+// txn implements Txn. It is not safe for concurrent use.
 type txn struct {
 	kv    KV
 	ctx   context.Context
@@ -32,31 +40,31 @@ func NewTxn(ctx context.Context, kv KV) Txn { return &txn{kv: kv, ctx: ctx} }
 // that its author meant.
 func (t *txn) enter(stage int, name string) {
 	if t.stage >= stage {
-		panic("clientv3: " + name + " after a later part of the transaction, or twice")
+		panic("clientv3: " + name + " was called twice, or after a later part of the transaction")
 	}
 	t.stage = stage
 }
 
 func (t *txn) If(cs ...Cmp) Txn {
-	t.enter(1, "If")
+	t.enter(stageIf, "If")
 	t.op.cmps = append([]Cmp(nil), cs...)
 	return t
 }
 
 func (t *txn) Then(ops ...Op) Txn {
-	t.enter(2, "Then")
+	t.enter(stageThen, "Then")
 	t.op.thenOps = append([]Op(nil), ops...)
 	return t
 }
 
 func (t *txn) Else(ops ...Op) Txn {
-	t.enter(3, "Else")
+	t.enter(stageElse, "Else")
 	t.op.elseOps = append([]Op(nil), ops...)
 	return t
 }
 
 func (t *txn) Commit() (*TxnResponse, error) {
-	t.enter(4, "Commit")
+	t.enter(stageCommit, "Commit")
 	t.op.t = tTxn
 	r, err := t.kv.Do(t.ctx, t.op)
 	return r.txn, err
@@ -74,13 +82,26 @@ type Cmp struct {
 
 // CreateRevision, ModRevision, Version, Value and LeaseValue begin a condition. Compare completes it.
 func CreateRevision(key string) Cmp { return Cmp{target: pb.Compare_CREATE, key: []byte(key)} }
-func ModRevision(key string) Cmp    { return Cmp{target: pb.Compare_MOD, key: []byte(key)} }
-func Version(key string) Cmp        { return Cmp{target: pb.Compare_VERSION, key: []byte(key)} }
-func Value(key string) Cmp          { return Cmp{target: pb.Compare_VALUE, key: []byte(key)} }
-func LeaseValue(key string) Cmp     { return Cmp{target: pb.Compare_LEASE, key: []byte(key)} }
 
 // Compare completes a condition with "=", "!=", ">" or "<" and a string for values, an
 // integer or LeaseID for the rest. Anything else panics.
+func ModRevision(key string) Cmp { return Cmp{target: pb.Compare_MOD, key: []byte(key)} }
+
+// Version selects the number of times that key has been written since it was created, for [Compare].
+func Version(key string) Cmp { return Cmp{target: pb.Compare_VERSION, key: []byte(key)} }
+
+// Value selects the value of key, for [Compare].
+func Value(key string) Cmp { return Cmp{target: pb.Compare_VALUE, key: []byte(key)} }
+
+// LeaseValue selects the ID of the lease that key is attached to, for [Compare].
+func LeaseValue(key string) Cmp { return Cmp{target: pb.Compare_LEASE, key: []byte(key)} }
+
+// Compare returns a condition that compares an attribute of a key with v:
+//
+//	clientv3.Compare(clientv3.Value("color"), "=", "red")
+//
+// The operator must be "=", "!=", ">" or "<". The operand v must be a string for [Value], and an int,
+// int64 or [LeaseID] for the other attributes. Compare panics otherwise.
 func Compare(cmp Cmp, result string, v any) Cmp {
 	switch result {
 	case "=":
@@ -92,7 +113,7 @@ func Compare(cmp Cmp, result string, v any) Cmp {
 	case "<":
 		cmp.result = pb.Compare_LESS
 	default:
-		panic(fmt.Sprintf("clientv3: compare with %q: only =, !=, > and <", result))
+		panic(fmt.Sprintf("clientv3: unknown comparison operator %q (want =, !=, > or <)", result))
 	}
 	switch v := v.(type) {
 	case string:
@@ -104,10 +125,10 @@ func Compare(cmp Cmp, result string, v any) Cmp {
 	case LeaseID:
 		cmp.number = int64(v)
 	default:
-		panic(fmt.Sprintf("clientv3: compare with a %T", v))
+		panic(fmt.Sprintf("clientv3: cannot compare with a %T", v))
 	}
 	if _, isString := v.(string); isString != (cmp.target == pb.Compare_VALUE) {
-		panic(fmt.Sprintf("clientv3: compare %v with a %T", cmp.target, v))
+		panic(fmt.Sprintf("clientv3: cannot compare %v with a %T", cmp.target, v))
 	}
 	return cmp
 }

@@ -73,11 +73,11 @@ type UnansweredError struct {
 
 // Error is Short, followed by the error of each endpoint.
 func (e *UnansweredError) Error() string {
-	ways := make([]string, len(e.Endpoints))
+	reasons := make([]string, len(e.Endpoints))
 	for i, endpoint := range e.Endpoints {
-		ways[i] = endpoint.Error()
+		reasons[i] = endpoint.Error()
 	}
-	return e.Short() + ": " + strings.Join(ways, "; ")
+	return e.Short() + ": " + strings.Join(reasons, "; ")
 }
 
 // Short is the text without the endpoints, as etcd's own client returns it.
@@ -93,7 +93,10 @@ func (e *UnansweredError) Unwrap() error { return e.Err }
 
 // callUnary makes every call except streams. If there was no response, the error has the step that each
 // endpoint reached.
-func (c *Client) callUnary(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+func (c *Client) callUnary(
+	ctx context.Context, method string, req, reply any,
+	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
+) error {
 	c.cfg.Hop.AtCall(ctx, hop.Sent, 0)
 	if err := c.retryUnary(ctx, method, req, reply, conn, invoke, options...); err != nil {
 		return c.explain(err, isRepeatable(options))
@@ -102,7 +105,10 @@ func (c *Client) callUnary(ctx context.Context, method string, req, reply any, c
 	return nil
 }
 
-func (c *Client) openStream(ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer, options ...grpc.CallOption) (grpc.ClientStream, error) {
+func (c *Client) openStream(
+	ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn,
+	method string, open grpc.Streamer, options ...grpc.CallOption,
+) (grpc.ClientStream, error) {
 	stream, err := open(ctx, desc, conn, method, options...)
 	if err != nil {
 		return nil, c.explain(err, true)
@@ -117,7 +123,8 @@ func (c *Client) Explain(err error) error {
 }
 
 func (c *Client) explain(err error, read bool) error {
-	code, sent := status.Code(err), c.attempts.everConnected() && !neverSent(status.Convert(err).Message())
+	code := status.Code(err)
+	sent := c.attempts.everConnected() && !neverSent(status.Convert(err).Message())
 	if code != codes.DeadlineExceeded && (code != codes.Unavailable || sent) {
 		return err // the server answered, or the connection broke during the call
 	}
@@ -168,7 +175,7 @@ func (r *attempts) begin(endpoint string, step Step) {
 	if before := r.byEndpoint[endpoint]; before.Err != nil && step <= before.during {
 		return // 1
 	}
-	r.byEndpoint[endpoint] = attempt{EndpointError{endpoint, step, nil}, step}
+	r.byEndpoint[endpoint] = attempt{EndpointError{Endpoint: endpoint, Step: step}, step}
 	r.connected = r.connected || step == StepCall
 }
 
@@ -186,7 +193,7 @@ func (r *attempts) failed(endpoint string, during, step Step, err error) {
 	if before := r.byEndpoint[endpoint]; before.Err != nil && during <= before.during && errors.Is(err, ErrSilent) {
 		return // 1
 	}
-	r.byEndpoint[endpoint] = attempt{EndpointError{endpoint, step, err}, during}
+	r.byEndpoint[endpoint] = attempt{EndpointError{Endpoint: endpoint, Step: step, Err: err}, during}
 }
 
 // describe lists the endpoints that were tried.
@@ -230,7 +237,7 @@ func (r *attempts) dial(ctx context.Context, addr string) (net.Conn, error) {
 	conn, err := d.DialContext(ctx, network, address)
 	if err != nil {
 		step := StepConnect
-		if dns := (*net.DNSError)(nil); errors.As(err, &dns) {
+		if errors.As(err, new(*net.DNSError)) {
 			step = StepResolve
 		}
 		r.failed(endpoint, step, step, withoutAddress(err))
@@ -261,7 +268,9 @@ func (o observingCredentials) Clone() credentials.TransportCredentials {
 }
 
 // ClientHandshake implements credentials.TransportCredentials. Without TLS it returns at once.
-func (o observingCredentials) ClientHandshake(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
+func (o observingCredentials) ClientHandshake(
+	ctx context.Context, authority string, raw net.Conn,
+) (net.Conn, credentials.AuthInfo, error) {
 	endpoint := endpointOf(ctx)
 	secure := o.Info().SecurityProtocol == "tls"
 	if secure {
@@ -274,8 +283,13 @@ func (o observingCredentials) ClientHandshake(ctx context.Context, authority str
 		return conn, info, err
 	}
 	o.attempts.begin(endpoint, StepHTTP2)
-	silence := silenceIn(credentials.ClientHandshakeInfoFromContext(ctx).Attributes)
-	return &checkedConn{Conn: conn, attempts: o.attempts, endpoint: endpoint, secure: secure, silence: silence}, info, nil
+	return &checkedConn{
+		Conn:     conn,
+		attempts: o.attempts,
+		endpoint: endpoint,
+		secure:   secure,
+		silence:  silenceIn(credentials.ClientHandshakeInfoFromContext(ctx).Attributes),
+	}, info, nil
 }
 
 // explainHandshake returns the step that failed. It adds the subject and issuer of a refused
@@ -288,8 +302,9 @@ func explainHandshake(err error) (Step, error) {
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
 		return StepTLS, ErrSilent
 	case errors.As(err, &unverified) && len(unverified.UnverifiedCertificates) > 0:
-		shown := unverified.UnverifiedCertificates[0]
-		return StepTLS, fmt.Errorf("%w (the server's certificate is of %q, issued by %q)", unverified.Err, shown.Subject, shown.Issuer)
+		cert := unverified.UnverifiedCertificates[0]
+		return StepTLS, fmt.Errorf("%w (the server's certificate is for %q, issued by %q)",
+			unverified.Err, cert.Subject, cert.Issuer)
 	case errors.As(err, &noTLS), errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
 		return StepTLS, ErrNoTLS
 	case strings.Contains(err.Error(), "no application protocol"), strings.Contains(err.Error(), "missing selected ALPN"):
@@ -359,14 +374,14 @@ func (g *checkedConn) note(step Step, reason error) {
 // checkFirstBytes returns an error if said, the first bytes from the server, or err, which came
 // instead, are not the beginning of an HTTP/2 frame. The first byte of a frame is the highest of three
 // that count the length of the settings (RFC 9113 §4.1), so it is zero.
-func checkFirstBytes(said []byte, err error, secure bool) (Step, error) {
+func checkFirstBytes(data []byte, err error, secure bool) (Step, error) {
 	alert := alertOf(err)
 	switch {
-	case len(said) > 0 && said[0] == 0:
+	case len(data) > 0 && data[0] == 0:
 		return StepCall, nil
-	case len(said) > 0 && said[0] == 21: // an alert of TLS, because the client does not use TLS
+	case len(data) > 0 && data[0] == 21: // a TLS alert record, sent in reply to our plain text
 		return StepTLS, ErrWantsTLS
-	case len(said) > 0:
+	case len(data) > 0:
 		return StepHTTP2, ErrNotHTTP2
 	case alert != nil: // with TLS 1.3 the client's certificate is checked after the handshake
 		return StepTLS, alert

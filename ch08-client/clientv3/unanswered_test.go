@@ -54,7 +54,7 @@ func TestACallWithoutAnswerNamesTheStep(t *testing.T) {
 		{"https for http, as etcd 3.4 refuses it", "https://127.0.0.1:" + curtPort, trusting, StepTLS, ErrNoTLS.Error()},
 		{"http for https", "http://" + member(good), nil, StepHTTP2, ErrWantsTLS.Error()},
 		{"a certificate of another authority", "https://" + member(&tls.Config{Certificates: []tls.Certificate{other.certificate("127.0.0.1")}}), trusting,
-			StepTLS, `(the server's certificate is of "CN=test", issued by "CN=test")`},
+			StepTLS, `(the server's certificate is for "CN=test", issued by "CN=test")`},
 		{"a certificate of another host", "https://" + member(&tls.Config{Certificates: []tls.Certificate{ca.certificate("10.0.0.1")}}), trusting,
 			StepTLS, "valid for 10.0.0.1, not 127.0.0.1"},
 		{"an expired certificate", "https://" + member(&tls.Config{Certificates: []tls.Certificate{ca.certificateUntil(time.Now().Add(-time.Minute), "127.0.0.1")}}), trusting,

@@ -113,7 +113,8 @@ func WithRequireLeader(ctx context.Context) context.Context {
 // WithCallNumber gives the calls and watches of ctx a number. With it, Config.Hop and this project's
 // servers report each step of the call (package hop).
 func WithCallNumber(ctx context.Context, number uint64) context.Context {
-	return metadata.AppendToOutgoingContext(hop.With(ctx, number), rpctypes.MetadataHopKey, strconv.FormatUint(number, 10))
+	ctx = hop.With(ctx, number)
+	return metadata.AppendToOutgoingContext(ctx, rpctypes.MetadataHopKey, strconv.FormatUint(number, 10))
 }
 
 // ErrWatcherClosed is returned by calls on a Watcher after Close.
@@ -145,7 +146,12 @@ func (w *watcher) Watch(ctx context.Context, key string, opts ...OpOption) Watch
 	stream := w.join(c)
 	if stream == nil {
 		closed := make(chan WatchResponse, 1)
-		closed <- WatchResponse{Canceled: true, Events: []*Event{}, Header: &pb.ResponseHeader{}, closeErr: ErrWatcherClosed}
+		closed <- WatchResponse{
+			Header:   &pb.ResponseHeader{},
+			Events:   []*Event{},
+			Canceled: true,
+			closeErr: ErrWatcherClosed,
+		}
 		close(closed)
 		return closed
 	}
@@ -176,7 +182,8 @@ func (w *watcher) join(c *watchCaller) *watchStream {
 func (w *watcher) leave(s *watchStream) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if s.watches--; s.watches == 0 {
+	s.watches--
+	if s.watches == 0 {
 		delete(w.streams, s.key)
 		s.cancel()
 	}

@@ -99,8 +99,14 @@ func (c *watchCore) requests() []*pb.WatchRequest {
 }
 
 func (w *watchState) toPB() *pb.WatchRequest {
-	r := &pb.WatchCreateRequest{Key: w.op.key, RangeEnd: w.op.end, StartRevision: w.resume,
-		ProgressNotify: w.op.progressNotify, PrevKv: w.op.prevKV, Fragment: w.op.fragment}
+	r := &pb.WatchCreateRequest{
+		Key:            w.op.key,
+		RangeEnd:       w.op.end,
+		StartRevision:  w.resume,
+		ProgressNotify: w.op.progressNotify,
+		PrevKv:         w.op.prevKV,
+		Fragment:       w.op.fragment,
+	}
 	if w.op.filterPut {
 		r.Filters = append(r.Filters, pb.WatchCreateRequest_NOPUT)
 	}
@@ -111,7 +117,8 @@ func (w *watchState) toPB() *pb.WatchRequest {
 }
 
 func cancelRequest(id int64) *pb.WatchRequest {
-	return &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CancelRequest{CancelRequest: &pb.WatchCancelRequest{WatchId: id}}}
+	r := &pb.WatchCancelRequest{WatchId: id}
+	return &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CancelRequest{CancelRequest: r}}
 }
 
 // cancel ends a watch whose caller has left. It returns the request for the server, if one is needed.
@@ -226,19 +233,19 @@ func (c *watchCore) receiveCreated(r *pb.WatchResponse) ([]report, []*pb.WatchRe
 		return []report{c.end(w, r)}, nil
 	}
 	if other := c.open[r.WatchId]; other != nil {
-		return []report{c.end(w, &pb.WatchResponse{Header: r.Header, CancelReason: fmt.Sprintf(
-			"etcdclient: the server gave the ID %d to two watches, on %q and on %q", r.WatchId, other.op.key, w.op.key)})}, nil
+		reason := fmt.Sprintf("etcdclient: the server gave the ID %d to two watches, on %q and on %q",
+			r.WatchId, other.op.key, w.op.key)
+		return []report{c.end(w, &pb.WatchResponse{Header: r.Header, CancelReason: reason})}, nil
 	}
 	w.id, w.phase = r.WatchId, phaseOpen
 	c.open[w.id] = w
 	if w.resume == 0 { // from now on: the header has the current revision
 		w.resume = r.Header.GetRevision() + 1
 	}
-	first := !w.created
-	w.created = true
-	if !first {
-		return nil, nil
+	if w.created {
+		return nil, nil // the caller does not need to know that the watch was recreated
 	}
+	w.created = true
 	return []report{{to: w, response: WatchResponse{Header: r.Header, Events: []*Event{}, Created: true}}}, nil
 }
 
@@ -255,8 +262,14 @@ func (c *watchCore) progressOfAll(r *pb.WatchResponse) []report {
 func (c *watchCore) end(w *watchState, r *pb.WatchResponse) report {
 	w.phase = phaseClosed
 	w.pieces = nil
-	return report{to: w, last: true, response: WatchResponse{Header: r.Header, Events: []*Event{},
-		CompactRevision: r.CompactRevision, Canceled: true, Created: r.Created, CancelReason: r.CancelReason}}
+	return report{to: w, last: true, response: WatchResponse{
+		Header:          r.Header,
+		Events:          []*Event{},
+		CompactRevision: r.CompactRevision,
+		Canceled:        true,
+		Created:         r.Created,
+		CancelReason:    r.CancelReason,
+	}}
 }
 
 // events joins fragments, drops events that were reported before, and advances next and resume.

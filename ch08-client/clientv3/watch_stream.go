@@ -63,15 +63,26 @@ func newWatchStream(w *watcher, key string, ctx context.Context) *watchStream {
 	if md, ok := metadata.FromOutgoingContext(ctx); ok {
 		streamCtx = metadata.NewOutgoingContext(streamCtx, md.Copy())
 	}
-	s := &watchStream{owner: w, key: key, inbox: newQueue[streamInput](),
-		core: newWatchCore(), callers: map[*watchState]*watchCaller{}}
+	s := &watchStream{
+		owner:   w,
+		key:     key,
+		inbox:   newQueue[streamInput](),
+		core:    newWatchCore(),
+		callers: map[*watchState]*watchCaller{},
+	}
 	s.ctx, s.cancel = context.WithCancel(streamCtx)
 	return s
 }
 
 func newWatchCaller(ctx context.Context, op Op, backlogBytes int64) *watchCaller {
-	return &watchCaller{backlog: backlog{limit: backlogBytes}, state: newWatchState(op), ctx: ctx, out: make(chan WatchResponse),
-		reports: newQueue[report](), ready: make(chan struct{})}
+	return &watchCaller{
+		state:   newWatchState(op),
+		ctx:     ctx,
+		out:     make(chan WatchResponse),
+		reports: newQueue[report](),
+		backlog: backlog{limit: backlogBytes},
+		ready:   make(chan struct{}),
+	}
 }
 
 // watch adds the watch of a caller that has joined, and waits until it is created.
@@ -176,7 +187,11 @@ func (s *watchStream) endAll(err error) {
 	for state := range s.callers { // the order does not matter: each has its own queue
 		s.core.cancel(state)
 		s.report([]report{{to: state, last: true, response: WatchResponse{
-			Header: &pb.ResponseHeader{}, Events: []*Event{}, Canceled: true, closeErr: toErr(s.ctx, err)}}})
+			Header:   &pb.ResponseHeader{},
+			Events:   []*Event{},
+			Canceled: true,
+			closeErr: toErr(s.ctx, err),
+		}}})
 	}
 }
 
@@ -206,7 +221,9 @@ func (s *watchStream) deliver(c *watchCaller) {
 	defer announce()
 	ctx, cancel := context.WithCancel(c.ctx)
 	defer cancel()
-	defer context.AfterFunc(s.ctx, cancel)()
+	stop := context.AfterFunc(s.ctx, cancel)
+	defer stop()
+
 	for {
 		r, ok := c.reports.pop(ctx)
 		if !ok {
@@ -216,7 +233,8 @@ func (s *watchStream) deliver(c *watchCaller) {
 		announce()
 		size := r.bytes() // BEFORE the caller receives it and may change it
 		if len(r.response.Events) > 0 {
-			s.owner.client.cfg.Hop.At(hop.Delivered, hop.IDs{Call: hop.CallOf(ctx), Revision: r.response.Header.Revision})
+			ids := hop.IDs{Call: hop.CallOf(ctx), Revision: r.response.Header.Revision}
+			s.owner.client.cfg.Hop.At(hop.Delivered, ids)
 		}
 		if !r.response.Created || r.response.Canceled || c.state.op.createdNotify {
 			select {

@@ -14,7 +14,7 @@ import (
 var (
 	tokenScene   = lang.Text{EN: "1. A user who may read only the key a signs in:", ZH: "1. 只能讀取鍵a的使用者登入："}
 	noTokenScene = lang.Text{EN: "2. Calls without a token:", ZH: "2. 不帶token的呼叫："}
-	slowScene    = lang.Text{EN: "1. m3 needs 10 s to apply an entry:", ZH: "1. m3套用一個條目需要10秒："}
+	slowScene    = lang.Text{EN: "1. m3 takes 10 s to apply an entry:", ZH: "1. m3套用一個條目需要10秒："}
 	aloneScene   = lang.Text{EN: "2. m3 is cut off from the other members:", ZH: "2. m3與其他成員之間的網路中斷："}
 	turnsScene   = lang.Text{EN: "One client with three endpoints reads nine times:", ZH: "一個客戶端有三個endpoint，連續讀取九次："}
 )
@@ -92,5 +92,6 @@ func playEndpoints(c *cluster) {
 	c.expect("all members respond:", fmt.Sprintf("m1 %d, m2 %d, m3 %d", n["m1"], n["m2"], n["m3"]), "m1 3, m2 3, m3 3")
 	c.Network().Cut("client", "m3")
 	n = readNine()
-	c.expect("m3 is connected, but silent:", fmt.Sprintf("m1 and m2 %d, timed out %d", n["m1"]+n["m2"], n[noResponse]), "out 1")
+	counts := fmt.Sprintf("m1 and m2 %d, timed out %d", n["m1"]+n["m2"], n[noResponse])
+	c.expect("m3 is connected, but silent:", counts, "out 1")
 }

@@ -17,11 +17,11 @@ import (
 
 var (
 	lostResponsesScene = lang.Text{
-		EN: "1. The answer to a write is lost, and then the answer to a read:",
+		EN: "1. The response to a write is lost, and then the response to a read:",
 		ZH: "1. 寫入的回覆遺失了，接著讀取的回覆也遺失了：",
 	}
 	lostEventScene = lang.Text{
-		EN: "2. The stream of a watch breaks while the second event is on its way:",
+		EN: "2. A watch's stream breaks while the second event is in flight:",
 		ZH: "2. 第二個事件還沒送達，watch的stream就中斷了：",
 	}
 )
@@ -80,16 +80,22 @@ func (l *lossy) received(err error) error {
 	if err != nil || !l.loseNext.Swap(false) {
 		return err
 	}
-	l.story.Show("  × answer lost")
+	l.story.Show("  × response lost")
 	return status.Error(codes.Unavailable, "the connection broke")
 }
 
-func (l *lossy) call(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+func (l *lossy) call(
+	ctx context.Context, method string, req, reply any,
+	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
+) error {
 	l.story.Show("  → %s", path.Base(method))
 	return l.received(invoke(ctx, method, req, reply, conn, options...))
 }
 
-func (l *lossy) open(ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer, options ...grpc.CallOption) (grpc.ClientStream, error) {
+func (l *lossy) open(
+	ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn,
+	method string, open grpc.Streamer, options ...grpc.CallOption,
+) (grpc.ClientStream, error) {
 	stream, err := open(ctx, desc, conn, method, options...)
 	return lossyWatch{stream, l}, err
 }

@@ -58,7 +58,8 @@ func inCluster(play func(*cluster), names ...string) func(lang.Story) error {
 
 func (c *cluster) serve(dir, name string, all []string) *grpc.Server {
 	cfg := c.Config(dir, name, all...)
-	cfg.PreVote, cfg.BcryptCost = true, 4
+	cfg.PreVote = true
+	cfg.BcryptCost = 4
 	cfg.TokenProvider = scene.Get(auth.NewTokenProvider("simple", auth.DefaultTokenTTL))
 	if name == "m1" {
 		cfg.ElectionTicks = 5 // it campaigns first

@@ -14,11 +14,11 @@ import (
 
 var (
 	refusedScene = lang.Text{
-		EN: "1. Job x is added to a queue. The first endpoint accepts no connection:",
+		EN: "1. Job x is added to a queue. The first endpoint refuses the connection:",
 		ZH: "1. 把任務x加入佇列。第一個endpoint不接受連線：",
 	}
 	cutScene = lang.Text{
-		EN: "2. Job y is added, then the queue is read. Each call loses its first answer:",
+		EN: "2. Job y is added, then the queue is read. Each call loses its first response:",
 		ZH: "2. 加入任務y，再讀取佇列。兩次呼叫的第一個回覆都不完整：",
 	}
 	redirectScene = lang.Text{
@@ -30,7 +30,8 @@ var (
 func playFailover(story lang.Story) error {
 	cfg := clientv2.Config{Endpoints: []string{"a", "b", "c"}, Username: "alice", Password: "secret"}
 	return withV2(cfg, func(ctx context.Context, c clientv2.Client, n *network) error {
-		keys, f := clientv2.NewKeysAPI(c), &faults{story: story, endpoints: c.Endpoints(), picture: newV2Picture(ctx, story, n)}
+		keys := clientv2.NewKeysAPI(c)
+		f := &faults{story: story, endpoints: c.Endpoints(), picture: newV2Picture(ctx, story, n)}
 		n.around = f.around
 		add := func(job string, first fault) {
 			f.call, f.next = job, first
@@ -78,7 +79,7 @@ type fault string
 const (
 	none        fault = ""
 	refused     fault = "  × no connection"
-	responseCut fault = "  × answer cut"
+	responseCut fault = "  × response cut off"
 	redirected  fault = "  × redirected"
 )
 
@@ -92,7 +93,8 @@ type faults struct {
 }
 
 func (f *faults) around(r *http.Request, send sender) (response *http.Response, err error) {
-	host, now := r.URL.Host, f.next
+	host := r.URL.Host
+	now := f.next
 	f.next = none
 	if i := slices.Index(f.endpoints, "http://"+host); i >= 0 {
 		host = fmt.Sprint("e", i+1)

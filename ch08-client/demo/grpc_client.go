@@ -32,7 +32,8 @@ var grpcClientScene = scene.Scene{
 	Name: "grpc-client", Section: "8.1.3",
 	About: lang.Text{EN: "how a gRPC client calls the four kinds of methods", ZH: "gRPC客戶端如何呼叫四種方法"},
 	Play: scene.PlaySteps(clientSteps, lang.Text{
-		EN: `In etcd: New in ch08-client/clientv3/client.go makes the connection, step 5 is watchStream in ch08-client/clientv3/watch_stream.go.
+		EN: `In etcd: the connection is made by New in ch08-client/clientv3/client.go.
+Step 5 corresponds to watchStream in ch08-client/clientv3/watch_stream.go.
 Try next: start a real server with go run ./final/cmd/etcd -data-dir /tmp/demo.etcd, and call it with the
 generated client of ch08-client/v3rpc/stub.`,
 		ZH: `在etcd中：ch08-client/clientv3/client.go的New建立連線，第5步是ch08-client/clientv3/watch_stream.go的watchStream。
@@ -55,11 +56,11 @@ var clientSteps = []scene.Step{
 		ZH: "伺服器端stream：一直接收，直到io.EOF。",
 	}},
 	{Run: clientStream, Proves: lang.Text{
-		EN: "Client stream: send, then close your side and receive the one answer.",
+		EN: "Client stream: send, then close your side and receive the single response.",
 		ZH: "客戶端stream：送完之後關閉自己這一端，再接收唯一的回覆。",
 	}},
 	{Run: bothWays, Proves: lang.Text{
-		EN: "Both ways: send and receive in any order, on one stream.",
+		EN: "Bidirectional stream: send and receive in any order.",
 		ZH: "雙向stream：在同一條stream上送出與接收，順序不限。",
 	}},
 	{Run: sharedConnection, Proves: lang.Text{
@@ -67,7 +68,7 @@ var clientSteps = []scene.Step{
 		ZH: "一個客戶端的所有呼叫共用一條連線。",
 	}},
 	{Run: failsHalfway, Proves: lang.Text{
-		EN: "A stream can fail halfway. Only io.EOF says that everything has arrived.",
+		EN: "A stream can fail halfway. Only io.EOF means that everything has arrived.",
 		ZH: "stream可能中途失敗。只有io.EOF表示已經全部收到。",
 	}},
 }
@@ -169,7 +170,7 @@ func clientStream() (seen []string, err error) {
 	if err != nil {
 		return seen, err
 	}
-	seen = append(seen, fmt.Sprintf("sent 1000 keys, one answer: %d stored", response.Stored))
+	seen = append(seen, fmt.Sprintf("sent 1000 keys, one response: %d stored", response.Stored))
 	return seen, scene.Expect(response.Stored == 1000, "%d were stored", response.Stored)
 }
 
@@ -198,7 +199,8 @@ func bothWays() (seen []string, err error) {
 		changed := event.GetChanged()
 		seen = append(seen, fmt.Sprintf("sent: watch %s; received: created %s; received: %s=%s at revision %d",
 			key, created.GetCreated(), changed.GetKey(), changed.GetValue(), changed.GetRevision()))
-		if err := scene.Expect(created.GetCreated() == key && changed.GetKey() == key, "%v, %v", created, event); err != nil {
+		matches := created.GetCreated() == key && changed.GetKey() == key
+		if err := scene.Expect(matches, "%v, %v", created, event); err != nil {
 			return seen, err
 		}
 	}
@@ -248,7 +250,7 @@ func (stopping) Snapshot(_ *pb.SnapshotRequest, stream grpc.ServerStreamingServe
 	if err := stream.Send(&pb.KeyValue{Key: "a"}); err != nil {
 		return err
 	}
-	return status.Error(codes.Unavailable, "tinykv: the server stops")
+	return status.Error(codes.Unavailable, "tinykv: the server is stopping")
 }
 
 func failsHalfway() (seen []string, err error) {
@@ -258,5 +260,5 @@ func failsHalfway() (seen []string, err error) {
 	defer closeConn()
 	keys, err := receiveAll(kv)
 	seen = append(seen, fmt.Sprintf("Snapshot → %v, status %v", keys, status.Code(err)))
-	return seen, scene.Expect(err != nil, "a part of the keys is taken for all of them")
+	return seen, scene.Expect(err != nil, "an incomplete snapshot was mistaken for a complete one")
 }

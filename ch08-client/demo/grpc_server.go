@@ -29,7 +29,8 @@ var grpcServerScene = scene.Scene{
 	Name: "grpc-server", Section: "8.1.2",
 	About: lang.Text{EN: "how a gRPC server calls its methods", ZH: "gRPC伺服器如何呼叫它的方法"},
 	Play: scene.PlaySteps(serverSteps, lang.Text{
-		EN: `In etcd: step 1 is NewServer in ch08-client/v3rpc/grpc.go, step 4 Server.StopClients in ch07-server/api/serve/server.go.
+		EN: `In etcd: step 1 corresponds to NewServer in ch08-client/v3rpc/grpc.go,
+and step 4 to Server.StopClients in ch07-server/api/serve/server.go.
 Try next: add "rpc Delete(GetRequest) returns (PutResponse);" to the service KV in
 ch08-client/demo/tinykvpb/tinykv.proto, run
   go generate ./...
@@ -50,19 +51,19 @@ var serverSteps = []scene.Step{
 		ZH: "伺服器是一個實作了proto檔案中各方法的值。註冊之後，客戶端就能用名稱呼叫這些方法。",
 	}},
 	{Run: notWrittenYet, Proves: lang.Text{
-		EN: "A method that is not implemented answers Unimplemented.",
+		EN: "A method that is not implemented returns the code Unimplemented.",
 		ZH: "尚未實作的方法傳回Unimplemented。",
 	}},
 	{Run: callsMeet, Proves: lang.Text{
-		EN: "Each call has its own goroutine: calls run at the same time, so the data need a lock.",
+		EN: "Each call runs in its own goroutine, so the server's data needs a lock.",
 		ZH: "每個呼叫各有一個goroutine，會同時執行，所以資料需要鎖。",
 	}},
 	{Run: twoWaysToStop, Proves: lang.Text{
-		EN: "GracefulStop waits for running calls. A watch never ends by itself: only Stop ends it.",
+		EN: "GracefulStop waits for calls in progress. A watch never finishes, so it takes Stop to end it.",
 		ZH: "GracefulStop會等待進行中的呼叫。watch不會自己結束，要用Stop才能結束它。",
 	}},
 	{Run: sendsACopy, Proves: lang.Text{
-		EN: "Other calls change the data while a handler sends, so Snapshot sends a copy.",
+		EN: "Other calls can change the data while a handler is sending, so Snapshot sends a copy.",
 		ZH: "handler送出回覆的期間，其他呼叫仍會修改資料，所以Snapshot送出的是副本。",
 	}},
 }
@@ -141,7 +142,7 @@ func callsMeet() (seen []string, err error) {
 	if err := errors.Join(<-failed, <-failed); err != nil {
 		return seen, fmt.Errorf("the calls did not run at the same time: %w", err)
 	}
-	return append(seen, "two calls on one connection: the handler of one has waited for the handler of the other"), nil
+	return append(seen, "two calls on one connection: one handler waited for the other"), nil
 }
 
 // slow answers a Get after release.
@@ -185,18 +186,19 @@ func twoWaysToStop() (seen []string, err error) {
 		server.GracefulStop()
 		close(gone)
 	}()
-	for refused := false; !refused; { // its first effect
+	for { // the first thing that GracefulStop does is to close the listener
 		conn, err := net.Dial("tcp", l.Addr().String())
-		if refused = err != nil; !refused {
-			_ = conn.Close()
+		if err != nil {
+			break
 		}
+		_ = conn.Close()
 	}
 	seen = append(seen, "GracefulStop: new connections are refused")
 	close(service.release)
 	if err := <-answered; err != nil {
 		return seen, fmt.Errorf("the running Get was interrupted: %w", err)
 	}
-	seen = append(seen, "the Get that was running is answered")
+	seen = append(seen, "the Get that was in progress completes")
 	select {
 	case <-gone:
 		return seen, errors.New("GracefulStop did not wait for the watch")
@@ -229,7 +231,8 @@ func sendsACopy() (seen []string, err error) {
 	}
 	var last string
 	err = store.Snapshot(&pb.SnapshotRequest{}, streamFunc{send: func(kv *pb.KeyValue) error {
-		seen, last = append(seen, fmt.Sprintf("Snapshot sends %s=%s", kv.Key, kv.Value)), kv.Value
+		seen = append(seen, fmt.Sprintf("Snapshot sends %s=%s", kv.Key, kv.Value))
+		last = kv.Value
 		if kv.Key != "a" {
 			return nil
 		}

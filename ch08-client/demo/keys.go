@@ -13,7 +13,7 @@ import (
 
 var (
 	callsScene = lang.Text{
-		EN: "1. Create, the same again, Set with a condition, Get, CreateInOrder:",
+		EN: "1. Create twice, then a conditional Set, a Get and a CreateInOrder:",
 		ZH: "1. 依序呼叫Create兩次、有條件的Set、Get、CreateInOrder：",
 	}
 	watcherScene = lang.Text{
@@ -25,7 +25,8 @@ var (
 func playKeys(story lang.Story) error {
 	cfg := clientv2.Config{Endpoints: []string{"member"}}
 	return withV2(cfg, func(ctx context.Context, c clientv2.Client, n *network) error {
-		keys, picture := clientv2.NewKeysAPI(c), newV2Picture(ctx, story, n)
+		keys := clientv2.NewKeysAPI(c)
+		picture := newV2Picture(ctx, story, n)
 		show := func(frame string) func(*clientv2.Response, error) {
 			return func(r *clientv2.Response, err error) {
 				picture.returned(frame, r, err)
@@ -84,7 +85,8 @@ func (w *writeDuringWatch) around(r *http.Request, send sender) (*http.Response,
 		return response, err
 	}
 	w.picture.sending(showRequest(w.story, r))
-	if w.watches++; w.watches == 1 {
+	w.watches++
+	if w.watches == 1 {
 		w.story.Show("  × cut after the header X-Etcd-Index: %s", response.Header.Get("X-Etcd-Index"))
 		cut(response)
 	}

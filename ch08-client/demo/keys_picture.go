@@ -25,10 +25,13 @@ type v2Picture struct {
 
 // newV2Picture gets a client of its own, whose requests are neither printed nor disturbed.
 func newV2Picture(ctx context.Context, story lang.Story, n *network) *v2Picture {
-	observer := clientv2.NewKeysAPI(scene.Get(clientv2.New(clientv2.Config{Endpoints: []string{"member"}, Transport: n.Transport})))
-	return &v2Picture{story: story, stored: func() []sequence.Box {
-		return leaves(scene.Get(observer.Get(ctx, "/", &clientv2.GetOptions{Recursive: true, Sort: true})).Node, nil)
-	}}
+	cfg := clientv2.Config{Endpoints: []string{"member"}, Transport: n.Transport}
+	observer := clientv2.NewKeysAPI(scene.Get(clientv2.New(cfg)))
+	stored := func() []sequence.Box {
+		root := scene.Get(observer.Get(ctx, "/", &clientv2.GetOptions{Recursive: true, Sort: true}))
+		return leaves(root.Node, nil)
+	}
+	return &v2Picture{story: story, stored: stored}
 }
 
 // leaves appends the keys below a node. A job is wrong if it is in the queue already.
@@ -56,7 +59,10 @@ func keyBox(node *clientv2.Node) sequence.Box {
 func (p *v2Picture) begin(parties ...sequence.Party) {
 	p.told = nil
 	p.Diagram = sequence.New(p.story, v2Hint, func() []sequence.Row {
-		return []sequence.Row{{Name: lang.Text{EN: "v2 store", ZH: "v2儲存"}, Boxes: p.stored()}, {Name: callerRow, Boxes: p.told}}
+		return []sequence.Row{
+			{Name: lang.Text{EN: "v2 store", ZH: "v2儲存"}, Boxes: p.stored()},
+			{Name: callerRow, Boxes: p.told},
+		}
 	}, parties...)
 }
 
@@ -70,7 +76,8 @@ func (p *v2Picture) sending(line string) {
 
 // returned draws the result of a call.
 func (p *v2Picture) returned(name string, r *clientv2.Response, err error) {
-	c, sentence := sequence.Call{From: aClient, To: aMember, Ask: p.request}, keysSentences[name]
+	c := sequence.Call{From: aClient, To: aMember, Ask: p.request}
+	sentence := keysSentences[name]
 	switch {
 	case err != nil:
 		code, _, _ := strings.Cut(err.Error(), ":")
@@ -79,11 +86,13 @@ func (p *v2Picture) returned(name string, r *clientv2.Response, err error) {
 	case p.request == "": // a watch, whose request is drawn already
 		p.told = append(p.told, keyBox(r.Node))
 		c.Reply = keyBox(r.Node).Text
-		if c.Wrong = r.Node.Value != strconv.Itoa(len(p.told)); c.Wrong {
+		c.Wrong = r.Node.Value != strconv.Itoa(len(p.told)) // the nth event should have the value n
+		if c.Wrong {
 			sentence = missesChange
 		}
 	default:
-		c.Reply, p.told = r.Action, []sequence.Box{keyBox(r.Node)}
+		c.Reply = r.Action
+		p.told = []sequence.Box{keyBox(r.Node)}
 	}
 	p.Draw(name, c, sentence)
 }
@@ -92,28 +101,31 @@ func (p *v2Picture) returned(name string, r *clientv2.Response, err error) {
 func (p *v2Picture) waiting(attempt int, response *http.Response) {
 	name := fmt.Sprint("wait ", attempt)
 	c := sequence.Call{From: aClient, To: aMember, Ask: p.request}
-	if p.request = ""; attempt == 1 {
-		c.Reply = "X-Etcd-Index: " + response.Header.Get("X-Etcd-Index")
+	p.request = ""
+	if attempt > 1 {
+		p.Draw(name, c, keysSentences[name])
+		return
 	}
+	c.Reply = "X-Etcd-Index: " + response.Header.Get("X-Etcd-Index")
 	p.Draw(name, c, keysSentences[name])
-	if attempt == 1 {
-		p.Draw("cut", sequence.Call{From: aClient, Note: lang.Text{EN: "cut", ZH: "中斷"}, Lost: "party"}, keysSentences["cut"])
-	}
+	broken := sequence.Call{From: aClient, Note: lang.Text{EN: "cut", ZH: "中斷"}, Lost: "party"}
+	p.Draw("cut", broken, keysSentences["cut"])
 }
 
 func (p *v2Picture) written(node *clientv2.Node) {
-	p.Draw("write "+node.Value, sequence.Call{From: aWriter, To: aMember, Ask: keyBox(node).Text}, getsIndex.With(node.Value, node.ModifiedIndex))
+	c := sequence.Call{From: aWriter, To: aMember, Ask: keyBox(node).Text}
+	p.Draw("write "+node.Value, c, getsIndex.With(node.Value, node.ModifiedIndex))
 }
 
 var keysSentences = map[string]lang.Text{
 	"create":  {EN: "Create is a PUT with the condition that the key does not exist.", ZH: "Create是一個PUT，條件是鍵還不存在。"},
-	"exists":  {EN: "The member checks the condition, and refuses the same request.", ZH: "成員檢查條件，拒絕了同樣的請求。"},
+	"exists":  {EN: "The second time, the condition fails and the member rejects the request.", ZH: "成員檢查條件，拒絕了同樣的請求。"},
 	"swap":    {EN: "With prevValue, a PUT is a compare-and-swap.", ZH: "帶上prevValue，PUT就是compare-and-swap。"},
-	"get":     {EN: "By default the member reads its own tree, and asks no other member.", ZH: "成員預設只讀自己的樹，不問其他成員。"},
-	"post":    {EN: "After a POST the member names the new key after its index.", ZH: "收到POST，成員用索引為新的鍵命名。"},
-	"wait 1":  {EN: "The watch begins \"from now on\". The header comes at once, with the present index.", ZH: "watch從「現在」開始。標頭立刻送回，帶著目前的索引。"},
+	"get":     {EN: "By default, a member reads its own copy without asking the others.", ZH: "成員預設只讀自己的樹，不問其他成員。"},
+	"post":    {EN: "For a POST, the member uses the index as the new key's name.", ZH: "收到POST，成員用索引為新的鍵命名。"},
+	"wait 1":  {EN: "The watch starts \"from now on\". The headers arrive immediately, with the current index.", ZH: "watch從「現在」開始。標頭立刻送回，帶著目前的索引。"},
 	"cut":     {EN: "The connection breaks before the first event.", ZH: "第一個事件還沒來，連線就中斷了。"},
-	"wait 2":  {EN: "The client asks again. waitIndex says where to begin.", ZH: "客戶端再問一次，waitIndex指明從哪裡開始。"},
+	"wait 2":  {EN: "The client asks again, using waitIndex to say where to start.", ZH: "客戶端再問一次，waitIndex指明從哪裡開始。"},
 	"event 1": {EN: "The caller gets /b=1, which was written while it had no connection.", ZH: "呼叫端收到了斷線期間寫入的/b=1。"},
 	"wait 3":  {EN: "Each Next is a new request, for the index after the last event.", ZH: "每次Next都是新的請求，從上一個事件的下一個索引開始。"},
 	"event 2": {EN: "The caller gets the next change, and has missed none.", ZH: "呼叫端收到下一個修改，一個也沒漏掉。"},
@@ -125,20 +137,28 @@ func endpoint(host string) sequence.Party { return sequence.Named(host, lang.Tex
 
 // attempt draws a request to one endpoint.
 func (p *v2Picture) attempt(call, host, method, password string, f fault, response *http.Response) {
-	c, sentence := sequence.Call{From: aClient, To: endpoint(host), Ask: method}, faultSentences[f].With(host)
+	c := sequence.Call{From: aClient, To: endpoint(host), Ask: method}
+	sentence := faultSentences[f].With(host)
 	if method == http.MethodPost {
 		c.Ask += " " + call // the job
 	}
 	if response != nil {
 		c.Reply = strconv.Itoa(response.StatusCode)
 	}
-	c.Lost = map[fault]string{refused: "ask", responseCut: "reply"}[f]
+	switch f {
+	case refused:
+		c.Lost = "ask"
+	case responseCut:
+		c.Lost = "reply"
+	}
+
 	if f == redirected || host == otherHost {
 		c.Ask += fmt.Sprintf(" password\u00a0%q", password)
 	}
 	if host == otherHost {
 		sentence = getsNoPassword
-		if c.Wrong = password != ""; c.Wrong {
+		c.Wrong = password != ""
+		if c.Wrong {
 			sentence = getsPassword
 		}
 	}
@@ -147,11 +167,16 @@ func (p *v2Picture) attempt(call, host, method, password string, f fault, respon
 
 // added draws what the caller learns of a job.
 func (p *v2Picture) added(job string, err error) {
-	c, result, sentence := sequence.Call{From: aClient, Note: lang.Text{EN: "returns OK", ZH: "傳回OK"}}, "OK", isQueuedOnce
+	c := sequence.Call{From: aClient, Note: lang.Text{EN: "returns OK", ZH: "傳回OK"}}
+	result := "OK"
+	sentence := isQueuedOnce
 	if err != nil {
-		c.Note, result, sentence = lang.Text{EN: "returns an error", ZH: "傳回錯誤"}, fmt.Sprint("MayHaveTakenEffect=", clientv2.MayHaveTakenEffect(err)), isNotRepeated
+		c.Note = lang.Text{EN: "returns an error", ZH: "傳回錯誤"}
+		result = fmt.Sprint("MayHaveTakenEffect=", clientv2.MayHaveTakenEffect(err))
+		sentence = isNotRepeated
 	}
-	if c.Wrong = slices.ContainsFunc(p.stored(), func(b sequence.Box) bool { return b.Wrong }); c.Wrong {
+	c.Wrong = slices.ContainsFunc(p.stored(), func(b sequence.Box) bool { return b.Wrong })
+	if c.Wrong {
 		sentence = isQueuedTwice
 	}
 	p.told = append(p.told, sequence.Box{Text: job + ": " + result})
@@ -159,18 +184,18 @@ func (p *v2Picture) added(job string, err error) {
 }
 
 var (
-	v2Hint = lang.Text{EN: "Time runs to the right. A bead is the ModifiedIndex of a key.", ZH: "時間由左向右。圓點裡的數字是鍵的ModifiedIndex。"}
+	v2Hint = lang.Text{EN: "Time runs to the right. The number in a circle is the key's ModifiedIndex.", ZH: "時間由左向右。圓點裡的數字是鍵的ModifiedIndex。"}
 
 	getsIndex    = lang.Text{EN: "/b=%s is written, at index %d.", ZH: "/b=%s被寫入，索引是%d。"}
 	missesChange = lang.Text{EN: "The caller never sees /b=1, and gets no error.", ZH: "呼叫端永遠看不到/b=1，也沒有得到錯誤。"}
 
 	faultSentences = map[fault]lang.Text{
 		none:        {EN: "%s responds, so the client stays with it.", ZH: "%s回覆了，客戶端之後就固定用它。"},
-		refused:     {EN: "%s accepts no connection. The request has certainly not left.", ZH: "%s不接受連線，請求一定沒有送出。"},
-		responseCut: {EN: "%s executes the request, but its response is cut.", ZH: "%s執行了請求，回覆卻不完整。"},
+		refused:     {EN: "%s refuses the connection, so the request was certainly not sent.", ZH: "%s不接受連線，請求一定沒有送出。"},
+		responseCut: {EN: "%s executes the request, but its response is cut off.", ZH: "%s執行了請求，回覆卻不完整。"},
 		redirected:  {EN: "%s redirects the read to another host.", ZH: "%s把讀取重新導向到另一台主機。"},
 	}
-	isQueuedOnce   = lang.Text{EN: "Job %s is in the queue once. The caller has noticed no fault.", ZH: "任務%s在佇列中只有一份，呼叫端沒有察覺任何故障。"}
+	isQueuedOnce   = lang.Text{EN: "Job %s is in the queue once. The caller never noticed the failure.", ZH: "任務%s在佇列中只有一份，呼叫端沒有察覺任何故障。"}
 	isNotRepeated  = lang.Text{EN: "The write is not sent again. The call fails, and yet %s is in the queue.", ZH: "寫入不會重送。呼叫失敗了，%s卻已經在佇列裡。"}
 	isQueuedTwice  = lang.Text{EN: "One successful call has put %s into the queue twice.", ZH: "一次成功的呼叫，把%s加入佇列兩次。"}
 	getsNoPassword = lang.Text{EN: "The client follows the redirect, without the password.", ZH: "客戶端跟隨重新導向，但不帶密碼。"}

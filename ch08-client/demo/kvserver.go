@@ -16,11 +16,11 @@ import (
 
 var (
 	requestsScene = lang.Text{
-		EN: "Six requests, the entries that each adds to the log, and the answers:",
+		EN: "Six requests, the number of log entries that each one adds, and the responses:",
 		ZH: "六個請求、各自在日誌中追加的條目數，以及回覆：",
 	}
 	historyMeaning = lang.Text{
-		EN: "The history of a, as a watch reports it and as a read at that revision finds it:",
+		EN: "The history of key a, as reported by a watch and by a read at each revision:",
 		ZH: "a的歷史。比較watch收到的值，和指定同一個revision讀到的值：",
 	}
 )

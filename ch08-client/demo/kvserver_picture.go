@@ -11,10 +11,12 @@ import (
 
 // drawRequest shows how far a request has got: the hops of the member, between the client's call and its return.
 func drawRequest(story lang.Story, name string, hops []hop.Hop, r clientv3.OpResponse, err error) {
-	w, sentence := trail.WayOf(name, hops), takesNoEntry
+	w := trail.WayOf(name, hops)
+	sentence := takesNoEntry
 	switch {
 	case len(hops) == 0:
-		w.Hops, sentence = []trail.Box{{Row: "call", Step: trail.Refused}}, isRefusedAtOnce
+		w.Hops = []trail.Box{{Row: "call", Step: trail.Refused}}
+		sentence = isRefusedAtOnce
 	case err != nil:
 		sentence = failsAtApply
 	case r.Put() != nil:
@@ -25,14 +27,16 @@ func drawRequest(story lang.Story, name string, hops []hop.Hop, r clientv3.OpRes
 			w.Hops[i].Broken = w.Hops[i].Step == hop.Stored
 		}
 	}
-	w.Hops = slices.Concat([]trail.Box{{Row: "client", Step: hop.Sent}}, w.Hops, []trail.Box{{Row: "client", Step: hop.Returned}})
+	sent := []trail.Box{{Row: "client", Step: hop.Sent}}
+	returned := []trail.Box{{Row: "client", Step: hop.Returned}}
+	w.Hops = slices.Concat(sent, w.Hops, returned)
 	w.DrawWhole(story, outcome(r, err), sentence.With(name))
 }
 
 var (
-	isWritten       = lang.Text{EN: "%s goes through the log, and makes a revision.", ZH: "%s經過日誌，產生一個revision。"}
-	takesNoEntry    = lang.Text{EN: "%s waits for the read loop, and takes no entry.", ZH: "%s等待讀取迴圈，不佔用條目。"}
-	isRefusedAtOnce = lang.Text{EN: "%s: the request is wrong in itself, and never reaches raft.", ZH: "%s：請求本身就有錯，不會送到raft。"}
+	isWritten       = lang.Text{EN: "%s goes through the log and creates a revision.", ZH: "%s經過日誌，產生一個revision。"}
+	takesNoEntry    = lang.Text{EN: "%s waits for the read loop and adds no log entry.", ZH: "%s等待讀取迴圈，不佔用條目。"}
+	isRefusedAtOnce = lang.Text{EN: "%s: the request is invalid, so it never reaches Raft.", ZH: "%s：請求本身就有錯，不會送到raft。"}
 	failsAtApply    = lang.Text{EN: "%s: the entry is committed, and fails when it is applied.", ZH: "%s：條目已提交，套用時才失敗。"}
 	isNotRefused    = lang.Text{EN: "%s should have been refused, but is executed.", ZH: "%s應該被拒絕，卻執行了。"}
 )

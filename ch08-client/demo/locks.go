@@ -12,9 +12,9 @@ import (
 )
 
 var (
-	leaseScene   = lang.Text{EN: "A service keeps a lease of 9 s alive, with its key:", ZH: "一個服務為9秒的租約續約，它的鍵綁定這個租約："}
+	leaseScene   = lang.Text{EN: "A service attaches its key to a 9 s lease and keeps it alive:", ZH: "一個服務為9秒的租約續約，它的鍵綁定這個租約："}
 	queueScene   = lang.Text{EN: "1. A, B and C call Lock; then A stops renewing its lease:", ZH: "1. A、B、C先後呼叫Lock，接著A不再續約："}
-	expiredScene = lang.Text{EN: "2. The lease of C ends while C waits; then B unlocks:", ZH: "2. C還在等待，租約就結束了；接著B解鎖："}
+	expiredScene = lang.Text{EN: "2. C loses its lease while waiting; then B unlocks:", ZH: "2. C還在等待，租約就結束了；接著B解鎖："}
 	stmScene     = lang.Text{EN: "3. An STM appends x to a value; another client writes in between:", ZH: "3. STM在值的後面加上x，另一個客戶端卻搶先寫入："}
 )
 
@@ -35,11 +35,11 @@ func playLease(c *cluster) {
 	c.Network().Cut("service", "m1")
 	show("the service is cut off")
 	_, open := <-renewed
-	scene.Check(!open, "the client gives the lease up")
+	scene.Check(!open, "the client gives up on the lease")
 	show("service: the channel of KeepAlive is closed")
 	event := (<-watch).Events[0]
 	show(fmt.Sprintf("observer: %v %s", event.Type, event.Kv.Key))
-	scene.Check(event.Type == clientv3.EventTypeDelete, "the key ends with its lease")
+	scene.Check(event.Type == clientv3.EventTypeDelete, "the key is deleted with its lease")
 }
 
 func playLock(c *cluster) {
@@ -49,7 +49,8 @@ func playLock(c *cluster) {
 	// join calls Lock for a new session. The channel has the result.
 	join := func(name string) (*concurrency.Session, *concurrency.Mutex, <-chan string) {
 		session := scene.Get(concurrency.NewSession(client))
-		mutex, locked := concurrency.NewMutex(session, "lock"), make(chan string, 1)
+		mutex := concurrency.NewMutex(session, "lock")
+		locked := make(chan string, 1)
 		go func() { locked <- errorOf(0, mutex.Lock(c.ctx)) }()
 		time.Sleep(time.Second)
 		l.joined(name, session, locked)
@@ -60,8 +61,7 @@ func playLock(c *cluster) {
 	sessionC, _, lockedC := join("C")
 
 	c.Scene(queueScene)
-	queue := scene.Get(client.Get(c.ctx, "lock/", clientv3.WithPrefix(), clientv3.WithSort(clientv3.SortByCreateRevision, clientv3.SortAscend)))
-	for i, kv := range queue.Kvs {
+	for i, kv := range l.queue() {
 		c.Show("lock/<lease of %c>, create_revision %d", 'A'+i, kv.CreateRevision)
 	}
 	c.expect("A: Lock returns", <-lockedA, "OK")
@@ -95,8 +95,11 @@ func playLock(c *cluster) {
 func playSTM(c *cluster, client *clientv3.Client) {
 	c.Scene(stmScene)
 	c.put(client, "v", "a")
-	d := sequence.New(c.Story, lockHint, func() []sequence.Row { return []sequence.Row{c.dataRow(client, "v")} }, theSTM, theCluster, aWriter)
-	attempts, read := 0, sequence.Box{}
+	rows := func() []sequence.Row { return []sequence.Row{c.dataRow(client, "v")} }
+	d := sequence.New(c.Story, lockHint, rows, theSTM, theCluster, aWriter)
+
+	attempts := 0
+	var read sequence.Box // what the latest attempt read
 	done := scene.Get(concurrency.NewSTM(client, func(stm concurrency.STM) error {
 		value := stm.Get("v")
 		attempts++

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/scene"
 	"insideetcd/ch03-etcdraft/demo/sequence"
@@ -31,18 +32,24 @@ type contenders struct {
 }
 
 // begin starts a diagram of these contenders. The first believers of them think that they have the lock.
-func (l *contenders) begin(believers int, names ...string) {
+func (l *contenders) begin(numHolders int, names ...string) {
 	var parties []sequence.Party
 	for _, name := range names {
 		parties = append(parties, contender(name))
 	}
 	l.Diagram = sequence.New(l.cluster.Story, lockHint, l.rows, append(parties, theCluster)...)
-	l.Thick = slices.Clone(parties[:believers])
+	l.Thick = slices.Clone(parties[:numHolders])
+}
+
+// queue returns the keys in the lock's queue, oldest first.
+func (l *contenders) queue() []*mvccpb.KeyValue {
+	oldestFirst := clientv3.WithSort(clientv3.SortByCreateRevision, clientv3.SortAscend)
+	return scene.Get(l.client.Get(l.cluster.ctx, "lock/", clientv3.WithPrefix(), oldestFirst)).Kvs
 }
 
 func (l *contenders) rows() []sequence.Row {
 	queue := sequence.Row{Name: lang.Text{EN: "Queue", ZH: "佇列"}}
-	for _, kv := range scene.Get(l.client.Get(l.cluster.ctx, "lock/", clientv3.WithPrefix(), clientv3.WithSort(clientv3.SortByCreateRevision, clientv3.SortAscend))).Kvs {
+	for _, kv := range l.queue() {
 		queue.Boxes = append(queue.Boxes, sequence.Box{Text: "lock/" + l.names[kv.Lease], Rev: kv.CreateRevision})
 	}
 	return []sequence.Row{queue, l.cluster.dataRow(l.client, "data")}
@@ -59,26 +66,35 @@ func (c *cluster) dataRow(client *clientv3.Client, key string) sequence.Row {
 // joined draws a call of Lock, with its result if it has returned.
 func (l *contenders) joined(name string, session *concurrency.Session, locked chan string) {
 	l.names[int64(session.Lease())] = name
-	c, sentence := sequence.Call{From: contender(name), To: theCluster, Ask: name + ": Lock"}, waitsInQueue.With(name)
-	if len(locked) > 0 {
-		l.Draw("ask "+name, c, joinsQueue.With(name)) // the lane is thick only from the reply on
-		result := <-locked
-		locked <- result
-		c.Ask, c.Reply, sentence = "", name+": "+result, isOldest.With(name)
-		if c.Wrong = len(l.Thick) > 0; c.Wrong {
-			sentence = hasTwoOwners
-		}
-		l.Thick = append(l.Thick, c.From)
+	c := sequence.Call{From: contender(name), To: theCluster, Ask: name + ": Lock"}
+	if len(locked) == 0 {
+		l.Draw("lock "+name, c, waitsInQueue.With(name))
+		return
 	}
+	l.Draw("ask "+name, c, joinsQueue.With(name))
+
+	result := <-locked
+	locked <- result // put it back for the scene to read
+	c.Ask = ""
+	c.Reply = name + ": " + result
+	c.Wrong = len(l.Thick) > 0
+	sentence := isOldest.With(name)
+	if c.Wrong {
+		sentence = hasTwoOwners
+	}
+	l.Thick = append(l.Thick, c.From)
 	l.Draw("lock "+name, c, sentence)
 }
 
 // returned draws the result of a Lock that has waited, and returns it.
 func (l *contenders) returned(name, result string) string {
-	c, sentence := sequence.Call{From: contender(name), To: theCluster, Reply: name + ": " + result}, findsNoKey.With(name)
+	c := sequence.Call{From: contender(name), To: theCluster, Reply: name + ": " + result}
+	sentence := findsNoKey.With(name)
 	if result == "OK" {
-		l.Thick, sentence = append(l.Thick, c.From), followsOn.With(name)
-		if c.Wrong = !slices.ContainsFunc(l.rows()[0].Boxes, func(b sequence.Box) bool { return b.Text == "lock/"+name }); c.Wrong {
+		l.Thick = append(l.Thick, c.From)
+		sentence = followsOn.With(name)
+		c.Wrong = !slices.ContainsFunc(l.queue(), func(kv *mvccpb.KeyValue) bool { return l.names[kv.Lease] == name })
+		if c.Wrong {
 			sentence = ownsWithoutKey.With(name)
 		}
 	}
@@ -87,9 +103,12 @@ func (l *contenders) returned(name, result string) string {
 }
 
 func (l *contenders) wrote(name string, token int64, succeeded bool) {
-	c, sentence := sequence.Call{From: contender(name), To: theCluster, Ask: fmt.Sprintf("%s: put if IsOwner, token\u00a0%d", name, token), Reply: "refused"}, isFenced
+	ask := fmt.Sprintf("%s: put if IsOwner, token\u00a0%d", name, token)
+	c := sequence.Call{From: contender(name), To: theCluster, Ask: ask, Reply: "refused"}
+	sentence := isFenced
 	if succeeded {
-		c.Reply, sentence = "OK", isStillOwner
+		c.Reply = "OK"
+		sentence = isStillOwner
 	}
 	l.Draw("write "+name, c, sentence.With(name, token))
 }
@@ -100,35 +119,37 @@ func (l *contenders) drawUnfenced(owner *concurrency.Mutex) {
 	r := scene.Get(l.client.Txn(l.cluster.ctx).If(owner.IsOwner()).Then(clientv3.OpPut("data", "D")).Commit())
 	l.wrote("D", owner.FencingToken(), r.Succeeded)
 	l.cluster.put(l.client, "data", "A")
-	l.Draw("no token", sequence.Call{From: contender("A"), To: theCluster, Ask: "A: plain put", Reply: "OK", Wrong: true}, overwrites)
+	c := sequence.Call{From: contender("A"), To: theCluster, Ask: "A: plain put", Reply: "OK", Wrong: true}
+	l.Draw("no token", c, overwrites)
 }
 
 // commitOf returns the transaction of an attempt that has read v.
 func commitOf(read sequence.Box, reply string) sequence.Call {
-	return sequence.Call{From: theSTM, To: theCluster, Ask: fmt.Sprintf("if mod_revision=%d: put v=%sx", read.Rev, read.Text), Reply: reply}
+	ask := fmt.Sprintf("if mod_revision=%d: put v=%sx", read.Rev, read.Text)
+	return sequence.Call{From: theSTM, To: theCluster, Ask: ask, Reply: reply}
 }
 
 var (
-	lockHint = lang.Text{EN: "A lane is thick while its program believes that it has the lock. A bead is a revision.", ZH: "程式自認持有鎖的期間，它的線是粗的。圓點裡的數字是revision。"}
+	lockHint = lang.Text{EN: "A lane is thick while its program believes that it holds the lock. A number in a circle is a revision.", ZH: "程式自認持有鎖的期間，它的線是粗的。圓點裡的數字是revision。"}
 
 	joinsQueue     = lang.Text{EN: "%s calls Lock, which puts its key into the queue.", ZH: "%s呼叫Lock，把自己的鍵放進佇列。"}
-	isOldest       = lang.Text{EN: "The key of %s is the oldest in the queue, so it has the lock.", ZH: "%s的鍵在佇列中最早建立，所以它得到鎖。"}
-	waitsInQueue   = lang.Text{EN: "%s puts its key, and waits for the key just ahead of it.", ZH: "%s寫入自己的鍵，然後等待緊排在前面的那個鍵。"}
+	isOldest       = lang.Text{EN: "%s's key is the oldest in the queue, so it gets the lock.", ZH: "%s的鍵在佇列中最早建立，所以它得到鎖。"}
+	waitsInQueue   = lang.Text{EN: "%s adds its key, and waits for the key just ahead of it.", ZH: "%s寫入自己的鍵，然後等待緊排在前面的那個鍵。"}
 	stopsRenewing  = lang.Text{EN: "A stops renewing", ZH: "A不再續約"}
 	isPaused       = lang.Text{EN: "A no longer renews its lease, like a program that is paused.", ZH: "A不再續約，就像程式被暫停了。"}
-	followsOn      = lang.Text{EN: "The lease of A has ended, and %s has the lock. A is not told.", ZH: "A的租約結束，%s得到了鎖，卻沒有誰通知A。"}
-	isFenced       = lang.Text{EN: "%s has no key of revision %d any more, so etcd refuses its write.", ZH: "%s在revision %d建立的鍵已經不在，所以etcd拒絕它的寫入。"}
-	isStillOwner   = lang.Text{EN: "%s still has its key of revision %d, so its write succeeds.", ZH: "%s在revision %d建立的鍵還在，所以寫入成功。"}
-	leaseEnds      = lang.Text{EN: "the lease of C ends", ZH: "C的租約結束"}
-	losesItsKey    = lang.Text{EN: "The key of C goes with its lease. C still waits for B.", ZH: "C的鍵隨著租約消失，C仍然在等B。"}
+	followsOn      = lang.Text{EN: "A's lease has expired, and %s gets the lock. Nobody tells A.", ZH: "A的租約結束，%s得到了鎖，卻沒有誰通知A。"}
+	isFenced       = lang.Text{EN: "%s's key from revision %d is gone, so etcd refuses its write.", ZH: "%s在revision %d建立的鍵已經不在，所以etcd拒絕它的寫入。"}
+	isStillOwner   = lang.Text{EN: "%s's key from revision %d still exists, so its write succeeds.", ZH: "%s在revision %d建立的鍵還在，所以寫入成功。"}
+	leaseEnds      = lang.Text{EN: "C loses its lease", ZH: "C的租約結束"}
+	losesItsKey    = lang.Text{EN: "C's key is deleted with its lease. C is still waiting for B.", ZH: "C的鍵隨著租約消失，C仍然在等B。"}
 	unlocks        = lang.Text{EN: "B deletes its key. That wakes C.", ZH: "B刪除自己的鍵，喚醒了C。"}
 	findsNoKey     = lang.Text{EN: "%s finds that its own key is gone, and Lock fails.", ZH: "%s發現自己的鍵不在了，Lock失敗。"}
 	ownsWithoutKey = lang.Text{EN: "Lock succeeds for %s, which has no key in the queue.", ZH: "%s在佇列裡沒有鍵，Lock卻成功了。"}
 	hasTwoOwners   = lang.Text{EN: "D finds the queue empty. C and D both have the lock.", ZH: "D看到佇列是空的，C和D都得到了鎖。"}
-	overwrites     = lang.Text{EN: "Without the token nothing stops A: it overwrites the data of the owner.", ZH: "不帶token，就沒有什麼擋得住A：它覆寫了持有者的資料。"}
+	overwrites     = lang.Text{EN: "Without the token, nothing stops A from overwriting the owner's data.", ZH: "不帶token，就沒有什麼擋得住A：它覆寫了持有者的資料。"}
 
 	remembersRead = lang.Text{EN: "The STM reads v, and remembers its mod_revision.", ZH: "STM讀取v，並記下它的mod_revision。"}
-	writesBetween = lang.Text{EN: "No lock keeps another client from writing v.", ZH: "沒有鎖，另一個客戶端照樣能寫入v。"}
+	writesBetween = lang.Text{EN: "There is no lock, so another client is free to write v.", ZH: "沒有鎖，另一個客戶端照樣能寫入v。"}
 	conflicts     = lang.Text{EN: "The condition fails. Nothing is written, and the function runs again.", ZH: "條件不成立，什麼都沒有寫入，函式再執行一次。"}
 	commits       = lang.Text{EN: "The second attempt commits. No update is lost.", ZH: "第二次嘗試提交成功，沒有遺失任何更新。"}
 )

@@ -22,7 +22,7 @@ import (
 )
 
 // patience ends a scene that waits for something that does not happen.
-const patience = time.Minute
+const sceneTimeout = time.Minute
 
 // withV3 calls play with a client of a new member. hook is the member's, and may be nil.
 func withV3(hook hop.Hook, play func(context.Context, *clientv3.Client) error, options ...grpc.DialOption) error {
@@ -32,7 +32,7 @@ func withV3(hook hop.Hook, play func(context.Context, *clientv3.Client) error, o
 			return err
 		}
 		defer c.Close()
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), sceneTimeout)
 		defer cancel()
 		return play(ctx, c)
 	})
@@ -63,7 +63,7 @@ func withV2(cfg clientv2.Config, play func(context.Context, clientv2.Client, *ne
 		if err != nil {
 			return err
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		ctx, cancel := context.WithTimeout(context.Background(), sceneTimeout)
 		defer cancel()
 		return play(ctx, c, n)
 	})
@@ -84,9 +84,12 @@ func withPair(hook hop.Hook, play func(m1, m2 *etcdserver.EtcdServer) error) err
 	defer os.RemoveAll(dir)
 	c := servertest.New()
 	defer c.Close()
-	first, second := c.Config(filepath.Join(dir, "m1"), "m1", "m1", "m2"), c.Config(filepath.Join(dir, "m2"), "m2", "m1", "m2")
+	first := c.Config(filepath.Join(dir, "m1"), "m1", "m1", "m2")
 	first.InitialElectionTickAdvance = true
-	second.ElectionTicks, second.Hop = 500, hook // it starts no election during the scene
+	second := c.Config(filepath.Join(dir, "m2"), "m2", "m1", "m2")
+	second.ElectionTicks = 500 // long enough that it never campaigns during the scene
+	second.Hop = hook
+
 	m1, err := c.Start(first)
 	if err != nil {
 		return err

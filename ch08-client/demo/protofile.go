@@ -21,12 +21,12 @@ import (
 // ch08-client/v3rpc/stub.
 var protoFileScene = scene.Scene{
 	Name: "protofile", Section: "8.1.1",
-	About: lang.Text{EN: "what a proto file defines, and what of it is sent", ZH: "proto檔案定義了什麼，其中哪些會送出"},
+	About: lang.Text{EN: "what a proto file defines, and what gets sent", ZH: "proto檔案定義了什麼，其中哪些會送出"},
 	Play: scene.PlaySteps(protoFileSteps, lang.Text{
 		EN: `In etcd: the services are ch08-client/v3rpc/stub/*.proto, the messages ch01-intro/api/etcdserverpb/*.proto.
 Try next: give PutRequest a field "int64 lease = 3;" in ch08-client/demo/tinykvpb/tinykv.proto, run
   go generate ./...
-and then this scene again: step 4 no longer holds, for the field is known now.`,
+and then this scene again: step 4 now fails, because the field is no longer unknown.`,
 		ZH: `在etcd中：服務定義在ch08-client/v3rpc/stub/*.proto，訊息在ch01-intro/api/etcdserverpb/*.proto。
 接下來可以試試：在ch08-client/demo/tinykvpb/tinykv.proto為PutRequest加上「int64 lease = 3;」，執行
   go generate ./...
@@ -36,11 +36,11 @@ and then this scene again: step 4 no longer holds, for the field is known now.`,
 
 var protoFileSteps = []scene.Step{
 	{Run: fourKinds, Proves: lang.Text{
-		EN: "A service is a list of methods. Each takes one request or a stream, and returns one answer or a stream.",
+		EN: "A service is a list of methods. Each takes one request or a stream, and returns one response or a stream.",
 		ZH: "服務是一組方法。每個方法接收一個或一連串請求，傳回一個或一連串回覆。",
 	}},
 	{Run: numbersTravel, Proves: lang.Text{
-		EN: "A message is sent as numbered fields. Names are not sent: etcd's own PutRequest can read these bytes.",
+		EN: "A message is sent as numbered fields, without names, so etcd's own PutRequest can read these bytes.",
 		ZH: "訊息只帶欄位編號，不帶名稱，所以etcd的PutRequest也讀得懂這些位元組。",
 	}},
 	{Run: zeroIsNotSent, Proves: lang.Text{
@@ -48,7 +48,7 @@ var protoFileSteps = []scene.Step{
 		ZH: "值為零值的欄位不會送出，所以接收端分不出「空的」和「沒有設定」。",
 	}},
 	{Run: unknownFieldsAreKept, Proves: lang.Text{
-		EN: "An old program reads a new message: it keeps the fields that it does not know.",
+		EN: "An old program can read a newer message, and keeps the fields that it does not know.",
 		ZH: "舊程式也能讀新的訊息：不認識的欄位會保留下來。",
 	}},
 }
@@ -84,7 +84,8 @@ func numbersTravel() (seen []string, err error) {
 		return seen, err
 	}
 	seen = append(seen, fmt.Sprintf("read as etcdserverpb.PutRequest: key %q, value %q", etcds.Key, etcds.Value))
-	return seen, scene.Expect(string(etcds.Key) == "hello" && string(etcds.Value) == "world", "etcd reads another key or value")
+	same := string(etcds.Key) == "hello" && string(etcds.Value) == "world"
+	return seen, scene.Expect(same, "etcd read a different key or value")
 }
 
 func zeroIsNotSent() (seen []string, err error) {
@@ -97,7 +98,7 @@ func zeroIsNotSent() (seen []string, err error) {
 		return seen, err
 	}
 	seen = append(seen, fmt.Sprintf("value \"\":   % x", empty), fmt.Sprintf("no value:   % x", without),
-		"In etcd an empty value is valid; the field ignore_value means \"keep the present value\".")
+		"In etcd an empty value is valid, so a separate field, ignore_value, means \"keep the current value\".")
 	return seen, scene.Expect(string(empty) == string(without), "the two differ")
 }
 
@@ -115,9 +116,10 @@ func unknownFieldsAreKept() (seen []string, err error) {
 	if err != nil {
 		return seen, err
 	}
-	seen = append(seen, fmt.Sprintf("etcd sends lease = 7 as field 3; PutRequest of tinykv reads key %q and keeps % x", old.Key, unknown),
+	seen = append(seen,
+		fmt.Sprintf("etcd sends lease = 7 as field 3; tinykv's PutRequest reads key %q and keeps % x", old.Key, unknown),
 		fmt.Sprintf("sent again, it still has the field: % x", again))
-	if err := scene.Expect(len(unknown) > 0, "PutRequest of tinykv knows all the fields of etcd's"); err != nil {
+	if err := scene.Expect(len(unknown) > 0, "tinykv's PutRequest knows every field that etcd sent"); err != nil {
 		return seen, err
 	}
 	return seen, scene.Expect(string(again) == string(wire), "the field is lost: % x", again)

@@ -43,8 +43,17 @@ var Tour = scene.Tour{
 		},
 	},
 	Next: []scene.Command{
-		{Line: "go run ./ch08-client trace-put", Purpose: lang.Text{EN: "one put, from the client to the store and back", ZH: "一個put從客戶端到資料庫再回來的每一步"}},
-		{Line: "go run ./ch08-client lock", Purpose: lang.Text{EN: "a distributed lock built on this client", ZH: "用這個客戶端實現的分散式鎖"}},
-		{Line: "go run ./final/cmd/cluster", Purpose: lang.Text{EN: "all eight chapters as a running cluster", ZH: "啟動由這八章組成的完整叢集"}},
+		{
+			Line:    "go run ./ch08-client trace-put",
+			Purpose: lang.Text{EN: "one put, from the client to the store and back", ZH: "一個put從客戶端到資料庫再回來的每一步"},
+		},
+		{
+			Line:    "go run ./ch08-client lock",
+			Purpose: lang.Text{EN: "a distributed lock built on this client", ZH: "用這個客戶端實現的分散式鎖"},
+		},
+		{
+			Line:    "go run ./final/cmd/cluster",
+			Purpose: lang.Text{EN: "all eight chapters as a running cluster", ZH: "啟動由這八章組成的完整叢集"},
+		},
 	},
 }

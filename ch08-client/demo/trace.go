@@ -34,7 +34,8 @@ func trace(story lang.Story, kind string) error {
 			return err
 		}
 		const call = 1
-		hops, err := trail.Record(func() error { return request(clientv3.WithCallNumber(context.Background(), call), c, "hello", "world") }, member, client)
+		ctx := clientv3.WithCallNumber(context.Background(), call)
+		hops, err := trail.Record(func() error { return request(ctx, c, "hello", "world") }, member, client)
 		if err != nil {
 			return err
 		}

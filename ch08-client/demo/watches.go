@@ -22,15 +22,17 @@ var (
 	cutOffScene = lang.Text{EN: "m3 is cut off; m1 accepts k=new. The client of m3 gets:", ZH: "m3被隔離，m1接受了k=new。m3的客戶端得到："}
 	healedScene = lang.Text{EN: "m3 is connected again:", ZH: "m3恢復連線："}
 	updateScene = lang.Text{EN: "1. Two controllers have read pod a at revision %d, and update it:", ZH: "1. 兩個控制器都在revision %d讀到pod a，然後更新它："}
-	listScene   = lang.Text{EN: "2. A list in pages of two, while pod c changes; then a watch:", ZH: "2. 每頁兩個，分頁列出，期間pod c被修改；接著watch："}
+	listScene   = lang.Text{EN: "2. The pods are listed two per page while pod c changes, and then watched:", ZH: "2. 每頁兩個，分頁列出，期間pod c被修改；接著watch："}
 	tooOldScene = lang.Text{EN: "3. The same requests after a compaction at revision %d:", ZH: "3. 壓縮到revision %d之後，再送出同樣的請求："}
 )
 
 func playProgress(c *cluster) {
 	client := c.client("client", "m1")
-	plain, notified := client.Watch(c.ctx, "q"), client.Watch(c.ctx, "q", clientv3.WithProgressNotify())
+	plain := client.Watch(c.ctx, "q")
+	notified := client.Watch(c.ctx, "q", clientv3.WithProgressNotify())
 	observer := c.client("observer", "m1")
-	d := sequence.New(c.Story, watchHint, func() []sequence.Row { return c.history(observer) }, plainWatch, notifiedWatch, aMember)
+	rows := func() []sequence.Row { return c.history(observer) }
+	d := sequence.New(c.Story, watchHint, rows, plainWatch, notifiedWatch, aMember)
 	d.Draw("watch", sequence.Call{From: aMember, Note: watchQ}, beginAtOne)
 	var last int64
 	for range 5 {
@@ -56,7 +58,8 @@ func playProgress(c *cluster) {
 func playCutOff(c *cluster) {
 	m1, m3 := c.client("client", "m1"), c.client("client", "m3")
 	c.put(m3, "k", "old")
-	plain, strict := m3.Watch(c.ctx, "k"), m3.Watch(clientv3.WithRequireLeader(c.ctx), "k")
+	plain := m3.Watch(c.ctx, "k")
+	strict := m3.Watch(clientv3.WithRequireLeader(c.ctx), "k")
 	c.Cut("m3")
 	c.put(m1, "k", "new")
 
@@ -93,8 +96,9 @@ func playKubernetes(c *cluster) {
 	c.expect(fmt.Sprintf("page 1, finds revision %d:", listed), pairs(first.Kvs...), "b=1")
 	c.put(client, pods+"c", "2")
 	resume := func(page, event string) {
-		after, end := string(first.Kvs[1].Key)+"\x00", clientv3.WithRange(clientv3.GetPrefixRangeEnd(pods))
-		c.expect(fmt.Sprintf("page 2, at revision %d:", listed), c.get(client, after, end, clientv3.WithRev(listed)), page)
+		after := string(first.Kvs[1].Key) + "\x00"
+		second := c.get(client, after, clientv3.WithRange(clientv3.GetPrefixRangeEnd(pods)), clientv3.WithRev(listed))
+		c.expect(fmt.Sprintf("page 2, at revision %d:", listed), second, page)
 		watch := client.Watch(c.ctx, pods, clientv3.WithPrefix(), clientv3.WithRev(listed+1))
 		c.expect(fmt.Sprintf("watch from revision %d:", listed+1), report(watch), event)
 	}

@@ -50,16 +50,22 @@ func (r *resuming) begin(story lang.Story) {
 }
 
 func (r *resuming) sent(create *pb.WatchCreateRequest) {
-	r.messages <- sequence.Call{From: aClient, To: aMember, Ask: fmt.Sprintf("Watch %s, StartRevision %d", create.Key, create.StartRevision)}
+	ask := fmt.Sprintf("Watch %s, StartRevision %d", create.Key, create.StartRevision)
+	r.messages <- sequence.Call{From: aClient, To: aMember, Ask: ask}
 }
 
 func (r *resuming) arrived(response *pb.WatchResponse, lost bool) {
-	c := sequence.Call{From: aClient, To: aMember}
 	var changes, revisions []string
 	for _, e := range response.Events {
-		changes, revisions = append(changes, pairs(e.Kv)), append(revisions, fmt.Sprint(e.Kv.ModRevision))
+		changes = append(changes, pairs(e.Kv))
+		revisions = append(revisions, fmt.Sprint(e.Kv.ModRevision))
 	}
-	c.Reply, c.Via = strings.Join(changes, ", "), "rev.\u00a0"+strings.Join(revisions, ", ")
+	c := sequence.Call{
+		From:  aClient,
+		To:    aMember,
+		Reply: strings.Join(changes, ", "),
+		Via:   "rev.\u00a0" + strings.Join(revisions, ", "),
+	}
 	if response.Created {
 		c.Via = fmt.Sprint("created at ", response.Header.Revision)
 	}
@@ -77,7 +83,8 @@ func (r *resuming) put(value string, revision int64) {
 // reported draws the messages that have led to these events.
 func (r *resuming) reported(events []*clientv3.Event) {
 	for len(r.messages) > 0 {
-		c, step := <-r.messages, watchSteps[min(r.drawn, len(watchSteps)-1)]
+		c := <-r.messages
+		step := watchSteps[min(r.drawn, len(watchSteps)-1)]
 		r.drawn++
 		switch {
 		case c.Ask != "":
@@ -85,8 +92,10 @@ func (r *resuming) reported(events []*clientv3.Event) {
 		case c.Lost == "":
 			for _, e := range events {
 				box := change(e.Kv)
-				if box.Wrong = slices.Contains(r.got, box); box.Wrong {
-					c.Wrong, step.sentence = true, comesTwice
+				box.Wrong = slices.Contains(r.got, box)
+				if box.Wrong {
+					c.Wrong = true
+					step.sentence = comesTwice
 				}
 				r.got = append(r.got, box)
 			}
@@ -99,11 +108,14 @@ var watchSteps = []struct {
 	name     string
 	sentence lang.Text
 }{
-	{"watch", lang.Text{EN: "The watch begins \"from now on\". The member says where now is.", ZH: "watch從「現在」開始，成員告知現在是哪個revision。"}},
+	{"watch", lang.Text{
+		EN: "The watch starts \"from now on\". The member replies with the current revision.",
+		ZH: "watch從「現在」開始，成員告知現在是哪個revision。",
+	}},
 	{"event", lang.Text{EN: "The member pushes the event, and the caller gets revision 2.", ZH: "成員推送事件，呼叫端收到revision 2。"}},
-	{"lost", lang.Text{EN: "The stream breaks, and the event of revision 3 is lost with it.", ZH: "stream中斷，revision 3的事件跟著遺失。"}},
-	{"resume", lang.Text{EN: "On a new stream the client names the revision at which to resume.", ZH: "客戶端在新的stream上指明從哪個revision繼續。"}},
-	{"resumed", lang.Text{EN: "The event comes again from the history. The caller has each change once.", ZH: "成員從歷史中重送事件，每個修改呼叫端都恰好收到一次。"}},
+	{"lost", lang.Text{EN: "The stream breaks, and the event for revision 3 is lost with it.", ZH: "stream中斷，revision 3的事件跟著遺失。"}},
+	{"resume", lang.Text{EN: "On a new stream, the client asks to resume at a specific revision.", ZH: "客戶端在新的stream上指明從哪個revision繼續。"}},
+	{"resumed", lang.Text{EN: "The member resends the event from its history. The caller gets each change once.", ZH: "成員從歷史中重送事件，每個修改呼叫端都恰好收到一次。"}},
 }
 
 // ---------- progress ----------
@@ -111,8 +123,9 @@ var watchSteps = []struct {
 // history reads the store at each revision, and returns the change that made it.
 func (c *cluster) history(observer *clientv3.Client) []sequence.Row {
 	row := sequence.Row{Name: historyRow}
+	newestFirst := clientv3.WithSort(clientv3.SortByModRevision, clientv3.SortDescend)
 	for rev := int64(2); ; rev++ {
-		r, err := observer.Get(c.ctx, "", clientv3.WithPrefix(), clientv3.WithRev(rev), clientv3.WithSort(clientv3.SortByModRevision, clientv3.SortDescend))
+		r, err := observer.Get(c.ctx, "", clientv3.WithPrefix(), clientv3.WithRev(rev), newestFirst)
 		switch {
 		case errors.Is(err, rpctypes.ErrFutureRev):
 			return []sequence.Row{row}
@@ -125,15 +138,18 @@ func (c *cluster) history(observer *clientv3.Client) []sequence.Row {
 }
 
 // reportOf shows what a watch reports, as expect does, and draws it.
-func (c *cluster) reportOf(d *sequence.Diagram, name string, watch sequence.Party, what, result, want string, sentence lang.Text) {
-	d.Draw(name, sequence.Call{From: watch, To: aMember, Reply: strings.TrimPrefix(result, "etcdserver: mvcc: ")}, sentence)
+func (c *cluster) reportOf(
+	d *sequence.Diagram, name string, watch sequence.Party, what, result, want string, sentence lang.Text,
+) {
+	reply := strings.TrimPrefix(result, "etcdserver: mvcc: ")
+	d.Draw(name, sequence.Call{From: watch, To: aMember, Reply: reply}, sentence)
 	c.expect(what, result, want)
 }
 
 var (
-	watchHint = lang.Text{EN: "Time runs to the right. The rows show what is there after the newest step.", ZH: "時間由左向右。下方各列是最新一步之後的狀態。"}
+	watchHint = lang.Text{EN: "Time runs to the right. The rows show the state after the latest step.", ZH: "時間由左向右。下方各列是最新一步之後的狀態。"}
 
-	makesRevision = lang.Text{EN: "A put makes revision %d.", ZH: "一個put產生了revision %d。"}
+	makesRevision = lang.Text{EN: "A put creates revision %d.", ZH: "一個put產生了revision %d。"}
 	comesTwice    = lang.Text{EN: "The caller gets revision 2 a second time.", ZH: "呼叫端第二次收到revision 2。"}
 
 	watchQ     = lang.Text{EN: "both watch q", ZH: "都在watch q"}
@@ -145,6 +161,6 @@ var (
 	losesPast  = lang.Text{EN: "The history now begins at revision %d.", ZH: "歷史現在從revision %d開始。"}
 	breaks     = lang.Text{EN: "the connection breaks", ZH: "連線中斷"}
 	bothResume = lang.Text{EN: "The connection breaks, and both watches have to resume. Then q is written.", ZH: "連線中斷，兩個watch都必須重連。接著q被寫入。"}
-	isTooOld   = lang.Text{EN: "Watch 1 asks for revision 2, which is gone. It ends.", ZH: "watch 1要的revision 2已經不在，它就此結束。"}
+	isTooOld   = lang.Text{EN: "Watch 1 asks for revision 2, which is gone, so it fails.", ZH: "watch 1要的revision 2已經不在，它就此結束。"}
 	isRecent   = lang.Text{EN: "Watch 2 resumes after revision 6, and gets the event.", ZH: "watch 2從revision 6之後繼續，收到了事件。"}
 )

@@ -19,7 +19,9 @@ type AuthService interface {
 	UserGet(ctx context.Context, r *pb.AuthUserGetRequest) (*pb.AuthUserGetResponse, error)
 	UserList(ctx context.Context, r *pb.AuthUserListRequest) (*pb.AuthUserListResponse, error)
 	UserDelete(ctx context.Context, r *pb.AuthUserDeleteRequest) (*pb.AuthUserDeleteResponse, error)
-	UserChangePassword(ctx context.Context, r *pb.AuthUserChangePasswordRequest) (*pb.AuthUserChangePasswordResponse, error)
+	UserChangePassword(
+		ctx context.Context, r *pb.AuthUserChangePasswordRequest,
+	) (*pb.AuthUserChangePasswordResponse, error)
 	UserGrantRole(ctx context.Context, r *pb.AuthUserGrantRoleRequest) (*pb.AuthUserGrantRoleResponse, error)
 	UserRevokeRole(ctx context.Context, r *pb.AuthUserRevokeRoleRequest) (*pb.AuthUserRevokeRoleResponse, error)
 
@@ -27,8 +29,12 @@ type AuthService interface {
 	RoleGet(ctx context.Context, r *pb.AuthRoleGetRequest) (*pb.AuthRoleGetResponse, error)
 	RoleList(ctx context.Context, r *pb.AuthRoleListRequest) (*pb.AuthRoleListResponse, error)
 	RoleDelete(ctx context.Context, r *pb.AuthRoleDeleteRequest) (*pb.AuthRoleDeleteResponse, error)
-	RoleGrantPermission(ctx context.Context, r *pb.AuthRoleGrantPermissionRequest) (*pb.AuthRoleGrantPermissionResponse, error)
-	RoleRevokePermission(ctx context.Context, r *pb.AuthRoleRevokePermissionRequest) (*pb.AuthRoleRevokePermissionResponse, error)
+	RoleGrantPermission(
+		ctx context.Context, r *pb.AuthRoleGrantPermissionRequest,
+	) (*pb.AuthRoleGrantPermissionResponse, error)
+	RoleRevokePermission(
+		ctx context.Context, r *pb.AuthRoleRevokePermissionRequest,
+	) (*pb.AuthRoleRevokePermissionResponse, error)
 }
 
 // authServer is the Auth service. Each method calls the AuthService, and completes the response or
@@ -100,19 +106,25 @@ func (s *authServer) UserDelete(ctx context.Context, r *pb.AuthUserDeleteRequest
 }
 
 // UserChangePassword sets a new password for a user.
-func (s *authServer) UserChangePassword(ctx context.Context, r *pb.AuthUserChangePasswordRequest) (*pb.AuthUserChangePasswordResponse, error) {
+func (s *authServer) UserChangePassword(
+	ctx context.Context, r *pb.AuthUserChangePasswordRequest,
+) (*pb.AuthUserChangePasswordResponse, error) {
 	resp, err := s.auth.UserChangePassword(ctx, r)
 	return complete(s, resp, err)
 }
 
 // UserGrantRole gives a user a role.
-func (s *authServer) UserGrantRole(ctx context.Context, r *pb.AuthUserGrantRoleRequest) (*pb.AuthUserGrantRoleResponse, error) {
+func (s *authServer) UserGrantRole(
+	ctx context.Context, r *pb.AuthUserGrantRoleRequest,
+) (*pb.AuthUserGrantRoleResponse, error) {
 	resp, err := s.auth.UserGrantRole(ctx, r)
 	return complete(s, resp, err)
 }
 
 // UserRevokeRole takes a role away from a user.
-func (s *authServer) UserRevokeRole(ctx context.Context, r *pb.AuthUserRevokeRoleRequest) (*pb.AuthUserRevokeRoleResponse, error) {
+func (s *authServer) UserRevokeRole(
+	ctx context.Context, r *pb.AuthUserRevokeRoleRequest,
+) (*pb.AuthUserRevokeRoleResponse, error) {
 	resp, err := s.auth.UserRevokeRole(ctx, r)
 	return complete(s, resp, err)
 }
@@ -142,13 +154,17 @@ func (s *authServer) RoleDelete(ctx context.Context, r *pb.AuthRoleDeleteRequest
 }
 
 // RoleGrantPermission grants a permission for an interval of keys to a role.
-func (s *authServer) RoleGrantPermission(ctx context.Context, r *pb.AuthRoleGrantPermissionRequest) (*pb.AuthRoleGrantPermissionResponse, error) {
+func (s *authServer) RoleGrantPermission(
+	ctx context.Context, r *pb.AuthRoleGrantPermissionRequest,
+) (*pb.AuthRoleGrantPermissionResponse, error) {
 	resp, err := s.auth.RoleGrantPermission(ctx, r)
 	return complete(s, resp, err)
 }
 
 // RoleRevokePermission revokes it.
-func (s *authServer) RoleRevokePermission(ctx context.Context, r *pb.AuthRoleRevokePermissionRequest) (*pb.AuthRoleRevokePermissionResponse, error) {
+func (s *authServer) RoleRevokePermission(
+	ctx context.Context, r *pb.AuthRoleRevokePermissionRequest,
+) (*pb.AuthRoleRevokePermissionResponse, error) {
 	resp, err := s.auth.RoleRevokePermission(ctx, r)
 	return complete(s, resp, err)
 }

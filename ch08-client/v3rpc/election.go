@@ -21,7 +21,9 @@ type electionServer struct {
 }
 
 // Campaign waits until the caller's lease leads. The response has the leader key for later calls.
-func (s *electionServer) Campaign(ctx context.Context, r *v3electionpb.CampaignRequest) (*v3electionpb.CampaignResponse, error) {
+func (s *electionServer) Campaign(
+	ctx context.Context, r *v3electionpb.CampaignRequest,
+) (*v3electionpb.CampaignResponse, error) {
 	waiting := s.wait(ctx)
 	defer s.ends.leave(waiting)
 	session, err := s.session(waiting, r.Lease)
@@ -33,58 +35,70 @@ func (s *electionServer) Campaign(ctx context.Context, r *v3electionpb.CampaignR
 	if err := e.Campaign(waiting, string(r.Value)); err != nil {
 		return nil, reason(waiting, err)
 	}
-	return &v3electionpb.CampaignResponse{Header: e.Header(), Leader: &v3electionpb.LeaderKey{
-		Name: r.Name, Key: []byte(e.Key()), Rev: e.Rev(), Lease: int64(session.Lease()),
-	}}, nil
+	leader := &v3electionpb.LeaderKey{
+		Name:  r.Name,
+		Key:   []byte(e.Key()),
+		Rev:   e.Rev(),
+		Lease: int64(session.Lease()),
+	}
+	return &v3electionpb.CampaignResponse{Header: e.Header(), Leader: leader}, nil
 }
 
 // Proclaim replaces the leader's value.
-func (s *electionServer) Proclaim(ctx context.Context, r *v3electionpb.ProclaimRequest) (*v3electionpb.ProclaimResponse, error) {
+func (s *electionServer) Proclaim(
+	ctx context.Context, r *v3electionpb.ProclaimRequest,
+) (*v3electionpb.ProclaimResponse, error) {
 	e, err := s.resume(ctx, r.Leader)
-	if err == nil {
-		err = e.Proclaim(ctx, string(r.Value))
-	}
 	if err != nil {
 		return nil, err
 	}
-	return &v3electionpb.ProclaimResponse{Header: s.now()}, nil
+	if err := e.Proclaim(ctx, string(r.Value)); err != nil {
+		return nil, err
+	}
+	return &v3electionpb.ProclaimResponse{Header: s.currentHeader()}, nil
 }
 
 // Resign ends the leadership. If it has ended already, there is no error.
-func (s *electionServer) Resign(ctx context.Context, r *v3electionpb.ResignRequest) (*v3electionpb.ResignResponse, error) {
+func (s *electionServer) Resign(
+	ctx context.Context, r *v3electionpb.ResignRequest,
+) (*v3electionpb.ResignResponse, error) {
 	e, err := s.resume(ctx, r.Leader)
-	if err == nil {
-		err = e.Resign(ctx)
-	}
 	if err != nil {
 		return nil, err
 	}
-	return &v3electionpb.ResignResponse{Header: s.now()}, nil
+	if err := e.Resign(ctx); err != nil {
+		return nil, err
+	}
+	return &v3electionpb.ResignResponse{Header: s.currentHeader()}, nil
 }
 
 // Leader returns the leader.
-func (s *electionServer) Leader(ctx context.Context, r *v3electionpb.LeaderRequest) (*v3electionpb.LeaderResponse, error) {
+func (s *electionServer) Leader(
+	ctx context.Context, r *v3electionpb.LeaderRequest,
+) (*v3electionpb.LeaderResponse, error) {
 	e, err := s.election(ctx, r.Name)
 	if err != nil {
 		return nil, err
 	}
-	now, err := e.Leader(ctx)
+	leader, err := e.Leader(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return &v3electionpb.LeaderResponse{Header: now.Header, Kv: now.Kvs[0]}, nil
+	return &v3electionpb.LeaderResponse{Header: leader.Header, Kv: leader.Kvs[0]}, nil
 }
 
 // Observe sends the leader, and each change.
-func (s *electionServer) Observe(r *v3electionpb.LeaderRequest, stream grpc.ServerStreamingServer[v3electionpb.LeaderResponse]) error {
+func (s *electionServer) Observe(
+	r *v3electionpb.LeaderRequest, stream grpc.ServerStreamingServer[v3electionpb.LeaderResponse],
+) error {
 	ctx, cancel := context.WithCancel(stream.Context())
 	defer cancel()
 	e, err := s.election(ctx, r.Name)
 	if err != nil {
 		return err
 	}
-	for now := range e.Observe(ctx) {
-		if err := stream.Send(&v3electionpb.LeaderResponse{Header: now.Header, Kv: now.Kvs[0]}); err != nil {
+	for leader := range e.Observe(ctx) {
+		if err := stream.Send(&v3electionpb.LeaderResponse{Header: leader.Header, Kv: leader.Kvs[0]}); err != nil {
 			return err
 		}
 	}

@@ -86,8 +86,9 @@ func (a *watchResponse) encodedHeader() []byte {
 	if len(a.header) > 0 && a.rev == h.Revision && a.term == h.RaftTerm {
 		return a.header
 	}
-	alone := watchResponse{frame: pb.WatchResponse{Header: h}}
-	a.header, a.rev, a.term = alone.appendWholeFrame(a.header[:0]), h.Revision, h.RaftTerm
+	headerOnly := watchResponse{frame: pb.WatchResponse{Header: h}}
+	a.header = headerOnly.appendWholeFrame(a.header[:0])
+	a.rev, a.term = h.Revision, h.RaftTerm
 	return a.header
 }
 
@@ -95,7 +96,7 @@ func (a *watchResponse) appendWholeFrame(b []byte) []byte {
 	size := a.frame.SizeVT()
 	frame := append(b, make([]byte, size)...)
 	if _, err := a.frame.MarshalToSizedBufferVTStrict(frame[len(b):]); err != nil {
-		panic(fmt.Sprintf("v3rpc: encode the frame of a watch answer, %d bytes: %v", size, err))
+		panic(fmt.Sprintf("v3rpc: encoding the %d-byte frame of a watch response: %v", size, err))
 	}
 	return frame
 }

@@ -37,7 +37,7 @@ const (
 	connectionWindowBytes = 16 << 20
 
 	// greetingTimeout limits the time for the beginning of an HTTP/2 connection.
-	greetingTimeout = 10 * time.Second
+	handshakeTimeout = 10 * time.Second
 
 	// streamWorkers is the number of goroutines that wait for calls. With a new goroutine for each
 	// call, growing its stack would need a sixth of the call's CPU time. More workers than running
@@ -90,7 +90,8 @@ func (o Options) logger() *slog.Logger {
 func NewServer(s EtcdServer, o Options) *grpc.Server {
 	server := grpc.NewServer(serverOptions(s, o)...)
 	g := newInterceptor(s, s, newStreamEnds(s, s.StoppingNotify(), o.Draining, o.ElectionTimeout))
-	g.traced, g.maxTxnOps = o.Hop != nil, s.MaxTxnOps()
+	g.traced = o.Hop != nil
+	g.maxTxnOps = s.MaxTxnOps()
 	g.timing = callTimer{lg: o.logger(), slow: o.SlowCall, measures: o.HandlingTimes}
 
 	kv := newKVServer(s)
@@ -102,7 +103,12 @@ func NewServer(s EtcdServer, o Options) *grpc.Server {
 		watches := newWatchServer(newHeader(s), store, s, s.MaxRequestBytes(), o.WatchProgressInterval)
 		watches.hop = o.Hop
 		server.RegisterService(g.guard(watchDesc), watches)
-		r := recipes{client: newInProcessClient(kv, s, store, s, s.StoppingNotify()), hdr: newHeader(s), authorizer: s, ends: g.ends}
+		r := recipes{
+			client:     newInProcessClient(kv, s, store, s, s.StoppingNotify()),
+			hdr:        newHeader(s),
+			authorizer: s,
+			ends:       g.ends,
+		}
 		server.RegisterService(g.guard(stub.Lock_ServiceDesc), &lockServer{recipes: r})
 		server.RegisterService(g.guard(stub.Election_ServiceDesc), &electionServer{recipes: r})
 	} else {
@@ -134,11 +140,12 @@ func serverOptions(s EtcdServer, o Options) []grpc.ServerOption {
 		grpc.MaxHeaderListSize(maxHeaderBytes),
 		grpc.StaticStreamWindowSize(streamWindowBytes),
 		grpc.StaticConnWindowSize(connectionWindowBytes),
-		grpc.ConnectionTimeout(greetingTimeout),
+		grpc.ConnectionTimeout(handshakeTimeout),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: o.KeepAliveMinTime}),
 	}
 	if o.KeepAliveInterval > 0 {
-		opts = append(opts, grpc.KeepaliveParams(keepalive.ServerParameters{Time: o.KeepAliveInterval, Timeout: o.KeepAliveTimeout}))
+		params := keepalive.ServerParameters{Time: o.KeepAliveInterval, Timeout: o.KeepAliveTimeout}
+		opts = append(opts, grpc.KeepaliveParams(params))
 	}
 	return append(opts, o.AdditionalGRPCOptions...)
 }

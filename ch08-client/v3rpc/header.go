@@ -25,7 +25,7 @@ func newHeader(s EtcdServer) header {
 // fill completes rh in place.
 func (h *header) fill(rh *pb.ResponseHeader) {
 	if rh == nil {
-		panic("v3rpc: an answer has no header")
+		panic("v3rpc: response has no header")
 	}
 	h.identify(rh)
 	if rh.Revision == 0 {
@@ -35,6 +35,8 @@ func (h *header) fill(rh *pb.ResponseHeader) {
 
 // identify fills in all but the revision: responses about members have none.
 func (h *header) identify(rh *pb.ResponseHeader) *pb.ResponseHeader {
-	rh.ClusterId, rh.MemberId, rh.RaftTerm = h.clusterID, h.memberID, h.raft.Term()
+	rh.ClusterId = h.clusterID
+	rh.MemberId = h.memberID
+	rh.RaftTerm = h.raft.Term()
 	return rh
 }

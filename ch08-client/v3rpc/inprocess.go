@@ -16,9 +16,15 @@ import (
 // are implemented in the client, and the server runs them for clients without one. The calls pass the
 // checks of kvServer, with the caller in their context. The client has only the methods that locks and
 // elections need. Its background work ends when the server stops.
-func newInProcessClient(kv *kvServer, lessor Lessor, watchable mvcc.Watchable, authorizer Authorizer, stopping <-chan struct{}) *clientv3.Client {
+func newInProcessClient(
+	kv *kvServer, lessor Lessor, watchable mvcc.Watchable, authorizer Authorizer, stopping <-chan struct{},
+) *clientv3.Client {
 	ctx, cancel := context.WithCancel(context.Background())
-	go func() { <-stopping; cancel() }()
+	go func() {
+		<-stopping
+		cancel()
+	}()
+
 	c := clientv3.NewCtxClient(ctx)
 	c.KV = clientv3.NewKVFromKVClient(inProcessKV{server: kv})
 	c.Lease = inProcessLease{lessor: lessor}
@@ -39,7 +45,9 @@ func (k inProcessKV) Range(ctx context.Context, r *pb.RangeRequest, _ ...grpc.Ca
 	return resp.Proto()
 }
 
-func (k inProcessKV) DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest, _ ...grpc.CallOption) (*pb.DeleteRangeResponse, error) {
+func (k inProcessKV) DeleteRange(
+	ctx context.Context, r *pb.DeleteRangeRequest, _ ...grpc.CallOption,
+) (*pb.DeleteRangeResponse, error) {
 	resp, err := k.server.DeleteRange(ctx, r)
 	if err != nil {
 		return nil, err
@@ -65,7 +73,12 @@ func (l inProcessLease) Grant(ctx context.Context, ttl int64) (*clientv3.LeaseGr
 	if err != nil {
 		return nil, togRPCError(err)
 	}
-	return &clientv3.LeaseGrantResponse{ResponseHeader: r.Header, ID: clientv3.LeaseID(r.ID), TTL: r.TTL, Error: r.Error}, nil
+	return &clientv3.LeaseGrantResponse{
+		ResponseHeader: r.Header,
+		ID:             clientv3.LeaseID(r.ID),
+		TTL:            r.TTL,
+		Error:          r.Error,
+	}, nil
 }
 
 type inProcessWatcher struct {
@@ -103,8 +116,8 @@ func (w inProcessWatcher) Watch(ctx context.Context, key string, opts ...clientv
 				}
 			}
 			for _, r := range responses {
-				var report clientv3.WatchResponse
-				if report, err = w.report(r); err != nil {
+				report, err := w.report(r)
+				if err != nil {
 					return
 				}
 				select {

@@ -42,7 +42,14 @@ type interceptor struct {
 }
 
 func newInterceptor(raft RaftStatus, authorizer Authorizer, ends *streamEnds) *interceptor {
-	return &interceptor{raft: raft, authorizer: authorizer, mayCall: mayCall, unary: newRequestCounters("unary"), streams: newRequestCounters("stream"), ends: ends}
+	return &interceptor{
+		raft:       raft,
+		authorizer: authorizer,
+		mayCall:    mayCall,
+		unary:      newRequestCounters("unary"),
+		streams:    newRequestCounters("stream"),
+		ends:       ends,
+	}
 }
 
 // servedByLearner has the methods that a learner serves. Range is one of them because its handler
@@ -113,7 +120,9 @@ func (g *interceptor) guardUnary(service string, m grpc.MethodDesc) grpc.MethodD
 
 // serveUnary calls the handler if the call is admitted. gRPC starts a call as soon as its header has
 // arrived, and dec waits for the request itself. Only after that does the call protect its connection.
-func (g *interceptor) serveUnary(srv any, ctx context.Context, rules method, handle grpc.MethodHandler, dec func(any) error) (any, error) {
+func (g *interceptor) serveUnary(
+	srv any, ctx context.Context, rules method, handle grpc.MethodHandler, dec func(any) error,
+) (any, error) {
 	if err := g.admit(ctx, rules); err != nil {
 		return nil, err
 	}

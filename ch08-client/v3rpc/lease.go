@@ -60,7 +60,9 @@ func (s *leaseServer) LeaseRevoke(ctx context.Context, r *pb.LeaseRevokeRequest)
 }
 
 // LeaseTimeToLive returns the remaining time of a lease; -1 if it does not exist.
-func (s *leaseServer) LeaseTimeToLive(ctx context.Context, r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error) {
+func (s *leaseServer) LeaseTimeToLive(
+	ctx context.Context, r *pb.LeaseTimeToLiveRequest,
+) (*pb.LeaseTimeToLiveResponse, error) {
 	resp, err := s.lessor.LeaseTimeToLive(ctx, r)
 	switch {
 	case errors.Is(err, lease.ErrLeaseNotFound):
@@ -83,7 +85,10 @@ func (s *leaseServer) LeaseLeases(ctx context.Context, r *pb.LeaseLeasesRequest)
 }
 
 // LeaseKeepAlive renews one lease for each request, in their order.
-func (s *leaseServer) LeaseKeepAlive(stream grpc.BidiStreamingServer[pb.LeaseKeepAliveRequest, pb.LeaseKeepAliveResponse]) error {
+type keepAliveStream = grpc.BidiStreamingServer[pb.LeaseKeepAliveRequest, pb.LeaseKeepAliveResponse]
+
+// LeaseKeepAlive renews one lease for each request on the stream, in the order they arrive.
+func (s *leaseServer) LeaseKeepAlive(stream keepAliveStream) error {
 	ctx := stream.Context()
 	requests := receive[pb.LeaseKeepAliveRequest](stream, nil)
 	for {
@@ -107,7 +112,7 @@ func (s *leaseServer) LeaseKeepAlive(stream grpc.BidiStreamingServer[pb.LeaseKee
 
 // keepAlive renews one lease. For a lease that does not exist the response has TTL 0, and the stream
 // continues. The header is filled BEFORE the renewal, so that the lease existed at its revision.
-func (s *leaseServer) keepAlive(stream grpc.BidiStreamingServer[pb.LeaseKeepAliveRequest, pb.LeaseKeepAliveResponse], id int64) error {
+func (s *leaseServer) keepAlive(stream keepAliveStream, id int64) error {
 	resp := &pb.LeaseKeepAliveResponse{Header: new(pb.ResponseHeader), ID: id}
 	s.hdr.fill(resp.Header)
 	s.hop.AtCall(stream.Context(), hop.Checked, 0)

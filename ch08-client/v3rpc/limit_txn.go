@@ -60,13 +60,16 @@ type txnPart struct {
 // only what checkTxnShape would reject, and invalid encodings. The decoder is more lenient about those,
 // and might continue into a part that has not been measured.
 func measureTxn(b []byte, maxOps int) error {
-	maxLevels := min(maxOps, txnDepthLimit-1) + 1 // the innermost may be empty
-	// The messages around the current position: a transaction at even indexes, its operation at odd ones.
-	around := append(make([]txnPart, 0, 8), txnPart{end: len(b)})
-	for at := 0; len(around) > 0; {
-		part, inTxn := &around[len(around)-1], len(around)%2 == 1
+	maxLevels := min(maxOps, txnDepthLimit-1) + 1 // the innermost transaction may be empty
+
+	// stack holds the messages that enclose the current offset. Transactions are at the even indexes,
+	// and the operations inside them at the odd ones.
+	stack := append(make([]txnPart, 0, 8), txnPart{end: len(b)})
+	for at := 0; len(stack) > 0; {
+		part := &stack[len(stack)-1]
+		inTxn := len(stack)%2 == 1
 		if at >= part.end {
-			around = around[:len(around)-1]
+			stack = stack[:len(stack)-1]
 			continue
 		}
 		field, wireType, n := protowire.ConsumeField(b[at:part.end])
@@ -74,7 +77,8 @@ func measureTxn(b []byte, maxOps int) error {
 			return status.Errorf(codes.Internal, "grpc: error unmarshalling request: %v", protowire.ParseError(n))
 		}
 		begin := at
-		if at += n; wireType != protowire.BytesType {
+		at += n
+		if wireType != protowire.BytesType {
 			continue
 		}
 		if inTxn && field <= fieldTxnFailure {
@@ -83,13 +87,15 @@ func measureTxn(b []byte, maxOps int) error {
 				return rpctypes.ErrGRPCTooManyOps
 			}
 		}
-		if inTxn && (field == fieldTxnSuccess || field == fieldTxnFailure) || !inTxn && field == fieldRequestTxn {
-			if len(around) == 2*maxLevels {
+		isOp := inTxn && (field == fieldTxnSuccess || field == fieldTxnFailure)
+		isNestedTxn := !inTxn && field == fieldRequestTxn
+		if isOp || isNestedTxn {
+			if len(stack) == 2*maxLevels {
 				return rpctypes.ErrGRPCTooManyOps
 			}
-			_, _, tag := protowire.ConsumeTag(b[begin:])
-			inner, _ := protowire.ConsumeBytes(b[begin+tag:])
-			around = append(around, txnPart{end: at})
+			_, _, tagSize := protowire.ConsumeTag(b[begin:])
+			inner, _ := protowire.ConsumeBytes(b[begin+tagSize:])
+			stack = append(stack, txnPart{end: at})
 			at -= len(inner)
 		}
 	}

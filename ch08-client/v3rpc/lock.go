@@ -45,7 +45,7 @@ func reason(ctx *guardedContext, err error) error {
 }
 
 // now returns the header for a response without one.
-func (s *recipes) now() *pb.ResponseHeader {
+func (s *recipes) currentHeader() *pb.ResponseHeader {
 	h := new(pb.ResponseHeader)
 	s.hdr.fill(h)
 	return h

@@ -128,17 +128,22 @@ const snapshotChunkTimeout = 30 * time.Second
 //
 // A client appends all blobs. The length of a database is a multiple of 512, so a file with 32 more
 // bytes ends with a checksum.
-func (s *maintenanceServer) Snapshot(_ *pb.SnapshotRequest, stream grpc.ServerStreamingServer[pb.SnapshotResponse]) (err error) {
+func (s *maintenanceServer) Snapshot(
+	_ *pb.SnapshotRequest, stream grpc.ServerStreamingServer[pb.SnapshotResponse],
+) (err error) {
 	snapshot := s.stores.Snapshot()
 	defer func() {
 		if closeErr := snapshot.Close(); err == nil {
 			err = togRPCError(closeErr)
 		}
 	}()
-	sum := sha256.New()
 	chunks := &chunkWriter{stream: stream, remaining: snapshot.Size()}
-	chunks.unread = time.AfterFunc(snapshotChunkTimeout, func() { limit.ConnOf(stream.Context()).Refuse(limit.RefusedSnapshot) })
-	defer chunks.unread.Stop()
+	chunks.stalled = time.AfterFunc(snapshotChunkTimeout, func() {
+		limit.ConnOf(stream.Context()).Refuse(limit.RefusedSnapshot)
+	})
+	defer chunks.stalled.Stop()
+
+	sum := sha256.New()
 	if _, err := snapshot.WriteTo(io.MultiWriter(sum, chunks)); err != nil {
 		return togRPCError(err)
 	}
@@ -157,14 +162,15 @@ type chunkWriter struct {
 	stream    grpc.ServerStreamingServer[pb.SnapshotResponse]
 	remaining int64 // bytes that were not sent yet
 	buf       []byte
-	unread    *time.Timer // closes the connection
+	stalled   *time.Timer // closes the connection if the client stops reading
 }
 
 // Write implements io.Writer. It returns an error when the client disconnects or the server stops.
 func (w *chunkWriter) Write(p []byte) (n int, err error) {
 	for rest := p; len(rest) > 0; {
 		take := min(len(rest), snapshotChunkBytes-len(w.buf))
-		w.buf, rest = append(w.buf, rest[:take]...), rest[take:]
+		w.buf = append(w.buf, rest[:take]...)
+		rest = rest[take:]
 		if len(w.buf) == snapshotChunkBytes {
 			if err := w.flush(); err != nil {
 				return len(p) - len(rest), err
@@ -184,6 +190,6 @@ func (w *chunkWriter) flush() error {
 	w.remaining -= int64(len(w.buf))
 	err := w.stream.Send(&pb.SnapshotResponse{RemainingBytes: uint64(w.remaining), Blob: w.buf})
 	w.buf = w.buf[:0]
-	w.unread.Reset(snapshotChunkTimeout)
+	w.stalled.Reset(snapshotChunkTimeout)
 	return err
 }

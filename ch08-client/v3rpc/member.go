@@ -72,7 +72,9 @@ func (s *clusterServer) MemberUpdate(ctx context.Context, r *pb.MemberUpdateRequ
 }
 
 // MemberPromote makes a learner a voting member.
-func (s *clusterServer) MemberPromote(ctx context.Context, r *pb.MemberPromoteRequest) (*pb.MemberPromoteResponse, error) {
+func (s *clusterServer) MemberPromote(
+	ctx context.Context, r *pb.MemberPromoteRequest,
+) (*pb.MemberPromoteResponse, error) {
 	members, err := s.cluster.PromoteMember(ctx, ids.ID(r.ID))
 	if err != nil {
 		return nil, togRPCError(err)

@@ -173,7 +173,7 @@ var handlingSeconds = sync.OnceValue(func() *prometheus.HistogramVec {
 })
 
 // waiting has the services whose calls wait for other clients, without a limit.
-var waiting = map[string]bool{"v3lockpb.Lock": true, "v3electionpb.Election": true}
+var blockingServices = map[string]bool{"v3lockpb.Lock": true, "v3electionpb.Election": true}
 
 // callTimer measures whole calls, with the checks of the interceptor.
 type callTimer struct {
@@ -184,7 +184,7 @@ type callTimer struct {
 
 // wrap returns desc with a callTimer around each of its methods.
 func (s callTimer) wrap(desc *grpc.ServiceDesc) *grpc.ServiceDesc {
-	if waiting[desc.ServiceName] {
+	if blockingServices[desc.ServiceName] {
 		s.slow = 0
 	}
 	for i, m := range desc.Methods {

@@ -59,7 +59,8 @@ func branchWrites(ops []*pb.RequestOp) ([]write, error) {
 			}
 		case op.GetRequestTxn() != nil:
 			var err error
-			if writes, err = appendTxnWrites(writes, op.GetRequestTxn(), i); err != nil {
+			writes, err = appendTxnWrites(writes, op.GetRequestTxn(), i)
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -128,7 +129,8 @@ func boolOrder(b bool) int {
 // among the other operations. A put collides with a delete of another operation exactly if one of
 // these two ends after it.
 type reach struct {
-	first, second *write // second.op != first.op
+	first  *write // the delete that ends last
+	second *write // the delete that ends last among the operations other than first.op
 }
 
 func (r *reach) add(w *write) {

@@ -148,8 +148,8 @@ func credentialsOf(ctx context.Context) auth.Credentials {
 
 func tokenOf(ctx context.Context) string {
 	for _, name := range [...]string{rpctypes.TokenFieldNameGRPC, rpctypes.TokenFieldNameSwagger} {
-		if shown := metadata.ValueFromIncomingContext(ctx, name); len(shown) > 0 {
-			return shown[0]
+		if tokens := metadata.ValueFromIncomingContext(ctx, name); len(tokens) > 0 {
+			return tokens[0]
 		}
 	}
 	return ""

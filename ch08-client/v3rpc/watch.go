@@ -65,7 +65,9 @@ type watchServer struct {
 
 // newWatchServer watches w. A response may be sent in fragments; each is smaller than maxRequestBytes
 // and gRPC's overhead, the limit of a client with default settings.
-func newWatchServer(hdr header, w mvcc.Watchable, authorizer Authorizer, maxRequestBytes int, progressInterval time.Duration) *watchServer {
+func newWatchServer(
+	hdr header, w mvcc.Watchable, authorizer Authorizer, maxRequestBytes int, progressInterval time.Duration,
+) *watchServer {
 	if progressInterval == 0 {
 		progressInterval = DefaultWatchProgressInterval
 	}
@@ -164,11 +166,11 @@ func (sws *serverWatchStream) serve() error {
 				requests = nil
 				continue
 			}
-			if err = in.err; err == nil {
-				err = sws.handle(in.request)
-			} else {
-				countFailure(ctx, watchFailures.receive, err)
+			if in.err != nil {
+				countFailure(ctx, watchFailures.receive, in.err)
+				return in.err
 			}
+			err = sws.handle(in.request)
 		case <-sws.watches.Chan():
 			err = sws.deliver()
 		case <-sws.tick:
@@ -187,8 +189,12 @@ const catchUpRetry = 100 * time.Millisecond
 // the watcher could receive later events without permission. Without a leader the client waits,
 // because a refusal would end its watch.
 func (sws *serverWatchStream) catchUp(r *pb.WatchRequest) {
+	if r.GetCreateRequest() == nil {
+		return
+	}
+
 	ctx := sws.stream.Context()
-	for r.GetCreateRequest() != nil && sws.authorizer.AuthEnabled() && sws.authorizer.LinearizableReadNotify(ctx) != nil {
+	for sws.authorizer.AuthEnabled() && sws.authorizer.LinearizableReadNotify(ctx) != nil {
 		select {
 		case <-ctx.Done():
 			return
@@ -218,7 +224,8 @@ func (sws *serverWatchStream) create(r *pb.WatchCreateRequest) error {
 	// The version is read before the permission is checked, so that a change in between is not missed.
 	authVersion := sws.authorizer.AuthVersion()
 	predatesAuth := !sws.authorizer.AuthEnabled()
-	rev, keys := sws.watches.Rev(), watched(r)
+	rev := sws.watches.Rev()
+	keys := watched(r)
 	id, err := sws.watch(keys, mvcc.WatchOptions{
 		ID:       mvcc.WatchID(r.WatchId),
 		StartRev: cmp.Or(r.StartRevision, rev+1),
@@ -287,7 +294,8 @@ func (sws *serverWatchStream) cancel(id mvcc.WatchID) error {
 		return nil
 	}
 	delete(sws.watchers, id)
-	sws.begin(id, sws.watches.Rev()).frame.Canceled = true
+	a := sws.begin(id, sws.watches.Rev())
+	a.frame.Canceled = true
 	return sws.send()
 }
 

@@ -88,20 +88,26 @@ type Config struct {
 	ClusterState        string // ClusterStateFlagNew or …Existing
 	InitialCluster      string // name=url,name=url,…; "": this member at its default URL
 	InitialClusterToken string
-	UnsafeRejoinEmpty   bool // take part although this member's data are lost: acknowledged writes may be lost too
-	StrictReconfigCheck bool // refuse changes after which no majority of members has ever started
-	ForceNewCluster     bool // start alone with the data that this member has, and remove all others
 
-	QuotaBackendBytes       int64 // 0: 2 GiB, negative: no limit
-	AutoCompactionMode      string
-	AutoCompactionRetention string
-	BackendBatchInterval    time.Duration
-	BackendBatchLimit       int
-	BackendFreelistType     string // array or map
-	CompactionBatchLimit    int    // revisions
-	CompactionSleepInterval time.Duration
+	UnsafeRejoinEmpty bool
 
 	// The database is defragmented at the start if that frees at least this much; 0: never.
+	StrictReconfigCheck bool
+
+	// ForceNewCluster turns this member into a one-member cluster, keeping its data.
+	ForceNewCluster bool
+
+	QuotaBackendBytes       int64         // database size limit; 0 means 2 GiB, and negative means none
+	AutoCompactionMode      string        // "periodic" or "revision"
+	AutoCompactionRetention string        // how much history to keep; "0" disables automatic compaction
+	BackendBatchInterval    time.Duration // maximum time between database commits
+	BackendBatchLimit       int           // maximum number of operations between database commits
+	BackendFreelistType     string        // "array" or "map"
+	CompactionBatchLimit    int           // number of revisions to compact in one batch
+	CompactionSleepInterval time.Duration // pause between those batches
+
+	// BootstrapDefragThresholdMegabytes, if not zero, makes the member defragment its database at startup
+	// if that would free at least this much space.
 	BootstrapDefragThresholdMegabytes uint
 
 	// The leader regularly proposes the remaining TTLs of long leases, so that a new leader
@@ -155,11 +161,9 @@ type Config struct {
 	EnablePprof   bool     // serve /debug/pprof on the client URLs
 	Metrics       string   // MetricsBasic, or MetricsExtensive with histograms for each method of gRPC
 
-	EnableGRPCGateway bool // serve the v3 API in JSON below /v3 on the client URLs
+	EnableGRPCGateway bool // whether to serve the v3 API as JSON under /v3 on the client URLs
+	EnableV2          bool // whether to serve the v2 API under /v2 on the client URLs
 
-	EnableV2 bool // serve the v2 API below /v2 on the client URLs
-
-	// UnsafeNoFsync leaves out every fsync: acknowledged writes may be lost.
 	UnsafeNoFsync bool
 
 	// TraceFile receives what this member does with each proposal, and its elections, in the format
@@ -237,7 +241,7 @@ func NewConfig() *Config {
 func mustURLs(s string) []url.URL {
 	urls, err := ParseURLs(s)
 	if err != nil {
-		panic(fmt.Sprintf("embed: a default is wrong: %v", err))
+		panic(fmt.Sprintf("embed: invalid default URL: %v", err))
 	}
 	return urls
 }

@@ -69,7 +69,7 @@ func TestValidateNamesTheMistake(t *testing.T) {
 		{"no certificate", func(c *Config) { c.ListenClientUrls = mustURLs("https://127.0.0.1:2379") }, "--listen-client-urls: https://127.0.0.1:2379 needs a certificate: give --cert-file and --key-file, or --auto-tls"},
 		{"no certificate for peers", func(c *Config) { c.ListenPeerUrls, c.ClientAutoTLS = mustURLs("https://127.0.0.1:2380"), true }, "--listen-peer-urls: https://127.0.0.1:2380 needs a certificate: give --peer-cert-file and --peer-key-file, or --peer-auto-tls"},
 		{"half a certificate", func(c *Config) { c.ClientTLSInfo.KeyFile = "k" }, `--cert-file and --key-file go together: got "" and "k"`},
-		{"two names allowed", func(c *Config) { c.PeerTLSInfo.AllowedCN, c.PeerTLSInfo.AllowedHostname = "a", "b" }, "exclude each other"},
+		{"two names allowed", func(c *Config) { c.PeerTLSInfo.AllowedCN, c.PeerTLSInfo.AllowedHostname = "a", "b" }, "cannot be used together"},
 		{"certificates without TLS", func(c *Config) { c.PeerTLSInfo.ClientCertAuth = true }, "--peer-client-cert-auth has no effect without TLS: remove it, or begin --listen-peer-urls with https"},
 		{"a name without TLS", func(c *Config) { c.ClientTLSInfo.AllowedHostname = "a" }, "--client-cert-allowed-hostname has no effect without TLS"},
 		{"a revocation list without a CA", func(c *Config) {

@@ -170,11 +170,13 @@ func (e *Etcd) openMember() (*etcdserver.EtcdServer, error) {
 // defragment defragments the database if that frees enough space. The server does not serve clients
 // yet.
 func (e *Etcd) defragment() {
-	be, threshold := e.Server.Backend(), int64(e.cfg.BootstrapDefragThresholdMegabytes)<<20
+	threshold := int64(e.cfg.BootstrapDefragThresholdMegabytes) << 20
 	if threshold == 0 {
 		return
 	}
-	lg, free := e.cfg.logger(), be.Size()-be.SizeInUse()
+	lg := e.cfg.logger()
+	be := e.Server.Backend()
+	free := be.Size() - be.SizeInUse()
 	if free < threshold {
 		lg.Info("Skipping defragmentation", "free-bytes", free, "threshold-bytes", threshold)
 		return
@@ -211,11 +213,7 @@ func (e *Etcd) start() {
 	e.peers.Answer(e.protect(peerhttp.NewPeerHandler(lg, e.Server.ForPeers(), e.Server, e.Server.RaftHandler())))
 	e.monitor = serve.NewWeb(lg, etcdhttp.NewProbesHandler(lg, e.Server))
 	e.Server.Start()
-	e.wg.Add(1)
-	go func() {
-		defer e.wg.Done()
-		e.run()
-	}()
+	e.wg.Go(e.run)
 }
 
 // run serves metrics and probes, then clients when the member is ready, and reports the error that
@@ -255,14 +253,15 @@ func (e *Etcd) serveClients() error {
 	if e.selfListener != nil {
 		e.front.ServeGRPC(e.selfListener)
 	}
-	both := e.front.ServeClients
+	serveClient := e.front.ServeClients
 	if len(e.clientHTTPs) > 0 {
-		both = e.front.ServeGRPC // HTTP has separate ports
+		serveClient = e.front.ServeGRPC // HTTP has its own ports
 	}
-	if err := e.serveAll(e.clientHTTPs, e.cfg.ListenClientHttpUrls, e.front.ServeWeb, "ready to serve HTTP"); err != nil {
+	err := e.serveAll(e.clientHTTPs, e.cfg.ListenClientHttpUrls, e.front.ServeWeb, "ready to serve HTTP")
+	if err != nil {
 		return err
 	}
-	return e.serveAll(e.Clients, e.clientURLs, both, "ready to serve client requests")
+	return e.serveAll(e.Clients, e.clientURLs, serveClient, "ready to serve client requests")
 }
 
 // serveAll calls serve for each listener, with TLS if its URL requires it, and logs that it is
@@ -270,7 +269,7 @@ func (e *Etcd) serveClients() error {
 func (e *Etcd) serveAll(listeners []net.Listener, urls []url.URL, serve func(net.Listener), ready string) error {
 	lg := e.cfg.logger()
 	for i, l := range listeners {
-		addr, isSecure := l.Addr().String(), secure(urls[i])
+		isSecure := secure(urls[i])
 		switch {
 		case e.mixed[urls[i].Host]:
 			if err := e.front.ServeMixed(l, e.cfg.ClientTLSInfo); err != nil {
@@ -285,7 +284,7 @@ func (e *Etcd) serveAll(listeners []net.Listener, urls []url.URL, serve func(net
 		default:
 			serve(l)
 		}
-		lg.Info(ready, "address", addr, "tls", isSecure)
+		lg.Info(ready, "address", l.Addr().String(), "tls", isSecure)
 	}
 	return nil
 }
@@ -387,7 +386,7 @@ func (e *Etcd) dialSelf() (err error) {
 		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(codec.Codec{}),
 			grpc.MaxCallRecvMsgSize(math.MaxInt32), grpc.MaxCallSendMsgSize(math.MaxInt32)))
 	if err != nil {
-		return fmt.Errorf("connection of the JSON gateway: %w", err)
+		return fmt.Errorf("connecting the JSON gateway: %w", err)
 	}
 	return nil
 }
@@ -444,7 +443,7 @@ func (e *Etcd) closeTrace() {
 		return
 	}
 	if err := e.trace.Close(); err != nil {
-		e.cfg.logger().Warn("the trace is not complete", "file", e.cfg.TraceFile, "error", err)
+		e.cfg.logger().Warn("the trace file is incomplete", "file", e.cfg.TraceFile, "error", err)
 	}
 }
 

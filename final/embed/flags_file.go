@@ -27,8 +27,9 @@ var inGroups = map[string]string{
 
 // setting is a key of a file with its value; in a group its name is GROUP.KEY.
 type setting struct {
-	key, flag string
-	value     yaml.Node
+	key   string // as written in the file, or GROUP.KEY for a key in a section
+	flag  string // name of the flag that it sets
+	value yaml.Node
 }
 
 // ConfigFromFile reads the file that command etcd takes as --config-file. Keys about the log have no
@@ -63,7 +64,7 @@ func SetFromFile(fs *pflag.FlagSet, path string, warn func(string)) error {
 		}
 	}
 	if len(unknown) > 0 {
-		warn("the configuration file has keys that are no flags: " + strings.Join(unknown, ", "))
+		warn("the configuration file has unknown keys: " + strings.Join(unknown, ", "))
 	}
 	if len(wrong) > 0 {
 		return fmt.Errorf("--config-file %s: %s", path, strings.Join(wrong, "; "))
@@ -87,16 +88,17 @@ func readSettings(text []byte, warn func(string)) (settings []setting, err error
 		value := keys[key]
 		prefix, isGroup := groups[key]
 		if !isGroup {
-			settings = append(settings, setting{key, key, value})
+			settings = append(settings, setting{key: key, flag: key, value: value})
 			continue
 		}
 		var inner map[string]yaml.Node
 		if err := value.Decode(&inner); err != nil {
-			return nil, fmt.Errorf("%s in line %d has no keys", key, value.Line)
+			return nil, fmt.Errorf("%s in line %d must contain keys", key, value.Line)
 		}
 		for _, name := range slices.Sorted(maps.Keys(inner)) {
 			full := key + "." + name
-			settings = append(settings, setting{full, cmp.Or(inGroups[full], prefix+name), inner[name]})
+			flag := cmp.Or(inGroups[full], prefix+name)
+			settings = append(settings, setting{key: full, flag: flag, value: inner[name]})
 		}
 	}
 	return slices.DeleteFunc(settings, func(s setting) bool { return s.value.Tag == "!!null" }), nil
@@ -134,11 +136,11 @@ func setFromYAML(fs *pflag.FlagSet, f *pflag.Flag, value yaml.Node) error {
 	case value.Kind == yaml.SequenceNode:
 		var list []string
 		if err := value.Decode(&list); err != nil {
-			return errors.New("a list of texts is wanted")
+			return errors.New("want a list of strings")
 		}
 		text = strings.Join(list, ",")
 	case value.Kind != yaml.ScalarNode:
-		return errors.New("a value is wanted, no keys")
+		return errors.New("want a value, not a section")
 	case f.Value.Type() == "duration" && value.Tag == "!!int":
 		var nanoseconds int64
 		if err := value.Decode(&nanoseconds); err != nil {

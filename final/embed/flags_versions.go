@@ -3,6 +3,7 @@ package embed
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -68,7 +69,7 @@ func declareFeatureGates(fs *pflag.FlagSet, c *Config) {
 			"PriorityRequest":              false,
 		},
 		given: map[string]string{},
-	}, "feature-gates", "later names of experimental flags, as NAME=true,…: "+
+	}, "feature-gates", "turn experimental features on or off, as NAME=true,…: "+
 		"InitialCorruptCheck, CompactHashCheck, LeaseCheckpoint, LeaseCheckpointPersist")
 }
 
@@ -98,18 +99,13 @@ func (g *featureGates) set(name string, on bool) error {
 	case !known:
 		return errors.New("unrecognized feature gate: " + name)
 	case fixed != on:
-		return fmt.Errorf("%s is always %t here", name, fixed)
+		return fmt.Errorf("%s is always %t in this server", name, fixed)
 	}
 	return nil
 }
 
 func (g *featureGates) String() string {
-	list := []string{}
-	for _, given := range g.given {
-		list = append(list, given)
-	}
-	slices.Sort(list) // a map has no order
-	return strings.Join(list, ",")
+	return strings.Join(slices.Sorted(maps.Values(g.given)), ",")
 }
 
 // Type implements pflag.Value.
@@ -122,19 +118,21 @@ var unsupported = []struct{ name, value, instead string }{
 	{"discovery", "", nameMembers}, {"discovery-srv", "", nameMembers}, {"discovery-srv-name", "", nameMembers},
 	{"discovery-token", "", nameMembers}, {"discovery-endpoints", "", nameMembers},
 
-	{"ca-file", "", "--trusted-ca-file"}, {"peer-ca-file", "", "--peer-trusted-ca-file"},
-	{"experimental-stop-grpc-service-on-defrag", "false", "a member serves requests while it is defragmented"},
-	{"proxy", "off", "point clients to the members themselves"},
+	{"ca-file", "", "use --trusted-ca-file"},
+	{"peer-ca-file", "", "use --peer-trusted-ca-file"},
+	{"experimental-stop-grpc-service-on-defrag", "false", "a member keeps serving during a defragmentation"},
+	{"proxy", "off", "point clients directly at the members"},
 	{"experimental-enable-v2v3", "", "--enable-v2 serves the v2 API from its own store"},
-	{"next-cluster-version-compatible", "false", "etcdctl snapshot restore takes the keys of a later cluster over"},
-	{"max-learners", "1", "members of 3.4 agree on one at most"},
+	{"next-cluster-version-compatible", "false", "import a newer cluster's keys with etcdctl snapshot restore"},
+	{"max-learners", "1", "etcd 3.4 members allow at most one learner"},
 
-	{"enable-log-rotation", "false", "logrotate's copytruncate works on files of --log-outputs"},
+	{"enable-log-rotation", "false", "use logrotate with copytruncate on the files in --log-outputs"},
 	{"enable-distributed-tracing", "false", "--warning-unary-request-duration logs slow calls"},
-	{"experimental-set-member-localaddr", "false", "the routes of the machine decide"},
-	{"memory-mlock", "false", "forbid it to swap: MemorySwapMax=0 in its unit"},
-	{"socket-reuse-port", "false", "stop the process that has the port"},
-	{"raft-read-timeout", "5s", "members of 3.4 count on 5s"}, {"raft-write-timeout", "5s", "members of 3.4 count on 5s"},
+	{"experimental-set-member-localaddr", "false", "the machine's routing table picks the local address"},
+	{"memory-mlock", "false", "prevent swapping with MemorySwapMax=0 in the systemd unit"},
+	{"socket-reuse-port", "false", "stop the process that is using the port"},
+	{"raft-read-timeout", "5s", "etcd 3.4 members rely on 5s"},
+	{"raft-write-timeout", "5s", "etcd 3.4 members rely on 5s"},
 }
 
 const nameMembers = "name the members in --initial-cluster"

@@ -26,7 +26,7 @@ type limiters struct{ clients, peers, metrics *limit.Limiter }
 func newLimiters(cfg *Config) (limiters, error) {
 	files, err := limit.MaxOpenFiles()
 	if err != nil {
-		return limiters{}, fmt.Errorf("how many files may be open: %w", err)
+		return limiters{}, fmt.Errorf("reading the limit on open files: %w", err)
 	}
 	if files <= reservedFiles {
 		return limiters{}, fmt.Errorf("file descriptor limit[%d] of etcd process is too low, and should be set higher than %d to ensure internal usage", files, reservedFiles)

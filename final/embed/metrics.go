@@ -8,13 +8,17 @@ import (
 // etcd's program includes a gRPC proxy with these metrics. A server exports them too, always with
 // the value 0, and dashboards may depend on them.
 func init() {
-	for name, help := range map[string]string{
-		"cache_hits_total": "cache hits", "cache_keys_total": "keys in the cache", "cache_misses_total": "cache misses",
-		"watchers_coalescing_total": "watchers that share a watch",
-	} {
-		promauto.NewGauge(prometheus.GaugeOpts{Namespace: "etcd", Subsystem: "grpc_proxy", Name: name, Help: "Of a gRPC proxy: " + help + ". 0 in a server."})
+	opts := func(name, help string) prometheus.Opts {
+		return prometheus.Opts{
+			Namespace: "etcd",
+			Subsystem: "grpc_proxy",
+			Name:      name,
+			Help:      help + " Only a gRPC proxy sets this; it is always 0 in a server.",
+		}
 	}
-	promauto.NewCounter(prometheus.CounterOpts{
-		Namespace: "etcd", Subsystem: "grpc_proxy", Name: "events_coalescing_total", Help: "Of a gRPC proxy: events of shared watches. 0 in a server.",
-	})
+	promauto.NewGauge(prometheus.GaugeOpts(opts("cache_hits_total", "Cache hits.")))
+	promauto.NewGauge(prometheus.GaugeOpts(opts("cache_keys_total", "Keys in the cache.")))
+	promauto.NewGauge(prometheus.GaugeOpts(opts("cache_misses_total", "Cache misses.")))
+	promauto.NewGauge(prometheus.GaugeOpts(opts("watchers_coalescing_total", "Watchers that share a watch.")))
+	promauto.NewCounter(prometheus.CounterOpts(opts("events_coalescing_total", "Events of shared watches.")))
 }

@@ -1,7 +1,6 @@
 package embed
 
 import (
-	"cmp"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -33,7 +32,7 @@ func (c *Config) checkTLS() error {
 		return err
 	}
 	if c.PeerTLSInfo.AllowedCN != "" && c.PeerTLSInfo.AllowedHostname != "" {
-		return errors.New("--peer-cert-allowed-cn and --peer-cert-allowed-hostname exclude each other")
+		return errors.New("--peer-cert-allowed-cn and --peer-cert-allowed-hostname cannot be used together")
 	}
 	if c.SelfSignedCertValidity == 0 {
 		return errors.New("--self-signed-cert-validity must be at least one year")
@@ -51,7 +50,10 @@ func (c *Config) checkTLS() error {
 			return fmt.Errorf("%s: %s needs a certificate: give %scert-file and %skey-file, or %sauto-tls", l.flag, l.urls[i].String(), prefix, prefix, prefix)
 		}
 	}
-	return cmp.Or(checkEffect(c.ClientTLSInfo, c.urlsForClients(), "client"), checkEffect(c.PeerTLSInfo, c.ListenPeerUrls, "peer"))
+	if err := checkEffect(c.ClientTLSInfo, c.urlsForClients(), "client", "--"); err != nil {
+		return err
+	}
+	return checkEffect(c.PeerTLSInfo, c.ListenPeerUrls, "peer", "--peer-")
 }
 
 func (c *Config) urlsForClients() []url.URL {
@@ -60,8 +62,7 @@ func (c *Config) urlsForClients() []url.URL {
 
 // checkEffect returns an error if a check of certificates is asked for and cannot be made. etcd 3.4
 // starts then, and lets everyone in. side is "client" or "peer".
-func checkEffect(info transport.TLSInfo, listen []url.URL, side string) error {
-	prefix := map[string]string{"client": "--", "peer": "--peer-"}[side]
+func checkEffect(info transport.TLSInfo, listen []url.URL, side, prefix string) error {
 	var flag string
 	switch {
 	case info.CRLFile != "":
@@ -97,7 +98,7 @@ func (c *Config) tlsVersions() (oldest, newest uint16, err error) {
 	case newest != 0 && oldest > newest:
 		err = fmt.Errorf("--tls-min-version %s is later than --tls-max-version %s", c.TlsMinVersion, c.TlsMaxVersion)
 	case oldest == tls.VersionTLS13 && len(c.CipherSuites) > 0:
-		err = errors.New("--cipher-suites are those of TLS 1.2, which --tls-min-version TLS1.3 excludes")
+		err = errors.New("--cipher-suites applies only to TLS 1.2, which --tls-min-version TLS1.3 excludes")
 	}
 	return oldest, newest, err
 }
@@ -116,11 +117,13 @@ func (c *Config) cipherSuites() (suites []uint16, err error) {
 // prepareTLS creates certificates if the flags say so, and reads all certificate files, so that an
 // error stops the start and not each handshake.
 func (c *Config) prepareTLS() (err error) {
-	c.ClientTLSInfo.SkipClientSANVerify = true // as in etcd, only peers are bound to their addresses
-	if c.ClientTLSInfo, err = c.prepared(c.ClientTLSInfo, c.ClientAutoTLS, c.urlsForClients(), clientFixtures); err != nil {
+	c.ClientTLSInfo.SkipClientSANVerify = true // as in etcd, only peers have their addresses checked
+	c.ClientTLSInfo, err = c.prepared(c.ClientTLSInfo, c.ClientAutoTLS, c.urlsForClients(), clientFixtures)
+	if err != nil {
 		return fmt.Errorf("TLS for clients: %w", err)
 	}
-	if c.PeerTLSInfo, err = c.prepared(c.PeerTLSInfo, c.PeerAutoTLS, c.ListenPeerUrls, peerFixtures); err != nil {
+	c.PeerTLSInfo, err = c.prepared(c.PeerTLSInfo, c.PeerAutoTLS, c.ListenPeerUrls, peerFixtures)
+	if err != nil {
 		return fmt.Errorf("TLS for peers: %w", err)
 	}
 	return nil
@@ -129,7 +132,8 @@ func (c *Config) prepareTLS() (err error) {
 func (c *Config) prepared(info transport.TLSInfo, auto bool, listen []url.URL, dir string) (transport.TLSInfo, error) {
 	if !slices.ContainsFunc(listen, secure) {
 		if info.CertFile != "" {
-			c.logger().Warn("certificates are named, but no URL to listen on begins with https: they are not used", "cert-file", info.CertFile)
+			c.logger().Warn("the certificate is not used, because no listen URL begins with https",
+				"cert-file", info.CertFile)
 		}
 		return info, nil
 	}
@@ -137,7 +141,8 @@ func (c *Config) prepared(info transport.TLSInfo, auto bool, listen []url.URL, d
 		c.logger().Warn("a certificate is given, so none is created", "cert-file", info.CertFile)
 	}
 	if auto && info.CertFile == "" {
-		made, err := transport.SelfCert(filepath.Join(c.dataDir(), dir), hosts(listen), time.Duration(c.SelfSignedCertValidity)*year, time.Now())
+		validity := time.Duration(c.SelfSignedCertValidity) * year
+		made, err := transport.SelfCert(filepath.Join(c.dataDir(), dir), hosts(listen), validity, time.Now())
 		if err != nil {
 			return info, err
 		}

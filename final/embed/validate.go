@@ -20,7 +20,10 @@ func (c *Config) Validate() error {
 	if _, err := version.Parse(c.EmulatedEtcdVersion); err != nil {
 		return fmt.Errorf("--emulated-etcd-version: %w", err)
 	}
-	for _, check := range []func() error{c.checkURLs, c.checkTimes, c.checkLimits, c.checkCompaction, c.checkExperimental, c.checkCluster, c.checkTLS} {
+	checks := []func() error{
+		c.checkURLs, c.checkTimes, c.checkLimits, c.checkCompaction, c.checkExperimental, c.checkCluster, c.checkTLS,
+	}
+	for _, check := range checks {
 		if err := check(); err != nil {
 			return err
 		}

@@ -89,7 +89,11 @@ func (e *Election) Observe(ctx context.Context) <-chan *clientv3.GetResponse {
 	go func() {
 		defer close(o.out)
 		for {
-			if err := o.follow(ctx); err != nil && !(mayHaveTakenEffect(err) && pause(ctx)) {
+			err := o.follow(ctx)
+			if err == nil {
+				continue
+			}
+			if !mayHaveTakenEffect(err) || !pause(ctx) {
 				return
 			}
 		}
@@ -114,16 +118,18 @@ func (o *observer) follow(ctx context.Context) error {
 		return err
 	}
 	if len(now.Kvs) == 0 {
-		candidate := func(*pb.ResponseHeader, *clientv3.Event) bool { return false }
-		return watch(ctx, o.client, o.prefix, now.Header.Revision, candidate, clientv3.WithPrefix(), clientv3.WithFilterDelete())
+		stopAtFirst := func(*pb.ResponseHeader, *clientv3.Event) bool { return false }
+		return watch(ctx, o.client, o.prefix, now.Header.Revision, stopAtFirst,
+			clientv3.WithPrefix(), clientv3.WithFilterDelete())
 	}
 	leader := now.Kvs[0]
 	if err := o.report(ctx, now.Header, leader); err != nil {
 		return err
 	}
-	return watch(ctx, o.client, string(leader.Key), now.Header.Revision, func(h *pb.ResponseHeader, e *clientv3.Event) bool {
+	reportPuts := func(h *pb.ResponseHeader, e *clientv3.Event) bool {
 		return e.Type == clientv3.EventTypePut && o.report(ctx, h, e.Kv) == nil
-	})
+	}
+	return watch(ctx, o.client, string(leader.Key), now.Header.Revision, reportPuts)
 }
 
 func (o *observer) report(ctx context.Context, h *pb.ResponseHeader, leader *mvccpb.KeyValue) error {

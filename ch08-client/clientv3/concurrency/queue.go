@@ -96,7 +96,8 @@ func (p *position) waitForTurn(ctx context.Context, value string) (v view, err e
 		return v, err
 	}
 	for joined := false; err == nil; {
-		if err = ctx.Err(); err != nil {
+		err = ctx.Err()
+		if err != nil {
 			break
 		}
 		switch v.next() {
@@ -107,7 +108,8 @@ func (p *position) waitForTurn(ctx context.Context, value string) (v view, err e
 			}
 			joined = true
 		case wait:
-			if err = waitDeleted(ctx, p.session.client, v.ahead, v.header.Revision); err == nil {
+			err = waitDeleted(ctx, p.session.client, v.ahead, v.header.Revision)
+			if err == nil {
 				v, err = p.look(ctx, v.rev)
 			}
 		case own:
@@ -133,12 +135,13 @@ func (p *position) join(ctx context.Context, value string) (view, error) {
 		case err != nil:
 			return view{}, err
 		case r.Succeeded:
-			return view{r.Header, r.Header.Revision, firstKey(r)}, nil
+			return view{header: r.Header, rev: r.Header.Revision, ahead: firstKey(r)}, nil
 		}
 		found := r.Responses[0].GetResponseRange().Kvs[0]
 		v, err := p.look(ctx, found.CreateRevision)
 		if err == nil && v.rev != 0 && string(found.Value) != value {
-			if err = p.write(ctx, v.rev, value); err == errKeyDeleted {
+			err = p.write(ctx, v.rev, value)
+			if err == errKeyDeleted {
 				return view{}, nil
 			}
 		}
@@ -156,7 +159,7 @@ func (p *position) look(ctx context.Context, rev int64) (view, error) {
 	if !r.Succeeded {
 		return view{}, nil
 	}
-	return view{r.Header, rev, firstKey(r)}, nil
+	return view{header: r.Header, rev: rev, ahead: firstKey(r)}, nil
 }
 
 // errKeyDeleted is returned by write if the key does not exist any more.
@@ -237,14 +240,17 @@ func (p *position) tryAcquire(ctx context.Context) error {
 // waitDeleted returns when a key is deleted after a revision. It may return early when the watch ends;
 // the waiter reads the queue again anyway.
 func waitDeleted(ctx context.Context, client *clientv3.Client, key string, rev int64) error {
-	other := func(_ *pb.ResponseHeader, e *clientv3.Event) bool { return e.Type != clientv3.EventTypeDelete }
-	return watch(ctx, client, key, rev, other, clientv3.WithFilterPut())
+	notDeleted := func(_ *pb.ResponseHeader, e *clientv3.Event) bool { return e.Type != clientv3.EventTypeDelete }
+	return watch(ctx, client, key, rev, notDeleted, clientv3.WithFilterPut())
 }
 
 // watch reports events of a key after a revision until report returns false. It also returns nil if
 // the watch has to be created again: after a compaction, or because its member has lost the leader and
 // another one may have it.
-func watch(ctx context.Context, client *clientv3.Client, key string, rev int64, report func(*pb.ResponseHeader, *clientv3.Event) bool, opts ...clientv3.OpOption) error {
+func watch(
+	ctx context.Context, client *clientv3.Client, key string, rev int64,
+	report func(*pb.ResponseHeader, *clientv3.Event) bool, opts ...clientv3.OpOption,
+) error {
 	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer cancel()
 	for r := range client.Watch(ctx, key, append(opts, clientv3.WithRev(rev+1))...) {

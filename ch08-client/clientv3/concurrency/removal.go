@@ -48,7 +48,8 @@ func (s *Session) remove(ctx context.Context, there clientv3.Cmp) (found bool, e
 	defer cancel()
 	s.mu.Lock()
 	r := s.removals[key]
-	if before := r; before == nil || !reflect.DeepEqual(before.condition, there) {
+	if r == nil || !reflect.DeepEqual(r.condition, there) {
+		before := r
 		r = &removal{condition: there, done: make(chan struct{})}
 		s.removals[key] = r
 		go s.run(context.WithoutCancel(ctx), r, before)
@@ -72,7 +73,8 @@ func (s *Session) run(ctx context.Context, r, before *removal) {
 	r.found, r.err = s.tryRemove(ctx, r.condition)
 	for mayHaveTakenEffect(r.err) && pause(s.client.Ctx()) {
 		found, err := s.tryRemove(ctx, r.condition)
-		r.found, r.err = found || err == nil, err // the previous attempt may have deleted it
+		r.found = found || err == nil // if the key is gone, assume that an earlier attempt deleted it
+		r.err = err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -108,7 +110,10 @@ func (s *Session) waitRemoved(ctx context.Context, key string) error {
 func (s *Session) withSession(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	stop := context.AfterFunc(s.ctx, cancel)
-	return ctx, func() { stop(); cancel() }
+	return ctx, func() {
+		stop()
+		cancel()
+	}
 }
 
 // reason returns why a call failed that used withSession(ctx).
@@ -129,7 +134,10 @@ func withGracePeriod(ctx context.Context) (context.Context, context.CancelFunc) 
 		defer cancel()
 		pauseFor(lasting, gracePeriod)
 	})
-	return lasting, func() { stop(); cancel() }
+	return lasting, func() {
+		stop()
+		cancel()
+	}
 }
 
 // mayHaveTakenEffect reports whether a write may have been executed, or may still be, and should be

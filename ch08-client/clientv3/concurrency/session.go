@@ -80,7 +80,12 @@ func NewSession(client *clientv3.Client, opts ...SessionOption) (*Session, error
 		}
 		o.lease = granted.ID
 	}
-	s := &Session{client: client, lease: o.lease, ttl: time.Duration(o.ttl) * time.Second, removals: map[string]*removal{}}
+	s := &Session{
+		client:   client,
+		lease:    o.lease,
+		ttl:      time.Duration(o.ttl) * time.Second,
+		removals: map[string]*removal{},
+	}
 	s.ctx, s.stop = context.WithCancel(o.ctx)
 	if o.orphan {
 		return s, nil

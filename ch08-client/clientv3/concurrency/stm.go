@@ -54,7 +54,10 @@ func NewSTM(c *clientv3.Client, apply func(STM) error, opts ...STMOption) (*clie
 	}
 	s := &stm{client: c, ctx: o.ctx, level: o.level}
 	s.begin()
-	r, err := s.attempt(func(m STM) error { s.fetch(o.prefetch); return apply(m) })
+	r, err := s.attempt(func(m STM) error {
+		s.fetch(o.prefetch)
+		return apply(m)
+	})
 	for err == nil && (r == nil || !r.Succeeded) {
 		s.begin()
 		if r != nil {
@@ -90,8 +93,10 @@ type seen struct {
 }
 
 func (s *stm) begin() {
-	s.seen, s.writes = map[string]seen{}, map[string]clientv3.Op{}
-	s.written, s.snapshot = nil, 0
+	s.seen = map[string]seen{}
+	s.writes = map[string]clientv3.Op{}
+	s.written = nil
+	s.snapshot = 0
 }
 
 // failed is the panic with which an error ends apply.
@@ -103,8 +108,8 @@ func (s *stm) attempt(apply func(STM) error) (r *clientv3.TxnResponse, err error
 		switch p := recover().(type) {
 		case nil:
 		case failed:
-			if err = p.error; errors.Is(err, rpctypes.ErrCompacted) {
-				err = nil // the snapshot is too old
+			if !errors.Is(p.error, rpctypes.ErrCompacted) {
+				err = p.error
 			}
 		default:
 			panic(p)
@@ -259,6 +264,8 @@ func NewSTMSerializable(ctx context.Context, c *clientv3.Client, apply func(STM)
 }
 
 // NewSTMReadCommitted is etcd's older name for NewSTM with ReadCommitted.
-func NewSTMReadCommitted(ctx context.Context, c *clientv3.Client, apply func(STM) error) (*clientv3.TxnResponse, error) {
+func NewSTMReadCommitted(
+	ctx context.Context, c *clientv3.Client, apply func(STM) error,
+) (*clientv3.TxnResponse, error) {
 	return NewSTM(c, apply, WithAbortContext(ctx), WithIsolation(ReadCommitted))
 }

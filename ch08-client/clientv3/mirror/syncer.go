@@ -53,7 +53,8 @@ func NewSyncer(c *clientv3.Client, prefix string, rev int64) Syncer {
 }
 
 func (s *syncer) SyncBase(ctx context.Context) (<-chan *clientv3.GetResponse, chan error) {
-	base, failed := make(chan *clientv3.GetResponse, 1), make(chan error, 1)
+	base := make(chan *clientv3.GetResponse, 1)
+	failed := make(chan error, 1)
 	go func() {
 		defer close(failed)
 		defer close(base)
@@ -92,7 +93,7 @@ func (s *syncer) read(ctx context.Context, base chan<- *clientv3.GetResponse) er
 
 func (s *syncer) SyncUpdates(ctx context.Context) clientv3.WatchChan {
 	if s.rev == 0 {
-		panic("mirror: SyncUpdates before SyncBase has ended")
+		panic("mirror: SyncUpdates was called before SyncBase had finished")
 	}
 	return s.client.Watch(ctx, s.prefix, clientv3.WithPrefix(), clientv3.WithRev(s.rev+1))
 }

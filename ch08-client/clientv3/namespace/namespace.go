@@ -221,7 +221,9 @@ type lease struct {
 func NewLease(inner clientv3.Lease, p string) clientv3.Lease { return &lease{inner, []byte(p)} }
 
 // TimeToLive omits keys outside the prefix.
-func (l *lease) TimeToLive(ctx context.Context, id clientv3.LeaseID, opts ...clientv3.LeaseOption) (*clientv3.LeaseTimeToLiveResponse, error) {
+func (l *lease) TimeToLive(
+	ctx context.Context, id clientv3.LeaseID, opts ...clientv3.LeaseOption,
+) (*clientv3.LeaseTimeToLiveResponse, error) {
 	r, err := l.Lease.TimeToLive(ctx, id, opts...)
 	if err != nil {
 		return nil, err

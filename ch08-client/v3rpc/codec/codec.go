@@ -172,7 +172,8 @@ func (c Codec) Unmarshal(data mem.BufferSlice, v any) error {
 		c.Received.Add(float64(buf.Len()))
 	}
 	if inspector, ok := v.(Inspector); ok {
-		if v = inspector.Inspect(buf.ReadOnlyData()); v == nil {
+		v = inspector.Inspect(buf.ReadOnlyData())
+		if v == nil {
 			return nil
 		}
 	}

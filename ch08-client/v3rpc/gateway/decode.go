@@ -48,16 +48,18 @@ func decodeField(text value, m protoreflect.Message, fd protoreflect.FieldDescri
 	}
 	if oneof := fd.ContainingOneof(); oneof != nil && m.WhichOneof(oneof) != nil {
 		// 3.4 would execute one of the two, at random.
-		return fmt.Errorf("%s: %s is given beside %s", m.Descriptor().FullName(), fd.Name(), m.WhichOneof(oneof).Name())
+		return fmt.Errorf("%s: %s cannot be given together with %s",
+			m.Descriptor().FullName(), fd.Name(), m.WhichOneof(oneof).Name())
 	}
 	if fd.Kind() == protoreflect.MessageKind {
 		return decodeMessage(text, m.Mutable(fd).Message(), depth+1)
 	}
 	v, err := decodeScalar(text.text, fd)
-	if err == nil {
-		m.Set(fd, v)
+	if err != nil {
+		return err
 	}
-	return err
+	m.Set(fd, v)
+	return nil
 }
 
 // decodeList fills a list. A null in it is a zero value, where 3.4 breaks the connection.
@@ -102,7 +104,12 @@ func decodeScalar(text json.RawMessage, fd protoreflect.FieldDescriptor) (protor
 	case protoreflect.Uint32Kind:
 		return decodeInto[uint32](unquoted(text), protoreflect.ValueOfUint32)
 	}
-	panic("gateway: field " + string(fd.FullName()) + " is of kind " + fd.Kind().String() + ", which no message of etcd uses")
+	panic(unsupportedKind(fd))
+}
+
+// unsupportedKind returns the panic message for a field whose type this package does not handle.
+func unsupportedKind(fd protoreflect.FieldDescriptor) string {
+	return fmt.Sprintf("gateway: field %s is of kind %s, which no etcd message uses", fd.FullName(), fd.Kind())
 }
 
 func decodeInto[T any](text json.RawMessage, valueOf func(T) protoreflect.Value) (protoreflect.Value, error) {

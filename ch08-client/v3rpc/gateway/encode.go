@@ -76,14 +76,14 @@ func appendValue(b []byte, fd protoreflect.FieldDescriptor, v protoreflect.Value
 		}
 		return strconv.AppendInt(b, int64(v.Enum()), 10)
 	}
-	panic("gateway: field " + string(fd.FullName()) + " is of kind " + fd.Kind().String() + ", which no message of etcd uses")
+	panic(unsupportedKind(fd))
 }
 
 // quote returns a JSON string with <, > and & escaped, as 3.4 writes them.
 func quote(s string) []byte {
 	b, err := json.Marshal(s)
 	if err != nil {
-		panic("gateway: a string has no JSON: " + err.Error()) // encoding/json replaces invalid UTF-8
+		panic("gateway: encoding a string: " + err.Error()) // cannot happen, even for invalid UTF-8
 	}
 	return b
 }
@@ -124,7 +124,7 @@ func writeError(w http.ResponseWriter, err error) {
 		Error   string     `json:"error"` // the name for older clients
 		Message string     `json:"message"`
 		Code    codes.Code `json:"code"`
-	}{s.Message(), s.Message(), s.Code()})
+	}{Error: s.Message(), Message: s.Message(), Code: s.Code()})
 }
 
 // streamError is the last line of a stream that failed.
@@ -148,7 +148,7 @@ func newStreamError(err error) (e streamError) {
 func writeJSON(w http.ResponseWriter, v any) {
 	b, err := json.Marshal(v)
 	if err != nil {
-		panic("gateway: an error has no JSON: " + err.Error()) // strings and numbers are always valid
+		panic("gateway: encoding an error: " + err.Error()) // cannot happen with strings and numbers
 	}
 	_, _ = w.Write(b) // a disconnected client needs no response
 }

@@ -17,7 +17,7 @@ type value struct {
 
 // newValue requires a text that is valid for encoding/json.
 func newValue(text json.RawMessage) value {
-	v := value{text, make([]int32, len(text))}
+	v := value{text: text, sizes: make([]int32, len(text))}
 	var open []int
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
@@ -69,7 +69,7 @@ func (v value) at(begin int) value {
 	default:
 		end += bytes.IndexAny(v.text[begin:], ",]} \t\r\n")
 	}
-	return value{v.text[begin:end:end], v.sizes[begin:end]}
+	return value{text: v.text[begin:end:end], sizes: v.sizes[begin:end]}
 }
 
 // parts calls yield for each element of a list, and for each name and value of an object.
@@ -102,7 +102,8 @@ func (v value) members() (map[string]value, error) {
 			}
 			return
 		}
-		given[*name], name = part, nil
+		given[*name] = part
+		name = nil
 	})
 	return given, err
 }

@@ -176,7 +176,7 @@ func TestUnusualRequests(t *testing.T) {
 		{"a token in 3.4's way", exchange{path: "/v3/kv/put", body: "{}", header: "Authorization: secret"}, 403, "[secret] [] 1"},
 		{"a token as metadata", exchange{path: "/v3/kv/put", body: "{}", header: "Grpc-Metadata-Token: secret"}, 403, "[] [secret] 1"},
 		{"a method that is not built", exchange{path: "/v3/lease/grant", body: "{}"}, 501, "method LeaseGrant not implemented"},
-		{"two of a oneof", exchange{path: "/v3/kv/txn", body: `{"success":[{"request_put":{},"request_range":{}}]}`}, 400, "request_put is given beside request_range"},
+		{"two of a oneof", exchange{path: "/v3/kv/txn", body: `{"success":[{"request_put":{},"request_range":{}}]}`}, 400, "request_put cannot be given together with request_range"},
 		{"null in a list", exchange{path: "/v3/kv/txn", body: `{"success":[null]}`}, 501, "not implemented"},
 		{"too large", exchange{path: "/v3/kv/put", body: `{"key":"` + strings.Repeat("A", 5000) + `"}`}, 400, errTooLarge.Error()},
 		{"a stream, too large", exchange{path: "/v3/lease/keepalive", body: `{"a":"` + strings.Repeat("A", 5000)}, 500, errTooLarge.Error()},

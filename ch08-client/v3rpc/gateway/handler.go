@@ -77,8 +77,9 @@ func (h *Handler) call(w http.ResponseWriter, r *http.Request, rt route) {
 		err = h.download(ctx, w, in, rt)
 	default:
 		var response []byte
-		if response, err = h.unary(ctx, w, in, rt); err == nil {
-			_, _ = w.Write(response) // a disconnected client needs no response
+		response, err = h.unary(ctx, w, in, rt)
+		if err == nil {
+			_, _ = w.Write(response) // fails only if the client is gone
 		}
 	}
 	if err != nil {

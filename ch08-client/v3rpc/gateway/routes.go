@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"fmt"
+	"strings"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
@@ -83,12 +84,7 @@ func newRoutes() map[string]route {
 }
 
 func newRoute(method string) route {
-	name := []byte(method[1:])
-	for i, c := range name {
-		if c == '/' {
-			name[i] = '.'
-		}
-	}
+	name := strings.ReplaceAll(method[1:], "/", ".")
 	found, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(name))
 	if err != nil {
 		panic(fmt.Sprintf("gateway: method %s: %v", method, err))

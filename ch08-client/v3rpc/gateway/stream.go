@@ -31,19 +31,22 @@ func (h *Handler) download(ctx context.Context, w http.ResponseWriter, in *input
 
 // bidi makes a call with many requests and many responses. It reads the first request before it answers,
 // so that an invalid one gets its own HTTP status. The others are read during the responses.
-func (h *Handler) bidi(ctx context.Context, cancel context.CancelFunc, w http.ResponseWriter, in *input, rt route) error {
+func (h *Handler) bidi(
+	ctx context.Context, cancel context.CancelFunc, w http.ResponseWriter, in *input, rt route,
+) error {
 	control := http.NewResponseController(w)
 	_ = control.EnableFullDuplex() // if unsupported, the responses begin after the end of the body
 	first, err := in.next(rt.request)
 	if err != nil && err != io.EOF {
 		return err // not a gRPC status, so the code is Unknown, as in 3.4
 	}
-	ended := err == io.EOF
+	emptyBody := err == io.EOF
+
 	stream, err := h.conn.NewStream(ctx, &grpc.StreamDesc{ServerStreams: true, ClientStreams: true}, rt.method)
 	if err != nil {
 		return err
 	}
-	if ended {
+	if emptyBody {
 		if err := stream.CloseSend(); err != nil {
 			return err
 		}
@@ -70,10 +73,12 @@ func (h *Handler) bidi(ctx context.Context, cancel context.CancelFunc, w http.Re
 
 // upload sends requests until the body ends, a request is invalid, or the stream ends.
 func upload(stream grpc.ClientStream, m protoreflect.Message, in *input, kind protoreflect.MessageType) {
-	for err := error(nil); err == nil; m, err = in.next(kind) {
-		if err := stream.SendMsg(m.Interface()); err != nil {
-			return // the receiving side gets the error
+	var err error
+	for err == nil {
+		if stream.SendMsg(m.Interface()) != nil {
+			return // RecvMsg will report the error
 		}
+		m, err = in.next(kind)
 	}
 	_ = stream.CloseSend()
 }
@@ -103,7 +108,9 @@ func forward(w http.ResponseWriter, stream grpc.ClientStream, kind protoreflect.
 			writeJSON(w, e)
 			return nil
 		}
-		line = append(appendMessage(append(line[:0], `{"result":`...), m), '}', '\n')
+		line = append(line[:0], `{"result":`...)
+		line = appendMessage(line, m)
+		line = append(line, '}', '\n')
 		if _, err := w.Write(line); err != nil {
 			return nil // the client is disconnected; the end of its request ends the call
 		}

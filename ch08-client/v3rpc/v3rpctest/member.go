@@ -82,13 +82,17 @@ func WithClient(do func(c *clientv3.Client) error) {
 func start(dir string, hook hop.Hook) (s *etcdserver.EtcdServer, addr string, stop func(), err error) {
 	members := servertest.New()
 	cfg := members.Config(dir, "m1", "m1")
-	cfg.ClientURLs = nil                      // it does not listen in the network of servertest
-	cfg.LogFS, cfg.UnsafeNoFsync = nil, false // a trace shows the time of a real sync
+	cfg.ClientURLs = nil // clients use a real port, not the in-memory network of servertest
 	cfg.Hop = hook
-	if s, err = members.Start(cfg); err != nil {
+	cfg.LogFS = nil
+	cfg.UnsafeNoFsync = false
+
+	s, err = members.Start(cfg)
+	if err != nil {
 		return nil, "", nil, err
 	}
-	for <-s.ReadyNotify(); s.ClusterVersion() == nil; { // the last entry of a first start: later indexes are predictable
+	<-s.ReadyNotify()
+	for s.ClusterVersion() == nil {
 		time.Sleep(time.Millisecond)
 	}
 
@@ -102,5 +106,9 @@ func start(dir string, hook hop.Hook) (s *etcdserver.EtcdServer, addr string, st
 	web.Handle("/v2/", v2http.NewHandler(cfg.Logger, s, nil, nil, context.Background()))
 	front := serve.New(cfg.Logger, v3rpc.NewServer(s, v3rpc.Options{Hop: hook}), web)
 	front.ServeClients(l)
-	return s, l.Addr().String(), func() { front.Stop(); members.Close() }, nil
+	stop = func() {
+		front.Stop()
+		members.Close()
+	}
+	return s, l.Addr().String(), stop, nil
 }

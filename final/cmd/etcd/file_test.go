@@ -72,7 +72,7 @@ nothing:
 		require.True(t, c.ClientTLSInfo.ClientCertAuth)
 		require.Equal(t, "p.key", c.PeerTLSInfo.KeyFile)
 		require.Equal(t, "member", c.PeerTLSInfo.AllowedCN)
-		require.Equal(t, []string{"the configuration file has keys that are no flags: typo"}, o.warnings)
+		require.Equal(t, []string{"the configuration file has unknown keys: typo"}, o.warnings)
 	}
 }
 
@@ -88,8 +88,8 @@ func TestFilesThatCannotBeRead(t *testing.T) {
 		"a: [":                           "did not find expected node content",
 		"just words":                     "cannot unmarshal",
 		"snapshot-count: x\nmax-wals: y": `max-wals in line 2: invalid argument "y" for "--max-wals" flag: must be a non-negative integer; snapshot-count in line 1`,
-		"name: {a: b}":                   "name in line 1: a value is wanted, no keys",
-		"peer-transport-security: no":    "peer-transport-security in line 1 has no keys",
+		"name: {a: b}":                   "name in line 1: want a value, not a section",
+		"peer-transport-security: no":    "peer-transport-security in line 1 must contain keys",
 		"discovery: http://a\nproxy: on": "not built here: --discovery (name the members in --initial-cluster), --proxy",
 		"heartbeat-interval: 5000":       "--election-timeout[1000ms]",
 	} {

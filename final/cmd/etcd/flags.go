@@ -26,7 +26,10 @@ type options struct {
 }
 
 func newOptions() *options {
-	return &options{cfg: embed.NewConfig(), log: logOptions{level: "info", logger: "slog", outputs: []string{"default"}}}
+	return &options{
+		cfg: embed.NewConfig(),
+		log: logOptions{level: "info", logger: "slog", outputs: []string{"default"}},
+	}
 }
 
 // newFlagSet returns the flags of the server, and those of this command, bound to o.
@@ -34,13 +37,14 @@ func newFlagSet(o *options) *pflag.FlagSet {
 	fs := o.cfg.FlagSet()
 	fs.Usage = func() {} // main prints usage or one line, never both
 	fs.StringVar(&o.log.level, "log-level", o.log.level,
-		"least severe messages to log: fatal, panic, error, warn, info or debug")
+		"lowest severity to log: debug, info, warn, error, panic or fatal")
 	fs.StringSliceVar(&o.log.outputs, "log-outputs", o.log.outputs, "default (stderr), stdout, stderr, or files")
-	fs.StringVar(&o.log.logger, "logger", o.log.logger, "zap: lines of JSON, as etcd's zap writes them; slog or capnslog: text")
-	fs.StringVar(&o.log.format, "log-format", o.log.format, "json or console (text) (default follows --logger)")
+	fs.StringVar(&o.log.logger, "logger", o.log.logger, "zap for JSON lines like etcd's, or slog or capnslog for text")
+	fs.StringVar(&o.log.format, "log-format", o.log.format, "json, or console for text (default depends on --logger)")
 	fs.BoolVar(&o.log.debug, "debug", false, "old form of --log-level debug")
 	fs.BoolVar(&o.showVersion, "version", false, "show version information instead of starting")
-	fs.StringVar(&o.configFile, "config-file", "", "read all flags from this YAML file; others, and variables, are ignored then")
+	fs.StringVar(&o.configFile, "config-file", "",
+		"read all settings from this YAML file, ignoring other flags and the environment")
 	fs.Lookup("debug").Hidden = true
 	return fs
 }
@@ -51,8 +55,9 @@ var errUsage = errors.New("wrong flag")
 // parse reads the flags and then the environment. If one of them names a configuration file, it
 // reads only that file.
 func parse(args, environ []string) (*options, error) {
-	if len(args) > 0 && (args[0] == "gateway" || args[0] == "grpc-proxy") { // BEFORE their flags are refused
-		return nil, fmt.Errorf("'etcd %s' is left out on purpose: run that of etcd in front of this server, or point clients to the members", args[0])
+	if len(args) > 0 && (args[0] == "gateway" || args[0] == "grpc-proxy") {
+		return nil, fmt.Errorf("'etcd %s' is left out on purpose: run etcd's own in front of this server, "+
+			"or point clients directly at the members", args[0])
 	}
 	o := newOptions()
 	fs := newFlagSet(o)
@@ -183,10 +188,10 @@ func setFromEnvironment(fs *pflag.FlagSet, environ []string, warn func(string)) 
 	fs.Visit(func(f *pflag.Flag) { given[f] = true })
 	names, values := variables(environ)
 	for _, name := range names {
-		f := flagOf(fs, name)
 		if name == archVariable {
 			continue
 		}
+		f := flagOf(fs, name)
 		if f == nil {
 			unknown = append(unknown, name)
 		} else if given[f] {
@@ -238,10 +243,11 @@ func printUsage(w io.Writer) {
 
   etcd [flags]      run a server
   etcd --version    show version information
-  etcd --help       print this
+  etcd --help       show this help
 
-Every flag can be given as an environment variable: --data-dir is %s; and all of them
-together in a file (--config-file). Older names with experimental- work, too.
+Every flag can also be set with an environment variable (%s for --data-dir), or in a file
+(--config-file). Older flag names that begin with experimental- still work.
+
 Flags:
 
 %s`, envName("data-dir"), newFlagSet(newOptions()).FlagUsages())

@@ -107,7 +107,7 @@ func TestCorruptionChecksUnderAllTheirNames(t *testing.T) {
 	for gate, want := range map[string]string{
 		"Nonsense=true":                "unrecognized feature gate: Nonsense",
 		"InitialCorruptCheck":          "the form is NAME=true or NAME=false",
-		"StopGRPCServiceOnDefrag=true": "StopGRPCServiceOnDefrag is always false here",
+		"StopGRPCServiceOnDefrag=true": "StopGRPCServiceOnDefrag is always false in this server",
 	} {
 		_, err := parse([]string{"--feature-gates=" + gate}, nil)
 		require.ErrorContains(t, err, want)

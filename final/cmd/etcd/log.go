@@ -45,7 +45,8 @@ func newLogger(o logOptions, stdout, stderr io.Writer) (*slog.Logger, *slog.Leve
 	}
 	var h slog.Handler = zaplog.NewHandler(io.MultiWriter(outputs...), level, time.Local)
 	if !o.json() {
-		h = slog.NewTextHandler(io.MultiWriter(outputs...), &slog.HandlerOptions{Level: level, ReplaceAttr: nameLevel})
+		options := &slog.HandlerOptions{Level: level, ReplaceAttr: nameLevel}
+		h = slog.NewTextHandler(io.MultiWriter(outputs...), options)
 	}
 	lg := slog.New(h)
 	slog.SetDefault(lg)
@@ -83,7 +84,7 @@ func (o logOptions) json() bool { return o.format == "json" || o.format == "" &&
 func (o logOptions) reportEnd(lg *slog.Logger, stderr io.Writer, err error) {
 	same := slices.Contains(o.outputs, "default") || slices.Contains(o.outputs, "stderr")
 	if o.json() || !same {
-		lg.Log(context.Background(), zaplog.LevelFatal, "etcd ends", "error", err)
+		lg.Log(context.Background(), zaplog.LevelFatal, "etcd is exiting", "error", err)
 	}
 	if !o.json() || !same {
 		fail(stderr, err)

@@ -96,8 +96,8 @@ func serve(e *embed.Etcd, o *options, environ []string, stderr io.Writer, signal
 		case err := <-e.Err():
 			e.Close()
 			if errors.Is(err, etcdserver.ErrRemoved) {
-				lg.Warn("this member was removed from its cluster and ends; to add it again, delete its data directory first")
-				return 0 // otherwise a service manager would restart it repeatedly
+				lg.Warn("this member was removed from its cluster and is exiting; to add it again, delete its data directory first")
+				return 0 // otherwise a service manager would keep restarting it
 			}
 			o.log.reportEnd(lg, stderr, err)
 			return 1

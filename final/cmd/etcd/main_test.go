@@ -123,7 +123,7 @@ func TestTheServiceManagerIsNotified(t *testing.T) {
 	require.Equal(t, "STOPPING=1", nextState())
 
 	s = startServerIn(t, []string{"NOTIFY_SOCKET=" + socket + ".gone"})
-	require.Eventually(t, func() bool { return strings.Contains(s.Log(), "tell the service manager READY=1") },
+	require.Eventually(t, func() bool { return strings.Contains(s.Log(), "sending READY=1 to the service manager") },
 		10*time.Second, 10*time.Millisecond, "a missing socket is only a warning")
 }
 
@@ -157,7 +157,7 @@ func TestMistakesAreOneLine(t *testing.T) {
 		{"unknown flag", []string{"--bogus"}, "", "wrong flag: unknown flag: --bogus"},
 		{"unknown flag, one dash", []string{"-bogus"}, "", "wrong flag: unknown flag: --bogus"},
 		{"stray argument", []string{"stray"}, "", "'stray' is not a valid flag"},
-		{"the proxy", []string{"grpc-proxy", "start", "--endpoints=a:1"}, "", "'etcd grpc-proxy' is left out on purpose: run that of etcd"},
+		{"the proxy", []string{"grpc-proxy", "start", "--endpoints=a:1"}, "", "'etcd grpc-proxy' is left out on purpose: run etcd's own"},
 		{"the gateway", []string{"gateway", "start", "--endpoints", "a:1", "--listen-addr=b:2"}, "", "'etcd gateway' is left out on purpose"},
 		{"no value", []string{"--data-dir"}, "", "wrong flag: flag needs an argument: --data-dir"},
 		{"not a number", []string{"--snapshot-count=x"}, "", `wrong flag: invalid argument "x" for "--snapshot-count" flag`},

@@ -31,7 +31,7 @@ func notify(environ []string, state string) error {
 		_, err = conn.Write([]byte(state))
 	}
 	if err != nil {
-		return fmt.Errorf("tell the service manager %s: %w", state, err)
+		return fmt.Errorf("sending %s to the service manager: %w", state, err)
 	}
 	return nil
 }
@@ -45,7 +45,7 @@ type journal struct{ conn net.Conn }
 func openJournal(socket string) (*journal, error) {
 	conn, err := net.Dial("unixgram", socket)
 	if err != nil {
-		return nil, fmt.Errorf("systemd/journal: %w; leave it out: what a service writes on standard error goes to the journal, too", err)
+		return nil, fmt.Errorf("systemd/journal: %w; you can leave it out, because a service's standard error goes to the journal too", err)
 	}
 	return &journal{conn: conn}, nil
 }

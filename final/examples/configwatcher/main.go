@@ -33,7 +33,8 @@ type settings struct {
 
 // parse checks the values of all keys below prefix.
 func parse(values map[string]string) (s settings, err error) {
-	if s.workers, err = strconv.Atoi(values["workers"]); err != nil || s.workers < 1 {
+	s.workers, err = strconv.Atoi(values["workers"])
+	if err != nil || s.workers < 1 {
 		return s, fmt.Errorf("workers is %q, but it has to be a number above 0", values["workers"])
 	}
 	s.greeting = values["greeting"]
@@ -116,11 +117,11 @@ func (w *watcher) apply(r clientv3.WatchResponse) {
 }
 
 func main() {
-	endpoints := flag.String("endpoints", "", "client URLs of a cluster, with commas between; default: a demonstration with its own cluster")
+	endpoints := flag.String("endpoints", "", "comma-separated client URLs (default: run a demo on a temporary cluster)")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	err := error(nil)
+	var err error
 	if *endpoints == "" {
 		err = story(ctx)
 	} else {

@@ -95,12 +95,12 @@ func (r *registry) next(ctx context.Context) (all bool, err error) {
 }
 
 func main() {
-	endpoints := flag.String("endpoints", "", "client URLs of a cluster, with commas between; default: a demonstration with its own cluster")
+	endpoints := flag.String("endpoints", "", "comma-separated client URLs (default: run a demo on a temporary cluster)")
 	address := flag.String("register", "", "register an instance with this address")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	err := error(nil)
+	var err error
 	if *endpoints == "" {
 		err = story(ctx)
 	} else {
@@ -121,7 +121,8 @@ func join(ctx context.Context, endpoints []string, address string) error {
 	if address != "" {
 		return register(ctx, keys, address)
 	}
-	for r := newRegistry(keys); ; {
+	r := newRegistry(keys)
+	for {
 		if _, err := r.next(ctx); err != nil {
 			return err
 		}

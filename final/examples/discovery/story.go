@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -19,7 +20,8 @@ func story(ctx context.Context) error {
 		return err
 	}
 	defer cluster.Close()
-	client, err := clientv2.New(clientv2.Config{Endpoints: cluster.Endpoints(), HeaderTimeoutPerRequest: 2 * time.Second})
+	cfg := clientv2.Config{Endpoints: cluster.Endpoints(), HeaderTimeoutPerRequest: 2 * time.Second}
+	client, err := clientv2.New(cfg)
 	if err != nil {
 		return err
 	}
@@ -79,10 +81,15 @@ func waitFor(ctx context.Context, web *registry, want []string) error {
 		if err != nil {
 			return err
 		}
-		if strings.Join(web.known, " ") == strings.Join(want, " ") {
-			fmt.Printf("   %s: %s\n", map[bool]string{true: "read again", false: "a change"}[all], strings.Join(want, " "))
-			return nil
+		if !slices.Equal(web.known, want) {
+			continue
 		}
+		how := "a change"
+		if all {
+			how = "read again"
+		}
+		fmt.Printf("   %s: %s\n", how, strings.Join(want, " "))
+		return nil
 	}
 }
 

@@ -51,7 +51,8 @@ func enter(ctx context.Context, client *clientv3.Client, name string) (*worker, 
 	if err != nil {
 		return nil, err
 	}
-	if w.balance, err = strconv.Atoi(string(r.Kvs[0].Value)); err != nil {
+	w.balance, err = strconv.Atoi(string(r.Kvs[0].Value))
+	if err != nil {
 		return nil, err
 	}
 	fmt.Printf("   %s has the lock, and reads %d\n", name, w.balance)
@@ -73,7 +74,7 @@ func (w *worker) pay(ctx context.Context, sum int, fenced bool) (accepted bool, 
 }
 
 // round lets two workers pay 30 and 50 into an account that holds 100.
-func round(ctx context.Context, client *clientv3.Client, fenced bool, meanwhile func() error) (balance string, err error) {
+func round(ctx context.Context, client *clientv3.Client, fenced bool, meanwhile func() error) (string, error) {
 	if _, err := client.Put(ctx, account, "100"); err != nil {
 		return "", err
 	}
@@ -95,10 +96,16 @@ func round(ctx context.Context, client *clientv3.Client, fenced bool, meanwhile 
 		return "", fmt.Errorf("the holder of the lock could not write: %v", err)
 	}
 	fmt.Println("   the second worker writes 150: accepted")
-	if accepted, err = first.pay(ctx, 30, fenced); err != nil {
+	accepted, err = first.pay(ctx, 30, fenced)
+	if err != nil {
 		return "", err
 	}
-	fmt.Printf("   the first worker wakes up and writes 130: %s\n", map[bool]string{true: "accepted", false: "refused"}[accepted])
+	outcome := "refused"
+	if accepted {
+		outcome = "accepted"
+	}
+	fmt.Printf("   the first worker wakes up and writes 130: %s\n", outcome)
+
 	r, err := client.Get(ctx, account)
 	if err != nil {
 		return "", err
@@ -107,14 +114,16 @@ func round(ctx context.Context, client *clientv3.Client, fenced bool, meanwhile 
 }
 
 func run(ctx context.Context, endpoints string) error {
-	urls, stopLeader := strings.Split(endpoints, ","), func() error { return nil }
+	urls := strings.Split(endpoints, ",")
+	stopLeader := func() error { return nil } // never stop a member of the user's own cluster
 	if endpoints == "" {
 		cluster, err := playground.Start()
 		if err != nil {
 			return err
 		}
 		defer cluster.Close()
-		urls, stopLeader = cluster.Endpoints(), cluster.StopLeader
+		urls = cluster.Endpoints()
+		stopLeader = cluster.StopLeader
 	}
 	client, err := clientv3.New(clientv3.Config{Endpoints: urls})
 	if err != nil {
@@ -129,7 +138,8 @@ func run(ctx context.Context, endpoints string) error {
 	}
 	fmt.Printf("   The balance is %s. 50 are lost.\n", balance)
 	fmt.Println("2. With the fencing token, while the cluster loses its leader as well:")
-	if balance, err = round(ctx, client, true, stopLeader); err != nil {
+	balance, err = round(ctx, client, true, stopLeader)
+	if err != nil {
 		return err
 	}
 	fmt.Printf("   The balance is %s. The first worker knows that it has to start again.\n", balance)
@@ -140,7 +150,7 @@ func run(ctx context.Context, endpoints string) error {
 }
 
 func main() {
-	endpoints := flag.String("endpoints", "", "client URLs of a cluster, with commas between; default: its own cluster")
+	endpoints := flag.String("endpoints", "", "comma-separated client URLs (default: use a temporary cluster)")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()

@@ -69,7 +69,8 @@ func Start() (c *Cluster, err error) {
 func (c *Cluster) start(peer, cluster string) error {
 	name, url, _ := strings.Cut(peer, "=")
 	cfg := embed.NewConfig()
-	cfg.Name, cfg.Dir = name, filepath.Join(c.dir, name)
+	cfg.Name = name
+	cfg.Dir = filepath.Join(c.dir, name)
 	cfg.InitialCluster = cluster
 	cfg.TickMs, cfg.ElectionMs = 50, 500 // a new leader within a second
 	cfg.EnableV2 = true
@@ -87,10 +88,11 @@ func (c *Cluster) start(peer, cluster string) error {
 	}
 	cfg.AdvertisePeerUrls, cfg.AdvertiseClientUrls = cfg.ListenPeerUrls, cfg.ListenClientUrls
 	m, err := embed.StartEtcd(cfg)
-	if err == nil {
-		c.running = append(c.running, m)
+	if err != nil {
+		return err
 	}
-	return err
+	c.running = append(c.running, m)
+	return nil
 }
 
 // Endpoints are the client URLs of the members that are running.

@@ -107,12 +107,12 @@ func (s *scheduler) claim(ctx context.Context, election *concurrency.Election) (
 }
 
 func main() {
-	endpoints := flag.String("endpoints", "", "client URLs of a cluster, with commas between; default: a demonstration with its own cluster")
+	endpoints := flag.String("endpoints", "", "comma-separated client URLs (default: run a demo on a temporary cluster)")
 	name := flag.String("name", fmt.Sprintf("process %d", os.Getpid()), "name of this scheduler")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	err := error(nil)
+	var err error
 	if *endpoints == "" {
 		err = story(ctx)
 	} else {
@@ -130,7 +130,8 @@ func join(ctx context.Context, endpoints []string, name string) error {
 		return err
 	}
 	defer client.Close()
-	s := &scheduler{name: name, client: client, run: func(name string, job int) { fmt.Printf("   %s runs job %d\n", name, job) }}
+	run := func(name string, job int) { fmt.Printf("   %s runs job %d\n", name, job) }
+	s := &scheduler{name: name, client: client, run: run}
 	s.work(ctx)
 	return nil
 }

@@ -52,9 +52,8 @@ type sharedLine struct {
 // NewHandler returns a handler that omits records below level, and writes times in zone.
 func NewHandler(out io.Writer, level slog.Leveler, zone *time.Location) slog.Handler {
 	line := &sharedLine{out: out, zone: zone}
-	return &handler{line: line, rest: slog.NewJSONHandler(&line.buf, &slog.HandlerOptions{
-		Level: level, AddSource: true, ReplaceAttr: likeZap,
-	})}
+	options := &slog.HandlerOptions{Level: level, AddSource: true, ReplaceAttr: likeZap}
+	return &handler{line: line, rest: slog.NewJSONHandler(&line.buf, options)}
 }
 
 // Enabled implements slog.Handler.
@@ -95,7 +94,8 @@ func likeZap(groups []string, a slog.Attr) slog.Attr {
 			return slog.Attr{}
 		case slog.SourceKey:
 			if s, ok := a.Value.Any().(*slog.Source); ok {
-				return slog.String("caller", path.Join(path.Base(path.Dir(s.File)), path.Base(s.File))+":"+strconv.Itoa(s.Line))
+				file := path.Join(path.Base(path.Dir(s.File)), path.Base(s.File))
+				return slog.String("caller", file+":"+strconv.Itoa(s.Line))
 			}
 		}
 	}

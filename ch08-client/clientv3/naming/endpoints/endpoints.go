@@ -60,7 +60,7 @@ type UpdateWithOpts struct {
 
 // NewAddUpdateOpts and NewDeleteUpdateOpts return updates for Manager.Update.
 func NewAddUpdateOpts(key string, endpoint Endpoint, opts ...clientv3.OpOption) *UpdateWithOpts {
-	return &UpdateWithOpts{Update{Add, key, endpoint}, opts}
+	return &UpdateWithOpts{Update{Op: Add, Key: key, Endpoint: endpoint}, opts}
 }
 
 // NewDeleteUpdateOpts returns an update that removes an endpoint; opts are options of its delete.
@@ -124,7 +124,8 @@ func (m *manager) Update(ctx context.Context, updates []*UpdateWithOpts) error {
 
 func (m *manager) op(u *UpdateWithOpts) (clientv3.Op, error) {
 	if !strings.HasPrefix(u.Key, m.prefix) {
-		return clientv3.Op{}, fmt.Errorf("endpoints: key %q does not begin with %q, so that no client would find it", u.Key, m.prefix)
+		return clientv3.Op{}, fmt.Errorf("endpoints: key %q does not begin with %q, so no client would find it",
+			u.Key, m.prefix)
 	}
 	switch u.Op {
 	case Add:
@@ -136,7 +137,7 @@ func (m *manager) op(u *UpdateWithOpts) (clientv3.Op, error) {
 	case Delete:
 		return clientv3.OpDelete(u.Key, u.Opts...), nil
 	}
-	return clientv3.Op{}, fmt.Errorf("endpoints: operation %d on %s: only Add and Delete", u.Op, u.Key)
+	return clientv3.Op{}, fmt.Errorf("endpoints: unknown operation %d on %s (want Add or Delete)", u.Op, u.Key)
 }
 
 func (m *manager) AddEndpoint(ctx context.Context, key string, endpoint Endpoint, opts ...clientv3.OpOption) error {
@@ -168,7 +169,7 @@ func parseStored(kv *mvccpb.KeyValue) *Update {
 	if json.Unmarshal(kv.Value, &s) != nil {
 		return nil
 	}
-	return &Update{Add, string(kv.Key), Endpoint{s.Addr, s.Metadata}}
+	return &Update{Op: Add, Key: string(kv.Key), Endpoint: Endpoint{Addr: s.Addr, Metadata: s.Metadata}}
 }
 
 func (m *manager) NewWatchChannel(ctx context.Context) (WatchChannel, error) {

@@ -41,7 +41,9 @@ func NewBuilder(client *clientv3.Client) (resolver.Builder, error) {
 func (builder) Scheme() string { return "etcd" }
 
 // Build watches the service. gRPC calls it when it needs the first connection.
-func (b builder) Build(target resolver.Target, conn resolver.ClientConn, _ resolver.BuildOptions) (resolver.Resolver, error) {
+func (b builder) Build(
+	target resolver.Target, conn resolver.ClientConn, _ resolver.BuildOptions,
+) (resolver.Resolver, error) {
 	manager, err := endpoints.NewManager(b.client, strings.TrimPrefix(target.Endpoint(), "/"))
 	if err != nil {
 		return nil, fmt.Errorf("resolver: target %s: %w", target.URL.String(), err)
@@ -68,7 +70,7 @@ func (r *serviceResolver) run(ctx context.Context) {
 	for {
 		changes, err := r.manager.NewWatchChannel(ctx)
 		if err != nil && ctx.Err() == nil {
-			r.conn.ReportError(fmt.Errorf("resolver: the servers of the service are not known: %w", err))
+			r.conn.ReportError(fmt.Errorf("resolver: cannot list the service's endpoints: %w", err))
 		}
 		if err == nil {
 			r.follow(changes)
