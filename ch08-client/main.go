@@ -1,7 +1,7 @@
-// Chapter 8: gRPC, the services of the server, and the clients.
+// This program demonstrates chapter 8, which covers gRPC, the server's services, and the clients.
 //
-//	go run ./ch08-client         the tour
-//	go run ./ch08-client list    its scenes
+//	go run ./ch08-client         play a narrated tour of the chapter
+//	go run ./ch08-client list    list the individual demonstrations, called scenes
 package main
 
 import (

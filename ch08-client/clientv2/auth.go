@@ -6,18 +6,18 @@ import (
 	"net/http"
 )
 
-// AuthAPI enables and disables the authentication of the v2 API; the v3 API has its own. If the
-// cluster refuses a request, the error is a *MessageError, here and in the APIs of users and roles.
+// AuthAPI turns authentication on and off for the v2 API. The v3 API has its own, separate setting. If
+// the cluster rejects a request, the error is a *[MessageError], as it is for users and roles.
 type AuthAPI interface {
-	// Enable needs a user root. After it, a request without a user has the permissions of the role
-	// guest, which are all until they are revoked.
+	// Enable turns authentication on. A user named root must exist. From then on, anonymous requests
+	// have the permissions of the guest role, which initially allows everything.
 	Enable(ctx context.Context) error
 
-	// Disable allows every request.
+	// Disable turns authentication off, so that every request is allowed.
 	Disable(ctx context.Context) error
 }
 
-// NewAuthAPI returns the AuthAPI of a client.
+// NewAuthAPI returns an [AuthAPI] that sends its requests through c.
 func NewAuthAPI(c Client) AuthAPI { return &httpAuthAPI{c} }
 
 type httpAuthAPI struct{ client httpClient }
@@ -29,7 +29,7 @@ func (a *httpAuthAPI) enable(ctx context.Context, method string) error {
 	return callJSON(ctx, a.client, &jsonAction{method, "/v2/auth/enable", nil}, nil, http.StatusOK)
 }
 
-// User is a user with the names of its roles. Password is only sent, never received.
+// User is a user and the names of its roles. The server never returns the Password.
 type User struct {
 	User     string   `json:"user"`
 	Password string   `json:"password,omitempty"`
@@ -38,14 +38,13 @@ type User struct {
 	Revoke   []string `json:"revoke,omitempty"`
 }
 
-// UserRoles is a user with its roles.
+// UserRoles is a user and the full definitions of its roles.
 type UserRoles struct {
 	User  string `json:"user"`
 	Roles []Role `json:"roles"`
 }
 
-// AuthUserAPI reads and changes users. IsUserNotFound reports whether an error means that a user does
-// not exist.
+// AuthUserAPI manages users. Use [IsUserNotFound] to check whether an error is due to a missing user.
 type AuthUserAPI interface {
 	AddUser(ctx context.Context, username string, password string) error
 	RemoveUser(ctx context.Context, username string) error
@@ -56,7 +55,7 @@ type AuthUserAPI interface {
 	ListUsers(ctx context.Context) ([]string, error)
 }
 
-// NewAuthUserAPI returns the AuthUserAPI of a client.
+// NewAuthUserAPI returns an [AuthUserAPI] that sends its requests through c.
 func NewAuthUserAPI(c Client) AuthUserAPI { return &httpAuthUserAPI{c} }
 
 type httpAuthUserAPI struct{ client httpClient }
@@ -102,6 +101,7 @@ func (u *httpAuthUserAPI) call(ctx context.Context, method, username string, bod
 	if err := callJSON(ctx, u.client, act, &response, statuses...); err != nil {
 		return nil, err
 	}
+
 	user := &User{User: response.User}
 	for _, name := range response.Roles {
 		user.Roles = append(user.Roles, string(name))
@@ -121,7 +121,8 @@ func (u *httpAuthUserAPI) ListUsers(ctx context.Context) ([]string, error) {
 	return names, err
 }
 
-// roleName decodes a role, which is a name after a change of a user, and else a whole Role.
+// roleName is the name of a role in a user's JSON. It accepts two forms, because the server sends just
+// the name in response to a change, and the whole Role in response to a read.
 type roleName string
 
 func (r *roleName) UnmarshalJSON(text []byte) error {
@@ -141,28 +142,29 @@ type Role struct {
 	Revoke      *Permissions `json:"revoke,omitempty"`
 }
 
-// Permissions are permissions for keys.
+// Permissions specifies which keys a role may read and write.
 type Permissions struct {
 	KV rwPermission `json:"kv"`
 }
 
-// rwPermission lists keys. One that ends in * means all keys with that prefix.
+// rwPermission lists readable and writable keys. An entry that ends in * matches by prefix.
 type rwPermission struct {
 	Read  []string `json:"read"`
 	Write []string `json:"write"`
 }
 
-// PermissionType is the type of a permission.
+// PermissionType is the kind of access that a permission grants.
 type PermissionType int
 
+// These are the types of permission.
 const (
 	ReadPermission PermissionType = iota
 	WritePermission
 	ReadWritePermission
 )
 
-// AuthRoleAPI reads and changes roles. IsRoleNotFound reports whether an error means that a role does
-// not exist. A prefix is a key, or ends in * and means all keys with that prefix.
+// AuthRoleAPI manages roles. Use [IsRoleNotFound] to check whether an error is due to a missing role.
+// Each entry in prefixes is either an exact key or, if it ends in *, a prefix.
 type AuthRoleAPI interface {
 	AddRole(ctx context.Context, role string) error
 	RemoveRole(ctx context.Context, role string) error
@@ -172,7 +174,7 @@ type AuthRoleAPI interface {
 	ListRoles(ctx context.Context) ([]string, error)
 }
 
-// NewAuthRoleAPI returns the AuthRoleAPI of a client.
+// NewAuthRoleAPI returns an [AuthRoleAPI] that sends its requests through c.
 func NewAuthRoleAPI(c Client) AuthRoleAPI { return &httpAuthRoleAPI{c} }
 
 type httpAuthRoleAPI struct{ client httpClient }

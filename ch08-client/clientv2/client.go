@@ -12,22 +12,21 @@ import (
 	"time"
 )
 
-// Client is a client of one cluster. NewKeysAPI, NewMembersAPI and the other constructors use it for
-// their calls. Its methods may be called from several goroutines. It has no goroutines of its own and
-// does not have to be closed.
+// Client is a client for one cluster. Pass it to [NewKeysAPI], [NewMembersAPI] and similar functions to
+// make requests. It is safe for concurrent use. It has no goroutines and does not need to be closed.
 type Client interface {
-	// Sync replaces the endpoints by the client URLs of all members. Do not call it if this client
-	// cannot reach the addresses that the members advertise.
+	// Sync replaces the endpoints with the client URLs of all members. Do not call it if the addresses
+	// that the members advertise are unreachable from this client.
 	Sync(ctx context.Context) error
 
-	// AutoSync calls Sync now and after each interval, until the context ends or a Sync fails, and
-	// returns that error. An interval of 10 s to 1 min is good.
+	// AutoSync calls Sync immediately and then at every interval, until ctx is done or Sync fails. It
+	// returns the error that stopped it. An interval between 10 seconds and a minute is reasonable.
 	AutoSync(ctx context.Context, interval time.Duration) error
 
-	// Endpoints returns the endpoints in use.
+	// Endpoints returns the current endpoints.
 	Endpoints() []string
 
-	// SetEndpoints replaces them.
+	// SetEndpoints replaces the endpoints.
 	SetEndpoints(eps []string) error
 
 	// GetVersion returns the versions of a member and of its cluster.
@@ -36,14 +35,15 @@ type Client interface {
 	httpClient
 }
 
-// Versions are the versions of a member and of its cluster. The latter is "not_decided" until the
-// members have agreed on one.
+// Versions holds the version of a member and the version of its cluster. Cluster is "not_decided" until
+// the members have agreed on one.
 type Versions struct {
 	Server  string `json:"etcdserver"`
 	Cluster string `json:"etcdcluster"`
 }
 
-// New returns a client. It connects only if it has to find the leader.
+// New returns a client for the cluster that cfg describes. It makes no requests, unless the selection
+// mode requires it to find the leader.
 func New(cfg Config) (Client, error) {
 	cfg = cfg.withDefaults()
 	c := &httpClusterClient{
@@ -60,7 +60,7 @@ func New(cfg Config) (Client, error) {
 	return c, nil
 }
 
-// httpClientFactory returns the client of one endpoint.
+// httpClientFactory returns a client for a single endpoint.
 type httpClientFactory func(endpoint url.URL) httpClient
 
 func newHTTPClientFactory(cfg Config) httpClientFactory {
@@ -78,21 +78,21 @@ func newHTTPClientFactory(cfg Config) httpClientFactory {
 	}
 }
 
-// httpClusterClient chooses the endpoint of a request and, if a retry is harmless, the next one.
-//
-//	1  A write that may have reached a member is not sent to another one (retry.go).
+// httpClusterClient chooses an endpoint for each request, and moves on to the next one if the request
+// fails and retrying is safe. A write that may have reached a member is never sent to another (see
+// mayTryNext).
 type httpClusterClient struct {
 	clientFactory httpClientFactory
-	credentials   *credentials // nil: none
+	credentials   *credentials // nil if there is no user name
 	selectionMode EndpointSelectionMode
-	rand          func(n int, swap func(i, j int)) // shuffles
+	rand          func(n int, swap func(i, j int)) // rand.Shuffle, except in tests
 
 	sync.RWMutex // protects the endpoints
 	pinnedEndpoints
 }
 
-// Do sends a request to the pinned endpoint, and to the next ones as long as the failures allow it.
-// The error is the context's if it has ended, or a *ClusterError.
+// Do sends a request to the pinned endpoint first, and then to each of the others for as long as
+// retrying is safe. If none succeeds, it returns a *ClusterError, or the context's error if ctx is done.
 func (c *httpClusterClient) Do(ctx context.Context, act httpAction) (*http.Response, []byte, error) {
 	c.RLock()
 	endpoints := c.order()
@@ -100,15 +100,17 @@ func (c *httpClusterClient) Do(ctx context.Context, act httpAction) (*http.Respo
 	if len(endpoints) == 0 {
 		return nil, nil, ErrNoEndpoints
 	}
+
 	sent := act
 	if c.credentials != nil {
 		sent = &authedAction{act, *c.credentials}
 	}
+
 	failure := &ClusterError{}
 	for _, endpoint := range endpoints {
 		resp, body, err := c.clientFactory(endpoint).Do(ctx, sent)
 		if watch, ok := act.(*waitAction); ok && resp != nil {
-			watch.learnStart(resp) // the next attempt resumes it
+			watch.learnStart(resp) // so that the next attempt starts at the same index
 		}
 		if err == nil && resp.StatusCode/100 == 5 {
 			err = newServerError(resp, body)
@@ -117,6 +119,7 @@ func (c *httpClusterClient) Do(ctx context.Context, act httpAction) (*http.Respo
 			c.withLock(func() { c.answered(endpoint) })
 			return resp, body, nil
 		}
+
 		if ended := contextError(ctx); ended != nil {
 			return nil, nil, ended
 		}
@@ -135,8 +138,8 @@ func (c *httpClusterClient) withLock(change func()) {
 	change()
 }
 
-// contextError returns the error of a context that has ended. A connection may notice the deadline a
-// little before the context does.
+// contextError is like ctx.Err, but also checks the deadline itself, because a connection can time out
+// just before the context notices.
 func contextError(ctx context.Context) error {
 	if deadline, ok := ctx.Deadline(); ok && ctx.Err() == nil && !time.Now().Before(deadline) {
 		return context.DeadlineExceeded
@@ -155,6 +158,7 @@ func (c *httpClusterClient) SetEndpoints(eps []string) error {
 	if err != nil {
 		return err
 	}
+
 	next := pinnedEndpoints{endpoints: endpoints}
 	switch c.selectionMode {
 	case EndpointSelectionRandom:
@@ -167,14 +171,16 @@ func (c *httpClusterClient) SetEndpoints(eps []string) error {
 	default:
 		return fmt.Errorf("client: unknown SelectionMode %d", c.selectionMode)
 	}
+
 	c.withLock(func() { c.pinnedEndpoints = next })
 	return nil
 }
 
-// getLeaderEndpoint returns the index of the leader's endpoint.
+// getLeaderEndpoint asks the cluster for its leader, and returns the leader's index in endpoints.
 func (c *httpClusterClient) getLeaderEndpoint(endpoints []url.URL) (int, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), DefaultRequestTimeout)
 	defer cancel()
+
 	candidates := &httpClusterClient{
 		clientFactory:   c.clientFactory,
 		credentials:     c.credentials,
@@ -184,12 +190,14 @@ func (c *httpClusterClient) getLeaderEndpoint(endpoints []url.URL) (int, error) 
 	if err != nil {
 		return 0, fmt.Errorf("%w: %w", ErrNoLeaderEndpoint, err)
 	}
+
 	for i, endpoint := range endpointStrings(endpoints) {
 		if slices.Contains(leader.ClientURLs, endpoint) {
 			return i, nil
 		}
 	}
-	return 0, fmt.Errorf("%w: the leader %s has the URLs %q, and none of them is an endpoint", ErrNoLeaderEndpoint, leader.Name, leader.ClientURLs)
+	return 0, fmt.Errorf("%w: the leader %s has the URLs %q, and none of them is an endpoint",
+		ErrNoLeaderEndpoint, leader.Name, leader.ClientURLs)
 }
 
 func (c *httpClusterClient) Sync(ctx context.Context) error {
@@ -197,15 +205,17 @@ func (c *httpClusterClient) Sync(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	var urls []string
 	for _, m := range members {
-		urls = append(urls, m.ClientURLs...) // none for a member that has not started yet
+		urls = append(urls, m.ClientURLs...) // empty for a member that has not started yet
 	}
 	slices.Sort(urls)
+
 	before := c.Endpoints()
 	slices.Sort(before)
 	if slices.Equal(urls, before) && c.selectionMode == EndpointSelectionRandom {
-		return nil // the pinned endpoint and its connections stay in use
+		return nil // nothing has changed, so keep the pinned endpoint and its connections
 	}
 	return c.SetEndpoints(slices.Compact(urls))
 }
@@ -214,6 +224,7 @@ func (c *httpClusterClient) AutoSync(ctx context.Context, interval time.Duration
 	if interval <= 0 {
 		return fmt.Errorf("client: AutoSync: the interval must be positive, not %v", interval)
 	}
+
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
 	for {
@@ -238,7 +249,7 @@ func (c *httpClusterClient) GetVersion(ctx context.Context) (*Versions, error) {
 
 type credentials struct{ username, password string }
 
-// authedAction adds the user and password to an action.
+// authedAction adds HTTP basic authentication to an action.
 type authedAction struct {
 	action      httpAction
 	credentials credentials
@@ -252,59 +263,60 @@ func (a *authedAction) HTTPRequest(endpoint url.URL) *http.Request {
 	return req
 }
 
-// Config has the endpoints of a cluster and the settings of the client.
+// Config configures a [Client]. Only Endpoints is required.
 type Config struct {
-	// Endpoints are client URLs of members: http://10.0.0.1:2379, https://…, unix:///run/etcd.sock,
-	// unixs://…, or just host:port.
+	// Endpoints lists the members to connect to. Each is either a client URL (http://10.0.0.1:2379,
+	// https://…, unix:///run/etcd.sock, unixs://…) or just host:port.
 	Endpoints []string
 
-	// Transport sends the requests; nil is DefaultTransport. Its TLS settings are used for endpoints
-	// with https. It has to observe the context of a request; CancelRequest is never called.
+	// Transport sends the requests, and supplies the TLS settings. It defaults to DefaultTransport. It
+	// must honor each request's context, because CancelRequest is never called.
 	Transport CancelableTransport
 
-	// CheckRedirect decides about each redirect; nil is DefaultCheckRedirect.
+	// CheckRedirect decides whether to follow each redirect. It defaults to DefaultCheckRedirect.
 	CheckRedirect CheckRedirectFunc
 
-	// Username and Password are sent with every request (HTTP basic authentication). Without a
-	// Username there is no authentication. Without https they can be read in transit.
+	// If Username is set, it is sent with Password in every request, using HTTP basic authentication.
+	// Without https, both can be read in transit.
 	Username string
 	Password string
 
-	// HeaderTimeoutPerRequest limits the time of one endpoint from connecting to the header of its
-	// response, without redirects; 0 is no limit. After it a read is sent to the next endpoint. Watches
-	// ignore it. The whole call is limited by its context.
+	// HeaderTimeoutPerRequest limits how long a single HTTP request may take, from connecting until the
+	// response headers arrive. A read that exceeds it moves on to the next endpoint. It does not apply
+	// to watches, and zero means no limit. Use the context to limit a call as a whole.
 	HeaderTimeoutPerRequest time.Duration
 
-	// SelectionMode selects the first endpoint for a request.
+	// SelectionMode determines which endpoint is tried first.
 	SelectionMode EndpointSelectionMode
 
-	// MaxAnswerBytes limits the body of a response; 0 is 256 MiB.
+	// MaxResponseBytes limits the size of a response body. The default is 256 MiB.
 	MaxResponseBytes int64
 }
 
-// EndpointSelectionMode selects the first endpoint for a request. The others are used when it fails.
+// EndpointSelectionMode determines which endpoint a client prefers. The others are used if it fails.
 type EndpointSelectionMode int
 
 const (
-	// EndpointSelectionRandom distributes clients among the members.
+	// EndpointSelectionRandom picks an endpoint at random, which spreads clients over the members.
 	EndpointSelectionRandom EndpointSelectionMode = iota
-	// EndpointSelectionPrioritizeLeader uses the leader, which saves one hop for a write. New,
-	// SetEndpoints and Sync then look for the leader, and fail with ErrNoLeaderEndpoint if they do not
-	// find it. With AutoSync a client follows a new leader.
+
+	// EndpointSelectionPrioritizeLeader prefers the leader, which saves a network hop on each write. In
+	// this mode New, SetEndpoints and Sync look up the leader, and return ErrNoLeaderEndpoint if they
+	// cannot find it. Use AutoSync to follow changes of leader.
 	EndpointSelectionPrioritizeLeader
 )
 
-// CancelableTransport sends requests, as *http.Transport does.
+// CancelableTransport is the part of *[http.Transport] that a [Config] requires.
 type CancelableTransport interface {
 	http.RoundTripper
 	CancelRequest(req *http.Request)
 }
 
-// DefaultRequestTimeout limits the requests that the client makes itself to find the leader.
+// DefaultRequestTimeout limits how long the client spends looking up the leader.
 var DefaultRequestTimeout = 5 * time.Second
 
-// DefaultTransport keeps connections open between requests. While a watch waits, it notices within a
-// minute that the machine of a member is down.
+// DefaultTransport is the transport used if [Config] has none. It reuses connections, and its TCP
+// keep-alives let a waiting watch notice within a minute that a member's machine has gone down.
 var DefaultTransport CancelableTransport = &http.Transport{
 	Proxy: http.ProxyFromEnvironment,
 	DialContext: (&net.Dialer{

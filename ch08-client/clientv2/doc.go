@@ -1,38 +1,40 @@
-// Package clientv2 is the client of the v2 API (book §8.3): keys in directories, watches, members,
-// users and roles, over HTTP and JSON. Programs for etcd's own package client compile with
-// it when their import is changed.
+// Package clientv2 is a client for etcd's v2 API (book §8.3), which uses HTTP and JSON. It covers keys
+// and directories, watches, members, users and roles. A program written for etcd's own v2 package,
+// named client, needs only its import changed.
 //
 //	c, err := clientv2.New(clientv2.Config{Endpoints: []string{"http://127.0.0.1:2379"}})
 //	keys := clientv2.NewKeysAPI(c)
 //	_, err = keys.Set(ctx, "/greeting", "hello", nil)
 //	r, err := keys.Get(ctx, "/greeting", nil) // r.Node.Value
 //
-// The life of a call: Set creates a setAction, which can create a request for any endpoint. The client
-// first uses the pinned endpoint, which is the one that answered last. The response becomes a Response
-// or an error.
+// Each call creates an action, such as a setAction, which can build an HTTP request for any endpoint.
+// The client first tries the endpoint that responded most recently, which is called the pinned endpoint.
+// What happens after a failure depends on whether the request is a read or a write:
+//
+//	outcome                         read            write
+//	no connection                   next endpoint   next endpoint
+//	redirect                        followed        followed
+//	sent, but no complete response  next endpoint   error: may have taken effect
+//	response with status 5xx        next endpoint   error: may have taken effect
+//	any other response              returned        returned
+//
+// A write is therefore executed at most once. If a member fails in the middle of one, the caller gets a
+// *[ClusterError] for which [MayHaveTakenEffect] is true. It must then read the key to find out what
+// happened, or use a conditional write that is safe to repeat. Its next request goes to another member.
+//
+// etcd's own client instead retries Set and CreateInOrder, and reports success. As a result, its Set can
+// undo another client's write, a conditional Set can fail even though its first attempt succeeded, and a
+// job can end up in a queue twice.
+//
+// If no endpoint responds, the error is a *ClusterError that lists each endpoint's failure, or the
+// context's error if the context is done.
+//
+// Read the files in this order:
 //
 //	keys.go, errors.go               requests and responses
-//	watcher.go, follow.go            changes of keys; the state and its changes
-//	client.go, endpoints.go          the settings, and the choice of the endpoint
+//	watcher.go, follow.go            watching a key, and maintaining a copy of it
+//	client.go, endpoints.go          the configuration, and choosing an endpoint
 //	retry.go                         which requests are retried
-//	redirect.go, http.go, socket.go  redirects, a single request, unix sockets
-//	members.go, auth.go              the other APIs: members and their discovery, users, roles
-//
-// Which requests are retried:
-//
-//	what happened                 a read          a write
-//	no connection                 next endpoint   next endpoint
-//	a redirect                    follows it      follows it
-//	sent; response incomplete       next endpoint   error: may have taken effect
-//	a response with a status 5xx   next endpoint   error: may have taken effect
-//	any other response              is returned     is returned
-//
-// So at most one member receives a write. When a member fails, its writes fail with a *ClusterError,
-// for which MayHaveTakenEffect returns true: the program has to read the key, or to write in a way
-// that can be repeated. The next write goes to another member. etcd's own client retries a Set and a
-// CreateInOrder, and reports success. So its Set may undo the write of another client, a comparison
-// may fail although its first copy succeeded, and a queue may contain a job twice.
-//
-// If no endpoint answers, the error is the context's if it has ended, else a *ClusterError with
-// the error of each endpoint.
+//	redirect.go, http.go, socket.go  redirects, single requests, and Unix sockets
+//	members.go, auth.go              members, DNS discovery, users and roles
 package clientv2

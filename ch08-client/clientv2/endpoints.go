@@ -7,28 +7,28 @@ import (
 	"strings"
 )
 
-// pinnedEndpoints is the order in which endpoints are used.
-//
-//	1  A request begins at the pinned endpoint and uses each endpoint at most once.
-//	2  The endpoint that answered is pinned; one that failed is not, if there is another.
+// pinnedEndpoints determines the order in which endpoints are tried. A request starts at the pinned
+// endpoint, and tries each endpoint at most once. An endpoint becomes pinned when it responds, and the
+// pin moves on to the next one when it fails.
 type pinnedEndpoints struct {
 	endpoints []url.URL
 	pinned    int
 }
 
-// order returns the endpoints, the pinned one first.
+// order returns the endpoints in the order in which to try them.
 func (p pinnedEndpoints) order() []url.URL {
 	return slices.Concat(p.endpoints[p.pinned:], p.endpoints[:p.pinned])
 }
 
-// answered pins an endpoint. An endpoint that is not in the list any more changes nothing.
+// answered pins an endpoint that has responded, unless it has been removed from the list in the meantime.
 func (p *pinnedEndpoints) answered(endpoint url.URL) {
 	if i := slices.Index(p.endpoints, endpoint); i >= 0 {
 		p.pinned = i
 	}
 }
 
-// failed pins the next endpoint, unless another request has done so already.
+// failed moves the pin from an endpoint that has failed to the next one, unless another request has
+// already moved it.
 func (p *pinnedEndpoints) failed(endpoint url.URL) {
 	if len(p.endpoints) > 0 && p.endpoints[p.pinned] == endpoint {
 		p.pinned = (p.pinned + 1) % len(p.endpoints)
@@ -59,7 +59,8 @@ func parseEndpoint(s string) (*url.URL, error) {
 	if err != nil {
 		return nil, fmt.Errorf("client: endpoint %q: %w", s, err)
 	}
-	u.User = nil // a password in the URL would appear in errors; Config has fields for it
+
+	u.User = nil // a password in the URL would leak into error messages; use Config.Password instead
 	switch {
 	case isSocket(*u) && u.Host+u.Path != "":
 		return u, nil

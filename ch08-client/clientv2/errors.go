@@ -8,26 +8,30 @@ import (
 	"strings"
 )
 
+// These errors are produced by the client rather than by the server.
 var (
 	ErrNoEndpoints        = errors.New("client: no endpoints available")
 	ErrTooManyRedirects   = errors.New("client: too many redirects")
 	ErrClusterUnavailable = errors.New("client: etcd cluster is unavailable or misconfigured")
 	ErrNoLeaderEndpoint   = errors.New("client: no leader endpoint available")
 
-	// ErrInvalidJSON is returned for a response that is not from etcd.
+	// ErrInvalidJSON is returned for a response that does not look like one from etcd.
 	ErrInvalidJSON = errors.New("client: response is invalid json. The endpoint is probably not valid etcd cluster endpoint")
-	// ErrEmptyBody is returned for a response without content, such as that of a watch whose server
-	// stops.
+
+	// ErrEmptyBody is returned for a response that has no body, for example when a server stops in the
+	// middle of a watch.
 	ErrEmptyBody = errors.New("client: response body is empty")
-	// ErrNoRequest is returned if an action has no request.
+
+	// ErrNoRequest is returned if the HTTP request could not be built.
 	ErrNoRequest = errors.New("no HTTPRequest was available")
 )
 
-// The codes of Error. Below 200 a request was refused because of the stored data, from 200 on because
-// of its form. 300 and 301 are errors of the server, 400 and 401 the end of a watch.
+// These are the values of [Error.Code]. Codes from 100 mean that the request conflicts with the stored
+// data or is not permitted, and codes from 200 that it is malformed. Codes from 300 are server errors,
+// and codes from 400 mean that a watch cannot continue.
 const (
 	ErrorCodeKeyNotFound  = 100
-	ErrorCodeTestFailed   = 101 // PrevValue or PrevIndex differs from the stored one
+	ErrorCodeTestFailed   = 101 // PrevValue or PrevIndex did not match
 	ErrorCodeNotFile      = 102
 	ErrorCodeNotDir       = 104
 	ErrorCodeNodeExist    = 105
@@ -50,12 +54,12 @@ const (
 	ErrorCodeEventIndexCleared = 401
 )
 
-// Error is returned when the keys API refuses a request. It is returned as a value, not as a pointer.
+// Error is the error with which the server rejects a [KeysAPI] request. It is returned by value.
 type Error struct {
 	Code    int    `json:"errorCode"`
-	Message string `json:"message"` // the same for every error of a code
+	Message string `json:"message"` // a fixed description of the code
 	Cause   string `json:"cause"`   // the key, or the comparison that failed
-	Index   uint64 `json:"index"`   // of the store, when it refused
+	Index   uint64 `json:"index"`   // the store's index at the time of the error
 }
 
 // Error returns "CODE: message (cause) [index]".
@@ -69,14 +73,14 @@ func hasCode(err error, code int) bool {
 	return errors.As(err, &e) && e.Code == code
 }
 
-// IsKeyNotFound reports whether a key does not exist.
+// IsKeyNotFound reports whether err means that the key does not exist.
 func IsKeyNotFound(err error) bool { return hasCode(err, ErrorCodeKeyNotFound) }
 
-// IsEventIndexCleared reports whether the events of a watcher are lost: the server remembers the last
-// 1000 of all keys. Follow handles this; see Watcher for the steps.
+// IsEventIndexCleared reports whether err means that a watcher has missed events, because the server
+// keeps only the last 1000 across all keys. See [Watcher] for how to recover, or use [Follow].
 func IsEventIndexCleared(err error) bool { return hasCode(err, ErrorCodeEventIndexCleared) }
 
-// MessageError is returned when a request about members, users or roles is refused.
+// MessageError is the error with which the server rejects a request about members, users or roles.
 type MessageError struct {
 	StatusCode int    `json:"-"`
 	Message    string `json:"message"`
@@ -85,10 +89,10 @@ type MessageError struct {
 // Error returns the server's message, without the status code.
 func (e *MessageError) Error() string { return e.Message }
 
-// IsUserNotFound reports whether a user does not exist.
+// IsUserNotFound reports whether err means that the user does not exist.
 func IsUserNotFound(err error) bool { return isAbsent(err, "auth: User ") }
 
-// IsRoleNotFound reports whether a role does not exist.
+// IsRoleNotFound reports whether err means that the role does not exist.
 func IsRoleNotFound(err error) bool { return isAbsent(err, "auth: Role ") }
 
 func isAbsent(err error, kind string) bool {
@@ -96,13 +100,13 @@ func isAbsent(err error, kind string) bool {
 	return errors.As(err, &e) && strings.HasPrefix(e.Message, kind) && strings.HasSuffix(e.Message, " does not exist.")
 }
 
-// ClusterError is returned when no endpoint answered a request. Errors has the error of each endpoint,
-// in the order of the attempts. errors.Is and errors.As examine all of them.
+// ClusterError is returned when a request did not succeed at any endpoint. Errors lists the failure at
+// each endpoint that was tried, in order. errors.Is and errors.As look through all of them.
 type ClusterError struct {
 	Errors []error
 }
 
-// Error returns the text of ErrClusterUnavailable, and a line for each endpoint.
+// Error returns the message of [ErrClusterUnavailable], followed by one line for each endpoint.
 func (ce *ClusterError) Error() string {
 	s := ErrClusterUnavailable.Error()
 	for i, e := range ce.Errors {
@@ -111,7 +115,7 @@ func (ce *ClusterError) Error() string {
 	return s
 }
 
-// Detail returns a line for each endpoint.
+// Detail returns one line for each endpoint, without the leading summary.
 func (ce *ClusterError) Detail() string {
 	var s strings.Builder
 	for i, e := range ce.Errors {
@@ -123,13 +127,14 @@ func (ce *ClusterError) Detail() string {
 // Unwrap returns ErrClusterUnavailable and the error of each endpoint.
 func (ce *ClusterError) Unwrap() []error { return append([]error{ErrClusterUnavailable}, ce.Errors...) }
 
-// unmarshalFailedKeysResponse converts an unexpected response of any API to an Error, a *MessageError,
-// or ErrInvalidJSON with the beginning of the text.
+// unmarshalFailedKeysResponse converts an unsuccessful response to an error. Despite its name, it handles
+// every API. It returns an Error or a *MessageError if the body contains one, and calls notJSON otherwise.
 func unmarshalFailedKeysResponse(resp *http.Response, body []byte) error {
 	var keys Error
 	if json.Unmarshal(body, &keys) == nil && keys.Code != 0 {
 		return keys
 	}
+
 	message := &MessageError{StatusCode: resp.StatusCode}
 	if json.Unmarshal(body, message) == nil && message.Message != "" {
 		return message
@@ -137,7 +142,8 @@ func unmarshalFailedKeysResponse(resp *http.Response, body []byte) error {
 	return notJSON(resp, body)
 }
 
-// notJSON returns the error for a response that is not from etcd's API.
+// notJSON returns the error for a response that did not come from etcd's v2 API. It quotes the start of
+// the body, to help identify what did respond.
 func notJSON(resp *http.Response, body []byte) error {
 	const maxQuoted = 80
 	from := displayURL(resp.Request.URL)

@@ -2,11 +2,11 @@ package clientv2
 
 import "context"
 
-// Follow returns a Watcher for programs with a copy of a key or a directory, such as a configuration
-// or a list of services. Its first Next returns the state, a Response with the Action "get"; the next
-// ones return the changes after it. If the server has lost changes that were not reported yet (error
-// 401), Next returns the state again, which replaces the copy. A state without Node means that the key
-// does not exist.
+// Follow returns a [Watcher] for programs that keep a copy of a key or a directory, such as a
+// configuration or a list of services. The first call to Next returns the current state, as a Response
+// whose Action is "get". Later calls return the changes that follow it. If the watcher falls so far
+// behind that it misses changes, Next returns the whole state again, and the program should replace its
+// copy. A state with a nil Node means that the key does not exist.
 //
 //	for f := clientv2.Follow(keys, "/config", true); ; {
 //		r, err := f.Next(ctx)
@@ -27,7 +27,7 @@ type follower struct {
 	keys      KeysAPI
 	key       string
 	recursive bool
-	changes   Watcher // nil: Next has to read the state
+	changes   Watcher // nil if Next has to read the whole state first
 }
 
 func (f *follower) Next(ctx context.Context) (*Response, error) {
@@ -38,6 +38,7 @@ func (f *follower) Next(ctx context.Context) (*Response, error) {
 		}
 		f.changes = nil
 	}
+
 	state, err := f.state(ctx)
 	if err != nil {
 		return nil, err
@@ -46,7 +47,8 @@ func (f *follower) Next(ctx context.Context) (*Response, error) {
 	return state, nil
 }
 
-// state makes a linearizable read, because another member may be behind the last report.
+// state reads the current state. It uses a quorum read, because a lagging member could return a state
+// that is older than changes already reported.
 func (f *follower) state(ctx context.Context) (*Response, error) {
 	state, err := f.keys.Get(ctx, f.key, &GetOptions{Recursive: f.recursive, Sort: true, Quorum: true})
 	if refusal, ok := err.(Error); ok && refusal.Code == ErrorCodeKeyNotFound {

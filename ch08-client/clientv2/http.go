@@ -16,17 +16,17 @@ import (
 	"time"
 )
 
-// httpClient sends a request and reads the whole response (book §8.3.2). It has three layers:
-// httpClusterClient chooses endpoints, redirectFollowingHTTPClient follows redirects, and
-// simpleHTTPClient sends a request to one endpoint.
+// httpClient sends a request and reads the whole response (book §8.3.2). Three implementations are
+// stacked on top of each other. httpClusterClient chooses the endpoint, redirectFollowingHTTPClient
+// follows redirects, and simpleHTTPClient sends a single request.
 //
-// The response is also returned with an error if its header was received, because a watch reads its
-// start from there. Its Body is closed; the content is the second result.
+// Do closes the response's Body and returns its contents separately. If reading the body fails, the two
+// lower layers return the response along with the error, because a watch needs its headers to resume.
 type httpClient interface {
 	Do(ctx context.Context, act httpAction) (*http.Response, []byte, error)
 }
 
-// httpAction creates a request for an endpoint, a new one for each attempt.
+// httpAction builds an HTTP request for a given endpoint. It is called again for every attempt.
 type httpAction interface {
 	HTTPRequest(endpoint url.URL) *http.Request
 }
@@ -36,7 +36,7 @@ type simpleHTTPClient struct {
 	transport     http.RoundTripper
 	endpoint      url.URL
 	headerTimeout time.Duration
-	maxBytes      int64 // of a response
+	maxBytes      int64 // limit on the size of a response body
 }
 
 var (
@@ -44,14 +44,15 @@ var (
 	errTooLong       = errors.New("the response is longer than Config.MaxResponseBytes")
 )
 
-// Do sends the request once. With an *UnansweredError it was sent; with any other error there was no
-// connection.
+// Do sends the request once. An *UnansweredError means that the request may have been received. Any other
+// error means that it was never sent.
 func (c *simpleHTTPClient) Do(ctx context.Context, act httpAction) (*http.Response, []byte, error) {
 	req := act.HTTPRequest(c.endpoint)
 	if req == nil {
 		return nil, nil, ErrNoRequest
 	}
 	printcURL(req)
+
 	var connection connectionTrace
 	ctx, cancel := context.WithCancelCause(httptrace.WithClientTrace(ctx, connection.hooks()))
 	defer cancel(nil)
@@ -62,7 +63,7 @@ func (c *simpleHTTPClient) Do(ctx context.Context, act httpAction) (*http.Respon
 		if err == nil {
 			_ = resp.Body.Close()
 		}
-		err = errHeaderTimeout // a transport may return only the error of the context
+		err = errHeaderTimeout // the transport may report only that the context was canceled
 	}
 	if err != nil {
 		if connection.neverConnected() {
@@ -70,7 +71,8 @@ func (c *simpleHTTPClient) Do(ctx context.Context, act httpAction) (*http.Respon
 		}
 		return nil, nil, unanswered(req, err)
 	}
-	resp.Request = req // needed for a relative redirect
+
+	resp.Request = req // needed to resolve a relative redirect
 	body, err := c.read(resp)
 	if err != nil {
 		return resp, nil, unanswered(req, err)
@@ -78,8 +80,8 @@ func (c *simpleHTTPClient) Do(ctx context.Context, act httpAction) (*http.Respon
 	return resp, body, nil
 }
 
-// limitHeader cancels the request when its header takes too long. The caller calls the returned
-// function after the header; it reports whether that was in time.
+// limitHeader starts a timer that cancels the request if its response headers take too long. The returned
+// function stops the timer, and reports whether it did so in time.
 func (c *simpleHTTPClient) limitHeader(req *http.Request, cancel context.CancelCauseFunc) func() bool {
 	if c.headerTimeout <= 0 || isWatch(req) {
 		return func() bool { return true }
@@ -87,8 +89,8 @@ func (c *simpleHTTPClient) limitHeader(req *http.Request, cancel context.CancelC
 	return time.AfterFunc(c.headerTimeout, func() { cancel(errHeaderTimeout) }).Stop
 }
 
-// isWatch reports whether the request is a watch. A proxy may delay its header until there is an
-// event.
+// isWatch reports whether req is a watch. Watches are exempt from the header timeout, because a proxy may
+// hold back the headers until the first event.
 func isWatch(req *http.Request) bool { return req.URL.Query().Get("wait") == "true" }
 
 func (c *simpleHTTPClient) read(resp *http.Response) ([]byte, error) {
@@ -100,7 +102,7 @@ func (c *simpleHTTPClient) read(resp *http.Response) ([]byte, error) {
 	return body, err
 }
 
-// notConnected adds the endpoint to the error; a failed dial has it already.
+// notConnected adds the endpoint to a connection error, unless it is a dial error, which already has it.
 func notConnected(req *http.Request, err error) error {
 	var dial *net.OpError
 	if errors.As(err, &dial) && dial.Op == "dial" {
@@ -109,8 +111,8 @@ func notConnected(req *http.Request, err error) error {
 	return fmt.Errorf("no connection to %s: %w", displayURL(&url.URL{Scheme: req.URL.Scheme, Host: req.URL.Host}), err)
 }
 
-// connectionTrace records whether a request may have been sent. It was not if the transport wanted a
-// connection and got none. Without this information the request counts as sent.
+// connectionTrace determines whether a request may have been sent. It certainly was not if the transport
+// asked for a connection and never got one. If the transport reports nothing, it is assumed to be sent.
 type connectionTrace struct{ wanted, got atomic.Bool }
 
 func (t *connectionTrace) neverConnected() bool { return t.wanted.Load() && !t.got.Load() }
@@ -122,14 +124,15 @@ func (t *connectionTrace) hooks() *httptrace.ClientTrace {
 	}
 }
 
-// newRequest returns a request for an endpoint. path is absolute, below that of the endpoint, and not
-// escaped. The body is a form or JSON.
+// newRequest builds a request, or returns nil if that fails. The path must be unescaped and start with a
+// slash, and is appended to the endpoint's own path.
 func newRequest(
 	method string, endpoint url.URL, path string, query url.Values, contentType, body string,
 ) *http.Request {
 	endpoint.Path = strings.TrimSuffix(endpoint.Path, "/") + path
 	endpoint.RawPath = ""
 	endpoint.RawQuery = query.Encode()
+
 	req, err := http.NewRequest(method, "", strings.NewReader(body))
 	if err != nil {
 		return nil
@@ -146,12 +149,11 @@ func newRequest(
 
 var curlDebug atomic.Bool
 
-// EnablecURLDebug prints each request to standard error as an equivalent curl command, for all clients
-// of the process. It omits passwords: those of basic authentication, and the new password in a request
-// that changes a user.
+// EnablecURLDebug makes every client in the process print each request to standard error, in the form of
+// an equivalent curl command. Passwords are left out.
 func EnablecURLDebug() { curlDebug.Store(true) }
 
-// DisablecURLDebug disables it.
+// DisablecURLDebug undoes [EnablecURLDebug].
 func DisablecURLDebug() { curlDebug.Store(false) }
 
 // newPassword matches the password in the body of a request that changes a user.
@@ -171,6 +173,7 @@ func curlCommand(req *http.Request) string {
 		to.Host = "localhost"
 	}
 	command += fmt.Sprintf(" -X %s %s", req.Method, &to)
+
 	if req.GetBody != nil {
 		body, _ := req.GetBody()
 		text, _ := io.ReadAll(body)

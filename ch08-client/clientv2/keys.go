@@ -12,80 +12,86 @@ import (
 	"time"
 )
 
-// KeysAPI reads and changes keys (book §8.3.1). A key is a path, and "/" is the root. It is cleaned
-// like path.Clean, and may contain any byte. Options may be nil. If the server refuses a request, the
-// error is an Error with one of the ErrorCode constants.
+// KeysAPI reads and writes keys (book §8.3.1). A key is a slash-separated path with "/" as the root. It
+// may contain any bytes, and is normalized as by path.Clean. Any options argument may be nil. If the
+// server rejects a request, the error is an [Error].
 //
-// Responses are JSON, so bytes that are not UTF-8 are received as U+FFFD.
+// Responses are JSON, so bytes that are not valid UTF-8 come back as U+FFFD.
 type KeysAPI interface {
-	// Get reads a key, or the names in a directory.
+	// Get reads a key, or lists a directory.
 	Get(ctx context.Context, key string, opts *GetOptions) (*Response, error)
 
-	// Set writes a key and creates the directories above it.
+	// Set writes a key, creating its parent directories if necessary.
 	Set(ctx context.Context, key, value string, opts *SetOptions) (*Response, error)
 
 	// Delete removes a key or a directory.
 	Delete(ctx context.Context, key string, opts *DeleteOptions) (*Response, error)
 
-	// Create is Set for a key that must not exist.
+	// Create is like Set, but fails if the key already exists.
 	Create(ctx context.Context, key, value string) (*Response, error)
 
-	// CreateInOrder writes a new key into a directory. Its name is a number, greater than all before,
-	// as in a queue. It is in Response.Node.Key.
+	// CreateInOrder adds a key to a directory, under a generated name that sorts after all earlier ones.
+	// This is useful for queues. The name is returned in Response.Node.Key.
 	CreateInOrder(ctx context.Context, dir, value string, opts *CreateInOrderOptions) (*Response, error)
 
-	// Update is Set for a key that must exist.
+	// Update is like Set, but fails if the key does not exist.
 	Update(ctx context.Context, key, value string) (*Response, error)
 
-	// Watcher reports the changes of a key. It starts with the first Next.
+	// Watcher returns a Watcher for a key. No request is sent until its Next method is called.
 	Watcher(key string, opts *WatcherOptions) Watcher
 }
 
-// GetOptions are the options of a Get.
+// GetOptions holds the options for [KeysAPI.Get].
 type GetOptions struct {
-	Recursive bool // the whole tree below a directory, not only its children
-	Sort      bool // by key; else unordered
-	Quorum    bool // reads the newest value in the cluster; else one member's
+	Recursive bool // list the whole tree under a directory, not just its children
+	Sort      bool // sort the results by key
+	Quorum    bool // read through Raft; otherwise the result may be stale
 }
 
-// PrevExistType is a condition of SetOptions.
+// PrevExistType makes a write conditional on whether the key exists.
 type PrevExistType string
 
+// These are the values of [SetOptions.PrevExist].
 const (
-	PrevIgnore  = PrevExistType("")      // whether or not the key exists
-	PrevExist   = PrevExistType("true")  // only if it does
-	PrevNoExist = PrevExistType("false") // only if it does not
+	PrevIgnore  = PrevExistType("")      // write whether or not the key exists
+	PrevExist   = PrevExistType("true")  // write only if the key exists
+	PrevNoExist = PrevExistType("false") // write only if the key does not exist
 )
 
-// SetOptions are the conditions and effects of a Set. All conditions have to be true.
+// SetOptions holds the options for [KeysAPI.Set]. The write happens only if all its conditions hold.
 type SetOptions struct {
-	PrevValue string // only if this is stored; "" is no condition
-	PrevIndex uint64 // only if ModifiedIndex is this; 0 is no condition
+	PrevValue string // if not empty, the key must have this value
+	PrevIndex uint64 // if not zero, the key must have this ModifiedIndex
 	PrevExist PrevExistType
 
-	TTL              time.Duration // when the key expires, in whole seconds, rounded up; 0 is never
-	Refresh          bool          // gives the key a new TTL and nothing else; without an event for watchers. The value has to be ""
-	Dir              bool          // makes a directory; the value is ignored
-	NoValueOnSuccess bool          // the response has no Node
+	// TTL is the time until the key expires, rounded up to whole seconds. Zero means that it never does.
+	TTL time.Duration
+
+	// Refresh changes only the key's TTL, without notifying watchers. The value must be empty.
+	Refresh bool
+
+	Dir              bool // create a directory, and ignore the value
+	NoValueOnSuccess bool // leave the Node out of the response
 }
 
-// CreateInOrderOptions are the options of a CreateInOrder.
+// CreateInOrderOptions holds the options for [KeysAPI.CreateInOrder].
 type CreateInOrderOptions struct {
 	TTL time.Duration // as in SetOptions
 }
 
-// DeleteOptions are the conditions and effects of a Delete.
+// DeleteOptions holds the options for [KeysAPI.Delete].
 type DeleteOptions struct {
 	PrevValue string // as in SetOptions
-	PrevIndex uint64
-	Recursive bool // a directory with its content
-	Dir       bool // an empty directory
+	PrevIndex uint64 // as in SetOptions
+	Recursive bool   // allow deleting a directory along with its contents
+	Dir       bool   // allow deleting an empty directory
 }
 
-// NewKeysAPI returns the KeysAPI of a client.
+// NewKeysAPI returns a [KeysAPI] that sends its requests through c.
 func NewKeysAPI(c Client) KeysAPI { return NewKeysAPIWithPrefix(c, "/v2/keys") }
 
-// NewKeysAPIWithPrefix is for a server with another path than /v2/keys.
+// NewKeysAPIWithPrefix is like [NewKeysAPI], but for a server that has its keys under the URL path p
+// instead of /v2/keys.
 func NewKeysAPIWithPrefix(c Client, p string) KeysAPI { return &httpKeysAPI{client: c, prefix: p} }
 
 type httpKeysAPI struct {
@@ -142,7 +148,7 @@ func orZero[T any](options *T) (zero T) {
 	return *options
 }
 
-// checkTTL refuses a negative TTL: the server would create a key without expiry.
+// checkTTL rejects a negative TTL, which would otherwise create a key that never expires.
 func checkTTL(ttl time.Duration) error {
 	if ttl < 0 {
 		return fmt.Errorf("client: the TTL must not be negative (got %v)", ttl)
@@ -150,7 +156,7 @@ func checkTTL(ttl time.Duration) error {
 	return nil
 }
 
-// The actions: one request each.
+// Each of the following actions builds the HTTP request for one method of KeysAPI.
 
 type getAction struct {
 	prefix, key string
@@ -178,6 +184,7 @@ func (s *setAction) HTTPRequest(endpoint url.URL) *http.Request {
 	}
 	setFlag(query, "dir", o.Dir)
 	setFlag(query, "noValueOnSuccess", o.NoValueOnSuccess)
+
 	form := url.Values{}
 	setFlag(form, "refresh", o.Refresh)
 	if !o.Dir && !(o.Refresh && s.value == "") {
@@ -210,11 +217,11 @@ func (d *deleteAction) HTTPRequest(endpoint url.URL) *http.Request {
 	return newRequest(http.MethodDelete, endpoint, keyPath(d.prefix, d.key), query, "", "")
 }
 
-// keyPath returns the path of a key on a server, which is always below the prefix.
+// keyPath returns the URL path for a key. The key is cleaned first, so ".." cannot escape from the prefix.
 func keyPath(prefix, key string) string {
 	p := path.Join("/", prefix, path.Clean("/"+key))
 	if strings.HasSuffix(key, "/") {
-		p += "/" // the same key; kept for messages with the URL
+		p += "/" // makes no difference to the server, but keeps the URL as the caller wrote it
 	}
 	return p
 }
@@ -244,63 +251,66 @@ func setTTL(form url.Values, ttl time.Duration) {
 	if ttl > 0 {
 		seconds := int64(ttl / time.Second)
 		if ttl%time.Second > 0 {
-			seconds++ // 0 would expire at once
+			seconds++ // round up, because a TTL of 0 would expire immediately
 		}
 		form.Set("ttl", strconv.FormatInt(seconds, 10))
 	}
 }
 
-// Response is the result of a call of the keys API: the action and its key.
+// Response is the result of a [KeysAPI] call, or one event from a [Watcher].
 type Response struct {
 	// Action is get, set, create, update, compareAndSwap, delete, compareAndDelete or expire.
 	Action string `json:"action"`
 
-	// Node is the key after the action. It is nil only after a Set with NoValueOnSuccess, and if
-	// Follow reports that the key does not exist.
+	// Node is the key after the action. It is nil only for a Set with NoValueOnSuccess, or when Follow
+	// reports that the key does not exist.
 	Node *Node `json:"node"`
 
-	// PrevNode is the key as it was before, nil if it did not exist or the action is a read.
+	// PrevNode is the key before the action. It is nil if the key did not exist, and for reads.
 	PrevNode *Node `json:"prevNode"`
 
-	// Index is the store's index at the time of the response; for a watch, at its start. It counts the
-	// changes of all keys. A watcher with this AfterIndex reports the changes after a Get.
+	// Index is the store's index, which counts the changes to all keys. It is taken at the time of the
+	// response or, for a watch, when the request arrived. To watch for the changes that follow a Get,
+	// use its Index as WatcherOptions.AfterIndex.
 	Index uint64 `json:"-"`
 
-	// ClusterID is the same for all members of a cluster, in hex.
+	// ClusterID identifies the cluster, in hexadecimal.
 	ClusterID string `json:"-"`
 }
 
-// Node is a key with its value, or a directory.
+// Node is a key and its value, or a directory.
 type Node struct {
-	Key   string `json:"key"` // the whole path; "" is the root
+	Key   string `json:"key"` // the full path, or "" for the root
 	Dir   bool   `json:"dir,omitempty"`
 	Value string `json:"value"`
-	Nodes Nodes  `json:"nodes"` // of a directory
+	Nodes Nodes  `json:"nodes"` // the children, if this is a directory
 
-	CreatedIndex  uint64 `json:"createdIndex"`  // of the Set or Create that made it
-	ModifiedIndex uint64 `json:"modifiedIndex"` // of the last change
+	CreatedIndex  uint64 `json:"createdIndex"`  // the store's index when the node was created
+	ModifiedIndex uint64 `json:"modifiedIndex"` // the store's index when it was last changed
 
-	Expiration *time.Time `json:"expiration,omitempty"` // nil: never
-	TTL        int64      `json:"ttl,omitempty"`        // seconds until then
+	Expiration *time.Time `json:"expiration,omitempty"` // nil if the node does not expire
+	TTL        int64      `json:"ttl,omitempty"`        // seconds left until Expiration
 }
 
-// String omits the value and the children.
+// String describes the node, leaving out its value and its children.
 func (n *Node) String() string {
-	return fmt.Sprintf("{Key: %s, CreatedIndex: %d, ModifiedIndex: %d, TTL: %d}", n.Key, n.CreatedIndex, n.ModifiedIndex, n.TTL)
+	return fmt.Sprintf("{Key: %s, CreatedIndex: %d, ModifiedIndex: %d, TTL: %d}",
+		n.Key, n.CreatedIndex, n.ModifiedIndex, n.TTL)
 }
 
-// TTLDuration is TTL as a duration.
+// TTLDuration returns the TTL as a time.Duration.
 func (n *Node) TTLDuration() time.Duration { return time.Duration(n.TTL) * time.Second }
 
-// Nodes can be sorted by key.
+// Nodes is a list of nodes. It implements sort.Interface, ordering them by key.
 type Nodes []*Node
 
-// Len, Less and Swap implement sort.Interface.
-func (ns Nodes) Len() int           { return len(ns) }
+// Len implements sort.Interface.
+func (ns Nodes) Len() int { return len(ns) }
+
+// Less implements sort.Interface.
 func (ns Nodes) Less(i, j int) bool { return ns[i].Key < ns[j].Key }
 
-// unmarshalHTTPResponse converts an HTTP response of the keys API to a Response or an error. A body
-// without a Node is not from etcd, and is refused: programs use the Node without a check.
+// Swap implements sort.Interface.
 func (ns Nodes) Swap(i, j int) { ns[i], ns[j] = ns[j], ns[i] }
 
 // unmarshalHTTPResponse converts an HTTP response from the keys API to a Response or an error. It rejects
@@ -312,6 +322,7 @@ func unmarshalHTTPResponse(resp *http.Response, body []byte) (*Response, error) 
 	if len(body) == 0 {
 		return nil, ErrEmptyBody
 	}
+
 	r := &Response{Index: storeIndex(resp), ClusterID: resp.Header.Get("X-Etcd-Cluster-Id")}
 	if err := json.Unmarshal(body, r); err != nil || r.Action == "" || r.Node == nil && !wantsNoNode(resp.Request) {
 		return nil, notJSON(resp, body)
@@ -321,7 +332,7 @@ func unmarshalHTTPResponse(resp *http.Response, body []byte) (*Response, error) 
 
 func wantsNoNode(r *http.Request) bool { return r.URL.Query().Get("noValueOnSuccess") == "true" }
 
-// storeIndex is 0 if the header is missing: a proxy may remove it.
+// storeIndex returns the store's index from the response headers, or 0 if a proxy has removed it.
 func storeIndex(resp *http.Response) uint64 {
 	index, err := strconv.ParseUint(resp.Header.Get("X-Etcd-Index"), 10, 64)
 	if err != nil {

@@ -13,34 +13,34 @@ import (
 	"strings"
 )
 
-// MembersAPI reads and changes the members of the cluster. If the cluster refuses a request, the error
-// is a *MessageError.
+// MembersAPI lists and changes the members of the cluster. If the cluster rejects a request, the error
+// is a *[MessageError].
 type MembersAPI interface {
 	// List returns all members.
 	List(ctx context.Context) ([]Member, error)
 
-	// Add adds a member with this peer URL, which then has to be started.
+	// Add adds a member with the given peer URL. The member's process has to be started afterward.
 	Add(ctx context.Context, peerURL string) (*Member, error)
 
-	// Remove removes a member permanently. If it was removed before, the error is nil.
+	// Remove removes a member permanently. It is not an error if the member has already been removed.
 	Remove(ctx context.Context, mID string) error
 
 	// Update replaces the peer URLs of a member.
 	Update(ctx context.Context, mID string, peerURLs []string) error
 
-	// Leader returns the member that leads.
+	// Leader returns the current leader.
 	Leader(ctx context.Context) (*Member, error)
 }
 
-// Member is a member of the cluster.
+// Member describes one member of the cluster. Name and ClientURLs are empty until it has started once.
 type Member struct {
-	ID         string   `json:"id"`         // in hex
-	Name       string   `json:"name"`       // "" before its first start
-	PeerURLs   []string `json:"peerURLs"`   // for other members
-	ClientURLs []string `json:"clientURLs"` // for clients; none before its first start
+	ID         string   `json:"id"` // in hexadecimal
+	Name       string   `json:"name"`
+	PeerURLs   []string `json:"peerURLs"`   // where other members reach it
+	ClientURLs []string `json:"clientURLs"` // where clients reach it
 }
 
-// NewMembersAPI returns the MembersAPI of a client.
+// NewMembersAPI returns a [MembersAPI] that sends its requests through c.
 func NewMembersAPI(c Client) MembersAPI { return &httpMembersAPI{c} }
 
 type httpMembersAPI struct{ client httpClient }
@@ -87,10 +87,10 @@ type peerURLs struct {
 	PeerURLs []string `json:"peerURLs"`
 }
 
-// jsonAction is a request with a JSON body, or without a body.
+// jsonAction is a request with an optional JSON body.
 type jsonAction struct {
 	method, path string
-	body         any // nil: none
+	body         any // nil if there is no body
 }
 
 func (a *jsonAction) HTTPRequest(endpoint url.URL) *http.Request {
@@ -104,8 +104,8 @@ func (a *jsonAction) HTTPRequest(endpoint url.URL) *http.Request {
 	return newRequest(a.method, endpoint, a.path, nil, "application/json", string(text))
 }
 
-// callJSON sends a request and decodes the response, if it has one of the statuses, into response, which
-// may be nil.
+// callJSON sends a request and, unless response is nil, decodes the body into it. It returns an error if
+// the HTTP status is not one of statuses.
 func callJSON(ctx context.Context, client httpClient, act httpAction, response any, statuses ...int) error {
 	resp, body, err := client.Do(ctx, act)
 	if err != nil {
@@ -120,14 +120,15 @@ func callJSON(ctx context.Context, client httpClient, act httpAction, response a
 	return nil
 }
 
-// Discoverer finds the endpoints of a cluster by the name of a domain. A serviceName selects one of
-// several clusters in a domain; it may be empty.
+// Discoverer looks up the endpoints of the cluster in a DNS domain. If the domain has several clusters,
+// serviceName selects one. Otherwise it may be empty.
 type Discoverer interface {
 	Discover(domain string, serviceName string) ([]string, error)
 }
 
-// NewSRVDiscover looks up the DNS records _etcd-client-ssl._tcp.DOMAIN, whose endpoints are https,
-// and _etcd-client._tcp.DOMAIN, http. A service name follows "client" or "ssl" with a dash.
+// NewSRVDiscover returns a [Discoverer] that uses DNS SRV records. It takes https endpoints from
+// _etcd-client-ssl._tcp.DOMAIN and http endpoints from _etcd-client._tcp.DOMAIN. A service name is
+// appended to the first label, as in _etcd-client-NAME._tcp.DOMAIN.
 func NewSRVDiscover() Discoverer { return srvDiscover{net.LookupSRV} }
 
 type srvDiscover struct {
@@ -139,6 +140,7 @@ func (d srvDiscover) Discover(domain, serviceName string) ([]string, error) {
 	if serviceName != "" {
 		suffix = "-" + serviceName
 	}
+
 	secure, errSecure := d.endpoints("https", "etcd-client-ssl"+suffix, domain)
 	plain, errPlain := d.endpoints("http", "etcd-client"+suffix, domain)
 	if errSecure != nil && errPlain != nil {

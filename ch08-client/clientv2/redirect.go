@@ -7,11 +7,11 @@ import (
 	"net/url"
 )
 
-// CheckRedirectFunc decides about a redirect: via is the number of requests before it, at least 1. If
-// it returns an error the redirect is not followed, and the endpoint counts as failed.
+// CheckRedirectFunc decides whether to follow a redirect, given the number of requests made so far. If it
+// returns an error, the redirect is not followed and the endpoint counts as having failed.
 type CheckRedirectFunc func(via int) error
 
-// DefaultCheckRedirect follows 10 redirects, then returns ErrTooManyRedirects.
+// DefaultCheckRedirect allows up to 10 redirects, and then returns [ErrTooManyRedirects].
 var DefaultCheckRedirect CheckRedirectFunc = func(via int) error {
 	if via > 10 {
 		return ErrTooManyRedirects
@@ -19,8 +19,8 @@ var DefaultCheckRedirect CheckRedirectFunc = func(via int) error {
 	return nil
 }
 
-// redirectFollowingHTTPClient follows redirects. This is also safe for writes, because a server that
-// redirects has not executed the request. Method and body stay the same.
+// redirectFollowingHTTPClient follows redirects, keeping the same method and body. That is safe even for
+// writes, because a server that redirects a request has not executed it.
 type redirectFollowingHTTPClient struct {
 	client        httpClient
 	checkRedirect CheckRedirectFunc
@@ -33,6 +33,7 @@ func (r *redirectFollowingHTTPClient) Do(ctx context.Context, act httpAction) (*
 		if err != nil || resp.StatusCode/100 != 3 {
 			return resp, body, err
 		}
+
 		if err := r.checkRedirect(via); err != nil {
 			return nil, nil, err
 		}
@@ -45,7 +46,7 @@ func (r *redirectFollowingHTTPClient) Do(ctx context.Context, act httpAction) (*
 	}
 }
 
-// redirectedHTTPAction is an action whose request goes to location.
+// redirectedHTTPAction wraps an action so that its request goes to location instead of the endpoint.
 type redirectedHTTPAction struct {
 	action   httpAction
 	location url.URL
@@ -63,8 +64,8 @@ func (r *redirectedHTTPAction) HTTPRequest(endpoint url.URL) *http.Request {
 	return req
 }
 
-// mayHavePassword reports whether a redirect may receive the password: only the same host, and not
-// without TLS if the endpoint has it.
+// mayHavePassword reports whether the password meant for the URL named may be sent to the redirect's
+// location. It may if the host is the same, and the redirect does not downgrade https to http.
 func mayHavePassword(named, location url.URL) bool {
 	return named.Hostname() == location.Hostname() && (named.Scheme != "https" || location.Scheme == "https")
 }

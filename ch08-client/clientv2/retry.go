@@ -7,10 +7,10 @@ import (
 	"net/http"
 )
 
-// mayTryNext reports whether a request that failed may be sent to the next endpoint. This is allowed
-// for reads, and for requests that were not sent. A write that was sent may have been executed, or may
-// be later, also if the member answered with a timeout. A second copy could undo the write of another
-// client, put a job into a queue twice, or fail a comparison that succeeded for the first copy.
+// mayTryNext reports whether a failed request may be sent to the next endpoint. That is safe for reads,
+// and for any request that was never sent. A write that was sent may have been executed, or may still be,
+// even if the member responded with a timeout. Sending it again could undo another client's write, put a
+// job into a queue twice, or fail a comparison that succeeded the first time.
 func mayTryNext(failure error) bool {
 	var lost *UnansweredError
 	if errors.As(failure, &lost) {
@@ -25,9 +25,9 @@ func mayTryNext(failure error) bool {
 
 func isReadOnly(method string) bool { return method == http.MethodGet || method == http.MethodHead }
 
-// MayHaveTakenEffect reports whether a write that failed with err may have been executed, or may be
-// soon. The program then has to read before it writes again, or to write in a way that can be
-// repeated, such as with SetOptions.PrevIndex.
+// MayHaveTakenEffect reports whether a write that failed with err may nevertheless have been executed, or
+// may be executed later. If so, the program should read the key before trying again, or use a write that
+// is safe to repeat, for example one with [SetOptions.PrevIndex].
 func MayHaveTakenEffect(err error) bool {
 	var lost *UnansweredError
 	var unable *ServerError
@@ -36,7 +36,7 @@ func MayHaveTakenEffect(err error) bool {
 		errors.Is(err, ErrInvalidJSON) || errors.Is(err, ErrEmptyBody)
 }
 
-// UnansweredError is returned for a request that was sent and has no complete response.
+// UnansweredError describes a request that was sent but did not get a complete response.
 type UnansweredError struct {
 	Method, URL string
 	Err         error
@@ -46,7 +46,7 @@ func unanswered(req *http.Request, err error) error {
 	return &UnansweredError{Method: req.Method, URL: displayURL(req.URL), Err: err}
 }
 
-// Error also says if the request was a write, which may have taken effect.
+// Error describes the failure and, for a write, warns that it may have taken effect.
 func (e *UnansweredError) Error() string {
 	s := fmt.Sprintf("%s %s: no complete response: %v", e.Method, e.URL, e.Err)
 	if !isReadOnly(e.Method) {
@@ -55,15 +55,15 @@ func (e *UnansweredError) Error() string {
 	return s
 }
 
-// Unwrap returns the error of the connection.
+// Unwrap returns the underlying network error.
 func (e *UnansweredError) Unwrap() error { return e.Err }
 
-// ServerError is a response with a status 5xx: from a member without a leader, from a stopping member,
-// or from a proxy without a member.
+// ServerError describes a response with a 5xx status. It typically comes from a member that has no leader
+// or is shutting down, or from a proxy that cannot reach a member.
 type ServerError struct {
 	Method, URL string
 	StatusCode  int
-	Err         error // an Error, if the response was one of the keys API
+	Err         error // the error in the response body; an Error if it came from the keys API
 }
 
 func newServerError(resp *http.Response, body []byte) error {
@@ -75,7 +75,7 @@ func newServerError(resp *http.Response, body []byte) error {
 	}
 }
 
-// Error has the request, the status and the member's error.
+// Error describes the request, the HTTP status and the member's error.
 func (e *ServerError) Error() string {
 	return fmt.Sprintf("%s %s: %d %s: %v", e.Method, e.URL, e.StatusCode, http.StatusText(e.StatusCode), e.Err)
 }

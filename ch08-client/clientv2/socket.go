@@ -11,14 +11,14 @@ import (
 	"sync"
 )
 
-// A request to a unix socket has a URL whose host contains the path of the socket in hex. So this URL
-// can be joined, redirected and printed like any other, and each socket has its own connections in the
-// pool.
+// socketSuffix marks a host name that stands for a Unix socket. The rest of the name is the socket's path
+// in hexadecimal. This way the URL can be extended and redirected like any other, and each socket gets
+// its own connections in the transport's pool.
 const socketSuffix = ".unix-socket"
 
 func isSocket(endpoint url.URL) bool { return endpoint.Scheme == "unix" || endpoint.Scheme == "unixs" }
 
-// requestURL returns the URL for requests to an endpoint.
+// requestURL returns the base URL for requests to an endpoint, encoding a socket's path as a host name.
 func requestURL(endpoint url.URL) url.URL {
 	if !isSocket(endpoint) {
 		return endpoint
@@ -30,7 +30,7 @@ func requestURL(endpoint url.URL) url.URL {
 	return url.URL{Scheme: scheme, Host: hex.EncodeToString([]byte(endpoint.Host+endpoint.Path)) + socketSuffix}
 }
 
-// socketOf returns the path that requestURL put into a host name.
+// socketOf returns the socket path that requestURL encoded in host, or false if host is an ordinary name.
 func socketOf(host string) (path string, ok bool) {
 	encoded, ok := strings.CutSuffix(host, socketSuffix)
 	if !ok {
@@ -40,7 +40,7 @@ func socketOf(host string) (path string, ok bool) {
 	return string(decoded), err == nil
 }
 
-// displayURL returns a URL for messages, with the path of a socket.
+// displayURL formats u for error messages, turning an encoded socket path back into a readable one.
 func displayURL(u *url.URL) string {
 	if path, ok := socketOf(u.Host); ok {
 		return "unix://" + path + u.RequestURI()
@@ -48,11 +48,11 @@ func displayURL(u *url.URL) string {
 	return u.String()
 }
 
-// socketTransport sends requests to unix sockets with its own transport, which has the TLS settings of
-// the given one. All others are sent with the given one.
+// socketTransport adds support for Unix sockets to the user's transport. Requests to a socket go through
+// a separate transport, which copies the TLS settings of the user's.
 type socketTransport struct {
 	http.RoundTripper
-	sockets func() *http.Transport // created for the first request to a socket
+	sockets func() *http.Transport // creates that transport on first use
 }
 
 func newSocketTransport(given http.RoundTripper) *socketTransport {
@@ -67,6 +67,7 @@ func newSocketTransport(given http.RoundTripper) *socketTransport {
 		if sockets.TLSClientConfig.ServerName == "" {
 			sockets.TLSClientConfig.ServerName = "localhost"
 		}
+
 		sockets.DialContext = func(ctx context.Context, _, address string) (net.Conn, error) {
 			host, _, _ := net.SplitHostPort(address)
 			path, _ := socketOf(host)
@@ -82,6 +83,6 @@ func (t *socketTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 		return t.RoundTripper.RoundTrip(req)
 	}
 	req = req.Clone(req.Context())
-	req.Host = "localhost" // members check the name (--host-whitelist)
+	req.Host = "localhost" // a name that passes the member's --host-whitelist check
 	return t.sockets().RoundTrip(req)
 }

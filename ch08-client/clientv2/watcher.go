@@ -9,31 +9,31 @@ import (
 	"time"
 )
 
-// Watcher reports the changes of a key, one by one, in order.
+// Watcher reports the changes to a key, one at a time and in order.
 //
-// It continues after failures of connections and members: each Next begins after the last event, on
-// any member that answers. After the end of its context, or a *ClusterError, Next can be called again,
-// and no change is lost or repeated. This is true from the first connection to a member, or from
-// WatcherOptions.AfterIndex.
+// It survives failures of connections and members, because each call to Next resumes after the previous
+// event, on whichever member responds. Next may be called again after a context error or a
+// *[ClusterError], and no change is lost or repeated. This guarantee starts at
+// [WatcherOptions.AfterIndex] or, without that, when the watcher first reaches a member.
 //
-// The server remembers the last 1000 changes of all keys. A watcher that is further behind gets an
-// Error with code 401 (IsEventIndexCleared) at every Next, because changes are lost. This can also
-// happen to a watcher without events: its connection breaks after 1000 changes of other keys. The
-// program then reads the key with Quorum, uses the result as the new state, and creates a watcher with
-// that Response.Index as AfterIndex. Follow does all this.
+// The server keeps only the last 1000 changes, counting all keys. A watcher that falls further behind has
+// missed changes, and every call to Next fails with an error for which [IsEventIndexCleared] is true.
+// Even a watcher of an idle key is affected, if its connection breaks after 1000 changes to other keys.
+// To recover, read the key with Quorum set, and create a new watcher with that response's Index as
+// AfterIndex. [Follow] does all of this automatically.
 type Watcher interface {
-	// Next waits for the next change. Only one goroutine at a time may call it.
+	// Next blocks until the next change. It must not be called concurrently.
 	Next(ctx context.Context) (*Response, error)
 }
 
-// WatcherOptions are the options of a Watcher.
+// WatcherOptions holds the options for [KeysAPI.Watcher].
 type WatcherOptions struct {
-	// AfterIndex reports the changes after this index; 0 starts with the first Next. Use
-	// Response.Index of the Get that read the key. The node's ModifiedIndex may be older than the
-	// events that the server remembers.
+	// AfterIndex makes the watcher start with the first change after this index. If it is 0, the watcher
+	// starts at the first call to Next. Use the Response.Index of a Get, rather than the node's
+	// ModifiedIndex, which may be older than the history that the server keeps.
 	AfterIndex uint64
 
-	// Recursive reports the changes of all keys below a directory, too.
+	// Recursive includes the changes to all keys under a directory.
 	Recursive bool
 }
 
@@ -46,9 +46,9 @@ func (k *httpKeysAPI) Watcher(key string, opts *WatcherOptions) Watcher {
 	return &httpWatcher{client: k.client, nextWait: act}
 }
 
-// httpWatcher sends one request for each change; the server answers when there is one.
-//
-//	1  nextWait.waitIndex is the first index that was not reported, known from the first header on.
+// httpWatcher uses long polling. It sends one request per change, and the server responds when the change
+// happens. Once any response headers have arrived, nextWait.waitIndex is the first index that has not
+// been reported yet.
 type httpWatcher struct {
 	client   httpClient
 	nextWait *waitAction
@@ -66,6 +66,7 @@ func (hw *httpWatcher) Next(ctx context.Context) (*Response, error) {
 				return event, nil
 			}
 		}
+
 		if !hw.nextWait.waits || !mayWaitAgain(err) {
 			return nil, err
 		}
@@ -75,14 +76,15 @@ func (hw *httpWatcher) Next(ctx context.Context) (*Response, error) {
 	}
 }
 
-// Pauses between the requests if a member or a proxy ends each watch at once.
+// A watch that is cut off is retried after a pause that doubles from firstPause up to longestPause. That
+// prevents a busy loop if a member or a proxy closes every watch immediately.
 const (
 	firstPause   = 25 * time.Millisecond
 	longestPause = time.Second
 )
 
-// mayWaitAgain reports whether a watch ended with its connection: the member stopped, or a proxy had a
-// timeout.
+// mayWaitAgain reports whether err means only that a watch lost its connection, for example because the
+// member stopped or a proxy timed out.
 func mayWaitAgain(err error) bool {
 	var cluster *ClusterError
 	return errors.Is(err, ErrEmptyBody) || errors.As(err, &cluster) && !errors.Is(err, errTooLong)
@@ -99,12 +101,12 @@ func sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// waitAction requests the next change.
+// waitAction is a request for the next change.
 type waitAction struct {
 	prefix, key string
 	recursive   bool
-	waitIndex   uint64 // 0: the next change from now on
-	waits       bool   // a member has started the watch
+	waitIndex   uint64 // first index to report, or 0 for "from now on"
+	waits       bool   // whether a member has accepted the current request
 }
 
 func (w *waitAction) HTTPRequest(endpoint url.URL) *http.Request {
@@ -115,8 +117,9 @@ func (w *waitAction) HTTPRequest(endpoint url.URL) *http.Request {
 	}, "", "")
 }
 
-// learnStart reads from the header where the watch begins, BEFORE there is an event. If the connection
-// breaks now, the next attempt has to begin there, too.
+// learnStart records the index at which a watch started, using the response headers, which arrive before
+// any event. If the connection then breaks, the next attempt starts at that same index instead of "now",
+// and so does not miss the changes in between.
 func (w *waitAction) learnStart(resp *http.Response) {
 	if resp.StatusCode != http.StatusOK {
 		return

@@ -11,39 +11,58 @@ import (
 )
 
 type (
-	AuthEnableResponse               pb.AuthEnableResponse
-	AuthDisableResponse              pb.AuthDisableResponse
-	AuthStatusResponse               pb.AuthStatusResponse
-	AuthUserAddResponse              pb.AuthUserAddResponse
-	AuthUserDeleteResponse           pb.AuthUserDeleteResponse
-	AuthUserChangePasswordResponse   pb.AuthUserChangePasswordResponse
-	AuthUserGrantRoleResponse        pb.AuthUserGrantRoleResponse
-	AuthUserGetResponse              pb.AuthUserGetResponse
-	AuthUserRevokeRoleResponse       pb.AuthUserRevokeRoleResponse
-	AuthUserListResponse             pb.AuthUserListResponse
-	AuthRoleAddResponse              pb.AuthRoleAddResponse
-	AuthRoleGrantPermissionResponse  pb.AuthRoleGrantPermissionResponse
-	AuthRoleGetResponse              pb.AuthRoleGetResponse
+	// AuthEnableResponse is the result of [Auth.AuthEnable].
+	AuthEnableResponse pb.AuthEnableResponse
+	// AuthDisableResponse is the result of [Auth.AuthDisable].
+	AuthDisableResponse pb.AuthDisableResponse
+	// AuthStatusResponse is the result of [Auth.AuthStatus].
+	AuthStatusResponse pb.AuthStatusResponse
+	// AuthUserAddResponse is the result of [Auth.UserAdd].
+	AuthUserAddResponse pb.AuthUserAddResponse
+	// AuthUserDeleteResponse is the result of [Auth.UserDelete].
+	AuthUserDeleteResponse pb.AuthUserDeleteResponse
+	// AuthUserChangePasswordResponse is the result of [Auth.UserChangePassword].
+	AuthUserChangePasswordResponse pb.AuthUserChangePasswordResponse
+	// AuthUserGrantRoleResponse is the result of [Auth.UserGrantRole].
+	AuthUserGrantRoleResponse pb.AuthUserGrantRoleResponse
+	// AuthUserGetResponse is the result of [Auth.UserGet].
+	AuthUserGetResponse pb.AuthUserGetResponse
+	// AuthUserRevokeRoleResponse is the result of [Auth.UserRevokeRole].
+	AuthUserRevokeRoleResponse pb.AuthUserRevokeRoleResponse
+	// AuthUserListResponse is the result of [Auth.UserList].
+	AuthUserListResponse pb.AuthUserListResponse
+	// AuthRoleAddResponse is the result of [Auth.RoleAdd].
+	AuthRoleAddResponse pb.AuthRoleAddResponse
+	// AuthRoleGrantPermissionResponse is the result of [Auth.RoleGrantPermission].
+	AuthRoleGrantPermissionResponse pb.AuthRoleGrantPermissionResponse
+	// AuthRoleGetResponse is the result of [Auth.RoleGet].
+	AuthRoleGetResponse pb.AuthRoleGetResponse
+	// AuthRoleRevokePermissionResponse is the result of [Auth.RoleRevokePermission].
 	AuthRoleRevokePermissionResponse pb.AuthRoleRevokePermissionResponse
-	AuthRoleDeleteResponse           pb.AuthRoleDeleteResponse
-	AuthRoleListResponse             pb.AuthRoleListResponse
+	// AuthRoleDeleteResponse is the result of [Auth.RoleDelete].
+	AuthRoleDeleteResponse pb.AuthRoleDeleteResponse
+	// AuthRoleListResponse is the result of [Auth.RoleList].
+	AuthRoleListResponse pb.AuthRoleListResponse
 
-	// UserAddOptions has NoPassword for a user who can sign in only with a certificate.
+	// UserAddOptions holds the options for [Auth.UserAddWithOptions]. Set NoPassword to create a user
+	// who can authenticate only with a TLS certificate.
 	UserAddOptions authpb.UserAddOptions
 
-	// PermissionType is what a permission allows.
+	// PermissionType is the kind of access that a permission grants: read, write or both.
 	PermissionType authpb.Permission_Type
-	// Permission allows one type of access to the keys of an interval.
+
+	// Permission grants one type of access to a range of keys.
 	Permission authpb.Permission
 )
 
+// These are the types of permission. Convert them to [PermissionType] to pass them to [Auth].
 const (
 	PermRead      = authpb.Permission_READ
 	PermWrite     = authpb.Permission_WRITE
 	PermReadWrite = authpb.Permission_READWRITE
 )
 
-// StrToPermissionType reads "read", "write" or "readwrite", in upper or lower case.
+// StrToPermissionType parses "read", "write" or "readwrite", ignoring case.
 func StrToPermissionType(s string) (PermissionType, error) {
 	if v, ok := authpb.Permission_Type_value[strings.ToUpper(s)]; ok {
 		return PermissionType(v), nil
@@ -51,12 +70,14 @@ func StrToPermissionType(s string) (PermissionType, error) {
 	return PermissionType(-1), fmt.Errorf("invalid permission type: %s", s)
 }
 
-// Auth changes users and roles (book §8.2). The rangeEnd of a permission has the meaning that it has
-// for keys: empty is one key, "\x00" is the key and all after it.
+// Auth manages users, roles and their permissions (book §8.2).
+//
+// A permission covers the keys in [key, rangeEnd). As with any range of keys, an empty rangeEnd means
+// just the one key, and "\x00" means the key and all keys after it.
 type Auth interface {
 	AuthEnable(ctx context.Context) (*AuthEnableResponse, error)
 	AuthDisable(ctx context.Context) (*AuthDisableResponse, error)
-	// AuthStatus is new in 3.5: a server of 3.4 answers Unimplemented.
+	// AuthStatus was added in etcd 3.5. An etcd 3.4 server returns the code Unimplemented.
 	AuthStatus(ctx context.Context) (*AuthStatusResponse, error)
 
 	UserAdd(ctx context.Context, name, password string) (*AuthUserAddResponse, error)
@@ -74,14 +95,14 @@ type Auth interface {
 	) (*AuthRoleGrantPermissionResponse, error)
 	RoleGet(ctx context.Context, role string) (*AuthRoleGetResponse, error)
 	RoleList(ctx context.Context) (*AuthRoleListResponse, error)
-	// RoleRevokePermission removes the permission for exactly this interval.
+	// RoleRevokePermission removes the permission that was granted for exactly this range.
 	RoleRevokePermission(ctx context.Context, role, key, rangeEnd string) (*AuthRoleRevokePermissionResponse, error)
 	RoleDelete(ctx context.Context, role string) (*AuthRoleDeleteResponse, error)
 }
 
 type auth struct{ remote stub.AuthClient }
 
-// NewAuth returns the Auth of a client's connection.
+// NewAuth returns an [Auth] that uses the connection of c.
 func NewAuth(c *Client) Auth { return &auth{stub.NewAuthClient(c.conn)} }
 
 func (a *auth) AuthEnable(ctx context.Context) (*AuthEnableResponse, error) {

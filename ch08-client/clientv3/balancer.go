@@ -24,11 +24,11 @@ import (
 type endpoint struct {
 	network string // "tcp" or "unix"
 	address string // host:port, or a path
-	secure  bool   // the URL asks for TLS
+	secure  bool   // whether the URL's scheme calls for TLS
 }
 
-// parseEndpoint accepts a URL or host:port. It returns any other text as an address; connecting will
-// then fail with the reason.
+// parseEndpoint parses a URL or a host:port pair. It never fails. Anything that it does not recognize
+// is treated as a TCP address, and the attempt to connect then reports what is wrong with it.
 func parseEndpoint(s string) endpoint {
 	for _, scheme := range []string{"unixs:", "unix:"} {
 		if rest, ok := strings.CutPrefix(s, scheme); ok {
@@ -41,25 +41,27 @@ func parseEndpoint(s string) endpoint {
 	return endpoint{network: "tcp", address: s}
 }
 
-// authority is the :authority of calls to the endpoint. It has the port, because proxies route by
-// it. The endpoint's certificate has to contain its host.
+// authority returns the HTTP/2 :authority header for calls to the endpoint. It includes the port,
+// because proxies route by it. With TLS, the server's certificate must be valid for its host part.
 func (e endpoint) authority() string {
 	if e.network == "unix" {
-		return "localhost" // a path is not valid there
+		return "localhost" // a socket path is not a valid authority
 	}
 	return e.address
 }
 
-// forResolver returns the endpoint as an address for gRPC, which passes it to dial. The network is in
-// front of the address.
+// forResolver returns the endpoint as a gRPC address of the form "network:address". gRPC later passes
+// that string to attempts.dial.
 func (e endpoint) forResolver() resolver.Address {
 	return resolver.Address{Addr: e.network + ":" + e.address, ServerName: e.authority()}
 }
 
-// endpointList is the resolver of one client: it gives the endpoints to gRPC. It is not registered
-// globally.
+// endpointList holds a client's endpoints, and acts as the gRPC resolver that supplies them to the
+// client's connection. It is not registered globally.
 type endpointList struct {
-	serverName string // all certificates have to contain it; if empty, each contains the host of its endpoint
+	// serverName is the name that every member's certificate must be valid for. If it is empty, each
+	// certificate is checked against the host of its own endpoint.
+	serverName string
 
 	mu        sync.Mutex
 	endpoints []string
@@ -73,7 +75,8 @@ type endpointList struct {
 
 const endpointScheme = "etcd-endpoints"
 
-// target contains the first endpoint, so that it appears in errors.
+// target returns the name by which gRPC knows the cluster. It includes the first endpoint, to make
+// error messages more useful.
 func (l *endpointList) target() string {
 	return endpointScheme + ":///" + url.PathEscape(parseEndpoint(l.get()[0]).address)
 }
@@ -81,7 +84,7 @@ func (l *endpointList) target() string {
 // Scheme implements resolver.Builder.
 func (*endpointList) Scheme() string { return endpointScheme }
 
-// Build implements resolver.Builder. gRPC calls it once for each ClientConn; a client has one.
+// Build implements resolver.Builder. gRPC calls it to attach the list to the client's connection.
 func (l *endpointList) Build(
 	_ resolver.Target, conn resolver.ClientConn, _ resolver.BuildOptions,
 ) (resolver.Resolver, error) {
@@ -102,17 +105,17 @@ func (l *endpointList) set(endpoints []string) {
 	defer l.mu.Unlock()
 	l.endpoints = append([]string(nil), endpoints...)
 	if l.conn != nil {
-		_ = l.publish() // after an error gRPC keeps the previous addresses
+		_ = l.publish() // if this fails, gRPC keeps the previous addresses
 	}
 }
 
-// publish requires l.mu.
+// publish sends the current endpoints to gRPC. The caller must hold l.mu.
 func (l *endpointList) publish() error {
 	state := resolver.State{}
 	for _, s := range l.endpoints {
 		a := parseEndpoint(s).forResolver()
 		a.Attributes = endpointAttribute(s).WithValue(silenceKey{}, l.silenceOf(s))
-		if l.serverName != "" { // gRPC prefers the address's name to the one in the credentials
+		if l.serverName != "" { // the name in the address overrides the one in the TLS configuration
 			a.ServerName = l.serverName
 		}
 		state.Addresses = append(state.Addresses, a)
@@ -120,7 +123,8 @@ func (l *endpointList) publish() error {
 	return l.conn.UpdateState(state)
 }
 
-// silenceOf requires l.mu.
+// silenceOf returns the silence detector for an endpoint, creating it if necessary. The caller must
+// hold l.mu.
 func (l *endpointList) silenceOf(endpoint string) *silence {
 	if l.silences[endpoint] == nil {
 		if l.silences == nil {
@@ -136,32 +140,33 @@ type nopResolver struct{}
 func (nopResolver) ResolveNow(resolver.ResolveNowOptions) {}
 func (nopResolver) Close()                                {}
 
-// balancerName is the name of the balancer in gRPC's configuration.
+// balancerName is the name under which the balancer is registered with gRPC.
 const balancerName = "etcd_turns"
 
 func init() { balancer.Register(base.NewBalancerBuilder(balancerName, pickerBuilder{}, base.Config{})) }
 
 type pickerBuilder struct{}
 
-// Build is called after each change of the connected members.
+// Build returns a new picker. gRPC calls it whenever the set of connected members changes.
 func (pickerBuilder) Build(info base.PickerBuildInfo) balancer.Picker {
 	if len(info.ReadySCs) == 0 {
 		return base.NewErrPicker(balancer.ErrNoSubConnAvailable)
 	}
+
 	t := &picker{}
 	for conn, of := range info.ReadySCs {
 		t.members = append(t.members, connected{of.Address.Addr, conn, silenceIn(of.Address.Attributes)})
 	}
-	slices.SortFunc(t.members, func(a, b connected) int { return cmp.Compare(a.address, b.address) }) // the map has no order
-	t.next.Store(rand.Uint32N(uint32(len(t.members))))                                                // clients that start together use different members
+	slices.SortFunc(t.members, func(a, b connected) int { return cmp.Compare(a.address, b.address) })
+
+	// Start at a random member, so that clients that start together do not all use the same one.
+	t.next.Store(rand.Uint32N(uint32(len(t.members))))
 	return t
 }
 
-// picker chooses the member for each call.
-//
-//  1. The members are used in turn.
-//  2. A silent one (see silence) is skipped while there are others.
-//  3. If all are silent, as without a majority, all are used.
+// picker chooses the member for each call, in round-robin order. It skips members that have gone
+// silent (see silence). If all of them have, for example because the cluster has lost its quorum, it
+// uses them all.
 type picker struct {
 	members []connected
 	next    atomic.Uint32
@@ -173,11 +178,14 @@ type connected struct {
 	silence *silence
 }
 
+// Pick implements balancer.Picker. It sends a probe to the member that the probe is meant for, and any
+// other call to the next member that is not silent. It asks for a probe of each member that it skips.
 func (t *picker) Pick(call balancer.PickInfo) (balancer.PickResult, error) {
 	only, isProbe := call.Ctx.Value(probeOf{}).(*silence)
 	first := uint64(t.next.Add(1))
 	now := time.Since(processStart)
 	member := func(i int) connected { return t.members[(first+uint64(i))%uint64(len(t.members))] }
+
 	chosen := member(0)
 	for i := range t.members {
 		m := member(i)
@@ -189,37 +197,44 @@ func (t *picker) Pick(call balancer.PickInfo) (balancer.PickResult, error) {
 			m.silence.probe()
 		}
 	}
+
 	chosen.silence.requestSent(now)
 	return balancer.PickResult{SubConn: chosen.conn}, nil
 }
 
-// silence detects a member that accepts requests and does not answer: its process was stopped
-// (SIGSTOP), its host lost power, or it is cut off from the others. Its connection is still open, so
-// gRPC would go on sending it every third call. gRPC itself sends pings only when a connection was
-// idle for 10 s during a call; a client with one short call after the other never reaches that.
+// silence detects a member that accepts requests but never responds. That happens when its process is
+// suspended, its host loses power, or it is cut off from the other members. Its connection stays open,
+// so gRPC would keep sending it a share of the calls. gRPC's keep-alive pings do not help by themselves.
+// They are sent only when a call has been waiting for 10 seconds, and a client with short timeouts
+// never waits that long.
 //
-// An example, with m2 stopped and a call each second with a timeout of 5 s:
+// For example, suppose that m2 is suspended, and the client makes one call per second with a timeout
+// of 5 seconds:
 //
-//	0 s   a call goes to m2; there is no response
-//	1 s   m2 has been silent for silentAfter: this call and the next go to m1 and m3,
-//	      and the client sends m2 a probe in the background
-//	16 s  gRPC has sent pings during the probe, without a response, and closes the connection
-//	…     m2 runs again, is connected again, and receives calls
+//	0 s   A call goes to m2 and gets no response.
+//	1 s   m2 has now been silent for silentAfter. Calls go to m1 and m3 instead, and the client sends
+//	      m2 a long-running request, called a probe, in the background.
+//	16 s  The probe has lasted long enough for gRPC's pings to fail, and gRPC closes the connection.
+//	…     m2 resumes, the client reconnects, and m2 receives calls again.
 //
-// The zero value is a member that answers.
+// The zero value describes a responsive member.
 type silence struct {
-	since   atomic.Int64 // time after processStart of the first request without a response; 0: there is none
-	probing atomic.Bool  // a probe is running
+	// since is when the oldest unanswered request was sent, in nanoseconds after processStart. It is 0
+	// if no request has been sent since data last arrived.
+	since atomic.Int64
+
+	probing atomic.Bool // whether a probe is in progress
 	probes  chan<- *silence
 }
 
-// silentAfter is longer than a healthy member needs for any response, and shorter than a user would
-// wait.
+// silentAfter is how long a member may leave a request unanswered before it is skipped. It is meant to
+// be longer than a healthy member takes to respond, but shorter than a user is willing to wait.
 const silentAfter = time.Second
 
-var processStart = time.Now().Add(-time.Second) // so that the time after it is never 0
+// processStart is the origin for silence.since. It is backdated so that no real time is ever 0.
+var processStart = time.Now().Add(-time.Second)
 
-// requestSent records a request.
+// requestSent starts the clock, unless an earlier request is still unanswered.
 func (s *silence) requestSent(now time.Duration) {
 	if s != nil && s.since.Load() == 0 {
 		s.since.CompareAndSwap(0, int64(now))
@@ -233,6 +248,7 @@ func (s *silence) answered() {
 	}
 }
 
+// lasts reports whether the member has been silent for longer than silentAfter.
 func (s *silence) lasts(now time.Duration) bool {
 	if s == nil {
 		return false
@@ -241,7 +257,7 @@ func (s *silence) lasts(now time.Duration) bool {
 	return since != 0 && now-time.Duration(since) > silentAfter
 }
 
-// probe lets the client send a probe, unless one is running.
+// probe asks the client to probe the member, unless a probe is already in progress. It never blocks.
 func (s *silence) probe() {
 	if s.probes == nil || !s.probing.CompareAndSwap(false, true) {
 		return
@@ -253,11 +269,12 @@ func (s *silence) probe() {
 	}
 }
 
-// probeOf is the context key of a call that has to go to one member.
+// probeOf is the context key that marks a call as a probe. Its value is the target member's silence.
 type probeOf struct{}
 
-// probeSilent sends each silent member a linearizable read. Any response ends the silence. Without one,
-// the call lasts long enough for gRPC's pings to close the connection.
+// probeSilent sends a linearizable read to each member that arrives on probes, until the client is
+// closed. Any response ends the member's silence. If there is none, the call stays open long enough
+// for gRPC's keep-alive pings to fail and close the connection.
 func (c *Client) probeSilent(probes <-chan *silence) {
 	timeout := max(c.cfg.DialKeepAliveTime, 10*time.Second) + c.cfg.DialKeepAliveTimeout + time.Second
 	var running sync.WaitGroup
@@ -278,7 +295,8 @@ func (c *Client) probeSilent(probes <-chan *silence) {
 	}
 }
 
-// silenceKey is the attribute of an address with its silence, for the balancer and for the connection.
+// silenceKey is the address attribute that holds a member's silence. The picker and the member's
+// connection both find it there.
 type silenceKey struct{}
 
 func silenceIn(a *attributes.Attributes) *silence {

@@ -22,12 +22,15 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// Client is a client of one cluster. Its methods may be called from several goroutines.
+// Client is a client for one etcd cluster. It is safe for concurrent use, and a program normally creates
+// one with [New] and keeps it until it exits. Most of its methods come from the embedded interfaces.
 //
-//	C1  After Close no goroutine of the client runs, and every watch and keep-alive
+// A Client makes two guarantees:
+//
+//	C1  After Close returns, none of its goroutines is running, and every watch and keep-alive
 //	    channel is closed.
-//	C2  A write takes effect at most once. It is sent again only if it was rejected because
-//	    of its token, or by a learner (see retryUnary).
+//	C2  A write takes effect at most once. It is resent only if it is known to have been rejected,
+//	    either because of its auth token or by a learner.
 type Client struct {
 	KV
 	Lease
@@ -47,7 +50,10 @@ type Client struct {
 	background sync.WaitGroup
 }
 
-// New returns a client. It waits for a connection only if it has to sign in.
+// New returns a client for the cluster that cfg describes. The caller must close it when done.
+//
+// New does not wait for a connection, so it succeeds even if the cluster is unreachable. The exception
+// is when cfg.Username is set, in which case New authenticates before it returns.
 func New(cfg Config) (*Client, error) {
 	if len(cfg.Endpoints) == 0 {
 		return nil, ErrNoAvailableEndpoints
@@ -55,6 +61,7 @@ func New(cfg Config) (*Client, error) {
 	if cfg.Token != "" && cfg.Username != "" {
 		return nil, ErrMutuallyExclusiveCfg
 	}
+
 	cfg = cfg.withDefaults()
 	probes := make(chan *silence, 1)
 	c := &Client{
@@ -93,20 +100,23 @@ func New(cfg Config) (*Client, error) {
 	return c, nil
 }
 
-// NewCtxClient returns a client without a connection. The caller sets the parts that it needs (KV,
-// Watcher, …) to implementations that need none.
+// NewCtxClient returns a client that has no connection. The caller must set the embedded interfaces
+// that it intends to use, such as KV and Watcher, to implementations of its own.
 func NewCtxClient(ctx context.Context) *Client {
 	c := &Client{cfg: Config{Context: ctx}.withDefaults(), endpoints: new(endpointList), token: newToken("", "")}
 	c.ctx, c.cancel = context.WithCancel(ctx)
 	return c
 }
 
-// NewFromURL returns a client of one endpoint and no options, NewFromURLs one of several.
-func NewFromURL(url string) (*Client, error)     { return NewFromURLs([]string{url}) }
+// NewFromURL returns a client for a single endpoint, with the default configuration.
+func NewFromURL(url string) (*Client, error) { return NewFromURLs([]string{url}) }
+
+// NewFromURLs returns a client for the given endpoints, with the default configuration.
 func NewFromURLs(urls []string) (*Client, error) { return New(Config{Endpoints: urls}) }
 
-// connectParams sets the time for one attempt to connect to dialTimeout, or to gRPC's default of 20 s.
-// gRPC would replace a zero by its shortest backoff, a tenth of a second.
+// connectParams returns the reconnection settings, which allow dialTimeout for each attempt. A timeout
+// of zero is replaced by the usual 20 seconds. Passed on as is, it would limit the first attempt to
+// the backoff delay, which is only a tenth of a second.
 func connectParams(dialTimeout time.Duration) grpc.ConnectParams {
 	if dialTimeout == 0 {
 		dialTimeout = 20 * time.Second
@@ -131,7 +141,7 @@ func (c *Client) dialSetupOpts() []grpc.DialOption {
 		grpc.WithDisableServiceConfig(),
 		grpc.WithTransportCredentials(observingCredentials{c.transportCredentials(), c.attempts}),
 		grpc.WithPerRPCCredentials(c.token),
-		grpc.WithDisableRetry(), // retry.go decides, not gRPC
+		grpc.WithDisableRetry(), // retryUnary decides what to retry
 		grpc.WithChainUnaryInterceptor(c.callUnary),
 		grpc.WithChainStreamInterceptor(c.openStream),
 		grpc.WithDefaultCallOptions(
@@ -151,14 +161,16 @@ func (c *Client) dialSetupOpts() []grpc.DialOption {
 	return append(options, c.cfg.DialOptions...)
 }
 
-// transportCredentials uses TLS for all endpoints if one of them needs it, because they share one gRPC
-// connection. If each endpoint begins with http:// there is no TLS, whatever else is set. This is as
-// in etcd's client: certificates in the environment do not prevent access to a server without TLS.
+// transportCredentials decides whether to use TLS. The decision applies to all endpoints, because they
+// share one grpc.ClientConn. If every endpoint begins with http://, TLS is off even if it is configured.
+// etcd's client does the same, so that certificates set in the environment do not prevent access to a
+// plain-text server.
 func (c *Client) transportCredentials() credentials.TransportCredentials {
 	notPlain := func(s string) bool { return !strings.HasPrefix(strings.TrimSpace(s), "http://") }
 	if !slices.ContainsFunc(c.cfg.Endpoints, notPlain) {
 		return insecure.NewCredentials()
 	}
+
 	if c.cfg.TLS != nil {
 		return credentials.NewTLS(c.cfg.TLS.Clone())
 	}
@@ -170,14 +182,15 @@ func (c *Client) transportCredentials() credentials.TransportCredentials {
 	return insecure.NewCredentials()
 }
 
-// Close ends watches, keep-alives and calls, waits for the client's goroutines and closes the
-// connections. It returns the error of the client's context if that ended before.
+// Close cancels all calls, watches and keep-alives, waits for the client's goroutines to exit, and
+// closes the connections. If the client's context was already done, Close returns its error.
 func (c *Client) Close() error {
 	before := c.ctx.Err()
 	c.cancel()
 	if c.conn == nil {
-		return before // NewCtxClient: the caller owns its parts
+		return before // the client came from NewCtxClient, and the caller owns its parts
 	}
+
 	_ = c.Watcher.Close()
 	_ = c.Lease.Close()
 	c.background.Wait()
@@ -187,29 +200,30 @@ func (c *Client) Close() error {
 	return before
 }
 
-// Ctx ends when the client is closed.
+// Ctx returns a context that is canceled when the client is closed.
 func (c *Client) Ctx() context.Context { return c.ctx }
 
-// ActiveConnection is the gRPC connection, for stubs of other services.
+// ActiveConnection returns the underlying gRPC connection, for calling services directly.
 func (c *Client) ActiveConnection() *grpc.ClientConn { return c.conn }
 
-// Endpoints returns the endpoints in use.
+// Endpoints returns a copy of the client's current endpoints.
 func (c *Client) Endpoints() []string { return c.endpoints.get() }
 
-// SetEndpoints replaces the endpoints. An empty list is ignored, because a client without endpoints
-// could never call Sync again.
+// SetEndpoints replaces the client's endpoints. It ignores an empty list, because a client with no
+// endpoints could never reach the cluster again, not even to call [Client.Sync].
 func (c *Client) SetEndpoints(endpoints ...string) {
 	if len(endpoints) > 0 {
 		c.endpoints.set(endpoints)
 	}
 }
 
-// Sync replaces the endpoints by the client URLs of the cluster's voting members.
+// Sync replaces the client's endpoints with the client URLs of the cluster's voting members.
 func (c *Client) Sync(ctx context.Context) error {
 	list, err := c.MemberList(ctx)
 	if err != nil {
 		return err
 	}
+
 	var urls []string
 	for _, m := range list.Members {
 		if m.Name != "" && !m.IsLearner {
@@ -237,8 +251,9 @@ func (c *Client) autoSync() {
 	}
 }
 
-// toErr returns the error that callers compare: ctx.Err() if ctx has ended, a value of rpctypes if
-// the server returned one, and else err.
+// toErr converts a gRPC error to a form that callers can compare. A known server error becomes the
+// corresponding rpctypes value, and a cancellation or timeout becomes the context's error. Any other
+// error is returned unchanged.
 func toErr(ctx context.Context, err error) error {
 	if err == nil {
 		return nil
@@ -248,25 +263,28 @@ func toErr(ctx context.Context, err error) error {
 		unanswered.Err = toErr(ctx, unanswered.Err)
 		return unanswered
 	}
+
 	mapped := rpctypes.Error(err)
 	var known rpctypes.EtcdError
 	if errors.As(mapped, &known) {
 		return mapped
 	}
+
 	switch status.Code(err) {
 	case codes.DeadlineExceeded, codes.Canceled:
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		if status.Code(err) == codes.DeadlineExceeded {
-			return context.DeadlineExceeded // gRPC's clock may be a little ahead of the context's
+			return context.DeadlineExceeded // gRPC may notice the deadline just before the context does
 		}
 	}
 	return mapped
 }
 
-// isHaltErr reports whether a retry cannot succeed. It may after Unavailable (the member is not
-// reachable), after Internal (the connection broke), and after a learner's rejection.
+// isHaltErr reports whether err is final, so that retrying would be pointless. The errors worth
+// retrying are Unavailable (the member cannot be reached), Internal (the connection broke) and a
+// rejection by a learner.
 func isHaltErr(ctx context.Context, err error) bool {
 	if err == nil {
 		return false

@@ -8,19 +8,27 @@ import (
 )
 
 type (
-	Member                pb.Member
-	MemberListResponse    pb.MemberListResponse
-	MemberAddResponse     pb.MemberAddResponse
-	MemberRemoveResponse  pb.MemberRemoveResponse
-	MemberUpdateResponse  pb.MemberUpdateResponse
+	// Member describes one member of the cluster.
+	Member pb.Member
+	// MemberListResponse is the result of [Cluster.MemberList].
+	MemberListResponse pb.MemberListResponse
+	// MemberAddResponse is the result of [Cluster.MemberAdd].
+	MemberAddResponse pb.MemberAddResponse
+	// MemberRemoveResponse is the result of [Cluster.MemberRemove].
+	MemberRemoveResponse pb.MemberRemoveResponse
+	// MemberUpdateResponse is the result of [Cluster.MemberUpdate].
+	MemberUpdateResponse pb.MemberUpdateResponse
+	// MemberPromoteResponse is the result of [Cluster.MemberPromote].
 	MemberPromoteResponse pb.MemberPromoteResponse
 )
 
-// Cluster reads and changes the members. MemberList returns their ids.
+// Cluster lists and changes the members of the cluster. Members are identified by the IDs that
+// MemberList returns.
 type Cluster interface {
-	// MemberList returns the newest list. With WithSerializable it returns one member's list, which
-	// also works without a majority. Servers of 3.4 always return the latter.
+	// MemberList returns the current list of members. With [WithSerializable] it returns one member's
+	// local view instead, which works even without a quorum. etcd 3.4 always returns its local view.
 	MemberList(ctx context.Context, opts ...OpOption) (*MemberListResponse, error)
+
 	MemberAdd(ctx context.Context, peerURLs []string) (*MemberAddResponse, error)
 	MemberAddAsLearner(ctx context.Context, peerURLs []string) (*MemberAddResponse, error)
 	MemberRemove(ctx context.Context, id uint64) (*MemberRemoveResponse, error)
@@ -30,7 +38,7 @@ type Cluster interface {
 
 type cluster struct{ remote stub.ClusterClient }
 
-// NewCluster returns the Cluster of a client's connection.
+// NewCluster returns a [Cluster] that uses the connection of c.
 func NewCluster(c *Client) Cluster { return &cluster{stub.NewClusterClient(c.conn)} }
 
 func (c *cluster) MemberList(ctx context.Context, opts ...OpOption) (*MemberListResponse, error) {

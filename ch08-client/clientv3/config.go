@@ -13,72 +13,78 @@ import (
 	"insideetcd/ch01-intro/hop"
 )
 
-// Errors of New about its Config.
+// These errors are returned by [New] for an invalid [Config].
 var (
 	ErrNoAvailableEndpoints = errors.New("etcdclient: no available endpoints")
 	ErrMutuallyExclusiveCfg = errors.New("etcdclient: set either Username and Password or Token, not both")
 )
 
-// Config has the endpoints of a cluster and the settings of the connection. Its names in JSON are
-// those of etcd's own client; durations are in nanoseconds.
+// Config configures a [Client]. Only Endpoints is required. In JSON, the fields have the same names as
+// in etcd's own client, and durations are in nanoseconds.
 type Config struct {
-	// Endpoints are client URLs of members ("http://10.0.0.1:2379", "https://…",
-	// "unix:///run/etcd.sock") or just "host:port".
+	// Endpoints lists the members to connect to. Each is either a client URL ("http://10.0.0.1:2379",
+	// "https://…", "unix:///run/etcd.sock") or just "host:port".
 	Endpoints []string `json:"endpoints"`
 
-	// AutoSyncInterval is the time between two updates of the endpoints from the member list. 0
-	// disables them.
+	// AutoSyncInterval is how often the client updates its endpoints from the cluster's member list.
+	// Zero disables the updates.
 	AutoSyncInterval time.Duration `json:"auto-sync-interval"`
 
-	// DialTimeout limits one attempt to connect, and the sign-in of New. With 0 an attempt has gRPC's
-	// 20 s, and the sign-in is limited by Context.
+	// DialTimeout limits each attempt to connect, as well as the authentication in New. If it is zero,
+	// an attempt to connect may take 20 seconds, and the authentication is limited only by Context.
 	DialTimeout time.Duration `json:"dial-timeout"`
 
-	// The client sends a ping when nothing has arrived on a connection for DialKeepAliveTime, and
-	// closes the connection after DialKeepAliveTimeout without a response. 0 disables pings.
+	// The client pings a member after its connection has been idle for DialKeepAliveTime, and closes
+	// the connection if there is no reply within DialKeepAliveTimeout. A DialKeepAliveTime of zero
+	// disables the pings.
 	DialKeepAliveTime    time.Duration `json:"dial-keep-alive-time"`
 	DialKeepAliveTimeout time.Duration `json:"dial-keep-alive-timeout"`
-	// PermitWithoutStream allows pings while no call is running.
+
+	// PermitWithoutStream allows pings even while no call is in progress.
 	PermitWithoutStream bool `json:"permit-without-stream"`
 
-	// The largest request (0 is 2 MiB) and the largest response (0 is no limit), in bytes.
+	// MaxCallSendMsgSize and MaxCallRecvMsgSize limit the size of a request and of a response, in
+	// bytes. The defaults are 2 MiB and 2 GiB.
 	MaxCallSendMsgSize int
 	MaxCallRecvMsgSize int
 
-	// TLS is used if it is set, or if an endpoint begins with https or unixs (nil is then the system's
-	// default). Each member's certificate has to contain the host of its endpoint, or TLS.ServerName
-	// if that is set.
+	// TLS configures secure connections. If it is nil and an endpoint has the scheme https or unixs,
+	// the system's root certificates are used. It is ignored if every endpoint has the scheme http.
+	// Each member's certificate must be valid for TLS.ServerName if that is set, and otherwise for the
+	// host in the member's endpoint.
 	TLS *tls.Config
 
-	// With a Username the client signs in.
+	// If Username is set, the client authenticates with it and Password, and renews its token as needed.
 	Username string `json:"username"`
 	Password string `json:"password"`
 
-	// Token is sent with every call instead. It has to be a signed token (JWT) from elsewhere. The
-	// client cannot renew it.
+	// Token is an alternative to Username and Password. It is a signed token (JWT) that was obtained
+	// elsewhere. The client sends it with every call, and cannot renew it.
 	Token string `json:"token"`
 
-	// MaxUnaryRetries is the number of attempts of a read; 0 is 100. After each round through the
-	// endpoints the client pauses: first for BackoffWaitBetween (0 is 25 ms), then twice as long each
-	// time, up to half a second. A pause varies by up to BackoffJitterFraction of it (0 is 0.1).
+	// These fields control retries. MaxUnaryRetries is the maximum number of attempts for one call
+	// (default 100). Each time it has tried all endpoints, the client pauses. The first pause lasts for
+	// BackoffWaitBetween (default 25 ms), and later ones double, up to half a second. Each pause is
+	// randomly varied by up to BackoffJitterFraction of its length (default 0.1).
 	MaxUnaryRetries       uint          `json:"max-unary-retries"`
 	BackoffWaitBetween    time.Duration `json:"backoff-wait-between"`
 	BackoffJitterFraction float64       `json:"backoff-jitter-fraction"`
 
-	// DisableRetry returns every failure to the caller: no call waits for a connection, and none is
-	// sent twice.
+	// DisableRetry makes the client report every failure to the caller. Calls do not wait for an
+	// unreachable member to come back, and are never sent twice.
 	DisableRetry bool
 
-	// DialOptions are appended to the client's own.
+	// DialOptions are additional gRPC options, which are applied after the client's own.
 	DialOptions []grpc.DialOption
 
-	// Context ends the client and all its calls, watches and leases; nil never does.
+	// Context is the parent of [Client.Ctx]. Canceling it stops the client's watches, keep-alives and
+	// other background work. It may be nil.
 	Context context.Context
 
-	// Logger receives warnings about failed calls; nil disables them.
+	// Logger receives warnings about failed calls. If it is nil, nothing is logged.
 	Logger *slog.Logger
 
-	// Hop is called at each step of a call that has a number (WithCallNumber). It may be nil.
+	// Hop, if not nil, is called at each step of a traced call (see [WithCallNumber]).
 	Hop hop.Hook `json:"-"`
 }
 

@@ -10,43 +10,47 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// connections opens the gRPC stream of a client's watches, or of its leases. When the stream breaks,
-// it opens the next one, on another member if necessary. It reports all this to its owner, which knows
-// what to send again.
+// connections keeps a gRPC stream open on behalf of its owner, which is a watchStream or a keeper.
+// When the stream breaks, it opens a new one, possibly to another member. It reports these events
+// through callbacks, and the owner decides which requests to send again.
 //
-//	C1  There is one stream at a time. It calls the owner's functions in this order: connected, any
-//	    number of received, failed. If it could not be opened, only failed.
-//	C2  A request is sent on the stream for which it was made, or not at all: each has its own
-//	    sendQueue, the argument of connected.
-//	C3  After a response, the next stream is opened at once. If that one has no response
-//	    either, there is a pause before each further one, each longer than the last.
-//	C4  When run returns, all its goroutines have ended. The end of its context is not reported as a failure.
+//	C1  At most one stream is open at a time. For each stream, the callbacks run in this order:
+//	    connected, received any number of times, and failed. If the stream cannot be opened, only
+//	    failed is called.
+//	C2  A request is sent on the stream that it was meant for, or not at all, because every stream
+//	    has its own send queue.
+//	C3  If a stream has delivered a response, its successor is opened immediately. If that one fails
+//	    without a response, further attempts are spaced by increasing pauses.
+//	C4  When run returns, all of its goroutines have exited. Canceling its context does not count as
+//	    a failure.
 type connections[Request, Response any] struct {
 	client    *Client
 	open      func(context.Context) (stream[Request, Response], error)
 	connected func(sendQueue *queue[*Request])
-	received  func(*Response) error // after an error the stream is closed
+	received  func(*Response) error // returning an error closes the stream
 	failed    func(error)
 }
 
-// stream is the common part of two generated types.
+// stream is the part of the generated watch and keep-alive clients that connections uses.
 type stream[Request, Response any] interface {
 	Send(*Request) error
 	Recv() (*Response, error)
 }
 
-// errStreamEnded is returned when the member ended the stream without an error; a new stream may work.
+// errStreamEnded replaces io.EOF when a member closes a stream cleanly. Its code, Unavailable, tells
+// the owner that it is worth trying a new stream.
 var errStreamEnded = status.Error(codes.Unavailable, "etcdclient: the member ended the stream")
 
-// run returns when ctx ends.
+// run opens one stream after another until ctx is done.
 func (c *connections[Request, Response]) run(ctx context.Context) {
-	for failures := 0; ; failures++ { // since the last response
+	for failures := 0; ; failures++ { // counts the failures since the last response
 		if failures > 1 && !sleep(ctx, backoffFor(failures-2)) {
 			return
 		}
+
 		heard, err := c.runStream(ctx)
 		if c.client.renewToken(ctx, err) {
-			err = errStreamEnded // the next one has the new token
+			err = errStreamEnded // not fatal, because the next stream will use the new token
 		}
 		if ctx.Err() != nil {
 			return
@@ -58,24 +62,27 @@ func (c *connections[Request, Response]) run(ctx context.Context) {
 	}
 }
 
-// runStream opens a stream and runs it to its end. heard reports whether there was a response.
+// runStream opens a stream and serves it until it fails. It reports whether any response was received.
 func (c *connections[Request, Response]) runStream(ctx context.Context) (heard bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var sender sync.WaitGroup
 	defer sender.Wait()
 	defer cancel()
+
 	s, err := c.open(ctx)
 	if err != nil {
 		return false, err
 	}
+
 	sendQueue := newQueue[*Request]()
 	sender.Go(func() {
 		for r, ok := sendQueue.pop(ctx); ok; r, ok = sendQueue.pop(ctx) {
 			if s.Send(r) != nil {
-				return // Recv returns the error
+				return // Recv will report the error
 			}
 		}
 	})
+
 	c.connected(sendQueue)
 	for {
 		response, err := s.Recv()
@@ -92,12 +99,12 @@ func (c *connections[Request, Response]) runStream(ctx context.Context) (heard b
 	}
 }
 
-// queue passes values from one goroutine to another without blocking the first. It has no limit of its
-// own; for watches limit_watch.go has one.
+// queue is an unbounded queue that passes values to a single consumer, without ever blocking the
+// producers. For watch responses, the backlog in limit_watch.go keeps it from growing too long.
 type queue[T any] struct {
 	mu    sync.Mutex
 	items []T
-	wake  chan struct{} // holds one token when there may be items
+	wake  chan struct{} // signaled when items are added
 }
 
 func newQueue[T any]() *queue[T] { return &queue[T]{wake: make(chan struct{}, 1)} }
@@ -106,16 +113,19 @@ func (q *queue[T]) push(items ...T) {
 	if len(items) == 0 {
 		return
 	}
+
 	q.mu.Lock()
 	q.items = append(q.items, items...)
 	q.mu.Unlock()
+
 	select {
 	case q.wake <- struct{}{}:
 	default:
 	}
 }
 
-// pop waits for an item; ok is false if the context ended first.
+// pop removes and returns the first item. If the queue is empty, pop waits, and returns false if ctx
+// is done first.
 func (q *queue[T]) pop(ctx context.Context) (item T, ok bool) {
 	for {
 		q.mu.Lock()
@@ -130,6 +140,7 @@ func (q *queue[T]) pop(ctx context.Context) (item T, ok bool) {
 			return item, true
 		}
 		q.mu.Unlock()
+
 		select {
 		case <-q.wake:
 		case <-ctx.Done():

@@ -1,34 +1,56 @@
-// Package clientv3 is the client of the v3 API (book §8.2.3): keys, transactions,
-// watches, leases, members and maintenance of a cluster, over one gRPC connection to
-// each endpoint.
+// Package clientv3 is a client for etcd's v3 API (book §8.2.3). It works with this project's server and
+// with etcd itself, and its API follows that of etcd's own Go client.
 //
-// The life of a call: Put makes an Op; the Op becomes a request; a balancer picks one of the connected
-// endpoints in turn, but skips those that do not answer. Without a connection the call waits as long
-// as its context allows. Errors are values of package rpctypes, or the context's error inside an
-// UnansweredError, which has the step that each endpoint reached. Compare them with errors.Is, not
-// with ==.
+// Create a [Client] with [New], share it between goroutines, and close it when you are done:
+//
+//	c, err := clientv3.New(clientv3.Config{Endpoints: []string{"localhost:2379"}})
+//	if err != nil {
+//		return err
+//	}
+//	defer c.Close()
+//
+//	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+//	defer cancel()
+//	_, err = c.Put(ctx, "color", "red")
+//
+// A Client gets its methods from the interfaces [KV], [Watcher], [Lease], [Cluster], [Auth] and
+// [Maintenance]. Options such as [WithPrefix] and [WithRev] modify a call, and [Txn] groups several
+// operations atomically. For locks and elections, see package
+// [insideetcd/ch08-client/clientv3/concurrency].
+//
+// # Errors
+//
+// A call waits for a connection for as long as its context allows, so give every call a deadline. If it
+// expires, the error is an [UnansweredError], which wraps the context's error and explains how far the
+// client got with each endpoint. Errors from the server are the values in package
+// [insideetcd/ch08-client/v3rpc/rpctypes]. Compare errors with errors.Is, not with ==.
+//
+// # Retries
+//
+// The client keeps a connection to each endpoint and uses them in round-robin order, skipping members
+// that have stopped responding. A read that fails with the code Unavailable is retried on the next
+// member. A write that may have taken effect is never retried. The caller gets the error, and has to
+// read the key to find out what happened. A call that was certainly rejected is safe to retry, so the
+// client does that if its auth token was out of date, or if the member was a learner.
+// [Config.DisableRetry] turns all of this off, for programs that need to see every failure.
+//
+// Watches and lease renewals run on long-lived gRPC streams, each of which carries many of them. If a
+// stream breaks, the client opens another and continues where it left off.
+//
+// # Reading the code
 //
 //	client.go, config.go         the client and its connection
 //	kv.go, op.go, txn.go         requests and responses
-//	retry.go                     which calls are sent again
-//	balancer.go                  choice of a member: in turn, without those that are silent
-//	token.go                     the token of a user, fetched and renewed
-//	watch.go, watch_core.go      the API of watches; their state on one stream, without goroutines
-//	watch_stream.go              the goroutines around that state
-//	lease.go, keepalive_core.go  the API of leases; when each is renewed, without goroutines
-//	keepalive.go                 the goroutines around that state
-//	connections.go               the streams of watches and leases, one after the other
-//	auth.go, cluster.go          users and roles; members
-//	maintenance.go               alarms, status, hashes, and the database as an io.Reader
-//	unanswered.go                why no member answered: the failed step of each endpoint
-//	limit_watch.go               backpressure: pauses a watch whose caller reads slowly
-//
-// What is retried. A request waits for a connection. A read that failed with Unavailable is sent to
-// the next member. A write that may have taken effect is never sent again: the caller gets the error
-// and has to read whether it did. A call that was refused because of its token is sent once more, with
-// a new token, and a call that a learner rejected is sent to the next member. With Config.DisableRetry
-// nothing waits and nothing is retried, so that a program that records histories sees every failure.
-//
-// Terms: a caller opens a watch; a stream is one gRPC stream with many watches; a watch continues
-// after the end of its stream.
+//	retry.go                     which calls are retried
+//	balancer.go                  choosing a member for each call
+//	token.go                     fetching and renewing the auth token
+//	watch.go, watch_core.go      the watch API, and the state of the watches on one stream
+//	watch_stream.go              the goroutines that drive that state
+//	lease.go, keepalive_core.go  the lease API, and the schedule of renewals
+//	keepalive.go                 the goroutines that drive that schedule
+//	connections.go               reopening broken streams
+//	auth.go, cluster.go          users and roles, and cluster membership
+//	maintenance.go               alarms, status, hashes and snapshots
+//	unanswered.go                diagnosing why no member responded
+//	limit_watch.go               pausing a watch whose caller reads too slowly
 package clientv3

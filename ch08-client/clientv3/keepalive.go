@@ -10,10 +10,10 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// ErrKeepAliveHalted is returned by KeepAlive after Close.
+// ErrKeepAliveHalted is returned by [Lease.KeepAlive] after the client has been closed.
 type ErrKeepAliveHalted struct{ Reason error }
 
-// Error has the text of etcd's own client, followed by the reason.
+// Error returns the same message as etcd's own client, followed by the reason.
 func (e ErrKeepAliveHalted) Error() string {
 	text := "etcdclient: leases keep alive halted"
 	if e.Reason != nil {
@@ -22,18 +22,16 @@ func (e ErrKeepAliveHalted) Error() string {
 	return text
 }
 
-// Unwrap lets errors.Is find the reason, such as context.Canceled.
+// Unwrap returns the reason, which is typically context.Canceled.
 func (e ErrKeepAliveHalted) Unwrap() error { return e.Reason }
 
-// maxQueuedResponses is the number of responses that wait for a slow reader. Further ones are dropped.
+// maxQueuedResponses is the capacity of a KeepAlive channel. When it is full, responses are dropped.
 const maxQueuedResponses = 16
 
-// keeper renews all leases of a client on one stream. Its goroutines:
-//
-//	run          owns the table of renewals; handles the inbox and the deadlines
-//	connections  opens one stream after the other, and passes the responses to the inbox
-//
-// They start with the first KeepAlive and end with close.
+// keeper renews all of a client's leases over a single stream. Its run goroutine owns the renewal
+// schedule, and reacts to deadlines and to the inputs in its inbox. A second goroutine keeps the stream
+// open and puts the responses into that inbox (see connections). Both start with the first call to
+// KeepAlive, and exit when the keeper is closed.
 type keeper struct {
 	client *Client
 	remote stub.LeaseClient
@@ -43,15 +41,16 @@ type keeper struct {
 	inbox   *queue[keeperInput]
 	start   sync.Once
 	running sync.WaitGroup
-	mu      sync.Mutex // orders start against close
+	mu      sync.Mutex // keeps run from being started after close
 	closed  bool
 
-	// Only for run:
+	// These fields belong to the run goroutine.
 	table     *renewals
 	readers   map[LeaseID][]*leaseReader
 	sendQueue *queue[*pb.LeaseKeepAliveRequest] // nil while there is no connection
 }
 
+// keeperInput is a message to the keeper's run goroutine. Exactly one field is set.
 type keeperInput struct {
 	add       *leaseReader
 	leave     *leaseReader
@@ -60,12 +59,12 @@ type keeperInput struct {
 	failed    error
 }
 
-// leaseReader is one call of KeepAlive. Only run sends on and closes out.
+// leaseReader represents one call to KeepAlive. Only the run goroutine sends on out or closes it.
 type leaseReader struct {
-	ctx  context.Context // the caller's
+	ctx  context.Context // the caller's context
 	id   LeaseID
 	out  chan *LeaseKeepAliveResponse
-	stop func() bool // stops waiting for the end of ctx
+	stop func() bool // cancels the context.AfterFunc that watches ctx
 }
 
 func newKeeper(c *Client, remote stub.LeaseClient) *keeper {
@@ -88,6 +87,7 @@ func (k *keeper) keepAlive(ctx context.Context, id LeaseID) (<-chan *LeaseKeepAl
 		return nil, ErrKeepAliveHalted{Reason: k.ctx.Err()}
 	}
 	k.start.Do(func() { k.running.Go(k.run) })
+
 	r := &leaseReader{ctx: ctx, id: id, out: make(chan *LeaseKeepAliveResponse, maxQueuedResponses)}
 	r.stop = context.AfterFunc(ctx, func() { k.inbox.push(keeperInput{leave: r}) })
 	k.inbox.push(keeperInput{add: r})
@@ -107,14 +107,16 @@ func (k *keeper) run() {
 	defer connecting.Wait()
 	defer k.endAll()
 	connecting.Go(func() { k.connections().run(k.ctx) })
+
 	for {
 		in, ok := k.next()
 		if ok {
-			k.take(in) // also at the end: endAll closes what it brought
+			k.take(in) // even when closing, so that endAll gets to close a newly added reader
 		}
 		if k.ctx.Err() != nil {
 			return
 		}
+
 		due, overdue := k.table.advance(time.Now())
 		k.request(due)
 		for _, id := range overdue {
@@ -123,7 +125,8 @@ func (k *keeper) run() {
 	}
 }
 
-// request sends renewals. Without a connection they stay unanswered, and the next one sends them.
+// request sends a renewal for each lease. If there is no stream, it does nothing. The renewals then
+// count as unanswered, and are sent as soon as a stream is open.
 func (k *keeper) request(ids []LeaseID) {
 	if k.sendQueue == nil {
 		return
@@ -139,7 +142,9 @@ func (k *keeper) connections() *connections[pb.LeaseKeepAliveRequest, pb.LeaseKe
 		open: func(ctx context.Context) (stream[pb.LeaseKeepAliveRequest, pb.LeaseKeepAliveResponse], error) {
 			return k.remote.LeaseKeepAlive(ctx)
 		},
-		connected: func(sendQueue *queue[*pb.LeaseKeepAliveRequest]) { k.inbox.push(keeperInput{connected: sendQueue}) },
+		connected: func(sendQueue *queue[*pb.LeaseKeepAliveRequest]) {
+			k.inbox.push(keeperInput{connected: sendQueue})
+		},
 		received: func(response *pb.LeaseKeepAliveResponse) error {
 			k.inbox.push(keeperInput{response: response})
 			return nil
@@ -148,7 +153,8 @@ func (k *keeper) connections() *connections[pb.LeaseKeepAliveRequest, pb.LeaseKe
 	}
 }
 
-// next waits for an input or for the next deadline; then ok is false.
+// next waits for the next input. It returns false if the schedule's next deadline comes first, or if
+// the keeper is closed.
 func (k *keeper) next() (keeperInput, bool) {
 	ctx := k.ctx
 	if at, ok := k.table.wakeAt(); ok {
@@ -161,7 +167,8 @@ func (k *keeper) next() (keeperInput, bool) {
 
 func (k *keeper) take(in keeperInput) {
 	switch {
-	case in.add != nil && in.add.ctx.Err() != nil: // its leave may have been handled before
+	case in.add != nil && in.add.ctx.Err() != nil:
+		// The caller has already gone, and its leave input may have arrived ahead of this one.
 		close(in.add.out)
 	case in.add != nil:
 		k.readers[in.add.id] = append(k.readers[in.add.id], in.add)
@@ -181,10 +188,11 @@ func (k *keeper) take(in keeperInput) {
 func (k *keeper) answered(a *pb.LeaseKeepAliveResponse) {
 	id := LeaseID(a.ID)
 	k.table.answered(id, a.TTL, time.Now())
-	if a.TTL <= 0 { // the lease has ended
+	if a.TTL <= 0 { // the lease has expired or was revoked
 		k.end(id)
 		return
 	}
+
 	for _, r := range k.readers[id] {
 		select {
 		case r.out <- &LeaseKeepAliveResponse{ResponseHeader: a.Header, ID: id, TTL: a.TTL}:
@@ -207,7 +215,7 @@ func (k *keeper) leave(r *leaseReader) {
 	}
 }
 
-// end closes the channels of a lease that has ended or was given up.
+// end closes the channels of all readers of a lease that is no longer being renewed.
 func (k *keeper) end(id LeaseID) {
 	for _, r := range k.readers[id] {
 		r.stop()
@@ -220,7 +228,7 @@ func (k *keeper) endAll() {
 	for id := range k.readers {
 		k.end(id)
 	}
-	for { // calls of KeepAlive that run has not seen
+	for { // close the readers that are still waiting in the inbox
 		in, ok := k.inbox.pop(k.ctx)
 		if !ok {
 			return

@@ -7,28 +7,31 @@ import (
 	"github.com/google/btree"
 )
 
-// renewals knows when each lease has to be renewed. It has no clock: the time is an argument. A client
-// may have tens of thousands of leases, so only a new connection visits them all.
+// renewals is the schedule of a client's lease renewals. It has no clock of its own, so the caller
+// passes in the time. A client may have tens of thousands of leases, so the only operation that visits
+// them all is the one that follows a reconnection.
 //
-//	K1  A renewal is sent when a third of the TTL has passed since the last response, or at once if
-//	    there was none. It is sent again only on a new connection: a stream loses nothing, and a
-//	    copy would only delay the requests behind it.
-//	K2  A lease without a response until its deadline is given up: it may have ended.
-//	K3  Before the first response the TTL is not known. Such a lease is given up when no lease at all
-//	    had a response for firstTimeout: until then its request may be waiting behind the others.
+//	K1  A lease is renewed as soon as it is added, and then a third of its TTL after each response.
+//	    A request is repeated only on a new stream. An open stream does not lose messages, so a
+//	    duplicate would merely delay the requests behind it.
+//	K2  If a whole TTL passes without a response, the lease may have expired, and is abandoned.
+//	K3  Until the first response, the TTL is unknown. Such a lease is abandoned only when there has
+//	    been no response for any lease for firstTimeout. As long as responses keep arriving, its
+//	    request may simply be queued behind the others.
 type renewals struct {
 	firstTimeout time.Duration
-	lastResponse time.Time // for any lease
+	lastResponse time.Time // when the latest response arrived, for any lease
 
 	leases map[LeaseID]*renewal
 	byWake *btree.BTreeG[*renewal]
 }
 
+// renewal is the schedule entry for one lease.
 type renewal struct {
 	id        LeaseID
-	wake      time.Time // when to send the next request; after that, when to give up
-	deadline  time.Time // zero before the first response
-	requested bool
+	wake      time.Time // when to send the next request or, if one is outstanding, when to give up
+	deadline  time.Time // when the lease may expire; zero until the first response
+	requested bool      // whether a request is outstanding
 }
 
 func newRenewals(firstTimeout time.Duration) *renewals {
@@ -36,7 +39,7 @@ func newRenewals(firstTimeout time.Duration) *renewals {
 	return &renewals{firstTimeout: firstTimeout, leases: map[LeaseID]*renewal{}, byWake: btree.NewG(16, earlier)}
 }
 
-// add starts to renew a lease.
+// add schedules a lease for immediate renewal, unless it is already in the schedule.
 func (r *renewals) add(id LeaseID, now time.Time) {
 	if r.leases[id] == nil {
 		r.leases[id] = &renewal{id: id}
@@ -52,12 +55,12 @@ func (r *renewals) remove(id LeaseID) {
 }
 
 func (r *renewals) schedule(l *renewal, wake time.Time) {
-	r.byWake.Delete(l) // BEFORE its key changes
+	r.byWake.Delete(l) // the tree is ordered by wake, so remove l before changing that
 	l.wake = wake
 	r.byWake.ReplaceOrInsert(l)
 }
 
-// wakeAt returns the next time at which advance has work to do.
+// wakeAt returns the next time at which advance has work to do, or false if there are no leases.
 func (r *renewals) wakeAt() (at time.Time, ok bool) {
 	if l, ok := r.byWake.Min(); ok {
 		return l.wake, true
@@ -65,7 +68,8 @@ func (r *renewals) wakeAt() (at time.Time, ok bool) {
 	return time.Time{}, false
 }
 
-// advance returns the leases for which a request has to be sent now, and those that are given up.
+// advance moves the schedule forward to now. It returns the leases that are due for a renewal, and the
+// overdue ones, which it has abandoned.
 func (r *renewals) advance(now time.Time) (due, overdue []LeaseID) {
 	for l, ok := r.byWake.Min(); ok && !l.wake.After(now); l, ok = r.byWake.Min() {
 		firstDeadline := r.lastResponse.Add(r.firstTimeout)
@@ -84,7 +88,7 @@ func (r *renewals) advance(now time.Time) (due, overdue []LeaseID) {
 	return due, overdue
 }
 
-// answered records a renewal; ttl is in seconds. With a ttl of 0 the lease has ended.
+// answered records the response to a renewal. The ttl is in seconds, and 0 means that the lease is gone.
 func (r *renewals) answered(id LeaseID, ttl int64, now time.Time) {
 	r.lastResponse = now
 	if ttl <= 0 {
@@ -97,7 +101,8 @@ func (r *renewals) answered(id LeaseID, ttl int64, now time.Time) {
 	}
 }
 
-// unanswered returns the leases whose requests a new connection has to send, the most urgent first.
+// unanswered returns the leases with outstanding requests, most urgent first. A new stream has to send
+// those requests again.
 func (r *renewals) unanswered() (ids []LeaseID) {
 	r.byWake.Ascend(func(l *renewal) bool {
 		if l.requested {

@@ -9,32 +9,50 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// The responses have the fields of their protobuf messages.
 type (
-	GetResponse     pb.RangeResponse
-	PutResponse     pb.PutResponse
-	DeleteResponse  pb.DeleteRangeResponse
+	// GetResponse is the result of [KV.Get]. Kvs holds the key-value pairs. Count is the number of keys
+	// in the range, and More reports whether a limit left some of them out.
+	GetResponse pb.RangeResponse
+
+	// PutResponse is the result of [KV.Put]. Header.Revision is the revision of the write.
+	PutResponse pb.PutResponse
+
+	// DeleteResponse is the result of [KV.Delete]. Deleted is the number of keys that were removed.
+	DeleteResponse pb.DeleteRangeResponse
+
+	// CompactResponse is the result of [KV.Compact].
 	CompactResponse pb.CompactionResponse
-	TxnResponse     pb.TxnResponse
+
+	// TxnResponse is the result of a transaction. Succeeded reports whether its conditions held, and
+	// Responses has one entry for each operation in the branch that ran.
+	TxnResponse pb.TxnResponse
 )
 
 // KV reads and writes keys.
 type KV interface {
-	// Put sets a key. Error: among others rpctypes.ErrLeaseNotFound, ErrNoSpace.
+	// Put sets the value of a key. It returns rpctypes.ErrLeaseNotFound if the lease given to
+	// [WithLease] does not exist, and rpctypes.ErrNoSpace if the cluster has exceeded its quota.
 	Put(ctx context.Context, key, val string, opts ...OpOption) (*PutResponse, error)
-	// Get reads a key or a range of keys. Error: rpctypes.ErrCompacted, ErrFutureRev.
+
+	// Get reads a key or, with an option such as [WithPrefix], a range of keys. A missing key is not an
+	// error. With [WithRev], Get returns rpctypes.ErrCompacted if the revision is no longer available,
+	// and rpctypes.ErrFutureRev if it does not exist yet.
 	Get(ctx context.Context, key string, opts ...OpOption) (*GetResponse, error)
+
 	// Delete removes a key or a range of keys.
 	Delete(ctx context.Context, key string, opts ...OpOption) (*DeleteResponse, error)
-	// Compact removes the history before the revision.
+
+	// Compact discards the history before revision rev.
 	Compact(ctx context.Context, rev int64, opts ...CompactOption) (*CompactResponse, error)
-	// Do sends an operation.
+
+	// Do executes an operation that was built with [OpGet], [OpPut], [OpDelete] or [OpTxn].
 	Do(ctx context.Context, op Op) (OpResponse, error)
-	// Txn begins a transaction.
+
+	// Txn starts building a transaction. Nothing is sent until it is committed.
 	Txn(ctx context.Context) Txn
 }
 
-// OpResponse is the response to an Op: exactly one field is set.
+// OpResponse is the result of [KV.Do]. It holds the kind of response that matches the operation.
 type OpResponse struct {
 	put *PutResponse
 	get *GetResponse
@@ -42,12 +60,16 @@ type OpResponse struct {
 	txn *TxnResponse
 }
 
-// Put, Get, Del and Txn return the response if the Op was of that type, and else nil.
-func (r OpResponse) Put() *PutResponse    { return r.put }
-func (r OpResponse) Get() *GetResponse    { return r.get }
+// Put returns the response to a put, or nil for any other operation.
+func (r OpResponse) Put() *PutResponse { return r.put }
+
+// Get returns the response to a get, or nil for any other operation.
+func (r OpResponse) Get() *GetResponse { return r.get }
+
+// Del returns the response to a delete, or nil for any other operation.
 func (r OpResponse) Del() *DeleteResponse { return r.del }
 
-// OpResponse converts the response to a call into the response to an Op.
+// Txn returns the response to a transaction, or nil for any other operation.
 func (r OpResponse) Txn() *TxnResponse { return r.txn }
 
 // OpResponse wraps r in an [OpResponse].
@@ -59,20 +81,20 @@ func (r *GetResponse) OpResponse() OpResponse { return OpResponse{get: r} }
 // OpResponse wraps r in an [OpResponse].
 func (r *DeleteResponse) OpResponse() OpResponse { return OpResponse{del: r} }
 
-// CompactOption changes a compaction.
+// OpResponse wraps r in an [OpResponse].
 func (r *TxnResponse) OpResponse() OpResponse { return OpResponse{txn: r} }
 
 // CompactOption is an option for [KV.Compact].
 type CompactOption func(*pb.CompactionRequest)
 
-// WithCompactPhysical delays the response until the old revisions are removed from the database.
+// WithCompactPhysical makes Compact wait until the old revisions have been deleted from the database.
 func WithCompactPhysical() CompactOption {
 	return func(r *pb.CompactionRequest) { r.Physical = true }
 }
 
 type kv struct{ remote stub.KVClient }
 
-// NewKV returns the KV of a client's connection.
+// NewKV returns a [KV] that uses the connection of c.
 func NewKV(c *Client) KV { return NewKVFromKVClient(stub.NewKVClient(c.conn)) }
 
 // NewKVFromKVClient returns a KV that sends its requests to remote.
@@ -131,6 +153,7 @@ func (k *kv) Do(ctx context.Context, op Op) (OpResponse, error) {
 	default:
 		return r, errUnknownOp
 	}
+
 	if err != nil {
 		return OpResponse{}, toErr(ctx, err)
 	}

@@ -11,17 +11,17 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// LeaseID identifies a lease; 0 is no lease.
+// LeaseID identifies a lease.
 type LeaseID int64
 
-// NoLease is the lease of a key without one.
+// NoLease is the LeaseID of a key that is not attached to a lease.
 const NoLease LeaseID = 0
 
-// MaxLeaseTTL is the longest time of a lease, in seconds.
+// MaxLeaseTTL is the longest time to live (TTL) that a lease can have, in seconds.
 const MaxLeaseTTL = 9_000_000_000
 
-// The responses about leases. TTLs are in seconds.
 type (
+	// LeaseGrantResponse is the result of [Lease.Grant]. TTL is the granted time to live, in seconds.
 	LeaseGrantResponse struct {
 		*pb.ResponseHeader
 		ID    LeaseID
@@ -29,13 +29,15 @@ type (
 		Error string
 	}
 
+	// LeaseKeepAliveResponse confirms that a lease was renewed for another TTL seconds.
 	LeaseKeepAliveResponse struct {
 		*pb.ResponseHeader
 		ID  LeaseID
 		TTL int64
 	}
 
-	// LeaseTimeToLiveResponse has TTL -1 if the lease does not exist.
+	// LeaseTimeToLiveResponse is the result of [Lease.TimeToLive]. TTL is the number of seconds that
+	// the lease has left, or -1 if it does not exist. Keys is set only with [WithAttachedKeys].
 	LeaseTimeToLiveResponse struct {
 		*pb.ResponseHeader
 		ID         LeaseID  `json:"id"`
@@ -44,43 +46,59 @@ type (
 		Keys       [][]byte `json:"keys"`
 	}
 
+	// LeaseStatus is one entry in a list of leases.
 	LeaseStatus struct {
 		ID LeaseID `json:"id"`
 	}
 
+	// LeaseLeasesResponse is the result of [Lease.Leases].
 	LeaseLeasesResponse struct {
 		*pb.ResponseHeader
 		Leases []LeaseStatus `json:"leases"`
 	}
 
+	// LeaseRevokeResponse is the result of [Lease.Revoke].
 	LeaseRevokeResponse pb.LeaseRevokeResponse
 )
 
-// LeaseOption changes a call of TimeToLive.
+// LeaseOption is an option for [Lease.TimeToLive].
 type LeaseOption func(*pb.LeaseTimeToLiveRequest)
 
-// WithAttachedKeys adds the keys of the lease to the response.
+// WithAttachedKeys makes TimeToLive list the keys that are attached to the lease.
 func WithAttachedKeys() LeaseOption {
 	return func(r *pb.LeaseTimeToLiveRequest) { r.Keys = true }
 }
 
-// Lease grants leases and keeps them alive.
+// Lease grants leases and keeps them alive. A key that is attached to a lease (see [WithLease]) is
+// deleted when the lease expires or is revoked.
 type Lease interface {
-	// Grant creates a lease of ttl seconds; the server may choose a longer time. Error:
-	// rpctypes.ErrLeaseTTLTooLarge, ErrNoSpace.
+	// Grant creates a lease with a time to live of ttl seconds. The server may raise a short TTL to its
+	// minimum. Grant returns rpctypes.ErrLeaseTTLTooLarge if ttl exceeds [MaxLeaseTTL].
 	Grant(ctx context.Context, ttl int64) (*LeaseGrantResponse, error)
-	// Revoke ends a lease and deletes its keys. Error: rpctypes.ErrLeaseNotFound.
+
+	// Revoke revokes a lease and deletes its keys. It returns rpctypes.ErrLeaseNotFound if there is no
+	// such lease.
 	Revoke(ctx context.Context, id LeaseID) (*LeaseRevokeResponse, error)
+
+	// TimeToLive returns how long a lease has left.
 	TimeToLive(ctx context.Context, id LeaseID, opts ...LeaseOption) (*LeaseTimeToLiveResponse, error)
+
+	// Leases lists all leases in the cluster.
 	Leases(ctx context.Context) (*LeaseLeasesResponse, error)
-	// KeepAlive renews a lease at a third of its time. The channel is closed when ctx ends, when the
-	// lease has ended, or when no member answered for as long as the lease lasts. A slow reader misses
-	// responses, not renewals. A response does not prove that the lease still exists: use the create
-	// revision of a key under the lease as a fencing token.
+
+	// KeepAlive renews a lease in the background, three times per TTL, and delivers the responses on
+	// the returned channel. If the channel is full, responses are dropped, but the renewals continue.
+	// The channel is closed when ctx is done, when the lease is gone, or when no member has responded
+	// for a whole TTL.
+	//
+	// A response does not prove that the lease still exists by the time you read it. To protect a
+	// resource, use the create revision of a key attached to the lease as a fencing token.
 	KeepAlive(ctx context.Context, id LeaseID) (<-chan *LeaseKeepAliveResponse, error)
-	// KeepAliveOnce renews a lease now. Error: rpctypes.ErrLeaseNotFound.
+
+	// KeepAliveOnce renews a lease once. It returns rpctypes.ErrLeaseNotFound if there is no such lease.
 	KeepAliveOnce(ctx context.Context, id LeaseID) (*LeaseKeepAliveResponse, error)
-	// Close ends all keep-alives and waits for their goroutines. The leases are not revoked.
+
+	// Close stops all keep-alives and waits for their goroutines. It does not revoke the leases.
 	Close() error
 }
 
@@ -90,7 +108,7 @@ type lessor struct {
 	keeper *keeper
 }
 
-// NewLease returns the Lease of a client's connection.
+// NewLease returns a [Lease] that uses the connection of c.
 func NewLease(c *Client) Lease {
 	remote := stub.NewLeaseClient(c.conn)
 	return &lessor{client: c, remote: remote, keeper: newKeeper(c, remote)}
@@ -114,6 +132,7 @@ func (l *lessor) TimeToLive(ctx context.Context, id LeaseID, opts ...LeaseOption
 	for _, opt := range opts {
 		opt(request)
 	}
+
 	r, err := l.remote.LeaseTimeToLive(ctx, request, repeatable{})
 	if err != nil {
 		return nil, toErr(ctx, err)
@@ -132,6 +151,7 @@ func (l *lessor) Leases(ctx context.Context) (*LeaseLeasesResponse, error) {
 	if err != nil {
 		return nil, toErr(ctx, err)
 	}
+
 	out := &LeaseLeasesResponse{ResponseHeader: r.Header, Leases: make([]LeaseStatus, 0, len(r.Leases))}
 	for _, s := range r.Leases {
 		out.Leases = append(out.Leases, LeaseStatus{LeaseID(s.ID)})
@@ -143,7 +163,7 @@ func (l *lessor) KeepAlive(ctx context.Context, id LeaseID) (<-chan *LeaseKeepAl
 	return l.keeper.keepAlive(ctx, id)
 }
 
-// KeepAliveOnce may be retried after a failure: a second renewal does no harm.
+// KeepAliveOnce retries after a failure, unlike other writes, because renewing a lease twice is harmless.
 func (l *lessor) KeepAliveOnce(ctx context.Context, id LeaseID) (*LeaseKeepAliveResponse, error) {
 	for round := 0; ; round++ {
 		r, err := l.renew(ctx, id)
@@ -153,6 +173,7 @@ func (l *lessor) KeepAliveOnce(ctx context.Context, id LeaseID) (*LeaseKeepAlive
 		if err == nil {
 			return r, nil
 		}
+
 		if round == 0 && l.client.renewToken(ctx, err) {
 			continue
 		}
@@ -162,6 +183,7 @@ func (l *lessor) KeepAliveOnce(ctx context.Context, id LeaseID) (*LeaseKeepAlive
 	}
 }
 
+// renew opens a keep-alive stream just for one renewal.
 func (l *lessor) renew(ctx context.Context, id LeaseID) (*LeaseKeepAliveResponse, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -169,10 +191,12 @@ func (l *lessor) renew(ctx context.Context, id LeaseID) (*LeaseKeepAliveResponse
 	if err != nil {
 		return nil, err
 	}
+
 	l.client.cfg.Hop.AtCall(ctx, hop.Sent, 0)
 	if err := stream.Send(&pb.LeaseKeepAliveRequest{ID: int64(id)}); err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
+
 	r, err := stream.Recv()
 	if errors.Is(err, io.EOF) {
 		return nil, errStreamEnded

@@ -2,19 +2,20 @@ package clientv3
 
 import "sync"
 
-// A slow caller must not block the stream, which has other watches, and must not fill the memory. So
-// the reports that wait for one watch are counted. Above the limit the watch is canceled at the
-// server, which keeps the history anyway. When the caller has read the reports, the watch is created
-// again after the last one, as after a broken stream. If that revision was compacted in the meantime,
-// the caller gets ErrCompacted, as from the server itself.
+// A caller that reads its watch slowly must neither block the other watches on the stream nor use up
+// the client's memory. The client therefore tracks the size of the reports that are queued for each
+// watch. When that exceeds a limit, it pauses the watch by canceling it on the server, which has the
+// history anyway. Once the caller has caught up, the watch is recreated where it left off, just as
+// after a broken stream. If that revision has been compacted by then, the caller gets ErrCompacted.
 
-// watchBacklogBytes is the limit for one watch; one response may exceed it.
+// watchBacklogBytes is how much may be queued for one watch before it is paused. The response that
+// crosses the limit is still queued in full.
 const watchBacklogBytes = 16 << 20
 
-// backlog counts the reports that wait for the caller of one watch.
+// backlog tracks the size of the reports that are queued for the caller of one watch.
 //
-//	B1  While a watch is paused at least one report waits for its caller. Taking it
-//	    resumes the watch.
+//	B1  While a watch is paused, at least one report is queued. Reading the queued reports is what
+//	    resumes the watch, so it cannot stay paused forever.
 type backlog struct {
 	limit int64
 
@@ -23,7 +24,8 @@ type backlog struct {
 	paused bool
 }
 
-// add counts a report BEFORE it is queued (B1). It reports whether the watch has to pause.
+// add counts r, and reports whether the watch must now be paused. To maintain B1, it must be called
+// before r is queued.
 func (b *backlog) add(r *report) (pause bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -35,9 +37,9 @@ func (b *backlog) add(r *report) (pause bool) {
 	return true
 }
 
-// taken counts a report that the caller has received. The size is that when it was added, because the
-// caller may have changed the report. It reports whether a paused watch has to resume, which is before
-// the caller has read everything.
+// taken subtracts a report that the caller has received, and reports whether a paused watch should now
+// resume. That happens at half the limit, so the caller has something to read in the meantime. The size
+// must have been measured before delivery, because the caller is free to modify the report.
 func (b *backlog) taken(bytes int64) (resume bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -49,7 +51,7 @@ func (b *backlog) taken(bytes int64) (resume bool) {
 	return true
 }
 
-// bytes estimates the memory that a report needs.
+// bytes estimates how much memory the report occupies.
 func (r *report) bytes() int64 {
 	const reportBytes, eventBytes = 256, 256
 	n := reportBytes

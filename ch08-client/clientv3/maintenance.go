@@ -13,33 +13,50 @@ import (
 )
 
 type (
-	AlarmMember        pb.AlarmMember
-	AlarmResponse      pb.AlarmResponse
-	StatusResponse     pb.StatusResponse
+	// AlarmMember identifies an alarm by its type and the member that raised it.
+	AlarmMember pb.AlarmMember
+	// AlarmResponse is the result of [Maintenance.AlarmList] and [Maintenance.AlarmDisarm].
+	AlarmResponse pb.AlarmResponse
+	// StatusResponse is the result of [Maintenance.Status].
+	StatusResponse pb.StatusResponse
+	// DefragmentResponse is the result of [Maintenance.Defragment].
 	DefragmentResponse pb.DefragmentResponse
-	HashKVResponse     pb.HashKVResponse
+	// HashKVResponse is the result of [Maintenance.HashKV].
+	HashKVResponse pb.HashKVResponse
+	// MoveLeaderResponse is the result of [Maintenance.MoveLeader].
 	MoveLeaderResponse pb.MoveLeaderResponse
 )
 
-// Maintenance has calls for the operation of members. A call with an endpoint is sent to that member,
-// the others to any member of the client's endpoints.
+// Maintenance provides the calls that operators need. A method that takes an endpoint connects to that
+// member directly. The others use any of the client's endpoints.
 type Maintenance interface {
+	// AlarmList returns the active alarms.
 	AlarmList(ctx context.Context) (*AlarmResponse, error)
-	// AlarmDisarm ends an alarm; a zero AlarmMember ends all. The response lists the alarms that have
-	// ended.
+
+	// AlarmDisarm clears an alarm, or all alarms if m is the zero AlarmMember. The response lists the
+	// alarms that were cleared.
 	AlarmDisarm(ctx context.Context, m *AlarmMember) (*AlarmResponse, error)
-	// Defragment returns the unused space of a member's database to the file system. A member of etcd
-	// answers no requests meanwhile; one of this project does.
+
+	// Defragment returns the free space in a member's database to the file system. A member that runs
+	// etcd serves no requests until it has finished, whereas this project's server keeps serving.
 	Defragment(ctx context.Context, endpoint string) (*DefragmentResponse, error)
+
+	// Status returns a member's version, database size and Raft state.
 	Status(ctx context.Context, endpoint string) (*StatusResponse, error)
-	// HashKV returns a hash of the history up to a revision; 0 is the newest.
+
+	// HashKV returns a hash of a member's key history up to revision rev, or all of it if rev is 0.
 	HashKV(ctx context.Context, endpoint string, rev int64) (*HashKVResponse, error)
-	// Snapshot returns the database of a member, followed by its SHA-256. The caller closes the
-	// reader. After an error other than io.EOF the file is not complete.
+
+	// Snapshot returns a reader for a copy of a member's database, followed by its SHA-256 checksum.
+	// The caller must close the reader. The copy is complete only if reading ends with io.EOF.
 	Snapshot(ctx context.Context) (io.ReadCloser, error)
-	// SnapshotWithVersion returns when the snapshot has begun, with the header and version of the server.
+
+	// SnapshotWithVersion is like Snapshot, but waits for the server's first message, so that it can
+	// also return the response header and the storage version.
 	SnapshotWithVersion(ctx context.Context) (*SnapshotResponse, error)
-	// MoveLeader has to be sent to the leader: use a client with its endpoint alone.
+
+	// MoveLeader transfers the leadership to another member. Only the leader accepts this call, so use
+	// a client whose only endpoint is the leader.
 	MoveLeader(ctx context.Context, transfereeID uint64) (*MoveLeaderResponse, error)
 }
 
@@ -48,7 +65,7 @@ type maintenance struct {
 	remote stub.MaintenanceClient
 }
 
-// NewMaintenance returns the Maintenance of a client's connection.
+// NewMaintenance returns a [Maintenance] that uses the connection of c.
 func NewMaintenance(c *Client) Maintenance {
 	return &maintenance{c, stub.NewMaintenanceClient(c.conn)}
 }
@@ -62,10 +79,12 @@ func (m *maintenance) AlarmDisarm(ctx context.Context, alarm *AlarmMember) (*Ala
 	if alarm.MemberID != 0 || alarm.Alarm != pb.AlarmType_NONE {
 		return m.disarm(ctx, alarm.MemberID, alarm.Alarm)
 	}
+
 	list, err := m.AlarmList(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	all := &AlarmResponse{}
 	for _, a := range list.Alarms {
 		r, err := m.disarm(ctx, a.MemberID, a.Alarm)
@@ -114,11 +133,15 @@ func (m *maintenance) MoveLeader(ctx context.Context, transfereeID uint64) (*Mov
 	return (*MoveLeaderResponse)(r), toErr(ctx, err)
 }
 
-// Dial connects to one endpoint alone, with the client's credentials. The caller closes the connection.
+// Dial returns a separate connection to a single endpoint, using the client's settings and credentials.
+// The caller must close it.
 func (c *Client) Dial(endpoint string) (*grpc.ClientConn, error) {
 	if len(endpoint) == 0 {
 		return nil, ErrNoAvailableEndpoints
 	}
+
+	// Use a throwaway client to build the dial options. It shares c's token, which it renews over c's
+	// own connection.
 	one := &Client{
 		cfg:       c.cfg,
 		conn:      c.conn,
@@ -128,7 +151,7 @@ func (c *Client) Dial(endpoint string) (*grpc.ClientConn, error) {
 		ctx:       c.ctx,
 	}
 	one.cfg.Endpoints = one.endpoints.endpoints
-	// A token is renewed over the client's own connection.
+
 	conn, err := grpc.NewClient(one.endpoints.target(), one.dialSetupOpts()...)
 	if err != nil {
 		return nil, fmt.Errorf("etcdclient: endpoint %q: %w", endpoint, err)
@@ -136,7 +159,7 @@ func (c *Client) Dial(endpoint string) (*grpc.ClientConn, error) {
 	return conn, nil
 }
 
-// atEndpoint makes a call to one member over a separate connection, which it closes afterwards.
+// atEndpoint runs call against a single member, over a temporary connection.
 func (c *Client) atEndpoint(ctx context.Context, endpoint string, call func(stub.MaintenanceClient) error) error {
 	conn, err := c.Dial(endpoint)
 	if err != nil {
@@ -156,11 +179,11 @@ func (m *maintenance) Snapshot(ctx context.Context) (io.ReadCloser, error) {
 	return r, nil
 }
 
-// SnapshotResponse is a snapshot with the header and version that servers since 3.6 send. Version is
-// that of the database's layout.
+// SnapshotResponse is the result of [Maintenance.SnapshotWithVersion]. Only etcd 3.6 and later send a
+// Header and a Version, which is the version of the database's storage format.
 type SnapshotResponse struct {
 	Header   *pb.ResponseHeader
-	Snapshot io.ReadCloser // as Maintenance.Snapshot returns it
+	Snapshot io.ReadCloser // see Maintenance.Snapshot
 	Version  string
 }
 
@@ -169,6 +192,7 @@ func (m *maintenance) SnapshotWithVersion(ctx context.Context) (*SnapshotRespons
 	if err != nil {
 		return nil, err
 	}
+
 	r := snapshot.(*snapshotReader)
 	first, err := r.receive()
 	if err != nil {
@@ -178,7 +202,7 @@ func (m *maintenance) SnapshotWithVersion(ctx context.Context) (*SnapshotRespons
 	return &SnapshotResponse{Header: first.Header, Snapshot: r, Version: first.Version}, nil
 }
 
-// snapshotReader reads from the stream. A Read without data left receives the next message.
+// snapshotReader presents a stream of Snapshot responses as an io.ReadCloser.
 type snapshotReader struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -206,8 +230,8 @@ func (r *snapshotReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// receive waits for the next message, whose data Read then returns. The error is io.EOF after the last
-// one.
+// receive reads the next message and makes its data available to Read. It returns io.EOF after the last
+// one. If the server rejects the auth token at the start, receive renews it and reopens the stream once.
 func (r *snapshotReader) receive() (*pb.SnapshotResponse, error) {
 	m, err := r.stream.Recv()
 	if err != nil && !r.begun && r.client.renewToken(r.ctx, err) {
@@ -217,6 +241,7 @@ func (r *snapshotReader) receive() (*pb.SnapshotResponse, error) {
 			m, err = r.stream.Recv()
 		}
 	}
+
 	switch {
 	case errors.Is(err, io.EOF) && r.missing > 0:
 		return nil, fmt.Errorf("etcdclient: snapshot ended %d bytes early: %w", r.missing, io.ErrUnexpectedEOF)
@@ -226,6 +251,7 @@ func (r *snapshotReader) receive() (*pb.SnapshotResponse, error) {
 		r.client.cfg.Logger.Warn("failed to receive from snapshot stream; closing", "error", err.Error())
 		return nil, toErr(r.ctx, err)
 	}
+
 	r.begun = true
 	r.rest, r.missing = m.Blob, m.RemainingBytes
 	return m, nil

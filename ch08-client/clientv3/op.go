@@ -15,16 +15,18 @@ const (
 	tTxn
 )
 
-// Op is one operation on keys. It is a value: it can be stored, passed to Do, or used in a Txn.
+// Op describes a get, put, delete or transaction without executing it. Create one with [OpGet], [OpPut],
+// [OpDelete] or [OpTxn], and then pass it to [KV.Do] or use it in a [Txn]. An Op may be copied and reused.
 //
-//	O1  Key and range end are those of the protobuf message: an empty end means the one key, "\x00"
-//	    the key and all after it, else the keys in [key, end).
+// Most of its methods are accessors, for implementations of [KV] that wrap another one.
 type Op struct {
-	t   opType
+	t opType
+
+	// The operation applies to the keys in [key, end). As in the protobuf messages, an empty end means
+	// just the one key, and "\x00" means the key and all keys after it.
 	key []byte
 	end []byte
 
-	// of a range
 	rev    int64 // revision at which a get reads or a watch starts
 	prevKV bool  // applies to puts, deletes and watches
 
@@ -35,10 +37,12 @@ type Op struct {
 	keysOnly, countOnly        bool
 	minModRev, maxModRev       int64
 	minCreateRev, maxCreateRev int64
-	fragment                   bool
-	progressNotify             bool
-	createdNotify              bool
-	filterPut, filterDelete    bool
+
+	// These fields apply to watches.
+	fragment                bool
+	progressNotify          bool
+	createdNotify           bool
+	filterPut, filterDelete bool
 
 	// These fields apply to puts.
 	val                      []byte
@@ -50,37 +54,86 @@ type Op struct {
 	thenOps, elseOps []Op
 }
 
-// IsTxn, IsPut, IsGet and IsDelete report the type of the operation.
-func (op Op) IsTxn() bool    { return op.t == tTxn }
-func (op Op) IsPut() bool    { return op.t == tPut }
-func (op Op) IsGet() bool    { return op.t == tRange }
+// IsTxn reports whether op is a transaction.
+func (op Op) IsTxn() bool { return op.t == tTxn }
+
+// IsPut reports whether op is a put.
+func (op Op) IsPut() bool { return op.t == tPut }
+
+// IsGet reports whether op is a get.
+func (op Op) IsGet() bool { return op.t == tRange }
+
+// IsDelete reports whether op is a delete.
 func (op Op) IsDelete() bool { return op.t == tDeleteRange }
 
-// These methods read and replace the parts of an operation, for a KV that wraps another one.
-func (op Op) KeyBytes() []byte           { return op.key }
-func (op Op) RangeBytes() []byte         { return op.end }
-func (op Op) ValueBytes() []byte         { return op.val }
-func (op Op) Rev() int64                 { return op.rev }
-func (op Op) Limit() int64               { return op.limit }
-func (op Op) IsSerializable() bool       { return op.serializable }
-func (op Op) IsKeysOnly() bool           { return op.keysOnly }
-func (op Op) IsCountOnly() bool          { return op.countOnly }
-func (op Op) MinModRev() int64           { return op.minModRev }
-func (op Op) MaxModRev() int64           { return op.maxModRev }
-func (op Op) MinCreateRev() int64        { return op.minCreateRev }
-func (op Op) MaxCreateRev() int64        { return op.maxCreateRev }
-func (op Op) IsSortSet() bool            { return op.sort != nil }
-func (op Op) IsPrevKV() bool             { return op.prevKV }
-func (op Op) IsFragment() bool           { return op.fragment }
-func (op Op) IsProgressNotify() bool     { return op.progressNotify }
-func (op Op) IsCreatedNotify() bool      { return op.createdNotify }
-func (op Op) IsFilterPut() bool          { return op.filterPut }
-func (op Op) IsFilterDelete() bool       { return op.filterDelete }
-func (op Op) Txn() ([]Cmp, []Op, []Op)   { return op.cmps, op.thenOps, op.elseOps }
-func (op *Op) WithKeyBytes(key []byte)   { op.key = key }
+// KeyBytes returns the key, or the start of the range.
+func (op Op) KeyBytes() []byte { return op.key }
+
+// RangeBytes returns the exclusive end of the range. It is empty for a single key, and "\x00" for a
+// range that has no end.
+func (op Op) RangeBytes() []byte { return op.end }
+
+// ValueBytes returns the value that a put writes.
+func (op Op) ValueBytes() []byte { return op.val }
+
+// Rev returns the revision set by [WithRev].
+func (op Op) Rev() int64 { return op.rev }
+
+// Limit returns the limit set by [WithLimit].
+func (op Op) Limit() int64 { return op.limit }
+
+// IsSerializable reports whether [WithSerializable] was given.
+func (op Op) IsSerializable() bool { return op.serializable }
+
+// IsKeysOnly reports whether [WithKeysOnly] was given.
+func (op Op) IsKeysOnly() bool { return op.keysOnly }
+
+// IsCountOnly reports whether [WithCountOnly] was given.
+func (op Op) IsCountOnly() bool { return op.countOnly }
+
+// MinModRev returns the revision set by [WithMinModRev].
+func (op Op) MinModRev() int64 { return op.minModRev }
+
+// MaxModRev returns the revision set by [WithMaxModRev].
+func (op Op) MaxModRev() int64 { return op.maxModRev }
+
+// MinCreateRev returns the revision set by [WithMinCreateRev].
+func (op Op) MinCreateRev() int64 { return op.minCreateRev }
+
+// MaxCreateRev returns the revision set by [WithMaxCreateRev].
+func (op Op) MaxCreateRev() int64 { return op.maxCreateRev }
+
+// IsSortSet reports whether [WithSort] was given.
+func (op Op) IsSortSet() bool { return op.sort != nil }
+
+// IsPrevKV reports whether [WithPrevKV] was given.
+func (op Op) IsPrevKV() bool { return op.prevKV }
+
+// IsFragment reports whether [WithFragment] was given.
+func (op Op) IsFragment() bool { return op.fragment }
+
+// IsProgressNotify reports whether [WithProgressNotify] was given.
+func (op Op) IsProgressNotify() bool { return op.progressNotify }
+
+// IsCreatedNotify reports whether [WithCreatedNotify] was given.
+func (op Op) IsCreatedNotify() bool { return op.createdNotify }
+
+// IsFilterPut reports whether [WithFilterPut] was given.
+func (op Op) IsFilterPut() bool { return op.filterPut }
+
+// IsFilterDelete reports whether [WithFilterDelete] was given.
+func (op Op) IsFilterDelete() bool { return op.filterDelete }
+
+// Txn returns the conditions, the Then operations and the Else operations of a transaction.
+func (op Op) Txn() ([]Cmp, []Op, []Op) { return op.cmps, op.thenOps, op.elseOps }
+
+// WithKeyBytes replaces the key.
+func (op *Op) WithKeyBytes(key []byte) { op.key = key }
+
+// WithRangeBytes replaces the end of the range.
 func (op *Op) WithRangeBytes(end []byte) { op.end = end }
 
-// OpGet reads a key or a range. Like OpDelete and OpPut, it panics if an option does not apply to it.
+// WithValueBytes replaces the value that a put writes.
 func (op *Op) WithValueBytes(v []byte) { op.val = v }
 
 // OpGet returns an operation that reads a key or a range of keys. It panics if it is given an option
@@ -94,7 +147,8 @@ func OpGet(key string, opts ...OpOption) Op {
 	return op
 }
 
-// OpDelete deletes a key or a range. Its only other option is WithPrevKV.
+// OpDelete returns an operation that deletes a key or a range of keys. It accepts the options that
+// select a range, and [WithPrevKV]. Options that are meant for a get or a put cause a panic.
 func OpDelete(key string, opts ...OpOption) Op {
 	op := Op{t: tDeleteRange, key: []byte(key)}
 	op.apply(opts)
@@ -108,7 +162,8 @@ func OpDelete(key string, opts ...OpOption) Op {
 	return op
 }
 
-// OpPut writes one key, never a range.
+// OpPut returns an operation that writes one key. Options that select a range, or that are meant for a
+// get, cause a panic.
 func OpPut(key, val string, opts ...OpOption) Op {
 	op := Op{t: tPut, key: []byte(key), val: []byte(val)}
 	op.apply(opts)
@@ -121,13 +176,14 @@ func OpPut(key, val string, opts ...OpOption) Op {
 	return op
 }
 
-// OpTxn executes thenOps if all conditions hold, and else elseOps. It may be nested in another one.
+// OpTxn returns a transaction that executes thenOps if all of cmps hold, and elseOps otherwise. It may
+// be nested in another transaction.
 func OpTxn(cmps []Cmp, thenOps, elseOps []Op) Op {
 	return Op{t: tTxn, cmps: cmps, thenOps: thenOps, elseOps: elseOps}
 }
 
-// OpWatch returns the options of a Watch as an Op, for a Watcher that wraps another one. Do does not
-// accept it.
+// OpWatch collects the arguments of a Watch call in an Op, so that a [Watcher] that wraps another one
+// can inspect them. The result is not meant for [KV.Do].
 func OpWatch(key string, opts ...OpOption) Op {
 	op := Op{t: tRange, key: []byte(key)}
 	op.apply(opts)
@@ -160,10 +216,17 @@ func (op Op) IsWrite() bool {
 
 func (op Op) toRangeRequest() *pb.RangeRequest {
 	r := &pb.RangeRequest{
-		Key: op.key, RangeEnd: op.end, Limit: op.limit, Revision: op.rev,
-		Serializable: op.serializable, KeysOnly: op.keysOnly, CountOnly: op.countOnly,
-		MinModRevision: op.minModRev, MaxModRevision: op.maxModRev,
-		MinCreateRevision: op.minCreateRev, MaxCreateRevision: op.maxCreateRev,
+		Key:               op.key,
+		RangeEnd:          op.end,
+		Limit:             op.limit,
+		Revision:          op.rev,
+		Serializable:      op.serializable,
+		KeysOnly:          op.keysOnly,
+		CountOnly:         op.countOnly,
+		MinModRevision:    op.minModRev,
+		MaxModRevision:    op.maxModRev,
+		MinCreateRevision: op.minCreateRev,
+		MaxCreateRevision: op.maxCreateRev,
 	}
 	if op.sort != nil {
 		r.SortOrder = pb.RangeRequest_SortOrder(op.sort.Order)
@@ -203,7 +266,8 @@ func (op Op) toTxnRequest() *pb.TxnRequest {
 
 var errUnknownOp = errors.New("etcdclient: Op was not created by OpGet, OpPut, OpDelete or OpTxn")
 
-// toRequestOp returns an empty request for the zero Op; the server refuses it.
+// toRequestOp converts op for use in a transaction. The zero Op becomes an empty request, which the
+// server rejects.
 func (op Op) toRequestOp() *pb.RequestOp {
 	switch op.t {
 	case tRange:
@@ -218,12 +282,13 @@ func (op Op) toRequestOp() *pb.RequestOp {
 	return &pb.RequestOp{}
 }
 
-// OpOption changes an operation or a watch.
+// OpOption is an option for a get, put, delete or watch.
 type OpOption func(*Op)
 
-// SortTarget and SortOrder have the values of the protobuf enums.
+// SortTarget is the field by which [WithSort] sorts keys.
 type SortTarget int
 
+// SortOrder is the direction in which [WithSort] sorts keys.
 type SortOrder int
 
 // These are the arguments for [WithSort].
@@ -239,17 +304,18 @@ const (
 	SortByValue          = SortTarget(pb.RangeRequest_VALUE)
 )
 
-// SortOption is the order of the keys in a response.
+// SortOption specifies the order of the keys in a response.
 type SortOption struct {
 	Target SortTarget
 	Order  SortOrder
 }
 
-// noEnd is the range end that means: the key and all after it.
+// noEnd is the special range end that includes all keys from the start of the range on.
 const noEnd = "\x00"
 
-// GetPrefixRangeEnd returns the end of the range of all keys that begin with prefix. This is the
-// prefix with its last byte increased by one, after bytes 0xff at the end were removed.
+// GetPrefixRangeEnd returns the exclusive end of the range of keys that begin with prefix. It drops any
+// trailing 0xff bytes and increments the last byte that remains, so "a/" becomes "a0". If nothing
+// remains, it returns "\x00", which means that the range has no end.
 func GetPrefixRangeEnd(prefix string) string { return string(prefixEnd([]byte(prefix))) }
 
 func prefixEnd(prefix []byte) []byte {
@@ -260,10 +326,10 @@ func prefixEnd(prefix []byte) []byte {
 			return end[:i+1]
 		}
 	}
-	return []byte(noEnd) // no key lies after these
+	return []byte(noEnd) // no key sorts after all the keys with this prefix
 }
 
-// WithPrefix selects all keys that begin with the key; with an empty key, all keys.
+// WithPrefix selects all keys that begin with the given key. An empty key selects every key.
 func WithPrefix() OpOption {
 	return func(op *Op) {
 		if len(op.key) == 0 {
@@ -277,7 +343,7 @@ func WithPrefix() OpOption {
 // WithRange selects the keys in [key, endKey).
 func WithRange(endKey string) OpOption { return func(op *Op) { op.end = []byte(endKey) } }
 
-// WithFromKey selects the key and all after it; with an empty key, all keys.
+// WithFromKey selects the given key and all keys after it. An empty key selects every key.
 func WithFromKey() OpOption {
 	return func(op *Op) {
 		if len(op.key) == 0 {
@@ -287,13 +353,14 @@ func WithFromKey() OpOption {
 	}
 }
 
-// WithRev reads at a revision, or starts a watch there; 0 is the newest revision.
+// WithRev makes a get read the keys as of revision rev, or makes a watch start at that revision. With 0,
+// a get reads the latest revision and a watch starts with the next one.
 func WithRev(rev int64) OpOption { return func(op *Op) { op.rev = rev } }
 
-// WithLimit limits the number of keys in the response; 0 is no limit.
+// WithLimit limits the number of keys that a get returns. A limit of 0 means no limit.
 func WithLimit(n int64) OpOption { return func(op *Op) { op.limit = n } }
 
-// WithSort orders the response. Without it the keys are in ascending order.
+// WithSort sorts the keys that a get returns. By default they are in ascending order by key.
 func WithSort(target SortTarget, order SortOrder) OpOption {
 	return func(op *Op) {
 		if target == SortByKey && order == SortAscend {
@@ -303,52 +370,75 @@ func WithSort(target SortTarget, order SortOrder) OpOption {
 	}
 }
 
-// WithSerializable reads the data of one member, which may be old.
+// WithSerializable lets a member answer a read from its own copy of the data, without consulting the
+// leader. That is faster and works without a quorum, but the result may be stale.
 func WithSerializable() OpOption { return func(op *Op) { op.serializable = true } }
 
-// WithKeysOnly omits the values, WithCountOnly also the keys.
-func WithKeysOnly() OpOption  { return func(op *Op) { op.keysOnly = true } }
+// WithKeysOnly makes a get return the keys without their values.
+func WithKeysOnly() OpOption { return func(op *Op) { op.keysOnly = true } }
+
+// WithCountOnly makes a get return only the number of keys.
 func WithCountOnly() OpOption { return func(op *Op) { op.countOnly = true } }
 
-// These four options limit the revisions of the keys in the response; 0 is no limit.
-func WithMinModRev(rev int64) OpOption    { return func(op *Op) { op.minModRev = rev } }
-func WithMaxModRev(rev int64) OpOption    { return func(op *Op) { op.maxModRev = rev } }
+// WithMinModRev makes a get omit keys that were last modified before revision rev.
+func WithMinModRev(rev int64) OpOption { return func(op *Op) { op.minModRev = rev } }
+
+// WithMaxModRev makes a get omit keys that were last modified after revision rev, unless rev is 0.
+func WithMaxModRev(rev int64) OpOption { return func(op *Op) { op.maxModRev = rev } }
+
+// WithMinCreateRev makes a get omit keys that were created before revision rev.
 func WithMinCreateRev(rev int64) OpOption { return func(op *Op) { op.minCreateRev = rev } }
+
+// WithMaxCreateRev makes a get omit keys that were created after revision rev, unless rev is 0.
 func WithMaxCreateRev(rev int64) OpOption { return func(op *Op) { op.maxCreateRev = rev } }
 
-// WithFirstCreate, WithLastCreate, WithFirstKey, WithLastKey, WithFirstRev and WithLastRev select the
-// first or last key with the prefix, in one of three orders.
+// WithFirstCreate selects the oldest key that has the given prefix.
 func WithFirstCreate() []OpOption { return top(SortByCreateRevision, SortAscend) }
-func WithLastCreate() []OpOption  { return top(SortByCreateRevision, SortDescend) }
-func WithFirstKey() []OpOption    { return top(SortByKey, SortAscend) }
-func WithLastKey() []OpOption     { return top(SortByKey, SortDescend) }
-func WithFirstRev() []OpOption    { return top(SortByModRevision, SortAscend) }
-func WithLastRev() []OpOption     { return top(SortByModRevision, SortDescend) }
+
+// WithLastCreate selects the newest key that has the given prefix.
+func WithLastCreate() []OpOption { return top(SortByCreateRevision, SortDescend) }
+
+// WithFirstKey selects the lexically first key that has the given prefix.
+func WithFirstKey() []OpOption { return top(SortByKey, SortAscend) }
+
+// WithLastKey selects the lexically last key that has the given prefix.
+func WithLastKey() []OpOption { return top(SortByKey, SortDescend) }
+
+// WithFirstRev selects the least recently modified key that has the given prefix.
+func WithFirstRev() []OpOption { return top(SortByModRevision, SortAscend) }
+
+// WithLastRev selects the most recently modified key that has the given prefix.
+func WithLastRev() []OpOption { return top(SortByModRevision, SortDescend) }
 
 func top(target SortTarget, order SortOrder) []OpOption {
 	return []OpOption{WithPrefix(), WithSort(target, order), WithLimit(1)}
 }
 
-// WithPrevKV adds the previous key-value to the response, or to each event.
+// WithPrevKV includes the previous key-value pair in the response to a put or delete, or in each event
+// of a watch.
 func WithPrevKV() OpOption { return func(op *Op) { op.prevKV = true } }
 
-// WithLease attaches the key to a lease.
+// WithLease makes a put attach the key to a lease.
 func WithLease(id LeaseID) OpOption { return func(op *Op) { op.leaseID = id } }
 
-// WithIgnoreValue keeps the value of the key, WithIgnoreLease its lease. The key has to exist.
+// WithIgnoreValue makes a put keep the key's current value. The key must already exist.
 func WithIgnoreValue() OpOption { return func(op *Op) { op.ignoreValue = true } }
+
+// WithIgnoreLease makes a put keep the key's current lease. The key must already exist.
 func WithIgnoreLease() OpOption { return func(op *Op) { op.ignoreLease = true } }
 
-// WithProgressNotify regularly reports the revision of a watch that has no events.
+// WithProgressNotify makes the server periodically report the current revision while a watch is idle.
 func WithProgressNotify() OpOption { return func(op *Op) { op.progressNotify = true } }
 
-// WithCreatedNotify reports the creation of the watch first.
+// WithCreatedNotify makes a watch begin with a response that confirms its creation.
 func WithCreatedNotify() OpOption { return func(op *Op) { op.createdNotify = true } }
 
-// WithFilterPut omits puts from a watch, WithFilterDelete deletes.
-func WithFilterPut() OpOption    { return func(op *Op) { op.filterPut = true } }
+// WithFilterPut omits put events from a watch.
+func WithFilterPut() OpOption { return func(op *Op) { op.filterPut = true } }
+
+// WithFilterDelete omits delete events from a watch.
 func WithFilterDelete() OpOption { return func(op *Op) { op.filterDelete = true } }
 
-// WithFragment lets the server send a large response of a watch in several messages, so that it may
-// exceed gRPC's limit. The client joins them.
+// WithFragment lets the server split a large watch response into several messages, to stay below the
+// limit on message size. The client reassembles them, so the caller still sees a single response.
 func WithFragment() OpOption { return func(op *Op) { op.fragment = true } }

@@ -14,15 +14,15 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
+// These constants control retries. Config can override all of them except longPause for unary calls.
 const (
-	maxAttempts = 100                    // of one read
-	firstPause  = 25 * time.Millisecond  // after each endpoint was tried once
-	longPause   = 500 * time.Millisecond // limit of the pauses, which double
-	jitter      = 0.1                    // the part by which a pause varies
+	maxAttempts = 100                    // maximum number of attempts for one call
+	firstPause  = 25 * time.Millisecond  // pause after every endpoint has been tried once
+	longPause   = 500 * time.Millisecond // pauses double until they reach this length
+	jitter      = 0.1                    // fraction by which each pause is randomly varied
 )
 
-// repeatable marks a call that changes nothing, so that it may be sent twice. It is a call option
-// without effect in gRPC.
+// repeatable is a call option that marks a call as safe to send more than once. gRPC itself ignores it.
 type repeatable struct{ grpc.EmptyCallOption }
 
 func isRepeatable(options []grpc.CallOption) bool {
@@ -34,9 +34,10 @@ func isRepeatable(options []grpc.CallOption) bool {
 	return false
 }
 
-// retryUnary retries reads that failed because a member was not available. It retries a write only if
-// the write certainly had no effect: once if its token was too old, and at the other endpoints if a
-// learner rejected it. The balancer picks the next member for each attempt.
+// retryUnary makes a call, and retries it as long as that is safe. A read is retried if the member was
+// unavailable. A write is retried only if it certainly had no effect, which is the case if its token
+// was out of date (retried once) or if a learner rejected it. The balancer sends each attempt to the
+// next member.
 func (c *Client) retryUnary(
 	ctx context.Context, method string, req, reply any,
 	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
@@ -47,14 +48,17 @@ func (c *Client) retryUnary(
 		if err == nil {
 			return nil
 		}
-		c.cfg.Logger.Warn("retrying of unary invoker failed", "target", conn.CanonicalTarget(), "attempt", attempt, "error", err.Error())
+		c.cfg.Logger.Warn("retrying of unary invoker failed",
+			"target", conn.CanonicalTarget(), "attempt", attempt, "error", err.Error())
 		if c.cfg.DisableRetry || ctx.Err() != nil {
 			return err
 		}
+
 		if !signedIn && method != stub.Auth_Authenticate_FullMethodName && c.renewToken(ctx, err) {
 			signedIn = true
 			continue
 		}
+
 		mayRetry := isRepeatable(options) && status.Code(err) == codes.Unavailable || c.canAvoidLearner(err)
 		if !mayRetry || uint(attempt+1) >= c.cfg.MaxUnaryRetries {
 			return err
@@ -70,8 +74,8 @@ func (c *Client) canAvoidLearner(err error) bool {
 	return isFromLearner(err) && len(c.endpoints.get()) > 1
 }
 
-// pause waits before the next attempt, unless there is an endpoint that was not tried yet. It returns
-// false when the context ended first.
+// pause waits after a failed attempt, but only if it completed a round through all the endpoints. It
+// returns false if ctx is done before the wait is over.
 func (c *Client) pause(ctx context.Context, attempt int) bool {
 	endpoints := max(1, len(c.endpoints.get()))
 	if (attempt+1)%endpoints != 0 {
@@ -81,16 +85,18 @@ func (c *Client) pause(ctx context.Context, attempt int) bool {
 	return sleep(ctx, pauseBefore(round, c.cfg.BackoffWaitBetween, c.cfg.BackoffJitterFraction))
 }
 
-// backoffFor returns the pause before attempt round+1 to open a stream.
+// backoffFor returns how long to wait before reopening a stream. The first pause has round 0.
 func backoffFor(round int) time.Duration { return pauseBefore(round+1, firstPause, jitter) }
 
-// pauseBefore returns the pause before a round, which is 1 or more. Pauses double from the first on,
-// and vary by spread, so that clients that failed together do not retry together.
+// pauseBefore returns the pause before a round of retries, counting from 1. The pause starts at first
+// and doubles with each round. It is varied at random by the fraction spread, so that clients that
+// failed at the same time do not all retry at the same time.
 func pauseBefore(round int, first time.Duration, spread float64) time.Duration {
 	d := max(first, min(longPause, first<<min(round-1, 10)))
 	return d + time.Duration((rand.Float64()*2-1)*spread*float64(d))
 }
 
+// sleep waits for d, and returns false if ctx is done first.
 func sleep(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -102,11 +108,11 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// isNoLeader reports the failure that WithRequireLeader asks for.
+// isNoLeader reports whether err means that the member has no leader.
 func isNoLeader(err error) bool { return errors.Is(rpctypes.Error(err), rpctypes.ErrNoLeader) }
 
-// isFromLearner reports whether a learner rejected the call. It goes by the message, because the status
-// code is Unavailable up to etcd 3.5 and FailedPrecondition since 3.6.
+// isFromLearner reports whether a learner rejected the call. It relies on the message, because the
+// status code changed from Unavailable to FailedPrecondition in etcd 3.6.
 func isFromLearner(err error) bool {
 	return errors.Is(rpctypes.Error(err), rpctypes.ErrNotSupportedForLearner)
 }

@@ -13,8 +13,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// token adds the token of the user to every call. It implements gRPC's PerRPCCredentials. When empty
-// it adds nothing.
+// token holds the user's credentials and current auth token. It implements
+// credentials.PerRPCCredentials, so gRPC attaches the token, if there is one, to every call.
 type token struct {
 	username, password string
 
@@ -26,12 +26,13 @@ func newToken(username, password string) *token {
 	return &token{username: username, password: password}
 }
 
-// GetRequestMetadata implements credentials.PerRPCCredentials. Authenticate is called without a token,
-// because an old one would be refused.
+// GetRequestMetadata implements credentials.PerRPCCredentials. It leaves the token off Authenticate
+// calls, because an expired token would get the request for a new one rejected.
 func (t *token) GetRequestMetadata(ctx context.Context, _ ...string) (map[string]string, error) {
 	if info, ok := credentials.RequestInfoFromContext(ctx); ok && info.Method == stub.Auth_Authenticate_FullMethodName {
 		return nil, nil
 	}
+
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.value == "" {
@@ -40,8 +41,8 @@ func (t *token) GetRequestMetadata(ctx context.Context, _ ...string) (map[string
 	return map[string]string{"token": t.value}, nil
 }
 
-// RequireTransportSecurity implements credentials.PerRPCCredentials. As in 3.4, users may sign in
-// without TLS.
+// RequireTransportSecurity implements credentials.PerRPCCredentials. As in etcd 3.4, authentication
+// does not require TLS.
 func (*token) RequireTransportSecurity() bool { return false }
 
 func (t *token) set(value string) {
@@ -50,8 +51,8 @@ func (t *token) set(value string) {
 	t.value = value
 }
 
-// refused reports whether a call failed because of its token: it had none, it has expired, or it is
-// older than the last change of users.
+// refused reports whether err can be fixed by getting a new token. That is the case if the client has
+// a user name, and the token was missing, had expired, or predates a change to the users or roles.
 func (t *token) refused(err error) bool {
 	if t.username == "" {
 		return false
@@ -62,8 +63,8 @@ func (t *token) refused(err error) bool {
 		errors.Is(mapped, rpctypes.ErrAuthOldRevision)
 }
 
-// renewToken fetches a new token if err says that the old one was refused. It reports whether the call
-// may be sent again: it took no effect.
+// renewToken gets a new token if err means that the old one was refused. It reports whether it got one,
+// in which case the call can safely be retried, since the refused attempt had no effect.
 func (c *Client) renewToken(ctx context.Context, err error) bool {
 	return c.token.refused(err) && c.getToken(ctx) == nil
 }
@@ -74,11 +75,12 @@ func (t *token) empty() bool {
 	return t.value == ""
 }
 
-// signIn fetches the first token. A cluster without authentication needs none.
+// signIn gets the client's first token, if the client has a user name.
 func (c *Client) signIn() error {
 	if c.token.username == "" {
 		return nil
 	}
+
 	ctx := c.ctx
 	if c.cfg.DialTimeout > 0 {
 		var cancel context.CancelFunc
@@ -103,12 +105,14 @@ func (c *Client) getToken(ctx context.Context) error {
 	return nil
 }
 
-// AuthenticateResponse carries the token of a user.
+// AuthenticateResponse is the result of [Client.Authenticate].
 type AuthenticateResponse pb.AuthenticateResponse
 
-// Authenticate exchanges a name and a password for a token. It is retried while no member can answer,
-// since an unused token does no harm. Otherwise watches would end after the restart of a member, which
-// loses its tokens and often its leader at the same time.
+// Authenticate exchanges a user name and password for a token. A client that is configured with a
+// Username calls it automatically.
+//
+// It is retried like a read, since an unused token does no harm. Without that, restarting a member would
+// break its clients' watches, because the member forgets its tokens and often has no leader at first.
 func (c *Client) Authenticate(ctx context.Context, name, password string) (*AuthenticateResponse, error) {
 	request := &pb.AuthenticateRequest{Name: name, Password: password}
 	response, err := stub.NewAuthClient(c.conn).Authenticate(ctx, request, repeatable{})

@@ -7,17 +7,22 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// Txn builds a transaction: if the conditions of If hold, it executes the operations of Then, else
-// those of Else, all at one revision. Each part may be given once, in this order.
+// Txn builds a transaction. If all the conditions given to If hold, the server executes the operations
+// given to Then, and otherwise those given to Else. It does all of this atomically.
+//
+// If, Then and Else are each optional. Calling one of them twice, or out of order, causes a panic.
 type Txn interface {
 	If(cs ...Cmp) Txn
 	Then(ops ...Op) Txn
 	Else(ops ...Op) Txn
-	// Commit sends it. Error: rpctypes.ErrDuplicateKey, ErrTooManyOps and those of the parts.
+
+	// Commit sends the transaction. It returns rpctypes.ErrDuplicateKey if a branch writes a key twice,
+	// and rpctypes.ErrTooManyOps if the transaction is too large. Conditions that do not hold are not
+	// an error; check the response's Succeeded field.
 	Commit() (*TxnResponse, error)
 }
 
-// txn belongs to one goroutine, from KV.Txn to Commit.
+// These are the stages of building a transaction, in the required order.
 const (
 	stageIf = iota + 1
 	stageThen
@@ -29,15 +34,16 @@ const (
 type txn struct {
 	kv    KV
 	ctx   context.Context
-	stage int // 0 none, 1 If, 2 Then, 3 Else, 4 Commit
+	stage int // the latest stage entered, or 0
 	op    Op
 }
 
-// NewTxn returns a transaction that Commit sends with kv.Do, for a KV that wraps another one.
+// NewTxn returns a transaction whose Commit calls kv.Do. It is for implementations of [KV] that wrap
+// another one.
 func NewTxn(ctx context.Context, kv KV) Txn { return &txn{kv: kv, ctx: ctx} }
 
-// enter panics if the parts are out of order. A condition that is added after Then may not be the one
-// that its author meant.
+// enter advances to the given stage. It panics if that stage has already been reached, because silently
+// replacing or reordering the parts would build a transaction that the author did not intend.
 func (t *txn) enter(stage int, name string) {
 	if t.stage >= stage {
 		panic("clientv3: " + name + " was called twice, or after a later part of the transaction")
@@ -70,21 +76,21 @@ func (t *txn) Commit() (*TxnResponse, error) {
 	return r.txn, err
 }
 
-// Cmp is a condition of a transaction on one key, or on all keys of a range.
+// Cmp is a condition in a transaction. It applies to one key, or to every key in a range. Use [Compare]
+// to build one.
 type Cmp struct {
 	target pb.Compare_CompareTarget
 	result pb.Compare_CompareResult
 	key    []byte
 	end    []byte
-	number int64  // what revisions, versions and leases are compared with
-	value  []byte // what values are compared with
+	number int64  // operand for a revision, version or lease
+	value  []byte // operand for a value
 }
 
-// CreateRevision, ModRevision, Version, Value and LeaseValue begin a condition. Compare completes it.
+// CreateRevision selects the revision at which key was created, for [Compare]. It is 0 for a missing key.
 func CreateRevision(key string) Cmp { return Cmp{target: pb.Compare_CREATE, key: []byte(key)} }
 
-// Compare completes a condition with "=", "!=", ">" or "<" and a string for values, an
-// integer or LeaseID for the rest. Anything else panics.
+// ModRevision selects the revision at which key was last modified, for [Compare].
 func ModRevision(key string) Cmp { return Cmp{target: pb.Compare_MOD, key: []byte(key)} }
 
 // Version selects the number of times that key has been written since it was created, for [Compare].
@@ -115,6 +121,7 @@ func Compare(cmp Cmp, result string, v any) Cmp {
 	default:
 		panic(fmt.Sprintf("clientv3: unknown comparison operator %q (want =, !=, > or <)", result))
 	}
+
 	switch v := v.(type) {
 	case string:
 		cmp.value = []byte(v)
@@ -127,33 +134,38 @@ func Compare(cmp Cmp, result string, v any) Cmp {
 	default:
 		panic(fmt.Sprintf("clientv3: cannot compare with a %T", v))
 	}
+
 	if _, isString := v.(string); isString != (cmp.target == pb.Compare_VALUE) {
 		panic(fmt.Sprintf("clientv3: cannot compare %v with a %T", cmp.target, v))
 	}
 	return cmp
 }
 
-// WithRange lets the condition hold for every key in [key, end).
+// WithRange returns a condition that must hold for every key from c's key up to, but not including, end.
 func (c Cmp) WithRange(end string) Cmp {
 	c.end = []byte(end)
 	return c
 }
 
-// WithPrefix lets the condition hold for every key that begins with the key.
+// WithPrefix returns a condition that must hold for every key that begins with c's key.
 func (c Cmp) WithPrefix() Cmp {
 	c.end = prefixEnd(c.key)
 	return c
 }
 
-// KeyBytes is the key of the condition, RangeBytes the end of its range as in an Op (O1).
-func (c Cmp) KeyBytes() []byte   { return c.key }
+// KeyBytes returns the key that the condition applies to, or the start of its range.
+func (c Cmp) KeyBytes() []byte { return c.key }
+
+// RangeBytes returns the end of the condition's range, in the same form as [Op.RangeBytes].
 func (c Cmp) RangeBytes() []byte { return c.end }
 
-// ValueBytes is what a value is compared with.
+// ValueBytes returns the operand of a [Value] comparison.
 func (c Cmp) ValueBytes() []byte { return c.value }
 
-// WithKeyBytes and WithValueBytes change the condition in place, for a KV that wraps another one.
+// WithKeyBytes replaces the key of the condition in place.
 func (c *Cmp) WithKeyBytes(key []byte) { c.key = key }
+
+// WithValueBytes replaces the operand of a [Value] comparison in place.
 func (c *Cmp) WithValueBytes(v []byte) { c.value = v }
 
 func (c Cmp) toProto() *pb.Compare {

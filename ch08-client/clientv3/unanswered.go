@@ -22,15 +22,16 @@ import (
 	"insideetcd/ch01-intro/hop"
 )
 
-// Step is a stage of a call to a member, in this order.
+// Step is one of the stages that a call goes through on its way to a member.
 type Step int
 
+// These are the steps, in the order in which they happen.
 const (
-	StepResolve Step = iota // the address of the host name
-	StepConnect             // a connection, by TCP or to a unix socket
-	StepTLS                 // certificates are exchanged and verified
-	StepHTTP2               // the server's first frame
-	StepCall                // connected: the response to the call itself
+	StepResolve Step = iota // looking up the host name
+	StepConnect             // connecting over TCP or to a Unix socket
+	StepTLS                 // performing the TLS handshake
+	StepHTTP2               // waiting for the server's first HTTP/2 frame
+	StepCall                // waiting for the response to the call itself
 )
 
 var stepNames = [...]string{"name resolution", "TCP", "TLS", "HTTP/2", "gRPC"}
@@ -38,11 +39,11 @@ var stepNames = [...]string{"name resolution", "TCP", "TLS", "HTTP/2", "gRPC"}
 // String returns the name of the protocol that the step uses.
 func (s Step) String() string { return stepNames[s] }
 
-// EndpointError is the step at which a call to one endpoint failed.
+// EndpointError describes why one endpoint did not respond, and at which step.
 type EndpointError struct {
 	Endpoint string // as in Config.Endpoints
 	Step     Step
-	Err      error // never nil; ErrSilent after a timeout
+	Err      error // never nil; ErrSilent if the step timed out
 }
 
 // Error returns "ENDPOINT: STEP: reason".
@@ -50,28 +51,34 @@ func (e *EndpointError) Error() string {
 	return fmt.Sprintf("%s: %s: %v", e.Endpoint, e.Step, e.Err)
 }
 
-// Unwrap lets errors.Is find the reason, such as ErrNoTLS.
+// Unwrap returns the reason, such as [ErrNoTLS].
 func (e *EndpointError) Unwrap() error { return e.Err }
 
-// ErrSilent is the error of a step that did not end before the timeout.
+// ErrSilent is the reason in an [EndpointError] when a step did not finish in time.
 var ErrSilent = errors.New("no answer in time")
 
-// UnansweredError is the error of a call without a response: its time was over, or there was no
-// connection and Config.DisableRetry is set. Its text begins with that of Err, and errors.Is(err,
-// context.DeadlineExceeded) works as with Err itself.
+// UnansweredError is returned by a call that got no response, either because its deadline expired or
+// because there was no connection and [Config.DisableRetry] is set. Where etcd's own client returns a
+// bare context.DeadlineExceeded, this error adds what happened at each endpoint. Its message looks like
+// this, but on one line:
 //
-//	context deadline exceeded: 10.0.0.1:2379: TCP: connect: connection refused; 10.0.0.2:2379: gRPC: no response in time
+//	context deadline exceeded: 10.0.0.1:2379: TCP: connect: connection refused;
+//	10.0.0.2:2379: gRPC: no answer in time
 //
-// etcd's own client returns the bare context.DeadlineExceeded.
+// It wraps the original error, so errors.Is(err, context.DeadlineExceeded) still works.
 type UnansweredError struct {
-	Err error // context.DeadlineExceeded, or gRPC's status Unavailable
-	// MayHaveTakenEffect reports that the call was a write that a member may have received. The caller
-	// has to read the result before sending it again.
+	// Err is context.DeadlineExceeded, or a gRPC status with the code Unavailable.
+	Err error
+
+	// MayHaveTakenEffect is true if the call was a write that may have reached a member. The caller
+	// should then find out whether it was applied before sending it again.
 	MayHaveTakenEffect bool
-	Endpoints          []*EndpointError // one for each endpoint of the client, in its order
+
+	// Endpoints describes each endpoint that was tried, in the order of the client's list.
+	Endpoints []*EndpointError
 }
 
-// Error is Short, followed by the error of each endpoint.
+// Error returns the short message, followed by the error for each endpoint.
 func (e *UnansweredError) Error() string {
 	reasons := make([]string, len(e.Endpoints))
 	for i, endpoint := range e.Endpoints {
@@ -80,19 +87,18 @@ func (e *UnansweredError) Error() string {
 	return e.Short() + ": " + strings.Join(reasons, "; ")
 }
 
-// Short is the text without the endpoints, as etcd's own client returns it.
+// Short returns the message without the details about the endpoints.
 func (e *UnansweredError) Short() string {
 	if status.Code(e.Err) == codes.Unavailable {
-		return "no connection" // gRPC's text has the error of one endpoint
+		return "no connection" // gRPC's own message would describe just one of the endpoints
 	}
 	return e.Err.Error()
 }
 
-// Unwrap returns Err, but not the errors of the endpoints.
+// Unwrap returns Err. The errors in Endpoints are not part of the chain.
 func (e *UnansweredError) Unwrap() error { return e.Err }
 
-// callUnary makes every call except streams. If there was no response, the error has the step that each
-// endpoint reached.
+// callUnary is the interceptor for all unary calls. It adds retries, and explains a missing response.
 func (c *Client) callUnary(
 	ctx context.Context, method string, req, reply any,
 	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
@@ -105,6 +111,7 @@ func (c *Client) callUnary(
 	return nil
 }
 
+// openStream is the interceptor for all streams. It explains a failure to open one.
 func (c *Client) openStream(
 	ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn,
 	method string, open grpc.Streamer, options ...grpc.CallOption,
@@ -116,18 +123,22 @@ func (c *Client) openStream(
 	return stream, nil
 }
 
-// Explain adds to the error of a context the step that each endpoint reached, for a caller that
-// stopped waiting for a watch or another stream. Other calls return such an error themselves.
+// Explain turns context.DeadlineExceeded into an [UnansweredError] that describes the state of each
+// endpoint. It is for callers that time out while waiting on a watch or another stream. Ordinary calls
+// already return such an error.
 func (c *Client) Explain(err error) error {
 	return toErr(c.ctx, c.explain(status.FromContextError(err).Err(), true))
 }
 
+// explain wraps err in an UnansweredError if it means that the call got no response. The caller sets
+// read if the call cannot have changed anything.
 func (c *Client) explain(err error, read bool) error {
 	code := status.Code(err)
 	sent := c.attempts.everConnected() && !neverSent(status.Convert(err).Message())
 	if code != codes.DeadlineExceeded && (code != codes.Unavailable || sent) {
 		return err // the server answered, or the connection broke during the call
 	}
+
 	endpoints := c.attempts.describe(c.endpoints.get())
 	if len(endpoints) == 0 {
 		return err
@@ -135,12 +146,15 @@ func (c *Client) explain(err error, read bool) error {
 	return &UnansweredError{Err: err, MayHaveTakenEffect: sent && !read, Endpoints: endpoints}
 }
 
-// neverSent recognises gRPC's messages for a call that got no connection. If gRPC changes them, the
-// result is only more careful: the request counts as sent.
+// neverSent reports whether message is one that gRPC uses for a call that never got a connection. If a
+// later gRPC rewords them, the client errs on the safe side and assumes that the request was sent.
 func neverSent(message string) bool {
 	for _, words := range []string{
-		"latest balancer error: ", "while waiting for connections to become ready",
-		"transport: Error while dialing", "transport: authentication handshake failed", "error reading server preface",
+		"latest balancer error: ",
+		"while waiting for connections to become ready",
+		"transport: Error while dialing",
+		"transport: authentication handshake failed",
+		"error reading server preface",
 	} {
 		if strings.Contains(message, words) {
 			return true
@@ -149,31 +163,35 @@ func neverSent(message string) bool {
 	return false
 }
 
-// attempts records how far the client got when it connected to each endpoint. Calls on an open
-// connection do not change it.
+// attempts records how far the client got in connecting to each endpoint. Calls on an established
+// connection do not affect it.
 //
-//  1. A failure is kept until a later attempt gets beyond the step that failed. gRPC retries
-//     soon, and a call that ends during the next attempt has to report the failure.
+// A failure stays on record until a later attempt gets past the step that failed. gRPC reconnects
+// quickly, so a call often times out in the middle of a new attempt, and it should still report why the
+// previous one failed.
 type attempts struct {
 	mu         sync.Mutex
 	byEndpoint map[string]attempt
-	connected  bool // true after the first connection; before that no request was sent
+	connected  bool // whether any connection was ever established; if not, no request has been sent
 }
 
-// attempt is the last step of connecting to an endpoint. Err is nil while the step runs.
+// attempt is the latest step in connecting to one endpoint. Its Err is nil if that step has not failed.
 type attempt struct {
 	EndpointError
-	during Step // the running step when Err was found: with TLS 1.3 a certificate is refused after the handshake
+
+	// during is the step that was in progress when Err was detected. It can be later than Step. In
+	// TLS 1.3, for example, a client learns only after the handshake that its certificate was rejected.
+	during Step
 }
 
 func newAttempts() *attempts { return &attempts{byEndpoint: map[string]attempt{}} }
 
-// begin records that a step has begun.
+// begin records that a connection to endpoint has reached the given step.
 func (r *attempts) begin(endpoint string, step Step) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if before := r.byEndpoint[endpoint]; before.Err != nil && step <= before.during {
-		return // 1
+		return // keep the earlier failure
 	}
 	r.byEndpoint[endpoint] = attempt{EndpointError{Endpoint: endpoint, Step: step}, step}
 	r.connected = r.connected || step == StepCall
@@ -185,18 +203,19 @@ func (r *attempts) everConnected() bool {
 	return r.connected
 }
 
-// failed records why a step failed. A timeout does not replace an earlier error: gRPC may close a
-// connection before it has read why the server refuses it.
+// failed records why a step failed. A timeout does not replace a more specific earlier error, because
+// gRPC sometimes closes a connection before it has read the server's reason for rejecting it.
 func (r *attempts) failed(endpoint string, during, step Step, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if before := r.byEndpoint[endpoint]; before.Err != nil && during <= before.during && errors.Is(err, ErrSilent) {
-		return // 1
+		return
 	}
 	r.byEndpoint[endpoint] = attempt{EndpointError{Endpoint: endpoint, Step: step, Err: err}, during}
 }
 
-// describe lists the endpoints that were tried.
+// describe returns an error for each of the given endpoints that has been tried. A step that is still
+// in progress is reported as ErrSilent.
 func (r *attempts) describe(endpoints []string) (all []*EndpointError) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -211,8 +230,8 @@ func (r *attempts) describe(endpoints []string) (all []*EndpointError) {
 	return all
 }
 
-// endpointKey is the attribute of an address that holds its endpoint. gRPC passes it to the dialer and
-// to the handshake.
+// endpointKey is the address attribute that holds the endpoint as the user wrote it. gRPC makes the
+// attributes available to the dialer and to the handshake.
 type endpointKey struct{}
 
 func endpointAttribute(name string) *attributes.Attributes {
@@ -224,15 +243,16 @@ func endpointOf(ctx context.Context) string {
 	return name
 }
 
-// dial connects to an address from forResolver. It uses no proxy from the environment: members are
-// reached directly.
+// dial connects to an address produced by forResolver, and records its progress. It always connects
+// directly, ignoring any proxy settings in the environment.
 func (r *attempts) dial(ctx context.Context, addr string) (net.Conn, error) {
 	endpoint := endpointOf(ctx)
 	r.begin(endpoint, StepResolve)
 	d := net.Dialer{Control: func(string, string, syscall.RawConn) error {
-		r.begin(endpoint, StepConnect) // the name is resolved
+		r.begin(endpoint, StepConnect) // Control is called once the name has been resolved
 		return nil
 	}}
+
 	network, address, _ := strings.Cut(addr, ":")
 	conn, err := d.DialContext(ctx, network, address)
 	if err != nil {
@@ -245,7 +265,8 @@ func (r *attempts) dial(ctx context.Context, addr string) (net.Conn, error) {
 	return conn, err
 }
 
-// withoutAddress removes "dial tcp ADDRESS:", because the error names the endpoint already.
+// withoutAddress strips the "dial tcp ADDRESS:" prefix from err, because an EndpointError already names
+// the endpoint. It converts a connection timeout to ErrSilent.
 func withoutAddress(err error) error {
 	var op *net.OpError
 	if !errors.As(err, &op) {
@@ -257,7 +278,8 @@ func withoutAddress(err error) error {
 	return op.Err
 }
 
-// observingCredentials record how far a handshake got, and check the server's first bytes.
+// observingCredentials wraps the real transport credentials in order to record the outcome of each
+// handshake, and to wrap each connection in a checkedConn.
 type observingCredentials struct {
 	credentials.TransportCredentials
 	attempts *attempts
@@ -267,7 +289,7 @@ func (o observingCredentials) Clone() credentials.TransportCredentials {
 	return observingCredentials{o.TransportCredentials.Clone(), o.attempts}
 }
 
-// ClientHandshake implements credentials.TransportCredentials. Without TLS it returns at once.
+// ClientHandshake implements credentials.TransportCredentials. gRPC calls it even if TLS is not in use.
 func (o observingCredentials) ClientHandshake(
 	ctx context.Context, authority string, raw net.Conn,
 ) (net.Conn, credentials.AuthInfo, error) {
@@ -276,12 +298,14 @@ func (o observingCredentials) ClientHandshake(
 	if secure {
 		o.attempts.begin(endpoint, StepTLS)
 	}
+
 	conn, info, err := o.TransportCredentials.ClientHandshake(ctx, authority, raw)
 	if err != nil {
 		step, reason := explainHandshake(err)
 		o.attempts.failed(endpoint, StepTLS, step, reason)
 		return conn, info, err
 	}
+
 	o.attempts.begin(endpoint, StepHTTP2)
 	return &checkedConn{
 		Conn:     conn,
@@ -292,8 +316,8 @@ func (o observingCredentials) ClientHandshake(
 	}, info, nil
 }
 
-// explainHandshake returns the step that failed. It adds the subject and issuer of a refused
-// certificate to the error.
+// explainHandshake translates a TLS handshake error into the step to blame and a reason that a user can
+// act on. If the server's certificate is not trusted, the reason includes its subject and issuer.
 func explainHandshake(err error) (Step, error) {
 	var unverified *tls.CertificateVerificationError
 	var noTLS tls.RecordHeaderError
@@ -307,7 +331,8 @@ func explainHandshake(err error) (Step, error) {
 			unverified.Err, cert.Subject, cert.Issuer)
 	case errors.As(err, &noTLS), errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET):
 		return StepTLS, ErrNoTLS
-	case strings.Contains(err.Error(), "no application protocol"), strings.Contains(err.Error(), "missing selected ALPN"):
+	case strings.Contains(err.Error(), "no application protocol"),
+		strings.Contains(err.Error(), "missing selected ALPN"):
 		return StepHTTP2, ErrNotHTTP2 // RFC 7301 §3.2
 	case alert != nil:
 		return StepTLS, alert
@@ -315,17 +340,18 @@ func explainHandshake(err error) (Step, error) {
 	return StepTLS, err
 }
 
-// alertOf returns the TLS alert with which the server ended a handshake, or nil. The usual reason is
-// the client's certificate.
+// alertOf returns an error wrapping ErrRefused if err is a TLS alert from the server, and nil otherwise.
+// An alert usually means that the server did not accept the client's certificate.
 func alertOf(err error) error {
 	var op *net.OpError
-	if errors.As(err, &op) && op.Op == "remote error" { // Go has no type for alerts
+	if errors.As(err, &op) && op.Op == "remote error" { // crypto/tls does not export the alert's type
 		return fmt.Errorf("%w (%w)", ErrRefused, op.Err)
 	}
 	return nil
 }
 
-// Errors that a client gets from a server that is not etcd, or from another port of etcd.
+// These errors are reasons in an [EndpointError]. They mean that the client and the server disagree
+// about TLS, or that the endpoint is not an etcd client port.
 var (
 	ErrNoTLS    = errors.New("the server does not speak TLS on this port")
 	ErrRefused  = errors.New("the server refuses this client's certificate, or requires one")
@@ -333,7 +359,8 @@ var (
 	ErrNotHTTP2 = errors.New("the server does not speak HTTP/2: a web server, or the port for etcd's peers")
 )
 
-// checkedConn checks the first bytes that arrive on a connection: they have to be a frame of HTTP/2.
+// checkedConn is a connection that verifies that the first bytes from the server are an HTTP/2 frame.
+// It also tells the member's silence detector whenever data arrives.
 type checkedConn struct {
 	net.Conn
 	attempts *attempts
@@ -354,7 +381,7 @@ func (g *checkedConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Write may notice before Read that the server closed the connection.
+// Write also checks for failure, because it may notice before Read does that the server has hung up.
 func (g *checkedConn) Write(p []byte) (int, error) {
 	n, err := g.Conn.Write(p)
 	if err != nil && g.checked.CompareAndSwap(false, true) {
@@ -371,9 +398,9 @@ func (g *checkedConn) note(step Step, reason error) {
 	}
 }
 
-// checkFirstBytes returns an error if said, the first bytes from the server, or err, which came
-// instead, are not the beginning of an HTTP/2 frame. The first byte of a frame is the highest of three
-// that count the length of the settings (RFC 9113 §4.1), so it is zero.
+// checkFirstBytes diagnoses the result of the first read from a server, which is either data or err.
+// An HTTP/2 server begins with a SETTINGS frame. A frame starts with a three-byte length (RFC 9113
+// §4.1), and this one is short, so the first byte must be zero.
 func checkFirstBytes(data []byte, err error, secure bool) (Step, error) {
 	alert := alertOf(err)
 	switch {
@@ -387,7 +414,7 @@ func checkFirstBytes(data []byte, err error, secure bool) (Step, error) {
 		return StepTLS, alert
 	case errors.Is(err, net.ErrClosed), errors.Is(err, os.ErrDeadlineExceeded):
 		return StepHTTP2, ErrSilent // gRPC gave up
-	case secure: // the alert was lost with the connection
+	case secure: // the server probably sent an alert, which was lost when the connection was reset
 		return StepTLS, fmt.Errorf("%w (%w)", ErrRefused, err)
 	}
 	return StepHTTP2, ErrWantsTLS

@@ -19,46 +19,48 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// The kinds of events.
+// These are the values of an [Event]'s Type field.
 const (
 	EventTypePut    = mvccpb.Event_PUT
 	EventTypeDelete = mvccpb.Event_DELETE
 )
 
-// Event is one change of one key. Kv of a delete has the key and the revision of the
-// delete; PrevKv is set with WithPrevKV, when there was one and it is not compacted.
+// Event describes one change to one key. For a delete, Kv contains only the key and the revision of the
+// deletion. PrevKv is set if the watch uses [WithPrevKV] and the previous value is still available.
 type Event mvccpb.Event
 
-// IsCreate reports whether the key did not exist before.
+// IsCreate reports whether the event is a put that created the key.
 func (e *Event) IsCreate() bool {
 	return e.Type == EventTypePut && e.Kv.CreateRevision == e.Kv.ModRevision
 }
 
-// IsModify reports whether a put replaced a value.
+// IsModify reports whether the event is a put that updated an existing key.
 func (e *Event) IsModify() bool {
 	return e.Type == EventTypePut && e.Kv.CreateRevision != e.Kv.ModRevision
 }
 
-// WatchResponse is one report of a watch. Events of one revision always come together.
+// WatchResponse is one message from a watch. The events of a revision are never split across responses.
 type WatchResponse struct {
 	Header *pb.ResponseHeader
 	Events []*Event
 
-	// CompactRevision is set when the watch ended because the next events are compacted. A new watch
-	// may start at this revision.
+	// CompactRevision is set if the watch was canceled because the events that it needed next have been
+	// compacted. It is the oldest revision at which a new watch can start.
 	CompactRevision int64
-	// Canceled is set in the last report of a watch that the server or an error ended.
+
+	// Canceled is set in the final response of a watch that failed or was canceled by the server.
 	Canceled bool
-	// Created is set in the report that WithCreatedNotify requests.
+
+	// Created is set in the initial response that [WithCreatedNotify] asks for.
 	Created bool
 
-	// CancelReason is the server's reason for ending the watch, if it gave one.
+	// CancelReason is the server's reason for canceling the watch, if it gave one.
 	CancelReason string
 
 	closeErr error
 }
 
-// Err returns why the watch ended; nil while it continues.
+// Err returns the reason why the watch was canceled, or nil if it is still running.
 func (r *WatchResponse) Err() error {
 	switch {
 	case r.closeErr != nil:
@@ -73,33 +75,39 @@ func (r *WatchResponse) Err() error {
 	return nil
 }
 
-// IsProgressNotify reports whether the report has only a revision: there are no events up to it.
+// IsProgressNotify reports whether the response is a progress notification. Such a response has no
+// events, and only shows that the watch has reached the revision in its header.
 func (r *WatchResponse) IsProgressNotify() bool {
 	return len(r.Events) == 0 && !r.Canceled && !r.Created && r.CompactRevision == 0 && r.Header.GetRevision() != 0
 }
 
-// WatchChan delivers the reports of a watch. It is closed after the last.
+// WatchChan delivers the responses of a watch. It is closed when the watch is over.
 type WatchChan <-chan WatchResponse
 
 // Watcher watches keys.
 type Watcher interface {
-	// Watch reports the changes of a key or a range, starting at a revision (WithRev; 0 is from now
-	// on). It returns when the server has created the watch, so that no later change is missed, or
-	// when ctx ends. After a broken connection the watch continues on another member. It ends with
-	// ctx, or after an error, which is in the last report. About 16 MiB of reports wait in memory for
-	// a slow reader; beyond that the watch pauses until they are read.
+	// Watch delivers the changes to a key or a range of keys, starting at the revision given to
+	// [WithRev], or from now on by default. It blocks until the server has created the watch or ctx is
+	// done, so no change that is made after it returns can be missed.
+	//
+	// The watch runs until ctx is done or an error occurs, which the final response reports through
+	// [WatchResponse.Err]. If the connection breaks, the watch resumes on another member without losing
+	// or repeating events. If the caller falls about 16 MiB behind, the watch pauses until it catches up.
 	//
 	// Watches whose contexts carry the same gRPC metadata share a stream.
 	Watch(ctx context.Context, key string, opts ...OpOption) WatchChan
-	// RequestProgress requests a report without events for all watches that share the stream of ctx,
-	// if there are any.
+
+	// RequestProgress asks the server to send a progress notification to every watch on the stream that
+	// ctx selects. It does nothing if there is no such stream.
 	RequestProgress(ctx context.Context) error
-	// Close ends all watches and waits for their goroutines.
+
+	// Close cancels all watches and waits for their goroutines to exit.
 	Close() error
 }
 
-// WithRequireLeader makes calls with the context fail with ErrNoLeader, instead of waiting, while
-// their member knows no leader.
+// WithRequireLeader returns a context whose calls and watches fail with rpctypes.ErrNoLeader, instead of
+// waiting, if their member has no leader. Without it, a watch on a member that is cut off from the
+// cluster just stays silent.
 func WithRequireLeader(ctx context.Context) context.Context {
 	md, ok := metadata.FromOutgoingContext(ctx)
 	if !ok {
@@ -110,14 +118,14 @@ func WithRequireLeader(ctx context.Context) context.Context {
 	return metadata.NewOutgoingContext(ctx, md)
 }
 
-// WithCallNumber gives the calls and watches of ctx a number. With it, Config.Hop and this project's
-// servers report each step of the call (package hop).
+// WithCallNumber returns a context whose calls and watches are traced. [Config.Hop] and this project's
+// server report each of their steps under the given number (see package hop).
 func WithCallNumber(ctx context.Context, number uint64) context.Context {
 	ctx = hop.With(ctx, number)
 	return metadata.AppendToOutgoingContext(ctx, rpctypes.MetadataHopKey, strconv.FormatUint(number, 10))
 }
 
-// ErrWatcherClosed is returned by calls on a Watcher after Close.
+// ErrWatcherClosed is returned by a [Watcher] that is used after it has been closed.
 var ErrWatcherClosed = errors.New("etcdclient: watcher is closed")
 
 type watcher struct {
@@ -125,17 +133,17 @@ type watcher struct {
 	remote stub.WatchClient
 
 	mu      sync.Mutex
-	streams map[string]*watchStream // by streamKeyFromCtx; a stream is removed with its last watch
+	streams map[string]*watchStream // indexed by streamKeyFromCtx; only streams that have watches
 	closed  bool
 	running sync.WaitGroup
 
-	backlogBytes int64 // watchBacklogBytes; smaller in tests
+	backlogBytes int64 // normally watchBacklogBytes, but tests lower it
 }
 
-// NewWatcher returns a Watcher on a client's connection.
+// NewWatcher returns a [Watcher] that uses the connection of c.
 func NewWatcher(c *Client) Watcher { return NewWatchFromWatchClient(stub.NewWatchClient(c.conn), c) }
 
-// NewWatchFromWatchClient returns a Watcher of c that opens its streams with remote.
+// NewWatchFromWatchClient returns a [Watcher] that belongs to c, but opens its streams through remote.
 func NewWatchFromWatchClient(remote stub.WatchClient, c *Client) Watcher {
 	return &watcher{client: c, remote: remote, streams: map[string]*watchStream{}, backlogBytes: watchBacklogBytes}
 }
@@ -158,8 +166,8 @@ func (w *watcher) Watch(ctx context.Context, key string, opts ...OpOption) Watch
 	return stream.watch(c)
 }
 
-// join returns the stream for a caller, a new one if necessary, and counts its watches. Its goroutines
-// start here, under the lock, so that none starts after Close; it then returns nil.
+// join assigns a caller to a stream, creating the stream if necessary, and returns it. It returns nil if
+// the watcher is closed. It starts goroutines while holding the lock, so that Close cannot miss any.
 func (w *watcher) join(c *watchCaller) *watchStream {
 	key := streamKeyFromCtx(c.ctx)
 	w.mu.Lock()
@@ -167,18 +175,20 @@ func (w *watcher) join(c *watchCaller) *watchStream {
 	if w.closed {
 		return nil
 	}
+
 	s := w.streams[key]
 	if s == nil {
 		s = newWatchStream(w, key, c.ctx)
 		w.streams[key] = s
 		w.running.Go(s.run)
 	}
+
 	s.watches++
 	w.running.Go(func() { s.deliver(c) })
 	return s
 }
 
-// leave is called at the end of a watch; the last one ends the stream.
+// leave is called when a watch is over. It shuts the stream down if that was its last watch.
 func (w *watcher) leave(s *watchStream) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -212,7 +222,8 @@ func (w *watcher) Close() error {
 	return nil
 }
 
-// streamKeyFromCtx is the metadata of ctx in one string; watches with equal strings share a stream.
+// streamKeyFromCtx formats the outgoing metadata of ctx as a string. Watches that have the same key can
+// share a stream.
 func streamKeyFromCtx(ctx context.Context) string {
 	md, _ := metadata.FromOutgoingContext(ctx)
 	var b strings.Builder

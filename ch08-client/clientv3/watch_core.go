@@ -9,31 +9,33 @@ import (
 	"insideetcd/ch01-intro/api/mvccpb"
 )
 
-// watchCore is the state of all watches on one gRPC stream. It has no goroutines, clocks or locks. It
-// returns the requests to send, takes the responses of the server, and returns the reports for the
-// callers. After the end of a stream it returns the requests that create each watch again.
+// watchCore tracks all the watches on one gRPC stream. It has no goroutines, clocks or locks. Its owner
+// feeds it the server's responses, and gets back requests to send and reports to deliver to the callers.
+// When the stream breaks, it produces the requests that recreate every watch on the next one.
 //
-// A worked example. The client requests a watch from revision 5. The server creates it with ID 0 and
-// sends the events of revisions 5 and 8. The stream breaks. The client requests the watch again, from
-// revision 9, and it gets ID 3 on the new stream. If that member sends revision 8 once more, the
-// caller does not see it.
+// For example, a caller starts a watch at revision 5. The server gives it the ID 0, and sends events for
+// revisions 5 and 8. Then the stream breaks. The client asks for the watch again, now from revision 9,
+// and gets the ID 3 on the new stream. Even if that member sent revision 8 again, the caller would not
+// see it.
 //
-//  1. Every event is reported once: events below next are dropped, and next only increases.
-//  2. No event is lost: a watch is created again at resume ≤ the first revision that
-//     may still come; resume passes a revision only when its events were reported, or
-//     the server said to this watch that there are none.
-//  3. Events of one revision are reported together: fragments are joined first.
-//  4. The server answers creations in the order of their requests. Refused ones have
-//     the ID -1, so only this order shows which watch was refused.
-//  5. After the last report of a watch (phaseClosed) there are no more.
+// Invariants:
+//  1. No event is reported twice. Events below a watch's next revision are dropped, and next never
+//     decreases.
+//  2. No event is lost. A watch is recreated at its resume revision, which moves past a revision only
+//     when that revision's events have been reported, or the server has told this particular watch
+//     that there are none.
+//  3. The events of one revision are reported together, so fragments are reassembled first.
+//  4. The server answers create requests in the order in which they were sent. A rejected watch gets
+//     the ID -1, so that order is the only way to tell which watch was rejected.
+//  5. Nothing is reported for a watch after its last report (phaseClosed).
 type watchCore struct {
 	unsent    []*watchState         // not yet requested on this stream, oldest first
-	requested []*watchState         // requested and not yet created, in order (invariant 4)
-	open      map[int64]*watchState // created, by the server's ID
-	canceled  map[int64]bool        // IDs that the client has canceled; their late events are dropped
+	requested []*watchState         // requested but not yet confirmed, oldest first (invariant 4)
+	open      map[int64]*watchState // confirmed watches, indexed by the server's ID
+	canceled  map[int64]bool        // IDs that the client has canceled, whose late events are dropped
 }
 
-// sortedByID makes the order the same in every run.
+// sortedByID returns the open watches in order of ID, which keeps the core deterministic.
 func sortedByID(open map[int64]*watchState) []*watchState {
 	out := make([]*watchState, 0, len(open))
 	for _, id := range slices.Sorted(maps.Keys(open)) {
@@ -42,30 +44,31 @@ func sortedByID(open map[int64]*watchState) []*watchState {
 	return out
 }
 
-// watchState is one watch.
+// watchState is the state of one watch. It outlives the stream that the watch was created on.
 type watchState struct {
 	op Op
 
-	next    int64 // first revision not yet reported; 0 = nothing was reported
-	resume  int64 // where to create the watch again; 0 = from now on
-	id      int64 // the server's ID on this stream
+	next    int64 // events below this revision are dropped
+	resume  int64 // start revision for the next create request, or 0 for "from now on"
+	id      int64 // the server's ID for the watch on the current stream
 	phase   watchPhase
-	created bool            // the caller knows that the watch exists
-	pieces  []*mvccpb.Event // fragments until the last one arrives
+	created bool            // whether the creation has been reported to the caller
+	pieces  []*mvccpb.Event // events from the fragments received so far
 }
 
 type watchPhase int
 
 const (
-	phaseUnsent watchPhase = iota
-	phaseRequested
-	phaseOpen
-	phasePaused   // canceled by the client until a slow caller has read its reports
-	phaseCanceled // requested; the caller canceled it before it was created
-	phaseClosed
+	phaseUnsent    watchPhase = iota // the create request has not been sent
+	phaseRequested                   // waiting for the server to confirm the creation
+	phaseOpen                        // receiving events
+	phasePaused                      // canceled on the server until a slow caller catches up
+	phaseCanceled                    // like phaseRequested, but the caller has already left
+	phaseClosed                      // permanently finished
 )
 
-// report is a report for the caller of one watch. After the last one its channel is closed.
+// report is a response addressed to the caller of one watch. If last is set, the caller's channel is
+// closed after it.
 type report struct {
 	to       *watchState
 	response WatchResponse
@@ -80,13 +83,13 @@ func newWatchState(op Op) *watchState {
 	return &watchState{op: op, next: max(0, op.rev), resume: op.rev, id: -1}
 }
 
-// add adds a new watch.
+// add queues a watch to be requested from the server.
 func (c *watchCore) add(w *watchState) {
 	w.phase = phaseUnsent
 	c.unsent = append(c.unsent, w)
 }
 
-// requests returns the requests for new watches, in order.
+// requests returns the create requests for all queued watches, and marks those watches as requested.
 func (c *watchCore) requests() []*pb.WatchRequest {
 	var out []*pb.WatchRequest
 	for _, w := range c.unsent {
@@ -121,13 +124,13 @@ func cancelRequest(id int64) *pb.WatchRequest {
 	return &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CancelRequest{CancelRequest: r}}
 }
 
-// cancel ends a watch whose caller has left. It returns the request for the server, if one is needed.
+// cancel closes a watch whose caller has left. It returns the cancel request to send, if one is needed.
 func (c *watchCore) cancel(w *watchState) []*pb.WatchRequest {
 	switch w.phase {
 	case phaseUnsent:
 		c.unsent = without(c.unsent, w)
 	case phaseRequested:
-		w.phase = phaseCanceled // its ID is not known yet; receive cancels it (invariant 4)
+		w.phase = phaseCanceled // receiveCreated will cancel it once its ID is known (invariant 4)
 		return nil
 	case phaseOpen:
 		delete(c.open, w.id)
@@ -139,12 +142,13 @@ func (c *watchCore) cancel(w *watchState) []*pb.WatchRequest {
 	return nil
 }
 
-// pause cancels an open watch at the server. Events that arrive meanwhile are dropped; after resume
-// they are sent again (invariant 2).
+// pause returns the request that cancels an open watch on the server, but keeps the watch's position.
+// Events that are already in flight are dropped, and are sent again after resume (invariant 2).
 func (c *watchCore) pause(w *watchState) []*pb.WatchRequest {
 	if w.phase != phaseOpen {
 		return nil
 	}
+
 	delete(c.open, w.id)
 	c.canceled[w.id] = true
 	send := []*pb.WatchRequest{cancelRequest(w.id)}
@@ -152,7 +156,7 @@ func (c *watchCore) pause(w *watchState) []*pb.WatchRequest {
 	return send
 }
 
-// resume ends a pause. If the watch has ended meanwhile, it does nothing.
+// resume queues a paused watch to be requested again. It does nothing if the watch is no longer paused.
 func (c *watchCore) resume(w *watchState) {
 	if w.phase == phasePaused {
 		c.add(w)
@@ -168,8 +172,8 @@ func without(list []*watchState, w *watchState) []*watchState {
 	return list
 }
 
-// broken is called at the end of the stream. Every watch has to be requested again, in the original
-// order as far as it is known.
+// broken resets the core after the stream has failed. It queues every active watch to be requested
+// again, keeping their original order as far as possible.
 func (c *watchCore) broken() {
 	again := sortedByID(c.open)
 	for _, w := range c.requested {
@@ -180,14 +184,16 @@ func (c *watchCore) broken() {
 		}
 	}
 	again = append(again, c.unsent...)
+
 	for _, w := range again {
-		w.phase, w.id, w.pieces = phaseUnsent, -1, nil // the new stream sends all fragments again (invariant 3)
+		// Partial fragments are discarded, because the new stream sends them again (invariant 3).
+		w.phase, w.id, w.pieces = phaseUnsent, -1, nil
 	}
 	*c = watchCore{unsent: again, open: map[int64]*watchState{}, canceled: map[int64]bool{}}
 }
 
-// receive handles one response of the server. It returns the reports for callers, and requests for the
-// server.
+// receive handles one response from the server. It returns the reports to deliver to callers, and the
+// requests to send back.
 func (c *watchCore) receive(r *pb.WatchResponse) (reports []report, send []*pb.WatchRequest) {
 	switch {
 	case r.Created:
@@ -195,10 +201,11 @@ func (c *watchCore) receive(r *pb.WatchResponse) (reports []report, send []*pb.W
 	case r.WatchId == -1 && !r.Canceled:
 		return c.progressOfAll(r), nil
 	}
+
 	w := c.open[r.WatchId]
 	switch {
 	case w == nil && r.Canceled:
-		delete(c.canceled, r.WatchId) // the server confirms the cancel and may use the ID again
+		delete(c.canceled, r.WatchId) // the cancellation is confirmed, so the server may reuse the ID
 		return nil, nil
 	case w == nil && c.canceled[r.WatchId]:
 		return nil, nil
@@ -208,19 +215,21 @@ func (c *watchCore) receive(r *pb.WatchResponse) (reports []report, send []*pb.W
 		delete(c.open, w.id)
 		return []report{c.end(w, r)}, nil
 	}
+
 	if told, ok := w.events(r); ok {
 		return []report{told}, nil
 	}
 	return nil, nil
 }
 
-// receiveCreated handles the response to the oldest creation (invariant 4).
+// receiveCreated handles the response to the oldest outstanding create request (invariant 4).
 func (c *watchCore) receiveCreated(r *pb.WatchResponse) ([]report, []*pb.WatchRequest) {
 	if len(c.requested) == 0 {
 		return nil, []*pb.WatchRequest{cancelRequest(r.WatchId)}
 	}
 	w := c.requested[0]
 	c.requested = c.requested[1:]
+
 	if w.phase == phaseCanceled {
 		w.phase = phaseClosed
 		if r.Canceled {
@@ -237,11 +246,13 @@ func (c *watchCore) receiveCreated(r *pb.WatchResponse) ([]report, []*pb.WatchRe
 			r.WatchId, other.op.key, w.op.key)
 		return []report{c.end(w, &pb.WatchResponse{Header: r.Header, CancelReason: reason})}, nil
 	}
+
 	w.id, w.phase = r.WatchId, phaseOpen
 	c.open[w.id] = w
-	if w.resume == 0 { // from now on: the header has the current revision
+	if w.resume == 0 { // pin "from now on" to a revision, in case the watch has to be recreated
 		w.resume = r.Header.GetRevision() + 1
 	}
+
 	if w.created {
 		return nil, nil // the caller does not need to know that the watch was recreated
 	}
@@ -249,8 +260,8 @@ func (c *watchCore) receiveCreated(r *pb.WatchResponse) ([]report, []*pb.WatchRe
 	return []report{{to: w, response: WatchResponse{Header: r.Header, Events: []*Event{}, Created: true}}}, nil
 }
 
-// progressOfAll handles the response to RequestProgress. It does not change where watches resume,
-// because servers before 3.4.25 send it before events that it covers.
+// progressOfAll passes the response to RequestProgress on to every open watch. It does not advance their
+// resume revisions, because etcd before 3.4.25 can send this response ahead of events that it covers.
 func (c *watchCore) progressOfAll(r *pb.WatchResponse) []report {
 	var out []report
 	for _, w := range sortedByID(c.open) {
@@ -259,6 +270,7 @@ func (c *watchCore) progressOfAll(r *pb.WatchResponse) []report {
 	return out
 }
 
+// end closes a watch because of the response r, and returns its last report.
 func (c *watchCore) end(w *watchState, r *pb.WatchResponse) report {
 	w.phase = phaseClosed
 	w.pieces = nil
@@ -272,7 +284,9 @@ func (c *watchCore) end(w *watchState, r *pb.WatchResponse) report {
 	}}
 }
 
-// events joins fragments, drops events that were reported before, and advances next and resume.
+// events handles a response that carries events or progress for w. It reassembles fragments, drops
+// events that have already been reported, and advances next and resume. It returns false if there is
+// nothing to report.
 func (w *watchState) events(r *pb.WatchResponse) (report, bool) {
 	w.pieces = append(w.pieces, r.Events...)
 	if r.Fragment {
@@ -280,10 +294,12 @@ func (w *watchState) events(r *pb.WatchResponse) (report, bool) {
 	}
 	all := w.pieces
 	w.pieces = nil
-	if len(all) == 0 { // progress of this watch: there are no events up to the revision
+
+	if len(all) == 0 { // a progress notification, so there are no more events up to its revision
 		w.resume = max(w.resume, r.Header.GetRevision()+1)
 		return report{to: w, response: WatchResponse{Header: r.Header, Events: []*Event{}}}, true
 	}
+
 	fresh := make([]*Event, 0, len(all))
 	last := w.next - 1
 	for _, e := range all {

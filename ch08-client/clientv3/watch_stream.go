@@ -14,30 +14,31 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// watchStream runs the goroutines around a watchCore:
+// watchStream drives a watchCore, using three kinds of goroutine:
 //
-//	run          owns the core; handles the inputs one after the other
-//	connections  opens one stream after the other, and passes the responses to the inbox
-//	deliver      one for each watch: moves the reports from its queue to the caller's channel
+//	run          owns the core, and handles the inputs from the inbox one at a time
+//	connections  keeps a gRPC stream open, and puts its responses into the inbox
+//	deliver      moves reports from one watch's queue to its caller's channel
 //
-// run is never blocked: sending and delivering have their own goroutines and queues.
+// Sending and delivering have their own goroutines and queues, so neither a slow server nor a slow
+// caller can block run.
 type watchStream struct {
 	owner   *watcher
 	key     string
-	watches int // under owner.mu: watches whose channel is open
+	watches int // number of watches whose channel is open; guarded by owner.mu
 
-	ctx    context.Context // has the metadata of the first watch, but does not end with it
+	ctx    context.Context // carries the first watch's metadata, but outlives that watch
 	cancel context.CancelFunc
 	inbox  *queue[streamInput]
 
-	// Only for run:
+	// These fields belong to the run goroutine.
 	core      *watchCore
 	callers   map[*watchState]*watchCaller
 	sendQueue *queue[*pb.WatchRequest] // nil while there is no connection
-	pending   []*pb.WatchRequest       // requests that wait for a connection
+	pending   []*pb.WatchRequest       // cancel and progress requests that have not been sent yet
 }
 
-// streamInput is one event in the life of a stream; exactly one field is set.
+// streamInput is a message to the stream's run goroutine. Exactly one field is set.
 type streamInput struct {
 	add       *watchCaller
 	leave     *watchCaller
@@ -48,14 +49,14 @@ type streamInput struct {
 	failed    error
 }
 
-// watchCaller is one call of Watch.
+// watchCaller represents one call to Watch.
 type watchCaller struct {
 	state   *watchState
 	ctx     context.Context
 	out     chan WatchResponse
 	reports *queue[report]
-	backlog backlog       // counts reports, and the one that deliver holds
-	ready   chan struct{} // closed when the watch exists or has ended
+	backlog backlog       // size of the queued reports, including the one being delivered
+	ready   chan struct{} // closed once the watch has been created or has failed
 }
 
 func newWatchStream(w *watcher, key string, ctx context.Context) *watchStream {
@@ -63,6 +64,7 @@ func newWatchStream(w *watcher, key string, ctx context.Context) *watchStream {
 	if md, ok := metadata.FromOutgoingContext(ctx); ok {
 		streamCtx = metadata.NewOutgoingContext(streamCtx, md.Copy())
 	}
+
 	s := &watchStream{
 		owner:   w,
 		key:     key,
@@ -85,7 +87,7 @@ func newWatchCaller(ctx context.Context, op Op, backlogBytes int64) *watchCaller
 	}
 }
 
-// watch adds the watch of a caller that has joined, and waits until it is created.
+// watch submits the watch of a caller that has joined the stream, and waits until it has been created.
 func (s *watchStream) watch(c *watchCaller) WatchChan {
 	s.inbox.push(streamInput{add: c})
 	select {
@@ -96,12 +98,13 @@ func (s *watchStream) watch(c *watchCaller) WatchChan {
 	return c.out
 }
 
-// run returns when the stream's context ends.
+// run handles the stream's inputs until its context is canceled.
 func (s *watchStream) run() {
 	var connecting sync.WaitGroup
 	defer connecting.Wait()
 	defer s.cancel()
 	connecting.Go(func() { s.connections().run(s.ctx) })
+
 	for in, ok := s.inbox.pop(s.ctx); ok; in, ok = s.inbox.pop(s.ctx) {
 		s.take(in)
 		s.send()
@@ -117,7 +120,7 @@ func (s *watchStream) connections() *connections[pb.WatchRequest, pb.WatchRespon
 		connected: func(sendQueue *queue[*pb.WatchRequest]) { s.inbox.push(streamInput{connected: sendQueue}) },
 		received: func(response *pb.WatchResponse) error {
 			if err := createError(response); s.owner.client.token.refused(err) {
-				return err // the new token needs a new stream; this one was opened with the old token
+				return err // a stream keeps the token it was opened with, so a new token needs a new stream
 			}
 			s.inbox.push(streamInput{response: response})
 			return nil
@@ -128,7 +131,8 @@ func (s *watchStream) connections() *connections[pb.WatchRequest, pb.WatchRespon
 
 func (s *watchStream) take(in streamInput) {
 	switch {
-	case in.add != nil && in.add.ctx.Err() != nil: // its leave may have been handled before
+	case in.add != nil && in.add.ctx.Err() != nil:
+		// The caller has already gone, and its leave input may have arrived ahead of this one.
 	case in.add != nil:
 		s.callers[in.add.state] = in.add
 		s.core.add(in.add.state)
@@ -155,17 +159,21 @@ func (s *watchStream) take(in streamInput) {
 	}
 }
 
-// send sends the new watches and the pending requests. Without a connection they wait; cancels are
-// only created while there is one.
+// send sends the create requests for new watches and any pending requests. Without a stream, they are
+// kept for the next one. No stale cancel request can be among them, because those are only produced
+// while a stream is open.
 func (s *watchStream) send() {
 	if s.sendQueue == nil {
 		return
 	}
-	s.sendQueue.push(s.core.requests()...) // BEFORE the rest, so that a request for progress includes them
+
+	// Create the watches first, so that a pending progress request covers them too.
+	s.sendQueue.push(s.core.requests()...)
 	s.sendQueue.push(s.pending...)
 	s.pending = nil
 }
 
+// report queues each report for its caller, and pauses any watch whose backlog has grown too large.
 func (s *watchStream) report(reports []report) {
 	for _, r := range reports {
 		if c := s.callers[r.to]; c != nil {
@@ -181,10 +189,10 @@ func (s *watchStream) report(reports []report) {
 	}
 }
 
-// endAll ends all watches with an error.
+// endAll closes every watch on the stream, and reports err to the callers.
 func (s *watchStream) endAll(err error) {
 	s.pending = nil
-	for state := range s.callers { // the order does not matter: each has its own queue
+	for state := range s.callers { // map order is fine, because each caller has its own queue
 		s.core.cancel(state)
 		s.report([]report{{to: state, last: true, response: WatchResponse{
 			Header:   &pb.ResponseHeader{},
@@ -195,12 +203,13 @@ func (s *watchStream) endAll(err error) {
 	}
 }
 
-// endsWatches reports whether err ends the watches. Without a leader a watch moves to another member,
-// unless its caller used WithRequireLeader; the server returns ErrNoLeader only then.
+// endsWatches reports whether a stream error should be passed on to the callers, instead of resuming
+// their watches on a new stream. That includes ErrNoLeader, which the server sends only to callers that
+// asked for it with WithRequireLeader.
 func endsWatches(err error) bool { return isHaltErr(context.Background(), err) || isNoLeader(err) }
 
-// createError returns why the server did not create a watch; nil if it did. The server sends it as the
-// text of a gRPC status.
+// createError returns the error with which the server rejected a watch, or nil if r is not a rejection
+// with a gRPC status. The server sends the status as text, in the cancel reason.
 func createError(r *pb.WatchResponse) error {
 	if !r.Created || !r.Canceled {
 		return nil
@@ -212,13 +221,14 @@ func createError(r *pb.WatchResponse) error {
 	return rpctypes.Error(status.Error(codes.Unknown, message))
 }
 
-// deliver sends the reports to the caller. It ends when the caller's context ends, after the last
-// report, or when the stream is closed.
+// deliver sends reports to one caller. It returns after the last report, or when the caller's context is
+// done or the stream is shut down.
 func (s *watchStream) deliver(c *watchCaller) {
 	defer s.owner.leave(s)
 	defer close(c.out)
 	announce := sync.OnceFunc(func() { close(c.ready) })
 	defer announce()
+
 	ctx, cancel := context.WithCancel(c.ctx)
 	defer cancel()
 	stop := context.AfterFunc(s.ctx, cancel)
@@ -231,11 +241,14 @@ func (s *watchStream) deliver(c *watchCaller) {
 			return
 		}
 		announce()
-		size := r.bytes() // BEFORE the caller receives it and may change it
+
+		size := r.bytes() // measure it now, because the caller may modify it
 		if len(r.response.Events) > 0 {
 			ids := hop.IDs{Call: hop.CallOf(ctx), Revision: r.response.Header.Revision}
 			s.owner.client.cfg.Hop.At(hop.Delivered, ids)
 		}
+
+		// The confirmation that the watch was created is passed on only if the caller asked for it.
 		if !r.response.Created || r.response.Canceled || c.state.op.createdNotify {
 			select {
 			case c.out <- r.response:
@@ -244,6 +257,7 @@ func (s *watchStream) deliver(c *watchCaller) {
 				return
 			}
 		}
+
 		if c.backlog.taken(size) {
 			s.inbox.push(streamInput{resume: c})
 		}

@@ -19,6 +19,7 @@ var (
 	turnsScene   = lang.Text{EN: "One client with three endpoints reads nine times:", ZH: "一個客戶端有三個endpoint，連續讀取九次："}
 )
 
+// playAuth enables authentication, and shows which calls succeed with a restricted token and with none.
 func playAuth(c *cluster) {
 	anonymous := c.client("anonymous", "m1")
 	first := c.put(anonymous, "a", "1")
@@ -49,6 +50,7 @@ func playAuth(c *cluster) {
 	c.expect("compact:", errorOf(anonymous.Compact(c.ctx, last)), "empty")
 }
 
+// playTimeout shows two puts that fail with the same timeout, although only one of them is lost.
 func playTimeout(c *cluster) {
 	m1, m3 := c.client("client", "m1"), c.client("client", "m3")
 	put := func(key string) {
@@ -56,6 +58,7 @@ func playTimeout(c *cluster) {
 		result := errorOf(m3.Put(c.ctx, key, "1"))
 		c.expect(fmt.Sprintf("m3  put %s=1, after %d s:", key, time.Since(start)/time.Second), result, "timed out")
 	}
+
 	c.Scene(slowScene)
 	c.slowM3.Store(true)
 	put("a")
@@ -70,10 +73,12 @@ func playTimeout(c *cluster) {
 	c.expect("m1  get b, after m3 is back:", c.get(m1, "b"), "not found")
 }
 
+// playEndpoints shows how a client spreads its calls over the members, and avoids one that goes silent.
 func playEndpoints(c *cluster) {
 	client := c.client("client", "m1", "m2", "m3")
 	c.put(client, "a", "1")
-	time.Sleep(time.Second) // all three are connected
+	time.Sleep(time.Second) // let the client connect to all three
+
 	readNine := func() map[string]int {
 		counts := map[string]int{}
 		for range 9 {
@@ -87,9 +92,11 @@ func playEndpoints(c *cluster) {
 		}
 		return counts
 	}
+
 	c.Scene(turnsScene)
 	n := readNine()
 	c.expect("all members respond:", fmt.Sprintf("m1 %d, m2 %d, m3 %d", n["m1"], n["m2"], n["m3"]), "m1 3, m2 3, m3 3")
+
 	c.Network().Cut("client", "m3")
 	n = readNine()
 	counts := fmt.Sprintf("m1 and m2 %d, timed out %d", n["m1"]+n["m2"], n[noResponse])

@@ -26,6 +26,7 @@ var (
 	}
 )
 
+// playClient shows what the v3 client does when a response or an event is lost.
 func playClient(story lang.Story) error {
 	l := &lossy{story: story}
 	return errors.Join(
@@ -38,6 +39,7 @@ func (l *lossy) loseResponses(ctx context.Context, c *clientv3.Client) error {
 	l.loseNext.Store(true)
 	_, err := c.Put(ctx, "a", "1")
 	l.story.Show("Put returns %v", status.Code(err))
+
 	l.loseNext.Store(true)
 	got, err := c.Get(ctx, "a")
 	if err != nil {
@@ -52,6 +54,7 @@ func (l *lossy) loseEvent(ctx context.Context, c *clientv3.Client) error {
 	l.picture.begin(l.story)
 	reports := c.Watch(ctx, "b")
 	l.picture.reported(nil)
+
 	for _, value := range []string{"1", "2"} {
 		l.loseNext.Store(value == "2")
 		written, err := c.Put(ctx, "b", value)
@@ -59,6 +62,7 @@ func (l *lossy) loseEvent(ctx context.Context, c *clientv3.Client) error {
 			return err
 		}
 		l.picture.put(value, written.Header.Revision)
+
 		events := (<-reports).Events
 		l.picture.reported(events)
 		for _, event := range events {
@@ -68,14 +72,15 @@ func (l *lossy) loseEvent(ctx context.Context, c *clientv3.Client) error {
 	return ctx.Err()
 }
 
-// lossy has two interceptors that run between the client and its connection. They print requests, and
-// can replace a response of the member by the error of a broken connection.
+// lossy simulates an unreliable network with two gRPC interceptors, call and open. They print each
+// request, and can replace the member's next response with the error for a broken connection.
 type lossy struct {
 	story    lang.Story
 	loseNext atomic.Bool
 	picture  resuming
 }
 
+// received returns the error that the client should see for a response that arrived with err.
 func (l *lossy) received(err error) error {
 	if err != nil || !l.loseNext.Swap(false) {
 		return err

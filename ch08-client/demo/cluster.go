@@ -23,23 +23,25 @@ import (
 	"insideetcd/ch08-client/v3rpc"
 )
 
-// cluster is for scenes in virtual time: members and clients on a network in memory, with etcd's default
-// timeouts. m1 is the leader.
+// cluster is the setting for the scenes that run in virtual time. Its members and clients talk over an
+// in-memory network, with etcd's default timeouts, and m1 is always the first leader.
 type cluster struct {
 	*servertest.Cluster
 	lang.Story
 	ctx     context.Context
-	names   map[uint64]string // by member ID
+	names   map[uint64]string // maps member IDs to names
 	clients []*clientv3.Client
-	slowM3  atomic.Bool // m3 needs 10 s to apply its next entry
+	slowM3  atomic.Bool // if set, m3 takes 10 s to apply its next entry
 }
 
+// inCluster returns a scene that starts a cluster with the named members and then calls play.
 func inCluster(play func(*cluster), names ...string) func(lang.Story) error {
 	return func(story lang.Story) error {
 		dir := scene.Get(os.MkdirTemp("", "ch08-scene-"))
 		defer os.RemoveAll(dir)
 		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Minute)
 		defer cancel()
+
 		c := &cluster{Cluster: servertest.New(), Story: story, ctx: ctx, names: map[uint64]string{}}
 		defer c.Close()
 		for _, name := range names {
@@ -50,34 +52,37 @@ func inCluster(play func(*cluster), names ...string) func(lang.Story) error {
 				_ = client.Close()
 			}
 		}()
-		time.Sleep(10 * time.Second) // the election, and the entries of a first start
+
+		time.Sleep(10 * time.Second) // wait for the election and the new cluster's first entries
 		play(c)
 		return nil
 	}
 }
 
+// serve starts one member and its gRPC server.
 func (c *cluster) serve(dir, name string, all []string) *grpc.Server {
 	cfg := c.Config(dir, name, all...)
 	cfg.PreVote = true
 	cfg.BcryptCost = 4
 	cfg.TokenProvider = scene.Get(auth.NewTokenProvider("simple", auth.DefaultTokenTTL))
 	if name == "m1" {
-		cfg.ElectionTicks = 5 // it campaigns first
+		cfg.ElectionTicks = 5 // so that it campaigns first
 	}
 	cfg.Hop = func(step hop.Step, _ hop.IDs) {
 		if name == "m3" && step == hop.Applying && c.slowM3.Swap(false) {
 			time.Sleep(10 * time.Second)
 		}
 	}
+
 	member := scene.Get(c.Start(cfg))
 	c.names[uint64(member.ID())] = name
 	server := v3rpc.NewServer(member, v3rpc.Options{Logger: cfg.Logger})
 	l := scene.Get(c.Network().Host(name).Listen(name + ":2379"))
-	go func() { _ = server.Serve(l) }() // it ends with Stop
+	go func() { _ = server.Serve(l) }() // returns when the server is stopped
 	return server
 }
 
-// client returns a client of these members. It runs on a host of its own.
+// client returns a client that runs on the given simulated host and connects to the named members.
 func (c *cluster) client(host string, members ...string) *clientv3.Client {
 	return c.clientWithToken("", host, members...)
 }
@@ -95,15 +100,16 @@ func (c *cluster) clientWithToken(token, host string, members ...string) *client
 	return client
 }
 
-// put returns the revision of the write.
+// put writes a key and returns the revision of the write.
 func (c *cluster) put(client *clientv3.Client, key, value string, options ...clientv3.OpOption) int64 {
 	return scene.Get(client.Put(c.ctx, key, value, options...)).Header.Revision
 }
 
-// get returns the keys that a read finds, as text.
+// get reads a key, and describes the result or the failure in words.
 func (c *cluster) get(client *clientv3.Client, key string, options ...clientv3.OpOption) string {
 	ctx, cancel := context.WithTimeout(c.ctx, 2*time.Second)
 	defer cancel()
+
 	response, err := client.Get(ctx, key, options...)
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
@@ -126,7 +132,7 @@ func pairs(kvs ...*mvccpb.KeyValue) string {
 	return strings.Join(all, " ")
 }
 
-// report returns what a watch reports within 10 s, as text.
+// report waits up to 10 s for the next response from a watch, and describes it in words.
 func report(watch clientv3.WatchChan) string {
 	select {
 	case r := <-watch:
@@ -142,13 +148,13 @@ func report(watch clientv3.WatchChan) string {
 	}
 }
 
-// expect shows a result, and ends the scene unless it contains want.
+// expect prints a labeled result, and fails the scene unless the result contains want.
 func (c *cluster) expect(what, result, want string) {
 	c.Show("%-29s %s", what, result)
 	scene.Check(strings.Contains(result, want), what+" "+want)
 }
 
-// errorOf returns the error of a call as text, or OK.
+// errorOf returns the message of a call's error, or "OK" if there was none.
 func errorOf[T any](_ T, err error) string {
 	if err != nil {
 		return err.Error()

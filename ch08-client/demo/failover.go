@@ -27,6 +27,7 @@ var (
 	}
 )
 
+// playFailover shows which failures make the v2 client try the next endpoint.
 func playFailover(story lang.Story) error {
 	cfg := clientv2.Config{Endpoints: []string{"a", "b", "c"}, Username: "alice", Password: "secret"}
 	return withV2(cfg, func(ctx context.Context, c clientv2.Client, n *network) error {
@@ -43,15 +44,18 @@ func playFailover(story lang.Story) error {
 			}
 			story.Show("job %s: OK", job)
 		}
+
 		story.Scene(refusedScene)
 		f.picture.begin(aClient, endpoint("e1"), endpoint("e2"), endpoint("e3"))
 		add("x", refused)
+
 		story.Scene(cutScene)
 		add("y", responseCut)
 		f.call, f.next = "read", responseCut
 		if err := showQueue(ctx, story, keys); err != nil {
 			return err
 		}
+
 		story.Scene(redirectScene)
 		f.picture.begin(aClient, endpoint("e1"), endpoint("e2"), endpoint("e3"), endpoint(otherHost))
 		f.call, f.next = "redirect", redirected
@@ -74,6 +78,7 @@ func showQueue(ctx context.Context, story lang.Story, keys clientv2.KeysAPI) err
 
 const otherHost = "other-host"
 
+// fault is a way for a request to fail. Its value is the note that is printed after the request.
 type fault string
 
 const (
@@ -83,13 +88,13 @@ const (
 	redirected  fault = "  × redirected"
 )
 
-// faults prints each request, and lets the next one fail.
+// faults prints each request, and can make the next one fail.
 type faults struct {
 	story     lang.Story
-	endpoints []string // as the client has shuffled them; they are printed as e1, e2, e3
-	next      fault
+	endpoints []string // in the client's shuffled order; printed as e1, e2 and e3
+	next      fault    // the fault to inject into the next request
 	picture   *v2Picture
-	call      string // names its frames
+	call      string // label for the current call, used to name its frames in the picture
 }
 
 func (f *faults) around(r *http.Request, send sender) (response *http.Response, err error) {
@@ -99,9 +104,11 @@ func (f *faults) around(r *http.Request, send sender) (response *http.Response, 
 	if i := slices.Index(f.endpoints, "http://"+host); i >= 0 {
 		host = fmt.Sprint("e", i+1)
 	}
+
 	_, password, _ := r.BasicAuth()
 	f.story.Show("  → %s %s, password %q%s", host, r.Method, password, now)
 	defer func() { f.picture.attempt(f.call, host, r.Method, password, now, response) }()
+
 	switch now {
 	case refused:
 		send = unreachable.RoundTrip

@@ -21,13 +21,13 @@ import (
 	pb "insideetcd/ch08-client/demo/tinykvpb"
 )
 
-// How a gRPC client calls the four kinds of methods (book §8.1.3):
+// grpcClientScene shows how a gRPC client calls each of the four kinds of method (book §8.1.3):
 //
 //	go run ./ch08-client grpc-client
 //
-// The generated client is NewKVClient in tinykvpb/tinykv_grpc.pb.go. etcd's clientv3
-// (ch08-client/clientv3/client.go) is built around such generated clients: it adds endpoints,
-// retries, tokens, and watches that survive their stream.
+// It uses the generated client, NewKVClient in tinykvpb/tinykv_grpc.pb.go. Package clientv3 is built on
+// generated clients like this one, and adds multiple endpoints, retries, auth tokens, and watches that
+// survive a broken stream.
 var grpcClientScene = scene.Scene{
 	Name: "grpc-client", Section: "8.1.3",
 	About: lang.Text{EN: "how a gRPC client calls the four kinds of methods", ZH: "gRPC客戶端如何呼叫四種方法"},
@@ -77,22 +77,23 @@ func firstCallConnects() (seen []string, err error) {
 	addr, stop := tinykv.Start(tinykv.NewServer())
 	defer stop()
 	conn, err := grpc.NewClient(addr, grpc.WithTransportCredentials(insecure.NewCredentials()))
-	if err != nil { // an option is invalid; this does not depend on the server
+	if err != nil { // only an invalid option fails here, not an unreachable server
 		return seen, err
 	}
 	defer conn.Close()
+
 	before := conn.GetState()
 	kv := pb.NewKVClient(conn) // generated from the proto file
 	if _, err := kv.Put(context.Background(), &pb.PutRequest{Key: "hello", Value: "world"}); err != nil {
 		return seen, err
 	}
-	conn.WaitForStateChange(context.Background(), connectivity.Connecting) // gRPC may report the state after it uses it
+	conn.WaitForStateChange(context.Background(), connectivity.Connecting) // the state can lag behind
 	after := conn.GetState()
 	seen = append(seen, fmt.Sprintf("after NewClient: %v; after the first call: %v", before, after))
 	return seen, scene.Expect(before == connectivity.Idle && after == connectivity.Ready, "%v, then %v", before, after)
 }
 
-// newClient returns a client of a new server.
+// newClient starts a new server and returns a client for it. Calling done shuts both down.
 func newClient(options ...grpc.DialOption) (kv pb.KVClient, done func()) {
 	addr, stop := tinykv.Start(tinykv.NewServer())
 	kv, closeConn := tinykv.Connect(addr, options...)
@@ -113,6 +114,7 @@ func unary() (seen []string, err error) {
 	if err != nil {
 		return seen, err
 	}
+
 	_, err = kv.Get(context.Background(), &pb.GetRequest{Key: "nothing"})
 	seen = append(seen, fmt.Sprintf("Put hello=world → revision %d", put.Revision),
 		fmt.Sprintf("Get hello       → %s", got.Value),
@@ -128,6 +130,7 @@ func serverStream() (seen []string, err error) {
 			return seen, err
 		}
 	}
+
 	keys, err := receiveAll(kv)
 	if err != nil {
 		return seen, err
@@ -136,7 +139,7 @@ func serverStream() (seen []string, err error) {
 	return seen, scene.Expect(slices.Equal(keys, []string{"a", "b", "c"}), "received %q", keys)
 }
 
-// receiveAll returns the keys of a snapshot. With an error they are those that arrived before it.
+// receiveAll returns the keys in a snapshot. On an error, it also returns the keys received until then.
 func receiveAll(kv pb.KVClient) (keys []string, err error) {
 	stream, err := kv.Snapshot(context.Background(), &pb.SnapshotRequest{})
 	if err != nil {
@@ -161,9 +164,10 @@ func clientStream() (seen []string, err error) {
 	if err != nil {
 		return seen, err
 	}
+
 	for i := range 1000 {
 		if err := stream.Send(&pb.PutRequest{Key: fmt.Sprintf("key%03d", i)}); err != nil {
-			break // io.EOF: the server has ended the stream, and CloseAndRecv returns the error
+			break // the server has closed the stream, and CloseAndRecv will return the reason
 		}
 	}
 	response, err := stream.CloseAndRecv()
@@ -181,7 +185,8 @@ func bothWays() (seen []string, err error) {
 	if err != nil {
 		return seen, err
 	}
-	for _, key := range []string{"a", "b"} { // b is added while a is watched
+
+	for _, key := range []string{"a", "b"} { // b is added while a is already being watched
 		if err := watch.Send(&pb.WatchRequest{Key: key}); err != nil {
 			return seen, err
 		}
@@ -204,6 +209,7 @@ func bothWays() (seen []string, err error) {
 			return seen, err
 		}
 	}
+
 	if err := watch.CloseSend(); err != nil {
 		return seen, err
 	}
@@ -221,6 +227,7 @@ func sharedConnection() (seen []string, err error) {
 	defer done()
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel() // ends the watches
+
 	const watches, gets = 100, 50
 	for range watches {
 		watch, err := kv.Watch(ctx)
@@ -234,6 +241,7 @@ func sharedConnection() (seen []string, err error) {
 			return seen, err
 		}
 	}
+
 	for range gets {
 		if _, err := kv.Get(ctx, &pb.GetRequest{Key: "hello"}); status.Code(err) != codes.NotFound {
 			return seen, err
@@ -243,7 +251,7 @@ func sharedConnection() (seen []string, err error) {
 	return seen, scene.Expect(connections.Load() == 1, "%d connections", connections.Load())
 }
 
-// stopping fails after the first key of a snapshot.
+// stopping is a server whose Snapshot fails after the first key.
 type stopping struct{ pb.UnimplementedKVServer }
 
 func (stopping) Snapshot(_ *pb.SnapshotRequest, stream grpc.ServerStreamingServer[pb.KeyValue]) error {

@@ -18,13 +18,12 @@ import (
 	pb "insideetcd/ch08-client/demo/tinykvpb"
 )
 
-// How a gRPC server calls the methods of a service (book §8.1.2):
+// grpcServerScene shows how a gRPC server calls the methods of a service (book §8.1.2):
 //
 //	go run ./ch08-client grpc-server
 //
-// The methods are in tinykv/server.go and tinykv/watch.go: read them first. In etcd this is kvServer
-// (ch08-client/v3rpc/key.go). NewServer (ch08-client/v3rpc/grpc.go) registers it with eight other
-// services.
+// Read the methods first, in tinykv/server.go and tinykv/watch.go. Their counterpart in etcd is kvServer
+// (ch08-client/v3rpc/key.go), which v3rpc.NewServer registers along with eight other services.
 var grpcServerScene = scene.Scene{
 	Name: "grpc-server", Section: "8.1.2",
 	About: lang.Text{EN: "how a gRPC server calls its methods", ZH: "gRPC伺服器如何呼叫它的方法"},
@@ -69,12 +68,12 @@ var serverSteps = []scene.Step{
 }
 
 func register() (seen []string, err error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0") // port 0: any that is free
+	l, err := net.Listen("tcp", "127.0.0.1:0") // port 0 picks any free port
 	if err != nil {
 		return seen, err
 	}
 	server := grpc.NewServer()
-	pb.RegisterKVServer(server, tinykv.NewServer()) // BEFORE Serve
+	pb.RegisterKVServer(server, tinykv.NewServer()) // must come before Serve
 	ended := make(chan error, 1)
 	go func() { ended <- server.Serve(l) }() // returns after Stop
 	defer func() {
@@ -88,6 +87,7 @@ func register() (seen []string, err error) {
 		}
 	}
 	slices.Sort(seen)
+
 	kv, closeConn := tinykv.Connect(l.Addr().String())
 	defer closeConn()
 	response, err := kv.Put(context.Background(), &pb.PutRequest{Key: "hello", Value: "world"})
@@ -108,10 +108,10 @@ func notWrittenYet() (seen []string, err error) {
 	return seen, scene.Expect(status.Code(err) == codes.Unimplemented, "Put: %v", err)
 }
 
-// concurrentServer answers a Get only when a second one is running.
+// concurrentServer is a server whose Get returns only once a second Get is running at the same time.
 type concurrentServer struct {
 	*tinykv.Server
-	hand chan string // has no buffer: one call sends while another receives
+	hand chan string // unbuffered, so a send succeeds only while another call is receiving
 }
 
 func (m concurrentServer) Get(ctx context.Context, r *pb.GetRequest) (*pb.KeyValue, error) {
@@ -132,6 +132,7 @@ func callsMeet() (seen []string, err error) {
 	defer closeConn()
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
+
 	failed := make(chan error, 2)
 	for _, name := range []string{"one call", "another call"} {
 		go func() {
@@ -145,7 +146,7 @@ func callsMeet() (seen []string, err error) {
 	return append(seen, "two calls on one connection: one handler waited for the other"), nil
 }
 
-// slow answers a Get after release.
+// slow is a server whose Get closes begun, and then blocks until release is closed.
 type slow struct {
 	*tinykv.Server
 	begun, release chan struct{}
@@ -194,6 +195,7 @@ func twoWaysToStop() (seen []string, err error) {
 		_ = conn.Close()
 	}
 	seen = append(seen, "GracefulStop: new connections are refused")
+
 	close(service.release)
 	if err := <-answered; err != nil {
 		return seen, fmt.Errorf("the running Get was interrupted: %w", err)
@@ -205,6 +207,7 @@ func twoWaysToStop() (seen []string, err error) {
 	default:
 		seen = append(seen, "GracefulStop still waits for the watch")
 	}
+
 	server.Stop()
 	<-gone
 	_, err = watch.Recv()
@@ -212,7 +215,7 @@ func twoWaysToStop() (seen []string, err error) {
 	return seen, scene.Expect(status.Code(err) == codes.Unavailable, "the watch ends with %v", err)
 }
 
-// streamFunc is a stream that passes each response to a function.
+// streamFunc is a fake server stream that passes each response to a function.
 type streamFunc struct {
 	grpc.ServerStream
 	send func(*pb.KeyValue) error
@@ -229,6 +232,7 @@ func sendsACopy() (seen []string, err error) {
 	if err := errors.Join(put("a", "old"), put("b", "old")); err != nil {
 		return seen, err
 	}
+
 	var last string
 	err = store.Snapshot(&pb.SnapshotRequest{}, streamFunc{send: func(kv *pb.KeyValue) error {
 		seen = append(seen, fmt.Sprintf("Snapshot sends %s=%s", kv.Key, kv.Value))

@@ -22,6 +22,7 @@ var (
 	}
 )
 
+// playKeys shows the HTTP requests behind the methods of the v2 KeysAPI.
 func playKeys(story lang.Story) error {
 	cfg := clientv2.Config{Endpoints: []string{"member"}}
 	return withV2(cfg, func(ctx context.Context, c clientv2.Client, n *network) error {
@@ -37,6 +38,7 @@ func playKeys(story lang.Story) error {
 				story.Show("%s %s=%s, index %d", r.Action, r.Node.Key, r.Node.Value, r.Node.ModifiedIndex)
 			}
 		}
+
 		story.Scene(callsScene)
 		picture.begin(aClient, aMember)
 		n.around = func(r *http.Request, send sender) (*http.Response, error) {
@@ -59,11 +61,11 @@ func playKeys(story lang.Story) error {
 	})
 }
 
-// showRequest prints a request, and returns that line.
+// showRequest prints a request on one line, and returns that line.
 func showRequest(story lang.Story, r *http.Request) string {
 	line := r.Method + " " + r.URL.RequestURI()
 	if r.GetBody != nil {
-		body, _ := r.GetBody() // a copy in memory
+		body, _ := r.GetBody() // an in-memory copy, so this cannot fail
 		form, _ := io.ReadAll(body)
 		line += "  " + string(form)
 	}
@@ -71,7 +73,8 @@ func showRequest(story lang.Story, r *http.Request) string {
 	return line
 }
 
-// writeDuringWatch writes /b=1, 2, … each time the member has started a watch. It cuts the first watch.
+// writeDuringWatch intercepts watch requests. Each time the member has accepted one, it writes the next
+// number to /b. It also cuts off the response to the first watch, just after the headers.
 type writeDuringWatch struct {
 	story   lang.Story
 	keys    clientv2.KeysAPI
@@ -84,6 +87,7 @@ func (w *writeDuringWatch) around(r *http.Request, send sender) (*http.Response,
 	if err != nil || !r.URL.Query().Has("wait") {
 		return response, err
 	}
+
 	w.picture.sending(showRequest(w.story, r))
 	w.watches++
 	if w.watches == 1 {
@@ -91,6 +95,7 @@ func (w *writeDuringWatch) around(r *http.Request, send sender) (*http.Response,
 		cut(response)
 	}
 	w.picture.waiting(w.watches, response)
+
 	written, err := w.keys.Set(r.Context(), "/b", strconv.Itoa(w.watches), nil)
 	if err != nil {
 		return nil, err

@@ -14,16 +14,18 @@ import (
 	"insideetcd/ch08-client/clientv2"
 )
 
-// v2Picture draws the requests of a v2 client, above what the member has and what the caller was told.
+// v2Picture draws a v2 client's requests as a sequence diagram. Two rows below the diagram compare what
+// the member has stored with what the caller has been told.
 type v2Picture struct {
 	*sequence.Diagram
 	story   lang.Story
-	stored  func() []sequence.Box
-	told    []sequence.Box
-	request string // the last one
+	stored  func() []sequence.Box // reads the keys that the member has now
+	told    []sequence.Box        // the results that the caller has received
+	request string                // the latest request, or "" once a watch request has been drawn
 }
 
-// newV2Picture gets a client of its own, whose requests are neither printed nor disturbed.
+// newV2Picture returns a picture that reads the store through a client of its own, so that those reads
+// are neither printed nor subject to the scene's faults.
 func newV2Picture(ctx context.Context, story lang.Story, n *network) *v2Picture {
 	cfg := clientv2.Config{Endpoints: []string{"member"}, Transport: n.Transport}
 	observer := clientv2.NewKeysAPI(scene.Get(clientv2.New(cfg)))
@@ -34,7 +36,7 @@ func newV2Picture(ctx context.Context, story lang.Story, n *network) *v2Picture 
 	return &v2Picture{story: story, stored: stored}
 }
 
-// leaves appends the keys below a node. A job is wrong if it is in the queue already.
+// leaves appends a box for each key under node. It marks a job as wrong if it duplicates an earlier one.
 func leaves(node *clientv2.Node, boxes []sequence.Box) []sequence.Box {
 	if !node.Dir {
 		box := keyBox(node)
@@ -47,7 +49,7 @@ func leaves(node *clientv2.Node, boxes []sequence.Box) []sequence.Box {
 	return boxes
 }
 
-// keyBox shortens the name that CreateInOrder has given to a job.
+// keyBox returns the box for a key. It abbreviates the long names that CreateInOrder gives to jobs.
 func keyBox(node *clientv2.Node) sequence.Box {
 	key := node.Key
 	if strings.HasPrefix(key, "/jobs/") {
@@ -56,6 +58,7 @@ func keyBox(node *clientv2.Node) sequence.Box {
 	return sequence.Box{Text: key + "=" + node.Value, Rev: int64(node.ModifiedIndex)}
 }
 
+// begin starts a new diagram with a lane for each of the parties.
 func (p *v2Picture) begin(parties ...sequence.Party) {
 	p.told = nil
 	p.Diagram = sequence.New(p.story, v2Hint, func() []sequence.Row {
@@ -66,9 +69,9 @@ func (p *v2Picture) begin(parties ...sequence.Party) {
 	}, parties...)
 }
 
-// ---------- keys ----------
+// The following declarations draw the "keys" scene.
 
-// sending keeps a request for the next frame, without the options that no sentence is about.
+// sending remembers a request for the next frame, shortened by dropping the options that do not matter.
 func (p *v2Picture) sending(line string) {
 	short := strings.NewReplacer("/v2/keys", "", "recursive=false", "", "sorted=false", "", "?", " ", "&", " ")
 	p.request = strings.Join(strings.Fields(short.Replace(line)), " ")
@@ -83,7 +86,7 @@ func (p *v2Picture) returned(name string, r *clientv2.Response, err error) {
 		code, _, _ := strings.Cut(err.Error(), ":")
 		c.Reply = "error " + code
 		p.told = []sequence.Box{{Text: c.Reply}}
-	case p.request == "": // a watch, whose request is drawn already
+	case p.request == "": // a watch, whose request has already been drawn
 		p.told = append(p.told, keyBox(r.Node))
 		c.Reply = keyBox(r.Node).Text
 		c.Wrong = r.Node.Value != strconv.Itoa(len(p.told)) // the nth event should have the value n
@@ -97,7 +100,7 @@ func (p *v2Picture) returned(name string, r *clientv2.Response, err error) {
 	p.Draw(name, c, sentence)
 }
 
-// waiting draws the request of a watch, and the header of its response.
+// waiting draws a watch request. For the first one, it also draws the response headers and the break.
 func (p *v2Picture) waiting(attempt int, response *http.Response) {
 	name := fmt.Sprint("wait ", attempt)
 	c := sequence.Call{From: aClient, To: aMember, Ask: p.request}
@@ -106,17 +109,20 @@ func (p *v2Picture) waiting(attempt int, response *http.Response) {
 		p.Draw(name, c, keysSentences[name])
 		return
 	}
+
 	c.Reply = "X-Etcd-Index: " + response.Header.Get("X-Etcd-Index")
 	p.Draw(name, c, keysSentences[name])
 	broken := sequence.Call{From: aClient, Note: lang.Text{EN: "cut", ZH: "中斷"}, Lost: "party"}
 	p.Draw("cut", broken, keysSentences["cut"])
 }
 
+// written draws another client's write.
 func (p *v2Picture) written(node *clientv2.Node) {
 	c := sequence.Call{From: aWriter, To: aMember, Ask: keyBox(node).Text}
 	p.Draw("write "+node.Value, c, getsIndex.With(node.Value, node.ModifiedIndex))
 }
 
+// keysSentences holds the caption for each frame, indexed by the frame's name.
 var keysSentences = map[string]lang.Text{
 	"create":  {EN: "Create is a PUT with the condition that the key does not exist.", ZH: "Create是一個PUT，條件是鍵還不存在。"},
 	"exists":  {EN: "The second time, the condition fails and the member rejects the request.", ZH: "成員檢查條件，拒絕了同樣的請求。"},
@@ -131,20 +137,21 @@ var keysSentences = map[string]lang.Text{
 	"event 2": {EN: "The caller gets the next change, and has missed none.", ZH: "呼叫端收到下一個修改，一個也沒漏掉。"},
 }
 
-// ---------- failover ----------
+// The following declarations draw the "failover" scene.
 
 func endpoint(host string) sequence.Party { return sequence.Named(host, lang.Text{}) }
 
-// attempt draws a request to one endpoint.
+// attempt draws one request to one endpoint, including the fault f that it ran into.
 func (p *v2Picture) attempt(call, host, method, password string, f fault, response *http.Response) {
 	c := sequence.Call{From: aClient, To: endpoint(host), Ask: method}
 	sentence := faultSentences[f].With(host)
 	if method == http.MethodPost {
-		c.Ask += " " + call // the job
+		c.Ask += " " + call // the name of the job
 	}
 	if response != nil {
 		c.Reply = strconv.Itoa(response.StatusCode)
 	}
+
 	switch f {
 	case refused:
 		c.Lost = "ask"
@@ -165,7 +172,7 @@ func (p *v2Picture) attempt(call, host, method, password string, f fault, respon
 	p.Draw(call+" "+host, c, sentence)
 }
 
-// added draws what the caller learns of a job.
+// added draws the result that the caller got for adding a job.
 func (p *v2Picture) added(job string, err error) {
 	c := sequence.Call{From: aClient, Note: lang.Text{EN: "returns OK", ZH: "傳回OK"}}
 	result := "OK"
@@ -175,6 +182,7 @@ func (p *v2Picture) added(job string, err error) {
 		result = fmt.Sprint("MayHaveTakenEffect=", clientv2.MayHaveTakenEffect(err))
 		sentence = isNotRepeated
 	}
+
 	c.Wrong = slices.ContainsFunc(p.stored(), func(b sequence.Box) bool { return b.Wrong })
 	if c.Wrong {
 		sentence = isQueuedTwice

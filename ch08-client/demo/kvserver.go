@@ -25,6 +25,7 @@ var (
 	}
 )
 
+// playKVServer shows which requests are rejected before they reach the log, and which only when applied.
 func playKVServer(story lang.Story) error {
 	const call = 1 // distinguishes the client's proposals from the member's own
 	var proposed atomic.Int32
@@ -35,8 +36,10 @@ func playKVServer(story lang.Story) error {
 			proposed.Add(1)
 		}
 	}
+
 	put, get := clientv3.OpPut, clientv3.OpGet
 	txn := func(ops ...clientv3.Op) clientv3.Op { return clientv3.OpTxn(nil, ops, nil) }
+
 	return withV3(count, func(ctx context.Context, c *clientv3.Client) error {
 		story.Scene(requestsScene)
 		for _, r := range []struct {
@@ -58,11 +61,13 @@ func playKVServer(story lang.Story) error {
 			story.Show("%-12s  %d  %s", r.name, proposed.Swap(0), outcome(response, err))
 			drawRequest(story, r.name, trail.Follow(hops, call), response, err)
 		}
+
 		story.Explain(historyMeaning)
 		return showHistory(ctx, story, c)
 	})
 }
 
+// outcome describes the result of a request in one line.
 func outcome(r clientv3.OpResponse, err error) string {
 	var refusal rpctypes.EtcdError
 	switch {
@@ -78,7 +83,7 @@ func outcome(r clientv3.OpResponse, err error) string {
 }
 
 func showHistory(ctx context.Context, story lang.Story, c *clientv3.Client) error {
-	history := <-c.Watch(ctx, "a", clientv3.WithRev(1)) // so few events come in one response
+	history := <-c.Watch(ctx, "a", clientv3.WithRev(1)) // the history is short enough for one response
 	for _, event := range history.Events {
 		read, err := c.Get(ctx, "a", clientv3.WithRev(event.Kv.ModRevision))
 		if err != nil {

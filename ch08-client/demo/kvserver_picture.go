@@ -9,7 +9,7 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// drawRequest shows how far a request has got: the hops of the member, between the client's call and its return.
+// drawRequest draws how far a request got inside the member, given the steps (hops) that it recorded.
 func drawRequest(story lang.Story, name string, hops []hop.Hop, r clientv3.OpResponse, err error) {
 	w := trail.WayOf(name, hops)
 	sentence := takesNoEntry
@@ -21,12 +21,13 @@ func drawRequest(story lang.Story, name string, hops []hop.Hop, r clientv3.OpRes
 		sentence = failsAtApply
 	case r.Put() != nil:
 		sentence = isWritten
-	case r.Txn() != nil: // the scene's transactions are all wrong
+	case r.Txn() != nil: // the scene's transactions are all invalid, so only a bug lets one succeed
 		sentence = isNotRefused
 		for i := range w.Hops {
 			w.Hops[i].Broken = w.Hops[i].Step == hop.Stored
 		}
 	}
+
 	sent := []trail.Box{{Row: "client", Step: hop.Sent}}
 	returned := []trail.Box{{Row: "client", Step: hop.Returned}}
 	w.Hops = slices.Concat(sent, w.Hops, returned)

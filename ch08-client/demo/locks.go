@@ -18,35 +18,42 @@ var (
 	stmScene     = lang.Text{EN: "3. An STM appends x to a value; another client writes in between:", ZH: "3. STM在值的後面加上x，另一個客戶端卻搶先寫入："}
 )
 
+// playLease shows a lease being renewed, and what each side sees when the renewals stop getting through.
 func playLease(c *cluster) {
 	service, observer := c.client("service", "m1"), c.client("observer", "m1")
 	start := time.Now()
 	show := func(event string) { c.Show("%2d s  %s", time.Since(start)/time.Second, event) }
+
 	c.Scene(leaseScene)
 	lease := scene.Get(service.Grant(c.ctx, 9)).ID
 	c.put(service, "services/s1", "up", clientv3.WithLease(lease))
 	watch := observer.Watch(c.ctx, "services/", clientv3.WithPrefix())
 	show("Grant, and Put services/s1")
+
 	renewed := scene.Get(service.KeepAlive(c.ctx, lease))
 	for range 3 {
 		show(fmt.Sprintf("renewed: TTL %d", (<-renewed).TTL))
 	}
+
 	time.Sleep(time.Second)
 	c.Network().Cut("service", "m1")
 	show("the service is cut off")
 	_, open := <-renewed
 	scene.Check(!open, "the client gives up on the lease")
 	show("service: the channel of KeepAlive is closed")
+
 	event := (<-watch).Events[0]
 	show(fmt.Sprintf("observer: %v %s", event.Type, event.Kv.Key))
 	scene.Check(event.Type == clientv3.EventTypeDelete, "the key is deleted with its lease")
 }
 
+// playLock shows sessions competing for a lock, and how the fencing token stops a holder that has lost it.
 func playLock(c *cluster) {
 	client := c.client("client", "m1")
 	l := &contenders{cluster: c, client: client, names: map[int64]string{}}
 	l.begin(0, "A", "B", "C")
-	// join calls Lock for a new session. The channel has the result.
+
+	// join creates a session and calls Lock in the background. The channel delivers the result.
 	join := func(name string) (*concurrency.Session, *concurrency.Mutex, <-chan string) {
 		session := scene.Get(concurrency.NewSession(client))
 		mutex := concurrency.NewMutex(session, "lock")
@@ -56,6 +63,7 @@ func playLock(c *cluster) {
 		l.joined(name, session, locked)
 		return session, mutex, locked
 	}
+
 	sessionA, a, lockedA := join("A")
 	_, b, lockedB := join("B")
 	sessionC, _, lockedC := join("C")
@@ -64,10 +72,12 @@ func playLock(c *cluster) {
 	for i, kv := range l.queue() {
 		c.Show("lock/<lease of %c>, create_revision %d", 'A'+i, kv.CreateRevision)
 	}
+
 	c.expect("A: Lock returns", <-lockedA, "OK")
 	sessionA.Orphan()
 	l.Draw("paused", sequence.Call{From: contender("A"), Note: stopsRenewing, Lost: "party"}, isPaused)
 	c.expect("B: Lock returns", l.returned("B", <-lockedB), "OK")
+
 	write := func(name string, m *concurrency.Mutex) string {
 		r := scene.Get(client.Txn(c.ctx).If(m.IsOwner()).Then(clientv3.OpPut("data", "1")).Commit())
 		l.wrote(name, m.FencingToken(), r.Succeeded)
@@ -92,6 +102,7 @@ func playLock(c *cluster) {
 	l.drawUnfenced(d)
 }
 
+// playSTM shows a transaction being retried because another client changed a key that it had read.
 func playSTM(c *cluster, client *clientv3.Client) {
 	c.Scene(stmScene)
 	c.put(client, "v", "a")

@@ -23,15 +23,17 @@ func contender(name string) sequence.Party {
 	return p
 }
 
-// contenders draws who believes that it has the lock, above the queue that etcd has.
+// contenders draws the sessions that compete for a lock. A session's lane is thick while it believes that
+// it holds the lock, and a row below the lanes shows the queue that is really in etcd.
 type contenders struct {
 	*sequence.Diagram
 	cluster *cluster
 	client  *clientv3.Client
-	names   map[int64]string // by lease
+	names   map[int64]string // maps lease IDs to contenders' names
 }
 
-// begin starts a diagram of these contenders. The first believers of them think that they have the lock.
+// begin starts a new diagram for the named contenders. The first numHolders of them start out believing
+// that they hold the lock.
 func (l *contenders) begin(numHolders int, names ...string) {
 	var parties []sequence.Party
 	for _, name := range names {
@@ -63,7 +65,7 @@ func (c *cluster) dataRow(client *clientv3.Client, key string) sequence.Row {
 	return row
 }
 
-// joined draws a call of Lock, with its result if it has returned.
+// joined draws a call to Lock. If the call has already returned, it draws the result too.
 func (l *contenders) joined(name string, session *concurrency.Session, locked chan string) {
 	l.names[int64(session.Lease())] = name
 	c := sequence.Call{From: contender(name), To: theCluster, Ask: name + ": Lock"}
@@ -71,6 +73,8 @@ func (l *contenders) joined(name string, session *concurrency.Session, locked ch
 		l.Draw("lock "+name, c, waitsInQueue.With(name))
 		return
 	}
+
+	// Draw the request in a frame of its own, so that the lane turns thick only with the reply.
 	l.Draw("ask "+name, c, joinsQueue.With(name))
 
 	result := <-locked
@@ -86,7 +90,7 @@ func (l *contenders) joined(name string, session *concurrency.Session, locked ch
 	l.Draw("lock "+name, c, sentence)
 }
 
-// returned draws the result of a Lock that has waited, and returns it.
+// returned draws the result of a Lock call that had to wait, and passes that result through.
 func (l *contenders) returned(name, result string) string {
 	c := sequence.Call{From: contender(name), To: theCluster, Reply: name + ": " + result}
 	sentence := findsNoKey.With(name)
@@ -102,6 +106,7 @@ func (l *contenders) returned(name, result string) string {
 	return result
 }
 
+// wrote draws a write that was conditional on holding the lock.
 func (l *contenders) wrote(name string, token int64, succeeded bool) {
 	ask := fmt.Sprintf("%s: put if IsOwner, token\u00a0%d", name, token)
 	c := sequence.Call{From: contender(name), To: theCluster, Ask: ask, Reply: "refused"}
@@ -113,17 +118,19 @@ func (l *contenders) wrote(name string, token int64, succeeded bool) {
 	l.Draw("write "+name, c, sentence.With(name, token))
 }
 
-// drawUnfenced goes further than the text does: A, which was never told, writes without its token.
+// drawUnfenced adds an epilogue that appears only in the picture. A, which still believes that it holds
+// the lock, writes without its token and overwrites the real owner's data.
 func (l *contenders) drawUnfenced(owner *concurrency.Mutex) {
 	l.begin(2, "A", "D")
 	r := scene.Get(l.client.Txn(l.cluster.ctx).If(owner.IsOwner()).Then(clientv3.OpPut("data", "D")).Commit())
 	l.wrote("D", owner.FencingToken(), r.Succeeded)
+
 	l.cluster.put(l.client, "data", "A")
 	c := sequence.Call{From: contender("A"), To: theCluster, Ask: "A: plain put", Reply: "OK", Wrong: true}
 	l.Draw("no token", c, overwrites)
 }
 
-// commitOf returns the transaction of an attempt that has read v.
+// commitOf returns the arrow for an STM attempt's commit, given the value of v that the attempt read.
 func commitOf(read sequence.Box, reply string) sequence.Call {
 	ask := fmt.Sprintf("if mod_revision=%d: put v=%sx", read.Rev, read.Text)
 	return sequence.Call{From: theSTM, To: theCluster, Ask: ask, Reply: reply}

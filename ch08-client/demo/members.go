@@ -21,10 +21,11 @@ import (
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
-// patience ends a scene that waits for something that does not happen.
+// sceneTimeout keeps a scene from hanging if something that it waits for never happens.
 const sceneTimeout = time.Minute
 
-// withV3 calls play with a client of a new member. hook is the member's, and may be nil.
+// withV3 starts a member, and calls play with a v3 client for it. The member calls hook, if it is not nil,
+// at each step of a request.
 func withV3(hook hop.Hook, play func(context.Context, *clientv3.Client) error, options ...grpc.DialOption) error {
 	return v3rpctest.Serve(hook, func(_ *etcdserver.EtcdServer, addr string) error {
 		c, err := clientv3.New(clientv3.Config{Endpoints: []string{addr}, DialOptions: options})
@@ -38,10 +39,12 @@ func withV3(hook hop.Hook, play func(context.Context, *clientv3.Client) error, o
 	})
 }
 
-// network is the transport of a v2 client. Every host name leads to the same member.
+// network is an HTTP transport that lets a scene intercept a v2 client's requests. It connects every host
+// name to the same member.
 type network struct {
 	*http.Transport
-	// around handles each request, and calls send to let it reach the member.
+
+	// around is called for each request. It calls send to pass the request on to the member.
 	around func(r *http.Request, send sender) (*http.Response, error)
 }
 
@@ -51,7 +54,8 @@ func (n *network) RoundTrip(r *http.Request) (*http.Response, error) {
 	return n.around(r, n.Transport.RoundTrip)
 }
 
-// withV2 calls play with a client of a new member. play MUST set around before the first call.
+// withV2 starts a member, and calls play with a v2 client for it. play must set the network's around
+// function before it makes any request.
 func withV2(cfg clientv2.Config, play func(context.Context, clientv2.Client, *network) error) error {
 	return v3rpctest.Serve(nil, func(_ *etcdserver.EtcdServer, addr string) error {
 		n := &network{Transport: &http.Transport{
@@ -63,25 +67,27 @@ func withV2(cfg clientv2.Config, play func(context.Context, clientv2.Client, *ne
 		if err != nil {
 			return err
 		}
+
 		ctx, cancel := context.WithTimeout(context.Background(), sceneTimeout)
 		defer cancel()
 		return play(ctx, c, n)
 	})
 }
 
-// cut breaks the connection of a response after its header.
+// cut makes a response behave as if its connection had broken just after the headers.
 func cut(response *http.Response) {
 	_ = response.Body.Close()
 	response.Body = io.NopCloser(iotest.ErrReader(errors.New("the connection broke")))
 }
 
-// withPair calls play with a new cluster of two members. m1 is the leader; hook is m2's.
+// withPair starts a two-member cluster and calls play. m1 is the leader, and m2 reports its steps to hook.
 func withPair(hook hop.Hook, play func(m1, m2 *etcdserver.EtcdServer) error) error {
 	dir, err := os.MkdirTemp("", "ch08-scene-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
+
 	c := servertest.New()
 	defer c.Close()
 	first := c.Config(filepath.Join(dir, "m1"), "m1", "m1", "m2")
@@ -98,9 +104,10 @@ func withPair(hook hop.Hook, play func(m1, m2 *etcdserver.EtcdServer) error) err
 	if err != nil {
 		return err
 	}
-	// m2 stops BEFORE m1. Otherwise m1 would hand the leadership over, and m2 would try to hand it back
-	// for the whole of its long election timeout.
+	// Stop m2 first. Otherwise m1 would transfer the leadership to it while stopping, and m2 would then
+	// spend its whole long election timeout trying to transfer it back.
 	defer c.Stop("m2")
+
 	<-m1.ReadyNotify()
 	<-m2.ReadyNotify()
 	return play(m1, m2)

@@ -12,13 +12,13 @@ import (
 	pb "insideetcd/ch08-client/demo/tinykvpb"
 )
 
-// What a proto file defines, and which parts of it are sent (book §8.1.1):
+// protoFileScene shows what a proto file defines, and which parts of that go over the wire (book §8.1.1):
 //
 //	go run ./ch08-client protofile
 //
-// Read tinykvpb/tinykv.proto first: 60 lines. `go generate ./...` generates the Go code
-// beside it. etcd's messages are in ch01-intro/api/etcdserverpb, its services in
-// ch08-client/v3rpc/stub.
+// First read tinykvpb/tinykv.proto, which is about 60 lines long. `go generate ./...` turns it into the Go
+// code in the same directory. etcd's own messages are in ch01-intro/api/etcdserverpb, and its services are
+// in ch08-client/v3rpc/stub.
 var protoFileScene = scene.Scene{
 	Name: "protofile", Section: "8.1.1",
 	About: lang.Text{EN: "what a proto file defines, and what gets sent", ZH: "proto檔案定義了什麼，其中哪些會送出"},
@@ -65,6 +65,7 @@ func fourKinds() (seen []string, err error) {
 	return seen, scene.Expect(len(kinds) == 4, "there are %d of the four kinds", len(kinds))
 }
 
+// side formats the request or response type of a method as it appears in a proto file.
 func side(stream bool, m protoreflect.MessageDescriptor) string {
 	if stream {
 		return "stream " + string(m.Name())
@@ -79,7 +80,8 @@ func numbersTravel() (seen []string, err error) {
 	}
 	seen = append(seen, fmt.Sprintf("% x", wire),
 		"0a: field 1, a length follows; 05: 5 bytes; 68 … 6f: hello. 12: field 2.")
-	var etcds etcdserverpb.PutRequest // key = 1 and value = 2 there, too
+
+	var etcds etcdserverpb.PutRequest // its key and value are also fields 1 and 2
 	if err := proto.Unmarshal(wire, &etcds); err != nil {
 		return seen, err
 	}
@@ -97,6 +99,7 @@ func zeroIsNotSent() (seen []string, err error) {
 	if err != nil {
 		return seen, err
 	}
+
 	seen = append(seen, fmt.Sprintf("value \"\":   % x", empty), fmt.Sprintf("no value:   % x", without),
 		"In etcd an empty value is valid, so a separate field, ignore_value, means \"keep the current value\".")
 	return seen, scene.Expect(string(empty) == string(without), "the two differ")
@@ -107,7 +110,8 @@ func unknownFieldsAreKept() (seen []string, err error) {
 	if err != nil {
 		return seen, err
 	}
-	var old pb.PutRequest // has only the fields 1 and 2
+
+	var old pb.PutRequest // knows only fields 1 and 2
 	if err := proto.Unmarshal(wire, &old); err != nil {
 		return seen, err
 	}
@@ -116,6 +120,7 @@ func unknownFieldsAreKept() (seen []string, err error) {
 	if err != nil {
 		return seen, err
 	}
+
 	seen = append(seen,
 		fmt.Sprintf("etcd sends lease = 7 as field 3; tinykv's PutRequest reads key %q and keeps % x", old.Key, unknown),
 		fmt.Sprintf("sent again, it still has the field: % x", again))

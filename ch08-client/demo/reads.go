@@ -18,9 +18,11 @@ var readsScene = lang.Text{
 	ZH: "兩個成員都有k=old。m2的套用迴圈暫停，有讀取在等它時才繼續：",
 }
 
+// playReads compares a serializable read with a linearizable one, on a member that has fallen behind.
 func playReads(story lang.Story) error {
 	const call = 1 // distinguishes our reads from the member's own
 	ctx := hop.With(context.Background(), call)
+
 	var paused atomic.Bool
 	resumed := make(chan struct{})
 	resume := sync.OnceFunc(func() { close(resumed) })
@@ -34,11 +36,13 @@ func playReads(story lang.Story) error {
 			resume()
 		}
 	}
+
 	return withPair(lag, func(m1, m2 *etcdserver.EtcdServer) error {
 		defer resume()
 		if _, err := m2.Put(ctx, &pb.PutRequest{Key: []byte("k"), Value: []byte("old")}); err != nil {
 			return err
 		}
+
 		story.Scene(readsScene)
 		paused.Store(true)
 		written, err := m1.Put(ctx, &pb.PutRequest{Key: []byte("k"), Value: []byte("new")})
@@ -59,6 +63,7 @@ func showRead(ctx context.Context, story lang.Story, m *etcdserver.EtcdServer, s
 	if err := kv.UnmarshalVT(response.Kvs[0]); err != nil {
 		return err
 	}
-	story.Show("%s  Range, Serializable=%t: k=%s, revision %d", m.Cfg.Name, serializable, kv.Value, response.Header.Revision)
+	story.Show("%s  Range, Serializable=%t: k=%s, revision %d",
+		m.Cfg.Name, serializable, kv.Value, response.Header.Revision)
 	return nil
 }

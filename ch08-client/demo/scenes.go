@@ -1,8 +1,11 @@
-// Package demo has the tour of chapter 8 (tour.go) and its scenes, one in each file: kvserver.go,
-// trace.go, reads.go, client.go, keys.go, failover.go. members.go starts their members and clients.
-// The scenes in calls.go, watches.go and locks.go run in virtual time, on the cluster of cluster.go.
-// The scenes in protofile.go, grpc_server.go and grpc_client.go introduce gRPC with the small service
-// of package tinykv.
+// Package demo contains the demonstrations for chapter 8, which are called scenes, and the narrated tour
+// that plays a few of them (tour.go).
+//
+// The scenes in protofile.go, grpc_server.go and grpc_client.go introduce gRPC, using the small service in
+// package tinykv. Those in kvserver.go, trace.go, reads.go, client.go, keys.go and failover.go run in real
+// time, on members that members.go starts. Those in calls.go, watches.go and locks.go need timeouts to
+// expire, so they run in virtual time, on the cluster in cluster.go. The files named *_picture.go draw
+// the scenes for the browser.
 package demo
 
 import (
@@ -10,7 +13,7 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// Scenes are explained by the walks in book/.
+// Scenes lists the chapter's scenes. The pages in ch08-client/book explain them.
 var Scenes = []scene.Scene{
 	protoFileScene,
 	grpcServerScene,

@@ -17,12 +17,13 @@ var traceScene = lang.Text{
 	ZH: "一個%s請求從客戶端到成員，再回到客戶端的每一步。時間是與前一步的間隔：",
 }
 
-// trace shows the steps of one request, from the client's call to its return.
+// trace prints every step of one request, from the client's call until it returns.
 func trace(story lang.Story, kind string) error {
 	request := sample.Requests[kind]
 	if kind == "watch" {
 		request = sample.WatchAndPut // so that there is an event to follow
 	}
+
 	member, client := &trail.Recorder{Member: "m1"}, &trail.Recorder{Member: "client"}
 	return v3rpctest.Serve(member.Hook, func(_ *etcdserver.EtcdServer, addr string) error {
 		c, err := clientv3.New(clientv3.Config{Endpoints: []string{addr}, Hop: client.Hook})
@@ -30,19 +31,23 @@ func trace(story lang.Story, kind string) error {
 			return err
 		}
 		defer c.Close()
-		if _, err := c.Get(context.Background(), "k"); err != nil { // connects
+
+		// Connect first, so that the trace does not include the time for that.
+		if _, err := c.Get(context.Background(), "k"); err != nil {
 			return err
 		}
+
 		const call = 1
 		ctx := clientv3.WithCallNumber(context.Background(), call)
 		hops, err := trail.Record(func() error { return request(ctx, c, "hello", "world") }, member, client)
 		if err != nil {
 			return err
 		}
+
 		story.Scene(traceScene, kind)
 		hops = trail.Follow(hops, call)
 		trail.Print(story.Out, story.In, hops)
-		if kind == "put" || kind == "get" { // the others are more than one chain of hops
+		if kind == "put" || kind == "get" { // the other kinds do not form a single chain of steps
 			trail.WayOf(kind+" hello", hops).DrawHops(story, "")
 		}
 		return nil

@@ -26,6 +26,7 @@ var (
 	tooOldScene = lang.Text{EN: "3. The same requests after a compaction at revision %d:", ZH: "3. 壓縮到revision %d之後，再送出同樣的請求："}
 )
 
+// playProgress shows how progress notifications let a watch on an idle key survive a compaction.
 func playProgress(c *cluster) {
 	client := c.client("client", "m1")
 	plain := client.Watch(c.ctx, "q")
@@ -34,12 +35,14 @@ func playProgress(c *cluster) {
 	rows := func() []sequence.Row { return c.history(observer) }
 	d := sequence.New(c.Story, watchHint, rows, plainWatch, notifiedWatch, aMember)
 	d.Draw("watch", sequence.Call{From: aMember, Note: watchQ}, beginAtOne)
+
 	var last int64
 	for range 5 {
 		last = c.put(client, "other", "1")
 	}
 	d.Draw("puts", sequence.Call{From: aMember, Note: fivePuts}, movesOn.With(last))
 	time.Sleep(11 * time.Minute)
+
 	c.Scene(quietScene)
 	c.expect("plain watch:", report(plain), "nothing")
 	c.reportOf(d, "progress", notifiedWatch, "WithProgressNotify:", report(notified), "no events", isNotified)
@@ -55,6 +58,7 @@ func playProgress(c *cluster) {
 	c.reportOf(d, "event", notifiedWatch, "WithProgressNotify:", report(notified), "q=1", isRecent)
 }
 
+// playCutOff shows what reads and watches return on a member that is partitioned from the others.
 func playCutOff(c *cluster) {
 	m1, m3 := c.client("client", "m1"), c.client("client", "m3")
 	c.put(m3, "k", "old")
@@ -74,6 +78,7 @@ func playCutOff(c *cluster) {
 	c.expect("plain watch:", report(plain), "k=new")
 }
 
+// playKubernetes makes the requests that a Kubernetes API server uses to update, list and watch objects.
 func playKubernetes(c *cluster) {
 	client := c.client("client", "m1")
 	const pods = "pods/"
@@ -95,6 +100,8 @@ func playKubernetes(c *cluster) {
 	listed := first.Header.Revision
 	c.expect(fmt.Sprintf("page 1, finds revision %d:", listed), pairs(first.Kvs...), "b=1")
 	c.put(client, pods+"c", "2")
+
+	// resume reads the second page and starts the watch, and checks them against the expected results.
 	resume := func(page, event string) {
 		after := string(first.Kvs[1].Key) + "\x00"
 		second := c.get(client, after, clientv3.WithRange(clientv3.GetPrefixRangeEnd(pods)), clientv3.WithRev(listed))

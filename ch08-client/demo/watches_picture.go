@@ -31,15 +31,16 @@ func change(kv *mvccpb.KeyValue) sequence.Box {
 	return sequence.Box{Text: pairs(kv), Rev: kv.ModRevision}
 }
 
-// ---------- client ----------
+// The following declarations draw the "client" scene.
 
-// resuming draws the messages on the streams of a watch. The goroutines of the client only queue them, and the scene
-// draws them when the caller has got their result. So their order is the same in each run.
+// resuming draws the messages of a watch that resumes after its stream breaks. The client's goroutines only
+// queue the messages, and the scene draws them once the caller has received the result. That makes the
+// order of the frames the same on every run.
 type resuming struct {
 	*sequence.Diagram
 	messages     chan sequence.Call
-	drawn        int
-	written, got []sequence.Box
+	drawn        int            // number of messages drawn so far; indexes watchSteps
+	written, got []sequence.Box // the changes that were made, and those that the caller received
 }
 
 func (r *resuming) begin(story lang.Story) {
@@ -49,17 +50,20 @@ func (r *resuming) begin(story lang.Story) {
 	}, aClient, aMember, aWriter)
 }
 
+// sent queues the request that creates the watch.
 func (r *resuming) sent(create *pb.WatchCreateRequest) {
 	ask := fmt.Sprintf("Watch %s, StartRevision %d", create.Key, create.StartRevision)
 	r.messages <- sequence.Call{From: aClient, To: aMember, Ask: ask}
 }
 
+// arrived queues a response from the member, which the scene may have decided to lose.
 func (r *resuming) arrived(response *pb.WatchResponse, lost bool) {
 	var changes, revisions []string
 	for _, e := range response.Events {
 		changes = append(changes, pairs(e.Kv))
 		revisions = append(revisions, fmt.Sprint(e.Kv.ModRevision))
 	}
+
 	c := sequence.Call{
 		From:  aClient,
 		To:    aMember,
@@ -80,14 +84,15 @@ func (r *resuming) put(value string, revision int64) {
 	r.Draw("put "+value, sequence.Call{From: aWriter, To: aMember, Ask: "Put b=" + value}, makesRevision.With(revision))
 }
 
-// reported draws the messages that have led to these events.
+// reported draws the queued messages, now that they have resulted in the caller receiving events.
 func (r *resuming) reported(events []*clientv3.Event) {
 	for len(r.messages) > 0 {
 		c := <-r.messages
 		step := watchSteps[min(r.drawn, len(watchSteps)-1)]
 		r.drawn++
+
 		switch {
-		case c.Ask != "":
+		case c.Ask != "": // a create request, which is drawn together with its response
 			c.Reply = (<-r.messages).Via
 		case c.Lost == "":
 			for _, e := range events {
@@ -104,6 +109,7 @@ func (r *resuming) reported(events []*clientv3.Event) {
 	}
 }
 
+// watchSteps holds the frame name and the caption for each message, in the order in which they occur.
 var watchSteps = []struct {
 	name     string
 	sentence lang.Text
@@ -118,9 +124,9 @@ var watchSteps = []struct {
 	{"resumed", lang.Text{EN: "The member resends the event from its history. The caller gets each change once.", ZH: "成員從歷史中重送事件，每個修改呼叫端都恰好收到一次。"}},
 }
 
-// ---------- progress ----------
+// The following declarations draw the "progress" scene.
 
-// history reads the store at each revision, and returns the change that made it.
+// history returns a row with one box per revision, showing the change that created that revision.
 func (c *cluster) history(observer *clientv3.Client) []sequence.Row {
 	row := sequence.Row{Name: historyRow}
 	newestFirst := clientv3.WithSort(clientv3.SortByModRevision, clientv3.SortDescend)
@@ -137,7 +143,7 @@ func (c *cluster) history(observer *clientv3.Client) []sequence.Row {
 	}
 }
 
-// reportOf shows what a watch reports, as expect does, and draws it.
+// reportOf draws the result that a watch delivered, and then prints and checks it like expect.
 func (c *cluster) reportOf(
 	d *sequence.Diagram, name string, watch sequence.Party, what, result, want string, sentence lang.Text,
 ) {

@@ -7,8 +7,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// AuthService changes users and roles through the log, and reads them with linearizable reads. It
-// checks the caller itself.
+// AuthService is what the Auth service needs from a member. Changes to users and roles go through
+// the Raft log, and reads are linearizable. Each method checks the caller's permissions itself.
 type AuthService interface {
 	AuthEnable(ctx context.Context, r *pb.AuthEnableRequest) (*pb.AuthEnableResponse, error)
 	AuthDisable(ctx context.Context, r *pb.AuthDisableRequest) (*pb.AuthDisableResponse, error)
@@ -37,8 +37,8 @@ type AuthService interface {
 	) (*pb.AuthRoleRevokePermissionResponse, error)
 }
 
-// authServer is the Auth service. Each method calls the AuthService, and completes the response or
-// converts the error.
+// authServer implements the Auth service. Each method forwards its request to the AuthService and
+// passes the result through complete.
 type authServer struct {
 	stub.UnsafeAuthServer
 	hdr  header
@@ -47,7 +47,7 @@ type authServer struct {
 
 func newAuthServer(hdr header, s AuthService) *authServer { return &authServer{hdr: hdr, auth: s} }
 
-// complete fills the header of a response, or converts the error.
+// complete fills in the header of resp or, if the call failed, converts err to a gRPC status.
 func complete[Resp interface{ GetHeader() *pb.ResponseHeader }](s *authServer, resp Resp, err error) (Resp, error) {
 	if err != nil {
 		var none Resp
@@ -57,7 +57,7 @@ func complete[Resp interface{ GetHeader() *pb.ResponseHeader }](s *authServer, r
 	return resp, nil
 }
 
-// AuthEnable enables authentication. A user root with the role root has to exist.
+// AuthEnable enables authentication. It fails unless a user named root exists and has the root role.
 func (s *authServer) AuthEnable(ctx context.Context, r *pb.AuthEnableRequest) (*pb.AuthEnableResponse, error) {
 	resp, err := s.auth.AuthEnable(ctx, r)
 	return complete(s, resp, err)
@@ -75,7 +75,7 @@ func (s *authServer) AuthStatus(ctx context.Context, r *pb.AuthStatusRequest) (*
 	return complete(s, resp, err)
 }
 
-// Authenticate returns a token for a password.
+// Authenticate checks a user's password and returns a token.
 func (s *authServer) Authenticate(ctx context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
 	resp, err := s.auth.Authenticate(ctx, r)
 	return complete(s, resp, err)
@@ -153,7 +153,7 @@ func (s *authServer) RoleDelete(ctx context.Context, r *pb.AuthRoleDeleteRequest
 	return complete(s, resp, err)
 }
 
-// RoleGrantPermission grants a permission for an interval of keys to a role.
+// RoleGrantPermission gives a role permission to access a range of keys.
 func (s *authServer) RoleGrantPermission(
 	ctx context.Context, r *pb.AuthRoleGrantPermissionRequest,
 ) (*pb.AuthRoleGrantPermissionResponse, error) {
@@ -161,7 +161,7 @@ func (s *authServer) RoleGrantPermission(
 	return complete(s, resp, err)
 }
 
-// RoleRevokePermission revokes it.
+// RoleRevokePermission takes a permission away from a role.
 func (s *authServer) RoleRevokePermission(
 	ctx context.Context, r *pb.AuthRoleRevokePermissionRequest,
 ) (*pb.AuthRoleRevokePermissionResponse, error) {

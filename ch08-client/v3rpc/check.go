@@ -5,16 +5,16 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// The checks of a request BEFORE it is proposed. A refused request has no entry in the log, so only
-// these checks may be stricter than 3.4: the apply loop must execute an entry as every other member
-// does.
+// This file validates requests before they are proposed. It is the one place where this server may be
+// stricter than etcd 3.4, because a rejected request never enters the log. Once an entry is in the
+// log, every member of a mixed cluster has to apply it in the same way.
 //
-// The order of the checks in a transaction is part of the API, because the client gets only the first
-// error: number of operations, keys of compares, operations of the then branch, those of the else
-// branch, and last the keys that are written twice.
+// A client sees only the first error, so the order of the checks is part of the API. For a
+// transaction, the order is: the number of operations, the keys of the comparisons, the operations
+// in the success branch, those in the failure branch, and finally keys that are written twice.
 
-// checkRangeRequest refuses a range without a key, and an unknown sort order or target, with which 3.4
-// crashes (3.6 answers as here).
+// checkRangeRequest rejects a request that has no key, or has an unknown sort order or sort target.
+// etcd 3.4 crashes on unknown sort options, and etcd 3.6 returns the same error as this function.
 func checkRangeRequest(r *pb.RangeRequest) error {
 	if len(r.Key) == 0 {
 		return rpctypes.ErrGRPCEmptyKey
@@ -28,8 +28,8 @@ func checkRangeRequest(r *pb.RangeRequest) error {
 	return nil
 }
 
-// checkPutRequest refuses a put without a key, and one that has a new value or lease and also keeps
-// the old one.
+// checkPutRequest rejects a put that has no key, or that supplies a new value or lease while also
+// asking to keep the old one.
 func checkPutRequest(r *pb.PutRequest) error {
 	switch {
 	case len(r.Key) == 0:
@@ -42,7 +42,7 @@ func checkPutRequest(r *pb.PutRequest) error {
 	return nil
 }
 
-// checkDeleteRequest refuses a delete without a key.
+// checkDeleteRequest rejects a delete that has no key.
 func checkDeleteRequest(r *pb.DeleteRangeRequest) error {
 	if len(r.Key) == 0 {
 		return rpctypes.ErrGRPCEmptyKey
@@ -50,7 +50,7 @@ func checkDeleteRequest(r *pb.DeleteRangeRequest) error {
 	return nil
 }
 
-// checkTxnRequest checks a transaction and all nested ones.
+// checkTxnRequest validates a transaction, including any transactions nested in it.
 func checkTxnRequest(r *pb.TxnRequest, maxOps int) error {
 	if err := checkTxnShape(r, maxOps); err != nil {
 		return err
@@ -58,19 +58,22 @@ func checkTxnRequest(r *pb.TxnRequest, maxOps int) error {
 	return checkOverlaps(r)
 }
 
-// checkTxnShape counts operations and checks each. The longest of the three lists counts. A nested
-// transaction gets the rest of the budget. Every level uses at least one operation, so maxOps limits
-// the recursion. (A deeper transaction was not decoded: limit_txn.go.)
+// checkTxnShape checks the size of a transaction and validates each of its operations. The size is
+// the length of the longest of its three lists, and a nested transaction may use whatever is left of
+// maxOps. Every level uses up at least one operation, so maxOps also bounds the recursion. (A
+// transaction that is nested more deeply than that is not even decoded; see limit_txn.go.)
 func checkTxnShape(r *pb.TxnRequest, maxOps int) error {
 	n := max(len(r.Compare), len(r.Success), len(r.Failure))
 	if n > maxOps {
 		return rpctypes.ErrGRPCTooManyOps
 	}
+
 	for _, c := range r.Compare {
 		if len(c.Key) == 0 {
 			return rpctypes.ErrGRPCEmptyKey
 		}
 	}
+
 	for _, branch := range [2][]*pb.RequestOp{r.Success, r.Failure} {
 		for _, op := range branch {
 			if err := checkRequestOp(op, maxOps-n); err != nil {
@@ -81,7 +84,8 @@ func checkTxnShape(r *pb.TxnRequest, maxOps int) error {
 	return nil
 }
 
-// checkRequestOp checks one operation. An empty or unknown one gets 3.4's response, "key not found".
+// checkRequestOp validates one operation of a transaction. For an empty or unknown operation it
+// returns "key not found", because that is what etcd 3.4 does.
 func checkRequestOp(op *pb.RequestOp, budget int) error {
 	switch {
 	case op.GetRequestRange() != nil:

@@ -1,7 +1,7 @@
-// Package v3rpc is the gRPC side of the server (book §8.2): it checks a request, hands it to an
-// EtcdServer, and gives the response the form in which clients expect it.
+// Package v3rpc serves the v3 API over gRPC (book §8.2). It validates each request, passes it to an
+// [EtcdServer], and puts the response into the form that clients expect.
 //
-// The life of a put, as far as this package sees it:
+// This is the path of a put through the package:
 //
 //	HTTP/2 frame → Codec.Unmarshal → interceptor.admit → kvServer.Put
 //	                                                       checkPutRequest
@@ -9,30 +9,31 @@
 //	                                                       header.fill
 //	HTTP/2 frame ← Codec.Marshal   ← togRPCError ←─────────┘
 //
-// Vocabulary. A service is a group of methods; its ServiceDesc says how a method's request is decoded
-// and which handler gets it. A status is a gRPC code with a message. A stub is the code generated from
-// a proto file (package stub). Every call passes the interceptor before its handler: it counts the
-// call, and applies the rules that hold for all methods.
+// In gRPC's terms, a service is a group of methods, and its ServiceDesc specifies how each request is
+// decoded and which handler receives it. An error travels as a status, which is a code and a message.
+// The code generated from a proto file is called a stub (see package stub). Every call passes through
+// the interceptor, which counts it and applies the rules that all methods share.
 //
-// The files, in the order of reading:
+// Read the files in this order:
 //
-//	grpc.go, server.go             the gRPC server; what its services need of a member
-//	key.go, header.go, errors.go   the KV service; the header of a response, the status of an error
-//	check.go, overlap.go           requests that are refused before the log
-//	interceptor.go, permission.go  the rules for every call; who may call which method
-//	watch.go, lease.go, stream.go  the services with streams, and what ends a stream
+//	grpc.go, server.go             the gRPC server, and what its services need from a member
+//	key.go, header.go, errors.go   the KV service, response headers, and error statuses
+//	check.go, overlap.go           validation of requests before they are proposed
+//	interceptor.go, permission.go  the rules for every call, and who may call which method
+//	watch.go, lease.go, stream.go  the streaming services, and how streams are shut down
 //	member.go, maintenance.go      the services for operators
 //	auth.go                        the service for users and roles
 //	lock.go, election.go           locks and elections, which use the client in inprocess.go
-//	metrics.go                     counts calls, and logs slow ones
-//	fast_watch.go                  encodes an event once for all watchers
-//	limit_txn.go                   rejects a huge transaction before it is decoded
+//	metrics.go                     counting calls and logging slow ones
+//	fast_watch.go                  encoding an event once for all of its watchers
+//	limit_txn.go                   rejecting a huge transaction before it is decoded
 //
-// Two things differ from generated code, both for speed. The responses of KV carry key-values as they
-// are stored, already encoded. So KV has its own ServiceDesc, whose handlers return ch07's responses,
-// and package codec lets a response append itself. And the interceptor is put around each method when
-// its service is registered, so that no call has to look up its rules and counters.
+// For speed, the package departs from the generated code in two ways. First, KV responses carry
+// key-value pairs exactly as they are stored, already encoded. The KV service therefore has its own
+// ServiceDesc, whose handlers return the response types of chapter 7, and package codec lets those
+// types encode themselves. Second, each method is wrapped in the interceptor when its service is
+// registered, so that a call does not have to look up its rules and counters.
 //
-// A handler that panics brings the process down: a member with a broken invariant must not go on
-// answering. Input from outside never causes a panic.
+// A panic in a handler is not recovered, because a member with a broken invariant must stop serving.
+// No input from a client should be able to cause one.
 package v3rpc

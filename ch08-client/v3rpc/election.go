@@ -11,30 +11,34 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// errNoLeaderGiven is 3.4's response to a leader's call without a leader key.
+// errNoLeaderGiven is etcd 3.4's error for a Proclaim or Resign request without a leader key.
 var errNoLeaderGiven = errors.New(`"leader" field must be provided`)
 
-// electionServer is the Election service.
+// electionServer implements the Election service.
 type electionServer struct {
 	stub.UnimplementedElectionServer
 	recipes
 }
 
-// Campaign waits until the caller's lease leads. The response has the leader key for later calls.
+// Campaign blocks until the caller is elected. The response contains the leader key, which the
+// caller passes to Proclaim and Resign.
 func (s *electionServer) Campaign(
 	ctx context.Context, r *v3electionpb.CampaignRequest,
 ) (*v3electionpb.CampaignResponse, error) {
 	waiting := s.wait(ctx)
 	defer s.ends.leave(waiting)
+
 	session, err := s.session(waiting, r.Lease)
 	if err != nil {
 		return nil, err
 	}
 	defer session.Orphan()
+
 	e := concurrency.NewElection(session, string(r.Name))
 	if err := e.Campaign(waiting, string(r.Value)); err != nil {
 		return nil, reason(waiting, err)
 	}
+
 	leader := &v3electionpb.LeaderKey{
 		Name:  r.Name,
 		Key:   []byte(e.Key()),
@@ -58,7 +62,7 @@ func (s *electionServer) Proclaim(
 	return &v3electionpb.ProclaimResponse{Header: s.currentHeader()}, nil
 }
 
-// Resign ends the leadership. If it has ended already, there is no error.
+// Resign gives up the leadership. It is not an error if the caller is no longer the leader.
 func (s *electionServer) Resign(
 	ctx context.Context, r *v3electionpb.ResignRequest,
 ) (*v3electionpb.ResignResponse, error) {
@@ -72,7 +76,7 @@ func (s *electionServer) Resign(
 	return &v3electionpb.ResignResponse{Header: s.currentHeader()}, nil
 }
 
-// Leader returns the leader.
+// Leader returns the key and value of the election's current leader.
 func (s *electionServer) Leader(
 	ctx context.Context, r *v3electionpb.LeaderRequest,
 ) (*v3electionpb.LeaderResponse, error) {
@@ -87,12 +91,13 @@ func (s *electionServer) Leader(
 	return &v3electionpb.LeaderResponse{Header: leader.Header, Kv: leader.Kvs[0]}, nil
 }
 
-// Observe sends the leader, and each change.
+// Observe streams the current leader, followed by every change of the leader or its value.
 func (s *electionServer) Observe(
 	r *v3electionpb.LeaderRequest, stream grpc.ServerStreamingServer[v3electionpb.LeaderResponse],
 ) error {
 	ctx, cancel := context.WithCancel(stream.Context())
 	defer cancel()
+
 	e, err := s.election(ctx, r.Name)
 	if err != nil {
 		return err
@@ -105,11 +110,13 @@ func (s *electionServer) Observe(
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	_, err = e.Leader(ctx) // it returns the reason
+
+	// Observe does not report why it closed its channel, so read once more to get the error.
+	_, err = e.Leader(ctx)
 	return err
 }
 
-// resume returns the election of a leader, which the key identifies.
+// resume reconstructs the election that the holder of the given leader key has won.
 func (s *electionServer) resume(ctx context.Context, leader *v3electionpb.LeaderKey) (*concurrency.Election, error) {
 	if leader == nil {
 		return nil, errNoLeaderGiven
@@ -121,7 +128,7 @@ func (s *electionServer) resume(ctx context.Context, leader *v3electionpb.Leader
 	return concurrency.ResumeElection(session, string(leader.Name), string(leader.Key), leader.Rev), nil
 }
 
-// election returns an election for reading.
+// election returns the named election for a caller that only reads it, and so needs no lease.
 func (s *electionServer) election(ctx context.Context, name []byte) (*concurrency.Election, error) {
 	session, err := s.session(ctx, noLease)
 	if err != nil {

@@ -17,12 +17,12 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// errNameTooLong does not exist in 3.4, whose members crash.
+// errNameTooLong has no counterpart in etcd 3.4, which crashes on such a name.
 var errNameTooLong = status.Error(codes.InvalidArgument, "etcdserver: the name of a user or role has more than 32768 bytes")
 
-// grpcErrors has the status for each error of the layers below. Other errors are sent with code
-// Unknown and their text. This is intended for ErrTooManyRequests and auth.ErrNoPasswordUser: every
-// server since 3.3 does so.
+// grpcErrors maps the errors of the lower layers to gRPC statuses. Any other error is sent with its
+// own text and the code Unknown. ErrTooManyRequests and auth.ErrNoPasswordUser are left out on
+// purpose, because every etcd since 3.3 sends them that way.
 var grpcErrors = map[error]error{
 	membership.ErrIDRemoved:        rpctypes.ErrGRPCMemberNotFound,
 	membership.ErrIDNotFound:       rpctypes.ErrGRPCMemberNotFound,
@@ -81,25 +81,28 @@ var grpcErrors = map[error]error{
 	etcdserver.ErrCorrupt:                    rpctypes.ErrGRPCCorrupt,
 }
 
-// togRPCError converts an error of the server to a status. gRPC itself gives the errors of a context
-// the codes Canceled and DeadlineExceeded.
+// togRPCError converts a server error to a gRPC status. It returns context errors unchanged, because
+// gRPC itself gives them the codes Canceled and DeadlineExceeded.
 func togRPCError(err error) error {
 	if err == nil || err == context.Canceled || err == context.DeadlineExceeded {
 		return err
 	}
+
 	for e := err; e != nil; e = errors.Unwrap(e) {
 		if known, ok := grpcErrors[e]; ok {
 			return known
 		}
 	}
+
 	if _, ok := status.FromError(err); ok {
 		return err
 	}
 	return status.Error(codes.Unknown, err.Error())
 }
 
-// learnerError returns the error with which a learner rejects a call. etcd 3.6 changed its status code,
-// and the official client tries another endpoint only if the code is that of its own version.
+// learnerError returns the error with which a learner rejects a call. The status code depends on the
+// etcd version that the member emulates, because etcd 3.6 changed it, and the official client tries
+// another endpoint only if it sees the code that its own version uses.
 func learnerError(member RaftStatus) error {
 	if member.EmulatedVersion().Less(version.Version{Major: 3, Minor: 6}) {
 		return rpctypes.ErrGPRCNotSupportedForLearner

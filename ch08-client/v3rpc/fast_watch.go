@@ -9,25 +9,26 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
+// These are field numbers in etcdserverpb.WatchResponse. The events field has the highest number in
+// the message, so the events come last in the encoding.
 const (
-	fieldWatchID = 2
-	// fieldWatchEvents is the number of WatchResponse.events. It is the highest one, so the events are
-	// the last part of the encoding.
+	fieldWatchID     = 2
 	fieldWatchEvents = 11
 )
 
-// watchResponse is a WatchResponse whose events are encoded already, once for all their watchers. Only
-// the frame without the events differs between watchers:
+// watchResponse is a WatchResponse whose events have already been encoded, once for all watchers.
+// Only the rest of the message, called the frame, differs from one watcher to the next:
 //
 //	0a 0f ‹header› 10 07        frame: header, watch_id 7
 //	5a 0d ‹event› 5a 0d ‹event› the same bytes for every watcher
 //
-// The header is the same for all watchers of a stream at one revision, so it is encoded once for them.
+// The watchers of a stream all get the same header for a given revision, so its encoding is cached.
 type watchResponse struct {
 	frame  pb.WatchResponse
 	events []mvcc.Event
 
-	header []byte // encoded, of the responses with this revision and term:
+	// header is the encoding of the most recent header, which had this revision and term.
+	header []byte
 	rev    int64
 	term   uint64
 }
@@ -41,7 +42,7 @@ func (a *watchResponse) Size() int {
 	return n
 }
 
-// AppendTo appends the encoding as etcdserverpb.WatchResponse.
+// AppendTo appends the response to b, encoded as an etcdserverpb.WatchResponse.
 func (a *watchResponse) AppendTo(b []byte) []byte {
 	b = a.appendFrame(b)
 	for _, e := range a.events {
@@ -51,7 +52,7 @@ func (a *watchResponse) AppendTo(b []byte) []byte {
 	return b
 }
 
-// isPlain reports whether the frame has only a header and an ID, as in nearly all responses.
+// isPlain reports whether the frame contains only a header and a watch ID, as nearly all frames do.
 func (a *watchResponse) isPlain() bool {
 	f := &a.frame
 	return !f.Created && !f.Canceled && !f.Fragment && f.CompactRevision == 0 && f.CancelReason == ""
@@ -80,12 +81,14 @@ func (a *watchResponse) appendFrame(b []byte) []byte {
 	return b
 }
 
-// encodedHeader encodes the header if it has changed. Only revision and term change during a stream.
+// encodedHeader returns the encoded header field. It reuses the previous encoding if the revision and
+// the term are unchanged, since nothing else in the header changes during a stream.
 func (a *watchResponse) encodedHeader() []byte {
 	h := a.frame.Header
 	if len(a.header) > 0 && a.rev == h.Revision && a.term == h.RaftTerm {
 		return a.header
 	}
+
 	headerOnly := watchResponse{frame: pb.WatchResponse{Header: h}}
 	a.header = headerOnly.appendWholeFrame(a.header[:0])
 	a.rev, a.term = h.Revision, h.RaftTerm
@@ -101,11 +104,11 @@ func (a *watchResponse) appendWholeFrame(b []byte) []byte {
 	return frame
 }
 
-// eventSize returns the size of an event in a response.
+// eventSize returns the number of bytes that e adds to a response, including its tag and length.
 func eventSize(e mvcc.Event) int { return 1 + protowire.SizeBytes(len(e)) }
 
-// fittingEvents returns the number of events, at least one, that fit with a frame of frameSize bytes
-// into a response below limit bytes.
+// fittingEvents returns how many of the events fit into a response that has a frame of frameSize
+// bytes and must stay below limit bytes. The first event always counts, even if it is too large.
 func fittingEvents(frameSize int, events []mvcc.Event, limit int) int {
 	size := frameSize
 	for i, e := range events {

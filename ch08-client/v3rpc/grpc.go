@@ -17,60 +17,75 @@ import (
 )
 
 const (
-	// grpcOverheadBytes is the additional size of a message: headers, field tags, and requests
-	// slightly above the limit, which then get the correct error.
+	// grpcOverheadBytes is how far a gRPC message may exceed the member's request size limit. It
+	// leaves room for field tags, and lets a request that is slightly too large reach the member,
+	// which rejects it with the error that clients expect.
 	grpcOverheadBytes = 512 * 1024
 
 	maxSendBytes = math.MaxInt32
 
-	// maxHeaderBytes limits the header of a call, with its metadata. With gRPC's own limit of 16 MiB a
-	// client could make the server decode gigabytes.
+	// maxHeaderBytes limits the size of a call's headers, including its metadata. With gRPC's default
+	// of 16 MiB per call, one client could make the server decode gigabytes.
 	maxHeaderBytes = 64 << 10
 
-	// maxStreams is the default limit of open calls on a connection, watches included. Clients know it
-	// and delay further calls.
+	// maxStreams is the default limit on concurrent calls per connection, including watch streams.
+	// HTTP/2 announces the limit to clients, which hold back further calls until one finishes.
 	maxStreams = 16 << 10
 
-	// The windows of HTTP/2's flow control are fixed. Otherwise gRPC measures the connection to choose
-	// them: with a ping and a window update for nearly every call of a client that is alone.
+	// The HTTP/2 flow control windows have fixed sizes. Otherwise gRPC would size them by probing the
+	// connection, which costs a lightly loaded client a ping and a window update on nearly every call.
 	streamWindowBytes     = 1 << 20
 	connectionWindowBytes = 16 << 20
 
-	// greetingTimeout limits the time for the beginning of an HTTP/2 connection.
+	// handshakeTimeout is how long a new connection has to complete the HTTP/2 handshake.
 	handshakeTimeout = 10 * time.Second
 
-	// streamWorkers is the number of goroutines that wait for calls. With a new goroutine for each
-	// call, growing its stack would need a sixth of the call's CPU time. More workers than running
-	// calls are slower, because their stacks leave the cache. Additional calls get new goroutines.
+	// streamWorkers is the number of long-lived goroutines that handle calls. If every call started a
+	// new goroutine, a sixth of its CPU time would go into growing the stack. A much larger pool would
+	// be slower too, because the stacks of idle workers drop out of the CPU cache. When all workers
+	// are busy, a call gets a goroutine of its own.
 	streamWorkers = 128
 )
 
-// Options are the settings of the gRPC server that an operator may change.
+// Options configures the gRPC server. The zero value is ready to use.
 type Options struct {
-	MaxConcurrentStreams  uint32        // per client connection; 0 or math.MaxUint32: 16,384
-	KeepAliveMinTime      time.Duration // a client that pings more often is disconnected; 0: 5 s
-	KeepAliveInterval     time.Duration // after which the server pings an idle client; 0: never
-	KeepAliveTimeout      time.Duration // how long it waits for the response; 0: gRPC's 20 s
+	// MaxConcurrentStreams limits the number of concurrent calls on one client connection. Both 0 and
+	// math.MaxUint32 select the default of 16,384.
+	MaxConcurrentStreams uint32
+
+	// KeepAliveMinTime is the minimum time between a client's pings. A client that pings more often
+	// is disconnected. The default is 5 seconds.
+	KeepAliveMinTime time.Duration
+
+	// KeepAliveInterval is how long a connection may be idle before the server pings the client. If it
+	// is zero, gRPC's defaults apply, and KeepAliveTimeout is ignored.
+	KeepAliveInterval time.Duration
+
+	// KeepAliveTimeout is how long the server waits for the reply to a ping. The default is 20 seconds.
+	KeepAliveTimeout time.Duration
+
+	// AdditionalGRPCOptions are applied last, so they can override the other settings.
 	AdditionalGRPCOptions []grpc.ServerOption
 
-	// WatchProgressInterval is the time after which a watcher without events gets a progress report,
-	// if it requested them; 0: 10 min.
+	// WatchProgressInterval is how often an idle watcher gets a progress notification, if it asked for
+	// them. The default is DefaultWatchProgressInterval.
 	WatchProgressInterval time.Duration
 
 	Hop           hop.Hook      // called at each step of a traced call; may be nil
-	Logger        *slog.Logger  // nil: slog's default
-	SlowCall      time.Duration // a unary call that takes longer is logged; 0: none is
-	HandlingTimes bool          // measure the time of calls in a histogram for each method
+	Logger        *slog.Logger  // defaults to slog.Default()
+	SlowCall      time.Duration // unary calls that take longer are logged; 0 disables the logging
+	HandlingTimes bool          // whether to keep a histogram of call durations for each method
 
-	// Draining ends all streams when it is closed, because a graceful stop waits for them. They end at
-	// the latest when the member stops.
+	// Closing Draining terminates all streams, which would otherwise hold up a graceful stop. If it is
+	// never closed, the streams are terminated when the member stops.
 	Draining <-chan struct{}
-	// The streams of clients that require a leader end after three times ElectionTimeout without one;
-	// 0: 1 s.
+
+	// ElectionTimeout is the member's election timeout. After three of them without a leader, the
+	// server terminates the streams of clients that require one. The default is 1 second.
 	ElectionTimeout time.Duration
 }
 
-// MaxStreams returns MaxConcurrentStreams, or its default.
+// MaxStreams returns MaxConcurrentStreams, with the default applied.
 func (o Options) MaxStreams() uint32 {
 	if o.MaxConcurrentStreams == 0 || o.MaxConcurrentStreams == math.MaxUint32 {
 		return maxStreams
@@ -85,10 +100,11 @@ func (o Options) logger() *slog.Logger {
 	return o.Logger
 }
 
-// NewServer returns a gRPC server with all services of the v3 API for s. Missing methods answer
-// Unimplemented.
+// NewServer returns a gRPC server that serves the whole v3 API on behalf of s. Methods that this
+// server does not support return the code Unimplemented.
 func NewServer(s EtcdServer, o Options) *grpc.Server {
 	server := grpc.NewServer(serverOptions(s, o)...)
+
 	g := newInterceptor(s, s, newStreamEnds(s, s.StoppingNotify(), o.Draining, o.ElectionTimeout))
 	g.traced = o.Hop != nil
 	g.maxTxnOps = s.MaxTxnOps()
@@ -99,10 +115,12 @@ func NewServer(s EtcdServer, o Options) *grpc.Server {
 	server.RegisterService(g.guard(kvDesc), kv)
 	server.RegisterService(g.guard(stub.Cluster_ServiceDesc), newClusterServer(s))
 	server.RegisterService(g.guard(stub.Maintenance_ServiceDesc), newMaintenanceServer(s))
+
 	if store, isWatchable := s.KV().(mvcc.WatchableKV); isWatchable {
 		watches := newWatchServer(newHeader(s), store, s, s.MaxRequestBytes(), o.WatchProgressInterval)
 		watches.hop = o.Hop
 		server.RegisterService(g.guard(watchDesc), watches)
+
 		r := recipes{
 			client:     newInProcessClient(kv, s, store, s, s.StoppingNotify()),
 			hdr:        newHeader(s),
@@ -116,12 +134,13 @@ func NewServer(s EtcdServer, o Options) *grpc.Server {
 		server.RegisterService(g.guard(stub.Lock_ServiceDesc), stub.UnimplementedLockServer{})
 		server.RegisterService(g.guard(stub.Election_ServiceDesc), stub.UnimplementedElectionServer{})
 	}
+
 	leases := newLeaseServer(newHeader(s), s)
 	leases.hop = o.Hop
 	server.RegisterService(g.guard(stub.Lease_ServiceDesc), leases)
 	server.RegisterService(g.guard(stub.Auth_ServiceDesc), newAuthServer(newHeader(s), s))
 
-	// The health service returns SERVING for the whole server (the empty name).
+	// The health service reports SERVING for the empty service name, which means the whole server.
 	server.RegisterService(g.guard(healthpb.Health_ServiceDesc), health.NewServer())
 	return server
 }
@@ -130,12 +149,13 @@ func serverOptions(s EtcdServer, o Options) []grpc.ServerOption {
 	if o.KeepAliveMinTime == 0 {
 		o.KeepAliveMinTime = 5 * time.Second
 	}
+
 	opts := []grpc.ServerOption{
 		grpc.ForceServerCodecV2(codec.Codec{Sent: sentBytes, Received: receivedBytes}),
 		grpc.MaxRecvMsgSize(s.MaxRequestBytes() + grpcOverheadBytes),
 		grpc.MaxSendMsgSize(maxSendBytes),
 		grpc.NumStreamWorkers(streamWorkers),
-		grpc.WaitForHandlers(true), // Stop returns AFTER the last handler has finished with the stores
+		grpc.WaitForHandlers(true), // Stop must not return while a handler is still using the stores
 		grpc.MaxConcurrentStreams(o.MaxStreams()),
 		grpc.MaxHeaderListSize(maxHeaderBytes),
 		grpc.StaticStreamWindowSize(streamWindowBytes),

@@ -5,12 +5,12 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// header completes the headers of responses with the member, the term and the revision. Apply sets the
-// revision of its changes; otherwise it is the store's current one.
+// header fills in response headers, which identify the cluster and the member and carry the current
+// Raft term and store revision.
 type header struct {
 	clusterID, memberID uint64
 	raft                RaftStatus
-	kv                  func() mvcc.KV // called each time, because a received snapshot replaces the store
+	kv                  func() mvcc.KV // a function, because a snapshot from the leader replaces the store
 }
 
 func newHeader(s EtcdServer) header {
@@ -22,7 +22,8 @@ func newHeader(s EtcdServer) header {
 	}
 }
 
-// fill completes rh in place.
+// fill completes rh in place. It keeps the revision if the request's execution has set one, and
+// otherwise uses the store's current revision.
 func (h *header) fill(rh *pb.ResponseHeader) {
 	if rh == nil {
 		panic("v3rpc: response has no header")
@@ -33,7 +34,7 @@ func (h *header) fill(rh *pb.ResponseHeader) {
 	}
 }
 
-// identify fills in all but the revision: responses about members have none.
+// identify fills in everything except the revision, and returns rh.
 func (h *header) identify(rh *pb.ResponseHeader) *pb.ResponseHeader {
 	rh.ClusterId = h.clusterID
 	rh.MemberId = h.memberID

@@ -12,10 +12,12 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// newInProcessClient returns a client that calls the server in the same process. Locks and elections
-// are implemented in the client, and the server runs them for clients without one. The calls pass the
-// checks of kvServer, with the caller in their context. The client has only the methods that locks and
-// elections need. Its background work ends when the server stops.
+// newInProcessClient returns a client that calls the server directly, without a network. Locks and
+// elections are implemented in the client library, and this client lets the server run that same code
+// for the Lock and Election services. It supports only the methods that they need.
+//
+// Its calls are validated by kvServer and authorized as the caller in their context, like any others.
+// Its background work stops when stopping is closed.
 func newInProcessClient(
 	kv *kvServer, lessor Lessor, watchable mvcc.Watchable, authorizer Authorizer, stopping <-chan struct{},
 ) *clientv3.Client {
@@ -88,9 +90,10 @@ type inProcessWatcher struct {
 	authorizer Authorizer
 }
 
-// Watch reports events until ctx ends, until they are compacted, or until the caller has no permission
-// any more. It does not apply filters, and does not check the permission at the beginning, because the
-// caller has just read the keys. Like any watch, it survives when authentication is turned on.
+// Watch delivers events until ctx is done, the events are compacted, or the caller loses permission
+// to read the keys. It ignores filters. It skips the initial permission check, because locks and
+// elections only watch keys that they have just read. Like any other watch, it keeps running if
+// authentication is enabled after it has started.
 func (w inProcessWatcher) Watch(ctx context.Context, key string, opts ...clientv3.OpOption) clientv3.WatchChan {
 	op := clientv3.OpGet(key, opts...)
 	out := make(chan clientv3.WatchResponse)
@@ -99,22 +102,26 @@ func (w inProcessWatcher) Watch(ctx context.Context, key string, opts ...clientv
 	predatesAuth := !w.authorizer.AuthEnabled()
 	stream := w.watchable.NewWatchStream()
 	_, err := stream.Watch(keys, mvcc.WatchOptions{StartRev: op.Rev()})
+
 	go func() {
 		defer close(out)
 		defer stream.Close()
+
 		for err == nil {
 			select {
 			case <-ctx.Done():
 				return
 			case <-stream.Chan():
 			}
+
 			responses := stream.Take()
 			if now := w.authorizer.AuthVersion(); now != authVersion && !predatesAuth {
 				authVersion = now
 				if w.authorizer.MayRead(ctx, keys) != nil {
-					return // the caller reads again, and gets the error
+					return // the caller will get the error when it reads the keys again
 				}
 			}
+
 			for _, r := range responses {
 				report, err := w.report(r)
 				if err != nil {
@@ -131,10 +138,12 @@ func (w inProcessWatcher) Watch(ctx context.Context, key string, opts ...clientv
 	return out
 }
 
+// report converts a response from the store to the client's type, decoding its events.
 func (w inProcessWatcher) report(r mvcc.WatchResponse) (clientv3.WatchResponse, error) {
 	report := clientv3.WatchResponse{
 		Header:          w.hdr.identify(&pb.ResponseHeader{Revision: r.Revision}),
-		CompactRevision: r.CompactRevision, Canceled: r.CompactRevision != 0,
+		CompactRevision: r.CompactRevision,
+		Canceled:        r.CompactRevision != 0,
 	}
 	for _, raw := range r.Events {
 		e, err := raw.Decode()

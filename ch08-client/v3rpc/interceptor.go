@@ -17,18 +17,18 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// interceptor checks every call before its handler, in this order:
+// interceptor applies these rules to every call, in order:
 //
-//  1. it is counted;
-//  2. a learner serves only the methods in servedByLearner;
-//  3. a client that requires a leader (metadata hasleader=true) is refused while
-//     this member knows none, and its streams end after some time without a leader;
-//  4. while authentication is enabled, mayCall decides;
-//  5. streams end when the server stops.
+//  1. The call is counted in the metrics.
+//  2. A learner serves only the methods listed in servedByLearner.
+//  3. If the client requires a leader (metadata hasleader=true), the call is rejected while this
+//     member has none, and a stream is terminated after some time without one.
+//  4. While authentication is enabled, the caller must satisfy the method's rule in mayCall.
+//  5. A stream is terminated when the server stops.
 //
-// A callTimer measures the whole call, with its handler.
+// A callTimer measures the whole call, including the handler.
 //
-// The interceptor is added to each method when the service is registered, so that a call costs only a few
+// Each method is wrapped once, when its service is registered, so the cost per call is only a few
 // atomic additions and small allocations.
 type interceptor struct {
 	raft           RaftStatus
@@ -37,7 +37,7 @@ type interceptor struct {
 	unary, streams *requestCounters
 	ends           *streamEnds
 	timing         callTimer
-	traced         bool // calls may have a number
+	traced         bool // whether to look for a trace number in each call; see withCallNumber
 	maxTxnOps      int
 }
 
@@ -52,21 +52,22 @@ func newInterceptor(raft RaftStatus, authorizer Authorizer, ends *streamEnds) *i
 	}
 }
 
-// servedByLearner has the methods that a learner serves. Range is one of them because its handler
-// refuses linearizable reads. Status shows operators how far the learner is. Snapshot makes a backup
-// without load for the voters, as in 3.4.28 and later.
+// servedByLearner lists the methods that a learner serves. Status lets an operator see how far the
+// learner has caught up. Snapshot allows a backup that puts no load on the voters, as in etcd 3.4.28
+// and later. Range is allowed here, but its handler rejects linearizable reads.
 var servedByLearner = map[string]bool{
 	"/etcdserverpb.Maintenance/Status":   true,
 	"/etcdserverpb.Maintenance/Snapshot": true,
 	"/etcdserverpb.KV/Range":             true,
 }
 
-// method has the rules for a method.
+// method holds the rules that apply to one gRPC method.
 type method struct {
 	servedByLearner bool
 	caller          caller
 }
 
+// method looks up the rules for a method. It panics if the method is missing from mayCall.
 func (g *interceptor) method(service, name string) method {
 	full := "/" + service + "/" + name
 	c, decided := g.mayCall[full]
@@ -76,7 +77,7 @@ func (g *interceptor) method(service, name string) method {
 	return method{servedByLearner: servedByLearner[full], caller: c}
 }
 
-// guard returns desc with the interceptor around each of its methods.
+// guard returns a copy of desc in which every method is wrapped in the interceptor.
 func (g *interceptor) guard(desc grpc.ServiceDesc) *grpc.ServiceDesc {
 	methods := make([]grpc.MethodDesc, len(desc.Methods))
 	for i, m := range desc.Methods {
@@ -98,14 +99,18 @@ func (g *interceptor) guardUnary(service string, m grpc.MethodDesc) grpc.MethodD
 		counters.started.Inc()
 		counters.received.Inc()
 		g.unary.count(ctx)
+
 		if g.authorizer.AuthEnabled() {
 			ctx = withCredentials(ctx)
-		} else { // authentication may be enabled during the call, which then needs the credentials
+		} else {
+			// Authentication may be enabled in the middle of the call. Extract the credentials
+			// only if that happens.
 			ctx = auth.WithCredentialsOf(ctx, credentialsOf)
 		}
 		if g.traced {
 			ctx = withCallNumber(ctx)
 		}
+
 		resp, err := g.serveUnary(srv, ctx, rules, handle, dec)
 		if err != nil {
 			counters.finished(codeOf(err))
@@ -118,8 +123,11 @@ func (g *interceptor) guardUnary(service string, m grpc.MethodDesc) grpc.MethodD
 	return m
 }
 
-// serveUnary calls the handler if the call is admitted. gRPC starts a call as soon as its header has
-// arrived, and dec waits for the request itself. Only after that does the call protect its connection.
+// serveUnary admits a call and runs its handler.
+//
+// A connection that is serving a request is protected from being closed to make room for others (see
+// package limit). gRPC starts a call as soon as its headers arrive, and dec then waits for the request
+// body. The protection begins only after that, so a client cannot get it by sending headers alone.
 func (g *interceptor) serveUnary(
 	srv any, ctx context.Context, rules method, handle grpc.MethodHandler, dec func(any) error,
 ) (any, error) {
@@ -146,13 +154,16 @@ func (g *interceptor) guardStream(service string, s grpc.StreamDesc) grpc.Stream
 	s.Handler = func(srv any, stream grpc.ServerStream) error {
 		counters.started.Inc()
 		g.streams.count(stream.Context())
+
 		counted := &countedStream{ServerStream: stream, counters: counters, authorizer: g.authorizer}
 		counted.request = limit.NewRequest(stream.Context())
 		defer counted.request.End()
+
 		ctx := withCredentials(stream.Context())
 		if g.traced {
 			ctx = withCallNumber(ctx)
 		}
+
 		err := g.admit(ctx, rules)
 		if err == nil {
 			counted.ctx = g.authorizer.KeepIdentity(ctx)
@@ -164,12 +175,13 @@ func (g *interceptor) guardStream(service string, s grpc.StreamDesc) grpc.Stream
 	return s
 }
 
-// serveStream calls the handler of a stream with a context that rules 3 and 5 end. If they have done
-// so, the client gets their reason.
+// serveStream runs the handler of a stream with a context that is canceled under rules 3 and 5. In
+// that case the client gets the reason for the cancellation instead of the handler's error.
 func (g *interceptor) serveStream(srv any, handle grpc.StreamHandler, stream *countedStream) error {
 	ctx := g.ends.join(stream.ctx, wantsLeader(stream.ctx))
 	defer g.ends.leave(ctx)
 	stream.ctx = ctx
+
 	err := handle(srv, stream)
 	if cause := context.Cause(ctx); cause == rpctypes.ErrGRPCStopped || cause == rpctypes.ErrGRPCNoLeader {
 		return cause
@@ -189,7 +201,8 @@ func (g *interceptor) admit(ctx context.Context, m method) error {
 	return m.caller.check(ctx, g.authorizer, hasLeader)
 }
 
-// withCallNumber adds the client's number of a traced call to its context.
+// withCallNumber copies the number that identifies a traced call from the request metadata into the
+// context, where package hop looks for it.
 func withCallNumber(ctx context.Context) context.Context {
 	if sent := metadata.ValueFromIncomingContext(ctx, rpctypes.MetadataHopKey); len(sent) > 0 {
 		if number, err := strconv.ParseUint(sent[0], 10, 64); err == nil {
@@ -204,7 +217,7 @@ func wantsLeader(ctx context.Context) bool {
 	return len(want) > 0 && want[0] == rpctypes.MetadataHasLeader
 }
 
-// codeOf is the code with which gRPC sends err.
+// codeOf returns the status code that gRPC sends for err.
 func codeOf(err error) codes.Code {
 	switch {
 	case errors.Is(err, context.Canceled):
@@ -225,7 +238,7 @@ func streamKind(s grpc.StreamDesc) string {
 	return "server_stream"
 }
 
-// countedStream counts the messages of a stream, and has the context of serveStream.
+// countedStream wraps a server stream to count its messages and to replace its context.
 type countedStream struct {
 	grpc.ServerStream
 	counters   *methodCounters
@@ -238,20 +251,22 @@ type countedStream struct {
 func (s *countedStream) Context() context.Context { return s.ctx }
 
 func (s *countedStream) SendMsg(m any) error {
-	err := s.ServerStream.SendMsg(m) // This blocks while the client does not read.
+	err := s.ServerStream.SendMsg(m) // blocks if the client is not reading
 	if err == nil {
 		s.counters.sent.Inc()
 	}
 	return err
 }
 
-// RecvMsg also decides whether the stream protects its connection. Any client can open a stream and
-// keep it forever, so it does only after a message of a user.
+// RecvMsg receives a message, and protects the stream's connection (see serveUnary) after the first
+// message from a valid user. Merely opening a stream is not enough, because anyone can do that and
+// keep it open forever.
 func (s *countedStream) RecvMsg(m any) error {
 	if err := s.ServerStream.RecvMsg(m); err != nil {
 		return err
 	}
 	s.counters.received.Inc()
+
 	if !s.isServed && s.authorizer.MustBeUser(s.ctx) == nil {
 		s.isServed = true
 		s.request.Serve()

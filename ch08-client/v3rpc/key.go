@@ -11,9 +11,9 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// kvDesc describes the KV service to gRPC: names as in the proto file, handlers of our own.
-// kvServer has the methods of RaftKV, which return the responses of chapter 7 instead of generated
-// ones. RangeStream (3.7) is not among them, so gRPC returns Unimplemented for it.
+// kvDesc describes the KV service to gRPC. It uses the names from the proto file, but its handlers
+// call the methods of RaftKV, which return chapter 7's response types instead of the generated ones.
+// RangeStream, which etcd 3.7 added, is not listed, so gRPC returns Unimplemented for it.
 var kvDesc = grpc.ServiceDesc{
 	ServiceName: stub.KV_ServiceDesc.ServiceName,
 	HandlerType: (*RaftKV)(nil),
@@ -27,8 +27,8 @@ var kvDesc = grpc.ServiceDesc{
 	},
 }
 
-// unary returns a gRPC handler for a method: it decodes the request and calls the method. It ignores
-// gRPC's own interceptors: this server has none (see interceptor).
+// unary returns a gRPC handler that decodes a request and passes it to call. The handler ignores
+// gRPC's interceptor argument, because this server wraps its methods itself (see interceptor).
 func unary[Server, Req, Resp any](call func(Server, context.Context, *Req) (*Resp, error)) grpc.MethodHandler {
 	return func(srv any, ctx context.Context, dec func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
 		req := new(Req)
@@ -39,7 +39,7 @@ func unary[Server, Req, Resp any](call func(Server, context.Context, *Req) (*Res
 	}
 }
 
-// kvServer is the KV service (book §8.2.1).
+// kvServer implements the KV service (book §8.2.1).
 type kvServer struct {
 	hdr       header
 	kv        RaftKV
@@ -52,7 +52,7 @@ func newKVServer(s EtcdServer) *kvServer {
 	return &kvServer{hdr: newHeader(s), kv: s, raft: s, maxTxnOps: s.MaxTxnOps()}
 }
 
-// Range answers a read. A learner may be behind, so it answers only serializable reads.
+// Range reads a range of keys. A learner may be far behind, so it serves only serializable reads.
 func (s *kvServer) Range(ctx context.Context, r *pb.RangeRequest) (*apply.RangeResponse, error) {
 	if !r.Serializable && s.raft.IsLearner() {
 		return nil, learnerError(s.raft)
@@ -61,10 +61,12 @@ func (s *kvServer) Range(ctx context.Context, r *pb.RangeRequest) (*apply.RangeR
 		return nil, err
 	}
 	s.hop.AtCall(ctx, hop.Checked, 0)
+
 	resp, err := s.kv.Range(ctx, r)
 	if err != nil {
 		return nil, togRPCError(err)
 	}
+
 	s.hdr.fill(resp.Header)
 	s.hop.AtCall(ctx, hop.Replied, 0)
 	return resp, nil
@@ -76,16 +78,18 @@ func (s *kvServer) Put(ctx context.Context, r *pb.PutRequest) (*apply.PutRespons
 		return nil, err
 	}
 	s.hop.AtCall(ctx, hop.Checked, 0)
+
 	resp, err := s.kv.Put(ctx, r)
 	if err != nil {
 		return nil, togRPCError(err)
 	}
+
 	s.hdr.fill(resp.Header)
 	s.hop.AtCall(ctx, hop.Replied, 0)
 	return resp, nil
 }
 
-// DeleteRange deletes the keys of an interval.
+// DeleteRange deletes a range of keys.
 func (s *kvServer) DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest) (*apply.DeleteRangeResponse, error) {
 	if err := checkDeleteRequest(r); err != nil {
 		return nil, err
@@ -98,8 +102,8 @@ func (s *kvServer) DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest) (*
 	return resp, nil
 }
 
-// Txn executes a transaction at one revision. The headers of nested responses have only that revision,
-// as apply wrote them.
+// Txn executes a transaction atomically. Only the outermost header is filled in. The headers of the
+// nested responses contain just the revision.
 func (s *kvServer) Txn(ctx context.Context, r *pb.TxnRequest) (*apply.TxnResponse, error) {
 	if err := checkTxnRequest(r, s.maxTxnOps); err != nil {
 		return nil, err
@@ -112,7 +116,7 @@ func (s *kvServer) Txn(ctx context.Context, r *pb.TxnRequest) (*apply.TxnRespons
 	return resp, nil
 }
 
-// Compact removes the history before a revision.
+// Compact discards the history before a revision.
 func (s *kvServer) Compact(ctx context.Context, r *pb.CompactionRequest) (*pb.CompactionResponse, error) {
 	resp, err := s.kv.Compact(ctx, r)
 	if err != nil {

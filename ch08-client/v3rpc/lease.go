@@ -13,8 +13,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// Lessor is the interface to the server for the Lease service. Grants and revocations go through the
-// log; the leader's lessor answers the rest.
+// Lessor is what the Lease service needs from a member. Grants and revocations go through the Raft
+// log. The other requests are answered from the leader's state.
 type Lessor interface {
 	LeaseGrant(ctx context.Context, r *pb.LeaseGrantRequest) (*pb.LeaseGrantResponse, error)
 	LeaseRevoke(ctx context.Context, r *pb.LeaseRevokeRequest) (*pb.LeaseRevokeResponse, error)
@@ -24,7 +24,7 @@ type Lessor interface {
 	LeaseLeases(ctx context.Context, r *pb.LeaseLeasesRequest) (*pb.LeaseLeasesResponse, error)
 }
 
-// leaseServer is the Lease service (book §8.2.1).
+// leaseServer implements the Lease service (book §8.2.1).
 type leaseServer struct {
 	stub.UnimplementedLeaseServer
 	hdr    header
@@ -36,8 +36,8 @@ func newLeaseServer(hdr header, lessor Lessor) *leaseServer {
 	return &leaseServer{hdr: hdr, lessor: lessor}
 }
 
-// LeaseGrant creates a lease. The response has its ID and TTL. The server chooses the ID if the request
-// has 0, and increases the TTL if it is too short.
+// LeaseGrant creates a lease and returns its ID and TTL. The server picks an ID if the requested one
+// is 0, and raises the TTL if it is below the minimum.
 func (s *leaseServer) LeaseGrant(ctx context.Context, r *pb.LeaseGrantRequest) (*pb.LeaseGrantResponse, error) {
 	s.hop.AtCall(ctx, hop.Checked, 0)
 	resp, err := s.lessor.LeaseGrant(ctx, r)
@@ -49,7 +49,7 @@ func (s *leaseServer) LeaseGrant(ctx context.Context, r *pb.LeaseGrantRequest) (
 	return resp, nil
 }
 
-// LeaseRevoke ends a lease and deletes the keys of the lease, at one revision.
+// LeaseRevoke revokes a lease and deletes all of its keys in a single revision.
 func (s *leaseServer) LeaseRevoke(ctx context.Context, r *pb.LeaseRevokeRequest) (*pb.LeaseRevokeResponse, error) {
 	resp, err := s.lessor.LeaseRevoke(ctx, r)
 	if err != nil {
@@ -59,7 +59,7 @@ func (s *leaseServer) LeaseRevoke(ctx context.Context, r *pb.LeaseRevokeRequest)
 	return resp, nil
 }
 
-// LeaseTimeToLive returns the remaining time of a lease; -1 if it does not exist.
+// LeaseTimeToLive returns the time that a lease has left, or a TTL of -1 if there is no such lease.
 func (s *leaseServer) LeaseTimeToLive(
 	ctx context.Context, r *pb.LeaseTimeToLiveRequest,
 ) (*pb.LeaseTimeToLiveResponse, error) {
@@ -84,7 +84,7 @@ func (s *leaseServer) LeaseLeases(ctx context.Context, r *pb.LeaseLeasesRequest)
 	return resp, nil
 }
 
-// LeaseKeepAlive renews one lease for each request, in their order.
+// keepAliveStream is the server's side of a LeaseKeepAlive call.
 type keepAliveStream = grpc.BidiStreamingServer[pb.LeaseKeepAliveRequest, pb.LeaseKeepAliveResponse]
 
 // LeaseKeepAlive renews one lease for each request on the stream, in the order they arrive.
@@ -110,12 +110,16 @@ func (s *leaseServer) LeaseKeepAlive(stream keepAliveStream) error {
 	}
 }
 
-// keepAlive renews one lease. For a lease that does not exist the response has TTL 0, and the stream
-// continues. The header is filled BEFORE the renewal, so that the lease existed at its revision.
+// keepAlive renews one lease and sends the response. If the lease does not exist, the response has a
+// TTL of 0 and the stream stays open.
+//
+// The header is filled in before the renewal. Otherwise the lease could be revoked in between, and
+// the response would claim that it was alive at a revision at which it was already gone.
 func (s *leaseServer) keepAlive(stream keepAliveStream, id int64) error {
 	resp := &pb.LeaseKeepAliveResponse{Header: new(pb.ResponseHeader), ID: id}
 	s.hdr.fill(resp.Header)
 	s.hop.AtCall(stream.Context(), hop.Checked, 0)
+
 	ttl, err := s.lessor.LeaseRenew(stream.Context(), lease.ID(id))
 	if err != nil && !errors.Is(err, lease.ErrLeaseNotFound) {
 		return togRPCError(err)
@@ -123,6 +127,7 @@ func (s *leaseServer) keepAlive(stream keepAliveStream, id int64) error {
 	if err == nil {
 		resp.TTL = ttl
 	}
+
 	s.hop.AtCall(stream.Context(), hop.Replied, 0)
 	if err := stream.Send(resp); err != nil {
 		countFailure(stream.Context(), keepAliveFailures.send, err)

@@ -9,16 +9,18 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// A request of two megabytes can have a million compares, or a quarter of a million nested
-// transactions. The decoder would need a hundred megabytes of heap, or more of stack, before they
-// could be counted. So a loop measures the encoded request BEFORE it is decoded.
-//
-// Each level uses at least one operation of --max-txn-ops. If an operator increases that,
-// txnDepthLimit still applies, because no client could read the response: protobuf decoders stop at
-// 10,000 nested messages, and a response has two for each level.
+// A two-megabyte request can contain a million comparisons, or a quarter of a million nested
+// transactions. Decoding it would take a hundred megabytes of heap, or even more stack, before
+// checkTxnShape had a chance to reject it. The code in this file therefore measures a transaction
+// while it is still encoded, using a loop instead of recursion.
+
+// txnDepthLimit caps the nesting of transactions, however high --max-txn-ops is set. No client could
+// read the response to a deeper one, because protobuf decoders give up at 10,000 nested messages and
+// a response has two messages per level.
 const txnDepthLimit = 5000
 
-// decodeTxn decodes a request into txn with gRPC's function dec, unless measureTxn rejects it.
+// decodeTxn uses gRPC's decoding function dec to decode a request into txn, unless measureTxn rejects
+// the request first.
 func decodeTxn(dec func(any) error, txn *pb.TxnRequest, maxOps int) error {
 	inspector := &txnInspector{txn: txn, maxOps: maxOps}
 	if err := dec(inspector); err != nil {
@@ -27,8 +29,8 @@ func decodeTxn(dec func(any) error, txn *pb.TxnRequest, maxOps int) error {
 	return inspector.err
 }
 
-// txnInspector is the codec.Inspector of decodeTxn. It keeps its error to itself, because gRPC would
-// report any error from the codec with the code Internal.
+// txnInspector is the codec.Inspector that decodeTxn uses. It stores its error instead of failing the
+// decoding, because gRPC reports every error from a codec with the code Internal.
 type txnInspector struct {
 	txn    *pb.TxnRequest
 	maxOps int
@@ -43,22 +45,23 @@ func (i *txnInspector) Inspect(encoded []byte) any {
 	return i.txn
 }
 
-// The fields from a transaction to a nested one. The field before them has the compares.
+// These are the numbers of the fields that lead from a transaction to a nested one. Field 1 of a
+// TxnRequest holds the comparisons.
 const (
 	fieldTxnSuccess = 2 // TxnRequest.success, a RequestOp
 	fieldTxnFailure = 3 // TxnRequest.failure, a RequestOp
 	fieldRequestTxn = 4 // RequestOp.request_txn
 )
 
-// txnPart is a transaction or an operation that is being measured.
+// txnPart is a transaction or an operation that measureTxn has entered but not yet left.
 type txnPart struct {
-	end     int
-	entries int // of a transaction: in its three lists
+	end     int // offset at which the message ends
+	entries int // for a transaction, the entries seen so far in all three of its lists
 }
 
-// measureTxn returns an error if b, an encoded TxnRequest, has too many operations or levels. It rejects
-// only what checkTxnShape would reject, and invalid encodings. The decoder is more lenient about those,
-// and might continue into a part that has not been measured.
+// measureTxn returns an error if the encoded TxnRequest b has too many operations or is nested too
+// deeply. It rejects only requests that checkTxnShape would reject too, and malformed ones. Those
+// cannot be left to the decoder, which is more lenient and might continue into an unmeasured part.
 func measureTxn(b []byte, maxOps int) error {
 	maxLevels := min(maxOps, txnDepthLimit-1) + 1 // the innermost transaction may be empty
 
@@ -72,6 +75,7 @@ func measureTxn(b []byte, maxOps int) error {
 			stack = stack[:len(stack)-1]
 			continue
 		}
+
 		field, wireType, n := protowire.ConsumeField(b[at:part.end])
 		if n < 0 {
 			return status.Errorf(codes.Internal, "grpc: error unmarshalling request: %v", protowire.ParseError(n))
@@ -81,18 +85,22 @@ func measureTxn(b []byte, maxOps int) error {
 		if wireType != protowire.BytesType {
 			continue
 		}
+
 		if inTxn && field <= fieldTxnFailure {
 			part.entries++
 			if part.entries/3 > maxOps {
 				return rpctypes.ErrGRPCTooManyOps
 			}
 		}
+
 		isOp := inTxn && (field == fieldTxnSuccess || field == fieldTxnFailure)
 		isNestedTxn := !inTxn && field == fieldRequestTxn
 		if isOp || isNestedTxn {
 			if len(stack) == 2*maxLevels {
 				return rpctypes.ErrGRPCTooManyOps
 			}
+
+			// Step back to the start of the field's contents, and measure those next.
 			_, _, tagSize := protowire.ConsumeTag(b[begin:])
 			inner, _ := protowire.ConsumeBytes(b[begin+tagSize:])
 			stack = append(stack, txnPart{end: at})

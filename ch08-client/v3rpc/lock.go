@@ -10,11 +10,12 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// recipes runs the client's implementation of locks and elections on the server, for clients without
-// one, such as curl.
+// recipes holds what the Lock and Election services share. They run the code of package concurrency
+// on the server, for callers such as curl that have no client library.
 //
-// The lease belongs to the caller, who has to renew it. With lease 0 the server grants one of a minute
-// and does not renew it. As in 3.4, errors are sent with their text and code Unknown.
+// The caller supplies a lease and is responsible for renewing it. If the lease ID is 0, the server
+// grants a one-minute lease, which it does not renew. As in etcd 3.4, errors are sent with the code
+// Unknown.
 type recipes struct {
 	client     *clientv3.Client
 	hdr        header
@@ -22,7 +23,7 @@ type recipes struct {
 	ends       *streamEnds
 }
 
-// noLease is the lease of calls that only read.
+// noLease is a placeholder lease ID for read-only calls. It is not 0, which would grant a new lease.
 const noLease = -1
 
 func (s *recipes) session(ctx context.Context, lease int64) (*concurrency.Session, error) {
@@ -30,13 +31,15 @@ func (s *recipes) session(ctx context.Context, lease int64) (*concurrency.Sessio
 		concurrency.WithContext(ctx), concurrency.WithoutKeepAlive())
 }
 
-// wait returns the context for a call that may wait for long. Like a stream's, it ends when the
-// server stops, and keeps the identity of its caller after the token has expired.
+// wait returns the context for a call that may block for a long time. Like the context of a stream,
+// it is canceled when the server stops, and it keeps the caller's identity after the token expires.
+// The caller must pass it to s.ends.leave when the call is over.
 func (s *recipes) wait(ctx context.Context) *guardedContext {
 	return s.ends.join(s.authorizer.KeepIdentity(ctx), wantsLeader(ctx))
 }
 
-// reason returns why a call with such a context ended.
+// reason returns the error to report for a call that failed with err. If the server canceled ctx, that
+// is the cause of the cancellation. Otherwise it is err.
 func reason(ctx *guardedContext, err error) error {
 	if cause := context.Cause(ctx); cause != nil && cause != context.Canceled && cause != context.DeadlineExceeded {
 		return cause
@@ -44,28 +47,30 @@ func reason(ctx *guardedContext, err error) error {
 	return err
 }
 
-// now returns the header for a response without one.
+// currentHeader returns a response header with the store's current revision.
 func (s *recipes) currentHeader() *pb.ResponseHeader {
 	h := new(pb.ResponseHeader)
 	s.hdr.fill(h)
 	return h
 }
 
-// lockServer is the Lock service.
+// lockServer implements the Lock service.
 type lockServer struct {
 	stub.UnimplementedLockServer
 	recipes
 }
 
-// Lock waits until the caller's lease has the lock. The response has the key for Unlock.
+// Lock blocks until the caller holds the lock. The response contains the key to pass to Unlock.
 func (s *lockServer) Lock(ctx context.Context, r *v3lockpb.LockRequest) (*v3lockpb.LockResponse, error) {
 	waiting := s.wait(ctx)
 	defer s.ends.leave(waiting)
+
 	session, err := s.session(waiting, r.Lease)
 	if err != nil {
 		return nil, err
 	}
 	defer session.Orphan()
+
 	m := concurrency.NewMutex(session, string(r.Name))
 	if err := m.Lock(waiting); err != nil {
 		return nil, reason(waiting, err)
@@ -73,7 +78,7 @@ func (s *lockServer) Lock(ctx context.Context, r *v3lockpb.LockRequest) (*v3lock
 	return &v3lockpb.LockResponse{Header: m.Header(), Key: []byte(m.Key())}, nil
 }
 
-// Unlock deletes the key from Lock's response. If it does not exist, there is no error.
+// Unlock releases a lock by deleting the key that Lock returned. A missing key is not an error.
 func (s *lockServer) Unlock(ctx context.Context, r *v3lockpb.UnlockRequest) (*v3lockpb.UnlockResponse, error) {
 	resp, err := s.client.Delete(ctx, string(r.Key))
 	if err != nil {

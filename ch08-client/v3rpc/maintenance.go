@@ -16,8 +16,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// maintenanceServer is the Maintenance service: operations on one member. Missing methods answer
-// Unimplemented.
+// maintenanceServer implements the Maintenance service, most of whose methods act on this member
+// alone. Methods that are not defined here return the code Unimplemented.
 type maintenanceServer struct {
 	stub.UnimplementedMaintenanceServer
 	hdr    header
@@ -32,7 +32,7 @@ func newMaintenanceServer(s EtcdServer) *maintenanceServer {
 	return &maintenanceServer{hdr: newHeader(s), raft: s, stores: s, leader: s, alarms: s, auth: s}
 }
 
-// Status returns the version, sizes and indexes of this member. It works without a leader.
+// Status returns this member's version, database size and Raft indexes. It works without a leader.
 func (s *maintenanceServer) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
 	be := s.stores.Backend()
 	resp := &pb.StatusResponse{
@@ -46,6 +46,7 @@ func (s *maintenanceServer) Status(context.Context, *pb.StatusRequest) (*pb.Stat
 		RaftTerm:         s.raft.Term(),
 		IsLearner:        s.raft.IsLearner(),
 	}
+
 	if resp.Leader == 0 {
 		resp.Errors = append(resp.Errors, etcdserver.ErrNoLeader.Error())
 	}
@@ -56,8 +57,8 @@ func (s *maintenanceServer) Status(context.Context, *pb.StatusRequest) (*pb.Stat
 	return resp, nil
 }
 
-// Hash returns a checksum of the whole database of this member. It may differ between members with the
-// same keys; use HashKV to compare them.
+// Hash returns a checksum of this member's whole database. Members with the same keys can have
+// different checksums, so use HashKV to compare members.
 func (s *maintenanceServer) Hash(context.Context, *pb.HashRequest) (*pb.HashResponse, error) {
 	h, rev, err := s.stores.KV().Hash()
 	if err != nil {
@@ -68,8 +69,8 @@ func (s *maintenanceServer) Hash(context.Context, *pb.HashRequest) (*pb.HashResp
 	return resp, nil
 }
 
-// HashKV returns a checksum of the revisions up to r.Revision (0: the current one)
-// that a compaction would keep. It is equal on all members that applied the same entries.
+// HashKV returns a checksum of the key history up to r.Revision, or up to the current revision if that
+// is 0. Members that have applied the same entries return the same checksum.
 func (s *maintenanceServer) HashKV(_ context.Context, r *pb.HashKVRequest) (*pb.HashKVResponse, error) {
 	h, rev, compactRev, err := s.stores.KV().HashByRev(r.Revision)
 	if err != nil {
@@ -80,14 +81,15 @@ func (s *maintenanceServer) HashKV(_ context.Context, r *pb.HashKVRequest) (*pb.
 	return resp, nil
 }
 
-// Alarm reads alarms, which every user may do, or raises or ends them, which needs the role root.
-// The response has a header as in etcd 3.5 and later, because tools for those versions wait for it.
+// Alarm lists, raises or clears alarms. Any user may list them, but changing them requires the root
+// role. The response has a header, as in etcd 3.5 and later, because newer tools depend on it.
 func (s *maintenanceServer) Alarm(ctx context.Context, r *pb.AlarmRequest) (*pb.AlarmResponse, error) {
 	if r.Action != pb.AlarmRequest_GET {
 		if err := onlyRoot.check(ctx, s.auth, true); err != nil {
 			return nil, err
 		}
 	}
+
 	resp, err := s.alarms.Alarm(ctx, r)
 	if err != nil {
 		return nil, togRPCError(err)
@@ -97,8 +99,8 @@ func (s *maintenanceServer) Alarm(ctx context.Context, r *pb.AlarmRequest) (*pb.
 	return resp, nil
 }
 
-// Defragment writes the database to a new file without unused pages. The member's reads and writes
-// continue meanwhile. The response has no header, as in 3.4.
+// Defragment rewrites the database into a new file that has no free pages. The member keeps serving
+// reads and writes in the meantime. As in etcd 3.4, the response has no header.
 func (s *maintenanceServer) Defragment(context.Context, *pb.DefragmentRequest) (*pb.DefragmentResponse, error) {
 	if err := s.stores.Defrag(); err != nil {
 		return nil, togRPCError(err)
@@ -106,7 +108,7 @@ func (s *maintenanceServer) Defragment(context.Context, *pb.DefragmentRequest) (
 	return &pb.DefragmentResponse{}, nil
 }
 
-// MoveLeader makes another voting member the leader. Only the leader can do so.
+// MoveLeader transfers the leadership to another voting member. It must be called on the leader.
 func (s *maintenanceServer) MoveLeader(ctx context.Context, r *pb.MoveLeaderRequest) (*pb.MoveLeaderResponse, error) {
 	if err := s.leader.MoveLeader(ctx, ids.ID(r.TargetID)); err != nil {
 		return nil, togRPCError(err)
@@ -114,20 +116,21 @@ func (s *maintenanceServer) MoveLeader(ctx context.Context, r *pb.MoveLeaderRequ
 	return &pb.MoveLeaderResponse{}, nil
 }
 
-// snapshotChunkBytes is the size of the data in one response.
+// snapshotChunkBytes is how much of the database each Snapshot response carries.
 const snapshotChunkBytes = 32 << 10
 
-// snapshotChunkTimeout is the time in which a client has to take one response. A snapshot keeps pages of
-// the database in use, and after a defragmentation the whole old file.
+// snapshotChunkTimeout is how long a client may take to accept one chunk before it is disconnected. A
+// stalled snapshot wastes disk space, because it keeps database pages from being reused, and after a
+// defragmentation it keeps the whole old file alive.
 const snapshotChunkTimeout = 30 * time.Second
 
-// Snapshot sends the database as of one moment, in responses of 32 KiB with the number of remaining
-// bytes. The last response has its SHA-256:
+// Snapshot streams a consistent copy of the database in chunks of 32 KiB. Each response includes the
+// number of bytes that remain, and one final response carries the SHA-256 checksum:
 //
 //	blob 32768 B, remaining 28672 │ blob 28672 B, remaining 0 │ blob 32 B, remaining 0
 //
-// A client appends all blobs. The length of a database is a multiple of 512, so a file with 32 more
-// bytes ends with a checksum.
+// The client concatenates all the blobs. The size of a database is a multiple of 512, so 32 extra
+// bytes at the end of a file can be recognized as the checksum.
 func (s *maintenanceServer) Snapshot(
 	_ *pb.SnapshotRequest, stream grpc.ServerStreamingServer[pb.SnapshotResponse],
 ) (err error) {
@@ -137,6 +140,7 @@ func (s *maintenanceServer) Snapshot(
 			err = togRPCError(closeErr)
 		}
 	}()
+
 	chunks := &chunkWriter{stream: stream, remaining: snapshot.Size()}
 	chunks.stalled = time.AfterFunc(snapshotChunkTimeout, func() {
 		limit.ConnOf(stream.Context()).Refuse(limit.RefusedSnapshot)
@@ -156,11 +160,11 @@ func (s *maintenanceServer) Snapshot(
 	return togRPCError(stream.Send(&pb.SnapshotResponse{Blob: sum.Sum(nil)}))
 }
 
-// chunkWriter sends the written data in responses. gRPC has encoded a response when Send returns, so the
-// buffer is reused.
+// chunkWriter sends the data written to it as a series of Snapshot responses. It can reuse its buffer
+// because gRPC has finished encoding a response by the time Send returns.
 type chunkWriter struct {
 	stream    grpc.ServerStreamingServer[pb.SnapshotResponse]
-	remaining int64 // bytes that were not sent yet
+	remaining int64 // bytes not sent yet
 	buf       []byte
 	stalled   *time.Timer // closes the connection if the client stops reading
 }
@@ -187,6 +191,7 @@ func (w *chunkWriter) flush() error {
 	if len(w.buf) == 0 {
 		return nil
 	}
+
 	w.remaining -= int64(len(w.buf))
 	err := w.stream.Send(&pb.SnapshotResponse{RemainingBytes: uint64(w.remaining), Blob: w.buf})
 	w.buf = w.buf[:0]

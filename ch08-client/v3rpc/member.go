@@ -11,7 +11,7 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// clusterServer is the Cluster service: it lists members, and changes them.
+// clusterServer implements the Cluster service, which lists and changes the members.
 type clusterServer struct {
 	stub.UnimplementedClusterServer
 	hdr     header
@@ -22,16 +22,18 @@ func newClusterServer(s EtcdServer) *clusterServer {
 	return &clusterServer{hdr: newHeader(s), cluster: s}
 }
 
-// MemberAdd adds a member with these peer URLs, as a voter or as a learner, and returns its ID and all
-// members. The member is started afterwards.
+// MemberAdd adds a voter or a learner with the given peer URLs, and returns the new member along with
+// the full member list. The operator starts the new member's process afterward.
 func (s *clusterServer) MemberAdd(ctx context.Context, r *pb.MemberAddRequest) (*pb.MemberAddResponse, error) {
 	urls, err := membership.ParsePeerURLs(r.PeerURLs)
 	if err != nil || len(urls) == 0 {
 		return nil, rpctypes.ErrGRPCMemberBadURLs
 	}
+
 	now := time.Now()
 	m := membership.NewMember("", urls, "", &now)
 	m.IsLearner = r.IsLearner
+
 	members, err := s.cluster.AddMember(ctx, *m)
 	if err != nil {
 		return nil, togRPCError(err)
@@ -43,7 +45,7 @@ func (s *clusterServer) MemberAdd(ctx context.Context, r *pb.MemberAddRequest) (
 	}, nil
 }
 
-// MemberRemove removes a member permanently and returns the others.
+// MemberRemove removes a member permanently and returns the remaining members.
 func (s *clusterServer) MemberRemove(ctx context.Context, r *pb.MemberRemoveRequest) (*pb.MemberRemoveResponse, error) {
 	members, err := s.cluster.RemoveMember(ctx, ids.ID(r.ID))
 	if err != nil {
@@ -85,8 +87,8 @@ func (s *clusterServer) MemberPromote(
 	}, nil
 }
 
-// MemberList lists the members by ascending ID. The list is this member's own, unless the request is
-// linearizable (as clients since 3.5 make it).
+// MemberList lists the members in order of ID. The list is this member's local view and may be stale,
+// unless the request asks for a linearizable read, as clients do since etcd 3.5.
 func (s *clusterServer) MemberList(ctx context.Context, r *pb.MemberListRequest) (*pb.MemberListResponse, error) {
 	members, err := s.cluster.Members(ctx, r.Linearizable)
 	if err != nil {

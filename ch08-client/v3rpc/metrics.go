@@ -16,9 +16,9 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// The counters of the gRPC layer, under the names that dashboards use. The metrics grpc_server_… have
-// one series for each method (and code), which exists with 0 from the start, so that a rate is correct
-// from the first call on.
+// These metrics have the same names as etcd's, so that existing dashboards work. The grpc_server_*
+// metrics have a series for each method (and status code). All series are created up front, because
+// Prometheus would miss the first call when computing the rate of a series that starts at 1.
 var (
 	sentBytes = promauto.NewCounter(prometheus.CounterOpts{
 		Namespace: "etcd", Subsystem: "network", Name: "client_grpc_sent_bytes_total",
@@ -63,8 +63,9 @@ var (
 // failureCounters counts the broken streams of one API.
 type failureCounters struct{ receive, send prometheus.Counter }
 
-// countFailure counts the error of a stream, unless its client has left or its server stops. The context alone does
-// not tell: it is derived from gRPC's, so it ends a moment AFTER gRPC has returned the error.
+// countFailure counts a stream error, unless the client has gone away or the server is stopping. It
+// looks at the error's code as well as at ctx, because ctx is derived from gRPC's context and may be
+// canceled only a moment after gRPC has returned the error.
 func countFailure(ctx context.Context, failures prometheus.Counter, err error) {
 	if code := codeOf(err); ctx.Err() == nil && code != codes.Canceled && code != codes.DeadlineExceeded {
 		failures.Inc()
@@ -78,16 +79,17 @@ func newStreamFailures(api string) failureCounters {
 	}
 }
 
-// maxCode is the highest of gRPC's codes; they run from 0 without gaps.
+// maxCode is the highest gRPC status code. The codes are numbered consecutively from 0.
 const maxCode = codes.Unauthenticated
 
-// methodCounters are the counters of one method, found once.
+// methodCounters caches the counters of one method, so that a call does not have to look them up.
 type methodCounters struct {
 	started, received, sent prometheus.Counter
 	handled                 [maxCode + 1]prometheus.Counter
 }
 
-// newMethodCounters returns them; kind is unary, server_stream, client_stream or bidi_stream.
+// newMethodCounters creates the counters for a method. The kind is "unary", "server_stream",
+// "client_stream" or "bidi_stream".
 func newMethodCounters(kind, service, method string) *methodCounters {
 	m := &methodCounters{
 		started:  rpcsStarted.WithLabelValues(kind, service, method),
@@ -100,7 +102,7 @@ func newMethodCounters(kind, service, method string) *methodCounters {
 	return m
 }
 
-// finished counts the end of a call; a handler may return any code, also an unknown one.
+// finished counts a completed call. A code that gRPC does not define is counted as Unknown.
 func (m *methodCounters) finished(code codes.Code) {
 	if code > maxCode {
 		code = codes.Unknown
@@ -108,8 +110,8 @@ func (m *methodCounters) finished(code codes.Code) {
 	m.handled[code].Inc()
 }
 
-// requestCounters counts calls by the version of the client. Clients choose this text, so the number
-// of different versions is limited; calls with further ones are counted as unknown.
+// requestCounters counts calls by the API version that the client reports. A client can report any
+// string, so only maxClientVersions different ones are tracked, and the rest count as "unknown".
 type requestCounters struct {
 	kind    string
 	unknown prometheus.Counter
@@ -134,6 +136,7 @@ func (c *requestCounters) count(ctx context.Context) {
 		c.unknown.Inc()
 		return
 	}
+
 	c.mu.RLock()
 	counter := c.byVersion[version[0]]
 	c.mu.RUnlock()
@@ -146,24 +149,27 @@ func (c *requestCounters) count(ctx context.Context) {
 func (c *requestCounters) add(version string) prometheus.Counter {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if counter, ok := c.byVersion[version]; ok {
 		return counter
 	}
 	if len(c.byVersion) >= maxClientVersions {
 		return c.unknown
 	}
+
 	counter, err := clientRequests.GetMetricWithLabelValues(c.kind, version)
-	if err != nil { // not UTF-8
+	if err != nil { // the version is not valid UTF-8
 		return c.unknown
 	}
 	c.byVersion[version] = counter
 	return counter
 }
 
-// DefaultSlowCall is the time after which a call is logged as slow.
+// DefaultSlowCall is the usual value of [Options.SlowCall].
 const DefaultSlowCall = 300 * time.Millisecond
 
-// handlingSeconds is registered only by a server that measures, because it has some 600 series.
+// handlingSeconds returns the histogram of call durations. It has about 600 series, so it is not
+// registered until a server with Options.HandlingTimes needs it.
 var handlingSeconds = sync.OnceValue(func() *prometheus.HistogramVec {
 	return promauto.NewHistogramVec(prometheus.HistogramOpts{
 		Name:    "grpc_server_handling_seconds",
@@ -172,17 +178,18 @@ var handlingSeconds = sync.OnceValue(func() *prometheus.HistogramVec {
 	}, methodLabels)
 })
 
-// waiting has the services whose calls wait for other clients, without a limit.
+// blockingServices lists the services whose calls may wait indefinitely for other clients. Such calls
+// are never logged as slow.
 var blockingServices = map[string]bool{"v3lockpb.Lock": true, "v3electionpb.Election": true}
 
-// callTimer measures whole calls, with the checks of the interceptor.
+// callTimer measures how long calls take, including the interceptor's checks.
 type callTimer struct {
 	lg       *slog.Logger
-	slow     time.Duration // of a unary call; 0 disables the log
-	measures bool          // for handlingSeconds
+	slow     time.Duration // unary calls that take longer are logged; 0 disables the logging
+	measures bool          // whether to record durations in handlingSeconds
 }
 
-// wrap returns desc with a callTimer around each of its methods.
+// wrap modifies desc so that each of its methods is timed, and returns it.
 func (s callTimer) wrap(desc *grpc.ServiceDesc) *grpc.ServiceDesc {
 	if blockingServices[desc.ServiceName] {
 		s.slow = 0
@@ -196,8 +203,7 @@ func (s callTimer) wrap(desc *grpc.ServiceDesc) *grpc.ServiceDesc {
 	return desc
 }
 
-// observer creates the series of a method, so that it exists with 0 before the first call. It returns
-// nil if nothing is measured.
+// observer returns the histogram for a method, or nil if durations are not being recorded.
 func (s callTimer) observer(kind, service, method string) prometheus.Observer {
 	if !s.measures {
 		return nil
@@ -213,6 +219,7 @@ func (s callTimer) unary(m grpc.MethodDesc, seconds prometheus.Observer) grpc.Me
 		start := time.Now()
 		resp, err := m.Handler(srv, ctx, dec, next)
 		took := time.Since(start)
+
 		if seconds != nil {
 			seconds.Observe(took.Seconds())
 		}
@@ -234,7 +241,7 @@ func (s callTimer) stream(m grpc.StreamDesc, seconds prometheus.Observer) grpc.S
 	}
 }
 
-// logSlow logs a slow call and its client, but not the request, which may be secret.
+// logSlow logs a slow call and the client's address. It omits the request, which may contain secrets.
 func (s callTimer) logSlow(ctx context.Context, method string, took time.Duration, err error) {
 	from := ""
 	if p, ok := peer.FromContext(ctx); ok {

@@ -9,28 +9,27 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// A transaction may not write a key twice: all its writes share one main revision, and
-// a key has one value at a revision. So on every possible path of execution
+// A transaction must not write a key twice, because all of its writes share one revision, and a key
+// can have only one value per revision. Whichever branches are taken, two rules must hold:
 //
-//	I1  no two operations put the same key;
-//	I2  no operation puts a key that another one deletes.
+//	I1  No two operations put the same key.
+//	I2  No operation puts a key that another one deletes.
 //
-// Two deletes may overlap: the second finds nothing. The two branches of a transaction
-// exclude each other, so they may write the same keys; but seen from outside, a
-// nested transaction is one operation that may write the keys of either branch.
+// Two deletes may overlap, since the second one simply finds nothing. The two branches of a
+// transaction may write the same keys, since only one of them runs. Seen from the outside, a nested
+// transaction is a single operation that might write any of the keys in either branch. For example,
+// [put a, txn{then: [put b], else: [del b]}] is valid, but [txn{then: [put b]}, del b..c] is not.
 //
-// Example: [put a, txn{then: [put b], else: [del b]}] is fine: only one branch runs.
-// [txn{then: [put b]}, del b..c] is not: both may run.
-//
-// etcd 3.4 has two gaps here: it treats the range end "\x00" (the key and all after it) as an empty
-// range, and it lets a nested transaction put a key that a later nested one deletes. Both are refused
-// here. A range is an interval.Interval, the same value that is executed later.
+// etcd 3.4 misses two cases that are rejected here. It treats a range that ends in "\x00", which means
+// "all keys from here on", as empty. It also lets a nested transaction put a key that a later nested
+// transaction deletes. This check uses interval.Interval, as the code that executes the request does,
+// so the two cannot disagree about what a range covers.
 
-// write is one key put, or one interval deleted, by the operation with number op.
+// write is a put of one key or a delete of a range of keys.
 type write struct {
 	span interval.Interval
 	put  bool
-	op   int
+	op   int // index of the operation in its branch
 }
 
 func checkOverlaps(r *pb.TxnRequest) error {
@@ -42,8 +41,7 @@ func checkOverlaps(r *pb.TxnRequest) error {
 	return nil
 }
 
-// branchWrites returns all possible writes of ops, numbered by operation, after checking
-// I1 and I2 between them.
+// branchWrites returns every write that ops might perform, or an error if they violate I1 or I2.
 func branchWrites(ops []*pb.RequestOp) ([]write, error) {
 	var writes []write
 	writers := 0
@@ -68,13 +66,14 @@ func branchWrites(ops []*pb.RequestOp) ([]write, error) {
 			writers++
 		}
 	}
+
 	if writers > 1 && conflict(writes) {
 		return nil, rpctypes.ErrGRPCDuplicateKey
 	}
 	return writes, nil
 }
 
-// appendTxnWrites appends the possible writes of both branches of r as those of one operation.
+// appendTxnWrites appends the writes in both branches of r, and attributes them all to operation op.
 func appendTxnWrites(writes []write, r *pb.TxnRequest, op int) ([]write, error) {
 	for _, branch := range [2][]*pb.RequestOp{r.Success, r.Failure} {
 		inner, err := branchWrites(branch)
@@ -89,16 +88,18 @@ func appendTxnWrites(writes []write, r *pb.TxnRequest, op int) ([]write, error) 
 	return writes, nil
 }
 
-// conflict reports whether writes of different operations collide. It sorts by the
-// first key and compares in one pass, because a request of a megabyte can hold so many small
-// operations that comparing all pairs would take minutes.
+// conflict reports whether any two writes from different operations violate I1 or I2. It sorts the
+// writes by their first key and then makes a single pass. Comparing all pairs could take minutes,
+// because a one-megabyte request can hold a very large number of small operations.
 func conflict(writes []write) bool {
 	slices.SortStableFunc(writes, func(a, b write) int {
 		if c := bytes.Compare(a.span.Begin(), b.span.Begin()); c != 0 {
 			return c
 		}
-		return boolOrder(a.put) - boolOrder(b.put) // deletes first: they include the puts at their first key
+		// Deletes sort first, so that a put is checked against a delete that starts at the same key.
+		return boolOrder(a.put) - boolOrder(b.put)
 	})
+
 	var dels reach
 	var last *write // the previous put
 	for i := range writes {
@@ -125,9 +126,9 @@ func boolOrder(b bool) int {
 	return 0
 }
 
-// reach has the end of the deletes so far: the delete with the last end, and that with the last end
-// among the other operations. A put collides with a delete of another operation exactly if one of
-// these two ends after it.
+// reach summarizes how far the deletes seen so far extend. Two deletes are enough for that. A put
+// conflicts only with deletes from other operations, so if the farthest-reaching delete belongs to
+// the put's own operation, the runner-up decides.
 type reach struct {
 	first  *write // the delete that ends last
 	second *write // the delete that ends last among the operations other than first.op
@@ -148,6 +149,7 @@ func (r *reach) add(w *write) {
 	}
 }
 
+// covers reports whether a delete from a different operation includes the key of put.
 func (r *reach) covers(put *write) bool {
 	d := r.first
 	if d != nil && d.op == put.op {
@@ -156,7 +158,7 @@ func (r *reach) covers(put *write) bool {
 	return d != nil && d.span.Contains(put.span.Begin())
 }
 
-// endsAfter reports whether a ends after b.
+// endsAfter reports whether a's range extends beyond the end of b's.
 func endsAfter(a, b *write) bool {
 	aEnd, aBounded := a.span.End()
 	bEnd, bBounded := b.span.End()

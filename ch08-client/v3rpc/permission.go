@@ -12,52 +12,54 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// The callers of each method while authentication is enabled (regression A3). etcd 3.4 decides in the
-// handlers, and some checks were missing. Here every method has a row in one table, and a method
-// without a row cannot be registered.
+// This file decides who may call each method while authentication is enabled (regression A3). etcd 3.4
+// leaves that to the individual handlers, and some of them lacked a check. Here the rules are in one
+// table, and a method that is missing from the table cannot be registered.
 //
-// After an acknowledged revocation every member refuses, except for the local calls, which must work
-// during an outage. A member that lags behind catches up before the check.
-// This is not necessary for byRequest: the entry of such a call is refused when it is applied, if the
-// auth store has changed. For the others etcd 3.4 does not compare this. (Until a member knows that
-// authentication is enabled, it catches up only before calls that require root.)
+// Once the revocation of a permission has been acknowledged, no member may honor that permission. A
+// member therefore catches up with the leader before it checks the caller, with these exceptions:
+//
+//   - The "local" rules are for calls that have to work during an outage.
+//   - A byRequest write needs no catching up, because its entry is rejected at apply time if users or
+//     roles have changed. etcd 3.4 makes no such comparison for the other kinds of entry.
+//   - A member that does not know yet that authentication is enabled catches up only for onlyRoot.
 
-// caller is the required caller of a method.
+// caller is a rule that specifies who may call a method.
 type caller int
 
 const (
-	anyCaller caller = iota // also without a token
-	anyUser                 // any user with a valid token
-	localUser               // the same, but the member does not catch up, so that it responds during an outage
-	onlyRoot                // a user with the role root
-	localRoot               // the same, for calls to one member, also without a leader
-	byRequest               // EtcdServer checks, mostly by the keys, users or roles in the request
+	anyCaller caller = iota // anyone, even without a token
+	anyUser                 // any authenticated user
+	localUser               // like anyUser, but the member does not catch up first
+	onlyRoot                // a user with the root role
+	localRoot               // like onlyRoot, but the member catches up only if it has a leader
+	byRequest               // EtcdServer decides, usually from the keys, users or roles in the request
 )
 
-// mayCall has the rule for each method. REFERENCE.md has the whole table, and shows how much of it
-// was missing in etcd 3.4.23.
+// mayCall maps each method to its rule. REFERENCE.md compares the table with etcd 3.4.23.
 var mayCall = map[string]caller{
 	"/etcdserverpb.KV/Range":       byRequest,
 	"/etcdserverpb.KV/Put":         byRequest,
 	"/etcdserverpb.KV/DeleteRange": byRequest,
 	"/etcdserverpb.KV/Txn":         byRequest,
-	"/etcdserverpb.KV/Compact":     onlyRoot, // it removes the history of all keys
+	"/etcdserverpb.KV/Compact":     onlyRoot, // it affects the history of every key
 
 	"/etcdserverpb.Watch/Watch": byRequest, // checked for each watcher of the stream
 
 	"/etcdserverpb.Lease/LeaseGrant":      anyUser,
-	"/etcdserverpb.Lease/LeaseRevoke":     anyUser, // and WRITE on its keys
-	"/etcdserverpb.Lease/LeaseKeepAlive":  anyUser, // and WRITE on its keys
-	"/etcdserverpb.Lease/LeaseTimeToLive": anyUser, // and READ on its keys, if it lists them
-	"/etcdserverpb.Lease/LeaseLeases":     anyUser, // and READ on all their keys
+	"/etcdserverpb.Lease/LeaseRevoke":     anyUser, // also needs write access to the lease's keys
+	"/etcdserverpb.Lease/LeaseKeepAlive":  anyUser, // also needs write access to the lease's keys
+	"/etcdserverpb.Lease/LeaseTimeToLive": anyUser, // also needs read access to any keys it lists
+	"/etcdserverpb.Lease/LeaseLeases":     anyUser, // also needs read access to the keys of all leases
 
-	"/etcdserverpb.Cluster/MemberAdd":     byRequest, // root, as for the next three; the v2 API calls the same methods
+	// Membership changes require root. EtcdServer checks that, because the v2 API uses it too.
+	"/etcdserverpb.Cluster/MemberAdd":     byRequest,
 	"/etcdserverpb.Cluster/MemberRemove":  byRequest,
 	"/etcdserverpb.Cluster/MemberUpdate":  byRequest,
 	"/etcdserverpb.Cluster/MemberPromote": byRequest,
 	"/etcdserverpb.Cluster/MemberList":    localUser,
 
-	"/etcdserverpb.Maintenance/Alarm":      anyUser,   // only root may raise or end an alarm, which the handler checks
+	"/etcdserverpb.Maintenance/Alarm":      anyUser,   // the handler requires root to change an alarm
 	"/etcdserverpb.Maintenance/Status":     localUser, // as in etcd 3.6.12 and later; 3.4.45 requires root
 	"/etcdserverpb.Maintenance/Defragment": localRoot,
 	"/etcdserverpb.Maintenance/Hash":       localRoot,
@@ -69,7 +71,7 @@ var mayCall = map[string]caller{
 	"/etcdserverpb.Auth/AuthEnable":           onlyRoot,
 	"/etcdserverpb.Auth/AuthDisable":          onlyRoot,
 	"/etcdserverpb.Auth/AuthStatus":           byRequest,
-	"/etcdserverpb.Auth/Authenticate":         anyCaller, // it has the password
+	"/etcdserverpb.Auth/Authenticate":         anyCaller, // this is how a caller gets a token
 	"/etcdserverpb.Auth/UserAdd":              onlyRoot,
 	"/etcdserverpb.Auth/UserGet":              byRequest,
 	"/etcdserverpb.Auth/UserList":             byRequest,
@@ -84,7 +86,7 @@ var mayCall = map[string]caller{
 	"/etcdserverpb.Auth/RoleGrantPermission":  onlyRoot,
 	"/etcdserverpb.Auth/RoleRevokePermission": onlyRoot,
 
-	// They read and write keys for the caller, and these calls are checked.
+	// These methods read and write keys on the caller's behalf, and each of those accesses is checked.
 	"/v3lockpb.Lock/Lock":             anyUser,
 	"/v3lockpb.Lock/Unlock":           byRequest,
 	"/v3electionpb.Election/Campaign": anyUser,
@@ -98,24 +100,30 @@ var mayCall = map[string]caller{
 	"/grpc.health.v1.Health/Watch": anyCaller,
 }
 
-// Authorizer checks permissions with this member's data. A nil error permits the call. While
-// authentication is disabled every call is permitted.
+// Authorizer checks permissions against this member's copy of the users and roles. While
+// authentication is disabled, every check succeeds.
 type Authorizer interface {
 	AuthEnabled() bool
-	// LinearizableReadNotify returns when this member has applied all that was acknowledged before the
-	// call, by any member.
+
+	// LinearizableReadNotify blocks until this member has applied every write that any member had
+	// acknowledged before the call.
 	LinearizableReadNotify(ctx context.Context) error
-	// The caller is in ctx: auth.WithCredentials.
+
+	// These methods return nil if the caller passes the check. They identify the caller by the
+	// credentials in ctx (see auth.WithCredentials).
 	MustBeUser(ctx context.Context) error
 	MustBeRoot(ctx context.Context) error
 	MayRead(ctx context.Context, keys interval.Interval) error
-	// AuthVersion changes with every change of users, roles and permissions.
+
+	// AuthVersion returns a value that changes whenever a user, role or permission changes.
 	AuthVersion() auth.Version
-	// KeepIdentity returns the context for a stream, which keeps the current identity of its caller.
+
+	// KeepIdentity returns a context in which the caller stays identified even after the token has
+	// expired. It is meant for streams.
 	KeepIdentity(ctx context.Context) context.Context
 }
 
-// check returns an error if the caller in ctx may not call a method with the rule c.
+// check returns an error if the caller identified by ctx does not satisfy rule c.
 func (c caller) check(ctx context.Context, authorizer Authorizer, hasLeader bool) error {
 	switch {
 	case c == anyCaller, c == byRequest, c != onlyRoot && !authorizer.AuthEnabled():
@@ -125,14 +133,15 @@ func (c caller) check(ctx context.Context, authorizer Authorizer, hasLeader bool
 			return togRPCError(err)
 		}
 	}
+
 	if c == anyUser || c == localUser {
 		return togRPCError(authorizer.MustBeUser(ctx))
 	}
 	return togRPCError(authorizer.MustBeRoot(ctx))
 }
 
-// withCredentials adds the client's credentials to the context for the layers below, which do not use
-// gRPC.
+// withCredentials copies the client's credentials from the gRPC metadata into the context, where the
+// lower layers can find them without depending on gRPC.
 func withCredentials(ctx context.Context) context.Context {
 	c := credentialsOf(ctx)
 	if c == (auth.Credentials{}) {
@@ -141,7 +150,7 @@ func withCredentials(ctx context.Context) context.Context {
 	return auth.WithCredentials(ctx, c)
 }
 
-// credentialsOf returns the credentials of a call.
+// credentialsOf returns the token and the certificate name that came with a call.
 func credentialsOf(ctx context.Context) auth.Credentials {
 	return auth.Credentials{Token: tokenOf(ctx), CommonName: commonName(ctx)}
 }
@@ -155,8 +164,8 @@ func tokenOf(ctx context.Context) string {
 	return ""
 }
 
-// commonName returns the name in the client's certificate, if the handshake has verified one. Calls
-// through the JSON gateway have none, because their connection is the server's own.
+// commonName returns the common name in the client's verified TLS certificate, or "" if there is none.
+// Calls through the JSON gateway never have one, because they arrive on the server's own connection.
 func commonName(ctx context.Context) string {
 	p, ok := peer.FromContext(ctx)
 	if !ok {

@@ -12,11 +12,11 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// The interfaces to the server. etcdserver.EtcdServer implements all of them; each service uses only
-// those that it needs.
+// The interfaces in this file describe what the services need from a member. etcdserver.EtcdServer
+// implements all of them, and each service depends only on the ones that it uses.
 
-// RaftKV executes checked key-value requests: writes through the log, reads after a
-// ReadIndex round unless they are serializable.
+// RaftKV executes key-value requests that have already been validated. Writes go through the Raft
+// log. Reads wait for a ReadIndex round first, unless they are serializable.
 type RaftKV interface {
 	Range(ctx context.Context, r *pb.RangeRequest) (*apply.RangeResponse, error)
 	Put(ctx context.Context, r *pb.PutRequest) (*apply.PutResponse, error)
@@ -25,11 +25,11 @@ type RaftKV interface {
 	Compact(ctx context.Context, r *pb.CompactionRequest) (*pb.CompactionResponse, error)
 }
 
-// RaftStatus is the current state of the member and its cluster.
+// RaftStatus reports the current state of the member and its cluster.
 type RaftStatus interface {
 	ID() ids.ID
 	ClusterID() ids.ID
-	Leader() ids.ID // 0: none known
+	Leader() ids.ID // returns 0 if no leader is known
 	Term() uint64
 	CommittedIndex() uint64
 	AppliedIndex() uint64
@@ -38,8 +38,8 @@ type RaftStatus interface {
 	Alarms() []*pb.AlarmMember
 }
 
-// Membership lists the members by ascending ID, and changes them through the log. A change returns the
-// new list.
+// Membership lists the cluster's members and changes them through the Raft log. Every method returns
+// the resulting list of members, in order of ID.
 type Membership interface {
 	Members(ctx context.Context, linearizable bool) ([]*membership.Member, error)
 	AddMember(ctx context.Context, m membership.Member) ([]*membership.Member, error)
@@ -48,26 +48,28 @@ type Membership interface {
 	PromoteMember(ctx context.Context, id ids.ID) ([]*membership.Member, error)
 }
 
-// Leadership is moved by an operator.
+// Leadership lets an operator transfer the leadership to another member.
 type Leadership interface {
 	MoveLeader(ctx context.Context, to ids.ID) error
 }
 
-// Storage gives read access to the stores.
+// Storage gives access to the member's key-value store and to the database underneath it.
 type Storage interface {
 	KV() mvcc.KV
 	Backend() backend.Backend
-	// Snapshot and Defrag call the backend. They are safe while a received snapshot replaces it.
+
+	// Snapshot and Defrag forward to the backend. Unlike direct calls, they are safe even while a
+	// snapshot from the leader is replacing the backend.
 	Snapshot() backend.Snapshot
 	Defrag() error
 }
 
-// AlarmService reads, raises and ends alarms, through the log.
+// AlarmService lists, raises and clears alarms through the Raft log.
 type AlarmService interface {
 	Alarm(ctx context.Context, r *pb.AlarmRequest) (*pb.AlarmResponse, error)
 }
 
-// EtcdServer is all that the services need of a member.
+// EtcdServer combines everything that the services need from a member.
 type EtcdServer interface {
 	Lessor
 	Authorizer
@@ -79,9 +81,11 @@ type EtcdServer interface {
 	Leadership
 	Storage
 
-	// The configured limits of a request.
+	// MaxTxnOps and MaxRequestBytes return the configured limits on the size of a request.
 	MaxTxnOps() int
 	MaxRequestBytes() int
-	// StoppingNotify is closed when the member begins to stop; after that it returns ErrStopped.
+
+	// StoppingNotify returns a channel that is closed when the member begins to stop. From then on,
+	// requests fail with ErrStopped.
 	StoppingNotify() <-chan struct{}
 }

@@ -10,15 +10,16 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// received is a request from the client of a stream, or the error that ended it.
+// received is the result of reading from a stream: either a request or an error.
 type received[Req any] struct {
 	request *Req
-	err     error // io.EOF: the client sends no more requests
+	err     error // io.EOF if the client has finished sending
 }
 
-// receive reads requests in a goroutine, so that the handler can also wait for other events. It ends
-// after the first error, or with the handler. If prepare is not nil, it is called for each request
-// before the next one is read.
+// receive reads requests from stream in a new goroutine and delivers them on a channel, so that the
+// handler can wait for other events at the same time. The goroutine exits after the first error, or
+// when the handler returns. If prepare is not nil, the goroutine calls it on each request before
+// delivering the request.
 func receive[Req any](stream grpc.ServerStream, prepare func(*Req)) <-chan received[Req] {
 	requests := make(chan received[Req])
 	go func() {
@@ -28,6 +29,7 @@ func receive[Req any](stream grpc.ServerStream, prepare func(*Req)) <-chan recei
 			if in.err == nil && prepare != nil {
 				prepare(in.request)
 			}
+
 			select {
 			case requests <- in:
 			case <-stream.Context().Done():
@@ -41,27 +43,27 @@ func receive[Req any](stream grpc.ServerStream, prepare func(*Req)) <-chan recei
 	return requests
 }
 
-// leaderlessTicks is the number of election timeouts without a leader after which the streams of
-// clients that require one end.
+// leaderlessTicks is how many election timeouts may pass without a leader before the server terminates
+// the streams of clients that require one.
 const leaderlessTicks = 3
 
-// streamEnds ends streams that would not end by themselves: all of them when the server stops, and
-// those of clients that require a leader when there is none. It cancels the context of the stream; the
-// cause is the status for the client.
+// streamEnds terminates streams that would otherwise stay open. It terminates all of them when the
+// server stops, and those that require a leader when the member has lost its leader. It does so by
+// canceling the stream's context, with the status for the client as the cause.
 //
-// While there are streams, one goroutine observes all of them.
+// A single goroutine monitors all streams, and runs only while there are any.
 type streamEnds struct {
 	raft            RaftStatus
-	stopping        <-chan struct{} // the member stops
-	draining        <-chan struct{} // clients have to disconnect while the member still runs; may be nil
+	stopping        <-chan struct{} // closed when the member stops
+	draining        <-chan struct{} // closed when clients must leave ahead of a stop; may be nil
 	electionTimeout time.Duration
 
 	mu      sync.Mutex
 	streams map[*guardedContext]struct{}
-	allGone chan struct{} // closed when the last stream has ended; nil while there is none
+	allGone chan struct{} // closed to stop monitorLeader; nil if that is not running
 }
 
-// guardedContext is the context of one stream.
+// guardedContext is the context of a stream that streamEnds may terminate.
 type guardedContext struct {
 	context.Context
 	end         context.CancelCauseFunc
@@ -73,15 +75,19 @@ func newStreamEnds(raft RaftStatus, stopping, draining <-chan struct{}, election
 		electionTimeout = time.Second
 	}
 	return &streamEnds{
-		raft: raft, stopping: stopping, draining: draining, electionTimeout: electionTimeout,
-		streams: map[*guardedContext]struct{}{},
+		raft:            raft,
+		stopping:        stopping,
+		draining:        draining,
+		electionTimeout: electionTimeout,
+		streams:         map[*guardedContext]struct{}{},
 	}
 }
 
-// join returns the context of a new stream. The caller calls leave when it has ended.
+// join registers a new stream and returns its context. The caller must call leave when it is over.
 func (e *streamEnds) join(ctx context.Context, needsLeader bool) *guardedContext {
 	g := &guardedContext{needsLeader: needsLeader}
 	g.Context, g.end = context.WithCancelCause(ctx)
+
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.streams[g] = struct{}{}
@@ -94,6 +100,7 @@ func (e *streamEnds) join(ctx context.Context, needsLeader bool) *guardedContext
 
 func (e *streamEnds) leave(g *guardedContext) {
 	g.end(nil)
+
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	delete(e.streams, g)
@@ -103,10 +110,12 @@ func (e *streamEnds) leave(g *guardedContext) {
 	}
 }
 
-// monitorLeader runs until the last stream has ended, or the server stops. The next stream starts it again.
+// monitorLeader terminates streams when the leader is lost or the server stops. It returns once the
+// server stops or allGone is closed, and join starts it again for the next stream.
 func (e *streamEnds) monitorLeader(allGone chan struct{}) {
 	ticker := time.NewTicker(e.electionTimeout)
 	defer ticker.Stop()
+
 	leaderless := 0
 	for {
 		select {
@@ -130,7 +139,8 @@ func (e *streamEnds) monitorLeader(allGone chan struct{}) {
 	}
 }
 
-// endAll ends all streams, and lets the next one start monitorLeader again.
+// endAll terminates all streams. It also records that monitorLeader is about to return, so that a
+// stream that joins later starts it again and is terminated in turn.
 func (e *streamEnds) endAll(allGone chan struct{}) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

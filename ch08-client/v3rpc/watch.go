@@ -23,21 +23,21 @@ import (
 )
 
 const (
-	// DefaultWatchProgressInterval is the time without events after which a watcher gets a progress
-	// report, if it requested them.
+	// DefaultWatchProgressInterval is how often an idle watcher gets a progress notification by
+	// default, if it asked for them.
 	DefaultWatchProgressInterval = 10 * time.Minute
 
-	// minProgressInterval limits the load if an operator sets the interval too short.
+	// minProgressInterval is a lower bound on the configured interval, to limit the load.
 	minProgressInterval = 100 * time.Millisecond
 )
 
-// watcherService is the Watch service with a stream that sends this package's responses.
+// watcherService is the handler type of watchDesc. Its stream is untyped, unlike the generated one.
 type watcherService interface {
 	Watch(stream grpc.ServerStream) error
 }
 
-// watchDesc describes the Watch service to gRPC: names as in the proto file, and a handler
-// that sends a [watchResponse] instead of a generated message.
+// watchDesc describes the Watch service to gRPC. It uses the names from the proto file, but its
+// handler sends a [watchResponse] instead of the generated message type.
 var watchDesc = grpc.ServiceDesc{
 	ServiceName: stub.Watch_ServiceDesc.ServiceName,
 	HandlerType: (*watcherService)(nil),
@@ -52,8 +52,7 @@ var watchDesc = grpc.ServiceDesc{
 	}},
 }
 
-// watchServer is the Watch service (book §8.2.1). Each call is one stream, which a serverWatchStream
-// serves.
+// watchServer implements the Watch service (book §8.2.1). It creates a serverWatchStream for each call.
 type watchServer struct {
 	hdr              header
 	watchable        mvcc.Watchable
@@ -63,8 +62,8 @@ type watchServer struct {
 	hop              hop.Hook
 }
 
-// newWatchServer watches w. A response may be sent in fragments; each is smaller than maxRequestBytes
-// and gRPC's overhead, the limit of a client with default settings.
+// newWatchServer returns a Watch service for the store w. Watchers that accept fragments get large
+// responses in pieces, each of which is smaller than the largest request that the server receives.
 func newWatchServer(
 	hdr header, w mvcc.Watchable, authorizer Authorizer, maxRequestBytes int, progressInterval time.Duration,
 ) *watchServer {
@@ -80,7 +79,7 @@ func newWatchServer(
 	}
 }
 
-// Watch serves one stream. It returns when the client or the server ends the stream.
+// Watch serves one stream until either the client or the server closes it.
 func (s *watchServer) Watch(stream grpc.ServerStream) error {
 	sws := &serverWatchStream{
 		hdr:              &s.hdr,
@@ -96,29 +95,30 @@ func (s *watchServer) Watch(stream grpc.ServerStream) error {
 	return sws.serve()
 }
 
-// spread adds up to a tenth to d, so that streams that began together, as after a restart, do not
-// always report their progress at the same time.
+// spread adds a random jitter of up to 10% to d. Otherwise streams that were opened together, for
+// example after a restart, would all send their progress notifications at the same moment.
 func spread(d time.Duration) time.Duration { return d + rand.N(d/10+1) }
 
-// serverWatchStream serves one gRPC stream with any number of watchers (book §8.2.1).
+// serverWatchStream serves one gRPC stream, which can carry any number of watchers (book §8.2.1).
 //
-// It has two goroutines. One only receives requests; the handler's does all the rest in
-// sequence. So the order of the responses needs no lock: the response that creates a watcher is sent
-// BEFORE its first event, no event AFTER the response that cancels it, and progress at its position among
-// the events (regression W1).
+// One goroutine does nothing but receive requests, and the handler's goroutine does everything else.
+// That keeps the responses in order without a lock. The confirmation that a watcher was created comes
+// before its first event, no event follows the confirmation that it was canceled, and a progress
+// notification never overtakes an event (regression W1).
 //
-// Backpressure: a slow client blocks only this goroutine, in a send. Meanwhile requests wait in
-// HTTP/2, events in the limited outbox of the mvcc stream, and further events in the store's history.
+// A slow client blocks only the handler's goroutine, in a send. In the meantime its requests wait in
+// the HTTP/2 buffers. Its events wait in the mvcc stream's bounded outbox, and once that is full, they
+// are read from the store's history later.
 //
-// A client gets no events after its permission was revoked: before a watcher is sent a response, its
-// permission is checked again if users or roles have changed. In 3.4 such a watcher continues.
-// The exception is a watcher that was created while authentication was off. It has no user who could
-// lose a permission, and it continues, so that authentication can be turned on without downtime.
+// A client gets no events after its permission has been revoked, unlike in etcd 3.4. If users or roles
+// have changed, a watcher's permission is checked again before its next response. Watchers that were
+// created while authentication was off are exempt, so that it can be turned on without downtime.
 //
 // Invariants:
-//  1. watchers has exactly those for which the client got a created and no canceled response.
-//  2. All fragments of a response are sent one after the other; only the last does not
-//     say that more follow (regression W8).
+//  1. watchers contains exactly the watchers whose creation has been reported to the client and whose
+//     cancellation has not.
+//  2. The fragments of a response are sent consecutively, and all but the last one have the Fragment
+//     flag set (regression W8).
 type serverWatchStream struct {
 	hdr              *header
 	stream           grpc.ServerStream
@@ -128,20 +128,20 @@ type serverWatchStream struct {
 	progressInterval time.Duration
 
 	watchers map[mvcc.WatchID]*watcherState
-	ticker   *time.Ticker     // nil until a watcher requests progress
-	tick     <-chan time.Time // of ticker
+	ticker   *time.Ticker     // nil until a watcher asks for progress notifications
+	tick     <-chan time.Time // ticker.C, or nil if there is no ticker
 	hop      hop.Hook
-	response watchResponse // reused: gRPC has encoded it when SendMsg returns
+	response watchResponse // reused for every send, since SendMsg encodes it before returning
 }
 
-// watcherState is the state of one watcher.
+// watcherState is what the stream remembers about one watcher.
 type watcherState struct {
 	keys           interval.Interval
-	permittedAt    auth.Version // the state of users and roles when the permission was last checked
-	fragment       bool
-	progressNotify bool
-	predatesAuth   bool // authentication was off when the watcher was created
-	isQuiet        bool // no response since the last tick
+	permittedAt    auth.Version // version of the users and roles at the last permission check
+	fragment       bool         // whether the client accepts fragmented responses
+	progressNotify bool         // whether the client wants periodic progress notifications
+	predatesAuth   bool         // whether authentication was off when the watcher was created
+	isQuiet        bool         // whether no events have been sent since the last tick
 }
 
 func (sws *serverWatchStream) close() {
@@ -151,8 +151,8 @@ func (sws *serverWatchStream) close() {
 	}
 }
 
-// serve runs until the stream ends. A client that has closed its sending side still gets events, as in
-// 3.4.
+// serve handles requests and delivers events until the stream is closed. As in etcd 3.4, a client that
+// has closed only its sending side continues to get events.
 func (sws *serverWatchStream) serve() error {
 	ctx := sws.stream.Context()
 	requests := receive(sws.stream, sws.catchUp)
@@ -182,12 +182,13 @@ func (sws *serverWatchStream) serve() error {
 	}
 }
 
-// catchUpRetry is the pause after a failed attempt to catch up.
+// catchUpRetry is how long catchUp waits before it tries again.
 const catchUpRetry = 100 * time.Millisecond
 
-// catchUp delays a request for a watcher until this member knows of all earlier revocations. Otherwise
-// the watcher could receive later events without permission. Without a leader the client waits,
-// because a refusal would end its watch.
+// catchUp holds back a request to create a watcher until this member has applied all earlier changes
+// to permissions. Otherwise a member that lags behind could accept a watcher whose permission has
+// already been revoked. If there is no leader, catchUp keeps trying, because rejecting the request
+// would make the client give up the watch.
 func (sws *serverWatchStream) catchUp(r *pb.WatchRequest) {
 	if r.GetCreateRequest() == nil {
 		return
@@ -203,7 +204,7 @@ func (sws *serverWatchStream) catchUp(r *pb.WatchRequest) {
 	}
 }
 
-// handle executes a request. It ignores an empty or unknown one.
+// handle executes one request from the client. Empty and unknown requests are ignored.
 func (sws *serverWatchStream) handle(r *pb.WatchRequest) error {
 	switch {
 	case r.GetCreateRequest() != nil:
@@ -216,14 +217,16 @@ func (sws *serverWatchStream) handle(r *pb.WatchRequest) error {
 	return nil
 }
 
-// create adds a watcher. If it is refused, the response has the ID -1 and the reason, and the stream
-// continues. For a watch from now on, the first event is after the revision in the header.
+// create adds a watcher and confirms it to the client. If the watcher is rejected, the response has
+// the ID -1 and gives the reason, and the stream stays open. A watcher without a start revision gets
+// the events that follow the revision in the response header.
 func (sws *serverWatchStream) create(r *pb.WatchCreateRequest) error {
 	sws.hop.AtCall(sws.stream.Context(), hop.Watched, 0)
 
-	// The version is read before the permission is checked, so that a change in between is not missed.
+	// Read the version before checking the permission, so that a change in between is noticed later.
 	authVersion := sws.authorizer.AuthVersion()
 	predatesAuth := !sws.authorizer.AuthEnabled()
+
 	rev := sws.watches.Rev()
 	keys := watched(r)
 	id, err := sws.watch(keys, mvcc.WatchOptions{
@@ -233,6 +236,7 @@ func (sws *serverWatchStream) create(r *pb.WatchCreateRequest) error {
 		NoPut:    slices.Contains(r.Filters, pb.WatchCreateRequest_NOPUT),
 		NoDelete: slices.Contains(r.Filters, pb.WatchCreateRequest_NODELETE),
 	})
+
 	a := sws.begin(id, rev)
 	a.frame.Created = true
 	if err != nil {
@@ -240,6 +244,7 @@ func (sws *serverWatchStream) create(r *pb.WatchCreateRequest) error {
 		a.frame.Canceled, a.frame.CancelReason = true, refusal(err)
 		return sws.send()
 	}
+
 	sws.watchers[id] = &watcherState{
 		keys:           keys,
 		permittedAt:    authVersion,
@@ -255,8 +260,8 @@ func (sws *serverWatchStream) create(r *pb.WatchCreateRequest) error {
 	return sws.send()
 }
 
-// watch adds a watcher for keys that the client may read. The permission is checked for exactly the
-// interval that is watched (regression A1).
+// watch adds a watcher to the mvcc stream if the client may read its keys. The permission check and
+// the watcher use the same interval, so they cannot disagree about what it covers (regression A1).
 func (sws *serverWatchStream) watch(keys interval.Interval, o mvcc.WatchOptions) (mvcc.WatchID, error) {
 	if err := sws.authorizer.MayRead(sws.stream.Context(), keys); err != nil {
 		return mvcc.InvalidWatchID, togRPCError(err)
@@ -264,8 +269,8 @@ func (sws *serverWatchStream) watch(keys interval.Interval, o mvcc.WatchOptions)
 	return sws.watches.Watch(keys, o)
 }
 
-// watched returns the interval of a request. The shortest key has one byte, so an empty key means the
-// smallest one.
+// watched returns the range of keys that r asks to watch. Keys are never empty, so an empty start key
+// is taken to mean the smallest possible key, "\x00".
 func watched(r *pb.WatchCreateRequest) interval.Interval {
 	key := r.Key
 	if len(key) == 0 {
@@ -274,7 +279,7 @@ func watched(r *pb.WatchCreateRequest) interval.Interval {
 	return interval.New(key, r.RangeEnd)
 }
 
-// refusal returns the reason in the text that clients know.
+// refusal returns the cancel reason to send for err, in the exact wording that clients recognize.
 func refusal(err error) string {
 	for _, known := range []error{mvcc.ErrEmptyWatcherRange, mvcc.ErrWatcherDuplicateID} {
 		if errors.Is(err, known) {
@@ -287,25 +292,30 @@ func refusal(err error) string {
 	return err.Error()
 }
 
-// cancel removes a watcher. For an unknown ID there is no response, as in 3.4: a compaction may have
-// ended the watcher at the same moment.
+// cancel removes a watcher and confirms that to the client. As in etcd 3.4, an unknown ID is silently
+// ignored, because a compaction may have canceled the watcher at the same moment.
 func (sws *serverWatchStream) cancel(id mvcc.WatchID) error {
 	if err := sws.watches.Cancel(id); err != nil {
 		return nil
 	}
 	delete(sws.watchers, id)
+
 	a := sws.begin(id, sws.watches.Rev())
 	a.frame.Canceled = true
 	return sws.send()
 }
 
-// deliver sends the responses from mvcc.
+// deliver sends the client all the responses that are waiting in the mvcc stream.
 func (sws *serverWatchStream) deliver() error {
 	responses := sws.watches.Take()
-	ended, err := sws.endForbidden(responses) // AFTER Take: a revocation applies to every later event
+
+	// Check permissions only after taking the responses. That way, any revocation that was applied
+	// before one of these events is sure to be seen.
+	ended, err := sws.endForbidden(responses)
 	if err != nil {
 		return err
 	}
+
 	for _, r := range responses {
 		if slices.Contains(ended, r.WatchID) {
 			continue
@@ -317,8 +327,9 @@ func (sws *serverWatchStream) deliver() error {
 	return nil
 }
 
-// endForbidden cancels the recipients of these responses whose permission was revoked. The other
-// watchers of the stream, of which there may be thousands, are checked when they have a response.
+// endForbidden cancels any recipient of responses that has lost its permission, and returns the IDs of
+// those watchers. The stream may have thousands of other watchers, which are not checked until there
+// is something to send them.
 func (sws *serverWatchStream) endForbidden(responses []mvcc.WatchResponse) (ended []mvcc.WatchID, err error) {
 	now := sws.authorizer.AuthVersion()
 	for _, r := range responses {
@@ -327,14 +338,17 @@ func (sws *serverWatchStream) endForbidden(responses []mvcc.WatchResponse) (ende
 		if w == nil || w.predatesAuth || w.permittedAt == now {
 			continue
 		}
+
 		forbidden := sws.authorizer.MayRead(sws.stream.Context(), w.keys)
 		if forbidden == nil {
 			w.permittedAt = now
 			continue
 		}
+
 		ended = append(ended, id)
-		_ = sws.watches.Cancel(id) // a compaction may have ended it already
+		_ = sws.watches.Cancel(id) // fails if a compaction has already canceled it
 		delete(sws.watchers, id)
+
 		a := sws.begin(id, sws.watches.Rev())
 		a.frame.Canceled, a.frame.CancelReason = true, refusal(togRPCError(forbidden))
 		if err := sws.send(); err != nil {
@@ -344,20 +358,24 @@ func (sws *serverWatchStream) endForbidden(responses []mvcc.WatchResponse) (ende
 	return ended, nil
 }
 
+// forward sends one response from the store, which reports a compaction, progress or events.
 func (sws *serverWatchStream) forward(r mvcc.WatchResponse) error {
 	if r.CompactRevision != 0 {
 		delete(sws.watchers, r.WatchID)
-		a := sws.begin(r.WatchID, 0) // 3.4 sends no revision with it, and no reason
+		a := sws.begin(r.WatchID, 0) // etcd 3.4 sends neither a revision nor a reason here
 		a.frame.Canceled, a.frame.CompactRevision = true, r.CompactRevision
 		return sws.send()
 	}
+
 	a := sws.begin(r.WatchID, r.Revision)
 	if r.IsProgress() {
 		return sws.send()
 	}
+
 	w := sws.watchers[r.WatchID]
 	if w == nil {
-		panic(fmt.Sprintf("v3rpc: %d events for watcher %d, which does not exist (invariant 1)", len(r.Events), r.WatchID))
+		panic(fmt.Sprintf("v3rpc: %d events for watcher %d, which does not exist (invariant 1)",
+			len(r.Events), r.WatchID))
 	}
 	w.isQuiet = false
 	if w.fragment {
@@ -367,8 +385,8 @@ func (sws *serverWatchStream) forward(r mvcc.WatchResponse) error {
 	return sws.send()
 }
 
-// sendFragments sends the events in responses below fragmentBytes, unless a single event is larger
-// (invariant 2).
+// sendFragments splits events over as many responses as it takes to keep each one below fragmentBytes
+// (invariant 2). A single event is never split, however large it is.
 func (sws *serverWatchStream) sendFragments(events []mvcc.Event) error {
 	a := &sws.response
 	frameSize := a.frame.SizeVT()
@@ -383,8 +401,8 @@ func (sws *serverWatchStream) sendFragments(events []mvcc.Event) error {
 	return nil
 }
 
-// requestProgress requests progress from mvcc for the watchers that want it and had no response for a
-// whole interval. The reports arrive in order with the events.
+// requestProgress asks the store for a progress notification for each watcher that wants them and has
+// had no events for a whole interval. Going through the store keeps them in order with the events.
 func (sws *serverWatchStream) requestProgress() {
 	for _, id := range slices.Sorted(maps.Keys(sws.watchers)) {
 		if w := sws.watchers[id]; w.progressNotify {
@@ -396,13 +414,15 @@ func (sws *serverWatchStream) requestProgress() {
 	}
 }
 
-// begin resets the response and fills its header. A revision of 0 stays 0.
+// begin resets sws.response for the given watcher and returns it. The header gets exactly the revision
+// rev, even if that is 0.
 func (sws *serverWatchStream) begin(id mvcc.WatchID, rev int64) *watchResponse {
 	a := &sws.response
 	if a.frame.Header == nil {
 		a.frame.Header = new(pb.ResponseHeader)
 	}
 	sws.hdr.identify(a.frame.Header).Revision = rev
+
 	a.frame.WatchId = int64(id)
 	a.frame.Created, a.frame.Canceled, a.frame.Fragment = false, false, false
 	a.frame.CompactRevision, a.frame.CancelReason = 0, ""
@@ -412,7 +432,7 @@ func (sws *serverWatchStream) begin(id mvcc.WatchID, rev int64) *watchResponse {
 
 func (sws *serverWatchStream) send() error {
 	err := sws.stream.SendMsg(&sws.response)
-	sws.response.events = nil // they may be large, and the next response may come much later
+	sws.response.events = nil // do not hold on to large events until the next response
 	if err != nil {
 		countFailure(sws.stream.Context(), watchFailures.send, err)
 	}

@@ -18,19 +18,19 @@ import (
 	"insideetcd/ch08-client/v3rpc"
 )
 
-// Values of Config.ClusterState.
+// These are the values of [Config.ClusterState].
 const (
 	ClusterStateFlagNew      = "new"
 	ClusterStateFlagExisting = "existing"
 )
 
-// Values of Config.Metrics.
+// These are the values of [Config.Metrics].
 const (
 	MetricsBasic     = "basic"
 	MetricsExtensive = "extensive"
 )
 
-// Defaults of etcd 3.4.
+// These are the defaults that [NewConfig] uses. They are the same as in etcd 3.4.
 const (
 	DefaultName                     = "default"
 	DefaultListenPeerURLs           = "http://localhost:2380"
@@ -54,44 +54,50 @@ const (
 	DefaultBackendFreelistType = "map"
 	DefaultAuthToken           = "simple"
 
-	// maxAuthTokenTTL prevents tokens that are valid for ever, and an overflow of time.Duration.
+	// maxAuthTokenTTL is one year, in seconds. It rules out tokens that never expire in practice, and
+	// values that would overflow a time.Duration.
 	maxAuthTokenTTL = 365 * 24 * 3600
 
-	// maxElectionMs keeps a typing error from making a cluster wait minutes for a leader.
+	// maxElectionMs keeps a typo from making a cluster wait minutes for a new leader.
 	maxElectionMs = 50_000
 )
 
-// Config is the configuration of a server. NewConfig returns the defaults; times named …Ms are
-// milliseconds.
+// Config configures a server. Start from [NewConfig], because the zero value is not valid. Most fields
+// correspond to a flag of the etcd command.
 type Config struct {
-	Name   string
-	Dir    string // data directory; "": NAME.etcd
-	WalDir string // separate directory of the write-ahead log; "": below Dir
+	Name   string // name of this member, unique within the cluster
+	Dir    string // data directory; defaults to NAME.etcd
+	WalDir string // directory for the write-ahead log; defaults to one inside Dir
 
-	SnapshotCount          uint64 // applied entries between two raft snapshots
-	SnapshotCatchUpEntries uint64 // entries that stay in the log before a snapshot, for slow followers
-	MaxSnapFiles           uint   // 0: keep all
-	MaxWalFiles            uint   // 0: keep all
+	SnapshotCount          uint64 // number of entries to apply between Raft snapshots
+	SnapshotCatchUpEntries uint64 // number of entries to keep after a snapshot, for slow followers
+	MaxSnapFiles           uint   // number of snapshot files to keep; 0 keeps all
+	MaxWalFiles            uint   // number of write-ahead log files to keep; 0 keeps all
 
-	TickMs                     uint // one raft tick, the heartbeat interval
-	ElectionMs                 uint // at least five ticks
-	InitialElectionTickAdvance bool
-	PreVote                    bool
+	TickMs                     uint // heartbeat interval (one Raft tick), in milliseconds
+	ElectionMs                 uint // election timeout in milliseconds; at least five ticks
+	InitialElectionTickAdvance bool // whether to shorten the first election timeout after a start
+	PreVote                    bool // whether to check that an election can be won before calling it
 
-	ListenPeerUrls, ListenClientUrls       []url.URL // listen for peers, for clients
-	AdvertisePeerUrls, AdvertiseClientUrls []url.URL // advertise to peers, to clients
+	ListenPeerUrls, ListenClientUrls       []url.URL // where to listen for peers and for clients
+	AdvertisePeerUrls, AdvertiseClientUrls []url.URL // the URLs that peers and clients are told to use
 
-	// Further URLs to listen on: for the HTTP requests of clients, so that ListenClientUrls serve only gRPC,
-	// and for metrics and probes.
+	// ListenClientHttpUrls, if set, serve the clients' HTTP requests, leaving only gRPC to
+	// ListenClientUrls. ListenMetricsUrls are additional URLs that serve only metrics and health probes.
 	ListenClientHttpUrls, ListenMetricsUrls []url.URL
 
-	ClusterState        string // ClusterStateFlagNew or …Existing
-	InitialCluster      string // name=url,name=url,…; "": this member at its default URL
+	// These fields matter only when the member first starts. ClusterState is ClusterStateFlagNew to found
+	// a cluster, or ClusterStateFlagExisting to join one. InitialCluster lists the members in the form
+	// name=url,name=url,… and defaults to this member alone, at the default peer URL.
+	ClusterState        string
+	InitialCluster      string
 	InitialClusterToken string
 
+	// UnsafeRejoinEmpty lets a member that has lost its data rejoin under its old identity. This can lose
+	// acknowledged writes.
 	UnsafeRejoinEmpty bool
 
-	// The database is defragmented at the start if that frees at least this much; 0: never.
+	// StrictReconfigCheck rejects membership changes that could leave the cluster without a quorum.
 	StrictReconfigCheck bool
 
 	// ForceNewCluster turns this member into a one-member cluster, keeping its data.
@@ -110,77 +116,86 @@ type Config struct {
 	// if that would free at least this much space.
 	BootstrapDefragThresholdMegabytes uint
 
-	// The leader regularly proposes the remaining TTLs of long leases, so that a new leader
-	// continues with them, and with …Persist also a restarted cluster.
+	// With lease checkpoints, the leader periodically replicates how much time long leases have left, so
+	// that a new leader does not reset them to their full TTL. With the second option, the checkpoints
+	// also survive a restart of the whole cluster.
 	ExperimentalEnableLeaseCheckpoint        bool
 	ExperimentalEnableLeaseCheckpointPersist bool
 
-	// Comparisons of this member's data with the others': once before clients are served, by the
-	// leader every CorruptCheckTime (0: never), and of the hashes after compactions.
-	InitialCorruptCheck     bool
-	CorruptCheckTime        time.Duration
-	CompactHashCheckEnabled bool
-	CompactHashCheckTime    time.Duration
+	// These fields control the checks that compare the members' data to detect corruption.
+	InitialCorruptCheck     bool          // whether to check at startup, before serving clients
+	CorruptCheckTime        time.Duration // how often the leader checks; 0 means never
+	CompactHashCheckEnabled bool          // whether to compare the hashes computed during compactions
+	CompactHashCheckTime    time.Duration // how often to compare those hashes
 
-	// A watch that requested progress notifications and has no events gets one after this time; 0:
-	// 10 min.
+	// ExperimentalWatchProgressNotifyInterval is how often an idle watch gets a progress notification, if
+	// it asked for them. Zero means 10 minutes.
 	ExperimentalWatchProgressNotifyInterval time.Duration
-	// An entry that takes longer to apply is logged; 0: 100 ms.
+
+	// ExperimentalWarningApplyDuration is how long applying an entry may take before a warning is logged.
+	// Zero means 100 ms.
 	ExperimentalWarningApplyDuration time.Duration
-	// A unary gRPC call that takes longer is logged; 0: none is.
+
+	// WarningUnaryRequestDuration is how long a unary gRPC call may take before a warning is logged. Zero
+	// disables the warning.
 	WarningUnaryRequestDuration time.Duration
 
-	// EmulatedEtcdVersion is the version that the client URLs report, as MAJOR.MINOR.PATCH. etcd does
-	// not have this setting.
+	// EmulatedEtcdVersion is the etcd version to report to clients, as MAJOR.MINOR.PATCH. etcd itself has
+	// no such setting.
 	EmulatedEtcdVersion string
 
-	MaxTxnOps            uint
-	MaxRequestBytes      uint
-	MaxConcurrentStreams uint32 // per client connection
+	MaxTxnOps            uint   // maximum number of operations in a transaction
+	MaxRequestBytes      uint   // maximum size of a request
+	MaxConcurrentStreams uint32 // maximum number of concurrent calls per client connection
 
-	GRPCKeepAliveMinTime  time.Duration
-	GRPCKeepAliveInterval time.Duration // 0: no pings
-	GRPCKeepAliveTimeout  time.Duration
+	GRPCKeepAliveMinTime  time.Duration // clients that ping more often than this are disconnected
+	GRPCKeepAliveInterval time.Duration // idle time before the server pings; 0 uses gRPC's default
+	GRPCKeepAliveTimeout  time.Duration // how long the server waits for the reply
 
-	// TLS, for URLs that begin with https or unixs. With …AutoTLS a member without a certificate
-	// creates one, which encrypts the traffic but does not prove an identity.
+	// These fields configure TLS for URLs with the scheme https or unixs. With ClientAutoTLS or
+	// PeerAutoTLS, a member that has no certificate generates a self-signed one, which encrypts the
+	// traffic but does not prove the member's identity.
 	ClientTLSInfo, PeerTLSInfo transport.TLSInfo
 	ClientAutoTLS, PeerAutoTLS bool
-	SelfSignedCertValidity     uint     // years
-	CipherSuites               []string // of TLS 1.2; none: Go's default
-	TlsMinVersion              string   // TLS1.2 (also if empty) or TLS1.3
-	TlsMaxVersion              string   // the same; "": the newest there is
+	SelfSignedCertValidity     uint     // in years
+	CipherSuites               []string // cipher suites for TLS 1.2; defaults to Go's choice
+	TlsMinVersion              string   // "TLS1.2" (the default) or "TLS1.3"
+	TlsMaxVersion              string   // "TLS1.2" or "TLS1.3"; defaults to the newest version
 
-	AuthToken    string // kind of users' tokens: simple, jwt,sign-method=…, or "" for none
-	AuthTokenTTL uint   // seconds that a simple token lives unused; 0: 300
-	BcryptCost   int    // of hashing passwords, 4 to 31
+	AuthToken    string // type of auth token: "simple", "jwt,sign-method=…", or "" for none
+	AuthTokenTTL uint   // seconds after which an unused simple token expires; 0 means 300
+	BcryptCost   int    // cost factor for hashing passwords, from 4 to 31
 
-	CORS          []string // origins of web pages that may use the client URLs
-	HostWhitelist []string // host names that requests without TLS may use for the client URLs; "*": any
-	NoWebPages    bool     // refuse the pages of other sites on client and peer URLs; see etcdhttp.NoWebPages
-	EnablePprof   bool     // serve /debug/pprof on the client URLs
-	Metrics       string   // MetricsBasic, or MetricsExtensive with histograms for each method of gRPC
+	CORS          []string // origins from which web pages may call the client URLs
+	HostWhitelist []string // Host headers accepted in client requests without TLS; "*" allows any
+	NoWebPages    bool     // whether to reject requests made by other sites' pages; see etcdhttp.NoWebPages
+	EnablePprof   bool     // whether to serve /debug/pprof on the client URLs
+	Metrics       string   // MetricsBasic, or MetricsExtensive to add a histogram for each gRPC method
 
 	EnableGRPCGateway bool // whether to serve the v3 API as JSON under /v3 on the client URLs
 	EnableV2          bool // whether to serve the v2 API under /v2 on the client URLs
 
+	// UnsafeNoFsync skips every fsync. A power failure can then lose acknowledged writes.
 	UnsafeNoFsync bool
 
-	// TraceFile receives what this member does with each proposal, and its elections, in the format
-	// of hop.File; "": nothing is written.
+	// TraceFile, if set, names a file to which the member appends each step of its proposals and
+	// elections, in the format of hop.File.
 	TraceFile string
 
-	// These two are for command cluster. Hop is called at each step of a request; it may be nil.
-	// Inside returns the handler of /debug/inside/, for root on this machine; nil: there is no such path.
+	// Hop and Inside let the cluster command show what a member is doing. Either may be nil. Hop is called
+	// at each step of a request. Inside returns the handler for /debug/inside/, which only root may use,
+	// and only from the same machine.
 	Hop    hop.Hook
 	Inside func(*etcdserver.EtcdServer) http.Handler
 
-	Logger *slog.Logger // nil: slog.Default()
-	// LogLevel is what PUT /config/local/log sets; nil: there is no such path.
+	// Logger receives the server's log. It defaults to slog.Default().
+	Logger *slog.Logger
+
+	// LogLevel, if not nil, can be changed at run time with PUT /config/local/log.
 	LogLevel *slog.LevelVar
 }
 
-// NewConfig returns the configuration of an etcd that was started without flags.
+// NewConfig returns the default configuration, which is what the etcd command uses without any flags.
 func NewConfig() *Config {
 	return &Config{
 		Name: DefaultName,
@@ -254,7 +269,8 @@ func (c *Config) dataDir() string {
 	return c.Dir
 }
 
-// InitialClusterFromName returns the InitialCluster of a single member of that name at AdvertisePeerUrls.
+// InitialClusterFromName returns a value for InitialCluster that describes a one-member cluster, whose
+// member has the given name and the peer URLs in AdvertisePeerUrls.
 func (c *Config) InitialClusterFromName(name string) string {
 	name = cmp.Or(name, DefaultName)
 	return name + "=" + strings.Join(urlStrings(c.AdvertisePeerUrls), ","+name+"=")
@@ -275,7 +291,7 @@ func (c *Config) logger() *slog.Logger {
 	return c.Logger
 }
 
-// serverConfig returns the configuration of the member in package etcdserver.
+// serverConfig translates c into the configuration for package etcdserver. It requires a valid c.
 func (c *Config) serverConfig(peers map[string][]string) etcdserver.ServerConfig {
 	return etcdserver.ServerConfig{
 		Name:       c.Name,
@@ -336,7 +352,7 @@ func (c *Config) serverConfig(peers map[string][]string) etcdserver.ServerConfig
 	}
 }
 
-// autoCompaction returns the compaction policy. Validate has checked it.
+// autoCompaction returns the compaction policy. It ignores errors, because Validate has ruled them out.
 func (c *Config) autoCompaction() compactor.Policy {
 	policy, _ := compactor.ParsePolicy(c.AutoCompactionMode, c.AutoCompactionRetention)
 	return policy

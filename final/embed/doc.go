@@ -1,27 +1,41 @@
-// Package embed starts a server from a configuration, for command etcd and for programs that run an
-// etcd in their own process.
+// Package embed runs an etcd server inside a Go program. The etcd command is a thin wrapper around it.
+//
+// Start from the defaults in [NewConfig], call [StartEtcd], and wait until the server is ready:
 //
 //	cfg := embed.NewConfig()
 //	cfg.Dir = "/var/lib/myapp/etcd"
 //	e, err := embed.StartEtcd(cfg)
-//	if err != nil { … }
+//	if err != nil {
+//		return err
+//	}
 //	defer e.Close()
-//	<-e.ReadyNotify()
 //
-// A failed start changes nothing on disk: first the configuration is checked, then all ports are
-// opened, and only then the data directory is opened. A stop has three steps: first the clients,
-// whose running calls may finish, then the member, then its peers.
+//	select {
+//	case <-e.ReadyNotify():
+//	case err := <-e.Err():
+//		return err
+//	}
 //
-// Fields of Config have the names and the defaults of etcd 3.4.45's embed.Config, except that the log is a
-// slog.Logger.
+// By default this starts a one-member cluster that serves clients on localhost:2379. Connect to it with
+// package [insideetcd/ch08-client/clientv3], as you would to any other server. For a larger cluster, give
+// each member its own Name, Dir and URLs, and give them all the same InitialCluster. [ConfigFromFile]
+// reads a configuration from YAML.
 //
-// The files, in the order of reading:
+// The fields of [Config] have the same names and defaults as in etcd 3.4.45's embed.Config, except that
+// the logger is a *slog.Logger.
 //
-//	etcd.go               starts and stops a server
-//	config.go             its configuration; validate.go, urls.go and tls.go check it
-//	flags.go              the flags of command etcd, bound to a Config
-//	flags_file.go         the same settings from a YAML file
-//	flags_versions.go     flags of other versions of etcd: renamed, ignored or refused
+// A server validates its configuration and opens all of its ports before it touches the data directory,
+// so a bad flag or a busy port leaves the disk unchanged. Shutting down takes three steps. The server
+// first lets its clients finish their calls, then stops the member, and finally disconnects from its
+// peers.
+//
+// Read the files in this order:
+//
+//	etcd.go               starting and stopping a server
+//	config.go             the configuration, which validate.go, urls.go and tls.go check
+//	flags.go              the etcd command's flags, bound to a Config
+//	flags_file.go         reading the same settings from a YAML file
+//	flags_versions.go     flags from other etcd versions, which are renamed, ignored or rejected
 //	limit_connections.go  limits on open connections
-//	metrics.go            metrics of etcd that are always 0 in a server
+//	metrics.go            metrics that exist only for compatibility with etcd
 package embed

@@ -37,22 +37,22 @@ import (
 	"insideetcd/ch08-client/v3rpc/gateway"
 )
 
-// drainTimeout is how long running calls may take after Close was called.
+// drainTimeout is how long Close waits for calls in progress to finish.
 const drainTimeout = 3 * time.Second
 
-// gatewayBufferBytes is the capacity of the connection between the JSON gateway and the gRPC
-// server, in each direction. It does not limit the size of a message: a writer waits for space.
+// gatewayBufferBytes is the buffer size, in each direction, of the in-memory connection from the JSON
+// gateway to the gRPC server. It does not limit the size of a message, since a writer waits for space.
 const gatewayBufferBytes = 64 << 10
 
-// Etcd is a running server.
+// Etcd is a running server. Create one with [StartEtcd], and stop it with [Etcd.Close].
 type Etcd struct {
-	Server  *etcdserver.EtcdServer
-	Peers   []net.Listener
-	Clients []net.Listener
+	Server  *etcdserver.EtcdServer // the member itself
+	Peers   []net.Listener         // listeners for Config.ListenPeerUrls
+	Clients []net.Listener         // listeners for Config.ListenClientUrls
 
-	clientHTTPs, metrics []net.Listener // of ListenClientHttpUrls and ListenMetricsUrls
+	clientHTTPs, metrics []net.Listener // listeners for ListenClientHttpUrls and ListenMetricsUrls
 
-	clientURLs []url.URL       // of Clients
+	clientURLs []url.URL       // the URL for each listener in Clients
 	mixed      map[string]bool // addresses that serve both TLS and plain text
 
 	cfg          Config
@@ -60,11 +60,11 @@ type Etcd struct {
 	front        *serve.Server
 	monitor      *serve.Web
 	peers        *serve.Peers
-	self         *grpc.ClientConn // connects the JSON gateway to this server; nil: no gateway
-	selfListener net.Listener     // accepts the connection self
+	self         *grpc.ClientConn // the JSON gateway's connection to this server, or nil if it is disabled
+	selfListener net.Listener     // the server's end of self
 	errc         chan error
-	readyc       chan struct{}   // closed when clients are served
-	serving      context.Context // ends with Close
+	readyc       chan struct{}   // closed when the server starts serving clients
+	serving      context.Context // canceled by Close
 	end          context.CancelFunc
 	wg           sync.WaitGroup
 	once         sync.Once
@@ -72,13 +72,13 @@ type Etcd struct {
 	trace *hop.File // nil unless TraceFile is set
 }
 
-// StartEtcd starts a server and returns while it is still starting: ReadyNotify is closed when it
-// serves clients. After an error nothing is left open, and the data directory has not changed. The
-// configuration is copied.
+// StartEtcd starts a server with a copy of cfg. It returns before the member has joined its cluster, so
+// wait for [Etcd.ReadyNotify] before using it. If StartEtcd returns an error, it leaves nothing open.
 func StartEtcd(cfg *Config) (e *Etcd, err error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
+
 	e = &Etcd{cfg: *cfg, errc: make(chan error, 1), readyc: make(chan struct{})}
 	e.cfg.Logger = slog.New(logbound.Handler(cfg.logger().Handler()))
 	e.serving, e.end = context.WithCancel(context.Background())
@@ -92,6 +92,7 @@ func StartEtcd(cfg *Config) (e *Etcd, err error) {
 			e = nil
 		}
 	}()
+
 	if e.limiters, err = newLimiters(&e.cfg); err != nil {
 		return e, err
 	}
@@ -104,13 +105,16 @@ func StartEtcd(cfg *Config) (e *Etcd, err error) {
 	if err = e.dialSelf(); err != nil {
 		return e, err
 	}
-	for i, l := range e.Peers { // BEFORE there is a member: see serve.Peers
+
+	// Accept connections from peers before the member exists; serve.Peers explains why.
+	for i, l := range e.Peers {
 		if !secure(cfg.ListenPeerUrls[i]) {
 			e.peers.Serve(l)
 		} else if err = e.peers.ServeTLS(l, e.cfg.PeerTLSInfo); err != nil {
 			return e, err
 		}
 	}
+
 	if cfg.TraceFile != "" {
 		if e.trace, err = hop.OpenFile(cfg.TraceFile, cfg.Name); err != nil {
 			return e, fmt.Errorf("--trace-file: %w", err)
@@ -119,12 +123,13 @@ func StartEtcd(cfg *Config) (e *Etcd, err error) {
 	if e.Server, err = e.openMember(); err != nil {
 		return e, err
 	}
+
 	e.defragment()
 	e.start()
 	return e, nil
 }
 
-// listen opens all ports.
+// listen opens a listener for every configured URL.
 func (e *Etcd) listen() error {
 	e.clientURLs, e.mixed = ports(e.cfg.ListenClientUrls)
 	for _, kind := range []struct {
@@ -148,11 +153,13 @@ func (e *Etcd) listen() error {
 	return nil
 }
 
+// openMember opens the data directory, creating it if necessary. It does not start the member.
 func (e *Etcd) openMember() (*etcdserver.EtcdServer, error) {
 	peers, err := parseInitialCluster(e.cfg.initialCluster())
 	if err != nil {
 		return nil, err
 	}
+
 	sc := e.cfg.serverConfig(peers)
 	sc.Hop = e.hook()
 	if !wal.Exist(sc.WALDir()) {
@@ -160,6 +167,7 @@ func (e *Etcd) openMember() (*etcdserver.EtcdServer, error) {
 			return nil, err
 		}
 	}
+
 	ttl := time.Duration(e.cfg.AuthTokenTTL) * time.Second
 	if sc.TokenProvider, err = auth.NewTokenProvider(e.cfg.AuthToken, ttl); err != nil {
 		return nil, fmt.Errorf("--auth-token: %w", err)
@@ -167,13 +175,14 @@ func (e *Etcd) openMember() (*etcdserver.EtcdServer, error) {
 	return etcdserver.NewServer(sc)
 }
 
-// defragment defragments the database if that frees enough space. The server does not serve clients
-// yet.
+// defragment defragments the database at startup, if that would free at least the configured amount of
+// space.
 func (e *Etcd) defragment() {
 	threshold := int64(e.cfg.BootstrapDefragThresholdMegabytes) << 20
 	if threshold == 0 {
 		return
 	}
+
 	lg := e.cfg.logger()
 	be := e.Server.Backend()
 	free := be.Size() - be.SizeInUse()
@@ -186,12 +195,13 @@ func (e *Etcd) defragment() {
 	}
 }
 
-// start starts the member. It serves peers at once, and clients as soon as the member is ready.
+// start starts the member. Peers are served immediately, and clients as soon as the member is ready.
 func (e *Etcd) start() {
 	lg := e.cfg.logger()
 	lg.Info("starting etcd", "version", version.Compatible, "inside-etcd", version.Own,
 		"name", e.cfg.Name, "data-dir", e.cfg.dataDir(),
 		"listen-peer-urls", urlStrings(e.cfg.ListenPeerUrls), "listen-client-urls", urlStrings(e.cfg.ListenClientUrls))
+
 	rpc := v3rpc.Options{
 		MaxConcurrentStreams: e.cfg.MaxConcurrentStreams,
 		KeepAliveMinTime:     e.cfg.GRPCKeepAliveMinTime,
@@ -212,17 +222,20 @@ func (e *Etcd) start() {
 	e.front.SetMaxStreams(rpc.MaxStreams())
 	e.peers.Answer(e.protect(peerhttp.NewPeerHandler(lg, e.Server.ForPeers(), e.Server, e.Server.RaftHandler())))
 	e.monitor = serve.NewWeb(lg, etcdhttp.NewProbesHandler(lg, e.Server))
+
 	e.Server.Start()
 	e.wg.Go(e.run)
 }
 
-// run serves metrics and probes, then clients when the member is ready, and reports the error that
-// ends the server. Probes come first because they report whether the member is ready.
+// run starts serving clients once the member is ready, and then waits to report the first fatal error.
+// The metrics URLs are served from the beginning, because their probes must be able to report that the
+// member is not ready yet.
 func (e *Etcd) run() {
 	if err := e.serveAll(e.metrics, e.cfg.ListenMetricsUrls, e.monitor.Serve, "ready to serve metrics"); err != nil {
 		e.fail(err)
 		return
 	}
+
 	select {
 	case <-e.Server.ReadyNotify():
 		if err := e.serveClients(); err != nil {
@@ -236,6 +249,7 @@ func (e *Etcd) run() {
 	case <-e.serving.Done():
 		return
 	}
+
 	select {
 	case err := <-e.front.Err():
 		e.fail(err)
@@ -253,6 +267,7 @@ func (e *Etcd) serveClients() error {
 	if e.selfListener != nil {
 		e.front.ServeGRPC(e.selfListener)
 	}
+
 	serveClient := e.front.ServeClients
 	if len(e.clientHTTPs) > 0 {
 		serveClient = e.front.ServeGRPC // HTTP has its own ports
@@ -264,8 +279,8 @@ func (e *Etcd) serveClients() error {
 	return e.serveAll(e.Clients, e.clientURLs, serveClient, "ready to serve client requests")
 }
 
-// serveAll calls serve for each listener, with TLS if its URL requires it, and logs that it is
-// ready.
+// serveAll calls serve for each listener, adding TLS if the corresponding URL requires it, and logs the
+// message ready for each.
 func (e *Etcd) serveAll(listeners []net.Listener, urls []url.URL, serve func(net.Listener), ready string) error {
 	lg := e.cfg.logger()
 	for i, l := range listeners {
@@ -303,7 +318,7 @@ func (e *Etcd) fail(err error) {
 	}
 }
 
-// protect keeps web pages away from h, if that is configured.
+// protect wraps h so that it rejects requests from other sites' web pages, if NoWebPages is set.
 func (e *Etcd) protect(h http.Handler) http.Handler {
 	if e.cfg.NoWebPages {
 		return etcdhttp.NoWebPages(e.cfg.logger(), h)
@@ -311,11 +326,14 @@ func (e *Etcd) protect(h http.Handler) http.Handler {
 	return h
 }
 
-// clientHTTP returns the handler of HTTP requests to the client URLs.
+// clientHTTP returns the handler for all requests to the client URLs other than gRPC calls.
 func (e *Etcd) clientHTTP() http.Handler {
 	v2Users := v2auth.NewStore(e.Server, v2auth.Options{
-		Logger: e.cfg.logger(), BcryptCost: e.cfg.BcryptCost, TrustCertificates: e.cfg.ClientTLSInfo.ClientCertAuth,
+		Logger:            e.cfg.logger(),
+		BcryptCost:        e.cfg.BcryptCost,
+		TrustCertificates: e.cfg.ClientTLSInfo.ClientCertAuth,
 	})
+
 	mux := http.NewServeMux()
 	mux.Handle("/", etcdhttp.NewHandler(e.cfg.logger(), e.Server))
 	isRoot := func(r *http.Request) bool { return e.isRoot(r, v2Users) }
@@ -332,24 +350,26 @@ func (e *Etcd) clientHTTP() http.Handler {
 		mux.HandleFunc("/debug/pprof/symbol", pprof.Symbol)
 		mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
 	}
+
 	h := etcdhttp.CleanPaths(mux)
 	if e.cfg.EnableV2 {
 		h = e.withV2(v2Users, h)
 	}
 	if e.self != nil {
-		// Twice the largest request, for base64 and field names, and 1 MiB more, so that a request
-		// that is too large gets the error of the server.
+		// Allow twice the maximum request size, to cover base64 and field names. The extra 1 MiB lets a
+		// request that is too large reach the server, which returns the error that clients expect.
 		h = gateway.NewHandler(e.self, 2*int64(e.cfg.MaxRequestBytes)+1<<20, h)
 	}
 	return etcdhttp.Hosts(e.cfg.logger(), e.cfg.HostWhitelist, etcdhttp.CORS(e.cfg.CORS, h))
 }
 
-// isRoot reports whether r comes from root, or authentication is off. The v3 API decides first:
-// while the v2 API has no users, every client can become its root.
+// isRoot reports whether r comes from root, or authentication is off. If v3 authentication is on, only
+// the v3 root counts. Otherwise anyone could make themselves root in an unprotected v2 API.
 func (e *Etcd) isRoot(r *http.Request, v2Users *v2auth.Store) bool {
 	if !e.Server.AuthEnabled() {
 		return !e.cfg.EnableV2 || v2Users.MayManage(r)
 	}
+
 	c := auth.Credentials{Token: r.Header.Get("Authorization")}
 	if r.TLS != nil && len(r.TLS.VerifiedChains) > 0 {
 		c.CommonName = r.TLS.VerifiedChains[0][0].Subject.CommonName
@@ -357,7 +377,7 @@ func (e *Etcd) isRoot(r *http.Request, v2Users *v2auth.Store) bool {
 	return e.Server.MustBeRoot(auth.WithCredentials(r.Context(), c)) == nil
 }
 
-// withV2 returns a handler that serves the v2 API, and everything else with h.
+// withV2 returns a handler that serves the v2 API, and passes all other requests to h.
 func (e *Etcd) withV2(v2Users *v2auth.Store, h http.Handler) http.Handler {
 	v2 := v2http.NewHandler(e.cfg.logger(), e.Server, v2Users, v2auth.NewHandler(v2Users), e.serving)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -369,13 +389,14 @@ func (e *Etcd) withV2(v2Users *v2auth.Store, h http.Handler) http.Handler {
 	})
 }
 
-// dialSelf connects the JSON gateway to this server, so that its calls pass all checks and metrics
-// like those of other clients. The connection is inside the process: it needs no port and no client
-// certificate. It is opened at the first call.
+// dialSelf sets up the JSON gateway's connection to this server. Going through gRPC subjects the gateway's
+// calls to the same checks and metrics as any other client's. The connection is in memory, so it needs no
+// port and no client certificate. It is established on first use.
 func (e *Etcd) dialSelf() (err error) {
 	if !e.cfg.EnableGRPCGateway {
 		return nil
 	}
+
 	listener := bufconn.Listen(gatewayBufferBytes)
 	e.selfListener = listener
 	e.self, err = grpc.NewClient("passthrough:///grpc",
@@ -393,41 +414,44 @@ func (e *Etcd) dialSelf() (err error) {
 
 func (e *Etcd) closeSelf() {
 	if e.self != nil {
-		_ = e.self.Close() // all its calls have ended
+		_ = e.self.Close() // no calls are in progress
 	}
 }
 
 // Config returns the configuration the server was started with.
 func (e *Etcd) Config() Config { return e.cfg }
 
-// ReadyNotify is closed when the server answers clients.
+// ReadyNotify returns a channel that is closed once the server is serving clients.
 func (e *Etcd) ReadyNotify() <-chan struct{} { return e.readyc }
 
-// Err delivers the error that ended the server. Close sends no error.
+// Err returns a channel that delivers the error if the server fails. The caller should then call Close.
+// Nothing is sent for a normal shutdown.
 func (e *Etcd) Err() <-chan error { return e.errc }
 
-// Close stops the server and waits until everything is closed: running calls may finish within
-// three seconds, then the member stops, and then its connections to peers are closed.
+// Close shuts the server down and waits until it has stopped. Calls in progress get up to three seconds
+// to finish. It is safe to call Close more than once.
 func (e *Etcd) Close() {
 	e.once.Do(func() {
 		e.end()
 		e.wg.Wait()
+
 		ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 		defer cancel()
-		e.Server.Backend().StopDefrag() // its call could take minutes, and StopClients would wait
+		e.Server.Backend().StopDefrag() // StopClients would wait for it, possibly for minutes
 		e.front.StopClients(ctx)
 		e.closeSelf()
+
 		e.Server.Stop()
 		e.front.Stop()
 		e.monitor.Stop()
 		e.peers.Stop()
-		e.closeListeners() // listeners for clients are not in use if the member was never ready
+		e.closeListeners() // the client listeners are still open if the member never became ready
 		e.closeTrace()
 	})
 }
 
-// hook returns the hook that reports hops to the trace file and to Config.Hop. It is nil if
-// neither is set.
+// hook returns a hook that reports each step of a request to both the trace file and Config.Hop. It
+// returns nil if neither is configured.
 func (e *Etcd) hook() hop.Hook {
 	if e.trace == nil {
 		return e.cfg.Hop
@@ -449,7 +473,7 @@ func (e *Etcd) closeTrace() {
 
 func (e *Etcd) closeListeners() {
 	for _, l := range slices.Concat(e.Peers, e.Clients, e.clientHTTPs, e.metrics) {
-		_ = l.Close() // closed already, or never used
+		_ = l.Close() // may already be closed
 	}
 	if e.selfListener != nil {
 		_ = e.selfListener.Close()

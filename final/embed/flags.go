@@ -7,8 +7,9 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// FlagSet returns the flags of command etcd, bound to c, with the known flags that are not supported.
-// Their names are also the keys of a configuration file (flags_file.go).
+// FlagSet returns the etcd command's flags, bound to the fields of c. The set includes hidden entries for
+// etcd flags that this server does not support; see [RefuseUnsupported]. The flag names double as the keys
+// of a configuration file.
 func (c *Config) FlagSet() *pflag.FlagSet {
 	fs := pflag.NewFlagSet("etcd", pflag.ContinueOnError)
 	fs.SortFlags = false
@@ -177,7 +178,7 @@ func declareChecks(fs *pflag.FlagSet, c *Config) {
 		"how often to compare the hashes from compactions")
 }
 
-// urls is the value of a flag with a comma-separated list of URLs.
+// urls is a pflag.Value that holds a comma-separated list of URLs.
 type urls []url.URL
 
 func (u *urls) Set(s string) error {

@@ -14,26 +14,26 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// groups are the keys of a file that contain other keys, with the prefix of their flags: cert-file
-// in peer-transport-security is --peer-cert-file.
+// groups maps the sections of a configuration file to the prefix of the flags that they contain. For
+// example, cert-file in the section peer-transport-security sets --peer-cert-file.
 var groups = map[string]string{"client-transport-security": "", "peer-transport-security": "peer-"}
 
-// inGroups are the keys of a group whose flags have other names.
+// inGroups maps the keys whose flag names do not follow that pattern.
 var inGroups = map[string]string{
 	"client-transport-security.allowed-hostname": "client-cert-allowed-hostname",
 	"peer-transport-security.allowed-hostname":   "peer-cert-allowed-hostname",
 	"peer-transport-security.allowed-cn":         "peer-cert-allowed-cn",
 }
 
-// setting is a key of a file with its value; in a group its name is GROUP.KEY.
+// setting is one entry in a configuration file.
 type setting struct {
 	key   string // as written in the file, or GROUP.KEY for a key in a section
 	flag  string // name of the flag that it sets
 	value yaml.Node
 }
 
-// ConfigFromFile reads the file that command etcd takes as --config-file. Keys about the log have no
-// effect, and get a warning: set Logger instead.
+// ConfigFromFile reads and validates a configuration in the YAML format of etcd's --config-file. Keys that
+// configure logging are ignored with a warning. Set [Config.Logger] instead.
 func ConfigFromFile(path string) (*Config, error) {
 	c := NewConfig()
 	if err := SetFromFile(c.FlagSet(), path, func(line string) { c.logger().Warn(line) }); err != nil {
@@ -42,9 +42,9 @@ func ConfigFromFile(path string) (*Config, error) {
 	return c, c.Validate()
 }
 
-// SetFromFile sets flags from a YAML file, whose keys are their names. It reads what etcd 3.4
-// reads, and also strings instead of numbers and lists. Like etcd it ignores unknown keys, but with
-// a warning.
+// SetFromFile sets the flags in fs from a YAML file whose keys are flag names. It accepts everything that
+// etcd 3.4 does, and also accepts strings in place of numbers and lists. Like etcd it ignores unknown
+// keys, but it reports them to warn.
 func SetFromFile(fs *pflag.FlagSet, path string, warn func(string)) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -54,6 +54,7 @@ func SetFromFile(fs *pflag.FlagSet, path string, warn func(string)) error {
 	if err != nil {
 		return fmt.Errorf("--config-file %s: %s", path, strings.Join(strings.Fields(err.Error()), " "))
 	}
+
 	var wrong, unknown []string
 	for _, s := range settings {
 		f := fs.Lookup(s.flag)
@@ -63,6 +64,7 @@ func SetFromFile(fs *pflag.FlagSet, path string, warn func(string)) error {
 			wrong = append(wrong, fmt.Sprintf("%s in line %d: %v", s.key, s.value.Line, err))
 		}
 	}
+
 	if len(unknown) > 0 {
 		warn("the configuration file has unknown keys: " + strings.Join(unknown, ", "))
 	}
@@ -72,8 +74,8 @@ func SetFromFile(fs *pflag.FlagSet, path string, warn func(string)) error {
 	return RefuseUnsupported(fs, warn)
 }
 
-// readSettings returns the settings of a file, sorted by key. So a key in a group overrides the
-// same flag outside of it. A key without a value counts as absent.
+// readSettings parses a configuration file. It omits keys that have no value. The settings are sorted by
+// key, and a later one overrides an earlier one for the same flag.
 func readSettings(text []byte, warn func(string)) (settings []setting, err error) {
 	var file yaml.Node
 	if err := yaml.Unmarshal(text, &file); err != nil {
@@ -84,6 +86,7 @@ func readSettings(text []byte, warn func(string)) (settings []setting, err error
 	if err := file.Decode(&keys); err != nil {
 		return nil, err
 	}
+
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		value := keys[key]
 		prefix, isGroup := groups[key]
@@ -91,6 +94,7 @@ func readSettings(text []byte, warn func(string)) (settings []setting, err error
 			settings = append(settings, setting{key: key, flag: key, value: value})
 			continue
 		}
+
 		var inner map[string]yaml.Node
 		if err := value.Decode(&inner); err != nil {
 			return nil, fmt.Errorf("%s in line %d must contain keys", key, value.Line)
@@ -119,18 +123,21 @@ func dropOverriddenKeys(node *yaml.Node, warn func(string)) {
 	for i := len(node.Content) - 2; i >= 0; i -= 2 {
 		key := node.Content[i]
 		if seen[key.Value] {
-			warn(fmt.Sprintf("%s in line %d of the configuration file is overridden by a later line", key.Value, key.Line))
+			warn(fmt.Sprintf("%s in line %d of the configuration file is overridden by a later line",
+				key.Value, key.Line))
 			node.Content = slices.Delete(node.Content, i, i+2)
 		}
 		seen[key.Value] = true
 	}
 }
 
-// setFromYAML sets one flag.
+// setFromYAML converts a YAML value to the text that it would have on the command line, and sets the flag
+// f to it. As in etcd, a duration that is given as a plain integer is in nanoseconds.
 func setFromYAML(fs *pflag.FlagSet, f *pflag.Flag, value yaml.Node) error {
 	if value.Kind == yaml.AliasNode {
 		value = *value.Alias
 	}
+
 	text := value.Value
 	switch {
 	case value.Kind == yaml.SequenceNode:
@@ -148,11 +155,12 @@ func setFromYAML(fs *pflag.FlagSet, f *pflag.Flag, value yaml.Node) error {
 		}
 		text = time.Duration(nanoseconds).String()
 	case f.Value.Type() == "bool":
-		var on bool // also yes, no, on and off
+		var on bool // YAML also accepts yes, no, on and off
 		if err := value.Decode(&on); err == nil {
 			text = fmt.Sprint(on)
 		}
 	}
+
 	if text == "" && f.Value.Type() != "string" {
 		return nil
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// noLongerExperimental are the flags that were called --experimental-… in earlier versions; both
-// names work.
+// noLongerExperimental lists the flags that had the prefix "experimental-" in earlier versions of etcd.
+// They are accepted with or without it.
 var noLongerExperimental = map[string]bool{
 	"backend-bbolt-freelist-type":          true,
 	"bootstrap-defrag-threshold-megabytes": true,
@@ -34,7 +34,7 @@ var noLongerExperimental = map[string]bool{
 	"watch-progress-notify-interval":       true,
 }
 
-// currentName returns the latest name of a flag, so that each flag is declared once.
+// currentName maps an old flag name to the current one, so that each flag has to be declared only once.
 func currentName(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 	if rest, old := strings.CutPrefix(name, "experimental-"); old && noLongerExperimental[rest] {
 		return pflag.NormalizedName(rest)
@@ -45,12 +45,12 @@ func currentName(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 	return pflag.NormalizedName(name)
 }
 
-// featureGates is the flag --feature-gates of etcd 3.6, NAME=true,NAME=false,…: it replaces several
-// experimental flags.
+// featureGates implements etcd 3.6's --feature-gates flag, which replaces several experimental flags. Its
+// value has the form NAME=true,NAME=false,….
 type featureGates struct {
 	switches map[string]*bool  // features that can be on or off
 	fixed    map[string]bool   // features that are always on or always off
-	given    map[string]string // the given gates, for String
+	given    map[string]string // the NAME=VALUE text for each gate that was set
 }
 
 func declareFeatureGates(fs *pflag.FlagSet, c *Config) {
@@ -94,6 +94,7 @@ func (g *featureGates) set(name string, on bool) error {
 		*target = on
 		return nil
 	}
+
 	fixed, known := g.fixed[name]
 	switch {
 	case !known:
@@ -111,12 +112,15 @@ func (g *featureGates) String() string {
 // Type implements pflag.Value.
 func (*featureGates) Type() string { return "gates" }
 
-// unsupported are flags of other versions of etcd that this server does not support, with their
-// defaults and an alternative. The default is accepted; any other value is refused, because
-// ignoring it could surprise the operator more than a server that does not start.
+// unsupported lists etcd flags that this server does not implement, each with its default value and a hint
+// about what to do instead. Setting one to anything but its default is an error, because silently ignoring
+// it would surprise an operator more than a server that refuses to start.
 var unsupported = []struct{ name, value, instead string }{
-	{"discovery", "", nameMembers}, {"discovery-srv", "", nameMembers}, {"discovery-srv-name", "", nameMembers},
-	{"discovery-token", "", nameMembers}, {"discovery-endpoints", "", nameMembers},
+	{"discovery", "", nameMembers},
+	{"discovery-srv", "", nameMembers},
+	{"discovery-srv-name", "", nameMembers},
+	{"discovery-token", "", nameMembers},
+	{"discovery-endpoints", "", nameMembers},
 
 	{"ca-file", "", "use --trusted-ca-file"},
 	{"peer-ca-file", "", "use --peer-trusted-ca-file"},
@@ -137,8 +141,8 @@ var unsupported = []struct{ name, value, instead string }{
 
 const nameMembers = "name the members in --initial-cluster"
 
-// ignored are flags without an effect: etcd ignores the first ones too, and the others describe
-// what this server always does. A value has to follow =, as with all boolean flags.
+// ignored lists flags that are accepted but have no effect. Either etcd ignores them too, or they make no
+// difference to this server. They are parsed like boolean flags, so a value must be attached with "=".
 var ignored = []string{
 	"cluster-active-size", "cluster-remove-delay", "cluster-sync-interval", "config", "force",
 	"max-result-buffer", "max-retry-attempts", "peer-heartbeat-interval", "peer-election-timeout",
@@ -147,7 +151,8 @@ var ignored = []string{
 	"discovery-insecure-transport", "discovery-insecure-skip-tls-verify",
 }
 
-// ignoredWithValue are flags that configure unsupported features, and need a value.
+// ignoredWithValue is like ignored, but for flags that require a value. Most of them tune a feature that
+// this server does not have.
 var ignoredWithValue = []string{
 	"discovery-fallback", "discovery-proxy", "discovery-dial-timeout", "discovery-request-timeout",
 	"discovery-keepalive-time", "discovery-keepalive-timeout", "discovery-cert", "discovery-key",
@@ -155,7 +160,7 @@ var ignoredWithValue = []string{
 	"proxy-failure-wait", "proxy-refresh-interval", "proxy-dial-timeout", "proxy-write-timeout", "proxy-read-timeout",
 	"distributed-tracing-address", "distributed-tracing-instance-id", "distributed-tracing-sampling-rate",
 	"distributed-tracing-service-name", "log-rotation-config-json",
-	"client-cert-file", "client-key-file", // the JSON gateway needs no certificate for its own server
+	"client-cert-file", "client-key-file", // the JSON gateway connects in memory, without a certificate
 	"downgrade-check-time", "v2-deprecation", "log-package-levels",
 }
 
@@ -167,11 +172,13 @@ func declareUnsupported(fs *pflag.FlagSet) {
 			fs.Lookup(f.name).NoOptDefVal = "true"
 		}
 	}
+
 	for _, name := range ignored {
 		fs.String(name, "", "")
 		hide(fs, name)
 		fs.Lookup(name).NoOptDefVal = "true"
 	}
+
 	for _, name := range ignoredWithValue {
 		fs.String(name, "", "")
 		hide(fs, name)
@@ -180,8 +187,9 @@ func declareUnsupported(fs *pflag.FlagSet) {
 
 func hide(fs *pflag.FlagSet, name string) { fs.Lookup(name).Hidden = true }
 
-// RefuseUnsupported returns an error that names all refused flags, without their values, which may
-// be secret.
+// RefuseUnsupported checks a parsed [Config.FlagSet] for etcd flags that this server does not implement.
+// It reports harmless ones to warn, and returns an error that lists the others. It never includes their
+// values, which may be secret.
 func RefuseUnsupported(fs *pflag.FlagSet, warn func(string)) error {
 	var refused, unused []string
 	for _, f := range unsupported {
@@ -194,6 +202,7 @@ func RefuseUnsupported(fs *pflag.FlagSet, warn func(string)) error {
 			unused = append(unused, "--"+name)
 		}
 	}
+
 	if len(unused) > 0 {
 		warn("these flags have no effect here: " + strings.Join(unused, ", "))
 	}

@@ -7,20 +7,22 @@ import (
 )
 
 const (
-	// reservedFiles is the number of open files that are reserved for the log, snapshots, the
-	// database and peers, as in etcd 3.4. The rest is for clients.
+	// reservedFiles is the number of file descriptors set aside for the log, snapshots, the database and
+	// peers, as in etcd 3.4. The rest are available to clients.
 	reservedFiles = 150
-	// The peer URLs accept at least minPeerConnections, which come out of reservedFiles. A member of a
-	// cluster of seven has forty when all members are busy. If the process may open many files, peers get
-	// a sixteenth of them, because a follower opens a connection for each lease renewal that is slow.
+
+	// Peers may use a sixteenth of the file descriptors, within these bounds. The minimum comes out of
+	// reservedFiles, and covers the forty connections that a member of a busy seven-member cluster has.
+	// More are useful because a follower opens a connection for every lease renewal that is still pending.
 	minPeerConnections = 64
 	maxPeerConnections = 1024
-	// metricsConnections limits the connections to the metrics URLs. They are separate, so that
-	// monitoring works also when clients use all their connections.
+
+	// metricsConnections limits the connections to the metrics URLs. They have their own limit so that
+	// monitoring keeps working when clients have used up theirs.
 	metricsConnections = 16
 )
 
-// limiters limit the open connections, for all URLs of a kind together.
+// limiters cap the number of open connections. All URLs of the same kind share one limiter.
 type limiters struct{ clients, peers, metrics *limit.Limiter }
 
 func newLimiters(cfg *Config) (limiters, error) {
@@ -29,7 +31,9 @@ func newLimiters(cfg *Config) (limiters, error) {
 		return limiters{}, fmt.Errorf("reading the limit on open files: %w", err)
 	}
 	if files <= reservedFiles {
-		return limiters{}, fmt.Errorf("file descriptor limit[%d] of etcd process is too low, and should be set higher than %d to ensure internal usage", files, reservedFiles)
+		return limiters{}, fmt.Errorf(
+			"file descriptor limit[%d] of etcd process is too low, and should be set higher than %d to ensure internal usage",
+			files, reservedFiles)
 	}
 
 	peers := min(max(files/16, minPeerConnections), maxPeerConnections)

@@ -5,8 +5,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// etcd's program includes a gRPC proxy with these metrics. A server exports them too, always with
-// the value 0, and dashboards may depend on them.
+// The etcd binary includes a gRPC proxy, so even an ordinary etcd server exports the proxy's metrics, with
+// the value 0. This server does the same, because dashboards may depend on them.
 func init() {
 	opts := func(name, help string) prometheus.Opts {
 		return prometheus.Opts{

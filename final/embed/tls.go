@@ -12,7 +12,8 @@ import (
 	"insideetcd/ch04-rafthttp/transport"
 )
 
-// Directories below the data directory for certificates that a member has created, as in etcd 3.4.
+// A member stores its self-signed certificates in these subdirectories of its data directory, as etcd 3.4
+// does.
 var (
 	clientFixtures = filepath.Join("fixtures", "client")
 	peerFixtures   = filepath.Join("fixtures", "peer")
@@ -23,7 +24,7 @@ const year = 365 * 24 * time.Hour
 // secure reports whether a URL requires TLS.
 func secure(u url.URL) bool { return u.Scheme == "https" || u.Scheme == "unixs" }
 
-// checkTLS checks the flags; prepareTLS reads the files.
+// checkTLS checks that the TLS settings are consistent. It reads no files; prepareTLS does that later.
 func (c *Config) checkTLS() error {
 	if _, err := c.cipherSuites(); err != nil {
 		return err
@@ -37,19 +38,23 @@ func (c *Config) checkTLS() error {
 	if c.SelfSignedCertValidity == 0 {
 		return errors.New("--self-signed-cert-validity must be at least one year")
 	}
+
 	for _, l := range c.listenFlags() {
 		info, auto, prefix := c.ClientTLSInfo, c.ClientAutoTLS, "--"
 		if l.peers {
 			info, auto, prefix = c.PeerTLSInfo, c.PeerAutoTLS, "--peer-"
 		}
 		if (info.CertFile == "") != (info.KeyFile == "") {
-			return fmt.Errorf("%scert-file and %skey-file go together: got %q and %q", prefix, prefix, info.CertFile, info.KeyFile)
+			return fmt.Errorf("%scert-file and %skey-file go together: got %q and %q",
+				prefix, prefix, info.CertFile, info.KeyFile)
 		}
 		i := slices.IndexFunc(l.urls, secure)
 		if i >= 0 && info.CertFile == "" && !auto {
-			return fmt.Errorf("%s: %s needs a certificate: give %scert-file and %skey-file, or %sauto-tls", l.flag, l.urls[i].String(), prefix, prefix, prefix)
+			return fmt.Errorf("%s: %s needs a certificate: give %scert-file and %skey-file, or %sauto-tls",
+				l.flag, l.urls[i].String(), prefix, prefix, prefix)
 		}
 	}
+
 	if err := checkEffect(c.ClientTLSInfo, c.urlsForClients(), "client", "--"); err != nil {
 		return err
 	}
@@ -60,8 +65,9 @@ func (c *Config) urlsForClients() []url.URL {
 	return slices.Concat(c.ListenClientUrls, c.ListenClientHttpUrls, c.ListenMetricsUrls)
 }
 
-// checkEffect returns an error if a check of certificates is asked for and cannot be made. etcd 3.4
-// starts then, and lets everyone in. side is "client" or "peer".
+// checkEffect returns an error if info asks for certificates to be checked, but the rest of the
+// configuration makes that impossible. In that situation etcd 3.4 starts anyway and lets everyone in. The
+// side is "client" or "peer", and prefix is how the names of that side's basic TLS flags begin.
 func checkEffect(info transport.TLSInfo, listen []url.URL, side, prefix string) error {
 	var flag string
 	switch {
@@ -76,6 +82,7 @@ func checkEffect(info transport.TLSInfo, listen []url.URL, side, prefix string) 
 	default:
 		return nil
 	}
+
 	if !slices.ContainsFunc(listen, secure) {
 		return fmt.Errorf("%s has no effect without TLS: remove it, or begin --listen-%s-urls with https", flag, side)
 	}
@@ -85,7 +92,7 @@ func checkEffect(info transport.TLSInfo, listen []url.URL, side, prefix string) 
 	return nil
 }
 
-// tlsVersions returns the oldest and the newest accepted version; 0 is Go's default.
+// tlsVersions returns the oldest and newest TLS versions to accept. A result of 0 selects Go's default.
 func (c *Config) tlsVersions() (oldest, newest uint16, err error) {
 	known := map[string]uint16{"": 0, "TLS1.2": tls.VersionTLS12, "TLS1.3": tls.VersionTLS13}
 	oldest, foundOldest := known[c.TlsMinVersion]
@@ -114,14 +121,15 @@ func (c *Config) cipherSuites() (suites []uint16, err error) {
 	return suites, nil
 }
 
-// prepareTLS creates certificates if the flags say so, and reads all certificate files, so that an
-// error stops the start and not each handshake.
+// prepareTLS generates any self-signed certificates and loads all certificate files. That way a bad file
+// prevents the server from starting, instead of failing every handshake later.
 func (c *Config) prepareTLS() (err error) {
 	c.ClientTLSInfo.SkipClientSANVerify = true // as in etcd, only peers have their addresses checked
 	c.ClientTLSInfo, err = c.prepared(c.ClientTLSInfo, c.ClientAutoTLS, c.urlsForClients(), clientFixtures)
 	if err != nil {
 		return fmt.Errorf("TLS for clients: %w", err)
 	}
+
 	c.PeerTLSInfo, err = c.prepared(c.PeerTLSInfo, c.PeerAutoTLS, c.ListenPeerUrls, peerFixtures)
 	if err != nil {
 		return fmt.Errorf("TLS for peers: %w", err)
@@ -129,6 +137,8 @@ func (c *Config) prepareTLS() (err error) {
 	return nil
 }
 
+// prepared returns info completed with the shared TLS settings, after checking that its files can be
+// loaded. If auto is set and info has no certificate, it generates one in dir, under the data directory.
 func (c *Config) prepared(info transport.TLSInfo, auto bool, listen []url.URL, dir string) (transport.TLSInfo, error) {
 	if !slices.ContainsFunc(listen, secure) {
 		if info.CertFile != "" {
@@ -137,6 +147,7 @@ func (c *Config) prepared(info transport.TLSInfo, auto bool, listen []url.URL, d
 		}
 		return info, nil
 	}
+
 	if auto && info.CertFile != "" {
 		c.logger().Warn("a certificate is given, so none is created", "cert-file", info.CertFile)
 	}
@@ -148,6 +159,7 @@ func (c *Config) prepared(info transport.TLSInfo, auto bool, listen []url.URL, d
 		}
 		info.CertFile, info.KeyFile, info.InsecureSkipVerify = made.CertFile, made.KeyFile, made.InsecureSkipVerify
 	}
+
 	var err error
 	if info.CipherSuites, err = c.cipherSuites(); err != nil {
 		return info, err

@@ -12,18 +12,19 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// ParseURLs parses the value of a flag, a comma-separated list of URLs. It sorts them as etcd does,
-// because member IDs depend on the order, and drops duplicates. The texts of the errors are etcd 3.4's.
+// ParseURLs parses a comma-separated list of URLs, and returns them without duplicates. It sorts them as
+// etcd does, because a member's ID depends on their order. Its error messages match etcd 3.4's.
 func ParseURLs(s string) ([]url.URL, error) { return parseURLs(s, membership.ParseURL) }
 
-// ParsePeerURLs is ParseURLs for URLs that a member advertises to its peers: see
-// transport.ParsePeerURL.
+// ParsePeerURLs is like [ParseURLs], but applies the rules of [transport.ParsePeerURL] for URLs that a
+// member advertises to its peers.
 func ParsePeerURLs(s string) ([]url.URL, error) { return parseURLs(s, transport.ParsePeerURL) }
 
 func parseURLs(s string, parse func(string) (*url.URL, error)) ([]url.URL, error) {
 	if strings.TrimSpace(s) == "" {
 		return nil, errors.New("no URL is given")
 	}
+
 	var urls []url.URL
 	for _, part := range strings.Split(s, ",") {
 		u, err := parse(part)
@@ -32,13 +33,14 @@ func parseURLs(s string, parse func(string) (*url.URL, error)) ([]url.URL, error
 		}
 		urls = append(urls, *u)
 	}
+
 	slices.SortFunc(urls, func(a, b url.URL) int { return strings.Compare(a.String(), b.String()) })
 	return slices.Compact(urls), nil
 }
 
-// parseInitialCluster parses name=url,name=url,…; a name with several URLs is repeated. `member
-// add` of 3.4 prints members that have never started without a name: each of them counts as one
-// member.
+// parseInitialCluster parses name=url,name=url,… into a map from member names to sorted peer URLs. A name
+// is repeated if the member has several URLs. An entry without a name counts as a member of its own,
+// because etcd 3.4's `member add` prints such entries for members that have never started.
 func parseInitialCluster(s string) (map[string][]string, error) {
 	cluster := map[string][]string{}
 	for _, part := range strings.Split(s, ",") {
@@ -52,6 +54,7 @@ func parseInitialCluster(s string) (map[string][]string, error) {
 		}
 		cluster[name] = append(cluster[name], u.String())
 	}
+
 	for _, urls := range cluster {
 		slices.Sort(urls)
 	}
@@ -66,11 +69,11 @@ func urlStrings(urls []url.URL) []string {
 	return out
 }
 
-// listenFlag is a flag with URLs that a member listens on.
+// listenFlag describes one of the flags that give URLs to listen on.
 type listenFlag struct {
 	flag  string
 	urls  []url.URL
-	peers bool // for peers, not for clients
+	peers bool // whether the URLs are for peers rather than clients
 }
 
 func (c *Config) listenFlags() []listenFlag {
@@ -82,10 +85,10 @@ func (c *Config) listenFlags() []listenFlag {
 	}
 }
 
-// ports returns one URL for each address. An address with both http:// and https:// serves both,
-// and is in mixed.
+// ports finds the addresses that urls lists with two different schemes, such as http and https. Each of
+// those needs a single listener that serves both, so it is marked in mixed and appears in once only once.
 func ports(urls []url.URL) (once []url.URL, mixed map[string]bool) {
-	schemes := map[string]string{} // by address
+	schemes := map[string]string{} // maps each address to its first scheme
 	mixed = map[string]bool{}
 	for _, u := range urls {
 		first, named := schemes[u.Host]
@@ -99,12 +102,13 @@ func ports(urls []url.URL) (once []url.URL, mixed map[string]bool) {
 	return once, mixed
 }
 
-// checkBind checks that a URL to listen on has an IP address or localhost, because a name could
-// later resolve to another machine.
+// checkBind checks that the host in a listen URL is an IP address or localhost. Other names are rejected,
+// because they could later resolve to a different machine.
 func checkBind(u url.URL) error {
 	if u.Scheme == "unix" || u.Scheme == "unixs" {
 		return nil
 	}
+
 	host, _, err := net.SplitHostPort(u.Host)
 	if err != nil {
 		return fmt.Errorf("missing port in given url to listen (%s)", u.String())

@@ -14,12 +14,13 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// Validate checks the configuration without opening files or ports. Each error is one line that
-// names the flag.
+// Validate checks the configuration without opening any files or ports. It returns the first problem that
+// it finds, as a one-line error that names the corresponding flag.
 func (c *Config) Validate() error {
 	if _, err := version.Parse(c.EmulatedEtcdVersion); err != nil {
 		return fmt.Errorf("--emulated-etcd-version: %w", err)
 	}
+
 	checks := []func() error{
 		c.checkURLs, c.checkTimes, c.checkLimits, c.checkCompaction, c.checkExperimental, c.checkCluster, c.checkTLS,
 	}
@@ -45,6 +46,7 @@ func (c *Config) checkURLs() error {
 			return fmt.Errorf("%s: no URL is given", must.flag)
 		}
 	}
+
 	for _, l := range c.listenFlags() {
 		for _, u := range l.urls {
 			if err := checkBind(u); err != nil {
@@ -52,6 +54,7 @@ func (c *Config) checkURLs() error {
 			}
 		}
 	}
+
 	for _, u := range c.AdvertisePeerUrls {
 		if _, err := transport.ParsePeerURL(u.String()); err != nil {
 			return fmt.Errorf("--initial-advertise-peer-urls: %w", err)
@@ -65,8 +68,7 @@ func (c *Config) checkCompaction() error {
 	return err
 }
 
-// checkExperimental checks intervals, and that persistent checkpoints are used only with
-// checkpoints.
+// checkExperimental checks the settings that are, or once were, experimental flags.
 func (c *Config) checkExperimental() error {
 	switch {
 	case c.ExperimentalEnableLeaseCheckpointPersist && !c.ExperimentalEnableLeaseCheckpoint:
@@ -92,9 +94,11 @@ func (c *Config) checkTimes() error {
 	case c.ElectionMs == 0:
 		return errors.New("--election-timeout must be >0 (set to 0ms)")
 	case 5*c.TickMs > c.ElectionMs:
-		return fmt.Errorf("--election-timeout[%vms] should be at least as 5 times as --heartbeat-interval[%vms]", c.ElectionMs, c.TickMs)
+		return fmt.Errorf("--election-timeout[%vms] should be at least as 5 times as --heartbeat-interval[%vms]",
+			c.ElectionMs, c.TickMs)
 	case c.ElectionMs > maxElectionMs:
-		return fmt.Errorf("--election-timeout[%vms] is too long, and should be set less than %vms", c.ElectionMs, maxElectionMs)
+		return fmt.Errorf("--election-timeout[%vms] is too long, and should be set less than %vms",
+			c.ElectionMs, maxElectionMs)
 	case c.GRPCKeepAliveMinTime < 0, c.GRPCKeepAliveInterval < 0, c.GRPCKeepAliveTimeout < 0:
 		return errors.New("--grpc-keepalive-min-time, --grpc-keepalive-interval and --grpc-keepalive-timeout must not be negative")
 	}
@@ -108,7 +112,8 @@ func (c *Config) checkLimits() error {
 	case c.MaxRequestBytes == 0:
 		return errors.New("--max-request-bytes must be >0")
 	case c.BcryptCost < auth.MinBcryptCost || c.BcryptCost > auth.MaxBcryptCost:
-		return fmt.Errorf("--bcrypt-cost must be between %d and %d (set to %d)", auth.MinBcryptCost, auth.MaxBcryptCost, c.BcryptCost)
+		return fmt.Errorf("--bcrypt-cost must be between %d and %d (set to %d)",
+			auth.MinBcryptCost, auth.MaxBcryptCost, c.BcryptCost)
 	case c.AuthTokenTTL > maxAuthTokenTTL:
 		return fmt.Errorf("--auth-token-ttl must be at most %d s (set to %d)", maxAuthTokenTTL, c.AuthTokenTTL)
 	case c.MaxConcurrentStreams == 0:
@@ -125,6 +130,7 @@ func (c *Config) checkCluster() error {
 	if c.ClusterState != ClusterStateFlagNew && c.ClusterState != ClusterStateFlagExisting {
 		return fmt.Errorf("--initial-cluster-state %q is neither new nor existing", c.ClusterState)
 	}
+
 	peers, err := parseInitialCluster(c.initialCluster())
 	if err != nil {
 		return err
@@ -135,13 +141,14 @@ func (c *Config) checkCluster() error {
 	return nil
 }
 
-// checkNewMember checks flags that are used only until the member exists: later it reads them from
-// its data directory.
+// checkNewMember checks that InitialCluster and AdvertisePeerUrls agree about this member. That matters
+// only on its first start, because afterward it reads the membership from its data directory.
 func (c *Config) checkNewMember() error {
 	peers, err := parseInitialCluster(c.initialCluster())
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), membership.ResolveTimeout)
 	defer cancel()
 	advertised, planned := urlStrings(c.AdvertisePeerUrls), peers[c.Name]

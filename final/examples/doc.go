@@ -1,2 +1,2 @@
-// Package examples has small complete programs to start from; README.md lists them.
+// Package examples groups small, complete programs that you can use as starting points. README.md lists them.
 package examples

@@ -1,43 +1,63 @@
-// Package concurrency has locks, elections and transactions with retries, which are made of keys,
-// leases and watches (book §8.2.3). Its names and keys are those of etcd's own package, so that
-// programs with either package, and etcdctl, can wait for the same lock.
+// Package concurrency builds distributed locks, leader elections and automatically retried transactions
+// out of keys, leases and watches (book §8.2.3). It uses the same keys as etcd's own package, so
+// programs that use either one, and etcdctl, can compete for the same lock.
 //
-// A lock is a queue of keys below its name. A client that wants the lock puts a key there, which lives
-// as long as a lease (a Session). The key that was created first has the lock. Each of the others
-// waits until the key before its own is deleted:
+// Start with a [Session], which is a lease that is kept alive in the background. Then use it to create a
+// [Mutex] or an [Election]:
+//
+//	session, err := concurrency.NewSession(client)
+//	if err != nil {
+//		return err
+//	}
+//	defer session.Close()
+//
+//	mutex := concurrency.NewMutex(session, "jobs")
+//	if err := mutex.Lock(ctx); err != nil {
+//		return err
+//	}
+//	defer mutex.Unlock(ctx)
+//
+// To update several keys atomically without a lock, use [NewSTM], which needs no session.
+//
+// # How a lock works
+//
+// A lock is a queue of keys under a common prefix. A session that wants the lock adds a key, attached to
+// its lease. The session with the oldest key holds the lock, and each of the others waits for the key
+// just ahead of its own to be deleted:
 //
 //	jobs/694d…01   create revision 12   holds the lock
 //	jobs/694d…07   create revision 15   watches the key of 12
 //	jobs/694d…04   create revision 19   watches the key of 15
 //
-// So a release wakes one waiter, however many there are. An election is the same queue; the value of
-// the first key identifies the leader.
+// Releasing the lock therefore wakes only one waiter, however many there are. An election uses the same
+// kind of queue, and the value of the oldest key identifies the leader.
 //
 // # A lock is not enough
 //
-// A session that does not renew its lease in time loses its keys, and the next in the queue gets the
-// lock. The former holder may not know it yet: its garbage collector, a swapping machine or a debugger
-// has paused it, or its network is slow. Then two programs believe that they hold the lock. No lock
-// service can prevent this.
+// If a session fails to renew its lease in time, its key is deleted and the next waiter gets the lock.
+// The former holder may not notice right away, perhaps because of a long garbage collection, swapping or
+// a slow network. Two programs then believe that they hold the lock. No lock service can prevent this.
 //
-// The solution is a number that grows from holder to holder, the fencing token: the create revision of
-// the holder's key (Mutex.FencingToken, Election.Rev). Send the token along with every write, and let
-// the storage refuse a token that is older than the newest it has seen.
+// The remedy is a fencing token, a number that increases from one holder to the next. Here it is the
+// create revision of the holder's key ([Mutex.FencingToken], [Election.Rev]). Send the token with every
+// write, and have the storage system reject any token that is older than the newest one it has seen.
 //
 //	holder 1, token 12 ──────── paused ─────────────▶ write(12) refused: 15 was seen
 //	holder 2, token 15 ─────────────▶ write(15) done
 //
-// If the protected data are in etcd itself, the write can depend on the key of the lock:
+// If the protected data is in etcd itself, simply make the write conditional on holding the lock:
 //
 //	client.Txn(ctx).If(mutex.IsOwner()).Then(clientv3.OpPut("data", "new")).Commit()
 //
-// Session.Done and Session.Ctx tell a program early that it has to stop. They do not replace the
-// token.
+// [Session.Done] and [Session.Ctx] give a program an early warning that it should stop, but they are no
+// substitute for the token.
 //
-//	session.go   a lease that is kept alive, and what ends with it
-//	queue.go     the next step of a waiter, and the calls for it
+// # Reading the code
+//
+//	session.go   a lease that is kept alive
+//	queue.go     joining the queue and waiting to reach its head
 //	mutex.go     locks
-//	election.go  elections, and how to observe their leaders
-//	removal.go   deletes a waiter's key, also after its caller has given up
-//	stm.go       transactions that are retried when another client was faster
+//	election.go  elections, and observing their leaders
+//	removal.go   deleting a waiter's key, even after its caller has given up
+//	stm.go       transactions that are retried after a conflict
 package concurrency

@@ -10,39 +10,41 @@ import (
 )
 
 var (
-	// ErrElectionNotLeader is returned when the session is not the leader, or no longer.
+	// ErrElectionNotLeader is returned by Proclaim if the session is not the leader.
 	ErrElectionNotLeader = errors.New("election: not leader")
-	// ErrElectionNoLeader is returned by Leader when there is none.
+
+	// ErrElectionNoLeader is returned by Leader if the election has no candidates.
 	ErrElectionNoLeader = errors.New("election: no leader")
 )
 
-// Election has one leader at a time, which is a session. A leader that was paused may not know that
-// there is a new one: protect its writes with Rev.
+// Election chooses one leader at a time from the sessions that campaign in it. A leader that has been
+// paused may not know that it was replaced, so use [Election.Rev] as a fencing token for its writes.
 //
-// One goroutine at a time may use an Election, except for Leader and Observe.
+// Except for Leader and Observe, its methods must not be called concurrently.
 type Election struct{ position }
 
-// NewElection returns the election with that name; its keys are below name + "/".
+// NewElection returns a handle for the named election, whose keys have the prefix name + "/".
 func NewElection(s *Session, name string) *Election { return &Election{newPosition(s, name)} }
 
-// ResumeElection continues the leadership of a session that was elected before, perhaps in another
-// process. It takes what Key and Rev returned there.
+// ResumeElection returns a handle for an election that the session has already won, possibly in another
+// process. The leaderKey and leaderRev are the results of Key and Rev on the original handle.
 func ResumeElection(s *Session, name string, leaderKey string, leaderRev int64) *Election {
 	e := NewElection(s, name)
 	e.key, e.rev = leaderKey, leaderRev
 	return e
 }
 
-// Campaign waits until the session is the leader, with the value val. When ctx ends first, the session
-// is no longer a candidate. Error: as Mutex.Lock.
+// Campaign blocks until the session is elected, and publishes val as the leader's value. If ctx is done
+// first, the session withdraws from the election. The errors are the same as for [Mutex.Lock].
 func (e *Election) Campaign(ctx context.Context, val string) error { return e.acquire(ctx, val) }
 
-// Proclaim replaces the leader's value without another election. Error:
-// ErrElectionNotLeader.
+// Proclaim replaces the leader's value without a new election. It returns [ErrElectionNotLeader] if the
+// session is not the leader.
 func (e *Election) Proclaim(ctx context.Context, val string) error {
 	if e.rev == 0 {
 		return ErrElectionNotLeader
 	}
+
 	err := e.write(ctx, e.rev, val)
 	if err == errKeyDeleted {
 		e.rev = 0
@@ -51,8 +53,8 @@ func (e *Election) Proclaim(ctx context.Context, val string) error {
 	return err
 }
 
-// Resign ends the leadership. It does nothing if the session is not the leader. When ctx ends first,
-// Resign returns its error and continues in the background.
+// Resign gives up the leadership. It does nothing if the session is not the leader. If ctx is done
+// first, Resign returns the context's error, but keeps trying in the background.
 func (e *Election) Resign(ctx context.Context) error {
 	if e.rev == 0 {
 		return nil
@@ -61,8 +63,8 @@ func (e *Election) Resign(ctx context.Context) error {
 	return err
 }
 
-// Leader returns the leader's key; its value is the leader's. Error:
-// ErrElectionNoLeader.
+// Leader returns the current leader's key and value in Kvs[0]. It returns [ErrElectionNoLeader] if there
+// is no leader.
 func (e *Election) Leader(ctx context.Context) (*clientv3.GetResponse, error) {
 	r, err := e.session.client.Get(ctx, e.prefix, clientv3.WithFirstCreate()...)
 	if err == nil && len(r.Kvs) == 0 {
@@ -71,19 +73,20 @@ func (e *Election) Leader(ctx context.Context) (*clientv3.GetResponse, error) {
 	return r, err
 }
 
-// Key is the key of the session in the election.
+// Key returns the key that represents the session in the election.
 func (e *Election) Key() string { return e.key }
 
-// Rev is the revision at which the leader's key was created; 0: the session is not the leader.
-// It grows from leader to leader, so it is a fencing token: see the package comment.
+// Rev returns the create revision of the session's key if it has been elected, and 0 otherwise. It
+// increases from one leader to the next, so it can serve as a fencing token (see the package comment).
 func (e *Election) Rev() int64 { return e.rev }
 
-// Header is the header of the response that made the session the leader; nil before.
+// Header returns the header of the response in which the session was elected, or nil before then.
 func (e *Election) Header() *pb.ResponseHeader { return e.header }
 
-// Observe reports the leader and its value, now and after each change. A response has the leader's key,
-// as with Leader. Of several fast changes some may be missing, but never the last. The channel is
-// closed when ctx ends, or when the client may not read the keys.
+// Observe returns a channel that delivers the current leader, and then every change of the leader or its
+// value, in the same form as [Election.Leader]. Changes in quick succession may be skipped, but the
+// latest is always delivered. The channel is closed when ctx is done, or on an error that retrying
+// cannot fix, such as a lack of permission.
 func (e *Election) Observe(ctx context.Context) <-chan *clientv3.GetResponse {
 	o := &observer{client: e.session.client, prefix: e.prefix, out: make(chan *clientv3.GetResponse)}
 	go func() {
@@ -106,22 +109,26 @@ type observer struct {
 	prefix string
 	out    chan *clientv3.GetResponse
 
-	key string // the key of the last report, and its revision
+	// key and rev identify the last leader value that was reported.
+	key string
 	rev int64
 }
 
-// follow waits for a leader if there is none, and reports it until it is replaced. It may return
-// early; the next call then finds the same leader.
+// follow reports the current leader and its changes of value, and returns when that leader is gone. If
+// there is no leader, it returns once a candidate appears. Returning early is harmless, because the
+// caller calls it again and report suppresses duplicates.
 func (o *observer) follow(ctx context.Context) error {
 	now, err := o.client.Get(ctx, o.prefix, clientv3.WithFirstCreate()...)
 	if err != nil {
 		return err
 	}
+
 	if len(now.Kvs) == 0 {
 		stopAtFirst := func(*pb.ResponseHeader, *clientv3.Event) bool { return false }
 		return watch(ctx, o.client, o.prefix, now.Header.Revision, stopAtFirst,
 			clientv3.WithPrefix(), clientv3.WithFilterDelete())
 	}
+
 	leader := now.Kvs[0]
 	if err := o.report(ctx, now.Header, leader); err != nil {
 		return err
@@ -137,6 +144,7 @@ func (o *observer) report(ctx context.Context, h *pb.ResponseHeader, leader *mvc
 		return nil
 	}
 	o.key, o.rev = string(leader.Key), leader.ModRevision
+
 	select {
 	case o.out <- &clientv3.GetResponse{Header: h, Kvs: []*mvccpb.KeyValue{leader}}:
 		return nil

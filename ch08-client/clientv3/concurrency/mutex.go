@@ -10,34 +10,37 @@ import (
 )
 
 var (
-	// ErrLocked means that TryLock gave up because another session holds the lock.
+	// ErrLocked is returned by TryLock if another session holds the lock.
 	ErrLocked = errors.New("mutex: Locked by another session")
-	// ErrLockReleased is returned by Unlock when the session does not have the lock: it was never
-	// locked, it was unlocked before, or the lease has ended. In the last case the lock did not
-	// protect the work to its end.
+
+	// ErrLockReleased is returned by Unlock if the session does not hold the lock. Either it was never
+	// locked, it was already unlocked, or the lease has expired. In the last case, some of the work was
+	// done without the lock's protection.
 	ErrLockReleased = errors.New("mutex: this session does not hold the lock")
 )
 
-// Mutex is a lock that one session in the whole cluster has at a time. Alone it does not protect data
-// outside etcd: see the package comment, and FencingToken.
+// Mutex is a distributed lock, which at most one session holds at a time. By itself it cannot protect
+// data outside etcd; see the package comment and [Mutex.FencingToken].
 //
-// One goroutine at a time may use a Mutex; NewLocker returns a lock for several.
+// A Mutex must not be used by several goroutines concurrently. Use [NewLocker] for that.
 type Mutex struct{ position }
 
-// NewMutex returns the lock with that name; its keys are below name + "/".
+// NewMutex returns a handle for the named lock, whose keys have the prefix name + "/".
 func NewMutex(s *Session, name string) *Mutex { return &Mutex{newPosition(s, name)} }
 
-// Lock waits until the session has the lock. If the session has it already, Lock returns at once, and
-// one Unlock ends both. When ctx ends first, Lock removes its key from the queue, which may take half
-// a second longer. Error: ctx.Err(); ErrSessionExpired; rpctypes.ErrLeaseNotFound if the lease had
-// ended before the call; those of a Txn.
+// Lock blocks until the session holds the lock. If it already does, Lock succeeds without waiting. Such
+// calls are not counted, so a single Unlock releases the lock.
+//
+// If ctx is done first, Lock leaves the queue, which may take up to half a second, and returns
+// ctx.Err(). It returns [ErrSessionExpired] if the session expires while it is waiting, and
+// rpctypes.ErrLeaseNotFound if the lease was already gone and the session had not noticed yet.
 func (m *Mutex) Lock(ctx context.Context) error { return m.acquire(ctx, "") }
 
-// TryLock takes the lock if no session has it or waits for it. Error: ErrLocked.
+// TryLock acquires the lock if it can do so without waiting, and returns [ErrLocked] otherwise.
 func (m *Mutex) TryLock(ctx context.Context) error { return m.tryAcquire(ctx) }
 
-// Unlock releases the lock. When ctx ends first, Unlock returns its error and continues in the
-// background. Error: ErrLockReleased.
+// Unlock releases the lock. It returns [ErrLockReleased] if the session did not hold it. If ctx is done
+// first, Unlock returns the context's error, but keeps trying in the background.
 func (m *Mutex) Unlock(ctx context.Context) error {
 	if m.rev == 0 {
 		return ErrLockReleased
@@ -49,26 +52,27 @@ func (m *Mutex) Unlock(ctx context.Context) error {
 	return err
 }
 
-// FencingToken returns a number that grows from holder to holder: the create revision of this holder's
-// key. It is 0 if the lock is not held. Send it along with every write that the lock protects, and let
-// the storage refuse a token older than the newest that it has seen.
+// FencingToken returns a number that increases from one holder of the lock to the next, namely the create
+// revision of the holder's key. It is 0 before Lock and after Unlock. Send it with every write that the
+// lock protects, and have the storage system reject any token older than the newest one it has seen.
 func (m *Mutex) FencingToken() int64 { return m.rev }
 
-// IsOwner returns a condition for transactions: it is true while the lock is held.
+// IsOwner returns a transaction condition that is true only while the session holds the lock.
 func (m *Mutex) IsOwner() clientv3.Cmp { return m.createdAt(m.rev) }
 
-// Key is the key of the session in the queue.
+// Key returns the key that represents the session in the lock's queue.
 func (m *Mutex) Key() string { return m.key }
 
-// Header is the header of the response that gave the session the lock; nil before.
+// Header returns the header of the response in which the lock was acquired, or nil before then.
 func (m *Mutex) Header() *pb.ResponseHeader { return m.header }
 
-// NewLocker returns a lock for several goroutines of several sessions. It panics where a Mutex returns
-// an error; its calls end with the session.
+// NewLocker returns the named lock as a [sync.Locker], which excludes other goroutines that share it as
+// well as other sessions. Its methods cannot return errors, so they panic instead, for example if the
+// session expires.
 func NewLocker(s *Session, name string) sync.Locker { return &locker{mutex: NewMutex(s, name)} }
 
 type locker struct {
-	local sync.Mutex // held as long as mutex
+	local sync.Mutex // excludes the other goroutines; held for as long as mutex is
 	mutex *Mutex
 }
 

@@ -9,23 +9,25 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// position is where a session stands in the queue below a prefix.
+// position is a session's place in the queue of a lock or an election. The session at the head of the
+// queue is called the owner.
 //
-//	P1  A session becomes the owner only by a read of the queue: one transaction that finds its key, with
-//	    the create revision that it was given, and no older key.
-//	P2  A position is lost with its key. The session then joins again at the end of the queue,
-//	    unless it has ended.
-//	P3  A call that does not end as the owner leaves no key in the queue. (Only a request
-//	    without a response may still arrive after the removal. Its key stays until the session ends,
-//	    or until the session takes this lock again and releases it.)
-//	P4  A waiter watches one key, the one before its own, and reads once when it is deleted.
-//	P5  The condition of a position that is not the owner's is never true.
+//	P1  A session becomes the owner only by reading the queue. A single transaction must find that its
+//	    key still has the expected create revision, and that there is no older key.
+//	P2  If a session's key is deleted, it loses its place. It then rejoins at the back of the queue,
+//	    unless it has expired.
+//	P3  A call that fails to become the owner leaves no key in the queue. (The exception is a request
+//	    that timed out, and reaches the cluster after the cleanup. Its key stays until the session is
+//	    closed, or until the session acquires and releases this lock again.)
+//	P4  A waiter watches only the key just ahead of its own, and reads the queue once when that key is
+//	    deleted.
+//	P5  The ownership condition (see createdAt) is never true for a session that is not the owner.
 type position struct {
 	session     *Session
 	prefix, key string
 
-	// Set for the owner:
-	rev    int64 // create revision of key; 0: not the owner
+	// These fields are set when the session becomes the owner.
+	rev    int64 // create revision of key, or 0 if the session is not the owner
 	header *pb.ResponseHeader
 }
 
@@ -34,20 +36,20 @@ func newPosition(s *Session, name string) position {
 	return position{session: s, prefix: prefix, key: keyOf(prefix, s.lease)}
 }
 
-// view is the result of one transaction that reads the queue, for one position in it.
+// view is what a session learned about its position from one read of the queue.
 type view struct {
 	header *pb.ResponseHeader
-	rev    int64  // create revision of the position's key; 0: it does not exist
-	ahead  string // the newest of the older keys; "": there is none
+	rev    int64  // create revision of the session's key, or 0 if the key does not exist
+	ahead  string // the key just ahead of the session's, or "" if there is none
 }
 
-// step is the next step of a waiter.
+// step is what a waiter has to do next.
 type step int
 
 const (
-	join step = iota // put a key at the end of the queue
-	wait             // until the key ahead is deleted, then read again
-	own
+	join step = iota // add a key at the back of the queue
+	wait             // wait for the key ahead to be deleted, and then read the queue again
+	own              // stop, because the session is the owner
 )
 
 func (v view) next() step {
@@ -60,11 +62,12 @@ func (v view) next() step {
 	return own
 }
 
-// acquire waits until the position is the owner's. value is written to its key.
+// acquire joins the queue with the given value, and blocks until the session is the owner.
 func (p *position) acquire(ctx context.Context, value string) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+
 	bound, cancel := p.session.withSession(ctx)
 	defer cancel()
 	v, err := p.waitForTurn(bound, value)
@@ -72,15 +75,17 @@ func (p *position) acquire(ctx context.Context, value string) error {
 		p.rev, p.header = v.rev, v.header
 		return nil
 	}
+
 	p.withdraw(ctx, v.rev)
 	return p.session.reason(ctx, err)
 }
 
-// withdraw removes the key of a call that did not become the owner (P3), but not the key of an earlier
-// call that did. If necessary it continues in the background.
+// withdraw removes the key of a call that failed to become the owner (P3), continuing in the background
+// if necessary. If the session was already the owner through an earlier call, that key is left alone.
 //
-// joined is the create revision of the key, or 0 if it is not known because the call had no response. If
-// known it is the condition: a late copy of this request may arrive when the session has a new key.
+// The argument joined is the key's create revision, or 0 if the call got no response and it is unknown.
+// If it is known, the deletion is conditional on it. Otherwise a delayed copy of the request could
+// delete a key that the session creates later.
 func (p *position) withdraw(ctx context.Context, joined int64) {
 	there := clientv3.Compare(clientv3.CreateRevision(p.key), ">", p.rev)
 	if joined > p.rev {
@@ -89,12 +94,13 @@ func (p *position) withdraw(ctx context.Context, joined int64) {
 	_, _ = p.session.remove(ctx, there)
 }
 
-// waitForTurn executes one step after the other until the session is the owner, or one fails. After an
-// error the view has the revision of the session's key, if it is known.
+// waitForTurn takes one step after another until the session is the owner. If a step fails, the returned
+// view still has the create revision of the session's key, if that is known.
 func (p *position) waitForTurn(ctx context.Context, value string) (v view, err error) {
 	if err := p.session.waitRemoved(ctx, p.key); err != nil {
 		return v, err
 	}
+
 	for joined := false; err == nil; {
 		err = ctx.Err()
 		if err != nil {
@@ -104,7 +110,7 @@ func (p *position) waitForTurn(ctx context.Context, value string) (v view, err e
 		case join:
 			v, err = p.join(ctx, value)
 			if joined && errors.Is(err, rpctypes.ErrLeaseNotFound) {
-				err = ErrSessionExpired // its lease has ended, and with it the key
+				err = ErrSessionExpired // the key was deleted because the lease expired
 			}
 			joined = true
 		case wait:
@@ -119,11 +125,12 @@ func (p *position) waitForTurn(ctx context.Context, value string) (v view, err e
 	return v, err
 }
 
-// join puts the session's key at the end of the queue, or finds it there. So it may be retried without
-// a response.
+// join adds the session's key at the back of the queue, unless the key already exists. That makes it
+// idempotent, so it can safely be retried when a request gets no response.
 func (p *position) join(ctx context.Context, value string) (view, error) {
 	lasting, cancel := withGracePeriod(ctx)
 	defer cancel()
+
 	for {
 		r, err := p.session.client.Txn(lasting).
 			If(clientv3.Compare(clientv3.CreateRevision(p.key), "=", 0)).
@@ -137,6 +144,8 @@ func (p *position) join(ctx context.Context, value string) (view, error) {
 		case r.Succeeded:
 			return view{header: r.Header, rev: r.Header.Revision, ahead: firstKey(r)}, nil
 		}
+
+		// The key was already there. Keep its place in the queue, but bring its value up to date.
 		found := r.Responses[0].GetResponseRange().Kvs[0]
 		v, err := p.look(ctx, found.CreateRevision)
 		if err == nil && v.rev != 0 && string(found.Value) != value {
@@ -149,7 +158,8 @@ func (p *position) join(ctx context.Context, value string) (view, error) {
 	}
 }
 
-// look reads which key is before the session's, if that is still the one created at rev.
+// look finds the key just ahead of the session's, which was created at rev. It returns an empty view if
+// the session's key has since been deleted or recreated.
 func (p *position) look(ctx context.Context, rev int64) (view, error) {
 	r, err := p.session.client.Txn(ctx).If(p.createdAt(rev)).
 		Then(p.newestKey(clientv3.WithMaxCreateRev(rev - 1))).Commit()
@@ -162,11 +172,11 @@ func (p *position) look(ctx context.Context, rev int64) (view, error) {
 	return view{header: r.Header, rev: rev, ahead: firstKey(r)}, nil
 }
 
-// errKeyDeleted is returned by write if the key does not exist any more.
+// errKeyDeleted is returned by write if the session's key no longer exists.
 var errKeyDeleted = errors.New("the key in the queue was deleted")
 
-// write replaces the value of the session's key. It is sent once, because a late copy would restore an
-// old value.
+// write replaces the value of the session's key. It is never retried, because a delayed duplicate could
+// overwrite a newer value.
 func (p *position) write(ctx context.Context, rev int64, value string) error {
 	r, err := p.session.client.Txn(ctx).If(p.createdAt(rev)).
 		Then(clientv3.OpPut(p.key, value, clientv3.WithLease(p.session.lease))).Commit()
@@ -176,7 +186,7 @@ func (p *position) write(ctx context.Context, rev int64, value string) error {
 	return err
 }
 
-// release removes the session's key. found is false if it was deleted before.
+// release deletes the session's key, and reports whether the key still existed.
 func (p *position) release(ctx context.Context) (found bool, err error) {
 	found, err = p.session.remove(ctx, p.createdAt(p.rev))
 	if err == nil {
@@ -185,8 +195,9 @@ func (p *position) release(ctx context.Context) (found bool, err error) {
 	return found, err
 }
 
-// createdAt is true while the session's key is the one created at rev. A missing key has create
-// revision 0, so that cannot be the condition (P5).
+// createdAt returns a condition that is true while the session's key is the one created at rev. If rev
+// is 0, the condition is never true (P5). Comparing with 0 would not achieve that, because 0 is the
+// create revision of a missing key.
 func (p *position) createdAt(rev int64) clientv3.Cmp {
 	if rev == 0 {
 		rev = -1
@@ -194,7 +205,7 @@ func (p *position) createdAt(rev int64) clientv3.Cmp {
 	return clientv3.Compare(clientv3.CreateRevision(p.key), "=", rev)
 }
 
-// newestKey returns a read of the key that was created last.
+// newestKey returns an operation that reads the most recently created key in the queue.
 func (p *position) newestKey(opts ...clientv3.OpOption) clientv3.Op {
 	opts = append(clientv3.WithLastCreate(), opts...)
 	return clientv3.OpGet(p.prefix, append(opts, clientv3.WithKeysOnly())...)
@@ -207,14 +218,16 @@ func firstKey(r *clientv3.TxnResponse) string {
 	return ""
 }
 
-// tryAcquire takes the lock if the queue is empty, or if the session is the owner already.
+// tryAcquire makes the session the owner if the queue is empty, or if its key is already at the head.
+// Otherwise it returns ErrLocked.
 func (p *position) tryAcquire(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
-		return err // BEFORE there is a key to withdraw
+		return err // nothing has been sent, so there is no key to withdraw
 	}
 	if err := p.session.waitRemoved(ctx, p.key); err != nil {
 		return err
 	}
+
 	empty := clientv3.Compare(clientv3.CreateRevision(p.prefix), "=", 0).WithPrefix()
 	bound, cancel := p.session.withSession(ctx)
 	defer cancel()
@@ -229,6 +242,7 @@ func (p *position) tryAcquire(ctx context.Context) error {
 		p.rev, p.header = r.Header.Revision, r.Header
 		return nil
 	}
+
 	first := r.Responses[0].GetResponseRange().Kvs[0]
 	if string(first.Key) != p.key {
 		return ErrLocked
@@ -237,22 +251,23 @@ func (p *position) tryAcquire(ctx context.Context) error {
 	return nil
 }
 
-// waitDeleted returns when a key is deleted after a revision. It may return early when the watch ends;
-// the waiter reads the queue again anyway.
+// waitDeleted waits for key to be deleted after revision rev. It may return nil early if the watch is
+// interrupted, which is harmless because the waiter reads the queue again in any case.
 func waitDeleted(ctx context.Context, client *clientv3.Client, key string, rev int64) error {
 	notDeleted := func(_ *pb.ResponseHeader, e *clientv3.Event) bool { return e.Type != clientv3.EventTypeDelete }
 	return watch(ctx, client, key, rev, notDeleted, clientv3.WithFilterPut())
 }
 
-// watch reports events of a key after a revision until report returns false. It also returns nil if
-// the watch has to be created again: after a compaction, or because its member has lost the leader and
-// another one may have it.
+// watch calls report for each event on key after revision rev, until report returns false. It also
+// returns nil when the caller should read the keys again and start over. That is the case after a
+// compaction, and when the member has lost its leader, since another member may be able to do better.
 func watch(
 	ctx context.Context, client *clientv3.Client, key string, rev int64,
 	report func(*pb.ResponseHeader, *clientv3.Event) bool, opts ...clientv3.OpOption,
 ) error {
 	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer cancel()
+
 	for r := range client.Watch(ctx, key, append(opts, clientv3.WithRev(rev+1))...) {
 		switch err := r.Err(); {
 		case errors.Is(err, rpctypes.ErrCompacted), errors.Is(err, rpctypes.ErrNoLeader):

@@ -15,37 +15,40 @@ import (
 )
 
 const (
-	// gracePeriod is how much longer than its context a call may take to learn the result of a write.
+	// gracePeriod is how long a call may keep waiting for the outcome of a write after its context is done.
 	gracePeriod = 500 * time.Millisecond
-	// retryPause is the time between two attempts at a cluster that does not answer.
+
+	// retryPause is how long to wait before retrying when the cluster does not respond.
 	retryPause = 100 * time.Millisecond
-	// attemptTimeout limits one attempt to delete a key.
+
+	// attemptTimeout limits each attempt to delete a key.
 	attemptTimeout = 2 * time.Second
 )
 
-// ErrSessionExpired is returned when a session ended before it got the lock.
+// ErrSessionExpired is returned if a session expires or is closed before it acquires a lock or is elected.
 var ErrSessionExpired = errors.New("mutex: session is expired")
 
-// keyOf returns the key of a session in a queue.
+// keyOf returns the key that represents the session with lease id in the queue under prefix.
 func keyOf(prefix string, id clientv3.LeaseID) string { return fmt.Sprintf("%s%x", prefix, int64(id)) }
 
-// removal deletes a key. A key without a waiting program would block the queue for as long as its
-// session lives. So a removal continues after the context of its caller, and the session does not use
-// the key again until it is done.
+// removal is the deletion of a session's key from a queue. A key that was left behind would block the
+// queue for as long as the session lives, so a removal keeps going even after its caller has given up.
+// The session does not reuse the key until the removal has finished.
 type removal struct {
-	condition clientv3.Cmp  // selects one of the keys that had this name
-	done      chan struct{} // closed BEFORE the rest is read
+	condition clientv3.Cmp  // identifies the key by its name and create revision
+	done      chan struct{} // closed once found and err are final
 	found     bool
 	err       error
 }
 
-// remove deletes a key of the session if the condition on it is true. It waits for the response until
-// ctx ends, and for the grace period. It joins a running removal with the same condition, and waits
-// for one with another.
+// remove deletes the key that the condition there refers to, if that condition holds, and reports whether
+// it did. It waits for the outcome until the grace period after ctx is done. If the same removal is
+// already in progress, remove just waits for that one. A different removal of the key finishes first.
 func (s *Session) remove(ctx context.Context, there clientv3.Cmp) (found bool, err error) {
 	key := string(there.KeyBytes())
 	lasting, cancel := withGracePeriod(ctx)
 	defer cancel()
+
 	s.mu.Lock()
 	r := s.removals[key]
 	if r == nil || !reflect.DeepEqual(r.condition, there) {
@@ -55,6 +58,7 @@ func (s *Session) remove(ctx context.Context, there clientv3.Cmp) (found bool, e
 		go s.run(context.WithoutCancel(ctx), r, before)
 	}
 	s.mu.Unlock()
+
 	select {
 	case <-r.done:
 		return r.found, r.err
@@ -63,19 +67,22 @@ func (s *Session) remove(ctx context.Context, there clientv3.Cmp) (found bool, e
 	}
 }
 
-// run retries until the key is deleted. It does not end with the session, whose lease may continue:
-// that of a client of the Lock service does.
+// run carries out the removal r once before, if not nil, has finished. It retries until it gets a
+// definite answer or the client is closed. It does not stop with the session, because the lease may
+// outlive the session, as it does for callers of the server's Lock service.
 func (s *Session) run(ctx context.Context, r, before *removal) {
 	defer close(r.done)
 	if before != nil {
 		<-before.done
 	}
+
 	r.found, r.err = s.tryRemove(ctx, r.condition)
 	for mayHaveTakenEffect(r.err) && pause(s.client.Ctx()) {
 		found, err := s.tryRemove(ctx, r.condition)
 		r.found = found || err == nil // if the key is gone, assume that an earlier attempt deleted it
 		r.err = err
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if key := string(r.condition.KeyBytes()); s.removals[key] == r {
@@ -90,7 +97,7 @@ func (s *Session) tryRemove(ctx context.Context, there clientv3.Cmp) (found bool
 	return err == nil && r.Succeeded, err
 }
 
-// waitRemoved waits for a running removal of the key.
+// waitRemoved waits for any removal of key that is in progress.
 func (s *Session) waitRemoved(ctx context.Context, key string) error {
 	s.mu.Lock()
 	r := s.removals[key]
@@ -98,6 +105,7 @@ func (s *Session) waitRemoved(ctx context.Context, key string) error {
 	if r == nil {
 		return nil
 	}
+
 	select {
 	case <-r.done:
 		return nil
@@ -106,7 +114,7 @@ func (s *Session) waitRemoved(ctx context.Context, key string) error {
 	}
 }
 
-// withSession returns a context that ends with ctx or with the session.
+// withSession returns a context that is canceled when either ctx or the session is done.
 func (s *Session) withSession(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	stop := context.AfterFunc(s.ctx, cancel)
@@ -116,7 +124,7 @@ func (s *Session) withSession(ctx context.Context) (context.Context, context.Can
 	}
 }
 
-// reason returns why a call failed that used withSession(ctx).
+// reason returns the error to report for a call that used withSession(ctx) and failed with err.
 func (s *Session) reason(ctx context.Context, err error) error {
 	switch {
 	case ctx.Err() != nil:
@@ -127,7 +135,7 @@ func (s *Session) reason(ctx context.Context, err error) error {
 	return err
 }
 
-// withGracePeriod returns a context that ends after ctx and the grace period.
+// withGracePeriod returns a context that is canceled gracePeriod after ctx is done.
 func withGracePeriod(ctx context.Context) (context.Context, context.CancelFunc) {
 	lasting, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() {
@@ -140,8 +148,8 @@ func withGracePeriod(ctx context.Context) (context.Context, context.CancelFunc) 
 	}
 }
 
-// mayHaveTakenEffect reports whether a write may have been executed, or may still be, and should be
-// retried.
+// mayHaveTakenEffect reports whether err leaves the outcome of a request unknown, because the request
+// timed out or the member was unavailable. Such errors are temporary.
 func mayHaveTakenEffect(err error) bool {
 	var known rpctypes.EtcdError
 	if errors.As(err, &known) {
@@ -150,7 +158,7 @@ func mayHaveTakenEffect(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) || status.Code(err) == codes.Unavailable
 }
 
-// pause returns false when ctx ended during the pause.
+// pause waits for retryPause, and returns false if ctx is done first.
 func pause(ctx context.Context) bool { return pauseFor(ctx, retryPause) }
 
 func pauseFor(ctx context.Context, d time.Duration) bool {

@@ -10,25 +10,25 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// defaultSessionTTL is how many seconds a session lasts after its client has died.
+// defaultSessionTTL is how long a session outlives a client that has died, in seconds.
 const defaultSessionTTL = 60
 
-// Session is a lease that is renewed while the client runs: the keys of its locks and
-// elections end with it.
+// Session is a lease that is renewed in the background. The keys of its locks and elections are attached
+// to that lease, so they are released automatically if the program dies.
 //
-// Locks belong to sessions. Two mutexes of one session with the same name are one lock: both get it
-// and lose it together, by an Unlock of one or by a failed Lock of one. To wait for each other they
-// need different sessions.
+// A lock is held by a session, not by a [Mutex] value. Two mutexes with the same session and name are the
+// same lock, so they do not exclude each other. Unlocking one releases both, and so can a failed Lock on
+// one. Goroutines that need to exclude each other should use separate sessions, or [NewLocker].
 type Session struct {
 	client *clientv3.Client
 	lease  clientv3.LeaseID
 	ttl    time.Duration
 
-	ctx  context.Context // ends with the session
+	ctx  context.Context // canceled when the session is over
 	stop context.CancelFunc
 
 	mu       sync.Mutex
-	removals map[string]*removal // running removals by key
+	removals map[string]*removal // removals in progress, indexed by key
 }
 
 type sessionOptions struct {
@@ -38,11 +38,11 @@ type sessionOptions struct {
 	orphan bool
 }
 
-// SessionOption changes a new session.
+// SessionOption is an option for [NewSession].
 type SessionOption func(*sessionOptions)
 
-// WithTTL sets the number of seconds after which the keys of a dead client are deleted; the default is
-// 60. Values below 1 are ignored.
+// WithTTL sets the session's time to live in seconds, which is how long its locks stay held after the
+// program has died. The default is 60. Values below 1 are ignored.
 func WithTTL(ttl int) SessionOption {
 	return func(o *sessionOptions) {
 		if ttl > 0 {
@@ -51,28 +51,30 @@ func WithTTL(ttl int) SessionOption {
 	}
 }
 
-// WithLease uses an existing lease, such as that of a process that this one replaces.
+// WithLease makes the session use an existing lease, for example one inherited from a previous process.
 func WithLease(id clientv3.LeaseID) SessionOption {
 	return func(o *sessionOptions) { o.lease = id }
 }
 
-// WithContext ends the session with ctx instead of the client's own context. The lease is then not
-// revoked; it expires.
+// WithContext ties the session to ctx instead of the client's context. When ctx is done, the session
+// stops renewing its lease and leaves it to expire.
 func WithContext(ctx context.Context) SessionOption {
 	return func(o *sessionOptions) { o.ctx = ctx }
 }
 
-// WithoutKeepAlive does not renew the lease; another program does.
+// WithoutKeepAlive creates a session that does not renew its lease, because another program does.
 func WithoutKeepAlive() SessionOption {
 	return func(o *sessionOptions) { o.orphan = true }
 }
 
-// NewSession grants a lease, if none was given, and keeps it alive.
+// NewSession grants a lease, unless [WithLease] supplies one, and keeps it alive in the background. The
+// caller should close the session when done.
 func NewSession(client *clientv3.Client, opts ...SessionOption) (*Session, error) {
 	o := sessionOptions{ttl: defaultSessionTTL, ctx: client.Ctx()}
 	for _, opt := range opts {
 		opt(&o)
 	}
+
 	if o.lease == clientv3.NoLease {
 		granted, err := client.Grant(o.ctx, int64(o.ttl))
 		if err != nil {
@@ -80,6 +82,7 @@ func NewSession(client *clientv3.Client, opts ...SessionOption) (*Session, error
 		}
 		o.lease = granted.ID
 	}
+
 	s := &Session{
 		client:   client,
 		lease:    o.lease,
@@ -90,6 +93,7 @@ func NewSession(client *clientv3.Client, opts ...SessionOption) (*Session, error
 	if o.orphan {
 		return s, nil
 	}
+
 	renewed, err := client.KeepAlive(s.ctx, o.lease)
 	if err != nil {
 		s.stop()
@@ -97,30 +101,33 @@ func NewSession(client *clientv3.Client, opts ...SessionOption) (*Session, error
 	}
 	go func() {
 		defer s.stop()
-		for range renewed { // until the lease or the session has ended
+		for range renewed { // the channel is closed when the renewals stop
 		}
 	}()
 	return s, nil
 }
 
-// Client is the client of the session.
+// Client returns the client that the session uses.
 func (s *Session) Client() *clientv3.Client { return s.client }
 
-// Lease is the lease for keys that are to end with the session.
+// Lease returns the session's lease. Attach a key to it to have the key deleted along with the session.
 func (s *Session) Lease() clientv3.LeaseID { return s.lease }
 
-// Ctx ends with the session: work that needs the session's locks may run under it.
+// Ctx returns a context that is canceled when the session is over. Use it for work that depends on the
+// session's locks.
 func (s *Session) Ctx() context.Context { return s.ctx }
 
-// Done is closed when the lease is no longer renewed: it has ended, no member answered for as long as
-// it lasts, or the session was closed. The keys may exist a little longer, or may be deleted already.
+// Done returns a channel that is closed when the lease is no longer being renewed. That happens when the
+// session is closed, when the lease is gone, or when no member has responded for a whole TTL. At that
+// point the session's keys may or may not have been deleted yet.
 func (s *Session) Done() <-chan struct{} { return s.ctx.Done() }
 
-// Orphan ends the session but not its lease, which expires if no other program renews it.
+// Orphan stops renewing the lease without revoking it. The lease expires unless another program takes
+// over the renewals.
 func (s *Session) Orphan() { s.stop() }
 
-// Close ends the session and its lease, which releases all its locks and leaderships at once. It tries
-// for at most as long as the lease lasts. A lease that has ended is not an error.
+// Close revokes the session's lease, which immediately releases all of its locks and leaderships. It gives
+// up after one TTL, when the lease expires anyway. It is not an error if the lease is already gone.
 func (s *Session) Close() error {
 	s.stop()
 	ctx, cancel := context.WithTimeout(s.client.Ctx(), s.ttl)

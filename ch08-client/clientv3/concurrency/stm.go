@@ -8,18 +8,22 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// STM reads and changes keys in a transaction (software transactional memory). Its calls
-// return no errors: one that fails ends the transaction, and NewSTM returns the error.
+// STM (software transactional memory) reads and writes keys inside a transaction run by [NewSTM]. Its
+// methods do not return errors. If a request fails, the transaction is aborted and NewSTM returns the
+// error.
 type STM interface {
-	// Get returns the value of the first key, "" if there is none. Further keys are read with
-	// the same request, for later calls.
+	// Get returns the value of the first of the given keys, or "" if it does not exist. The other keys
+	// are fetched in the same request, which makes later calls for them faster.
 	Get(keys ...string) string
-	// Put sets a key when the transaction is committed; Get sees it at once.
+
+	// Put sets a key when the transaction commits. Later calls to Get see the new value.
 	Put(key, val string, opts ...clientv3.OpOption)
-	// Rev returns the revision of the last change of a key, as the transaction read it; 0 if
-	// there is none.
+
+	// Rev returns the revision at which a key was last modified, as seen by the transaction, or 0 if
+	// the key does not exist.
 	Rev(key string) int64
-	// Del deletes a key when the transaction is committed.
+
+	// Del deletes a key when the transaction commits.
 	Del(key string)
 }
 
@@ -29,29 +33,31 @@ type stmOptions struct {
 	prefetch []string
 }
 
-// STMOption changes a transaction.
+// STMOption is an option for [NewSTM].
 type STMOption func(*stmOptions)
 
-// WithIsolation sets the isolation; the default is SerializableSnapshot.
+// WithIsolation sets the isolation level. The default is [SerializableSnapshot].
 func WithIsolation(level Isolation) STMOption { return func(o *stmOptions) { o.level = level } }
 
-// WithAbortContext ends the transaction with ctx instead of the client's context.
+// WithAbortContext makes the transaction use ctx for its requests, instead of the client's context.
 func WithAbortContext(ctx context.Context) STMOption { return func(o *stmOptions) { o.ctx = ctx } }
 
-// WithPrefetch reads keys with one request before the first attempt.
+// WithPrefetch fetches the given keys in a single request before the first attempt.
 func WithPrefetch(keys ...string) STMOption {
 	return func(o *stmOptions) { o.prefetch = append(o.prefetch, keys...) }
 }
 
-// NewSTM runs apply and commits its changes in one revision. If the keys that apply read have changed
-// meanwhile (see Isolation), apply runs again, so it must have no other effects. If apply returns an
-// error, nothing is committed and NewSTM returns it. After code Unavailable it is not known whether
-// the transaction was committed.
+// NewSTM runs apply, and then commits its writes atomically. If another client has made a conflicting
+// change in the meantime (see [Isolation]), NewSTM runs apply again, so apply must not have side effects.
+//
+// If apply returns an error, nothing is committed and NewSTM returns that error. If the commit times out
+// or fails with the code Unavailable, the transaction may or may not have been committed.
 func NewSTM(c *clientv3.Client, apply func(STM) error, opts ...STMOption) (*clientv3.TxnResponse, error) {
 	o := stmOptions{ctx: c.Ctx()}
 	for _, opt := range opts {
 		opt(&o)
 	}
+
 	s := &stm{client: c, ctx: o.ctx, level: o.level}
 	s.begin()
 	r, err := s.attempt(func(m STM) error {
@@ -71,25 +77,25 @@ func NewSTM(c *clientv3.Client, apply func(STM) error, opts ...STMOption) (*clie
 	return r, nil
 }
 
-// stm is one transaction with all its attempts.
+// stm implements STM. The same value is used for every attempt at a transaction.
 type stm struct {
 	client *clientv3.Client
 	ctx    context.Context
 	level  Isolation
 
-	// For each attempt:
+	// These fields are reset for each attempt.
 	seen     map[string]seen
 	writes   map[string]clientv3.Op
 	reads    []string // keys that were read, in order
 	written  []string // keys that are written, in order
-	snapshot int64    // revision of the first response; 0: nothing was read
+	snapshot int64    // revision of the first read, or 0 if nothing has been read
 }
 
-// seen is a key as an attempt read it.
+// seen is the state of a key as an attempt fetched it.
 type seen struct {
 	value string
-	rev   int64 // of its last change; 0: there is none
-	used  bool  // apply has read it; a key that was only fetched may change
+	rev   int64 // mod revision, or 0 if the key does not exist
+	used  bool  // whether apply has read it; changes to a key that was only prefetched are no conflict
 }
 
 func (s *stm) begin() {
@@ -99,10 +105,11 @@ func (s *stm) begin() {
 	s.snapshot = 0
 }
 
-// failed is the panic with which an error ends apply.
+// failed is the panic value that aborts apply when a request fails. It is recovered in attempt.
 type failed struct{ error }
 
-// attempt runs apply and tries to commit. If r and err are nil, it has to be repeated.
+// attempt runs apply once and tries to commit. It returns nil, nil if the revision that it was reading
+// has been compacted, in which case the caller should start over.
 func (s *stm) attempt(apply func(STM) error) (r *clientv3.TxnResponse, err error) {
 	defer func() {
 		switch p := recover().(type) {
@@ -115,11 +122,14 @@ func (s *stm) attempt(apply func(STM) error) (r *clientv3.TxnResponse, err error
 			panic(p)
 		}
 	}()
+
 	s.reads = nil
 	if err := apply(s); err != nil {
 		return nil, err
 	}
-	again := make([]clientv3.Op, len(s.reads)) // read the keys for the next attempt
+
+	// If there is a conflict, have the same request fetch fresh values for the next attempt.
+	again := make([]clientv3.Op, len(s.reads))
 	for i, key := range s.reads {
 		again[i] = clientv3.OpGet(key)
 	}
@@ -159,7 +169,7 @@ func (s *stm) write(key string, op clientv3.Op) {
 	s.writes[key] = op
 }
 
-// read returns the first key, and marks all as used.
+// read fetches the keys, marks them all as used, and returns the state of the first.
 func (s *stm) read(keys ...string) seen {
 	s.fetch(keys)
 	for _, key := range keys {
@@ -172,7 +182,7 @@ func (s *stm) read(keys ...string) seen {
 	return s.seen[keys[0]]
 }
 
-// fetch reads the keys that were not read yet, with one request.
+// fetch loads, in a single request, any of the keys that this attempt has not seen yet.
 func (s *stm) fetch(keys []string) {
 	var missing []string
 	var ops []clientv3.Op
@@ -185,6 +195,7 @@ func (s *stm) fetch(keys []string) {
 	if len(ops) == 0 {
 		return
 	}
+
 	r, err := s.client.Txn(s.ctx).Then(ops...).Commit()
 	if err != nil {
 		panic(failed{err})
@@ -192,7 +203,7 @@ func (s *stm) fetch(keys []string) {
 	s.remember(missing, r)
 }
 
-// remember stores the responses to gets of the keys.
+// remember caches the results in r, which must hold one get response for each of the keys.
 func (s *stm) remember(keys []string, r *clientv3.TxnResponse) {
 	if s.snapshot == 0 {
 		s.snapshot = r.Header.Revision
@@ -205,19 +216,19 @@ func (s *stm) remember(keys []string, r *clientv3.TxnResponse) {
 	}
 }
 
-// Isolation defines what an attempt of a transaction sees, and which changes by others cause another
-// attempt.
+// Isolation is the isolation level of a transaction. It determines what the transaction's reads see, and
+// which changes by other clients cause it to be retried:
 //
-//	                       reads                          is retried when others changed
-//	SerializableSnapshot   all of one revision            what it read or is about to write
-//	Serializable           all of one revision            what it read
-//	RepeatableReads        each key the same every time   what it read
-//	ReadCommitted          each key the same every time   –
+//	level                  reads see                  retried after a change to
+//	SerializableSnapshot   a single revision          any key that it read or writes
+//	Serializable           a single revision          any key that it read
+//	RepeatableReads        each key as first read     any key that it read
+//	ReadCommitted          each key as first read     (never retried)
 //
-// With ReadCommitted updates can be lost: two transactions that increment the same counter may
-// both write 1.
+// ReadCommitted can lose updates. Two transactions that increment the same counter may both write 1.
 type Isolation int
 
+// These are the isolation levels, from strongest to weakest.
 const (
 	SerializableSnapshot Isolation = iota
 	Serializable
@@ -225,8 +236,8 @@ const (
 	ReadCommitted
 )
 
-// readOptions returns the revision at which the next key is read. The read is linearizable, because a
-// member that lags behind does not know the revision yet.
+// readOptions returns the options for the next read, which pin it to the snapshot if the isolation level
+// requires that. The read is still linearizable, because a lagging member may not have that revision yet.
 func (s *stm) readOptions() []clientv3.OpOption {
 	if s.snapshot == 0 || s.level > Serializable {
 		return nil
@@ -234,14 +245,17 @@ func (s *stm) readOptions() []clientv3.OpOption {
 	return []clientv3.OpOption{clientv3.WithRev(s.snapshot)}
 }
 
-// conditions are true if no other client has changed what the isolation protects.
+// conditions returns the conditions for the commit. They hold if no other client has made a change that
+// the isolation level treats as a conflict.
 func (s *stm) conditions() (cmps []clientv3.Cmp) {
 	if s.level == ReadCommitted {
 		return nil
 	}
+
 	for _, key := range s.reads {
 		cmps = append(cmps, clientv3.Compare(clientv3.ModRevision(key), "=", s.seen[key].rev))
 	}
+
 	if s.level != SerializableSnapshot || s.snapshot == 0 {
 		return cmps
 	}
@@ -253,17 +267,17 @@ func (s *stm) conditions() (cmps []clientv3.Cmp) {
 	return cmps
 }
 
-// NewSTMRepeatable is etcd's older name for NewSTM with RepeatableReads.
+// NewSTMRepeatable calls [NewSTM] with RepeatableReads. It exists for compatibility with etcd's package.
 func NewSTMRepeatable(ctx context.Context, c *clientv3.Client, apply func(STM) error) (*clientv3.TxnResponse, error) {
 	return NewSTM(c, apply, WithAbortContext(ctx), WithIsolation(RepeatableReads))
 }
 
-// NewSTMSerializable is etcd's older name for NewSTM with Serializable.
+// NewSTMSerializable calls [NewSTM] with Serializable. It exists for compatibility with etcd's package.
 func NewSTMSerializable(ctx context.Context, c *clientv3.Client, apply func(STM) error) (*clientv3.TxnResponse, error) {
 	return NewSTM(c, apply, WithAbortContext(ctx), WithIsolation(Serializable))
 }
 
-// NewSTMReadCommitted is etcd's older name for NewSTM with ReadCommitted.
+// NewSTMReadCommitted calls [NewSTM] with ReadCommitted. It exists for compatibility with etcd's package.
 func NewSTMReadCommitted(
 	ctx context.Context, c *clientv3.Client, apply func(STM) error,
 ) (*clientv3.TxnResponse, error) {

@@ -1,5 +1,5 @@
-// Package mirror reads all keys below a prefix, and then every change of them, so that a
-// program can keep a copy somewhere else: another cluster, a file, a cache.
+// Package mirror reads all the keys under a prefix, and then every change to them, so that a program can
+// maintain a copy in another cluster, a file or a cache.
 //
 //	s := mirror.NewSyncer(client, "app/", 0)
 //	base, failed := s.SyncBase(ctx)
@@ -11,14 +11,14 @@
 //		for _, e := range r.Events { … }
 //	}
 //
-// A worked example. The store is at revision 9 when SyncBase begins; a=1 and b=1. During the read a
-// client puts a=2 at revision 10. The base still has a=1, and the first update is a=2: no change is
-// missing, and none is sent twice.
+// For example, suppose that SyncBase begins at revision 9, when a=1. While it is reading, another client
+// puts a=2 at revision 10. The base still contains a=1, and the first update is a=2, so no change is
+// missed or delivered twice.
 //
-// Limits: both parts need the history. If the cluster compacts revision 9 before the base is read, or
-// a change before it is sent, the error is ErrCompacted and a new Syncer is needed. Keys that were
-// deleted in between are missing from the new base. `etcdctl make-mirror` shows how to delete them
-// from the copy.
+// Both phases depend on the cluster's history. If a revision is compacted before it has been read, the
+// error is rpctypes.ErrCompacted, and the program has to start over with a new Syncer. Keys that were
+// deleted in the meantime are simply absent from the new base, so the program must remove them from its
+// copy itself, as `etcdctl make-mirror` does.
 package mirror
 
 import (
@@ -27,27 +27,29 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// Syncer reads one prefix, once: SyncBase to its end, then SyncUpdates.
+// Syncer reads the keys under one prefix. Call SyncBase once, drain its channel, and then call SyncUpdates.
 type Syncer interface {
-	// SyncBase sends the keys of one revision in order, in batches. The first channel is closed after
-	// the last batch. The second one then delivers the error, if there is one, such as
-	// rpctypes.ErrCompacted, and is closed. The end of ctx is not an error.
+	// SyncBase sends the keys as of a single revision, in order and in batches, and then closes the first
+	// channel. After that, the second channel delivers the error, if any, and is closed too. Canceling
+	// ctx does not count as an error.
 	SyncBase(ctx context.Context) (<-chan *clientv3.GetResponse, chan error)
-	// SyncUpdates watches from the revision after that of the base. If NewSyncer was given no
-	// revision, it panics before SyncBase has ended.
+
+	// SyncUpdates watches for the changes that follow the base revision. Unless that revision was given
+	// to NewSyncer, SyncBase must have finished first, or SyncUpdates may panic.
 	SyncUpdates(ctx context.Context) clientv3.WatchChan
 }
 
-// batch is the number of keys in one read, which limits the memory for a response.
+// batch is the number of keys to read per request. It limits the size of each response.
 const batch = 1000
 
 type syncer struct {
 	client *clientv3.Client
 	prefix string
-	rev    int64 // of the base; 0 until it is known
+	rev    int64 // base revision, or 0 until it is known
 }
 
-// NewSyncer returns a Syncer of the keys that begin with prefix, at revision rev; 0 is the newest.
+// NewSyncer returns a Syncer for the keys that begin with prefix. Its base is revision rev, or the latest
+// revision if rev is 0.
 func NewSyncer(c *clientv3.Client, prefix string, rev int64) Syncer {
 	return &syncer{client: c, prefix: prefix, rev: rev}
 }
@@ -65,12 +67,14 @@ func (s *syncer) SyncBase(ctx context.Context) (<-chan *clientv3.GetResponse, ch
 	return base, failed
 }
 
-// read sends the batches. Each begins after the last key of the previous one.
+// read sends the keys to base, one batch at a time. Each batch starts just after the previous one's
+// last key.
 func (s *syncer) read(ctx context.Context, base chan<- *clientv3.GetResponse) error {
 	from, end := s.prefix, clientv3.GetPrefixRangeEnd(s.prefix)
 	if from == "" {
 		from = "\x00"
 	}
+
 	for {
 		r, err := s.client.Get(ctx, from, clientv3.WithRange(end), clientv3.WithLimit(batch), clientv3.WithRev(s.rev))
 		if err != nil {
@@ -79,6 +83,7 @@ func (s *syncer) read(ctx context.Context, base chan<- *clientv3.GetResponse) er
 		if s.rev == 0 {
 			s.rev = r.Header.GetRevision()
 		}
+
 		select {
 		case base <- r:
 		case <-ctx.Done():

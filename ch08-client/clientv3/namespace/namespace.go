@@ -1,23 +1,23 @@
-// Package namespace lets a program use the keys below a prefix as if it had the whole cluster: it
-// writes "a" and the cluster stores "app/a". So several programs can share a cluster.
+// Package namespace confines a client to the keys under a prefix, so that several programs can share a
+// cluster. The program writes "a", and the cluster stores "app/a".
 //
 //	client.KV = namespace.NewKV(client.KV, "app/")
 //	client.Watcher = namespace.NewWatcher(client.Watcher, "app/")
 //	client.Lease = namespace.NewLease(client.Lease, "app/")
 //
-// A worked example with the prefix "app/": the program's request, and the one that is sent.
+// With the prefix "app/", the left column is what the program sees and the right is what the cluster sees:
 //
 //	Put a=1                    Put app/a=1
 //	Get [a, c)                 Get [app/a, app/c)
 //	Get b and all after it     Get [app/b, app0)      "0" is the byte after "/"
 //	event app/a=1              event a=1
 //
-// The last key of the program is the last one with the prefix, not the cluster's last.
+// An open-ended range stops at the last key that has the prefix.
 //
-// Limits: this does not protect the keys. Code with the client itself reaches every key; use
-// permissions for the prefix (etcdctl role grant-permission --prefix) to separate programs. Revisions,
-// compactions and leases are those of the whole cluster: a program can revoke the leases of others,
-// and a compaction removes the history of all.
+// A namespace is a convenience, not a security boundary, since code that has the underlying client can
+// reach every key. To isolate programs, also grant permissions by prefix (etcdctl role grant-permission
+// --prefix). Revisions, compactions and leases still belong to the whole cluster. One program can revoke
+// another's leases, and a compaction discards everyone's history.
 package namespace
 
 import (
@@ -32,13 +32,13 @@ import (
 
 // prefix translates between the program's keys and the cluster's.
 //
-//	N1  [key, end) below the prefix contains the same keys as [key, end) in a cluster without
-//	    other keys. No range reaches beyond the prefix.
-//	N2  An empty key stays empty. Otherwise it would be the prefix itself, which is not a key of
-//	    the program.
+//	N1  A translated range covers the same keys that the original would cover if the program had the
+//	    cluster to itself. It never extends beyond the prefix.
+//	N2  An empty key stays empty, so the server rejects it as usual. Otherwise it would turn into the
+//	    prefix itself, which does not correspond to any of the program's keys.
 type prefix string
 
-// key adds the prefix, but not to an empty key (N2).
+// key returns k with the prefix added, unless k is empty (N2).
 func (p prefix) key(k []byte) []byte {
 	if len(k) == 0 {
 		return nil
@@ -46,7 +46,8 @@ func (p prefix) key(k []byte) []byte {
 	return append([]byte(p), k...)
 }
 
-// end translates the end of a range: empty means one key, a zero byte all keys from the key on.
+// end translates the end of a range. An empty end, meaning a single key, stays empty. "\x00", meaning no
+// upper bound, becomes the end of the prefix (N1).
 func (p prefix) end(end []byte) []byte {
 	switch {
 	case len(end) == 0:
@@ -85,7 +86,7 @@ func (p prefix) cmps(cmps []clientv3.Cmp) []clientv3.Cmp {
 	return out
 }
 
-// strip removes the prefix from the keys of a response, in place. kvs may hold nil.
+// strip removes the prefix from the keys in kvs, in place. It skips nil entries.
 func (p prefix) strip(kvs ...*mvccpb.KeyValue) {
 	for _, kv := range kvs {
 		if kv != nil {
@@ -94,14 +95,14 @@ func (p prefix) strip(kvs ...*mvccpb.KeyValue) {
 	}
 }
 
-// kv sends every request with Do, so that keys are translated in one place.
+// kv wraps a KV. All key operations go through its Do method, so keys are translated in one place.
 type kv struct {
 	clientv3.KV
 	prefix prefix
 }
 
-// NewKV returns a KV of the keys below prefix. It changes the responses of inner in place, so inner must
-// not keep them.
+// NewKV returns a KV that adds the prefix p to keys in requests, and removes it from keys in responses.
+// It modifies inner's responses in place, so inner must not retain them.
 func NewKV(inner clientv3.KV, p string) clientv3.KV { return &kv{inner, prefix(p)} }
 
 func (k *kv) Put(ctx context.Context, key, val string, opts ...clientv3.OpOption) (*clientv3.PutResponse, error) {
@@ -124,6 +125,7 @@ func (k *kv) Do(ctx context.Context, op clientv3.Op) (clientv3.OpResponse, error
 	if err != nil {
 		return clientv3.OpResponse{}, err
 	}
+
 	switch {
 	case r.Get() != nil:
 		k.prefix.strip(r.Get().Kvs...)
@@ -137,7 +139,7 @@ func (k *kv) Do(ctx context.Context, op clientv3.Op) (clientv3.OpResponse, error
 	return r, nil
 }
 
-// stripTxn removes the prefix from the responses of a transaction, and of nested ones.
+// stripTxn removes the prefix from all keys in the response to a transaction, including nested ones.
 func (p prefix) stripTxn(r *pb.TxnResponse) {
 	for _, op := range r.Responses {
 		p.strip(op.GetResponseRange().GetKvs()...)
@@ -154,14 +156,14 @@ func (k *kv) Txn(ctx context.Context) clientv3.Txn { return clientv3.NewTxn(ctx,
 type watcher struct {
 	clientv3.Watcher
 	prefix  prefix
-	ctx     context.Context // ends with Close
+	ctx     context.Context // canceled by Close
 	cancel  context.CancelFunc
-	mu      sync.Mutex // orders running.Go against Close
+	mu      sync.Mutex // keeps goroutines from being started after Close
 	running sync.WaitGroup
 }
 
-// NewWatcher returns a Watcher of the keys below prefix. Its Close closes inner, so pass it
-// client.Watcher, not the client.
+// NewWatcher returns a Watcher for the keys under the prefix p. Closing it closes inner, so pass
+// client.Watcher rather than the client itself.
 func NewWatcher(inner clientv3.Watcher, p string) clientv3.Watcher {
 	w := &watcher{Watcher: inner, prefix: prefix(p)}
 	w.ctx, w.cancel = context.WithCancel(context.Background())
@@ -169,10 +171,10 @@ func NewWatcher(inner clientv3.Watcher, p string) clientv3.Watcher {
 }
 
 func (w *watcher) Watch(ctx context.Context, key string, opts ...clientv3.OpOption) clientv3.WatchChan {
-	asked := clientv3.OpGet(key, opts...) // only to get the key and range from the options
+	asked := clientv3.OpGet(key, opts...) // applies the options, to find out which range they select
 	from, end := asked.KeyBytes(), w.prefix.end(asked.RangeBytes())
 	if len(from) == 0 {
-		from = []byte{0} // a server replaces the empty key of a watch by this one
+		from = []byte{0} // the server treats an empty key in a watch as the smallest key
 	}
 	opts = append(opts[:len(opts):len(opts)], clientv3.WithRange(string(end)))
 	inner := w.Watcher.Watch(ctx, string(w.prefix.key(from)), opts...)
@@ -180,15 +182,15 @@ func (w *watcher) Watch(ctx context.Context, key string, opts ...clientv3.OpOpti
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.ctx.Err() != nil {
-		return inner // which is closed and returns the error
+		return inner // the inner watcher is closed too, so its channel reports the error
 	}
 	out := make(chan clientv3.WatchResponse)
 	w.running.Go(func() { w.pass(ctx, inner, out) })
 	return out
 }
 
-// pass forwards the events of inner. It ends with inner, which ends with ctx or with the watcher; then
-// it does not wait for a caller that has stopped reading.
+// pass forwards responses from inner to out, with the prefix removed, until inner is closed. Once ctx is
+// done or the watcher is closed, it no longer waits for the caller, who may have stopped reading.
 func (w *watcher) pass(ctx context.Context, inner clientv3.WatchChan, out chan<- clientv3.WatchResponse) {
 	defer close(out)
 	for r := range inner {
@@ -217,10 +219,11 @@ type lease struct {
 	prefix []byte
 }
 
-// NewLease returns a Lease that lists only the keys below prefix. The leases are those of the cluster.
+// NewLease returns a Lease whose TimeToLive lists only the keys under the prefix p. The leases themselves
+// are shared with the whole cluster.
 func NewLease(inner clientv3.Lease, p string) clientv3.Lease { return &lease{inner, []byte(p)} }
 
-// TimeToLive omits keys outside the prefix.
+// TimeToLive removes the prefix from the lease's keys, and omits keys that do not have it.
 func (l *lease) TimeToLive(
 	ctx context.Context, id clientv3.LeaseID, opts ...clientv3.LeaseOption,
 ) (*clientv3.LeaseTimeToLiveResponse, error) {
@@ -228,6 +231,7 @@ func (l *lease) TimeToLive(
 	if err != nil {
 		return nil, err
 	}
+
 	var inside [][]byte
 	for _, key := range r.Keys {
 		if rest, ok := bytes.CutPrefix(key, l.prefix); ok {

@@ -1,4 +1,4 @@
-// Package sample has one request of each kind, for programs that trace a request.
+// Package sample provides an example of each kind of request, for programs that trace requests.
 package sample
 
 import (
@@ -11,10 +11,11 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// Request is complete when it returns, except that its lease expires later.
+// Request makes one request through c and waits for it to complete. A lease that it grants is left to
+// expire.
 type Request func(ctx context.Context, c *clientv3.Client, key, value string) error
 
-// Requests has a request of each kind. The watch is canceled as soon as the server has created it.
+// Requests maps each kind of request to an example. The watch is canceled as soon as it has been created.
 var Requests = map[string]Request{
 	"del": func(ctx context.Context, c *clientv3.Client, key, _ string) error {
 		_, err := c.Delete(ctx, key)
@@ -41,11 +42,12 @@ var Requests = map[string]Request{
 	},
 }
 
-// WatchAndPut watches a key, writes it, and waits for the event. The put has a context of its own, so that a trace
-// shows only the steps of the watch.
+// WatchAndPut watches a key, writes it, and waits for the event. The put uses a separate context, so that
+// its steps do not appear in the trace of the watch.
 func WatchAndPut(ctx context.Context, c *clientv3.Client, key, value string) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	events := c.Watch(ctx, key)
 	if err := put(context.Background(), c, key, value); err != nil {
 		return err
@@ -59,5 +61,5 @@ func put(ctx context.Context, c *clientv3.Client, key, value string) error {
 	return err
 }
 
-// Kinds returns the names of the requests.
+// Kinds returns the keys of [Requests] as a sorted, comma-separated list.
 func Kinds() string { return strings.Join(slices.Sorted(maps.Keys(Requests)), ", ") }

@@ -15,27 +15,28 @@ import (
 	pb "insideetcd/ch08-client/demo/tinykvpb"
 )
 
-// Server is the KV service of tinykv.proto, with the keys in memory. It has one method for each
-// method of the proto file. gRPC calls each in a goroutine of its own, so the data need a lock.
+// Server implements the KV service from tinykv.proto, and keeps its keys in memory. It has one method for
+// each method in the proto file. gRPC runs every call in its own goroutine, so the data needs a lock.
 type Server struct {
-	pb.UnimplementedKVServer // answers Unimplemented for methods that the proto file gets later
+	pb.UnimplementedKVServer // returns Unimplemented for methods added to the proto file later
 
 	mu      sync.Mutex
 	history []*pb.KeyValue          // every change; revision n is history[n-1]
-	keys    map[string]*pb.KeyValue // the last change of each key
-	changed chan struct{}           // closed and replaced at each change
+	keys    map[string]*pb.KeyValue // the latest change to each key
+	changed chan struct{}           // closed and replaced on every change
 }
 
-// NewServer returns a server without keys, at revision 0.
+// NewServer returns an empty server, at revision 0.
 func NewServer() *Server {
 	return &Server{keys: map[string]*pb.KeyValue{}, changed: make(chan struct{})}
 }
 
-// Put is unary: a function from a request to a response.
+// Put stores a key. It is a unary method, which is simply a function from a request to a response.
 func (s *Server) Put(_ context.Context, r *pb.PutRequest) (*pb.PutResponse, error) {
 	if r.Key == "" {
 		return nil, status.Error(codes.InvalidArgument, "tinykv: key is not provided")
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	kv := &pb.KeyValue{Key: r.Key, Value: r.Value, Revision: int64(len(s.history)) + 1}
@@ -46,7 +47,7 @@ func (s *Server) Put(_ context.Context, r *pb.PutRequest) (*pb.PutResponse, erro
 	return &pb.PutResponse{Revision: kv.Revision}, nil
 }
 
-// Get is unary, too. An error is a status with a code and a text.
+// Get returns a key. It reports a failure as a gRPC status, which is a code and a message.
 func (s *Server) Get(_ context.Context, r *pb.GetRequest) (*pb.KeyValue, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -57,11 +58,12 @@ func (s *Server) Get(_ context.Context, r *pb.GetRequest) (*pb.KeyValue, error) 
 	return kv, nil
 }
 
-// Snapshot streams to the client: it calls Send for each key, and ends the stream by returning.
+// Snapshot streams all keys to the client. It calls Send for each one, and returns to end the stream.
 func (s *Server) Snapshot(_ *pb.SnapshotRequest, stream grpc.ServerStreamingServer[pb.KeyValue]) error {
 	s.mu.Lock()
-	keys := maps.Clone(s.keys) // Send waits for slow clients: MUST NOT hold the lock then
+	keys := maps.Clone(s.keys) // Send can block on a slow client, so it must not run under the lock
 	s.mu.Unlock()
+
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		if err := stream.Send(keys[key]); err != nil {
 			return err
@@ -70,7 +72,7 @@ func (s *Server) Snapshot(_ *pb.SnapshotRequest, stream grpc.ServerStreamingServ
 	return nil
 }
 
-// Import streams from the client: it calls Recv until the client has sent everything.
+// Import stores a stream of keys from the client. It calls Recv until the client has sent everything.
 func (s *Server) Import(stream grpc.ClientStreamingServer[pb.PutRequest, pb.ImportResponse]) error {
 	var stored int64
 	for {

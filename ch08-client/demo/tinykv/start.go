@@ -1,5 +1,5 @@
-// Package tinykv has the code that the scenes on gRPC share: a small key-value server that implements
-// tinykv.proto (server.go), and the functions that start it and connect to it.
+// Package tinykv is a small key-value server that implements tinykv.proto. The scenes that introduce gRPC
+// use it, along with the functions here that start a server and connect to it.
 package tinykv
 
 import (
@@ -11,8 +11,8 @@ import (
 	pb "insideetcd/ch08-client/demo/tinykvpb"
 )
 
-// Start serves kv on a free port of loopback until stop is called; stop returns AFTER the last
-// handler. It panics without a loopback network.
+// Start serves kv on a free loopback port until stop is called. The stop function waits for all handlers
+// to return. Start panics if it cannot listen.
 func Start(kv pb.KVServer) (addr string, stop func()) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -29,8 +29,8 @@ func Start(kv pb.KVServer) (addr string, stop func()) {
 	}
 }
 
-// Connect returns a client of the server at addr, without TLS. It panics if
-// an option is invalid. A missing server is noticed only by the first call.
+// Connect returns a client for the server at addr, without TLS. It panics if an option is invalid. If the
+// server is unreachable, that is not noticed until the first call.
 func Connect(addr string, options ...grpc.DialOption) (kv pb.KVClient, closeConn func()) {
 	plain := grpc.WithTransportCredentials(insecure.NewCredentials())
 	conn, err := grpc.NewClient("passthrough:///"+addr, append([]grpc.DialOption{plain}, options...)...)

@@ -8,11 +8,11 @@ import (
 
 type watchStream = grpc.BidiStreamingServer[pb.WatchRequest, pb.WatchResponse]
 
-// Watch has a stream in each direction: one goroutine receives keys, this one sends changes. gRPC
-// allows one goroutine for each direction, but not two that send. etcd's serverWatchStream has the
-// same structure.
+// Watch streams in both directions. A second goroutine receives the keys to watch, while this one sends
+// the changes. gRPC allows one goroutine to send while another receives, but not two to send concurrently.
+// etcd's serverWatchStream has the same structure.
 func (s *Server) Watch(stream watchStream) error {
-	after := map[string]int64{} // the watched keys, each with the revision at which its watch began
+	after := map[string]int64{} // maps each watched key to the revision at which its watch began
 	seen := s.revision()
 	_, more := s.since(seen)
 	requests := receiveKeys(stream)
@@ -42,8 +42,8 @@ func (s *Server) Watch(stream watchStream) error {
 	}
 }
 
-// receiveKeys returns the keys that the client sends. The channel is closed when no more come:
-// the client has closed its side, or the whole stream has ended.
+// receiveKeys delivers the keys that the client sends. It closes the channel when the client closes its
+// side of the stream, or when the stream fails.
 func receiveKeys(stream watchStream) <-chan string {
 	keys := make(chan string)
 	go func() {

@@ -9,12 +9,12 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 )
 
-// maxDepth is the limit for nested messages. The server accepts nested transactions up to its
-// --max-txn-ops (128); each is two messages deep.
+// maxDepth limits how deeply messages may be nested. It is well above what the server accepts by
+// default, which is 128 nested transactions (--max-txn-ops) of two messages each.
 const maxDepth = 1000
 
-// decodeMessage sets fields of m from a JSON object. It returns errors of encoding/json unchanged,
-// because clients of 3.4 see their text.
+// decodeMessage sets the fields of m from a JSON object. It returns errors from encoding/json
+// unchanged, so that clients see the same text as they do with etcd 3.4.
 func decodeMessage(text value, m protoreflect.Message, depth int) error {
 	if depth > maxDepth {
 		return fmt.Errorf("messages nest more than %d deep", maxDepth)
@@ -23,6 +23,7 @@ func decodeMessage(text value, m protoreflect.Message, depth int) error {
 	if err != nil {
 		return err
 	}
+
 	fields := m.Descriptor().Fields()
 	for i := range fields.Len() {
 		fd := fields.Get(i)
@@ -46,14 +47,16 @@ func decodeField(text value, m protoreflect.Message, fd protoreflect.FieldDescri
 	if fd.IsList() {
 		return decodeList(text, m.Mutable(fd).List(), fd, depth)
 	}
+
 	if oneof := fd.ContainingOneof(); oneof != nil && m.WhichOneof(oneof) != nil {
-		// 3.4 would execute one of the two, at random.
+		// etcd 3.4 would pick one of the two at random.
 		return fmt.Errorf("%s: %s cannot be given together with %s",
 			m.Descriptor().FullName(), fd.Name(), m.WhichOneof(oneof).Name())
 	}
 	if fd.Kind() == protoreflect.MessageKind {
 		return decodeMessage(text, m.Mutable(fd).Message(), depth+1)
 	}
+
 	v, err := decodeScalar(text.text, fd)
 	if err != nil {
 		return err
@@ -62,12 +65,14 @@ func decodeField(text value, m protoreflect.Message, fd protoreflect.FieldDescri
 	return nil
 }
 
-// decodeList fills a list. A null in it is a zero value, where 3.4 breaks the connection.
+// decodeList appends the elements of a JSON array to list. A null element becomes a zero value. (etcd
+// 3.4 drops the connection in that case.)
 func decodeList(text value, list protoreflect.List, fd protoreflect.FieldDescriptor, depth int) error {
 	given, err := text.elements()
 	if err != nil {
 		return err
 	}
+
 	for _, value := range given {
 		if fd.Kind() == protoreflect.MessageKind {
 			if err := decodeMessage(value, list.AppendMutable().Message(), depth+1); err != nil {
@@ -84,7 +89,7 @@ func decodeList(text value, list protoreflect.List, fd protoreflect.FieldDescrip
 	return nil
 }
 
-// decodeScalar decodes a value that is not a message. Numbers may have quotes.
+// decodeScalar decodes a value that is neither a message nor a list. Numbers may be quoted.
 func decodeScalar(text json.RawMessage, fd protoreflect.FieldDescriptor) (protoreflect.Value, error) {
 	switch fd.Kind() {
 	case protoreflect.StringKind:
@@ -119,24 +124,26 @@ func decodeInto[T any](text json.RawMessage, valueOf func(T) protoreflect.Value)
 }
 
 func unquoted(text json.RawMessage) json.RawMessage {
-	if text[0] == '"' { // the text is valid, so it has both quotes
+	if text[0] == '"' { // the text is valid JSON, so there is a closing quote too
 		return text[1 : len(text)-1]
 	}
 	return text
 }
 
-// decodeEnum decodes a name or a number. A number is decoded with the enum's Go type, because that
-// type appears in the error text of encoding/json.
+// decodeEnum decodes an enum value that is given by name or by number. A number is decoded into the
+// enum's Go type, because the name of that type appears in the error messages of encoding/json.
 func decodeEnum(text json.RawMessage, d protoreflect.EnumDescriptor) (protoreflect.Value, error) {
 	kind, err := protoregistry.GlobalTypes.FindEnumByName(d.FullName())
 	if err != nil {
 		panic(fmt.Sprintf("gateway: enum %s: %v", d.FullName(), err))
 	}
+
 	number := reflect.New(reflect.TypeOf(kind.New(0)))
 	if text[0] != '"' {
 		err := json.Unmarshal(text, number.Interface())
 		return protoreflect.ValueOfEnum(protoreflect.EnumNumber(number.Elem().Int())), err
 	}
+
 	var name string
 	if err := json.Unmarshal(text, &name); err != nil {
 		return protoreflect.Value{}, err

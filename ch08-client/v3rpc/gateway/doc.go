@@ -1,28 +1,30 @@
-// Package gateway answers the v3 API in JSON over plain HTTP, as etcd 3.4 does: for
-// shells, browsers and languages without gRPC.
+// Package gateway serves the v3 API as JSON over plain HTTP, as etcd 3.4 does. It is meant for shell
+// scripts, browsers, and languages that have no gRPC library.
 //
 //	POST /v3/kv/put {"key":"Zm9v","value":"YmFy"}
-//	  │ routes: the gRPC method for the path, and its types of messages
+//	  │ routes: find the gRPC method and message types for the path
 //	  │ decodeMessage: JSON → PutRequest
-//	  ├──▶ the given gRPC connection ──▶ the same checks as for any other client
+//	  ├──▶ a gRPC connection to the server ──▶ the same checks as for any other client
 //	  │ appendMessage: PutResponse → JSON
 //	  ▼
 //	{"header":{"cluster_id":"14841639068965178418","member_id":"…","revision":"2","raft_term":"2"}}
 //
-// The JSON of 3.4 is older than protobuf's current JSON mapping, and clients depend on it. So this
-// package has its own small codec on top of encoding/json. If a value has the wrong type, the client
-// gets the error text of encoding/json.
+// etcd 3.4's JSON format predates protobuf's current JSON mapping, and clients depend on its details.
+// This package therefore has a small codec of its own, built on encoding/json.
 //
-//	in   names as in the proto file or in camelCase (which is used if both are given);
-//	     unknown names and everything after the first value are ignored; null is "not
-//	     given"; numbers may have quotes; enums by name or number
-//	out  names as in the proto file; zero values omitted, except in a oneof;
-//	     64-bit numbers in quotes, 32-bit ones without; bytes in base64; enums by name
+// In a request, a field may be named as in the proto file or in camelCase, which wins if both are
+// present. Unknown fields are ignored, and null is the same as leaving a field out. Numbers may be
+// quoted, and enums may be given by name or by number. For a value of the wrong type, the client gets
+// the error message from encoding/json.
 //
-// A streaming method reads any number of JSON values from the body. It sends one line {"result":{…}}
-// for each message, at once. A watch does not end with the body: the client ends it by closing the
-// connection.
+// In a response, fields are named as in the proto file, and zero values are omitted except in a
+// oneof. 64-bit numbers are quoted and 32-bit numbers are not. Bytes are written in base64, and enums
+// by name.
 //
-// The files, in the order of reading: routes.go, handler.go (unary calls), stream.go, decode.go,
-// encode.go (responses and errors). fast_split.go finds the parts of a nested JSON text in one pass.
+// A unary method ignores anything after the first JSON value in the body. A streaming method reads any
+// number of values, and writes each response immediately as one line of the form {"result":{…}}. A
+// watch continues after the request body has ended, until the client closes the connection.
+//
+// Start reading with routes.go, then handler.go for unary calls and stream.go for streaming ones. The
+// codec is in decode.go and encode.go, and fast_split.go splits nested JSON in a single pass.
 package gateway

@@ -11,7 +11,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// appendMessage appends m as 3.4's JSON: fields in the order of the proto file, without spaces.
+// appendMessage appends m in etcd 3.4's JSON format, with no spaces and with the fields in the order
+// of the proto file.
 func appendMessage(b []byte, m protoreflect.Message) []byte {
 	b = append(b, '{')
 	fields := m.Descriptor().Fields()
@@ -25,6 +26,7 @@ func appendMessage(b []byte, m protoreflect.Message) []byte {
 			b = append(b, ',')
 		}
 		first = false
+
 		b = append(b, '"')
 		b = append(b, fd.Name()...)
 		b = append(b, '"', ':')
@@ -48,7 +50,7 @@ func appendList(b []byte, fd protoreflect.FieldDescriptor, list protoreflect.Lis
 	return append(b, ']')
 }
 
-// appendValue appends one value. etcd's messages have no floats and no maps.
+// appendValue appends a single value. It handles neither floats nor maps, which etcd does not use.
 func appendValue(b []byte, fd protoreflect.FieldDescriptor, v protoreflect.Value) []byte {
 	switch fd.Kind() {
 	case protoreflect.MessageKind:
@@ -79,7 +81,7 @@ func appendValue(b []byte, fd protoreflect.FieldDescriptor, v protoreflect.Value
 	panic(unsupportedKind(fd))
 }
 
-// quote returns a JSON string with <, > and & escaped, as 3.4 writes them.
+// quote returns s as a JSON string. Like etcd 3.4, it escapes <, > and &.
 func quote(s string) []byte {
 	b, err := json.Marshal(s)
 	if err != nil {
@@ -88,8 +90,8 @@ func quote(s string) []byte {
 	return b
 }
 
-// httpStatus maps gRPC codes as the gateway library in Debian's 3.4.23 does. (A newer
-// library, in other builds of 3.4, answers FailedPrecondition with 400.)
+// httpStatus maps gRPC status codes to the HTTP statuses that the official builds of etcd 3.4 use.
+// (Debian builds with an older gateway library, which sends 412 for FailedPrecondition.)
 var httpStatus = map[codes.Code]int{
 	codes.OK:                 http.StatusOK,
 	codes.Canceled:           http.StatusRequestTimeout,
@@ -107,7 +109,7 @@ var httpStatus = map[codes.Code]int{
 	codes.Unauthenticated:    http.StatusUnauthorized,
 }
 
-// statusOf returns 500 for Unknown, Internal, DataLoss and unknown codes.
+// statusOf returns the HTTP status for c. Codes that are not in httpStatus, such as Internal, get 500.
 func statusOf(c codes.Code) int {
 	if s, ok := httpStatus[c]; ok {
 		return s
@@ -115,13 +117,13 @@ func statusOf(c codes.Code) int {
 	return http.StatusInternalServerError
 }
 
-// writeError answers a call that failed before its first message.
+// writeError writes the response for a call that failed before it had sent anything.
 func writeError(w http.ResponseWriter, err error) {
 	s := status.Convert(err)
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(statusOf(s.Code()))
 	writeJSON(w, struct {
-		Error   string     `json:"error"` // the name for older clients
+		Error   string     `json:"error"` // the same as Message, for older clients
 		Message string     `json:"message"`
 		Code    codes.Code `json:"code"`
 	}{Error: s.Message(), Message: s.Message(), Code: s.Code()})
@@ -150,5 +152,5 @@ func writeJSON(w http.ResponseWriter, v any) {
 	if err != nil {
 		panic("gateway: encoding an error: " + err.Error()) // cannot happen with strings and numbers
 	}
-	_, _ = w.Write(b) // a disconnected client needs no response
+	_, _ = w.Write(b) // fails only if the client is gone
 }

@@ -5,17 +5,17 @@ import (
 	"encoding/json"
 )
 
-// value is one value in a JSON text. It finds the parts of an object or a list by their positions,
-// without reading or copying the text inside them. Messages may be nested a thousand deep, and each
-// contains the text of all inside it.
+// value is a JSON value that can be split into its parts without scanning or copying their contents.
+// That matters because messages may be nested a thousand levels deep. Splitting each level with
+// encoding/json would read the innermost text a thousand times.
 type value struct {
-	text json.RawMessage // valid, without blanks around it
-	// sizes has, at the position of each '{' and '[' of text, the length in bytes up to the closing
-	// bracket.
+	text json.RawMessage // valid JSON, with no surrounding white space
+
+	// If an object or array starts at text[i], sizes[i] is its length in bytes, including the brackets.
 	sizes []int32
 }
 
-// newValue requires a text that is valid for encoding/json.
+// newValue indexes the brackets in text, which must be valid JSON.
 func newValue(text json.RawMessage) value {
 	v := value{text: text, sizes: make([]int32, len(text))}
 	var open []int
@@ -34,7 +34,8 @@ func newValue(text json.RawMessage) value {
 	return v
 }
 
-// countValues returns about the number of elements and members in a valid text, at all levels.
+// countValues estimates how many array elements and object members text contains, at all levels of
+// nesting. The text must be valid JSON.
 func countValues(text json.RawMessage) (n int) {
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
@@ -47,7 +48,7 @@ func countValues(text json.RawMessage) (n int) {
 	return n
 }
 
-// stringSize returns the length of the string at the beginning of text, with its quotes.
+// stringSize returns the length of the JSON string at the start of text, including its quotes.
 func stringSize(text []byte) int {
 	for i := 1; ; i++ {
 		i += bytes.IndexAny(text[i:], `"\`)
@@ -58,7 +59,7 @@ func stringSize(text []byte) int {
 	}
 }
 
-// at returns the value that begins at a position.
+// at returns the value that starts at offset begin in v.
 func (v value) at(begin int) value {
 	end := begin
 	switch v.text[begin] {
@@ -72,7 +73,7 @@ func (v value) at(begin int) value {
 	return value{text: v.text[begin:end:end], sizes: v.sizes[begin:end]}
 }
 
-// parts calls yield for each element of a list, and for each name and value of an object.
+// parts calls yield for each element of an array, or alternately for each name and value of an object.
 func (v value) parts(yield func(value)) {
 	for i := 1; i < len(v.text)-1; i++ {
 		if bytes.IndexByte([]byte(" \t\r\n,:"), v.text[i]) >= 0 {
@@ -84,15 +85,16 @@ func (v value) parts(yield func(value)) {
 	}
 }
 
-// members returns the values of an object by name; a null has none. For any other value the error has
-// the text of encoding/json.
+// members returns the members of an object by name, or no members if v is null. For any other kind of
+// value, it returns the error that encoding/json would.
 func (v value) members() (map[string]value, error) {
 	if v.text[0] != '{' {
 		var none map[string]json.RawMessage
 		return nil, json.Unmarshal(v.text, &none)
 	}
+
 	given := map[string]value{}
-	var name *string
+	var name *string // the name whose value comes next, if any
 	var err error
 	v.parts(func(part value) {
 		if name == nil {
@@ -108,7 +110,7 @@ func (v value) members() (map[string]value, error) {
 	return given, err
 }
 
-// elements returns the elements of a list, in the same way.
+// elements returns the elements of an array. It treats null and other kinds of value as members does.
 func (v value) elements() (list []value, err error) {
 	if v.text[0] != '[' {
 		var none []json.RawMessage

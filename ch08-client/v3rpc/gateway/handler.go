@@ -21,8 +21,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// Handler answers requests below /v3/ and, for older clients, /v3beta/. All others go to the next
-// handler.
+// Handler serves the JSON API under /v3/, and under /v3beta/ for older clients. It passes requests for
+// any other path to the next handler.
 type Handler struct {
 	conn         grpc.ClientConnInterface
 	maxBodyBytes int64
@@ -30,13 +30,13 @@ type Handler struct {
 	routes       map[string]route
 }
 
-// NewHandler returns a Handler that calls the server through conn. A JSON value may have
-// maxBodyBytes; a request of N bytes needs about 4/3 N, because of base64.
+// NewHandler returns a Handler that calls the server through conn. Each JSON value in a request body
+// is limited to maxBodyBytes. Because of base64, that should be about 4/3 of the request size limit.
 func NewHandler(conn grpc.ClientConnInterface, maxBodyBytes int64, next http.Handler) *Handler {
 	return &Handler{conn: conn, maxBodyBytes: maxBodyBytes, next: next, routes: newRoutes()}
 }
 
-// ServeHTTP answers one request.
+// ServeHTTP implements [http.Handler].
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	path, ok := strings.CutPrefix(r.URL.Path, "/v3beta/")
 	if !ok {
@@ -46,6 +46,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.next.ServeHTTP(w, r)
 		return
 	}
+
 	route, known := h.routes["/"+path]
 	switch {
 	case !known:
@@ -57,6 +58,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// call translates an HTTP request into a call of the gRPC method that rt describes.
 func (h *Handler) call(w http.ResponseWriter, r *http.Request, rt route) {
 	ctx, cancel, err := outgoing(r)
 	if err != nil {
@@ -64,11 +66,13 @@ func (h *Handler) call(w http.ResponseWriter, r *http.Request, rt route) {
 		return
 	}
 	defer cancel()
+
 	in := newInput(r.Body, h.maxBodyBytes)
 	switch {
 	case rt.clientStreams:
-		// In HTTP/1 the rest of a body must not be read as the next request. In HTTP/2 a proxy may be
-		// sending the requests of other clients on this connection.
+		// The stream may end before its body has been read. In HTTP/1 the connection must then be
+		// closed, or the rest of the body would be taken for the next request. An HTTP/2 connection
+		// stays open, because a proxy may be using it for other clients.
 		if r.ProtoMajor == 1 {
 			w.Header().Set("Connection", "close")
 		}
@@ -87,23 +91,25 @@ func (h *Handler) call(w http.ResponseWriter, r *http.Request, rt route) {
 	}
 }
 
-// unary makes a call with one request and one response, and returns that in JSON.
+// unary calls a method that has one request and one response, and returns the response as JSON.
 func (h *Handler) unary(ctx context.Context, w http.ResponseWriter, in *input, rt route) ([]byte, error) {
 	req, err := in.only(rt.request)
 	if err != nil {
 		return nil, err
 	}
+
 	resp := rt.response.New()
 	var header metadata.MD
 	if err := h.conn.Invoke(ctx, rt.method, req.Interface(), resp.Interface(), grpc.Header(&header)); err != nil {
 		return nil, err
 	}
+
 	writeHeader(w, header)
 	return appendMessage(nil, resp), nil
 }
 
-// writeHeader writes the header of a successful response: JSON, and the metadata of the gRPC response
-// under 3.4's names, without the codec.
+// writeHeader sets the HTTP headers of a successful response. Like etcd 3.4, it passes the gRPC
+// metadata along under the prefix Grpc-Metadata-, with the codec's name removed from the content type.
 func writeHeader(w http.ResponseWriter, md metadata.MD) {
 	for name, values := range md {
 		for _, v := range values {
@@ -116,9 +122,9 @@ func writeHeader(w http.ResponseWriter, md metadata.MD) {
 	w.Header().Set("Content-Type", "application/json")
 }
 
-// outgoing returns the context of the gRPC call. It ends with the HTTP request or after its
-// Grpc-Timeout, and has the caller's token. grpcgateway-accept shows the server that the call comes
-// from a gateway, whose TLS certificate is not the caller's.
+// outgoing returns the context for the gRPC call that serves r. The context carries the caller's token
+// and metadata, and is canceled when r is, or when r's Grpc-Timeout expires. As in etcd, the metadata
+// key grpcgateway-accept marks the call as coming from a gateway.
 func outgoing(r *http.Request) (context.Context, context.CancelFunc, error) {
 	md := metadata.Pairs("grpcgateway-accept", r.Header.Get("Accept"))
 	for name, values := range r.Header {
@@ -129,6 +135,7 @@ func outgoing(r *http.Request) (context.Context, context.CancelFunc, error) {
 		}
 	}
 	ctx := limit.Forward(metadata.NewOutgoingContext(r.Context(), md))
+
 	if text := r.Header.Get("Grpc-Timeout"); text != "" {
 		timeout, ok := parseTimeout(text)
 		if !ok {
@@ -141,20 +148,20 @@ func outgoing(r *http.Request) (context.Context, context.CancelFunc, error) {
 	return ctx, cancel, nil
 }
 
-// input reads JSON values from a body.
+// input reads a series of JSON values from a request body, and limits the size of each.
 type input struct {
 	body    io.Reader
 	decoder *json.Decoder
-	max     int64
-	left    int64 // bytes left for the current value
-	failed  error // why the body cannot be read further; nil at its end
+	max     int64 // size limit for each value, in bytes
+	left    int64 // how many more bytes may be read for the current value
+	failed  error // the read error, if any; never io.EOF
 }
 
 var errTooLarge = errors.New("the JSON value is too large")
 
-// maxValues limits the number of values in a request. A text of 4 MiB could contain a million of them,
-// and decoding takes about 256 bytes for each. Only a transaction with far too many operations comes
-// near the limit.
+// maxValues limits the number of JSON values in a request. A 4 MiB body could contain a million of
+// them, and decoding each one takes about 256 bytes of memory. Only a transaction with far too many
+// operations comes close to this limit.
 const maxValues = 1 << 17
 
 func newInput(body io.Reader, maxBytes int64) *input {
@@ -163,12 +170,13 @@ func newInput(body io.Reader, maxBytes int64) *input {
 	return in
 }
 
-// Read reads from the body, and stores its error.
+// Read implements [io.Reader] for the decoder. It enforces the size limit and records any failure.
 func (in *input) Read(p []byte) (int, error) {
 	if in.left <= 0 {
 		in.failed = errTooLarge
 		return 0, errTooLarge
 	}
+
 	n, err := in.body.Read(p[:min(int64(len(p)), in.left)])
 	in.left -= int64(n)
 	if err != nil && err != io.EOF {
@@ -177,7 +185,7 @@ func (in *input) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// next reads the next message; io.EOF after the last one.
+// next reads the next message from the body. It returns io.EOF if there are no more.
 func (in *input) next(kind protoreflect.MessageType) (protoreflect.Message, error) {
 	in.left = in.max
 	var text json.RawMessage
@@ -187,11 +195,12 @@ func (in *input) next(kind protoreflect.MessageType) (protoreflect.Message, erro
 	if countValues(text) > maxValues {
 		return nil, errors.New(rpctypes.ErrorDesc(rpctypes.ErrGRPCTooManyOps))
 	}
+
 	m := kind.New()
 	return m, decodeMessage(newValue(text), m, 1)
 }
 
-// only reads the message of a call without a stream of requests. An empty body is the empty message.
+// only reads the request of a method that takes just one. An empty body counts as an empty message.
 func (in *input) only(kind protoreflect.MessageType) (protoreflect.Message, error) {
 	m, err := in.next(kind)
 	switch {
@@ -203,13 +212,14 @@ func (in *input) only(kind protoreflect.MessageType) (protoreflect.Message, erro
 	return m, nil
 }
 
-// timeoutUnits are the letters of a gRPC timeout ("10S" is ten seconds).
+// timeoutUnits maps the last letter of a gRPC timeout to its unit. For example, "10S" is ten seconds.
 var timeoutUnits = map[byte]time.Duration{
 	'H': time.Hour, 'M': time.Minute, 'S': time.Second,
 	'm': time.Millisecond, 'u': time.Microsecond, 'n': time.Nanosecond,
 }
 
-// parseTimeout parses a number and a unit. A timeout above the largest Duration is reduced to it.
+// parseTimeout parses a gRPC timeout, and reports whether it is valid. The result is clamped to the
+// range from zero to the largest Duration.
 func parseTimeout(text string) (time.Duration, bool) {
 	if len(text) < 2 {
 		return 0, false
@@ -219,6 +229,7 @@ func parseTimeout(text string) (time.Duration, bool) {
 	if !known || err != nil {
 		return 0, false
 	}
+
 	if n > math.MaxInt64/int64(unit) {
 		return math.MaxInt64, true
 	}

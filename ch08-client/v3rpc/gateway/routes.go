@@ -10,7 +10,7 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// paths has the gRPC method for each path below /v3.
+// paths maps each URL path under /v3 to its gRPC method.
 var paths = map[string]string{
 	"/kv/range":       stub.KV_Range_FullMethodName,
 	"/kv/put":         stub.KV_Put_FullMethodName,
@@ -25,7 +25,7 @@ var paths = map[string]string{
 	"/lease/keepalive":     stub.Lease_LeaseKeepAlive_FullMethodName,
 	"/lease/timetolive":    stub.Lease_LeaseTimeToLive_FullMethodName,
 	"/lease/leases":        stub.Lease_LeaseLeases_FullMethodName,
-	"/kv/lease/revoke":     stub.Lease_LeaseRevoke_FullMethodName, // the older names of these
+	"/kv/lease/revoke":     stub.Lease_LeaseRevoke_FullMethodName, // older paths for the same methods
 	"/kv/lease/timetolive": stub.Lease_LeaseTimeToLive_FullMethodName,
 	"/kv/lease/leases":     stub.Lease_LeaseLeases_FullMethodName,
 
@@ -67,14 +67,14 @@ var paths = map[string]string{
 	"/election/resign":    stub.Election_Resign_FullMethodName,
 }
 
-// route is one path: the method to call, and the types of its messages.
+// route describes the gRPC method behind a URL path.
 type route struct {
-	method                       string // "/etcdserverpb.KV/Range"
+	method                       string // for example, "/etcdserverpb.KV/Range"
 	request, response            protoreflect.MessageType
 	clientStreams, serverStreams bool
 }
 
-// newRoutes finds the methods in the generated descriptors.
+// newRoutes returns the route for each entry in paths.
 func newRoutes() map[string]route {
 	routes := make(map[string]route, len(paths))
 	for path, method := range paths {
@@ -83,12 +83,14 @@ func newRoutes() map[string]route {
 	return routes
 }
 
+// newRoute looks up a method in the generated protobuf descriptors. It panics if there is none.
 func newRoute(method string) route {
 	name := strings.ReplaceAll(method[1:], "/", ".")
 	found, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(name))
 	if err != nil {
 		panic(fmt.Sprintf("gateway: method %s: %v", method, err))
 	}
+
 	d := found.(protoreflect.MethodDescriptor)
 	return route{
 		method:        method,

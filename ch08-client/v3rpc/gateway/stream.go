@@ -10,17 +10,20 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// download makes a call with one request and many responses.
+// download calls a method that has one request and a stream of responses.
 func (h *Handler) download(ctx context.Context, w http.ResponseWriter, in *input, rt route) error {
 	req, err := in.only(rt.request)
 	if err != nil {
 		return err
 	}
+
 	stream, err := h.conn.NewStream(ctx, &grpc.StreamDesc{ServerStreams: true}, rt.method)
 	if err != nil {
 		return err
 	}
-	if err := stream.SendMsg(req.Interface()); err != nil && err != io.EOF { // after EOF, RecvMsg returns the error
+
+	// If SendMsg returns io.EOF, the stream has failed, and RecvMsg will return the real error.
+	if err := stream.SendMsg(req.Interface()); err != nil && err != io.EOF {
 		return err
 	}
 	if err := stream.CloseSend(); err != nil {
@@ -29,13 +32,15 @@ func (h *Handler) download(ctx context.Context, w http.ResponseWriter, in *input
 	return forward(w, stream, rt.response)
 }
 
-// bidi makes a call with many requests and many responses. It reads the first request before it answers,
-// so that an invalid one gets its own HTTP status. The others are read during the responses.
+// bidi calls a method that streams in both directions. It reads the first request before it responds,
+// so that it can still report an invalid one with an HTTP error status. The remaining requests are
+// read concurrently with the responses.
 func (h *Handler) bidi(
 	ctx context.Context, cancel context.CancelFunc, w http.ResponseWriter, in *input, rt route,
 ) error {
 	control := http.NewResponseController(w)
-	_ = control.EnableFullDuplex() // if unsupported, the responses begin after the end of the body
+	_ = control.EnableFullDuplex() // without it, responses start only after the body has ended
+
 	first, err := in.next(rt.request)
 	if err != nil && err != io.EOF {
 		return err // not a gRPC status, so the code is Unknown, as in 3.4
@@ -52,18 +57,21 @@ func (h *Handler) bidi(
 		}
 		return forward(w, stream, rt.response)
 	}
+
 	sent := make(chan struct{})
 	go func() {
 		defer close(sent)
 		upload(stream, first, in, rt.request)
-		if in.failed != nil { // the client is disconnected, and only this shows it
+		if in.failed != nil { // this may be the only sign that the client has disconnected
 			cancel()
 		}
 	}()
+
 	err = forward(w, stream, rt.response)
 	select {
 	case <-sent:
-	default: // the stream ended before the body, whose rest is not read
+	default:
+		// The stream ended before the body did. A deadline in the past interrupts the pending read.
 		_ = control.SetReadDeadline(time.Unix(1, 0))
 		cancel()
 		<-sent
@@ -71,7 +79,8 @@ func (h *Handler) bidi(
 	return err
 }
 
-// upload sends requests until the body ends, a request is invalid, or the stream ends.
+// upload sends m and then the remaining requests from in. It stops at the end of the body, at the
+// first invalid request, or when the stream fails.
 func upload(stream grpc.ClientStream, m protoreflect.Message, in *input, kind protoreflect.MessageType) {
 	var err error
 	for err == nil {
@@ -92,6 +101,7 @@ func forward(w http.ResponseWriter, stream grpc.ClientStream, kind protoreflect.
 	}
 	writeHeader(w, header)
 	w.Header().Set("Transfer-Encoding", "chunked")
+
 	control := http.NewResponseController(w)
 	var line []byte
 	for begun := false; ; begun = true {
@@ -108,12 +118,13 @@ func forward(w http.ResponseWriter, stream grpc.ClientStream, kind protoreflect.
 			writeJSON(w, e)
 			return nil
 		}
+
 		line = append(line[:0], `{"result":`...)
 		line = appendMessage(line, m)
 		line = append(line, '}', '\n')
 		if _, err := w.Write(line); err != nil {
-			return nil // the client is disconnected; the end of its request ends the call
+			return nil // the client is gone, and returning cancels the gRPC call
 		}
-		_ = control.Flush() // the next write returns an error
+		_ = control.Flush() // if this fails, so will the next write
 	}
 }

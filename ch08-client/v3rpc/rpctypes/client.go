@@ -1,9 +1,8 @@
-// Package rpctypes has the errors of the v3 API.
+// Package rpctypes defines the errors of the v3 API.
 //
-// An error of the server is a gRPC status with a code, which decides whether a client may retry, and a
-// message, by which a client recognises the error. The values named ErrGRPC… are these statuses.
-// [Error] converts them to the values named Err…, which are small comparable values of type
-// [EtcdError].
+// A server sends an error as a gRPC status. Its code determines whether the client may retry, and its
+// message identifies the error. The variables named ErrGRPC… are these statuses. On the client side,
+// [Error] converts them to the variables named Err…, which are comparable values of type [EtcdError].
 //
 //	server                      sent as                      client
 //	ErrGRPCEmptyKey   →   code 3, "etcdserver: key …"   →   Error(err) == ErrEmptyKey
@@ -17,26 +16,26 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Keys of the metadata (HTTP/2 headers) that clients send along with a call.
+// These constants describe the metadata (HTTP/2 headers) that a client can send with a call.
 const (
-	// MetadataRequireLeaderKey makes the member refuse the call while it knows no leader.
+	// MetadataRequireLeaderKey asks the member to reject the call if it currently has no leader.
 	MetadataRequireLeaderKey = "hasleader"
 	// MetadataHasLeader is the value that enables MetadataRequireLeaderKey.
 	MetadataHasLeader = "true"
-	// MetadataClientAPIVersionKey is the version of the client, a label of a metric.
+	// MetadataClientAPIVersionKey carries the client's version, which the server uses only in metrics.
 	MetadataClientAPIVersionKey = "client-api-version"
-	// MetadataHopKey is the number of a traced call (package hop).
+	// MetadataHopKey carries the number that identifies a traced call (see package hop).
 	MetadataHopKey = "inside-hop"
 )
 
-// The names of a client's token. The second is for the JSON gateway and for old clients.
+// These are the metadata keys for the auth token. The JSON gateway and old clients use the second.
 const (
 	TokenFieldNameGRPC    = "token"
 	TokenFieldNameSwagger = "authorization"
 )
 
-// EtcdError is an error of the server for clients. It is a value: two errors
-// with the same code and message are equal.
+// EtcdError is a server error as a client sees it. Two EtcdErrors with the same code and message
+// compare equal.
 type EtcdError struct {
 	code codes.Code
 	desc string
@@ -45,11 +44,11 @@ type EtcdError struct {
 // Code returns the gRPC code of the error.
 func (e EtcdError) Code() codes.Code { return e.code }
 
-// Error returns the message alone, without the text that gRPC adds.
+// Error returns the server's message, without the "rpc error" prefix that gRPC adds.
 func (e EtcdError) Error() string { return e.desc }
 
-// Error converts a status from a server to the EtcdError with that message. It returns unknown errors
-// unchanged, and nil for nil.
+// Error converts a status received from a server to the [EtcdError] with the same message. If err is
+// nil or is not a known server error, it is returned unchanged.
 func Error(err error) error {
 	if err == nil {
 		return nil
@@ -69,8 +68,8 @@ func ErrorDesc(err error) string {
 	return err.Error()
 }
 
-// byMessage finds a known error by its message. Go initialises it before the client values, which need
-// it.
+// byMessage indexes the known errors by message. The variables below depend on it through Error, so Go
+// initializes it first.
 var byMessage = func() map[string]EtcdError {
 	m := make(map[string]EtcdError, len(serverErrors))
 	for _, err := range serverErrors {
@@ -80,8 +79,8 @@ var byMessage = func() map[string]EtcdError {
 	return m
 }()
 
-// The same errors for callers of a client library: plain values that can be compared with ==, with
-// only the message as text.
+// These are the server's errors in the form that the client library returns. They can be compared
+// with == or errors.Is.
 var (
 	ErrEmptyKey                      = Error(ErrGRPCEmptyKey)
 	ErrKeyNotFound                   = Error(ErrGRPCKeyNotFound)

@@ -5,14 +5,14 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// The errors that a server sends: gRPC status errors. Clients recognise them by the exact message, so
-// a message never changes. A test compares this list with a recorded one.
+// These are the gRPC statuses that a server sends. Clients recognize them by their exact message, so a
+// message must never change. A test compares them with a recorded list.
 //
-// Two of them are sent with code Unknown instead of the code here, as by every server from 3.3 to 3.7:
-// "not enough started members" and "too many requests". A client restores the code.
+// "not enough started members" and "too many requests" are actually sent with the code Unknown, as they
+// are by every etcd from 3.3 to 3.7. The client restores the code that is listed here.
 //
-// Where versions differ in the code, this is 3.4's. If a later version corrected an identifier, both
-// spellings exist.
+// Where etcd versions disagree about a code, this list follows 3.4. Where a later version fixed the
+// spelling of a name, both spellings are provided.
 var (
 	// Keys, transactions, revisions.
 	ErrGRPCEmptyKey          = status.Error(codes.InvalidArgument, "etcdserver: key is not provided")
@@ -37,21 +37,24 @@ var (
 	ErrGRPCMemberNotEnoughStarted = status.Error(codes.FailedPrecondition, "etcdserver: re-configuration failed due to not enough started members")
 	ErrGRPCMemberBadURLs          = status.Error(codes.InvalidArgument, "etcdserver: given member URLs are invalid")
 	ErrGRPCMemberNotFound         = status.Error(codes.NotFound, "etcdserver: member not found")
-	ErrGRPCMemberNotLearner       = status.Error(codes.FailedPrecondition, "etcdserver: can only promote a learner member")
-	ErrGRPCLearnerNotReady        = status.Error(codes.FailedPrecondition, "etcdserver: can only promote a learner member which is in sync with leader")
-	ErrGRPCTooManyLearners        = status.Error(codes.FailedPrecondition, "etcdserver: too many learner members in cluster")
+	ErrGRPCMemberNotLearner       = status.Error(codes.FailedPrecondition,
+		"etcdserver: can only promote a learner member")
+	ErrGRPCLearnerNotReady = status.Error(codes.FailedPrecondition, "etcdserver: can only promote a learner member which is in sync with leader")
+	ErrGRPCTooManyLearners = status.Error(codes.FailedPrecondition,
+		"etcdserver: too many learner members in cluster")
 	ErrGPRCNotSupportedForLearner = status.Error(codes.Unavailable, "etcdserver: rpc not supported for learner")
 	ErrGRPCBadLeaderTransferee    = status.Error(codes.FailedPrecondition, "etcdserver: bad leader transferee")
 	ErrGRPCClusterIdMismatch      = status.Error(codes.FailedPrecondition, "etcdserver: cluster ID mismatch")
-	ErrGRPCClusterIDMismatch      = ErrGRPCClusterIdMismatch // the spelling of 3.6
+	ErrGRPCClusterIDMismatch      = ErrGRPCClusterIdMismatch // as spelled in etcd 3.6
 
 	// etcd 3.6 corrected the name of ErrGPRCNotSupportedForLearner and changed its code. Error maps
 	// both to ErrNotSupportedForLearner.
 	ErrGRPCNotSupportedForLearner = status.Error(codes.FailedPrecondition, "etcdserver: rpc not supported for learner")
 
 	// Users, roles, tokens.
-	ErrGRPCRootUserNotExist     = status.Error(codes.FailedPrecondition, "etcdserver: root user does not exist")
-	ErrGRPCRootRoleNotExist     = status.Error(codes.FailedPrecondition, "etcdserver: root user does not have root role")
+	ErrGRPCRootUserNotExist = status.Error(codes.FailedPrecondition, "etcdserver: root user does not exist")
+	ErrGRPCRootRoleNotExist = status.Error(codes.FailedPrecondition,
+		"etcdserver: root user does not have root role")
 	ErrGRPCUserAlreadyExist     = status.Error(codes.FailedPrecondition, "etcdserver: user name already exists")
 	ErrGRPCUserEmpty            = status.Error(codes.InvalidArgument, "etcdserver: user name is empty")
 	ErrGRPCUserNotFound         = status.Error(codes.FailedPrecondition, "etcdserver: user name not found")
@@ -60,13 +63,14 @@ var (
 	ErrGRPCAuthFailed           = status.Error(codes.InvalidArgument, "etcdserver: authentication failed, invalid user ID or password")
 	ErrGRPCPermissionDenied     = status.Error(codes.PermissionDenied, "etcdserver: permission denied")
 	ErrGRPCRoleNotGranted       = status.Error(codes.FailedPrecondition, "etcdserver: role is not granted to the user")
-	ErrGRPCPermissionNotGranted = status.Error(codes.FailedPrecondition, "etcdserver: permission is not granted to the role")
-	ErrGRPCAuthNotEnabled       = status.Error(codes.FailedPrecondition, "etcdserver: authentication is not enabled")
-	ErrGRPCInvalidAuthToken     = status.Error(codes.Unauthenticated, "etcdserver: invalid auth token")
-	ErrGRPCInvalidAuthMgmt      = status.Error(codes.InvalidArgument, "etcdserver: invalid auth management")
-	ErrGRPCRoleEmpty            = status.Error(codes.InvalidArgument, "etcdserver: role name is empty")
-	ErrGRPCAuthOldRevision      = status.Error(codes.InvalidArgument, "etcdserver: revision of auth store is old")
-	ErrGRPCPermissionNotGiven   = status.Error(codes.InvalidArgument, "etcdserver: permission not given")
+	ErrGRPCPermissionNotGranted = status.Error(codes.FailedPrecondition,
+		"etcdserver: permission is not granted to the role")
+	ErrGRPCAuthNotEnabled     = status.Error(codes.FailedPrecondition, "etcdserver: authentication is not enabled")
+	ErrGRPCInvalidAuthToken   = status.Error(codes.Unauthenticated, "etcdserver: invalid auth token")
+	ErrGRPCInvalidAuthMgmt    = status.Error(codes.InvalidArgument, "etcdserver: invalid auth management")
+	ErrGRPCRoleEmpty          = status.Error(codes.InvalidArgument, "etcdserver: role name is empty")
+	ErrGRPCAuthOldRevision    = status.Error(codes.InvalidArgument, "etcdserver: revision of auth store is old")
+	ErrGRPCPermissionNotGiven = status.Error(codes.InvalidArgument, "etcdserver: permission not given")
 
 	// The state of the server, and of the call.
 	ErrGRPCRequestTooLarge            = status.Error(codes.InvalidArgument, "etcdserver: request is too large")
@@ -88,14 +92,16 @@ var (
 	ErrGRPCInvalidClientAPIVersion    = status.Error(codes.InvalidArgument, "etcdserver: invalid client api version")
 
 	// Downgrades (3.5 and later).
-	ErrGRPCClusterVersionUnavailable     = status.Error(codes.Unavailable, "etcdserver: cluster version not found during downgrade")
-	ErrGRPCWrongDowngradeVersionFormat   = status.Error(codes.InvalidArgument, "etcdserver: wrong downgrade target version format")
-	ErrGRPCInvalidDowngradeTargetVersion = status.Error(codes.InvalidArgument, "etcdserver: invalid downgrade target version")
-	ErrGRPCDowngradeInProcess            = status.Error(codes.FailedPrecondition, "etcdserver: cluster has a downgrade job in progress")
-	ErrGRPCNoInflightDowngrade           = status.Error(codes.FailedPrecondition, "etcdserver: no inflight downgrade job")
+	ErrGRPCClusterVersionUnavailable   = status.Error(codes.Unavailable, "etcdserver: cluster version not found during downgrade")
+	ErrGRPCWrongDowngradeVersionFormat = status.Error(codes.InvalidArgument,
+		"etcdserver: wrong downgrade target version format")
+	ErrGRPCInvalidDowngradeTargetVersion = status.Error(codes.InvalidArgument,
+		"etcdserver: invalid downgrade target version")
+	ErrGRPCDowngradeInProcess  = status.Error(codes.FailedPrecondition, "etcdserver: cluster has a downgrade job in progress")
+	ErrGRPCNoInflightDowngrade = status.Error(codes.FailedPrecondition, "etcdserver: no inflight downgrade job")
 )
 
-// serverErrors lists every status above once, for the look-up by message.
+// serverErrors lists the statuses above, one for each distinct message. byMessage is built from it.
 var serverErrors = []error{
 	ErrGRPCEmptyKey, ErrGRPCKeyNotFound, ErrGRPCValueProvided, ErrGRPCLeaseProvided, ErrGRPCTooManyOps,
 	ErrGRPCDuplicateKey, ErrGRPCCompacted, ErrGRPCFutureRev, ErrGRPCNoSpace, ErrGRPCInvalidSortOption,

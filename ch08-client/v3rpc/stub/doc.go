@@ -1,11 +1,12 @@
-// Package stub has the gRPC services of etcd's v3 API: for each service a client, a server interface
-// and the ServiceDesc with the names of its methods.
+// Package stub contains the generated gRPC code for etcd's v3 API. For each service there is a client,
+// a server interface, and a ServiceDesc that lists the methods.
 //
-// The proto files here have only the services. Their messages are in ch01-intro/api, in the same proto
-// packages, so that storage and consensus can use them without gRPC. This does not change the API: a
-// method is still called /etcdserverpb.KV/Range and its request etcdserverpb.RangeRequest.
+// The proto files here define only the services. The messages are in ch01-intro/api, so that the
+// storage and consensus layers can use them without importing gRPC. Both sets of files declare the
+// same proto packages, so the split is invisible on the wire: a method is still called
+// /etcdserverpb.KV/Range, and its request is still an etcdserverpb.RangeRequest.
 //
-// Book §8.1.1 (proto file), §8.1.2 (server), §8.1.3 (client). Regenerate with
+// See book §8.1.1 for proto files, §8.1.2 for servers and §8.1.3 for clients. To regenerate the code:
 //
 //	go generate ./...
 package stub

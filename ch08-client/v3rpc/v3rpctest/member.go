@@ -1,5 +1,5 @@
-// Package v3rpctest runs one member of package servertest in this process, and adds gRPC and HTTP on a
-// loopback port. So scenes, examples and the tests of clients need no other program:
+// Package v3rpctest runs a one-member cluster in the current process, serving gRPC and HTTP on a
+// loopback port. It lets demos, examples and client tests run without an external server:
 //
 //	client := v3rpctest.Client(t, v3rpctest.Start(t))
 //	client.Put(ctx, "a", "1")
@@ -26,10 +26,10 @@ import (
 )
 
 // Start starts a member with an empty store, and returns its endpoint when it is ready. The member
-// stops with the test.
+// is stopped when the test finishes.
 func Start(t testing.TB) (endpoint string) { return StartTraced(t, nil) }
 
-// StartTraced is Start for a member that calls hook at each step of a request.
+// StartTraced is like [Start], but the member calls hook at each step of a traced request.
 func StartTraced(t testing.TB, hook hop.Hook) (endpoint string) {
 	t.Helper()
 	_, endpoint, stop, err := start(t.TempDir(), hook)
@@ -38,7 +38,7 @@ func StartTraced(t testing.TB, hook hop.Hook) (endpoint string) {
 	return endpoint
 }
 
-// Client connects to endpoints until the test ends.
+// Client returns a client for the given endpoints, which is closed when the test finishes.
 func Client(t testing.TB, endpoints ...string) *clientv3.Client {
 	t.Helper()
 	c, err := clientv3.New(clientv3.Config{Endpoints: endpoints})
@@ -47,13 +47,15 @@ func Client(t testing.TB, endpoints ...string) *clientv3.Client {
 	return c
 }
 
-// Serve runs a member with a temporary folder while do runs. hook may be nil.
+// Serve starts a member in a temporary directory, calls do, and then stops the member and removes the
+// directory. The hook may be nil.
 func Serve(hook hop.Hook, do func(s *etcdserver.EtcdServer, addr string) error) error {
 	dir, err := os.MkdirTemp("", "ch08-demo-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
+
 	s, addr, stop, err := start(dir, hook)
 	if err != nil {
 		return err
@@ -62,8 +64,8 @@ func Serve(hook hop.Hook, do func(s *etcdserver.EtcdServer, addr string) error) 
 	return do(s, addr)
 }
 
-// WithClient runs a member while do runs, and gives do a client of it. It is for Example functions,
-// which have no testing.T: it panics after an error.
+// WithClient starts a member and calls do with a client that is connected to it. It panics on any
+// error, because it is meant for Example functions, which have no testing.T.
 func WithClient(do func(c *clientv3.Client) error) {
 	err := Serve(nil, func(_ *etcdserver.EtcdServer, addr string) error {
 		c, err := clientv3.New(clientv3.Config{Endpoints: []string{addr}})
@@ -78,12 +80,14 @@ func WithClient(do func(c *clientv3.Client) error) {
 	}
 }
 
-// start starts a new member in dir. It serves clients of v3 and v2 at addr until stop is called.
+// start starts a new member in dir. It serves the v2 and v3 APIs at addr until stop is called.
 func start(dir string, hook hop.Hook) (s *etcdserver.EtcdServer, addr string, stop func(), err error) {
 	members := servertest.New()
 	cfg := members.Config(dir, "m1", "m1")
 	cfg.ClientURLs = nil // clients use a real port, not the in-memory network of servertest
 	cfg.Hop = hook
+
+	// Use the real disk, so that a trace shows how long a sync takes.
 	cfg.LogFS = nil
 	cfg.UnsafeNoFsync = false
 
@@ -91,6 +95,9 @@ func start(dir string, hook hop.Hook) (s *etcdserver.EtcdServer, addr string, st
 	if err != nil {
 		return nil, "", nil, err
 	}
+
+	// Setting the cluster version is the last entry that a new cluster writes by itself. Waiting for it
+	// makes the indexes of later entries predictable.
 	<-s.ReadyNotify()
 	for s.ClusterVersion() == nil {
 		time.Sleep(time.Millisecond)
@@ -101,11 +108,13 @@ func start(dir string, hook hop.Hook) (s *etcdserver.EtcdServer, addr string, st
 		members.Close()
 		return nil, "", nil, err
 	}
+
 	web := http.NewServeMux()
 	web.Handle("/", etcdhttp.NewHandler(cfg.Logger, s))
 	web.Handle("/v2/", v2http.NewHandler(cfg.Logger, s, nil, nil, context.Background()))
 	front := serve.New(cfg.Logger, v3rpc.NewServer(s, v3rpc.Options{Hop: hook}), web)
 	front.ServeClients(l)
+
 	stop = func() {
 		front.Stop()
 		members.Close()

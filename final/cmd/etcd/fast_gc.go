@@ -6,20 +6,24 @@ import (
 	"runtime/metrics"
 )
 
-// By default Go collects garbage when the heap has doubled. For a small heap that is many times a
-// second, and a large one needs twice its memory, although most of it (the key index, the raft log)
-// has few pointers and is cheap to collect. So the heap may grow by up to 32 MiB, or by half.
+// By default, Go collects garbage whenever the heap has doubled. With a small heap that happens many times
+// a second. With a large one it doubles the memory needed, even though most of the heap (the key index and
+// the Raft log) has few pointers and is cheap to scan. This program instead aims for 32 MiB of garbage
+// between collections, while keeping GOGC between 50 and 400.
 const (
 	garbageBytes               = 32 << 20
 	minGCPercent, maxGCPercent = 50, 400
 )
 
-// paceGC sets GOGC, now and after each collection.
+// paceGC sets GOGC to suit the size of the live heap, and arranges to be called again after the next
+// collection.
 func paceGC() {
 	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	metrics.Read(live)
 	debug.SetGCPercent(gcPercent(live[0].Value.Uint64()))
-	runtime.AddCleanup(new(*byte), func(struct{}) { paceGC() }, struct{}{}) // garbage at once
+
+	// The new object is unreachable from the start, so the next collection runs its cleanup.
+	runtime.AddCleanup(new(*byte), func(struct{}) { paceGC() }, struct{}{})
 }
 
 func gcPercent(liveBytes uint64) int {

@@ -15,14 +15,14 @@ import (
 	"insideetcd/final/embed"
 )
 
-// options are the settings from the command line, the environment or a file.
+// options holds the settings from the command line, the environment or a configuration file.
 type options struct {
 	cfg         *embed.Config
 	log         logOptions
 	configFile  string
 	showVersion bool
 
-	warnings []string // logged when the log is open
+	warnings []string // held back until the logger exists
 }
 
 func newOptions() *options {
@@ -32,10 +32,10 @@ func newOptions() *options {
 	}
 }
 
-// newFlagSet returns the flags of the server, and those of this command, bound to o.
+// newFlagSet returns the server's flags together with this command's own, all bound to o.
 func newFlagSet(o *options) *pflag.FlagSet {
 	fs := o.cfg.FlagSet()
-	fs.Usage = func() {} // main prints usage or one line, never both
+	fs.Usage = func() {} // run prints either the usage or a one-line error, never both
 	fs.StringVar(&o.log.level, "log-level", o.log.level,
 		"lowest severity to log: debug, info, warn, error, panic or fatal")
 	fs.StringSliceVar(&o.log.outputs, "log-outputs", o.log.outputs, "default (stderr), stdout, stderr, or files")
@@ -49,16 +49,18 @@ func newFlagSet(o *options) *pflag.FlagSet {
 	return fs
 }
 
-// errUsage marks errors of the command line itself, for which the exit status is 2.
+// errUsage marks errors in the syntax of the command line, which cause exit status 2.
 var errUsage = errors.New("wrong flag")
 
-// parse reads the flags and then the environment. If one of them names a configuration file, it
-// reads only that file.
+// parse reads the settings from the command line and the environment. If either names a configuration
+// file, the settings come from that file alone.
 func parse(args, environ []string) (*options, error) {
+	// Check for these subcommands first, or the error would be about their unknown flags.
 	if len(args) > 0 && (args[0] == "gateway" || args[0] == "grpc-proxy") {
 		return nil, fmt.Errorf("'etcd %s' is left out on purpose: run etcd's own in front of this server, "+
 			"or point clients directly at the members", args[0])
 	}
+
 	o := newOptions()
 	fs := newFlagSet(o)
 	if err := parseArguments(fs, doubleDashes(args)); err != nil || o.showVersion {
@@ -67,6 +69,7 @@ func parse(args, environ []string) (*options, error) {
 	if fs.NArg() > 0 {
 		return nil, fmt.Errorf("'%s' is not a valid flag", fs.Arg(0))
 	}
+
 	_, values := variables(environ)
 	file := o.configFile
 	if file == "" {
@@ -75,6 +78,7 @@ func parse(args, environ []string) (*options, error) {
 	if file != "" {
 		return parseFile(file)
 	}
+
 	if err := setFromEnvironment(fs, environ, o.warn); err != nil {
 		return nil, err
 	}
@@ -87,7 +91,7 @@ func parse(args, environ []string) (*options, error) {
 	return o, o.cfg.Validate()
 }
 
-// parseFile sets the options only from a file and the defaults.
+// parseFile returns the default options, overridden by the configuration file at path.
 func parseFile(path string) (*options, error) {
 	o := newOptions()
 	fs := newFlagSet(o)
@@ -100,7 +104,8 @@ func parseFile(path string) (*options, error) {
 
 func (o *options) warn(line string) { o.warnings = append(o.warnings, line) }
 
-// parseArguments parses the flags. Its error names all unknown flags.
+// parseArguments parses the command line. If there are unknown flags, the error lists all of them, not
+// just the first.
 func parseArguments(fs *pflag.FlagSet, args []string) error {
 	err := fs.Parse(args)
 	var unknown *pflag.NotExistError
@@ -126,8 +131,8 @@ func unknownFlags(fs *pflag.FlagSet, args []string) (unknown []string) {
 	return unknown
 }
 
-// doubleDashes changes -data-dir, as old scripts have it, to --data-dir; pflag would read it as the
-// short flags d, a, t, … Negative numbers stay: they are values.
+// doubleDashes rewrites flags such as -data-dir, which older scripts use, as --data-dir. Otherwise pflag
+// would read them as a series of one-letter flags. Negative numbers are left alone.
 func doubleDashes(args []string) []string {
 	out := make([]string, 0, len(args))
 	for i, a := range args {
@@ -148,15 +153,15 @@ func isLetter(c byte) bool { return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
 
 const envPrefix = "ETCD_"
 
-// archVariable makes etcd run on platforms that it does not support; this server does not need it.
+// archVariable lets etcd run on unsupported platforms. This server does not need it, and ignores it.
 const archVariable = "ETCD_UNSUPPORTED_ARCH"
 
-// envName returns the environment variable of a flag: --data-dir is ETCD_DATA_DIR.
+// envName returns the environment variable for a flag, such as ETCD_DATA_DIR for data-dir.
 func envName(flag string) string {
 	return envPrefix + strings.ReplaceAll(strings.ToUpper(flag), "-", "_")
 }
 
-// flagOf returns the flag of an environment variable, or nil.
+// flagOf returns the flag that an environment variable sets, or nil if there is none.
 func flagOf(fs *pflag.FlagSet, variable string) *pflag.Flag {
 	name := strings.ReplaceAll(strings.ToLower(strings.TrimPrefix(variable, envPrefix)), "_", "-")
 	if f := fs.Lookup(name); f != nil && f.Name != "version" {
@@ -165,7 +170,7 @@ func flagOf(fs *pflag.FlagSet, variable string) *pflag.Flag {
 	return nil
 }
 
-// variables returns the environment variables of this command that are not empty.
+// variables returns the sorted names and the values of all non-empty ETCD_ variables in environ.
 func variables(environ []string) (names []string, values map[string]string) {
 	values = map[string]string{}
 	for _, kv := range environ {
@@ -178,14 +183,14 @@ func variables(environ []string) (names []string, values map[string]string) {
 	return slices.Compact(names), values
 }
 
-// setFromEnvironment sets flags from their environment variables. A flag that is also on the
-// command line is an error, because it is not clear which value the operator wants. Empty variables
-// count as absent. Warnings about unknown variables have only their names: the values may be
-// secret.
+// setFromEnvironment sets flags from the non-empty environment variables. It is an error if a flag is also
+// given on the command line, because it is unclear which value the operator wants. A warning about an
+// unknown variable gives only its name, since the value may be secret.
 func setFromEnvironment(fs *pflag.FlagSet, environ []string, warn func(string)) error {
 	var wrong, unknown []string
 	given := map[*pflag.Flag]bool{}
 	fs.Visit(func(f *pflag.Flag) { given[f] = true })
+
 	names, values := variables(environ)
 	for _, name := range names {
 		if name == archVariable {
@@ -200,6 +205,7 @@ func setFromEnvironment(fs *pflag.FlagSet, environ []string, warn func(string)) 
 			wrong = append(wrong, fmt.Sprintf("environment variable %s: %v", name, err))
 		}
 	}
+
 	for _, name := range unknown {
 		warn("unrecognized environment variable " + name)
 	}
@@ -209,7 +215,7 @@ func setFromEnvironment(fs *pflag.FlagSet, environ []string, warn func(string)) 
 	return nil
 }
 
-// printVersion prints the four lines of etcd, which tools parse, and then this project's version.
+// printVersion prints the same four lines as etcd, which tools parse, followed by this project's version.
 func printVersion(w io.Writer) {
 	fmt.Fprintf(w, "etcd Version: %s\n", version.Compatible)
 	fmt.Fprintf(w, "Git SHA: %s\n", gitSHA())
@@ -218,10 +224,11 @@ func printVersion(w io.Writer) {
 	fmt.Fprintf(w, "Inside etcd Version: %s\n", version.Own)
 }
 
-// archivedCommit is filled in by git archive (see .gitattributes): an archive of the source has no .git.
+// archivedCommit is replaced with the commit hash by git archive (see .gitattributes). It identifies builds
+// from a source archive, which has no .git directory.
 const archivedCommit = "$Format:%H$"
 
-// gitSHA returns the commit from which this command was built. "go build" records it, "go run" does not.
+// gitSHA returns the commit that this program was built from. "go build" records it, but "go run" does not.
 func gitSHA() string {
 	commit := archivedCommit
 	if info, ok := debug.ReadBuildInfo(); ok && commit[0] == '$' {
@@ -231,6 +238,7 @@ func gitSHA() string {
 			}
 		}
 	}
+
 	if commit[0] == '$' {
 		return "Not provided"
 	}

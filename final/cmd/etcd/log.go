@@ -13,15 +13,15 @@ import (
 	"insideetcd/final/internal/zaplog"
 )
 
-// logOptions are the level, the format and the outputs of the log.
+// logOptions holds the flags that configure logging.
 type logOptions struct {
 	level, logger, format string
 	outputs               []string
 	debug                 bool
 }
 
-// newLogger returns a logger of text or JSON lines, and makes it slog's default for packages
-// without a logger of their own. Its level may be changed at any time.
+// newLogger returns a logger, and a variable through which its level can be changed later. It also installs
+// the logger as slog's default, for packages that are not given one.
 func newLogger(o logOptions, stdout, stderr io.Writer) (*slog.Logger, *slog.LevelVar, error) {
 	first, err := parseLevel(o.level)
 	if err != nil {
@@ -35,6 +35,7 @@ func newLogger(o logOptions, stdout, stderr io.Writer) (*slog.Logger, *slog.Leve
 	}
 	level := new(slog.LevelVar)
 	level.Set(first)
+
 	var outputs []io.Writer
 	for _, name := range o.outputs {
 		out, err := openOutput(name, stdout, stderr)
@@ -43,6 +44,7 @@ func newLogger(o logOptions, stdout, stderr io.Writer) (*slog.Logger, *slog.Leve
 		}
 		outputs = append(outputs, out)
 	}
+
 	var h slog.Handler = zaplog.NewHandler(io.MultiWriter(outputs...), level, time.Local)
 	if !o.json() {
 		options := &slog.HandlerOptions{Level: level, ReplaceAttr: nameLevel}
@@ -75,12 +77,11 @@ func (o logOptions) check() error {
 	return nil
 }
 
-// json reports whether log lines are JSON: that is the format if given, and otherwise depends on
-// the logger.
+// json reports whether to log in JSON. --log-format decides if it is set, and --logger otherwise.
 func (o logOptions) json() bool { return o.format == "json" || o.format == "" && o.logger == "zap" }
 
-// reportEnd writes the error that ends the process to the log and, as text, to standard error. If
-// the log goes to standard error, it writes only one of them.
+// reportEnd reports a fatal error both in the log and as plain text on standard error. If the log itself
+// goes to standard error, the error is written only once, in the form that matches the log's format.
 func (o logOptions) reportEnd(lg *slog.Logger, stderr io.Writer, err error) {
 	same := slices.Contains(o.outputs, "default") || slices.Contains(o.outputs, "stderr")
 	if o.json() || !same {
@@ -91,7 +92,7 @@ func (o logOptions) reportEnd(lg *slog.Logger, stderr io.Writer, err error) {
 	}
 }
 
-// parseLevel accepts the names of etcd 3.4.
+// parseLevel parses one of etcd 3.4's log level names.
 func parseLevel(name string) (slog.Level, error) {
 	switch strings.ToLower(name) {
 	case "debug":
@@ -110,6 +111,7 @@ func parseLevel(name string) (slog.Level, error) {
 	return 0, fmt.Errorf("--log-level %q is none of debug, info, warn, error, panic, fatal", name)
 }
 
+// nameLevel makes slog's text handler print FATAL and PANIC instead of ERROR+8 and ERROR+4.
 func nameLevel(groups []string, a slog.Attr) slog.Attr {
 	if l, ok := a.Value.Any().(slog.Level); ok && len(groups) == 0 && a.Key == slog.LevelKey {
 		a.Value = slog.StringValue(strings.ToUpper(zaplog.LevelName(l)))

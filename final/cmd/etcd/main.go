@@ -1,15 +1,14 @@
-// Command etcd runs one server.
+// Command etcd runs one member of an etcd cluster. Without flags, it serves clients on localhost:2379 and
+// peers on localhost:2380, and keeps its data in ./default.etcd.
 //
-// It turns flags, the environment or a file into an embed.Config (flags.go; package embed
-// declares most flags), opens the log (log.go), and starts the server with package embed. It notifies
-// the service manager when the server is ready (systemd.go), and stops the server after a signal
-// (signal_*.go). Without flags it serves clients on 127.0.0.1:2379 and peers on 127.0.0.1:2380, and
-// keeps its data in ./default.etcd.
+// The command builds an embed.Config from its flags, the environment or a file (flags.go), opens the log
+// (log.go), and starts the server with package embed, which also declares most of the flags. It notifies
+// systemd when the server is ready (systemd.go), and shuts down when it gets a signal (signal_*.go).
 //
-// An error in the configuration is one line on standard error, and the exit status is 1, or 2 for a
-// wrong flag; nothing on disk has changed then. SIGINT and SIGTERM stop the server cleanly, and the
-// parent process sees that the signal has ended the process. A member that was removed from its
-// cluster ends with exit status 0, also at each later start.
+// A configuration error is reported in one line on standard error, before anything on disk has changed.
+// The exit status is 2 for an unknown or malformed flag, and 1 otherwise. After SIGINT or SIGTERM, the
+// server shuts down cleanly and then dies from the same signal, so that its parent can see why it exited.
+// A member that has been removed from its cluster exits with status 0, and does so again if restarted.
 package main
 
 import (
@@ -32,7 +31,7 @@ func main() {
 	os.Exit(run(os.Args[1:], os.Environ(), os.Stdout, os.Stderr))
 }
 
-// run returns the exit status.
+// run is the body of main. It returns the exit status.
 func run(args, environ []string, stdout, stderr io.Writer) int {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, stopSignals...)
@@ -52,6 +51,7 @@ func run(args, environ []string, stdout, stderr io.Writer) int {
 		printVersion(stdout)
 		return 0
 	}
+
 	lg, level, err := newLogger(o.log, stdout, stderr)
 	if err != nil {
 		fail(stderr, err)
@@ -64,6 +64,7 @@ func run(args, environ []string, stdout, stderr io.Writer) int {
 		o.log.reportEnd(lg, stderr, err)
 		return 1
 	}
+
 	if o.configFile != "" {
 		lg.Info("the configuration was read from a file; other flags and variables are ignored", "path", o.configFile)
 	}
@@ -73,7 +74,7 @@ func run(args, environ []string, stdout, stderr io.Writer) int {
 	return serve(e, o, environ, stderr, signals)
 }
 
-// serve waits until a signal or a fault ends the server, and returns the exit status.
+// serve waits for a signal or a fatal error, shuts the server down, and returns the exit status.
 func serve(e *embed.Etcd, o *options, environ []string, stderr io.Writer, signals chan os.Signal) int {
 	lg := o.cfg.Logger
 	tell := func(state string) {
@@ -87,7 +88,7 @@ func serve(e *embed.Etcd, o *options, environ []string, stderr io.Writer, signal
 			tell(readyState)
 			ready = nil
 		case sig := <-signals:
-			signal.Stop(signals) // so that a second signal ends the process at once
+			signal.Stop(signals) // let a second signal kill the process immediately
 			lg.Info("received a signal, shutting down", "signal", sig.String())
 			tell(stoppingState)
 			e.Close()

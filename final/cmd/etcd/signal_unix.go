@@ -11,9 +11,9 @@ import (
 
 var stopSignals = []os.Signal{syscall.SIGINT, syscall.SIGTERM}
 
-// endBy ends the process by sig itself, so that the parent sees which signal has ended it. The
-// kernel does not deliver the signal to the first process of a container: then endBy returns an
-// exit status.
+// endBy kills the process with sig, so that its parent can see which signal caused the exit. That does not
+// work for process 1 in a container, which the kernel shields from unhandled signals. In that case endBy
+// returns the conventional exit status instead.
 func endBy(sig os.Signal) int {
 	signal.Reset(sig)
 	number := sig.(syscall.Signal)

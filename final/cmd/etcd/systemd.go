@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// States for the service manager, as sd_notify(3) defines them. A unit of type notify, such as
-// Debian's, has started only after the first one.
+// These are the states that the server reports to the service manager, as defined in sd_notify(3). A
+// systemd unit with Type=notify, such as Debian's, does not count as started until it sends readyState.
 const (
 	readyState    = "READY=1"
 	stoppingState = "STOPPING=1"
 )
 
-// notify sends a state to the service manager, if the variable NOTIFY_SOCKET has its socket.
+// notify sends a state to the service manager. It does nothing unless NOTIFY_SOCKET is set.
 func notify(environ []string, state string) error {
 	socket := ""
 	for _, kv := range environ {
@@ -25,6 +25,7 @@ func notify(environ []string, state string) error {
 	if socket == "" {
 		return nil
 	}
+
 	conn, err := net.Dial("unixgram", socket)
 	if err == nil {
 		defer conn.Close()
@@ -38,8 +39,8 @@ func notify(environ []string, state string) error {
 
 const journalSocket = "/run/systemd/journal/socket"
 
-// journal writes lines of the log to systemd's journal, in its native protocol: a datagram of
-// NAME=VALUE lines (systemd.journal-fields(7)).
+// journal is a log output that writes to the systemd journal in its native protocol. Each entry is one
+// datagram of NAME=VALUE lines; see systemd.journal-fields(7).
 type journal struct{ conn net.Conn }
 
 func openJournal(socket string) (*journal, error) {
@@ -50,25 +51,28 @@ func openJournal(socket string) (*journal, error) {
 	return &journal{conn: conn}, nil
 }
 
-// Write sends one line.
+// Write sends one log line as a journal entry.
 func (j *journal) Write(line []byte) (int, error) {
-	_, err := fmt.Fprintf(j.conn, "SYSLOG_IDENTIFIER=etcd\nPRIORITY=%d\nMESSAGE=%s\n", priority(line), bytes.TrimSuffix(line, []byte("\n")))
+	_, err := fmt.Fprintf(j.conn, "SYSLOG_IDENTIFIER=etcd\nPRIORITY=%d\nMESSAGE=%s\n",
+		priority(line), bytes.TrimSuffix(line, []byte("\n")))
 	return len(line), err
 }
 
-// priority returns syslog's number for the level of a line, in both log formats.
+// priority returns the syslog priority for a log line, which may be in either text or JSON format.
 func priority(line []byte) int {
 	for _, l := range []struct {
 		text, json string
 		priority   int
 	}{
-		{" level=FATAL ", `{"level":"fatal"`, 0}, {" level=PANIC ", `{"level":"panic"`, 2},
-		{" level=ERROR ", `{"level":"error"`, 3}, {" level=WARN ", `{"level":"warn"`, 4},
+		{" level=FATAL ", `{"level":"fatal"`, 0},
+		{" level=PANIC ", `{"level":"panic"`, 2},
+		{" level=ERROR ", `{"level":"error"`, 3},
+		{" level=WARN ", `{"level":"warn"`, 4},
 		{" level=DEBUG ", `{"level":"debug"`, 7},
 	} {
 		if bytes.HasPrefix(line, []byte(l.json)) || bytes.Contains(line[:min(60, len(line))], []byte(l.text)) {
 			return l.priority
 		}
 	}
-	return 6
+	return 6 // info
 }

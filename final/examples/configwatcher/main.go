@@ -1,11 +1,11 @@
-// Configwatcher is a program whose settings are in etcd and change while it runs.
+// Configwatcher shows how a program can keep its settings in etcd and pick up changes while it runs.
 //
-//	go run ./final/examples/configwatcher                              a demonstration with its own cluster
-//	go run ./final/examples/configwatcher --endpoints=127.0.0.1:2379   follows /config/ there, until Ctrl-C
+//	go run ./final/examples/configwatcher                              run a demo on a temporary cluster
+//	go run ./final/examples/configwatcher --endpoints=127.0.0.1:2379   follow /config/ until Ctrl-C
 //
-// It reads all settings once, and then watches from the revision after that response, so that no change
-// is lost or applied twice. New settings are checked together BEFORE the program uses them. If they
-// are invalid, it keeps the old ones.
+// It reads all the settings once, and then watches from the next revision, so that no change is missed or
+// applied twice. It validates new settings as a whole before using them, and keeps the old ones if they
+// are invalid.
 package main
 
 import (
@@ -25,13 +25,13 @@ import (
 
 const prefix = "/config/"
 
-// settings are the checked settings of the program.
+// settings is a validated configuration.
 type settings struct {
 	workers  int
 	greeting string
 }
 
-// parse checks the values of all keys below prefix.
+// parse builds and validates the settings from the values stored under prefix.
 func parse(values map[string]string) (s settings, err error) {
 	s.workers, err = strconv.Atoi(values["workers"])
 	if err != nil || s.workers < 1 {
@@ -41,17 +41,17 @@ func parse(values map[string]string) (s settings, err error) {
 	return s, nil
 }
 
-// watcher keeps settings up to date.
+// watcher keeps the program's settings in sync with etcd.
 type watcher struct {
 	client *clientv3.Client
-	report func(settings, error) // new settings, or the reason for refusing them
+	report func(settings, error) // called with new settings, or with the reason for rejecting them
 
 	inUse  settings
-	values map[string]string // as in etcd
-	next   int64             // the first revision that was not read; 0: read everything
+	values map[string]string // the raw values in etcd, which may be invalid
+	next   int64             // revision to watch from, or 0 if everything has to be read first
 }
 
-// run follows the settings until ctx ends. When it is called again, it continues there.
+// run follows the settings until ctx is done. If it is called again, it resumes where it left off.
 func (w *watcher) run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if w.next == 0 {
@@ -59,8 +59,9 @@ func (w *watcher) run(ctx context.Context) error {
 				return err
 			}
 		}
-		// The watch continues after broken connections and on other members. It ends with ctx, or when
-		// the revisions that it needs are compacted.
+
+		// The client resumes the watch by itself after a broken connection. The loop ends only when ctx is
+		// done or the watch fails, for example because the revisions that it needs have been compacted.
 		for r := range w.client.Watch(ctx, prefix, clientv3.WithPrefix(), clientv3.WithRev(w.next)) {
 			switch err := r.Err(); {
 			case errors.Is(err, rpctypes.ErrCompacted):
@@ -81,6 +82,7 @@ func (w *watcher) read(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	w.values = map[string]string{}
 	for _, kv := range r.Kvs {
 		w.values[strings.TrimPrefix(string(kv.Key), prefix)] = string(kv.Value)
@@ -90,7 +92,7 @@ func (w *watcher) read(ctx context.Context) error {
 	return nil
 }
 
-// change uses the settings that are in etcd now, if they are valid.
+// change switches to the current values if they are valid, and reports the outcome.
 func (w *watcher) change() {
 	s, err := parse(w.values)
 	if err == nil && s == w.inUse {
@@ -102,7 +104,7 @@ func (w *watcher) change() {
 	w.report(s, err)
 }
 
-// apply applies the changes of one or several revisions as one step.
+// apply applies all the events in a watch response, and only then validates the result.
 func (w *watcher) apply(r clientv3.WatchResponse) {
 	for _, e := range r.Events {
 		name := strings.TrimPrefix(string(e.Kv.Key), prefix)
@@ -121,6 +123,7 @@ func main() {
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
+
 	var err error
 	if *endpoints == "" {
 		err = story(ctx)

@@ -8,7 +8,7 @@ import (
 	"insideetcd/final/examples/playground"
 )
 
-// story shows the watcher on a cluster that loses its leader and its history.
+// story demonstrates the watcher on a cluster that loses its leader, and then compacts its history.
 func story(ctx context.Context) error {
 	cluster, err := playground.Start()
 	if err != nil {
@@ -68,7 +68,7 @@ func story(ctx context.Context) error {
 	return nil
 }
 
-// putUntilAnswered retries, because it does no harm to put the same value twice.
+// putUntilAnswered retries a put until it succeeds. That is safe here, because there is only one writer.
 func putUntilAnswered(ctx context.Context, client *clientv3.Client, key, value string) {
 	for {
 		if _, err := client.Put(ctx, key, value); err == nil || ctx.Err() != nil {
@@ -77,8 +77,8 @@ func putUntilAnswered(ctx context.Context, client *clientv3.Client, key, value s
 	}
 }
 
-// compact removes all history. A member that has not applied the compaction yet could still send the
-// changes to the watcher. So it returns when each member has answered a read after it.
+// compact discards the history, and waits until every member has done so by making a linearizable read on
+// each. Otherwise a lagging member could still serve the old changes to the watcher.
 func compact(ctx context.Context, client *clientv3.Client) error {
 	now, err := client.Get(ctx, prefix)
 	if err != nil {
@@ -87,12 +87,13 @@ func compact(ctx context.Context, client *clientv3.Client) error {
 	if _, err := client.Compact(ctx, now.Header.Revision); err != nil {
 		return err
 	}
+
 	for _, endpoint := range client.Endpoints() {
 		one, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, DisableRetry: true})
 		if err != nil {
 			return err
 		}
-		_, _ = one.Get(ctx, prefix) // the stopped member does not answer
+		_, _ = one.Get(ctx, prefix) // fails for the member that was stopped
 		_ = one.Close()
 	}
 	return nil

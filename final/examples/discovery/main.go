@@ -1,12 +1,15 @@
-// Discovery shows how services find each other with the v2 API: each instance has a key with a short
-// TTL, and clients watch the directory of these keys.
+// Discovery shows how services can find each other with the v2 API. Each instance maintains a key with a
+// short TTL, and clients watch the directory that contains those keys.
 //
-//	go run ./final/examples/discovery                                                        a demonstration with its own cluster
-//	go run ./final/examples/discovery --endpoints=http://127.0.0.1:2379                      prints /services/web
-//	go run ./final/examples/discovery --endpoints=http://127.0.0.1:2379 --register=10.0.0.1  is an instance
+//	# Run a demo on a temporary cluster.
+//	go run ./final/examples/discovery
+//	# Print the instances under /services/web as they come and go.
+//	go run ./final/examples/discovery --endpoints=http://127.0.0.1:2379
+//	# Register an instance.
+//	go run ./final/examples/discovery --endpoints=http://127.0.0.1:2379 --register=10.0.0.1
 //
-// The member has to run with --enable-v2. An instance that dies stops refreshing its key, which then
-// expires. Watchers get no event when a key is refreshed.
+// The server must be started with --enable-v2. When an instance dies, it stops refreshing its key, and the
+// key expires. Refreshing a key does not notify the watchers.
 package main
 
 import (
@@ -28,11 +31,12 @@ const (
 	ttl       = 2 * time.Second
 )
 
-// register refreshes the key of an instance until ctx ends. The key then expires, as if
-// the process had died.
+// register creates the key for an instance and refreshes it until ctx is done. It then leaves the key to
+// expire, as it would if the process had died.
 func register(ctx context.Context, keys clientv2.KeysAPI, address string) error {
 	refresh := time.NewTicker(ttl / 4)
 	defer refresh.Stop()
+
 	key := path.Join(directory, address)
 	options := &clientv2.SetOptions{TTL: ttl}
 	for ctx.Err() == nil {
@@ -41,8 +45,9 @@ func register(ctx context.Context, keys clientv2.KeysAPI, address string) error 
 			value = "" // only the TTL is renewed
 		}
 		_, err := keys.Set(ctx, key, value, options)
-		// After a success the key is refreshed. If it has expired during an outage it is written
-		// again. Any other failure is retried, which does no harm here.
+
+		// Once the key exists, only refresh it. If it has expired during an outage, create it again. After
+		// any other error, simply repeat the request at the next tick.
 		switch {
 		case err == nil:
 			options = &clientv2.SetOptions{TTL: ttl, Refresh: true, PrevExist: clientv2.PrevExist}
@@ -58,7 +63,7 @@ func register(ctx context.Context, keys clientv2.KeysAPI, address string) error 
 	return ctx.Err()
 }
 
-// registry is a client's list of the instances.
+// registry is a client's view of the registered instances.
 type registry struct {
 	changes clientv2.Watcher
 	known   []string // sorted
@@ -68,13 +73,14 @@ func newRegistry(keys clientv2.KeysAPI) *registry {
 	return &registry{changes: clientv2.Follow(keys, directory, true)}
 }
 
-// next waits until the list may have changed. all is true if the whole list was read: at the
-// beginning, and when the server has lost changes that this client has not seen (error 401).
+// next waits for the next change and updates the list. It reports whether it had to read the whole list,
+// which happens on the first call, and whenever the client has fallen too far behind the server.
 func (r *registry) next(ctx context.Context) (all bool, err error) {
 	change, err := r.changes.Next(ctx)
 	if err != nil {
 		return false, err
 	}
+
 	if change.Action == "get" {
 		r.known = nil
 		if change.Node != nil {
@@ -85,6 +91,7 @@ func (r *registry) next(ctx context.Context) (all bool, err error) {
 		slices.Sort(r.known)
 		return true, nil
 	}
+
 	address := path.Base(change.Node.Key)
 	r.known = slices.DeleteFunc(r.known, func(a string) bool { return a == address })
 	if change.Action != "delete" && change.Action != "expire" {
@@ -100,6 +107,7 @@ func main() {
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
+
 	var err error
 	if *endpoints == "" {
 		err = story(ctx)
@@ -112,6 +120,7 @@ func main() {
 	}
 }
 
+// join registers an instance on an existing cluster or, if address is empty, prints the instances.
 func join(ctx context.Context, endpoints []string, address string) error {
 	client, err := clientv2.New(clientv2.Config{Endpoints: endpoints})
 	if err != nil {
@@ -121,6 +130,7 @@ func join(ctx context.Context, endpoints []string, address string) error {
 	if address != "" {
 		return register(ctx, keys, address)
 	}
+
 	r := newRegistry(keys)
 	for {
 		if _, err := r.next(ctx); err != nil {

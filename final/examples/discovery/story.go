@@ -13,19 +13,21 @@ import (
 	"insideetcd/final/examples/playground"
 )
 
-// story registers instances, lets one die, and makes a client miss changes.
+// story registers a few instances, lets one of them die, and makes the client fall behind.
 func story(ctx context.Context) error {
 	cluster, err := playground.Start()
 	if err != nil {
 		return err
 	}
 	defer cluster.Close()
+
 	cfg := clientv2.Config{Endpoints: cluster.Endpoints(), HeaderTimeoutPerRequest: 2 * time.Second}
 	client, err := clientv2.New(cfg)
 	if err != nil {
 		return err
 	}
 	keys := clientv2.NewKeysAPI(client)
+
 	ctx, cancel := context.WithCancel(ctx)
 	var instances sync.WaitGroup
 	defer instances.Wait()
@@ -38,6 +40,7 @@ func story(ctx context.Context) error {
 
 	web := newRegistry(keys)
 	until := func(want ...string) error { return waitFor(ctx, web, want) }
+
 	fmt.Println("1. A client reads the list, which does not exist yet. Two instances start.")
 	if _, err := web.next(ctx); err != nil {
 		return err
@@ -50,6 +53,7 @@ func story(ctx context.Context) error {
 	if err := until("10.0.0.1", "10.0.0.2"); err != nil {
 		return err
 	}
+
 	fmt.Println("2. The cluster's leader stops. Another instance starts, and is found.")
 	if err := cluster.StopLeader(); err != nil {
 		return err
@@ -58,11 +62,13 @@ func story(ctx context.Context) error {
 	if err := until("10.0.0.1", "10.0.0.2", "10.0.0.3"); err != nil {
 		return err
 	}
+
 	fmt.Printf("3. The first instance dies. Its key expires after %s.\n", ttl)
 	die()
 	if err := until("10.0.0.2", "10.0.0.3"); err != nil {
 		return err
 	}
+
 	fmt.Println("4. The client is busy. An instance is added by hand, and other programs write 1,100 keys.")
 	fmt.Println("   The server remembers 1,000 changes.")
 	if _, err := keys.Set(ctx, directory+"/10.0.0.4", "10.0.0.4", nil); err != nil {
@@ -74,7 +80,7 @@ func story(ctx context.Context) error {
 	return until("10.0.0.2", "10.0.0.3", "10.0.0.4")
 }
 
-// waitFor waits until the list has the wanted instances, and prints whether it was read again.
+// waitFor waits until the registry lists exactly the wanted instances, and prints how it learned of them.
 func waitFor(ctx context.Context, web *registry, want []string) error {
 	for {
 		all, err := web.next(ctx)
@@ -84,6 +90,7 @@ func waitFor(ctx context.Context, web *registry, want []string) error {
 		if !slices.Equal(web.known, want) {
 			continue
 		}
+
 		how := "a change"
 		if all {
 			how = "read again"
@@ -93,7 +100,7 @@ func waitFor(ctx context.Context, web *registry, want []string) error {
 	}
 }
 
-// writeOtherKeys writes keys that do not belong to services, many at a time.
+// writeOtherKeys makes count concurrent writes to unrelated keys, to push older changes out of the history.
 func writeOtherKeys(ctx context.Context, keys clientv2.KeysAPI, count int) error {
 	const writers = 50
 	errs := make([]error, writers)

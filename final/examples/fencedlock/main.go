@@ -1,13 +1,12 @@
-// Fencedlock shows why a lock alone does not protect data, and that the fencing token of its holder
-// does.
+// Fencedlock shows that a lock alone does not protect data, and that a fencing token does.
 //
-//	go run ./final/examples/fencedlock                              with its own cluster
-//	go run ./final/examples/fencedlock --endpoints=127.0.0.1:2379   with yours, below /examples/fencedlock/
+//	go run ./final/examples/fencedlock                              use a temporary cluster
+//	go run ./final/examples/fencedlock --endpoints=127.0.0.1:2379   use yours, under /examples/fencedlock/
 //
-// Two workers pay into one account, each with the lock: read the balance, add, write. The first one is
-// paused between reading and writing for longer than its lease lasts (by a garbage collector, a
-// swapping machine, Ctrl-Z). So the second one gets the lock. When the first one wakes up it does not
-// know this, and writes.
+// Two workers pay money into the same account. Each takes the lock, reads the balance, adds to it and
+// writes it back. Between its read and its write, the first worker is paused for longer than its lease
+// lasts, as can happen with garbage collection, swapping or Ctrl-Z. The second worker then gets the lock.
+// When the first one wakes up, it is unaware of this and goes ahead with its write.
 package main
 
 import (
@@ -29,15 +28,15 @@ const (
 	account  = "/examples/fencedlock/balance"
 )
 
-// worker holds the lock, or believes so.
+// worker is a client that holds the lock, or at least believes that it does.
 type worker struct {
 	client  *clientv3.Client
 	session *concurrency.Session
 	lock    *concurrency.Mutex
-	balance int // read while holding the lock
+	balance int // the balance that it read after taking the lock
 }
 
-// enter waits for the lock and reads the balance. The lock is lost two seconds after the last renewal.
+// enter acquires the lock and reads the balance. The lock expires two seconds after the last renewal.
 func enter(ctx context.Context, client *clientv3.Client, name string) (*worker, error) {
 	session, err := concurrency.NewSession(client, concurrency.WithTTL(2))
 	if err != nil {
@@ -47,6 +46,7 @@ func enter(ctx context.Context, client *clientv3.Client, name string) (*worker, 
 	if err := w.lock.Lock(ctx); err != nil {
 		return nil, err
 	}
+
 	r, err := client.Get(ctx, account)
 	if err != nil {
 		return nil, err
@@ -59,8 +59,8 @@ func enter(ctx context.Context, client *clientv3.Client, name string) (*worker, 
 	return w, nil
 }
 
-// pay writes the new balance. If fenced is true, the write depends on the key of the lock: it must
-// still be the one of this worker. Its create revision is the fencing token.
+// pay adds sum to the balance that the worker read, and writes the result. If fenced is true, the write
+// succeeds only if the worker's lock key still has the same create revision, which is its fencing token.
 func (w *worker) pay(ctx context.Context, sum int, fenced bool) (accepted bool, err error) {
 	txn := w.client.Txn(ctx)
 	if fenced {
@@ -73,11 +73,13 @@ func (w *worker) pay(ctx context.Context, sum int, fenced bool) (accepted bool, 
 	return r.Succeeded, nil
 }
 
-// round lets two workers pay 30 and 50 into an account that holds 100.
+// round has two workers pay 30 and 50 into an account that holds 100, and returns the final balance. It
+// calls meanwhile during the first worker's pause.
 func round(ctx context.Context, client *clientv3.Client, fenced bool, meanwhile func() error) (string, error) {
 	if _, err := client.Put(ctx, account, "100"); err != nil {
 		return "", err
 	}
+
 	first, err := enter(ctx, client, "the first worker")
 	if err != nil {
 		return "", err
@@ -87,6 +89,7 @@ func round(ctx context.Context, client *clientv3.Client, fenced bool, meanwhile 
 	if err := meanwhile(); err != nil {
 		return "", err
 	}
+
 	second, err := enter(ctx, client, "the second worker")
 	if err != nil {
 		return "", err
@@ -96,6 +99,7 @@ func round(ctx context.Context, client *clientv3.Client, fenced bool, meanwhile 
 		return "", fmt.Errorf("the holder of the lock could not write: %v", err)
 	}
 	fmt.Println("   the second worker writes 150: accepted")
+
 	accepted, err = first.pay(ctx, 30, fenced)
 	if err != nil {
 		return "", err
@@ -125,6 +129,7 @@ func run(ctx context.Context, endpoints string) error {
 		urls = cluster.Endpoints()
 		stopLeader = cluster.StopLeader
 	}
+
 	client, err := clientv3.New(clientv3.Config{Endpoints: urls})
 	if err != nil {
 		return err
@@ -137,6 +142,7 @@ func run(ctx context.Context, endpoints string) error {
 		return err
 	}
 	fmt.Printf("   The balance is %s. 50 are lost.\n", balance)
+
 	fmt.Println("2. With the fencing token, while the cluster loses its leader as well:")
 	balance, err = round(ctx, client, true, stopLeader)
 	if err != nil {

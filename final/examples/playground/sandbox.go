@@ -1,6 +1,6 @@
-// Package playground starts the cluster of an example without --endpoints: three members in the process
-// of the example, on free ports of this machine, with their data in a temporary directory. The
-// examples stop its leader.
+// Package playground provides the temporary cluster that an example uses when it is run without
+// --endpoints. The cluster's three members run inside the example's own process, on free loopback ports,
+// and keep their data in a temporary directory.
 package playground
 
 import (
@@ -19,16 +19,16 @@ import (
 
 const (
 	members   = 3
-	startTime = 30 * time.Second // for the members to be ready; usually a second
+	startTime = 30 * time.Second // how long to wait for the members; they usually need about a second
 )
 
-// Cluster is a running cluster. Its methods must be called from one goroutine.
+// Cluster is a running cluster. It is not safe for concurrent use.
 type Cluster struct {
 	dir     string
 	running []*embed.Etcd
 }
 
-// Start returns when every member serves clients, also of the v2 API.
+// Start starts a cluster with the v2 API enabled, and waits until every member is serving clients.
 func Start() (c *Cluster, err error) {
 	c = &Cluster{}
 	defer func() {
@@ -39,6 +39,7 @@ func Start() (c *Cluster, err error) {
 	if c.dir, err = os.MkdirTemp("", "etcd-example-"); err != nil {
 		return nil, err
 	}
+
 	var peers []string
 	for i := range members {
 		address, err := loopback.FreeAddr()
@@ -52,6 +53,7 @@ func Start() (c *Cluster, err error) {
 			return nil, err
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), startTime)
 	defer cancel()
 	for _, m := range c.running {
@@ -66,15 +68,17 @@ func Start() (c *Cluster, err error) {
 	return c, nil
 }
 
+// start starts one member. The peer argument is its NAME=URL entry in the initial cluster.
 func (c *Cluster) start(peer, cluster string) error {
 	name, url, _ := strings.Cut(peer, "=")
 	cfg := embed.NewConfig()
 	cfg.Name = name
 	cfg.Dir = filepath.Join(c.dir, name)
 	cfg.InitialCluster = cluster
-	cfg.TickMs, cfg.ElectionMs = 50, 500 // a new leader within a second
+	cfg.TickMs, cfg.ElectionMs = 50, 500 // so that a new leader is elected within a second
 	cfg.EnableV2 = true
 	cfg.Logger = slog.New(slog.DiscardHandler)
+
 	var err error
 	if cfg.ListenPeerUrls, err = embed.ParseURLs(url); err != nil {
 		return err
@@ -87,6 +91,7 @@ func (c *Cluster) start(peer, cluster string) error {
 		return err
 	}
 	cfg.AdvertisePeerUrls, cfg.AdvertiseClientUrls = cfg.ListenPeerUrls, cfg.ListenClientUrls
+
 	m, err := embed.StartEtcd(cfg)
 	if err != nil {
 		return err
@@ -95,7 +100,7 @@ func (c *Cluster) start(peer, cluster string) error {
 	return nil
 }
 
-// Endpoints are the client URLs of the members that are running.
+// Endpoints returns the client URLs of the running members.
 func (c *Cluster) Endpoints() (urls []string) {
 	for _, m := range c.running {
 		urls = append(urls, m.Config().AdvertiseClientUrls[0].String())
@@ -103,8 +108,8 @@ func (c *Cluster) Endpoints() (urls []string) {
 	return urls
 }
 
-// StopLeader stops the member that leads. The others elect another one; after a second call the
-// cluster would have no majority left.
+// StopLeader stops the current leader, after which the other members elect a new one. Calling it a second
+// time would leave the cluster without a quorum.
 func (c *Cluster) StopLeader() error {
 	for i, m := range c.running {
 		if m.Server.Leader() == m.Server.ID() {

@@ -1,12 +1,12 @@
-// Scheduler runs jobs in sequence, on one machine at a time: the leader.
+// Scheduler uses an election to run a series of jobs on only one machine at a time.
 //
-//	go run ./final/examples/scheduler                                          a demonstration with its own cluster
-//	go run ./final/examples/scheduler --endpoints=127.0.0.1:2379 --name=host1  one scheduler; start several
+//	go run ./final/examples/scheduler                                          run a demo on a temporary cluster
+//	go run ./final/examples/scheduler --endpoints=127.0.0.1:2379 --name=host1  run one scheduler; start several
 //
-// Every scheduler is a candidate in an election. The leader claims each job in etcd BEFORE it runs it,
-// in a transaction that succeeds only while it leads. So a leader that was paused and replaced claims
-// no more jobs. Each job is started once, or not at all if its scheduler dies between claiming and
-// running it. Jobs that must run in any case have to allow a second run.
+// Every scheduler campaigns in the election. Before the leader runs a job, it claims the job in etcd, with
+// a transaction that succeeds only if it is still the leader. A leader that was paused and replaced
+// therefore cannot claim any more jobs. Each job is started at most once, and is skipped if its scheduler
+// dies between claiming and running it. A job that must never be skipped has to tolerate running twice.
 package main
 
 import (
@@ -24,9 +24,9 @@ import (
 
 const (
 	electionName = "/scheduler/leader"
-	lastJob      = "/scheduler/last-job" // the number of the last claimed job, and the key of its leader
+	lastJob      = "/scheduler/last-job" // holds the last claimed job's number and its claimant's election key
 	every        = 100 * time.Millisecond
-	ttlSeconds   = 2 // after which a dead scheduler is replaced
+	ttlSeconds   = 2 // how long it takes to replace a scheduler that has died
 )
 
 type scheduler struct {
@@ -36,7 +36,7 @@ type scheduler struct {
 	ran    int // the last job that this scheduler has run
 }
 
-// work takes part in elections and leads, until ctx ends.
+// work campaigns for the leadership and runs jobs, starting over whenever it loses, until ctx is done.
 func (s *scheduler) work(ctx context.Context) {
 	for ctx.Err() == nil {
 		if err := s.serve(ctx); err != nil && ctx.Err() == nil {
@@ -46,30 +46,33 @@ func (s *scheduler) work(ctx context.Context) {
 	}
 }
 
-// serve waits until the scheduler leads, and runs jobs until it does not.
+// serve waits to be elected, and then runs jobs until the scheduler is no longer the leader.
 func (s *scheduler) serve(ctx context.Context) error {
 	session, err := concurrency.NewSession(s.client, concurrency.WithTTL(ttlSeconds), concurrency.WithContext(ctx))
 	if err != nil {
 		return err
 	}
-	defer session.Orphan() // as if the process had died: the lease ends the leadership
+	defer session.Orphan() // leave the lease to expire, as it would if the process had died
+
 	election := concurrency.NewElection(session, electionName)
 	if err := election.Campaign(ctx, s.name); err != nil {
 		return err
 	}
 	fmt.Printf("   %s leads\n", s.name)
+
 	tick := time.NewTicker(every)
 	defer tick.Stop()
 	for {
 		select {
-		case <-session.Done(): // the lease or ctx has ended
+		case <-session.Done(): // the lease is gone, or ctx is done
 			return nil
 		case <-tick.C:
 		}
+
 		job, leads, err := s.claim(session.Ctx(), election)
 		switch {
 		case err != nil:
-			continue // the claim may have taken effect; the next one finds it
+			continue // if the claim took effect after all, the next call will find it
 		case !leads:
 			return nil
 		}
@@ -78,10 +81,11 @@ func (s *scheduler) serve(ctx context.Context) error {
 	}
 }
 
-// claim takes the next job, if the scheduler still leads.
+// claim claims the next job and returns its number. It reports false if the scheduler is not the leader.
 func (s *scheduler) claim(ctx context.Context, election *concurrency.Election) (job int, leads bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
+
 	last, err := s.client.Get(ctx, lastJob)
 	if err != nil {
 		return 0, false, err
@@ -92,9 +96,10 @@ func (s *scheduler) claim(ctx context.Context, election *concurrency.Election) (
 			return 0, false, fmt.Errorf("%s: %w", lastJob, err)
 		}
 		if by == election.Key() && job > s.ran {
-			return job, true, nil // claimed before by a call without a response
+			return job, true, nil // an earlier call claimed this job but never got the response
 		}
 	}
+
 	job++
 	r, err := s.client.Txn(ctx).
 		If(clientv3.Compare(clientv3.CreateRevision(election.Key()), "=", election.Rev())).
@@ -112,6 +117,7 @@ func main() {
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
+
 	var err error
 	if *endpoints == "" {
 		err = story(ctx)
@@ -130,6 +136,7 @@ func join(ctx context.Context, endpoints []string, name string) error {
 		return err
 	}
 	defer client.Close()
+
 	run := func(name string, job int) { fmt.Printf("   %s runs job %d\n", name, job) }
 	s := &scheduler{name: name, client: client, run: run}
 	s.work(ctx)

@@ -9,13 +9,14 @@ import (
 	"insideetcd/final/examples/playground"
 )
 
-// story runs two schedulers, and stops first the leader of etcd, then the leading scheduler.
+// story runs two schedulers. It stops etcd's leader first, and then the scheduler that is running the jobs.
 func story(ctx context.Context) error {
 	cluster, err := playground.Start()
 	if err != nil {
 		return err
 	}
 	defer cluster.Close()
+
 	ctx, cancel := context.WithCancel(ctx)
 	var all sync.WaitGroup
 	defer all.Wait()
@@ -46,6 +47,7 @@ func story(ctx context.Context) error {
 	if _, err := start("ben"); err != nil {
 		return err
 	}
+
 	fmt.Println("2. The leader of etcd stops. The leading scheduler does not change: it has its own election.")
 	if err := cluster.StopLeader(); err != nil {
 		return err
@@ -53,6 +55,7 @@ func story(ctx context.Context) error {
 	if err := jobs.expect(ctx, "anna"); err != nil {
 		return err
 	}
+
 	fmt.Printf("3. The scheduler dies. Its lease ends after %d seconds, and the other continues.\n", ttlSeconds)
 	die()
 	if err := jobs.expect(ctx, "ben"); err != nil {
@@ -62,10 +65,10 @@ func story(ctx context.Context) error {
 	return nil
 }
 
-// jobLog receives the jobs that the schedulers ran.
+// jobLog collects the jobs that the schedulers run, so that the story can check them.
 type jobLog struct {
 	ran  chan ran
-	last int // job
+	last int // number of the latest job
 }
 
 type ran struct {
@@ -73,7 +76,7 @@ type ran struct {
 	job int
 }
 
-// writer returns the function that runs a job, while the scheduler is alive.
+// writer returns a scheduler's run function. It reports each job to the log, or gives up once alive is done.
 func (j *jobLog) writer(alive context.Context) func(by string, job int) {
 	return func(by string, job int) {
 		select {
@@ -83,7 +86,7 @@ func (j *jobLog) writer(alive context.Context) func(by string, job int) {
 	}
 }
 
-// expect waits for three jobs, which this scheduler has to run for the first time.
+// expect waits for three more jobs, and checks that the named scheduler ran them and that none is a repeat.
 func (j *jobLog) expect(ctx context.Context, name string) error {
 	for range 3 {
 		var r ran

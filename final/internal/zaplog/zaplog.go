@@ -1,5 +1,6 @@
-// Package zaplog writes the same lines as etcd's logger zap, which many programs read: JSON, with
-// level, ts, caller and msg first, in this order. The commands etcd and etcdctl log with it.
+// Package zaplog provides a slog handler that imitates zap, the logger that etcd uses, because many tools
+// parse etcd's log. Each line is a JSON object that starts with level, ts, caller and msg, in that order.
+// Both the etcd and etcdctl commands use it.
 //
 //	{"level":"info","ts":"2026-12-19T22:10:54.555Z","caller":"embed/etcd.go:117","msg":"starting etcd","name":"m1"}
 package zaplog
@@ -18,13 +19,13 @@ import (
 	"time"
 )
 
-// Levels above slog's. An error that ends the process is fatal.
+// These are zap's levels above slog.LevelError. LevelFatal is for errors that make the process exit.
 const (
 	LevelPanic = slog.LevelError + 4
 	LevelFatal = slog.LevelError + 8
 )
 
-// LevelName returns zap's name of a level.
+// LevelName returns zap's name for a level.
 func LevelName(l slog.Level) string {
 	switch {
 	case l >= LevelFatal:
@@ -35,8 +36,8 @@ func LevelName(l slog.Level) string {
 	return strings.ToLower(l.String())
 }
 
-// handler lets slog's JSON handler write all fields except the first two into a buffer. Handlers
-// derived by WithAttrs and WithGroup share the buffer and its lock.
+// handler writes a line's level and timestamp into a buffer itself, and has slog's JSON handler append the
+// remaining fields. Handlers derived with WithAttrs and WithGroup share that buffer and its lock.
 type handler struct {
 	rest slog.Handler
 	line *sharedLine
@@ -49,7 +50,8 @@ type sharedLine struct {
 	zone *time.Location
 }
 
-// NewHandler returns a handler that omits records below level, and writes times in zone.
+// NewHandler returns a handler that writes to out. It drops records below level, and formats timestamps in
+// the given time zone.
 func NewHandler(out io.Writer, level slog.Leveler, zone *time.Location) slog.Handler {
 	line := &sharedLine{out: out, zone: zone}
 	options := &slog.HandlerOptions{Level: level, AddSource: true, ReplaceAttr: likeZap}
@@ -63,6 +65,7 @@ func (z *handler) Enabled(ctx context.Context, l slog.Level) bool { return z.res
 func (z *handler) Handle(ctx context.Context, r slog.Record) error {
 	z.line.mu.Lock()
 	defer z.line.mu.Unlock()
+
 	z.line.buf.Reset()
 	ts := r.Time.In(z.line.zone).Format("2006-01-02T15:04:05.000000Z0700")
 	fmt.Fprintf(&z.line.buf, `{"level":%q,"ts":%q,`, LevelName(r.Level), ts)
@@ -70,8 +73,9 @@ func (z *handler) Handle(ctx context.Context, r slog.Record) error {
 	if err := z.rest.Handle(ctx, r); err != nil {
 		return err
 	}
+
 	b := z.line.buf.Bytes()
-	_, err := z.line.out.Write(append(b[:head], b[head+1:]...)) // without the second {
+	_, err := z.line.out.Write(append(b[:head], b[head+1:]...)) // drop the JSON handler's opening brace
 	return err
 }
 
@@ -85,8 +89,8 @@ func (z *handler) WithGroup(name string) slog.Handler {
 	return &handler{line: z.line, rest: z.rest.WithGroup(name)}
 }
 
-// likeZap removes the fields that Handle has written, and formats values as zap does: a duration as
-// 1.5s, and an ID with its String method.
+// likeZap is the JSON handler's ReplaceAttr function. It drops the two fields that Handle writes itself,
+// and formats the others as zap does. For example, durations and IDs are written with their String methods.
 func likeZap(groups []string, a slog.Attr) slog.Attr {
 	if len(groups) == 0 {
 		switch a.Key {
@@ -99,12 +103,13 @@ func likeZap(groups []string, a slog.Attr) slog.Attr {
 			}
 		}
 	}
+
 	switch v := a.Value.Any().(type) {
 	case time.Duration:
 		a.Value = slog.StringValue(v.String())
-	case error: // slog writes its text
+	case error: // slog already writes the message
 	case fmt.Stringer:
-		if p := reflect.ValueOf(v); p.Kind() != reflect.Pointer || !p.IsNil() { // else it is null
+		if p := reflect.ValueOf(v); p.Kind() != reflect.Pointer || !p.IsNil() { // a nil pointer stays null
 			a.Value = slog.StringValue(v.String())
 		}
 	}

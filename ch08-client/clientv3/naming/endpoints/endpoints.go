@@ -1,22 +1,21 @@
-// Package endpoints stores the addresses of a service in etcd. Its clients find them by the name of
-// the service (package resolver), and are notified when a server is added or removed.
+// Package endpoints stores the addresses of a service's servers in etcd. Clients can look them up by the
+// service's name (see package resolver), and are notified when a server is added or removed.
 //
-// Each server has one key below the name of the service. The value is JSON, which clients in other
-// languages and etcd's own client read, too:
+// Each server has one key under the service's name. The value is JSON, in the same format that etcd's own
+// client uses:
 //
 //	orders/1   {"Op":0,"Addr":"10.0.0.1:8080","Metadata":"eu"}
 //	orders/2   {"Op":0,"Addr":"10.0.0.2:8080","Metadata":null}
 //
-// A server registers itself under a lease, so that its address is removed when it dies:
+// A server should register itself with a lease, so that its address disappears if it dies:
 //
 //	m, _ := endpoints.NewManager(client, "orders")
 //	lease, _ := client.Grant(ctx, 10)
 //	alive, _ := client.KeepAlive(ctx, lease.ID)
 //	m.AddEndpoint(ctx, "orders/1", endpoints.Endpoint{Addr: "10.0.0.1:8080"}, clientv3.WithLease(lease.ID))
 //
-// Limits: a listed address shows that its lease has not ended, not that the server answers. The name
-// of a service may not begin with that of another followed by "/": the service "a" would include the
-// servers of the service "a/b".
+// A listed address proves only that its lease has not expired, not that the server is responding. Also,
+// service names must not be nested, because the service "a" would include the servers of "a/b".
 package endpoints
 
 import (
@@ -33,65 +32,70 @@ import (
 // Endpoint is one server of a service.
 type Endpoint struct {
 	Addr string // host:port
-	// Metadata is any value for JSON. It is read back as a string, a float64, a map and so on.
+
+	// Metadata is any value that can be encoded as JSON. It is decoded again into the generic types of
+	// encoding/json, such as string, float64 and map[string]any.
 	Metadata any
 }
 
-// Operation is the type of a change.
+// Operation is the kind of change that an [Update] makes.
 type Operation uint8
 
+// These are the operations.
 const (
-	Add    Operation = iota // adds or replaces
-	Delete                  // the Endpoint of such an Update is empty
+	Add    Operation = iota // adds an endpoint, or replaces the one with the same key
+	Delete                  // removes an endpoint; the Update's Endpoint field is unused
 )
 
-// Update is a change of one endpoint. Key is the whole key: SERVICE/NAME.
+// Update is a change to one endpoint. Key is the full etcd key, in the form SERVICE/NAME.
 type Update struct {
 	Op       Operation
 	Key      string
 	Endpoint Endpoint
 }
 
-// UpdateWithOpts is an Update with options of its put or delete, such as a lease.
+// UpdateWithOpts is an [Update] together with options, such as a lease, for the put or delete behind it.
 type UpdateWithOpts struct {
 	Update
 	Opts []clientv3.OpOption
 }
 
-// NewAddUpdateOpts and NewDeleteUpdateOpts return updates for Manager.Update.
+// NewAddUpdateOpts returns an update that adds an endpoint. The options apply to the underlying put.
 func NewAddUpdateOpts(key string, endpoint Endpoint, opts ...clientv3.OpOption) *UpdateWithOpts {
 	return &UpdateWithOpts{Update{Op: Add, Key: key, Endpoint: endpoint}, opts}
 }
 
-// NewDeleteUpdateOpts returns an update that removes an endpoint; opts are options of its delete.
+// NewDeleteUpdateOpts returns an update that removes an endpoint. The options apply to the underlying delete.
 func NewDeleteUpdateOpts(key string, opts ...clientv3.OpOption) *UpdateWithOpts {
 	return &UpdateWithOpts{Update{Op: Delete, Key: key}, opts}
 }
 
-// WatchChannel delivers changes in order; those of one revision together.
+// WatchChannel delivers batches of changes, in order. The changes of one revision are in the same batch.
 type WatchChannel <-chan []*Update
 
-// Key2EndpointMap has the endpoints of a service by their keys.
+// Key2EndpointMap maps etcd keys to the endpoints stored under them.
 type Key2EndpointMap map[string]Endpoint
 
 // Manager reads and changes the endpoints of one service.
 type Manager interface {
-	// Update makes several changes in one transaction.
+	// Update applies several changes in a single transaction.
 	Update(ctx context.Context, updates []*UpdateWithOpts) error
+
 	AddEndpoint(ctx context.Context, key string, endpoint Endpoint, opts ...clientv3.OpOption) error
 	DeleteEndpoint(ctx context.Context, key string, opts ...clientv3.OpOption) error
 	List(ctx context.Context) (Key2EndpointMap, error)
-	// NewWatchChannel sends the current endpoints (if any), and then every change. The channel is
-	// closed when ctx ends, or when the watch has ended.
+
+	// NewWatchChannel returns a channel that delivers the current endpoints, if there are any, and then
+	// every change. The channel is closed when ctx is done or the underlying watch fails.
 	NewWatchChannel(ctx context.Context) (WatchChannel, error)
 }
 
 type manager struct {
 	client *clientv3.Client
-	prefix string // of the keys: the service and a slash
+	prefix string // the service's name followed by a slash
 }
 
-// NewManager returns the Manager of the service target.
+// NewManager returns a Manager for the service named target.
 func NewManager(client *clientv3.Client, target string) (Manager, error) {
 	if client == nil {
 		return nil, errors.New("endpoints: no etcd client")
@@ -102,7 +106,7 @@ func NewManager(client *clientv3.Client, target string) (Manager, error) {
 	return &manager{client, target + "/"}, nil
 }
 
-// stored is the JSON of an endpoint. Op is always 0: a deleted endpoint has no value.
+// stored is the JSON form of an endpoint. Op is always Add, because a deleted endpoint has no value.
 type stored struct {
 	Op       Operation
 	Addr     string
@@ -127,6 +131,7 @@ func (m *manager) op(u *UpdateWithOpts) (clientv3.Op, error) {
 		return clientv3.Op{}, fmt.Errorf("endpoints: key %q does not begin with %q, so no client would find it",
 			u.Key, m.prefix)
 	}
+
 	switch u.Op {
 	case Add:
 		value, err := json.Marshal(stored{Add, u.Endpoint.Addr, u.Endpoint.Metadata})
@@ -153,6 +158,7 @@ func (m *manager) List(ctx context.Context) (Key2EndpointMap, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	list := Key2EndpointMap{}
 	for _, kv := range r.Kvs {
 		if u := parseStored(kv); u != nil {
@@ -162,8 +168,8 @@ func (m *manager) List(ctx context.Context) (Key2EndpointMap, error) {
 	return list, nil
 }
 
-// parseStored returns the endpoint of a key, or nil if the value is invalid: one broken server must
-// not hide the others.
+// parseStored decodes the endpoint in kv. It returns nil instead of an error if the value is invalid, so
+// that one misbehaving server cannot hide all the others.
 func parseStored(kv *mvccpb.KeyValue) *Update {
 	var s stored
 	if json.Unmarshal(kv.Value, &s) != nil {
@@ -177,12 +183,14 @@ func (m *manager) NewWatchChannel(ctx context.Context) (WatchChannel, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var present []*Update
 	for _, kv := range r.Kvs {
 		if u := parseStored(kv); u != nil {
 			present = append(present, u)
 		}
 	}
+
 	changes := make(chan []*Update, 1)
 	if len(present) > 0 {
 		changes <- present

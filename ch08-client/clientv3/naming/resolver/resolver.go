@@ -1,14 +1,13 @@
-// Package resolver lets gRPC find the servers of a service by its name in package endpoints:
+// Package resolver lets a gRPC client find the servers that are registered with package endpoints:
 //
 //	etcd, _ := resolver.NewBuilder(client)
 //	conn, _ := grpc.NewClient("etcd:///orders", grpc.WithResolvers(etcd), …)
 //
-// Each call goes to a server that is registered at that moment. Changes arrive through a watch,
-// without polling.
+// The resolver watches the service, so gRPC learns about new and departed servers without polling.
 //
-// Limits: while etcd cannot be reached, the last known servers stay in use. Without a registered
-// server, calls wait or fail (grpc.WaitForReady). By default gRPC sends all calls to the first
-// address. To use all servers in turn, add
+// While etcd is unreachable, the last known servers stay in use. If no server is registered, calls either
+// fail or wait, depending on grpc.WaitForReady. By default, gRPC sends every call to the first address.
+// To spread calls over all servers, add the option
 // grpc.WithDefaultServiceConfig(`{"loadBalancingConfig":[{"round_robin":{}}]}`).
 package resolver
 
@@ -30,7 +29,8 @@ import (
 
 type builder struct{ client *clientv3.Client }
 
-// NewBuilder returns a builder for targets etcd:///NAME. client must outlive the connections.
+// NewBuilder returns a resolver builder for targets of the form etcd:///NAME. The client must stay open
+// for as long as any connection uses the builder.
 func NewBuilder(client *clientv3.Client) (resolver.Builder, error) {
 	if client == nil {
 		return nil, errors.New("resolver: no etcd client")
@@ -40,7 +40,7 @@ func NewBuilder(client *clientv3.Client) (resolver.Builder, error) {
 
 func (builder) Scheme() string { return "etcd" }
 
-// Build watches the service. gRPC calls it when it needs the first connection.
+// Build starts watching the service that target names. gRPC calls it when it first needs to connect.
 func (b builder) Build(
 	target resolver.Target, conn resolver.ClientConn, _ resolver.BuildOptions,
 ) (resolver.Resolver, error) {
@@ -48,6 +48,7 @@ func (b builder) Build(
 	if err != nil {
 		return nil, fmt.Errorf("resolver: target %s: %w", target.URL.String(), err)
 	}
+
 	r := &serviceResolver{manager: manager, conn: conn}
 	ctx, cancel := context.WithCancel(b.client.Ctx())
 	r.cancel = cancel
@@ -55,7 +56,7 @@ func (b builder) Build(
 	return r, nil
 }
 
-// serviceResolver watches one service for one connection.
+// serviceResolver watches one service on behalf of one gRPC connection.
 type serviceResolver struct {
 	manager endpoints.Manager
 	conn    resolver.ClientConn
@@ -63,7 +64,7 @@ type serviceResolver struct {
 	running sync.WaitGroup
 }
 
-// pause is the time before the endpoints are read again after a failed watch.
+// pause is how long to wait before starting over after a failure.
 const pause = time.Second
 
 func (r *serviceResolver) run(ctx context.Context) {
@@ -75,6 +76,7 @@ func (r *serviceResolver) run(ctx context.Context) {
 		if err == nil {
 			r.follow(changes)
 		}
+
 		select {
 		case <-ctx.Done():
 			return
@@ -83,9 +85,9 @@ func (r *serviceResolver) run(ctx context.Context) {
 	}
 }
 
-// follow passes all addresses to gRPC after each change, until the watch ends.
+// follow sends gRPC the complete list of addresses after each change, until the channel is closed.
 func (r *serviceResolver) follow(changes endpoints.WatchChannel) {
-	known := map[string]resolver.Address{} // by key
+	known := map[string]resolver.Address{} // indexed by etcd key
 	for updates := range changes {
 		for _, u := range updates {
 			if u.Op == endpoints.Delete {
@@ -94,15 +96,16 @@ func (r *serviceResolver) follow(changes endpoints.WatchChannel) {
 				known[u.Key] = resolver.Address{Addr: u.Endpoint.Addr}
 			}
 		}
+
 		state := resolver.State{}
-		for _, key := range slices.Sorted(maps.Keys(known)) { // the same order for every client
+		for _, key := range slices.Sorted(maps.Keys(known)) { // sorted, so that all clients agree
 			state.Addresses = append(state.Addresses, known[key])
 		}
-		_ = r.conn.UpdateState(state) // gRPC returns an error for an empty list, but uses it
+		_ = r.conn.UpdateState(state) // gRPC returns an error for an empty list, but still applies it
 	}
 }
 
-// ResolveNow does nothing: changes arrive through the watch.
+// ResolveNow does nothing, because the watch already delivers every change.
 func (*serviceResolver) ResolveNow(resolver.ResolveNowOptions) {}
 
 func (r *serviceResolver) Close() {
