@@ -145,7 +145,7 @@ func (c *Client) Dial(endpoint string) (*grpc.ClientConn, error) {
 	one := &Client{
 		cfg:       c.cfg,
 		conn:      c.conn,
-		endpoints: &endpointList{endpoints: []string{endpoint}},
+		endpoints: &endpointList{endpoints: []string{endpoint}, serverName: c.endpoints.serverName},
 		attempts:  newAttempts(),
 		token:     c.token,
 		ctx:       c.ctx,

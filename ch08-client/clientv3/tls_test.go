@@ -151,6 +151,25 @@ func TestWhichServersAClientTrusts(t *testing.T) {
 	}
 }
 
+// Status, Defragment and HashKV use Dial, whose connection must expect the same name as the client's own.
+func TestDialExpectsTheConfiguredServerName(t *testing.T) {
+	ca := newAuthority(t)
+	l, port := listenTCP(t)
+	serveTLS(t, l, &tls.Config{Certificates: []tls.Certificate{ca.certificate("etcd.example")}})
+	endpoint := "https://127.0.0.1:" + port
+	client := open(t, Config{
+		Endpoints:    []string{endpoint},
+		TLS:          &tls.Config{RootCAs: ca.pool, ServerName: "etcd.example"},
+		DisableRetry: true,
+	})
+
+	conn, err := client.Dial(endpoint)
+	require.NoError(t, err)
+	defer conn.Close()
+	_, err = NewKVFromKVClient(stub.NewKVClient(conn)).Put(soon(t), "a", "1")
+	require.NoError(t, err)
+}
+
 // Proxies route by the :authority of a call, so it has the port.
 func TestACallNamesTheHostAndPortOfItsEndpoint(t *testing.T) {
 	l, port := listenTCP(t)
