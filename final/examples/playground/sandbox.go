@@ -29,8 +29,8 @@ type Cluster struct {
 }
 
 // Start starts a cluster with the v2 API enabled, and waits until every member is serving clients.
-func Start() (c *Cluster, err error) {
-	c = &Cluster{}
+func Start() (_ *Cluster, err error) {
+	c := &Cluster{}
 	defer func() {
 		if err != nil {
 			c.Close()
