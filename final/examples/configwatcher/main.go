@@ -113,8 +113,10 @@ func (w *watcher) apply(r clientv3.WatchResponse) {
 		} else {
 			w.values[name] = string(e.Kv.Value)
 		}
+
+		// Do not use the revision in the header, which may be ahead of the events delivered so far.
+		w.next = e.Kv.ModRevision + 1
 	}
-	w.next = r.Header.Revision + 1
 	w.change()
 }
 
