@@ -92,9 +92,17 @@ func (r *registry) next(ctx context.Context) (all bool, err error) {
 		return true, nil
 	}
 
+	removed := change.Action == "delete" || change.Action == "expire"
+	if !strings.HasPrefix(change.Node.Key, directory+"/") { // the directory itself, or one of its parents
+		if removed {
+			r.known = nil
+		}
+		return false, nil
+	}
+
 	address := path.Base(change.Node.Key)
 	r.known = slices.DeleteFunc(r.known, func(a string) bool { return a == address })
-	if change.Action != "delete" && change.Action != "expire" {
+	if !removed {
 		r.known = append(r.known, address)
 		slices.Sort(r.known)
 	}
