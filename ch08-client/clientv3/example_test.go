@@ -2,14 +2,73 @@ package clientv3_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"log"
+	"time"
 
+	"insideetcd/ch07-server/etcdserver"
 	"insideetcd/ch08-client/clientv3"
+	"insideetcd/ch08-client/v3rpc/rpctypes"
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
-// Every write creates a revision, and older revisions can still be read. v3rpctest starts a member for
-// the example; a program gets its client from clientv3.New.
+// A program creates one client, gives every call a deadline, and checks errors with errors.Is. Here
+// v3rpctest starts a member to connect to.
+func ExampleNew() {
+	err := v3rpctest.Serve(nil, func(_ *etcdserver.EtcdServer, endpoint string) error {
+		c, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}})
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+
+		ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+		defer cancel()
+		if _, err := c.Put(ctx, "color", "red"); err != nil {
+			return err
+		}
+
+		_, err = c.Get(ctx, "color", clientv3.WithRev(100))
+		if errors.Is(err, rpctypes.ErrFutureRev) {
+			fmt.Println("revision 100 does not exist yet")
+			return nil
+		}
+		return err
+	})
+	if err != nil {
+		log.Panic(err)
+	}
+	// Output:
+	// revision 100 does not exist yet
+}
+
+// Keys that share a prefix can be read together, much like the files in a directory.
+func ExampleWithPrefix() {
+	v3rpctest.WithClient(func(c *clientv3.Client) error {
+		ctx := context.Background()
+		for _, key := range []string{"jobs/2", "jobs/1", "users/1"} {
+			if _, err := c.Put(ctx, key, "new"); err != nil {
+				return err
+			}
+		}
+
+		jobs, err := c.Get(ctx, "jobs/", clientv3.WithPrefix())
+		if err != nil {
+			return err
+		}
+		for _, kv := range jobs.Kvs {
+			fmt.Printf("%s=%s\n", kv.Key, kv.Value)
+		}
+		return nil
+	})
+	// Output:
+	// jobs/1=new
+	// jobs/2=new
+}
+
+// Every write creates a revision, and older revisions can still be read. These examples get their
+// client from v3rpctest, which also starts a member. A real program calls clientv3.New instead.
 func Example() {
 	v3rpctest.WithClient(func(c *clientv3.Client) error {
 		ctx := context.Background()
@@ -58,8 +117,8 @@ func ExampleTxn() {
 	// bob finds alice
 }
 
-// A watch that starts after the revision of a read misses no change, also none that was made before the
-// watch was created.
+// A watch that starts just after the revision of a read sees every later change, even one that was made
+// before the watch was created.
 func ExampleWatcher() {
 	v3rpctest.WithClient(func(c *clientv3.Client) error {
 		ctx, cancel := context.WithCancel(context.Background())

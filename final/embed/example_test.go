@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/url"
 	"os"
+	"path/filepath"
 
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/final/embed"
@@ -48,4 +49,27 @@ func ExampleStartEtcd() {
 	fmt.Println("revision", r.Header.Revision)
 	// Output:
 	// revision 2
+}
+
+// A configuration file uses the names of the etcd command's flags. Anything that it leaves out keeps its
+// default.
+func ExampleConfigFromFile() {
+	dir, err := os.MkdirTemp("", "embed-")
+	if err != nil {
+		log.Panic(err)
+	}
+	defer os.RemoveAll(dir)
+
+	path := filepath.Join(dir, "etcd.yaml")
+	if err := os.WriteFile(path, []byte("name: m1\nelection-timeout: 2000\n"), 0o600); err != nil {
+		log.Panic(err)
+	}
+
+	cfg, err := embed.ConfigFromFile(path)
+	if err != nil {
+		log.Panic(err)
+	}
+	fmt.Println(cfg.Name, cfg.ElectionMs, cfg.ListenClientUrls[0].String())
+	// Output:
+	// m1 2000 http://localhost:2379
 }

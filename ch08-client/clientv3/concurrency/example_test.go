@@ -2,6 +2,7 @@ package concurrency_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"insideetcd/ch08-client/clientv3"
@@ -9,8 +10,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
 )
 
-// A write that depends on IsOwner is refused after the lock was lost, even if the program has not
-// noticed the loss.
+// A write that is conditional on IsOwner fails once the lock has been lost, even if the program has not
+// noticed yet. These examples get their client from v3rpctest; a real program calls clientv3.New.
 func ExampleMutex() {
 	v3rpctest.WithClient(func(c *clientv3.Client) error {
 		ctx := context.Background()
@@ -36,11 +37,38 @@ func ExampleMutex() {
 		if _, err := c.Revoke(ctx, session.Lease()); err != nil { // as if it had expired
 			return err
 		}
-		return write("after the end of the lease")
+		return write("after losing the lease")
 	})
 	// Output:
 	// with the lock: written=true
-	// after the end of the lease: written=false
+	// after losing the lease: written=false
+}
+
+// Locks belong to sessions, so two competitors need a session each.
+func ExampleMutex_TryLock() {
+	v3rpctest.WithClient(func(c *clientv3.Client) error {
+		for _, name := range []string{"alice", "bob"} {
+			session, err := concurrency.NewSession(c)
+			if err != nil {
+				return err
+			}
+			defer session.Close() // also releases the lock
+
+			err = concurrency.NewMutex(session, "jobs").TryLock(context.Background())
+			switch {
+			case errors.Is(err, concurrency.ErrLocked):
+				fmt.Println(name, "finds the lock taken")
+			case err != nil:
+				return err
+			default:
+				fmt.Println(name, "has the lock")
+			}
+		}
+		return nil
+	})
+	// Output:
+	// alice has the lock
+	// bob finds the lock taken
 }
 
 // Campaign returns when the session is the leader. Every client can read the leader's value.
@@ -73,7 +101,7 @@ func ExampleNewSTM() {
 		_, err := concurrency.NewSTM(c, func(s concurrency.STM) error {
 			list := s.Get("list")
 			fmt.Printf("read %q\n", list)
-			if list == "" { // plays the other client, which is faster
+			if list == "" { // simulate another client that writes first
 				if _, err := c.Put(context.Background(), "list", "a"); err != nil {
 					return err
 				}
