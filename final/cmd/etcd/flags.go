@@ -37,7 +37,7 @@ func newFlagSet(o *options) *pflag.FlagSet {
 	fs := o.cfg.FlagSet()
 	fs.Usage = func() {} // run prints either the usage or a one-line error, never both
 	fs.StringVar(&o.log.level, "log-level", o.log.level,
-		"lowest severity to log: debug, info, warn, error, panic or fatal")
+		"lowest severity to log: fatal, panic, error, warn, info or debug")
 	fs.StringSliceVar(&o.log.outputs, "log-outputs", o.log.outputs, "default (stderr), stdout, stderr, or files")
 	fs.StringVar(&o.log.logger, "logger", o.log.logger, "zap for JSON lines like etcd's, or slog or capnslog for text")
 	fs.StringVar(&o.log.format, "log-format", o.log.format, "json, or console for text (default depends on --logger)")
