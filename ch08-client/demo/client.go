@@ -17,15 +17,16 @@ import (
 
 var (
 	lostResponsesScene = lang.Text{
-		EN: "1. The answer to a write is lost, and then the answer to a read:",
+		EN: "1. The response to a write is lost, and then the response to a read:",
 		ZH: "1. 寫入的回覆遺失了，接著讀取的回覆也遺失了：",
 	}
 	lostEventScene = lang.Text{
-		EN: "2. The stream of a watch breaks while the second event is on its way:",
+		EN: "2. A watch's stream breaks while the second event is in flight:",
 		ZH: "2. 第二個事件還沒送達，watch的stream就中斷了：",
 	}
 )
 
+// playClient shows what the v3 client does when a response or an event is lost.
 func playClient(story lang.Story) error {
 	l := &lossy{story: story}
 	return errors.Join(
@@ -38,6 +39,7 @@ func (l *lossy) loseResponses(ctx context.Context, c *clientv3.Client) error {
 	l.loseNext.Store(true)
 	_, err := c.Put(ctx, "a", "1")
 	l.story.Show("Put returns %v", status.Code(err))
+
 	l.loseNext.Store(true)
 	got, err := c.Get(ctx, "a")
 	if err != nil {
@@ -52,6 +54,7 @@ func (l *lossy) loseEvent(ctx context.Context, c *clientv3.Client) error {
 	l.picture.begin(l.story)
 	reports := c.Watch(ctx, "b")
 	l.picture.reported(nil)
+
 	for _, value := range []string{"1", "2"} {
 		l.loseNext.Store(value == "2")
 		written, err := c.Put(ctx, "b", value)
@@ -59,6 +62,7 @@ func (l *lossy) loseEvent(ctx context.Context, c *clientv3.Client) error {
 			return err
 		}
 		l.picture.put(value, written.Header.Revision)
+
 		events := (<-reports).Events
 		l.picture.reported(events)
 		for _, event := range events {
@@ -68,28 +72,35 @@ func (l *lossy) loseEvent(ctx context.Context, c *clientv3.Client) error {
 	return ctx.Err()
 }
 
-// lossy has two interceptors that run between the client and its connection. They print requests, and
-// can replace a response of the member by the error of a broken connection.
+// lossy simulates an unreliable network with two gRPC interceptors, call and open. They print each
+// request, and can replace the member's next response with the error for a broken connection.
 type lossy struct {
 	story    lang.Story
 	loseNext atomic.Bool
 	picture  resuming
 }
 
+// received returns the error that the client should see for a response that arrived with err.
 func (l *lossy) received(err error) error {
 	if err != nil || !l.loseNext.Swap(false) {
 		return err
 	}
-	l.story.Show("  × answer lost")
+	l.story.Show("  × response lost")
 	return status.Error(codes.Unavailable, "the connection broke")
 }
 
-func (l *lossy) call(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+func (l *lossy) call(
+	ctx context.Context, method string, req, reply any,
+	conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption,
+) error {
 	l.story.Show("  → %s", path.Base(method))
 	return l.received(invoke(ctx, method, req, reply, conn, options...))
 }
 
-func (l *lossy) open(ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer, options ...grpc.CallOption) (grpc.ClientStream, error) {
+func (l *lossy) open(
+	ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn,
+	method string, open grpc.Streamer, options ...grpc.CallOption,
+) (grpc.ClientStream, error) {
 	stream, err := open(ctx, desc, conn, method, options...)
 	return lossyWatch{stream, l}, err
 }

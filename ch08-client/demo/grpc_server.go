@@ -18,18 +18,18 @@ import (
 	pb "insideetcd/ch08-client/demo/tinykvpb"
 )
 
-// How a gRPC server calls the methods of a service (book §8.1.2):
+// grpcServerScene shows how a gRPC server calls the methods of a service (book §8.1.2):
 //
 //	go run ./ch08-client grpc-server
 //
-// The methods are in tinykv/server.go and tinykv/watch.go: read them first. In etcd this is kvServer
-// (ch08-client/v3rpc/key.go). NewServer (ch08-client/v3rpc/grpc.go) registers it with eight other
-// services.
+// Read the methods first, in tinykv/server.go and tinykv/watch.go. Their counterpart in etcd is kvServer
+// (ch08-client/v3rpc/key.go), which v3rpc.NewServer registers along with eight other services.
 var grpcServerScene = scene.Scene{
 	Name: "grpc-server", Section: "8.1.2",
 	About: lang.Text{EN: "how a gRPC server calls its methods", ZH: "gRPC伺服器如何呼叫它的方法"},
 	Play: scene.PlaySteps(serverSteps, lang.Text{
-		EN: `In etcd: step 1 is NewServer in ch08-client/v3rpc/grpc.go, step 4 Server.StopClients in ch07-server/api/serve/server.go.
+		EN: `In etcd: step 1 corresponds to NewServer in ch08-client/v3rpc/grpc.go,
+and step 4 to Server.StopClients in ch07-server/api/serve/server.go.
 Try next: add "rpc Delete(GetRequest) returns (PutResponse);" to the service KV in
 ch08-client/demo/tinykvpb/tinykv.proto, run
   go generate ./...
@@ -50,30 +50,30 @@ var serverSteps = []scene.Step{
 		ZH: "伺服器是一個實作了proto檔案中各方法的值。註冊之後，客戶端就能用名稱呼叫這些方法。",
 	}},
 	{Run: notWrittenYet, Proves: lang.Text{
-		EN: "A method that is not implemented answers Unimplemented.",
+		EN: "A method that is not implemented returns the code Unimplemented.",
 		ZH: "尚未實作的方法傳回Unimplemented。",
 	}},
 	{Run: callsMeet, Proves: lang.Text{
-		EN: "Each call has its own goroutine: calls run at the same time, so the data need a lock.",
+		EN: "Each call runs in its own goroutine, so the server's data needs a lock.",
 		ZH: "每個呼叫各有一個goroutine，會同時執行，所以資料需要鎖。",
 	}},
 	{Run: twoWaysToStop, Proves: lang.Text{
-		EN: "GracefulStop waits for running calls. A watch never ends by itself: only Stop ends it.",
+		EN: "GracefulStop waits for calls in progress. A watch never finishes, so it takes Stop to end it.",
 		ZH: "GracefulStop會等待進行中的呼叫。watch不會自己結束，要用Stop才能結束它。",
 	}},
 	{Run: sendsACopy, Proves: lang.Text{
-		EN: "Other calls change the data while a handler sends, so Snapshot sends a copy.",
+		EN: "Other calls can change the data while a handler is sending, so Snapshot sends a copy.",
 		ZH: "handler送出回覆的期間，其他呼叫仍會修改資料，所以Snapshot送出的是副本。",
 	}},
 }
 
 func register() (seen []string, err error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0") // port 0: any that is free
+	l, err := net.Listen("tcp", "127.0.0.1:0") // port 0 picks any free port
 	if err != nil {
 		return seen, err
 	}
 	server := grpc.NewServer()
-	pb.RegisterKVServer(server, tinykv.NewServer()) // BEFORE Serve
+	pb.RegisterKVServer(server, tinykv.NewServer()) // must come before Serve
 	ended := make(chan error, 1)
 	go func() { ended <- server.Serve(l) }() // returns after Stop
 	defer func() {
@@ -87,6 +87,7 @@ func register() (seen []string, err error) {
 		}
 	}
 	slices.Sort(seen)
+
 	kv, closeConn := tinykv.Connect(l.Addr().String())
 	defer closeConn()
 	response, err := kv.Put(context.Background(), &pb.PutRequest{Key: "hello", Value: "world"})
@@ -107,10 +108,10 @@ func notWrittenYet() (seen []string, err error) {
 	return seen, scene.Expect(status.Code(err) == codes.Unimplemented, "Put: %v", err)
 }
 
-// concurrentServer answers a Get only when a second one is running.
+// concurrentServer is a server whose Get returns only once a second Get is running at the same time.
 type concurrentServer struct {
 	*tinykv.Server
-	hand chan string // has no buffer: one call sends while another receives
+	hand chan string // unbuffered, so a send succeeds only while another call is receiving
 }
 
 func (m concurrentServer) Get(ctx context.Context, r *pb.GetRequest) (*pb.KeyValue, error) {
@@ -131,6 +132,7 @@ func callsMeet() (seen []string, err error) {
 	defer closeConn()
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
+
 	failed := make(chan error, 2)
 	for _, name := range []string{"one call", "another call"} {
 		go func() {
@@ -141,10 +143,10 @@ func callsMeet() (seen []string, err error) {
 	if err := errors.Join(<-failed, <-failed); err != nil {
 		return seen, fmt.Errorf("the calls did not run at the same time: %w", err)
 	}
-	return append(seen, "two calls on one connection: the handler of one has waited for the handler of the other"), nil
+	return append(seen, "two calls on one connection: one handler waited for the other"), nil
 }
 
-// slow answers a Get after release.
+// slow is a server whose Get closes begun, and then blocks until release is closed.
 type slow struct {
 	*tinykv.Server
 	begun, release chan struct{}
@@ -185,24 +187,27 @@ func twoWaysToStop() (seen []string, err error) {
 		server.GracefulStop()
 		close(gone)
 	}()
-	for refused := false; !refused; { // its first effect
+	for { // the first thing that GracefulStop does is to close the listener
 		conn, err := net.Dial("tcp", l.Addr().String())
-		if refused = err != nil; !refused {
-			_ = conn.Close()
+		if err != nil {
+			break
 		}
+		_ = conn.Close()
 	}
 	seen = append(seen, "GracefulStop: new connections are refused")
+
 	close(service.release)
 	if err := <-answered; err != nil {
 		return seen, fmt.Errorf("the running Get was interrupted: %w", err)
 	}
-	seen = append(seen, "the Get that was running is answered")
+	seen = append(seen, "the Get that was in progress completes")
 	select {
 	case <-gone:
 		return seen, errors.New("GracefulStop did not wait for the watch")
 	default:
 		seen = append(seen, "GracefulStop still waits for the watch")
 	}
+
 	server.Stop()
 	<-gone
 	_, err = watch.Recv()
@@ -210,7 +215,7 @@ func twoWaysToStop() (seen []string, err error) {
 	return seen, scene.Expect(status.Code(err) == codes.Unavailable, "the watch ends with %v", err)
 }
 
-// streamFunc is a stream that passes each response to a function.
+// streamFunc is a fake server stream that passes each response to a function.
 type streamFunc struct {
 	grpc.ServerStream
 	send func(*pb.KeyValue) error
@@ -227,9 +232,11 @@ func sendsACopy() (seen []string, err error) {
 	if err := errors.Join(put("a", "old"), put("b", "old")); err != nil {
 		return seen, err
 	}
+
 	var last string
 	err = store.Snapshot(&pb.SnapshotRequest{}, streamFunc{send: func(kv *pb.KeyValue) error {
-		seen, last = append(seen, fmt.Sprintf("Snapshot sends %s=%s", kv.Key, kv.Value)), kv.Value
+		seen = append(seen, fmt.Sprintf("Snapshot sends %s=%s", kv.Key, kv.Value))
+		last = kv.Value
 		if kv.Key != "a" {
 			return nil
 		}

@@ -13,7 +13,7 @@ import (
 
 var (
 	callsScene = lang.Text{
-		EN: "1. Create, the same again, Set with a condition, Get, CreateInOrder:",
+		EN: "1. Create twice, then a conditional Set, a Get and a CreateInOrder:",
 		ZH: "1. 依序呼叫Create兩次、有條件的Set、Get、CreateInOrder：",
 	}
 	watcherScene = lang.Text{
@@ -22,10 +22,12 @@ var (
 	}
 )
 
+// playKeys shows the HTTP requests behind the methods of the v2 KeysAPI.
 func playKeys(story lang.Story) error {
 	cfg := clientv2.Config{Endpoints: []string{"member"}}
 	return withV2(cfg, func(ctx context.Context, c clientv2.Client, n *network) error {
-		keys, picture := clientv2.NewKeysAPI(c), newV2Picture(ctx, story, n)
+		keys := clientv2.NewKeysAPI(c)
+		picture := newV2Picture(ctx, story, n)
 		show := func(frame string) func(*clientv2.Response, error) {
 			return func(r *clientv2.Response, err error) {
 				picture.returned(frame, r, err)
@@ -36,6 +38,7 @@ func playKeys(story lang.Story) error {
 				story.Show("%s %s=%s, index %d", r.Action, r.Node.Key, r.Node.Value, r.Node.ModifiedIndex)
 			}
 		}
+
 		story.Scene(callsScene)
 		picture.begin(aClient, aMember)
 		n.around = func(r *http.Request, send sender) (*http.Response, error) {
@@ -58,11 +61,11 @@ func playKeys(story lang.Story) error {
 	})
 }
 
-// showRequest prints a request, and returns that line.
+// showRequest prints a request on one line, and returns that line.
 func showRequest(story lang.Story, r *http.Request) string {
 	line := r.Method + " " + r.URL.RequestURI()
 	if r.GetBody != nil {
-		body, _ := r.GetBody() // a copy in memory
+		body, _ := r.GetBody() // an in-memory copy, so this cannot fail
 		form, _ := io.ReadAll(body)
 		line += "  " + string(form)
 	}
@@ -70,7 +73,8 @@ func showRequest(story lang.Story, r *http.Request) string {
 	return line
 }
 
-// writeDuringWatch writes /b=1, 2, … each time the member has started a watch. It cuts the first watch.
+// writeDuringWatch intercepts watch requests. Each time the member has accepted one, it writes the next
+// number to /b. It also cuts off the response to the first watch, just after the headers.
 type writeDuringWatch struct {
 	story   lang.Story
 	keys    clientv2.KeysAPI
@@ -83,12 +87,15 @@ func (w *writeDuringWatch) around(r *http.Request, send sender) (*http.Response,
 	if err != nil || !r.URL.Query().Has("wait") {
 		return response, err
 	}
+
 	w.picture.sending(showRequest(w.story, r))
-	if w.watches++; w.watches == 1 {
+	w.watches++
+	if w.watches == 1 {
 		w.story.Show("  × cut after the header X-Etcd-Index: %s", response.Header.Get("X-Etcd-Index"))
 		cut(response)
 	}
 	w.picture.waiting(w.watches, response)
+
 	written, err := w.keys.Set(r.Context(), "/b", strconv.Itoa(w.watches), nil)
 	if err != nil {
 		return nil, err

@@ -1,8 +1,11 @@
-// Package demo has the tour of chapter 8 (tour.go) and its scenes, one in each file: kvserver.go,
-// trace.go, reads.go, client.go, keys.go, failover.go. members.go starts their members and clients.
-// The scenes in calls.go, watches.go and locks.go run in virtual time, on the cluster of cluster.go.
-// The scenes in protofile.go, grpc_server.go and grpc_client.go introduce gRPC with the small service
-// of package tinykv.
+// Package demo contains the demonstrations for chapter 8, which are called scenes, and the narrated tour
+// that plays a few of them (tour.go).
+//
+// The scenes in protofile.go, grpc_server.go and grpc_client.go introduce gRPC, using the small service in
+// package tinykv. Those in kvserver.go, trace.go, reads.go, client.go, keys.go and failover.go run in real
+// time, on members that members.go starts. Those in calls.go, watches.go and locks.go need timeouts to
+// expire, so they run in virtual time, on the cluster in cluster.go. The files named *_picture.go draw
+// the scenes for the browser.
 package demo
 
 import (
@@ -10,7 +13,7 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// Scenes are explained by the walks in book/.
+// Scenes lists the chapter's scenes. The pages in ch08-client/book explain them.
 var Scenes = []scene.Scene{
 	protoFileScene,
 	grpcServerScene,
@@ -24,7 +27,7 @@ var Scenes = []scene.Scene{
 	{Name: "timeout", Section: "8.2.2", Virtual: true, Play: inCluster(playTimeout, "m1", "m2", "m3"),
 		About: lang.Text{EN: "two puts time out, and one takes effect", ZH: "兩個put都逾時，其中一個卻生效了"}},
 	{Name: "client", Section: "8.2.3", Play: playClient,
-		About: lang.Text{EN: "the v3 client when answers are lost", ZH: "回覆遺失時，v3客戶端怎麼做"}},
+		About: lang.Text{EN: "the v3 client when responses are lost", ZH: "回覆遺失時，v3客戶端怎麼做"}},
 	{Name: "endpoints", Section: "8.2.3", Virtual: true, Play: inCluster(playEndpoints, "m1", "m2", "m3"),
 		About: lang.Text{EN: "which member gets a call", ZH: "呼叫會送到哪個成員"}},
 	{Name: "progress", Section: "8.2.3", Virtual: true, Play: inCluster(playProgress, "m1"),
@@ -34,7 +37,7 @@ var Scenes = []scene.Scene{
 	{Name: "kubernetes", Section: "8.2.3", Virtual: true, Play: inCluster(playKubernetes, "m1"),
 		About: lang.Text{EN: "the requests of an API server", ZH: "API server送出的請求"}},
 	{Name: "lease", Section: "8.2.3", Virtual: true, Play: inCluster(playLease, "m1"),
-		About: lang.Text{EN: "renewals, and their end", ZH: "續約，以及續約中斷之後"}},
+		About: lang.Text{EN: "renewals, and what happens when they stop", ZH: "續約，以及續約中斷之後"}},
 	{Name: "lock", Section: "8.2.3", Virtual: true, Play: inCluster(playLock, "m1"),
 		About: lang.Text{EN: "a lock, its fencing token, and optimistic locking", ZH: "鎖、fencing token與樂觀鎖"}},
 	{Name: "keys", Section: "8.3.1", Play: playKeys,

@@ -7,8 +7,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// AuthService changes users and roles through the log, and reads them with linearizable reads. It
-// checks the caller itself.
+// AuthService is what the Auth service needs from a member. Changes to users and roles go through
+// the Raft log, and reads are linearizable. Each method checks the caller's permissions itself.
 type AuthService interface {
 	AuthEnable(ctx context.Context, r *pb.AuthEnableRequest) (*pb.AuthEnableResponse, error)
 	AuthDisable(ctx context.Context, r *pb.AuthDisableRequest) (*pb.AuthDisableResponse, error)
@@ -19,7 +19,9 @@ type AuthService interface {
 	UserGet(ctx context.Context, r *pb.AuthUserGetRequest) (*pb.AuthUserGetResponse, error)
 	UserList(ctx context.Context, r *pb.AuthUserListRequest) (*pb.AuthUserListResponse, error)
 	UserDelete(ctx context.Context, r *pb.AuthUserDeleteRequest) (*pb.AuthUserDeleteResponse, error)
-	UserChangePassword(ctx context.Context, r *pb.AuthUserChangePasswordRequest) (*pb.AuthUserChangePasswordResponse, error)
+	UserChangePassword(
+		ctx context.Context, r *pb.AuthUserChangePasswordRequest,
+	) (*pb.AuthUserChangePasswordResponse, error)
 	UserGrantRole(ctx context.Context, r *pb.AuthUserGrantRoleRequest) (*pb.AuthUserGrantRoleResponse, error)
 	UserRevokeRole(ctx context.Context, r *pb.AuthUserRevokeRoleRequest) (*pb.AuthUserRevokeRoleResponse, error)
 
@@ -27,12 +29,16 @@ type AuthService interface {
 	RoleGet(ctx context.Context, r *pb.AuthRoleGetRequest) (*pb.AuthRoleGetResponse, error)
 	RoleList(ctx context.Context, r *pb.AuthRoleListRequest) (*pb.AuthRoleListResponse, error)
 	RoleDelete(ctx context.Context, r *pb.AuthRoleDeleteRequest) (*pb.AuthRoleDeleteResponse, error)
-	RoleGrantPermission(ctx context.Context, r *pb.AuthRoleGrantPermissionRequest) (*pb.AuthRoleGrantPermissionResponse, error)
-	RoleRevokePermission(ctx context.Context, r *pb.AuthRoleRevokePermissionRequest) (*pb.AuthRoleRevokePermissionResponse, error)
+	RoleGrantPermission(
+		ctx context.Context, r *pb.AuthRoleGrantPermissionRequest,
+	) (*pb.AuthRoleGrantPermissionResponse, error)
+	RoleRevokePermission(
+		ctx context.Context, r *pb.AuthRoleRevokePermissionRequest,
+	) (*pb.AuthRoleRevokePermissionResponse, error)
 }
 
-// authServer is the Auth service. Each method calls the AuthService, and completes the response or
-// converts the error.
+// authServer implements the Auth service. Each method forwards its request to the AuthService and
+// passes the result through complete.
 type authServer struct {
 	stub.UnsafeAuthServer
 	hdr  header
@@ -41,7 +47,7 @@ type authServer struct {
 
 func newAuthServer(hdr header, s AuthService) *authServer { return &authServer{hdr: hdr, auth: s} }
 
-// complete fills the header of a response, or converts the error.
+// complete fills in the header of resp or, if the call failed, converts err to a gRPC status.
 func complete[Resp interface{ GetHeader() *pb.ResponseHeader }](s *authServer, resp Resp, err error) (Resp, error) {
 	if err != nil {
 		var none Resp
@@ -51,7 +57,7 @@ func complete[Resp interface{ GetHeader() *pb.ResponseHeader }](s *authServer, r
 	return resp, nil
 }
 
-// AuthEnable enables authentication. A user root with the role root has to exist.
+// AuthEnable enables authentication. It fails unless a user named root exists and has the root role.
 func (s *authServer) AuthEnable(ctx context.Context, r *pb.AuthEnableRequest) (*pb.AuthEnableResponse, error) {
 	resp, err := s.auth.AuthEnable(ctx, r)
 	return complete(s, resp, err)
@@ -69,7 +75,7 @@ func (s *authServer) AuthStatus(ctx context.Context, r *pb.AuthStatusRequest) (*
 	return complete(s, resp, err)
 }
 
-// Authenticate returns a token for a password.
+// Authenticate checks a user's password and returns a token.
 func (s *authServer) Authenticate(ctx context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
 	resp, err := s.auth.Authenticate(ctx, r)
 	return complete(s, resp, err)
@@ -100,19 +106,25 @@ func (s *authServer) UserDelete(ctx context.Context, r *pb.AuthUserDeleteRequest
 }
 
 // UserChangePassword sets a new password for a user.
-func (s *authServer) UserChangePassword(ctx context.Context, r *pb.AuthUserChangePasswordRequest) (*pb.AuthUserChangePasswordResponse, error) {
+func (s *authServer) UserChangePassword(
+	ctx context.Context, r *pb.AuthUserChangePasswordRequest,
+) (*pb.AuthUserChangePasswordResponse, error) {
 	resp, err := s.auth.UserChangePassword(ctx, r)
 	return complete(s, resp, err)
 }
 
 // UserGrantRole gives a user a role.
-func (s *authServer) UserGrantRole(ctx context.Context, r *pb.AuthUserGrantRoleRequest) (*pb.AuthUserGrantRoleResponse, error) {
+func (s *authServer) UserGrantRole(
+	ctx context.Context, r *pb.AuthUserGrantRoleRequest,
+) (*pb.AuthUserGrantRoleResponse, error) {
 	resp, err := s.auth.UserGrantRole(ctx, r)
 	return complete(s, resp, err)
 }
 
 // UserRevokeRole takes a role away from a user.
-func (s *authServer) UserRevokeRole(ctx context.Context, r *pb.AuthUserRevokeRoleRequest) (*pb.AuthUserRevokeRoleResponse, error) {
+func (s *authServer) UserRevokeRole(
+	ctx context.Context, r *pb.AuthUserRevokeRoleRequest,
+) (*pb.AuthUserRevokeRoleResponse, error) {
 	resp, err := s.auth.UserRevokeRole(ctx, r)
 	return complete(s, resp, err)
 }
@@ -141,14 +153,18 @@ func (s *authServer) RoleDelete(ctx context.Context, r *pb.AuthRoleDeleteRequest
 	return complete(s, resp, err)
 }
 
-// RoleGrantPermission grants a permission for an interval of keys to a role.
-func (s *authServer) RoleGrantPermission(ctx context.Context, r *pb.AuthRoleGrantPermissionRequest) (*pb.AuthRoleGrantPermissionResponse, error) {
+// RoleGrantPermission gives a role permission to access a range of keys.
+func (s *authServer) RoleGrantPermission(
+	ctx context.Context, r *pb.AuthRoleGrantPermissionRequest,
+) (*pb.AuthRoleGrantPermissionResponse, error) {
 	resp, err := s.auth.RoleGrantPermission(ctx, r)
 	return complete(s, resp, err)
 }
 
-// RoleRevokePermission revokes it.
-func (s *authServer) RoleRevokePermission(ctx context.Context, r *pb.AuthRoleRevokePermissionRequest) (*pb.AuthRoleRevokePermissionResponse, error) {
+// RoleRevokePermission takes a permission away from a role.
+func (s *authServer) RoleRevokePermission(
+	ctx context.Context, r *pb.AuthRoleRevokePermissionRequest,
+) (*pb.AuthRoleRevokePermissionResponse, error) {
 	resp, err := s.auth.RoleRevokePermission(ctx, r)
 	return complete(s, resp, err)
 }
