@@ -108,9 +108,11 @@ func leases(story lang.Story, store *model.Store) {
 			do(store, &pb.LeaseKeepAliveRequest{ID: 7})
 		}
 		left := store.LeaseTimeToLive(&pb.LeaseTimeToLiveRequest{ID: 7, Keys: true})
-		story.Show("second %2d  TTL %2d  revision %d  keys: %s", second, left.TTL, store.Rev(), orDot(string(bytes.Join(left.Keys, []byte(" ")))))
+		keys := string(bytes.Join(left.Keys, []byte(" ")))
+		story.Show("second %2d  TTL %2d  revision %d  keys: %s", second, left.TTL, store.Rev(), orDot(keys))
 	}
-	check(store.Rev() == 4 && value(store, "host/a")+value(store, "host/b") == "", "the end of a lease deletes its keys at one revision")
+	bothDeleted := value(store, "host/a") == "" && value(store, "host/b") == ""
+	check(store.Rev() == 4 && bothDeleted, "the end of a lease deletes its keys at one revision")
 	story.Explain(leaseMeaning)
 }
 
@@ -123,7 +125,11 @@ type interval struct {
 func prefixes(story lang.Story, store *model.Store) {
 	story.Scene(prefixScene)
 	do(store, put("web/b", ""), put("web2", ""), put("web/a/log", ""), put("web/a", ""))
-	gets := []interval{{"key web", "web", "", 0}, {"prefix web/", "web/", "web0", 3}, {"prefix web", "web", "wec", 4}}
+	gets := []interval{
+		{asked: "key web", key: "web", want: 0},
+		{asked: "prefix web/", key: "web/", end: "web0", want: 3},
+		{asked: "prefix web", key: "web", end: "wec", want: 4},
+	}
 	drawIntervals(story, store, gets)
 	for _, r := range gets {
 		keys := keysIn(store, r.key, r.end)
@@ -191,7 +197,7 @@ func execute(store *model.Store, tree *v2.Tree, request any) {
 // getV2 returns the node at a path of the tree, an empty one if there is none.
 func getV2(tree *v2.Tree, path string) *v2.Node {
 	e, err := tree.Get(path, false)
-	if refusal := (&v2.Error{}); errors.As(err, &refusal) && refusal.Code == v2.KeyNotFound {
+	if refusal, ok := errors.AsType[*v2.Error](err); ok && refusal.Code == v2.KeyNotFound {
 		return &v2.Node{}
 	}
 	must(err)
@@ -277,11 +283,11 @@ func do(store *model.Store, requests ...any) {
 var (
 	aboutModel   = lang.Text{EN: "revisions, transactions, watches and leases", ZH: "revision、交易、watch與租約"}
 	changesScene = lang.Text{
-		EN: "1. A store is a list of changes. Every change has the next revision, and every revision can be read:",
+		EN: "1. A store is a list of changes. Each change gets the next revision, and every revision can be read:",
 		ZH: "1. etcd儲存的是一連串變更。每次變更都有新的revision，而且每個revision的資料都可以讀取：",
 	}
 	changesMeaning = lang.Text{
-		EN: "The revision belongs to the whole store: it increases when any key changes. The three numbers below a key belong to that key. The delete ended the first generation of the key size, so all three numbers begin again at revision 5.",
+		EN: "The revision belongs to the whole store: it increases when any key changes. The three numbers below a key belong to that key. The delete ended the first generation of the key size, so all three numbers start over at revision 5.",
 		ZH: "revision屬於整個鍵空間：任何一個鍵改變，它都會增加。鍵下面的三個數字只屬於那個鍵。revision 4刪除size，結束了它的第一代；revision 5重新建立size，三個數字都重新計算。",
 	}
 	txnScene = lang.Text{
@@ -289,11 +295,11 @@ var (
 		ZH: "2. 兩個客戶端都讀到lang的mod_revision是6，也都送出交易：如果仍然是6，就寫入兩個鍵。",
 	}
 	txnMeaning = lang.Text{
-		EN: "Only the first client succeeded. Both its puts have revision 7: a transaction has one revision, with sub revisions 0 and 1. The second client changed nothing, so it used no revision. It received the present value instead.",
+		EN: "Only the first client succeeded. Both its puts have revision 7: a transaction has one revision, with sub revisions 0 and 1. The second client changed nothing, so it used no revision. It received the current value instead.",
 		ZH: "只有第一個客戶端成功。它寫入的兩個鍵，revision都是7：一筆交易只有一個revision，其中的變更以sub revision 0和1區分。第二個客戶端沒有改變資料，所以revision沒有增加；它得到的是目前的值。",
 	}
 	watchScene = lang.Text{
-		EN: "3. A watch reads the same list from a revision on. This one begins at 3, which is in the past:",
+		EN: "3. A watch reads the same list, starting at a revision. This one starts at 3, which is in the past:",
 		ZH: "3. watch從指定的revision開始，依序收到這些變更。這裡從過去的revision 3開始：",
 	}
 	compactionScene = lang.Text{
@@ -313,7 +319,7 @@ var (
 		ZH: "6. 一份日誌，兩個資料庫：v3與v2。每一行是套用一個條目之後的所有編號：",
 	}
 	timelineMeaning = lang.Text{
-		EN: "Index and term belong to the log. The revision increases when a v3 key changes, the v2 index when the v2 tree changes. Entry 1 adds the first member, and entries 2 and 6 are the empty entries of new leaders. They change no data, so the index increases faster than the other numbers. mod_revision is a revision. version counts the writes of one generation, so it alone can fall. At entry 4 color was red in both databases. At the end v3 says green, and v2 still says red.",
+		EN: "Index and term belong to the log. The revision increases when a v3 key changes, the v2 index when the v2 tree changes. Entry 1 adds the first member, and entries 2 and 6 are the empty entries of new leaders. They change no data, so the index increases faster than the other numbers. mod_revision is a revision. version counts the writes of one generation, so it is the only number that can decrease. At entry 4 color was red in both databases. At the end v3 says green, and v2 still says red.",
 		ZH: "索引與任期屬於日誌。v3的鍵改變時revision增加，v2的樹改變時v2的索引增加。條目1加入第一個成員，條目2和6是新Leader的空條目；這三個條目都不改變資料，所以索引比其他編號增加得快。mod_revision是最後一次寫入的revision；version是同一代中的寫入次數，所以只有version會變小。在條目4，兩個資料庫的color都是red；最後v3是green，v2仍然是red。",
 	}
 	prefixScene = lang.Text{

@@ -43,7 +43,13 @@ var Tour = scene.Tour{
 		},
 	},
 	Next: []scene.Command{
-		{Line: "go run ./final/cmd/etcd", Purpose: lang.Text{EN: "a server that etcdctl can talk to", ZH: "啟動伺服器，用etcdctl操作它"}},
-		{Line: "go run ./ch02-raft", Purpose: lang.Text{EN: "next: how several servers agree on these changes", ZH: "下一章：多台伺服器如何對這些變更達成一致"}},
+		{Line: "go run ./final/cmd/etcd", Purpose: lang.Text{
+			EN: "a server that etcdctl can talk to",
+			ZH: "啟動伺服器，用etcdctl操作它",
+		}},
+		{Line: "go run ./ch02-raft", Purpose: lang.Text{
+			EN: "next: how several servers agree on these changes",
+			ZH: "下一章：多台伺服器如何對這些變更達成一致",
+		}},
 	},
 }

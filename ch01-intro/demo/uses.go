@@ -75,7 +75,8 @@ func lock(story lang.Story, store *model.Store) {
 }
 
 func keysIn(store *model.Store, key, rangeEnd string) (keys []string) {
-	for _, kv := range scene.Get(store.Range(&pb.RangeRequest{Key: []byte(key), RangeEnd: []byte(rangeEnd)})).Kvs {
+	resp := scene.Get(store.Range(&pb.RangeRequest{Key: []byte(key), RangeEnd: []byte(rangeEnd)}))
+	for _, kv := range resp.Kvs {
 		keys = append(keys, string(kv.Key))
 	}
 	return keys

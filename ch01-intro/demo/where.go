@@ -15,15 +15,18 @@ import (
 )
 
 var (
-	aboutWhere = lang.Text{EN: "where NAME: from a name of etcd to ours, and back", ZH: "where 名稱：從etcd的名稱找到本專案的，或反過來"}
+	aboutWhere = lang.Text{
+		EN: "where NAME: find etcd's name in this project, or the reverse",
+		ZH: "where 名稱：從etcd的名稱找到本專案的，或反過來",
+	}
 	whereUsage = lang.Text{
-		EN: "Name a function, type or file, of etcd or of this project: go run ./ch01-intro where maybeCommit",
+		EN: "Name a function, type or file from etcd or from this project: go run ./ch01-intro where maybeCommit",
 		ZH: "請指定etcd或本專案的一個函式、型別或檔案：go run ./ch01-intro where maybeCommit",
 	}
 	notInBridge = lang.Text{EN: "No walk lists %q.", ZH: "沒有任何導讀列出%q。"}
 	today       = lang.Text{EN: "today", ZH: "現在"}
 	here        = lang.Text{EN: "here", ZH: "本專案"}
-	toldIn      = lang.Text{EN: "walk", ZH: "導讀"}
+	walkLabel   = lang.Text{EN: "walk", ZH: "導讀"}
 )
 
 func whereTool(args []string) int { return where(os.DirFS("."), args, os.Stdout, os.Stderr) }
@@ -49,7 +52,8 @@ func where(top fs.FS, args []string, stdout, stderr io.Writer) int {
 		return 1
 	}
 	var known []string
-	out, found := lang.Story{Out: stdout, In: *language}, false
+	out := lang.Story{Out: stdout, In: *language}
+	found := false
 	for _, row := range bridge {
 		names := namesOf(row)
 		known = append(known, names...)
@@ -111,7 +115,7 @@ func showRow(story lang.Story, top fs.FS, row walk.Row) {
 	}
 	showOurs(story, row.Ours)
 	files, _ := fs.Glob(top, walk.Walk{Chapter: "ch*", ID: row.Walk}.FileIn(story.In)) // the pattern is well-formed
-	showPlace(story, toldIn.In(story.In), row.Walk, strings.Join(files, " "))
+	showPlace(story, walkLabel.In(story.In), row.Walk, strings.Join(files, " "))
 	for _, line := range lang.Fold(row.Note.In(story.In), 90) {
 		if line != "" {
 			fmt.Fprintln(story.Out, "        "+line)

@@ -13,14 +13,14 @@ import (
 )
 
 var (
-	aboutHistory = lang.Text{EN: "what the history gives, and what it costs", ZH: "保留歷史的好處與代價"}
+	aboutHistory = lang.Text{EN: "the benefits and costs of keeping history", ZH: "保留歷史的好處與代價"}
 	awayScene    = lang.Text{
 		EN: "1. A client has read job at revision 2. While it is disconnected, job changes three times:",
 		ZH: "1. 客戶端在revision 2讀過job。它斷線期間，job改變了三次：",
 	}
 	counterScene = lang.Text{EN: "2. One key of 1 KiB is written 1000 times:", ZH: "2. 把同一個鍵寫入1000次，每次1 KiB："}
 	aliveScene   = lang.Text{
-		EN: "3. Ten instances say 60 times each that they are alive:",
+		EN: "3. Ten instances each report 60 times that they are alive:",
 		ZH: "3. 十個實例各報告60次自己還活著：",
 	}
 
@@ -31,7 +31,7 @@ var (
 		ZH: "2. 先寫入/job，再把另一個鍵寫入1000次。watcher重新連線，請求/job的那次變更：",
 	}
 	pairScene = lang.Text{
-		EN: "3. /host and /port are to change together, from a:1 to b:2. What a reader can see:",
+		EN: "3. /host and /port must change together, from a:1 to b:2. What a reader can see:",
 		ZH: "3. /host和/port要一起從a:1改成b:2。讀取時可能看到：",
 	}
 )
@@ -73,7 +73,8 @@ func priceOfHistory(story lang.Story) error {
 
 // valuesFrom returns the values that a watch from rev receives.
 func valuesFrom(store *model.Store, key string, rev int64) (values []string) {
-	events, _, err := store.Events(scene.Get(store.Watch(&pb.WatchCreateRequest{Key: []byte(key), StartRevision: rev})))
+	watcher := scene.Get(store.Watch(&pb.WatchCreateRequest{Key: []byte(key), StartRevision: rev}))
+	events, _, err := store.Events(watcher)
 	must(err)
 	for _, e := range events {
 		values = append(values, string(e.Kv.Value))
@@ -81,7 +82,7 @@ func valuesFrom(store *model.Store, key string, rev int64) (values []string) {
 	return values
 }
 
-func v2BesideV3(story lang.Story) error {
+func compareV2WithV3(story lang.Story) error {
 	store, tree := model.New(), v2.New(0, time.Time{})
 	inV2 := func(path string) string { return *getV2(tree, path).Value }
 	writeBoth := func(key, value string) {
@@ -118,7 +119,7 @@ func v2BesideV3(story lang.Story) error {
 	writeBoth("/port", "1")
 	picture = NewSheet(story, "pair", rowsOfV2(tree, "/host", "/port"), rowsOfV3(store, "/host", "/port"))
 	picture.Add("start", "", isOldAddress)
-	seenInV2, seenInV3 := []string{inV2("/host") + ":" + inV2("/port")}, []string{}
+	seenInV2 := []string{inV2("/host") + ":" + inV2("/port")}
 	for _, w := range []struct{ path, old, new string }{{"/host", "a", "b"}, {"/port", "1", "2"}} {
 		scene.Get(tree.CompareAndSwap(w.path, w.old, 0, v2.Write{Value: w.new}))
 		seenInV2 = append(seenInV2, inV2("/host")+":"+inV2("/port"))
@@ -127,8 +128,10 @@ func v2BesideV3(story lang.Story) error {
 	rev = store.Rev()
 	do(store, &pb.TxnRequest{Success: []*pb.RequestOp{putOp("/host", "b"), putOp("/port", "2")}})
 	picture.Add("v3 txn", "", isAtOnce)
+	var seenInV3 []string
 	for ; rev <= store.Rev(); rev++ {
-		seenInV3 = append(seenInV3, fmt.Sprintf("%s:%s", get(store, "/host", rev).Value, get(store, "/port", rev).Value))
+		host, port := get(store, "/host", rev), get(store, "/port", rev)
+		seenInV3 = append(seenInV3, fmt.Sprintf("%s:%s", host.Value, port.Value))
 	}
 	story.Show("v2  %s", strings.Join(seenInV2, ", "))
 	story.Show("v3  %s", strings.Join(seenInV3, ", "))

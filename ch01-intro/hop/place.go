@@ -43,7 +43,8 @@ func Capture(member string, step Step, of IDs) Hop {
 			h.Function, h.Goroutine = "", ""
 			continue
 		case h.Function == "":
-			h.Function, h.Line = enclosingFunction(name), f.Line
+			h.Function = enclosingFunction(name)
+			h.Line = f.Line
 			h.File = path.Join(strings.TrimPrefix(folder, module), path.Base(f.File))
 		}
 		if name == enclosingFunction(name) || h.Goroutine == "" {

@@ -14,7 +14,7 @@ import (
 )
 
 // mostBytes is the maximum length of one value. Paths and lists of URLs are shorter.
-const mostBytes = 1 << 10
+const maxBytes = 1 << 10
 
 // Handler passes lines to next, with every value cut to 1 KiB: names, keys, URLs and other data of
 // requests, also inside errors.
@@ -56,8 +56,9 @@ func cutAttr(a slog.Attr) slog.Attr {
 		a.Value = slog.StringValue(cut(a.Value.String()))
 	case slog.KindGroup:
 		a.Value = slog.GroupValue(cutAttrs(a.Value.Group())...)
-	case slog.KindAny: // a short value keeps its type, which JSON shows
-		if text := fmt.Sprintf("%+v", a.Value.Any()); len(text) > mostBytes {
+	case slog.KindAny:
+		// Leave a short value as it is, so that a JSON handler can still show its structure.
+		if text := fmt.Sprintf("%+v", a.Value.Any()); len(text) > maxBytes {
 			a.Value = slog.StringValue(cut(text))
 		}
 	}
@@ -65,10 +66,10 @@ func cutAttr(a slog.Attr) slog.Attr {
 }
 
 func cut(s string) string {
-	if len(s) <= mostBytes {
+	if len(s) <= maxBytes {
 		return s
 	}
-	return fmt.Sprintf("%s… (%d bytes)", strings.ToValidUTF8(s[:mostBytes], ""), len(s))
+	return fmt.Sprintf("%s… (%d bytes)", strings.ToValidUTF8(s[:maxBytes], ""), len(s))
 }
 
 // quietTime is the time without a failure after which an incident is over. A full queue has space
@@ -93,7 +94,7 @@ type Incident struct {
 }
 
 // Occurred records a failure. It reports whether it is the first of the incident.
-func (s *Incident) Occurred() (news bool) {
+func (s *Incident) Occurred() (first bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.last = time.Now()

@@ -27,7 +27,7 @@ func TestALongValueIsCut(t *testing.T) {
 	} {
 		var out bytes.Buffer
 		log(slog.New(Handler(slog.NewJSONHandler(&out, nil))))
-		require.Less(t, out.Len(), 2*mostBytes, "text from outside is cut: %s", name)
+		require.Less(t, out.Len(), 2*maxBytes, "text from outside is cut: %s", name)
 		require.Contains(t, out.String(), " bytes)", name)
 		require.NotContains(t, out.String(), "\uFFFD", "no incomplete character")
 	}

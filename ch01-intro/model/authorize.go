@@ -84,14 +84,14 @@ func (a *AuthStore) requireRoot(user string) error {
 
 // authorizeRange checks all keys of an interval. Several permissions together may cover it, also
 // those of different roles.
-func (a *AuthStore) authorizeRange(user string, do authpb.Permission_Type, key, rangeEnd []byte) error {
+func (a *AuthStore) authorizeRange(user string, access authpb.Permission_Type, key, rangeEnd []byte) error {
 	if err := a.requireRoot(user); err != ErrPermissionDenied {
 		return err
 	}
 	var permitted []*authpb.Permission
 	for _, role := range a.users[user].roles {
 		for _, p := range a.roles[role] {
-			if p.PermType == do || p.PermType == authpb.Permission_READWRITE {
+			if p.PermType == access || p.PermType == authpb.Permission_READWRITE {
 				permitted = append(permitted, p)
 			}
 		}
@@ -107,16 +107,17 @@ func (a *AuthStore) authorizeRange(user string, do authpb.Permission_Type, key, 
 // the first key is checked.
 func cover(permissions []*authpb.Permission, key, rangeEnd []byte) bool {
 	end := endOf(key, rangeEnd)
-	for at, isFirst := key, true; isFirst || end == nil || bytes.Compare(at, end) < 0; isFirst = false {
+	at := key
+	for {
 		i := slices.IndexFunc(permissions, func(p *authpb.Permission) bool { return contains(p.Key, p.RangeEnd, at) })
 		if i < 0 {
 			return false
 		}
-		if at = endOf(permissions[i].Key, permissions[i].RangeEnd); at == nil {
+		at = endOf(permissions[i].Key, permissions[i].RangeEnd)
+		if at == nil || end != nil && bytes.Compare(at, end) >= 0 {
 			return true
 		}
 	}
-	return true
 }
 
 // endOf returns the first key after an interval, nil if there is none.
@@ -178,10 +179,10 @@ func requestOf(op *pb.RequestOp) any {
 }
 
 // authorizeLeases checks each key of some leases.
-func (s *Store) authorizeLeases(user string, do authpb.Permission_Type, leases ...int64) error {
+func (s *Store) authorizeLeases(user string, access authpb.Permission_Type, leases ...int64) error {
 	for _, id := range leases {
 		for _, key := range s.keysOf(id) {
-			if err := s.authorizeRange(user, do, key, nil); err != nil {
+			if err := s.authorizeRange(user, access, key, nil); err != nil {
 				return err
 			}
 		}

@@ -138,7 +138,7 @@ func (w writes) deleteKey(key []byte) bool {
 }
 
 func (w writes) and(v writes) writes {
-	return writes{slices.Concat(w.puts, v.puts), slices.Concat(w.deletes, v.deletes)}
+	return writes{puts: slices.Concat(w.puts, v.puts), deletes: slices.Concat(w.deletes, v.deletes)}
 }
 
 // txnWrites returns what a transaction may write, in either branch. The two branches may write the

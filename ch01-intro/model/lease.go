@@ -27,7 +27,9 @@ func (s *Store) LeaseGrant(r *pb.LeaseGrantRequest) (*pb.LeaseGrantResponse, err
 	case ttl > MaxTTL:
 		return nil, ErrLeaseTTLTooLarge
 	case id == 0:
-		for id = 1; s.isLease(id); id++ {
+		id = 1
+		for s.isLease(id) {
+			id++
 		}
 	case s.isLease(id):
 		return nil, ErrLeaseExist
@@ -87,7 +89,8 @@ func (s *Store) LeaseTimeToLive(r *pb.LeaseTimeToLiveRequest) *pb.LeaseTimeToLiv
 	if !ok {
 		return resp
 	}
-	resp.TTL, resp.GrantedTTL = int64((l.expires-s.now)/time.Second), l.ttl
+	resp.TTL = int64((l.expires - s.now) / time.Second)
+	resp.GrantedTTL = l.ttl
 	if r.Keys {
 		resp.Keys = s.keysOf(r.ID)
 	}

@@ -49,7 +49,8 @@ func (s *Store) read(r *pb.RangeRequest) *pb.RangeResponse {
 		return resp
 	}
 	found = sorted(filtered(head(found, r), r), r)
-	if resp.More = r.Limit > 0 && int64(len(found)) > r.Limit; resp.More {
+	resp.More = r.Limit > 0 && int64(len(found)) > r.Limit
+	if resp.More {
 		found = found[:r.Limit]
 	}
 	for _, kv := range found {

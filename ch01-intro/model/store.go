@@ -58,21 +58,24 @@ func (s *Store) Compacted() int64 { return s.compacted }
 // Clone returns an independent copy.
 func (s *Store) Clone() *Store {
 	c := *s
-	c.history = slices.Clip(s.history) // so that the next append copies
-	c.leases, c.AuthStore = maps.Clone(s.leases), s.AuthStore.clone()
+	c.history = slices.Clip(s.history) // forces the next append to copy the array
+	c.leases = maps.Clone(s.leases)
+	c.AuthStore = s.AuthStore.clone()
 	return &c
 }
 
 // Forget drops the changes that the present does not need. Afterwards reads of the past and watches are wrong, but a
 // request takes no longer after a million changes than after ten. A checker of long histories needs that.
 func (s *Store) Forget() {
-	all, newer := s.history, map[string]bool{}
+	all := s.history
 	s.history = nil
+	superseded := map[string]bool{}
 	for i, e := range slices.Backward(all) {
-		if !newer[string(e.Kv.Key)] && e.Type == mvccpb.Event_PUT || i == len(all)-1 { // the last one has the revision
+		isCurrent := e.Type == mvccpb.Event_PUT && !superseded[string(e.Kv.Key)]
+		if isCurrent || i == len(all)-1 { // Rev depends on the last change
 			s.history = append(s.history, e)
 		}
-		newer[string(e.Kv.Key)] = true
+		superseded[string(e.Kv.Key)] = true
 	}
 	slices.Reverse(s.history)
 }
@@ -122,8 +125,11 @@ func digest(words []uint64, rest []byte) uint64 {
 func (s *Store) add(e *mvccpb.Event) {
 	s.history = append(s.history, e)
 	kv := e.Kv
-	s.sum = digest([]uint64{s.sum, uint64(e.Type), uint64(kv.ModRevision), uint64(kv.CreateRevision),
-		uint64(kv.Version), uint64(kv.Lease), uint64(len(kv.Key))}, slices.Concat(kv.Key, kv.Value))
+	words := []uint64{
+		s.sum, uint64(e.Type), uint64(kv.ModRevision), uint64(kv.CreateRevision),
+		uint64(kv.Version), uint64(kv.Lease), uint64(len(kv.Key)),
+	}
+	s.sum = digest(words, slices.Concat(kv.Key, kv.Value))
 }
 
 // find returns the existing keys of an interval at a revision, with their values, in the order of

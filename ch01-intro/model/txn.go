@@ -134,7 +134,8 @@ func (s *Store) execute(r *pb.TxnRequest, before *Store, rev int64) *pb.TxnRespo
 		case op.GetRequestPut() != nil:
 			out.Response = &pb.ResponseOp_ResponsePut{ResponsePut: s.put(op.GetRequestPut(), rev)}
 		case op.GetRequestDeleteRange() != nil:
-			out.Response = &pb.ResponseOp_ResponseDeleteRange{ResponseDeleteRange: s.deleteRange(op.GetRequestDeleteRange(), rev)}
+			deleted := s.deleteRange(op.GetRequestDeleteRange(), rev)
+			out.Response = &pb.ResponseOp_ResponseDeleteRange{ResponseDeleteRange: deleted}
 		case op.GetRequestTxn() != nil:
 			out.Response = &pb.ResponseOp_ResponseTxn{ResponseTxn: s.execute(op.GetRequestTxn(), before, rev)}
 		}

@@ -36,7 +36,7 @@ type user struct {
 }
 
 func (a *AuthStore) clone() AuthStore {
-	return AuthStore{a.enabled, maps.Clone(a.users), maps.Clone(a.roles)}
+	return AuthStore{enabled: a.enabled, users: maps.Clone(a.users), roles: maps.Clone(a.roles)}
 }
 
 // hash is a part of [Store.Hash].
@@ -145,7 +145,9 @@ func (a *AuthStore) UserGrantRole(r *pb.AuthUserGrantRoleRequest) error {
 	case !isRole && r.Role != Root:
 		return ErrRoleNotFound
 	}
-	u.roles = slices.Compact(slices.Sorted(slices.Values(append(slices.Clone(u.roles), r.Role))))
+	roles := append(slices.Clone(u.roles), r.Role)
+	slices.Sort(roles)
+	u.roles = slices.Compact(roles)
 	a.users[r.User] = u
 	return nil
 }
@@ -219,7 +221,8 @@ func (a *AuthStore) RoleGrantPermission(r *pb.AuthRoleGrantPermissionRequest) er
 	if !exists {
 		return ErrRoleNotFound
 	}
-	permissions, granted := slices.Clone(permissions), r.Perm.CloneVT()
+	permissions = slices.Clone(permissions)
+	granted := r.Perm.CloneVT()
 	first := slices.IndexFunc(permissions, func(p *authpb.Permission) bool { return bytes.Equal(p.Key, granted.Key) })
 	if first >= 0 && bytes.Equal(permissions[first].RangeEnd, granted.RangeEnd) {
 		permissions[first] = granted

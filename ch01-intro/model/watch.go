@@ -23,7 +23,8 @@ func (s *Store) Watch(r *pb.WatchCreateRequest) (Watcher, error) {
 		r.Key = []byte{0}
 	}
 	end := r.RangeEnd
-	switch isEmpty := len(end) > 0 && !isOpen(end) && string(end) <= string(r.Key); {
+	isEmpty := len(end) > 0 && !isOpen(end) && string(end) <= string(r.Key)
+	switch {
 	case isEmpty:
 		return Watcher{}, ErrWatchRangeEmpty
 	case r.StartRevision < 0:
@@ -60,11 +61,11 @@ func (s *Store) Events(w Watcher) ([]*mvccpb.Event, Watcher, error) {
 
 // wants reports whether the change is of a watched key, and not filtered out.
 func (w Watcher) wants(e *mvccpb.Event) bool {
-	without := pb.WatchCreateRequest_NOPUT
+	filter := pb.WatchCreateRequest_NOPUT
 	if e.Type == mvccpb.Event_DELETE {
-		without = pb.WatchCreateRequest_NODELETE
+		filter = pb.WatchCreateRequest_NODELETE
 	}
-	return contains(w.Request.Key, w.Request.RangeEnd, e.Kv.Key) && !slices.Contains(w.Request.Filters, without)
+	return contains(w.Request.Key, w.Request.RangeEnd, e.Kv.Key) && !slices.Contains(w.Request.Filters, filter)
 }
 
 // before returns the key of a change one revision before it; nil if it did not exist, or that

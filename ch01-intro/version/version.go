@@ -46,7 +46,7 @@ func Parse(s string) (Version, error) {
 		}
 		numbers[i] = int(n)
 	}
-	return Version{numbers[0], numbers[1], numbers[2]}, nil
+	return Version{Major: numbers[0], Minor: numbers[1], Patch: numbers[2]}, nil
 }
 
 // MustParse is Parse for constants; it panics on a malformed one.

@@ -36,7 +36,13 @@ var Tour = scene.Tour{
 		},
 	},
 	Next: []scene.Command{
-		{Line: "go run ./ch02-raft partition 5", Purpose: lang.Text{EN: "what becomes of x=small when the network heals", ZH: "網路恢復之後，x=small會怎樣"}},
-		{Line: "go run ./ch03-etcdraft", Purpose: lang.Text{EN: "next: Raft as a library that a server can use", ZH: "下一章：把Raft做成伺服器可用的函式庫"}},
+		{Line: "go run ./ch02-raft partition 5", Purpose: lang.Text{
+			EN: "what becomes of x=small when the network heals",
+			ZH: "網路恢復之後，x=small會怎樣",
+		}},
+		{Line: "go run ./ch03-etcdraft", Purpose: lang.Text{
+			EN: "next: Raft as a library that a server can use",
+			ZH: "下一章：把Raft做成伺服器可用的函式庫",
+		}},
 	},
 }

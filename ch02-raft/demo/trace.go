@@ -36,7 +36,7 @@ func showTraces(args []string) (status int) {
 
 func mergeTraces(args []string, out io.Writer) error {
 	flags := flag.NewFlagSet("trace", flag.ContinueOnError)
-	format := flags.String("format", "text", "text (sentences), table (a column a server), json (one trace)")
+	format := flags.String("format", "text", "output format: text, table (one column per server) or json (a merged trace)")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -44,7 +44,7 @@ func mergeTraces(args []string, out io.Writer) error {
 		return fmt.Errorf("-format %s: text, table or json", *format)
 	}
 	if flags.NArg() == 0 {
-		return errors.New("name the files of the traces; -help tells more")
+		return errors.New("no trace files were given; see -help")
 	}
 	var traces [][]trace.Event
 	for _, name := range flags.Args() {

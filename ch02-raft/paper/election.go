@@ -44,7 +44,7 @@ func (s *Server) becomeFollower(term uint64) {
 	}
 	s.role = Follower
 	s.reading = reads{}
-	s.transfer = handover{}
+	s.transfer = transferState{}
 }
 
 // becomeCandidate begins a new term, and the server votes for itself (Rules for Servers, candidates
@@ -65,9 +65,10 @@ func (s *Server) becomeCandidate() {
 func (s *Server) startElection(transfer bool) {
 	s.fire(RuleCandidates1)
 	s.becomeCandidate()
+	request := &RequestVote{LastLogIndex: s.log.last(), LastLogTerm: s.log.lastTerm(), Transfer: transfer}
 	for i := range s.peers {
 		if to := s.peers[i].id; to != s.ID {
-			s.sendAfterSave(to, &RequestVote{LastLogIndex: s.log.last(), LastLogTerm: s.log.lastTerm(), Transfer: transfer})
+			s.sendAfterSave(to, request)
 		}
 	}
 	s.countVotes()
@@ -133,7 +134,7 @@ func (s *Server) becomeLeader() {
 	s.role = Leader
 	s.leader = s.ID
 	s.reading = reads{}
-	s.transfer = handover{}
+	s.transfer = transferState{}
 	for i := range s.peers {
 		p := &s.peers[i]
 		*p = peer{id: p.id, nextIndex: s.log.last() + 1, heardAt: s.clock, acked: Stamp{SentAt: never}}

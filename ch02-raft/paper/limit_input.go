@@ -63,15 +63,17 @@ func isPosition(index, term, now uint64) bool {
 // term now.
 func checkEntries(index, term uint64, entries []Entry, now uint64) error {
 	for _, e := range entries {
-		if index++; e.Index != index {
-			return fmt.Errorf("entry %d where entry %d has to be", e.Index, index)
+		index++
+		if e.Index != index {
+			return fmt.Errorf("found entry %d where entry %d was expected", e.Index, index)
 		}
 		if e.Term < term || e.Term == 0 {
 			return fmt.Errorf("entry %d has term %d after term %d", e.Index, e.Term, term)
 		}
-		if term = e.Term; term > now {
+		if e.Term > now {
 			return fmt.Errorf("entry %d has term %d, but the term is at most %d", e.Index, e.Term, now)
 		}
+		term = e.Term
 	}
 	if index >= limit {
 		return fmt.Errorf("index %d is out of range", index)
@@ -86,7 +88,7 @@ func (d Stored) validate(servers []uint64) error {
 	case d.CurrentTerm >= limit:
 		return fmt.Errorf("term %d is out of range", d.CurrentTerm)
 	case d.VotedFor != 0 && !slices.Contains(servers, d.VotedFor):
-		return fmt.Errorf("the vote of term %d went to %d, which is none of %v", d.CurrentTerm, d.VotedFor, servers)
+		return fmt.Errorf("the vote of term %d went to %d, which is not one of %v", d.CurrentTerm, d.VotedFor, servers)
 	case d.VotedFor != 0 && d.CurrentTerm == 0:
 		return fmt.Errorf("a vote for %d, but no term", d.VotedFor)
 	case !isPosition(d.Snapshot.Index, d.Snapshot.Term, limit-1):
@@ -102,17 +104,18 @@ func (d Stored) validate(servers []uint64) error {
 func (c Config) validate() error {
 	switch {
 	case !slices.Contains(c.Servers, c.ID):
-		return fmt.Errorf("server %d is none of %v", c.ID, c.Servers)
+		return fmt.Errorf("server %d is not one of %v", c.ID, c.Servers)
 	case slices.Contains(c.Servers, 0):
 		return errors.New("0 is not the ID of a server")
 	case !slices.IsSorted(c.Servers) || len(slices.Compact(slices.Clone(c.Servers))) != len(c.Servers):
 		return fmt.Errorf("servers %v are not sorted and distinct", c.Servers)
 	case c.HeartbeatTicks < 1 || c.ElectionTicks <= c.HeartbeatTicks:
-		return fmt.Errorf("elections after %d ticks need heartbeats more often than every %d", c.ElectionTicks, c.HeartbeatTicks)
+		return fmt.Errorf("the heartbeat interval (%d ticks) must be positive and less than the election timeout (%d ticks)",
+			c.HeartbeatTicks, c.ElectionTicks)
 	case c.Rand == nil:
 		return errors.New("no source of randomness")
 	case c.DriftPercent < 0 || c.DriftPercent > 50:
-		return fmt.Errorf("clocks that drift by %d per cent", c.DriftPercent)
+		return fmt.Errorf("a clock drift of %d percent is not between 0 and 50", c.DriftPercent)
 	}
 	return nil
 }

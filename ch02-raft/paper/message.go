@@ -151,7 +151,8 @@ func (b *AppendEntries) String() string {
 	case n == 1:
 		s += fmt.Sprintf(" entry %d/t%d", b.Entries[0].Index, b.Entries[0].Term)
 	case n > 1:
-		s += fmt.Sprintf(" entries %d/t%d..%d/t%d", b.Entries[0].Index, b.Entries[0].Term, b.Entries[n-1].Index, b.Entries[n-1].Term)
+		first, last := b.Entries[0], b.Entries[n-1]
+		s += fmt.Sprintf(" entries %d/t%d..%d/t%d", first.Index, first.Term, last.Index, last.Term)
 	}
 	return s + fmt.Sprintf(" commit %d", b.LeaderCommit)
 }

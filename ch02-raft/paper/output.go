@@ -53,37 +53,39 @@ func (s *Server) Take() (Output, bool) {
 	if !s.taken.saving {
 		s.takeSave(&out)
 	}
-	if h, to := &s.taken, min(s.commitIndex, s.taken.entries); h.applied < to {
+	if upTo := min(s.commitIndex, s.taken.entries); s.taken.applied < upTo {
 		s.fire(RuleAllServers1)
-		out.Committed = s.log.from(h.applied+1, int(to-h.applied))
-		h.applied = to
+		out.Committed = s.log.from(s.taken.applied+1, int(upTo-s.taken.applied))
+		s.taken.applied = upTo
 	}
-	out.Rules, out.Values, s.out.Rules, s.out.Values = s.out.Rules, s.out.Values, nil, nil
+	out.Rules, out.Values = s.out.Rules, s.out.Values
+	s.out.Rules, s.out.Values = nil, nil
 	return out, !out.isEmpty()
 }
 
 // takeSave adds what is to be saved, and everything that waits for it.
 func (s *Server) takeSave(out *Output) {
-	h := &s.taken
-	if h.term != s.currentTerm || h.vote != s.votedFor {
-		h.term, h.vote = s.currentTerm, s.votedFor
-		out.Save.State = &HardState{CurrentTerm: h.term, VotedFor: h.vote}
+	t := &s.taken
+	if t.term != s.currentTerm || t.vote != s.votedFor {
+		t.term, t.vote = s.currentTerm, s.votedFor
+		out.Save.State = &HardState{CurrentTerm: t.term, VotedFor: t.vote}
 	}
-	if h.snapshot != s.log.snapshot.Index {
-		h.snapshot = s.log.snapshot.Index
+	if t.snapshot != s.log.snapshot.Index {
+		t.snapshot = s.log.snapshot.Index
 		snapshot := s.log.snapshot
 		out.Save.Snapshot = &snapshot
 	}
-	if last := s.log.last(); h.entries < last {
-		out.Save.Entries = s.log.from(h.entries+1, int(last-h.entries))
-		h.entries = last
+	if last := s.log.last(); t.entries < last {
+		out.Save.Entries = s.log.from(t.entries+1, int(last-t.entries))
+		t.entries = last
 	}
 	out.SendAfterSave, out.Snapshot = s.out.SendAfterSave, s.out.Snapshot
 	s.out.SendAfterSave, s.out.Snapshot = nil, nil
-	h.saving = !out.Save.isEmpty()
-	h.last = position{}
+	t.saving = !out.Save.isEmpty()
+	t.last = position{}
 	if n := len(out.Save.Entries); n > 0 {
-		h.last = position{out.Save.Entries[n-1].Index, out.Save.Entries[n-1].Term}
+		last := out.Save.Entries[n-1]
+		t.last = position{index: last.Index, term: last.Term}
 	}
 }
 

@@ -28,7 +28,8 @@ func (s *Server) startPreVote() {
 	s.resetElectionTimer()
 	for i := range s.peers {
 		p := &s.peers[i]
-		if p.voteGranted = p.id == s.ID; !p.voteGranted {
+		p.voteGranted = p.id == s.ID
+		if p.id != s.ID {
 			s.send(p.id, &PreVote{LastLogIndex: s.log.last(), LastLogTerm: s.log.lastTerm()})
 		}
 	}

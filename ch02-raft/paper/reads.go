@@ -31,8 +31,10 @@ type reads struct {
 }
 
 type read struct {
-	id, from     uint64 // from: the server that the client has asked
-	index, round uint64 // readIndex, and the first round that confirms it
+	id    uint64
+	from  uint64 // server that the client contacted
+	index uint64 // the read index
+	round uint64 // first round of heartbeats that can confirm the read
 }
 
 // ReadState answers Read: once everything up to Index is applied, the state contains every write
@@ -117,12 +119,13 @@ func (s *Server) confirmReads() {
 	if len(s.reading.waiting) == 0 || s.commitIndex < s.termStart {
 		return
 	}
-	confirmed, n := s.confirmedRound(), 0
-	for ; n < len(s.reading.waiting) && s.reading.waiting[n].round <= confirmed; n++ {
+	confirmed := s.confirmedRound()
+	for len(s.reading.waiting) > 0 && s.reading.waiting[0].round <= confirmed {
 		s.fire(RuleReadIndex3)
-		s.answer(s.reading.waiting[n])
+		s.answer(s.reading.waiting[0])
+		s.reading.waiting = s.reading.waiting[1:]
 	}
-	if s.reading.waiting = s.reading.waiting[n:]; len(s.reading.waiting) > 0 && confirmed == s.reading.round {
+	if len(s.reading.waiting) > 0 && confirmed == s.reading.round {
 		s.heartbeat()
 	}
 }

@@ -112,14 +112,18 @@ func (s *Server) sendAppend(p *peer) {
 	}
 	p.nextIndex += uint64(len(entries))
 	s.send(p.id, &AppendEntries{
-		PrevLogIndex: prev, PrevLogTerm: prevTerm, Entries: entries,
-		LeaderCommit: s.commitIndex, Stamp: s.stamp(),
+		PrevLogIndex: prev,
+		PrevLogTerm:  prevTerm,
+		Entries:      entries,
+		Stamp:        s.stamp(),
+		LeaderCommit: s.commitIndex,
 	})
 }
 
 // onAppendEntriesReply updates nextIndex and matchIndex (leaders 3).
 func (s *Server) onAppendEntriesReply(m Message) {
-	r, p := m.Body.(*AppendEntriesReply), s.peer(m.From)
+	r := m.Body.(*AppendEntriesReply)
+	p := s.peer(m.From)
 	s.noteReply(p, r.Stamp)
 	if r.Success {
 		s.replicated(p, r.MatchIndex)

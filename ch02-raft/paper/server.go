@@ -1,6 +1,9 @@
 package paper
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // Role of a server (§5.1); PreCandidate is §9.6 of the dissertation.
 type Role uint8
@@ -56,8 +59,8 @@ type Server struct {
 	sinceLeader int   // ticks since a leader of any term was heard
 	clock       int64 // ticks since the start
 	reading     reads
-	transfer    handover
-	out         Output
+	transfer    transferState
+	out         Output // output that Take has not returned yet
 	taken       taken
 	checked     struct{ term, vote, commit uint64 } // as check last saw them
 }
@@ -121,17 +124,24 @@ func New(cfg Config, disk Stored) (*Server, error) {
 		Config:      cfg,
 		currentTerm: disk.CurrentTerm,
 		votedFor:    disk.VotedFor,
-		log:         raftLog{snapshot: disk.Snapshot, entries: disk.Entries[:len(disk.Entries):len(disk.Entries)]},
+		log:         raftLog{snapshot: disk.Snapshot, entries: slices.Clip(disk.Entries)},
 		commitIndex: disk.Applied,
 		lastApplied: disk.Applied,
 	}
 	if term := s.log.lastTerm(); term > s.currentTerm {
-		s.currentTerm, s.votedFor = term, 0 // the vote of that term was never given
+		s.currentTerm = term
+		s.votedFor = 0
 	}
 	for _, id := range cfg.Servers {
 		s.peers = append(s.peers, peer{id: id})
 	}
-	s.taken = taken{term: disk.CurrentTerm, vote: disk.VotedFor, entries: s.log.last(), snapshot: disk.Snapshot.Index, applied: disk.Applied}
+	s.taken = taken{
+		term:     disk.CurrentTerm,
+		vote:     disk.VotedFor,
+		entries:  s.log.last(),
+		snapshot: disk.Snapshot.Index,
+		applied:  disk.Applied,
+	}
 	s.resetElectionTimer()
 	return s, nil
 }
@@ -152,12 +162,13 @@ func (s *Server) majority() int { return len(s.peers)/2 + 1 }
 
 // reachedByMajority is the greatest value that a majority has reached.
 func reachedByMajority[V int64 | uint64](s *Server, value func(*peer) V) V {
-	var few [9]V
-	values := few[:0]
+	var buf [9]V
+	values := buf[:0]
 	for i := range s.peers {
 		v := value(&s.peers[i])
 		at := len(values)
-		for values = append(values, v); at > 0 && values[at-1] < v; at-- {
+		values = append(values, v)
+		for ; at > 0 && values[at-1] < v; at-- {
 			values[at] = values[at-1]
 		}
 		values[at] = v // sorted, the greatest first
@@ -213,7 +224,8 @@ func (s *Server) check() {
 
 // panicInvariant stops the server: with a broken invariant it could damage the data of others.
 func (s *Server) panicInvariant(format string, args ...any) {
-	panic(fmt.Sprintf("paper: server %d, %v in term %d: invariant %s", s.ID, s.role, s.currentTerm, fmt.Sprintf(format, args...)))
+	detail := fmt.Sprintf(format, args...)
+	panic(fmt.Sprintf("paper: server %d, %v in term %d: invariant %s", s.ID, s.role, s.currentTerm, detail))
 }
 
 // Status is the state that tests and visualizations show.

@@ -9,7 +9,7 @@ import "fmt"
 // that index. An index that is already compacted is no error, and changes nothing.
 func (s *Server) Compact(index uint64, state []byte) error {
 	if index > s.lastApplied {
-		return fmt.Errorf("paper: compact up to %d: applied are entries up to %d", index, s.lastApplied)
+		return fmt.Errorf("paper: cannot compact up to %d: entries are applied only up to %d", index, s.lastApplied)
 	}
 	if index <= s.log.snapshot.Index {
 		return nil
@@ -57,7 +57,8 @@ func (s *Server) install(snapshot Snapshot) {
 
 // onInstallSnapshotReply does the same as a successful reply to AppendEntries.
 func (s *Server) onInstallSnapshotReply(m Message) {
-	r, p := m.Body.(*InstallSnapshotReply), s.peer(m.From)
+	r := m.Body.(*InstallSnapshotReply)
+	p := s.peer(m.From)
 	s.noteReply(p, r.Stamp)
 	s.replicated(p, r.MatchIndex)
 }

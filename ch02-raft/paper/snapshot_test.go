@@ -89,7 +89,7 @@ func TestOnlyAppliedEntriesAreCompacted(t *testing.T) {
 	c := newCluster(t, 3)
 	s := c.Elect(1)
 	c.Propose(1, "a")
-	require.ErrorContains(t, s.Compact(3, nil), "compact up to 3: applied are entries up to 2")
+	require.ErrorContains(t, s.Compact(3, nil), "compact up to 3: entries are applied only up to 2")
 	require.NoError(t, s.Compact(2, nil))
 	require.NoError(t, s.Compact(1, nil), "a lower index changes nothing")
 	require.EqualValues(t, 3, s.log.first())

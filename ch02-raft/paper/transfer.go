@@ -6,10 +6,10 @@ package paper
 // election timeout.
 
 // handover is a transfer under way; to 0: none.
-type handover struct {
-	to    uint64
-	ticks int
-	sent  bool // TimeoutNow
+type transferState struct {
+	to    uint64 // the target, or 0 if there is no transfer
+	ticks int    // time since the transfer began
+	sent  bool   // whether TimeoutNow has been sent
 }
 
 // Transfer asks the leader to hand over to another server. A server that is not the leader ignores
@@ -20,8 +20,9 @@ func (s *Server) Transfer(to uint64) {
 		return
 	}
 	s.fire(RuleTransfer1)
-	s.transfer = handover{to: to}
-	if s.finishTransfer(p); !s.transfer.sent {
+	s.transfer = transferState{to: to}
+	s.finishTransfer(p)
+	if !s.transfer.sent {
 		s.sendAppend(p)
 	}
 	s.check()
@@ -44,8 +45,9 @@ func (s *Server) tickTransfer() {
 	if s.transfer.to == 0 {
 		return
 	}
-	if s.transfer.ticks++; s.transfer.ticks >= s.ElectionTicks {
-		s.transfer = handover{}
+	s.transfer.ticks++
+	if s.transfer.ticks >= s.ElectionTicks {
+		s.transfer = transferState{}
 	}
 }
 

@@ -26,14 +26,16 @@ type Flight struct {
 // goes to sink, which may be nil.
 func NewBench(engine Engine, config Config, nodes int, seed uint64, sink trace.Sink) (*Bench, error) {
 	if nodes < 1 || nodes > 63 {
-		return nil, fmt.Errorf("sim: a cluster of %d servers; 1 to 63 can be simulated", nodes)
+		return nil, fmt.Errorf("sim: cannot simulate %d servers; the range is 1 to 63", nodes)
 	}
+	if adjuster, ok := engine.(ConfigAdjuster); ok {
+		config = adjuster.AdjustConfig(config)
+	}
+
 	b := &Bench{cut: map[[2]uint64]bool{}, slow: map[uint64]bool{}}
-	if t, ok := engine.(ConfigAdjuster); ok {
-		config = t.AdjustConfig(config)
-	}
+	plan := Case{Engine: engine.Name(), Nodes: nodes, Seed: seed}
 	var err error
-	if b.Cluster, err = newCluster(engine, config, Case{Engine: engine.Name(), Nodes: nodes, Seed: seed}, b, sink); err != nil {
+	if b.Cluster, err = newCluster(engine, config, plan, b, sink); err != nil {
 		return nil, err
 	}
 	for _, m := range b.members {
@@ -56,7 +58,10 @@ func (b *Bench) write(m *member) {
 func (b *Bench) Wire() []Flight { return slices.Clone(b.wire) }
 
 // Up reports whether a server is running.
-func (b *Bench) Up(id uint64) bool { m := b.member(id); return m != nil && m.up }
+func (b *Bench) Up(id uint64) bool {
+	m := b.member(id)
+	return m != nil && m.up
+}
 
 // Servers returns the numbers of all servers.
 func (b *Bench) Servers() []uint64 { return b.config.Voters }
@@ -135,7 +140,9 @@ func (b *Bench) ReadLocally(id uint64, key string) (number uint64) {
 	m := b.members[id-1]
 	op := Op{ID: uint64(len(b.history) + 1), Kind: "get", Key: key, Node: id}
 	b.emit(trace.Event{Kind: trace.Call, Node: id, Msg: "get", Value: op.ID, Text: key + " (from its own state)"})
-	op.Call, op.Seen, op.Index = int64(b.seq), m.machine.(*replica).store.Get(key), m.applied
+	op.Call = int64(b.seq)
+	op.Seen = m.machine.(*replica).store.Get(key)
+	op.Index = m.applied
 	b.history = append(b.history, op)
 	b.answer(&b.history[op.ID-1])
 	return op.ID

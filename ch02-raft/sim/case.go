@@ -74,13 +74,15 @@ const (
 	Cut          = "cut"           // nothing arrives from Node at Peer
 	Heal         = "heal"          // all cuts end
 	Lag          = "lag"           // messages to Node take Arg microseconds longer
-	SlowDisk     = "slow-disk"     // writes of Node take Arg times as long
-	Change       = "change"        // Node is asked to change the members, in the way that Arg chooses
-	Transfer     = "transfer"      // Node is asked to hand over to Peer
-	CompactLog   = "compact"       // Node makes a snapshot
-	JumpClock    = "jump-clock"    // Node's clock ticks Arg times at once (no seed draws this, since it breaks the drift bound)
+	SlowDisk     = "slow-disk"     // Node's writes take Arg times as long
+	Change       = "change"        // Node proposes a membership change, which Arg selects
+	Transfer     = "transfer"      // Node is asked to transfer leadership to Peer
+	CompactLog   = "compact"       // Node takes a snapshot
 
 	// These wait for the next election, and concern the new leader Arg microseconds later.
+	JumpClock = "jump-clock"
+
+	// These actions wait for the next election, and hit the new leader Arg microseconds later.
 	CrashElected   = "crash-elected"
 	IsolateElected = "isolate-elected"
 	MuteElected    = "mute-elected"
@@ -149,7 +151,9 @@ func mask(bits uint64) string {
 func Draw(engine string, nodes int, seed uint64) Case {
 	d := dice{rand.New(rand.NewPCG(seed, uint64(nodes)))}
 	c := Case{Engine: engine, Nodes: nodes, Seed: seed, Rates: drawRates(d)}
-	for _, draw := range []func(dice, *Case){drawRequests, drawCrashes, drawCuts, drawElectionFaults, drawLags, drawDisks, drawTransfers} {
+	for _, draw := range []func(dice, *Case){
+		drawRequests, drawCrashes, drawCuts, drawElectionFaults, drawLags, drawDisks, drawTransfers,
+	} {
 		draw(d, &c)
 	}
 	slices.SortStableFunc(c.Actions, func(a, b Action) int { return int(a.At - b.At) })
@@ -186,7 +190,8 @@ func drawRates(d dice) Rates {
 		r.DriftPercent = 30 // more than real clocks, to find engines that ignore drift
 	}
 	if d.oneIn(2) {
-		r.Late, r.LateMax = int(d.choose(1, 10, 50, 200)), d.between(Tick, 60*Tick)
+		r.Late = int(d.choose(1, 10, 50, 200))
+		r.LateMax = d.between(Tick, 60*Tick)
 	}
 	if d.oneIn(2) {
 		r.Loss = int(d.choose(1, 10, 50, 150))
@@ -202,7 +207,8 @@ func drawRates(d dice) Rates {
 	if d.oneIn(4) {
 		r.ApplyMax = d.choose(1000, Tick, 3*Tick)
 	}
-	r.LoseTail, r.Torn = !d.oneIn(4), d.oneIn(2)
+	r.LoseTail = !d.oneIn(4)
+	r.Torn = d.oneIn(2)
 	if !d.oneIn(3) {
 		r.CompactEvery = uint64(d.between(2, 30))
 	}
@@ -213,9 +219,9 @@ func drawRates(d dice) Rates {
 // atRandomTimes calls f at random times of the run, about every mean microseconds. There is an
 // upper limit: too many faults would let nothing else happen.
 func atRandomTimes(d dice, c *Case, mean int64, f func(at int64)) {
-	const most = 2000
+	const maxCalls = 2000
 	at := d.between(0, 2*mean)
-	for n := 0; n < most && at < c.Rates.Ticks*Tick; n++ {
+	for n := 0; n < maxCalls && at < c.Rates.Ticks*Tick; n++ {
 		f(at)
 		at += d.between(1, 2*mean)
 	}
@@ -233,8 +239,8 @@ func randomServer(d dice, c *Case) uint64 {
 
 // timeouts returns a time of up to most election timeouts. Faults last about as long as elections,
 // because errors show while the leader changes.
-func (c *Case) timeouts(d dice, most int64) int64 {
-	return d.between(1, most*int64(c.Rates.ElectionTicks)*Tick)
+func (c *Case) timeouts(d dice, n int64) int64 {
+	return d.between(1, n*int64(c.Rates.ElectionTicks)*Tick)
 }
 
 func drawRequests(d dice, c *Case) {
@@ -242,7 +248,8 @@ func drawRequests(d dice, c *Case) {
 		return
 	}
 	keys := d.between(1, 4)
-	reads, swaps := int(d.between(0, 6)), int(d.between(0, 3))
+	reads := int(d.between(0, 6)) // out of every 10 requests
+	swaps := int(d.between(0, 3))
 	requests := d.between(20, 150)
 	toLeaders := int(d.between(0, 3))
 	atRandomTimes(d, c, c.Rates.Ticks*Tick/requests, func(at int64) {
@@ -253,8 +260,9 @@ func drawRequests(d dice, c *Case) {
 		case n < reads+swaps:
 			kind = CAS
 		}
-		for range d.choose(1, 1, 1, 3) { // sometimes several at once
-			a := Action{At: at, Kind: kind, Node: uint64(d.between(1, int64(c.Nodes))), Key: string(rune('a' + d.Int64N(keys)))}
+		for range d.choose(1, 1, 1, 3) { // sometimes send several concurrently
+			node := uint64(d.between(1, int64(c.Nodes)))
+			a := Action{At: at, Kind: kind, Node: node, Key: string(rune('a' + d.Int64N(keys)))}
 			if d.IntN(4) < toLeaders {
 				a.Node = 0
 			}
@@ -277,7 +285,8 @@ func drawCrashes(d dice, c *Case) {
 		c.add(a)
 		if d.oneIn(20) { // a power failure
 			for id := 1; id <= c.Nodes; id++ {
-				c.add(Action{At: at + d.between(0, 3000), Kind: Crash, Node: uint64(id), For: d.between(1, 2*down), Arg: d.Uint64() >> 40})
+				when := at + d.between(0, 3000)
+				c.add(Action{At: when, Kind: Crash, Node: uint64(id), For: d.between(1, 2*down), Arg: d.Uint64() >> 40})
 			}
 		}
 	})
@@ -315,7 +324,8 @@ func drawElectionFaults(d dice, c *Case) {
 	delay := d.choose(Tick/2, 2*Tick, c.timeouts(d, 2))
 	length := d.choose(Tick, c.timeouts(d, 3), c.timeouts(d, 6))
 	atRandomTimes(d, c, c.timeouts(d, 6), func(at int64) {
-		c.add(Action{At: at, Kind: kinds[d.IntN(len(kinds))], For: d.between(1, 2*length), Arg: uint64(d.between(0, delay))})
+		kind := kinds[d.IntN(len(kinds))]
+		c.add(Action{At: at, Kind: kind, For: d.between(1, 2*length), Arg: uint64(d.between(0, delay))})
 	})
 }
 
@@ -333,7 +343,9 @@ func drawDisks(d dice, c *Case) {
 		return
 	}
 	atRandomTimes(d, c, d.between(100, 300)*Tick, func(at int64) {
-		c.add(Action{At: at, Kind: SlowDisk, Node: randomServer(d, c), For: d.between(1, 100*Tick), Arg: uint64(d.choose(5, 20, 100))})
+		node := randomServer(d, c)
+		length := d.between(1, 100*Tick)
+		c.add(Action{At: at, Kind: SlowDisk, Node: node, For: length, Arg: uint64(d.choose(5, 20, 100))})
 	})
 }
 

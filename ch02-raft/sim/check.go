@@ -47,9 +47,19 @@ const (
 	invariants
 )
 
-var invariantNames = [...]string{"", "election safety", "leader append-only", "log matching", "leader completeness",
-	"state machine safety", "monotonic term and commit", "nothing acknowledged lost", "stable storage", "liveness",
-	"linearizability", "engine contract"}
+var invariantNames = [...]string{
+	ElectionSafety:          "election safety",
+	LeaderAppendOnly:        "leader append-only",
+	LogMatching:             "log matching",
+	LeaderCompleteness:      "leader completeness",
+	StateMachineSafety:      "state machine safety",
+	Monotonic:               "monotonic term and commit",
+	NothingAcknowledgedLost: "nothing acknowledged lost",
+	StableStorage:           "stable storage",
+	Liveness:                "liveness",
+	Linearizability:         "linearizability",
+	EngineContract:          "engine contract",
+}
 
 // String returns the number and the name, as failures print them.
 func (i Invariant) String() string {
@@ -90,7 +100,10 @@ type checker struct {
 
 // stateAfter is the hash of the state after an entry, from server by, the first that applied it. by
 // is 0 until then.
-type stateAfter struct{ by, sum uint64 }
+type stateAfter struct {
+	by  uint64 // the server, or 0 if none has applied the entry yet
+	sum uint64 // hash of its state machine
+}
 
 // chain is an entry together with all before it.
 type chain struct {
@@ -177,9 +190,10 @@ func (c *Cluster) checkLog(m *member, st *Status) {
 		c.fail(EngineContract, m.id, "its log begins at %d and ends at %d", st.First, st.Last)
 		return
 	}
-	keeps := st.Role == Leader && s.prev.Role == Leader && st.Term == s.prev.Term
-	if keeps && st.Last < s.last() {
-		c.fail(LeaderAppendOnly, m.id, "leader of term %d, its log ended at %d and now ends at %d", st.Term, s.last(), st.Last)
+	stillLeader := st.Role == Leader && s.prev.Role == Leader && st.Term == s.prev.Term
+	if stillLeader && st.Last < s.last() {
+		c.fail(LeaderAppendOnly, m.id, "leader of term %d, its log ended at %d and now ends at %d",
+			st.Term, s.last(), st.Last)
 		return
 	}
 	if !c.rebase(m, st) {
@@ -191,8 +205,9 @@ func (c *Cluster) checkLog(m *member, st *Status) {
 		if !ok {
 			return
 		}
-		if old, had := s.at(i); had && keeps && old != next {
-			c.fail(LeaderAppendOnly, m.id, "leader of term %d replaced entry %d of term %d by one of term %d", st.Term, i, old.term, next.term)
+		if old, had := s.at(i); had && stillLeader && old != next {
+			c.fail(LeaderAppendOnly, m.id, "leader of term %d replaced entry %d of term %d by one of term %d",
+				st.Term, i, old.term, next.term)
 			return
 		}
 		s.chains = append(s.chains[:i-s.base], next)
@@ -217,7 +232,9 @@ func (c *Cluster) rebase(m *member, st *Status) bool {
 		return true
 	}
 	if v, ok := c.known(base, term); ok {
-		s.chains, s.base, s.dirty = append(s.chains[:0], v), base, st.First
+		s.chains = append(s.chains[:0], v)
+		s.base = base
+		s.dirty = st.First
 		return true
 	}
 	c.fail(LogMatching, m.id, "its log begins after entry %d of term %d, which no log ever had", base, term)
@@ -365,7 +382,7 @@ func (c *Cluster) checkCommit(m *member, st *Status) {
 	for i := known + 1; i <= st.Commit; i++ {
 		entry, ok := m.shadow.at(i)
 		if !ok {
-			c.fail(StateMachineSafety, m.id, "it took over a snapshot up to %d, but only %d entries were ever committed", m.shadow.base, known)
+			c.fail(StateMachineSafety, m.id, "it installed a snapshot up to %d, but only %d entries were ever committed", m.shadow.base, known)
 			return
 		}
 		k.committed = append(k.committed, commit{chain: entry, known: st.Term})
@@ -382,11 +399,11 @@ func (c *Cluster) checkApplied(m *member, e *Entry) bool {
 	}
 	switch {
 	case e.Index != m.applied+1:
-		c.fail(StateMachineSafety, m.id, "it is to apply entry %d, its state machine is at %d", e.Index, m.applied)
+		c.fail(StateMachineSafety, m.id, "it is about to apply entry %d, but its state machine is at %d", e.Index, m.applied)
 	case e.Index >= uint64(len(k.committed)):
-		c.fail(StateMachineSafety, m.id, "it is to apply entry %d, but no server has committed more than %d", e.Index, len(k.committed)-1)
+		c.fail(StateMachineSafety, m.id, "it is about to apply entry %d, but no server has committed more than %d", e.Index, len(k.committed)-1)
 	case k.committed[e.Index].term != e.Term || k.committed[e.Index].sum != sumOf(k.committed[e.Index-1].chain, e):
-		c.fail(StateMachineSafety, m.id, "it is to apply an entry %d of term %d that differs from the committed one of term %d",
+		c.fail(StateMachineSafety, m.id, "it is about to apply an entry %d of term %d that differs from the committed one of term %d",
 			e.Index, e.Term, k.committed[e.Index].term)
 	case e.Index > k.applied:
 		k.applied = e.Index
@@ -407,7 +424,7 @@ func (c *Cluster) checkState(m *member) bool {
 	}
 	known := &c.check.states[m.applied]
 	if known.by == 0 {
-		*known = stateAfter{m.id, sum}
+		*known = stateAfter{by: m.id, sum: sum}
 	}
 	if known.sum != sum {
 		c.fail(StateMachineSafety, m.id, "after entry %d its state machine holds %q (hash %016x); that of S%d held something else (hash %016x)",
@@ -428,7 +445,7 @@ func (c *Cluster) checkDurable(m *member, e *Entry) bool {
 		}
 	}
 	if 2*len(on) <= len(c.members) {
-		c.fail(NothingAcknowledgedLost, m.id, "entry %d of term %d is to be applied, but of %d servers only %v have it on disk",
+		c.fail(NothingAcknowledgedLost, m.id, "entry %d of term %d is about to be applied, but of %d servers only %v have it on disk",
 			e.Index, e.Term, len(c.members), on)
 	}
 	return c.failed == nil
@@ -459,7 +476,9 @@ func (c *Cluster) failMachine(m *member, err error, format string, args ...any) 
 // failBy is fail for an error of the application; a *Violation names its invariant and server.
 func (c *Cluster) failBy(err error, rule Invariant, node uint64, doing string) {
 	if v, ok := errors.AsType[*Violation](err); ok {
-		rule, node, err = v.Invariant, cmp.Or(v.Node, node), errors.New(v.Message)
+		rule = v.Invariant
+		node = cmp.Or(v.Node, node)
+		err = errors.New(v.Message)
 	}
 	c.fail(rule, node, "%s%v", doing, err)
 }

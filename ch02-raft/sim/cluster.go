@@ -157,7 +157,9 @@ func (c *Cluster) start(m *member) {
 			stored.State.Term, stored.Snapshot.Index, stored.Snapshot.Term, len(stored.Entries), stored.Applied, err)
 		return
 	}
-	m.node, m.up, m.applied = node, true, stored.Applied
+	m.node = node
+	m.up = true
+	m.applied = stored.Applied
 	m.compacted = stored.Snapshot.Index
 	last, _ := m.disk.last()
 	c.emit(trace.Event{Kind: trace.Start, Node: m.id, Index: stored.Applied, Last: last})
@@ -165,8 +167,12 @@ func (c *Cluster) start(m *member) {
 	if i := stored.Snapshot.Index; i > 0 {
 		base, _ = c.known(i, stored.Snapshot.Term)
 	}
-	m.shadow = shadow{base: stored.Snapshot.Index, chains: append(m.shadow.chains[:0], base), dirty: stored.Snapshot.Index + 1,
-		prev: Status{Term: stored.State.Term, Vote: stored.State.Vote}}
+	m.shadow = shadow{
+		base:   stored.Snapshot.Index,
+		chains: append(m.shadow.chains[:0], base),
+		dirty:  stored.Snapshot.Index + 1,
+		prev:   Status{Term: stored.State.Term, Vote: stored.State.Vote},
+	}
 	c.settle(m)
 }
 
@@ -187,7 +193,10 @@ func (c *Cluster) crash(m *member, keep int) {
 	if !m.up {
 		return
 	}
-	m.node, m.up, m.applying, m.reads = nil, false, nil, m.reads[:0]
+	m.node = nil
+	m.up = false
+	m.applying = nil
+	m.reads = m.reads[:0]
 	if err := m.machine.Crash(); err != nil {
 		c.failMachine(m, err, "it crashes")
 	}
@@ -228,7 +237,7 @@ func (c *Cluster) deliver(msg Message, seq uint64) {
 			return
 		}
 	}
-	c.emit(trace.Event{Kind: trace.Deliver, Node: msg.To, Peer: msg.From, Msg: msg.Kind, Term: msg.Term, Value: seq, Text: c.body(msg)})
+	c.emitArrival(trace.Deliver, msg, seq, c.body(msg))
 	m.node.Step(msg)
 	c.settle(m)
 }
@@ -236,7 +245,12 @@ func (c *Cluster) deliver(msg Message, seq uint64) {
 // drop records that a message will not arrive.
 func (c *Cluster) drop(msg Message, seq uint64, why string) {
 	c.stats.Dropped++
-	c.emit(trace.Event{Kind: trace.Drop, Node: msg.To, Peer: msg.From, Msg: msg.Kind, Term: msg.Term, Value: seq, Text: why})
+	c.emitArrival(trace.Drop, msg, seq, why)
+}
+
+// emitArrival emits the event for the delivery or the loss of the message sent by event seq.
+func (c *Cluster) emitArrival(kind trace.Kind, msg Message, seq uint64, text string) {
+	c.emit(trace.Event{Kind: kind, Node: msg.To, Peer: msg.From, Msg: msg.Kind, Term: msg.Term, Value: seq, Text: text})
 }
 
 func (c *Cluster) body(msg Message) string {
@@ -292,8 +306,9 @@ func (c *Cluster) take(m *member, rd Ready) {
 
 func (c *Cluster) checkReady(m *member, rd *Ready) bool {
 	for i := 1; i < len(rd.Save.Entries); i++ {
-		if rd.Save.Entries[i].Index != rd.Save.Entries[i-1].Index+1 {
-			c.fail(EngineContract, m.id, "it wants entry %d saved right after entry %d", rd.Save.Entries[i].Index, rd.Save.Entries[i-1].Index)
+		prev, next := rd.Save.Entries[i-1].Index, rd.Save.Entries[i].Index
+		if next != prev+1 {
+			c.fail(EngineContract, m.id, "it wants entry %d saved right after entry %d", next, prev)
 		}
 	}
 	for _, list := range [2][]Message{rd.Send, rd.SendAfterSave} {
@@ -375,12 +390,12 @@ func (c *Cluster) finishApply(m *member) {
 
 func (c *Cluster) install(m *member, snap *Snapshot) bool {
 	if snap.Index < m.applied {
-		c.fail(StateMachineSafety, m.id, "a snapshot up to %d is to replace its state machine, which is at %d", snap.Index, m.applied)
+		c.fail(StateMachineSafety, m.id, "a snapshot up to %d would replace its state machine, which is at %d", snap.Index, m.applied)
 		return false
 	}
 	want, ok := c.known(snap.Index, snap.Term)
 	if !ok || snap.Index >= uint64(len(c.check.committed)) || c.check.committed[snap.Index].chain != want {
-		c.fail(StateMachineSafety, m.id, "it is to install a snapshot up to %d of term %d, which is not committed", snap.Index, snap.Term)
+		c.fail(StateMachineSafety, m.id, "it is about to install a snapshot up to %d of term %d, which is not committed", snap.Index, snap.Term)
 		return false
 	}
 	if err := m.machine.Install(snap); err != nil {

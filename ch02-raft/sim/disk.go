@@ -70,7 +70,7 @@ func (d *disk) write(s Save) error {
 func (d *disk) writeSnapshot(snap Snapshot) error {
 	old := d.synced.Snapshot.Index
 	if snap.Index < old {
-		return fmt.Errorf("a snapshot up to %d is to replace the one up to %d", snap.Index, old)
+		return fmt.Errorf("a snapshot up to %d would replace the one up to %d", snap.Index, old)
 	}
 	if snap.Index > old && d.holds(snap.Index, snap.Term) {
 		d.synced.Entries = slices.Clone(d.synced.Entries[snap.Index-old:])
@@ -86,7 +86,7 @@ func (d *disk) writeEntries(entries []Entry) error {
 	last, _ := d.last()
 	from := entries[0].Index
 	if from < first || from > last+1 {
-		return fmt.Errorf("entries from %d on are to be saved into a log of %d to %d", from, first, last)
+		return fmt.Errorf("entries from %d on cannot be saved into a log of %d to %d", from, first, last)
 	}
 	d.synced.Entries = append(d.synced.Entries[:from-first], entries...)
 	return nil
@@ -199,7 +199,8 @@ func (d *disk) crashOwn(keep int) (lost int, err error) {
 		if r.State != nil {
 			states = append(states, *r.State)
 		}
-		if d.matches(found, possible.synced) && slices.ContainsFunc(states, func(s HardState) bool { return mayLag(found.State, s) }) {
+		knownState := slices.ContainsFunc(states, func(s HardState) bool { return mayLag(found.State, s) })
+		if knownState && d.matches(found, possible.synced) {
 			newest := d.synced.Snapshot
 			d.synced, d.writing = found, nil
 			for _, r := range append(parts, Save{Snapshot: &newest}) {
@@ -210,7 +211,8 @@ func (d *disk) crashOwn(keep int) (lost int, err error) {
 			return pending - i, nil
 		}
 	}
-	return 0, fmt.Errorf("its disk has %s after a crash; durable was %s, and %d records were being written", describeStored(found), describeStored(d.synced), pending)
+	return 0, fmt.Errorf("its disk has %s after a crash; it had synced %s, and %d records were being written",
+		describeStored(found), describeStored(d.synced), pending)
 }
 
 // matches reports whether a disk holds the expected log, perhaps with one of the late snapshots: it

@@ -60,9 +60,9 @@ func TestASnapshotReplacesWhatItCovers(t *testing.T) {
 
 func TestADiskRefusesGaps(t *testing.T) {
 	d := disk{synced: Stored{Snapshot: Snapshot{Index: 5, Term: 1}, Entries: entries(6, 7, 1)}}
-	require.ErrorContains(t, d.write(Save{Entries: entries(9, 9, 1)}), "entries from 9 on are to be saved into a log of 6 to 7")
+	require.ErrorContains(t, d.write(Save{Entries: entries(9, 9, 1)}), "entries from 9 on cannot be saved into a log of 6 to 7")
 	require.ErrorContains(t, d.write(Save{Entries: entries(5, 9, 1)}), "entries from 5 on")
-	require.ErrorContains(t, d.write(Save{Snapshot: &Snapshot{Index: 4}}), "a snapshot up to 4 is to replace the one up to 5")
+	require.ErrorContains(t, d.write(Save{Snapshot: &Snapshot{Index: 4}}), "a snapshot up to 4 would replace the one up to 5")
 }
 
 // scriptedDisk is a disk that holds after each crash what the test has listed.

@@ -23,8 +23,16 @@ func (c *Cluster) emitChanges(m *member, st *Status) {
 		c.emit(trace.Event{Kind: trace.Term, Node: m.id, Peer: st.Vote, Term: st.Term})
 	}
 	if st.Role != p.Role || st.Leader != p.Leader {
-		c.emit(trace.Event{Kind: trace.Role, Node: m.id, Peer: st.Leader, Term: st.Term, Index: st.Commit, Last: st.Last,
-			Value: uint64(st.Role), Text: st.Role.String()})
+		c.emit(trace.Event{
+			Kind:  trace.Role,
+			Node:  m.id,
+			Peer:  st.Leader,
+			Term:  st.Term,
+			Index: st.Commit,
+			Last:  st.Last,
+			Value: uint64(st.Role),
+			Text:  st.Role.String(),
+		})
 	}
 	if st.Commit != p.Commit {
 		c.emit(trace.Event{Kind: trace.Commit, Node: m.id, Term: st.Term, Index: p.Commit, Last: st.Commit})

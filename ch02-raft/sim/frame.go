@@ -78,7 +78,8 @@ type FlightFrame struct {
 // Frame returns the current state of the run.
 func (s *Sim) Frame() Frame {
 	f := s.Cluster.frame()
-	f.Healing, f.Over = s.healing.on, s.done || s.failed != nil
+	f.Healing = s.healing.on
+	f.Over = s.done || s.failed != nil
 	for i := range f.Servers {
 		f.Servers[i].NextTick = s.clocks[i].next
 	}
@@ -147,11 +148,25 @@ func (m *member) frame() ServerFrame {
 		return m.diskFrame()
 	}
 	st := m.node.Status()
-	f := ServerFrame{ID: m.id, Up: true, Role: st.Role.String(), Term: st.Term, Vote: st.Vote, Leader: st.Leader, Commit: st.Commit,
-		Applied: m.applied, Snapshot: st.First - 1, Match: st.Match, Next: st.Next, Writing: len(m.disk.writing), Timer: st.Timer}
+	f := ServerFrame{
+		ID:       m.id,
+		Up:       true,
+		Role:     st.Role.String(),
+		Term:     st.Term,
+		Vote:     st.Vote,
+		Leader:   st.Leader,
+		Commit:   st.Commit,
+		Applied:  m.applied,
+		Snapshot: st.First - 1,
+		Match:    st.Match,
+		Next:     st.Next,
+		Writing:  len(m.disk.writing),
+		Timer:    st.Timer,
+	}
 	for i := st.First; i <= st.Last; i++ {
 		if e, ok := m.node.EntryAt(i); ok {
-			f.Log = append(f.Log, EntryFrame{e.Index, e.Term, string(e.Data), m.disk.holds(e.Index, e.Term)})
+			synced := m.disk.holds(e.Index, e.Term)
+			f.Log = append(f.Log, EntryFrame{Index: e.Index, Term: e.Term, Data: string(e.Data), Synced: synced})
 		}
 	}
 	f.State = m.machine.Lines()
@@ -160,9 +175,16 @@ func (m *member) frame() ServerFrame {
 
 func (m *member) diskFrame() ServerFrame {
 	d := &m.disk.synced
-	f := ServerFrame{ID: m.id, Role: Down, Term: d.State.Term, Vote: d.State.Vote, Applied: m.kept, Snapshot: d.Snapshot.Index}
+	f := ServerFrame{
+		ID:       m.id,
+		Role:     Down,
+		Term:     d.State.Term,
+		Vote:     d.State.Vote,
+		Applied:  m.kept,
+		Snapshot: d.Snapshot.Index,
+	}
 	for _, e := range d.Entries {
-		f.Log = append(f.Log, EntryFrame{e.Index, e.Term, string(e.Data), true})
+		f.Log = append(f.Log, EntryFrame{Index: e.Index, Term: e.Term, Data: string(e.Data), Synced: true})
 	}
 	return f
 }

@@ -14,8 +14,13 @@ import (
 // has arrived, the leader must stay for stayTicks election timeouts. If it does not, because of old
 // messages, this phase begins again, within the same bound.
 const (
-	healTicks  = 60
-	stayTicks  = 4
+	healTimeouts = 60
+
+	// stayTimeouts is how many election timeouts the leader must last after the final message from
+	// the first phase has arrived.
+	stayTimeouts = 4
+
+	// delayShare limits each message, disk write and apply to 1/delayShare of an election timeout.
 	delayShare = 20
 )
 
@@ -32,8 +37,8 @@ type healing struct {
 	asked    int64  // when it was last sent to a leader
 	stayFrom int64
 	stayTo   int64
-	term     uint64 // at stayFrom
-	fell     int    // leaders that did not stay
+	term     uint64 // highest term at stayFrom
+	deposed  int    // number of leaders that did not last until stayTo
 }
 
 // stepHealing starts the second phase, and ends it when the cluster has recovered.
@@ -48,10 +53,10 @@ func (s *Sim) stepHealing() {
 	case s.healed():
 		s.stats.HealTicks = (s.now - h.since) / Tick
 		timeout := int64(s.plan.Rates.ElectionTicks) * Tick
-		h.stayFrom = max(s.now, h.old) + timeout // a transfer may be under way
-		h.stayTo = h.stayFrom + stayTicks*timeout
+		h.stayFrom = max(s.now, h.old) + timeout // allow for a leadership transfer in progress
+		h.stayTo = h.stayFrom + stayTimeouts*timeout
 	default:
-		if bound := int64(healTicks * s.plan.Rates.ElectionTicks); s.now-max(h.since, h.old) > bound*Tick {
+		if bound := int64(healTimeouts * s.plan.Rates.ElectionTicks); s.now-max(h.since, h.old) > bound*Tick {
 			s.failLiveness(bound)
 		}
 	}
@@ -67,8 +72,8 @@ func (s *Sim) checkLeaderStays() {
 	switch {
 	case s.now < h.stayFrom:
 		h.term = term
-	case h.term != 0 && term != h.term && !s.changing: // a leader that is removed hands over
-		h.fell++
+	case h.term != 0 && term != h.term && !s.changing: // removing the leader starts a new term legitimately
+		h.deposed++
 		h.stayFrom, h.term, h.probe = 0, 0, 0
 	case s.now >= h.stayTo:
 		s.checkRun()
@@ -79,7 +84,8 @@ func (s *Sim) checkLeaderStays() {
 func (s *Sim) endFaults() {
 	s.healing = healing{on: true, since: s.now}
 	s.emit(trace.Event{Kind: trace.Fault, Msg: "calm", Text: "all faults end"})
-	s.next, s.electionFaults = len(s.plan.Actions), nil
+	s.next = len(s.plan.Actions)
+	s.electionFaults = nil
 	s.heal()
 	for _, k := range s.queue.heap {
 		switch e := &s.queue.slots[k.slot]; e.kind {
@@ -99,7 +105,8 @@ func (s *Sim) endFaults() {
 	r.ApplyMax, r.InstallMax = min(r.ApplyMax, limit), min(r.InstallMax, limit)
 	r.Loss, r.Repeat, r.Late = 0, 0, 0
 	for i := range s.disks {
-		s.disks[i].factor, s.disks[i].crashNext = 1, false
+		s.disks[i].factor = 1
+		s.disks[i].crashNext = false
 	}
 	s.restart(0)
 }
@@ -156,8 +163,8 @@ func (s *Sim) failLiveness(bound int64) {
 	if h.probe != 0 {
 		what = fmt.Sprintf("%v, not applied by all", s.history[h.probe-1])
 	}
-	if h.fell > 0 {
-		what += fmt.Sprintf(" and %d leaders did not stay for %d election timeouts", h.fell, stayTicks)
+	if h.deposed > 0 {
+		what += fmt.Sprintf(" and %d leaders did not stay for %d election timeouts", h.deposed, stayTimeouts)
 	}
 	s.fail(Liveness, 0, "%d ticks after all faults ended %s: %v", bound, what, s.roles())
 }

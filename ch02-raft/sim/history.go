@@ -106,7 +106,7 @@ func (c *Cluster) call(m *member, op Op) bool {
 	c.history = append(c.history, op)
 	c.stats.Requests++
 	err := m.machine.Request(&c.history[op.ID-1])
-	if _, isWrong := errors.AsType[*Violation](err); isWrong {
+	if _, isViolation := errors.AsType[*Violation](err); isViolation {
 		c.failMachine(m, err, "it is asked for #%d", op.ID)
 	} else if err != nil {
 		c.refuse(&c.history[op.ID-1], err)
@@ -241,12 +241,12 @@ func firstSeen(history []Op) map[string]int64 {
 func offendingOps(ops []porcupine.Operation) string {
 	slices.SortStableFunc(ops, func(a, b porcupine.Operation) int { return int(a.Return - b.Return) })
 	wrong := sort.Search(len(ops), func(n int) bool { return !porcupine.CheckOperations(register, ops[:n]) })
-	const most = 12
+	const maxShown = 12
 	var b strings.Builder
-	if wrong > most {
-		fmt.Fprintf(&b, "\n    … %d earlier ones", wrong-most)
+	if wrong > maxShown {
+		fmt.Fprintf(&b, "\n    … %d earlier ones", wrong-maxShown)
 	}
-	for _, o := range ops[max(0, wrong-most):wrong] {
+	for _, o := range ops[max(0, wrong-maxShown):wrong] {
 		op := o.Input.(*Op)
 		fmt.Fprintf(&b, "\n    events %d to %d: S%d %v", op.Call, o.Return, op.Node, op)
 	}

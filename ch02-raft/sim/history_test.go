@@ -90,5 +90,5 @@ func TestStoreIsTheSameBytesForTheSameState(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, s, again)
 	_, err = UnmarshalStore([]byte("nonsense"))
-	require.ErrorContains(t, err, `"nonsense" is not a pair`)
+	require.ErrorContains(t, err, `"nonsense", which is not a key=value pair`)
 }

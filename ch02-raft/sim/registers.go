@@ -78,8 +78,12 @@ func (r *registers) CheckHistory(history []Op) error {
 			continue // it may be applying entries after the probe, or was removed
 		}
 		if got := string(m.store.Marshal()); got != want {
-			return &Violation{Invariant: NothingAcknowledgedLost, Node: m.server.ID(),
-				Message: fmt.Sprintf("after entry %d its state machine holds %q; the committed entries make %q", m.applied, got, want)}
+			return &Violation{
+				Invariant: NothingAcknowledgedLost,
+				Node:      m.server.ID(),
+				Message: fmt.Sprintf("after entry %d its state machine holds %q; the committed entries make %q",
+					m.applied, got, want),
+			}
 		}
 	}
 	return Linearizable(history)
@@ -99,8 +103,11 @@ func (r *registers) take(e *Entry) error {
 		return nil
 	}
 	if other := r.placed[command.ID]; other != 0 {
-		return &Violation{Invariant: EngineContract,
-			Message: fmt.Sprintf("request #%d was proposed once and is committed twice, as entries %d and %d", command.ID, other, e.Index)}
+		return &Violation{
+			Invariant: EngineContract,
+			Message: fmt.Sprintf("request #%d was proposed once and is committed twice, as entries %d and %d",
+				command.ID, other, e.Index),
+		}
 	}
 	r.placed[command.ID] = e.Index
 	return nil
@@ -125,7 +132,8 @@ func (m *replica) Request(op *Op) error {
 	if op.Kind == Get {
 		return m.server.Node().Read(op.ID)
 	}
-	return m.server.Node().Propose(Command{ID: op.ID, Op: op.Kind, Key: op.Key, Old: op.Old, New: op.New}.Encode())
+	command := Command{ID: op.ID, Op: op.Kind, Key: op.Key, Old: op.Old, New: op.New}
+	return m.server.Node().Propose(command.Encode())
 }
 
 func (m *replica) Apply(e *Entry) error {
@@ -189,14 +197,18 @@ func (c Command) Encode() []byte {
 	b := make([]byte, 0, 24)
 	b = append(b, '#')
 	b = strconv.AppendUint(b, c.ID, 10)
-	b = append(append(append(append(b, ' '), c.Op...), ' '), c.Key...)
+	b = appendWord(b, c.Op)
+	b = appendWord(b, c.Key)
 	if c.Op == "cas" {
-		b = append(append(b, ' '), dash(c.Old)...)
+		b = appendWord(b, dash(c.Old))
 	}
-	return append(append(b, ' '), dash(c.New)...)
+	return appendWord(b, dash(c.New))
 }
 
 // ParseCommand is the inverse of Encode; false for anything else.
+func appendWord(b []byte, word string) []byte { return append(append(b, ' '), word...) }
+
+// ParseCommand is the inverse of [Command.Encode]. It returns false if data is not a command.
 func ParseCommand(data []byte) (c Command, ok bool) {
 	var words [5]string
 	n := 0
@@ -285,7 +297,7 @@ func UnmarshalStore(state []byte) (Store, error) {
 	for line := range strings.Lines(string(state)) {
 		key, value, ok := strings.Cut(strings.TrimSuffix(line, "\n"), "=")
 		if !ok {
-			return s, fmt.Errorf("sim: %q is not a pair of a stored state", line)
+			return s, fmt.Errorf("sim: stored state contains %q, which is not a key=value pair", line)
 		}
 		s.put(key, value)
 	}

@@ -76,9 +76,9 @@ func (s *shrinker) dropActions() {
 // seeds for each size.
 func (s *shrinker) dropServers() {
 	for nodes := 1; nodes < s.best.Case.Nodes; nodes++ {
-		for luck := range uint64(8) {
+		for attempt := range uint64(8) {
 			c := fit(s.best.Case, nodes)
-			c.Seed += luck
+			c.Seed += attempt
 			if s.try(c) {
 				return
 			}

@@ -68,22 +68,31 @@ func New(engine Engine, plan Case, options ...Option) (*Sim, error) {
 	r := plan.Rates
 	switch {
 	case plan.Nodes < 1 || plan.Nodes > 63:
-		return nil, fmt.Errorf("sim: a cluster of %d servers; 1 to 63 can be simulated", plan.Nodes)
+		return nil, fmt.Errorf("sim: cannot simulate %d servers; the range is 1 to 63", plan.Nodes)
 	case plan.Spares < 0 || plan.Spares >= plan.Nodes:
-		return nil, fmt.Errorf("sim: %d of %d servers are spare; one has to be a member", plan.Spares, plan.Nodes)
+		return nil, fmt.Errorf("sim: %d of %d servers are spares, but at least one must be a member", plan.Spares, plan.Nodes)
 	case r.ElectionTicks < 2 || r.HeartbeatTicks < 1 || r.HeartbeatTicks >= r.ElectionTicks:
-		return nil, fmt.Errorf("sim: a heartbeat every %d ticks with elections after %d", r.HeartbeatTicks, r.ElectionTicks)
+		return nil, fmt.Errorf("sim: a heartbeat interval of %d ticks cannot work with an election timeout of %d",
+			r.HeartbeatTicks, r.ElectionTicks)
 	case r.DelayMax < r.DelayMin || r.SyncMax < r.SyncMin || r.DelayMin < 0 || r.SyncMin < 0:
-		return nil, fmt.Errorf("sim: a range that ends before it begins: delay %d to %d, sync %d to %d", r.DelayMin, r.DelayMax, r.SyncMin, r.SyncMax)
+		return nil, fmt.Errorf("sim: invalid range of times: delay %d to %d, sync %d to %d",
+			r.DelayMin, r.DelayMax, r.SyncMin, r.SyncMax)
 	case r.DriftPercent < 0 || r.DriftPercent > 50:
-		return nil, fmt.Errorf("sim: clocks that drift by %d per cent; 0 to 50 can be simulated", r.DriftPercent)
+		return nil, fmt.Errorf("sim: cannot simulate a clock drift of %d percent; the range is 0 to 50", r.DriftPercent)
 	}
+	config := Config{
+		ElectionTicks:  r.ElectionTicks,
+		HeartbeatTicks: r.HeartbeatTicks,
+		PreVote:        r.PreVote,
+		CheckQuorum:    r.CheckQuorum,
+		LeaseRead:      r.LeaseRead,
+		DriftPercent:   r.DriftPercent,
+	}
+	if adjuster, ok := engine.(ConfigAdjuster); ok {
+		config = adjuster.AdjustConfig(config)
+	}
+
 	s := &Sim{plan: plan}
-	config := Config{ElectionTicks: r.ElectionTicks, HeartbeatTicks: r.HeartbeatTicks, PreVote: r.PreVote,
-		CheckQuorum: r.CheckQuorum, LeaseRead: r.LeaseRead, DriftPercent: r.DriftPercent}
-	if t, ok := engine.(ConfigAdjuster); ok {
-		config = t.AdjustConfig(config)
-	}
 	var err error
 	if s.Cluster, err = newCluster(engine, config, plan, s, nil); err != nil {
 		return nil, err
@@ -93,7 +102,10 @@ func New(engine Engine, plan Case, options ...Option) (*Sim, error) {
 	for _, o := range options {
 		o(s)
 	}
-	s.emit(trace.Event{Kind: trace.Run, Value: plan.Seed, Text: fmt.Sprintf("engine %s, %d servers, seed %d", plan.Engine, plan.Nodes, plan.Seed)})
+	title := fmt.Sprintf("engine %s, %d servers, seed %d", plan.Engine, plan.Nodes, plan.Seed)
+	s.emit(trace.Event{Kind: trace.Run, Value: plan.Seed, Text: title})
+
+	// A link's stream does not depend on the size of the cluster, so it survives shrinking.
 	s.links = make([]link, plan.Nodes*plan.Nodes)
 	for from := range uint64(plan.Nodes) {
 		for to := range uint64(plan.Nodes) { // the same random numbers in a smaller cluster

@@ -70,17 +70,17 @@ func (s *Sim) arrive(e event) {
 
 // write makes a server's disk begin its oldest write.
 func (s *Sim) write(m *member) {
-	mood, r := &s.disks[m.id-1], &s.plan.Rates
+	faults := &s.disks[m.id-1]
 	if m.disk.writing[0].Save.IsEmpty() {
 		s.finishWrite(m)
 		return
 	}
-	if mood.crashNext {
-		mood.crashNext = false
-		s.stop(m, mood.crashKeep, mood.crashTime)
+	if faults.crashNext {
+		faults.crashNext = false
+		s.stop(m, faults.crashKeep, faults.crashTime)
 		return
 	}
-	took := mood.dice.between(r.SyncMin, r.SyncMax) * int64(mood.factor)
+	took := faults.dice.between(s.plan.Rates.SyncMin, s.plan.Rates.SyncMax) * int64(faults.factor)
 	if took == 0 {
 		s.finishWrite(m)
 		return
@@ -170,8 +170,10 @@ func (s *Sim) act(a Action) {
 	case Crash:
 		s.stop(m, a.Arg, a.For)
 	case CrashWriting:
-		mood := &s.disks[m.id-1]
-		mood.crashNext, mood.crashKeep, mood.crashTime = true, a.Arg, a.For
+		faults := &s.disks[m.id-1]
+		faults.crashNext = true
+		faults.crashKeep = a.Arg
+		faults.crashTime = a.For
 	case Restart:
 		s.restart(a.Node)
 	case Partition, Isolate, Mute, Deafen, Cut:
@@ -288,13 +290,21 @@ func (s *Sim) watchElections() {
 	}
 	s.elections = s.stats.Elections
 	if len(s.electionFaults) > 0 {
-		s.queue.push(event{at: s.now + int64(s.electionFaults[0].Arg), kind: electionFaultBegins, node: s.leader, arg: uint64(s.electionFaults[0].For), fault: s.electionFaults[0].Kind})
+		a := s.electionFaults[0]
 		s.electionFaults = s.electionFaults[1:]
+		s.queue.push(event{
+			at:    s.now + int64(a.Arg),
+			kind:  electionFaultBegins,
+			node:  s.leader,
+			arg:   uint64(a.For),
+			fault: a.Kind,
+		})
 	}
 }
 
 func (s *Sim) beginElectionFault(e event) {
-	m, a := s.member(e.node), Action{At: s.now, Kind: e.fault, Node: e.node, For: int64(e.arg)}
+	m := s.member(e.node)
+	a := Action{At: s.now, Kind: e.fault, Node: e.node, For: int64(e.arg)}
 	if a.Kind == CrashElected {
 		s.stop(m, trace.Mix(uint64(s.now), e.seq), a.For)
 		return
@@ -315,7 +325,8 @@ func (s *Sim) request(a Action) {
 		if !m.up || !s.call(m, op) {
 			continue
 		}
-		s.queue.push(event{at: s.now + s.plan.Rates.TimeoutTicks*Tick, kind: requestTimesOut, node: uint64(len(s.history))})
+		deadline := s.now + s.plan.Rates.TimeoutTicks*Tick
+		s.queue.push(event{at: deadline, kind: requestTimesOut, node: uint64(len(s.history))})
 		return
 	}
 }
@@ -390,7 +401,7 @@ func (q *queue) push(e event) {
 		slot = uint32(len(q.slots))
 		q.slots = append(q.slots, e)
 	}
-	q.heap = append(q.heap, key{e.at, e.seq, slot})
+	q.heap = append(q.heap, key{at: e.at, seq: e.seq, slot: slot})
 	for i := len(q.heap) - 1; i > 0; {
 		parent := (i - 1) / 2
 		if !q.heap[i].before(q.heap[parent]) {

@@ -153,7 +153,7 @@ func TestABadRunIsRefused(t *testing.T) {
 		"nodes=0":                                "1 to 9",
 		"do=crash":                               "is not an act",
 		"do=1":                                   "is not an act",
-		"do=-1+heal":                             "to follow move",
+		"do=-1+heal":                             "must follow move",
 		"do=1+crash":                             "an argument is missing",
 		"do=1+crash+1,2+propose+1+x=1":           "not running",
 		"do=1+expect+linearizable":               "is not an act",

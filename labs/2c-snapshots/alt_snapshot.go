@@ -6,7 +6,7 @@ package paper
 // Compact asks the log whether it still has the entry.
 func (s *Server) Compact(index uint64, state []byte) error {
 	if s.lastApplied < index {
-		return fmt.Errorf("compact up to %d: applied are entries up to %d", index, s.lastApplied)
+		return fmt.Errorf("compact up to %d: entries are applied only up to %d", index, s.lastApplied)
 	}
 	if e, ok := s.EntryAt(index); ok {
 		s.log.compact(Snapshot{Index: e.Index, Term: e.Term, State: state})

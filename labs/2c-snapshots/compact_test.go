@@ -33,7 +33,7 @@ func TestOnlyAppliedEntriesAreCompacted(t *testing.T) {
 	err := s.Compact(41, stateAt(41))
 	expect(s, ruleApplied, lang.Text{EN: "Compact(41) fails", ZH: "Compact(41)失敗"}, true, err != nil)
 	s.expectLog(ruleApplied, 0, 50)
-	if want := "compact up to 41: applied are entries up to 40"; !strings.Contains(err.Error(), want) {
+	if want := "compact up to 41: entries are applied only up to 40"; !strings.Contains(err.Error(), want) {
 		expect(s, ruleErrorText, lang.Text{EN: "error", ZH: "錯誤"}, want, err)
 	}
 }

@@ -22,8 +22,14 @@ func (m *InternalRaftRequest) unmarshalSharingValue(data []byte) error {
 		return m.UnmarshalVT(data)
 	}
 	m.Put = new(PutRequest)
-	err := errors.Join(m.UnmarshalVT(before), m.Put.UnmarshalVT(key), m.Put.UnmarshalVT(options), m.UnmarshalVT(after))
-	if m.Put.Value != nil { // there is a second value, which no member writes
+	err := errors.Join(
+		m.UnmarshalVT(before),
+		m.Put.UnmarshalVT(key),
+		m.Put.UnmarshalVT(options),
+		m.UnmarshalVT(after),
+	)
+	if m.Put.Value != nil {
+		// The put has a second value. No member writes such a message, so take the slow path.
 		m.Reset()
 		return m.UnmarshalVT(data)
 	}

@@ -14,7 +14,8 @@ func (m Metadata) Size() int { return wire.SizeVarint(1, m.NodeID) + wire.SizeVa
 
 // AppendTo appends the encoding to b.
 func (m Metadata) AppendTo(b []byte) []byte {
-	return wire.AppendVarint(wire.AppendVarint(b, 1, m.NodeID), 2, m.ClusterID)
+	b = wire.AppendVarint(b, 1, m.NodeID)
+	return wire.AppendVarint(b, 2, m.ClusterID)
 }
 
 func (m *Metadata) decode(d wire.Decoder) error {

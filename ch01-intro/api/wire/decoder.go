@@ -57,7 +57,9 @@ func (d *Decoder) Next() bool {
 	d.fieldAt = d.at
 	// The fields 1 to 15, which are nearly all, have a tag of one byte.
 	if b := d.buf[d.at]; b < 0x80 && b >= 1<<3 {
-		d.field, d.typ, d.pending = protowire.Number(b>>3), protowire.Type(b&7), true
+		d.field = protowire.Number(b >> 3)
+		d.typ = protowire.Type(b & 7)
+		d.pending = true
 		d.at++
 		return true
 	}
@@ -67,7 +69,8 @@ func (d *Decoder) Next() bool {
 		d.fail(ErrTag)
 		return false
 	}
-	d.field, d.typ, d.pending = field, typ, true
+	d.field, d.typ = field, typ
+	d.pending = true
 	d.at += n
 	return true
 }

@@ -43,7 +43,8 @@ func (t *Tree) Index() uint64 { return t.index }
 // Clone returns an independent copy.
 func (t *Tree) Clone() *Tree {
 	c := *t
-	c.nodes, c.history = maps.Clone(t.nodes), slices.Clip(t.history)
+	c.nodes = maps.Clone(t.nodes)
+	c.history = slices.Clip(t.history)
 	return &c
 }
 

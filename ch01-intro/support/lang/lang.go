@@ -61,7 +61,7 @@ func (l Language) Document(name string) string {
 func (l *Language) Set(name string) error {
 	found, ok := parse(name)
 	if !ok {
-		return fmt.Errorf("%q is none of en, zh-CN and zh-TW", name)
+		return fmt.Errorf("%q is not one of en, zh-CN and zh-TW", name)
 	}
 	*l = found
 	return nil

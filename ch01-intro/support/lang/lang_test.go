@@ -39,7 +39,7 @@ func TestTheFlagWins(t *testing.T) {
 	require.Equal(t, Traditional, *l)
 	require.NoError(t, flags.Parse([]string{"-lang", "en"}))
 	require.Equal(t, English, *l)
-	require.ErrorContains(t, flags.Parse([]string{"-lang", "fr"}), `"fr" is none of en, zh-CN and zh-TW`)
+	require.ErrorContains(t, flags.Parse([]string{"-lang", "fr"}), `"fr" is not one of en, zh-CN and zh-TW`)
 }
 
 func TestAChineseCharacterTakesTwoColumns(t *testing.T) {

@@ -5,5 +5,8 @@ import "golang.org/x/sys/windows"
 // systemLocale is the language of Windows' own menus.
 func systemLocale() string {
 	names, _ := windows.GetUserPreferredUILanguages(windows.MUI_LANGUAGE_NAME)
-	return append(names, "")[0]
+	if len(names) == 0 {
+		return ""
+	}
+	return names[0]
 }

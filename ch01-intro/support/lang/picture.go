@@ -35,9 +35,9 @@ func (s Story) Draw(name string, state any, sentence Text) {
 	}
 	values, err := json.Marshal(state)
 	if err != nil {
-		panic(fmt.Sprintf("lang: the state of frame %q is not plain values: %v", name, err))
+		panic(fmt.Sprintf("lang: cannot encode the state of frame %q as JSON: %v", name, err))
 	}
-	s.Picture.Frames = append(s.Picture.Frames, Frame{name, sentence, values})
+	s.Picture.Frames = append(s.Picture.Frames, Frame{Name: name, Sentence: sentence, State: values})
 }
 
 // With puts values into both languages of a format.

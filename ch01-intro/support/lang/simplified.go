@@ -39,7 +39,8 @@ func convert(text string) (simplified string, unsettled []string) {
 	for text != "" {
 		found := longestEntry(text)
 		if found.to == twoMeanings && found.from != twoMeanings {
-			found.to, unsettled = found.from, append(unsettled, found.from)
+			found.to = found.from
+			unsettled = append(unsettled, found.from)
 		}
 		out.WriteString(found.to)
 		text = text[len(found.from):]

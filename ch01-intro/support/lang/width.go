@@ -28,9 +28,13 @@ const pageWidth = 97
 
 // Fold cuts a line into parts of at most the given number of columns: English between words,
 // Chinese between any two characters, but not before a punctuation mark or after an opening bracket.
-func Fold(line string, most int) (parts []string) {
-	begin, end, columns := 0, 0, 0 // of the part; where it may end
-	var before rune
+func Fold(line string, width int) (parts []string) {
+	var (
+		begin   int // offset at which the current part begins
+		end     int // offset of the last place where it could be broken
+		columns int // its width so far
+		before  rune
+	)
 	for at, r := range line {
 		if at < begin { // blanks between two parts
 			continue
@@ -39,10 +43,11 @@ func Fold(line string, most int) (parts []string) {
 			end = at
 		}
 		columns += Width(string(r))
-		if columns > most && end > begin {
+		if columns > width && end > begin {
 			parts = append(parts, line[begin:end])
-			begin = end + len(line[end:]) - len(strings.TrimLeft(line[end:], " "))
-			columns = Width(line[min(begin, at+len(string(r))) : at+len(string(r))])
+			begin = len(line) - len(strings.TrimLeft(line[end:], " "))
+			next := at + len(string(r))
+			columns = Width(line[min(begin, next):next])
 		}
 		before = r
 	}

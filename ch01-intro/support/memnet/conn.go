@@ -130,7 +130,8 @@ func (b *buffer) wake() {
 func (b *buffer) closeWrite() {
 	b.change(func() {
 		if b.writeErr == nil {
-			b.writeErr, b.readErr = net.ErrClosed, io.EOF
+			b.writeErr = net.ErrClosed
+			b.readErr = io.EOF
 		}
 	})
 }
@@ -138,7 +139,8 @@ func (b *buffer) closeWrite() {
 // closeRead ends reading: the remaining bytes are lost, and writes fail.
 func (b *buffer) closeRead() {
 	b.change(func() {
-		b.readErr, b.len = net.ErrClosed, 0
+		b.readErr = net.ErrClosed
+		b.len = 0
 		if b.writeErr == nil {
 			b.writeErr = errReset
 		}
@@ -207,7 +209,8 @@ func (b *buffer) take(p []byte) int {
 	n := min(len(p), b.len-b.inFlight)
 	k := copy(p[:n], b.ring[b.start:])
 	copy(p[k:n], b.ring)
-	b.start, b.len = (b.start+n)%len(b.ring), b.len-n
+	b.start = (b.start + n) % len(b.ring)
+	b.len -= n
 	return n
 }
 

@@ -78,25 +78,26 @@ func (h Host) Listen(addr string) (net.Listener, error) {
 // DialContext connects to the listener of addr; network is ignored. If the link is cut, it waits
 // until the link is healed or ctx ends, as TCP does when packets are lost.
 func (h Host) DialContext(ctx context.Context, network, addr string) (net.Conn, error) {
+	dialError := func(err error) error { return &net.OpError{Op: "dial", Net: "mem", Addr: Addr(addr), Err: err} }
 	if h.n.RoundTrip > 0 {
 		select {
 		case <-time.After(h.n.RoundTrip):
 		case <-ctx.Done():
-			return nil, &net.OpError{Op: "dial", Net: "mem", Addr: Addr(addr), Err: ctx.Err()}
+			return nil, dialError(ctx.Err())
 		}
 	}
 	for {
 		c, healed, err := h.connect(addr)
+		if err != nil {
+			return nil, dialError(err)
+		}
 		if healed == nil {
-			if err != nil {
-				return nil, &net.OpError{Op: "dial", Net: "mem", Addr: Addr(addr), Err: err}
-			}
 			return c, nil
 		}
 		select {
 		case <-healed:
 		case <-ctx.Done():
-			return nil, &net.OpError{Op: "dial", Net: "mem", Addr: Addr(addr), Err: ctx.Err()}
+			return nil, dialError(ctx.Err())
 		}
 	}
 }
@@ -114,7 +115,11 @@ func (h Host) connect(addr string) (c net.Conn, healed <-chan struct{}, err erro
 	case n.cut[newPair(h.name, l.h.name)]:
 		return nil, n.changed, nil
 	}
-	k := &link{ends: newPair(h.name, l.h.name), a: newBuffer(n.bufferBytes, n.RoundTrip/2), b: newBuffer(n.bufferBytes, n.RoundTrip/2)}
+	k := &link{
+		ends: newPair(h.name, l.h.name),
+		a:    newBuffer(n.bufferBytes, n.RoundTrip/2),
+		b:    newBuffer(n.bufferBytes, n.RoundTrip/2),
+	}
 	forget := func() {
 		n.mu.Lock()
 		defer n.mu.Unlock()

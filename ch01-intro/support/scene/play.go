@@ -99,7 +99,7 @@ type Step struct {
 // PlaySteps returns the Play of a scene that runs steps until one fails, and then says where the chapter uses
 // what they show. An empty line separates the steps, so that `labs without` shows a changed line below the
 // sentence of its own step.
-func PlaySteps(steps []Step, afterwards lang.Text) func(lang.Story) error {
+func PlaySteps(steps []Step, closing lang.Text) func(lang.Story) error {
 	return func(story lang.Story) error {
 		for i, s := range steps {
 			fmt.Fprintf(story.Out, "%d. %s\n", i+1, s.Proves.In(story.In))
@@ -115,7 +115,7 @@ func PlaySteps(steps []Step, afterwards lang.Text) func(lang.Story) error {
 			}
 			fmt.Fprintln(story.Out)
 		}
-		fmt.Fprintln(story.Out, afterwards.In(story.In))
+		fmt.Fprintln(story.Out, closing.In(story.In))
 		return nil
 	}
 }

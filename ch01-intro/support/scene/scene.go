@@ -51,7 +51,8 @@ func run(tour Scene, scenes []Scene, args []string, stdout, stderr io.Writer) (s
 	language := lang.Flag(flags)
 	frames := flags.Bool("frames", false, "")
 	err := flags.Parse(args)
-	name, chosen := flags.Arg(0), tour
+	name := flags.Arg(0)
+	chosen := tour
 	at := slices.IndexFunc(scenes, func(s Scene) bool { return s.Name == name })
 	if at >= 0 {
 		chosen = scenes[at]
@@ -65,7 +66,8 @@ func run(tour Scene, scenes []Scene, args []string, stdout, stderr io.Writer) (s
 		paragraphs, rest = cutNumbers(flags.Args()[1:])
 		err = flags.Parse(rest)
 	}
-	out, problems := lang.Story{Out: stdout, In: *language}, lang.Story{Out: stderr, In: *language}
+	out := lang.Story{Out: stdout, In: *language}
+	problems := lang.Story{Out: stderr, In: *language}
 	switch {
 	case name == "list" || name == "help" || errors.Is(err, flag.ErrHelp):
 		list(out, scenes)
@@ -103,11 +105,11 @@ func cutNumbers(args []string) (numbers []int, rest []string) {
 
 var (
 	usage = lang.Text{
-		EN: "Without a name, this is the chapter's tour. -lang en, zh-CN or zh-TW chooses the language.\nNumbers after a name choose paragraphs of its output. The names:",
+		EN: "With no arguments, this plays the chapter's tour. Use -lang en, zh-CN or zh-TW to set the language.\nTo play one scene, give its name, optionally followed by the numbers of the paragraphs to print:",
 		ZH: "不加名稱時，執行本章的導覽。用-lang en、zh-CN或zh-TW選擇語言。\n名稱後面加上數字，就只顯示輸出中的那幾段。可以加上的名稱：",
 	}
-	wrongFlag = lang.Text{EN: "Wrong flag: %v", ZH: "參數有誤：%v"}
-	noScene   = lang.Text{EN: "%q is not understood: give one of these names.", ZH: "無法理解%q：請指定上面的一個名稱。"}
+	wrongFlag = lang.Text{EN: "Invalid flag: %v", ZH: "參數有誤：%v"}
+	noScene   = lang.Text{EN: "%q is not recognized. Choose one of the names above.", ZH: "無法理解%q：請指定上面的一個名稱。"}
 	nearest   = lang.Text{EN: "Did you mean %s?", ZH: "你要找的是%s嗎？"}
 )
 

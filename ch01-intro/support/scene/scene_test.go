@@ -45,7 +45,7 @@ func TestTheCommandLine(t *testing.T) {
 		{"veto", 2, "", "Did you mean vote?"},
 		{"vote broken", 2, "", listed},
 		{"-scenario vote", 2, "", listed},
-		{"vote -lang fr", 2, "", "none of en, zh-CN and zh-TW"},
+		{"vote -lang fr", 2, "", "not one of en, zh-CN and zh-TW"},
 	} {
 		var stdout, stderr strings.Builder
 		require.Equal(t, c.status, run(tour, scenes, strings.Fields(c.args), &stdout, &stderr), c.args)

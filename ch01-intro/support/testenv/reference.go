@@ -29,7 +29,7 @@ func Size[N int | int64 | uint64](sample, full N) N {
 func Long(t T) {
 	t.Helper()
 	if run := flag.Lookup("test.run"); !All() && (run == nil || run.Value.String() == "") {
-		t.Skipf("takes long. To run it, name it with -run, or set %s=1", allTests)
+		t.Skipf("this test is slow; to run it, name it with -run or set %s=1", allTests)
 	}
 }
 
@@ -46,9 +46,9 @@ type T interface {
 
 // Reference returns the path of the reference. If that or one of the further programs is missing,
 // the test is skipped, or fails if all tests are asked for.
-func Reference(t T, further ...string) (etcd string) {
+func Reference(t T, others ...string) (etcd string) {
 	t.Helper()
-	for _, program := range append(further, "etcd") {
+	for _, program := range append(others, "etcd") {
 		path, err := installed(program)
 		if err != nil && All() {
 			t.Fatalf("%s is set, but %v", allTests, err)
@@ -64,8 +64,8 @@ func Reference(t T, further ...string) (etcd string) {
 // installed returns the path of a program. A program of etcd must be of version 3.4.
 func installed(program string) (path string, err error) {
 	path, err = exec.LookPath(program)
-	if ask := versions[program]; ask != nil && err == nil {
-		err = ask()
+	if checkVersion := versions[program]; checkVersion != nil && err == nil {
+		err = checkVersion()
 	}
 	return path, err
 }
@@ -75,12 +75,13 @@ var versions = map[string]func() error{
 	"etcdctl": sync.OnceValue(func() error { return requireVersion34("etcdctl", "version") }),
 }
 
-func requireVersion34(program, version string) error {
-	out, err := Command(context.Background(), program, version).Output()
+func requireVersion34(program, versionArg string) error {
+	out, err := Command(context.Background(), program, versionArg).Output()
 	if err != nil {
-		return fmt.Errorf("%s %s: %w", program, version, err)
+		return fmt.Errorf("%s %s: %w", program, versionArg, err)
 	}
-	if first, _, _ := strings.Cut(string(out), "\n"); !strings.Contains(strings.ToLower(first), "version: 3.4.") {
+	first, _, _ := strings.Cut(string(out), "\n")
+	if !strings.Contains(strings.ToLower(first), "version: 3.4.") {
 		return fmt.Errorf("%s is %q, not 3.4", program, first)
 	}
 	return nil

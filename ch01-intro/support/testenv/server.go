@@ -16,7 +16,6 @@ package testenv
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -37,22 +36,41 @@ type Server struct {
 
 // New prepares the only member of a cluster, with addresses of its own.
 func New(binary, dir string, flags ...string) (*Server, error) {
-	s := &Server{Process: Process{Binary: binary}, Dir: dir}
-	var err1, err2 error
-	s.ClientAddr, err1 = loopback.FreeAddr()
-	s.PeerAddr, err2 = loopback.FreeAddr()
-	if err := errors.Join(err1, err2); err != nil {
+	clientAddr, peerAddr, err := freeAddrs()
+	if err != nil {
 		return nil, err
 	}
-	client, peer := "http://"+s.ClientAddr, "http://"+s.PeerAddr
-	s.Args = append([]string{"--data-dir", dir, "--listen-client-urls", client, "--advertise-client-urls", client,
-		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default=" + peer,
-		// One member elects itself; waiting a second for it proves nothing.
-		"--heartbeat-interval", "10", "--election-timeout", "100"}, flags...)
-	return s, nil
+	client, peer := "http://"+clientAddr, "http://"+peerAddr
+	args := []string{
+		"--data-dir", dir,
+		"--listen-client-urls", client,
+		"--advertise-client-urls", client,
+		"--listen-peer-urls", peer,
+		"--initial-advertise-peer-urls", peer,
+		"--initial-cluster", "default=" + peer,
+		// A single member always elects itself, so there is no reason to wait a second for that.
+		"--heartbeat-interval", "10",
+		"--election-timeout", "100",
+	}
+	return &Server{
+		Process:    Process{Binary: binary, Args: append(args, flags...)},
+		Dir:        dir,
+		ClientAddr: clientAddr,
+		PeerAddr:   peerAddr,
+	}, nil
 }
 
 // Start starts the process and returns when it serves.
+func freeAddrs() (client, peer string, err error) {
+	client, err = loopback.FreeAddr()
+	if err != nil {
+		return "", "", err
+	}
+	peer, err = loopback.FreeAddr()
+	return client, peer, err
+}
+
+// Start starts the process and waits until the member is ready to serve clients.
 func (s *Server) Start() error { return s.StartUntil(s.checkReady) }
 
 // StartUntil starts the process and returns when ready returns no error. If another process has
@@ -74,13 +92,17 @@ func (s *Server) StartUntil(ready func(context.Context) error) error {
 
 // changePorts gives the server two other ports.
 func (s *Server) changePorts() error {
-	client, err1 := loopback.FreeAddr()
-	peer, err2 := loopback.FreeAddr()
+	client, peer, err := freeAddrs()
+	if err != nil {
+		return err
+	}
+
+	replacer := strings.NewReplacer(s.ClientAddr, client, s.PeerAddr, peer)
 	for i := range s.Args {
-		s.Args[i] = strings.NewReplacer(s.ClientAddr, client, s.PeerAddr, peer).Replace(s.Args[i])
+		s.Args[i] = replacer.Replace(s.Args[i])
 	}
 	s.ClientAddr, s.PeerAddr = client, peer
-	return errors.Join(err1, err2)
+	return nil
 }
 
 // checkReady returns no error once the member is healthy and its cluster has a version. From then

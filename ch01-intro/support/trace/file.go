@@ -45,26 +45,35 @@ func (r *serverRun) event(h hop.Hop) (Event, bool) {
 	if !known {
 		return Event{}, false
 	}
-	e.V, e.Place = Version, fmt.Sprint(h.File, ":", h.Line)
-	e.Peer, e.Term, e.Index, e.Value = h.Peer, h.Term, h.Index, h.Request
+	e.V = Version
+	e.Place = fmt.Sprint(h.File, ":", h.Line)
+	e.Peer = h.Peer
+	e.Term = h.Term
+	e.Index = h.Index
+	e.Value = h.Request
 
 	switch e.Kind {
 	case Run:
 		*r = serverRun{began: h.At, node: h.Peer}
-		e.Peer, e.Value, e.Text = 0, uint64(h.At.UnixMicro()), "member "+h.Member
+		e.Peer = 0
+		e.Value = uint64(h.At.UnixMicro())
+		e.Text = "member " + h.Member
 	case Append:
 		if e.Peer == 0 { // proposed at the leader itself
 			e.Peer = r.node
 		}
 	case Save, Send, Deliver:
-		e.Last, e.Text = h.Index, fmt.Sprint("entry ", h.Index)
+		e.Last = h.Index
+		e.Text = fmt.Sprint("entry ", h.Index)
 	case Saved:
 		e.Last = h.Index
 	case Commit:
 		e.Index, e.Last = h.Index-1, h.Index
 	}
 	r.seq++
-	e.Node, e.Seq, e.At = r.node, r.seq, h.At.Sub(r.began).Microseconds()
+	e.Seq = r.seq
+	e.Node = r.node
+	e.At = h.At.Sub(r.began).Microseconds()
 	return e, true
 }
 
@@ -87,7 +96,9 @@ func Merge(traces ...[]Event) []Event {
 			case Call, Return, Apply:
 				e.Value = requests.of(e.Value)
 			}
-			e.At, e.Node, e.Peer = began+e.At, servers.of(e.Node), servers.of(e.Peer)
+			e.At += began
+			e.Node = servers.of(e.Node)
+			e.Peer = servers.of(e.Peer)
 			merged = append(merged, e)
 		}
 	}

@@ -76,7 +76,7 @@ func Sentence(e Event) string {
 	case Apply:
 		return strings.TrimSuffix(fmt.Sprintf("applies %d: %s", e.Index, e.Text), ": ")
 	case Install:
-		return fmt.Sprintf("takes over the snapshot up to %d", e.Index)
+		return fmt.Sprintf("installs the snapshot up to %d", e.Index)
 	case Compact:
 		return fmt.Sprintf("makes a snapshot up to %d", e.Index)
 	case Crash:

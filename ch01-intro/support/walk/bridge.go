@@ -66,8 +66,13 @@ func ReadBridge(top fs.FS) (Bridge, error) {
 		if !slices.ContainsFunc(walks, func(file string) bool { return path.Base(file) == cells[0]+".md" }) {
 			r.add(r.line, "there is no walk %s", cells[0])
 		}
-		note := lang.Text{EN: cells[4], ZH: cells[5]}
-		bridge = append(bridge, Row{cells[0], r.places(cells[1], BookTag), r.places(cells[2], TodayTag), r.names(cells[3]), note})
+		bridge = append(bridge, Row{
+			Walk:  cells[0],
+			Book:  r.places(cells[1], BookTag),
+			Today: r.places(cells[2], TodayTag),
+			Ours:  r.names(cells[3]),
+			Note:  lang.Text{EN: cells[4], ZH: cells[5]},
+		})
 	}
 	return bridge, r.joined()
 }
@@ -112,8 +117,9 @@ func (r *bridgeReader) places(cell, tag string) (places []Place) {
 			r.add(r.line, "%q is not path:symbol:line", text)
 			continue
 		}
-		p := Place{m[1], m[2], "https://github.com/etcd-io/etcd/blob/" + tag + "/" + m[1]}
-		if inRaft, ok := strings.CutPrefix(p.Path, "raft/"); ok && tag == TodayTag { // a repository of its own since 3.6
+		p := Place{Path: m[1], Symbol: m[2], URL: "https://github.com/etcd-io/etcd/blob/" + tag + "/" + m[1]}
+		// Since etcd 3.6, the Raft library has its own repository.
+		if inRaft, ok := strings.CutPrefix(p.Path, "raft/"); ok && tag == TodayTag {
 			p.URL = "https://github.com/etcd-io/raft/blob/" + raftTag + "/" + inRaft
 		}
 		if m[3] != "" {
@@ -145,7 +151,7 @@ func (r *bridgeReader) find(name string) (found Name, ok bool) {
 			r.declared[folder], _ = Declarations(r.top, folder) // the compiler reports a file that does not parse
 		}
 		if d, ok := r.declared[folder][symbol]; ok {
-			return Name{name, d.File, d.Line}, true
+			return Name{Name: name, File: d.File, Line: d.Line}, true
 		}
 	}
 	return Name{Name: name}, false
@@ -158,7 +164,7 @@ func Declared(top fs.FS, name string) (found []Name) {
 			declared, _ := Declarations(top, folder) // the compiler reports a file that does not parse
 			for symbol, d := range declared {
 				if strings.HasSuffix("."+pkg+"."+symbol, "."+name) {
-					found = append(found, Name{pkg + "." + symbol, d.File, d.Line})
+					found = append(found, Name{Name: pkg + "." + symbol, File: d.File, Line: d.Line})
 				}
 			}
 		}

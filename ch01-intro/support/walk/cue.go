@@ -43,45 +43,62 @@ var (
 // cues reads those of a whole file.
 func (r *reader) cues(text string) {
 	for i, line := range strings.Split(text, "\n") {
-		m := cueComment.FindStringSubmatch(line)
-		if m == nil {
-			continue
+		if m := cueComment.FindStringSubmatch(line); m != nil {
+			r.walk.Cues = append(r.walk.Cues, r.cue(m[1], i+1))
 		}
-		var parts [5]string
-		for n, part := range strings.SplitN(m[1], "|", len(parts)) {
-			parts[n] = strings.TrimSpace(part)
-		}
-		c := Cue{Sentence: parts[0], Event: parts[2], Mark: parts[3], Line: i + 1}
-		c.Code.First, c.Code.Last, _ = strings.Cut(parts[4], " … ")
-		var planted []string
+	}
+}
+
+// cue parses the contents of one cue comment.
+func (r *reader) cue(text string, line int) Cue {
+	var parts [5]string
+	for n, part := range strings.SplitN(text, "|", len(parts)) {
+		parts[n] = strings.TrimSpace(part)
+	}
+	c := Cue{Sentence: parts[0], Event: parts[2], Mark: parts[3], Line: line}
+	c.Code.First, c.Code.Last, _ = strings.Cut(parts[4], " … ")
+
+	if r.walk.In == lang.English {
+		r.moment(&c, parts[1])
+	} else if c.Sentence != text {
+		r.add(line, "only the English cue names the moment: write the sentence alone")
+	}
+
+	notes := strings.Split(c.Sentence, " // ")
+	c.Sentence = notes[0]
+	if len(notes) > 1 {
+		c.Notes = notes[1:]
+	}
+	if len(c.Notes) > 2 || slices.ContainsFunc(c.Notes, func(note string) bool { return !cueNote.MatchString(note) }) {
+		r.add(line, `a cue has at most two notes, each for a node: " // S5: can still win"`)
+	}
+	return c
+}
+
+// moment parses the second part of a cue, such as "replication 2" or "mvcc without", into c.
+func (r *reader) moment(c *Cue, text string) {
+	m := cueMoment.FindStringSubmatch(text)
+	if m == nil || m[2] == "" && c.Event == "" || m[2] != "" && !cueMark.MatchString(c.Mark) {
+		r.add(c.Line, "a cue is: sentence | script paragraph | event | S1 or 2/t1 | first … last; or: sentence | scene | frame | mark | first … last")
+		return
+	}
+	script, paragraph, withBug := m[1], m[2], m[3] != ""
+
+	if withBug {
+		var planted []string // the bugs in the last example before the cue
 		for _, e := range r.walk.Examples() {
 			if e.Line > 0 && e.Line < c.Line {
 				planted = e.Planted()
 			}
 		}
-		switch moment := cueMoment.FindStringSubmatch(parts[1]); {
-		case r.walk.In != lang.English && c.Sentence != m[1]:
-			r.add(c.Line, "only the English cue names the moment: write the sentence alone")
-		case r.walk.In != lang.English:
-		case moment == nil || moment[2] == "" && c.Event == "" || moment[2] != "" && !cueMark.MatchString(c.Mark):
-			r.add(c.Line, "a cue is: sentence | script paragraph | event | S1 or 2/t1 | first … last; or: sentence | scene | frame | mark | first … last")
-		case moment[3] != "" && len(planted) != 1:
+		if len(planted) != 1 {
 			r.add(c.Line, `a cue "without" needs one planted bug in its part`)
-		default:
-			if c.Script = moment[1]; moment[3] != "" {
-				c.Bug = planted[0]
-			}
-			c.Paragraph, _ = strconv.Atoi(moment[2])
+			return
 		}
-		notes := strings.Split(c.Sentence, " // ")
-		if c.Sentence = notes[0]; len(notes) > 1 {
-			c.Notes = notes[1:]
-		}
-		if len(c.Notes) > 2 || slices.ContainsFunc(c.Notes, func(note string) bool { return !cueNote.MatchString(note) }) {
-			r.add(c.Line, `a cue has at most two notes, each for a node: " // S5: can still win"`)
-		}
-		r.walk.Cues = append(r.walk.Cues, c)
+		c.Bug = planted[0]
 	}
+	c.Script = script
+	c.Paragraph, _ = strconv.Atoi(paragraph)
 }
 
 // CueLines are the lines of code that a cue marks.
@@ -105,7 +122,7 @@ func (w Walk) LinesOf(top fs.FS, c Cue) (CueLines, error) {
 			continue // this mistake is reported for the stop
 		}
 		if first, last, ok := d.Lines(c.Code); ok {
-			return CueLines{i + 1, first, last}, nil
+			return CueLines{Stop: i + 1, First: first, Last: last}, nil
 		}
 	}
 	return CueLines{}, fmt.Errorf("%s:%d: the code has no lines %q … %q for this cue", w.File(), c.Line, c.Code.First, c.Code.Last)

@@ -31,7 +31,10 @@ var (
 		without: {EN: "Without this rule", ZH: "沒有這條規則"},
 		think:   ThinkHeading,
 	}
-	answerBegin = lang.Text{EN: "\n\n<details><summary>Answer</summary>\n\n", ZH: "\n\n<details><summary>答案</summary>\n\n"}
+	answerBegin = lang.Text{
+		EN: "\n\n<details><summary>Answer</summary>\n\n",
+		ZH: "\n\n<details><summary>答案</summary>\n\n",
+	}
 )
 
 var (
@@ -65,7 +68,7 @@ type reader struct {
 // Parse reads the text of the walk that w names by Chapter, ID and In. The error has a line for each mistake, with
 // file and line number.
 func Parse(w Walk, text string) (Walk, error) {
-	r := reader{Walk{Chapter: w.Chapter, ID: w.ID, In: w.In}, mistakes{file: w.File()}}
+	r := reader{walk: Walk{Chapter: w.Chapter, ID: w.ID, In: w.In}, mistakes: mistakes{file: w.File()}}
 	text = WithoutGenerated(text)
 	last := intro
 	for i, chunk := range Chunks(text) {
@@ -94,9 +97,7 @@ func Parse(w Walk, text string) (Walk, error) {
 // WithoutGenerated replaces the generated parts of a page with empty lines, so that the other lines keep
 // their numbers.
 func WithoutGenerated(page string) string {
-	return generated.ReplaceAllStringFunc(page, func(part string) string {
-		return strings.Repeat("\n", strings.Count(part, "\n"))
-	})
+	return generated.ReplaceAllStringFunc(page, blankLines)
 }
 
 // title reads the first heading and the introduction.
@@ -109,7 +110,8 @@ func (r *reader) title(chunk Text) {
 	if !strings.HasPrefix(heading, "# "+begin) {
 		r.add(chunk.Line, "the title does not begin with # %s", begin)
 	}
-	r.walk.Title, r.walk.Intro = strings.TrimPrefix(heading, "# "), r.prose(body)
+	r.walk.Title = strings.TrimPrefix(heading, "# ")
+	r.walk.Intro = r.prose(body)
 	for _, m := range question.FindAllStringSubmatch(body.Markdown, -1) {
 		r.walk.Questions = append(r.walk.Questions, m[1])
 	}
@@ -127,7 +129,7 @@ func (r *reader) part(kind part, heading string, body Text, line int) {
 	case without, bugs:
 		e := r.example(heading, body, line)
 		if len(e.Planted()) != len(e.Commands) {
-			r.add(line, "the commands are %sBUG", takeAway)
+			r.add(line, "the commands are %sBUG", withoutCommand)
 		}
 		if kind == without {
 			r.walk.Without = e
@@ -150,7 +152,8 @@ func (r *reader) stop(heading []string, body Text, line int) {
 		if m == nil {
 			break
 		}
-		s.Spans, body = append(s.Spans, Span{m[1], m[2]}), rest
+		s.Spans = append(s.Spans, Span{First: m[1], Last: m[2]})
+		body = rest
 	}
 	s.Text = r.prose(body)
 	r.walk.Stops = append(r.walk.Stops, s)
@@ -164,7 +167,8 @@ func (r *reader) think(t Text) {
 	for i, at := range begins[:len(begins)-1] {
 		text := strings.TrimSpace(t.Markdown[at[0]:begins[i+1][0]])
 		if !strings.Contains(text, answer) || !strings.HasSuffix(text, "\n\n</details>") {
-			r.add(t.Line+strings.Count(t.Markdown[:at[0]], "\n"), "a question without an answer: add %q", answer+"…\n\n</details>")
+			line := t.Line + strings.Count(t.Markdown[:at[0]], "\n")
+			r.add(line, "a question without an answer: add %q", answer+"…\n\n</details>")
 		}
 		r.walk.Answers++
 	}
@@ -187,17 +191,23 @@ var drawing = regexp.MustCompile("(?ms)^```text\n.*?^```$")
 
 // Prose returns the text with empty lines in place of its drawings and cues.
 func (t Text) Prose() string {
-	return drawing.ReplaceAllStringFunc(cueComment.ReplaceAllString(t.Markdown, ""), func(d string) string { return strings.Repeat("\n", strings.Count(d, "\n")) })
+	withoutCues := cueComment.ReplaceAllString(t.Markdown, "")
+	return drawing.ReplaceAllStringFunc(withoutCues, blankLines)
 }
 
 // prose reads a part that is only text.
+func blankLines(text string) string { return strings.Repeat("\n", strings.Count(text, "\n")) }
+
+// prose checks that t is not empty and contains no code blocks other than diagrams, and returns it
+// trimmed.
 func (r *reader) prose(t Text) Text {
 	if t.trim().Markdown == "" {
 		r.add(t.Line, "no text")
 	}
 	t = t.trim()
 	if before, _, found := strings.Cut("\n"+t.Prose(), "\n```"); found {
-		r.add(t.Line+strings.Count(before, "\n"), "a code block within the text: choose lines with <!-- code: first … last -->")
+		line := t.Line + strings.Count(before, "\n")
+		r.add(line, "a code block within the text: choose lines with <!-- code: first … last -->")
 	}
 	return t
 }
@@ -209,13 +219,16 @@ var plainCommand = regexp.MustCompile(`^go run \./[\w./-]+( [\w./=:,@%+-]+)*$`)
 func (r *reader) example(heading string, t Text, line int) Example {
 	e := Example{Heading: heading, Line: line}
 	before, _, _ := strings.Cut(t.Markdown, "```")
-	e.Before = Text{before, t.Line}.trim()
-	mark, commands, rest, ok := r.cutFence(Text{t.Markdown[len(before):], t.Line + strings.Count(before, "\n")})
+	e.Before = Text{Markdown: before, Line: t.Line}.trim()
+
+	after := Text{Markdown: t.Markdown[len(before):], Line: t.Line + strings.Count(before, "\n")}
+	mark, commands, rest, ok := r.cutFence(after)
 	if !ok {
 		r.add(line, "no commands")
 		return e
 	}
-	e.Commands, e.ByHand = strings.Split(commands.Markdown, "\n"), mark == "try"
+	e.Commands = strings.Split(commands.Markdown, "\n")
+	e.ByHand = mark == "try"
 	for i, c := range e.Commands {
 		if !e.ByHand && !plainCommand.MatchString(c) {
 			r.add(commands.Line+i, "%q is not a plain go run ./… with arguments", c)

@@ -24,7 +24,8 @@ func Read(top fs.FS, l lang.Language) ([]Walk, error) {
 	for _, file := range files {
 		chapter, _, _ := strings.Cut(file, "/")
 		w, err := read(top, Walk{Chapter: chapter, ID: strings.TrimSuffix(path.Base(file), ".md"), In: l})
-		if errs = append(errs, err); err == nil {
+		errs = append(errs, err)
+		if err == nil {
 			walks = append(walks, w)
 		}
 	}
@@ -42,12 +43,13 @@ func read(top fs.FS, w Walk) (Walk, error) {
 	if err != nil {
 		return w, err
 	}
-	if w, err = Parse(w, string(text)); err != nil || w.In == lang.English {
+	w, err = Parse(w, string(text))
+	if err != nil || w.In == lang.English {
 		return w, err
 	}
 	english, err := read(top, Walk{Chapter: w.Chapter, ID: w.ID})
 	if err != nil {
-		return w, fmt.Errorf("%s:1: mend the English walk first", w.File())
+		return w, fmt.Errorf("%s:1: fix the English walk first", w.File())
 	}
 	return w, compare(w, english)
 }

@@ -1,10 +1,8 @@
 package walk
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -60,12 +58,16 @@ func EmptiedByLabs(top fs.FS) (map[string][]string, error) {
 			}
 		}
 		text, err := fs.ReadFile(top, file)
-		if err = errors.Join(err, json.Unmarshal(text, &lab)); err != nil {
+		if err == nil {
+			err = json.Unmarshal(text, &lab)
+		}
+		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
 		for _, task := range lab.Tasks {
 			for _, f := range task.Functions {
-				labs[f.Package+" "+f.Func] = append(labs[f.Package+" "+f.Func], lab.ID)
+				key := f.Package + " " + f.Func
+				labs[key] = append(labs[key], lab.ID)
 			}
 		}
 	}
@@ -134,11 +136,13 @@ func (d Declaration) Select(spans []Span) ([]LineKind, error) {
 // Excerpt returns the lines that Select shows, without comments, and with … for each gap.
 func (d Declaration) Excerpt(spans []Span) (lines []string, err error) {
 	kinds, err := d.Select(spans)
-	code, count := withoutComments(d.Source), 0
+	code := withoutComments(d.Source)
+	count := 0
 	for i, kind := range kinds {
 		switch kind {
 		case Shown:
-			lines, count = append(lines, code[i]), count+1
+			lines = append(lines, code[i])
+			count++
 		case Gap:
 			lines = append(lines, "\t…")
 		}
@@ -159,7 +163,8 @@ func indexFrom(lines []string, begin int, text string) int {
 
 // closes reports whether a line is empty, or has only closing brackets and at least this indent.
 func closes(line string, indent int) bool {
-	return line == "" || strings.Trim(line, "\t })(,") == "" && len(line)-len(strings.TrimLeft(line, "\t ")) >= indent
+	onlyBrackets := strings.Trim(line, "\t })(,") == ""
+	return line == "" || onlyBrackets && len(line)-len(strings.TrimLeft(line, "\t ")) >= indent
 }
 
 // withoutComments returns all lines. Go's scanner finds the comments of a .proto file, too.
@@ -170,7 +175,7 @@ func withoutComments(source string) []string {
 	code, end := "", 0
 	for pos, kind, text := s.Scan(); kind != token.EOF; pos, kind, text = s.Scan() {
 		if kind == token.COMMENT {
-			code += strings.TrimRight(source[end:file.Offset(pos)], "\t ") + strings.Repeat("\n", strings.Count(text, "\n"))
+			code += strings.TrimRight(source[end:file.Offset(pos)], "\t ") + blankLines(text)
 			end = file.Offset(pos) + len(text)
 		}
 	}
@@ -181,9 +186,11 @@ func withoutComments(source string) []string {
 // Type.Field; the messages, services and enums of a .proto file. Other files declare nothing.
 func Declarations(fsys fs.FS, name string) (map[string]Declaration, error) {
 	files := []string{name}
-	if info, err := fs.Stat(fsys, name); err != nil {
+	info, err := fs.Stat(fsys, name)
+	if err != nil {
 		return nil, err
-	} else if info.IsDir() {
+	}
+	if info.IsDir() {
 		if files, err = fs.Glob(fsys, path.Join(name, "*")); err != nil {
 			return nil, err
 		}
@@ -199,20 +206,26 @@ func Declarations(fsys fs.FS, name string) (map[string]Declaration, error) {
 			return nil, err
 		}
 		if kind == ".proto" {
-			line := func(offset int) int { return 1 + bytes.Count(source[:offset], []byte("\n")) }
-			for _, m := range ofProto.FindAllSubmatchIndex(source, -1) {
-				declared[string(source[m[2]:m[3]])] = Declaration{file, line(m[3]), line(m[0]), string(source[m[0]:m[1]])}
-			}
-		} else if err := ofGo(file, string(source), declared); err != nil {
+			addProtoDeclarations(file, string(source), declared)
+		} else if err := addGoDeclarations(file, string(source), declared); err != nil {
 			return nil, err
 		}
 	}
 	return declared, nil
 }
 
-var ofProto = regexp.MustCompile(`(?ms)(?:^//[^\n]*\n)*^(?:message|service|enum) (\w+) *\{(?:[^\n]*\}$|.*?^\})`)
+var protoDeclaration = regexp.MustCompile(
+	`(?ms)(?:^//[^\n]*\n)*^(?:message|service|enum) (\w+) *\{(?:[^\n]*\}$|.*?^\})`)
 
-func ofGo(name, source string, declared map[string]Declaration) error {
+func addProtoDeclarations(name, source string, declared map[string]Declaration) {
+	line := func(offset int) int { return 1 + strings.Count(source[:offset], "\n") }
+	for _, m := range protoDeclaration.FindAllStringSubmatchIndex(source, -1) {
+		symbol := source[m[2]:m[3]]
+		declared[symbol] = Declaration{File: name, Line: line(m[3]), FirstLine: line(m[0]), Source: source[m[0]:m[1]]}
+	}
+}
+
+func addGoDeclarations(name, source string, declared map[string]Declaration) error {
 	files := token.NewFileSet()
 	file, err := parser.ParseFile(files, name, source, parser.SkipObjectResolution|parser.ParseComments)
 	if err != nil {
@@ -227,7 +240,12 @@ func ofGo(name, source string, declared map[string]Declaration) error {
 		comment, _, _ := strings.Cut(source[end:], "\n") // in the last line
 		text := source[files.Position(begin).Offset : end+len(comment)]
 		for symbol, ident := range namesOf(d) {
-			declared[symbol] = Declaration{name, files.Position(ident.Pos()).Line, files.Position(begin).Line, text}
+			declared[symbol] = Declaration{
+				File:      name,
+				Line:      files.Position(ident.Pos()).Line,
+				FirstLine: files.Position(begin).Line,
+				Source:    text,
+			}
 		}
 	}
 	return nil

@@ -98,12 +98,12 @@ type Stop struct {
 	Text    Text
 }
 
-const takeAway = "go run ./labs without "
+const withoutCommand = "go run ./labs without "
 
 // Planted returns the planted bugs that the commands show.
 func (e Example) Planted() (ids []string) {
 	for _, c := range e.Commands {
-		if id, ok := strings.CutPrefix(c, takeAway); ok {
+		if id, ok := strings.CutPrefix(c, withoutCommand); ok {
 			ids = append(ids, id)
 		}
 	}

@@ -21,7 +21,7 @@ const (
 	maxActs     = 100
 	maxCommand  = 60 // bytes
 	maxMoves    = 4000
-	maxUnderWay = 300 // messages
+	maxInFlight = 300 // messages
 )
 
 // errEnough aborts a command in the middle, because the next act is due or the recording has ended.
@@ -53,7 +53,8 @@ func (r *recorder) scene(s Scene) error {
 	for _, p := range s.Paragraphs {
 		r.Next.Paragraph = p.Number
 		if p.Comment.EN != "" {
-			r.Next.Title, r.Next.Story = r.Add(p.Title), r.Add(p.Comment)
+			r.Next.Title = r.Add(p.Title)
+			r.Next.Story = r.Add(p.Comment)
 		}
 		if err := r.play(p.commands...); err != nil {
 			return err
@@ -70,17 +71,22 @@ func (r *recorder) act() error {
 	case len(act.Command) > maxCommand || effect != oneMove && effect != manyMoves:
 		return fmt.Errorf("scenario: %.*q is not an act; acts are short commands that change the cluster", maxCommand, act.Command)
 	case r.Full:
-		return fmt.Errorf("scenario: a run ends after %d moves, or with %d messages under way; act at an earlier step", maxMoves, maxUnderWay)
+		return fmt.Errorf("scenario: a run ends after %d moves, or with %d messages under way; act at an earlier step",
+			maxMoves, maxInFlight)
 	case act.After != r.Next.Moves:
-		return fmt.Errorf("scenario: %q is to follow move %d, but the run is at move %d", act.Command, act.After, r.Next.Moves)
+		return fmt.Errorf("scenario: %q must follow move %d, but the run is at move %d",
+			act.Command, act.After, r.Next.Moves)
 	}
-	r.acts, r.Next.Paragraph, r.Next.Story = r.acts[1:], 0, 0
+	r.acts = r.acts[1:]
+	r.Next.Paragraph = 0
+	r.Next.Story = 0
 	r.Next.Title = r.Add(lang.Text{EN: act.Command, ZH: act.Command})
 	if err := r.play(act.Command); err != nil {
 		return err
 	}
-	r.Start, r.Next.Title = len(r.Steps)-1, 0
-	return r.play(goOn...)
+	r.Start = len(r.Steps) - 1
+	r.Next.Title = 0
+	return r.play(keepRunning...)
 }
 
 // play executes commands, until it is time for the next act.
@@ -114,7 +120,7 @@ func (r *recorder) enough() bool {
 func (r *recorder) moved() {
 	frame := r.player.bench.Frame()
 	r.Moved(r.command, frame)
-	r.Full = r.Next.Moves >= maxMoves || len(frame.Wire) >= maxUnderWay
+	r.Full = r.Next.Moves >= maxMoves || len(frame.Wire) >= maxInFlight
 	if r.enough() {
 		Failf("%w", errEnough)
 	}

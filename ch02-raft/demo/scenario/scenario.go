@@ -150,13 +150,16 @@ func blocks(script string) []block {
 		case inOutput && text != "":
 			b.output += text + "\n"
 		case inOutput:
-			list, b, inOutput = append(list, b), block{comment: "\n"}, false
+			list = append(list, b)
+			b = block{comment: "\n"}
+			inOutput = false
 		case text == "----":
 			b.recorded, inOutput = true, true
 		case b.command == "" && (text == "" || strings.HasPrefix(text, "#")):
 			b.comment += text + "\n"
 		case text == "":
-			list, b = append(list, b), block{comment: "\n"}
+			list = append(list, b)
+			b = block{comment: "\n"}
 		default:
 			b.command = strings.TrimPrefix(b.command+"\n"+text, "\n")
 		}

@@ -35,12 +35,18 @@ func readScenes() (all []Scene) {
 		for i, b := range blocks(text) {
 			if strings.HasPrefix(b.command, "cluster") {
 				clusters++
-				all = append(all, Scene{Name: strings.TrimSuffix(fmt.Sprint(name, "-", clusters), "-1"), Script: name})
+				sceneName := strings.TrimSuffix(fmt.Sprint(name, "-", clusters), "-1")
+				all = append(all, Scene{Name: sceneName, Script: name})
 			}
 			if b.command != "" && clusters > 0 {
 				scene := &all[len(all)-1]
 				title, text := comment(b.comment)
-				scene.Paragraphs = append(scene.Paragraphs, Paragraph{i + 1, title, text, strings.Split(b.command, "\n")})
+				scene.Paragraphs = append(scene.Paragraphs, Paragraph{
+					Number:   i + 1,
+					Title:    title,
+					Comment:  text,
+					commands: strings.Split(b.command, "\n"),
+				})
 			}
 		}
 	}
@@ -59,21 +65,24 @@ func comment(lines string) (title, text lang.Text) {
 		}
 	}
 	// Beside a walk, § alone would be a section of the book.
-	return title, lang.Text{EN: strings.ReplaceAll(text.EN, "(§", "(Raft paper §"), ZH: strings.ReplaceAll(text.ZH, "（§", "（論文§")}
+	text.EN = strings.ReplaceAll(text.EN, "(§", "(Raft paper §")
+	text.ZH = strings.ReplaceAll(text.ZH, "（§", "（論文§")
+	return title, text
 }
 
 // goOn lets a cluster run for longer than any election timeout, so that one sees what follows from an act.
-var goOn = []string{"deliver", "run 30"}
+var keepRunning = []string{"deliver", "run 30"}
 
 // NewScene returns a cluster that is left to itself. The settings are those of the command cluster.
 func NewScene(settings string) Scene {
-	return Scene{Paragraphs: []Paragraph{{commands: append([]string{"cluster " + settings}, goOn...)}}}
+	return Scene{Paragraphs: []Paragraph{{commands: append([]string{"cluster " + settings}, keepRunning...)}}}
 }
 
 // SceneOf returns the scene that has a paragraph of a script.
 func SceneOf(script string, paragraph int) (Scene, error) {
+	isWanted := func(p Paragraph) bool { return p.Number == paragraph }
 	for _, scene := range Scenes() {
-		if scene.Script == script && slices.ContainsFunc(scene.Paragraphs, func(p Paragraph) bool { return p.Number == paragraph }) {
+		if scene.Script == script && slices.ContainsFunc(scene.Paragraphs, isWanted) {
 			return scene, nil
 		}
 	}

@@ -15,7 +15,7 @@ func TestStartRefusesImpossibleStoredState(t *testing.T) {
 	require.EqualError(t, err, "paper: stored state of server 1: entry 2 has term 1 after term 2")
 	cfg.ID = 9
 	_, err = Engine{}.Start(cfg, sim.Stored{})
-	require.EqualError(t, err, "paper: configuration: server 9 is none of [1 2 3]")
+	require.EqualError(t, err, "paper: configuration: server 9 is not one of [1 2 3]")
 }
 
 // Random faults for clusters of every size, each case twice: no invariant is violated, and the same

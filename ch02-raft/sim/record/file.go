@@ -2,7 +2,6 @@ package record
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -57,7 +56,8 @@ func Read(files ...io.Reader) (Recording, error) {
 		case err != nil:
 			return Recording{}, fmt.Errorf("record: %w", err)
 		case len(text) > largestFile:
-			return Recording{}, fmt.Errorf("record: a file has more than %d MiB; cut a trace down to its first line and its end", largestFile>>20)
+			return Recording{}, fmt.Errorf("record: a file is larger than %d MiB; keep only a trace's first line and its end",
+				largestFile>>20)
 		case len(files) == 1 && bytes.HasPrefix(text, []byte(`{"steps":`)):
 			return parse(text)
 		}
@@ -67,33 +67,41 @@ func Read(files ...io.Reader) (Recording, error) {
 		}
 		traces = append(traces, events)
 	}
-	return ofTrace(trace.Merge(traces...))
+	return fromTrace(trace.Merge(traces...))
 }
 
 func parse(text []byte) (r Recording, err error) {
-	if err := cmp.Or(json.Unmarshal(text, &r), r.check()); err != nil {
-		return Recording{}, fmt.Errorf("record: the recording is damaged; let the failure write it again: %w", err)
+	err = json.Unmarshal(text, &r)
+	if err == nil {
+		err = r.check()
+	}
+	if err != nil {
+		return Recording{}, fmt.Errorf("record: the recording is damaged; reproduce the failure to write it again: %w", err)
 	}
 	return r, nil
 }
 
 // check returns an error if a number of the recording leads nowhere.
 func (r *Recording) check() error {
-	if r.Start < 0 || r.Start >= len(r.Steps) || len(r.Steps) > 2*lastEvents || len(r.Steps[0].Nodes) == 0 || len(r.Steps[0].Nodes) > mostNodes {
+	badSteps := r.Start < 0 || r.Start >= len(r.Steps) || len(r.Steps) > 2*lastEvents
+	if badSteps || len(r.Steps[0].Nodes) == 0 || len(r.Steps[0].Nodes) > maxNodes {
 		return errors.New("it has too few or too many steps or nodes")
 	}
 	nodes := len(r.Steps[0].Nodes)
-	noLink := func(ends [2]uint64) bool { return min(ends[0], ends[1]) == 0 || max(ends[0], ends[1]) > uint64(nodes) }
-	noLog := func(n Node) bool { return n.Log < 0 || n.Log >= len(r.Logs) || r.Logs[n.Log] == nil }
-	noText := func(t Text) bool { return t < 0 || int(t) >= len(r.Texts) }
+	badLink := func(ends [2]uint64) bool { return min(ends[0], ends[1]) == 0 || max(ends[0], ends[1]) > uint64(nodes) }
+	badLog := func(n Node) bool { return n.Log < 0 || n.Log >= len(r.Logs) || r.Logs[n.Log] == nil }
+	badText := func(t Text) bool { return t < 0 || int(t) >= len(r.Texts) }
 	for i, s := range r.Steps {
-		if len(s.Nodes) != nodes || len(s.Lines) == 0 || slices.ContainsFunc(s.Nodes, noLog) || slices.ContainsFunc(s.Cuts, noLink) ||
-			slices.ContainsFunc(append([]Text{s.Title, s.Story, s.Sentence, s.Broken}, s.Requests...), noText) {
+		texts := append([]Text{s.Title, s.Story, s.Sentence, s.Broken}, s.Requests...)
+		if len(s.Nodes) != nodes || len(s.Lines) == 0 ||
+			slices.ContainsFunc(s.Nodes, badLog) ||
+			slices.ContainsFunc(s.Cuts, badLink) ||
+			slices.ContainsFunc(texts, badText) {
 			return fmt.Errorf("step %d is incomplete", i)
 		}
 	}
 	for _, m := range r.Messages {
-		if noLink([2]uint64{m.From, m.To}) || min(m.Sent, m.Ended) < 0 || max(m.Sent, m.Ended) >= len(r.Steps) {
+		if badLink([2]uint64{m.From, m.To}) || min(m.Sent, m.Ended) < 0 || max(m.Sent, m.Ended) >= len(r.Steps) {
 			return fmt.Errorf("message %d is incomplete", m.Seq)
 		}
 	}

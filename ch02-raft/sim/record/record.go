@@ -114,19 +114,24 @@ const shownEntries = 100
 // Recorder makes a recording. It is the sink of the run's events, and Moved follows each move.
 type Recorder struct {
 	Recording
-	Next Step // what the caller knows of the next step: Moves, Paragraph, Title, Story
 
-	events  []trace.Event               // of the present move
-	entries [mostNodes][]sim.EntryFrame // of each node, at the last step
-	sent    map[uint64]int              // the place in Messages, by Seq
-	texts   map[lang.Text]Text          // the place in Texts
-	ended   Message                     // the last one that has arrived or was lost
-	waiting string                      // the command of the last step, if nothing happened in it
+	Next Step
+
+	events  []trace.Event              // events of the current move
+	entries [maxNodes][]sim.EntryFrame // each node's log as of the previous step
+	sent    map[uint64]int             // maps the Seq of a message in flight to its index in Messages
+	texts   map[lang.Text]Text         // maps a text to its index in Texts
+	ended   Message                    // the message that most recently arrived or was lost
+	waiting string                     // command of the previous step, if that step had no events
 }
 
 // NewRecorder has no step yet.
 func NewRecorder() *Recorder {
-	return &Recorder{Recording: Recording{Texts: []lang.Text{{}}}, sent: map[uint64]int{}, texts: map[lang.Text]Text{{}: 0}}
+	return &Recorder{
+		Recording: Recording{Texts: []lang.Text{{}}},
+		sent:      map[uint64]int{},
+		texts:     map[lang.Text]Text{{}: 0},
+	}
 }
 
 // Event notes an event of the present move.
@@ -135,7 +140,8 @@ func (r *Recorder) Event(e trace.Event) { r.events = append(r.events, e) }
 // Add returns the place of a text.
 func (r *Recorder) Add(text lang.Text) Text {
 	if _, known := r.texts[text]; !known {
-		r.texts[text], r.Texts = Text(len(r.Texts)), append(r.Texts, text)
+		r.texts[text] = Text(len(r.Texts))
+		r.Texts = append(r.Texts, text)
 	}
 	return r.texts[text]
 }
@@ -148,11 +154,15 @@ func (r *Recorder) Moved(command string, after sim.Frame) {
 		step.Title = r.Steps[len(r.Steps)-1].Title
 		r.Steps = r.Steps[:len(r.Steps)-1]
 	}
-	step.Nodes, step.Cuts, step.Requests = r.nodes(after), after.Cuts, r.newestRequests(after.History)
+	step.Nodes = r.nodes(after)
+	step.Cuts = after.Cuts
+	step.Requests = r.newestRequests(after.History)
 	r.messages(after.Wire)
-	r.tell(&step, command, after.History)
+	r.describe(&step, command, after.History)
 	r.Steps = append(r.Steps, step)
-	r.Next.Title, r.Next.Broken, r.waiting = 0, step.Broken, ""
+	r.Next.Title = 0
+	r.Next.Broken = step.Broken
+	r.waiting = ""
 	if len(r.events) == 0 {
 		r.waiting = command
 	}
@@ -168,7 +178,16 @@ func (r *Recorder) nodes(f sim.Frame) (nodes []Node) {
 	}
 	delete(leader.Match, leader.ID) // only one of the engines has it
 	for i, s := range f.Servers {
-		nodes = append(nodes, Node{s.Role, s.Term, r.log(i, s.Log), s.Snapshot, s.Commit, leader.Match[s.ID], float32(s.Timer), s.Writing > 0})
+		nodes = append(nodes, Node{
+			Role:     s.Role,
+			Term:     s.Term,
+			Log:      r.log(i, s.Log),
+			Snapshot: s.Snapshot,
+			Commit:   s.Commit,
+			Match:    leader.Match[s.ID],
+			Timer:    float32(s.Timer),
+			Writing:  s.Writing > 0,
+		})
 	}
 	return nodes
 }
@@ -181,9 +200,10 @@ func (r *Recorder) log(node int, entries []sim.EntryFrame) int {
 	}
 	log := []Entry{}
 	for _, e := range entries {
-		log = append(log, Entry{e.Index, e.Term, e.Effect(), e.Synced})
+		log = append(log, Entry{Index: e.Index, Term: e.Term, Text: e.Effect(), Synced: e.Synced})
 	}
-	r.entries[node], r.Logs = slices.Clone(entries), append(r.Logs, log)
+	r.entries[node] = slices.Clone(entries)
+	r.Logs = append(r.Logs, log)
 	return len(r.Logs) - 1
 }
 
@@ -192,7 +212,8 @@ func (r *Recorder) log(node int, entries []sim.EntryFrame) int {
 func (r *Recorder) messages(wire []sim.FlightFrame) {
 	for _, e := range r.events {
 		if at, known := r.sent[e.Value]; known && (e.Kind == trace.Deliver || e.Kind == trace.Drop) {
-			r.Messages[at].Ended, r.Messages[at].Lost = len(r.Steps), e.Kind == trace.Drop
+			r.Messages[at].Ended = len(r.Steps)
+			r.Messages[at].Lost = e.Kind == trace.Drop
 			r.ended = r.Messages[at]
 			delete(r.sent, e.Value)
 		}
@@ -200,7 +221,15 @@ func (r *Recorder) messages(wire []sim.FlightFrame) {
 	for _, f := range wire {
 		if _, known := r.sent[f.Seq]; !known {
 			r.sent[f.Seq] = len(r.Messages)
-			r.Messages = append(r.Messages, Message{Contents: f.Contents, Seq: f.Seq, From: f.From, To: f.To, Term: f.Term, Kind: f.Kind, Sent: len(r.Steps)})
+			r.Messages = append(r.Messages, Message{
+				Contents: f.Contents,
+				Seq:      f.Seq,
+				From:     f.From,
+				To:       f.To,
+				Term:     f.Term,
+				Kind:     f.Kind,
+				Sent:     len(r.Steps),
+			})
 		}
 	}
 }

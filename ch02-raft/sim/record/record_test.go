@@ -85,7 +85,7 @@ func TestABadFileIsRefused(t *testing.T) {
 	_, err := Read(strings.NewReader(step + "}"))
 	require.NoError(t, err)
 	_, err = Read(endless{})
-	require.ErrorContains(t, err, "more than 64 MiB")
+	require.ErrorContains(t, err, "larger than 64 MiB")
 }
 
 type endless struct{}

@@ -12,7 +12,7 @@ import (
 )
 
 // tell puts the events of a move into words.
-func (r *Recorder) tell(step *Step, command string, history []sim.Op) {
+func (r *Recorder) describe(step *Step, command string, history []sim.Op) {
 	sentence, about, routine := r.sentence(command)
 	for _, e := range r.events {
 		switch {
@@ -23,27 +23,32 @@ func (r *Recorder) tell(step *Step, command string, history []sim.Op) {
 			step.Lines = append(step.Lines, Line(e))
 		}
 		switch {
-		case e.Kind == trace.Rule && (step.Rule == nil || slices.Contains(commonRules, step.Rule.Name) && !slices.Contains(commonRules, e.Text)):
-			step.Rule = &Rule{e.Text, e.Node, e.Values}
+		case e.Kind == trace.Rule && outranks(e.Text, step.Rule):
+			step.Rule = &Rule{Name: e.Text, Node: e.Node, Values: e.Values}
 		case e.Kind == trace.Return && isStale(history, e.Value):
-			sentence, about, step.Broken = staleRead, e, r.Add(invariant(sim.Linearizability))
+			sentence, about = staleRead, e
+			step.Broken = r.Add(invariant(sim.Linearizability))
 		case e.Kind == trace.Violation:
 			broken := sim.Invariant(e.Value)
 			sentence, about = cmp.Or(violations[broken].sentence, violated), e
-			step.Broken, step.Story = r.Add(invariant(broken)), r.Add(lang.Text{EN: e.Text, ZH: e.Text})
+			step.Broken = r.Add(invariant(broken))
+			step.Story = r.Add(lang.Text{EN: e.Text, ZH: e.Text})
 		}
 	}
 	if step.Lines == nil {
 		step.Lines = []string{cmp.Or(command, "tick")}
 	}
-	step.Sentence, step.Subject, step.Routine = r.Add(fill(sentence, about)), about.Node, routine
+	step.Sentence = r.Add(fill(sentence, about))
+	step.Subject = about.Node
+	step.Routine = routine
 }
 
 // Line returns an event as a script prints it.
 func Line(e trace.Event) string {
 	switch {
 	case e.Kind == trace.Deliver:
-		return fmt.Sprintf("S%d → S%d %s", e.Peer, e.Node, strings.TrimPrefix(trace.Sentence(e), fmt.Sprintf("← S%d ", e.Peer)))
+		what := strings.TrimPrefix(trace.Sentence(e), fmt.Sprintf("← S%d ", e.Peer))
+		return fmt.Sprintf("S%d → S%d %s", e.Peer, e.Node, what)
 	case e.Kind == trace.Drop:
 		return fmt.Sprintf("S%d ✗ S%d %s term %d: %s", e.Peer, e.Node, e.Msg, e.Term, e.Text)
 	case e.Kind == trace.Apply && e.Text == "":
@@ -60,6 +65,12 @@ var commonRules = []string{"All servers 1", "All servers 2", "Leaders 3", "Leade
 
 // isStale reports whether a request is a read that has missed a write that was acknowledged before it began. Unlike the
 // search of sim.Linearizable, this takes little time for any history.
+func outranks(name string, current *Rule) bool {
+	return current == nil || slices.Contains(commonRules, current.Name) && !slices.Contains(commonRules, name)
+}
+
+// isStale reports whether a request is a read that missed a write acknowledged before it began.
+// Unlike the full search in sim.Linearizable, this check is fast for any history.
 func isStale(history []sim.Op, request uint64) bool {
 	if request == 0 || request > uint64(len(history)) {
 		return false
@@ -75,7 +86,8 @@ func (r *Recorder) sentence(command string) (text lang.Text, about trace.Event, 
 	for _, s := range eventSentences {
 		for _, e := range r.events {
 			if e.Kind == s.kind && (s.only == nil || s.only(r, e)) {
-				return s.text, e, s.only == nil && slices.Contains([]trace.Kind{trace.Send, trace.Deliver, trace.Drop}, e.Kind)
+				isMessage := e.Kind == trace.Send || e.Kind == trace.Deliver || e.Kind == trace.Drop
+				return s.text, e, isMessage && s.only == nil
 			}
 		}
 	}
@@ -86,11 +98,21 @@ func (r *Recorder) sentence(command string) (text lang.Text, about trace.Event, 
 
 // fill puts the fields of an event into a sentence.
 func fill(text lang.Text, e trace.Event) lang.Text {
+	fields := [...]struct {
+		name  string
+		value any
+	}{
+		{"{node}", e.Node},
+		{"{peer}", e.Peer},
+		{"{term}", e.Term},
+		{"{index}", e.Index},
+		{"{last}", e.Last},
+		{"{request}", e.Value},
+		{"{message}", e.Msg},
+		{"{text}", e.Text},
+	}
 	in := func(sentence string) string {
-		for _, field := range [...]struct {
-			name  string
-			value any
-		}{{"{node}", e.Node}, {"{peer}", e.Peer}, {"{term}", e.Term}, {"{index}", e.Index}, {"{last}", e.Last}, {"{request}", e.Value}, {"{message}", e.Msg}, {"{text}", e.Text}} {
+		for _, field := range fields {
 			if strings.Contains(sentence, field.name) {
 				sentence = strings.ReplaceAll(sentence, field.name, fmt.Sprint(field.value))
 			}
@@ -135,41 +157,92 @@ var eventSentences = []struct {
 	text lang.Text
 }{
 	{trace.Crash, nil, lang.Text{EN: "S{node} crashes. Only its disk remains.", ZH: "S{node}當機，只剩下磁碟上的資料。"}},
-	{trace.Start, nil, lang.Text{EN: "S{node} starts again from its disk.", ZH: "S{node}用磁碟上的資料重新啟動。"}},
-	{trace.Role, becomes(sim.Leader), lang.Text{EN: "S{node} has a majority of the votes, and leads term {term}.", ZH: "S{node}得到多數選票，成為任期{term}的Leader。"}},
+	{trace.Start, nil, lang.Text{EN: "S{node} restarts from its disk.", ZH: "S{node}用磁碟上的資料重新啟動。"}},
+	{trace.Role, becomes(sim.Leader), lang.Text{
+		EN: "S{node} has a majority of the votes, and leads term {term}.",
+		ZH: "S{node}得到多數選票，成為任期{term}的Leader。",
+	}},
 	{trace.Fault, nil, lang.Text{EN: "The simulator acts: {text}.", ZH: "模擬器的動作：{text}。"}},
 	{trace.Run, nil, lang.Text{EN: "The trace of {text} begins.", ZH: "{text}的軌跡由此開始。"}},
-	{trace.Install, nil, lang.Text{EN: "S{node} replaces its state by the snapshot up to {index}.", ZH: "S{node}用到索引{index}為止的快照取代自己的狀態。"}},
-	{trace.Compact, nil, lang.Text{EN: "S{node} replaces its log up to {index} by a snapshot.", ZH: "S{node}用快照取代到索引{index}為止的日誌。"}},
+	{trace.Install, nil, lang.Text{
+		EN: "S{node} replaces its state with the snapshot up to {index}.",
+		ZH: "S{node}用到索引{index}為止的快照取代自己的狀態。",
+	}},
+	{trace.Compact, nil, lang.Text{
+		EN: "S{node} replaces its log up to {index} with a snapshot.",
+		ZH: "S{node}用快照取代到索引{index}為止的日誌。",
+	}},
 	{trace.Refuse, nil, lang.Text{EN: "S{node} refuses request #{request}.", ZH: "S{node}拒絕請求#{request}。"}},
 	{trace.Timeout, nil, lang.Text{EN: "The client stops waiting for request #{request}.", ZH: "客戶端不再等待請求#{request}。"}},
 	{trace.Commit, nil, lang.Text{EN: "S{node} commits up to entry {last}.", ZH: "S{node}提交到條目{last}。"}},
-	{trace.Return, hasText, lang.Text{EN: "S{node} answers request #{request}: {text}.", ZH: "S{node}回覆請求#{request}：{text}。"}},
+	{trace.Return, hasText, lang.Text{
+		EN: "S{node} answers request #{request}: {text}.",
+		ZH: "S{node}回覆請求#{request}：{text}。",
+	}},
 	{trace.Return, nil, lang.Text{EN: "S{node} answers request #{request}.", ZH: "S{node}回覆請求#{request}。"}},
-	{trace.Call, nil, lang.Text{EN: "A client asks S{node}: {message} {text}.", ZH: "客戶端向S{node}送出請求：{message} {text}。"}},
-	{trace.Term, campaigns, lang.Text{EN: "S{node} enters term {term}, and asks for votes.", ZH: "S{node}進入任期{term}，請求其他節點投票。"}},
-	{trace.Role, becomes(sim.PreCandidate), lang.Text{EN: "S{node} asks whether it could win, and stays in term {term}.", ZH: "S{node}先詢問自己能不能當選，任期仍然是{term}。"}},
-	{trace.Term, hasPeer, lang.Text{EN: "S{node} votes for S{peer} in term {term}.", ZH: "S{node}在任期{term}投票給S{peer}。"}},
-	{trace.Rule, fires("RequestVote receiver 2 voted"), lang.Text{EN: "S{node} refuses its vote: it has voted in this term, or hears a leader.", ZH: "S{node}不投票：這個任期已經投過票，或是還連得上Leader。"}},
-	{trace.Rule, fires("RequestVote receiver 2 old log"), lang.Text{EN: "S{node} refuses its vote: the candidate's log is behind its own.", ZH: "S{node}不投票：Candidate的日誌比自己的舊。"}},
-	{trace.Rule, fires("Leaders 4 old term"), lang.Text{EN: "A majority has an entry of an earlier term. S{node} does not commit it.", ZH: "多數節點有較早任期的條目，但是S{node}不提交它。"}},
-	{trace.Send, isRefusal, lang.Text{EN: "S{node} refuses the message of S{peer}.", ZH: "S{node}拒絕S{peer}的訊息。"}},
-	{trace.Save, hasEntries, lang.Text{EN: "S{node} writes the entries up to {last} to its disk.", ZH: "S{node}把到索引{last}為止的條目寫入磁碟。"}},
+	{trace.Call, nil, lang.Text{
+		EN: "A client sends S{node} a request: {message} {text}.",
+		ZH: "客戶端向S{node}送出請求：{message} {text}。",
+	}},
+	{trace.Term, campaigns, lang.Text{
+		EN: "S{node} enters term {term}, and asks for votes.",
+		ZH: "S{node}進入任期{term}，請求其他節點投票。",
+	}},
+	{trace.Role, becomes(sim.PreCandidate), lang.Text{
+		EN: "S{node} asks whether it could win, and stays in term {term}.",
+		ZH: "S{node}先詢問自己能不能當選，任期仍然是{term}。",
+	}},
+	{trace.Term, hasPeer, lang.Text{
+		EN: "S{node} votes for S{peer} in term {term}.",
+		ZH: "S{node}在任期{term}投票給S{peer}。",
+	}},
+	{trace.Rule, fires("RequestVote receiver 2 voted"), lang.Text{
+		EN: "S{node} denies its vote: it has already voted in this term, or still hears from a leader.",
+		ZH: "S{node}不投票：這個任期已經投過票，或是還連得上Leader。",
+	}},
+	{trace.Rule, fires("RequestVote receiver 2 old log"), lang.Text{
+		EN: "S{node} denies its vote: the candidate's log is behind its own.",
+		ZH: "S{node}不投票：Candidate的日誌比自己的舊。",
+	}},
+	{trace.Rule, fires("Leaders 4 old term"), lang.Text{
+		EN: "A majority has an entry of an earlier term. S{node} does not commit it.",
+		ZH: "多數節點有較早任期的條目，但是S{node}不提交它。",
+	}},
+	{trace.Send, isRefusal, lang.Text{EN: "S{node} rejects the message from S{peer}.", ZH: "S{node}拒絕S{peer}的訊息。"}},
+	{trace.Save, hasEntries, lang.Text{
+		EN: "S{node} writes the entries up to {last} to its disk.",
+		ZH: "S{node}把到索引{last}為止的條目寫入磁碟。",
+	}},
 	{trace.Append, nil, lang.Text{EN: "S{node} appends entry {index}.", ZH: "S{node}加入條目{index}。"}},
-	{trace.Role, becomes(sim.Candidate), lang.Text{EN: "S{node} is a candidate in term {term}.", ZH: "S{node}是任期{term}的Candidate。"}},
-	{trace.Role, hasPeer, lang.Text{EN: "S{node} follows S{peer} in term {term}.", ZH: "S{node}得知S{peer}是任期{term}的Leader。"}},
-	{trace.Role, nil, lang.Text{EN: "S{node} is a follower in term {term}, and knows no leader.", ZH: "S{node}是任期{term}的Follower，不知道誰是Leader。"}},
-	{trace.Drop, nil, lang.Text{EN: "{message} from S{peer} does not reach S{node}.", ZH: "S{peer}的{message}沒有送達S{node}。"}},
+	{trace.Role, becomes(sim.Candidate), lang.Text{
+		EN: "S{node} is a candidate in term {term}.",
+		ZH: "S{node}是任期{term}的Candidate。",
+	}},
+	{trace.Role, hasPeer, lang.Text{
+		EN: "S{node} follows S{peer} in term {term}.",
+		ZH: "S{node}得知S{peer}是任期{term}的Leader。",
+	}},
+	{trace.Role, nil, lang.Text{
+		EN: "S{node} is a follower in term {term}, and does not know of a leader.",
+		ZH: "S{node}是任期{term}的Follower，不知道誰是Leader。",
+	}},
+	{trace.Drop, nil, lang.Text{
+		EN: "{message} from S{peer} does not reach S{node}.",
+		ZH: "S{peer}的{message}沒有送達S{node}。",
+	}},
 	{trace.Deliver, isRefused, lang.Text{EN: "S{node} learns that S{peer} has refused.", ZH: "S{node}得知S{peer}拒絕了。"}},
-	{trace.Deliver, isVote, lang.Text{EN: "S{node} gets the vote of S{peer}.", ZH: "S{node}收到S{peer}的一票。"}},
-	{trace.Deliver, nil, lang.Text{EN: "S{node} gets {message} from S{peer}.", ZH: "S{node}收到S{peer}的{message}。"}},
+	{trace.Deliver, isVote, lang.Text{EN: "S{node} receives a vote from S{peer}.", ZH: "S{node}收到S{peer}的一票。"}},
+	{trace.Deliver, nil, lang.Text{EN: "S{node} receives {message} from S{peer}.", ZH: "S{node}收到S{peer}的{message}。"}},
 	{trace.Apply, nil, lang.Text{EN: "S{node} applies entry {index}.", ZH: "S{node}套用條目{index}。"}},
-	{trace.Saved, nil, lang.Text{EN: "The disk of S{node} has finished writing.", ZH: "S{node}的磁碟寫完了。"}},
+	{trace.Saved, nil, lang.Text{EN: "S{node}'s disk has finished writing.", ZH: "S{node}的磁碟寫完了。"}},
 	{trace.Send, nil, lang.Text{EN: "S{node} sends {message}.", ZH: "S{node}送出{message}。"}},
 }
 
 var (
-	staleRead      = lang.Text{EN: "S{node} answers {text}, although a newer write was acknowledged.", ZH: "較新的寫入已經確認，S{node}卻回覆{text}。"}
+	staleRead = lang.Text{
+		EN: "S{node} answers {text}, although a newer write was acknowledged.",
+		ZH: "較新的寫入已經確認，S{node}卻回覆{text}。",
+	}
 	violated       = lang.Text{EN: "An invariant is violated, and the run ends.", ZH: "不變量被破壞，執行到此結束。"}
 	nothingChanges = lang.Text{EN: "Nothing changes.", ZH: "沒有任何變化。"}
 	timePasses     = lang.Text{EN: "Time passes.", ZH: "時間過去了。"}
@@ -192,16 +265,46 @@ var violations = map[sim.Invariant]struct {
 	chinese  string
 	sentence lang.Text
 }{
-	sim.ElectionSafety:          {"選舉安全性", lang.Text{EN: "A term has a second leader: S{node}.", ZH: "同一個任期出現了第二個Leader：S{node}。"}},
-	sim.LeaderAppendOnly:        {"Leader只追加", lang.Text{EN: "The leader S{node} has lost an entry of its own log.", ZH: "Leader S{node}的日誌少了一個條目。"}},
-	sim.LogMatching:             {"日誌匹配", lang.Text{EN: "Two logs have the same entry, and yet they differ.", ZH: "兩份日誌有相同的條目，內容卻不一致。"}},
-	sim.LeaderCompleteness:      {"Leader完整性", lang.Text{EN: "S{node} leads, and lacks a committed entry.", ZH: "S{node}是Leader，卻缺少已提交的條目。"}},
-	sim.StateMachineSafety:      {"狀態機安全性", lang.Text{EN: "S{node} commits or applies a wrong entry.", ZH: "S{node}提交或套用了不該有的條目。"}},
-	sim.Monotonic:               {"任期與提交不倒退", lang.Text{EN: "S{node} has taken back a term, a vote or a commit.", ZH: "S{node}的任期、投票或提交倒退了。"}},
-	sim.NothingAcknowledgedLost: {"已確認的寫入不遺失", lang.Text{EN: "A write was acknowledged, and can be lost.", ZH: "已經確認的寫入可能遺失。"}},
-	sim.StableStorage:           {"狀態的持久化", lang.Text{EN: "S{node} has not written all that must survive a crash.", ZH: "S{node}沒有把必須保留的狀態全部寫入磁碟。"}},
-	sim.Liveness:                {"活性", lang.Text{EN: "All faults have ended, but the cluster does not recover.", ZH: "所有故障都結束了，叢集卻沒有恢復。"}},
-	sim.Linearizability:         {"線性一致性", lang.Text{EN: "No order of the requests explains their answers.", ZH: "請求的任何順序都無法解釋這些回覆。"}},
+	sim.ElectionSafety: {"選舉安全性", lang.Text{
+		EN: "A term has a second leader: S{node}.",
+		ZH: "同一個任期出現了第二個Leader：S{node}。",
+	}},
+	sim.LeaderAppendOnly: {"Leader只追加", lang.Text{
+		EN: "The leader S{node} has lost an entry of its own log.",
+		ZH: "Leader S{node}的日誌少了一個條目。",
+	}},
+	sim.LogMatching: {"日誌匹配", lang.Text{
+		EN: "Two logs have the same entry, and yet they differ.",
+		ZH: "兩份日誌有相同的條目，內容卻不一致。",
+	}},
+	sim.LeaderCompleteness: {"Leader完整性", lang.Text{
+		EN: "S{node} is the leader, but lacks a committed entry.",
+		ZH: "S{node}是Leader，卻缺少已提交的條目。",
+	}},
+	sim.StateMachineSafety: {"狀態機安全性", lang.Text{
+		EN: "S{node} commits or applies a wrong entry.",
+		ZH: "S{node}提交或套用了不該有的條目。",
+	}},
+	sim.Monotonic: {"任期與提交不倒退", lang.Text{
+		EN: "S{node} has gone back on a term, a vote or a commit.",
+		ZH: "S{node}的任期、投票或提交倒退了。",
+	}},
+	sim.NothingAcknowledgedLost: {"已確認的寫入不遺失", lang.Text{
+		EN: "A write was acknowledged, but can still be lost.",
+		ZH: "已經確認的寫入可能遺失。",
+	}},
+	sim.StableStorage: {"狀態的持久化", lang.Text{
+		EN: "S{node} has not saved everything that must survive a crash.",
+		ZH: "S{node}沒有把必須保留的狀態全部寫入磁碟。",
+	}},
+	sim.Liveness: {"活性", lang.Text{
+		EN: "All faults have ended, but the cluster does not recover.",
+		ZH: "所有故障都結束了，叢集卻沒有恢復。",
+	}},
+	sim.Linearizability: {"線性一致性", lang.Text{
+		EN: "No order of the requests explains their answers.",
+		ZH: "請求的任何順序都無法解釋這些回覆。",
+	}},
 }
 
 func (r *Recorder) newestRequests(history []sim.Op) (texts []Text) {

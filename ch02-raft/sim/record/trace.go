@@ -10,18 +10,18 @@ import (
 )
 
 const (
-	mostNodes   = 63 // as in the simulator
-	mostFlights = 50 // without the trace of its receiver, a message never arrives
+	maxNodes   = 63 // same limit as in the simulator
+	maxFlights = 50 // limit on messages in flight, which pile up if the receiver's trace is missing
 )
 
 // ofTrace makes a move of each event, whose servers are numbered from 1. It begins at the first violation, or at the end.
-func ofTrace(events []trace.Event) (Recording, error) {
+func fromTrace(events []trace.Event) (Recording, error) {
 	var nodes uint64
 	for _, e := range events {
 		nodes = max(nodes, e.Node, e.Peer)
 	}
-	if nodes == 0 || nodes > mostNodes {
-		return Recording{}, fmt.Errorf("record: the trace has events of %d servers; a picture needs 1 to %d", nodes, mostNodes)
+	if nodes == 0 || nodes > maxNodes {
+		return Recording{}, fmt.Errorf("record: the trace has events of %d servers; a picture needs 1 to %d", nodes, maxNodes)
 	}
 	if at := slices.IndexFunc(events, func(e trace.Event) bool { return e.Kind == trace.Violation }); at >= 0 {
 		events = events[:at+1]
@@ -101,12 +101,14 @@ func write(s *sim.ServerFrame, first, last uint64) {
 // receives, so its message is told by the entry.
 func travel(wire []sim.FlightFrame, e trace.Event) (after []sim.FlightFrame, value uint64) {
 	if e.Kind == trace.Send && e.Peer != 0 {
-		sent := sim.FlightFrame{Seq: e.Seq, From: e.Node, To: e.Peer, Term: e.Term, Kind: e.Msg, Contents: sim.Contents{First: e.Index, Last: e.Last}}
-		sent.Contents.Reply = strings.HasSuffix(e.Msg, "Resp") || strings.HasSuffix(e.Msg, "Reply")
-		return append(wire[max(0, len(wire)-mostFlights):], sent), e.Value
+		isReply := strings.HasSuffix(e.Msg, "Resp") || strings.HasSuffix(e.Msg, "Reply")
+		contents := sim.Contents{Reply: isReply, First: e.Index, Last: e.Last}
+		sent := sim.FlightFrame{Seq: e.Seq, From: e.Node, To: e.Peer, Term: e.Term, Kind: e.Msg, Contents: contents}
+		return append(wire[max(0, len(wire)-maxFlights):], sent), e.Value
 	}
 	at := slices.IndexFunc(wire, func(f sim.FlightFrame) bool {
-		return f.From == e.Peer && f.To == e.Node && f.Kind == e.Msg && (f.Seq == e.Value || f.Contents.First != 0 && f.Contents.First == e.Index)
+		sameEntry := f.Contents.First != 0 && f.Contents.First == e.Index
+		return f.From == e.Peer && f.To == e.Node && f.Kind == e.Msg && (f.Seq == e.Value || sameEntry)
 	})
 	if at < 0 || e.Kind != trace.Deliver && e.Kind != trace.Drop {
 		return wire, e.Value

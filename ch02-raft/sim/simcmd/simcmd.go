@@ -94,15 +94,15 @@ func (c *Command) parse(args []string) (*settings, error) {
 	f := flag.NewFlagSet("sim", flag.ContinueOnError)
 	f.SetOutput(c.Stderr)
 	f.StringVar(&s.engineName, "engine", names[0], "engine to run: "+strings.Join(names, ", "))
-	f.Uint64Var(&s.seeds, "seeds", 1000, "how many seeds to run (with -for: at most)")
+	f.Uint64Var(&s.seeds, "seeds", 1000, "number of seeds to run (an upper limit if -for is given)")
 	f.Uint64Var(&s.first, "first", 1, "the first seed")
-	f.IntVar(&s.nodes, "nodes", 5, "servers of the cluster")
-	f.Uint64Var(&s.seed, "seed", 0, "run this seed only")
-	f.BoolVar(&s.replay, "replay", false, "print what happens in -seed, shrunk if it fails")
+	f.IntVar(&s.nodes, "nodes", 5, "number of servers in the cluster")
+	f.Uint64Var(&s.seed, "seed", 0, "run only this seed")
+	f.BoolVar(&s.replay, "replay", false, "print the events of -seed, after shrinking the run if it fails")
 	f.BoolVar(&s.whole, "whole", false, "replay without shrinking")
-	f.StringVar(&s.format, "format", "text", "of a replay: text (sentences), table (a column a server), json (a trace)")
-	f.DurationVar(&s.limit, "for", 0, "stop after this time, e.g. 10m")
-	f.StringVar(&s.out, "out", os.TempDir(), "folder for the files of a failure")
+	f.StringVar(&s.format, "format", "text", "format of a replay: text, table (one column per server) or json (a trace)")
+	f.DurationVar(&s.limit, "for", 0, "stop after this long, for example 10m")
+	f.StringVar(&s.out, "out", os.TempDir(), "directory in which to write the trace and recording of a failure")
 	if err := f.Parse(args); err != nil {
 		return nil, err
 	}
@@ -117,7 +117,8 @@ func (c *Command) check(s *settings, extra int, given map[string]bool) error {
 	case extra > 0:
 		return errors.New("unexpected arguments; -help lists the flags")
 	case s.engine == nil:
-		return fmt.Errorf("unknown engine %q; there are %s", s.engineName, strings.Join(slices.Sorted(maps.Keys(c.Engines)), ", "))
+		names := slices.Sorted(maps.Keys(c.Engines))
+		return fmt.Errorf("unknown engine %q; there are %s", s.engineName, strings.Join(names, ", "))
 	case s.nodes < 1 || s.nodes > 63:
 		return fmt.Errorf("-nodes %d: 1 to 63 servers can be simulated", s.nodes)
 	case s.replay && !given["seed"]:
@@ -151,7 +152,7 @@ func (c *Command) sweep(ctx context.Context, s *settings) (ok bool, err error) {
 		}
 		if time.Since(lastProgress) > 5*time.Second {
 			lastProgress = time.Now()
-			fmt.Fprintf(c.Stderr, "%d seeds, %.0f a second\n", t.seeds, float64(t.seeds)/time.Since(began).Seconds())
+			fmt.Fprintf(c.Stderr, "%d seeds, %.0f per second\n", t.seeds, float64(t.seeds)/time.Since(began).Seconds())
 		}
 	}
 
@@ -164,6 +165,6 @@ func (c *Command) sweep(ctx context.Context, s *settings) (ok bool, err error) {
 	return len(t.failures) == 0, nil
 }
 
-func (c *Command) fileOf(s *settings, plan sim.Case, ending string) string {
-	return filepath.Join(s.out, fmt.Sprintf("sim-%s-%d-%d.%s", s.engineName, plan.Nodes, plan.Seed, ending))
+func (c *Command) fileOf(s *settings, plan sim.Case, extension string) string {
+	return filepath.Join(s.out, fmt.Sprintf("sim-%s-%d-%d.%s", s.engineName, plan.Nodes, plan.Seed, extension))
 }

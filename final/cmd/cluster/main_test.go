@@ -111,7 +111,7 @@ func TestMembersFailAndReturn(t *testing.T) {
 	c := start(t, t.TempDir())
 	c.insist("status", `m\d .*running .*leader`)
 	// A follower has received the entry before it is committed.
-	c.insist("trace put k v", `(?s)The way of one request \(put k v\).*kvServer.*Process.*from the leader.*it is committed.*The client has the answer`)
+	c.insist("trace put k v", `(?s)The way of one request \(put k v\).*kvServer.*Process.*from the leader.*it is committed.*The client has the response`)
 	require.NotContains(t, c.String(), "m1 | ", "logs are shown when they are asked for")
 	require.Equal(t, 3, strings.Count(c.do("log m1 3"), "m1 | level="))
 

@@ -106,7 +106,7 @@ func TestALearnerSolvesATask(t *testing.T) {
 	l := newLearner(t)
 	require.Contains(t, l.runs("list"), "2A  Leader election")
 	require.Contains(t, l.runs("-lang=zh-TW list"), "2A  Leader選舉")
-	require.Contains(t, l.runs("list -lang fr"), `"fr" is none of en, zh-CN and zh-TW`)
+	require.Contains(t, l.runs("list -lang fr"), `"fr" is not one of en, zh-CN and zh-TW`)
 	require.Contains(t, l.runs("check"), "This is not a workspace")
 	dir := filepath.Join(t.TempDir(), "raft-lab")
 	require.Contains(t, l.runs("start 2A "+dir), "ch02-raft/paper/election.go")

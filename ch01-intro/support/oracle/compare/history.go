@@ -1,11 +1,11 @@
 package compare
 
 import (
-	"math/rand/v2"
-
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 	"insideetcd/ch01-intro/model"
 	"insideetcd/ch01-intro/support/oracle/draw"
+	"math/rand/v2"
+	"slices"
 )
 
 // Step is one step of a history: a seed that determines the request.
@@ -40,7 +40,8 @@ func (step Step) draw(s *model.Store, o Options) any {
 		return draw.Request(random, s, draw.Options{Accounts: true})
 	}
 	if o.Expiry && random.IntN(500) == 0 {
-		return expiry{100 + random.Int64N(1<<40), []string{draw.Keys[random.IntN(len(draw.Keys))], draw.Keys[random.IntN(len(draw.Keys))]}}
+		key := func() string { return draw.Keys[random.IntN(len(draw.Keys))] }
+		return expiry{id: 100 + random.Int64N(1<<40), keys: []string{key(), key()}}
 	}
 	switch n := random.IntN(100); {
 	case n < 6:
@@ -61,9 +62,10 @@ func Shrink(steps []Step, first *Divergence, budget int, diverges func([]Step) *
 		isShorter := false
 		for at := 0; at < len(steps) && budget > 0; {
 			budget--
-			shorter := append(append([]Step{}, steps[:at]...), steps[min(at+size, len(steps)):]...)
+			shorter := slices.Concat(steps[:at], steps[min(at+size, len(steps)):])
 			if d := diverges(shorter); d != nil {
-				steps, first, isShorter = shorter, d, true
+				steps, first = shorter, d
+				isShorter = true
 			} else {
 				at += size
 			}

@@ -57,7 +57,7 @@ func newRun(target Target, o Options) *run {
 }
 
 func (r *run) end(err error) (Report, *Divergence, error) {
-	if d := (divergedError{}); errors.As(err, &d) {
+	if d, ok := errors.AsType[divergedError](err); ok {
 		return r.report, d.Divergence, nil
 	}
 	if err != nil && !errors.Is(err, errEnd) {
@@ -157,8 +157,8 @@ func describe(request any) string {
 }
 
 func isRefusal(err error) bool {
-	var refusal *model.Error
-	return errors.As(err, &refusal)
+	_, ok := errors.AsType[*model.Error](err)
+	return ok
 }
 
 // diverged looks for a row that explains the difference. It returns nil if there is one and the
@@ -202,7 +202,12 @@ func (r *run) watch(request *pb.WatchCreateRequest) error {
 		if sameError(want, got) {
 			return nil
 		}
-		return r.diverged(&Divergence{Before: r.model.Clone(), Request: request, Want: Outcome{Err: want}, Got: Outcome{Err: got}})
+		return r.diverged(&Divergence{
+			Before:  r.model.Clone(),
+			Request: request,
+			Want:    Outcome{Err: want},
+			Got:     Outcome{Err: got},
+		})
 	}
 	r.watches = append(r.watches, openWatch{id: r.nextID, watcher: w, lags: w.Next <= r.model.Rev()})
 	return nil
@@ -236,14 +241,16 @@ func (r *run) compareWatches() error {
 
 func (r *run) compareWatch(w *openWatch) (over bool, err error) {
 	events, watcher, ended := r.model.Events(w.watcher)
-	w.watcher, w.want = watcher, append(w.want, events...)
+	w.watcher = watcher
+	w.want = append(w.want, events...)
 	r.report.Events += len(events)
 	want := Watched{Events: w.want}
 	if ended != nil {
 		want.CompactRevision = r.model.Compacted()
 	}
-	deadline, settled := time.Now().Add(r.o.Timeout), time.Now().Add(settleTime)
-	tick := time.NewTicker(pollInterval) // a target may be another process
+	deadline := time.Now().Add(r.o.Timeout)
+	settled := time.Now().Add(settleTime)
+	tick := time.NewTicker(pollInterval) // the target may be in another process, so it has to be polled
 	defer tick.Stop()
 	for {
 		got := r.target.Watched(w.id)
@@ -255,8 +262,9 @@ func (r *run) compareWatch(w *openWatch) (over bool, err error) {
 			return true, nil
 		}
 		d := &Divergence{Before: r.model.Clone(), Watcher: w.watcher, Events: [2]Watched{want, got}}
-		isLate := time.Now().After(deadline)
-		if isLate || (got.CompactRevision != 0 && want.CompactRevision == 0) || len(got.Events) > len(want.Events) || (time.Now().After(settled) && r.explains(d) != nil) {
+		wronglyCanceled := got.CompactRevision != 0 && want.CompactRevision == 0
+		cannotRecover := wronglyCanceled || len(got.Events) > len(want.Events)
+		if cannotRecover || time.Now().After(deadline) || time.Now().After(settled) && r.explains(d) != nil {
 			if err := r.diverged(d); err != nil {
 				return false, err
 			}
@@ -302,9 +310,8 @@ func (r *run) expire(e expiry) error {
 }
 
 func sameEvents(a, b Watched) bool {
-	return a.CompactRevision == b.CompactRevision && slices.EqualFunc(a.Events, b.Events, func(x, y *mvccpb.Event) bool {
-		return proto.Equal(x, y)
-	})
+	sameEvent := func(x, y *mvccpb.Event) bool { return proto.Equal(x, y) }
+	return a.CompactRevision == b.CompactRevision && slices.EqualFunc(a.Events, b.Events, sameEvent)
 }
 
 func sameError(a, b error) bool {

@@ -69,7 +69,8 @@ func (d draw) change(user, role string) any {
 	case 0:
 		return &pb.AuthUserAddRequest{Name: user, Password: password}
 	case 1:
-		return &pb.AuthUserAddRequest{Name: pick(d, passwordless, ""), Options: &authpb.UserAddOptions{NoPassword: true}}
+		options := &authpb.UserAddOptions{NoPassword: true}
+		return &pb.AuthUserAddRequest{Name: pick(d, passwordless, ""), Options: options}
 	case 2:
 		return &pb.AuthUserDeleteRequest{Name: pick(d, user, passwordless)}
 	case 3:

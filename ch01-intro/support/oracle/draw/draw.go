@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
+	"insideetcd/ch01-intro/api/mvccpb"
 	"insideetcd/ch01-intro/model"
 )
 
@@ -20,7 +21,7 @@ type Options struct {
 // Request draws a request to a store, as model.Store.Do takes it. Some of them are refused;
 // model.Check finds those that are always refused.
 func Request(random *rand.Rand, s *model.Store, o Options) any {
-	d := draw{random, s, o}
+	d := draw{Rand: random, s: s, o: o}
 	if !o.Accounts {
 		return d.keysRequest()
 	}
@@ -96,7 +97,8 @@ func (d draw) interval() (key, end []byte) {
 	case 0:
 		return key, []byte{0}
 	case 1, 2:
-		if end = d.key(); d.o.Accounts && string(end) <= string(key) {
+		end = d.key()
+		if d.o.Accounts && string(end) <= string(key) {
 			return key, nil
 		}
 	case 3:
@@ -149,13 +151,15 @@ func (d draw) read() *pb.RangeRequest {
 		r.SortTarget = pb.RangeRequest_SortTarget(d.IntN(5))
 	}
 	if d.serverOneIn(4) {
-		for _, bound := range []*int64{&r.MinModRevision, &r.MaxModRevision, &r.MinCreateRevision, &r.MaxCreateRevision} {
+		bounds := []*int64{&r.MinModRevision, &r.MaxModRevision, &r.MinCreateRevision, &r.MaxCreateRevision}
+		for _, bound := range bounds {
 			if d.oneIn(3) {
 				*bound = d.revision()
 			}
 		}
 	}
-	r.KeysOnly, r.Serializable = d.serverOneIn(8), d.serverOneIn(4)
+	r.KeysOnly = d.serverOneIn(8)
+	r.Serializable = d.serverOneIn(4)
 	return r
 }
 
@@ -204,22 +208,27 @@ func (d draw) compare() *pb.Compare {
 	if d.oneIn(4) {
 		c.Key, c.RangeEnd = d.interval()
 	}
-	version, create, mod, value, lease := int64(1), d.s.Rev(), d.s.Rev(), d.value(), d.lease()
+	kv := &mvccpb.KeyValue{
+		Version:        1,
+		CreateRevision: d.s.Rev(),
+		ModRevision:    d.s.Rev(),
+		Value:          d.value(),
+		Lease:          d.lease(),
+	}
 	if got, err := d.s.Range(&pb.RangeRequest{Key: c.Key}); err == nil && len(got.Kvs) > 0 && !d.oneIn(4) {
-		kv := got.Kvs[0]
-		version, create, mod, value, lease = kv.Version, kv.CreateRevision, kv.ModRevision, kv.Value, kv.Lease
+		kv = got.Kvs[0]
 	}
 	switch c.Target {
 	case pb.Compare_VERSION:
-		c.TargetUnion = &pb.Compare_Version{Version: version}
+		c.TargetUnion = &pb.Compare_Version{Version: kv.Version}
 	case pb.Compare_CREATE:
-		c.TargetUnion = &pb.Compare_CreateRevision{CreateRevision: create}
+		c.TargetUnion = &pb.Compare_CreateRevision{CreateRevision: kv.CreateRevision}
 	case pb.Compare_MOD:
-		c.TargetUnion = &pb.Compare_ModRevision{ModRevision: mod}
+		c.TargetUnion = &pb.Compare_ModRevision{ModRevision: kv.ModRevision}
 	case pb.Compare_VALUE:
-		c.TargetUnion = &pb.Compare_Value{Value: value}
+		c.TargetUnion = &pb.Compare_Value{Value: kv.Value}
 	case pb.Compare_LEASE:
-		c.TargetUnion = &pb.Compare_Lease{Lease: lease}
+		c.TargetUnion = &pb.Compare_Lease{Lease: kv.Lease}
 	}
 	return c
 }

@@ -9,7 +9,9 @@ import (
 )
 
 // PathsV2 are few. Some are below other paths that may be files, and some are hidden.
-var PathsV2 = []string{"/", "/a", "/b", "/d", "/d/a", "/d/b", "/d/e/f", "/_h", "/_h/a", "/d/_h", "/d/_h/a", "/a/b", "/da", "/d/e"}
+var PathsV2 = []string{
+	"/", "/a", "/b", "/d", "/d/a", "/d/b", "/d/e/f", "/_h", "/_h/a", "/d/_h", "/d/_h/a", "/a/b", "/da", "/d/e",
+}
 
 // V2 draws a request to the tree of the v2 API, as Tree.Do takes it: to read (GET and, through the
 // log, QGET), write or delete. Some nodes expire at expires.
@@ -18,11 +20,15 @@ func V2(random *rand.Rand, tree *v2.Tree, expires time.Time) pb.Request {
 	r := pb.Request{Path: pick(random, PathsV2...)}
 	switch n := random.IntN(95); {
 	case n < 20:
-		r.Method, r.Recursive, r.Sorted = pick(random, "GET", "QGET"), one(2), one(2)
+		r.Method = pick(random, "GET", "QGET")
+		r.Recursive = one(2)
+		r.Sorted = one(2)
 		preferExisting(random, tree, &r)
 		return r
 	case n < 35:
-		r.Method, r.Recursive, r.Dir = "DELETE", one(2), one(2)
+		r.Method = "DELETE"
+		r.Recursive = one(2)
+		r.Dir = one(2)
 		preferExisting(random, tree, &r)
 		if one(2) {
 			compareV2(random, tree, &r)
@@ -40,7 +46,8 @@ func V2(random *rand.Rand, tree *v2.Tree, expires time.Time) pb.Request {
 			compareV2(random, tree, &r)
 		}
 	}
-	r.Val, r.Dir = valueV2(random), one(8)
+	r.Val = valueV2(random)
+	r.Dir = one(8)
 	if one(4) {
 		r.Expiration = expires.UnixNano()
 		if r.Method == "PUT" && one(3) {

@@ -49,7 +49,7 @@ func NewCA(t testing.TB, cn string, edits ...Edit) *CA { return newCA(t, cn, nil
 // NewCA makes a CA with a certificate that ca has signed.
 func (ca *CA) NewCA(t testing.TB, cn string, edits ...Edit) *CA { return newCA(t, cn, ca, edits) }
 
-func newCA(t testing.TB, cn string, above *CA, edits []Edit) *CA {
+func newCA(t testing.TB, cn string, issuer *CA, edits []Edit) *CA {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	require.NoError(t, err)
 	ca := &CA{key: key, dir: t.TempDir()}
@@ -60,9 +60,9 @@ func newCA(t testing.TB, cn string, above *CA, edits []Edit) *CA {
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 	}
 	parent, signer := template, key
-	if above != nil {
-		template.SerialNumber = big.NewInt(above.last.Add(1))
-		parent, signer = above.cert, above.key
+	if issuer != nil {
+		template.SerialNumber = big.NewInt(issuer.last.Add(1))
+		parent, signer = issuer.cert, issuer.key
 	}
 	for _, edit := range edits {
 		edit(template)
@@ -105,7 +105,9 @@ func (ca *CA) Issue(t testing.TB, name Name) (certFile, keyFile string) {
 	}
 	keyDER, err := x509.MarshalECPrivateKey(key)
 	require.NoError(t, err)
-	return ca.write(t, "*-"+name.CN+".crt", "CERTIFICATE", der), ca.write(t, "*-"+name.CN+".key", "EC PRIVATE KEY", keyDER)
+	certFile = ca.write(t, "*-"+name.CN+".crt", "CERTIFICATE", der)
+	keyFile = ca.write(t, "*-"+name.CN+".key", "EC PRIVATE KEY", keyDER)
+	return certFile, keyFile
 }
 
 // withSerial returns a certificate with another serial number.
@@ -149,7 +151,8 @@ func (ca *CA) sign(t testing.TB, content any) []byte {
 	hash := sha256.Sum256(der)
 	signature, err := ecdsa.SignASN1(rand.Reader, ca.key, hash[:])
 	require.NoError(t, err)
-	der, err = asn1.Marshal([]any{asn1.RawValue{FullBytes: der}, ecdsaWithSHA256, asn1.BitString{Bytes: signature, BitLength: 8 * len(signature)}})
+	bits := asn1.BitString{Bytes: signature, BitLength: 8 * len(signature)}
+	der, err = asn1.Marshal([]any{asn1.RawValue{FullBytes: der}, ecdsaWithSHA256, bits})
 	require.NoError(t, err)
 	return der
 }

@@ -143,11 +143,11 @@ func FuzzReading[T any, M Message[T]](f *testing.F, s Schema, name string, seeds
 		var got T
 		err := M(&got).Unmarshal(b)
 		dynamic := dynamicpb.NewMessage(md)
-		judge := proto.Unmarshal(b, dynamic)
+		libraryErr := proto.Unmarshal(b, dynamic)
 		switch {
-		case err == nil && judge != nil:
-			t.Fatalf("read by hand as %+v, but the library says: %v\n%x", got, judge, b)
-		case err != nil && judge == nil && !errors.Is(err, wire.ErrWireType):
+		case err == nil && libraryErr != nil:
+			t.Fatalf("decoded by hand as %+v, but the library fails: %v\n%x", got, libraryErr, b)
+		case err != nil && libraryErr == nil && !errors.Is(err, wire.ErrWireType):
 			t.Fatalf("the library reads %v, but by hand: %v\n%x", dynamic, err, b)
 		case err == nil:
 			var want T

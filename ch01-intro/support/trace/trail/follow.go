@@ -11,7 +11,15 @@ import (
 // ID 52, and the apply loop finds ID 52 in the entry of term 2 with index 9. So all hops of that
 // entry, on any member, belong to call 7.
 func Follow(hops []hop.Hop, call uint64) []hop.Hop {
-	known := knownIDs{call, map[uint64]bool{}, map[uint64]uint64{}, map[[2]uint64]bool{}, map[int64]bool{}}
+	known := knownIDs{
+		call:      call,
+		requests:  map[uint64]bool{},
+		terms:     map[uint64]uint64{},
+		rounds:    map[[2]uint64]bool{},
+		revisions: map[int64]bool{},
+	}
+
+	// Keep scanning until a pass finds no new IDs.
 	for before := -1; before < known.count(); {
 		before = known.count()
 		for _, h := range hops {

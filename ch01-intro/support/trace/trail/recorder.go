@@ -14,8 +14,8 @@ type Recorder struct {
 
 // Open starts recording. At most the given number of hops wait in the channel, and further ones are
 // lost. close ends it. ok is false if the recorder is already open.
-func (r *Recorder) Open(most int) (hops <-chan hop.Hop, close func(), ok bool) {
-	kept := make(chan hop.Hop, most)
+func (r *Recorder) Open(buffer int) (hops <-chan hop.Hop, close func(), ok bool) {
+	kept := make(chan hop.Hop, buffer)
 	if !r.hops.CompareAndSwap(nil, &kept) {
 		return nil, nil, false
 	}

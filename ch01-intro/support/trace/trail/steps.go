@@ -20,7 +20,7 @@ type description struct {
 var steps = map[hop.Step]description{
 	hop.Sent: {
 		meaning: lang.Text{
-			EN: "The client sends the request over gRPC and waits for the answer.",
+			EN: "The client sends the request over gRPC and waits for the response.",
 			ZH: "客戶端透過gRPC送出請求，等待回覆。",
 		},
 		label: lang.Text{EN: "send", ZH: "送出"},
@@ -37,7 +37,7 @@ var steps = map[hop.Step]description{
 	},
 	hop.Accepted: {
 		meaning: lang.Text{
-			EN: "The member takes the request. It will become an entry of the log.",
+			EN: "The member accepts the request, which will become a log entry.",
 			ZH: "成員接受請求。這個請求會成為日誌的一個條目。",
 		},
 		label: identifier("Put"),
@@ -46,7 +46,7 @@ var steps = map[hop.Step]description{
 	},
 	hop.Proposed: {
 		meaning: lang.Text{
-			EN: "The request has an ID now. This goroutine sends the proposal over a channel to the raft node, and waits at another channel, which is registered under the ID.",
+			EN: "The request now has an ID. This goroutine sends the proposal over a channel to the raft node, and waits on another channel, which is registered under that ID.",
 			ZH: "請求得到編號。這個goroutine經由channel把提議交給raft節點，再從另一個channel等待結果；那個channel以請求編號登記。",
 		},
 		label: lang.Text{EN: "propose", ZH: "提議"},
@@ -64,7 +64,7 @@ var steps = map[hop.Step]description{
 	},
 	hop.Replicated: {
 		meaning: lang.Text{
-			EN: "The raft loop has received the Ready. It sends the entry to the followers, and does not wait for its own disk.",
+			EN: "The raft loop has received the Ready. It sends the entry to the followers without waiting for its own disk.",
 			ZH: "raft迴圈收到Ready，立刻把條目送給Follower，不等待自己的磁碟。",
 		},
 		layer: "raft",
@@ -72,7 +72,7 @@ var steps = map[hop.Step]description{
 	},
 	hop.Received: {
 		meaning: lang.Text{
-			EN: "The entry arrives from the leader. The raft node of the follower receives it over a channel.",
+			EN: "The entry arrives from the leader. The follower's raft node receives it over a channel.",
 			ZH: "Leader送來的條目到達，經由channel交給這個Follower的raft節點。",
 		},
 		layer: "WAL",
@@ -80,7 +80,7 @@ var steps = map[hop.Step]description{
 	},
 	hop.Saving: {
 		meaning: lang.Text{
-			EN: "The raft loop has the entry of the Ready written to disk by another goroutine, so that heartbeats do not have to wait.",
+			EN: "The raft loop hands the entry to another goroutine to write to disk, so that heartbeats do not have to wait.",
 			ZH: "raft迴圈把條目交給另一個goroutine寫入磁碟，等待期間才能準時送出心跳。",
 		},
 		label: identifier("Ready"),
@@ -126,7 +126,7 @@ var steps = map[hop.Step]description{
 	},
 	hop.Stored: {
 		meaning: lang.Text{
-			EN: "The store has a new revision. Readers see it from now on, and its event is sent to the watchers of the key.",
+			EN: "The store has a new revision. Readers can now see it, and an event is sent to the key's watchers.",
 			ZH: "資料有了新的revision。從現在起可以讀到這次寫入，事件也會送給監聽這個鍵的watcher。",
 		},
 		label: lang.Text{EN: "write", ZH: "寫入"},
@@ -155,7 +155,7 @@ var steps = map[hop.Step]description{
 	},
 	hop.Replied: {
 		meaning: lang.Text{
-			EN: "The gRPC server sends the answer to the client.",
+			EN: "The gRPC server sends the response to the client.",
 			ZH: "gRPC伺服器把回覆送給客戶端。",
 		},
 		label:  lang.Text{EN: "reply", ZH: "回覆"},
@@ -165,17 +165,17 @@ var steps = map[hop.Step]description{
 	},
 	hop.Returned: {
 		meaning: lang.Text{
-			EN: "The client has the answer.",
+			EN: "The client has the response.",
 			ZH: "客戶端收到回覆。",
 		},
 		label:  lang.Text{EN: "return", ZH: "返回"},
-		result: lang.Text{EN: "has the answer", ZH: "收到回覆"},
+		result: lang.Text{EN: "has the response", ZH: "收到回覆"},
 		walk:   "8.2.3a",
 	},
 
 	hop.Admitted: {
 		meaning: lang.Text{
-			EN: "The member takes the read. It needs no entry of the log, but this member may have old data, so it has to check first.",
+			EN: "The member accepts the read. A read needs no log entry, but this member's data may be stale, so it has to check first.",
 			ZH: "成員接受讀取請求。讀取不必在日誌中加入條目，但是這個成員的資料可能是舊的，所以要先確認。",
 		},
 		label: identifier("Range"),
@@ -202,7 +202,7 @@ var steps = map[hop.Step]description{
 	},
 	hop.Confirming: {
 		meaning: lang.Text{
-			EN: "The leader knows the answer, unless another member has become the leader. So it asks the followers with its next heartbeats.",
+			EN: "The leader knows the answer, unless it has been replaced. To rule that out, it sends heartbeats to the followers.",
 			ZH: "Leader知道答案，但是其他成員可能已成為新的Leader。所以它用下一次心跳向Follower確認。",
 		},
 		layer: "raft",
@@ -210,7 +210,7 @@ var steps = map[hop.Step]description{
 	},
 	hop.Questioned: {
 		meaning: lang.Text{
-			EN: "The heartbeat arrives. With its reply the follower confirms that the leader is still the leader.",
+			EN: "The heartbeat arrives. By replying, the follower confirms that it still follows this leader.",
 			ZH: "心跳送達。Follower用回覆確認，這個Leader仍然是Leader。",
 		},
 		result: lang.Text{EN: "confirms", ZH: "確認"},
@@ -219,7 +219,7 @@ var steps = map[hop.Step]description{
 	},
 	hop.Confirmed: {
 		meaning: lang.Text{
-			EN: "A majority has confirmed the leader. The raft loop has the answer from a Ready, and sends it over a channel to the read loop.",
+			EN: "A majority has confirmed the leader. The raft loop receives the index in a Ready, and sends it over a channel to the read loop.",
 			ZH: "多數成員已確認它仍然是Leader。raft迴圈從Ready得到答案，經由channel交給讀取迴圈。",
 		},
 		label:  identifier("Ready"),
@@ -275,7 +275,7 @@ var steps = map[hop.Step]description{
 	},
 	hop.Taken: {
 		meaning: lang.Text{
-			EN: "The event is in the outbox of the watcher's stream, and the goroutine of the stream was signaled over a channel. It takes the event.",
+			EN: "The event is in the outbox of the watcher's stream. The stream's goroutine, which was signaled over a channel, takes it out.",
 			ZH: "事件已放進這條stream的outbox。負責stream的goroutine經由channel得到通知，取出事件。",
 		},
 		layer: "gRPC",
@@ -292,7 +292,7 @@ var steps = map[hop.Step]description{
 
 	hop.Renewed: {
 		meaning: lang.Text{
-			EN: "A renewal needs no entry of the log. The leader only confirms that it is still the leader; then the time of the lease begins again.",
+			EN: "A renewal needs no log entry. The leader only confirms that it is still the leader, and then restarts the lease's timer.",
 			ZH: "續約不需要日誌條目。Leader只要確認自己仍然是Leader，就重新計算租約的時間。",
 		},
 		layer: "server",

@@ -73,8 +73,15 @@ func NewTimeline(hops []hop.Hop, members int, untraced []string, in lang.Languag
 	for _, h := range hops {
 		step := steps[h.Step]
 		at := slices.IndexFunc(f.Rows, func(r row) bool { return r.Member == h.Member && r.Layer == step.layer })
-		millis := h.At.Sub(hops[0].At).Seconds() * 1000
-		f.Hops = append(f.Hops, point{at, millis, h.Step, step.meaning.In(in), h.File, h.Line, step.walk})
+		f.Hops = append(f.Hops, point{
+			Row:     at,
+			Millis:  h.At.Sub(hops[0].At).Seconds() * 1000,
+			Step:    h.Step,
+			Meaning: step.meaning.In(in),
+			File:    h.File,
+			Line:    h.Line,
+			Walk:    step.walk,
+		})
 
 		passed[h.Step]++
 		note := step.result.In(in)
@@ -115,7 +122,11 @@ func linksOf(hops []hop.Hop) []link {
 		for j := i + 1; j < len(hops); j++ {
 			to := hops[j]
 			kind := kinds[[2]hop.Step{from.Step, to.Step}]
-			travels := kind == "request" || kind == "reply"
+			crossesMembers := kind == "request" || kind == "reply"
+			if kind == "" || crossesMembers != (from.Member != to.Member) {
+				continue
+			}
+
 			repeats := func(h hop.Hop) bool {
 				return h.Step == from.Step && h.Member == from.Member || h.Step == to.Step && h.Member == to.Member
 			}
@@ -123,9 +134,8 @@ func linksOf(hops []hop.Hop) []link {
 			asks := func(h hop.Hop) bool {
 				return h.Member == to.Member && (h.Step == hop.Replicated || h.Step == hop.Confirming)
 			}
-			if kind != "" && travels == (from.Member != to.Member) && !slices.ContainsFunc(hops[i+1:j], repeats) &&
-				(kind != "reply" || slices.ContainsFunc(hops[:i], asks)) {
-				links = append(links, link{i, j, kind})
+			if !slices.ContainsFunc(hops[i+1:j], repeats) && (kind != "reply" || slices.ContainsFunc(hops[:i], asks)) {
+				links = append(links, link{From: i, To: j, Kind: kind})
 			}
 		}
 	}

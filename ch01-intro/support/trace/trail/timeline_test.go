@@ -27,7 +27,7 @@ func TestTheLeaderDoesNotWaitForTheSlowerFollower(t *testing.T) {
 		m3:acknowledged m2:committed m1:saved m1:acknowledged client:returned`)
 	f := NewTimeline(hops, 3, nil, lang.English)
 	require.Equal(t, []row{
-		{"client", "", "has the answer", "8.2.3a"},
+		{"client", "", "has the response", "8.2.3a"},
 		{"m2", "raft", "committed: 2 of 3 disks suffice", "2.2#stop4"},
 		{"m2", "WAL", "on disk", "5.1.4"},
 		{"m1", "WAL", "on disk, not waited for", "5.1.4"},

@@ -54,12 +54,13 @@ func WayOf(request string, hops []hop.Hop) Way {
 		if w.has(h.Step) { // a slow member repeats a ReadIndex request
 			continue
 		}
-		drawn := Box{Row: rowOf(h), Step: h.Step, code: &code{h.Function, h.File, h.Line}}
+		drawn := Box{Row: rowOf(h), Step: h.Step, code: &code{Function: h.Function, File: h.File, Line: h.Line}}
 		switch h.Step {
 		case hop.Proposed, hop.Applied:
 			drawn.Value = requestID
 		case hop.Appended:
-			drawn.Value, w.Term = fmt.Sprintf("t%d, index %d", h.Term, h.Index), h.Term
+			drawn.Value = fmt.Sprintf("t%d, index %d", h.Term, h.Index)
+			w.Term = h.Term
 		case hop.Stored:
 			drawn.Value = fmt.Sprint("revision ", h.Revision)
 		}
@@ -69,14 +70,20 @@ func WayOf(request string, hops []hop.Hop) Way {
 }
 
 func rowOf(h hop.Hop) string {
-	rows := map[string]string{
-		"raft.(*node).run": "node", "etcdserver.(*raftNode).run": "loop", "etcdserver.(*raftNode).save": "disk",
-		"etcdserver.(*EtcdServer).applyLoop": "apply", "etcdserver.(*readers).linearizableReadLoop": "reads",
-	}
 	if h.Member == "client" {
 		return "client"
-	} else if row, ok := rows[h.Goroutine]; ok {
-		return row
+	}
+	switch h.Goroutine {
+	case "raft.(*node).run":
+		return "node"
+	case "etcdserver.(*raftNode).run":
+		return "loop"
+	case "etcdserver.(*raftNode).save":
+		return "disk"
+	case "etcdserver.(*EtcdServer).applyLoop":
+		return "apply"
+	case "etcdserver.(*readers).linearizableReadLoop":
+		return "reads"
 	}
 	return "call"
 }
@@ -96,21 +103,28 @@ func (w Way) DrawHops(story lang.Story, name string) {
 
 // DrawWhole draws one frame, which has the name of the request.
 func (w Way) DrawWhole(story lang.Story, response string, sentence lang.Text) {
-	w.At, w.Response = len(w.Hops)-1, response
+	w.At = len(w.Hops) - 1
+	w.Response = response
 	w.draw(story, w.Request, sentence)
 }
 
 func (w Way) draw(story lang.Story, name string, sentence lang.Text) {
 	words := map[string]lang.Text{
-		"hint":     {EN: "Each row is a goroutine. Each arrow is a channel, a queue or the network.", ZH: "每一行是一個goroutine，每個箭頭是channel、佇列或網路。"},
-		"client":   {EN: "Client", ZH: "客戶端"},
-		"call":     {EN: "The call", ZH: "這次呼叫"},
-		"reads":    {EN: "Read loop", ZH: "讀取迴圈"},
-		"node":     {EN: "Raft node", ZH: "raft節點"},
-		"loop":     {EN: "Raft loop", ZH: "raft迴圈"},
-		"disk":     identifier("WAL"),
-		"apply":    {EN: "Apply loop", ZH: "套用迴圈"},
-		"waits":    {EN: "blocks; wait list: " + requestID + " → its channel", ZH: "阻塞；等待列表：" + requestID + " → channel"},
+		"hint": {
+			EN: "Each row is a goroutine. Each arrow is a channel, a queue or the network.",
+			ZH: "每一行是一個goroutine，每個箭頭是channel、佇列或網路。",
+		},
+		"client": {EN: "Client", ZH: "客戶端"},
+		"call":   {EN: "The call", ZH: "這次呼叫"},
+		"reads":  {EN: "Read loop", ZH: "讀取迴圈"},
+		"node":   {EN: "Raft node", ZH: "raft節點"},
+		"loop":   {EN: "Raft loop", ZH: "raft迴圈"},
+		"disk":   identifier("WAL"),
+		"apply":  {EN: "Apply loop", ZH: "套用迴圈"},
+		"waits": {
+			EN: "blocks; wait list: " + requestID + " → its channel",
+			ZH: "阻塞；等待列表：" + requestID + " → channel",
+		},
 		"carries":  {EN: "carries " + requestID, ZH: "帶著" + requestID},
 		"round":    {EN: "waits for a round", ZH: "等待這一輪"},
 		"now":      {EN: "Now", ZH: "現在"},
