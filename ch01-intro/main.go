@@ -1,7 +1,8 @@
-// Chapter 1: what etcd is for, its data model, and the map of the code.
+// This program runs the demonstrations for chapter 1, which covers what etcd is for, its data
+// model, and how the code is organized.
 //
-//	go run ./ch01-intro         the tour
-//	go run ./ch01-intro list    its scenes
+//	go run ./ch01-intro         # take the tour
+//	go run ./ch01-intro list    # list the scenes
 package main
 
 import (

@@ -1,26 +1,28 @@
-// Package api documents the messages of etcd above Raft: those between processes, and those on
-// disk. It has no code; each of its folders is a Go package.
+// Package api is an overview of the messages that etcd uses above the Raft layer, both between
+// processes and on disk. It contains no code. The messages are in the packages below it:
 //
-//	mvccpb        KeyValue, one version of a key as it is stored; Event, what a watcher sees
-//	leasepb       Lease as it is stored
-//	authpb        User, Role, Permission as they are stored
-//	membershippb  membership changes of newer clusters
-//	etcdserverpb  requests and responses of the services, and InternalRaftRequest, the
-//	              request as it is in the raft log
-//	v3lockpb      requests and responses of the lock service
-//	v3electionpb  requests and responses of the election service
-//	wire          functions for the messages that are encoded by hand
+//	mvccpb        KeyValue, one stored version of a key, and Event, a change that a watcher sees
+//	leasepb       the stored form of a lease
+//	authpb        the stored forms of users, roles and permissions
+//	membershippb  membership changes as newer clusters record them
+//	etcdserverpb  the requests and responses of the main services, and InternalRaftRequest, which
+//	              wraps a request for the Raft log
+//	v3lockpb      the requests and responses of the lock service
+//	v3electionpb  the requests and responses of the election service
+//	wire          helpers for the messages that are encoded by hand
 //
-// Names and numbers are those of etcd 3.3 to 3.7. Comments name the version of fields that are
-// newer than 3.4; these are not written to disk or log. The services are in ch08-client/v3rpc/stub,
-// so that storage and consensus can use the messages without linking gRPC.
+// Field names and numbers match etcd 3.3 to 3.7. Fields that are newer than 3.4 have a comment that
+// gives their version, and are never written to disk or to the log. The gRPC services are defined
+// separately, in ch08-client/v3rpc/stub, so that the lower layers can use the messages without
+// linking gRPC.
 //
-// Most messages are generated from the .proto files beside the Go files:
+// Most messages are generated from the .proto file in the same folder by running
 //
 //	go generate ./...
 //
-// Each generated message has two groups of methods. MarshalVT, UnmarshalVT, SizeVT, CloneVT and
-// EqualVT work without reflection. MarshalVTStrict does what MarshalVT does, but always in the
-// order of field numbers, also for a oneof. What is stored or replicated MUST be written with it:
-// etcd writes this order, and hashes are computed over the bytes.
+// Besides the standard methods, each generated message has MarshalVT, UnmarshalVT, SizeVT, CloneVT
+// and EqualVT, which avoid reflection. It also has MarshalVTStrict, which always writes the fields
+// in numerical order, even those in a oneof. Anything that is stored or replicated must be encoded
+// with MarshalVTStrict, because etcd uses that order and members compare hashes of the encoded
+// bytes.
 package api

@@ -22,7 +22,7 @@ var (
 	}
 )
 
-// A verdict says how serious a finding is.
+// A verdict rates how serious a finding is.
 type verdict string
 
 const (
@@ -36,14 +36,14 @@ type finding struct {
 	verdict verdict
 	// observed is what the check saw.
 	observed lang.Text
-	// advice says what to do about it. It is empty if the verdict is ok.
+	// advice explains what to do about it. It is empty if the verdict is ok.
 	advice lang.Text
 }
 
 func doctorTool(args []string) int { return doctor(args, os.Stdout, os.Stderr) }
 
-// doctor checks whether this machine is ready for etcd. It returns the exit status, which is 1 if a check
-// fails and 2 if the command line is wrong.
+// doctor checks whether this machine is ready for etcd. It returns the exit status, which is 1 if a
+// check fails and 2 if the command line is wrong.
 func doctor(args []string, stdout, stderr io.Writer) int {
 	flags := flag.NewFlagSet("doctor", flag.ContinueOnError)
 	flags.SetOutput(stderr)

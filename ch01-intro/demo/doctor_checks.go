@@ -13,13 +13,14 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// checkGo reports the version of Go. It cannot fail, because a Go that is too old for go.mod would not
-// have built this program.
+// checkGo reports the version of Go. It cannot fail, because a Go that is too old for go.mod would
+// not have built this program.
 func checkGo() finding {
 	return finding{verdict: verdictOK, observed: builtWith.With(runtime.Version())}
 }
 
-// checkModules makes the go command download the libraries that a cluster needs, unless it has them already.
+// checkModules makes the go command download the libraries that a cluster needs, unless it has them
+// already.
 func checkModules() finding {
 	list := exec.Command("go", "list", "-deps", "insideetcd/final/cmd/cluster")
 	list.Stderr = os.Stderr // shows the progress of the downloads, and why one failed
@@ -74,8 +75,8 @@ func checkDisk(p99 time.Duration, err error) finding {
 	return finding{verdict: verdictOK, observed: observed}
 }
 
-// checkTimeouts compares raft's two timeouts with each other, and with the time that an fsync takes. The
-// disk matters because etcd's leader sends no heartbeats while it waits for an fsync.
+// checkTimeouts compares raft's two timeouts with each other, and with the time that an fsync
+// takes. The disk matters because etcd's leader sends no heartbeats while it waits for an fsync.
 func checkTimeouts(heartbeat, election, p99 time.Duration) finding {
 	observed := timeoutsAre.With(heartbeat, election)
 	switch {
@@ -89,8 +90,8 @@ func checkTimeouts(heartbeat, election, p99 time.Duration) finding {
 	return finding{verdict: verdictOK, observed: observed}
 }
 
-// checkEnv warns about each ETCD_ variable in environ that etcd would ignore because it does not know the
-// name. It never reports values, since some of them are secrets.
+// checkEnv warns about each ETCD_ variable in environ that etcd would ignore because it does not
+// know the name. It never reports values, since some of them are secrets.
 func checkEnv(environ []string) []finding {
 	known := knownVariables()
 	var findings []finding
@@ -114,8 +115,8 @@ func checkEnv(environ []string) []finding {
 //go:embed etcd-flags.txt
 var etcdFlags string
 
-// knownVariables returns the environment variable of each of etcd's flags. For example, the variable of
-// --data-dir is ETCD_DATA_DIR.
+// knownVariables returns the environment variable of each of etcd's flags. For example, the
+// variable of --data-dir is ETCD_DATA_DIR.
 func knownVariables() []string {
 	var names []string
 	for line := range strings.Lines(etcdFlags) {

@@ -26,7 +26,8 @@ var (
 
 const module = "insideetcd/"
 
-// layers asks the go command, so it shows the source as it is now.
+// layers lists the packages of the server. It asks the go command, so it always reflects the
+// current source.
 func layers(story lang.Story) error {
 	list := exec.Command("go", "list", "-deps", "-f", `{{.ImportPath}} {{join .Imports " "}}`, module+"final/cmd/etcd")
 	list.Stderr = os.Stderr
@@ -34,7 +35,8 @@ func layers(story lang.Story) error {
 	if err != nil {
 		return fmt.Errorf("go list: %w", err)
 	}
-	packages, imports := map[string][]string{}, map[string][]string{} // by top folder
+
+	packages, imports := map[string][]string{}, map[string][]string{} // keyed by top-level folder
 	for line := range strings.Lines(string(out)) {
 		paths := strings.Fields(line)
 		folder, name, ours := splitImportPath(paths[0])
@@ -49,6 +51,7 @@ func layers(story lang.Story) error {
 			}
 		}
 	}
+
 	folders := slices.Sorted(maps.Keys(packages))
 	story.Scene(packagesScene)
 	for _, folder := range folders {
@@ -61,7 +64,8 @@ func layers(story lang.Story) error {
 	return nil
 }
 
-// splitImportPath returns the top folder of a package and the folder below it; ours is false for other modules.
+// splitImportPath returns the first two folders of a package's path within this module. ours is
+// false if the package belongs to another module.
 func splitImportPath(importPath string) (folder, name string, ours bool) {
 	path, ours := strings.CutPrefix(importPath, module)
 	folder, path, _ = strings.Cut(path, "/")

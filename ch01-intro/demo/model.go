@@ -14,9 +14,9 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// dataModel shows the data model of etcd, using package model. A store is a list of changes, and
-// everything else is a way to read that list. Then one log feeds two databases, and a timeline shows
-// all their numbers, which are easily confused.
+// dataModel demonstrates etcd's data model, using package model. A store is a list of changes, and
+// every other feature is a way of reading that list. Near the end, one log feeds both a v3 and a v2
+// database, and a timeline shows their easily confused counters side by side.
 func dataModel(story lang.Story) error {
 	store := model.New()
 	picture := changeSheet(story, store)
@@ -43,8 +43,10 @@ func generations(story lang.Story, store *model.Store, picture *Sheet) {
 	do(store, put("lang", "Go"))
 	picture.Add("put", "lang", isOtherKey)
 	picture.drawReads(store)
+
 	grid(story, store, []string{"put", "put", "delete", "put", "put"}, "size", "lang")
 	story.Explain(changesMeaning)
+
 	at5, at6 := get(store, "size", 5), get(store, "size", 6)
 	check(at5.Version == 1 && at5.CreateRevision == 5, "a put after a delete begins a generation")
 	check(store.Rev() == 6 && at6.ModRevision == 5, "a put of another key moves the revision, not this key's mod_revision")
@@ -63,6 +65,7 @@ func transaction(story lang.Story, store *model.Store, picture *Sheet) {
 		picture.Add("txn", client.name, txnOutcomes[resp.Succeeded])
 		check(resp.Succeeded == (client.name == "first"), "only the first transaction succeeds")
 	}
+
 	for _, change := range lastChanges(store, 2) {
 		story.Show("%s", change)
 	}
@@ -76,8 +79,10 @@ func watch(story lang.Story, store *model.Store, picture *Sheet) {
 	must(err)
 	events, w, err := store.Events(w)
 	must(err)
+
 	for _, e := range events {
-		story.Show("revision %d  %-6s  %-6v  before it: %v", e.Kv.ModRevision, e.Type, orDot(string(e.Kv.Value)), orDot(string(e.PrevKv.GetValue())))
+		story.Show("revision %d  %-6s  %-6v  before it: %v",
+			e.Kv.ModRevision, e.Type, orDot(string(e.Kv.Value)), orDot(string(e.PrevKv.GetValue())))
 	}
 	picture.drawWatch(store, 3, events)
 	check(len(events) == 3 && w.Next == 8, "a watch misses no event, and continues after the last one")
@@ -87,14 +92,17 @@ func compaction(story lang.Story, store *model.Store, picture *Sheet) {
 	story.Scene(compactionScene)
 	do(store, &pb.CompactionRequest{Revision: 5})
 	picture.drawCompaction(store)
+
 	_, err := store.Range(&pb.RangeRequest{Key: []byte("size"), Revision: 4})
 	story.Show("read at 4    %v", err)
 	check(errors.Is(err, model.ErrCompacted), "a read below the compact revision is refused")
+
 	w, err := store.Watch(&pb.WatchCreateRequest{Key: []byte("size"), StartRevision: 3})
 	must(err)
 	_, _, err = store.Events(w)
 	story.Show("watch from 3 %v", err)
 	check(errors.Is(err, model.ErrCompacted), "a watch that would miss events is refused")
+
 	story.Show("read now     size = %s, revision still %d", value(store, "size"), store.Rev())
 	check(value(store, "size") == "medium" && store.Rev() == 7, "a compaction does not change the present data")
 }
@@ -111,12 +119,13 @@ func leases(story lang.Story, store *model.Store) {
 		keys := string(bytes.Join(left.Keys, []byte(" ")))
 		story.Show("second %2d  TTL %2d  revision %d  keys: %s", second, left.TTL, store.Rev(), orDot(keys))
 	}
+
 	bothDeleted := value(store, "host/a") == "" && value(store, "host/b") == ""
 	check(store.Rev() == 4 && bothDeleted, "the end of a lease deletes its keys at one revision")
 	story.Explain(leaseMeaning)
 }
 
-// interval is a get, with the number of keys that it is to find.
+// An interval is a range request, together with the number of keys that it should find.
 type interval struct {
 	asked, key, end string
 	want            int
@@ -138,15 +147,15 @@ func prefixes(story lang.Story, store *model.Store) {
 	}
 }
 
-// entry is one entry in the log of a cluster: every member executes the same entries, in the order
-// of their index.
+// An entry is one element of a cluster's log. Every member executes the same entries in the same
+// order.
 type entry struct {
-	term    uint64 // of the leader that wrote it
+	term    uint64 // term of the leader that created the entry
 	text    string
-	request any // of the v3 API, or a setV2; nil: nothing for the stores
+	request any // a v3 request, a setV2, or nil if the entry affects neither database
 }
 
-// setV2 sets a file of the v2 tree.
+// setV2 is a request to set a file in the v2 tree.
 type setV2 struct{ path, value string }
 
 var log = []entry{
@@ -161,12 +170,13 @@ var log = []entry{
 	{3, "v3 put color = green", put("color", "green")},
 }
 
-// timeline executes the log on both databases, and prints after each entry the numbers that are
-// often confused.
+// timeline executes the log against both databases, and prints all of their counters after each
+// entry.
 func timeline(story lang.Story) {
 	story.Scene(timelineScene)
 	story.Show("raft                                       v3        key color               v2     file /color")
 	story.Show("index  term  entry                         revision  mod_revision  version   index  modifiedIndex")
+
 	store, tree := model.New(), v2.New(0, time.Time{})
 	picture := logSheet(story, store, tree)
 	for i, e := range log {
@@ -176,10 +186,14 @@ func timeline(story lang.Story) {
 		story.Show("%5d  %4d  %-28s %9d %13v %8v %7d %14v", i+1, e.term, e.text, store.Rev(),
 			orDot(color.GetModRevision()), orDot(color.GetVersion()), tree.Index(), orDot(file.ModifiedIndex))
 		picture.addEntry(i+1, e)
+
 		moved := store.Rev() - rev + int64(tree.Index()-index)
-		check(moved <= 1 && (moved == 1) == (e.request != nil), "a change moves the number of its own database, and nothing else does")
+		check(moved <= 1 && (moved == 1) == (e.request != nil),
+			"a change moves the number of its own database, and nothing else does")
 	}
-	check(value(store, "color") == "green" && *getV2(tree, "/color").Value == "red", "v2 and v3 do not see each other's writes")
+
+	check(value(store, "color") == "green" && *getV2(tree, "/color").Value == "red",
+		"v2 and v3 do not see each other's writes")
 	story.Explain(timelineMeaning)
 }
 
@@ -194,7 +208,7 @@ func execute(store *model.Store, tree *v2.Tree, request any) {
 	}
 }
 
-// getV2 returns the node at a path of the tree, an empty one if there is none.
+// getV2 returns the node at path, or an empty node if it does not exist.
 func getV2(tree *v2.Tree, path string) *v2.Node {
 	e, err := tree.Get(path, false)
 	if refusal, ok := errors.AsType[*v2.Error](err); ok && refusal.Code == v2.KeyNotFound {
@@ -204,8 +218,8 @@ func getV2(tree *v2.Tree, path string) *v2.Node {
 	return e.Node
 }
 
-// grid prints the keys at each revision, by reading each revision. The changes are those of
-// revision 2 and after.
+// grid prints a table with the state of the keys at every revision. changes labels the columns,
+// starting with revision 2.
 func grid(story lang.Story, store *model.Store, changes []string, keys ...string) {
 	row := func(name string, cell func(rev int64) any) {
 		var b strings.Builder
@@ -214,6 +228,7 @@ func grid(story lang.Story, store *model.Store, changes []string, keys ...string
 		}
 		story.Show("%-12s%s", name, &b)
 	}
+
 	row("revision", func(rev int64) any { return rev })
 	row("", func(rev int64) any { return changes[rev-2] })
 	for _, key := range keys {
@@ -224,7 +239,7 @@ func grid(story lang.Story, store *model.Store, changes []string, keys ...string
 	}
 }
 
-// orDot replaces a zero value by a dot.
+// orDot returns v, or a dot if v is the zero value.
 func orDot[T comparable](v T) any {
 	var zero T
 	if v == zero {
@@ -238,7 +253,7 @@ func lastChanges(store *model.Store, n int) []string {
 	return lines[len(lines)-n:]
 }
 
-// get returns a key at a revision, 0 is now; nil if it does not exist there.
+// get returns a key as of rev, or as of now if rev is 0. It returns nil if the key did not exist.
 func get(store *model.Store, key string, rev int64) *mvccpb.KeyValue {
 	resp, err := store.Range(&pb.RangeRequest{Key: []byte(key), Revision: rev})
 	must(err)
@@ -279,7 +294,7 @@ func do(store *model.Store, requests ...any) {
 	}
 }
 
-// What the demonstration explains, in the order in which it is printed.
+// These are the scene's explanations, in the order in which they are printed.
 var (
 	aboutModel   = lang.Text{EN: "revisions, transactions, watches and leases", ZH: "revision、交易、watch與租約"}
 	changesScene = lang.Text{

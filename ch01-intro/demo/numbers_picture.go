@@ -11,32 +11,34 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Sheet is a frame of the picture numbers: a column for each request, and a row for each thing that is asked after it.
+// A Sheet is the state of the "numbers" drawing. It is a table with one column per request, and one
+// row for each value that is sampled after every request.
 type Sheet struct {
 	story     lang.Story
-	Name      string      `json:"name"`    // the same in all its frames
-	Columns   [][2]string `json:"columns"` // two short lines each
+	Name      string      `json:"name"`    // prefix for the names of the sheet's frames
+	Columns   [][2]string `json:"columns"` // two short lines of heading for each column
 	Rows      []*Row      `json:"rows"`
-	At        int         `json:"at"`                  // the column of the handle; -1 is none
-	Compacted int         `json:"compacted,omitempty"` // so many columns cannot be read any more
+	At        int         `json:"at"`                  // the selected column, or -1 for none
+	Compacted int         `json:"compacted,omitempty"` // number of leading columns that can no longer be read
 }
 
-// Row is one thing that is asked after each request.
+// A Row tracks one value across the requests of a [Sheet].
 type Row struct {
-	Owner  string     `json:"owner"` // one of numberWords, or a key
+	Owner  string     `json:"owner"` // heading of the row's group: an entry in numberWords, or a key in the store
 	Name   string     `json:"name"`
-	Cells  []string   `json:"cells"`            // "" is nothing
-	Broken []int      `json:"broken,omitempty"` // columns
-	Ask    func() any `json:"-"`
+	Cells  []string   `json:"cells"`            // one per column, or "" where there is no value
+	Broken []int      `json:"broken,omitempty"` // columns to mark as wrong
+	Ask    func() any `json:"-"`                // samples the current value
 }
 
-// NewSheet begins a picture without columns.
+// NewSheet returns a sheet with the given rows and no columns.
 func NewSheet(story lang.Story, name string, rows ...[]*Row) *Sheet {
 	story.Drawing("numbers", numberWords)
 	return &Sheet{story: story, Name: name, Rows: slices.Concat(rows...)}
 }
 
-// Add asks for all rows after a request, and draws the frame "NAME COLUMN". Columns count from 1 there.
+// Add adds a column for a request by sampling every row, and draws a frame. The frame's name is the
+// sheet's name followed by the number of the column, counting from 1.
 func (s *Sheet) Add(request, detail string, sentence lang.Text) {
 	s.At = len(s.Columns)
 	s.Columns = append(s.Columns, [2]string{request, detail})
@@ -53,7 +55,7 @@ func cell(v any) string {
 	return ""
 }
 
-// rowsOfKey returns the rows of these fields of a key.
+// rowsOfKey returns one row for each of the named fields of a key.
 func rowsOfKey(store *model.Store, key string, fields ...string) (rows []*Row) {
 	for _, field := range fields {
 		rows = append(rows, &Row{Owner: key, Name: field, Ask: func() any {
@@ -63,6 +65,7 @@ func rowsOfKey(store *model.Store, key string, fields ...string) (rows []*Row) {
 	return rows
 }
 
+// fieldOf returns one of the fields listed in allFields. kv may be nil.
 func fieldOf(kv *mvccpb.KeyValue, field string) any {
 	switch field {
 	case "create_revision":
@@ -77,7 +80,7 @@ func fieldOf(kv *mvccpb.KeyValue, field string) any {
 
 var allFields = []string{"value", "create_revision", "mod_revision", "version"}
 
-// rowsOfV3 returns the revision, and the values of some keys.
+// rowsOfV3 returns rows for the store's revision and for the values of the given keys.
 func rowsOfV3(store *model.Store, keys ...string) []*Row {
 	rows := []*Row{{Owner: "v3", Name: "revision", Ask: func() any { return store.Rev() }}}
 	for _, key := range keys {
@@ -86,7 +89,7 @@ func rowsOfV3(store *model.Store, keys ...string) []*Row {
 	return rows
 }
 
-// rowsOfV2 returns the index of the tree, and the values of some files.
+// rowsOfV2 returns rows for the tree's index and for the values of the given files.
 func rowsOfV2(tree *v2.Tree, paths ...string) []*Row {
 	rows := []*Row{{Owner: "v2", Name: "index", Ask: func() any { return tree.Index() }}}
 	for _, path := range paths {
@@ -100,7 +103,8 @@ func rowsOfV2(tree *v2.Tree, paths ...string) []*Row {
 	return rows
 }
 
-// changeSheet is for the first four paragraphs of the scene model. Column i has revision i+2, while requests change keys.
+// changeSheet returns the sheet for the first four paragraphs of the "model" scene. As long as
+// every request changes a key, column i corresponds to revision i+2.
 func changeSheet(story lang.Story, store *model.Store) *Sheet {
 	return NewSheet(story, "request", rowsOfV3(store), rowsOfKey(store, "size", allFields...),
 		rowsOfKey(store, "lang", "value", "mod_revision"), rowsOfKey(store, "by", "value", "mod_revision"))
@@ -117,12 +121,14 @@ func (s *Sheet) drawReads(store *model.Store) {
 	}
 }
 
-// drawWatch compares the events of a watch of size with what reads find at each revision.
+// drawWatch draws the events that a watch on the key "size" received. It marks any revision at
+// which the key changed but the watch got no event.
 func (s Sheet) drawWatch(store *model.Store, from int64, events []*mvccpb.Event) {
 	got := &Row{Owner: "watch", Name: "size", Cells: make([]string, len(s.Columns))}
 	for _, e := range events {
 		got.Cells[e.Kv.ModRevision-2] = e.Type.String()
 	}
+
 	sentence := watchGets.With(from, len(events))
 	for rev := from; rev <= store.Rev(); rev++ {
 		changed := get(store, "size", rev).GetModRevision() != get(store, "size", rev-1).GetModRevision()
@@ -131,6 +137,7 @@ func (s Sheet) drawWatch(store *model.Store, from int64, events []*mvccpb.Event)
 			sentence = watchMisses.With(from, rev)
 		}
 	}
+
 	s.At = int(from - 2)
 	s.Rows = append(slices.Clone(s.Rows), got)
 	s.story.Draw("watch", s, sentence)
@@ -145,7 +152,8 @@ func (s *Sheet) drawCompaction(store *model.Store) {
 	s.Add("compact", fmt.Sprint(store.Compacted()), isCompacted)
 }
 
-// logSheet is for the timeline. Term and index come from addEntry.
+// logSheet returns the sheet for the timeline. The values of its first two rows are supplied by
+// addEntry.
 func logSheet(story lang.Story, store *model.Store, tree *v2.Tree) *Sheet {
 	raft := []*Row{{Owner: "raft", Name: "term"}, {Owner: "raft", Name: "index"}}
 	color := rowsOfKey(store, "color", allFields...)
@@ -159,13 +167,15 @@ func (s *Sheet) addEntry(index int, e entry) {
 	s.Add(caption.request, caption.detail, caption.sentence)
 }
 
-// drawIntervals has a column for each key, in their order, and a row for each get.
+// drawIntervals draws a sheet with one column per key and one row per request, and marks the keys
+// that each request finds.
 func drawIntervals(story lang.Story, store *model.Store, gets []interval) {
 	s := NewSheet(story, "keys")
 	all := keysIn(store, "\x00", "\x00")
 	for _, key := range all {
 		s.Columns = append(s.Columns, [2]string{key})
 	}
+
 	for _, g := range gets {
 		r := &Row{Owner: g.asked, Name: g.key, Cells: make([]string, len(all))}
 		if g.end != "" {
@@ -176,11 +186,13 @@ func drawIntervals(story lang.Story, store *model.Store, gets []interval) {
 		}
 		s.Rows = append(s.Rows, r)
 	}
+
 	s.At = -1
 	story.Draw("prefixes", s, areIntervals)
 }
 
-// drawWindow shows below the rows of each store what a watch from the first column gets.
+// drawWindow adds a row below each store's rows, which shows what a watch from the first column
+// receives.
 func (s Sheet) drawWindow(refusal *v2.Error, values []string) {
 	failure := fmt.Sprint(refusal.Code, ": no history")
 	inV2 := &Row{Owner: "v2", Name: "watch", Cells: []string{failure}, Broken: []int{0}}
@@ -259,7 +271,7 @@ var (
 	isAtOnce     = lang.Text{EN: "v3 changes both keys at one revision.", ZH: "v3在同一個revision改變兩個鍵。"}
 )
 
-// entries tells of each entry of the log.
+// captions holds the column heading and the sentence for each entry in log.
 var captions = []struct {
 	request, detail string
 	sentence        lang.Text

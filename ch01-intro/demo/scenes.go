@@ -1,9 +1,11 @@
-// Package demo has the tour of chapter 1 (tour.go) and its scenes.
+// Package demo contains the scenes of chapter 1, which are small runnable demonstrations, and the
+// tour that narrates a few of them.
 package demo
 
 import "insideetcd/ch01-intro/support/scene"
 
-// Scenes are explained by the walks in book/.
+// Scenes lists the chapter's demonstrations and tools. The walks (guided readings) in book/ explain
+// them.
 var Scenes = []scene.Scene{
 	{Name: "uses", Section: "1.1", About: aboutUses, Play: uses},
 	{Name: "history", Section: "1.1", About: aboutHistory, Play: priceOfHistory},
@@ -14,5 +16,6 @@ var Scenes = []scene.Scene{
 	{Name: "where", Section: "1.3.2", About: aboutWhere, Tool: whereTool},
 }
 
-// The scenes read as the calls that they show: these end a scene that cannot go on.
+// must and check end a scene that cannot continue. The short names keep them from cluttering the
+// scenes.
 var must, check = scene.Must, scene.Check

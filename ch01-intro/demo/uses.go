@@ -39,6 +39,7 @@ func configuration(story lang.Story, store *model.Store) {
 		resp := scene.Get(store.Put(put("log-level", level)))
 		story.Show("put    log-level = %-5s  revision %d", level, resp.Header.Revision)
 	}
+
 	events, _, err := store.Events(watcher)
 	must(err)
 	for _, e := range events {
@@ -53,6 +54,7 @@ func discovery(story lang.Story, store *model.Store) {
 		leaseOf[instance] = scene.Get(store.LeaseGrant(&pb.LeaseGrantRequest{TTL: 10})).ID
 		do(store, &pb.PutRequest{Key: []byte(instance), Lease: leaseOf[instance]})
 	}
+
 	store.Advance(6 * time.Second)
 	store.LeaseKeepAlive(&pb.LeaseKeepAliveRequest{ID: leaseOf["web/a"]})
 	for _, second := range []time.Duration{9, 10} {
@@ -64,7 +66,7 @@ func discovery(story lang.Story, store *model.Store) {
 
 func lock(story lang.Story, store *model.Store) {
 	story.Scene(lockScene)
-	absent := &pb.Compare{Key: []byte("lock"), Target: pb.Compare_CREATE} // its create revision is 0
+	absent := &pb.Compare{Key: []byte("lock"), Target: pb.Compare_CREATE} // true if the create revision is 0
 	for _, client := range []string{"A", "B"} {
 		resp := scene.Get(store.Txn(&pb.TxnRequest{
 			Compare: []*pb.Compare{absent},

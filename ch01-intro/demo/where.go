@@ -31,14 +31,15 @@ var (
 
 func whereTool(args []string) int { return where(os.DirFS("."), args, os.Stdout, os.Stderr) }
 
-// where prints the rows of the bridge that have a name, and returns the exit status.
+// where prints the rows of the bridge (see walk.BridgeFile) that mention a name, and returns the
+// exit status.
 func where(top fs.FS, args []string, stdout, stderr io.Writer) int {
 	flags := flag.NewFlagSet("where", flag.ContinueOnError)
 	flags.SetOutput(stderr)
 	language := lang.Flag(flags)
 	err := flags.Parse(args)
 	name := flags.Arg(0)
-	if err == nil && name != "" { // flags may follow it
+	if err == nil && name != "" { // more flags may follow the name
 		err = flags.Parse(flags.Args()[1:])
 	}
 	problems := lang.Story{Out: stderr, In: *language}
@@ -46,11 +47,15 @@ func where(top fs.FS, args []string, stdout, stderr io.Writer) int {
 		problems.Explain(whereUsage)
 		return 2
 	}
+
+	// Ignore errors in individual rows, which are out of date in a lab's workspace. The others are
+	// still useful.
 	bridge, err := walk.ReadBridge(top)
-	if bridge == nil { // a row that is out of date, as in the workspace of a lab, does not spoil the others
+	if bridge == nil {
 		problems.Show("%v", err)
 		return 1
 	}
+
 	var known []string
 	out := lang.Story{Out: stdout, In: *language}
 	found := false
@@ -65,8 +70,9 @@ func where(top fs.FS, args []string, stdout, stderr io.Writer) int {
 	if found {
 		return 0
 	}
+
 	problems.Explain(notInBridge, name)
-	if same := walk.Declared(top, name); same != nil { // most names are the same here
+	if same := walk.Declared(top, name); same != nil { // this project keeps most of etcd's names
 		showOurs(out, same)
 		return 0
 	}
@@ -74,7 +80,8 @@ func where(top fs.FS, args []string, stdout, stderr io.Writer) int {
 	return 1
 }
 
-// namesOf returns what a row can be asked for: raft.maybeCommit, maybeCommit, raft/raft.go, raft.go.
+// namesOf returns all the names that select a row, such as raft.maybeCommit, maybeCommit,
+// raft/raft.go and raft.go.
 func namesOf(row walk.Row) (names []string) {
 	add := func(name, separator string) {
 		for more := name != ""; more; _, name, more = strings.Cut(name, separator) {
@@ -91,7 +98,8 @@ func namesOf(row walk.Row) (names []string) {
 	return names
 }
 
-// showPlace does not fold its line: a terminal makes a link of the place.
+// showPlace prints one location. It never wraps the line, so that a terminal can turn the location
+// into a link.
 func showPlace(story lang.Story, label, name, place string) {
 	fmt.Fprintf(story.Out, "%s %-32s %s\n", lang.Pad(label, 7), name, place)
 }
@@ -114,6 +122,7 @@ func showRow(story lang.Story, top fs.FS, row walk.Row) {
 		showPlace(story, today.In(story.In), p.Symbol, p.URL)
 	}
 	showOurs(story, row.Ours)
+
 	files, _ := fs.Glob(top, walk.Walk{Chapter: "ch*", ID: row.Walk}.FileIn(story.In)) // the pattern is well-formed
 	showPlace(story, walkLabel.In(story.In), row.Walk, strings.Join(files, " "))
 	for _, line := range lang.Fold(row.Note.In(story.In), 90) {

@@ -89,6 +89,7 @@ func compareV2WithV3(story lang.Story) error {
 		execute(store, tree, setV2{key, value})
 		execute(store, tree, put(key, value))
 	}
+
 	story.Scene(separateScene)
 	picture := NewSheet(story, "separate", rowsOfV2(tree, "/color"), rowsOfV3(store, "/color"))
 	picture.Add("start", "", areEmpty)
@@ -107,6 +108,7 @@ func compareV2WithV3(story lang.Story) error {
 		writeBoth("/other", "x")
 	}
 	picture.Add(fmt.Sprint(v2.HistorySize, " × both"), "/other", isBuried)
+
 	_, err := tree.First(v2.Watch{Path: "/job", Since: index, CreatedAt: tree.Index()})
 	refusal, refused := err.(*v2.Error)
 	check(refused && refusal.Code == v2.EventsCleared, "v2 keeps only 1000 events")
@@ -119,12 +121,14 @@ func compareV2WithV3(story lang.Story) error {
 	writeBoth("/port", "1")
 	picture = NewSheet(story, "pair", rowsOfV2(tree, "/host", "/port"), rowsOfV3(store, "/host", "/port"))
 	picture.Add("start", "", isOldAddress)
+
 	seenInV2 := []string{inV2("/host") + ":" + inV2("/port")}
 	for _, w := range []struct{ path, old, new string }{{"/host", "a", "b"}, {"/port", "1", "2"}} {
 		scene.Get(tree.CompareAndSwap(w.path, w.old, 0, v2.Write{Value: w.new}))
 		seenInV2 = append(seenInV2, inV2("/host")+":"+inV2("/port"))
 		picture.Add("v2 set", w.path, isAddress.With(seenInV2[len(seenInV2)-1]))
 	}
+
 	rev = store.Rev()
 	do(store, &pb.TxnRequest{Success: []*pb.RequestOp{putOp("/host", "b"), putOp("/port", "2")}})
 	picture.Add("v3 txn", "", isAtOnce)
@@ -133,6 +137,7 @@ func compareV2WithV3(story lang.Story) error {
 		host, port := get(store, "/host", rev), get(store, "/port", rev)
 		seenInV3 = append(seenInV3, fmt.Sprintf("%s:%s", host.Value, port.Value))
 	}
+
 	story.Show("v2  %s", strings.Join(seenInV2, ", "))
 	story.Show("v3  %s", strings.Join(seenInV3, ", "))
 	check(len(seenInV3) == 2, "no revision shows half of a transaction")

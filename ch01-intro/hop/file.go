@@ -29,8 +29,8 @@ func OpenFile(path, member string) (*File, error) {
 	return &File{member: member, file: file}, nil
 }
 
-// Hook is the member's Hook. It writes each line immediately, so nothing is lost if the process is
-// killed. It leaves out reads and heartbeats, which would fill the file even when nothing changes.
+// Hook implements [Hook]. It writes each line immediately, so nothing is lost if the process is
+// killed. It omits reads and heartbeats, which would fill the file even when nothing changes.
 func (f *File) Hook(step Step, of IDs) {
 	switch step {
 	case Asked, Confirming, Questioned, Confirmed, CaughtUp, Woken:

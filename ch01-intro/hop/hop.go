@@ -1,50 +1,50 @@
-// Package hop marks the places that a request passes on its way through the system: goroutines,
-// channels, queues, the log, other members. It shows which goroutine receives a request after it
-// was sent to a channel.
+// Package hop marks the points that a request passes as it moves between goroutines, through the
+// log and to other members. Reading the code rarely reveals which goroutine receives what was sent
+// on a channel, but a list of hops does.
 //
-// The server, the raft library and the stores have a Hook, and call it where a request passes. A
-// hook that is nil costs a comparison. Package trail has a hook that records the steps, and prints
-// those of one request:
+// The server, the Raft library and the stores each have a [Hook], which they call as a request
+// passes through. A nil hook costs only a comparison. Package trail provides a hook that records
+// the steps, and can print those that belong to one request:
 //
 //	go run ./ch07-server trace-put
 package hop
 
 import "context"
 
-// Hook records a step of a request, and is called in the goroutine of that step. This MUST happen
-// BEFORE the request is passed on, so that the steps are in order.
+// A Hook records one step of a request. It is called on the goroutine that performs the step, and
+// must be called before the request is handed on, so that the steps are recorded in order.
 type Hook func(Step, IDs)
 
-// IDs identifies a request. No place knows all its IDs: a caller knows the ID of its proposal, the
-// log only term and index, the store only the revision. A step with two of them connects the steps
-// that have one.
+// IDs identifies a request. No single layer knows all of the IDs. The caller knows the ID of its
+// proposal, the log knows only the term and the index, and the store knows only the revision. A
+// step that reports two IDs together links the steps that report just one of them.
 type IDs struct {
-	Call     uint64 `json:",omitempty"` // number of a call that is traced, see With
-	Request  uint64 `json:",omitempty"` // ID of the proposal, or of the ReadIndex request for a read
-	Term     uint64 `json:",omitempty"` // of the entry; 0: committed, so that the index is enough
+	Call     uint64 `json:",omitempty"` // number of a traced call; see With
+	Request  uint64 `json:",omitempty"` // ID of the proposal, or of a read's ReadIndex request
+	Term     uint64 `json:",omitempty"` // may be 0 for a committed entry, which Index alone identifies
 	Index    uint64 `json:",omitempty"`
-	Round    uint64 `json:",omitempty"` // of the term's heartbeats that confirm a read
-	Revision int64  `json:",omitempty"` // that the request has created
-	Peer     uint64 `json:",omitempty"` // the member that it is sent to, or received from; does not identify the request
+	Round    uint64 `json:",omitempty"` // round of heartbeats, within Term, that confirms a read
+	Revision int64  `json:",omitempty"` // revision that the request created
+	Peer     uint64 `json:",omitempty"` // the other member involved, for information only
 }
 
-// At records a step.
+// At records a step. It does nothing if h is nil.
 func (h Hook) At(step Step, of IDs) {
 	if h != nil {
 		h(step, of)
 	}
 }
 
-// AtCall records a step of the goroutine that handles the call of ctx. request is 0 while it has no
-// ID.
+// AtCall records a step of the call that ctx belongs to. request is 0 if the call has not been
+// assigned an ID yet.
 func (h Hook) AtCall(ctx context.Context, step Step, request uint64) {
 	if h != nil {
 		h(step, IDs{Call: CallOf(ctx), Request: request})
 	}
 }
 
-// AtEntries records a step of each of the entries. peer is the member that they are sent to, or
-// received from; 0 if there is none.
+// AtEntries records a step for each of the entries. peer is the member that they are being sent to
+// or were received from, or 0 if there is none.
 func AtEntries[E interface{ Position() (term, index uint64) }](h Hook, step Step, entries []E, peer uint64) {
 	if h == nil {
 		return
@@ -57,61 +57,62 @@ func AtEntries[E interface{ Position() (term, index uint64) }](h Hook, step Step
 
 type callKey struct{}
 
-// With returns a context whose call is traced under a number, which is not 0.
+// With returns a copy of ctx that marks its call for tracing under the given number, which must not
+// be 0.
 func With(ctx context.Context, call uint64) context.Context {
 	return context.WithValue(ctx, callKey{}, call)
 }
 
-// CallOf returns the number under which the call of ctx is traced, 0 if it is not.
+// CallOf returns the number that [With] stored in ctx, or 0 if the call is not being traced.
 func CallOf(ctx context.Context) uint64 {
 	call, _ := ctx.Value(callKey{}).(uint64)
 	return call
 }
 
-// Step is what happens to a request at one place. Package trail explains each one.
+// A Step names something that happens to a request. Package trail describes each step in more detail.
 type Step string
 
-// The steps of a write.
+// These are the steps of a write.
 const (
-	Sent         Step = "sent"         // by the client
-	Checked      Step = "checked"      // by the gRPC server
-	Accepted     Step = "accepted"     // by the member
-	Proposed     Step = "proposed"     // to the raft node, under an ID
-	Appended     Step = "appended"     // to the leader's log, in memory
-	Replicated   Step = "replicated"   // sent to a follower
-	Received     Step = "received"     // by a follower
-	Saving       Step = "saving"       // begins
-	Saved        Step = "saved"        // on this member's disk
-	Acknowledged Step = "acknowledged" // to the leader
-	Committed    Step = "committed"    // and in the queue of the apply loop
-	Applying     Step = "applying"     // taken from that queue
-	Stored       Step = "stored"       // a new revision
-	Applied      Step = "applied"      // with a result for the caller
-	Answered     Step = "answered"     // the caller has the result
-	Replied      Step = "replied"      // by the gRPC server
-	Returned     Step = "returned"     // to the client
+	Sent         Step = "sent"         // the client sends the request
+	Checked      Step = "checked"      // the gRPC server validates it
+	Accepted     Step = "accepted"     // the member accepts it
+	Proposed     Step = "proposed"     // it is given an ID and proposed to the Raft node
+	Appended     Step = "appended"     // the leader appends it to the log in memory
+	Replicated   Step = "replicated"   // the leader sends the entry to a follower
+	Received     Step = "received"     // a follower receives the entry
+	Saving       Step = "saving"       // a member starts writing the entry to disk
+	Saved        Step = "saved"        // the entry is durable on that member
+	Acknowledged Step = "acknowledged" // a follower tells the leader that it has the entry
+	Committed    Step = "committed"    // the entry is committed and queued for the apply loop
+	Applying     Step = "applying"     // the apply loop takes it from the queue
+	Stored       Step = "stored"       // the store creates a new revision
+	Applied      Step = "applied"      // the result is passed to the waiting caller
+	Answered     Step = "answered"     // the caller receives the result
+	Replied      Step = "replied"      // the gRPC server sends the response
+	Returned     Step = "returned"     // the client receives the response
 )
 
-// The steps of a read.
+// These are the steps of a linearizable read.
 const (
-	Admitted   Step = "admitted"   // by the member
-	Waiting    Step = "waiting"    // for the next round of readers
-	Asked      Step = "asked"      // raft for the commit index
-	Confirming Step = "confirming" // the leader asks the followers with a heartbeat
-	Questioned Step = "questioned" // a follower: is this still the leader?
-	Confirmed  Step = "confirmed"  // by a majority
-	CaughtUp   Step = "caught-up"  // this member with what is committed
-	Woken      Step = "woken"      // the reader
-	Read       Step = "read"       // from the store
+	Admitted   Step = "admitted"   // the member accepts the read
+	Waiting    Step = "waiting"    // the reader waits for the next ReadIndex round
+	Asked      Step = "asked"      // the member asks Raft for the commit index
+	Confirming Step = "confirming" // the leader sends heartbeats to confirm its leadership
+	Questioned Step = "questioned" // a follower receives such a heartbeat
+	Confirmed  Step = "confirmed"  // a majority has confirmed the leader
+	CaughtUp   Step = "caught-up"  // the member has applied everything up to the commit index
+	Woken      Step = "woken"      // the reader wakes up
+	Read       Step = "read"       // the reader reads from the store
 )
 
-// The steps of a watch and its events.
+// These are the steps of a watch and its events.
 const (
-	Watching  Step = "watching"  // a client, from now on
-	Watched   Step = "watched"   // on the server
-	Taken     Step = "taken"     // the event, from the outbox of the store
-	Delivered Step = "delivered" // to the client
+	Watching  Step = "watching"  // the client starts a watch
+	Watched   Step = "watched"   // the server creates the watcher
+	Taken     Step = "taken"     // the server takes an event from the stream's outbox
+	Delivered Step = "delivered" // the client receives the event
 )
 
-// Renewed is the renewal of a lease at the leader.
+// Renewed is the step in which the leader renews a lease.
 const Renewed Step = "renewed"

@@ -1,15 +1,17 @@
 package hop
 
-// Changes of a member that no request causes. IDs.Peer is its leader, or 0 if it knows none.
+// These steps report changes in a member's own state, which are not part of any request. For the
+// four roles, IDs.Peer is the member's leader, or 0 if it does not know of one.
 const (
-	Started      Step = "started"  // IDs.Peer is the member itself
-	Voted        Step = "voted"    // for IDs.Peer; 0: a new term has begun, and it has not voted yet
-	Follower     Step = "follower" // the member is one now, or follows another leader
+	Started      Step = "started"  // the member has started, and IDs.Peer is its own ID
+	Voted        Step = "voted"    // it voted for IDs.Peer, or entered a new term if that is 0
+	Follower     Step = "follower" // it became a follower, or now follows a different leader
 	PreCandidate Step = "pre-candidate"
 	Candidate    Step = "candidate"
 	Leader       Step = "leader"
 )
 
-// Counted is an acknowledgement of a follower that the leader has received. How many arrive before the
-// entry is committed depends on the disks, so the way of a request does not show them.
+// Counted is the step in which the leader receives a follower's acknowledgment. It is left out of a
+// request's path, because the number that arrive before the entry is committed varies with the
+// speed of the disks.
 const Counted Step = "counted"

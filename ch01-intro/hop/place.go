@@ -11,9 +11,9 @@ import (
 type Hop struct {
 	At        time.Time
 	Member    string
-	Goroutine string // the function for which it was started
+	Goroutine string // name of the function that the goroutine was started to run
 	Function  string
-	File      string // relative to the root folder
+	File      string // relative to the root of the repository
 	Line      int
 	Step      Step
 	IDs
@@ -21,7 +21,7 @@ type Hop struct {
 
 const (
 	module    = "insideetcd/"
-	maxFrames = 64 // frames of a stack
+	maxFrames = 64 // maximum depth of the stack to examine
 )
 
 // Capture returns the Hop for a step that is being reported right now. It must be called from
@@ -54,7 +54,7 @@ func Capture(member string, step Step, of IDs) Hop {
 	return h
 }
 
-// split cuts "a/b.(*T).M" into "a/b" and "(*T).M".
+// split splits a qualified function name such as "a/b.(*T).M" into "a/b" and "(*T).M".
 func split(function string) (folder, name string) {
 	begin := strings.LastIndexByte(function, '/') + 1
 	folder, name, _ = strings.Cut(function[begin:], ".")

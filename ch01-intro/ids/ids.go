@@ -1,9 +1,9 @@
-// Package ids has the IDs of members, clusters, requests and leases.
+// Package ids provides the IDs of members, clusters, requests and leases.
 //
-// All of them are 64-bit numbers that people read as hexadecimal text. The IDs of members and
-// clusters are hashes (see package membership). Those of requests come from a Generator, and must
-// be unique, also on different members and after a restart: an old proposal may still be applied,
-// and its result must not go to a new request.
+// All of these are 64-bit numbers, which are displayed in hexadecimal. Member and cluster IDs are
+// hashes (see package membership). Request IDs come from a [Generator], and must be unique across
+// members and across restarts. Otherwise an old proposal that is applied late could deliver its
+// result to a new request.
 package ids
 
 import (
@@ -13,14 +13,14 @@ import (
 	"time"
 )
 
-// ID identifies a member, a cluster or a request. 0 means none.
+// An ID identifies a member, a cluster or a request. The zero ID means none.
 type ID uint64
 
-// String returns lower-case hexadecimal without leading zeros, the form used in
+// String returns the ID in lowercase hexadecimal without leading zeros, which is the form used in
 // paths, headers and logs.
 func (id ID) String() string { return strconv.FormatUint(uint64(id), 16) }
 
-// Parse reads what String wrote; upper case and leading zeros are accepted.
+// Parse is the inverse of [ID.String]. It also accepts uppercase digits and leading zeros.
 func Parse(s string) (ID, error) {
 	n, err := strconv.ParseUint(s, 16, 64)
 	if err != nil {
@@ -29,25 +29,24 @@ func Parse(s string) (ID, error) {
 	return ID(n), nil
 }
 
-// Generator creates request IDs that are unique in the cluster, without communication.
+// A Generator creates request IDs that are unique in the cluster, without any communication between
+// the members. It uses the same layout as etcd (book §7.3.1):
 //
-//	| member | start time, ms | count  |
-//	| 2 byte | 5 byte         | 1 byte |
+//	| member  | start time, ms | count  |
+//	| 2 bytes | 5 bytes        | 1 byte |
 //
-// The prefix is different for each member. The suffix begins with the start time in milliseconds,
-// times 256, and increases by one with each ID, so the count can overflow into the time.
+// The first two bytes are the prefix, which identifies the member. The other six are the suffix,
+// which increases by one with each ID. The count is allowed to overflow into the time.
 //
 // Invariants:
-//  1. The prefix never changes: the suffix wraps within its six bytes.
-//  2. Two generators with different members never give the same ID.
-//  3. A generator started later, by at least a millisecond, gives IDs that an earlier one of the
-//     same member has not given, as long as that one gave fewer than 256 a millisecond on average.
-//     After 2^40 ms (34 years) the time begins at 0 again.
-//
-// Book §7.3.1; the layout is etcd's.
+//  1. The prefix never changes, because the suffix wraps around within its six bytes.
+//  2. Generators with different prefixes never return the same ID.
+//  3. A member's new generator does not repeat the IDs of its previous one, provided that it starts
+//     at least a millisecond later and the previous one averaged fewer than 256 IDs per
+//     millisecond. The time wraps around after 2^40 ms, or about 34 years.
 type Generator struct {
 	prefix uint64
-	suffix atomic.Uint64 // may grow beyond six bytes; Next cuts it
+	suffix atomic.Uint64 // may grow beyond six bytes, so Next masks it
 }
 
 const (
@@ -56,16 +55,14 @@ const (
 	suffixMask = 1<<suffixBits - 1
 )
 
-// NewGenerator returns the generator of a member (the low 16 bits of its ID) that
-// starts at now.
+// NewGenerator returns a generator that starts at now. member is the low 16 bits of the member's ID.
 func NewGenerator(member uint16, now time.Time) *Generator {
 	g := &Generator{prefix: uint64(member) << suffixBits}
 	g.suffix.Store(uint64(now.UnixMilli()) << countBits & suffixMask)
 	return g
 }
 
-// Next returns an ID that was not given before. It is safe for concurrent use and
-// takes no lock.
+// Next returns a new ID. It is safe for concurrent use, and does not take a lock.
 func (g *Generator) Next() uint64 {
 	return g.prefix | g.suffix.Add(1)&suffixMask
 }

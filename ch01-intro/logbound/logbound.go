@@ -1,6 +1,7 @@
-// Package logbound keeps clients and other members from filling this process's log, since a request
-// can cause a log line. A line has a maximum length (Handler). A problem with every message is
-// logged when it begins and when it is over, not for each message (Incident).
+// Package logbound keeps clients and other members from flooding this process's log with the lines
+// that their requests cause. [Handler] limits how long each value in a line can be. [Incident] lets
+// a recurring problem be logged only when it begins and when it ends, rather than every time that
+// it occurs.
 package logbound
 
 import (
@@ -13,11 +14,12 @@ import (
 	"time"
 )
 
-// mostBytes is the maximum length of one value. Paths and lists of URLs are shorter.
+// maxBytes is the maximum length of a logged value. It is enough for any ordinary path or list of
+// URLs.
 const maxBytes = 1 << 10
 
-// Handler passes lines to next, with every value cut to 1 KiB: names, keys, URLs and other data of
-// requests, also inside errors.
+// Handler returns a handler that truncates the message and every attribute to 1 KiB before passing a
+// record to next. This includes errors, which often quote keys, names or URLs from a request.
 func Handler(next slog.Handler) slog.Handler { return handler{next} }
 
 type handler struct{ next slog.Handler }
@@ -72,31 +74,35 @@ func cut(s string) string {
 	return fmt.Sprintf("%s… (%d bytes)", strings.ToValidUTF8(s[:maxBytes], ""), len(s))
 }
 
-// quietTime is the time without a failure after which an incident is over. A full queue has space
-// for one message now and then, and is full again at once.
+// quietTime is how long there must be no failures before an incident is considered over. A single
+// success is not enough, because an overloaded queue accepts the occasional message and then fills
+// up again.
 const quietTime = 5 * time.Second
 
-// Incident is a period in which the same failure occurs again and again. The zero value is ready to
-// use, and safe for concurrent use.
+// An Incident tracks a period in which the same failure occurs repeatedly. The zero value is ready to
+// use, and its methods are safe for concurrent use.
 //
+//	// After each failure:
 //	if s.Occurred() {
-//		lg.Warn("messages are dropped")            // the first of them
+//		lg.Warn("dropping messages")
 //	}
-//	…
-//	if n, lasted, over := s.Ended(); over {            // called after each success
-//		lg.Info("no message is dropped any more", "dropped", n, "for", lasted)
+//
+//	// After each success:
+//	if n, lasted, over := s.Ended(); over {
+//		lg.Info("no longer dropping messages", "dropped", n, "for", lasted)
 //	}
 type Incident struct {
-	on          atomic.Bool // so that Ended is fast while there is no failure
+	on          atomic.Bool // lets Ended skip the lock when there is no incident
 	mu          sync.Mutex
 	count       int
 	first, last time.Time
 }
 
-// Occurred records a failure. It reports whether it is the first of the incident.
+// Occurred records a failure, and reports whether it starts a new incident.
 func (s *Incident) Occurred() (first bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.last = time.Now()
 	if s.count == 0 {
 		s.first = s.last
@@ -106,12 +112,14 @@ func (s *Incident) Occurred() (first bool) {
 	return s.count == 1
 }
 
-// Ended reports once that there was no failure for five seconds, with the number of failures before
-// that and the time between the first and the last.
+// Ended reports whether the incident has just ended, meaning that five seconds have passed without
+// a failure. It returns true only once per incident, along with the number of failures and the time
+// from the first to the last.
 func (s *Incident) Ended() (count int, lasted time.Duration, over bool) {
 	if !s.on.Load() {
 		return 0, 0, false
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.count == 0 || time.Since(s.last) < quietTime {

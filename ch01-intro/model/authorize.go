@@ -8,18 +8,18 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// Authorize checks whether a user may make a request of [Store.Do] or a watch, and returns an error
-// if not. "" is a user who has not signed in. While authentication is off, everything is permitted.
-// Otherwise
+// Authorize returns an error unless user may make the request, which is either a watch or anything
+// that [Store.Do] accepts. An empty user has not signed in. While authentication is disabled,
+// everything is allowed. Otherwise these rules apply:
 //
-//   - reading and writing a key needs the permission for it; deleting needs the write permission;
-//   - a request that returns the previous value also needs the read permission;
-//   - the end of a lease deletes its keys. So revoking it, renewing it and adding a key to it need
-//     the write permission for all of its keys;
-//   - a transaction needs the permissions for all its compares and operations, in both branches and
-//     at any depth: even the choice of a branch reveals something about the data;
-//   - compactions, and requests about users and roles, need the role root. But users may read their
-//     own data, and the permissions of their roles.
+//   - Reading a key requires read permission, and putting or deleting it requires write permission.
+//   - A write that returns the previous value also requires read permission.
+//   - Revoking a lease, renewing it or attaching a key to it requires write permission for all of its
+//     keys, because the lease controls when those keys are deleted.
+//   - A transaction requires the permissions for all of its compares and operations, in both branches
+//     and at any depth. Even the choice of a branch reveals something about the data.
+//   - Compaction and the management of users and roles require the root role. However, users may
+//     look up their own account and the permissions of their own roles.
 func (s *Store) Authorize(user string, request any) error {
 	if _, signsIn := request.(*pb.AuthenticateRequest); !s.enabled || signsIn {
 		return nil
@@ -27,6 +27,7 @@ func (s *Store) Authorize(user string, request any) error {
 	if _, exists := s.users[user]; user != "" && !exists {
 		return ErrInvalidAuthToken // the user was deleted after signing in
 	}
+
 	switch r := request.(type) {
 	case *pb.RangeRequest:
 		return s.authorizeRange(user, read, r.Key, r.RangeEnd)
@@ -82,12 +83,13 @@ func (a *AuthStore) requireRoot(user string) error {
 	return a.requireUser(user)
 }
 
-// authorizeRange checks all keys of an interval. Several permissions together may cover it, also
-// those of different roles.
+// authorizeRange checks that user has the given permission for every key in an interval. The
+// interval may be covered by several permissions together, even ones from different roles.
 func (a *AuthStore) authorizeRange(user string, access authpb.Permission_Type, key, rangeEnd []byte) error {
 	if err := a.requireRoot(user); err != ErrPermissionDenied {
 		return err
 	}
+
 	var permitted []*authpb.Permission
 	for _, role := range a.users[user].roles {
 		for _, p := range a.roles[role] {
@@ -102,9 +104,9 @@ func (a *AuthStore) authorizeRange(user string, access authpb.Permission_Type, k
 	return nil
 }
 
-// cover reports whether the permissions contain every key of an interval. It goes from the first
-// key to the end of a permission that contains it, and continues from there. In an empty interval
-// the first key is checked.
+// cover reports whether the permissions together contain every key in an interval. Starting at the
+// first key, it repeatedly finds a permission that contains the current key and skips to the end of
+// that permission. The first key must be covered even if the interval is empty.
 func cover(permissions []*authpb.Permission, key, rangeEnd []byte) bool {
 	end := endOf(key, rangeEnd)
 	at := key
@@ -113,6 +115,7 @@ func cover(permissions []*authpb.Permission, key, rangeEnd []byte) bool {
 		if i < 0 {
 			return false
 		}
+
 		at = endOf(permissions[i].Key, permissions[i].RangeEnd)
 		if at == nil || end != nil && bytes.Compare(at, end) >= 0 {
 			return true
@@ -120,7 +123,7 @@ func cover(permissions []*authpb.Permission, key, rangeEnd []byte) bool {
 	}
 }
 
-// endOf returns the first key after an interval, nil if there is none.
+// endOf returns the first key after an interval, or nil if the interval is unbounded.
 func endOf(key, rangeEnd []byte) []byte {
 	switch {
 	case len(rangeEnd) == 0:
@@ -150,7 +153,8 @@ func (s *Store) authorizeDelete(user string, r *pb.DeleteRangeRequest) error {
 	return err
 }
 
-// authorizeTxn ignores an empty operation; [Check] refuses it.
+// authorizeTxn checks every compare and operation in r. It ignores empty operations, which [Check]
+// rejects.
 func (s *Store) authorizeTxn(user string, r *pb.TxnRequest) error {
 	for _, c := range r.GetCompare() {
 		if err := s.authorizeRange(user, read, c.Key, c.RangeEnd); err != nil {
@@ -165,7 +169,7 @@ func (s *Store) authorizeTxn(user string, r *pb.TxnRequest) error {
 	return nil
 }
 
-// requestOf returns the request in an operation of a transaction.
+// requestOf unwraps the request in one operation of a transaction.
 func requestOf(op *pb.RequestOp) any {
 	switch {
 	case op.GetRequestRange() != nil:
@@ -178,7 +182,7 @@ func requestOf(op *pb.RequestOp) any {
 	return op.GetRequestTxn()
 }
 
-// authorizeLeases checks each key of some leases.
+// authorizeLeases checks that user has the given permission for every key attached to the leases.
 func (s *Store) authorizeLeases(user string, access authpb.Permission_Type, leases ...int64) error {
 	for _, id := range leases {
 		for _, key := range s.keysOf(id) {

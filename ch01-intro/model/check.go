@@ -8,12 +8,12 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// MaxTxnOps is how many operations, and how many compares, a transaction may have; a server may
-// have another limit.
+// MaxTxnOps is the maximum number of compares in a transaction, and of operations in each of its
+// branches. A real server can be configured with a different limit.
 const MaxTxnOps = 128
 
-// Check returns the error of an invalid request: one that a server refuses for any user and any
-// content of the store.
+// Check returns an error if a request is invalid, meaning that a server would reject it regardless of
+// the user and the contents of the store.
 func Check(request any) error {
 	switch r := request.(type) {
 	case *pb.RangeRequest:
@@ -59,7 +59,7 @@ func checkDelete(r *pb.DeleteRangeRequest) error {
 	return nil
 }
 
-// checkPermission refuses a permission without any key.
+// checkPermission rejects a permission that covers no keys.
 func checkPermission(p *authpb.Permission) error {
 	switch {
 	case p == nil:
@@ -70,8 +70,8 @@ func checkPermission(p *authpb.Permission) error {
 	return nil
 }
 
-// checkTxn checks a transaction with the transactions inside it: first each operation, in both
-// branches, then that no key is written twice.
+// checkTxn validates a transaction, including any nested ones. It first checks each operation in both
+// branches, and then checks that no key can be written twice.
 func checkTxn(r *pb.TxnRequest) error {
 	if err := checkTxnOps(r, MaxTxnOps); err != nil {
 		return err
@@ -80,13 +80,14 @@ func checkTxn(r *pb.TxnRequest) error {
 	return err
 }
 
-// checkTxnOps checks the number of operations, and each of them. The longest of the three lists
-// counts, and the rest of the budget is for the transactions inside.
+// checkTxnOps validates each operation and enforces the limit on their number. The longest of the
+// three lists is charged to the budget, and each nested transaction must fit into what remains.
 func checkTxnOps(r *pb.TxnRequest, budget int) error {
 	n := max(len(r.Compare), len(r.Success), len(r.Failure))
 	if n > budget {
 		return ErrTooManyOps
 	}
+
 	for _, c := range r.Compare {
 		if len(c.Key) == 0 {
 			return ErrEmptyKey
@@ -111,17 +112,19 @@ func checkOp(op *pb.RequestOp, budget int) error {
 	case op.GetRequestTxn() != nil:
 		return checkTxnOps(op.GetRequestTxn(), budget)
 	}
-	return ErrKeyNotFound // an empty operation
+	return ErrKeyNotFound // etcd's error for an empty operation
 }
 
-// writes is what an operation may write: the keys it puts, and the intervals it deletes.
+// writes describes what an operation may write: the keys that it puts and the intervals that it
+// deletes.
 type writes struct {
 	puts    [][]byte
 	deletes []*pb.DeleteRangeRequest
 }
 
-// overlap reports whether both would write the same key, which can have only one version at a
-// revision. Two deletes may overlap: the second finds nothing.
+// overlap reports whether w and v write the same key. That is not allowed, because a key can have
+// only one version per revision. Two deletes may overlap, however, since the second one finds
+// nothing.
 func (w writes) overlap(v writes) bool {
 	for _, key := range w.puts {
 		if slices.ContainsFunc(v.puts, func(k []byte) bool { return bytes.Equal(k, key) }) || v.deleteKey(key) {
@@ -141,8 +144,9 @@ func (w writes) and(v writes) writes {
 	return writes{puts: slices.Concat(w.puts, v.puts), deletes: slices.Concat(w.deletes, v.deletes)}
 }
 
-// txnWrites returns what a transaction may write, in either branch. The two branches may write the
-// same key, but two operations of one branch may not.
+// txnWrites returns everything that a transaction may write, in either branch. It returns
+// ErrDuplicateKey if two operations in the same branch overlap. Different branches may write the
+// same key.
 func txnWrites(r *pb.TxnRequest) (all writes, err error) {
 	for _, ops := range [][]*pb.RequestOp{r.Success, r.Failure} {
 		var branch writes
@@ -173,17 +177,17 @@ func opWrites(op *pb.RequestOp) (w writes, err error) {
 	return w, nil
 }
 
-// Error is the error of a refused request. Such a request changes nothing.
+// An Error reports that a request was rejected. A rejected request never changes the store.
 type Error struct {
 	Code string // name of the gRPC status code
-	Text string // clients recognise an error by this text
+	Text string // clients identify the error by this text
 }
 
 // Error returns the text that clients receive, without the code.
 func (e *Error) Error() string { return e.Text }
 
-// The errors of the data model. A server has more of them: for requests that are too large, a
-// database that is full, a leader that is missing.
+// These are the errors that the model can return. A real server has others as well, for example
+// when a request is too large, the database is full or there is no leader.
 var (
 	ErrEmptyKey          = &Error{"InvalidArgument", "etcdserver: key is not provided"}
 	ErrKeyNotFound       = &Error{"InvalidArgument", "etcdserver: key not found"}
@@ -216,6 +220,7 @@ var (
 	ErrInvalidAuthToken     = &Error{"Unauthenticated", "etcdserver: invalid auth token"}
 	ErrInvalidAuthMgmt      = &Error{"InvalidArgument", "etcdserver: invalid auth management"}
 
-	// ErrWatchRangeEmpty has no status code: it is the reason in the response that cancels the watch.
+	// ErrWatchRangeEmpty has no status code, because it is reported as the reason for canceling a
+	// watch.
 	ErrWatchRangeEmpty = &Error{"", "mvcc: watcher range is empty"}
 )

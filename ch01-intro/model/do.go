@@ -6,26 +6,28 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// Call is a request with the user who makes it; "" is a user who has not signed in.
+// A Call is a request together with the user who makes it. User is empty if the client has not
+// signed in.
 type Call struct {
 	User    string
 	Request any
 }
 
-// String names the user and the request, for the report of a failed comparison.
+// String describes the user and the request, for use in failure messages.
 func (c Call) String() string { return fmt.Sprintf("as %q: %T{%v}", c.User, c.Request, c.Request) }
 
-// Do executes any request but a watch, and returns its response or an *Error. Comparisons and
-// checkers use it, which have requests of all kinds. The request is a [Call], or a message of a
-// user who has not signed in. Anything else is a mistake of the caller, and panics.
+// Do executes any kind of request except a watch, and returns its response or an *Error. The
+// request is either a [Call], or a bare request message from a client that has not signed in. Do
+// panics if it is given anything else.
 //
-// The request itself is checked first, then the permissions of the user, then the content of the
-// store.
+// If a request could fail for several reasons, an invalid request takes precedence over a missing
+// permission, which takes precedence over errors that depend on the contents of the store.
 func (s *Store) Do(request any) (response any, err error) {
 	call, isCall := request.(Call)
 	if !isCall {
 		call.Request = request
 	}
+
 	if err := Check(call.Request); err != nil {
 		return nil, err
 	}
@@ -103,7 +105,8 @@ func (s *Store) doAuth(request any) (response any, err error) {
 	panic(fmt.Sprintf("model: %T is not a request to a store", request))
 }
 
-// asAny returns a nil interface with an error; a nil pointer in an interface would not be nil.
+// asAny converts a typed result to an interface. On error it returns an untyped nil, because an
+// interface that holds a nil pointer would not compare equal to nil.
 func asAny[T any](resp *T, err error) (any, error) {
 	if err != nil {
 		return nil, err

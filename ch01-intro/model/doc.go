@@ -1,32 +1,34 @@
-// Package model defines the meaning of etcd's v3 API (book §1.2) as a program that readers can run
-// and tests can compare with. It has no network, disk, goroutine or clock: a [Store] is a value,
-// and a request changes it and returns a response.
+// Package model is an executable specification of etcd's v3 API (book §1.2). It has no network, disk,
+// goroutines or clock. A [Store] is a plain value, and a request is a method call that updates it and
+// returns a response.
 //
-// The main idea: etcd is a list of changes, and every response can be computed from this list.
+// The main idea is that etcd is a list of changes, from which every response can be computed:
 //
-//	revision.sub  change                              the numbers of the key after it
+//	revision.sub  change                              the key's metadata afterward
 //	2.0           put    a = 1                         create 2, mod 2, version 1
 //	3.0           put    a = 2                         create 2, mod 3, version 2
-//	4.0           put    b = 1   ┐ one transaction:    create 4, mod 4, version 1
+//	4.0           put    b = 1   ┐ one transaction,    create 4, mod 4, version 1
 //	4.1           delete a       ┘ one revision
 //	5.0           put    a = 3                         create 5, mod 5, version 1
 //
-// The keys at a revision are the result of all changes up to there. A generation of a key goes from
-// the put that creates it to the delete that ends it; version counts the puts of one generation. A
-// watch returns the changes of the watched keys from a revision on. After a compaction the old
-// revisions cannot be read any more; the current data do not change. When a lease ends, the keys
-// whose newest version names it are deleted at one revision.
+// The state at a revision is the result of all changes up to that revision. A generation of a key
+// lasts from the put that creates it until it is deleted, and the version counts the puts in the
+// current generation. A watch returns the changes to some keys, starting at a given revision. A
+// compaction makes old revisions unreadable without affecting the current data. When a lease ends,
+// all keys that are attached to it are deleted at a single revision.
 //
-// Requests and responses are the messages of the wire (etcdserverpb): their fields have the values
-// that clients send and receive. In the header of a response only the revision is set, since the
-// model has no members. An error is an [Error] with the code and the text that clients receive.
+// Requests and responses are the same etcdserverpb messages that clients send and receive. The
+// model has no members, so the only field that it sets in a response header is the revision. A
+// failed request returns an [Error] with the code and the text that a client would see.
 //
-// A store also has an auth store: users, their roles, and the permissions of these. They decide whether
-// a request is executed, but do not change its result. A request with its user is a [Call].
+// A Store also contains users, roles and permissions. These determine whether a request is allowed,
+// but never change its result. A [Call] pairs a request with the user who makes it.
 //
-// Read in this order: store.go (the list), range.go, write.go (with compaction), txn.go, check.go
-// (what is refused), watch.go, lease.go; then users.go, authorize.go and do.go. A request takes some
-// microseconds. The real stores are compared with this model (package compare, with random requests
-// of package draw), and recorded histories of clients are checked with it (final/consistency).
-// Tests in final/e2e compare the model itself with Debian's etcd.
+// The model serves as a test oracle. Package compare checks the real stores against it, using random
+// requests from package draw, and final/consistency uses it to check what clients have observed. The
+// tests in final/e2e check the model itself against Debian's etcd.
+//
+// Start reading with store.go (the list of changes), then range.go, write.go, txn.go, check.go
+// (invalid requests), watch.go and lease.go. Authentication is in users.go and authorize.go, and
+// do.go ties everything together.
 package model

@@ -8,19 +8,19 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// MaxTTL is the longest TTL in seconds that can be granted.
+// MaxTTL is the longest TTL, in seconds, that a lease can be granted.
 const MaxTTL = 9_000_000_000
 
-// lease has no list of its keys: a key belongs to the lease that its newest version names. So a put
-// attaches the key to one lease or none, and detaches it from the previous one; a delete detaches
-// it too.
+// A lease does not keep a list of its keys. Instead, the latest version of each key names the lease
+// that it belongs to, so any put or delete automatically detaches the key from its previous lease.
 type lease struct {
-	ttl     int64         // seconds, as granted
-	expires time.Duration // on the store's clock
+	ttl     int64         // granted TTL, in seconds
+	expires time.Duration // expiry time on the store's clock
 }
 
-// LeaseGrant creates a lease. A TTL below the shortest is raised to it, also 0 or a negative one.
-// If the request names no ID, the server chooses any that is free; here the smallest.
+// LeaseGrant creates a lease. A TTL below MinTTL is raised to MinTTL, even if it is zero or
+// negative. If the request has no ID, a server may choose any unused one, and the model chooses the
+// smallest.
 func (s *Store) LeaseGrant(r *pb.LeaseGrantRequest) (*pb.LeaseGrantResponse, error) {
 	id, ttl := r.ID, max(r.TTL, s.MinTTL)
 	switch {
@@ -34,6 +34,7 @@ func (s *Store) LeaseGrant(r *pb.LeaseGrantRequest) (*pb.LeaseGrantResponse, err
 	case s.isLease(id):
 		return nil, ErrLeaseExist
 	}
+
 	s.leases[id] = s.newLease(ttl)
 	return &pb.LeaseGrantResponse{Header: s.header(), ID: id, TTL: ttl}, nil
 }
@@ -48,11 +49,12 @@ func (s *Store) newLease(ttl int64) lease {
 	return lease{ttl: ttl, expires: s.now + time.Duration(ttl)*time.Second}
 }
 
-// LeaseRevoke ends a lease and deletes its keys, all at one revision, in their order.
+// LeaseRevoke removes a lease and deletes its keys, in key order and at a single revision.
 func (s *Store) LeaseRevoke(r *pb.LeaseRevokeRequest) (*pb.LeaseRevokeResponse, error) {
 	if !s.isLease(r.ID) {
 		return nil, ErrLeaseNotFound
 	}
+
 	rev := s.Rev() + 1
 	for _, key := range s.keysOf(r.ID) {
 		s.delete(key, rev)
@@ -61,7 +63,8 @@ func (s *Store) LeaseRevoke(r *pb.LeaseRevokeRequest) (*pb.LeaseRevokeResponse, 
 	return &pb.LeaseRevokeResponse{Header: s.header()}, nil
 }
 
-// keysOf lists the keys of a lease in their order; the ID 0 means no lease.
+// keysOf returns the keys attached to a lease, in order. It returns nil for ID 0, which means no
+// lease.
 func (s *Store) keysOf(id int64) (keys [][]byte) {
 	for _, kv := range s.find([]byte{0}, []byte{0}, s.Rev()) {
 		if kv.Lease == id && id != 0 {
@@ -71,7 +74,7 @@ func (s *Store) keysOf(id int64) (keys [][]byte) {
 	return keys
 }
 
-// LeaseKeepAlive renews a lease; TTL 0 means that there is no such lease.
+// LeaseKeepAlive renews a lease. The response has a TTL of 0 if the lease does not exist.
 func (s *Store) LeaseKeepAlive(r *pb.LeaseKeepAliveRequest) *pb.LeaseKeepAliveResponse {
 	resp := &pb.LeaseKeepAliveResponse{Header: s.header(), ID: r.ID}
 	if l, ok := s.leases[r.ID]; ok {
@@ -81,14 +84,15 @@ func (s *Store) LeaseKeepAlive(r *pb.LeaseKeepAliveRequest) *pb.LeaseKeepAliveRe
 	return resp
 }
 
-// LeaseTimeToLive returns the remaining whole seconds of a lease on the store's clock, and its keys
-// if requested; TTL -1 means that there is no such lease.
+// LeaseTimeToLive returns the number of whole seconds that a lease has left, and its keys if they
+// were requested. The response has a TTL of -1 if the lease does not exist.
 func (s *Store) LeaseTimeToLive(r *pb.LeaseTimeToLiveRequest) *pb.LeaseTimeToLiveResponse {
 	l, ok := s.leases[r.ID]
 	resp := &pb.LeaseTimeToLiveResponse{Header: s.header(), ID: r.ID, TTL: -1}
 	if !ok {
 		return resp
 	}
+
 	resp.TTL = int64((l.expires - s.now) / time.Second)
 	resp.GrantedTTL = l.ttl
 	if r.Keys {
@@ -97,7 +101,7 @@ func (s *Store) LeaseTimeToLive(r *pb.LeaseTimeToLiveRequest) *pb.LeaseTimeToLiv
 	return resp
 }
 
-// LeaseLeases lists the leases in the order of their expiry.
+// LeaseLeases lists the leases in the order in which they will expire.
 func (s *Store) LeaseLeases(*pb.LeaseLeasesRequest) *pb.LeaseLeasesResponse {
 	resp := &pb.LeaseLeasesResponse{Header: s.header()}
 	for _, id := range s.inOrderOfExpiry() {
@@ -116,12 +120,13 @@ func (s *Store) inOrderOfExpiry() (ids []int64) {
 	return ids
 }
 
-// Now returns the store's clock: the time since the store was created.
+// Now returns the time on the store's clock, which starts at zero.
 func (s *Store) Now() time.Duration { return s.now }
 
-// Advance sets the clock, which never goes back. Expired leases are revoked in the order of their
-// expiry, each at a revision of its own. A server may do it later, because its leader must notice
-// it and propose an entry; it never does it earlier.
+// Advance moves the clock forward to now, and revokes the leases that have expired. They are
+// revoked in order of expiry, each at its own revision. A real server may revoke a lease later than
+// the model does, because its leader first has to notice the expiry and propose an entry, but never
+// earlier.
 func (s *Store) Advance(now time.Duration) {
 	s.now = max(s.now, now)
 	for _, id := range s.inOrderOfExpiry() {

@@ -9,11 +9,11 @@ import (
 	"insideetcd/ch01-intro/api/mvccpb"
 )
 
-// Range reads an interval of keys at one revision: now if the request has 0 or less.
-// Whatever revision it asks for, the header carries the store's own, and Count the number
-// of keys in the interval, before anything is filtered or cut off.
+// Range reads the keys in an interval as of one revision, or as of now if the revision is 0 or
+// less. The response header always holds the store's current revision. Count is the number of keys
+// in the interval before any filter or limit is applied.
 //
-// The steps, in this order: find, filter, sort, cut to the limit, leave out values.
+// The keys are first found, then filtered, sorted and cut to the limit. Values are dropped last.
 func (s *Store) Range(r *pb.RangeRequest) (*pb.RangeResponse, error) {
 	if err := checkRange(r); err != nil {
 		return nil, err
@@ -26,7 +26,7 @@ func (s *Store) Range(r *pb.RangeRequest) (*pb.RangeResponse, error) {
 	return s.read(r), nil
 }
 
-// checkRevision refuses a revision that does not exist yet, or was compacted.
+// checkRevision rejects a revision that is in the future or has been compacted.
 func (s *Store) checkRevision(rev int64) error {
 	switch {
 	case rev > s.Rev():
@@ -37,7 +37,7 @@ func (s *Store) checkRevision(rev int64) error {
 	return nil
 }
 
-// read executes a range that was checked.
+// read executes a validated range request.
 func (s *Store) read(r *pb.RangeRequest) *pb.RangeResponse {
 	rev := r.Revision
 	if rev <= 0 {
@@ -48,13 +48,14 @@ func (s *Store) read(r *pb.RangeRequest) *pb.RangeResponse {
 	if r.CountOnly {
 		return resp
 	}
+
 	found = sorted(filtered(head(found, r), r), r)
 	resp.More = r.Limit > 0 && int64(len(found)) > r.Limit
 	if resp.More {
 		found = found[:r.Limit]
 	}
 	for _, kv := range found {
-		kv = kv.CloneVT() // invariant 1: the response must not share the history
+		kv = kv.CloneVT() // the caller must not be able to modify the history (invariant 1)
 		if r.KeysOnly {
 			kv.Value = nil
 		}
@@ -65,9 +66,9 @@ func (s *Store) read(r *pb.RangeRequest) *pb.RangeResponse {
 
 func (s *Store) header() *pb.ResponseHeader { return &pb.ResponseHeader{Revision: s.Rev()} }
 
-// head does what etcd does, since a client can see it: without filters and without an order, it
-// reads no more keys than the limit, and one to know whether there are more. If such a request
-// names a sort target all the same, only these keys are sorted.
+// head reproduces an etcd optimization that clients can observe. If a request has no filters and no
+// sort order, etcd reads only Limit keys, plus one to find out whether there are more. If the
+// request does have a sort target, only those keys are sorted.
 func head(kvs []*mvccpb.KeyValue, r *pb.RangeRequest) []*mvccpb.KeyValue {
 	isFiltered := r.MinModRevision != 0 || r.MaxModRevision != 0 || r.MinCreateRevision != 0 || r.MaxCreateRevision != 0
 	if r.Limit <= 0 || isFiltered || r.SortOrder != pb.RangeRequest_NONE {
@@ -76,7 +77,8 @@ func head(kvs []*mvccpb.KeyValue, r *pb.RangeRequest) []*mvccpb.KeyValue {
 	return kvs[:min(int64(len(kvs)), r.Limit+1)]
 }
 
-// filtered keeps what is within the four bounds. A bound of 0 is none.
+// filtered removes the key-values whose revisions are outside the request's bounds. A bound of 0 is
+// ignored.
 func filtered(kvs []*mvccpb.KeyValue, r *pb.RangeRequest) []*mvccpb.KeyValue {
 	within := func(rev, low, high int64) bool {
 		return rev >= low && (high == 0 || rev <= high)
@@ -87,8 +89,8 @@ func filtered(kvs []*mvccpb.KeyValue, r *pb.RangeRequest) []*mvccpb.KeyValue {
 	})
 }
 
-// sorted orders kvs, which come in the order of their keys. Among equals that order stays. If no
-// order is given, a target other than the key sorts in ascending order.
+// sorted sorts kvs as the request specifies. The input is in key order, which is preserved among
+// equal elements. If the request has no sort order, it is treated as ascending.
 func sorted(kvs []*mvccpb.KeyValue, r *pb.RangeRequest) []*mvccpb.KeyValue {
 	compare := func(a, b *mvccpb.KeyValue) int {
 		switch r.SortTarget {

@@ -14,37 +14,40 @@ import (
 	"insideetcd/ch01-intro/api/mvccpb"
 )
 
-// Store is the key space, the leases and the auth store. [New] makes one.
+// A Store holds the keys, the leases and the authentication data. Use [New] to create one. It is not
+// safe for concurrent use.
 //
-// Invariants
-//  1. history only grows, except by Forget. An event in it, and the key-value of the event, never
-//     change, so stores can share them.
-//  2. The first change has revision 2. Changes of one request have the same revision, which
-//     is one more than the revision before.
-//  3. Every live key that names a lease names one that exists.
+// Invariants:
+//  1. history is append-only, except for Forget. Its events and their key-values are never modified,
+//     so clones can share them.
+//  2. The first change has revision 2. All changes made by one request have the same revision, which
+//     is one higher than the previous one.
+//  3. If an existing key is attached to a lease, that lease exists.
 type Store struct {
-	// MinTTL is the shortest TTL in seconds that a lease is granted: 1.5 election timeouts
-	// of the server, rounded up. New sets it for etcd's default of one second.
+	// MinTTL is the shortest TTL, in seconds, that a lease can be granted. A real server uses 1.5
+	// election timeouts, rounded up. New assumes etcd's default election timeout of one second.
 	MinTTL int64
 	AuthStore
 
 	history   []*mvccpb.Event // all changes, in order
 	sum       uint64          // hash of history
-	compacted int64           // revision of the newest compaction; -1: there was none
+	compacted int64           // revision of the latest compaction, or -1 if there has been none
 	leases    map[int64]lease
-	now       time.Duration // since the store was made
+	now       time.Duration // time since the store was created
 }
 
 // New returns an empty store. Its revision is 1.
 func New() *Store {
 	return &Store{
-		MinTTL: 2, compacted: -1, leases: map[int64]lease{},
+		MinTTL:    2,
+		compacted: -1,
+		leases:    map[int64]lease{},
 		AuthStore: AuthStore{users: map[string]user{}, roles: map[string][]*authpb.Permission{}},
 	}
 }
 
-// Rev is the revision of the newest change. While a transaction is executed it is one more
-// from its first change on.
+// Rev returns the revision of the latest change. During a transaction, it increases as soon as the
+// transaction makes its first change.
 func (s *Store) Rev() int64 {
 	if len(s.history) == 0 {
 		return 1
@@ -52,7 +55,7 @@ func (s *Store) Rev() int64 {
 	return s.history[len(s.history)-1].Kv.ModRevision
 }
 
-// Compacted is the revision of the newest compaction, -1 if there was none.
+// Compacted returns the revision of the latest compaction, or -1 if there has been none.
 func (s *Store) Compacted() int64 { return s.compacted }
 
 // Clone returns an independent copy.
@@ -64,8 +67,9 @@ func (s *Store) Clone() *Store {
 	return &c
 }
 
-// Forget drops the changes that the present does not need. Afterwards reads of the past and watches are wrong, but a
-// request takes no longer after a million changes than after ten. A checker of long histories needs that.
+// Forget discards the changes that no longer affect the current state. Afterward, watches and reads
+// at past revisions give wrong results. In return, requests do not slow down as the history grows,
+// which matters when checking very long histories.
 func (s *Store) Forget() {
 	all := s.history
 	s.history = nil
@@ -80,8 +84,8 @@ func (s *Store) Forget() {
 	slices.Reverse(s.history)
 }
 
-// Remembered returns the changes that some response can still depend on: those from the compact revision on, and
-// before it the newest version of each key that exists.
+// Remembered returns the changes that a future response could depend on. These are all changes from
+// the compacted revision onward, plus the latest version of each key that existed just before it.
 func (s *Store) Remembered() (changes []*mvccpb.Event) {
 	before := s.find([]byte{0}, []byte{0}, s.compacted-1)
 	for _, e := range s.history {
@@ -92,7 +96,8 @@ func (s *Store) Remembered() (changes []*mvccpb.Event) {
 	return changes
 }
 
-// Restore returns a store with the results of Remembered and Compacted. The caller grants the leases again.
+// Restore rebuilds a store from the results of [Store.Remembered] and [Store.Compacted]. The caller
+// must grant the leases again.
 func Restore(changes []*mvccpb.Event, compacted int64) *Store {
 	s := New()
 	s.compacted = compacted
@@ -102,8 +107,8 @@ func Restore(changes []*mvccpb.Event, compacted int64) *Store {
 	return s
 }
 
-// Hash is equal for stores that give the same responses to all requests, and different for others,
-// except for collisions.
+// Hash returns a hash of the store's entire state. Barring collisions, stores with the same hash give
+// the same response to every request.
 func (s *Store) Hash() uint64 {
 	words := []uint64{s.sum, uint64(s.compacted), uint64(s.now), uint64(s.MinTTL), s.AuthStore.hash()}
 	for _, id := range slices.Sorted(maps.Keys(s.leases)) {
@@ -132,11 +137,10 @@ func (s *Store) add(e *mvccpb.Event) {
 	s.sum = digest(words, slices.Concat(kv.Key, kv.Value))
 }
 
-// find returns the existing keys of an interval at a revision, with their values, in the order of
-// the keys. It reads the list backwards from that revision: the newest change of a key decides
-// whether it exists.
+// find returns the key-values in an interval as of revision rev, sorted by key. It scans the history
+// backward, because only the latest change to each key determines whether that key exists.
 func (s *Store) find(key, rangeEnd []byte, rev int64) (found []*mvccpb.KeyValue) {
-	var newest []*mvccpb.Event // by key
+	var newest []*mvccpb.Event // the latest change to each key, sorted by key
 	for _, e := range slices.Backward(s.history) {
 		if e.Kv.ModRevision > rev || !contains(key, rangeEnd, e.Kv.Key) {
 			continue
@@ -148,6 +152,7 @@ func (s *Store) find(key, rangeEnd []byte, rev int64) (found []*mvccpb.KeyValue)
 			newest = slices.Insert(newest, i, e)
 		}
 	}
+
 	for _, e := range newest {
 		if e.Type == mvccpb.Event_PUT {
 			found = append(found, e.Kv)
@@ -156,7 +161,7 @@ func (s *Store) find(key, rangeEnd []byte, rev int64) (found []*mvccpb.KeyValue)
 	return found
 }
 
-// get returns a key at a revision; nil if it does not exist there.
+// get returns a key-value as of revision rev, or nil if the key did not exist then.
 func (s *Store) get(key []byte, rev int64) *mvccpb.KeyValue {
 	if found := s.find(key, nil, rev); len(found) > 0 {
 		return found[0]
@@ -164,10 +169,10 @@ func (s *Store) get(key []byte, rev int64) *mvccpb.KeyValue {
 	return nil
 }
 
-// contains reports whether k is in the interval of key and rangeEnd. The whole API has the same
-// rule: without a range end it is the single key; a zero byte means all keys from key on; otherwise
-// the range end is the first key after the interval. If the end is not after the key, the interval
-// is empty.
+// contains reports whether k is in the interval given by key and rangeEnd. The whole API specifies
+// intervals in the same way. An empty rangeEnd selects just key, and a single zero byte selects all
+// keys from key onward. Any other value selects [key, rangeEnd), which is empty unless rangeEnd >
+// key.
 func contains(key, rangeEnd, k []byte) bool {
 	switch {
 	case len(rangeEnd) == 0:
@@ -180,8 +185,7 @@ func contains(key, rangeEnd, k []byte) bool {
 
 func isOpen(rangeEnd []byte) bool { return len(rangeEnd) == 1 && rangeEnd[0] == 0 }
 
-// Timeline returns the history, one change a line: revision and sub revision, what was done, and
-// for a put the three numbers that the key has from then on.
+// Timeline formats the history with one change per line, as in the package comment.
 func (s *Store) Timeline() string {
 	var b strings.Builder
 	sub := 0
@@ -191,12 +195,14 @@ func (s *Store) Timeline() string {
 		} else {
 			sub = 0
 		}
+
 		fmt.Fprintf(&b, "%d.%d  ", e.Kv.ModRevision, sub)
 		if e.Type == mvccpb.Event_DELETE {
 			fmt.Fprintf(&b, "delete %s\n", e.Kv.Key)
 			continue
 		}
-		fmt.Fprintf(&b, "put    %s = %-6s create %d, mod %d, version %d", e.Kv.Key, e.Kv.Value, e.Kv.CreateRevision, e.Kv.ModRevision, e.Kv.Version)
+		fmt.Fprintf(&b, "put    %s = %-6s create %d, mod %d, version %d",
+			e.Kv.Key, e.Kv.Value, e.Kv.CreateRevision, e.Kv.ModRevision, e.Kv.Version)
 		if e.Kv.Lease != 0 {
 			fmt.Fprintf(&b, ", lease %d", e.Kv.Lease)
 		}

@@ -8,30 +8,32 @@ import (
 	"insideetcd/ch01-intro/api/mvccpb"
 )
 
-// Txn executes a transaction: if all compares hold, the operations of success, otherwise
-// those of failure. An operation may be a transaction itself.
+// Txn executes a transaction. If all of its compares hold, it runs the Success operations, and
+// otherwise the Failure operations. An operation may itself be a transaction. These rules apply:
 //
-//  1. All compares, also those of inner transactions, look at the state BEFORE the
-//     transaction: what will run is decided before anything has run.
-//  2. What will run is checked, all of it, BEFORE the first operation. So a transaction
-//     happens as a whole or not at all.
-//  3. The operations run in their order. A read sees what was written before it.
-//  4. All changes have one revision, and sub revisions from 0 in the order in which they
-//     were made. Without a change the revision stays.
+//  1. All compares, including those in nested transactions, see the state before the transaction. The
+//     choice of operations is therefore made before any of them runs.
+//  2. All the chosen operations are checked before the first one runs, so a transaction takes effect
+//     either completely or not at all.
+//  3. The operations run in order, and a read sees the writes that precede it.
+//  4. All changes share one new revision, and are numbered by sub revisions starting at 0. If there
+//     are no changes, the revision stays the same.
 func (s *Store) Txn(r *pb.TxnRequest) (*pb.TxnResponse, error) {
 	if err := checkTxn(r); err != nil {
 		return nil, err
 	}
-	before := new(*s) // the list only grows: this is where it ended
+
+	before := new(*s) // a shallow copy is enough, because the history is append-only
 	if err := before.checkOps(before.willRun(r)); err != nil {
 		return nil, err
 	}
+
 	resp := s.execute(r, before, s.Rev()+1)
 	resp.Header = s.header()
 	return resp, nil
 }
 
-// branch is the list of operations that r executes on a store.
+// branch evaluates r's compares against s, and returns the operations that they select.
 func (s *Store) branch(r *pb.TxnRequest) (ops []*pb.RequestOp, succeeded bool) {
 	for _, c := range r.Compare {
 		if !s.holds(c) {
@@ -41,9 +43,9 @@ func (s *Store) branch(r *pb.TxnRequest) (ops []*pb.RequestOp, succeeded bool) {
 	return r.Success, true
 }
 
-// holds reports whether a compare is true, which it must be for every key of its interval. If there
-// is no key, the revisions, the version and the lease count as 0. But there is no value, so no
-// comparison of values is true, not even with the empty one.
+// holds reports whether a compare is true for every key in its interval. If the interval has no
+// keys, the revisions, the version and the lease are taken to be 0. There is no value at all,
+// however, so every comparison of values is false, even one with the empty value.
 func (s *Store) holds(c *pb.Compare) bool {
 	found := s.find(c.Key, c.RangeEnd, s.Rev())
 	if len(found) == 0 {
@@ -71,6 +73,7 @@ func holdsFor(c *pb.Compare, kv *mvccpb.KeyValue) bool {
 	case pb.Compare_LEASE:
 		order = cmp.Compare(kv.Lease, c.GetLease())
 	}
+
 	switch c.Result {
 	case pb.Compare_EQUAL:
 		return order == 0
@@ -81,10 +84,10 @@ func holdsFor(c *pb.Compare, kv *mvccpb.KeyValue) bool {
 	case pb.Compare_LESS:
 		return order < 0
 	}
-	return true // etcd accepts any other result
+	return true // like etcd, treat an unknown operator as true
 }
 
-// willRun lists the operations that r and its inner transactions will execute.
+// willRun returns the operations that r and its nested transactions will execute.
 func (s *Store) willRun(r *pb.TxnRequest) (ops []*pb.RequestOp) {
 	chosen, _ := s.branch(r)
 	for _, op := range chosen {
@@ -97,9 +100,11 @@ func (s *Store) willRun(r *pb.TxnRequest) (ops []*pb.RequestOp) {
 	return ops
 }
 
-// checkOps refuses operations that could not be executed on s, puts first: if several are wrong,
-// this decides which error is returned. A Range without a transaction ignores a negative revision;
-// in a transaction one below the compact revision counts as compacted.
+// checkOps returns an error if any of the operations cannot be executed on s. It checks all puts
+// before any ranges, which determines the error when several operations are at fault.
+//
+// A negative revision means "now" in a standalone Range. In a transaction it is checked like any
+// other, and fails if it is less than the compacted revision.
 func (s *Store) checkOps(ops []*pb.RequestOp) error {
 	for _, op := range ops {
 		if put := op.GetRequestPut(); put != nil {
@@ -111,6 +116,7 @@ func (s *Store) checkOps(ops []*pb.RequestOp) error {
 			}
 		}
 	}
+
 	for _, op := range ops {
 		if rev := op.GetRequestRange().GetRevision(); rev != 0 {
 			if err := s.checkRevision(rev); err != nil {
@@ -121,8 +127,8 @@ func (s *Store) checkOps(ops []*pb.RequestOp) error {
 	return nil
 }
 
-// execute runs r with its changes at revision rev. The store before the transaction decides the
-// branches.
+// execute runs r, making its changes at revision rev. The compares are evaluated against before,
+// which is the store as it was when the outermost transaction began.
 func (s *Store) execute(r *pb.TxnRequest, before *Store, rev int64) *pb.TxnResponse {
 	ops, succeeded := before.branch(r)
 	resp := &pb.TxnResponse{Header: &pb.ResponseHeader{}, Succeeded: succeeded}

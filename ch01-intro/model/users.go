@@ -11,27 +11,28 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// Root is the name of the user and of the role with all permissions.
+// Root is the name of both the administrator and the role that has all permissions.
 const Root = "root"
 
-// AuthStore has the users, their roles, and whether authentication is on. While it is off,
-// everything is permitted.
+// An AuthStore holds the users and the roles, and records whether authentication is enabled. Users
+// are granted roles, and roles are granted permissions on intervals of keys:
 //
 //	user al ── holds ──► role reader ── permits ──► READ [config/, config0)
 //
-// Invariants
-//  1. The values in the maps never change, they are only replaced. So copies of the maps are
-//     an independent auth store.
-//  2. The roles of a user exist, except for the role root, which need not.
+// Invariants:
+//  1. The values in the maps are replaced rather than modified, so copying the maps is enough to
+//     make an independent AuthStore.
+//  2. Every role that a user has exists. The exception is root, which can be granted without being
+//     created.
 type AuthStore struct {
 	enabled bool
 	users   map[string]user
-	roles   map[string][]*authpb.Permission // sorted by the begin of their keys
+	roles   map[string][]*authpb.Permission // each list is sorted by Key
 }
 
 type user struct {
-	password   string // in clear text; a server stores a hash
-	noPassword bool   // signs in with a certificate
+	password   string // in clear text, whereas a real server stores a hash
+	noPassword bool   // whether the user signs in with a certificate instead
 	roles      []string
 }
 
@@ -39,7 +40,7 @@ func (a *AuthStore) clone() AuthStore {
 	return AuthStore{enabled: a.enabled, users: maps.Clone(a.users), roles: maps.Clone(a.roles)}
 }
 
-// hash is a part of [Store.Hash].
+// hash returns the AuthStore's contribution to [Store.Hash].
 func (a *AuthStore) hash() uint64 {
 	var b bytes.Buffer
 	for _, name := range a.Users() {
@@ -55,17 +56,17 @@ func (a *AuthStore) hash() uint64 {
 	return digest(nil, fmt.Append(b.Bytes(), a.enabled))
 }
 
-// Enabled reports whether authentication is on.
+// Enabled reports whether authentication is enabled.
 func (a *AuthStore) Enabled() bool { return a.enabled }
 
-// Users lists the users by name.
+// Users returns the names of all users, sorted.
 func (a *AuthStore) Users() []string { return slices.Sorted(maps.Keys(a.users)) }
 
-// Roles lists the roles by name.
+// Roles returns the names of all roles, sorted.
 func (a *AuthStore) Roles() []string { return slices.Sorted(maps.Keys(a.roles)) }
 
-// AuthEnable switches authentication on. It needs a user root with the role root, who can switch it
-// off again.
+// AuthEnable enables authentication. The root user must exist and have the root role, because
+// otherwise nobody might be able to disable it again.
 func (a *AuthStore) AuthEnable() error {
 	root, ok := a.users[Root]
 	switch {
@@ -80,10 +81,11 @@ func (a *AuthStore) AuthEnable() error {
 	return nil
 }
 
-// AuthDisable switches authentication off.
+// AuthDisable disables authentication.
 func (a *AuthStore) AuthDisable() { a.enabled = false }
 
-// Authenticate checks a password. The model has no tokens: requests name their user (Call).
+// Authenticate checks a user's password. The model issues no tokens, since each [Call] names its
+// user.
 func (a *AuthStore) Authenticate(r *pb.AuthenticateRequest) error {
 	u, ok := a.users[r.Name]
 	switch {
@@ -110,7 +112,7 @@ func (a *AuthStore) UserAdd(r *pb.AuthUserAddRequest) error {
 	return nil
 }
 
-// UserDelete removes a user; not root while authentication is on.
+// UserDelete removes a user. The root user cannot be removed while authentication is enabled.
 func (a *AuthStore) UserDelete(r *pb.AuthUserDeleteRequest) error {
 	_, exists := a.users[r.Name]
 	switch {
@@ -135,7 +137,7 @@ func (a *AuthStore) UserChangePassword(r *pb.AuthUserChangePasswordRequest) erro
 	return nil
 }
 
-// UserGrantRole gives a user a role, which is no error if they have it already.
+// UserGrantRole gives a user a role. It is not an error if the user already has that role.
 func (a *AuthStore) UserGrantRole(r *pb.AuthUserGrantRoleRequest) error {
 	u, exists := a.users[r.User]
 	_, isRole := a.roles[r.Role]
@@ -145,6 +147,7 @@ func (a *AuthStore) UserGrantRole(r *pb.AuthUserGrantRoleRequest) error {
 	case !isRole && r.Role != Root:
 		return ErrRoleNotFound
 	}
+
 	roles := append(slices.Clone(u.roles), r.Role)
 	slices.Sort(roles)
 	u.roles = slices.Compact(roles)
@@ -152,7 +155,8 @@ func (a *AuthStore) UserGrantRole(r *pb.AuthUserGrantRoleRequest) error {
 	return nil
 }
 
-// UserRevokeRole removes a role from a user; not root from root while authentication is on.
+// UserRevokeRole takes a role away from a user. The root user cannot lose the root role while
+// authentication is enabled.
 func (a *AuthStore) UserRevokeRole(r *pb.AuthUserRevokeRoleRequest) error {
 	u, exists := a.users[r.Name]
 	switch {
@@ -172,7 +176,7 @@ func (u user) without(role string) user {
 	return u
 }
 
-// UserRoles lists the roles of a user by name.
+// UserRoles returns the names of a user's roles, sorted.
 func (a *AuthStore) UserRoles(name string) ([]string, error) {
 	u, exists := a.users[name]
 	if !exists {
@@ -194,7 +198,8 @@ func (a *AuthStore) RoleAdd(r *pb.AuthRoleAddRequest) error {
 	return nil
 }
 
-// RoleDelete removes a role, also from its users; not root while authentication is on.
+// RoleDelete removes a role and takes it away from all users. The root role cannot be removed while
+// authentication is enabled.
 func (a *AuthStore) RoleDelete(r *pb.AuthRoleDeleteRequest) error {
 	_, exists := a.roles[r.Role]
 	switch {
@@ -210,9 +215,9 @@ func (a *AuthStore) RoleDelete(r *pb.AuthRoleDeleteRequest) error {
 	return nil
 }
 
-// RoleGrantPermission gives a role a permission. If the first permission that begins at the same
-// key is for the same interval, it is replaced. (Others that begin there are not checked, so a
-// permission may be in the list twice.)
+// RoleGrantPermission gives a role a permission, replacing an existing one for the same interval.
+// As in etcd, only the first permission with the same Key is considered for replacement, so an
+// interval can end up in the list twice.
 func (a *AuthStore) RoleGrantPermission(r *pb.AuthRoleGrantPermissionRequest) error {
 	if err := checkPermission(r.Perm); err != nil {
 		return err
@@ -221,6 +226,7 @@ func (a *AuthStore) RoleGrantPermission(r *pb.AuthRoleGrantPermissionRequest) er
 	if !exists {
 		return ErrRoleNotFound
 	}
+
 	permissions = slices.Clone(permissions)
 	granted := r.Perm.CloneVT()
 	first := slices.IndexFunc(permissions, func(p *authpb.Permission) bool { return bytes.Equal(p.Key, granted.Key) })
@@ -228,8 +234,11 @@ func (a *AuthStore) RoleGrantPermission(r *pb.AuthRoleGrantPermissionRequest) er
 		permissions[first] = granted
 	} else {
 		permissions = append(permissions, granted)
-		// As 3.4 sorts: from the 13th on, permissions that begin with the same key may change places.
-		sort.Slice(permissions, func(i, j int) bool { return bytes.Compare(permissions[i].Key, permissions[j].Key) < 0 })
+		// Use the same unstable sort as etcd 3.4. With more than 12 permissions, it may reorder those
+		// that have the same Key.
+		sort.Slice(permissions, func(i, j int) bool {
+			return bytes.Compare(permissions[i].Key, permissions[j].Key) < 0
+		})
 	}
 	a.roles[r.Name] = permissions
 	return nil
@@ -241,6 +250,7 @@ func (a *AuthStore) RoleRevokePermission(r *pb.AuthRoleRevokePermissionRequest) 
 	if !exists {
 		return ErrRoleNotFound
 	}
+
 	left := slices.DeleteFunc(slices.Clone(permissions), func(p *authpb.Permission) bool {
 		return bytes.Equal(p.Key, r.Key) && bytes.Equal(p.RangeEnd, r.RangeEnd)
 	})
@@ -251,7 +261,7 @@ func (a *AuthStore) RoleRevokePermission(r *pb.AuthRoleRevokePermissionRequest) 
 	return nil
 }
 
-// RolePermissions lists the permissions of a role, sorted by the begin of their keys.
+// RolePermissions returns the permissions of a role, sorted by Key.
 func (a *AuthStore) RolePermissions(name string) (permissions []*authpb.Permission, err error) {
 	if _, exists := a.roles[name]; !exists {
 		return nil, ErrRoleNotFound

@@ -7,21 +7,22 @@ import (
 	"insideetcd/ch01-intro/api/mvccpb"
 )
 
-// Watcher is a watch that has received all events before the revision Next. It is a value; the
-// store does not know it.
+// A Watcher is a watch request together with its position in the history. The store does not keep
+// track of watchers. The caller holds them and passes them to [Store.Events].
 type Watcher struct {
 	Request *pb.WatchCreateRequest
-	Next    int64 // the first revision whose changes it has not received
+	Next    int64 // first revision whose changes have not been delivered yet
 }
 
-// Watch creates a watch. With a start revision of 0 it begins now; any other is the first revision
-// whose changes it gets, in the past or in the future. A negative one counts as compacted. An empty
-// key means the first possible key.
+// Watch creates a watcher that receives changes from r.StartRevision onward, which may be in the
+// past or the future. A start revision of 0 means the next change, and a negative one is treated as
+// compacted. An empty key stands for the smallest possible key.
 func (s *Store) Watch(r *pb.WatchCreateRequest) (Watcher, error) {
 	r = r.CloneVT()
 	if len(r.Key) == 0 {
 		r.Key = []byte{0}
 	}
+
 	end := r.RangeEnd
 	isEmpty := len(end) > 0 && !isOpen(end) && string(end) <= string(r.Key)
 	switch {
@@ -35,16 +36,17 @@ func (s *Store) Watch(r *pb.WatchCreateRequest) (Watcher, error) {
 	return Watcher{r, r.StartRevision}, nil
 }
 
-// Events returns the new events of the watched keys, in order, and the watcher for the next call.
-// If events may have been compacted, the watch has ended: the error is ErrCompacted, and a server
-// reports [Store.Compacted] with it.
+// Events returns the changes that w has not yet received, in order, and an updated watcher to use
+// for the next call. If some of them may have been compacted, it returns ErrCompacted and the watch
+// is over. A real server reports [Store.Compacted] along with that error.
 //
-// A server may send the events in any number of responses, but those of one revision are in the same
-// response.
+// A real server may split the events across any number of responses, as long as it keeps the events
+// of each revision together.
 func (s *Store) Events(w Watcher) ([]*mvccpb.Event, Watcher, error) {
 	if w.Next < s.compacted {
 		return nil, w, ErrCompacted
 	}
+
 	var events []*mvccpb.Event
 	for _, e := range s.history {
 		if e.Kv.ModRevision >= w.Next && w.wants(e) {
@@ -59,7 +61,7 @@ func (s *Store) Events(w Watcher) ([]*mvccpb.Event, Watcher, error) {
 	return events, w, nil
 }
 
-// wants reports whether the change is of a watched key, and not filtered out.
+// wants reports whether e affects a watched key and passes the watcher's filters.
 func (w Watcher) wants(e *mvccpb.Event) bool {
 	filter := pb.WatchCreateRequest_NOPUT
 	if e.Type == mvccpb.Event_DELETE {
@@ -68,8 +70,8 @@ func (w Watcher) wants(e *mvccpb.Event) bool {
 	return contains(w.Request.Key, w.Request.RangeEnd, e.Kv.Key) && !slices.Contains(w.Request.Filters, filter)
 }
 
-// before returns the key of a change one revision before it; nil if it did not exist, or that
-// revision was compacted.
+// before returns the key-value as it was one revision before e. It returns nil if the key did not
+// exist then, or if that revision has been compacted.
 func (s *Store) before(e *mvccpb.Event) *mvccpb.KeyValue {
 	rev := e.Kv.ModRevision - 1
 	if rev < s.compacted {

@@ -5,8 +5,8 @@ import (
 	"insideetcd/ch01-intro/api/mvccpb"
 )
 
-// Put writes one key, at a revision of its own. With ignore_value or ignore_lease it keeps the
-// current value or lease, and the key must exist. It is still a new version.
+// Put writes one key at a new revision. With IgnoreValue or IgnoreLease, the key must already
+// exist, and the new version keeps its current value or lease.
 func (s *Store) Put(r *pb.PutRequest) (*pb.PutResponse, error) {
 	if err := checkPut(r); err != nil {
 		return nil, err
@@ -20,7 +20,7 @@ func (s *Store) Put(r *pb.PutRequest) (*pb.PutResponse, error) {
 	return s.put(r, s.Rev()+1), nil
 }
 
-// checkLease refuses a put that names a lease which does not exist.
+// checkLease rejects a put whose lease does not exist.
 func (s *Store) checkLease(r *pb.PutRequest) error {
 	if r.Lease != 0 && !s.isLease(r.Lease) {
 		return ErrLeaseNotFound
@@ -28,7 +28,7 @@ func (s *Store) checkLease(r *pb.PutRequest) error {
 	return nil
 }
 
-// checkKeeps refuses a put that keeps the value or lease of a key that does not exist.
+// checkKeeps rejects a put that wants to keep the value or the lease of a key that does not exist.
 func (s *Store) checkKeeps(r *pb.PutRequest) error {
 	if (r.IgnoreValue || r.IgnoreLease) && s.get(r.Key, s.Rev()) == nil {
 		return ErrKeyNotFound
@@ -36,8 +36,8 @@ func (s *Store) checkKeeps(r *pb.PutRequest) error {
 	return nil
 }
 
-// put executes a put at revision rev. If the key exists, its generation continues. Otherwise a new
-// one begins: with this create revision, and version 1.
+// put executes a validated put at revision rev. If the key exists, it keeps its create revision and
+// its version increases by one. Otherwise it starts a new generation at version 1.
 func (s *Store) put(r *pb.PutRequest, rev int64) *pb.PutResponse {
 	kv := &mvccpb.KeyValue{
 		Key: r.Key, Value: r.Value, Lease: r.Lease,
@@ -53,7 +53,8 @@ func (s *Store) put(r *pb.PutRequest, rev int64) *pb.PutResponse {
 	if r.IgnoreLease {
 		kv.Lease = old.Lease
 	}
-	s.add(&mvccpb.Event{Type: mvccpb.Event_PUT, Kv: kv.CloneVT()}) // the request belongs to the caller
+	s.add(&mvccpb.Event{Type: mvccpb.Event_PUT, Kv: kv.CloneVT()}) // the caller may reuse the request's bytes
+
 	resp := &pb.PutResponse{Header: s.header()}
 	if r.PrevKv {
 		resp.PrevKv = old.CloneVT()
@@ -61,8 +62,8 @@ func (s *Store) put(r *pb.PutRequest, rev int64) *pb.PutResponse {
 	return resp
 }
 
-// DeleteRange deletes the keys of an interval, all at one revision. If there are none, the revision
-// does not change.
+// DeleteRange deletes all keys in an interval at a single new revision. If there are no such keys,
+// the revision does not change.
 func (s *Store) DeleteRange(r *pb.DeleteRangeRequest) (*pb.DeleteRangeResponse, error) {
 	if err := checkDelete(r); err != nil {
 		return nil, err
@@ -75,6 +76,7 @@ func (s *Store) deleteRange(r *pb.DeleteRangeRequest, rev int64) *pb.DeleteRange
 	for _, kv := range found {
 		s.delete(kv.Key, rev)
 	}
+
 	resp := &pb.DeleteRangeResponse{Header: s.header(), Deleted: int64(len(found))}
 	if r.PrevKv {
 		for _, kv := range found {
@@ -84,22 +86,20 @@ func (s *Store) deleteRange(r *pb.DeleteRangeRequest, rev int64) *pb.DeleteRange
 	return resp
 }
 
-// delete ends the generation of a key. The change only has the key and the revision.
+// delete ends the current generation of a key. The event records only the key and the revision.
 func (s *Store) delete(key []byte, rev int64) {
 	s.add(&mvccpb.Event{Type: mvccpb.Event_DELETE, Kv: &mvccpb.KeyValue{Key: key, ModRevision: rev}})
 }
 
-// Compact removes the history before a revision. From then on
+// Compact discards the history before a revision. This has the following effects:
 //
-//   - a read before the revision is refused; the response to one at the revision, or later, does not
-//     change;
-//   - a watch that needs a change before the revision ends; one from the revision on gets all
-//     changes, also deletes;
-//   - an event has no previous value if that is from before the revision.
+//   - Reads at earlier revisions fail. Reads at this revision or a later one are unaffected.
+//   - A watch that still needs an earlier change is canceled. A watch that starts at this revision or
+//     a later one receives every change, including deletes.
+//   - An event has no previous value if that would have to be read at an earlier revision.
 //
-// The revision must exist, and be above the last compacted revision: a compaction cannot be undone.
-// The model keeps the list of changes, since every response is computed from it. A real store removes
-// all versions that no response needs any more.
+// The revision must exist and be greater than that of the last compaction. A real store frees the
+// versions that are no longer needed, but the model only records the revision and keeps its history.
 func (s *Store) Compact(r *pb.CompactionRequest) (*pb.CompactionResponse, error) {
 	switch {
 	case r.Revision <= s.compacted:

@@ -1,10 +1,13 @@
 // Package version holds the version numbers that a member reports, and compares versions.
 //
-// There are three numbers. A server reports its version, from which clients know its features. The
-// version of a cluster is the lowest minor version of its members, and every member must support
-// it. A member also reports the lowest cluster version that it can work with. This server is
-// compatible with etcd 3.4, so it reports the last 3.4 to peers and clients, and its own version in
-// addition. An operator can make it report another version to clients (--emulated-etcd-version).
+// Three versions matter in a cluster. Each server reports its server version, which tells clients
+// what features it has. The cluster version is the lowest minor version among the members, and all
+// of them must support it. Each member also reports the minimum cluster version that it can work
+// with.
+//
+// This server is compatible with etcd 3.4, so it presents itself to peers and clients as the last
+// 3.4 release, and reports its own version separately. With --emulated-etcd-version, an operator
+// can make it report a different version to clients.
 package version
 
 import (
@@ -24,13 +27,13 @@ const (
 	MinCluster = "3.0.0"
 )
 
-// Version is a version as numbers.
+// A Version is a parsed version number.
 type Version struct {
 	Major, Minor, Patch int
 }
 
-// Parse reads "MAJOR.MINOR.PATCH". A pre-release or build suffix ("-rc.1", "+git") of the patch is
-// accepted and dropped: only the numbers matter for compatibility.
+// Parse parses a version of the form "MAJOR.MINOR.PATCH". It ignores a pre-release or build suffix,
+// such as "-rc.1" or "+git", because only the numbers matter for compatibility.
 func Parse(s string) (Version, error) {
 	core, _, _ := strings.Cut(s, "+")
 	core, _, _ = strings.Cut(core, "-")
@@ -38,18 +41,20 @@ func Parse(s string) (Version, error) {
 	if len(parts) != 3 {
 		return Version{}, fmt.Errorf("version %q: want MAJOR.MINOR.PATCH, such as %s", s, Compatible)
 	}
+
 	var numbers [3]int
 	for i, part := range parts {
 		n, err := strconv.ParseUint(part, 10, 31)
 		if err != nil {
-			return Version{}, fmt.Errorf("version %q: %q is not a number; want MAJOR.MINOR.PATCH, such as %s", s, part, Compatible)
+			return Version{}, fmt.Errorf("version %q: %q is not a number; want MAJOR.MINOR.PATCH, such as %s",
+				s, part, Compatible)
 		}
 		numbers[i] = int(n)
 	}
 	return Version{Major: numbers[0], Minor: numbers[1], Patch: numbers[2]}, nil
 }
 
-// MustParse is Parse for constants; it panics on a malformed one.
+// MustParse is like [Parse], but panics if s is malformed. It is intended for constants.
 func MustParse(s string) Version {
 	v, err := Parse(s)
 	if err != nil {
@@ -61,7 +66,7 @@ func MustParse(s string) Version {
 // String returns "MAJOR.MINOR.PATCH".
 func (v Version) String() string { return fmt.Sprintf("%d.%d.%d", v.Major, v.Minor, v.Patch) }
 
-// Less orders versions by major, then minor, then patch.
+// Less reports whether v is an earlier version than o.
 func (v Version) Less(o Version) bool {
 	if v.Major != o.Major {
 		return v.Major < o.Major
@@ -72,5 +77,5 @@ func (v Version) Less(o Version) bool {
 	return v.Patch < o.Patch
 }
 
-// MajorMinor returns "MAJOR.MINOR": formats and protocols change only with the minor.
+// MajorMinor returns "MAJOR.MINOR". Patch releases never change formats or protocols.
 func (v Version) MajorMinor() string { return fmt.Sprintf("%d.%d", v.Major, v.Minor) }

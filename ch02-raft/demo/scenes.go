@@ -1,4 +1,5 @@
-// Package demo has the tour of chapter 2 (tour.go) and its scenes.
+// Package demo contains the scenes of chapter 2, which are small runnable demonstrations, and the
+// tour that narrates a few of them.
 package demo
 
 import (
@@ -13,7 +14,8 @@ import (
 	"insideetcd/ch02-raft/sim/simcmd"
 )
 
-// Scenes are explained by the walks in book/.
+// Scenes lists the chapter's demonstrations and tools. The walks (guided readings) in book/ explain
+// them.
 var Scenes = []scene.Scene{
 	playScript("election", "2.1", lang.Text{
 		EN: "a split vote, and a candidate with an old log",
@@ -50,8 +52,8 @@ var Scenes = []scene.Scene{
 	}},
 }
 
-// playScript returns the scene of a script. The cluster really runs each time; the scene fails if it
-// behaves differently from the script.
+// playScript returns a scene that plays the named script on a live cluster. The scene fails if the
+// cluster's behavior differs from the output recorded in the script.
 func playScript(name, section string, about lang.Text) scene.Scene {
 	return scene.Scene{Name: name, Section: section, About: about, Play: func(story lang.Story) error {
 		output, err := run(name, story.In)
@@ -59,13 +61,13 @@ func playScript(name, section string, about lang.Text) scene.Scene {
 			fmt.Fprintln(story.Out, strings.Join(lang.Fold(strings.TrimSuffix(line, "\n"), 100), "\n   "))
 		}
 		if err != nil {
-			fmt.Fprintln(story.Out) // before the error
+			fmt.Fprintln(story.Out) // separate the output from the error message
 		}
 		return err
 	}}
 }
 
-// run plays a script and compares it with its record.
+// run plays a script, and compares the result with the output recorded in it.
 func run(name string, in lang.Language) (string, error) {
 	text, err := scenario.Text(name)
 	if err != nil {

@@ -16,16 +16,16 @@ import (
 	"insideetcd/ch02-raft/sim/record"
 )
 
-// showTraces prints traces: that of the simulator after a failure, or those of all members of a
-// cluster, in one order.
+// showTraces prints the trace of a failed simulation, or merges and prints the traces of all the
+// members of a real cluster:
 //
 //	go run ./final/cmd/etcd --trace-file m1.trace …
 //	go run ./ch02-raft trace m1.trace m2.trace m3.trace
-//	go run ./ch02-raft trace -format table m1.trace m2.trace m3.trace      a column a member
-//	go run ./final/cmd/companion -open m1.trace m2.trace m3.trace          as a picture
+//	go run ./ch02-raft trace -format table m1.trace m2.trace m3.trace  # one column per member
+//	go run ./final/cmd/companion -open m1.trace m2.trace m3.trace      # as an animation
 //
-// In the traces of servers, members and requests have long IDs. They are shown as S1, S2, …, in the
-// order of the files, and as #1, #2, …
+// Real members and requests have long IDs. For readability, members are renamed S1, S2 and so on in
+// the order of the files, and requests are numbered #1, #2 and so on.
 func showTraces(args []string) (status int) {
 	if err := mergeTraces(args, os.Stdout); err != nil && !errors.Is(err, flag.ErrHelp) {
 		fmt.Fprintln(os.Stderr, "trace:", err)
@@ -46,6 +46,7 @@ func mergeTraces(args []string, out io.Writer) error {
 	if flags.NArg() == 0 {
 		return errors.New("no trace files were given; see -help")
 	}
+
 	var traces [][]trace.Event
 	for _, name := range flags.Args() {
 		events, err := read(name)
@@ -70,7 +71,7 @@ func read(name string) ([]trace.Event, error) {
 	return events, nil
 }
 
-// printRecording prints the recording of a scene. That is of use with a planted bug:
+// printRecording prints the recording of a scene. This is useful for watching a planted bug:
 //
 //	go run ./labs without ch02-vote-not-persisted ./ch02-raft record figure8 > steps.json
 //	go run ./final/cmd/companion -open steps.json

@@ -1,24 +1,27 @@
 package paper
 
-// Log replication (§5.3): the follower's side.
+// This file implements the follower's side of log replication (§5.3).
 
-// followLeader handles a message of the leader of the current term, in every role but the leader's
-// own (followers 2, candidates 3; §5.2).
+// followLeader is called when a message arrives from the leader of the current term. It restarts the
+// election timer, and turns a candidate back into a follower (§5.2; followers 2, candidates 3).
 func (s *Server) followLeader(leader uint64) {
 	if s.role != Follower {
 		s.fire(RuleCandidates3)
 		s.becomeFollower(s.currentTerm)
 	}
+
 	s.leader = leader
 	s.sinceLeader = 0
 	s.resetElectionTimer()
 }
 
-// onAppendEntries is AppendEntries RPC, receiver 2 to 5. The entries are on disk BEFORE the
-// reply leaves: the leader counts it towards a majority that has saved them.
+// onAppendEntries implements receiver rules 2 to 5 of AppendEntries. The entries must be on disk
+// before the reply is sent, because the leader counts the reply toward the majority that commits
+// them.
 func (s *Server) onAppendEntries(m Message) {
 	a := m.Body.(*AppendEntries)
 	s.followLeader(m.From)
+
 	if a.PrevLogIndex >= s.log.snapshot.Index && !s.log.holds(a.PrevLogIndex, a.PrevLogTerm) {
 		s.fire(RuleAppendEntries2)
 		s.reply(m, s.conflict(a))
@@ -27,12 +30,14 @@ func (s *Server) onAppendEntries(m Message) {
 	if !s.store(a.Entries) {
 		return
 	}
+
 	match := a.PrevLogIndex + uint64(len(a.Entries))
 	s.commitTo(min(a.LeaderCommit, match))
 	s.reply(m, &AppendEntriesReply{Success: true, MatchIndex: match, Stamp: a.Stamp})
 }
 
-// conflict returns where the leader should continue: at the end of this log, or at the first entry
+// conflict builds the reply to a request that does not match this server's log. If the log is too
+// short, the reply points the leader to its end. Otherwise it points to the first uncommitted entry
 // of the conflicting term.
 func (s *Server) conflict(a *AppendEntries) *AppendEntriesReply {
 	r := &AppendEntriesReply{PrevLogIndex: a.PrevLogIndex, ConflictIndex: s.log.last() + 1, Stamp: a.Stamp}
@@ -43,10 +48,12 @@ func (s *Server) conflict(a *AppendEntries) *AppendEntriesReply {
 	return r
 }
 
-// store makes the log hold the entries (receiver 3 and 4). Entries that the log already holds stay,
-// and so do those behind them: an old message must not remove what a newer one brought. Entries
-// that the snapshot replaces are committed, so they agree (§5.4.3). store refuses to remove
-// committed entries (P4): no leader sends such a message.
+// store adds entries to the log, replacing any that conflict with them (receiver rules 3 and 4).
+//
+// The log is truncated only if there is a real conflict. Otherwise a delayed message could remove
+// entries that a newer one had already delivered. Entries covered by the snapshot are skipped, since
+// they are committed and must therefore match (§5.4.3). store returns false rather than replace a
+// committed entry (P4), which no correct leader would ask for.
 func (s *Server) store(entries []Entry) (ok bool) {
 	for i, e := range entries {
 		if e.Index < s.log.snapshot.Index || s.log.holds(e.Index, e.Term) {
@@ -55,6 +62,7 @@ func (s *Server) store(entries []Entry) (ok bool) {
 		if e.Index <= s.commitIndex {
 			return false
 		}
+
 		if e.Index <= s.log.last() {
 			s.fire(RuleAppendEntries3)
 			s.cutFrom(e.Index)
@@ -66,7 +74,7 @@ func (s *Server) store(entries []Entry) (ok bool) {
 	return true
 }
 
-// cutFrom removes entries that a leader never committed.
+// cutFrom discards the entry at index and all later ones. They must not be committed.
 func (s *Server) cutFrom(index uint64) {
 	if index <= s.commitIndex {
 		s.panicInvariant("P4: entry %d to be cut off, committed up to %d", index, s.commitIndex)
@@ -74,12 +82,13 @@ func (s *Server) cutFrom(index uint64) {
 	if s.role == Leader {
 		s.panicInvariant("P5: entry %d to be cut off at a leader", index)
 	}
+
 	s.log.cutFrom(index)
 	s.taken.entries = min(s.taken.entries, index-1)
 }
 
-// commitTo follows the leader's commitIndex (receiver 5), as far as this log is known to agree with
-// the leader's. Later entries may come from an old leader.
+// commitTo advances commitIndex to index (receiver rule 5). The caller must know that the log matches
+// the leader's up to that point, because any entries beyond it may be left over from an old leader.
 func (s *Server) commitTo(index uint64) {
 	if index > s.commitIndex {
 		s.fire(RuleAppendEntries5)

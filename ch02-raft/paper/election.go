@@ -1,17 +1,18 @@
 package paper
 
-// Leader election, §5.2, and which candidate may win it, §5.4.1. Each function is one step of an
-// election, in the order in which they happen.
+// This file implements leader election (§5.2), including the restriction on which candidates may
+// win (§5.4.1). The functions appear in the order in which an election uses them.
 
-// timer of an election: it expires after a random time, so that two servers rarely campaign at
-// once.
+// timer is the election timer, in ticks. The timeout is chosen at random so that two servers rarely
+// campaign at the same time.
 type timer struct{ elapsed, timeout int }
 
-// resetElectionTimer restarts the timer when a server hears the leader OF ITS OWN TERM, when it
-// grants a vote, when it starts a campaign (also a pre-vote), when a leader becomes a follower
-// (leaders have no such timer), and at the start. A message of an old term, a refused vote or a
-// higher term alone does not restart it: a server that only disturbs must not keep others from
-// campaigning.
+// resetElectionTimer restarts the timer with a new random timeout. This happens when a server starts,
+// hears from the leader of its current term, grants a vote, begins an election or a pre-vote, or
+// steps down as leader.
+//
+// Rejecting a vote, receiving a stale message and merely learning of a later term do not restart the
+// timer. Otherwise a server that cannot win could keep the others from ever campaigning.
 func (s *Server) resetElectionTimer() {
 	s.election = timer{timeout: s.ElectionTicks + s.Rand.IntN(s.ElectionTicks)}
 }
@@ -23,6 +24,7 @@ func (s *Server) electionTimeout() {
 		rule = RuleCandidates4
 	}
 	s.fire(rule)
+
 	if s.PreVote {
 		s.startPreVote()
 		return
@@ -30,8 +32,8 @@ func (s *Server) electionTimeout() {
 	s.startElection(false)
 }
 
-// becomeFollower returns to the follower's role: in a new term, or in the same one if a candidate
-// lost or a leader stepped down.
+// becomeFollower makes the server a follower in the given term. The term may be the current one, for
+// example when a candidate loses or a leader steps down.
 func (s *Server) becomeFollower(term uint64) {
 	if term > s.currentTerm {
 		s.currentTerm = term
@@ -42,13 +44,14 @@ func (s *Server) becomeFollower(term uint64) {
 		s.leader = 0
 		s.resetElectionTimer()
 	}
+
 	s.role = Follower
 	s.reading = reads{}
 	s.transfer = transferState{}
 }
 
-// becomeCandidate begins a new term, and the server votes for itself (Rules for Servers, candidates
-// 1).
+// becomeCandidate starts a new term, in which the server votes for itself (Rules for Servers,
+// candidates 1).
 func (s *Server) becomeCandidate() {
 	s.becomeFollower(s.currentTerm + 1)
 	s.role = Candidate
@@ -59,12 +62,13 @@ func (s *Server) becomeCandidate() {
 	}
 }
 
-// startElection campaigns: RequestVote to all others. The requests leave after the new term and the
-// server's own vote are on disk. Otherwise the server could forget its vote in a crash, and vote
-// for another server in a term that it has won.
+// startElection makes the server a candidate and asks all the others for their votes. The requests
+// are sent only after the new term and the server's own vote are on disk. Otherwise the server could
+// forget its vote in a crash, and then vote for someone else in a term that it had already won.
 func (s *Server) startElection(transfer bool) {
 	s.fire(RuleCandidates1)
 	s.becomeCandidate()
+
 	request := &RequestVote{LastLogIndex: s.log.last(), LastLogTerm: s.log.lastTerm(), Transfer: transfer}
 	for i := range s.peers {
 		if to := s.peers[i].id; to != s.ID {
@@ -74,13 +78,14 @@ func (s *Server) startElection(transfer bool) {
 	s.countVotes()
 }
 
-// onRequestVote is RequestVote RPC, receiver 2: one vote a term, for the first candidate whose log
-// is at least as up-to-date as this server's. The vote is on disk BEFORE the reply leaves: a server
-// that forgets its vote gives a second one.
+// onRequestVote implements receiver rule 2 of RequestVote. A server casts one vote per term, for the
+// first candidate whose log is at least as up to date as its own. The vote must be on disk before the
+// reply is sent, because a server that forgot its vote in a crash could vote a second time.
 func (s *Server) onRequestVote(m Message) {
 	request := m.Body.(*RequestVote)
 	free := s.votedFor == m.From || s.votedFor == 0 && !s.disrupts(request)
 	granted := free && s.upToDate(request.LastLogIndex, request.LastLogTerm)
+
 	if granted {
 		s.fire(RuleRequestVote2)
 		s.votedFor = m.From
@@ -93,8 +98,9 @@ func (s *Server) onRequestVote(m Message) {
 	s.reply(m, &RequestVoteReply{VoteGranted: granted})
 }
 
-// upToDate compares logs by their last entries (§5.4.1): the later term wins; in the same
-// term, the longer log. It keeps every committed entry in the log of every future leader.
+// upToDate reports whether a log that ends with the given entry is at least as up to date as this
+// server's (§5.4.1). The log whose last entry has the later term wins, and if the terms are equal,
+// the longer log wins. This rule ensures that every future leader has all committed entries.
 func (s *Server) upToDate(lastLogIndex, lastLogTerm uint64) bool {
 	if lastLogTerm != s.log.lastTerm() {
 		return lastLogTerm > s.log.lastTerm()
@@ -102,7 +108,7 @@ func (s *Server) upToDate(lastLogIndex, lastLogTerm uint64) bool {
 	return lastLogIndex >= s.log.last()
 }
 
-// onRequestVoteReply records a vote. It counts once, however often the reply arrives.
+// onRequestVoteReply records a vote. A duplicated reply is counted only once.
 func (s *Server) onRequestVoteReply(m Message) {
 	if m.Body.(*RequestVoteReply).VoteGranted {
 		s.peer(m.From).voteGranted = true
@@ -127,9 +133,11 @@ func (s *Server) votes() (n int) {
 	return n
 }
 
-// becomeLeader begins the leadership. The leader assumes that all logs equal its own (nextIndex),
-// and does not know yet what they hold (matchIndex). It appends an empty entry: once this is
-// committed, all entries of earlier terms are known to be committed too (§5.4.2, §8).
+// becomeLeader makes the server the leader. It starts out assuming that every follower's log matches
+// its own (nextIndex), although it has no confirmation of that yet (matchIndex).
+//
+// The new leader also appends an empty entry. Committing that entry commits all the entries from
+// earlier terms that precede it, without having to wait for a client's command (§5.4.2, §8).
 func (s *Server) becomeLeader() {
 	s.role = Leader
 	s.leader = s.ID
@@ -139,6 +147,7 @@ func (s *Server) becomeLeader() {
 		p := &s.peers[i]
 		*p = peer{id: p.id, nextIndex: s.log.last() + 1, heardAt: s.clock, acked: Stamp{SentAt: never}}
 	}
+
 	s.fire(RuleLeaders1)
 	s.termStart = s.log.last() + 1
 	s.appendToLog(nil)

@@ -6,17 +6,19 @@ import (
 	"slices"
 )
 
-// This file checks what comes from the network and from the disk.
+// This file validates input from the network and from the disk.
 
-// limit is above every term and index that a run can reach; below it, adding one is safe.
+// limit is an upper bound on terms and indexes. No real run can reach it, and values below it can be
+// incremented without overflow.
 const limit = 1 << 62
 
-// wellFormed reports whether m is a message that another server can have sent to this one. Others
-// are dropped: a network may damage messages, and a server must survive them.
+// wellFormed reports whether a correct server could have sent m to this one. A network can corrupt
+// messages, and that must not crash the server.
 func (s *Server) wellFormed(m Message) bool {
 	if m.To != s.ID || m.From == s.ID || s.peer(m.From) == nil || m.Body == nil || m.Term >= limit {
 		return false
 	}
+
 	kind := m.Body.Kind()
 	begun := m.Term > 0 || kind == KindPreVote || kind == KindPreVoteReply // in term 0 there are only pre-votes
 	return begun && m.Body.wellFormed(m)
@@ -53,14 +55,14 @@ func (*PreVoteReply) wellFormed(Message) bool           { return true }
 func (*ReadIndex) wellFormed(Message) bool              { return true }
 func (*TimeoutNow) wellFormed(Message) bool             { return true }
 
-// isPosition reports whether a log can have an entry (index, term) while its server is in term now.
-// The position before the first entry is (0, 0).
+// isPosition reports whether an entry with the given index and term can exist on a server whose
+// current term is now. It also accepts (0, 0), the position before the first entry.
 func isPosition(index, term, now uint64) bool {
 	return index < limit && term <= now && (index == 0) == (term == 0)
 }
 
-// checkEntries returns an error if entries cannot follow (index, term) in the log of a server in
-// term now.
+// checkEntries returns an error unless entries can follow the entry with the given index and term on
+// a server whose current term is now.
 func checkEntries(index, term uint64, entries []Entry, now uint64) error {
 	for _, e := range entries {
 		index++
@@ -75,13 +77,14 @@ func checkEntries(index, term uint64, entries []Entry, now uint64) error {
 		}
 		term = e.Term
 	}
+
 	if index >= limit {
 		return fmt.Errorf("index %d is out of range", index)
 	}
 	return nil
 }
 
-// validate refuses state that no server can have stored. An empty disk is a server's first start.
+// validate returns an error if no correct server could have stored d. The zero Stored is valid.
 func (d Stored) validate(servers []uint64) error {
 	last := d.Snapshot.Index + uint64(len(d.Entries))
 	switch {

@@ -2,29 +2,30 @@ package paper
 
 import "sort"
 
-// Entry is one entry of the log (§5.3). Command is nil in the empty entry with which a
-// leader begins its term (§8).
+// An Entry is one element of the log (§5.3). Command is nil only in the empty entry that a leader
+// appends at the start of its term (§8).
 type Entry struct {
 	Index, Term uint64
 	Command     []byte
 }
 
-// position of an entry. Two logs with an entry at the same position have the same entry there
-// (§5.3).
+// A position identifies an entry. If two logs have an entry with the same index and term, it is the
+// same entry (§5.3).
 type position struct{ index, term uint64 }
 
-// Snapshot is the state machine's state after the entry (Index, Term) (§7).
+// A Snapshot holds the contents of the state machine after it has applied the entry with the given
+// Index and Term (§7).
 type Snapshot struct {
 	Index, Term uint64
 	State       []byte
 }
 
-// raftLog is log[] of Figure 2: the snapshot replaces all entries up to its Index, and the entries
-// follow it without a gap.
+// raftLog is the log[] of Figure 2. The snapshot stands in for all entries up to its Index, and the
+// remaining entries follow it without a gap.
 //
-// Messages and saves share the array below entries. That is safe because an element is written
-// once: append writes behind the shared part, and the first append after a cut copies (invariant
-// 1).
+// Messages and saves share the array that backs entries. This is safe because of invariant 1: no
+// element of the array is ever overwritten. An append writes past the shared part, and the first
+// append after a truncation moves to a new array.
 type raftLog struct {
 	snapshot Snapshot
 	entries  []Entry
@@ -38,8 +39,8 @@ func (l *raftLog) lastTerm() uint64 {
 	return term
 }
 
-// term returns the term of the entry at index; false if the log does not have it, or has compacted
-// it.
+// term returns the term of the entry at index. It returns false if the entry does not exist or has
+// been compacted, except that the term of the snapshot's last entry is still known.
 func (l *raftLog) term(index uint64) (uint64, bool) {
 	switch {
 	case index == l.snapshot.Index:
@@ -50,14 +51,14 @@ func (l *raftLog) term(index uint64) (uint64, bool) {
 	return l.entries[index-l.first()].Term, true
 }
 
-// holds reports whether the log has the entry (index, term). By the Log Matching Property (§5.3) it
-// then has all entries before it too.
+// holds reports whether the log contains an entry with the given index and term. If it does, the Log
+// Matching Property (§5.3) guarantees that all the preceding entries match as well.
 func (l *raftLog) holds(index, term uint64) bool {
 	have, ok := l.term(index)
 	return ok && have == term
 }
 
-// from returns at most n entries from index on, shared with the log.
+// from returns up to n entries starting at index. The result shares memory with the log.
 func (l *raftLog) from(index uint64, n int) []Entry {
 	tail := l.entries[min(index-l.first(), uint64(len(l.entries))):]
 	n = min(n, len(tail))
@@ -72,8 +73,8 @@ func (l *raftLog) cutFrom(index uint64) {
 	l.entries = l.entries[:keep:keep] // invariant 1: the next append goes to a new array
 }
 
-// compact replaces the entries up to the snapshot's Index by the snapshot, or all entries if the
-// log does not hold the snapshot's last entry.
+// compact replaces the entries up to s.Index with the snapshot s. If the log does not contain the
+// snapshot's last entry, all entries are discarded.
 func (l *raftLog) compact(s Snapshot) {
 	if l.holds(s.Index, s.Term) {
 		l.entries = append([]Entry(nil), l.entries[s.Index-l.snapshot.Index:]...)
@@ -91,7 +92,7 @@ func (l *raftLog) firstOfTerm(index uint64) uint64 {
 	return l.first() + uint64(at)
 }
 
-// lastOfTerm returns the last index whose entry has this term; false if there is none.
+// lastOfTerm returns the index of the last entry in the given term, or false if there is none.
 func (l *raftLog) lastOfTerm(term uint64) (uint64, bool) {
 	at := sort.Search(len(l.entries), func(i int) bool { return l.entries[i].Term > term })
 	index := l.snapshot.Index + uint64(at)

@@ -2,26 +2,26 @@ package paper
 
 import "fmt"
 
-// A Message is one half of an RPC of the paper: the request and the reply are separate messages, so
-// no server waits, and each message may be lost, repeated or late. A message and what it points to
-// never change after it was sent.
+// A Message is the request or the reply of one of the paper's RPCs. Because the two are separate
+// messages, a server never blocks waiting for a reply. Any message may be lost, duplicated or
+// delayed. Once a message has been sent, neither it nor anything it points to may be modified.
 type Message struct {
 	From, To uint64
-	Term     uint64 // currentTerm of the sender; in a granted pre-vote, of the receiver
+	Term     uint64 // the sender's currentTerm, except that a granted pre-vote echoes the request's term
 	Body     Body
 }
 
-// A Body is one of the types of this file, by pointer.
+// A Body is the content of a message. It is a pointer to one of the request or reply types below.
 type Body interface {
 	Kind() Kind
 	String() string
 	wellFormed(m Message) bool
 }
 
-// Kind is the type of a body. It is the second index of the handler table.
+// Kind identifies the type of a [Body]. It also serves as the second index into the handlers table.
 type Kind uint8
 
-// The messages, in the order of the paper and the dissertation.
+// These are the kinds of messages. Those from the paper come first, then those from the dissertation.
 const (
 	KindRequestVote Kind = iota
 	KindRequestVoteReply
@@ -43,48 +43,57 @@ var kindNames = [kinds]string{
 	"ReadIndex", "ReadIndexReply", "TimeoutNow",
 }
 
-// String is the name of the message in the paper.
+// String returns the name of the message type.
 func (k Kind) String() string { return kindNames[k] }
 
-// RequestVote asks for a vote (§5.2; Figure 2, RequestVote RPC). The candidate is the sender.
+// RequestVote is sent by a candidate to ask for a vote (§5.2; Figure 2, RequestVote RPC).
 type RequestVote struct {
-	LastLogIndex, LastLogTerm uint64 // of the candidate's last entry, §5.4.1
-	Transfer                  bool   // the leader has asked for this election: voters need not wait until it is silent (dissertation §4.2.3)
+	// LastLogIndex and LastLogTerm identify the candidate's last entry (§5.4.1).
+	LastLogIndex, LastLogTerm uint64
+
+	// Transfer is set if the leader itself asked for this election. Servers may then vote even though
+	// they have recently heard from that leader (dissertation §4.2.3).
+	Transfer bool
 }
 
-// RequestVoteReply answers RequestVote.
+// RequestVoteReply is the reply to [RequestVote].
 type RequestVoteReply struct {
 	VoteGranted bool
 }
 
-// AppendEntries replicates entries and, also without any, is the heartbeat (§5.2, §5.3;
-// Figure 2, AppendEntries RPC). The leader is the sender.
+// AppendEntries is sent by the leader to replicate entries. It also serves as the heartbeat, in which
+// case it may carry no entries (§5.2, §5.3; Figure 2, AppendEntries RPC).
 type AppendEntries struct {
 	PrevLogIndex, PrevLogTerm uint64
-	Entries                   []Entry // shared with the sender's log: read only
+	Entries                   []Entry // shared with the sender's log, so it must not be modified
 	LeaderCommit              uint64
 	Stamp                     Stamp
 }
 
-// AppendEntriesReply answers AppendEntries. In the paper the leader knows from the RPC which
-// request a reply belongs to; here the reply contains it.
+// AppendEntriesReply is the reply to [AppendEntries]. In the paper, the RPC mechanism tells the
+// leader which request a reply belongs to. Here the reply has to carry that information itself.
 type AppendEntriesReply struct {
-	Success       bool
-	MatchIndex    uint64 // if Success: the follower's log is the leader's up to here
-	PrevLogIndex  uint64 // if not: of the request
-	ConflictIndex uint64 // and the index from which the leader should continue,
-	ConflictTerm  uint64 // and the term of the conflicting entry, 0 if the log is too short (§5.3, last but two paragraphs)
-	Stamp         Stamp
+	Success bool
+
+	// On success, the follower's log matches the leader's up to MatchIndex.
+	MatchIndex uint64
+
+	// On failure, these fields help the leader find where the logs diverge (see the end of §5.3).
+	PrevLogIndex  uint64 // copied from the rejected request
+	ConflictIndex uint64 // index from which the leader should try next
+	ConflictTerm  uint64 // term of the conflicting entry, or 0 if the follower's log is too short
+
+	Stamp Stamp
 }
 
-// InstallSnapshot sends a follower the state instead of entries that the leader has compacted (§7,
-// Figure 13), in one chunk.
+// InstallSnapshot sends the leader's snapshot to a follower that needs entries which the leader has
+// already compacted (§7, Figure 13). Unlike in the paper, the snapshot is not split into chunks.
 type InstallSnapshot struct {
 	Snapshot Snapshot
 	Stamp    Stamp
 }
 
-// InstallSnapshotReply answers InstallSnapshot.
+// InstallSnapshotReply is the reply to [InstallSnapshot].
 type InstallSnapshotReply struct {
 	MatchIndex uint64
 	Stamp      Stamp
@@ -95,34 +104,34 @@ type PreVote struct {
 	LastLogIndex, LastLogTerm uint64
 }
 
-// PreVoteReply answers PreVote.
+// PreVoteReply is the reply to [PreVote].
 type PreVoteReply struct {
 	VoteGranted bool
 }
 
-// ReadIndex asks the leader, for a client of a follower, which index the state machine must have
-// reached before it answers the read ID (dissertation §6.4).
+// ReadIndex is sent by a follower that has received a read from a client. It asks the leader which
+// index the follower must apply before it can serve that read (dissertation §6.4).
 type ReadIndex struct {
 	ID uint64
 }
 
-// ReadIndexReply answers ReadIndex.
+// ReadIndexReply is the reply to [ReadIndex].
 type ReadIndexReply struct {
 	ID, Index uint64
 }
 
-// TimeoutNow asks the follower that is to take over to start an election at once (dissertation
-// §3.10).
+// TimeoutNow tells the target of a leadership transfer to start an election immediately
+// (dissertation §3.10).
 type TimeoutNow struct{}
 
-// A Stamp is part of what a leader sends, and comes back unchanged. It shows the leader WHEN the
-// other server still followed it: after the stamped message was sent.
+// A Stamp records when the leader sent a request, and is echoed unchanged in the reply. It proves
+// that the other server still accepted this leader at some point after that time.
 type Stamp struct {
-	Round  uint64 // the newest round of heartbeats that began before, see reads.go
-	SentAt int64  // the leader's own clock, in ticks
+	Round  uint64 // the latest round of heartbeats that the leader had started; see reads.go
+	SentAt int64  // the leader's clock, in ticks
 }
 
-// Kind returns the kind of the body, one for each type.
+// Kind implements [Body].
 func (*RequestVote) Kind() Kind          { return KindRequestVote }
 func (*RequestVoteReply) Kind() Kind     { return KindRequestVoteReply }
 func (*AppendEntries) Kind() Kind        { return KindAppendEntries }
@@ -135,7 +144,8 @@ func (*ReadIndex) Kind() Kind            { return KindReadIndex }
 func (*ReadIndexReply) Kind() Kind       { return KindReadIndexReply }
 func (*TimeoutNow) Kind() Kind           { return KindTimeoutNow }
 
-// String shows the arguments in a trace, as for all bodies; 2/t1 is the entry at index 2, of term 1.
+// String formats the request for a trace. In all traces, "2/t1" means the entry with index 2 and
+// term 1.
 func (b *RequestVote) String() string {
 	s := fmt.Sprintf("last %d/t%d", b.LastLogIndex, b.LastLogTerm)
 	if b.Transfer {
@@ -144,7 +154,7 @@ func (b *RequestVote) String() string {
 	return s
 }
 
-// String shows the first and last entry only.
+// String formats the request for a trace, showing only the first and the last entry.
 func (b *AppendEntries) String() string {
 	s := fmt.Sprintf("prev %d/t%d", b.PrevLogIndex, b.PrevLogTerm)
 	switch n := len(b.Entries); {
@@ -162,6 +172,7 @@ func (b *AppendEntriesReply) String() string {
 	if b.Success {
 		return fmt.Sprintf("success match %d", b.MatchIndex)
 	}
+
 	s := fmt.Sprintf("conflict after %d: try %d", b.PrevLogIndex, b.ConflictIndex)
 	if b.ConflictTerm != 0 {
 		s += fmt.Sprintf(", mine is of t%d", b.ConflictTerm)
@@ -169,17 +180,17 @@ func (b *AppendEntriesReply) String() string {
 	return s
 }
 
-// String is "granted" or "refused".
+// String implements [Body].
 func (b *RequestVoteReply) String() string { return granted(b.VoteGranted) }
 func (b *PreVote) String() string          { return fmt.Sprintf("last %d/t%d", b.LastLogIndex, b.LastLogTerm) }
 func (b *PreVoteReply) String() string     { return granted(b.VoteGranted) }
 
-// String shows the last entry of the snapshot, not its state.
+// String shows the last entry that the snapshot covers, and omits the state.
 func (b *InstallSnapshot) String() string {
 	return fmt.Sprintf("snapshot %d/t%d", b.Snapshot.Index, b.Snapshot.Term)
 }
 
-// String shows how far the logs agree.
+// String implements [Body].
 func (b *InstallSnapshotReply) String() string { return fmt.Sprintf("match %d", b.MatchIndex) }
 func (b *ReadIndex) String() string            { return fmt.Sprintf("read %d", b.ID) }
 func (b *ReadIndexReply) String() string       { return fmt.Sprintf("read %d at index %d", b.ID, b.Index) }

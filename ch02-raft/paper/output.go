@@ -1,34 +1,43 @@
 package paper
 
-// Output is what a server wants done. The order is the contract:
+// Output is the work that a server asks its caller to do. The caller must respect this ordering:
 //
-//   - Send may leave at once, also BEFORE Save is durable: a leader's entries travel while it
-//     writes them (dissertation §10.2.1).
-//   - SendAfterSave MUST NOT leave before Save is durable: votes, and replies that acknowledge
-//     entries.
-//   - Snapshot, then Committed are applied AFTER Save is durable.
-//   - Reads may be answered AFTER everything up to their Index is applied.
+//   - The messages in Send may be sent immediately, even before Save is durable. This lets a leader
+//     replicate entries while it is still writing them (dissertation §10.2.1).
+//   - The messages in SendAfterSave must not be sent until Save is durable, because they include
+//     votes and acknowledgments of entries.
+//   - Snapshot and then Committed are applied after Save is durable.
+//   - Each of the Reads may be served once all entries up to its Index have been applied.
 //
-// One Save is under way at a time: what arrives while the disk is busy is written together in the
-// next one (group commit). Send and Committed do not wait for that.
+// Only one Save is in progress at a time. Changes that are made while the disk is busy are batched
+// into the next one (group commit). Send and Committed are not held back in the meantime.
 type Output struct {
 	Save          Save
 	Send          []Message
 	SendAfterSave []Message
-	Snapshot      *Snapshot // replaces the state machine's state
+	Snapshot      *Snapshot // if not nil, replaces the contents of the state machine
 	Committed     []Entry
 	Reads         []ReadState
-	Rules         []Rule              // that fired, with Config.Explain,
-	Values        []map[string]string // and for each the values that it saw
+
+	// With Config.Explain, Rules lists the rules that the server followed, and Values[i] describes
+	// the server's state at the time of Rules[i].
+	Rules  []Rule
+	Values []map[string]string
 }
 
-// Save is a change of the persistent state, durable as a whole: Saved and SendAfterSave wait for
-// all of it. A crash may leave any part of a save, but no entry without those before it, and no
-// entry without the snapshot that comes with it.
+// A Save is a change to the persistent state. All of it must be durable before the caller calls
+// [Server.Saved] or sends Output.SendAfterSave. A crash may leave only part of it on disk, provided
+// that no entry survives without the entries before it and the snapshot from the same Save.
 type Save struct {
-	State    *HardState // nil: unchanged
-	Snapshot *Snapshot  // replaces the log up to its Index, or all of it if the log does not hold its last entry
-	Entries  []Entry    // replace the log from the first of them on
+	// State is nil if the term and the vote are unchanged.
+	State *HardState
+
+	// Snapshot, if not nil, replaces the stored log up to its Index. It replaces the whole log if the
+	// log does not contain the snapshot's last entry.
+	Snapshot *Snapshot
+
+	// Entries replace everything in the stored log from Entries[0].Index onward.
+	Entries []Entry
 }
 
 // HardState is the persistent state of Figure 2, without the log.
@@ -39,31 +48,33 @@ type HardState struct {
 // taken records what Take has already returned.
 type taken struct {
 	term, vote        uint64
-	entries, snapshot uint64 // up to this index
+	entries, snapshot uint64 // last index of each that has been handed out for saving
 	applied           uint64
-	saving            bool     // a Save is under way,
-	last              position // and this is its last entry
+	saving            bool     // whether a Save is in progress
+	last              position // last entry of that Save
 }
 
-// Take returns what is to be done now; false if there is nothing. Its slices belong to the caller.
-// Entries and messages are shared with the server, and must not be changed.
+// Take returns the work that is ready to be done, or false if there is none. The returned slices
+// belong to the caller, but entries and messages are shared with the server and must not be modified.
 func (s *Server) Take() (Output, bool) {
 	out := Output{Send: s.out.Send, Reads: s.out.Reads}
 	s.out.Send, s.out.Reads = nil, nil
 	if !s.taken.saving {
 		s.takeSave(&out)
 	}
+
 	if upTo := min(s.commitIndex, s.taken.entries); s.taken.applied < upTo {
 		s.fire(RuleAllServers1)
 		out.Committed = s.log.from(s.taken.applied+1, int(upTo-s.taken.applied))
 		s.taken.applied = upTo
 	}
+
 	out.Rules, out.Values = s.out.Rules, s.out.Values
 	s.out.Rules, s.out.Values = nil, nil
 	return out, !out.isEmpty()
 }
 
-// takeSave adds what is to be saved, and everything that waits for it.
+// takeSave adds to out the changes that need saving, along with the output that must wait for them.
 func (s *Server) takeSave(out *Output) {
 	t := &s.taken
 	if t.term != s.currentTerm || t.vote != s.votedFor {
@@ -79,8 +90,10 @@ func (s *Server) takeSave(out *Output) {
 		out.Save.Entries = s.log.from(t.entries+1, int(last-t.entries))
 		t.entries = last
 	}
+
 	out.SendAfterSave, out.Snapshot = s.out.SendAfterSave, s.out.Snapshot
 	s.out.SendAfterSave, s.out.Snapshot = nil, nil
+
 	t.saving = !out.Save.isEmpty()
 	t.last = position{}
 	if n := len(out.Save.Entries); n > 0 {
@@ -96,14 +109,16 @@ func (o *Output) isEmpty() bool {
 
 func (s *Save) isEmpty() bool { return s.State == nil && s.Snapshot == nil && len(s.Entries) == 0 }
 
-// Saved reports that the Save under way is durable. Only now the leader counts itself (P8). Entries
-// of its own term have only one version, so the durable entries are those of its log.
+// Saved tells the server that the Save in progress has become durable. Only now may a leader count
+// itself toward the majority for those entries (P8). It does so only if they end with an entry from
+// its current term, because older entries may have been replaced while the disk was busy.
 func (s *Server) Saved() {
 	saved := s.taken.last
 	s.taken.saving = false
 	if s.role != Leader || saved.term != s.currentTerm {
 		return
 	}
+
 	if self := s.self(); saved.index > self.matchIndex {
 		self.matchIndex = saved.index
 		s.advanceCommitIndex()
@@ -111,7 +126,7 @@ func (s *Server) Saved() {
 	s.check()
 }
 
-// Applied reports that the state machine holds everything up to index.
+// Applied tells the server that the state machine has applied all entries up to index.
 func (s *Server) Applied(index uint64) {
 	s.lastApplied = max(s.lastApplied, index)
 	s.check()

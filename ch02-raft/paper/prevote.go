@@ -1,31 +1,35 @@
 package paper
 
-// PreVote (dissertation §9.6): a server asks first whether it could win, and begins a new term only
-// then. So a server that was cut off returns with its old term, and no leader steps down because of
-// it.
+// This file implements PreVote (dissertation §9.6). A server first asks the others whether it could
+// win an election, and starts a new term only if a majority says yes. A server that has been
+// partitioned therefore rejoins with its old term, and does not force the leader to step down.
 
-// mayHaveLeader reports whether this server is the leader, or heard one within the shortest
-// election timeout. A start counts as hearing one: the server may have answered a leader just
-// before the crash, and does not remember it.
+// mayHaveLeader reports whether this server is the leader, or has heard from one within the minimum
+// election timeout. Starting up counts as hearing from a leader, because the server may have replied
+// to one just before a crash and would not remember doing so.
 func (s *Server) mayHaveLeader() bool {
 	return s.role == Leader || s.sinceLeader < s.ElectionTicks
 }
 
-// disrupts reports whether a candidate is to be ignored: a server that cannot hear the leader must
-// not depose it (dissertation §4.2.3). By answering a leader, a server promises to vote for no
-// other server for the shortest election timeout. Leases rely on this promise. An election that the
-// leader itself has asked for is allowed.
+// disrupts reports whether a vote request should be ignored because the cluster appears to have a
+// leader. A server that cannot hear the leader must not be able to depose it (dissertation §4.2.3).
+//
+// In effect, a server that replies to a leader promises not to vote for anyone else for the minimum
+// election timeout, and leases depend on that promise. The exception is an election that the leader
+// itself has asked for.
 func (s *Server) disrupts(request *RequestVote) bool {
 	return (s.CheckQuorum || s.LeaseRead) && s.mayHaveLeader() && !request.Transfer
 }
 
-// startPreVote asks all other servers. It makes no promise, so nothing has to be saved.
+// startPreVote asks all the other servers for their pre-votes. It promises them nothing, so the
+// requests need not wait for a save.
 func (s *Server) startPreVote() {
 	s.fire(RulePreVote1)
 	s.becomeFollower(s.currentTerm)
 	s.role = PreCandidate
 	s.leader = 0
 	s.resetElectionTimer()
+
 	for i := range s.peers {
 		p := &s.peers[i]
 		p.voteGranted = p.id == s.ID
@@ -36,16 +40,16 @@ func (s *Server) startPreVote() {
 	s.countPreVotes()
 }
 
-// onPreVote answers as a RequestVote in the sender's next term would be answered, with one more
-// condition: no leader was heard for the shortest election timeout. It changes no state of this
-// server.
+// onPreVote grants a pre-vote if the sender's log is up to date and this server has not heard from a
+// leader within the minimum election timeout. Unlike a real vote, it does not change the server's
+// term, vote or timer.
 func (s *Server) onPreVote(m Message) {
 	ask := m.Body.(*PreVote)
 	yes := !s.mayHaveLeader() && s.upToDate(ask.LastLogIndex, ask.LastLogTerm)
 	reply := Message{From: s.ID, To: m.From, Term: s.currentTerm, Body: &PreVoteReply{VoteGranted: yes}}
 	if yes {
 		s.fire(RulePreVote2)
-		reply.Term = m.Term // the sender counts it in its own term
+		reply.Term = m.Term // otherwise the sender might discard the reply as stale
 	} else {
 		s.fire(RulePreVote2Refused)
 	}

@@ -1,35 +1,40 @@
 package paper
 
-// Linearizable reads without a log entry (§8; dissertation §6.4). Two things can go wrong: another
-// leader may have been elected without this one knowing it, and a new leader does not know yet what
-// earlier leaders committed.
+// This file implements linearizable reads that need no log entry (§8; dissertation §6.4).
 //
-//	1. The leader waits until the empty entry of its term (termStart) is committed.
-//	2. readIndex is its commitIndex when the read arrived, at least termStart.
-//	3. A majority answers a round of heartbeats that began after the read arrived. So no
-//	   other leader had committed anything at that time.
-//	4. Once readIndex is applied the read may be answered, at any server.
+// A leader cannot simply read its own state machine, for two reasons. It may have been replaced
+// without knowing it, and if it is new, it does not yet know what earlier leaders have committed.
+// A read therefore takes these steps:
 //
-// A round serves all reads that wait for it. Rounds are numbered within a term, and replies contain
-// the number (Stamp), so an old reply cannot confirm a newer round. If a round is lost, the next
-// heartbeat begins another one.
+//  1. The leader waits until the empty entry of its term (termStart) is committed.
+//  2. The read index is the leader's commitIndex when the read arrived, or termStart if that is
+//     greater.
+//  3. A majority replies to a round of heartbeats that started after the read arrived. This proves
+//     that no newer leader had committed anything by then.
+//  4. Any server can serve the read once it has applied the read index.
 //
-// With LeaseRead step 3 is skipped while the leader has a lease (§6.4.1 there): a majority answered
-// a message that it sent less than leaseTicks ago. During this time none of them votes for another
-// server (disrupts), and a new leader would need one of their votes. This holds only if no clock is
-// fast or slow by more than Config.DriftPercent, and none stops while its server runs: when a
-// virtual machine is moved, its clock may stop, and reads may be stale.
+// One round confirms all the reads that are waiting for it. Rounds are numbered within a term, and
+// replies echo the number in a [Stamp], so an old reply cannot confirm a newer round. If a round is
+// lost, the next heartbeat starts another.
+//
+// With LeaseRead, step 3 is skipped while the leader holds a lease (dissertation §6.4.1), which means
+// that a majority has replied to a message sent less than leaseTicks ago. During that time none of
+// those servers will vote for anyone else (see disrupts), and a new leader would need at least one of
+// their votes. This reasoning holds only if no clock drifts by more than Config.DriftPercent. If a
+// clock stops, as it can while a virtual machine is being migrated, reads may be stale.
 
-// maxReads may wait at one server.
+// maxReads is the maximum number of reads that can be pending on one server.
 const maxReads = 1024
 
+// reads is the state of the reads in progress. It is reset whenever the term or the role changes.
 type reads struct {
-	round   uint64   // the newest one
-	waiting []read   // at the leader, in order of arrival
-	asked   []uint64 // IDs of the reads that this server has sent to its leader
-	noLease bool     // TimeoutNow was sent: its receiver may campaign at any time
+	round   uint64   // number of the latest round of heartbeats
+	waiting []read   // on the leader, reads awaiting confirmation, oldest first
+	asked   []uint64 // on a follower, IDs of the reads forwarded to the leader
+	noLease bool     // set once TimeoutNow is sent, since its receiver may campaign at any time
 }
 
+// A read is a request that is waiting for the leader to confirm its leadership.
 type read struct {
 	id    uint64
 	from  uint64 // server that the client contacted
@@ -37,14 +42,15 @@ type read struct {
 	round uint64 // first round of heartbeats that can confirm the read
 }
 
-// ReadState answers Read: once everything up to Index is applied, the state contains every write
-// that was acknowledged before the read began.
+// ReadState is the result of [Server.Read]. Once all entries up to Index have been applied, the state
+// machine reflects every write that was acknowledged before the read began.
 type ReadState struct {
 	ID, Index uint64
 }
 
-// Read requests the index of a read; id is new for every attempt. The reply comes in Output.Reads,
-// or never, if the leader changes or messages are lost. A follower sends the request to its leader.
+// Read requests a read index. Every attempt must use a new id. A follower forwards the request to
+// its leader. The result appears in Output.Reads, but may never arrive if the leader changes or
+// messages are lost.
 func (s *Server) Read(id uint64) error {
 	switch {
 	case s.role == Leader:
@@ -62,10 +68,10 @@ func (s *Server) Read(id uint64) error {
 	return nil
 }
 
-// onReadIndex handles a follower's read at the leader.
+// onReadIndex handles a read that a follower has forwarded to the leader.
 func (s *Server) onReadIndex(m Message) { s.addRead(m.Body.(*ReadIndex).ID, m.From) }
 
-// onReadIndexReply handles the leader's reply. If it arrives twice, it counts once.
+// onReadIndexReply passes the leader's reply on to the caller. A duplicate reply is ignored.
 func (s *Server) onReadIndexReply(m Message) {
 	reply := m.Body.(*ReadIndexReply)
 	for i, id := range s.reading.asked {
@@ -77,8 +83,9 @@ func (s *Server) onReadIndexReply(m Message) {
 	}
 }
 
-// addRead answers at once if the leader has a lease. Otherwise the read waits for a round that
-// begins after it.
+// addRead answers a read immediately if the leader holds a lease. Otherwise it queues the read for
+// the next round of heartbeats, and starts that round unless another is still in progress. It returns
+// false if the queue is full.
 func (s *Server) addRead(id, from uint64) bool {
 	r := read{id: id, from: from, index: max(s.commitIndex, s.termStart), round: s.reading.round + 1}
 	if s.LeaseRead && s.commitIndex >= s.termStart && s.holdsLease() {
@@ -86,6 +93,7 @@ func (s *Server) addRead(id, from uint64) bool {
 		s.answer(r)
 		return true
 	}
+
 	if len(s.reading.waiting) >= maxReads {
 		return false
 	}
@@ -100,7 +108,8 @@ func (s *Server) addRead(id, from uint64) bool {
 // stamp returns the stamp for an AppendEntries or InstallSnapshot that is sent now.
 func (s *Server) stamp() Stamp { return Stamp{Round: s.reading.round, SentAt: s.clock} }
 
-// noteReply records that p has answered a message with this stamp, so p followed this leader then.
+// noteReply records a reply from p, which shows that p still accepted this leader after stamp was
+// issued.
 func (s *Server) noteReply(p *peer, stamp Stamp) {
 	p.heardAt = s.clock
 	p.acked.Round = max(p.acked.Round, stamp.Round)
@@ -108,23 +117,26 @@ func (s *Server) noteReply(p *peer, stamp Stamp) {
 	s.confirmReads()
 }
 
-// confirmedRound returns the newest round that a majority has answered.
+// confirmedRound returns the latest round of heartbeats that a majority has replied to.
 func (s *Server) confirmedRound() uint64 {
 	s.self().acked = s.stamp()
 	return reachedByMajority(s, func(p *peer) uint64 { return p.acked.Round })
 }
 
-// confirmReads answers the reads whose round is confirmed, and begins a new round for the others.
+// confirmReads answers the reads whose round has been confirmed. If others remain and no round is in
+// progress, it starts one for them.
 func (s *Server) confirmReads() {
 	if len(s.reading.waiting) == 0 || s.commitIndex < s.termStart {
 		return
 	}
+
 	confirmed := s.confirmedRound()
 	for len(s.reading.waiting) > 0 && s.reading.waiting[0].round <= confirmed {
 		s.fire(RuleReadIndex3)
 		s.answer(s.reading.waiting[0])
 		s.reading.waiting = s.reading.waiting[1:]
 	}
+
 	if len(s.reading.waiting) > 0 && confirmed == s.reading.round {
 		s.heartbeat()
 	}
@@ -138,17 +150,19 @@ func (s *Server) answer(r read) {
 	s.send(r.from, &ReadIndexReply{ID: r.id, Index: r.index})
 }
 
-// holdsLease reports whether no other leader can have been elected yet. The lease begins when the
-// newest message that a majority has answered was SENT. Votes are refused for ElectionTicks after
-// it was received, which is later.
+// holdsLease reports whether it is still too early for another leader to have been elected. The lease
+// is measured from the time the leader sent the latest message that a majority has replied to. That
+// errs on the safe side, because those servers withhold their votes for ElectionTicks after they
+// received it.
 func (s *Server) holdsLease() bool {
 	s.self().acked = s.stamp()
 	sent := reachedByMajority(s, func(p *peer) int64 { return p.acked.SentAt })
 	return !s.reading.noLease && s.clock-sent < s.leaseTicks()
 }
 
-// leaseTicks is shorter than the election timeout: by one tick, because a tick may be almost over
-// when counting begins, and by the drift between a slow leader's clock and a fast voter's.
+// leaseTicks returns the length of a lease. It is the election timeout less one tick, because a tick
+// may be almost over when counting starts, scaled down in case the leader's clock is slow and a
+// voter's is fast.
 func (s *Server) leaseTicks() int64 {
 	return int64(s.ElectionTicks-1) * int64(100-s.DriftPercent) / int64(100+s.DriftPercent)
 }

@@ -1,23 +1,23 @@
 package paper
 
-// Log replication (§5.3): the leader's side. The follower's is in append.go.
+// This file implements the leader's side of log replication (§5.3). The follower's is in append.go.
 //
-// The leader sends entries as soon as it has them and assumes that they arrive (nextIndex). A
-// follower that lacks some reports it in reply to the next message, at the latest the next
-// heartbeat. Then the leader looks for the last entry that both have, with empty messages
-// (probing), and continues from there. There is no other state, and no other timer.
+// The leader sends entries as soon as it has them, and advances nextIndex on the assumption that
+// they will arrive. If some are lost, the follower rejects the next message, which at the latest is
+// the next heartbeat. The leader then probes with empty messages to find the last entry that both
+// logs share, and resumes from there. No separate retransmission timer is needed.
 
 const (
-	maxEntries = 64  // in one message
-	maxWindow  = 512 // entries sent and not answered, to one follower
+	maxEntries = 64  // maximum number of entries in one message
+	maxWindow  = 512 // number of unacknowledged entries at which sending to a follower pauses
 )
 
-// refusal is an error of Propose and Read.
+// refusal is the type of the errors that Propose and Read return. It allows them to be constants.
 type refusal string
 
 func (r refusal) Error() string { return string(r) }
 
-// The errors of a request that the server cannot carry out. Nothing was done.
+// These errors mean that the server rejected a request, which therefore had no effect.
 const (
 	ErrNotLeader    = refusal("paper: not the leader")
 	ErrNoLeader     = refusal("paper: no leader known")
@@ -26,8 +26,8 @@ const (
 )
 
 // Propose appends a command to the leader's log and sends it to the followers (Rules for Servers,
-// leaders 2 and 3). A nil error does not mean that the command is committed: it is when it appears
-// in Output.Committed.
+// leaders 2 and 3). A nil error does not guarantee that the command will be committed. The caller
+// knows that it has been only when it appears in Output.Committed.
 func (s *Server) Propose(command []byte) error {
 	switch {
 	case s.role != Leader:
@@ -37,6 +37,7 @@ func (s *Server) Propose(command []byte) error {
 	case command == nil:
 		command = []byte{} // nil marks the leader's own empty entry
 	}
+
 	s.fire(RuleLeaders2)
 	s.appendToLog(command)
 	for i := range s.peers {
@@ -48,13 +49,14 @@ func (s *Server) Propose(command []byte) error {
 	return nil
 }
 
-// appendToLog adds an entry of the leader's term. The leader counts itself in matchIndex
-// later, when the entry is saved (P8).
+// appendToLog adds an entry in the current term. The leader's own matchIndex does not advance until
+// the entry has been saved (P8).
 func (s *Server) appendToLog(command []byte) {
 	s.log.append(Entry{Index: s.log.last() + 1, Term: s.currentTerm, Command: command})
 }
 
-// tickLeader sends heartbeats, and steps down if there is no majority (CheckQuorum).
+// tickLeader sends heartbeats when they are due. With CheckQuorum, it also makes the leader step down
+// if it has lost contact with a majority.
 func (s *Server) tickLeader() {
 	s.tickTransfer()
 	if s.CheckQuorum && s.lostMajority() {
@@ -67,18 +69,18 @@ func (s *Server) tickLeader() {
 	}
 }
 
-// lostMajority reports whether no majority has answered for an election timeout (dissertation
-// §6.2). Then the leader cannot serve its clients, and the others may have elected a new one.
+// lostMajority reports whether an election timeout has passed without replies from a majority
+// (dissertation §6.2). Such a leader cannot serve its clients, and may already have been replaced.
 func (s *Server) lostMajority() bool {
 	s.self().heardAt = s.clock
 	heard := reachedByMajority(s, func(p *peer) int64 { return p.heardAt })
 	return s.clock-heard >= int64(s.ElectionTicks)
 }
 
-// heartbeat sends AppendEntries to all followers, with the entries that they lack, or without any.
-// It begins a new round.
+// heartbeat starts a new round of heartbeats (see reads.go) by sending AppendEntries to every
+// follower, whether or not there are entries to send.
 func (s *Server) heartbeat() {
-	s.election.elapsed = 0 // a leader's timer counts towards its heartbeats
+	s.election.elapsed = 0 // a leader uses this timer for its heartbeats
 	s.reading.round++
 	for i := range s.peers {
 		if p := &s.peers[i]; p.id != s.ID {
@@ -88,14 +90,14 @@ func (s *Server) heartbeat() {
 	s.confirmReads()
 }
 
-// mayStream reports whether there are entries to send, and they may be sent before earlier ones are
-// acknowledged.
+// mayStream reports whether the leader has more entries for p, and may send them without waiting for
+// earlier ones to be acknowledged.
 func (s *Server) mayStream(p *peer) bool {
 	return !p.probing && p.nextIndex <= s.log.last() && p.nextIndex-p.matchIndex <= maxWindow
 }
 
-// sendAppend sends AppendEntries from nextIndex on (leaders 3), or the snapshot if the entry before
-// nextIndex is compacted (§7).
+// sendAppend sends p the entries starting at its nextIndex (leaders 3). If some of them have been
+// compacted, it sends the snapshot instead (§7).
 func (s *Server) sendAppend(p *peer) {
 	prev := p.nextIndex - 1
 	prevTerm, ok := s.log.term(prev)
@@ -103,6 +105,7 @@ func (s *Server) sendAppend(p *peer) {
 		s.sendSnapshot(p)
 		return
 	}
+
 	var entries []Entry
 	if s.mayStream(p) {
 		entries = s.log.from(p.nextIndex, maxEntries)
@@ -110,6 +113,7 @@ func (s *Server) sendAppend(p *peer) {
 	if len(entries) > 0 {
 		s.fire(RuleLeaders3)
 	}
+
 	p.nextIndex += uint64(len(entries))
 	s.send(p.id, &AppendEntries{
 		PrevLogIndex: prev,
@@ -132,18 +136,20 @@ func (s *Server) onAppendEntriesReply(m Message) {
 	}
 }
 
-// replicated records that the follower has everything up to index on disk. Replies may arrive in
-// another order, so matchIndex only grows.
+// replicated records that the follower has saved all entries up to index. Replies can arrive out of
+// order, so matchIndex is never moved backward.
 func (s *Server) replicated(p *peer, index uint64) {
 	if index > s.log.last() || index < p.matchIndex {
 		return
 	}
+
 	s.fire(RuleLeaders3Success)
 	p.matchIndex = index
 	if index+1 >= p.nextIndex {
 		p.nextIndex = index + 1
 		p.probing = false
 	}
+
 	s.advanceCommitIndex()
 	s.finishTransfer(p)
 	if s.mayStream(p) {
@@ -151,14 +157,15 @@ func (s *Server) replicated(p *peer, index uint64) {
 	}
 }
 
-// backUp decreases nextIndex after a follower's log did not agree with the leader's at
-// PrevLogIndex. The paper's basic rule goes back by one entry; here one reply skips a whole term of
-// the follower's log (end of §5.3).
+// backUp moves nextIndex back after a follower has rejected AppendEntries. The basic algorithm goes
+// back one entry per rejection. This one uses the optimization from the end of §5.3, and skips a
+// whole term of the follower's log at a time.
 func (s *Server) backUp(p *peer, r *AppendEntriesReply) {
 	stale := r.PrevLogIndex <= p.matchIndex || r.PrevLogIndex >= p.nextIndex
 	if stale || p.probing && r.PrevLogIndex != p.nextIndex-1 {
-		return // the reply to an old message
+		return // r is the reply to an outdated request
 	}
+
 	s.fire(RuleLeaders3Conflict)
 	next := r.ConflictIndex
 	if index, ok := s.log.lastOfTerm(r.ConflictTerm); ok && index < r.PrevLogIndex && r.ConflictTerm != 0 {
@@ -169,9 +176,12 @@ func (s *Server) backUp(p *peer, r *AppendEntriesReply) {
 	s.sendAppend(p)
 }
 
-// advanceCommitIndex commits what a majority has saved, if it is of the current term
-// (leaders 4; §5.3, §5.4.2). An entry of an earlier term can be on a majority and still be
-// replaced by a later leader (Figure 8): it is committed with the first one of this term.
+// advanceCommitIndex commits the highest entry that a majority has saved, provided that it belongs
+// to the current term (leaders 4; §5.3, §5.4.2).
+//
+// An entry from an earlier term can be stored on a majority and still be overwritten by a later
+// leader, as Figure 8 shows. It is therefore committed only indirectly, along with the first entry of
+// the current term.
 func (s *Server) advanceCommitIndex() {
 	n := reachedByMajority(s, func(p *peer) uint64 { return p.matchIndex })
 	if n <= s.commitIndex {
@@ -181,6 +191,7 @@ func (s *Server) advanceCommitIndex() {
 		s.fire(RuleLeaders4OldTerm)
 		return
 	}
+
 	s.fire(RuleLeaders4)
 	s.commitIndex = n
 	s.confirmReads()

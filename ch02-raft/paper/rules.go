@@ -2,11 +2,11 @@ package paper
 
 import "fmt"
 
-// Rule is a rule of the paper. With Config.Explain a server records which rules it has followed, in
-// order.
+// A Rule identifies one of the rules in the paper or the dissertation. With Config.Explain, a server
+// reports each rule as it follows it.
 type Rule uint8
 
-// The rules in the order of Figure 2, then of the later sections.
+// The rules from Figure 2 come first, followed by those from later sections and the dissertation.
 const (
 	RuleAppendEntries1 Rule = iota
 	RuleAppendEntries2
@@ -50,8 +50,7 @@ const (
 	rules
 )
 
-// RuleText describes a rule: Box is where the paper has it, Section refers to the paper,
-// or with "d." to the dissertation.
+// RuleText describes a rule for display.
 type RuleText struct {
 	Name    string
 	Box     string // title of the box in the paper's figure, or the topic if there is no such box
@@ -101,13 +100,13 @@ var ruleTexts = [rules]RuleText{
 	RuleTransfer3:          {"Transfer 3", "Transfer", "d. §3.10", "TimeoutNow: start an election immediately"},
 }
 
-// String is the rule's name, e.g. "RequestVote receiver 2".
+// String returns the name of the rule, such as "RequestVote receiver 2".
 func (r Rule) String() string { return ruleTexts[r].Name }
 
 // Rules returns all rules, in the order of the paper.
 func Rules() []RuleText { return append([]RuleText(nil), ruleTexts[:]...) }
 
-// fire records a rule.
+// fire records that the server is following rule r, if Config.Explain is set.
 func (s *Server) fire(r Rule) {
 	if s.Explain {
 		s.out.Rules = append(s.out.Rules, r)
@@ -115,10 +114,12 @@ func (s *Server) fire(r Rule) {
 	}
 }
 
-// values returns notes for the lines of the code, by a part of each line: what the rules decide by, at this moment.
+// values describes the state that the rules depend on, for display next to the source code. Each key
+// is a fragment of code, and its value is the note to show on a line that contains the fragment.
 func (s *Server) values() map[string]string {
 	notes := map[string]string{}
 	note := func(code, format string, values ...any) { notes[code] = fmt.Sprintf(format, values...) }
+
 	note("s.currentTerm", "currentTerm = %d", s.currentTerm)
 	note("s.commitIndex", "commitIndex = %d", s.commitIndex)
 	note("s.log.last()", "last index = %d", s.log.last())
@@ -131,6 +132,7 @@ func (s *Server) values() map[string]string {
 		notes["s.log.holds("] = notes["s.upToDate("]
 		return notes
 	}
+
 	var match, next []uint64
 	for _, p := range s.peers {
 		match = append(match, p.matchIndex)
@@ -138,6 +140,7 @@ func (s *Server) values() map[string]string {
 	}
 	n := reachedByMajority(s, func(p *peer) uint64 { return p.matchIndex })
 	term, _ := s.log.term(n)
+
 	note("p.matchIndex", "matchIndex = %v", match)
 	note("p.nextIndex", "nextIndex = %v", next)
 	note("n <= s.commitIndex", "n = %d", n)

@@ -5,10 +5,11 @@ import (
 	"slices"
 )
 
-// Role of a server (§5.1); PreCandidate is §9.6 of the dissertation.
+// Role is the part that a server currently plays in the cluster (§5.1). PreCandidate comes from
+// §9.6 of the dissertation.
 type Role uint8
 
-// The roles. They are the first index of the handler table.
+// These are the roles. They also serve as the first index into the handlers table.
 const (
 	Follower Role = iota
 	PreCandidate
@@ -17,52 +18,55 @@ const (
 	roles
 )
 
-// String is the role's name.
+// String returns the name of the role.
 func (r Role) String() string {
 	return [...]string{"follower", "pre-candidate", "candidate", "leader"}[r]
 }
 
-// Server is one server of the cluster: Figure 2, "State", in the figure's order.
+// A Server is one member of a cluster. Its fields follow the "State" box of Figure 2. It is not safe
+// for concurrent use.
 //
-// Invariants, asserted after every input (check) and where they could break:
+// The following invariants are asserted by check after every input, or at the point where they
+// could be broken:
 //
-//	P1  lastApplied ≤ commitIndex ≤ last index of log; they never decrease.
-//	P2  currentTerm never decreases; within a term votedFor changes at most once, from 0 to a server.
-//	P3  terms in the log never decrease and are ≤ currentTerm.
-//	P4  a committed entry is never cut off.
-//	P5  a leader never cuts its log (Leader Append-Only, §5.3).
-//	P6  a candidate and a leader have their own vote.
-//	P7  at a leader, matchIndex < nextIndex ≤ last index + 1 for every other server.
-//	P8  commitIndex does not pass what a majority has saved; the leader counts its own saved entries only.
+//	P1  lastApplied ≤ commitIndex ≤ the last index of the log, and the first two never decrease.
+//	P2  currentTerm never decreases. Within a term, votedFor changes at most once, from 0 to a server.
+//	P3  Terms never decrease along the log, and never exceed currentTerm.
+//	P4  A committed entry is never discarded in favor of a conflicting one.
+//	P5  A leader never truncates its log (Leader Append-Only, §5.3).
+//	P6  A candidate or a leader has voted for itself.
+//	P7  On a leader, matchIndex < nextIndex ≤ last index + 1 for every other server.
+//	P8  commitIndex never exceeds what a majority has saved. The leader counts toward that majority
+//	    only for the entries that it has saved itself.
 type Server struct {
 	Config
 
-	// Persistent state on all servers: it comes out in Output.Save, and is on disk BEFORE the
-	// messages of Output.SendAfterSave leave.
+	// Persistent state on all servers. Changes are returned in Output.Save, and must be on disk
+	// before the messages in Output.SendAfterSave are sent.
 	currentTerm uint64  // latest term the server has seen
-	votedFor    uint64  // the server that got this server's vote in currentTerm; 0: none
-	log         raftLog // with the snapshot of §7 in front
+	votedFor    uint64  // candidate that received this server's vote in currentTerm, or 0
+	log         raftLog // log entries, preceded by the latest snapshot (§7)
 
 	// Volatile state on all servers.
 	commitIndex uint64 // highest index known to be committed
-	lastApplied uint64 // highest index that the state machine holds
+	lastApplied uint64 // highest index applied to the state machine
 
-	// Volatile state on leaders: nextIndex[] and matchIndex[] are fields of a peer, which
-	// is also where a candidate counts its votes. The server itself is one of them.
+	// Volatile state on leaders. The figure's nextIndex[] and matchIndex[] are fields of peer, which
+	// is also where a candidate records its votes. The peers include this server.
 	peers     []peer
-	termStart uint64 // index of the empty entry with which this leader began its term
+	termStart uint64 // index of the empty entry that this leader appended when it was elected
 
 	// State that the figure does not list.
 	role        Role
-	leader      uint64 // of currentTerm, as far as known
+	leader      uint64 // leader of currentTerm, or 0 if it is not known
 	election    timer
-	sinceLeader int   // ticks since a leader of any term was heard
-	clock       int64 // ticks since the start
+	sinceLeader int   // ticks since the server last heard from a leader, in any term
+	clock       int64 // ticks since the server started
 	reading     reads
 	transfer    transferState
 	out         Output // output that Take has not returned yet
 	taken       taken
-	checked     struct{ term, vote, commit uint64 } // as check last saw them
+	checked     struct{ term, vote, commit uint64 } // values seen by the previous call to check
 }
 
 // A peer is what a candidate or leader knows about one server of the cluster.
@@ -71,39 +75,59 @@ type peer struct {
 	voteGranted bool
 
 	nextIndex  uint64 // index of the next entry to send
-	matchIndex uint64 // highest index known to be replicated, and saved, there
+	matchIndex uint64 // highest index that the peer is known to have saved
 
-	probing bool  // nextIndex is a guess: find the last entry that both logs have before sending more
-	heardAt int64 // leader's clock when the last reply of this term arrived
-	acked   Stamp // the newest stamp that came back
+	probing bool  // whether the leader is still searching for the last entry that both logs share
+	heardAt int64 // the leader's clock when the peer last replied in this term
+	acked   Stamp // the newest stamp that the peer has echoed
 }
 
-// never is a clock long before the start.
+// never is a clock reading from long before the server started.
 const never = -1 << 40
 
-// Config holds the settings of a server. Times are in ticks of its own clock.
+// Config holds the settings of a server. Times are measured in ticks of the server's own clock.
 type Config struct {
-	ID             uint64
-	Servers        []uint64 // all servers of the cluster, sorted: it does not change
-	ElectionTicks  int      // followers campaign after a random time in [ElectionTicks, 2*ElectionTicks)
+	ID      uint64
+	Servers []uint64 // IDs of all servers, sorted; the membership never changes
+
+	// ElectionTicks is the minimum election timeout. A follower that hears from no leader campaigns
+	// after a random time in [ElectionTicks, 2*ElectionTicks).
+	ElectionTicks  int
 	HeartbeatTicks int
 	Rand           Rand
-	PreVote        bool // ask for pre-votes before an election (dissertation §9.6)
-	CheckQuorum    bool // step down without a majority (§6.2 there); no votes while a leader is heard (§4.2.3 there)
-	LeaseRead      bool // answer reads on the leader's lease (§6.4.1 there); implies CheckQuorum's rule for votes
-	DriftPercent   int  // how many per cent a clock of the cluster may be fast or slow: leases rely on it
-	Explain        bool // fill Output.Rules
+
+	// PreVote makes a server check that it could win before it starts an election
+	// (dissertation §9.6).
+	PreVote bool
+
+	// CheckQuorum makes a leader step down when it loses contact with a majority (dissertation §6.2).
+	// It also makes a server withhold its vote while it is hearing from a leader (§4.2.3).
+	CheckQuorum bool
+
+	// LeaseRead lets a leader serve reads without contacting the other servers while it holds a lease
+	// (dissertation §6.4.1). Like CheckQuorum, it makes servers withhold their votes.
+	LeaseRead bool
+
+	// DriftPercent is the most that any clock in the cluster may run fast or slow. Leases are safe
+	// only within this bound.
+	DriftPercent int
+
+	// Explain makes the server report the rules that it follows in Output.Rules.
+	Explain bool
 }
 
-// Rand is the only source of randomness; *rand.Rand of math/rand/v2 is one.
+// Rand is a server's only source of randomness. It is implemented by *rand.Rand from math/rand/v2.
 type Rand interface {
 	IntN(n int) int
 }
 
-// Stored is what the disk holds when a server starts; it is empty at the first start. Entries
-// follow the snapshot without a gap. Applied is how far the state machine is: commitIndex is not
-// stored, but what was applied was committed. The last save may have been cut short by a crash, so
-// there may be entries of a term above CurrentTerm. They were never acknowledged.
+// Stored is the state that a server finds on disk when it starts. It is empty on the first start.
+//
+// Entries must follow the snapshot without a gap. If a crash interrupted the last save, some of
+// them may have a term greater than CurrentTerm. Such entries were never acknowledged.
+//
+// Applied is the index of the last entry in the state machine. It also gives the server its initial
+// commitIndex, which is not stored, because only committed entries are ever applied.
 type Stored struct {
 	CurrentTerm, VotedFor uint64
 	Snapshot              Snapshot
@@ -111,8 +135,8 @@ type Stored struct {
 	Applied               uint64
 }
 
-// New starts a server. It returns an error for a configuration that cannot work, and for stored
-// state that no server can have written.
+// New returns a server that resumes from the state on disk. It returns an error if the configuration
+// is invalid, or if no correct server could have written that state.
 func New(cfg Config, disk Stored) (*Server, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, fmt.Errorf("paper: configuration: %w", err)
@@ -120,6 +144,7 @@ func New(cfg Config, disk Stored) (*Server, error) {
 	if err := disk.validate(cfg.Servers); err != nil {
 		return nil, fmt.Errorf("paper: stored state of server %d: %w", cfg.ID, err)
 	}
+
 	s := &Server{
 		Config:      cfg,
 		currentTerm: disk.CurrentTerm,
@@ -129,12 +154,14 @@ func New(cfg Config, disk Stored) (*Server, error) {
 		lastApplied: disk.Applied,
 	}
 	if term := s.log.lastTerm(); term > s.currentTerm {
+		// A crash interrupted the save that began this term, so no vote was ever sent in it.
 		s.currentTerm = term
 		s.votedFor = 0
 	}
 	for _, id := range cfg.Servers {
 		s.peers = append(s.peers, peer{id: id})
 	}
+
 	s.taken = taken{
 		term:     disk.CurrentTerm,
 		vote:     disk.VotedFor,
@@ -157,11 +184,12 @@ func (s *Server) peer(id uint64) *peer {
 
 func (s *Server) self() *peer { return s.peer(s.ID) }
 
-// majority is the smallest number of servers of which any two sets have one in common.
+// majority returns the size of a quorum. Any two groups of this size have a server in common.
 func (s *Server) majority() int { return len(s.peers)/2 + 1 }
 
-// reachedByMajority is the greatest value that a majority has reached.
+// reachedByMajority returns the greatest v such that value(p) ≥ v for a majority of the servers.
 func reachedByMajority[V int64 | uint64](s *Server, value func(*peer) V) V {
+	// Sort the values in descending order, by insertion. The array avoids an allocation.
 	var buf [9]V
 	values := buf[:0]
 	for i := range s.peers {
@@ -171,17 +199,18 @@ func reachedByMajority[V int64 | uint64](s *Server, value func(*peer) V) V {
 		for ; at > 0 && values[at-1] < v; at-- {
 			values[at] = values[at-1]
 		}
-		values[at] = v // sorted, the greatest first
+		values[at] = v
 	}
 	return values[s.majority()-1]
 }
 
-// Tick reports that one tick of the server's clock has passed. While its disk is busy a server
-// starts no election: its requests could not be sent until the disk is done.
+// Tick advances the server's clock by one tick. A server does not start an election while a save is
+// in progress, because it could not send its vote requests until the disk had finished anyway.
 func (s *Server) Tick() {
 	s.clock++
 	s.sinceLeader++
 	s.election.elapsed++
+
 	if s.role == Leader {
 		s.tickLeader()
 	} else if s.election.elapsed >= s.election.timeout && !s.taken.saving {
@@ -190,7 +219,7 @@ func (s *Server) Tick() {
 	s.check()
 }
 
-// check asserts the invariants after every input.
+// check asserts the invariants of [Server]. It runs after every input.
 func (s *Server) check() {
 	last := s.log.last()
 	if s.lastApplied > s.commitIndex || s.commitIndex > last {
@@ -199,6 +228,7 @@ func (s *Server) check() {
 	if s.commitIndex < s.checked.commit {
 		s.panicInvariant("P1: commitIndex fell from %d to %d", s.checked.commit, s.commitIndex)
 	}
+
 	if s.currentTerm < s.checked.term {
 		s.panicInvariant("P2: currentTerm fell from %d to %d", s.checked.term, s.currentTerm)
 	}
@@ -206,12 +236,14 @@ func (s *Server) check() {
 		s.panicInvariant("P2: voted for %d and then for %d", s.checked.vote, s.votedFor)
 	}
 	s.checked.term, s.checked.vote, s.checked.commit = s.currentTerm, s.votedFor, s.commitIndex
+
 	if term := s.log.lastTerm(); term > s.currentTerm {
 		s.panicInvariant("P3: the last entry is of term %d", term)
 	}
 	if s.role >= Candidate && s.votedFor != s.ID {
 		s.panicInvariant("P6: a %v that voted for %d", s.role, s.votedFor)
 	}
+
 	if s.role != Leader {
 		return
 	}
@@ -222,13 +254,14 @@ func (s *Server) check() {
 	}
 }
 
-// panicInvariant stops the server: with a broken invariant it could damage the data of others.
+// panicInvariant reports a broken invariant. A server that kept running in such a state could
+// corrupt the data of the others.
 func (s *Server) panicInvariant(format string, args ...any) {
 	detail := fmt.Sprintf(format, args...)
 	panic(fmt.Sprintf("paper: server %d, %v in term %d: invariant %s", s.ID, s.role, s.currentTerm, detail))
 }
 
-// Status is the state that tests and visualizations show.
+// Status summarizes the state of a server for tests and visualizations.
 type Status struct {
 	ID, Term, VotedFor, Leader uint64
 	Role                       Role
@@ -240,13 +273,22 @@ type Status struct {
 // Status returns the current state.
 func (s *Server) Status() Status {
 	return Status{
-		ID: s.ID, Term: s.currentTerm, VotedFor: s.votedFor, Leader: s.leader, Role: s.role,
-		CommitIndex: s.commitIndex, LastApplied: s.lastApplied,
-		FirstIndex: s.log.first(), LastIndex: s.log.last(), LastTerm: s.log.lastTerm(), SnapshotTerm: s.log.snapshot.Term,
+		ID:           s.ID,
+		Term:         s.currentTerm,
+		VotedFor:     s.votedFor,
+		Leader:       s.leader,
+		Role:         s.role,
+		CommitIndex:  s.commitIndex,
+		LastApplied:  s.lastApplied,
+		FirstIndex:   s.log.first(),
+		LastIndex:    s.log.last(),
+		LastTerm:     s.log.lastTerm(),
+		SnapshotTerm: s.log.snapshot.Term,
 	}
 }
 
-// TicksLeft returns the time until the election timer runs out. A leader has no such timer: 0.
+// TicksLeft returns the number of ticks until the election timer expires. It returns 0 on a leader,
+// which has no election timer.
 func (s *Server) TicksLeft() int {
 	if s.role == Leader {
 		return 0
@@ -254,7 +296,8 @@ func (s *Server) TicksLeft() int {
 	return max(0, s.election.timeout-s.election.elapsed)
 }
 
-// EachPeer calls f with nextIndex and matchIndex of every other server, at a leader.
+// EachPeer calls f with the nextIndex and matchIndex of every other server. It does nothing unless s
+// is the leader.
 func (s *Server) EachPeer(f func(id, nextIndex, matchIndex uint64)) {
 	for i := range s.peers {
 		if p := &s.peers[i]; s.role == Leader && p.id != s.ID {
@@ -263,7 +306,8 @@ func (s *Server) EachPeer(f func(id, nextIndex, matchIndex uint64)) {
 	}
 }
 
-// EntryAt returns the entry at index; false if the log does not have it, or has compacted it.
+// EntryAt returns the entry at index. It returns false if the entry does not exist or has been
+// compacted.
 func (s *Server) EntryAt(index uint64) (Entry, bool) {
 	if index < s.log.first() || index > s.log.last() {
 		return Entry{}, false

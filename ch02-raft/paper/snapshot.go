@@ -2,11 +2,12 @@ package paper
 
 import "fmt"
 
-// Log compaction (§7). Each server makes its own snapshots; the leader sends its own to a follower
-// that needs compacted entries.
+// This file implements log compaction (§7). Each server takes its snapshots independently. The
+// leader sends its snapshot only to a follower that needs entries which have been compacted.
 
-// Compact replaces the log up to index, which must be applied, by the state of the state machine at
-// that index. An index that is already compacted is no error, and changes nothing.
+// Compact replaces the log up to index with a snapshot. The state must be the contents of the state
+// machine at that index. Compact returns an error if index has not been applied yet, and does nothing
+// if it has already been compacted.
 func (s *Server) Compact(index uint64, state []byte) error {
 	if index > s.lastApplied {
 		return fmt.Errorf("paper: cannot compact up to %d: entries are applied only up to %d", index, s.lastApplied)
@@ -14,13 +15,14 @@ func (s *Server) Compact(index uint64, state []byte) error {
 	if index <= s.log.snapshot.Index {
 		return nil
 	}
+
 	term, _ := s.log.term(index)
 	s.log.compact(Snapshot{Index: index, Term: term, State: state})
 	return nil
 }
 
-// sendSnapshot sends the state instead of entries. If it is lost, the reply to the next heartbeat
-// shows this, and it is sent again.
+// sendSnapshot sends the leader's snapshot to p. If the message is lost, p rejects the next
+// heartbeat, which causes the snapshot to be sent again.
 func (s *Server) sendSnapshot(p *peer) {
 	s.fire(RuleLeadersSnapshot)
 	p.nextIndex = s.log.first()
@@ -28,14 +30,15 @@ func (s *Server) sendSnapshot(p *peer) {
 	s.send(p.id, &InstallSnapshot{Snapshot: s.log.snapshot, Stamp: s.stamp()})
 }
 
-// onInstallSnapshot is InstallSnapshot RPC, receiver 2 to 8 (Figure 13).
+// onInstallSnapshot implements receiver rules 2 to 8 of InstallSnapshot (Figure 13).
 func (s *Server) onInstallSnapshot(m Message) {
 	request := m.Body.(*InstallSnapshot)
 	snapshot := request.Snapshot
 	s.followLeader(m.From)
+
 	switch {
 	case snapshot.Index <= s.commitIndex:
-		// An old message: this server already has these entries.
+		// The message is outdated. This server has already committed these entries.
 	case s.log.holds(snapshot.Index, snapshot.Term):
 		s.fire(RuleInstallSnapshot6)
 		s.commitTo(snapshot.Index) // the log has the entries, so the state is not needed
@@ -46,7 +49,7 @@ func (s *Server) onInstallSnapshot(m Message) {
 	s.reply(m, &InstallSnapshotReply{MatchIndex: s.commitIndex, Stamp: request.Stamp})
 }
 
-// install replaces the log by the snapshot, and hands the state to the state machine in Output.
+// install replaces the log with the snapshot, and queues the snapshot for the state machine.
 func (s *Server) install(snapshot Snapshot) {
 	s.log.compact(snapshot)
 	s.commitIndex = snapshot.Index
@@ -55,7 +58,7 @@ func (s *Server) install(snapshot Snapshot) {
 	s.out.Snapshot = &snapshot
 }
 
-// onInstallSnapshotReply does the same as a successful reply to AppendEntries.
+// onInstallSnapshotReply treats the reply like a successful AppendEntriesReply.
 func (s *Server) onInstallSnapshotReply(m Message) {
 	r := m.Body.(*InstallSnapshotReply)
 	p := s.peer(m.From)

@@ -1,11 +1,11 @@
 package paper
 
-// A handler answers one kind of message in one role.
+// A handler processes one kind of message in one role.
 type handler func(*Server, Message)
 
-// handlers shows the whole protocol: roles × messages. An empty field means that the role ignores
-// the message. All messages that reach a handler are of the server's own term: Step handles the
-// others.
+// handlers lays out the whole protocol, indexed by role and by kind of message. A nil element means
+// that the role ignores the message. Step deals with messages from other terms, so a handler can
+// assume that its message belongs to the current term.
 var handlers = func() (table [roles][kinds]handler) {
 	for role := Follower; role < roles; role++ {
 		table[role][KindRequestVote] = (*Server).onRequestVote
@@ -19,6 +19,7 @@ var handlers = func() (table [roles][kinds]handler) {
 	for _, role := range []Role{Follower, PreCandidate} {
 		table[role][KindTimeoutNow] = (*Server).onTimeoutNow
 	}
+
 	table[PreCandidate][KindPreVoteReply] = (*Server).onPreVoteReply
 	table[Candidate][KindRequestVoteReply] = (*Server).onRequestVoteReply
 	table[Leader][KindAppendEntriesReply] = (*Server).onAppendEntriesReply
@@ -27,8 +28,8 @@ var handlers = func() (table [roles][kinds]handler) {
 	return table
 }()
 
-// Step handles one message. What follows from it comes out of Take. The message may be old,
-// repeated or out of order; one that is not well formed is dropped.
+// Step processes a message from another server. The resulting work is returned by [Server.Take].
+// Messages may be stale, duplicated or out of order. Malformed messages are dropped.
 func (s *Server) Step(m Message) {
 	if !s.wellFormed(m) {
 		return
@@ -40,18 +41,20 @@ func (s *Server) Step(m Message) {
 		s.answerOldTerm(m)
 		return
 	}
+
 	if handle := handlers[s.role][m.Body.Kind()]; handle != nil {
 		handle(s, m)
 	}
 	s.check()
 }
 
-// newTerm is the rule that a higher term ends every role (Rules for Servers, all servers 2; §5.1),
-// with two exceptions. It reports whether the message is still to be handled.
+// newTerm handles a message from a later term. Whatever its role, the server normally adopts that
+// term and becomes a follower (§5.1; Rules for Servers, all servers 2). The exceptions are pre-votes
+// and disruptive candidates. newTerm reports whether the message needs further processing.
 func (s *Server) newTerm(m Message) bool {
 	switch body := m.Body.(type) {
 	case *PreVote:
-		// A pre-vote changes no server's term (dissertation §9.6).
+		// A pre-vote must not change any server's term (dissertation §9.6).
 		s.onPreVote(m)
 		return false
 	case *RequestVote:
@@ -60,14 +63,15 @@ func (s *Server) newTerm(m Message) bool {
 			return false
 		}
 	}
+
 	s.fire(RuleAllServers2)
 	s.becomeFollower(m.Term)
 	return true
 }
 
-// answerOldTerm answers a request of an old term with the current term (AppendEntries receiver 1,
-// RequestVote receiver 1, InstallSnapshot receiver 1). A reply of an old term is dropped: the
-// server no longer waits for it.
+// answerOldTerm rejects a request from an earlier term, which tells the sender what the current term
+// is (receiver rule 1 of AppendEntries, RequestVote and InstallSnapshot). A reply from an earlier
+// term is dropped, because the server is no longer waiting for it.
 func (s *Server) answerOldTerm(m Message) {
 	switch body := m.Body.(type) {
 	case *AppendEntries:
@@ -84,15 +88,16 @@ func (s *Server) answerOldTerm(m Message) {
 	}
 }
 
-// reply answers m. The reply leaves after the state that it acknowledges is on disk.
+// reply queues a reply to m. It is sent only after the state that it acknowledges is on disk.
 func (s *Server) reply(m Message, body Body) { s.sendAfterSave(m.From, body) }
 
-// sendAfterSave sends a message once everything up to now is on disk.
+// sendAfterSave queues a message to be sent once all changes made so far are on disk.
 func (s *Server) sendAfterSave(to uint64, body Body) {
 	s.out.SendAfterSave = append(s.out.SendAfterSave, Message{From: s.ID, To: to, Term: s.currentTerm, Body: body})
 }
 
-// send sends a message at once: it acknowledges nothing that is not on disk.
+// send queues a message that need not wait for the disk. The message must not acknowledge any state
+// that has yet to be saved.
 func (s *Server) send(to uint64, body Body) {
 	s.out.Send = append(s.out.Send, Message{From: s.ID, To: to, Term: s.currentTerm, Body: body})
 }

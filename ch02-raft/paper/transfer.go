@@ -1,24 +1,25 @@
 package paper
 
-// Leadership transfer (dissertation §3.10): the leader takes no new commands, brings the chosen
-// server's log up to date, and asks it to start an election at once. Its log is up to date and no
-// other server campaigns, so it wins. If it does not, the leader accepts commands again after an
-// election timeout.
+// This file implements leadership transfer (dissertation §3.10). The leader stops accepting commands,
+// brings the target's log up to date, and tells the target to start an election immediately. The
+// target normally wins, because it has the whole log and campaigns before anyone else. If it has not
+// won after an election timeout, the leader resumes accepting commands.
 
-// handover is a transfer under way; to 0: none.
+// transferState describes a leadership transfer in progress.
 type transferState struct {
 	to    uint64 // the target, or 0 if there is no transfer
 	ticks int    // time since the transfer began
 	sent  bool   // whether TimeoutNow has been sent
 }
 
-// Transfer asks the leader to hand over to another server. A server that is not the leader ignores
-// it, and so does a leader if the server is itself or not of this cluster.
+// Transfer starts transferring leadership to another server. It does nothing if s is not the leader,
+// if the target is not another member of the cluster, or if the same transfer is already in progress.
 func (s *Server) Transfer(to uint64) {
 	p := s.peer(to)
 	if s.role != Leader || p == nil || to == s.ID || to == s.transfer.to {
 		return
 	}
+
 	s.fire(RuleTransfer1)
 	s.transfer = transferState{to: to}
 	s.finishTransfer(p)
@@ -28,19 +29,21 @@ func (s *Server) Transfer(to uint64) {
 	s.check()
 }
 
-// finishTransfer sends TimeoutNow once the chosen server has the whole log. From then on the leader
-// must not use its lease in this term: voters accept an election that the leader has asked for.
+// finishTransfer sends TimeoutNow if p is the target and has the whole log. The leader must not rely
+// on its lease for the rest of the term, because the other servers will vote in this election even
+// though they have just heard from the leader.
 func (s *Server) finishTransfer(p *peer) {
 	if s.transfer.to != p.id || s.transfer.sent || p.matchIndex < s.log.last() {
 		return
 	}
+
 	s.fire(RuleTransfer2)
 	s.transfer.sent = true
 	s.reading.noLease = true
 	s.send(p.id, &TimeoutNow{})
 }
 
-// tickTransfer gives up after an election timeout.
+// tickTransfer abandons a transfer that has not completed within an election timeout.
 func (s *Server) tickTransfer() {
 	if s.transfer.to == 0 {
 		return

@@ -1,86 +1,110 @@
 package sim
 
-// This file is the interface between the simulator and the application that runs on a cluster: the
-// state machine of each server, and the clients. The registers in registers.go are the first
-// application; chapter 7 runs whole etcd members.
+// This file defines the interface between the simulator and the application that runs on the cluster,
+// which consists of the servers' state machines and their clients. The default application is in
+// registers.go. Chapter 7 supplies one that runs complete etcd members.
 
-// Application consists of the state machines of one run, and checks the responses that clients got.
+// An Application creates the state machines for one run, and checks the responses that clients got.
 type Application interface {
-	// NewMachine makes the state machine of a server, with empty disks. It is used again after a
+	// NewMachine creates an empty state machine for a server. The same Machine is reused after a
 	// crash.
 	NewMachine(s Server) (Machine, error)
-	// CompleteRequest fills in the request of an action, for a client that knows the responses in
-	// history.
+
+	// CompleteRequest fills in the details of a request before it is sent. It may use the responses
+	// in history, as a real client would.
 	CompleteRequest(op *Op, history []Op)
-	// CheckHistory checks the run as a whole. It is called at the end, when every server that runs
-	// and belongs to the cluster has applied what was committed.
+
+	// CheckHistory checks the run as a whole. It is called at the end, once every running member has
+	// caught up.
 	CheckHistory(history []Op) error
-	// Close ends a run, wherever it is.
+
+	// Close releases the application's resources, whether or not the run has finished.
 	Close()
 }
 
-// ApplicationEngine is an engine with an application of its own, which is created for each run. It
-// gets the case without its actions.
+// An ApplicationEngine is an engine that supplies its own application.
 type ApplicationEngine interface {
 	Engine
+
+	// NewApplication creates the application for one run. The case does not include its actions.
 	NewApplication(c Case) (Application, error)
-	// DrawRequests returns the actions of the clients; those of the case come from Draw.
+
+	// DrawRequests generates the client requests for c. They replace the ones from Draw.
 	DrawRequests(c Case) []Action
 }
 
-// Server is what a state machine can use of the server that it runs on.
+// Server is a state machine's view of the server that it runs on.
 type Server interface {
 	ID() uint64
-	Now() int64 // microseconds of the run
+	Now() int64 // virtual time, in microseconds
 	Node() Node // nil while the server is down
 	Disk() Disk // nil unless the engine is a DiskEngine
-	// Waiting returns the request with this number, nil unless a client still waits for it at this
-	// server. It is valid until the next request begins.
+
+	// Waiting returns the request with the given ID, or nil if no client is waiting for it on this
+	// server. The pointer is valid until the next request begins.
 	Waiting(request uint64) *Op
-	// Answer answers a request with what the client sees, as of the entry index. It does nothing if
-	// no client waits.
+
+	// Answer responds to a request with the value that it saw at the given log index. It does nothing
+	// if the client is no longer waiting.
 	Answer(request uint64, seen string, index uint64)
-	// Refuse answers a request that was not executed, and never will be.
+
+	// Refuse tells the client that its request has not been executed and never will be.
 	Refuse(request uint64, why error)
 }
 
-// Machine is the state machine of one server. Calls come one at a time.
+// A Machine is the state machine of one server. Its methods are never called concurrently.
 //
-// An error means that the state of this server is wrong. It ends the run as a violation of
-// StateMachineSafety, or of the invariant in the error if that is a *Violation.
+// Unless noted otherwise, an error means that the server's state is wrong, and ends the run. It
+// counts as a violation of StateMachineSafety, unless it is a *Violation that names another
+// invariant.
 type Machine interface {
-	// Start starts the state machine. found is what the log's disk holds. The entries after the
-	// returned index will be applied; it is at least the index of the snapshot, if there is one.
+	// Start starts the state machine, given the contents of the log's disk. It returns the index of
+	// the last entry that it does not need to be given again, which must be at least the index of the
+	// snapshot.
 	Start(found Stored) (applied uint64, err error)
-	// Crash stops the state machine; what was not durable is lost. It is called BEFORE the disk of
-	// the log is read again.
+
+	// Crash stops the state machine, which loses any state that was not durable. It is called before
+	// the log's disk crashes.
 	Crash() error
-	// Request begins a request. It is answered later through Server, or never. The error means that
-	// it was certainly not accepted, or is a *Violation. op is valid until the next request begins.
+
+	// Request starts executing a request. The response, if any, is sent later through Server. An
+	// error other than a *Violation means only that the request was rejected. op is valid until the
+	// next request begins.
 	Request(op *Op) error
-	// Apply executes the next entry, also one that changes the members (Entry.Config).
+
+	// Apply executes the next entry, which may be a membership change (see Entry.Config).
 	Apply(e *Entry) error
-	// Read is the response to Node.Read: everything up to r.Index is applied.
+
+	// Read delivers the result of Node.Read, once all entries up to r.Index have been applied.
 	Read(r ReadState) error
-	// Tick lets time pass for the tasks that are independent of the log.
+
+	// Tick advances time for background tasks that are not driven by the log.
 	Tick() error
-	// Snapshot is the state after the last entry, for the log. Install replaces the state by one
-	// that another server made.
+
+	// Snapshot encodes the current state, so that the log can be compacted.
 	Snapshot() ([]byte, error)
+
+	// Install replaces the current state with a snapshot from another server.
 	Install(s *Snapshot) error
+
 	// Keep makes the current state durable.
 	Keep() error
-	// Hash is equal on all servers that have applied the same entries. ok is false while the state
-	// is ahead of the entries, because they are applied again after a start.
+
+	// Hash returns a hash of the state, which must be the same on all servers that have applied the
+	// same entries. ok is false while the machine is replaying entries that its state already
+	// reflects.
 	Hash() (sum uint64, ok bool)
-	// Lines returns the state for people, such as "a=17".
+
+	// Lines describes the state in human-readable lines, such as "a=17".
 	Lines() []string
 }
 
-// Carrier is a Machine that sends more with a snapshot than the log contains.
+// A Carrier is a Machine that attaches data of its own to messages, as is needed when the log's
+// snapshot does not contain the whole state.
 type Carrier interface {
-	// Pack adds data to a message before it is sent. Unpack removes them before the node receives
-	// the message, which may arrive twice. After an error the message is dropped.
+	// Pack attaches data to a message before it is sent, and Unpack removes it before the node
+	// receives the message. A message may be unpacked twice. If either method fails, the message is
+	// dropped.
 	Pack(m *Message) error
 	Unpack(m *Message) error
 }

@@ -7,8 +7,8 @@ import (
 	"insideetcd/ch01-intro/support/trace"
 )
 
-// Bench is a cluster that a caller controls step by step: each tick, each message and each crash is
-// a call. Scripts and tests use it. The invariants are checked as in any run.
+// A Bench is a cluster that scripts and tests control step by step. Every tick, delivery and crash
+// is an explicit method call. The invariants are checked just as they are in a random run.
 type Bench struct {
 	*Cluster
 	wire []Flight
@@ -16,14 +16,14 @@ type Bench struct {
 	slow map[uint64]bool
 }
 
-// Flight is a message under way.
+// A Flight is a message that has been sent but not yet delivered or dropped.
 type Flight struct {
 	Message
-	Seq uint64 // number of the event of its sending
+	Seq uint64 // number of the event that sent the message
 }
 
-// NewBench starts a cluster. The fields ID, Voters and Rand of config are not used. Every event
-// goes to sink, which may be nil.
+// NewBench starts a cluster. It ignores the ID, Servers, Voters and Rand fields of config. Every
+// event is sent to sink, which may be nil.
 func NewBench(engine Engine, config Config, nodes int, seed uint64, sink trace.Sink) (*Bench, error) {
 	if nodes < 1 || nodes > 63 {
 		return nil, fmt.Errorf("sim: cannot simulate %d servers; the range is 1 to 63", nodes)
@@ -38,6 +38,7 @@ func NewBench(engine Engine, config Config, nodes int, seed uint64, sink trace.S
 	if b.Cluster, err = newCluster(engine, config, plan, b, sink); err != nil {
 		return nil, err
 	}
+
 	for _, m := range b.members {
 		b.start(m)
 	}
@@ -54,7 +55,7 @@ func (b *Bench) write(m *member) {
 	}
 }
 
-// Wire returns the messages under way, oldest first.
+// Wire returns the messages in flight, oldest first.
 func (b *Bench) Wire() []Flight { return slices.Clone(b.wire) }
 
 // Up reports whether a server is running.
@@ -63,16 +64,17 @@ func (b *Bench) Up(id uint64) bool {
 	return m != nil && m.up
 }
 
-// Servers returns the numbers of all servers.
+// Servers returns the IDs of all servers.
 func (b *Bench) Servers() []uint64 { return b.config.Voters }
 
-// Tick makes the clock of a server tick once.
+// Tick advances a server's clock by one tick.
 func (b *Bench) Tick(id uint64) { b.tick(b.members[id-1]) }
 
-// Advance lets time pass in the trace. The clocks of the servers do not tick.
+// Advance moves forward the time that is recorded in the trace, without ticking any server's clock.
 func (b *Bench) Advance(micros int64) { b.now += micros }
 
-// Deliver delivers one message that is under way, or drops it if it cannot arrive.
+// Deliver delivers the message in flight with the given Seq. If its link is cut or its receiver is
+// down, the message is dropped instead.
 func (b *Bench) Deliver(seq uint64) {
 	f, ok := b.remove(seq)
 	switch {
@@ -86,7 +88,7 @@ func (b *Bench) Deliver(seq uint64) {
 	}
 }
 
-// Drop loses one message that is under way.
+// Drop discards the message in flight with the given Seq.
 func (b *Bench) Drop(seq uint64) {
 	if f, ok := b.remove(seq); ok {
 		b.drop(f.Message, f.Seq, "loss")
@@ -103,22 +105,22 @@ func (b *Bench) remove(seq uint64) (f Flight, ok bool) {
 	return f, true
 }
 
-// Cut loses all messages from one server to the other.
+// Cut breaks the link from one server to another, in that direction only.
 func (b *Bench) Cut(from, to uint64) { b.cut[[2]uint64{from, to}] = true }
 
-// Heal ends all cuts.
+// Heal restores all links.
 func (b *Bench) Heal() { clear(b.cut) }
 
-// Slow makes a server's disk finish writes only when Sync is called; Fast ends that.
+// Slow holds up a server's disk writes until [Bench.Sync] or [Bench.Fast] is called.
 func (b *Bench) Slow(id uint64) { b.slow[id] = true }
 
-// Fast makes a server's disk write at once again.
+// Fast undoes [Bench.Slow] and completes the server's pending writes.
 func (b *Bench) Fast(id uint64) {
 	delete(b.slow, id)
 	b.Sync(id)
 }
 
-// Sync finishes what a server is writing.
+// Sync completes a server's pending writes.
 func (b *Bench) Sync(id uint64) {
 	m := b.members[id-1]
 	for m.up && len(m.disk.writing) > 0 && b.failed == nil {
@@ -127,15 +129,15 @@ func (b *Bench) Sync(id uint64) {
 	b.settle(m)
 }
 
-// Crash stops a server. The first keep records of what it was writing survive.
+// Crash stops a server. Of the records that it was writing, only the first keep reach the disk.
 func (b *Bench) Crash(id uint64, keep int) { b.crash(b.members[id-1], keep) }
 
 // Start starts a server from its disk.
 func (b *Bench) Start(id uint64) { b.start(b.members[id-1]) }
 
-// ReadLocally answers a read from a server's own state machine, without asking other servers. A
-// leader must not do this, since another one may have been elected. It works with the registers
-// only.
+// ReadLocally serves a read from a server's own state machine, without consulting any other server.
+// This is not linearizable even on the leader, which may have been replaced without knowing it.
+// ReadLocally works only with the default application.
 func (b *Bench) ReadLocally(id uint64, key string) (number uint64) {
 	m := b.members[id-1]
 	op := Op{ID: uint64(len(b.history) + 1), Kind: "get", Key: key, Node: id}
@@ -148,10 +150,10 @@ func (b *Bench) ReadLocally(id uint64, key string) (number uint64) {
 	return op.ID
 }
 
-// GiveUp lets a client stop waiting.
+// GiveUp makes the client stop waiting for the request with the given number.
 func (b *Bench) GiveUp(number uint64) { b.giveUp(&b.history[number-1]) }
 
-// Transfer asks a server to hand over the leadership.
+// Transfer asks a server to transfer leadership to another.
 func (b *Bench) Transfer(id, to uint64) {
 	if m := b.members[id-1]; m.up {
 		m.node.Transfer(to)
@@ -159,7 +161,7 @@ func (b *Bench) Transfer(id, to uint64) {
 	}
 }
 
-// Compact makes a server take a snapshot of all it has applied.
+// Compact makes a server take a snapshot of everything that it has applied.
 func (b *Bench) Compact(id uint64) {
 	m := b.members[id-1]
 	b.compact(m)
@@ -169,5 +171,5 @@ func (b *Bench) Compact(id uint64) {
 // History returns all requests so far.
 func (b *Bench) History() []Op { return slices.Clone(b.history) }
 
-// Watch sends every further event to sink.
+// Watch sends all subsequent events to sink.
 func (b *Bench) Watch(sink trace.Sink) { b.sink = sink }

@@ -6,23 +6,23 @@ import (
 	"slices"
 )
 
-// Tick is the time between two ticks of an exact clock, in microseconds.
+// Tick is the interval between the ticks of an accurate clock, in microseconds.
 const Tick = 10_000
 
-// Case is all that a run depends on: the same case gives the same run, event by event.
+// A Case fully determines a run. Running the same case again produces exactly the same events.
 type Case struct {
 	Engine  string
 	Nodes   int
-	Spares  int // how many of Nodes, the last ones, are not members at first
+	Spares  int // number of servers, counted from the last, that are not initially members
 	Seed    uint64
 	Rates   Rates
 	Actions []Action
 }
 
-// Rates are the settings of a run. Zero switches a fault off. Times are microseconds of
-// virtual time, rates are per mille.
+// Rates holds the settings of a run and its background faults. A value of zero disables a fault.
+// Times are in microseconds of virtual time, and probabilities are in parts per thousand.
 type Rates struct {
-	Ticks          int64 // length of the first phase, in ticks of an exact clock
+	Ticks          int64 // length of the first phase, in ticks of an accurate clock
 	ElectionTicks  int
 	HeartbeatTicks int
 	PreVote        bool
@@ -30,56 +30,56 @@ type Rates struct {
 	LeaseRead      bool
 	DriftPercent   int // each clock runs at its own rate within this bound
 
-	DelayMin int64 // of a message
+	DelayMin int64 // a message normally takes between DelayMin and DelayMax
 	DelayMax int64
-	Late     int // messages that take up to LateMax
+	Late     int // probability that a message takes up to LateMax instead
 	LateMax  int64
-	Loss     int
-	Repeat   int // messages that arrive twice
-	Ordered  bool
+	Loss     int  // probability that a message is lost
+	Repeat   int  // probability that a message arrives twice
+	Ordered  bool // whether each link delivers its messages in order
 
-	SyncMin  int64 // of a write to disk
-	SyncMax  int64
-	ApplyMax int64 // of a state machine
-	// InstallMax is how much longer it takes to replace the state by another server's.
-	InstallMax int64
-	LoseTail   bool // a crash loses what is not synced …
-	Torn       bool // … at any record; else whole writes only
+	SyncMin    int64 // a disk write takes between SyncMin and SyncMax
+	SyncMax    int64
+	ApplyMax   int64 // maximum time to apply the entries of one Ready
+	InstallMax int64 // maximum extra time to install a snapshot from another server
+	LoseTail   bool  // whether a crash can lose writes that have not been synced
+	Torn       bool  // with LoseTail, whether part of a write can survive
 
-	CompactEvery uint64 // entries between snapshots
-	KeepEvery    uint64 // entries between durable states of a state machine
-	TimeoutTicks int64  // after which a client gives up
+	CompactEvery uint64 // number of entries between snapshots
+	KeepEvery    uint64 // number of entries after which a state machine makes its state durable
+	TimeoutTicks int64  // how long a client waits for a response
 }
 
-// Action is a fault or a request at a given time.
+// An Action is a fault or a client request that is scheduled for a given time.
 type Action struct {
 	At   int64
 	Kind string
-	Node uint64 // 0: the leader elected last; of requests: see Put
+	Node uint64 // the server affected, or 0 for the most recently elected leader (but see Put)
 	Peer uint64
-	For  int64 // how long it lasts; 0: until another action ends it
+	For  int64 // duration of the fault, or 0 if it lasts until another action ends it
 	Arg  uint64
 	Key  string
 }
 
-// The kinds of actions.
+// These are the kinds of actions. Their comments refer to the fields of [Action].
 const (
-	Crash        = "crash"         // Node stops; Arg chooses how much of an unfinished write survives
-	CrashWriting = "crash-writing" // the same, as soon as Node is writing
-	Restart      = "restart"       // Node, or with 0 every server that is down
-	Partition    = "partition"     // servers whose bit is set in Arg (1<<(id-1)) against the others
-	Isolate      = "isolate"       // Node against all others
-	Mute         = "mute"          // nothing that Node sends arrives
-	Deafen       = "deafen"        // nothing arrives at Node
-	Cut          = "cut"           // nothing arrives from Node at Peer
-	Heal         = "heal"          // all cuts end
+	Crash        = "crash"         // Node crashes, and Arg determines how much of its pending writes survives
+	CrashWriting = "crash-writing" // like Crash, but delayed until Node's next write
+	Restart      = "restart"       // Node restarts; if Node is 0, all crashed servers do
+	Partition    = "partition"     // the servers with bit id-1 set in Arg are cut off from the rest
+	Isolate      = "isolate"       // Node is cut off from all other servers
+	Mute         = "mute"          // all messages from Node are lost
+	Deafen       = "deafen"        // all messages to Node are lost
+	Cut          = "cut"           // all messages from Node to Peer are lost
+	Heal         = "heal"          // all links are restored
 	Lag          = "lag"           // messages to Node take Arg microseconds longer
 	SlowDisk     = "slow-disk"     // Node's writes take Arg times as long
 	Change       = "change"        // Node proposes a membership change, which Arg selects
 	Transfer     = "transfer"      // Node is asked to transfer leadership to Peer
 	CompactLog   = "compact"       // Node takes a snapshot
 
-	// These wait for the next election, and concern the new leader Arg microseconds later.
+	// JumpClock advances Node's clock by Arg ticks in an instant. Draw never generates it, because it
+	// violates the bound on clock drift.
 	JumpClock = "jump-clock"
 
 	// These actions wait for the next election, and hit the new leader Arg microseconds later.
@@ -88,17 +88,16 @@ const (
 	MuteElected    = "mute-elected"
 	DeafenElected  = "deafen-elected"
 
-	// A client asks Node first, then the others. With Node 0 it asks a server that considers itself
-	// the leader: for a write the one with the highest term, for a read the one with the lowest,
-	// which may be an old leader.
-	Put = "put" // a client writes Key
-	CAS = "cas" // a client replaces the value of Key that clients saw last
-	Get = "get" // a client reads Key
-
-	Request = "request" // a client sends the request that the application makes of Arg
+	// These actions are client requests. The client tries Node first, and then the other servers.
+	// If Node is 0, it starts with a server that believes it is the leader. A read picks the one
+	// with the lowest term, which may have been deposed, and any other request picks the highest.
+	Put     = "put"     // write Key
+	CAS     = "cas"     // replace Key if it still has the value that clients last saw
+	Get     = "get"     // read Key
+	Request = "request" // send a request that the application derives from Arg
 )
 
-// String returns the action as one line.
+// String describes the action in one line.
 func (a Action) String() string {
 	s := fmt.Sprintf("%9.3f ms %s", float64(a.At)/1000, a.Kind)
 	switch a.Kind {
@@ -114,6 +113,7 @@ func (a Action) String() string {
 	default:
 		s += " " + server(a.Node)
 	}
+
 	if a.Peer != 0 {
 		s += fmt.Sprintf(" → S%d", a.Peer)
 	}
@@ -146,8 +146,8 @@ func mask(bits uint64) string {
 	return s + "| others"
 }
 
-// Draw makes the case of a seed. The seed also decides which kinds of faults there are: runs with
-// few kinds find more than runs with all of them (swarm testing).
+// Draw generates the case for a seed. The seed also selects which kinds of faults occur at all,
+// because runs with only a few kinds find more bugs than runs with every kind (swarm testing).
 func Draw(engine string, nodes int, seed uint64) Case {
 	d := dice{rand.New(rand.NewPCG(seed, uint64(nodes)))}
 	c := Case{Engine: engine, Nodes: nodes, Seed: seed, Rates: drawRates(d)}
@@ -187,8 +187,9 @@ func drawRates(d dice) Rates {
 	if d.oneIn(2) {
 		r.DriftPercent = int(d.between(1, 10))
 	} else if d.oneIn(3) && r.ElectionTicks >= 10 {
-		r.DriftPercent = 30 // more than real clocks, to find engines that ignore drift
+		r.DriftPercent = 30 // far worse than real clocks, to expose engines that ignore drift
 	}
+
 	if d.oneIn(2) {
 		r.Late = int(d.choose(1, 10, 50, 200))
 		r.LateMax = d.between(Tick, 60*Tick)
@@ -200,6 +201,7 @@ func drawRates(d dice) Rates {
 		r.Repeat = int(d.choose(1, 10, 100))
 	}
 	r.Ordered = d.oneIn(4)
+
 	if !d.oneIn(3) {
 		r.SyncMin = d.between(0, 500)
 		r.SyncMax = r.SyncMin + d.choose(1000, 5000, Tick, 3*Tick)
@@ -216,8 +218,8 @@ func drawRates(d dice) Rates {
 	return r
 }
 
-// atRandomTimes calls f at random times of the run, about every mean microseconds. There is an
-// upper limit: too many faults would let nothing else happen.
+// atRandomTimes calls f with random times in the first phase, on average mean microseconds apart.
+// The number of calls is capped, because too many faults would keep anything else from happening.
 func atRandomTimes(d dice, c *Case, mean int64, f func(at int64)) {
 	const maxCalls = 2000
 	at := d.between(0, 2*mean)
@@ -229,7 +231,7 @@ func atRandomTimes(d dice, c *Case, mean int64, f func(at int64)) {
 
 func (c *Case) add(a Action) { c.Actions = append(c.Actions, a) }
 
-// randomServer returns a server, or 0 for the leader.
+// randomServer returns the ID of a random server, or 0 to mean the leader.
 func randomServer(d dice, c *Case) uint64 {
 	if d.oneIn(3) {
 		return 0
@@ -237,8 +239,8 @@ func randomServer(d dice, c *Case) uint64 {
 	return uint64(d.between(1, int64(c.Nodes)))
 }
 
-// timeouts returns a time of up to most election timeouts. Faults last about as long as elections,
-// because errors show while the leader changes.
+// timeouts returns a random duration of up to n election timeouts. Faults are timed on this scale
+// because most bugs show up while the leader is changing.
 func (c *Case) timeouts(d dice, n int64) int64 {
 	return d.between(1, n*int64(c.Rates.ElectionTicks)*Tick)
 }
@@ -247,6 +249,7 @@ func drawRequests(d dice, c *Case) {
 	if d.oneIn(16) {
 		return
 	}
+
 	keys := d.between(1, 4)
 	reads := int(d.between(0, 6)) // out of every 10 requests
 	swaps := int(d.between(0, 3))
@@ -275,6 +278,7 @@ func drawCrashes(d dice, c *Case) {
 	if d.oneIn(3) {
 		return
 	}
+
 	down := d.choose(Tick/5, 2*Tick, c.timeouts(d, 2), c.timeouts(d, 10))
 	writing := d.IntN(5)
 	atRandomTimes(d, c, c.timeouts(d, 15), func(at int64) {
@@ -283,7 +287,7 @@ func drawCrashes(d dice, c *Case) {
 			a.Kind = CrashWriting
 		}
 		c.add(a)
-		if d.oneIn(20) { // a power failure
+		if d.oneIn(20) { // a power failure takes down every server
 			for id := 1; id <= c.Nodes; id++ {
 				when := at + d.between(0, 3000)
 				c.add(Action{At: when, Kind: Crash, Node: uint64(id), For: d.between(1, 2*down), Arg: d.Uint64() >> 40})
@@ -296,7 +300,8 @@ func drawCuts(d dice, c *Case) {
 	if d.oneIn(3) || c.Nodes == 1 {
 		return
 	}
-	var kinds []string // with repetition: a run may have one kind only
+
+	var kinds []string // may contain duplicates, so some runs have only one kind
 	for range d.between(1, 3) {
 		kinds = append(kinds, []string{Partition, Isolate, Mute, Deafen, Cut}[d.IntN(5)])
 	}
@@ -313,12 +318,13 @@ func drawCuts(d dice, c *Case) {
 	})
 }
 
-// drawElectionFaults stops leaders soon after their election, so that logs diverge and there are
-// many terms, as in Raft Figure 8.
+// drawElectionFaults disrupts leaders shortly after they are elected. That produces many terms and
+// divergent logs, as in Raft Figure 8.
 func drawElectionFaults(d dice, c *Case) {
 	if d.oneIn(2) {
 		return
 	}
+
 	kinds := []string{CrashElected, IsolateElected, MuteElected, DeafenElected}
 	kinds = kinds[:d.between(1, 4)]
 	delay := d.choose(Tick/2, 2*Tick, c.timeouts(d, 2))
@@ -358,9 +364,10 @@ func drawTransfers(d dice, c *Case) {
 	})
 }
 
-// String returns the settings in a few lines, without the faults that are off.
+// String describes the settings in a few lines, omitting the faults that are disabled.
 func (r Rates) String() string {
-	s := fmt.Sprintf("%d ticks; election after %d–%d ticks, heartbeat every %d", r.Ticks, r.ElectionTicks, 2*r.ElectionTicks-1, r.HeartbeatTicks)
+	s := fmt.Sprintf("%d ticks; election after %d–%d ticks, heartbeat every %d",
+		r.Ticks, r.ElectionTicks, 2*r.ElectionTicks-1, r.HeartbeatTicks)
 	add := func(on bool, format string, args ...any) {
 		if on {
 			s += fmt.Sprintf(", "+format, args...)
@@ -370,11 +377,13 @@ func (r Rates) String() string {
 	add(r.CheckQuorum, "check quorum")
 	add(r.LeaseRead, "lease reads")
 	add(r.DriftPercent > 0, "clocks ±%d %%", r.DriftPercent)
+
 	s += fmt.Sprintf("\nmessages take %s", millis(r.DelayMin, r.DelayMax))
 	add(r.Late > 0, "%d ‰ up to %s", r.Late, millis(r.LateMax, r.LateMax))
 	add(r.Loss > 0, "%d ‰ are lost", r.Loss)
 	add(r.Repeat > 0, "%d ‰ come twice", r.Repeat)
 	add(r.Ordered, "in order")
+
 	s += fmt.Sprintf("\nwrites take %s", millis(r.SyncMin, r.SyncMax))
 	add(r.LoseTail && r.Torn, "a crash tears them")
 	add(r.LoseTail && !r.Torn, "a crash loses them")

@@ -5,33 +5,35 @@ import (
 	"slices"
 )
 
-// MembershipChanger is a Node, or a Machine, that can change the members of its cluster. A Machine
-// does it if members have more than a number.
+// A MembershipChanger is a Node or a Machine that can change the membership of its cluster. The
+// Machine implements it in applications where a member is more than just an ID.
 type MembershipChanger interface {
-	// Change proposes a change of members. draw chooses among the possible ones. The error means
-	// that it was certainly not accepted.
+	// Change proposes a membership change, using the random number draw to choose among the possible
+	// ones. An error means that the proposal was definitely not accepted.
 	Change(draw uint64) error
 }
 
-// MembershipEngine is an engine whose nodes are MembershipChangers. The cases of its runs change
-// members.
+// A MembershipEngine is an engine whose nodes implement [MembershipChanger]. If ChangesMembers
+// returns true, [DrawFor] includes membership changes in its cases.
 type MembershipEngine interface {
 	Engine
 	ChangesMembers() bool
 }
 
-// DrawFor makes the case of a seed for an engine: Draw's case, and for an engine that changes
-// members also such changes, and servers that can be added. These have a random source of their
-// own, so the rest of the case stays the same.
+// DrawFor generates the case for a seed, like [Draw], and adapts it to the engine. A MembershipEngine
+// also gets spare servers and membership changes. These come from a separate random source, so the
+// rest of the case is unaffected. An ApplicationEngine gets its own client requests.
 func DrawFor(engine Engine, nodes int, seed uint64) Case {
 	c := Draw(engine.Name(), nodes, seed)
 	if r, ok := engine.(MembershipEngine); ok && r.ChangesMembers() {
 		drawChanges(dice{rand.New(rand.NewPCG(seed, 1<<32|uint64(nodes)))}, &c)
 	}
 	if h, ok := engine.(ApplicationEngine); ok {
-		c.Actions = slices.DeleteFunc(c.Actions, func(a Action) bool { return a.Kind == Put || a.Kind == CAS || a.Kind == Get })
+		c.Actions = slices.DeleteFunc(c.Actions, func(a Action) bool {
+			return a.Kind == Put || a.Kind == CAS || a.Kind == Get
+		})
 		c.Actions = append(c.Actions, h.DrawRequests(c)...)
-		c.Rates.InstallMax = []int64{0, 2 * Tick, 20 * Tick}[seed%3] // a crash may come before it is done
+		c.Rates.InstallMax = []int64{0, 2 * Tick, 20 * Tick}[seed%3] // gives a crash time to interrupt it
 	}
 	slices.SortStableFunc(c.Actions, func(a, b Action) int { return int(a.At - b.At) })
 	return c
@@ -62,12 +64,13 @@ func (s *Sim) changeMembers(m *member, draw uint64) {
 		changer, ok = m.node.(MembershipChanger)
 	}
 	if ok && m.up {
-		_ = changer.Change(draw) // refused: there is no leader, or a transfer is under way
+		_ = changer.Change(draw) // refusals are expected, for example when there is no leader
 		s.settle(m)
 	}
 }
 
-// isMember reports whether a server is a member according to the leader of the highest term.
+// isMember reports whether the leader with the highest term counts m as a member. If there is no
+// leader, every server counts.
 func (s *Sim) isMember(m *member) bool {
 	leader := s.highestLeader()
 	if !s.changing || leader == nil {
@@ -77,8 +80,9 @@ func (s *Sim) isMember(m *member) bool {
 	return members == nil || slices.Contains(members, m.id)
 }
 
-// stopRemoved stops the servers that were removed, as an operator does: a server that does not know
-// of its removal would ask for votes for ever. A server that is added again is started again.
+// stopRemoved stops the servers that have been removed from the cluster, as an operator would.
+// Otherwise a server that never learned of its removal would keep asking for votes forever. It also
+// restarts any server that has been added back.
 func (s *Sim) stopRemoved() {
 	leader := s.highestLeader()
 	if !s.changing || leader != nil && !s.isMember(leader) {

@@ -8,40 +8,50 @@ import (
 	"insideetcd/ch01-intro/support/trace"
 )
 
-// Invariant is the number of a property that must always hold.
+// An Invariant identifies a property that must always hold.
 type Invariant int
 
-// The invariants. 1 to 5 are those of Raft Figure 3, under its names.
+// Invariants 1 to 5 come from Raft Figure 3, and keep the names that they have there.
 const (
-	// ElectionSafety: at most one leader is elected in a term.
+	// ElectionSafety requires that at most one leader is elected in a term.
 	ElectionSafety Invariant = 1 + iota
-	// LeaderAppendOnly: a leader never overwrites or deletes entries of its log.
+
+	// LeaderAppendOnly requires that a leader never overwrites or deletes entries in its log.
 	LeaderAppendOnly
-	// LogMatching: if two logs hold an entry with the same index and term, they are identical up to
-	// it. Logs that no longer exist count as well.
+
+	// LogMatching requires that two logs which contain an entry with the same index and term are
+	// identical up to that entry. This includes logs as they were at any earlier time.
 	LogMatching
-	// LeaderCompleteness: an entry that was committed in a term is in the logs of the leaders of
-	// all higher terms.
+
+	// LeaderCompleteness requires that an entry committed in one term is in the log of every leader
+	// of a later term.
 	LeaderCompleteness
-	// StateMachineSafety: no two servers commit or apply different entries at an index,
-	// and each applies every entry once, in order.
+
+	// StateMachineSafety requires that no two servers commit or apply different entries at the same
+	// index, and that each server applies every entry once, in order.
 	StateMachineSafety
-	// Monotonic: a server's term and commit index never decrease while it runs, a restart continues
-	// with the saved term, and a server votes for one candidate a term.
+
+	// Monotonic requires that a running server's term and commit index never decrease, that a
+	// restarted server resumes from its saved term, and that a server votes only once per term.
 	Monotonic
-	// NothingAcknowledgedLost: a write that was acknowledged is synced on the disks of a majority,
-	// and is in every state machine at the end.
+
+	// NothingAcknowledgedLost requires that an acknowledged write is durable on a majority of the
+	// disks, and is in every state machine at the end of the run.
 	NothingAcknowledgedLost
-	// StableStorage: a server with nothing left to write has its term, vote and log on disk.
+
+	// StableStorage requires that a server with no pending writes has its term, vote and log on disk.
 	StableStorage
-	// Liveness: when all faults end, a leader is elected, a write is committed and every
-	// server catches up within a bounded number of ticks.
+
+	// Liveness requires that, within a bounded time after the faults stop, a leader is elected, a
+	// write is committed and every server catches up.
 	Liveness
-	// Linearizability: there is one order of all requests that explains every response and
-	// in which no request that began after another's response comes before it.
+
+	// Linearizability requires that some sequential order of all requests explains every response.
+	// If one request finished before another began, it must come first in that order.
 	Linearizability
-	// EngineContract: the engine does not panic, accepts its own disk, and behaves as Node and
-	// Ready require.
+
+	// EngineContract requires that the engine does not panic, can restart from its own disk, and
+	// behaves as Node and Ready specify.
 	EngineContract
 
 	invariants
@@ -61,7 +71,7 @@ var invariantNames = [...]string{
 	EngineContract:          "engine contract",
 }
 
-// String returns the number and the name, as failures print them.
+// String returns the invariant's number and name, as they appear in failure messages.
 func (i Invariant) String() string {
 	if i <= 0 || i >= invariants {
 		return fmt.Sprintf("invariant %d", int(i))
@@ -69,15 +79,15 @@ func (i Invariant) String() string {
 	return fmt.Sprintf("invariant %d, %s", int(i), invariantNames[i])
 }
 
-// Violation is the first violated invariant of a run; it is an error.
+// A Violation is an error that describes the first invariant that a run broke.
 type Violation struct {
 	Invariant Invariant `json:"invariant"`
-	At        int64     `json:"at"` // virtual time, microseconds
+	At        int64     `json:"at"` // virtual time, in microseconds
 	Node      uint64    `json:"node,omitempty"`
-	Message   string    `json:"message"` // with the numbers that broke it
+	Message   string    `json:"message"` // what went wrong, including the values involved
 }
 
-// Error names the invariant, the server and the numbers.
+// Error reports which invariant was violated, when, by which server and how.
 func (v *Violation) Error() string {
 	who := ""
 	if v.Node != 0 {
@@ -86,33 +96,33 @@ func (v *Violation) Error() string {
 	return fmt.Sprintf("%v violated at %.3f ms: %s%s", v.Invariant, float64(v.At)/1000, who, v.Message)
 }
 
-// checker sees the state of all servers at all times, so it finds errors that no server can find.
+// checker remembers the history of all servers, so it can find bugs that no single server could see.
 //
-// Every entry has a chain: a hash over the entry and all entries before it. Two logs are identical
-// up to an entry if its chains are equal, so each invariant only needs to look at new entries.
+// It represents each entry by a chain, which is a hash of that entry and all the entries before it.
+// Two logs are identical up to an index if their chains at that index are equal, so the checks only
+// ever need to examine new entries.
 type checker struct {
-	leaders   []uint64     // by term: the leader elected, 0 if none
-	versions  [][]chain    // by index: all entries that any log ever had there
-	committed []commit     // by index
-	applied   uint64       // the highest index that any state machine reached
-	states    []stateAfter // by index
+	leaders   []uint64     // for each term, the leader that was elected, or 0
+	versions  [][]chain    // for each index, every entry that any log has ever had there
+	committed []commit     // for each index, the entry that was committed
+	applied   uint64       // highest index that any state machine has applied
+	states    []stateAfter // for each index, the state that applying it produced
 }
 
-// stateAfter is the hash of the state after an entry, from server by, the first that applied it. by
-// is 0 until then.
+// stateAfter records the contents of the first state machine that applied a given entry.
 type stateAfter struct {
 	by  uint64 // the server, or 0 if none has applied the entry yet
 	sum uint64 // hash of its state machine
 }
 
-// chain is an entry together with all before it.
+// A chain identifies an entry together with all the entries before it.
 type chain struct {
 	term uint64
 	sum  uint64
 }
 
-// commit is a committed entry, and the term of the server that first reported it. The entry was
-// committed in that term or before.
+// A commit is a committed entry. known is the term of the first server to report it as committed, so
+// the entry was committed in that term or an earlier one.
 type commit struct {
 	chain
 	known uint64
@@ -121,22 +131,22 @@ type commit struct {
 func newChecker() checker {
 	return checker{
 		leaders:   make([]uint64, 1, 64),
-		versions:  append(make([][]chain, 0, 256), []chain{{}}), // index 0: before all entries
+		versions:  append(make([][]chain, 0, 256), []chain{{}}), // index 0 precedes the first entry
 		committed: append(make([]commit, 0, 256), commit{}),
 	}
 }
 
-// shadow is the checker's copy of one server's log, as chains, and of its last status.
+// shadow is the checker's copy of one server's log and status, as they were when last observed.
 type shadow struct {
-	base   uint64  // index of chains[0]: the entry before the log's first
+	base   uint64  // index of chains[0], which is the entry just before the start of the log
 	chains []chain // never empty
 	prev   Status
-	dirty  uint64 // the log may have changed from this index on; 0: no known change
+	dirty  uint64 // first index that may have changed since then, or 0 if no change is known
 }
 
 func (s *shadow) last() uint64 { return s.base + uint64(len(s.chains)) - 1 }
 
-// at returns the chain of the entry at index; false if the log has no entry there.
+// at returns the chain for the entry at index, or false if the log has no such entry.
 func (s *shadow) at(index uint64) (chain, bool) {
 	if index < s.base || index > s.last() {
 		return chain{}, false
@@ -144,12 +154,13 @@ func (s *shadow) at(index uint64) (chain, bool) {
 	return s.chains[index-s.base], true
 }
 
-// observe compares a server with its last known state and with the other servers. It is called
-// after every event. If nothing is new it costs a few comparisons.
+// observe checks a server against its previous state and against the other servers. It is called
+// after every event, so it is designed to cost only a few comparisons when nothing has changed.
 func (c *Cluster) observe(m *member) {
 	if !m.up || c.failed != nil {
 		return
 	}
+
 	st, p := m.node.Status(), &m.shadow.prev
 	if st.Term == p.Term && st.Vote == p.Vote && st.Role == p.Role && st.Leader == p.Leader && st.Commit == p.Commit &&
 		st.Last == p.Last && st.LastTerm == p.LastTerm && st.First == p.First && m.shadow.dirty == 0 {
@@ -157,8 +168,9 @@ func (c *Cluster) observe(m *member) {
 		return
 	}
 	if _, known := c.termBefore(m, &st); !known && m.busy() {
-		return // a snapshot has arrived, and its Ready is still to come
+		return // a snapshot has arrived, but the node has not yet returned it in a Ready
 	}
+
 	c.checkMonotonic(m, &st)
 	c.checkLog(m, &st)
 	c.checkElection(m, &st)
@@ -170,7 +182,7 @@ func (c *Cluster) observe(m *member) {
 	m.shadow.prev = st
 }
 
-// checkMonotonic is invariant 6.
+// checkMonotonic checks invariant 6.
 func (c *Cluster) checkMonotonic(m *member, st *Status) {
 	p := &m.shadow.prev
 	switch {
@@ -190,6 +202,7 @@ func (c *Cluster) checkLog(m *member, st *Status) {
 		c.fail(EngineContract, m.id, "its log begins at %d and ends at %d", st.First, st.Last)
 		return
 	}
+
 	stillLeader := st.Role == Leader && s.prev.Role == Leader && st.Term == s.prev.Term
 	if stillLeader && st.Last < s.last() {
 		c.fail(LeaderAppendOnly, m.id, "leader of term %d, its log ended at %d and now ends at %d",
@@ -199,6 +212,7 @@ func (c *Cluster) checkLog(m *member, st *Status) {
 	if !c.rebase(m, st) {
 		return
 	}
+
 	from := c.firstNew(m, st)
 	for i := from; i <= st.Last; i++ {
 		next, ok := c.chainOf(m, st, i)
@@ -219,12 +233,14 @@ func (c *Cluster) checkLog(m *member, st *Status) {
 	s.dirty = 0
 }
 
-// rebase adjusts the shadow to the current beginning of the log, after a compaction or a snapshot.
+// rebase moves the start of the shadow to match the log, which changes when the server compacts it or
+// installs a snapshot. It returns false if it finds a violation.
 func (c *Cluster) rebase(m *member, st *Status) bool {
 	s, base := &m.shadow, st.First-1
 	if base == s.base {
 		return true
 	}
+
 	term, _ := c.termBefore(m, st)
 	if known, ok := s.at(base); ok && base > s.base && known.term == term {
 		kept := copy(s.chains, s.chains[base-s.base:])
@@ -241,8 +257,8 @@ func (c *Cluster) rebase(m *member, st *Status) bool {
 	return false
 }
 
-// termBefore returns the term of the entry before the log's first, which is the term of a snapshot:
-// stored, being written or just received. False if it is not known.
+// termBefore returns the term of the entry just before the start of the log, or false if it is not
+// known. That entry is the last one in a snapshot, which may not have reached the disk yet.
 func (c *Cluster) termBefore(m *member, st *Status) (term uint64, known bool) {
 	base := st.First - 1
 	if base == 0 {
@@ -260,13 +276,13 @@ func (c *Cluster) termBefore(m *member, st *Status) (term uint64, known bool) {
 		return snap.Term, true
 	}
 	if known, ok := m.shadow.at(base); ok && base <= m.applied {
-		return known.term, true // the log was compacted up to an applied entry, and not replaced
+		return known.term, true // the server compacted its own log up to an applied entry
 	}
 	return 0, false
 }
 
-// firstNew returns the first index at which the log may differ from the shadow. It goes back from
-// the end until the terms are equal, since equal terms at an index mean equal entries.
+// firstNew returns the first index at which the log may differ from the shadow. It searches backward
+// from the end until the terms agree, since the same index and term imply the same entry.
 func (c *Cluster) firstNew(m *member, st *Status) uint64 {
 	s := &m.shadow
 	from := min(s.last(), st.Last) + 1
@@ -282,7 +298,7 @@ func (c *Cluster) firstNew(m *member, st *Status) uint64 {
 	return from
 }
 
-// chainOf reads an entry from the server and links it to the one before.
+// chainOf reads an entry from the server's log and computes its chain.
 func (c *Cluster) chainOf(m *member, st *Status, index uint64) (chain, bool) {
 	e, ok := m.node.EntryAt(index)
 	before, linked := m.shadow.at(index - 1)
@@ -305,7 +321,7 @@ func sumOf(before chain, e *Entry) uint64 {
 	return trace.Mix(trace.Mix(before.sum, e.Term), sum)
 }
 
-// hashOf returns the FNV-1a hash.
+// hashOf returns the 64-bit FNV-1a hash of text.
 func hashOf[T string | []byte](text T) uint64 {
 	sum := uint64(14695981039346656037)
 	for i := range len(text) {
@@ -314,11 +330,13 @@ func hashOf[T string | []byte](text T) uint64 {
 	return sum
 }
 
-// register records an entry, and compares it with all others that any log ever had at this index.
+// register records an entry. It reports a violation and returns false if some log has had a different
+// chain with the same index and term.
 func (c *Cluster) register(m *member, index uint64, v chain) bool {
 	for uint64(len(c.check.versions)) <= index {
 		c.check.versions = append(c.check.versions, nil)
 	}
+
 	for _, known := range c.check.versions[index] {
 		if known.term == v.term {
 			if known.sum != v.sum {
@@ -332,12 +350,13 @@ func (c *Cluster) register(m *member, index uint64, v chain) bool {
 	return true
 }
 
-// checkElection is invariants 1 and 4.
+// checkElection checks invariants 1 and 4 if the server has just become the leader.
 func (c *Cluster) checkElection(m *member, st *Status) {
 	p := &m.shadow.prev
 	if c.failed != nil || st.Role != Leader || p.Role == Leader && p.Term == st.Term {
 		return
 	}
+
 	k := &c.check
 	for uint64(len(k.leaders)) <= st.Term {
 		k.leaders = append(k.leaders, 0)
@@ -349,9 +368,11 @@ func (c *Cluster) checkElection(m *member, st *Status) {
 	k.leaders[st.Term] = m.id
 	c.stats.Elections++
 	c.leader = m.id
+
+	// Find the last entry that is known to have been committed in an earlier term.
 	index := len(k.committed) - 1
 	for index > 0 && k.committed[index].known >= st.Term {
-		index-- // committed later, or in its own term
+		index--
 	}
 	if index == 0 {
 		return
@@ -363,7 +384,7 @@ func (c *Cluster) checkElection(m *member, st *Status) {
 	}
 }
 
-// checkCommit is the first half of invariant 5: one entry is committed at an index.
+// checkCommit checks the first part of invariant 5: all servers commit the same entry at each index.
 func (c *Cluster) checkCommit(m *member, st *Status) {
 	p, k := &m.shadow.prev, &c.check
 	if c.failed != nil || st.Commit == p.Commit {
@@ -373,12 +394,14 @@ func (c *Cluster) checkCommit(m *member, st *Status) {
 		c.fail(StateMachineSafety, m.id, "its commit index is %d, its log ends at %d", st.Commit, st.Last)
 		return
 	}
+
 	known := min(st.Commit, uint64(len(k.committed)-1))
 	if have, ok := m.shadow.at(known); ok && have != k.committed[known].chain {
 		c.fail(StateMachineSafety, m.id, "it has committed entry %d of term %d; another server has committed an entry of term %d there",
 			known, have.term, k.committed[known].term)
 		return
 	}
+
 	for i := known + 1; i <= st.Commit; i++ {
 		entry, ok := m.shadow.at(i)
 		if !ok {
@@ -389,14 +412,15 @@ func (c *Cluster) checkCommit(m *member, st *Status) {
 	}
 }
 
-// checkApplied is the second half of invariant 5, for an entry about to be applied, and the first
-// half of invariant 7 for one that no server has applied before.
+// checkApplied checks the second part of invariant 5 for an entry that is about to be applied. If no
+// server has applied the entry before, it also checks the first half of invariant 7.
 func (c *Cluster) checkApplied(m *member, e *Entry) bool {
 	k := &c.check
-	if e.Index >= uint64(len(k.committed)) { // it may have been committed when it was saved
+	if e.Index >= uint64(len(k.committed)) { // the call to Saved may have just committed it
 		st := m.node.Status()
 		c.checkCommit(m, &st)
 	}
+
 	switch {
 	case e.Index != m.applied+1:
 		c.fail(StateMachineSafety, m.id, "it is about to apply entry %d, but its state machine is at %d", e.Index, m.applied)
@@ -412,13 +436,14 @@ func (c *Cluster) checkApplied(m *member, e *Entry) bool {
 	return c.failed == nil
 }
 
-// checkState is the last part of invariant 5: state machines that applied the same entries have the
-// same state.
+// checkState checks the last part of invariant 5: state machines that have applied the same entries
+// are in the same state.
 func (c *Cluster) checkState(m *member) bool {
 	sum, ok := m.machine.Hash()
 	if !ok || c.failed != nil {
 		return c.failed == nil
 	}
+
 	for uint64(len(c.check.states)) <= m.applied {
 		c.check.states = append(c.check.states, stateAfter{})
 	}
@@ -438,6 +463,7 @@ func (c *Cluster) checkDurable(m *member, e *Entry) bool {
 	if c.changing {
 		return c.failed == nil
 	}
+
 	var on []uint64
 	for _, other := range c.members {
 		if other.disk.holds(e.Index, e.Term) {
@@ -451,11 +477,12 @@ func (c *Cluster) checkDurable(m *member, e *Entry) bool {
 	return c.failed == nil
 }
 
-// checkStable is invariant 8.
+// checkStable checks invariant 8.
 func (c *Cluster) checkStable(m *member, st *Status) {
 	if c.failed != nil || m.busy() || c.opaque {
 		return
 	}
+
 	state := m.disk.synced.State
 	index, term := m.disk.last()
 	switch {
@@ -468,12 +495,13 @@ func (c *Cluster) checkStable(m *member, st *Status) {
 	}
 }
 
-// failMachine is fail for an error of a state machine.
+// failMachine records a violation for an error that m's state machine returned.
 func (c *Cluster) failMachine(m *member, err error, format string, args ...any) {
 	c.failBy(err, StateMachineSafety, m.id, fmt.Sprintf(format, args...)+": ")
 }
 
-// failBy is fail for an error of the application; a *Violation names its invariant and server.
+// failBy records a violation for an error that the application returned. If the error is itself a
+// *Violation, its invariant and server take precedence over the arguments.
 func (c *Cluster) failBy(err error, rule Invariant, node uint64, doing string) {
 	if v, ok := errors.AsType[*Violation](err); ok {
 		rule = v.Invariant
@@ -483,7 +511,7 @@ func (c *Cluster) failBy(err error, rule Invariant, node uint64, doing string) {
 	c.fail(rule, node, "%s%v", doing, err)
 }
 
-// Err returns the violation that ended the run, nil while all invariants hold.
+// Err returns the violation that ended the run, or nil if all invariants have held so far.
 func (c *Cluster) Err() error {
 	if c.failed == nil {
 		return nil
@@ -491,7 +519,7 @@ func (c *Cluster) Err() error {
 	return c.failed
 }
 
-// fail keeps the first violation.
+// fail records a violation, unless an earlier one has already been recorded.
 func (c *Cluster) fail(rule Invariant, node uint64, format string, args ...any) {
 	if c.failed == nil {
 		c.failed = &Violation{Invariant: rule, At: c.now, Node: node, Message: fmt.Sprintf(format, args...)}

@@ -7,59 +7,66 @@ import (
 	"insideetcd/ch01-intro/support/trace"
 )
 
-// Cluster is the servers of a run. Each has a node of the engine, a disk, a state machine and
-// waiting clients. Its methods (tick, deliver, crash …) act at once and check the invariants. When
-// things happen is decided by a world.
+// A Cluster is the set of servers in a run. Each server has a node, a disk, a state machine and
+// clients that are waiting for it. Methods such as tick, deliver and crash take effect immediately
+// and then check the invariants. A world decides when they are called.
 type Cluster struct {
 	engine  Engine
-	config  Config // of every server, but for ID and Rand
+	config  Config // shared by all servers, except for ID and Rand
 	seed    uint64
 	world   world
 	members []*member
 	check   checker
 	history []Op
 	app     Application
-	now     int64 // microseconds
-	seq     uint64
-	leader  uint64 // the last one elected
+	now     int64  // virtual time, in microseconds
+	seq     uint64 // number of the most recent event
+	leader  uint64 // the most recently elected leader
 	failed  *Violation
-	// changing: the members change, so only the engine knows which disks count.
+
+	// changing is set if the membership can change during the run. In that case only the engine knows
+	// which disks form a majority.
 	changing bool
-	opaque   bool // the engine is
-	stats    Stats
-	hash     trace.Hash
-	sink     trace.Sink // may be nil
+
+	opaque bool // whether the engine implements Opaque
+	stats  Stats
+	hash   trace.Hash
+	sink   trace.Sink // may be nil
 }
 
-// world decides when things happen: at random in a Sim, by command in a Bench.
+// A world decides when things happen. A Sim decides at random, and a Bench follows commands.
 type world interface {
 	// post sends a message.
 	post(m Message)
-	// write begins the oldest write of a server; finishWrite ends it, which may be at once.
+
+	// write starts a server's oldest pending write. The world completes it by calling finishWrite,
+	// either immediately or later.
 	write(m *member)
-	// apply begins to apply entries; finishApply ends it.
+
+	// apply starts applying a server's oldest saved Ready. The world completes it with finishApply.
 	apply(m *member)
-	// applied is called when a state machine has applied something.
+
+	// applied is called after a state machine has applied entries or a snapshot.
 	applied(m *member)
 }
 
 // member is one server.
 //
-// Invariants
-//  1. node is nil if the server is down; reads and applying are empty then.
-//  2. applied is the last entry that machine has applied since the last start.
+// Invariants:
+//  1. While the server is down, node is nil, and reads and applying are empty.
+//  2. While it is up, applied is the index of the last entry that machine reflects.
 type member struct {
-	id      uint64
-	up      bool
-	life    uint64 // counts starts
-	node    Node
-	disk    disk
-	machine Machine
-	applied uint64
-	kept    uint64 // the entry up to which the state machine is durable
-	// compacted is the index of the log's newest snapshot.
-	compacted uint64
-	// applying holds each Ready whose Save is durable and whose entries are not yet applied.
+	id        uint64
+	up        bool
+	life      uint64 // number of times that the server has started
+	node      Node
+	disk      disk
+	machine   Machine
+	applied   uint64
+	kept      uint64 // index up to which the state machine is durable
+	compacted uint64 // index of the log's latest snapshot
+
+	// applying holds the Readies that have been saved but not yet applied, oldest first.
 	applying []Ready
 	reads    []ReadState
 	shadow   shadow
@@ -67,7 +74,7 @@ type member struct {
 
 // Stats counts what happened in a run.
 type Stats struct {
-	Ticks       int64 // of all servers
+	Ticks       int64 // summed over all servers
 	Micros      int64
 	Messages    int64
 	Dropped     int64
@@ -78,11 +85,12 @@ type Stats struct {
 	Answered    int64
 	Snapshots   int64
 	LostRecords int64
-	// HealTicks is the most ticks that any run needed to heal, see Liveness.
+	// HealTicks is the time that the cluster took to recover (see Liveness). For a sum of runs, it is
+	// the maximum.
 	HealTicks int64
 }
 
-// Add sums up two runs.
+// Add adds the statistics of another run to s.
 func (s *Stats) Add(o Stats) {
 	s.Ticks += o.Ticks
 	s.Micros += o.Micros
@@ -98,7 +106,7 @@ func (s *Stats) Add(o Stats) {
 	s.HealTicks = max(s.HealTicks, o.HealTicks)
 }
 
-// newCluster makes the servers; none runs yet.
+// newCluster creates the servers, but does not start them.
 func newCluster(engine Engine, config Config, plan Case, w world, sink trace.Sink) (*Cluster, error) {
 	c := &Cluster{engine: engine, config: config, seed: plan.Seed, world: w, sink: sink, check: newChecker()}
 	_, c.opaque = engine.(Opaque)
@@ -106,6 +114,7 @@ func newCluster(engine Engine, config Config, plan Case, w world, sink trace.Sin
 	if c.app, err = newApplication(engine, plan); err != nil {
 		return nil, fmt.Errorf("sim: %w", err)
 	}
+
 	c.config.Servers, c.config.Voters = nil, nil
 	for id := uint64(1); id <= uint64(plan.Nodes); id++ {
 		c.config.Servers = append(c.config.Servers, id)
@@ -115,7 +124,7 @@ func newCluster(engine Engine, config Config, plan Case, w world, sink trace.Sin
 	return c, nil
 }
 
-// member returns the server with this number, nil if there is none.
+// member returns the server with the given ID, or nil if there is none.
 func (c *Cluster) member(id uint64) *member {
 	if id == 0 || id > uint64(len(c.members)) {
 		return nil
@@ -139,12 +148,14 @@ func (c *Cluster) start(m *member) {
 			return
 		}
 	}
+
 	stored := m.disk.found()
 	var err error
 	if stored.Applied, err = m.machine.Start(stored); err != nil {
 		c.failMachine(m, err, "it cannot start after the snapshot up to %d", stored.Snapshot.Index)
 		return
 	}
+
 	m.life++
 	cfg := c.config
 	cfg.ID = m.id
@@ -157,12 +168,14 @@ func (c *Cluster) start(m *member) {
 			stored.State.Term, stored.Snapshot.Index, stored.Snapshot.Term, len(stored.Entries), stored.Applied, err)
 		return
 	}
+
 	m.node = node
 	m.up = true
 	m.applied = stored.Applied
 	m.compacted = stored.Snapshot.Index
 	last, _ := m.disk.last()
 	c.emit(trace.Event{Kind: trace.Start, Node: m.id, Index: stored.Applied, Last: last})
+
 	base := chain{}
 	if i := stored.Snapshot.Index; i > 0 {
 		base, _ = c.known(i, stored.Snapshot.Term)
@@ -176,7 +189,7 @@ func (c *Cluster) start(m *member) {
 	c.settle(m)
 }
 
-// known returns the chain of an entry, if any log ever had it.
+// known returns the chain for the given index and term, if any log has ever contained that entry.
 func (c *Cluster) known(index, term uint64) (chain, bool) {
 	if index < uint64(len(c.check.versions)) {
 		for _, v := range c.check.versions[index] {
@@ -188,11 +201,12 @@ func (c *Cluster) known(index, term uint64) (chain, bool) {
 	return chain{}, false
 }
 
-// crash stops a server. The first keep records of what it was writing survive.
+// crash stops a server. Of the records that it was writing, only the first keep reach the disk.
 func (c *Cluster) crash(m *member, keep int) {
 	if !m.up {
 		return
 	}
+
 	m.node = nil
 	m.up = false
 	m.applying = nil
@@ -200,12 +214,14 @@ func (c *Cluster) crash(m *member, keep int) {
 	if err := m.machine.Crash(); err != nil {
 		c.failMachine(m, err, "it crashes")
 	}
+
 	c.stats.Crashes++
 	lost, err := m.disk.crash(keep)
 	if err != nil {
 		c.fail(EngineContract, m.id, "%v", err)
 	}
 	c.stats.LostRecords += int64(lost)
+
 	last, _ := m.disk.last()
 	text := ""
 	if c.sink != nil && lost > 0 {
@@ -215,7 +231,7 @@ func (c *Cluster) crash(m *member, keep int) {
 	c.giveUpAll(m)
 }
 
-// tick makes a server's clock tick once.
+// tick advances a server's clock by one tick.
 func (c *Cluster) tick(m *member) {
 	if m.up {
 		c.stats.Ticks++
@@ -227,7 +243,7 @@ func (c *Cluster) tick(m *member) {
 	}
 }
 
-// deliver passes a message to its receiver; seq is the number of the event of its sending.
+// deliver passes a message to its receiver. seq is the number of the event that sent it.
 func (c *Cluster) deliver(msg Message, seq uint64) {
 	m := c.member(msg.To)
 	c.stats.Messages++
@@ -260,7 +276,8 @@ func (c *Cluster) body(msg Message) string {
 	return msg.Body.String()
 }
 
-// maxReadies is more than a server needs even if each Ready has a single entry of its log.
+// maxReadies limits the number of consecutive Readies, to catch a node that never stops producing
+// them. It is enough even for a node that returns its whole log one entry at a time.
 const maxReadies = 50_000
 
 // settle takes every Ready that a server offers, and then checks the server.
@@ -278,11 +295,12 @@ func (c *Cluster) settle(m *member) {
 	c.observe(m)
 }
 
-// take executes the part of a Ready that need not wait.
+// take queues a Ready for saving, and does the parts of it that need not wait for the disk.
 func (c *Cluster) take(m *member, rd Ready) {
 	if !c.checkReady(m, &rd) {
 		return
 	}
+
 	for _, rule := range rd.Rules {
 		c.emit(trace.Event{Kind: trace.Rule, Node: m.id, Text: rule.Name, Values: rule.Values})
 	}
@@ -293,7 +311,8 @@ func (c *Cluster) take(m *member, rd Ready) {
 	}
 	c.emitSave(m, &rd.Save)
 	m.disk.writing = append(m.disk.writing, rd)
-	c.observe(m) // before its messages leave: they depend on this state
+	c.observe(m) // check the state before sending messages that depend on it
+
 	for i := range rd.Send {
 		c.send(m, rd.Send[i])
 	}
@@ -325,6 +344,7 @@ func (c *Cluster) send(m *member, msg Message) {
 	if c.failed != nil {
 		return
 	}
+
 	var err error
 	if carrier, ok := m.machine.(Carrier); ok {
 		err = carrier.Pack(&msg)
@@ -337,7 +357,8 @@ func (c *Cluster) send(m *member, msg Message) {
 	c.world.post(msg)
 }
 
-// finishWrite makes the oldest write of a server durable, and continues with what waited for it.
+// finishWrite makes a server's oldest pending write durable, and starts the work that was waiting
+// for it.
 func (c *Cluster) finishWrite(m *member) {
 	rd := m.disk.writing[0]
 	if err := m.disk.save(rd.Save); err != nil {
@@ -351,6 +372,7 @@ func (c *Cluster) finishWrite(m *member) {
 		last, _ := m.disk.last()
 		c.emit(trace.Event{Kind: trace.Saved, Node: m.id, Last: last})
 	}
+
 	m.node.Saved(rd)
 	for i := range rd.SendAfterSave {
 		c.send(m, rd.SendAfterSave[i])
@@ -364,12 +386,13 @@ func (c *Cluster) finishWrite(m *member) {
 	}
 }
 
-// finishApply applies the oldest saved Ready of a server.
+// finishApply applies a server's oldest saved Ready.
 func (c *Cluster) finishApply(m *member) {
 	rd := m.applying[0]
 	rest := copy(m.applying, m.applying[1:])
 	m.applying[rest] = Ready{}
 	m.applying = m.applying[:rest]
+
 	if rd.Snapshot != nil && !c.install(m, rd.Snapshot) {
 		return
 	}
@@ -378,6 +401,7 @@ func (c *Cluster) finishApply(m *member) {
 			return
 		}
 	}
+
 	m.node.Applied(rd)
 	if rd.Snapshot != nil || len(rd.Committed) > 0 {
 		c.answerReads(m)
@@ -398,6 +422,7 @@ func (c *Cluster) install(m *member, snap *Snapshot) bool {
 		c.fail(StateMachineSafety, m.id, "it is about to install a snapshot up to %d of term %d, which is not committed", snap.Index, snap.Term)
 		return false
 	}
+
 	if err := m.machine.Install(snap); err != nil {
 		c.failMachine(m, err, "it installs a snapshot up to %d", snap.Index)
 		return false
@@ -425,8 +450,8 @@ func (c *Cluster) applyEntry(m *member, e *Entry) bool {
 	return c.checkState(m)
 }
 
-// compact passes a snapshot of the state machine to a server, which can then remove the log before
-// it. The caller calls settle.
+// compact takes a snapshot of a server's state machine and gives it to the node, which can then
+// discard the entries that it covers. The caller must call settle afterward.
 func (c *Cluster) compact(m *member) {
 	if m.up && m.applied > m.compacted && c.failed == nil {
 		state, err := m.machine.Snapshot()
@@ -440,7 +465,7 @@ func (c *Cluster) compact(m *member) {
 	}
 }
 
-// busy reports whether a server has a Ready that is not finished.
+// busy reports whether the server is still saving or applying a Ready.
 func (m *member) busy() bool { return len(m.disk.writing)+len(m.applying) > 0 }
 
 // keep makes the state machine's current state durable.

@@ -8,17 +8,20 @@ import (
 
 // disk is the part of one server that survives a crash.
 //
-// Invariants
-//  1. synced survives any crash: a snapshot, and the log after it without gaps.
-//  2. writing holds, oldest first, each Ready whose Save is not durable yet. A crash leaves a
-//     prefix of what they wrote, record by record.
-//  3. own, if it is not nil, is the disk that the engine provides, see Disk. late are snapshots
-//     that were being written at a crash, and were not found after it.
+// Invariants:
+//  1. synced survives any crash. It holds a snapshot and the entries that follow it, without gaps.
+//  2. writing holds the Readies whose Save is not durable yet, oldest first. After a crash, only a
+//     prefix of their records is on disk.
 type disk struct {
 	synced  Stored
 	writing []Ready
-	own     Disk
-	late    []Snapshot // see crashOwn
+
+	// own is the engine's own disk if it is a DiskEngine, and nil otherwise.
+	own Disk
+
+	// late holds the snapshots that were missing from own after a crash. They may still turn up after
+	// a later one.
+	late []Snapshot
 }
 
 // last returns the index and term of the last synced entry.
@@ -39,7 +42,7 @@ func (d *disk) holds(index, term uint64) bool {
 	return at < uint64(len(d.synced.Entries)) && d.synced.Entries[at].Term == term
 }
 
-// save makes a save durable, also on a disk of the engine.
+// save makes s durable, both in the simulator's record and on the engine's own disk, if any.
 func (d *disk) save(s Save) error {
 	if d.own != nil && !s.IsEmpty() {
 		if err := d.own.Save(s); err != nil {
@@ -49,7 +52,7 @@ func (d *disk) save(s Save) error {
 	return d.write(s)
 }
 
-// write adds a save to what is durable.
+// write applies s to d.synced.
 func (d *disk) write(s Save) error {
 	if s.Snapshot != nil {
 		if err := d.writeSnapshot(*s.Snapshot); err != nil {
@@ -92,12 +95,13 @@ func (d *disk) writeEntries(entries []Entry) error {
 	return nil
 }
 
-// crash loses what is not synced. The first keep records of what was being written survive: the
-// snapshot, each entry and the state are one record each.
+// crash discards the pending writes, except for their first keep records (see records). It returns
+// the number of records that were lost.
 func (d *disk) crash(keep int) (lost int, err error) {
 	if d.own != nil {
 		return d.crashOwn(keep)
 	}
+
 	for _, rd := range d.writing {
 		for _, part := range records(rd.Save) {
 			if keep == 0 {
@@ -122,7 +126,7 @@ func (d *disk) pending() (n int) {
 	return n
 }
 
-// records are the pieces of a save in the order in which they reach the disk.
+// records splits a save into the units that reach the disk atomically, in the order they are written.
 func records(s Save) []Save {
 	var parts []Save
 	if s.Snapshot != nil {
@@ -144,25 +148,29 @@ func (d *disk) found() Stored {
 	return found
 }
 
-// DiskEngine is an engine that provides the disks of its servers. Chapter 5 uses the real
+// A DiskEngine is an engine that provides its servers' disks. Chapter 5 uses this to run the real
 // write-ahead log on a simulated file system.
 type DiskEngine interface {
-	// NewDisk creates the empty disk of a server. Its random faults depend on seed.
+	// NewDisk creates an empty disk for a server. The seed determines the disk's random faults.
 	NewDisk(id, seed uint64) (Disk, error)
 }
 
-// Disk is the disk of one server. The simulator also records what was saved, and compares: what
-// Save has reported durable MUST be there after any crash, and nothing that was not saved. There
-// are two exceptions. A HardState that differs in Commit alone may be lost. So may a snapshot, if
-// the log before it is still there; one that was being written at a crash may appear after a later
-// crash.
+// A Disk is the storage of one server of a [DiskEngine].
+//
+// The simulator keeps its own record of what was saved, and compares the two after each crash.
+// Everything that Save reported as durable must still be there, and nothing may appear that was never
+// written. There are two exceptions. A change to HardState that affects only Commit may be lost. A
+// snapshot may also be lost, as long as the entries that it covers remain, and it may then reappear
+// after a later crash.
 type Disk interface {
-	// Save makes a save durable.
+	// Save makes a change durable.
 	Save(Save) error
-	// Crash stops the server while it writes the saves, oldest first, and returns what a restart
-	// finds. If whole is true, the crash came after the last of them was written.
+
+	// Crash simulates a crash while the given saves are being written, oldest first, and returns what
+	// the server finds when it restarts. If whole is true, all of them were written before the crash.
 	Crash(writing []Save, whole bool) (Stored, error)
-	// Close ends a run.
+
+	// Close releases the disk at the end of a run.
 	Close()
 }
 
@@ -174,10 +182,11 @@ func (d *disk) open(engine Engine, id, seed uint64) (err error) {
 	return err
 }
 
-// crashOwn is crash on a disk of the engine, which decides what survives.
+// crashOwn implements crash for an engine's own disk. The disk decides what survives, and crashOwn
+// checks that the result corresponds to some prefix of the pending records.
 func (d *disk) crashOwn(keep int) (lost int, err error) {
 	var saves []Save
-	parts := []Save{{}}
+	parts := []Save{{}} // the empty save stands for the case in which nothing survives
 	for _, rd := range d.writing {
 		if !rd.Save.IsEmpty() {
 			saves = append(saves, rd.Save)
@@ -189,6 +198,7 @@ func (d *disk) crashOwn(keep int) (lost int, err error) {
 	if err != nil {
 		return 0, fmt.Errorf("its disk: %w", err)
 	}
+
 	possible := disk{synced: d.synced}
 	possible.synced.Entries = slices.Clone(d.synced.Entries)
 	states := []HardState{d.synced.State}
@@ -215,8 +225,8 @@ func (d *disk) crashOwn(keep int) (lost int, err error) {
 		describeStored(found), describeStored(d.synced), pending)
 }
 
-// matches reports whether a disk holds the expected log, perhaps with one of the late snapshots: it
-// is used once the log shows that its last entry was committed.
+// matches reports whether found holds the expected log, possibly compacted by one of the late
+// snapshots. A disk starts using such a snapshot once its log shows the last entry to be committed.
 func (d *disk) matches(found, want Stored) bool {
 	return sameLog(found, want) || slices.ContainsFunc(d.late, func(s Snapshot) bool {
 		rest, ok := entriesAfter(want, s)
@@ -224,8 +234,9 @@ func (d *disk) matches(found, want Stored) bool {
 	})
 }
 
-// entriesAfter returns the entries after a snapshot; false if the log does not have its last entry. After
-// a crash a server may make a snapshot up to the same entry again, and its state need not have the same bytes.
+// entriesAfter returns the entries of log that follow s, or false if log does not contain the last
+// entry of s. It does not compare contents, because a server may take a second snapshot at the same
+// index after a crash, and the two need not be byte for byte the same.
 func entriesAfter(log Stored, s Snapshot) ([]Entry, bool) {
 	if s.Index == log.Snapshot.Index {
 		return log.Entries, s.Term == log.Snapshot.Term
@@ -237,13 +248,13 @@ func entriesAfter(log Stored, s Snapshot) ([]Entry, bool) {
 	return log.Entries[at+1:], true
 }
 
-// mayLag reports whether a HardState is the saved one, except that Commit may be older.
+// mayLag reports whether found equals saved, except that its Commit may be lower.
 func mayLag(found, saved HardState) bool {
 	return found.Term == saved.Term && found.Vote == saved.Vote && found.Commit <= saved.Commit
 }
 
-// sameLog reports whether a disk holds a log, possibly with an older snapshot and the entries after
-// that.
+// sameLog reports whether found and want hold the same log. found may have an older snapshot, as long
+// as it still has the entries that come after it.
 func sameLog(found, want Stored) bool {
 	base := want.Snapshot
 	if found.Snapshot.Index > base.Index {
@@ -263,14 +274,15 @@ func sameEntry(a, b Entry) bool {
 }
 
 func describeStored(s Stored) string {
-	text := fmt.Sprintf("term %d, vote S%d, commit %d, snapshot %d/t%d, entries", s.State.Term, s.State.Vote, s.State.Commit, s.Snapshot.Index, s.Snapshot.Term)
+	text := fmt.Sprintf("term %d, vote S%d, commit %d, snapshot %d/t%d, entries",
+		s.State.Term, s.State.Vote, s.State.Commit, s.Snapshot.Index, s.Snapshot.Term)
 	for _, e := range s.Entries {
 		text += fmt.Sprintf(" %d/t%d", e.Index, e.Term)
 	}
 	return text
 }
 
-// close ends the state machines and the disks of a run.
+// close releases the state machines and the disks at the end of a run.
 func (c *Cluster) close() {
 	c.app.Close()
 	for _, m := range c.members {

@@ -1,44 +1,47 @@
-// Package sim runs clusters of Raft servers with random faults, all drawn from one seed, and checks
-// that Raft's guarantees hold.
+// Package sim runs clusters of Raft servers under random faults and checks that Raft's guarantees
+// hold. All randomness comes from a single seed, so every run can be replayed exactly.
 //
-// # The life of a run
+// # How a run works
 //
-// [Draw] makes a [Case] of a seed: the [Rates] of all faults (each may be off) and a list of
-// [Action]s, events at given times: a server crashes, the network fails, a client writes. [New]
-// starts the servers, each an [Engine]'s [Node] with a disk, a clock and a state machine of its
-// own, and each [Sim.Step] is one event: a clock ticks, a message arrives, a write ends. A node
-// returns a [Ready] with what is to be done, and the simulator does it: messages may be late,
-// repeated or lost, but never in a way that the contract of Ready excludes.
+// [Draw] turns a seed into a [Case], which consists of the [Rates] of the background faults and a
+// list of timed [Action]s, such as a crash, a network partition or a client's write. [New] starts
+// the servers. Each has a [Node], supplied by the Raft implementation under test (the [Engine]), and
+// its own disk, clock and state machine.
 //
-// After each event the [Invariant]s 1 to 8 are checked, looking only at what is new (see check.go).
-// In the second phase all faults end, and the cluster must elect a leader, commit and catch up (9).
-// At the end there must be one order of all requests that explains the responses to clients (10). The
-// first violation ends the run; [Shrink] looks for a smaller case that fails in the same way.
+// Each call to [Sim.Step] executes one event. For example, a clock ticks, a message arrives or a
+// disk write completes. The node responds with a [Ready] that describes the work to be done, and
+// the simulator does it. It may delay, duplicate or lose messages, but always honors the contract
+// of Ready.
 //
-// # One worked example
+// After every event, the simulator checks [Invariant]s 1 to 8. Once the first phase is over it stops
+// all faults, and the cluster must elect a leader, commit a write and bring every server up to date
+// (invariant 9). Finally, the responses that the clients received must be linearizable (invariant
+// 10). The first violation ends the run, and [Shrink] can then search for a smaller case that fails
+// in the same way.
 //
-// An action says that S2 crashes during its next write. S2 receives AppendEntries. Its Ready
-// contains two entries to save, and a reply to send after that. The write begins, and S2 stops: by
-// chance one of the two records has reached the disk, and the reply is never sent. S2 restarts with
-// one entry more than the other servers know of, which breaks no guarantee.
+// # An example
+//
+// Suppose an action makes server S2 crash during its next write. S2 receives AppendEntries, and
+// returns a Ready with two entries to save and a reply to send afterward. The write begins and S2
+// crashes. By chance only the first entry has reached the disk, and the reply is never sent. S2
+// restarts with an entry that it never acknowledged, which does not violate any guarantee.
 //
 // # The application
 //
-// The state machines and their clients are an [Application]: here a few registers, which clients
-// write, swap and read (registers.go). An [ApplicationEngine] has its own; chapter 7 runs whole
-// etcd members in this way.
+// The state machines and their clients form an [Application]. By default it is a set of registers
+// that clients write, swap and read (registers.go). An [ApplicationEngine] supplies its own
+// application, which is how chapter 7 simulates complete etcd members.
 //
 // # Clusters without randomness
 //
-// In a [Bench] nothing happens except through calls. The scripts of package scenario use it.
-// [Sim.Frame] and [Bench.Frame] return the state at one moment. Package record makes the steps of a
-// picture from them.
+// In a [Bench], nothing happens unless the caller asks for it. The scripts in package scenario use
+// one. [Sim.Frame] and [Bench.Frame] capture the state at one moment, and package record turns a
+// sequence of frames into an animation.
 //
 // # Reading order
 //
-// engine.go (what a Raft implementation provides), check.go (the invariants), case.go (the faults of
-// a seed), sim.go (the loop), cluster.go (what is done with a Ready), world.go (network, time and
-// faults), disk.go, heal.go (the second phase), history.go (linearizability), shrink.go. Then, as
-// needed: application.go and registers.go, change.go (changes of members), bench.go, and emit.go and
-// frame.go (what a run shows).
+// Start with engine.go (the interface to a Raft implementation), check.go (the invariants), case.go
+// (choosing the faults) and sim.go (the event loop). Continue with cluster.go (executing a Ready),
+// world.go (the network, time and faults), disk.go, heal.go (the second phase), history.go
+// (linearizability) and shrink.go. The remaining files can be read as needed.
 package sim

@@ -16,7 +16,7 @@ func (c *Cluster) emit(e trace.Event) {
 	}
 }
 
-// emitChanges emits what is new in a server's status.
+// emitChanges emits an event for each change in a server's term, vote, role or commit index.
 func (c *Cluster) emitChanges(m *member, st *Status) {
 	p := &m.shadow.prev
 	if st.Term != p.Term || st.Vote != p.Vote {
@@ -43,6 +43,7 @@ func (c *Cluster) emitSave(m *member, s *Save) {
 	if s.IsEmpty() {
 		return
 	}
+
 	e := trace.Event{Kind: trace.Save, Node: m.id}
 	if s.State != nil {
 		e.Term = s.State.Term
@@ -67,6 +68,7 @@ func saveText(s *Save) string {
 		}
 		text += fmt.Sprintf(format, args...)
 	}
+
 	if s.Snapshot != nil {
 		add("snapshot up to %d", s.Snapshot.Index)
 	}

@@ -5,138 +5,161 @@ import (
 	"math/rand/v2"
 )
 
-// This file is the interface between the simulator and a Raft implementation. An engine has no I/O,
-// clock, goroutine or randomness of its own: the simulator provides them, and does what each Ready
-// contains.
+// This file defines the interface between the simulator and a Raft implementation. An engine does no
+// I/O, and has no clock, goroutines or randomness of its own. The simulator provides all of these,
+// and does the work described in each Ready.
 
-// Engine makes the nodes of one Raft implementation.
+// An Engine is a Raft implementation that the simulator can run.
 type Engine interface {
-	// Name is the name of the engine in commands and traces, e.g. "paper".
+	// Name returns the name that identifies the engine in commands and traces, such as "paper".
 	Name() string
-	// Start starts a node from its disk, which is the zero Stored at the first start. It returns an
-	// error for state that no run of the engine can have stored.
+
+	// Start starts a node from the contents of its disk, which is the zero Stored on the first start.
+	// It returns an error if the engine could never have stored that state.
 	Start(cfg Config, disk Stored) (Node, error)
 }
 
-// ConfigAdjuster is implemented by an engine that does not support every Config: its nodes are
-// started with the result of AdjustConfig.
+// ConfigAdjuster is implemented by engines that do not support every Config. Their nodes are started
+// with the Config that AdjustConfig returns.
 type ConfigAdjuster interface {
 	AdjustConfig(Config) Config
 }
 
-// Opaque is implemented by an engine whose nodes keep their files and state machines to themselves, as
-// the programs of students do. Its Readies have only Send and Save.Sync. Invariants 1 to 6 are checked;
-// the caller checks the others, and ends the run.
+// Opaque is implemented by engines whose disks and state machines the simulator cannot inspect, such
+// as students' programs. They use only Send and Save.Sync in a Ready. The simulator checks invariants
+// 1 to 6, and leaves it to the caller to check the rest and to end the run.
 type Opaque interface {
 	Opaque()
 }
 
-// Describer is implemented by an engine that tells a picture what its messages hold.
+// Describer is implemented by engines that can summarize their messages for a drawing.
 type Describer interface {
 	Describe(Message) Contents
 }
 
-// Contents is what a picture shows of a message.
+// Contents summarizes a message for a drawing.
 type Contents struct {
 	Reply    bool   `json:"reply,omitempty"`
 	Refusal  bool   `json:"refusal,omitempty"`
-	First    uint64 `json:"first,omitempty"` // index of the entries, if it has any
+	First    uint64 `json:"first,omitempty"` // index of the first entry, or 0 if there are none
 	Last     uint64 `json:"last,omitempty"`
 	LastTerm uint64 `json:"lastTerm,omitempty"`
-	Snapshot uint64 `json:"snapshot,omitempty"` // index of its last entry
+	Snapshot uint64 `json:"snapshot,omitempty"` // last index covered by the snapshot, if there is one
 }
 
-// Config holds the settings of a node. Times are in ticks of the node's own clock.
+// Config holds the settings of a node. Times are measured in ticks of the node's own clock.
 type Config struct {
-	ID             uint64
-	Servers        []uint64 // all servers, sorted; those that are not Voters can be added later
-	Voters         []uint64 // of the first configuration, sorted; an engine with membership changes reads later ones from Stored
-	ElectionTicks  int      // a follower campaigns after a random time in [ElectionTicks, 2*ElectionTicks)
+	ID uint64
+
+	// Servers lists all servers in order, and Voters lists those in the initial configuration. The
+	// others may be added later. An engine finds later configurations in Stored.
+	Servers []uint64
+	Voters  []uint64
+
+	// ElectionTicks is the minimum election timeout. A follower campaigns after a random time in
+	// [ElectionTicks, 2*ElectionTicks).
+	ElectionTicks  int
 	HeartbeatTicks int
-	Rand           *rand.Rand // the node's only source of randomness
-	PreVote        bool       // Raft dissertation §9.6
-	CheckQuorum    bool       // a leader that hears from no majority for ElectionTicks steps down (§6.2)
-	LeaseRead      bool       // reads rely on the leader's lease and bounded clock drift (§6.4.1) instead of a majority; only with CheckQuorum
-	DriftPercent   int        // how many per cent a clock of the cluster may be fast or slow
-	Explain        bool       // fill Ready.Rules, Status.Match and Status.Next
+
+	Rand         *rand.Rand // the node's only source of randomness
+	PreVote      bool       // ask for pre-votes before an election (Raft dissertation §9.6)
+	CheckQuorum  bool       // step down as leader after ElectionTicks without a majority (§6.2)
+	LeaseRead    bool       // serve reads under the leader's lease (§6.4.1); requires CheckQuorum
+	DriftPercent int        // the most that any clock may run fast or slow
+	Explain      bool       // fill in Ready.Rules, Status.Match and Status.Next
 }
 
-// Node is one member of the cluster. Calls come one at a time.
+// A Node is one member of the cluster. Its methods are never called concurrently.
 //
-// The simulator takes each Ready as soon as there is one, saves them in this order, and reports it
-// with Saved and Applied. Between Ready and Saved the node continues: its clock ticks, it receives
-// messages, and it may offer another Ready before the first is saved.
+// The simulator takes each Ready as soon as it is available, saves them in order, and reports its
+// progress by calling Saved and Applied. The node keeps running while a save is in progress. Its
+// clock ticks, it receives messages, and it may return further Readies.
 type Node interface {
 	Tick()
-	// Step handles a message of the network. It may be old, repeated or out of order, but is never
-	// forged. A node must not change it, because it may be delivered again.
+
+	// Step handles a message from the network. The message may be stale, duplicated or out of order,
+	// but is never forged. The node must not modify it, because it may be delivered again.
 	Step(Message)
-	// Propose requests that data is appended to the log. After an error (no leader, a transfer
-	// under way) it was certainly not appended; nil guarantees nothing. The network repeats
-	// messages, so a node that forwards the proposal to its leader must make sure that the data is
-	// not appended twice.
+
+	// Propose asks for data to be appended to the log. An error means that it was definitely not
+	// appended, for example because there is no leader, but a nil error guarantees nothing. Because
+	// the network duplicates messages, a node that forwards proposals to its leader must make sure
+	// that they are not appended twice.
 	Propose(data []byte) error
-	// Read requests a read index for the request id, which is unique for each attempt. The response
-	// comes in a Ready, or never if the leader changes or messages are lost.
+
+	// Read requests a read index. Every attempt uses a new id. The result appears in a later Ready,
+	// but may never arrive if the leader changes or messages are lost.
 	Read(id uint64) error
-	// Transfer asks the leader to hand over to another voter; others ignore it.
+
+	// Transfer asks the leader to transfer leadership to another voter. Other nodes ignore it.
 	Transfer(to uint64)
-	// Compact provides the state of the state machine after index, which was applied. The node may
-	// then remove the log up to index, and send the state to followers that need older entries. It
-	// returns the snapshot in one of its next Readies, to be saved.
+
+	// Compact gives the node a snapshot of the state machine as of index, which has been applied. The
+	// node may then discard its log up to index, and send the snapshot to followers that need older
+	// entries. It asks for the snapshot to be saved in a later Ready.
 	Compact(index uint64, state []byte)
 
-	// Ready returns what is to be done now; false if there is nothing.
+	// Ready returns the work that is ready to be done, or false if there is none.
 	Ready() (Ready, bool)
-	// Saved reports that r.Save is durable. It is called once for each Ready, in order, also if
-	// there was nothing to save.
+
+	// Saved tells the node that r.Save is durable. It is called once for each Ready, in order, even
+	// if there was nothing to save.
 	Saved(r Ready)
-	// Applied reports that the state machine holds r.Snapshot and r.Committed. It is called once
-	// for each Ready, in order, after Saved.
+
+	// Applied tells the node that r.Snapshot and r.Committed have been applied. It is called once for
+	// each Ready, in order, after Saved.
 	Applied(r Ready)
 
 	Status() Status
-	// EntryAt returns an entry of the node's log, saved or not; false if it was compacted or never
-	// existed.
+
+	// EntryAt returns an entry from the node's log, whether or not it has been saved. It returns
+	// false if the entry does not exist or has been compacted.
 	EntryAt(index uint64) (Entry, bool)
 }
 
-// Ready is what a node wants done. The order is the contract:
+// Ready is the work that a node asks the simulator to do. It is done in this order:
 //
-//   - Send may leave at once, also BEFORE Save is durable: a leader's entries travel while
-//     it writes them (Raft dissertation §10.2.1).
-//   - SendAfterSave MUST NOT leave before Save is durable: votes, replies to entries, and
-//     everything else that acknowledges stored state.
-//   - Snapshot, then Committed are applied AFTER Save is durable.
-//   - Reads may be answered once everything up to their Index has been applied.
+//   - The messages in Send may be sent immediately, even before Save is durable. This lets a leader
+//     replicate entries while it is still writing them (Raft dissertation §10.2.1).
+//   - The messages in SendAfterSave are not sent until Save is durable. Votes belong here, as does
+//     anything else that acknowledges stored state.
+//   - Snapshot and then Committed are applied after Save is durable.
+//   - Each of the Reads may be served once all entries up to its Index have been applied.
 type Ready struct {
 	Save          Save
 	Send          []Message
 	SendAfterSave []Message
-	Snapshot      *Snapshot // replaces the state machine's state
+	Snapshot      *Snapshot // if not nil, replaces the contents of the state machine
 	Committed     []Entry
 	Reads         []ReadState
-	Rules         []Rule // that fired, in order; only with Config.Explain
+	Rules         []Rule // rules that the node followed, in order; set only with Config.Explain
 
-	// Engine is for data that the engine needs in Saved and Applied.
+	// Engine holds any private data that the engine needs in Saved and Applied.
 	Engine any
 }
 
-// Rule is a rule of the paper that fired.
+// Rule records that a node followed one of the rules in the Raft paper.
 type Rule struct {
 	Name   string            // e.g. "RequestVote receiver 2"
 	Values map[string]string // see trace.Event
 }
 
-// Save is a change of what a node's disk holds. It is written in the order of the fields and is
-// durable as a whole only at its end: a crash before may leave any prefix of Snapshot, Entries one
-// by one, State. So a node may find entries, or a snapshot, of a term above its HardState's; they
-// were never acknowledged.
+// A Save is a change to a node's disk. The snapshot is written first, then the entries one by one,
+// and finally the state. A crash may interrupt this at any point, so a restarted node may find
+// entries or a snapshot from a later term than its HardState. These were never acknowledged.
 type Save struct {
-	Snapshot *Snapshot  // replaces the log up to Snapshot.Index, or all of it if the log does not hold that entry with its term
-	Entries  []Entry    // replaces what is stored from Entries[0].Index on
-	State    *HardState // nil if unchanged
-	Sync     string     // of an Opaque engine, instead of the others: the file that it syncs
+	// Snapshot, if not nil, replaces the stored log up to its Index. It replaces the whole log if the
+	// log does not contain the snapshot's last entry.
+	Snapshot *Snapshot
+
+	// Entries replace everything in the stored log from Entries[0].Index onward.
+	Entries []Entry
+
+	// State is nil if it has not changed.
+	State *HardState
+
+	// Sync names the file that an [Opaque] engine is syncing. Such engines set no other field.
+	Sync string
 }
 
 // IsEmpty reports whether there is nothing to write.
@@ -144,32 +167,34 @@ func (s Save) IsEmpty() bool {
 	return s.State == nil && len(s.Entries) == 0 && s.Snapshot == nil && s.Sync == ""
 }
 
-// HardState is what has to survive a crash (Raft Figure 2, "persistent state"). Commit is
-// zero in engines that do not store it.
+// HardState is the state, apart from the log, that must survive a crash (Raft Figure 2, "persistent
+// state"). Commit is zero if the engine does not store it.
 type HardState struct {
 	Term, Vote, Commit uint64
 }
 
-// Entry is one entry of the log. Data is nil in the empty entry of a new leader. Config is not 0 in
-// a change of the members, and is the engine's number for its kind.
+// An Entry is one element of the log. Data is nil in the empty entry that a new leader appends. A
+// nonzero Config marks a membership change, and its meaning is up to the engine.
 type Entry struct {
 	Index, Term uint64
 	Data        []byte
 	Config      uint8
 }
 
-// Snapshot is the state machine's state after the entry (Index, Term). Engine holds further data of
-// the engine, e.g. the members.
+// A Snapshot holds the contents of the state machine after it has applied the entry with the given
+// Index and Term. Engine holds any private data of the engine, such as the membership.
 type Snapshot struct {
 	Index, Term uint64
 	State       []byte
 	Engine      any
 }
 
-// Stored is what a disk holds when a node starts: Entries follow Snapshot without a gap. Applied is
-// the index that the state machine has reached, at least Snapshot.Index: it may be durable itself
-// (as etcd's is) or be rebuilt from the snapshot, and gets the entries from Applied+1 on. The
-// slices belong to the node; Data is shared.
+// Stored is the state that a node finds on disk when it starts. Entries follow Snapshot without a
+// gap. The slices belong to the node, but the Data of the entries is shared.
+//
+// Applied is the index of the last entry in the state machine, and is at least Snapshot.Index. The
+// state machine may be durable in its own right, as etcd's is, or may have been rebuilt from the
+// snapshot. Either way, it expects the entries from Applied+1 onward.
 type Stored struct {
 	State    HardState
 	Snapshot Snapshot
@@ -177,24 +202,24 @@ type Stored struct {
 	Applied  uint64
 }
 
-// ReadState answers Read(ID): a state machine that has applied Index contains every write that was
-// acknowledged before the read began.
+// ReadState is the result of Node.Read. Once a state machine has applied Index, it reflects every
+// write that was acknowledged before the read began.
 type ReadState struct {
 	ID, Index uint64
 }
 
-// Message is a message between nodes; only the engine uses Body.
+// A Message is sent from one node to another. Only the engine interprets its Body.
 type Message struct {
 	From, To uint64
 	Term     uint64
-	Kind     string // e.g. "RequestVote"; one word, in the engine's own terms
+	Kind     string // the engine's one-word name for this type of message, such as "RequestVote"
 	Body     fmt.Stringer
 }
 
-// Role of a node.
+// Role is the part that a node currently plays in the cluster.
 type Role uint8
 
-// The roles of Raft §5.1; PreCandidate is §9.6 of the dissertation.
+// The roles come from Raft §5.1, except for PreCandidate and Learner, which the dissertation adds.
 const (
 	Follower Role = iota
 	PreCandidate
@@ -203,7 +228,7 @@ const (
 	Learner
 )
 
-// String is the role's name as traces show it.
+// String returns the name that traces use for the role.
 func (r Role) String() string {
 	names := [...]string{"follower", "pre-candidate", "candidate", "leader", "learner"}
 	if int(r) < len(names) {
@@ -212,16 +237,21 @@ func (r Role) String() string {
 	return fmt.Sprintf("role(%d)", uint8(r))
 }
 
-// Status is the state that the invariants are checked with after every event, and that visualizers
-// show.
+// Status summarizes the state of a node. The simulator uses it to check the invariants after every
+// event, and drawings display it.
 type Status struct {
-	ID, Term, Vote, Leader uint64 // Leader 0: not known
+	ID, Term, Vote, Leader uint64 // Leader is 0 if it is not known
 	Role                   Role
 	Commit, Applied        uint64
-	First, Last            uint64 // of the log: First is one above the snapshot
+	First, Last            uint64 // bounds of the log; First is the index after the snapshot
 	LastTerm               uint64
-	BaseTerm               uint64            // of the entry before First; 0: not known
-	Members                []uint64          // of the configuration in force, sorted; nil if members never change
-	Match, Next            map[uint64]uint64 // per peer, at the leader only, with Config.Explain
-	Timer                  float64           // the time until it campaigns, as a part of the longest timeout; 0: not known
+	BaseTerm               uint64   // term of the entry before First, or 0 if it is not known
+	Members                []uint64 // current members, sorted, or nil if they never change
+
+	// Match and Next hold a leader's progress for each peer. They are set only with Config.Explain.
+	Match, Next map[uint64]uint64
+
+	// Timer is the time left until the node campaigns, as a fraction of the longest election timeout.
+	// It is 0 if it is not known.
+	Timer float64
 }

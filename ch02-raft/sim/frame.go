@@ -5,25 +5,25 @@ import (
 	"slices"
 )
 
-// Frame is the state of a run at one moment, for a page or a terminal to show. It shares no memory
-// with the run.
+// A Frame captures the state of a run at one moment, for display in a web page or a terminal. It
+// remains valid as the run continues.
 type Frame struct {
 	At      int64         `json:"at"`
-	Events  uint64        `json:"events"` // number so far
+	Events  uint64        `json:"events"` // number of events so far
 	Healing bool          `json:"healing"`
 	Over    bool          `json:"over"`
 	Servers []ServerFrame `json:"servers"`
 	Wire    []FlightFrame `json:"wire"`
-	Cuts    [][2]uint64   `json:"cuts,omitempty"` // from, to
+	Cuts    [][2]uint64   `json:"cuts,omitempty"` // broken links, each as sender and receiver
 	History []Op          `json:"history,omitempty"`
 	Failure *Violation    `json:"failure,omitempty"`
 }
 
-// ServerFrame is one server. Of a server that is down only the disk is shown.
+// A ServerFrame describes one server. If the server is down, it describes only what is on its disk.
 type ServerFrame struct {
 	ID       uint64            `json:"id"`
 	Up       bool              `json:"up"`
-	Role     string            `json:"role"` // or Down
+	Role     string            `json:"role"` // the name of a Role, or Down
 	Term     uint64            `json:"term"`
 	Vote     uint64            `json:"vote,omitempty"`
 	Leader   uint64            `json:"leader,omitempty"`
@@ -33,16 +33,16 @@ type ServerFrame struct {
 	Log      []EntryFrame      `json:"log"`
 	Match    map[uint64]uint64 `json:"match,omitempty"`
 	Next     map[uint64]uint64 `json:"next,omitempty"`
-	State    []string          `json:"state,omitempty"` // "a=17"
+	State    []string          `json:"state,omitempty"` // contents of the state machine, such as "a=17"
 	Writing  int               `json:"writing,omitempty"`
-	NextTick int64             `json:"nextTick,omitempty"` // when its clock ticks
+	NextTick int64             `json:"nextTick,omitempty"` // time of the server's next tick
 	Timer    float64           `json:"timer,omitempty"`    // see Status
 }
 
-// Down is the role of a server that does not run.
+// Down is the role shown for a server that is not running.
 const Down = "down"
 
-// EntryFrame is an entry of a log. Synced is true if it is on disk.
+// An EntryFrame describes one log entry. Synced reports whether it is on disk.
 type EntryFrame struct {
 	Index  uint64 `json:"index"`
 	Term   uint64 `json:"term"`
@@ -50,7 +50,8 @@ type EntryFrame struct {
 	Synced bool   `json:"synced"`
 }
 
-// Effect returns what the entry does, as x=5; "" for the empty one.
+// Effect summarizes the entry's command in a form such as "x=5". It returns "" if there is no
+// command.
 func (e EntryFrame) Effect() string {
 	c, ok := ParseCommand([]byte(e.Data))
 	switch {
@@ -62,9 +63,9 @@ func (e EntryFrame) Effect() string {
 	return c.Key + "=" + c.New
 }
 
-// FlightFrame is a message under way.
+// A FlightFrame describes a message in flight.
 type FlightFrame struct {
-	Seq  uint64 `json:"seq"` // of the event of its sending
+	Seq  uint64 `json:"seq"` // number of the event that sent the message
 	From uint64 `json:"from"`
 	To   uint64 `json:"to"`
 	Term uint64 `json:"term"`
@@ -83,6 +84,7 @@ func (s *Sim) Frame() Frame {
 	for i := range f.Servers {
 		f.Servers[i].NextTick = s.clocks[i].next
 	}
+
 	flying := slices.Clone(s.queue.heap)
 	slices.SortFunc(flying, func(a, b key) int {
 		if a.before(b) {
@@ -99,7 +101,7 @@ func (s *Sim) Frame() Frame {
 	return f
 }
 
-// Cuts returns the links on which nothing arrives now, each as sender and receiver.
+// Cuts returns the links that are currently broken, each as a sender and a receiver.
 func (s *Sim) Cuts() (cuts [][2]uint64) {
 	for _, from := range s.members {
 		for _, to := range s.members {
@@ -147,6 +149,7 @@ func (m *member) frame() ServerFrame {
 	if !m.up {
 		return m.diskFrame()
 	}
+
 	st := m.node.Status()
 	f := ServerFrame{
 		ID:       m.id,

@@ -6,14 +6,14 @@ import (
 	"insideetcd/ch01-intro/support/trace"
 )
 
-// After the faults, all servers run, every message arrives, and a message, a disk write or an entry
-// takes at most 1/delayShare of an election timeout (the timing that Raft requires, §5.6). Within
-// healTicks election timeouts there must be a leader, and a write that is committed and applied on
-// every server. The bound is large because elections are random: with the shortest timeouts, five
-// servers split the vote about every second time. When the last message from the time of the faults
-// has arrived, the leader must stay for stayTicks election timeouts. If it does not, because of old
-// messages, this phase begins again, within the same bound.
+// In the second phase of a run, all servers are up, no messages are lost, and the timing meets Raft's
+// requirements (§5.6). The cluster must then elect a leader, apply a write on every server, and keep
+// that leader for a while. Delayed messages from the first phase can still depose a leader. If that
+// happens the check starts over, but the deadline stays the same.
 const (
+	// healTimeouts is the deadline for recovery, in election timeouts. It is generous because
+	// elections are random. With the shortest timeouts, five servers split the vote about half the
+	// time.
 	healTimeouts = 60
 
 	// stayTimeouts is how many election timeouts the leader must last after the final message from
@@ -24,17 +24,17 @@ const (
 	delayShare = 20
 )
 
-// healing is the second phase of a run.
+// healing is the state of the second phase of a run, which has three stages:
 //
-//  1. probe 0: waiting for a leader.
-//  2. probe set: waiting until that request is answered, and then applied by all.
-//  3. stayFrom set: the leader must not change from then until stayTo.
+//  1. While probe is 0, the simulator is waiting for a leader to send a test write to.
+//  2. Once probe is set, it waits for that write to be answered, and then applied on every server.
+//  3. Once stayFrom is set, the term must not change between stayFrom and stayTo.
 type healing struct {
 	on       bool
-	since    int64
-	old      int64  // when the last message from the time of the faults arrives
-	probe    uint64 // number of the request
-	asked    int64  // when it was last sent to a leader
+	since    int64  // when the phase began
+	old      int64  // when the last message from the first phase arrives
+	probe    uint64 // request ID of the test write
+	asked    int64  // when a test write was last sent
 	stayFrom int64
 	stayTo   int64
 	term     uint64 // highest term at stayFrom
@@ -62,13 +62,15 @@ func (s *Sim) stepHealing() {
 	}
 }
 
-// checkLeaderStays ends the run successfully if no term changes for some time.
+// checkLeaderStays ends the run if the term has not changed by stayTo. If it changes earlier, the
+// healing phase returns to its first stage.
 func (s *Sim) checkLeaderStays() {
 	h := &s.healing
 	term := uint64(0)
 	for _, m := range s.members {
 		term = max(term, m.shadow.prev.Term)
 	}
+
 	switch {
 	case s.now < h.stayFrom:
 		h.term = term
@@ -98,6 +100,7 @@ func (s *Sim) endFaults() {
 	for _, m := range s.members {
 		s.lag(m.id, 0)
 	}
+
 	r := &s.plan.Rates
 	limit := int64(r.ElectionTicks) * Tick / delayShare
 	r.DelayMin, r.DelayMax = min(r.DelayMin, limit), min(r.DelayMax, limit)
@@ -111,7 +114,8 @@ func (s *Sim) endFaults() {
 	s.restart(0)
 }
 
-// healed sends the probe, and reports whether all servers have applied it.
+// healed reports whether every member has applied the test write. It sends a new one if none is
+// outstanding.
 func (s *Sim) healed() bool {
 	h := &s.healing
 	s.stopRemoved()
@@ -119,6 +123,7 @@ func (s *Sim) healed() bool {
 		h.probe = s.sendProbe()
 		return false
 	}
+
 	op := &s.history[h.probe-1]
 	if op.Outcome != Answered {
 		return false
@@ -131,13 +136,14 @@ func (s *Sim) healed() bool {
 	return true
 }
 
-// sendProbe sends a write to the leader of the highest term. It returns the number of the request,
-// 0 if there is no leader.
+// sendProbe sends a test write to the leader with the highest term, and returns the ID of the
+// request. It returns 0 if no leader has accepted it.
 func (s *Sim) sendProbe() uint64 {
 	leader := s.highestLeader()
 	if leader == nil || s.now < s.healing.asked+Tick {
-		return 0 // a leader that refuses gets another request a tick later
+		return 0 // after a refusal, wait a tick before trying again
 	}
+
 	s.healing.asked = s.now
 	if !s.call(leader, Op{Kind: "put", Key: "probe"}) {
 		return 0
@@ -147,7 +153,7 @@ func (s *Sim) sendProbe() uint64 {
 	return id
 }
 
-// highestLeader returns the leader of the highest term; nil if there is none.
+// highestLeader returns the running leader with the highest term, or nil if there is none.
 func (s *Sim) highestLeader() (leader *member) {
 	for _, m := range s.members {
 		if p := &m.shadow.prev; m.up && p.Role == Leader && (leader == nil || p.Term > leader.shadow.prev.Term) {
@@ -172,12 +178,14 @@ func (s *Sim) failLiveness(bound int64) {
 func (s *Sim) roles() (list []string) {
 	for _, m := range s.members {
 		p := &m.shadow.prev
-		list = append(list, fmt.Sprintf("S%d %v term %d log %d commit %d applied %d", m.id, p.Role, p.Term, p.Last, p.Commit, m.applied))
+		list = append(list, fmt.Sprintf("S%d %v term %d log %d commit %d applied %d",
+			m.id, p.Role, p.Term, p.Last, p.Commit, m.applied))
 	}
 	return list
 }
 
-// checkRun checks the run as a whole: the second half of invariant 7, and invariant 10.
+// checkRun checks the properties of the run as a whole, which are the second half of invariant 7 and
+// invariant 10.
 func (s *Sim) checkRun() {
 	for i := range s.history {
 		if op := &s.history[i]; op.Outcome == Answered && op.Index > s.check.applied {

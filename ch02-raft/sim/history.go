@@ -13,28 +13,28 @@ import (
 	"insideetcd/ch01-intro/support/trace"
 )
 
-// Op is one request of a client and its result. A client never repeats a request: another attempt
-// is a new Op with a new number, because the first may still be executed.
+// An Op is a client request and its result. Clients never resend a request. A retry is a new Op with
+// a new ID, because the first attempt may still be executed.
 type Op struct {
 	ID      uint64  `json:"id"`
-	Kind    string  `json:"kind"` // put, get, cas, or a name of the application
+	Kind    string  `json:"kind"` // put, get, cas, or a kind that the application defines
 	Key     string  `json:"key"`
-	Draw    uint64  `json:"draw,omitempty"` // request: a random number that determines it
-	Old     string  `json:"old,omitempty"`  // cas: the expected value
-	New     string  `json:"new,omitempty"`  // put, cas: the new value; unique in a history
-	Node    uint64  `json:"node"`           // the server that was asked
-	Call    int64   `json:"call"`           // number of the event at which it began
-	Return  int64   `json:"return,omitempty"`
+	Draw    uint64  `json:"draw,omitempty"`   // random number from which the application builds the request
+	Old     string  `json:"old,omitempty"`    // value that a cas expects
+	New     string  `json:"new,omitempty"`    // value that a put or cas writes, unique within a history
+	Node    uint64  `json:"node"`             // server that received the request
+	Call    int64   `json:"call"`             // number of the event that sent the request
+	Return  int64   `json:"return,omitempty"` // number of the event that returned the response
 	Outcome Outcome `json:"outcome"`
-	Seen    string  `json:"seen,omitempty"`  // the key's value before it, or as read
-	Index   uint64  `json:"index,omitempty"` // a write's position in the log
+	Seen    string  `json:"seen,omitempty"`  // value that was read, or the value just before a write
+	Index   uint64  `json:"index,omitempty"` // log index of a write, or read index of a read
 }
 
-// Outcome of a request.
+// Outcome is the state of a request from the client's point of view.
 type Outcome uint8
 
-// The outcomes. Unknown means that the request timed out or its server crashed: it may have been
-// executed, may be executed later, or never.
+// These are the outcomes. Unknown means that the request timed out or that its server crashed. Such a
+// request may already have been executed, may be executed later, or may never be.
 const (
 	Waiting Outcome = iota
 	Answered
@@ -47,7 +47,7 @@ func (o Outcome) String() string {
 	return [...]string{"waiting", "answered", "unknown", "refused"}[o]
 }
 
-// String returns the request and its response, "#17 cas a 5→17 = 5".
+// String describes the request and its response, as in "#17 cas a 5→17 = swapped".
 func (o Op) String() string {
 	s := fmt.Sprintf("#%d %s %s", o.ID, o.Kind, o.request())
 	switch o.Outcome {
@@ -80,8 +80,8 @@ func (o Op) answer() string {
 	}
 }
 
-// Request sends a client's request to a server. Its number is its position in the history, from 1; false
-// if it was refused.
+// Request sends a client's request to the server with the given ID. It returns the request's position
+// in the history, counting from 1, and whether the server accepted it.
 func (c *Cluster) Request(id uint64, op Op) (number uint64, taken bool) {
 	m := c.member(id)
 	if m == nil || !m.up {
@@ -91,12 +91,13 @@ func (c *Cluster) Request(id uint64, op Op) (number uint64, taken bool) {
 	return number, c.call(m, op)
 }
 
-// call sends a request to a server. False if the server certainly will not execute it.
+// call sends a request to a server. It returns false if the server will definitely not execute it.
 func (c *Cluster) call(m *member, op Op) bool {
 	op.ID, op.Node = uint64(len(c.history)+1), m.id
 	if op.New == "" && op.Kind != "get" {
 		op.New = strconv.FormatUint(op.ID, 10)
 	}
+
 	event := trace.Event{Kind: trace.Call, Node: m.id, Msg: op.Kind, Value: op.ID}
 	if c.sink != nil {
 		event.Text = op.request()
@@ -105,6 +106,7 @@ func (c *Cluster) call(m *member, op Op) bool {
 	op.Call = int64(c.seq)
 	c.history = append(c.history, op)
 	c.stats.Requests++
+
 	err := m.machine.Request(&c.history[op.ID-1])
 	if _, isViolation := errors.AsType[*Violation](err); isViolation {
 		c.failMachine(m, err, "it is asked for #%d", op.ID)
@@ -154,7 +156,7 @@ func (c *Cluster) waiting(m *member, id uint64) *Op {
 	return nil
 }
 
-// giveUp ends a client's wait for a response.
+// giveUp makes the client stop waiting for a response to op.
 func (c *Cluster) giveUp(op *Op) {
 	if op.Outcome == Waiting {
 		op.Outcome = Unknown
@@ -162,7 +164,7 @@ func (c *Cluster) giveUp(op *Op) {
 	}
 }
 
-// giveUpAll ends the wait for all requests at a server.
+// giveUpAll makes all of a server's clients stop waiting.
 func (c *Cluster) giveUpAll(m *member) {
 	for i := range c.history {
 		if c.history[i].Node == m.id {
@@ -171,7 +173,7 @@ func (c *Cluster) giveUpAll(m *member) {
 	}
 }
 
-// register is the porcupine model of one key.
+// register is the Porcupine model of a single key.
 var register = porcupine.Model{
 	Init: func() any { return "" },
 	Step: func(state, input, output any) (bool, any) {
@@ -183,21 +185,21 @@ var register = porcupine.Model{
 		case op.Kind == "put" || op.Kind == "cas" && op.Old == value:
 			return true, op.New
 		case op.Kind == "cas" && op.Outcome != Answered:
-			return false, state // another client has read the new value, so it did swap
+			return false, state // some client has seen the new value, so the swap must have succeeded
 		default:
 			return true, state
 		}
 	},
 }
 
-// Linearizable checks a history, key by key. Writes also return what they replaced, which makes the
-// check stricter. The error shows the requests of the first key that fails, up to the response that
-// no order explains.
+// Linearizable checks that a history is linearizable, one key at a time. Writes return the value that
+// they replaced, which makes the check stricter. The error lists the requests for the first key that
+// fails, ending with the response that no order can explain.
 //
-// A request without a response makes the search very slow, because it may have been executed at any
-// later time. But every value is written by one request only, so the responses show which of these
-// writes were executed, and by when. The others can be left out: the next answered request of the
-// key would have shown them.
+// A write without a response would make the search very slow, because it could have taken effect at
+// any later time. However, every value is written by only one request. If some response contains the
+// value, the write must have taken effect by then. If none does, the write can be left out, because
+// the next answered request for that key would have revealed it.
 func Linearizable(history []Op) error {
 	byKey := map[string][]porcupine.Operation{}
 	var keys []string
@@ -216,6 +218,7 @@ func Linearizable(history []Op) error {
 		}
 		byKey[op.Key] = append(byKey[op.Key], porcupine.Operation{Input: op, Call: op.Call, Return: end})
 	}
+
 	slices.Sort(keys)
 	for _, key := range keys {
 		if !porcupine.CheckOperations(register, byKey[key]) {
@@ -225,7 +228,7 @@ func Linearizable(history []Op) error {
 	return nil
 }
 
-// firstSeen returns for each value when the first response that contains it arrived.
+// firstSeen maps each value to the event number of the first response that contained it.
 func firstSeen(history []Op) map[string]int64 {
 	seen := map[string]int64{}
 	for i := range history {
@@ -237,10 +240,11 @@ func firstSeen(history []Op) map[string]int64 {
 	return seen
 }
 
-// offendingOps lists the requests of a key up to the first response that no order explains.
+// offendingOps lists the requests for one key, ending with the first response that no order explains.
 func offendingOps(ops []porcupine.Operation) string {
 	slices.SortStableFunc(ops, func(a, b porcupine.Operation) int { return int(a.Return - b.Return) })
 	wrong := sort.Search(len(ops), func(n int) bool { return !porcupine.CheckOperations(register, ops[:n]) })
+
 	const maxShown = 12
 	var b strings.Builder
 	if wrong > maxShown {

@@ -10,13 +10,13 @@ import (
 	"insideetcd/ch01-intro/support/trace"
 )
 
-// registers is the first application: each server has a Store, and clients write, swap and read its
-// keys.
+// registers is the default application. Each server has a Store, whose keys the clients write, swap
+// and read.
 type registers struct {
 	machines []*replica
-	truth    Store             // the state after the last entry that any state machine has applied
-	applied  uint64            // the last entry in truth
-	placed   map[uint64]uint64 // by request: its index in the committed log
+	truth    Store             // reference state, with every entry that any server has applied
+	applied  uint64            // index of the last entry in truth
+	placed   map[uint64]uint64 // maps the ID of each committed request to its log index
 }
 
 // replica is the state machine of one server.
@@ -28,7 +28,7 @@ type replica struct {
 	kept    image
 }
 
-// image is the durable state of a state machine, after the entry index.
+// An image is the durable copy of a state machine, as of the entry at index.
 type image struct {
 	index uint64
 	store Store
@@ -54,7 +54,7 @@ func (r *registers) CompleteRequest(op *Op, history []Op) {
 	}
 }
 
-// lastSeen returns the value of a key in the latest response to any client.
+// lastSeen returns the current value of key according to the latest response to any client.
 func lastSeen(history []Op, key string) (value string) {
 	newest := int64(0)
 	for i := range history {
@@ -70,12 +70,12 @@ func lastSeen(history []Op, key string) (value string) {
 	return value
 }
 
-// CheckHistory is the second half of invariant 7, and invariant 10.
+// CheckHistory checks the second half of invariant 7, and invariant 10.
 func (r *registers) CheckHistory(history []Op) error {
 	want := string(r.truth.Marshal())
 	for _, m := range r.machines {
 		if m.applied != r.applied || m.server.Node() == nil {
-			continue // it may be applying entries after the probe, or was removed
+			continue // the server is still applying entries after the test write, or has been removed
 		}
 		if got := string(m.store.Marshal()); got != want {
 			return &Violation{
@@ -91,8 +91,8 @@ func (r *registers) CheckHistory(history []Op) error {
 
 func (r *registers) Close() {}
 
-// take applies an entry to truth when the first state machine applies it. A request that was
-// proposed once must not be in the log twice.
+// take applies an entry to truth, the first time that any server applies it. It returns a violation
+// if the same request has already been committed at another index.
 func (r *registers) take(e *Entry) error {
 	r.applied = e.Index
 	if e.Config != 0 {
@@ -102,6 +102,7 @@ func (r *registers) take(e *Entry) error {
 	if !ok {
 		return nil
 	}
+
 	if other := r.placed[command.ID]; other != 0 {
 		return &Violation{
 			Invariant: EngineContract,
@@ -113,7 +114,7 @@ func (r *registers) take(e *Entry) error {
 	return nil
 }
 
-// Start loads the newer of the machine's own durable state and the log's snapshot.
+// Start loads the machine's own durable state or the log's snapshot, whichever is newer.
 func (m *replica) Start(found Stored) (applied uint64, err error) {
 	m.store, m.applied = m.kept.store.clone(), m.kept.index
 	if found.Snapshot.Index > m.applied {
@@ -180,19 +181,20 @@ func (m *replica) Hash() (sum uint64, ok bool) { return m.store.hash(), true }
 
 func (m *replica) Lines() []string { return strings.Fields(string(m.store.Marshal())) }
 
-// Command is a write to the small key-value store of the cluster. In a log it is text, so that
-// people can read it:
+// A Command is a write to the cluster's [Store]. It is encoded as text to keep the logs readable:
 //
-//	#17 put a 17      a is now 17
-//	#18 cas a 17 18   a is now 18 if it was 17; "-" means that there is no such key
+//	#17 put a 17      sets a to 17
+//	#18 cas a 17 18   sets a to 18 if it is 17
+//
+// A value of "-" stands for a key that does not exist.
 type Command struct {
-	ID       uint64 // of the request; no two requests share one, a retry would be a new request
+	ID       uint64 // unique ID of the request
 	Op       string // put or cas
 	Key      string
-	Old, New string // Old only in cas
+	Old, New string // Old is used only by cas
 }
 
-// Encode returns the command as it is in a log.
+// Encode returns the form in which the command is stored in a log entry.
 func (c Command) Encode() []byte {
 	b := make([]byte, 0, 24)
 	b = append(b, '#')
@@ -205,7 +207,6 @@ func (c Command) Encode() []byte {
 	return appendWord(b, dash(c.New))
 }
 
-// ParseCommand is the inverse of Encode; false for anything else.
 func appendWord(b []byte, word string) []byte { return append(append(b, ' '), word...) }
 
 // ParseCommand is the inverse of [Command.Encode]. It returns false if data is not a command.
@@ -221,6 +222,7 @@ func ParseCommand(data []byte) (c Command, ok bool) {
 	if n < 4 || words[0] == "" || words[0][0] != '#' {
 		return c, false
 	}
+
 	id, err := strconv.ParseUint(words[0][1:], 10, 64)
 	c = Command{ID: id, Op: words[1], Key: words[2], New: undash(words[n-1])}
 	if c.Op == "cas" {
@@ -243,14 +245,14 @@ func undash(s string) string {
 	return s
 }
 
-// Store is the replicated state machine: a sorted list of pairs.
+// A Store is the replicated state machine, a small key-value store kept as a sorted list.
 type Store struct {
 	pairs []pair
 }
 
 type pair struct{ key, value string }
 
-// Get returns the value of key, "" if there is none.
+// Get returns the value of key, or "" if the key does not exist.
 func (s *Store) Get(key string) string {
 	for i := range s.pairs {
 		if s.pairs[i].key == key {
@@ -269,8 +271,9 @@ func (s *Store) put(key, value string) {
 	s.pairs = slices.Insert(s.pairs, at, pair{key, value})
 }
 
-// Apply executes the command in an entry, and returns it with the previous value of the key. An
-// entry without a command (a new leader's empty entry) changes nothing.
+// Apply executes the command in an entry's data, and returns it along with the previous value of
+// its key. If there is no command, as in a new leader's empty entry, Apply does nothing and returns
+// false.
 func (s *Store) Apply(data []byte) (c Command, before string, ok bool) {
 	if c, ok = ParseCommand(data); !ok {
 		return c, "", false
@@ -282,7 +285,7 @@ func (s *Store) Apply(data []byte) (c Command, before string, ok bool) {
 	return c, before, true
 }
 
-// Marshal returns the whole state, the same bytes for the same state: "a=17\nb=5\n".
+// Marshal encodes the store in a form such as "a=17\nb=5\n". Equal stores have equal encodings.
 func (s *Store) Marshal() []byte {
 	var b bytes.Buffer
 	for _, p := range s.pairs {
@@ -304,7 +307,7 @@ func UnmarshalStore(state []byte) (Store, error) {
 	return s, nil
 }
 
-// hash is equal for equal states.
+// hash returns a hash of the store's contents.
 func (s *Store) hash() (sum uint64) {
 	for _, p := range s.pairs {
 		sum = trace.Mix(trace.Mix(sum, hashOf(p.key)), hashOf(p.value))

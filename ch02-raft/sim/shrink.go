@@ -2,23 +2,24 @@ package sim
 
 import "slices"
 
-// Shrunk is a failing case made small.
+// Shrunk is the smallest failing case that [Shrink] found.
 type Shrunk struct {
 	Case    Case
 	Failure *Violation
-	Runs    int // that were needed
+	Runs    int // number of runs that the search took
 }
 
-// Shrink looks, in at most the given number of runs, for a smaller case that violates the same
-// invariant: fewer actions, then fewer servers, then fewer kinds of faults. It is deterministic.
+// Shrink searches for a smaller case that violates the same invariant, using at most the given
+// number of runs. It tries removing actions, then servers, then kinds of faults. The search is
+// deterministic.
 func Shrink(engine Engine, c Case, failure *Violation, runs int) Shrunk {
 	return ShrinkWith(func(c Case) *Violation {
-		r, _ := Run(engine, c) // a case that cannot be run has no failure
+		r, _ := Run(engine, c) // an invalid case does not count as a failure
 		return r.Failure
 	}, c, failure, runs)
 }
 
-// ShrinkWith is Shrink for a caller that runs the cases itself.
+// ShrinkWith is like [Shrink], but calls run to execute each case.
 func ShrinkWith(run func(Case) *Violation, c Case, failure *Violation, runs int) Shrunk {
 	s := &shrinker{run: run, best: Shrunk{Case: c, Failure: failure}, runs: runs}
 	s.dropRest()
@@ -36,7 +37,7 @@ type shrinker struct {
 	runs int
 }
 
-// try keeps the case if it still fails in the same way.
+// try runs c, and adopts it as the best case if it still violates the same invariant.
 func (s *shrinker) try(c Case) bool {
 	if s.best.Runs >= s.runs {
 		return false
@@ -50,7 +51,7 @@ func (s *shrinker) try(c Case) bool {
 	return true
 }
 
-// dropRest ends the first phase where the failure happened.
+// dropRest tries to cut the first phase short at the time of the failure.
 func (s *shrinker) dropRest() {
 	c, at := s.best.Case, s.best.Failure.At
 	c.Actions = slices.DeleteFunc(slices.Clone(c.Actions), func(a Action) bool { return a.At > at })
@@ -58,7 +59,8 @@ func (s *shrinker) dropRest() {
 	s.try(c)
 }
 
-// dropActions leaves out halves, quarters, … single actions, as long as that succeeds.
+// dropActions tries to remove all actions, then each half, each quarter, and so on down to single
+// actions. It keeps every removal that preserves the failure.
 func (s *shrinker) dropActions() {
 	for size := len(s.best.Case.Actions); size > 0; size /= 2 {
 		for from := 0; from < len(s.best.Case.Actions); {
@@ -72,8 +74,8 @@ func (s *shrinker) dropActions() {
 	}
 }
 
-// dropServers tries the smallest cluster first. The result depends on chance, so it tries a few
-// seeds for each size.
+// dropServers tries smaller clusters, starting with the smallest. Whether a failure recurs in a
+// different cluster is a matter of chance, so it tries several seeds for each size.
 func (s *shrinker) dropServers() {
 	for nodes := 1; nodes < s.best.Case.Nodes; nodes++ {
 		for attempt := range uint64(8) {
@@ -86,7 +88,7 @@ func (s *shrinker) dropServers() {
 	}
 }
 
-// fit returns the case for fewer servers: the actions on removed servers move to the others.
+// fit adapts a case to a smaller cluster, reassigning the actions of the removed servers to the rest.
 func fit(c Case, nodes int) Case {
 	all := uint64(1)<<nodes - 1
 	fold := func(id uint64) uint64 {
@@ -95,6 +97,7 @@ func fit(c Case, nodes int) Case {
 		}
 		return (id-1)%uint64(nodes) + 1
 	}
+
 	c.Nodes, c.Spares = nodes, min(c.Spares, nodes-1)
 	var kept []Action
 	for _, a := range c.Actions {
@@ -110,7 +113,7 @@ func fit(c Case, nodes int) Case {
 	return c
 }
 
-// dropFaults switches off one kind of fault after the other.
+// dropFaults tries to disable each kind of fault and each optional feature in turn.
 func (s *shrinker) dropFaults() {
 	for _, off := range []func(*Rates){
 		func(r *Rates) { r.Loss = 0 },

@@ -8,14 +8,15 @@ import (
 	"insideetcd/ch01-intro/support/trace"
 )
 
-// Sim runs a case, one event at a time.
+// A Sim runs a case, one event at a time.
 //
-// Invariants
-//  1. Everything that happens follows from the case: no clock, no goroutine, no map order.
-//  2. Each link, disk and clock has random numbers of its own, so that leaving out an action
-//     changes the rest as little as possible. Shrinking a failure relies on this.
-//  3. The first phase lasts Rates.Ticks ticks, with all faults. Then they end, and the second phase
-//     lasts until the cluster has recovered (see stepHealing).
+// Invariants:
+//  1. The case determines everything that happens. Nothing depends on real time, on goroutine
+//     scheduling or on map iteration order.
+//  2. Each link, disk and clock has its own stream of random numbers, so that removing an action
+//     disturbs the rest of the run as little as possible. Shrinking a failure relies on this.
+//  3. Faults occur only in the first phase, which lasts Rates.Ticks ticks. The second phase lasts
+//     until the cluster has recovered (see stepHealing).
 type Sim struct {
 	*Cluster
 	plan           Case
@@ -23,47 +24,48 @@ type Sim struct {
 	links          []link
 	clocks         []clock
 	disks          []diskFaults
-	next           int // of plan.Actions
-	cuts           uint64
+	next           int    // index of the next action in plan.Actions
+	cuts           uint64 // ID of the most recent networkCut
 	networkCuts    []networkCut
 	electionFaults []Action // actions that wait for the next election
 	healing        healing
 	done           bool
 	afterStep      func(*Sim) // may be nil
 
-	elections int64 // that electionFaults have used
+	elections int64 // number of elections that watchElections has already seen
 }
 
 // clock is a server's own clock.
 type clock struct {
-	next   int64 // when it ticks
+	next   int64 // time of the next tick
 	period int64
 }
 
-// diskFaults are the faults of a server's disk.
+// diskFaults holds the faults that currently affect one server's disk.
 type diskFaults struct {
 	dice   stream
-	factor uint64
-	// crash on the next write: crashKeep decides how much of it survives, crashTime is the time
-	// until the restart
+	factor uint64 // multiplies the duration of each write
+
+	// If crashNext is set, the server crashes during its next write. crashKeep determines how much of
+	// that write survives, and crashTime is how long the server stays down.
 	crashNext bool
 	crashKeep uint64
 	crashTime int64
 }
 
-// Option is a way to run a case that does not change what happens.
+// An Option changes what a run reports, without affecting what happens in it.
 type Option func(*Sim)
 
 // Explain makes the engine report its rules in Ready.Rules, and fill Status.Match and Status.Next.
 func Explain(s *Sim) { s.config.Explain = true }
 
-// To sends every event to a sink.
+// To returns an Option that sends every event to sink.
 func To(sink trace.Sink) Option { return func(s *Sim) { s.sink = sink } }
 
-// AfterEachStep lets f look at the run after each step, the last one too.
+// AfterEachStep returns an Option that calls f after every step, including the last.
 func AfterEachStep(f func(*Sim)) Option { return func(s *Sim) { s.afterStep = f } }
 
-// New prepares a run. An error means that the case cannot be run.
+// New starts the servers for a run. It returns an error if the case is invalid.
 func New(engine Engine, plan Case, options ...Option) (*Sim, error) {
 	r := plan.Rates
 	switch {
@@ -80,6 +82,7 @@ func New(engine Engine, plan Case, options ...Option) (*Sim, error) {
 	case r.DriftPercent < 0 || r.DriftPercent > 50:
 		return nil, fmt.Errorf("sim: cannot simulate a clock drift of %d percent; the range is 0 to 50", r.DriftPercent)
 	}
+
 	config := Config{
 		ElectionTicks:  r.ElectionTicks,
 		HeartbeatTicks: r.HeartbeatTicks,
@@ -108,7 +111,7 @@ func New(engine Engine, plan Case, options ...Option) (*Sim, error) {
 	// A link's stream does not depend on the size of the cluster, so it survives shrinking.
 	s.links = make([]link, plan.Nodes*plan.Nodes)
 	for from := range uint64(plan.Nodes) {
-		for to := range uint64(plan.Nodes) { // the same random numbers in a smaller cluster
+		for to := range uint64(plan.Nodes) {
 			s.link(from+1, to+1).dice = newStream(plan.Seed, 1000+64*from+to)
 		}
 	}
@@ -119,6 +122,7 @@ func New(engine Engine, plan Case, options ...Option) (*Sim, error) {
 		s.clocks = append(s.clocks, clock{next: dice.between(1, period), period: period})
 		s.disks = append(s.disks, diskFaults{dice: newStream(plan.Seed, 500+uint64(i)), factor: 1})
 	}
+
 	s.guard(func() {
 		for _, m := range s.members {
 			s.start(m)
@@ -127,8 +131,8 @@ func New(engine Engine, plan Case, options ...Option) (*Sim, error) {
 	return s, nil
 }
 
-// Step executes the next event. It returns false when the run is over; then Err returns the
-// violation, if any.
+// Step executes the next event. It returns false when the run is over, after which Err reports
+// whether an invariant was violated.
 func (s *Sim) Step() bool {
 	if s.done || s.failed != nil {
 		return false
@@ -140,7 +144,7 @@ func (s *Sim) Step() bool {
 	return !s.done && s.failed == nil
 }
 
-// guard turns a panic of the engine into a violation of its contract.
+// guard calls f, and reports a panic as a violation of the engine's contract.
 func (s *Sim) guard(f func()) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -150,7 +154,7 @@ func (s *Sim) guard(f func()) {
 	f()
 }
 
-// step executes what is next: an action, an event, or the tick of a clock.
+// step executes whichever comes first: the next action, the next queued event or the next clock tick.
 func (s *Sim) step() {
 	tick := 0
 	for i := 1; i < len(s.clocks); i++ {
@@ -163,6 +167,7 @@ func (s *Sim) step() {
 	if len(s.queue.heap) > 0 {
 		event = s.queue.heap[0].at
 	}
+
 	switch {
 	case s.next < len(s.plan.Actions) && s.plan.Actions[s.next].At <= min(at, event):
 		action := s.plan.Actions[s.next]
@@ -177,13 +182,15 @@ func (s *Sim) step() {
 		s.clocks[tick].next += s.clocks[tick].period
 		s.tick(s.members[tick])
 	}
+
 	s.watchElections()
 	if s.now >= s.plan.Rates.Ticks*Tick {
 		s.stepHealing()
 	}
 }
 
-// happen executes a planned event, unless its server has restarted since.
+// happen executes a queued event. Writes, applies and restarts are skipped if the server has started
+// again since they were scheduled.
 func (s *Sim) happen(e event) {
 	m := s.member(e.node)
 	switch e.kind {
@@ -216,7 +223,7 @@ func (s *Sim) happen(e event) {
 	}
 }
 
-// Stats returns the numbers of the run so far.
+// Stats returns the statistics for the run so far.
 func (s *Sim) Stats() Stats {
 	stats := s.stats
 	stats.Micros = s.now
@@ -226,7 +233,7 @@ func (s *Sim) Stats() Stats {
 // Hash returns the hash of all events so far.
 func (s *Sim) Hash() trace.Hash { return s.hash }
 
-// stream is a small generator of random numbers (splitmix64).
+// stream is a small random number generator (splitmix64).
 type stream uint64
 
 func newStream(seed, number uint64) stream { return stream(trace.Mix(seed, number+1)) }
@@ -247,12 +254,12 @@ func (d *stream) between(low, high int64) int64 {
 	return low + int64(d.next()%uint64(high-low+1))
 }
 
-// happens returns true perMille times in a thousand.
+// happens returns true with a probability of perMille in 1000.
 func (d *stream) happens(perMille int) bool {
 	return perMille > 0 && d.between(0, 999) < int64(perMille)
 }
 
-// Result is how a run ended.
+// Result is the outcome of a run.
 type Result struct {
 	Case  Case
 	Stats Stats
@@ -261,13 +268,15 @@ type Result struct {
 	Failure *Violation
 }
 
-// Run runs a case to its end. An error means that the case cannot be run.
+// Run runs a case to completion. It returns an error only if the case is invalid. A violated
+// invariant is reported in Result.Failure.
 func Run(engine Engine, c Case, options ...Option) (Result, error) {
 	s, err := New(engine, c, options...)
 	if err != nil {
 		return Result{Case: c}, err
 	}
 	defer s.close()
+
 	for s.Step() {
 	}
 	return Result{Case: c, Stats: s.Stats(), Hash: s.hash, Failure: s.failed}, nil

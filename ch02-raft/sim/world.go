@@ -6,28 +6,27 @@ import (
 	"insideetcd/ch01-intro/support/trace"
 )
 
-// This file has the random part of a simulated run: what the network, the disks and the fault
-// actions do.
+// This file implements the random side of a run: the network, the timing of disks, and the faults.
 
 // link is the connection from one server to another.
 type link struct {
 	dice   stream
 	cut    bool
 	extra  int64 // additional delay of messages
-	lastAt int64 // when the last message arrives, for links that keep the order
+	lastAt int64 // arrival time of the latest message, used with Rates.Ordered
 }
 
-// networkCut is a network fault: for each server, the bits of the servers that it cannot reach.
+// A networkCut is a network fault that is currently in effect.
 type networkCut struct {
 	id     uint64
-	blocks []uint64
+	blocks []uint64 // for each server, a bit mask of the servers that it cannot reach
 }
 
 func (s *Sim) link(from, to uint64) *link {
 	return &s.links[int(from-1)*len(s.members)+int(to-1)]
 }
 
-// post sends a message: it is lost, or arrives once or twice, after a random delay.
+// post sends a message. It is either lost, or delivered once or twice after a random delay.
 func (s *Sim) post(m Message) {
 	l, r := s.link(m.From, m.To), &s.plan.Rates
 	sent := s.seq
@@ -39,6 +38,7 @@ func (s *Sim) post(m Message) {
 		s.drop(m, sent, "loss")
 		return
 	}
+
 	copies := 1
 	if l.dice.happens(r.Repeat) {
 		copies = 2
@@ -68,7 +68,7 @@ func (s *Sim) arrive(e event) {
 	}
 }
 
-// write makes a server's disk begin its oldest write.
+// write starts a server's oldest pending write, and schedules its completion.
 func (s *Sim) write(m *member) {
 	faults := &s.disks[m.id-1]
 	if m.disk.writing[0].Save.IsEmpty() {
@@ -80,6 +80,7 @@ func (s *Sim) write(m *member) {
 		s.stop(m, faults.crashKeep, faults.crashTime)
 		return
 	}
+
 	took := faults.dice.between(s.plan.Rates.SyncMin, s.plan.Rates.SyncMax) * int64(faults.factor)
 	if took == 0 {
 		s.finishWrite(m)
@@ -88,7 +89,7 @@ func (s *Sim) write(m *member) {
 	s.queue.push(event{at: s.now + took, kind: writeEnds, node: m.id, arg: m.life})
 }
 
-// apply makes a server's state machine begin with its oldest Ready.
+// apply starts applying a server's oldest saved Ready, and schedules its completion.
 func (s *Sim) apply(m *member) {
 	took := int64(0)
 	if rd := &m.applying[0]; len(rd.Committed) > 0 || rd.Snapshot != nil {
@@ -104,7 +105,7 @@ func (s *Sim) apply(m *member) {
 	s.queue.push(event{at: s.now + took, kind: applyEnds, node: m.id, arg: m.life})
 }
 
-// applied makes the state machine durable and compacts the log, as often as the rates require.
+// applied makes the state machine durable and compacts the log, if either is due.
 func (s *Sim) applied(m *member) {
 	r := &s.plan.Rates
 	if r.KeepEvery > 0 && m.applied >= m.kept+r.KeepEvery {
@@ -115,12 +116,13 @@ func (s *Sim) applied(m *member) {
 	}
 }
 
-// stop crashes a server and plans its restart; draw decides how much of an unfinished write
-// survives.
+// stop crashes a server, and restarts it after down microseconds unless down is 0. draw is a random
+// number that determines how much of the pending writes survives.
 func (s *Sim) stop(m *member, draw uint64, down int64) {
 	if !m.up {
 		return
 	}
+
 	keep := m.disk.pending()
 	switch r := &s.plan.Rates; {
 	case r.LoseTail && r.Torn:
@@ -134,9 +136,9 @@ func (s *Sim) stop(m *member, draw uint64, down int64) {
 	}
 }
 
-// wholeWrites returns the number of records in the first writes; draw decides how many writes. A
-// Ready without anything to write does not count, because with Explain there are more of them in
-// the same run.
+// wholeWrites uses draw to choose how many of the pending writes survive, and returns the number of
+// records in them. It ignores Readies that have nothing to write. Explain produces more of those, and
+// must not change the course of a run.
 func wholeWrites(d *disk, draw uint64) (count int) {
 	ends := []int{0}
 	for _, rd := range d.writing {
@@ -154,6 +156,7 @@ func (s *Sim) act(a Action) {
 		s.request(a)
 		return
 	}
+
 	s.fault(a)
 	if a.Kind == CrashElected || a.Kind == IsolateElected || a.Kind == MuteElected || a.Kind == DeafenElected {
 		s.electionFaults = append(s.electionFaults, a)
@@ -166,6 +169,7 @@ func (s *Sim) act(a Action) {
 	if m == nil && a.Kind != Partition && a.Kind != Heal && a.Kind != Restart {
 		return // there is no leader
 	}
+
 	switch a.Kind {
 	case Crash:
 		s.stop(m, a.Arg, a.For)
@@ -219,7 +223,7 @@ func (s *Sim) restart(id uint64) {
 	}
 }
 
-// cut adds a network fault to the current ones.
+// cut adds a network fault, on top of any that are already in effect.
 func (s *Sim) cut(a Action, m *member) {
 	s.stats.Partitions++
 	s.cuts++
@@ -231,6 +235,7 @@ func (s *Sim) cut(a Action, m *member) {
 			}
 		}
 	}
+
 	s.networkCuts = append(s.networkCuts, c)
 	s.setCuts()
 	if a.For > 0 {
@@ -276,14 +281,15 @@ func (s *Sim) setCuts() {
 	}
 }
 
-// lag makes the links to a server slower; 0 makes them normal again.
+// lag delays all messages to a server by extra microseconds. An extra of 0 removes the delay.
 func (s *Sim) lag(to uint64, extra int64) {
 	for _, from := range s.members {
 		s.link(from.id, to).extra = extra
 	}
 }
 
-// watchElections plans the fault that waited for a new leader.
+// watchElections checks whether a new leader has been elected, and if so schedules the next of the
+// faults that are waiting for one.
 func (s *Sim) watchElections() {
 	if s.stats.Elections == s.elections {
 		return
@@ -312,7 +318,7 @@ func (s *Sim) beginElectionFault(e event) {
 	s.cut(a, m)
 }
 
-// request sends a client's request to one server after the other, until one accepts it.
+// request offers a client's request to each server in turn, until one of them accepts it.
 func (s *Sim) request(a Action) {
 	op := Op{Kind: a.Kind, Key: a.Key, Draw: a.Arg}
 	s.app.CompleteRequest(&op, s.history)
@@ -320,6 +326,7 @@ func (s *Sim) request(a Action) {
 	if first == 0 {
 		first = s.claimedLeader(a.Kind == Get)
 	}
+
 	for i := range s.members {
 		m := s.members[(int(first)+i+len(s.members)-1)%len(s.members)]
 		if !m.up || !s.call(m, op) {
@@ -331,8 +338,8 @@ func (s *Sim) request(a Action) {
 	}
 }
 
-// claimedLeader returns the server that considers itself the leader in the lowest or highest term;
-// server 1 if none does.
+// claimedLeader looks at the servers that believe they are the leader, and returns the one with the
+// lowest or the highest term. If there are none, it returns server 1.
 func (s *Sim) claimedLeader(lowest bool) uint64 {
 	found, term := uint64(1), uint64(0)
 	for _, m := range s.members {
@@ -344,15 +351,22 @@ func (s *Sim) claimedLeader(lowest bool) uint64 {
 	return found
 }
 
-// event is something that will happen at a given time.
+// An event is something that is scheduled to happen at a given time.
 type event struct {
-	at    int64
-	seq   uint64 // orders events of the same time by when they were planned
-	kind  eventKind
-	node  uint64 // message: its number; request: its number; else a server
-	arg   uint64 // the life or number for which the event was planned; it is skipped if that has changed
+	at   int64
+	seq  uint64 // breaks ties in favor of the event that was scheduled first
+	kind eventKind
+
+	// node is normally the ID of a server. For messageArrives it is the number of the event that sent
+	// the message, and for requestTimesOut it is the ID of the request.
+	node uint64
+
+	// arg is the server's life for writeEnds, applyEnds and serverRestarts, the time of sending for
+	// messageArrives, the cut's ID for cutHeals, and the duration for electionFaultBegins.
+	arg uint64
+
 	msg   Message
-	fault string // kind of the action that begins
+	fault string // for electionFaultBegins, the kind of action
 }
 
 type eventKind uint8
@@ -366,14 +380,15 @@ const (
 	cutHeals
 	lagEnds
 	electionFaultBegins
-	nothing // canceled
+	nothing // an event that has been canceled
 	diskRecovers
 )
 
-// queue is a heap of events by time. Messages are kept in slots that are used again, so that moving
-// events is cheap and a run without requests allocates nothing.
+// queue is a priority queue of events, ordered by time. The heap holds only small keys, so it is
+// cheap to reorder. The events themselves stay in reusable slots, which lets a run without requests
+// avoid allocating.
 //
-// Invariant: slots[i] is in use if and only if one key in heap names it.
+// Invariant: slots[i] is in use if and only if exactly one key in heap refers to it.
 type queue struct {
 	heap  []key
 	slots []event
@@ -389,7 +404,7 @@ type key struct {
 
 func (k key) before(o key) bool { return k.at < o.at || k.at == o.at && k.seq < o.seq }
 
-// push plans an event.
+// push schedules an event.
 func (q *queue) push(e event) {
 	q.next++
 	e.seq = q.next
@@ -401,6 +416,7 @@ func (q *queue) push(e event) {
 		slot = uint32(len(q.slots))
 		q.slots = append(q.slots, e)
 	}
+
 	q.heap = append(q.heap, key{at: e.at, seq: e.seq, slot: slot})
 	for i := len(q.heap) - 1; i > 0; {
 		parent := (i - 1) / 2
@@ -412,7 +428,7 @@ func (q *queue) push(e event) {
 	}
 }
 
-// pop takes the earliest event; the queue must not be empty.
+// pop removes and returns the earliest event. The queue must not be empty.
 func (q *queue) pop() event {
 	slot := q.heap[0].slot
 	n := len(q.heap) - 1
@@ -432,6 +448,7 @@ func (q *queue) pop() event {
 		q.heap[i], q.heap[child] = q.heap[child], q.heap[i]
 		i = child
 	}
+
 	e := q.slots[slot]
 	q.slots[slot].msg = Message{}
 	q.free = append(q.free, slot)

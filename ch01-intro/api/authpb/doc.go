@@ -1,3 +1,3 @@
-// Package authpb holds users, roles and permissions as the backend stores them. A user has roles, a
-// role has permissions, a permission covers an interval of keys.
+// Package authpb defines users, roles and permissions in the form that the backend stores them. A
+// user has roles, a role has permissions, and each permission covers an interval of keys.
 package authpb

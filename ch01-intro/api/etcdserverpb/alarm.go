@@ -2,9 +2,9 @@ package etcdserverpb
 
 import "fmt"
 
-// Text returns an alarm as etcd 3.4 writes it in the errors of a status, and as etcdctl prints it:
-// protobuf's text format, without zero fields and with a space after each field. (String varies its
-// spaces on purpose.)
+// Text formats an alarm the way that etcd 3.4 does in a status response, and that etcdctl prints
+// it. This is protobuf's text format, with zero fields omitted and a space after each field. The
+// generated String method is no substitute, because it deliberately varies its spacing.
 func (a *AlarmMember) Text() (text string) {
 	if a.MemberID != 0 {
 		text = fmt.Sprintf("memberID:%d ", a.MemberID)

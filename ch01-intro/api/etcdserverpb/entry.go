@@ -6,26 +6,27 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// DecodeRaftEntry decodes the request in a normal raft entry. In 3.4 an entry's data is one of two
-// messages, without a mark: an InternalRaftRequest (v3 requests), or the bare bytes of a Request
-// (member attributes, cluster version, SYNC and v2 keys).
+// DecodeRaftEntry decodes the request in a normal Raft entry. In etcd 3.4, an entry holds either an
+// InternalRaftRequest (for v3 requests) or a bare Request (for member attributes, the cluster
+// version, SYNC and v2 keys), and nothing in the entry says which.
 //
-// Strict decoding distinguishes them. A Request always writes all its fields, so it holds field 5
-// (Dir) as a varint, where an InternalRaftRequest can only hold a message (delete_range): the wire
-// types differ, and the decoder refuses. Method ("PUT") is in field 2, where v2 is expected, and is
-// not a well-formed Request either.
+// Strict decoding tells them apart. A Request always includes field 5 (Dir) as a varint, whereas
+// field 5 of an InternalRaftRequest (delete_range) is a message, so the decoder rejects the
+// mismatched wire type. In addition, field 2 of a Request is a method such as "PUT", which is not a
+// valid encoding of the v2 request that an InternalRaftRequest would have there.
 //
-// For a v3 request raftReq is set; when it contains a v2 request, v2 is this request, decoded, and
-// the one to execute. For a bare Request raftReq is nil and v2 is set. When neither fits, err has
-// the reasons of both decoders: the entry has an unknown format, and the server must not guess.
+// For an InternalRaftRequest, raftReq is set. If it embeds a v2 request, v2 is set too, and is the
+// one to execute. For a bare Request, only v2 is set. If the data is neither, err includes the
+// errors from both decoders, and the server must not guess what the entry means.
 //
-// Data of length 0 (the entry of a new leader) has no request; callers check this first. The
-// value of a large put is a part of data, not a copy.
+// The empty entry that a new leader appends has no request, so callers must check for empty data
+// first. The value of a large put aliases data rather than being copied.
 func DecodeRaftEntry(data []byte) (raftReq *InternalRaftRequest, v2 *Request, err error) {
 	raftReq, v2, internalErr := decodeInternal(data)
 	if internalErr == nil {
 		return raftReq, v2, nil
 	}
+
 	bare := new(Request)
 	if err := bare.Unmarshal(data); err != nil {
 		return nil, nil, fmt.Errorf("etcdserverpb: entry data of %d bytes is neither an InternalRaftRequest (%w) nor a Request (%w)",
@@ -42,6 +43,7 @@ func decodeInternal(data []byte) (*InternalRaftRequest, *Request, error) {
 	if raftReq.V2 == nil {
 		return raftReq, nil, nil
 	}
+
 	v2 := new(Request)
 	if err := v2.Unmarshal(raftReq.V2); err != nil {
 		return nil, nil, fmt.Errorf("embedded v2 request: %w", err)
@@ -49,12 +51,13 @@ func decodeInternal(data []byte) (*InternalRaftRequest, *Request, error) {
 	return raftReq, v2, nil
 }
 
-// MayBeV2 reports whether an entry may contain a v2 request, and decodes nothing but tags. A v2
-// request always has its method in field 2, and an InternalRaftRequest has the v2 request there.
+// MayBeV2 reports whether an entry may contain a v2 request, without decoding it. It only looks for
+// field 2, which is the method in a bare Request and the embedded v2 request in an
+// InternalRaftRequest.
 func MayBeV2(data []byte) bool {
 	for len(data) > 0 {
 		num, _, size := protowire.ConsumeField(data)
-		if size < 0 || num == 2 { // DecodeRaftEntry reports damaged data
+		if size < 0 || num == 2 { // leave it to DecodeRaftEntry to report corrupt data
 			return true
 		}
 		data = data[size:]

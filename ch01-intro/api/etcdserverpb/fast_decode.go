@@ -6,21 +6,24 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// largeValueBytes is the size from which a copy of a value costs more than looking for it.
+// largeValueBytes is the size at which copying a value starts to cost more than locating it.
 const largeValueBytes = 2 << 10
 
-// unmarshalSharingValue is UnmarshalVT, except that the value of a large put stays a part of data.
-// A message may be decoded in pieces, so the generated code gets everything around the value.
+// unmarshalSharingValue is like UnmarshalVT, except that the value of a large put aliases data.
+// Protobuf allows a message to be decoded in pieces, so the generated code still decodes everything
+// around the value.
 func (m *InternalRaftRequest) unmarshalSharingValue(data []byte) error {
 	const fieldPut, fieldValue = 4, 2
 	if len(data) < largeValueBytes {
 		return m.UnmarshalVT(data)
 	}
+
 	before, put, after := cutField(data, fieldPut)
 	key, value, options := cutField(put, fieldValue)
 	if value == nil {
 		return m.UnmarshalVT(data)
 	}
+
 	m.Put = new(PutRequest)
 	err := errors.Join(
 		m.UnmarshalVT(before),
@@ -37,8 +40,9 @@ func (m *InternalRaftRequest) unmarshalSharingValue(data []byte) error {
 	return err
 }
 
-// cutField returns the bytes in the first field with this number, and the fields around it; all are
-// nil if there is no such field. Nothing that is appended to content changes message.
+// cutField splits message around the first length-delimited field with the given number, and
+// returns that field's content. All three results are nil if there is no such field. content has no
+// spare capacity, so appending to it cannot overwrite message.
 func cutField(message []byte, number protowire.Number) (before, content, after []byte) {
 	for at := 0; at < len(message); {
 		found, typ, size := protowire.ConsumeField(message[at:])

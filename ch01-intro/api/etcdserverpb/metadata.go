@@ -2,14 +2,14 @@ package etcdserverpb
 
 import "insideetcd/ch01-intro/api/wire"
 
-// Metadata is the first record of each segment of a write-ahead log: the member and the cluster to
-// which it belongs. Both fields are always written.
+// Metadata is recorded at the start of each segment of a write-ahead log. It identifies the member
+// and the cluster that the log belongs to. Both fields are always encoded, even if they are zero.
 type Metadata struct {
 	NodeID    uint64
 	ClusterID uint64
 }
 
-// Size is the length of the encoding in bytes.
+// Size returns the length of the encoding in bytes.
 func (m Metadata) Size() int { return wire.SizeVarint(1, m.NodeID) + wire.SizeVarint(2, m.ClusterID) }
 
 // AppendTo appends the encoding to b.
@@ -30,14 +30,15 @@ func (m *Metadata) decode(d wire.Decoder) error {
 	return d.Err()
 }
 
-// Marshal returns the encoding; it never fails.
+// Marshal returns the encoding of m. The error is always nil.
 func (m Metadata) Marshal() ([]byte, error) { return wire.Marshal(m) }
 
-// MarshalTo writes the encoding to the beginning of b and returns its length; too short
-// a buffer is an error that wraps io.ErrShortBuffer.
+// MarshalTo writes the encoding to the beginning of b and returns its length. If b is too short, it
+// returns an error that wraps io.ErrShortBuffer.
 func (m Metadata) MarshalTo(b []byte) (int, error) { return wire.MarshalTo(m, b) }
 
-// Unmarshal replaces m by what b holds. After an error the content of m is unspecified.
+// Unmarshal replaces m with the message encoded in b. After an error, the contents of m are
+// unspecified.
 func (m *Metadata) Unmarshal(b []byte) error {
 	*m = Metadata{}
 	return m.decode(wire.NewDecoder("etcdserverpb.Metadata", b))

@@ -2,14 +2,12 @@ package etcdserverpb
 
 import "insideetcd/ch01-intro/api/wire"
 
-// Request is a request of the v2 API as it travels through the raft log. In etcd 3.4 the server
-// itself still uses it for a member's attributes (PUT), the cluster version (PUT) and SYNC, so
-// every 3.4 log holds some, as bare bytes beside encoded InternalRaftRequests. Strict decoding
-// distinguishes them: data that is not one of them is the other.
+// A Request is a v2 API request in the form that it takes in the Raft log. An etcd 3.4 server also
+// uses it internally, to set member attributes and the cluster version and for SYNC, so every 3.4
+// log contains some. [DecodeRaftEntry] explains how they are told apart from InternalRaftRequests.
 //
-// Every field but the two pointers is always written, zero or not. Like the other hand
-// written messages (package wire) it drops unknown fields and is strict about known
-// ones.
+// All fields except the two pointers are always encoded, even if they are zero. Decoding ignores
+// unknown fields, but rejects a known field with the wrong wire type.
 type Request struct {
 	ID         uint64
 	Method     string
@@ -18,19 +16,19 @@ type Request struct {
 	Dir        bool
 	PrevValue  string
 	PrevIndex  uint64
-	PrevExist  *bool `json:",omitempty"` // nil = do not care
-	Expiration int64 // Unix time in nanoseconds; 0 = never
+	PrevExist  *bool `json:",omitempty"` // nil if it does not matter whether the key exists
+	Expiration int64 // Unix time in nanoseconds, or 0 for never
 	Wait       bool
 	Since      uint64
 	Recursive  bool
 	Sorted     bool
 	Quorum     bool
-	Time       int64 // Unix time in nanoseconds, of SYNC
+	Time       int64 // for SYNC, the Unix time in nanoseconds
 	Stream     bool
-	Refresh    *bool `json:",omitempty"` // nil = false
+	Refresh    *bool `json:",omitempty"` // nil means false
 }
 
-// Size is the length of the encoding in bytes.
+// Size returns the length of the encoding in bytes.
 func (r Request) Size() int {
 	n := wire.SizeVarint(1, r.ID) +
 		wire.SizeText(2, r.Method) +
@@ -82,8 +80,7 @@ func (r Request) AppendTo(b []byte) []byte {
 	return b
 }
 
-// requestFields has, by field number, the function that reads each field of a Request. A switch
-// with seventeen cases would be longer than a screen.
+// requestFields holds the function that decodes each field of a Request, indexed by field number.
 var requestFields = [...]func(*Request, *wire.Decoder){
 	1:  func(r *Request, d *wire.Decoder) { r.ID = d.Varint() },
 	2:  func(r *Request, d *wire.Decoder) { r.Method = d.Text() },
@@ -113,14 +110,15 @@ func (r *Request) decode(d wire.Decoder) error {
 	return d.Err()
 }
 
-// Marshal returns the encoding; it never fails.
+// Marshal returns the encoding of r. The error is always nil.
 func (r Request) Marshal() ([]byte, error) { return wire.Marshal(r) }
 
-// MarshalTo writes the encoding to the beginning of b and returns its length; too short
-// a buffer is an error that wraps io.ErrShortBuffer.
+// MarshalTo writes the encoding to the beginning of b and returns its length. If b is too short, it
+// returns an error that wraps io.ErrShortBuffer.
 func (r Request) MarshalTo(b []byte) (int, error) { return wire.MarshalTo(r, b) }
 
-// Unmarshal replaces r by what b holds. After an error the content of r is unspecified.
+// Unmarshal replaces r with the message encoded in b. After an error, the contents of r are
+// unspecified.
 func (r *Request) Unmarshal(b []byte) error {
 	*r = Request{}
 	return r.decode(wire.NewDecoder("etcdserverpb.Request", b))

@@ -1,3 +1,3 @@
-// Package leasepb holds the lease as the lessor stores it, and the two messages with which a
-// follower gets the state of a lease from the leader, over the peer port (POST /leases/internal).
+// Package leasepb defines the stored form of a lease. It also defines the request and the response
+// that a follower uses to ask the leader about a lease over the peer port (POST /leases/internal).
 package leasepb

@@ -1,4 +1,4 @@
-// Package membershippb holds membership changes as entries of the v3 log. Clusters of 3.5 and newer
-// write them; a 3.4 cluster writes the same changes as etcdserverpb.Request, so this project only
-// reads them.
+// Package membershippb defines the log entries that etcd 3.5 and later use for membership changes.
+// A 3.4 cluster records the same changes as an etcdserverpb.Request, so this project only ever
+// reads these.
 package membershippb

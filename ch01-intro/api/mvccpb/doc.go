@@ -1,6 +1,7 @@
-// Package mvccpb holds the value of the multi-version store: KeyValue, one version of one key, and
-// Event, a change that watchers receive.
+// Package mvccpb defines the data of the multi-version store. A [KeyValue] is one version of one
+// key, and an [Event] is a change that watchers receive.
 //
-// A KeyValue is encoded once, when it is put. Its bytes are the value in the backend, and the same
-// bytes are sent in range responses and watch events. In Go their type is RawKeyValue.
+// A KeyValue is encoded only once, when it is put. The backend stores those bytes, and range
+// responses and watch events send them on unchanged. [RawKeyValue] is the Go type for the encoded
+// form.
 package mvccpb

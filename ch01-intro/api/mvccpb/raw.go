@@ -8,22 +8,22 @@ import (
 
 // RawKeyValue is an encoded KeyValue, as the storage layer keeps it on disk.
 //
-// A range response, a watch event and a snapshot contain these bytes unchanged: a field that holds an
-// encoded message is a tag, a length and these bytes. So a value is encoded once, when it is put,
-// and most reads never decode it. Sorting, filters and compares use the accessors below, which read
-// a field without decoding the others.
+// Protobuf encodes a nested message as a tag and a length followed by the message's own encoding,
+// so these bytes can be copied unchanged into a range response, a watch event or a snapshot. Most
+// reads therefore never decode a value. Sorting, filters and compares use the accessors below, each
+// of which reads one field without decoding the others. Here is an example of the encoding:
 //
 //	0a 01 6b        field 1 (key), 1 byte: "k"
 //	10 02 18 02     fields 2, 3 (create_revision, mod_revision): 2
 //	20 01           field 4 (version): 1
 //	2a 01 76        field 5 (value), 1 byte: "v"
-//	30 07           field 6 (lease): 7; omitted if it is zero, like every field
+//	30 07           field 6 (lease): 7; like any field, it is omitted if it is zero
 //
 // Invariants:
-//  1. On a well-formed encoding every accessor returns what Decode would.
-//  2. Accessors never allocate and never panic; on damaged bytes they return the field if it comes
-//     before the damage, else zero. Decode reports the damage.
-//  3. Key and Value alias the receiver: they keep its memory in use, and must not be changed.
+//  1. If the encoding is well formed, every accessor returns the same result as Decode.
+//  2. Accessors never allocate or panic. If the bytes are corrupt, they return the field if it
+//     comes before the corruption, and zero otherwise. Only Decode reports an error.
+//  3. The results of Key and Value alias the receiver. They keep it alive, and must not be modified.
 type RawKeyValue []byte
 
 // Field numbers of KeyValue.
@@ -38,26 +38,26 @@ const (
 
 const tagValue = uint64(fieldValue)<<3 | uint64(protowire.BytesType)
 
-// Key returns the key; it aliases r.
+// Key returns the key. The result aliases r.
 func (r RawKeyValue) Key() []byte { return r.bytesField(fieldKey) }
 
-// Value returns the value; it aliases r.
+// Value returns the value. The result aliases r.
 func (r RawKeyValue) Value() []byte { return r.bytesField(fieldValue) }
 
-// CreateRevision returns the main revision of the put that began the key's generation.
+// CreateRevision returns the main revision of the put that most recently created the key.
 func (r RawKeyValue) CreateRevision() int64 { return r.intField(fieldCreateRevision) }
 
 // ModRevision returns the main revision of the last put.
 func (r RawKeyValue) ModRevision() int64 { return r.intField(fieldModRevision) }
 
-// Version returns how often the key was put in its generation; 0 marks a tombstone.
+// Version returns the number of puts since the key was created. It is 0 in a tombstone.
 func (r RawKeyValue) Version() int64 { return r.intField(fieldVersion) }
 
-// Lease returns the lease that the key is attached to, 0 for none.
+// Lease returns the ID of the lease that the key is attached to, or 0 if there is none.
 func (r RawKeyValue) Lease() int64 { return r.intField(fieldLease) }
 
-// WithoutValue returns the same key-value without its value, for a keys-only range: a copy, or r
-// itself if it has no value.
+// WithoutValue returns a copy of r with the value removed, as a keys-only range needs. If r has no
+// value, it returns r itself.
 func (r RawKeyValue) WithoutValue() RawKeyValue {
 	value := r.last(tagValue)
 	if value == nil {
@@ -66,7 +66,7 @@ func (r RawKeyValue) WithoutValue() RawKeyValue {
 	return r.AppendWithoutValue(make(RawKeyValue, 0, len(r)-len(value)))
 }
 
-// AppendWithoutValue appends the same key-value without its value to b.
+// AppendWithoutValue appends all of r except its value to b, and returns the extended slice.
 func (r RawKeyValue) AppendWithoutValue(b []byte) []byte {
 	rest := []byte(r)
 	for len(rest) > 0 {
@@ -79,7 +79,7 @@ func (r RawKeyValue) AppendWithoutValue(b []byte) []byte {
 		}
 		rest = rest[size:]
 	}
-	return append(b, rest...) // empty, or damaged bytes that Decode must still find
+	return append(b, rest...) // keep any corrupt tail, so that Decode still reports it
 }
 
 // Decode returns the key-value as a message that shares no memory with r.
@@ -91,15 +91,15 @@ func (r RawKeyValue) Decode() (*KeyValue, error) {
 	return kv, nil
 }
 
-// Header has the fields of a KeyValue without its value and lease.
+// A Header holds the fields of a KeyValue other than its value and its lease.
 type Header struct {
 	Key                                  []byte
 	CreateRevision, ModRevision, Version int64
-	HasOtherFields                       bool // a lease, or fields of later versions
+	HasOtherFields                       bool // whether there is a lease or an unknown field
 }
 
-// Header reads all these fields at once. ok reports whether r is an undamaged encoding: if so,
-// Decode succeeds.
+// Header reads all the header fields in one pass. ok reports whether r is well formed, in which
+// case Decode would succeed.
 func (r RawKeyValue) Header() (h Header, ok bool) {
 	for rest := []byte(r); len(rest) > 0; {
 		tag, n, size := firstField(rest)
@@ -107,6 +107,7 @@ func (r RawKeyValue) Header() (h Header, ok bool) {
 		if size == 0 || num < fieldKey || (num <= fieldLease && typ != wireType(num)) {
 			return h, false
 		}
+
 		switch value := rest[n:size]; num {
 		case fieldKey:
 			h.Key = content(value)
@@ -125,12 +126,13 @@ func (r RawKeyValue) Header() (h Header, ok bool) {
 	return h, true
 }
 
-// content returns the value of a length-delimited field, number the value of a varint field.
+// content decodes the value of a length-delimited field. The result has no spare capacity.
 func content(value []byte) []byte {
 	data, _ := protowire.ConsumeBytes(value)
 	return data[:len(data):len(data)]
 }
 
+// number decodes the value of a varint field.
 func number(value []byte) int64 {
 	v, _ := protowire.ConsumeVarint(value)
 	return int64(v)
@@ -143,7 +145,7 @@ func wireType(num protowire.Number) protowire.Type {
 	return protowire.VarintType
 }
 
-// bytesField returns the value of a length-delimited field, capped at its end.
+// bytesField returns the value of a length-delimited field.
 func (r RawKeyValue) bytesField(num protowire.Number) []byte {
 	return content(r.last(protowire.EncodeTag(num, protowire.BytesType)))
 }
@@ -153,8 +155,8 @@ func (r RawKeyValue) intField(num protowire.Number) int64 {
 	return number(r.last(protowire.EncodeTag(num, protowire.VarintType)))
 }
 
-// last returns what follows the last occurrence of the tag: of a repeated field the last value
-// counts (protobuf's rule). It is nil if there is no such tag.
+// last returns the encoded value of the last field with the given tag, or nil if there is none.
+// Protobuf specifies that the last value wins if a field appears more than once.
 func (r RawKeyValue) last(tag uint64) (value []byte) {
 	for rest := []byte(r); len(rest) > 0; {
 		got, n, size := firstField(rest)
@@ -169,8 +171,8 @@ func (r RawKeyValue) last(tag uint64) (value []byte) {
 	return value
 }
 
-// firstField returns the first field of b: its tag (number and wire type), the size of the tag, and
-// the size of the whole field; 0 if b is damaged there.
+// firstField parses the first field of b. It returns the field's tag (its number and wire type),
+// the size of the tag, and the size of the whole field. All three are 0 if the field is corrupt.
 func firstField(b []byte) (tag uint64, tagSize, size int) {
 	num, typ, n := protowire.ConsumeTag(b)
 	if n < 0 {

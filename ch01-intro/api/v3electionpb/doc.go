@@ -1,3 +1,3 @@
-// Package v3electionpb holds the requests and responses of the Election service: the
-// leader-election recipe of the client library, run by the server.
+// Package v3electionpb defines the requests and responses of the Election service, in which the
+// server runs the client library's leader election on behalf of a client.
 package v3electionpb

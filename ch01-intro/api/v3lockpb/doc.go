@@ -1,3 +1,3 @@
-// Package v3lockpb holds the requests and responses of the Lock service: the mutex recipe of the
-// client library, run by the server.
+// Package v3lockpb defines the requests and responses of the Lock service, in which the server runs
+// the client library's mutex on behalf of a client.
 package v3lockpb

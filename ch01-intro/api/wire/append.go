@@ -7,22 +7,22 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// Message has the methods that encode a hand-written message.
+// Message is the interface that a hand-written message implements in order to be encoded.
 type Message interface {
-	// Size is the length of the encoding in bytes.
+	// Size returns the length of the encoding in bytes.
 	Size() int
-	// AppendTo appends the encoding to b, exactly Size bytes.
+	// AppendTo appends the encoding to b. It must append exactly Size bytes.
 	AppendTo(b []byte) []byte
 }
 
-// Marshal returns the encoding of m in a new slice. The error is always nil; other protobuf
-// libraries have it too.
+// Marshal returns the encoding of m in a new slice. The error is always nil, and exists only to
+// match the signature that other protobuf libraries use.
 func Marshal[M Message](m M) ([]byte, error) {
 	return m.AppendTo(make([]byte, 0, m.Size())), nil
 }
 
 // MarshalTo writes the encoding of m to the beginning of b and returns its length. If b is too
-// short it is not changed, and the error wraps io.ErrShortBuffer.
+// short, it leaves b unchanged and returns an error that wraps io.ErrShortBuffer.
 func MarshalTo[M Message](m M, b []byte) (int, error) {
 	n := m.Size()
 	if n > len(b) {
@@ -32,9 +32,9 @@ func MarshalTo[M Message](m M, b []byte) (int, error) {
 	return n, nil
 }
 
-// Tags are written here and not by protowire because it is faster: the compiler computes the tag of
-// a constant field number. Logs, streams and snapshots write many tags.
-
+// appendTag appends a field's tag. It is faster than protowire.AppendTag, because the compiler can
+// compute the tag of a constant field number. That matters because logs, streams and snapshots
+// write so many.
 func appendTag(b []byte, field protowire.Number, typ protowire.Type) []byte {
 	return appendVarint(b, protowire.EncodeTag(field, typ))
 }
@@ -49,18 +49,19 @@ func appendVarint(b []byte, v uint64) []byte {
 	return append(b, byte(v))
 }
 
-// AppendVarint writes an integer or enum field. Negative values must be sign extended,
-// uint64(int64(v)), and take ten bytes.
+// AppendVarint appends an integer or enum field. A negative value must be sign-extended, as in
+// uint64(int64(v)), and takes ten bytes.
 func AppendVarint(b []byte, field protowire.Number, v uint64) []byte {
 	return appendVarint(appendTag(b, field, protowire.VarintType), v)
 }
 
-// SizeVarint is the number of bytes that AppendVarint appends.
+// SizeVarint returns the number of bytes that AppendVarint appends.
 func SizeVarint(field protowire.Number, v uint64) int {
 	return sizeTag(field) + protowire.SizeVarint(v)
 }
 
-// AppendVarints writes a repeated integer field as proto2 does: each element with a tag.
+// AppendVarints appends a repeated integer field in the unpacked form of proto2, with a tag for
+// each element.
 func AppendVarints(b []byte, field protowire.Number, vs []uint64) []byte {
 	for _, v := range vs {
 		b = AppendVarint(b, field, v)
@@ -68,7 +69,7 @@ func AppendVarints(b []byte, field protowire.Number, vs []uint64) []byte {
 	return b
 }
 
-// SizeVarints is the number of bytes that AppendVarints appends.
+// SizeVarints returns the number of bytes that AppendVarints appends.
 func SizeVarints(field protowire.Number, vs []uint64) (n int) {
 	for _, v := range vs {
 		n += SizeVarint(field, v)
@@ -76,15 +77,15 @@ func SizeVarints(field protowire.Number, vs []uint64) (n int) {
 	return n
 }
 
-// AppendBool writes a bool field.
+// AppendBool appends a bool field.
 func AppendBool(b []byte, field protowire.Number, v bool) []byte {
 	return AppendVarint(b, field, protowire.EncodeBool(v))
 }
 
-// SizeBool is the number of bytes that AppendBool appends.
+// SizeBool returns the number of bytes that AppendBool appends.
 func SizeBool(field protowire.Number) int { return sizeTag(field) + 1 }
 
-// AppendBytes writes a bytes field, or nothing when v is nil.
+// AppendBytes appends a bytes field, unless v is nil.
 func AppendBytes(b []byte, field protowire.Number, v []byte) []byte {
 	if v == nil {
 		return b
@@ -92,7 +93,7 @@ func AppendBytes(b []byte, field protowire.Number, v []byte) []byte {
 	return append(AppendNested(b, field, len(v)), v...)
 }
 
-// SizeBytes is the number of bytes that AppendBytes appends.
+// SizeBytes returns the number of bytes that AppendBytes appends.
 func SizeBytes(field protowire.Number, v []byte) int {
 	if v == nil {
 		return 0
@@ -100,20 +101,21 @@ func SizeBytes(field protowire.Number, v []byte) int {
 	return SizeNested(field, len(v))
 }
 
-// AppendText writes a string field, also an empty one.
+// AppendText appends a string field, even if v is empty.
 func AppendText(b []byte, field protowire.Number, v string) []byte {
 	return protowire.AppendString(appendTag(b, field, protowire.BytesType), v)
 }
 
-// SizeText is the number of bytes that AppendText appends.
+// SizeText returns the number of bytes that AppendText appends.
 func SizeText(field protowire.Number, v string) int { return SizeNested(field, len(v)) }
 
-// AppendNested writes the tag and size of a nested message; the message's own AppendTo follows.
+// AppendNested appends the tag and the length of a nested message. The caller then appends the
+// message itself.
 func AppendNested(b []byte, field protowire.Number, size int) []byte {
 	return appendVarint(appendTag(b, field, protowire.BytesType), uint64(size))
 }
 
-// SizeNested is the size of a nested message with its tag and length.
+// SizeNested returns the size of a nested message, including its tag and length.
 func SizeNested(field protowire.Number, size int) int {
 	return sizeTag(field) + protowire.SizeBytes(size)
 }

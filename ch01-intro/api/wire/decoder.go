@@ -7,46 +7,46 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// Decoder walks over the fields of one encoded message. It keeps the first error, which Err
-// returns, and then ends the walk; values read after an error are zero.
+// A Decoder iterates over the fields of one encoded message. The first error stops the iteration
+// and is reported by Err. Any value that is read after an error is zero.
 //
-// Invariants
-//  1. buf is the outermost input up to the end of this message, and at is the end of what was read:
-//     offsets in errors are offsets in a hex dump of the input.
-//  2. pending is true from a tag until its value is read or skipped. Next skips.
-//  3. After an error at is the end, so that the walk ends.
+// Invariants:
+//  1. buf runs from the start of the outermost message to the end of this one, and at is the offset
+//     of the next unread byte. Offsets in errors therefore match a hex dump of the whole input.
+//  2. pending is true if a tag has been read but its value has not. Next skips such a value.
+//  3. After an error, at is len(buf), which ends the iteration.
 type Decoder struct {
 	message  string
 	buf      []byte
 	at       int
 	field    protowire.Number
-	fieldAt  int // where the current field's tag begins
+	fieldAt  int // offset of the current field's tag
 	typ      protowire.Type
 	pending  bool
 	aliasing bool
 	err      error
 }
 
-// ErrWireType is wrapped by the error about a known field with the wrong wire type: the bytes may
-// be undamaged, but they are not a message of this kind.
+// ErrWireType is wrapped by the error for a known field that has the wrong wire type. The input may
+// be valid protobuf, but it is not the expected kind of message.
 var ErrWireType = errors.New("wrong wire type")
 
-// ErrTag is wrapped by the error about an invalid tag.
+// ErrTag is wrapped by the error for an invalid tag.
 var ErrTag = errors.New("no tag with a field number from 1 to 536870911")
 
-// NewDecoder begins the walk over b, a message with that name.
+// NewDecoder returns a Decoder for the fields of b. The name of the message is used in errors.
 func NewDecoder(message string, b []byte) Decoder {
 	return Decoder{message: message, buf: b}
 }
 
-// Aliasing returns a decoder whose Bytes are pieces of the input instead of copies. The
-// input then belongs to the decoded message, for good.
+// Aliasing returns a copy of d whose Bytes method returns slices of the input rather than copies. The
+// decoded message then owns the input, and the caller must never modify it again.
 func (d Decoder) Aliasing() Decoder {
 	d.aliasing = true
 	return d
 }
 
-// Next steps to the next field and reports whether there is one.
+// Next advances to the next field, and reports whether there is one.
 func (d *Decoder) Next() bool {
 	if d.pending {
 		d.skip()
@@ -54,8 +54,9 @@ func (d *Decoder) Next() bool {
 	if d.at == len(d.buf) {
 		return false
 	}
+
+	// Fields 1 to 15 are by far the most common, and their tags fit in one byte.
 	d.fieldAt = d.at
-	// The fields 1 to 15, which are nearly all, have a tag of one byte.
 	if b := d.buf[d.at]; b < 0x80 && b >= 1<<3 {
 		d.field = protowire.Number(b >> 3)
 		d.typ = protowire.Type(b & 7)
@@ -63,8 +64,10 @@ func (d *Decoder) Next() bool {
 		d.at++
 		return true
 	}
+
 	field, typ, n := protowire.ConsumeTag(d.buf[d.at:])
-	// ConsumeTag accepts larger numbers, for an old use that this project does not have.
+	// ConsumeTag accepts larger field numbers to support a legacy format, which this project does
+	// not use.
 	if n < 0 || field > protowire.MaxValidNumber {
 		d.fail(ErrTag)
 		return false
@@ -75,14 +78,14 @@ func (d *Decoder) Next() bool {
 	return true
 }
 
-// Field is the number of the current field.
+// Field returns the number of the current field.
 func (d *Decoder) Field() protowire.Number { return d.field }
 
-// Err is the first error of the walk, or nil.
+// Err returns the first error that the Decoder encountered, or nil.
 func (d *Decoder) Err() error { return d.err }
 
-// Varint reads the current field as an integer. Callers cut it to the field's type, as
-// protobuf asks: int32(v), uint32(v), …
+// Varint reads the current field as an integer. As protobuf specifies, the caller truncates the
+// result to the field's type, for example with int32(v).
 func (d *Decoder) Varint() uint64 {
 	if !d.expect(protowire.VarintType) {
 		return 0
@@ -96,11 +99,11 @@ func (d *Decoder) Varint() uint64 {
 	return v
 }
 
-// Bool reads the current field as a bool: anything but zero is true.
+// Bool reads the current field as a bool. Any nonzero value is true.
 func (d *Decoder) Bool() bool { return protowire.DecodeBool(d.Varint()) }
 
-// AppendVarints reads the current field as one or more elements of a repeated integer field, in
-// either of its two encodings, and appends them to to.
+// AppendVarints reads the current field as part of a repeated integer field, and appends its
+// elements to the given slice. It accepts both the packed and the unpacked encoding.
 func (d *Decoder) AppendVarints(to []uint64) []uint64 {
 	if d.typ != protowire.BytesType {
 		if v := d.Varint(); d.err == nil {
@@ -108,6 +111,7 @@ func (d *Decoder) AppendVarints(to []uint64) []uint64 {
 		}
 		return to
 	}
+
 	for packed := d.bytes(); len(packed) > 0; {
 		v, n := protowire.ConsumeVarint(packed)
 		if n < 0 {
@@ -120,8 +124,8 @@ func (d *Decoder) AppendVarints(to []uint64) []uint64 {
 	return to
 }
 
-// Bytes reads the current field as bytes, never nil without an error: a copy, or with
-// Aliasing a piece of the input.
+// Bytes reads the current field as bytes. It returns a copy unless the Decoder came from Aliasing.
+// The result is nil only after an error.
 func (d *Decoder) Bytes() []byte {
 	v := d.bytes()
 	if d.err != nil {
@@ -133,17 +137,17 @@ func (d *Decoder) Bytes() []byte {
 	return append([]byte{}, v...)
 }
 
-// Text reads the current field as a string. It need not be UTF-8: proto2 does not require it.
+// Text reads the current field as a string. As in proto2, the string need not be valid UTF-8.
 func (d *Decoder) Text() string { return string(d.bytes()) }
 
-// Nested reads the current field as a message with this name and returns the decoder of its fields.
-// Pass its error to Join.
+// Nested reads the current field as a message with the given name, and returns a Decoder for its
+// fields. The caller must pass that Decoder's error to [Decoder.Join].
 func (d *Decoder) Nested(message string) Decoder {
 	b := d.bytes()
 	return Decoder{message: message, buf: d.buf[:d.at], at: d.at - len(b), aliasing: d.aliasing}
 }
 
-// Join records the error of a nested message.
+// Join records the error from decoding a nested message, if err is not nil.
 func (d *Decoder) Join(err error) {
 	if err != nil && d.err == nil {
 		d.err = fmt.Errorf("%s: field %d: %w", d.message, d.field, err)
@@ -165,7 +169,7 @@ func (d *Decoder) bytes() []byte {
 	return v
 }
 
-// skip skips a field that was not read, groups included.
+// skip advances past the current field's value, whatever its wire type.
 func (d *Decoder) skip() {
 	n := protowire.ConsumeFieldValue(d.field, d.typ, d.buf[d.at:])
 	if n < 0 {
@@ -176,7 +180,7 @@ func (d *Decoder) skip() {
 	d.at += n
 }
 
-// expect marks the current value as read, and reports whether it has the type typ.
+// expect marks the current value as read, and reports whether it has the wire type typ.
 func (d *Decoder) expect(typ protowire.Type) bool {
 	if d.err != nil {
 		return false
@@ -184,6 +188,7 @@ func (d *Decoder) expect(typ protowire.Type) bool {
 	if !d.pending {
 		panic(fmt.Sprintf("wire: %s field %d at offset %d is read twice, or before Next", d.message, d.field, d.fieldAt))
 	}
+
 	d.pending = false
 	if d.typ != typ {
 		d.fail(fmt.Errorf("%w %d, want %d", ErrWireType, d.typ, typ))
@@ -195,7 +200,7 @@ func (d *Decoder) expect(typ protowire.Type) bool {
 func (d *Decoder) fail(err error) {
 	where := fmt.Sprintf("field %d ", d.field)
 	if err == ErrTag {
-		where = "" // the error does not belong to the field before
+		where = "" // d.field still refers to the previous field
 	}
 	d.err = fmt.Errorf("%s: %sat offset %d: %w", d.message, where, d.fieldAt, err)
 	d.at, d.pending = len(d.buf), false

@@ -1,17 +1,18 @@
-// Package wire has the functions with which the hand-written messages are encoded: those of raft
-// and of the log, and etcdserverpb's Request and Metadata. Generated code would work too, but
-// readers can learn the encoding here, and these messages are encoded so often that they must not
-// allocate.
+// Package wire provides helpers for encoding protobuf messages by hand. They are used for the
+// messages of Raft and the write-ahead log, and for etcdserverpb's Request and Metadata. Generated
+// code would also work, but hand-written code shows the reader how the encoding works, and these
+// messages are encoded so often that they must not allocate.
 //
-// An encoded message is a sequence of fields. Each field is a tag (field number and wire type in
-// one varint) and a value; here only two wire types occur:
+// An encoded message is a sequence of fields. Each field consists of a tag, which is a varint that
+// combines the field number and the wire type, followed by a value. These messages use only two
+// wire types:
 //
 //	08 96 01        field 1, a varint: 150
-//	12 02 68 69     field 2, bytes of length 2: "hi" (also strings and nested messages)
+//	12 02 68 69     field 2, bytes of length 2: "hi" (also used for strings and nested messages)
 //
-// A writer is three functions that list the fields in ascending order: Size adds up,
-// AppendTo writes, and the two must agree. Append… and Size… here come in such pairs. A
-// reader is one loop over a Decoder:
+// To be encoded, a message implements [Message]. Its Size and AppendTo methods both list the fields
+// in ascending order, using the matching pairs of Size and Append functions in this package.
+// Decoding is a single loop over a [Decoder]:
 //
 //	d := wire.NewDecoder("walpb.Record", b)
 //	for d.Next() {
@@ -24,6 +25,6 @@
 //	}
 //	return d.Err()
 //
-// Fields that the loop does not read are skipped, so fields of later versions do no harm. A field
-// that it reads must have the wire type of the method.
+// Fields that the loop does not read are skipped, so fields added by later versions do no harm. A
+// field that it does read must have the wire type that the method expects.
 package wire

@@ -1,18 +1,18 @@
-// Package v2 defines the meaning of etcd's v2 API (book §1.2): a tree of files and directories,
-// where v3 has a list of changes.
+// Package v2 is an executable specification of etcd's v2 API (book §1.2). Whereas v3 is a list of
+// changes, v2 is a tree of files and directories:
 //
 //	            v3                              v2
-//	shape       keys in one order               a tree: /config/db/host
-//	past        every revision, until compacted the last 1000 events, for watches only
-//	version     revision, mod, create, version  index: modifiedIndex, createdIndex
-//	condition   transaction over many keys      compare one file: its value, its index
-//	time        leases, shared by keys          a TTL on each node
-//	clients     gRPC                            HTTP and JSON
+//	shape       a flat, sorted key space        a tree: /config/db/host
+//	history     all revisions until compacted   the last 1000 events, for watches only
+//	versions    revision, mod, create, version  index, modifiedIndex, createdIndex
+//	conditions  transactions over many keys     the value or index of a single file
+//	expiry      leases, which keys can share    a TTL on each node
+//	protocol    gRPC                            HTTP and JSON
 //
-// A [Tree] is a value: no network, no disk, no goroutine, and the caller sets the time. Every
-// successful write increases the index by one, and so does every expiry. An operation returns an
-// [Event] or an [Error]; their JSON is the response of the HTTP API.
+// A [Tree] is a plain value with no network, disk or goroutines, and the caller controls its clock.
+// Every successful write and every expiry increases the index by one. An operation returns an
+// [Event] or an [Error], whose JSON encoding is the body of the HTTP response.
 //
-// A server has two trees, for the keys and for its own data, with one index. This is the tree of
-// the keys, so it may begin at any index.
+// A real server has two trees that share one index, one for the clients' keys and one for its own
+// data. This package models only the first, which is why a Tree can start at any index.
 package v2

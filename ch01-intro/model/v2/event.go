@@ -8,31 +8,31 @@ import (
 	"time"
 )
 
-// Event is what an operation did.
+// An Event describes the result of a successful operation.
 type Event struct {
 	Action string `json:"action"`
 	Node   *Node  `json:"node,omitempty"`
-	// PrevNode is the node before the operation; a directory without its content.
+	// PrevNode is the node as it was before the operation. For a directory, it omits the children.
 	PrevNode *Node `json:"prevNode,omitempty"`
 
-	isRefresh bool     // only the time to live was renewed: watches do not get the event
-	removed   []string // paths that this event has removed
+	isRefresh bool     // whether only the TTL was renewed, in which case watchers are not notified
+	removed   []string // paths of all the nodes that the operation removed
 }
 
-// Node is a file or a directory as it is shown.
+// A Node is a file or a directory as it appears in a response.
 type Node struct {
-	Key        string     `json:"key,omitempty"` // left out for the root
+	Key        string     `json:"key,omitempty"` // empty for the root
 	Value      *string    `json:"value,omitempty"`
 	Dir        bool       `json:"dir,omitempty"`
 	Expiration *time.Time `json:"expiration,omitempty"`
-	TTL        int64      `json:"ttl,omitempty"` // seconds, rounded up
+	TTL        int64      `json:"ttl,omitempty"` // seconds left, rounded up
 	Nodes      []*Node    `json:"nodes,omitempty"`
-	// ModifiedIndex of a deletion is its own index.
+	// ModifiedIndex is the index of the last change to the node, which may be its deletion.
 	ModifiedIndex uint64 `json:"modifiedIndex,omitempty"`
 	CreatedIndex  uint64 `json:"createdIndex,omitempty"`
 }
 
-// Error is the error of a refused operation, which changes nothing and uses no index.
+// An Error reports that an operation was rejected. The tree and its index are left unchanged.
 type Error struct {
 	Code    int    `json:"errorCode"`
 	Message string `json:"message"`
@@ -40,10 +40,10 @@ type Error struct {
 	Index   uint64 `json:"index"`
 }
 
-// Error returns code, message and cause in one line.
+// Error formats the code, the message and the cause on one line.
 func (e *Error) Error() string { return fmt.Sprintf("%d: %s (%s)", e.Code, e.Message, e.Cause) }
 
-// The error codes.
+// These are the values of Error.Code.
 const (
 	KeyNotFound   = 100
 	CompareFailed = 101
@@ -70,28 +70,28 @@ func (t *Tree) refuse(code int, cause string) *Error {
 	return &Error{Code: code, Message: messages[code], Cause: cause, Index: t.index}
 }
 
-// HistorySize is the number of past events that a watch can get; older ones are removed.
+// HistorySize is the number of past events that are available to watches.
 const HistorySize = 1000
 
-// Watch is a request for the first event of a path. Clients send the next one with Since one higher
-// than the last index that they have received.
+// A Watch is a request for a single event on a path. To keep watching, a client sends another request
+// with Since set to one more than the index of the event that it received.
 type Watch struct {
 	Path      string
-	Recursive bool   // and everything below it
-	Since     uint64 // index to begin with; 0: from now on
-	// CreatedAt is the index of the tree when the watch was created.
-	CreatedAt uint64
+	Recursive bool   // whether to include everything below Path
+	Since     uint64 // first index to consider, or 0 for only new events
+	CreatedAt uint64 // the tree's index when the watch was created
 }
 
-// First returns the first event of a watch; nil if there is none yet. A watch gets the events of
-// its path; those below it, if it is recursive; and the removal of a directory that contains the
-// path.
+// First returns the first event that matches a watch, or nil if there is none yet. An event matches
+// if it is for the watched path, if it is below that path and the watch is recursive, or if it
+// removes a directory that contains the path.
 //
-// A watch gets more events of the past than new ones: also those of hidden nodes below its path,
-// and the removal of a directory around its path even if there was no node at the path itself.
+// The rules are looser for events that happened before the watch was created. These match even if
+// they are for hidden nodes, and the removal of a directory matches even if the watched path did
+// not exist.
 //
-// The only error is EventsCleared: the first requested event was already removed from the history
-// when the watch was created.
+// The only possible error is EventsCleared, which means that w.Since had already dropped out of the
+// history when the watch was created.
 func (t *Tree) First(w Watch) (*Event, error) {
 	p, since := clean(w.Path), w.Since
 	if since == 0 {
@@ -102,6 +102,7 @@ func (t *Tree) First(w Watch) (*Event, error) {
 		err.Index = w.CreatedAt
 		return nil, err
 	}
+
 	for i, e := range t.history {
 		index := t.base + uint64(i) + 1
 		isPast := index <= w.CreatedAt
@@ -125,8 +126,8 @@ func concerns(e *Event, p string, recursive, isPast bool) bool {
 	return false
 }
 
-// isHidden reports whether a key below p is hidden from a watch of p: a name between them begins
-// with an underscore.
+// isHidden reports whether key, which is below p, is hidden from a watch on p. That is the case if
+// any path element after p begins with an underscore.
 func isHidden(key, p string) bool {
 	return strings.Contains(path.Join("/", key[len(p):]), "/_")
 }

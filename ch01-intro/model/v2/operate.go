@@ -11,22 +11,25 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// Write has the arguments of a write.
+// Write holds the arguments of an operation that creates or changes a node.
 type Write struct {
-	Dir     bool // a directory; only for new nodes
+	Dir     bool // whether a new node should be a directory
 	Value   string
-	Expires time.Time // zero: never
-	// Refresh keeps the current value, ignores Value, and causes no event for watches.
+	Expires time.Time // the zero time means that the node never expires
+
+	// Refresh renews the TTL without notifying watchers. The node keeps its value, and Value is
+	// ignored.
 	Refresh bool
 }
 
-// Get returns a file, or a directory with the nodes directly in it; if recursive, with all nodes
-// below it.
+// Get returns a file or a directory. A directory includes its immediate children, or all of its
+// descendants if recursive is set.
 func (t *Tree) Get(p string, recursive bool) (*Event, error) {
 	p = clean(p)
 	if _, err := t.find(p); err != nil {
 		return nil, err
 	}
+
 	depth := 1
 	if recursive {
 		depth = -1
@@ -48,14 +51,14 @@ func (t *Tree) Set(p string, w Write) (*Event, error) {
 	return t.put("set", p, w)
 }
 
-// Create is Set for a path that must not exist yet.
+// Create is like [Tree.Set], but fails if the path already exists.
 func (t *Tree) Create(p string, w Write) (*Event, error) {
 	w.Refresh = false // there is no value to keep
 	return t.put("create", clean(p), w)
 }
 
-// CreateInOrder creates a node in the directory p. Its name is the index, in 20 digits, so the
-// order of the names is the order of their creation.
+// CreateInOrder creates a node in the directory p, and names it after its index. The name is padded
+// to 20 digits, so sorting the names puts the nodes in order of creation.
 func (t *Tree) CreateInOrder(p string, w Write) (*Event, error) {
 	return t.Create(path.Join(p, fmt.Sprintf("%020d", t.index+1)), w)
 }
@@ -64,6 +67,7 @@ func (t *Tree) put(action, p string, w Write) (*Event, error) {
 	if p == "/" {
 		return nil, t.refuse(RootReadOnly, "/")
 	}
+
 	e := &Event{Action: action, isRefresh: w.Refresh}
 	old, err := t.find(p)
 	switch {
@@ -76,6 +80,7 @@ func (t *Tree) put(action, p string, w Write) (*Event, error) {
 	case err == nil:
 		e.PrevNode = t.show(p, 0)
 	}
+
 	t.makeDir(path.Dir(p))
 	n := node{isDir: w.Dir, expires: w.Expires, created: t.index + 1, modified: t.index + 1}
 	if !w.Dir {
@@ -86,8 +91,8 @@ func (t *Tree) put(action, p string, w Write) (*Event, error) {
 	return t.record(e), nil
 }
 
-// Update changes the value and the expiry of a file, or the expiry of a directory. It remains the
-// same node, with the same createdIndex. The modifiedIndex of a directory does not change either.
+// Update changes the value and expiry time of a file, or the expiry time of a directory. Unlike
+// Set, it preserves the node's createdIndex. A directory also keeps its modifiedIndex.
 func (t *Tree) Update(p string, w Write) (*Event, error) {
 	p = clean(p)
 	n, err := t.find(p)
@@ -102,8 +107,8 @@ func (t *Tree) Update(p string, w Write) (*Event, error) {
 	return t.change("update", p, n, w), nil
 }
 
-// CompareAndSwap is Update of a file if it has the value and the modifiedIndex that are
-// given. An empty value and the index 0 are not compared.
+// CompareAndSwap updates a file, but only if its value is prevValue and its modifiedIndex is
+// prevIndex. An empty prevValue or a zero prevIndex matches anything.
 func (t *Tree) CompareAndSwap(p, prevValue string, prevIndex uint64, w Write) (*Event, error) {
 	p = clean(p)
 	if p == "/" {
@@ -126,12 +131,13 @@ func (t *Tree) change(action, p string, n node, w Write) *Event {
 	}
 	n.expires = w.Expires
 	t.nodes[p] = n
+
 	e.Node = t.show(p, 0)
 	e.Node.ModifiedIndex = t.index + 1
 	return t.record(e)
 }
 
-// compare returns a file if it has the given value and index.
+// compare returns the file at p, or an error if it does not match prevValue and prevIndex.
 func (t *Tree) compare(p, prevValue string, prevIndex uint64) (node, error) {
 	n, err := t.find(p)
 	switch {
@@ -140,6 +146,7 @@ func (t *Tree) compare(p, prevValue string, prevIndex uint64) (node, error) {
 	case n.isDir:
 		return n, t.refuse(NotAFile, strings.TrimSuffix(p, "/"))
 	}
+
 	var wrong []string
 	if prevValue != "" && prevValue != n.value {
 		wrong = append(wrong, fmt.Sprintf("[%s != %s]", prevValue, n.value))
@@ -153,8 +160,8 @@ func (t *Tree) compare(p, prevValue string, prevIndex uint64) (node, error) {
 	return n, nil
 }
 
-// CompareAndDelete deletes a file if it is as CompareAndSwap wants it. For the root, the error is
-// that it is a directory, and the path in it is empty.
+// CompareAndDelete deletes a file under the same conditions as [Tree.CompareAndSwap]. For the root it
+// returns NotAFile, with an empty cause, rather than RootReadOnly.
 func (t *Tree) CompareAndDelete(p, prevValue string, prevIndex uint64) (*Event, error) {
 	p = clean(p)
 	if _, err := t.compare(p, prevValue, prevIndex); err != nil {
@@ -163,8 +170,8 @@ func (t *Tree) CompareAndDelete(p, prevValue string, prevIndex uint64) (*Event, 
 	return t.delete("compareAndDelete", p), nil
 }
 
-// Delete deletes a file; with dir, an empty directory, too; with recursive, a directory
-// with all that is below it.
+// Delete deletes a file. If dir is set, it can also delete an empty directory. If recursive is set,
+// it can delete any directory along with its contents.
 func (t *Tree) Delete(p string, dir, recursive bool) (*Event, error) {
 	p = clean(p)
 	n, err := t.find(p)
@@ -181,20 +188,23 @@ func (t *Tree) Delete(p string, dir, recursive bool) (*Event, error) {
 	return t.delete("delete", p), nil
 }
 
-// delete removes a node. The event has the node without value, with the index of the deletion.
+// delete removes a node. In the event, the node has no value, and its modifiedIndex is that of the
+// deletion.
 func (t *Tree) delete(action, p string) *Event {
 	prev := t.show(p, 0)
 	last := &Node{Key: p, Dir: prev.Dir, CreatedIndex: prev.CreatedIndex, ModifiedIndex: t.index + 1}
 	return t.record(&Event{Action: action, Node: last, PrevNode: prev, removed: t.remove(p)})
 }
 
-// Advance sets the clock, which never goes back. It removes the expired nodes in the order of their
-// expiry, a directory with all nodes below it, each with an event of its own. A server does it a
-// little later: its leader checks the clock twice a second.
+// Advance moves the clock forward to now, and removes the nodes that have expired, in order of
+// expiry. It returns one event for each of them. An expired directory takes its contents with it. A
+// real server removes nodes slightly later, because its leader checks the clock only twice a
+// second.
 func (t *Tree) Advance(now time.Time) []*Event {
 	if now.After(t.now) {
 		t.now = now
 	}
+
 	var expired []string
 	for p, n := range t.nodes {
 		if !n.expires.IsZero() && !n.expires.After(t.now) {
@@ -204,25 +214,28 @@ func (t *Tree) Advance(now time.Time) []*Event {
 	slices.SortFunc(expired, func(a, b string) int {
 		return cmp.Or(t.nodes[a].expires.Compare(t.nodes[b].expires), cmp.Compare(a, b))
 	})
+
 	var events []*Event
 	for _, p := range expired {
-		if _, err := t.find(p); err == nil { // not gone with its directory
+		if _, err := t.find(p); err == nil { // it may already have been removed with its directory
 			events = append(events, t.delete("expire", p))
 		}
 	}
 	return events
 }
 
-// Do executes a request from the log of a server, and returns the event or an *Error. The method
-// and the conditions decide which operation it is. SYNC sets the time, and has no event. An unknown
-// method is a mistake of the caller, and panics.
+// Do executes a request in the form that it has in a server's log, and returns an event or an
+// *Error. The request's method and conditions select the operation. SYNC only advances the clock,
+// and returns no event. Do panics if the method is unknown.
 //
-// The path is relative to this tree. (In a log, the paths of clients are below /1.)
+// The path must be relative to this tree, without the /1 prefix that clients' paths have in a real
+// log.
 func (t *Tree) Do(r pb.Request) (*Event, error) {
 	w := Write{Dir: r.Dir, Value: r.Val, Refresh: r.Refresh != nil && *r.Refresh}
 	if r.Expiration != 0 {
 		w.Expires = time.Unix(0, r.Expiration)
 	}
+
 	compares := r.PrevValue != "" || r.PrevIndex != 0
 	switch r.Method {
 	case "GET", "QGET":

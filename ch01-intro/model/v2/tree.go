@@ -11,15 +11,15 @@ import (
 	"time"
 )
 
-// Tree is the key space of v2. [New] makes one.
+// A Tree is the key space of the v2 API. Use [New] to create one.
 //
-// Invariants
-//  1. The root is a directory. Every other node is in a directory.
+// Invariants:
+//  1. The root is a directory, and so is the parent of every other node.
 //  2. The event with index i is history[i-base-1].
-//  3. Of each node createdIndex <= modifiedIndex <= index.
+//  3. For every node, created <= modified <= index.
 type Tree struct {
 	base, index uint64
-	nodes       map[string]node // by clean path
+	nodes       map[string]node // keyed by cleaned path
 	history     []*Event
 	now         time.Time
 }
@@ -29,15 +29,15 @@ type node struct {
 	isDir             bool
 	value             string
 	created, modified uint64
-	expires           time.Time // zero: never
+	expires           time.Time // the zero time means never
 }
 
-// New returns an empty tree at an index and a time.
+// New returns an empty tree with the given initial index and time.
 func New(index uint64, now time.Time) *Tree {
 	return &Tree{base: index, index: index, now: now, nodes: map[string]node{"/": {isDir: true}}}
 }
 
-// Index is the index of the last change.
+// Index returns the index of the latest change.
 func (t *Tree) Index() uint64 { return t.index }
 
 // Clone returns an independent copy.
@@ -48,7 +48,7 @@ func (t *Tree) Clone() *Tree {
 	return &c
 }
 
-// Hash is equal for trees with the same nodes at the same index and time.
+// Hash returns a hash of the tree's nodes, index and time. It does not cover the history.
 func (t *Tree) Hash() uint64 {
 	h := fnv.New64a()
 	fmt.Fprintf(h, "%d %d", t.index, t.now.UnixNano())
@@ -61,12 +61,13 @@ func (t *Tree) Hash() uint64 {
 
 func clean(p string) string { return path.Join("/", p) }
 
-// find returns the node at a clean path. An error names the first path on the way that is missing,
-// or that is a file instead of a directory.
+// find returns the node at the cleaned path p. If there is none, the error names the first component
+// that is missing, or that is a file where a directory is needed.
 func (t *Tree) find(p string) (node, *Error) {
 	if n, ok := t.nodes[p]; ok {
 		return n, nil
 	}
+
 	dir := path.Dir(p)
 	parent, err := t.find(dir)
 	switch {
@@ -78,7 +79,7 @@ func (t *Tree) find(p string) (node, *Error) {
 	return node{}, t.refuse(KeyNotFound, p)
 }
 
-// children lists the paths directly in a directory, in their order, also the hidden ones.
+// children returns the sorted paths of a directory's immediate children, including hidden ones.
 func (t *Tree) children(dir string) (paths []string) {
 	for p := range t.nodes {
 		if p != "/" && path.Dir(p) == dir {
@@ -114,8 +115,9 @@ func (t *Tree) makeDir(p string) {
 	t.nodes[p] = node{isDir: true, created: t.index + 1, modified: t.index + 1}
 }
 
-// show returns a node with the given number of levels below it; -1 means all. Names that begin with
-// an underscore are hidden: they are not listed, but can be read by their path.
+// show converts the node at p to its response form, including depth levels of descendants, or all
+// of them if depth is negative. Children whose names begin with an underscore are hidden. They are
+// never listed, but can still be read by their full path.
 func (t *Tree) show(p string, depth int) *Node {
 	n := t.nodes[p]
 	shown := &Node{Key: p, Dir: n.isDir, ModifiedIndex: n.modified, CreatedIndex: n.created}
@@ -123,6 +125,7 @@ func (t *Tree) show(p string, depth int) *Node {
 		shown.Key = ""
 	}
 	t.showTime(shown, n)
+
 	if !n.isDir {
 		shown.Value = &n.value
 		return shown
@@ -147,17 +150,17 @@ func (t *Tree) showTime(shown *Node, n node) {
 	shown.TTL = int64(math.Ceil(n.expires.Sub(t.now).Seconds()))
 }
 
-// record adds an event with the next index.
+// record appends e to the history, and advances the index.
 func (t *Tree) record(e *Event) *Event {
 	t.index++
 	t.history = append(t.history, e)
 	return e
 }
 
-// Skip increases the index up to the given one, for changes in the other tree of a server, which
-// has the same index.
+// Skip advances the index to the given value. It accounts for changes to a server's other tree, which
+// shares the same index.
 func (t *Tree) Skip(index uint64) {
 	for t.index < index {
-		t.record(&Event{isRefresh: true}) // watches do not get it
+		t.record(&Event{isRefresh: true}) // a placeholder that no watch matches
 	}
 }

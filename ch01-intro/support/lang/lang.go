@@ -1,8 +1,9 @@
-// Package lang lets programs print explanations in the reader's language: English or Chinese.
+// Package lang lets programs print explanations in the reader's language, English or Chinese.
 //
-// An explanation is a Text, the same sentence in English and in Chinese as it is printed in Taiwan. Simplified
-// Chinese is derived from that (simplified.go), before values are put in. Names, data, log lines and errors
-// are the same in all languages, so that a reader can search for them and compare them.
+// Each explanation is a [Text], which holds the same sentence in English and in Traditional
+// Chinese. The Simplified Chinese version is derived from the Traditional one (simplified.go)
+// before any values are formatted into it. Names, data, log lines and errors are never translated,
+// so that readers can search for them and compare them.
 package lang
 
 import (
@@ -15,24 +16,24 @@ import (
 	"golang.org/x/text/language"
 )
 
-// Language is a language of the explanations.
+// A Language is one of the languages in which explanations are available.
 type Language uint8
 
-// The languages.
+// These are the supported languages. Traditional and Simplified are the two written forms of Chinese.
 const (
 	English Language = iota
 	Traditional
 	Simplified
 )
 
-// All has every language.
+// All lists every supported language.
 var All = []Language{English, Traditional, Simplified}
 
-// Text is the same statement in the two written languages. If it is a format, both have the same verb for each
-// argument (see TestTextsSayTheSame in final/internal/repocheck).
+// A Text holds the same statement in English and in Traditional Chinese. If it is a format string,
+// both versions must use the same verb for each argument, which TestTextsSayTheSame checks.
 type Text struct{ EN, ZH string }
 
-// In returns the text in a language.
+// In returns the text in language l.
 func (t Text) In(l Language) string {
 	switch l {
 	case Traditional:
@@ -43,13 +44,15 @@ func (t Text) In(l Language) string {
 	return t.EN
 }
 
-// String returns the name of the language, as -lang accepts it, and as the folders of the walks are called.
+// String returns the language's tag, such as "zh-CN". The -lang flag and the folder names under book/
+// use these tags.
 func (l Language) String() string { return [...]string{"en", "zh-TW", "zh-CN"}[l] }
 
-// Name returns what the language is called by those who read it.
+// Name returns the name of the language in that language.
 func (l Language) Name() string { return [...]string{"English", "繁體", "简体"}[l] }
 
-// Document returns the file of a Markdown document in this language: README.md or README.zh-CN.md for README.
+// Document returns the file name of a Markdown document in this language. For "README", it might
+// return "README.md" or "README.zh-CN.md".
 func (l Language) Document(name string) string {
 	if l == English {
 		return name + ".md"
@@ -57,7 +60,8 @@ func (l Language) Document(name string) string {
 	return name + "." + l.String() + ".md"
 }
 
-// Set reads a value of -lang: any tag or locale of the three languages, such as zh, zh-HK or zh_CN.UTF-8.
+// Set implements [flag.Value]. It accepts any tag or locale for a supported language, such as zh,
+// zh-HK or zh_CN.UTF-8.
 func (l *Language) Set(name string) error {
 	found, ok := parse(name)
 	if !ok {
@@ -67,22 +71,22 @@ func (l *Language) Set(name string) error {
 	return nil
 }
 
-// Flag adds the flag -lang to f. Without it the reader's system decides, see Preferred.
+// Flag defines a -lang flag in f. Its default is the result of [Preferred].
 func Flag(f *flag.FlagSet) *Language {
 	l := Preferred()
 	f.Var(&l, "lang", "language of the explanations: en, zh-CN or zh-TW")
 	return &l
 }
 
-// Preferred returns the language of the environment: the first of LC_ALL, LC_MESSAGES and LANG that
-// is set; on Windows, if none is set, the language of the system. For any language other than
-// Chinese it is English.
+// Preferred returns the language named by the first of LC_ALL, LC_MESSAGES and LANG that is set. On
+// Windows it falls back to the system's language. Any language other than Chinese yields English.
 func Preferred() Language {
 	l, _ := parse(cmp.Or(os.Getenv("LC_ALL"), os.Getenv("LC_MESSAGES"), os.Getenv("LANG"), systemLocale()))
 	return l
 }
 
-// parse reads a locale. Its script decides between the two kinds of Chinese; zh alone is Simplified.
+// parse converts a locale to a Language. For Chinese, the locale's writing system selects the form,
+// and a bare "zh" means Simplified.
 func parse(locale string) (l Language, ok bool) {
 	name, _, _ := strings.Cut(locale, ".")
 	tag, err := language.Parse(name)

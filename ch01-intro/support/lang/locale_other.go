@@ -2,5 +2,5 @@
 
 package lang
 
-// systemLocale is empty: on these systems only the environment counts.
+// systemLocale returns "", because on these systems the locale comes only from the environment.
 func systemLocale() string { return "" }

@@ -5,34 +5,45 @@ import (
 	"fmt"
 )
 
-// Picture is what the companion shows of a scene: a frame for each position of its handle. A scene draws it while it
-// prints, so both tell of the same run. `go run ./ch06-storage mvcc -frames` prints it in place of the text.
+// A Picture is the animated version of a scene, which the companion (the web pages in
+// final/companion) displays with a slider. A scene adds frames while it prints its text, so both
+// describe the same run. To see the frames instead of the text, run a command such as
+// `go run ./ch06-storage mvcc -frames`.
 type Picture struct {
-	Drawing string          `json:"drawing"` // the module that draws a frame: final/companion/static/drawings/DRAWING.js
-	Words   map[string]Text `json:"words"`   // of that module; "hint" says what the handle does
-	Frames  []Frame         `json:"steps"`
-	Failure string          `json:"failure,omitempty"` // that has ended the scene, as with a planted bug
+	// Drawing names the JavaScript module in final/companion/static/drawings that renders the frames.
+	Drawing string `json:"drawing"`
+
+	// Words holds the labels that the module needs. The one called "hint" explains the slider.
+	Words map[string]Text `json:"words"`
+
+	Frames []Frame `json:"steps"`
+
+	// Failure is the error that ended the scene early, for example because of a planted bug.
+	Failure string `json:"failure,omitempty"`
 }
 
-// Frame is one moment of a picture.
+// A Frame is one step of a [Picture].
 type Frame struct {
-	Name     string          `json:"name"`     // for the cues of a walk
-	Sentence Text            `json:"sentence"` // what is true now
-	State    json.RawMessage `json:"state"`    // plain values; a Text among them reaches the module in the reader's language
+	Name     string `json:"name"`     // lets a walk refer to the frame
+	Sentence Text   `json:"sentence"` // caption
+
+	// State is the data to draw. Any Text in it reaches the module already in the reader's language.
+	State json.RawMessage `json:"state"`
 }
 
-// Drawing names the module that draws the frames of this scene.
+// Drawing sets the module that renders this scene's frames, and the labels that it uses.
 func (s Story) Drawing(name string, words map[string]Text) {
 	if s.Picture != nil {
 		s.Picture.Drawing, s.Picture.Words = name, words
 	}
 }
 
-// Draw adds a frame with the state as it is now, if a picture is wanted.
+// Draw adds a frame that captures the current value of state. It does nothing if s.Picture is nil.
 func (s Story) Draw(name string, state any, sentence Text) {
 	if s.Picture == nil {
 		return
 	}
+
 	values, err := json.Marshal(state)
 	if err != nil {
 		panic(fmt.Sprintf("lang: cannot encode the state of frame %q as JSON: %v", name, err))
@@ -40,7 +51,7 @@ func (s Story) Draw(name string, state any, sentence Text) {
 	s.Picture.Frames = append(s.Picture.Frames, Frame{Name: name, Sentence: sentence, State: values})
 }
 
-// With puts values into both languages of a format.
+// With uses t as a format string, and formats args into both languages.
 func (t Text) With(args ...any) Text {
 	return Text{EN: fmt.Sprintf(t.EN, args...), ZH: fmt.Sprintf(t.ZH, args...)}
 }

@@ -9,8 +9,9 @@ import (
 	"unicode/utf8"
 )
 
-// No converter's dictionary is right for a text about etcd. So these two tables hold just what the texts use,
-// and a test fails at a character that they lack.
+// General-purpose converters get some of the vocabulary in a text about etcd wrong, so the project
+// has its own two tables. They cover only what the texts use, and a test fails if a character is
+// missing.
 var (
 	//go:embed words.txt
 	words string
@@ -18,17 +19,18 @@ var (
 	characters string
 )
 
-// twoMeanings stands in words.txt for the translation of a word that depends on its sentence.
+// twoMeanings takes the place of a translation in words.txt when the right one depends on the
+// context.
 const twoMeanings = "?"
 
-// Simplify converts a text from Taiwan's characters and words to those of the mainland.
+// Simplify converts text from the characters and vocabulary of Taiwan to those of mainland China.
 func Simplify(traditional string) string {
 	simplified, _ := convert(traditional)
 	return simplified
 }
 
-// Unsettled returns what Simplify cannot be sure of: the characters that it does not know, and the words of two
-// meanings that no phrase covers.
+// Unsettled returns the parts of a text that [Simplify] cannot convert reliably. These are unknown
+// characters, and ambiguous words that are not part of a longer phrase in the tables.
 func Unsettled(traditional string) []string {
 	_, unsettled := convert(traditional)
 	return unsettled
@@ -50,7 +52,8 @@ func convert(text string) (simplified string, unsettled []string) {
 
 type entry struct{ from, to string }
 
-// longestEntry returns the entry with which text begins.
+// longestEntry returns the longest table entry that is a prefix of text. If there is none, it returns
+// an entry for the first character, which is marked as unsettled if it is Chinese.
 func longestEntry(text string) entry {
 	first, size := utf8.DecodeRuneInString(text)
 	for _, e := range entries()[first] {
@@ -64,7 +67,7 @@ func longestEntry(text string) entry {
 	return entry{text[:size], text[:size]}
 }
 
-// entries has both tables by their first character, the longest first.
+// entries returns the contents of both tables, grouped by first character and sorted longest first.
 var entries = sync.OnceValue(func() map[rune][]entry {
 	all := map[rune][]entry{}
 	add := func(from, to string) {
@@ -72,6 +75,7 @@ var entries = sync.OnceValue(func() map[rune][]entry {
 		all[first] = append(all[first], entry{from, to})
 		slices.SortStableFunc(all[first], func(a, b entry) int { return len(b.from) - len(a.from) })
 	}
+
 	add("-lang zh-TW", "-lang zh-CN")
 	for _, pair := range rows(words) {
 		add(pair[0], pair[1])

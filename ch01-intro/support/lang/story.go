@@ -6,17 +6,17 @@ import (
 	"strings"
 )
 
-// Story prints a demonstration: explanations in the reader's language, and between them the events,
-// which are the same in both languages.
+// A Story prints the output of a demonstration. It interleaves explanations, which are in the
+// reader's language, with events, which are not translated.
 type Story struct {
 	Out     io.Writer
 	In      Language
-	Picture *Picture // gets the frames; nil if none are wanted
+	Picture *Picture // collects the frames, or nil if they are not needed
 }
 
 const indent = "   "
 
-// Scene begins a new scene with its headline.
+// Scene starts a new section of the output by printing its headline.
 func (s Story) Scene(headline Text, args ...any) {
 	fmt.Fprintf(s.Out, "\n"+headline.In(s.In)+"\n", args...)
 }
@@ -28,11 +28,11 @@ func (s Story) Explain(text Text, args ...any) {
 	}
 }
 
-// Show prints an event. A line that is too long is folded.
+// Show prints an event, wrapping the line if it is too long.
 func (s Story) Show(format string, args ...any) {
 	line := fmt.Sprintf(format, args...)
 	parts := Fold(line, pageWidth)
-	if len(parts) > 1 { // the parts after the first have another indent
+	if len(parts) > 1 { // leave room for the extra indentation of continuation lines
 		parts = Fold(line, pageWidth-len(indent))
 	}
 	s.lines(parts, indent)

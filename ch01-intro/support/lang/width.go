@@ -6,28 +6,29 @@ import (
 	"github.com/mattn/go-runewidth"
 )
 
-// terminal does not depend on the locale, so that a text is laid out the same on every machine: → and …
-// take one column.
+// terminal measures text without regard to the locale, so that the layout is the same on every
+// machine. Characters of ambiguous width, such as → and …, take one column.
 var terminal = &runewidth.Condition{StrictEmojiNeutral: true}
 
-// Width returns the number of terminal columns that a line takes: a Chinese character takes two.
+// Width returns the number of terminal columns that line occupies. A Chinese character occupies two.
 func Width(line string) (columns int) { return terminal.StringWidth(line) }
 
-// Pad adds spaces to text up to the given number of columns.
+// Pad appends spaces to text until it is the given number of columns wide.
 func Pad(text string, columns int) string { return terminal.FillRight(text, columns) }
 
-// Fit cuts or pads text to the given number of columns.
+// Fit truncates or pads text to exactly the given number of columns.
 func Fit(text string, columns int) string {
 	return Pad(terminal.Truncate(text, columns, "…"), columns)
 }
 
 func isWide(r rune) bool { return terminal.RuneWidth(r) == 2 }
 
-// pageWidth is the number of columns of a line: 100 with the indent.
+// pageWidth is the number of columns available for text. With the indentation, a line has 100.
 const pageWidth = 97
 
-// Fold cuts a line into parts of at most the given number of columns: English between words,
-// Chinese between any two characters, but not before a punctuation mark or after an opening bracket.
+// Fold wraps a line into parts that are at most width columns wide, where possible. It breaks English
+// between words, and Chinese between any two characters, except before a punctuation mark or after an
+// opening bracket.
 func Fold(line string, width int) (parts []string) {
 	var (
 		begin   int // offset at which the current part begins
@@ -36,12 +37,13 @@ func Fold(line string, width int) (parts []string) {
 		before  rune
 	)
 	for at, r := range line {
-		if at < begin { // blanks between two parts
+		if at < begin { // skip the spaces between two parts
 			continue
 		}
 		if r == ' ' || !isMark(r) && !isOpening(before) && (isWide(before) || isWide(r) && before != ' ') {
 			end = at
 		}
+
 		columns += Width(string(r))
 		if columns > width && end > begin {
 			parts = append(parts, line[begin:end])

@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// errReset is the error of a connection after a reset.
+// errReset is returned by operations on a connection that has been reset.
 var errReset = errors.New("memnet: connection reset by peer")
 
-// Addr is the address of a listener, or the name of the host that dialed.
+// An Addr is either the address of a listener or the name of a host that dialed one.
 type Addr string
 
 // Network returns "mem".
@@ -30,19 +30,19 @@ type conn struct {
 
 var _ net.Conn = (*conn)(nil)
 
-// Read waits for bytes from the other end.
+// Read blocks until there are bytes from the other end, or an error.
 func (c *conn) Read(p []byte) (int, error) {
 	n, err := c.in.read(p)
 	return n, c.explain("read", err)
 }
 
-// Write returns when all of p was sent, or with an error.
+// Write blocks until all of p has been buffered, or an error occurs.
 func (c *conn) Write(p []byte) (int, error) {
 	n, err := c.out.write(p)
 	return n, c.explain("write", err)
 }
 
-// Close ends the connection. The other end can still read the remaining bytes.
+// Close closes the connection. The other end can still read the bytes that have already been written.
 func (c *conn) Close() error {
 	c.out.closeWrite()
 	c.in.closeRead()
@@ -50,8 +50,8 @@ func (c *conn) Close() error {
 	return nil
 }
 
-// explain wraps an error as package net does, so that Timeout() and errors.Is work. io.EOF is not
-// wrapped.
+// explain wraps err in a *net.OpError, as package net does, so that callers can use Timeout and
+// errors.Is. It returns io.EOF unchanged.
 func (c *conn) explain(op string, err error) error {
 	if err == nil || !errors.Is(err, net.ErrClosed) && !errors.Is(err, errReset) && !isTimeout(err) {
 		return err
@@ -70,41 +70,42 @@ func (c *conn) LocalAddr() net.Addr { return c.local }
 // RemoteAddr returns the address of the other end.
 func (c *conn) RemoteAddr() net.Addr { return c.remote }
 
-// SetDeadline ends waiting and future reads and writes at t; zero means no deadline.
+// SetDeadline implements [net.Conn].
 func (c *conn) SetDeadline(t time.Time) error {
 	return errors.Join(c.SetReadDeadline(t), c.SetWriteDeadline(t))
 }
 
-// SetReadDeadline is SetDeadline for reads.
+// SetReadDeadline implements [net.Conn].
 func (c *conn) SetReadDeadline(t time.Time) error {
 	c.in.change(func() { c.in.readDeadline = t })
 	return nil
 }
 
-// SetWriteDeadline is SetDeadline for writes.
+// SetWriteDeadline implements [net.Conn].
 func (c *conn) SetWriteDeadline(t time.Time) error {
 	c.out.change(func() { c.out.writeDeadline = t })
 	return nil
 }
 
-// buffer has the bytes in one direction of a connection, in a ring of fixed size.
+// A buffer holds the bytes traveling in one direction of a connection, in a ring of fixed size.
 //
-//  1. There are at most len(ring) bytes.
-//  2. Bytes written before closeWrite are read before io.EOF.
-//  3. Every change closes changed, which wakes all waiting calls.
+// Invariants:
+//  1. It holds at most len(ring) bytes.
+//  2. Bytes written before closeWrite are read before io.EOF is returned.
+//  3. Every change closes the changed channel, which wakes all blocked calls.
 type buffer struct {
 	mu      sync.Mutex
-	changed chan struct{} // closed and replaced at every change of the fields below
+	changed chan struct{} // closed and replaced whenever the fields below change
 
 	ring       []byte
-	start, len int   // there are len bytes from start on, which may wrap around
-	writeErr   error // the error of the next write, or nil
-	readErr    error // the error after the last byte; nil = wait for more
+	start, len int   // the contents are the len bytes at start, and may wrap around
+	writeErr   error // if not nil, returned by all further writes
+	readErr    error // if not nil, returned by reads once there are no bytes left
 
-	delay    time.Duration // from a write until its bytes can be read
-	inFlight int           // the last bytes of len, whose delay is not over
+	delay    time.Duration // time until written bytes become readable
+	inFlight int           // number of bytes at the end that are not readable yet
 
-	stuck         bool // the link is cut: reads get no bytes
+	stuck         bool // whether the link is cut, which blocks reads
 	readDeadline  time.Time
 	writeDeadline time.Time
 }
@@ -113,7 +114,7 @@ func newBuffer(size int, delay time.Duration) *buffer {
 	return &buffer{ring: make([]byte, size), delay: delay, changed: make(chan struct{})}
 }
 
-// change runs f with the lock, and wakes all waiting calls.
+// change calls f while holding the lock, and then wakes all blocked calls.
 func (b *buffer) change(f func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -126,7 +127,7 @@ func (b *buffer) wake() {
 	b.changed = make(chan struct{})
 }
 
-// closeWrite ends the stream: the reader gets the remaining bytes, then io.EOF.
+// closeWrite ends the stream. The reader gets the remaining bytes, followed by io.EOF.
 func (b *buffer) closeWrite() {
 	b.change(func() {
 		if b.writeErr == nil {
@@ -136,7 +137,7 @@ func (b *buffer) closeWrite() {
 	})
 }
 
-// closeRead ends reading: the remaining bytes are lost, and writes fail.
+// closeRead closes the reading end. The remaining bytes are discarded, and further writes fail.
 func (b *buffer) closeRead() {
 	b.change(func() {
 		b.readErr = net.ErrClosed
@@ -147,7 +148,7 @@ func (b *buffer) closeRead() {
 	})
 }
 
-// reset makes reads and writes fail at once, as after a TCP reset.
+// reset makes all reads and writes fail immediately, like a TCP reset.
 func (b *buffer) reset() {
 	b.change(func() {
 		if b.readErr != net.ErrClosed {
@@ -160,7 +161,7 @@ func (b *buffer) reset() {
 	})
 }
 
-// read waits until there are bytes or an error.
+// read blocks until it can return some bytes or an error.
 func (b *buffer) read(p []byte) (n int, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -173,6 +174,7 @@ func (b *buffer) read(p []byte) (n int, err error) {
 		case len(p) == 0:
 			return 0, nil
 		case b.stuck:
+			// Wait for the link to be healed.
 		case b.len > b.inFlight:
 			n = b.take(p)
 			b.wake()
@@ -184,7 +186,7 @@ func (b *buffer) read(p []byte) (n int, err error) {
 	}
 }
 
-// write waits until all of p is in the buffer.
+// write blocks until all of p is in the buffer, or an error occurs.
 func (b *buffer) write(p []byte) (n int, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -220,6 +222,7 @@ func (b *buffer) put(p []byte) int {
 	k := copy(b.ring[end:], p[:n])
 	copy(b.ring, p[k:n])
 	b.len += n
+
 	if b.delay > 0 {
 		b.inFlight += n
 		time.AfterFunc(b.delay, func() { b.change(func() { b.inFlight -= n }) })

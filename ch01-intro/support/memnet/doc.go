@@ -1,18 +1,18 @@
-// Package memnet is a network in memory: hosts with names, listeners, and connections that
-// hold a bounded number of bytes. It takes the place of TCP where real sockets cannot go.
+// Package memnet implements an in-memory network of named hosts, for use where real sockets would
+// not work.
 //
 //	n := memnet.New()
-//	l, err := n.Host("a").Listen("a:2380")            // a net.Listener for http.Server
+//	l, err := n.Host("a").Listen("a:2380")                  // a net.Listener for http.Server
 //	c, err := n.Host("b").DialContext(ctx, "tcp", "a:2380") // for http.Transport.DialContext
-//	n.Cut("a", "b")                                   // bytes between them are held back
+//	n.Cut("a", "b")                                         // holds back all bytes between them
 //
-// Tests with timers cannot use real sockets. They run in a bubble of testing/synctest, whose clock
-// advances when all goroutines of the bubble wait for each other or for time. A goroutine that
-// waits for a socket waits for the operating system, so the clock would stop. Here goroutines wait
-// for channels, and a test with an hour of heartbeats takes milliseconds.
+// Tests that involve timers run in a testing/synctest bubble, whose clock advances only when all of
+// its goroutines are blocked on each other or on time. A goroutine that reads from a real socket is
+// waiting for the operating system instead, so the clock would never advance. The connections in
+// this package block on channels, which lets a test run an hour of heartbeats in milliseconds.
 //
-// It behaves like TCP: bytes arrive in order; a write blocks when the buffer is full; deadlines end
-// reads and writes with os.ErrDeadlineExceeded; after Close the other side reads the remaining
-// bytes, then io.EOF, and its writes fail. A cut link is like an unplugged cable: there is no
-// error, and bytes are held back until the link is healed or a deadline passes.
+// Connections behave like TCP. Bytes arrive in order, a write blocks while the buffer is full, and
+// an expired deadline causes os.ErrDeadlineExceeded. After Close, the other side can read the
+// remaining bytes and then gets io.EOF, and its writes fail. Cutting a link is like unplugging a
+// cable. Neither side gets an error, and reads block until the link is healed or a deadline passes.
 package memnet

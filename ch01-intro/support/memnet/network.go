@@ -12,15 +12,18 @@ import (
 const (
 	// DefaultBufferBytes is the size of a connection's buffer in each direction.
 	DefaultBufferBytes = 64 << 10
-	backlog            = 128 // connections that wait for Accept; more are refused
+
+	// backlog is the maximum number of connections that can wait for Accept.
+	backlog = 128
 )
 
-// ErrRefused is the error of a dial without a listener, or if too many connections wait for Accept.
+// ErrRefused is returned by a dial if there is no listener at the address, or if its backlog is full.
 var ErrRefused = errors.New("memnet: connection refused")
 
-// Network connects hosts. All methods may be called from any goroutine.
+// A Network connects hosts. Its methods are safe for concurrent use.
 type Network struct {
-	// RoundTrip is how long a dial takes; bytes take half of it. It is set BEFORE the first dial.
+	// RoundTrip is how long a dial takes. Bytes take half as long to arrive. It must be set before
+	// the first dial.
 	RoundTrip time.Duration
 
 	bufferBytes int
@@ -32,13 +35,13 @@ type Network struct {
 	cut       map[pair]bool
 }
 
-// link is a connection with the hosts at its ends.
+// A link is an open connection between two hosts, with one buffer for each direction.
 type link struct {
 	ends pair
 	a, b *buffer
 }
 
-// pair is two hosts; a ≤ b.
+// A pair is an unordered pair of hosts, stored so that a ≤ b.
 type pair struct{ a, b string }
 
 func newPair(a, b string) pair { return pair{min(a, b), max(a, b)} }
@@ -46,21 +49,24 @@ func newPair(a, b string) pair { return pair{min(a, b), max(a, b)} }
 // New returns a network whose connections have buffers of DefaultBufferBytes.
 func New() *Network { return NewSize(DefaultBufferBytes) }
 
-// NewSize is New with another buffer size, of at least one byte.
+// NewSize is like [New], but uses the given buffer size. The minimum is one byte.
 func NewSize(bufferBytes int) *Network {
 	return &Network{
-		bufferBytes: max(bufferBytes, 1), changed: make(chan struct{}),
-		listeners: map[string]*listener{}, links: map[*link]bool{}, cut: map[pair]bool{},
+		bufferBytes: max(bufferBytes, 1),
+		changed:     make(chan struct{}),
+		listeners:   map[string]*listener{},
+		links:       map[*link]bool{},
+		cut:         map[pair]bool{},
 	}
 }
 
-// Host is a computer in a network. It need not be created.
+// A Host is a machine on a [Network].
 type Host struct {
 	n    *Network
 	name string
 }
 
-// Host returns the host with this name.
+// Host returns the host with the given name. Hosts do not have to be registered in advance.
 func (n *Network) Host(name string) Host { return Host{n, name} }
 
 // Listen returns a listener for connections to addr.
@@ -75,8 +81,8 @@ func (h Host) Listen(addr string) (net.Listener, error) {
 	return l, nil
 }
 
-// DialContext connects to the listener of addr; network is ignored. If the link is cut, it waits
-// until the link is healed or ctx ends, as TCP does when packets are lost.
+// DialContext connects to the listener at addr, ignoring network. If the link is cut, it blocks
+// until the link is healed or ctx is done, as TCP does when its packets are lost.
 func (h Host) DialContext(ctx context.Context, network, addr string) (net.Conn, error) {
 	dialError := func(err error) error { return &net.OpError{Op: "dial", Net: "mem", Addr: Addr(addr), Err: err} }
 	if h.n.RoundTrip > 0 {
@@ -86,6 +92,7 @@ func (h Host) DialContext(ctx context.Context, network, addr string) (net.Conn, 
 			return nil, dialError(ctx.Err())
 		}
 	}
+
 	for {
 		c, healed, err := h.connect(addr)
 		if err != nil {
@@ -94,6 +101,7 @@ func (h Host) DialContext(ctx context.Context, network, addr string) (net.Conn, 
 		if healed == nil {
 			return c, nil
 		}
+
 		select {
 		case <-healed:
 		case <-ctx.Done():
@@ -102,12 +110,13 @@ func (h Host) DialContext(ctx context.Context, network, addr string) (net.Conn, 
 	}
 }
 
-// connect makes the connection. If the link is cut, it returns a channel that is closed when a link
-// is healed.
+// connect makes one attempt to connect. If the link is cut, it instead returns a channel that is
+// closed the next time any link is healed.
 func (h Host) connect(addr string) (c net.Conn, healed <-chan struct{}, err error) {
 	n := h.n
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	l := n.listeners[addr]
 	switch {
 	case l == nil:
@@ -115,6 +124,7 @@ func (h Host) connect(addr string) (c net.Conn, healed <-chan struct{}, err erro
 	case n.cut[newPair(h.name, l.h.name)]:
 		return nil, n.changed, nil
 	}
+
 	k := &link{
 		ends: newPair(h.name, l.h.name),
 		a:    newBuffer(n.bufferBytes, n.RoundTrip/2),
@@ -127,6 +137,7 @@ func (h Host) connect(addr string) (c net.Conn, healed <-chan struct{}, err erro
 	}
 	here := &conn{in: k.a, out: k.b, local: Addr(h.name), remote: l.addr, forget: forget}
 	there := &conn{in: k.b, out: k.a, local: l.addr, remote: Addr(h.name), forget: forget}
+
 	select {
 	case l.incoming <- there:
 	default:
@@ -136,10 +147,10 @@ func (h Host) connect(addr string) (c net.Conn, healed <-chan struct{}, err erro
 	return here, nil, nil
 }
 
-// Cut stops all bytes between two hosts, in both directions, without an error.
+// Cut holds back all bytes between two hosts, in both directions, without causing an error.
 func (n *Network) Cut(a, b string) { n.setCut(newPair(a, b), true) }
 
-// Heal ends Cut; bytes that were held back arrive now.
+// Heal undoes [Network.Cut], and delivers the bytes that were held back.
 func (n *Network) Heal(a, b string) { n.setCut(newPair(a, b), false) }
 
 func (n *Network) setCut(p pair, cut bool) {
@@ -158,7 +169,7 @@ func (n *Network) setCut(p pair, cut bool) {
 	}
 }
 
-// Reset resets all connections between two hosts; both sides get an error at once.
+// Reset resets all connections between two hosts. Both sides get an error immediately.
 func (n *Network) Reset(a, b string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -188,7 +199,7 @@ type listener struct {
 // Accept waits for the next connection.
 func (l *listener) Accept() (net.Conn, error) {
 	select {
-	case <-l.closed: // checked first, so that no connection is accepted after Close
+	case <-l.closed: // check this first, so that no connection is accepted after Close
 		return nil, l.closedError()
 	default:
 	}
@@ -214,8 +225,10 @@ func (l *listener) Close() error {
 	delete(l.h.n.listeners, string(l.addr))
 	close(l.closed)
 	l.h.n.mu.Unlock()
+
+	// No more connections can arrive now, so it is enough to drain the channel once.
 	for {
-		select { // there are no new connections any more
+		select {
 		case c := <-l.incoming:
 			_ = c.Close()
 		default:

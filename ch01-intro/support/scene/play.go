@@ -14,30 +14,32 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// failure is the panic with which Must ends a scene.
+// failure is the value with which Must panics.
 type failure struct{ error }
 
-// Must ends the scene with err, unless it is nil. So a scene reads as the calls that it shows.
+// Must ends the scene if err is not nil. It keeps error handling from cluttering the calls that a
+// scene is meant to show.
 func Must(err error) {
 	if err != nil {
 		panic(failure{err})
 	}
 }
 
-// Get returns the result of a call that must succeed.
+// Get returns value, or ends the scene if err is not nil.
 func Get[T any](value T, err error) T {
 	Must(err)
 	return value
 }
 
-// Check ends the scene unless what it is to show holds.
+// Check ends the scene with an error if holds is false. what describes the claim being checked.
 func Check(holds bool, what string) {
 	if !holds {
 		Must(errors.New("does not hold: " + what))
 	}
 }
 
-// play returns the exit status. The whole scene runs, also if only some paragraphs are printed.
+// play runs the scene and returns the exit status. The whole scene runs even if only some of its
+// paragraphs are printed.
 func (s Scene) play(story, problems lang.Story, paragraphs []int) (status int) {
 	defer func() {
 		switch v := recover().(type) {
@@ -49,10 +51,12 @@ func (s Scene) play(story, problems lang.Story, paragraphs []int) (status int) {
 			panic(v)
 		}
 	}()
+
 	if paragraphs == nil {
 		Must(s.Play(story))
 		return 0
 	}
+
 	var whole strings.Builder
 	Must(s.Play(lang.Story{Out: &whole, In: story.In}))
 	all := strings.Split(strings.Trim(whole.String(), "\n"), "\n\n")
@@ -65,7 +69,8 @@ func (s Scene) play(story, problems lang.Story, paragraphs []int) (status int) {
 	return 0
 }
 
-// draw prints the picture of a scene. A failure is a part of it: a planted bug is to be seen.
+// draw prints the scene's picture as JSON. If the scene fails, the failure becomes part of the
+// picture, so that readers can see the effect of a planted bug.
 func (s Scene) draw(out io.Writer) (status int) {
 	var picture lang.Picture
 	var failure strings.Builder
@@ -77,28 +82,31 @@ func (s Scene) draw(out io.Writer) (status int) {
 	return 0
 }
 
-// inVirtualTime calls program in a bubble of testing/synctest, and exits with its result. The clock of a bubble
-// advances only when all goroutines wait. So a timeout of 30 s takes no time, and printed times are the same on
-// every machine. Sockets do not work there; the network of package memnet does.
+// inVirtualTime calls program in a testing/synctest bubble, and exits the process with its result.
+// The clock in a bubble advances only when all goroutines are blocked, so a 30-second timeout takes
+// no real time, and printed times are the same on every machine. Real sockets do not work in a
+// bubble, but package memnet does.
 func inVirtualTime(program func() int) {
-	_ = flag.CommandLine.Parse(nil) // otherwise package testing would read the command line
-	test := func(t *testing.T) {    // a bubble needs a *testing.T
+	// A bubble needs a *testing.T, which only package testing can create. Parsing an empty list of
+	// arguments first keeps that package from reading our command line.
+	_ = flag.CommandLine.Parse(nil)
+	test := func(t *testing.T) {
 		synctest.Test(t, func(*testing.T) { os.Exit(program()) })
 	}
 	all := func(string, string) (bool, error) { return true, nil }
 	testing.Main(all, []testing.InternalTest{{Name: "bubble", F: test}}, nil, nil)
 }
 
-// Step is a sentence and its proof. Run returns the lines to print, and an error if the sentence is
-// not true.
+// A Step is a claim together with the code that demonstrates it. Run returns the lines to print,
+// and an error if the claim turns out to be false.
 type Step struct {
 	Proves lang.Text
 	Run    func() (seen []string, err error)
 }
 
-// PlaySteps returns the Play of a scene that runs steps until one fails, and then says where the chapter uses
-// what they show. An empty line separates the steps, so that `labs without` shows a changed line below the
-// sentence of its own step.
+// PlaySteps returns a function for Scene.Play that runs the steps in order, stopping at the first
+// failure, and then prints the closing text. It separates the steps with empty lines, so that
+// `labs without` can show each changed line under the claim that it belongs to.
 func PlaySteps(steps []Step, closing lang.Text) func(lang.Story) error {
 	return func(story lang.Story) error {
 		for i, s := range steps {
@@ -120,7 +128,8 @@ func PlaySteps(steps []Step, closing lang.Text) func(lang.Story) error {
 	}
 }
 
-// Expect returns an error for a Step, unless holds is true.
+// Expect returns nil if holds is true, and the formatted error otherwise. It is intended for
+// Step.Run.
 func Expect(holds bool, format string, args ...any) error {
 	if holds {
 		return nil

@@ -1,14 +1,16 @@
-// Package scene is the command line of the chapters. A scene drives the code of a section of the book and
-// prints what happens; the walk of that section explains the lines.
+// Package scene implements the command line of each chapter's program. A scene is a small
+// demonstration that runs the code for one section of the book and prints what happens. The
+// section's walk, a guided reading in the chapter's book folder, explains that output.
 //
-//	go run ./ch05-wal-snap                    plays a few scenes as a story, see Tour
-//	go run ./ch05-wal-snap list               names its scenes
-//	go run ./ch05-wal-snap create -lang en    plays one
-//	go run ./ch02-raft replication 1 2        prints only these paragraphs of it
-//	go run ./ch06-storage mvcc -frames        prints its picture for the companion, see lang.Picture
-//	go run ./ch05-wal-snap sim -seeds 100     runs a tool, which has flags of its own
+//	go run ./ch05-wal-snap                    # play a few scenes with narration (see Tour)
+//	go run ./ch05-wal-snap list               # list the scenes
+//	go run ./ch05-wal-snap create -lang en    # play one scene
+//	go run ./ch02-raft replication 1 2        # print only these paragraphs of a scene
+//	go run ./ch06-storage mvcc -frames        # print a scene's animation (see lang.Picture)
+//	go run ./ch05-wal-snap sim -seeds 100     # run a tool, which has its own flags
 //
-// A scene prints the same lines each time, so that `labs without` can show which of them depend on a rule.
+// A scene prints the same output on every run, so that `labs without`, which removes one rule from
+// the code, can show exactly which lines change.
 package scene
 
 import (
@@ -26,21 +28,25 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Scene is one thing to watch.
+// A Scene is a demonstration or a tool that can be run from a chapter's command line.
 type Scene struct {
-	Name    string    // on the command line
-	Section string    // of the book, such as 6.2.3; "" if it is beyond the book
-	About   lang.Text // half a line, for the list
-	// Play returns an error, or calls Must or Check, if it cannot continue or if what it shows does not hold.
+	Name    string    // selects the scene on the command line
+	Section string    // section of the book, such as "6.2.3", or "" if the book does not cover it
+	About   lang.Text // short description for the list of scenes
+
+	// Play runs the scene. If it cannot continue, or if something that it claims turns out to be
+	// false, it either returns an error or fails through Must or Check.
 	Play func(lang.Story) error
-	// Virtual lets Play run in virtual time, see inVirtualTime.
+
+	// Virtual makes Play run in virtual time (see inVirtualTime).
 	Virtual bool
-	// Tool is for a scene with flags of its own, instead of Play. It returns the exit status.
+
+	// Tool is used instead of Play by scenes that parse their own flags. It returns the exit status.
 	Tool func(args []string) int
 }
 
-// Main does what the command line says, and exits: with status 1 if the scene fails, and with 2 if the
-// command line is wrong.
+// Main runs the scene that the command line selects, and then exits. The exit status is 1 if the
+// scene fails, and 2 if the command line is invalid.
 func Main(tour Tour, scenes ...Scene) {
 	os.Exit(run(Scene{Play: tour.play}, scenes, os.Args[1:], os.Stdout, os.Stderr))
 }
@@ -51,6 +57,7 @@ func run(tour Scene, scenes []Scene, args []string, stdout, stderr io.Writer) (s
 	language := lang.Flag(flags)
 	frames := flags.Bool("frames", false, "")
 	err := flags.Parse(args)
+
 	name := flags.Arg(0)
 	chosen := tour
 	at := slices.IndexFunc(scenes, func(s Scene) bool { return s.Name == name })
@@ -60,12 +67,14 @@ func run(tour Scene, scenes []Scene, args []string, stdout, stderr io.Writer) (s
 	if err == nil && chosen.Tool != nil {
 		return chosen.Tool(flags.Args()[1:])
 	}
+
 	var paragraphs []int
-	if err == nil && name != "" { // numbers and flags may follow it
+	if err == nil && name != "" { // the name may be followed by paragraph numbers and more flags
 		var rest []string
 		paragraphs, rest = cutNumbers(flags.Args()[1:])
 		err = flags.Parse(rest)
 	}
+
 	out := lang.Story{Out: stdout, In: *language}
 	problems := lang.Story{Out: stderr, In: *language}
 	switch {
@@ -81,6 +90,7 @@ func run(tour Scene, scenes []Scene, args []string, stdout, stderr io.Writer) (s
 		refuse(problems, scenes, cmp.Or(flags.Arg(0), name))
 		return 2
 	}
+
 	play := func() int { return chosen.play(out, problems, paragraphs) }
 	if *frames {
 		play = func() int { return chosen.draw(stdout) }
@@ -91,7 +101,7 @@ func run(tour Scene, scenes []Scene, args []string, stdout, stderr io.Writer) (s
 	return play()
 }
 
-// cutNumbers returns the numbers with which args begins.
+// cutNumbers splits args into its leading numbers and the remaining arguments.
 func cutNumbers(args []string) (numbers []int, rest []string) {
 	for ; len(args) > 0; args = args[1:] {
 		n, err := strconv.Atoi(args[0])
@@ -115,7 +125,9 @@ var (
 
 func list(story lang.Story, scenes []Scene) {
 	story.Scene(usage)
-	scenes = slices.SortedStableFunc(slices.Values(scenes), func(a, b Scene) int { // as in the book, the rest last
+
+	// List the scenes in the order of the book, followed by those that have no section.
+	scenes = slices.SortedStableFunc(slices.Values(scenes), func(a, b Scene) int {
 		return strings.Compare(cmp.Or(a.Section, "9"), cmp.Or(b.Section, "9"))
 	})
 	width := 0
@@ -136,15 +148,15 @@ func refuse(story lang.Story, scenes []Scene, typed string) {
 	Suggest(story, typed, names)
 }
 
-// Suggest prints the names that are nearest to what was typed, if there are any.
+// Suggest prints the names that are similar to what was typed, if there are any.
 func Suggest(story lang.Story, typed string, names []string) {
 	if near := Similar(typed, names); len(near) > 0 {
 		story.Explain(nearest, strings.Join(near, ", "))
 	}
 }
 
-// Similar returns up to eight of the names that begin with what was typed, or that differ from it in at
-// most two characters.
+// Similar returns up to eight of the names that begin with what was typed, or that differ from it
+// in at most two characters.
 func Similar(typed string, names []string) []string {
 	known := &cobra.Command{SuggestionsMinimumDistance: 2}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {

@@ -9,12 +9,12 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// A Tour is what a chapter's program shows when no scene is named. It introduces the chapter to a newcomer
-// by playing a few of its scenes.
+// A Tour is what a chapter's program shows when no scene is named. It introduces the chapter to a
+// newcomer by playing a few of its scenes.
 type Tour struct {
 	// Chapter is the chapter's folder, such as "ch05-wal-snap".
 	Chapter string
-	// Opening says which problem the chapter solves.
+	// Opening describes the problem that the chapter solves.
 	Opening lang.Text
 	// Parts are played in order.
 	Parts []Part
@@ -24,10 +24,10 @@ type Tour struct {
 
 // A Part of a tour plays one scene, or some of its paragraphs.
 type Part struct {
-	// Intro connects the scene to the previous part, and says what to look for in its output.
+	// Intro connects the scene to the previous part, and points out what to look for in its output.
 	Intro lang.Text
-	// Scene selects what to play, as on the command line. For example, "read 2 3" selects the second and
-	// third paragraphs of the scene named read.
+	// Scene selects what to play, as on the command line. For example, "read 2 3" selects the
+	// second and third paragraphs of the scene named read.
 	Scene string
 }
 

@@ -5,8 +5,7 @@ import (
 	"syscall"
 )
 
-// killWithParent makes the system kill the started process when this one is killed and cannot do it
-// itself.
+// killWithParent asks the kernel to kill the child if this process dies without a chance to clean up.
 func killWithParent(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 }

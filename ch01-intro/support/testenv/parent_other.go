@@ -4,5 +4,5 @@ package testenv
 
 import "os/exec"
 
-// killWithParent: only Linux ties a child's life to its parent's.
+// killWithParent does nothing, because only Linux can tie a child's lifetime to its parent's.
 func killWithParent(*exec.Cmd) {}

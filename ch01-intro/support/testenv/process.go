@@ -188,8 +188,8 @@ func (p *Process) Log() string {
 	return string(text)
 }
 
-// Command prepares a program of etcd. It does not get this process's settings for etcd, and ends
-// with this process.
+// Command prepares to run an etcd program. The program does not inherit this process's etcd or
+// proxy settings, and on Linux it is killed if this process dies.
 func Command(ctx context.Context, program string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Env = environ()
@@ -204,7 +204,8 @@ func environ() []string {
 		return strings.HasPrefix(name, "ETCD") || strings.HasSuffix(strings.ToLower(name), "_proxy")
 	})
 	if runtime.GOARCH != "amd64" {
-		settings = append(settings, "ETCD_UNSUPPORTED_ARCH="+runtime.GOARCH) // or 3.4 does not start
+		// Without this, etcd 3.4 refuses to start.
+		settings = append(settings, "ETCD_UNSUPPORTED_ARCH="+runtime.GOARCH)
 	}
 	return settings
 }

@@ -10,14 +10,16 @@ import (
 	"sync"
 )
 
-// allTests names the variable of the environment that asks for every test; .ci/run sets it.
+// allTests is the environment variable that requests the full test suite. It is set by .ci/run.
 const allTests = "INSIDEETCD_ALL"
 
-// All reports whether every test is asked for: those that take long run too, tables and random
-// tests run in full instead of as a sample, and a missing program is a failure.
+// All reports whether the full test suite was requested. In that case long tests run too,
+// table-driven and randomized tests run all their cases rather than a sample, and a missing program
+// is a failure.
 func All() bool { return os.Getenv(allTests) != "" }
 
-// Size returns the number of seeds or cases of a test: full if all tests are asked for, else sample.
+// Size returns the number of seeds or cases that a test should use, which is full if [All] is true,
+// and sample otherwise.
 func Size[N int | int64 | uint64](sample, full N) N {
 	if All() {
 		return full
@@ -25,7 +27,7 @@ func Size[N int | int64 | uint64](sample, full N) N {
 	return sample
 }
 
-// Long skips a test that takes long, unless all tests are asked for, or this one by go test -run.
+// Long skips a slow test, unless [All] is true or tests were selected with go test -run.
 func Long(t T) {
 	t.Helper()
 	if run := flag.Lookup("test.run"); !All() && (run == nil || run.Value.String() == "") {
@@ -33,8 +35,8 @@ func Long(t T) {
 	}
 }
 
-// T is the part of testing.TB that this package needs. So commands that start servers do not link
-// the package testing.
+// T is the subset of [testing.TB] that this package uses. It spares commands that start servers
+// from linking package testing.
 type T interface {
 	Helper()
 	Cleanup(func())
@@ -44,8 +46,8 @@ type T interface {
 	Fatalf(format string, args ...any)
 }
 
-// Reference returns the path of the reference. If that or one of the further programs is missing,
-// the test is skipped, or fails if all tests are asked for.
+// Reference returns the path of the reference server, Debian's etcd 3.4. If it or any of the other
+// named programs is not installed, Reference skips the test, or fails it if [All] is true.
 func Reference(t T, others ...string) (etcd string) {
 	t.Helper()
 	for _, program := range append(others, "etcd") {
@@ -61,7 +63,7 @@ func Reference(t T, others ...string) (etcd string) {
 	return etcd
 }
 
-// installed returns the path of a program. A program of etcd must be of version 3.4.
+// installed returns the path of a program. For etcd and etcdctl, it also requires version 3.4.
 func installed(program string) (path string, err error) {
 	path, err = exec.LookPath(program)
 	if checkVersion := versions[program]; checkVersion != nil && err == nil {
@@ -80,6 +82,7 @@ func requireVersion34(program, versionArg string) error {
 	if err != nil {
 		return fmt.Errorf("%s %s: %w", program, versionArg, err)
 	}
+
 	first, _, _ := strings.Cut(string(out), "\n")
 	if !strings.Contains(strings.ToLower(first), "version: 3.4.") {
 		return fmt.Errorf("%s is %q, not 3.4", program, first)
@@ -87,7 +90,8 @@ func requireVersion34(program, versionArg string) error {
 	return nil
 }
 
-// NewReference prepares the reference for a test, with its data in dir. It ends with the test.
+// NewReference prepares a reference server with its data in dir, but does not start it. The server
+// is closed when the test ends.
 func NewReference(t T, dir string, flags ...string) *Server {
 	t.Helper()
 	s, err := New(Reference(t), dir, flags...)
@@ -98,7 +102,7 @@ func NewReference(t T, dir string, flags ...string) *Server {
 	return s
 }
 
-// StartReference starts the reference and returns when it serves.
+// StartReference is like [NewReference], but also starts the server and waits until it is ready.
 func StartReference(t T, dir string, flags ...string) *Server {
 	t.Helper()
 	s := NewReference(t, dir, flags...)

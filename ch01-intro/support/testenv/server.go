@@ -1,5 +1,6 @@
-// Package testenv runs etcd servers as processes of their own on loopback: this project's, or
-// the reference, which is Debian's etcd 3.4. A test that compares with the reference says
+// Package testenv runs etcd servers as separate processes on the loopback interface. A server is
+// either this project's own or the reference, which is Debian's etcd 3.4. To compare against the
+// reference, a test calls
 //
 //	etcd := testenv.StartReference(t, t.TempDir(), "--enable-v2")
 //
@@ -24,9 +25,9 @@ import (
 	"insideetcd/ch01-intro/support/testenv/loopback"
 )
 
-// Server is the process of one member. It can be started many times, and its fields may be changed
-// while it is stopped. If a flag occurs twice in Args, the last value counts. Its methods are not safe
-// for concurrent use.
+// A Server is the process of one etcd member. It can be started repeatedly, and its fields may be
+// changed while it is stopped. If a flag appears twice in Args, the last value wins. Its methods
+// are not safe for concurrent use.
 type Server struct {
 	Process
 	Dir        string // data directory
@@ -34,12 +35,13 @@ type Server struct {
 	PeerAddr   string // HOST:PORT
 }
 
-// New prepares the only member of a cluster, with addresses of its own.
+// New prepares a single-member cluster on unused ports, but does not start it.
 func New(binary, dir string, flags ...string) (*Server, error) {
 	clientAddr, peerAddr, err := freeAddrs()
 	if err != nil {
 		return nil, err
 	}
+
 	client, peer := "http://"+clientAddr, "http://"+peerAddr
 	args := []string{
 		"--data-dir", dir,
@@ -60,7 +62,7 @@ func New(binary, dir string, flags ...string) (*Server, error) {
 	}, nil
 }
 
-// Start starts the process and returns when it serves.
+// freeAddrs returns two unused loopback addresses.
 func freeAddrs() (client, peer string, err error) {
 	client, err = loopback.FreeAddr()
 	if err != nil {
@@ -73,8 +75,8 @@ func freeAddrs() (client, peer string, err error) {
 // Start starts the process and waits until the member is ready to serve clients.
 func (s *Server) Start() error { return s.StartUntil(s.checkReady) }
 
-// StartUntil starts the process and returns when ready returns no error. If another process has
-// taken one of its ports in the meantime, it starts again with other ports.
+// StartUntil starts the process and waits until ready returns nil. If another process has taken one
+// of the server's ports in the meantime, it retries with different ports.
 func (s *Server) StartUntil(ready func(context.Context) error) error {
 	for attempt := 1; ; attempt++ {
 		err := s.Launch()
@@ -90,7 +92,7 @@ func (s *Server) StartUntil(ready func(context.Context) error) error {
 	}
 }
 
-// changePorts gives the server two other ports.
+// changePorts moves the server to two new ports.
 func (s *Server) changePorts() error {
 	client, peer, err := freeAddrs()
 	if err != nil {
@@ -105,8 +107,8 @@ func (s *Server) changePorts() error {
 	return nil
 }
 
-// checkReady returns no error once the member is healthy and its cluster has a version. From then
-// on only clients cause new log entries.
+// checkReady returns nil once the member is healthy and the cluster version has been decided. From
+// then on, only clients add entries to the log.
 func (s *Server) checkReady(ctx context.Context) error {
 	if err := s.CheckHealth(ctx); err != nil {
 		return err
@@ -115,7 +117,7 @@ func (s *Server) checkReady(ctx context.Context) error {
 	return err
 }
 
-// CheckHealth returns no error if the member answers a linearizable read and has no alarm.
+// CheckHealth returns nil if the member can serve a linearizable read and has no active alarm.
 func (s *Server) CheckHealth(ctx context.Context) error {
 	var resp struct{ Health string }
 	if err := s.get(ctx, "/health", &resp); err != nil {
@@ -127,7 +129,8 @@ func (s *Server) CheckHealth(ctx context.Context) error {
 	return nil
 }
 
-// ServerVersion returns the version of the server, once the cluster has decided its own.
+// ServerVersion returns the server's version. It returns an error until the cluster version has
+// been decided.
 func (s *Server) ServerVersion(ctx context.Context) (string, error) {
 	var versions struct{ Etcdserver, Etcdcluster string }
 	if err := s.get(ctx, "/version", &versions); err != nil {
@@ -139,7 +142,7 @@ func (s *Server) ServerVersion(ctx context.Context) (string, error) {
 	return versions.Etcdserver, nil
 }
 
-// get requests a page from the member and decodes its JSON.
+// get fetches a path from the member's client address, and decodes the JSON response into page.
 func (s *Server) get(ctx context.Context, path string, page any) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+s.ClientAddr+path, nil)
 	if err != nil {
@@ -151,6 +154,7 @@ func (s *Server) get(ctx context.Context, path string, page any) error {
 		return err
 	}
 	defer response.Body.Close()
+
 	body, err := io.ReadAll(io.LimitReader(response.Body, 1<<16))
 	if err != nil {
 		return err

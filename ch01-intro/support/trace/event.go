@@ -1,48 +1,47 @@
-// Package trace defines the format of traces: the events of a cluster in their order. The simulator
-// writes them, and checkers and visualizers read them. A server started with --trace-file writes
-// hops instead (see package hop), and [Read] converts those to events.
+// Package trace defines the format of a trace, which is an ordered list of the events in a cluster.
+// The simulator writes traces, and checkers and visualizers read them. A server started with
+// --trace-file writes hops instead (see package hop), which [Read] converts to events.
 //
 // # Schema, version 1
 //
-// A trace is JSON lines. Each line is one [Event], its fields in the order in which the type
-// declares them; fields that are zero are left out, except v, seq, at and kind. Readers ignore
-// unknown fields, and unknown kinds are not an error: fields and kinds may be added to version 1,
-// but none changes its meaning. The first line is of kind run.
+// A trace is a file of JSON lines, each of which is one [Event]. The first event is of kind run.
+// Fields appear in the order in which Event declares them, and are omitted if they are zero, except
+// for v, seq, at and kind. New fields and kinds may be added without changing the version, so
+// readers must ignore those that they do not know. The meaning of the existing ones never changes:
 //
-//	kind       node         peer       index, last             value and text
-//	run        a server                                        text: what runs; value: the seed, or when a server
-//	           or none                                         was started, in microseconds of Unix time
+//	kind       node         peer       index, last             meaning, value and text
+//	run        a server                                        text: what is being run; value: the seed, or the
+//	           or none                                         server's start time in Unix microseconds
 //	send       sender       receiver                           msg: the message's name; text: its contents
-//	deliver    receiver     sender                             the same; value: seq of its send
-//	drop       receiver     sender                             text: why (loss, cut, down); value: seq of its send
-//	role       itself       leader it                          text: the new role; index: commit, last: end of its log
-//	                        follows
-//	term       itself       voted for                          a new term or vote
-//	append     itself       proposer   index                   a leader appends an entry to its log, in memory
-//	save       itself                  first and last entry    text: what is being written
-//	saved      itself                  first and last entry    it is durable
-//	commit     itself                  old and new             the commit index increased
-//	apply      itself                  index                   text: the entry's data
-//	install    itself                  index                   the state machine was replaced by a snapshot
-//	compact    itself                  index                   the log was compacted up to index
-//	crash      itself                  last durable entry      text: what was lost
-//	start      itself                  applied, last entry
-//	fault                                                      text: the fault or its end (partition, heal, …)
-//	call       asked node                                      msg: put, get, cas; text: the request; value: its number
-//	return     asked node              index                   text: the response; value: its number
-//	refuse     asked node                                      text: the error; the request was certainly not executed
-//	timeout    asked node                                      it is not known whether it was done; value: its number
-//	rule       itself                                          text: a rule of the paper that fired
-//	violation  itself                                          text: the invariant and the numbers; value: its number
+//	deliver    receiver     sender                             as for send; value: seq of the send event
+//	drop       receiver     sender                             text: loss, cut or down; value: as for deliver
+//	role       server       its leader commit, end of log      text: the new role
+//	term       server       voted for                          the term or the vote changed
+//	append     server       proposer   index                   a leader appended an entry to its log in memory
+//	save       server                  first and last entry    a write began; text: what is being written
+//	saved      server                  first and last entry    the write is durable
+//	commit     server                  old and new             the commit index increased
+//	apply      server                  index                   text: the entry's data
+//	install    server                  index                   a snapshot replaced the state machine
+//	compact    server                  index                   the log was compacted up to index
+//	crash      server                  last durable entry      text: what was lost
+//	start      server                  applied, last entry
+//	fault                                                      text: a fault began or ended (partition, heal, …)
+//	call       server                                          msg: put, get, cas; text: the request; value: its ID
+//	return     server                  index                   text: the response; value: the request's ID
+//	refuse     server                                          the request was not executed; text: the error
+//	timeout    server                                          the outcome is unknown; value: the request's ID
+//	rule       server                                          text: the name of a rule from the Raft paper
+//	violation  server                                          text: what went wrong; value: the invariant's number
 //
-// The simulator writes all kinds. The trace of a server only has the events of its
-// proposals, and the elections. There, value is the ID of the request, also at apply.
+// The simulator writes every kind of event. A real server's trace covers only proposals and
+// elections, and its apply events also carry the request's ID in value.
 //
-// Two traces with the same [Hash] are of the same run. The hash leaves out text and events of kind
+// Two traces with the same [Hash] describe the same run. The hash ignores text and events of kind
 // rule, so it does not depend on whether the engine explains its rules.
 //
-// event.go has the format, file.go converts and merges the files of servers, and picture.go prints
-// a trace for people.
+// The format is defined in event.go. The code that converts and merges the files of real servers is
+// in file.go, and picture.go prints traces in human-readable forms.
 package trace
 
 import (
@@ -56,13 +55,13 @@ import (
 	"insideetcd/ch01-intro/hop"
 )
 
-// Version of the schema that this package writes, and the newest that it reads.
+// Version is the schema version that this package writes, and the latest one that it can read.
 const Version = 1
 
-// Kind is the kind of an event; the package comment lists them.
+// Kind identifies the type of an event. The package comment describes each one.
 type Kind string
 
-// The kinds of schema version 1.
+// These are the kinds of events in schema version 1.
 const (
 	Run       Kind = "run"
 	Send      Kind = "send"
@@ -90,49 +89,51 @@ const (
 
 // Event is one line of a trace.
 type Event struct {
-	V     int    `json:"v"`   // Version
-	Seq   uint64 `json:"seq"` // counts up from 1
+	V     int    `json:"v"`   // schema version
+	Seq   uint64 `json:"seq"` // position in the trace, counting from 1
 	At    int64  `json:"at"`  // microseconds since the run began
 	Kind  Kind   `json:"kind"`
-	Node  uint64 `json:"node,omitempty"` // the server whose column it is
-	Peer  uint64 `json:"peer,omitempty"` // the other server
-	Msg   string `json:"msg,omitempty"`  // one word
-	Term  uint64 `json:"term,omitempty"` // of the server, or of the message
+	Node  uint64 `json:"node,omitempty"` // server on which the event happened
+	Peer  uint64 `json:"peer,omitempty"` // the other server involved
+	Msg   string `json:"msg,omitempty"`  // one-word name of the message or request
+	Term  uint64 `json:"term,omitempty"` // term of the server or the message
 	Index uint64 `json:"index,omitempty"`
 	Last  uint64 `json:"last,omitempty"`
 	Value uint64 `json:"value,omitempty"`
-	Text  string `json:"text,omitempty"`  // for people; programs must not depend on it
-	Place string `json:"place,omitempty"` // line of the source that did it, if a server wrote this
+	Text  string `json:"text,omitempty"`  // human-readable detail, which programs must not rely on
+	Place string `json:"place,omitempty"` // source location, if the event came from a real server
 
-	// Values are what a rule has decided by. The key is a part of the code, the value a note for its line.
+	// Values describes the state that a rule depended on. Each key is a fragment of source code,
+	// and its value is the note to display on a line that contains the fragment.
 	Values map[string]string `json:"values,omitempty"`
 }
 
-// Sink receives events one by one.
+// A Sink receives events one at a time.
 type Sink interface {
 	Event(Event)
 }
 
-// Log is a Sink that keeps all events.
+// A Log is a [Sink] that stores all events in memory.
 type Log []Event
 
-// Event keeps e.
+// Event appends e to the log.
 func (l *Log) Event(e Event) { *l = append(*l, e) }
 
-// Writer is a Sink that writes JSON lines. Flush returns the first error.
+// A Writer is a [Sink] that writes events as JSON lines. Errors are reported by Flush.
 type Writer struct {
 	buffer *bufio.Writer
 	err    error
 }
 
-// NewWriter writes to w; call Flush at the end.
+// NewWriter returns a Writer that writes to w. The caller must call Flush when it is done.
 func NewWriter(w io.Writer) *Writer { return &Writer{buffer: bufio.NewWriter(w)} }
 
-// Event writes one line.
+// Event writes e as one line.
 func (w *Writer) Event(e Event) {
 	if w.err != nil {
 		return
 	}
+
 	e.V = Version
 	line, err := json.Marshal(e)
 	if err != nil {
@@ -142,14 +143,15 @@ func (w *Writer) Event(e Event) {
 	_, w.err = w.buffer.Write(append(line, '\n'))
 }
 
-// Flush writes what is buffered and returns the first error since the writer was created.
+// Flush writes any buffered data, and reports any error that has occurred since the Writer was
+// created.
 func (w *Writer) Flush() error {
 	return errors.Join(w.err, w.buffer.Flush())
 }
 
-// Read reads a whole trace, or the file of hops that a server has written. A last line that is
-// incomplete, after a crash of the writer, is ignored. For any other line that is neither an event
-// nor a hop, the error has its number.
+// Read reads an entire trace, or a file of hops that a server has written. It ignores an incomplete
+// last line, which a crash can leave behind. Any other invalid line causes an error that gives the
+// line number.
 func Read(r io.Reader) ([]Event, error) {
 	var events []Event
 	var server serverRun
@@ -176,21 +178,24 @@ func Read(r io.Reader) ([]Event, error) {
 			return events, fmt.Errorf("trace: line %d is not an event: %w", number, err)
 		}
 		if e.V < 1 || e.V > Version || e.Kind == "" {
-			return events, fmt.Errorf("trace: line %d is of version %d; this program reads 1 to %d", number, e.V, Version)
+			return events, fmt.Errorf("trace: line %d is of version %d; this program reads 1 to %d",
+				number, e.V, Version)
 		}
 		events = append(events, e)
 	}
 }
 
-// Hash is a hash of a sequence of events, updated with each event. The zero value is the hash of no
-// events. It leaves out V, Seq, Text and events of kind rule.
+// A Hash is a running hash of a sequence of events. The zero value is the hash of the empty
+// sequence. Events of kind rule do not affect it, and neither do the fields V, Seq, Text, Place and
+// Values.
 type Hash uint64
 
-// Event adds one more event.
+// Event adds e to the hash.
 func (h *Hash) Event(e *Event) {
 	if e.Kind == Rule {
 		return
 	}
+
 	x := uint64(*h)
 	x = mix(x, uint64(e.At))
 	x = mix(x, word(string(e.Kind)))
@@ -202,10 +207,11 @@ func (h *Hash) Event(e *Event) {
 	*h = Hash(mix(x, e.Value))
 }
 
-// Mix joins two numbers into one that depends on both and on their order.
+// Mix hashes two numbers into one. The result depends on their order.
 func Mix(a, b uint64) uint64 { return mix(a, b) }
 
-// mix multiplies to 128 bits and folds (the step of wyhash): fast, and every bit counts.
+// mix uses wyhash's technique of folding a 128-bit product, which is fast and lets every input bit
+// affect the result.
 func mix(a, b uint64) uint64 {
 	high, low := bits.Mul64(a^0x9e3779b97f4a7c15, b^0xbf58476d1ce4e5b9)
 	return high ^ low ^ bits.RotateLeft64(a, 23)

@@ -9,7 +9,7 @@ import (
 	"insideetcd/ch01-intro/hop"
 )
 
-// eventOfStep has the kind of event for each step that appears in a trace.
+// eventOfStep maps each step that appears in a trace to a template for its event.
 var eventOfStep = map[hop.Step]Event{
 	hop.Started: {Kind: Run},
 
@@ -39,12 +39,13 @@ type serverRun struct {
 	seq   uint64    // the Seq of the previous event
 }
 
-// event returns the event for the next hop of the file, or false if traces do not show its step.
+// event converts the next hop in the file to an event. It returns false if traces omit that step.
 func (r *serverRun) event(h hop.Hop) (Event, bool) {
 	e, known := eventOfStep[h.Step]
 	if !known {
 		return Event{}, false
 	}
+
 	e.V = Version
 	e.Place = fmt.Sprint(h.File, ":", h.Line)
 	e.Peer = h.Peer
@@ -59,7 +60,7 @@ func (r *serverRun) event(h hop.Hop) (Event, bool) {
 		e.Value = uint64(h.At.UnixMicro())
 		e.Text = "member " + h.Member
 	case Append:
-		if e.Peer == 0 { // proposed at the leader itself
+		if e.Peer == 0 { // the leader itself made the proposal
 			e.Peer = r.node
 		}
 	case Save, Send, Deliver:
@@ -70,6 +71,7 @@ func (r *serverRun) event(h hop.Hop) (Event, bool) {
 	case Commit:
 		e.Index, e.Last = h.Index-1, h.Index
 	}
+
 	r.seq++
 	e.Seq = r.seq
 	e.Node = r.node
@@ -77,8 +79,8 @@ func (r *serverRun) event(h hop.Hop) (Event, bool) {
 	return e, true
 }
 
-// Merge joins the traces of several servers, in the order of their machines' clocks. It replaces
-// the long IDs of servers and requests by numbers from 1, in the order of the traces.
+// Merge combines the traces of several servers into one, ordered by their wall clocks. It renumbers
+// the servers and the requests from 1, in the order in which they appear in the given traces.
 func Merge(traces ...[]Event) []Event {
 	var merged []Event
 	servers, requests := numbers{}, numbers{}
@@ -87,6 +89,7 @@ func Merge(traces ...[]Event) []Event {
 			servers.of(e.Node)
 		}
 	}
+
 	for _, events := range traces {
 		began := int64(0)
 		for _, e := range events {
@@ -102,17 +105,19 @@ func Merge(traces ...[]Event) []Event {
 			merged = append(merged, e)
 		}
 	}
+
 	slices.SortStableFunc(merged, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
 	for i := range merged {
 		merged[i].Seq = uint64(i + 1)
 	}
+	// Make the times relative to the first event, which therefore has to be updated last.
 	for i := len(merged) - 1; i >= 0; i-- {
 		merged[i].At -= merged[0].At
 	}
 	return merged
 }
 
-// numbers maps IDs to numbers from 1.
+// numbers assigns consecutive numbers, starting at 1, to nonzero IDs.
 type numbers map[uint64]uint64
 
 func (n numbers) of(id uint64) uint64 {

@@ -9,13 +9,14 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Formats are the formats of Show.
+// Formats lists the formats that [Show] accepts.
 var Formats = []string{"text", "table", "json"}
 
 // columnWidth is the width of a server's column in a table.
 const columnWidth = 34
 
-// Show writes the events as sentences, as a table with one column for each server, or as a trace.
+// Show writes the events in the given format: as sentences, as a table with one column per server,
+// or as JSON.
 func Show(w io.Writer, format string, events []Event) error {
 	switch format {
 	case "json":
@@ -30,7 +31,7 @@ func Show(w io.Writer, format string, events []Event) error {
 	return Narrate(w, events)
 }
 
-// Narrate writes the events as sentences, one a line:
+// Narrate writes the events as sentences, one per line:
 //
 //	12.400 ms  S1 becomes candidate, term 2
 //	12.400 ms  S1 → S2 RequestVote term 2 (…)
@@ -49,7 +50,7 @@ func Narrate(w io.Writer, events []Event) error {
 	return nil
 }
 
-// Sentence returns an event as a sentence, without time and subject.
+// Sentence describes an event, omitting the time and the server that it happened on.
 func Sentence(e Event) string {
 	switch e.Kind {
 	case Send:
@@ -95,7 +96,7 @@ func Sentence(e Event) string {
 		return "rule: " + e.Text
 	case Violation:
 		return "VIOLATION: " + e.Text
-	default: // run, fault, and kinds of later writers
+	default: // run, fault, and any kind that a later version adds
 		return strings.TrimSpace(string(e.Kind) + " " + e.Text)
 	}
 }
@@ -126,8 +127,8 @@ func clock(micros int64) string {
 	return fmt.Sprintf("%5d.%03d ms", micros/1000, micros%1000)
 }
 
-// Table writes the events as a table: one row for each event, one column of width characters for
-// each server. Events of the whole cluster take the whole row.
+// Table writes the events as a table with one row per event and one column of the given width per
+// server. Events that concern the whole cluster span the entire row.
 func Table(w io.Writer, events []Event, width int) error {
 	servers := columns(events)
 	var b strings.Builder
@@ -136,6 +137,7 @@ func Table(w io.Writer, events []Event, width int) error {
 		b.WriteString("  " + lang.Fit(fmt.Sprintf("S%d", id), width))
 	}
 	fmt.Fprintln(w, strings.TrimRight(b.String(), " "))
+
 	for _, e := range events {
 		b.Reset()
 		b.WriteString(clock(e.At))
@@ -153,7 +155,7 @@ func Table(w io.Writer, events []Event, width int) error {
 	return nil
 }
 
-// columns returns the servers in the events, sorted.
+// columns returns the sorted IDs of all servers that appear in the events.
 func columns(events []Event) []uint64 {
 	var ids []uint64
 	for _, e := range events {

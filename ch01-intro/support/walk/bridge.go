@@ -11,47 +11,51 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// BridgeFile is the table that leads from etcd's declarations to this project's, and back. Its columns are the
-// fields of Row. A cell lists its places or names with ", " between them, and has "-" if there is none.
+// BridgeFile is the path of the bridge, a table that maps etcd's declarations to this project's and
+// back. Its columns are the fields of [Row]. A cell separates multiple items with ", ", and
+// contains "-" if it has none.
 const BridgeFile = "ch01-intro/support/walk/bridge.tsv"
 
-// The releases to which the bridge refers: that of the book's time, and a current one with its raft library.
+// The bridge refers to two releases of etcd: the one that the book describes, and a current one,
+// whose Raft library is versioned separately.
 const (
 	BookTag  = "v3.3.8"
 	TodayTag = "v3.7.1"
 	raftTag  = "v3.7.0"
 )
 
-// Row is one piece of work, and where it is done.
+// A Row lists the places where one piece of functionality is implemented.
 type Row struct {
-	Walk        string  // the ID of the walk that tells it
-	Book, Today []Place // written as path:symbol:line, or as a path alone
+	Walk        string  // ID of the walk that explains it
+	Book, Today []Place // in the two releases of etcd; written as path:symbol:line, or as just a path
 	Ours        []Name
 	Note        lang.Text // may be empty
 }
 
-// Place is a declaration of etcd, or a whole file.
+// A Place is a declaration or a whole file in etcd.
 type Place struct {
 	Path, Symbol string
-	URL          string // of its line, at the tag
+	URL          string // link to the line on GitHub
 }
 
-// Name is a declaration of this project, or a whole package.
+// A Name is a declaration or a whole package in this project.
 type Name struct {
-	Name string // package, package.Name or package.Type.Member, with the last element of the package's path
-	File string // or the package's folder
+	Name string // pkg, pkg.Name or pkg.Type.Member, where pkg is the last element of the import path
+	File string // for a package, its folder
 	Line int
 }
 
-// Bridge is all rows, in the order of the book.
+// A Bridge holds the rows of the table, in the order of the book.
 type Bridge []Row
 
-// ReadBridge reads the table, and finds each of our names in the tree. The error has a line for each mistake.
+// ReadBridge reads the table, and locates each of this project's names in the source tree. The
+// error lists every mistake on a line of its own.
 func ReadBridge(top fs.FS) (Bridge, error) {
 	text, err := fs.ReadFile(top, BridgeFile)
 	if err != nil {
 		return nil, fmt.Errorf("%w: run this in the top folder of the project", err)
 	}
+
 	var bridge Bridge
 	r := bridgeReader{top: top, folders: packageFolders(top), declared: map[string]map[string]Declaration{}}
 	r.file = BridgeFile
@@ -77,7 +81,7 @@ func ReadBridge(top fs.FS) (Bridge, error) {
 	return bridge, r.joined()
 }
 
-// About returns the rows with the declaration of a stop: those of the stop's walk, if it has any.
+// About returns the rows that mention d. If any of them belong to walk w, it returns only those.
 func (b Bridge) About(w Walk, d Declaration) Bridge {
 	rows := slices.DeleteFunc(slices.Clone(b), func(r Row) bool {
 		return !slices.ContainsFunc(r.Ours, func(n Name) bool { return n.File == d.File && n.Line == d.Line })
@@ -88,15 +92,15 @@ func (b Bridge) About(w Walk, d Declaration) Bridge {
 	return rows
 }
 
-// Of returns the rows that a walk tells.
+// Of returns the rows that belong to walk w.
 func (b Bridge) Of(w Walk) Bridge {
 	return slices.DeleteFunc(slices.Clone(b), func(r Row) bool { return r.Walk != w.ID })
 }
 
 type bridgeReader struct {
 	top      fs.FS
-	folders  map[string][]string               // by their last element
-	declared map[string]map[string]Declaration // by folder, as far as they were read
+	folders  map[string][]string               // all folders, keyed by the last element of their path
+	declared map[string]map[string]Declaration // cache of each folder's declarations
 	line     int
 	mistakes
 }
@@ -117,6 +121,7 @@ func (r *bridgeReader) places(cell, tag string) (places []Place) {
 			r.add(r.line, "%q is not path:symbol:line", text)
 			continue
 		}
+
 		p := Place{Path: m[1], Symbol: m[2], URL: "https://github.com/etcd-io/etcd/blob/" + tag + "/" + m[1]}
 		// Since etcd 3.6, the Raft library has its own repository.
 		if inRaft, ok := strings.CutPrefix(p.Path, "raft/"); ok && tag == TodayTag {
@@ -148,7 +153,7 @@ func (r *bridgeReader) find(name string) (found Name, ok bool) {
 			return Name{Name: name, File: folder}, true
 		}
 		if r.declared[folder] == nil {
-			r.declared[folder], _ = Declarations(r.top, folder) // the compiler reports a file that does not parse
+			r.declared[folder], _ = Declarations(r.top, folder) // syntax errors are the compiler's business
 		}
 		if d, ok := r.declared[folder][symbol]; ok {
 			return Name{Name: name, File: d.File, Line: d.Line}, true
@@ -157,11 +162,12 @@ func (r *bridgeReader) find(name string) (found Name, ok bool) {
 	return Name{Name: name}, false
 }
 
-// Declared returns the declarations of all packages that have this name, with or without their package and type.
+// Declared searches all packages for declarations of name, which may be qualified by a type and a
+// package.
 func Declared(top fs.FS, name string) (found []Name) {
 	for pkg, folders := range packageFolders(top) {
 		for _, folder := range folders {
-			declared, _ := Declarations(top, folder) // the compiler reports a file that does not parse
+			declared, _ := Declarations(top, folder) // syntax errors are the compiler's business
 			for symbol, d := range declared {
 				if strings.HasSuffix("."+pkg+"."+symbol, "."+name) {
 					found = append(found, Name{Name: pkg + "." + symbol, File: d.File, Line: d.Line})
@@ -175,7 +181,7 @@ func Declared(top fs.FS, name string) (found []Name) {
 
 func packageFolders(top fs.FS) map[string][]string {
 	folders := map[string][]string{}
-	_ = fs.WalkDir(top, ".", func(name string, d fs.DirEntry, err error) error { // what cannot be read has no names
+	_ = fs.WalkDir(top, ".", func(name string, d fs.DirEntry, err error) error { // unreadable folders are skipped
 		if err != nil || name == "." || !d.IsDir() {
 			return nil
 		}

@@ -12,25 +12,36 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Cue names the moment that the companion's picture shows while the paragraph before it is read:
+// A Cue tells the companion which moment of an animation to show while the reader is on the
+// preceding paragraph. It is written as a comment in one of two forms:
 //
 //	<!-- cue: Two of three have entry 2. | replication 2 | S1 commits up to 2 | 2/t1 | first text … last text -->
 //	<!-- cue: The oldest record stays. | mvcc | compact 5 | 2.0 | first text … last text -->
 //
-// The parts are the fields of this type; the last ones may be empty, or left out. The first form is for the scripts of
-// chapter 2, the second for the frames of any other scene (lang.Picture). "mvcc without" is a moment of the run with the
-// planted bug of the part in which the cue stands; all cues of a bug are in one scene. A Chinese walk has the same cues in
-// the same order, with the sentence and its notes alone.
+// The first form refers to a script from chapter 2, and the second to a frame of any other scene
+// (see lang.Picture). The parts are Sentence, Script and Paragraph, Event, Mark and Code. Trailing
+// parts may be empty or omitted.
+//
+// Writing "mvcc without" instead of "mvcc" selects the run with the planted bug from the enclosing
+// part of the walk. All cues for one bug must refer to the same scene. A Chinese walk has the same
+// cues in the same order, but gives only the sentence and its notes.
 type Cue struct {
-	Sentence  string   // what is true at this moment
-	Notes     []string // for the picture, after the sentence: "… // S5: can still win". At most two
-	Script    string   // or the scene
-	Paragraph int      // of the script, as in go run ./ch02-raft replication 2
-	Bug       string   // that is planted; or empty
-	Event     string   // a text in the line of an event of that paragraph; without it, the paragraph's end. Or the name of a frame
-	Mark      string   // a node, S1, or an entry, 2/t1; in a frame, what its drawing knows
-	Code      Span     // in the code of its stop; outside a stop, of the first stop that has these lines
-	Line      int      // of the comment
+	Sentence  string   // caption for the moment
+	Notes     []string // up to two labels for nodes, written after the sentence as in " // S5: can still win"
+	Script    string   // name of the script or the scene
+	Paragraph int      // paragraph of the script, as in go run ./ch02-raft replication 2
+	Bug       string   // ID of the planted bug, if any
+
+	// For a script, Event is text that appears in one of the paragraph's events, or empty to select
+	// the end of the paragraph. For any other scene, it is the name of a frame.
+	Event string
+
+	// Mark is the thing to highlight. For a script it is a node, such as S1, or an entry, such as
+	// 2/t1. Otherwise its meaning depends on the drawing.
+	Mark string
+
+	Code Span // lines of code to highlight; see Walk.LinesOf
+	Line int  // line number of the comment
 }
 
 var (
@@ -40,7 +51,7 @@ var (
 	cueMark    = regexp.MustCompile(`^(S\d|\d+/t\d+|)$`)
 )
 
-// cues reads those of a whole file.
+// cues parses all the cues in the text of a walk.
 func (r *reader) cues(text string) {
 	for i, line := range strings.Split(text, "\n") {
 		if m := cueComment.FindStringSubmatch(line); m != nil {
@@ -107,8 +118,8 @@ type CueLines struct {
 	First, Last int // line numbers in that stop's file
 }
 
-// LinesOf finds the code of a cue that has any. If the cue is in the text of a stop, the code must be
-// in that stop's declaration. Otherwise it is taken from the first stop that has it.
+// LinesOf finds the lines that c.Code refers to. If the cue is in the text of a stop, they must be
+// in that stop's declaration. Otherwise they are taken from the first stop that contains them.
 func (w Walk) LinesOf(top fs.FS, c Cue) (CueLines, error) {
 	own := slices.IndexFunc(w.Stops, func(s Stop) bool {
 		return s.Text.Line <= c.Line && c.Line <= s.Text.Line+strings.Count(s.Text.Markdown, "\n")
@@ -125,18 +136,21 @@ func (w Walk) LinesOf(top fs.FS, c Cue) (CueLines, error) {
 			return CueLines{Stop: i + 1, First: first, Last: last}, nil
 		}
 	}
-	return CueLines{}, fmt.Errorf("%s:%d: the code has no lines %q … %q for this cue", w.File(), c.Line, c.Code.First, c.Code.Last)
+	return CueLines{}, fmt.Errorf("%s:%d: the code has no lines %q … %q for this cue",
+		w.File(), c.Line, c.Code.First, c.Code.Last)
 }
 
-// RecordingFile returns where go generate puts the run of a scene or of a planted bug.
+// RecordingFile returns the path at which go generate stores the recording of a scene or a planted
+// bug.
 func RecordingFile(chapter, name string) string {
 	return chapter + "/book/recordings/" + name + ".json"
 }
 
-// Figure returns the file with the picture of a walk's first cue. bash .ci/run pictures writes it.
+// Figure returns the path of the image for a walk's first cue. It is written by
+// `bash .ci/run pictures`.
 func (w Walk) Figure() string { return path.Dir(w.File()) + "/figures/" + w.ID + ".svg" }
 
-// ReplaceCues puts what the function returns in the place of each cue of a text, in their order.
+// ReplaceCues replaces each cue in markdown, in order, with the result of calling with.
 func ReplaceCues(markdown string, with func() string) string {
 	return cueComment.ReplaceAllStringFunc(markdown, func(string) string { return with() })
 }

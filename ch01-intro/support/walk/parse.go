@@ -8,7 +8,8 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// part is what a heading begins, in the order in which the parts follow each other.
+// part identifies a kind of section in a walk. The constants are in the order in which the sections
+// must appear.
 type part int
 
 const (
@@ -20,7 +21,8 @@ const (
 	think
 )
 
-// The fixed words of a walk. The title of a "Why so?" walk and the heading of a bug go on after them.
+// These are the fixed headings of a walk. WhyTitle and BugHeading are prefixes, which are followed
+// by a subject.
 var (
 	WhyTitle     = lang.Text{EN: "Why so? ", ZH: "為什麼："}
 	BugHeading   = lang.Text{EN: "A bug of the book's etcd: ", ZH: "書中etcd的錯誤："}
@@ -46,7 +48,8 @@ var (
 	generated   = regexp.MustCompile(`(?s)<!-- generated[^>]*-->\n.*?<!-- end -->`)
 )
 
-// partOf returns the part with a heading; ok is false if there is none.
+// partOf returns the kind of part that a heading introduces, or false if the heading is not
+// recognized.
 func partOf(heading string, l lang.Language) (p part, ok bool) {
 	if stopHeading.MatchString(heading) {
 		return stops, true
@@ -59,14 +62,14 @@ func partOf(heading string, l lang.Language) (p part, ok bool) {
 	return bugs, strings.HasPrefix(heading, BugHeading.In(l))
 }
 
-// reader reads one file.
+// A reader holds the state for parsing one walk.
 type reader struct {
 	walk Walk
 	mistakes
 }
 
-// Parse reads the text of the walk that w names by Chapter, ID and In. The error has a line for each mistake, with
-// file and line number.
+// Parse parses the text of the walk that w.Chapter, w.ID and w.In identify. The error lists every
+// mistake on a line of its own, with the file name and line number.
 func Parse(w Walk, text string) (Walk, error) {
 	r := reader{walk: Walk{Chapter: w.Chapter, ID: w.ID, In: w.In}, mistakes: mistakes{file: w.File()}}
 	text = WithoutGenerated(text)
@@ -76,6 +79,7 @@ func Parse(w Walk, text string) (Walk, error) {
 			r.title(chunk.trim())
 			continue
 		}
+
 		heading, body := chunk.cutLine()
 		heading = strings.TrimPrefix(heading, "## ")
 		kind, ok := partOf(heading, w.In)
@@ -89,18 +93,19 @@ func Parse(w Walk, text string) (Walk, error) {
 		last = kind
 		r.part(kind, heading, body, chunk.Line)
 	}
+
 	r.marks()
 	r.cues(text)
 	return r.walk, r.joined()
 }
 
-// WithoutGenerated replaces the generated parts of a page with empty lines, so that the other lines keep
-// their numbers.
+// WithoutGenerated replaces the generated parts of a page with empty lines, so that the other lines
+// keep their numbers.
 func WithoutGenerated(page string) string {
 	return generated.ReplaceAllStringFunc(page, blankLines)
 }
 
-// title reads the first heading and the introduction.
+// title parses the first heading and the introduction.
 func (r *reader) title(chunk Text) {
 	heading, body := chunk.cutLine()
 	begin := r.walk.ID + " "
@@ -110,6 +115,7 @@ func (r *reader) title(chunk Text) {
 	if !strings.HasPrefix(heading, "# "+begin) {
 		r.add(chunk.Line, "the title does not begin with # %s", begin)
 	}
+
 	r.walk.Title = strings.TrimPrefix(heading, "# ")
 	r.walk.Intro = r.prose(body)
 	for _, m := range question.FindAllStringSubmatch(body.Markdown, -1) {
@@ -145,6 +151,7 @@ func (r *reader) stop(heading []string, body Text, line int) {
 	if heading[1] != strconv.Itoa(len(r.walk.Stops)+1) {
 		r.add(line, "stop %s is number %d", heading[1], len(r.walk.Stops)+1)
 	}
+
 	s := Stop{Subject: heading[2], Path: heading[3], Symbol: heading[4], Line: line}
 	for {
 		first, rest := body.trim().cutLine()
@@ -159,7 +166,7 @@ func (r *reader) stop(heading []string, body Text, line int) {
 	r.walk.Stops = append(r.walk.Stops, s)
 }
 
-// think checks that each question has its answer.
+// think parses the closing questions, and checks that each one has an answer.
 func (r *reader) think(t Text) {
 	r.walk.Think = t
 	begins := append(numbered.FindAllStringIndex(t.Markdown, -1), []int{len(t.Markdown)})
@@ -174,7 +181,7 @@ func (r *reader) think(t Text) {
 	}
 }
 
-// marks checks that the output leads through the stops in their order.
+// marks checks that the "← N" marks in the output refer to existing stops, in ascending order.
 func (r *reader) marks() {
 	last := 0
 	for _, line := range r.walk.Try.Output {
@@ -189,13 +196,13 @@ func (r *reader) marks() {
 
 var drawing = regexp.MustCompile("(?ms)^```text\n.*?^```$")
 
-// Prose returns the text with empty lines in place of its drawings and cues.
+// Prose returns the text with its diagrams and cues replaced by empty lines.
 func (t Text) Prose() string {
 	withoutCues := cueComment.ReplaceAllString(t.Markdown, "")
 	return drawing.ReplaceAllStringFunc(withoutCues, blankLines)
 }
 
-// prose reads a part that is only text.
+// blankLines returns only the line breaks of text.
 func blankLines(text string) string { return strings.Repeat("\n", strings.Count(text, "\n")) }
 
 // prose checks that t is not empty and contains no code blocks other than diagrams, and returns it
@@ -212,10 +219,10 @@ func (r *reader) prose(t Text) Text {
 	return t
 }
 
-// plainCommand works in every shell.
+// plainCommand matches the commands that work unchanged in every shell.
 var plainCommand = regexp.MustCompile(`^go run \./[\w./-]+( [\w./=:,@%+-]+)*$`)
 
-// example reads a fence with commands and one with their output, and the texts around them.
+// example parses a code block of commands, a code block of their output, and the text around them.
 func (r *reader) example(heading string, t Text, line int) Example {
 	e := Example{Heading: heading, Line: line}
 	before, _, _ := strings.Cut(t.Markdown, "```")
@@ -234,6 +241,7 @@ func (r *reader) example(heading string, t Text, line int) Example {
 			r.add(commands.Line+i, "%q is not a plain go run ./… with arguments", c)
 		}
 	}
+
 	_, output, rest, ok := r.cutFence(rest)
 	if !ok {
 		r.add(rest.Line, "the output of the commands is missing")
@@ -255,7 +263,8 @@ func readLine(line string) Line {
 	return Line{Text: strings.TrimRight(line, " ")}
 }
 
-// cutFence returns the code block at the beginning of t; ok is false if there is none.
+// cutFence splits off the code block at the beginning of t. mark is the word after the opening
+// backquotes, if any. ok is false if t does not begin with a code block.
 func (r *reader) cutFence(t Text) (mark string, inside, rest Text, ok bool) {
 	t = t.trim()
 	first, after := t.cutLine()
@@ -263,6 +272,7 @@ func (r *reader) cutFence(t Text) (mark string, inside, rest Text, ok bool) {
 	if !ok {
 		return "", Text{}, t, false
 	}
+
 	code, remaining, closed := strings.Cut(after.Markdown, "\n```\n")
 	if !closed {
 		code, closed = strings.CutSuffix(after.Markdown, "\n```")
@@ -274,7 +284,8 @@ func (r *reader) cutFence(t Text) (mark string, inside, rest Text, ok bool) {
 	return mark, inside, Text{Markdown: remaining, Line: after.Line + strings.Count(code, "\n") + 2}, true
 }
 
-// Chunks cuts a file before each heading "## ", except in code blocks.
+// Chunks splits a document before each second-level heading, ignoring any that are inside code
+// blocks.
 func Chunks(text string) (found []Text) {
 	fenced := false
 	start := Text{Line: 1}
@@ -291,7 +302,7 @@ func Chunks(text string) (found []Text) {
 	return append(found, start)
 }
 
-// cutLine returns the first line, and what follows it.
+// cutLine splits t into its first line and the rest.
 func (t Text) cutLine() (first string, rest Text) {
 	first, after, _ := strings.Cut(t.Markdown, "\n")
 	return first, Text{Markdown: after, Line: t.Line + 1}
@@ -308,10 +319,11 @@ var (
 	languageLine = regexp.MustCompile(`(?s)\A<!-- generated -->\n.*?<!-- end -->\n+`)
 )
 
-// TitleOf returns the first heading of any document.
+// TitleOf returns the first top-level heading of a Markdown document.
 func TitleOf(markdown string) string {
 	return strings.TrimPrefix(firstHeading.FindString(markdown), "# ")
 }
 
-// WithoutLanguages returns a document without the links to its other languages, which go generate puts first.
+// WithoutLanguages removes the links to other languages that go generate puts at the top of a
+// document.
 func WithoutLanguages(markdown string) string { return languageLine.ReplaceAllString(markdown, "") }

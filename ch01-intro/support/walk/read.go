@@ -12,13 +12,15 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Read returns the walks of all chapters in one language, in the order of the book; the "Why so?" walks follow
-// their section. A walk with a mistake is left out, and the error has a line for it, with file and line number.
+// Read returns the walks of all chapters in one language. They are in the order of the book, with
+// each "Why so?" walk after the other walks for its section. A walk that has mistakes is omitted,
+// and the error lists each mistake with its file name and line number.
 func Read(top fs.FS, l lang.Language) ([]Walk, error) {
 	files, _ := fs.Glob(top, "ch*/book/en/*.*") // the pattern is well-formed
 	if len(files) == 0 {
 		return nil, errors.New("no walks here: run this in the top folder of the project")
 	}
+
 	var walks []Walk
 	var errs []error
 	for _, file := range files {
@@ -29,12 +31,13 @@ func Read(top fs.FS, l lang.Language) ([]Walk, error) {
 			walks = append(walks, w)
 		}
 	}
-	order := func(w Walk) string { return strings.Replace(w.ID, "-", "~", 1) } // ~ comes after the letters
+
+	order := func(w Walk) string { return strings.Replace(w.ID, "-", "~", 1) } // ~ sorts after all letters
 	slices.SortFunc(walks, func(a, b Walk) int { return cmp.Compare(order(a), order(b)) })
 	return walks, errors.Join(errs...)
 }
 
-// read reads a walk, and holds it against the English one.
+// read parses one walk. If it is a translation, read also checks it against the English version.
 func read(top fs.FS, w Walk) (Walk, error) {
 	if !walkID.MatchString(w.ID) {
 		return w, fmt.Errorf("%s:1: a walk is named like 2.2.md, 3.1.5a.md or 6.2.1-btree.md", w.File())
@@ -47,6 +50,7 @@ func read(top fs.FS, w Walk) (Walk, error) {
 	if err != nil || w.In == lang.English {
 		return w, err
 	}
+
 	english, err := read(top, Walk{Chapter: w.Chapter, ID: w.ID})
 	if err != nil {
 		return w, fmt.Errorf("%s:1: fix the English walk first", w.File())
@@ -54,16 +58,19 @@ func read(top fs.FS, w Walk) (Walk, error) {
 	return w, compare(w, english)
 }
 
-// compare returns where a walk is not the same as the English one.
+// compare returns an error that lists the ways in which the structure of w differs from the English
+// version.
 func compare(w, english Walk) error {
 	e := mistakes{file: w.File()}
 	counts := func(w Walk) string {
-		return fmt.Sprintf("%d questions at the top, %d stops, %d bugs, %d answers", len(w.Questions), len(w.Stops), len(w.Bugs), w.Answers)
+		return fmt.Sprintf("%d questions at the top, %d stops, %d bugs, %d answers",
+			len(w.Questions), len(w.Stops), len(w.Bugs), w.Answers)
 	}
 	if counts(w) != counts(english) {
 		e.add(1, "%s; in English %s", counts(w), counts(english))
 		return e.joined()
 	}
+
 	for i, example := range w.Examples() {
 		if !slices.Equal(example.Commands, english.Examples()[i].Commands) {
 			e.add(max(example.Line, 1), "the commands are not those of the English walk")
@@ -77,7 +84,7 @@ func compare(w, english Walk) error {
 	return e.joined()
 }
 
-// mistakes are errors with file and line.
+// mistakes collects the errors found in one file, and prefixes each with its position.
 type mistakes struct {
 	file string
 	errs []error

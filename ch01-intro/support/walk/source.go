@@ -14,8 +14,9 @@ import (
 	"strings"
 )
 
-// Find returns the path from the top of a file or folder that a text in dir names, "" if it does not exist.
-// The name is seen from dir, else from the top. A name that ends in / is a folder.
+// Find resolves the name of a file or folder that is mentioned in a document in dir. It tries the
+// name relative to dir and then relative to the root, and returns its path from the root, or "" if
+// it does not exist. A name that ends in a slash must be a folder.
 func Find(top fs.FS, dir, name string) string {
 	for _, found := range []string{path.Join(dir, name), path.Clean(name)} {
 		if info, err := fs.Stat(top, found); err == nil && (info.IsDir() || !strings.HasSuffix(name, "/")) {
@@ -25,15 +26,15 @@ func Find(top fs.FS, dir, name string) string {
 	return ""
 }
 
-// Declaration says where a name is declared.
+// A Declaration is the source code that declares a name.
 type Declaration struct {
 	File      string
-	Line      int    // of the name
-	FirstLine int    // of Source
-	Source    string // with its comment; for a field, that of the whole type
+	Line      int    // line number of the name
+	FirstLine int    // line number at which Source begins
+	Source    string // includes the doc comment; for a field, it is the whole enclosing type
 }
 
-// Declaration returns what a stop of a walk looks at.
+// Declaration returns the declaration that stop s refers to.
 func (w Walk) Declaration(top fs.FS, s Stop) (Declaration, error) {
 	file := Find(top, w.Chapter, s.Path)
 	if file == "" {
@@ -46,7 +47,8 @@ func (w Walk) Declaration(top fs.FS, s Stop) (Declaration, error) {
 	return declared[s.Symbol], err
 }
 
-// EmptiedByLabs returns the labs for each "folder Function" that one of them leaves to the learner.
+// EmptiedByLabs finds the functions whose bodies the labs ask students to write. It maps each one,
+// in the form "folder Function", to the IDs of those labs.
 func EmptiedByLabs(top fs.FS) (map[string][]string, error) {
 	labs := map[string][]string{}
 	files, _ := fs.Glob(top, "labs/*/lab.json") // the pattern is well-formed
@@ -64,6 +66,7 @@ func EmptiedByLabs(top fs.FS) (map[string][]string, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
+
 		for _, task := range lab.Tasks {
 			for _, f := range task.Functions {
 				key := f.Package + " " + f.Func
@@ -74,11 +77,13 @@ func EmptiedByLabs(top fs.FS) (map[string][]string, error) {
 	return labs, nil
 }
 
-// Span chooses the lines from the first that contains First to the next that contains Last; without Last, one line.
-// Unlike line numbers, texts stay right when the code around them changes.
+// A Span selects a range of lines, from the first one that contains First to the next one that
+// contains Last. If Last is empty, it selects a single line. Unlike line numbers, a Span stays
+// valid when nearby code changes.
 type Span struct{ First, Last string }
 
-// Lines returns the numbers in the file of the first and the last line of a span; ok is false if the code has none.
+// Lines returns the line numbers, within the file, at which a span begins and ends. ok is false if
+// the span does not match.
 func (d Declaration) Lines(s Span) (first, last int, ok bool) {
 	code := withoutComments(d.Source)
 	first = indexFrom(code, 0, s.First)
@@ -86,25 +91,26 @@ func (d Declaration) Lines(s Span) (first, last int, ok bool) {
 	return d.FirstLine + first, d.FirstLine + last, last < len(code)
 }
 
-// longestExcerpt is in lines of code.
+// longestExcerpt is the maximum number of lines of code in an excerpt.
 const longestExcerpt = 15
 
-// LineKind says what an excerpt does with a line.
+// LineKind describes how a line of source code is treated in an excerpt.
 type LineKind uint8
 
-// The kinds of lines.
+// These are the kinds of lines.
 const (
-	Omitted LineKind = iota // a comment, an empty line, or the rest of a gap
+	Omitted LineKind = iota // a comment, an empty line, or a later line of a gap
 	Shown
-	Gap // the first line of code that is left out
+	Gap // the first of a run of lines that are left out
 )
 
-// Select returns the kind of each line of Source. Shown are the first line of code and the spans, or all code if
-// there are none. A span takes along the brackets that close it.
+// Select classifies each line of d.Source. The first line of code is always shown, as are the spans
+// and any closing brackets that directly follow them. If there are no spans, all of the code is
+// shown.
 func (d Declaration) Select(spans []Span) ([]LineKind, error) {
 	code := withoutComments(d.Source)
 	kinds := make([]LineKind, len(code))
-	next := 0 // the line at which the search goes on
+	next := 0 // line at which the search for the next span starts
 	for _, s := range spans {
 		first := indexFrom(code, next, s.First)
 		last := indexFrom(code, first, cmp.Or(s.Last, s.First))
@@ -116,7 +122,8 @@ func (d Declaration) Select(spans []Span) ([]LineKind, error) {
 			kinds[next] = Shown
 		}
 	}
-	before := -1 // the last line of code
+
+	before := -1 // the previous line of code
 	for i, line := range code {
 		afterShown := before >= 0 && kinds[before] == Shown
 		switch {
@@ -133,7 +140,8 @@ func (d Declaration) Select(spans []Span) ([]LineKind, error) {
 	return kinds, nil
 }
 
-// Excerpt returns the lines that Select shows, without comments, and with … for each gap.
+// Excerpt returns the lines that [Declaration.Select] shows, without comments and with "…" for each
+// gap.
 func (d Declaration) Excerpt(spans []Span) (lines []string, err error) {
 	kinds, err := d.Select(spans)
 	code := withoutComments(d.Source)
@@ -148,12 +156,14 @@ func (d Declaration) Excerpt(spans []Span) (lines []string, err error) {
 		}
 	}
 	if count > longestExcerpt {
-		return nil, fmt.Errorf("%d lines of code: choose at most %d, with <!-- code: first text … last text -->", count, longestExcerpt)
+		return nil, fmt.Errorf("%d lines of code: choose at most %d, with <!-- code: first text … last text -->",
+			count, longestExcerpt)
 	}
 	return lines, err
 }
 
-// indexFrom returns the first line from begin on that contains text, or len(lines).
+// indexFrom returns the index of the first line at or after begin that contains text, or len(lines)
+// if none does.
 func indexFrom(lines []string, begin int, text string) int {
 	for begin < len(lines) && !strings.Contains(lines[begin], text) {
 		begin++
@@ -161,17 +171,20 @@ func indexFrom(lines []string, begin int, text string) int {
 	return begin
 }
 
-// closes reports whether a line is empty, or has only closing brackets and at least this indent.
+// closes reports whether a line is empty, or consists only of brackets and commas and is indented
+// by at least indent.
 func closes(line string, indent int) bool {
 	onlyBrackets := strings.Trim(line, "\t })(,") == ""
 	return line == "" || onlyBrackets && len(line)-len(strings.TrimLeft(line, "\t ")) >= indent
 }
 
-// withoutComments returns all lines. Go's scanner finds the comments of a .proto file, too.
+// withoutComments splits source into lines and removes the comments, leaving the number of lines
+// unchanged. It also works for .proto files, whose comments have the same syntax as Go's.
 func withoutComments(source string) []string {
 	var s scanner.Scanner
 	file := token.NewFileSet().AddFile("", -1, len(source))
 	s.Init(file, []byte(source), nil, scanner.ScanComments)
+
 	code, end := "", 0
 	for pos, kind, text := s.Scan(); kind != token.EOF; pos, kind, text = s.Scan() {
 		if kind == token.COMMENT {
@@ -182,8 +195,9 @@ func withoutComments(source string) []string {
 	return strings.Split(code+source[end:], "\n")
 }
 
-// Declarations returns the names that a file declares, or the files of a folder: Name, Type.Method,
-// Type.Field; the messages, services and enums of a .proto file. Other files declare nothing.
+// Declarations returns the declarations in a file, or in all the files of a folder. For Go files,
+// the keys have the form Name, Type.Method or Type.Field. For .proto files, they are the names of
+// messages, services and enums. Other files are ignored.
 func Declarations(fsys fs.FS, name string) (map[string]Declaration, error) {
 	files := []string{name}
 	info, err := fs.Stat(fsys, name)
@@ -195,6 +209,7 @@ func Declarations(fsys fs.FS, name string) (map[string]Declaration, error) {
 			return nil, err
 		}
 	}
+
 	declared := map[string]Declaration{}
 	for _, file := range files {
 		kind := path.Ext(file)
@@ -214,6 +229,8 @@ func Declarations(fsys fs.FS, name string) (map[string]Declaration, error) {
 	return declared, nil
 }
 
+// protoDeclaration matches a message, service or enum together with its comment, and captures its
+// name.
 var protoDeclaration = regexp.MustCompile(
 	`(?ms)(?:^//[^\n]*\n)*^(?:message|service|enum) (\w+) *\{(?:[^\n]*\}$|.*?^\})`)
 
@@ -231,13 +248,14 @@ func addGoDeclarations(name, source string, declared map[string]Declaration) err
 	if err != nil {
 		return err
 	}
+
 	for _, d := range file.Decls {
 		begin := d.Pos()
 		if doc := commentOf(d); doc != nil {
 			begin = doc.Pos()
 		}
 		end := files.Position(d.End()).Offset
-		comment, _, _ := strings.Cut(source[end:], "\n") // in the last line
+		comment, _, _ := strings.Cut(source[end:], "\n") // a trailing comment on the last line, if any
 		text := source[files.Position(begin).Offset : end+len(comment)]
 		for symbol, ident := range namesOf(d) {
 			declared[symbol] = Declaration{
@@ -265,6 +283,7 @@ func namesOf(d ast.Decl) map[string]*ast.Ident {
 		}
 		return map[string]*ast.Ident{d.Name.Name: d.Name}
 	}
+
 	names := map[string]*ast.Ident{}
 	for _, spec := range d.(*ast.GenDecl).Specs {
 		switch spec := spec.(type) {

@@ -1,27 +1,36 @@
-// Package walk reads the walks: short tours from a section of the book, through this project's code, to the real etcd.
+// Package walk parses the walks. A walk is a short guided reading that starts from a section of the
+// book, visits a few places in this project's code (its stops), and points to the same places in
+// the real etcd.
 //
-// A walk is written twice, as book/en/2.2.md and book/zh-TW/2.2.md in its chapter, with the same parts. A large section
-// has several walks (3.1.5a, 3.1.5b); a "Why so?" walk is named for its section and its subject (6.2.1-btree).
+// Each walk is written in two languages with the same structure, for example in a chapter's
+// book/en/2.2.md and book/zh-TW/2.2.md. A long section has several walks, such as 3.1.5a and
+// 3.1.5b. A "Why so?" walk explains a design decision, and is named after its section and its
+// subject, as in 6.2.1-btree.
 //
-//	# 2.2 Log replication                          or: # Why so? A B+ tree, and not an LSM tree
-//	why it matters, and a list of the questions that the walk answers:
-//	- When is an entry committed? (stop 4)
-//	## Try it                                      the situation, a fence with commands, one with lines that they print, a text
-//	## 4. Commit · paper/log.go `Server.commit`    a stop: its subject, a declaration, and what to notice there
-//	<!-- code: first text … last text -->          the lines to show, if not all; in English only; may be repeated
-//	<!-- cue: A sentence. | election 3 | … -->     after a paragraph: its moment in the companion's picture, see [Cue]
-//	## Without this rule                           like Try it, with go run ./labs without BUG
-//	## A bug of the book's etcd: what happens      likewise; may be repeated
+// A walk consists of these parts, in this order:
+//
+//	# 2.2 Log replication                          the title, or "# Why so? A B+ tree, and not an LSM tree"
+//	- When is an entry committed? (stop 4)         an introduction that lists the questions to be answered
+//	## Try it                                      a code block of commands, one with their output, and some text
+//	## 4. Commit · paper/log.go `Server.commit`    a stop, with its subject, its declaration and an explanation
+//	<!-- code: first text … last text -->          which lines to show, if not all (repeatable; English only)
+//	<!-- cue: A sentence. | election 3 | … -->     what the animation shows for the paragraph above; see [Cue]
+//	## Without this rule                           like "Try it", but runs go run ./labs without BUG
+//	## A bug of the book's etcd: what happens      the same, for a bug that etcd really had (repeatable)
 //	## Think                                       numbered questions, each followed by its answer in <details>
 //
-// In the output, "← 2" at the end of a line says that stop 2 explains it, and "…" stands for lines or text that are
-// left out. The only other fence is one marked "text", for a drawing.
+// In a block of output, "← 2" at the end of a line means that stop 2 explains it, and "…" stands
+// for omitted lines or text. The only other kind of code block that is allowed is one marked
+// "text", which holds a diagram.
 //
-// `go generate ./...` writes book/zh-CN/, and adds what stands between <!-- generated --> and <!-- end -->: navigation,
-// the code of each stop, and the places in etcd, from the bridge. Reading ignores these parts.
+// Running `go generate ./...` writes book/zh-CN/, and fills in the parts between <!-- generated -->
+// and <!-- end -->. These hold the navigation, the code of each stop, and links into etcd that come
+// from the [Bridge]. The parser ignores them.
 //
-// The files: walk.go, parse.go (one file), cue.go, read.go (all of them), source.go (declarations and excerpts), bridge.go.
-// Whether the names exist and the commands print these lines is checked in final/internal/repocheck.
+// The parser for a single walk is in parse.go and cue.go, and read.go loads all of the walks. The
+// code that finds declarations and makes excerpts is in source.go. The tests in
+// final/internal/repocheck verify that the names in a walk exist, and that its commands print the
+// output that it shows.
 package walk
 
 import (
@@ -31,24 +40,24 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Walk is one file.
+// A Walk is one parsed walk in one language.
 type Walk struct {
-	Chapter   string // its folder: ch02-raft
-	ID        string // 2.2, 3.1.5a, 6.2.1-btree
+	Chapter   string // the chapter's folder, such as "ch02-raft"
+	ID        string // such as "2.2", "3.1.5a" or "6.2.1-btree"
 	In        lang.Language
-	Title     string // the whole heading: 2.2 Log replication
+	Title     string // the whole heading, such as "2.2 Log replication"
 	Intro     Text
-	Questions []string // that the walk answers: the list in Intro
+	Questions []string // the questions listed in Intro
 	Try       Example
-	Stops     []Stop    // stop 1 first
+	Stops     []Stop    // Stops[0] is stop 1
 	Without   Example   // may be empty
-	Bugs      []Example // of the book's etcd
+	Bugs      []Example // bugs in the version of etcd that the book describes
 	Think     Text
-	Answers   int   // in Think
-	Cues      []Cue // they also stay in the texts
+	Answers   int   // number of answered questions in Think
+	Cues      []Cue // the comments that they were parsed from also remain in the text
 }
 
-// File returns the path of the walk from the top folder.
+// File returns the path of the walk, relative to the root of the repository.
 func (w Walk) File() string { return w.FileIn(w.In) }
 
 // FileIn returns the path of the same walk in another language.
@@ -56,51 +65,53 @@ func (w Walk) FileIn(l lang.Language) string {
 	return path.Join(w.Chapter, "book", l.String(), w.ID+".md")
 }
 
-// Section returns the number of the book's section: 3.1.5.
+// Section returns the number of the book's section, such as "3.1.5".
 func (w Walk) Section() string { return walkID.FindStringSubmatch(w.ID)[1] }
 
 // IsWhy reports whether this is a "Why so?" walk.
 func (w Walk) IsWhy() bool { return strings.Contains(w.ID, "-") }
 
-// Examples returns all that the walk runs, in its order.
+// Examples returns all of the walk's examples, in order.
 func (w Walk) Examples() []Example { return append([]Example{w.Try, w.Without}, w.Bugs...) }
 
-// Text is Markdown. If it is empty, the walk does not have it.
+// A Text is a piece of Markdown from a walk. It is empty if the walk does not have that part.
 type Text struct {
 	Markdown string
-	Line     int // of the file, where it begins
+	Line     int // line number at which the text begins
 }
 
-// Example is something to run, and the explanation after it.
+// An Example is a set of commands to run, along with their output and an explanation.
 type Example struct {
 	Heading  string
-	Line     int      // of the heading
-	Before   Text     // may be empty
-	Commands []string // to be run in the top folder
-	ByHand   bool     // the commands keep running or need another program (a fence marked "try")
+	Line     int      // line number of the heading
+	Before   Text     // text before the commands, which may be empty
+	Commands []string // to be run from the root of the repository
+	ByHand   bool     // whether the commands cannot be run by a test, as a code block marked "try" indicates
 	Output   []Line   // an excerpt of what they print
 	Text     Text
 }
 
-// Line is a line of output. "…" alone stands for any number of lines, within a line for any text.
+// A Line is one line of expected output. On its own, "…" matches any number of lines, and within a
+// line it matches any text.
 type Line struct {
 	Text string
-	Stop int // the stop that explains the line; 0 if none does
+	Stop int // number of the stop that explains the line, or 0
 }
 
-// Stop is a place in the code.
+// A Stop is a declaration that a walk shows and explains.
 type Stop struct {
 	Subject string
-	Path    string // of a file, seen from the chapter's folder or from the top
-	Symbol  string // Name or Type.Member that it declares
-	Line    int    // of the stop's heading
-	Spans   []Span // the lines to show; none for the whole declaration
+	Path    string // the source file, relative to the chapter's folder or to the root of the repository
+	Symbol  string // the declaration, as Name or Type.Member
+	Line    int    // line number of the stop's heading
+	Spans   []Span // the lines to show, or nil for the whole declaration
 	Text    Text
 }
 
+// withoutCommand is the prefix of the command that runs a scene with a planted bug.
 const withoutCommand = "go run ./labs without "
 
-// Planted returns the planted bugs that the commands show.
+// Planted returns the IDs of the planted bugs that the example's commands demonstrate.
 func (e Example) Planted() (ids []string) {
 	for _, c := range e.Commands {
 		if id, ok := strings.CutPrefix(c, withoutCommand); ok {

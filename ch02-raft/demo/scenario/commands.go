@@ -7,10 +7,9 @@ import (
 	"insideetcd/ch02-raft/sim"
 )
 
-// These commands make things happen: clocks tick, messages arrive, servers crash and restart.
+// This file implements the commands that change the cluster.
 
-// maxRounds is how often a clock may tick, or all messages be delivered, before a command that
-// waits for an event fails.
+// maxRounds limits how many ticks or rounds of delivery a command may wait for something to happen.
 const maxRounds = 1000
 
 func (p *Player) cluster(args Words) {
@@ -96,7 +95,7 @@ func (p *Player) drop(filter Words) {
 	p.eachMessage(filter, p.bench.Drop)
 }
 
-// deliverAll delivers until nothing is under way.
+// deliverAll delivers messages until there are none in flight.
 func (p *Player) deliverAll() {
 	for range maxRounds {
 		if len(p.bench.Wire()) == 0 || p.bench.Err() != nil {
@@ -107,7 +106,7 @@ func (p *Player) deliverAll() {
 	Failf("every message leads to more messages")
 }
 
-// eachMessage delivers or drops the messages that the filter chooses, oldest first.
+// eachMessage calls do for each message in flight that matches the filter, oldest first.
 func (p *Player) eachMessage(filter Words, do func(seq uint64)) {
 	chosen, _ := Select(p.bench.Wire(), filter, func(m sim.Flight) Header {
 		return Header{From: m.From, To: m.To, Kind: m.Kind, Seq: m.Seq}

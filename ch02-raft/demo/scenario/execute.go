@@ -12,12 +12,12 @@ import (
 	"strings"
 )
 
-// This file has the parts of a player that do not depend on the cluster that it controls. The player of
+// This file contains the parts of a player that do not depend on the kind of cluster. The player in
 // chapter 3 uses them too.
 
-// Execute resets out and calls do with the words of each line of commands. It returns what do has written
-// to out, or "ok" if that is nothing. If do calls [Failf] or panics, Execute skips the remaining lines, and
-// reports the problem both in the output and as an error.
+// Execute resets out and calls do with the words of each line of commands. It returns what do has
+// written to out, or "ok" if that is nothing. If do calls [Failf] or panics, Execute skips the
+// remaining lines, and reports the problem both in the output and as an error.
 func Execute(commands string, out *bytes.Buffer, do func(command Words)) (output string, err error) {
 	out.Reset()
 	for line := range strings.Lines(commands) {
@@ -39,8 +39,9 @@ func Execute(commands string, out *bytes.Buffer, do func(command Words)) (output
 // Failure is the value with which [Failf] panics.
 type Failure struct{ err error }
 
-// Failf aborts the current command with an error, much as t.Fatalf aborts a test. That keeps the commands
-// free of error handling for their arguments. Failf may only be called while a command is being executed.
+// Failf aborts the current command with an error, much as t.Fatalf aborts a test. That keeps the
+// commands free of error handling for their arguments. Failf may only be called while a command is
+// being executed.
 func Failf(format string, args ...any) {
 	panic(Failure{fmt.Errorf(format, args...)})
 }
@@ -109,8 +110,8 @@ func (o Options) Has(name string) bool {
 	return given
 }
 
-// Number returns the value of the option, or fallback if the option was not given. It calls [Failf] if the
-// value is not a number.
+// Number returns the value of the option, or fallback if the option was not given. It calls [Failf]
+// if the value is not a number.
 func (o Options) Number(name string, fallback uint64) uint64 {
 	if !o.Has(name) {
 		return fallback
@@ -125,8 +126,8 @@ type Header struct {
 	Seq      uint64
 }
 
-// Select splits messages into those that the filter chooses and the rest, keeping their order. An empty
-// filter chooses all of them. The package comment describes filters.
+// Select splits messages into those that the filter chooses and the rest, keeping their order. An
+// empty filter chooses all of them. The package comment describes filters.
 func Select[M any](messages []M, filter Words, headerOf func(M) Header) (chosen, rest []M) {
 	options := filter.Options("n", "from", "to", "kind", "seq")
 	limit := int(options.Number("n", math.MaxInt))

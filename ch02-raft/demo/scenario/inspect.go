@@ -7,7 +7,7 @@ import (
 	"insideetcd/ch02-raft/sim"
 )
 
-// This file shows the state of the cluster, and checks what a script expects of it.
+// This file implements the commands that print the state of the cluster or check it.
 
 func (p *Player) wire(Words) {
 	for _, m := range p.bench.Wire() {
@@ -18,8 +18,8 @@ func (p *Player) wire(Words) {
 	}
 }
 
-// log prints each log: an entry is index/term and what it does, in parentheses if it is not on
-// disk yet. A bar follows the last committed one.
+// log prints each server's log. An entry is shown as its index, term and effect, and is enclosed in
+// parentheses if it is not on disk yet. A vertical bar follows the last committed entry.
 func (p *Player) log(Words) {
 	for _, s := range p.bench.Frame().Servers {
 		fmt.Fprintf(&p.out, "S%d", s.ID)

@@ -12,25 +12,25 @@ import (
 	"insideetcd/ch02-raft/sim/record"
 )
 
-// Player plays commands on a cluster of one engine.
+// A Player executes script commands on a simulated cluster.
 type Player struct {
 	engine sim.Engine
 	bench  *sim.Bench
 	hidden map[string]bool
 	out    bytes.Buffer
-	fatal  error // the violated invariant or the panic that has ended the script
+	fatal  error // the violation or panic that ended the script, if any
 
-	recorder *recorder // gets the events instead of out; may be nil
+	recorder *recorder // if not nil, receives the events instead of out
 }
 
-// NewPlayer has no cluster yet; the first command makes one.
+// NewPlayer returns a Player for the given engine. The first command creates its cluster.
 func NewPlayer(engine sim.Engine) *Player {
 	return &Player{engine: engine, hidden: map[string]bool{"sends": true, "terms": true, "saves": true, "rules": true}}
 }
 
-// Play executes commands, one a line, and returns what happened, a line for each event. A failed
-// expectation, a violated invariant and a mistake in the script are in the output and in the error.
-// After a violation or a panic, no further command is executed.
+// Play executes commands, one per line, and returns a line of output for each event. Failed
+// expectations, violated invariants and mistakes in the script are reported both in the output and in
+// the error. After a violation or a panic, all further commands are ignored.
 func (p *Player) Play(lines string) (output string, err error) {
 	if p.fatal != nil {
 		return "ok\n", nil
@@ -59,8 +59,8 @@ func (p *Player) execute(command Words) {
 	c.do(p, command[1:])
 }
 
-// effect says what a command does to the cluster, and therefore how it is recorded. A move is the unit of
-// a recording, such as one tick, one message or one crash.
+// effect describes what a command does to the cluster, and therefore how it is recorded. A move is
+// the unit of a recording, such as one tick, one message or one crash.
 type effect int
 
 const (
@@ -145,7 +145,7 @@ func (p *Player) setHidden(names Words, hidden bool) {
 	}
 }
 
-// Event prints one event, if its topic is shown.
+// Event prints an event unless its topic is hidden. While recording, it records the event instead.
 func (p *Player) Event(e trace.Event) {
 	if p.recorder != nil {
 		p.recorder.Event(e)
@@ -159,7 +159,8 @@ func (p *Player) Event(e trace.Event) {
 	fmt.Fprintln(&p.out, record.Line(e))
 }
 
-// moved is called after each tick and each message within a command. The recorder may abort the command there.
+// moved is called after each tick and each message within a command. It gives the recorder a chance
+// to abort the command.
 func (p *Player) moved() {
 	if p.recorder != nil {
 		p.recorder.moved()

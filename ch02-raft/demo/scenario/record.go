@@ -10,28 +10,31 @@ import (
 	"insideetcd/ch02-raft/sim/record"
 )
 
-// Act begins a branch: after so many moves of the run up to here, its command takes the place of the rest.
+// An Act is a command with which the reader intervenes in a scene. It is executed once the run has
+// made After moves, and replaces everything that would have happened from then on.
 type Act struct {
 	After   int
 	Command string
 }
 
-// Acts come from outside, so a recording has limits.
+// Acts are untrusted input, so the size of a recording is limited.
 const (
 	maxActs     = 100
-	maxCommand  = 60 // bytes
+	maxCommand  = 60 // in bytes
 	maxMoves    = 4000
 	maxInFlight = 300 // messages
 )
 
-// errEnough aborts a command in the middle, because the next act is due or the recording has ended.
+// errEnough aborts a command partway through, because the next act is due or the recording has ended.
 var errEnough = errors.New("no further move is wanted")
 
-// Record plays a scene and its branches. After each act the cluster runs on by itself.
+// Record plays the scene, interrupting it with the given acts, and returns a recording of every step.
+// After each act, the cluster keeps running on its own for a while.
 func (s Scene) Record(engine sim.Engine, acts ...Act) (record.Recording, error) {
 	if len(acts) > maxActs {
 		return record.Recording{}, fmt.Errorf("scenario: %d acts; a run has at most %d", len(acts), maxActs)
 	}
+
 	r := &recorder{Recorder: record.NewRecorder(), player: NewPlayer(engine), acts: acts}
 	r.player.recorder = r
 	err := r.scene(s)
@@ -41,12 +44,12 @@ func (s Scene) Record(engine sim.Engine, acts ...Act) (record.Recording, error) 
 	return r.Recording, err
 }
 
-// recorder plays commands, and ends them where an act begins.
+// recorder plays commands, and interrupts them when an act is due.
 type recorder struct {
 	*record.Recorder
 	player  *Player
-	acts    []Act  // still to come
-	command string // that is being played
+	acts    []Act  // acts that have not been executed yet
+	command string // the command being played
 }
 
 func (r *recorder) scene(s Scene) error {
@@ -69,7 +72,8 @@ func (r *recorder) act() error {
 	effect := commands[verb].effect
 	switch {
 	case len(act.Command) > maxCommand || effect != oneMove && effect != manyMoves:
-		return fmt.Errorf("scenario: %.*q is not an act; acts are short commands that change the cluster", maxCommand, act.Command)
+		return fmt.Errorf("scenario: %.*q is not an act; acts are short commands that change the cluster",
+			maxCommand, act.Command)
 	case r.Full:
 		return fmt.Errorf("scenario: a run ends after %d moves, or with %d messages under way; act at an earlier step",
 			maxMoves, maxInFlight)
@@ -77,6 +81,7 @@ func (r *recorder) act() error {
 		return fmt.Errorf("scenario: %q must follow move %d, but the run is at move %d",
 			act.Command, act.After, r.Next.Moves)
 	}
+
 	r.acts = r.acts[1:]
 	r.Next.Paragraph = 0
 	r.Next.Story = 0
@@ -84,12 +89,13 @@ func (r *recorder) act() error {
 	if err := r.play(act.Command); err != nil {
 		return err
 	}
+
 	r.Start = len(r.Steps) - 1
 	r.Next.Title = 0
 	return r.play(keepRunning...)
 }
 
-// play executes commands, until it is time for the next act.
+// play executes commands until the next act is due.
 func (r *recorder) play(lines ...string) error {
 	for _, line := range lines {
 		words := strings.Fields(line)
@@ -97,6 +103,7 @@ func (r *recorder) play(lines ...string) error {
 		if r.enough() || known && c.effect == noChange {
 			continue
 		}
+
 		r.command = line
 		err := catch(func() {
 			r.player.execute(words)
@@ -116,7 +123,8 @@ func (r *recorder) enough() bool {
 	return bench != nil && (r.Full || bench.Err() != nil || len(r.acts) > 0 && r.Next.Moves >= r.acts[0].After)
 }
 
-// moved records a move, and aborts the command if no further move is wanted.
+// moved records a move, and aborts the current command if the next act is due or the recording is
+// over.
 func (r *recorder) moved() {
 	frame := r.player.bench.Frame()
 	r.Moved(r.command, frame)

@@ -1,9 +1,8 @@
-// Package scenario explains Raft with scripts: in the cluster of a script nothing happens except
-// through its commands. Below each command are the events that it caused. So a script with its
-// output describes the protocol, and also tests it: [Run] plays a script and compares.
+// Package scenario explains Raft with scripts. Nothing happens in a script's cluster unless a command
+// makes it happen, and each command is followed by the events that it caused. A script therefore
+// documents the protocol and also tests it, because [Run] plays the commands and compares the output.
 //
-// A script is a sequence of comments, commands and outputs, in the format of
-// cockroachdb/datadriven:
+// A script is a sequence of comments, commands and outputs, in the format of cockroachdb/datadriven:
 //
 //	# The election timer of S1 runs out first. It asks the others for their votes.
 //	#zh S1的選舉計時器最先到期，它請其他節點投票。
@@ -13,42 +12,48 @@
 //	S1 pre-candidate, term 0
 //	…
 //
-// Comments are in two languages, see [In]. Without a command cluster there are three servers with
-// default settings. Commands (N: a server; arguments in brackets are optional; FILTER: any of
-// n=COUNT from=N to=N kind=NAME seq=NUMBER):
+// Comments are written in two languages (see [In]). A script that does not begin with a cluster
+// command gets three servers with the default settings.
+//
+// In the following list of commands, N is a server and brackets mark optional arguments. A FILTER is
+// any combination of n=COUNT, from=N, to=N, kind=NAME and seq=NUMBER.
 //
 //	cluster nodes=3 [heartbeat=1] [seed=1] [prevote] [checkquorum] [lease]
-//	show|hide WORD…          which events are printed: messages sends terms roles saves commits
-//	                         applies rules requests; at first all but sends, terms, saves and rules
-//	tick N [COUNT]           N's clock ticks, no message arrives
-//	run COUNT                all clocks tick, all messages arrive, COUNT times
-//	campaign N               N's clock ticks until it asks for votes
-//	elect N                  the same, and messages arrive until N leads
-//	deliver [FILTER]         messages arrive, and with no FILTER also what they lead to
-//	drop [FILTER]            messages are lost
-//	wire                     lists the messages under way
-//	partition 1 2 | 3 4 5    groups that cannot reach each other; messages between them are lost
-//	isolate N | cut FROM TO  N reaches no other server | one direction only
-//	heal                     all cuts end
-//	slow N | sync N | fast N N's writes are not finished before sync N, or fast N
-//	crash N [keep=RECORDS]   N stops; the first RECORDS (0) of what it is writing survive
-//	restart N
-//	propose N KEY=VALUE      a client writes at N
-//	read N KEY [local]       a client reads; local: N answers from its own state, without asking others
-//	timeout REQUEST          the client stops waiting for request number REQUEST
-//	transfer N TO            N is asked to hand over the leadership
-//	compact N                N makes a snapshot and removes the log before it
+//	show|hide TOPIC…         choose which events are printed: messages, roles, commits, applies and
+//	                         requests (shown by default), or sends, terms, saves and rules
+//	tick N [COUNT]           tick N's clock without delivering any messages
+//	run COUNT                tick all clocks and deliver all messages, COUNT times
+//	campaign N               tick N's clock until it asks for votes
+//	elect N                  campaign and deliver messages until N is the leader
+//	deliver [FILTER]         deliver messages; with no FILTER, continue until there are none left
+//	drop [FILTER]            lose messages
+//	wire                     list the messages in flight
+//	partition 1 2 | 3 4 5    split the servers into groups that cannot reach each other
+//	isolate N                cut all links to and from N
+//	cut FROM TO              cut one link, in one direction
+//	heal                     restore all links
+//	slow N                   hold up N's disk writes
+//	sync N                   complete N's pending writes
+//	fast N                   complete N's pending writes, and stop holding them up
+//	crash N [keep=COUNT]     crash N; only COUNT of the records that it is writing survive (default 0)
+//	restart N                restart N from its disk
+//	propose N KEY=VALUE      send a client's write to N
+//	read N KEY [local]       send a client's read to N; with local, N does not consult other servers
+//	timeout REQUEST          make the client stop waiting for the request with this number
+//	transfer N TO            ask N to transfer leadership to TO
+//	compact N                make N take a snapshot and discard the entries that it covers
 //	log | status | state | history
 //	expect leader N | no leader | role N ROLE | term N T | commit N INDEX | applied N INDEX |
 //	       last N INDEX | first N INDEX | value N KEY=VALUE | answer REQUEST WORD |
 //	       wire COUNT | linearizable | not linearizable
 //
-// A violated invariant is printed where it happens, and ends the script.
+// If an invariant is violated, the violation is printed at that point and the script ends.
 //
-// Chapter 3 has scripts in the same format, with other commands. Its player is also built on [Replay] and [Execute].
+// Chapter 3 has scripts in the same format but with different commands. Its player is also built on
+// [Replay] and [Execute].
 //
-// For a picture, [Scene.Record] returns every step of a script as plain values: scene.go, record.go. There a paragraph
-// has a short title, from a comment that is not printed: "#= English | 中文".
+// [Scene.Record] captures every step of a script for an animation. The animation gives each paragraph
+// a short title, which comes from an unprinted comment of the form "#= English | 中文".
 package scenario
 
 import (
@@ -66,7 +71,7 @@ import (
 //go:embed testdata
 var files embed.FS
 
-// Names returns the scripts of this package, sorted.
+// Names returns the names of the scripts in this package, sorted.
 func Names() []string {
 	found, err := fs.Glob(files, "testdata/*.txt")
 	if err != nil {
@@ -78,7 +83,7 @@ func Names() []string {
 	return found
 }
 
-// Text returns the script with this name. The error lists the known names.
+// Text returns the script with the given name. If there is none, the error lists the valid names.
 func Text(name string) (string, error) {
 	text, err := files.ReadFile("testdata/" + name + ".txt")
 	if err != nil {
@@ -87,8 +92,8 @@ func Text(name string) (string, error) {
 	return string(text), nil
 }
 
-// In returns the script with the comments of one language: English ones begin with "#", Chinese
-// ones with "#zh".
+// In returns the script with only the comments for the given language. English comments begin with
+// "#", and Chinese ones with "#zh".
 func In(script string, language lang.Language) string {
 	var out strings.Builder
 	for line := range strings.Lines(script) {
@@ -97,6 +102,7 @@ func In(script string, language lang.Language) string {
 		case isChinese && language != lang.English:
 			out.WriteString("#" + lang.Text{ZH: chinese}.In(language))
 		case isChinese, strings.HasPrefix(line, "#="), language != lang.English && strings.HasPrefix(line, "#"):
+			// Omit titles, and comments in the other language.
 		default:
 			out.WriteString(line)
 		}
@@ -104,13 +110,14 @@ func In(script string, language lang.Language) string {
 	return out.String()
 }
 
-// Run plays a script and returns it with the output of the engine. The error contains failed
-// expectations, violated invariants, and outputs that differ from the recorded ones.
+// Run plays a script, and returns it with the actual output in place of the recorded output. The
+// error reports failed expectations, violated invariants and any differences between the two
+// outputs.
 func Run(engine sim.Engine, script string) (output string, err error) {
 	return Replay(script, NewPlayer(engine).Play)
 }
 
-// Replay is Run for any player of scripts in this format: play returns the output of the commands of a step.
+// Replay is like [Run], but calls play to execute each block of commands and obtain its output.
 func Replay(script string, play func(commands string) (string, error)) (output string, err error) {
 	var out strings.Builder
 	var problems []error
@@ -119,6 +126,7 @@ func Replay(script string, play func(commands string) (string, error)) (output s
 		if b.command == "" {
 			continue
 		}
+
 		got, err := play(b.command)
 		if err != nil {
 			problems = append(problems, err)
@@ -131,15 +139,15 @@ func Replay(script string, play func(commands string) (string, error)) (output s
 	return out.String(), errors.Join(problems...)
 }
 
-// block is a command with the comment before and the output after it.
+// A block is a group of commands, with the comment before it and the output after it.
 type block struct {
-	comment  string // comments and empty lines before it
+	comment  string // includes any empty lines
 	command  string // one or more lines
-	recorded bool
+	recorded bool   // whether the script has an output section for the block
 	output   string
 }
 
-// blocks cuts a script into its commands. Output ends with an empty line.
+// blocks splits a script into blocks. An empty line ends a block.
 func blocks(script string) []block {
 	var list []block
 	var b block

@@ -9,28 +9,28 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Scene is the part of a script that plays in one cluster.
+// A Scene is the part of a script from one cluster command to the next.
 type Scene struct {
-	Name       string // of the script; figure8-2 for its second cluster
+	Name       string // the script's name, with a suffix for all but its first scene, as in "figure8-2"
 	Script     string
 	Paragraphs []Paragraph
 }
 
-// Paragraph is commands, with the comment before them.
+// A Paragraph is a group of commands together with the comment that introduces them.
 type Paragraph struct {
-	Number         int // in the script, from 1
+	Number         int // position in the script, counting from 1
 	Title, Comment lang.Text
 	commands       []string
 }
 
-// Scenes returns those of all scripts. Callers share them, and must not change them.
+// Scenes returns the scenes of all scripts. The result is shared and must not be modified.
 func Scenes() []Scene { return scenes() }
 
 var scenes = sync.OnceValue(readScenes)
 
 func readScenes() (all []Scene) {
 	for _, name := range Names() {
-		text, _ := Text(name) // the name is known
+		text, _ := Text(name) // cannot fail, because the name came from Names
 		clusters := 0
 		for i, b := range blocks(text) {
 			if strings.HasPrefix(b.command, "cluster") {
@@ -53,7 +53,7 @@ func readScenes() (all []Scene) {
 	return all
 }
 
-// comment joins the lines of each language.
+// comment parses the comment lines of a paragraph into its title and its text, in both languages.
 func comment(lines string) (title, text lang.Text) {
 	for line := range strings.Lines(lines) {
 		if chinese, ok := strings.CutPrefix(line, "#zh"); ok {
@@ -64,21 +64,24 @@ func comment(lines string) (title, text lang.Text) {
 			text.EN = strings.TrimSpace(text.EN + " " + strings.Trim(line, "# \n"))
 		}
 	}
-	// Beside a walk, § alone would be a section of the book.
+
+	// The text is displayed next to pages in which a bare § refers to the book, so name the paper.
 	text.EN = strings.ReplaceAll(text.EN, "(§", "(Raft paper §")
 	text.ZH = strings.ReplaceAll(text.ZH, "（§", "（論文§")
 	return title, text
 }
 
-// goOn lets a cluster run for longer than any election timeout, so that one sees what follows from an act.
+// keepRunning runs a cluster for longer than any election timeout, so that the reader can see the
+// consequences of an act.
 var keepRunning = []string{"deliver", "run 30"}
 
-// NewScene returns a cluster that is left to itself. The settings are those of the command cluster.
+// NewScene returns a scene in which a new cluster runs undisturbed. The settings are the arguments of
+// the cluster command.
 func NewScene(settings string) Scene {
 	return Scene{Paragraphs: []Paragraph{{commands: append([]string{"cluster " + settings}, keepRunning...)}}}
 }
 
-// SceneOf returns the scene that has a paragraph of a script.
+// SceneOf returns the scene that contains the given paragraph of a script.
 func SceneOf(script string, paragraph int) (Scene, error) {
 	isWanted := func(p Paragraph) bool { return p.Number == paragraph }
 	for _, scene := range Scenes() {
@@ -89,7 +92,7 @@ func SceneOf(script string, paragraph int) (Scene, error) {
 	return Scene{}, fmt.Errorf("scenario: there is no script %q with a paragraph %d", script, paragraph)
 }
 
-// SceneNamed returns the scene of a name, such as figure8-2.
+// SceneNamed returns the scene with the given name, such as "figure8-2".
 func SceneNamed(name string) (Scene, error) {
 	for _, scene := range Scenes() {
 		if scene.Name == name {

@@ -1,5 +1,5 @@
-// Package paperengine lets the simulator run package paper: it converts the types of one into those
-// of the other, and decides nothing.
+// Package paperengine adapts package paper to the simulator. It only converts between the types of
+// the two packages, and contains no Raft logic of its own.
 package paperengine
 
 import (
@@ -11,13 +11,13 @@ import (
 	"insideetcd/ch02-raft/sim"
 )
 
-// Engine is the engine "paper".
+// Engine implements [sim.Engine] with package paper.
 type Engine struct{}
 
-// Name is "paper".
+// Name returns "paper".
 func (Engine) Name() string { return "paper" }
 
-// Start starts a server from its disk; it refuses state that no server can have stored.
+// Start starts a server from its disk. It returns an error if no server could have stored that state.
 func (Engine) Start(cfg sim.Config, disk sim.Stored) (sim.Node, error) {
 	server, err := paper.New(paper.Config{
 		ID:             cfg.ID,
@@ -43,7 +43,7 @@ func (Engine) Start(cfg sim.Config, disk sim.Stored) (sim.Node, error) {
 	return &node{server: server, explain: cfg.Explain}, nil
 }
 
-// Describe returns what a picture shows of a message.
+// Describe implements [sim.Describer].
 func (Engine) Describe(m sim.Message) (c sim.Contents) {
 	switch body := m.Body.(type) {
 	case *paper.AppendEntries:
@@ -66,7 +66,7 @@ func (Engine) Describe(m sim.Message) (c sim.Contents) {
 type node struct {
 	server  *paper.Server
 	explain bool
-	handled sim.Message // until all that follows from it is taken
+	handled sim.Message // the latest message, kept until all resulting output has been taken
 }
 
 func (n *node) Tick()                     { n.server.Tick() }
@@ -74,14 +74,14 @@ func (n *node) Propose(data []byte) error { return n.server.Propose(data) }
 func (n *node) Read(id uint64) error      { return n.server.Read(id) }
 func (n *node) Transfer(to uint64)        { n.server.Transfer(to) }
 
-// Step handles a message of this engine; the simulator delivers no others.
+// Step passes a message to the server. The simulator delivers only messages that this engine sent.
 func (n *node) Step(m sim.Message) {
 	body, _ := m.Body.(paper.Body)
 	n.handled = m
 	n.server.Step(paper.Message{From: m.From, To: m.To, Term: m.Term, Body: body})
 }
 
-// Compact is called for applied entries only, so an error is the caller's mistake.
+// Compact panics on an error, because the simulator must compact only entries that it has applied.
 func (n *node) Compact(index uint64, state []byte) {
 	if err := n.server.Compact(index, state); err != nil {
 		panic(err)
@@ -94,6 +94,7 @@ func (n *node) Ready() (sim.Ready, bool) {
 		n.handled = sim.Message{}
 		return sim.Ready{}, false
 	}
+
 	r := sim.Ready{
 		Save:          sim.Save{Entries: toSim(out.Save.Entries), Snapshot: snapshot(out.Save.Snapshot)},
 		Send:          messages(out.Send),
@@ -113,14 +114,16 @@ func (n *node) Ready() (sim.Ready, bool) {
 	return r, true
 }
 
-// withFields adds the numbers of a message to the values of a rule.
+// withFields adds the numeric fields of m to the values that are displayed for a rule.
 func withFields(values map[string]string, m sim.Message) map[string]string {
 	if m.Body == nil {
 		return values
 	}
+
 	values["m.Term"] = fmt.Sprint("m.Term = ", m.Term)
 	for field, value := range reflect.ValueOf(m.Body).Elem().Fields() {
-		if value.CanUint() && field.Name != "ID" { // which the code also has for the server
+		// Skip ID, because its note would also appear on lines that mention the server's s.ID.
+		if value.CanUint() && field.Name != "ID" {
 			values["."+field.Name] = fmt.Sprint(field.Name, " = ", value.Uint())
 		}
 	}
@@ -145,9 +148,18 @@ func (n *node) Applied(r sim.Ready) {
 func (n *node) Status() sim.Status {
 	s := n.server.Status()
 	status := sim.Status{
-		ID: s.ID, Term: s.Term, Vote: s.VotedFor, Leader: s.Leader, Role: simRoles[s.Role],
-		Commit: s.CommitIndex, Applied: s.LastApplied, First: s.FirstIndex, Last: s.LastIndex, LastTerm: s.LastTerm,
+		ID:       s.ID,
+		Term:     s.Term,
+		Vote:     s.VotedFor,
+		Leader:   s.Leader,
+		Role:     simRoles[s.Role],
+		Commit:   s.CommitIndex,
+		Applied:  s.LastApplied,
+		First:    s.FirstIndex,
+		Last:     s.LastIndex,
+		LastTerm: s.LastTerm,
 	}
+
 	if n.explain {
 		status.Timer = float64(n.server.TicksLeft()) / float64(2*n.server.ElectionTicks)
 	}

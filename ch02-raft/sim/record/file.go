@@ -15,17 +15,21 @@ import (
 )
 
 const (
-	lastEvents  = 4000     // of a long case or trace, only so many are recorded
-	largestFile = 64 << 20 // bytes
+	lastEvents  = 4000     // only this many events at the end of a case or trace are recorded
+	largestFile = 64 << 20 // in bytes
 )
 
-// WriteCase runs a case, and writes the recording of its end to a file. It returns the command that opens this file at
-// its last step. The picture is then that of this program, with its planted bug or a learner's code, in any other.
+// WriteCase runs a case and writes a recording of its final events to file. It returns the shell
+// command that opens the recording at its last step. Because the file holds the results rather than
+// the case, it shows what this program did, including any planted bug or student's code, even when a
+// different program displays it.
 func WriteCase(file string, engine sim.Engine, c sim.Case) (command string, err error) {
+	// The first run only counts the events, so that the second knows when to start recording.
 	var all trace.Log
 	if _, err := sim.Run(engine, c, sim.Explain, sim.To(&all)); err != nil {
 		return "", err
 	}
+
 	r := NewRecorder()
 	moved := func(s *sim.Sim) {
 		if n := len(r.events); n > 0 && int(r.events[n-1].Seq) > len(all)-lastEvents {
@@ -36,6 +40,7 @@ func WriteCase(file string, engine sim.Engine, c sim.Case) (command string, err 
 	if _, err := sim.Run(engine, c, sim.Explain, sim.To(r), sim.AfterEachStep(moved)); err != nil {
 		return "", err
 	}
+
 	r.Start = len(r.Steps) - 1
 	text, err := json.Marshal(r.Recording)
 	if err == nil {
@@ -47,7 +52,7 @@ func WriteCase(file string, engine sim.Engine, c sim.Case) (command string, err 
 	return "go run ./final/cmd/companion -open " + file, err
 }
 
-// Read reads one file of a recording, or the trace files of one run.
+// Read builds a Recording from either a single recording file or the trace files of one run.
 func Read(files ...io.Reader) (Recording, error) {
 	var traces [][]trace.Event
 	for _, file := range files {
@@ -61,6 +66,7 @@ func Read(files ...io.Reader) (Recording, error) {
 		case len(files) == 1 && bytes.HasPrefix(text, []byte(`{"steps":`)):
 			return parse(text)
 		}
+
 		events, err := trace.Read(bytes.NewReader(text))
 		if err != nil {
 			return Recording{}, err
@@ -81,12 +87,14 @@ func parse(text []byte) (r Recording, err error) {
 	return r, nil
 }
 
-// check returns an error if a number of the recording leads nowhere.
+// check returns an error if the recording is empty or too large, or has an index that is out of
+// range.
 func (r *Recording) check() error {
 	badSteps := r.Start < 0 || r.Start >= len(r.Steps) || len(r.Steps) > 2*lastEvents
 	if badSteps || len(r.Steps[0].Nodes) == 0 || len(r.Steps[0].Nodes) > maxNodes {
 		return errors.New("it has too few or too many steps or nodes")
 	}
+
 	nodes := len(r.Steps[0].Nodes)
 	badLink := func(ends [2]uint64) bool { return min(ends[0], ends[1]) == 0 || max(ends[0], ends[1]) > uint64(nodes) }
 	badLog := func(n Node) bool { return n.Log < 0 || n.Log >= len(r.Logs) || r.Logs[n.Log] == nil }

@@ -1,13 +1,14 @@
-// Package record turns a run of a cluster into plain values, so that a picture can show its steps in any order.
+// Package record captures a run of a cluster as plain data, so that the companion (the web pages in
+// final/companion) can animate it and jump to any step.
 //
-// A run consists of moves: a clock ticks, a message arrives or is lost, a server crashes. A [Recorder] makes a [Step]
-// of each move. Three things have moves:
+// A run is a sequence of moves. In one move, for example, a clock ticks, a message arrives or is
+// lost, or a server crashes. A [Recorder] turns each move into a [Step], which holds the resulting
+// state and a sentence that describes what happened (sentence.go). The moves can come from three
+// sources:
 //
-//	a script of package scenario
-//	a case of the simulator      file.go; a failure writes its recording to a file, which the companion opens
-//	a trace file                 trace.go; it tells less, and the picture shows only that
-//
-// sentence.go puts a move into words.
+//   - A script from package scenario.
+//   - A case from the simulator (file.go). A failing run writes its recording to a file.
+//   - A trace file (trace.go). A trace contains less information, so the animation shows less.
 package record
 
 import (
@@ -20,57 +21,58 @@ import (
 	"insideetcd/ch02-raft/sim"
 )
 
-// Recording is a whole run.
+// A Recording holds every step of a run. Logs and texts rarely change from one step to the next, so
+// they are stored once and the steps refer to them by index.
 type Recording struct {
 	Steps    []Step      `json:"steps"`
 	Messages []Message   `json:"messages"`
-	Logs     [][]Entry   `json:"logs"`  // few steps change a log, so each version is here once
-	Texts    []lang.Text `json:"texts"` // and so is each text; the first is empty
-	Start    int         `json:"start"` // the step to show first: that of the last act, or of the failure
-	Full     bool        `json:"full"`  // a limit has ended the run
+	Logs     [][]Entry   `json:"logs"`
+	Texts    []lang.Text `json:"texts"` // Texts[0] is empty
+	Start    int         `json:"start"` // step to show first: the reader's last command, or the failure
+	Full     bool        `json:"full"`  // whether the run was cut short by a size limit
 }
 
-// Step is what has happened, and the state after it. A Text is a place in Recording.Texts.
+// A Step describes one move and the state of the cluster after it.
 type Step struct {
-	Moves     int      `json:"moves"`               // so far
-	Paragraph int      `json:"paragraph,omitempty"` // of a script
-	Title     Text     `json:"title,omitempty"`     // of the paragraph or the act that begins here
-	Story     Text     `json:"story,omitempty"`     // the comment of the paragraph, or the numbers of a violation
+	Moves     int      `json:"moves"`               // number of moves so far
+	Paragraph int      `json:"paragraph,omitempty"` // number of the script's current paragraph
+	Title     Text     `json:"title,omitempty"`     // heading, if a paragraph or a reader's command starts here
+	Story     Text     `json:"story,omitempty"`     // the paragraph's comment, or the details of a violation
 	Sentence  Text     `json:"sentence"`
-	Subject   uint64   `json:"subject,omitempty"` // the node of which it speaks
+	Subject   uint64   `json:"subject,omitempty"` // node that the sentence is about
 	Lines     []string `json:"lines"`             // the events as a script prints them, or else the command
-	Routine   bool     `json:"routine,omitempty"` // only time has passed, or a message that changed nothing
-	Rule      *Rule    `json:"rule,omitempty"`    // the one that matters most of those that fired
+	Routine   bool     `json:"routine,omitempty"` // whether the move was an uneventful tick or message
+	Rule      *Rule    `json:"rule,omitempty"`    // the most significant rule that was followed
 
 	Nodes    []Node      `json:"nodes"`
 	Cuts     [][2]uint64 `json:"cuts,omitempty"`
-	Requests []Text      `json:"requests,omitempty"` // the newest
-	Broken   Text        `json:"broken,omitempty"`   // the invariant that does not hold any more
+	Requests []Text      `json:"requests,omitempty"` // the most recent client requests
+	Broken   Text        `json:"broken,omitempty"`   // the invariant that has been violated, if any
 }
 
-// Text is a place in Recording.Texts.
+// A Text is an index into Recording.Texts.
 type Text int
 
-// Rule is a rule of the paper that a node has followed.
+// Rule records that a node followed one of the rules in the Raft paper.
 type Rule struct {
 	Name   string            `json:"name"`
 	Node   uint64            `json:"node"`
 	Values map[string]string `json:"values,omitempty"` // see trace.Event
 }
 
-// Node is a part of [sim.ServerFrame].
+// A Node holds the parts of a [sim.ServerFrame] that the animation shows.
 type Node struct {
-	Role     string  `json:"role"` // or "down"
+	Role     string  `json:"role"` // the name of a sim.Role, or "down"
 	Term     uint64  `json:"term"`
-	Log      int     `json:"log"` // its place in Recording.Logs
+	Log      int     `json:"log"` // index into Recording.Logs
 	Snapshot uint64  `json:"snapshot,omitempty"`
 	Commit   uint64  `json:"commit"`
-	Match    uint64  `json:"match,omitempty"` // as the leader of the highest term knows it
+	Match    uint64  `json:"match,omitempty"` // this node's matchIndex on the leader with the highest term
 	Timer    float32 `json:"timer,omitempty"`
 	Writing  bool    `json:"writing,omitempty"`
 }
 
-// Entry is one of a log.
+// An Entry is one element of a node's log.
 type Entry struct {
 	Index  uint64 `json:"index"`
 	Term   uint64 `json:"term"`
@@ -78,7 +80,7 @@ type Entry struct {
 	Synced bool   `json:"synced"`
 }
 
-// Message is under way from the step Sent until before the step Ended.
+// A Message travels between two nodes. It is sent in step Sent, and arrives or is lost in step Ended.
 type Message struct {
 	sim.Contents
 	Seq   uint64 `json:"seq"`
@@ -87,16 +89,17 @@ type Message struct {
 	Term  uint64 `json:"term"`
 	Kind  string `json:"kind"`
 	Sent  int    `json:"sent"`
-	Ended int    `json:"ended,omitempty"` // 0: never
+	Ended int    `json:"ended,omitempty"` // 0 if it is still in flight when the recording ends
 	Lost  bool   `json:"lost,omitempty"`
 }
 
-// Find returns the first step of a paragraph that has event in one of its lines; without an event, its last step.
+// Find returns the index of the first step in the given paragraph whose Lines contain event. If event
+// is empty, it returns the paragraph's last step.
 func (r Recording) Find(paragraph int, event string) (at int, err error) {
 	at = -1
 	for i, step := range r.Steps {
 		switch {
-		case event == "" && step.Paragraph <= paragraph: // one that only prints has no step
+		case event == "" && step.Paragraph <= paragraph: // a paragraph that only prints has no steps
 			at = i
 		case step.Paragraph == paragraph && strings.Contains(strings.Join(step.Lines, "\n"), event):
 			return i, nil
@@ -108,13 +111,16 @@ func (r Recording) Find(paragraph int, event string) (at int, err error) {
 	return at, nil
 }
 
-// shownEntries is how many entries at the end of a log are recorded. No picture has room for more.
+// shownEntries is the number of entries that are recorded from the end of each log. No drawing has
+// room for more.
 const shownEntries = 100
 
-// Recorder makes a recording. It is the sink of the run's events, and Moved follows each move.
+// A Recorder builds a [Recording]. Use it as the sink for the run's events, and call Moved after each
+// move.
 type Recorder struct {
 	Recording
 
+	// Next is the template for the next step. The caller may set its Paragraph, Title and Story.
 	Next Step
 
 	events  []trace.Event              // events of the current move
@@ -125,7 +131,7 @@ type Recorder struct {
 	waiting string                     // command of the previous step, if that step had no events
 }
 
-// NewRecorder has no step yet.
+// NewRecorder returns a Recorder with no steps.
 func NewRecorder() *Recorder {
 	return &Recorder{
 		Recording: Recording{Texts: []lang.Text{{}}},
@@ -134,10 +140,10 @@ func NewRecorder() *Recorder {
 	}
 }
 
-// Event notes an event of the present move.
+// Event adds an event to the current move.
 func (r *Recorder) Event(e trace.Event) { r.events = append(r.events, e) }
 
-// Add returns the place of a text.
+// Add returns the index of text in r.Texts, adding it if necessary.
 func (r *Recorder) Add(text lang.Text) Text {
 	if _, known := r.texts[text]; !known {
 		r.texts[text] = Text(len(r.Texts))
@@ -146,7 +152,8 @@ func (r *Recorder) Add(text lang.Text) Text {
 	return r.texts[text]
 }
 
-// Moved records a move and the state after it. Ticks of one command at which nothing happens share a step.
+// Moved ends the current move, and records it along with the state after it. Consecutive moves of the
+// same command are merged into one step if they have no events.
 func (r *Recorder) Moved(command string, after sim.Frame) {
 	r.Next.Moves++
 	step := r.Next
@@ -154,12 +161,14 @@ func (r *Recorder) Moved(command string, after sim.Frame) {
 		step.Title = r.Steps[len(r.Steps)-1].Title
 		r.Steps = r.Steps[:len(r.Steps)-1]
 	}
+
 	step.Nodes = r.nodes(after)
 	step.Cuts = after.Cuts
 	step.Requests = r.newestRequests(after.History)
 	r.messages(after.Wire)
 	r.describe(&step, command, after.History)
 	r.Steps = append(r.Steps, step)
+
 	r.Next.Title = 0
 	r.Next.Broken = step.Broken
 	r.waiting = ""
@@ -176,7 +185,8 @@ func (r *Recorder) nodes(f sim.Frame) (nodes []Node) {
 			leader = s
 		}
 	}
-	delete(leader.Match, leader.ID) // only one of the engines has it
+	delete(leader.Match, leader.ID) // engines differ in whether the leader lists itself
+
 	for i, s := range f.Servers {
 		nodes = append(nodes, Node{
 			Role:     s.Role,
@@ -192,12 +202,13 @@ func (r *Recorder) nodes(f sim.Frame) (nodes []Node) {
 	return nodes
 }
 
-// log returns the place of a node's log in Logs.
+// log returns the index in Logs of a node's current log, adding it if it has changed.
 func (r *Recorder) log(node int, entries []sim.EntryFrame) int {
 	entries = entries[max(0, len(entries)-shownEntries):]
 	if len(r.Steps) > 0 && slices.Equal(r.entries[node], entries) {
 		return r.Steps[len(r.Steps)-1].Nodes[node].Log
 	}
+
 	log := []Entry{}
 	for _, e := range entries {
 		log = append(log, Entry{Index: e.Index, Term: e.Term, Text: e.Effect(), Synced: e.Synced})
@@ -207,8 +218,8 @@ func (r *Recorder) log(node int, entries []sim.EntryFrame) int {
 	return len(r.Logs) - 1
 }
 
-// messages notes the one that the move has ended, and those that it has sent. One that the network repeats is still
-// under way after its arrival, and so counts as sent again.
+// messages records the messages that were delivered, lost or sent in the current move. A duplicated
+// message is still in flight after its first copy arrives, so it is recorded as being sent again.
 func (r *Recorder) messages(wire []sim.FlightFrame) {
 	for _, e := range r.events {
 		if at, known := r.sent[e.Value]; known && (e.Kind == trace.Deliver || e.Kind == trace.Drop) {
@@ -218,6 +229,7 @@ func (r *Recorder) messages(wire []sim.FlightFrame) {
 			delete(r.sent, e.Value)
 		}
 	}
+
 	for _, f := range wire {
 		if _, known := r.sent[f.Seq]; !known {
 			r.sent[f.Seq] = len(r.Messages)

@@ -11,17 +11,20 @@ import (
 	"insideetcd/ch02-raft/sim"
 )
 
-// tell puts the events of a move into words.
+// describe fills in the parts of step that put the current move into words.
 func (r *Recorder) describe(step *Step, command string, history []sim.Op) {
 	sentence, about, routine := r.sentence(command)
 	for _, e := range r.events {
 		switch {
-		case e.Kind == trace.Send && (command != "" || len(r.events) > 1): // the picture shows it
-		case e.Kind == trace.Deliver && strings.Contains(e.Text, e.Msg): // the engine describes the whole message
+		case e.Kind == trace.Send && (command != "" || len(r.events) > 1):
+			// The drawing already shows the message.
+		case e.Kind == trace.Deliver && strings.Contains(e.Text, e.Msg):
+			// The engine's own text describes the whole message.
 			step.Lines = append(step.Lines, e.Text)
 		default:
 			step.Lines = append(step.Lines, Line(e))
 		}
+
 		switch {
 		case e.Kind == trace.Rule && outranks(e.Text, step.Rule):
 			step.Rule = &Rule{Name: e.Text, Node: e.Node, Values: e.Values}
@@ -35,6 +38,7 @@ func (r *Recorder) describe(step *Step, command string, history []sim.Op) {
 			step.Story = r.Add(lang.Text{EN: e.Text, ZH: e.Text})
 		}
 	}
+
 	if step.Lines == nil {
 		step.Lines = []string{cmp.Or(command, "tick")}
 	}
@@ -43,7 +47,7 @@ func (r *Recorder) describe(step *Step, command string, history []sim.Op) {
 	step.Routine = routine
 }
 
-// Line returns an event as a script prints it.
+// Line formats an event the way a script prints it.
 func Line(e trace.Event) string {
 	switch {
 	case e.Kind == trace.Deliver:
@@ -60,11 +64,10 @@ func Line(e trace.Event) string {
 	}
 }
 
-// commonRules fire along with many others, and then are not the point of the step.
+// commonRules usually accompany a more interesting rule, and are shown only if there is no other.
 var commonRules = []string{"All servers 1", "All servers 2", "Leaders 3", "Leaders 3 success"}
 
-// isStale reports whether a request is a read that has missed a write that was acknowledged before it began. Unlike the
-// search of sim.Linearizable, this takes little time for any history.
+// outranks reports whether the named rule should be shown instead of current, which may be nil.
 func outranks(name string, current *Rule) bool {
 	return current == nil || slices.Contains(commonRules, current.Name) && !slices.Contains(commonRules, name)
 }
@@ -77,11 +80,13 @@ func isStale(history []sim.Op, request uint64) bool {
 	}
 	read := history[request-1]
 	return read.Kind == "get" && slices.ContainsFunc(history, func(w sim.Op) bool {
-		return w.Kind == "put" && w.Key == read.Key && w.Outcome == sim.Answered && w.Return < read.Call && w.Index > read.Index
+		return w.Kind == "put" && w.Key == read.Key && w.Outcome == sim.Answered &&
+			w.Return < read.Call && w.Index > read.Index
 	})
 }
 
-// sentence returns the most important thing that has happened.
+// sentence picks the most important event of the current move, and returns the template that
+// describes it. If no event has a template, it describes the command instead.
 func (r *Recorder) sentence(command string) (text lang.Text, about trace.Event, routine bool) {
 	for _, s := range eventSentences {
 		for _, e := range r.events {
@@ -91,12 +96,13 @@ func (r *Recorder) sentence(command string) (text lang.Text, about trace.Event, 
 			}
 		}
 	}
+
 	verb, _, _ := strings.Cut(command, " ")
 	text = cmp.Or(commandSentences[verb], nothingChanges)
 	return text, about, text == timePasses || text == nothingChanges
 }
 
-// fill puts the fields of an event into a sentence.
+// fill replaces the placeholders in a template, such as {node}, with the fields of an event.
 func fill(text lang.Text, e trace.Event) lang.Text {
 	fields := [...]struct {
 		name  string
@@ -142,7 +148,8 @@ func hasText(_ *Recorder, e trace.Event) bool    { return e.Text != "" }
 func isRefused(r *Recorder, e trace.Event) bool { return r.ended.Seq == e.Value && r.ended.Refusal }
 
 func isVote(r *Recorder, e trace.Event) bool {
-	return r.ended.Seq == e.Value && r.ended.Reply && strings.Contains(e.Msg, "Vote") && !strings.Contains(e.Msg, "Pre")
+	return r.ended.Seq == e.Value && r.ended.Reply &&
+		strings.Contains(e.Msg, "Vote") && !strings.Contains(e.Msg, "Pre")
 }
 
 func isRefusal(r *Recorder, e trace.Event) bool {
@@ -150,7 +157,8 @@ func isRefusal(r *Recorder, e trace.Event) bool {
 	return known && r.Messages[at].Refusal
 }
 
-// eventSentences are in the order of their importance.
+// eventSentences holds the templates that describe events, most important first. A template applies
+// to events of its kind for which only is nil or returns true.
 var eventSentences = []struct {
 	kind trace.Kind
 	only func(*Recorder, trace.Event) bool
@@ -249,7 +257,7 @@ var (
 	networkSplits  = lang.Text{EN: "The network is cut. No node knows it yet.", ZH: "網路斷了，但是還沒有節點知道。"}
 )
 
-// commandSentences are for moves without an event.
+// commandSentences describes the moves that produce no events, by command.
 var commandSentences = map[string]lang.Text{
 	"tick": timePasses, "run": timePasses, "campaign": timePasses, "elect": timePasses,
 	"partition": networkSplits, "isolate": networkSplits, "cut": networkSplits,
@@ -260,7 +268,7 @@ var commandSentences = map[string]lang.Text{
 	"fast":    {EN: "The disk is fast again.", ZH: "磁碟恢復正常。"},
 }
 
-// violations has the Chinese name of each invariant, and what it means that it is violated.
+// violations holds the Chinese name of each invariant, and a sentence that describes its violation.
 var violations = map[sim.Invariant]struct {
 	chinese  string
 	sentence lang.Text

@@ -14,7 +14,8 @@ const (
 	maxFlights = 50 // limit on messages in flight, which pile up if the receiver's trace is missing
 )
 
-// ofTrace makes a move of each event, whose servers are numbered from 1. It begins at the first violation, or at the end.
+// fromTrace builds a recording with one move per event. The servers must be numbered from 1. The
+// recording ends at the first violation, if there is one, and opens at its last step.
 func fromTrace(events []trace.Event) (Recording, error) {
 	var nodes uint64
 	for _, e := range events {
@@ -26,10 +27,12 @@ func fromTrace(events []trace.Event) (Recording, error) {
 	if at := slices.IndexFunc(events, func(e trace.Event) bool { return e.Kind == trace.Violation }); at >= 0 {
 		events = events[:at+1]
 	}
+
 	var state sim.Frame
 	for id := range nodes {
 		state.Servers = append(state.Servers, sim.ServerFrame{ID: id + 1, Role: sim.Follower.String()})
 	}
+
 	r := NewRecorder()
 	for i, e := range events {
 		if e.Node != 0 {
@@ -41,12 +44,14 @@ func fromTrace(events []trace.Event) (Recording, error) {
 			r.Moved("", state)
 		}
 	}
+
 	r.Start = len(r.Steps) - 1
-	r.Messages = slices.DeleteFunc(r.Messages, func(m Message) bool { return m.Ended == 0 }) // a server does not trace every arrival
+	// Real servers do not trace every arrival, so omit the messages that never seem to arrive.
+	r.Messages = slices.DeleteFunc(r.Messages, func(m Message) bool { return m.Ended == 0 })
 	return r.Recording, nil
 }
 
-// change does to a server what an event tells of it.
+// change updates a server's state to reflect an event.
 func change(s *sim.ServerFrame, e trace.Event) {
 	switch e.Kind {
 	case trace.Run, trace.Start:
@@ -68,6 +73,7 @@ func change(s *sim.ServerFrame, e trace.Event) {
 		s.Snapshot = e.Index
 		s.Log = slices.DeleteFunc(s.Log, func(entry sim.EntryFrame) bool { return entry.Index <= e.Index })
 	}
+
 	for i := range s.Log {
 		if entry := &s.Log[i]; e.Kind == trace.Saved && entry.Index <= e.Last {
 			entry.Synced = true
@@ -77,13 +83,17 @@ func change(s *sim.ServerFrame, e trace.Event) {
 	}
 }
 
-// write lets a log end with the entries first to last. A trace does not tell their terms before they are applied,
-// except that those of a leader are of its own. Nor does a server trace all entries: those between are drawn without term.
+// write makes the entries from first to last the end of a server's log. A trace does not reveal an
+// entry's term until it is applied, except that a leader's new entries must be in its own term. A
+// real server does not trace every entry either, so any gap is filled with entries of unknown term.
 func write(s *sim.ServerFrame, first, last uint64) {
-	if first == 0 || last < first || last >= 1<<53 { // the greatest that a browser can count to
+	if first == 0 || last < first || last >= 1<<53 { // JavaScript cannot represent larger integers exactly
 		return
 	}
-	s.Log = slices.DeleteFunc(s.Log, func(e sim.EntryFrame) bool { return e.Index >= first || e.Index+shownEntries <= last })
+
+	s.Log = slices.DeleteFunc(s.Log, func(e sim.EntryFrame) bool {
+		return e.Index >= first || e.Index+shownEntries <= last
+	})
 	from := max(first, last-min(last, shownEntries)+1)
 	if len(s.Log) > 0 {
 		from = s.Log[len(s.Log)-1].Index + 1
@@ -97,8 +107,9 @@ func write(s *sim.ServerFrame, first, last uint64) {
 	}
 }
 
-// travel returns the messages under way after an event, and its value. A server does not know the Seq of what it
-// receives, so its message is told by the entry.
+// travel updates the messages in flight for an event, and returns them with the Value that the event
+// should have. For an arrival that is the Seq of the message. A real server does not know the Seq of
+// what it receives, so in that case the message is matched by its first entry.
 func travel(wire []sim.FlightFrame, e trace.Event) (after []sim.FlightFrame, value uint64) {
 	if e.Kind == trace.Send && e.Peer != 0 {
 		isReply := strings.HasSuffix(e.Msg, "Resp") || strings.HasSuffix(e.Msg, "Reply")
@@ -106,6 +117,7 @@ func travel(wire []sim.FlightFrame, e trace.Event) (after []sim.FlightFrame, val
 		sent := sim.FlightFrame{Seq: e.Seq, From: e.Node, To: e.Peer, Term: e.Term, Kind: e.Msg, Contents: contents}
 		return append(wire[max(0, len(wire)-maxFlights):], sent), e.Value
 	}
+
 	at := slices.IndexFunc(wire, func(f sim.FlightFrame) bool {
 		sameEntry := f.Contents.First != 0 && f.Contents.First == e.Index
 		return f.From == e.Peer && f.To == e.Node && f.Kind == e.Msg && (f.Seq == e.Value || sameEntry)

@@ -1,12 +1,11 @@
-// Package simcmd is the command that runs the simulator. The chapters call it with
-// their engines:
+// Package simcmd implements the simulator's command line. Each chapter runs it with its own engines:
 //
-//	go run ./ch02-raft sim -seeds 1000 -nodes 5           1000 seeds; stops at the first violation
-//	go run ./ch02-raft sim -for 10m -first 5000          for ten minutes, starting at seed 5000
-//	go run ./ch02-raft sim -seed 17 -replay               prints one run; if it fails, the smallest case
-//	go run ./ch02-raft sim -seed 17 -replay -format json  the same as a trace (see package trace)
+//	go run ./ch02-raft sim -seeds 1000 -nodes 5           # run 1000 seeds, or until one fails
+//	go run ./ch02-raft sim -for 10m -first 5000           # run for ten minutes, starting at seed 5000
+//	go run ./ch02-raft sim -seed 17 -replay               # print one run, after shrinking it if it fails
+//	go run ./ch02-raft sim -seed 17 -replay -format json  # print the same run as a trace
 //
-// The exit status is 0 if every invariant held, 1 if one did not, 2 if nothing could be run.
+// The exit status is 0 if all invariants held, 1 if one was violated, and 2 for any other error.
 package simcmd
 
 import (
@@ -31,10 +30,10 @@ import (
 	"insideetcd/ch02-raft/sim"
 )
 
-// Scene returns the command as the tool sim of the chapter in folder.
+// Scene returns the "sim" subcommand for the chapter in folder.
 func Scene(folder string, about lang.Text, engines map[string]sim.Engine) scene.Scene {
 	return scene.Scene{Name: "sim", About: about, Tool: func(args []string) int {
-		debug.SetGCPercent(400) // runs are short and allocate much memory
+		debug.SetGCPercent(400) // runs create a lot of short-lived garbage
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 		defer stop()
 		c := Command{Path: "./" + folder + " sim", Engines: engines, Stdout: os.Stdout, Stderr: os.Stderr}
@@ -44,7 +43,7 @@ func Scene(folder string, about lang.Text, engines map[string]sim.Engine) scene.
 
 // Command is the simulator's command line.
 type Command struct {
-	Path    string // as in `go run Path`
+	Path    string // arguments to "go run" that start the command, for use in hints
 	Engines map[string]sim.Engine
 	Stdout  io.Writer
 	Stderr  io.Writer
@@ -63,13 +62,14 @@ type settings struct {
 	out          string
 }
 
-// Main runs the command and returns its exit status. When ctx ends it stops early, and prints what
-// is done.
+// Main runs the command and returns its exit status. If ctx is canceled, it stops early and prints
+// the results so far.
 func (c *Command) Main(ctx context.Context, args []string) int {
 	s, err := c.parse(args)
 	if errors.Is(err, flag.ErrHelp) {
 		return 0
 	}
+
 	ok := false
 	if err == nil {
 		if s.replay {
@@ -106,6 +106,7 @@ func (c *Command) parse(args []string) (*settings, error) {
 	if err := f.Parse(args); err != nil {
 		return nil, err
 	}
+
 	given := map[string]bool{}
 	f.Visit(func(f *flag.Flag) { given[f.Name] = true })
 	return s, c.check(s, f.NArg(), given)
@@ -126,6 +127,7 @@ func (c *Command) check(s *settings, extra int, given map[string]bool) error {
 	case !slices.Contains(trace.Formats, s.format):
 		return fmt.Errorf("-format %s: text, table or json", s.format)
 	}
+
 	if given["seed"] && !s.replay {
 		s.first, s.seeds = s.seed, 1
 	}
@@ -135,7 +137,7 @@ func (c *Command) check(s *settings, extra int, given map[string]bool) error {
 	return nil
 }
 
-// sweep runs one seed after another, until enough are done, one violates an invariant, or ctx ends.
+// sweep runs consecutive seeds until it has run enough of them, one fails, or ctx is canceled.
 func (c *Command) sweep(ctx context.Context, s *settings) (ok bool, err error) {
 	if s.limit > 0 {
 		var cancel context.CancelFunc

@@ -14,21 +14,21 @@ import (
 	"insideetcd/ch02-raft/sim/record"
 )
 
-// shrinkRuns is how many runs may be spent on making a failure small.
+// shrinkRuns is the maximum number of runs to spend on shrinking a failure.
 const shrinkRuns = 500
 
 // totals is the progress of a sweep over seeds.
 type totals struct {
 	nodes    int
 	first    uint64 // the first seed
-	seeds    uint64 // how many seeds are done, without a gap from the first on
+	seeds    uint64 // number of consecutive seeds that have been run
 	stats    sim.Stats
-	hash     uint64 // of all runs' trace hashes
+	hash     uint64 // combines the trace hashes of all runs
 	failures []sim.Result
 }
 
-// runBatch runs the next few seeds on all processors, but no more than limit. It adds the results in the
-// order of their seeds, so the totals do not depend on how the runs were scheduled.
+// runBatch runs the next few seeds on all processors, but no more than limit. It adds the results
+// in the order of their seeds, so the totals do not depend on how the runs were scheduled.
 func (t *totals) runBatch(engine sim.Engine, limit uint64) error {
 	workers := runtime.GOMAXPROCS(0)
 	results := make([]sim.Result, min(uint64(32*workers), limit))
@@ -58,19 +58,22 @@ func (t *totals) runBatch(engine sim.Engine, limit uint64) error {
 	return nil
 }
 
-// String is the last line of a sweep.
+// String returns the summary that is printed at the end of a sweep.
 func (t *totals) String() string {
 	simulated := (time.Duration(t.stats.Micros) * time.Microsecond).Round(time.Second)
 	return fmt.Sprintf("%d seeds × %d servers, %v simulated, %d messages, %d crashes, %d partitions, %d elections, %d requests answered, trace hash %016x, %d violations",
-		t.seeds, t.nodes, simulated, t.stats.Messages, t.stats.Crashes, t.stats.Partitions, t.stats.Elections, t.stats.Answered, t.hash, len(t.failures))
+		t.seeds, t.nodes, simulated, t.stats.Messages, t.stats.Crashes, t.stats.Partitions, t.stats.Elections,
+		t.stats.Answered, t.hash, len(t.failures))
 }
 
-// report prints a failure found by a sweep: seed, invariant, numbers, the shrunk actions, the
-// files, and the commands that reproduce it and show it.
+// report shrinks a failure that a sweep has found, and writes its trace and its recording to files.
+// It prints the violation, the remaining actions, and the commands to reproduce and to watch the
+// run.
 func (c *Command) report(s *settings, r sim.Result) error {
 	small := sim.Shrink(s.engine, r.Case, r.Failure, shrinkRuns)
 	fmt.Fprintf(c.Stdout, "seed %d: %v\n", r.Case.Seed, r.Failure)
 	printShrunk(c.Stdout, r.Case, small)
+
 	var events trace.Log
 	if _, err := sim.Run(s.engine, small.Case, sim.Explain, sim.To(&events)); err != nil {
 		return err
@@ -83,6 +86,7 @@ func (c *Command) report(s *settings, r sim.Result) error {
 	if err != nil {
 		return err
 	}
+
 	fmt.Fprintf(c.Stdout, "trace:  %s\nreplay: go run %s -engine %s -nodes %d -seed %d -replay\nwatch:  %s\n",
 		traceFile, c.Path, s.engineName, s.nodes, r.Case.Seed, watch)
 	return nil
@@ -121,6 +125,7 @@ func (c *Command) replay(s *settings) (ok bool, err error) {
 	if err != nil {
 		return false, err
 	}
+
 	var small sim.Shrunk
 	if r.Failure != nil && !s.whole {
 		small = sim.Shrink(s.engine, plan, r.Failure, shrinkRuns)
@@ -129,6 +134,7 @@ func (c *Command) replay(s *settings) (ok bool, err error) {
 			return false, err
 		}
 	}
+
 	if err := trace.Show(c.Stdout, s.format, events); err != nil || s.format == "json" {
 		return r.Failure == nil, err
 	}

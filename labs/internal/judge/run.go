@@ -17,7 +17,7 @@ import (
 const (
 	ticksPerSecond = 10
 	noSnapshots    = 1_000_000 // entries
-	patience       = 60        // election timeouts for each step of finish; see sim's healTicks
+	patience       = 60        // election timeouts for each step of finish; see sim's healTimeouts
 	recordedMoves  = 4000
 )
 

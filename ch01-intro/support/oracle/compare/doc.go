@@ -1,16 +1,17 @@
-// Package compare runs random histories on the model and on a store or server, and finds the first
-// difference.
+// Package compare runs the same random requests against the model and against a real store or
+// server, and reports the first difference between them.
 //
-// Vocabulary. A history is a list of steps. A [Step] is a number: the seed from which one request
-// is drawn, which depends on the current state of the model (package draw). So steps can be left
-// out; [Shrink] does this until every step is necessary. A [Target] is what is compared with the
-// model: a store in this process, or a server. A [Row] is a known difference, with a name and a
-// reason: the comparison counts it and continues, or ends the history there if the contents differ
-// from then on. Everything else is a [Divergence].
+// The implementation being tested is the [Target]. The input is a history, which is a list of
+// [Step]s. A step is just a seed, from which package draw generates a request that suits the
+// current state of the model. A history therefore still makes sense when steps are removed, and
+// [Shrink] uses that to reduce a failing one.
 //
-// Each request goes to both, and the responses and errors must be equal. Watches are compared from
-// time to time, and always before a compaction: whether a watch gets old events depends on which of
-// the two comes first.
+// Each request is sent to both sides, and their responses and errors must be equal. The events of
+// open watches are compared from time to time. They are always compared before a compaction,
+// because otherwise the result would depend on whether the watch or the compaction got to the old
+// events first.
 //
-// A failure prints the requests of the shrunk history, and its seed.
+// A [Row] describes a difference that is known and accepted. When the comparison meets one, it
+// counts it and continues, or ends the history if the two sides now hold different data. Any other
+// difference is a [Divergence], which lists the requests that led to it.
 package compare

@@ -8,10 +8,11 @@ import (
 	"slices"
 )
 
-// Step is one step of a history: a seed that determines the request.
+// A Step is one element of a history. It is the seed from which a request or another action is
+// generated.
 type Step uint64
 
-// History returns the steps of a seed.
+// History generates n steps from a seed.
 func History(seed uint64, n int) []Step {
 	random := rand.New(rand.NewPCG(seed, 1))
 	steps := make([]Step, n)
@@ -21,28 +22,30 @@ func History(seed uint64, n int) []Step {
 	return steps
 }
 
-// What a step can do instead of a request.
+// These are the actions that a step can take other than sending a request.
 type (
 	watch      struct{ request *pb.WatchCreateRequest }
-	watchCheck struct{} // at all watches
-	cancel     struct{} // the oldest watch
-	// expiry grants a lease, puts keys with it and waits for its end.
+	watchCheck struct{} // compares the events of all watches
+	cancel     struct{} // cancels the oldest watch
+
+	// expiry grants a lease, attaches keys to it, and waits for it to expire.
 	expiry struct {
 		id   int64
 		keys []string
 	}
 )
 
-// draw returns what is done in the step.
+// draw generates the step's request or action, given the current state of the model.
 func (step Step) draw(s *model.Store, o Options) any {
 	random := rand.New(rand.NewPCG(uint64(step), 2))
-	if o.Accounts { // one stream has all watches, and one user
+	if o.Accounts { // no watches, because they would all share one stream and therefore one user
 		return draw.Request(random, s, draw.Options{Accounts: true})
 	}
 	if o.Expiry && random.IntN(500) == 0 {
 		key := func() string { return draw.Keys[random.IntN(len(draw.Keys))] }
 		return expiry{id: 100 + random.Int64N(1<<40), keys: []string{key(), key()}}
 	}
+
 	switch n := random.IntN(100); {
 	case n < 6:
 		return watch{draw.Watch(random, s)}
@@ -54,9 +57,10 @@ func (step Step) draw(s *model.Store, o Options) any {
 	return draw.Request(random, s, draw.Options{StoreOnly: o.StoreOnly})
 }
 
-// Shrink looks for a shorter history that diverges too: it leaves out pieces, large ones first, and
-// keeps a shorter history if it still diverges. It calls diverges at most budget times, and returns
-// the shortest history with its divergence.
+// Shrink searches for a shorter history that also diverges. It tries removing runs of steps,
+// starting with large ones, and keeps each removal that still fails. It calls diverges at most
+// budget times, and returns the shortest history that it found along with that history's
+// divergence.
 func Shrink(steps []Step, first *Divergence, budget int, diverges func([]Step) *Divergence) ([]Step, *Divergence) {
 	for size := (len(steps) + 1) / 2; size > 0; {
 		isShorter := false

@@ -16,15 +16,18 @@ import (
 
 const (
 	pollInterval = 2 * time.Millisecond
-	// settleTime is how long to wait for missing events before a known difference can explain them.
+
+	// settleTime is how long to wait for missing events before attributing them to a known
+	// difference.
 	settleTime = 400 * time.Millisecond
 )
 
-// maxWatches is how many watches a history has open at once.
+// maxWatches is the maximum number of watches that are open at the same time.
 const maxWatches = 5
 
-// Run executes the steps on a new model and on an empty target, and returns the first divergence
-// that no row explains. An error means that the target does not work.
+// Run executes the steps on a new model and on a target that must be empty. It returns the first
+// divergence that is not a known difference. An error means that the target failed in some other
+// way, such as a lost connection.
 func Run(target Target, steps []Step, o Options) (Report, *Divergence, error) {
 	r := newRun(target, o)
 	for _, step := range steps {
@@ -35,8 +38,8 @@ func Run(target Target, steps []Step, o Options) (Report, *Divergence, error) {
 	return r.end(r.finish())
 }
 
-// Replay is Run for a history that is given: requests, and *pb.WatchCreateRequest to begin a watch.
-// The events of the watches are compared at the end.
+// Replay is like [Run], but takes an explicit list of requests. A *pb.WatchCreateRequest starts a
+// watch, whose events are compared at the end.
 func Replay(target Target, history []any, o Options) (Report, *Divergence, error) {
 	r := newRun(target, o)
 	for _, what := range history {
@@ -66,7 +69,7 @@ func (r *run) end(err error) (Report, *Divergence, error) {
 	return r.report, nil, nil
 }
 
-// errEnd: a row has explained a difference after which the contents differ.
+// errEnd ends a history early, after a known difference has left the two sides with different data.
 var errEnd = errors.New("end of history")
 
 type divergedError struct{ *Divergence }
@@ -83,21 +86,21 @@ type run struct {
 	trace   []string
 }
 
-// openWatch is a watch on both.
+// An openWatch is a watch that exists on both the model and the target.
 type openWatch struct {
 	id      int64
 	watcher model.Watcher
-	want    []*mvccpb.Event // since it began
-	// lags: it began in the past, and the target may still be reading the history.
-	lags bool
+	want    []*mvccpb.Event // all events that the model has delivered so far
+	lags    bool            // whether the watch began in the past, and the target may not have caught up
 }
 
-// finish changes every key, so that each watch gets further events. Missing and superfluous events
-// before them are then noticed.
+// finish changes every key, so that each watch receives some final events. Waiting for those
+// exposes any missing or extra events before them.
 func (r *run) finish() error {
 	if r.o.Accounts {
 		return nil // there are no watches
 	}
+
 	err := r.request(&pb.DeleteRangeRequest{Key: []byte{0}, RangeEnd: []byte{0}})
 	for i := 0; i < len(draw.Keys) && err == nil; i++ {
 		err = r.request(&pb.PutRequest{Key: []byte(draw.Keys[i])})
@@ -134,8 +137,10 @@ func (r *run) request(request any) error {
 	if r.o.Skip != nil && r.o.Skip(r.model, request) {
 		return nil
 	}
+
 	r.report.Requests++
 	r.trace = append(r.trace, describe(request))
+
 	before := r.model.Clone()
 	var want, got Outcome
 	want.Response, want.Err = r.model.Do(request)
@@ -161,8 +166,8 @@ func isRefusal(err error) bool {
 	return ok
 }
 
-// diverged looks for a row that explains the difference. It returns nil if there is one and the
-// history can continue.
+// diverged handles a difference between the two sides. It returns nil if the difference is a known
+// one and the history can continue.
 func (r *run) diverged(d *Divergence) error {
 	d.Trace = slices.Clone(r.trace)
 	if row := r.explains(d); row != nil {
@@ -190,14 +195,17 @@ func (r *run) watch(request *pb.WatchCreateRequest) error {
 			return err
 		}
 	}
+
 	r.report.Watches++
 	r.nextID++
 	r.trace = append(r.trace, fmt.Sprintf("watch %d {%v}", r.nextID, request))
+
 	w, want := r.model.Watch(request)
 	got := r.target.Watch(r.nextID, request)
 	if got != nil && !isRefusal(got) {
 		return fmt.Errorf("watch %v: %w", request, got)
 	}
+
 	if want != nil || got != nil {
 		if sameError(want, got) {
 			return nil
@@ -223,8 +231,8 @@ func (r *run) cancelOldest() error {
 	return err
 }
 
-// compareWatches compares the events of all watches so far. It removes a watch that a compaction
-// has ended, and one with a difference that a row explains.
+// compareWatches compares the events that each watch has received so far. It forgets the watches
+// that a compaction has canceled, and those that show a known difference.
 func (r *run) compareWatches() error {
 	for i := 0; i < len(r.watches); i++ {
 		over, err := r.compareWatch(&r.watches[i])
@@ -239,6 +247,8 @@ func (r *run) compareWatches() error {
 	return nil
 }
 
+// compareWatch waits for the target to deliver the events that the model expects. over reports
+// whether the watch has ended.
 func (r *run) compareWatch(w *openWatch) (over bool, err error) {
 	events, watcher, ended := r.model.Events(w.watcher)
 	w.watcher = watcher
@@ -248,6 +258,7 @@ func (r *run) compareWatch(w *openWatch) (over bool, err error) {
 	if ended != nil {
 		want.CompactRevision = r.model.Compacted()
 	}
+
 	deadline := time.Now().Add(r.o.Timeout)
 	settled := time.Now().Add(settleTime)
 	tick := time.NewTicker(pollInterval) // the target may be in another process, so it has to be polled
@@ -261,6 +272,7 @@ func (r *run) compareWatch(w *openWatch) (over bool, err error) {
 		if w.mayHaveEnded(got, r.model.Compacted()) {
 			return true, nil
 		}
+
 		d := &Divergence{Before: r.model.Clone(), Watcher: w.watcher, Events: [2]Watched{want, got}}
 		wronglyCanceled := got.CompactRevision != 0 && want.CompactRevision == 0
 		cannotRecover := wronglyCanceled || len(got.Events) > len(want.Events)
@@ -274,13 +286,16 @@ func (r *run) compareWatch(w *openWatch) (over bool, err error) {
 	}
 }
 
-// mayHaveEnded reports whether the target may have ended a watch correctly: the watch began in the
-// past, had no events yet, and was still reading the history when a compaction came.
+// mayHaveEnded reports whether the target was entitled to cancel a watch that the model did not.
+// That can happen if the watch began in the past, and a compaction arrived before it had delivered
+// any events.
 func (w *openWatch) mayHaveEnded(got Watched, compacted int64) bool {
-	return w.lags && len(got.Events) == 0 && got.CompactRevision > w.watcher.Request.StartRevision && got.CompactRevision <= compacted
+	return w.lags && len(got.Events) == 0 &&
+		got.CompactRevision > w.watcher.Request.StartRevision && got.CompactRevision <= compacted
 }
 
-// expire waits until a lease expires on the target, and then sets the model's clock to this time.
+// expire grants a short lease and waits for it to expire on the target. It then advances the
+// model's clock to match, and compares all keys.
 func (r *run) expire(e expiry) error {
 	if err := r.request(&pb.LeaseGrantRequest{ID: e.id, TTL: r.model.MinTTL}); err != nil {
 		return err
@@ -290,6 +305,7 @@ func (r *run) expire(e expiry) error {
 			return err
 		}
 	}
+
 	r.trace = append(r.trace, fmt.Sprintf("wait for the end of lease %d", e.id))
 	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
@@ -298,13 +314,16 @@ func (r *run) expire(e expiry) error {
 		if err != nil {
 			return err
 		}
-		if got.(*pb.LeaseTimeToLiveResponse).GrantedTTL == 0 { // TTL is also negative while a revocation is late
+		// Check GrantedTTL, because TTL is also negative for an expired lease that has not been
+		// revoked yet.
+		if got.(*pb.LeaseTimeToLiveResponse).GrantedTTL == 0 {
 			break
 		}
 		if time.Since(begin) > time.Minute {
 			return fmt.Errorf("lease %d of %d s has not expired after a minute", e.id, r.model.MinTTL)
 		}
 	}
+
 	r.model.Advance(r.model.Now() + time.Duration(r.model.MinTTL)*time.Second)
 	return r.request(&pb.RangeRequest{Key: []byte{0}, RangeEnd: []byte{0}})
 }
@@ -322,8 +341,8 @@ func sameError(a, b error) bool {
 	return x == nil || *x == *y
 }
 
-// Same reports whether two outcomes are equal: the same error, or responses that differ only in what
-// the model cannot know.
+// Same reports whether two outcomes are equivalent. They must have the same error, or responses
+// that differ only in details that the model cannot predict.
 func Same(want, got Outcome) bool {
 	if want.Err != nil || got.Err != nil {
 		return sameError(want.Err, got.Err)
@@ -333,17 +352,20 @@ func Same(want, got Outcome) bool {
 	return isMessage && isMessageToo && proto.Equal(normalized(x), normalized(y))
 }
 
-// slackSeconds is the maximum time of a history, by which the remaining TTLs may differ.
+// slackSeconds is how far a lease's remaining TTL may differ from the model's. It exceeds the
+// running time of any history.
 const slackSeconds = 1000
 
-// normalized removes what the model cannot know: the member and term of the response, the exact
-// remaining time, and the order of unordered lists.
+// normalized returns a copy of response without the details that the model cannot predict. These
+// are the cluster, member and term, the token, a lease's exact remaining time, and the order of
+// unordered lists.
 func normalized(response proto.Message) proto.Message {
 	response = proto.Clone(response)
 	if with, ok := response.(interface{ GetHeader() *pb.ResponseHeader }); ok && with.GetHeader() != nil {
 		h := with.GetHeader()
 		h.ClusterId, h.MemberId, h.RaftTerm = 0, 0, 0
 	}
+
 	switch r := response.(type) {
 	case *pb.AuthenticateResponse:
 		r.Token = ""

@@ -10,69 +10,82 @@ import (
 	"insideetcd/ch01-intro/model"
 )
 
-// Target is what is compared with the model. At first it is empty, at revision 1.
+// A Target is an implementation to compare with the model. It must start out empty, at revision 1.
 type Target interface {
-	// Do executes a request of model.Store.Do. An error of etcd is a *model.Error; any other error
-	// ends the comparison.
+	// Do executes any request that model.Store.Do accepts. It must report etcd's errors as a
+	// *model.Error. Any other error aborts the comparison.
 	Do(request any) (response any, err error)
-	// Watch creates a watch with a new ID, and returns when it exists. An error of etcd is a
-	// *model.Error.
+
+	// Watch creates a watch with the given unused ID, and returns once it exists. It reports errors
+	// as Do does.
 	Watch(id int64, r *pb.WatchCreateRequest) error
-	// Watched returns all that a watch has received since it began. It does not wait.
+
+	// Watched returns everything that a watch has received so far, without waiting for more.
 	Watched(id int64) Watched
-	// Cancel ends a watch.
+
+	// Cancel cancels a watch.
 	Cancel(id int64) error
 }
 
-// Watched is what a watch has received.
+// Watched holds everything that a watch has received.
 type Watched struct {
 	Events []*mvccpb.Event
-	// CompactRevision is not 0 if the watch was ended by a compaction.
+	// CompactRevision is nonzero if a compaction canceled the watch.
 	CompactRevision int64
 }
 
 // Options are the settings of a comparison.
 type Options struct {
-	// StoreOnly draws only requests that a multi-version store supports without a server: no
-	// compares, no ignore_value, no order, no filters, no revoked leases.
+	// StoreOnly restricts the requests to those that a multi-version store supports without a
+	// server. This excludes compares, IgnoreValue, sorting, filters and revoking leases.
 	StoreOnly bool
-	// Accounts draws users and roles too, and no watches: each request is a model.Call. The target
-	// signs in as this user, or sends an invalid token if it cannot.
+
+	// Accounts adds requests about users and roles, and disables watches. Each request is then a
+	// model.Call. The target must sign in as the call's user, or send an invalid token if it
+	// cannot.
 	Accounts bool
-	// Expiry also draws leases that end by themselves, which takes seconds each time.
+
+	// Expiry adds leases that are left to expire. Each one takes a few seconds.
 	Expiry bool
-	// MinTTL is the target's shortest lease in seconds.
+
+	// MinTTL is the shortest TTL, in seconds, that the target grants.
 	MinTTL int64
-	// Rows are the known differences.
+
+	// Rows lists the known differences.
 	Rows []Row
-	// Skip reports whether to leave out a request because a known difference would end the history.
-	// It may be nil.
+
+	// Skip, if not nil, reports whether to omit a request. It is used to avoid known differences
+	// that would end the history.
 	Skip func(s *model.Store, request any) bool
-	// Timeout is the maximum delay of an event.
+
+	// Timeout is how long to wait for a watch event.
 	Timeout time.Duration
 }
 
-// Row is a known difference.
+// A Row describes a known and accepted difference between the model and a target.
 type Row struct {
 	ID     string
 	Reason string
-	// Ends: the contents differ from here on.
+
+	// Ends is set if the difference leaves the two sides with different data, so the history cannot
+	// continue.
 	Ends bool
-	// Explains reports whether this is the difference.
+
+	// Explains reports whether a divergence is an instance of this difference.
 	Explains func(*Divergence) bool
 }
 
-// Divergence is the first difference.
+// A Divergence describes a point at which the target behaved differently from the model.
 type Divergence struct {
-	Before    *model.Store // the model before the request
-	Request   any          // of a request; nil if the events of a watch differ
+	Before    *model.Store // the model as it was before the request
+	Request   any          // the request, or nil if it is the events of a watch that differ
 	Want, Got Outcome
-	Watcher   model.Watcher // of the watch
-	Events    [2]Watched    // wanted, got
-	Trace     []string      // all requests up to here
+	Watcher   model.Watcher // the watch whose events differ
+	Events    [2]Watched    // its events from the model and from the target
+	Trace     []string      // all requests up to this point
 }
 
-// Outcome is a response or a refusal.
+// An Outcome is the result of a request, which is either a response or an error.
 type Outcome struct {
 	Response any
 	Err      error
@@ -106,7 +119,7 @@ type Report struct {
 	Rows                      map[string]int
 }
 
-// Add adds another report.
+// Add adds the counts in other to r.
 func (r *Report) Add(other Report) {
 	r.Requests += other.Requests
 	r.Watches += other.Watches

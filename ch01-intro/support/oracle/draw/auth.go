@@ -8,16 +8,16 @@ import (
 	"insideetcd/ch01-intro/model"
 )
 
-// Passwords are the possible passwords.
+// Passwords lists the passwords that generated users can have.
 var Passwords = []string{"1", "2"}
 
-// passwordless is a user without a password. They make no calls.
+// passwordless is the name of a user who has no password, and who never makes a call.
 const passwordless = "n"
 
 func (d draw) user() string { return pick(d, "u", "u", "v", model.Root) }
 func (d draw) role() string { return pick(d, "r", "r", "s", model.Root) }
 
-// caller returns a user, mostly one that exists and has some permissions.
+// caller chooses the user who makes a request. It usually picks one that exists.
 func (d draw) caller() string {
 	user := pick(d, "u", "u", "u", "v", model.Root, model.Root)
 	if _, err := d.s.UserRoles(user); err != nil && !d.oneIn(8) {
@@ -29,20 +29,20 @@ func (d draw) caller() string {
 	return user
 }
 
-// authRequest returns a request about users and roles, mostly by root.
+// authRequest generates a request about users or roles, which is usually made by root.
 func (d draw) authRequest() model.Call {
 	call := model.Call{User: model.Root, Request: d.change(d.user(), d.role())}
 	if d.oneIn(8) {
 		call.User = d.caller()
 	}
 	if _, signsIn := call.Request.(*pb.AuthenticateRequest); signsIn {
-		call.User = "" // a user who signs in has no token yet
+		call.User = "" // a client that is signing in has no token yet
 	}
 	return call
 }
 
-// missing returns the next request that is needed until the user and the role exist and
-// authentication is on; nil if there is none.
+// missing returns the next request needed to create the user and the role and to enable
+// authentication. It returns nil if there is nothing to do.
 func (d draw) missing(user, role string) any {
 	if _, err := d.s.UserRoles(user); err != nil {
 		return &pb.AuthUserAddRequest{Name: user, Password: pick(d, Passwords...)}
@@ -50,6 +50,7 @@ func (d draw) missing(user, role string) any {
 	if _, err := d.s.RolePermissions(role); err != nil {
 		return &pb.AuthRoleAddRequest{Name: role}
 	}
+
 	switch roles, err := d.s.UserRoles(model.Root); {
 	case err != nil || d.s.Enabled():
 		return nil
@@ -59,11 +60,12 @@ func (d draw) missing(user, role string) any {
 	return &pb.AuthEnableRequest{}
 }
 
-// change returns a request that changes or reads a user or a role.
+// change generates a request that changes or reads a user or a role.
 func (d draw) change(user, role string) any {
 	if r := d.missing(user, role); r != nil && !d.oneIn(3) {
 		return r
 	}
+
 	password := pick(d, Passwords...)
 	switch d.IntN(24) {
 	case 0:
@@ -100,7 +102,8 @@ func (d draw) change(user, role string) any {
 	return pick[any](d, &pb.AuthUserListRequest{}, &pb.AuthRoleListRequest{})
 }
 
-// permission returns a permission, half of the time for keys for which the role already has one.
+// permission generates a permission. Half of the time, it reuses an interval that the role already
+// has.
 func (d draw) permission(role string) *authpb.Permission {
 	p := &authpb.Permission{}
 	p.Key, p.RangeEnd = d.interval()

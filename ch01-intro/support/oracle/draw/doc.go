@@ -1,7 +1,7 @@
-// Package draw creates random requests. They depend on the random source and on the current state
-// of a model, so that revisions are near the current one, compares often hold, and leases and users
-// often exist. There are only a few keys, users and roles, so that requests often concern the same
-// ones. The same random numbers and the same model give the same request.
+// Package draw generates random requests. It consults the current state of a model so that the
+// requests are interesting: revisions are close to the current one, compares often hold, and leases
+// and users usually exist. It uses only a few keys, users and roles, so that requests often
+// interact. The same random numbers and the same model always produce the same request.
 //
 //	random := rand.New(rand.NewPCG(seed, 0))
 //	store := model.New()
@@ -10,5 +10,5 @@
 //		response, err := store.Do(request) // the tested store should give the same response
 //	}
 //
-// [V2] does it for the tree of the v2 API.
+// [V2] does the same for the v2 API.
 package draw

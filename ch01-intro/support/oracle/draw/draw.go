@@ -9,17 +9,19 @@ import (
 	"insideetcd/ch01-intro/model"
 )
 
-// Options are the settings of Request.
+// Options controls which kinds of requests [Request] generates.
 type Options struct {
-	// StoreOnly leaves out what a multi-version store does not support without a server: compares,
-	// ignore_value, order, filters, revoked leases, invalid requests.
+	// StoreOnly restricts the requests to those that a multi-version store supports without a
+	// server. This excludes compares, IgnoreValue, sorting, filters, revoking leases and invalid
+	// requests.
 	StoreOnly bool
-	// Accounts adds users and roles. Each request is a model.Call then.
+
+	// Accounts adds requests about users and roles. Each request is then wrapped in a model.Call.
 	Accounts bool
 }
 
-// Request draws a request to a store, as model.Store.Do takes it. Some of them are refused;
-// model.Check finds those that are always refused.
+// Request generates a request that can be passed to model.Store.Do. Some of the requests will fail,
+// and model.Check identifies those that would fail on any store.
 func Request(random *rand.Rand, s *model.Store, o Options) any {
 	d := draw{Rand: random, s: s, o: o}
 	if !o.Accounts {
@@ -31,7 +33,7 @@ func Request(random *rand.Rand, s *model.Store, o Options) any {
 	return model.Call{User: d.caller(), Request: d.keysRequest()}
 }
 
-// draw is a random source, with the model.
+// draw holds everything needed to generate a request.
 type draw struct {
 	*rand.Rand
 	s *model.Store
@@ -41,13 +43,14 @@ type draw struct {
 // oneIn returns true with probability 1/n.
 func (d draw) oneIn(n int) bool { return d.IntN(n) == 0 }
 
-// serverOneIn is oneIn for features of a whole server; always false with StoreOnly.
+// serverOneIn is like oneIn, but for features that need a whole server. It is always false with
+// StoreOnly.
 func (d draw) serverOneIn(n int) bool { return !d.o.StoreOnly && d.oneIn(n) }
 
 func pick[T any](random interface{ IntN(int) int }, from ...T) T { return from[random.IntN(len(from))] }
 
-// Keys are few, so that requests often concern the same key. "b\x00" is the first possible key
-// after "b".
+// Keys lists the keys that requests use. There are only a few, so that requests often touch the
+// same one. "b\x00" is included because it is the very next key after "b".
 var Keys = []string{"a", "b", "b\x00", "c", "d"}
 
 func (d draw) keysRequest() any {
@@ -79,7 +82,7 @@ func (d draw) value() []byte { return []byte(fmt.Sprint(d.IntN(6)))[:d.IntN(2)] 
 // lease returns one of a few IDs, or 0 for no lease.
 func (d draw) lease() int64 { return d.Int64N(4) * 11 }
 
-// someLease returns an existing lease, if there are any.
+// someLease usually returns the ID of an existing lease, and otherwise 0.
 func (d draw) someLease() int64 {
 	leases := d.s.LeaseLeases(&pb.LeaseLeasesRequest{}).Leases
 	if len(leases) == 0 || d.oneIn(3) {
@@ -88,9 +91,9 @@ func (d draw) someLease() int64 {
 	return leases[d.IntN(len(leases))].ID
 }
 
-// interval returns a key with a range end, which is often empty. With users the interval always
-// contains the key: for an empty interval, the permissions that etcd 3.4 requires depend on the
-// shape of its tree.
+// interval generates a key and a range end, which is often empty. With Accounts, the interval
+// always contains the key. The reason is that, for an empty interval, the permissions that etcd 3.4
+// requires depend on the shape of its internal tree.
 func (d draw) interval() (key, end []byte) {
 	key = d.key()
 	switch d.IntN(6) {
@@ -107,8 +110,8 @@ func (d draw) interval() (key, end []byte) {
 	return key, end
 }
 
-// revision returns a revision near the current one or near the compact revision. Some do not exist,
-// or not yet.
+// revision generates a revision close to the current one or to the compacted one. It may be
+// compacted or in the future.
 func (d draw) revision() int64 {
 	if d.oneIn(2) {
 		return d.s.Rev() + 1 - d.Int64N(8)
@@ -146,6 +149,7 @@ func (d draw) read() *pb.RangeRequest {
 		r.Limit = d.Int64N(4)
 	}
 	r.CountOnly = d.oneIn(10)
+
 	if d.serverOneIn(3) {
 		r.SortOrder = pb.RangeRequest_SortOrder(d.IntN(3))
 		r.SortTarget = pb.RangeRequest_SortTarget(d.IntN(5))
@@ -169,7 +173,7 @@ func (d draw) deletion() *pb.DeleteRangeRequest {
 	return r
 }
 
-// txn returns a transaction with others inside it, down to the given depth.
+// txn generates a transaction that may contain up to depth levels of nested transactions.
 func (d draw) txn(depth int) *pb.TxnRequest {
 	r := &pb.TxnRequest{Success: d.ops(depth)}
 	if d.o.StoreOnly {
@@ -200,14 +204,18 @@ func (d draw) ops(depth int) (ops []*pb.RequestOp) {
 	return ops
 }
 
-// compare returns a compare that often holds: its value often comes from an existing key.
+// compare generates a compare. It often takes its operand from an existing key, so that it has a
+// good chance of being true.
 func (d draw) compare() *pb.Compare {
 	c := &pb.Compare{
-		Key: d.key(), Target: pb.Compare_CompareTarget(d.IntN(5)), Result: pb.Compare_CompareResult(d.IntN(4)),
+		Key:    d.key(),
+		Target: pb.Compare_CompareTarget(d.IntN(5)),
+		Result: pb.Compare_CompareResult(d.IntN(4)),
 	}
 	if d.oneIn(4) {
 		c.Key, c.RangeEnd = d.interval()
 	}
+
 	kv := &mvccpb.KeyValue{
 		Version:        1,
 		CreateRevision: d.s.Rev(),
@@ -218,6 +226,7 @@ func (d draw) compare() *pb.Compare {
 	if got, err := d.s.Range(&pb.RangeRequest{Key: c.Key}); err == nil && len(got.Kvs) > 0 && !d.oneIn(4) {
 		kv = got.Kvs[0]
 	}
+
 	switch c.Target {
 	case pb.Compare_VERSION:
 		c.TargetUnion = &pb.Compare_Version{Version: kv.Version}
@@ -233,7 +242,7 @@ func (d draw) compare() *pb.Compare {
 	return c
 }
 
-// Watch draws a watch, which may begin in the past or in the future.
+// Watch generates a watch request, whose start revision may be in the past or in the future.
 func Watch(random *rand.Rand, s *model.Store) *pb.WatchCreateRequest {
 	d := draw{Rand: random, s: s}
 	r := &pb.WatchCreateRequest{PrevKv: d.oneIn(2)}
@@ -272,7 +281,7 @@ func (d draw) leaseRequest() any {
 	return &pb.LeaseLeasesRequest{}
 }
 
-// invalidRequest returns a request that every store should refuse.
+// invalidRequest generates a request that is invalid or only just valid.
 func (d draw) invalidRequest() any {
 	bad := &pb.RequestOp{}
 	switch d.IntN(9) {

@@ -8,13 +8,14 @@ import (
 	v2 "insideetcd/ch01-intro/model/v2"
 )
 
-// PathsV2 are few. Some are below other paths that may be files, and some are hidden.
+// PathsV2 lists the paths that v2 requests use. Some are below paths that may be files, and some
+// are hidden.
 var PathsV2 = []string{
 	"/", "/a", "/b", "/d", "/d/a", "/d/b", "/d/e/f", "/_h", "/_h/a", "/d/_h", "/d/_h/a", "/a/b", "/da", "/d/e",
 }
 
-// V2 draws a request to the tree of the v2 API, as Tree.Do takes it: to read (GET and, through the
-// log, QGET), write or delete. Some nodes expire at expires.
+// V2 generates a read, a write or a delete that can be passed to Tree.Do. Some of the writes set
+// the node's expiry time to expires.
 func V2(random *rand.Rand, tree *v2.Tree, expires time.Time) pb.Request {
 	one := func(n int) bool { return random.IntN(n) == 0 }
 	r := pb.Request{Path: pick(random, PathsV2...)}
@@ -46,6 +47,7 @@ func V2(random *rand.Rand, tree *v2.Tree, expires time.Time) pb.Request {
 			compareV2(random, tree, &r)
 		}
 	}
+
 	r.Val = valueV2(random)
 	r.Dir = one(8)
 	if one(4) {
@@ -57,7 +59,7 @@ func V2(random *rand.Rand, tree *v2.Tree, expires time.Time) pb.Request {
 	return r
 }
 
-// preferExisting replaces the path by another one if there is no node, up to three times.
+// preferExisting makes up to three attempts to replace r.Path with a path that exists.
 func preferExisting(random *rand.Rand, tree *v2.Tree, r *pb.Request) {
 	for range 3 {
 		if _, err := tree.Get(r.Path, false); err == nil {
@@ -69,7 +71,7 @@ func preferExisting(random *rand.Rand, tree *v2.Tree, r *pb.Request) {
 
 func valueV2(random *rand.Rand) string { return pick(random, "", "x", "y") }
 
-// compareV2 adds a condition, which often holds.
+// compareV2 adds a condition to r that has a good chance of being true.
 func compareV2(random *rand.Rand, tree *v2.Tree, r *pb.Request) {
 	r.PrevValue = valueV2(random)
 	if random.IntN(2) == 0 {

@@ -1,5 +1,5 @@
-// Package loopback finds free addresses on this machine for servers in other processes, which need
-// their address before they start.
+// Package loopback finds unused local addresses for servers that run in other processes, and that
+// therefore have to be told their addresses before they start.
 package loopback
 
 import (
@@ -11,22 +11,26 @@ import (
 	"time"
 )
 
-// Ports stay below the range from which systems draw the ports of clients, so that no connection
-// can take one while its server is not running.
+// The ports are below the ephemeral range, so an outgoing connection cannot take one while its
+// server is down.
 const first, count = 20000, 12000
 
 var next atomic.Int64
 
-// claimTime is how long no other process gets a port of this one. Listening alone does not keep it: a
-// server listens only some time after its port was chosen, and not while a test has killed it.
+// claimTime is how long a port stays reserved against other users of this package. A TCP listener
+// would not be enough, because a server starts listening only some time after its port is chosen,
+// and stops whenever a test kills it.
 const claimTime = 5 * time.Minute
 
 // Listen listens on a free port of 127.0.0.1.
 func Listen() (net.Listener, error) {
 	for range count {
-		port := first + (int64(os.Getpid())*61+next.Add(1))%count // other processes begin with other ports
+		// Mixing in the PID makes different processes start at different ports.
+		port := first + (int64(os.Getpid())*61+next.Add(1))%count
 		addr := net.JoinHostPort("127.0.0.1", strconv.FormatInt(port, 10))
-		claim, err := net.ListenPacket("udp", addr) // the same number in UDP, which no server uses
+
+		// Reserve the port by binding the UDP port with the same number, which the servers never use.
+		claim, err := net.ListenPacket("udp", addr)
 		if err != nil {
 			continue
 		}
@@ -38,7 +42,7 @@ func Listen() (net.Listener, error) {
 	return nil, errors.New("no free port on 127.0.0.1 between 20000 and 32000")
 }
 
-// FreeAddr returns a HOST:PORT with a free port.
+// FreeAddr returns an unused address of the form HOST:PORT.
 func FreeAddr() (string, error) {
 	l, err := Listen()
 	if err != nil {
@@ -47,7 +51,7 @@ func FreeAddr() (string, error) {
 	return l.Addr().String(), l.Close()
 }
 
-// Free is FreeAddr for tests: t fails if there is none.
+// Free is like [FreeAddr], but fails the test on an error.
 func Free(t interface {
 	Helper()
 	Fatal(args ...any)

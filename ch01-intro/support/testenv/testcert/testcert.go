@@ -1,5 +1,4 @@
-// Package testcert makes certificates for tests: a CA, certificates that it signs, and lists of
-// revoked ones.
+// Package testcert creates certificate authorities, certificates and revocation lists for tests.
 package testcert
 
 import (
@@ -22,31 +21,31 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// CA signs certificates.
+// A CA is a certificate authority.
 type CA struct {
-	File string // its own certificate, PEM
+	File string // path of the CA's own certificate, in PEM format
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
 	dir  string
-	last atomic.Int64 // serial number; parallel tests share a CA
+	last atomic.Int64 // latest serial number; atomic because parallel tests share a CA
 }
 
-// Name has the names and addresses in a certificate.
+// A Name describes the certificate that [CA.Issue] should create.
 type Name struct {
 	CN    string
 	IPs   []string // nil means 127.0.0.1
 	Hosts []string
-	Until time.Time // zero means tomorrow
+	Until time.Time // expiry time; the default is 24 hours from now
 	Edit  Edit      // may be nil
 }
 
 // An Edit changes a certificate before it is signed.
 type Edit func(*x509.Certificate)
 
-// NewCA makes a CA whose files are removed after the test.
+// NewCA creates a self-signed CA. Its files are removed when the test ends.
 func NewCA(t testing.TB, cn string, edits ...Edit) *CA { return newCA(t, cn, nil, edits) }
 
-// NewCA makes a CA with a certificate that ca has signed.
+// NewCA creates an intermediate CA that is signed by ca.
 func (ca *CA) NewCA(t testing.TB, cn string, edits ...Edit) *CA { return newCA(t, cn, ca, edits) }
 
 func newCA(t testing.TB, cn string, issuer *CA, edits []Edit) *CA {
@@ -54,10 +53,15 @@ func newCA(t testing.TB, cn string, issuer *CA, edits []Edit) *CA {
 	require.NoError(t, err)
 	ca := &CA{key: key, dir: t.TempDir()}
 	ca.last.Store(1)
+
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: cn},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour),
-		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
+		SerialNumber:          big.NewInt(1),
+		Subject:               pkix.Name{CommonName: cn},
+		NotBefore:             time.Now().Add(-time.Hour),
+		NotAfter:              time.Now().Add(24 * time.Hour),
+		IsCA:                  true,
+		BasicConstraintsValid: true,
+		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 	}
 	parent, signer := template, key
 	if issuer != nil {
@@ -67,6 +71,7 @@ func newCA(t testing.TB, cn string, issuer *CA, edits []Edit) *CA {
 	for _, edit := range edits {
 		edit(template)
 	}
+
 	der, err := x509.CreateCertificate(rand.Reader, template, parent, &key.PublicKey, signer)
 	require.NoError(t, err)
 	ca.cert, err = x509.ParseCertificate(der)
@@ -75,7 +80,8 @@ func newCA(t testing.TB, cn string, issuer *CA, edits []Edit) *CA {
 	return ca
 }
 
-// Issue makes a certificate for servers and clients and returns its files.
+// Issue creates a certificate that is valid for both servers and clients, and returns the paths of
+// its files.
 func (ca *CA) Issue(t testing.TB, name Name) (certFile, keyFile string) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	require.NoError(t, err)
@@ -85,10 +91,15 @@ func (ca *CA) Issue(t testing.TB, name Name) (certFile, keyFile string) {
 	if name.IPs == nil {
 		name.IPs = []string{"127.0.0.1"}
 	}
+
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(ca.last.Add(1)), Subject: pkix.Name{CommonName: name.CN}, DNSNames: name.Hosts,
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: name.Until, KeyUsage: x509.KeyUsageDigitalSignature,
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+		SerialNumber: big.NewInt(ca.last.Add(1)),
+		Subject:      pkix.Name{CommonName: name.CN},
+		DNSNames:     name.Hosts,
+		NotBefore:    time.Now().Add(-time.Hour),
+		NotAfter:     name.Until,
+		KeyUsage:     x509.KeyUsageDigitalSignature,
+		ExtKeyUsage:  []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
 	for _, ip := range name.IPs {
 		template.IPAddresses = append(template.IPAddresses, net.ParseIP(ip))
@@ -96,13 +107,17 @@ func (ca *CA) Issue(t testing.TB, name Name) (certFile, keyFile string) {
 	if name.Edit != nil {
 		name.Edit(template)
 	}
+
+	// Go refuses to create a certificate with a negative serial number, although other programs do.
+	// To get one, patch the number in afterward.
 	serial := template.SerialNumber
-	template.SerialNumber = new(big.Int).Abs(serial) // Go creates no negative ones; other programs do
+	template.SerialNumber = new(big.Int).Abs(serial)
 	der, err := x509.CreateCertificate(rand.Reader, template, ca.cert, &key.PublicKey, ca.key)
 	require.NoError(t, err)
 	if serial.Sign() < 0 {
 		der = ca.withSerial(t, der, serial)
 	}
+
 	keyDER, err := x509.MarshalECPrivateKey(key)
 	require.NoError(t, err)
 	certFile = ca.write(t, "*-"+name.CN+".crt", "CERTIFICATE", der)
@@ -110,11 +125,11 @@ func (ca *CA) Issue(t testing.TB, name Name) (certFile, keyFile string) {
 	return certFile, keyFile
 }
 
-// withSerial returns a certificate with another serial number.
+// withSerial replaces the serial number in a certificate, and signs it again.
 func (ca *CA) withSerial(t testing.TB, der []byte, serial *big.Int) []byte {
 	cert, err := x509.ParseCertificate(der)
 	require.NoError(t, err)
-	var fields []asn1.RawValue // the version, the serial number, ...
+	var fields []asn1.RawValue // the serial number is the second field, after the version
 	_, err = asn1.Unmarshal(cert.RawTBSCertificate, &fields)
 	require.NoError(t, err)
 	fields[1].FullBytes, err = asn1.Marshal(serial)
@@ -122,18 +137,22 @@ func (ca *CA) withSerial(t testing.TB, der []byte, serial *big.Int) []byte {
 	return ca.sign(t, fields)
 }
 
-// Revoke writes a list of revoked certificates, given by their files, and returns its file.
+// Revoke writes a revocation list for the certificates in the given files, and returns its path.
 func (ca *CA) Revoke(t testing.TB, certFiles ...string) string { return ca.revoke(t, 2, certFiles) }
 
-// RevokeV1 is Revoke with a list of version 1, which openssl writes if it has no crlnumber.
+// RevokeV1 is like [CA.Revoke], but writes a version 1 list, as OpenSSL does when no crlnumber is
+// configured.
 func (ca *CA) RevokeV1(t testing.TB, certFiles ...string) string { return ca.revoke(t, 1, certFiles) }
 
 func (ca *CA) revoke(t testing.TB, version int, certFiles []string) string {
 	now := time.Now().UTC()
 	//nolint:staticcheck // x509.CreateRevocationList cannot write a list of version 1.
 	list := pkix.TBSCertificateList{
-		Version: version - 1, Signature: ecdsaWithSHA256, Issuer: ca.cert.Subject.ToRDNSequence(),
-		ThisUpdate: now.Add(-time.Hour), NextUpdate: now.Add(time.Hour),
+		Version:    version - 1,
+		Signature:  ecdsaWithSHA256,
+		Issuer:     ca.cert.Subject.ToRDNSequence(),
+		ThisUpdate: now.Add(-time.Hour),
+		NextUpdate: now.Add(time.Hour),
 	}
 	for _, file := range certFiles {
 		list.RevokedCertificates = append(list.RevokedCertificates,
@@ -144,13 +163,14 @@ func (ca *CA) revoke(t testing.TB, version int, certFiles []string) string {
 
 var ecdsaWithSHA256 = pkix.AlgorithmIdentifier{Algorithm: asn1.ObjectIdentifier{1, 2, 840, 10045, 4, 3, 2}}
 
-// sign returns the content of a certificate or of a list with a signature (RFC 5280 §4.1, §5.1).
+// sign encodes and signs the body of a certificate or a revocation list (RFC 5280 §4.1, §5.1).
 func (ca *CA) sign(t testing.TB, content any) []byte {
 	der, err := asn1.Marshal(content)
 	require.NoError(t, err)
 	hash := sha256.Sum256(der)
 	signature, err := ecdsa.SignASN1(rand.Reader, ca.key, hash[:])
 	require.NoError(t, err)
+
 	bits := asn1.BitString{Bytes: signature, BitLength: 8 * len(signature)}
 	der, err = asn1.Marshal([]any{asn1.RawValue{FullBytes: der}, ecdsaWithSHA256, bits})
 	require.NoError(t, err)
@@ -167,7 +187,8 @@ func Read(t testing.TB, file string) *x509.Certificate {
 	return cert
 }
 
-// Join writes several files into one, such as a chain or a bundle of CAs, and returns it.
+// Join concatenates several files, for example to form a chain or a CA bundle, and returns the path
+// of the result.
 func Join(t testing.TB, files ...string) string {
 	var all []byte
 	for _, file := range files {

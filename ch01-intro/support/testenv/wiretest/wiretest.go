@@ -1,13 +1,15 @@
-// Package wiretest compares hand-written messages with the protobuf library. A test repeats the
-// layout as proto2 source; a dynamic message of this layout reads and writes the same values by
-// reflection, and the two must agree:
+// Package wiretest checks hand-written protobuf messages against the protobuf library. A test
+// describes the message's layout in proto2 source, from which the library builds a dynamic message.
+// The two implementations must then agree:
 //
-//   - byte for byte when writing, with every field present that 3.4 always writes;
-//   - value for value when reading, also random bytes: the hand-written reader accepts what the
-//     library accepts, unless a known field has the wrong wire type.
+//   - When encoding, they must produce the same bytes, including every field that etcd 3.4 always
+//     writes.
+//   - When decoding, they must produce the same values, even for random input. The hand-written
+//     decoder must accept whatever the library accepts, unless a known field has the wrong wire
+//     type.
 //
-// Go fields are found by their proto names, ignoring case and underscores: node_id is
-// NodeID.
+// Go fields are matched to proto fields by name, ignoring case and underscores, so NodeID matches
+// node_id.
 package wiretest
 
 import (
@@ -31,7 +33,7 @@ import (
 	"insideetcd/ch01-intro/api/wire"
 )
 
-// Message is a hand-written message: T is the struct, and *T has the methods.
+// Message is the constraint for a hand-written message, where T is the struct and *T has the methods.
 type Message[T any] interface {
 	*T
 	wire.Message
@@ -39,10 +41,10 @@ type Message[T any] interface {
 	Unmarshal(b []byte) error
 }
 
-// Schema is the layout of some messages, compiled from proto2 source.
+// A Schema describes the layout of a set of messages.
 type Schema struct{ file protoreflect.FileDescriptor }
 
-// Compile reads messages and enums in proto2 source, without the syntax line.
+// Compile compiles proto2 definitions of messages and enums. The source must omit the syntax line.
 func Compile(t testing.TB, source string) Schema {
 	t.Helper()
 	compiler := protocompile.Compiler{Resolver: &protocompile.SourceResolver{
@@ -62,8 +64,8 @@ func (s Schema) message(t testing.TB, name string) protoreflect.MessageDescripto
 	return md
 }
 
-// CheckWriting encodes the values, and random ones, by hand and with the library. The random ones
-// depend on the seed alone.
+// CheckWriting checks that the hand-written code and the library produce the same encoding, both
+// for the given values and for random ones that are generated from seed.
 func CheckWriting[T any, M Message[T]](t *testing.T, s Schema, name string, seed int64, values ...T) {
 	t.Helper()
 	md := s.message(t, name)
@@ -73,6 +75,7 @@ func CheckWriting[T any, M Message[T]](t *testing.T, s Schema, name string, seed
 		require.True(t, ok)
 		values = append(values, v.Interface().(T))
 	}
+
 	for i, v := range values {
 		hint := fmt.Sprintf("value %d of seed %d: %+v", i, seed, v)
 		dynamic := dynamicpb.NewMessage(md)
@@ -83,8 +86,8 @@ func CheckWriting[T any, M Message[T]](t *testing.T, s Schema, name string, seed
 	}
 }
 
-// CheckBytes decodes bytes that a real server wrote, and encodes them again in every way: the
-// result must be the same. It returns the message.
+// CheckBytes decodes bytes that a real server wrote, and checks that every encoding method
+// reproduces them. It returns the decoded message.
 func CheckBytes[T any, M Message[T]](t *testing.T, b []byte) T {
 	t.Helper()
 	var v T
@@ -93,7 +96,8 @@ func CheckBytes[T any, M Message[T]](t *testing.T, b []byte) T {
 	return v
 }
 
-// checkForms encodes v in every way; each result must be want, and decode to v.
+// checkForms checks that every encoding method turns v into want, and that want survives a round
+// trip.
 func checkForms[T any, M Message[T]](t *testing.T, v T, want []byte, hint string) {
 	t.Helper()
 	m := M(&v)
@@ -118,14 +122,15 @@ func checkForms[T any, M Message[T]](t *testing.T, v T, want []byte, hint string
 	var back T
 	require.NoError(t, M(&back).Unmarshal(got), hint)
 	for i := range got {
-		got[i] = 0xee // this changes a message that shares memory with its input
+		got[i] = 0xee // this would corrupt a message that aliases its input
 	}
 	again, err := M(&back).Marshal()
 	require.NoError(t, err)
 	require.Equal(t, want, again, "read and written again: %s", hint)
 }
 
-// FuzzReading decodes arbitrary bytes by hand and with the library.
+// FuzzReading checks that the hand-written code and the library agree when they decode arbitrary
+// bytes.
 func FuzzReading[T any, M Message[T]](f *testing.F, s Schema, name string, seeds ...[]byte) {
 	md := s.message(f, name)
 	for _, seed := range seeds {
@@ -139,6 +144,7 @@ func FuzzReading[T any, M Message[T]](f *testing.F, s Schema, name string, seeds
 		value := v.Interface().(T)
 		f.Add(M(&value).AppendTo(nil))
 	}
+
 	f.Fuzz(func(t *testing.T, b []byte) {
 		var got T
 		err := M(&got).Unmarshal(b)
@@ -161,8 +167,8 @@ func FuzzReading[T any, M Message[T]](f *testing.F, s Schema, name string, seeds
 	})
 }
 
-// fillMessage copies the fields of the struct from to the message to, except nil pointers and nil
-// byte slices.
+// fillMessage copies the fields of a Go struct into a dynamic message, skipping nil pointers and
+// nil byte slices.
 func fillMessage(to protoreflect.Message, from reflect.Value) {
 	fields := to.Descriptor().Fields()
 	for i := range fields.Len() {
@@ -193,8 +199,8 @@ func fillMessage(to protoreflect.Message, from reflect.Value) {
 	}
 }
 
-// fillStruct is the inverse of fillMessage. Absent fields stay zero, as in the hand-written
-// messages.
+// fillStruct is the inverse of fillMessage. Absent fields are left at zero, as the hand-written
+// decoders do.
 func fillStruct(to reflect.Value, from protoreflect.Message) {
 	from.Range(func(fd protoreflect.FieldDescriptor, value protoreflect.Value) bool {
 		v := goField(to, fd)
@@ -232,12 +238,14 @@ func goField(v reflect.Value, fd protoreflect.FieldDescriptor) reflect.Value {
 	return field
 }
 
-// Recorded reads a file of bytes that a real server wrote: each line has a kind and the bytes in
-// hex; # begins a comment. It returns the bytes by kind, in the order of the file.
+// Recorded reads a file of messages that a real server wrote. Each line has a kind followed by the
+// bytes in hexadecimal, unless it is a comment that begins with #. The result groups the messages
+// by kind, in file order.
 func Recorded(t testing.TB, path string) map[string][][]byte {
 	t.Helper()
 	text, err := os.ReadFile(path)
 	require.NoError(t, err)
+
 	recorded := map[string][][]byte{}
 	for line := range strings.Lines(string(text)) {
 		line = strings.TrimSpace(line)

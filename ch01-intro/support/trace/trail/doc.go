@@ -1,4 +1,5 @@
-// Package trail follows one request through the system, and makes every picture of its hops.
+// Package trail follows one request through the system, and displays the hops that it made (see
+// package hop).
 //
 // A [Recorder] is the hook of one member. [Record] collects the hops of several recorders while a
 // function runs, and [Follow] picks those that belong to one call. They can be shown in three ways:

@@ -7,9 +7,10 @@ import (
 	"insideetcd/ch01-intro/hop"
 )
 
-// Follow returns the hops of one call, in the order of time. For example, call 7 is proposed under
-// ID 52, and the apply loop finds ID 52 in the entry of term 2 with index 9. So all hops of that
-// entry, on any member, belong to call 7.
+// Follow returns the hops that belong to one call, in chronological order. It finds them by
+// following the links between IDs. For example, call 7 is proposed with ID 52, and the apply loop
+// finds ID 52 in the entry with term 2 and index 9. All hops of that entry, on any member,
+// therefore belong to call 7.
 func Follow(hops []hop.Hop, call uint64) []hop.Hop {
 	known := knownIDs{
 		call:      call,
@@ -28,8 +29,10 @@ func Follow(hops []hop.Hop, call uint64) []hop.Hop {
 			}
 		}
 	}
+
 	hops = slices.DeleteFunc(slices.Clone(hops), func(h hop.Hop) bool { return !known.match(h.IDs) })
-	slices.SortStableFunc(hops, func(a, b hop.Hop) int { return a.At.Compare(b.At) }) // clocks may be coarse
+	// The sort is stable because a coarse clock can give several hops the same time.
+	slices.SortStableFunc(hops, func(a, b hop.Hop) int { return a.At.Compare(b.At) })
 	return relevantHops(hops)
 }
 
@@ -45,15 +48,16 @@ func Made(hops []hop.Hop) (ids hop.IDs) {
 	return ids
 }
 
-// relevantHops leaves out hops on which the response does not depend: every member applies the entry,
-// but only the one that received the request answers with the result. Sending an entry to several
-// followers counts as one hop.
+// relevantHops omits the hops that the response does not depend on. For example, every member
+// applies the entry, but only the one that received the request returns the result. Sending an
+// entry to several followers is merged into a single hop.
 func relevantHops(hops []hop.Hop) []hop.Hop {
 	asked, follows := map[string]bool{}, map[string]bool{}
 	for _, h := range hops {
 		asked[h.Member] = asked[h.Member] || h.Call != 0
 		follows[h.Member] = follows[h.Member] || h.Step == hop.Received
 	}
+
 	hops = slices.DeleteFunc(hops, func(h hop.Hop) bool {
 		switch h.Step {
 		case hop.Applying, hop.Stored, hop.Applied:
@@ -65,18 +69,19 @@ func relevantHops(hops []hop.Hop) []hop.Hop {
 		}
 		return false
 	})
+
 	return slices.CompactFunc(hops, func(a, b hop.Hop) bool {
 		a.Peer = b.Peer
 		return a.Member == b.Member && a.Step == b.Step && a.IDs == b.IDs
 	})
 }
 
-// knownIDs are the known IDs of a call.
+// knownIDs is the set of IDs that are known to belong to a call.
 type knownIDs struct {
 	call      uint64
 	requests  map[uint64]bool
-	terms     map[uint64]uint64  // by index
-	rounds    map[[2]uint64]bool // with their terms
+	terms     map[uint64]uint64  // maps an entry's index to its term
+	rounds    map[[2]uint64]bool // keyed by term and round
 	revisions map[int64]bool
 }
 

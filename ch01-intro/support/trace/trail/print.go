@@ -9,12 +9,12 @@ import (
 )
 
 const (
-	margin = 13 // columns before the text of a hop: the time
-	page   = 79
+	margin = 13 // width of the column that shows the elapsed time
+	page   = 79 // total width of a line
 )
 
-// Print prints hops for people. Each goroutine is a paragraph: between two of them the request went
-// through a channel, a queue or the network.
+// Print writes hops in a human-readable form, starting a new paragraph whenever the goroutine
+// changes. Between two paragraphs, the request passed through a channel, a queue or the network.
 func Print(out io.Writer, in lang.Language, hops []hop.Hop) {
 	var before hop.Hop
 	for _, h := range hops {
@@ -29,7 +29,7 @@ func Print(out io.Writer, in lang.Language, hops []hop.Hop) {
 	}
 }
 
-// since returns the time between two hops, "" for the first.
+// since formats the time between two hops. It returns "" if h is the first.
 func since(before, h hop.Hop) string {
 	if before.At.IsZero() {
 		return ""
@@ -37,7 +37,7 @@ func since(before, h hop.Hop) string {
 	return fmt.Sprintf("%8.3f ms", h.At.Sub(before.At).Seconds()*1000)
 }
 
-// newIDs returns the IDs of the request that the previous hop did not have.
+// newIDs formats the IDs that differ from those of the previous hop.
 func newIDs(of, before hop.IDs) (lines []string) {
 	if of.Request != 0 && of.Request != before.Request {
 		lines = append(lines, fmt.Sprintf("request=%x", of.Request))

@@ -6,14 +6,15 @@ import (
 	"insideetcd/ch01-intro/hop"
 )
 
-// Recorder is a member's hook: its method Hook records hops while the recorder is open.
+// A Recorder collects the hops of one member. Its Hook method records them only while the Recorder
+// is open.
 type Recorder struct {
 	Member string
 	hops   atomic.Pointer[chan hop.Hop]
 }
 
-// Open starts recording. At most the given number of hops wait in the channel, and further ones are
-// lost. close ends it. ok is false if the recorder is already open.
+// Open starts recording, and returns a channel of hops and a function that stops the recording. If
+// the channel's buffer is full, new hops are dropped. ok is false if the recorder is already open.
 func (r *Recorder) Open(buffer int) (hops <-chan hop.Hop, close func(), ok bool) {
 	kept := make(chan hop.Hop, buffer)
 	if !r.hops.CompareAndSwap(nil, &kept) {
@@ -22,7 +23,8 @@ func (r *Recorder) Open(buffer int) (hops <-chan hop.Hop, close func(), ok bool)
 	return kept, func() { r.hops.CompareAndSwap(&kept, nil) }, true
 }
 
-// Hook is a hop.Hook. It ignores a step without IDs, which belongs to a call that is not traced.
+// Hook implements [hop.Hook]. It ignores steps without IDs, which belong to calls that are not
+// being traced.
 func (r *Recorder) Hook(step hop.Step, of hop.IDs) {
 	hops := r.hops.Load()
 	if hops == nil || of == (hop.IDs{}) {
@@ -34,7 +36,8 @@ func (r *Recorder) Hook(step hop.Step, of hop.IDs) {
 	}
 }
 
-// Record returns the hops that the recorders get while do runs. They MUST be closed before.
+// Record calls do, and returns the hops that the recorders collected meanwhile. None of them may
+// already be open.
 func Record(do func() error, recorders ...*Recorder) (hops []hop.Hop, err error) {
 	kept := make(chan hop.Hop, 10_000)
 	for _, r := range recorders {
@@ -44,6 +47,7 @@ func Record(do func() error, recorders ...*Recorder) (hops []hop.Hop, err error)
 	for _, r := range recorders {
 		r.hops.Store(nil)
 	}
+
 	for len(kept) > 0 {
 		hops = append(hops, <-kept)
 	}

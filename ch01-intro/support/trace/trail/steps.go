@@ -8,12 +8,12 @@ import (
 // Meaning explains what happens at a step, and which goroutine receives the request next.
 func Meaning(step hop.Step) lang.Text { return steps[step].meaning }
 
-// description is everything that the pictures say about one step.
+// description holds everything that the drawings need to know about one step.
 type description struct {
 	meaning lang.Text
 	label   lang.Text // the word in the step's box in a Way; empty if no Way shows the step
-	result  lang.Text // the note on a row of a Timeline that has reached this step; may be empty
-	layer   string    // the row of a Timeline, one of layers
+	result  lang.Text // note to show in a Timeline once this step is reached; may be empty
+	layer   string    // the layer that determines its row in a Timeline; see layers
 	walk    string    // the walk that explains the step
 }
 

@@ -9,23 +9,23 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Timeline is the path of a request through a cluster, with one row for each layer of each member
-// that it has passed. final/companion/static/live-way.js draws it.
+// A Timeline is the path of a request through a cluster. It has one row for each layer of each
+// member that the request passed through. It is drawn by final/companion/static/live-way.js.
 type Timeline struct {
-	Index    uint64   `json:"index"` // of its entry; 0 if it has none
+	Index    uint64   `json:"index"` // index of the request's log entry, or 0 if it has none
 	Term     uint64   `json:"term"`
-	Revision int64    `json:"revision"` // that it has made; may be 0
+	Revision int64    `json:"revision"` // revision that the request created, or 0
 	Rows     []row    `json:"rows"`
-	Hops     []point  `json:"hops"` // in the order of time
+	Hops     []point  `json:"hops"` // in chronological order
 	Links    []link   `json:"links"`
-	Untraced []string `json:"untraced"` // the members whose hops are missing
+	Untraced []string `json:"untraced"` // members whose hops are not available
 }
 
 type row struct {
 	Member string `json:"member"`
 	Layer  string `json:"layer"`
-	Note   string `json:"note"` // what has come of it
-	Walk   string `json:"walk"` // that explains the note
+	Note   string `json:"note"` // outcome of the request in this layer
+	Walk   string `json:"walk"` // the walk that explains the note
 }
 
 type point struct {
@@ -38,22 +38,31 @@ type point struct {
 	Walk    string   `json:"walk"`
 }
 
-// link connects two hops, by their places in Hops.
+// A link connects two hops, which are given as indexes into Timeline.Hops.
 type link struct {
 	From int    `json:"from"`
 	To   int    `json:"to"`
 	Kind string `json:"kind"`
 }
 
-var layers = []string{"", "gRPC", "server", "raft", "WAL", "store"} // from the top; the client has only one
+// layers lists a member's rows from top to bottom. The client has just one row, with the empty name.
+var layers = []string{"", "gRPC", "server", "raft", "WAL", "store"}
 
-// kinds says which steps are linked. A request and a reply go to another member.
+// kinds lists the pairs of steps that are linked, and the kind of each link. A "request" or a
+// "reply" leads to another member, whereas the other kinds stay within one.
 var kinds = map[[2]hop.Step]string{
-	{hop.Sent, hop.Returned}: "wait", {hop.Watching, hop.Delivered}: "wait", {hop.Checked, hop.Replied}: "wait",
-	{hop.Proposed, hop.Answered}: "wait", {hop.Waiting, hop.Woken}: "wait", {hop.Watched, hop.Taken}: "wait",
-	{hop.Saving, hop.Saved}: "disk", {hop.Received, hop.Saved}: "disk",
-	{hop.Replicated, hop.Received}: "request", {hop.Confirming, hop.Questioned}: "request",
-	{hop.Acknowledged, hop.Committed}: "reply", {hop.Questioned, hop.Confirmed}: "reply",
+	{hop.Sent, hop.Returned}:          "wait",
+	{hop.Watching, hop.Delivered}:     "wait",
+	{hop.Checked, hop.Replied}:        "wait",
+	{hop.Proposed, hop.Answered}:      "wait",
+	{hop.Waiting, hop.Woken}:          "wait",
+	{hop.Watched, hop.Taken}:          "wait",
+	{hop.Saving, hop.Saved}:           "disk",
+	{hop.Received, hop.Saved}:         "disk",
+	{hop.Replicated, hop.Received}:    "request",
+	{hop.Confirming, hop.Questioned}:  "request",
+	{hop.Acknowledged, hop.Committed}: "reply",
+	{hop.Questioned, hop.Confirmed}:   "reply",
 }
 
 var (
@@ -62,13 +71,19 @@ var (
 	newRevision  = lang.Text{EN: "makes revision %d", ZH: "產生revision %d"}
 )
 
-// NewTimeline arranges the hops that Follow has found in a cluster with the given number of members.
+// NewTimeline lays out the hops that [Follow] returned, for a cluster with the given number of
+// members.
 func NewTimeline(hops []hop.Hop, members int, untraced []string, in lang.Language) Timeline {
 	made := Made(hops)
 	f := Timeline{
-		Index: made.Index, Term: made.Term, Revision: made.Revision,
-		Rows: rowsOf(hops), Links: linksOf(hops), Untraced: untraced,
+		Index:    made.Index,
+		Term:     made.Term,
+		Revision: made.Revision,
+		Rows:     rowsOf(hops),
+		Links:    linksOf(hops),
+		Untraced: untraced,
 	}
+
 	passed := map[hop.Step]int{}
 	for _, h := range hops {
 		step := steps[h.Step]
@@ -100,13 +115,15 @@ func NewTimeline(hops []hop.Hop, members int, untraced []string, in lang.Languag
 	return f
 }
 
-// rowsOf puts the client first, then the member that it has asked, then the others.
+// rowsOf returns the rows that the hops need. The client comes first, then the member that it
+// contacted, and then the other members by name.
 func rowsOf(hops []hop.Hop) (rows []row) {
 	var members []string
 	for _, h := range hops {
 		members = append(members, h.Member)
 		rows = append(rows, row{Member: h.Member, Layer: steps[h.Step].layer})
 	}
+
 	order := func(r row) string {
 		return fmt.Sprint(min(slices.Index(members, r.Member), 2), r.Member, slices.Index(layers, r.Layer))
 	}
@@ -114,8 +131,9 @@ func rowsOf(hops []hop.Hop) (rows []row) {
 	return slices.Compact(rows)
 }
 
-// linksOf links two hops whose steps belong together, unless one of the steps is repeated between them. So a
-// follower that acknowledges after the commit has no link: the leader has not waited for it.
+// linksOf links each pair of hops whose steps are listed in kinds, unless either step occurs again
+// between them. A follower that acknowledges an entry after it was committed gets no link, which
+// shows that the leader did not wait for it.
 func linksOf(hops []hop.Hop) []link {
 	links := []link{}
 	for i, from := range hops {
@@ -130,7 +148,8 @@ func linksOf(hops []hop.Hop) []link {
 			repeats := func(h hop.Hop) bool {
 				return h.Step == from.Step && h.Member == from.Member || h.Step == to.Step && h.Member == to.Member
 			}
-			// A reply goes to the member that has asked. If that is another etcd, its hops are missing.
+			// A reply can only go to a member that sent a request. If the real sender was not
+			// traced, the reply is left without a link.
 			asks := func(h hop.Hop) bool {
 				return h.Member == to.Member && (h.Step == hop.Replicated || h.Step == hop.Confirming)
 			}

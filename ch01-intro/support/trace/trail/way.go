@@ -10,23 +10,23 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Way is a frame of the drawing "waterfall": the hops of one request, each in the row of its
-// goroutine. It keeps their order, but not their times or the request's ID, because a recorded
-// scene must be the same in every run.
+// A Way is one frame of the "waterfall" drawing, which shows the path of a request with one row per
+// goroutine. It keeps the order of the hops but omits their times and the request's real ID,
+// because a recorded scene must come out the same in every run.
 type Way struct {
 	Request  string `json:"request"`
 	Hops     []Box  `json:"hops"`
-	At       int    `json:"at"` // the last hop that has happened
+	At       int    `json:"at"` // index of the latest hop that has happened
 	Term     uint64 `json:"term,omitempty"`
-	Code     *code  `json:"code,omitempty"` // of that hop
+	Code     *code  `json:"code,omitempty"` // source location of that hop
 	Response string `json:"response,omitempty"`
 }
 
-// Box is a step in a Way: one that a hook has reported, or one that the scene has added.
+// A Box is one step in a [Way]. It was either reported by a hook or added by the scene.
 type Box struct {
 	Row    string   `json:"row"`
 	Step   hop.Step `json:"step"`
-	Value  string   `json:"value,omitempty"` // that the request has got here, or is known by
+	Value  string   `json:"value,omitempty"` // ID, log position or revision to show with the step
 	Broken bool     `json:"broken,omitempty"`
 
 	// Sentence, if set, is shown instead of the Meaning of the step.
@@ -41,19 +41,21 @@ type code struct {
 	Line     int    `json:"line"`
 }
 
-// requestID stands for the ID of the one request in a picture.
+// requestID is shown in place of the request's real ID.
 const requestID = "ID #1"
 
-// Refused is the step of a request that a gRPC service does not pass on.
+// Refused is the step in which a gRPC service rejects a request instead of passing it on.
 const Refused hop.Step = "refused"
 
-// WayOf takes the hops of one call at a single member, where each causes the next.
+// WayOf builds a Way from the hops of one call to a single-member cluster, in which each hop causes
+// the next.
 func WayOf(request string, hops []hop.Hop) Way {
 	w := Way{Request: request}
 	for _, h := range hops {
-		if w.has(h.Step) { // a slow member repeats a ReadIndex request
+		if w.has(h.Step) { // a slow member may repeat its ReadIndex request
 			continue
 		}
+
 		drawn := Box{Row: rowOf(h), Step: h.Step, code: &code{Function: h.Function, File: h.File, Line: h.Line}}
 		switch h.Step {
 		case hop.Proposed, hop.Applied:
@@ -69,6 +71,7 @@ func WayOf(request string, hops []hop.Hop) Way {
 	return w
 }
 
+// rowOf returns the row of the drawing for the goroutine that made a hop.
 func rowOf(h hop.Hop) string {
 	if h.Member == "client" {
 		return "client"
@@ -88,12 +91,13 @@ func rowOf(h hop.Hop) string {
 	return "call"
 }
 
-// has reports whether the request has taken a step.
+// has reports whether w already contains the step.
 func (w Way) has(step hop.Step) bool {
 	return slices.ContainsFunc(w.Hops, func(h Box) bool { return h.Step == step })
 }
 
-// DrawHops draws the frame "NAME STEP" for each hop. The name may be empty.
+// DrawHops adds one frame per hop to the story. Each frame is named after its step, prefixed with
+// name if that is not empty.
 func (w Way) DrawHops(story lang.Story, name string) {
 	for i, h := range w.Hops {
 		w.At, w.Code = i, h.code
@@ -101,7 +105,8 @@ func (w Way) DrawHops(story lang.Story, name string) {
 	}
 }
 
-// DrawWhole draws one frame, which has the name of the request.
+// DrawWhole adds a single frame that shows the whole path and the response. It is named after the
+// request.
 func (w Way) DrawWhole(story lang.Story, response string, sentence lang.Text) {
 	w.At = len(w.Hops) - 1
 	w.Response = response
