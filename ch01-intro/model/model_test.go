@@ -1,6 +1,7 @@
 package model_test
 
 import (
+	"math"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -163,4 +164,14 @@ func TestComparesSeeTheStateBefore(t *testing.T) {
 	require.False(t, got.Responses[1].GetResponseTxn().Succeeded,
 		"all compares of a transaction look at the state before it (rule 1 of Txn)")
 	require.Contains(t, s.Timeline(), "put    unseen")
+}
+
+func TestRangeAcceptsTheLargestLimit(t *testing.T) {
+	s := model.New()
+	put(t, s, "a", "1")
+
+	resp, err := s.Range(&pb.RangeRequest{Key: []byte("a"), Limit: math.MaxInt64})
+	require.NoError(t, err)
+	require.Len(t, resp.Kvs, 1)
+	require.False(t, resp.More)
 }

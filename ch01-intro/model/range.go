@@ -71,10 +71,10 @@ func (s *Store) header() *pb.ResponseHeader { return &pb.ResponseHeader{Revision
 // request does have a sort target, only those keys are sorted.
 func head(kvs []*mvccpb.KeyValue, r *pb.RangeRequest) []*mvccpb.KeyValue {
 	isFiltered := r.MinModRevision != 0 || r.MaxModRevision != 0 || r.MinCreateRevision != 0 || r.MaxCreateRevision != 0
-	if r.Limit <= 0 || isFiltered || r.SortOrder != pb.RangeRequest_NONE {
+	if r.Limit <= 0 || r.Limit >= int64(len(kvs)) || isFiltered || r.SortOrder != pb.RangeRequest_NONE {
 		return kvs
 	}
-	return kvs[:min(int64(len(kvs)), r.Limit+1)]
+	return kvs[:r.Limit+1]
 }
 
 // filtered removes the key-values whose revisions are outside the request's bounds. A bound of 0 is
