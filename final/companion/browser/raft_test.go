@@ -104,7 +104,7 @@ func TestAFailureOpensAtItsStep(t *testing.T) {
 	b := newTab(t, companion.New(companion.Options{Project: project, File: &failure}))
 	b.open("/")
 	b.waitStep(failure.Start)
-	assert.Contains(t, b.text(".sentence.fault"), "can be lost")
+	assert.Contains(t, b.text(".sentence.fault"), "can still be lost")
 	assert.Equal(t, "<img src=x>", b.text(".sentence + p"))
 }
 
@@ -186,10 +186,10 @@ func TestFaultsByMouseAndByKeyboard(t *testing.T) {
 		b.press(leader[1:] + kb.Enter)
 		b.waitFor(`$(".acts [data-act^=restart]:focus")`)
 		b.press(kb.Enter)
-		b.waitSentence(leader + " starts again")
+		b.waitSentence(leader + " restarts")
 		b.waitFor(`location.search.includes("restart")`)
 		b.open(b.address())
-		b.waitSentence(leader + " starts again")
+		b.waitSentence(leader + " restarts")
 		b.click("#undo")
 		b.waitFor(`$(".stage .down") && !location.search.includes("restart")`)
 	}
