@@ -71,12 +71,12 @@ func TestARecordingIsBounded(t *testing.T) {
 		require.True(t, steps(t, scene, Act{1, endless}).Full, endless)
 	}
 	for want, acts := range map[string][]Act{
-		"at most 100":     make([]Act, 101),
-		"is not an act":   {{1, "cluster nodes=63"}},
-		"acts are short":  {{1, "propose 1 x=" + strings.Repeat("v", 100)}},
-		"is no server":    {{1, "crash 4"}},
-		"must follow move":  {{5000, "heal"}},
-		"an earlier step": {{1, "run 9000"}, {9000, "heal"}},
+		"at most 100":      make([]Act, 101),
+		"is not an act":    {{1, "cluster nodes=63"}},
+		"acts are short":   {{1, "propose 1 x=" + strings.Repeat("v", 100)}},
+		"is no server":     {{1, "crash 4"}},
+		"must follow move": {{5000, "heal"}},
+		"an earlier step":  {{1, "run 9000"}, {9000, "heal"}},
 	} {
 		_, err := scene.Record(paperengine.Engine{}, acts...)
 		require.ErrorContains(t, err, want)
