@@ -14,9 +14,9 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// dataModel shows the data model of etcd, using package model. A store is a list of changes, and
-// everything else is a way to read that list. Then one log feeds two databases, and a timeline shows
-// all their numbers, which are easily confused.
+// dataModel demonstrates etcd's data model, using package model. A store is a list of changes, and
+// every other feature is a way of reading that list. Near the end, one log feeds both a v3 and a v2
+// database, and a timeline shows their easily confused counters side by side.
 func dataModel(story lang.Story) error {
 	store := model.New()
 	picture := changeSheet(story, store)
@@ -43,8 +43,10 @@ func generations(story lang.Story, store *model.Store, picture *Sheet) {
 	do(store, put("lang", "Go"))
 	picture.Add("put", "lang", isOtherKey)
 	picture.drawReads(store)
+
 	grid(story, store, []string{"put", "put", "delete", "put", "put"}, "size", "lang")
 	story.Explain(changesMeaning)
+
 	at5, at6 := get(store, "size", 5), get(store, "size", 6)
 	check(at5.Version == 1 && at5.CreateRevision == 5, "a put after a delete begins a generation")
 	check(store.Rev() == 6 && at6.ModRevision == 5, "a put of another key moves the revision, not this key's mod_revision")
@@ -63,6 +65,7 @@ func transaction(story lang.Story, store *model.Store, picture *Sheet) {
 		picture.Add("txn", client.name, txnOutcomes[resp.Succeeded])
 		check(resp.Succeeded == (client.name == "first"), "only the first transaction succeeds")
 	}
+
 	for _, change := range lastChanges(store, 2) {
 		story.Show("%s", change)
 	}
@@ -76,8 +79,10 @@ func watch(story lang.Story, store *model.Store, picture *Sheet) {
 	must(err)
 	events, w, err := store.Events(w)
 	must(err)
+
 	for _, e := range events {
-		story.Show("revision %d  %-6s  %-6v  before it: %v", e.Kv.ModRevision, e.Type, orDot(string(e.Kv.Value)), orDot(string(e.PrevKv.GetValue())))
+		story.Show("revision %d  %-6s  %-6v  before it: %v",
+			e.Kv.ModRevision, e.Type, orDot(string(e.Kv.Value)), orDot(string(e.PrevKv.GetValue())))
 	}
 	picture.drawWatch(store, 3, events)
 	check(len(events) == 3 && w.Next == 8, "a watch misses no event, and continues after the last one")
@@ -87,14 +92,17 @@ func compaction(story lang.Story, store *model.Store, picture *Sheet) {
 	story.Scene(compactionScene)
 	do(store, &pb.CompactionRequest{Revision: 5})
 	picture.drawCompaction(store)
+
 	_, err := store.Range(&pb.RangeRequest{Key: []byte("size"), Revision: 4})
 	story.Show("read at 4    %v", err)
 	check(errors.Is(err, model.ErrCompacted), "a read below the compact revision is refused")
+
 	w, err := store.Watch(&pb.WatchCreateRequest{Key: []byte("size"), StartRevision: 3})
 	must(err)
 	_, _, err = store.Events(w)
 	story.Show("watch from 3 %v", err)
 	check(errors.Is(err, model.ErrCompacted), "a watch that would miss events is refused")
+
 	story.Show("read now     size = %s, revision still %d", value(store, "size"), store.Rev())
 	check(value(store, "size") == "medium" && store.Rev() == 7, "a compaction does not change the present data")
 }
@@ -108,13 +116,16 @@ func leases(story lang.Story, store *model.Store) {
 			do(store, &pb.LeaseKeepAliveRequest{ID: 7})
 		}
 		left := store.LeaseTimeToLive(&pb.LeaseTimeToLiveRequest{ID: 7, Keys: true})
-		story.Show("second %2d  TTL %2d  revision %d  keys: %s", second, left.TTL, store.Rev(), orDot(string(bytes.Join(left.Keys, []byte(" ")))))
+		keys := string(bytes.Join(left.Keys, []byte(" ")))
+		story.Show("second %2d  TTL %2d  revision %d  keys: %s", second, left.TTL, store.Rev(), orDot(keys))
 	}
-	check(store.Rev() == 4 && value(store, "host/a")+value(store, "host/b") == "", "the end of a lease deletes its keys at one revision")
+
+	bothDeleted := value(store, "host/a") == "" && value(store, "host/b") == ""
+	check(store.Rev() == 4 && bothDeleted, "the end of a lease deletes its keys at one revision")
 	story.Explain(leaseMeaning)
 }
 
-// interval is a get, with the number of keys that it is to find.
+// An interval is a range request, together with the number of keys that it should find.
 type interval struct {
 	asked, key, end string
 	want            int
@@ -123,7 +134,11 @@ type interval struct {
 func prefixes(story lang.Story, store *model.Store) {
 	story.Scene(prefixScene)
 	do(store, put("web/b", ""), put("web2", ""), put("web/a/log", ""), put("web/a", ""))
-	gets := []interval{{"key web", "web", "", 0}, {"prefix web/", "web/", "web0", 3}, {"prefix web", "web", "wec", 4}}
+	gets := []interval{
+		{asked: "key web", key: "web", want: 0},
+		{asked: "prefix web/", key: "web/", end: "web0", want: 3},
+		{asked: "prefix web", key: "web", end: "wec", want: 4},
+	}
 	drawIntervals(story, store, gets)
 	for _, r := range gets {
 		keys := keysIn(store, r.key, r.end)
@@ -132,15 +147,15 @@ func prefixes(story lang.Story, store *model.Store) {
 	}
 }
 
-// entry is one entry in the log of a cluster: every member executes the same entries, in the order
-// of their index.
+// An entry is one element of a cluster's log. Every member executes the same entries in the same
+// order.
 type entry struct {
-	term    uint64 // of the leader that wrote it
+	term    uint64 // term of the leader that created the entry
 	text    string
-	request any // of the v3 API, or a setV2; nil: nothing for the stores
+	request any // a v3 request, a setV2, or nil if the entry affects neither database
 }
 
-// setV2 sets a file of the v2 tree.
+// setV2 is a request to set a file in the v2 tree.
 type setV2 struct{ path, value string }
 
 var log = []entry{
@@ -155,12 +170,13 @@ var log = []entry{
 	{3, "v3 put color = green", put("color", "green")},
 }
 
-// timeline executes the log on both databases, and prints after each entry the numbers that are
-// often confused.
+// timeline executes the log against both databases, and prints all of their counters after each
+// entry.
 func timeline(story lang.Story) {
 	story.Scene(timelineScene)
 	story.Show("raft                                       v3        key color               v2     file /color")
 	story.Show("index  term  entry                         revision  mod_revision  version   index  modifiedIndex")
+
 	store, tree := model.New(), v2.New(0, time.Time{})
 	picture := logSheet(story, store, tree)
 	for i, e := range log {
@@ -170,10 +186,14 @@ func timeline(story lang.Story) {
 		story.Show("%5d  %4d  %-28s %9d %13v %8v %7d %14v", i+1, e.term, e.text, store.Rev(),
 			orDot(color.GetModRevision()), orDot(color.GetVersion()), tree.Index(), orDot(file.ModifiedIndex))
 		picture.addEntry(i+1, e)
+
 		moved := store.Rev() - rev + int64(tree.Index()-index)
-		check(moved <= 1 && (moved == 1) == (e.request != nil), "a change moves the number of its own database, and nothing else does")
+		check(moved <= 1 && (moved == 1) == (e.request != nil),
+			"a change moves the number of its own database, and nothing else does")
 	}
-	check(value(store, "color") == "green" && *getV2(tree, "/color").Value == "red", "v2 and v3 do not see each other's writes")
+
+	check(value(store, "color") == "green" && *getV2(tree, "/color").Value == "red",
+		"v2 and v3 do not see each other's writes")
 	story.Explain(timelineMeaning)
 }
 
@@ -188,18 +208,18 @@ func execute(store *model.Store, tree *v2.Tree, request any) {
 	}
 }
 
-// getV2 returns the node at a path of the tree, an empty one if there is none.
+// getV2 returns the node at path, or an empty node if it does not exist.
 func getV2(tree *v2.Tree, path string) *v2.Node {
 	e, err := tree.Get(path, false)
-	if refusal := (&v2.Error{}); errors.As(err, &refusal) && refusal.Code == v2.KeyNotFound {
+	if refusal, ok := errors.AsType[*v2.Error](err); ok && refusal.Code == v2.KeyNotFound {
 		return &v2.Node{}
 	}
 	must(err)
 	return e.Node
 }
 
-// grid prints the keys at each revision, by reading each revision. The changes are those of
-// revision 2 and after.
+// grid prints a table with the state of the keys at every revision. changes labels the columns,
+// starting with revision 2.
 func grid(story lang.Story, store *model.Store, changes []string, keys ...string) {
 	row := func(name string, cell func(rev int64) any) {
 		var b strings.Builder
@@ -208,6 +228,7 @@ func grid(story lang.Story, store *model.Store, changes []string, keys ...string
 		}
 		story.Show("%-12s%s", name, &b)
 	}
+
 	row("revision", func(rev int64) any { return rev })
 	row("", func(rev int64) any { return changes[rev-2] })
 	for _, key := range keys {
@@ -218,7 +239,7 @@ func grid(story lang.Story, store *model.Store, changes []string, keys ...string
 	}
 }
 
-// orDot replaces a zero value by a dot.
+// orDot returns v, or a dot if v is the zero value.
 func orDot[T comparable](v T) any {
 	var zero T
 	if v == zero {
@@ -232,7 +253,7 @@ func lastChanges(store *model.Store, n int) []string {
 	return lines[len(lines)-n:]
 }
 
-// get returns a key at a revision, 0 is now; nil if it does not exist there.
+// get returns a key as of rev, or as of now if rev is 0. It returns nil if the key did not exist.
 func get(store *model.Store, key string, rev int64) *mvccpb.KeyValue {
 	resp, err := store.Range(&pb.RangeRequest{Key: []byte(key), Revision: rev})
 	must(err)
@@ -273,15 +294,15 @@ func do(store *model.Store, requests ...any) {
 	}
 }
 
-// What the demonstration explains, in the order in which it is printed.
+// These are the scene's explanations, in the order in which they are printed.
 var (
 	aboutModel   = lang.Text{EN: "revisions, transactions, watches and leases", ZH: "revision、交易、watch與租約"}
 	changesScene = lang.Text{
-		EN: "1. A store is a list of changes. Every change has the next revision, and every revision can be read:",
+		EN: "1. A store is a list of changes. Each change gets the next revision, and every revision can be read:",
 		ZH: "1. etcd儲存的是一連串變更。每次變更都有新的revision，而且每個revision的資料都可以讀取：",
 	}
 	changesMeaning = lang.Text{
-		EN: "The revision belongs to the whole store: it increases when any key changes. The three numbers below a key belong to that key. The delete ended the first generation of the key size, so all three numbers begin again at revision 5.",
+		EN: "The revision belongs to the whole store: it increases when any key changes. The three numbers below a key belong to that key. The delete ended the first generation of the key size, so all three numbers start over at revision 5.",
 		ZH: "revision屬於整個鍵空間：任何一個鍵改變，它都會增加。鍵下面的三個數字只屬於那個鍵。revision 4刪除size，結束了它的第一代；revision 5重新建立size，三個數字都重新計算。",
 	}
 	txnScene = lang.Text{
@@ -289,11 +310,11 @@ var (
 		ZH: "2. 兩個客戶端都讀到lang的mod_revision是6，也都送出交易：如果仍然是6，就寫入兩個鍵。",
 	}
 	txnMeaning = lang.Text{
-		EN: "Only the first client succeeded. Both its puts have revision 7: a transaction has one revision, with sub revisions 0 and 1. The second client changed nothing, so it used no revision. It received the present value instead.",
+		EN: "Only the first client succeeded. Both its puts have revision 7: a transaction has one revision, with sub revisions 0 and 1. The second client changed nothing, so it used no revision. It received the current value instead.",
 		ZH: "只有第一個客戶端成功。它寫入的兩個鍵，revision都是7：一筆交易只有一個revision，其中的變更以sub revision 0和1區分。第二個客戶端沒有改變資料，所以revision沒有增加；它得到的是目前的值。",
 	}
 	watchScene = lang.Text{
-		EN: "3. A watch reads the same list from a revision on. This one begins at 3, which is in the past:",
+		EN: "3. A watch reads the same list, starting at a revision. This one starts at 3, which is in the past:",
 		ZH: "3. watch從指定的revision開始，依序收到這些變更。這裡從過去的revision 3開始：",
 	}
 	compactionScene = lang.Text{
@@ -313,7 +334,7 @@ var (
 		ZH: "6. 一份日誌，兩個資料庫：v3與v2。每一行是套用一個條目之後的所有編號：",
 	}
 	timelineMeaning = lang.Text{
-		EN: "Index and term belong to the log. The revision increases when a v3 key changes, the v2 index when the v2 tree changes. Entry 1 adds the first member, and entries 2 and 6 are the empty entries of new leaders. They change no data, so the index increases faster than the other numbers. mod_revision is a revision. version counts the writes of one generation, so it alone can fall. At entry 4 color was red in both databases. At the end v3 says green, and v2 still says red.",
+		EN: "Index and term belong to the log. The revision increases when a v3 key changes, the v2 index when the v2 tree changes. Entry 1 adds the first member, and entries 2 and 6 are the empty entries of new leaders. They change no data, so the index increases faster than the other numbers. mod_revision is a revision. version counts the writes of one generation, so it is the only number that can decrease. At entry 4 color was red in both databases. At the end v3 says green, and v2 still says red.",
 		ZH: "索引與任期屬於日誌。v3的鍵改變時revision增加，v2的樹改變時v2的索引增加。條目1加入第一個成員，條目2和6是新Leader的空條目；這三個條目都不改變資料，所以索引比其他編號增加得快。mod_revision是最後一次寫入的revision；version是同一代中的寫入次數，所以只有version會變小。在條目4，兩個資料庫的color都是red；最後v3是green，v2仍然是red。",
 	}
 	prefixScene = lang.Text{

@@ -16,15 +16,23 @@ func (c *Cluster) emit(e trace.Event) {
 	}
 }
 
-// emitChanges emits what is new in a server's status.
+// emitChanges emits an event for each change in a server's term, vote, role or commit index.
 func (c *Cluster) emitChanges(m *member, st *Status) {
 	p := &m.shadow.prev
 	if st.Term != p.Term || st.Vote != p.Vote {
 		c.emit(trace.Event{Kind: trace.Term, Node: m.id, Peer: st.Vote, Term: st.Term})
 	}
 	if st.Role != p.Role || st.Leader != p.Leader {
-		c.emit(trace.Event{Kind: trace.Role, Node: m.id, Peer: st.Leader, Term: st.Term, Index: st.Commit, Last: st.Last,
-			Value: uint64(st.Role), Text: st.Role.String()})
+		c.emit(trace.Event{
+			Kind:  trace.Role,
+			Node:  m.id,
+			Peer:  st.Leader,
+			Term:  st.Term,
+			Index: st.Commit,
+			Last:  st.Last,
+			Value: uint64(st.Role),
+			Text:  st.Role.String(),
+		})
 	}
 	if st.Commit != p.Commit {
 		c.emit(trace.Event{Kind: trace.Commit, Node: m.id, Term: st.Term, Index: p.Commit, Last: st.Commit})
@@ -35,6 +43,7 @@ func (c *Cluster) emitSave(m *member, s *Save) {
 	if s.IsEmpty() {
 		return
 	}
+
 	e := trace.Event{Kind: trace.Save, Node: m.id}
 	if s.State != nil {
 		e.Term = s.State.Term
@@ -59,6 +68,7 @@ func saveText(s *Save) string {
 		}
 		text += fmt.Sprintf(format, args...)
 	}
+
 	if s.Snapshot != nil {
 		add("snapshot up to %d", s.Snapshot.Index)
 	}

@@ -6,34 +6,39 @@ import (
 	"insideetcd/ch01-intro/support/trace"
 )
 
-// After the faults, all servers run, every message arrives, and a message, a disk write or an entry
-// takes at most 1/delayShare of an election timeout (the timing that Raft requires, §5.6). Within
-// healTicks election timeouts there must be a leader, and a write that is committed and applied on
-// every server. The bound is large because elections are random: with the shortest timeouts, five
-// servers split the vote about every second time. When the last message from the time of the faults
-// has arrived, the leader must stay for stayTicks election timeouts. If it does not, because of old
-// messages, this phase begins again, within the same bound.
+// In the second phase of a run, all servers are up, no messages are lost, and the timing meets Raft's
+// requirements (§5.6). The cluster must then elect a leader, apply a write on every server, and keep
+// that leader for a while. Delayed messages from the first phase can still depose a leader. If that
+// happens the check starts over, but the deadline stays the same.
 const (
-	healTicks  = 60
-	stayTicks  = 4
+	// healTimeouts is the deadline for recovery, in election timeouts. It is generous because
+	// elections are random. With the shortest timeouts, five servers split the vote about half the
+	// time.
+	healTimeouts = 60
+
+	// stayTimeouts is how many election timeouts the leader must last after the final message from
+	// the first phase has arrived.
+	stayTimeouts = 4
+
+	// delayShare limits each message, disk write and apply to 1/delayShare of an election timeout.
 	delayShare = 20
 )
 
-// healing is the second phase of a run.
+// healing is the state of the second phase of a run, which has three stages:
 //
-//  1. probe 0: waiting for a leader.
-//  2. probe set: waiting until that request is answered, and then applied by all.
-//  3. stayFrom set: the leader must not change from then until stayTo.
+//  1. While probe is 0, the simulator is waiting for a leader to send a test write to.
+//  2. Once probe is set, it waits for that write to be answered, and then applied on every server.
+//  3. Once stayFrom is set, the term must not change between stayFrom and stayTo.
 type healing struct {
 	on       bool
-	since    int64
-	old      int64  // when the last message from the time of the faults arrives
-	probe    uint64 // number of the request
-	asked    int64  // when it was last sent to a leader
+	since    int64  // when the phase began
+	old      int64  // when the last message from the first phase arrives
+	probe    uint64 // request ID of the test write
+	asked    int64  // when a test write was last sent
 	stayFrom int64
 	stayTo   int64
-	term     uint64 // at stayFrom
-	fell     int    // leaders that did not stay
+	term     uint64 // highest term at stayFrom
+	deposed  int    // number of leaders that did not last until stayTo
 }
 
 // stepHealing starts the second phase, and ends it when the cluster has recovered.
@@ -48,27 +53,29 @@ func (s *Sim) stepHealing() {
 	case s.healed():
 		s.stats.HealTicks = (s.now - h.since) / Tick
 		timeout := int64(s.plan.Rates.ElectionTicks) * Tick
-		h.stayFrom = max(s.now, h.old) + timeout // a transfer may be under way
-		h.stayTo = h.stayFrom + stayTicks*timeout
+		h.stayFrom = max(s.now, h.old) + timeout // allow for a leadership transfer in progress
+		h.stayTo = h.stayFrom + stayTimeouts*timeout
 	default:
-		if bound := int64(healTicks * s.plan.Rates.ElectionTicks); s.now-max(h.since, h.old) > bound*Tick {
+		if bound := int64(healTimeouts * s.plan.Rates.ElectionTicks); s.now-max(h.since, h.old) > bound*Tick {
 			s.failLiveness(bound)
 		}
 	}
 }
 
-// checkLeaderStays ends the run successfully if no term changes for some time.
+// checkLeaderStays ends the run if the term has not changed by stayTo. If it changes earlier, the
+// healing phase returns to its first stage.
 func (s *Sim) checkLeaderStays() {
 	h := &s.healing
 	term := uint64(0)
 	for _, m := range s.members {
 		term = max(term, m.shadow.prev.Term)
 	}
+
 	switch {
 	case s.now < h.stayFrom:
 		h.term = term
-	case h.term != 0 && term != h.term && !s.changing: // a leader that is removed hands over
-		h.fell++
+	case h.term != 0 && term != h.term && !s.changing: // removing the leader starts a new term legitimately
+		h.deposed++
 		h.stayFrom, h.term, h.probe = 0, 0, 0
 	case s.now >= h.stayTo:
 		s.checkRun()
@@ -79,7 +86,8 @@ func (s *Sim) checkLeaderStays() {
 func (s *Sim) endFaults() {
 	s.healing = healing{on: true, since: s.now}
 	s.emit(trace.Event{Kind: trace.Fault, Msg: "calm", Text: "all faults end"})
-	s.next, s.electionFaults = len(s.plan.Actions), nil
+	s.next = len(s.plan.Actions)
+	s.electionFaults = nil
 	s.heal()
 	for _, k := range s.queue.heap {
 		switch e := &s.queue.slots[k.slot]; e.kind {
@@ -92,6 +100,7 @@ func (s *Sim) endFaults() {
 	for _, m := range s.members {
 		s.lag(m.id, 0)
 	}
+
 	r := &s.plan.Rates
 	limit := int64(r.ElectionTicks) * Tick / delayShare
 	r.DelayMin, r.DelayMax = min(r.DelayMin, limit), min(r.DelayMax, limit)
@@ -99,12 +108,14 @@ func (s *Sim) endFaults() {
 	r.ApplyMax, r.InstallMax = min(r.ApplyMax, limit), min(r.InstallMax, limit)
 	r.Loss, r.Repeat, r.Late = 0, 0, 0
 	for i := range s.disks {
-		s.disks[i].factor, s.disks[i].crashNext = 1, false
+		s.disks[i].factor = 1
+		s.disks[i].crashNext = false
 	}
 	s.restart(0)
 }
 
-// healed sends the probe, and reports whether all servers have applied it.
+// healed reports whether every member has applied the test write. It sends a new one if none is
+// outstanding.
 func (s *Sim) healed() bool {
 	h := &s.healing
 	s.stopRemoved()
@@ -112,6 +123,7 @@ func (s *Sim) healed() bool {
 		h.probe = s.sendProbe()
 		return false
 	}
+
 	op := &s.history[h.probe-1]
 	if op.Outcome != Answered {
 		return false
@@ -124,13 +136,14 @@ func (s *Sim) healed() bool {
 	return true
 }
 
-// sendProbe sends a write to the leader of the highest term. It returns the number of the request,
-// 0 if there is no leader.
+// sendProbe sends a test write to the leader with the highest term, and returns the ID of the
+// request. It returns 0 if no leader has accepted it.
 func (s *Sim) sendProbe() uint64 {
 	leader := s.highestLeader()
 	if leader == nil || s.now < s.healing.asked+Tick {
-		return 0 // a leader that refuses gets another request a tick later
+		return 0 // after a refusal, wait a tick before trying again
 	}
+
 	s.healing.asked = s.now
 	if !s.call(leader, Op{Kind: "put", Key: "probe"}) {
 		return 0
@@ -140,7 +153,7 @@ func (s *Sim) sendProbe() uint64 {
 	return id
 }
 
-// highestLeader returns the leader of the highest term; nil if there is none.
+// highestLeader returns the running leader with the highest term, or nil if there is none.
 func (s *Sim) highestLeader() (leader *member) {
 	for _, m := range s.members {
 		if p := &m.shadow.prev; m.up && p.Role == Leader && (leader == nil || p.Term > leader.shadow.prev.Term) {
@@ -156,8 +169,8 @@ func (s *Sim) failLiveness(bound int64) {
 	if h.probe != 0 {
 		what = fmt.Sprintf("%v, not applied by all", s.history[h.probe-1])
 	}
-	if h.fell > 0 {
-		what += fmt.Sprintf(" and %d leaders did not stay for %d election timeouts", h.fell, stayTicks)
+	if h.deposed > 0 {
+		what += fmt.Sprintf(" and %d leaders did not stay for %d election timeouts", h.deposed, stayTimeouts)
 	}
 	s.fail(Liveness, 0, "%d ticks after all faults ended %s: %v", bound, what, s.roles())
 }
@@ -165,12 +178,14 @@ func (s *Sim) failLiveness(bound int64) {
 func (s *Sim) roles() (list []string) {
 	for _, m := range s.members {
 		p := &m.shadow.prev
-		list = append(list, fmt.Sprintf("S%d %v term %d log %d commit %d applied %d", m.id, p.Role, p.Term, p.Last, p.Commit, m.applied))
+		list = append(list, fmt.Sprintf("S%d %v term %d log %d commit %d applied %d",
+			m.id, p.Role, p.Term, p.Last, p.Commit, m.applied))
 	}
 	return list
 }
 
-// checkRun checks the run as a whole: the second half of invariant 7, and invariant 10.
+// checkRun checks the properties of the run as a whole, which are the second half of invariant 7 and
+// invariant 10.
 func (s *Sim) checkRun() {
 	for i := range s.history {
 		if op := &s.history[i]; op.Outcome == Answered && op.Index > s.check.applied {

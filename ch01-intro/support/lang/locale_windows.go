@@ -2,8 +2,11 @@ package lang
 
 import "golang.org/x/sys/windows"
 
-// systemLocale is the language of Windows' own menus.
+// systemLocale returns the user's Windows display language, or "" if it cannot be determined.
 func systemLocale() string {
 	names, _ := windows.GetUserPreferredUILanguages(windows.MUI_LANGUAGE_NAME)
-	return append(names, "")[0]
+	if len(names) == 0 {
+		return ""
+	}
+	return names[0]
 }

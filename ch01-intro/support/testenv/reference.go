@@ -10,14 +10,16 @@ import (
 	"sync"
 )
 
-// allTests names the variable of the environment that asks for every test; .ci/run sets it.
+// allTests is the environment variable that requests the full test suite. It is set by .ci/run.
 const allTests = "INSIDEETCD_ALL"
 
-// All reports whether every test is asked for: those that take long run too, tables and random
-// tests run in full instead of as a sample, and a missing program is a failure.
+// All reports whether the full test suite was requested. In that case long tests run too,
+// table-driven and randomized tests run all their cases rather than a sample, and a missing program
+// is a failure.
 func All() bool { return os.Getenv(allTests) != "" }
 
-// Size returns the number of seeds or cases of a test: full if all tests are asked for, else sample.
+// Size returns the number of seeds or cases that a test should use, which is full if [All] is true,
+// and sample otherwise.
 func Size[N int | int64 | uint64](sample, full N) N {
 	if All() {
 		return full
@@ -25,16 +27,16 @@ func Size[N int | int64 | uint64](sample, full N) N {
 	return sample
 }
 
-// Long skips a test that takes long, unless all tests are asked for, or this one by go test -run.
+// Long skips a slow test, unless [All] is true or tests were selected with go test -run.
 func Long(t T) {
 	t.Helper()
 	if run := flag.Lookup("test.run"); !All() && (run == nil || run.Value.String() == "") {
-		t.Skipf("takes long. To run it, name it with -run, or set %s=1", allTests)
+		t.Skipf("this test is slow; to run it, name it with -run or set %s=1", allTests)
 	}
 }
 
-// T is the part of testing.TB that this package needs. So commands that start servers do not link
-// the package testing.
+// T is the subset of [testing.TB] that this package uses. It spares commands that start servers
+// from linking package testing.
 type T interface {
 	Helper()
 	Cleanup(func())
@@ -44,11 +46,11 @@ type T interface {
 	Fatalf(format string, args ...any)
 }
 
-// Reference returns the path of the reference. If that or one of the further programs is missing,
-// the test is skipped, or fails if all tests are asked for.
-func Reference(t T, further ...string) (etcd string) {
+// Reference returns the path of the reference server, Debian's etcd 3.4. If it or any of the other
+// named programs is not installed, Reference skips the test, or fails it if [All] is true.
+func Reference(t T, others ...string) (etcd string) {
 	t.Helper()
-	for _, program := range append(further, "etcd") {
+	for _, program := range append(others, "etcd") {
 		path, err := installed(program)
 		if err != nil && All() {
 			t.Fatalf("%s is set, but %v", allTests, err)
@@ -61,11 +63,11 @@ func Reference(t T, further ...string) (etcd string) {
 	return etcd
 }
 
-// installed returns the path of a program. A program of etcd must be of version 3.4.
+// installed returns the path of a program. For etcd and etcdctl, it also requires version 3.4.
 func installed(program string) (path string, err error) {
 	path, err = exec.LookPath(program)
-	if ask := versions[program]; ask != nil && err == nil {
-		err = ask()
+	if checkVersion := versions[program]; checkVersion != nil && err == nil {
+		err = checkVersion()
 	}
 	return path, err
 }
@@ -75,18 +77,21 @@ var versions = map[string]func() error{
 	"etcdctl": sync.OnceValue(func() error { return requireVersion34("etcdctl", "version") }),
 }
 
-func requireVersion34(program, version string) error {
-	out, err := Command(context.Background(), program, version).Output()
+func requireVersion34(program, versionArg string) error {
+	out, err := Command(context.Background(), program, versionArg).Output()
 	if err != nil {
-		return fmt.Errorf("%s %s: %w", program, version, err)
+		return fmt.Errorf("%s %s: %w", program, versionArg, err)
 	}
-	if first, _, _ := strings.Cut(string(out), "\n"); !strings.Contains(strings.ToLower(first), "version: 3.4.") {
+
+	first, _, _ := strings.Cut(string(out), "\n")
+	if !strings.Contains(strings.ToLower(first), "version: 3.4.") {
 		return fmt.Errorf("%s is %q, not 3.4", program, first)
 	}
 	return nil
 }
 
-// NewReference prepares the reference for a test, with its data in dir. It ends with the test.
+// NewReference prepares a reference server with its data in dir, but does not start it. The server
+// is closed when the test ends.
 func NewReference(t T, dir string, flags ...string) *Server {
 	t.Helper()
 	s, err := New(Reference(t), dir, flags...)
@@ -97,7 +102,7 @@ func NewReference(t T, dir string, flags ...string) *Server {
 	return s
 }
 
-// StartReference starts the reference and returns when it serves.
+// StartReference is like [NewReference], but also starts the server and waits until it is ready.
 func StartReference(t T, dir string, flags ...string) *Server {
 	t.Helper()
 	s := NewReference(t, dir, flags...)

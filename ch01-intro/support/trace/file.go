@@ -9,7 +9,7 @@ import (
 	"insideetcd/ch01-intro/hop"
 )
 
-// eventOfStep has the kind of event for each step that appears in a trace.
+// eventOfStep maps each step that appears in a trace to a template for its event.
 var eventOfStep = map[hop.Step]Event{
 	hop.Started: {Kind: Run},
 
@@ -39,37 +39,48 @@ type serverRun struct {
 	seq   uint64    // the Seq of the previous event
 }
 
-// event returns the event for the next hop of the file, or false if traces do not show its step.
+// event converts the next hop in the file to an event. It returns false if traces omit that step.
 func (r *serverRun) event(h hop.Hop) (Event, bool) {
 	e, known := eventOfStep[h.Step]
 	if !known {
 		return Event{}, false
 	}
-	e.V, e.Place = Version, fmt.Sprint(h.File, ":", h.Line)
-	e.Peer, e.Term, e.Index, e.Value = h.Peer, h.Term, h.Index, h.Request
+
+	e.V = Version
+	e.Place = fmt.Sprint(h.File, ":", h.Line)
+	e.Peer = h.Peer
+	e.Term = h.Term
+	e.Index = h.Index
+	e.Value = h.Request
 
 	switch e.Kind {
 	case Run:
 		*r = serverRun{began: h.At, node: h.Peer}
-		e.Peer, e.Value, e.Text = 0, uint64(h.At.UnixMicro()), "member "+h.Member
+		e.Peer = 0
+		e.Value = uint64(h.At.UnixMicro())
+		e.Text = "member " + h.Member
 	case Append:
-		if e.Peer == 0 { // proposed at the leader itself
+		if e.Peer == 0 { // the leader itself made the proposal
 			e.Peer = r.node
 		}
 	case Save, Send, Deliver:
-		e.Last, e.Text = h.Index, fmt.Sprint("entry ", h.Index)
+		e.Last = h.Index
+		e.Text = fmt.Sprint("entry ", h.Index)
 	case Saved:
 		e.Last = h.Index
 	case Commit:
 		e.Index, e.Last = h.Index-1, h.Index
 	}
+
 	r.seq++
-	e.Node, e.Seq, e.At = r.node, r.seq, h.At.Sub(r.began).Microseconds()
+	e.Seq = r.seq
+	e.Node = r.node
+	e.At = h.At.Sub(r.began).Microseconds()
 	return e, true
 }
 
-// Merge joins the traces of several servers, in the order of their machines' clocks. It replaces
-// the long IDs of servers and requests by numbers from 1, in the order of the traces.
+// Merge combines the traces of several servers into one, ordered by their wall clocks. It renumbers
+// the servers and the requests from 1, in the order in which they appear in the given traces.
 func Merge(traces ...[]Event) []Event {
 	var merged []Event
 	servers, requests := numbers{}, numbers{}
@@ -78,6 +89,7 @@ func Merge(traces ...[]Event) []Event {
 			servers.of(e.Node)
 		}
 	}
+
 	for _, events := range traces {
 		began := int64(0)
 		for _, e := range events {
@@ -87,21 +99,25 @@ func Merge(traces ...[]Event) []Event {
 			case Call, Return, Apply:
 				e.Value = requests.of(e.Value)
 			}
-			e.At, e.Node, e.Peer = began+e.At, servers.of(e.Node), servers.of(e.Peer)
+			e.At += began
+			e.Node = servers.of(e.Node)
+			e.Peer = servers.of(e.Peer)
 			merged = append(merged, e)
 		}
 	}
+
 	slices.SortStableFunc(merged, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
 	for i := range merged {
 		merged[i].Seq = uint64(i + 1)
 	}
+	// Make the times relative to the first event, which therefore has to be updated last.
 	for i := len(merged) - 1; i >= 0; i-- {
 		merged[i].At -= merged[0].At
 	}
 	return merged
 }
 
-// numbers maps IDs to numbers from 1.
+// numbers assigns consecutive numbers, starting at 1, to nonzero IDs.
 type numbers map[uint64]uint64
 
 func (n numbers) of(id uint64) uint64 {

@@ -12,25 +12,36 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Cue names the moment that the companion's picture shows while the paragraph before it is read:
+// A Cue tells the companion which moment of an animation to show while the reader is on the
+// preceding paragraph. It is written as a comment in one of two forms:
 //
 //	<!-- cue: Two of three have entry 2. | replication 2 | S1 commits up to 2 | 2/t1 | first text … last text -->
 //	<!-- cue: The oldest record stays. | mvcc | compact 5 | 2.0 | first text … last text -->
 //
-// The parts are the fields of this type; the last ones may be empty, or left out. The first form is for the scripts of
-// chapter 2, the second for the frames of any other scene (lang.Picture). "mvcc without" is a moment of the run with the
-// planted bug of the part in which the cue stands; all cues of a bug are in one scene. A Chinese walk has the same cues in
-// the same order, with the sentence and its notes alone.
+// The first form refers to a script from chapter 2, and the second to a frame of any other scene
+// (see lang.Picture). The parts are Sentence, Script and Paragraph, Event, Mark and Code. Trailing
+// parts may be empty or omitted.
+//
+// Writing "mvcc without" instead of "mvcc" selects the run with the planted bug from the enclosing
+// part of the walk. All cues for one bug must refer to the same scene. A Chinese walk has the same
+// cues in the same order, but gives only the sentence and its notes.
 type Cue struct {
-	Sentence  string   // what is true at this moment
-	Notes     []string // for the picture, after the sentence: "… // S5: can still win". At most two
-	Script    string   // or the scene
-	Paragraph int      // of the script, as in go run ./ch02-raft replication 2
-	Bug       string   // that is planted; or empty
-	Event     string   // a text in the line of an event of that paragraph; without it, the paragraph's end. Or the name of a frame
-	Mark      string   // a node, S1, or an entry, 2/t1; in a frame, what its drawing knows
-	Code      Span     // in the code of its stop; outside a stop, of the first stop that has these lines
-	Line      int      // of the comment
+	Sentence  string   // caption for the moment
+	Notes     []string // up to two labels for nodes, written after the sentence as in " // S5: can still win"
+	Script    string   // name of the script or the scene
+	Paragraph int      // paragraph of the script, as in go run ./ch02-raft replication 2
+	Bug       string   // ID of the planted bug, if any
+
+	// For a script, Event is text that appears in one of the paragraph's events, or empty to select
+	// the end of the paragraph. For any other scene, it is the name of a frame.
+	Event string
+
+	// Mark is the thing to highlight. For a script it is a node, such as S1, or an entry, such as
+	// 2/t1. Otherwise its meaning depends on the drawing.
+	Mark string
+
+	Code Span // lines of code to highlight; see Walk.LinesOf
+	Line int  // line number of the comment
 }
 
 var (
@@ -40,48 +51,65 @@ var (
 	cueMark    = regexp.MustCompile(`^(S\d|\d+/t\d+|)$`)
 )
 
-// cues reads those of a whole file.
+// cues parses all the cues in the text of a walk.
 func (r *reader) cues(text string) {
 	for i, line := range strings.Split(text, "\n") {
-		m := cueComment.FindStringSubmatch(line)
-		if m == nil {
-			continue
+		if m := cueComment.FindStringSubmatch(line); m != nil {
+			r.walk.Cues = append(r.walk.Cues, r.cue(m[1], i+1))
 		}
-		var parts [5]string
-		for n, part := range strings.SplitN(m[1], "|", len(parts)) {
-			parts[n] = strings.TrimSpace(part)
-		}
-		c := Cue{Sentence: parts[0], Event: parts[2], Mark: parts[3], Line: i + 1}
-		c.Code.First, c.Code.Last, _ = strings.Cut(parts[4], " … ")
-		var planted []string
+	}
+}
+
+// cue parses the contents of one cue comment.
+func (r *reader) cue(text string, line int) Cue {
+	var parts [5]string
+	for n, part := range strings.SplitN(text, "|", len(parts)) {
+		parts[n] = strings.TrimSpace(part)
+	}
+	c := Cue{Sentence: parts[0], Event: parts[2], Mark: parts[3], Line: line}
+	c.Code.First, c.Code.Last, _ = strings.Cut(parts[4], " … ")
+
+	if r.walk.In == lang.English {
+		r.moment(&c, parts[1])
+	} else if c.Sentence != text {
+		r.add(line, "only the English cue names the moment: write the sentence alone")
+	}
+
+	notes := strings.Split(c.Sentence, " // ")
+	c.Sentence = notes[0]
+	if len(notes) > 1 {
+		c.Notes = notes[1:]
+	}
+	if len(c.Notes) > 2 || slices.ContainsFunc(c.Notes, func(note string) bool { return !cueNote.MatchString(note) }) {
+		r.add(line, `a cue has at most two notes, each for a node: " // S5: can still win"`)
+	}
+	return c
+}
+
+// moment parses the second part of a cue, such as "replication 2" or "mvcc without", into c.
+func (r *reader) moment(c *Cue, text string) {
+	m := cueMoment.FindStringSubmatch(text)
+	if m == nil || m[2] == "" && c.Event == "" || m[2] != "" && !cueMark.MatchString(c.Mark) {
+		r.add(c.Line, "a cue is: sentence | script paragraph | event | S1 or 2/t1 | first … last; or: sentence | scene | frame | mark | first … last")
+		return
+	}
+	script, paragraph, withBug := m[1], m[2], m[3] != ""
+
+	if withBug {
+		var planted []string // the bugs in the last example before the cue
 		for _, e := range r.walk.Examples() {
 			if e.Line > 0 && e.Line < c.Line {
 				planted = e.Planted()
 			}
 		}
-		switch moment := cueMoment.FindStringSubmatch(parts[1]); {
-		case r.walk.In != lang.English && c.Sentence != m[1]:
-			r.add(c.Line, "only the English cue names the moment: write the sentence alone")
-		case r.walk.In != lang.English:
-		case moment == nil || moment[2] == "" && c.Event == "" || moment[2] != "" && !cueMark.MatchString(c.Mark):
-			r.add(c.Line, "a cue is: sentence | script paragraph | event | S1 or 2/t1 | first … last; or: sentence | scene | frame | mark | first … last")
-		case moment[3] != "" && len(planted) != 1:
+		if len(planted) != 1 {
 			r.add(c.Line, `a cue "without" needs one planted bug in its part`)
-		default:
-			if c.Script = moment[1]; moment[3] != "" {
-				c.Bug = planted[0]
-			}
-			c.Paragraph, _ = strconv.Atoi(moment[2])
+			return
 		}
-		notes := strings.Split(c.Sentence, " // ")
-		if c.Sentence = notes[0]; len(notes) > 1 {
-			c.Notes = notes[1:]
-		}
-		if len(c.Notes) > 2 || slices.ContainsFunc(c.Notes, func(note string) bool { return !cueNote.MatchString(note) }) {
-			r.add(c.Line, `a cue has at most two notes, each for a node: " // S5: can still win"`)
-		}
-		r.walk.Cues = append(r.walk.Cues, c)
+		c.Bug = planted[0]
 	}
+	c.Script = script
+	c.Paragraph, _ = strconv.Atoi(paragraph)
 }
 
 // CueLines are the lines of code that a cue marks.
@@ -90,8 +118,8 @@ type CueLines struct {
 	First, Last int // line numbers in that stop's file
 }
 
-// LinesOf finds the code of a cue that has any. If the cue is in the text of a stop, the code must be
-// in that stop's declaration. Otherwise it is taken from the first stop that has it.
+// LinesOf finds the lines that c.Code refers to. If the cue is in the text of a stop, they must be
+// in that stop's declaration. Otherwise they are taken from the first stop that contains them.
 func (w Walk) LinesOf(top fs.FS, c Cue) (CueLines, error) {
 	own := slices.IndexFunc(w.Stops, func(s Stop) bool {
 		return s.Text.Line <= c.Line && c.Line <= s.Text.Line+strings.Count(s.Text.Markdown, "\n")
@@ -105,21 +133,24 @@ func (w Walk) LinesOf(top fs.FS, c Cue) (CueLines, error) {
 			continue // this mistake is reported for the stop
 		}
 		if first, last, ok := d.Lines(c.Code); ok {
-			return CueLines{i + 1, first, last}, nil
+			return CueLines{Stop: i + 1, First: first, Last: last}, nil
 		}
 	}
-	return CueLines{}, fmt.Errorf("%s:%d: the code has no lines %q … %q for this cue", w.File(), c.Line, c.Code.First, c.Code.Last)
+	return CueLines{}, fmt.Errorf("%s:%d: the code has no lines %q … %q for this cue",
+		w.File(), c.Line, c.Code.First, c.Code.Last)
 }
 
-// RecordingFile returns where go generate puts the run of a scene or of a planted bug.
+// RecordingFile returns the path at which go generate stores the recording of a scene or a planted
+// bug.
 func RecordingFile(chapter, name string) string {
 	return chapter + "/book/recordings/" + name + ".json"
 }
 
-// Figure returns the file with the picture of a walk's first cue. bash .ci/run pictures writes it.
+// Figure returns the path of the image for a walk's first cue. It is written by
+// `bash .ci/run pictures`.
 func (w Walk) Figure() string { return path.Dir(w.File()) + "/figures/" + w.ID + ".svg" }
 
-// ReplaceCues puts what the function returns in the place of each cue of a text, in their order.
+// ReplaceCues replaces each cue in markdown, in order, with the result of calling with.
 func ReplaceCues(markdown string, with func() string) string {
 	return cueComment.ReplaceAllStringFunc(markdown, func(string) string { return with() })
 }

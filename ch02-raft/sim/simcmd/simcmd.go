@@ -1,12 +1,11 @@
-// Package simcmd is the command that runs the simulator. The chapters call it with
-// their engines:
+// Package simcmd implements the simulator's command line. Each chapter runs it with its own engines:
 //
-//	go run ./ch02-raft sim -seeds 1000 -nodes 5           1000 seeds; stops at the first violation
-//	go run ./ch02-raft sim -for 10m -first 5000          for ten minutes, starting at seed 5000
-//	go run ./ch02-raft sim -seed 17 -replay               prints one run; if it fails, the smallest case
-//	go run ./ch02-raft sim -seed 17 -replay -format json  the same as a trace (see package trace)
+//	go run ./ch02-raft sim -seeds 1000 -nodes 5           # run 1000 seeds, or until one fails
+//	go run ./ch02-raft sim -for 10m -first 5000           # run for ten minutes, starting at seed 5000
+//	go run ./ch02-raft sim -seed 17 -replay               # print one run, after shrinking it if it fails
+//	go run ./ch02-raft sim -seed 17 -replay -format json  # print the same run as a trace
 //
-// The exit status is 0 if every invariant held, 1 if one did not, 2 if nothing could be run.
+// The exit status is 0 if all invariants held, 1 if one was violated, and 2 for any other error.
 package simcmd
 
 import (
@@ -31,10 +30,10 @@ import (
 	"insideetcd/ch02-raft/sim"
 )
 
-// Scene returns the command as the tool sim of the chapter in folder.
+// Scene returns the "sim" subcommand for the chapter in folder.
 func Scene(folder string, about lang.Text, engines map[string]sim.Engine) scene.Scene {
 	return scene.Scene{Name: "sim", About: about, Tool: func(args []string) int {
-		debug.SetGCPercent(400) // runs are short and allocate much memory
+		debug.SetGCPercent(400) // runs create a lot of short-lived garbage
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 		defer stop()
 		c := Command{Path: "./" + folder + " sim", Engines: engines, Stdout: os.Stdout, Stderr: os.Stderr}
@@ -44,7 +43,7 @@ func Scene(folder string, about lang.Text, engines map[string]sim.Engine) scene.
 
 // Command is the simulator's command line.
 type Command struct {
-	Path    string // as in `go run Path`
+	Path    string // arguments to "go run" that start the command, for use in hints
 	Engines map[string]sim.Engine
 	Stdout  io.Writer
 	Stderr  io.Writer
@@ -63,13 +62,14 @@ type settings struct {
 	out          string
 }
 
-// Main runs the command and returns its exit status. When ctx ends it stops early, and prints what
-// is done.
+// Main runs the command and returns its exit status. If ctx is canceled, it stops early and prints
+// the results so far.
 func (c *Command) Main(ctx context.Context, args []string) int {
 	s, err := c.parse(args)
 	if errors.Is(err, flag.ErrHelp) {
 		return 0
 	}
+
 	ok := false
 	if err == nil {
 		if s.replay {
@@ -94,18 +94,19 @@ func (c *Command) parse(args []string) (*settings, error) {
 	f := flag.NewFlagSet("sim", flag.ContinueOnError)
 	f.SetOutput(c.Stderr)
 	f.StringVar(&s.engineName, "engine", names[0], "engine to run: "+strings.Join(names, ", "))
-	f.Uint64Var(&s.seeds, "seeds", 1000, "how many seeds to run (with -for: at most)")
+	f.Uint64Var(&s.seeds, "seeds", 1000, "number of seeds to run (an upper limit if -for is given)")
 	f.Uint64Var(&s.first, "first", 1, "the first seed")
-	f.IntVar(&s.nodes, "nodes", 5, "servers of the cluster")
-	f.Uint64Var(&s.seed, "seed", 0, "run this seed only")
-	f.BoolVar(&s.replay, "replay", false, "print what happens in -seed, shrunk if it fails")
+	f.IntVar(&s.nodes, "nodes", 5, "number of servers in the cluster")
+	f.Uint64Var(&s.seed, "seed", 0, "run only this seed")
+	f.BoolVar(&s.replay, "replay", false, "print the events of -seed, after shrinking the run if it fails")
 	f.BoolVar(&s.whole, "whole", false, "replay without shrinking")
-	f.StringVar(&s.format, "format", "text", "of a replay: text (sentences), table (a column a server), json (a trace)")
-	f.DurationVar(&s.limit, "for", 0, "stop after this time, e.g. 10m")
-	f.StringVar(&s.out, "out", os.TempDir(), "folder for the files of a failure")
+	f.StringVar(&s.format, "format", "text", "format of a replay: text, table (one column per server) or json (a trace)")
+	f.DurationVar(&s.limit, "for", 0, "stop after this long, for example 10m")
+	f.StringVar(&s.out, "out", os.TempDir(), "directory in which to write the trace and recording of a failure")
 	if err := f.Parse(args); err != nil {
 		return nil, err
 	}
+
 	given := map[string]bool{}
 	f.Visit(func(f *flag.Flag) { given[f.Name] = true })
 	return s, c.check(s, f.NArg(), given)
@@ -117,7 +118,8 @@ func (c *Command) check(s *settings, extra int, given map[string]bool) error {
 	case extra > 0:
 		return errors.New("unexpected arguments; -help lists the flags")
 	case s.engine == nil:
-		return fmt.Errorf("unknown engine %q; there are %s", s.engineName, strings.Join(slices.Sorted(maps.Keys(c.Engines)), ", "))
+		names := slices.Sorted(maps.Keys(c.Engines))
+		return fmt.Errorf("unknown engine %q; there are %s", s.engineName, strings.Join(names, ", "))
 	case s.nodes < 1 || s.nodes > 63:
 		return fmt.Errorf("-nodes %d: 1 to 63 servers can be simulated", s.nodes)
 	case s.replay && !given["seed"]:
@@ -125,6 +127,7 @@ func (c *Command) check(s *settings, extra int, given map[string]bool) error {
 	case !slices.Contains(trace.Formats, s.format):
 		return fmt.Errorf("-format %s: text, table or json", s.format)
 	}
+
 	if given["seed"] && !s.replay {
 		s.first, s.seeds = s.seed, 1
 	}
@@ -134,7 +137,7 @@ func (c *Command) check(s *settings, extra int, given map[string]bool) error {
 	return nil
 }
 
-// sweep runs one seed after another, until enough are done, one violates an invariant, or ctx ends.
+// sweep runs consecutive seeds until it has run enough of them, one fails, or ctx is canceled.
 func (c *Command) sweep(ctx context.Context, s *settings) (ok bool, err error) {
 	if s.limit > 0 {
 		var cancel context.CancelFunc
@@ -151,7 +154,7 @@ func (c *Command) sweep(ctx context.Context, s *settings) (ok bool, err error) {
 		}
 		if time.Since(lastProgress) > 5*time.Second {
 			lastProgress = time.Now()
-			fmt.Fprintf(c.Stderr, "%d seeds, %.0f a second\n", t.seeds, float64(t.seeds)/time.Since(began).Seconds())
+			fmt.Fprintf(c.Stderr, "%d seeds, %.0f per second\n", t.seeds, float64(t.seeds)/time.Since(began).Seconds())
 		}
 	}
 
@@ -164,6 +167,6 @@ func (c *Command) sweep(ctx context.Context, s *settings) (ok bool, err error) {
 	return len(t.failures) == 0, nil
 }
 
-func (c *Command) fileOf(s *settings, plan sim.Case, ending string) string {
-	return filepath.Join(s.out, fmt.Sprintf("sim-%s-%d-%d.%s", s.engineName, plan.Nodes, plan.Seed, ending))
+func (c *Command) fileOf(s *settings, plan sim.Case, extension string) string {
+	return filepath.Join(s.out, fmt.Sprintf("sim-%s-%d-%d.%s", s.engineName, plan.Nodes, plan.Seed, extension))
 }

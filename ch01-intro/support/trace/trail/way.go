@@ -10,23 +10,23 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Way is a frame of the drawing "waterfall": the hops of one request, each in the row of its
-// goroutine. It keeps their order, but not their times or the request's ID, because a recorded
-// scene must be the same in every run.
+// A Way is one frame of the "waterfall" drawing, which shows the path of a request with one row per
+// goroutine. It keeps the order of the hops but omits their times and the request's real ID,
+// because a recorded scene must come out the same in every run.
 type Way struct {
 	Request  string `json:"request"`
 	Hops     []Box  `json:"hops"`
-	At       int    `json:"at"` // the last hop that has happened
+	At       int    `json:"at"` // index of the latest hop that has happened
 	Term     uint64 `json:"term,omitempty"`
-	Code     *code  `json:"code,omitempty"` // of that hop
+	Code     *code  `json:"code,omitempty"` // source location of that hop
 	Response string `json:"response,omitempty"`
 }
 
-// Box is a step in a Way: one that a hook has reported, or one that the scene has added.
+// A Box is one step in a [Way]. It was either reported by a hook or added by the scene.
 type Box struct {
 	Row    string   `json:"row"`
 	Step   hop.Step `json:"step"`
-	Value  string   `json:"value,omitempty"` // that the request has got here, or is known by
+	Value  string   `json:"value,omitempty"` // ID, log position or revision to show with the step
 	Broken bool     `json:"broken,omitempty"`
 
 	// Sentence, if set, is shown instead of the Meaning of the step.
@@ -41,25 +41,28 @@ type code struct {
 	Line     int    `json:"line"`
 }
 
-// requestID stands for the ID of the one request in a picture.
+// requestID is shown in place of the request's real ID.
 const requestID = "ID #1"
 
-// Refused is the step of a request that a gRPC service does not pass on.
+// Refused is the step in which a gRPC service rejects a request instead of passing it on.
 const Refused hop.Step = "refused"
 
-// WayOf takes the hops of one call at a single member, where each causes the next.
+// WayOf builds a Way from the hops of one call to a single-member cluster, in which each hop causes
+// the next.
 func WayOf(request string, hops []hop.Hop) Way {
 	w := Way{Request: request}
 	for _, h := range hops {
-		if w.has(h.Step) { // a slow member repeats a ReadIndex request
+		if w.has(h.Step) { // a slow member may repeat its ReadIndex request
 			continue
 		}
-		drawn := Box{Row: rowOf(h), Step: h.Step, code: &code{h.Function, h.File, h.Line}}
+
+		drawn := Box{Row: rowOf(h), Step: h.Step, code: &code{Function: h.Function, File: h.File, Line: h.Line}}
 		switch h.Step {
 		case hop.Proposed, hop.Applied:
 			drawn.Value = requestID
 		case hop.Appended:
-			drawn.Value, w.Term = fmt.Sprintf("t%d, index %d", h.Term, h.Index), h.Term
+			drawn.Value = fmt.Sprintf("t%d, index %d", h.Term, h.Index)
+			w.Term = h.Term
 		case hop.Stored:
 			drawn.Value = fmt.Sprint("revision ", h.Revision)
 		}
@@ -68,25 +71,33 @@ func WayOf(request string, hops []hop.Hop) Way {
 	return w
 }
 
+// rowOf returns the row of the drawing for the goroutine that made a hop.
 func rowOf(h hop.Hop) string {
-	rows := map[string]string{
-		"raft.(*node).run": "node", "etcdserver.(*raftNode).run": "loop", "etcdserver.(*raftNode).save": "disk",
-		"etcdserver.(*EtcdServer).applyLoop": "apply", "etcdserver.(*readers).linearizableReadLoop": "reads",
-	}
 	if h.Member == "client" {
 		return "client"
-	} else if row, ok := rows[h.Goroutine]; ok {
-		return row
+	}
+	switch h.Goroutine {
+	case "raft.(*node).run":
+		return "node"
+	case "etcdserver.(*raftNode).run":
+		return "loop"
+	case "etcdserver.(*raftNode).save":
+		return "disk"
+	case "etcdserver.(*EtcdServer).applyLoop":
+		return "apply"
+	case "etcdserver.(*readers).linearizableReadLoop":
+		return "reads"
 	}
 	return "call"
 }
 
-// has reports whether the request has taken a step.
+// has reports whether w already contains the step.
 func (w Way) has(step hop.Step) bool {
 	return slices.ContainsFunc(w.Hops, func(h Box) bool { return h.Step == step })
 }
 
-// DrawHops draws the frame "NAME STEP" for each hop. The name may be empty.
+// DrawHops adds one frame per hop to the story. Each frame is named after its step, prefixed with
+// name if that is not empty.
 func (w Way) DrawHops(story lang.Story, name string) {
 	for i, h := range w.Hops {
 		w.At, w.Code = i, h.code
@@ -94,23 +105,31 @@ func (w Way) DrawHops(story lang.Story, name string) {
 	}
 }
 
-// DrawWhole draws one frame, which has the name of the request.
+// DrawWhole adds a single frame that shows the whole path and the response. It is named after the
+// request.
 func (w Way) DrawWhole(story lang.Story, response string, sentence lang.Text) {
-	w.At, w.Response = len(w.Hops)-1, response
+	w.At = len(w.Hops) - 1
+	w.Response = response
 	w.draw(story, w.Request, sentence)
 }
 
 func (w Way) draw(story lang.Story, name string, sentence lang.Text) {
 	words := map[string]lang.Text{
-		"hint":     {EN: "Each row is a goroutine. Each arrow is a channel, a queue or the network.", ZH: "每一行是一個goroutine，每個箭頭是channel、佇列或網路。"},
-		"client":   {EN: "Client", ZH: "客戶端"},
-		"call":     {EN: "The call", ZH: "這次呼叫"},
-		"reads":    {EN: "Read loop", ZH: "讀取迴圈"},
-		"node":     {EN: "Raft node", ZH: "raft節點"},
-		"loop":     {EN: "Raft loop", ZH: "raft迴圈"},
-		"disk":     identifier("WAL"),
-		"apply":    {EN: "Apply loop", ZH: "套用迴圈"},
-		"waits":    {EN: "blocks; wait list: " + requestID + " → its channel", ZH: "阻塞；等待列表：" + requestID + " → channel"},
+		"hint": {
+			EN: "Each row is a goroutine. Each arrow is a channel, a queue or the network.",
+			ZH: "每一行是一個goroutine，每個箭頭是channel、佇列或網路。",
+		},
+		"client": {EN: "Client", ZH: "客戶端"},
+		"call":   {EN: "The call", ZH: "這次呼叫"},
+		"reads":  {EN: "Read loop", ZH: "讀取迴圈"},
+		"node":   {EN: "Raft node", ZH: "raft節點"},
+		"loop":   {EN: "Raft loop", ZH: "raft迴圈"},
+		"disk":   identifier("WAL"),
+		"apply":  {EN: "Apply loop", ZH: "套用迴圈"},
+		"waits": {
+			EN: "blocks; wait list: " + requestID + " → its channel",
+			ZH: "阻塞；等待列表：" + requestID + " → channel",
+		},
 		"carries":  {EN: "carries " + requestID, ZH: "帶著" + requestID},
 		"round":    {EN: "waits for a round", ZH: "等待這一輪"},
 		"now":      {EN: "Now", ZH: "現在"},
