@@ -64,7 +64,8 @@ func (c *Control) encode(r *pb.InternalRaftRequest, who *auth.Info) (id uint64, 
 	if who != nil {
 		r.Header.Username, r.Header.AuthRevision = who.Username, who.Revision
 	}
-	if data, err = r.MarshalVTStrict(); err != nil {
+	data, err = r.MarshalVTStrict()
+	if err != nil {
 		return 0, nil, err
 	}
 	if len(data) > c.MaxRequestBytes {

@@ -78,7 +78,8 @@ func (r *Read) Identified(who *auth.Info, err error, permitted func(*auth.Info) 
 	case r.hasRead:
 		return refuse(r.outcome)
 	default:
-		r.outcome, r.hasRead = do(), true
+		r.outcome = do()
+		r.hasRead = true
 		err = r.outcome
 	}
 	switch {

@@ -98,7 +98,8 @@ func (w *Write) propose(who *auth.Info) Step {
 	if err != nil {
 		return refuse(err)
 	}
-	if r, err = w.checkSpace(r); err != nil {
+	r, err = w.checkSpace(r)
+	if err != nil {
 		return refuse(err)
 	}
 	id, data, err := w.c.encode(r, who)
@@ -121,7 +122,8 @@ func (w *Write) prepare() (*pb.InternalRaftRequest, error) {
 		return r, nil
 	}
 	var err error
-	if w.prepared, err = apply.PrepareTxn(w.c.State.KV(), w.c.State.Lessor(), r.Txn); err != nil {
+	w.prepared, err = apply.PrepareTxn(w.c.State.KV(), w.c.State.Lessor(), r.Txn)
+	if err != nil {
 		return nil, err
 	}
 	return &pb.InternalRaftRequest{Txn: apply.BindToAuthRevision(w.prepared.Proposal)}, nil

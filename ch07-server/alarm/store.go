@@ -255,7 +255,8 @@ func readBucket(be backend.Backend) (alarms []*pb.AlarmMember, err error) {
 }
 
 func damaged(key []byte, reason error) error {
-	return fmt.Errorf("alarm: key %x in bucket %s is no alarm: %w; the database is damaged, restore it from a snapshot", key, backend.BucketAlarm, reason)
+	return fmt.Errorf("alarm: key %x in bucket %s is not an alarm: %w; the database is damaged, restore it from a snapshot",
+		key, backend.BucketAlarm, reason)
 }
 
 // write changes the bucket and the consistent index together; index 0 leaves the consistent index
@@ -272,8 +273,10 @@ func write(be backend.Backend, index uint64, change func(backend.BatchTx)) {
 
 // alarmsActive has its name from etcd 3.6.
 var alarmsActive = promauto.NewGaugeVec(prometheus.GaugeOpts{
-	Namespace: "etcd_debugging", Subsystem: "server", Name: "alarms",
-	Help: "1 on the labels of an active alarm, 0 on those of one that has ended.",
+	Namespace: "etcd_debugging",
+	Subsystem: "server",
+	Name:      "alarms",
+	Help:      "1 for an alarm that is active, and 0 for one that has been cleared.",
 }, []string{"server_id", "alarm_type"})
 
 func observe(m *pb.AlarmMember, active bool) {

@@ -242,9 +242,9 @@ func TestADamagedBucketIsRefused(t *testing.T) {
 			m.Activate(0, 5, nospace)
 			m.plant(key)
 			_, err := NewAlarmStore(quiet, m)
-			require.ErrorContains(t, err, "in bucket alarm is no alarm")
+			require.ErrorContains(t, err, "in bucket alarm is not an alarm")
 			require.ErrorContains(t, err, "restore it from a snapshot")
-			require.ErrorContains(t, m.Restore(), "is no alarm")
+			require.ErrorContains(t, m.Restore(), "is not an alarm")
 			require.Equal(t, []string{"NOSPACE of 5"}, show(m.Get(none)), "a failed Restore changes nothing")
 		})
 	}

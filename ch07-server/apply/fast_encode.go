@@ -223,8 +223,9 @@ const minSplicedBytes = 16 << 10
 // key-values, the memory into which they were read, and the bytes after them. The list is nil if
 // the key-values are not in memory as they have to be sent, or are few. The pieces must not be
 // changed.
-func (r *RangeResponse) Pieces() (before, list, behind []byte) {
-	if list = r.list(); len(list) < minSplicedBytes {
+func (r *RangeResponse) Pieces() (before, list, after []byte) {
+	list = r.list()
+	if len(list) < minSplicedBytes {
 		return nil, nil, nil
 	}
 	ends := make([]byte, 0, r.Size()-len(list))

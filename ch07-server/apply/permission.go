@@ -189,11 +189,13 @@ func namesKeys(op *pb.RequestOp) bool {
 func firstChange(r *pb.TxnRequest) (change *pb.RequestOp) {
 	anyOp(r, func(op *pb.RequestOp) bool {
 		switch {
-		case op.GetRequestPut() != nil: // without its value, which may be long
-			change = &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: op.GetRequestPut().Key}}}
+		case op.GetRequestPut() != nil: // leave out the value, which may be large
+			put := &pb.PutRequest{Key: op.GetRequestPut().Key}
+			change = &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: put}}
 		case op.GetRequestDeleteRange() != nil:
-			change = &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{
-				Key: op.GetRequestDeleteRange().Key, RangeEnd: op.GetRequestDeleteRange().RangeEnd}}}
+			original := op.GetRequestDeleteRange()
+			del := &pb.DeleteRangeRequest{Key: original.Key, RangeEnd: original.RangeEnd}
+			change = &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: del}}
 		}
 		return change != nil
 	})
@@ -235,7 +237,8 @@ func (a *applierV3backend) authRequest(index uint64, r *pb.InternalRaftRequest) 
 	case r.AuthUserDelete != nil:
 		return result(&pb.AuthUserDeleteResponse{Header: h}, a.authStore.UserDelete(at, r.AuthUserDelete))
 	case r.AuthUserChangePassword != nil:
-		return result(&pb.AuthUserChangePasswordResponse{Header: h}, a.authStore.UserChangePassword(at, r.AuthUserChangePassword))
+		err := a.authStore.UserChangePassword(at, r.AuthUserChangePassword)
+		return result(&pb.AuthUserChangePasswordResponse{Header: h}, err)
 	case r.AuthUserGrantRole != nil:
 		return result(&pb.AuthUserGrantRoleResponse{Header: h}, a.authStore.UserGrantRole(at, r.AuthUserGrantRole))
 	case r.AuthUserRevokeRole != nil:
@@ -245,9 +248,11 @@ func (a *applierV3backend) authRequest(index uint64, r *pb.InternalRaftRequest) 
 	case r.AuthRoleDelete != nil:
 		return result(&pb.AuthRoleDeleteResponse{Header: h}, a.authStore.RoleDelete(at, r.AuthRoleDelete))
 	case r.AuthRoleGrantPermission != nil:
-		return result(&pb.AuthRoleGrantPermissionResponse{Header: h}, a.authStore.RoleGrantPermission(at, r.AuthRoleGrantPermission))
+		err := a.authStore.RoleGrantPermission(at, r.AuthRoleGrantPermission)
+		return result(&pb.AuthRoleGrantPermissionResponse{Header: h}, err)
 	case r.AuthRoleRevokePermission != nil:
-		return result(&pb.AuthRoleRevokePermissionResponse{Header: h}, a.authStore.RoleRevokePermission(at, r.AuthRoleRevokePermission))
+		err := a.authStore.RoleRevokePermission(at, r.AuthRoleRevokePermission)
+		return result(&pb.AuthRoleRevokePermissionResponse{Header: h}, err)
 	}
 	return Result{} // a query
 }

@@ -38,7 +38,13 @@ func PrepareTxn(kv mvcc.KV, le lease.Lessor, r *pb.TxnRequest) (*PreparedTxn, er
 	if !chosen.succeeded {
 		other = r.Success
 	}
-	s := &PreparedTxn{succeeds: chosen.succeeded, past: map[int]*RangeResponse{}, length: len(chosen.ops), otherBranch: !readsAtRevision(other)}
+	s := &PreparedTxn{
+		succeeds:    chosen.succeeded,
+		past:        map[int]*RangeResponse{},
+		length:      len(chosen.ops),
+		otherBranch: !readsAtRevision(other),
+	}
+
 	reads := &boundedReads{TxnWrite: readOnlyTxn{txn}}
 	var now []*pb.RequestOp
 	for i, op := range chosen.ops {
@@ -58,7 +64,8 @@ func PrepareTxn(kv mvcc.KV, le lease.Lessor, r *pb.TxnRequest) (*PreparedTxn, er
 	if !s.otherBranch {
 		other = nil
 	}
-	if s.unchanged = !readsAtRevision(chosen.ops) && s.otherBranch; s.unchanged {
+	s.unchanged = !readsAtRevision(chosen.ops) && s.otherBranch
+	if s.unchanged {
 		s.Proposal = r
 		return s, nil
 	}
@@ -103,7 +110,8 @@ func (s *PreparedTxn) Complete(resp *TxnResponse) bool {
 	if anyWrote(resp.Responses) {
 		revision--
 	}
-	all, rest := make([]ResponseOp, s.length), resp.Responses
+	all := make([]ResponseOp, s.length)
+	rest := resp.Responses
 	for i := range all {
 		if past := s.past[i]; past != nil {
 			past.Header.Revision = revision

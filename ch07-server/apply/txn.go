@@ -87,24 +87,24 @@ func IsTxnReadonly(r *pb.TxnRequest) bool {
 // without reads is not serializable: its compares need the newest state.
 func IsTxnSerializable(r *pb.TxnRequest) bool {
 	reads := 0
-	demanding := anyOp(r, func(op *pb.RequestOp) bool {
+	needsLatest := anyOp(r, func(op *pb.RequestOp) bool {
 		reads++
 		rr := op.GetRequestRange()
 		return rr == nil || !rr.Serializable
 	})
-	return !demanding && reads > 0
+	return !needsLatest && reads > 0
 }
 
 // anyOp reports whether is returns true for an operation of r or its nested
 // transactions, in either branch.
-func anyOp(r *pb.TxnRequest, is func(*pb.RequestOp) bool) bool {
+func anyOp(r *pb.TxnRequest, match func(*pb.RequestOp) bool) bool {
 	for _, ops := range [][]*pb.RequestOp{r.Success, r.Failure} {
 		for _, op := range ops {
 			if t := op.GetRequestTxn(); t != nil {
-				if anyOp(t, is) {
+				if anyOp(t, match) {
 					return true
 				}
-			} else if is(op) {
+			} else if match(op) {
 				return true
 			}
 		}

@@ -91,7 +91,7 @@ func (a *applierV3backend) Apply(index uint64, r *pb.InternalRaftRequest) Result
 	case isEmpty(r):
 		return Result{}
 	}
-	panic(fmt.Sprintf("apply: raft entry %d was not asked for with Supported: %v", index, ErrUnsupported))
+	panic(fmt.Sprintf("apply: raft entry %d was not checked with Supported: %v", index, ErrUnsupported))
 }
 
 // result avoids a non-nil interface with a nil answer after an error.

@@ -40,7 +40,8 @@ func (s *Store) RoleDelete(at At, r *pb.AuthRoleDeleteRequest) error {
 		}
 		d.deleteRole(r.Role)
 		for _, u := range d.state.users {
-			if u = u.CloneVT(); withoutRole(u, r.Role) {
+			u = u.CloneVT()
+			if removeRole(u, r.Role) {
 				d.putUser(u)
 			}
 		}

@@ -159,7 +159,8 @@ func (s *Store) Enable(at At) error {
 // Disable switches authentication off, and invalidates all tokens.
 func (s *Store) Disable(at At) error {
 	return s.change(at, func(d *draft) error {
-		d.enabledChanged, d.enabled = d.enabled, false
+		d.enabledChanged = d.enabled
+		d.enabled = false
 		return nil
 	})
 }

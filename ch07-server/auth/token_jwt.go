@@ -40,10 +40,11 @@ func newSignedTokens(o jwtOptions) (*signedTokens, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &signedTokens{ttl: o.ttl, keys: keys, method: o.method, parser: jwt.NewParser(
+	parser := jwt.NewParser(
 		jwt.WithValidMethods([]string{o.method.Alg()}),
 		jwt.WithExpirationRequired(),
-	)}
+	)
+	s := &signedTokens{ttl: o.ttl, keys: keys, method: o.method, parser: parser}
 	return s, s.try()
 }
 

@@ -188,12 +188,12 @@ func FuzzSignedTokens(f *testing.F) {
 func TestOptionsOfAuthToken(t *testing.T) {
 	for _, row := range []struct{ spec, want string }{
 		{"foo", `token type "foo" is neither simple nor jwt`},
-		{"simple,a=b", "simple tokens have none"},
+		{"simple,a=b", "simple tokens take no options"},
 		{"jwt", "sign-method= is missing"},
 		{"jwt,priv-key=DIR/rsa.key", "sign-method= is missing"},
 		{"jwt,sign-method=RS256", "missing key data"},
-		{"jwt,sign-method=NOPE,priv-key=DIR/rsa.key", "sign-method=NOPE is none of"},
-		{"jwt,sign-method=none,priv-key=DIR/rsa.key", "sign-method=none is none of"},
+		{"jwt,sign-method=NOPE,priv-key=DIR/rsa.key", "sign-method=NOPE is unknown"},
+		{"jwt,sign-method=none,priv-key=DIR/rsa.key", "sign-method=none is unknown"},
 		{"jwt,sign-method=EdDSA,priv-key=DIR/rsa.key", "is not supported here"},
 		{"jwt,sign-method=RS256,priv-key=DIR/none", "priv-key: open"},
 		{"jwt,sign-method=RS256,pub-key=DIR/none", "pub-key: open"},
@@ -205,7 +205,7 @@ func TestOptionsOfAuthToken(t *testing.T) {
 		{"jwt,sign-method=RS256,priv-key=DIR/rsa.key,ttl=0s", "ttl=0s"},
 		{"jwt,sign-method=RS256,priv-key=DIR/rsa.key,ttl=-1s", "ttl=-1s"},
 		{"jwt,sign-method=RS256,priv-key=DIR/rsa.key,ttl=abc", "ttl: time: invalid duration"},
-		{"jwt,sign-method=RS256,priv-key=DIR/rsa.key,foo=bar", "foo= is none of"},
+		{"jwt,sign-method=RS256,priv-key=DIR/rsa.key,foo=bar", "foo= is unknown"},
 		{"jwt,sign-method=RS256,priv-key=DIR/rsa.key,foo", `"foo" is not NAME=VALUE`},
 		{"jwt,sign-method=RS256,sign-method=RS256,priv-key=DIR/rsa.key", "sign-method= is given twice"},
 	} {

@@ -33,7 +33,7 @@ func NewTokenProvider(spec string, simpleTTL time.Duration) (TokenProvider, erro
 		return noTokens{}, nil
 	case "simple":
 		if rest != "" {
-			return nil, fmt.Errorf("%w: simple tokens have none: %q", ErrInvalidAuthOpts, rest)
+			return nil, fmt.Errorf("%w: simple tokens take no options: %q", ErrInvalidAuthOpts, rest)
 		}
 		return newSimpleTokens(simpleTTL), nil
 	case "jwt":
@@ -84,22 +84,24 @@ func parseJWTOptions(text string) (o jwtOptions, err error) {
 func (o *jwtOptions) set(name, value string) (err error) {
 	switch name {
 	case "sign-method":
-		if o.method = jwt.GetSigningMethod(value); o.method == nil || o.method == jwt.SigningMethodNone {
-			return fmt.Errorf("sign-method=%s is none of RS256, PS256, ES256, HS256, their 384 and 512", value)
+		o.method = jwt.GetSigningMethod(value)
+		if o.method == nil || o.method == jwt.SigningMethodNone {
+			return fmt.Errorf("sign-method=%s is unknown: use RS, PS, ES or HS, followed by 256, 384 or 512", value)
 		}
 	case "pub-key":
 		o.pubFile = value
 	case "priv-key":
 		o.privFile = value
 	case "ttl":
-		if o.ttl, err = time.ParseDuration(value); err != nil {
+		o.ttl, err = time.ParseDuration(value)
+		if err != nil {
 			return fmt.Errorf("ttl: %w", err)
 		}
 		if o.ttl <= 0 {
-			return fmt.Errorf("ttl=%s: a token must live for a while", value)
+			return fmt.Errorf("ttl=%s must be positive", value)
 		}
 	default:
-		return fmt.Errorf("%s= is none of sign-method, pub-key, priv-key, ttl", name)
+		return fmt.Errorf("%s= is unknown: the options are sign-method, pub-key, priv-key and ttl", name)
 	}
 	return nil
 }
@@ -145,9 +147,18 @@ func readKey(option, file string) ([]byte, error) {
 
 // pairOf reads a key pair from PEM files. The public key may be missing, because the private key
 // contains it; without the private key the member can only verify.
-func pairOf[Private any, Public interface {
+type publicKey interface {
 	Equal(crypto.PublicKey) bool
-}](priv, pub []byte, parsePrivate func([]byte) (Private, error), parsePublic func([]byte) (Public, error), public func(Private) Public) (k keyPair, err error) {
+}
+
+// pairOf parses a key pair from PEM data. Either half may be nil. The public key can be derived
+// from the private key, and without a private key the member can still verify tokens.
+func pairOf[Private any, Public publicKey](
+	priv, pub []byte,
+	parsePrivate func([]byte) (Private, error),
+	parsePublic func([]byte) (Public, error),
+	public func(Private) Public,
+) (k keyPair, err error) {
 	if priv == nil && pub == nil {
 		return k, errors.New("missing key data: priv-key=FILE, or pub-key=FILE to verify only")
 	}

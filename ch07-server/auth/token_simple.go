@@ -80,8 +80,9 @@ func (s *simpleTokens) Disable() {
 func (s *simpleTokens) NewSecret() string {
 	const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 	out := make([]byte, 0, simplePrefixLetters)
-	for random := make([]byte, 32); len(out) < simplePrefixLetters; {
-		rand.Read(random) // never fails: see its documentation
+	random := make([]byte, 32)
+	for len(out) < simplePrefixLetters {
+		rand.Read(random) // never fails
 		for _, b := range random {
 			// 208 = 4 × 52: beyond that some letters would come more often than others.
 			if b < 208 && len(out) < simplePrefixLetters {

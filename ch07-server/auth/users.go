@@ -22,7 +22,8 @@ func (s *Store) UserAdd(at At, r *pb.AuthUserAddRequest) error {
 			return ErrUserAlreadyExist
 		}
 		u := &authpb.User{Name: []byte(r.Name), Options: &authpb.UserAddOptions{}}
-		if u.Options.NoPassword = r.GetOptions().GetNoPassword(); !u.Options.NoPassword {
+		u.Options.NoPassword = r.GetOptions().GetNoPassword()
+		if !u.Options.NoPassword {
 			u.Password = bcryptHash(r.Password, s.cost, saltFor(at, r.Name))
 		}
 		d.putUser(u)
@@ -100,7 +101,7 @@ func (s *Store) UserRevokeRole(at At, r *pb.AuthUserRevokeRoleRequest) error {
 		if u == nil {
 			return ErrUserNotFound
 		}
-		if !withoutRole(u, r.Role) {
+		if !removeRole(u, r.Role) {
 			return ErrRoleNotGranted
 		}
 		d.putUser(u)
@@ -110,7 +111,7 @@ func (s *Store) UserRevokeRole(at At, r *pb.AuthUserRevokeRoleRequest) error {
 }
 
 // withoutRole removes the role from u, and reports whether u had it.
-func withoutRole(u *authpb.User, role string) bool {
+func removeRole(u *authpb.User, role string) bool {
 	had := len(u.Roles)
 	u.Roles = slices.DeleteFunc(u.Roles, func(name string) bool { return name == role })
 	return len(u.Roles) < had

@@ -30,7 +30,10 @@ func permissions(story lang.Story, m machine) error {
 	header := func(user string) *pb.RequestHeader {
 		return &pb.RequestHeader{Username: user, AuthRevision: m.Accounts().Revision()}
 	}
-	mayWrite := &pb.AuthRoleGrantPermissionRequest{Name: "writer", Perm: &authpb.Permission{PermType: authpb.Permission_WRITE, Key: []byte("a")}}
+	mayWrite := &pb.AuthRoleGrantPermissionRequest{
+		Name: "writer",
+		Perm: &authpb.Permission{PermType: authpb.Permission_WRITE, Key: []byte("a")},
+	}
 	writer := &pb.AuthUserGrantRoleRequest{User: "app", Role: "writer"}
 	for _, r := range []*pb.InternalRaftRequest{
 		{AuthUserAdd: &pb.AuthUserAddRequest{Name: "root", Password: "r"}},
@@ -42,7 +45,10 @@ func permissions(story lang.Story, m machine) error {
 		scene.Must(m.commit(r.MarshalVTStrict).Err)
 	}
 	m.table = authTable(story, m)
-	put := &pb.InternalRaftRequest{Header: header("app"), Put: &pb.PutRequest{Key: []byte("a"), Value: []byte("secret")}}
+	put := &pb.InternalRaftRequest{
+		Header: header("app"),
+		Put:    &pb.PutRequest{Key: []byte("a"), Value: []byte("secret")},
+	}
 	tellPut := func() { m.tell(story, fmt.Sprintf("app, auth revision %d: put a", put.Header.AuthRevision), put) }
 
 	story.Scene(revoking)
@@ -53,10 +59,14 @@ func permissions(story lang.Story, m machine) error {
 	tellPut()
 
 	story.Scene(peeking)
-	scene.Must(m.commit((&pb.InternalRaftRequest{Header: header("root"), AuthUserGrantRole: writer}).MarshalVTStrict).Err)
+	regrant := &pb.InternalRaftRequest{Header: header("root"), AuthUserGrantRole: writer}
+	scene.Must(m.commit(regrant.MarshalVTStrict).Err)
 	m.table.next("OK")
-	who, peek := &auth.Info{Username: "app", Revision: m.Accounts().Revision()}, &pb.PutRequest{Key: []byte("a"), PrevKv: true}
-	story.Show("put a, prev_kv: %s", outcome(apply.Permitted(m.Accounts(), m.Lessor(), who, &pb.InternalRaftRequest{Put: peek})))
+	who := &auth.Info{Username: "app", Revision: m.Accounts().Revision()}
+	peek := &pb.PutRequest{Key: []byte("a"), PrevKv: true}
+	err := apply.Permitted(m.Accounts(), m.Lessor(), who, &pb.InternalRaftRequest{Put: peek})
+	story.Show("put a, prev_kv: %s", outcome(err))
+
 	txn := txnOf(peek)
 	txn.Header = header("app")
 	if err := apply.Permitted(m.Accounts(), m.Lessor(), who, txn); err != nil {
@@ -69,10 +79,14 @@ func permissions(story lang.Story, m machine) error {
 	}
 
 	story.Scene(replaying)
-	entry, index := &pb.InternalRaftRequest{Header: header("root"), AuthRoleGrantPermission: mayWrite}, m.Applied().Index+1
-	scene.Must(m.Accounts().RoleGrantPermission(auth.At{Index: index}, mayWrite)) // the part of the entry before the crash
-	put.Header = header("app")                                                    // as the other members see it
-	story.Show("crash in entry %d: consistent index=%d  auth revision=%d", index, m.Backend().ConsistentIndex(), m.Accounts().Revision())
+	entry := &pb.InternalRaftRequest{Header: header("root"), AuthRoleGrantPermission: mayWrite}
+	index := m.Applied().Index + 1
+
+	// Simulate the crash by doing only the auth store's part of the entry.
+	scene.Must(m.Accounts().RoleGrantPermission(auth.At{Index: index}, mayWrite))
+	put.Header = header("app") // the auth revision that the other members have after this entry
+	story.Show("crash in entry %d: consistent index=%d  auth revision=%d",
+		index, m.Backend().ConsistentIndex(), m.Accounts().Revision())
 	m.table.next("")
 	scene.Must(m.commit(entry.MarshalVTStrict).Err)
 	story.Show("after the replay: auth revision=%d", m.Accounts().Revision())

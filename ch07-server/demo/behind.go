@@ -16,7 +16,8 @@ func behind(story lang.Story, g *group) error {
 	const every, kept = 20, 10
 	story.Scene(fallingBehind, every, kept)
 	for _, m := range g.m {
-		m.cfg.SnapshotCount, m.cfg.SnapshotCatchUpEntries = every, kept
+		m.cfg.SnapshotCount = every
+		m.cfg.SnapshotCatchUpEntries = kept
 	}
 	g.run(g.names...)
 	m1, m3 := g.m["m1"], g.m["m3"]

@@ -7,7 +7,7 @@ import (
 )
 
 var leasing = lang.Text{
-	EN: "A lease and a compaction. Each entry with its index, the revision after it, and its result:",
+	EN: "A lease and a compaction. Each line shows an entry's index, request, revision and result:",
 	ZH: "關於租約和歷史的條目，每行是索引、請求、套用後的revision和結果：",
 }
 
@@ -16,12 +16,13 @@ func compact(story lang.Story, m machine) error {
 	story.Scene(leasing)
 	m.tell(story, "grant lease 7", &pb.InternalRaftRequest{LeaseGrant: &pb.LeaseGrantRequest{ID: 7, TTL: 60}})
 	for _, key := range []string{"a", "b"} {
-		m.tell(story, "put "+key+" with lease 7", &pb.InternalRaftRequest{Put: &pb.PutRequest{Key: []byte(key), Lease: 7}})
+		put := &pb.PutRequest{Key: []byte(key), Lease: 7}
+		m.tell(story, "put "+key+" with lease 7", &pb.InternalRaftRequest{Put: put})
 	}
 	m.tell(story, "revoke lease 7", &pb.InternalRaftRequest{LeaseRevoke: &pb.LeaseRevokeRequest{ID: 7}})
 	compaction := &pb.InternalRaftRequest{Compaction: &pb.CompactionRequest{Revision: 4}}
 	m.tell(story, "compact at 4", compaction)
 	m.tell(story, "compact at 4", compaction)
-	scene.Check(m.KV().Rev() == 4, "a revoke takes one revision, a grant and a compaction none")
+	scene.Check(m.KV().Rev() == 4, "a revocation creates one revision, and a grant or a compaction creates none")
 	return nil
 }

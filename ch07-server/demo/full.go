@@ -14,11 +14,11 @@ var (
 		ZH: "1. 配額是%d MiB。反覆寫入同一個鍵，直到它的歷史佔滿資料庫：",
 	}
 	freeing = lang.Text{
-		EN: "2. An operator frees space, and then ends the alarm:",
+		EN: "2. An operator frees space, and then disarms the alarm:",
 		ZH: "2. 管理者先釋放空間，再解除警報：",
 	}
 	corrupting = lang.Text{
-		EN: "3. The alarm CORRUPT is raised, here by hand:",
+		EN: "3. The CORRUPT alarm is raised, in this case by hand:",
 		ZH: "3. 手動發出CORRUPT警報：",
 	}
 )

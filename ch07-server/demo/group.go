@@ -38,8 +38,11 @@ func withGroup(n int, play func(lang.Story, *group) error) func(lang.Story) erro
 
 func (g *group) configure(name string, all []string) *member {
 	m := &member{cfg: g.Config(filepath.Join(g.dir, name), name, all...)}
-	m.cfg.TickMs, m.cfg.ElectionTicks, m.cfg.InitialElectionTickAdvance = 20, 50, true
-	m.cfg.StrictReconfigCheck, m.cfg.Hop = true, m.hop
+	m.cfg.TickMs = 20
+	m.cfg.ElectionTicks = 50
+	m.cfg.InitialElectionTickAdvance = true
+	m.cfg.StrictReconfigCheck = true
+	m.cfg.Hop = m.hop
 	m.cfg.Logger = slog.New(slog.NewTextHandler(&m.log, nil))
 	g.m[name] = m
 	return m
@@ -68,8 +71,10 @@ func (g *group) run(names ...string) {
 
 // until waits for a condition, and ends the scene if it does not come about.
 func until(what string, holds func() bool) {
-	for end := time.Now().Add(20 * time.Second); !holds(); time.Sleep(5 * time.Millisecond) {
-		scene.Check(time.Now().Before(end), what)
+	deadline := time.Now().Add(20 * time.Second)
+	for !holds() {
+		scene.Check(time.Now().Before(deadline), what)
+		time.Sleep(5 * time.Millisecond)
 	}
 }
 

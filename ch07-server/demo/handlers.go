@@ -61,9 +61,10 @@ func handlers(story lang.Story, m *member) error {
 // ask calls a handler without a socket, and prints the status and the body of its response.
 func ask(story lang.Story, h http.Handler, method, target string) {
 	response := httptest.NewRecorder()
-	patience, cancel := context.WithTimeout(ctx, time.Second)
+	limited, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	h.ServeHTTP(response, httptest.NewRequestWithContext(patience, method, target, nil))
+	h.ServeHTTP(response, httptest.NewRequestWithContext(limited, method, target, nil))
+
 	story.Show("%s %s → %d", method, target, response.Code)
 	for line := range strings.SplitSeq(strings.TrimSpace(response.Body.String()), "\n") {
 		story.Show("  %s", line)

@@ -37,7 +37,8 @@ func members(story lang.Story, m *member) error {
 	}
 
 	story.Scene(adding)
-	applying, response := m.pauseAt(hop.Applying), make(chan error)
+	applying := m.pauseAt(hop.Applying)
+	response := make(chan error)
 	go func() {
 		_, err := m.AddMember(ctx, m2)
 		response <- err
@@ -67,11 +68,16 @@ func members(story lang.Story, m *member) error {
 
 // showMembers prints the members of the RaftCluster, and what raft knows about them.
 func showMembers(story lang.Story, m *member) {
-	role := map[bool]string{false: "voter", true: "learner"}
 	inRaft := m.RaftStatus().Progress
 	story.Show("  nodes in raft: %d", len(inRaft))
 	for _, listed := range m.Cluster().Members() {
 		story.Show("  %s  %s  name=%-4q  RaftCluster: %-7s  raft: %s", listed.ID, listed.PeerURLs[0],
-			listed.Name, role[listed.IsLearner], role[inRaft[uint64(listed.ID)].IsLearner])
+			listed.Name, roleName(listed.IsLearner), roleName(inRaft[uint64(listed.ID)].IsLearner))
 	}
+}
+func roleName(isLearner bool) string {
+	if isLearner {
+		return "learner"
+	}
+	return "voter"
 }

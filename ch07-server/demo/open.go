@@ -1,7 +1,6 @@
 package demo
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -31,8 +30,10 @@ func open(story lang.Story, m *member) error {
 	if err := showOpening(story, m, table); err != nil {
 		return err
 	}
-	_, err := m.DoV2(ctx, &pb.Request{Method: "PUT", Path: "/1/color", Val: "red"})
-	if err := errors.Join(err, m.put("k", "one")); err != nil {
+	if _, err := m.DoV2(ctx, &pb.Request{Method: "PUT", Path: "/1/color", Val: "red"}); err != nil {
+		return err
+	}
+	if err := m.put("k", "one"); err != nil {
 		return err
 	}
 	showKeys(story, m)

@@ -18,7 +18,8 @@ var twoPuts = lang.Text{
 
 func ready(story lang.Story, m *member) error {
 	d := servertest.NewDisk()
-	m.cfg.LogFS, m.cfg.UnsafeNoFsync = d, false
+	m.cfg.LogFS = d
+	m.cfg.UnsafeNoFsync = false
 	recorder := &trail.Recorder{Member: "m1"}
 	m.cfg.Hop = func(step hop.Step, of hop.IDs) {
 		recorder.Hook(step, of)
@@ -28,7 +29,8 @@ func ready(story lang.Story, m *member) error {
 		return err
 	}
 	put := func(value string, meanwhile func()) {
-		index, early := m.AppliedIndex()+1, false
+		index := m.AppliedIndex() + 1
+		early := false
 		hops, err := trail.Record(func() (err error) {
 			early, err = pausedPut(story, m, value, meanwhile)
 			return err
@@ -51,7 +53,8 @@ func ready(story lang.Story, m *member) error {
 // pausedPut writes k, and calls meanwhile while the raft loop is paused. early is true if the response came before
 // the save.
 func pausedPut(story lang.Story, m *member, value string, meanwhile func()) (early bool, err error) {
-	saving, applied := m.pauseAt(hop.Saving), m.AppliedIndex()
+	saving := m.pauseAt(hop.Saving)
+	applied := m.AppliedIndex()
 	response := make(chan error)
 	go func() {
 		_, err := m.Put(hop.With(ctx, call), &pb.PutRequest{Key: []byte("k"), Value: []byte(value)})
@@ -83,10 +86,14 @@ func drawPaused(story lang.Story, value string, hops []hop.Hop, err error, early
 	case early:
 		w.Hops = slices.DeleteFunc(w.Hops, func(h trail.Box) bool { return h.Step == hop.Saving || h.Step == hop.Saved })
 		for i := range w.Hops {
-			if h := &w.Hops[i]; h.Step == hop.Committed {
+			h := &w.Hops[i]
+			switch h.Step {
+			case hop.Committed:
 				h.Sentence = isQueuedEarly
-			} else if h.Step == hop.Answered {
-				h.Value, h.Broken, h.Sentence = outcome(err), true, isAnsweredEarly
+			case hop.Answered:
+				h.Value = outcome(err)
+				h.Broken = true
+				h.Sentence = isAnsweredEarly
 			}
 		}
 	case err != nil:
@@ -97,8 +104,20 @@ func drawPaused(story lang.Story, value string, hops []hop.Hop, err error, early
 }
 
 var (
-	isQueuedEarly   = lang.Text{EN: "The entry goes to the apply loop, although it is not saved.", ZH: "條目還沒寫入磁碟，就交給了套用迴圈。"}
-	isAnsweredEarly = lang.Text{EN: "The caller has its OK, and the entry is on no disk.", ZH: "呼叫端得到OK，條目卻不在任何磁碟上。"}
-	syncFails       = lang.Text{EN: "The sync fails. The member stops, and applies nothing more.", ZH: "fsync失敗。成員停止，不再套用任何條目。"}
-	isStopped       = lang.Text{EN: "The wait ends without an OK: %v.", ZH: "等待結束，得到的不是OK，而是%v。"}
+	isQueuedEarly = lang.Text{
+		EN: "The entry goes to the apply loop before it has been saved.",
+		ZH: "條目還沒寫入磁碟，就交給了套用迴圈。",
+	}
+	isAnsweredEarly = lang.Text{
+		EN: "The caller gets an OK, but the entry is not on any disk.",
+		ZH: "呼叫端得到OK，條目卻不在任何磁碟上。",
+	}
+	syncFails = lang.Text{
+		EN: "The sync fails. The member stops, and applies nothing more.",
+		ZH: "fsync失敗。成員停止，不再套用任何條目。",
+	}
+	isStopped = lang.Text{
+		EN: "The wait ends without an OK: %v.",
+		ZH: "等待結束，得到的不是OK，而是%v。",
+	}
 )

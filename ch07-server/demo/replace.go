@@ -36,7 +36,8 @@ func replace(story lang.Story, g *group) error {
 	tell("promote m6", err)
 	scene.Check(err != nil, "a learner that has not caught up is not promoted")
 
-	g.configure("m6", append(g.names, "m6")).cfg.NewCluster = false
+	joining := g.configure("m6", append(g.names, "m6"))
+	joining.cfg.NewCluster = false
 	g.run("m6")
 	until("m6 is promoted", func() bool {
 		_, err = m1.PromoteMember(ctx, m6.ID)

@@ -33,12 +33,16 @@ func restore(story lang.Story, m *member) error {
 		story.Show("%-9s member=%s  cluster=%s  revision=%d", when, m.ID(), m.ClusterID(), m.KV().Rev())
 	}
 	story.Scene(backingUp)
-	scene.Must(errors.Join(m.start(), m.put("k", "1"), m.put("k", "2")))
+	scene.Must(m.start())
+	m.putAll("k", "1", "2")
 	tell("backup")
 	saved := m.KV().Rev()
 	m.stop()
 	backup, err := os.ReadFile(m.cfg.BackendPath())
-	scene.Must(errors.Join(err, m.start(), m.put("k", "3"), m.put("k", "4"), m.put("k", "5")))
+	scene.Must(err)
+
+	scene.Must(m.start())
+	m.putAll("k", "3", "4", "5")
 	tell("later")
 	next := m.KV().Rev() + 1
 
@@ -48,7 +52,8 @@ func restore(story lang.Story, m *member) error {
 		stream := m.NewWatchStream()
 		defer stream.Close()
 		_, err := stream.Watch(interval.Point([]byte("k")), mvcc.WatchOptions{StartRev: next})
-		scene.Must(errors.Join(err, m.put("k", "a"), m.put("k", "b"), m.put("k", "c"), m.put("k", "d")))
+		scene.Must(err)
+		m.putAll("k", "a", "b", "c", "d")
 		<-stream.Chan()
 		return stream.Take()[0]
 	}
@@ -60,24 +65,39 @@ func restore(story lang.Story, m *member) error {
 	story.Scene(bumping)
 	m.cfg.InitialClusterToken = "new"
 	got = resume(saved + 1000)
-	story.Show("watch from revision %d: cancelled, compacted at %d", next, got.CompactRevision)
+	story.Show("watch from revision %d: canceled, compacted at %d", next, got.CompactRevision)
 	scene.Check(got.CompactRevision > next, "the watcher learns that history is missing")
 	return nil
 }
 
 // restoreFrom starts the member of a new cluster on a copied database. It is the short form of
 // final/cmd/etcdctl/restore.go, a program that cannot be imported. raiseTo is 0, or the new revision.
+func (m *member) putAll(key string, values ...string) {
+	for _, value := range values {
+		scene.Must(m.put(key, value))
+	}
+}
+
+// restoreFrom restarts the member as a new cluster, using backup as its database. Unless raiseTo is
+// 0, it bumps the revision to raiseTo and marks the history as compacted. This is a simplified
+// version of final/cmd/etcdctl/restore.go, which is part of a program and so cannot be imported.
 func (m *member) restoreFrom(backup []byte, raiseTo int64) {
 	m.stop()
-	scene.Must(errors.Join(os.RemoveAll(m.cfg.WALDir()), os.WriteFile(m.cfg.BackendPath(), backup, 0o600)))
+	scene.Must(os.RemoveAll(m.cfg.WALDir()))
+	scene.Must(os.WriteFile(m.cfg.BackendPath(), backup, 0o600))
+
 	db, err := bolt.Open(m.cfg.BackendPath(), 0o600, &bolt.Options{NoSync: true})
 	scene.Must(err)
 	err = db.Update(func(tx *bolt.Tx) error {
-		meta, raised := tx.Bucket(backend.BucketMeta.Name()), mvcc.Revision{Main: raiseTo}.AppendTo(nil)
+		meta := tx.Bucket(backend.BucketMeta.Name())
 		if err := meta.Delete(backend.MetaConsistentIndex); err != nil || raiseTo == 0 {
 			return err
 		}
-		return errors.Join(tx.Bucket(backend.BucketKey.Name()).Put(raised, nil), meta.Put(backend.MetaScheduledCompactRev, raised))
+		raised := mvcc.Revision{Main: raiseTo}.AppendTo(nil)
+		if err := tx.Bucket(backend.BucketKey.Name()).Put(raised, nil); err != nil {
+			return err
+		}
+		return meta.Put(backend.MetaScheduledCompactRev, raised)
 	})
 	scene.Must(errors.Join(err, db.Close()))
 	scene.Must(m.start())

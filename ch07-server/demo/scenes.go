@@ -43,12 +43,13 @@ var Scenes = []scene.Scene{
 	{Name: "auth", Section: "7.4.2", Play: withMachine(permissions),
 		About: lang.Text{EN: "entries that need a permission", ZH: "需要權限的條目"}},
 	{Name: "full", Section: "7.5", Play: withMember(full),
-		About: lang.Text{EN: "make the database full and look", ZH: "把資料庫寫滿，看看會怎樣"}},
+		About: lang.Text{EN: "what happens when the database is full", ZH: "把資料庫寫滿，看看會怎樣"}},
 	traceOf("put"),
 	traceOf("get"),
 	traceOf("watch"),
 	traceOf("lease"),
-	simcmd.Scene("ch07-server", lang.Text{EN: "whole members, while network, disks and power fail", ZH: "模擬完整的成員，網路、磁碟與電源都會故障"},
+	simcmd.Scene("ch07-server",
+		lang.Text{EN: "complete members under network, disk and power failures", ZH: "模擬完整的成員，網路、磁碟與電源都會故障"},
 		map[string]sim.Engine{"member": simmember.New(new(simlog.Counts))}),
 }
 

@@ -46,9 +46,15 @@ func withMember(play func(lang.Story, *member) error) func(lang.Story) error {
 	return withDir(func(story lang.Story, dir string) error {
 		m := &member{cluster: servertest.New()}
 		m.cfg = m.cluster.Config(dir, "m1", "m1")
-		m.cfg.InitialClusterToken, m.cfg.ClientURLs, m.cfg.Hop = "scene", nil, m.hop
-		// No election timeout and no timed commit falls into a scene.
-		m.cfg.TickMs, m.cfg.ElectionTicks, m.cfg.BackendBatchInterval = 10, 6000, time.Hour
+		m.cfg.InitialClusterToken = "scene"
+		m.cfg.ClientURLs = nil
+		m.cfg.Hop = m.hop
+
+		// Make sure that neither an election timeout nor a periodic commit happens during the scene.
+		m.cfg.TickMs = 10
+		m.cfg.ElectionTicks = 6000
+		m.cfg.BackendBatchInterval = time.Hour
+
 		defer m.stop()
 		return play(story, m)
 	})
@@ -57,7 +63,8 @@ func withMember(play func(lang.Story, *member) error) func(lang.Story) error {
 // start runs the member, after it has stopped the one before, and returns when it is ready.
 func (m *member) start() (err error) {
 	m.stop()
-	if m.EtcdServer, err = m.cluster.Start(m.cfg); err != nil {
+	m.EtcdServer, err = m.cluster.Start(m.cfg)
+	if err != nil {
 		return err
 	}
 	return m.awaitReady()
@@ -92,7 +99,7 @@ func (m *member) stop() {
 
 // pauseAt pauses the next goroutine that comes to a step.
 func (m *member) pauseAt(step hop.Step) *pause {
-	p := &pause{step, make(chan struct{}), make(chan struct{})}
+	p := &pause{at: step, reached: make(chan struct{}), resume: make(chan struct{})}
 	m.pause.Store(p)
 	return p
 }
@@ -110,7 +117,10 @@ func (m *member) put(key, value string) error {
 }
 
 // The kinds of reads, for get.
-const linearizable, serializable = false, true
+const (
+	linearizable = false
+	serializable = true
+)
 
 // get reads the key k.
 func (m *member) get(mayBeOld bool) string {

@@ -30,7 +30,8 @@ func slowDisk(story lang.Story, g *group) error {
 	// stall holds a put of m1 at a step while meanwhile runs, and then waits for a warning, if one is named.
 	stall := func(at hop.Step, warning string, meanwhile func(resume func())) {
 		until("m1 has applied its log", func() bool { return m1.AppliedIndex() == m1.CommittedIndex() })
-		p, response := m1.pauseAt(at), make(chan error)
+		p := m1.pauseAt(at)
+		response := make(chan error)
 		go func() { response <- m1.put("k", "v") }()
 		<-p.reached
 		meanwhile(func() { close(p.resume) })

@@ -39,8 +39,9 @@ func start(story lang.Story, m *member) error {
 	table.next("")
 	story.Show("serializable get k: %s", m.get(serializable))
 	table.next(m.get(serializable))
-	waiting, response := m.pauseAt(hop.Waiting), make(chan string, 1)
-	close(waiting.resume) // the scene only wants to know that the read waits
+	waiting := m.pauseAt(hop.Waiting)
+	close(waiting.resume) // do not actually pause the read; just find out that it is waiting
+	response := make(chan string, 1)
 	go func() { response <- m.get(linearizable) }()
 	select {
 	case got := <-response:

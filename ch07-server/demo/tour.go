@@ -36,7 +36,13 @@ var Tour = scene.Tour{
 		},
 	},
 	Next: []scene.Command{
-		{Line: "go run ./final/cmd/cluster", Purpose: lang.Text{EN: "three members that you can stop and start", ZH: "三個成員，可以自己停止和啟動"}},
-		{Line: "go run ./ch08-client", Purpose: lang.Text{EN: "next: how a client talks to the members", ZH: "下一章：客戶端如何與成員通訊"}},
+		{
+			Line:    "go run ./final/cmd/cluster",
+			Purpose: lang.Text{EN: "three members that you can stop and start", ZH: "三個成員，可以自己停止和啟動"},
+		},
+		{
+			Line:    "go run ./ch08-client",
+			Purpose: lang.Text{EN: "next: how a client talks to the members", ZH: "下一章：客戶端如何與成員通訊"},
+		},
 	},
 }

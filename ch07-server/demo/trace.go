@@ -66,7 +66,8 @@ func receive(watches mvcc.WatchStream, received chan<- struct{}) {
 func trace(story lang.Story, m *member, kind string) error {
 	recorder := &trail.Recorder{Member: "m1"}
 	m.cfg.Hop = recorder.Hook
-	m.cfg.LogFS, m.cfg.UnsafeNoFsync = nil, false // the times include a real fsync
+	m.cfg.LogFS = nil // use the real file system, so that the times include a real fsync
+	m.cfg.UnsafeNoFsync = false
 	if err := m.start(); err != nil {
 		return err
 	}

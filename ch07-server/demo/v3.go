@@ -17,7 +17,7 @@ var (
 		ZH: "2. 兩個客戶端都讀到a的mod_revision是3，也都只在它沒變時才寫入：",
 	}
 	ranging = lang.Text{
-		EN: "3. A read of all keys with a limit. It is no entry:",
+		EN: "3. A read of all keys with a limit. It does not go through the log:",
 		ZH: "3. 讀取所有的鍵，但限制數量。讀取不是條目：",
 	}
 	readingThePast = lang.Text{
@@ -36,7 +36,11 @@ func applyV3(story lang.Story, m machine) error {
 
 	story.Scene(competing)
 	swap := txnOf(a)
-	swap.Txn.Compare = []*pb.Compare{{Key: a.Key, Target: pb.Compare_MOD, TargetUnion: &pb.Compare_ModRevision{ModRevision: 3}}}
+	swap.Txn.Compare = []*pb.Compare{{
+		Key:         a.Key,
+		Target:      pb.Compare_MOD,
+		TargetUnion: &pb.Compare_ModRevision{ModRevision: 3},
+	}}
 	m.tell(story, "txn: if mod(a) = 3, put a", swap)
 	m.tell(story, "txn: if mod(a) = 3, put a", swap)
 

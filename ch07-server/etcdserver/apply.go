@@ -19,9 +19,11 @@ import (
 func (s *EtcdServer) applyLoop() {
 	defer close(s.applyDone)
 	for {
-		if err := s.applyAll(); errors.Is(err, ErrStopped) {
+		err := s.applyAll()
+		if errors.Is(err, ErrStopped) {
 			return
-		} else if err != nil {
+		}
+		if err != nil {
 			s.fail(err)
 			return
 		}
@@ -131,10 +133,11 @@ type applyQueue struct {
 	spare   []raftpb.Entry // the batch before, to be used again
 	ready   chan struct{}  // holds a token when something may be waiting
 
-	maxBytes int           // of waiting entries, above which it is full
-	patience time.Duration // after it was full for this time, apply has stalled
-	// full is nil while there is space. It is cancelled when there is space again, and its deadline
-	// is the end of patience.
+	maxBytes     int           // the queue is full when the waiting entries are larger than this
+	stallTimeout time.Duration // the apply loop counts as stalled once the queue has been full this long
+
+	// full is nil while the queue has room. Otherwise it points to a context that expires after
+	// stallTimeout, or is canceled by endFull as soon as there is room again.
 	full    atomic.Pointer[context.Context]
 	endFull context.CancelFunc
 }
@@ -153,8 +156,8 @@ type receivedSnapshot struct {
 	database *snap.HeldDB
 }
 
-func newApplyQueue(patience time.Duration) *applyQueue {
-	return &applyQueue{ready: make(chan struct{}, 1), maxBytes: maxWaitingBytes, patience: patience}
+func newApplyQueue(stallTimeout time.Duration) *applyQueue {
+	return &applyQueue{ready: make(chan struct{}, 1), maxBytes: maxWaitingBytes, stallTimeout: stallTimeout}
 }
 
 func (q *applyQueue) push(entries []raftpb.Entry) {
@@ -164,7 +167,7 @@ func (q *applyQueue) push(entries []raftpb.Entry) {
 		q.waiting.bytes += len(entries[i].Data) + entryOverhead
 	}
 	if q.waiting.bytes > q.maxBytes && !q.isFull() {
-		full, cancel := context.WithTimeout(context.Background(), q.patience)
+		full, cancel := context.WithTimeout(context.Background(), q.stallTimeout)
 		q.full.Store(&full)
 		q.endFull = cancel
 	}
@@ -198,8 +201,9 @@ func (q *applyQueue) take() toApply {
 	defer q.mu.Unlock()
 	batch := q.waiting
 	q.emptied()
-	clear(q.spare) // applied, and not to be kept from the garbage collector
-	q.waiting, q.spare = toApply{entries: q.spare[:0]}, batch.entries
+	clear(q.spare) // these entries have been applied, so let the garbage collector free their data
+	q.waiting = toApply{entries: q.spare[:0]}
+	q.spare = batch.entries
 	if cap(batch.entries) > maxSpareEntries {
 		q.spare = nil // a replayed log; ordinary batches do not need so much memory
 	}

@@ -108,8 +108,10 @@ func (s *EtcdServer) UserDelete(ctx context.Context, r *pb.AuthUserDeleteRequest
 }
 
 // UserChangePassword gives a user another password.
-func (s *EtcdServer) UserChangePassword(ctx context.Context, r *pb.AuthUserChangePasswordRequest) (*pb.AuthUserChangePasswordResponse, error) {
-	return responseOf[*pb.AuthUserChangePasswordResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{AuthUserChangePassword: r}))
+func (s *EtcdServer) UserChangePassword(ctx context.Context,
+	r *pb.AuthUserChangePasswordRequest) (*pb.AuthUserChangePasswordResponse, error) {
+	request := &pb.InternalRaftRequest{AuthUserChangePassword: r}
+	return responseOf[*pb.AuthUserChangePasswordResponse](s.raftRequest(ctx, request))
 }
 
 // UserGrantRole gives a user a role.
@@ -118,8 +120,10 @@ func (s *EtcdServer) UserGrantRole(ctx context.Context, r *pb.AuthUserGrantRoleR
 }
 
 // UserRevokeRole takes a role from a user.
-func (s *EtcdServer) UserRevokeRole(ctx context.Context, r *pb.AuthUserRevokeRoleRequest) (*pb.AuthUserRevokeRoleResponse, error) {
-	return responseOf[*pb.AuthUserRevokeRoleResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{AuthUserRevokeRole: r}))
+func (s *EtcdServer) UserRevokeRole(ctx context.Context,
+	r *pb.AuthUserRevokeRoleRequest) (*pb.AuthUserRevokeRoleResponse, error) {
+	request := &pb.InternalRaftRequest{AuthUserRevokeRole: r}
+	return responseOf[*pb.AuthUserRevokeRoleResponse](s.raftRequest(ctx, request))
 }
 
 // UserGet lists a user's roles. Users may query themselves.
@@ -175,13 +179,17 @@ func (s *EtcdServer) RoleList(ctx context.Context, _ *pb.AuthRoleListRequest) (*
 }
 
 // RoleGrantPermission lets a role read or write an interval of keys.
-func (s *EtcdServer) RoleGrantPermission(ctx context.Context, r *pb.AuthRoleGrantPermissionRequest) (*pb.AuthRoleGrantPermissionResponse, error) {
-	return responseOf[*pb.AuthRoleGrantPermissionResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{AuthRoleGrantPermission: r}))
+func (s *EtcdServer) RoleGrantPermission(ctx context.Context,
+	r *pb.AuthRoleGrantPermissionRequest) (*pb.AuthRoleGrantPermissionResponse, error) {
+	request := &pb.InternalRaftRequest{AuthRoleGrantPermission: r}
+	return responseOf[*pb.AuthRoleGrantPermissionResponse](s.raftRequest(ctx, request))
 }
 
 // RoleRevokePermission takes a permission from a role.
-func (s *EtcdServer) RoleRevokePermission(ctx context.Context, r *pb.AuthRoleRevokePermissionRequest) (*pb.AuthRoleRevokePermissionResponse, error) {
-	return responseOf[*pb.AuthRoleRevokePermissionResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{AuthRoleRevokePermission: r}))
+func (s *EtcdServer) RoleRevokePermission(ctx context.Context,
+	r *pb.AuthRoleRevokePermissionRequest) (*pb.AuthRoleRevokePermissionResponse, error) {
+	request := &pb.InternalRaftRequest{AuthRoleRevokePermission: r}
+	return responseOf[*pb.AuthRoleRevokePermissionResponse](s.raftRequest(ctx, request))
 }
 
 // readAuthStore answers a query about users and roles: read fills in resp, whose header is h.
@@ -221,7 +229,9 @@ func (s *EtcdServer) stepRead(ctx context.Context, f admission.Freshness, check 
 // entry is executed with the permissions of the user that it names.
 func (s *EtcdServer) warnOfPeerPort() {
 	if s.AuthStore().Enabled() && !s.Cfg.PeerTLSInfo.RequiresClientCert() {
-		s.lg.Warn("authentication does not protect the peer port, which requires no client certificate: every process that reaches it can write as any user, including root. "+
-			"Set --peer-client-cert-auth and --peer-trusted-ca-file, or let only members reach it", "peer-urls", s.Cfg.PeerURLs)
+		s.lg.Warn("authentication does not protect the peer port, which requires no client certificate: "+
+			"any process that can reach it can write as any user, including root. "+
+			"Set --peer-client-cert-auth and --peer-trusted-ca-file, or let only members reach it",
+			"peer-urls", s.Cfg.PeerURLs)
 	}
 }

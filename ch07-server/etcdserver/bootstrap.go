@@ -158,7 +158,7 @@ func (b *bootstrapped) discard(lg *slog.Logger) {
 	}
 	for _, c := range []func() error{closeState, b.log.Close} {
 		if err := c(); err != nil {
-			lg.Warn("closing after a failed start", "error", err)
+			lg.Warn("failed to close a file after a failed start", "error", err)
 		}
 	}
 }
@@ -356,7 +356,9 @@ func (b *bootstrapped) checkIdentity(cfg *ServerConfig, id, cid ids.ID) error {
 	if id == b.id && cid == b.cid {
 		return nil
 	}
-	return fmt.Errorf("data directory %s was begun for member %s of cluster %s, but the configuration describes member %s of cluster %s: remove the directory, nothing was written to it, or use the old configuration",
+	return fmt.Errorf("data directory %s was begun for member %s of cluster %s, "+
+		"but the configuration describes member %s of cluster %s: "+
+		"use the old configuration, or remove the directory, which holds no data yet",
 		cfg.DataDir, b.id, b.cid, id, cid)
 }
 

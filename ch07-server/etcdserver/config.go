@@ -48,10 +48,11 @@ type ServerConfig struct {
 	// SnapshotCatchUpEntries is how many entries before a snapshot stay in the raft log, so that a
 	// slightly late follower needs no snapshot; 0 means the default.
 	SnapshotCatchUpEntries uint64
-	MaxSnapFiles           uint // 0 keeps all
-	MaxWALFiles            uint // 0 keeps all
 
-	InitialPeerURLsMap  map[string][]string // member name → its peer URLs
+	MaxSnapFiles uint // number of snapshot files to keep; 0 keeps them all
+	MaxWALFiles  uint // number of log segments to keep; 0 keeps them all
+
+	InitialPeerURLsMap  map[string][]string // maps each member's name to its peer URLs
 	InitialClusterToken string
 	NewCluster          bool // false: join a running cluster
 

@@ -30,13 +30,20 @@ func WriteDataDir(dir string, write func() error) error {
 		return err
 	}
 	mark := filepath.Join(dir, unfinished)
-	if err := errors.Join(os.WriteFile(mark, nil, 0o600), fileutil.SyncDir(dir)); err != nil {
+	if err := os.WriteFile(mark, nil, 0o600); err != nil {
 		return err
 	}
+	if err := fileutil.SyncDir(dir); err != nil {
+		return err
+	}
+
 	if err := write(); err != nil {
 		return err
 	}
-	return errors.Join(os.Remove(mark), fileutil.SyncDir(dir))
+	if err := os.Remove(mark); err != nil {
+		return err
+	}
+	return fileutil.SyncDir(dir)
 }
 
 // checkDataDir detects that the operator may have meant another directory: a member that is
@@ -47,23 +54,25 @@ func checkDataDir(cfg *ServerConfig) error {
 			"data-dir", cfg.DataDir, "mode", info.Mode().Perm().String())
 	}
 	if isFile(filepath.Join(cfg.DataDir, unfinished)) {
-		return fmt.Errorf("the restore or backup that created data directory %s was not finished: delete the directory, and any --wal-dir, and repeat the command", cfg.DataDir)
+		return fmt.Errorf("the restore or backup that created data directory %s was not finished: "+
+			"delete the directory, and any --wal-dir, and repeat the command", cfg.DataDir)
 	}
 	if wal.Exist(cfg.WALDir()) {
 		return nil
 	}
-	if whole := partOf(cfg); whole != "" {
-		return fmt.Errorf("data directory %s is inside that of a member: start it with --data-dir %s", cfg.DataDir, whole)
+	if whole := enclosingDataDir(cfg); whole != "" {
+		return fmt.Errorf("data directory %s is inside another data directory: start the member with --data-dir %s",
+			cfg.DataDir, whole)
 	}
 	if members := membersBelow(cfg.DataDir); len(members) > 0 {
-		cfg.logger().Warn("STARTING WITHOUT DATA, but there are members in directories below: was one of them meant by --data-dir?",
+		cfg.logger().Warn("STARTING WITHOUT DATA, but some subdirectories hold members: should --data-dir name one of them?",
 			"data-dir", cfg.DataDir, "members", members)
 	}
 	return nil
 }
 
 // partOf returns the data directory if cfg names its subdirectory member, wal or snap.
-func partOf(cfg *ServerConfig) string {
+func enclosingDataDir(cfg *ServerConfig) string {
 	dir, err := filepath.Abs(cfg.DataDir)
 	if err != nil {
 		return ""
@@ -104,7 +113,9 @@ func checkDatabaseIndex(consistentIndex uint64, sn raftpb.Snapshot) error {
 	if consistentIndex >= sn.Metadata.Index {
 		return nil
 	}
-	return fmt.Errorf("the database holds entries up to index %d, but the snapshot includes all up to index %d, and the entries between them are no longer in the log: restore the data directory from a snapshot or a backup",
+	return fmt.Errorf("the database holds entries up to index %d, but the snapshot includes all up to index %d, "+
+		"and the entries between them are no longer in the log: "+
+		"restore the data directory from a snapshot or a backup",
 		consistentIndex, sn.Metadata.Index)
 }
 
@@ -115,8 +126,9 @@ func adviseOnLog(cfg *ServerConfig, err error) error {
 		return err
 	}
 	return fmt.Errorf("%w. If the other members have a majority, remove this one from the cluster and add it again empty. "+
-		"If not, or if it is the only member, its database has all but the last writes, and no keys of v2: "+
-		"'etcdctl snapshot restore %s --skip-hash-check --data-dir NEW', with this member's --name and --initial-* flags. An older backup loses more",
+		"If not, or if it is the only member, its database holds everything but the last writes and the v2 keys: run "+
+		"'etcdctl snapshot restore %s --skip-hash-check --data-dir NEW' with this member's --name and --initial-* flags. "+
+		"An older backup loses more",
 		err, filepath.Join(cfg.SnapDir(), backendName))
 }
 

@@ -47,7 +47,8 @@ func (b *bootstrapped) forceNewCluster(cfg *ServerConfig, l *durable.Found) erro
 			return err
 		}
 		l.HardState.Commit++
-		l.Entries = append(l.Entries, raftpb.Entry{Type: raftpb.EntryConfChange, Term: l.HardState.Term, Index: l.HardState.Commit, Data: data})
+		e := raftpb.Entry{Type: raftpb.EntryConfChange, Term: l.HardState.Term, Index: l.HardState.Commit, Data: data}
+		l.Entries = append(l.Entries, e)
 	}
 	if err := b.log.Save(l.HardState, l.Entries[kept:]); err != nil {
 		return fmt.Errorf("--force-new-cluster: cannot write the log: %w", err)
@@ -76,7 +77,8 @@ type roster map[ids.ID]role
 type role int
 
 const (
-	learnerRole role = iota + 1
+	unknownRole role = iota // not in the roster
+	learnerRole
 	voterRole
 	removedRole
 )
@@ -132,16 +134,17 @@ func (r roster) removeOthers(self ids.ID, move raftpb.ConfChange) (changes []raf
 	switch known {
 	case learnerRole:
 		changes = append(changes, membership.PromoteConfChange(self))
-	case 0: // the data are from the backup of another member
-		place := &membership.Member{ID: self, RaftAttributes: membership.RaftAttributes{PeerURLs: []string{"http://" + self.String() + ".invalid:2380"}}}
-		changes = append(changes, membership.AddConfChange(place))
+	case unknownRole: // the data comes from a backup of another member
+		placeholder := &membership.Member{ID: self}
+		placeholder.PeerURLs = []string{"http://" + self.String() + ".invalid:2380"}
+		changes = append(changes, membership.AddConfChange(placeholder))
 	}
 	for _, id := range slices.Sorted(maps.Keys(r)) {
 		if id != self && r[id] != removedRole {
 			changes = append(changes, membership.RemoveConfChange(id))
 		}
 	}
-	if known == 0 {
+	if known == unknownRole {
 		changes = append(changes, move)
 	}
 	return changes

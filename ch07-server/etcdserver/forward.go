@@ -61,10 +61,12 @@ func newPeerPools(cfg *ServerConfig) (others, renewals *http.Transport, err erro
 // leader in the meantime, it calls here again.
 func onLeader[A any](here, atLeader func() (A, error)) (response A, err error) {
 	for {
-		if response, err = here(); !isNotLeader(err) {
+		response, err = here()
+		if !isNotLeader(err) {
 			return response, err
 		}
-		if response, err = atLeader(); !isNotLeader(err) {
+		response, err = atLeader()
+		if !isNotLeader(err) {
 			return response, err
 		}
 	}
@@ -77,7 +79,12 @@ func isNotLeader(err error) bool {
 // askLeader asks the current leader until it answers or ctx ends. ask sends the question to one
 // peer URL, and reports whether there was a response; a response can be an error. askLeader returns
 // ErrNotLeader if this member has become the leader, which can then answer by itself.
-func (s *EtcdServer) askLeader(ctx context.Context, ask func(ctx context.Context, peerURL string) (responded bool, err error)) error {
+type askFunc func(ctx context.Context, peerURL string) (responded bool, err error)
+
+// askLeader calls ask until the current leader responds, the request times out or ctx is canceled.
+// It returns ErrNotLeader if this member has become the leader in the meantime, in which case the
+// caller should handle the request locally.
+func (s *EtcdServer) askLeader(ctx context.Context, ask askFunc) error {
 	ctx, cancel := context.WithTimeout(ctx, s.Cfg.ReqTimeout())
 	defer cancel()
 	for {
@@ -102,14 +109,15 @@ func (s *EtcdServer) askLeader(ctx context.Context, ask func(ctx context.Context
 	}
 }
 
-func (s *EtcdServer) askOnce(ctx context.Context, ask func(ctx context.Context, peerURL string) (bool, error)) (responded bool, err error) {
+func (s *EtcdServer) askOnce(ctx context.Context, ask askFunc) (responded bool, err error) {
 	leader := s.Cluster().Member(s.Leader())
 	if leader == nil || leader.ID == s.id {
 		return false, ErrNoLeader
 	}
 	err = fmt.Errorf("the leader, member %s, has no peer URL", leader.ID)
 	for _, u := range leader.PeerURLs {
-		if responded, err = ask(ctx, u); responded {
+		responded, err = ask(ctx, u)
+		if responded {
 			return true, err
 		}
 	}
@@ -145,7 +153,7 @@ func (s *EtcdServer) timeToLiveAtLeader(ctx context.Context, r *pb.LeaseTimeToLi
 		return nil, err
 	}
 	if resp.LeaseTimeToLiveResponse == nil {
-		return nil, fmt.Errorf("etcdserver: the leader's answer about lease %x is empty", r.ID)
+		return nil, fmt.Errorf("etcdserver: the leader sent an empty response about lease %x", r.ID)
 	}
 	if resp.LeaseTimeToLiveResponse.Header == nil {
 		resp.LeaseTimeToLiveResponse.Header = &pb.ResponseHeader{}

@@ -59,8 +59,9 @@ func askPeer(ctx context.Context, cfg *ServerConfig, timeout time.Duration, peer
 		return nil, err
 	}
 	c.origin = header.Get(peerhttp.OriginHeader)
-	if c.id, err = ids.Parse(header.Get(clusterIDField)); err != nil {
-		return nil, fmt.Errorf("%s names its cluster %q: %w", peerURL, header.Get(clusterIDField), err)
+	c.id, err = ids.Parse(header.Get(clusterIDField))
+	if err != nil {
+		return nil, fmt.Errorf("%s reports an invalid cluster ID %q: %w", peerURL, header.Get(clusterIDField), err)
 	}
 	if slices.Contains(c.members, nil) {
 		return nil, fmt.Errorf("%s lists a member that is null", peerURL)
@@ -87,13 +88,13 @@ func getJSON(ctx context.Context, cfg *ServerConfig, timeout time.Duration, url 
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxPeerResponse))
 	if err != nil {
-		return nil, fmt.Errorf("read the answer of %s: %w", url, err)
+		return nil, fmt.Errorf("read the response from %s: %w", url, err)
 	}
 	if resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s answers %s: %.200s", url, resp.Status, body)
+		return nil, fmt.Errorf("%s responded with %s: %.200s", url, resp.Status, body)
 	}
 	if err := json.Unmarshal(body, v); err != nil {
-		return nil, fmt.Errorf("%s answers with other JSON than expected: %w", url, err)
+		return nil, fmt.Errorf("%s responded with unexpected JSON: %w", url, err)
 	}
 	return resp.Header, nil
 }
@@ -141,7 +142,8 @@ func checkNotBootstrapped(cfg *ServerConfig, self *membership.Member) error {
 // findCluster asks the configured members for their cluster, and finds this
 // member in its list.
 func findCluster(cfg *ServerConfig) (running *peerCluster, self *membership.Member, err error) {
-	err = askPeers(cfg, cfg.scaled(joinTimeout), otherURLs(cfg.InitialPeerURLsMap, cfg.Name), func(c *peerCluster) error {
+	urls := otherURLs(cfg.InitialPeerURLsMap, cfg.Name)
+	err = askPeers(cfg, cfg.scaled(joinTimeout), urls, func(c *peerCluster) error {
 		running = c
 		self, err = matchMembers(cfg, c)
 		return err
@@ -192,11 +194,11 @@ func matchMembers(cfg *ServerConfig, running *peerCluster) (self *membership.Mem
 
 // describe names the first members of a list, which may be long.
 func describe(members []*membership.Member) string {
-	const most = 10
+	const maxListed = 10
 	var all []string
 	for i, m := range members {
-		if i == most {
-			all = append(all, fmt.Sprintf("and %d more", len(members)-most))
+		if i == maxListed {
+			all = append(all, fmt.Sprintf("and %d more", len(members)-maxListed))
 			break
 		}
 		all = append(all, fmt.Sprintf("%s at %s", m.ID, strings.Join(m.PeerURLs, ",")))
@@ -237,7 +239,7 @@ func checkCompatible(cfg *ServerConfig, running *peerCluster, self ids.ID) error
 		}
 		cv, err := version.Parse(v.Cluster)
 		if err != nil {
-			return fmt.Errorf("member %s names the cluster version %q: %w", m.ID, v.Cluster, err)
+			return fmt.Errorf("member %s reports an invalid cluster version %q: %w", m.ID, v.Cluster, err)
 		}
 		if cv.Less(lowest) || highest.Less(cv) {
 			return fmt.Errorf("incompatible with current running cluster: it is at version %s, and this server serves %s to %s", cv, lowest.MajorMinor(), highest.MajorMinor())
@@ -253,7 +255,8 @@ func checkCompatible(cfg *ServerConfig, running *peerCluster, self ids.ID) error
 func askVersion(ctx context.Context, cfg *ServerConfig, m *membership.Member) (v versions, err error) {
 	err = fmt.Errorf("member %s has no peer URL", m.ID)
 	for _, u := range m.PeerURLs {
-		if _, err = getJSON(ctx, cfg, cfg.scaled(joinTimeout), u+"/version", &v); err == nil {
+		_, err = getJSON(ctx, cfg, cfg.scaled(joinTimeout), u+"/version", &v)
+		if err == nil {
 			return v, nil
 		}
 		cfg.logger().Warn("failed to ask a peer for its version", "peer-url", u, "member", m.ID.String(), "error", err)

@@ -110,7 +110,7 @@ func TestNewMemberRefusesAClusterThatItCannotServe(t *testing.T) {
 		"3.5.0":       "it is at version 3.5.0",
 		"2.3.0":       "it is at version 2.3.0",
 		"not_decided": "no member has returned its version",
-		"many":        "names the cluster version",
+		"many":        "reports an invalid cluster version",
 	} {
 		url := peerServer(t, "7", nil, "3.4.23", version)
 		running := &peerCluster{members: []*membership.Member{{ID: 1, RaftAttributes: membership.RaftAttributes{PeerURLs: []string{url}}}}}

@@ -149,18 +149,19 @@ const (
 // delays the next renewals of its client.
 func (d *duties) revokeExpiredLeases(ctx context.Context) {
 	slots := make(chan struct{}, maxPendingRevokes)
-	var ending sync.Map // by lease.ID
+	var inFlight sync.Map // the set of lease IDs that are being revoked
 	var revoking sync.WaitGroup
 	defer revoking.Wait()
 	revoke := func(id lease.ID) {
-		if _, underWay := ending.LoadOrStore(id, true); !underWay {
-			defer ending.Delete(id)
+		if _, alreadyStarted := inFlight.LoadOrStore(id, true); !alreadyStarted {
+			defer inFlight.Delete(id)
 			d.revokeExpired(ctx, id)
 		}
 	}
 	var queue []*lease.Lease
 	for {
-		offers, freeSlot := d.lessor.ExpiredLeasesC(), chan struct{}(nil)
+		offers := d.lessor.ExpiredLeasesC()
+		var freeSlot chan struct{}
 		if len(queue) > 0 {
 			offers, freeSlot = nil, slots
 		}
@@ -169,7 +170,10 @@ func (d *duties) revokeExpiredLeases(ctx context.Context) {
 		case freeSlot <- struct{}{}:
 			id := queue[0].ID
 			queue = queue[1:]
-			revoking.Go(func() { revoke(id); <-slots })
+			revoking.Go(func() {
+				revoke(id)
+				<-slots
+			})
 		case id := <-d.renewedLate:
 			revoking.Go(func() { revoke(id) })
 		case <-ctx.Done():
@@ -211,8 +215,8 @@ func (d *duties) revokeExpired(ctx context.Context, id lease.ID) {
 // proposal another member can become the leader and renew the lease. Then this entry must not be
 // appended: not to that leader's log, and not later, when this member leads again.
 func (d *duties) revokeInTerm(ctx context.Context, term uint64, id lease.ID) error {
-	ending := &pb.InternalRaftRequest{LeaseRevoke: &pb.LeaseRevokeRequest{ID: int64(id)}}
-	_, err := responseOf[*pb.LeaseRevokeResponse](d.server.proposeInTerm(auth.WithRoot(ctx), term, ending))
+	revoke := &pb.InternalRaftRequest{LeaseRevoke: &pb.LeaseRevokeRequest{ID: int64(id)}}
+	_, err := responseOf[*pb.LeaseRevokeResponse](d.server.proposeInTerm(auth.WithRoot(ctx), term, revoke))
 	return err
 }
 
@@ -231,7 +235,8 @@ func (d *duties) ConfirmLeadership(ctx context.Context) error {
 // checkpointLeases replicates the remaining TTLs of leases, and returns when this member has
 // applied them.
 func (d *duties) checkpointLeases(ctx context.Context, r *pb.LeaseCheckpointRequest) error {
-	_, err := responseOf[*pb.LeaseCheckpointResponse](d.server.raftRequest(ctx, &pb.InternalRaftRequest{LeaseCheckpoint: r}))
+	request := &pb.InternalRaftRequest{LeaseCheckpoint: r}
+	_, err := responseOf[*pb.LeaseCheckpointResponse](d.server.raftRequest(ctx, request))
 	return err
 }
 
@@ -341,7 +346,7 @@ func (d *duties) moveLeader(ctx context.Context, to ids.ID) error {
 }
 
 func (d *duties) transferTo(ctx context.Context, to ids.ID) error {
-	d.lg.Info("handing over the leadership", "to", to.String())
+	d.lg.Info("transferring leadership", "to", to.String())
 	d.server.r.TransferLeadership(ctx, uint64(d.id), uint64(to))
 	for d.server.Leader() != to {
 		select {
@@ -374,7 +379,7 @@ func (d *duties) transferLeadership(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, d.cfg.ElectionTimeout())
 	defer cancel()
 	if err := d.transferTo(ctx, best); err != nil {
-		d.lg.Info("failed to hand over the leadership", "to", best.String(), "error", err) // usual when all members stop
+		d.lg.Info("failed to transfer leadership", "to", best.String(), "error", err)
 	}
 }
 

@@ -46,8 +46,8 @@ func (s *EtcdServer) mayRenew(ctx context.Context, id lease.ID) error {
 	if !s.AuthStore().Enabled() {
 		return nil
 	}
-	ending := &pb.InternalRaftRequest{LeaseRevoke: &pb.LeaseRevokeRequest{ID: int64(id)}}
-	permitted := func(who *auth.Info) error { return s.admission.Permitted(who, ending) }
+	revoke := &pb.InternalRaftRequest{LeaseRevoke: &pb.LeaseRevokeRequest{ID: int64(id)}}
+	permitted := func(who *auth.Info) error { return s.admission.Permitted(who, revoke) }
 	return s.stepRead(ctx, admission.Linearizable, permitted, func() error { return nil })
 }
 

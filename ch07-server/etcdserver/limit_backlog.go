@@ -51,7 +51,7 @@ func (q *applyQueue) hasStalled() bool {
 	return full != nil && (*full).Err() == context.DeadlineExceeded
 }
 
-var errBacklog = errors.New("too many committed entries wait to be applied: the database is slow")
+var errBacklog = errors.New("too many committed entries are waiting to be applied: the database is slow")
 
 // backpressure keeps new entries out of raft while the apply queue is full. A message of the leader
 // must not wait, because its heartbeats would wait behind it.

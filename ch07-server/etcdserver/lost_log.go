@@ -81,8 +81,9 @@ func lostLogError(cfg *ServerConfig, id, cluster ids.ID) error {
 		remains += " and " + cfg.DedicatedWALDir
 	}
 	return fmt.Errorf("member %s has already been bootstrapped: cluster %s knows that it has run, but data directory %s has no data of it. "+
-		"If its data are elsewhere, give that --data-dir. "+
-		"If they are lost, tell another member 'etcdctl member remove %s' and 'etcdctl member add %s --peer-urls=%s', delete %s, and start with --initial-cluster-state=existing. "+
+		"If its data is elsewhere, give that --data-dir. "+
+		"If it is lost, run 'etcdctl member remove %s' and 'etcdctl member add %s --peer-urls=%s' against another member, "+
+		"delete %s, and start with --initial-cluster-state=existing. "+
 		"If no majority is left to do that, start a member that has its data with --force-new-cluster. "+
 		"With --unsafe-rejoin-empty this member takes part as it is, and acknowledged writes may be lost",
 		id, cluster, cfg.DataDir, id, cfg.Name, strings.Join(cfg.InitialPeerURLsMap[cfg.Name], ","), remains)
@@ -92,7 +93,8 @@ func lostLogError(cfg *ServerConfig, id, cluster ids.ID) error {
 // after lostLogError, this member still has data that may be worth keeping.
 func lostEntriesError(cfg *ServerConfig, c *raft.Contradiction) error {
 	return fmt.Errorf("member %s or its leader %s has lost entries that it had acknowledged, or was restored from a copy: %s. "+
-		"This one stops before it makes the loss permanent. If the leader is right, keep a copy of %s, remove this member, add it again, "+
+		"This member is stopping before it makes the loss permanent. "+
+		"If the leader is right, keep a copy of %s, remove this member, add it again, "+
 		"and start it with an empty data directory and --initial-cluster-state=existing",
 		ids.ID(c.Node), ids.ID(c.Leader), c.Text, cfg.DataDir)
 }
@@ -124,7 +126,8 @@ type lostLogCheck struct {
 	cleared map[uint64]bool // members that have confirmed that this one never ran; guarded by asking
 }
 
-var errPastUnknown = errors.New("it is not known yet whether this member has run before: the sender has to answer on its peer URL")
+var errPastUnknown = errors.New("it is not known yet whether this member has run before: " +
+	"the sender must be reachable at its peer URL")
 
 func newLostLogCheck(cfg *ServerConfig, self, cluster ids.ID, origin string, urls func() []string, stop func(error)) *lostLogCheck {
 	return &lostLogCheck{
@@ -376,7 +379,8 @@ func (r *raftNode) checkCommitted(m raftpb.Message, index, term uint64) error {
 		return nil
 	}
 	if known, err := r.raftStorage.Term(index); err == nil && known != term {
-		return fmt.Errorf("a posted message in the name of %s has entry %d of term %d; this member has committed that of term %d", ids.ID(m.From), index, term, known)
+		return fmt.Errorf("a posted message in the name of %s has entry %d of term %d; this member has committed it with term %d",
+			ids.ID(m.From), index, term, known)
 	}
 	return nil
 }

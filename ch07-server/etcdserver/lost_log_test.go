@@ -102,7 +102,7 @@ func TestAnEmptiedMemberCanBeForcedToTakePart(t *testing.T) {
 			require.NoError(t, os.RemoveAll(emptied.DataDir))
 			emptied.NewCluster = isNew
 			_, err := NewServer(emptied)
-			require.ErrorContains(t, err, "If its data are elsewhere, give that --data-dir.")
+			require.ErrorContains(t, err, "If its data is elsewhere, give that --data-dir.")
 
 			emptied.UnsafeRejoinEmpty = true
 			s := c.start(emptied)

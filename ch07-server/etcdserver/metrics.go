@@ -17,20 +17,21 @@ func counter(name, help string) prometheus.Counter {
 	return promauto.NewCounter(prometheus.CounterOpts{Namespace: "etcd", Subsystem: "server", Name: name, Help: help})
 }
 
-func labelled(name, help, label string) *prometheus.GaugeVec {
-	return promauto.NewGaugeVec(prometheus.GaugeOpts{Namespace: "etcd", Subsystem: "server", Name: name, Help: help}, []string{label})
+func labeled(name, help, label string) *prometheus.GaugeVec {
+	opts := prometheus.GaugeOpts{Namespace: "etcd", Subsystem: "server", Name: name, Help: help}
+	return promauto.NewGaugeVec(opts, []string{label})
 }
 
 // The server's metrics under the names of etcd 3.4. Several names that end in
 // _total are gauges there; they stay so.
 var (
-	hasLeader          = gauge("has_leader", "Whether this member knows a leader: 1 yes, 0 no.")
-	isLeader           = gauge("is_leader", "Whether this member is the leader: 1 yes, 0 no.")
+	hasLeader          = gauge("has_leader", "1 if this member knows of a leader, 0 otherwise.")
+	isLeader           = gauge("is_leader", "1 if this member is the leader, 0 otherwise.")
 	isLearner          = gauge("is_learner", "1 on a learner, 0 on a voting member.")
 	leaderChanges      = counter("leader_changes_seen_total", "Leader changes this member has seen.")
 	proposalsCommitted = gauge("proposals_committed_total", "Raft index up to which entries are committed.")
 	proposalsApplied   = gauge("proposals_applied_total", "Raft index up to which entries are applied.")
-	proposalsPending   = gauge("proposals_pending", "Proposals that wait for their result.")
+	proposalsPending   = gauge("proposals_pending", "Proposals that are waiting for their result.")
 	proposalsFailed    = counter("proposals_failed_total", "Proposals that ended without a result.")
 	slowApplies        = counter("slow_apply_total", "Entries that took longer than 100 ms to apply.")
 	slowReadIndexes    = counter("slow_read_indexes_total", "ReadIndex requests that were answered late or not at all.")
@@ -46,11 +47,12 @@ var (
 		Name: "etcd_debugging_server_lease_expired_total", Help: "Leases revoked because they had expired.",
 	})
 	backlogRefusals = promauto.NewCounter(prometheus.CounterOpts{
-		Name: "insideetcd_server_backlog_refusals_total", Help: "Proposals and messages with entries that were refused because too much waits to be applied.",
+		Name: "insideetcd_server_backlog_refusals_total",
+		Help: "Proposals and append messages that were rejected because the apply queue was full.",
 	})
-	serverID        = labelled("id", "1 on the label that holds this member's ID in hexadecimal.", "server_id")
-	serverVersion   = labelled("version", "1 on the label that holds the server's version.", "server_version")
-	serverGoVersion = labelled("go_version", "1 on the label that holds the version of Go.", "server_go_version")
+	serverID        = labeled("id", "Always 1. The label holds this member's ID in hexadecimal.", "server_id")
+	serverVersion   = labeled("version", "Always 1. The label holds the server's version.", "server_version")
+	serverGoVersion = labeled("go_version", "Always 1. The label holds the Go version.", "server_go_version")
 )
 
 func (s *EtcdServer) reportIdentity() {

@@ -264,7 +264,8 @@ func (r *raftNode) expectsLostEntries(m raftpb.Message) bool {
 		return false
 	}
 	r.lostLog.warnLostEntries.Do(func() {
-		r.cfg.logger().Warn("the leader relies on entries that this member has lost; another leader will send them again (etcdctl move-leader)", "leader", ids.ID(m.From).String())
+		r.cfg.logger().Warn("the leader relies on entries that this member has lost; "+
+			"another leader will send them again (etcdctl move-leader)", "leader", ids.ID(m.From).String())
 	})
 	return true
 }

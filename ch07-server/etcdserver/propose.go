@@ -81,11 +81,12 @@ func (s *EtcdServer) proposeAndWait(ctx context.Context, id uint64, data []byte)
 type callers struct {
 	*waiters
 	ids     *ids.Generator
-	timeout time.Duration   // of a request
-	running context.Context // ends when the server stops
-	// leaderLostAround reports whether a leader was replaced around the time of a request.
+	timeout time.Duration   // how long a caller waits for its result
+	running context.Context // canceled when the server stops
+	hop     hop.Hook
+
+	// leaderLostAround reports whether the leader failed around the time that a request started.
 	leaderLostAround func(start time.Time) bool
-	hop              hop.Hook
 }
 
 // await proposes the request with this ID, and waits for its result.
@@ -162,7 +163,8 @@ func (s *EtcdServer) propose(ctx, deadline context.Context, data []byte) error {
 	if s.Leader() == 0 {
 		merged, cancel := context.WithCancel(ctx)
 		defer cancel()
-		defer context.AfterFunc(deadline, cancel)()
+		stop := context.AfterFunc(deadline, cancel)
+		defer stop()
 		deadline = merged
 	}
 	return s.r.Propose(deadline, data)
@@ -179,7 +181,7 @@ func responseOf[T any](res apply.Result, err error) (T, error) {
 	}
 	resp, ok := res.Resp.(T)
 	if !ok {
-		return none, fmt.Errorf("etcdserver: the request was applied, but its answer is a %T, not a %T", res.Resp, none)
+		return none, fmt.Errorf("etcdserver: the request was applied, but its response is a %T, not a %T", res.Resp, none)
 	}
 	return resp, nil
 }
@@ -206,13 +208,14 @@ func (c *callers) parseProposeCtxErr(ctx, deadline context.Context, start time.T
 // entry stays in the log while the term lasts, so proposeInTerm waits that long for its result.
 func (s *EtcdServer) proposeInTerm(ctx context.Context, term uint64, r *pb.InternalRaftRequest) (apply.Result, error) {
 	return s.stepWrite(ctx, r, func(ctx context.Context, id uint64, data []byte) (apply.Result, error) {
-		result, another := s.callers.register(id), s.r.leaderChangedNotify()
+		result := s.callers.register(id)
+		leaderChanged := s.r.leaderChangedNotify()
 		err := s.r.ProposeInTerm(ctx, term, data)
 		if err == nil {
 			select {
 			case res := <-result:
 				return res, nil
-			case <-another:
+			case <-leaderChanged:
 				err = ErrTimeoutDueToLeaderFail
 			case <-ctx.Done():
 				err = ctx.Err()

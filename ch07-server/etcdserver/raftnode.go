@@ -113,9 +113,11 @@ func (r *raftNode) run(h raftReadyHandler) {
 		case <-r.ticker.C:
 			r.Tick()
 		case rd := <-r.Ready():
-			if err := r.handle(rd, h); errors.Is(err, ErrStopped) {
+			err := r.handle(rd, h)
+			if errors.Is(err, ErrStopped) {
 				return
-			} else if err != nil {
+			}
+			if err != nil {
 				h.fail(err)
 				return
 			}
@@ -141,7 +143,8 @@ func (r *raftNode) handle(rd raft.Ready, h raftReadyHandler) error {
 	}
 	hop.AtEntries(r.cfg.Hop, hop.Saving, rd.Entries, raft.None)
 	if err := r.save(rd, h); err != nil {
-		return errors.Join(fmt.Errorf("etcdserver: cannot write the log, so nothing can be acknowledged any more: %w", err), database.Close())
+		err = fmt.Errorf("etcdserver: cannot write the log, so nothing can be acknowledged any more: %w", err)
+		return errors.Join(err, database.Close())
 	}
 	r.lostLog.entrySaved(lastTerm(r.raftStorage))
 	if database != nil {
@@ -198,7 +201,8 @@ func (r *raftNode) save(rd raft.Ready, h raftReadyHandler) error {
 // committedMeanwhile returns the entries that were committed while this leader saved them
 // (invariant 8). The next Ready has them, too.
 func (r *raftNode) committedMeanwhile(saved []raftpb.Entry) []raftpb.Entry {
-	next, n := r.committedIndex.Load()+1, 0
+	next := r.committedIndex.Load() + 1
+	n := 0
 	for _, e := range saved {
 		// A conf change has to wait for its Ready (invariant 2).
 		if e.Index != next+uint64(n) || e.Index > r.sentCommitIndex.Load() || isConfChange(e) {
@@ -257,8 +261,8 @@ func (r *raftNode) apply(committed []raftpb.Entry) {
 // send sends messages to the other members.
 func (r *raftNode) send(messages []raftpb.Message) {
 	for i := range messages {
-		if told := messages[i].Commit; told > r.sentCommitIndex.Load() {
-			r.sentCommitIndex.Store(told)
+		if commit := messages[i].Commit; commit > r.sentCommitIndex.Load() {
+			r.sentCommitIndex.Store(commit)
 		}
 	}
 	r.sender.send(messages)

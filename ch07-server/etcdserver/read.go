@@ -113,7 +113,8 @@ func (r *readers) confirmedIndex(leaderChanged <-chan struct{}) (uint64, error) 
 	var attempts []uint64
 	for {
 		id := r.callers.ids.Next()
-		attempts, r.question = append(attempts, id), id
+		attempts = append(attempts, id)
+		r.question = id
 		r.raft.cfg.Hop.At(hop.Asked, hop.IDs{Request: id})
 		if err := r.raft.ReadIndex(deadline, binary.BigEndian.AppendUint64(nil, id)); err != nil {
 			return 0, r.callers.parseProposeCtxErr(r.callers.running, deadline, start, err)

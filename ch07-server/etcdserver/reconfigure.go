@@ -123,7 +123,8 @@ func (s *EtcdServer) configure(ctx context.Context, cc raftpb.ConfChange) ([]*me
 	propose := func(deadline context.Context) error { return s.r.ProposeConfChange(deadline, cc) }
 	members, err := responseOf[[]*membership.Member](s.callers.await(ctx, cc.ID, propose))
 	if err == nil {
-		s.lg.Info("applied a change of the members through raft", "change", cc.Type.String(), "member", ids.ID(cc.NodeID).String())
+		s.lg.Info("applied a membership change through raft",
+			"change", cc.Type.String(), "member", ids.ID(cc.NodeID).String())
 	}
 	return members, err
 }
@@ -223,9 +224,11 @@ func (s *EtcdServer) mayPromoteMember(id ids.ID) error {
 		return ErrNotLeader
 	}
 	// While the leader's disk is slow, the others commit entries that it has not saved yet.
-	learner, leader := status.Progress[uint64(id)].Match, max(status.Progress[uint64(s.id)].Match, status.Commit)
+	learner := status.Progress[uint64(id)].Match
+	leader := max(status.Progress[uint64(s.id)].Match, status.Commit)
 	if learner*100 < leader*learnerReadyPercent {
-		s.lg.Warn("refused to promote a learner that lags behind", "member", id.String(), "its log", learner, "the leader's log", leader)
+		s.lg.Warn("refused to promote a learner that lags behind",
+			"member", id.String(), "learner-index", learner, "leader-index", leader)
 		return membership.ErrLearnerNotReady
 	}
 	return nil
@@ -234,12 +237,7 @@ func (s *EtcdServer) mayPromoteMember(id ids.ID) error {
 // isRefusedPromotion reports whether err is the response of the leader, and not a failure to reach
 // it.
 func isRefusedPromotion(err error) bool {
-	for _, refusal := range []error{
-		membership.ErrIDNotFound, membership.ErrMemberNotLearner, membership.ErrLearnerNotReady,
-	} {
-		if errors.Is(err, refusal) {
-			return true
-		}
-	}
-	return false
+	return errors.Is(err, membership.ErrIDNotFound) ||
+		errors.Is(err, membership.ErrMemberNotLearner) ||
+		errors.Is(err, membership.ErrLearnerNotReady)
 }

@@ -93,7 +93,8 @@ func newEtcdServer(cfg ServerConfig, b *bootstrapped) (*EtcdServer, error) {
 		s.transport.Send(ms)
 	}, s.reportLost)
 	sender.hop = cfg.Hop
-	lostLog := newLostLogCheck(&s.Cfg, s.id, s.ClusterID(), b.origin, func() []string { return s.otherPeers(b.remotes) }, s.fail)
+	peerURLs := func() []string { return s.otherPeers(b.remotes) }
+	lostLog := newLostLogCheck(&s.Cfg, s.id, s.ClusterID(), b.origin, peerURLs, s.fail)
 	s.r = newRaftNode(&s.Cfg, b, sender, lostLog, &s.applied)
 	s.snapshots = &snapshots{cfg: &s.Cfg, lg: s.lg, r: s.r, last: s.machine.Applied().Index}
 	s.callers = &callers{
@@ -110,8 +111,14 @@ func newEtcdServer(cfg ServerConfig, b *bootstrapped) (*EtcdServer, error) {
 		return nil, err
 	}
 	s.corrupt = &corruption.Checker{
-		Log: s.lg, ID: s.id, DataDir: cfg.DataDir,
-		Server: s, Cluster: s.Cluster(), KV: s.machine.KV(), Client: cfg.client, Patience: 2 * cfg.ReqTimeout(),
+		Log:        s.lg,
+		ID:         s.id,
+		DataDir:    cfg.DataDir,
+		Server:     s,
+		Cluster:    s.Cluster(),
+		KV:         s.machine.KV(),
+		Client:     cfg.client,
+		RetryDelay: 2 * cfg.ReqTimeout(),
 	}
 	s.duties = newDuties(s)
 	s.applied.advance(s.machine.Applied().Index)
@@ -175,16 +182,11 @@ func (s *EtcdServer) stop() {
 }
 
 func (s *EtcdServer) closeFiles() {
-	for _, c := range []struct {
-		what  string
-		close func() error
-	}{
-		{"write-ahead log", s.r.log.Close},
-		{"state", s.machine.Close},
-	} {
-		if err := c.close(); err != nil {
-			s.lg.Error("failed to close the "+c.what, "error", err)
-		}
+	if err := s.r.log.Close(); err != nil {
+		s.lg.Error("failed to close the write-ahead log", "error", err)
+	}
+	if err := s.machine.Close(); err != nil {
+		s.lg.Error("failed to close the state", "error", err)
 	}
 }
 

@@ -66,7 +66,10 @@ func (s *snapshots) begin(applied uint64) bool {
 	if s.last == 0 {
 		due = min(due, s.cfg.SnapshotCatchUpEntries)
 	}
-	return (applied-s.last > due || s.bytes > snapshotBytes) && s.saving.CompareAndSwap(false, true)
+	if applied-s.last <= due && s.bytes <= snapshotBytes {
+		return false
+	}
+	return s.saving.CompareAndSwap(false, true) // invariant 1
 }
 
 func (s *snapshots) save(state statemachine.Snapshot) error {
@@ -125,7 +128,8 @@ func (s *snapshots) lastDropped(snapi uint64) uint64 {
 		if err != nil { // dropped already
 			break
 		}
-		if bytes += len(entries[0].Data); bytes > catchUpBytes {
+		bytes += len(entries[0].Data)
+		if bytes > catchUpBytes {
 			break
 		}
 	}

@@ -67,10 +67,14 @@ func (s *EtcdServer) WatchV2(path string, recursive, stream bool, since uint64) 
 // /v2/stats.
 func (s *EtcdServer) SelfStats() []byte   { return s.selfStats.JSON() }
 func (s *EtcdServer) LeaderStats() []byte { return s.peerStats.JSON() }
-func (s *EtcdServer) StoreStats() []byte  { return s.machine.Tree().JsonStats() }
 
 // publish publishes this member's name and client URLs. The server is ready after that. A member
 // whose client URLs are known has run before (lost_log.go).
+func (s *EtcdServer) StoreStats() []byte { return s.machine.Tree().JsonStats() }
+
+// publish announces this member's name and client URLs through the log, and then marks the server as
+// ready. It waits for the lost-log check first, because peers take published client URLs as proof
+// that a member has run (see lost_log.go).
 func (s *EtcdServer) publish() {
 	select {
 	case <-s.r.lostLog.passed:

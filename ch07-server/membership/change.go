@@ -75,7 +75,8 @@ func (c *RaftCluster) PromoteMember(id ids.ID) {
 // learner flag.
 func (c *RaftCluster) UpdateRaftAttributes(id ids.ID, attributes RaftAttributes) {
 	c.changeRaftAttributes(id, "updated member", func(a *RaftAttributes) {
-		a.PeerURLs, a.IsLearner = slices.Clone(attributes.PeerURLs), attributes.IsLearner
+		a.PeerURLs = slices.Clone(attributes.PeerURLs)
+		a.IsLearner = attributes.IsLearner
 	})
 }
 
@@ -153,8 +154,10 @@ func CheckVersion(v version.Version) error {
 }
 
 var clusterVersion = promauto.NewGaugeVec(prometheus.GaugeOpts{
-	Namespace: "etcd", Subsystem: "cluster", Name: "version",
-	Help: "1 on the label holding the decided cluster version (major.minor), 0 on a replaced one",
+	Namespace: "etcd",
+	Subsystem: "cluster",
+	Name:      "version",
+	Help:      "1 for the current cluster version (major.minor), and 0 for any earlier one.",
 }, []string{"cluster_version"})
 
 // reportVersion moves the 1 from the old version's label to the new one's.

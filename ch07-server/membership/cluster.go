@@ -191,7 +191,7 @@ func (c *RaftCluster) stores() stores {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	if c.store == nil {
-		panic("membership: SetStore must be called BEFORE the first change or recovery")
+		panic("membership: SetStore must be called before the first change or recovery")
 	}
 	return stores{v2Tree{c.store}, buckets{c.be}}
 }

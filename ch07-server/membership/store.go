@@ -137,7 +137,8 @@ func memberFromNode(dir *v2store.NodeExtern) (*Member, error) {
 	if err != nil {
 		return nil, fmt.Errorf("membership: %s in the v2 tree: %w", dir.Key, err)
 	}
-	m, known := &Member{ID: id}, false
+	m := &Member{ID: id}
+	hasRaftAttributes := false
 	for _, n := range dir.Nodes {
 		if n.Value == nil {
 			continue
@@ -145,7 +146,8 @@ func memberFromNode(dir *v2store.NodeExtern) (*Member, error) {
 		var into any
 		switch path.Base(n.Key) {
 		case raftAttributesSuffix:
-			into, known = &m.RaftAttributes, true
+			into = &m.RaftAttributes
+			hasRaftAttributes = true
 		case attributesSuffix:
 			into = &m.Attributes
 		default:
@@ -155,7 +157,7 @@ func memberFromNode(dir *v2store.NodeExtern) (*Member, error) {
 			return nil, fmt.Errorf("membership: decode %s in the v2 tree: %w", n.Key, err)
 		}
 	}
-	if !known {
+	if !hasRaftAttributes {
 		return nil, fmt.Errorf("membership: %s in the v2 tree has no %s", dir.Key, raftAttributesSuffix)
 	}
 	return m, nil

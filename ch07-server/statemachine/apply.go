@@ -46,7 +46,8 @@ func (m *Machine) Apply(e *raftpb.Entry) (Outcome, error) {
 	if m.needsConfState {
 		panic(fmt.Sprintf("statemachine: entry %d comes before the ConfState of entry %d", e.Index, m.applied.Index))
 	}
-	m.applying, m.effects = e.Index, Effects{}
+	m.applying = e.Index
+	m.effects = Effects{}
 	var out Outcome
 	var err error
 	switch e.Type {
@@ -110,7 +111,8 @@ func (m *Machine) applyConfChange(e *raftpb.Entry) (uint64, apply.Result, error)
 	if err := cc.Unmarshal(e.Data); err != nil {
 		return 0, apply.Result{}, err
 	}
-	m.effects.ConfChange, m.needsConfState = cc, true
+	m.effects.ConfChange = cc
+	m.needsConfState = true
 	if refused := m.cluster.ValidateConfigurationChange(*cc); refused != nil {
 		cc.NodeID = raft.None
 		return cc.ID, apply.Result{Err: refused}, nil
@@ -124,7 +126,8 @@ func (m *Machine) applyConfChange(e *raftpb.Entry) (uint64, apply.Result, error)
 // SetConfState sets the ConfState that raft has returned for
 // Effects.ConfChange.
 func (m *Machine) SetConfState(cs raftpb.ConfState) {
-	m.applied.ConfState, m.needsConfState = cs, false
+	m.applied.ConfState = cs
+	m.needsConfState = false
 }
 
 // newApplierV3 stacks the appliers: permissions are checked first, then alarms; last comes the
@@ -165,7 +168,8 @@ func (h hashingCompactions) Apply(index uint64, r *pb.InternalRaftRequest) apply
 	res := h.ApplierV3.Apply(index, r)
 	h.m.effects.Hash = func() (CompactionHash, bool) {
 		sum, _, before, err := finish()
-		return CompactionHash{Sum: sum, Revision: r.Compaction.Revision, CompactRevision: before}, err == nil && res.Err == nil
+		hash := CompactionHash{Sum: sum, Revision: r.Compaction.Revision, CompactRevision: before}
+		return hash, err == nil && res.Err == nil
 	}
 	return res
 }

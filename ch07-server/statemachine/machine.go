@@ -69,14 +69,15 @@ type Config struct {
 	// (Backend.ForceCommit, KV.CompactStep, KV.SyncWatchers, Lessor.Expired). Now is their clock; nil is
 	// time.Now.
 	Manual bool
-	Now    func() time.Time
 
-	Database backend.Config // its path, and when it commits
-	Leases   lease.Config   // the machine sets OnWrite
-	Keys     mvcc.Config    // the machine sets OnCommit and OnCompact
+	Now func() time.Time
 
-	QuotaBytes int64              // as for quota.New
-	Tokens     auth.TokenProvider // nil: there are none
+	Database backend.Config
+	Leases   lease.Config // the machine sets OnWrite
+	Keys     mvcc.Config  // the machine sets OnCommit and OnCompact
+
+	QuotaBytes int64              // see quota.New
+	Tokens     auth.TokenProvider // if nil, no tokens are issued
 	BcryptCost int                // 0 means auth.DefaultBcryptCost
 
 	// HashCompactions computes a hash of the history before each compaction (Effects.Hash).

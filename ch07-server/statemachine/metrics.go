@@ -20,7 +20,8 @@ var applySeconds = promauto.NewHistogramVec(prometheus.HistogramOpts{
 }, []string{"version", "op", "success"})
 
 func observeApply(version, operation string, start time.Time, err error) {
-	applySeconds.WithLabelValues(version, operation, strconv.FormatBool(err == nil)).Observe(time.Since(start).Seconds())
+	success := strconv.FormatBool(err == nil)
+	applySeconds.WithLabelValues(version, operation, success).Observe(time.Since(start).Seconds())
 }
 
 // operations are the fields of an entry that may hold its request; they are named for it.

@@ -59,7 +59,8 @@ func (m *Machine) Install(s raftpb.Snapshot, place func() error) (old backend.Ba
 	if s.Metadata.Index <= m.applied.Index {
 		panic(fmt.Sprintf("statemachine: received snapshot %d, but entry %d is applied", s.Metadata.Index, m.applied.Index))
 	}
-	if old, err = m.replaceDatabase(place); err != nil {
+	old, err = m.replaceDatabase(place)
+	if err != nil {
 		return nil, err
 	}
 	for _, part := range stores {
@@ -67,7 +68,8 @@ func (m *Machine) Install(s raftpb.Snapshot, place func() error) (old backend.Ba
 			return nil, fmt.Errorf("%s: %w", part.name, err)
 		}
 	}
-	m.applied, m.needsConfState = s.Metadata, false
+	m.applied = s.Metadata
+	m.needsConfState = false
 	return old, nil
 }
 

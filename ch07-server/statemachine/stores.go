@@ -79,9 +79,11 @@ func replaceAlarms(m *Machine, _ []byte) error { return m.alarms.Restore() }
 
 func openLeases(m *Machine, _ []byte) (err error) {
 	cfg := m.cfg.Leases
-	cfg.Manual, cfg.Now = m.cfg.Manual, m.cfg.Now
+	cfg.Manual = m.cfg.Manual
+	cfg.Now = m.cfg.Now
 	cfg.OnWrite = m.setConsistentIndex
-	if m.lessor, err = lease.NewLessor(m.lg, m.db, cfg); err != nil {
+	m.lessor, err = lease.NewLessor(m.lg, m.db, cfg)
+	if err != nil {
 		return err
 	}
 	m.lessor.SetRangeDeleter(m.beginLeaseDelete)
@@ -111,7 +113,8 @@ func openKeys(m *Machine, _ []byte) (err error) {
 	cfg.Manual = m.cfg.Manual
 	cfg.OnCommit = m.attachToLeases
 	cfg.OnCompact = m.setConsistentIndex
-	if m.kv, err = mvcc.NewWatchableStore(m.lg, m.db, cfg); err != nil {
+	m.kv, err = mvcc.NewWatchableStore(m.lg, m.db, cfg)
+	if err != nil {
 		return err
 	}
 	if err := m.reattachToLeases(); err != nil {

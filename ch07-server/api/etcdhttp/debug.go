@@ -97,7 +97,7 @@ func LogLevelHandler(lg *slog.Logger, level *slog.LevelVar, isRoot func(*http.Re
 		}
 		from := level.Level()
 		level.Set(min(from, to)) // so that the following line is always logged
-		lg.Warn("a client changes the log level", "from", from.String(), "to", to.String(), "client", r.RemoteAddr)
+		lg.Warn("a client changed the log level", "from", from.String(), "to", to.String(), "client", r.RemoteAddr)
 		level.Set(to)
 		w.WriteHeader(http.StatusNoContent)
 	})
@@ -133,6 +133,9 @@ func Inside(isRoot func(*http.Request) bool, h http.Handler) http.Handler {
 // isLocal is false for a web page. Its GET of an image has no Origin, but browsers say in Sec-Fetch-Site that a site asks.
 func isLocal(r *http.Request) bool {
 	host, _, err := net.SplitHostPort(r.RemoteAddr)
-	site := r.Header.Get("Sec-Fetch-Site") // none: the address was typed
-	return err == nil && net.ParseIP(host).IsLoopback() && r.Header.Get("Origin") == "" && (site == "" || site == "none")
+	if err != nil || !net.ParseIP(host).IsLoopback() {
+		return false
+	}
+	site := r.Header.Get("Sec-Fetch-Site")
+	return r.Header.Get("Origin") == "" && (site == "" || site == "none")
 }

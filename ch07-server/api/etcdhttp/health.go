@@ -89,13 +89,15 @@ type check struct {
 var (
 	dataCorruption   = check{"data_corruption", noCorruption}
 	serializableRead = check{"serializable_read", func(_ context.Context, s Server) error { return s.ReadHere() }}
-	linearizableRead = check{"linearizable_read", func(ctx context.Context, s Server) error { return s.ReadWithQuorum(ctx) }}
-	nonLearner       = check{"non_learner", votes}
+	linearizableRead = check{"linearizable_read", readWithQuorum}
+	nonLearner       = check{"non_learner", isVoter}
 
 	// livez must not depend on other members: a restart of this one would not help.
 	livez  = probe{"livez", []check{serializableRead}}
 	readyz = probe{"readyz", []check{dataCorruption, serializableRead, linearizableRead, nonLearner}}
 )
+
+func readWithQuorum(ctx context.Context, s Server) error { return s.ReadWithQuorum(ctx) }
 
 func noCorruption(_ context.Context, s Server) error {
 	for _, a := range s.Alarms() {
@@ -106,7 +108,7 @@ func noCorruption(_ context.Context, s Server) error {
 	return nil
 }
 
-func votes(_ context.Context, s Server) error {
+func isVoter(_ context.Context, s Server) error {
 	if s.IsLearner() {
 		return errors.New("not supported for learner") // a learner refuses most requests
 	}
@@ -116,7 +118,7 @@ func votes(_ context.Context, s Server) error {
 var (
 	checkResult = promauto.NewGaugeVec(prometheus.GaugeOpts{
 		Namespace: "etcd", Subsystem: "server", Name: "healthcheck",
-		Help: "The last result of each check of /livez and /readyz: 1 passed, 0 failed.",
+		Help: "The last result of each check of /livez and /readyz: 1 if it passed, 0 if it failed.",
 	}, []string{"type", "name"})
 	checkResults = promauto.NewCounterVec(prometheus.CounterOpts{
 		Namespace: "etcd", Subsystem: "server", Name: "healthchecks_total",

@@ -32,7 +32,7 @@ func Hosts(lg *slog.Logger, allowed []string, h http.Handler) http.Handler {
 			return
 		}
 		deny(lg, w, r, http.StatusMisdirectedRequest, fmt.Sprintf(
-			"This etcd is not known as %.100q. Ask it by a name of --host-whitelist, add this one there, or use TLS.", host))
+			"This etcd is not known as %.100q. Use a name from --host-whitelist, add this one there, or use TLS.", host))
 	})
 }
 
@@ -44,9 +44,9 @@ func NoWebPages(lg *slog.Logger, h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch host := hostName(r.Host); {
 		case host != "localhost" && net.ParseIP(host) == nil:
-			deny(lg, w, r, http.StatusMisdirectedRequest, "Ask this server by its IP address, or as localhost.")
+			deny(lg, w, r, http.StatusMisdirectedRequest, "Address this server by its IP address, or as localhost.")
 		case origins.Check(r) != nil:
-			deny(lg, w, r, http.StatusForbidden, "This server takes no requests from web pages of other sites.")
+			deny(lg, w, r, http.StatusForbidden, "This server does not accept requests from web pages on other sites.")
 		default:
 			h.ServeHTTP(w, r)
 		}
@@ -55,7 +55,7 @@ func NoWebPages(lg *slog.Logger, h http.Handler) http.Handler {
 
 var denied = promauto.NewCounterVec(prometheus.CounterOpts{
 	Name: "etcd_http_denied_total",
-	Help: "HTTP requests that were refused for their host, origin or user, by HTTP status",
+	Help: "HTTP requests that were denied because of their host, origin or user, by HTTP status.",
 }, []string{"code"})
 
 // deny refuses, logs and counts a request.

@@ -59,10 +59,10 @@ func NewPeerHandler(lg *slog.Logger, cluster Cluster, self Member, raft http.Han
 		mux.Handle(rafthttp.RaftPrefix+"/", raft)
 	}
 	mux.HandleFunc(membersPath, etcdhttp.OnlyGET(h.members))
-	mux.HandleFunc(promotePath, sparing(h.promote))
-	mux.HandleFunc(hashPath, sparing(etcdhttp.OnlyGET(h.hash)))
-	mux.HandleFunc(LeasePrefix, sparing(h.renew))
-	mux.HandleFunc(LeaseInternalPrefix, sparing(h.timeToLive))
+	mux.HandleFunc(promotePath, closeIfCrowded(h.promote))
+	mux.HandleFunc(hashPath, closeIfCrowded(etcdhttp.OnlyGET(h.hash)))
+	mux.HandleFunc(LeasePrefix, closeIfCrowded(h.renew))
+	mux.HandleFunc(LeaseInternalPrefix, closeIfCrowded(h.timeToLive))
 	mux.HandleFunc(versionPath, etcdhttp.VersionHandler(version.Compatible, cluster.Version))
 	return mux
 }
@@ -70,7 +70,7 @@ func NewPeerHandler(lg *slog.Logger, cluster Cluster, self Member, raft http.Han
 // sparing makes h close its connection when the peer port is crowded. A member opens a connection for
 // each request that it forwards at the same time, and keeps it: its clients would take all slots,
 // and raft could not connect.
-func sparing(h http.HandlerFunc) http.HandlerFunc {
+func closeIfCrowded(h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if limit.ConnOf(r.Context()).IsCrowded() {
 			w.Header().Set("Connection", "close")
@@ -111,6 +111,6 @@ func (h *handler) list(w http.ResponseWriter, r *http.Request, members []*member
 func (h *handler) respond(w http.ResponseWriter, r *http.Request, body []byte) {
 	w.Header().Set("Content-Type", "application/json")
 	if _, err := w.Write(body); err != nil {
-		h.lg.Warn("a peer did not take its answer", "peer", r.RemoteAddr, "path", r.URL.Path, "error", err)
+		h.lg.Warn("failed to send a response to a peer", "peer", r.RemoteAddr, "path", r.URL.Path, "error", err)
 	}
 }

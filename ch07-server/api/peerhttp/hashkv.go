@@ -71,7 +71,8 @@ func (h *handler) hash(w http.ResponseWriter, r *http.Request) {
 	}
 	response := hashResponse{Hash: hash.Sum, CompactRevision: hash.CompactRevision}
 	response.Header.Revision = hash.Revision
-	if body, err = json.Marshal(response); err != nil {
+	body, err = json.Marshal(response)
+	if err != nil {
 		panic("peerhttp: four numbers cannot be encoded: " + err.Error())
 	}
 	h.respond(w, r, body)
@@ -98,7 +99,7 @@ func AskHash(ctx context.Context, client *http.Client, peerURL string, cluster i
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxHashMessage))
 	if err != nil {
-		return Hash{}, fmt.Errorf("read the answer of %s: %w", url, err)
+		return Hash{}, fmt.Errorf("read the response from %s: %w", url, err)
 	}
 	for _, refusal := range []error{mvcc.ErrCompacted, mvcc.ErrFutureRev} {
 		if resp.StatusCode != http.StatusOK && strings.TrimSpace(string(body)) == refusal.Error() {
@@ -106,14 +107,14 @@ func AskHash(ctx context.Context, client *http.Client, peerURL string, cluster i
 		}
 	}
 	if resp.StatusCode != http.StatusOK {
-		return Hash{}, fmt.Errorf("%s answers %s: %.200q", url, resp.Status, body)
+		return Hash{}, fmt.Errorf("%s responded with %s: %.200q", url, resp.Status, body)
 	}
 	if theirs := resp.Header.Get(clusterIDHeader); theirs != cluster.String() {
 		return Hash{}, fmt.Errorf("%s belongs to cluster %.20q, not to %s", url, theirs, cluster)
 	}
 	var response hashResponse
 	if err := json.Unmarshal(body, &response); err != nil {
-		return Hash{}, fmt.Errorf("the answer of %s: %w", url, err)
+		return Hash{}, fmt.Errorf("decode the response from %s: %w", url, err)
 	}
 	return Hash{Sum: response.Hash, Revision: response.Header.Revision, CompactRevision: response.CompactRevision}, nil
 }

@@ -55,7 +55,7 @@ func (h *handler) timeToLive(w http.ResponseWriter, r *http.Request) {
 	var request leasepb.LeaseInternalRequest
 	h.serveLease(w, r, &request, func() (Message, error) {
 		if request.LeaseTimeToLiveRequest == nil {
-			return nil, errors.New("the question names no lease")
+			return nil, errors.New("the request does not name a lease")
 		}
 		response, err := h.self.TimeToLiveHere(r.Context(), request.LeaseTimeToLiveRequest)
 		return &leasepb.LeaseInternalResponse{LeaseTimeToLiveResponse: response}, err
@@ -91,7 +91,7 @@ func (h *handler) serveLease(w http.ResponseWriter, r *http.Request, into Messag
 	default:
 		w.Header().Set("Content-Type", "application/protobuf")
 		if _, err := w.Write(body); err != nil {
-			h.lg.Warn("a peer did not take its answer", "peer", r.RemoteAddr, "path", r.URL.Path, "error", err)
+			h.lg.Warn("failed to send a response to a peer", "peer", r.RemoteAddr, "path", r.URL.Path, "error", err)
 		}
 	}
 }
@@ -121,16 +121,16 @@ func Ask(ctx context.Context, client *http.Client, url string, request []byte, r
 	b, err := io.ReadAll(io.LimitReader(resp.Body, maxLeaseResponse+1))
 	switch {
 	case len(b) > maxLeaseResponse:
-		return fmt.Errorf("the answer of %s is longer than %d bytes", url, maxLeaseResponse)
+		return fmt.Errorf("the response from %s is longer than %d bytes", url, maxLeaseResponse)
 	case err != nil:
-		return fmt.Errorf("read the answer of %s: %w", url, err)
+		return fmt.Errorf("read the response from %s: %w", url, err)
 	case resp.StatusCode == http.StatusNotFound && bytes.Contains(b, []byte(lease.ErrLeaseNotFound.Error())):
 		return lease.ErrLeaseNotFound
 	case resp.StatusCode != http.StatusOK:
-		return fmt.Errorf("%s answers %s: %.200s", url, resp.Status, b)
+		return fmt.Errorf("%s responded with %s: %.200s", url, resp.Status, b)
 	}
 	if err := response.UnmarshalVT(b); err != nil {
-		return fmt.Errorf("the answer of %s: %w", url, err)
+		return fmt.Errorf("decode the response from %s: %w", url, err)
 	}
 	return nil
 }

@@ -73,19 +73,20 @@ func AskPromotion(ctx context.Context, client *http.Client, peerURL string, id i
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxMembersResponse))
 	if err != nil {
-		return nil, fmt.Errorf("read the answer of %s: %w", url, err)
+		return nil, fmt.Errorf("read the response from %s: %w", url, err)
 	}
-	for _, refusal := range []error{membership.ErrIDNotFound, membership.ErrLearnerNotReady, membership.ErrMemberNotLearner} {
+	refusals := []error{membership.ErrIDNotFound, membership.ErrLearnerNotReady, membership.ErrMemberNotLearner}
+	for _, refusal := range refusals {
 		if resp.StatusCode != http.StatusOK && strings.TrimSpace(string(body)) == refusal.Error() {
 			return nil, refusal
 		}
 	}
 	if resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s answers %s: %.200s", url, resp.Status, body)
+		return nil, fmt.Errorf("%s responded with %s: %.200s", url, resp.Status, body)
 	}
 	var members []*membership.Member
 	if err := json.Unmarshal(body, &members); err != nil {
-		return nil, fmt.Errorf("the answer of %s: %w", url, err)
+		return nil, fmt.Errorf("decode the response from %s: %w", url, err)
 	}
 	return members, nil
 }

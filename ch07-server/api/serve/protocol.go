@@ -58,7 +58,8 @@ func areSettingsOfGRPC(settings []byte) bool {
 	const settingBytes = 6 // an ID and a value (RFC 9113 §6.5.1)
 	onlySizes := true
 	for ; len(settings) >= settingBytes; settings = settings[settingBytes:] {
-		id, value := http2.SettingID(binary.BigEndian.Uint16(settings)), binary.BigEndian.Uint32(settings[2:])
+		id := http2.SettingID(binary.BigEndian.Uint16(settings))
+		value := binary.BigEndian.Uint32(settings[2:])
 		if id == http2.SettingMaxConcurrentStreams && value == 0 {
 			return true
 		}

@@ -42,7 +42,8 @@ func New(lg *slog.Logger, g *grpc.Server, clientHTTP http.Handler) *Server {
 	if lg == nil {
 		lg = slog.Default()
 	}
-	s := &Server{loops: newLoops(), lg: lg, grpc: g, client: httpServer(lg, route(g, limit.Protect(clientHTTP)))}
+	handler := route(g, limit.Protect(clientHTTP))
+	s := &Server{loops: newLoops(), lg: lg, grpc: g, client: httpServer(lg, handler)}
 	s.client.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
 		return context.WithValue(ctx, connKey{}, c)
 	}
@@ -67,7 +68,8 @@ func route(g *grpc.Server, h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c := r.Context().Value(connKey{}).(net.Conn)
 		r.TLS = tlsOf(c)
-		if _, isSplit := c.(*sniffed); isSplit && r.ProtoMajor == 2 && strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
+		_, isSplit := c.(*sniffed)
+		if isSplit && r.ProtoMajor == 2 && strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
 			g.ServeHTTP(w, r)
 			return
 		}

@@ -37,8 +37,14 @@ type splitter struct {
 	wg      sync.WaitGroup
 }
 
-func newSplitter(l net.Listener, language protocol) *splitter {
-	return &splitter{l: l, protocol: language, matching: newQueue(l.Addr()), rest: newQueue(l.Addr()), pending: map[net.Conn]struct{}{}}
+func newSplitter(l net.Listener, p protocol) *splitter {
+	return &splitter{
+		l:        l,
+		protocol: p,
+		matching: newQueue(l.Addr()),
+		rest:     newQueue(l.Addr()),
+		pending:  map[net.Conn]struct{}{},
+	}
 }
 
 // serve accepts until the listener is closed, and returns its error; nil after close.
@@ -96,7 +102,7 @@ func (s *splitter) dispatch(c net.Conn) {
 }
 
 // sniff reads until the protocol is decided.
-func sniff(c net.Conn, l protocol) (head []byte, speaks bool, err error) {
+func sniff(c net.Conn, p protocol) (head []byte, speaks bool, err error) {
 	if err := c.SetReadDeadline(time.Now().Add(sniffTimeout)); err != nil {
 		return nil, false, err
 	}
@@ -105,7 +111,7 @@ func sniff(c net.Conn, l protocol) (head []byte, speaks bool, err error) {
 	for {
 		m, err := c.Read(buf[n:])
 		n += m
-		if speaks, decided := l(c, buf[:n]); decided || n == len(buf) {
+		if speaks, decided := p(c, buf[:n]); decided || n == len(buf) {
 			return buf[:n], speaks, c.SetReadDeadline(time.Time{})
 		}
 		if err != nil {

@@ -43,7 +43,7 @@ func (s *Store) MayManage(r *http.Request) bool {
 	}
 	who, err := s.caller(r)
 	if err == nil && !slices.Contains(who.Roles, Root) {
-		err = errors.New("the role root is needed")
+		err = errors.New("the root role is required")
 	}
 	return s.permitted(r, who, err)
 }
@@ -98,7 +98,7 @@ func (s *Store) caller(r *http.Request) (User, error) {
 	}
 	name, password, ok := r.BasicAuth()
 	if !ok {
-		return User{}, errors.New("the Authorization header is not that of basic authentication")
+		return User{}, errors.New("the Authorization header does not use basic authentication")
 	}
 	u, err := s.User(name)
 	if err != nil {

@@ -59,8 +59,8 @@ func (h handler) serve(w http.ResponseWriter, r *http.Request, do endpoint, name
 	if !v2http.AllowMethod(w, r, methods...) {
 		return
 	}
-	asksWhether := r.URL.Path == "/v2/auth/enable" && r.Method == http.MethodGet
-	if !asksWhether && !h.MayManage(r) {
+	isStatusQuery := r.URL.Path == "/v2/auth/enable" && r.Method == http.MethodGet
+	if !isStatusQuery && !h.MayManage(r) {
 		v2http.WriteMessage(w, http.StatusUnauthorized, "Insufficient credentials")
 		return
 	}
@@ -68,7 +68,8 @@ func (h handler) serve(w http.ResponseWriter, r *http.Request, do endpoint, name
 	if r.ContentLength != 0 {
 		r.Body = wholeBody(w, r)
 	}
-	switch status, body, err := do(r, name); {
+	status, body, err := do(r, name)
+	switch {
 	case err != nil:
 		h.fail(w, r, err)
 	case body != nil:
@@ -168,14 +169,15 @@ func (h handler) putUser(r *http.Request, name string) (status int, body any, er
 	}
 	changes := len(wanted.Grant)+len(wanted.Revoke) > 0
 	status = http.StatusOK
-	switch _, missing := h.User(name); {
+	_, lookupErr := h.User(name)
+	switch {
 	case wanted.User != name:
 		return 0, nil, badBody("User JSON name does not match the name in the URL")
 	case changes && len(wanted.Roles) > 0:
 		return 0, nil, badBody("User JSON contains both roles and grant/revoke")
 	case len(wanted.Roles) > 0:
 		stored, err = h.CreateUser(r.Context(), wanted)
-	case changes || missing == nil:
+	case changes || lookupErr == nil:
 		stored, err = h.UpdateUser(r.Context(), wanted)
 	default:
 		stored, err = h.CreateUser(r.Context(), wanted)

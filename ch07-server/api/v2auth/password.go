@@ -58,10 +58,12 @@ func (p *passwords) match(ctx context.Context, hash, password string) (ok bool) 
 	err := limit.RunBcrypt(ctx, func() {
 		// If many connections of one client begin at the same time, only the first one computes the
 		// hash.
-		if ok = p.isProven(hash, password); ok {
+		if p.isProven(hash, password) {
+			ok = true
 			return
 		}
-		if ok = p.matches([]byte(hash), password); ok {
+		ok = p.matches([]byte(hash), password)
+		if ok {
 			p.remember(hash, password)
 		}
 	})

@@ -146,7 +146,8 @@ func (s *Store) CreateUser(ctx context.Context, u User) (User, error) {
 func (s *Store) UpdateUser(ctx context.Context, change User) (merged User, err error) {
 	hash := ""
 	if change.Password != "" {
-		if hash, err = s.passwords.hash(ctx, change.Password); err != nil {
+		hash, err = s.passwords.hash(ctx, change.Password)
+		if err != nil {
 			return merged, err
 		}
 	}

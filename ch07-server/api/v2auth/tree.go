@@ -83,7 +83,8 @@ func (s *Store) create(ctx context.Context, nodePath string, value any) error {
 
 func (s *Store) update(ctx context.Context, nodePath string, value any, index uint64) error {
 	yes := true
-	return s.change(ctx, &pb.Request{Method: "PUT", Path: nodePath, Val: encode(value), PrevExist: &yes, PrevIndex: index})
+	r := &pb.Request{Method: "PUT", Path: nodePath, Val: encode(value), PrevExist: &yes, PrevIndex: index}
+	return s.change(ctx, r)
 }
 
 func (s *Store) remove(ctx context.Context, nodePath string) error {
@@ -102,8 +103,9 @@ func (s *Store) change(ctx context.Context, r *pb.Request) error {
 			{Path: prefix, Dir: true}, {Path: usersPath, Dir: true}, {Path: rolesPath, Dir: true},
 			{Path: enabledPath, Val: encode(false)},
 		} {
-			first.Method, first.PrevExist = "PUT", &no
-			// Another member may do the same at this moment.
+			first.Method = "PUT"
+			first.PrevExist = &no
+			// Another member may be creating the same nodes concurrently.
 			if _, err := s.server.DoV2(ctx, &first); err != nil && !v2store.IsCode(err, v2store.EcodeNodeExist) {
 				return err
 			}

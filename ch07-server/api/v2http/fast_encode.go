@@ -92,7 +92,8 @@ func appendString(b []byte, s string) []byte {
 	for i := 0; i < len(s); {
 		c := s[i]
 		if c < utf8.RuneSelf {
-			if i++; c >= ' ' && c != '"' && c != '\\' && c != '<' && c != '>' && c != '&' {
+			i++
+			if c >= ' ' && c != '"' && c != '\\' && c != '<' && c != '>' && c != '&' {
 				continue
 			}
 			b = append(b, s[plain:i-1]...)

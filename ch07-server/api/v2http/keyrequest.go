@@ -43,13 +43,15 @@ func parseKeyRequest(r *http.Request, now time.Time) (*keyRequest, *v2store.Erro
 	if q.Wait && r.Method != http.MethodGet {
 		f.refuse(v2store.EcodeInvalidField, `"wait" can only be used with GET requests`)
 	}
-	q.Val, q.PrevValue = f.values.Get("value"), f.values.Get("prevValue")
+	q.Val = f.values.Get("value")
+	q.PrevValue = f.values.Get("prevValue")
 	if f.values.Has("prevValue") && q.PrevValue == "" {
 		f.refuse(v2store.EcodePrevValueRequired, `"prevValue" cannot be empty`)
 	}
 	q.noValueOnSuccess = f.boolean("noValueOnSuccess")
 	ttl := f.ttl()
-	q.PrevExist, q.Refresh = f.choice("prevExist"), f.choice("refresh")
+	q.PrevExist = f.choice("prevExist")
+	q.Refresh = f.choice("refresh")
 	if q.Refresh != nil && *q.Refresh {
 		if q.Val != "" {
 			f.refuse(v2store.EcodeRefreshValue, "A value was provided on a refresh")

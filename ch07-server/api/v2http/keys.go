@@ -137,8 +137,10 @@ func (h *keysHandler) handleKeyWatch(w http.ResponseWriter, r *http.Request, q *
 		return
 	}
 	defer watcher.Remove()
-	defer context.AfterFunc(r.Context(), watcher.Remove)()
-	defer context.AfterFunc(h.serving, watcher.Remove)()
+	stopOnDisconnect := context.AfterFunc(r.Context(), watcher.Remove)
+	defer stopOnDisconnect()
+	stopOnShutdown := context.AfterFunc(h.serving, watcher.Remove)
+	defer stopOnShutdown()
 
 	// A watch can wait forever, so anonymous clients could fill every connection with one and lock the
 	// users out. Their watches therefore count as idle. A v2 client that is disconnected polls again.
@@ -156,7 +158,10 @@ func (h *keysHandler) handleKeyWatch(w http.ResponseWriter, r *http.Request, q *
 		if !predatesAuth && !h.guard.MayUseKey(r, q.key(), false, q.Recursive) {
 			return
 		}
-		if _, err := w.Write(h.encoded.of(e)); err != nil || !q.Stream || conn.Flush() != nil {
+		if _, err := w.Write(h.encoded.of(e)); err != nil {
+			return
+		}
+		if !q.Stream || conn.Flush() != nil {
 			return
 		}
 	}
@@ -186,15 +191,15 @@ func (c *encodedEvents) of(e *v2store.Event) []byte {
 var (
 	received = promauto.NewCounterVec(prometheus.CounterOpts{
 		Namespace: "etcd", Subsystem: "http", Name: "received_total",
-		Help: "v2 key requests received, by method; QGET is a quorum read",
+		Help: "v2 key requests received, by method. QGET is a quorum read.",
 	}, []string{"method"})
 	failed = promauto.NewCounterVec(prometheus.CounterOpts{
 		Namespace: "etcd", Subsystem: "http", Name: "failed_total",
-		Help: "failed v2 key requests, by method and HTTP status",
+		Help: "v2 key requests that failed, by method and HTTP status.",
 	}, []string{"method", "code"})
 	successfulSeconds = promauto.NewHistogramVec(prometheus.HistogramOpts{
 		Namespace: "etcd", Subsystem: "http", Name: "successful_duration_seconds",
-		Help:    "time that successful v2 key requests took, by method",
+		Help:    "Duration of successful v2 key requests, by method.",
 		Buckets: prometheus.ExponentialBuckets(0.0005, 2, 13),
 	}, []string{"method"})
 )

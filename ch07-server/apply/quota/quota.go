@@ -58,7 +58,8 @@ func Warning(bytes int64) string {
 		return ""
 	}
 	return fmt.Sprintf("a quota of %d bytes exceeds the recommended maximum of %d (8 GiB): "+
-		"a larger database takes long to start, to defragment and to send to a new member", bytes, int64(RecommendedMaxBytes))
+		"a larger database takes a long time to start, to defragment and to send to a new member",
+		bytes, int64(RecommendedMaxBytes))
 }
 
 // Limit is the limit in bytes, 0 if there is none.

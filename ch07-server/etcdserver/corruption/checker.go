@@ -59,10 +59,11 @@ type Checker struct {
 	Server  Server
 	Cluster *membership.RaftCluster
 	KV      mvcc.KV
-	Client  *http.Client // to the other members
-	// Patience is the time after which members whose hashes differ are asked again: enough for a slow
-	// disk to commit twice.
-	Patience time.Duration
+	Client  *http.Client // sends requests to the other members
+
+	// RetryDelay is how long to wait before asking again after the hashes have differed. It should be
+	// long enough for a slow disk to commit twice.
+	RetryDelay time.Duration
 
 	compactions compactionHashes
 	compared    int64 // the newest compaction for which all members were compared; only CheckCompaction uses it
@@ -96,9 +97,9 @@ func (c *Checker) compareWith(ctx context.Context, hash peerhttp.Hash) []finding
 // hashes stop changing (invariants 3 and 4). The timeout applies to each round.
 func (c *Checker) confirm(ctx context.Context, hash peerhttp.Hash, timeout time.Duration, findings []finding) []finding {
 	for repeats := 0; repeats < maxRepeats && len(of(findings, different)) > 0; repeats++ {
-		c.Log.Info("the hashes of the members differ; asking again", "in", c.Patience, "members", list(findings))
+		c.Log.Info("the hashes of the members differ; asking again", "in", c.RetryDelay, "members", list(findings))
 		select {
-		case <-time.After(c.Patience):
+		case <-time.After(c.RetryDelay):
 		case <-ctx.Done():
 			return findings
 		}
@@ -132,13 +133,14 @@ func (c *Checker) compareOnce(ctx context.Context, hash peerhttp.Hash, timeout t
 func (c *Checker) hashOf(ctx context.Context, m *membership.Member, own peerhttp.Hash) memberHash {
 	out := memberHash{member: m.ID}
 	for range lagAttempts {
-		var hash peerhttp.Hash
-		if hash, out.err = c.askHash(ctx, m, own); out.err == nil {
+		hash, err := c.askHash(ctx, m, own)
+		out.err = err
+		if err == nil {
 			out.sum, out.compactRevision = hash.Sum, hash.CompactRevision
 			return out
 		}
 		// 3.4 with its old logger closes the connection when it lags behind; others return an error.
-		if !errors.Is(out.err, mvcc.ErrFutureRev) && !errors.Is(out.err, io.EOF) {
+		if !errors.Is(err, mvcc.ErrFutureRev) && !errors.Is(err, io.EOF) {
 			return out
 		}
 		select {
@@ -157,7 +159,8 @@ func (c *Checker) askHash(ctx context.Context, m *membership.Member, own peerhtt
 	}
 	err = fmt.Errorf("member %s has no peer URL", m.ID)
 	for _, u := range m.PeerURLs {
-		if hash, err = peerhttp.AskHash(ctx, c.Client, u, c.Cluster.ID(), revision); err == nil {
+		hash, err = peerhttp.AskHash(ctx, c.Client, u, c.Cluster.ID(), revision)
+		if err == nil {
 			break
 		}
 	}
@@ -194,15 +197,16 @@ func (c *Checker) CheckBeforeServing(ctx context.Context, timeout time.Duration)
 	differ, unsure := of(findings, different), of(findings, unknown)
 	switch {
 	case findings[0].verdict == different:
-		return fmt.Errorf("found data inconsistency with peers: data directory %s has other data than those of other members (%s). "+
-			"Remove this member from the cluster, and add it again with an empty directory; if the others are wrong, restore a snapshot",
+		return fmt.Errorf("found data inconsistency with peers: data directory %s differs from those of other members (%s). "+
+			"Remove this member from the cluster, and add it again with an empty directory; "+
+			"if the others are wrong, restore a snapshot",
 			c.DataDir, list(findings))
 	case len(differ) > 0:
-		c.Log.Warn("the data of some members differ from those of the majority and of this one", "members", list(differ))
+		c.Log.Warn("the data of some members differs from that of the majority and of this member", "members", list(differ))
 	case len(unsure) > 0:
 		c.Log.Warn("could not compare the data of all members", "members", list(unsure))
 	default:
-		c.Log.Info("the data are the same as those of all other members")
+		c.Log.Info("the data is the same on all members")
 	}
 	return nil
 }

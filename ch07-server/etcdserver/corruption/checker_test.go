@@ -61,7 +61,7 @@ func TestOnlyADifferenceThatLastsRaisesAnAlarm(t *testing.T) {
 			cluster, err := membership.NewClusterFromURLsMap(lg, "test", map[string][]string{"m1": {"http://m1:2380"}, "m2": {"http://m2:2380"}, "m3": {"http://m3:2380"}})
 			require.NoError(t, err)
 			o := &others{cluster: cluster, began: time.Now(), sum: row.sum}
-			c := &Checker{Log: lg, ID: cluster.MemberByName("m1").ID, Server: o, Cluster: cluster, Client: &http.Client{Transport: o}, Patience: patience}
+			c := &Checker{Log: lg, ID: cluster.MemberByName("m1").ID, Server: o, Cluster: cluster, Client: &http.Client{Transport: o}, RetryDelay: patience}
 			c.compactions.add(peerhttp.Hash{Sum: own, Revision: 9, CompactRevision: 3})
 			c.CheckCompaction(t.Context())
 			require.Len(t, o.alarms, row.alarms, row.name)

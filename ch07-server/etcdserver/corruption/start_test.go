@@ -91,7 +91,7 @@ func TestTheInitialCheck(t *testing.T) {
 				}
 				c := &Checker{
 					Log: lg, ID: cluster.MemberByName("m1").ID, Cluster: cluster, KV: ownStore{keys: row.keys},
-					Client: &http.Client{Transport: peers}, Patience: time.Minute,
+					Client: &http.Client{Transport: peers}, RetryDelay: time.Minute,
 				}
 
 				began := time.Now()

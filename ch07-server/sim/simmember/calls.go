@@ -61,8 +61,11 @@ func (c *call) step(w operation, next admission.Step) error {
 			}
 			next = w.CaughtUp(unavailable{err})
 		case admission.Identify:
-			if c.mustWait() && c.waits(c.m.catchUp(func() error { return c.step(w, w.identified(c.identify())) })) {
-				return nil
+			if c.mustWait() {
+				err := c.m.catchUp(func() error { return c.step(w, w.identified(c.identify())) })
+				if c.waits(err) {
+					return nil
+				}
 			}
 			next = w.identified(c.identify())
 		case admission.CheckPassword:
@@ -70,7 +73,8 @@ func (c *call) step(w operation, next admission.Step) error {
 			next = w.(*write).PasswordChecked(c.m.state.Accounts().CheckPassword(signIn.Name, signIn.Password))
 		case admission.Propose:
 			c.oracle.proposed[next.ID] = *c
-			err := c.m.propose(next.ID, next.Data, func(res apply.Result) error { return c.step(w, w.applied(res, nil)) })
+			resume := func(res apply.Result) error { return c.step(w, w.applied(res, nil)) }
+			err := c.m.propose(next.ID, next.Data, resume)
 			if c.waits(err) {
 				return nil
 			}
@@ -101,7 +105,8 @@ func (c *call) identify() (*auth.Info, error) {
 
 // end checks a response and passes it to the user, if the user still waits.
 func (c *call) end(response any, refusal error, shown span) error {
-	switch trouble := (unavailable{}); {
+	var trouble unavailable
+	switch {
 	case errors.As(refusal, &trouble) && !c.taken:
 		return trouble
 	case errors.As(refusal, &trouble):
@@ -151,7 +156,14 @@ func (c *call) signIn() error {
 		return c.begin()
 	}
 	password := &pb.AuthenticateRequest{Name: c.user, Password: c.oracle.passwords[c.user]}
-	in := &call{callers: c.callers, task: task{request: password}, number: c.number, dice: c.dice, taken: c.taken, waiting: c}
+	in := &call{
+		callers: c.callers,
+		task:    task{request: password},
+		number:  c.number,
+		dice:    c.dice,
+		taken:   c.taken,
+		waiting: c,
+	}
 	return in.begin()
 }
 
@@ -163,17 +175,17 @@ func (c *call) afterSignIn(response any, refusal error, index uint64) error {
 	if refusal == nil {
 		c.tokens[user] = token{text: response.(*pb.AuthenticateResponse).Token, user: user, index: index}
 	}
-	c.waiting.taken, c.waiting.again = c.taken, true
+	c.waiting.taken = c.taken
+	c.waiting.again = true
 	return c.waiting.begin()
 }
 
 // The interface between a simulated member and its clients.
-
-// allClients are all clients of one run, with the responses that they have received.
 type allClients interface {
-	// at returns the clients of a member. They survive its crashes.
+	// at returns the clients of one member. They survive its crashes.
 	at(m *member) memberClients
-	// choose and judge are those of sim.Application.
+
+	// allClients are all clients of one run, with the responses that they have received.
 	choose(op *sim.Op, history []sim.Op)
 	judge(history []sim.Op) error
 }
@@ -205,9 +217,9 @@ func (c *call) renew(r *pb.LeaseKeepAliveRequest) error {
 		if now.Sub(c.began) >= c.m.run.electionTimeout {
 			return nil, unavailable{errNotLeader} // there may be another one by now
 		}
-		atOnce, cancel := context.WithCancel(context.Background())
+		canceled, cancel := context.WithCancel(context.Background())
 		cancel()
-		ttl, err := c.m.state.Lessor().Renew(atOnce, lease.ID(r.ID))
+		ttl, err := c.m.state.Lessor().Renew(canceled, lease.ID(r.ID))
 		switch err {
 		case nil:
 			c.oracle.promise(r.ID, c.m.known(), now.Add(time.Duration(ttl)*time.Second))
@@ -215,7 +227,8 @@ func (c *call) renew(r *pb.LeaseKeepAliveRequest) error {
 		default:
 			return nil, unavailable{err}
 		}
-		return &pb.LeaseKeepAliveResponse{Header: &pb.ResponseHeader{Revision: c.m.state.KV().Rev()}, ID: r.ID, TTL: ttl}, nil
+		header := &pb.ResponseHeader{Revision: c.m.state.KV().Rev()}
+		return &pb.LeaseKeepAliveResponse{Header: header, ID: r.ID, TTL: ttl}, nil
 	})
 }
 
@@ -307,8 +320,9 @@ func (m *member) askAgain() {
 			continue
 		}
 		open = append(open, q)
-		if q.ticks++; q.ticks >= askAgainTicks {
-			_ = m.ask(q) // otherwise it tries again later
+		q.ticks++
+		if q.ticks >= askAgainTicks {
+			_ = m.ask(q) // if this fails, a later tick tries again
 		}
 	}
 	m.questions.open = open

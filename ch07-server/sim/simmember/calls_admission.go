@@ -24,7 +24,11 @@ func (m *member) nowKnown() span { return span{m.known(), m.known()} }
 
 // begin passes a request to the member.
 func (c *call) begin() error {
-	c.began, c.knownToUsers, c.knownToMember, c.token = c.m.now(), c.oracle.knownToUsers, c.m.known(), c.tokens[c.user]
+	c.began = c.m.now()
+	c.knownToUsers = c.oracle.knownToUsers
+	c.knownToMember = c.m.known()
+	c.token = c.tokens[c.user]
+
 	kv := c.m.state.KV()
 	switch r := c.request.(type) {
 	case *pb.Request:
@@ -38,7 +42,8 @@ func (c *call) begin() error {
 	case *pb.LeaseKeepAliveRequest:
 		return c.renew(r)
 	case *pb.AuthenticateRequest:
-		return c.write(&pb.InternalRaftRequest{Authenticate: &pb.InternalAuthenticateRequest{Name: r.Name, Password: r.Password}})
+		signIn := &pb.InternalAuthenticateRequest{Name: r.Name, Password: r.Password}
+		return c.write(&pb.InternalRaftRequest{Authenticate: signIn})
 	case *pb.AuthUserGetRequest, *pb.AuthRoleGetRequest, *pb.AuthUserListRequest, *pb.AuthRoleListRequest:
 		return c.read(admission.Linearizable, c.readAuthStore)
 	}
@@ -145,7 +150,8 @@ func (r *read) identified(who *auth.Info, err error) admission.Step {
 		return cmp.Or(r.c.checkCaller(who), r.c.control().Permitted(who, r.c.asEntry()))
 	}
 	return r.Identified(who, err, permitted, func() error {
-		r.read, r.shown = true, r.c.m.nowKnown()
+		r.read = true
+		r.shown = r.c.m.nowKnown()
 		r.resp, r.err = r.do()
 		return r.err
 	})
@@ -164,7 +170,8 @@ func (r *read) response(last admission.Step) (any, span) {
 
 // readAuthStore answers a query about users and roles.
 func (c *call) readAuthStore() (any, error) {
-	authStore, h := c.m.state.Accounts(), &pb.ResponseHeader{Revision: c.m.state.KV().Rev()}
+	authStore := c.m.state.Accounts()
+	h := &pb.ResponseHeader{Revision: c.m.state.KV().Rev()}
 	switch r := c.request.(type) {
 	case *pb.AuthUserGetRequest:
 		roles, err := authStore.UserRoles(r.Name)

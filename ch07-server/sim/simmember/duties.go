@@ -85,7 +85,8 @@ func (m *member) defragment() error {
 	}
 	before := m.hashRecords()
 	done, err := m.state.Backend().DefragStep()
-	if m.defragments = !done; err != nil || !done {
+	m.defragments = !done
+	if err != nil || !done {
 		return err
 	}
 	m.run.happened["defragmentations"]++
@@ -101,7 +102,8 @@ func (m *member) hashRecords() (sum uint32) {
 	defer tx.Unlock()
 	for _, bucket := range []backend.Bucket{backend.BucketKey, backend.BucketLease} {
 		_ = tx.UnsafeForEach(bucket, func(k, v []byte) error {
-			sum = crc32.Update(crc32.Update(sum, crc32.IEEETable, k), crc32.IEEETable, v)
+			sum = crc32.Update(sum, crc32.IEEETable, k)
+			sum = crc32.Update(sum, crc32.IEEETable, v)
 			return nil
 		})
 	}
@@ -127,7 +129,8 @@ func (m *member) updateLeadership() {
 		return
 	}
 	m.duties.ending = map[lease.ID]bool{}
-	if m.duties.leads = leads; leads > 0 {
+	m.duties.leads = leads
+	if leads > 0 {
 		m.state.Lessor().Promote(m.run.electionTimeout)
 	} else {
 		m.state.Lessor().Demote()
@@ -138,12 +141,16 @@ func (m *member) updateLeadership() {
 // (etcdserver/leader.go).
 func (m *member) revokeExpired(id lease.ID) {
 	term := m.duties.leads
-	_ = m.catchUp(func() error { // after an error the lessor returns it again
-		if m.updateLeadership(); m.duties.leads != term || m.duties.ending[id] || !m.state.Lessor().IsExpired(id) {
+	_ = m.catchUp(func() error { // if this fails, the lessor will offer the lease again
+		m.updateLeadership()
+		if m.duties.leads != term || m.duties.ending[id] || !m.state.Lessor().IsExpired(id) {
 			return nil
 		}
 		m.duties.ending[id] = true
-		r := &pb.InternalRaftRequest{Header: &pb.RequestHeader{ID: m.ids.Next()}, LeaseRevoke: &pb.LeaseRevokeRequest{ID: int64(id)}}
+		r := &pb.InternalRaftRequest{
+			Header:      &pb.RequestHeader{ID: m.ids.Next()},
+			LeaseRevoke: &pb.LeaseRevokeRequest{ID: int64(id)},
+		}
 		m.run.ended[r.Header.ID] = m.AppliedIndex()
 		err := m.proposeAsRoot(r, func(apply.Result) error {
 			delete(m.duties.ending, id)
@@ -164,7 +171,8 @@ func (m *member) publishNewMembers() {
 			if err != nil {
 				panic(err)
 			}
-			m.proposeV2(&pb.Request{Method: "PUT", Path: membership.MemberAttributesStorePath(who.ID), Val: string(value)})
+			path := membership.MemberAttributesStorePath(who.ID)
+			m.proposeV2(&pb.Request{Method: "PUT", Path: path, Val: string(value)})
 		}
 	}
 }
@@ -206,7 +214,7 @@ const learnerReadyPercent = 90
 func (m *member) Change(draw uint64) error {
 	changes := m.possibleChanges()
 	if len(changes) == 0 {
-		return errors.New("no change of the members is allowed")
+		return errors.New("no membership change is allowed")
 	}
 	cc := changes[rand.New(rand.NewPCG(draw, 0)).IntN(len(changes))]
 	cc.ID = m.ids.Next()

@@ -56,8 +56,14 @@ type member struct {
 const databaseName = "db"
 
 func newMember(r *run, s sim.Server) (*member, error) {
-	m := &member{run: r, server: s, disk: s.Disk().(*simlog.Disk), dice: rand.New(rand.NewPCG(r.seed, s.ID())), held: map[uint64]*snap.HeldDB{}}
-	m.defragDice = rand.New(rand.NewPCG(r.seed, ^s.ID()))
+	m := &member{
+		run:        r,
+		server:     s,
+		disk:       s.Disk().(*simlog.Disk),
+		dice:       rand.New(rand.NewPCG(r.seed, s.ID())),
+		defragDice: rand.New(rand.NewPCG(r.seed, ^s.ID())),
+		held:       map[uint64]*snap.HeldDB{},
+	}
 	m.clients = r.allClients.at(m)
 	number, err := r.files.add(r.initialState.writeTo)
 	if err != nil {
@@ -74,10 +80,20 @@ func (m *member) databasePath() string { return filepath.Join(m.disk.Log().SnapD
 
 func (m *member) config() statemachine.Config {
 	return statemachine.Config{
-		Logger: slog.New(slog.DiscardHandler), Member: m.ID(), Cluster: clusterID,
-		Manual: true, Now: m.now,
-		Database:   backend.Config{Path: m.path, UnsafeNoFsync: true, MmapSize: 64 << 20, BatchLimit: m.batchLimit, DefragSlice: 256},
-		BcryptCost: auth.MinBcryptCost, Tokens: newTokens(m.dice),
+		Logger:  slog.New(slog.DiscardHandler),
+		Member:  m.ID(),
+		Cluster: clusterID,
+		Manual:  true,
+		Now:     m.now,
+		Database: backend.Config{
+			Path:          m.path,
+			UnsafeNoFsync: true,
+			MmapSize:      64 << 20,
+			BatchLimit:    m.batchLimit,
+			DefragSlice:   256,
+		},
+		BcryptCost: auth.MinBcryptCost,
+		Tokens:     newTokens(m.dice),
 	}
 }
 
@@ -91,14 +107,18 @@ func (m *member) openDatabase() error {
 	if err := m.abandon(); err != nil {
 		return err
 	}
-	m.path, m.batchLimit = m.run.files.path(number), []int{1, 5, 0, 0}[m.dice.IntN(4)]
+	m.path = m.run.files.path(number)
+	m.batchLimit = []int{1, 5, 0, 0}[m.dice.IntN(4)]
 	m.db, err = m.config().OpenDatabase()
 	return err
 }
 
 // Recover implements simlog.Owner, as a start of etcd does (etcdserver/bootstrap.go).
 func (m *member) Recover(from raftpb.Snapshot) (consistentIndex uint64, err error) {
-	m.arriving, m.held, m.saved = nil, map[uint64]*snap.HeldDB{}, 0 // lost in the crash
+	m.arriving = nil
+	m.held = map[uint64]*snap.HeldDB{}
+	m.saved = 0
+
 	if err := m.openDatabase(); err != nil {
 		return 0, err
 	}
@@ -149,17 +169,21 @@ func (m *member) Start(found sim.Stored) (applied uint64, err error) {
 	}
 	m.life++
 	m.ids = ids.NewGenerator(uint16(m.server.ID()), time.UnixMilli(int64(m.life)<<20))
-	m.questions, m.proposals = questions{asked: map[uint64]*question{}}, map[uint64]func(apply.Result) error{}
+	m.questions = questions{asked: map[uint64]*question{}}
+	m.proposals = map[uint64]func(apply.Result) error{}
 	m.duties = m.drawDuties()
 	db := m.db
 	m.db = nil
-	if m.ahead = db.ConsistentIndex(); m.ahead > from.Metadata.Index {
+	m.ahead = db.ConsistentIndex()
+	if m.ahead > from.Metadata.Index {
 		m.run.happened["starts with a database ahead of the log's snapshot"]++
 	}
-	if m.state, err = statemachine.Open(m.config(), db, &from); err != nil {
+	m.state, err = statemachine.Open(m.config(), db, &from)
+	if err != nil {
 		return 0, err
 	}
-	if m.watcher, err = m.newWatcher(); err != nil {
+	m.watcher, err = m.newWatcher()
+	if err != nil {
 		return 0, err
 	}
 	m.clients.started()
@@ -214,7 +238,8 @@ func (m *member) Apply(e *sim.Entry) error {
 // compare compares the current state with that of others after the same entry, except while a log
 // is replayed, when the database is newer.
 func (m *member) compare() error {
-	if m.hash = m.state.Hash(); m.AppliedIndex() < m.ahead {
+	m.hash = m.state.Hash()
+	if m.AppliedIndex() < m.ahead {
 		return nil
 	}
 	return m.run.compare(m.server.ID(), m.AppliedIndex(), m.hash)
@@ -246,7 +271,8 @@ func (m *member) Install(s *sim.Snapshot) error {
 	if err != nil {
 		return err
 	}
-	if m.ahead = m.state.Backend().ConsistentIndex(); m.ahead > s.Index {
+	m.ahead = m.state.Backend().ConsistentIndex()
+	if m.ahead > s.Index {
 		m.run.happened["snapshots of a leader that replayed its log"]++
 	}
 	return errors.Join(old.Close(), m.compare())

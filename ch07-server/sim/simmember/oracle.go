@@ -133,7 +133,8 @@ func (o *oracle) addUnchanged(m *member, got outcome) {
 
 func (o *oracle) add(m *member, next moment, got outcome) {
 	next.authRevision = m.state.Accounts().Revision()
-	o.moments, o.outcomes = append(o.moments, next), append(o.outcomes, got)
+	o.moments = append(o.moments, next)
+	o.outcomes = append(o.outcomes, got)
 }
 
 // execute executes a request in the model when the first member has applied
@@ -175,7 +176,8 @@ func (o *oracle) judge(c *call, response any, refusal error, shown span) error {
 	if shown.to < c.knownToUsers && !c.acceptsOldData() {
 		return c.violation("the answer is as of entry %d, but a user knew the result of entry %d when the call began", shown.to, c.knownToUsers)
 	}
-	switch isPermitted, reason := o.isPermitted(c, refusal, shown.from); {
+	isPermitted, reason := o.isPermitted(c, refusal, shown.from)
+	switch {
 	case reason != nil && sameRefusal(reason, refusal):
 		return nil
 	case !isPermitted:
@@ -188,7 +190,8 @@ func (o *oracle) judge(c *call, response any, refusal error, shown span) error {
 	if a, ok := response.(*pb.AuthenticateResponse); ok { // the model creates no tokens
 		response = &pb.AuthenticateResponse{Header: a.Header}
 	}
-	want, got := outcomeOf(keys.Do(model.Call{User: model.Root, Request: c.request})), outcomeOf(response, refusal)
+	want := outcomeOf(keys.Do(model.Call{User: model.Root, Request: c.request}))
+	got := outcomeOf(response, refusal)
 	if want.err == model.ErrCompacted && got.err == nil && c.readsAtRevision() {
 		return nil // it read before the compaction; the entry was checked already
 	}
@@ -200,7 +203,8 @@ func (o *oracle) judge(c *call, response any, refusal error, shown span) error {
 
 func (c *call) violation(format string, args ...any) error {
 	who := model.Call{User: c.user, Request: c.request}
-	return &sim.Violation{Invariant: sim.Linearizability, Node: c.m.server.ID(), Message: fmt.Sprintf("%v: ", who) + fmt.Sprintf(format, args...)}
+	message := fmt.Sprintf("%v: ", who) + fmt.Sprintf(format, args...)
+	return &sim.Violation{Invariant: sim.Linearizability, Node: c.m.server.ID(), Message: message}
 }
 
 // A lease is valid for its TTL after each grant or renewal, even if the leader changes (invariant

@@ -31,7 +31,7 @@ func encode(response any) []byte {
 	case interface{ MarshalVT() ([]byte, error) }:
 		b, err := a.MarshalVT()
 		if err != nil {
-			panic(fmt.Sprintf("simmember: an answer that cannot be encoded: %v", err))
+			panic(fmt.Sprintf("simmember: cannot encode a response: %v", err))
 		}
 		return b
 	case *v2store.Event:
@@ -63,7 +63,7 @@ var timeLeft = regexp.MustCompile(`"ttl":-?[0-9]+,`)
 func encodeV2(event any) []byte {
 	text, err := json.Marshal(event)
 	if err != nil {
-		panic(fmt.Sprintf("simmember: an event that cannot be encoded: %v", err))
+		panic(fmt.Sprintf("simmember: cannot encode an event: %v", err))
 	}
 	return timeLeft.ReplaceAll(text, nil)
 }
@@ -102,7 +102,8 @@ func refusal(err error) error {
 	if known := refusals[err]; known != nil {
 		return known
 	}
-	if own := (*v2store.Error)(nil); errors.As(err, &own) {
+	var own *v2store.Error
+	if errors.As(err, &own) {
 		cause := strings.TrimPrefix(own.Cause, membership.StoreKeysPrefix)
 		return &v2.Error{Code: own.ErrorCode, Message: own.Message, Cause: cause, Index: own.Index}
 	}
@@ -113,10 +114,11 @@ func sameRefusal(a, b error) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
-	if a, b = refusal(a), refusal(b); a == b {
+	a, b = refusal(a), refusal(b)
+	if a == b {
 		return true
 	}
-	x, isV2 := a.(*v2.Error)
-	y, bothAre := b.(*v2.Error)
-	return isV2 && bothAre && *x == *y
+	x, aIsV2 := a.(*v2.Error)
+	y, bIsV2 := b.(*v2.Error)
+	return aIsV2 && bIsV2 && *x == *y
 }

@@ -26,7 +26,8 @@ func (o *oracle) isRefused(before moment, r *pb.InternalRaftRequest, request any
 // the name of its user but not the token: a user that was deleted and added again is checked as the
 // new user.
 func lacksRight(keys *model.Store, user string, request any, refusal error) bool {
-	return (refusal == auth.ErrPermissionDenied || refusal == auth.ErrUserNotFound) && keys.Authorize(user, request) != nil
+	isDenial := refusal == auth.ErrPermissionDenied || refusal == auth.ErrUserNotFound
+	return isDenial && keys.Authorize(user, request) != nil
 }
 
 // ending is an entry that invalidates all tokens of a user; "" means all
@@ -95,14 +96,16 @@ func (o *oracle) isPermitted(c *call, refusal error, to uint64) (ever bool, reas
 	if c.isProbe {
 		return true, nil
 	}
-	for at := to + 1; at > min(c.oldestAuthState(), to) && !ever; at-- {
-		if reason = o.may(c.token, c.request, at-1); reason == nil {
-			ever = true
-		} else if sameRefusal(reason, refusal) {
+	for at := to + 1; at > min(c.oldestAuthState(), to); at-- {
+		reason = o.may(c.token, c.request, at-1)
+		switch {
+		case reason == nil:
+			return true, nil
+		case sameRefusal(reason, refusal):
 			return false, reason
-		} else if lacksRight(o.moments[at-1].keys, c.token.user, c.request, refusal) {
+		case lacksRight(o.moments[at-1].keys, c.token.user, c.request, refusal):
 			return false, refusal
 		}
 	}
-	return ever, reason
+	return false, reason
 }

@@ -81,7 +81,7 @@ func (u *users) drawTask(seed uint64, now moment) task {
 		if r, ok := call.Request.(*pb.PutRequest); ok && random.IntN(4) == 0 {
 			call.Request = nestPut(r)
 		}
-		if model.Check(call.Request) == nil && isModelled(call.Request) {
+		if model.Check(call.Request) == nil && isModeled(call.Request) {
 			return task{user: call.User, request: call.Request}
 		}
 	}
@@ -123,12 +123,18 @@ func (c *callers) ask(op *sim.Op) error {
 }
 
 func (c *callers) control() *admission.Control {
-	return &admission.Control{Log: slog.New(slog.DiscardHandler), Member: c.m, State: c.m.state, IDs: c.m.ids, MaxRequestBytes: 1 << 20}
+	return &admission.Control{
+		Log:             slog.New(slog.DiscardHandler),
+		Member:          c.m,
+		State:           c.m.state,
+		IDs:             c.m.ids,
+		MaxRequestBytes: 1 << 20,
+	}
 }
 
 // isModelled reports whether the model supports a request. It does not know remaining TTLs, which
 // depend on the clock of the leader.
-func isModelled(request any) bool {
+func isModeled(request any) bool {
 	switch request.(type) {
 	case *pb.LeaseTimeToLiveRequest, *pb.LeaseLeasesRequest:
 		return false
@@ -176,7 +182,8 @@ var fields = func() (list []int) {
 // inEntry returns the entry for a request; nil if the request is not
 // supported.
 func inEntry(request any) *pb.InternalRaftRequest {
-	entry, r := new(pb.InternalRaftRequest), reflect.ValueOf(request)
+	entry := new(pb.InternalRaftRequest)
+	r := reflect.ValueOf(request)
 	for _, i := range fields {
 		if field := reflect.ValueOf(entry).Elem().Field(i); field.Type() == r.Type() {
 			field.Set(r)

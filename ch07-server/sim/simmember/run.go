@@ -61,14 +61,15 @@ type run struct {
 	initialState *initialState
 	allClients   allClients
 	members      []*member
-	states       []recordedState   // by index
-	events       map[int64]uint32  // hashes by revision, as watchers have received them
-	forwarded    map[string]bool   // proposals that followers have forwarded to the leader
-	ended        map[uint64]uint64 // by request ID: the applied index of the leader when it proposed to revoke an expired lease
-	happened     map[string]int    // number of events, by kind
+	states       []recordedState  // states[i] is the state after entry i
+	events       map[int64]uint32 // checksum of the events that watchers received for each revision
+	forwarded    map[string]bool  // proposals that followers have forwarded to the leader
+	happened     map[string]int   // how often each kind of event has happened
 	counts       *Counts
 
-	electionTimeout time.Duration // as members see it
+	ended map[uint64]uint64
+
+	electionTimeout time.Duration // measured on the members' clocks
 }
 
 // recordedState is the hash of the state after an entry on the first member that applied it.
@@ -86,9 +87,19 @@ func newRun(c sim.Case, counts *Counts) (*run, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &run{seed: c.Seed, servers: c.Nodes, files: files, initialState: f, allClients: newAllClients(c), events: map[int64]uint32{}, forwarded: map[string]bool{}, ended: map[uint64]uint64{},
-		happened: map[string]int{}, counts: counts,
-		electionTimeout: time.Duration(c.Rates.ElectionTicks) * tick}, nil
+	return &run{
+		seed:            c.Seed,
+		servers:         c.Nodes,
+		files:           files,
+		initialState:    f,
+		allClients:      newAllClients(c),
+		events:          map[int64]uint32{},
+		forwarded:       map[string]bool{},
+		ended:           map[uint64]uint64{},
+		happened:        map[string]int{},
+		counts:          counts,
+		electionTimeout: time.Duration(c.Rates.ElectionTicks) * tick,
+	}, nil
 }
 
 // NewMachine implements sim.Application.
@@ -173,8 +184,12 @@ func newInitialState(voters int) (*initialState, error) {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	cfg := statemachine.Config{Logger: slog.New(slog.DiscardHandler), Cluster: clusterID, Manual: true,
-		Database: backend.Config{Path: filepath.Join(dir, "db"), UnsafeNoFsync: true}}
+	cfg := statemachine.Config{
+		Logger:   slog.New(slog.DiscardHandler),
+		Cluster:  clusterID,
+		Manual:   true,
+		Database: backend.Config{Path: filepath.Join(dir, "db"), UnsafeNoFsync: true},
+	}
 	db, err := cfg.OpenDatabase()
 	if err != nil {
 		return nil, err
@@ -194,7 +209,8 @@ func newInitialState(voters int) (*initialState, error) {
 	if err := state.Cluster().SetVersion(version.MustParse("3.4.0"), nil); err != nil {
 		return nil, err
 	}
-	if f.snapshot.Data, err = state.Snapshot().Encode(); err != nil {
+	f.snapshot.Data, err = state.Snapshot().Encode()
+	if err != nil {
 		return nil, err
 	}
 	if err := state.Close(); err != nil {
@@ -208,12 +224,16 @@ const clusterID = 0xc1
 
 // unstartedMember returns the member of a server that has not run yet.
 func unstartedMember(id ids.ID) *membership.Member {
-	return &membership.Member{ID: id, RaftAttributes: membership.RaftAttributes{PeerURLs: []string{fmt.Sprintf("http://s%d:2380", id)}}}
+	peerURLs := []string{fmt.Sprintf("http://s%d:2380", id)}
+	return &membership.Member{ID: id, RaftAttributes: membership.RaftAttributes{PeerURLs: peerURLs}}
 }
 
 // attributesOf returns the attributes that a member publishes.
 func attributesOf(id ids.ID) membership.Attributes {
-	return membership.Attributes{Name: fmt.Sprintf("s%d", id), ClientURLs: []string{fmt.Sprintf("http://s%d:2379", id)}}
+	return membership.Attributes{
+		Name:       fmt.Sprintf("s%d", id),
+		ClientURLs: []string{fmt.Sprintf("http://s%d:2379", id)},
+	}
 }
 
 // Counts counts the events in finished runs by their kind, because a simulation proves nothing

@@ -50,7 +50,7 @@ func (m *member) Pack(msg *sim.Message) error {
 	return nil
 }
 
-var errRepeated = errors.New("a proposal arrives once: the network of the simulator repeats messages, TCP does not")
+var errRepeated = errors.New("dropped a duplicate proposal: the simulated network can repeat messages, but TCP cannot")
 
 // forward records a proposal from a follower to its leader, and refuses one that was sent before.
 func (r *run) forward(proposal []byte) error {
@@ -139,7 +139,8 @@ func (f *files) add(write func(io.Writer) error) (number uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	return f.last, errors.Join(write(file), file.Close())
+	err = write(file)
+	return f.last, errors.Join(err, file.Close())
 }
 
 // copy adds a copy of a database.
@@ -174,7 +175,7 @@ func readNumber(disk fileutil.FS, path string) (number uint64, err error) {
 	defer f.Close()
 	token := make([]byte, numberBytes)
 	if _, err := f.ReadAt(token, 0); err != nil {
-		return 0, fmt.Errorf("the file %s has no number of a database: %w", path, err)
+		return 0, fmt.Errorf("file %s does not contain a database number: %w", path, err)
 	}
 	return strconv.ParseUint(string(token), 10, 64)
 }

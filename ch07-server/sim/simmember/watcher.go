@@ -40,7 +40,8 @@ func (w *watcher) take() error {
 				return err
 			}
 		case r.CompactRevision > 0:
-			return fmt.Errorf("a watcher that needs revision %d is ended by a compaction at %d", w.next, r.CompactRevision)
+			return fmt.Errorf("a watcher that needs revision %d was canceled by a compaction at %d",
+				w.next, r.CompactRevision)
 		}
 		for events := r.Events; len(events) > 0; w.next++ {
 			n, sum := 0, uint32(0)
@@ -52,9 +53,11 @@ func (w *watcher) take() error {
 				return fmt.Errorf("a watcher needs revision %d, and is sent revision %d", w.next, events[0].KV().ModRevision())
 			}
 			if known, ok := w.m.run.events[w.next]; ok && known != sum {
-				return fmt.Errorf("a watcher is sent other events of revision %d than others: %q", w.next, events[:n])
+				return fmt.Errorf("a watcher received different events for revision %d than the others: %q",
+					w.next, events[:n])
 			}
-			w.m.run.events[w.next], events = sum, events[n:]
+			w.m.run.events[w.next] = sum
+			events = events[n:]
 		}
 	}
 	return nil
@@ -69,7 +72,8 @@ func (w *watcher) finish() error {
 		}
 	}
 	if rev := w.m.state.KV().Rev(); w.next <= rev {
-		return fmt.Errorf("S%d: a watcher has got all that there is for it up to revision %d, and the store is at %d", w.m.server.ID(), w.next-1, rev)
+		return fmt.Errorf("S%d: a watcher has received events only up to revision %d, but the store is at %d",
+			w.m.server.ID(), w.next-1, rev)
 	}
 	return nil
 }
