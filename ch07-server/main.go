@@ -1,7 +1,7 @@
-// Chapter 7: one member, from raft to the stores.
+// This program demonstrates chapter 7, which covers one member, from Raft down to the stores.
 //
-//	go run ./ch07-server         the tour
-//	go run ./ch07-server list    its scenes
+//	go run ./ch07-server         plays the tour
+//	go run ./ch07-server list    lists the individual scenes
 package main
 
 import (

@@ -11,37 +11,36 @@ import (
 	"insideetcd/ch07-server/statemachine"
 )
 
-// Refusals of this package; the texts are those of etcd 3.4. After one of them it is certain that
-// the request has changed nothing.
+// These errors reject a request before it is proposed, so it is certain to have changed nothing.
+// Their texts match etcd 3.4.
 var (
 	ErrRequestTooLarge = errors.New("etcdserver: request is too large")
 	ErrTooManyRequests = errors.New("etcdserver: too many requests")
 )
 
-// maxBacklog is how many committed entries may wait to be applied before new
-// requests are refused.
+// maxBacklog is the number of committed but unapplied entries above which new writes are rejected.
 const maxBacklog = 5000
 
-// Control checks the requests that arrive at one member. It only reads the state, and is safe for
-// concurrent use.
+// A Control checks the requests that arrive at one member. It never modifies the state machine, and
+// is safe for concurrent use.
 type Control struct {
 	Log             *slog.Logger
 	Member          Member
 	State           *statemachine.Machine
-	IDs             *ids.Generator // of requests
-	MaxRequestBytes int            // of an encoded request
+	IDs             *ids.Generator // generates request IDs
+	MaxRequestBytes int            // maximum size of an encoded request
 }
 
-// Member is the member at which the requests arrive.
+// Member is what a Control needs to know about the member that it works for.
 type Member interface {
 	ID() ids.ID
-	Leader() ids.ID // 0: none is known
+	Leader() ids.ID // returns 0 if no leader is known
 	CommittedIndex() uint64
 	AppliedIndex() uint64
 }
 
-// Permitted returns an error unless the caller has permission for r, by the auth store that this
-// member knows. While authentication is off, every request is permitted.
+// Permitted returns an error unless the user has permission for r, according to this member's auth
+// store. If authentication is disabled, every request is permitted.
 func (c *Control) Permitted(who *auth.Info, r *pb.InternalRaftRequest) error {
 	if !c.State.Accounts().Enabled() {
 		return nil
@@ -49,21 +48,24 @@ func (c *Control) Permitted(who *auth.Info, r *pb.InternalRaftRequest) error {
 	return apply.Permitted(c.State.Accounts(), c.State.Lessor(), who, r)
 }
 
-// NoSpaceAlarm is the request that raises the alarm NOSPACE, after which no
-// client can write.
+// NoSpaceAlarm returns the request that raises the NOSPACE alarm for this member.
 func (c *Control) NoSpaceAlarm() *pb.InternalRaftRequest {
 	return &pb.InternalRaftRequest{Alarm: &pb.AlarmRequest{
-		MemberID: uint64(c.Member.ID()), Action: pb.AlarmRequest_ACTIVATE, Alarm: pb.AlarmType_NOSPACE,
+		MemberID: uint64(c.Member.ID()),
+		Action:   pb.AlarmRequest_ACTIVATE,
+		Alarm:    pb.AlarmType_NOSPACE,
 	}}
 }
 
-// encode sets the ID and the user of r, and encodes it; nil is no user.
+// encode gives r a header with a new request ID and, unless who is nil, the user. It returns the ID
+// and the encoded request.
 func (c *Control) encode(r *pb.InternalRaftRequest, who *auth.Info) (id uint64, data []byte, err error) {
 	id = c.IDs.Next()
 	r.Header = &pb.RequestHeader{ID: id}
 	if who != nil {
 		r.Header.Username, r.Header.AuthRevision = who.Username, who.Revision
 	}
+
 	data, err = r.MarshalVTStrict()
 	if err != nil {
 		return 0, nil, err
@@ -74,40 +76,46 @@ func (c *Control) encode(r *pb.InternalRaftRequest, who *auth.Info) (id uint64, 
 	return id, data, nil
 }
 
-// Step is the next action for a request.
+// A Step tells the caller what to do next for a request.
 type Step struct {
 	Do Action
 
-	// Propose: the payload of an entry, and the request ID of its result.
+	// If Do is Propose, Data is the payload of the entry, and ID identifies its result.
 	ID   uint64
 	Data []byte
 
-	// Done: the result. After an error a proposed request may still take effect: its entry can be
-	// committed later.
+	// If Do is Done, these fields hold the outcome. A request that has been proposed may take effect
+	// even if Err is set, because its entry can still be committed later.
 	Result apply.Result
 	Err    error
 }
 
-// Action is what a Step asks for.
+// An Action is something that a Step asks the caller to do.
 type Action uint8
 
 const (
-	// CatchUp: wait until this member has applied everything that was acknowledged before, at any
-	// member.
+	// CatchUp asks the caller to wait until this member has applied every write that any member has
+	// acknowledged so far.
 	CatchUp Action = iota + 1
-	// Identify: find out the user of the call.
+
+	// Identify asks the caller to find out which user is making the request.
 	Identify
-	// CheckPassword: compare the password in an Authenticate request with the user's stored hash.
+
+	// CheckPassword asks the caller to compare the password in an Authenticate request with the
+	// user's stored hash.
 	CheckPassword
-	// Propose: propose an entry, and wait until it is applied.
+
+	// Propose asks the caller to propose an entry and wait until it has been applied.
 	Propose
-	// Done: the request is finished.
+
+	// Done means that the request is finished.
 	Done
 )
 
-// String is the action in lower-case words, for traces and failures of tests.
+// String returns the name of the action, for use in traces and test failures.
 func (a Action) String() string {
 	return [...]string{"nothing", "catch up", "identify", "check password", "propose", "done"}[a]
 }
 
+// refuse returns the step that finishes a request with err. A successful read passes nil.
 func refuse(err error) Step { return Step{Do: Done, Err: err} }

@@ -1,11 +1,12 @@
-// Package admission decides whether a client's request may be proposed or read, and prepares it.
+// Package admission decides whether a client's request may proceed, and prepares it for the log.
 //
-// All members must execute an entry of the log in the same way, including those of etcd 3.4. So the
-// rules that are stricter than in etcd 3.4 are checked before the proposal: whether the user has
-// permission, whether the database has space, and what the request reads at old revisions. This
-// package never blocks, and needs no context, clock or socket. A request is processed in steps: a
-// Step says what to do next; the caller does it, passes the result back, and receives the next
-// Step.
+// All members must execute an entry in the same way, including any that run etcd 3.4. Rules that are
+// stricter than those of etcd 3.4 therefore have to be enforced before the request is proposed. They
+// concern the user's permissions, the space in the database, and reads of old revisions.
+//
+// This package never blocks, and uses no context, clock or socket. Instead it processes a request in
+// steps. Each [Step] says what to do next. The caller does that, passes the result back, and gets the
+// next Step:
 //
 //	w, step := control.Write(request)
 //	for {
@@ -16,24 +17,18 @@
 //			step = w.Identified(who, err)
 //		case admission.CheckPassword:
 //			step = w.PasswordChecked(hash, err)
-//		case admission.Propose: // step.Data, and wait for the result of request step.ID
+//		case admission.Propose: // propose step.Data, and wait for the result with step.ID
 //			step = w.Applied(result, err)
 //		case admission.Done:
 //			return step.Result, step.Err
 //		}
 //	}
 //
-// The server adds only this loop (etcdserver/propose.go). The simulator performs the same steps as
-// events, and other events can come between them: a permission is revoked, a revision is compacted,
-// the database becomes full.
+// The server adds little more than this loop (see etcdserver/propose.go). The simulator runs each
+// step as a separate event, so that other things can happen in between. For example, a permission
+// may be revoked, a revision compacted, or the database filled.
 //
-// Write is for requests that go through the log, Read for those that a member answers from its own
-// stores.
-//
-// The files, in the order of reading:
-//
-//	write.go          the steps of a write; its arguments; signing in
-//	read.go           the steps of a read
-//	control.go        the Control that starts both, and the Step
-//	limit_unknown.go  removes protobuf fields that no member knows
+// Start reading with write.go, which handles the requests that go through the log, and read.go, which
+// handles those that a member serves from its own stores. Both begin at the [Control] in control.go.
+// Finally, limit_unknown.go strips protobuf fields that no member understands.
 package admission

@@ -6,11 +6,11 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// dropUnknownFields removes the fields that this version does not know from a request and from the
-// messages in it. Protobuf keeps them and encodes them again. So a client could fill the log and
-// the memory of all members, with a request that needs neither a permission nor database space.
+// dropUnknownFields removes unknown protobuf fields from r and from the messages inside it. Protobuf
+// would otherwise preserve and re-encode them, so a client could fill the log and the memory of every
+// member with requests that need neither a permission nor space in the database.
 //
-// The messages are listed, because finding them by reflection would slow down every put.
+// The messages are listed by hand, because finding them by reflection would slow down every put.
 func dropUnknownFields(r *pb.InternalRaftRequest) {
 	dropUnknown(r.Put)
 	dropUnknown(r.DeleteRange)
@@ -53,8 +53,8 @@ func dropUnknownInTxn(r *pb.TxnRequest) {
 	}
 }
 
-// dropUnknown does not write to a message without unknown fields: callers in this process may
-// share one.
+// dropUnknown removes the unknown fields from m, which may be nil. It does not write to a message
+// that has none, because callers in the same process may be sharing it.
 func dropUnknown[M interface {
 	comparable
 	proto.Message

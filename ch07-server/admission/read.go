@@ -6,48 +6,50 @@ import (
 	"insideetcd/ch07-server/auth"
 )
 
-// Freshness says how up to date a member must be when it answers from its own
-// stores.
+// Freshness specifies how up to date a member has to be in order to serve a read.
 type Freshness uint8
 
 const (
-	// Local reads the current state of this member without waiting.
+	// Local reads this member's current state without waiting.
 	Local Freshness = iota
-	// Serializable is the same, but the member catches up before it refuses a user: it may not have
-	// applied yet that the permission was granted.
+
+	// Serializable is like Local, except that the member catches up before it denies permission. It
+	// may not have applied the entry that granted the permission yet.
 	Serializable
-	// Linearizable includes everything that was acknowledged, at any member, before the call.
+
+	// Linearizable reads a state that includes every write acknowledged, by any member, before the
+	// call.
 	Linearizable
 )
 
-// Read is a request that a member answers from its own stores. It has steps like a Write, and
-// never proposes.
+// A Read is a request that a member serves from its own stores. It proceeds in steps like a
+// [Write], but never proposes anything.
 //
-// Invariant: if the auth store changes during the read, the caller's permission is checked again
-// AFTER it: it may have been revoked between the first check and the read, and no entry will be
-// checked later. The read itself is not repeated: otherwise a long read might never end while
-// users and roles keep changing.
+// Invariant: if the auth store changes during the read, the permission is checked again afterward.
+// It may have been revoked just before the data was read, and unlike a write, a read has no entry
+// that is checked later. The read itself is not repeated, because a long one might then never
+// finish while users and roles keep changing.
 type Read struct {
 	c               *Control
 	needs           Freshness
-	accountsVersion auth.Version // the auth store of this check
-	refusal         error        // the refusal before the member caught up
-	hasRead         bool
-	outcome         error // of the read
+	accountsVersion auth.Version // version of the auth store when the current check began
+	refusal         error        // why permission was denied before the member caught up
+	hasRead         bool         // whether the data has been read
+	outcome         error        // the error from reading it, if any
 }
 
-// Read starts a read.
+// Read starts a read with the given freshness, and returns its first step.
 func (c *Control) Read(needs Freshness) (Read, Step) {
 	r := Read{c: c, needs: needs}
 	if needs == Linearizable {
 		return r, Step{Do: CatchUp}
 	}
-	step := r.identify() // BEFORE r is copied
+	step := r.identify() // modifies r, so it must run before r is copied into the result
 	return r, step
 }
 
-// CaughtUp is called when this member has caught up, or with the error if it could not. After an
-// error, a request that was refused before stays refused.
+// CaughtUp reports the outcome of a CatchUp step. If catching up failed and permission had already
+// been denied, the read ends with that denial rather than with err.
 func (r *Read) CaughtUp(err error) Step {
 	if err != nil {
 		return refuse(cmp.Or(r.refusal, err))
@@ -55,19 +57,21 @@ func (r *Read) CaughtUp(err error) Step {
 	return r.identify()
 }
 
-// identify asks for the user of the call.
+// identify returns an Identify step. It notes the version of the auth store first, so that any change
+// during the check is detected.
 func (r *Read) identify() Step {
-	r.accountsVersion = r.c.State.Accounts().Version() // BEFORE the user is identified
+	r.accountsVersion = r.c.State.Accounts().Version()
 	return Step{Do: Identify}
 }
 
-// Identified is called with the user of the call (nil: none), or the error of the identification.
-// It calls do, which reads, if permitted returns no error. (The functions are arguments and not
-// fields, so that they stay on the caller's stack.)
+// Identified reports the outcome of an Identify step, where a nil who is an anonymous caller. If
+// permitted accepts the user, it calls do to read the data. The two functions are arguments rather
+// than fields of Read so that they do not escape to the heap.
 func (r *Read) Identified(who *auth.Info, err error, permitted func(*auth.Info) error, do func() error) Step {
 	if err != nil {
 		return refuse(err)
 	}
+
 	accounts := r.c.State.Accounts()
 	if accounts.Enabled() {
 		err = permitted(who)
@@ -82,6 +86,7 @@ func (r *Read) Identified(who *auth.Info, err error, permitted func(*auth.Info) 
 		r.hasRead = true
 		err = r.outcome
 	}
+
 	switch {
 	case accounts.Version() != r.accountsVersion:
 		return r.identify()

@@ -8,40 +8,41 @@ import (
 	"insideetcd/ch07-server/auth"
 )
 
-// Write is a request that goes through the log. The package comment shows its steps.
+// A Write is a request that goes through the log. The package comment shows how to drive its steps,
+// which follow this diagram. One pass through it is called a round.
 //
-//	   catch up ◄── no, and never ──┐
+//	   catch up ◄── no, and not yet ┐
 //	      │         caught up       │
 //	      ▼                         │
-//	──► identify ──► permitted? ────┴──► read the past ──► space? ─► propose ──► done
-//	      ▲                                                             │
-//	      └──────── refused at apply: another call came between ────────┘
+//	──► identify ──► permitted? ────┴──► read old revisions ──► space? ──► propose ──► done
+//	      ▲                                                                   │
+//	      └─────── rejected when applied, because of a concurrent change ─────┘
 //
-// Invariants
-//  1. A request that is refused before the proposal has changed nothing. So the rules can be
-//     stricter than those of etcd 3.4 (regressions A2, Q1).
-//  2. The entry has the auth revision at which it was permitted. If the auth store has changed when
-//     it is applied, every member refuses it, and the request is checked again here.
-//  3. A member refuses a user only after it has caught up since the call began: it may not have
-//     applied yet that the permission was granted.
-//  4. No entry reads at an old revision (regression S10).
+// Invariants:
+//  1. A request that is rejected before it is proposed has changed nothing. That is why the rules
+//     here can be stricter than those of etcd 3.4 (regressions A2, Q1).
+//  2. The entry carries the auth revision at which it was permitted. If the auth store has changed by
+//     the time it is applied, every member rejects it, and this member checks the request again.
+//  3. A member denies permission only after it has caught up with the leader, because it may not have
+//     applied the entry that granted the permission yet.
+//  4. No entry contains a top-level read of an old revision (regression S10).
 //  5. Each proposal has its own ID.
-//  6. It ends: each further round needs a change that another call has made.
+//  6. A request cannot loop on its own. Each further round is caused by another client's change.
 //
-// It keeps neither the payload nor the result, so that it and the request stay on the caller's
-// stack.
+// A Write retains neither the payload nor the result, so that it and the request can stay on the
+// caller's stack.
 type Write struct {
 	c               *Control
 	request         *pb.InternalRaftRequest
-	readsAtRevision bool               // the request is a transaction that reads at a given revision
-	caughtUp        bool               // in this round
-	accountsVersion auth.Version       // the auth store of this round
-	prepared        *apply.PreparedTxn // with the results of these reads
-	password        []byte             // hash of the password that was checked
-	full            bool               // the alarm is proposed instead of the request
+	readsAtRevision bool               // whether the request is a transaction that reads old revisions
+	caughtUp        bool               // whether the member has caught up during this round
+	accountsVersion auth.Version       // version of the auth store when the current check began
+	prepared        *apply.PreparedTxn // holds the results of the reads of old revisions
+	password        []byte             // the stored hash that the client's password matched
+	full            bool               // whether the NOSPACE alarm was proposed instead of the request
 }
 
-// Write starts the request r, and may change it.
+// Write starts processing r, which it may modify, and returns the first step.
 func (c *Control) Write(r *pb.InternalRaftRequest) (Write, Step) {
 	w := Write{c: c, request: r, readsAtRevision: r.Txn != nil && apply.ReadsAtRevision(r.Txn)}
 	if err := c.complete(r); err != nil {
@@ -53,13 +54,13 @@ func (c *Control) Write(r *pb.InternalRaftRequest) (Write, Step) {
 // begin starts a round.
 func (w *Write) begin() Step {
 	w.caughtUp = false
-	if w.readsAtRevision || w.request.Authenticate != nil { // needs the newest state
+	if w.readsAtRevision || w.request.Authenticate != nil { // both depend on the latest state
 		return Step{Do: CatchUp}
 	}
 	return w.identify()
 }
 
-// CaughtUp is called when this member has caught up, or with the error if it could not.
+// CaughtUp reports the outcome of a CatchUp step.
 func (w *Write) CaughtUp(err error) Step {
 	if err != nil {
 		return refuse(err)
@@ -68,17 +69,17 @@ func (w *Write) CaughtUp(err error) Step {
 	return w.identify()
 }
 
-// identify asks for the user of the call. A request for a token has no user yet, so it asks for a
-// check of the password instead.
+// identify returns an Identify step or, for a request to sign in, a CheckPassword step. It notes the
+// version of the auth store first, so that any later change is detected.
 func (w *Write) identify() Step {
-	w.accountsVersion = w.c.State.Accounts().Version() // BEFORE the user is identified
+	w.accountsVersion = w.c.State.Accounts().Version()
 	if w.request.Authenticate != nil {
 		return Step{Do: CheckPassword}
 	}
 	return Step{Do: Identify}
 }
 
-// Identified is called with the user of the call (nil: none), or the error of the identification.
+// Identified reports the outcome of an Identify step, where a nil who is an anonymous caller.
 func (w *Write) Identified(who *auth.Info, err error) Step {
 	if err == nil {
 		err = w.c.Permitted(who, w.request)
@@ -92,7 +93,7 @@ func (w *Write) Identified(who *auth.Info, err error) Step {
 	return refuse(err)
 }
 
-// propose returns the step that proposes the request for user who.
+// propose returns the step that proposes the request on behalf of who.
 func (w *Write) propose(who *auth.Info) Step {
 	r, err := w.prepare()
 	if err != nil {
@@ -109,7 +110,8 @@ func (w *Write) propose(who *auth.Info) Step {
 	return Step{Do: Propose, ID: id, Data: data}
 }
 
-// prepare returns the request to propose. What can be decided before the proposal is not in it.
+// prepare returns the request to put in the log. It leaves out the parts that are dealt with in
+// advance, which are passwords and reads of old revisions.
 func (w *Write) prepare() (*pb.InternalRaftRequest, error) {
 	r := w.request
 	switch {
@@ -121,6 +123,7 @@ func (w *Write) prepare() (*pb.InternalRaftRequest, error) {
 		r.Txn = apply.BindToAuthRevision(r.Txn)
 		return r, nil
 	}
+
 	var err error
 	w.prepared, err = apply.PrepareTxn(w.c.State.KV(), w.c.State.Lessor(), r.Txn)
 	if err != nil {
@@ -129,8 +132,9 @@ func (w *Write) prepare() (*pb.InternalRaftRequest, error) {
 	return &pb.InternalRaftRequest{Txn: apply.BindToAuthRevision(w.prepared.Proposal)}, nil
 }
 
-// checkSpace returns r if the database has space for it, and otherwise the request that raises the
-// alarm NOSPACE.
+// checkSpace returns r if the database has room for it. Otherwise it returns the request that
+// raises the NOSPACE alarm, or an error if that alarm is already active. It also rejects r if too
+// many entries are waiting to be applied.
 func (w *Write) checkSpace(r *pb.InternalRaftRequest) (*pb.InternalRaftRequest, error) {
 	member, state := w.c.Member, w.c.State
 	switch {
@@ -141,14 +145,15 @@ func (w *Write) checkSpace(r *pb.InternalRaftRequest) (*pb.InternalRaftRequest, 
 	case state.Alarms().Active(pb.AlarmType_NOSPACE):
 		return nil, apply.ErrNoSpace
 	}
+
 	w.c.Log.Warn("the database has reached its size limit: only deletes and compaction are accepted until the alarm is disarmed",
 		"quota-bytes", state.Quota().Limit(), "size-bytes", state.Backend().Size())
 	w.full = true
 	return w.c.NoSpaceAlarm(), nil
 }
 
-// Applied is called with the result of the proposal; with err, the result is
-// unknown.
+// Applied reports the outcome of a Propose step. A non-nil err means that no result arrived, so the
+// entry may or may not have been applied.
 func (w *Write) Applied(res apply.Result, err error) Step {
 	switch {
 	case w.full:
@@ -162,9 +167,10 @@ func (w *Write) Applied(res apply.Result, err error) Step {
 	return Step{Do: Done, Result: res, Err: err}
 }
 
-// authStoreChanged reports whether the entry was refused because the auth store has changed since the
-// check: its auth revision is old, authentication was switched on, or its user was deleted (the
-// error is the same as for a request about an unknown user).
+// authStoreChanged reports whether the entry was rejected because the auth store changed after the
+// permission check. Its auth revision may be too old, authentication may have been enabled, or its
+// user may have been deleted. The error alone is not proof of that, because a request that merely
+// refers to an unknown user fails with the same one.
 func (w *Write) authStoreChanged(refusal error) bool {
 	switch refusal {
 	case auth.ErrAuthOldRevision, auth.ErrUserEmpty, auth.ErrUserNotFound:
@@ -173,24 +179,25 @@ func (w *Write) authStoreChanged(refusal error) bool {
 	return false
 }
 
-// tookOtherBranch reports whether a transaction with reads at old revisions took the other branch
-// than expected, and did nothing. Otherwise its response is complete now.
+// tookOtherBranch reports whether a prepared transaction took the branch that was left empty, and
+// so did nothing. If it did not, tookOtherBranch completes the response with the reads of old
+// revisions.
 func (w *Write) tookOtherBranch(res apply.Result) bool {
 	resp, ok := res.Resp.(*apply.TxnResponse)
 	return ok && w.prepared != nil && !w.prepared.Complete(resp)
 }
 
-// complete sets the fields that a client may leave empty, and removes fields of 3.5, which a
-// member of etcd 3.4 would store or misunderstand. It refuses requests at which such a member
-// would panic when it applies the entry, and again at each start.
+// complete fills in the fields that a client may leave empty, and removes the fields added in
+// etcd 3.5, which a 3.4 member would store or misinterpret. It rejects requests that would make
+// such a member panic, both when it applies the entry and at every restart after that.
 //
-// The keys in a request are checked by the gRPC layer (ch08's v3rpc).
+// The keys in a request are checked by the gRPC layer (package v3rpc in chapter 8).
 func (c *Control) complete(r *pb.InternalRaftRequest) error {
 	dropUnknownFields(r)
 	switch {
 	case r.LeaseGrant != nil:
 		for r.LeaseGrant.ID == int64(lease.NoLease) {
-			r.LeaseGrant.ID = int64(c.IDs.Next() & (1<<63 - 1)) // positive
+			r.LeaseGrant.ID = int64(c.IDs.Next() & (1<<63 - 1)) // clear the sign bit
 		}
 	case r.Alarm != nil:
 		return alarm.Check(r.Alarm)
@@ -209,12 +216,13 @@ func (c *Control) complete(r *pb.InternalRaftRequest) error {
 	return nil
 }
 
-// A user signs in with a password. It is checked here, before the proposal and without blocking
-// the apply loop. If the password changes before the entry is applied, it is checked again. (Other
-// changes of users and roles must not matter: while they keep changing, no user could sign in.)
+// When a user signs in, the password is checked before the proposal, so that the slow hash does not
+// block the apply loop. If the password changes before the entry is applied, it is checked again.
+// Other changes to users and roles must not cause a retry, or nobody could sign in while they kept
+// happening.
 
-// PasswordChecked is called with the result of auth.Store.CheckPassword: the stored hash that the
-// password matches, or the reason for rejecting it.
+// PasswordChecked reports the outcome of a CheckPassword step. Its arguments are the results of
+// [auth.Store.CheckPassword].
 func (w *Write) PasswordChecked(hash []byte, err error) Step {
 	if err != nil {
 		return refuse(err)
@@ -232,7 +240,8 @@ func (w *Write) tokenRequest() *pb.InternalRaftRequest {
 	}}
 }
 
-// passwordChanged reports whether the token was created after the checked password had changed.
+// passwordChanged reports whether a token was issued although the password has changed since its
+// check.
 func (w *Write) passwordChanged(res apply.Result) bool {
 	return w.request.Authenticate != nil && res.Err == nil &&
 		!w.c.State.Accounts().HasPassword(w.request.Authenticate.Name, w.password)

@@ -1,20 +1,18 @@
-// Package alarm keeps the alarms of the cluster until an operator deactivates them (book §7.5).
+// Package alarm stores the cluster's alarms until an operator deactivates them (book §7.5).
 //
-// Vocabulary. An alarm is a pair (member, type): which member is affected, and by what. NOSPACE
-// says that a member's database has reached its quota: writes that need space are refused,
-// everywhere, while reads, deletes and compactions are accepted (regression Q2). CORRUPT says that
-// a member's data differ from the others': all changes of keys and leases are refused, so that the
-// damage does not spread.
+// An alarm consists of a member ID and a type. NOSPACE means that the member's database has reached
+// its quota. All members then reject writes that need space, but still accept reads, deletes and
+// compactions (regression Q2). CORRUPT means that the member's data differs from that of the
+// others. All changes to keys and leases are then rejected, so that the damage does not spread.
 //
-// The life of an alarm. The member that detects a problem proposes an AlarmRequest; Raft commits
-// it; each member's apply loop calls AlarmStore.Apply, so all members have the same alarms at the
-// same raft index. An alarm never ends by itself: an operator solves the problem, and then
-// proposes DEACTIVATE. Alarms survive restarts: they are in the database, in the bucket "alarm",
-// in etcd 3.4's format.
+// The member that detects a problem proposes an AlarmRequest. Once it is committed, every member's
+// apply loop calls [AlarmStore.Apply], so all members have the same alarms at the same Raft index.
+// An alarm never clears itself. An operator has to fix the problem and then send a DEACTIVATE
+// request. Alarms survive restarts, because they are stored in the database's "alarm" bucket, in
+// the format of etcd 3.4.
 //
-// The apply loop calls Active for each entry to decide whether an alarm forbids it. Etcd 3.4
-// differs: until its next restart it enforces only the alarm that was activated last. There, after
-// NOSPACE is activated while CORRUPT is on, a put is still refused, but a delete is accepted; after
-// a restart CORRUPT applies again. After either is deactivated, everything is accepted until the
-// next restart.
+// For each entry, the apply loop calls [AlarmStore.Active] to find out whether an alarm forbids it.
+// etcd 3.4 behaves differently when both alarms are active, because until its next restart it
+// enforces only the most recent one. If NOSPACE is raised after CORRUPT, it still rejects puts but
+// accepts deletes. And once either alarm is deactivated, it accepts everything.
 package alarm

@@ -18,35 +18,36 @@ import (
 )
 
 var (
-	// ErrUnknownAction refuses a request that is neither GET, ACTIVATE nor DEACTIVATE.
+	// ErrUnknownAction is returned for a request whose action is not GET, ACTIVATE or DEACTIVATE.
 	ErrUnknownAction = errors.New("etcdserver: unknown alarm action")
-	// ErrEmptyAlarm refuses to activate the alarm NONE of member 0: in the
-	// database its key would be empty, which bbolt does not allow.
+
+	// ErrEmptyAlarm is returned for a request to activate alarm NONE for member 0. Its database key
+	// would be empty, which bbolt does not allow.
 	ErrEmptyAlarm = errors.New("etcdserver: alarm names neither a member nor a type")
 )
 
-// BackendGetter returns the current database: a member that receives a snapshot gets another one,
-// and then calls Restore.
+// A BackendGetter returns the current database. When a member installs a snapshot, it switches to a
+// new database and then calls Restore.
 type BackendGetter interface{ Backend() backend.Backend }
 
-// AlarmStore is the set of active alarms, in memory and on disk (the book's name).
-// Reading is safe for concurrent use; only the apply loop may change it.
+// An AlarmStore holds the set of active alarms, in memory and on disk. It is safe to read
+// concurrently, but only the apply loop may change it.
 //
-// Invariants
-//  1. The bucket "alarm" holds one key for each active alarm, and nothing else.
-//  2. A change of the bucket and the consistent index of its entry are written under
-//     one lock, so they are committed together: the alarms on disk are those after
-//     exactly the entries that the index covers (regressions S1, M5).
-//  3. To apply a request a second time changes nothing.
+// Invariants:
+//  1. The "alarm" bucket holds one key for each active alarm, and nothing else.
+//  2. A change to the bucket and the consistent index of its entry are written under the same lock,
+//     so they are committed together. The alarms on disk therefore reflect exactly the entries up
+//     to that index (regressions S1, M5).
+//  3. Applying a request a second time changes nothing.
 type AlarmStore struct {
 	lg *slog.Logger
 	bg BackendGetter
 
 	mu    sync.RWMutex
-	types map[pb.AlarmType]map[ids.ID]struct{} // no empty inner maps
+	types map[pb.AlarmType]map[ids.ID]struct{} // the affected members for each type; never an empty set
 }
 
-// NewAlarmStore reads the alarms of bg's database. A nil lg is slog.Default().
+// NewAlarmStore loads the alarms from bg's database. If lg is nil, slog.Default() is used.
 func NewAlarmStore(lg *slog.Logger, bg BackendGetter) (*AlarmStore, error) {
 	if lg == nil {
 		lg = slog.Default()
@@ -58,13 +59,14 @@ func NewAlarmStore(lg *slog.Logger, bg BackendGetter) (*AlarmStore, error) {
 	return a, nil
 }
 
-// Restore reads the alarms again after a snapshot has replaced the database. After an error the
-// alarms in memory are unchanged.
+// Restore reloads the alarms after a snapshot has replaced the database. If it fails, the alarms in
+// memory are unchanged.
 func (a *AlarmStore) Restore() error {
 	stored, err := readBucket(a.bg.Backend())
 	if err != nil {
 		return err
 	}
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, m := range a.sorted(pb.AlarmType_NONE) {
@@ -78,8 +80,9 @@ func (a *AlarmStore) Restore() error {
 	return nil
 }
 
-// Check refuses invalid requests BEFORE they are proposed. Etcd 3.4 panics at each of them, and at
-// ErrEmptyAlarm again after every restart.
+// Check returns an error if r is invalid. It must be called before r is proposed, because an
+// etcd 3.4 member panics when it applies such a request. For an empty alarm, it panics again after
+// every restart.
 func Check(r *pb.AlarmRequest) error {
 	switch r.Action {
 	case pb.AlarmRequest_GET, pb.AlarmRequest_DEACTIVATE:
@@ -93,13 +96,11 @@ func Check(r *pb.AlarmRequest) error {
 	return fmt.Errorf("%w %d", ErrUnknownAction, r.Action)
 }
 
-// Apply executes a committed request; index is its raft index. The response lists the requested
-// alarms, or the alarm that was activated or deactivated; it is empty if there was none to
-// deactivate. The caller adds the header. If the set of alarms changed, the consistent index is
-// now index; otherwise the caller updates it.
+// Apply executes the request in the entry with the given Raft index. The response, which has no
+// header yet, lists the requested alarms or the alarm that was activated or deactivated. If the set
+// of alarms changes, Apply also advances the consistent index. Otherwise that is up to the caller.
 //
-// A request that Check would have refused, from a log that another server wrote, changes
-// nothing.
+// A request that Check would have rejected, which another server may have proposed, changes nothing.
 func (a *AlarmStore) Apply(index uint64, r *pb.AlarmRequest) *pb.AlarmResponse {
 	resp := &pb.AlarmResponse{}
 	switch r.Action {
@@ -120,9 +121,9 @@ func list(m *pb.AlarmMember) []*pb.AlarmMember {
 	return []*pb.AlarmMember{m}
 }
 
-// Activate activates (id, at) and returns it, also if it was active already. index is the raft
-// index of its entry, 0 if there is none. The one alarm that cannot be stored, type NONE of member
-// 0, is ignored: the response is nil.
+// Activate raises an alarm of type at for member id, and returns it, even if it was already active.
+// index is the Raft index of the entry, or 0 to leave the consistent index alone. Alarm NONE for
+// member 0 cannot be stored, so Activate ignores it and returns nil.
 func (a *AlarmStore) Activate(index uint64, id ids.ID, at pb.AlarmType) *pb.AlarmMember {
 	m := &pb.AlarmMember{MemberID: uint64(id), Alarm: at}
 	if id == 0 && at == pb.AlarmType_NONE {
@@ -132,6 +133,7 @@ func (a *AlarmStore) Activate(index uint64, id ids.ID, at pb.AlarmType) *pb.Alar
 	if a.has(id, at) {
 		return m
 	}
+
 	write(a.bg.Backend(), index, func(tx backend.BatchTx) {
 		tx.UnsafePut(backend.BucketAlarm, bucketKey(m), nil)
 	})
@@ -142,12 +144,13 @@ func (a *AlarmStore) Activate(index uint64, id ids.ID, at pb.AlarmType) *pb.Alar
 	return m
 }
 
-// Deactivate deactivates (id, at) and returns it, nil if it was not active. index is the raft
-// index of its entry, 0 if there is none.
+// Deactivate clears the alarm of type at for member id, and returns it, or nil if it was not
+// active. index has the same meaning as for Activate.
 func (a *AlarmStore) Deactivate(index uint64, id ids.ID, at pb.AlarmType) *pb.AlarmMember {
 	if !a.has(id, at) {
 		return nil
 	}
+
 	m := &pb.AlarmMember{MemberID: uint64(id), Alarm: at}
 	write(a.bg.Backend(), index, func(tx backend.BatchTx) {
 		tx.UnsafeDelete(backend.BucketAlarm, bucketKey(m))
@@ -159,8 +162,8 @@ func (a *AlarmStore) Deactivate(index uint64, id ids.ID, at pb.AlarmType) *pb.Al
 	return m
 }
 
-// Get lists the active alarms of a type, of all types for NONE, by ascending type and member. The
-// caller may change the list and its elements.
+// Get returns copies of the active alarms of the given type, or of all types if at is NONE. They
+// are sorted by type and then by member.
 func (a *AlarmStore) Get(at pb.AlarmType) []*pb.AlarmMember {
 	a.mu.RLock()
 	defer a.mu.RUnlock()
@@ -174,7 +177,7 @@ func (a *AlarmStore) Active(at pb.AlarmType) bool {
 	return len(a.types[at]) > 0
 }
 
-// has reports whether (id, at) is active.
+// has reports whether member id has an active alarm of type at.
 func (a *AlarmStore) has(id ids.ID, at pb.AlarmType) bool {
 	a.mu.RLock()
 	defer a.mu.RUnlock()
@@ -182,8 +185,8 @@ func (a *AlarmStore) has(id ids.ID, at pb.AlarmType) bool {
 	return ok
 }
 
-// sorted needs mu. Clients print the list, and /health names its first element, so the order must
-// not depend on the maps.
+// sorted implements Get. The order has to be stable, because clients print the list and /health
+// reports its first element. The caller must hold a.mu.
 func (a *AlarmStore) sorted(at pb.AlarmType) []*pb.AlarmMember {
 	var alarms []*pb.AlarmMember
 	for t, members := range a.types {
@@ -200,7 +203,7 @@ func (a *AlarmStore) sorted(at pb.AlarmType) []*pb.AlarmMember {
 	return alarms
 }
 
-// addToMap needs mu.
+// addToMap records an alarm in memory and in the metric. The caller must hold a.mu.
 func (a *AlarmStore) addToMap(m *pb.AlarmMember) {
 	members := a.types[m.Alarm]
 	if members == nil {
@@ -211,7 +214,7 @@ func (a *AlarmStore) addToMap(m *pb.AlarmMember) {
 	observe(m, true)
 }
 
-// forget needs mu.
+// forget undoes addToMap. The caller must hold a.mu.
 func (a *AlarmStore) forget(m *pb.AlarmMember) {
 	delete(a.types[m.Alarm], ids.ID(m.MemberID))
 	if len(a.types[m.Alarm]) == 0 {
@@ -220,8 +223,8 @@ func (a *AlarmStore) forget(m *pb.AlarmMember) {
 	observe(m, false)
 }
 
-// The keys of the bucket "alarm" are encoded AlarmMembers; the values are empty.
-
+// bucketKey returns the key for an alarm in the "alarm" bucket, which is the encoded AlarmMember.
+// The values in that bucket are empty.
 func bucketKey(m *pb.AlarmMember) []byte {
 	key, err := m.MarshalVTStrict()
 	if err != nil {
@@ -230,8 +233,7 @@ func bucketKey(m *pb.AlarmMember) []byte {
 	return key
 }
 
-// readBucket returns the stored alarms, in the order of the file, and creates the bucket if there
-// is none.
+// readBucket returns the stored alarms in key order. It creates the bucket if it does not exist.
 func readBucket(be backend.Backend) (alarms []*pb.AlarmMember, err error) {
 	tx := be.BatchTx()
 	tx.Lock()
@@ -243,8 +245,9 @@ func readBucket(be backend.Backend) (alarms []*pb.AlarmMember, err error) {
 			return damaged(key, err)
 		}
 		m := &pb.AlarmMember{MemberID: stored.MemberID, Alarm: stored.Alarm}
-		// Deactivate deletes the key in the encoding that this package writes: the same alarm in another
-		// encoding would come back after each restart.
+
+		// Deactivate deletes the key as this package encodes it. An alarm that is stored in any other
+		// encoding could not be deleted, and would come back after every restart.
 		if !bytes.Equal(key, bucketKey(m)) {
 			return damaged(key, fmt.Errorf("alarm %d of member %x has another encoding", m.Alarm, m.MemberID))
 		}
@@ -259,8 +262,8 @@ func damaged(key []byte, reason error) error {
 		key, backend.BucketAlarm, reason)
 }
 
-// write changes the bucket and the consistent index together; index 0 leaves the consistent index
-// unchanged.
+// write calls change and sets the consistent index, in one transaction. An index of 0 leaves the
+// consistent index unchanged.
 func write(be backend.Backend, index uint64, change func(backend.BatchTx)) {
 	tx := be.BatchTx()
 	tx.Lock()
@@ -271,7 +274,7 @@ func write(be backend.Backend, index uint64, change func(backend.BatchTx)) {
 	}
 }
 
-// alarmsActive has its name from etcd 3.6.
+// alarmsActive reports which alarms are active. The metric's name comes from etcd 3.6.
 var alarmsActive = promauto.NewGaugeVec(prometheus.GaugeOpts{
 	Namespace: "etcd_debugging",
 	Subsystem: "server",

@@ -1,29 +1,27 @@
-// Package apply turns committed entries into changes of the stores (book §7.4).
+// Package apply turns committed entries into changes to the stores (book §7.4).
 //
-// A raft entry reaches every member in the same order. What a member does with
-// it must therefore depend on nothing but its own state and the entry: no
-// clock, no randomness, no client's context, and no difference between the
-// member a client waits at and the others. If two members ever disagree about
-// one entry, they disagree for good. So this package is small, sequential and
-// without goroutines. A request that can be refused earlier is refused before
-// its entry is proposed, not here.
+// Every member applies the same entries in the same order, and must arrive at the same result. What
+// it does with an entry may therefore depend only on its own state and on the entry. It must not
+// depend on a clock, on randomness, on a client's context, or on whether the client is waiting at
+// this member or at another. If two members ever disagree about one entry, their data differs
+// permanently. That is why this package is small and sequential, and starts no goroutines. Whenever
+// possible, a request is rejected before it is proposed rather than here.
 //
-// There are two kinds of entries. ApplierV3 executes an InternalRaftRequest on
-// the MVCC store; ApplierV2 executes a Request on the v2 tree, which
-// has the keys of v2 clients and, as in etcd 3.4, the members and the cluster
-// version. The time also comes from an entry: SYNC has the current time, at
-// which expired v2 keys are removed.
+// There are two kinds of entries. [ApplierV3] executes an InternalRaftRequest on the MVCC store.
+// [ApplierV2] executes a Request on the v2 tree, which holds the keys of v2 clients and, as in etcd
+// 3.4, the membership and the cluster version. Even the time comes from an entry: a SYNC request
+// carries the leader's current time, and removes the v2 keys that have expired by then.
 //
-// The files, in the order of reading:
+// Read the files in this order:
 //
-//	v3.go            ApplierV3: put, delete, compaction and leases
-//	range.go         reading keys: filter, sort and limit
-//	txn.go           transactions: decide, check, execute
-//	response.go      the responses, with key-values in their stored encoding
-//	guard.go         what an alarm or a full database refuses
-//	permission.go    what a user may do, and the entries that change users and roles
+//	v3.go            ApplierV3, with puts, deletes, compactions and leases
+//	range.go         reading, filtering, sorting and limiting keys
+//	txn.go           the three steps of a transaction
+//	response.go      responses, which hold key-value pairs in their stored encoding
+//	guard.go         rejecting entries while an alarm is active
+//	permission.go    permission checks, and the entries that change users and roles
 //	v2.go            ApplierV2
-//	prepared_txn.go  reads at old revisions are done before the proposal
-//	fast_encode.go   responses are encoded without decoding their key-values; large ones zero-copy
-//	limit_reads.go   how much a transaction that writes may read
+//	prepared_txn.go  reading old revisions before a transaction is proposed
+//	fast_encode.go   encoding responses without decoding their key-value pairs
+//	limit_reads.go   limiting how much one transaction may read
 package apply

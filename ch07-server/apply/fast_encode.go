@@ -8,9 +8,10 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// The responses of response.go encode themselves, so that stored key-values are copied as they are.
+// The responses in response.go implement their own protobuf encoding, so that stored key-value pairs
+// can be copied into the output without being decoded.
 
-// The field numbers of etcdserverpb/rpc.proto.
+// These field numbers must match etcdserverpb/rpc.proto.
 const (
 	fieldHeader = 1
 
@@ -98,14 +99,14 @@ func (r *TxnResponse) AppendTo(b []byte) []byte {
 	return b
 }
 
-// wireMessage is what the four responses have in common.
+// A wireMessage is a response that can encode itself.
 type wireMessage interface {
 	Size() int
 	AppendTo(b []byte) []byte
 }
 
-// message returns the field that is set and its number; nil for an operation
-// that was sent without a request, which is answered with an empty ResponseOp.
+// message returns the field of o that is set, and its field number. It returns nil if no field is
+// set, which is the case in the response to an empty operation.
 func (o *ResponseOp) message() (protowire.Number, wireMessage) {
 	switch {
 	case o.Range != nil:
@@ -138,7 +139,7 @@ func (o *ResponseOp) appendTo(b []byte) []byte {
 	return m.AppendTo(b)
 }
 
-// Proto3 leaves out scalars that are zero and messages that are nil.
+// The following helpers omit zero scalars and nil messages, as proto3 requires.
 
 func sizeBytes(num protowire.Number, n int) int {
 	return protowire.SizeTag(num) + protowire.SizeBytes(n)
@@ -212,22 +213,23 @@ func appendKvs(b []byte, num protowire.Number, kvs []mvccpb.RawKeyValue) []byte 
 	return b
 }
 
-// tagRangeKvs is the tag before each key-value in an encoded RangeResponse.
+// tagRangeKvs is the protobuf tag that precedes each key-value pair in an encoded RangeResponse.
 const tagRangeKvs = fieldRangeKvs<<3 | byte(protowire.BytesType)
 
-// minSplicedBytes is the smallest size of key-values for which separate pieces are
-// worth it.
+// minSplicedBytes is the total size of key-value pairs below which it is cheaper to copy them than to
+// send the response in pieces.
 const minSplicedBytes = 16 << 10
 
-// Pieces returns the encoding of a large range result, zero-copy: the bytes before the
-// key-values, the memory into which they were read, and the bytes after them. The list is nil if
-// the key-values are not in memory as they have to be sent, or are few. The pieces must not be
-// changed.
+// Pieces returns the encoding of a large response in three pieces, which avoids copying the key-value
+// pairs. The middle piece, list, is the very buffer that the store read them into. All three are nil
+// if the response is small, or if the pairs have been filtered or reordered since they were read. The
+// caller must not modify the pieces.
 func (r *RangeResponse) Pieces() (before, list, after []byte) {
 	list = r.list()
 	if len(list) < minSplicedBytes {
 		return nil, nil, nil
 	}
+
 	ends := make([]byte, 0, r.Size()-len(list))
 	ends = appendHeader(ends, r.Header)
 	n := len(ends)
@@ -242,8 +244,8 @@ func (r *RangeResponse) Recycle() {
 	mvcc.Recycle(r.framed)
 }
 
-// list returns the part of framed that is the encoding of Kvs, nil if there is none: then
-// they have been filtered or put in another order.
+// list returns the prefix of r.framed that is the encoding of r.Kvs. It returns nil if there is no
+// such prefix, because the key-value pairs have been filtered or reordered.
 func (r *RangeResponse) list() []byte {
 	rest := r.framed
 	for _, kv := range r.Kvs {

@@ -7,35 +7,36 @@ import (
 	"insideetcd/ch07-server/alarm"
 )
 
-// ErrNoSpace and ErrCorrupt answer entries that an alarm forbids.
+// ErrNoSpace and ErrCorrupt are the results of entries that are rejected because of an alarm.
 var (
 	ErrNoSpace = errors.New("etcdserver: no space")
 	ErrCorrupt = errors.New("etcdserver: corrupt cluster")
 )
 
-// SizeLimit limits the size of the database; quota.Quota implements it.
+// A SizeLimit limits the size of the database. It is implemented by quota.Quota.
 type SizeLimit interface {
-	// NeedsSpace reports whether r must be refused while the database is full.
+	// NeedsSpace reports whether r must be rejected while the NOSPACE alarm is active.
 	NeedsSpace(r *pb.InternalRaftRequest) bool
-	// AvailableAtApply reports whether there is space for r now.
+
+	// AvailableAtApply reports whether the database currently has room for r.
 	AvailableAtApply(r *pb.InternalRaftRequest) bool
 }
 
-// guardedApplierV3 refuses requests that an alarm forbids, and raises the alarm
-// NOSPACE when the database exceeds its limit (the book's applierV3Capped,
-// quotaApplierV3 and the applier of a corrupt cluster, §7.4.2). It uses only
-// replicated state, except for the size of the file, which decides only whether
-// the alarm is proposed, never what an entry does.
+// guardedApplierV3 rejects the requests that an active alarm forbids, and raises the NOSPACE alarm
+// when the database exceeds its limit. It combines the book's applierV3Capped, quotaApplierV3 and the
+// applier for a corrupt cluster (§7.4.2).
+//
+// The size of the database file differs between members, so it never decides whether an entry is
+// executed. It only decides whether the alarm is proposed, and the alarm is replicated state.
 type guardedApplierV3 struct {
 	ApplierV3
 	alarms *alarm.AlarmStore
 	limit  SizeLimit
-	// raise proposes the NOSPACE alarm; it must not wait for it.
-	raise func()
+	raise  func() // arranges for the NOSPACE alarm to be proposed; must not block
 }
 
-// Guard returns an applier that checks alarms and the size limit before it passes an entry to
-// next.
+// Guard returns an applier that checks the alarms and the size limit, and then passes the entry to
+// next. It calls raise, which must not block, when the NOSPACE alarm should be proposed.
 func Guard(next ApplierV3, alarms *alarm.AlarmStore, limit SizeLimit, raise func()) ApplierV3 {
 	return &guardedApplierV3{ApplierV3: next, alarms: alarms, limit: limit, raise: raise}
 }
@@ -47,18 +48,20 @@ func (g *guardedApplierV3) Apply(index uint64, r *pb.InternalRaftRequest) Result
 	case g.alarms.Active(pb.AlarmType_NOSPACE) && g.limit.NeedsSpace(r):
 		return Result{Err: ErrNoSpace}
 	}
+
 	fits := g.limit.AvailableAtApply(r)
 	res := g.ApplierV3.Apply(index, r)
 	if !fits && !g.alarms.Active(pb.AlarmType_NOSPACE) {
 		g.raise()
-		if res.Err == nil { // executed, as on every member; the error tells the client to stop writing
+		if res.Err == nil {
+			// The entry was executed, as on every member. The error tells the client to stop writing.
 			res = Result{Err: ErrNoSpace}
 		}
 	}
 	return res
 }
 
-// changesKeys reports whether r must be refused while the alarm CORRUPT is on.
+// changesKeys reports whether r must be rejected while the CORRUPT alarm is active.
 func changesKeys(r *pb.InternalRaftRequest) bool {
 	return r.Put != nil || r.DeleteRange != nil || r.Txn != nil || r.Compaction != nil ||
 		r.LeaseGrant != nil || r.LeaseRevoke != nil

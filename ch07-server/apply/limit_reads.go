@@ -23,9 +23,9 @@ var (
 	ErrResponseLost = errors.New("etcdserver: the transaction was executed, but it reads too much for one response")
 )
 
-// boundedReads is a transaction that stops reading for the response after maxReadBytes, and returns
-// empty results instead. Only those reads have a FrameTag. The reads that a change depends on have
-// none, and are never limited.
+// boundedReads wraps a transaction and enforces maxReadBytes, by returning empty results once the
+// limit has been exceeded. That applies only to the ranges that go into the response, which it
+// recognizes by their FrameTag. Reads that a change depends on are never limited.
 type boundedReads struct {
 	mvcc.TxnWrite
 	bytes      int

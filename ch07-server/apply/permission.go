@@ -9,17 +9,18 @@ import (
 	"insideetcd/ch07-server/auth"
 )
 
-// authApplierV3 refuses entries for which the user in the header has no permission (book §7.4.2).
-// It checks the same as etcd 3.4, not more, because members of both must have the same result.
-// Permitted checks what 3.4 forgets (regression A2) BEFORE an entry is proposed. The auth revision
-// in the header ensures that this check is still valid: if any user or role has changed since, the
-// entry is refused as too old.
+// authApplierV3 rejects an entry if the user named in its header lacks permission (book §7.4.2).
+//
+// It performs exactly the same checks as etcd 3.4, because the members of a mixed cluster must get
+// the same result. The checks that 3.4 misses (regression A2) are made by Permitted, before the
+// entry is proposed. The auth revision in the header guarantees that they still hold, because the
+// entry is rejected as too old if any user or role has changed since.
 type authApplierV3 struct {
 	ApplierV3
 	permission
 }
 
-// Authorize returns an applier that checks the permission of an entry before it passes it to next.
+// Authorize returns an applier that checks an entry's permissions, and then passes it to next.
 func Authorize(next ApplierV3, authStore *auth.Store, lessor lease.Lessor) ApplierV3 {
 	return &authApplierV3{next, permission{authStore: authStore, lessor: lessor}}
 }
@@ -34,18 +35,18 @@ func (a *authApplierV3) Apply(index uint64, r *pb.InternalRaftRequest) Result {
 	return a.ApplierV3.Apply(index, r)
 }
 
-// Permitted returns an error unless the caller has permission for r. It is stricter than apply: it
-// also checks nested transactions, the previous value that a put in a transaction requests, and
-// the lease of such a put.
+// Permitted returns an error unless the user has permission for r. It is stricter than the check made
+// when an entry is applied. It also looks inside nested transactions, and for a put in a transaction
+// it checks access to the previous value and to the lease.
 func Permitted(authStore *auth.Store, lessor lease.Lessor, who *auth.Info, r *pb.InternalRaftRequest) error {
 	return permission{authStore: authStore, lessor: lessor, strict: true}.request(who, r)
 }
 
-// permission checks requests.
+// permission checks whether a user may make a request.
 type permission struct {
 	authStore *auth.Store
 	lessor    lease.Lessor
-	strict    bool // also checks what 3.4 does not check at apply
+	strict    bool // whether to also make the checks that etcd 3.4 omits when it applies an entry
 }
 
 func (p permission) request(who *auth.Info, r *pb.InternalRaftRequest) error {
@@ -84,8 +85,9 @@ func (p permission) put(who *auth.Info, r *pb.PutRequest) error {
 	if err := p.authStore.MayWrite(who, interval.Point(r.Key)); err != nil {
 		return err
 	}
-	// A revoke of the lease deletes all its keys, so adding a key to it needs the permission for all
-	// of them.
+
+	// Revoking a lease deletes all of its keys, so attaching a key to it requires permission to write
+	// all of them.
 	if err := p.leaseKeys(who, r.Lease); err != nil {
 		return err
 	}
@@ -106,8 +108,8 @@ func (p permission) deleteRange(who *auth.Info, r *pb.DeleteRangeRequest) error 
 	return nil
 }
 
-// checkTxnAuth checks both branches, so that a user cannot find out which of them would
-// run.
+// checkTxnAuth checks the comparisons and both branches of a transaction. If it checked only the
+// branch that is taken, the error would reveal the outcome of the comparisons.
 func (p permission) checkTxnAuth(who *auth.Info, r *pb.TxnRequest) error {
 	for _, c := range r.Compare {
 		if err := p.read(who, c.Key, c.RangeEnd); err != nil {
@@ -132,9 +134,9 @@ func (p permission) op(who *auth.Info, op *pb.RequestOp) error {
 		return p.deleteRange(who, op.GetRequestDeleteRange())
 	case op.GetRequestPut() != nil && p.strict:
 		return p.put(who, op.GetRequestPut())
-	case op.GetRequestPut() != nil: // 3.4 does not check the previous value and the lease
+	case op.GetRequestPut() != nil: // etcd 3.4 checks neither the previous value nor the lease
 		return p.authStore.MayWrite(who, interval.Point(op.GetRequestPut().Key))
-	case op.GetRequestTxn() != nil && p.strict: // nor nested transactions
+	case op.GetRequestTxn() != nil && p.strict: // etcd 3.4 does not check nested transactions
 		return p.checkTxnAuth(who, op.GetRequestTxn())
 	}
 	return nil
@@ -145,33 +147,36 @@ func (p permission) leaseKeys(who *auth.Info, id int64) error {
 	if lease.ID(id) == lease.NoLease || !p.authStore.Enabled() {
 		return nil
 	}
+
 	keys := p.lessor.KeySeeker(lease.ID(id))
 	if _, hasKeys := keys(nil); !hasKeys {
-		// etcd 3.4 checks the caller only as part of checking a key. It therefore applies the revocation
-		// of an empty lease even if the entry has no user or an old auth revision.
+		// etcd 3.4 checks the caller only as part of checking a key. It therefore applies the
+		// revocation of an empty lease even if the entry has no user or an old auth revision.
 		return nil
 	}
 	return p.authStore.MayWriteAll(who, keys)
 }
 
-// BindToAuthRevision returns a transaction that does the same as r, and whose entry is refused if
-// the auth store has changed since the permission check. A transaction that changes nothing is
-// returned unchanged.
+// BindToAuthRevision returns a transaction that is equivalent to r, but whose entry will be rejected
+// if the auth store has changed since the permission check. It returns r itself if r already has that
+// property or contains no writes.
 //
-// At apply, etcd 3.4 compares the auth revision of an entry with its own when it checks the
-// permission for a key, and it does not check keys in nested transactions. So
+// When etcd 3.4 applies an entry, it compares the entry's auth revision with its own only as part of
+// checking a key, and it does not check the keys in nested transactions. The transaction
 //
 //	{success: [txn: {success: [put k]}]}
 //
-// would be executed even after the permissions of its user were revoked, and a member that lags
-// behind can propose it long after that. Without a compare the branch `failure` never runs, but
-// etcd 3.4 checks its keys as well. So one of the changes is copied there:
+// would therefore be executed even after its user's permissions had been revoked, and a lagging
+// member could propose it long after that. The fix relies on two facts: without comparisons the
+// failure branch never runs, and etcd 3.4 checks its keys anyway. One of the writes is copied
+// there:
 //
 //	{success: [txn: {success: [put k]}], failure: [put k]}
 func BindToAuthRevision(r *pb.TxnRequest) *pb.TxnRequest {
 	if len(r.Compare) > 0 || slices.ContainsFunc(r.Success, namesKeys) || slices.ContainsFunc(r.Failure, namesKeys) {
 		return r
 	}
+
 	change := firstChange(r)
 	if change == nil {
 		return r
@@ -184,8 +189,8 @@ func namesKeys(op *pb.RequestOp) bool {
 	return op.GetRequestRange() != nil || op.GetRequestPut() != nil || op.GetRequestDeleteRange() != nil
 }
 
-// firstChange returns an operation that needs the same permission as the first change in r, nil if
-// there is none.
+// firstChange returns a minimal operation that needs write permission for the same keys as the first
+// write in r. It returns nil if r contains no writes.
 func firstChange(r *pb.TxnRequest) (change *pb.RequestOp) {
 	anyOp(r, func(op *pb.RequestOp) bool {
 		switch {
@@ -202,16 +207,16 @@ func firstChange(r *pb.TxnRequest) (change *pb.RequestOp) {
 	return change
 }
 
-// Entries about users and roles. Queries change nothing; etcd 3.4 sends them through the log, and
-// the member that has proposed them answers.
+// The rest of this file executes the entries that concern users and roles. etcd 3.4 sends even
+// queries through the log. They change nothing, and the member that proposed them sends the response,
+// so there is nothing to do for them here.
 
-// isAuthRequest reports whether r is about users, roles, or switching
-// authentication on and off.
+// isAuthRequest reports whether r concerns users, roles, or enabling or disabling authentication.
 func isAuthRequest(r *pb.InternalRaftRequest) bool {
 	return needAdminPermission(r) || r.Authenticate != nil || r.AuthUserGet != nil || r.AuthRoleGet != nil
 }
 
-// needAdminPermission reports whether r needs the role root.
+// needAdminPermission reports whether r requires the root role.
 func needAdminPermission(r *pb.InternalRaftRequest) bool {
 	return r.AuthEnable != nil || r.AuthDisable != nil || r.AuthStatus != nil ||
 		r.AuthUserAdd != nil || r.AuthUserDelete != nil || r.AuthUserChangePassword != nil ||
@@ -220,10 +225,11 @@ func needAdminPermission(r *pb.InternalRaftRequest) bool {
 		r.AuthRoleGrantPermission != nil || r.AuthRoleRevokePermission != nil
 }
 
-// authRequest executes an entry for which isAuthRequest holds.
+// authRequest executes an entry for which isAuthRequest returns true.
 func (a *applierV3backend) authRequest(index uint64, r *pb.InternalRaftRequest) Result {
 	at := auth.At{Index: index, RequestID: r.GetHeader().GetID()}
 	h := a.header()
+
 	switch {
 	case r.Authenticate != nil:
 		token, err := a.authStore.Authenticate(at, r.Authenticate)

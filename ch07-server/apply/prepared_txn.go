@@ -6,26 +6,30 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// PreparedTxn is a transaction whose reads at old revisions are done before it is proposed. A
-// member of etcd 3.4 at which no client waits for the response skips the reads of a transaction, but
-// not those of nested ones, and executes the rest even if a read would have failed. So after an
-// entry that reads a compacted revision the data of the members differ (regression S10). But the
-// value of a key at a revision never changes, so it can be read before the proposal. The entry has
+// A PreparedTxn is a transaction whose reads of old revisions have been done before it is proposed.
 //
-//   - the branch that would be taken now, without these reads;
-//   - the other branch unchanged or, if that reads old revisions, empty: if it is taken after all,
-//     nothing is changed, and the request starts again.
+// This works around a bug in etcd 3.4. A member at which no client is waiting skips the top-level
+// reads of a transaction, and so executes the writes even if a read would have failed. An entry that
+// reads a compacted revision thus makes the members' data diverge (regression S10). Fortunately, the
+// value of a key at a given revision never changes, so it can be read in advance. The proposal then
+// contains:
+//
+//   - the expected branch, which is the one that would be taken now, without those reads;
+//   - the other branch, or an empty one in its place if it also reads old revisions. If the empty
+//     branch is taken after all, nothing changes and the request starts over.
 type PreparedTxn struct {
-	Proposal    *pb.TxnRequest
-	succeeds    bool                   // the branch that would be taken now
-	past        map[int]*RangeResponse // results of the reads, by position in that branch
-	length      int                    // number of operations of that branch, with the reads in past
-	otherBranch bool                   // the other branch is in the proposal
-	unchanged   bool                   // the proposal is the original transaction
+	// Proposal is the transaction to propose instead of the original.
+	Proposal *pb.TxnRequest
+
+	succeeds    bool                   // whether the expected branch is the success branch
+	past        map[int]*RangeResponse // results of the reads, by their position in that branch
+	length      int                    // original number of operations in that branch
+	otherBranch bool                   // whether the proposal includes the other branch
+	unchanged   bool                   // whether the proposal is the original transaction
 }
 
-// PrepareTxn does the reads of r at old revisions, or returns the error with which r would fail
-// now.
+// PrepareTxn performs the reads of old revisions in r, and builds the transaction to propose. If r
+// would fail when executed now, PrepareTxn returns that error instead.
 func PrepareTxn(kv mvcc.KV, le lease.Lessor, r *pb.TxnRequest) (*PreparedTxn, error) {
 	a := &applierV3backend{kv: kv, lessor: le}
 	txn := kv.Read()
@@ -34,6 +38,7 @@ func PrepareTxn(kv mvcc.KV, le lease.Lessor, r *pb.TxnRequest) (*PreparedTxn, er
 	if err := a.check(txn, chosen); err != nil {
 		return nil, err
 	}
+
 	other := r.Failure
 	if !chosen.succeeded {
 		other = r.Success
@@ -61,6 +66,7 @@ func PrepareTxn(kv mvcc.KV, le lease.Lessor, r *pb.TxnRequest) (*PreparedTxn, er
 	if reads.isExceeded {
 		return nil, ErrTxnReadsTooMuch
 	}
+
 	if !s.otherBranch {
 		other = nil
 	}
@@ -76,8 +82,9 @@ func PrepareTxn(kv mvcc.KV, le lease.Lessor, r *pb.TxnRequest) (*PreparedTxn, er
 	return s, nil
 }
 
-// atCurrentRevision returns op without a negative revision, which means the current one while nothing
-// is compacted. That was checked, but a compaction may come before the entry.
+// atCurrentRevision returns op with a negative read revision replaced by 0. Both mean the current
+// revision, but a negative one is valid only as long as nothing has been compacted. That has been
+// checked, but a compaction could still be applied before this transaction's entry.
 func atCurrentRevision(op *pb.RequestOp) *pb.RequestOp {
 	if op.GetRequestRange().GetRevision() < 0 {
 		op = op.CloneVT()
@@ -86,7 +93,8 @@ func atCurrentRevision(op *pb.RequestOp) *pb.RequestOp {
 	return op
 }
 
-// readsAtRevision reports whether one of ops, not counting nested ones, reads at a given revision.
+// readsAtRevision reports whether any of ops reads at a specific revision. It ignores nested
+// transactions.
 func readsAtRevision(ops []*pb.RequestOp) bool {
 	for _, op := range ops {
 		if op.GetRequestRange().GetRevision() != 0 {
@@ -96,8 +104,9 @@ func readsAtRevision(ops []*pb.RequestOp) bool {
 	return false
 }
 
-// Complete turns the response to the proposal into one to the original transaction. It returns
-// false if the other branch was taken and did nothing.
+// Complete turns resp, the response to the proposal, into the response to the original transaction by
+// inserting the results of the reads. It returns false if the transaction took the branch that was
+// left empty, in which case it has to be prepared and proposed again.
 func (s *PreparedTxn) Complete(resp *TxnResponse) bool {
 	if resp.Succeeded != s.succeeds {
 		return s.otherBranch
@@ -105,11 +114,14 @@ func (s *PreparedTxn) Complete(resp *TxnResponse) bool {
 	if s.unchanged {
 		return true
 	}
-	// The header of a read has the revision before the first change, or after it.
+
+	// A read reports the old revision in its header if it comes before the transaction's first
+	// change, and the new revision if it comes after.
 	revision := resp.Header.Revision
 	if anyWrote(resp.Responses) {
 		revision--
 	}
+
 	all := make([]ResponseOp, s.length)
 	rest := resp.Responses
 	for i := range all {

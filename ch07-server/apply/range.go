@@ -11,17 +11,21 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// Range answers a range request from view: read, filter, sort, cut to the
-// limit, leave out values. Only the requested steps decode the stored bytes.
-// Count includes the keys that were filtered or cut off.
+// Range executes a range request on view. It reads the keys, filters and sorts them, and applies the
+// limit, decoding the stored bytes only as far as those steps require. The Count in the response
+// includes the keys that the filters or the limit left out.
 func Range(view mvcc.ReadView, r *pb.RangeRequest) (*RangeResponse, error) {
 	rr, err := view.Range(interval.New(r.Key, r.RangeEnd), mvcc.RangeOptions{
-		Limit: readLimit(r), Rev: r.Revision, Count: r.CountOnly,
-		KeysOnly: r.KeysOnly && r.SortTarget != pb.RangeRequest_VALUE, FrameTag: tagRangeKvs,
+		Limit:    readLimit(r),
+		Rev:      r.Revision,
+		Count:    r.CountOnly,
+		KeysOnly: r.KeysOnly && r.SortTarget != pb.RangeRequest_VALUE,
+		FrameTag: tagRangeKvs,
 	})
 	if err != nil {
 		return nil, err
 	}
+
 	kvs := filter(rr.KVs, r)
 	sortKvs(kvs, r)
 	kvs, more := cut(kvs, r.Limit)
@@ -30,18 +34,22 @@ func Range(view mvcc.ReadView, r *pb.RangeRequest) (*RangeResponse, error) {
 			kvs[i] = kvs[i].WithoutValue()
 		}
 	}
+
 	return &RangeResponse{
 		Header: &pb.ResponseHeader{Revision: rr.Rev},
-		Kvs:    kvs, More: more, Count: rr.Count,
+		Kvs:    kvs,
+		More:   more,
+		Count:  rr.Count,
 		framed: rr.Framed,
 	}, nil
 }
 
-// readLimit returns how many key-values to read: one more than requested, to
-// know whether there are more; all of them when filters or an order come
-// first. A target without an order does not count as one: etcd 3.4 then sorts
-// the first keys, and so does this. Ascending keys do not count either, because
-// the store already returns them in that order.
+// readLimit returns how many key-value pairs to read from the store, where 0 means all of them.
+// Normally that is one more than requested, to find out whether there are more. If the pairs have to
+// be filtered or sorted before the limit applies, all of them are needed.
+//
+// Sorting by ascending key does not count, because the store returns that order anyway. Neither does
+// a sort target without a sort order, for which etcd 3.4 sorts only the first keys.
 func readLimit(r *pb.RangeRequest) int64 {
 	ascendingKeys := r.SortTarget == pb.RangeRequest_KEY && r.SortOrder == pb.RangeRequest_ASCEND
 	reorders := r.SortOrder != pb.RangeRequest_NONE && !ascendingKeys
@@ -67,8 +75,8 @@ func filter(kvs []mvccpb.RawKeyValue, r *pb.RangeRequest) []mvccpb.RawKeyValue {
 	})
 }
 
-// sortKvs orders kvs, which come in ascending order of their keys. A target
-// other than the key without an order means ascending, as in etcd.
+// sortKvs sorts kvs, which must be in ascending key order, as r requests. As in etcd, a sort target
+// without a sort order means ascending.
 func sortKvs(kvs []mvccpb.RawKeyValue, r *pb.RangeRequest) {
 	if r.SortTarget == pb.RangeRequest_KEY {
 		if r.SortOrder == pb.RangeRequest_DESCEND {
@@ -76,6 +84,7 @@ func sortKvs(kvs []mvccpb.RawKeyValue, r *pb.RangeRequest) {
 		}
 		return
 	}
+
 	compare := comparison(r.SortTarget)
 	if r.SortOrder == pb.RangeRequest_DESCEND {
 		ascending := compare
@@ -98,11 +107,13 @@ func comparison(target pb.RangeRequest_SortTarget) func(x, y mvccpb.RawKeyValue)
 	case pb.RangeRequest_VALUE:
 		return func(x, y mvccpb.RawKeyValue) int { return bytes.Compare(x.Value(), y.Value()) }
 	}
-	// An unknown target is refused before a request gets here; one that
-	// arrives inside another member's entry keeps the order of the keys.
+
+	// The gRPC layer rejects an unknown target. If one arrives in an entry from another member, the
+	// pairs stay in key order.
 	return func(x, y mvccpb.RawKeyValue) int { return 0 }
 }
 
+// cut truncates kvs to limit, if that is positive, and reports whether anything was left out.
 func cut(kvs []mvccpb.RawKeyValue, limit int64) ([]mvccpb.RawKeyValue, bool) {
 	if limit <= 0 || int64(len(kvs)) <= limit {
 		return kvs, false

@@ -5,47 +5,44 @@ import (
 	"insideetcd/ch01-intro/api/mvccpb"
 )
 
-// The responses of the key-value requests. They mean what the messages of the
-// same name in etcdserverpb mean, with one difference: key-values stay as they
-// are stored, already encoded. The gRPC codec calls Size and AppendTo
-// (fast_encode.go), so a value that was encoded when it was put is never decoded and
-// encoded again before it is sent. Callers inside this process can decode an
-// response with Proto.
+// The types in this file correspond to the messages of the same names in etcdserverpb, except that
+// they hold key-value pairs in their stored encoding. The gRPC codec calls Size and AppendTo (see
+// fast_encode.go), so a pair is encoded once, when it is put, and is then sent as it is. Callers in
+// the same process can use Proto to decode a response.
 
-// RangeResponse answers a RangeRequest.
+// A RangeResponse is the result of a RangeRequest.
 type RangeResponse struct {
 	Header *pb.ResponseHeader
-	Kvs    []mvccpb.RawKeyValue // each an encoded KeyValue, in the order asked for
-	More   bool                 // a limit cut the list
-	Count  int64                // all keys in the interval, also those cut off
+	Kvs    []mvccpb.RawKeyValue // encoded KeyValues, in the requested order
+	More   bool                 // whether the limit left out some keys
+	Count  int64                // number of keys in the interval, including those left out
 
-	// framed is the encoding of Kvs, if they are still in it in their order; see fast_encode.go.
+	// framed is the buffer that the store read Kvs into, complete with protobuf tags. See Pieces.
 	framed []byte
 }
 
-// PutResponse answers a PutRequest.
+// A PutResponse is the result of a PutRequest.
 type PutResponse struct {
 	Header *pb.ResponseHeader
-	PrevKv mvccpb.RawKeyValue // nil unless asked for and present
+	PrevKv mvccpb.RawKeyValue // nil unless it was requested and the key existed
 }
 
-// DeleteRangeResponse answers a DeleteRangeRequest.
+// A DeleteRangeResponse is the result of a DeleteRangeRequest.
 type DeleteRangeResponse struct {
 	Header  *pb.ResponseHeader
 	Deleted int64
 	PrevKvs []mvccpb.RawKeyValue
 }
 
-// TxnResponse answers a TxnRequest: one ResponseOp for each operation of the
-// branch that was taken.
+// A TxnResponse is the result of a TxnRequest. It has one ResponseOp for each operation in the branch
+// that was taken.
 type TxnResponse struct {
 	Header    *pb.ResponseHeader
 	Succeeded bool
 	Responses []ResponseOp
 }
 
-// ResponseOp is the response to one operation of a transaction; exactly one
-// field is set.
+// A ResponseOp is the result of one operation in a transaction. At most one field is set.
 type ResponseOp struct {
 	Range       *RangeResponse
 	Put         *PutResponse
@@ -82,7 +79,7 @@ func (r *DeleteRangeResponse) Proto() (*pb.DeleteRangeResponse, error) {
 	return &pb.DeleteRangeResponse{Header: r.Header, Deleted: r.Deleted, PrevKvs: kvs}, nil
 }
 
-// Proto decodes the response, nested transactions included.
+// Proto decodes the response, including the responses of nested transactions.
 func (r *TxnResponse) Proto() (*pb.TxnResponse, error) {
 	resp := &pb.TxnResponse{Header: r.Header, Succeeded: r.Succeeded}
 	for i := range r.Responses {

@@ -11,37 +11,38 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// A transaction is executed in three steps in one store transaction, so that
-// no reader sees only a part of it:
+// A transaction is executed in three steps. They all happen within one store transaction, so that no
+// reader sees a partial result.
 //
-//  1. decide: evaluate the compares, also those of nested transactions, on the
-//     state before the transaction, and choose a branch each;
-//  2. check: every operation on the chosen path, before the first change;
-//  3. execute: the operations in order. Reads see what earlier operations of
-//     the transaction wrote.
+//  1. Decide. Evaluate all comparisons, including those of nested transactions, against the state
+//     before the transaction. That selects a branch at every level, which together form a path.
+//  2. Check every operation on that path, before anything is changed.
+//  3. Execute the operations in order. A read sees the writes that precede it in the transaction.
 
-// branch is the outcome of the compares of one transaction: the operations
-// that will run, and the outcome for each of them that is a transaction.
+// A branch is the list of operations that a transaction's comparisons have selected, along with the
+// branches selected for any transactions nested in it.
 type branch struct {
 	succeeded bool
 	ops       []*pb.RequestOp
-	nested    []*branch // nested[i] belongs to ops[i]; nil unless that is a transaction
+	nested    []*branch // nested[i] is the branch for ops[i], or nil if that is not a transaction
 }
 
-// txn executes a transaction that may write. If it fails after its checks, the
-// store is damaged, or etcd 3.4 stops at the entry too (a delete and a put that
-// keeps the value of the same key). A member that continued would have other
-// data than the rest.
+// txn executes a transaction that may write. It panics if the transaction fails after passing its
+// checks, because a member that continued would have different data from the others. That happens
+// only if the store is damaged, or for an entry that crashes etcd 3.4 too (one that deletes a key
+// and then puts it with ignore_value).
 func (a *applierV3backend) txn(index uint64, r *pb.TxnRequest) (*TxnResponse, error) {
 	if IsTxnReadonly(r) {
 		return ReadTxn(a.kv, r)
 	}
+
 	txn := a.kv.Write()
 	defer txn.Abort()
 	chosen := compareToPath(txn, r)
 	if err := a.check(txn, chosen); err != nil {
 		return nil, err
 	}
+
 	txn.SetConsistentIndex(index)
 	a.reads = boundedReads{TxnWrite: txn}
 	resp, err := execute(&a.reads, chosen)
@@ -49,13 +50,14 @@ func (a *applierV3backend) txn(index uint64, r *pb.TxnRequest) (*TxnResponse, er
 		panic(fmt.Sprintf("apply: a checked transaction failed half way at raft index %d: %v", index, err))
 	}
 	txn.End()
+
 	if a.reads.isExceeded {
 		return nil, ErrResponseLost
 	}
 	return resp, nil
 }
 
-// ReadTxn executes a transaction without writes on one state of the store.
+// ReadTxn executes a read-only transaction. All of its reads see the same revision of the store.
 func ReadTxn(kv mvcc.KV, r *pb.TxnRequest) (*TxnResponse, error) {
 	txn := kv.Read()
 	defer txn.End()
@@ -63,6 +65,7 @@ func ReadTxn(kv mvcc.KV, r *pb.TxnRequest) (*TxnResponse, error) {
 	if err := checkRanges(txn, chosen); err != nil {
 		return nil, err
 	}
+
 	reads := &boundedReads{TxnWrite: readOnlyTxn{txn}}
 	resp, err := execute(reads, chosen)
 	if reads.isExceeded {
@@ -71,20 +74,20 @@ func ReadTxn(kv mvcc.KV, r *pb.TxnRequest) (*TxnResponse, error) {
 	return resp, err
 }
 
-// ReadsAtRevision reports whether any branch of r reads at a given revision.
+// ReadsAtRevision reports whether any branch of r, at any depth, reads at a specific revision.
 func ReadsAtRevision(r *pb.TxnRequest) bool {
 	return anyOp(r, func(op *pb.RequestOp) bool { return op.GetRequestRange().GetRevision() != 0 })
 }
 
-// IsTxnReadonly reports whether no branch of r writes.
+// IsTxnReadonly reports whether r is free of writes, in every branch and at any depth.
 func IsTxnReadonly(r *pb.TxnRequest) bool {
 	return !anyOp(r, func(op *pb.RequestOp) bool {
 		return op.GetRequestPut() != nil || op.GetRequestDeleteRange() != nil
 	})
 }
 
-// IsTxnSerializable reports whether all reads of r are serializable. A transaction
-// without reads is not serializable: its compares need the newest state.
+// IsTxnSerializable reports whether r consists only of serializable reads. It returns false for a
+// transaction with no operations, because its comparisons need the latest state.
 func IsTxnSerializable(r *pb.TxnRequest) bool {
 	reads := 0
 	needsLatest := anyOp(r, func(op *pb.RequestOp) bool {
@@ -95,8 +98,8 @@ func IsTxnSerializable(r *pb.TxnRequest) bool {
 	return !needsLatest && reads > 0
 }
 
-// anyOp reports whether is returns true for an operation of r or its nested
-// transactions, in either branch.
+// anyOp reports whether match returns true for any operation in either branch of r. It descends into
+// nested transactions instead of passing them to match.
 func anyOp(r *pb.TxnRequest, match func(*pb.RequestOp) bool) bool {
 	for _, ops := range [][]*pb.RequestOp{r.Success, r.Failure} {
 		for _, op := range ops {
@@ -112,6 +115,8 @@ func anyOp(r *pb.TxnRequest, match func(*pb.RequestOp) bool) bool {
 	return false
 }
 
+// compareToPath evaluates the comparisons of r and of the transactions nested in the branch that they
+// select (step 1).
 func compareToPath(view mvcc.ReadView, r *pb.TxnRequest) *branch {
 	b := &branch{succeeded: applyCompares(view, r.Compare), ops: r.Failure}
 	if b.succeeded {
@@ -137,9 +142,9 @@ func applyCompares(view mvcc.ReadView, compares []*pb.Compare) bool {
 	return true
 }
 
-// applyCompare evaluates one compare: it must hold for every key of its interval. A
-// key that does not exist counts as version, revisions and lease 0, but has no
-// value: comparing its value is always false, an empty value being one too.
+// applyCompare reports whether a comparison holds for every key in its interval. If there are no such
+// keys, the version, the revisions and the lease all count as 0. A missing key has no value, however,
+// not even an empty one, so any comparison of its value is false.
 func applyCompare(view mvcc.ReadView, c *pb.Compare) bool {
 	rr, err := view.Range(interval.New(c.Key, c.RangeEnd), mvcc.RangeOptions{})
 	if err != nil {
@@ -170,6 +175,7 @@ func compareKV(c *pb.Compare, kv mvccpb.RawKeyValue) bool {
 	case pb.Compare_LEASE:
 		order = cmp.Compare(kv.Lease(), c.GetLease())
 	}
+
 	switch c.Result {
 	case pb.Compare_EQUAL:
 		return order == 0
@@ -183,9 +189,9 @@ func compareKV(c *pb.Compare, kv mvccpb.RawKeyValue) bool {
 	return true
 }
 
-// check refuses the chosen path as a whole if one of its operations could not
-// be executed. All puts come before all ranges, as in etcd: where a
-// transaction is wrong in two ways, clients get the same error.
+// check returns an error if any operation on the chosen path would fail (step 2). Like etcd, it
+// checks all puts before any range, so that a transaction with two mistakes gets the same error
+// from both.
 func (a *applierV3backend) check(view mvcc.ReadView, b *branch) error {
 	err := b.each(func(op *pb.RequestOp) error { return a.checkPut(view, op.GetRequestPut()) })
 	if err != nil {
@@ -198,7 +204,7 @@ func checkRanges(view mvcc.ReadView, b *branch) error {
 	return b.each(func(op *pb.RequestOp) error { return checkRange(view, op.GetRequestRange()) })
 }
 
-// each visits the operations on the path in order, and stops at an error.
+// each calls visit for every operation on the path, in order, and stops at the first error.
 func (b *branch) each(visit func(*pb.RequestOp) error) error {
 	for i, op := range b.ops {
 		if b.nested != nil && b.nested[i] != nil {
@@ -236,8 +242,7 @@ func checkRange(view mvcc.ReadView, r *pb.RangeRequest) error {
 	return nil
 }
 
-// execute runs the operations of a checked path. An error here is a damaged
-// store.
+// execute runs the operations on a path that has been checked (step 3).
 func execute(txn mvcc.TxnWrite, b *branch) (*TxnResponse, error) {
 	resp, err := applyTxn(txn, b)
 	if err != nil {
@@ -273,8 +278,8 @@ func applyTxn(txn mvcc.TxnWrite, b *branch) (*TxnResponse, error) {
 	return resp, nil
 }
 
-// readOnlyTxn gives a read transaction the methods of a write transaction, so
-// that execute works for both.
+// readOnlyTxn adapts a read transaction to the interface of a write transaction, so that execute can
+// run on either.
 type readOnlyTxn struct{ mvcc.TxnRead }
 
 func (readOnlyTxn) Put(key, value []byte, lease int64) int64 {

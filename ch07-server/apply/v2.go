@@ -16,36 +16,44 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// Refusals of v2 entries. The store's own are of type *v2store.Error.
+// These errors can appear in the result of a v2 entry, in addition to the store's own errors, which
+// are of type [*v2store.Error].
 var (
-	// ErrUnknownMethod has the text of etcd 3.4.
+	// ErrUnknownMethod is the result of a request with an unknown method. Its text matches etcd 3.4.
 	ErrUnknownMethod = errors.New("etcdserver: unknown method")
-	// ErrNoAttributes is the result of an entry at which etcd 3.4 panics.
+
+	// ErrNoAttributes is the result of an invalid update of a member's attributes, which would make
+	// etcd 3.4 panic.
 	ErrNoAttributes = errors.New("apply: a v2 request for a member's attributes")
 )
 
-// ApplierV2 executes the requests of the v2 tree, each by a method of its own
-// (book §7.4.1). The Resp of a result is a *v2store.Event.
+// An ApplierV2 executes requests on the v2 tree, with one method for each kind (book §7.4.1). The
+// Resp in a result is a [*v2store.Event].
 //
-// They are from v2 clients and from the server itself: as in etcd 3.4 a member
-// publishes its name and client URLs, and the leader the cluster version, by a
-// PUT below /0, and the leader writes the time into the log by a SYNC.
+// The requests come from v2 clients and from the server itself. As in etcd 3.4, a PUT under /0
+// publishes a member's name and client URLs or sets the cluster version, and a SYNC carries the
+// leader's time.
 type ApplierV2 interface {
-	// Put also stores what members publish. An error, other than one in the
-	// result, means that this member must stop.
+	// Put creates or updates a node. If it returns an error, as opposed to a Result that contains
+	// one, this member must stop.
 	Put(r *pb.Request) (Result, error)
-	// Post creates a node and names it by the index of its creation.
+
+	// Post creates a node that is named after the index at which it was created.
 	Post(r *pb.Request) Result
+
+	// Delete deletes a node.
 	Delete(r *pb.Request) Result
-	// QGet reads. It goes through the log so that it is linearizable.
+
+	// QGet reads a node. Going through the log makes the read linearizable.
 	QGet(r *pb.Request) Result
-	// Sync removes expired nodes. The time is in the entry, so a replayed log
-	// removes the same nodes at the same index.
+
+	// Sync removes the nodes that have expired. It takes the time from the entry, so replaying the
+	// log removes the same nodes at the same index.
 	Sync(r *pb.Request) Result
 }
 
-// ApplyV2Request calls the method of a for r. The error of a wrong request is in the
-// result; a returned error means that this member must stop.
+// ApplyV2Request dispatches r to the corresponding method of a. If it returns an error, this member
+// must stop. A request that merely fails reports its error in the Result instead.
 func ApplyV2Request(a ApplierV2, r *pb.Request) (Result, error) {
 	switch r.Method {
 	case "PUT":
@@ -62,26 +70,26 @@ func ApplyV2Request(a ApplierV2, r *pb.Request) (Result, error) {
 	return Result{Err: fmt.Errorf("%w: %q", ErrUnknownMethod, r.Method)}, nil
 }
 
-// applierV2store executes on the v2 tree and on the membership that is kept in it.
+// applierV2store implements ApplierV2 on the v2 tree and the membership that is stored in it.
 type applierV2store struct {
-	lg      *slog.Logger
-	store   v2store.Store
-	cluster *membership.RaftCluster
-	// onVersion is called with a new cluster version.
-	onVersion func(version.Version)
+	lg        *slog.Logger
+	store     v2store.Store
+	cluster   *membership.RaftCluster
+	onVersion func(version.Version) // called whenever the cluster version is set
 }
 
-// NewApplierV2 returns the applier for a tree and the cluster in it. onVersion,
-// if not nil, is called with each cluster version that is set. A nil lg means
-// slog.Default().
-func NewApplierV2(lg *slog.Logger, store v2store.Store, cluster *membership.RaftCluster, onVersion func(version.Version)) ApplierV2 {
+// NewApplierV2 returns an applier for store and for the cluster whose membership is kept in it. If
+// onVersion is not nil, it is called whenever the cluster version is set. If lg is nil,
+// slog.Default() is used.
+func NewApplierV2(lg *slog.Logger, store v2store.Store, cluster *membership.RaftCluster,
+	onVersion func(version.Version)) ApplierV2 {
 	if lg == nil {
 		lg = slog.Default()
 	}
 	return &applierV2store{lg: lg, store: store, cluster: cluster, onVersion: onVersion}
 }
 
-// Put is one of five operations, depending on the conditions in r.
+// Put chooses an operation based on the conditions and the path in r.
 func (a *applierV2store) Put(r *pb.Request) (Result, error) {
 	opts := ttlOptions(r)
 	switch {
@@ -119,20 +127,20 @@ func (a *applierV2store) Sync(r *pb.Request) Result {
 	return Result{}
 }
 
-// IsAttributesPath reports whether members interpret a PUT of path, without a condition, as the
-// attributes of a member. Such a key of a client MUST NOT be proposed: members of etcd 3.4 panic
-// if there is no such member.
+// IsAttributesPath reports whether an unconditional PUT to path is treated as an update of a
+// member's attributes. A client's key that matches must never be proposed, because an etcd 3.4
+// member panics if the path names a member that does not exist.
 func IsAttributesPath(path string) bool { return attributesPath.MatchString(path) }
 
-// attributesPath is the pattern by which etcd 3.4 recognizes a PUT of
-// attributes. It can match anywhere in the path. So
-// /1/a/0/members/8e9e05c52164694d/attributesX, a key of a v2 client, is
-// recognized too; it must be here as well, because all members have to agree.
+// attributesPath is the pattern that etcd 3.4 uses to recognize an update of a member's attributes.
+// It is not anchored, so it also matches a client's key such as
+// /1/a/0/members/8e9e05c52164694d/attributesX. We have to make the same mistake, because all
+// members must agree on what an entry does.
 var attributesPath = regexp.MustCompile("/0/members/[[:xdigit:]]{1,16}/attributes")
 
-// putAttributes stores the attributes of the member whose ID is the second last
-// element of the path. If that is no ID, the ID of no member, or if the value is
-// not JSON, a member of etcd 3.4 panics; here nothing changes.
+// putAttributes stores the attributes of the member whose ID is the next-to-last element of the path.
+// If that element is not the ID of a member, or the value is not valid JSON, it changes nothing and
+// reports ErrNoAttributes. An etcd 3.4 member panics in those cases.
 func (a *applierV2store) putAttributes(r *pb.Request) Result {
 	id, err := ids.Parse(path.Base(path.Dir(r.Path)))
 	var attributes membership.Attributes
@@ -158,12 +166,12 @@ func (a *applierV2store) putVersion(value string) error {
 	return a.cluster.SetVersion(v, a.onVersion)
 }
 
-// compares reports whether r has a condition on the value or index of the
-// node. An empty value and the index 0 are no conditions.
+// compares reports whether r is conditional on the node's value or index. An empty value and an index
+// of 0 mean that there is no condition.
 func compares(r *pb.Request) bool { return r.PrevValue != "" || r.PrevIndex != 0 }
 
-// ttlOptions returns when the node of r expires. The proposing member has
-// converted the TTL of the client into a time.
+// ttlOptions returns the expiry settings of r. The member that proposed r has already converted the
+// client's TTL into an absolute time.
 func ttlOptions(r *pb.Request) v2store.TTLOptionSet {
 	opts := v2store.TTLOptionSet{Refresh: r.Refresh != nil && *r.Refresh}
 	if r.Expiration != 0 {

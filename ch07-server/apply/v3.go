@@ -13,44 +13,43 @@ import (
 	"insideetcd/ch07-server/auth"
 )
 
-// Result is the result of applying one entry. Resp is one of the responses of
-// this package or a message of etcdserverpb.
+// A Result is the result of applying one entry.
 type Result struct {
+	// Resp is one of this package's response types or, for other requests, an etcdserverpb message.
 	Resp any
 	Err  error
-	// Physc is closed once a compaction has also removed its revisions from
-	// disk; nil for everything else.
+
+	// Physc is set only for a compaction. It is closed once the compacted revisions have been
+	// physically removed from the database.
 	Physc <-chan struct{}
 }
 
-// ApplierV3 executes the requests of the v3 API, one entry at a time (the
-// book's applierV3, §7.4.2). An applier that checks or counts wraps another
-// one and passes the entry to it.
+// An ApplierV3 executes v3 requests, one entry at a time (applierV3 in book §7.4.2). Appliers can be
+// chained, so that one of them checks an entry and then passes it to the next.
 type ApplierV3 interface {
-	// Apply executes the entry at raft index `index`, which MUST be Supported.
-	// A change moves the store's consistent index to it in its own
-	// transaction; where nothing changed, the caller moves it AFTER Apply.
+	// Apply executes r, the request in the entry with the given Raft index. [Supported] must be true
+	// for r. If r changes anything, Apply advances the consistent index in the same transaction.
+	// Otherwise the caller has to advance it afterward.
 	Apply(index uint64, r *pb.InternalRaftRequest) Result
 }
 
-// applierV3backend executes on the MVCC store.
+// applierV3backend is the last applier in the chain, which executes requests on the stores.
 //
-// Invariants
-//  1. A request whose check fails changes nothing: all checks of a request run
-//     before its first change.
-//  2. A transaction that fails or panics half way is rolled back: Abort is
-//     deferred, and does nothing after End (regression S11).
+// Invariants:
+//  1. A request that fails a check changes nothing, because all checks run before its first change.
+//  2. A transaction that fails or panics partway through is rolled back by a deferred call to Abort,
+//     which does nothing once End has been called (regression S11).
 type applierV3backend struct {
 	kv        mvcc.KV
 	lessor    lease.Lessor
 	alarms    *alarm.AlarmStore
 	authStore *auth.Store
-	reads     boundedReads // of the transaction that is being applied
+	reads     boundedReads // wraps the transaction being applied; kept here to avoid an allocation
 }
 
-// NewApplierV3 returns the applier that executes on the stores. It updates the consistent index in
-// the transactions of kv, alarms and authStore; the lessor does so in its own (lease.Config.OnWrite
-// and its RangeDeleter).
+// NewApplierV3 returns an applier that executes requests on the given stores. It advances the
+// consistent index in the transactions of kv, alarms and authStore. The lessor has to be set up to do
+// that itself, through [lease.Config.OnWrite] and its RangeDeleter.
 func NewApplierV3(kv mvcc.KV, lessor lease.Lessor, alarms *alarm.AlarmStore, authStore *auth.Store) ApplierV3 {
 	return &applierV3backend{kv: kv, lessor: lessor, alarms: alarms, authStore: authStore}
 }
@@ -58,10 +57,11 @@ func NewApplierV3(kv mvcc.KV, lessor lease.Lessor, alarms *alarm.AlarmStore, aut
 // Supported reports whether Apply can execute r.
 func Supported(r *pb.InternalRaftRequest) bool {
 	return r.Put != nil || r.Range != nil || r.DeleteRange != nil || r.Txn != nil || r.Compaction != nil ||
-		r.LeaseGrant != nil || r.LeaseRevoke != nil || r.LeaseCheckpoint != nil || r.Alarm != nil || isAuthRequest(r) || isEmpty(r)
+		r.LeaseGrant != nil || r.LeaseRevoke != nil || r.LeaseCheckpoint != nil ||
+		r.Alarm != nil || isAuthRequest(r) || isEmpty(r)
 }
 
-// isEmpty reports whether a request has no body.
+// isEmpty reports whether r contains nothing but an ID and a header.
 func isEmpty(r *pb.InternalRaftRequest) bool {
 	return r.EqualVT(&pb.InternalRaftRequest{ID: r.ID, Header: r.Header})
 }
@@ -94,7 +94,8 @@ func (a *applierV3backend) Apply(index uint64, r *pb.InternalRaftRequest) Result
 	panic(fmt.Sprintf("apply: raft entry %d was not checked with Supported: %v", index, ErrUnsupported))
 }
 
-// result avoids a non-nil interface with a nil answer after an error.
+// result wraps a response and an error in a Result. After an error it leaves Resp nil, instead of
+// storing a nil pointer in the interface.
 func result[T any](resp *T, err error) Result {
 	if err != nil {
 		return Result{Err: err}
@@ -106,6 +107,7 @@ func (a *applierV3backend) put(index uint64, r *pb.PutRequest) (*PutResponse, er
 	if err := a.checkLease(r); err != nil {
 		return nil, err
 	}
+
 	txn := a.kv.Write()
 	defer txn.Abort()
 	txn.SetConsistentIndex(index)
@@ -129,9 +131,9 @@ func (a *applierV3backend) deleteRange(index uint64, r *pb.DeleteRangeRequest) (
 	return resp, nil
 }
 
-// Compaction leaves the consistent index to the store (mvcc.Config.OnCompact) or to the caller, which
-// moves it AFTER the compaction is on disk: a repeated compaction is harmless, a missing one is
-// not.
+// Compaction starts compacting the history. It leaves the consistent index to the store (see
+// mvcc.Config.OnCompact) or to the caller, which advances it only after the compaction has been
+// recorded on disk. Repeating a compaction after a crash is harmless, but skipping one is not.
 func (a *applierV3backend) Compaction(r *pb.CompactionRequest) Result {
 	physc, err := a.kv.Compact(r.Revision)
 	if err != nil {
@@ -143,8 +145,8 @@ func (a *applierV3backend) Compaction(r *pb.CompactionRequest) Result {
 	}
 }
 
-// checkKeptFields refuses a put that keeps the value or lease of a key that
-// does not exist.
+// checkKeptFields returns ErrKeyNotFound if r asks to keep the value or the lease of a key that does
+// not exist.
 func checkKeptFields(view mvcc.ReadView, r *pb.PutRequest) error {
 	if !r.IgnoreValue && !r.IgnoreLease {
 		return nil
@@ -159,7 +161,7 @@ func checkKeptFields(view mvcc.ReadView, r *pb.PutRequest) error {
 	return nil
 }
 
-// current returns the stored key-value of key, nil when there is none.
+// current returns the stored key-value pair for key, or nil if the key does not exist.
 func current(view mvcc.ReadView, key []byte) (mvccpb.RawKeyValue, error) {
 	rr, err := view.Range(interval.Point(key), mvcc.RangeOptions{})
 	if err != nil || len(rr.KVs) == 0 {
@@ -168,8 +170,7 @@ func current(view mvcc.ReadView, key []byte) (mvccpb.RawKeyValue, error) {
 	return rr.KVs[0], nil
 }
 
-// put executes a put inside a write transaction. It fails before it changes
-// anything.
+// put executes a put within a write transaction. If it fails, it has changed nothing.
 func put(txn mvcc.TxnWrite, r *pb.PutRequest) (*PutResponse, error) {
 	value, lease := r.Value, r.Lease
 	resp := &PutResponse{Header: &pb.ResponseHeader{}}
@@ -191,6 +192,7 @@ func put(txn mvcc.TxnWrite, r *pb.PutRequest) (*PutResponse, error) {
 			resp.PrevKv = prev
 		}
 	}
+
 	resp.Header.Revision = txn.Put(r.Key, value, lease)
 	return resp, nil
 }
@@ -210,10 +212,9 @@ func deleteRange(txn mvcc.TxnWrite, r *pb.DeleteRangeRequest) (*DeleteRangeRespo
 	return resp, nil
 }
 
-// Entries about leases. This package does not decide when a lease expires: the
-// leader does, by its clock, and proposes to revoke it. So applying depends
-// only on state and entry, and a lease ends at the same revision on every
-// member.
+// The following methods execute the entries that concern leases. None of them decides when a lease
+// expires. The leader does that by its own clock, and then proposes a revocation, so that the lease
+// is revoked at the same revision on every member.
 
 func (a *applierV3backend) leaseGrant(r *pb.LeaseGrantRequest) (*pb.LeaseGrantResponse, error) {
 	l, err := a.lessor.Grant(lease.ID(r.ID), r.TTL)
@@ -230,7 +231,7 @@ func (a *applierV3backend) leaseRevoke(r *pb.LeaseRevokeRequest) (*pb.LeaseRevok
 	return &pb.LeaseRevokeResponse{Header: a.header()}, nil
 }
 
-// leaseCheckpoint ignores leases that were revoked in the meantime.
+// leaseCheckpoint records the remaining TTLs of leases. It ignores any that have since been revoked.
 func (a *applierV3backend) leaseCheckpoint(r *pb.LeaseCheckpointRequest) (*pb.LeaseCheckpointResponse, error) {
 	for _, c := range r.Checkpoints {
 		err := a.lessor.Checkpoint(lease.ID(c.ID), c.Remaining_TTL)
@@ -245,7 +246,7 @@ func (a *applierV3backend) header() *pb.ResponseHeader {
 	return &pb.ResponseHeader{Revision: a.kv.Rev()}
 }
 
-// checkLease refuses a put that names a lease which does not exist.
+// checkLease returns lease.ErrLeaseNotFound if r names a lease that does not exist.
 func (a *applierV3backend) checkLease(r *pb.PutRequest) error {
 	if id := lease.ID(r.Lease); id != lease.NoLease && a.lessor.Lookup(id) == nil {
 		return lease.ErrLeaseNotFound
@@ -253,11 +254,11 @@ func (a *applierV3backend) checkLease(r *pb.PutRequest) error {
 	return nil
 }
 
-// ErrKeyNotFound refuses a put that keeps the value or lease of a missing key. Clients match on its
-// text, which is etcd 3.4's.
+// ErrKeyNotFound is the result of a put that asks to keep the value or the lease of a key that does
+// not exist. Clients match on its text, which is the same as in etcd 3.4.
 var ErrKeyNotFound = errors.New("etcdserver: key not found")
 
-// ErrUnsupported says that an entry holds a request which this build cannot
-// execute. No client gets it: if this member skipped the entry, its data would
-// differ from those of the others, so the server stops.
+// ErrUnsupported means that an entry contains a request that this build cannot execute. Clients
+// never see it. The server stops instead, because skipping the entry would make its data differ
+// from that of the other members.
 var ErrUnsupported = errors.New("apply: the entry holds a request that this build cannot execute")

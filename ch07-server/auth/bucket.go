@@ -9,20 +9,20 @@ import (
 	"insideetcd/ch06-storage/backend"
 )
 
-// Three buckets, as in etcd 3.4: "auth" has a flag and the revision, "authUsers" and "authRoles"
-// map names to encoded messages.
+// As in etcd 3.4, the store uses three buckets. The "authUsers" and "authRoles" buckets map names to
+// encoded messages, and the "auth" bucket holds these two keys.
 var (
-	keyEnabled  = []byte("authEnabled")  // one byte, 0 or 1; absent: never enabled
-	keyRevision = []byte("authRevision") // uint64, big endian
+	keyEnabled  = []byte("authEnabled")  // a single byte, 0 or 1; missing until first enabled
+	keyRevision = []byte("authRevision") // a big-endian uint64
 )
 
-// message is a stored user or role.
+// A message is a user or a role that can be stored.
 type message interface {
 	MarshalVTStrict() ([]byte, error)
 }
 
-// createBuckets creates the same buckets as etcd 3.4 at its first start: the hash of the database
-// includes their names, and the revision begins at 1.
+// createBuckets creates the buckets if they do not exist, and starts the auth revision at 1. It has
+// to do the same as etcd 3.4, because the hash of the database covers even empty buckets.
 func createBuckets(be backend.Backend) {
 	tx := be.BatchTx()
 	tx.Lock()
@@ -35,11 +35,12 @@ func createBuckets(be backend.Backend) {
 	}
 }
 
-// read returns the state in the database.
+// read loads the state from the database.
 func read(be backend.Backend) (*state, error) {
 	tx := be.BatchTx()
 	tx.Lock()
 	defer tx.Unlock()
+
 	a := &state{users: map[string]*authpb.User{}, roles: map[string]*authpb.Role{}}
 	a.enabled = string(tx.UnsafeGet(backend.BucketAuth, keyEnabled)) == "\x01"
 	if rev := tx.UnsafeGet(backend.BucketAuth, keyRevision); len(rev) == 8 {
@@ -47,6 +48,7 @@ func read(be backend.Backend) (*state, error) {
 	} else if rev != nil {
 		return nil, damaged(backend.BucketAuth, keyRevision, fmt.Errorf("it has %d bytes, not 8", len(rev)))
 	}
+
 	err := tx.UnsafeForEach(backend.BucketAuthUsers, func(name, v []byte) error {
 		u := new(authpb.User)
 		a.users[string(name)] = u
@@ -55,6 +57,7 @@ func read(be backend.Backend) (*state, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	err = tx.UnsafeForEach(backend.BucketAuthRoles, func(name, v []byte) error {
 		r := new(authpb.Role)
 		a.roles[string(name)] = r
@@ -63,6 +66,7 @@ func read(be backend.Backend) (*state, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	a.computeRights()
 	return a, nil
 }
@@ -74,7 +78,7 @@ func damaged(b backend.Bucket, key []byte, reason error) error {
 	return fmt.Errorf("auth: %q in bucket %s is damaged: %w; restore the database from a snapshot", key, b, reason)
 }
 
-// write writes the changes of a draft to the database.
+// write stores the draft's changes in the database.
 func (d *draft) write(tx backend.BatchTx) {
 	for _, name := range sortedNames(d.users) {
 		put(tx, backend.BucketAuthUsers, name, d.users[name], d.users[name] == nil)
@@ -82,6 +86,7 @@ func (d *draft) write(tx backend.BatchTx) {
 	for _, name := range sortedNames(d.roles) {
 		put(tx, backend.BucketAuthRoles, name, d.roles[name], d.roles[name] == nil)
 	}
+
 	if d.enabledChanged {
 		flag := []byte{0}
 		if d.enabled {
@@ -108,7 +113,8 @@ func encode(name string, m message) []byte {
 	return v
 }
 
-// Hash returns a CRC-32C of users and roles: equal on members that have applied the same entries.
+// Hash returns a CRC-32C checksum of the users and roles. It is the same on all members that have
+// applied the same entries.
 func (s *Store) Hash() uint32 {
 	a := s.state.Load()
 	h := crc32.New(crc32.MakeTable(crc32.Castagnoli))

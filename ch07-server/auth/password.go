@@ -12,7 +12,8 @@ import (
 	"golang.org/x/crypto/blowfish"
 )
 
-// Costs of bcrypt: 2^cost rounds. 10 takes about 50 ms, which every member spends at apply.
+// A bcrypt hash takes 2^cost rounds. At the default cost of 10 that is about 50 ms, which every
+// member spends in its apply loop whenever a password is set.
 const (
 	MinBcryptCost     = bcrypt.MinCost
 	MaxBcryptCost     = bcrypt.MaxCost
@@ -21,12 +22,12 @@ const (
 
 // At identifies the entry that is being applied.
 type At struct {
-	Index     uint64 // in the raft log; 0 leaves the consistent index unchanged
-	RequestID uint64 // from the entry's header
+	Index     uint64 // the entry's Raft index, or 0 to leave the consistent index unchanged
+	RequestID uint64 // the ID in the entry's header
 }
 
-// saltFor derives the salt of a password from its entry. A salt must be unique but not secret, and
-// the request ID is unique.
+// saltFor derives the salt for a password from the entry that sets it. That is safe because a salt
+// has to be unique but not secret, and request IDs are unique.
 func saltFor(at At, username string) [16]byte {
 	b := binary.BigEndian.AppendUint64([]byte("salt of a password"), at.RequestID)
 	b = binary.BigEndian.AppendUint64(b, at.Index)
@@ -34,12 +35,13 @@ func saltFor(at At, username string) [16]byte {
 	return [16]byte(digest[:16])
 }
 
-// bcryptText is the alphabet in which bcrypt writes salts and hashes.
-var bcryptText = base64.NewEncoding("./ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789").WithPadding(base64.NoPadding)
+// bcryptText is the variant of base64 that bcrypt uses for salts and hashes.
+var bcryptText = base64.NewEncoding("./ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789").
+	WithPadding(base64.NoPadding)
 
-// bcryptHash is bcrypt with a given salt (Provos and Mazières, 1999); the library chooses a random
-// one, with which each member would store another hash. As in etcd 3.4, only the first 72 bytes of
-// a password count.
+// bcryptHash computes bcrypt (Provos and Mazières, 1999) with the given salt. Package bcrypt always
+// picks a random salt, which would make each member store a different hash. As in etcd 3.4, only
+// the first 72 bytes of the password are significant.
 func bcryptHash(password string, cost int, salt [16]byte) []byte {
 	key := append([]byte(password), 0)
 	c, err := blowfish.NewSaltedCipher(key, salt[:])
@@ -50,26 +52,29 @@ func bcryptHash(password string, cost int, salt [16]byte) []byte {
 		blowfish.ExpandKey(key, c)
 		blowfish.ExpandKey(salt[:], c)
 	}
+
 	text := []byte("OrpheanBeholderScryDoubt")
 	for block := text; len(block) > 0; block = block[8:] {
 		for range 64 {
 			c.Encrypt(block[:8], block[:8])
 		}
 	}
+
 	out := fmt.Appendf(nil, "$2a$%02d$", cost)
 	out = bcryptText.AppendEncode(out, salt[:])
 	return bcryptText.AppendEncode(out, text[:23])
 }
 
-// HashPassword is bcrypt with a random salt, for hashes that are in the entry, as in the v2 API.
-// The cost MUST be one from MinBcryptCost to MaxBcryptCost.
+// HashPassword returns the bcrypt hash of password with a random salt. It is for hashes that are
+// computed before the entry is proposed, as in the v2 API. The cost must be between MinBcryptCost
+// and MaxBcryptCost.
 func HashPassword(password string, cost int) string {
 	var salt [16]byte
 	_, _ = rand.Read(salt[:]) // never fails
 	return string(bcryptHash(password, cost, salt))
 }
 
-// Matches reports whether password has this hash. It takes as long as creating the hash.
+// Matches reports whether hash is a hash of password. It takes as long as computing the hash did.
 func Matches(hash []byte, password string) bool {
 	return bcrypt.CompareHashAndPassword(hash, []byte(password)) == nil
 }

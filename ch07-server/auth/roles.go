@@ -9,7 +9,7 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// Roles. Each method that takes an At applies an entry, exactly as etcd 3.4 does.
+// The methods in this file that take an At apply an entry, and must do so exactly as etcd 3.4 does.
 
 // RoleAdd creates a role without permissions.
 func (s *Store) RoleAdd(at At, r *pb.AuthRoleAddRequest) error {
@@ -29,7 +29,7 @@ func (s *Store) RoleAdd(at At, r *pb.AuthRoleAddRequest) error {
 	})
 }
 
-// RoleDelete removes a role, also from all users that have it.
+// RoleDelete deletes a role, and revokes it from every user who has it.
 func (s *Store) RoleDelete(at At, r *pb.AuthRoleDeleteRequest) error {
 	return s.change(at, func(d *draft) error {
 		if d.enabled && r.Role == Root {
@@ -38,6 +38,7 @@ func (s *Store) RoleDelete(at At, r *pb.AuthRoleDeleteRequest) error {
 		if d.role(r.Role) == nil {
 			return ErrRoleNotFound
 		}
+
 		d.deleteRole(r.Role)
 		for _, u := range d.state.users {
 			u = u.CloneVT()
@@ -50,17 +51,18 @@ func (s *Store) RoleDelete(at At, r *pb.AuthRoleDeleteRequest) error {
 	})
 }
 
-// RoleGrantPermission gives a role a permission. If the role has one for the same interval, only
-// its type changes.
+// RoleGrantPermission adds a permission to a role. As in etcd 3.4, if the role's first permission
+// with the same key covers the same interval, only the type of that permission changes.
 func (s *Store) RoleGrantPermission(at At, r *pb.AuthRoleGrantPermissionRequest) error {
 	return s.change(at, func(d *draft) error {
-		if r.Perm == nil { // 3.4.23 ends with a panic here
+		if r.Perm == nil { // etcd 3.4.23 panics in this case
 			return ErrPermissionNotGiven
 		}
 		role := d.role(r.Name).CloneVT()
 		if role == nil {
 			return ErrRoleNotFound
 		}
+
 		granted := r.Perm.CloneVT()
 		perms := byKey(role.KeyPermission)
 		first := sort.Search(len(perms), func(i int) bool { return bytes.Compare(perms[i].Key, granted.Key) >= 0 })
@@ -68,9 +70,10 @@ func (s *Store) RoleGrantPermission(at At, r *pb.AuthRoleGrantPermissionRequest)
 			perms[first].PermType = granted.PermType
 		} else {
 			perms = append(perms, granted)
-			// The sort of 3.4, which is not stable.
+			// This sort is not stable, but it is the one that etcd 3.4 uses.
 			sort.Sort(perms)
 		}
+
 		role.KeyPermission = perms
 		d.putRole(role)
 		s.lg.Info("permission granted", "role-name", r.Name, "permission-name", granted.PermType.String())
@@ -89,13 +92,14 @@ func sameInterval(p *authpb.Permission, key, rangeEnd []byte) bool {
 	return bytes.Equal(p.Key, key) && bytes.Equal(p.RangeEnd, rangeEnd)
 }
 
-// RoleRevokePermission takes the permission for exactly this interval from a role.
+// RoleRevokePermission removes a role's permissions for exactly the given interval.
 func (s *Store) RoleRevokePermission(at At, r *pb.AuthRoleRevokePermissionRequest) error {
 	return s.change(at, func(d *draft) error {
 		role := d.role(r.Role).CloneVT()
 		if role == nil {
 			return ErrRoleNotFound
 		}
+
 		had := len(role.KeyPermission)
 		role.KeyPermission = slices.DeleteFunc(role.KeyPermission, func(p *authpb.Permission) bool {
 			return sameInterval(p, r.Key, r.RangeEnd)
@@ -103,13 +107,15 @@ func (s *Store) RoleRevokePermission(at At, r *pb.AuthRoleRevokePermissionReques
 		if len(role.KeyPermission) == had {
 			return ErrPermissionNotGranted
 		}
+
 		d.putRole(role)
 		s.lg.Info("permission revoked", "role-name", r.Role)
 		return nil
 	})
 }
 
-// RolePermissions lists what a role permits, by key. The elements of the list must not be changed.
+// RolePermissions returns a role's permissions, sorted by key. The caller must not modify the
+// elements.
 func (s *Store) RolePermissions(role string) ([]*authpb.Permission, error) {
 	r := s.state.Load().roles[role]
 	if r == nil {
@@ -118,11 +124,12 @@ func (s *Store) RolePermissions(role string) ([]*authpb.Permission, error) {
 	return slices.Clone(r.KeyPermission), nil
 }
 
-// Roles lists all roles by name.
+// Roles returns the names of all roles, in order.
 func (s *Store) Roles() []string { return sortedNames(s.state.Load().roles) }
 
-// CheckPermission refuses, BEFORE the proposal, a missing permission, at which etcd 3.4.23 panics,
-// and one for no keys, which later versions refuse (regression A6).
+// CheckPermission validates a permission before it is proposed. It rejects a nil permission, which
+// makes etcd 3.4.23 panic, and one that covers no keys, which later versions reject too
+// (regression A6).
 func CheckPermission(p *authpb.Permission) error {
 	if p == nil {
 		return ErrPermissionNotGiven

@@ -10,9 +10,10 @@ import (
 
 // state holds all users and roles at one auth revision.
 //
-// Invariants
-//  1. A published state never changes, nor does anything it refers to: a change creates a new one.
-//  2. rights has an entry for each user, computed from these users and roles.
+// Invariants:
+//  1. Once a state is published, neither it nor anything it refers to changes. A change creates a
+//     new state.
+//  2. rights has an entry for each user, computed from the users and roles in the same state.
 type state struct {
 	enabled  bool
 	revision uint64
@@ -30,17 +31,17 @@ func (a *state) computeRights() {
 	}
 }
 
-// sortedNames lists users or roles in the order of the database.
+// sortedNames returns the names of the given users or roles, in the order in which the database
+// stores them.
 func sortedNames[V any](of map[string]V) []string { return slices.Sorted(maps.Keys(of)) }
 
-// draft collects the changes of a state. It copies what it changes, and records what must be
-// written: nil means deleted.
+// A draft collects changes to a state without modifying it. Its own users and roles maps hold only
+// what has changed, with a nil value for anything that was deleted.
 type draft struct {
 	state
-	users map[string]*authpb.User
-	roles map[string]*authpb.Role
-	// enabledChanged says that enabled has changed.
-	enabledChanged bool
+	users          map[string]*authpb.User
+	roles          map[string]*authpb.Role
+	enabledChanged bool // whether authentication was enabled or disabled
 }
 
 func (a *state) draft() *draft {
@@ -66,7 +67,7 @@ func (d *draft) deleteUser(name string) { d.users[name] = nil }
 func (d *draft) putRole(r *authpb.Role) { d.roles[string(r.Name)] = r }
 func (d *draft) deleteRole(name string) { d.roles[name] = nil }
 
-// changesUsersOrRoles reports whether a user or role was changed: then the revision increases.
+// changesUsersOrRoles reports whether the draft changes any user or role.
 func (d *draft) changesUsersOrRoles() bool { return len(d.users)+len(d.roles) > 0 }
 
 func (d *draft) changesRole(name string) bool {
@@ -74,14 +75,14 @@ func (d *draft) changesRole(name string) bool {
 	return touched
 }
 
-// finished returns the state after the change.
+// finished returns the state that results from the draft's changes.
 func (d *draft) finished() *state {
 	next := d.state
 	next.users = merged(next.users, d.users)
 	next.roles = merged(next.roles, d.roles)
 
 	// Computing a user's rights sorts all of the user's permissions, and writes wait in the meantime.
-	// So it is done only for users who have changed, or who have a role that has changed.
+	// It is therefore done only for users who have changed, or who have a role that has changed.
 	changed := make(map[string]*rights, len(d.users))
 	for name, u := range d.users {
 		changed[name] = nil
@@ -100,7 +101,8 @@ func (d *draft) finished() *state {
 	return &next
 }
 
-// merged returns a copy of old with the changes; a nil value removes a key.
+// merged returns old with the changes applied, where a nil value deletes the key. It does not
+// modify old.
 func merged[V any](old, changes map[string]*V) map[string]*V {
 	if len(changes) == 0 {
 		return old
@@ -125,7 +127,7 @@ type rights struct {
 	read, write interval.Set
 }
 
-// rightsOf combines the permissions of the roles. A missing role permits nothing.
+// rightsOf combines the permissions of u's roles. A role that does not exist permits nothing.
 func rightsOf(u *authpb.User, roles map[string]*authpb.Role) *rights {
 	var read, write []interval.Interval
 	for _, name := range u.Roles {
@@ -140,14 +142,15 @@ func rightsOf(u *authpb.User, roles map[string]*authpb.Role) *rights {
 		}
 	}
 	return &rights{
-		root: slices.Contains(u.Roles, Root),
-		read: interval.NewSet(read...), write: interval.NewSet(write...),
+		root:  slices.Contains(u.Roles, Root),
+		read:  interval.NewSet(read...),
+		write: interval.NewSet(write...),
 	}
 }
 
-// permitted returns the keys of a permission. One without a first key permits nothing: etcd 3.4
-// interprets the empty key as the end of all keys. (It cannot be granted here, but may be in an
-// entry or a database of 3.4.)
+// permitted returns the keys that a permission covers. A permission with an empty key covers
+// nothing, because etcd 3.4 sorts the empty key after all others. This server does not propose such
+// a permission, but it may find one in an entry or a database written by etcd 3.4.
 func permitted(p *authpb.Permission) interval.Interval {
 	if len(p.Key) == 0 {
 		return interval.Interval{}
@@ -155,9 +158,10 @@ func permitted(p *authpb.Permission) interval.Interval {
 	return interval.New(p.Key, p.RangeEnd)
 }
 
-// Keys returns the interval to check for key and range end of a request. It is the interval that
-// is executed, except if that is empty: then the user needs permission for the first key, as in
-// etcd 3.4, where a transaction fails as a whole without it.
+// Keys returns the interval that a request with the given key and range end needs permission for.
+// That is normally the interval that the request operates on. If that interval is empty, the user
+// needs permission for key itself, because etcd 3.4 requires it and would otherwise reject a
+// transaction that this server executes.
 func Keys(key, rangeEnd []byte) interval.Interval {
 	if keys := interval.New(key, rangeEnd); !keys.IsEmpty() {
 		return keys

@@ -16,31 +16,32 @@ import (
 	"insideetcd/ch06-storage/interval"
 )
 
-// BackendGetter returns the current database: a member that receives a snapshot gets another one,
-// and then calls Restore.
+// A BackendGetter returns the current database. When a member installs a snapshot, it switches to a
+// new database and then calls Restore.
 type BackendGetter interface{ Backend() backend.Backend }
 
-// Store keeps users and roles, in memory and on disk (the authStore of the book's EtcdServer).
-// Reading is safe for concurrent use; only the apply loop may change it.
+// A Store holds the users and roles, in memory and on disk. It is EtcdServer.authStore in the book.
+// It is safe to read concurrently, but only the apply loop may change it.
 //
-// Invariants
-//  1. The state in memory is the one in the database.
-//  2. A change, the revision that counts it and the index of its entry are written under one
-//     lock, so they are committed together (regressions S1, S16).
-//  3. A refused request changes nothing, and neither does one after which everything would be as
-//     before; every other one increases the revision by one.
+// Invariants:
+//  1. The state in memory matches the state in the database.
+//  2. A change, the new auth revision and the entry's index are written under the same lock, so
+//     they are committed together (regressions S1, S16).
+//  3. A rejected request changes nothing. Any request that writes a user or a role, or that disables
+//     authentication, increases the revision by one.
 type Store struct {
 	lg     *slog.Logger
 	bg     BackendGetter
 	tokens TokenProvider
-	cost   int // of bcrypt
+	cost   int // the bcrypt cost for new passwords
 
 	state       atomic.Pointer[state]
-	lastVersion Version // of the state that was published last
+	lastVersion Version // version of the most recently published state
 }
 
-// NewStore reads users and roles of bg's database, and creates the buckets if there are none. A nil
-// lg is slog.Default(); nil tokens means that there are no tokens; cost 0 is DefaultBcryptCost.
+// NewStore loads the users and roles from bg's database, creating its buckets if necessary. If lg
+// is nil, slog.Default() is used. If tokens is nil, no tokens are issued. A cost of 0 means
+// DefaultBcryptCost.
 func NewStore(lg *slog.Logger, bg BackendGetter, tokens TokenProvider, cost int) (*Store, error) {
 	if lg == nil {
 		lg = slog.Default()
@@ -54,6 +55,7 @@ func NewStore(lg *slog.Logger, bg BackendGetter, tokens TokenProvider, cost int)
 	if cost < MinBcryptCost || cost > MaxBcryptCost {
 		return nil, fmt.Errorf("auth: bcrypt cost %d is not between %d and %d", cost, MinBcryptCost, MaxBcryptCost)
 	}
+
 	s := &Store{lg: lg, bg: bg, tokens: tokens, cost: cost}
 	createBuckets(bg.Backend())
 	if err := s.Restore(); err != nil {
@@ -62,9 +64,9 @@ func NewStore(lg *slog.Logger, bg BackendGetter, tokens TokenProvider, cost int)
 	return s, nil
 }
 
-// Restore reads users and roles again after a snapshot has replaced the database. After an error
-// those in memory are unchanged. All tokens become invalid, because one of the entries that the
-// snapshot replaces may have invalidated some.
+// Restore reloads the users and roles after a snapshot has replaced the database. If it fails, the
+// state in memory is unchanged. It invalidates all simple tokens, because the entries that the
+// snapshot skips may have invalidated some of them.
 func (s *Store) Restore() error {
 	a, err := read(s.bg.Backend())
 	if err != nil {
@@ -75,6 +77,8 @@ func (s *Store) Restore() error {
 	return nil
 }
 
+// publish makes a the current state. It orders the steps so that tokens work whenever readers can
+// see that authentication is enabled.
 func (s *Store) publish(a *state) {
 	if a.enabled {
 		s.tokens.Enable()
@@ -88,8 +92,8 @@ func (s *Store) publish(a *state) {
 	currentRevision.Set(float64(a.revision))
 }
 
-// change calls alter to change a draft of the state, writes it and publishes it. It returns the
-// error of alter, after which nothing has changed.
+// change calls alter to modify a draft of the current state, and then stores and publishes the
+// result. If alter returns an error, change returns it and nothing is modified.
 func (s *Store) change(at At, alter func(*draft) error) error {
 	d := s.state.Load().draft()
 	if err := alter(d); err != nil {
@@ -98,9 +102,11 @@ func (s *Store) change(at At, alter func(*draft) error) error {
 	if !d.enabledChanged && !d.changesUsersOrRoles() {
 		return nil
 	}
-	if d.changesUsersOrRoles() || !d.enabled { // 3.4 does not count enabling
+
+	if d.changesUsersOrRoles() || !d.enabled { // etcd 3.4 counts disabling but not enabling
 		d.revision++
 	}
+
 	next := d.finished()
 	s.writeDraft(at, d)
 	s.publish(next)
@@ -117,29 +123,30 @@ func (s *Store) writeDraft(at At, d *draft) {
 	}
 }
 
-// Enabled reports whether authentication is on.
+// Enabled reports whether authentication is enabled.
 func (s *Store) Enabled() bool { return s.state.Load().enabled }
 
-// Revision counts the changes of users and roles.
+// Revision returns the auth revision, which counts the changes to users and roles.
 func (s *Store) Revision() uint64 { return s.state.Load().revision }
 
-// Status returns Enabled and Revision of the same moment.
+// Status returns the results of Enabled and Revision, read atomically.
 func (s *Store) Status() (enabled bool, revision uint64) {
 	a := s.state.Load()
 	return a.enabled, a.revision
 }
 
-// Tokens is the provider that the store was made with.
+// Tokens returns the store's token provider.
 func (s *Store) Tokens() TokenProvider { return s.tokens }
 
-// Version identifies the current state: two versions are equal if nothing changed between them.
+// Version identifies the current state. If two calls return the same value, nothing changed in
+// between.
 func (s *Store) Version() Version { return s.state.Load().version }
 
-// Version numbers the states of one Store, starting at 1. Unlike the revision, it is not stored,
+// A Version numbers the states of one Store, starting at 1. Unlike the revision, it is not stored,
 // and it also changes when authentication is enabled or a snapshot is restored.
 type Version uint64
 
-// Enable switches authentication on.
+// Enable enables authentication. It fails unless the root user exists and has the root role.
 func (s *Store) Enable(at At) error {
 	return s.change(at, func(d *draft) error {
 		if d.enabled {
@@ -156,7 +163,7 @@ func (s *Store) Enable(at At) error {
 	})
 }
 
-// Disable switches authentication off, and invalidates all tokens.
+// Disable disables authentication, and invalidates all simple tokens.
 func (s *Store) Disable(at At) error {
 	return s.change(at, func(d *draft) error {
 		d.enabledChanged = d.enabled
@@ -165,8 +172,8 @@ func (s *Store) Disable(at At) error {
 	})
 }
 
-// CheckPassword returns the hash of the user's password if password is right. It takes the time of
-// bcrypt, without holding a lock.
+// CheckPassword returns the user's stored password hash if password matches it. It runs bcrypt and is
+// therefore slow, but it holds no lock.
 func (s *Store) CheckPassword(username, password string) (hash []byte, err error) {
 	a := s.state.Load()
 	if !a.enabled {
@@ -185,8 +192,8 @@ func (s *Store) CheckPassword(username, password string) (hash []byte, err error
 	return u.Password, nil
 }
 
-// HasPassword reports whether the user still has the password whose hash CheckPassword returned.
-// Then that check need not be repeated.
+// HasPassword reports whether the user's stored password hash is still the one that CheckPassword
+// returned, in which case the slow check need not be repeated.
 func (s *Store) HasPassword(username string, hash []byte) bool {
 	u := s.state.Load().users[username]
 	return u != nil && bytes.Equal(u.Password, hash)
@@ -205,7 +212,7 @@ func (s *Store) Authenticate(at At, r *pb.InternalAuthenticateRequest) (token st
 	return s.tokens.Assign(Entry{Index: at.Index, Secret: r.SimpleToken}, r.Name, a.revision)
 }
 
-// Permission checks. Everything is permitted while authentication is off.
+// The following methods check permissions. While authentication is disabled, they permit everything.
 
 // MayRead returns an error unless the caller may read all of keys.
 func (s *Store) MayRead(who *Info, keys interval.Interval) error {
@@ -217,12 +224,12 @@ func (s *Store) MayWrite(who *Info, keys interval.Interval) error {
 	return s.checkKeys(who, func(r *rights) bool { return r.write.Covers(keys) })
 }
 
-// MayReadAll is MayRead for a collection of separate keys, such as those of a lease.
+// MayReadAll is like MayRead, but for a collection of separate keys, such as those of a lease.
 func (s *Store) MayReadAll(who *Info, keys interval.Seeker) error {
 	return s.checkKeys(who, func(r *rights) bool { return r.read.CoversAll(keys) })
 }
 
-// MayWriteAll is MayWrite for a collection of separate keys, such as those of a lease.
+// MayWriteAll is like MayWrite, but for a collection of separate keys, such as those of a lease.
 func (s *Store) MayWriteAll(who *Info, keys interval.Seeker) error {
 	return s.checkKeys(who, func(r *rights) bool { return r.write.CoversAll(keys) })
 }
@@ -238,6 +245,7 @@ func (s *Store) checkKeys(who *Info, sufficient func(*rights) bool) error {
 	case who.Revision < a.revision:
 		return ErrAuthOldRevision
 	}
+
 	r := a.rights[who.Username]
 	if r == nil || !r.root && !sufficient(r) {
 		return ErrPermissionDenied
@@ -245,7 +253,7 @@ func (s *Store) checkKeys(who *Info, sufficient func(*rights) bool) error {
 	return nil
 }
 
-// MustBeRoot returns an error unless the caller has the role root, which is needed to change users
+// MustBeRoot returns an error unless the caller has the root role, which is needed to change users
 // and roles, and for maintenance.
 func (s *Store) MustBeRoot(who *Info) error {
 	a := s.state.Load()
@@ -280,8 +288,9 @@ func (s *Store) MustBeUser(who *Info) error {
 	return nil
 }
 
-// Identify returns the user of the call with ctx; nil if it has no credentials, or authentication
-// is off. Common names of certificates are used only with trustCertificates.
+// Identify returns the user whose credentials are in ctx. It returns nil if there are none or if
+// authentication is disabled. The common name in a client certificate counts only if
+// trustCertificates is true.
 func (s *Store) Identify(ctx context.Context, trustCertificates bool) (*Info, error) {
 	a := s.state.Load()
 	if !a.enabled {
@@ -290,6 +299,7 @@ func (s *Store) Identify(ctx context.Context, trustCertificates bool) (*Info, er
 	if IsRoot(ctx) {
 		return &Info{Username: Root, Revision: a.revision}, nil
 	}
+
 	switch c := CredentialsFrom(ctx); {
 	case c.identity != nil:
 		if !s.HasPassword(c.identity.username, c.identity.password) {
@@ -301,12 +311,12 @@ func (s *Store) Identify(ctx context.Context, trustCertificates bool) (*Info, er
 		if !ok {
 			return nil, ErrInvalidAuthToken
 		}
-		if who.Revision < a.revision { // a signed token, possibly from before a change of the password
+		if who.Revision < a.revision { // a signed token that may predate a password change
 			return nil, ErrAuthOldRevision
 		}
-		// Or this member lags behind the one that signed it. Permissions are checked by the auth store of
-		// this member, so the entry must have their revision: with a later one it would not be refused
-		// as too old.
+		// The token's revision can also be too new, if this member lags behind the one that signed
+		// it. Permissions are checked against this member's state, so the entry has to carry that
+		// state's revision. With a later one, it would escape being rejected as too old.
 		who.Revision = a.revision
 		return who, nil
 	case c.CommonName != "" && trustCertificates:
@@ -315,14 +325,15 @@ func (s *Store) Identify(ctx context.Context, trustCertificates bool) (*Info, er
 	return nil, nil
 }
 
-// KeepIdentity returns a context for a stream, which may live longer than an unused token. The
-// identity stays valid until the user is deleted or gets another password. Permissions are checked
-// each time.
+// KeepIdentity returns a context in which the caller stays identified even if their token expires.
+// It is meant for streams, which can outlive an idle token. The identity remains valid until the
+// user is deleted or their password changes. Permissions are still checked on every use.
 func (s *Store) KeepIdentity(ctx context.Context, trustCertificates bool) context.Context {
 	who, err := s.Identify(ctx, trustCertificates)
 	if err != nil || who == nil {
 		return ctx
 	}
+
 	c := CredentialsFrom(ctx)
 	if u := s.state.Load().users[who.Username]; u != nil {
 		c.identity = &identity{username: who.Username, password: u.Password}
@@ -330,8 +341,8 @@ func (s *Store) KeepIdentity(ctx context.Context, trustCertificates bool) contex
 	return WithCredentials(ctx, c)
 }
 
-// Reasons to refuse a request. The texts are those of etcd 3.4; the gRPC statuses that clients see
-// are in ch08's rpctypes.
+// These errors explain why a request was rejected. Their texts match etcd 3.4. Package rpctypes in
+// chapter 8 maps them to the gRPC statuses that clients see.
 var (
 	ErrRootUserNotExist     = errors.New("auth: root user does not exist")
 	ErrRootRoleNotExist     = errors.New("auth: root user does not have root role")
@@ -357,8 +368,9 @@ var (
 // maxNameBytes is the longest key that the database accepts.
 const maxNameBytes = 32768
 
-// CheckName refuses the name of a new user or role that cannot be stored. It is called BEFORE the
-// proposal: a member of 3.4 panics when it applies such an entry, and again at each start.
+// CheckName returns ErrNameTooLong if the name of a new user or role is too long to be stored. It
+// must be called before the request is proposed, because an etcd 3.4 member panics when it applies
+// such an entry, and again at every restart.
 func CheckName(name string) error {
 	if len(name) > maxNameBytes {
 		return ErrNameTooLong
@@ -367,6 +379,8 @@ func CheckName(name string) error {
 }
 
 var currentRevision = promauto.NewGauge(prometheus.GaugeOpts{
-	Namespace: "etcd_debugging", Subsystem: "auth", Name: "revision",
-	Help: "A number that grows with every change to users, roles or permissions.",
+	Namespace: "etcd_debugging",
+	Subsystem: "auth",
+	Name:      "revision",
+	Help:      "A number that grows with every change to users, roles or permissions.",
 })

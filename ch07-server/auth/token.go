@@ -4,16 +4,17 @@ import "context"
 
 // Credentials are the proof of identity that comes with a call.
 type Credentials struct {
-	// Token is from Authenticate; "" if there is none.
+	// Token is a token returned by Authenticate, or "" if there is none.
 	Token string
-	// CommonName is from the client's certificate, which the listener has verified. It is used if
-	// there is no token, and if the server is configured to trust certificates.
+
+	// CommonName comes from the client's certificate, which the listener has verified. It is used
+	// only if there is no token and the server is configured to trust certificates.
 	CommonName string
 
-	identity *identity // nil: the user is not identified yet
+	identity *identity // set by Store.KeepIdentity
 }
 
-// identity is a user that was identified, with the password hash at that time.
+// An identity is a user who has been identified, along with their password hash at that time.
 type identity struct {
 	username string
 	password []byte
@@ -22,18 +23,18 @@ type identity struct {
 type credentialsKey struct{}
 type rootKey struct{}
 
-// WithCredentials returns a context with the credentials of a call.
+// WithCredentials returns a copy of ctx that carries the caller's credentials.
 func WithCredentials(ctx context.Context, c Credentials) context.Context {
 	return context.WithValue(ctx, credentialsKey{}, c)
 }
 
-// WithCredentialsOf is WithCredentials for calls that rarely need them: only then it calls of to
-// get them from the context.
+// WithCredentialsOf is like WithCredentials, but extracts the credentials lazily, by calling of
+// whenever they are needed. That saves the work for calls that never look at them.
 func WithCredentialsOf(ctx context.Context, of func(context.Context) Credentials) context.Context {
 	return context.WithValue(ctx, credentialsKey{}, of)
 }
 
-// CredentialsFrom returns the credentials in ctx, empty ones if there are none.
+// CredentialsFrom returns the credentials in ctx, or the zero value if there are none.
 func CredentialsFrom(ctx context.Context) Credentials {
 	switch c := ctx.Value(credentialsKey{}).(type) {
 	case Credentials:
@@ -44,11 +45,11 @@ func CredentialsFrom(ctx context.Context) Credentials {
 	return Credentials{}
 }
 
-// WithRoot returns a context with all permissions, for what the server does by itself. It MUST NOT
-// be used for requests of clients.
+// WithRoot returns a context that has every permission. It is for requests that the server makes on
+// its own behalf, and must never be used for a client's request.
 func WithRoot(ctx context.Context) context.Context { return context.WithValue(ctx, rootKey{}, true) }
 
-// IsRoot reports whether ctx is from WithRoot.
+// IsRoot reports whether ctx is derived from a context returned by WithRoot.
 func IsRoot(ctx context.Context) bool { return ctx.Value(rootKey{}) != nil }
 
 // Info is the identity of a caller: a user, and the auth revision at which the user was
@@ -58,43 +59,50 @@ type Info struct {
 	Revision uint64
 }
 
-// Entry has all that a token may depend on, so that all members create the same one: the raft
-// index of the Authenticate entry, and the secret that the proposing member put into it.
+// An Entry holds the parts of an Authenticate entry that a token may depend on, so that all members
+// create the same token. They are its Raft index and the secret that the proposing member chose.
 type Entry struct {
 	Index  uint64
 	Secret string
 }
 
-// TokenProvider creates tokens and finds the user of a token. All methods may be called
-// concurrently.
+// A TokenProvider issues tokens and maps them back to users. It must be safe for concurrent use.
 type TokenProvider interface {
-	// Enable and Disable are called when authentication is switched on and off;
-	// while it is off there are no tokens.
+	// Enable and Disable are called when authentication is enabled and disabled. Disable discards
+	// all tokens that the provider stores.
 	Enable()
 	Disable()
-	// NewSecret returns the secret for an Authenticate entry; "" if the provider needs none.
+
+	// NewSecret returns the secret to put in an Authenticate entry, or "" if the provider needs none.
 	NewSecret() string
-	// Assign creates the token of an Authenticate entry, at each member that applies it.
+
+	// Assign creates the token for an Authenticate entry. Every member calls it when it applies the
+	// entry.
 	Assign(e Entry, username string, revision uint64) (token string, err error)
-	// Info returns the user of a token; ok is false if it is unknown or has expired. A provider whose
-	// tokens contain no revision returns the given one.
+
+	// Info returns the user that a token belongs to, or false if the token is unknown or has
+	// expired. If the provider's tokens do not contain an auth revision, the result uses the given
+	// one.
 	Info(ctx context.Context, token string, revision uint64) (info *Info, ok bool)
-	// InvalidateUser invalidates the user's tokens.
+
+	// InvalidateUser invalidates all of the user's tokens, if the provider is able to.
 	InvalidateUser(username string)
-	// Follow is called once, before all other methods, with the progress of the member.
+
+	// Follow tells the provider how to observe the member's progress. It is called once, before the
+	// member serves any request.
 	Follow(p Progress)
 }
 
-// Progress shows how far a member has applied the log. EtcdServer implements
-// it.
+// Progress reports how far a member has applied the log. It is implemented by EtcdServer.
 type Progress interface {
 	AppliedIndex() uint64
-	// LinearizableReadNotify returns when this member has applied everything that was
-	// acknowledged before the call.
+
+	// LinearizableReadNotify blocks until this member has applied every write acknowledged before
+	// the call.
 	LinearizableReadNotify(ctx context.Context) error
 }
 
-// noTokens is the provider of a member without tokens.
+// noTokens is a TokenProvider that issues no tokens and accepts none.
 type noTokens struct{}
 
 func (noTokens) Enable()                                            {}

@@ -9,18 +9,18 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 )
 
-// ErrVerifyOnly is the error of a member that has only the public key: it can verify tokens, but
-// not create them.
+// ErrVerifyOnly is returned when a member that has only the public key is asked to issue a token.
 var ErrVerifyOnly = errors.New("auth: token signing attempted with verify-only key")
 
-// signedTokens are the tokens of --auth-token jwt (RFC 7519): the user's name, the revision of the
-// auth store and the end of the token's life, signed. Members do not store them, so they survive
-// restarts, and a member that lags behind accepts them; but they cannot be revoked. The revision
-// replaces that: a call fails with ErrAuthOldRevision after ANY change of users and roles, and its
-// client signs in again.
+// signedTokens is the provider for --auth-token jwt (RFC 7519). A token contains the user's name,
+// the auth revision and an expiry time, and is signed. Because the members do not store these
+// tokens, they survive restarts, and a lagging member accepts them. But they cannot be revoked
+// either. Instead, any change to users or roles makes all existing tokens fail with
+// ErrAuthOldRevision, and their clients sign in again.
 //
-// Tokens are refused if they have another algorithm than the configured one (above all "none", or
-// an RSA public key used as an HMAC secret), no name, no revision, or no expiry (regression A6).
+// A token is rejected if it lacks a name, a revision or an expiry time, or if it uses any algorithm
+// but the configured one. That stops the well-known attacks with the algorithm "none" and with an
+// RSA public key used as an HMAC secret (regression A6).
 type signedTokens struct {
 	ttl    time.Duration
 	keys   keyPair
@@ -28,7 +28,7 @@ type signedTokens struct {
 	parser *jwt.Parser
 }
 
-// claims is the content of a token, with the names of etcd.
+// claims is the payload of a token. The JSON names are the same as in etcd.
 type claims struct {
 	Username string  `json:"username"`
 	Revision *uint64 `json:"revision"`
@@ -40,6 +40,7 @@ func newSignedTokens(o jwtOptions) (*signedTokens, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	parser := jwt.NewParser(
 		jwt.WithValidMethods([]string{o.method.Alg()}),
 		jwt.WithExpirationRequired(),
@@ -48,8 +49,8 @@ func newSignedTokens(o jwtOptions) (*signedTokens, error) {
 	return s, s.try()
 }
 
-// try signs and verifies a token, so that a key that does not fit its method (too short, or of
-// another curve) is found at the start, and not when the first user signs in.
+// try signs a test token. A key that does not suit the signing method, because it is too short or
+// uses the wrong curve, is thus detected at startup rather than when the first user signs in.
 func (s *signedTokens) try() error {
 	if s.keys.sign == nil {
 		return nil
@@ -64,8 +65,10 @@ func (s *signedTokens) Assign(_ Entry, username string, revision uint64) (string
 	if s.keys.sign == nil {
 		return "", ErrVerifyOnly
 	}
+
 	token := jwt.NewWithClaims(s.method, claims{
-		Username: username, Revision: &revision,
+		Username:         username,
+		Revision:         &revision,
 		RegisteredClaims: jwt.RegisteredClaims{ExpiresAt: jwt.NewNumericDate(time.Now().Add(s.ttl))},
 	})
 	text, err := token.SignedString(s.keys.sign)
@@ -85,7 +88,7 @@ func (s *signedTokens) Info(_ context.Context, token string, _ uint64) (*Info, b
 	return &Info{Username: c.Username, Revision: *c.Revision}, true
 }
 
-// These methods have no meaning for tokens that are not stored.
+// The remaining TokenProvider methods have nothing to do, because these tokens are not stored.
 
 func (*signedTokens) Enable()               {}
 func (*signedTokens) Disable()              {}

@@ -13,19 +13,22 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 )
 
-// ErrInvalidAuthOpts is the cause of every error about --auth-token.
+// ErrInvalidAuthOpts is wrapped by every error that NewTokenProvider returns.
 var ErrInvalidAuthOpts = errors.New("auth: invalid auth options")
 
-// DefaultJWTTTL is how long a signed token is valid without ttl=.
+// DefaultJWTTTL is how long a signed token is valid if the ttl option is not given.
 const DefaultJWTTTL = 5 * time.Minute
 
-// NewTokenProvider reads the value of --auth-token: "simple", or "jwt" with
-// sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=5m (RS, PS, ES and HS, each with 256, 384 or
-// 512; HS has its secret in priv-key). simpleTTL is --auth-token-ttl; 0 is the default. "" means
-// no tokens at all.
+// NewTokenProvider returns the provider described by spec, the value of --auth-token. If spec is
+// empty, no tokens are issued. Otherwise it has one of these forms:
 //
-// It is stricter than 3.4, which accepts unknown options, keys that do not belong together, and a
-// TTL of 0.
+//	simple
+//	jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=5m
+//
+// The signing method is RS, PS, ES or HS, followed by 256, 384 or 512. For HS, priv-key names the
+// shared secret. simpleTTL is the value of --auth-token-ttl, where 0 means DefaultTokenTTL.
+//
+// Unlike etcd 3.4, NewTokenProvider rejects unknown options, keys that do not form a pair, and ttl=0.
 func NewTokenProvider(spec string, simpleTTL time.Duration) (TokenProvider, error) {
 	kind, rest, _ := strings.Cut(spec, ",")
 	switch kind {
@@ -106,7 +109,8 @@ func (o *jwtOptions) set(name, value string) (err error) {
 	return nil
 }
 
-// keyPair has the key to sign (nil: this member cannot) and the key to verify.
+// A keyPair holds the keys for signing and verifying tokens. sign is nil on a member that can only
+// verify.
 type keyPair struct{ sign, verify any }
 
 func loadKeys(o jwtOptions) (k keyPair, err error) {
@@ -118,6 +122,7 @@ func loadKeys(o jwtOptions) (k keyPair, err error) {
 	if err != nil {
 		return k, err
 	}
+
 	switch o.method.(type) {
 	case *jwt.SigningMethodRSA, *jwt.SigningMethodRSAPSS:
 		return pairOf(priv, pub, jwt.ParseRSAPrivateKeyFromPEM, jwt.ParseRSAPublicKeyFromPEM,
@@ -145,8 +150,7 @@ func readKey(option, file string) ([]byte, error) {
 	return data, nil
 }
 
-// pairOf reads a key pair from PEM files. The public key may be missing, because the private key
-// contains it; without the private key the member can only verify.
+// A publicKey is an RSA or ECDSA public key.
 type publicKey interface {
 	Equal(crypto.PublicKey) bool
 }
@@ -162,6 +166,7 @@ func pairOf[Private any, Public publicKey](
 	if priv == nil && pub == nil {
 		return k, errors.New("missing key data: priv-key=FILE, or pub-key=FILE to verify only")
 	}
+
 	if pub != nil {
 		p, err := parsePublic(pub)
 		if err != nil {
@@ -169,6 +174,7 @@ func pairOf[Private any, Public publicKey](
 		}
 		k.verify = p
 	}
+
 	if priv != nil {
 		p, err := parsePrivate(priv)
 		if err != nil {

@@ -10,28 +10,28 @@ import (
 	"time"
 )
 
-// DefaultTokenTTL is how long an unused token is valid.
+// DefaultTokenTTL is how long a simple token stays valid without being used.
 const DefaultTokenTTL = 5 * time.Minute
 
-// simplePrefixLetters is how many letters a simple token has before its index: 16 letters of 52
-// are 91 bits, too many to guess.
+// simplePrefixLetters is the number of random letters in a simple token. Sixteen letters from an
+// alphabet of 52 amount to 91 bits, which is too many to guess.
 const simplePrefixLetters = 16
 
-// simpleTokens are the tokens of --auth-token simple: random letters, a dot, and the index of the
-// log entry that created them ("pXcQjdPOFyVmTGdS.102"). The letters are in that entry, so all
-// members that apply it know the token. They keep it only in memory: after a restart or a snapshot
-// from the leader a member has lost its tokens, and clients sign in again.
+// simpleTokens is the provider for --auth-token simple. A token consists of random letters, a dot,
+// and the index of the entry that created it, as in "pXcQjdPOFyVmTGdS.102". The letters are in that
+// entry, so every member that applies it knows the token. Tokens are kept only in memory. A member
+// loses them when it restarts or installs a snapshot, and its clients then sign in again.
 //
-// A token contains no permissions: these are checked at each call. So a token becomes invalid only
-// when the user gets a new password or is deleted, when authentication is switched off, or when it
-// is not used for its TTL. Each member measures this time by itself; it has no effect on applying
-// entries.
+// A token carries no permissions, which are checked on every call instead. It therefore stays valid
+// until the user is deleted, the password changes, authentication is disabled, or it goes unused
+// for its TTL. Each member measures that time on its own, which is safe because it has no effect on
+// how entries are applied.
 //
-// Invariants
-//  1. While disabled there are no tokens.
-//  2. A token is valid until `until`, which each use extends to ttl from then.
-//  3. An expired token is removed within another ttl if new tokens are created: there is no
-//     goroutine for it (regression A6), Assign calls sweep.
+// Invariants:
+//  1. While the provider is disabled, it holds no tokens.
+//  2. Each use of a token extends its validity to ttl from that moment.
+//  3. As long as new tokens are being issued, an expired one is removed within another ttl. Assign
+//     does that, so no background goroutine is needed (regression A6).
 type simpleTokens struct {
 	ttl time.Duration
 
@@ -76,7 +76,8 @@ func (s *simpleTokens) Disable() {
 	clear(s.tokens)
 }
 
-// NewSecret implements TokenProvider: letters of either case, as in 3.4.
+// NewSecret implements TokenProvider. As in etcd 3.4, the secret consists of uppercase and
+// lowercase letters.
 func (s *simpleTokens) NewSecret() string {
 	const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 	out := make([]byte, 0, simplePrefixLetters)
@@ -84,7 +85,8 @@ func (s *simpleTokens) NewSecret() string {
 	for len(out) < simplePrefixLetters {
 		rand.Read(random) // never fails
 		for _, b := range random {
-			// 208 = 4 × 52: beyond that some letters would come more often than others.
+			// Skip bytes from 208 = 4 × 52 upward, which would make some letters more likely than
+			// others.
 			if b < 208 && len(out) < simplePrefixLetters {
 				out = append(out, letters[b%52])
 			}
@@ -99,15 +101,16 @@ func (s *simpleTokens) Assign(e Entry, username string, _ uint64) (string, error
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.enabled {
-		return "", nil // as in 3.4: no call needs it
+		return "", nil // as in etcd 3.4; no call needs a token while authentication is disabled
 	}
+
 	now := time.Now()
 	s.sweep(now)
 	s.tokens[token] = &simpleToken{username: username, until: now.Add(s.ttl)}
 	return token, nil
 }
 
-// sweep removes expired tokens, at most once in a ttl (invariant 3).
+// sweep removes expired tokens, but does so at most once per ttl (invariant 3).
 func (s *simpleTokens) sweep(now time.Time) {
 	if now.Before(s.nextScan) {
 		return
@@ -120,10 +123,10 @@ func (s *simpleTokens) sweep(now time.Time) {
 	}
 }
 
-// Info implements TokenProvider. If the user signed in at another member, the entry of the token
-// may not be applied here yet: then this member catches up once, and tries again. It does not wait
-// for the index in the token, which any client can invent; 3.4 waits for it as long as the call
-// lasts.
+// Info implements TokenProvider. If the user signed in at another member, this one may not have
+// applied the token's entry yet. In that case it catches up with the leader and looks again. Unlike
+// etcd 3.4, it does not wait for the index in the token, because a client can make up an index that
+// will never be reached.
 func (s *simpleTokens) Info(ctx context.Context, token string, revision uint64) (*Info, bool) {
 	info, ok := s.use(token, revision)
 	if ok || !s.mayBeUnapplied(token) {
@@ -135,7 +138,7 @@ func (s *simpleTokens) Info(ctx context.Context, token string, revision uint64) 
 	return s.use(token, revision)
 }
 
-// use finds a valid token and extends it (invariant 2).
+// use looks up a token and, if it is still valid, extends its life (invariant 2).
 func (s *simpleTokens) use(token string, revision uint64) (*Info, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -155,8 +158,8 @@ func (s *simpleTokens) currentProgress() Progress {
 	return s.progress
 }
 
-// mayBeUnapplied reports whether the token can be from an entry that this member has not applied
-// yet.
+// mayBeUnapplied reports whether the token could come from an entry that this member has not
+// applied yet.
 func (s *simpleTokens) mayBeUnapplied(token string) bool {
 	letters, digits, ok := strings.Cut(token, ".")
 	index, err := strconv.ParseUint(digits, 10, 64)

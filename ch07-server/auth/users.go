@@ -7,9 +7,10 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// Users. Each method that takes an At applies an entry, exactly as etcd 3.4 does.
+// The methods in this file that take an At apply an entry, and must do so exactly as etcd 3.4 does.
 
-// UserAdd creates a user without roles. A hash in the request is ignored, as in 3.4.
+// UserAdd creates a user with no roles. As in etcd 3.4, a pre-hashed password in the request is
+// ignored.
 func (s *Store) UserAdd(at At, r *pb.AuthUserAddRequest) error {
 	return s.change(at, func(d *draft) error {
 		if r.Name == "" {
@@ -21,6 +22,7 @@ func (s *Store) UserAdd(at At, r *pb.AuthUserAddRequest) error {
 		if d.user(r.Name) != nil {
 			return ErrUserAlreadyExist
 		}
+
 		u := &authpb.User{Name: []byte(r.Name), Options: &authpb.UserAddOptions{}}
 		u.Options.NoPassword = r.GetOptions().GetNoPassword()
 		if !u.Options.NoPassword {
@@ -69,8 +71,8 @@ func (s *Store) UserChangePassword(at At, r *pb.AuthUserChangePasswordRequest) e
 	return err
 }
 
-// UserGrantRole gives a user a role. If the user has it already, nothing changes, and it is no
-// error.
+// UserGrantRole grants a role to a user. If the user already has the role, it does nothing and
+// returns nil.
 func (s *Store) UserGrantRole(at At, r *pb.AuthUserGrantRoleRequest) error {
 	return s.change(at, func(d *draft) error {
 		u := d.user(r.User).CloneVT()
@@ -83,6 +85,7 @@ func (s *Store) UserGrantRole(at At, r *pb.AuthUserGrantRoleRequest) error {
 		if slices.Contains(u.Roles, r.Role) {
 			return nil
 		}
+
 		u.Roles = append(u.Roles, r.Role)
 		slices.Sort(u.Roles)
 		d.putUser(u)
@@ -91,7 +94,7 @@ func (s *Store) UserGrantRole(at At, r *pb.AuthUserGrantRoleRequest) error {
 	})
 }
 
-// UserRevokeRole takes a role from a user.
+// UserRevokeRole revokes a role from a user.
 func (s *Store) UserRevokeRole(at At, r *pb.AuthUserRevokeRoleRequest) error {
 	return s.change(at, func(d *draft) error {
 		if d.enabled && r.Name == Root && r.Role == Root {
@@ -110,14 +113,14 @@ func (s *Store) UserRevokeRole(at At, r *pb.AuthUserRevokeRoleRequest) error {
 	})
 }
 
-// withoutRole removes the role from u, and reports whether u had it.
+// removeRole removes a role from u, and reports whether u had it.
 func removeRole(u *authpb.User, role string) bool {
 	had := len(u.Roles)
 	u.Roles = slices.DeleteFunc(u.Roles, func(name string) bool { return name == role })
 	return len(u.Roles) < had
 }
 
-// UserRoles lists a user's roles by name.
+// UserRoles returns the names of a user's roles, in order.
 func (s *Store) UserRoles(username string) ([]string, error) {
 	u := s.state.Load().users[username]
 	if u == nil {
@@ -126,7 +129,7 @@ func (s *Store) UserRoles(username string) ([]string, error) {
 	return slices.Clone(u.Roles), nil
 }
 
-// Users lists all users by name.
+// Users returns the names of all users, in order.
 func (s *Store) Users() []string { return sortedNames(s.state.Load().users) }
 
 // HasRole reports whether a user has a role.

@@ -26,6 +26,8 @@ var (
 	}
 )
 
+// permissions plays the scene "auth", which shows how permissions are checked when an entry is
+// applied.
 func permissions(story lang.Story, m machine) error {
 	header := func(user string) *pb.RequestHeader {
 		return &pb.RequestHeader{Username: user, AuthRevision: m.Accounts().Revision()}
@@ -39,11 +41,14 @@ func permissions(story lang.Story, m machine) error {
 		{AuthUserAdd: &pb.AuthUserAddRequest{Name: "root", Password: "r"}},
 		{AuthUserAdd: &pb.AuthUserAddRequest{Name: "app", Password: "a"}},
 		{AuthUserGrantRole: &pb.AuthUserGrantRoleRequest{User: "root", Role: "root"}},
-		{AuthRoleAdd: &pb.AuthRoleAddRequest{Name: "writer"}}, {AuthRoleGrantPermission: mayWrite}, {AuthUserGrantRole: writer},
+		{AuthRoleAdd: &pb.AuthRoleAddRequest{Name: "writer"}},
+		{AuthRoleGrantPermission: mayWrite},
+		{AuthUserGrantRole: writer},
 		{AuthEnable: &pb.AuthEnableRequest{}},
 	} {
 		scene.Must(m.commit(r.MarshalVTStrict).Err)
 	}
+
 	m.table = authTable(story, m)
 	put := &pb.InternalRaftRequest{
 		Header: header("app"),
@@ -62,6 +67,7 @@ func permissions(story lang.Story, m machine) error {
 	regrant := &pb.InternalRaftRequest{Header: header("root"), AuthUserGrantRole: writer}
 	scene.Must(m.commit(regrant.MarshalVTStrict).Err)
 	m.table.next("OK")
+
 	who := &auth.Info{Username: "app", Revision: m.Accounts().Revision()}
 	peek := &pb.PutRequest{Key: []byte("a"), PrevKv: true}
 	err := apply.Permitted(m.Accounts(), m.Lessor(), who, &pb.InternalRaftRequest{Put: peek})
@@ -88,6 +94,7 @@ func permissions(story lang.Story, m machine) error {
 	story.Show("crash in entry %d: consistent index=%d  auth revision=%d",
 		index, m.Backend().ConsistentIndex(), m.Accounts().Revision())
 	m.table.next("")
+
 	scene.Must(m.commit(entry.MarshalVTStrict).Err)
 	story.Show("after the replay: auth revision=%d", m.Accounts().Revision())
 	m.table.next("")

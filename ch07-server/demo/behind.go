@@ -12,6 +12,7 @@ var fallingBehind = lang.Text{
 	ZH: "每%d個條目做一次快照，並保留快照之前的%d個條目。m3停機兩次：",
 }
 
+// behind shows a member that catches up first from the leader's log, and then from a snapshot.
 func behind(story lang.Story, g *group) error {
 	const every, kept = 20, 10
 	story.Scene(fallingBehind, every, kept)
@@ -20,6 +21,7 @@ func behind(story lang.Story, g *group) error {
 		m.cfg.SnapshotCatchUpEntries = kept
 	}
 	g.run(g.names...)
+
 	m1, m3 := g.m["m1"], g.m["m3"]
 	for _, puts := range []int{5, 100} {
 		g.Stop("m3")
@@ -27,6 +29,7 @@ func behind(story lang.Story, g *group) error {
 			scene.Must(m1.put("k", fmt.Sprint(i+1)))
 		}
 		g.run("m3")
+
 		installed := m3.log.count("applying a snapshot")
 		story.Show("m3 misses %3d puts: snapshots installed=%d  get k=%s", puts, installed, m3.get(serializable))
 		scene.Check((installed > 0) == (puts > kept), "only a member behind the kept entries needs a snapshot")

@@ -11,6 +11,7 @@ var leasing = lang.Text{
 	ZH: "關於租約和歷史的條目，每行是索引、請求、套用後的revision和結果：",
 }
 
+// compact shows which of the entries for leases and compactions create a revision.
 func compact(story lang.Story, m machine) error {
 	m.table = compactTable(story, m)
 	story.Scene(leasing)
@@ -20,6 +21,7 @@ func compact(story lang.Story, m machine) error {
 		m.tell(story, "put "+key+" with lease 7", &pb.InternalRaftRequest{Put: put})
 	}
 	m.tell(story, "revoke lease 7", &pb.InternalRaftRequest{LeaseRevoke: &pb.LeaseRevokeRequest{ID: 7}})
+
 	compaction := &pb.InternalRaftRequest{Compaction: &pb.CompactionRequest{Revision: 4}}
 	m.tell(story, "compact at 4", compaction)
 	m.tell(story, "compact at 4", compaction)

@@ -29,11 +29,14 @@ const (
 	valueBytes = 16 << 10
 )
 
+// full fills the database until it reaches its quota, and shows what the NOSPACE and CORRUPT alarms
+// allow.
 func full(story lang.Story, m *member) error {
 	m.cfg.QuotaBackendBytes = quotaBytes
 	if err := m.start(); err != nil {
 		return err
 	}
+
 	table := fullTable(story, m)
 	tell := func(what, response string) {
 		var alarms []pb.AlarmType
@@ -43,6 +46,7 @@ func full(story lang.Story, m *member) error {
 		story.Show("%-14s %-27s size=%.0f MiB  alarms=%v", what, response, float64(m.Backend().Size())/mib, alarms)
 		table.next(response)
 	}
+
 	story.Scene(filling, quotaBytes/mib)
 	tell("put k one", outcome(m.put("k", "one")))
 	tell("put big, often", outcome(fill(m)))
@@ -51,9 +55,11 @@ func full(story lang.Story, m *member) error {
 		return err
 	}
 	tell("restart", "")
+
 	inner := txnOf(&pb.PutRequest{Key: []byte("big"), Value: make([]byte, valueBytes)}).Txn
 	_, err := m.Txn(ctx, &pb.TxnRequest{
-		// It holds. Without a compare, apply.BindToAuthRevision would add a put that is counted.
+		// This comparison is always true. Without one, apply.BindToAuthRevision would add a
+		// top-level put, which would count toward the quota.
 		Compare: []*pb.Compare{{Key: []byte("missing")}},
 		Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestTxn{RequestTxn: inner}}},
 	})
@@ -84,14 +90,15 @@ func full(story lang.Story, m *member) error {
 	return nil
 }
 
-// fill writes until a put is refused, at most twice the quota.
+// fill overwrites one key until a put fails, and returns that error. It gives up after writing
+// twice the quota.
 func fill(m *member) error {
 	value := strings.Repeat("x", valueBytes)
 	for range 2 * quotaBytes / valueBytes {
 		if err := m.put("big", value); err != nil {
 			return err
 		}
-		m.Backend().ForceCommit() // the size is measured at each commit
+		m.Backend().ForceCommit() // the database updates its size only when it commits
 	}
 	return nil
 }

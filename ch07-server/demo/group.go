@@ -13,7 +13,7 @@ import (
 	"insideetcd/ch07-server/etcdserver/servertest"
 )
 
-// group is a cluster of several members, m1, m2, …, with an election timeout of one second.
+// A group is a cluster whose members are named m1, m2 and so on. Its election timeout is one second.
 type group struct {
 	*servertest.Cluster
 	dir   string
@@ -21,7 +21,7 @@ type group struct {
 	m     map[string]*member
 }
 
-// withGroup gives a scene a cluster of n members that are not started yet.
+// withGroup wraps a scene so that it gets a cluster of n members, none of which has been started.
 func withGroup(n int, play func(lang.Story, *group) error) func(lang.Story) error {
 	return withDir(func(story lang.Story, dir string) error {
 		g := &group{Cluster: servertest.New(), dir: dir, m: map[string]*member{}}
@@ -48,7 +48,7 @@ func (g *group) configure(name string, all []string) *member {
 	return m
 }
 
-// run starts members, and returns when they are ready and m1 leads.
+// run starts the named members, waits until they are ready, and makes m1 the leader.
 func (g *group) run(names ...string) {
 	for _, name := range names {
 		s, err := g.Start(g.m[name].cfg)
@@ -58,18 +58,20 @@ func (g *group) run(names ...string) {
 	for _, name := range names {
 		scene.Must(g.m[name].awaitReady())
 	}
+
 	m1 := g.m["m1"]
 	until("m1 leads", func() bool {
 		for _, m := range g.m {
 			if m.EtcdServer != nil && m != m1 && m.ID() == m1.Leader() {
-				_ = m.MoveLeader(ctx, m1.ID()) // tried again until it has worked
+				_ = m.MoveLeader(ctx, m1.ID()) // if this fails, until tries again
 			}
 		}
 		return m1.Leader() == m1.ID()
 	})
 }
 
-// until waits for a condition, and ends the scene if it does not come about.
+// until waits for a condition to hold. If that takes too long, it fails the scene with the
+// description in what.
 func until(what string, holds func() bool) {
 	deadline := time.Now().Add(20 * time.Second)
 	for !holds() {
@@ -78,7 +80,7 @@ func until(what string, holds func() bool) {
 	}
 }
 
-// logBuffer keeps the log lines of a member.
+// A logBuffer collects a member's log output. It is safe for concurrent use.
 type logBuffer struct {
 	mu    sync.Mutex
 	lines []byte

@@ -30,6 +30,7 @@ var (
 	}
 )
 
+// handlers sends HTTP requests to the handlers for peers, clients and health probes.
 func handlers(story lang.Story, m *member) error {
 	if err := m.start(); err != nil {
 		return err
@@ -58,7 +59,7 @@ func handlers(story lang.Story, m *member) error {
 	return nil
 }
 
-// ask calls a handler without a socket, and prints the status and the body of its response.
+// ask calls a handler directly, without a socket, and prints the status and the body of its response.
 func ask(story lang.Story, h http.Handler, method, target string) {
 	response := httptest.NewRecorder()
 	limited, cancel := context.WithTimeout(ctx, time.Second)

@@ -24,6 +24,7 @@ var (
 	}
 )
 
+// members adds, updates and removes a learner, and shows when each change takes effect.
 func members(story lang.Story, m *member) error {
 	if err := m.start(); err != nil {
 		return err
@@ -66,7 +67,8 @@ func members(story lang.Story, m *member) error {
 	return nil
 }
 
-// showMembers prints the members of the RaftCluster, and what raft knows about them.
+// showMembers prints each member's role, both according to the RaftCluster and according to Raft
+// itself.
 func showMembers(story lang.Story, m *member) {
 	inRaft := m.RaftStatus().Progress
 	story.Show("  nodes in raft: %d", len(inRaft))
@@ -75,6 +77,7 @@ func showMembers(story lang.Story, m *member) {
 			listed.Name, roleName(listed.IsLearner), roleName(inRaft[uint64(listed.ID)].IsLearner))
 	}
 }
+
 func roleName(isLearner bool) string {
 	if isLearner {
 		return "learner"

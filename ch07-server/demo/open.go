@@ -24,6 +24,8 @@ var (
 	}
 )
 
+// open shows what NewServer does with an empty data directory, with a used one, and with one that
+// has lost its log.
 func open(story lang.Story, m *member) error {
 	table := openTable(story, m)
 	story.Scene(emptyDir)
@@ -56,17 +58,19 @@ func open(story lang.Story, m *member) error {
 	return nil
 }
 
-// showOpening prints the member before and after its start.
+// showOpening opens and starts the member, and prints its state after each of the two steps.
 func showOpening(story lang.Story, m *member, table *table) error {
 	tell := func(after string) {
 		story.Show("%-10s id=%s  members=%d  applied=%d  consistent index=%d",
 			after, m.ID(), len(m.Cluster().Members()), m.AppliedIndex(), m.Backend().ConsistentIndex())
 		table.next("OK")
 	}
+
 	if err := m.open(); err != nil {
 		return err
 	}
 	tell("NewServer:")
+
 	m.Start()
 	if err := m.awaitReady(); err != nil {
 		return err

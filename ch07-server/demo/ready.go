@@ -16,6 +16,7 @@ var twoPuts = lang.Text{
 	ZH: "對唯一的成員送出兩個put。每次都在raft迴圈即將把Ready寫入磁碟時暫停：",
 }
 
+// ready shows that an entry is saved before it is applied, and what happens if it cannot be saved.
 func ready(story lang.Story, m *member) error {
 	d := servertest.NewDisk()
 	m.cfg.LogFS = d
@@ -28,6 +29,7 @@ func ready(story lang.Story, m *member) error {
 	if err := m.start(); err != nil {
 		return err
 	}
+
 	put := func(value string, meanwhile func()) {
 		index := m.AppliedIndex() + 1
 		early := false
@@ -35,10 +37,12 @@ func ready(story lang.Story, m *member) error {
 			early, err = pausedPut(story, m, value, meanwhile)
 			return err
 		}, recorder)
-		// trail.Follow learns the index of a call when its entry is applied, which the second never is.
+		// Filter by hand, because trail.Follow learns a call's index only when its entry is
+		// applied, and the second put's entry never is.
 		hops = slices.DeleteFunc(hops, func(h hop.Hop) bool { return h.Call != call && h.Index != index })
 		drawPaused(story, value, hops, err, early)
 	}
+
 	story.Scene(twoPuts)
 	put("one", func() {})
 	put("two", func() {
@@ -50,8 +54,9 @@ func ready(story lang.Story, m *member) error {
 	return nil
 }
 
-// pausedPut writes k, and calls meanwhile while the raft loop is paused. early is true if the response came before
-// the save.
+// pausedPut writes key k, and calls meanwhile while the Raft loop is paused just before saving the
+// entry. It reports whether the response arrived before the entry was saved, which happens only
+// with a planted bug.
 func pausedPut(story lang.Story, m *member, value string, meanwhile func()) (early bool, err error) {
 	saving := m.pauseAt(hop.Saving)
 	applied := m.AppliedIndex()
@@ -60,12 +65,14 @@ func pausedPut(story lang.Story, m *member, value string, meanwhile func()) (ear
 		_, err := m.Put(hop.With(ctx, call), &pb.PutRequest{Key: []byte("k"), Value: []byte(value)})
 		response <- err
 	}()
+
 	<-saving.reached
 	handed := m.CommittedIndex()
 	story.Show("put k %s: raft has committed entry %d; the apply loop was given entries up to %d",
 		value, m.RaftStatus().Commit, handed)
 	meanwhile()
-	if handed > applied { // then the response does not wait for the disk
+
+	if handed > applied { // the apply loop already has the entry, so the response will not wait for the disk
 		err = <-response
 		story.Show("  answer before the save: %s", outcome(err))
 		close(saving.resume)
@@ -79,12 +86,15 @@ func pausedPut(story lang.Story, m *member, value string, meanwhile func()) (ear
 
 var errBroken = errors.New("the disk is broken")
 
-// drawPaused draws a put of the scene ready. A response that came before the save ends the way.
+// drawPaused draws the path of one put in the scene "ready". If the response came early, the
+// drawing leaves out the save.
 func drawPaused(story lang.Story, value string, hops []hop.Hop, err error, early bool) {
 	w := trail.WayOf("put k "+value, hops)
 	switch {
 	case early:
-		w.Hops = slices.DeleteFunc(w.Hops, func(h trail.Box) bool { return h.Step == hop.Saving || h.Step == hop.Saved })
+		w.Hops = slices.DeleteFunc(w.Hops, func(h trail.Box) bool {
+			return h.Step == hop.Saving || h.Step == hop.Saved
+		})
 		for i := range w.Hops {
 			h := &w.Hops[i]
 			switch h.Step {
@@ -97,7 +107,8 @@ func drawPaused(story lang.Story, value string, hops []hop.Hop, err error, early
 			}
 		}
 	case err != nil:
-		w.Hops = append(w.Hops, trail.Box{Row: "disk", Step: hop.Saved, Broken: true, Sentence: syncFails},
+		w.Hops = append(w.Hops,
+			trail.Box{Row: "disk", Step: hop.Saved, Broken: true, Sentence: syncFails},
 			trail.Box{Row: "call", Step: hop.Answered, Value: "error", Sentence: isStopped.With(err)})
 	}
 	w.DrawHops(story, value)

@@ -14,11 +14,13 @@ var replacing = lang.Text{
 	ZH: "五個成員中的m5永久故障。等其他成員彼此連線滿5秒，再用m6取代它：",
 }
 
+// replace replaces a dead member by adding a learner, promoting it, and removing the old member.
 func replace(story lang.Story, g *group) error {
 	story.Scene(replacing)
 	g.run(g.names...)
 	g.Stop("m5")
-	time.Sleep(5200 * time.Millisecond)
+	time.Sleep(5200 * time.Millisecond) // a member counts as healthy once it has been connected for 5 s
+
 	m1 := g.m["m1"]
 	table := replaceTable(story, g)
 	tell := func(change string, err error) {
@@ -26,6 +28,7 @@ func replace(story lang.Story, g *group) error {
 		story.Show("%-19s voters=%d  majority=%d  %s", change, voters, voters/2+1, outcome(err))
 		table.next(outcome(err))
 	}
+
 	m6 := membership.NewLearner("", servertest.PeerURLs("m6"), "", nil)
 	_, err := m1.AddMember(ctx, *m6)
 	tell("add learner m6", err)
@@ -44,6 +47,7 @@ func replace(story lang.Story, g *group) error {
 		return err == nil
 	})
 	tell("start m6, promote", err)
+
 	_, err = m1.RemoveMember(ctx, g.m["m5"].ID())
 	tell("remove m5", err)
 	scene.Check(len(m1.Cluster().VotingMembers()) == 5, "five voters again")

@@ -28,10 +28,13 @@ var (
 	}
 )
 
+// restore shows that a watcher can silently miss events after a restore, and how bumping the
+// revision prevents that.
 func restore(story lang.Story, m *member) error {
 	tell := func(when string) {
 		story.Show("%-9s member=%s  cluster=%s  revision=%d", when, m.ID(), m.ClusterID(), m.KV().Rev())
 	}
+
 	story.Scene(backingUp)
 	scene.Must(m.start())
 	m.putAll("k", "1", "2")
@@ -57,6 +60,7 @@ func restore(story lang.Story, m *member) error {
 		<-stream.Chan()
 		return stream.Take()[0]
 	}
+
 	story.Scene(restoring)
 	got := resume(0)
 	story.Show("watch from revision %d: no error; %d of 4 puts arrive", next, len(got.Events))
@@ -70,8 +74,7 @@ func restore(story lang.Story, m *member) error {
 	return nil
 }
 
-// restoreFrom starts the member of a new cluster on a copied database. It is the short form of
-// final/cmd/etcdctl/restore.go, a program that cannot be imported. raiseTo is 0, or the new revision.
+// putAll writes each of the values to key in turn.
 func (m *member) putAll(key string, values ...string) {
 	for _, value := range values {
 		scene.Must(m.put(key, value))

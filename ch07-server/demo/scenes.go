@@ -1,6 +1,9 @@
-// Package demo has the tour of chapter 7 (tour.go) and its scenes: scenes.go lists them, and each
-// has a file of its name. setup.go gives them a member, or a state machine without raft; group.go
-// gives them a cluster. The files *_picture.go draw them for the companion.
+// Package demo contains the scenes of chapter 7, which are short demonstrations that run real code,
+// and the tour that plays a few of them in sequence.
+//
+// The scenes are listed in scenes.go, and each has a file of its own. They get a single member or a
+// bare state machine from setup.go, or a whole cluster from group.go. The file entries_picture.go
+// draws them for the browser.
 package demo
 
 import (
@@ -14,7 +17,7 @@ import (
 	"insideetcd/ch07-server/sim/simmember"
 )
 
-// Scenes are explained by the walks in book/.
+// Scenes lists the chapter's scenes. The walks in the book directory explain them.
 var Scenes = []scene.Scene{
 	{Name: "ready", Section: "7.1", Play: withMember(ready),
 		About: lang.Text{EN: "an entry is saved before it is applied", ZH: "條目先寫入磁碟，再套用"}},
@@ -53,7 +56,7 @@ var Scenes = []scene.Scene{
 		map[string]sim.Engine{"member": simmember.New(new(simlog.Counts))}),
 }
 
-// withDir gives a scene an empty directory, and removes it afterwards.
+// withDir wraps a scene so that it gets an empty temporary directory, which is removed afterward.
 func withDir(play func(lang.Story, string) error) func(lang.Story) error {
 	return func(story lang.Story) error {
 		dir, err := os.MkdirTemp("", "ch07-scene-")
@@ -65,7 +68,7 @@ func withDir(play func(lang.Story, string) error) func(lang.Story) error {
 	}
 }
 
-// outcome is how the scenes print the response to a request.
+// outcome returns the text of err, or "OK" if it is nil.
 func outcome(err error) string {
 	if err != nil {
 		return err.Error()

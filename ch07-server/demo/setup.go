@@ -26,22 +26,25 @@ var (
 	quiet = slog.New(slog.DiscardHandler)
 )
 
-// member is m1, the only running member of a cluster, or one of a group. Its goroutines can be paused.
+// A member is a server that a scene can start, stop and pause. It either runs alone, as m1, or
+// belongs to a group.
 type member struct {
 	*etcdserver.EtcdServer
 	cluster *servertest.Cluster
-	cfg     etcdserver.ServerConfig // for the next start
+	cfg     etcdserver.ServerConfig // the configuration for the next start
 	pause   atomic.Pointer[pause]
-	log     logBuffer // used in a group
+	log     logBuffer // filled only if the member belongs to a group
 }
 
-// pause holds one goroutine at a step of a request, until the scene closes resume.
+// A pause blocks one goroutine at a given step of a request. The goroutine closes reached when it
+// gets there, and continues when the scene closes resume.
 type pause struct {
 	at              hop.Step
 	reached, resume chan struct{}
 }
 
-// withMember gives a scene a member that is not started yet, with an empty data directory.
+// withMember wraps a scene so that it gets a member with an empty data directory, which has not
+// been started.
 func withMember(play func(lang.Story, *member) error) func(lang.Story) error {
 	return withDir(func(story lang.Story, dir string) error {
 		m := &member{cluster: servertest.New()}
@@ -60,7 +63,7 @@ func withMember(play func(lang.Story, *member) error) func(lang.Story) error {
 	})
 }
 
-// start runs the member, after it has stopped the one before, and returns when it is ready.
+// start starts the member, or restarts it if it is running, and waits until it is ready.
 func (m *member) start() (err error) {
 	m.stop()
 	m.EtcdServer, err = m.cluster.Start(m.cfg)
@@ -70,14 +73,16 @@ func (m *member) start() (err error) {
 	return m.awaitReady()
 }
 
-// open is for the scenes that look at a member between NewServer and Start.
+// open creates the server without starting it, so that a scene can inspect it between NewServer and
+// Start.
 func (m *member) open() (err error) {
 	m.stop()
 	m.EtcdServer, err = etcdserver.NewServer(m.cfg)
 	return err
 }
 
-// awaitReady returns when the member has applied the entries that it proposes itself.
+// awaitReady waits until the member has published itself, has a cluster version, and has applied
+// all committed entries.
 func (m *member) awaitReady() error {
 	select {
 	case <-m.ReadyNotify():
@@ -97,7 +102,7 @@ func (m *member) stop() {
 	}
 }
 
-// pauseAt pauses the next goroutine that comes to a step.
+// pauseAt pauses the next goroutine that reaches the given step.
 func (m *member) pauseAt(step hop.Step) *pause {
 	p := &pause{at: step, reached: make(chan struct{}), resume: make(chan struct{})}
 	m.pause.Store(p)
@@ -116,17 +121,17 @@ func (m *member) put(key, value string) error {
 	return err
 }
 
-// The kinds of reads, for get.
+// These constants name the argument of get.
 const (
 	linearizable = false
 	serializable = true
 )
 
-// get reads the key k.
+// get reads key k, and describes the result for printing.
 func (m *member) get(mayBeOld bool) string {
 	r, err := m.Range(ctx, &pb.RangeRequest{Key: []byte("k"), Serializable: mayBeOld})
 	switch {
-	case errors.Is(err, etcdserver.ErrLeaderChanged): // a client tries again
+	case errors.Is(err, etcdserver.ErrLeaderChanged): // retry, as a client would
 		return m.get(mayBeOld)
 	case err != nil:
 		return err.Error()
@@ -136,18 +141,20 @@ func (m *member) get(mayBeOld bool) string {
 	return fmt.Sprintf("%s (version %d)", r.Kvs[0].Value(), r.Kvs[0].Version())
 }
 
-// machine is the state machine of a member without raft: the scene decides what is committed.
+// A machine is a state machine without Raft. The scene itself decides which entries are committed.
 type machine struct {
 	*statemachine.Machine
-	table *table // gets a column from tell
+	table *table // the drawing, to which tell adds a column
 }
 
-// withMachine gives a scene an empty state machine.
+// withMachine wraps a scene so that it gets an empty state machine.
 func withMachine(play func(lang.Story, machine) error) func(lang.Story) error {
 	return withDir(func(story lang.Story, dir string) error {
 		cfg := statemachine.Config{
-			Logger: quiet, Manual: true, BcryptCost: auth.MinBcryptCost,
-			Database: backend.Config{Path: filepath.Join(dir, "db"), UnsafeNoFsync: true, Logger: quiet},
+			Logger:     quiet,
+			Manual:     true,
+			BcryptCost: auth.MinBcryptCost,
+			Database:   backend.Config{Path: filepath.Join(dir, "db"), UnsafeNoFsync: true, Logger: quiet},
 		}
 		db, err := cfg.OpenDatabase()
 		if err != nil {

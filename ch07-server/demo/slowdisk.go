@@ -23,11 +23,17 @@ var (
 	}
 )
 
+// slowDisk shows the symptoms of a slow disk: late heartbeats, slow applies, and finally an election.
 func slowDisk(story lang.Story, g *group) error {
 	g.run(g.names...)
 	m1, m2 := g.m["m1"], g.m["m2"]
-	scene.Must(m1.LinearizableReadNotify(ctx)) // sends heartbeats: the first of a term cannot be late
-	// stall holds a put of m1 at a step while meanwhile runs, and then waits for a warning, if one is named.
+
+	// The first heartbeat of a term never counts as late, so get it out of the way with a
+	// linearizable read.
+	scene.Must(m1.LinearizableReadNotify(ctx))
+
+	// stall pauses a put on m1 at the given step, and calls meanwhile, which must resume it. Unless
+	// warning is empty, stall then waits for m1 to log it.
 	stall := func(at hop.Step, warning string, meanwhile func(resume func())) {
 		until("m1 has applied its log", func() bool { return m1.AppliedIndex() == m1.CommittedIndex() })
 		p := m1.pauseAt(at)
@@ -51,7 +57,7 @@ func slowDisk(story lang.Story, g *group) error {
 	story.Scene(slowCommit)
 	stall(hop.Applying, "apply request took too long", func(resume func()) {
 		batch := m1.Backend().BatchTx()
-		batch.Lock() // as a commit does
+		batch.Lock() // a commit holds this lock too
 		defer batch.Unlock()
 		resume()
 		time.Sleep(150 * time.Millisecond)

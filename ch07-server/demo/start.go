@@ -18,6 +18,7 @@ var (
 	}
 )
 
+// start shows how a member recovers a write from its log, and what reads see in the meantime.
 func start(story lang.Story, m *member) error {
 	table := startTable(story, m)
 	story.Scene(losing)
@@ -39,6 +40,7 @@ func start(story lang.Story, m *member) error {
 	table.next("")
 	story.Show("serializable get k: %s", m.get(serializable))
 	table.next(m.get(serializable))
+
 	waiting := m.pauseAt(hop.Waiting)
 	close(waiting.resume) // do not actually pause the read; just find out that it is waiting
 	response := make(chan string, 1)
@@ -52,6 +54,7 @@ func start(story lang.Story, m *member) error {
 		story.Show("linearizable get k waits; applied=%d", m.AppliedIndex())
 		table.next("waits")
 	}
+
 	m.Start()
 	if err := m.awaitReady(); err != nil {
 		return err
@@ -63,7 +66,8 @@ func start(story lang.Story, m *member) error {
 	return nil
 }
 
-// databaseAfterPut runs the member for one put, and returns its database file.
+// databaseAfterPut starts the member, writes value to key k, stops it again, and returns the
+// contents of its database.
 func databaseAfterPut(story lang.Story, m *member, table *table, value string) ([]byte, error) {
 	if err := m.start(); err != nil {
 		return nil, err

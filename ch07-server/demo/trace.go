@@ -19,10 +19,10 @@ var traceScene = lang.Text{
 	ZH: "一個%s請求在一個成員中的每一步。時間是與前一步的間隔：",
 }
 
-// call is the number of a request that is traced.
+// call is the number that identifies the traced request.
 const call = 1
 
-// requests are the requests that trace can show.
+// requests holds a function for each kind of request that trace can show.
 var requests = map[string]func(context.Context, *etcdserver.EtcdServer) error{
 	"get": func(ctx context.Context, s *etcdserver.EtcdServer) error {
 		_, err := s.Range(ctx, &pb.RangeRequest{Key: []byte("hello")})
@@ -55,14 +55,14 @@ func put(ctx context.Context, s *etcdserver.EtcdServer) error {
 	return err
 }
 
-// receive reads the responses of a watch stream.
+// receive waits for the first responses on a watch stream, and then closes received.
 func receive(watches mvcc.WatchStream, received chan<- struct{}) {
 	<-watches.Chan()
 	watches.Take()
 	close(received)
 }
 
-// trace shows the way of one request, from the call of the member's method to its return.
+// trace prints the path of one request, from the call of the server's method to its return.
 func trace(story lang.Story, m *member, kind string) error {
 	recorder := &trail.Recorder{Member: "m1"}
 	m.cfg.Hop = recorder.Hook
@@ -71,14 +71,16 @@ func trace(story lang.Story, m *member, kind string) error {
 	if err := m.start(); err != nil {
 		return err
 	}
+
 	hops, err := trail.Record(func() error { return requests[kind](hop.With(ctx, call), m.EtcdServer) }, recorder)
 	if err != nil {
 		return err
 	}
+
 	story.Scene(traceScene, kind)
 	hops = trail.Follow(hops, call)
 	trail.Print(story.Out, story.In, hops)
-	if kind == "put" || kind == "get" { // the others are more than one chain of hops
+	if kind == "put" || kind == "get" { // the other kinds do not form a single chain of steps
 		trail.WayOf(kind+" hello", hops).DrawHops(story, "")
 	}
 	return nil
@@ -86,7 +88,9 @@ func trace(story lang.Story, m *member, kind string) error {
 
 func traceOf(kind string) scene.Scene {
 	return scene.Scene{
-		Name: "trace-" + kind, Section: "7.1", About: lang.Text{EN: "each step of one " + kind + " request", ZH: "一個" + kind + "請求經過的每一步"},
-		Play: withMember(func(story lang.Story, m *member) error { return trace(story, m, kind) }),
+		Name:    "trace-" + kind,
+		Section: "7.1",
+		About:   lang.Text{EN: "each step of one " + kind + " request", ZH: "一個" + kind + "請求經過的每一步"},
+		Play:    withMember(func(story lang.Story, m *member) error { return trace(story, m, kind) }),
 	}
 }

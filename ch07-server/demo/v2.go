@@ -20,6 +20,7 @@ var (
 	}
 )
 
+// applyV2 applies one v2 entry of each kind, and shows that keys expire by the time in the log.
 func applyV2(story lang.Story, m machine) error {
 	table := v2Table(story, m)
 	tell := func(what string, r pb.Request) {
@@ -28,6 +29,7 @@ func applyV2(story lang.Story, m machine) error {
 		story.Show("%2d  %-42s %s", m.Applied().Index, what, describeV2(event, res.Err))
 		table.next(outcome(res.Err))
 	}
+
 	story.Scene(methods)
 	tell("PUT /1/k one", pb.Request{Method: "PUT", Path: "/1/k", Val: "one"})
 	tell("PUT /1/k two, if it is one", pb.Request{Method: "PUT", Path: "/1/k", Val: "two", PrevValue: "one"})
@@ -50,7 +52,7 @@ func applyV2(story lang.Story, m machine) error {
 	return nil
 }
 
-// describeV2 is how the scenes print the response to a v2 request.
+// describeV2 formats the result of a v2 request for printing.
 func describeV2(e *v2store.Event, err error) string {
 	switch {
 	case err != nil || e == nil:

@@ -26,6 +26,7 @@ var (
 	}
 )
 
+// applyV3 applies puts, transactions and a compaction, and shows which of them succeed.
 func applyV3(story lang.Story, m machine) error {
 	a, b := &pb.PutRequest{Key: []byte("a")}, &pb.PutRequest{Key: []byte("b")}
 	m.table = v3Table(story, m)
@@ -61,7 +62,7 @@ func applyV3(story lang.Story, m machine) error {
 	return nil
 }
 
-// tell applies a request as the next entry, prints its line, and draws its column.
+// tell applies r as the next entry, prints a line about it, and adds a column to the drawing.
 func (m machine) tell(story lang.Story, what string, r *pb.InternalRaftRequest) apply.Result {
 	res := m.commit(r.MarshalVTStrict)
 	result := outcome(res.Err)
@@ -73,7 +74,7 @@ func (m machine) tell(story lang.Story, what string, r *pb.InternalRaftRequest) 
 	return res
 }
 
-// txnOf returns a transaction without compares.
+// txnOf returns an unconditional transaction that consists of the given puts.
 func txnOf(puts ...*pb.PutRequest) *pb.InternalRaftRequest {
 	txn := &pb.TxnRequest{}
 	for _, put := range puts {

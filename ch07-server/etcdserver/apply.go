@@ -15,7 +15,8 @@ import (
 	"insideetcd/ch07-server/statemachine"
 )
 
-// applyLoop is the only goroutine that changes the state.
+// applyLoop applies committed entries until the server stops. It is the only goroutine that changes
+// the state machine.
 func (s *EtcdServer) applyLoop() {
 	defer close(s.applyDone)
 	for {
@@ -30,7 +31,8 @@ func (s *EtcdServer) applyLoop() {
 	}
 }
 
-// applyAll waits for something to do, and does it.
+// applyAll runs one iteration of the apply loop. It waits for work, and then either sends a snapshot
+// to a follower or applies everything that is in the queue.
 func (s *EtcdServer) applyAll() error {
 	select {
 	case <-s.r.applyq.ready:
@@ -39,6 +41,7 @@ func (s *EtcdServer) applyAll() error {
 	case <-s.ctx.Done():
 		return ErrStopped
 	}
+
 	work := s.r.applyq.take()
 	if work.snapshot != nil {
 		if err := s.applySnapshot(*work.snapshot); err != nil {
@@ -48,31 +51,36 @@ func (s *EtcdServer) applyAll() error {
 	if err := s.apply(work.entries); err != nil {
 		return err
 	}
+
 	proposalsApplied.Set(float64(s.AppliedIndex()))
 	setTo(isLearner, s.IsLearner())
 	s.triggerSnapshot()
 	return nil
 }
 
+// apply applies entries in order, and hands each result to the caller that is waiting for it.
 func (s *EtcdServer) apply(entries []raftpb.Entry) error {
 	for i := range entries {
 		e := &entries[i]
 		if e.Index <= s.AppliedIndex() {
 			continue
 		}
-		if s.isStopping() { // a batch can be a whole replayed log
+		if s.isStopping() { // after a restart, one batch can be the entire log
 			return ErrStopped
 		}
+
 		s.Cfg.Hop.At(hop.Applying, hop.IDs{Term: e.Term, Index: e.Index})
 		start := time.Now()
 		out, err := s.applyEntry(e)
 		if took := time.Since(start); took > s.Cfg.WarningApplyDuration {
 			slowApplies.Inc()
-			s.lg.Warn("apply request took too long", "took", took, "expected-duration", s.Cfg.WarningApplyDuration, "index", e.Index)
+			s.lg.Warn("apply request took too long",
+				"took", took, "expected-duration", s.Cfg.WarningApplyDuration, "index", e.Index)
 		}
 		if err != nil {
 			return fmt.Errorf("etcdserver: cannot apply raft entry %d of term %d: %w", e.Index, e.Term, err)
 		}
+
 		s.snapshots.bytes += len(e.Data)
 		s.applied.advance(e.Index)
 		s.Cfg.Hop.At(hop.Applied, hop.IDs{Request: out.Request, Term: e.Term, Index: e.Index})
@@ -81,13 +89,15 @@ func (s *EtcdServer) apply(entries []raftpb.Entry) error {
 	return nil
 }
 
-// applyEntry executes one entry, and its effects outside the state machine. An error means that
-// this member must stop; the error of a wrong request is in the result.
+// applyEntry executes one entry, and then carries out its effects outside the state machine. If it
+// returns an error, this member must stop. A request that merely fails, such as a put with an
+// unknown lease, reports its error in the result instead.
 func (s *EtcdServer) applyEntry(e *raftpb.Entry) (statemachine.Outcome, error) {
 	out, err := s.execute(e)
 	if err != nil {
 		return out, err
 	}
+
 	if out.ConfChange != nil {
 		err = s.reportConfChange(*out.ConfChange)
 	}
@@ -103,15 +113,16 @@ func (s *EtcdServer) applyEntry(e *raftpb.Entry) (statemachine.Outcome, error) {
 	return out, err
 }
 
-// reportConfChange passes a change of the members to raft and, unless it was refused, to the
-// transport.
+// reportConfChange passes an applied membership change on to Raft and, unless the state machine
+// rejected the change, to the transport.
 func (s *EtcdServer) reportConfChange(cc raftpb.ConfChange) error {
 	confState := s.r.ApplyConfChange(cc)
 	if len(confState.Voters) == 0 {
-		// The node has stopped, so the ConfState is unknown, and no snapshot may be
-		// made without it.
+		// The Raft node has stopped and returned an empty ConfState. Stop applying, so that it
+		// cannot end up in a snapshot.
 		return ErrStopped
 	}
+
 	s.machine.SetConfState(*confState)
 	if cc.NodeID != raft.None {
 		s.followConfChange(cc)
@@ -119,19 +130,19 @@ func (s *EtcdServer) reportConfChange(cc raftpb.ConfChange) error {
 	return nil
 }
 
-// maxSpareEntries is the largest batch whose memory is reused.
+// maxSpareEntries is the capacity of the largest batch whose slice the applyQueue reuses.
 const maxSpareEntries = 4096
 
-// applyQueue takes committed entries from the raft loop without ever blocking
-// it, and gives the apply loop all entries that are waiting: while one batch is
-// applied, the next one collects. limit_backlog.go keeps it from growing without end.
+// An applyQueue carries committed entries from the Raft loop to the apply loop. Adding to it never
+// blocks. The apply loop takes everything that is waiting as one batch, and the next batch builds
+// up while it works. The backpressure in limit_backlog.go keeps the queue from growing forever.
 //
-// Invariant: if a snapshot is waiting, all waiting entries come after it.
+// Invariant: if a snapshot is waiting, all waiting entries come after it in the log.
 type applyQueue struct {
 	mu      sync.Mutex
 	waiting toApply
-	spare   []raftpb.Entry // the batch before, to be used again
-	ready   chan struct{}  // holds a token when something may be waiting
+	spare   []raftpb.Entry // the previous batch, whose memory will be reused
+	ready   chan struct{}  // holds a token when there may be work waiting
 
 	maxBytes     int           // the queue is full when the waiting entries are larger than this
 	stallTimeout time.Duration // the apply loop counts as stalled once the queue has been full this long
@@ -142,15 +153,15 @@ type applyQueue struct {
 	endFull context.CancelFunc
 }
 
-// toApply is what the apply loop does at a time (apply in the book's §7.1):
-// first the snapshot, if there is one, then the entries.
+// toApply is one batch of work for the apply loop (the type "apply" in book §7.1). The snapshot, if
+// there is one, is applied before the entries.
 type toApply struct {
 	snapshot *receivedSnapshot
 	entries  []raftpb.Entry
-	bytes    int // of entries
+	bytes    int // approximate memory used by entries
 }
 
-// receivedSnapshot is one from the leader, with the database that came with it.
+// A receivedSnapshot is a snapshot from the leader, together with the database that came with it.
 type receivedSnapshot struct {
 	raftpb.Snapshot
 	database *snap.HeldDB
@@ -172,16 +183,18 @@ func (q *applyQueue) push(entries []raftpb.Entry) {
 		q.endFull = cancel
 	}
 	q.mu.Unlock()
+
 	q.signal()
 }
 
-// replaceWith drops the waiting entries: the snapshot includes them.
+// replaceWith queues a snapshot, and drops whatever was waiting, because the snapshot covers it.
 func (q *applyQueue) replaceWith(snapshot receivedSnapshot) {
 	q.mu.Lock()
 	dropped := q.waiting.snapshot
 	q.waiting = toApply{snapshot: &snapshot}
 	q.emptied()
 	q.mu.Unlock()
+
 	if dropped != nil {
 		dropped.database.Close()
 	}
@@ -195,30 +208,32 @@ func (q *applyQueue) signal() {
 	}
 }
 
-// take returns all that waits. Its entries are valid until the next take.
+// take empties the queue and returns its contents. The entries are valid until the next call.
 func (q *applyQueue) take() toApply {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
 	batch := q.waiting
 	q.emptied()
+
 	clear(q.spare) // these entries have been applied, so let the garbage collector free their data
 	q.waiting = toApply{entries: q.spare[:0]}
 	q.spare = batch.entries
 	if cap(batch.entries) > maxSpareEntries {
-		q.spare = nil // a replayed log; ordinary batches do not need so much memory
+		q.spare = nil // probably a replayed log; ordinary batches need far less memory
 	}
 	return batch
 }
 
-// appliedIndex is the index of the last applied entry, with the callers that wait for a later one:
-// the linearizable reads, the raft loop after a change of the members, and a few administrative
-// calls.
+// appliedIndex tracks the index of the last applied entry, and lets goroutines wait for it to reach
+// a given value. It is used by linearizable reads, by the Raft loop after a membership change, and
+// by a few administrative calls.
 //
-// Invariants
-//  1. It never goes back.
-//  2. No caller waits for an index that is applied.
+// Invariants:
+//  1. The index never decreases.
+//  2. No goroutine is left waiting for an index that has been applied.
 type appliedIndex struct {
-	index   atomic.Uint64 // changes with mu held
+	index   atomic.Uint64 // written only with mu held
 	mu      sync.Mutex
 	waiting []appliedWaiter
 }
@@ -228,11 +243,12 @@ type appliedWaiter struct {
 	c     chan struct{}
 }
 
-// advance records that every entry up to index is applied.
+// advance records that every entry up to index has been applied, and wakes those waiting for that.
 func (a *appliedIndex) advance(index uint64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.index.Store(index)
+
 	left := a.waiting[:0]
 	for _, w := range a.waiting {
 		if w.index > index {
@@ -244,10 +260,11 @@ func (a *appliedIndex) advance(index uint64) {
 	a.waiting = left
 }
 
-// reached returns a channel that is closed once everything up to index is applied.
+// reached returns a channel that is closed once every entry up to index has been applied.
 func (a *appliedIndex) reached(index uint64) <-chan struct{} {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+
 	c := make(chan struct{})
 	if a.index.Load() >= index {
 		close(c)
@@ -257,7 +274,8 @@ func (a *appliedIndex) reached(index uint64) <-chan struct{} {
 	return c
 }
 
-// wait returns when everything up to index is applied, or ErrStopped when running ends.
+// wait blocks until every entry up to index has been applied. It returns ErrStopped if the running
+// context is canceled first.
 func (a *appliedIndex) wait(running context.Context, index uint64) error {
 	if a.index.Load() >= index {
 		return nil
@@ -270,5 +288,5 @@ func (a *appliedIndex) wait(running context.Context, index uint64) error {
 	}
 }
 
-// waitApplied is for callers that cannot continue before an entry is applied.
+// waitApplied blocks until the entry at index has been applied or the server stops.
 func (s *EtcdServer) waitApplied(index uint64) error { return s.applied.wait(s.ctx, index) }

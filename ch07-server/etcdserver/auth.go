@@ -10,34 +10,33 @@ import (
 	"insideetcd/ch07-server/auth"
 )
 
-// Users and roles. Changes go through the log like any write; queries are answered from this
-// member's own auth store, after a linearizable read.
+// This file implements the requests that concern users and roles. Changes go through the log like
+// any other write. Queries are linearizable reads of this member's own auth store.
 
-// AuthStore holds the users, the roles and their permissions. Only the apply
-// loop may change it.
+// AuthStore returns the store of users, roles and permissions. Only the apply loop may change it.
 func (s *EtcdServer) AuthStore() *auth.Store { return s.machine.Accounts() }
 
-// AuthEnabled reports whether authentication is on.
+// AuthEnabled reports whether authentication is enabled.
 func (s *EtcdServer) AuthEnabled() bool { return s.AuthStore().Enabled() }
 
-// AuthInfoFromCtx returns the user of the call with ctx (auth.WithCredentials); nil if the call
-// names no user, or authentication is off. A token that is unknown or has expired is
-// auth.ErrInvalidAuthToken.
+// AuthInfoFromCtx returns the user whose credentials are in ctx (see [auth.WithCredentials]). It
+// returns nil if ctx has no credentials or authentication is disabled, and
+// [auth.ErrInvalidAuthToken] if the token is unknown or has expired.
 func (s *EtcdServer) AuthInfoFromCtx(ctx context.Context) (*auth.Info, error) {
 	return s.AuthStore().Identify(ctx, s.Cfg.ClientCertAuthEnabled)
 }
 
-// KeepIdentity returns a context for a stream. In it the caller keeps their current identity, even
-// after their token expires.
+// KeepIdentity returns a context in which the caller keeps their current identity even after their
+// token expires. It is meant for long-lived streams.
 func (s *EtcdServer) KeepIdentity(ctx context.Context) context.Context {
 	return s.AuthStore().KeepIdentity(ctx, s.Cfg.ClientCertAuthEnabled)
 }
 
-// AuthVersion changes with each change of users and roles, and when authentication is switched on
-// or off.
+// AuthVersion returns a value that changes whenever a user or a role changes, and whenever
+// authentication is enabled or disabled.
 func (s *EtcdServer) AuthVersion() auth.Version { return s.AuthStore().Version() }
 
-// MustBeRoot returns an error unless the caller has the role root.
+// MustBeRoot returns an error unless the caller has the root role.
 func (s *EtcdServer) MustBeRoot(ctx context.Context) error {
 	return s.allowed(ctx, s.AuthStore().MustBeRoot)
 }
@@ -47,13 +46,13 @@ func (s *EtcdServer) MustBeUser(ctx context.Context) error {
 	return s.allowed(ctx, s.AuthStore().MustBeUser)
 }
 
-// MayRead returns an error unless the caller may read these keys. It is for watches, whose events
-// are not the response to a request.
+// MayRead returns an error unless the caller may read the given keys. Watches need this separate
+// check because they deliver events long after the request that created them.
 func (s *EtcdServer) MayRead(ctx context.Context, keys interval.Interval) error {
 	return s.allowed(ctx, func(who *auth.Info) error { return s.AuthStore().MayRead(who, keys) })
 }
 
-// AuthEnable switches authentication on.
+// AuthEnable enables authentication.
 func (s *EtcdServer) AuthEnable(ctx context.Context, r *pb.AuthEnableRequest) (*pb.AuthEnableResponse, error) {
 	resp, err := responseOf[*pb.AuthEnableResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{AuthEnable: r}))
 	if err == nil {
@@ -62,12 +61,12 @@ func (s *EtcdServer) AuthEnable(ctx context.Context, r *pb.AuthEnableRequest) (*
 	return resp, err
 }
 
-// AuthDisable switches authentication off.
+// AuthDisable disables authentication.
 func (s *EtcdServer) AuthDisable(ctx context.Context, r *pb.AuthDisableRequest) (*pb.AuthDisableResponse, error) {
 	return responseOf[*pb.AuthDisableResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{AuthDisable: r}))
 }
 
-// AuthStatus returns whether authentication is on, and the auth revision.
+// AuthStatus returns the auth revision and whether authentication is enabled.
 func (s *EtcdServer) AuthStatus(ctx context.Context, _ *pb.AuthStatusRequest) (*pb.AuthStatusResponse, error) {
 	resp := &pb.AuthStatusResponse{Header: &pb.ResponseHeader{}}
 	return readAuthStore(ctx, s, s.AuthStore().MustBeRoot, resp, resp.Header, func() error {
@@ -76,7 +75,7 @@ func (s *EtcdServer) AuthStatus(ctx context.Context, _ *pb.AuthStatusRequest) (*
 	})
 }
 
-// Authenticate returns a token for a user and password.
+// Authenticate checks a user's password and returns a token for that user.
 func (s *EtcdServer) Authenticate(ctx context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
 	return responseOf[*pb.AuthenticateResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{
 		Authenticate: &pb.InternalAuthenticateRequest{Name: r.Name, Password: r.Password},
@@ -107,26 +106,27 @@ func (s *EtcdServer) UserDelete(ctx context.Context, r *pb.AuthUserDeleteRequest
 	return responseOf[*pb.AuthUserDeleteResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{AuthUserDelete: r}))
 }
 
-// UserChangePassword gives a user another password.
+// UserChangePassword changes a user's password.
 func (s *EtcdServer) UserChangePassword(ctx context.Context,
 	r *pb.AuthUserChangePasswordRequest) (*pb.AuthUserChangePasswordResponse, error) {
 	request := &pb.InternalRaftRequest{AuthUserChangePassword: r}
 	return responseOf[*pb.AuthUserChangePasswordResponse](s.raftRequest(ctx, request))
 }
 
-// UserGrantRole gives a user a role.
-func (s *EtcdServer) UserGrantRole(ctx context.Context, r *pb.AuthUserGrantRoleRequest) (*pb.AuthUserGrantRoleResponse, error) {
+// UserGrantRole grants a role to a user.
+func (s *EtcdServer) UserGrantRole(ctx context.Context,
+	r *pb.AuthUserGrantRoleRequest) (*pb.AuthUserGrantRoleResponse, error) {
 	return responseOf[*pb.AuthUserGrantRoleResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{AuthUserGrantRole: r}))
 }
 
-// UserRevokeRole takes a role from a user.
+// UserRevokeRole revokes a role from a user.
 func (s *EtcdServer) UserRevokeRole(ctx context.Context,
 	r *pb.AuthUserRevokeRoleRequest) (*pb.AuthUserRevokeRoleResponse, error) {
 	request := &pb.InternalRaftRequest{AuthUserRevokeRole: r}
 	return responseOf[*pb.AuthUserRevokeRoleResponse](s.raftRequest(ctx, request))
 }
 
-// UserGet lists a user's roles. Users may query themselves.
+// UserGet lists a user's roles. Callers without the root role may only look up themselves.
 func (s *EtcdServer) UserGet(ctx context.Context, r *pb.AuthUserGetRequest) (*pb.AuthUserGetResponse, error) {
 	resp := &pb.AuthUserGetResponse{Header: &pb.ResponseHeader{}}
 	permitted := func(who *auth.Info) error {
@@ -138,7 +138,7 @@ func (s *EtcdServer) UserGet(ctx context.Context, r *pb.AuthUserGetRequest) (*pb
 	})
 }
 
-// UserList lists the users by name.
+// UserList returns the names of all users.
 func (s *EtcdServer) UserList(ctx context.Context, _ *pb.AuthUserListRequest) (*pb.AuthUserListResponse, error) {
 	resp := &pb.AuthUserListResponse{Header: &pb.ResponseHeader{}}
 	return readAuthStore(ctx, s, s.AuthStore().MustBeRoot, resp, resp.Header, func() error {
@@ -152,12 +152,12 @@ func (s *EtcdServer) RoleAdd(ctx context.Context, r *pb.AuthRoleAddRequest) (*pb
 	return responseOf[*pb.AuthRoleAddResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{AuthRoleAdd: r}))
 }
 
-// RoleDelete removes a role, also from the users that have it.
+// RoleDelete deletes a role, and revokes it from every user who has it.
 func (s *EtcdServer) RoleDelete(ctx context.Context, r *pb.AuthRoleDeleteRequest) (*pb.AuthRoleDeleteResponse, error) {
 	return responseOf[*pb.AuthRoleDeleteResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{AuthRoleDelete: r}))
 }
 
-// RoleGet lists what a role permits. Users may query the roles that they have.
+// RoleGet lists a role's permissions. Callers without the root role may only look up their own roles.
 func (s *EtcdServer) RoleGet(ctx context.Context, r *pb.AuthRoleGetRequest) (*pb.AuthRoleGetResponse, error) {
 	resp := &pb.AuthRoleGetResponse{Header: &pb.ResponseHeader{}}
 	permitted := func(who *auth.Info) error {
@@ -169,7 +169,7 @@ func (s *EtcdServer) RoleGet(ctx context.Context, r *pb.AuthRoleGetRequest) (*pb
 	})
 }
 
-// RoleList lists the roles by name.
+// RoleList returns the names of all roles.
 func (s *EtcdServer) RoleList(ctx context.Context, _ *pb.AuthRoleListRequest) (*pb.AuthRoleListResponse, error) {
 	resp := &pb.AuthRoleListResponse{Header: &pb.ResponseHeader{}}
 	return readAuthStore(ctx, s, s.AuthStore().MustBeRoot, resp, resp.Header, func() error {
@@ -185,15 +185,18 @@ func (s *EtcdServer) RoleGrantPermission(ctx context.Context,
 	return responseOf[*pb.AuthRoleGrantPermissionResponse](s.raftRequest(ctx, request))
 }
 
-// RoleRevokePermission takes a permission from a role.
+// RoleRevokePermission revokes a permission from a role.
 func (s *EtcdServer) RoleRevokePermission(ctx context.Context,
 	r *pb.AuthRoleRevokePermissionRequest) (*pb.AuthRoleRevokePermissionResponse, error) {
 	request := &pb.InternalRaftRequest{AuthRoleRevokePermission: r}
 	return responseOf[*pb.AuthRoleRevokePermissionResponse](s.raftRequest(ctx, request))
 }
 
-// readAuthStore answers a query about users and roles: read fills in resp, whose header is h.
-func readAuthStore[T any](ctx context.Context, s *EtcdServer, permitted func(*auth.Info) error, resp *T, h *pb.ResponseHeader, read func() error) (*T, error) {
+// readAuthStore serves a query about users or roles as a linearizable read. If the caller is
+// permitted, it sets the revision in h, which is the header of resp, and calls read to fill in the
+// rest of resp.
+func readAuthStore[T any](ctx context.Context, s *EtcdServer, permitted func(*auth.Info) error,
+	resp *T, h *pb.ResponseHeader, read func() error) (*T, error) {
 	err := s.stepRead(ctx, admission.Linearizable, permitted, func() error {
 		h.Revision = s.machine.KV().Rev()
 		return read()
@@ -204,13 +207,16 @@ func readAuthStore[T any](ctx context.Context, s *EtcdServer, permitted func(*au
 	return resp, nil
 }
 
-// allowed returns the error of a check of the caller, by the auth store that this member knows now.
+// allowed identifies the caller and returns the result of check. It uses this member's auth store as
+// it is now, without first catching up with the leader.
 func (s *EtcdServer) allowed(ctx context.Context, check func(*auth.Info) error) error {
 	return s.stepRead(ctx, admission.Local, check, func() error { return nil })
 }
 
-// stepRead calls read if check permits it for the caller (package admission).
-func (s *EtcdServer) stepRead(ctx context.Context, f admission.Freshness, check func(*auth.Info) error, read func() error) error {
+// stepRead takes a read through the steps of package admission. It catches up with the leader as
+// far as f requires, identifies the caller, and calls read if check accepts that caller.
+func (s *EtcdServer) stepRead(ctx context.Context, f admission.Freshness,
+	check func(*auth.Info) error, read func() error) error {
 	r, step := s.admission.Read(f)
 	for {
 		switch step.Do {
@@ -225,8 +231,9 @@ func (s *EtcdServer) stepRead(ctx context.Context, f admission.Freshness, check 
 	}
 }
 
-// warnOfPeerPort warns, while authentication is on, that it does not protect the peer port: an
-// entry is executed with the permissions of the user that it names.
+// warnOfPeerPort logs a warning if authentication is enabled but the peer port is open to anyone.
+// An entry is executed with the permissions of whichever user it names, so anyone who can send a
+// proposal to that port can bypass authentication.
 func (s *EtcdServer) warnOfPeerPort() {
 	if s.AuthStore().Enabled() && !s.Cfg.PeerTLSInfo.RequiresClientCert() {
 		s.lg.Warn("authentication does not protect the peer port, which requires no client certificate: "+

@@ -20,41 +20,42 @@ import (
 	"insideetcd/ch07-server/statemachine"
 )
 
-// Raft's settings in etcd 3.4.
+// These Raft settings are the same as in etcd 3.4.
 const (
-	maxSizePerMsg   = 1 << 20 // bytes of entries in one append message
+	maxSizePerMsg   = 1 << 20 // maximum size of the entries in one append message, in bytes
 	maxInflightMsgs = 512
 )
 
-// maxBatchDelay is about the time to replicate an entry in one data centre; see raft's fast_batch.go.
+// maxBatchDelay is roughly the time it takes to replicate an entry within one data center. See
+// fast_batch.go in package raft for how it is used.
 const maxBatchDelay = 3 * time.Millisecond
 
-// bootstrapped holds all parts of a member before it runs.
+// bootstrapped collects the parts of a member while NewServer opens them.
 type bootstrapped struct {
-	id, cid     ids.ID
-	be          backend.Backend  // opened first; machine takes it over
-	snapshot    *raftpb.Snapshot // the newest, where machine begins; nil: there is none
+	id, cid     ids.ID           // the member's ID and the cluster's ID
+	be          backend.Backend  // opened first, and later owned by machine
+	snapshot    *raftpb.Snapshot // the snapshot that machine starts from, or nil if there is none
 	machine     *statemachine.Machine
 	log         *durable.Log
 	raftStorage *raft.MemoryStorage
 	node        raft.Node
-	commit      uint64 // raft's commit index at the start
-	origin      string
+	commit      uint64 // Raft's commit index at startup
+	origin      string // see findOrigin
 
-	// contradicted receives the reason if node stops because its leader
-	// contradicts its log.
+	// contradicted receives the reason if node stops because the leader contradicts its log.
 	contradicted chan *raft.Contradiction
 
-	// remotes are the members from which a new member receives the log, which then
-	// names all members.
+	// remotes lists the existing members when this one joins a cluster. It has to be able to talk
+	// to them before it has received the log entries that describe them.
 	remotes []*membership.Member
 }
 
-// NewServer opens the data directory, or creates it, and returns its member
-// (book §7.3.1). Nothing runs until Start. NewServer refuses a directory that
-// is damaged, in use, or has data that this build does not support; the error
-// names what was found. It changes nothing in such a directory, but removes
-// files that a crash has left incomplete.
+// NewServer opens or creates the data directory, and returns a server for the member that lives in
+// it (book §7.3.1). The server does nothing until Start is called.
+//
+// NewServer returns a descriptive error if the directory is damaged, is in use, or contains data
+// that this build does not support. It leaves such a directory unchanged, apart from removing
+// incomplete files left behind by a crash.
 func NewServer(cfg ServerConfig) (*EtcdServer, error) {
 	cfg = cfg.withDefaults()
 	if err := cfg.validate(); err != nil {
@@ -64,6 +65,7 @@ func NewServer(cfg ServerConfig) (*EtcdServer, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	peers, renewals, err := newPeerPools(&cfg)
 	if err != nil {
 		return nil, fmt.Errorf("etcdserver: connections to peers: %w", err)
@@ -73,9 +75,12 @@ func NewServer(cfg ServerConfig) (*EtcdServer, error) {
 	if err != nil {
 		return nil, err
 	}
-	peers.CloseIdleConnections() // they do not have this member's ID yet
+
+	// From now on, requests to peers carry this member's ID. Drop the connections opened without it.
+	peers.CloseIdleConnections()
 	cfg.client = peerClient(withMemberID{peers, b.id})
 	cfg.renewalClient = peerClient(withMemberID{renewals, b.id})
+
 	s, err := newEtcdServer(cfg, b)
 	if err != nil {
 		b.discard(cfg.logger())
@@ -83,8 +88,8 @@ func NewServer(cfg ServerConfig) (*EtcdServer, error) {
 	return s, err
 }
 
-// peerClient returns a client for requests to other members. It follows no redirects. Otherwise a
-// peer could make this member send requests, with its certificate, to any other server.
+// peerClient returns a client for requests to other members. It does not follow redirects, because
+// a peer could use them to make this member present its certificate to an arbitrary server.
 func peerClient(rt http.RoundTripper) *http.Client {
 	return &http.Client{
 		Transport:     rt,
@@ -92,19 +97,27 @@ func peerClient(rt http.RoundTripper) *http.Client {
 	}
 }
 
+// prepareDirs checks the data directory, creates it if necessary, and returns the log that lives in
+// it. The log still has to be created or loaded.
 func prepareDirs(cfg *ServerConfig) (*durable.Log, error) {
 	if err := checkDataDir(cfg); err != nil {
 		return nil, err
 	}
+
 	var log *durable.Log
 	err := fileutil.TouchDirAll(cfg.DataDir)
-	if err == nil { // the first error is the reason: a start fails with one line
+	if err == nil {
 		err = fileutil.TouchDirAll(cfg.MemberDir())
 	}
 	if err == nil {
 		log, err = durable.New(durable.Config{
-			Logger: cfg.logger(), FS: cfg.LogFS, Dir: cfg.MemberDir(), WALDir: cfg.WALDir(),
-			KeepSegments: cfg.MaxWALFiles, KeepSnapshots: cfg.MaxSnapFiles, UnsafeNoFsync: cfg.UnsafeNoFsync,
+			Logger:        cfg.logger(),
+			FS:            cfg.LogFS,
+			Dir:           cfg.MemberDir(),
+			WALDir:        cfg.WALDir(),
+			KeepSegments:  cfg.MaxWALFiles,
+			KeepSnapshots: cfg.MaxSnapFiles,
+			UnsafeNoFsync: cfg.UnsafeNoFsync,
 		})
 	}
 	if err != nil {
@@ -113,13 +126,14 @@ func prepareDirs(cfg *ServerConfig) (*durable.Log, error) {
 	return log, nil
 }
 
-// bootstrap opens the database first: its lock shows at once whether another
-// server uses the directory.
+// bootstrap opens the database, the log and the state machine, and starts the Raft node. The
+// database comes first, because its file lock reveals whether another server is using the directory.
 func bootstrap(cfg *ServerConfig, log *durable.Log) (*bootstrapped, error) {
 	be, err := openBackend(cfg)
 	if err != nil {
 		return nil, err
 	}
+
 	b := &bootstrapped{log: log, be: be}
 	if err := b.open(cfg); err != nil {
 		b.discard(cfg.logger())
@@ -147,13 +161,14 @@ func (b *bootstrapped) open(cfg *ServerConfig) error {
 	return b.openMachine(cfg)
 }
 
-// discard closes what a failed start had opened.
+// discard closes whatever had been opened by the time startup failed.
 func (b *bootstrapped) discard(lg *slog.Logger) {
 	if b.node != nil {
 		b.node.Stop()
 	}
+
 	closeState := b.be.Close
-	if b.machine != nil { // it owns the database
+	if b.machine != nil { // closing the machine also closes the database
 		closeState = b.machine.Close
 	}
 	for _, c := range []func() error{closeState, b.log.Close} {
@@ -163,7 +178,7 @@ func (b *bootstrapped) discard(lg *slog.Logger) {
 	}
 }
 
-// create starts a new member, of a new or a running cluster.
+// create starts a member that has no log yet, either by founding a cluster or by joining one.
 func (b *bootstrapped) create(cfg *ServerConfig) error {
 	if err := wal.CheckComplete(0, 0, b.be.ConsistentIndex()); err != nil {
 		return fmt.Errorf("no write-ahead log in %s, but data directory %s has been used: if the log is kept elsewhere, name its directory with --wal-dir: %w",
@@ -172,6 +187,7 @@ func (b *bootstrapped) create(cfg *ServerConfig) error {
 	if !cfg.NewCluster {
 		return b.join(cfg)
 	}
+
 	planned, err := membership.NewClusterFromURLsMap(cfg.logger(), cfg.InitialClusterToken, cfg.InitialPeerURLsMap)
 	if err != nil {
 		return err
@@ -186,9 +202,9 @@ func (b *bootstrapped) create(cfg *ServerConfig) error {
 	return b.startNewCluster(cfg, planned)
 }
 
-// join starts a member that was already added to the running cluster. It asks
-// the configured members for the member list; raft learns the members from the
-// log that they send.
+// join starts a member that has already been added to a running cluster. It asks the configured
+// peers for the member list in order to learn its own ID. Raft learns about the members later, from
+// the log that the leader sends.
 func (b *bootstrapped) join(cfg *ServerConfig) error {
 	running, self, err := findCluster(cfg)
 	if err != nil {
@@ -201,12 +217,13 @@ func (b *bootstrapped) join(cfg *ServerConfig) error {
 	return nil
 }
 
-// startJoining starts raft with an empty log.
+// startJoining starts Raft with an empty log, which the leader of the running cluster will fill.
 func (b *bootstrapped) startJoining(cfg *ServerConfig, running *peerCluster) {
 	b.remotes = slices.DeleteFunc(running.members, func(m *membership.Member) bool { return m.ID == b.id })
 	b.raftStorage = raft.NewMemoryStorage()
 	b.node = raft.RestartNode(b.raftConfig(cfg))
-	cfg.logger().Info("joining a cluster", "local-member-id", b.id.String(), "cluster-id", running.id.String(), "members", len(running.members))
+	cfg.logger().Info("joining a cluster",
+		"local-member-id", b.id.String(), "cluster-id", running.id.String(), "members", len(running.members))
 }
 
 // createLog creates an empty log for member id of cluster cid.
@@ -222,9 +239,8 @@ func (b *bootstrapped) createLog(cfg *ServerConfig, id, cid ids.ID) error {
 	return nil
 }
 
-// startNewCluster starts raft with the members of the initial configuration. Their
-// conf changes are the first entries of the log; applying them fills the
-// membership.
+// startNewCluster starts Raft with the members of the initial configuration. The log begins with
+// one configuration change per member, and applying those entries builds the member list.
 func (b *bootstrapped) startNewCluster(cfg *ServerConfig, planned *membership.RaftCluster) error {
 	var peers []raft.Peer
 	for _, m := range planned.Members() {
@@ -234,15 +250,16 @@ func (b *bootstrapped) startNewCluster(cfg *ServerConfig, planned *membership.Ra
 		}
 		peers = append(peers, raft.Peer{ID: uint64(m.ID), Context: context})
 	}
+
 	b.raftStorage = raft.NewMemoryStorage()
 	b.node = raft.StartNode(b.raftConfig(cfg), peers)
-	b.commit = uint64(len(peers)) // one conf change each
+	b.commit = uint64(len(peers)) // one configuration change per member
 	cfg.logger().Info("starting a new member", "local-member-id", b.id.String(), "cluster-id", planned.ID().String())
 	return nil
 }
 
-// restart loads the newest snapshot that has a record in the log, then the
-// entries after it. Everything is read and checked before raft starts.
+// restart starts a member from its existing data. It loads the newest snapshot that is recorded in
+// the log, and the entries that follow it. Everything is read and checked before Raft starts.
 func (b *bootstrapped) restart(cfg *ServerConfig) error {
 	if err := fileutil.RemoveMatching(cfg.logger(), cfg.SnapDir(), isLeftover); err != nil {
 		return err
@@ -251,11 +268,13 @@ func (b *bootstrapped) restart(cfg *ServerConfig) error {
 	if err != nil {
 		return fmt.Errorf("data directory %s: %w", cfg.DataDir, err)
 	}
+
 	var owner pb.Metadata
 	if err := owner.Unmarshal(found.Metadata); err != nil {
 		return fmt.Errorf("data directory %s: cannot read which member it belongs to: %w", cfg.DataDir, err)
 	}
 	b.id, b.cid = ids.ID(owner.NodeID), ids.ID(owner.ClusterID)
+
 	if cfg.ForceNewCluster && !found.NeverUsed() {
 		if err := b.forceNewCluster(cfg, &found); err != nil {
 			return err
@@ -264,8 +283,9 @@ func (b *bootstrapped) restart(cfg *ServerConfig) error {
 	return b.restartRaft(cfg, found)
 }
 
-// loadLog reads the snapshot, completes the installation of its database if necessary, and reads
-// the entries after it. The consistent index of the database shows whether the log is complete.
+// loadLog reads the newest snapshot, finishes installing its database if necessary, and reads the
+// entries after it. It passes on the database's consistent index so that a log with missing entries
+// is detected.
 func (b *bootstrapped) loadLog(cfg *ServerConfig) (found durable.Found, err error) {
 	sn, err := b.log.LoadSnapshot()
 	if err != nil {
@@ -281,20 +301,22 @@ func (b *bootstrapped) loadLog(cfg *ServerConfig) (found durable.Found, err erro
 	return found, err
 }
 
-// recoverSnapshotBackend completes an installation that a crash has interrupted: the
-// log has the record of a snapshot from the leader, but the database of that
-// snapshot is not installed yet.
+// recoverSnapshotBackend finishes installing a snapshot after a crash. It is needed when the log
+// records a snapshot from the leader, but the member crashed before it replaced its own database
+// with the one that came with that snapshot.
 func (b *bootstrapped) recoverSnapshotBackend(cfg *ServerConfig, sn raftpb.Snapshot) error {
 	index := b.be.ConsistentIndex()
 	if index >= sn.Metadata.Index {
 		return nil
 	}
+
 	if err := b.be.Close(); err != nil {
 		return err
 	}
 	if _, err := b.log.RecoverDB(sn, index, backendName); err != nil {
 		return err
 	}
+
 	be, err := openBackend(cfg)
 	if err != nil {
 		return err
@@ -303,11 +325,12 @@ func (b *bootstrapped) recoverSnapshotBackend(cfg *ServerConfig, sn raftpb.Snaps
 	return checkDatabaseIndex(be.ConsistentIndex(), sn)
 }
 
-// restartRaft copies the log into raft's storage and starts raft.
+// restartRaft copies the loaded log into Raft's in-memory storage and starts Raft.
 func (b *bootstrapped) restartRaft(cfg *ServerConfig, found durable.Found) error {
 	if found.NeverUsed() {
 		return b.repeatFirstStart(cfg)
 	}
+
 	b.raftStorage = raft.NewMemoryStorage()
 	if sn := found.Snapshot; sn.Metadata.Index > 0 {
 		if err := b.raftStorage.ApplySnapshot(sn); err != nil {
@@ -321,6 +344,7 @@ func (b *bootstrapped) restartRaft(cfg *ServerConfig, found durable.Found) error
 	if err := b.raftStorage.Append(found.Entries); err != nil {
 		return err
 	}
+
 	b.node = raft.RestartNode(b.raftConfig(cfg))
 	b.commit = found.HardState.Commit
 	cfg.logger().Info("restarting local member",
@@ -329,7 +353,8 @@ func (b *bootstrapped) restartRaft(cfg *ServerConfig, found durable.Found) error
 	return nil
 }
 
-// repeatFirstStart is for a first start that ended before it wrote an entry.
+// repeatFirstStart starts a member whose first run created the log but stopped before writing any
+// entry to it. The configuration must still describe the same member and cluster.
 func (b *bootstrapped) repeatFirstStart(cfg *ServerConfig) error {
 	if !cfg.NewCluster {
 		running, self, err := findCluster(cfg)
@@ -342,6 +367,7 @@ func (b *bootstrapped) repeatFirstStart(cfg *ServerConfig) error {
 		b.startJoining(cfg, running)
 		return nil
 	}
+
 	planned, err := membership.NewClusterFromURLsMap(cfg.logger(), cfg.InitialClusterToken, cfg.InitialPeerURLsMap)
 	if err != nil {
 		return err
@@ -362,8 +388,8 @@ func (b *bootstrapped) checkIdentity(cfg *ServerConfig, id, cid ids.ID) error {
 		cfg.DataDir, b.id, b.cid, id, cid)
 }
 
-// openMachine opens the state machine from the database and the newest snapshot. It comes last, so
-// that the keys can use memory that reading the log no longer needs.
+// openMachine opens the state machine from the database and the newest snapshot. This is the last
+// step, so that the key index can reuse the memory that was needed to read the log.
 func (b *bootstrapped) openMachine(cfg *ServerConfig) (err error) {
 	state := cfg.machine()
 	state.Member, state.Cluster = b.id, b.cid

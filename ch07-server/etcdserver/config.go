@@ -22,31 +22,31 @@ import (
 	"insideetcd/ch07-server/statemachine"
 )
 
-// Defaults and limits of etcd 3.4.
+// These defaults for the fields of [ServerConfig] are the same as in etcd 3.4.
 const (
-	DefaultSnapshotCount = 100_000 // applied entries between two raft snapshots
-
+	DefaultSnapshotCount          = 100_000
 	DefaultSnapshotCatchUpEntries = 5000
-
-	DefaultMaxTxnOps       = 128
-	DefaultMaxRequestBytes = 1.5 * 1024 * 1024 // 1,572,864 bytes
-
-	DefaultWarningApplyDuration = 100 * time.Millisecond
+	DefaultMaxTxnOps              = 128
+	DefaultMaxRequestBytes        = 1.5 * 1024 * 1024 // 1,572,864 bytes
+	DefaultWarningApplyDuration   = 100 * time.Millisecond
 )
 
-// ServerConfig configures a server (book §7.3.1). It does not change after
-// NewServer.
+// ServerConfig configures a server (book §7.3.1). It must not be changed after NewServer.
 type ServerConfig struct {
 	Name       string
 	ClientURLs []string // advertised to clients
 	PeerURLs   []string // advertised to peers
 
 	DataDir         string
-	DedicatedWALDir string // "" puts the log below DataDir
+	DedicatedWALDir string // if empty, the write-ahead log is kept inside DataDir
 
-	SnapshotCount uint64 // 0 means DefaultSnapshotCount
-	// SnapshotCatchUpEntries is how many entries before a snapshot stay in the raft log, so that a
-	// slightly late follower needs no snapshot; 0 means the default.
+	// SnapshotCount is the number of entries applied between two snapshots. If zero,
+	// DefaultSnapshotCount is used.
+	SnapshotCount uint64
+
+	// SnapshotCatchUpEntries is the number of entries before a snapshot that are kept in memory, so
+	// that a follower that is slightly behind does not need the snapshot. If zero,
+	// DefaultSnapshotCatchUpEntries is used.
 	SnapshotCatchUpEntries uint64
 
 	MaxSnapFiles uint // number of snapshot files to keep; 0 keeps them all
@@ -54,105 +54,110 @@ type ServerConfig struct {
 
 	InitialPeerURLsMap  map[string][]string // maps each member's name to its peer URLs
 	InitialClusterToken string
-	NewCluster          bool // false: join a running cluster
+	NewCluster          bool // whether to found a new cluster rather than join a running one
 
-	// UnsafeRejoinEmpty lets a member take part although it has lost its log: acknowledged writes may
-	// be lost.
+	// UnsafeRejoinEmpty lets a member take part in the cluster even though it has lost its log.
+	// Acknowledged writes may be lost as a result.
 	UnsafeRejoinEmpty bool
 
-	// StrictReconfigCheck refuses changes of the members after which no majority of them would have
-	// started.
+	// StrictReconfigCheck rejects membership changes that would leave the cluster without a quorum
+	// of started, connected members.
 	StrictReconfigCheck bool
 
-	// ForceNewCluster starts this member alone, with the data it has: all others are removed.
+	// ForceNewCluster removes all other members at startup, so that this one continues alone with
+	// the data it has.
 	ForceNewCluster bool
 
-	TickMs        uint // milliseconds of one raft tick, the heartbeat interval
-	ElectionTicks int  // ticks without a leader before an election
+	TickMs        uint // length of a Raft tick in milliseconds, which is also the heartbeat interval
+	ElectionTicks int  // number of ticks without a leader after which an election starts
 	PreVote       bool
-	// InitialElectionTickAdvance shortens the first election timeout of a member that has just
-	// started and reaches all others.
+
+	// InitialElectionTickAdvance shortens the first election timeout after startup, once the member
+	// can reach all the others.
 	InitialElectionTickAdvance bool
 
-	QuotaBackendBytes    int64 // 0 means quota.DefaultBytes, negative no limit
+	QuotaBackendBytes    int64 // 0 means quota.DefaultBytes, and a negative value means no limit
 	BackendBatchInterval time.Duration
 	BackendBatchLimit    int
 	BackendFreelistType  string
-	BackendMmapSize      int64 // bytes of address space for the database; 0 means enough for the quota
+	BackendMmapSize      int64 // address space to map for the database; 0 means enough for the quota
 
-	AutoCompaction compactor.Policy // when to compact automatically; zero: never
+	AutoCompaction compactor.Policy // the zero value disables automatic compaction
 
 	CompactionBatchLimit    int
 	CompactionSleepInterval time.Duration
 
-	// EnableLeaseCheckpoint lets the leader replicate the remaining TTLs of long leases every
-	// LeaseCheckpointInterval (0 means lease.DefaultCheckpointInterval), so that the next leader
-	// continues with them. With LeaseCheckpointPersist they also survive a restart (regression L3).
+	// EnableLeaseCheckpoint makes the leader replicate the remaining TTLs of long leases every
+	// LeaseCheckpointInterval (0 means lease.DefaultCheckpointInterval), so that the next leader can
+	// pick up where it left off. With LeaseCheckpointPersist, they also survive a restart
+	// (regression L3).
 	EnableLeaseCheckpoint   bool
 	LeaseCheckpointPersist  bool
 	LeaseCheckpointInterval time.Duration
 
-	// Comparisons of this member's data with that of the others.
-	InitialCorruptCheck     bool          // once, before clients are served
-	CorruptCheckTime        time.Duration // the leader, every so often; 0: never
-	CompactHashCheckEnabled bool          // the leader, with the hashes that compactions compute
-	CompactHashCheckTime    time.Duration // the time between two of these checks; 0 means 1 min
+	// These fields enable checks that compare the members' data (see package corruption).
+	InitialCorruptCheck     bool          // check once at startup, before serving clients
+	CorruptCheckTime        time.Duration // interval between the leader's full checks; 0 disables them
+	CompactHashCheckEnabled bool          // have the leader compare the hashes computed by compactions
+	CompactHashCheckTime    time.Duration // interval between those comparisons; 0 means one minute
 
-	WarningApplyDuration time.Duration // an entry that takes longer is logged; 0 means 100 ms
+	// WarningApplyDuration is how long applying an entry may take before a warning is logged. If
+	// zero, DefaultWarningApplyDuration is used.
+	WarningApplyDuration time.Duration
 
-	// EmulatedVersion is the version that the member reports to clients. Peers never see it. The zero
-	// value means version.Compatible.
+	// EmulatedVersion is the version that the member reports to clients. Peers never see it. If
+	// zero, version.Compatible is used.
 	EmulatedVersion version.Version
 
 	MaxTxnOps       uint
 	MaxRequestBytes uint
 
-	// UnsafeNoFsync leaves out every fsync: acknowledged writes may be lost.
+	// UnsafeNoFsync skips every fsync. Acknowledged writes may be lost in a crash.
 	UnsafeNoFsync bool
 
-	TokenProvider         auth.TokenProvider // nil: there are no tokens
+	TokenProvider         auth.TokenProvider // if nil, no tokens are issued
 	BcryptCost            int                // 0 means auth.DefaultBcryptCost
-	ClientCertAuthEnabled bool               // the common name of a client's certificate is its user
+	ClientCertAuthEnabled bool               // treat the common name in a client certificate as a user name
 
-	PeerTLSInfo transport.TLSInfo // empty: peers talk without TLS
-	PeerDial    transport.Dialer  // nil: TCP
-	LogFS       fileutil.FS       // the file system of log and snapshots; nil: the operating system's
+	PeerTLSInfo transport.TLSInfo // if empty, peers communicate without TLS
+	PeerDial    transport.Dialer  // if nil, peers are dialed over TCP
+	LogFS       fileutil.FS       // holds the log and the snapshots; if nil, the real file system is used
 
 	Logger *slog.Logger
-	Hop    hop.Hook // receives the hops of requests; nil: they are not traced
+	Hop    hop.Hook // is called at each step of a request; if nil, requests are not traced
 
-	client        *http.Client // for single HTTP requests to the peers
-	renewalClient *http.Client // for the lease renewals that this member forwards; see newPeerPools
+	client        *http.Client // sends one-off HTTP requests to peers
+	renewalClient *http.Client // forwards lease renewals to the leader; see newPeerPools
 }
 
-// ReqTimeout is how long a request may wait until its entry is applied: five
-// seconds for queues, disk and network, and twice the election timeout, to
-// detect that the leader is lost and to elect another one.
+// ReqTimeout returns how long a request may wait for its entry to be applied. It allows five seconds
+// for queues, disk and network, plus one election timeout to notice that the leader is gone and
+// another to elect a new one.
 func (c *ServerConfig) ReqTimeout() time.Duration {
 	return 5*time.Second + 2*c.ElectionTimeout()
 }
 
-// ElectionTimeout is ElectionTicks in time.
+// ElectionTimeout returns ElectionTicks as a duration.
 func (c *ServerConfig) ElectionTimeout() time.Duration {
 	return time.Duration(c.ElectionTicks) * c.tick()
 }
 
-// peerDialTimeout is how long connecting to a peer, or a short request to it, may take: the time of a
-// round trip on any network, and of one election.
+// peerDialTimeout returns how long it may take to connect to a peer or to make a short request to
+// it. It allows one second for the round trip, plus an election timeout.
 func (c *ServerConfig) peerDialTimeout() time.Duration { return time.Second + c.ElectionTimeout() }
 
-// scaled adapts a time that suits the default election timeout, one second, to a longer one: that is
-// how an operator says that links or disks are slow.
+// scaled stretches d, which was chosen for the default election timeout of one second, in proportion
+// to the configured timeout. An operator who raises that timeout has slow links or slow disks.
 func (c *ServerConfig) scaled(d time.Duration) time.Duration {
 	return time.Duration(float64(d) * max(1, c.ElectionTimeout().Seconds()))
 }
 
 func (c *ServerConfig) tick() time.Duration { return time.Duration(c.TickMs) * time.Millisecond }
 
-// MemberDir holds all that this member writes, except a dedicated log.
+// MemberDir returns the directory for all of this member's files, except for a dedicated log.
 func (c *ServerConfig) MemberDir() string { return filepath.Join(c.DataDir, "member") }
 
-// WALDir holds the write-ahead log.
+// WALDir returns the directory of the write-ahead log.
 func (c *ServerConfig) WALDir() string {
 	if c.DedicatedWALDir != "" {
 		return c.DedicatedWALDir
@@ -160,10 +165,10 @@ func (c *ServerConfig) WALDir() string {
 	return filepath.Join(c.MemberDir(), "wal")
 }
 
-// SnapDir holds raft snapshots and the database.
+// SnapDir returns the directory that holds the Raft snapshots and the database.
 func (c *ServerConfig) SnapDir() string { return filepath.Join(c.MemberDir(), "snap") }
 
-// BackendPath is the bbolt database.
+// BackendPath returns the path of the bbolt database file.
 func (c *ServerConfig) BackendPath() string { return filepath.Join(c.SnapDir(), backendName) }
 
 const backendName = "db"
@@ -196,8 +201,9 @@ func (c *ServerConfig) machine() statemachine.Config {
 			CompactionSleepInterval: c.CompactionSleepInterval,
 			Hop:                     c.Hop,
 		},
-		QuotaBytes: c.QuotaBackendBytes,
-		Tokens:     c.TokenProvider, BcryptCost: c.BcryptCost,
+		QuotaBytes:      c.QuotaBackendBytes,
+		Tokens:          c.TokenProvider,
+		BcryptCost:      c.BcryptCost,
 		HashCompactions: c.CompactHashCheckEnabled,
 	}
 }
@@ -209,7 +215,7 @@ func (c *ServerConfig) logger() *slog.Logger {
 	return c.Logger
 }
 
-// withDefaults replaces zero values by the defaults.
+// withDefaults returns a copy of c in which unset fields have their default values.
 func (c ServerConfig) withDefaults() ServerConfig {
 	c.SnapshotCount = cmp.Or(c.SnapshotCount, DefaultSnapshotCount)
 	c.SnapshotCatchUpEntries = cmp.Or(c.SnapshotCatchUpEntries, DefaultSnapshotCatchUpEntries)
@@ -222,7 +228,7 @@ func (c ServerConfig) withDefaults() ServerConfig {
 	return c
 }
 
-// validate refuses configurations that would cause damage later.
+// validate checks that the settings a member cannot do without are present.
 func (c *ServerConfig) validate() error {
 	if c.Name == "" {
 		return errors.New("etcdserver: the member needs a name")

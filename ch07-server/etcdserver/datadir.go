@@ -19,16 +19,18 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// unfinished is a file in a data directory that a tool is still writing.
+// unfinished is the name of a marker file that exists while a tool is filling a data directory.
 const unfinished = "unfinished"
 
-// WriteDataDir creates dir and calls write, which fills it from a backup. If write fails or the process
-// is killed, no member starts there. Writing elsewhere and renaming would not be enough: the member
-// would find no directory, and start as a new one without keys.
+// WriteDataDir creates dir and calls write to fill it from a backup. If write fails or the process
+// is killed, a marker file remains that stops any member from starting there. Writing to a
+// temporary directory and renaming it would not be enough, because after a failure the member would
+// find no directory at all, and would start as a new member with no keys.
 func WriteDataDir(dir string, write func() error) error {
 	if err := fileutil.TouchDirAll(dir); err != nil {
 		return err
 	}
+
 	mark := filepath.Join(dir, unfinished)
 	if err := os.WriteFile(mark, nil, 0o600); err != nil {
 		return err
@@ -40,14 +42,16 @@ func WriteDataDir(dir string, write func() error) error {
 	if err := write(); err != nil {
 		return err
 	}
+
 	if err := os.Remove(mark); err != nil {
 		return err
 	}
 	return fileutil.SyncDir(dir)
 }
 
-// checkDataDir detects that the operator may have meant another directory: a member that is
-// started one level above or below its data looks like one that has lost them.
+// checkDataDir looks for mistakes that operators make with the data directory. It warns about loose
+// permissions, rejects an unfinished restore, and notices a path that is one level above or below
+// the real data. Such a member would otherwise look as if it had lost its data.
 func checkDataDir(cfg *ServerConfig) error {
 	if info, err := os.Stat(cfg.DataDir); err == nil && runtime.GOOS != "windows" && info.Mode().Perm()&0o055 != 0 {
 		cfg.logger().Warn("other users of this machine can read the data directory, with every key and password hash: chmod 700 it",
@@ -60,6 +64,7 @@ func checkDataDir(cfg *ServerConfig) error {
 	if wal.Exist(cfg.WALDir()) {
 		return nil
 	}
+
 	if whole := enclosingDataDir(cfg); whole != "" {
 		return fmt.Errorf("data directory %s is inside another data directory: start the member with --data-dir %s",
 			cfg.DataDir, whole)
@@ -71,14 +76,16 @@ func checkDataDir(cfg *ServerConfig) error {
 	return nil
 }
 
-// partOf returns the data directory if cfg names its subdirectory member, wal or snap.
+// enclosingDataDir returns the real data directory if cfg.DataDir points to one of its member, wal or
+// snap subdirectories. Otherwise it returns "".
 func enclosingDataDir(cfg *ServerConfig) string {
 	dir, err := filepath.Abs(cfg.DataDir)
 	if err != nil {
 		return ""
 	}
+
 	log := filepath.Join(dir, "wal")
-	own, _ := filepath.Abs(cfg.WALDir()) // an empty log directory may be inside
+	own, _ := filepath.Abs(cfg.WALDir()) // this member's own --wal-dir may legitimately be there
 	switch {
 	case own != log && wal.Exist(log), isFile(filepath.Join(dir, "snap", "db")):
 		return filepath.Dir(dir)
@@ -93,9 +100,9 @@ func isFile(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// membersBelow lists the data directories in dir.
+// membersBelow returns the subdirectories of dir that are data directories.
 func membersBelow(dir string) (found []string) {
-	entries, _ := os.ReadDir(dir) // none yet
+	entries, _ := os.ReadDir(dir) // dir may not exist yet
 	for _, e := range entries {
 		if below := filepath.Join(dir, e.Name()); wal.Exist(filepath.Join(below, "member", "wal")) {
 			found = append(found, below)
@@ -104,11 +111,11 @@ func membersBelow(dir string) (found []string) {
 	return found
 }
 
-// isLeftover reports whether a file is an incomplete copy of the database, which a crash can
-// leave. The log removes its own incomplete files.
+// isLeftover reports whether a file is an incomplete copy of the database left behind by a crash.
+// (The log cleans up its own incomplete files.)
 func isLeftover(name string) bool { return strings.HasPrefix(name, "db.tmp.") }
 
-// checkDatabaseIndex refuses a database that is older than its snapshot.
+// checkDatabaseIndex returns an error if the database is older than the snapshot it belongs to.
 func checkDatabaseIndex(consistentIndex uint64, sn raftpb.Snapshot) error {
 	if consistentIndex >= sn.Metadata.Index {
 		return nil
@@ -119,8 +126,9 @@ func checkDatabaseIndex(consistentIndex uint64, sn raftpb.Snapshot) error {
 		consistentIndex, sn.Metadata.Index)
 }
 
-// adviseOnLog adds the ways out to an error about a lost or damaged log, the one that loses least first.
-// The database is whole, because it was opened before the log.
+// adviseOnLog extends an error about a lost or damaged log with the operator's options, starting
+// with the one that loses the least data. It can recommend the database because that has already
+// been opened successfully. Other errors are returned unchanged.
 func adviseOnLog(cfg *ServerConfig, err error) error {
 	if !errors.Is(err, wal.ErrLostEntries) && !errors.As(err, new(*wal.DamageError)) {
 		return err
@@ -132,8 +140,8 @@ func adviseOnLog(cfg *ServerConfig, err error) error {
 		err, filepath.Join(cfg.SnapDir(), backendName))
 }
 
-// checkSupported refuses a data directory with entries that this build cannot
-// execute: without them the rest of the data would be wrong.
+// checkSupported returns an error if the log contains an entry that this build cannot execute.
+// Skipping the entry is not an option, because this member's data would then differ from its peers'.
 func checkSupported(log durable.Found, be backend.Backend) error {
 	found := ""
 	if len(log.Snapshot.Metadata.ConfState.VotersOutgoing) > 0 {
@@ -146,15 +154,15 @@ func checkSupported(log durable.Found, be backend.Backend) error {
 			return fmt.Errorf("raft entry %d: %w", log.Entries[i].Index, err)
 		}
 	}
+
 	if found != "" {
 		return fmt.Errorf("it holds %s, which this server cannot serve yet: use etcd 3.4 for it", found)
 	}
 	return nil
 }
 
-// unsupportedEntry names the request of e if it cannot be executed. The
-// results of v3 entries up to the consistent index are already in the
-// database.
+// unsupportedEntry describes e if this build cannot execute it, and returns "" otherwise. It accepts
+// any v3 entry up to consistentIndex, because the effects of those are already in the database.
 func unsupportedEntry(e *raftpb.Entry, consistentIndex uint64) (string, error) {
 	switch {
 	case e.Type == raftpb.EntryConfChange:
@@ -164,6 +172,7 @@ func unsupportedEntry(e *raftpb.Entry, consistentIndex uint64) (string, error) {
 	case len(e.Data) == 0, e.Index <= consistentIndex && !pb.MayBeV2(e.Data):
 		return "", nil
 	}
+
 	r, v2, err := pb.DecodeRaftEntry(e.Data)
 	switch {
 	case err != nil:

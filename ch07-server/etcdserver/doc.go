@@ -1,71 +1,75 @@
-// Package etcdserver is the server between the raft log and the stores (book §7).
+// Package etcdserver implements one member of a cluster. It connects the Raft log to the stores
+// (book §7).
 //
-// The life of a write: package admission decides whether a client's request may be done, and encodes it
-// with an ID. It is proposed, and its caller waits under that ID. Raft hands out a Ready; raftNode
-// appends its entries to the write-ahead log with one fsync for all of them (ch05's durable) and only
-// then passes the committed ones on; heartbeats and reads do not wait for the disk. The apply loop has
-// the state machine (package statemachine) execute them in order, and wakes the caller by its ID. After
-// a number of entries a snapshot replaces the older part of the raft log.
+// A write starts in package admission, which decides whether the client's request may proceed and
+// encodes it with a unique ID. The server proposes it to Raft, and the calling goroutine waits
+// under that ID. When Raft produces a Ready, the Raft loop appends its entries to the write-ahead
+// log with a single fsync (see package durable). An entry that is both committed and saved goes to
+// the apply loop, which has the state machine execute it and then wakes the caller with the result.
+// Heartbeats and reads never wait for the disk. From time to time, a snapshot replaces the older
+// part of the log.
 //
-// The life of a linearizable read: Range waits for a ReadIndex round, which all waiting readers share,
-// and until the entries up to its index are applied. Then it reads this member's store.
+// A linearizable read does not go through the log. Range waits for a ReadIndex round, which it
+// shares with all other waiting reads, and then for the entries up to the returned index to be
+// applied. After that it reads from this member's own store.
 //
-// While authentication is on, the caller's permissions are checked before anything is proposed or read.
-// The entry has the user's name, and is checked again when it is applied.
+// If authentication is enabled, the caller's permissions are checked before anything is proposed or
+// read. An entry carries the name of its user, and is checked again when it is applied.
 //
-// The files, in the order of reading. The way of a request:
+// # Reading order
 //
-//	propose.go    the whole way of a put; a caller waits for the result of its entry
-//	raftnode.go   the raft loop: what happens to a Ready, and in which order
-//	apply.go      the apply loop, the queue before it, and the applied index
+// Start with the path of a request:
+//
+//	propose.go    a put from start to finish, and how its caller waits for the result
+//	raftnode.go   the Raft loop, which handles each Ready in the right order
+//	apply.go      the apply loop, its queue, and the applied index
 //	read.go       ReadIndex rounds for linearizable reads
-//	v3.go         Range, Txn and the other requests for keys; alarms
-//	snapshot.go   snapshots: for this member's log, sent to a follower, received from the leader
+//	v3.go         Range, Txn and the other key-value requests, and alarms
+//	snapshot.go   taking, sending and installing snapshots
 //
-// A member:
+// Then see how a member is put together:
 //
-//	server.go     the EtcdServer, its start and its stop
+//	server.go     the EtcdServer type, and how it starts and stops
 //	config.go     its settings
-//	bootstrap.go  NewServer: from nothing, or from a data directory
-//	peers.go      raft's messages, to and from the transport of chapter 4
-//	leader.go     what only the leader does: expiry, cluster version, hand-over; the first election
+//	bootstrap.go  NewServer, which creates or reopens a data directory
+//	peers.go      the link between Raft and the transport of chapter 4
+//	leader.go     the leader's duties, leadership transfer, and the first election
 //
-// The other requests:
+// The remaining requests are in these files:
 //
-//	v2.go           requests for the v2 tree, by which a member also publishes itself
+//	v2.go           v2 requests, which a member also uses to publish its client URLs
 //	reconfigure.go  adding, removing, updating and promoting members
 //	lease.go        granting, renewing and listing leases
-//	forward.go      a follower forwards what only the leader can decide
-//	auth.go         identifying the caller; users and roles
-//	errors.go       the errors that reach clients
-//	metrics.go      what Prometheus reads
+//	forward.go      forwarding requests that only the leader can handle
+//	auth.go         identifying the caller, and managing users and roles
+//	errors.go       the errors that clients see
+//	metrics.go      Prometheus metrics
 //
-// Unusual starts:
+// These files deal with unusual ways of starting:
 //
-//	join.go               what a new member asks the others
-//	datadir.go            refusing a wrong or damaged data directory
-//	lost_log.go           keeping a member that has lost its log out of raft
-//	force_new_cluster.go  one member continues alone when the majority is lost
+//	join.go               what a new member asks its peers
+//	datadir.go            rejecting a wrong or damaged data directory
+//	lost_log.go           keeping a member that has lost its log out of Raft
+//	force_new_cluster.go  continuing with one member after the majority is lost
 //
-// This may be skipped:
+// You can skip limit_backlog.go, which applies backpressure when entries are committed faster than
+// they can be applied.
 //
-//	limit_backlog.go  backpressure when entries are applied more slowly than they are committed
+// # Goroutines
 //
-// The goroutines:
-//
-//	function              goroutines       owns
-//	raftNode.run          1                the WAL, the raft storage, Ready and Advance
-//	raftNode.waitFor      at most 1        the same, while run waits for the disk and still sends raft's messages
-//	applyLoop             1                the state machine: no other goroutine changes it
-//	linearizableReadLoop  1                ReadIndex rounds
-//	campaignAsOnlyVoter   1, short         nothing; it starts an election
-//	advanceElection       1, short         nothing; it shortens raft's election timeout
-//	publish               1, short         nothing; it proposes like a client
-//	stopOnPeerError       1                nothing; it stops the member if the others say that it was removed
-//	duties.run            4 to 7, 16 more  nothing; they ask peers, and propose like clients
-//	snapshots.save        at most 1        one .snap file and its record in the WAL
-//	log.KeepPrepared      1                the log's next segment, allocated in advance
-//	log.KeepPurged        1                old files that no start needs
-//	the transport         several a peer   their connections; they call Process
-//	callers               any              nothing; they propose and wait
+//	function              goroutines        what it owns or does
+//	raftNode.run          1                 owns the WAL and Raft's storage; calls Ready and Advance
+//	raftNode.waitFor      at most 1         writes to disk for run, which keeps sending messages
+//	applyLoop             1                 owns the state machine
+//	linearizableReadLoop  1                 runs ReadIndex rounds
+//	campaignAsOnlyVoter   1, short-lived    starts an election
+//	advanceElection       1, short-lived    shortens the first election timeout
+//	publish               1, short-lived    proposes this member's name and client URLs
+//	stopOnPeerError       1                 stops the member if its peers say that it was removed
+//	duties.run            4 to 7            queries peers and proposes; 16 more revoke leases
+//	snapshots.save        at most 1         writes one .snap file and its record in the WAL
+//	log.KeepPrepared      1                 allocates the log's next segment in advance
+//	log.KeepPurged        1                 deletes files that a restart no longer needs
+//	the transport         several per peer  own the connections, and call Process
+//	callers               any number        propose and wait
 package etcdserver

@@ -8,8 +8,8 @@ import (
 	"insideetcd/ch07-server/apply"
 )
 
-// Errors that reach clients. The texts are those of etcd 3.4; their gRPC codes
-// are in ch08's rpctypes.
+// These errors are returned to clients, so their texts match those of etcd 3.4. Package rpctypes in
+// chapter 8 maps them to gRPC codes.
 var (
 	ErrStopped                    = errors.New("etcdserver: server stopped")
 	ErrCanceled                   = errors.New("etcdserver: request cancelled")
@@ -26,22 +26,22 @@ var (
 	ErrValueProvided              = errors.New("etcdserver: value is provided")
 	ErrLeaseProvided              = errors.New("etcdserver: lease is provided")
 
-	// Found before a proposal; see package admission.
+	// These errors are detected by package admission, before the request is proposed.
 	ErrRequestTooLarge = admission.ErrRequestTooLarge
 	ErrTooManyRequests = admission.ErrTooManyRequests
 
-	// Found while applying; see package apply.
+	// These errors are detected by package apply, when the entry is executed.
 	ErrKeyNotFound   = apply.ErrKeyNotFound
 	ErrLeaseNotFound = lease.ErrLeaseNotFound
 	ErrNoSpace       = apply.ErrNoSpace
 	ErrCorrupt       = apply.ErrCorrupt
 
-	// ErrTimeoutWaitAppliedIndex means that the leader did not apply in time the
-	// entries that it needs to answer for a lease.
+	// ErrTimeoutWaitAppliedIndex means that a request, such as a lease renewal, timed out while it
+	// waited for the member to apply the entries that were already committed.
 	ErrTimeoutWaitAppliedIndex error = timeoutError("etcdserver: request timed out, waiting for the applied index took too long")
 )
 
-// timeoutError is an error with the method Timeout, as net.Error has it.
+// A timeoutError is an error that has a Timeout method, like a [net.Error].
 type timeoutError string
 
 func (e timeoutError) Error() string { return string(e) }

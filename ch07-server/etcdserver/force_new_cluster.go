@@ -14,16 +14,17 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// When a majority of the members is lost, the lost members cannot be removed, because that needs a
-// majority. --force-new-cluster removes them without one: the member writes into its own log, as
-// committed entries, that all others are removed, and continues alone with its data.
+// Removing a member takes a majority, so a cluster that has lost its majority cannot remove the lost
+// members in the normal way. With --force-new-cluster, a surviving member writes the removals
+// directly into its own log, marks them as committed, and continues alone with the data it has.
 
-// forceNewCluster makes this member the only one of its cluster. It keeps all entries of its log. The
-// last ones may have been committed and acknowledged without this member knowing it. Entries that
-// were not committed were not answered, so they may be kept as well.
+// forceNewCluster makes this member the only one in its cluster. It keeps even the entries that it
+// does not know to be committed, because the leader may have committed and acknowledged them without
+// this member hearing about it. Keeping an entry that was never committed is harmless, because its
+// client was never told the outcome.
 func (b *bootstrapped) forceNewCluster(cfg *ServerConfig, l *durable.Found) error {
-	// Entries in the database were committed, even if the log does not have that
-	// commit index because of a crash.
+	// Everything in the database was committed, even if a crash kept the commit index from reaching
+	// the log.
 	commit := max(l.HardState.Commit, b.be.ConsistentIndex())
 	cluster, err := clusterAt(l.Snapshot)
 	if err != nil {
@@ -36,11 +37,14 @@ func (b *bootstrapped) forceNewCluster(cfg *ServerConfig, l *durable.Found) erro
 	if err != nil {
 		return fmt.Errorf("--force-new-cluster: %w", err)
 	}
+
 	if dropped := len(l.Entries) - kept; dropped > 0 {
-		cfg.logger().Warn("dropping the removal of this member, which is not known to be committed, and what follows it", "entries", dropped)
+		cfg.logger().Warn("dropping the removal of this member, which is not known to be committed, and what follows it",
+			"entries", dropped)
 	}
 	l.Entries = l.Entries[:kept:kept]
 	l.HardState.Commit = l.LastIndex()
+
 	for _, cc := range members.removeOthers(b.id, cluster.UpdateConfChange(b.id, cfg.PeerURLs)) {
 		data, err := cc.Marshal()
 		if err != nil {
@@ -50,14 +54,16 @@ func (b *bootstrapped) forceNewCluster(cfg *ServerConfig, l *durable.Found) erro
 		e := raftpb.Entry{Type: raftpb.EntryConfChange, Term: l.HardState.Term, Index: l.HardState.Commit, Data: data}
 		l.Entries = append(l.Entries, e)
 	}
+
 	if err := b.log.Save(l.HardState, l.Entries[kept:]); err != nil {
 		return fmt.Errorf("--force-new-cluster: cannot write the log: %w", err)
 	}
-	cfg.logger().Warn("this member is a cluster of its own now", "local-member-id", b.id.String(), "commit-index", l.HardState.Commit)
+	cfg.logger().Warn("this member is a cluster of its own now",
+		"local-member-id", b.id.String(), "commit-index", l.HardState.Commit)
 	return nil
 }
 
-// clusterAt returns the members as of a snapshot.
+// clusterAt returns the membership recorded in a snapshot.
 func clusterAt(sn raftpb.Snapshot) (*membership.RaftCluster, error) {
 	tree := v2store.New(membership.StoreClusterPrefix, membership.StoreKeysPrefix)
 	cluster := membership.NewCluster(slog.New(slog.DiscardHandler), "")
@@ -71,7 +77,7 @@ func clusterAt(sn raftpb.Snapshot) (*membership.RaftCluster, error) {
 	return cluster, cluster.Recover(nil)
 }
 
-// roster has the role of every member in raft.
+// A roster maps each member to its role in Raft.
 type roster map[ids.ID]role
 
 type role int
@@ -83,9 +89,11 @@ const (
 	removedRole
 )
 
-// keptEntries counts the entries that are kept, and returns the members after them. Only an uncommitted
-// removal of self, and the entries after it, are dropped: with it no member would be left.
-func keptEntries(self ids.ID, sn raftpb.Snapshot, entries []raftpb.Entry, commit uint64) (kept int, members roster, err error) {
+// keptEntries returns how many of the entries to keep, and the membership that results from them.
+// It keeps them all unless it finds an uncommitted removal of self, which would leave the cluster
+// with no members. That entry and everything after it are dropped.
+func keptEntries(self ids.ID, sn raftpb.Snapshot, entries []raftpb.Entry,
+	commit uint64) (kept int, members roster, err error) {
 	members = roster{}
 	for _, id := range sn.Metadata.ConfState.Learners {
 		members[ids.ID(id)] = learnerRole
@@ -93,6 +101,7 @@ func keptEntries(self ids.ID, sn raftpb.Snapshot, entries []raftpb.Entry, commit
 	for _, id := range sn.Metadata.ConfState.Voters {
 		members[ids.ID(id)] = voterRole
 	}
+
 	for i, e := range entries {
 		before := members[self]
 		if err := members.apply(e); err != nil {
@@ -110,6 +119,7 @@ func (r roster) apply(e raftpb.Entry) error {
 	if e.Type != raftpb.EntryConfChange {
 		return nil
 	}
+
 	var cc raftpb.ConfChange
 	if err := cc.Unmarshal(e.Data); err != nil {
 		return fmt.Errorf("raft entry %d: %w", e.Index, err)
@@ -125,10 +135,11 @@ func (r roster) apply(e raftpb.Entry) error {
 	return nil
 }
 
-// removeOthers returns the changes after which self is the only member. It gets its vote BEFORE
-// the others are removed: a cluster is never without voters. If self was no member, it is added
-// with a placeholder URL, and gets its own URLs by the change move AFTER the others are removed,
-// because they may have had these URLs.
+// removeOthers returns the configuration changes that leave self as the only member. They make self
+// a voter first, so that the cluster is never without one.
+//
+// If self is not a member at all, it is added with a placeholder URL, because one of the others may
+// still be using its real URLs. The change move, which sets the real ones, then comes last.
 func (r roster) removeOthers(self ids.ID, move raftpb.ConfChange) (changes []raftpb.ConfChange) {
 	known := r[self]
 	switch known {
@@ -139,6 +150,7 @@ func (r roster) removeOthers(self ids.ID, move raftpb.ConfChange) (changes []raf
 		placeholder.PeerURLs = []string{"http://" + self.String() + ".invalid:2380"}
 		changes = append(changes, membership.AddConfChange(placeholder))
 	}
+
 	for _, id := range slices.Sorted(maps.Keys(r)) {
 		if id != self && r[id] != removedRole {
 			changes = append(changes, membership.RemoveConfChange(id))

@@ -15,18 +15,22 @@ import (
 	"insideetcd/ch07-server/api/peerhttp"
 )
 
-// Some questions only the leader can answer: about leases, and about learners. A member that does
-// not lead passes them on.
+// Only the leader knows how long a lease has left and how far a learner has caught up. The other
+// members forward such requests to it over HTTP. Package peerhttp implements both ends.
 
+// leaderRetry is how long to wait before trying again to reach the leader.
 const leaderRetry = 50 * time.Millisecond
 
 const (
 	// maxPeerConns is the number of requests, other than renewals, that may be in flight to one peer.
 	maxPeerConns = 32
+
 	// maxNewRenewals is the number of renewals that may be in flight without being slow.
 	maxNewRenewals = 64
+
 	// slowRenewal is the time after which a renewal no longer counts toward maxNewRenewals.
 	slowRenewal = 25 * time.Millisecond
+
 	// idleRenewalConns is the number of connections that are kept open for later renewals.
 	idleRenewalConns = 256
 )
@@ -37,8 +41,8 @@ const (
 // The pool for other requests is small, and requests wait for a free connection. Otherwise a burst of
 // client calls would open thousands of connections to the leader.
 //
-// Renewals must not wait behind those requests, because their leases could expire meanwhile. Their own
-// pool has no limit; renewAtLeader keeps it small.
+// Renewals must not wait behind those requests, because their leases could expire meanwhile. Their
+// own pool has no limit; renewAtLeader keeps it small.
 func newPeerPools(cfg *ServerConfig) (others, renewals *http.Transport, err error) {
 	client := transport.Client{TLS: cfg.PeerTLSInfo, DialTimeout: cfg.peerDialTimeout(), Dial: cfg.PeerDial}
 
@@ -57,8 +61,9 @@ func newPeerPools(cfg *ServerConfig) (others, renewals *http.Transport, err erro
 	return others, renewals, nil
 }
 
-// onLeader calls here, and atLeader if this member does not lead. If this member becomes the
-// leader in the meantime, it calls here again.
+// onLeader runs a request on whichever member is the leader. It tries here, which handles the request
+// locally, and falls back to atLeader, which forwards it. The leader can change at any time, so it
+// alternates between the two for as long as they fail with a "not leader" error.
 func onLeader[A any](here, atLeader func() (A, error)) (response A, err error) {
 	for {
 		response, err = here()
@@ -76,9 +81,8 @@ func isNotLeader(err error) bool {
 	return errors.Is(err, lease.ErrNotPrimary) || errors.Is(err, ErrNotLeader)
 }
 
-// askLeader asks the current leader until it answers or ctx ends. ask sends the question to one
-// peer URL, and reports whether there was a response; a response can be an error. askLeader returns
-// ErrNotLeader if this member has become the leader, which can then answer by itself.
+// An askFunc sends a request to one of the leader's peer URLs. It reports whether the leader
+// responded, which distinguishes an error from the leader from a failure to reach it.
 type askFunc func(ctx context.Context, peerURL string) (responded bool, err error)
 
 // askLeader calls ask until the current leader responds, the request times out or ctx is canceled.
@@ -87,11 +91,13 @@ type askFunc func(ctx context.Context, peerURL string) (responded bool, err erro
 func (s *EtcdServer) askLeader(ctx context.Context, ask askFunc) error {
 	ctx, cancel := context.WithTimeout(ctx, s.Cfg.ReqTimeout())
 	defer cancel()
+
 	for {
 		responded, err := s.askOnce(ctx, ask)
 		if responded {
 			return err
 		}
+
 		s.lg.Debug("failed to ask the leader", "error", err)
 		select {
 		case <-time.After(leaderRetry):
@@ -109,11 +115,13 @@ func (s *EtcdServer) askLeader(ctx context.Context, ask askFunc) error {
 	}
 }
 
+// askOnce tries each of the leader's peer URLs until one of them responds.
 func (s *EtcdServer) askOnce(ctx context.Context, ask askFunc) (responded bool, err error) {
 	leader := s.Cluster().Member(s.Leader())
 	if leader == nil || leader.ID == s.id {
 		return false, ErrNoLeader
 	}
+
 	err = fmt.Errorf("the leader, member %s, has no peer URL", leader.ID)
 	for _, u := range leader.PeerURLs {
 		responded, err = ask(ctx, u)
@@ -124,12 +132,10 @@ func (s *EtcdServer) askOnce(ctx context.Context, ask askFunc) (responded bool, 
 	return false, err
 }
 
-// A member that does not lead sends lease requests to the leader (package peerhttp has both
-// sides).
-
-// renewAtLeader forwards a renewal. A semaphore lets a burst of renewals share a few connections. A
-// slow renewal releases it early, because an etcd 3.4 leader holds the renewal of an expired lease until
-// it has revoked that lease. That can take many seconds, in which the waiting leases would expire too.
+// renewAtLeader forwards a lease renewal to the leader. A semaphore makes a burst of renewals share
+// a few connections. A slow renewal releases the semaphore early, because an etcd 3.4 leader blocks
+// the renewal of an expired lease until it has revoked that lease. That can take many seconds,
+// during which the leases queued behind it would expire too.
 func (s *EtcdServer) renewAtLeader(ctx context.Context, id lease.ID) (ttl int64, err error) {
 	s.renewals <- struct{}{}
 	release := sync.OnceFunc(func() { <-s.renewals })
@@ -145,13 +151,15 @@ func (s *EtcdServer) renewAtLeader(ctx context.Context, id lease.ID) (ttl int64,
 	return resp.TTL, nil
 }
 
-func (s *EtcdServer) timeToLiveAtLeader(ctx context.Context, r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error) {
+func (s *EtcdServer) timeToLiveAtLeader(ctx context.Context,
+	r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error) {
 	var resp leasepb.LeaseInternalResponse
 	request := &leasepb.LeaseInternalRequest{LeaseTimeToLiveRequest: r}
 	err := s.askAboutLease(ctx, s.Cfg.client, peerhttp.LeaseInternalPrefix, request, &resp)
 	if err != nil {
 		return nil, err
 	}
+
 	if resp.LeaseTimeToLiveResponse == nil {
 		return nil, fmt.Errorf("etcdserver: the leader sent an empty response about lease %x", r.ID)
 	}

@@ -17,25 +17,30 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// Before its first start a member asks the others for the member list and their
-// versions, over HTTP on their peer URLs.
+// Before a member starts for the first time, it asks its peers for the member list and for the
+// cluster version, using plain HTTP requests to their peer URLs.
 
 const (
-	joinTimeout      = 10 * time.Second // for one request to one URL
-	bootstrapTimeout = time.Second      // the same, when most of the others probably do not run yet
-	maxPeerResponse  = 16 << 20         // bytes
-	clusterIDField   = "X-Etcd-Cluster-ID"
+	// joinTimeout limits a single request to a peer.
+	joinTimeout = 10 * time.Second
+
+	// bootstrapTimeout replaces joinTimeout while a new cluster is being founded, when most peers
+	// are probably not running yet.
+	bootstrapTimeout = time.Second
+
+	maxPeerResponse = 16 << 20 // in bytes
+	clusterIDField  = "X-Etcd-Cluster-ID"
 )
 
-// peerCluster is the cluster as one of its members describes it.
+// A peerCluster is the cluster as described by one of its members.
 type peerCluster struct {
 	id      ids.ID
-	members []*membership.Member // by ascending ID
-	origin  string               // of the member that describes it (lost_log.go)
+	members []*membership.Member // sorted by ID
+	origin  string               // the data that the responding member started with; see findOrigin
 }
 
-// askPeers asks the members at urls for their cluster until good accepts an
-// response: a member may not have applied yet what others have.
+// askPeers asks the peers at urls to describe the cluster, one after another, until good accepts a
+// description. One rejection is not final, because that peer may lag behind the others.
 func askPeers(cfg *ServerConfig, timeout time.Duration, urls []string, good func(*peerCluster) error) error {
 	errs := []error{errors.New("could not retrieve cluster information from the given URLs")}
 	for _, u := range slices.Sorted(slices.Values(urls)) {
@@ -46,7 +51,8 @@ func askPeers(cfg *ServerConfig, timeout time.Duration, urls []string, good func
 		if err == nil {
 			return nil
 		}
-		cfg.logger().Info("a peer does not describe the cluster", "peer-url", u, "error", err) // usual at a first start
+		// This is normal while a new cluster is starting up, so it is not a warning.
+		cfg.logger().Info("a peer does not describe the cluster", "peer-url", u, "error", err)
 		errs = append(errs, fmt.Errorf("%s: %w", u, err))
 	}
 	return errors.Join(errs...)
@@ -58,6 +64,7 @@ func askPeer(ctx context.Context, cfg *ServerConfig, timeout time.Duration, peer
 	if err != nil {
 		return nil, err
 	}
+
 	c.origin = header.Get(peerhttp.OriginHeader)
 	c.id, err = ids.Parse(header.Get(clusterIDField))
 	if err != nil {
@@ -72,8 +79,8 @@ func askPeer(ctx context.Context, cfg *ServerConfig, timeout time.Duration, peer
 	return c, nil
 }
 
-// getJSON decodes the response of a peer into v. The response may be damaged, or
-// not from etcd.
+// getJSON fetches url, decodes the JSON response into v, and returns the response header. It makes
+// no assumptions about the response, which may be damaged or may not come from etcd at all.
 func getJSON(ctx context.Context, cfg *ServerConfig, timeout time.Duration, url string, v any) (http.Header, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -81,11 +88,13 @@ func getJSON(ctx context.Context, cfg *ServerConfig, timeout time.Duration, url 
 	if err != nil {
 		return nil, err
 	}
+
 	resp, err := cfg.client.Do(req)
 	if err != nil {
 		return nil, err
 	}
 	defer resp.Body.Close()
+
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxPeerResponse))
 	if err != nil {
 		return nil, fmt.Errorf("read the response from %s: %w", url, err)
@@ -99,21 +108,21 @@ func getJSON(ctx context.Context, cfg *ServerConfig, timeout time.Duration, url 
 	return resp.Header, nil
 }
 
-// withMemberID adds the ID of this member to each request, as the transport does, so that a proxy
-// between members can distinguish them.
+// withMemberID adds this member's ID to every request, as package rafthttp does, so that a proxy
+// between the members can tell who is sending.
 type withMemberID struct {
 	*http.Transport
 	id ids.ID
 }
 
-// RoundTrip is http.RoundTripper's.
+// RoundTrip implements [http.RoundTripper].
 func (i withMemberID) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	r.Header.Set("X-Server-From", i.id.String())
 	return i.Transport.RoundTrip(r)
 }
 
-// otherURLs returns the peer URLs of the configured members except name.
+// otherURLs returns the peer URLs of all configured members except the one with the given name.
 func otherURLs(cluster map[string][]string, name string) (urls []string) {
 	for other, theirs := range cluster {
 		if other != name {
@@ -123,12 +132,13 @@ func otherURLs(cluster map[string][]string, name string) (urls []string) {
 	return urls
 }
 
-// checkNotBootstrapped refuses to start a member without data if the cluster knows that it has run
-// before. If no other member answers now, lostLogCheck asks again later.
+// checkNotBootstrapped returns an error if a peer knows that this member, which has no data, has run
+// before. If no peer responds, the member may start, and lostLogCheck asks again later.
 func checkNotBootstrapped(cfg *ServerConfig, self *membership.Member) error {
 	if cfg.UnsafeRejoinEmpty {
 		return nil
 	}
+
 	var ran error
 	_ = askPeers(cfg, bootstrapTimeout, otherURLs(cfg.InitialPeerURLsMap, cfg.Name), func(c *peerCluster) error {
 		if me := c.member(self.ID); me != nil && len(me.ClientURLs) > 0 {
@@ -139,8 +149,8 @@ func checkNotBootstrapped(cfg *ServerConfig, self *membership.Member) error {
 	return ran
 }
 
-// findCluster asks the configured members for their cluster, and finds this
-// member in its list.
+// findCluster asks the configured peers to describe the running cluster, and finds this member in
+// it. It fails if this member has run before or cannot work with the cluster's version.
 func findCluster(cfg *ServerConfig) (running *peerCluster, self *membership.Member, err error) {
 	urls := otherURLs(cfg.InitialPeerURLsMap, cfg.Name)
 	err = askPeers(cfg, cfg.scaled(joinTimeout), urls, func(c *peerCluster) error {
@@ -155,25 +165,29 @@ func findCluster(cfg *ServerConfig) (running *peerCluster, self *membership.Memb
 			"If most members have lost theirs, recover from a surviving member or restore a backup. "+
 			"Use --initial-cluster-state=new only for a cluster that has never run", err, cfg.DataDir)
 	}
+
 	if len(self.ClientURLs) > 0 && !cfg.UnsafeRejoinEmpty {
 		return nil, nil, lostLogError(cfg, self.ID, running.id)
 	}
 	return running, self, checkCompatible(cfg, running, self.ID)
 }
 
-// matchMembers gives the planned members the IDs that the running cluster gave
-// them, by their peer URLs, and returns the one with the given name.
+// matchMembers checks that the configured members and the running cluster's members correspond one
+// to one, judging by their peer URLs. It returns the running cluster's record of this member.
 func matchMembers(cfg *ServerConfig, running *peerCluster) (self *membership.Member, err error) {
 	planned := cfg.InitialPeerURLsMap
 	if len(planned) != len(running.members) {
 		return nil, fmt.Errorf("member count is unequal: --initial-cluster names %d members, the cluster has %d (%s); "+
-			"add this member to the cluster first, and give it the list that adding it printed", len(planned), len(running.members), describe(running.members))
+			"add this member to the cluster first, and give it the list that adding it printed",
+			len(planned), len(running.members), describe(running.members))
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), membership.ResolveTimeout)
 	defer cancel()
 	if cfg.PeerDial != nil {
-		cancel() // tests have a network and host names of their own
+		cancel() // skip DNS lookups, because a custom dialer (in tests) has its own host names
 	}
+
 	taken := make(map[ids.ID]string)
 	for member, urls := range planned {
 		m := findByURLs(ctx, running.members, urls)
@@ -192,7 +206,7 @@ func matchMembers(cfg *ServerConfig, running *peerCluster) (self *membership.Mem
 	return self, nil
 }
 
-// describe names the first members of a list, which may be long.
+// describe formats a member list for an error message, truncating it if it is long.
 func describe(members []*membership.Member) string {
 	const maxListed = 10
 	var all []string
@@ -215,17 +229,17 @@ func findByURLs(ctx context.Context, members []*membership.Member, urls []string
 	return nil
 }
 
-// versions is the response to /version.
+// versions is the JSON body of a response to GET /version.
 type versions struct {
 	Server  string `json:"etcdserver"`
 	Cluster string `json:"etcdcluster"`
 }
 
-// undecided is in the response while there is no cluster version.
+// undecided is the cluster version that a member reports until the leader has set one.
 const undecided = "not_decided"
 
-// checkCompatible refuses to join a cluster whose version this server cannot
-// serve. At least one member must answer.
+// checkCompatible returns an error if this server does not support the running cluster's version,
+// or if no other member reports that version.
 func checkCompatible(cfg *ServerConfig, running *peerCluster, self ids.ID) error {
 	lowest, highest := version.MustParse(version.MinCluster), version.MustParse(version.Compatible)
 	decided := 0
@@ -242,10 +256,12 @@ func checkCompatible(cfg *ServerConfig, running *peerCluster, self ids.ID) error
 			return fmt.Errorf("member %s reports an invalid cluster version %q: %w", m.ID, v.Cluster, err)
 		}
 		if cv.Less(lowest) || highest.Less(cv) {
-			return fmt.Errorf("incompatible with current running cluster: it is at version %s, and this server serves %s to %s", cv, lowest.MajorMinor(), highest.MajorMinor())
+			return fmt.Errorf("incompatible with current running cluster: it is at version %s, and this server serves %s to %s",
+				cv, lowest.MajorMinor(), highest.MajorMinor())
 		}
 		decided++
 	}
+
 	if decided == 0 {
 		return errors.New("incompatible with current running cluster: no member has returned its version")
 	}
@@ -264,7 +280,7 @@ func askVersion(ctx context.Context, cfg *ServerConfig, m *membership.Member) (v
 	return v, err
 }
 
-// member returns the member with this ID, nil if there is none.
+// member returns the member with the given ID, or nil if there is none or c is nil.
 func (c *peerCluster) member(id ids.ID) *membership.Member {
 	if c == nil {
 		return nil

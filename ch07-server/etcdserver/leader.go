@@ -19,43 +19,51 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// duties are the tasks that the leader does for the whole cluster:
+// duties runs the background tasks that the leader performs on behalf of the whole cluster:
 //
-//	revokeExpiredLeases  ends expired leases
-//	expireV2Keys         writes the time into the log, by which v2 keys expire
-//	raiseClusterVersion  raises the cluster version
-//	transferLeadership   hands the leadership over
-//	package compactor    shortens the history
-//	package corruption   compares the data of the members
+//	revokeExpiredLeases  revokes leases that have expired
+//	expireV2Keys         writes the current time to the log, which makes v2 keys expire
+//	raiseClusterVersion  raises the cluster version after an upgrade
+//	transferLeadership   transfers leadership to another member
+//	package compactor    discards old revisions
+//	package corruption   compares the members' data
 //
-// Invariants
-//  1. They change data only through entries that they propose, also on this member.
-//  2. A duty starts only while this member believes that it leads. Another member may lead already: a
-//     proposal then does no harm, or is valid only in its term (revokeInTerm).
+// Invariants:
+//  1. A duty changes data only by proposing entries, even on this member.
+//  2. A duty starts only while this member believes that it is the leader. That belief may be out of
+//     date, so every proposal is either harmless from a deposed leader or valid only in the term in
+//     which it was made (see revokeInTerm).
 type duties struct {
 	cfg *ServerConfig
 	lg  *slog.Logger
 	id  ids.ID
 
-	server    *EtcdServer // knows the leader, and proposes like a client
+	server    *EtcdServer // used to look up the leader and to propose entries
 	cluster   *membership.RaftCluster
 	lessor    lease.Lessor
 	v2store   v2store.Store
 	compactor *compactor.Compactor
 	corrupt   *corruption.Checker
 
-	termBegun   chan struct{} // holds a token after the first entry of a term
-	renewedLate chan lease.ID // expired leases for which a renewal waits
+	termBegun   chan struct{} // holds a token once the first entry of a term has been applied
+	renewedLate chan lease.ID // receives expired leases that a client is trying to renew
 }
 
 func newDuties(s *EtcdServer) *duties {
 	d := &duties{
-		cfg: &s.Cfg, lg: s.lg, id: s.id,
-		server: s, cluster: s.Cluster(), lessor: s.machine.Lessor(), v2store: s.machine.Tree(),
-		compactor: compactor.New(s.lg, s.Cfg.AutoCompaction, s.machine.KV(), s),
-		corrupt:   s.corrupt,
-		termBegun: make(chan struct{}, 1), renewedLate: make(chan lease.ID),
+		cfg:         &s.Cfg,
+		lg:          s.lg,
+		id:          s.id,
+		server:      s,
+		cluster:     s.Cluster(),
+		lessor:      s.machine.Lessor(),
+		v2store:     s.machine.Tree(),
+		compactor:   compactor.New(s.lg, s.Cfg.AutoCompaction, s.machine.KV(), s),
+		corrupt:     s.corrupt,
+		termBegun:   make(chan struct{}, 1),
+		renewedLate: make(chan lease.ID),
 	}
+
 	d.compactor.Pause()
 	d.lessor.SetLeadership(d)
 	if d.cfg.EnableLeaseCheckpoint {
@@ -64,12 +72,13 @@ func newDuties(s *EtcdServer) *duties {
 	return d
 }
 
-// run performs the duties until ctx ends.
+// run performs the duties until ctx is canceled.
 func (d *duties) run(ctx context.Context) {
 	var busy sync.WaitGroup
 	regularly := func(every time.Duration, do func(context.Context)) {
 		busy.Go(func() { d.repeat(ctx, every, nil, do) })
 	}
+
 	busy.Go(func() { d.revokeExpiredLeases(ctx) })
 	busy.Go(func() { d.repeat(ctx, versionInterval, d.termBegun, d.raiseClusterVersion) })
 	regularly(syncInterval, d.expireV2Keys)
@@ -81,11 +90,13 @@ func (d *duties) run(ctx context.Context) {
 		regularly(cmp.Or(d.cfg.CompactHashCheckTime, time.Minute), d.corrupt.CheckCompaction)
 	}
 	d.compactor.Run()
+
 	busy.Wait()
 	d.compactor.Stop()
 }
 
-// repeat calls do at regular intervals, and when a term has begun, while this member leads.
+// repeat calls do at the given interval, and whenever termBegun fires, but only while this member is
+// the leader. It returns when ctx is canceled.
 func (d *duties) repeat(ctx context.Context, every time.Duration, termBegun <-chan struct{}, do func(context.Context)) {
 	ticker := time.NewTicker(every)
 	defer ticker.Stop()
@@ -104,7 +115,8 @@ func (d *duties) repeat(ctx context.Context, every time.Duration, termBegun <-ch
 
 func (d *duties) leads() bool { return d.server.Leader() == d.id }
 
-// setLeading is called when this member becomes the leader or stops being it.
+// setLeading starts or pauses the duties that keep their own time. It is called when this member
+// gains or loses leadership.
 func (d *duties) setLeading(leading bool) {
 	if leading {
 		d.lessor.Promote(d.cfg.ElectionTimeout())
@@ -115,8 +127,8 @@ func (d *duties) setLeading(leading bool) {
 	}
 }
 
-// signalTerm is called when the first entry of a term is applied: from then on
-// the leader knows the commit index.
+// signalTerm is called when the first entry of a term has been applied. At that point the leader has
+// applied everything that its predecessors committed.
 func (d *duties) signalTerm() {
 	select {
 	case d.termBegun <- struct{}{}:
@@ -124,29 +136,30 @@ func (d *duties) signalTerm() {
 	}
 }
 
-// isStopped reports whether err only means that the server stops, which cancels ctx.
+// isStopped reports whether err is merely a result of the server stopping, which also cancels ctx.
 func isStopped(ctx context.Context, err error) bool {
 	return ctx.Err() != nil || errors.Is(err, ErrStopped)
 }
 
-// The clocks of the members differ, their logs do not. So only the leader uses its clock, and a
-// lease or v2 key expires by an entry, at the same index on every member.
+// The members' clocks differ, but their logs are the same. That is why only the leader consults its
+// clock, and why a lease or a v2 key expires through an entry, at the same index on every member.
 
 const (
-	// maxPendingRevokes is how many expired leases are revoked at a time.
+	// maxPendingRevokes is the number of expired leases that are revoked concurrently.
 	maxPendingRevokes = 16
-	// syncInterval is how often the leader writes the time into the log.
+
+	// syncInterval is how often the leader writes the current time to the log.
 	syncInterval = 500 * time.Millisecond
 )
 
-// revokeExpiredLeases revokes the expired leases that the lessor returns; the lessor returns a
-// lease again until it is revoked (regression L5). There must be only one entry for each: a client
-// can grant another lease with the same ID right after it, and a second entry would revoke that
-// one.
+// revokeExpiredLeases revokes the leases that the lessor offers as expired. The lessor keeps offering
+// a lease until it is revoked (regression L5), so this function makes sure that only one revocation
+// per lease is in flight. Otherwise a client could grant a new lease with the same ID right after
+// the first entry, and the second entry would revoke the new lease.
 //
-// When many leases expire together, they wait for their turn for many seconds. A lease for which
-// a renewal waits (revokeNow) does not: the renewal holds a connection of another member, and
-// delays the next renewals of its client.
+// When many leases expire together, they can be queued for many seconds. A lease that a client is
+// trying to renew skips the queue (see revokeNow), because the blocked renewal ties up a connection
+// from another member and delays that client's other renewals.
 func (d *duties) revokeExpiredLeases(ctx context.Context) {
 	slots := make(chan struct{}, maxPendingRevokes)
 	var inFlight sync.Map // the set of lease IDs that are being revoked
@@ -158,13 +171,17 @@ func (d *duties) revokeExpiredLeases(ctx context.Context) {
 			d.revokeExpired(ctx, id)
 		}
 	}
+
 	var queue []*lease.Lease
 	for {
+		// Accept new offers only when the queue is empty, and claim a slot only when it is not. A
+		// nil channel disables the corresponding case.
 		offers := d.lessor.ExpiredLeasesC()
 		var freeSlot chan struct{}
 		if len(queue) > 0 {
 			offers, freeSlot = nil, slots
 		}
+
 		select {
 		case queue = <-offers:
 		case freeSlot <- struct{}{}:
@@ -182,7 +199,7 @@ func (d *duties) revokeExpiredLeases(ctx context.Context) {
 	}
 }
 
-// revokeNow starts to revoke an expired lease before its turn.
+// revokeNow starts revoking an expired lease immediately, ahead of any that are queued.
 func (d *duties) revokeNow(id lease.ID) {
 	select {
 	case d.renewedLate <- id:
@@ -190,11 +207,12 @@ func (d *duties) revokeNow(id lease.ID) {
 	}
 }
 
-// revokeExpired first confirms with a quorum that this member still leads: a
-// member that was paused for longer than a TTL does not know which leases
-// another leader has renewed (regression L1).
+// revokeExpired revokes one expired lease. It first has a quorum confirm that this member is still
+// the leader, because a member that was paused for longer than a TTL cannot know which leases
+// another leader has renewed in the meantime (regression L1).
 func (d *duties) revokeExpired(ctx context.Context, id lease.ID) {
-	term := d.server.Term() // BEFORE the confirmation, which is valid for this term at least
+	// Read the term first. If it changes during the confirmation, revokeInTerm then fails.
+	term := d.server.Term()
 	expired, err := d.lessor.ConfirmExpired(ctx, id)
 	if err == nil && !expired {
 		return
@@ -202,6 +220,7 @@ func (d *duties) revokeExpired(ctx context.Context, id lease.ID) {
 	if err == nil {
 		err = d.revokeInTerm(ctx, term, id)
 	}
+
 	switch {
 	case err == nil:
 		leasesExpired.Inc()
@@ -211,38 +230,39 @@ func (d *duties) revokeExpired(ctx context.Context, id lease.ID) {
 	}
 }
 
-// revokeInTerm revokes a lease if this member leads in term. After the confirmation and before the
-// proposal another member can become the leader and renew the lease. Then this entry must not be
-// appended: not to that leader's log, and not later, when this member leads again.
+// revokeInTerm revokes a lease, provided that this member is still the leader of the given term.
+// Between the confirmation and the proposal, another member could become the leader and renew the
+// lease. The revocation must then be dropped. It must neither be forwarded to the new leader nor
+// be appended later, when this member is the leader again.
 func (d *duties) revokeInTerm(ctx context.Context, term uint64, id lease.ID) error {
 	revoke := &pb.InternalRaftRequest{LeaseRevoke: &pb.LeaseRevokeRequest{ID: int64(id)}}
 	_, err := responseOf[*pb.LeaseRevokeResponse](d.server.proposeInTerm(auth.WithRoot(ctx), term, revoke))
 	return err
 }
 
-// ConfirmLeadership returns nil when a quorum has confirmed that this member is the leader, and
-// all entries committed until then are applied. It implements lease.Leadership.
+// ConfirmLeadership implements [lease.Leadership]. It returns nil once a quorum has confirmed that
+// this member is the leader, and all entries committed up to that point have been applied.
 func (d *duties) ConfirmLeadership(ctx context.Context) error {
 	if err := d.server.LinearizableReadNotify(ctx); err != nil {
 		return err
 	}
-	if !d.leads() { // a follower gets its responses from the leader
+	if !d.leads() { // a ReadIndex round also succeeds on a follower
 		return lease.ErrNotPrimary
 	}
 	return nil
 }
 
-// checkpointLeases replicates the remaining TTLs of leases, and returns when this member has
-// applied them.
+// checkpointLeases replicates the remaining TTLs of leases, and waits until this member has applied
+// the entry.
 func (d *duties) checkpointLeases(ctx context.Context, r *pb.LeaseCheckpointRequest) error {
 	request := &pb.InternalRaftRequest{LeaseCheckpoint: r}
 	_, err := responseOf[*pb.LeaseCheckpointResponse](d.server.raftRequest(ctx, request))
 	return err
 }
 
-// expireV2Keys proposes the current time, if the tree has keys with a TTL. They expire only by
-// such an entry, also when the log is replayed. The entry of a deposed leader does no harm: its
-// time is in the past.
+// expireV2Keys proposes a SYNC entry with the current time, if any v2 key has a TTL. Only such
+// entries make v2 keys expire, so replaying the log gives the same result. An entry from a deposed
+// leader is harmless, because the time in it has already passed.
 func (d *duties) expireV2Keys(ctx context.Context) {
 	if !d.v2store.HasTTLKeys() {
 		return
@@ -256,9 +276,9 @@ func (d *duties) expireV2Keys(ctx context.Context) {
 // versionInterval is how often the leader asks the members for their versions.
 const versionInterval = 4 * time.Second
 
-// raiseClusterVersion raises the cluster version to the lowest version of all members: what the
-// cluster may write is what the oldest of them can read. It never falls (that needs the downgrade
-// of 3.6), and the leader stops asking once it is as high as its own version.
+// raiseClusterVersion raises the cluster version to that of the oldest member, since the cluster may
+// only write what all of its members can read. The version is never lowered (that would take the
+// downgrade support of etcd 3.6), so the leader stops asking once it has reached its own version.
 func (d *duties) raiseClusterVersion(ctx context.Context) {
 	now := d.cluster.Version()
 	if now != nil && !now.Less(*ownVersion()) {
@@ -269,8 +289,9 @@ func (d *duties) raiseClusterVersion(ctx context.Context) {
 	}
 }
 
-// nextClusterVersion is what the cluster version should become; nil if it stays. common is the
-// lowest version of all members, nil while one of them does not answer.
+// nextClusterVersion returns the new cluster version, or nil if it should not change. now is the
+// current cluster version, or nil if none has been set. common is the lowest version among the
+// members, or nil if one of them did not respond.
 func nextClusterVersion(now, common *version.Version) *version.Version {
 	switch {
 	case now == nil && common == nil:
@@ -282,15 +303,15 @@ func nextClusterVersion(now, common *version.Version) *version.Version {
 	return nil
 }
 
-// ownVersion is the version of this member, as MAJOR.MINOR.0.
+// ownVersion returns this member's version with the patch number set to 0.
 func ownVersion() *version.Version {
 	v := version.MustParse(version.Compatible)
 	v.Patch = 0
 	return &v
 }
 
-// commonVersion is the lowest version of all members, as MAJOR.MINOR.0; nil if one of them does
-// not answer.
+// commonVersion returns the lowest version among the members, with the patch number set to 0. It
+// returns nil if any member fails to report its version.
 func (d *duties) commonVersion(ctx context.Context) *version.Version {
 	lowest := ownVersion()
 	for _, m := range d.cluster.Members() {
@@ -322,9 +343,10 @@ func (d *duties) updateClusterVersion(ctx context.Context, v version.Version) {
 	}
 }
 
-// MoveLeader hands the leadership to another voting member (Raft dissertation
-// §3.10) and returns when that member leads. Errors: ErrNotLeader,
-// ErrBadLeaderTransferee, ErrTimeoutLeaderTransfer.
+// MoveLeader transfers leadership to another voting member (Raft dissertation §3.10), and waits until
+// that member is the leader. It returns ErrNotLeader if this member is not the leader,
+// ErrBadLeaderTransferee if the target is unknown or a learner, and ErrTimeoutLeaderTransfer if the
+// transfer does not complete in time.
 func (s *EtcdServer) MoveLeader(ctx context.Context, to ids.ID) error {
 	return s.duties.moveLeader(ctx, to)
 }
@@ -340,6 +362,7 @@ func (d *duties) moveLeader(ctx context.Context, to ids.ID) error {
 	if to == d.id {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, d.cfg.ReqTimeout())
 	defer cancel()
 	return d.transferTo(ctx, to)
@@ -358,13 +381,14 @@ func (d *duties) transferTo(ctx context.Context, to ids.ID) error {
 	return nil
 }
 
-// transferLeadership hands the leadership over before a clean stop, to the voter that has
-// been connected longest. So the cluster need not wait for an election
-// timeout.
+// transferLeadership transfers leadership to the voter that has been connected the longest, if this
+// member is the leader. Doing that before a clean shutdown saves the cluster from having to wait for
+// an election timeout.
 func (d *duties) transferLeadership(ctx context.Context) {
 	if !d.leads() || ctx.Err() != nil {
 		return
 	}
+
 	var best ids.ID
 	var since time.Time
 	for _, m := range d.cluster.VotingMembers() {
@@ -376,19 +400,21 @@ func (d *duties) transferLeadership(ctx context.Context) {
 	if best == 0 {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, d.cfg.ElectionTimeout())
 	defer cancel()
 	if err := d.transferTo(ctx, best); err != nil {
+		// This is normal when all members shut down together, so it is not a warning.
 		d.lg.Info("failed to transfer leadership", "to", best.String(), "error", err)
 	}
 }
 
-// How a member that has just started gets a leader soon, and how the server learns of a new one.
+// The rest of this file speeds up the first election, and reports leader changes to the server.
 
-// campaignAsOnlyVoter makes the only voter of a cluster its leader without waiting for an election
-// timeout: there is no other leader. Raft refuses to campaign while committed conf changes are not
-// applied, so campaignAsOnlyVoter waits for them, and tries again in case raft does not know yet
-// that they are.
+// campaignAsOnlyVoter starts an election immediately if this member is the only voter. There can be
+// no other leader, so waiting for an election timeout would be pointless. Raft refuses to campaign
+// while committed configuration changes are unapplied, so this function waits for them first. It
+// also retries, because Raft learns that they have been applied a little later.
 func (r *raftNode) campaignAsOnlyVoter(ctx context.Context, h raftReadyHandler) {
 	if err := h.waitApplied(r.startCommit); err != nil {
 		return
@@ -396,6 +422,7 @@ func (r *raftNode) campaignAsOnlyVoter(ctx context.Context, h raftReadyHandler) 
 	if !r.cluster.IsSoleVoter(r.id) {
 		return
 	}
+
 	for r.lead.Load() == 0 {
 		changed := r.leaderChangedNotify()
 		if err := r.Campaign(ctx); err != nil {
@@ -410,9 +437,9 @@ func (r *raftNode) campaignAsOnlyVoter(ctx context.Context, h raftReadyHandler) 
 	}
 }
 
-// advanceElection shortens the first election timeout. A member that has just started knows no
-// leader because it did not run. When it reaches all others and one of them leads, a heartbeat
-// arrives within a tick. So it needs to wait only two more ticks.
+// advanceElection shortens the first election timeout. Once a member that has just started can reach
+// all the others, an existing leader's heartbeat will arrive within one tick. The member therefore
+// fast-forwards its clock to two ticks before the election timeout.
 func (r *raftNode) advanceElection(ctx context.Context, activePeers func() int) {
 	for r.lead.Load() == 0 {
 		if reached := activePeers() + 1; reached >= len(r.cluster.VotingMembers()) {
@@ -429,10 +456,10 @@ func (r *raftNode) advanceElection(ctx context.Context, activePeers func() int) 
 	}
 }
 
-// maxTicksAtOnce is how many ticks a raft node buffers.
+// maxTicksAtOnce is kept within the number of ticks that a Raft node can buffer.
 const maxTicksAtOnce = 100
 
-// signalLeaderChange wakes the callers that wait for another leader.
+// signalLeaderChange records that there is a new leader, and wakes everyone who is waiting for one.
 func (r *raftNode) signalLeaderChange() {
 	r.leaderMu.Lock()
 	defer r.leaderMu.Unlock()
@@ -441,17 +468,15 @@ func (r *raftNode) signalLeaderChange() {
 	r.leaderChanged = make(chan struct{})
 }
 
-// leaderChangedNotify returns a channel that is closed when another leader is
-// known.
+// leaderChangedNotify returns a channel that is closed the next time this member learns of a leader.
 func (r *raftNode) leaderChangedNotify() <-chan struct{} {
 	r.leaderMu.Lock()
 	defer r.leaderMu.Unlock()
 	return r.leaderChanged
 }
 
-// leaderLostAround reports whether a leader was replaced around the time of a
-// request that began at start: then the request was probably lost with the old
-// leader.
+// leaderLostAround reports whether start lies within the two election timeouts before the current
+// leader was elected. A request that began then was probably lost along with the old leader.
 func (r *raftNode) leaderLostAround(start time.Time) bool {
 	r.leaderMu.Lock()
 	elected := r.electedAt
@@ -460,7 +485,7 @@ func (r *raftNode) leaderLostAround(start time.Time) bool {
 	return start.After(lost) && start.Before(elected)
 }
 
-// updateLeadership informs the parts of the server that depend on the leader.
+// updateLeadership reports a change of leader to the metrics, the statistics and the leader's duties.
 func (s *EtcdServer) updateLeadership(lead uint64, leading bool) {
 	setTo(hasLeader, lead != 0)
 	setTo(isLeader, leading)

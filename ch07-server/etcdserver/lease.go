@@ -12,25 +12,25 @@ import (
 	"insideetcd/ch07-server/auth"
 )
 
-// appliedWaitLimit is how long a lease request to the leader waits for apply.
+// appliedWaitLimit is how long waitCommitted waits for committed entries to be applied.
 const appliedWaitLimit = time.Second
 
-// LeaseGrant creates a lease; without an ID the server chooses one.
+// LeaseGrant creates a lease. If the request has no lease ID, the server chooses one.
 func (s *EtcdServer) LeaseGrant(ctx context.Context, r *pb.LeaseGrantRequest) (*pb.LeaseGrantResponse, error) {
 	s.Cfg.Hop.AtCall(ctx, hop.Accepted, 0)
 	return responseOf[*pb.LeaseGrantResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{LeaseGrant: r}))
 }
 
-// LeaseRevoke ends a lease and deletes its keys.
+// LeaseRevoke deletes a lease and the keys attached to it.
 func (s *EtcdServer) LeaseRevoke(ctx context.Context, r *pb.LeaseRevokeRequest) (*pb.LeaseRevokeResponse, error) {
 	return responseOf[*pb.LeaseRevokeResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{LeaseRevoke: r}))
 }
 
-// LeaseRenew renews a lease for its whole TTL, which it returns in seconds. There is no entry for
-// it: only the leader measures how long leases live, so another member forwards the request to the
-// leader. The lessor calls duties.ConfirmLeadership to make sure that this member leads.
+// LeaseRenew resets a lease to its full TTL, and returns that TTL in seconds. A renewal does not go
+// through the log. Only the leader tracks when leases expire, so other members forward the request
+// to it. There the lessor calls duties.ConfirmLeadership to make sure that it is still the leader.
 //
-// The permission is checked here, because the request to the leader does not name the user.
+// Permissions are checked before forwarding, because the forwarded request does not name the user.
 func (s *EtcdServer) LeaseRenew(ctx context.Context, id lease.ID) (ttl int64, err error) {
 	if err := s.mayRenew(ctx, id); err != nil {
 		return -1, err
@@ -40,8 +40,8 @@ func (s *EtcdServer) LeaseRenew(ctx context.Context, id lease.ID) (ttl int64, er
 		func() (int64, error) { return s.renewAtLeader(ctx, id) })
 }
 
-// mayRenew returns an error unless the caller may renew the lease: that takes the permission to
-// write all its keys, as for revoking it.
+// mayRenew returns an error unless the caller may renew the lease. Like revoking it, that requires
+// permission to write all of its keys.
 func (s *EtcdServer) mayRenew(ctx context.Context, id lease.ID) error {
 	if !s.AuthStore().Enabled() {
 		return nil
@@ -51,29 +51,30 @@ func (s *EtcdServer) mayRenew(ctx context.Context, id lease.ID) error {
 	return s.stepRead(ctx, admission.Linearizable, permitted, func() error { return nil })
 }
 
-// RenewHere is LeaseRenew on the leader, without a check of permissions; on another member it
-// returns lease.ErrNotPrimary.
+// RenewHere renews a lease on this member, without checking permissions or forwarding the request.
+// It returns [lease.ErrNotPrimary] if this member is not the leader.
 func (s *EtcdServer) RenewHere(ctx context.Context, id lease.ID) (ttl int64, err error) {
 	if err := s.waitCommitted(ctx); err != nil {
 		return -1, err
 	}
-	if s.machine.Lessor().IsExpired(id) { // Renew waits until it is revoked
+	if s.machine.Lessor().IsExpired(id) { // Renew will block until the lease has been revoked
 		s.duties.revokeNow(id)
 	}
 	s.Cfg.Hop.AtCall(ctx, hop.Renewed, 0)
 	return s.machine.Lessor().Renew(ctx, id)
 }
 
-// LeaseTimeToLive returns the remaining TTL of a lease, and its keys on
-// request. The keys are returned only to users who may read all of them
-// (regression A4).
-func (s *EtcdServer) LeaseTimeToLive(ctx context.Context, r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error) {
+// LeaseTimeToLive returns the remaining TTL of a lease. If r.Keys is set, it also returns the
+// attached keys, and the caller must have permission to read all of them (regression A4).
+func (s *EtcdServer) LeaseTimeToLive(ctx context.Context,
+	r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error) {
 	resp, err := onLeader(
 		func() (*pb.LeaseTimeToLiveResponse, error) { return s.TimeToLiveHere(ctx, r) },
 		func() (*pb.LeaseTimeToLiveResponse, error) { return s.timeToLiveAtLeader(ctx, r) })
 	if err != nil || !r.Keys {
 		return resp, err
 	}
+
 	mayReadAll := func(who *auth.Info) error { return mayRead(s.AuthStore(), who, resp.Keys...) }
 	if err := s.allowed(ctx, mayReadAll); err != nil {
 		return nil, err
@@ -81,8 +82,8 @@ func (s *EtcdServer) LeaseTimeToLive(ctx context.Context, r *pb.LeaseTimeToLiveR
 	return resp, nil
 }
 
-// mayRead returns an error unless the user may read these keys. An unauthenticated caller is
-// refused even if there are none.
+// mayRead returns an error unless the user may read all the given keys. If authentication is enabled,
+// an anonymous caller is rejected even when the list of keys is empty.
 func mayRead(authStore *auth.Store, who *auth.Info, keys ...[]byte) error {
 	if authStore.Enabled() && who == nil {
 		return auth.ErrUserEmpty
@@ -95,25 +96,31 @@ func mayRead(authStore *auth.Store, who *auth.Info, keys ...[]byte) error {
 	return nil
 }
 
-// TimeToLiveHere is LeaseTimeToLive on the leader; on another member it returns
-// lease.ErrNotPrimary.
-func (s *EtcdServer) TimeToLiveHere(ctx context.Context, r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error) {
+// TimeToLiveHere looks up a lease on this member, without checking permissions or forwarding the
+// request. It returns [lease.ErrNotPrimary] if this member is not the leader.
+func (s *EtcdServer) TimeToLiveHere(ctx context.Context,
+	r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error) {
 	if err := s.waitCommitted(ctx); err != nil {
 		return nil, err
 	}
 	if s.Leader() != s.id {
 		return nil, lease.ErrNotPrimary
 	}
+
 	l := s.machine.Lessor().Lookup(lease.ID(r.ID))
 	if l == nil {
 		return nil, lease.ErrLeaseNotFound
 	}
 	if l.Remaining == lease.Forever {
-		return nil, lease.ErrNotPrimary // The leadership is changing, and the lessor does not measure time now.
+		// Leadership is changing, and the lessor is not tracking expiry times at the moment.
+		return nil, lease.ErrNotPrimary
 	}
+
 	resp := &pb.LeaseTimeToLiveResponse{
-		Header: &pb.ResponseHeader{}, ID: r.ID,
-		TTL: int64(l.Remaining.Seconds()), GrantedTTL: l.TTL,
+		Header:     &pb.ResponseHeader{},
+		ID:         r.ID,
+		TTL:        int64(l.Remaining.Seconds()),
+		GrantedTTL: l.TTL,
 	}
 	if r.Keys {
 		for _, key := range s.machine.Lessor().Keys(l.ID) {
@@ -123,8 +130,8 @@ func (s *EtcdServer) TimeToLiveHere(ctx context.Context, r *pb.LeaseTimeToLiveRe
 	return resp, nil
 }
 
-// LeaseLeases lists the leases; on the leader they are in the order in which they expire. The
-// caller must have permission to read the keys of all leases (regression A4).
+// LeaseLeases lists all leases. On the leader, they are sorted by expiry time. The caller must have
+// permission to read the keys of every lease (regression A4).
 func (s *EtcdServer) LeaseLeases(ctx context.Context, r *pb.LeaseLeasesRequest) (*pb.LeaseLeasesResponse, error) {
 	leases := s.machine.Lessor().Leases()
 	mayReadAll := func(who *auth.Info) error {
@@ -134,6 +141,7 @@ func (s *EtcdServer) LeaseLeases(ctx context.Context, r *pb.LeaseLeasesRequest) 
 		}
 		return err
 	}
+
 	resp := &pb.LeaseLeasesResponse{Header: &pb.ResponseHeader{}}
 	err := s.stepRead(ctx, admission.Local, mayReadAll, func() error {
 		for _, l := range leases {
@@ -147,8 +155,8 @@ func (s *EtcdServer) LeaseLeases(ctx context.Context, r *pb.LeaseLeasesRequest) 
 	return resp, nil
 }
 
-// waitCommitted waits until all entries committed before the call are applied: the leader must
-// know a lease or member that was added just before.
+// waitCommitted waits until the entries that were committed before the call have been applied.
+// Otherwise the leader might not know about a lease or a member that a client has just added.
 func (s *EtcdServer) waitCommitted(ctx context.Context) error {
 	if s.isStopping() {
 		return ErrStopped
@@ -157,6 +165,7 @@ func (s *EtcdServer) waitCommitted(ctx context.Context) error {
 	if s.AppliedIndex() >= index {
 		return nil
 	}
+
 	limit := time.NewTimer(s.Cfg.scaled(appliedWaitLimit))
 	defer limit.Stop()
 	select {

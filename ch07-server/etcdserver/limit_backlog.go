@@ -7,21 +7,25 @@ import (
 	"insideetcd/ch03-etcdraft/raftpb"
 )
 
-// If a member applies entries more slowly than they are committed, its applyQueue fills the memory.
-// Backpressure comes before raft, so that heartbeats and votes continue. While the queue is full,
-// proposals wait (awaitSpace), and a follower drops the leader's entries (Process): the leader
-// sends them again, and continues without this follower if it can.
+// If entries are committed faster than a member can apply them, its applyQueue would grow until it
+// ran out of memory. To prevent that, new entries are held back before they reach Raft, which leaves
+// heartbeats and votes unaffected. While the queue is full, proposals wait in awaitSpace, and a
+// follower drops the leader's entries in Process. The leader sends them again later, and meanwhile
+// continues without this follower if it can.
 
 const (
-	// maxWaitingBytes is how much may wait to be applied. It has to hold the writes that come while a
-	// large snapshot is installed; otherwise the member needs the next snapshot right after it.
+	// maxWaitingBytes is the size at which the apply queue counts as full. The queue must have room
+	// for all the writes that arrive while a large snapshot is being installed. Otherwise the member
+	// would fall behind again and immediately need another snapshot.
 	maxWaitingBytes = 256 << 20
-	// entryOverhead is about the memory of an entry without its data, in raft's log and here.
+
+	// entryOverhead estimates the memory that an entry uses in Raft's log and in the queue, not
+	// counting its data.
 	entryOverhead = 128
 )
 
-// awaitSpace waits while the queue is full. If apply has stalled, it returns ErrTooManyRequests at
-// once: otherwise the proposals would fill the memory instead of the entries.
+// awaitSpace blocks while the queue is full. If the apply loop has stalled, it returns
+// ErrTooManyRequests instead, because blocked proposals would otherwise pile up in memory.
 func (q *applyQueue) awaitSpace(ctx context.Context) error {
 	if full := q.full.Load(); full != nil {
 		select {
@@ -37,7 +41,7 @@ func (q *applyQueue) awaitSpace(ctx context.Context) error {
 	return nil
 }
 
-// emptied wakes the proposals that wait for space. The caller holds mu.
+// emptied wakes the proposals that are waiting for room in the queue. The caller must hold q.mu.
 func (q *applyQueue) emptied() {
 	if q.full.Swap(nil) != nil {
 		q.endFull()
@@ -53,8 +57,8 @@ func (q *applyQueue) hasStalled() bool {
 
 var errBacklog = errors.New("too many committed entries are waiting to be applied: the database is slow")
 
-// backpressure keeps new entries out of raft while the apply queue is full. A message of the leader
-// must not wait, because its heartbeats would wait behind it.
+// backpressure keeps new entries out of Raft while the apply queue is full. A forwarded proposal
+// waits, but an append from the leader is dropped, because heartbeats would get stuck behind it.
 func (r *raftNode) backpressure(ctx context.Context, m *raftpb.Message) error {
 	switch {
 	case m.Type == raftpb.MsgProp:
@@ -66,8 +70,8 @@ func (r *raftNode) backpressure(ctx context.Context, m *raftpb.Message) error {
 	return nil
 }
 
-// resignIfStalled hands the leadership over if apply has stalled: this member refuses the proposals
-// of all members then.
+// resignIfStalled transfers leadership if the apply loop has stalled. A stalled leader rejects the
+// proposals of every member, so the whole cluster would be unable to write.
 func (d *duties) resignIfStalled(ctx context.Context) {
 	if d.server.r.applyq.hasStalled() {
 		d.lg.Warn("refusing proposals", "error", errBacklog)

@@ -18,34 +18,36 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// A raft node must remember its votes and the entries that it acknowledged (Raft, Figure 2:
-// persistent state). A member whose disk was emptied has forgotten both, and looks exactly like
-// one that starts for the first time. An example of what it can do:
+// A Raft node must remember its votes and the entries that it has acknowledged (Raft, Figure 2). A
+// member whose disk has been wiped has forgotten both, yet it looks exactly like a member that is
+// starting for the first time. Here is how that can lose data:
 //
-//	m1, m2 and m3 run; m2 stops; m1 and m3 acknowledge a write; all stop; m3's disk is emptied
-//	m2 and m3 start: m2 asks for a vote, and m3, which has forgotten the write, grants it
-//	m2 leads without the write, which is lost
+//  1. While m2 is down, m1 and m3 acknowledge a write. Then they stop too, and m3's disk is wiped.
+//  2. m2 and m3 start. m2 asks for a vote, and m3, which has forgotten the write, grants it.
+//  3. m2 becomes the leader without the write, which is now lost.
 //
-// The other members know. A member announces its client URLs only after its log has an entry of a
-// leader. So a member whose client URLs are known, and whose log has no such entry, has lost its
-// log.
+// The other members can tell the difference, however. A member publishes its client URLs only after
+// its log contains an entry from a leader. If the cluster knows a member's client URLs but that
+// member has no such entry, it must have lost its log.
 
-// initialTerm is the term of the first entries, which each member of a new or restored cluster
-// writes by itself. The term of a leader is always higher.
+// initialTerm is the term of the first entries in a new or restored cluster, which every member
+// writes on its own. An elected leader always has a higher term.
 const initialTerm = 1
 
-// past says whether a member without an entry of a leader in its log has run before.
+// A past describes whether a member that has no entry from a leader in its log has run before.
 type past int
 
 const (
-	pastUnknown past = iota // the sender has not answered
-	neverRan                // a new member
-	hasRun                  // its log is lost
+	pastUnknown past = iota // the peers have not confirmed either of the other two cases
+	neverRan                // the member is new
+	hasRun                  // the member has lost its log
 )
 
-// pastOf derives the past of member self from the responses of peer URLs (nil: no response). One
-// member that knows client URLs of self is enough for hasRun. For neverRan, sender itself must
-// have answered, because self would vote for sender or follow its log.
+// pastOf works out whether member self has run before, in order to decide whether it may accept a
+// message from sender. heard maps each peer URL to its response, or to nil if it did not respond.
+//
+// If any peer knows client URLs for self, the result is hasRun. For neverRan, sender itself must
+// have responded, because it is sender that self is about to vote for or follow.
 func pastOf(self, sender ids.ID, heard map[string]*peerCluster) past {
 	verdict := pastUnknown
 	for url, c := range heard {
@@ -61,7 +63,7 @@ func pastOf(self, sender ids.ID, heard map[string]*peerCluster) past {
 	return verdict
 }
 
-// unaskedURLs returns the URLs of sender that are in the responses and were not asked yet.
+// unaskedURLs returns the peer URLs of sender that appear in the responses but have not been asked.
 func unaskedURLs(sender ids.ID, heard map[string]*peerCluster) (urls []string) {
 	for _, c := range heard {
 		for _, u := range c.urlsOf(sender) {
@@ -73,8 +75,8 @@ func unaskedURLs(sender ids.ID, heard map[string]*peerCluster) (urls []string) {
 	return urls
 }
 
-// lostLogError explains that member id has lost its log, and what the operator can do, the safest
-// first.
+// lostLogError returns an error that explains that member id has lost its log. It lists the
+// operator's options, starting with the safest.
 func lostLogError(cfg *ServerConfig, id, cluster ids.ID) error {
 	remains := cfg.MemberDir()
 	if cfg.DedicatedWALDir != "" {
@@ -89,8 +91,9 @@ func lostLogError(cfg *ServerConfig, id, cluster ids.ID) error {
 		id, cluster, cfg.DataDir, id, cfg.Name, strings.Join(cfg.InitialPeerURLsMap[cfg.Name], ","), remains)
 }
 
-// lostEntriesError explains that this member or its leader has lost acknowledged entries. Unlike
-// after lostLogError, this member still has data that may be worth keeping.
+// lostEntriesError returns an error that explains that either this member or its leader has lost
+// acknowledged entries. Unlike in the case of lostLogError, this member still has data that may be
+// worth keeping.
 func lostEntriesError(cfg *ServerConfig, c *raft.Contradiction) error {
 	return fmt.Errorf("member %s or its leader %s has lost entries that it had acknowledged, or was restored from a copy: %s. "+
 		"This member is stopping before it makes the loss permanent. "+
@@ -99,54 +102,62 @@ func lostEntriesError(cfg *ServerConfig, c *raft.Contradiction) error {
 		ids.ID(c.Node), ids.ID(c.Leader), c.Text, cfg.DataDir)
 }
 
-// lostLogCheck keeps a member that has lost its log out of raft: it checks the messages of other
-// members before the raft node gets them. A member has passed it, for good, when its log has an
-// entry of a leader.
+// A lostLogCheck keeps a member that has lost its log out of Raft, by screening the messages from
+// other members before the Raft node sees them. The check is passed permanently once the member's
+// log contains an entry from a leader.
 //
-// Invariants
-//  1. Until it is passed, raft receives messages only from members that have confirmed, since this
-//     one started, that it never ran. That includes responses: with them this member could win an
-//     election.
-//  2. It is passed AFTER that entry is durable, and the client URLs are announced AFTER that. So
-//     no new member is ever taken for one that has lost its log.
+// Invariants:
+//  1. Until the check is passed, Raft receives messages only from members that have confirmed, since
+//     this process started, that this member has never run. That applies to responses too, because
+//     they could let this member win an election.
+//  2. The check is passed only after the leader's entry is durable, and the client URLs are published
+//     only after that. A new member is therefore never mistaken for one that has lost its log.
 type lostLogCheck struct {
 	cfg     *ServerConfig
 	self    ids.ID
 	cluster ids.ID
 	origin  string          // see findOrigin
-	urls    func() []string // known peer URLs of the other members
+	urls    func() []string // returns the known peer URLs of the other members
 	stop    func(error)     // stops this member
 
-	passed   chan struct{} // closed when it is passed
+	passed   chan struct{} // closed when the check has been passed
 	passOnce sync.Once
 
-	warnLostEntries sync.Once // one warning is enough
+	warnLostEntries sync.Once // used by raftNode.expectsLostEntries
 
-	asking  chan struct{}   // holds a token while the members are asked: one round at a time
-	cleared map[uint64]bool // members that have confirmed that this one never ran; guarded by asking
+	asking  chan struct{}   // a semaphore that allows only one round of queries at a time
+	cleared map[uint64]bool // the peers that have confirmed that this member is new; guarded by asking
 }
 
 var errPastUnknown = errors.New("it is not known yet whether this member has run before: " +
 	"the sender must be reachable at its peer URL")
 
-func newLostLogCheck(cfg *ServerConfig, self, cluster ids.ID, origin string, urls func() []string, stop func(error)) *lostLogCheck {
+func newLostLogCheck(cfg *ServerConfig, self, cluster ids.ID, origin string,
+	urls func() []string, stop func(error)) *lostLogCheck {
 	return &lostLogCheck{
-		cfg: cfg, self: self, cluster: cluster, origin: origin, urls: urls, stop: stop,
-		passed: make(chan struct{}), asking: make(chan struct{}, 1), cleared: map[uint64]bool{},
+		cfg:     cfg,
+		self:    self,
+		cluster: cluster,
+		origin:  origin,
+		urls:    urls,
+		stop:    stop,
+		passed:  make(chan struct{}),
+		asking:  make(chan struct{}, 1),
+		cleared: map[uint64]bool{},
 	}
 }
 
-// entrySaved passes the check if the last durable entry, of this term, is from a
-// leader.
+// entrySaved is called with the term of the last durable entry. It marks the check as passed if that
+// entry came from an elected leader.
 func (l *lostLogCheck) entrySaved(term uint64) {
 	if term > initialTerm && !l.hasPassed() {
 		l.pass()
 	}
 }
 
-// lastTerm is the term of the last entry of a log, or of the snapshot before it.
+// lastTerm returns the term of the last entry in log, or that of its snapshot if it has no entries.
 func lastTerm(log *raft.MemoryStorage) uint64 {
-	last, _ := log.LastIndex() // a MemoryStorage has no errors
+	last, _ := log.LastIndex() // cannot fail for a MemoryStorage
 	term, _ := log.Term(last)
 	return term
 }
@@ -162,12 +173,13 @@ func (l *lostLogCheck) hasPassed() bool {
 	}
 }
 
-// admit returns nil if raft may receive messages of sender. It stops this member if its log is
-// lost.
+// admit returns nil if Raft may receive messages from sender. If it discovers that this member has
+// lost its log, it stops the member.
 func (l *lostLogCheck) admit(ctx context.Context, sender uint64) error {
 	if l.hasPassed() || l.cfg.UnsafeRejoinEmpty {
 		return nil
 	}
+
 	select {
 	case l.asking <- struct{}{}:
 		defer func() { <-l.asking }()
@@ -179,13 +191,16 @@ func (l *lostLogCheck) admit(ctx context.Context, sender uint64) error {
 	if l.cleared[sender] {
 		return nil
 	}
+
 	heard := l.askMembers(ctx, ids.ID(sender))
 	if err := l.checkOrigins(ids.ID(sender), heard); err != nil {
 		return err
 	}
+
 	verdict := pastOf(l.self, ids.ID(sender), heard)
 	switch {
-	case l.hasPassed(): // passed in the meantime: this member may have announced itself by now
+	case l.hasPassed():
+		// The verdict is out of date, because this member may have just published its client URLs.
 	case verdict == neverRan:
 		l.cleared[sender] = true
 	case verdict == hasRun:
@@ -198,8 +213,8 @@ func (l *lostLogCheck) admit(ctx context.Context, sender uint64) error {
 	return nil
 }
 
-// askMembers asks all known members for the member list, and sender also at the URLs that the
-// others name.
+// askMembers asks all known peers for the member list. If their responses reveal further URLs for
+// sender, it asks those too.
 func (l *lostLogCheck) askMembers(ctx context.Context, sender ids.ID) map[string]*peerCluster {
 	heard := map[string]*peerCluster{}
 	l.askURLs(ctx, l.urls(), heard)
@@ -207,12 +222,14 @@ func (l *lostLogCheck) askMembers(ctx context.Context, sender ids.ID) map[string
 	return heard
 }
 
+// askURLs queries the given peer URLs concurrently, and records their responses in heard.
 func (l *lostLogCheck) askURLs(ctx context.Context, urls []string, heard map[string]*peerCluster) {
 	var all sync.WaitGroup
 	var mu sync.Mutex
 	for _, u := range urls {
 		all.Go(func() {
-			// A member that hangs delays the first message from each of the others by this timeout.
+			// Keep the timeout short. A peer that hangs delays the first message from every other
+			// peer.
 			c, err := askPeer(ctx, l.cfg, l.cfg.peerDialTimeout(), u)
 			if err == nil && c.id != l.cluster {
 				err = fmt.Errorf("it belongs to cluster %s, not %s", c.id, l.cluster)
@@ -221,6 +238,7 @@ func (l *lostLogCheck) askURLs(ctx context.Context, urls []string, heard map[str
 				l.cfg.logger().Debug("a peer does not say whether this member has run before", "peer-url", u, "error", err)
 				c = nil
 			}
+
 			mu.Lock()
 			defer mu.Unlock()
 			heard[u] = c
@@ -229,24 +247,27 @@ func (l *lostLogCheck) askURLs(ctx context.Context, urls []string, heard map[str
 	all.Wait()
 }
 
-// PeerView is the membership as this member reports it to the others. It includes announcements
-// that are in the log and not applied yet: a member that made one has run, whether or
-// not the entry is ever committed, and a member that has just restarted does not know how much of
-// its log is committed.
+// A PeerView is the membership as this member reports it to its peers. It includes client URLs that
+// have been published in the log but not yet applied. A member that proposed such an entry has run,
+// whether or not the entry is ever committed. Besides, right after a restart this member does not
+// yet know how much of its log is committed.
 type PeerView struct {
 	*membership.RaftCluster
 	server *EtcdServer
 }
 
-// ForPeers returns what this member reports to the others about the cluster.
+// ForPeers returns the view of the cluster that this member reports to its peers.
 func (s *EtcdServer) ForPeers() PeerView { return PeerView{s.Cluster(), s} }
 
-// Members returns copies of all members, by ascending ID; none if this member stops.
+// Members returns copies of all members, sorted by ID. It may return nil if the server is stopping.
 func (v PeerView) Members() []*membership.Member {
-	waiting, err := v.server.unapplied() // BEFORE the members are read: no entry may fall between
+	// Read the log before the member list. In the opposite order, an entry that is applied between
+	// the two reads would be missing from both.
+	waiting, err := v.server.unapplied()
 	if err != nil {
 		return nil
 	}
+
 	members := v.RaftCluster.Members()
 	for _, m := range members {
 		if len(m.ClientURLs) == 0 {
@@ -258,23 +279,22 @@ func (v PeerView) Members() []*membership.Member {
 	return members
 }
 
-// unapplied returns the entries of the log that are not applied yet. A snapshot may have replaced
-// some of them; unapplied waits until it is applied, because only then is it known what they
-// announced.
+// unapplied returns the log entries that have not been applied yet. If a snapshot has replaced some
+// of them, it waits for the snapshot to be applied, because their contents are unknown until then.
 func (s *EtcdServer) unapplied() ([]raftpb.Entry, error) {
 	for {
 		entries, err := s.r.raftStorage.EntriesAfter(s.AppliedIndex())
 		if err == nil {
 			return entries, nil
 		}
-		first, _ := s.r.raftStorage.FirstIndex() // a MemoryStorage has no errors
+		first, _ := s.r.raftStorage.FirstIndex() // cannot fail for a MemoryStorage
 		if err := s.waitApplied(first - 1); err != nil {
 			return nil, err
 		}
 	}
 }
 
-// announced returns the latest attributes that a member has published in entries; nil if there are
+// announced returns the last attributes that member id published in entries, or nil if there are
 // none.
 func announced(id ids.ID, entries []raftpb.Entry) (found *membership.Attributes) {
 	path := membership.MemberAttributesStorePath(id)
@@ -291,21 +311,24 @@ func announced(id ids.ID, entries []raftpb.Entry) (found *membership.Attributes)
 	return found
 }
 
-// An origin says which keys a member had before the first entry of a leader. Raft cannot see it: the
-// log of a restored member and that of a new one end at the same index and term. So if a snapshot is
-// restored on one member only, all members accept the same entries and hold different keys. lostLogCheck
-// compares origins before that happens.
+// A member's origin describes the keys it had before it received its first entry from a leader.
+// Raft cannot see a difference in origins, because the log of a restored member and the log of a
+// new one end at the same index and term. If an operator restored a snapshot on just one member,
+// all members would accept the same entries but hold different keys. lostLogCheck compares origins
+// to prevent that.
 //
-// A member may know only the beginning of its origin, or nothing of it: a member of etcd 3.4, and one
-// that joins or starts from a later snapshot. So two origins agree if one begins with the other.
+// A member may know only the first part of its origin, or none of it. That is the case for an etcd
+// 3.4 member, and for one that joins a cluster or restarts from a later snapshot. Two origins
+// therefore count as equal if one is a prefix of the other.
 const (
 	originEmpty    = "no keys"
 	originRestored = "a restored snapshot"
 )
 
-// findOrigin MUST be called BEFORE an entry is saved or applied.
+// findOrigin returns as much of this member's origin as it can determine. It must be called before
+// any entry is saved or applied.
 func (b *bootstrapped) findOrigin() string {
-	sn, _ := b.raftStorage.Snapshot() // a MemoryStorage has no errors
+	sn, _ := b.raftStorage.Snapshot() // cannot fail for a MemoryStorage
 	revision := b.machine.KV().Rev()
 	switch {
 	case sn.Metadata.Index == 0 && b.commit > 0:
@@ -318,19 +341,22 @@ func (b *bootstrapped) findOrigin() string {
 	return originRestored
 }
 
-// Origin is reported to the other members.
+// Origin describes the keys that this member started with, so that peers can compare it with their
+// own.
 func (v PeerView) Origin() string { return v.server.r.lostLog.origin }
 
-// checkOrigins stops this member if another one began with other keys. But a restored member does not
-// stop because of an empty one: it only refuses its messages, and the empty one stops, unless it has
-// already run.
+// checkOrigins stops this member if one of its peers started with different keys. There is one
+// exception. If the peer started empty and its cluster has never run, a restored member only rejects
+// that peer's messages, and leaves it to the peer to stop.
 func (l *lostLogCheck) checkOrigins(sender ids.ID, heard map[string]*peerCluster) error {
 	for url, c := range heard {
 		if c == nil || strings.HasPrefix(c.origin, l.origin) || strings.HasPrefix(l.origin, c.origin) {
 			continue
 		}
+
 		err := fmt.Errorf("this member began with %s, and the member at %s with %s, so their keys would differ: "+
-			"run 'etcdctl snapshot restore' with the same file for every member, each into a new data directory", l.origin, url, c.origin)
+			"run 'etcdctl snapshot restore' with the same file for every member, each into a new data directory",
+			l.origin, url, c.origin)
 		hasRun := slices.ContainsFunc(c.members, func(m *membership.Member) bool { return len(m.ClientURLs) > 0 })
 		if c.origin != originEmpty || hasRun {
 			l.stop(err)
@@ -343,21 +369,25 @@ func (l *lostLogCheck) checkOrigins(sender ids.ID, heard map[string]*peerCluster
 	return nil
 }
 
-// A member stops if its leader contradicts its log: one of the two has lost acknowledged entries
-// (raft.Contradiction). So the message must really be from the leader. Messages of a stream are,
-// because this member has opened the stream at the peer's own URL. A posted message can be from any
-// process that reaches the port, if the port requires no client certificate. Raft can do without
-// it, because everything important is sent again, over the stream.
+// A member stops if the leader contradicts its log, because one of the two must have lost
+// acknowledged entries (see raft.Contradiction). It is therefore important that such a message really
+// comes from the leader. A message on a stream does, because this member opened the stream to the
+// peer's own URL. A message sent by HTTP POST, however, can come from any process that can reach the
+// port, unless client certificates are required. Dropping it is safe, because Raft sends everything
+// important again over the stream.
 
-// checkPosted refuses a posted message that would stop this member.
+// checkPosted returns an error if m arrived by HTTP POST and would make this member stop.
 func (r *raftNode) checkPosted(ctx context.Context, m raftpb.Message) error {
-	if !rafthttp.IsPosted(ctx) || m.Term < r.term.Load() { // raft only answers with the newer term
+	// Raft does not act on a message from an older term, except to reply with the current term.
+	if !rafthttp.IsPosted(ctx) || m.Term < r.term.Load() {
 		return nil
 	}
+
 	switch m.Type {
 	case raftpb.MsgHeartbeat:
 		if last, err := r.raftStorage.LastIndex(); err == nil && m.Commit > last {
-			return fmt.Errorf("a posted heartbeat in the name of %s says that entry %d is committed; the log of this member ends at %d", ids.ID(m.From), m.Commit, last)
+			return fmt.Errorf("a posted heartbeat in the name of %s says that entry %d is committed; the log of this member ends at %d",
+				ids.ID(m.From), m.Commit, last)
 		}
 	case raftpb.MsgApp:
 		if err := r.checkCommitted(m, m.Index, m.LogTerm); err != nil {
@@ -372,8 +402,8 @@ func (r *raftNode) checkPosted(ctx context.Context, m raftpb.Message) error {
 	return nil
 }
 
-// checkCommitted refuses a committed entry with another term. Compacted entries cannot be
-// compared, neither here nor in raft.
+// checkCommitted returns an error if this member has committed the entry at index with a different
+// term. It accepts entries that have been compacted, because Raft cannot compare those either.
 func (r *raftNode) checkCommitted(m raftpb.Message, index, term uint64) error {
 	if index > r.committedIndex.Load() {
 		return nil

@@ -22,8 +22,8 @@ func labeled(name, help, label string) *prometheus.GaugeVec {
 	return promauto.NewGaugeVec(opts, []string{label})
 }
 
-// The server's metrics under the names of etcd 3.4. Several names that end in
-// _total are gauges there; they stay so.
+// The server's metrics have the same names and types as in etcd 3.4. That is why several of them are
+// gauges even though their names end in _total.
 var (
 	hasLeader          = gauge("has_leader", "1 if this member knows of a leader, 0 otherwise.")
 	isLeader           = gauge("is_leader", "1 if this member is the leader, 0 otherwise.")
@@ -41,10 +41,14 @@ var (
 	quotaBackendBytes  = gauge("quota_backend_bytes", "Size limit of the database in bytes; -1 when there is none.")
 	promotions         = counter("learner_promote_successes", "Learners that were promoted through this member.")
 	promotionsFailed   = promauto.NewCounterVec(prometheus.CounterOpts{
-		Namespace: "etcd", Subsystem: "server", Name: "learner_promote_failures", Help: "Promotions through this member that failed, by reason.",
+		Namespace: "etcd",
+		Subsystem: "server",
+		Name:      "learner_promote_failures",
+		Help:      "Promotions through this member that failed, by reason.",
 	}, []string{"Reason"})
 	leasesExpired = promauto.NewCounter(prometheus.CounterOpts{
-		Name: "etcd_debugging_server_lease_expired_total", Help: "Leases revoked because they had expired.",
+		Name: "etcd_debugging_server_lease_expired_total",
+		Help: "Leases revoked because they had expired.",
 	})
 	backlogRefusals = promauto.NewCounter(prometheus.CounterOpts{
 		Name: "insideetcd_server_backlog_refusals_total",
@@ -63,7 +67,7 @@ func (s *EtcdServer) reportIdentity() {
 	quotaBackendBytes.Set(float64(s.quotaBytes()))
 }
 
-// quotaBytes is the size limit of the database, -1 for none.
+// quotaBytes returns the size limit of the database, or -1 if there is none.
 func (s *EtcdServer) quotaBytes() int64 {
 	if limit := s.machine.Quota().Limit(); limit > 0 {
 		return limit
@@ -71,7 +75,7 @@ func (s *EtcdServer) quotaBytes() int64 {
 	return -1
 }
 
-// setTo sets a gauge to 1 or 0.
+// setTo sets g to 1 if yes is true, and to 0 otherwise.
 func setTo(g prometheus.Gauge, yes bool) {
 	if yes {
 		g.Set(1)

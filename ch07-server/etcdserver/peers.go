@@ -20,22 +20,29 @@ import (
 // ErrRemoved means that this member was removed from the cluster.
 var ErrRemoved = errors.New("etcdserver: the member has been permanently removed from the cluster")
 
-// connect creates the transport, and adds the known members to it. remotes are
-// the members from which a new member receives the log.
+// connect starts the transport and adds the known members to it. If this member is joining a
+// cluster, remotes lists the existing members, which are not in its own member list yet.
 func (s *EtcdServer) connect(remotes []*membership.Member) error {
 	s.selfStats = stats.NewServerStats(s.Cfg.Name, s.id.String())
 	s.peerStats = stats.NewLeaderStats(s.id.String())
 	t := &rafthttp.Transport{
 		Logger:      s.lg,
-		DialTimeout: s.Cfg.peerDialTimeout(), TLSInfo: s.Cfg.PeerTLSInfo, Dial: s.Cfg.PeerDial,
-		ID: s.id, URLs: s.Cfg.PeerURLs, ClusterID: s.ClusterID(),
-		Raft: s.r, Snapshotter: s.r.log,
-		ServerStats: s.selfStats, LeaderStats: s.peerStats,
-		ErrorC: s.peerErrors,
+		DialTimeout: s.Cfg.peerDialTimeout(),
+		TLSInfo:     s.Cfg.PeerTLSInfo,
+		Dial:        s.Cfg.PeerDial,
+		ID:          s.id,
+		URLs:        s.Cfg.PeerURLs,
+		ClusterID:   s.ClusterID(),
+		Raft:        s.r,
+		Snapshotter: s.r.log,
+		ServerStats: s.selfStats,
+		LeaderStats: s.peerStats,
+		ErrorC:      s.peerErrors,
 	}
 	if err := t.Start(); err != nil {
 		return err
 	}
+
 	s.transport = t
 	for _, m := range remotes {
 		t.AddRemote(m.ID, m.PeerURLs)
@@ -56,16 +63,16 @@ func (s *EtcdServer) otherPeers(remotes []*membership.Member) []string {
 	return slices.Compact(urls)
 }
 
-// HashHere implements peerhttp.Hasher, for members that compare their data with those of this one.
+// HashHere implements [peerhttp.Hasher], which lets other members compare their data with this one's.
 func (s *EtcdServer) HashHere(revision int64) (peerhttp.Hash, error) {
 	return s.corrupt.HashHere(revision)
 }
 
-// RaftHandler serves the requests of other members on the peer URLs.
+// RaftHandler returns the handler that receives Raft messages from other members on the peer URLs.
 func (s *EtcdServer) RaftHandler() http.Handler { return s.transport.Handler() }
 
-// stopOnPeerError stops the server if the others report that it was removed, or if its leader
-// contradicts its log.
+// stopOnPeerError stops the server if a peer reports that this member has been removed, or if the
+// leader contradicts its log.
 func (s *EtcdServer) stopOnPeerError() {
 	select {
 	case err := <-s.peerErrors:
@@ -79,7 +86,7 @@ func (s *EtcdServer) stopOnPeerError() {
 	}
 }
 
-// connectMembers adds all members to the transport.
+// connectMembers adds all other members to the transport.
 func (s *EtcdServer) connectMembers() {
 	for _, m := range s.Cluster().Members() {
 		if m.ID != s.id {
@@ -88,8 +95,8 @@ func (s *EtcdServer) connectMembers() {
 	}
 }
 
-// followConfChange updates the transport after an applied change. A removed
-// member stops last: it still has to send its acknowledgement.
+// followConfChange updates the transport after a membership change has been applied. If the change
+// removes this member, it schedules a stop instead.
 func (s *EtcdServer) followConfChange(cc raftpb.ConfChange) {
 	id := ids.ID(cc.NodeID)
 	if cc.Type == raftpb.ConfChangeRemoveNode {
@@ -100,20 +107,20 @@ func (s *EtcdServer) followConfChange(cc raftpb.ConfChange) {
 		s.transport.RemovePeer(id)
 		return
 	}
+
 	m := s.Cluster().Member(id)
 	switch {
 	case id == s.id || m == nil:
 	case cc.Type == raftpb.ConfChangeUpdateNode:
 		s.transport.UpdatePeer(id, m.PeerURLs)
 	default:
-		s.transport.AddPeer(id, m.PeerURLs) // also for a promotion, although it is known already
+		s.transport.AddPeer(id, m.PeerURLs) // a promotion gets here too, although the peer is known
 		s.repeatAnnouncement()
 	}
 }
 
-// removedDelay is how long a removed member keeps running to acknowledge the
-// entry that removed it: the others may need its acknowledgement to commit
-// that entry.
+// removedDelay is how long a member keeps running after it has been removed. The others may still
+// need its acknowledgment in order to commit the entry that removed it.
 const removedDelay = time.Second
 
 func (s *EtcdServer) stopRemoved() {
@@ -129,30 +136,33 @@ func (s *EtcdServer) stopRemoved() {
 // maxInflightSnapshots is how many snapshots may wait to be sent.
 const maxInflightSnapshots = 16
 
-// messageSender decides how the messages of a Ready are sent.
+// A messageSender filters the messages of a Ready and passes them to the transport.
 //
-// Raft's snapshot has an index, and at most the v2 tree; the receiver needs
-// the database too. Only the apply loop can take tree and database at the same
-// index. So a snapshot goes to the apply loop first, through the channel
-// snapshots, and from there to the follower.
+// Snapshots take a detour. The snapshot in Raft's message contains at most the v2 tree, but the
+// follower needs the database too, and only the apply loop can capture both at the same index. The
+// message is therefore sent to the apply loop over the snapshots channel, and goes out from there.
 type messageSender struct {
 	isRemoved func(id ids.ID) bool
-	deliver   func([]raftpb.Message)                      // keeps neither the slice nor its entries
-	report    func(id uint64, status raft.SnapshotStatus) // of a snapshot that is not sent
+	deliver   func([]raftpb.Message)                      // must not retain the slice or its elements
+	report    func(id uint64, status raft.SnapshotStatus) // tells Raft that a snapshot was dropped
 	snapshots chan raftpb.Message
-	batch     []raftpb.Message // reused
-	acked     ack              // the last one that was sent, if no heartbeat was answered since
+	batch     []raftpb.Message // a buffer that send reuses
+	acked     ack              // the last acknowledgment sent; reset by each heartbeat response
 	hop       hop.Hook
 }
 
-func newMessageSender(isRemoved func(ids.ID) bool, deliver func([]raftpb.Message), report func(uint64, raft.SnapshotStatus)) *messageSender {
+func newMessageSender(isRemoved func(ids.ID) bool, deliver func([]raftpb.Message),
+	report func(uint64, raft.SnapshotStatus)) *messageSender {
 	return &messageSender{
-		isRemoved: isRemoved, deliver: deliver, report: report,
+		isRemoved: isRemoved,
+		deliver:   deliver,
+		report:    report,
 		snapshots: make(chan raftpb.Message, maxInflightSnapshots),
 	}
 }
 
-// send keeps neither the slice nor the messages.
+// send delivers messages, leaving out redundant acknowledgments and anything addressed to a removed
+// member. It does not retain the slice.
 func (s *messageSender) send(messages []raftpb.Message) {
 	if len(messages) == 0 {
 		return
@@ -161,13 +171,14 @@ func (s *messageSender) send(messages []raftpb.Message) {
 	for lastAck >= 0 && !isAck(messages[lastAck]) {
 		lastAck--
 	}
+
 	s.batch = s.batch[:0]
 	for i, m := range messages {
 		switch {
 		case s.isRemoved(ids.ID(m.To)):
 		case m.Type == raftpb.MsgSnap:
 			s.queueSnapshot(m)
-		case isAck(m) && i != lastAck: // the last one includes this one
+		case isAck(m) && i != lastAck: // superseded by the last acknowledgment in the batch
 		case s.repeatsAck(m):
 		default:
 			if m.Type == raftpb.MsgApp {
@@ -176,6 +187,7 @@ func (s *messageSender) send(messages []raftpb.Message) {
 			s.batch = append(s.batch, m)
 		}
 	}
+
 	s.deliver(s.batch)
 	clear(s.batch)
 }
@@ -183,16 +195,17 @@ func (s *messageSender) send(messages []raftpb.Message) {
 // isAck reports whether m acknowledges entries.
 func isAck(m raftpb.Message) bool { return m.Type == raftpb.MsgAppResp && !m.Reject }
 
-// ack is what an acknowledgement says.
+// An ack is the content of an acknowledgment, in a form that can be compared.
 type ack struct{ to, term, index uint64 }
 
-// repeatsAck reports whether m says only what the last acknowledgement said. That is so for the
-// response to an append with nothing but a commit index, which follows each lone put. A leader that
-// does need it (the first was lost, or it probes) asks again after the next heartbeat's response.
+// repeatsAck reports whether m is identical to the previous acknowledgment, and so need not be sent.
+// That happens after every isolated put, when the leader sends an append that carries only the new
+// commit index. A leader that does need the response, because the first one was lost or because it
+// is probing, asks again after the next heartbeat, and that response is not suppressed.
 func (s *messageSender) repeatsAck(m raftpb.Message) bool {
 	before := s.acked
 	switch {
-	case isAck(m) && m.Index > 0: // 0 tells a leader that its term is over, and MUST be repeated
+	case isAck(m) && m.Index > 0: // index 0 tells a stale leader about a new term, so always send it
 		s.acked = ack{m.To, m.Term, m.Index}
 		return s.acked == before
 	case m.Type == raftpb.MsgHeartbeatResp:
@@ -201,8 +214,8 @@ func (s *messageSender) repeatsAck(m raftpb.Message) bool {
 	return false
 }
 
-// queueSnapshot passes a snapshot to the apply loop. If too many are waiting, it reports to raft
-// that this one failed, and raft tries again.
+// queueSnapshot passes a snapshot message to the apply loop. If too many are already waiting, it
+// reports a failure to Raft, which will try again later.
 func (s *messageSender) queueSnapshot(m raftpb.Message) {
 	select {
 	case s.snapshots <- m:
@@ -211,11 +224,12 @@ func (s *messageSender) queueSnapshot(m raftpb.Message) {
 	}
 }
 
-// raftNode implements rafthttp.Raft, which the transport of chapter 4 calls. ReportUnreachable and
-// ReportSnapshot are raft's own methods.
+// raftNode implements rafthttp.Raft, the interface that the transport of chapter 4 calls. It gets
+// ReportUnreachable and ReportSnapshot from the embedded raft.Node.
 
-// Process passes a peer's message to raft. It waits until raft accepts it or ctx
-// ends. The transport has checked the sender with IsIDRemoved.
+// Process checks a message from a peer and passes it to Raft. It blocks until Raft accepts the
+// message or ctx is canceled. The transport has already used IsIDRemoved to filter out removed
+// senders.
 func (r *raftNode) Process(ctx context.Context, m raftpb.Message) error {
 	if err := r.lostLog.admit(ctx, m.From); err != nil {
 		return err
@@ -228,10 +242,12 @@ func (r *raftNode) Process(ctx context.Context, m raftpb.Message) error {
 	}
 	if m.Type == raftpb.MsgSnap {
 		if err := r.log.HasDB(m.Snapshot.Metadata.Index); err != nil {
-			r.cfg.logger().Warn("rejected a snapshot that came without its database", "peer", ids.ID(m.From).String(), "error", err)
+			r.cfg.logger().Warn("rejected a snapshot that came without its database",
+				"peer", ids.ID(m.From).String(), "error", err)
 			return err
 		}
 	}
+
 	if err := r.backpressure(ctx, &m); err != nil {
 		return err
 	}
@@ -240,6 +256,7 @@ func (r *raftNode) Process(ctx context.Context, m raftpb.Message) error {
 			return err
 		}
 	}
+
 	switch m.Type {
 	case raftpb.MsgApp:
 		hop.AtEntries(r.cfg.Hop, hop.Received, m.Entries, m.From)
@@ -249,20 +266,22 @@ func (r *raftNode) Process(ctx context.Context, m raftpb.Message) error {
 	return r.Step(ctx, m)
 }
 
-// IsIDRemoved reports whether the transport may ignore a peer.
+// IsIDRemoved reports whether the member with the given ID has been removed from the cluster.
 func (r *raftNode) IsIDRemoved(id uint64) bool { return r.cluster.IsIDRemoved(ids.ID(id)) }
 
-// expectsLostEntries reports whether m is a heartbeat of a leader that relies on entries which this
-// member has lost. That leader does not send them again. So a member that takes part without its log
-// ignores the heartbeat: it campaigns, if it can, and the next leader checks which entries it has.
+// expectsLostEntries reports whether m is a heartbeat from a leader that believes this member still
+// has entries that it has in fact lost. That leader will never send those entries again. A member
+// started with UnsafeRejoinEmpty therefore ignores its heartbeats and campaigns if it can, because
+// a new leader will find out afresh which entries it has.
 func (r *raftNode) expectsLostEntries(m raftpb.Message) bool {
-	if m.Type != raftpb.MsgHeartbeat || m.Term < r.term.Load() { // raft answers it with the later term
+	if m.Type != raftpb.MsgHeartbeat || m.Term < r.term.Load() { // Raft rejects an older term by itself
 		return false
 	}
 	last, err := r.raftStorage.LastIndex()
 	if err != nil || m.Commit <= last {
 		return false
 	}
+
 	r.lostLog.warnLostEntries.Do(func() {
 		r.cfg.logger().Warn("the leader relies on entries that this member has lost; "+
 			"another leader will send them again (etcdctl move-leader)", "leader", ids.ID(m.From).String())
@@ -270,28 +289,29 @@ func (r *raftNode) expectsLostEntries(m raftpb.Message) bool {
 	return true
 }
 
-// heartbeats detects that a leader sends its heartbeats late, because its machine is overloaded or
-// its process was paused. If the delay grows, the followers elect another leader.
+// heartbeats detects when the leader sends its heartbeats late, which happens if its machine is
+// overloaded or its process was paused. If the delay grows, the followers will elect a new leader.
 //
-// The log line has etcd's text, which blames the disk. Here heartbeats continue during a slow sync
-// (raftNode.waitFor), except those from a single voter to its learner.
+// The warning uses etcd's wording, which blames the disk. In this server a slow sync does not hold
+// up heartbeats (see raftNode.waitFor), except for those from a sole voter to its learner.
 type heartbeats struct {
-	maxInterval time.Duration        // between two heartbeats to the same member
-	last        map[uint64]time.Time // by member
-	term        uint64               // of these heartbeats; a new term starts again
-	isLate      bool                 // the last heartbeat was late
+	maxInterval time.Duration        // longest acceptable gap between two heartbeats to one member
+	last        map[uint64]time.Time // when each member was last sent a heartbeat
+	term        uint64               // the term that last refers to
+	isLate      bool                 // whether the most recent heartbeat was late
 }
 
 func newHeartbeats(tick time.Duration) *heartbeats {
 	return &heartbeats{maxInterval: 2 * tick, last: map[uint64]time.Time{}}
 }
 
-// sent returns the delay of a heartbeat that is sent now; 0 if it is not late.
+// sent records that heartbeat m is being sent now. It returns how late m is, or 0 if it is on time.
 func (h *heartbeats) sent(m *raftpb.Message, now time.Time) time.Duration {
 	if m.Term != h.term {
 		h.term = m.Term
 		clear(h.last)
 	}
+
 	before, known := h.last[m.To]
 	h.last[m.To] = now
 	if !known {
@@ -300,7 +320,7 @@ func (h *heartbeats) sent(m *raftpb.Message, now time.Time) time.Duration {
 	return max(0, now.Sub(before)-h.maxInterval)
 }
 
-// countLate counts late heartbeats, and logs the first one of a series.
+// countLate counts the late heartbeats among messages. It logs only the first of several in a row.
 func (s *EtcdServer) countLate(h *heartbeats, messages []raftpb.Message) {
 	for i := range messages {
 		if messages[i].Type != raftpb.MsgHeartbeat {
@@ -311,6 +331,7 @@ func (s *EtcdServer) countLate(h *heartbeats, messages []raftpb.Message) {
 			h.isLate = false
 			continue
 		}
+
 		heartbeatsLate.Inc()
 		if !h.isLate {
 			s.lg.Warn("leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk",

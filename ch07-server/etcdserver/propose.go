@@ -14,19 +14,20 @@ import (
 	"insideetcd/ch07-server/apply"
 )
 
-// The way of a put. Three goroutines take part; the caller's steps are in this file, in their order.
+// A put involves three goroutines. This file contains the caller's steps, in the order they happen.
 //
-//	caller      Put             wraps the request; every other write goes the same way from here
-//	            stepWrite       package admission checks permission and space, and encodes it with an ID
-//	            callers.await   registers the ID
-//	            propose         hands the bytes to raft; the caller now waits under its ID
-//	raft loop   raftNode.handle saves the entry and sends it to the followers; when a majority has it, it
-//	                            is committed, and goes to the apply queue (raftnode.go)
-//	apply loop  apply           has the state machine execute the entry, and passes the result to the
-//	                            caller that waits under the entry's ID (apply.go)
-//	caller      responseOf      returns the response in that result
+//	caller      Put              wraps the request; from here on, all writes take the same path
+//	            stepWrite        has package admission check the request and encode it with an ID
+//	            callers.await    registers the ID
+//	            propose          passes the bytes to Raft, after which the caller waits
+//	Raft loop   raftNode.handle  saves the entry and sends it to the followers; once a majority has
+//	                             it, the entry is committed and goes to the apply queue (raftnode.go)
+//	apply loop  apply            has the state machine execute the entry, and passes the result to
+//	                             the caller that registered the entry's ID (apply.go)
+//	caller      responseOf       extracts the response from that result
 //
-// Every member saves and applies the entry. Only the member that the client called has a caller for it.
+// Every member saves and applies the entry, but only the member that the client contacted has a
+// caller waiting for it.
 
 // Put writes one key.
 func (s *EtcdServer) Put(ctx context.Context, r *pb.PutRequest) (*apply.PutResponse, error) {
@@ -34,18 +35,16 @@ func (s *EtcdServer) Put(ctx context.Context, r *pb.PutRequest) (*apply.PutRespo
 	return responseOf[*apply.PutResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{Put: r}))
 }
 
-// raftRequest sends r through the raft log and returns the result of applying it.
+// raftRequest sends r through the Raft log and returns the result of applying it.
 //
-// An error of this function (not of the result) leaves open whether the request
-// took effect: the entry may be committed after the caller stopped waiting. Only
-// a request that was refused before the proposal (package admission) has
-// certainly changed nothing.
+// If raftRequest itself returns an error, as opposed to a result that contains one, the request may
+// or may not have taken effect, because the entry can still be committed after the caller stops
+// waiting. Only a request that package admission rejected is certain to have changed nothing.
 func (s *EtcdServer) raftRequest(ctx context.Context, r *pb.InternalRaftRequest) (apply.Result, error) {
 	return s.stepWrite(ctx, r, s.proposeAndWait)
 }
 
-// stepWrite performs the steps of package admission for r until there is a
-// result.
+// stepWrite takes r through the steps of package admission until there is a result.
 func (s *EtcdServer) stepWrite(ctx context.Context, r *pb.InternalRaftRequest,
 	propose func(ctx context.Context, id uint64, data []byte) (apply.Result, error)) (apply.Result, error) {
 	w, step := s.admission.Write(r)
@@ -65,19 +64,18 @@ func (s *EtcdServer) stepWrite(ctx context.Context, r *pb.InternalRaftRequest,
 	}
 }
 
-// proposeAndWait proposes the encoded request with this ID, and returns the result of its entry.
+// proposeAndWait proposes data, the encoded request with the given ID, and waits for its result.
 func (s *EtcdServer) proposeAndWait(ctx context.Context, id uint64, data []byte) (apply.Result, error) {
 	return s.callers.await(ctx, id, func(deadline context.Context) error { return s.propose(ctx, deadline, data) })
 }
 
-// callers connects requests with their results. Each request has an ID, under which its caller
-// waits until the entry is applied.
+// callers matches requests with their results. Each request has a unique ID, under which its caller
+// waits until the entry has been applied.
 //
-// Invariants
-//  1. Each ID is used once, also after restarts: a result cannot reach another caller.
-//  2. Every wait ends: with the result, when the caller gives up, when its time is up, or when the
-//     server stops.
-//  3. A caller that stops waiting leaves nothing in memory.
+// Invariants:
+//  1. An ID is never reused, even after a restart, so a result cannot reach the wrong caller.
+//  2. No caller waits forever. It returns when the result arrives, when it is canceled, when it times
+//     out, or when the server stops.
 type callers struct {
 	*waiters
 	ids     *ids.Generator
@@ -89,8 +87,9 @@ type callers struct {
 	leaderLostAround func(start time.Time) bool
 }
 
-// await proposes the request with this ID, and waits for its result.
-func (c *callers) await(ctx context.Context, id uint64, propose func(deadline context.Context) error) (apply.Result, error) {
+// await registers id, calls propose, and waits for the result of the entry with that ID.
+func (c *callers) await(ctx context.Context, id uint64,
+	propose func(deadline context.Context) error) (apply.Result, error) {
 	result := c.register(id)
 	start := time.Now()
 	deadline, cancel := context.WithDeadline(c.running, start.Add(c.timeout))
@@ -109,13 +108,14 @@ func (c *callers) await(ctx context.Context, id uint64, propose func(deadline co
 		case <-deadline.Done():
 		}
 	}
+
 	proposalsFailed.Inc()
 	c.forget(id)
 	return apply.Result{}, c.parseProposeCtxErr(ctx, deadline, start, err)
 }
 
-// waiters has a channel for each ID whose caller waits. Most entries are from callers at other
-// members, so most triggers find none.
+// waiters holds a channel for each request ID that a caller is waiting on. Most entries were proposed
+// by other members, so most calls to trigger find no channel.
 type waiters struct {
 	mu      sync.Mutex
 	waiting map[uint64]chan apply.Result
@@ -123,26 +123,27 @@ type waiters struct {
 
 func newWaiters() *waiters { return &waiters{waiting: map[uint64]chan apply.Result{}} }
 
-// register returns the channel for the result of id. A caller that gives up MUST call forget.
+// register returns the channel on which the result for id will arrive. A caller that stops waiting
+// must call forget.
 func (w *waiters) register(id uint64) chan apply.Result {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.waiting[id] != nil {
 		panic(fmt.Sprintf("etcdserver: request ID %x is used twice", id))
 	}
-	c := make(chan apply.Result, 1) // so that trigger never waits
+	c := make(chan apply.Result, 1) // buffered, so that trigger never blocks
 	w.waiting[id] = c
 	return c
 }
 
-// trigger sends the result to the caller that waits for id.
+// trigger sends r to the caller that is waiting on id, if there is one.
 func (w *waiters) trigger(id uint64, r apply.Result) {
 	if c := w.forget(id); c != nil {
 		c <- r
 	}
 }
 
-// forget removes the channel of id, and returns it; nil if there is none.
+// forget unregisters id and returns its channel, or nil if it was not registered.
 func (w *waiters) forget(id uint64) chan<- apply.Result {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -151,8 +152,8 @@ func (w *waiters) forget(id uint64) chan<- apply.Result {
 	return c
 }
 
-// propose passes data to raft. Without a leader raft does not accept proposals,
-// so propose waits until there is one or the caller cancels.
+// propose passes data to Raft. Raft accepts no proposals while there is no leader, so in that case
+// propose blocks until one is elected, ctx is canceled or the deadline passes.
 func (s *EtcdServer) propose(ctx, deadline context.Context, data []byte) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -160,6 +161,7 @@ func (s *EtcdServer) propose(ctx, deadline context.Context, data []byte) error {
 	if err := s.r.applyq.awaitSpace(deadline); err != nil {
 		return err
 	}
+
 	if s.Leader() == 0 {
 		merged, cancel := context.WithCancel(ctx)
 		defer cancel()
@@ -170,7 +172,8 @@ func (s *EtcdServer) propose(ctx, deadline context.Context, data []byte) error {
 	return s.r.Propose(deadline, data)
 }
 
-// responseOf returns the response in a result, with the type of its request.
+// responseOf extracts a response of type T from res. It returns err, or the error in res, if either
+// is set.
 func responseOf[T any](res apply.Result, err error) (T, error) {
 	var none T
 	if err != nil {
@@ -179,6 +182,7 @@ func responseOf[T any](res apply.Result, err error) (T, error) {
 	if res.Err != nil {
 		return none, res.Err
 	}
+
 	resp, ok := res.Resp.(T)
 	if !ok {
 		return none, fmt.Errorf("etcdserver: the request was applied, but its response is a %T, not a %T", res.Resp, none)
@@ -186,10 +190,9 @@ func responseOf[T any](res apply.Result, err error) (T, error) {
 	return resp, nil
 }
 
-// parseProposeCtxErr turns the end of a wait that began at start into the error that a
-// client gets: the caller cancelled the request, the server stops, or the
-// request timed out, and then for which reason. err is the error of the
-// proposal, nil if raft accepted it.
+// parseProposeCtxErr chooses the error to report for a request that began at start and got no result.
+// It distinguishes a stopping server, a canceled request, a rejected proposal and a timeout, and for
+// a timeout it tries to name the cause. err is the error from proposing, or nil if Raft accepted it.
 func (c *callers) parseProposeCtxErr(ctx, deadline context.Context, start time.Time, err error) error {
 	switch {
 	case c.running.Err() != nil:
@@ -204,8 +207,9 @@ func (c *callers) parseProposeCtxErr(ctx, deadline context.Context, start time.T
 	return ErrTimeout
 }
 
-// proposeInTerm is raftRequest for the leader of a term: no other leader appends the entry. The
-// entry stays in the log while the term lasts, so proposeInTerm waits that long for its result.
+// proposeInTerm is like raftRequest, but appends the entry only if this member is the leader of the
+// given term. The entry stays in the log for as long as that term lasts, so instead of timing out,
+// proposeInTerm waits until the leader changes.
 func (s *EtcdServer) proposeInTerm(ctx context.Context, term uint64, r *pb.InternalRaftRequest) (apply.Result, error) {
 	return s.stepWrite(ctx, r, func(ctx context.Context, id uint64, data []byte) (apply.Result, error) {
 		result := s.callers.register(id)

@@ -17,62 +17,65 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// raftNode drives the raft library (book §7.1): it advances its clock, makes each Ready durable, passes
-// committed entries to the apply loop, and sends the messages.
+// A raftNode drives the Raft library (book §7.1). It advances Raft's clock, saves each Ready to disk,
+// passes committed entries to the apply loop, and sends messages to the other members.
 //
-// Invariants
-//  1. An entry is handed to apply only after this member's log holds it durably: with one voter raft
-//     commits an entry as soon as it is appended, so only this rule keeps an acknowledged write safe in
-//     a crash (regression S2).
-//  2. Readys are handled one after the other. Entries are applied while the next Ready is handled,
-//     except that Advance comes AFTER a conf change is applied: raft must not campaign before that
-//     (regression R4).
-//  3. A message that promises something is sent only AFTER the promise is durable (raft.Planner knows
-//     which messages promise nothing).
-//  4. After a failed save nothing more is applied or sent.
-//  5. committedIndex includes all entries passed to the apply loop, and never decreases.
-//  6. Raft's clock and the messages that need no disk do not wait for disk or apply: a member with a
-//     slow disk still answers, and stays leader. Raft hands the leadership over only if the others
-//     are an election timeout ahead, and its election timer stands while a vote is saved.
-//  7. sentCommitIndex includes all entries that other members may have applied and answered for, even
-//     if this member is still writing them. A leader waits until it has applied them before it answers
-//     lease requests or proposes a conf change (waitCommitted, awaitChange).
-//  8. An entry up to sentCommitIndex is applied as soon as it is saved. It MUST NOT wait for the next
-//     Ready: after a hand-over that has a new term, and so needs a second slow sync.
+// Invariants:
+//  1. An entry is passed to the apply loop only after it is durable in this member's log. With a
+//     single voter, Raft commits an entry as soon as it is appended, so nothing else would keep an
+//     acknowledged write from being lost in a crash (regression S2).
+//  2. Readys are handled one at a time, and entries are applied concurrently with the next Ready. The
+//     exception is a configuration change, which must be applied before Advance is called. Otherwise
+//     Raft could campaign with an outdated list of voters (regression R4).
+//  3. A message that makes a promise, such as a vote, is sent only after that promise is durable.
+//     raft.Planner knows which messages can go out earlier.
+//  4. After a save has failed, nothing more is applied or sent.
+//  5. committedIndex covers every entry that has been passed to the apply loop, and never decreases.
+//  6. Neither Raft's clock nor the messages that need no disk write wait for the disk or the apply
+//     loop, so a member with a slow disk still responds and remains the leader. Raft transfers
+//     leadership only if the others get a whole election timeout ahead, and it pauses its election
+//     timer while a vote is being saved.
+//  7. sentCommitIndex covers every entry that another member may have applied and acknowledged to a
+//     client, even if this member is still writing it. The leader applies those entries before it
+//     serves a lease request or proposes a configuration change (see waitCommitted and awaitChange).
+//  8. An entry up to sentCommitIndex is applied as soon as it has been saved, without waiting for the
+//     next Ready. After a leadership transfer that Ready carries a new term, so the entry would have
+//     to wait for a second slow sync.
 type raftNode struct {
 	raft.Node
 	id      ids.ID
 	cfg     *ServerConfig
 	cluster *membership.RaftCluster
 
-	ticker      *time.Ticker // raft's clock
+	ticker      *time.Ticker // Raft's clock
 	planner     raft.Planner
 	raftStorage *raft.MemoryStorage // the entries since the last snapshot
 	log         *durable.Log
 	sender      *messageSender
 	lostLog     *lostLogCheck
-	applyq      *applyQueue // to the apply loop
+	applyq      *applyQueue // committed entries on their way to the apply loop
 
 	term, lead      atomic.Uint64
 	committedIndex  atomic.Uint64
-	sentCommitIndex atomic.Uint64 // the highest commit index sent to others; invariant 7
+	sentCommitIndex atomic.Uint64 // the highest commit index sent to another member (invariant 7)
 	applied         *appliedIndex
-	startCommit     uint64 // raft's commit index at the start
+	startCommit     uint64 // Raft's commit index at startup
 
 	leaderMu      sync.Mutex
-	leaderChanged chan struct{} // closed when another leader is known
-	electedAt     time.Time     // when the current leader became known
+	leaderChanged chan struct{} // closed and replaced whenever this member learns of a leader
+	electedAt     time.Time     // when this member learned of the current leader
 
-	// contradicted receives the reason if Node stops because its leader contradicts its log. run
-	// cannot receive it: it may be waiting for apply, which waits for Node.
+	// contradicted receives the reason if Node stops because the leader contradicts its log. It is
+	// read by stopOnPeerError rather than by run, which may be blocked on the apply loop, which in
+	// turn may be blocked on Node.
 	contradicted <-chan *raft.Contradiction
 
-	// readStateC carries the responses of ReadIndex to the read loop. It has only
-	// the newest one, which is also valid for earlier requests.
+	// readStateC carries ReadIndex responses to the read loop. It holds only the newest response,
+	// which is also valid for all earlier requests.
 	readStateC chan raft.ReadState
 
-	// confChanging holds a token from when a committed conf change is passed to the apply loop until
-	// Advance: see awaitChange.
+	// confChanging holds a token from the moment a committed configuration change is passed to the
+	// apply loop until Advance has been called. See awaitChange.
 	confChanging chan struct{}
 
 	stopc chan struct{}
@@ -86,11 +89,21 @@ type raftReadyHandler interface {
 	fail(err error)
 }
 
-func newRaftNode(cfg *ServerConfig, b *bootstrapped, sender *messageSender, lostLog *lostLogCheck, applied *appliedIndex) *raftNode {
+func newRaftNode(cfg *ServerConfig, b *bootstrapped, sender *messageSender,
+	lostLog *lostLogCheck, applied *appliedIndex) *raftNode {
 	r := &raftNode{
-		Node: b.node, id: b.id, cfg: cfg, cluster: b.machine.Cluster(),
-		raftStorage: b.raftStorage, log: b.log, sender: sender, lostLog: lostLog, applyq: newApplyQueue(cfg.ReqTimeout()), applied: applied,
-		startCommit: b.commit, contradicted: b.contradicted,
+		Node:          b.node,
+		id:            b.id,
+		cfg:           cfg,
+		cluster:       b.machine.Cluster(),
+		raftStorage:   b.raftStorage,
+		log:           b.log,
+		sender:        sender,
+		lostLog:       lostLog,
+		applyq:        newApplyQueue(cfg.ReqTimeout()),
+		applied:       applied,
+		startCommit:   b.commit,
+		contradicted:  b.contradicted,
 		ticker:        time.NewTicker(cfg.tick()),
 		leaderChanged: make(chan struct{}),
 		readStateC:    make(chan raft.ReadState, 1),
@@ -103,7 +116,7 @@ func newRaftNode(cfg *ServerConfig, b *bootstrapped, sender *messageSender, lost
 	return r
 }
 
-// run handles Readys until stop is called or one cannot be saved.
+// run is the Raft loop. It handles Readys until stop is called or a Ready cannot be saved.
 func (r *raftNode) run(h raftReadyHandler) {
 	defer close(r.done)
 	defer r.Node.Stop()
@@ -127,7 +140,8 @@ func (r *raftNode) run(h raftReadyHandler) {
 	}
 }
 
-// handle processes a Ready in the order of its Plan.
+// handle processes one Ready. Its plan divides the work into what may happen immediately and what has
+// to wait until the Ready has been saved.
 func (r *raftNode) handle(rd raft.Ready, h raftReadyHandler) error {
 	r.report(rd, h)
 	plan := r.planner.Plan(rd)
@@ -137,6 +151,7 @@ func (r *raftNode) handle(rd raft.Ready, h raftReadyHandler) error {
 	}
 	r.apply(plan.ApplyNow)
 	r.send(plan.SendNow)
+
 	database, err := r.holdDatabase(rd.Snapshot)
 	if err != nil {
 		return err
@@ -147,6 +162,7 @@ func (r *raftNode) handle(rd raft.Ready, h raftReadyHandler) error {
 		return errors.Join(err, database.Close())
 	}
 	r.lostLog.entrySaved(lastTerm(r.raftStorage))
+
 	if database != nil {
 		r.updateCommittedIndex(rd.Snapshot.Metadata.Index)
 		r.applyq.replaceWith(receivedSnapshot{rd.Snapshot, database})
@@ -157,6 +173,7 @@ func (r *raftNode) handle(rd raft.Ready, h raftReadyHandler) error {
 		hop.AtEntries(r.cfg.Hop, hop.Acknowledged, rd.Entries, r.lead.Load())
 	}
 	r.send(plan.SendAfterSave)
+
 	if plan.ConfChange > 0 {
 		if err := r.waitFor(func() error { return h.waitApplied(plan.ConfChange) }, h); err != nil {
 			return err
@@ -166,8 +183,8 @@ func (r *raftNode) handle(rd raft.Ready, h raftReadyHandler) error {
 	return nil
 }
 
-// waitFor waits until work returns, and keeps raft's clock and messages going
-// (invariant 6).
+// waitFor runs work in another goroutine and returns its result. In the meantime it keeps Raft's
+// clock ticking, and sends the messages that need not wait for the disk (invariant 6).
 func (r *raftNode) waitFor(work func() error, h raftReadyHandler) error {
 	done := make(chan error, 1)
 	go func() { done <- work() }()
@@ -184,7 +201,7 @@ func (r *raftNode) waitFor(work func() error, h raftReadyHandler) error {
 	}
 }
 
-// save makes a Ready durable. Many have only messages, such as those of a read.
+// save makes a Ready durable. Many Readys, such as those for reads, contain nothing to save.
 func (r *raftNode) save(rd raft.Ready, h raftReadyHandler) error {
 	if len(rd.Entries) == 0 && raft.IsEmptyHardState(rd.HardState) && raft.IsEmptySnap(rd.Snapshot) {
 		return nil
@@ -198,13 +215,14 @@ func (r *raftNode) save(rd raft.Ready, h raftReadyHandler) error {
 	}, h)
 }
 
-// committedMeanwhile returns the entries that were committed while this leader saved them
-// (invariant 8). The next Ready has them, too.
+// committedMeanwhile returns those of the saved entries that the followers committed while this
+// leader was still writing them (invariant 8). The next Ready will list them again, and apply will
+// skip them then.
 func (r *raftNode) committedMeanwhile(saved []raftpb.Entry) []raftpb.Entry {
 	next := r.committedIndex.Load() + 1
 	n := 0
 	for _, e := range saved {
-		// A conf change has to wait for its Ready (invariant 2).
+		// A configuration change has to wait for its own Ready (invariant 2).
 		if e.Index != next+uint64(n) || e.Index > r.sentCommitIndex.Load() || isConfChange(e) {
 			break
 		}
@@ -213,9 +231,9 @@ func (r *raftNode) committedMeanwhile(saved []raftpb.Entry) []raftpb.Entry {
 	return saved[:n]
 }
 
-// holdDatabase protects the database of a received snapshot from being purged; nil if there is no
-// snapshot. It MUST be called BEFORE the snapshot is recorded in the log: without its database no
-// start could use that snapshot.
+// holdDatabase keeps the database of a received snapshot from being purged. It returns nil if the
+// snapshot is empty. It must be called before the snapshot is recorded in the log, because the
+// member could not restart from a snapshot whose database is gone.
 func (r *raftNode) holdDatabase(snapshot raftpb.Snapshot) (*snap.HeldDB, error) {
 	if raft.IsEmptySnap(snapshot) {
 		return nil, nil
@@ -227,7 +245,8 @@ func (r *raftNode) holdDatabase(snapshot raftpb.Snapshot) (*snap.HeldDB, error) 
 	return database, nil
 }
 
-// report passes on the parts of a Ready that need not be saved.
+// report publishes the leader, the term and the ReadIndex responses in rd, none of which has to wait
+// for the disk.
 func (r *raftNode) report(rd raft.Ready, h raftReadyHandler) {
 	if rd.SoftState != nil {
 		r.lead.Store(rd.SoftState.Lead)
@@ -246,7 +265,7 @@ func (r *raftNode) report(rd raft.Ready, h raftReadyHandler) {
 	}
 }
 
-// apply passes committed entries to the apply loop, except those that it has already.
+// apply passes committed entries to the apply loop, skipping any that were passed to it before.
 func (r *raftNode) apply(committed []raftpb.Entry) {
 	for len(committed) > 0 && committed[0].Index <= r.committedIndex.Load() {
 		committed = committed[1:]
@@ -258,7 +277,7 @@ func (r *raftNode) apply(committed []raftpb.Entry) {
 	}
 }
 
-// send sends messages to the other members.
+// send sends messages to the other members, and keeps track of the highest commit index among them.
 func (r *raftNode) send(messages []raftpb.Message) {
 	for i := range messages {
 		if commit := messages[i].Commit; commit > r.sentCommitIndex.Load() {
@@ -268,9 +287,9 @@ func (r *raftNode) send(messages []raftpb.Message) {
 	r.sender.send(messages)
 }
 
-// commitIndexSentAsLeader is the highest index that another member may have applied before this one, if
-// this one leads; otherwise 0. A member that no longer leads forwards requests, and may never receive
-// these entries.
+// commitIndexSentAsLeader returns the highest index that a follower may have applied ahead of this
+// member. It returns 0 if this member is not the leader, because it then forwards requests instead
+// of serving them, and might wait in vain for those entries.
 func (r *raftNode) commitIndexSentAsLeader() uint64 {
 	if r.lead.Load() != uint64(r.id) {
 		return 0
@@ -278,7 +297,7 @@ func (r *raftNode) commitIndexSentAsLeader() uint64 {
 	return r.sentCommitIndex.Load()
 }
 
-// updateCommittedIndex raises the committed index. It never decreases.
+// updateCommittedIndex raises the committed index to index, unless it is already higher.
 func (r *raftNode) updateCommittedIndex(index uint64) {
 	if index > r.committedIndex.Load() {
 		r.committedIndex.Store(index)
@@ -286,8 +305,8 @@ func (r *raftNode) updateCommittedIndex(index uint64) {
 	}
 }
 
-// offerReadState passes a response to the read loop, and replaces one that was
-// not read yet.
+// offerReadState passes a ReadIndex response to the read loop without blocking. It replaces an older
+// response that has not been picked up yet.
 func (r *raftNode) offerReadState(rs raft.ReadState) {
 	for {
 		select {

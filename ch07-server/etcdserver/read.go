@@ -11,36 +11,37 @@ import (
 	"insideetcd/ch01-intro/hop"
 )
 
-// readRetryInterval is how long to wait for a response before ReadIndex is
-// repeated.
+// readRetryInterval is how long to wait for a ReadIndex response before repeating the request.
 const readRetryInterval = 500 * time.Millisecond
 
-// readers lets linearizable reads wait until this member has applied everything that was
-// acknowledged before they began (book §2.5.1). One ReadIndex request, which returns the commit
-// index, serves all reads that wait at that moment.
+// readers makes a linearizable read wait until this member has applied everything that was
+// acknowledged before the read began (book §2.5.1). It works in rounds. Each round gets the leader's
+// commit index with a ReadIndex request, and serves all reads that were waiting when it started.
 //
-// Invariants
-//  1. A read that begins during a round waits for the next one: the index of this round may be too
-//     old for it.
-//  2. Only a response to a request of this round counts (regression R1).
-//  3. A change of the leader ends the round (regression R2).
+// Invariants:
+//  1. A read that begins during a round waits for the next one, because the current round's index
+//     may be too old for it.
+//  2. A round accepts only responses to its own requests (regression R1).
+//  3. A round fails if the leader changes (regression R2).
 type readers struct {
 	lg      *slog.Logger
 	raft    *raftNode
-	callers *callers // for IDs and the timeout
+	callers *callers // provides request IDs and the timeout
 	applied *appliedIndex
 
-	wanted chan struct{} // holds a token when a read waits for next
+	wanted chan struct{} // holds a token when a read is waiting for the next round
 	next   atomic.Pointer[readRound]
 
-	question uint64 // ID of the last request; only linearizableReadLoop uses it
+	question uint64 // ID of the latest ReadIndex request; used only by linearizableReadLoop
 }
 
-// readRound is one round: all reads that wait for it get the same result.
+// A readRound delivers the outcome of one round to all the reads that share it.
 type readRound struct {
-	done     chan struct{}
-	err      error  // set BEFORE done is closed
-	question uint64 // also set BEFORE done is closed
+	done chan struct{}
+
+	// These fields may be read once done is closed.
+	err      error
+	question uint64 // ID of the round's last ReadIndex request, for tracing
 }
 
 func newReadRound() *readRound { return &readRound{done: make(chan struct{})} }
@@ -56,8 +57,8 @@ func newReaders(lg *slog.Logger, raft *raftNode, c *callers, applied *appliedInd
 	return r
 }
 
-// LinearizableReadNotify returns once this member's store holds everything
-// that was acknowledged, anywhere in the cluster, before the call.
+// LinearizableReadNotify blocks until this member's store reflects every write that was acknowledged,
+// by any member, before the call.
 func (s *EtcdServer) LinearizableReadNotify(ctx context.Context) error { return s.readers.wait(ctx) }
 
 func (r *readers) wait(ctx context.Context) error {
@@ -65,8 +66,9 @@ func (r *readers) wait(ctx context.Context) error {
 	round := r.next.Load()
 	select {
 	case r.wanted <- struct{}{}:
-	default: // the loop has a signal already
+	default: // the loop has already been signaled
 	}
+
 	select {
 	case <-round.done:
 		r.raft.cfg.Hop.AtCall(ctx, hop.Woken, round.question)
@@ -78,7 +80,7 @@ func (r *readers) wait(ctx context.Context) error {
 	}
 }
 
-// linearizableReadLoop performs one round after the other.
+// linearizableReadLoop runs one round after another, for as long as reads are waiting.
 func (r *readers) linearizableReadLoop() {
 	for {
 		select {
@@ -86,30 +88,32 @@ func (r *readers) linearizableReadLoop() {
 		case <-r.callers.running.Done():
 			return
 		}
-		// Taken BEFORE the round: a leader that changes after this line is
-		// noticed during the round (invariant 3).
+
+		// Get the channel before the round starts, so that no leader change is missed (invariant 3).
 		leaderChanged := r.raft.leaderChangedNotify()
 		round := r.next.Swap(newReadRound())
 		index, err := r.confirmedIndex(leaderChanged)
 		if err == nil {
 			err = r.applied.wait(r.callers.running, index)
 		}
+
 		round.question = r.question
 		r.raft.cfg.Hop.At(hop.CaughtUp, hop.IDs{Request: r.question})
 		round.finish(err)
 	}
 }
 
-// confirmedIndex requests the commit index from a leader that was confirmed
-// after the request. Each attempt has an ID of its own, so that a late response
-// to an earlier round is not taken for a response to this one (invariant 2); the
-// response to any attempt of this round counts.
+// confirmedIndex asks for the leader's commit index, which the leader returns only after a quorum has
+// confirmed its leadership. It retries if the response is slow. Every attempt has a new ID, so that a
+// late response from an earlier round cannot be mistaken for a current one (invariant 2). A response
+// to any attempt of the current round is accepted.
 func (r *readers) confirmedIndex(leaderChanged <-chan struct{}) (uint64, error) {
 	start := time.Now()
 	deadline, cancel := context.WithDeadline(r.callers.running, start.Add(r.callers.timeout))
 	defer cancel()
 	retry := time.NewTimer(r.raft.cfg.scaled(readRetryInterval))
 	defer retry.Stop()
+
 	var attempts []uint64
 	for {
 		id := r.callers.ids.Next()
@@ -129,7 +133,7 @@ func (r *readers) confirmedIndex(leaderChanged <-chan struct{}) (uint64, error) 
 	}
 }
 
-// questionOf returns the request ID in the context of a ReadIndex, 0 if there is none.
+// questionOf decodes the request ID from a ReadIndex context. It returns 0 if there is none.
 func questionOf(context []byte) uint64 {
 	if len(context) != 8 {
 		return 0
@@ -137,8 +141,10 @@ func questionOf(context []byte) uint64 {
 	return binary.BigEndian.Uint64(context)
 }
 
-// awaitAnswer waits for the response to one of the attempts, until retry fires.
-func (r *readers) awaitAnswer(attempts []uint64, retry <-chan time.Time, leaderChanged <-chan struct{}, deadline context.Context) (index uint64, answered bool, err error) {
+// awaitAnswer waits for a response to any of the attempts. If retry fires first, it returns with
+// answered set to false and no error.
+func (r *readers) awaitAnswer(attempts []uint64, retry <-chan time.Time, leaderChanged <-chan struct{},
+	deadline context.Context) (index uint64, answered bool, err error) {
 	for {
 		select {
 		case rs := <-r.raft.readStateC:

@@ -12,12 +12,12 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// The members change by entries of their own kind (Raft §6, one member at a
-// time): the change is proposed, committed by the current members, and applied
-// by each of them, which also updates its transport.
+// Membership is changed one member at a time, through a special kind of entry (Raft §6). The change
+// is proposed and then committed by the current members. Each of them applies it and updates its
+// transport to match.
 
-// AddMember adds a voter, or a learner if m says so, and returns all members
-// after the change. The new member is started AFTER that.
+// AddMember adds m to the cluster, as a learner if m.IsLearner is set, and returns the new member
+// list. The new member should be started only after AddMember has returned.
 func (s *EtcdServer) AddMember(ctx context.Context, m membership.Member) ([]*membership.Member, error) {
 	if err := s.mayChangeMembers(ctx); err != nil {
 		return nil, err
@@ -28,7 +28,8 @@ func (s *EtcdServer) AddMember(ctx context.Context, m membership.Member) ([]*mem
 	return s.configure(ctx, membership.AddConfChange(&m))
 }
 
-// RemoveMember removes a member permanently: its ID is never used again.
+// RemoveMember removes a member permanently, and returns the new member list. The member's ID can
+// never be used again.
 func (s *EtcdServer) RemoveMember(ctx context.Context, id ids.ID) ([]*membership.Member, error) {
 	if err := s.mayChangeMembers(ctx); err != nil {
 		return nil, err
@@ -39,7 +40,7 @@ func (s *EtcdServer) RemoveMember(ctx context.Context, id ids.ID) ([]*membership
 	return s.configure(ctx, membership.RemoveConfChange(id))
 }
 
-// UpdateMember changes the peer URLs of a member.
+// UpdateMember changes a member's peer URLs, and returns the new member list.
 func (s *EtcdServer) UpdateMember(ctx context.Context, id ids.ID, peerURLs []string) ([]*membership.Member, error) {
 	if err := s.mayChangeMembers(ctx); err != nil {
 		return nil, err
@@ -47,25 +48,28 @@ func (s *EtcdServer) UpdateMember(ctx context.Context, id ids.ID, peerURLs []str
 	return s.configure(ctx, s.Cluster().UpdateConfChange(id, peerURLs))
 }
 
-// mayChangeMembers permits only root while authentication is on, through whichever API the request
-// came: a new member receives all data. A conf change names no user and so is not checked at
-// apply; therefore this member catches up BEFORE the check.
+// mayChangeMembers requires the root role if authentication is enabled, no matter which API the
+// request came through, because a new member receives a copy of all data. A configuration change
+// names no user and cannot be checked again when it is applied, so this member catches up with the
+// leader before it checks.
 func (s *EtcdServer) mayChangeMembers(ctx context.Context) error {
 	return s.stepRead(ctx, admission.Linearizable, s.AuthStore().MustBeRoot, func() error { return nil })
 }
 
-// StrictReconfigCheck refuses a change after which the cluster could not commit anything, not even
-// the reverse change: after it a majority must have started at some time, and a majority must be
-// connected now. A dead member that is not needed for a majority is no obstacle (etcd 3.4 lets one
-// stop every addition: regression M4).
+// StrictReconfigCheck rejects a change that would leave the cluster unable to commit anything,
+// including an entry that undoes the change. A majority of the resulting voters must have started at
+// some point, and a majority must be connected now. A dead member is not an obstacle as long as the
+// majority does not depend on it. (In etcd 3.4, one dead member blocks every addition. See
+// regression M4.)
 
-// healthInterval is how long a member must have been connected to count.
+// healthInterval is how long a member must have been connected in order to count as healthy.
 const healthInterval = 5 * time.Second
 
 func (s *EtcdServer) mayAddMember(m *membership.Member) error {
 	if !s.Cfg.StrictReconfigCheck {
 		return nil
 	}
+
 	added := 1
 	if m.IsLearner {
 		added = 0
@@ -73,6 +77,7 @@ func (s *EtcdServer) mayAddMember(m *membership.Member) error {
 		s.lg.Warn("refused to add a member", "reason", err)
 		return ErrNotEnoughStartedMembers
 	}
+
 	if voters, connected := s.countConnected(0); voters > 1 && connected < (voters+added)/2+1 {
 		s.lg.Warn("refused to add a member: too few of the others are connected", "voters", voters, "connected", connected)
 		return ErrUnhealthy
@@ -86,6 +91,7 @@ func (s *EtcdServer) mayRemoveMember(id ids.ID) error {
 		s.lg.Warn("refused to remove the last member with a vote: no member could lead the cluster")
 		return ErrNotEnoughStartedMembers
 	}
+
 	if !s.Cfg.StrictReconfigCheck || m == nil || m.IsLearner || !m.IsStarted() {
 		return nil
 	}
@@ -100,8 +106,8 @@ func (s *EtcdServer) mayRemoveMember(id ids.ID) error {
 	return nil
 }
 
-// countConnected counts the voters except without, and those of them that have been connected for
-// healthInterval, including this member.
+// countConnected returns the number of voters other than without, and how many of those have been
+// connected for at least healthInterval. This member always counts as connected.
 func (s *EtcdServer) countConnected(without ids.ID) (voters, connected int) {
 	since := time.Now().Add(-healthInterval)
 	for _, m := range s.Cluster().VotingMembers() {
@@ -117,7 +123,8 @@ func (s *EtcdServer) countConnected(without ids.ID) (voters, connected int) {
 	return voters, connected
 }
 
-// configure proposes a conf change and returns the members after it.
+// configure proposes a configuration change, waits for it to be applied, and returns the new member
+// list.
 func (s *EtcdServer) configure(ctx context.Context, cc raftpb.ConfChange) ([]*membership.Member, error) {
 	cc.ID = s.callers.ids.Next()
 	propose := func(deadline context.Context) error { return s.r.ProposeConfChange(deadline, cc) }
@@ -129,7 +136,7 @@ func (s *EtcdServer) configure(ctx context.Context, cc raftpb.ConfChange) ([]*me
 	return members, err
 }
 
-// ProposeConfChange calls raft's method after awaitChange.
+// ProposeConfChange waits for the previous configuration change to complete, and then proposes cc.
 func (r *raftNode) ProposeConfChange(ctx context.Context, cc raftpb.ConfChangeI) error {
 	if err := r.awaitChange(ctx); err != nil {
 		return err
@@ -137,15 +144,16 @@ func (r *raftNode) ProposeConfChange(ctx context.Context, cc raftpb.ConfChangeI)
 	return r.Node.ProposeConfChange(ctx, cc)
 }
 
-// awaitChange waits until raft knows that the current conf change is applied. Until then the
-// leader's raft silently drops another one. But the client may know already that the change
-// succeeded, from this member or from one that applied it earlier, and request the next one.
+// awaitChange waits until Raft knows that the previous configuration change has been applied. Until
+// then, the leader silently drops any further change. A client can easily hit that window, because
+// it may already have been told that its first change succeeded, by this member or by a faster one.
 func (r *raftNode) awaitChange(ctx context.Context) error {
 	select {
 	case <-r.applied.reached(r.commitIndexSentAsLeader()):
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+
 	select {
 	case r.confChanging <- struct{}{}:
 		<-r.confChanging
@@ -157,15 +165,14 @@ func (r *raftNode) awaitChange(ctx context.Context) error {
 
 func isConfChange(e raftpb.Entry) bool { return e.Type != raftpb.EntryNormal }
 
-// A learner can become a voter when its log is nearly as long as the leader's, because from then
-// on every majority counts it. Only the leader knows the length of its log, so the leader decides,
-// and other members forward the request to it.
+// A learner may become a voter only when its log has nearly caught up with the leader's, because from
+// then on it counts toward the quorum. Only the leader knows how far the learner has come, so the
+// other members forward the request to it.
 
-// learnerReadyPercent is the part of the leader's log that a learner must
-// have.
+// learnerReadyPercent is the percentage of the leader's log that a learner must have to be promoted.
 const learnerReadyPercent = 90
 
-// PromoteMember gives learner id a vote, and returns all members with the change.
+// PromoteMember turns a learner into a voting member, and returns the new member list.
 func (s *EtcdServer) PromoteMember(ctx context.Context, id ids.ID) ([]*membership.Member, error) {
 	if err := s.mayChangeMembers(ctx); err != nil {
 		return nil, err
@@ -187,7 +194,8 @@ func (s *EtcdServer) PromoteMember(ctx context.Context, id ids.ID) ([]*membershi
 	return members, nil
 }
 
-// PromoteHere is PromoteMember if this member leads, else ErrNotLeader.
+// PromoteHere is like PromoteMember, but it neither checks permissions nor forwards the request. It
+// returns ErrNotLeader if this member is not the leader.
 func (s *EtcdServer) PromoteHere(ctx context.Context, id ids.ID) ([]*membership.Member, error) {
 	if s.Leader() != s.id {
 		return nil, ErrNotLeader
@@ -201,8 +209,9 @@ func (s *EtcdServer) PromoteHere(ctx context.Context, id ids.ID) ([]*membership.
 	return s.configure(ctx, membership.PromoteConfChange(id))
 }
 
-// mayPromoteMember returns one of a few fixed errors, without the ID: peers recognize them, and
-// they are labels of a metric.
+// mayPromoteMember checks whether a learner can be promoted now. It returns one of a few fixed errors
+// that do not include the member's ID, because peers recognize them by their text and a metric uses
+// them as labels.
 func (s *EtcdServer) mayPromoteMember(id ids.ID) error {
 	err := s.Cluster().CheckPromoteMember(id)
 	switch {
@@ -216,14 +225,16 @@ func (s *EtcdServer) mayPromoteMember(id ids.ID) error {
 		}
 	case errors.Is(err, membership.ErrMemberNotLearner):
 		return membership.ErrMemberNotLearner
-	case err != nil: // also if it was removed
+	case err != nil: // the member is unknown or has been removed
 		return membership.ErrIDNotFound
 	}
+
 	status := s.r.Status()
-	if status.Progress == nil { // this member does not lead any more
+	if status.Progress == nil { // this member is no longer the leader
 		return ErrNotLeader
 	}
-	// While the leader's disk is slow, the others commit entries that it has not saved yet.
+
+	// If the leader's disk is slow, the commit index can be ahead of what the leader has saved.
 	learner := status.Progress[uint64(id)].Match
 	leader := max(status.Progress[uint64(s.id)].Match, status.Commit)
 	if learner*100 < leader*learnerReadyPercent {
@@ -234,8 +245,8 @@ func (s *EtcdServer) mayPromoteMember(id ids.ID) error {
 	return nil
 }
 
-// isRefusedPromotion reports whether err is the response of the leader, and not a failure to reach
-// it.
+// isRefusedPromotion reports whether err is a refusal by the leader, as opposed to a failure to
+// reach the leader.
 func isRefusedPromotion(err error) bool {
 	return errors.Is(err, membership.ErrIDNotFound) ||
 		errors.Is(err, membership.ErrMemberNotLearner) ||

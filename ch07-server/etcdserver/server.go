@@ -24,13 +24,13 @@ import (
 	"insideetcd/ch07-server/statemachine"
 )
 
-// EtcdServer is one member (book §7.3). NewServer creates one from its data
-// directory, Start runs it, Stop ends it.
+// An EtcdServer is one member of a cluster (book §7.3). Create one with [NewServer], run it with
+// Start, and shut it down with Stop.
 //
-// Invariants
-//  1. appliedIndex ≤ committedIndex; neither ever decreases.
-//  2. Only the apply loop changes machine.
-//  3. A caller gets a result only after its entry is durable and applied.
+// Invariants:
+//  1. The applied index is at most the committed index, and neither ever decreases.
+//  2. Only the apply loop changes the state machine.
+//  3. A caller gets a result only after its entry has been saved and applied.
 type EtcdServer struct {
 	Cfg ServerConfig
 	lg  *slog.Logger
@@ -39,7 +39,7 @@ type EtcdServer struct {
 	attributes membership.Attributes
 
 	machine   *statemachine.Machine                             // the replicated state
-	execute   func(*raftpb.Entry) (statemachine.Outcome, error) // machine.Apply
+	execute   func(*raftpb.Entry) (statemachine.Outcome, error) // machine.Apply, unless a test replaces it
 	snapshots *snapshots
 
 	r         *raftNode
@@ -51,34 +51,36 @@ type EtcdServer struct {
 	corrupt *corruption.Checker
 
 	peerErrors chan error
-	announcing atomic.Pointer[context.CancelFunc] // ends the current attempt of publish
+	announcing atomic.Pointer[context.CancelFunc] // cancels the current attempt of publish
 
 	admission *admission.Control
 	callers   *callers
 	readers   *readers
 	applied   appliedIndex
-	renewals  chan struct{} // the semaphore of renewAtLeader
+	renewals  chan struct{} // semaphore for renewAtLeader
 
-	ctx     context.Context // ends when the server stops
+	ctx     context.Context // canceled when the server begins to stop
 	cancel  context.CancelFunc
-	readych chan struct{} // closed when this member is published
-	done    chan struct{}
+	readych chan struct{} // closed when the member is ready to serve clients
+	done    chan struct{} // closed when the server has stopped
 
 	stopOnce  sync.Once
 	startOnce sync.Once
 	started   atomic.Bool
 	applyDone chan struct{}
-	wg        sync.WaitGroup // goroutines other than raftNode.run and applyLoop
+	wg        sync.WaitGroup // tracks the goroutines started by goAttach
 
 	errMu sync.Mutex
-	err   error // why the server stopped by itself
+	err   error // the failure that made the server stop, if any
 }
 
 func newEtcdServer(cfg ServerConfig, b *bootstrapped) (*EtcdServer, error) {
 	s := &EtcdServer{
-		Cfg: cfg, lg: cfg.logger(),
-		id:      b.id,
-		machine: b.machine, execute: b.machine.Apply,
+		Cfg:        cfg,
+		lg:         cfg.logger(),
+		id:         b.id,
+		machine:    b.machine,
+		execute:    b.machine.Apply,
 		attributes: membership.Attributes{Name: cfg.Name, ClientURLs: cfg.ClientURLs},
 		peerErrors: make(chan error, 1),
 		renewals:   make(chan struct{}, maxNewRenewals),
@@ -87,6 +89,7 @@ func newEtcdServer(cfg ServerConfig, b *bootstrapped) (*EtcdServer, error) {
 		applyDone:  make(chan struct{}),
 	}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
+
 	heartbeats := newHeartbeats(cfg.tick())
 	sender := newMessageSender(s.Cluster().IsIDRemoved, func(ms []raftpb.Message) {
 		s.countLate(heartbeats, ms)
@@ -97,19 +100,29 @@ func newEtcdServer(cfg ServerConfig, b *bootstrapped) (*EtcdServer, error) {
 	lostLog := newLostLogCheck(&s.Cfg, s.id, s.ClusterID(), b.origin, peerURLs, s.fail)
 	s.r = newRaftNode(&s.Cfg, b, sender, lostLog, &s.applied)
 	s.snapshots = &snapshots{cfg: &s.Cfg, lg: s.lg, r: s.r, last: s.machine.Applied().Index}
+
 	s.callers = &callers{
-		waiters: newWaiters(), ids: ids.NewGenerator(uint16(b.id), time.Now()),
-		timeout: cfg.ReqTimeout(), running: s.ctx, leaderLostAround: s.r.leaderLostAround,
-		hop: cfg.Hop,
+		waiters:          newWaiters(),
+		ids:              ids.NewGenerator(uint16(b.id), time.Now()),
+		timeout:          cfg.ReqTimeout(),
+		running:          s.ctx,
+		leaderLostAround: s.r.leaderLostAround,
+		hop:              cfg.Hop,
 	}
 	s.readers = newReaders(s.lg, s.r, s.callers, &s.applied)
 	s.AuthStore().Tokens().Follow(s)
 	s.admission = &admission.Control{
-		Log: s.lg, Member: s, State: s.machine, IDs: s.callers.ids, MaxRequestBytes: int(cfg.MaxRequestBytes),
+		Log:             s.lg,
+		Member:          s,
+		State:           s.machine,
+		IDs:             s.callers.ids,
+		MaxRequestBytes: int(cfg.MaxRequestBytes),
 	}
+
 	if err := s.connect(b.remotes); err != nil {
 		return nil, err
 	}
+
 	s.corrupt = &corruption.Checker{
 		Log:        s.lg,
 		ID:         s.id,
@@ -125,13 +138,14 @@ func newEtcdServer(cfg ServerConfig, b *bootstrapped) (*EtcdServer, error) {
 	return s, nil
 }
 
-// Start runs the member. It returns at once; ReadyNotify is closed
-// when the member serves requests.
+// Start starts the member's goroutines and returns immediately. Use ReadyNotify to wait until the
+// member is ready to serve requests.
 func (s *EtcdServer) Start() {
 	s.startOnce.Do(func() {
 		s.started.Store(true)
 		s.reportIdentity()
 		s.warnOfPeerPort()
+
 		go s.applyLoop()
 		go s.r.run(s)
 		s.goAttach(s.readers.linearizableReadLoop)
@@ -150,9 +164,9 @@ func (s *EtcdServer) Start() {
 // goAttach runs f in a goroutine that Stop waits for.
 func (s *EtcdServer) goAttach(f func()) { s.wg.Go(f) }
 
-// Stop stops the member and closes its files; all acknowledged writes are on
-// disk. KV and Backend must not be used after it, so client connections have
-// to end BEFORE. It may be called more than once.
+// Stop shuts the member down and closes its files. All acknowledged writes are on disk. KV and
+// Backend must not be used afterward, so client connections have to be closed first. It is safe to
+// call Stop more than once.
 func (s *EtcdServer) Stop() {
 	if s.started.Load() {
 		s.duties.transferLeadership(s.ctx)
@@ -162,8 +176,8 @@ func (s *EtcdServer) Stop() {
 	<-s.done
 }
 
-// halt ends the server's goroutines and refuses new calls; the stores stay open
-// for calls that are still reading.
+// halt tells the server's goroutines to exit, and makes new calls fail. It leaves the stores open,
+// because calls that are in progress may still be reading them.
 func (s *EtcdServer) halt() { s.cancel() }
 
 func (s *EtcdServer) stop() {
@@ -176,6 +190,7 @@ func (s *EtcdServer) stop() {
 	s.transport.Stop()
 	s.Cfg.client.CloseIdleConnections()
 	s.Cfg.renewalClient.CloseIdleConnections()
+
 	s.wg.Wait()
 	s.closeFiles()
 	close(s.done)
@@ -190,19 +205,20 @@ func (s *EtcdServer) closeFiles() {
 	}
 }
 
-// fail halts the server because it cannot continue without risking
-// acknowledged writes. Err returns the reason; Stop must still be called.
+// fail halts the server because of an error that it cannot safely continue after. Err returns the
+// first such error. The owner of the server must still call Stop.
 func (s *EtcdServer) fail(err error) {
 	s.errMu.Lock()
 	if s.err == nil {
 		s.err = err
 	}
 	s.errMu.Unlock()
+
 	s.lg.Error("stopping the server", "error", err)
 	s.halt()
 }
 
-// Err returns why the server stopped by itself; nil after a call of Stop.
+// Err returns the error that made the server stop on its own, or nil if there has been none.
 func (s *EtcdServer) Err() error {
 	s.errMu.Lock()
 	defer s.errMu.Unlock()
@@ -211,69 +227,68 @@ func (s *EtcdServer) Err() error {
 
 func (s *EtcdServer) isStopping() bool { return s.ctx.Err() != nil }
 
-// Properties of the server.
-
-// ID is this member's ID.
+// ID returns this member's ID.
 func (s *EtcdServer) ID() ids.ID { return s.id }
 
-// ClusterID is the ID of the cluster.
+// ClusterID returns the cluster's ID.
 func (s *EtcdServer) ClusterID() ids.ID { return s.Cluster().ID() }
 
-// Leader is the ID of the leader, 0 when none is known.
+// Leader returns the leader's ID, or 0 if this member knows of no leader.
 func (s *EtcdServer) Leader() ids.ID { return ids.ID(s.r.lead.Load()) }
 
-// Term is the current raft term.
+// Term returns the current Raft term.
 func (s *EtcdServer) Term() uint64 { return s.r.term.Load() }
 
-// CommittedIndex is the raft index up to which entries are committed.
+// CommittedIndex returns the index of the last committed entry that was passed to the apply loop.
 func (s *EtcdServer) CommittedIndex() uint64 { return s.r.committedIndex.Load() }
 
-// AppliedIndex is the raft index up to which entries are applied.
+// AppliedIndex returns the index of the last entry that has been applied.
 func (s *EtcdServer) AppliedIndex() uint64 { return s.applied.index.Load() }
 
-// Cluster is the membership.
+// Cluster returns this member's view of the cluster's membership.
 func (s *EtcdServer) Cluster() *membership.RaftCluster { return s.machine.Cluster() }
 
-// ClusterVersion is the version that all members support; nil until it is
-// decided.
+// ClusterVersion returns the version that all members support, or nil if it has not been set yet.
 func (s *EtcdServer) ClusterVersion() *version.Version { return s.Cluster().Version() }
 
-// EmulatedVersion is the version that this member reports to clients.
+// EmulatedVersion returns the version that this member reports to clients.
 func (s *EtcdServer) EmulatedVersion() version.Version { return s.Cfg.EmulatedVersion }
 
-// KV is the MVCC store. Only the apply loop may write it.
+// KV returns the MVCC store. Only the apply loop may write to it.
 func (s *EtcdServer) KV() mvcc.KV { return s.machine.KV() }
 
 // NewWatchStream opens a stream of watches on the store.
 func (s *EtcdServer) NewWatchStream() mvcc.WatchStream { return s.machine.KV().NewWatchStream() }
 
-// IsLearner reports whether this member has no vote.
+// IsLearner reports whether this member is a learner, which has no vote.
 func (s *EtcdServer) IsLearner() bool { return s.Cluster().IsLocalMemberLearner() }
 
-// MaxTxnOps is how many operations a transaction may have.
+// MaxTxnOps returns the maximum number of operations in a transaction.
 func (s *EtcdServer) MaxTxnOps() int { return int(s.Cfg.MaxTxnOps) }
 
-// MaxRequestBytes is how long an encoded request may be.
+// MaxRequestBytes returns the maximum size of an encoded request.
 func (s *EtcdServer) MaxRequestBytes() int { return int(s.Cfg.MaxRequestBytes) }
 
-// ReadyNotify is closed when the member serves requests.
+// ReadyNotify returns a channel that is closed when the member is ready to serve requests.
 func (s *EtcdServer) ReadyNotify() <-chan struct{} { return s.readych }
 
-// StoppingNotify is closed when the server begins to stop, by Stop or by itself
-// (Err): it answers ErrStopped from then on, and Stop is to be called.
+// StoppingNotify returns a channel that is closed when the server begins to stop, either because Stop
+// was called or because it failed (see Err). From then on, requests fail with ErrStopped. After a
+// failure, the caller must still call Stop.
 func (s *EtcdServer) StoppingNotify() <-chan struct{} { return s.ctx.Done() }
 
-// StopNotify is closed when the server has stopped.
+// StopNotify returns a channel that is closed when the server has stopped completely.
 func (s *EtcdServer) StopNotify() <-chan struct{} { return s.done }
 
-// ReadHere reads from this member's store: after an error it cannot serve clients.
+// ReadHere is a health check that reads a key from this member's own store. An error means that the
+// member cannot serve clients.
 func (s *EtcdServer) ReadHere() error {
 	_, err := apply.Range(s.machine.KV(), &pb.RangeRequest{Key: []byte{0}, Limit: 1})
 	return err
 }
 
-// ReadWithQuorum returns nil if this member can serve a linearizable read within the time of a
-// request. A client repeats a read that a new leader has interrupted, and so does this.
+// ReadWithQuorum is a health check that returns nil if this member can serve a linearizable read
+// within the request timeout. Like a client, it retries a read that a leader change interrupts.
 func (s *EtcdServer) ReadWithQuorum(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, s.Cfg.ReqTimeout())
 	defer cancel()
@@ -284,17 +299,17 @@ func (s *EtcdServer) ReadWithQuorum(ctx context.Context) error {
 	}
 }
 
-// RaftStatus is the state of raft at this moment.
+// RaftStatus returns the current status of the Raft node.
 func (s *EtcdServer) RaftStatus() raft.Status { return s.r.Status() }
 
-// RaftStorage has the entries that are on disk, since the last snapshot. It is only for reading.
+// RaftStorage returns the in-memory copy of the saved log entries. The caller must not modify it.
 func (s *EtcdServer) RaftStorage() *raft.MemoryStorage { return s.r.raftStorage }
 
-// Backend is the database of KV. A snapshot from the leader replaces it.
+// Backend returns the current database. Installing a snapshot from the leader replaces it.
 func (s *EtcdServer) Backend() backend.Backend { return s.machine.Backend() }
 
 // Snapshot returns a copy of the database as it is now.
 func (s *EtcdServer) Snapshot() backend.Snapshot { return s.machine.CopyDatabase() }
 
-// Defrag rewrites the database without free pages.
+// Defrag rewrites the database file to release its free pages.
 func (s *EtcdServer) Defrag() error { return s.Backend().Defrag() }

@@ -17,12 +17,13 @@ import (
 	"insideetcd/ch07-server/statemachine"
 )
 
-// triggerSnapshot saves a snapshot when enough entries were applied since the
-// last one.
+// triggerSnapshot starts saving a snapshot in the background if enough entries have been applied
+// since the last one.
 func (s *EtcdServer) triggerSnapshot() {
 	if !s.snapshots.begin(s.AppliedIndex()) {
 		return
 	}
+
 	state := s.machine.Snapshot()
 	s.snapshots.last, s.snapshots.bytes = state.Index, 0
 	s.goAttach(func() {
@@ -32,35 +33,37 @@ func (s *EtcdServer) triggerSnapshot() {
 	})
 }
 
-// snapshots keeps the raft log short: entries before a snapshot of the state machine are needed
-// only by followers that are slightly behind.
+// snapshots keeps the Raft log short. Once the state machine has been saved in a snapshot, the
+// entries before it are needed only by followers that are slightly behind.
 //
-// Invariants
-//  1. One snapshot is saved at a time.
-//  2. While a snapshot is being sent, the entries after it stay in the log in memory: the receiver
-//     needs them next.
+// Invariants:
+//  1. At most one snapshot is being saved at a time.
+//  2. While a snapshot is being sent, the in-memory log is not truncated, because the receiver will
+//     need the entries that follow the snapshot.
 type snapshots struct {
 	cfg *ServerConfig
 	lg  *slog.Logger
 	r   *raftNode
 
-	last    uint64 // index of the newest snapshot; only the apply loop uses it
-	bytes   int    // size of the entries applied since; only the apply loop uses it
-	saving  atomic.Bool
-	sending atomic.Int64
+	// These fields are used only by the apply loop.
+	last  uint64 // index of the newest snapshot
+	bytes int    // total size of the entries applied since then
+
+	saving  atomic.Bool  // whether a snapshot is being saved
+	sending atomic.Int64 // number of snapshots that are being sent or were sent recently
 }
 
-// SnapshotCount and SnapshotCatchUpEntries count entries. Large ones would fill the memory, so they
-// are also weighed.
+// SnapshotCount and SnapshotCatchUpEntries limit only the number of entries. That many large entries
+// could exhaust the memory, so their total size is limited too.
 const (
-	snapshotBytes = 32 << 20 // since the last snapshot: about SnapshotCount entries of common size
-	catchUpBytes  = 64 << 20 // kept before it
+	snapshotBytes = 32 << 20 // triggers a snapshot; about SnapshotCount entries of typical size
+	catchUpBytes  = 64 << 20 // limits the entries that are kept from before a snapshot
 )
 
-// begin reports whether a snapshot is due now. Then save MUST follow.
+// begin reports whether a snapshot should be taken now. If so, the caller must call save.
 //
-// The first one comes early. Without a snapshot a new member receives the whole log, and executing
-// it takes several times as long as installing the state.
+// The first snapshot is taken early. Until there is one, a new member receives the whole log, and
+// executing that takes several times as long as installing a snapshot.
 func (s *snapshots) begin(applied uint64) bool {
 	due := s.cfg.SnapshotCount
 	if s.last == 0 {
@@ -72,19 +75,22 @@ func (s *snapshots) begin(applied uint64) bool {
 	return s.saving.CompareAndSwap(false, true) // invariant 1
 }
 
+// save writes state to disk as a snapshot, and then truncates the in-memory log.
 func (s *snapshots) save(state statemachine.Snapshot) error {
 	defer s.saving.Store(false)
 	if len(state.ConfState.Voters) == 0 {
 		panic(fmt.Sprintf("etcdserver: snapshot %d would name no voter: no member could start from it", state.Index))
 	}
+
 	data, err := state.Encode()
 	if errors.Is(err, v2store.ErrTooDeep) {
 		s.lg.Error("no snapshot is made, so the log grows", "error", err)
-		return nil // the log still has everything
+		return nil // nothing is lost, because the log still has every entry
 	}
 	if err != nil {
 		return fmt.Errorf("encode the v2 tree: %w", err)
 	}
+
 	sn, err := s.r.raftStorage.CreateSnapshot(state.Index, &state.ConfState, data)
 	if errors.Is(err, raft.ErrSnapOutOfDate) {
 		return nil
@@ -99,15 +105,16 @@ func (s *snapshots) save(state statemachine.Snapshot) error {
 	return s.cutLog(state.Index)
 }
 
-// cutLog drops entries from the log in memory, except the last ones before the
-// snapshot, which slow followers need. Raft itself reads entries that it does
-// not consider applied yet, and that may lag behind the apply loop: these stay
-// as well.
+// cutLog drops old entries from the in-memory log after a snapshot has been saved at index snapi. It
+// keeps the last few entries before the snapshot for slow followers. It also keeps everything that
+// Raft does not consider applied yet, because Raft's view can lag behind the apply loop and Raft
+// would try to read those entries.
 func (s *snapshots) cutLog(snapi uint64) error {
 	if s.sending.Load() != 0 { // invariant 2
 		s.lg.Info("the log in memory is not cut while a snapshot is being sent")
 		return nil
 	}
+
 	index := min(s.lastDropped(snapi), s.r.Status().Applied)
 	err := s.r.raftStorage.Compact(index)
 	if errors.Is(err, raft.ErrCompacted) {
@@ -119,13 +126,14 @@ func (s *snapshots) cutLog(snapi uint64) error {
 	return err
 }
 
-// lastDropped returns the index of the last entry that is not kept before snapshot snapi: at most
-// SnapshotCatchUpEntries entries and catchUpBytes are kept.
+// lastDropped returns the index of the last entry to drop after a snapshot at index snapi. The
+// entries between the two are limited in number by SnapshotCatchUpEntries and in size by
+// catchUpBytes.
 func (s *snapshots) lastDropped(snapi uint64) uint64 {
 	index, bytes := snapi, 0
 	for ; index > 1 && snapi-index < s.cfg.SnapshotCatchUpEntries; index-- {
 		entries, err := s.r.raftStorage.Entries(index, index+1, 0)
-		if err != nil { // dropped already
+		if err != nil { // already dropped
 			break
 		}
 		bytes += len(entries[0].Data)
@@ -136,12 +144,13 @@ func (s *snapshots) lastDropped(snapi uint64) uint64 {
 	return index
 }
 
-// keepLogAfterSnapshot is how long the log in memory is not cut after a
-// snapshot was sent: the receiver needs the entries after it to catch up.
+// keepLogAfterSnapshot is how long the in-memory log is left intact after a snapshot has been sent.
+// The receiver needs the entries that follow the snapshot in order to catch up.
 const keepLogAfterSnapshot = 30 * time.Second
 
-// snapshotsToSend is nil while this member replays its log: it cannot send a snapshot then. Raft
-// returns all replayed entries without waiting for other members, so that ends.
+// snapshotsToSend returns the channel of Raft's requests to send a snapshot. It returns nil while
+// this member is replaying its log, because no consistent snapshot can be taken then. The requests
+// are not delayed for long, since replaying does not depend on any other member.
 func (s *EtcdServer) snapshotsToSend() <-chan raftpb.Message {
 	if s.machine.Replays() {
 		return nil
@@ -149,9 +158,9 @@ func (s *EtcdServer) snapshotsToSend() <-chan raftpb.Message {
 	return s.r.sender.snapshots
 }
 
-// sendSnapshot sends a snapshot to m.To, as raft has requested. It runs in the apply loop between
-// two entries, when tree and database have the same index. The database is streamed from its file
-// while further entries are applied.
+// sendSnapshot sends a snapshot to member m.To at Raft's request. It runs in the apply loop, between
+// two entries, so that the v2 tree and the database are captured at the same index. The database is
+// then streamed from its file in the background while further entries are applied.
 func (s *EtcdServer) sendSnapshot(m raftpb.Message) error {
 	state, database := s.machine.SnapshotWithDatabase()
 	data, err := state.Encode()
@@ -166,6 +175,7 @@ func (s *EtcdServer) sendSnapshot(m raftpb.Message) error {
 	if err != nil {
 		return fmt.Errorf("etcdserver: encode the v2 tree for a snapshot: %w", err)
 	}
+
 	m.Snapshot = raftpb.Snapshot{Metadata: state.SnapshotMetadata, Data: data}
 	s.snapshots.sending.Add(1)
 	s.lg.Info("sending a snapshot", "to", ids.ID(m.To).String(), "snapshot-index", state.Index,
@@ -176,8 +186,8 @@ func (s *EtcdServer) sendSnapshot(m raftpb.Message) error {
 	return nil
 }
 
-// await keeps the log in memory uncut while m is being sent and, if that
-// succeeds, for some time after.
+// await keeps the in-memory log from being truncated while m is being sent and, if the transfer
+// succeeds, for a while afterward.
 func (s *snapshots) await(ctx context.Context, m *rafthttp.SnapshotMessage) {
 	defer s.sending.Add(-1)
 	<-m.Done() // also closed when the transport stops
@@ -190,30 +200,33 @@ func (s *snapshots) await(ctx context.Context, m *rafthttp.SnapshotMessage) {
 	}
 }
 
-// reportLost reports to raft that a snapshot was not sent. It must not wait
-// for the raft loop, which calls it.
+// reportLost tells Raft that a snapshot could not be sent. It does so in the background, because the
+// Raft loop calls it and must not block.
 func (s *EtcdServer) reportLost(to uint64, status raft.SnapshotStatus) {
 	s.goAttach(func() { s.r.ReportSnapshot(to, status) })
 }
 
-// applySnapshot replaces the whole state by a snapshot that the leader sent. The raft loop has
-// made it durable already: the database is beside ours as INDEX.snap.db, with the .snap file and
-// its record in the log. So after a crash in this function the member starts from the snapshot.
+// applySnapshot replaces the entire state with a snapshot from the leader. The Raft loop has already
+// made the snapshot durable. Its database is stored next to ours as INDEX.snap.db, and the .snap file
+// and the log record have been written. If the member crashes in this function, it therefore
+// restarts from the snapshot.
 func (s *EtcdServer) applySnapshot(sn receivedSnapshot) error {
 	defer sn.database.Close()
 	applyingSnapshot.Set(1)
 	defer applyingSnapshot.Set(0)
+
 	index := sn.Metadata.Index
 	s.lg.Info("applying a snapshot", "applied-index", s.AppliedIndex(), "snapshot-index", index)
 	old, err := s.machine.Install(sn.Snapshot, func() error { return sn.database.Install(backendName) })
 	if err != nil {
 		return fmt.Errorf("etcdserver: cannot apply snapshot %d: %w", index, err)
 	}
-	s.goAttach(func() { // Close waits for the current readers
+	s.goAttach(func() { // Close blocks until the current readers are done
 		if err := old.Close(); err != nil {
 			s.lg.Warn("failed to close the database that a snapshot has replaced", "error", err)
 		}
 	})
+
 	s.transport.RemoveAllPeers()
 	s.connectMembers()
 	s.snapshots.last = index

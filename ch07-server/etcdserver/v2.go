@@ -12,29 +12,31 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// In etcd 3.4 a member announces itself by a v2 request, and so does the
-// leader with the cluster version, because members of all versions understand
-// them.
+// In etcd 3.4, a member publishes its client URLs with a v2 request, and the leader sets the cluster
+// version with one, because members of every version understand v2 requests.
 
 const (
+	// announceRetry is how long publish waits after a failed attempt.
 	announceRetry = 500 * time.Millisecond
 
-	// maxV2Bytes is how long an encoded v2 request may be. A member of etcd 3.4 can write a record of
-	// 10 MiB or more to its log, but cannot read it at the next start; 64 bytes are for the rest of
-	// the record.
+	// maxV2Bytes is the maximum size of an encoded v2 request. An etcd 3.4 member will write a log
+	// record of 10 MiB or more, but then cannot read it back when it restarts. The 64 bytes leave
+	// room for the rest of the record.
 	maxV2Bytes = 10<<20 - 64
 )
 
-// DoV2 sends a v2 request (PUT, POST, DELETE, QGET or SYNC) through the raft log and returns its
-// event, nil for SYNC and for the server's own keys below /0. Refusals of the tree are of type
-// *v2store.Error. Keys that a snapshot could not restore are refused here; apply accepts them, as
-// in etcd 3.4.
+// DoV2 assigns an ID to a v2 request (PUT, POST, DELETE, QGET or SYNC), sends it through the Raft
+// log, and returns the resulting event. The event is nil for SYNC and for the server's own keys
+// under /0.
 //
-// r gets an ID; any other error leaves open whether the request took effect.
+// An error of type [*v2store.Error] means that the request was rejected. After any other error, it
+// may or may not have taken effect. Keys that could not be restored from a snapshot are rejected
+// here rather than when the entry is applied, because etcd 3.4 accepts them at that point.
 func (s *EtcdServer) DoV2(ctx context.Context, r *pb.Request) (*v2store.Event, error) {
 	if err := v2store.CheckSavable(r.Path, r.Val); err != nil {
 		return nil, err
 	}
+
 	r.ID = s.callers.ids.Next()
 	data, err := r.Marshal()
 	if err != nil {
@@ -44,6 +46,7 @@ func (s *EtcdServer) DoV2(ctx context.Context, r *pb.Request) (*v2store.Event, e
 		cause := fmt.Sprintf("the request has %d bytes; the maximum is %d", len(data), maxV2Bytes)
 		return nil, v2store.NewError(v2store.EcodeInvalidForm, cause, 0)
 	}
+
 	res, err := s.proposeAndWait(ctx, r.ID, data)
 	if err != nil {
 		return nil, err
@@ -52,24 +55,24 @@ func (s *EtcdServer) DoV2(ctx context.Context, r *pb.Request) (*v2store.Event, e
 	return event, res.Err
 }
 
-// GetV2 reads this member's tree as it is now; a linearizable read is a QGET by DoV2.
+// GetV2 reads from this member's v2 tree, which may be stale. For a linearizable read, send a QGET
+// request with DoV2.
 func (s *EtcdServer) GetV2(path string, recursive bool) (*v2store.Event, error) {
 	return s.machine.Tree().Get(path, recursive)
 }
 
-// WatchV2 watches this member's tree: see v2store.Store.
+// WatchV2 watches this member's v2 tree. See [v2store.Store] for the meaning of the arguments.
 func (s *EtcdServer) WatchV2(path string, recursive, stream bool, since uint64) (v2store.Watcher, error) {
 	return s.machine.Tree().Watch(path, recursive, stream, since)
 }
 
-// SelfStats counts the messages that this member has sent and received, LeaderStats has the
-// latencies of its followers, StoreStats counts the requests to the v2 tree. All are the JSON of
-// /v2/stats.
-func (s *EtcdServer) SelfStats() []byte   { return s.selfStats.JSON() }
+// SelfStats returns the JSON for /v2/stats/self, which counts the messages sent and received.
+func (s *EtcdServer) SelfStats() []byte { return s.selfStats.JSON() }
+
+// LeaderStats returns the JSON for /v2/stats/leader, which reports the latency of each follower.
 func (s *EtcdServer) LeaderStats() []byte { return s.peerStats.JSON() }
 
-// publish publishes this member's name and client URLs. The server is ready after that. A member
-// whose client URLs are known has run before (lost_log.go).
+// StoreStats returns the JSON for /v2/stats/store, which counts the requests to the v2 tree.
 func (s *EtcdServer) StoreStats() []byte { return s.machine.Tree().JsonStats() }
 
 // publish announces this member's name and client URLs through the log, and then marks the server as
@@ -81,6 +84,7 @@ func (s *EtcdServer) publish() {
 	case <-s.ctx.Done():
 		return
 	}
+
 	attributes, err := json.Marshal(s.attributes)
 	if err != nil {
 		s.fail(err)
@@ -97,6 +101,7 @@ func (s *EtcdServer) publish() {
 	s.lg.Info("published local member to cluster through raft",
 		"local-member-id", s.id.String(), "name", s.attributes.Name,
 		"client-urls", s.attributes.ClientURLs, "cluster-id", s.ClusterID().String())
+
 	if s.Cfg.InitialCorruptCheck {
 		if err := s.corrupt.CheckBeforeServing(s.ctx, s.Cfg.ReqTimeout()); err != nil {
 			s.fail(err)
@@ -106,8 +111,8 @@ func (s *EtcdServer) publish() {
 	close(s.readych)
 }
 
-// proposeUntilApplied proposes r again until it is applied or the server
-// stops.
+// proposeUntilApplied keeps proposing r until it has been applied. It returns false if the server
+// stops first.
 func (s *EtcdServer) proposeUntilApplied(r pb.Request) bool {
 	for {
 		attempt, cancel := context.WithCancel(s.ctx)
@@ -119,9 +124,10 @@ func (s *EtcdServer) proposeUntilApplied(r pb.Request) bool {
 			return true
 		case errors.Is(err, ErrStopped):
 			return false
-		case errors.Is(err, ErrCanceled): // by repeatAnnouncement
+		case errors.Is(err, ErrCanceled): // repeatAnnouncement canceled the attempt
 			continue
 		}
+
 		s.lg.Warn("failed to publish local member to cluster", "error", err)
 		select {
 		case <-time.After(announceRetry):
@@ -131,12 +137,13 @@ func (s *EtcdServer) proposeUntilApplied(r pb.Request) bool {
 	}
 }
 
-// repeatAnnouncement makes publish propose again without waiting for its timeout. It is called
-// AFTER the transport has replaced connections, which drops the messages that wait for them, and
-// AFTER a snapshot, which may include the entry and has no results. A new member meets both just
-// when it announces itself.
+// repeatAnnouncement makes publish propose again right away instead of waiting for a timeout. It is
+// called in two situations that a new member often runs into just as it is publishing itself. When
+// the transport replaces its connections, it drops the queued messages, including the proposal. And
+// when a snapshot is installed, it may cover the entry, whose result then never arrives.
 func (s *EtcdServer) repeatAnnouncement() {
-	if cancel := s.announcing.Load(); cancel != nil && s.Leader() != 0 { // else nothing was sent yet
+	// Without a leader, the proposal has not been sent yet and so cannot have been lost.
+	if cancel := s.announcing.Load(); cancel != nil && s.Leader() != 0 {
 		(*cancel)()
 	}
 }

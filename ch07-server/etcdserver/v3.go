@@ -11,9 +11,9 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// The requests of the v3 API (book §8.2.2). Arguments are checked by the
-// caller (ch08's v3rpc) before they come here. Writes go through the log,
-// reads do not. Headers have only the revision; the gRPC layer adds the rest.
+// This file implements the key-value requests of the v3 API (book §8.2.2). Writes go through the log
+// and reads do not. The gRPC layer (package v3rpc in chapter 8) validates the arguments beforehand,
+// and afterward completes the response headers, in which only the revision is set here.
 
 // Range reads keys. Unless the request is serializable, the response reflects
 // everything that was acknowledged before the call.
@@ -33,11 +33,12 @@ func (s *EtcdServer) DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest) 
 	return responseOf[*apply.DeleteRangeResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{DeleteRange: r}))
 }
 
-// Txn executes a transaction. One that writes nothing is a read.
+// Txn executes a transaction. If it contains no writes, it is served as a read and bypasses the log.
 func (s *EtcdServer) Txn(ctx context.Context, r *pb.TxnRequest) (*apply.TxnResponse, error) {
 	if !apply.IsTxnReadonly(r) {
 		return responseOf[*apply.TxnResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{Txn: r}))
 	}
+
 	permitted := func(who *auth.Info) error {
 		return s.admission.Permitted(who, &pb.InternalRaftRequest{Txn: r})
 	}
@@ -46,13 +47,15 @@ func (s *EtcdServer) Txn(ctx context.Context, r *pb.TxnRequest) (*apply.TxnRespo
 	})
 }
 
-// readPermitted calls read, and returns its result if the caller has
-// permission for it.
-func readPermitted[T any](ctx context.Context, s *EtcdServer, serializable bool, permitted func(*auth.Info) error, read func() (*T, error)) (*T, error) {
+// readPermitted returns the result of read if the caller is permitted to see it. Unless serializable
+// is set, it first waits for this member to catch up with the leader.
+func readPermitted[T any](ctx context.Context, s *EtcdServer, serializable bool,
+	permitted func(*auth.Info) error, read func() (*T, error)) (*T, error) {
 	f := admission.Linearizable
 	if serializable {
 		f = admission.Serializable
 	}
+
 	var resp *T
 	err := s.stepRead(ctx, f, permitted, func() (err error) {
 		resp, err = read()
@@ -64,8 +67,8 @@ func readPermitted[T any](ctx context.Context, s *EtcdServer, serializable bool,
 	return resp, nil
 }
 
-// Compact removes the history before a revision. With r.Physical it returns
-// after the revisions are removed from disk.
+// Compact discards the history before a revision. If r.Physical is set, it waits until the old
+// revisions have been removed from disk.
 func (s *EtcdServer) Compact(ctx context.Context, r *pb.CompactionRequest) (*pb.CompactionResponse, error) {
 	res, err := s.raftRequest(ctx, &pb.InternalRaftRequest{Compaction: r})
 	if err == nil && r.Physical && res.Physc != nil {
@@ -81,8 +84,8 @@ func (s *EtcdServer) Compact(ctx context.Context, r *pb.CompactionRequest) (*pb.
 	return responseOf[*pb.CompactionResponse](res, err)
 }
 
-// Members lists the members by ascending ID; linearizable asks for a list that
-// reflects every change acknowledged before the call.
+// Members returns the members, sorted by ID. If linearizable is set, the list reflects every change
+// that was acknowledged before the call.
 func (s *EtcdServer) Members(ctx context.Context, linearizable bool) ([]*membership.Member, error) {
 	if linearizable {
 		if err := s.LinearizableReadNotify(ctx); err != nil {
@@ -92,7 +95,7 @@ func (s *EtcdServer) Members(ctx context.Context, linearizable bool) ([]*members
 	return s.Cluster().Members(), nil
 }
 
-// Alarm reads, raises or ends alarms, for the whole cluster.
+// Alarm lists, raises or clears the cluster's alarms.
 func (s *EtcdServer) Alarm(ctx context.Context, r *pb.AlarmRequest) (*pb.AlarmResponse, error) {
 	return responseOf[*pb.AlarmResponse](s.raftRequest(ctx, &pb.InternalRaftRequest{Alarm: r}))
 }
@@ -100,8 +103,8 @@ func (s *EtcdServer) Alarm(ctx context.Context, r *pb.AlarmRequest) (*pb.AlarmRe
 // Alarms lists the active alarms.
 func (s *EtcdServer) Alarms() []*pb.AlarmMember { return s.machine.Alarms().Get(pb.AlarmType_NONE) }
 
-// raiseNoSpace proposes the alarm on behalf of the apply loop, which cannot
-// wait for an entry that it would have to apply itself.
+// raiseNoSpace proposes the NOSPACE alarm in the background. The apply loop cannot propose it
+// directly, because it would be waiting for an entry that only it can apply.
 func (s *EtcdServer) raiseNoSpace() {
 	s.goAttach(func() {
 		if _, err := s.raftRequest(s.ctx, s.admission.NoSpaceAlarm()); err != nil && !s.isStopping() {

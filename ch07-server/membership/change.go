@@ -11,9 +11,9 @@ import (
 	"insideetcd/ch01-intro/version"
 )
 
-// Recover reads the membership from the v2 tree, after the tree was recovered from a snapshot.
-// onSet, if not nil, is called with the cluster version, even if this server is too old for it;
-// then Recover returns ErrClusterVersionTooHigh.
+// Recover reloads the membership from the v2 tree, after the tree has been restored from a
+// snapshot. If there is a cluster version and onSet is not nil, Recover calls onSet with it. It
+// then returns ErrClusterVersionTooHigh if this server is too old for that version.
 func (c *RaftCluster) Recover(onSet func(version.Version)) error {
 	tree := c.stores().tree
 	members, removed, err := tree.membersFromStore()
@@ -24,22 +24,25 @@ func (c *RaftCluster) Recover(onSet func(version.Version)) error {
 	if err != nil {
 		return err
 	}
+
 	c.mu.Lock()
 	old := c.version
 	c.members, c.removed, c.version = members, removed, v
 	c.mu.Unlock()
+
 	for _, m := range c.Members() {
 		c.lg.Info("recovered member", "member", m.ID, "name", m.Name, "peerURLs", m.PeerURLs, "learner", m.IsLearner)
 	}
 	if v == nil {
 		return nil
 	}
+
 	reportVersion(old, v)
 	c.lg.Info("recovered cluster version", "version", v)
 	return reportClusterVersion(*v, onSet)
 }
 
-// AddMember adds a new member.
+// AddMember adds a copy of m to the cluster. The change must have been validated.
 func (c *RaftCluster) AddMember(m *Member) {
 	to := c.stores()
 	c.mu.Lock()
@@ -47,6 +50,7 @@ func (c *RaftCluster) AddMember(m *Member) {
 	if c.removed[m.ID] {
 		panic(fmt.Sprintf("membership: invariant 1: member %s was removed and is added again", m.ID))
 	}
+
 	m = m.Clone()
 	to.tree.mustSaveMemberToStore(m)
 	to.buckets.mustSaveMemberToBackend(m)
@@ -54,7 +58,7 @@ func (c *RaftCluster) AddMember(m *Member) {
 	c.lg.Info("added member", "cluster", c.cid, "member", m.ID, "peerURLs", m.PeerURLs, "learner", m.IsLearner)
 }
 
-// RemoveMember removes a member permanently.
+// RemoveMember removes a member permanently. The change must have been validated.
 func (c *RaftCluster) RemoveMember(id ids.ID) {
 	to := c.stores()
 	c.mu.Lock()
@@ -66,7 +70,7 @@ func (c *RaftCluster) RemoveMember(id ids.ID) {
 	c.lg.Info("removed member", "cluster", c.cid, "member", id)
 }
 
-// PromoteMember makes a learner a voter.
+// PromoteMember turns a learner into a voter. The change must have been validated.
 func (c *RaftCluster) PromoteMember(id ids.ID) {
 	c.changeRaftAttributes(id, "promoted learner", func(a *RaftAttributes) { a.IsLearner = false })
 }
@@ -88,14 +92,15 @@ func (c *RaftCluster) changeRaftAttributes(id ids.ID, what string, change func(*
 	if m == nil {
 		panic(fmt.Sprintf("membership: a validated change is for member %s, which is not in the cluster", id))
 	}
+
 	change(&m.RaftAttributes)
 	to.tree.updateRaftAttributes(m)
 	to.buckets.mustSaveMemberToBackend(m)
 	c.lg.Info(what, "cluster", c.cid, "member", id, "peerURLs", m.PeerURLs, "learner", m.IsLearner)
 }
 
-// UpdateAttributes stores the attributes that a member has published. It ignores
-// those of a removed member.
+// UpdateAttributes stores the attributes that a member has published. It does nothing if the member
+// has been removed, and returns ErrIDNotFound if the member never existed.
 func (c *RaftCluster) UpdateAttributes(id ids.ID, published Attributes) error {
 	to := c.stores()
 	c.mu.Lock()
@@ -108,6 +113,7 @@ func (c *RaftCluster) UpdateAttributes(id ids.ID, published Attributes) error {
 	case m == nil:
 		return fmt.Errorf("membership: attributes of member %s: %w", id, ErrIDNotFound)
 	}
+
 	m.Attributes = Attributes{Name: published.Name, ClientURLs: slices.Clone(published.ClientURLs)}
 	to.tree.setAttributes(m)
 	to.buckets.mustSaveMemberToBackend(m)
@@ -115,9 +121,9 @@ func (c *RaftCluster) UpdateAttributes(id ids.ID, published Attributes) error {
 	return nil
 }
 
-// SetVersion stores the cluster version that the leader has decided. onSet, if not nil, is called
-// with it, even if this server is too old for it; then SetVersion returns
-// ErrClusterVersionTooHigh.
+// SetVersion stores the cluster version that the leader has chosen, and calls onSet with it unless
+// onSet is nil. It then returns ErrClusterVersionTooHigh if this server is too old for that
+// version.
 func (c *RaftCluster) SetVersion(v version.Version, onSet func(version.Version)) error {
 	to := c.stores()
 	c.mu.Lock()
@@ -126,6 +132,7 @@ func (c *RaftCluster) SetVersion(v version.Version, onSet func(version.Version))
 	to.tree.setVersion(v)
 	to.buckets.saveVersion(v)
 	c.mu.Unlock()
+
 	reportVersion(old, &v)
 	if old == nil {
 		c.lg.Info("set the cluster version", "version", v)
@@ -143,7 +150,7 @@ func reportClusterVersion(v version.Version, onSet func(version.Version)) error 
 	return CheckVersion(v)
 }
 
-// CheckVersion returns ErrClusterVersionTooHigh if this server is too old for a cluster version.
+// CheckVersion returns ErrClusterVersionTooHigh if this server is too old for cluster version v.
 func CheckVersion(v version.Version) error {
 	own := version.MustParse(version.Compatible)
 	if own.Major < v.Major || (own.Major == v.Major && own.Minor < v.Minor) {
@@ -160,7 +167,7 @@ var clusterVersion = promauto.NewGaugeVec(prometheus.GaugeOpts{
 	Help:      "1 for the current cluster version (major.minor), and 0 for any earlier one.",
 }, []string{"cluster_version"})
 
-// reportVersion moves the 1 from the old version's label to the new one's.
+// reportVersion updates the metric after the cluster version has changed from old, which may be nil.
 func reportVersion(old, now *version.Version) {
 	if old != nil {
 		clusterVersion.WithLabelValues(old.MajorMinor()).Set(0)

@@ -14,16 +14,17 @@ import (
 	"insideetcd/ch06-storage/v2store"
 )
 
-// RaftCluster is the membership of one cluster, as this member has applied it (book §7.2). All
-// methods are safe for concurrent use; when the apply loop runs, only it may change the cluster.
+// A RaftCluster is the membership of a cluster, as of the last entry that this member has applied
+// (book §7.2). It is safe for concurrent use, but once the apply loop is running, nothing else may
+// change it.
 //
-// Invariants, whenever mu is free
-//  1. No ID is both in members and in removed.
+// Invariants, which hold whenever mu is unlocked:
+//  1. No ID is in both members and removed.
 //  2. No peer URL belongs to two members.
-//  3. If store and backend are set, memory, the v2 tree and the buckets have the same members with
-//     the same RaftAttributes, the same removed IDs and the same version. Attributes are in the
-//     tree after their publication; before it, memory and buckets can have the name from the
-//     initial configuration.
+//  3. Once the store and the backend are set, the copies in memory, in the v2 tree and in the
+//     buckets agree on the members, their RaftAttributes, the removed IDs and the version. A
+//     member's Attributes reach the tree only when it publishes them. Until then, the other two
+//     copies may hold its name from the initial configuration.
 type RaftCluster struct {
 	lg    *slog.Logger
 	token string
@@ -32,13 +33,13 @@ type RaftCluster struct {
 	localID ids.ID
 	cid     ids.ID
 	store   v2store.Store
-	be      backend.Backend  // nil: buckets are not written
-	version *version.Version // nil until the leader has decided one
+	be      backend.Backend  // if nil, the buckets are not written
+	version *version.Version // nil until the leader has set one
 	members map[ids.ID]*Member
-	removed map[ids.ID]bool // never shrinks: an ID is never used again
+	removed map[ids.ID]bool // never shrinks, because an ID must not be reused
 }
 
-// NewCluster returns a cluster without members. A nil lg means slog.Default().
+// NewCluster returns a cluster with no members. If lg is nil, slog.Default() is used.
 func NewCluster(lg *slog.Logger, token string) *RaftCluster {
 	if lg == nil {
 		lg = slog.Default()
@@ -51,8 +52,8 @@ func NewCluster(lg *slog.Logger, token string) *RaftCluster {
 	}
 }
 
-// NewClusterFromURLsMap returns the cluster of --initial-cluster: member name → its
-// peer URLs. Members that are given the same map and token compute the same IDs.
+// NewClusterFromURLsMap returns the cluster described by --initial-cluster, where peerURLs maps each
+// member's name to its peer URLs. Given the same map and token, every member computes the same IDs.
 func NewClusterFromURLsMap(lg *slog.Logger, token string, peerURLs map[string][]string) (*RaftCluster, error) {
 	c := NewCluster(lg, token)
 	for _, name := range slices.Sorted(maps.Keys(peerURLs)) {
@@ -77,21 +78,21 @@ func (c *RaftCluster) ID() ids.ID {
 	return c.cid
 }
 
-// SetID sets the IDs of the cluster and of the member that this process is.
+// SetID sets the ID of the local member and the ID of the cluster.
 func (c *RaftCluster) SetID(localID, cid ids.ID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.localID, c.cid = localID, cid
 }
 
-// SetStore sets the v2 tree of the cluster.
+// SetStore sets the v2 tree in which the membership is stored.
 func (c *RaftCluster) SetStore(st v2store.Store) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.store = st
 }
 
-// SetBackend sets the backend of the cluster and creates the buckets in it.
+// SetBackend sets the database in which the membership is stored, and creates its buckets there.
 func (c *RaftCluster) SetBackend(be backend.Backend) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -99,7 +100,7 @@ func (c *RaftCluster) SetBackend(be backend.Backend) {
 	buckets{be}.create()
 }
 
-// Members returns copies of all members, by ascending ID.
+// Members returns copies of all members, sorted by ID.
 func (c *RaftCluster) Members() []*Member {
 	return c.collect(func(*Member) bool { return true })
 }
@@ -109,7 +110,7 @@ func (c *RaftCluster) VotingMembers() []*Member {
 	return c.collect(func(m *Member) bool { return !m.IsLearner })
 }
 
-// IsSoleVoter reports whether id is the only member with a vote.
+// IsSoleVoter reports whether id is the only voting member.
 func (c *RaftCluster) IsSoleVoter(id ids.ID) bool {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -134,15 +135,15 @@ func (c *RaftCluster) collect(keep func(*Member) bool) []*Member {
 	return out
 }
 
-// Member returns a copy of the member with this ID, or nil.
+// Member returns a copy of the member with the given ID, or nil if there is none.
 func (c *RaftCluster) Member(id ids.ID) *Member {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	return c.members[id].Clone()
 }
 
-// MemberByName returns a copy of the member with this name, nil if there is none; of several, the
-// one with the lowest ID. Names need not be unique.
+// MemberByName returns a copy of the member with the given name, or nil if there is none. Names
+// need not be unique. If several members match, it returns the one with the lowest ID.
 func (c *RaftCluster) MemberByName(name string) *Member {
 	for _, m := range c.Members() {
 		if m.Name == name {
@@ -160,15 +161,15 @@ func (c *RaftCluster) IsLocalMemberLearner() bool {
 	return m != nil && m.IsLearner
 }
 
-// IsIDRemoved reports whether the member with this ID was removed; the ID
-// cannot be used again.
+// IsIDRemoved reports whether id belonged to a member that has been removed. Such an ID cannot be
+// reused.
 func (c *RaftCluster) IsIDRemoved(id ids.ID) bool {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	return c.removed[id]
 }
 
-// Version returns the cluster version, nil while it is not decided.
+// Version returns the cluster version, or nil if it has not been set yet.
 func (c *RaftCluster) Version() *version.Version {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -179,14 +180,14 @@ func (c *RaftCluster) Version() *version.Version {
 	return &v
 }
 
-// stores are the places, besides memory, to which changes are written.
+// stores holds the two persistent copies of the membership.
 type stores struct {
 	tree    v2Tree
 	buckets buckets
 }
 
-// stores returns the places to which changes are written. Without a tree
-// changes can neither be validated nor made.
+// stores returns the persistent copies of the membership. It panics if SetStore has not been called,
+// because a change can be neither validated nor made without the tree.
 func (c *RaftCluster) stores() stores {
 	c.mu.RLock()
 	defer c.mu.RUnlock()

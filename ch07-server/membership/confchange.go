@@ -10,21 +10,22 @@ import (
 	"insideetcd/ch03-etcdraft/raftpb"
 )
 
-// maxLearners is how many learners a cluster of etcd 3.4 may have.
+// maxLearners is the number of learners that etcd 3.4 allows in a cluster.
 const maxLearners = 1
 
-// ConfigChangeContext is the JSON in the Context of a raftpb.ConfChange that adds,
-// promotes or updates a member. Adding and updating carry the Member alone;
-// promoting carries the ID and IsPromote. Removing has no context.
+// A ConfigChangeContext is the JSON payload in the Context field of a [raftpb.ConfChange]. To add or
+// update a member, it contains just the Member. To promote one, it contains the ID and IsPromote. A
+// removal has no context.
 type ConfigChangeContext struct {
 	Member
-	// IsPromote distinguishes a promoted learner from a new voter: for Raft both
-	// are ConfChangeAddNode.
+
+	// IsPromote distinguishes promoting a learner from adding a voter. To Raft, both are a
+	// ConfChangeAddNode.
 	IsPromote bool `json:"isPromote"`
 }
 
-// AddConfChange returns the change that adds m as a voter or learner. The proposer sets the ID of
-// this change and of the following three.
+// AddConfChange returns the change that adds m as a voter or a learner. As with the other
+// constructors in this file, the caller has to set the ID of the change before proposing it.
 func AddConfChange(m *Member) raftpb.ConfChange {
 	kind := raftpb.ConfChangeAddNode
 	if m.IsLearner {
@@ -33,7 +34,7 @@ func AddConfChange(m *Member) raftpb.ConfChange {
 	return raftpb.ConfChange{Type: kind, NodeID: uint64(m.ID), Context: []byte(encode(m))}
 }
 
-// PromoteConfChange returns the change that makes learner id a voter.
+// PromoteConfChange returns the change that turns the learner with the given ID into a voter.
 func PromoteConfChange(id ids.ID) raftpb.ConfChange {
 	context := ConfigChangeContext{Member: Member{ID: id}, IsPromote: true}
 	return raftpb.ConfChange{Type: raftpb.ConfChangeAddNode, NodeID: uint64(id), Context: []byte(encode(context))}
@@ -44,12 +45,13 @@ func RemoveConfChange(id ids.ID) raftpb.ConfChange {
 	return raftpb.ConfChange{Type: raftpb.ConfChangeRemoveNode, NodeID: uint64(id)}
 }
 
-// UpdateConfChange returns the change of the peer URLs of member id.
+// UpdateConfChange returns the change that sets a member's peer URLs.
 //
-// An update replaces all RaftAttributes of the member, as in etcd 3.4, and all members must have
-// the same ones to validate the next change. So the proposal has to include the learner flag. Etcd
-// leaves it out, and a learner whose URL is updated becomes a voter in the member list, but not in
-// Raft.
+// As in etcd 3.4, an update replaces all of the member's RaftAttributes, so the change has to
+// repeat the current learner flag. etcd leaves it out, with the result that a learner whose URLs
+// are updated becomes a voter in the member list but not in Raft. We cannot fix that when the
+// change is applied, because all members need the same attributes in order to validate the next
+// change.
 func (c *RaftCluster) UpdateConfChange(id ids.ID, peerURLs []string) raftpb.ConfChange {
 	m := Member{ID: id, RaftAttributes: RaftAttributes{PeerURLs: slices.Sorted(slices.Values(peerURLs))}}
 	if now := c.Member(id); now != nil {
@@ -68,7 +70,7 @@ func (c *RaftCluster) ValidateConfigurationChange(cc raftpb.ConfChange) error {
 	return validate(cc, members, removed)
 }
 
-// validate applies the rules of etcd 3.4, in its order.
+// validate checks a change against the rules of etcd 3.4, in the same order as etcd does.
 func validate(cc raftpb.ConfChange, members map[ids.ID]*Member, removed map[ids.ID]bool) error {
 	id := ids.ID(cc.NodeID)
 	if removed[id] {
@@ -78,6 +80,7 @@ func validate(cc raftpb.ConfChange, members map[ids.ID]*Member, removed map[ids.
 	if err != nil {
 		return err
 	}
+
 	known := members[id]
 	switch cc.Type {
 	case raftpb.ConfChangeAddNode, raftpb.ConfChangeAddLearnerNode:
@@ -117,6 +120,7 @@ func validateAddition(m *Member, members map[ids.ID]*Member) error {
 	if err := validatePeerURLs(m, members); err != nil {
 		return err
 	}
+
 	learners := 0
 	for _, other := range members {
 		if other.IsLearner {
@@ -129,7 +133,7 @@ func validateAddition(m *Member, members map[ids.ID]*Member) error {
 	return nil
 }
 
-// validatePeerURLs refuses URLs that belong to another member.
+// validatePeerURLs returns ErrPeerURLexists if one of m's peer URLs belongs to another member.
 func validatePeerURLs(m *Member, members map[ids.ID]*Member) error {
 	for _, other := range members {
 		for _, url := range other.PeerURLs {
@@ -141,8 +145,8 @@ func validatePeerURLs(m *Member, members map[ids.ID]*Member) error {
 	return nil
 }
 
-// decodeContext reads the context of a change that has one. Its member must be the node of the
-// change.
+// decodeContext decodes the context of cc, and checks that it describes the node that cc names. For a
+// removal, which has no context, it fills in just the ID.
 func decodeContext(cc raftpb.ConfChange) (ConfigChangeContext, error) {
 	var context ConfigChangeContext
 	if cc.Type == raftpb.ConfChangeRemoveNode {
@@ -165,6 +169,7 @@ func (c *RaftCluster) Apply(cc raftpb.ConfChange) error {
 	if err != nil {
 		return err
 	}
+
 	switch cc.Type {
 	case raftpb.ConfChangeAddNode, raftpb.ConfChangeAddLearnerNode:
 		if context.IsPromote {
@@ -180,7 +185,7 @@ func (c *RaftCluster) Apply(cc raftpb.ConfChange) error {
 	return nil
 }
 
-// Reasons to refuse a configuration change. The texts reach clients.
+// These errors explain why a configuration change was rejected. Clients see their texts.
 var (
 	ErrIDRemoved        = errors.New("membership: ID removed")
 	ErrIDExists         = errors.New("membership: ID exists")

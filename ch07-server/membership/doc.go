@@ -1,34 +1,32 @@
-// Package membership keeps the members of the cluster (book §7.2).
+// Package membership keeps track of the members of a cluster (book §7.2).
 //
-// Vocabulary. A Member has an ID and two sets of attributes. RaftAttributes (peer URLs, learner or
-// voter) change only by configuration changes, because Raft must know them too. Attributes (name,
-// client URLs) are published by a member each time it starts; a member that has never published
-// them is "unstarted". A RaftCluster has the members, the IDs of removed members, and the cluster
-// version.
+// A [Member] has an ID and two sets of attributes. Its [RaftAttributes] are its peer URLs and
+// whether it is a learner. They change only through configuration changes, because Raft has to know
+// them too. Its [Attributes] are its name and client URLs, which it publishes each time it starts.
+// A member that has never published them is called unstarted. A [RaftCluster] holds the members,
+// the IDs of removed members, and the cluster version.
 //
-// The life of a configuration change: the server proposes a raftpb.ConfChange with a JSON context
-// (confchange.go builds it); Raft commits it; the apply loop calls ValidateConfigurationChange,
-// which checks it against the replicated tree and so has the same result on every member; then
-// Apply changes the cluster. A refused change must still be applied in Raft, as a change of no
-// member (NodeID 0).
+// To change the configuration, the server proposes a raftpb.ConfChange with a JSON context. Once
+// Raft has committed it, the apply loop calls ValidateConfigurationChange, which checks it against
+// the replicated v2 tree and so gives the same result on every member. If the change is valid,
+// Apply carries it out. A rejected change must still be passed to Raft, with its NodeID set to 0.
 //
-// The membership is written to three places, and always to all three:
+// The membership is kept in three places:
 //
-//	memory          for this process
-//	the v2 tree     /0/members, /0/removed_members, /0/version; it is part of Raft
-//	                snapshots, and a member reads it at its start
-//	three buckets   members, members_removed, cluster of the backend; etcd 3.6 starts
-//	                from these
+//   - in memory, for use by this process;
+//   - in the v2 tree, under /0/members, /0/removed_members and /0/version, from where it gets into
+//     Raft snapshots and is read back at startup;
+//   - in the database buckets members, members_removed and cluster, which etcd 3.6 starts from.
 //
-// In etcd these places did not always agree, and removed members came back after an upgrade. So
-// here one function writes each change to all of them.
+// In etcd these copies did not always agree, and removed members came back after an upgrade. Here
+// each kind of change has a single function that writes to all three.
 //
-// The files, in the order of reading:
+// Read the files in this order:
 //
 //	member.go      a Member, its ID and its URLs
-//	cluster.go     the RaftCluster, and what can be read from it
+//	cluster.go     the RaftCluster and its queries
 //	confchange.go  building, validating and applying a configuration change
-//	change.go      each change, written to all three
+//	change.go      writing each kind of change to all three places
 //	store.go       the formats of the v2 tree and of the buckets
-//	reconfig.go    which changes are safe to propose
+//	reconfig.go    checking whether a change is safe to propose
 package membership

@@ -18,33 +18,33 @@ import (
 
 // RaftAttributes are the properties of a member that Raft and the peers need.
 type RaftAttributes struct {
-	// PeerURLs are the URLs at which the other members reach it, sorted.
+	// PeerURLs is the sorted list of URLs at which the other members can reach this one.
 	PeerURLs []string `json:"peerURLs"`
-	// IsLearner says that it receives the log but has no vote.
+
+	// IsLearner is true if the member receives the log but does not vote.
 	IsLearner bool `json:"isLearner,omitempty"`
 }
 
-// Attributes are published by a member after its start.
+// Attributes are the properties that a member publishes each time it starts.
 type Attributes struct {
 	Name       string   `json:"name,omitempty"`
 	ClientURLs []string `json:"clientURLs,omitempty"`
 }
 
-// Member is one member of the cluster. Its JSON, with the fields in this order, is
-// the context of a configuration change, the value in the members bucket and an
-// element of the peers' /members answer.
+// A Member is one member of the cluster. Its JSON encoding is used in configuration changes, in the
+// members bucket and in the response to /members, so the order of its fields must not change.
 type Member struct {
 	ID ids.ID `json:"id"`
 	RaftAttributes
 	Attributes
 }
 
-// NewMember returns a member with its computed ID.
+// NewMember returns a voting member whose ID is a hash of peerURLs, token and added. The name is not
+// part of the hash.
 //
-// The ID is a hash of the peer URLs and the cluster's token, without the name. For members of a
-// new cluster the token is given and no time, so that all of them compute the same IDs. For a
-// member that is added later the time of the request is given and no token, so that its address
-// can be used again after a member was removed.
+// For the founding members of a cluster, pass the cluster token and a nil time, so that they all
+// compute the same IDs. For a member that is added later, pass an empty token and the time of the
+// request, so that a member that reuses the address of a removed one gets a new ID.
 func NewMember(name string, peerURLs []string, token string, added *time.Time) *Member {
 	urls := slices.Sorted(slices.Values(peerURLs))
 	return &Member{
@@ -54,15 +54,15 @@ func NewMember(name string, peerURLs []string, token string, added *time.Time) *
 	}
 }
 
-// NewLearner is NewMember for a member without a vote.
+// NewLearner is like NewMember, but returns a learner.
 func NewLearner(name string, peerURLs []string, token string, added *time.Time) *Member {
 	m := NewMember(name, peerURLs, token, added)
 	m.IsLearner = true
 	return m
 }
 
-// computeMemberID returns the first 8 bytes of SHA-1 over the sorted URLs, the token
-// and the time in decimal Unix seconds.
+// computeMemberID returns the first 8 bytes of the SHA-1 hash of the sorted URLs, the token and, if
+// added is not nil, the time in decimal Unix seconds.
 func computeMemberID(sortedURLs []string, token string, added *time.Time) ids.ID {
 	text := strings.Join(sortedURLs, "") + token
 	if added != nil {
@@ -72,8 +72,8 @@ func computeMemberID(sortedURLs []string, token string, added *time.Time) ids.ID
 	return ids.ID(binary.BigEndian.Uint64(sum[:]))
 }
 
-// genID returns the first 8 bytes of SHA-1 over the IDs of the first
-// members in ascending order. It never changes afterwards.
+// genID returns the ID for a new cluster, which is the first 8 bytes of the SHA-1 hash of its
+// founding members' IDs in ascending order. The cluster keeps that ID when its members change.
 func genID(members []ids.ID) ids.ID {
 	var text []byte
 	for _, id := range slices.Sorted(slices.Values(members)) {
@@ -86,7 +86,7 @@ func genID(members []ids.ID) ids.ID {
 // IsStarted reports whether the member has ever published its attributes.
 func (m *Member) IsStarted() bool { return m.Name != "" }
 
-// Clone returns a copy that shares nothing with m; nil for nil.
+// Clone returns a deep copy of m, or nil if m is nil.
 func (m *Member) Clone() *Member {
 	if m == nil {
 		return nil
@@ -97,8 +97,8 @@ func (m *Member) Clone() *Member {
 	return &c
 }
 
-// ParseURL reads a URL at which a member serves clients: one of transport.ParsePeerURL, or unix
-// or unixs with the path of a socket file, which 3.4 does not know.
+// ParseURL parses a URL at which a member serves clients. It accepts everything that
+// [transport.ParsePeerURL] does. Unlike etcd 3.4, it also accepts a unix or unixs URL with a path.
 func ParseURL(s string) (*url.URL, error) {
 	u, err := url.Parse(strings.TrimSpace(s))
 	if err != nil || u.Scheme != "unix" && u.Scheme != "unixs" {
@@ -110,7 +110,8 @@ func ParseURL(s string) (*url.URL, error) {
 	return u, nil
 }
 
-// ParsePeerURLs reads the peer URLs of one member, and returns them sorted, as needed for its ID.
+// ParsePeerURLs validates one member's peer URLs, and returns them sorted, which is the form that
+// its ID is computed from.
 func ParsePeerURLs(urls []string) ([]string, error) {
 	var out []string
 	for _, s := range urls {
@@ -124,12 +125,12 @@ func ParsePeerURLs(urls []string) ([]string, error) {
 	return out, nil
 }
 
-// ResolveTimeout is how long a start waits for the names in peer URLs, all together.
+// ResolveTimeout limits the total time spent resolving the host names in peer URLs at startup.
 const ResolveTimeout = 10 * time.Second
 
-// SameURLs reports whether two lists have the same URLs, as written or after their host names are
-// resolved. So http://m1:2380 can be the same as http://10.0.0.1:2380. A name that is not resolved
-// before ctx ends is compared as written.
+// SameURLs reports whether two lists contain the same URLs, either as written or after resolving
+// their host names. For example, http://m1:2380 can match http://10.0.0.1:2380. A name that has not
+// been resolved by the time ctx is done is compared as written.
 func SameURLs(ctx context.Context, a, b []string) bool {
 	a, b = slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b))
 	return slices.Equal(a, b) || len(a) == len(b) && slices.Equal(resolveAll(ctx, a), resolveAll(ctx, b))
@@ -148,9 +149,10 @@ func resolveAll(ctx context.Context, urls []string) []string {
 	return out
 }
 
-// resolve returns the first address of host, one of IPv4 if there is one, as etcd does.
+// resolve returns the first address of host, preferring IPv4 as etcd does. If the lookup fails, it
+// returns host unchanged.
 func resolve(ctx context.Context, host string) string {
-	if ctx.Err() != nil { // the resolver would still begin, in a goroutine of its own
+	if ctx.Err() != nil { // the resolver would start a background lookup regardless
 		return host
 	}
 	all, err := net.DefaultResolver.LookupIPAddr(ctx, host)

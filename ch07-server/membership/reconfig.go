@@ -7,18 +7,18 @@ import (
 	"insideetcd/ch01-intro/ids"
 )
 
-// Reasons not to propose a configuration change (--strict-reconfig-check).
+// These errors explain why a configuration change should not be proposed (--strict-reconfig-check).
 var (
 	ErrNotEnoughStarted  = errors.New("membership: not enough started members")
 	ErrLearnerNotStarted = errors.New("membership: the learner has never started")
 )
 
-// These checks are made BEFORE a change is proposed, never at apply. They refuse a change after
-// which no majority of the members would have started: such a cluster could not commit anything,
-// not even the reverse change.
+// The checks in this file are made before a change is proposed, never when it is applied. They
+// reject a change after which the members that have ever started would no longer be a majority.
+// Such a cluster could not commit anything, not even an entry that undoes the change.
 
-// CheckAddVotingMember returns an error if another voter, which has not started yet, must not be
-// proposed. It is always allowed if the only voter has started: such a cluster could not grow otherwise.
+// CheckAddVotingMember returns an error if it is unsafe to add a voter, which will not have started
+// yet. A cluster with a single voter is exempt, because it could never grow otherwise.
 func (c *RaftCluster) CheckAddVotingMember() error {
 	voters, started := c.countVoters(0)
 	if voters == 1 && started == 1 {
@@ -27,9 +27,9 @@ func (c *RaftCluster) CheckAddVotingMember() error {
 	return checkMajority("adding a member", voters+1, started)
 }
 
-// CheckPromoteMember returns an error if the promotion of learner id must not
-// be proposed. The learner must have started: otherwise it could not
-// acknowledge entries. Etcd 3.4.23 counts it as started.
+// CheckPromoteMember returns an error if member id cannot safely be promoted. It must be a learner
+// that has started, because otherwise it could not acknowledge any entries. (etcd 3.4.23 simply
+// assumes that it has started.)
 func (c *RaftCluster) CheckPromoteMember(id ids.ID) error {
 	m := c.Member(id)
 	switch {
@@ -42,18 +42,20 @@ func (c *RaftCluster) CheckPromoteMember(id ids.ID) error {
 	case !m.IsStarted():
 		return fmt.Errorf("promoting member %s: %w: start it, and promote it once it has caught up", id, ErrLearnerNotStarted)
 	}
+
 	voters, started := c.countVoters(0)
 	return checkMajority("promoting a learner", voters+1, started+1)
 }
 
-// CheckRemoveVotingMember returns an error if the removal of voter id must not be proposed. The
-// last voter cannot be removed.
+// CheckRemoveVotingMember returns an error if it is unsafe to remove the voter with the given ID.
+// The last voter can never be removed.
 func (c *RaftCluster) CheckRemoveVotingMember(id ids.ID) error {
 	voters, started := c.countVoters(id)
 	return checkMajority("removing a member", voters, started)
 }
 
-// countVoters counts the voters, and those that have ever started, without one.
+// countVoters returns the number of voters other than without, and how many of those have ever
+// started.
 func (c *RaftCluster) countVoters(without ids.ID) (voters, started int) {
 	for _, m := range c.VotingMembers() {
 		if m.ID == without {

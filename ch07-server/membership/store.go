@@ -11,13 +11,13 @@ import (
 	"insideetcd/ch06-storage/v2store"
 )
 
-// The namespaces of the v2 tree: the server's own keys, and those of clients.
+// The v2 tree has two top-level directories, one for the server's own keys and one for clients' keys.
 const (
 	StoreClusterPrefix = "/0"
 	StoreKeysPrefix    = "/1"
 )
 
-// The paths of the membership in the v2 tree.
+// These constants describe where the membership is stored in the v2 tree.
 const (
 	storeMembersPrefix        = StoreClusterPrefix + "/members"
 	storeRemovedMembersPrefix = StoreClusterPrefix + "/removed_members"
@@ -27,31 +27,31 @@ const (
 	attributesSuffix     = "attributes"
 )
 
-// MemberStoreKey returns the directory of a member.
+// MemberStoreKey returns the path of a member's directory in the v2 tree.
 func MemberStoreKey(id ids.ID) string { return path.Join(storeMembersPrefix, id.String()) }
 
-// MemberAttributesStorePath returns the file with a member's Attributes. A member
-// publishes itself with a v2 PUT to this path.
+// MemberAttributesStorePath returns the v2 key that holds a member's Attributes. A member publishes
+// them with a PUT to this key.
 func MemberAttributesStorePath(id ids.ID) string {
 	return path.Join(MemberStoreKey(id), attributesSuffix)
 }
 
-// RemovedMemberStoreKey returns the file that marks an ID as removed.
+// RemovedMemberStoreKey returns the v2 key that marks an ID as removed.
 func RemovedMemberStoreKey(id ids.ID) string {
 	return path.Join(storeRemovedMembersPrefix, id.String())
 }
 
-// StoreClusterVersionKey returns the file with the cluster version. The leader
-// decides on one with a v2 PUT to this path.
+// StoreClusterVersionKey returns the v2 key that holds the cluster version. The leader sets the
+// version with a PUT to this key.
 func StoreClusterVersionKey() string { return storeVersionKey }
 
 func raftAttributesStorePath(id ids.ID) string {
 	return path.Join(MemberStoreKey(id), raftAttributesSuffix)
 }
 
-// v2Tree reads and writes the membership in the tree. Each write is the same single operation as
-// in etcd 3.4, and so creates the same event: the history and the index are replicated state. If
-// an operation fails after the change was validated, it panics.
+// v2Tree reads and writes the membership in the v2 tree. It uses exactly the same store operations
+// as etcd 3.4, because the tree's index and event history are replicated state too. Its write
+// methods panic on failure, since every change has been validated first.
 type v2Tree struct{ store v2store.Store }
 
 func (t v2Tree) mustSaveMemberToStore(m *Member) {
@@ -75,9 +75,9 @@ func (t v2Tree) setVersion(v version.Version) {
 	must(t.store.Set(storeVersionKey, false, v.String(), v2store.TTLOptionSet{}))
 }
 
-// membersFromStore reads the members and the removed IDs. The store counts reads, and the counts are
-// replicated too. So there must be exactly one recursive read of each directory, and none of the
-// second one if the first is missing.
+// membersFromStore reads the members and the removed IDs. The store counts reads, and those counts
+// end up in snapshots. To match etcd 3.4, this method therefore reads each directory exactly once,
+// and skips the second directory if the first one is missing.
 func (t v2Tree) membersFromStore() (map[ids.ID]*Member, map[ids.ID]bool, error) {
 	members, removed := make(map[ids.ID]*Member), make(map[ids.ID]bool)
 	dir, err := t.store.Get(storeMembersPrefix, true)
@@ -94,6 +94,7 @@ func (t v2Tree) membersFromStore() (map[ids.ID]*Member, map[ids.ID]bool, error) 
 		}
 		members[m.ID] = m
 	}
+
 	dir, err = t.store.Get(storeRemovedMembersPrefix, true)
 	if v2store.IsKeyNotFound(err) {
 		return members, removed, nil
@@ -111,7 +112,7 @@ func (t v2Tree) membersFromStore() (map[ids.ID]*Member, map[ids.ID]bool, error) 
 	return members, removed, nil
 }
 
-// version reads the cluster version, nil if there is none yet.
+// version reads the cluster version. It returns nil if none has been set yet.
 func (t v2Tree) version() (*version.Version, error) {
 	e, err := t.store.Get(storeVersionKey, false)
 	if v2store.IsKeyNotFound(err) {
@@ -120,6 +121,7 @@ func (t v2Tree) version() (*version.Version, error) {
 	if err != nil {
 		return nil, fmt.Errorf("membership: read %s: %w", storeVersionKey, err)
 	}
+
 	if e.Node.Value == nil {
 		return nil, fmt.Errorf("membership: %s in the v2 tree is a directory", storeVersionKey)
 	}
@@ -130,13 +132,14 @@ func (t v2Tree) version() (*version.Version, error) {
 	return &v, nil
 }
 
-// memberFromNode reads the directory of one member. A member that has not started
-// yet has no attributes; every member has raftAttributes.
+// memberFromNode decodes one member's directory. The directory must contain raftAttributes, but it
+// has no attributes until the member has started.
 func memberFromNode(dir *v2store.NodeExtern) (*Member, error) {
 	id, err := ids.Parse(path.Base(dir.Key))
 	if err != nil {
 		return nil, fmt.Errorf("membership: %s in the v2 tree: %w", dir.Key, err)
 	}
+
 	m := &Member{ID: id}
 	hasRaftAttributes := false
 	for _, n := range dir.Nodes {
@@ -157,13 +160,14 @@ func memberFromNode(dir *v2store.NodeExtern) (*Member, error) {
 			return nil, fmt.Errorf("membership: decode %s in the v2 tree: %w", n.Key, err)
 		}
 	}
+
 	if !hasRaftAttributes {
 		return nil, fmt.Errorf("membership: %s in the v2 tree has no %s", dir.Key, raftAttributesSuffix)
 	}
 	return m, nil
 }
 
-// encode returns the JSON of one of this package's own types.
+// encode returns the JSON encoding of v, which must be one of this package's types.
 func encode(v any) string {
 	b, err := json.Marshal(v)
 	if err != nil {
@@ -178,12 +182,12 @@ func must(e *v2store.Event, err error) {
 	}
 }
 
-// clusterVersionKey is the key of the cluster version in the bucket "cluster".
+// clusterVersionKey is the key of the cluster version in the "cluster" bucket.
 var clusterVersionKey = []byte("clusterVersion")
 
-// buckets writes the membership into the backend: the buckets members and members_removed have
-// hexadecimal IDs as keys, the bucket cluster has names. This server never reads them; etcd 3.6
-// and the offline tools do. Nothing is written while there is no backend.
+// buckets writes the membership to the database, or does nothing if be is nil. The "members" and
+// "members_removed" buckets are keyed by member ID in hexadecimal. This server never reads these
+// buckets, but etcd 3.6 and the offline tools do.
 type buckets struct{ be backend.Backend }
 
 func (b buckets) create() {

@@ -12,33 +12,36 @@ import (
 	"insideetcd/ch07-server/apply"
 )
 
-// Outcome is the result of applying one entry.
+// An Outcome is the result of applying one entry.
 type Outcome struct {
-	Request uint64 // the caller waits for Result under this request ID
+	Request uint64 // ID of the request, under which its caller waits for Result
 	Result  apply.Result
 	Effects
 }
 
-// Effects are the actions that an entry requires outside the machine. Most
-// entries have none.
+// Effects lists what the owner of the machine has to do after an entry has been applied. Most entries
+// have no effects.
 type Effects struct {
-	// ConfChange MUST be applied in raft BEFORE the next entry is applied here; SetConfState then
-	// takes the ConfState that raft returns. A refused change has the node raft.None; any other one
+	// ConfChange must be applied to Raft, and the resulting ConfState passed to SetConfState, before
+	// the next entry is applied. If the change was rejected, its NodeID is raft.None. Otherwise it
 	// must also be applied to the transport.
 	ConfChange *raftpb.ConfChange
-	// TermBegan says that this was the first entry of a leader.
+
+	// TermBegan is set for the empty entry that a new leader appends at the start of its term.
 	TermBegan bool
-	// NoSpace says that the database exceeds its quota, and the alarm must be
-	// raised.
+
+	// NoSpace is set if the database has exceeded its quota, so that the alarm must be raised.
 	NoSpace bool
-	// Hash MUST be called once, in another goroutine: it returns the hash of the data before a
-	// compaction, while further entries are applied. ok is false if there was nothing to compact.
+
+	// Hash, if not nil, must be called exactly once, in another goroutine. It computes the hash of
+	// the history that a compaction is about to shorten, while further entries are being applied.
+	// ok is false if the compaction or the hash failed.
 	Hash func() (h CompactionHash, ok bool)
 }
 
-// Apply executes the entry after the last one. The error of a wrong request is in the result; a
-// returned error means that this member must stop. When Apply returns, the consistent index
-// includes the entry.
+// Apply executes e, which must directly follow the last applied entry, and advances the consistent
+// index to it. If Apply returns an error, this member must stop. A request that merely fails reports
+// its error in the Outcome instead.
 func (m *Machine) Apply(e *raftpb.Entry) (Outcome, error) {
 	if e.Index != m.applied.Index+1 {
 		panic(fmt.Sprintf("statemachine: entry %d follows applied entry %d", e.Index, m.applied.Index))
@@ -46,6 +49,7 @@ func (m *Machine) Apply(e *raftpb.Entry) (Outcome, error) {
 	if m.needsConfState {
 		panic(fmt.Sprintf("statemachine: entry %d comes before the ConfState of entry %d", e.Index, m.applied.Index))
 	}
+
 	m.applying = e.Index
 	m.effects = Effects{}
 	var out Outcome
@@ -61,6 +65,7 @@ func (m *Machine) Apply(e *raftpb.Entry) (Outcome, error) {
 	if err != nil {
 		return Outcome{Request: out.Request}, err
 	}
+
 	if m.db.ConsistentIndex() < e.Index {
 		m.kv.SetConsistentIndex(e.Index)
 	}
@@ -69,26 +74,29 @@ func (m *Machine) Apply(e *raftpb.Entry) (Outcome, error) {
 	return out, nil
 }
 
-// applyEntryNormal decodes the request in an entry, and passes it to the applier of its API.
+// applyEntryNormal decodes the request in an entry, and passes it to the v2 or the v3 applier.
 func (m *Machine) applyEntryNormal(e *raftpb.Entry) (request uint64, res apply.Result, err error) {
-	held := e.Index <= m.db.ConsistentIndex() // in the database already: only the tree still needs it
+	// During a replay, the database may already hold this entry's changes. The v2 tree does not.
+	held := e.Index <= m.db.ConsistentIndex()
 	switch {
 	case len(e.Data) == 0:
 		m.effects.TermBegan = true
 		return 0, apply.Result{}, nil
-	case held && !pb.MayBeV2(e.Data): // not decoded: no caller waits for it
+	case held && !pb.MayBeV2(e.Data): // nobody is waiting for it, so there is no need to decode it
 		return 0, apply.Result{}, nil
 	}
+
 	start := time.Now()
 	r, v2, err := pb.DecodeRaftEntry(e.Data)
 	if err != nil {
 		return 0, apply.Result{}, err
 	}
-	if v2 != nil { // also below the consistent index (invariant 2)
+	if v2 != nil { // applied even if held (invariant 2)
 		res, err := apply.ApplyV2Request(m.applyV2, v2)
 		observeApply("v2", v2.Method, start, cmp.Or(err, res.Err))
 		return v2.ID, res, err
 	}
+
 	request = r.ID
 	if request == 0 {
 		request = r.GetHeader().GetID()
@@ -99,18 +107,20 @@ func (m *Machine) applyEntryNormal(e *raftpb.Entry) (request uint64, res apply.R
 	if !apply.Supported(r) {
 		return request, apply.Result{}, apply.ErrUnsupported
 	}
+
 	res = m.applyV3.Apply(e.Index, r)
 	observeApply("v3", operation(r), start, res.Err)
 	return request, res, nil
 }
 
-// applyConfChange executes a membership change. A refused one must still be
-// applied in the raft library, as a change of node 0.
+// applyConfChange executes a membership change. Raft has to be told even about a rejected change, so
+// that change is turned into a no-op by setting its node ID to raft.None.
 func (m *Machine) applyConfChange(e *raftpb.Entry) (uint64, apply.Result, error) {
 	cc := new(raftpb.ConfChange)
 	if err := cc.Unmarshal(e.Data); err != nil {
 		return 0, apply.Result{}, err
 	}
+
 	m.effects.ConfChange = cc
 	m.needsConfState = true
 	if refused := m.cluster.ValidateConfigurationChange(*cc); refused != nil {
@@ -123,15 +133,14 @@ func (m *Machine) applyConfChange(e *raftpb.Entry) (uint64, apply.Result, error)
 	return cc.ID, apply.Result{Resp: m.cluster.Members()}, nil
 }
 
-// SetConfState sets the ConfState that raft has returned for
-// Effects.ConfChange.
+// SetConfState records the ConfState that Raft returned for [Effects.ConfChange].
 func (m *Machine) SetConfState(cs raftpb.ConfState) {
 	m.applied.ConfState = cs
 	m.needsConfState = false
 }
 
-// newApplierV3 stacks the appliers: permissions are checked first, then alarms; last comes the
-// execution.
+// newApplierV3 creates the appliers. The v3 applier is a chain that first checks permissions, then
+// checks alarms and the quota, and finally executes the request.
 func (m *Machine) newApplierV3() {
 	m.applyV2 = apply.NewApplierV2(m.lg, m.tree, m.cluster, m.enableVersion)
 	base := apply.NewApplierV3(m.kv, m.lessor, m.alarms, m.authStore)
@@ -146,15 +155,16 @@ func (m *Machine) enableVersion(v version.Version) {
 	m.lg.Info("enabled capabilities for version", "cluster-version", v.MajorMinor())
 }
 
-// CompactionHash is the hash of the history up to Revision, at which a compaction is about to
-// remove a part of it. The previous compaction was at CompactRevision.
+// A CompactionHash is the hash of the history up to Revision, taken just before that revision was
+// compacted. CompactRevision is the revision of the previous compaction.
 type CompactionHash struct {
 	Sum                       uint32
 	Revision, CompactRevision int64
 }
 
-// hashingCompactions hashes the history up to the revision of a compaction. The hash begins BEFORE
-// the compaction, which removes nothing until it is done; entries are applied meanwhile.
+// hashingCompactions is an applier that hashes the history before each compaction. It begins the hash
+// first, which keeps the compaction from removing anything until the hash is complete. Further
+// entries can be applied in the meantime.
 type hashingCompactions struct {
 	apply.ApplierV3
 	m *Machine
@@ -164,6 +174,7 @@ func (h hashingCompactions) Apply(index uint64, r *pb.InternalRaftRequest) apply
 	if r.Compaction == nil {
 		return h.ApplierV3.Apply(index, r)
 	}
+
 	finish := h.m.kv.BeginHash(r.Compaction.Revision)
 	res := h.ApplierV3.Apply(index, r)
 	h.m.effects.Hash = func() (CompactionHash, bool) {

@@ -1,26 +1,23 @@
-// Package statemachine contains the replicated state machine (book §7.4): everything that an entry
-// of the log can change, as one value.
+// Package statemachine implements the replicated state machine (book §7.4). It gathers everything
+// that a log entry can change into a single value.
 //
-// A Machine is the database with its keys, leases, alarms, users and roles, the tree of v2
-// clients, the members with the cluster version, and the index of the last entry. stores.go
-// lists these parts in the one order in which they are opened and replaced.
+// A [Machine] consists of the database (with the keys, leases, alarms, users and roles), the v2 tree,
+// the membership and cluster version, and the index of the last applied entry. Its main operations
+// are these:
 //
-//	Open      database + snapshot of the log → Machine
-//	Apply     entry → result for the caller, and effects for raft and the server
-//	Snapshot  the state for this member's log; SnapshotWithDatabase for another member
-//	Install   replaces everything by another member's snapshot
-//	Hash      numbers that are equal if two members have the same data
+//   - Open builds a Machine from a database and a Raft snapshot.
+//   - Apply executes one entry, and returns a result for the client and effects for the server.
+//   - Snapshot captures the state so that this member can shorten its log, and SnapshotWithDatabase
+//     captures it for another member.
+//   - Install replaces the entire state with a snapshot from another member.
+//   - Hash returns checksums that are equal on members with the same data.
 //
-// Apply depends only on the state and the entry, so members that have applied the same entries
-// have the same data. This package knows no clients: package etcdserver proposes entries, passes
-// results to callers, and talks to other members.
+// Apply depends only on the current state and the entry, so members that have applied the same
+// entries have the same data. This package knows nothing about clients or peers. It is package
+// etcdserver that proposes entries, returns results to callers, and talks to the other members.
 //
-// The files, in the order of reading:
-//
-//	machine.go   the Machine, Open and Close
-//	apply.go     what happens to one entry
-//	stores.go    its parts, in their order
-//	snapshot.go  making and installing snapshots
-//	hash.go      comparing members
-//	metrics.go   the time that an entry takes
+// Start reading with machine.go, which opens and closes a Machine, and apply.go, which follows one
+// entry through it. Then stores.go lists the parts in the order in which they are opened and
+// replaced, snapshot.go takes and installs snapshots, hash.go compares members, and metrics.go
+// measures how long entries take.
 package statemachine

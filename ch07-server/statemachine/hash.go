@@ -11,13 +11,13 @@ import (
 	"insideetcd/ch06-storage/lease"
 )
 
-// Hash has one number for each of the stores. Machines that have applied the same entries have
-// equal hashes, regardless of restarts, snapshots and unfinished compactions. So the hash does not
-// include the data of a single member: tokens, remaining TTLs, counts of v2 requests, the size of
-// the database. The hash is computed from memory, and commits nothing.
+// A Hash holds one checksum for each store. Machines that have applied the same entries have equal
+// hashes, regardless of restarts, snapshots and unfinished compactions. For that reason it leaves out
+// anything that is local to one member, such as tokens, remaining TTLs, v2 statistics and the size of
+// the database. Computing it does not commit the database.
 type Hash [len(stores)]uint32
 
-// Hash hashes the whole state after the last entry.
+// Hash returns the hash of the entire state as of the last applied entry.
 func (m *Machine) Hash() (h Hash) {
 	for i, s := range stores {
 		h[i] = s.hash(m)
@@ -25,7 +25,7 @@ func (m *Machine) Hash() (h Hash) {
 	return h
 }
 
-// Differ names the stores in which two machines differ.
+// Differ returns the names of the stores whose checksums differ between h and other.
 func (h Hash) Differ(other Hash) (names []string) {
 	for i, s := range stores {
 		if h[i] != other[i] {
@@ -35,7 +35,7 @@ func (h Hash) Differ(other Hash) (names []string) {
 	return names
 }
 
-// String lists the stores by name, each with its number in hexadecimal.
+// String lists the name of each store together with its checksum in hexadecimal.
 func (h Hash) String() string {
 	var text strings.Builder
 	for i, s := range stores {
@@ -47,8 +47,8 @@ func (h Hash) String() string {
 func hashTree(m *Machine) uint32      { return m.tree.Hash() }
 func hashAuthStore(m *Machine) uint32 { return m.authStore.Hash() }
 
-// hashMembers leaves out the names of members that have not published theirs: the initial
-// configuration has them, a snapshot does not.
+// hashMembers hashes the membership and the cluster version. It leaves out the members' names. Until
+// a member has published its name, that name is in the initial configuration but not in a snapshot.
 func hashMembers(m *Machine) uint32 {
 	sum := crc32.NewIEEE()
 	fmt.Fprintln(sum, m.cluster.Version())

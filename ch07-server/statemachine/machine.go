@@ -21,25 +21,26 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// Machine is the replicated state of one member.
+// A Machine is one member's copy of the replicated state.
 //
-// Invariants
-//  1. The consistent index is committed in the same transaction as the changes of its entry: after
-//     any crash the database has exactly the changes of the entries up to its index.
-//  2. Entries are applied in the order of their indexes, each once, without gaps. While a log is
-//     replayed, the database can be newer than the tree: entries up to its consistent index change
-//     only the tree and the members.
-//  3. The changes of Apply depend only on the state and the entry.
-//  4. A snapshot has the ConfState of its index.
-//  5. The database on disk is never older than a snapshot of the tree.
+// Invariants:
+//  1. The consistent index is committed in the same transaction as the changes made by its entry.
+//     After a crash, the database therefore reflects exactly the entries up to that index.
+//  2. Entries are applied in order, once each and without gaps. While the log is being replayed after
+//     a restart, the database can be ahead of the v2 tree. Entries up to its consistent index then
+//     change only the tree and the membership.
+//  3. The changes that Apply makes depend only on the current state and the entry.
+//  4. A snapshot contains the ConfState that was in effect at its index.
+//  5. The database on disk is never older than the latest snapshot of the tree.
 //
-// Apply, SetConfState, Snapshot, SnapshotWithDatabase, Install and Hash are for one goroutine,
-// the apply loop. The stores may be read by any; nothing but Apply and Install changes them.
+// Apply, SetConfState, Snapshot, SnapshotWithDatabase, Install and Hash must all be called from a
+// single goroutine, the apply loop. Any goroutine may read the stores, but only Apply and Install
+// change them.
 type Machine struct {
 	lg  *slog.Logger
 	cfg Config
 
-	replacing sync.RWMutex // read-locked while db must not be closed or replaced
+	replacing sync.RWMutex // held for reading to keep db from being replaced and closed
 	db        backend.Backend
 
 	tree      v2store.Store
@@ -53,23 +54,24 @@ type Machine struct {
 	applyV2 apply.ApplierV2
 	applyV3 apply.ApplierV3
 
-	applied        raftpb.SnapshotMetadata // the last entry that was applied, and the members after it
-	needsConfState bool                    // SetConfState must be called next
+	applied        raftpb.SnapshotMetadata // the last applied entry, and the resulting ConfState
+	needsConfState bool                    // whether SetConfState must be called next
 	applying       uint64                  // index of the entry that is being applied
-	effects        Effects                 // of that entry
+	effects        Effects                 // effects collected so far for that entry
 }
 
 // Config configures a Machine.
 type Config struct {
-	Logger *slog.Logger // nil: slog.Default()
+	Logger *slog.Logger // if nil, slog.Default() is used
 
 	Member, Cluster ids.ID
 
-	// Manual starts no goroutine: the owner of the machine calls the steps of its stores
-	// (Backend.ForceCommit, KV.CompactStep, KV.SyncWatchers, Lessor.Expired). Now is their clock; nil is
-	// time.Now.
+	// Manual keeps the stores from starting background goroutines. The owner of the machine then
+	// has to drive them by calling Backend.ForceCommit, KV.CompactStep, KV.SyncWatchers and
+	// Lessor.Expired.
 	Manual bool
 
+	// Now is the clock that the stores use. If nil, time.Now is used.
 	Now func() time.Time
 
 	Database backend.Config
@@ -80,26 +82,27 @@ type Config struct {
 	Tokens     auth.TokenProvider // if nil, no tokens are issued
 	BcryptCost int                // 0 means auth.DefaultBcryptCost
 
-	// HashCompactions computes a hash of the history before each compaction (Effects.Hash).
+	// HashCompactions enables hashing the history before each compaction. See [Effects.Hash].
 	HashCompactions bool
 }
 
-// OpenDatabase opens the database file, or creates it. It MUST be called BEFORE the log is opened
-// and before Open: its lock excludes other servers, and its consistent index shows up to where the
-// log must be complete.
+// OpenDatabase opens the database file, creating it if necessary. It must be called before the log is
+// opened, because the database's file lock keeps other servers out, and its consistent index shows
+// how far the log has to reach.
 func (c Config) OpenDatabase() (backend.Backend, error) {
 	cfg := c.Database
 	cfg.Manual = c.Manual
 	return backend.Open(cfg)
 }
 
-// Open returns the state machine of a database and a snapshot of the log; nil is the beginning of
-// the log. The entries after the snapshot must be applied again, also those whose changes are in
-// the database (invariant 2). From now on the machine owns the database, also after an error.
+// Open returns a state machine built from db and the snapshot from, which is nil if the log has no
+// snapshot yet. The caller must then apply all entries after the snapshot, including those that db
+// already reflects (invariant 2). Open takes ownership of db, and closes it if there is an error.
 func Open(cfg Config, db backend.Backend, from *raftpb.Snapshot) (*Machine, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
+
 	m := &Machine{lg: cmp.Or(cfg.Logger, slog.Default()), cfg: cfg, db: db}
 	var tree []byte
 	if from != nil {
@@ -110,18 +113,19 @@ func Open(cfg Config, db backend.Backend, from *raftpb.Snapshot) (*Machine, erro
 			return nil, errors.Join(fmt.Errorf("%s: %w", s.name, err), m.closeStores(i), db.Close())
 		}
 	}
+
 	m.quota = quota.New(m.lg, cfg.QuotaBytes, func() int64 { return m.Backend().Size() }, quota.StoredIn(m.kv))
 	m.newApplierV3()
 	return m, nil
 }
 
-// Close commits and closes everything. The stores must not be used after it.
+// Close commits the database and closes all stores, which must not be used afterward.
 func (m *Machine) Close() error { return errors.Join(m.closeStores(len(stores)), m.db.Close()) }
 
-// Abandon is Close without a commit: the files are as after a crash.
+// Abandon is like Close but does not commit, which leaves the files as a crash would.
 func (m *Machine) Abandon() error { return errors.Join(m.closeStores(len(stores)), m.db.Abandon()) }
 
-// closeStores closes the first n of the stores.
+// closeStores closes the first n stores, in reverse order.
 func (m *Machine) closeStores(n int) error {
 	var failed []error
 	for i := n - 1; i >= 0; i-- {
@@ -132,42 +136,40 @@ func (m *Machine) closeStores(n int) error {
 	return errors.Join(failed...)
 }
 
-// Applied is the last entry that was applied, and the configuration of the members after it.
+// Applied returns the index and term of the last applied entry, and the resulting ConfState.
 func (m *Machine) Applied() raftpb.SnapshotMetadata { return m.applied }
 
-// The stores, which the server reads to answer clients.
-
-// KV holds the keys with their history, and their watchers.
+// KV returns the MVCC store, which holds the keys, their history and their watchers.
 func (m *Machine) KV() *mvcc.WatchableStore { return m.kv }
 
-// Lessor holds the leases.
+// Lessor returns the store of leases.
 func (m *Machine) Lessor() lease.Lessor { return m.lessor }
 
-// Accounts is the auth store, with the users and roles.
+// Accounts returns the store of users and roles.
 func (m *Machine) Accounts() *auth.Store { return m.authStore }
 
-// Alarms are the active alarms.
+// Alarms returns the store of active alarms.
 func (m *Machine) Alarms() *alarm.AlarmStore { return m.alarms }
 
-// Cluster is the membership, with the cluster version.
+// Cluster returns the membership, which includes the cluster version.
 func (m *Machine) Cluster() *membership.RaftCluster { return m.cluster }
 
-// Tree holds the keys of v2 clients.
+// Tree returns the v2 store.
 func (m *Machine) Tree() v2store.Store { return m.tree }
 
-// Quota decides for which requests there is space.
+// Quota returns the quota, which decides whether the database has room for a request.
 func (m *Machine) Quota() *quota.Quota { return m.quota }
 
-// Backend is the database below the stores. Install replaces it.
+// Backend returns the database that the stores currently use. Install replaces it.
 func (m *Machine) Backend() backend.Backend {
 	m.replacing.RLock()
 	defer m.replacing.RUnlock()
 	return m.db
 }
 
-// CopyDatabase returns a copy of the current database, to be streamed.
+// CopyDatabase returns a snapshot of the database that can be streamed. The caller must close it.
 func (m *Machine) CopyDatabase() backend.Snapshot {
-	m.replacing.RLock() // it must not be closed before the copy has begun
+	m.replacing.RLock() // keep the database open until the snapshot has been taken
 	defer m.replacing.RUnlock()
 	return m.db.Snapshot()
 }

@@ -11,12 +11,14 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// The time to apply an entry, without raft: an entry that is slow here is slow on every member.
-// The name is from etcd 3.5.
+// applySeconds measures how long it takes to apply an entry, not counting any time spent in Raft. An
+// entry that is slow here is slow on every member. The metric's name comes from etcd 3.5.
 var applySeconds = promauto.NewHistogramVec(prometheus.HistogramOpts{
-	Namespace: "etcd", Subsystem: "server", Name: "apply_duration_seconds",
-	Help:    "Time to apply an entry, by API version, operation and success.",
-	Buckets: prometheus.ExponentialBuckets(0.0001, 2, 20),
+	Namespace: "etcd",
+	Subsystem: "server",
+	Name:      "apply_duration_seconds",
+	Help:      "Time to apply an entry, by API version, operation and success.",
+	Buckets:   prometheus.ExponentialBuckets(0.0001, 2, 20),
 }, []string{"version", "op", "success"})
 
 func observeApply(version, operation string, start time.Time, err error) {
@@ -24,7 +26,8 @@ func observeApply(version, operation string, start time.Time, err error) {
 	applySeconds.WithLabelValues(version, operation, success).Observe(time.Since(start).Seconds())
 }
 
-// operations are the fields of an entry that may hold its request; they are named for it.
+// operations lists the fields of an InternalRaftRequest that can hold the actual request. Their names
+// serve as the metric's "op" label.
 var operations = func() (fields []reflect.StructField) {
 	entry := reflect.TypeFor[pb.InternalRaftRequest]()
 	for i := range entry.NumField() {
@@ -35,13 +38,15 @@ var operations = func() (fields []reflect.StructField) {
 	return fields
 }()
 
+// operation returns the name of the request in r, such as "Put".
 func operation(r *pb.InternalRaftRequest) string {
-	switch { // the most frequent requests, without reflection
+	switch { // avoid reflection for the most common requests
 	case r.Put != nil:
 		return "Put"
 	case r.Txn != nil:
 		return "Txn"
 	}
+
 	entry := reflect.ValueOf(r).Elem()
 	for _, f := range operations {
 		if !entry.Field(f.Index[0]).IsNil() {

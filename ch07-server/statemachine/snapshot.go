@@ -8,37 +8,37 @@ import (
 	"insideetcd/ch06-storage/v2store"
 )
 
-// The data of a snapshot are in two places: the v2 tree is in the .snap file, everything else in
-// the database. For a member's own snapshot the database is committed first; another member
-// receives both.
+// The data of a snapshot is kept in two places. The v2 tree goes into the .snap file, and everything
+// else is in the database. For its own snapshot, a member only has to commit the database and write
+// the file. Another member needs to be sent both.
 
-// Snapshot is the state after the entry Index, without the database. It does not change, and can
-// be encoded while further entries are applied.
+// A Snapshot is the state as of the entry at Index, excluding the database. It is immutable, so it
+// can be encoded while further entries are being applied.
 type Snapshot struct {
 	raftpb.SnapshotMetadata
 	tree v2store.Store
 }
 
-// Encode returns the content of the .snap file; the error is v2store.ErrTooDeep if the tree is too
-// deep for one.
+// Encode returns the data for the .snap file. It returns [v2store.ErrTooDeep] if the tree is nested
+// too deeply to be saved.
 func (s Snapshot) Encode() ([]byte, error) { return s.tree.SaveNoCopy() }
 
-// Snapshot returns a snapshot for the log of this member, and first commits the database
-// (invariant 5, regression S1).
+// Snapshot returns a snapshot for this member's own log. It commits the database before returning, so
+// that the database on disk is at least as new as the snapshot (invariant 5, regression S1).
 func (m *Machine) Snapshot() Snapshot {
 	s := m.snapshot()
 	m.kv.Commit()
 	return s
 }
 
-// Replays reports whether the database is still newer than the last applied entry, because the log
-// is being replayed.
+// Replays reports whether the log is still being replayed after a restart, which means that the
+// database is ahead of the last applied entry.
 func (m *Machine) Replays() bool { return m.applied.Index < m.Backend().ConsistentIndex() }
 
-// SnapshotWithDatabase returns a snapshot for another member, with a copy of the database, which
-// the caller must close. Both include exactly the same entries. So it must not be called while
-// this member Replays: the other member would have a database that is newer than its log, and at
-// its next start it would consider its log damaged.
+// SnapshotWithDatabase returns a snapshot to send to another member, together with a copy of the
+// database, which the caller must close. The two must reflect exactly the same entries, so it must
+// not be called while Replays is true. The receiver would otherwise get a database that is ahead of
+// its log, and would conclude at its next restart that the log is damaged.
 func (m *Machine) SnapshotWithDatabase() (Snapshot, backend.Snapshot) {
 	return m.snapshot(), m.CopyDatabase()
 }
@@ -50,15 +50,16 @@ func (m *Machine) snapshot() Snapshot {
 	return Snapshot{m.applied, m.tree.Clone()}
 }
 
-// Install replaces the whole state by a received snapshot. place moves the received database to
-// the path of this machine's database. Current readers can continue to use the old database; the
-// caller must close it, which waits for them.
+// Install replaces the entire state with a snapshot from another member. It calls place to move the
+// received database to this machine's database path. It returns the old database, which readers may
+// still be using. The caller must close it, which blocks until those readers are done.
 //
-// After an error this member must stop.
+// If Install returns an error, this member must stop.
 func (m *Machine) Install(s raftpb.Snapshot, place func() error) (old backend.Backend, err error) {
 	if s.Metadata.Index <= m.applied.Index {
 		panic(fmt.Sprintf("statemachine: received snapshot %d, but entry %d is applied", s.Metadata.Index, m.applied.Index))
 	}
+
 	old, err = m.replaceDatabase(place)
 	if err != nil {
 		return nil, err
@@ -68,13 +69,17 @@ func (m *Machine) Install(s raftpb.Snapshot, place func() error) (old backend.Ba
 			return nil, fmt.Errorf("%s: %w", part.name, err)
 		}
 	}
+
 	m.applied = s.Metadata
 	m.needsConfState = false
 	return old, nil
 }
 
 func (m *Machine) replaceDatabase(place func() error) (old backend.Backend, err error) {
-	m.db.StopDefrag() // BEFORE place: its copy would bring the old content back (regression S4)
+	// A defragmentation that finished after place would overwrite the new database with a copy of the
+	// old one (regression S4).
+	m.db.StopDefrag()
+
 	m.replacing.Lock()
 	defer m.replacing.Unlock()
 	if err := place(); err != nil {

@@ -14,10 +14,10 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// stores lists the parts of the state: all are in the database, except the v2 tree, which is in
-// the snapshots of the log. They are opened in this order, replaced in this order by those of a
-// received snapshot, and closed in reverse order. So a part can use those above it, and the keys
-// of a new snapshot are never read with old permissions.
+// stores lists the parts of the state. All of them are kept in the database, except for the v2
+// tree, which is saved in Raft snapshots. They are opened and replaced in this order, and closed in
+// reverse. A store can therefore depend on those listed before it, and the keys of a newly
+// installed snapshot are never read with the old permissions.
 var stores = [...]store{
 	{"v2 tree", openTree, replaceTree, hashTree, nil},
 	{"members", openMembers, replaceMembers, hashMembers, nil},
@@ -27,14 +27,19 @@ var stores = [...]store{
 	{"keys", openKeys, replaceKeys, hashKeys, closeKeys},
 }
 
+// A store describes how to open, replace, hash and close one part of the state.
 type store struct {
 	name string
-	// open reads the part from the machine's database, or from tree; a nil tree is empty.
+
+	// open loads the store from the machine's database or from tree, the encoded v2 tree, which is
+	// nil if there is no snapshot.
 	open func(m *Machine, tree []byte) error
-	// replace reads it again after the machine has got another database.
+
+	// replace reloads the store after the machine has switched to the database of a snapshot.
 	replace func(m *Machine, tree []byte) error
-	hash    func(m *Machine) uint32
-	close   func(m *Machine) error // nil: there is nothing to close
+
+	hash  func(m *Machine) uint32
+	close func(m *Machine) error // nil if there is nothing to close
 }
 
 func openTree(m *Machine, tree []byte) error {
@@ -82,6 +87,7 @@ func openLeases(m *Machine, _ []byte) (err error) {
 	cfg.Manual = m.cfg.Manual
 	cfg.Now = m.cfg.Now
 	cfg.OnWrite = m.setConsistentIndex
+
 	m.lessor, err = lease.NewLessor(m.lg, m.db, cfg)
 	if err != nil {
 		return err
@@ -90,8 +96,8 @@ func openLeases(m *Machine, _ []byte) (err error) {
 	return nil
 }
 
-// setConsistentIndex sets the index of the current entry in the transaction with its changes
-// (invariant 1).
+// setConsistentIndex records the index of the entry being applied in tx, the same transaction that
+// holds the entry's changes (invariant 1).
 func (m *Machine) setConsistentIndex(tx backend.BatchTx) { tx.UnsafeSetConsistentIndex(m.applying) }
 
 func replaceLeases(m *Machine, _ []byte) error { return m.lessor.Recover(m.db, m.beginLeaseDelete) }
@@ -113,6 +119,7 @@ func openKeys(m *Machine, _ []byte) (err error) {
 	cfg.Manual = m.cfg.Manual
 	cfg.OnCommit = m.attachToLeases
 	cfg.OnCompact = m.setConsistentIndex
+
 	m.kv, err = mvcc.NewWatchableStore(m.lg, m.db, cfg)
 	if err != nil {
 		return err
@@ -136,23 +143,24 @@ func closeKeys(m *Machine) error { return m.kv.Close() }
 func (m *Machine) attachToLeases(_ int64, changes []mvcc.Change) {
 	for i := range changes {
 		record := changes[i].Record
-		// If the lease does not exist any more, the key has none.
+		// Assign fails only if the lease no longer exists, and then leaves the key without one.
 		_ = m.lessor.Assign(record.Key(), lease.ID(record.Lease()))
 	}
 }
 
-// reattachToLeases reads the history in order: the last record of a key has
-// its lease.
+// reattachToLeases rebuilds the links between keys and leases after the stores have been loaded. It
+// replays the history in order, so that each key ends up with the lease of its latest revision.
 func (m *Machine) reattachToLeases() error {
 	if len(m.lessor.Leases()) == 0 {
 		return nil
 	}
+
 	tx := m.db.ConcurrentReadTx()
 	defer tx.Unlock()
 	return tx.UnsafeForEach(backend.BucketKey, func(_, v []byte) error {
 		record := mvccpb.RawKeyValue(v)
 		err := m.lessor.Assign(bytes.Clone(record.Key()), lease.ID(record.Lease()))
-		if errors.Is(err, lease.ErrLeaseNotFound) { // an older record of the key
+		if errors.Is(err, lease.ErrLeaseNotFound) { // an old revision whose lease has been revoked
 			return nil
 		}
 		return err

@@ -16,9 +16,9 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// debugVars answers with what Go's expvar package knows of the process, and the state of raft. The
-// state of raft is not an expvar variable, because these belong to the process, and a process can
-// run several members.
+// debugVars returns the handler for /debug/vars, which reports the process's expvar variables and
+// the Raft status. The status is not registered with expvar, because those variables are global and
+// a process can run several members.
 func debugVars(s Server) http.HandlerFunc {
 	return OnlyGET(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json; charset=utf-8")
@@ -28,9 +28,9 @@ func debugVars(s Server) http.HandlerFunc {
 	})
 }
 
-// When a server has reached its limit of open files, it can neither accept connections nor write a
-// snapshot. The library of Prometheus has both numbers on every system, but with other names than
-// dashboards for etcd use.
+// A server that has reached its limit on open files can neither accept connections nor write a
+// snapshot, so these two numbers are worth watching. The Prometheus library already exports them,
+// but not under the names that etcd's dashboards expect.
 var (
 	_ = promauto.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "os_fd_used", Help: "Files and sockets that this process has open.",
@@ -42,14 +42,15 @@ var (
 
 func fileLimit() float64 { return processMetric("process_max_fds") }
 
-// processMetric returns the value of a gauge of Prometheus' process collector; 0 if the system does not
-// provide it.
+// processMetric returns the value of a gauge from Prometheus's process collector, or 0 if it is not
+// available on this system.
 func processMetric(name string) (value float64) {
 	metrics := make(chan prometheus.Metric)
 	go func() {
 		defer close(metrics)
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}).Collect(metrics)
 	}()
+
 	for m := range metrics {
 		var read dto.Metric
 		if strings.Contains(m.Desc().String(), `"`+name+`"`) && m.Write(&read) == nil {
@@ -59,13 +60,13 @@ func processMetric(name string) (value float64) {
 	return value
 }
 
-// LogLevelPath is where LogLevelHandler is served, on client URLs.
+// LogLevelPath is the path on the client URLs at which LogLevelHandler is served.
 const LogLevelPath = "/config/local/log"
 
-// maxLogLevelBody is the longest request that is read, in bytes.
+// maxLogLevelBody is the maximum size of a request to change the log level, in bytes.
 const maxLogLevelBody = 1 << 10
 
-// logLevels maps the names of 3.4 to the nearest levels of slog.
+// logLevels maps the level names of etcd 3.4 to the closest slog levels.
 var logLevels = map[string]slog.Level{
 	"CRITICAL": slog.LevelError, "C": slog.LevelError,
 	"ERROR": slog.LevelError, "E": slog.LevelError, "0": slog.LevelError,
@@ -76,14 +77,16 @@ var logLevels = map[string]slog.Level{
 	"TRACE": slog.LevelDebug, "T": slog.LevelDebug, "5": slog.LevelDebug,
 }
 
-// LogLevelHandler changes the log level to that in {"Level":"DEBUG"}, until the process ends.
-// Only root may, because a higher level hides what is refused. (3.4 lets every client.)
+// LogLevelHandler returns a handler that sets the log level from a request such as
+// {"Level":"DEBUG"}. The change lasts until the process exits. Unlike in etcd 3.4, only root may do
+// this, because raising the level would hide the warnings about denied requests.
 func LogLevelHandler(lg *slog.Logger, level *slog.LevelVar, isRoot func(*http.Request) bool) http.Handler {
 	return only(http.MethodPut, func(w http.ResponseWriter, r *http.Request) {
 		if !isRoot(r) {
 			deny(lg, w, r, http.StatusUnauthorized, "Authentication is on: only root may change the log level.")
 			return
 		}
+
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxLogLevelBody))
 		var wanted struct{ Level string }
 		if err != nil || json.Unmarshal(body, &wanted) != nil {
@@ -95,6 +98,7 @@ func LogLevelHandler(lg *slog.Logger, level *slog.LevelVar, isRoot func(*http.Re
 			refuse(w, "Invalid log level "+wanted.Level)
 			return
 		}
+
 		from := level.Level()
 		level.Set(min(from, to)) // so that the following line is always logged
 		lg.Warn("a client changed the log level", "from", from.String(), "to", to.String(), "client", r.RemoteAddr)
@@ -108,15 +112,17 @@ func refuse(w http.ResponseWriter, message string) {
 	if err != nil {
 		panic("etcdhttp: a string cannot be encoded: " + err.Error())
 	}
+
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(http.StatusBadRequest)
-	_, _ = w.Write(body) // the client has closed the connection
+	_, _ = w.Write(body) // an error only means that the client has gone away
 }
 
-// InsidePath is the prefix, on the client URLs, of the paths that Inside protects.
+// InsidePath is the prefix of the debugging paths on the client URLs that [Inside] protects.
 const InsidePath = "/debug/inside/"
 
-// Inside lets only root use h, with a program on this machine that is no web page.
+// Inside restricts h to GET requests that root makes from this machine, and that do not come from a
+// web page.
 func Inside(isRoot func(*http.Request) bool, h http.Handler) http.Handler {
 	return OnlyGET(func(w http.ResponseWriter, r *http.Request) {
 		switch {
@@ -130,7 +136,9 @@ func Inside(isRoot func(*http.Request) bool, h http.Handler) http.Handler {
 	})
 }
 
-// isLocal is false for a web page. Its GET of an image has no Origin, but browsers say in Sec-Fetch-Site that a site asks.
+// isLocal reports whether r comes from this machine and was not made by a web page. Checking Origin
+// is not enough, because a browser omits it when a page loads an image. It still sets
+// Sec-Fetch-Site, though, which is "none" only if the user entered the address.
 func isLocal(r *http.Request) bool {
 	host, _, err := net.SplitHostPort(r.RemoteAddr)
 	if err != nil || !net.ParseIP(host).IsLoopback() {

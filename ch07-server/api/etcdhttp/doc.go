@@ -1,30 +1,27 @@
-// Package etcdhttp serves the plain HTTP requests on client URLs that belong to no version of the
-// API: health, version, metrics and debugging (book §7.3.2).
+// Package etcdhttp serves the paths on the client URLs that are not part of the v2 or v3 API:
+// health checks, the version, metrics and debugging (book §7.3.2).
 //
-// It is separate from v2http, which is an API for applications and can be switched off. The paths
-// of this package are for operators, load balancers, the kubelet and monitoring, and are always
-// served. Probes match on their texts, so these are byte for byte those of etcd.
+// It is separate from package v2http, which is an API for applications and can be disabled. The
+// paths here are for operators, load balancers, the kubelet and monitoring, and are always
+// available. Probes match on the response text, so it is the same as etcd's, byte for byte.
 //
 //	/version           GET  {"etcdserver":"3.4.45","etcdcluster":"3.4.0"}
 //	/health            GET  200 {"health":"true"} or 503 {"health":"false"}
 //	/livez, /readyz    GET  200 "ok" or 503 and the checks that failed
-//	/metrics           any  the text format of Prometheus
-//	/debug/vars        GET  memory, command line and the state of raft, as JSON
+//	/metrics           any  metrics in the Prometheus text format
+//	/debug/vars        GET  memory statistics, the command line and the Raft status, as JSON
 //	/config/local/log  PUT  {"Level":"DEBUG"} changes the log level
 //
-// Three checks answer different questions:
+// The three health checks answer different questions:
 //
-//	is the process alive?            /livez   no: restart it
-//	should this member get traffic?  /readyz  no: send it to another member, and wait
-//	is the cluster in order?         /health  no: call an operator
+//	/livez   Is the process alive? If not, restart it.
+//	/readyz  Should this member get traffic? If not, use another member and wait.
+//	/health  Is the cluster healthy? If not, call an operator.
 //
-// A member that cannot reach a majority is alive and must not be killed for that: the others need
-// it when they come back.
+// A member that cannot reach a majority still counts as alive. It must not be killed, because the
+// others will need it when they come back.
 //
-// The files, in the order of reading:
-//
-//	handler.go      the paths, CORS and /version
-//	health.go       /health, /livez and /readyz
-//	debug.go        /debug/vars, open files, the log level, and tracing requests
-//	limit_hosts.go  keeps out the scripts of other sites' web pages
+// Start reading with handler.go, which registers the paths. The health checks are in health.go and
+// the debugging aids in debug.go. Finally, limit_hosts.go keeps out scripts on other sites' web
+// pages.
 package etcdhttp

@@ -20,19 +20,21 @@ import (
 // Server is what the handlers need from a member.
 type Server interface {
 	EmulatedVersion() version.Version
-	ClusterVersion() *version.Version // nil: not decided yet
-	Leader() ids.ID                   // 0: none known
+	ClusterVersion() *version.Version // nil until the cluster version has been set
+	Leader() ids.ID                   // 0 if no leader is known
 	IsLearner() bool
 	Alarms() []*pb.AlarmMember
 	RaftStatus() raft.Status
-	// ReadHere reads from this member's store, which can be old, without other members.
+
+	// ReadHere reads from this member's own store, without contacting any other member.
 	ReadHere() error
-	// ReadWithQuorum reads linearizably, and gives up after the time of a request.
+
+	// ReadWithQuorum performs a linearizable read, and gives up after the request timeout.
 	ReadWithQuorum(ctx context.Context) error
 }
 
-// NewHandler returns a handler for all paths of this package but LogLevelPath; every other one is
-// "404 page not found". nil logs to slog's default.
+// NewHandler returns a handler for /version, /debug/vars, /metrics and the health checks. It
+// responds to any other path with status 404. If lg is nil, slog.Default() is used.
 func NewHandler(lg *slog.Logger, s Server) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/version", VersionHandler(s.EmulatedVersion().String(), s.ClusterVersion))
@@ -41,7 +43,7 @@ func NewHandler(lg *slog.Logger, s Server) http.Handler {
 	return CleanPaths(mux)
 }
 
-// NewProbesHandler returns the handler for --listen-metrics-urls, which serve only what monitoring
+// NewProbesHandler returns the handler for --listen-metrics-urls. It serves only what monitoring
 // needs: /metrics, /health, /livez and /readyz.
 func NewProbesHandler(lg *slog.Logger, s Server) http.Handler {
 	mux := http.NewServeMux()
@@ -59,8 +61,8 @@ func addProbes(mux *http.ServeMux, lg *slog.Logger, s Server) {
 	readyz.register(mux, lg, s)
 }
 
-// CleanPaths redirects a path with "//" or ".." to the cleaned path with status 301, as 3.4 does;
-// the mux of net/http would use 307.
+// CleanPaths wraps h so that a request whose path contains "//" or ".." is redirected to the clean
+// path. It uses status 301, as etcd 3.4 does, where [http.ServeMux] would use 307.
 func CleanPaths(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		clean := path.Clean("/" + r.URL.Path)
@@ -71,12 +73,14 @@ func CleanPaths(h http.Handler) http.Handler {
 			h.ServeHTTP(w, r)
 			return
 		}
+
 		target := url.URL{Path: clean, RawQuery: r.URL.RawQuery}
 		http.Redirect(w, r, target.String(), http.StatusMovedPermanently)
 	})
 }
 
-// OnlyGET refuses every method but GET, also HEAD, with the text of 3.4.
+// OnlyGET wraps h so that every method but GET, even HEAD, is rejected with the same response as in
+// etcd 3.4.
 func OnlyGET(h http.HandlerFunc) http.HandlerFunc { return only(http.MethodGet, h) }
 
 func only(method string, h http.HandlerFunc) http.HandlerFunc {
@@ -90,8 +94,8 @@ func only(method string, h http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-// CORS allows web pages of the given origins to use h ("*": all origins), and answers the
-// preflight request of a browser (Fetch standard, CORS protocol).
+// CORS wraps h so that web pages from the given origins may use it, where "*" allows every origin.
+// It also responds to a browser's preflight requests (see the CORS protocol in the Fetch standard).
 func CORS(origins []string, h http.Handler) http.Handler {
 	allowed := make(map[string]bool, len(origins))
 	for _, o := range origins {
@@ -118,27 +122,29 @@ func addCORS(w http.ResponseWriter, origin string) {
 	w.Header().Set("Access-Control-Allow-Headers", "accept, content-type, authorization")
 }
 
-// notDecided is returned while there is no cluster version.
+// notDecided is reported as the cluster version until one has been set.
 const notDecided = "not_decided"
 
-// versions is the body of /version.
+// versions is the JSON body of a response to GET /version.
 type versions struct {
 	Server  string `json:"etcdserver"`
 	Cluster string `json:"etcdcluster"`
 }
 
-// VersionHandler returns the versions of this server and of its cluster, for clients and peers.
+// VersionHandler returns the handler for /version, which reports the versions of this server and of
+// its cluster. It is served to both clients and peers.
 func VersionHandler(server string, cluster func() *version.Version) http.HandlerFunc {
 	return OnlyGET(func(w http.ResponseWriter, _ *http.Request) {
 		v := versions{Server: server, Cluster: notDecided}
 		if c := cluster(); c != nil {
 			v.Cluster = c.String()
 		}
+
 		body, err := json.Marshal(v)
 		if err != nil {
 			panic("etcdhttp: two strings cannot be encoded: " + err.Error())
 		}
 		w.Header().Set("Content-Type", "application/json")
-		_, _ = w.Write(body) // the client has closed the connection
+		_, _ = w.Write(body) // an error only means that the client has gone away
 	})
 }

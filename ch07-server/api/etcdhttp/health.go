@@ -27,9 +27,10 @@ var (
 	})
 )
 
-// healthHandler reports whether no alarm is on and a majority answers. With serializable=true it
-// checks only this member, and needs no majority: that is for probes that restart a member after a
-// failure. As in 3.4, the reason for a failure appears only in the log.
+// healthHandler returns the handler for /health, which succeeds if no alarm is active and a
+// majority of the members responds. With serializable=true it checks only this member, which suits
+// a probe that restarts the member when it fails. As in etcd 3.4, the reason for a failure appears
+// only in the log.
 func healthHandler(lg *slog.Logger, s Server) http.HandlerFunc {
 	return OnlyGET(func(w http.ResponseWriter, r *http.Request) {
 		if reason := unhealthy(r.Context(), s, r.URL.Query()); reason != "" {
@@ -43,21 +44,24 @@ func healthHandler(lg *slog.Logger, s Server) http.HandlerFunc {
 	})
 }
 
-// unhealthy returns what is wrong, "" if nothing is, with the texts of 3.5 if it has any. Cheap
-// checks come first, and the read, which needs a majority, last. (3.4 sends a no-op through the log
-// for this; a ReadIndex round, as 3.5 uses it, proves the same and writes nothing.)
+// unhealthy returns the reason why this member is unhealthy, in the words of etcd 3.5, or "" if it
+// is healthy. The cheap checks come first. The last one is a linearizable read, as in etcd 3.5.
+// (etcd 3.4 sends a no-op through the log instead, but a ReadIndex round proves just as much
+// without writing anything.)
 func unhealthy(ctx context.Context, s Server, query url.Values) string {
 	for _, a := range s.Alarms() {
 		if !slices.Contains(query["exclude"], a.Alarm.String()) {
 			return "ALARM " + a.Alarm.String()
 		}
 	}
+
 	if query.Get("serializable") == "true" {
 		if err := s.ReadHere(); err != nil {
 			return "RANGE ERROR:" + err.Error()
 		}
 		return ""
 	}
+
 	if s.Leader() == 0 {
 		return "RAFT NO LEADER"
 	}
@@ -67,20 +71,22 @@ func unhealthy(ctx context.Context, s Server, query url.Values) string {
 	return ""
 }
 
-// /livez and /readyz, as in etcd 3.4.29 and later, follow the API server of Kubernetes:
+// As in etcd 3.4.29 and later, /livez and /readyz follow the conventions of the Kubernetes API
+// server:
 //
-//	GET /readyz                          all checks: 200 "ok", or 503 and the result of each one
-//	GET /readyz?verbose                  the result of each one, also if all have passed
-//	GET /readyz?exclude=data_corruption  all but these
-//	GET /readyz/data_corruption          this one alone
+//	GET /readyz                          runs all checks, and lists their results if any fails
+//	GET /readyz?verbose                  lists the results even if all checks pass
+//	GET /readyz?exclude=data_corruption  runs all checks but the named one
+//	GET /readyz/data_corruption          runs only the named check
 
-// probe is a path with its checks.
+// A probe is a path together with the checks that it runs.
 type probe struct {
 	name   string // the path is "/" + name
 	checks []check
 }
 
-// check checks one property of a member; the error says what is wrong.
+// A check tests one property of a member. Its ask function returns an error that describes what is
+// wrong.
 type check struct {
 	name string
 	ask  func(ctx context.Context, s Server) error
@@ -92,7 +98,7 @@ var (
 	linearizableRead = check{"linearizable_read", readWithQuorum}
 	nonLearner       = check{"non_learner", isVoter}
 
-	// livez must not depend on other members: a restart of this one would not help.
+	// livez must not depend on other members, because restarting this one would not fix them.
 	livez  = probe{"livez", []check{serializableRead}}
 	readyz = probe{"readyz", []check{dataCorruption, serializableRead, linearizableRead, nonLearner}}
 )
@@ -110,7 +116,7 @@ func noCorruption(_ context.Context, s Server) error {
 
 func isVoter(_ context.Context, s Server) error {
 	if s.IsLearner() {
-		return errors.New("not supported for learner") // a learner refuses most requests
+		return errors.New("not supported for learner") // a learner rejects most requests
 	}
 	return nil
 }
@@ -155,6 +161,7 @@ func (p probe) respond(w http.ResponseWriter, r *http.Request, lg *slog.Logger, 
 		fmt.Fprintf(&report, "[-]%s failed: %v\n", c.name, err)
 		failed = append(failed, fmt.Sprintf("%s: %v", c.name, err))
 	}
+
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	switch {

@@ -12,11 +12,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// Hosts refuses requests without TLS unless their Host header has an allowed name ("*": any name),
-// without regard to the port. After a web page is loaded, its host name can be changed to point to
-// this server (DNS rebinding, CVE-2018-5702): then its script could read the responses of this
-// server, and only the Host header shows where the page is from. TLS needs no such list, because
-// the server's certificate does not have that name.
+// Hosts wraps h so that a plaintext request is rejected unless its Host header, ignoring the port,
+// is one of the allowed names. The name "*" allows any host.
+//
+// This defends against DNS rebinding (CVE-2018-5702). Once a web page has been loaded, an attacker
+// can point its host name at this server, which lets its scripts read this server's responses. Only
+// the Host header gives that away. TLS needs no such list, because the server's certificate does
+// not contain the attacker's name.
 func Hosts(lg *slog.Logger, allowed []string, h http.Handler) http.Handler {
 	names := make(map[string]bool, len(allowed))
 	for _, name := range allowed {
@@ -25,6 +27,7 @@ func Hosts(lg *slog.Logger, allowed []string, h http.Handler) http.Handler {
 	if names["*"] {
 		return h
 	}
+
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host := hostName(r.Host)
 		if r.TLS != nil || names[host] {
@@ -36,9 +39,10 @@ func Hosts(lg *slog.Logger, allowed []string, h http.Handler) http.Handler {
 	})
 }
 
-// NoWebPages keeps the pages of other sites away from h. Listening on loopback does not: the user's
-// browser is on this machine too. A page can send a POST to any address without asking (cross-site
-// request forgery), and with DNS rebinding any request, which then has the page's name as its Host.
+// NoWebPages wraps h so that web pages from other sites cannot use it. Listening only on loopback
+// is not enough, because the user's browser runs on this machine too. A page can send a POST to any
+// address (cross-site request forgery). With DNS rebinding it can send any request at all, but the
+// Host header then holds the page's host name.
 func NoWebPages(lg *slog.Logger, h http.Handler) http.Handler {
 	var origins http.CrossOriginProtection
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -58,7 +62,7 @@ var denied = promauto.NewCounterVec(prometheus.CounterOpts{
 	Help: "HTTP requests that were denied because of their host, origin or user, by HTTP status.",
 }, []string{"code"})
 
-// deny refuses, logs and counts a request.
+// deny rejects a request with the given status and reason, and logs and counts it.
 func deny(lg *slog.Logger, w http.ResponseWriter, r *http.Request, status int, reason string) {
 	lg.Warn("refused an HTTP request", "client", r.RemoteAddr, "reason", reason)
 	denied.WithLabelValues(strconv.Itoa(status)).Inc()

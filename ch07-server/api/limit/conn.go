@@ -34,7 +34,7 @@ type Conn struct {
 	serving    atomic.Int32 // the number of requests that are being served
 	wasServed  atomic.Bool  // whether a request has ever been served
 	progressAt atomic.Int64 // the time of the last progress, as a Duration since acceptedAt
-	bytes      atomic.Int64 // the number of bytes read and written since then
+	bytes      atomic.Int64 // the number of bytes read and written since the last progress
 
 	closeOnce sync.Once
 	closeErr  error

@@ -34,7 +34,8 @@ type Limiter struct {
 	conns list.List // the open connections, as *Conn, oldest first
 }
 
-// NewLimiter returns a Limiter that allows maxConns connections, or one if maxConns is less than that.
+// NewLimiter returns a Limiter that allows maxConns connections, or one if maxConns is less than
+// that.
 func NewLimiter(lg *slog.Logger, maxConns int) *Limiter {
 	halfOfCPUs := max(1, runtime.GOMAXPROCS(0)/2)
 	return &Limiter{
@@ -153,7 +154,7 @@ func (l *Limiter) victim() *Conn {
 // insideetcd_network_refused_clients_total.
 type Refusal string
 
-// The reasons for closing a connection.
+// These are the reasons for closing a connection.
 const (
 	RefusedConnection Refusal = "connection"
 	RefusedSnapshot   Refusal = "snapshot"

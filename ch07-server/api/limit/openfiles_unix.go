@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// MaxOpenFiles returns how many files the process may have open. (Go has raised the soft limit to
-// the hard one.)
+// MaxOpenFiles returns how many files the process may have open. (The Go runtime has already raised
+// the soft limit to the hard limit.)
 func MaxOpenFiles() (int, error) {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {

@@ -1,7 +1,7 @@
 package limit
 
-// maxHandles is a number of sockets and files that a process may always have: on Windows only
-// memory limits them.
+// maxHandles is a conservative stand-in for the limit on open files and sockets, which on Windows
+// are limited only by memory.
 const maxHandles = 1 << 16
 
 // MaxOpenFiles returns how many files the process may have open.

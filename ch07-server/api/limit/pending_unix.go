@@ -9,8 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// hasPending reports whether there are bytes from the client that the server has not read yet,
-// because it is busy.
+// hasPending reports whether the client has sent data that the server has been too busy to read.
 func hasPending(c net.Conn) (pending bool) {
 	socket, ok := c.(syscall.Conn)
 	if !ok {
@@ -18,7 +17,7 @@ func hasPending(c net.Conn) (pending bool) {
 	}
 	raw, err := socket.SyscallConn()
 	if err != nil {
-		return false // closed already
+		return false // already closed
 	}
 	_ = raw.Control(func(fd uintptr) {
 		n, _, err := unix.Recvfrom(int(fd), make([]byte, 1), unix.MSG_PEEK|unix.MSG_DONTWAIT)

@@ -1,10 +1,10 @@
-// Package peerhttp serves the requests that members send to each other over plain HTTP on the peer
-// URLs, beside the Raft streams (book §7.3.2): for the members of the cluster, the server's
-// version and the hash of its data, and, at the leader, for leases and the promotion of learners.
-// A new member sends the first two before it starts.
+// Package peerhttp implements the plain HTTP requests that members send to each other's peer URLs,
+// alongside the Raft streams (book §7.3.2). Any member can be asked for the member list, its version
+// and a hash of its data. A new member asks for the first two before it starts. In addition, the
+// leader serves the lease requests and learner promotions that other members forward to it.
 //
-// The responses are byte for byte those of etcd 3.4, because members of that version read them. The
-// paths below /raft belong to rafthttp.
+// The responses match those of etcd 3.4 byte for byte, because members running that version read
+// them. The paths under /raft belong to package rafthttp.
 package peerhttp
 
 import (
@@ -26,34 +26,36 @@ const (
 
 	clusterIDHeader = "X-Etcd-Cluster-ID"
 
-	// OriginHeader says with which keys a member began. etcd does not know it, so it is only sent to
-	// members that name themselves in their request, as those of this project do.
+	// OriginHeader describes the keys that a member started with. etcd does not have this header, so
+	// it is sent only if the request identifies its sender, as requests from this server do.
 	OriginHeader = "X-Inside-Origin"
 )
 
-// Cluster has the data for the responses. membership.RaftCluster implements it.
+// A Cluster provides the data for the responses. It is implemented by [membership.RaftCluster].
 type Cluster interface {
 	ID() ids.ID
-	Members() []*membership.Member // by ascending ID
-	Version() *version.Version     // nil while it is not decided
+	Members() []*membership.Member // sorted by ID
+	Version() *version.Version     // nil until the cluster version has been set
 }
 
-// Member answers requests for this member; Lessor and Promoter only answer while
-// it leads.
+// A Member executes the requests that peers send. Its Lessor and Promoter methods succeed only while
+// it is the leader.
 type Member interface {
 	Lessor
 	Promoter
 	Hasher
 }
 
-// NewPeerHandler returns the handler of the peer listener. Paths below /raft go to raft, which is
-// rafthttp's; nil for a member without peers. A nil lg means slog.Default().
+// NewPeerHandler returns the handler for the peer URLs. It passes the paths under /raft to raft,
+// which may be nil if the member has no peers. If lg is nil, slog.Default() is used.
 func NewPeerHandler(lg *slog.Logger, cluster Cluster, self Member, raft http.Handler) http.Handler {
 	if lg == nil {
 		lg = slog.Default()
 	}
+
 	h := &handler{lg: lg, cluster: cluster, self: self}
-	mux := http.NewServeMux() // answers 404 for every other path
+	mux := http.NewServeMux()
+
 	if raft != nil {
 		mux.Handle(rafthttp.RaftPrefix, raft)
 		mux.Handle(rafthttp.RaftPrefix+"/", raft)
@@ -67,9 +69,9 @@ func NewPeerHandler(lg *slog.Logger, cluster Cluster, self Member, raft http.Han
 	return mux
 }
 
-// sparing makes h close its connection when the peer port is crowded. A member opens a connection for
-// each request that it forwards at the same time, and keeps it: its clients would take all slots,
-// and raft could not connect.
+// closeIfCrowded wraps h so that the connection is closed after the response if the peer port is
+// nearing its connection limit. A member opens one connection per concurrent forwarded request, and
+// keeps them open. Its clients could otherwise use up the limit and leave Raft unable to connect.
 func closeIfCrowded(h http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if limit.ConnOf(r.Context()).IsCrowded() {
@@ -85,8 +87,8 @@ type handler struct {
 	self    Member
 }
 
-// members lists the members. Their IDs are decimal here; everywhere else in HTTP they
-// are hexadecimal, as is the cluster's in the header.
+// members serves GET /members. The member IDs in the body are decimal, although IDs are hexadecimal
+// everywhere else in the HTTP API, including the cluster ID in this response's header.
 func (h *handler) members(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set(clusterIDHeader, h.cluster.ID().String())
 	if c, ok := h.cluster.(interface{ Origin() string }); ok && r.Header.Get("X-Server-From") != "" {
@@ -100,11 +102,13 @@ func (h *handler) list(w http.ResponseWriter, r *http.Request, members []*member
 		members = []*membership.Member{}
 	}
 	body, err := json.Marshal(members)
+
 	if err != nil {
 		h.lg.Error("cannot encode the members", "error", err)
 		http.Error(w, "cannot encode the members", http.StatusInternalServerError)
 		return
 	}
+
 	h.respond(w, r, append(body, '\n'))
 }
 

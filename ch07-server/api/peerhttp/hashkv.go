@@ -13,28 +13,29 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// hashPath takes GET with the body {"revision":R}, and answers with the hash of this member's
-// history up to R, so that members can compare their data.
+// hashPath is where members fetch each other's hashes. A GET with the body {"revision":R} returns the
+// hash of the member's history up to revision R.
 const hashPath = "/members/hashkv"
 
-// maxHashMessage is the longest request or response that is read, in bytes.
+// maxHashMessage is the maximum size of a hash request or response, in bytes.
 const maxHashMessage = 4 << 10
 
-// Hash is a member's hash of its history up to a revision. Hashes can be compared if both members
-// have compacted at the same revision: otherwise they cover other records.
+// A Hash is a checksum of a member's history up to some revision. Two hashes are comparable only if
+// they have the same CompactRevision, because otherwise they cover different records.
 type Hash struct {
 	Sum             uint32
-	Revision        int64 // the newest of the member, not the requested one
-	CompactRevision int64 // -1: never compacted
+	Revision        int64 // the member's current revision, not the one that was requested
+	CompactRevision int64 // -1 if the member has never compacted
 }
 
-// Hasher hashes this member's history up to a revision (0: the newest). Errors: mvcc.ErrCompacted,
-// mvcc.ErrFutureRev. etcdserver.EtcdServer implements it.
+// A Hasher computes the hash of this member's history. It is implemented by etcdserver.EtcdServer.
 type Hasher interface {
+	// HashHere hashes the history up to revision, where 0 means the current one. It returns
+	// mvcc.ErrCompacted or mvcc.ErrFutureRev if that revision is not available.
 	HashHere(revision int64) (Hash, error)
 }
 
-// hashRequest and hashResponse are the JSON of 3.4.
+// hashRequest and hashResponse define the JSON messages, which are the same as in etcd 3.4.
 type hashRequest struct {
 	Revision int64 `json:"revision"`
 }
@@ -54,6 +55,7 @@ func (h *handler) hash(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "cluster ID mismatch", http.StatusPreconditionFailed)
 		return
 	}
+
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxHashMessage))
 	if err != nil {
 		http.Error(w, "error reading body", http.StatusBadRequest)
@@ -64,11 +66,13 @@ func (h *handler) hash(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "error unmarshalling request", http.StatusBadRequest)
 		return
 	}
+
 	hash, err := h.self.HashHere(request.Revision)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
+
 	response := hashResponse{Hash: hash.Sum, CompactRevision: hash.CompactRevision}
 	response.Header.Revision = hash.Revision
 	body, err = json.Marshal(response)
@@ -78,8 +82,8 @@ func (h *handler) hash(w http.ResponseWriter, r *http.Request) {
 	h.respond(w, r, body)
 }
 
-// AskHash requests the hash up to a revision (0: the newest) from the member at a peer URL. The
-// errors mvcc.ErrCompacted and mvcc.ErrFutureRev are responses of that member.
+// AskHash asks the member at peerURL for the hash of its history up to revision, where 0 means its
+// current one. It returns mvcc.ErrCompacted or mvcc.ErrFutureRev if the member responds with either.
 func AskHash(ctx context.Context, client *http.Client, peerURL string, cluster ids.ID, revision int64) (Hash, error) {
 	request, err := json.Marshal(hashRequest{Revision: revision})
 	if err != nil {
@@ -92,6 +96,7 @@ func AskHash(ctx context.Context, client *http.Client, peerURL string, cluster i
 	}
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set(clusterIDHeader, cluster.String())
+
 	resp, err := client.Do(req)
 	if err != nil {
 		return Hash{}, err
@@ -101,6 +106,7 @@ func AskHash(ctx context.Context, client *http.Client, peerURL string, cluster i
 	if err != nil {
 		return Hash{}, fmt.Errorf("read the response from %s: %w", url, err)
 	}
+
 	for _, refusal := range []error{mvcc.ErrCompacted, mvcc.ErrFutureRev} {
 		if resp.StatusCode != http.StatusOK && strings.TrimSpace(string(body)) == refusal.Error() {
 			return Hash{}, refusal
@@ -112,6 +118,7 @@ func AskHash(ctx context.Context, client *http.Client, peerURL string, cluster i
 	if theirs := resp.Header.Get(clusterIDHeader); theirs != cluster.String() {
 		return Hash{}, fmt.Errorf("%s belongs to cluster %.20q, not to %s", url, theirs, cluster)
 	}
+
 	var response hashResponse
 	if err := json.Unmarshal(body, &response); err != nil {
 		return Hash{}, fmt.Errorf("decode the response from %s: %w", url, err)

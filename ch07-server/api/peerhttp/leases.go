@@ -14,34 +14,38 @@ import (
 	"insideetcd/ch06-storage/lease"
 )
 
-// A member that does not lead sends lease requests to the leader, over plain HTTP on its peer
-// URLs: a POST of a protobuf message, answered by another one. Ask is the client side.
+// A member that is not the leader forwards lease requests to the leader's peer URLs. Each one is a
+// POST of a protobuf message, and so is the response. Ask is the client side.
 
-// The paths to renew a lease, and to get its remaining TTL.
 const (
-	LeasePrefix         = "/leases"
+	// LeasePrefix is the path for renewing a lease.
+	LeasePrefix = "/leases"
+
+	// LeaseInternalPrefix is the path for looking up a lease's remaining TTL.
 	LeaseInternalPrefix = "/leases/internal"
 
-	// maxLeaseRequest is the largest lease request, in bytes: an ID and a flag. Etcd has no limit
-	// (regression Q3).
+	// maxLeaseRequest is the maximum size of a lease request in bytes. A real one holds only an ID
+	// and a flag. etcd has no such limit (regression Q3).
 	maxLeaseRequest = 64 << 10
 )
 
-// Lessor renews and looks up leases if this member leads; otherwise it returns
-// lease.ErrNotPrimary. If the member cannot apply in time what was committed before the request,
-// the error has a method Timeout that returns true. etcdserver.EtcdServer implements it.
+// A Lessor renews and looks up leases on the leader. It is implemented by etcdserver.EtcdServer.
+//
+// Its methods return lease.ErrNotPrimary if this member is not the leader. If the member takes too
+// long to apply the entries committed before the request, they return an error with a Timeout
+// method that reports true.
 type Lessor interface {
 	RenewHere(ctx context.Context, id lease.ID) (ttlSeconds int64, err error)
 	TimeToLiveHere(ctx context.Context, r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error)
 }
 
-// Message is a request or response of the API.
+// A Message is a protobuf request or response.
 type Message interface {
 	MarshalVT() ([]byte, error)
 	UnmarshalVT([]byte) error
 }
 
-// renew renews a lease: POST /leases.
+// renew serves POST /leases, which renews a lease.
 func (h *handler) renew(w http.ResponseWriter, r *http.Request) {
 	var request pb.LeaseKeepAliveRequest
 	h.serveLease(w, r, &request, func() (Message, error) {
@@ -50,7 +54,7 @@ func (h *handler) renew(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// timeToLive returns the remaining TTL of a lease: POST /leases/internal.
+// timeToLive serves POST /leases/internal, which returns the remaining TTL of a lease.
 func (h *handler) timeToLive(w http.ResponseWriter, r *http.Request) {
 	var request leasepb.LeaseInternalRequest
 	h.serveLease(w, r, &request, func() (Message, error) {
@@ -62,12 +66,14 @@ func (h *handler) timeToLive(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// serveLease reads a request, calls respond, and writes its result with the status codes of etcd 3.4.
+// serveLease decodes the request body into the given message, calls respond, and writes its result
+// with the same status codes as etcd 3.4.
 func (h *handler) serveLease(w http.ResponseWriter, r *http.Request, into Message, respond func() (Message, error)) {
 	if r.Method != http.MethodPost {
 		http.Error(w, "Method Not Allowed", http.StatusMethodNotAllowed)
 		return
 	}
+
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxLeaseRequest))
 	if err != nil {
 		http.Error(w, "error reading body", http.StatusBadRequest)
@@ -77,6 +83,7 @@ func (h *handler) serveLease(w http.ResponseWriter, r *http.Request, into Messag
 		http.Error(w, "error unmarshalling request", http.StatusBadRequest)
 		return
 	}
+
 	resp, err := respond()
 	if err == nil {
 		body, err = resp.MarshalVT()
@@ -101,18 +108,19 @@ func isTimeout(err error) bool {
 	return errors.As(err, &timed) && timed.Timeout()
 }
 
-// maxLeaseResponse is the longest response that is read, in bytes: the keys of a lease may be many.
+// maxLeaseResponse is the maximum size of a lease response, which can list a great many keys.
 const maxLeaseResponse = rafthttp.MaxMessageBytes
 
-// Ask sends an encoded lease request to a member and decodes its response. The error is
-// lease.ErrLeaseNotFound if the member leads and the lease does not exist; after any other error
-// another member may be able to answer.
+// Ask sends an encoded lease request to url and decodes the reply into response. It returns
+// lease.ErrLeaseNotFound if the leader reports that the lease does not exist. After any other
+// error, it is worth trying again, possibly with another member.
 func Ask(ctx context.Context, client *http.Client, url string, request []byte, response Message) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(request))
 	if err != nil {
 		return err
 	}
 	req.Header.Set("Content-Type", "application/protobuf")
+
 	resp, err := client.Do(req)
 	if err != nil {
 		return err
@@ -129,6 +137,7 @@ func Ask(ctx context.Context, client *http.Client, url string, request []byte, r
 	case resp.StatusCode != http.StatusOK:
 		return fmt.Errorf("%s responded with %s: %.200s", url, resp.Status, b)
 	}
+
 	if err := response.UnmarshalVT(b); err != nil {
 		return fmt.Errorf("decode the response from %s: %w", url, err)
 	}

@@ -14,20 +14,20 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// promotePath, followed by the decimal ID of a learner, is the path for its
-// promotion.
+// promotePath is the path for promoting a learner. It is followed by the learner's ID in decimal.
 const promotePath = "/members/promote/"
 
-// maxMembersResponse is the longest list of members that is read, in bytes.
+// maxMembersResponse is the maximum size of a member list in a response, in bytes.
 const maxMembersResponse = 1 << 20
 
-// Promoter promotes a learner, if this member leads. etcdserver.EtcdServer implements it.
+// A Promoter promotes a learner if this member is the leader. It is implemented by
+// etcdserver.EtcdServer.
 type Promoter interface {
 	PromoteHere(ctx context.Context, id ids.ID) ([]*membership.Member, error)
 }
 
-// promote answers POST /members/promote/ID with all members, or with the status and text of etcd
-// 3.4 for the error.
+// promote serves POST /members/promote/ID. It responds with the new member list or, on failure,
+// with the same status and text as etcd 3.4.
 func (h *handler) promote(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodPost {
 		w.Header().Set("Allow", http.MethodPost)
@@ -35,12 +35,14 @@ func (h *handler) promote(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.Header().Set(clusterIDHeader, h.cluster.ID().String())
+
 	text := strings.TrimPrefix(r.URL.Path, promotePath)
 	id, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
 		http.Error(w, fmt.Sprintf("member %s not found in cluster", text), http.StatusNotFound)
 		return
 	}
+
 	members, err := h.self.PromoteHere(r.Context(), ids.ID(id))
 	switch {
 	case errors.Is(err, membership.ErrIDNotFound):
@@ -57,15 +59,17 @@ func (h *handler) promote(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// AskPromotion asks the member at a peer URL to promote a learner. The errors
-// membership.ErrIDNotFound, ErrMemberNotLearner and ErrLearnerNotReady are responses of that member;
-// after any other error another member may be able to answer.
+// AskPromotion asks the member at peerURL to promote a learner, and returns the new member list. If
+// that member refuses, the error is membership.ErrIDNotFound, ErrMemberNotLearner or
+// ErrLearnerNotReady. After any other error, it is worth trying again, possibly with another
+// member.
 func AskPromotion(ctx context.Context, client *http.Client, peerURL string, id ids.ID) ([]*membership.Member, error) {
 	url := peerURL + promotePath + strconv.FormatUint(uint64(id), 10)
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, nil)
 	if err != nil {
 		return nil, err
 	}
+
 	resp, err := client.Do(req)
 	if err != nil {
 		return nil, err
@@ -75,6 +79,7 @@ func AskPromotion(ctx context.Context, client *http.Client, peerURL string, id i
 	if err != nil {
 		return nil, fmt.Errorf("read the response from %s: %w", url, err)
 	}
+
 	refusals := []error{membership.ErrIDNotFound, membership.ErrLearnerNotReady, membership.ErrMemberNotLearner}
 	for _, refusal := range refusals {
 		if resp.StatusCode != http.StatusOK && strings.TrimSpace(string(body)) == refusal.Error() {
@@ -84,6 +89,7 @@ func AskPromotion(ctx context.Context, client *http.Client, peerURL string, id i
 	if resp.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("%s responded with %s: %.200s", url, resp.Status, body)
 	}
+
 	var members []*membership.Member
 	if err := json.Unmarshal(body, &members); err != nil {
 		return nil, fmt.Errorf("decode the response from %s: %w", url, err)

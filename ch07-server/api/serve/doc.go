@@ -1,20 +1,18 @@
-// Package serve adds listeners, gRPC and HTTP to a ch07 server (book §7.3.2). It owns the sockets and
-// their goroutines, and does not depend on keys or Raft.
+// Package serve runs the gRPC and HTTP servers on a member's listeners (book §7.3.2). It owns the
+// sockets and their goroutines, and knows nothing about keys or Raft.
 //
 //	client URL ──▶ listener ──▶ first bytes? ── a gRPC client ───▶ gRPC ◀──────────────────┐ application/grpc
 //	                                         └─ anything else ───▶ net/http: /health … ────┘
 //	peer URL ────▶ listener ──────────────────────────────────────▶ net/http: /members /version
 //	metrics URL ─▶ listener ──────────────────────────────────────▶ net/http: /health /metrics
 //
-// One client port serves gRPC and HTTP, because clients, load balancers and curl use the same address.
-// The first bytes decide (protocol.go). The connection of a gRPC client gets grpc-go's own transport;
-// with net/http's HTTP/2 a call needs more than twice the CPU time. All others go to net/http. There
-// the content type of each request decides, because a proxy sends both kinds on one connection.
+// A single client port serves both gRPC and HTTP, because clients, load balancers and curl all use
+// the same address. The first bytes of a connection decide where it goes. A gRPC client is handed
+// to grpc-go's own transport, because a call through the HTTP/2 server in net/http takes more than
+// twice the CPU time. Everything else goes to net/http. There each request is routed by its content
+// type, because a proxy may send both kinds on one connection.
 //
-// The files, in the order of reading:
-//
-//	server.go    the Server for clients, its listeners and their goroutines
-//	split.go     two protocols on one listener
-//	protocol.go  what the first bytes and the TLS state of a connection say
-//	ports.go     the servers for peers and for monitoring
+// Start reading with server.go, which has the [Server] for clients. Then split.go divides one
+// listener between two protocols, protocol.go recognizes those protocols, and ports.go has the
+// servers for peers and for monitoring.
 package serve

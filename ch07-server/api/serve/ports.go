@@ -11,11 +11,12 @@ import (
 	"insideetcd/ch07-server/api/limit"
 )
 
-// Peers serves the other members until Stop. Listeners may be added while it runs.
+// Peers is the HTTP server for requests from other members. Listeners may be added while it is
+// running.
 //
-// It can run before the member does: until Answer it returns status 503 to every request. The members
-// of a new cluster start at the same time and request each other's identity. With a 503 they continue
-// at once; without any response all of them would wait.
+// It can be started before the member exists, and responds with status 503 until Answer is called.
+// That matters when the members of a new cluster start together and query each other. A 503 lets
+// them continue immediately, whereas without any response they would all wait for a timeout.
 type Peers struct {
 	loops
 	lg      *slog.Logger
@@ -23,18 +24,19 @@ type Peers struct {
 	handler atomic.Pointer[http.Handler]
 }
 
-// NewPeers returns a server without a listener. nil logs to slog's default.
+// NewPeers returns a peer server that has no listeners yet. If lg is nil, slog.Default() is used.
 func NewPeers(lg *slog.Logger) *Peers {
 	p := &Peers{loops: newLoops(), lg: lg}
 	p.http = rafthttp.Server(lg, p)
 	return p
 }
 
-// Answer makes h handle the requests from now on.
+// Answer makes h handle all requests from now on.
 func (p *Peers) Answer(h http.Handler) { p.handler.Store(&h) }
 
-// ServeHTTP calls the handler. Unlike a client's request, a peer's protects its connection before the
-// body has arrived, because the body may be a snapshot of several gigabytes.
+// ServeHTTP passes the request to the current handler. Unlike a client's request, a peer's request
+// protects its connection (see package limit) even before the body has arrived, because the body
+// may be a snapshot of several gigabytes.
 func (p *Peers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	request := limit.NewRequest(r.Context())
 	request.Serve()
@@ -47,11 +49,11 @@ func (p *Peers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	http.Error(w, "this member is still starting", http.StatusServiceUnavailable)
 }
 
-// Serve serves HTTP to peers on l, with the peers' time limits for each read and write.
-// It returns at once.
+// Serve starts serving peers on l in the background. Each read and write is subject to rafthttp's
+// timeouts.
 func (p *Peers) Serve(l net.Listener) { p.serveLimited(l, rafthttp.Listener(l)) }
 
-// ServeTLS does the same over TLS. An error means wrong TLS settings.
+// ServeTLS is like Serve, but uses TLS. It returns an error if the TLS settings are invalid.
 func (p *Peers) ServeTLS(l net.Listener, info transport.TLSInfo) error {
 	secured, err := transport.TLSListener(p.lg, rafthttp.Listener(l), info)
 	if err == nil {
@@ -64,21 +66,21 @@ func (p *Peers) serveLimited(l, limited net.Listener) {
 	p.serve(l, nil, func() error { return p.http.Serve(limited) })
 }
 
-// Stop closes all connections and waits for the goroutines of p.
+// Stop closes all listeners and connections, and waits for the serving goroutines to exit.
 func (p *Peers) Stop() {
 	p.beginStop()
 	_ = p.http.Close()
 	p.wait()
 }
 
-// Web serves only HTTP, for monitoring and probes, until Stop. It has separate ports, so that these
-// need no certificate and continue while clients are disconnected.
+// Web is a plain HTTP server for monitoring and health probes. It has ports of its own, so that
+// those need no certificate and keep working while clients are being disconnected.
 type Web struct {
 	loops
 	http *http.Server
 }
 
-// NewWeb returns a server for h, without a listener. nil logs to slog's default.
+// NewWeb returns a server for h that has no listeners yet. If lg is nil, slog.Default() is used.
 func NewWeb(lg *slog.Logger, h http.Handler) *Web {
 	if lg == nil {
 		lg = slog.Default()
@@ -86,12 +88,12 @@ func NewWeb(lg *slog.Logger, h http.Handler) *Web {
 	return &Web{loops: newLoops(), http: httpServer(lg, limit.Protect(h))}
 }
 
-// Serve serves on l. It returns at once.
+// Serve starts serving on l in the background.
 func (w *Web) Serve(l net.Listener) {
 	w.serve(l, nil, func() error { return w.http.Serve(l) })
 }
 
-// Stop closes all connections and waits for the goroutines of w.
+// Stop closes all listeners and connections, and waits for the serving goroutines to exit.
 func (w *Web) Stop() {
 	w.beginStop()
 	_ = w.http.Close()

@@ -15,23 +15,25 @@ import (
 	"insideetcd/ch04-rafthttp/transport"
 )
 
-// A protocol recognises clients by their first bytes. decided is true when further bytes cannot
-// change the result.
+// A protocol reports whether a connection whose first bytes are head speaks some particular
+// protocol. It returns decided as false if it needs more bytes to tell.
 type protocol func(c net.Conn, head []byte) (speaks, decided bool)
 
-// handshakeRecord is the first byte of a TLS connection (RFC 8446 §5.1), and only of those.
+// handshakeRecord is the first byte of every TLS connection (RFC 8446 §5.1). No HTTP request starts
+// with it.
 const handshakeRecord = 0x16
 
 func overTLS(_ net.Conn, head []byte) (speaks, decided bool) {
 	return len(head) > 0 && head[0] == handshakeRecord, len(head) > 0
 }
 
-// onlyGRPC recognises connections that carry nothing but gRPC. Without TLS these are all that begin
-// with the preface of HTTP/2 (RFC 9113 §3.4), as in etcd.
+// onlyGRPC recognizes connections that will carry nothing but gRPC. Without TLS it assumes, as etcd
+// does, that this is true of every connection that begins with the HTTP/2 preface (RFC 9113 §3.4).
 //
-// With TLS, browsers and proxies use HTTP/2 too, and a proxy mixes gRPC with other requests on one
-// connection. Its first request would not show that, and a gRPC client sends none before it has the
-// server's settings. So the client's settings decide. In doubt the result is false: net/http serves
+// With TLS, browsers and proxies use HTTP/2 too, and a proxy may mix gRPC and other requests on one
+// connection. Looking at the first request would not reveal that, and a gRPC client sends no
+// request anyway until it has received the server's settings. The decision is therefore based on
+// the client's SETTINGS frame. When in doubt, onlyGRPC returns false, because net/http can serve
 // gRPC too, only more slowly.
 func onlyGRPC(c net.Conn, head []byte) (speaks, decided bool) {
 	frame, isHTTP2 := bytes.CutPrefix(head, []byte(http2.ClientPreface))
@@ -43,17 +45,19 @@ func onlyGRPC(c net.Conn, head []byte) (speaks, decided bool) {
 	case slices.Contains(transport.OfferedProtocols(c), "http/1.1"):
 		return false, true
 	}
+
 	rest := bytes.NewBuffer(frame)
-	header, err := http2.ReadFrameHeader(rest) // the first frame has the settings
+	header, err := http2.ReadFrameHeader(rest) // the first frame is always SETTINGS
 	if err != nil || rest.Len() < int(header.Length) {
 		return false, false
 	}
 	return areSettingsOfGRPC(rest.Next(int(header.Length))), true
 }
 
-// areSettingsOfGRPC knows the settings of gRPC's libraries. Those for Go and Node change at most two
-// sizes. Those for Java and C (with Python, Ruby and PHP) allow the server no streams of its own.
-// haproxy, nginx, curl and net/http do neither.
+// areSettingsOfGRPC reports whether the payload of a SETTINGS frame looks as if it came from a gRPC
+// library. The libraries for Go and Node set nothing but the window size and the header list size.
+// Those for Java and C (which Python, Ruby and PHP use) forbid the server to open streams. haproxy,
+// nginx, curl and net/http match neither.
 func areSettingsOfGRPC(settings []byte) bool {
 	const settingBytes = 6 // an ID and a value (RFC 9113 §6.5.1)
 	onlySizes := true
@@ -68,9 +72,9 @@ func areSettingsOfGRPC(settings []byte) bool {
 	return onlySizes
 }
 
-// Credentials give a gRPC server the TLS state of connections whose handshake is done, so that a call
-// knows the certificate of its client. They do not encrypt anything: the listener has done so, and a
-// connection without TLS stays without.
+// Credentials returns gRPC transport credentials for connections whose TLS handshake, if any, the
+// listener has already done. They encrypt nothing themselves. They only expose the TLS state, so
+// that a call can see its client's certificate.
 func Credentials() credentials.TransportCredentials { return establishedTLS{} }
 
 type establishedTLS struct{}
@@ -86,7 +90,7 @@ func (establishedTLS) ServerHandshake(c net.Conn) (net.Conn, credentials.AuthInf
 	return c, plain{credentials.CommonAuthInfo{SecurityLevel: credentials.NoSecurity}}, nil
 }
 
-// tlsOf returns the TLS state of an accepted connection, nil without TLS.
+// tlsOf returns the TLS state of an accepted connection, or nil if it does not use TLS.
 func tlsOf(c net.Conn) *tls.ConnectionState {
 	if s, ok := c.(*sniffed); ok {
 		c = s.Conn
@@ -103,7 +107,7 @@ type plain struct{ credentials.CommonAuthInfo }
 
 func (plain) AuthType() string { return "none" }
 
-// ClientHandshake returns an error: these credentials are for a server.
+// ClientHandshake always fails, because these credentials are only for servers.
 func (establishedTLS) ClientHandshake(context.Context, string, net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	return nil, nil, errors.New("serve: these credentials are for a server")
 }

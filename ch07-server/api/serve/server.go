@@ -21,15 +21,19 @@ import (
 )
 
 const (
-	// headerTimeout limits the time in which an HTTP client sends the header of a request. There is no
-	// limit for whole requests, because peers send streams.
+	// headerTimeout is how long an HTTP client may take to send the header of a request. There is
+	// no limit on the whole request, because watches and other streams are open-ended.
 	headerTimeout = 5 * time.Second
-	headerBytes   = 64 << 10
-	// httpDrainTimeout limits the time of running HTTP requests when the server stops.
+
+	// headerBytes is the maximum size of a request header.
+	headerBytes = 64 << 10
+
+	// httpDrainTimeout is how long HTTP requests in progress may take to finish when the server
+	// stops.
 	httpDrainTimeout = 500 * time.Millisecond
 )
 
-// Server serves clients until Stop. Listeners may be added while it runs.
+// A Server serves gRPC and HTTP to clients. Listeners may be added while it is running.
 type Server struct {
 	loops
 	lg     *slog.Logger
@@ -37,37 +41,43 @@ type Server struct {
 	client *http.Server
 }
 
-// New returns a Server with g and clientHTTP, without a listener. nil logs to slog's default.
+// New returns a Server that passes gRPC calls to g and all other requests to clientHTTP. It has no
+// listeners yet. If lg is nil, slog.Default() is used.
 func New(lg *slog.Logger, g *grpc.Server, clientHTTP http.Handler) *Server {
 	if lg == nil {
 		lg = slog.Default()
 	}
+
 	handler := route(g, limit.Protect(clientHTTP))
 	s := &Server{loops: newLoops(), lg: lg, grpc: g, client: httpServer(lg, handler)}
 	s.client.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
 		return context.WithValue(ctx, connKey{}, c)
 	}
+
 	s.client.Protocols = new(http.Protocols)
 	s.client.Protocols.SetHTTP1(true)
 	s.client.Protocols.SetHTTP2(true)
-	s.client.Protocols.SetUnencryptedHTTP2(true) // net/http does not see the TLS below the splitter
+	s.client.Protocols.SetUnencryptedHTTP2(true) // the splitter hides TLS from net/http
 	return s
 }
 
-// SetMaxStreams sets the number of open requests on an HTTP/2 connection that net/http serves; the
-// gRPC server has its own. It is called BEFORE there is a listener.
+// SetMaxStreams limits the number of concurrent requests on an HTTP/2 connection that net/http
+// serves. The gRPC server has a separate limit. SetMaxStreams must be called before any listener is
+// added.
 func (s *Server) SetMaxStreams(n uint32) {
 	s.client.HTTP2 = &http.HTTP2Config{MaxConcurrentStreams: int(min(n, math.MaxInt32))}
 }
 
 type connKey struct{}
 
-// route passes gRPC calls that come from the splitter to g, and all other requests to h. It adds the
-// TLS state, which net/http does only for a *tls.Conn.
+// route returns a handler that passes gRPC calls to g, if they arrived on a listener that serves
+// both protocols, and all other requests to h. It also sets r.TLS, which net/http does only for an
+// unwrapped *tls.Conn.
 func route(g *grpc.Server, h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c := r.Context().Value(connKey{}).(net.Conn)
 		r.TLS = tlsOf(c)
+
 		_, isSplit := c.(*sniffed)
 		if isSplit && r.ProtoMajor == 2 && strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
 			g.ServeHTTP(w, r)
@@ -86,7 +96,8 @@ func httpServer(lg *slog.Logger, h http.Handler) *http.Server {
 	}
 }
 
-// ServeClients serves gRPC and HTTP on l, which may be a transport.TLSListener. It returns at once.
+// ServeClients starts serving gRPC and HTTP on l in the background. l may be a
+// [transport.TLSListener].
 func (s *Server) ServeClients(l net.Listener) {
 	split := newSplitter(l, onlyGRPC)
 	s.serve(l, split.close,
@@ -95,8 +106,9 @@ func (s *Server) ServeClients(l net.Listener) {
 		split.serve)
 }
 
-// ServeMixed serves clients with TLS and clients without on l, so that clients can change to TLS one
-// by one. It returns at once. An error means wrong TLS settings.
+// ServeMixed is like ServeClients, but accepts both TLS and plaintext connections on l, so that
+// clients can be migrated to TLS one at a time. It returns an error if the TLS settings are
+// invalid.
 func (s *Server) ServeMixed(l net.Listener, info transport.TLSInfo) error {
 	split := newSplitter(l, overTLS)
 	secured, err := transport.TLSListener(s.lg, split.matching, info)
@@ -109,26 +121,29 @@ func (s *Server) ServeMixed(l net.Listener, info transport.TLSInfo) error {
 	return nil
 }
 
-// ServeWeb serves only HTTP on l. It returns at once.
+// ServeWeb starts serving only HTTP on l in the background.
 func (s *Server) ServeWeb(l net.Listener) {
 	s.serve(l, nil, func() error { return s.client.Serve(l) })
 }
 
-// ServeGRPC serves only gRPC on l. It returns at once.
+// ServeGRPC starts serving only gRPC on l in the background.
 func (s *Server) ServeGRPC(l net.Listener) {
 	s.serve(l, nil, func() error { return s.grpc.Serve(l) })
 }
 
-// StopClients stops serving clients: it accepts no new connections, waits for running calls until ctx
-// ends, and then closes the rest. Watches and other streams have to be ended by their server. HTTP has
-// less time: its requests are short, and a connection with an incomplete request would never end.
+// StopClients shuts down gracefully. It stops accepting connections, waits for the calls in
+// progress until ctx is done, and then closes whatever is left. Watches and other streams have to
+// be ended by the services that own them. HTTP requests get less time, because they are short and
+// an incomplete one would otherwise never finish.
 func (s *Server) StopClients(ctx context.Context) {
 	s.beginStop()
+
 	// HTTP stops first, because GracefulStop cancels the calls that came through net/http.
 	short, cancel := context.WithTimeout(ctx, httpDrainTimeout)
 	defer cancel()
-	_ = s.client.Shutdown(short) // after the timeout, Close ends the rest
+	_ = s.client.Shutdown(short) // if this times out, Close takes care of the rest
 	_ = s.client.Close()
+
 	graceful := make(chan struct{})
 	go func() {
 		defer close(graceful)
@@ -142,17 +157,17 @@ func (s *Server) StopClients(ctx context.Context) {
 	}
 }
 
-// Stop closes the remaining connections and waits for the goroutines of s.
+// Stop closes all remaining connections, and waits for the serving goroutines to exit.
 func (s *Server) Stop() {
 	s.beginStop()
-	_ = s.client.Close() // first: gRPC waits for its calls, which may be blocked in a write of net/http
+	_ = s.client.Close() // comes first because gRPC waits for calls that may be blocked in net/http
 	s.grpc.Stop()
 	s.wait()
 }
 
-// Listen opens the listener for a URL: http://HOST:PORT is a TCP port, unix://PATH a socket. https and
-// unixs are the same; the caller adds TLS. Listen is separate so that a port in use is found before
-// anything is written to disk.
+// Listen opens a TCP listener for http://HOST:PORT, or a Unix socket for unix://PATH. It treats
+// https and unixs the same way, and leaves it to the caller to add TLS. Listening is separate from
+// serving so that a port that is already in use is detected before anything is written to disk.
 func Listen(u url.URL) (net.Listener, error) {
 	addr := u.Host
 	if u.Scheme == "unix" || u.Scheme == "unixs" {
@@ -163,14 +178,15 @@ func Listen(u url.URL) (net.Listener, error) {
 	case err == nil:
 		return l, nil
 	case errors.Is(err, syscall.EADDRINUSE):
-		return nil, fmt.Errorf("cannot listen on %s: %w; stop the process that uses it or choose another URL", u.String(), err)
+		return nil, fmt.Errorf("cannot listen on %s: %w; stop the process that uses it or choose another URL",
+			u.String(), err)
 	}
 	return nil, fmt.Errorf("cannot listen on %s: %w", u.String(), err)
 }
 
-// loops are the goroutines that serve listeners.
+// loops manages the goroutines that serve a server's listeners.
 type loops struct {
-	errc chan error // the first failure of a listener
+	errc chan error // receives the first error from any listener
 	wg   sync.WaitGroup
 
 	mu        sync.Mutex
@@ -181,8 +197,8 @@ type loops struct {
 
 func newLoops() loops { return loops{errc: make(chan error, 1)} }
 
-// serve runs each function of run in its own goroutine, with connections of l. beginStop calls
-// stopAccepting, if it is not nil.
+// serve runs each function in run in a goroutine of its own, to serve the connections from l. If
+// stopAccepting is not nil, beginStop will call it.
 func (s *loops) serve(l net.Listener, stopAccepting func(), run ...func() error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -190,10 +206,12 @@ func (s *loops) serve(l net.Listener, stopAccepting func(), run ...func() error)
 		_ = l.Close()
 		return
 	}
+
 	s.listeners = append(s.listeners, l)
 	if stopAccepting != nil {
 		s.closers = append(s.closers, stopAccepting)
 	}
+
 	s.wg.Add(len(run))
 	for _, loop := range run {
 		go func() {
@@ -203,7 +221,7 @@ func (s *loops) serve(l net.Listener, stopAccepting func(), run ...func() error)
 	}
 }
 
-// ended reports a loop that ended without being stopped.
+// ended is called when a loop returns. It reports err, unless the server is being stopped.
 func (s *loops) ended(l net.Listener, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -212,11 +230,11 @@ func (s *loops) ended(l net.Listener, err error) {
 	}
 	select {
 	case s.errc <- fmt.Errorf("serving %s: %w", l.Addr(), err):
-	default: // the first failure already ends the server
+	default: // an earlier error is already waiting
 	}
 }
 
-// Err delivers the first failure of a listener before Stop.
+// Err returns a channel that receives an error if a listener fails before Stop is called.
 func (s *loops) Err() <-chan error { return s.errc }
 
 // beginStop stops accepting connections.
@@ -225,6 +243,7 @@ func (s *loops) beginStop() {
 	s.stopping = true
 	closers := s.closers
 	s.mu.Unlock()
+
 	for _, stopAccepting := range closers {
 		stopAccepting()
 	}
@@ -235,8 +254,9 @@ func (s *loops) wait() {
 	s.mu.Lock()
 	listeners := s.listeners
 	s.mu.Unlock()
+
 	for _, l := range listeners {
-		_ = l.Close() // most are closed already
+		_ = l.Close() // most have been closed already
 	}
 	s.wg.Wait()
 }

@@ -8,24 +8,24 @@ import (
 )
 
 const (
-	// A client has sniffTimeout to show its protocol, in at most sniffBytes.
+	// A client must reveal its protocol within sniffTimeout, and within its first sniffBytes bytes.
 	sniffTimeout = 5 * time.Second
 	sniffBytes   = 128
 
-	// maxAcceptPause is the longest pause after a failed accept: the process may be out of
-	// file descriptors for a while.
+	// maxAcceptPause is the longest pause before retrying after Accept has failed, which happens
+	// when the process has run out of file descriptors.
 	maxAcceptPause = time.Second
 )
 
-// splitter distributes the connections of one listener to two queues: those of clients with a
-// protocol, and all others.
+// A splitter divides the connections from one listener between two queues. Those that speak a given
+// protocol go to matching, and all others go to rest.
 //
-// Invariants
-//
-//  1. Nothing is lost: the bytes that were read to decide are read again from the accepted connection.
-//  2. A connection belongs to one owner: the splitter while it is pending, then the queue,
-//     then the caller of Accept. close closes those of the splitter and the queues.
-//  3. A silent connection does not delay others, and close does not wait for it.
+// Invariants:
+//  1. No data is lost. The bytes that were read to make the decision are returned again by the
+//     accepted connection.
+//  2. A connection has one owner at a time: first the splitter, then a queue, and finally the
+//     caller of Accept. Closing the splitter closes the connections that it and its queues own.
+//  3. A connection that sends nothing delays neither the other connections nor close.
 type splitter struct {
 	l              net.Listener
 	protocol       protocol
@@ -33,7 +33,7 @@ type splitter struct {
 
 	mu      sync.Mutex
 	closed  bool
-	pending map[net.Conn]struct{} // not decided yet
+	pending map[net.Conn]struct{} // connections whose protocol is not known yet
 	wg      sync.WaitGroup
 }
 
@@ -47,7 +47,8 @@ func newSplitter(l net.Listener, p protocol) *splitter {
 	}
 }
 
-// serve accepts until the listener is closed, and returns its error; nil after close.
+// serve accepts connections until the listener is closed. It returns nil if that was done by close,
+// and the listener's error otherwise.
 func (s *splitter) serve() error {
 	defer s.wg.Wait()
 	pause := time.Duration(0)
@@ -68,7 +69,7 @@ func (s *splitter) serve() error {
 	}
 }
 
-// admit starts to read from a new connection.
+// admit starts a goroutine that dispatches a new connection.
 func (s *splitter) admit(c net.Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -76,6 +77,7 @@ func (s *splitter) admit(c net.Conn) {
 		_ = c.Close()
 		return
 	}
+
 	s.pending[c] = struct{}{}
 	s.wg.Add(1)
 	go func() {
@@ -84,7 +86,7 @@ func (s *splitter) admit(c net.Conn) {
 	}()
 }
 
-// dispatch reads the protocol of a connection and puts it into a queue.
+// dispatch determines the protocol of a connection, and puts it in the corresponding queue.
 func (s *splitter) dispatch(c net.Conn) {
 	head, speaks, err := sniff(c, s.protocol)
 	s.mu.Lock()
@@ -94,6 +96,7 @@ func (s *splitter) dispatch(c net.Conn) {
 		_ = c.Close()
 		return
 	}
+
 	to := s.rest
 	if speaks {
 		to = s.matching
@@ -101,11 +104,12 @@ func (s *splitter) dispatch(c net.Conn) {
 	to.put(&sniffed{Conn: c, head: head})
 }
 
-// sniff reads until the protocol is decided.
+// sniff reads from c until p can tell whether c speaks it. It returns the bytes that it has read.
 func sniff(c net.Conn, p protocol) (head []byte, speaks bool, err error) {
 	if err := c.SetReadDeadline(time.Now().Add(sniffTimeout)); err != nil {
 		return nil, false, err
 	}
+
 	buf := make([]byte, sniffBytes)
 	n := 0
 	for {
@@ -126,20 +130,22 @@ func (s *splitter) isClosed() bool {
 	return s.closed
 }
 
-// close ends serve. Connections that were accepted from its queues stay open.
+// close makes serve return. Connections that have already been accepted from the queues stay open.
 func (s *splitter) close() {
 	s.mu.Lock()
 	s.closed = true
 	for c := range s.pending {
-		_ = c.Close() // makes its sniff return
+		_ = c.Close() // interrupts sniff
 	}
 	s.mu.Unlock()
+
 	_ = s.l.Close()
 	_ = s.matching.Close()
 	_ = s.rest.Close()
 }
 
-// sniffed is a connection whose first bytes were read already.
+// sniffed is a connection from which head has already been read. It returns those bytes again
+// before any others.
 type sniffed struct {
 	net.Conn
 	head []byte
@@ -154,7 +160,7 @@ func (c *sniffed) Read(b []byte) (int, error) {
 	return c.Conn.Read(b)
 }
 
-// queue is a net.Listener of connections from the splitter.
+// A queue is a [net.Listener] that gets its connections from a splitter.
 type queue struct {
 	addr  net.Addr
 	conns chan net.Conn
@@ -166,7 +172,7 @@ func newQueue(addr net.Addr) *queue {
 	return &queue{addr: addr, conns: make(chan net.Conn), done: make(chan struct{})}
 }
 
-// put passes c to Accept, or closes it after Close.
+// put hands c to a caller of Accept. If the queue is closed first, it closes c instead.
 func (q *queue) put(c net.Conn) {
 	select {
 	case q.conns <- c:

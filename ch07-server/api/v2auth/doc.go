@@ -1,33 +1,32 @@
-// Package v2auth checks permissions for the v2 API: users with passwords, and roles that name the
-// keys they may read and write. It is independent of the users and roles of the v3 API (package
-// auth); only bcrypt is shared.
+// Package v2auth implements authentication and permissions for the v2 API. Its users and roles are
+// separate from those of the v3 API (package auth), with which it shares only the bcrypt code.
 //
-// Vocabulary. A user has roles. A role has patterns of keys, one list for reading and one for
-// writing. A user with the role root may do everything, including the management of users, roles
-// and members; the user root always has it. A client without credentials has the role guest.
+// A user has a password and a list of roles. A role has two lists of key patterns, one for reading
+// and one for writing. The root role permits everything, including managing users, roles and
+// members, and the user named root always has it. A client without credentials has the guest role.
 //
-// The life of a request while authentication is on: the server asks Store.MayUseKey or
-// Store.MayManage. The user is identified by HTTP basic authentication or, without an
-// Authorization header, by the client certificate. The user and the roles are read from this
-// member's own tree, so a change is valid as soon as it is applied.
+// For each request, the server calls [Store.MayUseKey] or [Store.MayManage]. They identify the user
+// by HTTP basic authentication or, if there is no Authorization header, by the client certificate.
+// They read the user and the roles from this member's own tree, so a change takes effect as soon as
+// it has been applied.
 //
-// Everything is kept in the v2 tree below /2, beside the namespaces of the cluster (/0) and of
-// the keys (/1), in the JSON of etcd 3.4:
+// Everything is stored in the v2 tree under /2, next to the cluster's own data (/0) and the
+// clients' keys (/1), in the same JSON format as in etcd 3.4:
 //
-//	/2/enabled     true
-//	/2/users/joe   {"user":"joe","password":"$2a$10$…","roles":["reader"]}
-//	/2/roles/reader {"role":"reader","permissions":{"kv":{"read":["/a/*"],"write":null}}}
+//	/2/enabled       true
+//	/2/users/joe     {"user":"joe","password":"$2a$10$…","roles":["reader"]}
+//	/2/roles/reader  {"role":"reader","permissions":{"kv":{"read":["/a/*"],"write":null}}}
 //
-// So a change is an ordinary entry of the log, which members of etcd 3.4 apply as well, and it is
-// part of snapshots. A password is hashed BEFORE its entry is proposed: it is never in the log, in
-// the tree, or in a log line of this package.
+// A change is therefore an ordinary log entry, which etcd 3.4 members can apply too, and it is
+// included in snapshots. A password is hashed before its entry is proposed, so the plain text never
+// appears in the Raft log, in the tree or in a log message.
 //
-// The files, in the order of reading:
+// Read the files in this order:
 //
 //	users.go     users and roles, and how a change is merged into them
-//	guard.go     checks a request: who calls, and which keys the patterns permit
-//	store.go     reads and changes users and roles
-//	tree.go      where they are kept
-//	handler.go   the paths below /v2/auth
-//	password.go  hashes, and how a right password is checked only once
+//	guard.go     identifying the caller, and matching keys against patterns
+//	store.go     reading and changing users and roles
+//	tree.go      how they are stored in the tree
+//	handler.go   the paths under /v2/auth
+//	password.go  hashing passwords, and caching successful checks
 package v2auth

@@ -9,12 +9,14 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// MayUseKey reports whether the caller may read, or write, a key and with recursive all below it.
-// key is as clients name it, from "/" on, and clean; r has parsed its form.
+// MayUseKey reports whether the caller may read key or, if write is set, write it. If recursive is
+// set, that must also hold for all keys under it. key must be a clean path as the client knows it,
+// starting with "/", and ParseForm must have been called on r.
 func (s *Store) MayUseKey(r *http.Request, key string, write, recursive bool) bool {
 	if !s.Enabled() {
 		return true
 	}
+
 	who, err := s.caller(r)
 	if err == nil {
 		if strings.HasSuffix(r.URL.Path, "/") && key != "/" {
@@ -25,9 +27,9 @@ func (s *Store) MayUseKey(r *http.Request, key string, write, recursive bool) bo
 	return s.permitted(r, who, err)
 }
 
-// expiresDirectory reports whether the request gives a directory a TTL. Everything in it will
-// expire with it, so that needs permission for all of it. (In 3.4 permission for its name is
-// enough.)
+// expiresDirectory reports whether r sets a TTL on a directory. Everything in the directory will
+// expire with it, so the caller needs permission for all of its contents. (etcd 3.4 checks only the
+// directory's own name.)
 func (s *Store) expiresDirectory(r *http.Request, key string) bool {
 	if r.Method != http.MethodPut || r.Form.Get("ttl") == "" {
 		return false
@@ -48,7 +50,7 @@ func (s *Store) MayManage(r *http.Request) bool {
 	return s.permitted(r, who, err)
 }
 
-// IsUser reports whether authentication is on and the caller has proved to be one of the users.
+// IsUser reports whether authentication is enabled and the caller has authenticated as a user.
 func (s *Store) IsUser(r *http.Request) bool {
 	if !s.Enabled() {
 		return false
@@ -57,6 +59,7 @@ func (s *Store) IsUser(r *http.Request) bool {
 	return err == nil && who.User != ""
 }
 
+// permitted reports whether err is nil, and logs the denial if it is not.
 func (s *Store) permitted(r *http.Request, who User, err error) bool {
 	if err != nil {
 		s.lg.Warn("refused a v2 request", "method", r.Method, "path", r.URL.Path, "user", who.User, "reason", err)
@@ -64,16 +67,17 @@ func (s *Store) permitted(r *http.Request, who User, err error) bool {
 	return err == nil
 }
 
-// checkKey returns an error unless the roles of who together permit the key.
+// checkKey returns an error unless the user's roles, taken together, permit access to key.
 func (s *Store) checkKey(who User, key string, write, recursive bool) error {
 	if slices.Contains(who.Roles, Root) {
 		return nil
 	}
+
 	var patterns []string
 	for _, name := range who.Roles {
 		role, err := s.Role(name)
 		if err != nil {
-			continue // it was deleted
+			continue // the role has been deleted
 		}
 		if write {
 			patterns = append(patterns, role.Permissions.KV.Write...)
@@ -87,8 +91,8 @@ func (s *Store) checkKey(who User, key string, write, recursive bool) error {
 	return nil
 }
 
-// caller returns the user of the request. A name with a wrong password is refused; without a name
-// the user has only the role guest.
+// caller identifies the user who made the request. Invalid credentials are an error, whereas a
+// request without any gets an anonymous user with just the guest role.
 func (s *Store) caller(r *http.Request) (User, error) {
 	if r.Header.Get("Authorization") == "" {
 		if u, err := s.User(s.commonName(r)); err == nil {
@@ -96,6 +100,7 @@ func (s *Store) caller(r *http.Request) (User, error) {
 		}
 		return User{Roles: []string{Guest}}, nil
 	}
+
 	name, password, ok := r.BasicAuth()
 	if !ok {
 		return User{}, errors.New("the Authorization header does not use basic authentication")
@@ -110,9 +115,9 @@ func (s *Store) caller(r *http.Request) (User, error) {
 	return u, nil
 }
 
-// commonName returns the common name of the client's certificate, "" if there is none or
-// certificates are not trusted. The names of the authorities that signed it do not count: one of
-// them could be the name of a user.
+// commonName returns the common name in the client's certificate, or "" if there is none or
+// certificates are not trusted. It ignores the rest of the chain, because a certificate authority's
+// name could happen to match a user's.
 func (s *Store) commonName(r *http.Request) string {
 	if !s.trustCertificates || r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {
 		return ""
@@ -120,15 +125,15 @@ func (s *Store) commonName(r *http.Request) string {
 	return r.TLS.VerifiedChains[0][0].Subject.CommonName
 }
 
-// Patterns are compared with keys as strings. A pattern matches one key or, if it ends with "*",
-// every key that begins with the part before the star:
+// Patterns are matched against keys as plain strings. A pattern matches exactly one key or, if it
+// ends in "*", every key that starts with the text before the star:
 //
-//	/a    /a
-//	/a*   /a, /ab, /a/b
-//	/a/*  /a/b, /a/b/c, but not /a
+//	/a    matches /a
+//	/a*   matches /a, /ab and /a/b
+//	/a/*  matches /a/b and /a/b/c, but not /a
 //
-// A star elsewhere is an ordinary character. Permission for the name of a directory includes
-// listing it, with the values of the files directly in it.
+// A star anywhere else is an ordinary character. Permission to read a directory includes listing
+// it, which reveals the values of the keys directly inside it.
 
 // matches reports whether a pattern matches a key.
 func matches(pattern, key string) bool {
@@ -138,9 +143,9 @@ func matches(pattern, key string) bool {
 	return pattern == key
 }
 
-// permits reports whether the patterns permit a key and, with recursive, all possible keys below
-// it. Only a pattern with a star permits these. (In etcd 3.4 the pattern /a is enough to read or
-// delete the whole directory /a.)
+// permits reports whether the patterns cover key and, if recursive is set, every possible key under
+// it. Only a pattern that ends in a star can do the latter. (In etcd 3.4, the pattern /a is enough
+// to read or delete all of directory /a.)
 func permits(patterns []string, key string, recursive bool) bool {
 	permitted, below := false, !recursive
 	everythingBelow := strings.TrimSuffix(key, "/") + "/"

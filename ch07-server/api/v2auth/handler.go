@@ -12,19 +12,19 @@ import (
 	"insideetcd/ch07-server/api/v2http"
 )
 
-// maxBody is larger than any user or role.
+// maxBody limits the size of a request body. It is ample for any user or role.
 const maxBody = 1 << 20
 
-// NewHandler returns the handler of all paths below /v2/auth/:
+// NewHandler returns the handler for the paths under /v2/auth/:
 //
-//	enable             GET PUT DELETE   whether authentication is on
-//	users, users/NAME  GET PUT DELETE   (the list: GET)
-//	roles, roles/NAME  GET PUT DELETE   (the list: GET)
+//	enable                  GET PUT DELETE  whether authentication is enabled
+//	users, roles            GET             all users or roles
+//	users/NAME, roles/NAME  GET PUT DELETE  one user or role
 //
-// While authentication is on, all but GET enable need the role root.
+// While authentication is enabled, everything except GET enable requires the root role.
 func NewHandler(s *Store) http.Handler {
 	h := handler{s}
-	mux := http.NewServeMux() // answers 404 for every other path
+	mux := http.NewServeMux()
 	mux.HandleFunc("/v2/auth/enable", func(w http.ResponseWriter, r *http.Request) {
 		h.serve(w, r, h.enable, "", "GET", "PUT", "DELETE")
 	})
@@ -37,13 +37,15 @@ func NewHandler(s *Store) http.Handler {
 
 type handler struct{ *Store }
 
-// endpoint answers a request with a status and a body, nil for none.
+// An endpoint handles a request for the named user or role. It returns the status and the body of
+// the response, or a nil body if there is none.
 type endpoint func(r *http.Request, name string) (status int, body any, err error)
 
-// directory serves the list of all users or roles, and each of them by its name.
+// directory returns a handler that passes requests for the whole list to all, and those for a
+// single name to one.
 func (h handler) directory(all, one endpoint) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		const prefix = "/v2/auth/users" // or roles, which is as long
+		const prefix = "/v2/auth/users" // "/v2/auth/roles" has the same length
 		switch name := strings.Trim(r.URL.Path[len(prefix):], "/"); {
 		case name == "":
 			h.serve(w, r, all, "", "GET")
@@ -64,6 +66,7 @@ func (h handler) serve(w http.ResponseWriter, r *http.Request, do endpoint, name
 		v2http.WriteMessage(w, http.StatusUnauthorized, "Insufficient credentials")
 		return
 	}
+
 	w.Header().Set("X-Etcd-Cluster-Id", h.server.ClusterID().String())
 	if r.ContentLength != 0 {
 		r.Body = wholeBody(w, r)
@@ -80,8 +83,8 @@ func (h handler) serve(w http.ResponseWriter, r *http.Request, do endpoint, name
 	}
 }
 
-// wholeBody reads the body BEFORE anything is proposed, so that its time limit is only for the
-// client. If the body is too long or too slow, it returns a part of it.
+// wholeBody reads the entire request body up front, before anything is proposed, and returns a
+// reader for it. If the body is too long or cannot be read, the reader returns only part of it.
 func wholeBody(w http.ResponseWriter, r *http.Request) io.ReadCloser {
 	var body []byte
 	_ = v2http.ReadBody(w, r, func() (err error) {
@@ -91,7 +94,8 @@ func wholeBody(w http.ResponseWriter, r *http.Request) io.ReadCloser {
 	return io.NopCloser(bytes.NewReader(body))
 }
 
-// fail answers with an error. The reason of an internal error is only logged.
+// fail writes an error response. The details of an internal error are logged but not sent to the
+// client.
 func (h handler) fail(w http.ResponseWriter, r *http.Request, err error) {
 	var refused *Error
 	var byTree *v2store.Error
@@ -116,13 +120,14 @@ func (h handler) enable(r *http.Request, _ string) (int, any, error) {
 	return http.StatusOK, map[string]bool{"enabled": h.Enabled()}, nil
 }
 
-// userWithRoles is a user in a response: with the permissions of its roles, and without a password.
+// userWithRoles is a user as it appears in a response, with its roles spelled out and without its
+// password.
 type userWithRoles struct {
 	User  string `json:"user"`
 	Roles []Role `json:"roles,omitempty"`
 }
 
-// users lists the users with their existing roles.
+// users lists all users, leaving out any of their roles that no longer exist.
 func (h handler) users(*http.Request, string) (int, any, error) {
 	users, err := h.Users()
 	var shown []userWithRoles
@@ -149,6 +154,7 @@ func (h handler) user(r *http.Request, name string) (int, any, error) {
 	if err != nil {
 		return 0, nil, err
 	}
+
 	shown := userWithRoles{User: u.User}
 	for _, name := range u.Roles {
 		role, err := h.Role(name)
@@ -160,13 +166,15 @@ func (h handler) user(r *http.Request, name string) (int, any, error) {
 	return http.StatusOK, shown, nil
 }
 
-// putUser creates a user if the request has roles, changes one if it grants or revokes roles, and
-// otherwise creates a user or changes the password. Only the last case answers with 201.
+// putUser creates or updates a user. A request that lists roles creates the user, and one that
+// grants or revokes roles updates it. Any other request changes the password if the user exists,
+// and creates the user if not. Only that last case responds with status 201.
 func (h handler) putUser(r *http.Request, name string) (status int, body any, err error) {
 	var wanted, stored User
 	if err := readBody(r, &wanted); err != nil {
 		return 0, nil, err
 	}
+
 	changes := len(wanted.Grant)+len(wanted.Revoke) > 0
 	status = http.StatusOK
 	_, lookupErr := h.User(name)
@@ -183,6 +191,7 @@ func (h handler) putUser(r *http.Request, name string) (status int, body any, er
 		stored, err = h.CreateUser(r.Context(), wanted)
 		status = http.StatusCreated
 	}
+
 	stored.Password = ""
 	return status, stored, err
 }
@@ -203,12 +212,13 @@ func (h handler) role(r *http.Request, name string) (int, any, error) {
 	return http.StatusOK, role, err
 }
 
-// putRole changes a role if patterns are granted or revoked, and otherwise creates one.
+// putRole updates a role if the request grants or revokes patterns, and creates it otherwise.
 func (h handler) putRole(r *http.Request, name string) (int, any, error) {
 	var wanted Role
 	if err := readBody(r, &wanted); err != nil {
 		return 0, nil, err
 	}
+
 	changes := !wanted.Grant.patterns().isEmpty() || !wanted.Revoke.patterns().isEmpty()
 	switch {
 	case wanted.Role != name:
@@ -224,8 +234,8 @@ func (h handler) putRole(r *http.Request, name string) (int, any, error) {
 
 func badBody(text string) error { return &Error{Status: http.StatusBadRequest, Text: text} }
 
-// readBody does not return details about wrong JSON: the body may contain a
-// password.
+// readBody decodes the JSON request body. Its error gives no details, because the body may contain
+// a password.
 func readBody(r *http.Request, into any) error {
 	if json.NewDecoder(r.Body).Decode(into) != nil {
 		return badBody("Invalid JSON in request body.")

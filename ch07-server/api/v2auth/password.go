@@ -11,24 +11,25 @@ import (
 	"insideetcd/ch07-server/auth"
 )
 
-// maxProven is the number of users whose checked passwords are kept in memory.
+// maxProven is the maximum number of successful password checks that are cached.
 const maxProven = 1000
 
-// passwords creates and checks bcrypt hashes, which take about 50 ms of CPU time on purpose. Basic
-// authentication sends a password with each request, so two rules are needed:
+// passwords creates and checks bcrypt hashes, which deliberately take about 50 ms of CPU time each.
+// Basic authentication sends the password with every request, so two measures keep the cost down:
 //
-//  1. A right password is hashed once. Later it is checked by a MAC with a key of this process,
-//     which is stored under its hash: a new password has a new hash, so the old MAC is not used
-//     after a change. A wrong password always needs a bcrypt hash, so guessing stays slow.
-//  2. Hashes share the semaphore of the v3 API (limit.RunBcrypt). Etcd 3.4 computes a hash for every
-//     request, all at the same time.
+//  1. A correct password goes through bcrypt only once. After that it is compared with a cached
+//     MAC, whose key never leaves this process. The cache is keyed by the bcrypt hash, so changing
+//     the password invalidates the entry. A wrong password always goes through bcrypt, which keeps
+//     guessing slow.
+//  2. The number of concurrent hashes is limited by limit.RunBcrypt, as in the v3 API. (etcd 3.4
+//     computes a hash for every request, with no limit.)
 type passwords struct {
 	cost    int
-	matches func(hash []byte, password string) bool // auth.Matches
+	matches func(hash []byte, password string) bool // auth.Matches, unless a test replaces it
 
 	key    [sha256.Size]byte
 	mu     sync.Mutex
-	proven map[string][]byte // hash of bcrypt → MAC of the password
+	proven map[string][]byte // maps a bcrypt hash to the MAC of the password that matched it
 }
 
 func newPasswords(cost int) *passwords {
@@ -44,20 +45,20 @@ func newPasswords(cost int) *passwords {
 	return p
 }
 
-// hash returns the hash to store. It fails if ctx ends while it waits for a CPU.
+// hash returns the bcrypt hash of password. It fails if ctx is done before a CPU becomes available.
 func (p *passwords) hash(ctx context.Context, password string) (hash string, err error) {
 	err = limit.RunBcrypt(ctx, func() { hash = auth.HashPassword(password, p.cost) })
 	return hash, err
 }
 
-// match reports whether password has the stored hash.
+// match reports whether password matches the stored hash.
 func (p *passwords) match(ctx context.Context, hash, password string) (ok bool) {
 	if p.isProven(hash, password) {
 		return true
 	}
+
 	err := limit.RunBcrypt(ctx, func() {
-		// If many connections of one client begin at the same time, only the first one computes the
-		// hash.
+		// Check the cache again, in case another request with the same password has just filled it.
 		if p.isProven(hash, password) {
 			ok = true
 			return
@@ -82,7 +83,7 @@ func (p *passwords) remember(hash, password string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.proven) >= maxProven {
-		clear(p.proven) // most are of changed passwords, and the others are soon checked again
+		clear(p.proven) // most entries are probably stale, and the rest will soon be added again
 	}
 	p.proven[hash] = mac
 }

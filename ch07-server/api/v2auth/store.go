@@ -16,31 +16,35 @@ import (
 // Server is the member whose v2 tree holds the users and roles.
 type Server interface {
 	ClusterID() ids.ID
-	// DoV2 sends a request through the raft log, and returns when this member has applied it.
-	// Refusals of the tree are of type *v2store.Error.
+
+	// DoV2 sends a request through the Raft log, and waits until this member has applied it. If the
+	// tree rejects the request, the error is a *v2store.Error.
 	DoV2(ctx context.Context, r *pb.Request) (*v2store.Event, error)
+
 	// GetV2 reads this member's own tree.
 	GetV2(path string, recursive bool) (*v2store.Event, error)
 }
 
-// Options are all optional.
+// Options configures a [Store]. The zero value is valid.
 type Options struct {
-	Logger *slog.Logger // nil: slog.Default()
-	// BcryptCost is for new passwords, 0 for the default.
+	Logger *slog.Logger // if nil, slog.Default() is used
+
+	// BcryptCost is the cost for hashing new passwords. If zero, auth.DefaultBcryptCost is used.
 	BcryptCost int
-	// TrustCertificates uses the common name of a verified client certificate as the user, if a
-	// request has no Authorization header (--client-cert-auth).
+
+	// TrustCertificates makes the common name in a verified client certificate count as the user
+	// name, if the request has no Authorization header (--client-cert-auth).
 	TrustCertificates bool
 }
 
-// Store reads and changes the users and roles, and checks requests by them. All methods are safe
+// A Store reads and changes the v2 users and roles, and checks requests against them. It is safe
 // for concurrent use.
 //
-// Invariants
-//  1. Users and roles are only in the tree. Store keeps nothing in memory except which passwords
-//     were right.
-//  2. A change of a user or role replaces exactly the version that was read: of two concurrent
-//     changes, the later one includes the earlier one.
+// Invariants:
+//  1. Users and roles exist only in the tree. The Store caches nothing but successful password
+//     checks.
+//  2. An update replaces exactly the version that it was based on. If two updates race, the later
+//     one is redone on top of the earlier one, so neither is lost.
 type Store struct {
 	lg                *slog.Logger
 	server            Server
@@ -48,7 +52,7 @@ type Store struct {
 	trustCertificates bool
 }
 
-// NewStore returns the Store of a member.
+// NewStore returns a Store for the users and roles in s's tree.
 func NewStore(s Server, o Options) *Store {
 	lg := o.Logger
 	if lg == nil {
@@ -57,16 +61,17 @@ func NewStore(s Server, o Options) *Store {
 	return &Store{lg: lg, server: s, passwords: newPasswords(o.BcryptCost), trustCertificates: o.TrustCertificates}
 }
 
-// Enabled reports whether authentication is on. If its file cannot be read, it counts as on.
+// Enabled reports whether authentication is enabled. To be safe, it returns true if the setting is
+// unreadable.
 func (s *Store) Enabled() bool {
 	enabled := false
 	_, err := s.read(enabledPath, &enabled)
 	return enabled || err != nil && !v2store.IsKeyNotFound(err)
 }
 
-// Enable switches authentication on. There must be a user root, because otherwise no client could
-// switch it off again. If there is no role guest, it is created with permission for all keys, so
-// that clients without a name can continue.
+// Enable enables authentication. The root user must exist, because otherwise nobody could disable
+// it again. If there is no guest role, Enable creates one with access to all keys, so that
+// anonymous clients keep working.
 func (s *Store) Enable(ctx context.Context) error {
 	if s.Enabled() {
 		return refuse(http.StatusConflict, "already enabled")
@@ -82,7 +87,7 @@ func (s *Store) Enable(ctx context.Context) error {
 	return s.setEnabled(ctx, true)
 }
 
-// Disable switches authentication off.
+// Disable disables authentication.
 func (s *Store) Disable(ctx context.Context) error {
 	if !s.Enabled() {
 		return refuse(http.StatusConflict, "already disabled")
@@ -98,7 +103,8 @@ func (s *Store) setEnabled(ctx context.Context, enabled bool) error {
 	return err
 }
 
-// Users lists the users by name. Each has all its roles, also those that do not exist.
+// Users returns all users, sorted by name. Their lists of roles may include roles that no longer
+// exist.
 func (s *Store) Users() ([]User, error) {
 	users, err := list[User](s, usersPath)
 	for i, u := range users {
@@ -107,7 +113,7 @@ func (s *Store) Users() ([]User, error) {
 	return users, err
 }
 
-// User returns one user.
+// User returns the named user.
 func (s *Store) User(name string) (User, error) {
 	u, _, err := s.user(name)
 	return u, err
@@ -122,7 +128,8 @@ func (s *Store) user(name string) (u User, index uint64, err error) {
 	return u, index, err
 }
 
-// CreateUser adds a user, whose Password is in plain text, and returns the stored user.
+// CreateUser adds a user, whose Password must be in plain text. It returns the user as stored, with
+// the hash instead.
 func (s *Store) CreateUser(ctx context.Context, u User) (User, error) {
 	if u.Password == "" {
 		return u, refuse(http.StatusBadRequest, "Cannot create user %s with an empty password", u.User)
@@ -131,6 +138,7 @@ func (s *Store) CreateUser(ctx context.Context, u User) (User, error) {
 	if err != nil {
 		return u, err
 	}
+
 	created := User{User: u.User, Password: hash, Roles: withRoot(u.User, u.Roles)}
 	err = s.create(ctx, userPath(u.User), created)
 	if v2store.IsCode(err, v2store.EcodeNodeExist) {
@@ -142,7 +150,8 @@ func (s *Store) CreateUser(ctx context.Context, u User) (User, error) {
 	return created, err
 }
 
-// UpdateUser changes the password, if change has one, and the roles by its Grant and Revoke.
+// UpdateUser applies change.Grant and change.Revoke to a user's roles, and sets the password unless
+// change.Password is empty. It returns the updated user.
 func (s *Store) UpdateUser(ctx context.Context, change User) (merged User, err error) {
 	hash := ""
 	if change.Password != "" {
@@ -152,6 +161,7 @@ func (s *Store) UpdateUser(ctx context.Context, change User) (merged User, err e
 		}
 	}
 	change.Password = hash
+
 	err = s.replace(ctx, userPath(change.User), func() (any, uint64, error) {
 		u, index, err := s.user(change.User)
 		if err == nil {
@@ -165,8 +175,7 @@ func (s *Store) UpdateUser(ctx context.Context, change User) (merged User, err e
 	return merged, err
 }
 
-// DeleteUser removes a user. While authentication is on, root cannot be
-// deleted.
+// DeleteUser deletes a user. The root user cannot be deleted while authentication is enabled.
 func (s *Store) DeleteUser(ctx context.Context, name string) error {
 	if name == Root && s.Enabled() {
 		return refuse(http.StatusForbidden, "Cannot delete root user while auth is enabled.")
@@ -181,7 +190,7 @@ func (s *Store) DeleteUser(ctx context.Context, name string) error {
 	return err
 }
 
-// Roles lists the roles by name.
+// Roles returns all roles, including root, sorted by name.
 func (s *Store) Roles() ([]Role, error) {
 	roles, err := list[Role](s, rolesPath)
 	if err != nil {
@@ -192,7 +201,7 @@ func (s *Store) Roles() ([]Role, error) {
 	return roles, nil
 }
 
-// Role returns one role.
+// Role returns the named role.
 func (s *Store) Role(name string) (Role, error) {
 	r, _, err := s.role(name)
 	return r, err
@@ -224,7 +233,8 @@ func (s *Store) CreateRole(ctx context.Context, r Role) error {
 	return err
 }
 
-// UpdateRole changes the patterns of a role by Grant and Revoke of change.
+// UpdateRole applies change.Grant and change.Revoke to a role's patterns, and returns the updated
+// role.
 func (s *Store) UpdateRole(ctx context.Context, change Role) (merged Role, err error) {
 	if change.Role == Root {
 		return merged, refuseRoot()
@@ -242,8 +252,8 @@ func (s *Store) UpdateRole(ctx context.Context, change Role) (merged Role, err e
 	return merged, err
 }
 
-// DeleteRole removes a role. Users that have it keep its name, but no
-// permissions from it.
+// DeleteRole deletes a role. Its name stays in the role lists of its users, but no longer grants
+// them anything.
 func (s *Store) DeleteRole(ctx context.Context, name string) error {
 	if name == Root {
 		return refuseRoot()
@@ -262,9 +272,10 @@ func refuseRoot() error {
 	return refuse(http.StatusForbidden, "Cannot modify role %s: is root role.", Root)
 }
 
-// replace writes the new version of a file, which next returns for the current one (invariant 2).
-// If another change came between, this member has applied it when the error arrives, so next is
-// called again with that version.
+// replace updates a key with a compare-and-swap (invariant 2). It calls next, which reads the
+// current version and returns the new value along with the index that it read. If another change
+// gets in first, this member will have applied it by the time the swap fails, so replace simply
+// calls next again.
 func (s *Store) replace(ctx context.Context, nodePath string, next func() (value any, index uint64, err error)) error {
 	for {
 		value, index, err := next()
@@ -278,9 +289,10 @@ func (s *Store) replace(ctx context.Context, nodePath string, next func() (value
 	}
 }
 
-// Error is a refusal. Its text is etcd 3.4's, because clients match on it.
+// An Error explains why a request was rejected. Its text is the same as in etcd 3.4, because
+// clients match on it.
 type Error struct {
-	Status int // of the HTTP answer
+	Status int // the HTTP status code for the response
 	Text   string
 }
 

@@ -10,8 +10,8 @@ import (
 	"insideetcd/ch06-storage/v2store"
 )
 
-// The paths in the v2 tree. A new tree does not have /2: the first change creates it. Clients
-// cannot reach it, because their keys are below /1.
+// These are the paths in the v2 tree. The directory /2 does not exist until the first change
+// creates it. Clients cannot reach it, because all of their keys are under /1.
 const (
 	prefix      = "/2"
 	usersPath   = prefix + "/users"
@@ -19,12 +19,13 @@ const (
 	enabledPath = prefix + "/enabled"
 )
 
-// No path.Join: it would make /1/x, a key that clients can write, of the user "../../1/x".
+// userPath and rolePath deliberately avoid path.Join, which would turn the user name "../../1/x"
+// into /1/x, a key that clients can write.
 func userPath(name string) string { return usersPath + "/" + name }
 func rolePath(name string) string { return rolesPath + "/" + name }
 
-// checkPath refuses a path that is not clean, and so leads to another node than that of a user or
-// role. In etcd 3.4 a client that may write one key can become root by such a name.
+// checkPath rejects a path that is not clean, because it could lead outside the users and roles. In
+// etcd 3.4, a client that may write a single key can use such a user name to become root.
 func checkPath(nodePath string) error {
 	if path.Clean(nodePath) != nodePath {
 		return v2store.NewError(v2store.EcodeKeyNotFound, nodePath, 0)
@@ -32,8 +33,8 @@ func checkPath(nodePath string) error {
 	return nil
 }
 
-// read decodes the file at nodePath in this member's tree, and returns the index of its last
-// change.
+// read decodes the JSON value at nodePath in this member's tree, and returns the index of its last
+// modification.
 func (s *Store) read(nodePath string, into any) (index uint64, err error) {
 	if err := checkPath(nodePath); err != nil {
 		return 0, err
@@ -55,7 +56,7 @@ func decode(n *v2store.NodeExtern, into any) error {
 	return nil
 }
 
-// list decodes all files of a directory, by name.
+// list decodes the values of all keys in a directory, sorted by name.
 func list[T any](s *Store, dir string) ([]T, error) {
 	e, err := s.server.GetV2(dir, false)
 	if v2store.IsKeyNotFound(err) {
@@ -64,6 +65,7 @@ func list[T any](s *Store, dir string) ([]T, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var all []T
 	for _, n := range e.Node.Nodes {
 		var one T
@@ -75,12 +77,14 @@ func list[T any](s *Store, dir string) ([]T, error) {
 	return all, nil
 }
 
-// create writes a new file; update replaces one that was last changed at index, 0 for any index.
+// create stores value under a key that must not exist yet.
 func (s *Store) create(ctx context.Context, nodePath string, value any) error {
 	no := false
 	return s.change(ctx, &pb.Request{Method: "PUT", Path: nodePath, Val: encode(value), PrevExist: &no})
 }
 
+// update replaces the value of an existing key, provided that it was last modified at index. An
+// index of 0 matches any version.
 func (s *Store) update(ctx context.Context, nodePath string, value any, index uint64) error {
 	yes := true
 	r := &pb.Request{Method: "PUT", Path: nodePath, Val: encode(value), PrevExist: &yes, PrevIndex: index}
@@ -91,16 +95,19 @@ func (s *Store) remove(ctx context.Context, nodePath string) error {
 	return s.change(ctx, &pb.Request{Method: "DELETE", Path: nodePath})
 }
 
-// change sends a change through the log. Before the first one it creates the directories that 3.4
-// expects.
+// change sends r through the log. If this is the first change ever, it first creates the
+// directories and the key that etcd 3.4 expects to find.
 func (s *Store) change(ctx context.Context, r *pb.Request) error {
 	if err := checkPath(r.Path); err != nil {
 		return err
 	}
+
 	if _, err := s.server.GetV2(enabledPath, false); v2store.IsKeyNotFound(err) {
 		no := false
 		for _, first := range []pb.Request{
-			{Path: prefix, Dir: true}, {Path: usersPath, Dir: true}, {Path: rolesPath, Dir: true},
+			{Path: prefix, Dir: true},
+			{Path: usersPath, Dir: true},
+			{Path: rolesPath, Dir: true},
 			{Path: enabledPath, Val: encode(false)},
 		} {
 			first.Method = "PUT"
@@ -111,11 +118,12 @@ func (s *Store) change(ctx context.Context, r *pb.Request) error {
 			}
 		}
 	}
+
 	_, err := s.server.DoV2(ctx, r)
 	return err
 }
 
-// encode returns the JSON of one of this package's own types.
+// encode returns the JSON encoding of v, which must be a bool or one of this package's types.
 func encode(v any) string {
 	b, err := json.Marshal(v)
 	if err != nil {

@@ -6,24 +6,24 @@ import (
 	"slices"
 )
 
-// The names with a special meaning.
+// These names have a special meaning.
 const (
-	Root  = "root"  // a user, and the role that permits everything
-	Guest = "guest" // the role of clients that do not say who they are
+	Root  = "root"  // the administrator, and the role that permits everything
+	Guest = "guest" // the role of clients without credentials
 )
 
-// User is a user as the tree keeps it. In a request Password is in plain text, and Grant and
-// Revoke have the roles to add and remove.
+// A User is a user as it is stored in the tree. The same type describes a change in a request.
+// There, Password is in plain text, and Grant and Revoke list the roles to add and to remove.
 type User struct {
 	User     string   `json:"user"`
-	Password string   `json:"password,omitempty"` // a hash of bcrypt
+	Password string   `json:"password,omitempty"` // a bcrypt hash, when stored
 	Roles    []string `json:"roles"`
 	Grant    []string `json:"grant,omitempty"`
 	Revoke   []string `json:"revoke,omitempty"`
 }
 
-// Role is a role as the tree keeps it. In a request Grant and Revoke have the patterns to add and
-// remove.
+// A Role is a role as it is stored in the tree. The same type describes a change in a request,
+// where Grant and Revoke list the patterns to add and to remove.
 type Role struct {
 	Role        string       `json:"role"`
 	Permissions Permissions  `json:"permissions"`
@@ -36,13 +36,14 @@ type Permissions struct {
 	KV Patterns `json:"kv"`
 }
 
-// Patterns name the keys that may be read and written; see permits.
+// Patterns lists the keys that may be read and written. A pattern that ends in "*" matches any key
+// with that prefix.
 type Patterns struct {
 	Read  []string `json:"read"`
 	Write []string `json:"write"`
 }
 
-// patterns returns the patterns of p, none if p is nil.
+// patterns returns p's patterns. It accepts a nil p, which has none.
 func (p *Permissions) patterns() Patterns {
 	if p == nil {
 		return Patterns{}
@@ -52,7 +53,8 @@ func (p *Permissions) patterns() Patterns {
 
 func (p Patterns) isEmpty() bool { return len(p.Read) == 0 && len(p.Write) == 0 }
 
-// rootRole is in no tree: it always exists, and never changes.
+// rootRole returns the root role. It is not stored in the tree, because it always exists and never
+// changes.
 func rootRole() Role { return everything(Root) }
 
 // everything returns a role that permits all keys.
@@ -60,8 +62,8 @@ func everything(name string) Role {
 	return Role{Role: name, Permissions: Permissions{KV: Patterns{Read: []string{"/*"}, Write: []string{"/*"}}}}
 }
 
-// withRoot returns the roles of a user: the user root always has the role root, even if it was not
-// stored.
+// withRoot returns roles, with the root role added if user is root. That user always has the role,
+// even if it is not stored.
 func withRoot(user string, roles []string) []string {
 	if user == Root && !slices.Contains(roles, Root) {
 		return append(slices.Clone(roles), Root)
@@ -69,13 +71,14 @@ func withRoot(user string, roles []string) []string {
 	return roles
 }
 
-// merge returns the user after the change. The password in change is a hash, or "" to keep the old
-// one.
+// merge returns the result of applying change to u. change.Password must be a hash, or "" to keep
+// the old password.
 func (u User) merge(change User) (User, error) {
 	merged := User{User: u.User, Password: u.Password}
 	if change.Password != "" {
 		merged.Password = change.Password
 	}
+
 	roles, duplicate := granted(u.Roles, change.Grant)
 	if duplicate != "" {
 		return u, refuse(http.StatusConflict, "Granting duplicate role %s for user %s", duplicate, u.User)
@@ -87,15 +90,16 @@ func (u User) merge(change User) (User, error) {
 		roles = without(roles, r)
 	}
 	merged.Roles = roles
-	// A list that was null or unsorted counts as changed, as in 3.4.
+
+	// As in etcd 3.4, merely normalizing a null or unsorted list of roles counts as a change.
 	if reflect.DeepEqual(u, merged) {
 		return u, refuse(http.StatusBadRequest, "User not updated. Use grant/revoke/password to update the user.")
 	}
 	return merged, nil
 }
 
-// merge returns the role after the change. It is no error to revoke a pattern that the role does
-// not have.
+// merge returns the result of applying change to r. Revoking a pattern that the role does not have
+// is not an error.
 func (r Role) merge(change Role) (Role, error) {
 	now, grant, revoke := r.Permissions.KV, change.Grant.patterns(), change.Revoke.patterns()
 	read, duplicate := granted(now.Read, grant.Read)
@@ -106,6 +110,7 @@ func (r Role) merge(change Role) (Role, error) {
 	if duplicate != "" {
 		return r, refuse(http.StatusConflict, "Granting duplicate write permission %s", duplicate)
 	}
+
 	merged := Patterns{Read: without(read, revoke.Read...), Write: without(write, revoke.Write...)}
 	if reflect.DeepEqual(now, merged) {
 		return r, refuse(http.StatusBadRequest, "Role not updated. Use grant/revoke to update the role.")
@@ -113,8 +118,8 @@ func (r Role) merge(change Role) (Role, error) {
 	return Role{Role: r.Role, Permissions: Permissions{KV: merged}}, nil
 }
 
-// granted returns now with more, sorted, each once and never nil; or the first of more that is
-// there already.
+// granted returns the sorted union of now and more, which is never nil. If an element of more is
+// already present, it returns that element as the duplicate instead.
 func granted(now, more []string) (all []string, duplicate string) {
 	all = append([]string{}, now...)
 	for _, s := range more {
@@ -127,7 +132,7 @@ func granted(now, more []string) (all []string, duplicate string) {
 	return slices.Compact(all), ""
 }
 
-// without returns a list without some of its elements, never nil.
+// without removes the elements of gone from list, in place, and returns the result.
 func without(list []string, gone ...string) []string {
 	return slices.DeleteFunc(list, func(s string) bool { return slices.Contains(gone, s) })
 }

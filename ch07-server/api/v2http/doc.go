@@ -1,28 +1,29 @@
-// Package v2http serves the v2 API: a tree of keys over plain HTTP, as etcd 3.4 does with
-// --enable-v2 (book §7.3.2).
+// Package v2http serves the v2 API, which exposes a tree of keys over plain HTTP. It corresponds to
+// etcd 3.4 with --enable-v2 (book §7.3.2).
 //
 //	/v2/keys/…                    GET HEAD PUT POST DELETE   files and directories
 //	/v2/members, …/leader, …/ID   GET POST PUT DELETE        members of the cluster
 //	/v2/machines                  GET HEAD                   client URLs, as text
-//	/v2/stats/self, leader, store GET                        counts
-//	/v2/auth/…                                               users and roles, served elsewhere
+//	/v2/stats/self, leader, store GET                        statistics
+//	/v2/auth/…                                               users and roles (see package v2auth)
 //
-// The life of a request for a key: parseKeyRequest converts the path and the form into the request
-// for the raft log, or refuses it. A write, or a read with quorum=true, is proposed and answered
-// with its event; a plain read uses this member's own tree; a request with wait=true creates a
-// watcher of that tree, and is answered when there is an event.
+// For a request to /v2/keys, parseKeyRequest first converts the path and the form into a request
+// for the Raft log. A write, or a read with quorum=true, is then proposed, and the resulting event
+// is the response. A plain read is served from this member's own tree. A request with wait=true
+// creates a watcher on that tree, and gets its response when an event occurs.
 //
-// For clients of this API keys begin at "/". In the tree they are below /1, beside the server's
-// own keys below /0. So /1 is added to each key in a request, and removed from each key in an
-// response.
+// Clients see keys that start at "/". In the tree those keys are stored under /1, next to the
+// server's own keys under /0. The prefix /1 is therefore added to every key in a request, and
+// removed from every key in a response.
 //
-// Clients match on codes, texts and headers, so all of them are byte for byte those of etcd 3.4.
+// Clients match on status codes, texts and headers, so all of them are the same as in etcd 3.4,
+// byte for byte.
 //
-// The files, in the order of reading:
+// Read the files in this order:
 //
-//	handler.go      the paths, and what all handlers share
-//	keys.go         /v2/keys: reads, writes and watches
-//	keyrequest.go   a path and a form become a request
+//	handler.go      the paths, and helpers that all handlers share
+//	keys.go         reads, writes and watches on /v2/keys
+//	keyrequest.go   parsing a path and a form into a request
 //	members.go      /v2/members, /v2/machines and /v2/stats
-//	fast_encode.go  the JSON of events, without encoding/json
+//	fast_encode.go  encoding events as JSON without encoding/json
 package v2http

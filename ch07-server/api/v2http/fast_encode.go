@@ -10,11 +10,12 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// The JSON encoder for events, without encoding/json: nearly every response is an event, and
-// encoding/json would need a copy of it with the client's keys. The bytes are those of etcd 3.4,
-// which the struct tags of v2store.Event describe.
+// Events are encoded by hand, because nearly every response is an event, and encoding/json would
+// need a copy of it with the /1 prefix removed from every key. The output is the same as that of
+// etcd 3.4, and follows the struct tags of v2store.Event.
 
-// eventSize returns about the length of e's encoding; escapes make it longer.
+// eventSize estimates the length of e's encoding. The actual length can be greater if characters
+// need escaping.
 func eventSize(e *v2store.Event) int { return 64 + nodeSize(e.Node) + nodeSize(e.PrevNode) }
 
 func nodeSize(n *v2store.NodeExtern) int {
@@ -31,7 +32,7 @@ func nodeSize(n *v2store.NodeExtern) int {
 	return size
 }
 
-// appendEvent appends the body of a response: e on one line, with the client's names of keys.
+// appendEvent appends e to b as one line of JSON, with the keys named as clients know them.
 func appendEvent(b []byte, e *v2store.Event) []byte {
 	b = appendString(append(b, `{"action":`...), e.Action)
 	if e.Node != nil {
@@ -43,6 +44,8 @@ func appendEvent(b []byte, e *v2store.Event) []byte {
 	return append(b, "}\n"...)
 }
 
+// appendNode appends n to b as a JSON object. It writes a comma before every field and list
+// element, and afterward overwrites the first comma with the opening brace or bracket.
 func appendNode(b []byte, n *v2store.NodeExtern) []byte {
 	start := len(b)
 	if key := strings.TrimPrefix(n.Key, membership.StoreKeysPrefix); key != "" {
@@ -76,19 +79,20 @@ func appendNode(b []byte, n *v2store.NodeExtern) []byte {
 	if n.CreatedIndex != 0 {
 		b = strconv.AppendUint(append(b, `,"createdIndex":`...), n.CreatedIndex, 10)
 	}
+
 	if len(b) == start {
 		return append(b, "{}"...)
 	}
-	b[start] = '{' // in place of the first comma
+	b[start] = '{'
 	return append(b, '}')
 }
 
-// appendString appends s as a JSON string that is also safe in HTML, as Go's encoder made it
-// when etcd 3.4 was built: what is not UTF-8 becomes U+FFFD.
+// appendString appends s to b as a JSON string, exactly as encoding/json did when etcd 3.4 was
+// built. It escapes the characters that are unsafe in HTML, and replaces invalid UTF-8 with U+FFFD.
 func appendString(b []byte, s string) []byte {
 	const hex = "0123456789abcdef"
 	b = append(b, '"')
-	plain := 0 // s[plain:i] needs no escape
+	plain := 0 // s[plain:i] needs no escaping and has not been appended yet
 	for i := 0; i < len(s); {
 		c := s[i]
 		if c < utf8.RuneSelf {
@@ -112,13 +116,14 @@ func appendString(b []byte, s string) []byte {
 			}
 			continue
 		}
+
 		r, size := utf8.DecodeRuneInString(s[i:])
 		i += size
 		escape := ""
 		switch {
 		case r == utf8.RuneError && size == 1:
 			escape = `\ufffd`
-		case r == '\u2028': // ends a line in JavaScript, as does the next
+		case r == '\u2028': // JavaScript treats U+2028 and U+2029 as line breaks
 			escape = `\u2028`
 		case r == '\u2029':
 			escape = `\u2029`

@@ -18,42 +18,49 @@ import (
 
 // Server is what the v2 API needs from a member. All methods are safe for concurrent use.
 type Server interface {
-	// DoV2 sends a request through the raft log. Refusals are of type *v2store.Error.
+	// DoV2 sends a request through the Raft log. If the store rejects it, the error is a
+	// *v2store.Error.
 	DoV2(ctx context.Context, r *pb.Request) (*v2store.Event, error)
+
 	// GetV2 and WatchV2 use this member's own tree.
 	GetV2(path string, recursive bool) (*v2store.Event, error)
 	WatchV2(path string, recursive, stream bool, since uint64) (v2store.Watcher, error)
-	// LinearizableReadNotify returns when this member has applied everything that was acknowledged
-	// before the call.
+
+	// LinearizableReadNotify blocks until this member has applied every write acknowledged before
+	// the call.
 	LinearizableReadNotify(ctx context.Context) error
 
 	ID() ids.ID
 	ClusterID() ids.ID
-	Leader() ids.ID // 0: none known
+	Leader() ids.ID // 0 if no leader is known
 	Term() uint64
 	CommittedIndex() uint64
 
-	// Members lists the members by ascending ID.
+	// Members returns the members, sorted by ID.
 	Members(ctx context.Context, linearizable bool) ([]*membership.Member, error)
 	AddMember(ctx context.Context, m membership.Member) ([]*membership.Member, error)
 	RemoveMember(ctx context.Context, id ids.ID) ([]*membership.Member, error)
 	UpdateMember(ctx context.Context, id ids.ID, peerURLs []string) ([]*membership.Member, error)
 
-	// The statistics, in JSON.
+	// These methods return statistics as JSON.
 	SelfStats() []byte
 	LeaderStats() []byte
 	StoreStats() []byte
 }
 
-// Guard checks permissions while authentication of the v2 API is on.
+// A Guard checks the permissions of v2 requests.
 type Guard interface {
-	// Enabled reports whether authentication is on.
+	// Enabled reports whether v2 authentication is enabled.
 	Enabled() bool
-	// MayUseKey reports whether the client may read or write key and, with recursive, all keys below
-	// it. key is clean, and as the client names it ("/a/b"); the request then uses exactly this key.
+
+	// MayUseKey reports whether the client may read key or, if write is set, write it. If recursive
+	// is set, that must also hold for all keys under it. key is a clean path as the client knows
+	// it, such as "/a/b".
 	MayUseKey(r *http.Request, key string, write, recursive bool) bool
+
 	// MayManage reports whether the client may change members, users and roles.
 	MayManage(r *http.Request) bool
+
 	// IsUser reports whether the client has authenticated as a user.
 	IsUser(r *http.Request) bool
 }
@@ -66,9 +73,9 @@ const (
 	clusterIDHeader = "X-Etcd-Cluster-Id"
 )
 
-// NewHandler returns the handler of all paths below /v2/. A nil guard allows everything. auth
-// serves /v2/auth/; if it is nil, these paths are not found. Watches end when serving ends. A nil
-// lg means slog.Default().
+// NewHandler returns the handler for all paths under /v2/. If guard is nil, everything is allowed.
+// The paths under /v2/auth/ go to auth, and do not exist if auth is nil. All watches end when the
+// serving context is canceled. If lg is nil, slog.Default() is used.
 func NewHandler(lg *slog.Logger, s Server, guard Guard, auth http.Handler, serving context.Context) http.Handler {
 	if lg == nil {
 		lg = slog.Default()
@@ -76,9 +83,10 @@ func NewHandler(lg *slog.Logger, s Server, guard Guard, auth http.Handler, servi
 	if guard == nil {
 		guard = allowAll{}
 	}
+
 	keys := &keysHandler{lg: lg, server: s, guard: guard, serving: serving}
 	members := &membersHandler{lg: lg, server: s, guard: guard}
-	mux := http.NewServeMux() // answers 404 for every other path
+	mux := http.NewServeMux()
 	mux.Handle(keysPrefix, keys)
 	mux.Handle(keysPrefix+"/", keys)
 	mux.Handle(membersPrefix, members)
@@ -95,9 +103,10 @@ func NewHandler(lg *slog.Logger, s Server, guard Guard, auth http.Handler, servi
 	return etcdhttp.CleanPaths(waitForPermissions(s, guard, mux))
 }
 
-// waitForPermissions lets a request wait until this member has applied every change of permissions before
-// it, because the entries of this API are not checked at apply. Requests that only read the member's
-// own tree need not wait: they show an older state, in which the permission was valid.
+// waitForPermissions makes a request wait until this member has applied all earlier permission
+// changes. That is necessary because v2 entries are not checked again when they are applied. A
+// plain read need not wait, because the data it returns is just as old as the permissions that
+// allowed it.
 func waitForPermissions(s Server, guard Guard, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		reads := r.Method == http.MethodGet || r.Method == http.MethodHead
@@ -111,7 +120,7 @@ func waitForPermissions(s Server, guard Guard, next http.Handler) http.Handler {
 	})
 }
 
-// allowAll is the Guard of a cluster without users.
+// allowAll is a Guard that permits everything.
 type allowAll struct{}
 
 func (allowAll) MayUseKey(*http.Request, string, bool, bool) bool { return true }
@@ -119,9 +128,10 @@ func (allowAll) MayManage(*http.Request) bool                     { return true 
 func (allowAll) IsUser(*http.Request) bool                        { return false }
 func (allowAll) Enabled() bool                                    { return false }
 
-// Functions for all handlers of the v2 API, including those of package v2auth.
+// The following helpers are shared by all v2 handlers, including those in package v2auth.
 
-// AllowMethod refuses a method that is not in the list, which the refusal shows.
+// AllowMethod reports whether r uses one of the given methods. If not, it responds with status 405
+// and lists them in the Allow header.
 func AllowMethod(w http.ResponseWriter, r *http.Request, methods ...string) bool {
 	if slices.Contains(methods, r.Method) {
 		return true
@@ -135,12 +145,13 @@ func methodNotAllowed(w http.ResponseWriter) {
 	http.Error(w, "Method Not Allowed", http.StatusMethodNotAllowed)
 }
 
-// WriteMessage answers with a text for people.
+// WriteMessage responds with the given status and the JSON body {"message":text}.
 func WriteMessage(w http.ResponseWriter, status int, text string) {
 	writeBody(w, status, encode(map[string]string{"message": text}))
 }
 
-// WriteJSON answers with numbers and strings.
+// WriteJSON responds with the given status and the JSON encoding of what. It panics if what cannot
+// be encoded.
 func WriteJSON(w http.ResponseWriter, status int, what any) {
 	writeBody(w, status, append(encode(what), '\n'))
 }
@@ -156,14 +167,16 @@ func encode(what any) []byte {
 func writeBody(w http.ResponseWriter, status int, body []byte) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	_, _ = w.Write(body) // an error says that the client has left
+	_, _ = w.Write(body) // an error only means that the client has gone away
 }
 
-// maxBody is the limit that net/http has for a form, as in etcd 3.4.
+// maxBody is the maximum size of a request body. It is net/http's limit for a form, which etcd 3.4
+// also uses.
 const maxBody = 10 << 20
 
-// ReadBody calls read, which reads the body of r, and discards the rest: net/http detects that a
-// client has disconnected only after the whole body is read.
+// ReadBody calls read to consume the body of r, and then discards whatever is left of it. That is
+// necessary because net/http does not notice that a client has disconnected until the whole body
+// has been read.
 func ReadBody(w http.ResponseWriter, r *http.Request, read func() error) error {
 	if err := read(); err != nil || r.ContentLength == 0 {
 		return err

@@ -14,24 +14,26 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// keyRequest is a request for a key, for the raft log or the tree.
+// A keyRequest is a parsed request to /v2/keys.
 type keyRequest struct {
 	pb.Request
-	noValueOnSuccess bool // the response to a write has only its action
+	noValueOnSuccess bool // whether to leave the node out of the response to a write
 }
 
-// key is the key as the client names it.
+// key returns the key as the client knows it, without the /1 prefix.
 func (q *keyRequest) key() string {
 	return "/" + strings.TrimPrefix(q.Path[len(membership.StoreKeysPrefix):], "/")
 }
 
-// parseKeyRequest reads path and form, which r has parsed. The error is about the first wrong
-// parameter, in the order in which etcd 3.4 checks them. A TTL counts from now.
+// parseKeyRequest builds a request from the path and the form of r, on which ParseForm must have
+// been called. It converts a TTL into an expiration time relative to now. If several parameters are
+// invalid, it reports the one that etcd 3.4 checks first.
 func parseKeyRequest(r *http.Request, now time.Time) (*keyRequest, *v2store.Error) {
 	f := form{values: r.Form}
 	q := &keyRequest{}
 	q.Method = r.Method
 	q.Path = path.Join(membership.StoreKeysPrefix, r.URL.Path[len(keysPrefix):])
+
 	q.PrevIndex = f.number("prevIndex")
 	q.Since = f.number("waitIndex")
 	q.Recursive = f.boolean("recursive")
@@ -43,12 +45,14 @@ func parseKeyRequest(r *http.Request, now time.Time) (*keyRequest, *v2store.Erro
 	if q.Wait && r.Method != http.MethodGet {
 		f.refuse(v2store.EcodeInvalidField, `"wait" can only be used with GET requests`)
 	}
+
 	q.Val = f.values.Get("value")
 	q.PrevValue = f.values.Get("prevValue")
 	if f.values.Has("prevValue") && q.PrevValue == "" {
 		f.refuse(v2store.EcodePrevValueRequired, `"prevValue" cannot be empty`)
 	}
 	q.noValueOnSuccess = f.boolean("noValueOnSuccess")
+
 	ttl := f.ttl()
 	q.PrevExist = f.choice("prevExist")
 	q.Refresh = f.choice("refresh")
@@ -63,6 +67,7 @@ func parseKeyRequest(r *http.Request, now time.Time) (*keyRequest, *v2store.Erro
 	if f.err != nil {
 		return nil, f.err
 	}
+
 	if ttl != nil {
 		q.Expiration = expiration(now, *ttl)
 	}
@@ -72,9 +77,10 @@ func parseKeyRequest(r *http.Request, now time.Time) (*keyRequest, *v2store.Erro
 	return q, nil
 }
 
-// expiration returns the time ttlSeconds after now, in nanoseconds of Unix time, which end in the
-// year 2262; a later time means that the key does not expire. (In 3.4 the number overflows: a TTL
-// of 584 years and a second is one second.)
+// expiration returns the time ttlSeconds after now, in Unix nanoseconds. That representation ends
+// in the year 2262, so for anything later it returns 0, which means that the key never expires. (In
+// etcd 3.4 the number overflows instead, so that a TTL of about 584 years can expire within
+// seconds.)
 func expiration(now time.Time, ttlSeconds uint64) int64 {
 	if ttlSeconds > uint64(math.MaxInt64-now.UnixNano())/uint64(time.Second) {
 		return 0
@@ -82,7 +88,7 @@ func expiration(now time.Time, ttlSeconds uint64) int64 {
 	return now.Add(time.Duration(ttlSeconds) * time.Second).UnixNano()
 }
 
-// form reads parameters one after the other, and keeps the first error.
+// A form parses request parameters one at a time, and remembers the first error.
 type form struct {
 	values url.Values
 	err    *v2store.Error
@@ -94,7 +100,7 @@ func (f *form) refuse(code int, cause string) {
 	}
 }
 
-// number returns a numeric parameter, 0 if it is missing.
+// number returns the value of a numeric parameter, or 0 if it is missing.
 func (f *form) number(name string) uint64 {
 	if !f.values.Has(name) {
 		return 0
@@ -106,7 +112,7 @@ func (f *form) number(name string) uint64 {
 	return n
 }
 
-// boolean returns a boolean parameter, false if it is missing.
+// boolean returns the value of a boolean parameter, or false if it is missing.
 func (f *form) boolean(name string) bool {
 	if !f.values.Has(name) {
 		return false
@@ -118,7 +124,7 @@ func (f *form) boolean(name string) bool {
 	return b
 }
 
-// choice returns a boolean parameter, nil if it is missing.
+// choice returns the value of a boolean parameter, or nil if it is missing.
 func (f *form) choice(name string) *bool {
 	if !f.values.Has(name) {
 		return nil
@@ -130,7 +136,7 @@ func (f *form) choice(name string) *bool {
 	return &b
 }
 
-// ttl returns the TTL in seconds; nil if it is missing or empty.
+// ttl returns the TTL in seconds, or nil if it is missing or empty.
 func (f *form) ttl() *uint64 {
 	text := f.values.Get("ttl")
 	if text == "" {

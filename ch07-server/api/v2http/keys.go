@@ -24,7 +24,7 @@ type keysHandler struct {
 	lg      *slog.Logger
 	server  Server
 	guard   Guard
-	serving context.Context // watches end with it
+	serving context.Context // canceling it ends all watches
 	encoded encodedEvents
 }
 
@@ -33,6 +33,7 @@ func (h *keysHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.Header().Set(clusterIDHeader, h.server.ClusterID().String())
+
 	if err := ReadBody(w, r, r.ParseForm); err != nil {
 		writeKeyError(w, v2store.NewError(v2store.EcodeInvalidForm, err.Error(), 0))
 		return
@@ -43,15 +44,18 @@ func (h *keysHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		writeKeyError(w, refusal)
 		return
 	}
+
 	write := r.Method != http.MethodGet && r.Method != http.MethodHead
 	if !h.guard.MayUseKey(r, q.key(), write, q.Recursive) {
 		writeKeyError(w, v2store.NewError(v2store.EcodeUnauthorized, "Insufficient credentials", 0))
 		return
 	}
+
 	if q.Wait && !q.Quorum {
 		h.handleKeyWatch(w, r, q)
 		return
 	}
+
 	countReceived(q.Method)
 	e, err := h.do(r.Context(), q)
 	if err != nil {
@@ -67,7 +71,7 @@ func (h *keysHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // do executes a read or a write.
 func (h *keysHandler) do(ctx context.Context, q *keyRequest) (*v2store.Event, error) {
 	if q.Method == http.MethodGet || q.Method == http.MethodHead {
-		return h.server.GetV2(q.Path, q.Recursive) // sorted or not: the tree always lists in order
+		return h.server.GetV2(q.Path, q.Recursive) // the result is always sorted, so q.Sorted is irrelevant
 	}
 	if q.Method == http.MethodPut && apply.IsAttributesPath(q.Path) {
 		return nil, v2store.NewError(v2store.EcodeKeyIsReserved, q.Path, 0)
@@ -83,13 +87,14 @@ func (h *keysHandler) writeKeyEvent(w http.ResponseWriter, q *keyRequest, e *v2s
 	if q.noValueOnSuccess && leavesNode(e.Action) {
 		e = &v2store.Event{Action: e.Action}
 	}
+
 	body := appendEvent(make([]byte, 0, eventSize(e)), e)
 	h.setIndexHeaders(w, index)
 	w.WriteHeader(status)
-	_, _ = w.Write(body) // An error means that the client has left.
+	_, _ = w.Write(body) // an error only means that the client has gone away
 }
 
-// leavesNode reports whether the node exists after an action.
+// leavesNode reports whether the given action is a write after which the node exists.
 func leavesNode(action string) bool {
 	switch action {
 	case v2store.Set, v2store.Create, v2store.Update, v2store.CompareAndSwap:
@@ -98,8 +103,7 @@ func leavesNode(action string) bool {
 	return false
 }
 
-// setIndexHeaders sets the headers with the indexes of the state that the
-// response shows.
+// setIndexHeaders sets the headers that tell the client how recent the response is.
 func (h *keysHandler) setIndexHeaders(w http.ResponseWriter, etcdIndex uint64) {
 	header := w.Header()
 	header.Set("Content-Type", "application/json")
@@ -108,8 +112,9 @@ func (h *keysHandler) setIndexHeaders(w http.ResponseWriter, etcdIndex uint64) {
 	header.Set("X-Raft-Term", strconv.FormatUint(h.server.Term(), 10))
 }
 
-// asKeyError converts a refusal of the tree to the client's names of keys. After any other error
-// it is unknown whether the request took effect.
+// asKeyError converts err into the error that the client sees. For an error from the tree, it
+// removes the /1 prefix from the key. Any other error becomes an internal one, after which the
+// request may or may not have taken effect.
 func asKeyError(err error) *v2store.Error {
 	var refusal *v2store.Error
 	if !errors.As(err, &refusal) {
@@ -125,10 +130,10 @@ func writeKeyError(w http.ResponseWriter, e *v2store.Error) {
 	writeBody(w, e.StatusCode(), append(encode(e), '\n'))
 }
 
-// handleKeyWatch sends the headers at once, and then the first event or, for a stream, all events. It ends
-// when the client disconnects, when the server stops, when the client has lost its permission, or
-// when it is so slow that its buffer of events is full. Then the watcher is removed. As in the v3 API,
-// a watch that began while authentication was off continues after it is turned on.
+// handleKeyWatch serves a watch. It sends the headers immediately, and then the first event or, for
+// a stream, every event. The watch ends early if the client disconnects, loses its permission or
+// lets its event buffer fill up, or if the server stops. As in the v3 API, a watch that began
+// before authentication was enabled is allowed to continue.
 func (h *keysHandler) handleKeyWatch(w http.ResponseWriter, r *http.Request, q *keyRequest) {
 	predatesAuth := !h.guard.Enabled()
 	watcher, err := h.server.WatchV2(q.Path, q.Recursive, q.Stream, q.Since)
@@ -142,8 +147,9 @@ func (h *keysHandler) handleKeyWatch(w http.ResponseWriter, r *http.Request, q *
 	stopOnShutdown := context.AfterFunc(h.serving, watcher.Remove)
 	defer stopOnShutdown()
 
-	// A watch can wait forever, so anonymous clients could fill every connection with one and lock the
-	// users out. Their watches therefore count as idle. A v2 client that is disconnected polls again.
+	// A watch can wait forever, so anonymous clients could fill every connection with one and lock
+	// the users out. Their watches therefore count as idle. A v2 client that is disconnected polls
+	// again.
 	if !h.guard.IsUser(r) {
 		limit.Unprotect(r.Context())
 	}
@@ -154,7 +160,8 @@ func (h *keysHandler) handleKeyWatch(w http.ResponseWriter, r *http.Request, q *
 	if conn.Flush() != nil {
 		return
 	}
-	for e := range watcher.EventChan() { // until the watcher is removed
+
+	for e := range watcher.EventChan() { // the channel is closed when the watcher is removed
 		if !predatesAuth && !h.guard.MayUseKey(r, q.key(), false, q.Recursive) {
 			return
 		}
@@ -167,27 +174,29 @@ func (h *keysHandler) handleKeyWatch(w http.ResponseWriter, r *http.Request, q *
 	}
 }
 
-// encodedEvents caches the JSON of the newest events, so that an event is encoded once and not
-// once for each watcher. Two watchers can encode it at the same time: that costs less than a lock.
+// encodedEvents caches the JSON of the most recent events, so that an event is not encoded again
+// for each watcher. Two watchers may occasionally encode the same event concurrently, but that is
+// cheaper than a lock.
 type encodedEvents [16]atomic.Pointer[encodedEvent]
 
 type encodedEvent struct {
-	node *v2store.NodeExtern // of the event; no two events share one, but the copies of one do
+	node *v2store.NodeExtern // identifies the event, because only copies of the same event share a node
 	json []byte
 }
 
-// of returns the JSON of e. It must not be changed.
+// of returns the JSON encoding of e. The caller must not modify it.
 func (c *encodedEvents) of(e *v2store.Event) []byte {
 	place := &c[e.Index()%uint64(len(c))]
 	if known := place.Load(); known != nil && known.node == e.Node {
 		return known.json
 	}
+
 	fresh := &encodedEvent{node: e.Node, json: appendEvent(nil, e)}
 	place.Store(fresh)
 	return fresh.json
 }
 
-// Requests for keys are counted, except watches, whose duration says nothing.
+// These metrics cover all requests for keys except watches, whose duration would be meaningless.
 var (
 	received = promauto.NewCounterVec(prometheus.CounterOpts{
 		Namespace: "etcd", Subsystem: "http", Name: "received_total",

@@ -18,7 +18,8 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// maxMemberBody is larger than the peer URLs of any member.
+// maxMemberBody limits the body of a request to add or update a member. It is ample for any list of
+// peer URLs.
 const maxMemberBody = 1 << 20
 
 // membersHandler serves /v2/members.
@@ -28,7 +29,7 @@ type membersHandler struct {
 	guard  Guard
 }
 
-// member is a membership.Member as this API shows it.
+// member is the JSON form of a [membership.Member] in the v2 API.
 type member struct {
 	ID         string   `json:"id"`
 	Name       string   `json:"name"`
@@ -38,8 +39,9 @@ type member struct {
 
 func show(m *membership.Member) member {
 	return member{
-		ID: m.ID.String(), Name: m.Name,
-		PeerURLs:   append([]string{}, m.PeerURLs...), // [] where there are none, not null
+		ID:         m.ID.String(),
+		Name:       m.Name,
+		PeerURLs:   append([]string{}, m.PeerURLs...), // an empty list must be encoded as [], not null
 		ClientURLs: append([]string{}, m.ClientURLs...),
 	}
 }
@@ -52,6 +54,7 @@ func (h *membersHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		WriteMessage(w, http.StatusUnauthorized, "Insufficient credentials")
 		return
 	}
+
 	w.Header().Set(clusterIDHeader, h.server.ClusterID().String())
 	switch r.Method {
 	case http.MethodGet:
@@ -75,6 +78,7 @@ func (h *membersHandler) list(w http.ResponseWriter, r *http.Request) {
 		h.fail(w, err)
 		return
 	}
+
 	shown := []member{}
 	for _, m := range members {
 		shown = append(shown, show(m))
@@ -82,7 +86,7 @@ func (h *membersHandler) list(w http.ResponseWriter, r *http.Request) {
 	WriteJSON(w, http.StatusOK, map[string][]member{"members": shown})
 }
 
-// leader returns the member that leads.
+// leader serves /v2/members/leader, which describes the current leader.
 func (h *membersHandler) leader(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet {
 		h.ServeHTTP(w, r)
@@ -94,6 +98,7 @@ func (h *membersHandler) leader(w http.ResponseWriter, r *http.Request) {
 		h.fail(w, err)
 		return
 	}
+
 	for _, m := range members {
 		if m.ID == h.server.Leader() {
 			WriteJSON(w, http.StatusOK, show(m))
@@ -103,12 +108,13 @@ func (h *membersHandler) leader(w http.ResponseWriter, r *http.Request) {
 	WriteMessage(w, http.StatusServiceUnavailable, "During election")
 }
 
-// add adds a member, which is started after that.
+// add adds a member to the cluster.
 func (h *membersHandler) add(w http.ResponseWriter, r *http.Request) {
 	urls, ok := h.readPeerURLs(w, r)
 	if !ok {
 		return
 	}
+
 	now := time.Now()
 	m := membership.NewMember("", urls, "", &now)
 	if _, err := h.server.AddMember(r.Context(), *m); err != nil {
@@ -141,7 +147,7 @@ func (h *membersHandler) update(w http.ResponseWriter, r *http.Request) {
 	h.changed(w, id, err)
 }
 
-// changed writes the response to a change of member id.
+// changed writes the response to a request that removed or updated member id.
 func (h *membersHandler) changed(w http.ResponseWriter, id ids.ID, err error) {
 	switch {
 	case errors.Is(err, membership.ErrIDRemoved):
@@ -155,16 +161,18 @@ func (h *membersHandler) changed(w http.ResponseWriter, id ids.ID, err error) {
 	}
 }
 
-// fail answers with an error. The reason of an internal error is only logged.
+// fail writes an error response. The details of an internal error are logged but not sent to the
+// client.
 func (h *membersHandler) fail(w http.ResponseWriter, err error) {
 	if errors.Is(err, membership.ErrIDExists) || errors.Is(err, membership.ErrPeerURLexists) {
 		WriteMessage(w, http.StatusConflict, err.Error())
 		return
 	}
-	if errors.Is(err, auth.ErrUserEmpty) { // a request of this API cannot name a user of the v3 API
+	if errors.Is(err, auth.ErrUserEmpty) { // a v2 request has no way to identify a v3 user
 		h.lg.Warn("refused a v2 request to change the members: authentication of the v3 API is on")
 		countFailed("MEMBERS", http.StatusUnauthorized)
-		WriteMessage(w, http.StatusUnauthorized, "Authentication of the v3 API is on: change the members through that API, as root")
+		WriteMessage(w, http.StatusUnauthorized,
+			"Authentication of the v3 API is on: change the members through that API, as root")
 		return
 	}
 	if !errors.Is(err, context.Canceled) {
@@ -192,7 +200,8 @@ func (h *membersHandler) readID(w http.ResponseWriter, r *http.Request) (ids.ID,
 	return id, true
 }
 
-// readPeerURLs reads the body {"peerURLs":["http://HOST:PORT"]}.
+// readPeerURLs parses a body of the form {"peerURLs":["http://HOST:PORT"]}. If that fails, it
+// writes an error response and returns false.
 func (h *membersHandler) readPeerURLs(w http.ResponseWriter, r *http.Request) ([]string, bool) {
 	given := r.Header.Get("Content-Type")
 	if kind, _, _ := mime.ParseMediaType(given); kind != "application/json" {
@@ -200,6 +209,7 @@ func (h *membersHandler) readPeerURLs(w http.ResponseWriter, r *http.Request) ([
 		WriteMessage(w, http.StatusUnsupportedMediaType, text)
 		return nil, false
 	}
+
 	urls, err := peerURLs(w, r)
 	if err != nil {
 		WriteMessage(w, http.StatusBadRequest, err.Error())
@@ -217,6 +227,7 @@ func peerURLs(w http.ResponseWriter, r *http.Request) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var wanted struct {
 		PeerURLs []string `json:"peerURLs"`
 	}
@@ -229,7 +240,8 @@ func peerURLs(w http.ResponseWriter, r *http.Request) ([]string, error) {
 	return membership.ParsePeerURLs(wanted.PeerURLs)
 }
 
-// machines lists the client URLs of the members, for the oldest clients.
+// machines returns the handler for /v2/machines, which lists the members' client URLs for very old
+// clients.
 func machines(s Server) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if !AllowMethod(w, r, "GET", "HEAD") {
@@ -240,6 +252,7 @@ func machines(s Server) http.HandlerFunc {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 			return
 		}
+
 		var urls []string
 		for _, m := range members {
 			urls = append(urls, m.ClientURLs...)
@@ -249,7 +262,7 @@ func machines(s Server) http.HandlerFunc {
 	}
 }
 
-// showStats answers with statistics that are encoded already.
+// showStats returns a handler that responds with the JSON that stats returns.
 func showStats(stats func() []byte) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
@@ -257,7 +270,7 @@ func showStats(stats func() []byte) http.HandlerFunc {
 	}
 }
 
-// leaderStats returns the statistics that only the leader has.
+// leaderStats returns the handler for /v2/stats/leader, which works only on the leader.
 func leaderStats(s Server) http.HandlerFunc {
 	show := showStats(s.LeaderStats)
 	return func(w http.ResponseWriter, r *http.Request) {

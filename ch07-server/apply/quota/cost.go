@@ -7,16 +7,16 @@ import (
 )
 
 const (
-	// kvOverheadBytes is charged for each put beside key and value: the record's key of
-	// 17 bytes, the field tags, lengths and numbers of a KeyValue, 90 bytes at most, and
-	// its slot in the page.
+	// kvOverheadBytes is charged for each put in addition to its key and value. It covers the 17-byte
+	// database key, up to 90 bytes of tags, lengths and numbers in the encoded KeyValue, and the
+	// record's slot in the page.
 	kvOverheadBytes = 256
-	// leaseCostBytes is charged for a lease: a key of 8 bytes, a record of at most 33.
+
+	// leaseCostBytes is charged for a lease, which has an 8-byte key and a record of up to 33 bytes.
 	leaseCostBytes = 64
 )
 
-// StoredValue returns the length in bytes of the current value of a key, 0 if there is no such
-// key.
+// A StoredValue returns the length in bytes of a key's current value, or 0 if the key does not exist.
 type StoredValue func(key []byte) int64
 
 // StoredIn returns a StoredValue that reads from view.
@@ -30,11 +30,12 @@ func StoredIn(view mvcc.ReadView) StoredValue {
 	}
 }
 
-// Cost is a bound, in bytes, of what the puts of r or its lease will write to the
-// database; of a transaction, in its more expensive branch. Tombstones are not counted.
+// Cost returns an upper bound on the number of bytes that the puts or the lease grant in r will add
+// to the database. For a transaction, it counts the more expensive branch. Tombstones are not
+// counted.
 //
-// A put with ignore_value costs as much as the current value; another put that is applied before
-// it can change that.
+// A put with ignore_value is charged for the key's current value, although another put could change
+// that value before r is applied.
 func Cost(r *pb.InternalRaftRequest, stored StoredValue) int64 {
 	switch {
 	case r.Put != nil:
@@ -47,9 +48,9 @@ func Cost(r *pb.InternalRaftRequest, stored StoredValue) int64 {
 	return 0
 }
 
-// ApplyCost is the cost in bytes by etcd 3.4's rule: it counts the puts in the request, without
-// those in nested transactions. Under the NOSPACE alarm an entry is refused if and only if it is
-// above 0.
+// ApplyCost returns the cost of r in bytes as etcd 3.4 computes it, which ignores the puts in nested
+// transactions. While the NOSPACE alarm is active, exactly the entries with a positive ApplyCost are
+// rejected.
 func ApplyCost(r *pb.InternalRaftRequest) int64 {
 	switch {
 	case r.Put != nil:
@@ -73,7 +74,7 @@ func putCost(r *pb.PutRequest, stored StoredValue) int64 {
 	return kvOverheadBytes + int64(len(r.Key)) + value
 }
 
-// txnCost is the larger of the two branches' sums: only one of them will run.
+// txnCost returns the total cost of the more expensive branch of r, since only one branch will run.
 func txnCost(r *pb.TxnRequest, cost func(*pb.RequestOp) int64) int64 {
 	sum := func(ops []*pb.RequestOp) (total int64) {
 		for _, op := range ops {

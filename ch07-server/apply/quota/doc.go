@@ -1,27 +1,27 @@
-// Package quota limits the size of the database (flag --quota-backend-bytes; book §7.4.2, the q of
-// quotaApplierV3 and applierV3Capped).
+// Package quota limits the size of the database to the value of --quota-backend-bytes. In
+// book §7.4.2, it is the field q of quotaApplierV3 and applierV3Capped.
 //
-// bbolt never returns pages to the file system, and when the file fills the disk, the server
-// cannot free space any more. So writes are refused long before that, and the alarm NOSPACE
-// (package alarm) tells all members. Then an operator compacts, defragments and disarms the alarm.
+// bbolt never returns pages to the file system, and once the file has filled the disk, the server
+// can no longer free any space. Writes are therefore rejected long before that, and the NOSPACE
+// alarm (see package alarm) tells all members to do the same. To recover, an operator compacts,
+// defragments and then disarms the alarm.
 //
-// A request is checked at two places, by two rules.
+// A request is checked twice, by different rules.
 //
-// BEFORE the proposal, by Quota.Available: Cost is at least the bytes that the puts and the lease
-// of the request will write, so what passes fits. This is stricter than etcd 3.4, whose cost
-// leaves out puts in nested transactions (regression Q1), and the old value that a put with
-// ignore_value writes once more. It may be stricter here, because a request that is refused here
-// is not proposed.
+// Before it is proposed, [Quota.Available] checks its [Cost], which is an upper bound on what its
+// puts or its lease will write. This is stricter than etcd 3.4, which overlooks both the puts in
+// nested transactions (regression Q1) and the old value that a put with ignore_value writes again.
+// Being stricter is safe at this point, because a rejected request never reaches the log.
 //
-// At APPLY, by Quota.AvailableAtApply, with 3.4's own rule, ApplyCost. It does not decide whether
-// the entry is executed: the database files of two members have different sizes, but an entry must
-// have the same result on both. The entry is executed; if there was not enough space, the alarm is
-// then proposed, and the client gets ErrNoSpace although its write was executed, as in 3.4.
-// Entries are refused only under the alarm, which comes through the log itself: all with ApplyCost
-// > 0. A transaction whose only puts are nested is still executed, because members of 3.4 in the
-// same cluster execute it too.
+// When the entry is applied, [Quota.AvailableAtApply] checks its [ApplyCost], which follows the
+// rule of etcd 3.4. That check cannot decide whether the entry is executed, because the members'
+// database files differ in size and an entry must have the same effect on all of them. The entry is
+// executed regardless. If there was no room for it, the alarm is proposed and, as in etcd 3.4, the
+// client gets ErrNoSpace even though its write took effect. Entries are rejected only once the
+// alarm is active, which all members learn through the log. Even then, a transaction whose only
+// puts are nested is executed, because the etcd 3.4 members of a mixed cluster execute it too.
 //
-// Requests without cost are always allowed, also above the limit: reads, compactions, revokes, and
-// deletions, although a deletion writes a tombstone for each key. Without them no client could
-// free space (regression Q2).
+// Reads, compactions, lease revocations and deletions cost nothing, even though a deletion writes a
+// tombstone for each key. They are allowed even above the limit, because otherwise no client could
+// free any space (regression Q2).
 package quota

@@ -8,34 +8,37 @@ import (
 )
 
 const (
-	// DefaultBytes is the limit if none is given: 2 GiB.
+	// DefaultBytes is the limit that applies if none is configured.
 	DefaultBytes = 2 << 30
-	// RecommendedMaxBytes is the largest limit without a warning: 8 GiB.
+
+	// RecommendedMaxBytes is the largest limit that does not cause a warning.
 	RecommendedMaxBytes = 8 << 30
 )
 
-// Quota compares the cost of requests with the space that is left. Its methods are safe
-// for concurrent use.
+// A Quota compares the cost of a request with the space that is left in the database. It is safe for
+// concurrent use.
 //
-// Invariants
-//  1. What costs nothing is available.
-//  2. Without a limit everything is.
-//  3. The methods reserve nothing: two concurrent requests can both be allowed. So the file can
-//     exceed the limit, by as much as is proposed at a time.
+// Invariants:
+//  1. A request that costs nothing is always allowed.
+//  2. If there is no limit, every request is allowed.
+//  3. A check reserves no space, so two concurrent requests can both pass it. The file can therefore
+//     exceed the limit by the total size of the requests in flight.
 type Quota struct {
-	limit  int64 // bytes; 0: none
+	limit  int64 // in bytes, or 0 if there is no limit
 	size   func() int64
 	stored StoredValue
 }
 
-// New returns a quota of the given number of bytes: 0 means DefaultBytes, a negative number no
-// limit. size returns the length of the database file, including free pages, which only a
-// defragmentation removes. stored may be nil; then a put with ignore_value costs nothing for its
-// value. New logs the limit; a nil lg is slog.Default().
+// New returns a quota with the given limit, where 0 means DefaultBytes and a negative number means no
+// limit. It logs the limit to lg, or to slog.Default() if lg is nil.
+//
+// size must return the length of the database file, including the free pages that only a
+// defragmentation removes. If stored is nil, a put with ignore_value is not charged for its value.
 func New(lg *slog.Logger, bytes int64, size func() int64, stored StoredValue) *Quota {
 	if lg == nil {
 		lg = slog.Default()
 	}
+
 	q := &Quota{limit: bytes, size: size, stored: stored}
 	switch {
 	case bytes < 0:
@@ -45,6 +48,7 @@ func New(lg *slog.Logger, bytes int64, size func() int64, stored StoredValue) *Q
 	case bytes == 0:
 		q.limit = DefaultBytes
 	}
+
 	if warning := Warning(bytes); warning != "" {
 		lg.Warn(warning)
 	}
@@ -52,7 +56,7 @@ func New(lg *slog.Logger, bytes int64, size func() int64, stored StoredValue) *Q
 	return q
 }
 
-// Warning returns a warning if a quota of that many bytes is too large, otherwise "".
+// Warning returns a warning message if the given limit exceeds RecommendedMaxBytes, and "" otherwise.
 func Warning(bytes int64) string {
 	if bytes <= RecommendedMaxBytes {
 		return ""
@@ -62,27 +66,27 @@ func Warning(bytes int64) string {
 		bytes, int64(RecommendedMaxBytes))
 }
 
-// Limit is the limit in bytes, 0 if there is none.
+// Limit returns the limit in bytes, or 0 if there is none.
 func (q *Quota) Limit() int64 { return q.limit }
 
-// Available reports whether there is space for r, so that it may be proposed.
-// If not, the alarm NOSPACE must be raised.
+// Available reports whether the database has room for r, which is about to be proposed. If not, the
+// caller must raise the NOSPACE alarm instead.
 func (q *Quota) Available(r *pb.InternalRaftRequest) bool {
 	return q.limit == 0 || q.fits(Cost(r, q.stored))
 }
 
-// AvailableAtApply reports whether there is space for r. It is called when the entry of r is
-// applied, BEFORE it is executed. The entry is executed in any case; without space the alarm must
-// be raised.
+// AvailableAtApply reports whether the database has room for r, whose entry is about to be executed.
+// The caller must execute it either way, and raise the NOSPACE alarm if there was no room.
 func (q *Quota) AvailableAtApply(r *pb.InternalRaftRequest) bool {
 	return q.limit == 0 || q.fits(ApplyCost(r))
 }
 
-// NeedsSpace reports whether the entry of r is refused while the alarm NOSPACE is on.
+// NeedsSpace reports whether an entry containing r must be rejected while the NOSPACE alarm is
+// active.
 func (q *Quota) NeedsSpace(r *pb.InternalRaftRequest) bool { return ApplyCost(r) > 0 }
 
-// fits reports whether the size stays below the limit; the limit itself is too
-// much, as in 3.4.
+// fits reports whether the database would still be below the limit after growing by cost. As in etcd
+// 3.4, reaching the limit exactly counts as exceeding it.
 func (q *Quota) fits(cost int64) bool {
 	return cost == 0 || q.size()+cost < q.limit
 }

@@ -12,28 +12,32 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// RevGetter returns the current revision; mvcc.KV implements it.
+// A RevGetter returns the current revision. It is implemented by [mvcc.KV].
 type RevGetter interface{ Rev() int64 }
 
-// Compactable compacts the whole cluster, through the log; the server
-// implements it.
+// A Compactable compacts the history on all members by proposing an entry. The server implements it.
 type Compactable interface {
 	Compact(ctx context.Context, r *pb.CompactionRequest) (*pb.CompactionResponse, error)
 }
 
-// schedule decides when to compact, and at which revision. First record is called; then, after
-// each interval: due; done, if due returned ok and the compaction succeeded; and record. The call
-// of due may be left out.
+// A schedule decides when to compact, and at which revision. It has no clock or goroutine of its own.
 type schedule interface {
+	// interval returns how long to wait between two calls to record.
 	interval() time.Duration
+
+	// record notes the current revision. It is called at the start and then once per interval.
 	record(current int64)
+
+	// due returns the revision to compact at, if it is time to compact. It is called just before
+	// record, unless the compactor is paused.
 	due(now time.Time, current int64) (rev int64, ok bool)
+
+	// done notes that the compaction at rev has succeeded.
 	done(rev int64, now time.Time)
 }
 
-// Compactor compacts by a Policy between Run and Stop, except between Pause and Resume. Its
-// methods are safe for concurrent use and return at once, except Stop, which waits for the
-// goroutine.
+// A Compactor compacts the history in the background, according to a [Policy]. Its methods are safe
+// for concurrent use. None of them blocks, except that Stop waits for the goroutine to exit.
 type Compactor struct {
 	lg     *slog.Logger
 	policy Policy
@@ -41,14 +45,14 @@ type Compactor struct {
 	c      Compactable
 
 	paused atomic.Bool
-	ctx    context.Context // ends with Stop
+	ctx    context.Context // canceled by Stop
 	cancel context.CancelFunc
 	once   sync.Once
 	wg     sync.WaitGroup
 }
 
-// New returns a compactor that is not paused; a member that does not lead must Pause it. If the
-// policy is not enabled, the methods of the compactor do nothing. A nil lg is slog.Default().
+// New returns a compactor that is not paused, so a member that is not the leader must call Pause. If
+// the policy is not enabled, the compactor does nothing. If lg is nil, slog.Default() is used.
 func New(lg *slog.Logger, policy Policy, rg RevGetter, c Compactable) *Compactor {
 	if lg == nil {
 		lg = slog.Default()
@@ -58,7 +62,7 @@ func New(lg *slog.Logger, policy Policy, rg RevGetter, c Compactable) *Compactor
 	return k
 }
 
-// Run starts the schedule; after the first call, or after Stop, it does nothing.
+// Run starts the background goroutine. It does nothing if Run or Stop has been called before.
 func (k *Compactor) Run() {
 	if !k.policy.Enabled() {
 		return
@@ -69,17 +73,17 @@ func (k *Compactor) Run() {
 	})
 }
 
-// Stop ends the schedule, and cancels the context of a running compaction.
+// Stop cancels any compaction in progress, and waits for the background goroutine to exit.
 func (k *Compactor) Stop() {
 	k.cancel()
 	k.once.Do(func() {}) // from here on Run does nothing
 	k.wg.Wait()
 }
 
-// Pause stops compactions; the schedule continues to record revisions.
+// Pause suspends compactions. The compactor keeps recording revisions while it is paused.
 func (k *Compactor) Pause() { k.paused.Store(true) }
 
-// Resume ends a Pause. A compaction that became due in the meantime follows within one interval.
+// Resume undoes Pause. A compaction that became due in the meantime runs within one interval.
 func (k *Compactor) Resume() { k.paused.Store(false) }
 
 func (k *Compactor) schedule(now time.Time) schedule {
@@ -103,14 +107,15 @@ func (k *Compactor) loop(s schedule) {
 	}
 }
 
-// compactIfDue compacts if the schedule says so. It counts as success if that revision is
-// compacted already. After any other error the schedule tries again one interval later.
+// compactIfDue compacts if the schedule calls for it. Finding that the revision has already been
+// compacted counts as success. After any other error, it tries again in the next interval.
 func (k *Compactor) compactIfDue(s schedule) {
 	start := time.Now()
 	rev, ok := s.due(start, k.rg.Rev())
 	if !ok {
 		return
 	}
+
 	_, err := k.c.Compact(k.ctx, &pb.CompactionRequest{Revision: rev})
 	now := time.Now()
 	switch {

@@ -1,29 +1,26 @@
-// Package compactor lets a member compact its history by itself (flags
-// --auto-compaction-mode and --auto-compaction-retention; the book's
-// EtcdServer.compactor, §7.3).
+// Package compactor compacts the history automatically, as configured by --auto-compaction-mode and
+// --auto-compaction-retention. It is EtcdServer.compactor in book §7.3.
 //
-// Every change of a key adds a revision, and none is removed before a compaction. A Policy says
-// how much history to keep:
+// Every change to a key adds a revision, and only a compaction removes any. A [Policy] specifies how
+// much history to keep. In revision mode, that is a number of revisions. In periodic mode, it is a
+// length of time, called the retention.
 //
-//	periodic   the last hours: the state at that time can still be read
-//	revision   a number of revisions
-//
-// A store does not know the time of a revision. So the periodic schedule records the current
-// revision, ten times an hour or per retention, and compacts at the revision that it recorded one
-// retention ago:
+// The store does not know when a revision was written. The periodic schedule therefore samples the
+// current revision ten times per hour (or per retention, if that is shorter), and compacts at the
+// revision that it sampled one retention ago:
 //
 //	now             0    6m   12m  …  54m   60m   66m  …  120m
 //	recorded        1    20   35      170   200   210     400
 //	retention 1h                            ↑ compact 1   ↑ compact 170
 //
-// The revision for a compaction was recorded one step BEFORE the end of the retention, or earlier;
-// so the history never becomes shorter than the retention.
+// The sample it uses is always at least as old as the retention, so the history never gets shorter
+// than requested.
 //
-// All members run the same schedule and record revisions, but only the leader compacts: the server
-// calls Pause and Resume when the leadership changes. So a new leader has the same recorded
-// revisions as the old one, and continues at once. If two members compact at the same time, it
-// does no harm: the second gets the error that the revision is compacted already.
+// All members run the schedule and take samples, but only the leader compacts. The server calls
+// Pause and Resume when leadership changes, so a new leader already has the samples it needs and
+// can continue immediately. If two members do compact at the same time, the second merely learns
+// that the revision has already been compacted.
 //
-// Schedules are values without clock or goroutine (schedule.go); Compactor
-// (compactor.go) is the goroutine around one. policy.go reads the flags.
+// The schedules in schedule.go are plain values without a clock. The [Compactor] in compactor.go runs
+// one of them in a goroutine, and policy.go parses the flags.
 package compactor

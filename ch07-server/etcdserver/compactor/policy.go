@@ -8,23 +8,23 @@ import (
 	"time"
 )
 
-// The values of --auto-compaction-mode.
+// These are the valid values of --auto-compaction-mode.
 const (
 	ModePeriodic = "periodic"
 	ModeRevision = "revision"
 )
 
-// Policy says how much history to keep. The zero value is "all of it": no automatic compaction. At
-// most one field is set.
+// A Policy specifies how much history to keep. At most one of its fields is set. The zero value keeps
+// everything, which disables automatic compaction.
 type Policy struct {
-	Period    time.Duration // keep the history of this period
+	Period    time.Duration // keep the history for this long
 	Revisions int64         // keep this number of revisions
 }
 
-// Enabled reports whether there are automatic compactions.
+// Enabled reports whether the policy calls for automatic compaction.
 func (p Policy) Enabled() bool { return p != Policy{} }
 
-// String is "keep 1h0m0s", "keep 1000 revisions" or "off", for log lines.
+// String describes the policy for the log, as in "keep 1h0m0s", "keep 1000 revisions" or "off".
 func (p Policy) String() string {
 	switch {
 	case p.Period > 0:
@@ -35,13 +35,15 @@ func (p Policy) String() string {
 	return "off"
 }
 
-// ParsePolicy reads the texts of --auto-compaction-mode and --auto-compaction-retention
-// by etcd 3.4's rules: a number means hours or revisions, by mode; else the retention is
-// a duration such as 1h30m; 0 or nothing means off.
+// ParsePolicy parses the values of --auto-compaction-mode and --auto-compaction-retention. As in etcd
+// 3.4, the retention is either a number, which means hours or revisions depending on the mode, or a
+// duration such as 1h30m. An empty or zero retention disables automatic compaction.
 //
-// It also refuses settings that 3.4 accepts and misinterprets: a negative duration and more hours
-// than fit (it compacts everything, without a pause), a duration as a number of revisions (it
-// counts the nanoseconds), a retention without a mode (it is off, or does not start).
+// ParsePolicy rejects some settings that etcd 3.4 mishandles:
+//   - a negative duration, or a number of hours that overflows, which makes 3.4 compact everything
+//     continuously;
+//   - a duration in revision mode, which 3.4 converts to one revision per nanosecond;
+//   - a retention without a mode, which 3.4 either ignores or fails to start with.
 func ParsePolicy(mode, retention string) (Policy, error) {
 	switch mode {
 	case "", ModePeriodic, ModeRevision:
@@ -51,12 +53,14 @@ func ParsePolicy(mode, retention string) (Policy, error) {
 	if retention == "" {
 		return Policy{}, nil
 	}
+
 	policy, err := parseRetention(mode, retention)
 	if err != nil {
 		return Policy{}, fmt.Errorf("cannot use auto-compaction-retention %q: %w", retention, err)
 	}
 	if policy.Enabled() && mode == "" {
-		return Policy{}, fmt.Errorf("auto-compaction-retention %q needs an auto-compaction-mode: use %q or %q", retention, ModePeriodic, ModeRevision)
+		return Policy{}, fmt.Errorf("auto-compaction-retention %q needs an auto-compaction-mode: use %q or %q",
+			retention, ModePeriodic, ModeRevision)
 	}
 	return policy, nil
 }
@@ -65,10 +69,12 @@ func parseRetention(mode, retention string) (Policy, error) {
 	if number, err := strconv.ParseInt(retention, 10, 64); err == nil && number >= 0 {
 		return fromNumber(mode, number)
 	}
+
 	period, err := time.ParseDuration(retention)
 	switch {
 	case err != nil:
-		return Policy{}, fmt.Errorf("%w; give a number (hours, or revisions in mode %q) or a duration such as 1h30m", err, ModeRevision)
+		return Policy{}, fmt.Errorf("%w; give a number (hours, or revisions in mode %q) or a duration such as 1h30m",
+			err, ModeRevision)
 	case period < 0:
 		return Policy{}, errors.New("it is negative; use 0 to switch it off")
 	case period > 0 && mode == ModeRevision:

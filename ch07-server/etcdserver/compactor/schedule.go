@@ -3,31 +3,33 @@ package compactor
 import "time"
 
 const (
-	// maxCompactInterval is the longest time between two compactions: a long history is
-	// shortened every hour, a short one once per retention.
+	// maxCompactInterval is the longest time between two periodic compactions. If the retention is
+	// shorter, there is one compaction per retention instead.
 	maxCompactInterval = time.Hour
-	// samplesPerInterval is how often the revision is recorded in that time.
+
+	// samplesPerInterval is how many times the revision is sampled between two compactions.
 	samplesPerInterval = 10
-	// minSampleInterval limits the work for a very short retention, for which etcd 3.4 compacts
-	// without a pause.
+
+	// minSampleInterval keeps a very short retention from causing a busy loop, as it does in
+	// etcd 3.4.
 	minSampleInterval = 10 * time.Millisecond
 )
 
-// periodic is the schedule that keeps the history of a period.
+// periodic is the schedule that keeps the history for a fixed length of time.
 //
-// Invariants
-//  1. samples are the last `capacity` recorded revisions, oldest first. They never decrease.
-//  2. The oldest sample of a full list is older than the retention when the next
-//     compaction is decided, so a revision that is compacted away was replaced before.
-//  3. The first compaction comes no earlier than one retention after the start.
+// Invariants:
+//  1. samples holds the most recent revisions, up to capacity of them, oldest first.
+//  2. Once samples is full, its first element is older than the retention whenever due is called.
+//     Everything that a compaction removes was therefore overwritten before the retention began.
+//  3. The first compaction happens no earlier than one retention after the start.
 type periodic struct {
 	retention time.Duration
 	samples   []int64
 	capacity  int
 
-	since     time.Time // the start, or the last compaction
-	wait      time.Duration
-	compacted int64 // the last compacted revision; 0: none
+	since     time.Time     // time of the last compaction, or of the start
+	wait      time.Duration // how long after that the next compaction is due
+	compacted int64         // the last compacted revision, or 0 if there is none
 }
 
 func newPeriodic(retention time.Duration, now time.Time) *periodic {
@@ -50,13 +52,14 @@ func (p *periodic) record(rev int64) {
 	}
 }
 
-// due is called BEFORE the current revision is recorded. If no key was written since the last
-// compaction, this one counts as done: 3.4 proposes it again, and the log of an idle cluster
-// grows.
+// due returns the oldest sample if it is time to compact. If that revision has already been
+// compacted, because nothing was written in between, the compaction is skipped. (etcd 3.4 proposes
+// it again, which makes the log of an idle cluster grow.)
 func (p *periodic) due(now time.Time, _ int64) (rev int64, ok bool) {
 	if now.Sub(p.since) < p.wait || len(p.samples) == 0 {
 		return 0, false
 	}
+
 	p.wait = p.compactInterval()
 	rev = p.samples[0]
 	if rev == p.compacted {
@@ -68,13 +71,13 @@ func (p *periodic) due(now time.Time, _ int64) (rev int64, ok bool) {
 
 func (p *periodic) done(rev int64, now time.Time) { p.compacted, p.since = rev, now }
 
-// revisionInterval is the time between two compactions or attempts in mode revision.
+// revisionInterval is the time between two attempts to compact in revision mode.
 const revisionInterval = 5 * time.Minute
 
-// revision is the schedule that keeps a number of revisions: it subtracts it from the current one.
+// revision is the schedule that keeps a fixed number of revisions.
 type revision struct {
 	keep      int64
-	compacted int64 // the last compacted revision; 0: none
+	compacted int64 // the last compacted revision, or 0 if there is none
 }
 
 func (r *revision) interval() time.Duration { return revisionInterval }

@@ -1,12 +1,12 @@
-// Package corruption finds members whose data differ from those of the others.
+// Package corruption detects members whose data differs from that of the others.
 //
-// Members that have applied the same entries hold the same data. If one does not (because of a
-// damaged disk, a software fault or a manual change of the database), some clients get wrong
-// responses without any error. So members compare hashes of their history:
+// Members that have applied the same entries should hold the same data. If one does not, because of a
+// damaged disk, a bug or a manual edit of the database, some clients silently get wrong results. To
+// catch that, the members compare hashes of their history.
 //
-//	compare.go      decides from the hashes which members differ
-//	checker.go      requests the hashes, and raises the alarm
-//	compactions.go  hashes at compactions, which can be compared at any time
+// Start reading with compare.go, which decides from a set of hashes which members are wrong. Then
+// checker.go collects the hashes and raises the alarm, and compactions.go keeps the hashes computed
+// during compactions, which can be compared later at almost no cost.
 package corruption
 
 import (
@@ -29,24 +29,24 @@ import (
 )
 
 const (
-	// hashTimeout is how long members may take to hash their data: it reads the whole database.
+	// hashTimeout is how long a member may take to compute a hash, which reads its whole database.
 	hashTimeout = time.Minute
 
-	// How often and when a member that has not applied the newest entries yet is
-	// asked again.
+	// A member that has not applied the requested revision yet is asked up to lagAttempts times,
+	// with a pause of lagRetry in between.
 	lagRetry    = 100 * time.Millisecond
 	lagAttempts = 20
 
-	// maxRepeats is how often members are asked again whose hashes differ and keep changing.
+	// maxRepeats limits how often a comparison is repeated while the hashes differ and keep changing.
 	maxRepeats = 10
 )
 
-// Checker compares the data of this member with those of the others.
+// A Checker compares this member's data with that of the other members.
 //
-// Invariants
-//  1. Hashes are compared only if they cover the same revisions, and both members have compacted
-//     at the same one.
-//  2. A member that does not answer is not reported as corrupt.
+// Invariants:
+//  1. Two hashes are compared only if they cover the same range of revisions, which means that both
+//     members were last compacted at the same revision.
+//  2. A member that does not respond is not reported as corrupt.
 //  3. A member whose hash differs is asked again before an alarm is raised. While an etcd 3.4 member
 //     compacts a store in which every key is deleted, its hash includes the records that it has not
 //     removed yet.
@@ -55,7 +55,7 @@ const (
 type Checker struct {
 	Log     *slog.Logger
 	ID      ids.ID
-	DataDir string // for the message to the operator
+	DataDir string // used only in error messages
 	Server  Server
 	Cluster *membership.RaftCluster
 	KV      mvcc.KV
@@ -66,7 +66,7 @@ type Checker struct {
 	RetryDelay time.Duration
 
 	compactions compactionHashes
-	compared    int64 // the newest compaction for which all members were compared; only CheckCompaction uses it
+	compared    int64 // the latest compaction that CheckCompaction has compared on all members
 }
 
 // Server is what a Checker needs from its member.
@@ -76,9 +76,9 @@ type Server interface {
 	Alarm(ctx context.Context, r *pb.AlarmRequest) (*pb.AlarmResponse, error)
 }
 
-// HashHere implements peerhttp.Hasher. For the revision of a recent compaction, it returns the hash that
-// was computed just before that compaction. Revision 0 always means the current revision, even if there
-// was a compaction at revision 0.
+// HashHere implements peerhttp.Hasher. For the revision of a recent compaction, it returns the hash
+// that was computed just before that compaction. Revision 0 always means the current revision, even
+// if there was a compaction at revision 0.
 func (c *Checker) HashHere(revision int64) (peerhttp.Hash, error) {
 	if hash, ok := c.compactions.at(revision); ok && revision != 0 {
 		hash.Revision = c.KV.Rev()
@@ -88,14 +88,15 @@ func (c *Checker) HashHere(revision int64) (peerhttp.Hash, error) {
 	return peerhttp.Hash{Sum: sum, Revision: current, CompactRevision: compacted}, err
 }
 
-// compareWith compares a hash of this member with those of all others, and confirms any difference.
+// compareWith compares this member's hash with those of all the others, and confirms any difference.
 func (c *Checker) compareWith(ctx context.Context, hash peerhttp.Hash) []finding {
 	return c.confirm(ctx, hash, hashTimeout, c.compareOnce(ctx, hash, hashTimeout))
 }
 
 // confirm repeats a comparison that has found a difference, until the difference disappears or the
 // hashes stop changing (invariants 3 and 4). The timeout applies to each round.
-func (c *Checker) confirm(ctx context.Context, hash peerhttp.Hash, timeout time.Duration, findings []finding) []finding {
+func (c *Checker) confirm(ctx context.Context, hash peerhttp.Hash, timeout time.Duration,
+	findings []finding) []finding {
 	for repeats := 0; repeats < maxRepeats && len(of(findings, different)) > 0; repeats++ {
 		c.Log.Info("the hashes of the members differ; asking again", "in", c.RetryDelay, "members", list(findings))
 		select {
@@ -113,12 +114,16 @@ func (c *Checker) confirm(ctx context.Context, hash peerhttp.Hash, timeout time.
 	return findings
 }
 
+// compareOnce asks all other members for their hashes, concurrently, and compares them with hash. The
+// first finding in the result is this member's.
 func (c *Checker) compareOnce(ctx context.Context, hash peerhttp.Hash, timeout time.Duration) []finding {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	own := memberHash{member: c.ID, sum: hash.Sum, compactRevision: hash.CompactRevision}
 	members := c.Cluster.Members()
 	others := slices.DeleteFunc(slices.Clone(members), func(m *membership.Member) bool { return m.ID == c.ID })
+
 	hashes := make([]memberHash, len(others))
 	var asked sync.WaitGroup
 	for i, m := range others {
@@ -128,8 +133,8 @@ func (c *Checker) compareOnce(ctx context.Context, hash peerhttp.Hash, timeout t
 	return compareHashes(own, hashes, len(members))
 }
 
-// hashOf requests from a member the hash of its history up to own's newest
-// revision.
+// hashOf asks member m for the hash of its history up to own.Revision. It retries for a while if m
+// has not reached that revision yet.
 func (c *Checker) hashOf(ctx context.Context, m *membership.Member, own peerhttp.Hash) memberHash {
 	out := memberHash{member: m.ID}
 	for range lagAttempts {
@@ -139,7 +144,9 @@ func (c *Checker) hashOf(ctx context.Context, m *membership.Member, own peerhttp
 			out.sum, out.compactRevision = hash.Sum, hash.CompactRevision
 			return out
 		}
-		// 3.4 with its old logger closes the connection when it lags behind; others return an error.
+
+		// A lagging member returns ErrFutureRev, except that etcd 3.4 with its old logger closes the
+		// connection instead.
 		if !errors.Is(err, mvcc.ErrFutureRev) && !errors.Is(err, io.EOF) {
 			return out
 		}
@@ -152,11 +159,13 @@ func (c *Checker) hashOf(ctx context.Context, m *membership.Member, own peerhttp
 	return out
 }
 
-func (c *Checker) askHash(ctx context.Context, m *membership.Member, own peerhttp.Hash) (hash peerhttp.Hash, err error) {
+func (c *Checker) askHash(ctx context.Context, m *membership.Member,
+	own peerhttp.Hash) (hash peerhttp.Hash, err error) {
 	revision := own.Revision
 	if revision <= own.CompactRevision {
 		revision = 0 // etcd 3.4.23 rejects the compacted revision itself, even if it is the newest.
 	}
+
 	err = fmt.Errorf("member %s has no peer URL", m.ID)
 	for _, u := range m.PeerURLs {
 		hash, err = peerhttp.AskHash(ctx, c.Client, u, c.Cluster.ID(), revision)
@@ -164,6 +173,7 @@ func (c *Checker) askHash(ctx context.Context, m *membership.Member, own peerhtt
 			break
 		}
 	}
+
 	switch {
 	case err != nil || revision != 0 || hash.Revision == own.Revision:
 		return hash, err
@@ -173,9 +183,9 @@ func (c *Checker) askHash(ctx context.Context, m *membership.Member, own peerhtt
 	return hash, fmt.Errorf("at revision %d already", hash.Revision)
 }
 
-// CheckBeforeServing returns an error if this member must not serve clients, because its data
-// differ from those of the others. It is called after all entries are applied that were committed
-// at the start. Members that do not run, or have no hash, do not prevent a start.
+// CheckBeforeServing returns an error if this member must not serve clients because its data differs
+// from that of the others. Call it once the entries that were committed at startup have been applied.
+// Peers that are down or cannot provide a hash do not keep this member from starting.
 func (c *Checker) CheckBeforeServing(ctx context.Context, timeout time.Duration) error {
 	if len(c.Cluster.Members()) == 1 {
 		return nil
@@ -185,9 +195,9 @@ func (c *Checker) CheckBeforeServing(ctx context.Context, timeout time.Duration)
 		return fmt.Errorf("hashing the data in %s for the initial corruption check: %w", c.DataDir, err)
 	}
 
-	// This member already votes, and could become the leader, so it must not linger with wrong data. If
-	// the others agree with each other, it stops without asking again, unless invariant 3 could explain
-	// their hashes.
+	// This member already votes, and could become the leader, so it must not linger with wrong
+	// data. If the others agree with each other, it stops without asking again, unless invariant 3
+	// could explain their hashes.
 	findings := c.compareOnce(ctx, hash, timeout)
 	isCertain := othersAgree(findings) && c.hasKeys(hash.Revision)
 	if findings[0].verdict == different && !isCertain {
@@ -211,23 +221,25 @@ func (c *Checker) CheckBeforeServing(ctx context.Context, timeout time.Duration)
 	return nil
 }
 
-// hasKeys reports whether any key existed at the revision. It returns false if that is no longer known.
+// hasKeys reports whether any key existed at the revision. It returns false if that is no longer
+// known.
 func (c *Checker) hasKeys(revision int64) bool {
 	result, err := c.KV.Range(interval.All(), mvcc.RangeOptions{Rev: revision, Count: true})
 	return err == nil && result.Count > 0
 }
 
-// CheckData compares the current data of all members. It raises the alarm CORRUPT for those that
-// differ: then keys cannot be written until an operator disarms it. The leader calls it.
+// CheckData compares the current data of all members, and raises the CORRUPT alarm for any that
+// differ. That blocks all writes until an operator disarms it. CheckData is called on the leader.
 func (c *Checker) CheckData(ctx context.Context) {
 	if err := c.Server.LinearizableReadNotify(ctx); err != nil {
-		return // it does not lead any more
+		return // probably no longer the leader
 	}
 	hash, err := c.HashHere(0)
 	if err != nil {
 		c.Log.Warn("could not hash this member's data for the corruption check", "error", err)
 		return
 	}
+
 	findings := c.compareWith(ctx, hash)
 	if unsure := of(findings, unknown); len(unsure) > 0 {
 		c.Log.Warn("could not compare the data of all members", "members", list(unsure))
@@ -235,7 +247,7 @@ func (c *Checker) CheckData(ctx context.Context) {
 	c.raiseAlarms(ctx, findings)
 }
 
-// raiseAlarms raises the alarm CORRUPT for the members that differ.
+// raiseAlarms raises the CORRUPT alarm for each member whose data differs.
 func (c *Checker) raiseAlarms(ctx context.Context, findings []finding) {
 	for _, id := range differingMembers(findings) {
 		c.raiseAlarm(ctx, id, findings)
@@ -247,11 +259,14 @@ func (c *Checker) raiseAlarm(ctx context.Context, id ids.ID, findings []finding)
 	if slices.ContainsFunc(c.Server.Alarms(), known) {
 		return
 	}
+
 	c.Log.Error("members hold different data: keys cannot be written until the alarm CORRUPT is disarmed. "+
 		"Remove the member that is wrong, and add it again with an empty data directory; then disarm the alarm",
 		"wrong", id.String(), "members", list(findings))
 	_, err := c.Server.Alarm(ctx, &pb.AlarmRequest{
-		MemberID: uint64(id), Action: pb.AlarmRequest_ACTIVATE, Alarm: pb.AlarmType_CORRUPT,
+		MemberID: uint64(id),
+		Action:   pb.AlarmRequest_ACTIVATE,
+		Alarm:    pb.AlarmType_CORRUPT,
 	})
 	if err != nil && ctx.Err() == nil {
 		c.Log.Warn("failed to raise the CORRUPT alarm", "error", err)

@@ -9,15 +9,16 @@ import (
 	"insideetcd/ch07-server/statemachine"
 )
 
-// A compaction is an entry of the log, so all members execute it in the same state. So that is a
-// good moment to hash their data: a member can return the hash later, and need not read its data
-// again. Etcd has this check since 3.5; members of 3.4 have no such hashes, and count as unknown.
+// A compaction is a log entry, so every member executes it in the same state. That makes it a good
+// moment to hash the data, and a member can report that hash later without reading anything again.
+// The check was introduced in etcd 3.5. Members that run 3.4 have no such hashes, and count as
+// unknown.
 
-// compactionsKept is how many hashes a member remembers.
+// compactionsKept is the number of compaction hashes that a member remembers.
 const compactionsKept = 10
 
-// compactionHashes has the hashes of the last compactions, the newest last. Revision is the
-// compacted revision, CompactRevision that of the compaction before.
+// compactionHashes holds the hashes of the most recent compactions, oldest first. In each of them,
+// Revision is the revision of that compaction, and CompactRevision is that of the previous one.
 type compactionHashes struct {
 	mu   sync.Mutex
 	last []peerhttp.Hash
@@ -51,25 +52,27 @@ func (c *compactionHashes) at(revision int64) (peerhttp.Hash, bool) {
 	return c.last[i], true
 }
 
-// KeepHash waits for the hash of a compaction, and keeps it if there is one.
+// KeepHash calls finish to compute the hash of a compaction, and remembers the result if it succeeds.
 func (c *Checker) KeepHash(finish func() (statemachine.CompactionHash, bool)) {
 	if h, ok := finish(); ok {
 		c.compactions.add(peerhttp.Hash(h))
 	}
 }
 
-// CheckCompaction is CheckData for the data at the last compaction. It must not be called
-// concurrently.
+// CheckCompaction is like CheckData, but compares the hashes that were computed at the most recent
+// compaction. It must not be called concurrently with itself.
 func (c *Checker) CheckCompaction(ctx context.Context) {
 	hash, ok := c.compactions.newest()
 	if !ok || hash.Revision == c.compared {
 		return
 	}
+
 	findings := c.compareWith(ctx, hash)
 	if unsure := of(findings, unknown); len(unsure) == 0 {
 		c.compared = hash.Revision
 	} else {
-		c.Log.Debug("could not compare the last compaction of all members", "revision", hash.Revision, "members", list(unsure))
+		c.Log.Debug("could not compare the last compaction of all members",
+			"revision", hash.Revision, "members", list(unsure))
 	}
 	c.raiseAlarms(ctx, findings)
 }

@@ -8,13 +8,13 @@ import (
 	"insideetcd/ch01-intro/ids"
 )
 
-// verdict is the result of the comparison for one member.
+// A verdict is the result of the comparison for one member.
 type verdict int
 
 const (
-	unknown   verdict = iota // there is no hash, or none to compare it with
-	equal                    // its data are the same as those of the others
-	different                // its data differ
+	unknown   verdict = iota // the member has no usable hash, or there is nothing to compare it with
+	equal                    // the member's data matches the others'
+	different                // the member's data does not match
 )
 
 // memberHash is the hash of a member's history up to the requested revision.
@@ -22,22 +22,23 @@ type memberHash struct {
 	member          ids.ID
 	sum             uint32
 	compactRevision int64
-	err             error // why there is none
+	err             error // the reason why there is no usable hash, or nil
 }
 
-// finding is the verdict for one member, with its hash.
+// A finding is one member's hash together with the verdict on it.
 type finding struct {
 	memberHash
 	verdict
 }
 
-// compareHashes compares hashes of a cluster with that many members. Rules
+// compareHashes returns a finding for own and for each of the others, in that order. members is the
+// size of the cluster. The rules are:
 //  1. A member without a hash is unknown.
-//  2. A hash counts only if it has the same compact revision as own: otherwise it covers other
-//     records.
-//  3. If all hashes that count are equal, so are the members; a single one is unknown.
-//  4. If not, the members that do not have the hash of a majority of all members are different.
-//     Without such a majority all are different: it is not known which one is right.
+//  2. A hash counts only if it has the same compact revision as own. Otherwise it covers different
+//     records, and the member is unknown.
+//  3. If at least two hashes count and they all match, those members are equal.
+//  4. If they do not all match, a member is equal only if a majority of the cluster has its hash.
+//     Without such a majority they are all different, because there is no telling which is right.
 func compareHashes(own memberHash, others []memberHash, members int) []finding {
 	votes := map[uint32]int{}
 	var findings []finding
@@ -52,6 +53,7 @@ func compareHashes(own memberHash, others []memberHash, members int) []finding {
 		}
 		findings = append(findings, finding{memberHash: h})
 	}
+
 	for i := range findings {
 		f := &findings[i]
 		switch {
@@ -66,8 +68,8 @@ func compareHashes(own memberHash, others []memberHash, members int) []finding {
 	return findings
 }
 
-// update combines two comparisons of the same hash of this member. It uses the later hash of each
-// member, or the earlier one if the later one does not count.
+// update merges two rounds of comparison against the same local hash. For each member it uses the
+// later hash, unless that one does not count, and then compares them again.
 func update(earlier, later []finding) []finding {
 	hashes := make([]memberHash, len(later))
 	for i, f := range later {
@@ -80,8 +82,8 @@ func update(earlier, later []finding) []finding {
 	return compareHashes(hashes[0], hashes[1:], len(hashes))
 }
 
-// othersAgree reports whether at least two members other than this one have hashes that count, and all
-// of those hashes are equal. This member's finding is the first.
+// othersAgree reports whether at least two members other than this one have hashes that count, and
+// all of those hashes are equal. This member's finding is the first.
 func othersAgree(findings []finding) bool {
 	var sums []uint32
 	for _, f := range findings[1:] {
@@ -92,8 +94,8 @@ func othersAgree(findings []finding) bool {
 	return len(sums) >= 2 && slices.Min(sums) == slices.Max(sums)
 }
 
-// differingMembers returns the members whose data differ from those of a majority; member 0 if some
-// differ and there is no majority.
+// differingMembers returns the members whose data differs from the majority's. If there are
+// differences but no majority, it returns the single ID 0, which stands for the cluster as a whole.
 func differingMembers(findings []finding) []ids.ID {
 	var odd []ids.ID
 	isMajority := false
@@ -111,7 +113,7 @@ func differingMembers(findings []finding) []ids.ID {
 	return odd
 }
 
-// of lists the findings of one kind.
+// of returns the findings that have the given verdict.
 func of(findings []finding, kind verdict) []finding {
 	return slices.DeleteFunc(slices.Clone(findings), func(f finding) bool { return f.verdict != kind })
 }

@@ -1,6 +1,7 @@
-// Package servertest runs members in this process, for tests and scenes: the real EtcdServer with real
-// files, and the real transport over a network in memory. So they also run in the virtual time of
-// testing/synctest, where a minute of slow disks and slow links takes a moment.
+// Package servertest runs a cluster inside one process, for tests and demos. It uses the real
+// EtcdServer with real files, and the real transport over an in-memory network. That lets it run in
+// the virtual time of testing/synctest, where a minute of slow disks and slow links passes in a
+// moment.
 //
 //	c := servertest.New()
 //	defer c.Close()
@@ -20,13 +21,13 @@ import (
 	"insideetcd/ch07-server/etcdserver"
 )
 
-// Cluster is a network and the members that run in it. The host of a member has the member's name.
-// All methods may be called from any goroutine.
+// A Cluster is an in-memory network and the members that run on it. Each member's host name is the
+// same as its member name. A Cluster is safe for concurrent use.
 type Cluster struct {
 	network *memnet.Network
 
 	mu      sync.Mutex
-	running map[string]member // by name
+	running map[string]member // keyed by member name
 }
 
 type member struct {
@@ -34,25 +35,30 @@ type member struct {
 	peerPort *http.Server
 }
 
-// New returns a cluster in which no member runs yet.
+// New returns a cluster with no running members.
 func New() *Cluster { return &Cluster{network: memnet.New(), running: map[string]member{}} }
 
-// Network connects the members, and any other host that a test names.
+// Network returns the network that connects the members. A test can add hosts of its own to it.
 func (c *Cluster) Network() *memnet.Network { return c.network }
 
 // PeerURLs returns the peer URLs of the member with this name.
 func PeerURLs(name string) []string { return []string{"http://" + name + ":2380"} }
 
-// Config returns the configuration of member name, with its data in dir, for a new cluster of the
-// members all. It logs nothing, and syncs nothing.
+// Config returns the configuration for the named member of a new cluster that consists of the
+// members in all. The member keeps its data in dir, logs nothing, and never syncs.
 func (c *Cluster) Config(dir, name string, all ...string) etcdserver.ServerConfig {
 	cfg := etcdserver.ServerConfig{
-		Name: name, DataDir: dir, NewCluster: true, InitialClusterToken: "test",
-		PeerURLs: PeerURLs(name), ClientURLs: []string{"http://" + name + ":2379"},
-		InitialPeerURLsMap: map[string][]string{},
-		PeerDial:           c.network.Host(name).DialContext,
-		LogFS:              NewDisk(), UnsafeNoFsync: true,
-		Logger: slog.New(slog.DiscardHandler),
+		Name:                name,
+		DataDir:             dir,
+		NewCluster:          true,
+		InitialClusterToken: "test",
+		PeerURLs:            PeerURLs(name),
+		ClientURLs:          []string{"http://" + name + ":2379"},
+		InitialPeerURLsMap:  map[string][]string{},
+		PeerDial:            c.network.Host(name).DialContext,
+		LogFS:               NewDisk(),
+		UnsafeNoFsync:       true,
+		Logger:              slog.New(slog.DiscardHandler),
 	}
 	for _, other := range all {
 		cfg.InitialPeerURLsMap[other] = PeerURLs(other)
@@ -66,21 +72,25 @@ func (c *Cluster) Start(cfg etcdserver.ServerConfig) (*etcdserver.EtcdServer, er
 	if err != nil {
 		return nil, err
 	}
+
 	l, err := c.network.Host(cfg.Name).Listen(cfg.Name + ":2380")
 	if err != nil {
 		s.Stop()
 		return nil, err
 	}
 	peerPort := rafthttp.Server(cfg.Logger, peerhttp.NewPeerHandler(cfg.Logger, s.ForPeers(), s, s.RaftHandler()))
-	go func() { _ = peerPort.Serve(rafthttp.Listener(l)) }() // it ends with Close
+	go func() { _ = peerPort.Serve(rafthttp.Listener(l)) }() // returns when Stop closes peerPort
+
 	c.mu.Lock()
 	c.running[cfg.Name] = member{s, peerPort}
 	c.mu.Unlock()
+
 	s.Start()
 	return s, nil
 }
 
-// Stop stops a running member cleanly: a leader first hands over, unless it is cut off.
+// Stop shuts down a running member cleanly. A leader first transfers leadership, if it can reach a
+// peer.
 func (c *Cluster) Stop(name string) {
 	c.mu.Lock()
 	m := c.running[name]
@@ -90,8 +100,11 @@ func (c *Cluster) Stop(name string) {
 	_ = m.peerPort.Close()
 }
 
-// Cut holds back all bytes between a member and the others that run; Heal ends that.
-func (c *Cluster) Cut(name string)  { c.eachLink(name, c.network.Cut) }
+// Cut blocks all traffic between the named member and the other running members, until Heal is
+// called.
+func (c *Cluster) Cut(name string) { c.eachLink(name, c.network.Cut) }
+
+// Heal undoes Cut.
 func (c *Cluster) Heal(name string) { c.eachLink(name, c.network.Heal) }
 
 func (c *Cluster) eachLink(name string, change func(a, b string)) {
@@ -108,8 +121,11 @@ func (c *Cluster) names() []string {
 	return slices.Sorted(maps.Keys(c.running))
 }
 
-// Close stops all members. net/http continues a dial after its request has ended, over a cut link
-// until the dial timeout. So a test in virtual time sleeps AFTER Close: its clock stops when it returns.
+// Close stops all members.
+//
+// Package net/http keeps dialing after a request has been canceled, and on a link that is cut the
+// dial lasts until its timeout. A test in virtual time should therefore sleep after Close, because
+// its clock stops as soon as the test returns.
 func (c *Cluster) Close() {
 	for _, name := range c.names() {
 		c.Stop(name)

@@ -7,17 +7,17 @@ import (
 	"insideetcd/ch05-wal-snap/fileutil"
 )
 
-// Disk is the LogFS of a member: the file system of this machine, with syncs that do only what a test
-// says. The log uses them if UnsafeNoFsync is off.
+// A Disk is a file system for ServerConfig.LogFS that lets a test control syncs. It uses the real
+// file system for everything else. The log syncs only if UnsafeNoFsync is false.
 type Disk struct {
 	fileutil.FS
 	onSync atomic.Pointer[func() error]
 }
 
-// NewDisk returns a disk whose syncs return at once.
+// NewDisk returns a disk whose syncs do nothing.
 func NewDisk() *Disk { return &Disk{FS: fileutil.OS} }
 
-// OnSync makes every later sync a call of f, which may sleep, wait or fail.
+// OnSync makes every later sync call f, which may sleep, block or return an error.
 func (d *Disk) OnSync(f func() error) { d.onSync.Store(&f) }
 
 func (d *Disk) sync() error {
@@ -27,16 +27,16 @@ func (d *Disk) sync() error {
 	return nil
 }
 
-// SyncDir is fileutil.FS's.
+// SyncDir implements [fileutil.FS].
 func (d *Disk) SyncDir(string) error { return d.sync() }
 
-// OpenFile is fileutil.FS's.
+// OpenFile implements [fileutil.FS].
 func (d *Disk) OpenFile(path string, flag int, perm os.FileMode) (fileutil.File, error) {
 	f, err := d.FS.OpenFile(path, flag, perm)
 	return file{f, d}, err
 }
 
-// TryLockFile is fileutil.FS's.
+// TryLockFile implements [fileutil.FS].
 func (d *Disk) TryLockFile(path string, flag int, perm os.FileMode) (fileutil.File, error) {
 	f, err := d.FS.TryLockFile(path, flag, perm)
 	return file{f, d}, err

@@ -17,40 +17,44 @@ import (
 	"insideetcd/ch07-server/statemachine"
 )
 
-// call is a request of a user at a member. It performs the steps of package admission, as etcdserver
-// does; but each step is an event, and other events can come before the next one.
+// A call is one user's request in progress at a member. It goes through the steps of package
+// admission, just as it would in etcdserver, except that other simulated events can happen between
+// any two steps.
 //
-//	ask ──► begin ──► step … step ──► end ──► the oracle judges the response ──► the user has it
+//	ask ──► begin ──► step … step ──► end ──► the oracle checks the response ──► the user gets it
 //	          ▲                        │
-//	          └─────── signIn ◄────────┘ the member cannot identify the user
+//	          └─────── signIn ◄────────┘ if the member cannot identify the user
 type call struct {
 	*callers
 	task
-	number        uint64 // of the request in the run
+	number        uint64 // identifies the request within the run
 	dice          *rand.Rand
-	token         token // of the user
+	token         token // the user's token when the call began
 	began         time.Time
-	knownToUsers  uint64 // the newest entry whose result any user knew when the call began
-	knownToMember uint64 // the newest entry that the member had applied then
-	taken         bool   // the member has begun the request
-	again         bool   // the user has just signed in
-	// waiting is the call for which this one requests a token.
+	knownToUsers  uint64 // the newest entry whose result any user had seen when the call began
+	knownToMember uint64 // the newest entry in the member's stores when the call began
+	taken         bool   // whether the member has started working on the request
+	again         bool   // whether this is a retry after signing in
+
+	// waiting is set if this call signs in on behalf of another call, which is waiting for the token.
 	waiting *call
 }
 
-// operation is a write or a read of package admission (calls_admission.go).
+// An operation is a write or a read in package admission. Both implementations are in
+// calls_admission.go.
 type operation interface {
 	CaughtUp(error) admission.Step
 	identified(*auth.Info, error) admission.Step
 	applied(apply.Result, error) admission.Step
-	// response returns what the client gets, and the entries that it reflects.
+
+	// response returns the response for the client, and the entries whose state it reflects.
 	response(last admission.Step) (any, span)
 }
 
-// unavailable says that a member cannot continue a call.
+// unavailable wraps an error that keeps a member from continuing a call, such as having no leader.
 type unavailable struct{ error }
 
-// step performs one step after the other, until the call has to wait or ends.
+// step runs the operation's steps, starting with next, until the call either has to wait or is done.
 func (c *call) step(w operation, next admission.Step) error {
 	for {
 		switch next.Do {
@@ -86,13 +90,16 @@ func (c *call) step(w operation, next admission.Step) error {
 	}
 }
 
+// waits takes the error from starting an asynchronous step, and reports whether the step did start.
+// If so, it marks the call as taken.
 func (c *call) waits(err error) bool {
 	c.taken = c.taken || err == nil
 	return err == nil
 }
 
-// mustWait reports whether the call waits before the user is identified. It must wait for the
-// entry of the token, as the simple tokens of package auth do; otherwise it waits at random.
+// mustWait reports whether the member should catch up before it identifies the user. It has to if
+// it has not applied the entry that created the token, like the simple tokens in package auth.
+// Otherwise it does so at random.
 func (c *call) mustWait() bool { return c.token.index > c.m.AppliedIndex() || c.dice.IntN(6) == 0 }
 
 func (c *call) identify() (*auth.Info, error) {
@@ -103,7 +110,8 @@ func (c *call) identify() (*auth.Info, error) {
 	return c.m.state.Accounts().Identify(ctx, false)
 }
 
-// end checks a response and passes it to the user, if the user still waits.
+// end finishes a call. If the user is still waiting, it has the oracle check the response and then
+// delivers it.
 func (c *call) end(response any, refusal error, shown span) error {
 	var trouble unavailable
 	switch {
@@ -117,6 +125,7 @@ func (c *call) end(response any, refusal error, shown span) error {
 	case c.user != "" && !c.again && isUnidentified(refusal):
 		return c.signIn()
 	}
+
 	if err := c.oracle.judge(c, response, refusal, shown); err != nil {
 		return err
 	}
@@ -129,12 +138,13 @@ func (c *call) end(response any, refusal error, shown span) error {
 	return c.respond(refusal, shown.to)
 }
 
-// respond passes a response, which reflects the state after entry asOf, to the
-// user.
+// respond delivers a response that reflects the state after entry asOf, unless the user has stopped
+// waiting.
 func (c *call) respond(refusal error, asOf uint64) error {
 	if c.m.server.Waiting(c.number) == nil {
 		return nil
 	}
+
 	seen := "ok"
 	if refusal != nil {
 		seen = refusal.Error()
@@ -144,17 +154,19 @@ func (c *call) respond(refusal error, asOf uint64) error {
 	return nil
 }
 
-// isUnidentified reports whether the member could not identify the user. It may have lost its
-// tokens.
+// isUnidentified reports whether a call failed because the member could not identify the user, for
+// example because it has lost its tokens in a restart.
 func isUnidentified(refusal error) bool {
 	return refusal == auth.ErrInvalidAuthToken || refusal == auth.ErrUserEmpty
 }
 
-// signIn requests a token first, unless the user has another one by now.
+// signIn gets a new token for the user and then retries the call. If another call has already done
+// that, it retries immediately.
 func (c *call) signIn() error {
 	if c.tokens[c.user] != c.token {
 		return c.begin()
 	}
+
 	password := &pb.AuthenticateRequest{Name: c.user, Password: c.oracle.passwords[c.user]}
 	in := &call{
 		callers: c.callers,
@@ -167,7 +179,8 @@ func (c *call) signIn() error {
 	return in.begin()
 }
 
-// afterSignIn continues the request for which a token was requested, also if there is no token.
+// afterSignIn stores the new token, and retries the call that was waiting for it, even if signing
+// in failed.
 func (c *call) afterSignIn(response any, refusal error, index uint64) error {
 	c.oracle.knownToUsers = max(c.oracle.knownToUsers, index)
 	user := c.waiting.user
@@ -175,38 +188,42 @@ func (c *call) afterSignIn(response any, refusal error, index uint64) error {
 	if refusal == nil {
 		c.tokens[user] = token{text: response.(*pb.AuthenticateResponse).Token, user: user, index: index}
 	}
+
 	c.waiting.taken = c.taken
 	c.waiting.again = true
 	return c.waiting.begin()
 }
 
-// The interface between a simulated member and its clients.
+// allClients represents all the clients in a run, and the responses that they have received.
 type allClients interface {
 	// at returns the clients of one member. They survive its crashes.
 	at(m *member) memberClients
 
-	// allClients are all clients of one run, with the responses that they have received.
+	// choose and judge implement CompleteRequest and CheckHistory of sim.Application.
 	choose(op *sim.Op, history []sim.Op)
 	judge(history []sim.Op) error
 }
 
-// memberClients are the clients of one member. They use member.catchUp and member.propose, and answer
-// through member.server.
+// memberClients represents the clients of one member. It runs their requests with member.catchUp
+// and member.propose, and reports the results through member.server.
 type memberClients interface {
-	// ask is sim.Machine.Ask.
+	// ask starts a request.
 	ask(op *sim.Op) error
-	// started is called at each start of the member, with a new member.state. The member has lost all
-	// earlier requests.
+
+	// started is called whenever the member has started, with a new member.state. All earlier
+	// requests are lost.
 	started()
-	// applied is called with each entry that the member applies, BEFORE its caller gets the result.
-	// An error ends the run as a violation. A replayed entry was in the database at the start of the
-	// member: then the result of a v3 request is empty.
+
+	// applied is called for each entry that the member applies, before the caller gets its result.
+	// Returning an error ends the run with a violation. replayed means that the database already
+	// reflected the entry when the member started, in which case a v3 request has an empty result.
 	applied(e *raftpb.Entry, out statemachine.Outcome, replayed bool) error
 }
 
 var errNotLeader = errors.New("only the leader renews leases")
 
-// renew is LeaseRenew of etcdserver/lease.go: a quorum has confirmed the leader recently.
+// renew mirrors LeaseRenew in etcdserver/lease.go. It succeeds only if a quorum has recently
+// confirmed that this member is the leader.
 func (c *call) renew(r *pb.LeaseKeepAliveRequest) error {
 	if c.m.Leader() != c.m.ID() {
 		return c.end(nil, unavailable{errNotLeader}, span{})
@@ -215,15 +232,17 @@ func (c *call) renew(r *pb.LeaseKeepAliveRequest) error {
 		c.m.updateLeadership()
 		now := c.m.now()
 		if now.Sub(c.began) >= c.m.run.electionTimeout {
-			return nil, unavailable{errNotLeader} // there may be another one by now
+			return nil, unavailable{errNotLeader} // another leader may have been elected by now
 		}
+
+		// Renew must not block the simulation, so it gets a context that is already canceled.
 		canceled, cancel := context.WithCancel(context.Background())
 		cancel()
 		ttl, err := c.m.state.Lessor().Renew(canceled, lease.ID(r.ID))
 		switch err {
 		case nil:
 			c.oracle.promise(r.ID, c.m.known(), now.Add(time.Duration(ttl)*time.Second))
-		case lease.ErrLeaseNotFound: // chapter 8 converts this error
+		case lease.ErrLeaseNotFound: // the gRPC layer turns this into a response with a TTL of 0
 		default:
 			return nil, unavailable{err}
 		}
@@ -232,9 +251,9 @@ func (c *call) renew(r *pb.LeaseKeepAliveRequest) error {
 	})
 }
 
-// requestV2 is a request of the v2 API, which does not use package admission (etcdserver/v2.go): a
-// member reads its own tree, and proposes everything else. Only chapter 8 and package v2auth check
-// permissions for it.
+// requestV2 mirrors etcdserver/v2.go. A GET reads the member's own tree, and everything else is
+// proposed. v2 requests bypass package admission, because their permissions are checked by the HTTP
+// layer, which is not simulated.
 func (c *call) requestV2(r *pb.Request) error {
 	if r.Method == "GET" {
 		event, err := c.m.state.Tree().Get(r.Path, r.Recursive)
@@ -244,6 +263,7 @@ func (c *call) requestV2(r *pb.Request) error {
 		}
 		return c.respond(err, at)
 	}
+
 	r.ID = c.m.ids.Next()
 	data, err := r.Marshal()
 	if err != nil {
@@ -252,14 +272,14 @@ func (c *call) requestV2(r *pb.Request) error {
 	return c.m.propose(r.ID, data, func(res apply.Result) error { return c.respond(res.Err, c.m.AppliedIndex()) })
 }
 
-// tokens are those of --auth-token simple, but they depend only on the seed.
+// tokens is the provider for --auth-token simple, except that its secrets are derived from the seed.
 type tokens struct {
 	auth.TokenProvider
 	dice *rand.Rand
 }
 
 func newTokens(dice *rand.Rand) auth.TokenProvider {
-	simple, err := auth.NewTokenProvider("simple", 24*time.Hour) // they do not expire in a run
+	simple, err := auth.NewTokenProvider("simple", 24*time.Hour) // long enough never to expire in a run
 	if err != nil {
 		panic(err)
 	}
@@ -275,23 +295,25 @@ func (t tokens) NewSecret() string {
 	return string(secret)
 }
 
-// questions are the ReadIndex requests of a member (etcdserver/read.go). There may be no leader,
-// or the response may be lost, so they are repeated.
+// questions tracks a member's ReadIndex requests, and mirrors etcdserver/read.go. A request is
+// repeated until it gets a response, because there may be no leader, or the response may be lost.
 type questions struct {
-	asked   map[uint64]*question // by the number of each attempt; the response to any of them is valid
-	open    []*question          // in the order of their first attempts
-	attempt uint64
+	asked   map[uint64]*question // keyed by attempt ID; a response to any attempt will do
+	open    []*question          // in the order in which they were first asked
+	attempt uint64               // number of attempts so far
 }
 
+// A question is one ReadIndex request.
 type question struct {
-	done  func() error // nil: it has a response
-	ticks int          // since the last attempt
+	done  func() error // set to nil once the response has arrived
+	ticks int          // ticks since the last attempt
 }
 
-const askAgainTicks = 5 // as in a server
+// askAgainTicks corresponds to readRetryInterval in etcdserver.
+const askAgainTicks = 5
 
-// catchUp calls done when the member has applied everything that was acknowledged before, at any
-// member, which may never happen. After an error it certainly will not happen.
+// catchUp arranges for done to be called once the member has applied every write acknowledged so
+// far. That may never happen. If catchUp returns an error, it certainly will not.
 func (m *member) catchUp(done func() error) error {
 	q := &question{done: done}
 	if err := m.ask(q); err != nil {
@@ -304,7 +326,7 @@ func (m *member) catchUp(done func() error) error {
 func (m *member) ask(q *question) error {
 	q.ticks = 0
 	m.questions.attempt++
-	id := m.life<<32 | m.questions.attempt // a response from before a crash may still arrive
+	id := m.life<<32 | m.questions.attempt // unique across restarts, because an old response may still arrive
 	if err := m.server.Node().Read(id); err != nil {
 		return err
 	}
@@ -312,7 +334,7 @@ func (m *member) ask(q *question) error {
 	return nil
 }
 
-// askAgain is called at each tick.
+// askAgain repeats the ReadIndex requests that have waited too long. It is called on every tick.
 func (m *member) askAgain() {
 	open := m.questions.open[:0]
 	for _, q := range m.questions.open {

@@ -9,20 +9,20 @@ import (
 	"insideetcd/ch07-server/auth"
 )
 
-// The two operations of package admission, and the requests that do not use
-// it.
+// This file adapts the writes and reads of package admission to the operation interface.
 
-// span says which state a response reflects: that after entry `to`. For a write this is the entry
-// after `from`, the state on which the response is based.
+// A span identifies the state that a response reflects, which is the state after entry to. For a
+// read, from is the same. For a write, to is the write's own entry, and from is the entry before
+// it.
 type span struct{ from, to uint64 }
 
-// known is the last entry whose changes are in this member's stores. While a log is replayed, it
-// is higher than the applied index.
+// known returns the index of the last entry that this member's stores reflect. While the log is
+// being replayed, that is higher than the applied index.
 func (m *member) known() uint64 { return max(m.AppliedIndex(), m.state.Backend().ConsistentIndex()) }
 
 func (m *member) nowKnown() span { return span{m.known(), m.known()} }
 
-// begin passes a request to the member.
+// begin starts the call, or starts it over, by dispatching on the type of its request.
 func (c *call) begin() error {
 	c.began = c.m.now()
 	c.knownToUsers = c.oracle.knownToUsers
@@ -47,6 +47,7 @@ func (c *call) begin() error {
 	case *pb.AuthUserGetRequest, *pb.AuthRoleGetRequest, *pb.AuthUserListRequest, *pb.AuthRoleListRequest:
 		return c.read(admission.Linearizable, c.readAuthStore)
 	}
+
 	change := func() error { return c.write(inEntry(c.request)) }
 	if !c.mustKnowAccounts() {
 		return change()
@@ -57,8 +58,9 @@ func (c *call) begin() error {
 	return nil
 }
 
-// mustKnowAccounts reports whether chapter 8 lets the member catch up before it accepts a request
-// (v3rpc/permission.go), because its entry is executed even if the user has lost the permission.
+// mustKnowAccounts reports whether the gRPC layer would make the member catch up before accepting
+// this request (see v3rpc/permission.go). It does that for requests whose entries are executed even
+// if the user has lost the permission.
 func (c *call) mustKnowAccounts() bool {
 	switch c.request.(type) {
 	case *pb.PutRequest, *pb.DeleteRangeRequest, *pb.TxnRequest:
@@ -67,11 +69,11 @@ func (c *call) mustKnowAccounts() bool {
 	return !isAboutLease(c.request) || c.m.state.Accounts().Enabled()
 }
 
-// write is a request that goes through the log.
+// A write is an operation that goes through the log.
 type write struct {
 	admission.Write
 	c     *call
-	entry uint64 // that has executed it; 0: none
+	entry uint64 // index of the entry that executed it, or 0 if there is none
 }
 
 func (c *call) write(r *pb.InternalRaftRequest) error {
@@ -79,7 +81,8 @@ func (c *call) write(r *pb.InternalRaftRequest) error {
 	return c.step(&write{Write: w, c: c}, step)
 }
 
-// CaughtUp may start another round.
+// CaughtUp implements operation. It may begin a new round, so it forgets the entry of the previous
+// one.
 func (w *write) CaughtUp(err error) admission.Step {
 	w.entry = 0
 	return w.Write.CaughtUp(err)
@@ -102,8 +105,8 @@ func (w *write) response(last admission.Step) (any, span) {
 	return last.Result.Resp, span{w.entry - 1, w.entry}
 }
 
-// checkCaller applies the rules that chapter 8 enforces in a real server: a compaction needs root, and a
-// request about leases needs a user.
+// checkCaller applies two rules that the gRPC layer enforces in a real server. Only root may
+// compact, and only an authenticated user may use leases.
 func (c *call) checkCaller(who *auth.Info) error {
 	if _, compacts := c.request.(*pb.CompactionRequest); compacts {
 		return c.m.state.Accounts().MustBeRoot(who)
@@ -122,12 +125,12 @@ func isAboutLease(request any) bool {
 	return false
 }
 
-// read is a request that is answered from the stores of the member.
+// A read is an operation that is served from the member's own stores.
 type read struct {
 	admission.Read
 	c     *call
 	do    func() (any, error)
-	read  bool // it has read
+	read  bool // whether do has been called
 	resp  any
 	err   error
 	shown span
@@ -162,13 +165,13 @@ func (r *read) applied(apply.Result, error) admission.Step {
 }
 
 func (r *read) response(last admission.Step) (any, span) {
-	if !r.read || last.Err != r.err { // a refusal, as of now
+	if !r.read || last.Err != r.err { // the request was rejected, based on the current state
 		return nil, r.c.m.nowKnown()
 	}
 	return r.resp, r.shown
 }
 
-// readAuthStore answers a query about users and roles.
+// readAuthStore serves a query about users or roles.
 func (c *call) readAuthStore() (any, error) {
 	authStore := c.m.state.Accounts()
 	h := &pb.ResponseHeader{Revision: c.m.state.KV().Rev()}
@@ -185,8 +188,8 @@ func (c *call) readAuthStore() (any, error) {
 	return &pb.AuthRoleListResponse{Header: h, Roles: authStore.Roles()}, nil
 }
 
-// acceptsOldData reports whether the response may come from the current state of
-// the member.
+// acceptsOldData reports whether the request is serializable, and so may be served from a stale
+// state.
 func (c *call) acceptsOldData() bool {
 	switch r := c.request.(type) {
 	case *pb.RangeRequest:
@@ -197,16 +200,16 @@ func (c *call) acceptsOldData() bool {
 	return false
 }
 
-// readsAtRevision reports whether the request is a transaction that changes keys, and reads at
-// given revisions.
+// readsAtRevision reports whether the request is a transaction that both writes and reads at a
+// specific revision.
 func (c *call) readsAtRevision() bool {
 	r, ok := c.request.(*pb.TxnRequest)
 	return ok && !apply.IsTxnReadonly(r) && apply.ReadsAtRevision(r)
 }
 
-// asEntry returns the entry for which members check the permission.
+// asEntry returns the request in the form in which its permissions are checked.
 func (c *call) asEntry() *pb.InternalRaftRequest {
-	if r, ok := c.request.(*pb.LeaseKeepAliveRequest); ok { // it needs the permission to revoke the lease
+	if r, ok := c.request.(*pb.LeaseKeepAliveRequest); ok { // renewing takes the same permission as revoking
 		return &pb.InternalRaftRequest{LeaseRevoke: &pb.LeaseRevokeRequest{ID: r.ID}}
 	}
 	return inEntry(c.request)

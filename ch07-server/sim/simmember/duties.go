@@ -19,20 +19,19 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// duties are the regular tasks of a member: in a server they are goroutines of its stores, and of
-// the leader (etcdserver/leader.go).
+// duties holds the state of a member's periodic tasks. In a real server, those run in the
+// goroutines of the stores and of the leader (etcdserver/leader.go).
 type duties struct {
 	ticks       int
-	leads       uint64            // the term in which this member leads, 0: it does not
-	commitEvery int               // ticks
-	ending      map[lease.ID]bool // leases whose revoke is proposed in this term
+	leads       uint64            // the term in which this member is the leader, or 0 if it is not
+	commitEvery int               // ticks between two commits of the database
+	ending      map[lease.ID]bool // leases whose revocation is in flight in this term
 }
 
 const (
-	tick     = timeScale * sim.Tick * time.Microsecond // as members see it
-	syncTick = 5                                       // how often the leader writes the time into the log
-
-	defragTicks = 100 // between two defragmentations, on average
+	tick        = timeScale * sim.Tick * time.Microsecond // length of a tick on the members' clocks
+	syncTick    = 5                                       // ticks between two SYNC entries from the leader
+	defragTicks = 100                                     // average ticks between two defragmentations
 )
 
 func (m *member) drawDuties() duties {
@@ -44,6 +43,7 @@ func (m *member) Tick() error {
 	d := &m.duties
 	d.ticks++
 	m.askAgain()
+
 	if d.ticks%d.commitEvery == 0 {
 		m.state.Backend().ForceCommit()
 	}
@@ -61,6 +61,7 @@ func (m *member) Tick() error {
 	if err := m.defragment(); err != nil {
 		return err
 	}
+
 	m.updateLeadership()
 	if d.leads == 0 {
 		return nil
@@ -77,18 +78,20 @@ func (m *member) Tick() error {
 	return nil
 }
 
-// defragment does the next step of a defragmentation, and sometimes begins one. Entries, snapshots
-// and crashes come between its steps.
+// defragment runs the next step of the defragmentation in progress, or occasionally starts a new
+// one. Entries, snapshots and crashes can all happen between two steps.
 func (m *member) defragment() error {
 	if !m.defragments && m.defragDice.IntN(defragTicks) != 0 {
 		return nil
 	}
+
 	before := m.hashRecords()
 	done, err := m.state.Backend().DefragStep()
 	m.defragments = !done
 	if err != nil || !done {
 		return err
 	}
+
 	m.run.happened["defragmentations"]++
 	if m.hashRecords() != before {
 		return errors.New("a defragmentation has changed the records of keys or leases")
@@ -96,7 +99,8 @@ func (m *member) defragment() error {
 	return nil
 }
 
-// hashRecords also covers records that no request would read before the next start.
+// hashRecords returns a checksum of the raw key and lease records in the database. It covers even
+// records that nothing would read until the next restart.
 func (m *member) hashRecords() (sum uint32) {
 	tx := m.state.Backend().ConcurrentReadTx()
 	defer tx.Unlock()
@@ -110,7 +114,8 @@ func (m *member) hashRecords() (sum uint32) {
 	return sum
 }
 
-// interruptDefrag counts a defragmentation that ends before its switch.
+// interruptDefrag abandons the defragmentation in progress, if there is one, and counts what
+// interrupted it.
 func (m *member) interruptDefrag(by string) {
 	if m.defragments {
 		m.run.happened[by+" in a defragmentation"]++
@@ -118,7 +123,7 @@ func (m *member) interruptDefrag(by string) {
 	m.defragments = false
 }
 
-// updateLeadership notices a change of the leadership.
+// updateLeadership promotes or demotes the lessor if this member has gained or lost leadership.
 func (m *member) updateLeadership() {
 	status := m.server.Node().Status()
 	leads := uint64(0)
@@ -128,6 +133,7 @@ func (m *member) updateLeadership() {
 	if leads == m.duties.leads {
 		return
 	}
+
 	m.duties.ending = map[lease.ID]bool{}
 	m.duties.leads = leads
 	if leads > 0 {
@@ -137,8 +143,8 @@ func (m *member) updateLeadership() {
 	}
 }
 
-// revokeExpired revokes a lease if a quorum confirms that this member still leads
-// (etcdserver/leader.go).
+// revokeExpired revokes a lease once a quorum has confirmed that this member is still the leader.
+// It mirrors the function of the same name in etcdserver/leader.go.
 func (m *member) revokeExpired(id lease.ID) {
 	term := m.duties.leads
 	_ = m.catchUp(func() error { // if this fails, the lessor will offer the lease again
@@ -146,6 +152,7 @@ func (m *member) revokeExpired(id lease.ID) {
 		if m.duties.leads != term || m.duties.ending[id] || !m.state.Lessor().IsExpired(id) {
 			return nil
 		}
+
 		m.duties.ending[id] = true
 		r := &pb.InternalRaftRequest{
 			Header:      &pb.RequestHeader{ID: m.ids.Next()},
@@ -156,14 +163,15 @@ func (m *member) revokeExpired(id lease.ID) {
 			delete(m.duties.ending, id)
 			return nil
 		})
-		if err != nil { // it was not accepted
+		if err != nil { // Raft did not accept the proposal
 			delete(m.duties.ending, id)
 		}
 		return nil
 	})
 }
 
-// publishNewMembers proposes the attributes of new members. In a server they do that themselves.
+// publishNewMembers publishes the attributes of new members on their behalf. Real members do that
+// themselves.
 func (m *member) publishNewMembers() {
 	for _, who := range m.state.Cluster().Members() {
 		if !who.IsStarted() {
@@ -180,11 +188,12 @@ func (m *member) publishNewMembers() {
 func (m *member) proposeAsRoot(r *pb.InternalRaftRequest, done func(apply.Result) error) error {
 	who, err := m.state.Accounts().Identify(auth.WithRoot(context.Background()), false)
 	if err != nil {
-		panic(err) // root is always known
+		panic(err) // identifying root cannot fail
 	}
 	if who != nil {
 		r.Header.Username, r.Header.AuthRevision = who.Username, who.Revision
 	}
+
 	data, err := r.MarshalVTStrict()
 	if err != nil {
 		panic(err)
@@ -201,16 +210,16 @@ func (m *member) proposeV2(r *pb.Request) {
 	_ = m.propose(r.ID, data, ignore)
 }
 
-// ignore is for proposals that are repeated if they fail.
+// ignore discards the result of a proposal that will be repeated anyway if it fails.
 func ignore(apply.Result) error { return nil }
 
-// learnerReadyPercent is the part of the leader's log that a learner must have
-// to be promoted (etcdserver/reconfigure.go).
+// learnerReadyPercent is the percentage of the leader's log that a learner must have to be
+// promoted, as in etcdserver/reconfigure.go.
 const learnerReadyPercent = 90
 
-// Change implements sim.MembershipChanger: an operator requests a change at this member. draw chooses
-// it among those that a server would propose (etcdserver/reconfigure.go). A server that was removed
-// never comes back.
+// Change implements sim.MembershipChanger. It simulates an operator who requests a membership
+// change at this member, and uses draw to pick one of the changes that a real server would accept.
+// A removed server never comes back.
 func (m *member) Change(draw uint64) error {
 	changes := m.possibleChanges()
 	if len(changes) == 0 {
@@ -241,8 +250,10 @@ func (m *member) possibleChanges() (changes []raftpb.ConfChange) {
 			changes = append(changes, membership.RemoveConfChange(id))
 		default:
 			changes = append(changes, cluster.UpdateConfChange(id, []string{who.PeerURLs[0] + "0"}))
-			// A single voter counts its vote before it is on disk, which the simulator does not support.
-			// Only the leader knows of every change before this one.
+
+			// Keep at least two voters, because a sole voter counts its own vote before it is on
+			// disk, which the simulator does not support. Only the leader is sure to know how many
+			// there are.
 			if m.duties.leads > 0 && len(cluster.VotingMembers()) > 2 && cluster.CheckRemoveVotingMember(id) == nil {
 				changes = append(changes, membership.RemoveConfChange(id))
 			}

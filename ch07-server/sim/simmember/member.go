@@ -21,9 +21,9 @@ import (
 	"insideetcd/ch07-server/statemachine"
 )
 
-// member is one server of a run: it connects the same parts in the same order as
-// etcdserver.EtcdServer, but the simulator replaces goroutines, clock and network. It is a
-// sim.Machine.
+// A member is one simulated server, and implements sim.Machine. It connects the same parts in the
+// same order as etcdserver.EtcdServer, but the simulator takes the place of the goroutines, the
+// clock and the network.
 type member struct {
 	run     *run
 	server  sim.Server
@@ -32,23 +32,23 @@ type member struct {
 	dice    *rand.Rand
 
 	defragDice  *rand.Rand
-	defragments bool // a defragmentation has begun
+	defragments bool // whether a defragmentation is in progress
 
-	path       string                  // of the real database
+	path       string                  // path of the real database file
 	batchLimit int                     // changes per commit; a low limit causes commits in the middle of an entry
-	db         backend.Backend         // from Recover until Start takes it
-	arriving   *arrival                // a database that is being received
-	held       map[uint64]*snap.HeldDB // those that came with a snapshot, by its index
-	saved      uint64                  // the newest of these snapshots with a record in the log, 0: none waits to be installed
+	db         backend.Backend         // the open database, from Recover until Start hands it to state
+	arriving   *arrival                // the database that is being received, if any
+	held       map[uint64]*snap.HeldDB // the databases of received snapshots, keyed by index
+	saved      uint64                  // index of the newest snapshot that is saved but not installed, or 0
 
 	// These fields are valid from Start to Crash.
-	life      uint64
+	life      uint64                // number of times that the member has started
 	state     *statemachine.Machine // nil while the server is down
-	ahead     uint64                // the database held the entries up to here when it was opened
-	hash      statemachine.Hash     // of state, after the last entry
+	ahead     uint64                // the database's consistent index when it was opened
+	hash      statemachine.Hash     // hash of state after the last applied entry
 	duties    duties
 	watcher   *watcher
-	ids       *ids.Generator // of requests
+	ids       *ids.Generator // generates request IDs
 	questions questions
 	proposals map[uint64]func(apply.Result) error
 }
@@ -65,6 +65,7 @@ func newMember(r *run, s sim.Server) (*member, error) {
 		held:       map[uint64]*snap.HeldDB{},
 	}
 	m.clients = r.allClients.at(m)
+
 	number, err := r.files.add(r.initialState.writeTo)
 	if err != nil {
 		return nil, err
@@ -97,8 +98,8 @@ func (m *member) config() statemachine.Config {
 	}
 }
 
-// openDatabase opens the database of this disk. It may still be open from an earlier start that was
-// not completed.
+// openDatabase opens the database that the simulated disk refers to. It does nothing if that
+// database is still open from an earlier start that did not complete.
 func (m *member) openDatabase() error {
 	number, err := readNumber(m.disk.FS(), m.databasePath())
 	if err != nil || m.db != nil && m.path == m.run.files.path(number) {
@@ -107,14 +108,17 @@ func (m *member) openDatabase() error {
 	if err := m.abandon(); err != nil {
 		return err
 	}
+
 	m.path = m.run.files.path(number)
 	m.batchLimit = []int{1, 5, 0, 0}[m.dice.IntN(4)]
 	m.db, err = m.config().OpenDatabase()
 	return err
 }
 
-// Recover implements simlog.Owner, as a start of etcd does (etcdserver/bootstrap.go).
+// Recover implements simlog.Owner. Like etcdserver/bootstrap.go, it opens the database and finishes
+// installing a snapshot if a crash interrupted that.
 func (m *member) Recover(from raftpb.Snapshot) (consistentIndex uint64, err error) {
+	// Forget what was only in memory before the crash.
 	m.arriving = nil
 	m.held = map[uint64]*snap.HeldDB{}
 	m.saved = 0
@@ -122,6 +126,7 @@ func (m *member) Recover(from raftpb.Snapshot) (consistentIndex uint64, err erro
 	if err := m.openDatabase(); err != nil {
 		return 0, err
 	}
+
 	if index := m.db.ConsistentIndex(); index < from.Metadata.Index {
 		if err := m.abandon(); err != nil {
 			return 0, err
@@ -137,15 +142,16 @@ func (m *member) Recover(from raftpb.Snapshot) (consistentIndex uint64, err erro
 	return m.db.ConsistentIndex(), nil
 }
 
-// Hold implements simlog.Owner, as etcdserver/raftnode.go does. Other writes and purges may have come
-// since the database was received.
+// Hold implements simlog.Owner, and mirrors holdDatabase in etcdserver/raftnode.go. Other writes
+// and purges may have happened since the database was received.
 func (m *member) Hold(index uint64) (err error) {
 	m.held[index], err = m.disk.Log().HoldDB(index)
 	m.saved = index
 	return err
 }
 
-// Finish implements simlog.Owner: a database is being received or installed.
+// Finish implements simlog.Owner. It continues receiving or installing a database, so that a crash
+// can land in the middle of either.
 func (m *member) Finish() error {
 	if a := m.arriving; a != nil {
 		m.arriving = nil
@@ -154,6 +160,7 @@ func (m *member) Finish() error {
 			return err
 		}
 	}
+
 	if m.saved != 0 && m.dice.IntN(2) == 0 {
 		m.run.happened["crashes in an installation"]++
 		return m.held[m.saved].Install(databaseName)
@@ -167,11 +174,13 @@ func (m *member) Start(found sim.Stored) (applied uint64, err error) {
 	if found.Snapshot.Index > 0 {
 		from = raftengine.ToRaftSnapshot(found.Snapshot)
 	}
+
 	m.life++
 	m.ids = ids.NewGenerator(uint16(m.server.ID()), time.UnixMilli(int64(m.life)<<20))
 	m.questions = questions{asked: map[uint64]*question{}}
 	m.proposals = map[uint64]func(apply.Result) error{}
 	m.duties = m.drawDuties()
+
 	db := m.db
 	m.db = nil
 	m.ahead = db.ConsistentIndex()
@@ -182,6 +191,7 @@ func (m *member) Start(found sim.Stored) (applied uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
+
 	m.watcher, err = m.newWatcher()
 	if err != nil {
 		return 0, err
@@ -190,8 +200,8 @@ func (m *member) Start(found sim.Stored) (applied uint64, err error) {
 	return from.Metadata.Index, m.compare()
 }
 
-// Crash implements sim.Machine. Committed changes of the database are kept, the open transaction is
-// lost.
+// Crash implements sim.Machine. The database keeps what has been committed, and loses its open
+// transaction.
 func (m *member) Crash() error {
 	m.interruptDefrag("crashes")
 	return m.abandon()
@@ -210,7 +220,7 @@ func (m *member) abandon() (err error) {
 // Request implements sim.Machine.
 func (m *member) Request(op *sim.Op) error { return m.clients.ask(op) }
 
-// Apply implements sim.Machine: etcdserver/apply.go.
+// Apply implements sim.Machine, and mirrors etcdserver/apply.go.
 func (m *member) Apply(e *sim.Entry) error {
 	entry := raftpb.Entry{Index: e.Index, Term: e.Term, Type: raftpb.EntryType(e.Config), Data: e.Data}
 	out, err := m.state.Apply(&entry)
@@ -221,12 +231,14 @@ func (m *member) Apply(e *sim.Entry) error {
 		m.run.happened[out.ConfChange.Type.String()]++
 		m.state.SetConfState(m.node().ApplyConfChange(*out.ConfChange))
 	}
+
 	if err := m.compare(); err != nil {
 		return err
 	}
 	if err := m.clients.applied(&entry, out, e.Index <= m.ahead); err != nil {
 		return err
 	}
+
 	done := m.proposals[out.Request]
 	if done == nil {
 		return nil
@@ -235,8 +247,9 @@ func (m *member) Apply(e *sim.Entry) error {
 	return done(out.Result)
 }
 
-// compare compares the current state with that of others after the same entry, except while a log
-// is replayed, when the database is newer.
+// compare checks that this member's state matches that of the others after the same entry. It skips
+// the check while the log is being replayed, because the database is then ahead of the applied
+// index.
 func (m *member) compare() error {
 	m.hash = m.state.Hash()
 	if m.AppliedIndex() < m.ahead {
@@ -261,16 +274,17 @@ func (m *member) Lines() []string {
 	return []string{fmt.Sprintf("revision %d", m.state.KV().Rev()), m.hash.String()}
 }
 
-// Snapshot implements sim.Machine: etcdserver/snapshot.go.
+// Snapshot implements sim.Machine, and mirrors triggerSnapshot in etcdserver/snapshot.go.
 func (m *member) Snapshot() ([]byte, error) { return m.state.Snapshot().Encode() }
 
-// Install implements sim.Machine: etcdserver/snapshot.go.
+// Install implements sim.Machine, and mirrors applySnapshot in etcdserver/snapshot.go.
 func (m *member) Install(s *sim.Snapshot) error {
 	m.interruptDefrag("snapshots")
 	old, err := m.state.Install(raftengine.ToRaftSnapshot(*s), func() error { return m.place(s.Index) })
 	if err != nil {
 		return err
 	}
+
 	m.ahead = m.state.Backend().ConsistentIndex()
 	if m.ahead > s.Index {
 		m.run.happened["snapshots of a leader that replayed its log"]++
@@ -278,7 +292,7 @@ func (m *member) Install(s *sim.Snapshot) error {
 	return errors.Join(old.Close(), m.compare())
 }
 
-// place replaces the database of this member by that of a snapshot.
+// place replaces this member's database with the one that came with the snapshot at index.
 func (m *member) place(index uint64) error {
 	if err := m.held[index].Install(databaseName); err != nil {
 		return err
@@ -287,6 +301,7 @@ func (m *member) place(index uint64) error {
 	if m.saved == index {
 		m.saved = 0
 	}
+
 	number, err := readNumber(m.disk.FS(), m.databasePath())
 	if err != nil {
 		return err
@@ -302,31 +317,31 @@ func (m *member) Keep() error {
 
 func (m *member) node() raftengine.Node { return m.server.Node().(raftengine.Node) }
 
-// The methods of a member for its clients. It implements admission.Member.
+// The next four methods implement admission.Member.
 
-// ID is the number of the server: a member has no other in a run.
+// ID returns the member's ID, which is simply the number of its simulated server.
 func (m *member) ID() ids.ID { return ids.ID(m.server.ID()) }
 
-// Leader is the leader that it knows, 0 if there is none.
+// Leader returns the leader's ID, or 0 if the member knows of no leader.
 func (m *member) Leader() ids.ID { return ids.ID(m.server.Node().Status().Leader) }
 
-// CommittedIndex is the last entry that it knows to be committed.
+// CommittedIndex returns the index of the last entry that the member knows to be committed.
 func (m *member) CommittedIndex() uint64 { return m.server.Node().Status().Commit }
 
-// AppliedIndex is the last entry that it has applied.
+// AppliedIndex returns the index of the last entry that the member has applied.
 func (m *member) AppliedIndex() uint64 { return m.state.Applied().Index }
 
-// timeScale is how much faster time passes for members than for raft: a tick is 100 ms for them,
-// as in etcd, so that leases expire within a run.
+// timeScale is how much faster the members' clocks run than the simulator's. It makes a tick last
+// 100 ms for them, as in etcd, so that leases expire within a run.
 const timeScale = 10
 
-// now returns the time of the member's clock.
+// now returns the current time on the member's clock.
 func (m *member) now() time.Time {
 	return time.Unix(2_000_000_000, 0).Add(timeScale * time.Duration(m.server.Now()) * time.Microsecond)
 }
 
-// propose proposes an entry, and calls done when it is applied here, which may never happen. After
-// an error it certainly will not happen.
+// propose proposes an entry, and arranges for done to be called when this member applies it. That
+// may never happen. If propose returns an error, it certainly will not.
 func (m *member) propose(request uint64, data []byte, done func(apply.Result) error) error {
 	m.proposals[request] = done
 	err := m.server.Node().Propose(data)

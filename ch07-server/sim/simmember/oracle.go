@@ -16,42 +16,44 @@ import (
 	"insideetcd/ch07-server/statemachine"
 )
 
-// oracle checks every response. It applies the committed log to the model of chapter 1, and compares
-// each member with it.
+// The oracle checks every response. It applies the committed log to the model from chapter 1, and
+// compares each member with the result.
 //
-// An example. Entry 7 revokes the permission of user u for key a, and root gets the response. Then u
-// reads a at a member that has only applied entry 5. Invariant 3 needs a response as of entry 7 or
-// later, and in the model u may not read a then: so any response except a refusal is a violation.
+// For example, suppose that entry 7 revokes user u's permission for key a, and root receives the
+// response. Then u reads a at a member that has applied only up to entry 5. Invariant 3 requires a
+// response as of entry 7 or later, when the model no longer lets u read a. Anything but a denial is
+// therefore a violation.
 //
-// Invariants, of the members
-//  1. The result of an entry is the same on every member, whenever it is applied.
-//  2. It is the same as in the model.
-//  3. A response is that of the model after some entry. This entry is not older than any whose result
-//     a user knew when the call began, unless the request accepts old data.
-//  4. The user of a successful call had the permission for it at some moment since then: a call fails
-//     if it begins after the revocation of the permission was acknowledged.
-//  5. A lease is valid for at least its TTL after a grant or renewal, unless a user revokes it.
+// It checks that the members maintain these invariants:
+//  1. An entry has the same result on every member, no matter when it is applied.
+//  2. That result is the same as in the model.
+//  3. Every response matches the model's response after some entry. Unless the request is
+//     serializable, that entry is at least as new as any whose result a user had seen when the call
+//     began.
+//  4. If a call succeeds, its user had permission at some point during the call. In particular, a
+//     call fails if it begins after the revocation of its permission has been acknowledged.
+//  5. A lease lasts at least its TTL after each grant or renewal, unless a user revokes it.
 type oracle struct {
-	moments      []moment  // moments[i] is the model after entry i; it never changes
-	outcomes     []outcome // outcomes[i] is the result of entry i on every member
-	knownToUsers uint64    // the newest entry that a response reflects
+	moments      []moment  // moments[i] is the state of the model after entry i, and never changes
+	outcomes     []outcome // outcomes[i] is the result of entry i
+	knownToUsers uint64    // the newest entry that any response so far reflects
 
-	proposed  map[uint64]call     // by the ID of their entry: the calls at the time of the proposal
-	endings   []ending            // ends of tokens, in order
-	passwords map[string]string   // of all users, also deleted ones
-	leases    map[int64]*promised // the current leases
+	proposed  map[uint64]call     // a copy of each call as it was when proposed, keyed by request ID
+	endings   []ending            // the entries that invalidated tokens, in order
+	passwords map[string]string   // each user's latest password, kept even after the user is deleted
+	leases    map[int64]*promised // the leases that currently exist
 }
 
-// moment is the whole state of the model after an entry.
+// A moment is the complete state of the model after one entry.
 type moment struct {
 	keys         *model.Store
 	tree         *v2.Tree
-	authRevision uint64 // the auth revision, which is in no response
+	authRevision uint64 // copied from the member, because no response reveals it
 }
 
-// outcome is the result of an entry on the first member that applied it.
+// An outcome is a response or an error, in a form that can be compared.
 type outcome struct {
-	response []byte // encoded
+	response []byte // the encoded response
 	err      error
 }
 
@@ -82,11 +84,12 @@ func (o *oracle) begin(m *member) {
 	}
 }
 
-// now is the newest entry that any member has applied.
+// now returns the index of the newest entry that any member has applied.
 func (o *oracle) now() uint64 { return uint64(len(o.moments)) - 1 }
 
-// applied checks the result of an entry on a member. While a member replays its log, it has no v3
-// results.
+// applied checks the result of an entry on one member. The first member to apply the entry is
+// compared with the model, and the others with that member. A replayed v3 entry has no result to
+// check.
 func (o *oracle) applied(m *member, e *raftpb.Entry, out statemachine.Outcome, replayed bool) error {
 	if e.Index > o.now()+1 {
 		return fmt.Errorf("it applies entry %d, but no member has applied entry %d", e.Index, o.now()+1)
@@ -97,6 +100,7 @@ func (o *oracle) applied(m *member, e *raftpb.Entry, out statemachine.Outcome, r
 		}
 		return nil
 	}
+
 	r, v2, err := pb.DecodeRaftEntry(e.Data)
 	if err != nil {
 		return err
@@ -116,7 +120,7 @@ func (o *oracle) applied(m *member, e *raftpb.Entry, out statemachine.Outcome, r
 	return nil
 }
 
-// mismatch returns an error with two different responses.
+// mismatch returns an error that shows two different responses to the same request.
 func mismatch(entry uint64, request any, who string, want, got outcome) error {
 	return fmt.Errorf("entry %d, %T{%v}: %s got\n  %v\nand this one\n  %v", entry, request, request, who, want, got)
 }
@@ -124,7 +128,7 @@ func mismatch(entry uint64, request any, who string, want, got outcome) error {
 // addUnchanged records an entry that does not change the model.
 func (o *oracle) addUnchanged(m *member, got outcome) {
 	next := o.moments[o.now()]
-	if index := m.state.Tree().Index(); index != next.tree.Index() { // the members' own keys have changed
+	if index := m.state.Tree().Index(); index != next.tree.Index() { // the server changed its own keys under /0
 		next.tree = next.tree.Clone()
 		next.tree.Skip(index)
 	}
@@ -137,28 +141,33 @@ func (o *oracle) add(m *member, next moment, got outcome) {
 	o.outcomes = append(o.outcomes, got)
 }
 
-// execute executes a request in the model when the first member has applied
-// it.
+// execute runs a v3 request on the model, and compares the result with got, the result from the
+// first member that applied it.
 func (o *oracle) execute(m *member, r *pb.InternalRaftRequest, got outcome) error {
 	before := o.moments[o.now()]
-	if r.Txn != nil && len(r.Txn.Compare) == 0 { // the other branch is never taken; see apply.BindToAuthRevision
+	if r.Txn != nil && len(r.Txn.Compare) == 0 {
+		// The failure branch never runs, and may only be there because of apply.BindToAuthRevision.
 		r.Txn = &pb.TxnRequest{Success: r.Txn.Success}
 	}
+
 	request := requestIn(r)
 	if request == nil || o.isRefused(before, r, request, got.err) {
 		o.addUnchanged(m, got)
 		return nil
 	}
+
 	next := before
 	next.keys = before.keys.Clone()
 	want := outcomeOf(next.keys.Do(model.Call{User: model.Root, Request: request}))
 	if !same(want, got) {
 		return mismatch(o.now()+1, request, "the model", want, got)
 	}
+
 	o.add(m, next, got)
 	if want.err != nil {
 		return nil
 	}
+
 	o.endTokens(before.keys, request)
 	by, isCall := o.proposed[r.Header.GetID()]
 	if err := o.followLease(request, m.run.ended[r.Header.GetID()], m.now()); err != nil || !isCall {
@@ -171,29 +180,34 @@ func (o *oracle) execute(m *member, r *pb.InternalRaftRequest, got outcome) erro
 // 4).
 func (o *oracle) judge(c *call, response any, refusal error, shown span) error {
 	if refusal == auth.ErrInvalidAuthToken {
-		return nil // a member that starts again has lost its tokens
+		return nil // always possible, because a member loses its tokens when it restarts
 	}
 	if shown.to < c.knownToUsers && !c.acceptsOldData() {
-		return c.violation("the answer is as of entry %d, but a user knew the result of entry %d when the call began", shown.to, c.knownToUsers)
+		return c.violation("the answer is as of entry %d, but a user knew the result of entry %d when the call began",
+			shown.to, c.knownToUsers)
 	}
+
 	isPermitted, reason := o.isPermitted(c, refusal, shown.from)
 	switch {
 	case reason != nil && sameRefusal(reason, refusal):
 		return nil
 	case !isPermitted:
-		return c.violation("the answer is %v as of entry %d, but the request has been forbidden since entry %d: %v", outcomeOf(response, refusal), shown.to, c.oldestAuthState(), reason)
+		return c.violation("the answer is %v as of entry %d, but the request has been forbidden since entry %d: %v",
+			outcomeOf(response, refusal), shown.to, c.oldestAuthState(), reason)
 	}
+
 	keys := o.moments[shown.from].keys
 	if _, renews := c.request.(*pb.LeaseKeepAliveRequest); renews || shown.from != shown.to {
 		keys = keys.Clone()
 	}
-	if a, ok := response.(*pb.AuthenticateResponse); ok { // the model creates no tokens
+	if a, ok := response.(*pb.AuthenticateResponse); ok { // the model does not issue tokens
 		response = &pb.AuthenticateResponse{Header: a.Header}
 	}
+
 	want := outcomeOf(keys.Do(model.Call{User: model.Root, Request: c.request}))
 	got := outcomeOf(response, refusal)
 	if want.err == model.ErrCompacted && got.err == nil && c.readsAtRevision() {
-		return nil // it read before the compaction; the entry was checked already
+		return nil // the read was done before the compaction, and the entry has already been checked
 	}
 	if !same(want, got) {
 		return c.violation("as of entry %d the answer is\n  %v\nand the model's\n  %v", shown.to, got, want)
@@ -207,44 +221,48 @@ func (c *call) violation(format string, args ...any) error {
 	return &sim.Violation{Invariant: sim.Linearizability, Node: c.m.server.ID(), Message: message}
 }
 
-// A lease is valid for its TTL after each grant or renewal, even if the leader changes (invariant
-// 5). The members do not record when that was.
-
-// promised is a lease that must not expire before a time. Its ID can be used again later.
+// promised records the time before which a lease must not expire, even if the leader changes
+// (invariant 5). The oracle has to track that itself, because the members do not record when a
+// lease was granted or renewed.
 type promised struct {
-	granted uint64 // by this entry
+	granted uint64 // index of the entry that granted the lease, which matters because IDs can be reused
 	until   time.Time
 }
 
-// promise records that a lease was granted or renewed, by a member that had applied entry known.
+// promise records that a lease must last until the given time. known is the last entry applied by
+// the member that made the promise. If the lease was granted after that, the promise was about an
+// earlier lease with the same ID.
 func (o *oracle) promise(id int64, known uint64, until time.Time) {
 	if p := o.leases[id]; p != nil && p.granted <= known && until.After(p.until) {
 		p.until = until
 	}
 }
 
-// followLease records the current leases. If a leader revokes an expired lease, its promised time
-// must be over. The ID may have been granted again after the last entry that the leader had applied;
-// the entry of the revoke does not distinguish these leases.
+// followLease tracks grants and revocations, and returns an error if the leader revoked a lease
+// before its promised time. knownToLeader is the last entry that the leader had applied when it
+// proposed the revocation. A lease granted after that is exempt, because the entry cannot
+// distinguish it from an expired lease with the same ID.
 func (o *oracle) followLease(request any, knownToLeader uint64, now time.Time) error {
 	switch r := request.(type) {
 	case *pb.LeaseGrantRequest:
 		o.leases[r.ID] = &promised{granted: o.now()}
 	case *pb.LeaseRevokeRequest:
 		if p := o.leases[r.ID]; p != nil && p.granted <= knownToLeader && now.Before(p.until) {
-			return fmt.Errorf("invariant 5: lease %d has expired %v before the time that was promised", r.ID, p.until.Sub(now))
+			return fmt.Errorf("invariant 5: lease %d has expired %v before the time that was promised",
+				r.ID, p.until.Sub(now))
 		}
 		delete(o.leases, r.ID)
 	}
 	return nil
 }
 
-// executeV2 executes a request to the v2 tree in the model when the first member has applied it.
+// executeV2 is like execute, but for a v2 request.
 func (o *oracle) executeV2(m *member, r *pb.Request, got outcome) error {
-	if r.Method != "SYNC" && !strings.HasPrefix(r.Path, membership.StoreKeysPrefix) { // the members' own keys
+	if r.Method != "SYNC" && !strings.HasPrefix(r.Path, membership.StoreKeysPrefix) { // the server's own keys
 		o.addUnchanged(m, got)
 		return nil
 	}
+
 	next := o.moments[o.now()]
 	next.tree = next.tree.Clone()
 	if want := inTree(next.tree, r); !same(want, got) {
@@ -254,7 +272,7 @@ func (o *oracle) executeV2(m *member, r *pb.Request, got outcome) error {
 	return nil
 }
 
-// inTree returns the result of a request to the v2 tree in the model.
+// inTree runs a v2 request on the model's tree, and returns its outcome.
 func inTree(t *v2.Tree, r *pb.Request) outcome {
 	own := *r
 	own.Path = strings.TrimPrefix(r.Path, membership.StoreKeysPrefix)

@@ -17,10 +17,10 @@ import (
 	"insideetcd/ch07-server/membership"
 )
 
-// Members and the model have different types for responses. The encodings that a client would get are
-// compared.
+// The members and the model use different types for responses, so the oracle compares them in the
+// encoded form that a client would receive.
 
-// encode returns the encoding of a response; nil of none.
+// encode returns the encoding of a response, or nil if there is no response.
 func encode(response any) []byte {
 	switch a := response.(type) {
 	case interface {
@@ -45,7 +45,7 @@ func encode(response any) []byte {
 	return nil
 }
 
-// withoutNamespace removes the namespace from the keys.
+// withoutNamespace removes the /1 prefix from the keys of n and its descendants.
 func withoutNamespace(n *v2store.NodeExtern) {
 	if n == nil {
 		return
@@ -56,8 +56,8 @@ func withoutNamespace(n *v2store.NodeExtern) {
 	}
 }
 
-// timeLeft is the remaining TTL of a node by the clock of the answering
-// member.
+// timeLeft matches a node's remaining TTL, which has to be ignored because it depends on the
+// member's clock.
 var timeLeft = regexp.MustCompile(`"ttl":-?[0-9]+,`)
 
 func encodeV2(event any) []byte {
@@ -68,7 +68,8 @@ func encodeV2(event any) []byte {
 	return timeLeft.ReplaceAll(text, nil)
 }
 
-// refusals maps the errors of members to those of the model. Chapter 8 converts them for clients.
+// refusals maps the members' errors to the model's. In a real server, the gRPC layer does the same
+// conversion.
 var refusals = map[error]*model.Error{
 	apply.ErrKeyNotFound: model.ErrKeyNotFound,
 	mvcc.ErrCompacted:    model.ErrCompacted,
@@ -97,7 +98,7 @@ var refusals = map[error]*model.Error{
 	auth.ErrInvalidAuthMgmt:      model.ErrInvalidAuthMgmt,
 }
 
-// refusal returns the error of the model for an error of a member.
+// refusal converts a member's error into the corresponding error of the model.
 func refusal(err error) error {
 	if known := refusals[err]; known != nil {
 		return known
@@ -118,6 +119,7 @@ func sameRefusal(a, b error) bool {
 	if a == b {
 		return true
 	}
+
 	x, aIsV2 := a.(*v2.Error)
 	y, bIsV2 := b.(*v2.Error)
 	return aIsV2 && bIsV2 && *x == *y

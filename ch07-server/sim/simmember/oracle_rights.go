@@ -8,12 +8,12 @@ import (
 	"insideetcd/ch07-server/auth"
 )
 
-// Permissions by the model (invariant 4). Members have the same rules, but apply a change of
-// permissions late: so they check a request before it is proposed, and refuse its entry if the
-// auth store has changed.
+// This file checks permissions against the model (invariant 4). The members follow the same rules
+// as the model, but may learn of a change late. They therefore check a request before proposing it,
+// and reject its entry if the auth store has changed in the meantime.
 
-// isRefused reports whether an entry was refused because its user has no permission, or because the
-// auth store has changed since the check. The user gets neither error: the member checks again.
+// isRefused reports whether an entry was rightly rejected, either because its user lacked
+// permission or because the auth store had changed since the check.
 func (o *oracle) isRefused(before moment, r *pb.InternalRaftRequest, request any, refusal error) bool {
 	switch refusal {
 	case auth.ErrAuthOldRevision, auth.ErrUserEmpty:
@@ -22,21 +22,21 @@ func (o *oracle) isRefused(before moment, r *pb.InternalRaftRequest, request any
 	return lacksRight(before.keys, r.Header.GetUsername(), request, refusal)
 }
 
-// lacksRight reports whether an entry was refused because its user has no permission. An entry has
-// the name of its user but not the token: a user that was deleted and added again is checked as the
-// new user.
+// lacksRight reports whether refusal is a permission error that the model agrees with. An entry
+// carries its user's name but not the token, so a user who was deleted and then added again is
+// checked as the new user.
 func lacksRight(keys *model.Store, user string, request any, refusal error) bool {
 	isDenial := refusal == auth.ErrPermissionDenied || refusal == auth.ErrUserNotFound
 	return isDenial && keys.Authorize(user, request) != nil
 }
 
-// ending is an entry that invalidates all tokens of a user; "" means all
-// users.
+// An ending is an entry that invalidated all tokens of one user or, if user is empty, of all users.
 type ending struct {
 	index uint64
 	user  string
 }
 
+// endTokens records the effect of a successful request on passwords and tokens.
 func (o *oracle) endTokens(before *model.Store, request any) {
 	switch r := request.(type) {
 	case *pb.AuthUserAddRequest:
@@ -53,14 +53,15 @@ func (o *oracle) endTokens(before *model.Store, request any) {
 	}
 }
 
-// isTokenValid reports whether a token is still valid after entry `at`.
+// isTokenValid reports whether t is still valid after the entry at the given index.
 func (o *oracle) isTokenValid(t token, at uint64) bool {
 	return !slices.ContainsFunc(o.endings, func(e ending) bool {
 		return t.index < e.index && e.index <= at && (e.user == t.user || e.user == "")
 	})
 }
 
-// may returns an error unless the user of a token has permission for a request after entry `at`.
+// may returns an error unless the token's user has permission for request after the entry at the
+// given index.
 func (o *oracle) may(t token, request any, at uint64) error {
 	if _, signsIn := request.(*pb.AuthenticateRequest); signsIn {
 		return nil
@@ -72,30 +73,35 @@ func (o *oracle) may(t token, request any, at uint64) error {
 	return keys.Authorize(t.user, request)
 }
 
-// judgeRight checks the permission for the newest entry, which has executed a request, even if the
-// user no longer waits.
+// judgeRight checks that the user of call c had permission for the newest entry, which executed
+// that call. It does so even if the user has stopped waiting for the response.
 func (o *oracle) judgeRight(c *call) error {
 	if isPermitted, reason := o.isPermitted(c, nil, o.now()-1); !isPermitted {
-		return c.violation("entry %d executes it, but it has been forbidden since entry %d: %v", o.now(), c.oldestAuthState(), reason)
+		return c.violation("entry %d executes it, but it has been forbidden since entry %d: %v",
+			o.now(), c.oldestAuthState(), reason)
 	}
 	return nil
 }
 
-// oldestAuthState returns the oldest entry whose auth store a member may use to
-// check a call.
+// oldestAuthState returns the index of the oldest state of the auth store against which a member
+// may check this call.
 func (c *call) oldestAuthState() uint64 {
-	if isAboutLease(c.request) { // a member that does not know yet that authentication is on accepts them from all clients
+	// A member that does not yet know that authentication is enabled accepts lease requests from
+	// anyone.
+	if isAboutLease(c.request) {
 		return min(c.knownToUsers, c.knownToMember)
 	}
 	return c.knownToUsers
 }
 
-// isPermitted reports whether the user had permission for the request at some moment of the call,
-// until entry `to`. reason is why not, or the refusal if it was right at some moment.
+// isPermitted reports whether the user had permission for the request at any point during the call,
+// up to entry to. If not, reason says why. It searches backward, and stops early at a state that
+// justifies refusal, the error that the user got, in which case reason matches that error.
 func (o *oracle) isPermitted(c *call, refusal error, to uint64) (ever bool, reason error) {
 	if c.isProbe {
 		return true, nil
 	}
+
 	for at := to + 1; at > min(c.oldestAuthState(), to); at-- {
 		reason = o.may(c.token, c.request, at-1)
 		switch {

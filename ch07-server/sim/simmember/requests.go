@@ -19,26 +19,27 @@ import (
 	"insideetcd/ch07-server/statemachine"
 )
 
-// users are all clients of a run. It implements allClients.
+// users implements allClients.
 type users struct {
 	oracle *oracle
-	tokens map[string]token // by user: the newest
-	chosen task
-	// withAccounts is false in some runs, which have no users and only requests
-	// for keys.
+	tokens map[string]token // each user's newest token
+	chosen task             // the request that choose picked most recently
+
+	// withAccounts is whether this run creates users and roles. Half of the runs do not.
 	withAccounts bool
 }
 
-// task is a request that a user is going to make.
+// A task is a request that a user is about to make.
 type task struct {
-	user    string // "": not signed in
+	user    string // empty for an anonymous client
 	request any
-	// isProbe says that the simulator tests whether the cluster accepts a write, without regard to
-	// permissions.
+
+	// isProbe marks a write with which the simulator tests whether the cluster is available. It
+	// runs as root.
 	isProbe bool
 }
 
-// token is the token that the Authenticate entry with this index has created.
+// A token is an auth token, together with its user and the index of the entry that created it.
 type token struct {
 	text, user string
 	index      uint64
@@ -48,7 +49,7 @@ func newAllClients(c sim.Case) allClients {
 	return &users{oracle: newOracle(), tokens: map[string]token{}, withAccounts: c.Seed%2 == 0}
 }
 
-// choose draws the request of a user, depending on the current state.
+// choose picks a random request that makes sense in the model's current state.
 func (u *users) choose(op *sim.Op, _ []sim.Op) {
 	u.chosen = u.drawTask(op.Draw, u.oracle.moments[u.oracle.now()])
 	op.Key = u.chosen.user
@@ -61,11 +62,13 @@ func (u *users) drawTask(seed uint64, now moment) task {
 		r.Path = membership.StoreKeysPrefix + r.Path
 		return task{request: &r}
 	}
+
 	if u.withAccounts {
 		if request := drawRights(random, now.keys); request != nil {
 			return task{user: model.Root, request: request}
 		}
 	}
+
 	for {
 		request := draw.Request(random, now.keys, draw.Options{Accounts: u.withAccounts})
 		call, ok := request.(model.Call)
@@ -89,7 +92,7 @@ func (u *users) drawTask(seed uint64, now moment) task {
 
 func (u *users) judge([]sim.Op) error { return nil }
 
-// callers are the clients of one member. It implements memberClients.
+// callers implements memberClients.
 type callers struct {
 	*users
 	m *member
@@ -105,17 +108,20 @@ func (c *callers) applied(e *raftpb.Entry, out statemachine.Outcome, replayed bo
 
 var errNoLeader = errors.New("the member knows no leader")
 
-// ask mostly refuses a request if this member knows no leader, as for clients with WithRequireLeader.
+// ask starts the request that choose picked. If this member knows no leader, it usually rejects the
+// request, as it would for a client that uses WithRequireLeader.
 func (c *callers) ask(op *sim.Op) error {
 	if c.m.Leader() == 0 && op.Draw%8 != 0 {
 		return errNoLeader
 	}
+
 	one := &call{callers: c, task: c.chosen, number: op.ID, dice: rand.New(rand.NewPCG(op.Draw, 2))}
 	if r, ok := one.request.(*pb.Request); ok && r.Expiration != 0 {
 		own := *r
 		own.Expiration += c.m.now().UnixNano()
 		one.request = &own
 	}
+
 	if op.Kind == sim.Put {
 		one.task = task{isProbe: true, request: &pb.PutRequest{Key: []byte(op.Key), Value: []byte(op.New)}}
 	}
@@ -132,8 +138,8 @@ func (c *callers) control() *admission.Control {
 	}
 }
 
-// isModelled reports whether the model supports a request. It does not know remaining TTLs, which
-// depend on the clock of the leader.
+// isModeled reports whether the model supports a request. It cannot know remaining TTLs, because
+// those depend on the leader's clock.
 func isModeled(request any) bool {
 	switch request.(type) {
 	case *pb.LeaseTimeToLiveRequest, *pb.LeaseLeasesRequest:
@@ -142,8 +148,9 @@ func isModeled(request any) bool {
 	return true
 }
 
-// drawRequests draws the times and members of requests: in bursts, so that there are concurrent
-// requests. Each request has a number, from which its content is derived when it begins.
+// drawRequests chooses when requests arrive, and at which members. They come in bursts, so that
+// some are concurrent. Each one gets only a random number here, from which its content is derived
+// when it begins.
 func drawRequests(c sim.Case) (actions []sim.Action) {
 	random := rand.New(rand.NewPCG(c.Seed, 3))
 	end := c.Rates.Ticks * sim.Tick
@@ -161,10 +168,8 @@ func drawRequests(c sim.Case) (actions []sim.Action) {
 	return actions
 }
 
-// An entry has a field for each kind of request, of which one is set.
-
-// fields has the entry fields for requests of clients that the model supports. (An Authenticate
-// entry does not contain the password, which was checked before.)
+// fields lists the indexes of those fields of InternalRaftRequest that hold a client request that
+// the model supports. Authenticate is left out, because its entry does not contain the password.
 var fields = func() (list []int) {
 	entry := reflect.TypeFor[pb.InternalRaftRequest]()
 	for i := range entry.NumField() {
@@ -179,8 +184,7 @@ var fields = func() (list []int) {
 	return list
 }()
 
-// inEntry returns the entry for a request; nil if the request is not
-// supported.
+// inEntry wraps a request in an InternalRaftRequest. It returns nil if the request is not supported.
 func inEntry(request any) *pb.InternalRaftRequest {
 	entry := new(pb.InternalRaftRequest)
 	r := reflect.ValueOf(request)
@@ -193,7 +197,7 @@ func inEntry(request any) *pb.InternalRaftRequest {
 	return nil
 }
 
-// requestIn returns the client's request in an entry, nil if there is none.
+// requestIn is the inverse of inEntry. It returns nil if the entry holds no supported request.
 func requestIn(entry *pb.InternalRaftRequest) any {
 	for _, i := range fields {
 		if field := reflect.ValueOf(entry).Elem().Field(i); !field.IsNil() {
@@ -203,11 +207,10 @@ func requestIn(entry *pb.InternalRaftRequest) any {
 	return nil
 }
 
-// With purely random requests a user rarely gets a permission and loses it again. So root grants
-// user u everything that is needed to read and write some keys, one request after the other, and
-// sometimes revokes a part of it.
-
-// drawRights returns the next such request of root, or nil.
+// drawRights occasionally returns a request by root that changes user u's permissions, and returns
+// nil otherwise. With purely random requests, a user would rarely gain a permission and then lose
+// it again. Root therefore gives u access to some keys, one step at a time, and then sometimes
+// takes part of it away.
 func drawRights(random *rand.Rand, now *model.Store) any {
 	next := missing(now)
 	switch {
@@ -216,6 +219,7 @@ func drawRights(random *rand.Rand, now *model.Store) any {
 	case next != nil || random.IntN(12) > 0:
 		return nil
 	}
+
 	all := permission()
 	return []any{
 		&pb.AuthRoleRevokePermissionRequest{Role: "r", Key: all.Key, RangeEnd: all.RangeEnd},
@@ -230,8 +234,8 @@ func permission() *authpb.Permission {
 	return &authpb.Permission{PermType: authpb.Permission_READWRITE, Key: []byte("a"), RangeEnd: []byte{0}}
 }
 
-// missing returns the next request that is needed until u has a permission and authentication is on;
-// nil if that is done.
+// missing returns the next request needed to give user u a permission and enable authentication, or
+// nil if that is all done.
 func missing(now *model.Store) any {
 	rootRoles, noRoot := now.UserRoles(model.Root)
 	roles, noUser := now.UserRoles("u")
@@ -255,7 +259,7 @@ func missing(now *model.Store) any {
 	return nil
 }
 
-// nestPut puts a request into a nested transaction, for which etcd 3.4 checks no permission.
+// nestPut wraps a put in a nested transaction, where etcd 3.4 does not check its permissions.
 func nestPut(r *pb.PutRequest) *pb.TxnRequest {
 	in := func(t *pb.TxnRequest) []*pb.RequestOp {
 		return []*pb.RequestOp{{Request: &pb.RequestOp_RequestTxn{RequestTxn: t}}}

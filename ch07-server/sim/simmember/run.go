@@ -24,21 +24,23 @@ import (
 	"insideetcd/ch07-server/statemachine"
 )
 
-// Engine is the engine "member". It is a sim.ApplicationEngine: each run has its own state machines.
+// Engine is the simulator's "member" engine. It is a [sim.ApplicationEngine], so each run has its
+// own state machines.
 type Engine struct {
 	simlog.Engine
-	Counts *Counts // of events at members; shared by all runs
+	Counts *Counts // counts what happened to the members, summed over all runs
 }
 
 var _ sim.ApplicationEngine = Engine{}
 
-// New makes the engine. counts, of what happens to the disks, may be shared.
+// New returns an engine that records what happens to the disks in counts, which may be shared with
+// other engines.
 func New(counts *simlog.Counts) Engine {
 	return Engine{simlog.On(raftengine.Engine{Tune: tune}, counts), new(Counts)}
 }
 
-// tune lets followers forward proposals, as in a server, so that a member that lags behind can
-// also propose.
+// tune lets followers forward proposals to the leader, as they do in a real server, so that even a
+// lagging member can propose.
 func tune(c *raft.Config, cfg sim.Config) {
 	raftengine.DrawLimits(c, cfg)
 	c.DisableProposalForwarding = false
@@ -53,10 +55,11 @@ func (e Engine) NewApplication(c sim.Case) (sim.Application, error) { return new
 // DrawRequests implements sim.ApplicationEngine.
 func (Engine) DrawRequests(c sim.Case) []sim.Action { return drawRequests(c) }
 
-// run has the members of one run, and their common state. It is a sim.Application.
+// A run holds the members of one simulation and the state that they share. It implements
+// sim.Application.
 type run struct {
 	seed         uint64
-	servers      int // members, including possible new ones
+	servers      int // number of members, including those that may be added later
 	files        *files
 	initialState *initialState
 	allClients   allClients
@@ -67,6 +70,8 @@ type run struct {
 	happened     map[string]int   // how often each kind of event has happened
 	counts       *Counts
 
+	// ended maps the request ID of each revocation of an expired lease to the applied index of the
+	// leader that proposed it.
 	ended map[uint64]uint64
 
 	electionTimeout time.Duration // measured on the members' clocks
@@ -74,7 +79,7 @@ type run struct {
 
 // recordedState is the hash of the state after an entry on the first member that applied it.
 type recordedState struct {
-	by   uint64 // 0: none yet
+	by   uint64 // ID of that member, or 0 if none has applied the entry yet
 	hash statemachine.Hash
 }
 
@@ -87,6 +92,7 @@ func newRun(c sim.Case, counts *Counts) (*run, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	return &run{
 		seed:            c.Seed,
 		servers:         c.Nodes,
@@ -135,8 +141,8 @@ func (r *run) Close() {
 	r.counts.add(r.happened)
 }
 
-// compare returns an error if the state of a member differs from that of the first one after the
-// same entry.
+// compare returns an error if hash, the state of member by after the entry at index, differs from
+// the state of the first member that applied that entry.
 func (r *run) compare(by, index uint64, hash statemachine.Hash) error {
 	for uint64(len(r.states)) <= index {
 		r.states = append(r.states, recordedState{})
@@ -146,15 +152,17 @@ func (r *run) compare(by, index uint64, hash statemachine.Hash) error {
 		*known = recordedState{by, hash}
 	}
 	if stores := hash.Differ(known.hash); len(stores) > 0 {
-		return fmt.Errorf("after entry %d it differs from S%d in %q: %v, there %v", index, known.by, stores, hash, known.hash)
+		return fmt.Errorf("after entry %d it differs from S%d in %q: %v, there %v",
+			index, known.by, stores, hash, known.hash)
 	}
 	return nil
 }
 
-// initialState is the state of a cluster before its first entry: the members are known and published,
-// and there is a cluster version. A real server gets there by the first entries of its log.
+// initialState is the state of a simulated cluster before its first entry. Its members are already
+// known and published, and it has a cluster version. A real server reaches that state by applying
+// the first few entries of its log.
 type initialState struct {
-	snapshot raftpb.Snapshot // of index 0
+	snapshot raftpb.Snapshot // a snapshot at index 0
 	database []byte
 }
 
@@ -163,8 +171,8 @@ func (f *initialState) writeTo(w io.Writer) error {
 	return err
 }
 
-// initialStates has an initialState for each number of voters. They never
-// change.
+// initialStates caches the initial state for each number of voters. The cached values are never
+// modified.
 var initialStates sync.Map
 
 func initialStateOf(voters int) (*initialState, error) {
@@ -184,6 +192,7 @@ func newInitialState(voters int) (*initialState, error) {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
+
 	cfg := statemachine.Config{
 		Logger:   slog.New(slog.DiscardHandler),
 		Cluster:  clusterID,
@@ -198,6 +207,7 @@ func newInitialState(voters int) (*initialState, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	f := new(initialState)
 	for id := ids.ID(1); id <= ids.ID(voters); id++ {
 		state.Cluster().AddMember(unstartedMember(id))
@@ -209,6 +219,7 @@ func newInitialState(voters int) (*initialState, error) {
 	if err := state.Cluster().SetVersion(version.MustParse("3.4.0"), nil); err != nil {
 		return nil, err
 	}
+
 	f.snapshot.Data, err = state.Snapshot().Encode()
 	if err != nil {
 		return nil, err
@@ -222,7 +233,7 @@ func newInitialState(voters int) (*initialState, error) {
 
 const clusterID = 0xc1
 
-// unstartedMember returns the member of a server that has not run yet.
+// unstartedMember returns the membership record for a server that has not run yet.
 func unstartedMember(id ids.ID) *membership.Member {
 	peerURLs := []string{fmt.Sprintf("http://s%d:2380", id)}
 	return &membership.Member{ID: id, RaftAttributes: membership.RaftAttributes{PeerURLs: peerURLs}}
@@ -236,14 +247,15 @@ func attributesOf(id ids.ID) membership.Attributes {
 	}
 }
 
-// Counts counts the events in finished runs by their kind, because a simulation proves nothing
-// about events that did not happen in it.
+// Counts records how often each kind of event has happened in finished runs. That matters because a
+// simulation proves nothing about events that never occurred in it. Counts is safe for concurrent
+// use.
 type Counts struct {
 	mu  sync.Mutex
 	sum map[string]int
 }
 
-// Of returns how often an event happened.
+// Of returns how often the named kind of event has happened.
 func (c *Counts) Of(what string) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -261,7 +273,7 @@ func (c *Counts) add(run map[string]int) {
 	}
 }
 
-// String lists them.
+// String lists each kind of event with its count, in alphabetical order.
 func (c *Counts) String() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

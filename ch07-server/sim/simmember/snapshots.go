@@ -15,7 +15,8 @@ import (
 	"insideetcd/ch05-wal-snap/fileutil"
 )
 
-// withDatabase is the body of a message with a snapshot, and the database that is sent with it.
+// withDatabase wraps the body of a snapshot message, and adds the number of the database file that
+// is sent with it.
 type withDatabase struct {
 	fmt.Stringer
 	number uint64
@@ -23,8 +24,8 @@ type withDatabase struct {
 
 var errReplays = errors.New("a member that replays its log sends no snapshot")
 
-// Pack implements sim.Carrier. Raft's snapshot may be old by now: Pack replaces it by one of the
-// current state, with the database (etcdserver/snapshot.go).
+// Pack implements sim.Carrier. Like sendSnapshot in etcdserver/snapshot.go, it replaces Raft's
+// snapshot, which may be out of date, with one of the current state, and attaches the database.
 func (m *member) Pack(msg *sim.Message) error {
 	if raftengine.SnapshotOf(*msg) == nil {
 		return nil
@@ -32,6 +33,7 @@ func (m *member) Pack(msg *sim.Message) error {
 	if m.state.Replays() {
 		return errReplays
 	}
+
 	state, database := m.state.SnapshotWithDatabase()
 	defer database.Close()
 	data, err := state.Encode()
@@ -45,6 +47,7 @@ func (m *member) Pack(msg *sim.Message) error {
 	if err != nil {
 		return err
 	}
+
 	*msg = raftengine.WithSnapshot(*msg, raftpb.Snapshot{Metadata: state.SnapshotMetadata, Data: data})
 	msg.Body = withDatabase{msg.Body, number}
 	return nil
@@ -52,7 +55,8 @@ func (m *member) Pack(msg *sim.Message) error {
 
 var errRepeated = errors.New("dropped a duplicate proposal: the simulated network can repeat messages, but TCP cannot")
 
-// forward records a proposal from a follower to its leader, and refuses one that was sent before.
+// forward records a proposal that a follower has forwarded to the leader, and rejects it if it has
+// arrived before.
 func (r *run) forward(proposal []byte) error {
 	if r.forwarded[string(proposal)] {
 		return errRepeated
@@ -61,17 +65,20 @@ func (r *run) forward(proposal []byte) error {
 	return nil
 }
 
-// arrival is a database that came with a snapshot.
+// An arrival is a database that came with a snapshot, given by its file number and the snapshot's
+// index.
 type arrival struct{ number, index uint64 }
 
 var errUnderWay = errors.New("its database is still being sent")
 
-// Unpack implements sim.Carrier. The database is on disk BEFORE raft receives the snapshot.
-// Sometimes it takes so long that the sender times out, or that there is a crash before (Finish).
+// Unpack implements sim.Carrier. It saves a snapshot's database to disk before Raft gets the
+// message. Occasionally the transfer takes so long that the sender gives up or the receiver crashes
+// first (see Finish).
 func (m *member) Unpack(msg *sim.Message) error {
 	if proposal := raftengine.ProposalOf(*msg); proposal != nil {
 		return m.run.forward(proposal)
 	}
+
 	body, ok := msg.Body.(withDatabase)
 	if !ok {
 		return nil
@@ -94,15 +101,15 @@ func (m *member) receive(a arrival) error {
 	return err
 }
 
-// files are the databases of a run. They are real files, because bbolt maps them into memory. For
-// each of them there is a file on the simulated disk, which contains only the number of the real
-// one. So a received database is moved, synced, held and purged there like any other file, and
-// survives a power failure only if it was synced. The real file keeps all committed data: the
-// durability of bbolt itself is tested elsewhere.
+// files manages the databases of a run. They have to be real files, because bbolt maps them into
+// memory. Each one has a stand-in on the simulated disk, which contains just the number of the real
+// file. A received database is thus moved, synced, held and purged on the simulated disk like any
+// other file, and survives a power failure only if it was synced. The real file always keeps what
+// was committed to it, because bbolt's own durability is tested elsewhere.
 type files struct {
 	dir   string
 	last  uint64
-	moved map[uint64]string // files that have replaced another one
+	moved map[uint64]string // the new paths of files that have replaced another one
 }
 
 // inMemory is a directory that Linux keeps in memory.
@@ -125,14 +132,14 @@ func (f *files) path(number uint64) string {
 	return filepath.Join(f.dir, strconv.FormatUint(number, 10))
 }
 
-// move replaces the database at path, which may still be open.
+// move renames the file with the given number to path, replacing a database that may still be open.
 func (f *files) move(number uint64, path string) error {
 	err := os.Rename(f.path(number), path)
 	f.moved[number] = path
 	return err
 }
 
-// add creates another database with the content that write writes.
+// add creates a new database file, calls write to fill it, and returns its number.
 func (f *files) add(write func(io.Writer) error) (number uint64, err error) {
 	f.last++
 	file, err := os.OpenFile(f.path(f.last), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -143,7 +150,7 @@ func (f *files) add(write func(io.Writer) error) (number uint64, err error) {
 	return f.last, errors.Join(err, file.Close())
 }
 
-// copy adds a copy of a database.
+// copy duplicates a database file, and returns the number of the copy.
 func (f *files) copy(number uint64) (uint64, error) {
 	return f.add(func(w io.Writer) error {
 		from, err := os.Open(f.path(number))
@@ -156,7 +163,7 @@ func (f *files) copy(number uint64) (uint64, error) {
 	})
 }
 
-// writeNumber writes the number of a database into a new file of a simulated disk, durably.
+// writeNumber creates a file on a simulated disk that holds the number of a database, and syncs it.
 func writeNumber(disk fileutil.FS, path string, number uint64) error {
 	f, err := disk.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileutil.PrivateFileMode)
 	if err != nil {
@@ -166,13 +173,14 @@ func writeNumber(disk fileutil.FS, path string, number uint64) error {
 	return errors.Join(err, f.Sync(), f.Close(), disk.SyncDir(filepath.Dir(path)))
 }
 
-// readNumber returns the number in a file of a simulated disk.
+// readNumber returns the database number stored in a file on a simulated disk.
 func readNumber(disk fileutil.FS, path string) (number uint64, err error) {
 	f, err := disk.OpenFile(path, os.O_RDONLY, 0)
 	if err != nil {
 		return 0, err
 	}
 	defer f.Close()
+
 	token := make([]byte, numberBytes)
 	if _, err := f.ReadAt(token, 0); err != nil {
 		return 0, fmt.Errorf("file %s does not contain a database number: %w", path, err)

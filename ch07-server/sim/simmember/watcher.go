@@ -8,19 +8,19 @@ import (
 	"insideetcd/ch06-storage/mvcc"
 )
 
-// watcher watches all keys at one member, from its start to its crash. It must receive every
-// revision, in order, with the same events as all others, even if it reads them late, or if a
-// received snapshot replaces the store. Only after a compaction can revisions be missing, and then
-// the watcher must get an error.
+// A watcher watches all keys on one member, from when it starts until it crashes. It must receive
+// every revision, in order, with the same events as all other watchers. That holds even if it reads
+// them late, or if a snapshot replaces the store. Only a compaction may make it skip revisions, and
+// then it must be told.
 type watcher struct {
 	m      *member
 	stream mvcc.WatchStream
-	next   int64 // the next revision that it needs
+	next   int64 // the next revision that it expects
 }
 
 func (m *member) newWatcher() (*watcher, error) {
 	w := &watcher{m: m, stream: m.state.KV().NewWatchStream()}
-	first := max(2, m.state.KV().FirstRev()) // 1 is the empty store
+	first := max(2, m.state.KV().FirstRev()) // revision 1 is the empty store, and has no events
 	return w, w.watch(first + m.dice.Int64N(m.state.KV().Rev()+2-first))
 }
 
@@ -43,6 +43,7 @@ func (w *watcher) take() error {
 			return fmt.Errorf("a watcher that needs revision %d was canceled by a compaction at %d",
 				w.next, r.CompactRevision)
 		}
+
 		for events := r.Events; len(events) > 0; w.next++ {
 			n, sum := 0, uint32(0)
 			for n < len(events) && events[n].KV().ModRevision() == w.next {
@@ -50,7 +51,8 @@ func (w *watcher) take() error {
 				n++
 			}
 			if n == 0 {
-				return fmt.Errorf("a watcher needs revision %d, and is sent revision %d", w.next, events[0].KV().ModRevision())
+				return fmt.Errorf("a watcher needs revision %d, and is sent revision %d",
+					w.next, events[0].KV().ModRevision())
 			}
 			if known, ok := w.m.run.events[w.next]; ok && known != sum {
 				return fmt.Errorf("a watcher received different events for revision %d than the others: %q",
@@ -63,7 +65,8 @@ func (w *watcher) take() error {
 	return nil
 }
 
-// finish lets the store send all remaining events to the watcher.
+// finish delivers all remaining events to the watcher, and checks that it has then seen the latest
+// revision.
 func (w *watcher) finish() error {
 	for served := true; served; {
 		served = w.m.state.KV().SyncWatchers()
