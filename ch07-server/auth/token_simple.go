@@ -128,13 +128,17 @@ func (s *simpleTokens) sweep(now time.Time) {
 // etcd 3.4, it does not wait for the index in the token, because a client can make up an index that
 // will never be reached.
 func (s *simpleTokens) Info(ctx context.Context, token string, revision uint64) (*Info, bool) {
-	info, ok := s.use(token, revision)
-	if ok || !s.mayBeUnapplied(token) {
-		return info, ok
+	if info, ok := s.use(token, revision); ok {
+		return info, true
 	}
-	if err := s.currentProgress().LinearizableReadNotify(ctx); err != nil {
-		return nil, false
+	if s.mayBeUnapplied(token) {
+		if err := s.currentProgress().LinearizableReadNotify(ctx); err != nil {
+			return nil, false
+		}
 	}
+
+	// Look again even if there was no need to catch up, because the token's entry may have been
+	// applied right after the first lookup.
 	return s.use(token, revision)
 }
 

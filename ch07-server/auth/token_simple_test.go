@@ -203,3 +203,29 @@ func TestATokenDoesNotOutliveASnapshot(t *testing.T) {
 	require.Empty(t, owner(tokens, token))
 	require.NotEmpty(t, sign(t, tokens, "al", m.index), "new ones are made")
 }
+
+// applyingMember applies one more entry just before it reports its applied index.
+type applyingMember struct {
+	laggingMember
+	apply func()
+}
+
+func (m *applyingMember) AppliedIndex() uint64 {
+	m.apply()
+	return m.applied
+}
+
+func TestTokenIsValidIfItsEntryIsAppliedDuringTheLookup(t *testing.T) {
+	s := enabledTokens(0)
+	secret := s.NewSecret()
+	member := &applyingMember{}
+	member.apply = func() {
+		_, err := s.Assign(Entry{Index: 10, Secret: secret}, "al", 7)
+		require.NoError(t, err)
+		member.applied = 10
+	}
+	s.Follow(member)
+
+	require.Equal(t, "al", owner(s, secret+".10"))
+	require.Zero(t, member.caughtUp, "the entry has been applied, so there is no need to catch up")
+}
