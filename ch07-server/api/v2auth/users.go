@@ -79,8 +79,8 @@ func (u User) merge(change User) (User, error) {
 		merged.Password = change.Password
 	}
 
-	roles, duplicate := granted(u.Roles, change.Grant)
-	if duplicate != "" {
+	roles, duplicate, ok := granted(u.Roles, change.Grant)
+	if !ok {
 		return u, refuse(http.StatusConflict, "Granting duplicate role %s for user %s", duplicate, u.User)
 	}
 	for _, r := range change.Revoke {
@@ -102,12 +102,12 @@ func (u User) merge(change User) (User, error) {
 // is not an error.
 func (r Role) merge(change Role) (Role, error) {
 	now, grant, revoke := r.Permissions.KV, change.Grant.patterns(), change.Revoke.patterns()
-	read, duplicate := granted(now.Read, grant.Read)
-	if duplicate != "" {
+	read, duplicate, ok := granted(now.Read, grant.Read)
+	if !ok {
 		return r, refuse(http.StatusConflict, "Granting duplicate read permission %s", duplicate)
 	}
-	write, duplicate := granted(now.Write, grant.Write)
-	if duplicate != "" {
+	write, duplicate, ok := granted(now.Write, grant.Write)
+	if !ok {
 		return r, refuse(http.StatusConflict, "Granting duplicate write permission %s", duplicate)
 	}
 
@@ -119,17 +119,17 @@ func (r Role) merge(change Role) (Role, error) {
 }
 
 // granted returns the sorted union of now and more, which is never nil. If an element of more is
-// already present, it returns that element as the duplicate instead.
-func granted(now, more []string) (all []string, duplicate string) {
+// already present, it returns that element as the duplicate instead, and ok is false.
+func granted(now, more []string) (all []string, duplicate string, ok bool) {
 	all = append([]string{}, now...)
 	for _, s := range more {
 		if slices.Contains(all, s) {
-			return nil, s
+			return nil, s, false
 		}
 		all = append(all, s)
 	}
 	slices.Sort(all)
-	return slices.Compact(all), ""
+	return slices.Compact(all), "", true
 }
 
 // without removes the elements of gone from list, in place, and returns the result.
