@@ -13,19 +13,22 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 )
 
-// ErrInvalidAuthOpts is the cause of every error about --auth-token.
+// ErrInvalidAuthOpts is wrapped by every error that NewTokenProvider returns.
 var ErrInvalidAuthOpts = errors.New("auth: invalid auth options")
 
-// DefaultJWTTTL is how long a signed token is valid without ttl=.
+// DefaultJWTTTL is how long a signed token is valid if the ttl option is not given.
 const DefaultJWTTTL = 5 * time.Minute
 
-// NewTokenProvider reads the value of --auth-token: "simple", or "jwt" with
-// sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=5m (RS, PS, ES and HS, each with 256, 384 or
-// 512; HS has its secret in priv-key). simpleTTL is --auth-token-ttl; 0 is the default. "" means
-// no tokens at all.
+// NewTokenProvider returns the provider described by spec, the value of --auth-token. If spec is
+// empty, no tokens are issued. Otherwise it has one of these forms:
 //
-// It is stricter than 3.4, which accepts unknown options, keys that do not belong together, and a
-// TTL of 0.
+//	simple
+//	jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=5m
+//
+// The signing method is RS, PS, ES or HS, followed by 256, 384 or 512. For HS, priv-key names the
+// shared secret. simpleTTL is the value of --auth-token-ttl, where 0 means DefaultTokenTTL.
+//
+// Unlike etcd 3.4, NewTokenProvider rejects unknown options, keys that do not form a pair, and ttl=0.
 func NewTokenProvider(spec string, simpleTTL time.Duration) (TokenProvider, error) {
 	kind, rest, _ := strings.Cut(spec, ",")
 	switch kind {
@@ -33,7 +36,7 @@ func NewTokenProvider(spec string, simpleTTL time.Duration) (TokenProvider, erro
 		return noTokens{}, nil
 	case "simple":
 		if rest != "" {
-			return nil, fmt.Errorf("%w: simple tokens have none: %q", ErrInvalidAuthOpts, rest)
+			return nil, fmt.Errorf("%w: simple tokens take no options: %q", ErrInvalidAuthOpts, rest)
 		}
 		return newSimpleTokens(simpleTTL), nil
 	case "jwt":
@@ -84,27 +87,30 @@ func parseJWTOptions(text string) (o jwtOptions, err error) {
 func (o *jwtOptions) set(name, value string) (err error) {
 	switch name {
 	case "sign-method":
-		if o.method = jwt.GetSigningMethod(value); o.method == nil || o.method == jwt.SigningMethodNone {
-			return fmt.Errorf("sign-method=%s is none of RS256, PS256, ES256, HS256, their 384 and 512", value)
+		o.method = jwt.GetSigningMethod(value)
+		if o.method == nil || o.method == jwt.SigningMethodNone {
+			return fmt.Errorf("sign-method=%s is unknown: use RS, PS, ES or HS, followed by 256, 384 or 512", value)
 		}
 	case "pub-key":
 		o.pubFile = value
 	case "priv-key":
 		o.privFile = value
 	case "ttl":
-		if o.ttl, err = time.ParseDuration(value); err != nil {
+		o.ttl, err = time.ParseDuration(value)
+		if err != nil {
 			return fmt.Errorf("ttl: %w", err)
 		}
 		if o.ttl <= 0 {
-			return fmt.Errorf("ttl=%s: a token must live for a while", value)
+			return fmt.Errorf("ttl=%s must be positive", value)
 		}
 	default:
-		return fmt.Errorf("%s= is none of sign-method, pub-key, priv-key, ttl", name)
+		return fmt.Errorf("%s= is unknown: the options are sign-method, pub-key, priv-key and ttl", name)
 	}
 	return nil
 }
 
-// keyPair has the key to sign (nil: this member cannot) and the key to verify.
+// A keyPair holds the keys for signing and verifying tokens. sign is nil on a member that can only
+// verify.
 type keyPair struct{ sign, verify any }
 
 func loadKeys(o jwtOptions) (k keyPair, err error) {
@@ -116,6 +122,7 @@ func loadKeys(o jwtOptions) (k keyPair, err error) {
 	if err != nil {
 		return k, err
 	}
+
 	switch o.method.(type) {
 	case *jwt.SigningMethodRSA, *jwt.SigningMethodRSAPSS:
 		return pairOf(priv, pub, jwt.ParseRSAPrivateKeyFromPEM, jwt.ParseRSAPublicKeyFromPEM,
@@ -143,14 +150,23 @@ func readKey(option, file string) ([]byte, error) {
 	return data, nil
 }
 
-// pairOf reads a key pair from PEM files. The public key may be missing, because the private key
-// contains it; without the private key the member can only verify.
-func pairOf[Private any, Public interface {
+// A publicKey is an RSA or ECDSA public key.
+type publicKey interface {
 	Equal(crypto.PublicKey) bool
-}](priv, pub []byte, parsePrivate func([]byte) (Private, error), parsePublic func([]byte) (Public, error), public func(Private) Public) (k keyPair, err error) {
+}
+
+// pairOf parses a key pair from PEM data. Either half may be nil. The public key can be derived
+// from the private key, and without a private key the member can still verify tokens.
+func pairOf[Private any, Public publicKey](
+	priv, pub []byte,
+	parsePrivate func([]byte) (Private, error),
+	parsePublic func([]byte) (Public, error),
+	public func(Private) Public,
+) (k keyPair, err error) {
 	if priv == nil && pub == nil {
 		return k, errors.New("missing key data: priv-key=FILE, or pub-key=FILE to verify only")
 	}
+
 	if pub != nil {
 		p, err := parsePublic(pub)
 		if err != nil {
@@ -158,6 +174,7 @@ func pairOf[Private any, Public interface {
 		}
 		k.verify = p
 	}
+
 	if priv != nil {
 		p, err := parsePrivate(priv)
 		if err != nil {

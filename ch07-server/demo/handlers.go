@@ -30,6 +30,7 @@ var (
 	}
 )
 
+// handlers sends HTTP requests to the handlers for peers, clients and health probes.
 func handlers(story lang.Story, m *member) error {
 	if err := m.start(); err != nil {
 		return err
@@ -58,12 +59,13 @@ func handlers(story lang.Story, m *member) error {
 	return nil
 }
 
-// ask calls a handler without a socket, and prints the status and the body of its response.
+// ask calls a handler directly, without a socket, and prints the status and the body of its response.
 func ask(story lang.Story, h http.Handler, method, target string) {
 	response := httptest.NewRecorder()
-	patience, cancel := context.WithTimeout(ctx, time.Second)
+	limited, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	h.ServeHTTP(response, httptest.NewRequestWithContext(patience, method, target, nil))
+	h.ServeHTTP(response, httptest.NewRequestWithContext(limited, method, target, nil))
+
 	story.Show("%s %s → %d", method, target, response.Code)
 	for line := range strings.SplitSeq(strings.TrimSpace(response.Body.String()), "\n") {
 		story.Show("  %s", line)

@@ -1,7 +1,6 @@
 package demo
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -25,14 +24,18 @@ var (
 	}
 )
 
+// open shows what NewServer does with an empty data directory, with a used one, and with one that
+// has lost its log.
 func open(story lang.Story, m *member) error {
 	table := openTable(story, m)
 	story.Scene(emptyDir)
 	if err := showOpening(story, m, table); err != nil {
 		return err
 	}
-	_, err := m.DoV2(ctx, &pb.Request{Method: "PUT", Path: "/1/color", Val: "red"})
-	if err := errors.Join(err, m.put("k", "one")); err != nil {
+	if _, err := m.DoV2(ctx, &pb.Request{Method: "PUT", Path: "/1/color", Val: "red"}); err != nil {
+		return err
+	}
+	if err := m.put("k", "one"); err != nil {
 		return err
 	}
 	showKeys(story, m)
@@ -55,17 +58,19 @@ func open(story lang.Story, m *member) error {
 	return nil
 }
 
-// showOpening prints the member before and after its start.
+// showOpening opens and starts the member, and prints its state after each of the two steps.
 func showOpening(story lang.Story, m *member, table *table) error {
 	tell := func(after string) {
 		story.Show("%-10s id=%s  members=%d  applied=%d  consistent index=%d",
 			after, m.ID(), len(m.Cluster().Members()), m.AppliedIndex(), m.Backend().ConsistentIndex())
 		table.next("OK")
 	}
+
 	if err := m.open(); err != nil {
 		return err
 	}
 	tell("NewServer:")
+
 	m.Start()
 	if err := m.awaitReady(); err != nil {
 		return err

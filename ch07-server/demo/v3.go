@@ -17,7 +17,7 @@ var (
 		ZH: "2. 兩個客戶端都讀到a的mod_revision是3，也都只在它沒變時才寫入：",
 	}
 	ranging = lang.Text{
-		EN: "3. A read of all keys with a limit. It is no entry:",
+		EN: "3. A read of all keys with a limit. It does not go through the log:",
 		ZH: "3. 讀取所有的鍵，但限制數量。讀取不是條目：",
 	}
 	readingThePast = lang.Text{
@@ -26,6 +26,7 @@ var (
 	}
 )
 
+// applyV3 applies puts, transactions and a compaction, and shows which of them succeed.
 func applyV3(story lang.Story, m machine) error {
 	a, b := &pb.PutRequest{Key: []byte("a")}, &pb.PutRequest{Key: []byte("b")}
 	m.table = v3Table(story, m)
@@ -36,7 +37,11 @@ func applyV3(story lang.Story, m machine) error {
 
 	story.Scene(competing)
 	swap := txnOf(a)
-	swap.Txn.Compare = []*pb.Compare{{Key: a.Key, Target: pb.Compare_MOD, TargetUnion: &pb.Compare_ModRevision{ModRevision: 3}}}
+	swap.Txn.Compare = []*pb.Compare{{
+		Key:         a.Key,
+		Target:      pb.Compare_MOD,
+		TargetUnion: &pb.Compare_ModRevision{ModRevision: 3},
+	}}
 	m.tell(story, "txn: if mod(a) = 3, put a", swap)
 	m.tell(story, "txn: if mod(a) = 3, put a", swap)
 
@@ -57,7 +62,7 @@ func applyV3(story lang.Story, m machine) error {
 	return nil
 }
 
-// tell applies a request as the next entry, prints its line, and draws its column.
+// tell applies r as the next entry, prints a line about it, and adds a column to the drawing.
 func (m machine) tell(story lang.Story, what string, r *pb.InternalRaftRequest) apply.Result {
 	res := m.commit(r.MarshalVTStrict)
 	result := outcome(res.Err)
@@ -69,7 +74,7 @@ func (m machine) tell(story lang.Story, what string, r *pb.InternalRaftRequest) 
 	return res
 }
 
-// txnOf returns a transaction without compares.
+// txnOf returns an unconditional transaction that consists of the given puts.
 func txnOf(puts ...*pb.PutRequest) *pb.InternalRaftRequest {
 	txn := &pb.TxnRequest{}
 	for _, put := range puts {

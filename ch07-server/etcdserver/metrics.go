@@ -17,20 +17,21 @@ func counter(name, help string) prometheus.Counter {
 	return promauto.NewCounter(prometheus.CounterOpts{Namespace: "etcd", Subsystem: "server", Name: name, Help: help})
 }
 
-func labelled(name, help, label string) *prometheus.GaugeVec {
-	return promauto.NewGaugeVec(prometheus.GaugeOpts{Namespace: "etcd", Subsystem: "server", Name: name, Help: help}, []string{label})
+func labeled(name, help, label string) *prometheus.GaugeVec {
+	opts := prometheus.GaugeOpts{Namespace: "etcd", Subsystem: "server", Name: name, Help: help}
+	return promauto.NewGaugeVec(opts, []string{label})
 }
 
-// The server's metrics under the names of etcd 3.4. Several names that end in
-// _total are gauges there; they stay so.
+// The server's metrics have the same names and types as in etcd 3.4. That is why several of them are
+// gauges even though their names end in _total.
 var (
-	hasLeader          = gauge("has_leader", "Whether this member knows a leader: 1 yes, 0 no.")
-	isLeader           = gauge("is_leader", "Whether this member is the leader: 1 yes, 0 no.")
+	hasLeader          = gauge("has_leader", "1 if this member knows of a leader, 0 otherwise.")
+	isLeader           = gauge("is_leader", "1 if this member is the leader, 0 otherwise.")
 	isLearner          = gauge("is_learner", "1 on a learner, 0 on a voting member.")
 	leaderChanges      = counter("leader_changes_seen_total", "Leader changes this member has seen.")
 	proposalsCommitted = gauge("proposals_committed_total", "Raft index up to which entries are committed.")
 	proposalsApplied   = gauge("proposals_applied_total", "Raft index up to which entries are applied.")
-	proposalsPending   = gauge("proposals_pending", "Proposals that wait for their result.")
+	proposalsPending   = gauge("proposals_pending", "Proposals that are waiting for their result.")
 	proposalsFailed    = counter("proposals_failed_total", "Proposals that ended without a result.")
 	slowApplies        = counter("slow_apply_total", "Entries that took longer than 100 ms to apply.")
 	slowReadIndexes    = counter("slow_read_indexes_total", "ReadIndex requests that were answered late or not at all.")
@@ -40,17 +41,22 @@ var (
 	quotaBackendBytes  = gauge("quota_backend_bytes", "Size limit of the database in bytes; -1 when there is none.")
 	promotions         = counter("learner_promote_successes", "Learners that were promoted through this member.")
 	promotionsFailed   = promauto.NewCounterVec(prometheus.CounterOpts{
-		Namespace: "etcd", Subsystem: "server", Name: "learner_promote_failures", Help: "Promotions through this member that failed, by reason.",
+		Namespace: "etcd",
+		Subsystem: "server",
+		Name:      "learner_promote_failures",
+		Help:      "Promotions through this member that failed, by reason.",
 	}, []string{"Reason"})
 	leasesExpired = promauto.NewCounter(prometheus.CounterOpts{
-		Name: "etcd_debugging_server_lease_expired_total", Help: "Leases revoked because they had expired.",
+		Name: "etcd_debugging_server_lease_expired_total",
+		Help: "Leases revoked because they had expired.",
 	})
 	backlogRefusals = promauto.NewCounter(prometheus.CounterOpts{
-		Name: "insideetcd_server_backlog_refusals_total", Help: "Proposals and messages with entries that were refused because too much waits to be applied.",
+		Name: "insideetcd_server_backlog_refusals_total",
+		Help: "Proposals and append messages that were rejected because the apply queue was full.",
 	})
-	serverID        = labelled("id", "1 on the label that holds this member's ID in hexadecimal.", "server_id")
-	serverVersion   = labelled("version", "1 on the label that holds the server's version.", "server_version")
-	serverGoVersion = labelled("go_version", "1 on the label that holds the version of Go.", "server_go_version")
+	serverID        = labeled("id", "Always 1. The label holds this member's ID in hexadecimal.", "server_id")
+	serverVersion   = labeled("version", "Always 1. The label holds the server's version.", "server_version")
+	serverGoVersion = labeled("go_version", "Always 1. The label holds the Go version.", "server_go_version")
 )
 
 func (s *EtcdServer) reportIdentity() {
@@ -61,7 +67,7 @@ func (s *EtcdServer) reportIdentity() {
 	quotaBackendBytes.Set(float64(s.quotaBytes()))
 }
 
-// quotaBytes is the size limit of the database, -1 for none.
+// quotaBytes returns the size limit of the database, or -1 if there is none.
 func (s *EtcdServer) quotaBytes() int64 {
 	if limit := s.machine.Quota().Limit(); limit > 0 {
 		return limit
@@ -69,7 +75,7 @@ func (s *EtcdServer) quotaBytes() int64 {
 	return -1
 }
 
-// setTo sets a gauge to 1 or 0.
+// setTo sets g to 1 if yes is true, and to 0 otherwise.
 func setTo(g prometheus.Gauge, yes bool) {
 	if yes {
 		g.Set(1)
