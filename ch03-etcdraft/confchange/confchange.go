@@ -72,7 +72,8 @@ func (c Changer) LeaveJoint() (tracker.Config, tracker.ProgressMap, error) {
 	}
 	d := c.draft()
 	outgoing, next := d.config.Voters[1], d.config.LearnersNext
-	d.config.Voters[1], d.config.LearnersNext, d.config.AutoLeave = nil, nil, false
+	d.config.Voters[1], d.config.LearnersNext = nil, nil
+	d.config.AutoLeave = false
 	for id := range next {
 		d.learner(id)
 	}
@@ -266,7 +267,7 @@ func checkProgress(c tracker.Config, progress tracker.ProgressMap) error {
 	for id, pr := range progress {
 		_, learner := c.Learners[id]
 		if pr.IsLearner != learner || !learner && !c.Voters.Contains(id) {
-			return fmt.Errorf("progress of %d [learner: %t] does not fit %s", id, pr.IsLearner, c)
+			return fmt.Errorf("progress of %d [learner: %t] does not match %s", id, pr.IsLearner, c)
 		}
 		if id == 0 {
 			return fmt.Errorf("a member of %s has the ID 0", c)
@@ -277,7 +278,7 @@ func checkProgress(c tracker.Config, progress tracker.ProgressMap) error {
 		members[id] = struct{}{}
 	}
 	if len(members) != len(progress) {
-		return fmt.Errorf("%s has %d members, and the progress of %d", c, len(members), len(progress))
+		return fmt.Errorf("%s has %d members, but progress is tracked for %d", c, len(members), len(progress))
 	}
 	return nil
 }

@@ -22,14 +22,21 @@ type cluster struct {
 
 // startCluster starts members 1, 2 and so on. Each Config has at least its Log.
 func startCluster(configs ...raftexample.Config) *cluster {
-	c := &cluster{members: map[uint64]*raftexample.Server{}, queues: map[uint64]chan pb.Message{}, lostRequest: make(chan struct{}, 1)}
+	c := &cluster{
+		members:     map[uint64]*raftexample.Server{},
+		queues:      map[uint64]chan pb.Message{},
+		lostRequest: make(chan struct{}, 1),
+	}
 	peers := map[uint64]string{}
 	for id := uint64(1); id <= uint64(len(configs)); id++ {
-		peers[id], c.queues[id] = address(id), make(chan pb.Message, 1000)
+		peers[id] = address(id)
+		c.queues[id] = make(chan pb.Message, 1000)
 	}
 	for i, config := range configs {
-		config.ID, config.Peers = uint64(i+1), peers
-		config.Tick, config.Logger = time.Hour, slog.New(slog.DiscardHandler)
+		config.ID = uint64(i + 1)
+		config.Peers = peers
+		config.Tick = time.Hour
+		config.Logger = slog.New(slog.DiscardHandler)
 		config.Transport = &transport{cluster: c, id: config.ID, stop: make(chan struct{})}
 		c.members[config.ID] = scene.Get(raftexample.Start(config))
 	}
@@ -42,10 +49,10 @@ func address(id uint64) string { return fmt.Sprintf("http://member%d", id) }
 // that it leads.
 func (c *cluster) elect() *raftexample.Server {
 	first := c.members[1]
-	term := scene.Get(first.Status(background)).Term
+	term := statusOf(first).Term
 	must(first.Process(background, pb.Message{From: 2, To: 1, Type: pb.MsgTimeoutNow, Term: term}))
 	for _, m := range c.members {
-		for scene.Get(m.Status(background)).Lead != 1 {
+		for statusOf(m).Lead != 1 {
 			time.Sleep(time.Millisecond)
 		}
 	}
@@ -54,10 +61,16 @@ func (c *cluster) elect() *raftexample.Server {
 
 // catchUp waits until a member has applied as much as another one. No correct read needs this; it makes a
 // read with a planted bug return the same each time.
-func (c *cluster) catchUp(id, with uint64) {
-	for scene.Get(c.members[id].Status(background)).Applied < scene.Get(c.members[with].Status(background)).Applied {
+func (c *cluster) catchUp(id, other uint64) {
+	for statusOf(c.members[id]).Applied < statusOf(c.members[other]).Applied {
 		time.Sleep(time.Millisecond)
 	}
+}
+
+// statusOf returns a member's status. The member responds only between Readies, so this also waits for it to
+// finish the one that it is handling.
+func statusOf(member *raftexample.Server) raftexample.Status {
+	return scene.Get(member.Status(background))
 }
 
 func (c *cluster) stop() {

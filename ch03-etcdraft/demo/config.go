@@ -12,15 +12,15 @@ import (
 
 var (
 	wrongConfigs = lang.Text{
-		EN: "1. Three settings with which a node does not start:",
+		EN: "1. Three settings that keep a node from starting:",
 		ZH: "1. 這三種設定讓節點無法啟動：",
 	}
 	timeouts = lang.Text{
-		EN: "2. 100 nodes with ElectionTick 10 hear of no leader:",
+		EN: "2. 100 nodes with ElectionTick 10 never hear from a leader:",
 		ZH: "2. 100個節點的ElectionTick都是10，都收不到Leader的訊息：",
 	}
 	flood = lang.Text{
-		EN: "3. A leader gets no more answers, and clients propose 1000 times 1 KiB:",
+		EN: "3. A leader stops getting responses, and clients make 1000 proposals of 1 KiB:",
 		ZH: "3. Leader再也收不到回覆，客戶端卻提議了1000次，每次1 KiB：",
 	}
 )
@@ -40,7 +40,8 @@ func playConfig(s lang.Story) error {
 
 	s.Scene(flood)
 	c := config(diskOfThree())
-	c.MaxInflightMsgs, c.MaxUncommittedEntriesSize = 4, 16<<10
+	c.MaxInflightMsgs = 4
+	c.MaxUncommittedEntriesSize = 16 << 10
 	n := leader(c)
 	defer n.Stop()
 	dropped := 0
@@ -67,8 +68,10 @@ func refusal(edit func(*raft.Config)) (reason any) {
 func ticksUntilCampaign(seed uint64) (ticks int) {
 	c := config(diskOfThree())
 	c.RandIntn = rand.New(rand.NewPCG(seed, 0)).IntN
-	for n := scene.Get(raft.NewRawNode(c)); n.BasicStatus().RaftState == raft.StateFollower; ticks++ {
+	n := scene.Get(raft.NewRawNode(c))
+	for n.BasicStatus().RaftState == raft.StateFollower {
 		n.Tick()
+		ticks++
 	}
 	return ticks
 }

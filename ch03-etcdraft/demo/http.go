@@ -18,11 +18,11 @@ var (
 		ZH: "1. 三個節點剛啟動，還沒有Leader：",
 	}
 	anyMember = lang.Text{
-		EN: "2. m1 leads. Clients may ask any member:",
+		EN: "2. m1 is the leader. Clients may use any member:",
 		ZH: "2. m1是Leader。客戶端可以問任何一個節點：",
 	}
 	memberCutOff = lang.Text{
-		EN: "3. m3 is cut off. Its clients get no answer and give up:",
+		EN: "3. m3 is cut off. Its clients get no response and give up:",
 		ZH: "3. m3斷線了。它的客戶端等不到回覆，只好放棄：",
 	}
 )
@@ -39,7 +39,8 @@ func playHTTP(s lang.Story) error {
 			answer = fmt.Sprintf("%q", strings.TrimSpace(w.Body.String()))
 		}
 		s.Show("m%d: %-24s → %d %s", id, method+" "+target+" "+body, w.Code, answer)
-		drawn.draw(name, id, strings.TrimSpace(method+" "+strings.Replace(target, "?", " ?", 1)+" "+body), w.Code, answer, sentence)
+		label := strings.TrimSpace(method + " " + strings.Replace(target, "?", " ?", 1) + " " + body)
+		drawn.draw(name, id, label, w.Code, answer, sentence)
 		return w.Code
 	}
 

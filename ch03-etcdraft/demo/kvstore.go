@@ -11,15 +11,15 @@ import (
 
 var (
 	twoOwners = lang.Text{
-		EN: "1. Two clients want to set the key owner, each only if it is still empty:",
+		EN: "1. Two clients each try to set the key owner, but only if it is still empty:",
 		ZH: "1. 兩個客戶端都想寫入owner這個鍵，條件是它還沒有值：",
 	}
 	snapshotting = lang.Text{
-		EN: "2. A learner is added, and x=1 is written. After 5 entries there is a snapshot:",
+		EN: "2. A learner is added, and x=1 is written. A snapshot is taken after 5 entries:",
 		ZH: "2. 加入一個Learner，再寫入x=1。每套用5個條目就建立快照：",
 	}
 	recovering = lang.Text{
-		EN: "3. The member is started again:",
+		EN: "3. The member restarts:",
 		ZH: "3. 節點重新啟動：",
 	}
 )
@@ -29,13 +29,14 @@ func playKVStore(s lang.Story) error {
 	config := raftexample.Config{Log: disk, SnapCount: 5}
 	c := startCluster(config)
 	member := c.elect()
-	d := sequence.New(s, exampleHint, func() []sequence.Row { return storeRows(member, disk) }, clients, raftNode, theDisk)
+	rows := func() []sequence.Row { return storeRows(member, disk) }
+	d := sequence.New(s, exampleHint, rows, clients, raftNode, theDisk)
 
 	s.Scene(twoOwners)
 	for _, name := range []string{"c1", "c2"} {
 		r := scene.Get(member.CompareAndSwap(background, "owner", "", name))
-		s.Show("entry %d: owner=%s, found %q, refused %t", scene.Get(member.Status(background)).Applied, name, r.Value, r.Refused)
-		d.Draw(name, sequence.Call{From: clients, To: raftNode, Ask: "if empty: owner=" + name, Reply: map[bool]string{false: "OK", true: "refused"}[r.Refused]}, setsOwner[r.Refused])
+		s.Show("entry %d: owner=%s, found %q, refused %t", statusOf(member).Applied, name, r.Value, r.Refused)
+		drawClaim(d, name, r.Refused)
 	}
 
 	s.Scene(snapshotting)
@@ -55,8 +56,11 @@ func playKVStore(s lang.Story) error {
 	c = startCluster(config)
 	defer c.stop()
 	member = c.elect()
-	s.Show("owner=%s x=%s", scene.Get(member.Get(background, "owner")).Value, scene.Get(member.Get(background, "x")).Value)
-	status := scene.Get(member.Status(background))
+	owner := scene.Get(member.Get(background, "owner"))
+	x := scene.Get(member.Get(background, "x"))
+	s.Show("owner=%s x=%s", owner.Value, x.Value)
+
+	status := statusOf(member)
 	s.Show("learners %v, address of 2: %q", status.Learners, status.Members[2])
 	drawRecovery(d, saved, status.Members[2] == address(2))
 	return expect(status.Members[2] == address(2), "a restart keeps the addresses")

@@ -23,10 +23,11 @@ var twoPuts = lang.Text{
 type shownLog struct {
 	raftexample.Log
 	*sequence.Diagram
-	story         lang.Story
-	shown, broken atomic.Bool
-	answers       int
-	proposed      uint64 // the index of the last put
+	story    lang.Story
+	shown    atomic.Bool // whether to print
+	broken   atomic.Bool // whether saving entries fails
+	answers  int         // the number of puts that have been acknowledged
+	proposed uint64      // the index of the most recent put
 }
 
 func (l *shownLog) Save(state pb.HardState, entries []pb.Entry) error {
@@ -65,8 +66,8 @@ func playRaftNode(s lang.Story) error {
 	c := startCluster(raftexample.Config{Log: disk, Hop: disk.step})
 	member := c.elect()
 	finishReady := func() {
-		scene.Get(member.Get(background, "x")) // is answered within a Ready,
-		scene.Get(member.Status(background))   // and this after it
+		scene.Get(member.Get(background, "x"))
+		statusOf(member)
 	}
 
 	s.Scene(twoPuts)
@@ -84,7 +85,10 @@ func playRaftNode(s lang.Story) error {
 	defer c.stop()
 	x := scene.Get(c.elect().Get(background, "x")).Value
 	s.Show("restarted: x=%s", x)
-	scene.Get(c.members[1].Status(background)) // is answered when the member is idle
-	disk.Draw("restarted", sequence.Call{From: clients, To: raftNode, Ask: "restart, Get x", Reply: "x=" + x, Wrong: x != fmt.Sprint(disk.answers)}, replaysLog.With(x))
-	return expect(x == fmt.Sprint(disk.answers), "the last acknowledged write survives a restart")
+	statusOf(c.members[1]) // wait until the member is idle, so that its log can be drawn
+
+	survived := x == fmt.Sprint(disk.answers)
+	call := sequence.Call{From: clients, To: raftNode, Ask: "restart, Get x", Reply: "x=" + x, Wrong: !survived}
+	disk.Draw("restarted", call, replaysLog.With(x))
+	return expect(survived, "the last acknowledged write survives a restart")
 }

@@ -25,14 +25,16 @@ var (
 
 // onDisk returns what a start would find in a log. Its member MUST be idle, or be the caller.
 func onDisk(log raftexample.Log) sequence.Row {
-	saved, row := scene.Get(log.Load()), sequence.Row{Name: lang.Text{EN: "On disk", ZH: "磁碟上"}}
+	saved := scene.Get(log.Load())
+	row := sequence.Row{Name: lang.Text{EN: "On disk", ZH: "磁碟上"}}
 	at := saved.Snapshot.Metadata.Index
 	if at > 0 {
 		row.Boxes = []sequence.Box{{Text: fmt.Sprint("snapshot ", at)}}
 	}
 	commit := saved.HardState.Commit
 	row.Boxes = append(row.Boxes, entryBoxes(saved.Entries, commit)...)
-	row.Boxes = append(row.Boxes, sequence.Box{Text: fmt.Sprint("Commit ", commit), Wrong: commit > at+uint64(len(saved.Entries))})
+	last := at + uint64(len(saved.Entries))
+	row.Boxes = append(row.Boxes, sequence.Box{Text: fmt.Sprint("Commit ", commit), Wrong: commit > last})
 	return row
 }
 
@@ -48,16 +50,20 @@ func (l *shownLog) rows() []sequence.Row {
 
 // drawStep draws a step of a put that was just printed.
 func (l *shownLog) drawStep(step hop.Step, of hop.IDs) {
-	put, entry := l.answers+1, fmt.Sprintf("%d/t%d", of.Index, of.Term)
+	put := l.answers + 1
+	entry := fmt.Sprintf("%d/t%d", of.Index, of.Term)
 	switch step {
 	case hop.Appended:
 		l.proposed = of.Index
-		l.Draw(fmt.Sprint("proposed ", put), sequence.Call{From: clients, To: raftNode, Ask: fmt.Sprint("Put x=", put), Via: "inbox"}, becomesEntry.With(put, entry))
+		c := sequence.Call{From: clients, To: raftNode, Ask: fmt.Sprint("Put x=", put), Via: "inbox"}
+		l.Draw(fmt.Sprint("proposed ", put), c, becomesEntry.With(put, entry))
 	case hop.Applied:
 		l.Draw("applied", sequence.Call{From: raftNode, To: theStore, Ask: "apply " + entry}, isApplied.With(entry))
 	case hop.Answered:
-		c, sentence := sequence.Call{From: clients, To: raftNode, Reply: "OK"}, getsOK
-		if c.Wrong = scene.Get(l.Load()).HardState.Commit < l.proposed; c.Wrong {
+		unsaved := scene.Get(l.Load()).HardState.Commit < l.proposed
+		c := sequence.Call{From: clients, To: raftNode, Reply: "OK", Wrong: unsaved}
+		sentence := getsOK
+		if unsaved {
 			sentence = getsOKEarly
 		}
 		l.Draw(fmt.Sprint("answered ", l.answers), c, sentence)
@@ -71,8 +77,14 @@ func (l *lastWriteLog) rows() []sequence.Row {
 }
 
 func (l *lastWriteLog) drawPowerCut() {
-	c, sentence := sequence.Call{From: raftNode, Note: lang.Text{EN: "the power fails", ZH: "斷電"}, Lost: "party"}, ignoresSnapshot
-	if c.Wrong = slices.ContainsFunc(onDisk(l.Log).Boxes, func(b sequence.Box) bool { return b.Wrong }); c.Wrong {
+	c := sequence.Call{
+		From:  raftNode,
+		Note:  lang.Text{EN: "the power fails", ZH: "斷電"},
+		Lost:  "party",
+		Wrong: slices.ContainsFunc(onDisk(l.Log).Boxes, func(b sequence.Box) bool { return b.Wrong }),
+	}
+	sentence := ignoresSnapshot
+	if c.Wrong {
 		sentence = commitsTooMuch
 	}
 	l.Draw("power cut", c, sentence)
@@ -101,7 +113,8 @@ func (r *requests) begin(s lang.Story) {
 func (r *requests) rows() []sequence.Row {
 	row := sequence.Row{Name: lang.Text{EN: "Applied", ZH: "已套用到"}}
 	for _, id := range slices.Compact([]uint64{1, r.asked}) {
-		row.Boxes = append(row.Boxes, sequence.Box{Text: fmt.Sprintf("m%d: %d", id, scene.Get(r.cluster.members[id].Status(background)).Applied)})
+		applied := statusOf(r.cluster.members[id]).Applied
+		row.Boxes = append(row.Boxes, sequence.Box{Text: fmt.Sprintf("m%d: %d", id, applied)})
 	}
 	return []sequence.Row{row}
 }
@@ -111,10 +124,12 @@ func (r *requests) draw(name string, id uint64, request string, status int, answ
 	if status == http.StatusOK && strings.HasPrefix(request, http.MethodPut) {
 		c.Reply = fmt.Sprint(status, ", was\u00a0", answer)
 	}
-	if c.Wrong = id == r.cluster.cutOff.Load() && status == http.StatusOK; c.Wrong {
+	c.Wrong = id == r.cluster.cutOff.Load() && status == http.StatusOK
+	if c.Wrong {
 		sentence = answersAlone
 	}
-	if r.asked = id; scene.Get(r.cluster.members[1].Status(background)).Lead == 1 {
+	r.asked = id
+	if statusOf(r.cluster.members[1]).Lead == 1 {
 		r.Thick = []sequence.Party{memberParty(1)}
 	}
 	r.Draw(name, c, sentence)
@@ -122,7 +137,8 @@ func (r *requests) draw(name string, id uint64, request string, status int, answ
 
 func (r *requests) drawCut() {
 	r.Thick = []sequence.Party{memberParty(1)}
-	r.Draw("cut", sequence.Call{From: memberParty(3), Note: lang.Text{EN: "m3 is cut off", ZH: "m3斷線"}, Lost: "party"}, isCutOff)
+	c := sequence.Call{From: memberParty(3), Note: lang.Text{EN: "m3 is cut off", ZH: "m3斷線"}, Lost: "party"}
+	r.Draw("cut", c, isCutOff)
 }
 
 // ---------- kvstore ----------
@@ -149,22 +165,37 @@ func (l *snapshotLog) row() sequence.Row {
 
 // storeRows asks a member for its keys and members, and then its log.
 func storeRows(member *raftexample.Server, log *snapshotLog) []sequence.Row {
-	pairs, members := sequence.Row{Name: lang.Text{EN: "Pairs", ZH: "鍵與值"}}, sequence.Row{Name: lang.Text{EN: "Addresses", ZH: "成員位址"}}
+	pairs := sequence.Row{Name: lang.Text{EN: "Pairs", ZH: "鍵與值"}}
 	for _, key := range []string{"owner", "x"} {
 		if r := scene.Get(member.Get(background, key)); r.Found {
 			pairs.Boxes = append(pairs.Boxes, sequence.Box{Text: key + "=" + r.Value, Look: "memory"})
 		}
 	}
-	status := scene.Get(member.Status(background))
+	members := sequence.Row{Name: lang.Text{EN: "Addresses", ZH: "成員位址"}}
+	status := statusOf(member)
 	for _, id := range slices.Concat(status.Voters, status.Learners) {
-		members.Boxes = append(members.Boxes, sequence.Box{Text: fmt.Sprintf("%d: %q", id, status.Members[id]), Look: "memory", Wrong: status.Members[id] == ""})
+		addr := status.Members[id]
+		box := sequence.Box{Text: fmt.Sprintf("%d: %q", id, addr), Look: "memory", Wrong: addr == ""}
+		members.Boxes = append(members.Boxes, box)
 	}
 	return []sequence.Row{pairs, members, log.row()}
 }
 
+func drawClaim(d *sequence.Diagram, client string, refused bool) {
+	c := sequence.Call{From: clients, To: raftNode, Ask: "if empty: owner=" + client, Reply: "OK"}
+	sentence := claimSucceeds
+	if refused {
+		c.Reply = "refused"
+		sentence = claimFails
+	}
+	d.Draw(client, c, sentence)
+}
+
+// drawRecovery draws a member loading its log after a restart. It is a violation if the learner's address is lost.
 func drawRecovery(d *sequence.Diagram, saved raftexample.Saved, hasAddress bool) {
 	found := fmt.Sprintf("snapshot %d, entries %v", saved.Snapshot.Metadata.Index, positions(saved.Entries))
-	c, sentence := sequence.Call{From: raftNode, To: theDisk, Ask: "restart: Load", Reply: found, Wrong: !hasAddress}, recovers
+	c := sequence.Call{From: raftNode, To: theDisk, Ask: "restart: Load", Reply: found, Wrong: !hasAddress}
+	sentence := recovers
 	if c.Wrong {
 		sentence = forgetsAddress
 	}
@@ -172,39 +203,88 @@ func drawRecovery(d *sequence.Diagram, saved raftexample.Saved, hasAddress bool)
 }
 
 var (
-	exampleHint = lang.Text{EN: "Time runs to the right. The rows show what is there after the newest step.", ZH: "時間由左向右。下方各列是最新一步之後的狀態。"}
-	httpHint    = lang.Text{EN: "Time runs to the right. The leader's lane is thick; messages between members are not shown.", ZH: "時間由左向右。Leader的線是粗的；成員之間的訊息沒有畫出。"}
+	exampleHint = lang.Text{
+		EN: "Time runs to the right. The rows show the state after the latest step.",
+		ZH: "時間由左向右。下方各列是最新一步之後的狀態。",
+	}
+	httpHint = lang.Text{
+		EN: "Time runs to the right. The leader's lane is thick; messages between members are not shown.",
+		ZH: "時間由左向右。Leader的線是粗的；成員之間的訊息沒有畫出。",
+	}
 
 	becomesEntry = lang.Text{EN: "x=%d becomes entry %s, in memory. The client waits.", ZH: "x=%d成為記憶體中的條目%s，客戶端繼續等待。"}
 	isSavedFirst = lang.Text{EN: "The entry is saved, with the commit index that covers it.", ZH: "保存條目，以及涵蓋它的提交索引。"}
 	isApplied    = lang.Text{EN: "Then the store applies %s.", ZH: "接著kvstore套用%s。"}
 	getsOK       = lang.Text{EN: "Only now does the client get OK.", ZH: "現在客戶端才得到OK。"}
-	getsOKEarly  = lang.Text{EN: "The client gets OK for an entry that is on no disk.", ZH: "條目還不在任何磁碟上，客戶端就得到了OK。"}
-	failsToSave  = lang.Text{EN: "The disk fails, and the member stops.", ZH: "磁碟故障，節點停止。"}
-	replaysLog   = lang.Text{EN: "After a restart x is %s. Entry 4 is now the empty entry of a new term.", ZH: "重新啟動後x是%s。條目4現在是新任期的空條目。"}
-
-	getsSnapshot    = lang.Text{EN: "A node with one entry gets a snapshot at 100. Saving it takes two writes.", ZH: "只有一個條目的節點收到索引100的快照，保存它需要兩次寫入。"}
-	writesFirst     = lang.Text{EN: "The first of the two writes is done.", ZH: "兩次寫入中的第一次完成了。"}
-	ignoresSnapshot = lang.Text{EN: "The commit index does not cover the snapshot, so a start will ignore it.", ZH: "提交索引沒有涵蓋這個快照，啟動時不會用它。"}
-	commitsTooMuch  = lang.Text{EN: "The disk says that 100 entries are committed, and has one.", ZH: "磁碟上的Commit是100，日誌卻只有一個條目。"}
-
-	isNotTaken    = lang.Text{EN: "There is no leader. 503 says that raft has not taken the write.", ZH: "還沒有Leader。503表示raft沒有接受這次寫入。"}
-	isForwarded   = lang.Text{EN: "The follower m2 responds once it has applied the entry.", ZH: "Follower m2套用了條目之後才回覆。"}
-	isEntryAnyway = lang.Text{EN: "The condition fails when it is applied. It has taken an entry all the same.", ZH: "條件在套用時不成立，但仍然佔了一個條目。"}
-	readsAnywhere = lang.Text{EN: "m3 gets an index from the leader, and then reads its own map.", ZH: "m3先向Leader取得索引，再讀取自己的map。"}
-	isCutOff      = lang.Text{EN: "m3 no longer reaches the other members. Clients still reach it.", ZH: "m3連不上其他成員了，但客戶端仍然連得上它。"}
-	leavesBehind  = lang.Text{EN: "m1 and m2 are a majority, and x becomes new.", ZH: "m1和m2構成多數派，x變成new。"}
-	getsNoIndex   = lang.Text{EN: "m3 is behind and gets no read index: the GET times out.", ZH: "m3落後了，也拿不到read index：GET逾時。"}
-	isUnknown     = lang.Text{EN: "504 says that the outcome of the write is unknown.", ZH: "504表示這次寫入的結果未知。"}
-	answersAlone  = lang.Text{EN: "m3 is cut off, and yet responds with 200.", ZH: "m3已經斷線，卻仍然回覆200。"}
-
-	setsOwner = map[bool]lang.Text{ // by Refused
-		false: {EN: "The key is empty when entry 3 is applied, so c1 gets it.", ZH: "套用條目3時鍵還沒有值，所以c1得到它。"},
-		true:  {EN: "c2 is refused when its request is applied. The request is entry 4 all the same.", ZH: "c2的請求在套用時被拒絕，但它仍然是條目4。"},
+	getsOKEarly  = lang.Text{
+		EN: "The client gets OK for an entry that is not on any disk.",
+		ZH: "條目還不在任何磁碟上，客戶端就得到了OK。",
 	}
-	addsLearner    = lang.Text{EN: "Entry 5 adds a learner.", ZH: "條目5加入一個Learner。"}
-	makesSnapshot  = lang.Text{EN: "A snapshot is saved, and replaces the five entries.", ZH: "快照保存之後，取代了這五個條目。"}
-	followsIt      = lang.Text{EN: "x=1 is entry 6. It is in the log, and not in the snapshot.", ZH: "x=1是條目6。它在日誌裡，不在快照裡。"}
-	recovers       = lang.Text{EN: "The snapshot restores owner and the addresses, and entry 6 restores x.", ZH: "快照還原了owner和成員位址，條目6還原了x。"}
+	failsToSave = lang.Text{EN: "The disk fails, and the member stops.", ZH: "磁碟故障，節點停止。"}
+	replaysLog  = lang.Text{
+		EN: "After a restart x is %s. Entry 4 is now the empty entry of a new term.",
+		ZH: "重新啟動後x是%s。條目4現在是新任期的空條目。",
+	}
+
+	getsSnapshot = lang.Text{
+		EN: "A node with one entry gets a snapshot at 100. Saving it takes two writes.",
+		ZH: "只有一個條目的節點收到索引100的快照，保存它需要兩次寫入。",
+	}
+	writesFirst     = lang.Text{EN: "The first of the two writes is done.", ZH: "兩次寫入中的第一次完成了。"}
+	ignoresSnapshot = lang.Text{
+		EN: "The commit index does not cover the snapshot, so a restart will ignore it.",
+		ZH: "提交索引沒有涵蓋這個快照，啟動時不會用它。",
+	}
+	commitsTooMuch = lang.Text{
+		EN: "The disk says that 100 entries are committed, but holds only one.",
+		ZH: "磁碟上的Commit是100，日誌卻只有一個條目。",
+	}
+
+	isNotTaken = lang.Text{
+		EN: "There is no leader. 503 means that raft did not accept the write.",
+		ZH: "還沒有Leader。503表示raft沒有接受這次寫入。",
+	}
+	isForwarded = lang.Text{
+		EN: "The follower m2 responds once it has applied the entry.",
+		ZH: "Follower m2套用了條目之後才回覆。",
+	}
+	isEntryAnyway = lang.Text{
+		EN: "The condition fails when the entry is applied, but the request still used up an entry.",
+		ZH: "條件在套用時不成立，但仍然佔了一個條目。",
+	}
+	readsAnywhere = lang.Text{
+		EN: "m3 gets an index from the leader, and then reads its own map.",
+		ZH: "m3先向Leader取得索引，再讀取自己的map。",
+	}
+	isCutOff = lang.Text{
+		EN: "m3 can no longer reach the other members, but clients can still reach it.",
+		ZH: "m3連不上其他成員了，但客戶端仍然連得上它。",
+	}
+	leavesBehind = lang.Text{EN: "m1 and m2 are a majority, and x becomes new.", ZH: "m1和m2構成多數派，x變成new。"}
+	getsNoIndex  = lang.Text{
+		EN: "m3 is behind and cannot get a read index, so the GET times out.",
+		ZH: "m3落後了，也拿不到read index：GET逾時。",
+	}
+	isUnknown    = lang.Text{EN: "504 means that the outcome of the write is unknown.", ZH: "504表示這次寫入的結果未知。"}
+	answersAlone = lang.Text{EN: "m3 is cut off, and yet responds with 200.", ZH: "m3已經斷線，卻仍然回覆200。"}
+
+	claimSucceeds = lang.Text{
+		EN: "The key is empty when entry 3 is applied, so c1 gets it.",
+		ZH: "套用條目3時鍵還沒有值，所以c1得到它。",
+	}
+	claimFails = lang.Text{
+		EN: "c2 is refused when its request is applied, but the request is still entry 4.",
+		ZH: "c2的請求在套用時被拒絕，但它仍然是條目4。",
+	}
+	addsLearner   = lang.Text{EN: "Entry 5 adds a learner.", ZH: "條目5加入一個Learner。"}
+	makesSnapshot = lang.Text{EN: "A snapshot is saved, and replaces the five entries.", ZH: "快照保存之後，取代了這五個條目。"}
+	followsIt     = lang.Text{
+		EN: "x=1 is entry 6. It is in the log, and not in the snapshot.",
+		ZH: "x=1是條目6。它在日誌裡，不在快照裡。",
+	}
+	recovers = lang.Text{
+		EN: "The snapshot restores owner and the addresses, and entry 6 restores x.",
+		ZH: "快照還原了owner和成員位址，條目6還原了x。",
+	}
 	forgetsAddress = lang.Text{EN: "Raft knows node 2, but its address is lost.", ZH: "raft知道有節點2，它的位址卻遺失了。"}
 )

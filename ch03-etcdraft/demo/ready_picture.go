@@ -12,7 +12,8 @@ func rulerOf(disk *raft.MemoryStorage) script.Ruler {
 	r := script.RulerOf(disk)
 	saved, _, err := disk.InitialState()
 	must(err)
-	r.Snapshot, r.Saved = 0, raft.DescribeHardState(saved)
+	r.Snapshot = 0
+	r.Saved = raft.DescribeHardState(saved)
 	return r
 }
 
@@ -21,7 +22,10 @@ func rulerOf(disk *raft.MemoryStorage) script.Ruler {
 func (n node) handling(rd raft.Ready, parts []script.Part, done int) script.Ruler {
 	status := n.Status()
 	r := rulerOf(n.disk).Running(status.BasicStatus)
-	r.HardState, r.Ready, r.MustSync, r.Done = raft.DescribeHardState(status.HardState), parts, rd.MustSync, done
+	r.HardState = raft.DescribeHardState(status.HardState)
+	r.Ready = parts
+	r.MustSync = rd.MustSync
+	r.Done = done
 	r.Unstable = script.Boxes(rd.Entries)
 	return r
 }
@@ -59,15 +63,39 @@ func drawPowerCut(s lang.Story, disk *raft.MemoryStorage, votes []uint64) {
 }
 
 var (
-	isProposed     = lang.Text{EN: "The leader's Ready has entry 3 to save, and a message with it.", ZH: "Leader的Ready裡有待保存的條目3，以及帶著它的訊息。"}
-	sendsAtOnce    = lang.Text{EN: "The message promises nothing, so it leaves before the save.", ZH: "這則訊息不是承諾，所以保存之前就送出。"}
-	savesMeanwhile = lang.Text{EN: "The leader writes entry 3 while its follower does.", ZH: "Leader和Follower同時寫入條目3。"}
-	comesAgain     = lang.Text{EN: "S2 has acknowledged entry 3. It comes again, now to be applied.", ZH: "S2確認了條目3。它再次出現，這次是等待套用。"}
-	votesInMemory  = lang.Text{EN: "The vote for S%d is only in memory, so the response waits.", ZH: "投給S%d的票只在記憶體中，所以回覆要等。"}
-	forgetsVote    = lang.Text{EN: "The power fails. The vote is forgotten, and no one has heard of it.", ZH: "斷電了。這一票被忘記，也沒有人聽說過它。"}
-	forgetsSent    = lang.Text{EN: "The power fails. The vote is forgotten, but S2 has it.", ZH: "斷電了。這一票被忘記，S2卻已經拿到。"}
-	savesVote      = lang.Text{EN: "The vote for S%d is saved.", ZH: "投給S%d的票已經保存。"}
-	sendsVote      = lang.Text{EN: "Only now does the vote leave. No crash can undo it.", ZH: "現在才送出這一票，當機也不會忘記它。"}
-	votesUnsaved   = lang.Text{EN: "The vote has left, and is not saved.", ZH: "這一票已經送出，卻還沒有保存。"}
-	votesTwice     = lang.Text{EN: "S2 and S3 both have this node's vote of term 2.", ZH: "S2和S3都拿到了這個節點在任期2的票。"}
+	isProposed = lang.Text{
+		EN: "The leader's Ready holds entry 3 to save, and a message that carries it.",
+		ZH: "Leader的Ready裡有待保存的條目3，以及帶著它的訊息。",
+	}
+	sendsAtOnce = lang.Text{
+		EN: "The message promises nothing, so it is sent before the save.",
+		ZH: "這則訊息不是承諾，所以保存之前就送出。",
+	}
+	savesMeanwhile = lang.Text{
+		EN: "The leader and its follower write entry 3 in parallel.",
+		ZH: "Leader和Follower同時寫入條目3。",
+	}
+	comesAgain = lang.Text{
+		EN: "S2 has acknowledged entry 3. The entry appears again, this time to be applied.",
+		ZH: "S2確認了條目3。它再次出現，這次是等待套用。",
+	}
+	votesInMemory = lang.Text{
+		EN: "The vote for S%d is only in memory, so the response waits.",
+		ZH: "投給S%d的票只在記憶體中，所以回覆要等。",
+	}
+	forgetsVote = lang.Text{
+		EN: "The power fails. The vote is forgotten, but nobody has received it.",
+		ZH: "斷電了。這一票被忘記，也沒有人聽說過它。",
+	}
+	forgetsSent = lang.Text{
+		EN: "The power fails. The vote is forgotten, but S2 has already received it.",
+		ZH: "斷電了。這一票被忘記，S2卻已經拿到。",
+	}
+	savesVote    = lang.Text{EN: "The vote for S%d is saved.", ZH: "投給S%d的票已經保存。"}
+	sendsVote    = lang.Text{EN: "Only now is the vote sent. No crash can undo it.", ZH: "現在才送出這一票，當機也不會忘記它。"}
+	votesUnsaved = lang.Text{EN: "The vote has been sent, but not saved.", ZH: "這一票已經送出，卻還沒有保存。"}
+	votesTwice   = lang.Text{
+		EN: "S2 and S3 have both received this node's vote in term 2.",
+		ZH: "S2和S3都拿到了這個節點在任期2的票。",
+	}
 )

@@ -24,15 +24,16 @@ var (
 	}
 )
 
-const patience = 20 * time.Millisecond
+const shortTimeout = 20 * time.Millisecond
 
 func playRun(s lang.Story) error {
 	s.Scene(noLeader)
 	n := restart(config(diskOfThree()))
 	defer n.Stop()
-	ctx, cancel := context.WithTimeout(background, patience)
+	ctx, cancel := context.WithTimeout(background, shortTimeout)
 	defer cancel()
-	g, err := goroutinesOf(s, n), n.Propose(ctx, []byte("a"))
+	g := goroutinesOf(s, n)
+	err := n.Propose(ctx, []byte("a"))
 	s.Show("Propose: %v", err)
 	g.notTaken("no leader", "a", err, waitsForLeader)
 
@@ -41,7 +42,9 @@ func playRun(s lang.Story) error {
 	g.call("campaign", "Campaign", "recvc", campaigns)
 	role := n.Status().RaftState
 	s.Show("Status: %s", role)
-	g.Draw("status", sequence.Call{From: callers, To: loop, Ask: "Status", Via: "status", Reply: role.String()}, statusWins)
+	call := sequence.Call{From: callers, To: loop, Ask: "Status", Via: "status", Reply: role.String()}
+	g.Draw("status", call, statusWins)
+
 	rd := <-n.Ready()
 	s.Show("Ready: %d vote requests", len(rd.Messages))
 	g.votesTaken(rd)
@@ -70,7 +73,7 @@ func proposeWhileWriting(s lang.Story) error {
 	select {
 	case <-n.Ready():
 		return errors.New("a second Ready before Advance")
-	case <-time.After(patience):
+	case <-time.After(shortTimeout):
 		s.Show("no Ready before Advance")
 	}
 	early := <-n.EarlyReady()

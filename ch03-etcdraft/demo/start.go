@@ -17,7 +17,7 @@ var (
 		ZH: "2. 節點當選。它的狀態機是計數器，每個提議加一：",
 	}
 	restartEmpty = lang.Text{
-		EN: "3. RestartNode. The counter was in memory and begins at 0:",
+		EN: "3. RestartNode. The counter was only in memory, so it starts at 0:",
 		ZH: "3. RestartNode。計數器只存在記憶體裡，所以從0開始：",
 	}
 	restartApplied = lang.Text{
@@ -31,7 +31,8 @@ func playStart(s lang.Story) error {
 	s.Scene(firstStart)
 	disk := raft.NewMemoryStorage()
 	n := node{raft.StartNode(config(disk), []raft.Peer{{ID: 1}}), disk}
-	n.finishDrawn(s, "bootstrap", showReady(s, <-n.Ready()), counter{}, 0, bootstraps)
+	rd := showReady(s, <-n.Ready())
+	n.finishDrawn(s, "bootstrap", rd, counter{}, 0, bootstraps)
 	members := n.Status().Config.ConfState()
 	scene.Get(disk.CreateSnapshot(1, &members, nil)) // a restart takes the members from it
 	must(disk.Compact(1))

@@ -11,11 +11,14 @@ import (
 // finishDrawn is finish between two frames. The Ready brings the counter from before to value.
 func (n node) finishDrawn(s lang.Story, name string, rd raft.Ready, before counter, value int, sentence lang.Text) {
 	r := n.handling(rd, script.Parts(rd), 0)
-	if apply := &r.Ready[2]; value != before.value {
-		apply.Fields = append(apply.Fields, [2]string{"state machine", fmt.Sprintf("counter %d → %d", before.value, value)})
+	if value != before.value {
+		change := fmt.Sprintf("counter %d → %d", before.value, value)
+		apply := &r.Ready[2]
+		apply.Fields = append(apply.Fields, [2]string{"state machine", change})
 	}
-	if again := rd.CommittedEntries[0].Index; again <= before.applied {
-		r.Broken, sentence = "apply", appliesTwice.With(again, before.applied)
+	if first := rd.CommittedEntries[0].Index; first <= before.applied {
+		r.Broken = "apply"
+		sentence = appliesTwice.With(first, before.applied)
 	}
 	s.Draw(name, r, sentence)
 	n.finish(rd)
@@ -25,10 +28,22 @@ func (n node) finishDrawn(s lang.Story, name string, rd raft.Ready, before count
 }
 
 var (
-	bootstraps   = lang.Text{EN: "Entry 1 is made up, and committed without a leader.", ZH: "條目1是自己產生的，沒有Leader就算已提交。"}
-	commitsAlone = lang.Text{EN: "A single voter commits at once: the same entries are to be saved and applied.", ZH: "唯一的投票者立刻提交：同一批條目既要保存，也要套用。"}
-	replays      = lang.Text{EN: "After a restart applied is at the snapshot, and all later entries come again.", ZH: "重新啟動後applied在快照的位置，之後的條目全部再來一次。"}
-	resumes      = lang.Text{EN: "With Applied 4, only entry 5 comes again.", ZH: "Applied是4，所以只有條目5再來一次。"}
+	bootstraps = lang.Text{
+		EN: "The node creates entry 1 itself, and commits it without a leader.",
+		ZH: "條目1是自己產生的，沒有Leader就算已提交。",
+	}
+	commitsAlone = lang.Text{
+		EN: "A single voter commits immediately, so the same entries must be both saved and applied.",
+		ZH: "唯一的投票者立刻提交：同一批條目既要保存，也要套用。",
+	}
+	replays = lang.Text{
+		EN: "After a restart, applied is at the snapshot, so all later entries are delivered again.",
+		ZH: "重新啟動後applied在快照的位置，之後的條目全部再來一次。",
+	}
+	resumes = lang.Text{
+		EN: "With Applied set to 4, only entry 5 is delivered again.",
+		ZH: "Applied是4，所以只有條目5再來一次。",
+	}
 	isHandled    = lang.Text{EN: "The Ready is handled, and applied is %d.", ZH: "Ready處理完畢，applied是%d。"}
 	appliesTwice = lang.Text{EN: "Entries %d to %d are applied a second time.", ZH: "條目%d到%d被套用了第二次。"}
 )

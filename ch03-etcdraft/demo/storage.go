@@ -10,7 +10,7 @@ import (
 
 var (
 	appending = lang.Text{
-		EN: "1. Four entries are appended. Then a new leader overwrites from index 3 on:",
+		EN: "1. Four entries are appended. Then a new leader overwrites them from index 3 on:",
 		ZH: "1. 追加四個條目，接著新的Leader從索引3開始覆寫：",
 	}
 	compacting = lang.Text{
@@ -18,7 +18,7 @@ var (
 		ZH: "2. 三個條目都已提交，用快照取代它們：",
 	}
 	askingDummy = lang.Text{
-		EN: "3. What is left of them, when a candidate that lacks entry 3 asks for a vote:",
+		EN: "3. What remains of them when a candidate that lacks entry 3 asks for a vote:",
 		ZH: "3. 缺少條目3的Candidate來請求投票時，這些條目還剩下什麼：",
 	}
 )
@@ -28,7 +28,9 @@ func playStorage(s lang.Story) error {
 	show := func(after, frame string, sentence lang.Text) {
 		s.Draw(frame, script.RulerOf(disk), sentence)
 		first := scene.Get(disk.FirstIndex())
-		s.Show("%-17s first %d, last %d, entries %v", after, first, scene.Get(disk.LastIndex()), positions(scene.Get(disk.EntriesAfter(first-1))))
+		last := scene.Get(disk.LastIndex())
+		entries := scene.Get(disk.EntriesAfter(first - 1))
+		s.Show("%-17s first %d, last %d, entries %v", after, first, last, positions(entries))
 	}
 
 	s.Drawing("ruler", script.RulerWords)

@@ -43,7 +43,13 @@ var Tour = scene.Tour{
 		},
 	},
 	Next: []scene.Command{
-		{Line: "go run ./ch03-etcdraft sim -seeds 100", Purpose: lang.Text{EN: "this library under random faults", ZH: "用隨機的故障測試這個函式庫"}},
-		{Line: "go run ./ch04-rafthttp", Purpose: lang.Text{EN: "next: how the messages travel between members", ZH: "下一章：訊息如何在成員之間傳遞"}},
+		{
+			Line:    "go run ./ch03-etcdraft sim -seeds 100",
+			Purpose: lang.Text{EN: "this library under random faults", ZH: "用隨機的故障測試這個函式庫"},
+		},
+		{
+			Line:    "go run ./ch04-rafthttp",
+			Purpose: lang.Text{EN: "next: how the messages travel between members", ZH: "下一章：訊息如何在成員之間傳遞"},
+		},
 	},
 }

@@ -134,14 +134,13 @@ func (c MajorityConfig) Describe(l AckedIndexer) string {
 		return "no voters"
 	}
 	ids := c.Slice()
+	index := func(id uint64) Index {
+		i, _ := l.AckedIndex(id)
+		return i
+	}
 	ranked := slices.Clone(ids)
-	index := func(id uint64) Index { i, _ := l.AckedIndex(id); return i }
-	slices.SortStableFunc(ranked, func(a, b uint64) int {
-		if d := cmp.Compare(index(a), index(b)); d != 0 {
-			return d
-		}
-		return cmp.Compare(a, b)
-	})
+	slices.SortStableFunc(ranked, func(a, b uint64) int { return cmp.Compare(index(a), index(b)) })
+
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s    idx\n", strings.Repeat(" ", len(ids)))
 	for _, id := range ids {

@@ -51,7 +51,8 @@ func (r *raft) confChangeRefusal(e pb.Entry) string {
 	}
 	if r.pendingConfIndex > r.raftLog.applied {
 		// Two unapplied changes could make two majorities without a common member.
-		return fmt.Sprintf("there may be one at index %d, and only %d is applied", r.pendingConfIndex, r.raftLog.applied)
+		return fmt.Sprintf("another change may be pending at index %d, and only %d is applied",
+			r.pendingConfIndex, r.raftLog.applied)
 	}
 	cc, err := decodeConfChange(e)
 	if err != nil {
@@ -119,11 +120,12 @@ func (r *raft) leaveJointIfDue() {
 	}
 	data, err := pb.ConfChangeV2{}.Marshal()
 	if err != nil {
-		r.logger.Panicf("%x: encode the end of the transition: %v", r.id, err)
+		r.logger.Panicf("%x: encode the change that leaves the joint configuration: %v", r.id, err)
 	}
 	r.appendEntry([]pb.Entry{{Type: pb.EntryConfChangeV2, Data: data}})
 	r.pendingConfIndex = r.raftLog.lastIndex()
-	r.logger.Infof("%x begins to leave the transition %s", r.id, r.prs.Config)
+	r.logger.Infof("%x starts to leave the joint configuration %s", r.id, r.prs.Config)
+
 	r.maybeCommit()
 	r.bcastAppend()
 }

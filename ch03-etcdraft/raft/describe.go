@@ -39,7 +39,8 @@ func DescribeEntry(e pb.Entry) string {
 	data := fmt.Sprintf("%q", e.Data)
 	if isConfChange(e) {
 		cc, err := decodeConfChange(e)
-		if data = pb.ConfChangesToString(cc.Changes); err != nil {
+		data = pb.ConfChangesToString(cc.Changes)
+		if err != nil {
 			data = err.Error()
 		}
 	}

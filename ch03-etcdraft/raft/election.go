@@ -30,7 +30,7 @@ func (r *raft) handleHup(pb.Message) error {
 
 // handleTimeoutNow starts an election without a pre-vote: the leader wants this node to take over.
 func (r *raft) handleTimeoutNow(m pb.Message) error {
-	r.logger.Infof("%x is to take over from %x at term %d", r.id, m.From, r.Term)
+	r.logger.Infof("%x was asked to take over from %x at term %d", r.id, m.From, r.Term)
 	r.hup(campaignTransfer)
 	return nil
 }
@@ -132,7 +132,8 @@ func (r *raft) handleVote(m pb.Message) error {
 	response.Term = m.Term
 	r.send(response)
 	if m.Type == pb.MsgVote {
-		r.electionElapsed, r.Vote = 0, m.From
+		r.electionElapsed = 0
+		r.Vote = m.From
 	}
 	return nil
 }
@@ -177,7 +178,8 @@ func (r *raft) handleCheckQuorum(pb.Message) error {
 		return nil
 	}
 	if r.diskLags() {
-		r.logger.Warningf("%x should not lead at term %d: a majority wrote an election timeout ago what its own disk has not written yet", r.id, r.Term)
+		r.logger.Warningf("%x should not lead at term %d: its disk is more than an election timeout behind the majority",
+			r.id, r.Term)
 		_ = r.handleTransferLeader(pb.Message{From: r.mostAdvanced()}) // never fails
 	}
 	r.prs.Visit(func(id uint64, pr *tracker.Progress) { pr.RecentActive = id == r.id })

@@ -38,7 +38,10 @@ type batch struct {
 
 // A leader is busy if one of its last busyBatches batches had at least busyEntries entries. With
 // fewer proposals, waiting would collect too little to be worth its time.
-const busyBatches, busyEntries = 8, 8
+const (
+	busyBatches = 8
+	busyEntries = 8
+)
 
 // add takes a proposal. It is passed on alone if it might exceed the limit on uncommitted bytes, if
 // raft has to check it (its term, its kind), or if a trace has to say which member forwarded it.
@@ -49,13 +52,14 @@ func (b *batch) add(p *proposal) {
 		p.result <- b.proposeEach(p.m)
 		return
 	}
-	isChecked := p.m.Term != 0 || len(p.m.Entries) == 0 || slices.ContainsFunc(p.m.Entries, isConfChange)
-	if isChecked || p.m.From != None && b.raft.hop != nil {
+	needsCheck := p.m.Term != 0 || len(p.m.Entries) == 0 || slices.ContainsFunc(p.m.Entries, isConfChange)
+	if needsCheck || (p.m.From != None && b.raft.hop != nil) {
 		b.propose()
 		p.result <- b.raft.Step(p.m)
 		return
 	}
-	b.proposals, b.entries = append(b.proposals, p), append(b.entries, p.m.Entries...)
+	b.proposals = append(b.proposals, p)
+	b.entries = append(b.entries, p.m.Entries...)
 	b.bytes += size
 	if b.bytes >= b.raft.maxMsgSize {
 		b.propose()
@@ -67,7 +71,8 @@ func (b *batch) add(p *proposal) {
 func (b *batch) proposeEach(m pb.Message) (err error) {
 	for entry := range slices.Chunk(m.Entries, 1) {
 		m.Entries = entry
-		err = cmp.Or(err, b.raft.Step(m))
+		stepErr := b.raft.Step(m)
+		err = cmp.Or(err, stepErr)
 	}
 	return err
 }
@@ -107,7 +112,8 @@ func (b *batch) propose() {
 	l := b.raft.raftLog
 	b.prev = l.lastIndex()
 	err := b.raft.Step(pb.Message{Type: pb.MsgProp, Entries: b.entries})
-	b.last, b.busyFor = l.lastIndex(), max(0, b.busyFor-1)
+	b.last = l.lastIndex()
+	b.busyFor = max(0, b.busyFor-1)
 	if len(b.entries) >= busyEntries {
 		b.busyFor = busyBatches
 	}
@@ -116,5 +122,7 @@ func (b *batch) propose() {
 	}
 	clear(b.proposals)
 	clear(b.entries) // raft has copied them
-	b.proposals, b.entries, b.bytes, b.timer = b.proposals[:0], b.entries[:0], 0, nil
+	b.proposals, b.entries = b.proposals[:0], b.entries[:0]
+	b.bytes = 0
+	b.timer = nil
 }

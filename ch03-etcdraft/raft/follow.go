@@ -171,8 +171,9 @@ func (r *raft) dropProposal(pb.Message) error {
 // committed one. One of the two has lost part of its log, or was restored from a copy. If both
 // continued, the loss would be permanent; the operator has to find out which log is right.
 type Contradiction struct {
-	Node, Leader, Term uint64
-	Text               string
+	Node, Leader uint64 // the IDs of the two nodes
+	Term         uint64 // the leader's term
+	Text         string // a description of the conflict
 }
 
 // Error returns Text, which has the wording of etcd's panic.

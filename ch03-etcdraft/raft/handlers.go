@@ -81,7 +81,7 @@ func (r *raft) Step(m pb.Message) error {
 	}
 	h := handlers[r.state][m.Type]
 	if h == nil {
-		r.logger.Debugf("%x as %s has no use for %s of term %d from %x", r.id, r.state, m.Type, m.Term, m.From)
+		r.logger.Debugf("%x as %s ignores %s of term %d from %x", r.id, r.state, m.Type, m.Term, m.From)
 		return nil
 	}
 	err := h(r, m)
@@ -139,9 +139,9 @@ func (r *raft) checkTerm(m pb.Message) bool {
 // campaigning. (etcd resets it.)
 func (r *raft) adoptCandidateTerm(term uint64) {
 	elapsed := r.electionElapsed
-	led := r.state == StateLeader
+	wasLeader := r.state == StateLeader
 	r.becomeFollower(term, None)
-	if !led { // a leader's timer counts the time since it checked its quorum
+	if !wasLeader { // a leader uses electionElapsed to time its quorum checks instead
 		r.electionElapsed = elapsed
 	}
 }

@@ -12,9 +12,9 @@ const unreachableNumber = 1 << 63
 func (r *raft) malformed(m pb.Message) string {
 	switch {
 	case m.Type < 0 || int(m.Type) >= numMessageTypes:
-		return "its type is of a later version"
+		return "its type is unknown"
 	case m.Term >= unreachableNumber || m.Index >= unreachableNumber || m.LogTerm >= unreachableNumber:
-		return "its term or index is out of reach"
+		return "its term or index is impossibly large"
 	case m.Term == 0 && !sentWithoutTerm(m.Type):
 		return "it has no term"
 	case m.Term != 0 && !IsLocalMsg(m.Type) && (m.From == r.id && m.Type != pb.MsgTransferLeader || m.From == None):
@@ -23,7 +23,7 @@ func (r *raft) malformed(m pb.Message) string {
 	switch m.Type {
 	case pb.MsgProp:
 		if len(m.Entries) == 0 {
-			return "a proposal without entries"
+			return "it has no entries"
 		}
 	case pb.MsgApp:
 		return malformedEntries(m)

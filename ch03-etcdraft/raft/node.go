@@ -270,7 +270,7 @@ func (n *node) Tick() {
 	case n.tickc <- struct{}{}:
 	case <-n.done:
 	default:
-		n.logger.Warningf("a tick is lost: %d ticks are waiting, the node is blocked for too long", tickBuffer)
+		n.logger.Warningf("dropped a tick because %d are already waiting: the node has been blocked for too long", tickBuffer)
 	}
 }
 

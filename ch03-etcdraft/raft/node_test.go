@@ -258,7 +258,7 @@ func TestNodeTickNeverBlocks(t *testing.T) {
 		n.Tick()
 	}
 	require.Len(t, n.tickc, 128)
-	require.Equal(t, 2, strings.Count(buf.String(), `level=WARN msg="a tick is lost`))
+	require.Equal(t, 2, strings.Count(buf.String(), `level=WARN msg="dropped a tick`))
 }
 
 func TestNodeStopEndsEveryCall(t *testing.T) {

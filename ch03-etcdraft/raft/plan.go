@@ -52,7 +52,8 @@ func (p *Planner) Plan(rd Ready) (plan Plan) {
 	if rd.SoftState != nil {
 		p.isLeader = rd.SoftState.RaftState == StateLeader
 	}
-	promises, stored := p.hasUnsavedPromise(rd.HardState), countStored(rd)
+	promises := p.hasUnsavedPromise(rd.HardState)
+	stored := countStored(rd)
 	if promises {
 		stored = 0
 	}

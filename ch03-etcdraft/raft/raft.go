@@ -191,14 +191,18 @@ func (r *raft) promotable() bool {
 // reset is called at each change of role. A new term has no vote yet (Raft §5.1, §5.2).
 func (r *raft) reset(term uint64) {
 	if term != r.Term {
-		r.Term, r.Vote, r.voteTicks = term, None, 0
+		r.Term = term
+		r.Vote = None
+		r.voteTicks = 0
 	}
 	r.lead, r.leadTransferee = None, None
 	r.electionElapsed, r.heartbeatElapsed = 0, 0
 	// Random each time, so that two nodes do not split votes forever (Raft §5.2).
 	r.randomizedElectionTimeout = r.electionTimeout + r.randIntn(r.electionTimeout)
 	r.prs.ResetVotes()
-	r.pendingConfIndex, r.uncommittedSize, r.announced, r.written = 0, 0, 0, 0
+	r.pendingConfIndex = 0
+	r.uncommittedSize = 0
+	r.announced, r.written = 0, 0
 	r.readOnly.reset(r.electionTimeout)
 }
 
@@ -291,7 +295,8 @@ func (r *raft) tickHeartbeat() {
 	r.electionElapsed++
 	r.readOnly.now++
 	if r.electionElapsed >= r.electionTimeout {
-		r.electionElapsed, r.leadTransferee = 0, None
+		r.electionElapsed = 0
+		r.leadTransferee = None
 		if r.checkQuorum {
 			_ = r.Step(pb.Message{From: r.id, Type: pb.MsgCheckQuorum}) // never fails
 		}
@@ -335,8 +340,17 @@ func (c checkpoint) campaigns() bool {
 // not send messages. It costs only a few comparisons, so it is always on.
 func (r *raft) check() {
 	l := r.raftLog
-	now := checkpoint{term: r.Term, vote: r.Vote, committed: l.committed, applied: l.applied, state: r.state, lead: r.lead}
-	was, last := r.checked, l.lastIndex()
+	now := checkpoint{
+		term:      r.Term,
+		vote:      r.Vote,
+		committed: l.committed,
+		applied:   l.applied,
+		state:     r.state,
+		lead:      r.lead,
+	}
+	was := r.checked
+	last := l.lastIndex()
+
 	switch {
 	case now.applied > now.committed || now.committed > last:
 		r.panicInvariant("I1: applied %d ≤ committed %d ≤ last index %d", now.applied, now.committed, last)

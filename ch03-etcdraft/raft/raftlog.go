@@ -267,7 +267,7 @@ func (l *raftLog) stableIndex() uint64 {
 // some in unstable.
 func (l *raftLog) slice(lo, hi, maxSize uint64) ([]pb.Entry, error) {
 	if first, last := l.firstIndex(), l.lastIndex(); lo > hi || hi > last+1 {
-		l.logger.Panicf("entries [%d, %d) requested of a log of [%d, %d]", lo, hi, first, last)
+		l.logger.Panicf("entries [%d, %d) requested from a log that holds [%d, %d]", lo, hi, first, last)
 	} else if lo < first {
 		return nil, ErrCompacted
 	}
@@ -321,7 +321,8 @@ func (l *raftLog) snapshot() (pb.Snapshot, error) {
 
 // restore replaces the whole log by a snapshot. A snapshot has committed entries only.
 func (l *raftLog) restore(s pb.Snapshot) {
-	l.logger.Infof("log [%s] starts again from the snapshot [index: %d, term: %d]", l, s.Metadata.Index, s.Metadata.Term)
+	l.logger.Infof("log [%s] is replaced by the snapshot [index: %d, term: %d]",
+		l, s.Metadata.Index, s.Metadata.Term)
 	l.committed = s.Metadata.Index
 	l.unstable.restore(s)
 }

@@ -42,7 +42,7 @@ func TestRaftLogJoinsStorageAndUnstable(t *testing.T) {
 		require.Equal(t, row.err, err, row.name)
 		require.Equal(t, row.want, got, row.name)
 	}
-	requirePanicHas(t, func() { _, _ = l.slice(6, 9, noLimit) }, "entries [6, 9) requested of a log of [4, 7]")
+	requirePanicHas(t, func() { _, _ = l.slice(6, 9, noLimit) }, "entries [6, 9) requested from a log that holds [4, 7]")
 }
 
 // If a stored entry does not fit into the limit, no unstable entry may follow, however small.

@@ -211,7 +211,8 @@ func (rn *RawNode) newSoftState() *SoftState {
 // acceptReady records that the application is handling rd.
 func (rn *RawNode) acceptReady(rd Ready) {
 	if rn.handedOut {
-		rn.raft.logger.Panicf("invariant N1: raft %x hands out a Ready before the Advance of the one before", rn.raft.id)
+		rn.raft.logger.Panicf("invariant N1: raft %x was asked for a Ready before the previous one was advanced",
+			rn.raft.id)
 	}
 	rn.handedOut = true
 	if rd.SoftState != nil {
@@ -223,8 +224,10 @@ func (rn *RawNode) acceptReady(rd Ready) {
 	r := rn.raft
 	r.raftLog.unstable.acceptInProgress()
 	r.raftLog.acceptApplying(rd.CommittedEntries)
-	r.msgs, r.readStates, r.writing = rn.spareMsgs, nil, true
-	rn.spareMsgs, rn.out = rd.Messages, rd
+	r.msgs, rn.spareMsgs = rn.spareMsgs, rd.Messages
+	r.readStates = nil
+	r.writing = true
+	rn.out = rd
 }
 
 // Advance says that the last Ready was handled: its Entries are in Storage, its CommittedEntries

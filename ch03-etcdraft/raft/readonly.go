@@ -119,10 +119,10 @@ func (ro *readOnly) waiting() bool {
 // advance removes and returns the reads that are confirmed by the rounds up to confirmed, and renews
 // the lease.
 func (ro *readOnly) advance(confirmed uint64) []readIndexStatus {
-	if news := int(confirmed) - int(ro.confirmed); news > 0 {
+	if newRounds := int(confirmed) - int(ro.confirmed); newRounds > 0 {
 		if ro.leaseTicks > 0 {
-			ro.leaseUntil = ro.roundStarts[news-1] + ro.leaseTicks
-			ro.roundStarts = ro.roundStarts[news:]
+			ro.leaseUntil = ro.roundStarts[newRounds-1] + ro.leaseTicks
+			ro.roundStarts = ro.roundStarts[newRounds:]
 		}
 		ro.confirmed = confirmed
 	}
@@ -206,7 +206,8 @@ func (r *raft) confirmReads(from uint64, context []byte) {
 func (r *raft) answerConfirmedReads() {
 	ro := &r.readOnly
 	ro.acks[r.id] = ro.round
-	for _, read := range ro.advance(min(uint64(r.prs.Voters.CommittedIndex(ro)), ro.round)) {
+	confirmed := min(uint64(r.prs.Voters.CommittedIndex(ro)), ro.round)
+	for _, read := range ro.advance(confirmed) {
 		r.answerRead(read.req, read.index)
 	}
 	if ro.round == ro.confirmed && ro.waiting() {
@@ -246,6 +247,6 @@ func (r *raft) handleReadIndexResp(m pb.Message) error {
 
 // dropReadIndex drops a read request. The caller sends it again after a while.
 func (r *raft) dropReadIndex(pb.Message) error {
-	r.logger.Infof("%x knows no leader at term %d for a read request: it is dropped", r.id, r.Term)
+	r.logger.Infof("%x has no leader at term %d: a read request is dropped", r.id, r.Term)
 	return nil
 }

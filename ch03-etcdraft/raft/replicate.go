@@ -17,8 +17,8 @@ func (r *raft) handleProposal(m pb.Message) error {
 	case r.prs.Progress[r.id] == nil:
 		return ErrProposalDropped // this leader was removed: it accepts nothing new
 	case r.leadTransferee != None:
-		r.logger.Debugf("%x hands over to %x: a proposal is dropped", r.id, r.leadTransferee)
-		return ErrProposalDropped // or the transferee would never catch up (Raft thesis §3.10)
+		r.logger.Debugf("%x is transferring leadership to %x: a proposal is dropped", r.id, r.leadTransferee)
+		return ErrProposalDropped
 	case !r.fitsUncommitted(payload(m.Entries)):
 		r.logger.Debugf("%x holds %d bytes uncommitted: a proposal is dropped", r.id, r.uncommittedSize)
 		return ErrProposalDropped
@@ -126,9 +126,7 @@ func (r *raft) sendAppend(to uint64, pr *tracker.Progress) bool {
 		r.logger.Panicf("%x: read the log from %d for %x: %v", r.id, prev, to, err)
 	}
 	commit := r.durableCommit()
-	r.send(pb.Message{
-		To: to, Type: pb.MsgApp, Index: prev, LogTerm: prevTerm, Entries: ents, Commit: commit,
-	})
+	r.send(pb.Message{To: to, Type: pb.MsgApp, Index: prev, LogTerm: prevTerm, Entries: ents, Commit: commit})
 	r.noteSent(pr, ents)
 	pr.SentCommit(min(commit, prev+uint64(len(ents))))
 	return true
@@ -181,7 +179,8 @@ func (r *raft) handleAppendResp(m pb.Message) error {
 	case m.Reject:
 		r.handleRefusal(m, pr)
 	case m.Index > r.raftLog.lastIndex():
-		r.logger.Warningf("%x ignores that %x holds %d: its own last index is %d", r.id, m.From, m.Index, r.raftLog.lastIndex())
+		r.logger.Warningf("%x ignores an acknowledgment from %x for index %d: its own last index is %d",
+			r.id, m.From, m.Index, r.raftLog.lastIndex())
 	default:
 		r.handleAgreement(m, pr)
 	}
@@ -210,8 +209,8 @@ func (r *raft) handleRefusal(m pb.Message, pr *tracker.Progress) {
 
 // handleAgreement records that the follower has all entries up to m.Index, and sends the next ones.
 func (r *raft) handleAgreement(m pb.Message, pr *tracker.Progress) {
-	news := pr.MaybeUpdate(m.Index)
-	if news {
+	advanced := pr.MaybeUpdate(m.Index)
+	if advanced {
 		r.hop.At(hop.Counted, hop.IDs{Term: m.Term, Index: m.Index, Peer: m.From})
 	}
 	switch {
@@ -226,7 +225,7 @@ func (r *raft) handleAgreement(m pb.Message, pr *tracker.Progress) {
 	case pr.State == tracker.StateReplicate:
 		pr.Inflights.FreeLE(m.Index)
 	}
-	if news {
+	if advanced {
 		r.maybeCommit()
 		r.announceCommit()
 	}
@@ -234,7 +233,7 @@ func (r *raft) handleAgreement(m pb.Message, pr *tracker.Progress) {
 		r.fillWindow(m.From, pr)
 	}
 	if m.From == r.leadTransferee {
-		r.tryHandOver(m.From, pr)
+		r.maybeSendTimeoutNow(m.From, pr)
 	}
 }
 
@@ -262,7 +261,8 @@ func (r *raft) handleBeat(pb.Message) error {
 func (r *raft) bcastHeartbeat(context []byte) {
 	r.prs.Visit(func(id uint64, pr *tracker.Progress) {
 		if id != r.id {
-			r.send(pb.Message{To: id, Type: pb.MsgHeartbeat, Commit: min(pr.Match, r.durableCommit()), Context: context})
+			commit := min(pr.Match, r.durableCommit())
+			r.send(pb.Message{To: id, Type: pb.MsgHeartbeat, Commit: commit, Context: context})
 		}
 	})
 }

@@ -28,7 +28,13 @@ type Status struct {
 }
 
 func (r *raft) basicStatus() BasicStatus {
-	return BasicStatus{ID: r.id, HardState: r.hardState(), SoftState: r.softState(), Applied: r.raftLog.applied, LeadTransferee: r.leadTransferee}
+	return BasicStatus{
+		ID:             r.id,
+		HardState:      r.hardState(),
+		SoftState:      r.softState(),
+		Applied:        r.raftLog.applied,
+		LeadTransferee: r.leadTransferee,
+	}
 }
 
 func (r *raft) getStatus() Status {
@@ -47,17 +53,24 @@ func (r *raft) getStatus() Status {
 // LogStatus has the first and last index of a node's log, stored or not: First is one above the
 // newest snapshot. Drawings and checkers use it; etcd's library has no such call.
 type LogStatus struct {
-	First, Last, LastTerm uint64
-	BaseTerm              uint64 // of the entry before First
-	Unstable              uint64 // the first index in unstable; Last+1 if it has no entries
+	First, Last uint64 // the indexes of the first and last entries
+	LastTerm    uint64 // the term of entry Last
+	BaseTerm    uint64 // the term of entry First-1
+	Unstable    uint64 // the index of the first unsaved entry, or Last+1 if there is none
 }
 
 // LogStatus returns the first and last index of the log.
 func (rn *RawNode) LogStatus() LogStatus {
 	l := rn.raft.raftLog
 	first := l.firstIndex()
-	base, _ := l.term(first - 1) // 0 where the log begins
-	return LogStatus{First: first, Last: l.lastIndex(), LastTerm: l.lastTerm(), BaseTerm: base, Unstable: l.unstable.offset}
+	base, _ := l.term(first - 1) // 0 if nothing has been compacted
+	return LogStatus{
+		First:    first,
+		Last:     l.lastIndex(),
+		LastTerm: l.lastTerm(),
+		BaseTerm: base,
+		Unstable: l.unstable.offset,
+	}
 }
 
 // EntryAt returns the entry at index, stored or not; false if the log does not have it.
@@ -95,7 +108,15 @@ func (s Status) MarshalJSON() ([]byte, error) {
 		Progress       map[string]progress `json:"progress"`
 		LeadTransferee string              `json:"leadtransferee"`
 	}{
-		hex(s.ID), s.Term, hex(s.Vote), s.Commit, hex(s.Lead), s.RaftState, s.Applied, members, hex(s.LeadTransferee),
+		ID:             hex(s.ID),
+		Term:           s.Term,
+		Vote:           hex(s.Vote),
+		Commit:         s.Commit,
+		Lead:           hex(s.Lead),
+		RaftState:      s.RaftState,
+		Applied:        s.Applied,
+		Progress:       members,
+		LeadTransferee: hex(s.LeadTransferee),
 	})
 }
 

@@ -59,7 +59,8 @@ func limitSize(ents []pb.Entry, maxSize uint64) []pb.Entry {
 	}
 	size := uint64(ents[0].Size())
 	for n := 1; n < len(ents); n++ {
-		if size += uint64(ents[n].Size()); size > maxSize {
+		size += uint64(ents[n].Size())
+		if size > maxSize {
 			return ents[:n:n]
 		}
 	}
@@ -127,7 +128,7 @@ func (ms *MemoryStorage) Entries(lo, hi, maxSize uint64) ([]pb.Entry, error) {
 		return nil, ErrCompacted
 	}
 	if hi > last+1 {
-		panic(fmt.Sprintf("raft: entries up to %d requested of a storage whose last index is %d", hi-1, last))
+		panic(fmt.Sprintf("raft: entries up to %d requested from a storage whose last index is %d", hi-1, last))
 	}
 	if len(ms.ents) == 1 {
 		return nil, ErrUnavailable
@@ -210,8 +211,11 @@ func (ms *MemoryStorage) Save(rd Ready) error {
 			return err
 		}
 	}
-	if err := ms.Append(rd.Entries); err != nil || IsEmptyHardState(rd.HardState) {
+	if err := ms.Append(rd.Entries); err != nil {
 		return err
+	}
+	if IsEmptyHardState(rd.HardState) {
+		return nil
 	}
 	return ms.SetHardState(rd.HardState)
 }
@@ -227,7 +231,7 @@ func (ms *MemoryStorage) CreateSnapshot(i uint64, cs *pb.ConfState, data []byte)
 		return pb.Snapshot{}, ErrSnapOutOfDate
 	}
 	if last := ms.lastIndex(); i > last {
-		panic(fmt.Sprintf("raft: snapshot of index %d requested of a storage whose last index is %d", i, last))
+		panic(fmt.Sprintf("raft: snapshot of index %d requested from a storage whose last index is %d", i, last))
 	}
 	dummy := ms.ents[0].Index
 	if i < dummy {
@@ -269,11 +273,12 @@ func (ms *MemoryStorage) Compact(i uint64) error {
 func (ms *MemoryStorage) Append(entries []pb.Entry) error {
 	ms.Lock()
 	defer ms.Unlock()
-	first, dummy := uint64(0), ms.ents[0].Index
-	if len(entries) > 0 {
-		first = entries[0].Index
+	if len(entries) == 0 {
+		return nil
 	}
-	if len(entries) == 0 || first+uint64(len(entries))-1 <= dummy {
+	first := entries[0].Index
+	dummy := ms.ents[0].Index
+	if first+uint64(len(entries))-1 <= dummy {
 		return nil
 	}
 	if first <= dummy {

@@ -15,25 +15,26 @@ import (
 func (r *raft) handleTransferLeader(m pb.Message) error {
 	target := m.From
 	if target == r.id && r.leadTransferee != None {
-		r.logger.Infof("%x does not hand over to %x at term %d: it continues as leader", r.id, r.leadTransferee, r.Term)
+		r.logger.Infof("%x cancels the leadership transfer to %x at term %d", r.id, r.leadTransferee, r.Term)
 		r.leadTransferee = None
 		return nil
 	}
 	pr := r.prs.Progress[target]
 	if pr == nil || pr.IsLearner || target == r.id || target == r.leadTransferee {
-		r.logger.Debugf("%x does not begin to hand over to %x", r.id, target)
+		r.logger.Debugf("%x ignores a request to transfer leadership to %x", r.id, target)
 		return nil
 	}
-	r.logger.Infof("%x begins to hand over to %x at term %d", r.id, target, r.Term)
-	r.electionElapsed, r.leadTransferee = 0, target
-	if !r.tryHandOver(target, pr) && !pr.IsPaused() {
+	r.logger.Infof("%x starts a leadership transfer to %x at term %d", r.id, target, r.Term)
+	r.electionElapsed = 0
+	r.leadTransferee = target
+	if !r.maybeSendTimeoutNow(target, pr) && !pr.IsPaused() {
 		r.sendAppend(target, pr)
 	}
 	return nil
 }
 
 // tryHandOver tells the target to campaign, once it has the whole log.
-func (r *raft) tryHandOver(target uint64, pr *tracker.Progress) bool {
+func (r *raft) maybeSendTimeoutNow(target uint64, pr *tracker.Progress) bool {
 	if pr.Match != r.raftLog.lastIndex() {
 		return false
 	}

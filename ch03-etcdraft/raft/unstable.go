@@ -161,7 +161,7 @@ func (u *unstable) inProgress() bool { return u.offsetInProgress > u.offset }
 // so the caller cannot overwrite later entries.
 func (u *unstable) slice(lo, hi uint64) []pb.Entry {
 	if end := u.offset + uint64(len(u.entries)); lo > hi || lo < u.offset || hi > end {
-		u.logger.Panicf("invariant U1: unstable entries [%d, %d) requested of [%d, %d)", lo, hi, u.offset, end)
+		u.logger.Panicf("invariant U1: unstable entries [%d, %d) requested, but it holds [%d, %d)", lo, hi, u.offset, end)
 	}
 	return u.entries[lo-u.offset : hi-u.offset : hi-u.offset]
 }

@@ -104,10 +104,13 @@ func (h *httpKVAPI) addMember(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if u, err := url.Parse(address); err != nil || u.Scheme == "" || u.Host == "" {
-		http.Error(w, fmt.Sprintf("the body must be the address where the member listens, such as http://10.0.0.4:9121, not %q", address), http.StatusBadRequest)
+		msg := fmt.Sprintf("the body must be the address where the member listens, such as http://10.0.0.4:9121, not %q",
+			address)
+		http.Error(w, msg, http.StatusBadRequest)
 		return
 	}
-	h.done(w, h.store.AddMember(r.Context(), id, address, r.URL.Query().Get("learner") == "true"))
+	learner := r.URL.Query().Get("learner") == "true"
+	h.done(w, h.store.AddMember(r.Context(), id, address, learner))
 }
 
 func (h *httpKVAPI) removeMember(w http.ResponseWriter, r *http.Request) {
@@ -127,7 +130,8 @@ func (h *httpKVAPI) done(w http.ResponseWriter, err error) {
 func memberID(w http.ResponseWriter, r *http.Request) (uint64, bool) {
 	id, err := strconv.ParseUint(r.PathValue("id"), 10, 64)
 	if err != nil || id == 0 || id > maxID {
-		http.Error(w, fmt.Sprintf("the ID of a member is a number from 1 to %d, not %q", maxID, r.PathValue("id")), http.StatusBadRequest)
+		msg := fmt.Sprintf("the ID of a member is a number from 1 to %d, not %q", maxID, r.PathValue("id"))
+		http.Error(w, msg, http.StatusBadRequest)
 		return 0, false
 	}
 	return id, true

@@ -77,7 +77,8 @@ type Result struct {
 // members have changed. A new member needs a snapshot that includes it, because the beginning of
 // the log may be removed.
 func (n *raftNode) snapshotIsDue() bool {
-	return n.appliedIndex-n.snapshotIndex >= n.snapCount || n.snapshotIndex > 0 && n.confIndex > n.snapshotIndex
+	membersChanged := n.snapshotIndex > 0 && n.confIndex > n.snapshotIndex
+	return membersChanged || n.appliedIndex-n.snapshotIndex >= n.snapCount
 }
 
 // maybeTriggerSnapshot makes a snapshot if one is due. The last catchUpEntries before it stay in
@@ -109,7 +110,8 @@ func (n *raftNode) publishSnapshot(snapshot pb.Snapshot) error {
 	if err := n.kvstore.recoverFromSnapshot(snapshot.Data); err != nil {
 		return fmt.Errorf("%w (snapshot at index %d)", err, at.Index)
 	}
-	n.confState, n.snapshotIndex, n.appliedIndex = at.ConfState, at.Index, at.Index
+	n.confState = at.ConfState
+	n.snapshotIndex, n.appliedIndex = at.Index, at.Index
 	n.transport.SetPeers(n.addresses())
 	return nil
 }

@@ -39,8 +39,9 @@ func (s Saved) storage() (*raft.MemoryStorage, error) {
 	entries := withoutReplaced(s.Snapshot.Metadata.Term, s.Entries)
 	last := s.Snapshot.Metadata.Index + uint64(len(entries))
 	if s.HardState.Commit > last {
-		return nil, fmt.Errorf("%w: HardState.Commit is %d, the log ends at %d; remove this member from the cluster and add it "+
-			"under another ID, with an empty log", ErrLost, s.HardState.Commit, last)
+		return nil, fmt.Errorf("%w: HardState.Commit is %d, the log ends at %d; "+
+			"remove this member from the cluster and add it under another ID, with an empty log",
+			ErrLost, s.HardState.Commit, last)
 	}
 	ms := raft.NewMemoryStorage()
 	if !raft.IsEmptySnap(s.Snapshot) {
@@ -105,11 +106,11 @@ func (l *MemoryLog) Load() (Saved, error) {
 			if e.Index <= s.Snapshot.Metadata.Index {
 				continue
 			}
-			place := int(e.Index - s.Snapshot.Metadata.Index - 1)
-			if place > len(s.Entries) {
+			pos := int(e.Index - s.Snapshot.Metadata.Index - 1)
+			if pos > len(s.Entries) {
 				return Saved{}, fmt.Errorf("%w: there is no entry before entry %d", ErrLost, e.Index)
 			}
-			s.Entries = append(s.Entries[:place], e)
+			s.Entries = append(s.Entries[:pos], e) // replaces any earlier entries from this index on
 		}
 	}
 	return s, nil

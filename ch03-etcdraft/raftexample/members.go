@@ -26,10 +26,11 @@ func (n *raftNode) applyConfChange(e pb.Entry) (request uint64, err error) {
 		err = n.kvstore.checkConfChange(cc)
 	}
 	if err != nil {
-		n.lg.Warn("a change of members is refused", "index", e.Index, "error", err)
+		n.lg.Warn("rejected a membership change", "index", e.Index, "error", err)
 		cc.NodeID = raft.None
 	}
-	n.confState, n.confIndex = *n.node.ApplyConfChange(cc), e.Index
+	n.confState = *n.node.ApplyConfChange(cc)
+	n.confIndex = e.Index
 	if err == nil {
 		n.kvstore.applyConfChange(cc)
 		n.transport.SetPeers(n.addresses())

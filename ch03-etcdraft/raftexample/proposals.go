@@ -12,7 +12,7 @@ import (
 // next step depends on it.
 var (
 	ErrNotTaken = errors.New("raftexample: there is no leader, nothing was done; try again soon")
-	ErrTimeout  = errors.New("raftexample: no answer in time; a write may still happen, or may have happened")
+	ErrTimeout  = errors.New("raftexample: the request timed out; a write may still happen, or may have happened")
 	ErrStopped  = errors.New("raftexample: this member stopped; a write may have happened")
 	ErrRemoved  = errors.New("raftexample: this member was removed from the cluster; ask another one")
 )
@@ -49,7 +49,7 @@ func (n *raftNode) finishProposal(id uint64, err error) {
 // answer answers the caller that waits for id. For most IDs there is none: the request was sent to
 // another member, or before the last restart.
 func (n *raftNode) answer(id uint64, r Result, err error) {
-	if p, waits := n.proposals[id]; waits {
+	if p, ok := n.proposals[id]; ok {
 		delete(n.proposals, id)
 		if err == nil {
 			n.hop.At(hop.Answered, hop.IDs{Request: id})

@@ -86,7 +86,8 @@ func (n *raftNode) tick() {
 // process handles a message from another member.
 func (n *raftNode) process(m pb.Message) error {
 	if m.To != n.id {
-		return fmt.Errorf("raftexample: a message for member %x came to member %x; the addresses of the members are mixed up", m.To, n.id)
+		return fmt.Errorf("raftexample: a message for member %x came to member %x; the members' addresses are mixed up",
+			m.To, n.id)
 	}
 	if n.kvstore.removed[m.From] {
 		return fmt.Errorf("%w: %x", ErrIDRemoved, m.From)
@@ -178,8 +179,9 @@ func (n *raftNode) publishEntry(e pb.Entry) (request uint64, r Result, err error
 		return 0, Result{}, nil
 	}
 	c, err := decodeKV(e.Data)
-	if err != nil { // the same on all members, so they stay equal
-		n.lg.Error("an entry is skipped", "index", e.Index, "error", err)
+	if err != nil {
+		// Every member fails on the same entry, so skipping it keeps them consistent.
+		n.lg.Error("skipped an entry that cannot be decoded", "index", e.Index, "error", err)
 		return 0, Result{}, err
 	}
 	return c.ID, n.kvstore.apply(c), nil

@@ -74,8 +74,12 @@ func (n *raftNode) requestReadIndexIfDue() {
 // so that a change before the response is noticed.
 func (n *raftNode) requestReadIndex(now leadership) {
 	r := &n.reads
-	r.requested, r.waiting = append(r.requested, r.waiting...), nil
-	r.attempt, r.leadership, r.requestedAt = n.newID(), now, n.now
+	r.requested = append(r.requested, r.waiting...)
+	r.waiting = nil
+
+	r.attempt = n.newID()
+	r.leadership = now
+	r.requestedAt = n.now
 	n.node.ReadIndex(requestContext(r.attempt))
 }
 

@@ -153,8 +153,9 @@ func (s *Server) run(n *raftNode) {
 	ticker := time.NewTicker(s.tick)
 	defer ticker.Stop()
 	for {
-		if s.err = n.settle(); s.err != nil {
-			s.lg.Error("the member stops", "member", n.id, "error", s.err)
+		s.err = n.settle()
+		if s.err != nil {
+			s.lg.Error("the member is stopping", "member", n.id, "error", s.err)
 			return
 		}
 		select {

@@ -15,11 +15,12 @@ import "fmt"
 //	F1. count ≤ size; bytes may exceed maxBytes only by the last message.
 //	F2. indexes increase from start on.
 type Inflights struct {
-	start, count int
-	bytes        uint64
-	size         int
-	maxBytes     uint64 // 0: no limit
-	buffer       []inflight
+	start    int    // the position in buffer of the oldest message
+	count    int    // the number of messages in flight
+	bytes    uint64 // their total size
+	size     int    // the limit on count
+	maxBytes uint64 // the limit on bytes, or 0 for no limit
+	buffer   []inflight
 }
 
 type inflight struct{ index, bytes uint64 }

@@ -48,8 +48,9 @@ func (s StateType) String() string {
 //	P4. Inflights is empty outside StateReplicate.
 //	P5. sentCommit < Next: a member cannot commit entries that were not sent to it.
 type Progress struct {
-	Match, Next uint64 // the last index known to agree; the next one to send
-	State       StateType
+	Match uint64 // the highest index up to which the member's log is known to match
+	Next  uint64 // the index of the next entry to send
+	State StateType
 
 	PendingSnapshot uint64 // index of the snapshot that was sent
 
@@ -69,7 +70,10 @@ type Progress struct {
 // ResetState enters state with no messages in flight. Earlier messages, and the commit index in
 // them, may be lost.
 func (pr *Progress) ResetState(state StateType) {
-	pr.State, pr.ProbeSent, pr.PendingSnapshot, pr.sentCommit = state, false, 0, 0
+	pr.State = state
+	pr.ProbeSent = false
+	pr.PendingSnapshot = 0
+	pr.sentCommit = 0
 	pr.Inflights.reset()
 }
 
@@ -81,7 +85,8 @@ func (pr *Progress) ProbeAcked() { pr.ProbeSent = false }
 func (pr *Progress) BecomeProbe() {
 	snapshot := pr.PendingSnapshot // 0 if none was sent
 	pr.ResetState(StateProbe)
-	pr.Next, pr.sentCommit = max(pr.Match, snapshot)+1, snapshot
+	pr.Next = max(pr.Match, snapshot) + 1
+	pr.sentCommit = snapshot
 }
 
 // BecomeReplicate starts to send without waiting, from the first entry that the member lacks. The
@@ -90,7 +95,8 @@ func (pr *Progress) BecomeProbe() {
 func (pr *Progress) BecomeReplicate() {
 	commit := min(max(pr.sentCommit, pr.PendingSnapshot), pr.Match)
 	pr.ResetState(StateReplicate)
-	pr.Next, pr.sentCommit = pr.Match+1, commit
+	pr.Next = pr.Match + 1
+	pr.sentCommit = commit
 }
 
 // BecomeSnapshot waits until the snapshot at index has arrived.

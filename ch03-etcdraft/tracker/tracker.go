@@ -42,13 +42,11 @@ func (c Config) Clone() Config {
 func (c Config) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "voters=%s", c.Voters)
-	for _, set := range []struct {
-		name    string
-		members quorum.MajorityConfig
-	}{{"learners", c.Learners}, {"learners_next", c.LearnersNext}} {
-		if len(set.members) > 0 {
-			fmt.Fprintf(&b, " %s=%s", set.name, set.members)
-		}
+	if len(c.Learners) > 0 {
+		fmt.Fprintf(&b, " learners=%s", quorum.MajorityConfig(c.Learners))
+	}
+	if len(c.LearnersNext) > 0 {
+		fmt.Fprintf(&b, " learners_next=%s", quorum.MajorityConfig(c.LearnersNext))
 	}
 	if c.AutoLeave {
 		b.WriteString(" autoleave")
@@ -97,7 +95,9 @@ func MakeProgressTracker(maxInflight int, maxInflightBytes uint64) ProgressTrack
 
 // SetMembers sets the configuration, with the progress of exactly its members.
 func (p *ProgressTracker) SetMembers(c Config, progress ProgressMap) {
-	p.Config, p.Progress, p.order = c, progress, progress.ids()
+	p.Config = c
+	p.Progress = progress
+	p.order = progress.ids()
 }
 
 // IsSingleton reports whether there is only one voter.

@@ -13,7 +13,7 @@ import (
 
 var (
 	costOfRequests = lang.Text{
-		EN: "1. Member 1 sends 60 appends at once, first without streams, then with them:",
+		EN: "1. Member 1 sends a burst of 60 appends, first without streams, then with them:",
 		ZH: "1. 成員1一次送出60個追加訊息，起初沒有stream，後來有：",
 	}
 	costOfOneQueue = lang.Text{
@@ -99,7 +99,8 @@ func repairDrops(w *world) {
 	w.pass(tick / 2)
 	report := func(when string, sentence lang.Text) {
 		s := leader.node.Status()
-		w.Show("%-22s committed: %d; sent to member 3: %d; acknowledged: %d", when, s.Commit, s.Progress[3].Next-1, s.Progress[3].Match)
+		third := s.Progress[3]
+		w.Show("%-22s committed: %d; sent to member 3: %d; acknowledged: %d", when, s.Commit, third.Next-1, third.Match)
 		w.drawLogs(when, all, s, sentence)
 	}
 	report("before", areLevel)

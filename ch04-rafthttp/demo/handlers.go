@@ -3,7 +3,6 @@ package demo
 import (
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"time"
 
@@ -15,7 +14,7 @@ import (
 
 var (
 	goodPost = lang.Text{
-		EN: "1. Member 1 posts a message to member 2, which does not know it. Member 2 answers:",
+		EN: "1. Member 1 posts a message to member 2, which does not know it. Member 2 responds:",
 		ZH: "1. 成員1用POST送訊息給還不認識它的成員2，成員2回覆：",
 	}
 	badRequests = lang.Text{
@@ -55,7 +54,8 @@ func playPipelineHandler(w *world) {
 
 	w.Scene(badMessages)
 	two.process = raftWithTenEntries(w)
-	w.ask("MsgHeartbeat commit 12 from 1 to 3", post(1, 3, pb.Message{Type: pb.MsgHeartbeat, Term: term, Commit: 12}))
+	misdirected := pb.Message{Type: pb.MsgHeartbeat, Term: term, Commit: 12}
+	w.ask("MsgHeartbeat commit 12 from 1 to 3", post(1, 3, misdirected))
 	two.drawRequestRule(pipelineHandler, 1, "recipient", isForAnother, !w.hasNoted("panic"), panics)
 	w.ask("MsgHup from 1 to 2", post(1, 2, pb.Message{Type: pb.MsgHup}))
 	two.drawRequest(pipelineHandler, 1, "type", isLocal)
@@ -67,12 +67,16 @@ func playPipelineHandler(w *world) {
 // raftWithTenEntries returns a function that gives messages to a raft node of member 2, and notes its panic.
 func raftWithTenEntries(w *world) func(pb.Message) {
 	storage := raft.NewMemoryStorage()
-	must(storage.ApplySnapshot(pb.Snapshot{Metadata: pb.SnapshotMetadata{
-		Index: 10, Term: term, ConfState: pb.ConfState{Voters: []uint64{1, 2, 3}},
-	}}))
+	at := pb.SnapshotMetadata{Index: 10, Term: term, ConfState: pb.ConfState{Voters: []uint64{1, 2, 3}}}
+	must(storage.ApplySnapshot(pb.Snapshot{Metadata: at}))
 	node, err := raft.NewRawNode(&raft.Config{
-		ID: 2, ElectionTick: 10, HeartbeatTick: 1, Storage: storage, MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 256,
-		Logger: raft.NewSlogLogger(slog.New(slog.DiscardHandler)),
+		ID:              2,
+		ElectionTick:    10,
+		HeartbeatTick:   1,
+		Storage:         storage,
+		MaxSizePerMsg:   1 << 20,
+		MaxInflightMsgs: 256,
+		Logger:          raft.DiscardLogger(),
 	})
 	must(err)
 	return func(m pb.Message) {
@@ -88,7 +92,7 @@ func raftWithTenEntries(w *world) func(pb.Message) {
 
 var (
 	goodStream = lang.Text{
-		EN: "1. Member 2 has asked member 1 for its streams. Member 1 writes into one of the answers:",
+		EN: "1. Member 2 has asked member 1 for its streams. Member 1 writes into one of the responses:",
 		ZH: "1. 成員2已經向成員1請求stream，成員1把訊息寫進其中一個回覆：",
 	}
 	badStreams = lang.Text{

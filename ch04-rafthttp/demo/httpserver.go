@@ -35,11 +35,11 @@ var httpServerSteps = []scene.Step{
 		ZH: "handler回覆一個請求；mux依照方法和路徑選擇handler。",
 	}},
 	{Run: oneConnection, Proves: lang.Text{
-		EN: "A server has one goroutine for each connection, and a connection has many requests.",
+		EN: "A server has one goroutine for each connection, and a connection carries many requests.",
 		ZH: "伺服器用一個goroutine處理一條連線，一條連線可以傳送許多請求。",
 	}},
 	{Run: flushIsStreaming, Proves: lang.Text{
-		EN: "Flushed data arrive while the handler still runs, so an answer can be a stream.",
+		EN: "Flushed data arrives while the handler is still running, so a response can be a stream.",
 		ZH: "Flush之後，資料不必等handler返回就會送達，所以回覆可以當成stream。",
 	}},
 	{Run: shutdownAndClose, Proves: lang.Text{
@@ -80,10 +80,16 @@ func handlersAndMux() (seen []string, err error) {
 	defer stop()
 	client, done := newClient()
 	defer done()
-	for _, c := range []struct {
+	cases := []struct {
 		method, path string
 		status       int
-	}{{"GET", "/members/7", 200}, {"POST", "/raft", 204}, {"GET", "/raft", 405}, {"GET", "/other", 404}} {
+	}{
+		{"GET", "/members/7", 200},
+		{"POST", "/raft", 204},
+		{"GET", "/raft", 405},
+		{"GET", "/other", 404},
+	}
+	for _, c := range cases {
 		req, _ := http.NewRequest(c.method, "http://"+addr+c.path, nil)
 		resp, err := client.Do(req)
 		if err != nil {
@@ -91,7 +97,8 @@ func handlersAndMux() (seen []string, err error) {
 		}
 		body, _ := io.ReadAll(resp.Body)
 		_ = resp.Body.Close()
-		seen = append(seen, fmt.Sprintf("%-4s %-10s → %s %s", c.method, c.path, resp.Status, strings.TrimSpace(string(body))))
+		text := strings.TrimSpace(string(body))
+		seen = append(seen, fmt.Sprintf("%-4s %-10s → %s %s", c.method, c.path, resp.Status, text))
 		if err := scene.Expect(resp.StatusCode == c.status, "%s %s: %s", c.method, c.path, resp.Status); err != nil {
 			return seen, err
 		}
@@ -206,7 +213,8 @@ func shutdownAndClose() (seen []string, err error) {
 	err = server.Shutdown(ctx)
 	seen = append(seen, "a request in progress: "+<-short)
 	seen = append(seen, fmt.Sprintf("Shutdown with a stream open: %v", err))
-	if err := scene.Expect(errors.Is(err, context.DeadlineExceeded), "Shutdown waits for the stream: %v", err); err != nil {
+	timedOut := errors.Is(err, context.DeadlineExceeded)
+	if err := scene.Expect(timedOut, "Shutdown waits for the stream: %v", err); err != nil {
 		return seen, err
 	}
 	_ = server.Close()

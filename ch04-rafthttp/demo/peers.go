@@ -58,7 +58,7 @@ func playTransporter(w *world) {
 
 var (
 	noStreams = lang.Text{
-		EN: "1. Member 2 has not added member 1, so there are no streams. It can still answer:",
+		EN: "1. Member 2 has not added member 1, so there are no streams. It can still respond:",
 		ZH: "1. 成員2還沒有把成員1加為peer，所以沒有stream，但是它仍然可以回覆：",
 	}
 	withStreams = lang.Text{
@@ -108,11 +108,11 @@ func playPeer(w *world) {
 
 var (
 	twoURLs = lang.Text{
-		EN: "1. Member 1 has two URLs for member 2. At the first one, member 3 answers:",
+		EN: "1. Member 1 has two URLs for member 2. The first one actually belongs to member 3:",
 		ZH: "1. 成員1有成員2的兩個URL，但是在第一個URL回覆的是成員3：",
 	}
 	overtaking = lang.Text{
-		EN: "2. The request with entry 11 is delayed by a second, the next one is not:",
+		EN: "2. The request with entry 11 is delayed by a second, but the next one is not:",
 		ZH: "2. 條目11的請求延遲一秒，下一個請求沒有延遲：",
 	}
 	allDelayed = lang.Text{

@@ -43,11 +43,16 @@ func startRaftMember(n *memnet.Network, id ids.ID) *raftMember {
 		MaxInflightMsgs: 256, CheckQuorum: true, PreVote: true, Logger: raft.NewSlogLogger(quiet),
 	}, peers)
 	m.tr = &rafthttp.Transport{
-		Logger: quiet, Dial: n.Host(host(id)).DialContext, DialTimeout: 100 * time.Millisecond,
-		ID: id, URLs: []string{url(id)}, ClusterID: 0xc4, Raft: m,
+		Logger:      quiet,
+		Dial:        n.Host(host(id)).DialContext,
+		DialTimeout: 100 * time.Millisecond,
+		ID:          id,
+		URLs:        []string{url(id)},
+		ClusterID:   clusterID,
+		Raft:        m,
 	}
 	must(m.tr.Start())
-	l, err := n.Host(host(id)).Listen(host(id) + ":2380")
+	l, err := n.Host(host(id)).Listen(addr(id))
 	must(err)
 	m.server = rafthttp.Server(quiet, m.tr.Handler())
 	m.done.Go(func() { _ = m.server.Serve(rafthttp.Listener(l)) })

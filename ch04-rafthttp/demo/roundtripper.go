@@ -33,15 +33,15 @@ var roundTripperScene = scene.Scene{
 
 var roundTripperSteps = []scene.Step{
 	{Run: oneExchange, Proves: lang.Text{
-		EN: "A RoundTripper sends one request and returns one answer. It follows no redirects.",
+		EN: "A RoundTripper sends one request and returns one response. It does not follow redirects.",
 		ZH: "RoundTripper送出一個請求，傳回一個回覆；它不會跟隨重新導向。",
 	}},
 	{Run: reuse, Proves: lang.Text{
-		EN: "A connection is used again if the answer's body was read to its end; otherwise it is closed.",
+		EN: "A connection is reused if the response body was read to the end; otherwise it is closed.",
 		ZH: "把回覆的body讀完，連線才能重複使用；否則連線會關閉。",
 	}},
 	{Run: otherNetwork, Proves: lang.Text{
-		EN: "Transport connects with a function that can be replaced, and with it the network.",
+		EN: "Replacing a Transport's dial function replaces the whole network.",
 		ZH: "Transport建立連線的函式可以替換，所以整個網路都可以替換。",
 	}},
 	{Run: noRetryOfPost, Proves: lang.Text{
@@ -68,7 +68,8 @@ func oneExchange() (seen []string, err error) {
 		return seen, err
 	}
 	defer resp.Body.Close()
-	seen = append(seen, fmt.Sprintf("%s, Location %s: the caller may follow it", resp.Status, resp.Header.Get("Location")))
+	location := resp.Header.Get("Location")
+	seen = append(seen, fmt.Sprintf("%s, Location %s: the caller may follow it", resp.Status, location))
 	return seen, scene.Expect(resp.StatusCode == http.StatusFound, "RoundTrip followed a redirect: %s", resp.Status)
 }
 
@@ -153,13 +154,15 @@ func noRetryOfPost() (seen []string, err error) {
 				req, _ = http.NewRequest(method, server.URL, nil)
 			}
 			var resp *http.Response
-			if resp, last = t.RoundTrip(req); last == nil {
+			resp, last = t.RoundTrip(req)
+			if last == nil {
 				_ = resp.Body.Close()
 			}
 		}
 		t.CloseIdleConnections()
 		server.Close()
-		seen = append(seen, fmt.Sprintf("%-4s sent again: %v, failed: %v", method, int(arrived.Load()) > sent, last != nil))
+		resent := int(arrived.Load()) > sent
+		seen = append(seen, fmt.Sprintf("%-4s sent again: %v, failed: %v", method, resent, last != nil))
 		if err := scene.Expect((last == nil) == (method == http.MethodGet), "%s: %v", method, last); err != nil {
 			return seen, err
 		}

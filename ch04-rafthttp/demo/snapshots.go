@@ -81,7 +81,7 @@ var (
 		ZH: "1. 成員1送出快照，成員2的磁碟需要八秒才能完成fsync：",
 	}
 	twoSnapshots = lang.Text{
-		EN: "2. Member 1 posts a snapshot while the one before is still being saved:",
+		EN: "2. Member 1 posts a snapshot while the previous one is still being saved:",
 		ZH: "2. 前一個快照還在保存，成員1又送出一個：",
 	}
 	badSnapshots = lang.Text{

@@ -12,7 +12,7 @@ import (
 
 var (
 	threeAppends = lang.Text{
-		EN: "1. The leader of term 3 sends three entries. The first one is of term 2:",
+		EN: "1. The leader of term 3 sends three entries. The first one is from term 2:",
 		ZH: "1. 任期3的Leader送出三個條目，第一個條目屬於任期2：",
 	}
 	otherMessage = lang.Text{
@@ -38,7 +38,8 @@ func playWriter(w *world) {
 			}
 		}}
 	}
-	one, two := w.start(1, watch("msgapp"), watch("message")), w.start(2)
+	one := w.start(1, watch("msgapp"), watch("message"))
+	two := w.start(2)
 	w.connect(one, two)
 
 	w.Scene(threeAppends)

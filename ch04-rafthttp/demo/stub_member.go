@@ -72,7 +72,8 @@ func (m *stubMember) addPeer(other *stubMember) {
 
 // send sends a message, and prints its channel and what follows from it.
 func (m *stubMember) send(to ids.ID, msg pb.Message) {
-	m.showSent(to, describe(msg), m.sendQuietly(to, msg))
+	channel := m.sendQuietly(to, msg)
+	m.showSent(to, describe(msg), channel)
 	m.w.settle()
 }
 
@@ -82,10 +83,13 @@ func (m *stubMember) showSent(to ids.ID, what, channel string) {
 
 func (m *stubMember) sendQuietly(to ids.ID, msg pb.Message) (channel string) {
 	m.channel = noChannel
-	f, reports := m.w.departs(addressed(m.ID, to, msg)), m.reports.Load()
+	f := m.w.departs(addressed(m.ID, to, msg))
+	reportsBefore := m.reports.Load()
+
 	m.Send([]pb.Message{f.Message})
 	synctest.Wait()
-	f.channel, f.reported = m.channel, m.reports.Load() > reports
+	f.channel = m.channel
+	f.reported = m.reports.Load() > reportsBefore
 	return m.channel
 }
 

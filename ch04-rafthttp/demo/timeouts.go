@@ -54,7 +54,7 @@ func sendHeader(w *world, more string) (outcome string) {
 
 var (
 	silentStream = lang.Text{
-		EN: "1. Member 2 reads requests and never answers. Member 1 asks it for a stream:",
+		EN: "1. Member 2 reads requests but never responds. Member 1 asks it for a stream:",
 		ZH: "1. 成員2會讀取請求，但是從不回覆。成員1向它請求stream：",
 	}
 	silentPost = lang.Text{

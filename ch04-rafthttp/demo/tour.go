@@ -43,7 +43,13 @@ var Tour = scene.Tour{
 		},
 	},
 	Next: []scene.Command{
-		{Line: "go run ./ch04-rafthttp reader", Purpose: lang.Text{EN: "how a member opens a stream and notices a dead link", ZH: "成員如何建立stream、如何發現斷線"}},
-		{Line: "go run ./ch05-wal-snap", Purpose: lang.Text{EN: "next: how the entries are kept on disk", ZH: "下一章：條目如何存放在磁碟上"}},
+		{
+			Line:    "go run ./ch04-rafthttp reader",
+			Purpose: lang.Text{EN: "how a member opens a stream and notices a dead link", ZH: "成員如何建立stream、如何發現斷線"},
+		},
+		{
+			Line:    "go run ./ch05-wal-snap",
+			Purpose: lang.Text{EN: "next: how the entries are kept on disk", ZH: "下一章：條目如何存放在磁碟上"},
+		},
 	},
 }

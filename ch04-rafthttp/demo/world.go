@@ -44,8 +44,9 @@ func inWorld(play func(*world)) func(lang.Story) error {
 func (w *world) note(format string, args ...any) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.events = append(w.events, fmt.Sprintf(format, args...))
-	w.noted = append(w.noted, w.events[len(w.events)-1])
+	event := fmt.Sprintf(format, args...)
+	w.events = append(w.events, event)
+	w.noted = append(w.noted, event)
 }
 
 // settle lets all goroutines run until they wait, and prints the events. No time passes.
@@ -106,7 +107,8 @@ func addressed(from, to ids.ID, m pb.Message) pb.Message {
 func describe(m pb.Message) string {
 	switch m.Type {
 	case pb.MsgApp:
-		return fmt.Sprintf("MsgApp prev %d/t%d entry %d/t%d", m.Index, m.LogTerm, m.Entries[0].Index, m.Entries[0].Term)
+		e := m.Entries[0]
+		return fmt.Sprintf("MsgApp prev %d/t%d entry %d/t%d", m.Index, m.LogTerm, e.Index, e.Term)
 	case pb.MsgSnap:
 		return fmt.Sprintf("MsgSnap index %d", m.Snapshot.Metadata.Index)
 	}
@@ -130,7 +132,7 @@ func filtered(h http.Handler, filters []filter) http.HandlerFunc {
 			if f.before != nil {
 				f.before(r)
 			}
-			w = filteredResponse{w, r, f}
+			w = filteredResponse{ResponseWriter: w, r: r, filter: f}
 		}
 		h.ServeHTTP(w, r)
 	}

@@ -58,10 +58,12 @@ func checkVersionCompatibility(h http.Header) error {
 		return err
 	}
 	if compareMinor(server, version.MustParse(version.MinCluster)) < 0 {
-		return fmt.Errorf("%w: the sender is of version %s, at least %s is needed", errIncompatibleVersion, server, version.MinCluster)
+		return fmt.Errorf("%w: the sender is version %s, but at least %s is required",
+			errIncompatibleVersion, server, version.MinCluster)
 	}
 	if compareMinor(minCluster, version.MustParse(version.Compatible)) > 0 {
-		return fmt.Errorf("%w: the sender requires %s or later, this is %s", errIncompatibleVersion, minCluster, version.Compatible)
+		return fmt.Errorf("%w: the sender requires %s or later, but this is %s",
+			errIncompatibleVersion, minCluster, version.Compatible)
 	}
 	return nil
 }
@@ -97,7 +99,7 @@ func checkStreamSupport(h http.Header) error {
 		return err
 	}
 	if compareMinor(v, version.Version{Major: 2, Minor: 1}) < 0 {
-		return fmt.Errorf("%w: the peer is of version %s", errUnsupportedStream, v)
+		return fmt.Errorf("%w: the peer is version %s", errUnsupportedStream, v)
 	}
 	return nil
 }
@@ -114,7 +116,9 @@ func (t *Transport) setHeaders(h http.Header) {
 }
 
 // newRequest returns a request of this member for a path below a peer's URL.
-func (t *Transport) newRequest(ctx context.Context, method string, peer url.URL, path string, body io.Reader) (*http.Request, error) {
+func (t *Transport) newRequest(
+	ctx context.Context, method string, peer url.URL, path string, body io.Reader,
+) (*http.Request, error) {
 	peer.Path = strings.TrimSuffix(peer.Path, "/") + path
 	req, err := http.NewRequestWithContext(ctx, method, peer.String(), body)
 	if err != nil {
@@ -165,9 +169,9 @@ func levelOf(reason error) slog.Level {
 
 // truncate limits the length of foreign text in the log.
 func truncate(s string) string {
-	const most = 64
-	if len(s) > most {
-		return s[:most] + "…"
+	const maxLen = 64
+	if len(s) > maxLen {
+		return s[:maxLen] + "…"
 	}
 	return s
 }
@@ -205,7 +209,8 @@ func (t *Transport) processPosted(w http.ResponseWriter, r *http.Request, m pb.M
 		return false
 	}
 	if err := t.process(context.WithValue(r.Context(), postedKey{}, true), m); err != nil {
-		t.lg.Log(r.Context(), levelOf(err), "raft does not process a message", "from", ids.ID(m.From), "type", m.Type, "error", err)
+		t.lg.Log(r.Context(), levelOf(err), "raft rejected a message",
+			"from", ids.ID(m.From), "type", m.Type, "error", err)
 		http.Error(w, failed, http.StatusInternalServerError)
 		_ = http.NewResponseController(w).Flush()
 		// As in etcd, the connection is closed, so that other requests do not wait on it.

@@ -54,7 +54,8 @@ func (f *frames) flush() error {
 		return nil
 	}
 	_, err := f.w.Write(f.buf)
-	if f.buf = f.buf[:0]; cap(f.buf) > keptBytes {
+	f.buf = f.buf[:0]
+	if cap(f.buf) > keptBytes {
 		f.buf = nil
 	}
 	return err
@@ -78,7 +79,8 @@ func readBytes(r io.Reader, n uint64) ([]byte, error) {
 	b := make([]byte, min(n, firstReadSize))
 	for got := 0; ; {
 		k, err := io.ReadFull(r, b[got:])
-		if got += k; err != nil {
+		got += k
+		if err != nil {
 			return nil, unexpected(err)
 		}
 		if uint64(got) == n {

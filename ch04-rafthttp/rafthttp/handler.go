@@ -148,13 +148,15 @@ func (h *streamHandler) identify(w http.ResponseWriter, r *http.Request) (typ st
 		h.tr.refuse(w, r, http.StatusGone, errRemovedPeer, fmt.Errorf("%w %s", errRemovedPeer, from))
 		return typ, nil, false
 	}
-	if p = h.tr.peer(from); p == nil {
+	p = h.tr.peer(from)
+	if p == nil {
 		h.tr.addRemoteFromRequest(r) // it may be a new member that this one does not know yet
 		h.tr.refuse(w, r, http.StatusNotFound, errPeerUnknown, fmt.Errorf("%w: %s", errPeerUnknown, from))
 		return typ, nil, false
 	}
 	if to := r.Header.Get(toHeader); to != h.tr.ID.String() {
-		h.tr.refuse(w, r, http.StatusPreconditionFailed, errToMismatch, fmt.Errorf("%w: meant for %.64q, this is %s", errToMismatch, to, h.tr.ID))
+		reason := fmt.Errorf("%w: meant for %.64q, this is %s", errToMismatch, to, h.tr.ID)
+		h.tr.refuse(w, r, http.StatusPreconditionFailed, errToMismatch, reason)
 		return typ, nil, false
 	}
 	return typ, p, true

@@ -32,7 +32,8 @@ const bodyChunk = 64 << 10
 func (b *budgetReader) Read(p []byte) (int, error) {
 	n, err := b.r.Read(p[:min(len(p), bodyChunk)])
 	b.held += int64(n)
-	switch total := b.budget.Add(int64(n)); {
+	total := b.budget.Add(int64(n))
+	switch {
 	case b.held > b.maxBytes:
 		return n, errTooLong
 	case total > b.maxBytes:

@@ -66,11 +66,13 @@ func (b *mailbox) next(m *pb.Message) bool {
 	*m = b.queue[b.head]
 	b.queue[b.head] = pb.Message{}
 	b.bytes -= weight(m)
-	if b.head++; b.head < len(b.queue) {
+	b.head++
+	if b.head < len(b.queue) {
 		b.wake()
 		return true
 	}
-	if b.queue, b.head = b.queue[:0], 0; cap(b.queue) > keptMessages {
+	b.queue, b.head = b.queue[:0], 0
+	if cap(b.queue) > keptMessages {
 		b.queue = nil
 	}
 	return true
@@ -109,20 +111,21 @@ func weight(m *pb.Message) int64 {
 // there may be thousands in a second, so it logs only the first and the end.
 type dropLog struct {
 	lg       *slog.Logger
-	receiver string // does not keep up
-	peer     ids.ID // the other member
-	spell    logbound.Incident
+	receiver string // who is too slow, such as "the peer" or "raft"
+	peer     ids.ID
+	incident logbound.Incident
 }
 
 func (d *dropLog) dropped(m *pb.Message) {
-	if d.spell.Occurred() {
-		d.lg.Warn("dropping messages: "+d.receiver+" does not keep up", "peer", d.peer, "type", m.Type)
+	if d.incident.Occurred() {
+		d.lg.Warn("dropping messages: "+d.receiver+" is not keeping up", "peer", d.peer, "type", m.Type)
 	}
 }
 
 // delivered is called for each delivered message. It costs nothing unless messages were dropped.
 func (d *dropLog) delivered() {
-	if count, lasted, over := d.spell.Ended(); over {
-		d.lg.Info("no message is dropped any more: "+d.receiver+" keeps up again", "peer", d.peer, "dropped", count, "for", lasted)
+	if count, lasted, over := d.incident.Ended(); over {
+		d.lg.Info("no longer dropping messages: "+d.receiver+" has caught up",
+			"peer", d.peer, "dropped", count, "for", lasted)
 	}
 }

@@ -11,16 +11,15 @@ import (
 // Names, labels and buckets are those of etcd, so that its dashboards work. Only refused is new: it
 // counts messages that etcd 3.4.23 accepts.
 var (
-	activePeers = promauto.NewGaugeVec(prometheus.GaugeOpts{
-		Namespace: "etcd", Subsystem: "network", Name: "active_peers", Help: "Whether a peer is active: 1 or 0.",
-	}, []string{"Local", "Remote"})
-	knownPeers        = gauge("known_peers", "1 for each member that this one is to reach, 0 for one that has left.", "Local", "Remote")
+	activePeers = gauge("active_peers", "Whether a peer is active: 1 or 0.", "Local", "Remote")
+	knownPeers  = gauge("known_peers",
+		"1 for each current peer of this member, and 0 for one that has been removed.", "Local", "Remote")
 	disconnectedPeers = counter("disconnected_peers_total", "Times that a peer became inactive.", "Local", "Remote")
 	sentBytes         = counter("peer_sent_bytes_total", "Bytes sent to a peer.", "To")
 	receivedBytes     = counter("peer_received_bytes_total", "Bytes received from a peer.", "From")
 	sentFailures      = counter("peer_sent_failures_total", "Messages that could not be sent to a peer.", "To")
 	receivedFailures  = counter("peer_received_failures_total", "Messages from a peer that could not be read.", "From")
-	roundTrip         = histogram("peer_round_trip_time_seconds", "Time of a probe to a peer and back.", 0.0001, 16, "To")
+	roundTrip         = histogram("peer_round_trip_time_seconds", "Round-trip time of a probe.", 0.0001, 16, "To")
 
 	snapshotSendSuccess    = counter("snapshot_send_success", "Snapshots sent.", "To")
 	snapshotSendFailures   = counter("snapshot_send_failures", "Snapshots that could not be sent.", "To")
@@ -38,11 +37,13 @@ var (
 )
 
 func counter(name, help string, labels ...string) *prometheus.CounterVec {
-	return promauto.NewCounterVec(prometheus.CounterOpts{Namespace: "etcd", Subsystem: "network", Name: name, Help: help}, labels)
+	opts := prometheus.CounterOpts{Namespace: "etcd", Subsystem: "network", Name: name, Help: help}
+	return promauto.NewCounterVec(opts, labels)
 }
 
 func gauge(name, help string, labels ...string) *prometheus.GaugeVec {
-	return promauto.NewGaugeVec(prometheus.GaugeOpts{Namespace: "etcd", Subsystem: "network", Name: name, Help: help}, labels)
+	opts := prometheus.GaugeOpts{Namespace: "etcd", Subsystem: "network", Name: name, Help: help}
+	return promauto.NewGaugeVec(opts, labels)
 }
 
 func histogram(name, help string, first float64, buckets int, labels ...string) *prometheus.HistogramVec {

@@ -106,7 +106,8 @@ func (d *msgAppV2Decoder) decode() (m pb.Message, err error) {
 		m, err = d.decodeAppEntries()
 	case msgTypeApp:
 		var n uint64
-		if n, err = readUint64(d.r, &d.scratch); err == nil {
+		n, err = readUint64(d.r, &d.scratch)
+		if err == nil {
 			m, err = readMessage(d.r, n)
 		}
 		d.advance(&m)
@@ -131,7 +132,8 @@ func (d *msgAppV2Decoder) decodeAppEntries() (m pb.Message, err error) {
 		if err != nil {
 			return m, err
 		}
-		if total += size + entryWeight; size > MaxMessageBytes || total > MaxMessageBytes {
+		total += size + entryWeight
+		if size > MaxMessageBytes || total > MaxMessageBytes {
 			return m, fmt.Errorf("rafthttp: append of more than %d bytes", MaxMessageBytes)
 		}
 		b, err := readBytes(d.r, size)

@@ -122,13 +122,9 @@ func (p *peer) deliver(queue *mailbox) {
 	for {
 		select {
 		case <-queue.ready:
-			if !queue.next(&m) {
-				continue
-			}
-			if err := p.tr.process(p.ctx, m); err != nil && p.ctx.Err() == nil && p.refused.Occurred() {
-				p.tr.lg.Log(p.ctx, levelOf(err), "raft does not process messages", "peer", p.id, "type", m.Type, "error", err)
-			} else if count, lasted, over := p.refused.Ended(); err == nil && over {
-				p.tr.lg.Info("raft processes messages again", "peer", p.id, "refused", count, "for", lasted)
+			if queue.next(&m) {
+				err := p.tr.process(p.ctx, m)
+				p.logResult(m.Type, err)
 			}
 		case <-p.ctx.Done():
 			return
@@ -137,6 +133,19 @@ func (p *peer) deliver(queue *mailbox) {
 }
 
 // channels returns the channels for a message, the best first.
+func (p *peer) logResult(typ pb.MessageType, err error) {
+	if err == nil {
+		if count, lasted, over := p.refused.Ended(); over {
+			p.tr.lg.Info("raft is accepting messages again", "peer", p.id, "refused", count, "for", lasted)
+		}
+		return
+	}
+	if p.ctx.Err() == nil && p.refused.Occurred() {
+		p.tr.lg.Log(p.ctx, levelOf(err), "raft is rejecting messages", "peer", p.id, "type", typ, "error", err)
+	}
+}
+
+// channels returns the channels that can carry m, in order of preference.
 func (p *peer) channels(m *pb.Message) []channel {
 	switch {
 	case isMsgSnap(m): // without a database, but still too long for a stream

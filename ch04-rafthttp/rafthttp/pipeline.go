@@ -39,7 +39,9 @@ type pipeline struct {
 	cancel        context.CancelFunc
 }
 
-func (t *Transport) startPipeline(ctx context.Context, id ids.ID, picker *urlPicker, status *peerStatus, fs *stats.FollowerStats) *pipeline {
+func (t *Transport) startPipeline(
+	ctx context.Context, id ids.ID, picker *urlPicker, status *peerStatus, fs *stats.FollowerStats,
+) *pipeline {
 	p := &pipeline{
 		peerID: id, tr: t, picker: picker, status: status, followerStats: fs,
 		msgc: newMailbox(pipelineBufferMessages),

@@ -84,7 +84,7 @@ func TestDroppedMessagesAreLoggedOnce(t *testing.T) {
 		}
 		logged := a.log.String()
 		for _, who := range []string{"the peer", "the remote"} {
-			require.Equal(t, 1, strings.Count(logged, who+" does not keep up"), "dropped messages are told once: %s", who)
+			require.Equal(t, 1, strings.Count(logged, who+" is not keeping up"), "dropped messages are told once: %s", who)
 		}
 		require.Less(t, strings.Count(logged, "\n"), 10, "dropped messages are told once, and there are few other lines:\n%s", logged)
 	})

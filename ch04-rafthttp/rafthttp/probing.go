@@ -78,7 +78,14 @@ func (p *prober) add(to *peer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	ctx, cancel := context.WithCancel(to.ctx)
-	probe := &probe{prober: p, id: to.id, picker: to.picker, rtt: roundTrip.WithLabelValues(to.id.String()), cancel: cancel, done: make(chan struct{})}
+	probe := &probe{
+		prober: p,
+		id:     to.id,
+		picker: to.picker,
+		rtt:    roundTrip.WithLabelValues(to.id.String()),
+		cancel: cancel,
+		done:   make(chan struct{}),
+	}
 	p.probes[to.id] = probe
 	go probe.run(ctx)
 }
@@ -148,12 +155,13 @@ func (p *probe) once(ctx context.Context) (s ProbeStatus, err error) {
 	if err != nil {
 		return s, err
 	}
-	var said probeResponse
-	if err := json.Unmarshal(body, &said); err != nil || resp.StatusCode != http.StatusOK || !said.OK {
-		return s, fmt.Errorf("rafthttp: not an answer to a probe: %s: %s", resp.Status, truncate(strings.TrimSpace(string(body))))
+	var reply probeResponse
+	if err := json.Unmarshal(body, &reply); err != nil || resp.StatusCode != http.StatusOK || !reply.OK {
+		return s, fmt.Errorf("rafthttp: invalid response to a probe: %s: %s",
+			resp.Status, truncate(strings.TrimSpace(string(body))))
 	}
 	// Assume that the peer read its clock after half of the time.
-	return ProbeStatus{Healthy: true, RoundTrip: took, ClockSkew: said.Now.Sub(start.Add(took / 2))}, nil
+	return ProbeStatus{Healthy: true, RoundTrip: took, ClockSkew: reply.Now.Sub(start.Add(took / 2))}, nil
 }
 
 // record stores the result, and logs changes.
@@ -161,10 +169,12 @@ func (p *probe) record(s ProbeStatus, err error) {
 	p.mu.Lock()
 	before, probed := p.status, p.probed
 	if err != nil {
-		s, s.Healthy, s.Err = before, false, err
+		s = before
+		s.Healthy = false
+		s.Err = err
 	}
 	p.status, p.probed = s, true
-	tell := !p.skewed && s.ClockSkew.Abs() > maxClockSkew
+	newlySkewed := !p.skewed && s.ClockSkew.Abs() > maxClockSkew
 	p.skewed = s.ClockSkew.Abs() > maxClockSkew
 	p.mu.Unlock()
 
@@ -173,12 +183,14 @@ func (p *probe) record(s ProbeStatus, err error) {
 	}
 	switch {
 	case err != nil && (before.Healthy || !probed):
-		p.lg.Warn("a peer does not answer probes", "peer", p.id, "round tripper", p.name, "error", err)
+		p.lg.Warn("a peer is not responding to probes", "peer", p.id, "round tripper", p.name, "error", err)
 	case err == nil && probed && !before.Healthy:
-		p.lg.Info("a peer answers probes again", "peer", p.id, "round tripper", p.name, "round trip", s.RoundTrip)
+		p.lg.Info("a peer is responding to probes again",
+			"peer", p.id, "round tripper", p.name, "round trip", s.RoundTrip)
 	}
-	if tell {
-		p.lg.Warn("the clock of a peer is off", "peer", p.id, "ahead", s.ClockSkew, "round trip", s.RoundTrip, "at most", maxClockSkew)
+	if newlySkewed {
+		p.lg.Warn("the clock of a peer is off",
+			"peer", p.id, "ahead", s.ClockSkew, "round trip", s.RoundTrip, "at most", maxClockSkew)
 	}
 }
 

@@ -31,10 +31,10 @@ func TestProbesLogOnlyChanges(t *testing.T) {
 	for range 2 {
 		p.record(ProbeStatus{}, broken)
 	}
-	require.Equal(t, 1, told("a peer does not answer probes"))
+	require.Equal(t, 1, told("a peer is not responding to probes"))
 	require.Equal(t, ProbeStatus{RoundTrip: 5 * time.Millisecond, ClockSkew: -2 * time.Second, Err: broken}, p.status, "what was measured before it stays")
 	p.record(works, nil)
-	require.Equal(t, 1, told("a peer answers probes again"))
+	require.Equal(t, 1, told("a peer is responding to probes again"))
 	p.record(skewed, nil)
 	require.Equal(t, 2, told("the clock of a peer is off"), "the clock was right in between")
 }

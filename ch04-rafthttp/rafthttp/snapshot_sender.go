@@ -106,13 +106,16 @@ type snapshotSender struct {
 	ctx    context.Context // ends with the peer
 }
 
-func newSnapshotSender(ctx context.Context, t *Transport, to ids.ID, picker *urlPicker, status *peerStatus) *snapshotSender {
+func newSnapshotSender(
+	ctx context.Context, t *Transport, to ids.ID, picker *urlPicker, status *peerStatus,
+) *snapshotSender {
 	return &snapshotSender{to: to, tr: t, picker: picker, status: status, ctx: ctx}
 }
 
 // send returns when the snapshot has arrived or failed.
 func (s *snapshotSender) send(m *SnapshotMessage) {
-	to, start := s.to.String(), time.Now()
+	to := s.to.String()
+	start := time.Now()
 	inflight := snapshotSendInflights.WithLabelValues(to)
 	inflight.Inc()
 	defer inflight.Dec()
@@ -156,7 +159,8 @@ func (s *snapshotSender) post(m *SnapshotMessage) (sent int64, err error) {
 	}
 	ctx, cancel := context.WithCancelCause(s.ctx)
 	defer cancel(nil)
-	body := &watchedReader{r: io.MultiReader(&head, newSizedReader(m.Database, m.DatabaseBytes)), progress: make(chan struct{}, 1)}
+	database := newSizedReader(m.Database, m.DatabaseBytes)
+	body := &watchedReader{r: io.MultiReader(&head, database), progress: make(chan struct{}, 1)}
 	go body.watch(ctx, cancel)
 
 	req, err := s.tr.newRequest(ctx, http.MethodPost, u, RaftSnapshotPrefix, io.NopCloser(body))

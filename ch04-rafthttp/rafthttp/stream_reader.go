@@ -172,7 +172,7 @@ func (cr *streamReader) check(resp *http.Response, u url.URL) error {
 	}
 	cr.picker.unreachable(u)
 	text, _ := io.ReadAll(io.LimitReader(resp.Body, errorBodyBytes))
-	return fmt.Errorf("rafthttp: peer %s at %s does not open the stream: %s: %s",
+	return fmt.Errorf("rafthttp: peer %s at %s refused to open the stream: %s: %s",
 		cr.peerID, u.Host, resp.Status, truncate(strings.TrimSpace(string(text))))
 }
 

@@ -188,7 +188,8 @@ func (w *streamWriter) write(c *outgoingConn, inbox *mailbox) (next *outgoingCon
 
 // send encodes m and the other waiting messages, then flushes.
 func (w *streamWriter) send(c *outgoingConn, enc encoder, m *pb.Message, inbox *mailbox) error {
-	start, appends := time.Now(), 0
+	start := time.Now()
+	appends := 0
 	for batched := 1; ; batched++ {
 		if isMsgApp(m) {
 			appends++
@@ -206,7 +207,8 @@ func (w *streamWriter) send(c *outgoingConn, enc encoder, m *pb.Message, inbox *
 	if err := c.Flush(); err != nil {
 		return w.fail(appends, err)
 	}
-	for took := time.Since(start); appends > 0; appends-- {
+	took := time.Since(start)
+	for range appends {
 		w.fs.Succ(took)
 	}
 	return nil
@@ -215,7 +217,7 @@ func (w *streamWriter) send(c *outgoingConn, enc encoder, m *pb.Message, inbox *
 // fail counts failed messages, and reports them to raft.
 func (w *streamWriter) fail(appends int, err error) error {
 	w.failed.Inc()
-	for ; appends > 0; appends-- {
+	for range appends {
 		w.fs.Fail()
 	}
 	w.r.ReportUnreachable(uint64(w.peerID))

@@ -119,7 +119,8 @@ func (t *Transport) Start() error {
 	if t.ID == 0 || t.Raft == nil {
 		return fmt.Errorf("rafthttp: a transport needs an ID and a Raft: got ID %s", t.ID)
 	}
-	if t.lg = t.Logger; t.lg == nil {
+	t.lg = t.Logger
+	if t.lg == nil {
 		t.lg = slog.Default()
 	}
 	t.lg = t.lg.With("local", t.ID.String())
@@ -143,7 +144,10 @@ func (t *Transport) Start() error {
 		return fmt.Errorf("rafthttp: %w", err)
 	}
 	t.streamRt, t.pipelineRt = streamRt, pipelineRt
-	t.closeIdle = func() { streamRt.CloseIdleConnections(); pipelineRt.CloseIdleConnections() }
+	t.closeIdle = func() {
+		streamRt.CloseIdleConnections()
+		pipelineRt.CloseIdleConnections()
+	}
 	t.peers, t.remotes = map[ids.ID]*peer{}, map[ids.ID]*remote{}
 	t.pipelineProber = newProber(t.lg, t.pipelineRt, "pipeline")
 	t.streamProber = newProber(t.lg, t.streamRt, "stream")
@@ -257,7 +261,8 @@ func (t *Transport) detachRemote(id ids.ID) *remote {
 // RemovePeer removes a member.
 func (t *Transport) RemovePeer(id ids.ID) {
 	t.mu.Lock()
-	p, g := t.peers[id], t.detachRemote(id)
+	p := t.peers[id]
+	g := t.detachRemote(id)
 	delete(t.peers, id)
 	t.mu.Unlock()
 	t.stopPeer(p, g)
@@ -282,7 +287,8 @@ func (t *Transport) stopPeer(p *peer, g *remote) {
 func (t *Transport) RemoveAllPeers() {
 	t.mu.Lock()
 	peers, remotes := t.peers, t.remotes
-	t.peers, t.remotes, t.learned = map[ids.ID]*peer{}, map[ids.ID]*remote{}, nil
+	t.peers, t.remotes = map[ids.ID]*peer{}, map[ids.ID]*remote{}
+	t.learned = nil
 	t.mu.Unlock()
 	var all sync.WaitGroup
 	for _, p := range peers {

@@ -16,7 +16,7 @@ import (
 
 var rejected = promauto.NewCounter(prometheus.CounterOpts{
 	Namespace: "insideetcd", Subsystem: "network", Name: "rejected_handshakes_total",
-	Help: "TLS handshakes of clients and peers that have failed, for example because of a certificate.",
+	Help: "Failed TLS handshakes with clients and peers, for example because of an invalid certificate.",
 })
 
 // tlsListener makes TLS handshakes in goroutines of their own, each with a time limit. Accept

@@ -77,7 +77,8 @@ func selfSign(hosts []string, from, until time.Time) (cert, key []byte, err erro
 			template.DNSNames = append(template.DNSNames, host)
 		}
 	}
-	if cert, err = x509.CreateCertificate(rand.Reader, template, template, &private.PublicKey, private); err != nil {
+	cert, err = x509.CreateCertificate(rand.Reader, template, template, &private.PublicKey, private)
+	if err != nil {
 		return nil, nil, err
 	}
 	key, err = x509.MarshalECPrivateKey(private)

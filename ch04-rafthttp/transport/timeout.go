@@ -129,7 +129,8 @@ func NewTransport(c Client) (*http.Transport, error) {
 	var tlsConfig *tls.Config
 	if !c.TLS.Empty() || c.TLS.InsecureSkipVerify {
 		var err error
-		if tlsConfig, err = c.TLS.ClientConfig(); err != nil {
+		tlsConfig, err = c.TLS.ClientConfig()
+		if err != nil {
 			return nil, err
 		}
 	}

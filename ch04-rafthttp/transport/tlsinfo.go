@@ -25,11 +25,13 @@ type TLSInfo struct {
 	TrustedCAFile  string // the CAs that may have signed the other side's certificate
 	ClientCertAuth bool   // a client must have a certificate
 
-	CRLFile         string // revoked certificates, in PEM or DER
-	AllowedCN       string // common names that the other side may have, separated by commas; "" = any
-	AllowedHostname string // host names that it may have, separated by commas; "" = any
+	CRLFile string // a list of revoked certificates, in PEM or DER form
 
 	// SkipClientSANVerify lets a client connect from an address that is not in its certificate.
+	AllowedCN       string
+	AllowedHostname string
+
+	// SkipClientSANVerify lets a client connect from an address that is not listed in its certificate.
 	SkipClientSANVerify bool
 
 	InsecureSkipVerify bool   // accept any certificate of a server
@@ -41,7 +43,7 @@ type TLSInfo struct {
 }
 
 // ErrIncomplete means that there is a certificate file without a key file, or the other way round.
-var ErrIncomplete = errors.New("transport: certificate and key file go together")
+var ErrIncomplete = errors.New("transport: a certificate file and a key file must be given together")
 
 // Empty reports whether there are no certificate files: then there is no TLS.
 func (info TLSInfo) Empty() bool {
@@ -63,7 +65,8 @@ func (info TLSInfo) ServerConfig() (*tls.Config, error) {
 	// The server's order counts. A proxy that offers both needs HTTP/2 for gRPC.
 	base.NextProtos = []string{"h2", "http/1.1"}
 	var trusted []*x509.Certificate
-	if base.ClientCAs, trusted, err = readCAs(info.TrustedCAFile); err != nil {
+	base.ClientCAs, trusted, err = readCAs(info.TrustedCAFile)
+	if err != nil {
 		return nil, err
 	}
 	if info.RequiresClientCert() {
@@ -99,14 +102,16 @@ func (info TLSInfo) ClientConfig() (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	config.ServerName, config.InsecureSkipVerify = info.ServerName, info.InsecureSkipVerify
+	config.ServerName = info.ServerName
+	config.InsecureSkipVerify = info.InsecureSkipVerify
 	if certFile != "" {
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			return load(certFile, keyFile)
 		}
 	}
 	var trusted []*x509.Certificate
-	if config.RootCAs, trusted, err = readCAs(info.TrustedCAFile); err != nil {
+	config.RootCAs, trusted, err = readCAs(info.TrustedCAFile)
+	if err != nil {
 		return nil, err
 	}
 	config.VerifyConnection = func(state tls.ConnectionState) error { return info.verify(state, trusted) }

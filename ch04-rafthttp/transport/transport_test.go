@@ -335,7 +335,7 @@ func TestListenOnASocketFile(t *testing.T) {
 	require.NoError(t, err)
 	left.(*net.UnixListener).SetUnlinkOnClose(false)
 	_, err = Listen("unix", path)
-	require.ErrorContains(t, err, "another process listens there")
+	require.ErrorContains(t, err, "another process is listening")
 	require.NoError(t, left.Close())
 	l, err := Listen("unix", path)
 	require.NoError(t, err, "the socket file of a killed process is replaced")

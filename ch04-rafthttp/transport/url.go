@@ -44,7 +44,7 @@ func Listen(scheme, addr string) (net.Listener, error) {
 	case "unix", "unixs":
 		return listenUnix(addr)
 	}
-	return nil, fmt.Errorf("scheme %q is not served; use http, https, unix or unixs", scheme)
+	return nil, fmt.Errorf("scheme %q is not supported; use http, https, unix or unixs", scheme)
 }
 
 // listenUnix replaces a socket file that no process listens on: it was left by a killed process.
@@ -54,7 +54,7 @@ func listenUnix(path string) (net.Listener, error) {
 	if err == nil && info.Mode()&fs.ModeSocket != 0 {
 		if c, err := net.Dial("unix", path); err == nil {
 			_ = c.Close()
-			return nil, fmt.Errorf("another process listens there: %w", syscall.EADDRINUSE)
+			return nil, fmt.Errorf("another process is listening on that socket: %w", syscall.EADDRINUSE)
 		}
 		if err := os.Remove(path); err != nil {
 			return nil, err

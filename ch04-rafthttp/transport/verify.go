@@ -23,7 +23,9 @@ var (
 
 // verifyClient makes all checks of a client's certificate, except for the signatures, which were
 // checked before. The error begins as in etcd, because monitoring searches logs for this text.
-func (info TLSInfo) verifyClient(state tls.ConnectionState, trusted []*x509.Certificate, hello *tls.ClientHelloInfo) error {
+func (info TLSInfo) verifyClient(
+	state tls.ConnectionState, trusted []*x509.Certificate, hello *tls.ClientHelloInfo,
+) error {
 	if len(state.PeerCertificates) == 0 {
 		return nil // ClientAuth allows it, or the handshake would have failed
 	}
@@ -56,7 +58,11 @@ func (info TLSInfo) verify(state tls.ConnectionState, trusted []*x509.Certificat
 // allows reports whether a list of names, separated by commas, is empty or has a name that matches.
 // The whole list is a name too: etcd 3.4 takes only one, which may be "Acme, Inc.".
 func allows(list string, matches func(name string) bool) bool {
-	return list == "" || slices.ContainsFunc(append(strings.Split(list, ","), list), func(name string) bool {
+	if list == "" {
+		return true
+	}
+	names := append(strings.Split(list, ","), list)
+	return slices.ContainsFunc(names, func(name string) bool {
 		name = strings.TrimSpace(name)
 		return name != "" && matches(name)
 	})
@@ -131,7 +137,8 @@ func checkRevoked(file string, chains [][]*x509.Certificate, trusted []*x509.Cer
 		return err
 	}
 	for _, chain := range chains {
-		if err = revokedIn(chain, lists, slices.Concat(chain, trusted)); err == nil {
+		err = revokedIn(chain, lists, slices.Concat(chain, trusted))
+		if err == nil {
 			break
 		}
 	}

@@ -10,7 +10,7 @@ func (r *raft) confChangeRefusal(e pb.Entry) string {
 		_, _, err = r.nextConfig(cc)
 	}
 	if applied := r.raftLog.applied; applied < r.pendingConfIndex {
-		err = fmt.Errorf("there may be one at index %d, and only %d is applied", r.pendingConfIndex, applied)
+		err = fmt.Errorf("another change may be pending at index %d, and only %d is applied", r.pendingConfIndex, applied)
 	}
 	if r.disableConfChangeValidation || err == nil {
 		return ""

@@ -36,7 +36,7 @@ func (r *raft) leaveJointIfDue() {
 		data, _ := pb.ConfChangeV2{}.Marshal()
 		r.pendingConfIndex = r.raftLog.lastIndex() + 1
 		r.appendEntry([]pb.Entry{{Type: pb.EntryConfChangeV2, Data: data}})
-		r.logger.Infof("%x begins to leave the transition %s", r.id, r.prs.Config)
+		r.logger.Infof("%x starts to leave the joint configuration %s", r.id, r.prs.Config)
 		r.bcastAppend()
 	}
 }

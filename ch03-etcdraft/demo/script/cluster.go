@@ -48,7 +48,8 @@ func (c *cluster) join(id uint64, onDisk raft.Ready) {
 	m := newMember(c.out)
 	must(m.disk.Save(onDisk))
 	m.start(id, c.options)
-	c.ids, c.members[id] = append(c.ids, id), m
+	c.ids = append(c.ids, id)
+	c.members[id] = m
 }
 
 func (c *cluster) run(verb string, args scenario.Words) error {
@@ -153,7 +154,8 @@ func (c *cluster) handleReadies() {
 		for !m.slow && m.node.HasReady() {
 			m.sync(m.node.Ready())
 		}
-		c.network, m.outbox = append(c.network, m.outbox...), nil
+		c.network = append(c.network, m.outbox...)
+		m.outbox = nil
 	}
 }
 

@@ -72,8 +72,8 @@ func (p *painter) overviewOf(c *cluster) overview {
 			r.Unstable = log.Unstable
 		}
 		cells := map[string]string{"vote": name(s.Vote), "lead": name(s.Lead), "voters": r.voters}
-		for _, waits := range p.asked[id] {
-			cells["reads"] += " " + waits.name
+		for _, pending := range p.asked[id] {
+			cells["reads"] += " " + pending.name
 		}
 		if pr, known := leader.Progress[id]; known {
 			r.state = pr.State.String()
@@ -98,24 +98,30 @@ func lines(messages []pb.Message) (all []string) {
 		}
 		m.Entries = nil
 		line, _, _ := strings.Cut(describe(m), " ConfState:")
-		all = append(all, line+mark(m.Type == pb.MsgApp && indexes != nil, fmt.Sprint(" Entries:", indexes)))
+		if m.Type == pb.MsgApp && indexes != nil {
+			line += fmt.Sprint(" Entries:", indexes)
+		}
+		all = append(all, line)
 	}
 	return all
 }
 
 func (p *painter) paintCluster(c *cluster, err error) {
-	verb, events := p.command[0], c.events
+	verb := p.command[0]
+	events := c.events
 	c.events = happened{}
 	if verb == "elect" || verb == "settle" && slices.Contains(p.command, "quietly") {
 		events.arrived, events.lost = nil, nil
 	}
 	answer, stale := p.followReads(c, events.answers)
-	before, o := p.overview, p.overviewOf(c)
+	before := p.overview
+	o := p.overviewOf(c)
 	p.overview = o
 	if verb == "cluster" || reflect.DeepEqual(before, o) && events.arrived == nil {
 		return
 	}
-	o.Rows, o.Arrived, o.Lost = slices.Clone(o.Rows), lines(events.arrived), lines(events.lost)
+	o.Rows = slices.Clone(o.Rows)
+	o.Arrived, o.Lost = lines(events.arrived), lines(events.lost)
 	for _, a := range events.answers {
 		o.Rows[slices.Index(c.ids, a.id)].Answered = []any{string(a.RequestCtx), a.Index}
 	}
@@ -125,9 +131,13 @@ func (p *painter) paintCluster(c *cluster, err error) {
 		o.Rows[slices.Index(c.ids, stale)].Broken = true
 	case verb == "elect" && err != nil:
 		r := &o.Rows[slices.Index(c.ids, p.command.Number(1))]
-		r.Broken, r.Fault, fault = true, "loses", isNotElected.With(p.command[1])
+		r.Broken = true
+		r.Fault = "loses"
+		fault = isNotElected.With(p.command[1])
 	}
-	p.draw(verb, o, cmp.Or(fault, answer, p.tellCommand(), o.tellChange(before), tellMessages(events), o.tellRest()))
+	caption := cmp.Or(fault, answer,
+		p.commandCaption(), o.changeCaption(before), messageCaption(events), networkCaption(c.network))
+	p.draw(verb, o, caption)
 }
 
 // followReads keeps the reads that have no answer. It returns the sentence of an answer, and a member whose answer is too old.
@@ -137,7 +147,8 @@ func (p *painter) followReads(c *cluster, answers []answer) (sentence lang.Text,
 		for _, m := range c.members {
 			request.committed = max(request.committed, m.node.BasicStatus().Commit)
 		}
-		p.asked[p.command.Number(1)] = append(p.asked[p.command.Number(1)], request)
+		id := p.command.Number(1)
+		p.asked[id] = append(p.asked[id], request)
 	}
 	for _, a := range answers {
 		at := slices.IndexFunc(p.asked[a.id], func(r read) bool { return r.name == string(a.RequestCtx) })
@@ -155,35 +166,45 @@ func (p *painter) followReads(c *cluster, answers []answer) (sentence lang.Text,
 func (o overview) findFault(c *cluster, arrived []pb.Message) (fault lang.Text) {
 	for i, r := range o.Rows {
 		if r.Role == "leader" && i != o.Leader && r.Term == o.Rows[o.Leader].Term {
-			o.Rows[i].Broken, o.Rows[o.Leader].Broken, fault = true, true, hasTwoLeaders.With(r.Term)
+			o.Rows[i].Broken, o.Rows[o.Leader].Broken = true, true
+			fault = hasTwoLeaders.With(r.Term)
 		}
 	}
 	for _, m := range arrived {
 		to := &o.Rows[slices.Index(c.ids, m.To)]
-		answered := slices.ContainsFunc(c.network, func(back pb.Message) bool { return back.From == m.To && back.To == m.From })
+		answered := slices.ContainsFunc(c.network, func(reply pb.Message) bool {
+			return reply.From == m.To && reply.To == m.From
+		})
 		if m.Type == pb.MsgHeartbeat && m.Term < to.Term && !answered {
-			to.Broken, to.Fault, fault = true, "silent", keepsItsTerm.With(to.Name, to.Term)
+			to.Broken = true
+			to.Fault = "silent"
+			fault = keepsItsTerm.With(to.Name, to.Term)
 		}
 	}
 	return fault
 }
 
-func (p *painter) tellCommand() lang.Text {
-	if sentence, known := commandSentences[p.command[0]]; known {
+func (p *painter) commandCaption() lang.Text {
+	verb := p.command[0]
+	if verb == "heal" {
+		return isHealed
+	}
+	if sentence, known := commandSentences[verb]; known {
 		return sentence.With(p.command[1])
 	}
-	return map[string]lang.Text{"heal": isHealed}[p.command[0]]
+	return lang.Text{}
 }
 
 // tellChange says what is new. Of several changes it takes the one that comes last here.
-func (o overview) tellChange(before overview) lang.Text {
+func (o overview) changeCaption(before overview) lang.Text {
 	var commit, state, voters, role, leader lang.Text
 	for i, old := range before.Rows {
 		r := o.Rows[i]
 		if r.Role == "leader" && r.Commit > old.Commit {
 			commit = hasCommitted.With(r.Name, r.Commit)
 		}
-		if sentence, known := stateSentences[r.state]; known && r.state != old.state && slices.Contains(o.Columns, "state") {
+		sentence, known := stateSentences[r.state]
+		if known && r.state != old.state && slices.Contains(o.Columns, "state") {
 			state = sentence.With(r.Name)
 		}
 		if r.voters != old.voters {
@@ -198,7 +219,7 @@ func (o overview) tellChange(before overview) lang.Text {
 	return cmp.Or(leader, role, voters, state, commit)
 }
 
-func tellMessages(events happened) lang.Text {
+func messageCaption(events happened) lang.Text {
 	if len(events.arrived) == 0 && len(events.lost) > 0 {
 		return isLost.With(name(events.lost[0].From), name(events.lost[0].To))
 	}
@@ -206,26 +227,28 @@ func tellMessages(events happened) lang.Text {
 		return lang.Text{}
 	}
 	m := events.arrived[0]
-	sentence := cmp.Or(messageSentences[m.Type.String()+mark(m.Reject, " Rejected")+mark(m.Type == pb.MsgApp && m.Entries == nil, " empty")], hasArrived)
+	kind := m.Type.String() + mark(m.Reject, " Rejected") + mark(m.Type == pb.MsgApp && m.Entries == nil, " empty")
+	sentence := cmp.Or(messageSentences[kind], hasArrived)
 	return sentence.With(name(m.From), name(m.To), m.Index, m.LogTerm, m.Type)
 }
 
-func (o overview) tellRest() lang.Text {
-	if len(o.Waiting) == 0 {
+func networkCaption(network []pb.Message) lang.Text {
+	if len(network) == 0 {
 		return isQuiet
 	}
-	return isOnItsWay.With(o.Waiting[len(o.Waiting)-1][:2], strings.Fields(o.Waiting[len(o.Waiting)-1])[3])
+	last := network[len(network)-1]
+	return isOnItsWay.With(name(last.From), last.Type.String())
 }
 
 var (
 	commandSentences = map[string]lang.Text{
 		"propose":      {EN: "A client writes to S%s.", ZH: "用戶端向S%s寫入。"},
-		"propose-conf": {EN: "S%s is asked to change the members.", ZH: "S%s收到成員變更的提議。"},
+		"propose-conf": {EN: "S%s is asked to change the membership.", ZH: "S%s收到成員變更的提議。"},
 		"read":         {EN: "A read at S%s waits for its read index.", ZH: "S%s上的讀取在等待read index。"},
 		"isolate":      {EN: "S%s is cut off.", ZH: "S%s斷線了。"},
 		"join":         {EN: "S%s starts with an empty log. It is not a member yet.", ZH: "S%s帶著空的日誌啟動，還不是成員。"},
-		"compact":      {EN: "S%s has made a snapshot.", ZH: "S%s建立了快照。"},
-		"transfer":     {EN: "S%s is to hand over its leadership.", ZH: "S%s要交出Leader的位置。"},
+		"compact":      {EN: "S%s has taken a snapshot.", ZH: "S%s建立了快照。"},
+		"transfer":     {EN: "S%s is asked to transfer its leadership.", ZH: "S%s要交出Leader的位置。"},
 		"restart":      {EN: "S%s restarts with what is on its disk.", ZH: "S%s用磁碟上的資料重新啟動。"},
 	}
 	roleSentences = map[string]lang.Text{
@@ -236,37 +259,58 @@ var (
 		"learner":       {EN: "%s is now a learner in term %d.", ZH: "%s現在是任期%d的Learner。"},
 	}
 	stateSentences = map[string]lang.Text{
-		tracker.StateProbe.String():     {EN: "The leader probes %s: one message at a time.", ZH: "Leader探測%s：一次只送一則訊息。"},
-		tracker.StateReplicate.String(): {EN: "The log of %s agrees, so the leader sends without waiting.", ZH: "%s的日誌一致，Leader不等回覆就繼續送。"},
-		tracker.StateSnapshot.String():  {EN: "What %s needs is compacted, so the leader sends a snapshot.", ZH: "%s需要的條目已被壓縮，Leader改送快照。"},
+		tracker.StateProbe.String(): {
+			EN: "The leader probes %s: one message at a time.",
+			ZH: "Leader探測%s：一次只送一則訊息。",
+		},
+		tracker.StateReplicate.String(): {
+			EN: "The log of %s matches, so the leader sends without waiting.",
+			ZH: "%s的日誌一致，Leader不等回覆就繼續送。",
+		},
+		tracker.StateSnapshot.String(): {
+			EN: "The entries that %s needs are compacted, so the leader sends a snapshot.",
+			ZH: "%s需要的條目已被壓縮，Leader改送快照。",
+		},
 	}
-	messageSentences = map[string]lang.Text{ // with sender, receiver, Index and LogTerm
-		"MsgApp":               {EN: "%[2]s gets entries that follow %[3]d/t%[4]d.", ZH: "%[2]s收到接在%[3]d/t%[4]d之後的條目。"},
-		"MsgApp empty":         {EN: "%[2]s gets an append without entries, after %[3]d/t%[4]d.", ZH: "%[2]s收到接在%[3]d/t%[4]d之後、沒有條目的追加。"},
+	messageSentences = map[string]lang.Text{
+		"MsgApp": {EN: "%[2]s gets entries that follow %[3]d/t%[4]d.", ZH: "%[2]s收到接在%[3]d/t%[4]d之後的條目。"},
+		"MsgApp empty": {
+			EN: "%[2]s gets an append without entries, after %[3]d/t%[4]d.",
+			ZH: "%[2]s收到接在%[3]d/t%[4]d之後、沒有條目的追加。",
+		},
 		"MsgAppResp":           {EN: "%[2]s hears that %[1]s has the log up to %[3]d.", ZH: "%[2]s得知%[1]s的日誌已到%[3]d。"},
 		"MsgAppResp Rejected":  {EN: "%[2]s hears that %[1]s lacks its entry %[3]d.", ZH: "%[2]s得知%[1]s沒有它的條目%[3]d。"},
 		"MsgVoteResp":          {EN: "%[1]s has voted for %[2]s.", ZH: "%[1]s投票給了%[2]s。"},
 		"MsgVoteResp Rejected": {EN: "%[1]s has refused to vote for %[2]s.", ZH: "%[1]s拒絕投票給%[2]s。"},
 		"MsgHeartbeat":         {EN: "%[2]s gets a heartbeat from %[1]s.", ZH: "%[2]s收到%[1]s的心跳。"},
-		"MsgHeartbeatResp":     {EN: "%[2]s hears that %[1]s has got a heartbeat.", ZH: "%[2]s得知%[1]s收到了心跳。"},
+		"MsgHeartbeatResp":     {EN: "%[2]s hears that %[1]s has received a heartbeat.", ZH: "%[2]s得知%[1]s收到了心跳。"},
 	}
 	hasArrived   = lang.Text{EN: "%[2]s gets a %[5]s from %[1]s.", ZH: "%[2]s收到%[1]s的%[5]s。"}
-	isLost       = lang.Text{EN: "What %s has sent to %s is lost.", ZH: "%s送給%s的訊息遺失了。"}
+	isLost       = lang.Text{EN: "A message from %s to %s is lost.", ZH: "%s送給%s的訊息遺失了。"}
 	isOnItsWay   = lang.Text{EN: "%s has sent a %s.", ZH: "%s送出了%s。"}
-	isQuiet      = lang.Text{EN: "No message is on its way any more.", ZH: "途中已經沒有訊息。"}
-	isHealed     = lang.Text{EN: "All are connected again.", ZH: "所有節點都恢復連線。"}
+	isQuiet      = lang.Text{EN: "No more messages are in flight.", ZH: "途中已經沒有訊息。"}
+	isHealed     = lang.Text{EN: "All nodes are connected again.", ZH: "所有節點都恢復連線。"}
 	hasCommitted = lang.Text{EN: "%s has committed its log up to %d.", ZH: "%s的日誌已提交到%d。"}
-	countsVoters = lang.Text{EN: "%s now counts the voters %s.", ZH: "%s現在認定的投票者是%s。"}
+	countsVoters = lang.Text{EN: "%s now considers the voters to be %s.", ZH: "%s現在認定的投票者是%s。"}
 	mayAnswer    = lang.Text{EN: "%s may answer the read %s, as of index %d.", ZH: "%s可以回答讀取%s，依據的是索引%d。"}
 
-	isStale       = lang.Text{EN: "%s answers a read as of index %d, although %d was committed before.", ZH: "%s依據索引%d回答讀取，但%d早已提交。"}
+	isStale = lang.Text{
+		EN: "%s answers a read as of index %d, although %d was already committed.",
+		ZH: "%s依據索引%d回答讀取，但%d早已提交。",
+	}
 	isNotElected  = lang.Text{EN: "S%s is not elected.", ZH: "S%s沒有當選。"}
 	hasTwoLeaders = lang.Text{EN: "Term %d has two leaders.", ZH: "任期%d有兩個Leader。"}
-	keepsItsTerm  = lang.Text{EN: "%s ignores the heartbeat, so the leader never hears of term %d.", ZH: "%s不理會心跳，Leader永遠不知道有任期%d。"}
+	keepsItsTerm  = lang.Text{
+		EN: "%s ignores the heartbeat, so the leader never hears of term %d.",
+		ZH: "%s不理會心跳，Leader永遠不知道有任期%d。",
+	}
 )
 
 var overviewWords = map[string]lang.Text{
-	"hint":     {EN: "Step through the script. An upright bar is a commit index; hatched entries are in a snapshot.", ZH: "逐步查看腳本。直線是提交索引，畫斜線的條目已在快照裡。"},
+	"hint": {
+		EN: "Step through the script. A vertical bar marks a commit index; hatched entries are in a snapshot.",
+		ZH: "逐步查看腳本。直線是提交索引，畫斜線的條目已在快照裡。",
+	},
 	"logs":     {EN: "Logs", ZH: "日誌"},
 	"progress": {EN: "Progress at the leader {}", ZH: "Leader {}的Progress"},
 	"at":       {EN: "at {}", ZH: "{}的"},
@@ -281,6 +325,6 @@ var overviewWords = map[string]lang.Text{
 	"loses":    {EN: "is not elected", ZH: "沒有當選"},
 	"arrived":  {EN: "Just arrived", ZH: "剛剛到達"},
 	"lost":     {EN: "Lost", ZH: "遺失"},
-	"waiting":  {EN: "On their way", ZH: "還在途中"},
+	"waiting":  {EN: "In flight", ZH: "還在途中"},
 	"more":     {EN: "and {} more", ZH: "還有{}則"},
 }

@@ -93,7 +93,9 @@ func (m *member) start(id uint64, options scenario.Words) {
 	must(err)
 	_ = m.disk.Compact(snap.Metadata.Index) // the error is that there are no entries before it
 	c := config(options)
-	c.ID, c.Storage, c.Logger = id, m.disk, logger{raft.DiscardLogger(), m.out}
+	c.ID = id
+	c.Storage = m.disk
+	c.Logger = logger{Logger: raft.DiscardLogger(), out: m.out}
 	node, err := raft.NewRawNode(c)
 	must(err)
 	m.process = process{node: node, applied: max(snap.Metadata.Index, c.Applied)}

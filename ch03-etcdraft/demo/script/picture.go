@@ -62,13 +62,15 @@ func newPainter(story lang.Story, script string) *painter {
 
 func (p *painter) beginParagraph() {
 	if p != nil {
-		p.paragraph, p.line = p.paragraph+1, 0
+		p.paragraph++
+		p.line = 0
 	}
 }
 
 func (p *painter) beginCommand(command scenario.Words) {
 	if p != nil {
-		p.command, p.line = command, p.line+1
+		p.command = command
+		p.line++
 	}
 }
 
@@ -92,7 +94,8 @@ func (p *painter) paint(c *cluster, err error) {
 
 func (p *painter) draw(what string, state any, sentence lang.Text) {
 	name := fmt.Sprintf("%d.%d %s", p.paragraph, p.line, what)
-	if p.names[name]++; p.names[name] > 1 {
+	p.names[name]++
+	if p.names[name] > 1 {
 		name = fmt.Sprint(name, " ", p.names[name])
 	}
 	p.story.Draw(name, state, sentence)
@@ -116,7 +119,7 @@ func Boxes(entries []pb.Entry) []Box {
 
 // entriesFrom returns the end of a node's log, stored or not.
 func entriesFrom(node *raft.RawNode, index uint64) (all []pb.Entry) {
-	for e, kept := node.EntryAt(index); kept; e, kept = node.EntryAt(e.Index + 1) {
+	for e, ok := node.EntryAt(index); ok; e, ok = node.EntryAt(e.Index + 1) {
 		all = append(all, e)
 	}
 	return all

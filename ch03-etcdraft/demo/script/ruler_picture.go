@@ -47,12 +47,14 @@ func RulerOf(disk *raft.MemoryStorage) Ruler {
 	must(err)
 	snap, err := disk.Snapshot()
 	must(err)
-	return Ruler{Storage: Boxes(append([]pb.Entry{{Index: first - 1, Term: term}}, entries...)), Snapshot: snap.Metadata.Index}
+	dummy := pb.Entry{Index: first - 1, Term: term}
+	return Ruler{Storage: Boxes(append([]pb.Entry{dummy}, entries...)), Snapshot: snap.Metadata.Index}
 }
 
 // Running adds what a node says of itself.
 func (r Ruler) Running(s raft.BasicStatus) Ruler {
-	r.Node, r.Applied, r.Committed = name(s.ID), s.Applied, s.Commit
+	r.Node = name(s.ID)
+	r.Applied, r.Committed = s.Applied, s.Commit
 	return r
 }
 
@@ -77,7 +79,8 @@ func PlannedParts(rd raft.Ready, plan raft.Plan) []Part {
 }
 
 func saving(rd raft.Ready) Part {
-	return part("save", "Entries", positions(rd.Entries), "HardState", mark(!raft.IsEmptyHardState(rd.HardState), raft.DescribeHardState(rd.HardState)))
+	hardState := mark(!raft.IsEmptyHardState(rd.HardState), raft.DescribeHardState(rd.HardState))
+	return part("save", "Entries", positions(rd.Entries), "HardState", hardState)
 }
 
 // advancing has the entry that Advance reports as saved: the last.
@@ -111,7 +114,10 @@ func receivers(messages []pb.Message) string {
 		if i == 0 || messages[i-1].Type != m.Type {
 			all = append(all, m.Type.String(), mark(m.Reject, "Rejected ")+"→")
 		}
-		if !slices.ContainsFunc(messages[:i], func(earlier pb.Message) bool { return earlier.Type == m.Type && earlier.To == m.To }) {
+		repeated := slices.ContainsFunc(messages[:i], func(earlier pb.Message) bool {
+			return earlier.Type == m.Type && earlier.To == m.To
+		})
+		if !repeated {
 			all = append(all, name(m.To))
 		}
 	}
@@ -122,12 +128,18 @@ func receivers(messages []pb.Message) string {
 func (p *painter) rulerOf(c *cluster) (r Ruler, fault lang.Text) {
 	m := c.members[p.member]
 	r = RulerOf(m.disk).Running(m.node.BasicStatus())
-	r.Snapshot, r.Offset = 0, m.node.LogStatus().Unstable // the snapshot is only where the script begins
+	r.Snapshot = 0 // not worth showing, because it is merely the script's starting point
+	r.Offset = m.node.LogStatus().Unstable
 	r.Unstable = Boxes(entriesFrom(m.node, r.Offset))
 	if p.ruler.Done < len(p.ruler.Ready) {
 		r.Ready, r.Done, r.MustSync = p.ruler.Ready, p.ruler.Done, p.ruler.MustSync
 	}
-	broken := func(index uint64, sentence lang.Text) { r.Broken, fault = fmt.Sprint("storage ", index), sentence }
+	broken := func(index uint64, sentence lang.Text) {
+		r.Broken = fmt.Sprint("storage ", index)
+		fault = sentence
+	}
+
+	// An entry may leave unstable only after it has been saved.
 	for _, e := range p.ruler.Unstable {
 		if index := e[0].(uint64); index < r.Offset && !slices.Contains(r.Storage, e) {
 			broken(index, isNeverSaved.With(index, e[1]))
@@ -148,7 +160,8 @@ func (p *painter) rulerOf(c *cluster) (r Ruler, fault lang.Text) {
 }
 
 func (p *painter) drawRuler(what string, r Ruler, sentence, fault lang.Text) {
-	if p.ruler = r; r.Broken != "" {
+	p.ruler = r
+	if r.Broken != "" {
 		sentence = fault
 	}
 	p.draw(what, r, sentence)
@@ -216,30 +229,57 @@ func (p *painter) paintReady(c *cluster, what string, rd raft.Ready) {
 }
 
 var (
-	isAllStored       = lang.Text{EN: "The whole log of %s is in Storage; unstable is empty.", ZH: "%s的整份日誌都在Storage裡，unstable是空的。"}
-	isUnstable        = lang.Text{EN: "From index %d on, the log is only in unstable.", ZH: "從索引%d起，日誌只在unstable裡。"}
-	isReplaced        = lang.Text{EN: "A new leader's %d/t%d replaces the entry in unstable.", ZH: "新Leader的%d/t%d取代了unstable裡的條目。"}
+	isAllStored = lang.Text{
+		EN: "The whole log of %s is in Storage; unstable is empty.",
+		ZH: "%s的整份日誌都在Storage裡，unstable是空的。",
+	}
+	isUnstable = lang.Text{EN: "From index %d on, the log is only in unstable.", ZH: "從索引%d起，日誌只在unstable裡。"}
+	isReplaced = lang.Text{
+		EN: "A new leader's %d/t%d replaces the entry in unstable.",
+		ZH: "新Leader的%d/t%d取代了unstable裡的條目。",
+	}
 	isCommitted       = lang.Text{EN: "The log is committed up to %d, but not applied yet.", ZH: "日誌已提交到%d，但還沒有套用。"}
 	handsOutEntries   = lang.Text{EN: "A Ready hands out %s to be saved.", ZH: "Ready交出%s，等待保存。"}
 	handsOutCommitted = lang.Text{EN: "A Ready hands out %s to be applied.", ZH: "Ready交出%s，等待套用。"}
 	handsOutNoEntry   = lang.Text{EN: "This Ready has no entries.", ZH: "這個Ready沒有條目。"}
 	hasSaved          = lang.Text{EN: "Storage has %s. Raft does not know it yet.", ZH: "Storage有了%s，raft還不知道。"}
 	hasSavedState     = lang.Text{EN: "The HardState is saved.", ZH: "HardState已經保存。"}
-	hasSent           = lang.Text{EN: "Nothing is left to save, so the messages may leave.", ZH: "該保存的都保存了，訊息可以送出。"}
-	hasApplied        = lang.Text{EN: "The state machine has %s. Raft does not know it yet.", ZH: "狀態機套用了%s，raft還不知道。"}
-	keepsUnstable     = lang.Text{EN: "Advance calls stableTo for %s. Unstable has another entry, and keeps it.", ZH: "Advance為%s呼叫stableTo。unstable裡是另一個條目，所以留著。"}
-	movesApplied      = lang.Text{EN: "Advance moves applied to %d.", ZH: "Advance把applied移到%d。"}
-	movesOffset       = lang.Text{EN: "Advance calls stableTo: what is saved leaves unstable, and offset is %d.", ZH: "Advance呼叫stableTo：已保存的條目離開unstable，offset移到%d。"}
-	movesNothing      = lang.Text{EN: "After Advance, raft may hand out the next Ready.", ZH: "Advance之後，raft才能交出下一個Ready。"}
+	hasSent           = lang.Text{EN: "Nothing is left to save, so the messages may be sent.", ZH: "該保存的都保存了，訊息可以送出。"}
+	hasApplied        = lang.Text{
+		EN: "The state machine has applied %s. Raft does not know it yet.",
+		ZH: "狀態機套用了%s，raft還不知道。",
+	}
+	keepsUnstable = lang.Text{
+		EN: "Advance calls stableTo for %s. Unstable holds a different entry, and keeps it.",
+		ZH: "Advance為%s呼叫stableTo。unstable裡是另一個條目，所以留著。",
+	}
+	movesApplied = lang.Text{EN: "Advance moves applied to %d.", ZH: "Advance把applied移到%d。"}
+	movesOffset  = lang.Text{
+		EN: "Advance calls stableTo. The saved entries leave unstable, and offset becomes %d.",
+		ZH: "Advance呼叫stableTo：已保存的條目離開unstable，offset移到%d。",
+	}
+	movesNothing = lang.Text{
+		EN: "After Advance, raft may hand out the next Ready.",
+		ZH: "Advance之後，raft才能交出下一個Ready。",
+	}
 
-	isNeverSaved = lang.Text{EN: "%d/t%d has left unstable, and was never saved.", ZH: "%d/t%d離開了unstable，卻從未保存。"}
-	isAnother    = lang.Text{EN: "%s takes %d/t%d for committed. The committed entry has term %d.", ZH: "%s以為%d/t%d已提交，提交的條目卻屬於任期%d。"}
-	isSkipped    = lang.Text{EN: "Entry %d counts as applied, and the state machine never got it.", ZH: "條目%d被當成已套用，狀態機卻從未收到。"}
+	isNeverSaved = lang.Text{EN: "%d/t%d has left unstable without ever being saved.", ZH: "%d/t%d離開了unstable，卻從未保存。"}
+	isAnother    = lang.Text{
+		EN: "%s believes that %d/t%d is committed, but the committed entry has term %d.",
+		ZH: "%s以為%d/t%d已提交，提交的條目卻屬於任期%d。",
+	}
+	isSkipped = lang.Text{
+		EN: "Entry %d counts as applied, but the state machine never received it.",
+		ZH: "條目%d被當成已套用，狀態機卻從未收到。",
+	}
 )
 
 // RulerWords are the words of the picture ruler.
 var RulerWords = map[string]lang.Text{
-	"hint":     {EN: "Step through it. A dashed entry is only in memory, a tinted one is saved, a solid one is committed too.", ZH: "逐步查看。虛線的條目只在記憶體中，淺色的已保存，實心的也已提交。"},
+	"hint": {
+		EN: "Step through it. A dashed entry is only in memory, a tinted one is saved, a solid one is committed too.",
+		ZH: "逐步查看。虛線的條目只在記憶體中，淺色的已保存，實心的也已提交。",
+	},
 	"index":    {EN: "Index", ZH: "索引"},
 	"of":       {EN: "at {}", ZH: "節點{}"},
 	"memory":   {EN: "in memory", ZH: "在記憶體中"},
@@ -247,10 +287,10 @@ var RulerWords = map[string]lang.Text{
 	"inRaft":   {EN: "HardState in raft's memory", ZH: "raft記憶體中的HardState"},
 	"snapshot": {EN: "Snapshot", ZH: "快照"},
 	"upTo":     {EN: "the state up to {}", ZH: "到{}為止的狀態"},
-	"none":     {EN: "none is handed out", ZH: "目前沒有交出Ready"},
+	"none":     {EN: "none outstanding", ZH: "目前沒有交出Ready"},
 	"down":     {EN: "lost with the power", ZH: "因斷電而遺失"},
 	"nothing":  {EN: "nothing", ZH: "沒有"},
-	"now":      {EN: "At once", ZH: "立刻"},
+	"now":      {EN: "Right away", ZH: "立刻"},
 	"save":     {EN: "Save", ZH: "保存"},
 	"after":    {EN: "After the save", ZH: "保存之後"},
 	"send":     {EN: "Send", ZH: "送出"},

@@ -77,9 +77,14 @@ func (d *Diagram) Draw(name string, c Call, sentence lang.Text) {
 	if d.story.Picture == nil {
 		return
 	}
-	f := Frame{Call: c, Ends: [2]int{slices.Index(d.parties, c.From), slices.Index(d.parties, c.To)}, Rows: d.rows()}
+	f := Frame{
+		Call: c,
+		Ends: [2]int{slices.Index(d.parties, c.From), slices.Index(d.parties, c.To)},
+		Rows: d.rows(),
+	}
 	if !d.begun {
-		f.Parties, d.begun = d.parties, true
+		f.Parties = d.parties
+		d.begun = true
 	}
 	for _, p := range d.Thick {
 		f.Thick = append(f.Thick, slices.Index(d.parties, p))

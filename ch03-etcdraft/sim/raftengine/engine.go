@@ -70,13 +70,13 @@ func (e Engine) config(cfg sim.Config, store raft.Storage) *raft.Config {
 
 // node is a RawNode and its application.
 type node struct {
-	rn      *raft.RawNode
-	planner raft.Planner
-	store   *storage
-	id      uint64
-	servers []uint64
-	ticks   int // as a leader that was removed
-	explain bool
+	rn         *raft.RawNode
+	planner    raft.Planner
+	store      *storage
+	id         uint64
+	servers    []uint64
+	nextTarget int  // rotates through the voters while a removed leader tries to transfer leadership
+	explain    bool // whether Status includes each member's progress
 
 	appliedAtStart uint64       // index that the state machine had applied when the node started
 	ownSnapshot    *pb.Snapshot // a snapshot of this node's state machine that is not saved yet
@@ -98,12 +98,13 @@ type sending struct {
 func (n *node) Tick() {
 	n.rn.Tick()
 	if voters := n.store.conf.Voters; n.leads() && !slices.Contains(voters, n.id) {
-		n.ticks++
-		n.rn.TransferLeader(voters[n.ticks%len(voters)])
+		n.nextTarget++
+		n.rn.TransferLeader(voters[n.nextTarget%len(voters)])
 	}
 	kept := n.sending[:0]
 	for _, s := range n.sending {
-		if s.ticks--; s.ticks > 0 {
+		s.ticks--
+		if s.ticks > 0 {
 			kept = append(kept, s)
 			continue
 		}
@@ -138,7 +139,10 @@ func (n *node) Compact(index uint64, state []byte) {
 	} else if err != nil {
 		panic(fmt.Sprintf("a snapshot at %d, which is not an index of the log: %v", index, err))
 	}
-	n.ownSnapshot = &pb.Snapshot{Data: state, Metadata: pb.SnapshotMetadata{Index: index, Term: term, ConfState: n.store.conf}}
+	n.ownSnapshot = &pb.Snapshot{
+		Data:     state,
+		Metadata: pb.SnapshotMetadata{Index: index, Term: term, ConfState: n.store.conf},
+	}
 }
 
 // readyRecord is what Saved and Applied need to know of a Ready.
@@ -162,10 +166,13 @@ func (n *node) Ready() (sim.Ready, bool) {
 		t.rd, t.needsAdvance = n.rn.Ready(), true
 	}
 	n.newest = max(n.newest, t.rd.Snapshot.Metadata.Index)
-	if n.ownSnapshot != nil && n.ownSnapshot.Metadata.Index > n.newest { // unless there is a newer one from the leader
-		t.ownSnapshot, n.newest = n.ownSnapshot, n.ownSnapshot.Metadata.Index
+	if n.ownSnapshot != nil && n.ownSnapshot.Metadata.Index > n.newest {
+		t.ownSnapshot = n.ownSnapshot
+		n.newest = n.ownSnapshot.Metadata.Index
 	}
-	n.ownSnapshot, n.store.writing = nil, true
+	n.ownSnapshot = nil
+
+	n.store.writing = true
 	return n.translate(t), true
 }
 
@@ -242,10 +249,19 @@ func (n *node) Applied(r sim.Ready) {
 func (n *node) Status() sim.Status {
 	s, l := n.rn.BasicStatus(), n.rn.LogStatus()
 	out := sim.Status{
-		ID: s.ID, Term: s.Term, Vote: s.Vote, Leader: s.Lead, Role: roles[s.RaftState],
-		Commit: s.Commit, Applied: s.Applied, First: l.First, Last: l.Last, LastTerm: l.LastTerm, BaseTerm: l.BaseTerm,
+		ID:       s.ID,
+		Term:     s.Term,
+		Vote:     s.Vote,
+		Leader:   s.Lead,
+		Role:     roles[s.RaftState],
+		Commit:   s.Commit,
+		Applied:  s.Applied,
+		First:    l.First,
+		Last:     l.Last,
+		LastTerm: l.LastTerm,
+		BaseTerm: l.BaseTerm,
+		Members:  n.store.members,
 	}
-	out.Members = n.store.members
 	if out.Role == sim.Leader { // a single voter commits entries before they are on disk
 		stored, _ := n.store.LastIndex()
 		out.Commit = min(out.Commit, stored)
@@ -273,7 +289,8 @@ func DrawLimits(c *raft.Config, cfg sim.Config) {
 	draw := func(choices ...uint64) uint64 { return choices[cfg.Rand.IntN(len(choices))] }
 	c.MaxSizePerMsg = draw(0, 40, 200, 1<<20)
 	c.MaxInflightMsgs = int(draw(1, 2, 5, 64))
-	if c.MaxInflightBytes = draw(0, 0, 100, 1000); c.MaxInflightBytes > 0 {
+	c.MaxInflightBytes = draw(0, 0, 100, 1000)
+	if c.MaxInflightBytes > 0 {
 		c.MaxInflightBytes = max(c.MaxInflightBytes, c.MaxSizePerMsg)
 	}
 	c.MaxCommittedSizePerReady = draw(1, 100, 1<<20)

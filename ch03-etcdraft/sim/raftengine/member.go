@@ -66,9 +66,15 @@ func WithSnapshot(m sim.Message, s pb.Snapshot) sim.Message {
 // Change proposes a random change of members, with draw as the seed: one or several, simple or
 // joint, ended by raft or by a later change. Raft has to refuse many of them.
 func (n *node) Change(draw uint64) error {
-	return n.rn.ProposeConfChange(drawChange(rand.New(rand.NewPCG(draw, 0)), n.servers, n.store.conf))
+	rnd := rand.New(rand.NewPCG(draw, 0))
+	return n.rn.ProposeConfChange(drawChange(rnd, n.servers, n.store.conf))
 }
 
+var changeTypes = []pb.ConfChangeType{
+	pb.ConfChangeAddNode, pb.ConfChangeAddNode, pb.ConfChangeAddLearnerNode, pb.ConfChangeRemoveNode,
+}
+
+// drawChange returns a random change to conf that involves the given servers.
 func drawChange(rnd *rand.Rand, servers []uint64, conf pb.ConfState) pb.ConfChangeV2 {
 	joint := len(conf.VotersOutgoing) > 0
 	if joint && rnd.IntN(4) > 0 {
@@ -77,9 +83,7 @@ func drawChange(rnd *rand.Rand, servers []uint64, conf pb.ConfState) pb.ConfChan
 	cc := pb.ConfChangeV2{Transition: pb.ConfChangeTransition(rnd.IntN(3))}
 	voters := slices.Clone(conf.Voters)
 	for range 1 + rnd.IntN(1+rnd.IntN(3)) {
-		kind := []pb.ConfChangeType{
-			pb.ConfChangeAddNode, pb.ConfChangeAddNode, pb.ConfChangeAddLearnerNode, pb.ConfChangeRemoveNode,
-		}[rnd.IntN(4)]
+		kind := changeTypes[rnd.IntN(len(changeTypes))]
 		id := servers[rnd.IntN(len(servers))]
 		if kind != pb.ConfChangeAddNode {
 			voters = slices.DeleteFunc(voters, func(v uint64) bool { return v == id })

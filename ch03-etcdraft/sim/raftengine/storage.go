@@ -43,8 +43,12 @@ func load(cfg sim.Config, disk sim.Stored) (*storage, error) {
 	if err := s.Append(toRaft(disk.Entries)); err != nil {
 		return nil, err
 	}
-	hs := pb.HardState{Term: disk.State.Term, Vote: disk.State.Vote, Commit: max(disk.State.Commit, disk.Snapshot.Index)}
-	if hs.Term == 0 { // not even a term was saved
+	hs := pb.HardState{
+		Term:   disk.State.Term,
+		Vote:   disk.State.Vote,
+		Commit: max(disk.State.Commit, disk.Snapshot.Index),
+	}
+	if hs.Term == 0 { // no HardState has been saved yet
 		hs = pb.HardState{}
 	}
 	return s, s.SetHardState(hs)

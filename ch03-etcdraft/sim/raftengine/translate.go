@@ -16,10 +16,16 @@ func (m message) String() string { return raft.DescribeMessage(pb.Message(m)) }
 
 // Describe returns what a picture shows of a message.
 func (Engine) Describe(m sim.Message) sim.Contents {
-	body, _ := m.Body.(message) // an application may have packed it
-	c := sim.Contents{Reply: strings.HasSuffix(m.Kind, "Resp"), Refusal: body.Reject, Snapshot: body.Snapshot.Metadata.Index}
+	body, _ := m.Body.(message) // stays empty if an application has wrapped the body in its own type
+	c := sim.Contents{
+		Reply:    strings.HasSuffix(m.Kind, "Resp"),
+		Refusal:  body.Reject,
+		Snapshot: body.Snapshot.Metadata.Index,
+	}
 	if n := len(body.Entries); n > 0 && body.Type == pb.MsgApp {
-		c.First, c.Last, c.LastTerm = body.Entries[0].Index, body.Entries[n-1].Index, body.Entries[n-1].Term
+		last := body.Entries[n-1]
+		c.First = body.Entries[0].Index
+		c.Last, c.LastTerm = last.Index, last.Term
 	}
 	return c
 }

@@ -50,7 +50,7 @@ func (ls *LeaderStats) JSON() []byte {
 		Followers map[string]*FollowerStats `json:"followers"`
 	}{ls.leader, ls.followers})
 	if err != nil {
-		panic("stats: numbers and strings always have an encoding: " + err.Error())
+		panic("stats: unexpected error from json.Marshal: " + err.Error())
 	}
 	return b
 }
@@ -205,7 +205,7 @@ func (ss *ServerStats) JSON() []byte {
 	j.SendRate, j.SendBandwidth = ss.sent.rates(now)
 	b, err := json.Marshal(j)
 	if err != nil {
-		panic("stats: numbers and strings always have an encoding: " + err.Error())
+		panic("stats: unexpected error from json.Marshal: " + err.Error())
 	}
 	return b
 }

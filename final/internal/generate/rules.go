@@ -103,6 +103,6 @@ var library = map[string]struct{ function, differs string }{
 	"ReadIndex 3":        {"raft.answerConfirmedReads", ""},
 	"Lease":              {"raft.startRead", "it is a quarter shorter than the election timeout"},
 	"Transfer 1":         {"raft.handleProposal", ""},
-	"Transfer 2":         {"raft.tryHandOver", ""},
+	"Transfer 2":         {"raft.maybeSendTimeoutNow", ""},
 	"Transfer 3":         {"raft.handleTimeoutNow", ""},
 }
