@@ -1,7 +1,8 @@
-// Chapter 3: the raft library, and an application on top of it.
+// This program runs the demos of chapter 3, which covers the raft library and an application built on
+// it. Each demo is called a scene, and the tour plays several of them with a narration.
 //
-//	go run ./ch03-etcdraft         the tour
-//	go run ./ch03-etcdraft list    its scenes
+//	go run ./ch03-etcdraft         play the tour
+//	go run ./ch03-etcdraft list    list the scenes
 package main
 
 import (

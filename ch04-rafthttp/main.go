@@ -1,7 +1,8 @@
-// Chapter 4: how members send raft's messages over HTTP.
+// This program runs the demos of chapter 4, which covers how members send raft messages over HTTP. Each
+// demo is called a scene, and the tour plays several of them with a narration.
 //
-//	go run ./ch04-rafthttp         the tour
-//	go run ./ch04-rafthttp list    its scenes
+//	go run ./ch04-rafthttp         play the tour
+//	go run ./ch04-rafthttp list    list the scenes
 package main
 
 import (

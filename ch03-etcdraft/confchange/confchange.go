@@ -1,6 +1,6 @@
-// Package confchange computes changes of a cluster's members: one voter at a time (Raft thesis
-// §4.1), or several through a joint configuration, in which two majorities decide (Raft §6). See
-// book §3.1.5.
+// Package confchange computes the result of changing a cluster's membership (book §3.1.5). A change
+// either affects one voter at a time (Raft thesis §4.1), or goes through a joint configuration, in
+// which the old and the new voters must both agree to every decision (Raft §6).
 //
 //	(1 2 3)                              a plain configuration
 //	   │  EnterJoint: v4 r1
@@ -10,8 +10,8 @@
 //	   ▼
 //	(2 3 4)                              plain again
 //
-// The package only computes: a configuration is in force when raft takes over the result. An error
-// says why a change is not possible, and then nothing has changed.
+// The functions never modify their input. They return a new configuration, which takes effect only
+// when package raft installs it, or an error that explains why the change is not possible.
 package confchange
 
 import (
@@ -24,18 +24,19 @@ import (
 	"insideetcd/ch03-etcdraft/tracker"
 )
 
-// Changer computes changes of the configuration in Tracker.
+// A Changer computes new configurations from the one in Tracker.
 type Changer struct {
 	Tracker   tracker.ProgressTracker
-	LastIndex uint64 // of the leader's log: a new member is first sent the next entry
+	LastIndex uint64 // the last index in the log, where the leader starts probing a new member
 }
 
-// Simple makes changes of which at most one concerns a voter. If two sets differ in one voter,
-// their majorities always have a common member, so no joint configuration is needed.
+// Simple applies changes that add or remove at most one voter in total. No joint configuration is
+// needed for that, because if two sets differ by only one voter, their majorities always overlap.
 func (c Changer) Simple(ccs ...pb.ConfChangeSingle) (tracker.Config, tracker.ProgressMap, error) {
 	if c.Tracker.Joint() {
 		return refuse(errors.New("a simple change must wait until the joint configuration has ended"))
 	}
+
 	d := c.draft()
 	if err := d.apply(ccs); err != nil {
 		return refuse(err)
@@ -46,8 +47,8 @@ func (c Changer) Simple(ccs ...pb.ConfChangeSingle) (tracker.Config, tracker.Pro
 	return d.finish()
 }
 
-// EnterJoint makes any changes, and returns the joint configuration of the old and the new voters.
-// With autoLeave raft ends it by itself.
+// EnterJoint applies any number of changes, and returns a joint configuration made up of the old and
+// the new voters. If autoLeave is set, raft will leave that configuration automatically.
 func (c Changer) EnterJoint(autoLeave bool, ccs ...pb.ConfChangeSingle) (tracker.Config, tracker.ProgressMap, error) {
 	if c.Tracker.Joint() {
 		return refuse(errors.New("the previous joint configuration has not ended yet"))
@@ -55,6 +56,7 @@ func (c Changer) EnterJoint(autoLeave bool, ccs ...pb.ConfChangeSingle) (tracker
 	if len(c.Tracker.Voters[0]) == 0 {
 		return refuse(errors.New("a joint configuration needs voters on both sides"))
 	}
+
 	d := c.draft()
 	d.config.Voters[1] = maps.Clone(d.config.Voters[0])
 	if err := d.apply(ccs); err != nil {
@@ -64,12 +66,13 @@ func (c Changer) EnterJoint(autoLeave bool, ccs ...pb.ConfChangeSingle) (tracker
 	return d.finish()
 }
 
-// LeaveJoint ends the joint configuration: outgoing voters are removed, or become learners if they
-// are in LearnersNext.
+// LeaveJoint ends a joint configuration. Voters that are only in the outgoing set are removed, unless
+// they are in LearnersNext, in which case they become learners.
 func (c Changer) LeaveJoint() (tracker.Config, tracker.ProgressMap, error) {
 	if !c.Tracker.Joint() {
 		return refuse(errors.New("there is no joint configuration to leave"))
 	}
+
 	d := c.draft()
 	outgoing, next := d.config.Voters[1], d.config.LearnersNext
 	d.config.Voters[1], d.config.LearnersNext = nil, nil
@@ -87,7 +90,7 @@ func refuse(err error) (tracker.Config, tracker.ProgressMap, error) {
 	return tracker.Config{}, nil, err
 }
 
-// differences returns how many voters are in one set only.
+// differences returns the number of voters that are in exactly one of the two sets.
 func differences(a, b quorum.MajorityConfig) (n int) {
 	for id := range a {
 		if _, both := b[id]; !both {
@@ -102,33 +105,36 @@ func differences(a, b quorum.MajorityConfig) (n int) {
 	return n
 }
 
-// draft is a new configuration that is being computed.
+// A draft is a copy of a configuration that is being modified.
 type draft struct {
 	config    tracker.Config
 	progress  tracker.ProgressMap
 	lastIndex uint64
-	window    func() *tracker.Inflights
+	window    func() *tracker.Inflights // returns an empty Inflights for a new member
 }
 
 func (c Changer) draft() *draft {
 	d := &draft{
-		config: c.Tracker.Config.Clone(), progress: tracker.ProgressMap{}, lastIndex: c.LastIndex,
+		config:    c.Tracker.Config.Clone(),
+		progress:  tracker.ProgressMap{},
+		lastIndex: c.LastIndex,
 		window: func() *tracker.Inflights {
 			return tracker.NewInflights(c.Tracker.MaxInflight, c.Tracker.MaxInflightBytes)
 		},
 	}
+
 	if d.config.Voters[0] == nil {
 		d.config.Voters[0] = quorum.MajorityConfig{}
 	}
 	for id, pr := range c.Tracker.Progress {
-		own := *pr // Inflights stays shared: a change of members does not modify it
+		own := *pr // a shallow copy is enough, because a draft never modifies Inflights
 		d.progress[id] = &own
 	}
 	return d
 }
 
-// apply makes the changes in the incoming set of voters. Node 0 means a change that the application
-// has refused.
+// apply makes the given changes, leaving the outgoing voters as they are. It skips changes whose NodeID
+// is 0, which is how the application marks those that it has rejected.
 func (d *draft) apply(ccs []pb.ConfChangeSingle) error {
 	had := len(d.config.Voters[0])
 	for _, cc := range ccs {
@@ -142,7 +148,8 @@ func (d *draft) apply(ccs []pb.ConfChangeSingle) error {
 			d.learner(cc.NodeID)
 		case pb.ConfChangeRemoveNode:
 			d.remove(cc.NodeID)
-		case pb.ConfChangeUpdateNode: // changes only data of the application
+		case pb.ConfChangeUpdateNode:
+			// This concerns only the application.
 		default:
 			return fmt.Errorf("unknown type of configuration change: %d", cc.Type)
 		}
@@ -153,6 +160,7 @@ func (d *draft) apply(ccs []pb.ConfChangeSingle) error {
 	return nil
 }
 
+// voter makes id an incoming voter.
 func (d *draft) voter(id uint64) {
 	d.member(id).IsLearner = false
 	delete(d.config.Learners, id)
@@ -160,7 +168,8 @@ func (d *draft) voter(id uint64) {
 	d.config.Voters[0][id] = struct{}{}
 }
 
-// learner makes id a learner, or puts it into LearnersNext if it still is an outgoing voter.
+// learner makes id a learner. If id is still an outgoing voter, it goes into LearnersNext instead,
+// because a member cannot be a voter and a learner at the same time.
 func (d *draft) learner(id uint64) {
 	pr := d.member(id)
 	delete(d.config.Voters[0], id)
@@ -180,8 +189,8 @@ func (d *draft) remove(id uint64) {
 	d.dropNonMember(id)
 }
 
-// member returns the progress of id, and adds it if it is new. A new member counts as active;
-// otherwise a leader might step down before the member can answer its first message.
+// member returns the progress of id, creating it if necessary. A new member starts out as recently
+// active. Otherwise the leader might fail a quorum check before the member has had time to respond.
 func (d *draft) member(id uint64) *tracker.Progress {
 	pr, ok := d.progress[id]
 	if !ok {
@@ -206,7 +215,7 @@ func add(set *map[uint64]struct{}, id uint64) {
 	(*set)[id] = struct{}{}
 }
 
-// finish checks the invariants of tracker.Config, and returns the result.
+// finish validates the draft and returns the result.
 func (d *draft) finish() (tracker.Config, tracker.ProgressMap, error) {
 	if err := check(d.config, d.progress); err != nil {
 		return refuse(err)
@@ -214,13 +223,14 @@ func (d *draft) finish() (tracker.Config, tracker.ProgressMap, error) {
 	return d.config, d.progress, nil
 }
 
-// Restore returns the configuration in a snapshot. It uses only the limits of in-flight messages of
-// c.Tracker, not its members.
+// Restore builds the configuration described by cs, which usually comes from a snapshot. It ignores the
+// members in c.Tracker, and uses only its limits on in-flight messages.
 func Restore(c Changer, cs pb.ConfState) (tracker.Config, tracker.ProgressMap, error) {
 	c.Tracker = tracker.MakeProgressTracker(c.Tracker.MaxInflight, c.Tracker.MaxInflightBytes)
 	if len(cs.VotersOutgoing) > 0 && len(cs.Voters) == 0 {
 		return refuse(errors.New("a joint configuration needs voters on both sides"))
 	}
+
 	d := c.draft()
 	for _, id := range cs.Voters {
 		d.voter(id)
@@ -241,7 +251,7 @@ func Restore(c Changer, cs pb.ConfState) (tracker.Config, tracker.ProgressMap, e
 	return d.finish()
 }
 
-// check returns an error with the invariant of tracker.Config that c breaks, or nil.
+// check returns an error if c violates an invariant of tracker.Config or does not match progress.
 func check(c tracker.Config, progress tracker.ProgressMap) error {
 	for id := range c.Learners {
 		if c.Voters.Contains(id) {
@@ -262,7 +272,7 @@ func check(c tracker.Config, progress tracker.ProgressMap) error {
 	return checkProgress(c, progress)
 }
 
-// checkProgress returns an error unless progress has exactly the members of c.
+// checkProgress returns an error unless progress contains exactly the members of c, in the right roles.
 func checkProgress(c tracker.Config, progress tracker.ProgressMap) error {
 	for id, pr := range progress {
 		_, learner := c.Learners[id]
@@ -273,6 +283,7 @@ func checkProgress(c tracker.Config, progress tracker.ProgressMap) error {
 			return fmt.Errorf("a member of %s has the ID 0", c)
 		}
 	}
+
 	members := c.Voters.IDs()
 	for id := range c.Learners {
 		members[id] = struct{}{}

@@ -42,6 +42,7 @@ func playCalls(s lang.Story) error {
 	s.Show("Propose a: %v", err)
 	g.proposed("propose", "a", err, isAccepted)
 	handleReady("saved", isOnlySaved)
+
 	answer := pb.Message{From: 2, To: 1, Type: pb.MsgAppResp, Term: 2, Index: 3}
 	s.Show("Step %s: %v", answer.Type, n.Step(background, answer))
 	g.call("step", "Step MsgAppResp", "recvc", isAnswered)
@@ -54,8 +55,10 @@ func playCalls(s lang.Story) error {
 	rd := <-n.Ready()
 	round := rd.Messages[0].Context
 	g.finish("heartbeats", rd, asksMajority)
+
 	n.receive(pb.Message{From: 2, Type: pb.MsgHeartbeatResp, Term: 2, Context: round})
 	g.call("confirmed", "Step MsgHeartbeatResp", "recvc", isConfirmed)
+
 	rd = <-n.Ready()
 	s.Show("Ready: read %s at index %d", rd.ReadStates[0].RequestCtx, rd.ReadStates[0].Index)
 	g.finish("index", rd, showsIndex)

@@ -11,16 +11,16 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// cluster has the members of raftexample for the scenes of section 3.3, and their network. No clock ticks
-// during a scene, so there is no election and no timeout unless the scene causes it.
+// A cluster is a set of raftexample servers connected by an in-memory network, for the scenes of section
+// 3.3. Their clocks never tick during a scene, so elections and timeouts happen only if the scene causes them.
 type cluster struct {
 	members     map[uint64]*raftexample.Server
-	queues      map[uint64]chan pb.Message
-	cutOff      atomic.Uint64 // a member whose messages are lost, in both directions
-	lostRequest chan struct{} // receives when a proposal or a read is lost on its way to the leader
+	queues      map[uint64]chan pb.Message // each member's incoming messages
+	cutOff      atomic.Uint64              // the ID of a member that can neither send nor receive, or 0
+	lostRequest chan struct{}              // signaled when a proposal or a read is lost on its way to the leader
 }
 
-// startCluster starts members 1, 2 and so on. Each Config has at least its Log.
+// startCluster starts one member for each Config, with IDs counting from 1. Only the Log field is required.
 func startCluster(configs ...raftexample.Config) *cluster {
 	c := &cluster{
 		members:     map[uint64]*raftexample.Server{},
@@ -32,6 +32,7 @@ func startCluster(configs ...raftexample.Config) *cluster {
 		peers[id] = address(id)
 		c.queues[id] = make(chan pb.Message, 1000)
 	}
+
 	for i, config := range configs {
 		config.ID = uint64(i + 1)
 		config.Peers = peers
@@ -45,12 +46,13 @@ func startCluster(configs ...raftexample.Config) *cluster {
 
 func address(id uint64) string { return fmt.Sprintf("http://member%d", id) }
 
-// elect makes member 1 campaign, with the message of a leadership transfer, and returns it when all know
-// that it leads.
+// elect makes member 1 the leader by sending it a MsgTimeoutNow. It returns that member once all members know
+// of it.
 func (c *cluster) elect() *raftexample.Server {
 	first := c.members[1]
 	term := statusOf(first).Term
 	must(first.Process(background, pb.Message{From: 2, To: 1, Type: pb.MsgTimeoutNow, Term: term}))
+
 	for _, m := range c.members {
 		for statusOf(m).Lead != 1 {
 			time.Sleep(time.Millisecond)
@@ -59,8 +61,8 @@ func (c *cluster) elect() *raftexample.Server {
 	return first
 }
 
-// catchUp waits until a member has applied as much as another one. No correct read needs this; it makes a
-// read with a planted bug return the same each time.
+// catchUp waits until member id has applied as many entries as the other member. Correct reads do not need
+// this, but it makes the output repeatable when a bug has been planted in the read path.
 func (c *cluster) catchUp(id, other uint64) {
 	for statusOf(c.members[id]).Applied < statusOf(c.members[other]).Applied {
 		time.Sleep(time.Millisecond)
@@ -91,7 +93,7 @@ func (t *transport) Start(member raftexample.Raft) {
 		for {
 			select {
 			case m := <-t.cluster.queues[t.id]:
-				_ = member.Process(background, m) // the error is that the member has stopped
+				_ = member.Process(background, m) // fails once the member has stopped
 			case <-t.stop:
 				return
 			}

@@ -44,19 +44,22 @@ func playConfig(s lang.Story) error {
 	c.MaxUncommittedEntriesSize = 16 << 10
 	n := leader(c)
 	defer n.Stop()
+
 	dropped := 0
 	for range 1000 {
 		if errors.Is(n.Propose(background, make([]byte, 1<<10)), raft.ErrProposalDropped) {
 			dropped++
 		}
 	}
+
 	rd := <-n.Ready()
 	s.Show("MaxInflightMsgs %d: %d messages to node %d", c.MaxInflightMsgs, len(rd.Messages), rd.Messages[0].To)
-	s.Show("MaxUncommittedEntriesSize %d: %d entries kept, %d dropped", c.MaxUncommittedEntriesSize, len(rd.Entries), dropped)
+	s.Show("MaxUncommittedEntriesSize %d: %d entries kept, %d dropped",
+		c.MaxUncommittedEntriesSize, len(rd.Entries), dropped)
 	return expect(dropped > 0, "the log of a leader without a majority is limited")
 }
 
-// refusal returns the panic of a node that starts with an edited Config.
+// refusal starts a node with a Config that edit has modified, and returns the value that it panics with.
 func refusal(edit func(*raft.Config)) (reason any) {
 	defer func() { reason = recover() }()
 	c := config(diskOfThree())
@@ -65,6 +68,7 @@ func refusal(edit func(*raft.Config)) (reason any) {
 	return nil
 }
 
+// ticksUntilCampaign returns how many ticks a follower with the given random seed waits before it campaigns.
 func ticksUntilCampaign(seed uint64) (ticks int) {
 	c := config(diskOfThree())
 	c.RandIntn = rand.New(rand.NewPCG(seed, 0)).IntN

@@ -39,6 +39,8 @@ func playHTTP(s lang.Story) error {
 			answer = fmt.Sprintf("%q", strings.TrimSpace(w.Body.String()))
 		}
 		s.Show("m%d: %-24s → %d %s", id, method+" "+target+" "+body, w.Code, answer)
+
+		// The extra space lets the drawing wrap the label before the query.
 		label := strings.TrimSpace(method + " " + strings.Replace(target, "?", " ?", 1) + " " + body)
 		drawn.draw(name, id, label, w.Code, answer, sentence)
 		return w.Code
@@ -65,7 +67,8 @@ func playHTTP(s lang.Story) error {
 	return expect(status != http.StatusOK, "no GET returns an overwritten value")
 }
 
-// serve passes r to the handler of a member. The client gives up as soon as the network has lost its request.
+// serve passes r to a member's HTTP handler. Since no clock ticks, it simulates a timeout by canceling the
+// request as soon as the network has lost the corresponding raft message.
 func (c *cluster) serve(id uint64, r *http.Request) *httptest.ResponseRecorder {
 	ctx, giveUp := context.WithCancel(background)
 	var watcher sync.WaitGroup
@@ -76,6 +79,7 @@ func (c *cluster) serve(id uint64, r *http.Request) *httptest.ResponseRecorder {
 		case <-ctx.Done():
 		}
 	})
+
 	w := httptest.NewRecorder()
 	raftexample.NewHTTPHandler(c.members[id]).ServeHTTP(w, r.WithContext(ctx))
 	giveUp()

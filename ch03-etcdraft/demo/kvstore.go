@@ -45,6 +45,7 @@ func playKVStore(s lang.Story) error {
 	d.Draw("snapshot", sequence.Call{From: raftNode, To: theDisk, Ask: "SaveSnapshot"}, makesSnapshot)
 	scene.Get(member.Put(background, "x", "1"))
 	d.Draw("put", sequence.Call{From: clients, To: raftNode, Ask: "Put x=1", Reply: "OK"}, followsIt)
+
 	c.stop()
 	saved := scene.Get(config.Log.Load())
 	s.Show("snapshot at %d, then entries %v", saved.Snapshot.Metadata.Index, positions(saved.Entries))

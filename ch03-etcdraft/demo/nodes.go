@@ -9,18 +9,24 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// The scenes of sections 3.1 and 3.2 run node 1 only. They write the messages of nodes 2 and 3 themselves.
+// The scenes of sections 3.1 and 3.2 run only node 1, and write the messages of nodes 2 and 3 by hand.
 
 var three = pb.ConfState{Voters: []uint64{1, 2, 3}}
 
 func config(disk *raft.MemoryStorage) *raft.Config {
 	return &raft.Config{
-		ID: 1, ElectionTick: 10, HeartbeatTick: 1, MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 256,
-		Storage: disk, Logger: raft.DiscardLogger(),
+		ID:              1,
+		ElectionTick:    10,
+		HeartbeatTick:   1,
+		MaxSizePerMsg:   1 << 20,
+		MaxInflightMsgs: 256,
+		Storage:         disk,
+		Logger:          raft.DiscardLogger(),
 	}
 }
 
-// diskOfThree returns the disk of one of three voters: a snapshot at index 1, term 1.
+// diskOfThree returns the storage of a node in a cluster of three voters. It holds only a snapshot at index 1,
+// term 1.
 func diskOfThree() *raft.MemoryStorage {
 	disk := raft.NewMemoryStorage()
 	must(disk.ApplySnapshot(pb.Snapshot{Metadata: pb.SnapshotMetadata{Index: 1, Term: 1, ConfState: three}}))
@@ -28,7 +34,7 @@ func diskOfThree() *raft.MemoryStorage {
 	return disk
 }
 
-// node is a Node with the Storage that takes the place of its disk.
+// A node is a raft.Node together with the MemoryStorage that stands in for its disk.
 type node struct {
 	raft.Node
 	disk *raft.MemoryStorage
@@ -36,7 +42,8 @@ type node struct {
 
 func restart(c *raft.Config) node { return node{raft.RestartNode(c), c.Storage.(*raft.MemoryStorage)} }
 
-// leader returns the leader of term 2. Node 2 has voted for it, and has acknowledged its empty entry.
+// leader starts node 1 and makes it the leader of term 2, by pretending that node 2 has voted for it and has
+// acknowledged its empty entry.
 func leader(c *raft.Config) node {
 	n := restart(c)
 	must(n.Campaign(background))
@@ -53,7 +60,7 @@ func (n node) receive(m pb.Message) {
 	must(n.Step(background, m))
 }
 
-// finish saves rd, applies its changes of members, and calls Advance.
+// finish saves rd, applies any configuration changes in it, and calls Advance.
 func (n node) finish(rd raft.Ready) {
 	must(n.disk.Save(rd))
 	for _, e := range rd.CommittedEntries {
@@ -80,7 +87,7 @@ func showMessages(s lang.Story, label string, messages []pb.Message) {
 	}
 }
 
-// positions returns index/term of each entry.
+// positions formats each entry as its index and term, as in "3/t2".
 func positions(entries []pb.Entry) (all []string) {
 	for _, e := range entries {
 		all = append(all, fmt.Sprintf("%d/t%d", e.Index, e.Term))

@@ -16,7 +16,8 @@ var snapshotArrives = lang.Text{
 	ZH: "節點只有1個條目，收到索引100的快照。第一次寫入之後就斷電：",
 }
 
-// lastWriteLog is a Log that, once it is failing, completes one more write.
+// A lastWriteLog simulates a power failure. Once failing is set, one more write succeeds, and all later ones
+// fail.
 type lastWriteLog struct {
 	raftexample.Log
 	*sequence.Diagram

@@ -19,7 +19,8 @@ var twoPuts = lang.Text{
 	ZH: "只有一個節點的叢集。Put x=1成功；Put x=2的時候磁碟故障：",
 }
 
-// shownLog is a Log that can fail. It prints what it saves, and the steps of proposals before and after.
+// A shownLog wraps a Log to print what it saves, and can be made to fail. Its step method prints the other
+// steps of each proposal, so that the output shows the order of all of them.
 type shownLog struct {
 	raftexample.Log
 	*sequence.Diagram
@@ -37,6 +38,7 @@ func (l *shownLog) Save(state pb.HardState, entries []pb.Entry) error {
 		l.Draw("disk fails", saving, failsToSave)
 		return errors.New("disk failure")
 	}
+
 	err := l.Log.Save(state, entries)
 	if l.shown.Load() && len(entries) > 0 {
 		l.story.Show("saved: entries %v, %s", positions(entries), raft.DescribeHardState(state))
@@ -45,6 +47,7 @@ func (l *shownLog) Save(state pb.HardState, entries []pb.Entry) error {
 	return err
 }
 
+// step is the member's tracing hook.
 func (l *shownLog) step(step hop.Step, of hop.IDs) {
 	switch {
 	case !l.shown.Load():
@@ -66,6 +69,7 @@ func playRaftNode(s lang.Story) error {
 	c := startCluster(raftexample.Config{Log: disk, Hop: disk.step})
 	member := c.elect()
 	finishReady := func() {
+		// The Get is answered while a Ready is being handled, and the status only after that.
 		scene.Get(member.Get(background, "x"))
 		statusOf(member)
 	}
@@ -76,7 +80,7 @@ func playRaftNode(s lang.Story) error {
 	scene.Get(member.Put(background, "x", "1"))
 	finishReady()
 	disk.broken.Store(true)
-	_, _ = member.Put(background, "x", "2") // step shows whether it succeeds
+	_, _ = member.Put(background, "x", "2") // if this succeeds, step prints that
 	<-member.Done()
 	s.Show("stopped: %v", member.Err())
 	c.stop()

@@ -14,7 +14,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// The parties in the scenes of raftexample.
+// These are the parties in the diagrams of the raftexample scenes.
 var (
 	clients  = sequence.Party{Name: lang.Text{EN: "Clients", ZH: "客戶端"}}
 	raftNode = sequence.Named("raftNode", lang.Text{EN: "one goroutine", ZH: "一個goroutine"})
@@ -23,7 +23,8 @@ var (
 	aLeader  = sequence.Named("Leader", lang.Text{})
 )
 
-// onDisk returns what a start would find in a log. Its member MUST be idle, or be the caller.
+// onDisk returns a row that shows what a restart would load from log. The log has no lock, so its member must
+// either be idle or be the caller.
 func onDisk(log raftexample.Log) sequence.Row {
 	saved := scene.Get(log.Load())
 	row := sequence.Row{Name: lang.Text{EN: "On disk", ZH: "磁碟上"}}
@@ -31,6 +32,7 @@ func onDisk(log raftexample.Log) sequence.Row {
 	if at > 0 {
 		row.Boxes = []sequence.Box{{Text: fmt.Sprint("snapshot ", at)}}
 	}
+
 	commit := saved.HardState.Commit
 	row.Boxes = append(row.Boxes, entryBoxes(saved.Entries, commit)...)
 	last := at + uint64(len(saved.Entries))
@@ -48,7 +50,7 @@ func (l *shownLog) rows() []sequence.Row {
 	return []sequence.Row{onDisk(l.Log), told}
 }
 
-// drawStep draws a step of a put that was just printed.
+// drawStep draws the step of a put that step has just printed.
 func (l *shownLog) drawStep(step hop.Step, of hop.IDs) {
 	put := l.answers + 1
 	entry := fmt.Sprintf("%d/t%d", of.Index, of.Term)
@@ -92,11 +94,11 @@ func (l *lastWriteLog) drawPowerCut() {
 
 // ---------- http ----------
 
-// requests draws the HTTP requests to three members.
+// requests is a sequence diagram of the HTTP requests that clients make to three members.
 type requests struct {
 	*sequence.Diagram
 	cluster *cluster
-	asked   uint64
+	asked   uint64 // the member that received the latest request
 }
 
 func memberParty(id uint64) sequence.Party {
@@ -109,7 +111,8 @@ func (r *requests) begin(s lang.Story) {
 	r.Diagram = sequence.New(s, httpHint, r.rows, clients, memberParty(1), memberParty(2), memberParty(3))
 }
 
-// rows asks m1 and the member that has responded. How far the third one is depends on the scheduler.
+// rows shows the applied index of m1 and of the member that responded last. It leaves out any other member,
+// whose progress depends on the scheduler and so would differ between runs.
 func (r *requests) rows() []sequence.Row {
 	row := sequence.Row{Name: lang.Text{EN: "Applied", ZH: "已套用到"}}
 	for _, id := range slices.Compact([]uint64{1, r.asked}) {
@@ -119,6 +122,7 @@ func (r *requests) rows() []sequence.Row {
 	return []sequence.Row{row}
 }
 
+// draw draws a request to member id and its response. It is a violation if a member that is cut off succeeds.
 func (r *requests) draw(name string, id uint64, request string, status int, answer string, sentence lang.Text) {
 	c := sequence.Call{From: clients, To: memberParty(id), Ask: request, Reply: fmt.Sprint(status, " ", answer)}
 	if status == http.StatusOK && strings.HasPrefix(request, http.MethodPut) {
@@ -128,6 +132,7 @@ func (r *requests) draw(name string, id uint64, request string, status int, answ
 	if c.Wrong {
 		sentence = answersAlone
 	}
+
 	r.asked = id
 	if statusOf(r.cluster.members[1]).Lead == 1 {
 		r.Thick = []sequence.Party{memberParty(1)}
@@ -143,7 +148,8 @@ func (r *requests) drawCut() {
 
 // ---------- kvstore ----------
 
-// snapshotLog remembers what was on the disk before a snapshot. The member saves that before the scene can look.
+// A snapshotLog remembers what was on the disk just before a snapshot was saved. The scene needs that for a
+// frame, but the member takes the snapshot before the scene gets a chance to look.
 type snapshotLog struct {
 	raftexample.Log
 	before *sequence.Row
@@ -154,7 +160,7 @@ func (l *snapshotLog) SaveSnapshot(snapshot pb.Snapshot) error {
 	return l.Log.SaveSnapshot(snapshot)
 }
 
-// row returns the disk before a new snapshot once, and otherwise the disk as it is.
+// row returns the contents of the disk. The first call after a snapshot returns the contents before it.
 func (l *snapshotLog) row() sequence.Row {
 	row := onDisk(l.Log)
 	if l.before != nil {
@@ -163,7 +169,7 @@ func (l *snapshotLog) row() sequence.Row {
 	return row
 }
 
-// storeRows asks a member for its keys and members, and then its log.
+// storeRows returns rows that show a member's key-value pairs, the addresses that it knows, and its log.
 func storeRows(member *raftexample.Server, log *snapshotLog) []sequence.Row {
 	pairs := sequence.Row{Name: lang.Text{EN: "Pairs", ZH: "鍵與值"}}
 	for _, key := range []string{"owner", "x"} {
@@ -171,6 +177,7 @@ func storeRows(member *raftexample.Server, log *snapshotLog) []sequence.Row {
 			pairs.Boxes = append(pairs.Boxes, sequence.Box{Text: key + "=" + r.Value, Look: "memory"})
 		}
 	}
+
 	members := sequence.Row{Name: lang.Text{EN: "Addresses", ZH: "成員位址"}}
 	status := statusOf(member)
 	for _, id := range slices.Concat(status.Voters, status.Learners) {
@@ -181,6 +188,7 @@ func storeRows(member *raftexample.Server, log *snapshotLog) []sequence.Row {
 	return []sequence.Row{pairs, members, log.row()}
 }
 
+// drawClaim draws a client's attempt to set the key "owner" to its own name.
 func drawClaim(d *sequence.Diagram, client string, refused bool) {
 	c := sequence.Call{From: clients, To: raftNode, Ask: "if empty: owner=" + client, Reply: "OK"}
 	sentence := claimSucceeds

@@ -36,9 +36,12 @@ func playReady(s lang.Story) error {
 func leaderSends(s lang.Story) {
 	n := leader(config(diskOfThree()))
 	defer n.Stop()
+
+	// Tell the planner what it would have learned from the earlier Readies.
 	var planner raft.Planner
 	status := n.Status()
-	planner.Plan(raft.Ready{SoftState: &status.SoftState, HardState: status.HardState}) // what earlier Readies said
+	planner.Plan(raft.Ready{SoftState: &status.SoftState, HardState: status.HardState})
+
 	must(n.Propose(background, []byte("a")))
 	rd := showReady(s, <-n.Ready())
 	plan := planner.Plan(rd)
@@ -47,7 +50,8 @@ func leaderSends(s lang.Story) {
 	drawCommit(s, n, &planner, rd, plan)
 }
 
-// askForVote starts a node, lets it handle a vote request, and adds to votes the nodes to which it has sent one.
+// askForVote starts a node on disk and gives it a vote request from candidate. If powerFails is set, the node
+// stops before it saves the Ready. It returns votes, with the candidate added if a vote was actually sent.
 func askForVote(s lang.Story, disk *raft.MemoryStorage, candidate uint64, powerFails bool, votes []uint64) []uint64 {
 	send := func(when string, messages []pb.Message) {
 		showMessages(s, when, messages)
@@ -57,12 +61,14 @@ func askForVote(s lang.Story, disk *raft.MemoryStorage, candidate uint64, powerF
 			}
 		}
 	}
+
 	n := restart(config(disk))
 	defer n.Stop()
 	n.receive(pb.Message{From: candidate, Type: pb.MsgVote, Term: 2, LogTerm: 1, Index: 1})
 	rd := <-n.Ready()
 	plan := new(raft.Planner).Plan(rd)
 	parts := script.PlannedParts(rd, plan)
+
 	send("SendNow", plan.SendNow)
 	drawVote(s, fmt.Sprint("asked by ", candidate), n.handling(rd, parts, 1), votes, votesInMemory.With(candidate))
 	if powerFails {
@@ -70,6 +76,7 @@ func askForVote(s lang.Story, disk *raft.MemoryStorage, candidate uint64, powerF
 		s.Show("not saved: %s", raft.DescribeHardState(rd.HardState))
 		return votes
 	}
+
 	must(disk.Save(rd))
 	s.Show("saved: %s", raft.DescribeHardState(rd.HardState))
 	drawVote(s, "vote saved", n.handling(rd, parts, 2), votes, savesVote.With(candidate))

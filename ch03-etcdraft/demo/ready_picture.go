@@ -7,7 +7,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// rulerOf returns a storage with its HardState.
+// rulerOf returns a frame that shows the entries and the HardState on disk.
 func rulerOf(disk *raft.MemoryStorage) script.Ruler {
 	r := script.RulerOf(disk)
 	saved, _, err := disk.InitialState()
@@ -17,8 +17,8 @@ func rulerOf(disk *raft.MemoryStorage) script.Ruler {
 	return r
 }
 
-// handling returns a node that has done so many parts of rd. A Node does not tell what unstable has; but before
-// Advance it has the Entries of the Ready.
+// handling returns a frame that shows the node after it has completed the first done parts of rd. A Node does
+// not expose its unstable entries, but until Advance they are the same as the Entries of the Ready.
 func (n node) handling(rd raft.Ready, parts []script.Part, done int) script.Ruler {
 	status := n.Status()
 	r := rulerOf(n.disk).Running(status.BasicStatus)
@@ -30,20 +30,23 @@ func (n node) handling(rd raft.Ready, parts []script.Part, done int) script.Rule
 	return r
 }
 
-// drawCommit follows a leader's entry further than the text does, to the Ready that has it again.
+// drawCommit draws the leader's handling of rd. It continues beyond the printed output, up to the Ready in
+// which the entry is committed.
 func drawCommit(s lang.Story, n node, planner *raft.Planner, rd raft.Ready, plan raft.Plan) {
 	parts := script.PlannedParts(rd, plan)
 	s.Draw("leader ready", n.handling(rd, parts, 0), isProposed)
 	s.Draw("leader sends", n.handling(rd, parts, 1), sendsAtOnce)
 	must(n.disk.Save(rd))
 	s.Draw("leader saves", n.handling(rd, parts, 2), savesMeanwhile)
+
 	n.Advance()
 	n.receive(pb.Message{From: 2, Type: pb.MsgAppResp, Term: 2, Index: 3})
 	rd = <-n.Ready()
 	s.Draw("committed", n.handling(rd, script.PlannedParts(rd, planner.Plan(rd)), 0), comesAgain)
 }
 
-// drawVote draws a voter whose votes of this term have left for these nodes.
+// drawVote draws a voter that has sent its vote to the nodes in votes. It marks the frame as a violation if
+// the node has voted twice, or has sent a vote that it has not saved.
 func drawVote(s lang.Story, name string, r script.Ruler, votes []uint64, sentence lang.Text) {
 	switch {
 	case len(votes) > 1:

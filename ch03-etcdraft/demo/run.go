@@ -24,6 +24,7 @@ var (
 	}
 )
 
+// shortTimeout is how long the scene waits to show that a call is blocked.
 const shortTimeout = 20 * time.Millisecond
 
 func playRun(s lang.Story) error {
@@ -60,25 +61,30 @@ func proposeWhileWriting(s lang.Story) error {
 	n := leader(config(diskOfThree()))
 	defer n.Stop()
 	g := goroutinesOf(s, n)
+
 	must(n.Propose(background, []byte("a")))
 	g.proposed("propose a", "a", nil, isAccepted)
 	rd := <-n.Ready()
 	s.Show("Ready: entries %v", positions(rd.Entries))
 	g.taken("ready", rd, beginsToWrite)
+
 	for _, word := range []string{"b", "c"} {
 		err := n.Propose(background, []byte(word))
 		s.Show("Propose %s: %v", word, err)
 		g.proposed("propose "+word, word, err, takesMore.With(word))
 	}
+
 	select {
 	case <-n.Ready():
 		return errors.New("a second Ready before Advance")
 	case <-time.After(shortTimeout):
 		s.Show("no Ready before Advance")
 	}
+
 	early := <-n.EarlyReady()
 	showMessages(s, "EarlyReady", early.Messages)
 	g.Draw("early", sequence.Call{From: loop, To: application, Ask: "EarlyReady: " + contents(early)}, sendsEarly)
+
 	n.finish(rd)
 	g.Thick = nil
 	g.Draw("advance", sequence.Call{From: application, To: loop, Ask: "Advance", Via: "advancec"}, advances)

@@ -12,7 +12,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// The goroutines around a Node, for the scenes run and calls.
+// These are the goroutines around a Node, as drawn by the scenes "run" and "calls".
 var (
 	callers = sequence.Party{
 		Name: lang.Text{EN: "Callers", ZH: "呼叫者"},
@@ -26,7 +26,7 @@ var (
 	}
 )
 
-// goroutines draws what passes through the channels of a Node.
+// goroutines is a sequence diagram of the values that pass through a Node's channels.
 type goroutines struct {
 	*sequence.Diagram
 	node node
@@ -36,7 +36,7 @@ func goroutinesOf(s lang.Story, n node) goroutines {
 	return goroutines{sequence.New(s, channelsHint, n.rows, callers, loop, application), n}
 }
 
-// rows asks the loop for its status, and the storage for its entries.
+// rows returns the state shown below the diagram: the node's status, and the entries on its disk.
 func (n node) rows() []sequence.Row {
 	status := n.Status()
 	inRaft := sequence.Row{Name: lang.Text{EN: "In raft", ZH: "raft的狀態"}}
@@ -46,6 +46,7 @@ func (n node) rows() []sequence.Row {
 	if own, leads := status.Progress[status.ID]; leads {
 		inRaft.Boxes = append(inRaft.Boxes, sequence.Box{Text: fmt.Sprint("own Match ", own.Match)})
 	}
+
 	saved, _, err := n.disk.InitialState()
 	must(err)
 	entries := scene.Get(n.disk.EntriesAfter(1))
@@ -56,6 +57,7 @@ func (n node) rows() []sequence.Row {
 	return []sequence.Row{inRaft, onDisk}
 }
 
+// entryBoxes returns a box for each saved entry, and marks those up to commit as committed.
 func entryBoxes(saved []pb.Entry, commit uint64) (boxes []sequence.Box) {
 	for i, text := range positions(saved) {
 		boxes = append(boxes, sequence.Box{Text: text, Term: saved[i].Term, Look: "disk"})
@@ -66,22 +68,22 @@ func entryBoxes(saved []pb.Entry, commit uint64) (boxes []sequence.Box) {
 	return boxes
 }
 
-// call draws a method that only puts a value into a channel.
+// call draws a call to a method that merely sends a value on the given channel.
 func (g goroutines) call(name, method, channel string, sentence lang.Text) {
 	g.Draw(name, sequence.Call{From: callers, To: loop, Ask: method, Via: channel}, sentence)
 }
 
-// proposed draws Propose with its result.
+// proposeCall returns the arrow for a call to Propose that returned err.
 func proposeCall(word string, err error) sequence.Call {
 	return sequence.Call{From: callers, To: loop, Ask: "Propose " + word, Via: "propc", Reply: fmt.Sprint(err)}
 }
 
-// notTaken draws a Propose that the loop has never seen.
+// proposed draws a call to Propose and its result.
 func (g goroutines) proposed(name, word string, err error, sentence lang.Text) {
 	g.Draw(name, proposeCall(word, err), sentence)
 }
 
-// taken draws a Ready that the application has until its Advance.
+// notTaken draws a call to Propose that never reached the node's goroutine.
 func (g goroutines) notTaken(name, word string, err error, sentence lang.Text) {
 	c := proposeCall(word, err)
 	c.Via = ""
@@ -98,12 +100,14 @@ func (g goroutines) taken(name string, rd raft.Ready, sentence lang.Text) {
 // finish handles a Ready, and draws it together with its Advance.
 func (g goroutines) finish(name string, rd raft.Ready, sentence lang.Text) {
 	c := sequence.Call{From: loop, To: application, Ask: "Ready: " + contents(rd), Reply: "Advance"}
-	g.node.finish(rd) // AFTER contents: raft reuses the messages
+	g.node.finish(rd) // must come after contents, because Advance lets raft reuse rd.Messages
 	g.Thick = []sequence.Party{application}
 	g.Draw(name, c, sentence)
 	g.Thick = nil
 }
 
+// votesTaken draws the application receiving a candidate's Ready. It is a violation if the vote requests are
+// missing.
 func (g goroutines) votesTaken(rd raft.Ready) {
 	c := sequence.Call{
 		From:  loop,
@@ -120,6 +124,7 @@ func (g goroutines) votesTaken(rd raft.Ready) {
 	g.Draw("votes", c, sentence)
 }
 
+// dropped draws a proposal that raft has dropped. It is a violation if Propose did not report that.
 func (g goroutines) dropped(err error) {
 	c := proposeCall("b", err)
 	c.Wrong = err == nil
@@ -130,7 +135,8 @@ func (g goroutines) dropped(err error) {
 	g.Draw("dropped", c, sentence)
 }
 
-// contents returns the first of these that rd has: entries to save, entries to apply, a read, messages.
+// contents returns a short label for rd. It describes only the first nonempty one of Entries, CommittedEntries,
+// ReadStates and Messages.
 func contents(rd raft.Ready) string {
 	switch {
 	case len(rd.Entries) > 0:
@@ -140,6 +146,7 @@ func contents(rd raft.Ready) string {
 	case len(rd.ReadStates) > 0:
 		return fmt.Sprintf("ReadStates %s, index %d", rd.ReadStates[0].RequestCtx, rd.ReadStates[0].Index)
 	}
+
 	var types []string
 	for _, m := range rd.Messages {
 		types = append(types, m.Type.String())

@@ -1,4 +1,10 @@
-// Package demo has the tour of chapter 3 (tour.go) and its scenes.
+// Package demo contains the scenes of chapter 3, and the tour that plays some of them (tour.go). A scene
+// is a short program that calls the real code and prints what happens.
+//
+// The scenes for sections 3.1 and 3.2 drive a single node by hand (nodes.go), and those for section 3.3
+// run raftexample on an in-memory network (cluster.go). Scenes with several nodes are scripts, which
+// package script plays. The files named *_picture.go produce the frames that the companion draws in a
+// browser, and can be skipped.
 package demo
 
 import (
@@ -15,7 +21,7 @@ import (
 	"insideetcd/ch03-etcdraft/sim/raftengine"
 )
 
-// Scenes are explained by the walks in book/.
+// Scenes lists the chapter's scenes. The pages in the book directory explain their output.
 var Scenes = []scene.Scene{
 	{
 		Name: "config", Section: "3.1.1", Play: playConfig,
@@ -103,12 +109,13 @@ var Scenes = []scene.Scene{
 		map[string]sim.Engine{"paper": paperengine.Engine{}, "raft": raftengine.Engine{Tune: raftengine.DrawLimits}}),
 }
 
-// must ends a scene that cannot continue, so that the scenes read as the calls that they show.
+// must aborts the scene if its argument is an error. It keeps error handling from hiding the calls that a
+// scene is meant to show.
 var must = scene.Must
 
 var background = context.Background()
 
-// expect returns an error unless what the scene is to show holds.
+// expect returns an error unless holds is true. The string describes the property that the scene checks.
 func expect(holds bool, what string) error {
 	if !holds {
 		return errors.New("does not hold: " + what)
@@ -116,7 +123,7 @@ func expect(holds bool, what string) error {
 	return nil
 }
 
-// playScript returns the scene of a script, see package script.
+// playScript returns a scene that plays the named script of package script.
 func playScript(name, section string, about lang.Text) scene.Scene {
 	return scene.Scene{Name: name, Section: section, About: about, Play: func(story lang.Story) error {
 		output, err := script.Play(story, name)

@@ -34,7 +34,7 @@ func playStart(s lang.Story) error {
 	rd := showReady(s, <-n.Ready())
 	n.finishDrawn(s, "bootstrap", rd, counter{}, 0, bootstraps)
 	members := n.Status().Config.ConfState()
-	scene.Get(disk.CreateSnapshot(1, &members, nil)) // a restart takes the members from it
+	scene.Get(disk.CreateSnapshot(1, &members, nil)) // a restarted node learns the membership from the snapshot
 	must(disk.Compact(1))
 
 	s.Scene(counting)
@@ -54,17 +54,19 @@ func playStart(s lang.Story) error {
 	return expect(replayed == want && resumed == want, "each entry counts once")
 }
 
-// counter is the state machine as it is found at a start.
+// counter is the scene's state machine, as the application finds it when it starts.
 type counter struct {
 	value   int
 	applied uint64
 }
 
-// countAndStop applies one Ready to a counter, and returns its new value.
+// countAndStop applies one Ready to the counter, stops the node, and returns the counter's new value.
 func countAndStop(s lang.Story, n node, frame string, before counter, sentence lang.Text) int {
 	defer n.Stop()
 	status := n.Status()
-	s.Show("%s %s Applied:%d %s", status.RaftState, raft.DescribeHardState(status.HardState), status.Applied, status.Config)
+	s.Show("%s %s Applied:%d %s",
+		status.RaftState, raft.DescribeHardState(status.HardState), status.Applied, status.Config)
+
 	rd := <-n.Ready()
 	value := before.value
 	for _, e := range rd.CommittedEntries {

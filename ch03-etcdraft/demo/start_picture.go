@@ -8,7 +8,8 @@ import (
 	"insideetcd/ch03-etcdraft/raft"
 )
 
-// finishDrawn is finish between two frames. The Ready brings the counter from before to value.
+// finishDrawn calls finish, and draws one frame before it and one after. Applying rd takes the counter from
+// before.value to value.
 func (n node) finishDrawn(s lang.Story, name string, rd raft.Ready, before counter, value int, sentence lang.Text) {
 	r := n.handling(rd, script.Parts(rd), 0)
 	if value != before.value {
@@ -21,6 +22,7 @@ func (n node) finishDrawn(s lang.Story, name string, rd raft.Ready, before count
 		sentence = appliesTwice.With(first, before.applied)
 	}
 	s.Draw(name, r, sentence)
+
 	n.finish(rd)
 	r = n.handling(raft.Ready{}, r.Ready, len(r.Ready))
 	r.MustSync = rd.MustSync

@@ -57,6 +57,7 @@ func playStorage(s lang.Story) error {
 		}
 	}
 	s.Draw("terms", withTerms(disk, 2, 3, 4), knowsOneTerm)
+
 	n := restart(config(disk))
 	defer n.Stop()
 	request := pb.Message{From: 2, Type: pb.MsgVote, Term: 3, LogTerm: 1, Index: 2}

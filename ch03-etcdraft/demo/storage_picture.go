@@ -9,7 +9,7 @@ import (
 	"insideetcd/ch03-etcdraft/raft"
 )
 
-// withTerms returns a storage, and what it says of the terms at these indexes.
+// withTerms returns a frame that shows disk, and the result of calling Term for each of the indexes.
 func withTerms(disk *raft.MemoryStorage, indexes ...uint64) script.Ruler {
 	r := script.RulerOf(disk)
 	r.Terms = map[uint64]string{}
@@ -27,7 +27,8 @@ func withTerms(disk *raft.MemoryStorage, indexes ...uint64) script.Ruler {
 	return r
 }
 
-// drawAnswer draws the Ready with the response to a candidate that lacks the entry of the dummy.
+// drawAnswer draws the Ready that responds to a candidate whose log lacks the compacted entry 3. Granting
+// the vote is shown as a violation.
 func drawAnswer(s lang.Story, disk *raft.MemoryStorage, rd raft.Ready) {
 	r := withTerms(disk, 3)
 	r.Ready = script.Parts(rd)

@@ -5,7 +5,8 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// Tour shows what the raft library asks of an application, and then an application that does it.
+// Tour shows what the raft library requires of an application, and then an application that meets those
+// requirements.
 var Tour = scene.Tour{
 	Chapter: "ch03-etcdraft",
 	Opening: lang.Text{

@@ -1,16 +1,17 @@
-// Package quorum answers two questions about a set of voters: up to which index does a majority
-// have the log, and has a majority granted its vote? In a joint configuration (Raft §6) two sets
-// must agree.
+// Package quorum answers two questions about a set of voters: how much of the log has a majority
+// stored, and has a majority voted for a candidate? In a joint configuration there are two sets of
+// voters, and each of them must agree (Raft §6).
 //
-// Example: five voters, and the index up to which each is known to have the log.
+// For example, here are five voters and the last index that each is known to have stored:
 //
 //	voter          1    2    3    4    5
 //	index          9    5    7    ?    8        ? = not known, counts as 0
 //	sorted         0    5    7    8    9
 //	                         ▲ three of five have at least 7: committed index 7
 //
-// The same with voter 4 at 9 gives 8. All functions depend only on their arguments; package tracker
-// has the votes and the indexes.
+// If voter 4 then acknowledged index 9, the committed index would become 8.
+//
+// The package keeps no state of its own. The votes and indexes are recorded by package tracker.
 package quorum
 
 import (
@@ -34,20 +35,20 @@ func (i Index) String() string {
 	return strconv.FormatUint(uint64(i), 10)
 }
 
-// AckedIndexer returns the index up to which the log of a voter is known to agree with the
-// leader's.
+// An AckedIndexer reports how much of the leader's log each voter has acknowledged.
 type AckedIndexer interface {
-	// AckedIndex returns false if nothing is known of the voter.
+	// AckedIndex returns the last index that the voter has acknowledged, or false if it is unknown.
 	AckedIndex(voterID uint64) (idx Index, found bool)
 }
 
-// VoteResult is what the votes cast so far decide.
+// VoteResult is the state of an election, given the votes cast so far.
 type VoteResult uint8
 
+// The possible states of an election.
 const (
-	VotePending VoteResult = 1 // the missing votes decide
-	VoteLost    VoteResult = 2 // even with all missing votes there is no majority
-	VoteWon     VoteResult = 3
+	VotePending VoteResult = 1 // the outcome depends on votes that have not arrived yet
+	VoteLost    VoteResult = 2 // a majority is impossible even if all remaining voters say yes
+	VoteWon     VoteResult = 3 // a majority has said yes
 )
 
 var voteResultNames = map[VoteResult]string{VotePending: "VotePending", VoteLost: "VoteLost", VoteWon: "VoteWon"}
@@ -60,14 +61,14 @@ func (v VoteResult) String() string {
 	return "VoteResult(" + strconv.Itoa(int(v)) + ")"
 }
 
-// MajorityConfig is a set of voters; more than half of them decide. The empty set agrees to
-// everything, so if one set of a JointConfig is empty, the other one decides.
+// A MajorityConfig is a set of voters that makes decisions by majority. An empty set agrees to
+// everything, so that a JointConfig with one empty half behaves just like its other half.
 type MajorityConfig map[uint64]struct{}
 
-// maxStackVoters is the number of voters up to which CommittedIndex does not allocate.
+// maxStackVoters is the largest number of voters that CommittedIndex handles without allocating.
 const maxStackVoters = 9
 
-// String shows the voters in ascending order: (1 2 3).
+// String lists the voters in ascending order, as in "(1 2 3)".
 func (c MajorityConfig) String() string {
 	words := make([]string, 0, len(c))
 	for _, id := range c.Slice() {
@@ -79,27 +80,31 @@ func (c MajorityConfig) String() string {
 // Slice returns the voters in ascending order.
 func (c MajorityConfig) Slice() []uint64 { return slices.Sorted(maps.Keys(c)) }
 
-// CommittedIndex returns the highest index that a majority is known to have.
+// CommittedIndex returns the highest index that a majority of the voters has acknowledged. For an
+// empty set it returns math.MaxUint64.
 func (c MajorityConfig) CommittedIndex(l AckedIndexer) Index {
 	if len(c) == 0 {
 		return math.MaxUint64
 	}
+
 	var array [maxStackVoters]Index
 	indexes := array[:0]
 	for id := range c {
 		index, _ := l.AckedIndex(id) // 0 if nothing is known
 		indexes = append(indexes, index)
 	}
+
 	slices.Sort(indexes)
 	return indexes[len(indexes)-c.majority()]
 }
 
-// VoteResult returns what votes decide: true means yes, false no, and no entry that the voter has
-// not answered. Votes of other nodes do not count.
+// VoteResult returns the state of an election. The map holds true for each node that has voted yes and
+// false for each that has voted no. Votes from nodes outside the set are ignored.
 func (c MajorityConfig) VoteResult(votes map[uint64]bool) VoteResult {
 	if len(c) == 0 {
 		return VoteWon
 	}
+
 	var yes, missing int
 	for id := range c {
 		switch vote, answered := votes[id]; {
@@ -109,6 +114,7 @@ func (c MajorityConfig) VoteResult(votes map[uint64]bool) VoteResult {
 			yes++
 		}
 	}
+
 	switch {
 	case yes >= c.majority():
 		return VoteWon
@@ -119,11 +125,11 @@ func (c MajorityConfig) VoteResult(votes map[uint64]bool) VoteResult {
 	}
 }
 
-// majority is the smallest number of voters that is more than half.
+// majority returns the smallest number of voters that is more than half of the set.
 func (c MajorityConfig) majority() int { return len(c)/2 + 1 }
 
-// Describe draws the index of each voter as a bar, e.g. of voters 1 to 3 with the indexes 100, 103
-// and an unknown one:
+// Describe returns a bar chart of the voters' acknowledged indexes, for debugging. Each bar has one x
+// for every voter that is further behind. In this example, the index of voter 3 is unknown:
 //
 //	     idx
 //	>    100    (id=1)
@@ -133,6 +139,7 @@ func (c MajorityConfig) Describe(l AckedIndexer) string {
 	if len(c) == 0 {
 		return "no voters"
 	}
+
 	ids := c.Slice()
 	index := func(id uint64) Index {
 		i, _ := l.AckedIndex(id)
@@ -154,11 +161,12 @@ func (c MajorityConfig) Describe(l AckedIndexer) string {
 	return b.String()
 }
 
-// JointConfig has the voters of a configuration: [0] is the incoming set, [1] the outgoing one. In
-// a joint configuration every decision needs a majority of each (Raft §6). Otherwise [1] is empty.
+// A JointConfig holds two sets of voters: the incoming set at index 0 and the outgoing set at index 1.
+// While the membership is changing, every decision needs a majority in each set (Raft §6). At other
+// times the outgoing set is empty.
 type JointConfig [2]MajorityConfig
 
-// String shows both sets, or one if the configuration is not joint: (1 2 3)&&(1 2).
+// String lists both sets, as in "(1 2 3)&&(1 2)", or only the first if the configuration is not joint.
 func (c JointConfig) String() string {
 	if len(c[1]) == 0 {
 		return c[0].String()
@@ -166,7 +174,7 @@ func (c JointConfig) String() string {
 	return c[0].String() + "&&" + c[1].String()
 }
 
-// IDs returns the voters of both sets.
+// IDs returns the union of the two sets.
 func (c JointConfig) IDs() map[uint64]struct{} {
 	ids := make(map[uint64]struct{}, len(c[0])+len(c[1]))
 	for _, half := range c {
@@ -177,19 +185,20 @@ func (c JointConfig) IDs() map[uint64]struct{} {
 	return ids
 }
 
-// Contains reports whether id is in one of the sets.
+// Contains reports whether id is in either set.
 func (c JointConfig) Contains(id uint64) bool {
 	_, in := c[0][id]
 	_, out := c[1][id]
 	return in || out
 }
 
-// CommittedIndex returns the highest index that majorities of both sets have.
+// CommittedIndex returns the highest index that a majority of each set has acknowledged.
 func (c JointConfig) CommittedIndex(l AckedIndexer) Index {
 	return min(c[0].CommittedIndex(l), c[1].CommittedIndex(l))
 }
 
-// VoteResult is won if both sets are won, and lost as soon as one is lost.
+// VoteResult returns the state of an election. It is won once it is won in both sets, and lost as
+// soon as it is lost in either.
 func (c JointConfig) VoteResult(votes map[uint64]bool) VoteResult {
 	in, out := c[0].VoteResult(votes), c[1].VoteResult(votes)
 	switch {

@@ -12,7 +12,7 @@ func isConfChange(e pb.Entry) bool {
 	return e.Type == pb.EntryConfChange || e.Type == pb.EntryConfChangeV2
 }
 
-// decodeConfChange returns the change in an entry of version 1 or 2.
+// decodeConfChange decodes a configuration change of either version, and returns it in version 2 form.
 func decodeConfChange(e pb.Entry) (pb.ConfChangeV2, error) {
 	var v2 pb.ConfChangeV2
 	var err error
@@ -29,9 +29,9 @@ func decodeConfChange(e pb.Entry) (pb.ConfChangeV2, error) {
 	return v2, nil
 }
 
-// checkConfChange checks a proposed change that would get this index. A change that is refused is
-// not an error: it becomes an empty entry with the same index, as in etcd 3.4, so that the other
-// entries of the proposal keep theirs.
+// checkConfChange validates e if it is a configuration change that is about to be appended at the
+// given index. As in etcd 3.4, a rejected change is not reported as an error. It is replaced with an
+// empty entry, so that the other entries in the proposal keep their indexes.
 func (r *raft) checkConfChange(e *pb.Entry, index uint64) {
 	if !isConfChange(*e) {
 		return
@@ -44,16 +44,18 @@ func (r *raft) checkConfChange(e *pb.Entry, index uint64) {
 	r.pendingConfIndex = index
 }
 
-// confChangeRefusal returns why the change in e must not be appended, or "".
+// confChangeRefusal returns the reason why the change in e must be rejected, or "" if it is acceptable.
 func (r *raft) confChangeRefusal(e pb.Entry) string {
 	if r.disableConfChangeValidation {
 		return ""
 	}
 	if r.pendingConfIndex > r.raftLog.applied {
-		// Two unapplied changes could make two majorities without a common member.
+		// With two changes pending, nodes could be two configurations apart, and their majorities
+		// might not overlap.
 		return fmt.Sprintf("another change may be pending at index %d, and only %d is applied",
 			r.pendingConfIndex, r.raftLog.applied)
 	}
+
 	cc, err := decodeConfChange(e)
 	if err != nil {
 		return err.Error() // no member could apply it
@@ -64,7 +66,7 @@ func (r *raft) confChangeRefusal(e pb.Entry) string {
 	return ""
 }
 
-// nextConfig computes the configuration after cc.
+// nextConfig returns the configuration that would result from applying cc.
 func (r *raft) nextConfig(cc pb.ConfChangeV2) (tracker.Config, tracker.ProgressMap, error) {
 	if cc.LeaveJoint() {
 		return r.changer().LeaveJoint()
@@ -75,14 +77,15 @@ func (r *raft) nextConfig(cc pb.ConfChangeV2) (tracker.Config, tracker.ProgressM
 	return r.changer().Simple(cc.Changes...)
 }
 
-// applyConfChange puts a committed change in force and returns the configuration after it. It
-// panics if the change is not possible: such a change is never committed.
+// applyConfChange makes a committed change take effect, and returns the new configuration. It panics
+// if the change is invalid, because the leader should never have appended such a change.
 func (r *raft) applyConfChange(cc pb.ConfChangeV2) pb.ConfState {
 	config, progress, err := r.nextConfig(cc)
 	if err != nil {
 		r.logger.Panicf("raft: node %x cannot apply the configuration change %q to %s: %v",
 			r.id, pb.ConfChangesToString(cc.Changes), r.prs.Config, err)
 	}
+
 	r.prs.SetMembers(config, progress)
 	r.logger.Infof("%x switched to configuration %s", r.id, config)
 	if r.state == StateLeader {
@@ -92,9 +95,9 @@ func (r *raft) applyConfChange(cc pb.ConfChangeV2) pb.ConfState {
 	return config.ConfState()
 }
 
-// adjustToMembers is called at the leader after a change of members. A smaller quorum may commit
-// entries and confirm reads that are waiting; new members are sent the log; a transfer to a member
-// that was removed ends.
+// adjustToMembers updates the leader after a membership change. It cancels a transfer whose target is
+// no longer a voter, and starts sending the log to new members. The quorum may have become smaller,
+// so it also checks whether any waiting entries or reads can now be committed or confirmed.
 func (r *raft) adjustToMembers() {
 	own := r.prs.Progress[r.id]
 	if (own == nil || own.IsLearner) && r.stepDownOnRemoval {
@@ -104,6 +107,7 @@ func (r *raft) adjustToMembers() {
 	if len(r.prs.Voters[0]) == 0 {
 		return
 	}
+
 	if target := r.prs.Progress[r.leadTransferee]; target == nil || target.IsLearner {
 		r.leadTransferee = None
 	}
@@ -112,12 +116,13 @@ func (r *raft) adjustToMembers() {
 	r.answerConfirmedReads()
 }
 
-// leaveJointIfDue proposes the end of a joint configuration with AutoLeave, once the change that
-// began it is applied here.
+// leaveJointIfDue appends the entry that ends a joint configuration, if the configuration has
+// AutoLeave set and the leader has applied the change that began it.
 func (r *raft) leaveJointIfDue() {
 	if r.state != StateLeader || !r.prs.AutoLeave || r.pendingConfIndex > r.raftLog.applied {
 		return
 	}
+
 	data, err := pb.ConfChangeV2{}.Marshal()
 	if err != nil {
 		r.logger.Panicf("%x: encode the change that leaves the joint configuration: %v", r.id, err)

@@ -11,101 +11,117 @@ import (
 	"insideetcd/ch01-intro/hop"
 )
 
-// None is the ID of no node: no leader known, no vote given. It is never the ID
-// of a member.
+// None stands in for a node ID when there is no leader or no vote. It is not a valid member ID.
 const None uint64 = 0
 
-// noLimit is the size limit in bytes that means none.
+// noLimit is a size limit that no size exceeds.
 const noLimit uint64 = math.MaxUint64
 
-// ReadOnlyOption says how a leader makes sure that it still leads before it answers a read.
+// ReadOnlyOption selects how a leader verifies that it is still the leader before it serves a read.
 type ReadOnlyOption int
 
 const (
-	// ReadOnlySafe sends a round of heartbeats for all waiting reads; a quorum has to answer.
+	// ReadOnlySafe sends a round of heartbeats and waits for a quorum to respond. It is the default.
 	ReadOnlySafe ReadOnlyOption = iota
-	// ReadOnlyLeaseBased relies on the clocks of the members, and needs CheckQuorum (Raft thesis
-	// §6.4.1).
+
+	// ReadOnlyLeaseBased skips that round if a quorum has responded recently. It is safe only if the
+	// members' clocks run at similar rates, and it requires CheckQuorum (Raft thesis §6.4.1).
 	ReadOnlyLeaseBased
 )
 
-// Config has the settings of a node. See book §3.1.1.
+// Config holds the settings of a node (book §3.1.1). ID, ElectionTick, HeartbeatTick, Storage and
+// MaxInflightMsgs are required. Timeouts are measured in ticks, that is, in calls to Tick.
 type Config struct {
-	// ID of the local node, never None.
+	// ID identifies this node within its cluster. It must not be 0.
 	ID uint64
 
-	// ElectionTick is the number of ticks without a leader after which a follower campaigns. The
-	// actual timeout is a random number from [ElectionTick, 2*ElectionTick-1], chosen at each
-	// change of role or term (Raft §5.2). It must exceed HeartbeatTick; ten times is usual.
+	// ElectionTick is the number of ticks that a follower waits to hear from a leader before it
+	// starts an election. The actual timeout is drawn at random from [ElectionTick, 2*ElectionTick)
+	// whenever the role or term changes (Raft §5.2). ElectionTick must be greater than
+	// HeartbeatTick, and is usually ten times as large.
 	ElectionTick int
-	// HeartbeatTick is the number of ticks between heartbeats of a leader; at least 1.
+
+	// HeartbeatTick is the number of ticks between a leader's heartbeats. It must be at least 1.
 	HeartbeatTick int
 
-	// Storage is what the application has persisted. Raft reads it, never writes it.
+	// Storage holds what the application has persisted. Raft only reads from it.
 	Storage Storage
-	// Applied is the index of the last entry that the application had applied when it restarts.
-	// Zero means not known: all committed entries after the snapshot are handed out again.
+
+	// Applied is the index of the last entry that the application applied before a restart. If it
+	// is zero, all committed entries after the snapshot are delivered again.
 	Applied uint64
 
-	// MaxSizePerMsg limits the encoded entries of one append message, in bytes. One entry is always
-	// sent: 0 means one entry in each message, MaxUint64 no limit.
+	// MaxSizePerMsg limits the encoded size of the entries in one append message, in bytes. The
+	// first entry is sent regardless of its size, so 0 means one entry per message. Use
+	// math.MaxUint64 for no limit.
 	MaxSizePerMsg uint64
-	// MaxCommittedSizePerReady limits the encoded entries in Ready.CommittedEntries, in bytes; 0
-	// means MaxSizePerMsg. There is always at least one entry.
+
+	// MaxCommittedSizePerReady limits the encoded size of Ready.CommittedEntries, in bytes. The
+	// first entry is included regardless of its size. If zero, MaxSizePerMsg is used.
 	MaxCommittedSizePerReady uint64
-	// MaxUncommittedEntriesSize limits the payload, in bytes of Data, that a leader has accepted
-	// and not yet handed out as committed. Proposals beyond it are dropped with ErrProposalDropped.
-	// 0 means no limit. If there are no such entries, one proposal of any size is accepted.
+
+	// MaxUncommittedEntriesSize limits how many bytes of proposed data a leader may hold that it has
+	// not yet delivered as committed. Further proposals fail with ErrProposalDropped. A leader that
+	// holds no such data accepts a proposal of any size. If zero, there is no limit.
 	MaxUncommittedEntriesSize uint64
-	// MaxInflightMsgs limits the append messages to one follower that have not been acknowledged;
+
+	// MaxInflightMsgs limits the number of unacknowledged append messages per follower. It must be
 	// at least 1.
 	MaxInflightMsgs int
 
-	// MaxInflightBytes limits the payload of those messages, in bytes; 0 means no limit.
+	// MaxInflightBytes limits the total size of the data in those messages. If zero, there is no
+	// limit. Otherwise it must be at least MaxSizePerMsg.
 	MaxInflightBytes uint64
 
-	// MaxBatchDelay limits how long a leading Node collects proposals while the members are busy with
-	// earlier ones; 0 means that it does not wait. (etcd has no such setting.)
+	// MaxBatchDelay limits how long a busy leader collects new proposals while its followers are
+	// still storing the previous batch. If zero, the leader never waits. It applies to Node but not
+	// to RawNode, and does not exist in etcd.
 	MaxBatchDelay time.Duration
 
-	// CheckQuorum makes a leader step down when a quorum has not answered within ElectionTick
-	// ticks, and a follower ignore candidates for ElectionTick ticks after each message of its
+	// CheckQuorum makes a leader step down if it has not heard from a quorum for ElectionTick ticks.
+	// It also makes a follower ignore candidates for ElectionTick ticks after each message from its
 	// leader.
 	CheckQuorum bool
-	// PreVote asks whether an election could be won before raising the term.
+
+	// PreVote makes a node ask whether it could win an election before it increments its term. This
+	// keeps a node that was cut off from deposing the leader when it returns (Raft thesis §9.6).
 	PreVote bool
-	// ReadOnlyOption must be ReadOnlySafe unless CheckQuorum is on.
+
+	// ReadOnlyOption selects how reads are confirmed. It must be ReadOnlySafe unless CheckQuorum is
+	// set.
 	ReadOnlyOption ReadOnlyOption
 
-	// Logger receives the log lines of the node; nil means slog.Default().
+	// Logger receives the node's log messages. If nil, they go to slog.Default.
 	Logger Logger
-	// DisableProposalForwarding makes a follower drop proposals instead of passing
-	// them to its leader.
+
+	// DisableProposalForwarding makes a follower drop proposals instead of forwarding them to its
+	// leader.
 	DisableProposalForwarding bool
-	// DisableConfChangeValidation turns off raft's checks of proposed configuration changes, for an
-	// application that has its own.
+
+	// DisableConfChangeValidation turns off raft's checks of proposed configuration changes. It is
+	// meant for applications that do their own checks.
 	DisableConfChangeValidation bool
-	// StepDownOnRemoval makes a leader step down as soon as it has applied the change that removes
-	// it or makes it a learner. Otherwise it leads until another node is elected.
+
+	// StepDownOnRemoval makes a leader step down as soon as it has applied a change that removes it
+	// or turns it into a learner. Otherwise it remains the leader until another node is elected.
 	StepDownOnRemoval bool
 
-	// OnContradiction is called when a Node ends because its leader contradicts its log; all
-	// methods of the Node return ErrStopped then. It must not block. If it is nil, the
-	// Contradiction ends the process as a panic.
+	// OnContradiction is called when a Node stops because its leader contradicts its log (see
+	// [Contradiction]). From then on the Node behaves as it does after Stop. The function must not
+	// block. If it is nil, the Node panics instead, and the process exits.
 	OnContradiction func(*Contradiction)
 
-	// Hop is called for the entries that a leader appends, and for changes of the node's role, term
-	// and vote. It may be nil.
+	// Hop is an optional tracing hook. It is called when a leader appends entries, counts an
+	// acknowledgment or confirms a read, and when the node's role, term or vote changes.
 	Hop hop.Hook
 
-	// RandIntn draws uniformly from [0, n) for the election timeout. nil means a source with a
-	// random seed; a simulator passes a seeded one, so that a run can be repeated. It is called by
-	// the goroutine that uses the node.
+	// RandIntn returns a random number in [0, n), which is used for the election timeout. If nil, a
+	// randomly seeded source is used. A simulator supplies its own to make runs repeatable.
 	RandIntn func(n int) int
 }
 
-// validate checks every field and fills in the defaults. With a bad Config, newRaft panics with
-// this text: the mistake is in the program, not in its input.
+// validate checks the settings and fills in the defaults. An invalid Config is a programming error,
+// so newRaft turns the error into a panic.
 func (c *Config) validate() error {
 	switch {
 	case c.ID == None:
@@ -123,6 +139,7 @@ func (c *Config) validate() error {
 	case c.ReadOnlyOption == ReadOnlyLeaseBased && !c.CheckQuorum:
 		return errors.New("lease-based reads are unsafe without Config.CheckQuorum")
 	}
+
 	if c.MaxUncommittedEntriesSize == 0 {
 		c.MaxUncommittedEntriesSize = noLimit
 	}
@@ -138,7 +155,8 @@ func (c *Config) validate() error {
 	return nil
 }
 
-// Logger receives the log lines of a node. Panicf must panic: raft must not continue after it.
+// Logger receives a node's log messages. Panicf must not return, because raft calls it when it
+// cannot safely continue.
 type Logger interface {
 	Debugf(format string, v ...any)
 	Infof(format string, v ...any)
@@ -147,7 +165,7 @@ type Logger interface {
 	Panicf(format string, v ...any)
 }
 
-// NewSlogLogger returns a Logger that writes to lg; nil means slog.Default().
+// NewSlogLogger returns a Logger that writes to lg, or to slog.Default if lg is nil.
 func NewSlogLogger(lg *slog.Logger) Logger {
 	if lg == nil {
 		lg = slog.Default()
@@ -155,7 +173,7 @@ func NewSlogLogger(lg *slog.Logger) Logger {
 	return slogLogger{lg}
 }
 
-// DiscardLogger writes nothing, but still panics. It is for tests and demonstrations.
+// DiscardLogger returns a Logger that writes nothing. Its Panicf method still panics.
 func DiscardLogger() Logger { return NewSlogLogger(slog.New(slog.DiscardHandler)) }
 
 // slogLogger writes to a *slog.Logger. A line is formatted only if its level is enabled.

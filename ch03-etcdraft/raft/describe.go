@@ -7,8 +7,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// DescribeHardState returns a line without a newline, as all Describe functions except
-// DescribeEntries and DescribeReady do.
+// DescribeHardState returns a one-line description of hs, for debugging.
 func DescribeHardState(hs pb.HardState) string {
 	if hs.Vote == None {
 		return fmt.Sprintf("Term:%d Commit:%d", hs.Term, hs.Commit)
@@ -16,25 +15,25 @@ func DescribeHardState(hs pb.HardState) string {
 	return fmt.Sprintf("Term:%d Vote:%d Commit:%d", hs.Term, hs.Vote, hs.Commit)
 }
 
-// DescribeSoftState shows leader and role.
+// DescribeSoftState returns a one-line description of ss, for debugging.
 func DescribeSoftState(ss SoftState) string {
 	return fmt.Sprintf("Lead:%d State:%s", ss.Lead, ss.RaftState)
 }
 
-// DescribeConfState shows the members by their role.
+// DescribeConfState returns a one-line description of cs, with the members grouped by role.
 func DescribeConfState(cs pb.ConfState) string {
 	return fmt.Sprintf("Voters:%v VotersOutgoing:%v Learners:%v LearnersNext:%v AutoLeave:%v",
 		cs.Voters, cs.VotersOutgoing, cs.Learners, cs.LearnersNext, cs.AutoLeave)
 }
 
-// DescribeSnapshot shows what s covers, not its data.
+// DescribeSnapshot returns a one-line description of s that omits its data.
 func DescribeSnapshot(s pb.Snapshot) string {
 	m := s.Metadata
 	return fmt.Sprintf("Index:%d Term:%d ConfState:%s", m.Index, m.Term, DescribeConfState(m.ConfState))
 }
 
-// DescribeEntry shows index, term, type and data of e: 3/t2 is the entry at index 3, of term 2.
-// Configuration changes are decoded.
+// DescribeEntry returns a one-line description of e. It begins with the index and the term, so "3/t2"
+// means index 3, term 2. Configuration changes are shown in decoded form.
 func DescribeEntry(e pb.Entry) string {
 	data := fmt.Sprintf("%q", e.Data)
 	if isConfChange(e) {
@@ -47,7 +46,7 @@ func DescribeEntry(e pb.Entry) string {
 	return strings.TrimRight(fmt.Sprintf("%d/t%d %s %s", e.Index, e.Term, e.Type, data), " ")
 }
 
-// DescribeEntries shows one entry in each line, with a newline at the end.
+// DescribeEntries describes each entry on a line of its own.
 func DescribeEntries(ents []pb.Entry) string {
 	var b strings.Builder
 	for _, e := range ents {
@@ -56,11 +55,12 @@ func DescribeEntries(ents []pb.Entry) string {
 	return b.String()
 }
 
-// DescribeMessage shows sender, receiver, type and contents of m. Log is the entry before those of an
-// append, or the last entry of a candidate.
+// DescribeMessage returns a one-line description of m. The "Log:" part identifies the entry that
+// precedes those in an append message, or the candidate's last entry in a vote request.
 func DescribeMessage(m pb.Message) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "S%d → S%d %s Term:%d", m.From, m.To, m.Type, m.Term)
+
 	switch {
 	case m.Type == pb.MsgApp || m.Type == pb.MsgVote || m.Type == pb.MsgPreVote:
 		fmt.Fprintf(&b, " Log:%d/t%d", m.Index, m.LogTerm)
@@ -73,6 +73,7 @@ func DescribeMessage(m pb.Message) string {
 	case m.Reject:
 		b.WriteString(" Rejected")
 	}
+
 	if m.Commit != 0 {
 		fmt.Fprintf(&b, " Commit:%d", m.Commit)
 	}
@@ -89,7 +90,7 @@ func DescribeMessage(m pb.Message) string {
 	return b.String()
 }
 
-// DescribeReady shows the parts of rd that are not empty.
+// DescribeReady returns a multi-line description of the parts of rd that are not empty.
 func DescribeReady(rd Ready) string {
 	var b strings.Builder
 	if rd.SoftState != nil {
@@ -116,6 +117,7 @@ func DescribeReady(rd Ready) string {
 			b.WriteString(DescribeMessage(m) + "\n")
 		}
 	}
+
 	if b.Len() == 0 {
 		return "<empty Ready>"
 	}

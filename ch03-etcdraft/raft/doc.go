@@ -1,6 +1,9 @@
-// Package raft is the Raft algorithm for production use, as a state machine. It opens no file,
-// sends no packet and starts no timer. The application calls it with three kinds of input, and does
-// what its one output says.
+// Package raft implements the Raft consensus algorithm, which keeps identical copies of a log on
+// several machines as long as a majority of them is running.
+//
+// The package is a state machine that does no I/O: it opens no files and sends no packets. The
+// application feeds it three kinds of input, and gets back a single kind of output, a [Ready], which
+// lists what the application has to save, send and apply.
 //
 //	            ┌────────────────────────────────────────────┐
 //	ticks   ──▶ │ raft      roles, terms, the handler table  │
@@ -11,71 +14,130 @@
 //	                     ▲                                            │
 //	                     └──────────────── Advance ◀──────────────────┘
 //
-// # Vocabulary
+// # Usage
 //
-// A log is a sequence of entries. Each has an index, from 1, and the term of the leader that
-// appended it. An entry is stable once it is in Storage and on a disk that survives a power
-// failure, committed once it can no longer be removed, and applied once the application has
-// executed it. Always applied ≤ committed ≤ last index.
+// Each member of a cluster runs one [Node]. To start a new cluster, call [StartNode] on every
+// member, with a different ID and the same list of peers:
 //
-// # The life of one proposal
+//	storage := raft.NewMemoryStorage()
+//	config := &raft.Config{
+//		ID:              1,
+//		ElectionTick:    10,
+//		HeartbeatTick:   1,
+//		Storage:         storage,
+//		MaxSizePerMsg:   1 << 20,
+//		MaxInflightMsgs: 256,
+//	}
+//	node := raft.StartNode(config, []raft.Peer{{ID: 1}, {ID: 2}, {ID: 3}})
 //
-//  1. Propose(data) reaches the leader's handler, which sets the term and the index of the entry
-//     and appends it to unstable (Raft §5.3).
-//  2. The next Ready has it in Entries. The application writes it to disk and into its Storage.
-//  3. The same Ready has it in Messages, for the followers. Their responses are passed to Step. Once
-//     a majority has the entry it is committed, and a Ready has it in CommittedEntries. With one
-//     voter that is the same Ready: this node is the majority, and the Ready tells it to write the
-//     entry.
-//  4. The application applies it and calls Advance. unstable drops the entry, which is read from
-//     Storage from now on.
+// The application then runs a loop like the following, which leaves out error handling. The disk
+// (a [Log]), the network and the state machine are the application's own.
 //
-// # The order that an application must keep
+//	ticker := time.NewTicker(100 * time.Millisecond)
+//	for {
+//		select {
+//		case <-ticker.C:
+//			node.Tick()
+//		case rd := <-node.Ready():
+//			raft.SaveReady(rd, disk, storage)
+//			network.Send(rd.Messages)
+//			if !raft.IsEmptySnap(rd.Snapshot) {
+//				state.Restore(rd.Snapshot.Data)
+//			}
+//			for _, e := range rd.CommittedEntries {
+//				if e.Type == raftpb.EntryConfChange {
+//					var cc raftpb.ConfChange
+//					cc.Unmarshal(e.Data)
+//					confState = node.ApplyConfChange(cc)
+//				} else if len(e.Data) > 0 { // raft appends empty entries of its own
+//					state.Apply(e.Data)
+//				}
+//			}
+//			node.Advance()
+//		}
+//	}
 //
-//	 1  persist Snapshot
-//	 2  persist Entries, then HardState     one fsync if MustSync
-//	─────────────────────── everything above is on disk ───────────────────
-//	 3  send Messages                       a leader MAY send beside 1 and 2
-//	 4  apply Snapshot, then CommittedEntries, and answer clients
-//	 5  Advance
+// Other goroutines call the remaining methods:
 //
-// Planner (plan.go) sorts a Ready by these rules, for the server and for the simulator.
+//   - Pass every message from another member to Node.Step. The network may lose, repeat and reorder
+//     messages. After sending a MsgSnap, report the outcome with Node.ReportSnapshot.
+//   - To write, call Node.Propose on any member, and wait for the data to appear in
+//     CommittedEntries. A proposal can be lost without notice, so include a request ID in the data
+//     and use a timeout.
+//   - To read without the risk of stale data, call Node.ReadIndex, wait for its [ReadState], and
+//     then wait until the index in it has been applied.
+//   - To add or remove a member, call Node.ProposeConfChange. Start a new member with [RestartNode]
+//     and an empty storage. Never reuse the ID of a removed member.
+//   - To keep the log from growing forever, periodically call [MemoryStorage.CreateSnapshot] with
+//     the application's state and the latest confState, save the snapshot to disk, and call
+//     [MemoryStorage.Compact].
 //
-//   - Snapshot and Entries MUST be on disk BEFORE a HardState whose Commit covers them, or together
-//     with it. Otherwise a crash between them leaves a commit index beyond the end of the log, and
-//     the node refuses to start.
-//   - Entries and HardState MUST be on disk BEFORE any of CommittedEntries is applied or a client
-//     is answered: the same Ready may have an entry in both lists. A single voter that answers
-//     first loses acknowledged writes in a power failure.
-//   - Messages MUST be sent AFTER Entries and HardState are on disk, because a vote or an
-//     acknowledgement is a promise. Messages without a promise of this node may be sent during its
-//     fsync: what a leader sends (Raft thesis §10.2.1), heartbeats, reads. This does not hold for a
-//     Ready that changes Term or Vote, because the election may not be on disk yet. More such
-//     messages come while the disk writes (early_ready.go).
-//   - Advance MUST come AFTER ApplyConfChange for each configuration change among CommittedEntries:
-//     from then on raft counts what it has handed out as applied, and may campaign again. An apply
-//     goroutine MAY still be working on ordinary entries when Advance is called.
+// To restart a member, load its snapshot, entries and HardState from disk into a [MemoryStorage],
+// restore the state machine from the snapshot, and call [RestartNode]. Package raftexample is a
+// complete key-value server built in this way, and package raftpb defines the entries and messages.
 //
-// # Who owns what
+// # The life of a proposal
 //
-// raft and RawNode have no lock: only one goroutine may use them at a time. Node is a RawNode with
-// a goroutine that owns it. Its methods talk to that goroutine over channels and may be called from
-// any goroutine. The slices in a Ready are for reading: raft writes to none of them again, except
-// to Messages after Advance, and the application must not. The data of a proposal is kept, not
-// copied.
+// The log is a sequence of entries. Each entry has an index, starting at 1, and carries the term of
+// the leader that appended it. An entry is stable once it is both on disk and in [Storage]. It is
+// committed once no future leader can remove it, and applied once the application has executed it.
 //
-// # Where to start reading
+//  1. A proposal reaches the leader, which gives the entry a term and an index and appends it to
+//     the unstable part of its log (Raft §5.3).
+//  2. The entry appears in the Entries of the next Ready. The application writes it to disk and to
+//     its Storage.
+//  3. The Messages of the same Ready carry the entry to the followers, whose responses come back
+//     through Step. Once a majority has stored the entry, it is committed and appears in the
+//     CommittedEntries of a Ready. In a cluster with a single voter, that is the very Ready that
+//     asks the application to write the entry.
+//  4. The application applies the entry. After each Ready it calls Advance, which lets raft drop
+//     the entries that have been saved and read them from Storage from then on.
 //
-// The example shows the loop of an application. Ready (ready.go) is the output, Planner (plan.go)
-// its order, Config (config.go) the settings; then the log: storage.go, unstable.go, raftlog.go;
-// raft.go and handlers.go; then the rules of the paper in election.go, replicate.go, follow.go,
-// readonly.go, transfer.go and confchange.go; then rawnode.go, early_ready.go (messages that leave
-// while the disk writes), and node.go last. status.go and describe.go show the state,
-// fast_batch.go joins proposals, and limit_messages.go finds malformed messages: these may be skipped.
-// Package quorum counts majorities, tracker keeps what a leader knows of its members, and
-// confchange computes changes of the members.
+// # Handling a Ready
 //
-// Sources: Ongaro and Ousterhout, "In Search of an Understandable Consensus
-// Algorithm" (Raft §n); Ongaro's dissertation (Raft thesis §n); names and
-// behaviour follow etcd 3.4.
+// The simplest safe order is this one:
+//
+//  1. Save Snapshot.
+//  2. Save Entries and then HardState, and fsync them if MustSync is set.
+//  3. Send Messages.
+//  4. Apply Snapshot and then CommittedEntries, and respond to clients.
+//  5. Call Advance.
+//
+// A faster application overlaps some of these steps. It has to obey the following rules; [Planner]
+// works out what they allow for a given Ready.
+//
+//   - Snapshot and Entries must reach the disk no later than a HardState whose Commit covers them.
+//     Otherwise a crash between the writes leaves a commit index beyond the end of the log, and the
+//     node refuses to start.
+//   - A committed entry must be on disk before it is applied or a client is told about it, and the
+//     same Ready may list an entry in both Entries and CommittedEntries. A single voter that
+//     responded first would lose acknowledged writes in a power failure.
+//   - A vote or an acknowledgment is a promise, so it must not be sent until Entries and HardState
+//     are on disk. Messages that promise nothing may be sent during the fsync. These are
+//     heartbeats, reads, and everything that a leader sends (Raft thesis §10.2.1). The exception is
+//     a Ready that changes Term or Vote, whose messages all have to wait, because they rest on an
+//     election that is not on disk yet.
+//   - ApplyConfChange must be called for every configuration change in CommittedEntries before
+//     Advance is called, because raft then considers those entries applied and may start an
+//     election. Another goroutine may still be applying ordinary entries at that point.
+//
+// # Concurrency
+//
+// A [RawNode] has no locks, so only one goroutine may use it at a time. A [Node] wraps a RawNode in
+// a goroutine, and its methods are safe for concurrent use.
+//
+// The application must not modify the slices in a Ready. It may keep them, except for Messages,
+// whose array is reused after Advance. Raft keeps the data of a proposal without copying it.
+//
+// # Reading the source
+//
+// Start with the interface in ready.go, plan.go and config.go, and continue with the log in
+// storage.go, unstable.go and raftlog.go. The state machine is in raft.go, and handlers.go routes
+// each message to one of the rules in election.go, replicate.go, follow.go, readonly.go,
+// transfer.go and confchange.go. Read rawnode.go, early_ready.go and node.go last. The remaining
+// files can be skipped. Three other packages help: quorum counts majorities, tracker records what a
+// leader knows about each member, and confchange computes membership changes.
+//
+// "Raft §n" refers to Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm",
+// and "Raft thesis §n" to Ongaro's dissertation. Names and behavior follow etcd 3.4.
 package raft

@@ -5,43 +5,48 @@ import (
 	"insideetcd/ch03-etcdraft/tracker"
 )
 
-// While the application writes a Ready to disk, the node continues to handle messages and ticks.
-// The messages that it sends during this time are of two kinds.
+// While the application is writing a Ready to disk, the node keeps handling messages and ticks, and
+// so keeps producing output. Some of that output has to wait for the write, but most of it does not.
 //
 //	Ready ──────────── the disk writes ────────────▶ Advance ── next Ready
 //	        │            │             │                          │
-//	        EarlyReady   EarlyReady    EarlyReady                 votes, acknowledgements
-//	        heartbeats and their responses, reads, a leader's entries, who leads
+//	        EarlyReady   EarlyReady    EarlyReady                 votes, acknowledgments
+//	        heartbeats and their responses, reads, a leader's entries, leader changes
 //
-// The first kind does not depend on this node's disk, and is offered at once in an early Ready. So
-// a member with a slow disk still answers heartbeats, a leader with a slow disk stays leader, and
-// the other members commit entries without waiting for it. If the application does not call
-// EarlyReady, these messages are in the next Ready.
+// Output that does not depend on this node's disk is offered immediately, in an early Ready. As a
+// result, a follower with a slow disk still responds to heartbeats, and a leader with a slow disk
+// remains the leader while the other members commit entries without it. If the application does not
+// ask for early Readies, their contents are included in the next regular Ready.
 
-// isPromise reports whether a message promises something that this node must still know after a
-// crash. A vote request is one: it describes the node's log. If a crash shortened that log, votes
-// for it might still be counted after the restart, in the same term. (etcd 3.6 sends it at once.)
+// isPromise reports whether m asserts something that must still be true after this node crashes.
+//
+// That includes a vote request, because it describes the candidate's log. If the candidate crashed
+// and lost the end of that log, it might still count votes that were granted on the strength of the
+// lost entries. (etcd 3.6 sends vote requests without waiting.)
 func isPromise(m pb.Message) bool {
-	return m.Type == pb.MsgAppResp || m.Type == pb.MsgVote || m.Type == pb.MsgVoteResp || m.Type == pb.MsgPreVoteResp
+	return m.Type == pb.MsgAppResp || m.Type == pb.MsgVote ||
+		m.Type == pb.MsgVoteResp || m.Type == pb.MsgPreVoteResp
 }
 
-// maySendEarly reports whether m may be sent while the disk writes an earlier Ready. A leader that
-// is the only voter may still be writing its own vote, and sends nothing early.
+// maySendEarly reports whether m may be sent while an earlier Ready is still being written. A leader
+// that is the only voter sends nothing early, because the vote that elected it may not be on disk yet.
 func (r *raft) maySendEarly(m pb.Message) bool {
 	ownVoteOnly := r.state == StateLeader && r.isOnlyVoter()
 	return !isPromise(m) && !ownVoteOnly
 }
 
-// diskLags reports whether this leader's disk still lacks entries that a majority had written at
-// the last check of the quorum. It MUST be called once at each check.
+// diskLags reports whether the leader's own disk still lacks entries that were already committed at
+// the previous quorum check. It also records the current commit index for next time, so it must be
+// called exactly once per check.
 func (r *raft) diskLags() bool {
 	lacks := r.raftLog.stableIndex() < r.written && !r.isOnlyVoter()
 	r.written = r.raftLog.committed
 	return lacks
 }
 
-// mostAdvanced returns the other voter with the longest log, among those that have answered since
-// the last check of the quorum. A member that does not answer could not take over.
+// mostAdvanced returns the best target for a leadership transfer, or None if there is none. It picks
+// the voter with the longest log among the other voters that have responded since the last quorum
+// check.
 func (r *raft) mostAdvanced() (best uint64) {
 	most := uint64(0)
 	r.prs.Visit(func(id uint64, pr *tracker.Progress) {
@@ -58,8 +63,8 @@ func (rn *RawNode) HasEarlyReady() bool {
 	return rn.handedOut && (len(r.msgs) > 0 || len(r.readStates) > 0 || r.softState() != rn.prevSoftSt)
 }
 
-// EarlyReady returns what need not wait for the Advance of the last Ready: a Ready with SoftState,
-// ReadStates and Messages only. It needs no Advance.
+// EarlyReady returns the output that does not have to wait for the last Ready to be saved. The result
+// contains only SoftState, ReadStates and Messages, and needs no Advance.
 func (rn *RawNode) EarlyReady() Ready {
 	rd := rn.peekEarlyReady()
 	rn.acceptEarlyReady(rd)
@@ -77,8 +82,7 @@ func (rn *RawNode) acceptEarlyReady(rd Ready) {
 	rn.raft.readStates, rn.raft.msgs = nil, nil
 }
 
-// releaseMessages makes the messages that had to wait for the disk ready to be sent, after those
-// that did not have to wait.
+// releaseMessages moves the messages that were waiting for the disk to the end of the outgoing queue.
 func (r *raft) releaseMessages() {
 	if len(r.msgs) == 0 {
 		r.msgs, r.msgsAfterAppend = r.msgsAfterAppend, r.msgs

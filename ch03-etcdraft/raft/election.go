@@ -8,8 +8,9 @@ import (
 	"insideetcd/ch03-etcdraft/tracker"
 )
 
-// CampaignType is the reason of a campaign. Only campaignTransfer is sent, as the Context of a vote
-// request: such a request may depose a working leader, because that leader has asked for it.
+// CampaignType distinguishes a pre-vote, an ordinary election, and an election that is part of a
+// leadership transfer. The vote requests of a transfer carry their type in Context, which tells the
+// voters that the current leader has asked to be replaced.
 type CampaignType string
 
 const (
@@ -18,7 +19,7 @@ const (
 	campaignTransfer    CampaignType = "CampaignTransfer"
 )
 
-// handleHup starts an election, if this node may campaign.
+// handleHup starts an election, or a pre-vote if those are enabled.
 func (r *raft) handleHup(pb.Message) error {
 	if r.preVote {
 		r.hup(campaignPreElection)
@@ -28,14 +29,16 @@ func (r *raft) handleHup(pb.Message) error {
 	return nil
 }
 
-// handleTimeoutNow starts an election without a pre-vote: the leader wants this node to take over.
+// handleTimeoutNow starts an election at the leader's request. It skips the pre-vote, because the
+// leader wants this node to take over.
 func (r *raft) handleTimeoutNow(m pb.Message) error {
 	r.logger.Infof("%x was asked to take over from %x at term %d", r.id, m.From, r.Term)
 	r.hup(campaignTransfer)
 	return nil
 }
 
-// hup starts every campaign, after the checks that all campaigns need.
+// hup starts a campaign of type t, unless the node is already the leader or is not allowed to
+// campaign at the moment.
 func (r *raft) hup(t CampaignType) {
 	if r.state == StateLeader {
 		return
@@ -45,8 +48,8 @@ func (r *raft) hup(t CampaignType) {
 		return
 	}
 	if i := r.unappliedConfChange(); i != 0 {
-		// The change at i is in force at the nodes that have applied it and not here. So this node
-		// would count a majority of the wrong members.
+		// Other nodes may already have applied the change. If this node campaigned now, it would
+		// count its majority among the wrong set of members.
 		r.logger.Infof("%x does not campaign at term %d: the configuration change at index %d is not applied yet",
 			r.id, r.Term, i)
 		return
@@ -54,9 +57,9 @@ func (r *raft) hup(t CampaignType) {
 	r.campaign(t)
 }
 
-// unappliedConfChange returns the index of a configuration change, of either version, that is
-// committed but not applied, or 0. A change that the application is still applying counts as not
-// applied. Entries that it has compacted are applied, even if Advance was not called yet.
+// unappliedConfChange returns the index of the first configuration change that is committed but not
+// yet applied, or 0 if there is none. An entry counts as applied only after Advance, or once the
+// application has compacted it.
 func (r *raft) unappliedConfChange() (index uint64) {
 	l := r.raftLog
 	note := func(e pb.Entry) bool {
@@ -65,19 +68,23 @@ func (r *raft) unappliedConfChange() (index uint64) {
 		}
 		return index == 0
 	}
+
 	from := max(l.applied+1, l.firstIndex())
 	err := l.scan(from, l.committed+1, note)
-	for errors.Is(err, ErrCompacted) && l.firstIndex() > from { // the application may compact at the same time
+	for errors.Is(err, ErrCompacted) && l.firstIndex() > from {
+		// The application compacted the log during the scan. Start again at the new first index.
 		from = l.firstIndex()
 		err = l.scan(from, l.committed+1, note)
 	}
+
 	if err != nil {
 		r.logger.Panicf("%x: look for unapplied configuration changes: %v", r.id, err)
 	}
 	return index
 }
 
-// campaign asks all voters for their vote, its own first (Raft §5.2).
+// campaign makes the node a candidate or a pre-candidate, and asks every voter for its vote (Raft
+// §5.2).
 func (r *raft) campaign(t CampaignType) {
 	request := pb.Message{Type: pb.MsgVote}
 	if t == campaignPreElection {
@@ -91,11 +98,13 @@ func (r *raft) campaign(t CampaignType) {
 		request.Context = []byte(t)
 	}
 	request.Index, request.LogTerm = r.raftLog.lastIndex(), r.raftLog.lastTerm()
-	// The node counts its own vote before it is on disk. That is safe: messages that follow from it
-	// are sent AFTER the HardState of the same Ready is on disk.
+
+	// The node counts its own vote before the vote is on disk. That is safe because any messages
+	// that result from it are sent only after the HardState in the same Ready has been saved.
 	if r.countVote(r.id, true) != quorum.VotePending {
 		return
 	}
+
 	for _, id := range r.prs.VoterNodes() {
 		if id != r.id {
 			request.To = id
@@ -104,31 +113,37 @@ func (r *raft) campaign(t CampaignType) {
 	}
 }
 
-// handleVote answers a candidate or a pre-candidate. The rules are those of Raft §5.2 and §5.4.1:
-// one vote in a term, and only for a node whose log is up to date.
+// handleVote responds to a vote or pre-vote request. A node votes for at most one candidate per term,
+// and only if the candidate's log is at least as up to date as its own (Raft §5.2, §5.4.1).
 //
-// A learner votes, too. It may already be a voter, by a change that it has not applied yet. If the
-// others need its vote for a majority and it refuses, there is never a leader again, and it never
-// receives that change.
+// Learners vote too, because a learner may have been promoted by a change that it has not applied
+// yet. If it refused and the others needed its vote for a majority, no leader could be elected, and
+// so it would never learn of its promotion.
 func (r *raft) handleVote(m pb.Message) error {
+	// The node is free to vote if it is repeating its earlier vote, if it has neither voted nor seen
+	// a leader in this term, or if this is a pre-vote for a future term.
 	free := r.Vote == m.From || (r.Vote == None && r.lead == None) ||
 		(m.Type == pb.MsgPreVote && m.Term > r.Term)
 	response := pb.Message{To: m.From, Type: pb.MsgVoteResp}
 	if m.Type == pb.MsgPreVote {
 		response.Type = pb.MsgPreVoteResp
 	}
+
 	if !free || !r.raftLog.isUpToDate(m.Index, m.LogTerm) {
 		r.logger.Infof("%x [last index: %d, last term: %d, vote: %x, leader: %x] refuses %s of term %d from %x [last index: %d, last term: %d] at term %d",
-			r.id, r.raftLog.lastIndex(), r.raftLog.lastTerm(), r.Vote, r.lead, m.Type, m.Term, m.From, m.Index, m.LogTerm, r.Term)
+			r.id, r.raftLog.lastIndex(), r.raftLog.lastTerm(), r.Vote, r.lead,
+			m.Type, m.Term, m.From, m.Index, m.LogTerm, r.Term)
 		response.Reject = true
 		r.send(response)
 		return nil
 	}
+
 	r.logger.Infof("%x grants %s of term %d from %x [last index: %d, last term: %d] at term %d",
 		r.id, m.Type, m.Term, m.From, m.Index, m.LogTerm, r.Term)
-	// A granted pre-vote has the term of the request. With this node's own term it would count as
-	// outdated, and no pre-candidate would ever win. A refusal has this node's term, which the
-	// candidate may not know.
+
+	// A granted pre-vote carries the term of the request. If it carried this node's own term, the
+	// pre-candidate would discard it as stale and could never win. A rejection does carry this
+	// node's term, which the candidate may not know yet.
 	response.Term = m.Term
 	r.send(response)
 	if m.Type == pb.MsgVote {
@@ -138,7 +153,8 @@ func (r *raft) handleVote(m pb.Message) error {
 	return nil
 }
 
-// handleVoteResp counts a vote. A granted pre-vote of an earlier term is ignored.
+// handleVoteResp counts a vote or a pre-vote. It ignores pre-votes granted for any term other than
+// the next one, which are left over from an earlier campaign.
 func (r *raft) handleVoteResp(m pb.Message) error {
 	if m.Type == pb.MsgPreVoteResp && !m.Reject && m.Term != r.Term+1 {
 		return nil
@@ -147,11 +163,13 @@ func (r *raft) handleVoteResp(m pb.Message) error {
 	return nil
 }
 
-// countVote records a vote and acts as soon as the election is decided.
+// countVote records a vote and returns the state of the election. If that vote decides the election,
+// the node moves on to its next role.
 func (r *raft) countVote(from uint64, granted bool) quorum.VoteResult {
 	r.prs.RecordVote(from, granted)
 	yes, no, result := r.prs.TallyVotes()
 	r.logger.Infof("%x has %d votes and %d refusals at term %d: %s", r.id, yes, no, r.Term, result)
+
 	switch {
 	case result == quorum.VoteWon && r.state == StatePreCandidate:
 		r.campaign(campaignElection)
@@ -165,9 +183,9 @@ func (r *raft) countVote(from uint64, granted bool) quorum.VoteResult {
 	return result
 }
 
-// handleCheckQuorum makes a leader step down that a majority no longer answers: another node may
-// lead already, and its clients should look for that one (Raft thesis §6.2). A leader whose disk is
-// stuck hands over to a member whose disk works.
+// handleCheckQuorum makes the leader step down if it has not heard from a majority since the last
+// check. Another leader may have been elected by now, and clients should go and find it (Raft thesis
+// §6.2). A leader that still has a quorum but whose own disk is stuck transfers its leadership.
 func (r *raft) handleCheckQuorum(pb.Message) error {
 	if pr := r.prs.Progress[r.id]; pr != nil {
 		pr.RecentActive = true
@@ -177,11 +195,13 @@ func (r *raft) handleCheckQuorum(pb.Message) error {
 		r.becomeFollower(r.Term, None)
 		return nil
 	}
+
 	if r.diskLags() {
 		r.logger.Warningf("%x should not lead at term %d: its disk is more than an election timeout behind the majority",
 			r.id, r.Term)
 		_ = r.handleTransferLeader(pb.Message{From: r.mostAdvanced()}) // never fails
 	}
+
 	r.prs.Visit(func(id uint64, pr *tracker.Progress) { pr.RecentActive = id == r.id })
 	return nil
 }

@@ -9,8 +9,8 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// The loop of an application, for a cluster of one member: persist, send, apply, advance. A real
-// application writes to a disk (SaveReady) and calls Tick from a timer; see package raftexample.
+// This example runs a cluster with a single member, and shows how to handle a Ready: save, send, apply,
+// advance. A real application also writes to disk and calls Tick from a timer; see package raftexample.
 func Example() {
 	ctx := context.Background()
 	storage := raft.NewMemoryStorage()
@@ -52,6 +52,8 @@ func Example() {
 	// apply 2/t2 EntryNormal ""
 	// apply 3/t2 EntryNormal "hello"
 }
+
+// exampleConfig returns the configuration that the examples use for the member with the given ID.
 func exampleConfig(id uint64, storage raft.Storage) *raft.Config {
 	return &raft.Config{
 		ID:              id,

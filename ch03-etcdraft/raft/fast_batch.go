@@ -9,42 +9,45 @@ import (
 	"insideetcd/ch03-etcdraft/tracker"
 )
 
-// batch collects the proposals of a Node, and passes them to raft as one message. A cluster pays
-// for each message and each sync, and hardly for each entry in them: a follower forwards a batch in
-// one message, and a leader sends it in one append. (etcd sends each proposal alone.)
+// batch collects a Node's proposals and passes them to raft as a single message. The cost of
+// replication depends mostly on the number of messages and fsyncs, and very little on the number of
+// entries in each. A follower forwards a whole batch in one message, and a leader sends it out in one
+// append. (etcd sends each proposal separately.)
 //
-// A busy leader lets the next batch wait until the members have the last one. So batches grow with
-// the load. Without load nothing waits.
+// A busy leader holds the next batch back until its followers have stored the previous one, so
+// batches grow with the load. When the load is light, nothing waits.
 //
-//	come           a … h    i  j  k
-//	passed on     [a … h]            [i j k]
-//	acknowledged                  a … h
+//	proposed        a … h    i  j  k
+//	passed to raft [a … h]            [i j k]
+//	acknowledged                   a … h
 //
-// Invariants
-//  1. Proposals reach raft in the order in which they came, and each gets its batch's outcome.
-//  2. None waits longer than maxDelay: a distant or missing quorum does not stop the pipeline.
+// Invariants:
+//  1. Proposals reach raft in the order in which they arrived, and each gets its batch's result.
+//  2. No proposal is held back for longer than maxDelay, even if the quorum is slow or missing.
 type batch struct {
 	raft     *raft
 	maxDelay time.Duration
 
 	proposals []*proposal
-	entries   []pb.Entry  // of the proposals
-	bytes     uint64      // of their data
+	entries   []pb.Entry  // the entries of all the proposals
+	bytes     uint64      // the total size of the data in entries
 	timer     *time.Timer // nil until the batch has to wait
 
-	prev, last uint64 // the last batch is the entries after prev, up to last
-	busyFor    int    // batches
+	prev, last uint64 // the previous batch was appended at the indexes in (prev, last]
+	busyFor    int    // for how many more batches the leader counts as busy
 }
 
-// A leader is busy if one of its last busyBatches batches had at least busyEntries entries. With
-// fewer proposals, waiting would collect too little to be worth its time.
+// A leader counts as busy if one of its last busyBatches batches had at least busyEntries entries.
+// Under a lighter load, waiting would collect too few proposals to make up for the delay.
 const (
 	busyBatches = 8
 	busyEntries = 8
 )
 
-// add takes a proposal. It is passed on alone if it might exceed the limit on uncommitted bytes, if
-// raft has to check it (its term, its kind), or if a trace has to say which member forwarded it.
+// add adds a proposal to the batch. Some proposals are passed to raft on their own instead, so that
+// their fate does not affect the others: those that might exceed the limit on uncommitted data, and
+// those that raft has to validate. When tracing is on, so are forwarded proposals, because a batch
+// does not record where its entries came from.
 func (b *batch) add(p *proposal) {
 	size := payload(p.m.Entries)
 	if size > 0 && b.raft.uncommittedSize+b.bytes+size > b.raft.maxUncommittedSize {
@@ -52,12 +55,14 @@ func (b *batch) add(p *proposal) {
 		p.result <- b.proposeEach(p.m)
 		return
 	}
+
 	needsCheck := p.m.Term != 0 || len(p.m.Entries) == 0 || slices.ContainsFunc(p.m.Entries, isConfChange)
 	if needsCheck || (p.m.From != None && b.raft.hop != nil) {
 		b.propose()
 		p.result <- b.raft.Step(p.m)
 		return
 	}
+
 	b.proposals = append(b.proposals, p)
 	b.entries = append(b.entries, p.m.Entries...)
 	b.bytes += size
@@ -77,8 +82,8 @@ func (b *batch) proposeEach(m pb.Message) (err error) {
 	return err
 }
 
-// proposeIfDue passes the batch on, unless it has to wait. Then the caller MUST call propose when
-// the returned channel is ready; otherwise that is nil.
+// proposeIfDue passes the batch to raft and returns nil, unless the batch should wait. In that case it
+// returns a timer channel, and the caller must call propose when the timer fires.
 func (b *batch) proposeIfDue() <-chan time.Time {
 	if len(b.proposals) == 0 || !b.mustWait() {
 		b.propose()
@@ -90,13 +95,15 @@ func (b *batch) proposeIfDue() <-chan time.Time {
 	return b.timer.C
 }
 
-// mustWait reports whether a member is still working on the last batch. One that lacks earlier
-// entries too is slow or down, and is not waited for. A single voter's batches grow anyway,
-// while its disk writes.
+// mustWait reports whether a busy leader should hold the batch back, because the previous batch is
+// not committed yet or some member is still storing it. The leader does not wait for a member that
+// lacks even older entries, since that member is slow or down. A single voter never waits, because
+// its proposals pile up anyway while it writes to disk.
 func (b *batch) mustWait() bool {
 	if b.busyFor == 0 || b.maxDelay == 0 || b.raft.state != StateLeader || b.raft.isOnlyVoter() {
 		return false
 	}
+
 	wait := b.raft.raftLog.committed < b.last
 	b.raft.prs.Visit(func(_ uint64, pr *tracker.Progress) {
 		wait = wait || b.prev <= pr.Match && pr.Match < b.last
@@ -104,11 +111,12 @@ func (b *batch) mustWait() bool {
 	return wait
 }
 
-// propose passes the batch on, if there is one.
+// propose passes the batch to raft, reports the result to each proposer, and starts a new batch.
 func (b *batch) propose() {
 	if len(b.proposals) == 0 {
 		return
 	}
+
 	l := b.raft.raftLog
 	b.prev = l.lastIndex()
 	err := b.raft.Step(pb.Message{Type: pb.MsgProp, Entries: b.entries})
@@ -117,9 +125,11 @@ func (b *batch) propose() {
 	if len(b.entries) >= busyEntries {
 		b.busyFor = busyBatches
 	}
+
 	for _, p := range b.proposals {
 		p.result <- err
 	}
+
 	clear(b.proposals)
 	clear(b.entries) // raft has copied them
 	b.proposals, b.entries = b.proposals[:0], b.entries[:0]

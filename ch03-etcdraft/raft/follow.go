@@ -9,29 +9,34 @@ import (
 	"insideetcd/ch03-etcdraft/tracker"
 )
 
-// This file is the follower's half of replication (Raft §5.3, §7).
+// This file contains the follower's side of log replication (Raft §5.3, §7).
 
-// heardFromLeader records that m.From leads this term, and resets the election timer.
+// heardFromLeader records that m.From is the leader of this term, and resets the election timer.
 func (r *raft) heardFromLeader(m pb.Message) {
 	r.electionElapsed = 0
 	r.lead = m.From
 }
 
-// handleAppendEntries appends the entries of m if the log agrees with the leader's before them.
+// handleAppendEntries appends the entries in m, provided that the log contains the entry that
+// precedes them, which m.Index and m.LogTerm identify. Otherwise it rejects the message.
 func (r *raft) handleAppendEntries(m pb.Message) error {
 	r.heardFromLeader(m)
 	l := r.raftLog
 	r.checkCommitted(m)
-	if m.Index < l.committed { // an old message: committed entries agree in any case
+
+	if m.Index < l.committed {
+		// The message is stale. Committed entries are known to match, so acknowledge all of them.
 		r.send(pb.Message{To: m.From, Type: pb.MsgAppResp, Index: l.committed})
 		return nil
 	}
 	if !l.matchTerm(m.Index, m.LogTerm) {
-		if r.waitingSnap == nil { // the response to the snapshot will say how far the logs agree
+		// If a snapshot is waiting, the response to it will tell the leader where to continue.
+		if r.waitingSnap == nil {
 			r.refuseAppend(m)
 		}
 		return nil
 	}
+
 	if at := l.findConflict(m.Entries); at != 0 {
 		l.append(m.Entries[at-m.Index-1:])
 	}
@@ -41,15 +46,17 @@ func (r *raft) handleAppendEntries(m pb.Message) error {
 	return nil
 }
 
-// checkCommitted panics if m contradicts a committed entry of this log. Compacted entries cannot be
-// compared.
+// checkCommitted panics with a Contradiction if m conflicts with an entry that this node knows to be
+// committed. Compacted entries are not checked, because their terms are no longer known.
 func (r *raft) checkCommitted(m pb.Message) {
 	l := r.raftLog
 	agrees := func(index, term uint64) bool {
 		return index > l.committed || index+1 < l.firstIndex() || l.matchTerm(index, term)
 	}
+
 	if !agrees(m.Index, m.LogTerm) {
-		r.panicContradiction(m, "its entry %d differs from our committed one (commit index %d)", m.Index, l.committed)
+		r.panicContradiction(m, "its entry %d differs from our committed one (commit index %d)",
+			m.Index, l.committed)
 	}
 	for i := range m.Entries {
 		e := &m.Entries[i]
@@ -57,49 +64,62 @@ func (r *raft) checkCommitted(m pb.Message) {
 			return
 		}
 		if !agrees(e.Index, e.Term) {
-			r.panicContradiction(m, "its entry %d differs from our committed one (commit index %d)", e.Index, l.committed)
+			r.panicContradiction(m, "its entry %d differs from our committed one (commit index %d)",
+				e.Index, l.committed)
 		}
 	}
 }
 
-// refuseAppend answers with the last entry that may agree: the last one whose term is not above
-// m.LogTerm, since terms never decrease along a log.
+// refuseAppend rejects an append message, and includes a hint at the last entry on which the two
+// logs might agree. Terms never decrease along a log, so none of the leader's entries up to m.Index
+// has a term above m.LogTerm, and any of ours that does can be skipped.
 func (r *raft) refuseAppend(m pb.Message) {
 	hint := r.raftLog.findConflictByTerm(min(m.Index, r.raftLog.lastIndex()), m.LogTerm)
 	hintTerm, err := r.raftLog.term(hint)
 	if err != nil {
 		r.logger.Panicf("%x: read the term of entry %d: %v", r.id, hint, err)
 	}
+
 	r.logger.Debugf("%x refuses entries after [term: %d, index: %d] from %x; the logs may agree up to [term: %d, index: %d]",
 		r.id, m.LogTerm, m.Index, m.From, hintTerm, hint)
 	r.send(pb.Message{
-		To: m.From, Type: pb.MsgAppResp, Index: m.Index, Reject: true, RejectHint: hint, LogTerm: hintTerm,
+		To:         m.From,
+		Type:       pb.MsgAppResp,
+		Index:      m.Index,
+		Reject:     true,
+		RejectHint: hint,
+		LogTerm:    hintTerm,
 	})
 }
 
-// handleHeartbeat answers with the context of the heartbeat: reads may wait for it.
+// handleHeartbeat advances the commit index and responds to the leader. The response echoes the
+// heartbeat's context, which the leader uses to confirm reads.
 func (r *raft) handleHeartbeat(m pb.Message) error {
 	r.heardFromLeader(m)
 	if last := r.raftLog.lastIndex(); m.Commit > last {
-		r.panicContradiction(m, "tocommit(%d) is out of range [lastIndex(%d)]. Was the raft log corrupted, truncated, or lost?", m.Commit, last)
+		r.panicContradiction(m,
+			"tocommit(%d) is out of range [lastIndex(%d)]. Was the raft log corrupted, truncated, or lost?",
+			m.Commit, last)
 	}
+
 	r.raftLog.commitTo(m.Commit)
 	r.send(pb.Message{To: m.From, Type: pb.MsgHeartbeatResp, Context: m.Context})
 	return nil
 }
 
-// handleSnapshot replaces this node's log by the leader's snapshot, unless the log already has all
-// of it.
+// handleSnapshot replaces this node's log with the leader's snapshot, unless the log already contains
+// everything that the snapshot covers.
 //
-// The members in a snapshot are in force at once. Entries that the application is still applying
-// may change members, too, and come before the snapshot. So the snapshot waits for them. (etcd
-// applies such a change to the members of the snapshot.)
+// The membership in a snapshot takes effect immediately. If the application is still applying older
+// entries, one of them could be a configuration change, which would then be applied on top of the
+// newer membership. (That is what happens in etcd.) The snapshot is therefore set aside until Advance.
 func (r *raft) handleSnapshot(m pb.Message) error {
 	r.heardFromLeader(m)
 	if r.raftLog.applying > r.raftLog.applied {
 		r.waitingSnap = &m
 		return nil
 	}
+
 	index := r.raftLog.committed
 	if r.restore(m.Snapshot) {
 		index = r.raftLog.lastIndex()
@@ -108,8 +128,8 @@ func (r *raft) handleSnapshot(m pb.Message) error {
 	return nil
 }
 
-// handleWaitingSnapshot handles the snapshot that waited, once no entries are being applied. If the
-// term has changed, it is dropped.
+// handleWaitingSnapshot handles a snapshot that was set aside, provided that no entries are being
+// applied anymore. It discards the snapshot if the node's term or role has changed in the meantime.
 func (r *raft) handleWaitingSnapshot() {
 	if m := r.waitingSnap; m != nil && r.raftLog.applying <= r.raftLog.applied {
 		r.waitingSnap = nil
@@ -119,32 +139,36 @@ func (r *raft) handleWaitingSnapshot() {
 	}
 }
 
-// restore replaces the log and the configuration by a snapshot, and reports whether it did. The
-// members of the snapshot need not include this node: it may have been added later, by an entry
-// that follows. (etcd ignores such a snapshot. There, a new member that needs one waits until the
-// next snapshot is made.)
+// restore replaces the log and the configuration with those of a snapshot, and reports whether it
+// did so.
+//
+// The snapshot does not have to list this node as a member, because the node may have been added by
+// a later entry. (etcd ignores such a snapshot, so a new member there has to wait for the next one.)
 func (r *raft) restore(s pb.Snapshot) bool {
 	at := s.Metadata
 	switch {
 	case at.Index <= r.raftLog.committed:
 		return false
 	case r.raftLog.matchTerm(at.Index, at.Term):
-		// The log has these entries already; now it is known that they are committed.
+		// The log already contains these entries. The only news is that they are committed.
 		r.raftLog.commitTo(at.Index)
 		return false
 	}
+
 	config, progress, err := confchange.Restore(r.changer(), at.ConfState)
 	if err != nil {
-		r.logger.Warningf("%x ignores the snapshot [index: %d, term: %d]: its members are not valid: %v", r.id, at.Index, at.Term, err)
+		r.logger.Warningf("%x ignores the snapshot [index: %d, term: %d]: its members are not valid: %v",
+			r.id, at.Index, at.Term, err)
 		return false
 	}
+
 	r.raftLog.restore(s)
 	r.prs.SetMembers(config, progress)
 	r.logger.Infof("%x restored the snapshot [index: %d, term: %d, %s]", r.id, at.Index, at.Term, config)
 	return true
 }
 
-// changer returns a Changer for the configuration in force.
+// changer returns a Changer that starts from the active configuration.
 func (r *raft) changer() confchange.Changer {
 	return confchange.Changer{Tracker: r.prs, LastIndex: r.raftLog.lastIndex()}
 }
@@ -154,29 +178,32 @@ func (r *raft) forwardProposal(m pb.Message) error {
 	if r.lead == None || r.disableProposalForwarding {
 		return r.dropProposal(m)
 	}
+
 	m.From, m.To = r.id, r.lead
-	m.Entries = slices.Clone(m.Entries) // the caller keeps the slice
+	m.Entries = slices.Clone(m.Entries) // the caller may reuse its slice
 	r.send(m)
 	return nil
 }
 
-// dropProposal refuses a proposal: there is no leader.
+// dropProposal drops a proposal that cannot be forwarded to a leader.
 func (r *raft) dropProposal(pb.Message) error {
 	r.logger.Infof("%x has no leader at term %d: a proposal is dropped", r.id, r.Term)
 	return ErrProposalDropped
 }
 
-// Contradiction is the panic of a node whose log contradicts the leader of its term: the leader's
-// commit index is beyond the end of this log, or the leader has another entry at the index of a
-// committed one. One of the two has lost part of its log, or was restored from a copy. If both
-// continued, the loss would be permanent; the operator has to find out which log is right.
+// A Contradiction is the value that a node panics with when its log contradicts its leader's. Either
+// the leader's commit index is beyond the end of the node's log, or the leader has a different entry
+// at an index that the node knows to be committed.
+//
+// This means that one of the two has lost part of its log, or was restored from a backup. If both
+// continued, the loss would become permanent, so an operator has to decide which log is right.
 type Contradiction struct {
 	Node, Leader uint64 // the IDs of the two nodes
 	Term         uint64 // the leader's term
 	Text         string // a description of the conflict
 }
 
-// Error returns Text, which has the wording of etcd's panic.
+// Error returns c.Text.
 func (c *Contradiction) Error() string { return c.Text }
 
 func (r *raft) panicContradiction(m pb.Message, format string, args ...any) {

@@ -2,18 +2,18 @@ package raft
 
 import pb "insideetcd/ch03-etcdraft/raftpb"
 
-// stepFunc is the rule for one kind of message in one role.
+// A stepFunc handles one type of message in one role.
 type stepFunc func(r *raft, m pb.Message) error
 
-// numMessageTypes is the size of the table's second dimension.
+// numMessageTypes is the number of message types that this version knows.
 const numMessageTypes = int(pb.MsgPreVoteResp) + 1
 
-// handlers has the handler of each message type in each role. A role ignores a message without a
-// handler.
+// handlers is indexed by role and message type. A message that has no handler in the node's current
+// role is ignored.
 var handlers = handlerTable()
 
-// handlerTable lists all rules. etcd has a function with a switch for each role instead; the rules
-// are the same. Before the table is used, checkTerm compares the terms.
+// handlerTable builds the handlers table. (etcd expresses the same rules as one switch statement per
+// role.) The handlers do not compare terms, because checkTerm has already done so.
 func handlerTable() (t [numStates][numMessageTypes]stepFunc) {
 	for role := range t {
 		t[role][pb.MsgHup] = (*raft).handleHup
@@ -31,7 +31,7 @@ func handlerTable() (t [numStates][numMessageTypes]stepFunc) {
 	f[pb.MsgTransferLeader] = (*raft).forwardTransfer
 	f[pb.MsgTimeoutNow] = (*raft).handleTimeoutNow
 
-	// A candidate that receives a message from a leader of its own term has lost (Raft §5.2).
+	// A candidate that hears from a leader of its own term has lost the election (Raft §5.2).
 	c := &t[StateCandidate]
 	c[pb.MsgApp] = becomeFollowerThen((*raft).handleAppendEntries)
 	c[pb.MsgHeartbeat] = becomeFollowerThen((*raft).handleHeartbeat)
@@ -55,7 +55,7 @@ func handlerTable() (t [numStates][numMessageTypes]stepFunc) {
 	return t
 }
 
-// becomeFollowerThen returns a handler that follows the sender before it calls h.
+// becomeFollowerThen returns a handler that makes the node a follower of the sender and then calls h.
 func becomeFollowerThen(h stepFunc) stepFunc {
 	return func(r *raft, m pb.Message) error {
 		r.becomeFollower(m.Term, m.From)
@@ -63,11 +63,13 @@ func becomeFollowerThen(h stepFunc) stepFunc {
 	}
 }
 
-// Step handles one message, local or from a peer, and checks the invariants.
+// Step handles one message, which may be local or come from a peer, and then checks the invariants.
+// The only error that it returns is ErrProposalDropped.
 func (r *raft) Step(m pb.Message) error {
 	if m.Type == pb.MsgProp && m.Term != 0 && m.From == None {
 		return r.stepInTerm(m)
 	}
+
 	if why := r.malformed(m); why != "" {
 		r.logger.Warningf("%x ignores a %s from %x: %s", r.id, m.Type, m.From, why)
 		if m.Type == pb.MsgProp {
@@ -79,6 +81,7 @@ func (r *raft) Step(m pb.Message) error {
 		r.check()
 		return nil
 	}
+
 	h := handlers[r.state][m.Type]
 	if h == nil {
 		r.logger.Debugf("%x as %s ignores %s of term %d from %x", r.id, r.state, m.Type, m.Term, m.From)
@@ -89,7 +92,8 @@ func (r *raft) Step(m pb.Message) error {
 	return err
 }
 
-// stepInTerm handles a local proposal that is valid only in one term.
+// stepInTerm handles a proposal made by ProposeInTerm, which is dropped unless this node is the
+// leader of m.Term.
 func (r *raft) stepInTerm(m pb.Message) error {
 	if r.state != StateLeader || r.Term != m.Term {
 		r.logger.Infof("%x does not lead in term %d: a proposal is dropped", r.id, m.Term)
@@ -99,8 +103,9 @@ func (r *raft) stepInTerm(m pb.Message) error {
 	return r.Step(m)
 }
 
-// checkTerm applies the rule for all servers of Raft figure 2, that the higher term wins,
-// and reports whether the message is to be handled.
+// checkTerm compares the term of m with this node's, and reports whether m should be handled.
+// A message from an earlier term is not handled. A message from a later term normally makes the node
+// a follower in that term (Raft figure 2, rules for all servers).
 func (r *raft) checkTerm(m pb.Message) bool {
 	switch {
 	case m.Term == 0 || m.Term == r.Term:
@@ -109,6 +114,9 @@ func (r *raft) checkTerm(m pb.Message) bool {
 		r.answerLowerTerm(m)
 		return false
 	}
+
+	// The message is from a later term. A candidate must not disturb a working leader, unless that
+	// leader asked it to take over.
 	switch m.Type {
 	case pb.MsgVote, pb.MsgPreVote:
 		if r.inLease() && CampaignType(m.Context) != campaignTransfer {
@@ -117,9 +125,12 @@ func (r *raft) checkTerm(m pb.Message) bool {
 			return false
 		}
 	}
+
 	switch m.Type {
-	case pb.MsgPreVote: // its term has not begun
+	case pb.MsgPreVote:
+		// The request names a term that has not begun yet.
 	case pb.MsgPreVoteResp:
+		// So does a granted pre-vote. Only a rejection carries the sender's real term.
 		if m.Reject {
 			r.becomeFollower(m.Term, None)
 		}
@@ -133,10 +144,10 @@ func (r *raft) checkTerm(m pb.Message) bool {
 	return true
 }
 
-// adoptCandidateTerm begins the candidate's term. The election timer is not reset: only a message
-// of a leader and a granted vote reset it (Raft figure 2, rules for followers). Otherwise a
-// candidate that cannot win, because it lacks entries, would keep the node that could win from
-// campaigning. (etcd resets it.)
+// adoptCandidateTerm makes the node a follower in a candidate's term, without resetting the election
+// timer. Only a message from a leader or a granted vote should do that (Raft figure 2, rules for
+// followers). Otherwise a candidate that lacks entries, and so cannot win, could keep delaying the
+// campaign of a node that can. (etcd does reset the timer.)
 func (r *raft) adoptCandidateTerm(term uint64) {
 	elapsed := r.electionElapsed
 	wasLeader := r.state == StateLeader
@@ -146,10 +157,13 @@ func (r *raft) adoptCandidateTerm(term uint64) {
 	}
 }
 
-// inLease reports whether this node has received a message of its leader within the last election
-// timeout. Then a vote could only depose a working leader (Raft thesis §6.2, §4.2.3). If leaders
-// rely on this for reads, a node also refuses votes during the first election timeout after its
-// start, because it may have answered a leader just before.
+// inLease reports whether this node should ignore candidates because it has heard from its leader
+// within the last election timeout. An election could then only depose a working leader (Raft thesis
+// §4.2.3, §6.2).
+//
+// Lease-based reads depend on this promise, so it has to survive a restart. When they are enabled,
+// a node also ignores candidates for the first election timeout after it starts, because it may have
+// responded to a leader just before it went down.
 func (r *raft) inLease() bool {
 	if r.readOnly.option == ReadOnlyLeaseBased && r.ticksUp < r.electionTimeout {
 		return true
@@ -157,17 +171,20 @@ func (r *raft) inLease() bool {
 	return r.checkQuorum && r.lead != None && r.electionElapsed < r.electionTimeout
 }
 
-// answerLowerTerm sends the current term to the sender of an outdated message (Raft figure 2,
-// AppendEntries receiver 1). A node that was cut off may have a higher term than its leader. If the
-// lease, the pre-vote or its role as a learner keep it from deposing the leader, the leader must
-// learn of that term, step down and be elected again. (etcd answers only with CheckQuorum or
-// PreVote. Without them, a learner that a removed member asked for its vote never follows its
-// leader again.)
+// answerLowerTerm handles a message from an earlier term, in most cases by telling the sender the
+// current term (Raft figure 2, AppendEntries receiver 1).
+//
+// A node that was cut off may come back with a higher term than the leader's, and then ignores the
+// leader's messages. It may also be unable to force an election, because of leases or pre-votes, or
+// because it is a learner. Responding makes the leader step down, so that one is elected in a term
+// that this node accepts. (etcd responds only if CheckQuorum or PreVote is set. Without them, a
+// learner whose term was raised by a removed member never follows its leader again.)
 func (r *raft) answerLowerTerm(m pb.Message) {
 	switch m.Type {
 	case pb.MsgApp, pb.MsgHeartbeat:
 		r.send(pb.Message{To: m.From, Type: pb.MsgAppResp})
-	case pb.MsgVoteResp: // it took longer than a whole election, and so may the next one
+	case pb.MsgVoteResp:
+		// This vote took longer than a whole election. Allow more time for the next one.
 		r.voteTicks += r.electionTimeout
 	case pb.MsgPreVote:
 		r.send(pb.Message{To: m.From, Type: pb.MsgPreVoteResp, Reject: true})

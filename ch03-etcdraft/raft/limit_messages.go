@@ -2,13 +2,14 @@ package raft
 
 import pb "insideetcd/ch03-etcdraft/raftpb"
 
-// Step ignores a message that no correct node sends, so that a peer cannot make this node panic.
+// This file recognizes messages that no correct node would send. Step ignores them, so that a faulty
+// peer cannot use them to make this node panic.
 
-// unreachableNumber is a term or index that no cluster reaches. Adding to a lower number cannot
-// overflow.
+// unreachableNumber is larger than any term or index that a real cluster reaches. Rejecting such
+// values keeps arithmetic on terms and indexes from overflowing.
 const unreachableNumber = 1 << 63
 
-// malformed returns why m cannot be a message of a correct node, or "".
+// malformed returns the reason why no correct node could have sent m, or "" if m is well formed.
 func (r *raft) malformed(m pb.Message) string {
 	switch {
 	case m.Type < 0 || int(m.Type) >= numMessageTypes:
@@ -18,8 +19,10 @@ func (r *raft) malformed(m pb.Message) string {
 	case m.Term == 0 && !sentWithoutTerm(m.Type):
 		return "it has no term"
 	case m.Term != 0 && !IsLocalMsg(m.Type) && (m.From == r.id && m.Type != pb.MsgTransferLeader || m.From == None):
-		return "it is not from another node" // in a forwarded MsgTransferLeader, From is the target
+		// MsgTransferLeader is exempt because its From field names the target, not the sender.
+		return "it is not from another node"
 	}
+
 	switch m.Type {
 	case pb.MsgProp:
 		if len(m.Entries) == 0 {
@@ -44,12 +47,13 @@ func sentWithoutTerm(t pb.MessageType) bool {
 	return IsLocalMsg(t) || t == pb.MsgProp || t == pb.MsgReadIndex || t == pb.MsgTransferLeader
 }
 
-// malformedEntries returns what is wrong with the entries of an append, or "". They must follow the
-// entry at m.Index; terms begin at 1 and never decrease along a log (I5).
+// malformedEntries is like malformed, but checks the entries of an append message. Their indexes must
+// continue from m.Index, and their terms must be at least 1 and must never decrease (I5).
 func malformedEntries(m pb.Message) string {
 	if (m.Index == 0) != (m.LogTerm == 0) {
 		return "only index 0 has term 0"
 	}
+
 	term := max(m.LogTerm, 1)
 	for i := range m.Entries {
 		e := &m.Entries[i]

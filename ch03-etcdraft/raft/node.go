@@ -7,64 +7,87 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Node is a member of a cluster that can be used from any goroutine. See book
-// §3.2.
+// A Node is a member of a Raft cluster (book §3.2). Create one with [StartNode] or [RestartNode].
+//
+// Its methods are safe for concurrent use. Those that take a context and return an error return the
+// context's error if it is done first, and ErrStopped if the node has been stopped.
 type Node interface {
-	// Tick advances the logical clock by one. It never blocks: if 128 ticks are waiting already,
-	// this one is lost.
+	// Tick advances the logical clock by one tick. It never blocks. If 128 ticks are already waiting
+	// to be handled, the new one is dropped.
 	Tick()
-	// Campaign makes the node start an election.
+
+	// Campaign makes the node start an election without waiting for its election timeout.
 	Campaign(ctx context.Context) error
-	// Propose proposes to append data to the log. data is kept and must not change. Propose blocks
-	// while no leader is known, and returns when raft has accepted or dropped the proposal
-	// (ErrProposalDropped). A nil error does not mean committed, and after an error of ctx the
-	// entry may still be committed.
+
+	// Propose proposes that data be appended to the log. The caller must not modify data afterward.
+	// Propose blocks while no leader is known, and returns once this node has appended, forwarded or
+	// dropped the proposal. In the last case it returns ErrProposalDropped.
+	//
+	// A nil error does not guarantee that the entry will be committed, and an error from ctx does
+	// not guarantee that it will not.
 	Propose(ctx context.Context, data []byte) error
-	// ProposeInTerm is Propose for the leader of a term: if this node is not the leader of that
-	// term, the proposal is dropped. So a proposal that is right only while this node leads cannot
-	// be appended by the next leader. (etcd has no such call.)
+
+	// ProposeInTerm is like Propose, but drops the proposal unless this node is the leader of the
+	// given term. Use it for decisions that are valid only while this node leads, and so must not be
+	// forwarded to its successor. It does not exist in etcd.
 	ProposeInTerm(ctx context.Context, term uint64, data []byte) error
-	// ProposeConfChange proposes a change of configuration. It does not wait for the outcome. A
-	// version 1 value makes an EntryConfChange, a version 2 value an EntryConfChangeV2.
+
+	// ProposeConfChange proposes a configuration change, without waiting to see whether it is
+	// accepted. A ConfChange becomes an entry of type EntryConfChange, and a ConfChangeV2 becomes
+	// one of type EntryConfChangeV2.
 	ProposeConfChange(ctx context.Context, cc pb.ConfChangeI) error
-	// Step handles a message from another node. Messages of a local type are ignored.
+
+	// Step passes a message from another node to raft. It ignores local message types.
 	Step(ctx context.Context, msg pb.Message) error
-	// Ready returns the channel with what the application has to do. After a Ready was received,
-	// the next one comes after Advance.
+
+	// Ready returns the channel on which the node delivers work to the application. After receiving
+	// a Ready, the application must call Advance to get the next one.
 	Ready() <-chan Ready
-	// EarlyReady returns the channel with what need not wait for the disk between a Ready and its
-	// Advance: SoftState, ReadStates, and Messages that may be sent at once. It needs no Advance.
-	// What is not received here is in the next Ready. (etcd has no such call.)
+
+	// EarlyReady returns a channel that delivers, between a Ready and its Advance, the output that
+	// does not depend on the disk. These values contain only SoftState, ReadStates and Messages,
+	// and need no Advance. Using the channel is optional, because anything that is not received
+	// from it is included in the next Ready. It does not exist in etcd.
 	EarlyReady() <-chan Ready
-	// Advance says that the last Ready was handled; the package comment says what MUST be done
-	// BEFORE.
+
+	// Advance tells the node that the application has finished with the last Ready. The package
+	// comment lists what must be done first.
 	Advance()
-	// ApplyConfChange puts a committed change in force and returns the configuration
-	// for the next snapshot. It MUST be called for each change among
-	// CommittedEntries; for one that the application refuses, with NodeID 0.
+
+	// ApplyConfChange makes a committed configuration change take effect. It returns the new
+	// membership, which the application should record in its next snapshot. It must be called for
+	// every change in CommittedEntries. To reject a change, set its NodeID to 0 first.
 	ApplyConfChange(cc pb.ConfChangeI) *pb.ConfState
-	// TransferLeadership requests that transferee takes over from lead. It does not report the
-	// outcome.
+
+	// TransferLeadership asks the leader, lead, to transfer leadership to transferee. It does not
+	// wait for the outcome.
 	TransferLeadership(ctx context.Context, lead, transferee uint64)
-	// ReadIndex requests a ReadState with rctx, which must be unique to this attempt: a response to
-	// an earlier attempt may be too old. The request may be lost; then the caller tries again.
+
+	// ReadIndex starts a linearizable read. The result appears in a later Ready, as a ReadState
+	// whose RequestCtx is rctx. The request may be lost, in which case the caller should retry.
+	// Every attempt needs a unique rctx, because the response to an earlier one may be stale.
 	ReadIndex(ctx context.Context, rctx []byte) error
-	// Status returns the state of the node, or a zero Status after Stop.
+
+	// Status returns a copy of the node's current state, or the zero Status after Stop.
 	Status() Status
-	// ReportUnreachable reports that the last message to id was not delivered.
+
+	// ReportUnreachable reports that the last message to the given member was not delivered.
 	ReportUnreachable(id uint64)
-	// ReportSnapshot reports how sending a snapshot to id ended. It MUST be called for each
-	// MsgSnap, or nothing more is sent to that member.
+
+	// ReportSnapshot reports whether a snapshot was successfully sent to the given member. It must
+	// be called for every MsgSnap. Otherwise, if the snapshot is lost, the leader never sends that
+	// member entries again.
 	ReportSnapshot(id uint64, status SnapshotStatus)
-	// Stop ends the node and returns when its goroutine has ended.
+
+	// Stop stops the node, and waits for its goroutine to exit.
 	Stop()
 }
 
 // tickBuffer is how many ticks may wait while the node is busy.
 const tickBuffer = 128
 
-// node is a RawNode and the goroutine that owns it. Only run uses rn; all other methods send to a
-// channel. See book §3.2.1.
+// node implements Node (book §3.2.1). The RawNode belongs to the goroutine that executes run, and the
+// other methods communicate with that goroutine over channels.
 //
 //	Propose ────── propc ────┐
 //	Step, … ────── recvc ────┤            ┌── readyc ───▶ application
@@ -86,8 +109,8 @@ type node struct {
 	stop        chan struct{}
 	status      chan chan Status
 
-	// proposals are used again after their outcome was read. If a caller has given up waiting, its
-	// proposal is not used again, because run may still write to it.
+	// proposals is a pool of *proposal. A proposal is returned to it only once its result has been
+	// read. If the caller gives up early, run may still write the result, so it cannot be reused.
 	proposals sync.Pool
 	batch     batch
 
@@ -99,21 +122,23 @@ type node struct {
 
 var _ Node = (*node)(nil)
 
-// proposal is a message with proposed entries, and a channel for the outcome.
+// A proposal is a MsgProp together with a channel on which run reports the result.
 type proposal struct {
 	m      pb.Message
-	entry  [1]pb.Entry // the usual case
-	result chan error  // has capacity 1, so run never waits for the caller
+	entry  [1]pb.Entry // backs m.Entries in the common case of a single entry
+	result chan error  // buffered, so that run never waits for the caller
 }
 
 func newProposal() any { return &proposal{result: make(chan error, 1)} }
 
-// StartNode starts a member of a new cluster with the given members. A node that
-// joins a running cluster, or was started before, uses RestartNode.
+// StartNode starts one member of a new cluster. Every initial member must be given the same peers,
+// including itself. StartNode panics if c is invalid, peers is empty, or c.Storage already has a log.
+// To restart a node or to join an existing cluster, use [RestartNode].
 func StartNode(c *Config, peers []Peer) Node {
 	if len(peers) == 0 {
 		panic("raft: StartNode needs the first members; to join or rejoin a cluster, call RestartNode")
 	}
+
 	rn, _ := NewRawNode(c) // the error is always nil
 	if err := rn.Bootstrap(peers); err != nil {
 		rn.raft.logger.Panicf("raft: node %x cannot start a new cluster: %v", c.ID, err)
@@ -121,7 +146,9 @@ func StartNode(c *Config, peers []Peer) Node {
 	return start(rn, c)
 }
 
-// RestartNode starts a node with the log, configuration and HardState in c.Storage.
+// RestartNode starts a node from the log, membership and HardState in c.Storage. If the storage is
+// empty, the node waits for the leader of an existing cluster to contact it. RestartNode panics if c
+// is invalid.
 func RestartNode(c *Config) Node {
 	rn, _ := NewRawNode(c) // the error is always nil
 	return start(rn, c)
@@ -151,12 +178,14 @@ func start(rn *RawNode, c *Config) Node {
 	return n
 }
 
-// end closes done, and calls onContradiction if that is why the node ends.
+// end is deferred by run. It closes done and, if run panicked with a Contradiction, passes that to
+// the application's callback.
 func (n *node) end() {
 	if n.onContradiction == nil {
 		close(n.done)
-		return // a panic ends the process
+		return // let any panic crash the process
 	}
+
 	reason := recover()
 	close(n.done)
 	switch c, ok := reason.(*Contradiction); {
@@ -167,20 +196,23 @@ func (n *node) end() {
 	}
 }
 
-// run owns rn. A nil channel is never ready in a select, so run sets a channel only when it may be
-// used: readyc when there is a Ready and none is being handled, advancec while one is being
-// handled, earlyReadyc during that time if there are messages that need not wait, propc while a
-// leader is known.
+// run is the node's main loop, and the only code that touches rn.
+//
+// A nil channel is never ready, so run disables a case of its select by leaving the channel nil. It
+// offers a Ready only when the previous one has been advanced, and until then it offers early Readies
+// and waits for Advance. It accepts proposals only while this node is a member and knows the leader,
+// which is why Propose blocks at other times.
 func (n *node) run() {
 	defer n.end()
 	var (
 		rd    Ready
-		early Ready // offered while rd is being handled
+		early Ready // the early Ready on offer while rd is being handled
 		lead  = None
-		out   bool // rd is being handled: Advance has to follow
+		out   bool // whether rd has been delivered and is waiting for Advance
 	)
 	for {
 		batchTimeout := n.batch.proposeIfDue()
+
 		var readyc, earlyReadyc chan Ready
 		var advancec chan struct{}
 		if out {
@@ -191,6 +223,7 @@ func (n *node) run() {
 		} else if n.rn.HasReady() {
 			rd, readyc = n.rn.newReady(), n.readyc
 		}
+
 		lead = n.logLeaderChange(lead)
 		var propc chan *proposal
 		if lead != None && n.rn.raft.prs.Progress[n.rn.raft.id] != nil {
@@ -224,7 +257,7 @@ func (n *node) run() {
 	}
 }
 
-// logLeaderChange logs a change of the leader, and returns the leader.
+// logLeaderChange logs a message if the leader is no longer before. It returns the current leader.
 func (n *node) logLeaderChange(before uint64) uint64 {
 	r := n.rn.raft
 	switch {
@@ -239,12 +272,12 @@ func (n *node) logLeaderChange(before uint64) uint64 {
 	return r.lead
 }
 
-// maxProposalsAtOnce limits how many proposals are taken in a row, so that ticks are handled in
-// time.
+// maxProposalsAtOnce limits how many proposals run takes in a row, so that a flood of them cannot
+// starve ticks and messages.
 const maxProposalsAtOnce = 256
 
-// takeProposals adds p and the proposals that are waiting to the batch, so that one Ready, and so
-// one fsync, has them all.
+// takeProposals adds p to the batch, along with any other proposals that are already waiting, so that
+// they can share one Ready and one fsync.
 func (n *node) takeProposals(p *proposal) {
 	for range maxProposalsAtOnce {
 		n.batch.add(p)
@@ -257,12 +290,12 @@ func (n *node) takeProposals(p *proposal) {
 	n.batch.add(p)
 }
 
-// receive handles m. A response from a node that is not a member is dropped.
+// receive passes m to raft, unless it is a response from a node that is not a member.
 func (n *node) receive(m pb.Message) {
 	if IsResponseMsg(m.Type) && n.rn.raft.prs.Progress[m.From] == nil {
 		return
 	}
-	_ = n.rn.raft.Step(m) // only proposals have an outcome, and they use propc
+	_ = n.rn.raft.Step(m) // only proposals can fail, and they arrive on propc
 }
 
 func (n *node) Tick() {
@@ -290,6 +323,7 @@ func (n *node) ProposeInTerm(ctx context.Context, term uint64, data []byte) erro
 		n.release(p)
 		return err
 	}
+
 	select {
 	case err := <-p.result:
 		n.release(p)
@@ -301,13 +335,14 @@ func (n *node) ProposeInTerm(ctx context.Context, term uint64, data []byte) erro
 	}
 }
 
-// release lets p be used again: its outcome was read, or it was never sent.
+// release returns p to the pool. Either its result must have been read, or it must never have been
+// sent.
 func (n *node) release(p *proposal) {
 	p.entry[0], p.m = pb.Entry{}, pb.Message{}
 	n.proposals.Put(p)
 }
 
-// sendProposal waits until run takes p.
+// sendProposal hands p to the run goroutine, without waiting for the result.
 func (n *node) sendProposal(ctx context.Context, p *proposal) error {
 	select {
 	case n.propc <- p:
@@ -338,7 +373,7 @@ func (n *node) Step(ctx context.Context, m pb.Message) error {
 	}
 }
 
-// send waits until run takes m.
+// send hands m to the run goroutine.
 func (n *node) send(ctx context.Context, m pb.Message) error {
 	select {
 	case n.recvc <- m:

@@ -6,52 +6,56 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Planner says in which order an application handles a Ready, if it sends and applies while its
-// disk writes. It remembers the Readies before, so it MUST see each one, also those of
-// Node.EarlyReady. The zero value is for a node that has just started.
+// A Planner works out which parts of a Ready an application may send and apply while it is still
+// writing that Ready to disk. The answer depends on earlier Readies, so the Planner must be shown
+// every one, including those from Node.EarlyReady. The zero value is ready to use for a node that has
+// just started.
 //
-// Invariants
+// Invariants:
 //
-//	P1. An entry is applied only AFTER this node's disk has it, and the term in which it was
-//	    committed. A committed entry need not be on disk: a single voter commits an entry as soon as
-//	    it is appended. If it was applied at once, a client could get a response to a write that a
-//	    power failure removes.
-//	P2. A promise, which is a vote or an acknowledgement, is sent only AFTER it is saved. The
-//	    messages of a leader promise nothing for itself, as long as its term and its vote are saved
-//	    (Raft thesis §10.2.1).
-//	P3. CommittedEntries and Messages keep their order; none is left out or comes twice.
+//	P1. An entry is applied only after both the entry and the term in which it was committed are on
+//	    this node's disk. Being committed is not enough, because a single voter commits an entry as
+//	    soon as it appends it. Applying it right away could acknowledge a write that a power failure
+//	    then erases.
+//	P2. A vote or an acknowledgment is sent only after the state that it promises has been saved. A
+//	    leader's messages promise nothing about its own disk, once its term and vote are saved (Raft
+//	    thesis §10.2.1).
+//	P3. CommittedEntries and Messages keep their order, and none is skipped or repeated.
 type Planner struct {
-	isLeader bool         // as of the last Ready
-	saved    pb.HardState // the last one that was handed out to be saved
+	isLeader bool         // whether the node was the leader as of the last Ready
+	saved    pb.HardState // the last HardState that the application was asked to save
 }
 
-// Plan is the order of one Ready. An example: the leader of three members has appended entry 9, and
-// a majority has 7 and 8.
+// A Plan divides a Ready into the work that can start immediately and the work that must wait until
+// the Ready has been saved. For example, suppose that the leader of three members has just appended
+// entry 9, and has learned that entries 7 and 8 are committed:
 //
-//	ApplyNow 7, 8     SendNow: append 9      while the disk writes 9
+//	ApplyNow 7, 8     SendNow: append 9      while entry 9 is being written
 //	────────── Snapshot, Entries and HardState are on disk, and in Storage ──────────
 //	Snapshot          ApplyAfterSave         SendAfterSave         then Advance
 //
-// A single voter has entry 9 in ApplyAfterSave. A follower that acknowledges entries has all its
-// messages in SendAfterSave.
+// With a single voter, entry 9 would already be committed, and would be in ApplyAfterSave. On a
+// follower that is acknowledging entries, all messages would be in SendAfterSave.
 type Plan struct {
 	ApplyNow []pb.Entry
 	SendNow  []pb.Message
 
-	ApplyAfterSave []pb.Entry // and AFTER Ready.Snapshot is applied
+	ApplyAfterSave []pb.Entry // must also wait until Ready.Snapshot has been applied
 	SendAfterSave  []pb.Message
 
-	// ConfChange is the index of the last change of members in the Ready, 0 if it has none.
-	// ApplyConfChange MUST have been called for it BEFORE Advance. Messages need not wait for it:
-	// this node does not campaign before Advance, so no response counts as a vote (I7).
+	// ConfChange is the index of the last configuration change in CommittedEntries, or 0 if there is
+	// none. The application must call ApplyConfChange for it before calling Advance. Messages do not
+	// have to wait for the change, because the node cannot campaign, and so cannot count votes among
+	// the wrong members, until Advance (invariant I7 of raft).
 	ConfChange uint64
 }
 
-// Plan returns the order of rd. It allocates nothing: a Plan shares the slices of its Ready.
+// Plan returns the plan for rd. The result shares its slices with rd.
 func (p *Planner) Plan(rd Ready) (plan Plan) {
 	if rd.SoftState != nil {
 		p.isLeader = rd.SoftState.RaftState == StateLeader
 	}
+
 	promises := p.hasUnsavedPromise(rd.HardState)
 	stored := countStored(rd)
 	if promises {
@@ -63,6 +67,7 @@ func (p *Planner) Plan(rd Ready) (plan Plan) {
 	} else {
 		plan.SendAfterSave = rd.Messages
 	}
+
 	if !IsEmptyHardState(rd.HardState) {
 		p.saved = rd.HardState
 	}
@@ -75,8 +80,8 @@ func (p *Planner) hasUnsavedPromise(st pb.HardState) bool {
 	return !IsEmptyHardState(st) && (st.Term != p.saved.Term || st.Vote != p.saved.Vote)
 }
 
-// countStored returns how many of the committed entries are on disk already. The others are in
-// Entries of the same Ready, or come after its snapshot.
+// countStored returns how many of rd's committed entries are already on disk. The rest either are in
+// rd.Entries or follow rd.Snapshot, neither of which has been saved yet.
 func countStored(rd Ready) int {
 	n := len(rd.CommittedEntries)
 	switch {
@@ -85,6 +90,7 @@ func countStored(rd Ready) int {
 	case n == 0 || len(rd.Entries) == 0:
 		return n
 	}
+
 	first, unsaved := rd.CommittedEntries[0].Index, rd.Entries[0].Index
 	if unsaved <= first {
 		return 0
@@ -92,6 +98,8 @@ func countStored(rd Ready) int {
 	return int(min(uint64(n), unsaved-first))
 }
 
+// lastConfChange returns the index of the last configuration change in committed, or 0 if there is
+// none.
 func lastConfChange(committed []pb.Entry) uint64 {
 	for i := len(committed) - 1; i >= 0; i-- {
 		if isConfChange(committed[i]) {
@@ -101,19 +109,24 @@ func lastConfChange(committed []pb.Entry) uint64 {
 	return 0
 }
 
-// Log is the log of an application on disk: when a method returns nil, the data survive a crash.
-// After an error the application stops, because it does not know what is on the disk.
+// Log is the application's durable copy of the Raft log. Once a method has returned nil, the data
+// must survive a crash. After an error the application should stop, because it no longer knows what
+// is on the disk.
 type Log interface {
-	// SaveSnapshot saves a snapshot. It is used only once a saved HardState.Commit covers it.
+	// SaveSnapshot saves a snapshot. After a restart, the snapshot must be used only if the commit
+	// index in a saved HardState covers it.
 	SaveSnapshot(pb.Snapshot) error
-	// Save appends entries, then st unless it is empty. Entries replace those saved
-	// before from the first of their indexes on.
+
+	// Save appends entries, replacing any saved entries from entries[0].Index on. It then saves st,
+	// unless st is empty.
 	Save(st pb.HardState, entries []pb.Entry) error
 }
 
-// SaveReady writes rd to disk, and then to the Storage that raft reads from. The snapshot MUST come
-// BEFORE the HardState whose Commit covers it: a crash between the two would leave a commit index
-// beyond the log, and the node would never start again (regression S13).
+// SaveReady writes rd's Snapshot, Entries and HardState to log, and then to storage.
+//
+// The snapshot is saved before the HardState whose commit index covers it. In the opposite order, a
+// crash between the two writes would leave a commit index beyond the end of the log, and the node
+// could never start again (regression S13).
 func SaveReady(rd Ready, log Log, storage *MemoryStorage) error {
 	if !IsEmptySnap(rd.Snapshot) {
 		if err := log.SaveSnapshot(rd.Snapshot); err != nil {

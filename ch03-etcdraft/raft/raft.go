@@ -14,6 +14,7 @@ import (
 // StateType is the role of a node (Raft §5.1).
 type StateType uint64
 
+// The roles of a node. A pre-candidate is running a pre-vote; see Config.PreVote.
 const (
 	StateFollower StateType = iota
 	StateCandidate
@@ -35,22 +36,22 @@ func (st StateType) String() string {
 // MarshalJSON writes the constant's name as a JSON string.
 func (st StateType) MarshalJSON() ([]byte, error) { return json.Marshal(st.String()) }
 
-// raft is the algorithm. Messages are passed to Step; the results wait in readStates, msgs and
-// raftLog until RawNode makes a Ready of them. See book §3.1.5; field names follow the book and
-// Raft figure 2.
+// raft is the state machine that implements the algorithm (book §3.1.5). Its input is the messages
+// passed to Step. Its output accumulates in readStates, msgs and raftLog until RawNode collects it
+// into a Ready. The field names follow the book and figure 2 of the Raft paper.
 //
-// Invariants, checked after every step:
+// Invariants (check verifies all but I5 after every step):
 //
 //	I1. applied ≤ committed ≤ last index (invariant 1 of raftLog).
-//	I2. Term, committed and applied never go back.
-//	I3. within one term, a vote once given is never changed or taken back (Raft §5.2).
-//	I4. a node is in state leader exactly if its lead is its own ID.
-//	I5. an entry is appended with the current term, so terms never decrease along the log, and only
-//	    an entry of the current term is committed by counting acknowledgements (Raft §5.4.2).
-//	I6. the index of the last configuration change is at most the last index.
-//	I7. the commit index of a candidate does not change. So its votes are counted among the members
-//	    that were in force when it began, after all changes that it knew of were applied (regression
-//	    R4).
+//	I2. Term, committed and applied never decrease.
+//	I3. Within a term, a vote is never changed or withdrawn (Raft §5.2).
+//	I4. A node is in StateLeader if and only if lead is its own ID.
+//	I5. A leader appends entries with its current term, so terms never decrease along the log. Only
+//	    entries of the current term are committed by counting acknowledgments (Raft §5.4.2).
+//	I6. pendingConfIndex is at most the last index.
+//	I7. A candidate's commit index does not change. A node applies all committed configuration
+//	    changes before it campaigns, so the set of voters stays the same while it counts their
+//	    votes (regression R4).
 type raft struct {
 	id uint64
 
@@ -59,19 +60,19 @@ type raft struct {
 
 	raftLog *raftLog
 
-	// prs is the configuration in force and, at the leader, what it knows of each member. A change
-	// is in force once it is applied, not once it is appended (etcd differs here from Raft thesis
-	// §4.1). That is safe because at most one may be unapplied, and because no node campaigns with
-	// a committed one that it has not applied (regression R4).
+	// prs holds the active configuration and, on the leader, the progress of each member. As in
+	// etcd, a configuration change takes effect when it is applied, whereas in Raft thesis §4.1 it
+	// does so when it is appended. That is safe because a leader allows only one unapplied change at
+	// a time, and no node campaigns before it has applied all committed ones (regression R4).
 	prs        tracker.ProgressTracker
-	maxMsgSize uint64 // bytes of entries in one append message
+	maxMsgSize uint64 // Config.MaxSizePerMsg
 
 	state          StateType
 	lead           uint64
-	leadTransferee uint64 // at the leader: the node that is to take over, usually None
+	leadTransferee uint64 // the target of a leadership transfer in progress, or None
 
-	// Messages for the next Ready. While the disk is writing, those that have to wait for it are in
-	// msgsAfterAppend.
+	// msgs and readStates are the output for the next Ready. Between a Ready and its Advance,
+	// writing is true, and messages that must wait for the disk go to msgsAfterAppend instead.
 	msgs            []pb.Message
 	msgsAfterAppend []pb.Message
 	writing         bool
@@ -79,29 +80,34 @@ type raft struct {
 
 	readOnly readOnly
 
-	// waitingSnap is a snapshot that arrived while entries before it were being applied.
+	// waitingSnap is a snapshot message that has been set aside until the application finishes
+	// applying earlier entries. See handleSnapshot.
 	waitingSnap *pb.Message
 
-	// pendingConfIndex: a change of configuration may be appended only once
-	// everything up to this index is applied. That keeps at most one in flight.
+	// pendingConfIndex is the highest index that may hold a configuration change. The leader accepts
+	// another change only after it has applied this index, so at most one is pending at a time.
 	pendingConfIndex uint64
-	// announced is the commit index that this leader sent to its followers last.
+
+	// announced is the highest commit index that this leader has broadcast to its followers.
 	announced uint64
-	// written is the index that a majority had written when this leader last checked its quorum.
+
+	// written is the leader's commit index as of its last quorum check. See diskLags.
 	written uint64
 
-	// uncommittedSize is the payload, in bytes, that this leader has accepted and not yet handed
-	// out as committed.
+	// uncommittedSize is the number of bytes of data that this leader has accepted but not yet
+	// delivered as committed.
 	uncommittedSize    uint64
 	maxUncommittedSize uint64
 
-	electionElapsed           int // ticks since the last reset; at a leader, since it last checked its quorum
+	// electionElapsed counts the ticks since the election timer was reset. On a leader, it counts
+	// the ticks since the last quorum check.
+	electionElapsed           int
 	heartbeatElapsed          int
 	heartbeatTimeout          int
 	electionTimeout           int
 	randomizedElectionTimeout int
-	voteTicks                 int // how long votes are known to take in this term: see timedOut
-	ticksUp                   int // since this node was started
+	voteTicks                 int // estimate of how long a vote takes in this term; see timedOut
+	ticksUp                   int // ticks since the node was started
 	randIntn                  func(n int) int
 
 	checkQuorum                 bool
@@ -110,13 +116,13 @@ type raft struct {
 	disableConfChangeValidation bool
 	stepDownOnRemoval           bool
 
-	checked checkpoint
+	checked checkpoint // the state at the last call to check
 	logger  Logger
 	hop     hop.Hook
 }
 
-// newRaft returns a follower with the state in Storage. It panics on a bad Config and on a state
-// that contradicts itself.
+// newRaft returns a follower whose state is loaded from c.Storage. It panics if c is invalid or the
+// stored state is inconsistent.
 func newRaft(c *Config) *raft {
 	if err := c.validate(); err != nil {
 		panic(err.Error())
@@ -125,23 +131,30 @@ func newRaft(c *Config) *raft {
 	if err != nil {
 		c.Logger.Panicf("read the initial state of the storage: %v", err)
 	}
+
 	r := &raft{
-		id:         c.ID,
-		raftLog:    newLog(c.Storage, c.MaxCommittedSizePerReady, c.Logger),
-		prs:        tracker.MakeProgressTracker(c.MaxInflightMsgs, c.MaxInflightBytes),
-		maxMsgSize: c.MaxSizePerMsg, maxUncommittedSize: c.MaxUncommittedEntriesSize,
-		readOnly:         newReadOnly(c),
-		heartbeatTimeout: c.HeartbeatTick, electionTimeout: c.ElectionTick, randIntn: c.RandIntn,
-		checkQuorum: c.CheckQuorum, preVote: c.PreVote,
+		id:                          c.ID,
+		raftLog:                     newLog(c.Storage, c.MaxCommittedSizePerReady, c.Logger),
+		prs:                         tracker.MakeProgressTracker(c.MaxInflightMsgs, c.MaxInflightBytes),
+		maxMsgSize:                  c.MaxSizePerMsg,
+		maxUncommittedSize:          c.MaxUncommittedEntriesSize,
+		readOnly:                    newReadOnly(c),
+		heartbeatTimeout:            c.HeartbeatTick,
+		electionTimeout:             c.ElectionTick,
+		randIntn:                    c.RandIntn,
+		checkQuorum:                 c.CheckQuorum,
+		preVote:                     c.PreVote,
 		disableProposalForwarding:   c.DisableProposalForwarding,
 		disableConfChangeValidation: c.DisableConfChangeValidation,
 		stepDownOnRemoval:           c.StepDownOnRemoval,
 		logger:                      c.Logger,
 		hop:                         c.Hop,
 	}
+
 	members, progress, err := confchange.Restore(r.changer(), cs)
 	if err != nil {
-		r.logger.Panicf("raft: node %x cannot start with the members %s of its snapshot: %v", r.id, DescribeConfState(cs), err)
+		r.logger.Panicf("raft: node %x cannot start with the members %s of its snapshot: %v",
+			r.id, DescribeConfState(cs), err)
 	}
 	r.prs.SetMembers(members, progress)
 	r.loadState(hs)
@@ -149,15 +162,17 @@ func newRaft(c *Config) *raft {
 		r.raftLog.appliedTo(c.Applied)
 	}
 	r.becomeFollower(r.Term, None)
+
 	r.hop.At(hop.Started, hop.IDs{Peer: r.id})
 	r.check()
 	r.logger.Infof("raft %x starts [term: %d, vote: %x, commit: %d, applied: %d, last index: %d, last term: %d, %s]",
-		r.id, r.Term, r.Vote, r.raftLog.committed, r.raftLog.applied, r.raftLog.lastIndex(), r.raftLog.lastTerm(), r.prs.Config)
+		r.id, r.Term, r.Vote, r.raftLog.committed, r.raftLog.applied,
+		r.raftLog.lastIndex(), r.raftLog.lastTerm(), r.prs.Config)
 	return r
 }
 
-// loadState takes over the HardState of Storage. If the log does not reach the commit index,
-// committed entries were lost.
+// loadState restores the term, vote and commit index from a saved HardState. It panics if the commit
+// index lies outside the log, which means that saved data has been lost.
 func (r *raft) loadState(hs pb.HardState) {
 	if IsEmptyHardState(hs) {
 		return
@@ -166,11 +181,12 @@ func (r *raft) loadState(hs pb.HardState) {
 		r.logger.Panicf("%x: HardState.Commit %d is out of range [%d, %d]: entries or a snapshot were lost, "+
 			"or were persisted after the HardState that covers them", r.id, hs.Commit, r.raftLog.committed, last)
 	}
+
 	r.raftLog.committed = hs.Commit
 	r.Term, r.Vote = hs.Term, hs.Vote
 }
 
-// newRandIntn returns a random source for one node.
+// newRandIntn returns a randomly seeded generator for use by a single node.
 func newRandIntn() func(int) int {
 	return rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())).IntN
 }
@@ -181,14 +197,16 @@ func (r *raft) hardState() pb.HardState {
 	return pb.HardState{Term: r.Term, Vote: r.Vote, Commit: r.raftLog.committed}
 }
 
-// promotable reports whether this node may campaign: it must be a voter of the configuration in
-// force, without a snapshot that is not applied yet.
+// promotable reports whether this node is allowed to campaign. It must be a voter in the active
+// configuration, and must not be waiting for the application to apply a snapshot.
 func (r *raft) promotable() bool {
 	pr := r.prs.Progress[r.id]
 	return pr != nil && !pr.IsLearner && r.raftLog.unstable.snapshot == nil
 }
 
-// reset is called at each change of role. A new term has no vote yet (Raft §5.1, §5.2).
+// reset clears the state that belongs to the previous role, and moves the node to the given term.
+// The vote is cleared only if the term changes, so that a node never votes twice in one term (Raft
+// §5.1, §5.2).
 func (r *raft) reset(term uint64) {
 	if term != r.Term {
 		r.Term = term
@@ -196,9 +214,11 @@ func (r *raft) reset(term uint64) {
 		r.voteTicks = 0
 	}
 	r.lead, r.leadTransferee = None, None
+
+	// Draw a new timeout each time, so that two nodes do not keep splitting the vote (Raft §5.2).
 	r.electionElapsed, r.heartbeatElapsed = 0, 0
-	// Random each time, so that two nodes do not split votes forever (Raft §5.2).
 	r.randomizedElectionTimeout = r.electionTimeout + r.randIntn(r.electionTimeout)
+
 	r.prs.ResetVotes()
 	r.pendingConfIndex = 0
 	r.uncommittedSize = 0
@@ -212,8 +232,8 @@ func (r *raft) becomeFollower(term, lead uint64) {
 	r.logger.Infof("%x became follower at term %d", r.id, r.Term)
 }
 
-// becomePreCandidate begins a pre-vote: the node asks whether it could win an election. Neither
-// term nor vote change (Raft thesis §9.6).
+// becomePreCandidate begins a pre-vote, in which the node asks whether it could win an election.
+// Its term and its vote stay as they are (Raft thesis §9.6).
 func (r *raft) becomePreCandidate() {
 	if r.state == StateLeader {
 		r.logger.Panicf("%x: a leader of term %d cannot become pre-candidate", r.id, r.Term)
@@ -223,6 +243,7 @@ func (r *raft) becomePreCandidate() {
 	r.logger.Infof("%x became pre-candidate at term %d", r.id, r.Term)
 }
 
+// becomeCandidate begins a new term, in which the node votes for itself.
 func (r *raft) becomeCandidate() {
 	if r.state == StateLeader {
 		r.logger.Panicf("%x: a leader of term %d cannot become candidate", r.id, r.Term)
@@ -232,25 +253,29 @@ func (r *raft) becomeCandidate() {
 	r.logger.Infof("%x became candidate at term %d", r.id, r.Term)
 }
 
-// becomeLeader appends an empty entry of the new term. Only when an entry of its own term is
-// committed may a leader commit the entries of former leaders, and only then does it know the
-// commit index (Raft §5.4.2, §8).
+// becomeLeader makes a candidate the leader and appends an empty entry. A leader can commit the
+// entries of earlier terms, and thereby learn the true commit index, only by committing an entry of
+// its own term. The empty entry lets it do so without waiting for a proposal (Raft §5.4.2, §8).
 func (r *raft) becomeLeader() {
 	if r.state != StateCandidate {
 		r.logger.Panicf("%x: %s of term %d cannot become leader", r.id, r.state, r.Term)
 	}
+
 	r.reset(r.Term)
 	r.state, r.lead = StateLeader, r.id
 	last := r.raftLog.lastIndex()
 	r.prs.Visit(func(id uint64, pr *tracker.Progress) { r.resetProgress(id, pr, last) })
-	// Any entry in the log may be an unapplied configuration change, so wait for all of it.
+
+	// Any entry in the log could be an unapplied configuration change. Rather than search for one,
+	// accept no new change until the whole log has been applied.
 	r.pendingConfIndex = last
 	r.logger.Infof("%x became leader at term %d", r.id, r.Term)
 	r.appendEntry([]pb.Entry{{}})
 }
 
-// resetProgress begins a term with nothing known of a follower. It is sent the entry after the last
-// one; if it refuses, its response says where the logs agree (Raft figure 2: nextIndex = last + 1).
+// resetProgress initializes a new leader's view of one member. The leader does not know yet how much
+// of the log a follower has, so it probes with the entry after its own last one, and lets a
+// rejection tell it where to continue (nextIndex in Raft figure 2).
 func (r *raft) resetProgress(id uint64, pr *tracker.Progress, last uint64) {
 	pr.Match, pr.Next = 0, last+1
 	pr.ResetState(tracker.StateProbe)
@@ -261,8 +286,10 @@ func (r *raft) resetProgress(id uint64, pr *tracker.Progress, last uint64) {
 	}
 }
 
-// tick is one unit of logical time. A node whose disk is busy does not campaign. Its vote would
-// have to wait for the disk; and if the disk never returns, the node's higher term would later
+// tick advances logical time by one tick, and starts an election if the election timer has expired.
+//
+// A node does not campaign while it is writing entries to disk. Its vote requests would have to wait
+// for the write, and if the disk is stuck, all it would achieve is a higher term, which would later
 // depose a working leader.
 func (r *raft) tick() {
 	r.ticksUp++
@@ -270,6 +297,7 @@ func (r *raft) tick() {
 		r.tickHeartbeat()
 		return
 	}
+
 	r.electionElapsed++
 	if r.promotable() && r.timedOut() && !r.raftLog.unstable.inProgress() {
 		r.electionElapsed = 0
@@ -277,9 +305,11 @@ func (r *raft) tick() {
 	}
 }
 
-// timedOut reports whether the election timeout is over. Raft needs a timeout that is much longer
-// than a vote takes (Raft §5.6), and on slow disks it is not: every vote would come too late, or
-// be split. So during an election the timeout grows with the time that votes take, up to five times.
+// timedOut reports whether the election timer has expired.
+//
+// Raft assumes that the timeout is much longer than a vote takes (Raft §5.6). With slow disks that
+// is not true, and every election would time out before its votes arrive. While there is no leader,
+// the timeout therefore grows with voteTicks, up to five times its normal length.
 func (r *raft) timedOut() bool {
 	timeout := r.randomizedElectionTimeout
 	if r.lead == None {
@@ -288,12 +318,14 @@ func (r *raft) timedOut() bool {
 	return r.electionElapsed >= timeout
 }
 
-// tickHeartbeat sends heartbeats, and checks once in an election timeout whether the leader still has
-// a quorum. A transfer that has not succeeded within an election timeout has failed.
+// tickHeartbeat is the leader's version of tick. It sends heartbeats when they are due. Once per
+// election timeout, it also abandons any unfinished leadership transfer and, if CheckQuorum is set,
+// checks that a quorum is still responding.
 func (r *raft) tickHeartbeat() {
 	r.heartbeatElapsed++
 	r.electionElapsed++
 	r.readOnly.now++
+
 	if r.electionElapsed >= r.electionTimeout {
 		r.electionElapsed = 0
 		r.leadTransferee = None
@@ -301,15 +333,16 @@ func (r *raft) tickHeartbeat() {
 			_ = r.Step(pb.Message{From: r.id, Type: pb.MsgCheckQuorum}) // never fails
 		}
 	}
+
 	if r.state == StateLeader && r.heartbeatElapsed >= r.heartbeatTimeout {
 		r.heartbeatElapsed = 0
 		_ = r.Step(pb.Message{From: r.id, Type: pb.MsgBeat}) // never fails
 	}
 }
 
-// send queues m for the next Ready. Every message has the sender's term, except requests to a
-// leader of any term (proposals, reads), and those of a pre-vote, which have the term that would
-// begin.
+// send queues m for the next Ready, filling in the sender and the term unless they are already set.
+// Proposals and read requests are sent without a term, because the leader of any term may handle
+// them.
 func (r *raft) send(m pb.Message) {
 	if m.From == None {
 		m.From = r.id
@@ -317,6 +350,7 @@ func (r *raft) send(m pb.Message) {
 	if m.Term == 0 && m.Type != pb.MsgProp && m.Type != pb.MsgReadIndex {
 		m.Term = r.Term
 	}
+
 	if r.writing && !r.maySendEarly(m) {
 		r.msgsAfterAppend = append(r.msgsAfterAppend, m)
 		return
@@ -324,7 +358,7 @@ func (r *raft) send(m pb.Message) {
 	r.msgs = append(r.msgs, m)
 }
 
-// checkpoint is what a check compares with the one before.
+// checkpoint records the state that check needs in order to notice an illegal change.
 type checkpoint struct {
 	term, vote         uint64
 	committed, applied uint64
@@ -336,8 +370,8 @@ func (c checkpoint) campaigns() bool {
 	return c.state == StateCandidate || c.state == StatePreCandidate
 }
 
-// check panics if a numbered invariant of raft does not hold: a node in an impossible state must
-// not send messages. It costs only a few comparisons, so it is always on.
+// check panics if one of raft's invariants is violated, because a node in an impossible state must
+// not send any more messages. It takes only a few comparisons, so it is always enabled.
 func (r *raft) check() {
 	l := r.raftLog
 	now := checkpoint{
@@ -366,6 +400,7 @@ func (r *raft) check() {
 	case now.campaigns() && was.campaigns() && now.committed != was.committed:
 		r.panicInvariant("I7: committed went from %d to %d while votes were counted", was.committed, now.committed)
 	}
+
 	r.checked = now
 	if r.hop != nil {
 		r.traceChanges(was, now)
@@ -376,11 +411,15 @@ func (r *raft) panicInvariant(format string, args ...any) {
 	r.logger.Panicf("raft %x: broken invariant "+format, append([]any{r.id}, args...)...)
 }
 
+// roles maps each role to the trace step that reports it.
 var roles = [numStates]hop.Step{
-	StateFollower: hop.Follower, StatePreCandidate: hop.PreCandidate, StateCandidate: hop.Candidate, StateLeader: hop.Leader,
+	StateFollower:     hop.Follower,
+	StatePreCandidate: hop.PreCandidate,
+	StateCandidate:    hop.Candidate,
+	StateLeader:       hop.Leader,
 }
 
-// traceChanges calls the hook after a change of term, vote, role or leader.
+// traceChanges reports any change of term, vote, role or leader to the tracing hook.
 func (r *raft) traceChanges(was, now checkpoint) {
 	if now.term != was.term || now.vote != was.vote {
 		r.hop.At(hop.Voted, hop.IDs{Term: now.term, Peer: now.vote})

@@ -7,11 +7,11 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// scanBytes limits how many bytes of the log scan has in memory at a time.
+// scanBytes limits how many bytes of entries raftLog.scan reads at a time.
 const scanBytes = 1 << 20
 
-// raftLog joins Storage and unstable into one log, and keeps the committed and applied indexes. See
-// book §3.1.4, Raft figure 2.
+// raftLog presents Storage and unstable as a single log, and tracks how much of it is committed and
+// applied (book §3.1.4, Raft figure 2).
 //
 //	first      applied    committed       last
 //	  ├───────────┼───────────┼─────────────┤
@@ -19,28 +19,28 @@ const scanBytes = 1 << 20
 //	  ├──────── Storage ────────┬─ unstable ┤
 //	                            offset
 //
-// An entry may be committed and still unstable: a single voter commits an entry at once, and relies
-// on the application to persist a Ready before it applies it.
+// An entry can be both committed and unstable. For example, a single voter commits an entry as soon
+// as it appends it, and relies on the application to save a Ready before applying it.
 //
 // Invariants:
 //
 //  1. applied ≤ committed ≤ last index.
 //  2. applied and committed never decrease.
-//  3. committed entries are handed out without a gap, whatever the limits on size.
+//  3. Committed entries are delivered without gaps, regardless of any size limits.
 type raftLog struct {
 	storage  Storage
 	unstable unstable
 
-	committed uint64 // highest index known to be on a quorum
+	committed uint64 // highest index known to be committed
 	applied   uint64 // highest index that the application has applied
-	applying  uint64 // highest index that was handed out to be applied
+	applying  uint64 // highest index that the application has been asked to apply
 
-	maxNextEntsSize uint64 // limit of the bytes of CommittedEntries in one Ready
+	maxNextEntsSize uint64 // Config.MaxCommittedSizePerReady
 	logger          Logger
 }
 
-// newLog returns the log in storage. Entries before the first one are in a snapshot, so they were
-// applied.
+// newLog returns a raftLog backed by storage. Everything before the first stored entry is covered by
+// a snapshot, so it starts out as committed and applied.
 func newLog(storage Storage, maxNextEntsSize uint64, logger Logger) *raftLog {
 	first, err := storage.FirstIndex()
 	if err != nil {
@@ -50,6 +50,7 @@ func newLog(storage Storage, maxNextEntsSize uint64, logger Logger) *raftLog {
 	if err != nil {
 		logger.Panicf("read the last index of the storage: %v", err)
 	}
+
 	return &raftLog{
 		storage:         storage,
 		unstable:        newUnstable(last+1, logger),
@@ -61,32 +62,34 @@ func newLog(storage Storage, maxNextEntsSize uint64, logger Logger) *raftLog {
 	}
 }
 
-// String shows the indexes, for messages about a broken invariant.
+// String returns a summary of the log's indexes, for use in log messages.
 func (l *raftLog) String() string {
 	return fmt.Sprintf("committed=%d applied=%d unstable.offset=%d len(unstable.entries)=%d",
 		l.committed, l.applied, l.unstable.offset, len(l.unstable.entries))
 }
 
-// append appends ents, whose indexes and terms are set, and replaces the entries from the first
-// index on. Committed entries cannot be replaced.
+// append adds ents to the log, replacing any existing entries from ents[0].Index on. It panics if
+// that would replace a committed entry.
 func (l *raftLog) append(ents []pb.Entry) {
 	if len(ents) == 0 {
 		return
 	}
 	if before := ents[0].Index - 1; before < l.committed {
-		l.logger.Panicf("invariant 2: append after index %d would replace committed entries [committed %d]", before, l.committed)
+		l.logger.Panicf("invariant 2: append after index %d would replace committed entries [committed %d]",
+			before, l.committed)
 	}
 	l.unstable.truncateAndAppend(ents)
 }
 
-// commitTo raises the commit index to i. A lower value changes nothing, because messages may arrive
-// late.
+// commitTo advances the commit index to i. It ignores a lower value, which may come from a delayed
+// message.
 func (l *raftLog) commitTo(i uint64) {
 	if i <= l.committed {
 		return
 	}
 	if last := l.lastIndex(); i > last {
-		l.logger.Panicf("tocommit(%d) is out of range [lastIndex(%d)]. Was the raft log corrupted, truncated, or lost?", i, last)
+		l.logger.Panicf("tocommit(%d) is out of range [lastIndex(%d)]. Was the raft log corrupted, truncated, or lost?",
+			i, last)
 	}
 	l.committed = i
 }
@@ -104,7 +107,7 @@ func (l *raftLog) appliedTo(i uint64) {
 	l.applying = max(l.applying, i)
 }
 
-// acceptApplying records that the application is applying ents, which nextEnts has returned.
+// acceptApplying records that ents, a result of nextEnts, have been handed to the application.
 func (l *raftLog) acceptApplying(ents []pb.Entry) {
 	if len(ents) == 0 {
 		return
@@ -112,8 +115,8 @@ func (l *raftLog) acceptApplying(ents []pb.Entry) {
 	l.applying = ents[len(ents)-1].Index
 }
 
-// nextEnts returns the committed entries to apply next: at most maxNextEntsSize bytes, but at least
-// one entry. The others follow after appliedTo.
+// nextEnts returns the next committed entries to apply. It returns at most maxNextEntsSize bytes,
+// except that the first entry is included regardless of its size.
 func (l *raftLog) nextEnts() []pb.Entry {
 	lo, last := l.nextIndex(), l.committed
 	if lo > last {
@@ -126,13 +129,13 @@ func (l *raftLog) nextEnts() []pb.Entry {
 	return ents
 }
 
-// hasNextEnts reports whether nextEnts would return any.
+// hasNextEnts reports whether nextEnts would return any entries.
 func (l *raftLog) hasNextEnts() bool {
 	return l.nextIndex() <= l.committed
 }
 
-// nextIndex returns the index of the next entry to apply: the one after applied, or the one after a
-// pending snapshot.
+// nextIndex returns the index of the next entry to hand to the application. It skips the entries that
+// are already being applied and those that a pending snapshot covers.
 func (l *raftLog) nextIndex() uint64 {
 	next := max(l.applied, l.applying) + 1
 	if s := l.unstable.snapshot; s != nil {
@@ -141,8 +144,8 @@ func (l *raftLog) nextIndex() uint64 {
 	return next
 }
 
-// checkStored panics unless Storage has all entries before unstable (U2): otherwise the application
-// has called Advance without storing the entries of the Ready.
+// checkStored panics unless Storage reaches up to where unstable begins (invariant U2). It catches an
+// application that calls Advance without having stored the Ready's entries.
 func (l *raftLog) checkStored() {
 	last, err := l.storage.LastIndex()
 	if err != nil {
@@ -154,7 +157,7 @@ func (l *raftLog) checkStored() {
 	}
 }
 
-// firstIndex reports where the log begins. Earlier entries can no longer be read.
+// firstIndex returns the index of the first entry that has not been compacted.
 func (l *raftLog) firstIndex() uint64 {
 	if i, ok := l.unstable.maybeFirstIndex(); ok {
 		return i
@@ -166,7 +169,7 @@ func (l *raftLog) firstIndex() uint64 {
 	return i
 }
 
-// lastIndex reports where the log ends. If the log is empty, that is the snapshot's index.
+// lastIndex returns the index of the last entry, or that of the snapshot if the log has no entries.
 func (l *raftLog) lastIndex() uint64 {
 	if i, ok := l.unstable.maybeLastIndex(); ok {
 		return i
@@ -188,8 +191,8 @@ func (l *raftLog) lastTerm() uint64 {
 	return t
 }
 
-// term returns the term of entry i, or 0 if i is outside the log. The index just before the first
-// entry is inside. The error is ErrCompacted or ErrUnavailable from Storage.
+// term returns the term of entry i, or 0 if i is outside the log. The term of the entry just before
+// firstIndex is still known. The only possible errors are Storage's ErrCompacted and ErrUnavailable.
 func (l *raftLog) term(i uint64) (uint64, error) {
 	if i+1 < l.firstIndex() || i > l.lastIndex() {
 		return 0, nil
@@ -197,6 +200,7 @@ func (l *raftLog) term(i uint64) (uint64, error) {
 	if t, ok := l.unstable.maybeTerm(i); ok {
 		return t, nil
 	}
+
 	t, err := l.storage.Term(i)
 	if err != nil && !errors.Is(err, ErrCompacted) && !errors.Is(err, ErrUnavailable) {
 		l.logger.Panicf("read the term of entry %d: %v", i, err)
@@ -204,21 +208,21 @@ func (l *raftLog) term(i uint64) (uint64, error) {
 	return t, err
 }
 
-// matchTerm reports whether the log has an entry i of term t (Raft §5.3).
+// matchTerm reports whether the log has an entry with index i and term t (Raft §5.3).
 func (l *raftLog) matchTerm(i, t uint64) bool {
 	got, err := l.term(i)
 	return err == nil && got == t
 }
 
-// isUpToDate reports whether a log that ends with (index, term) has all entries of this log that
-// may be committed (Raft §5.4.1).
+// isUpToDate reports whether a log whose last entry has the given index and term is at least as up to
+// date as this one. If so, it contains every committed entry that this log does (Raft §5.4.1).
 func (l *raftLog) isUpToDate(index, term uint64) bool {
 	lastTerm := l.lastTerm()
 	return term > lastTerm || term == lastTerm && index >= l.lastIndex()
 }
 
-// findConflict returns the index of the first of ents that this log does not have: there is another
-// entry at that index, or none. It returns 0 if the log has them all.
+// findConflict returns the index of the first entry in ents that is missing from the log or has a
+// different term there. It returns 0 if the log already contains all of ents.
 func (l *raftLog) findConflict(ents []pb.Entry) uint64 {
 	for i := range ents {
 		if !l.matchTerm(ents[i].Index, ents[i].Term) {
@@ -228,9 +232,9 @@ func (l *raftLog) findConflict(ents []pb.Entry) uint64 {
 	return 0
 }
 
-// findConflictByTerm returns the highest index, at most index, of an entry whose term is not above
-// term. Entries after it cannot agree with a log that has term at index. If there is no such entry,
-// the result is the index just before the log.
+// findConflictByTerm searches backward from index, and returns the index of the first entry it finds
+// whose term is at most term. The entries that it skips cannot match a log that has the given term at
+// the given index. If it finds no such entry, it returns firstIndex-1. For example:
 //
 //	index   1 2 3 4 5 6 7 8 9
 //	term    1 3 3 3 5 5 5 5 5
@@ -245,8 +249,8 @@ func (l *raftLog) findConflictByTerm(index, term uint64) uint64 {
 	return index
 }
 
-// entries returns the entries from lo on, up to maxSize bytes but at least one; none if lo is after
-// the last entry. The error is ErrCompacted.
+// entries is like slice, but returns the entries from lo to the end of the log. It returns nil if lo
+// is beyond the end.
 func (l *raftLog) entries(lo, maxSize uint64) ([]pb.Entry, error) {
 	if lo > l.lastIndex() {
 		return nil, nil
@@ -254,7 +258,8 @@ func (l *raftLog) entries(lo, maxSize uint64) ([]pb.Entry, error) {
 	return l.slice(lo, l.lastIndex()+1, maxSize)
 }
 
-// stableIndex returns the last index that is in Storage.
+// stableIndex returns the last index up to which the log is known to be on disk. While a snapshot is
+// pending, only the entries that have been applied count.
 func (l *raftLog) stableIndex() uint64 {
 	if l.unstable.snapshot != nil {
 		return l.applied
@@ -262,9 +267,9 @@ func (l *raftLog) stableIndex() uint64 {
 	return l.unstable.offset - 1
 }
 
-// slice returns the entries in [lo, hi), up to maxSize bytes but at least one. The error is
-// ErrCompacted; any other failure panics. The entries are copied only if some are in Storage and
-// some in unstable.
+// slice returns the entries in [lo, hi), limited to maxSize bytes except that the first entry is
+// always included. It returns ErrCompacted if lo has been compacted, and panics on any other failure.
+// It copies the entries only if the range spans both Storage and unstable.
 func (l *raftLog) slice(lo, hi, maxSize uint64) ([]pb.Entry, error) {
 	if first, last := l.firstIndex(), l.lastIndex(); lo > hi || hi > last+1 {
 		l.logger.Panicf("entries [%d, %d) requested from a log that holds [%d, %d]", lo, hi, first, last)
@@ -274,6 +279,7 @@ func (l *raftLog) slice(lo, hi, maxSize uint64) ([]pb.Entry, error) {
 	if lo == hi {
 		return nil, nil
 	}
+
 	offset := l.unstable.offset
 	if lo >= offset {
 		return limitSize(l.unstable.slice(lo, hi), maxSize), nil
@@ -286,15 +292,16 @@ func (l *raftLog) slice(lo, hi, maxSize uint64) ([]pb.Entry, error) {
 		l.logger.Panicf("read entries [%d, %d) from the storage: %v", lo, min(hi, offset), err)
 	}
 	if hi <= offset || uint64(len(stored)) < offset-lo {
-		return stored, nil // no unstable entry is needed, or the limit is reached
+		return stored, nil // the range ends within Storage, or maxSize has been reached
 	}
+
 	fresh := limitSize(l.unstable.slice(offset, hi), maxSize)
 	joined := make([]pb.Entry, 0, len(stored)+len(fresh))
 	return limitSize(append(append(joined, stored...), fresh...), maxSize), nil
 }
 
-// scan calls visit for the entries in [lo, hi) in order until it returns false. It reads the log in
-// parts, because a long unapplied log need not fit into memory.
+// scan calls visit for each entry in [lo, hi), in order, until visit returns false. It reads the log
+// in chunks, because a long range might not fit in memory.
 func (l *raftLog) scan(lo, hi uint64, visit func(pb.Entry) bool) error {
 	for lo < hi {
 		ents, err := l.slice(lo, hi, scanBytes)
@@ -319,7 +326,7 @@ func (l *raftLog) snapshot() (pb.Snapshot, error) {
 	return l.storage.Snapshot()
 }
 
-// restore replaces the whole log by a snapshot. A snapshot has committed entries only.
+// restore replaces the whole log with a snapshot. Everything in a snapshot is committed.
 func (l *raftLog) restore(s pb.Snapshot) {
 	l.logger.Infof("log [%s] is replaced by the snapshot [index: %d, term: %d]",
 		l, s.Metadata.Index, s.Metadata.Term)

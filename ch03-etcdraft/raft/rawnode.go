@@ -7,67 +7,77 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Errors of Node and RawNode.
+// Errors returned by Node and RawNode.
 var (
 	// ErrStopped is returned by a Node's methods after Stop.
 	ErrStopped = errors.New("raft: stopped")
-	// ErrProposalDropped means that the proposal was not appended and never will be: there is no
-	// leader, or the leader has too much uncommitted data. The caller may propose again.
+
+	// ErrProposalDropped means that a proposal was not appended to the log and never will be, so it
+	// is safe to retry. This happens, for example, when there is no leader, during a leadership
+	// transfer, or when the leader holds too much uncommitted data.
 	ErrProposalDropped = errors.New("raft proposal dropped")
-	// ErrStepLocalMsg refuses a message of a type that must never come from a peer.
+
+	// ErrStepLocalMsg is returned by RawNode.Step for a type of message that is internal to a node.
 	ErrStepLocalMsg = errors.New("raft: this type of message must not come from a peer")
-	// ErrStepPeerNotFound refuses a response from a node that is not a member.
+
+	// ErrStepPeerNotFound is returned by RawNode.Step for a response from a node that is not a member.
 	ErrStepPeerNotFound = errors.New("raft: the sender of the response is not a member")
 )
 
-// Peer is a member of a new cluster.
+// A Peer is one of the initial members of a new cluster.
 type Peer struct {
 	ID      uint64
-	Context []byte // goes into the bootstrap configuration change
+	Context []byte // application data for the ConfChange that adds this member
 }
 
 // SnapshotStatus is the outcome of sending a snapshot.
 type SnapshotStatus int
 
+// The values that can be passed to ReportSnapshot.
 const (
 	SnapshotFinish  SnapshotStatus = 1
 	SnapshotFailure SnapshotStatus = 2
 )
 
-// RawNode is raft with its outputs collected in a Ready. It has no goroutine and no lock: the
-// application calls it, one call at a time. For calls from several goroutines there is Node.
+// A RawNode is a member of a cluster that runs entirely on the caller's goroutine. It is not safe for
+// concurrent use; [Node] is the variant that is.
 //
 // Invariants:
 //
-//	N1. there is no other Ready between a Ready and its Advance; otherwise the same entries would be
-//	    applied twice.
-//	N2. a Ready has only what has changed since the one before.
+//	N1. Each Ready is followed by its Advance before the next Ready is handed out.
+//	N2. A Ready contains only what has changed since the previous one.
 type RawNode struct {
 	raft       *raft
 	prevSoftSt SoftState
 	prevHardSt pb.HardState
-	handedOut  bool  // a Ready is waiting for its Advance (N1)
-	out        Ready // that Ready
+	handedOut  bool  // whether a Ready is waiting for its Advance (N1)
+	out        Ready // the Ready that is waiting, if any
 
-	// spareMsgs is the array of the messages that were handed out last. After Advance it is used
-	// again for new ones, so heartbeats allocate nothing.
+	// spareMsgs is the slice of messages from the last Ready. Its array is reused after Advance, so
+	// that sending heartbeats allocates nothing.
 	spareMsgs []pb.Message
 
-	proposal [1]pb.Entry // for one proposal: raft copies the entry and keeps only its data
+	// proposal is scratch space that saves an allocation for each proposal.
+	proposal [1]pb.Entry
 }
 
-// NewRawNode returns a node with the state in config.Storage, which may be empty. It panics if
-// config is not valid; the error is always nil, and exists for callers of etcd's function. A node
-// with an empty Storage belongs to no cluster until Bootstrap, or until a leader sends it the log.
+// NewRawNode returns a node whose state is loaded from config.Storage. If the storage is empty, the
+// node belongs to no cluster until Bootstrap is called or a leader sends it the log.
+//
+// NewRawNode panics if config is invalid. The error is always nil, and exists only for compatibility
+// with etcd.
 func NewRawNode(config *Config) (*RawNode, error) {
 	c := *config // a copy, because defaults are filled in
 	r := newRaft(&c)
 	return &RawNode{raft: r, prevSoftSt: r.softState(), prevHardSt: r.hardState()}, nil
 }
 
-// Bootstrap begins the log of a new cluster: one configuration change for each peer, committed in
-// term 1 without an election, so all members start with the same entries. The configuration is in
-// force at once; the changes also come in a Ready, and applying them again changes nothing.
+// Bootstrap initializes the log of a new cluster. It appends one configuration change per peer and
+// commits them in term 1, without an election. Every initial member must be given the same peers, so
+// that all logs start with the same entries. Bootstrap fails if the node already has a log.
+//
+// The configuration takes effect immediately. The changes also appear in the first Ready, and applying
+// them a second time is harmless.
 func (rn *RawNode) Bootstrap(peers []Peer) error {
 	if len(peers) == 0 {
 		return errors.New("a new cluster needs at least one member")
@@ -76,6 +86,7 @@ func (rn *RawNode) Bootstrap(peers []Peer) error {
 	if r.raftLog.lastIndex() != 0 {
 		return errors.New("the Storage already has a log, so this is not a new cluster")
 	}
+
 	ents := make([]pb.Entry, len(peers))
 	for i, peer := range peers {
 		cc := pb.ConfChange{Type: pb.ConfChangeAddNode, NodeID: peer.ID, Context: peer.Context}
@@ -85,6 +96,7 @@ func (rn *RawNode) Bootstrap(peers []Peer) error {
 		}
 		ents[i] = pb.Entry{Type: pb.EntryConfChange, Term: 1, Index: uint64(i) + 1, Data: data}
 	}
+
 	r.becomeFollower(1, None)
 	r.raftLog.append(ents)
 	r.raftLog.commitTo(uint64(len(ents)))
@@ -94,8 +106,8 @@ func (rn *RawNode) Bootstrap(peers []Peer) error {
 	return nil
 }
 
-// Tick advances the logical clock by one. The election timer stands while a vote is being written,
-// because the request or the response has not left yet.
+// Tick advances the logical clock by one tick. The election timer is paused while a vote is being
+// written to disk, because the vote request or response cannot be sent until that write finishes.
 func (rn *RawNode) Tick() {
 	if r := rn.raft; rn.out.MustSync && r.Vote != None && r.lead == None {
 		r.voteTicks++
@@ -104,7 +116,7 @@ func (rn *RawNode) Tick() {
 	rn.raft.tick()
 }
 
-// TickQuiesced advances the election clock only, and never starts a campaign.
+// TickQuiesced advances only the election timer, and never starts an election.
 func (rn *RawNode) TickQuiesced() { rn.raft.electionElapsed++ }
 
 // Campaign makes the node start an election now.
@@ -112,14 +124,14 @@ func (rn *RawNode) Campaign() error {
 	return rn.raft.Step(pb.Message{Type: pb.MsgHup, From: rn.raft.id})
 }
 
-// Propose proposes to append data to the log. data is kept and must not change. A nil error means
-// accepted, not committed.
+// Propose proposes that data be appended to the log. The caller must not modify data afterward. A nil
+// error means only that the proposal was accepted; it may still never be committed.
 func (rn *RawNode) Propose(data []byte) error {
 	return rn.proposeEntry(pb.Entry{Data: data})
 }
 
-// ProposeConfChange proposes a change of configuration. A change that is not possible now becomes
-// an empty entry.
+// ProposeConfChange proposes a configuration change. If the change is invalid, or an earlier one has
+// not been applied yet, the leader appends an empty entry in its place.
 func (rn *RawNode) ProposeConfChange(cc pb.ConfChangeI) error {
 	e, err := confChangeEntry(cc)
 	if err != nil {
@@ -135,7 +147,7 @@ func (rn *RawNode) proposeEntry(e pb.Entry) error {
 	return err
 }
 
-// confChangeEntry encodes a change; a version 1 value as etcd 3.3 expects it.
+// confChangeEntry encodes cc as an entry. A version 1 change keeps the format that etcd 3.3 expects.
 func confChangeEntry(cc pb.ConfChangeI) (e pb.Entry, err error) {
 	e.Type, e.Data, err = pb.MarshalConfChange(cc)
 	if err != nil {
@@ -144,8 +156,9 @@ func confChangeEntry(cc pb.ConfChangeI) (e pb.Entry, err error) {
 	return e, nil
 }
 
-// ApplyConfChange puts a committed change in force and returns the new configuration, for the next
-// snapshot. If the application refuses a change, it calls ApplyConfChange with NodeID 0.
+// ApplyConfChange makes a committed configuration change take effect. It returns the new membership,
+// which the application should record in its next snapshot. To reject a committed change, the
+// application sets its NodeID to 0 before calling ApplyConfChange.
 func (rn *RawNode) ApplyConfChange(cc pb.ConfChangeI) *pb.ConfState {
 	cs := rn.raft.applyConfChange(cc.AsV2())
 	return &cs
@@ -171,14 +184,16 @@ func (rn *RawNode) HasReady() bool {
 		r.hardState() != rn.prevHardSt || r.softState() != rn.prevSoftSt
 }
 
-// Ready returns what the application has to do. Advance MUST be called before the next Ready.
+// Ready returns the work that the application has to do next. The application must call Advance
+// before it calls Ready again.
 func (rn *RawNode) Ready() Ready {
 	rd := rn.newReady()
 	rn.acceptReady(rd)
 	return rd
 }
 
-// newReady returns the next Ready without handing it out.
+// newReady builds the next Ready without changing any state. It has no effect until it is passed to
+// acceptReady.
 func (rn *RawNode) newReady() Ready {
 	r := rn.raft
 	rd := Ready{
@@ -199,21 +214,23 @@ func (rn *RawNode) newReady() Ready {
 	return rd
 }
 
-// newSoftState returns nil if it has not changed.
+// newSoftState returns the current SoftState, or nil if the application has already seen it.
 func (rn *RawNode) newSoftState() *SoftState {
 	if rn.raft.softState() == rn.prevSoftSt {
 		return nil
 	}
-	ss := rn.raft.softState() // allocates, so only if it has changed
+	ss := rn.raft.softState() // declared after the check because it escapes to the heap
 	return &ss
 }
 
-// acceptReady records that the application is handling rd.
+// acceptReady records that the application has received rd, so that its contents are not handed out
+// again.
 func (rn *RawNode) acceptReady(rd Ready) {
 	if rn.handedOut {
 		rn.raft.logger.Panicf("invariant N1: raft %x was asked for a Ready before the previous one was advanced",
 			rn.raft.id)
 	}
+
 	rn.handedOut = true
 	if rd.SoftState != nil {
 		rn.prevSoftSt = *rd.SoftState
@@ -221,6 +238,7 @@ func (rn *RawNode) acceptReady(rd Ready) {
 	if !IsEmptyHardState(rd.HardState) {
 		rn.prevHardSt = rd.HardState
 	}
+
 	r := rn.raft
 	r.raftLog.unstable.acceptInProgress()
 	r.raftLog.acceptApplying(rd.CommittedEntries)
@@ -230,8 +248,9 @@ func (rn *RawNode) acceptReady(rd Ready) {
 	rn.out = rd
 }
 
-// Advance says that the last Ready was handled: its Entries are in Storage, its CommittedEntries
-// count as applied. The argument is ignored; it exists for callers of etcd's function.
+// Advance tells the node that the application has finished with the last Ready. Its Entries must be
+// in Storage by now, and its CommittedEntries are considered applied. The argument is ignored, and
+// exists only for compatibility with etcd.
 func (rn *RawNode) Advance(Ready) {
 	r := rn.raft
 	if !rn.handedOut {
@@ -239,6 +258,7 @@ func (rn *RawNode) Advance(Ready) {
 	}
 	rd := rn.out
 	rn.handedOut, rn.out = false, Ready{}
+
 	switch n := len(rd.CommittedEntries); {
 	case n > 0:
 		r.reduceUncommittedSize(rd.CommittedEntries)
@@ -246,6 +266,7 @@ func (rn *RawNode) Advance(Ready) {
 	case !IsEmptySnap(rd.Snapshot):
 		r.raftLog.appliedTo(rd.Snapshot.Metadata.Index)
 	}
+
 	if n := len(rd.Entries); n > 0 {
 		last := rd.Entries[n-1]
 		r.raftLog.unstable.stableTo(last.Index, last.Term)
@@ -254,10 +275,12 @@ func (rn *RawNode) Advance(Ready) {
 	if !IsEmptySnap(rd.Snapshot) {
 		r.raftLog.unstable.stableSnapTo(rd.Snapshot.Metadata.Index)
 	}
+
 	clear(rn.spareMsgs)
 	rn.spareMsgs = rn.spareMsgs[:0]
 	r.writing = false
 	r.releaseMessages()
+
 	if r.state == StateLeader {
 		r.acknowledgeOwnEntries()
 	}
@@ -266,8 +289,8 @@ func (rn *RawNode) Advance(Ready) {
 	r.check()
 }
 
-// ReadIndex requests a ReadState with rctx, which must be unique to this attempt. The request may
-// be lost; then the caller tries again with another rctx.
+// ReadIndex starts a linearizable read. The result appears in a later Ready, as a ReadState whose
+// RequestCtx is rctx. The request may be lost, in which case the caller should retry with a new rctx.
 func (rn *RawNode) ReadIndex(rctx []byte) {
 	_ = rn.raft.Step(readIndexRequest(rctx)) // never fails: a read that cannot be served is dropped
 }
@@ -276,8 +299,8 @@ func readIndexRequest(rctx []byte) pb.Message {
 	return pb.Message{Type: pb.MsgReadIndex, Entries: []pb.Entry{{Data: rctx}}}
 }
 
-// TransferLeader requests that transferee, a voter, becomes the leader. If transferee is the
-// leader, a current transfer ends.
+// TransferLeader asks the leader to transfer leadership to transferee, which must be a voter. If
+// transferee is the leader itself, any transfer in progress is canceled.
 func (rn *RawNode) TransferLeader(transferee uint64) {
 	_ = rn.raft.Step(pb.Message{Type: pb.MsgTransferLeader, From: transferee})
 }
@@ -287,13 +310,13 @@ func (rn *RawNode) ReportUnreachable(id uint64) {
 	_ = rn.raft.Step(pb.Message{Type: pb.MsgUnreachable, From: id})
 }
 
-// ReportSnapshot reports how sending a snapshot to id ended.
+// ReportSnapshot reports whether a snapshot was successfully sent to the given member.
 func (rn *RawNode) ReportSnapshot(id uint64, status SnapshotStatus) {
 	_ = rn.raft.Step(pb.Message{Type: pb.MsgSnapStatus, From: id, Reject: status == SnapshotFailure})
 }
 
-// Status returns the state of the node; it allocates.
+// Status returns a copy of the node's current state.
 func (rn *RawNode) Status() Status { return rn.raft.getStatus() }
 
-// BasicStatus returns the state of the node without configuration and progress.
+// BasicStatus is like Status, but omits the configuration and progress, and so does not allocate.
 func (rn *RawNode) BasicStatus() BasicStatus { return rn.raft.basicStatus() }

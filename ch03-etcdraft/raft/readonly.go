@@ -8,62 +8,66 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// ReadState answers a ReadIndex: once the application has applied Index, a read of its state is
-// linearizable. RequestCtx has the bytes of the request.
+// A ReadState is the response to a call to ReadIndex. Once the application has applied the entry at
+// Index, it can serve the read from its own state, and the result is linearizable.
 type ReadState struct {
 	Index      uint64
-	RequestCtx []byte
+	RequestCtx []byte // the value that was passed to ReadIndex
 }
 
-// readOnly has the reads of a leader. Before the leader answers a read with an index, it makes sure
-// that it still leads: a quorum has to answer a heartbeat that was sent after the read arrived
-// (Raft §8, Raft thesis §6.4). Heartbeats are numbered in rounds, and a round confirms all reads
-// that arrived before it began. So one round serves all waiting reads, and a response to an earlier
-// round cannot confirm a later read (regression R1: in etcd the bytes of the request identify the
-// round, and a request that was sent again was confirmed by late responses to the first attempt).
+// readOnly keeps track of the reads that are waiting at a leader.
+//
+// A leader may have been deposed without knowing it. Before it answers a read, it therefore waits for
+// a quorum to acknowledge a heartbeat that was sent after the read arrived (Raft §8, Raft thesis
+// §6.4). Heartbeats are sent in numbered rounds, and a round confirms all the reads that arrived
+// before it began. One round can thus serve many reads, and a late response to an old round cannot
+// confirm a new read. (etcd identifies a round by the request's own bytes, so a retried request could
+// be confirmed by late responses to the first attempt. See regression R1.)
 //
 //	reads          a   b          c   d
 //	rounds      ───┬──────────────┬───────────▶
 //	               1 (a)          2 (b c d)
 //	               └─ a quorum ───┘
 //
-// Example: a begins round 1. b arrives during round 1. A follower may have answered round 1 before
-// b arrived, so b waits for round 2. When a quorum has answered round 1, a is answered, and round 2
-// begins for b, c and d.
+// In this example, read a starts round 1. Read b arrives while that round is in progress. A follower
+// may have responded before b arrived, so b has to wait for round 2. When a quorum has responded to
+// round 1, a is answered and round 2 begins for b, c and d.
 //
-// With ReadOnlyLeaseBased every heartbeat begins a round, and a round that a quorum has answered
-// gives the leader a lease. Each of these members refuses other candidates for an election timeout
-// after its response, also after a restart, so during that time there is no other leader. The lease
-// begins when the round began, and is a quarter shorter than an election timeout: it holds as long
-// as no member's clock runs more than a third faster than this node's (Raft thesis §6.4.1). etcd
-// relies on CheckQuorum instead, whose last check may be two election timeouts old. A leader that
-// has told another node to campaign has no lease any more, because that candidate is not refused.
+// With ReadOnlyLeaseBased, every heartbeat starts a round, and a round that a quorum has acknowledged
+// gives the leader a lease. Each member of that quorum ignores candidates for an election timeout
+// after it responds, even across a restart, so no other leader can be elected in that time. The
+// lease is measured from the start of the round and is a quarter shorter than the election timeout.
+// It is therefore safe as long as no member's clock runs more than a third faster than the leader's
+// (Raft thesis §6.4.1). (etcd relies on CheckQuorum alone, whose evidence can be two election
+// timeouts old.) A leader gives up its lease when it tells another node to take over, because the
+// members do not ignore that candidate.
 //
 // Invariants:
 //
-//  1. a read waits for a round that began after it arrived.
-//  2. rounds never decrease along the queue, so a confirmed round answers a prefix.
+//  1. Every read waits for a round that began after the read arrived.
+//  2. Rounds never decrease along the queue, so the confirmed reads are always at its front.
 type readOnly struct {
 	option ReadOnlyOption
 
-	// waitingForCommit are reads that came before this leader committed an entry of its own term.
+	// waitingForCommit holds the reads that arrived before this leader had committed an entry of its
+	// own term.
 	waitingForCommit []pb.Message
 
 	readIndexQueue []readIndexStatus
-	round          uint64            // the current or last round; it starts again at 0 with each term
-	confirmed      uint64            // the last round that a quorum has answered
-	acks           map[uint64]uint64 // the last round that each member has answered
+	round          uint64            // the most recent round; numbering restarts in each term
+	confirmed      uint64            // the last round that a quorum has acknowledged
+	acks           map[uint64]uint64 // the last round that each member has acknowledged
 
 	now         int   // ticks since this node became leader
-	roundStarts []int // when the rounds after confirmed began
-	leaseUntil  int
-	leaseTicks  int // length of a lease; 0: no leases
+	roundStarts []int // the start time of each unconfirmed round, if leases are in use
+	leaseUntil  int   // the time at which the current lease expires
+	leaseTicks  int   // the length of a lease, or 0 if leases are not in use
 }
 
-// readIndexStatus is a read that waits for its round.
+// readIndexStatus is a read that is waiting for a round of heartbeats to be confirmed.
 type readIndexStatus struct {
 	req   pb.Message
-	index uint64 // the commit index when it arrived
+	index uint64 // the commit index at the time the read arrived
 	round uint64
 }
 
@@ -73,36 +77,38 @@ func newReadOnly(c *Config) readOnly {
 	return ro
 }
 
-// reset drops all reads and rounds. Responses to rounds of an earlier term have that term, and are
-// ignored.
+// reset discards all reads and restarts the numbering of rounds. A late response to an old round
+// cannot be mistaken for a new one, because it carries an earlier term and is ignored.
 func (ro *readOnly) reset(electionTicks int) {
 	clear(ro.acks)
 	*ro = readOnly{option: ro.option, acks: ro.acks}
 	if ro.option == ReadOnlyLeaseBased {
-		// One tick less than the timeout: a member's first tick may come right after its response.
+		// Subtract one tick, because a member's first tick may come right after it responds.
 		ro.leaseTicks = (electionTicks - 1) * 3 / 4
 	}
 }
 
-// holdsLease reports whether no other node can be leader now.
+// holdsLease reports whether the lease is still valid, in which case no other leader can exist.
 func (ro *readOnly) holdsLease() bool { return ro.now < ro.leaseUntil }
 
-// endLease gives the lease up for the rest of the term.
+// endLease gives up the lease, and disables leases for the rest of the term.
 func (ro *readOnly) endLease() { ro.leaseTicks, ro.leaseUntil = 0, 0 }
 
-// addRequest queues a read for the next round, and reports whether that round should begin now.
+// addRequest queues a read for the next round. It reports whether that round can begin right away,
+// which it can if no other round is in progress.
 func (ro *readOnly) addRequest(m pb.Message, index uint64) bool {
 	ro.readIndexQueue = append(ro.readIndexQueue, readIndexStatus{req: m, index: index, round: ro.round + 1})
 	return ro.round == ro.confirmed
 }
 
-// nextRound begins another round if reads wait or a lease is to be renewed, and returns the context
-// for its heartbeats; otherwise nil. If the heartbeats of a round were lost, its reads are answered
-// after this one.
+// nextRound begins a new round and returns the context to put in its heartbeats. It returns nil if no
+// round is needed, because no reads are waiting and leases are not in use. The new round also covers
+// the reads of earlier rounds, whose heartbeats may have been lost.
 func (ro *readOnly) nextRound() []byte {
 	if len(ro.readIndexQueue) == 0 && ro.leaseTicks == 0 {
 		return nil
 	}
+
 	ro.round++
 	if ro.leaseTicks > 0 {
 		ro.roundStarts = append(ro.roundStarts, ro.now)
@@ -110,14 +116,14 @@ func (ro *readOnly) nextRound() []byte {
 	return binary.BigEndian.AppendUint64(nil, ro.round)
 }
 
-// waiting reports whether a read waits for a round that has not begun.
+// waiting reports whether any read is waiting for a round that has not begun yet.
 func (ro *readOnly) waiting() bool {
 	n := len(ro.readIndexQueue)
 	return n > 0 && ro.readIndexQueue[n-1].round > ro.round
 }
 
-// advance removes and returns the reads that are confirmed by the rounds up to confirmed, and renews
-// the lease.
+// advance records that a quorum has acknowledged the given round. It extends the lease, and removes
+// and returns the reads that are now confirmed.
 func (ro *readOnly) advance(confirmed uint64) []readIndexStatus {
 	if newRounds := int(confirmed) - int(ro.confirmed); newRounds > 0 {
 		if ro.leaseTicks > 0 {
@@ -126,6 +132,7 @@ func (ro *readOnly) advance(confirmed uint64) []readIndexStatus {
 		}
 		ro.confirmed = confirmed
 	}
+
 	n := 0
 	for n < len(ro.readIndexQueue) && ro.readIndexQueue[n].round <= confirmed {
 		n++
@@ -135,17 +142,18 @@ func (ro *readOnly) advance(confirmed uint64) []readIndexStatus {
 	return taken
 }
 
-// AckedIndex returns the last round that a member has answered. So package quorum finds the round
-// that a quorum has answered, as it finds the commit index.
+// AckedIndex returns the last round that a member has acknowledged. It lets package quorum compute
+// the last confirmed round in the same way that it computes the commit index.
 func (ro *readOnly) AckedIndex(id uint64) (quorum.Index, bool) {
 	round, ok := ro.acks[id]
 	return quorum.Index(round), ok
 }
 
-// handleReadIndex handles a read at the leader. Until an entry of its own term is committed, a
-// leader does not know which entries of former leaders are committed, and its commit index may be
-// older than a response that a client has already seen. So the read waits until the first, empty
-// entry of the term is committed.
+// handleReadIndex handles a read request on the leader.
+//
+// A new leader does not know how many of its predecessors' entries are committed, so its commit index
+// may be behind a write that a client has already seen. Reads therefore wait until the leader has
+// committed an entry of its own term.
 func (r *raft) handleReadIndex(m pb.Message) error {
 	if !r.raftLog.matchTerm(r.raftLog.committed, r.Term) {
 		r.readOnly.waitingForCommit = append(r.readOnly.waitingForCommit, m)
@@ -155,7 +163,7 @@ func (r *raft) handleReadIndex(m pb.Message) error {
 	return nil
 }
 
-// releasePendingReadIndexMessages starts the reads that waited for this commit.
+// releasePendingReadIndexMessages starts the reads that were waiting for the term's first commit.
 func (r *raft) releasePendingReadIndexMessages() {
 	early := r.readOnly.waitingForCommit
 	r.readOnly.waitingForCommit = nil
@@ -164,20 +172,22 @@ func (r *raft) releasePendingReadIndexMessages() {
 	}
 }
 
-// startRead answers a read at once if this node is the only voter or has a lease; otherwise the
-// read waits for a round.
+// startRead answers a read immediately if this node is the only voter or holds a lease. Otherwise it
+// queues the read for the next round of heartbeats.
 func (r *raft) startRead(m pb.Message) {
 	if r.isOnlyVoter() || r.readOnly.holdsLease() {
 		r.answerRead(m, r.raftLog.committed)
 		return
 	}
+
 	r.hop.At(hop.Confirming, hop.IDs{Request: requestID(m), Term: r.Term, Round: r.readOnly.round + 1})
 	if r.readOnly.addRequest(m, r.raftLog.committed) {
 		r.bcastHeartbeat(r.readOnly.nextRound())
 	}
 }
 
-// requestID returns the number that the application has given a read, 0 if it has none.
+// requestID returns the ID under which a read is traced. It is the read's context interpreted as a
+// number, or 0 if the context is not 8 bytes long.
 func requestID(m pb.Message) uint64 {
 	if len(m.Entries) == 0 || len(m.Entries[0].Data) != 8 {
 		return 0
@@ -190,19 +200,21 @@ func (r *raft) isOnlyVoter() bool {
 	return r.prs.IsSingleton() && r.prs.Voters.Contains(r.id)
 }
 
-// confirmReads records that from has answered the heartbeat with context.
+// confirmReads records a member's response to a heartbeat, whose context holds the round number, and
+// answers any reads that this confirms.
 func (r *raft) confirmReads(from uint64, context []byte) {
 	ro := &r.readOnly
 	if len(context) != 8 || ro.round == ro.confirmed {
 		return
 	}
+
 	round := min(binary.BigEndian.Uint64(context), ro.round)
 	ro.acks[from] = max(ro.acks[from], round)
 	r.answerConfirmedReads()
 }
 
-// answerConfirmedReads answers the reads whose round a quorum has answered, and begins the next
-// round if other reads wait.
+// answerConfirmedReads answers the reads whose round a quorum has acknowledged, and begins the next
+// round if other reads are waiting for it.
 func (r *raft) answerConfirmedReads() {
 	ro := &r.readOnly
 	ro.acks[r.id] = ro.round
@@ -210,17 +222,20 @@ func (r *raft) answerConfirmedReads() {
 	for _, read := range ro.advance(confirmed) {
 		r.answerRead(read.req, read.index)
 	}
+
 	if ro.round == ro.confirmed && ro.waiting() {
 		r.bcastHeartbeat(ro.nextRound())
 	}
 }
 
-// answerRead returns index to the application, or to the member that has forwarded the read.
+// answerRead delivers the read index to the local application, or to the member that forwarded the
+// read.
 func (r *raft) answerRead(m pb.Message, index uint64) {
 	if m.From != None && m.From != r.id {
 		r.send(pb.Message{To: m.From, Type: pb.MsgReadIndexResp, Index: index, Entries: m.Entries})
 		return
 	}
+
 	var ctx []byte
 	if len(m.Entries) > 0 {
 		ctx = m.Entries[0].Data
@@ -228,8 +243,8 @@ func (r *raft) answerRead(m pb.Message, index uint64) {
 	r.readStates = append(r.readStates, ReadState{Index: index, RequestCtx: ctx})
 }
 
-// forwardReadIndex sends a read of this node's application to the leader. A read of another node is
-// dropped: this node no longer leads.
+// forwardReadIndex forwards a local read request to the leader. A request from another node is
+// dropped, because it was meant for a leader and this node no longer is one.
 func (r *raft) forwardReadIndex(m pb.Message) error {
 	if r.lead == None || m.From != None && m.From != r.id {
 		return r.dropReadIndex(m)
@@ -245,7 +260,7 @@ func (r *raft) handleReadIndexResp(m pb.Message) error {
 	return nil
 }
 
-// dropReadIndex drops a read request. The caller sends it again after a while.
+// dropReadIndex drops a read request. The application is expected to retry after a timeout.
 func (r *raft) dropReadIndex(pb.Message) error {
 	r.logger.Infof("%x has no leader at term %d: a read request is dropped", r.id, r.Term)
 	return nil

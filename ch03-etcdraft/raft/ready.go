@@ -6,65 +6,68 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// SoftState is state that need not be persisted.
+// SoftState is the part of a node's state that does not need to be persisted.
 type SoftState struct {
-	Lead      uint64 // None if not known
+	Lead      uint64 // the leader's ID, or None if it is not known
 	RaftState StateType
 }
 
-// Ready is what the application has to do, in this order. See the package comment and book §3.2.1.
+// A Ready is a batch of work for the application (book §3.2.1). The application handles it in the
+// following order, for reasons that the package comment explains.
 //
-//	┌─ disk ────────────┐   ┌─ network ─┐   ┌─ state machine ──────────┐
+//	┌─ disk ────────────┐   ┌─ network ─┐   ┌─ state machine ───────────┐
 //	│ Snapshot, Entries │──▶│ Messages  │──▶│ Snapshot, CommittedEntries│──▶ Advance
-//	│ then HardState    │   └───────────┘   │ then answer clients       │
+//	│ then HardState    │   └───────────┘   │ then respond to clients   │
 //	└─ fsync if MustSync┘                   └───────────────────────────┘
 //
-// The slices are for reading, also after Advance: raft does not write to them, and the application
-// must not. The exception is Messages, whose array is used again after Advance.
+// The application must not modify the slices. They remain valid after Advance, except for Messages.
 type Ready struct {
-	// SoftState is nil if it has not changed.
+	// SoftState is the node's new role and leader, or nil if neither has changed.
 	*SoftState
 
-	// HardState is empty if it has not changed. It MUST be persisted BEFORE Messages are sent, and
-	// not BEFORE the Entries and the Snapshot that its Commit covers.
+	// HardState is the node's new term, vote and commit index, or empty if none has changed. It must
+	// be saved before Messages are sent, but not before the Entries and Snapshot that its Commit
+	// covers.
 	pb.HardState
 
-	// ReadStates answer ReadIndex: each read MUST wait until its Index is applied.
+	// ReadStates are the responses to ReadIndex calls. Each read must wait until its Index has been
+	// applied.
 	ReadStates []ReadState
 
-	// Entries MUST be persisted BEFORE Messages are sent and BEFORE CommittedEntries are applied.
-	// They replace the entries of the log from the first of their indexes on.
+	// Entries must be saved before Messages are sent and before CommittedEntries are applied. They
+	// replace any saved entries from Entries[0].Index on.
 	Entries []pb.Entry
 
-	// Snapshot, if not empty, MUST be persisted BEFORE Entries, and applied BEFORE
+	// Snapshot, unless it is empty, must be saved before Entries and applied before
 	// CommittedEntries.
 	Snapshot pb.Snapshot
 
-	// CommittedEntries are to be applied, AFTER Entries and HardState are on disk: some of them may
-	// be in Entries of the same Ready. They follow the entries of the Ready before without a gap,
-	// and each comes only once until the node is restarted.
+	// CommittedEntries are the entries to apply. Some of them may also be in Entries, so they must
+	// be applied only after Entries and HardState are on disk. They continue where the previous
+	// Ready or the Snapshot left off, and no entry is delivered twice unless the node restarts.
 	CommittedEntries []pb.Entry
 
-	// Messages are to be sent AFTER Entries, HardState and Snapshot are on disk; a leader MAY send
-	// them while its disk writes, unless Term or Vote change. The outcome of a MsgSnap MUST be
-	// reported with ReportSnapshot. The slice itself is used again after Advance, the contents of
-	// the messages are not.
+	// Messages must be sent after Snapshot, Entries and HardState are on disk, except that a leader
+	// may send them during the write if its Term and Vote have not changed. The outcome of sending a
+	// MsgSnap must be reported with ReportSnapshot. The slice is reused after Advance, but copies of
+	// its elements remain valid.
 	Messages []pb.Message
 
-	// MustSync says that an fsync is needed: Entries and HardState MUST be on disk, not only in a
-	// buffer of the system.
+	// MustSync reports whether Entries and HardState have to be flushed with fsync. If it is false,
+	// they may stay in the operating system's buffers.
 	MustSync bool
 }
 
 // IsEmptyHardState reports whether st is the zero value.
 func IsEmptyHardState(st pb.HardState) bool { return st == pb.HardState{} }
 
-// IsEmptySnap reports whether there is no snapshot in sp.
+// IsEmptySnap reports whether sp is empty, which is how a Ready or a message says that it carries no
+// snapshot.
 func IsEmptySnap(sp pb.Snapshot) bool { return sp.Metadata.Index == 0 }
 
-// MustSync reports whether going from prev to st with entsnum new entries needs an fsync: term,
-// vote and log are promises to other nodes (Raft figure 2, persistent state). The commit index is
-// not: after a restart the leader sends it again.
+// MustSync reports whether an fsync is needed when the HardState changes from prev to st and entsnum
+// entries are appended. Other nodes rely on a node's term, vote and log surviving a crash (Raft
+// figure 2, persistent state). The commit index may be lost, because the leader sends it again.
 func MustSync(st, prev pb.HardState, entsnum int) bool {
 	return entsnum != 0 || st.Vote != prev.Vote || st.Term != prev.Term
 }
@@ -73,13 +76,13 @@ var localMessages = []pb.MessageType{
 	pb.MsgHup, pb.MsgBeat, pb.MsgUnreachable, pb.MsgSnapStatus, pb.MsgCheckQuorum,
 }
 
-// IsLocalMsg reports whether messages of type t never come from a peer.
+// IsLocalMsg reports whether messages of type t are internal to a node and never cross the network.
 func IsLocalMsg(t pb.MessageType) bool { return slices.Contains(localMessages, t) }
 
 var responseMessages = []pb.MessageType{
 	pb.MsgAppResp, pb.MsgVoteResp, pb.MsgHeartbeatResp, pb.MsgUnreachable, pb.MsgPreVoteResp,
 }
 
-// IsResponseMsg reports whether messages of type t answer a message of this node. From a node that
-// is not a member they are ignored.
+// IsResponseMsg reports whether messages of type t are responses. A node ignores responses from nodes
+// that are not members of its cluster.
 func IsResponseMsg(t pb.MessageType) bool { return slices.Contains(responseMessages, t) }

@@ -8,33 +8,37 @@ import (
 	"insideetcd/ch03-etcdraft/tracker"
 )
 
-// This file is the leader's half of replication (Raft §5.3): it sends entries, handles the responses,
-// and commits the entries that a quorum has.
+// This file contains the leader's side of log replication (Raft §5.3). The leader sends entries,
+// handles the responses, and commits an entry once a quorum has stored it.
 
 // handleProposal appends the entries of a proposal and sends them to all members.
 func (r *raft) handleProposal(m pb.Message) error {
 	switch {
 	case r.prs.Progress[r.id] == nil:
-		return ErrProposalDropped // this leader was removed: it accepts nothing new
+		// This leader has been removed from the cluster.
+		return ErrProposalDropped
 	case r.leadTransferee != None:
+		// If the log kept growing, the target might never catch up (Raft thesis §3.10).
 		r.logger.Debugf("%x is transferring leadership to %x: a proposal is dropped", r.id, r.leadTransferee)
 		return ErrProposalDropped
 	case !r.fitsUncommitted(payload(m.Entries)):
 		r.logger.Debugf("%x holds %d bytes uncommitted: a proposal is dropped", r.id, r.uncommittedSize)
 		return ErrProposalDropped
 	}
+
 	for i := range m.Entries {
 		r.checkConfChange(&m.Entries[i], r.raftLog.lastIndex()+1+uint64(i))
 	}
 	r.appendEntry(m.Entries)
 	hop.AtEntries(r.hop, hop.Appended, m.Entries, m.From)
+
 	r.maybeCommit()
 	r.bcastAppend()
 	return nil
 }
 
-// appendEntry appends ents to the log, after setting their term and index. It copies the entries
-// into unstable, so the caller keeps the slice; the data is not copied.
+// appendEntry assigns a term and an index to each of ents and appends them to the log. The log copies
+// the entries but not their data, so the caller may reuse the slice.
 func (r *raft) appendEntry(ents []pb.Entry) {
 	r.uncommittedSize += payload(ents)
 	last := r.raftLog.lastIndex()
@@ -45,8 +49,8 @@ func (r *raft) appendEntry(ents []pb.Entry) {
 	r.raftLog.append(ents)
 }
 
-// acknowledgeOwnEntries counts the entries that are on this leader's own disk, as it does for any
-// other member.
+// acknowledgeOwnEntries records how much of the log has reached the leader's own disk. The leader
+// counts toward a quorum only for those entries, just like any other member.
 func (r *raft) acknowledgeOwnEntries() {
 	if pr := r.prs.Progress[r.id]; pr != nil && pr.MaybeUpdate(r.raftLog.stableIndex()) {
 		r.maybeCommit()
@@ -54,11 +58,13 @@ func (r *raft) acknowledgeOwnEntries() {
 	r.announceCommit()
 }
 
-// maybeCommit commits the entries that a quorum has, if the last of them is of this term. Entries
-// of earlier terms are committed with it, never by counting (Raft §5.4.2). A leader that is the
-// only voter commits an entry before its disk has it, so one Ready both writes and applies it. That
-// is safe because the application persists Entries BEFORE it applies CommittedEntries, and because
-// no other member is sent a commit index that this node's disk does not reach.
+// maybeCommit advances the commit index to the last entry that a quorum has stored, provided that
+// this entry belongs to the current term. An entry from an earlier term can still be overwritten
+// even if a quorum has it, so it is only ever committed along with a newer one (Raft §5.4.2).
+//
+// A leader that is the only voter commits an entry before it is on disk, so that a single Ready can
+// both write and apply it. That is safe because the application saves Entries before it applies
+// CommittedEntries, and because other members are only ever told durableCommit.
 func (r *raft) maybeCommit() {
 	i := r.prs.Committed()
 	if r.isOnlyVoter() {
@@ -67,21 +73,22 @@ func (r *raft) maybeCommit() {
 	if i <= r.raftLog.committed || !r.raftLog.matchTerm(i, r.Term) {
 		return
 	}
+
 	r.raftLog.commitTo(i)
 	r.releasePendingReadIndexMessages()
 }
 
-// announceCommit sends a new commit index to the followers. Entries that a single voter has
-// committed and not yet written are left out: after a crash a learner would still have them, and
-// this node would not.
+// announceCommit tells the followers about the commit index if it has advanced since the last
+// broadcast.
 func (r *raft) announceCommit() {
 	if r.durableCommit() > r.announced {
 		r.bcastAppend()
 	}
 }
 
-// durableCommit is the commit index that other members may know: a quorum has the entries up to it
-// on disk, with or without this node.
+// durableCommit returns the highest commit index that is safe to reveal to other members. It leaves
+// out the entries that a single voter has committed but not yet written. If the voter crashed, it
+// would lose those entries, while a learner might already have applied them.
 func (r *raft) durableCommit() uint64 {
 	stored, committed := r.raftLog.stableIndex(), r.raftLog.committed
 	if committed <= stored {
@@ -90,7 +97,8 @@ func (r *raft) durableCommit() uint64 {
 	return min(committed, max(stored, r.prs.Committed()))
 }
 
-// bcastAppend sends each member the entries that it lacks, or just the commit index.
+// bcastAppend sends every member that is not paused the entries that it lacks, or just the new commit
+// index if it lacks none.
 func (r *raft) bcastAppend() {
 	r.announced = max(r.announced, r.durableCommit())
 	r.prs.Visit(func(id uint64, pr *tracker.Progress) {
@@ -100,21 +108,25 @@ func (r *raft) bcastAppend() {
 	})
 }
 
-// needsAppend reports whether a message has something new for the member: entries, a commit index,
-// or a probe.
+// needsAppend reports whether there is a reason to send the member an append message, which is the
+// case if it is being probed, lacks entries, or has not been sent the current commit index.
 func (r *raft) needsAppend(pr *tracker.Progress) bool {
-	return pr.State == tracker.StateProbe || pr.Next <= r.raftLog.lastIndex() || pr.CanBumpCommit(r.durableCommit())
+	return pr.State == tracker.StateProbe ||
+		pr.Next <= r.raftLog.lastIndex() ||
+		pr.CanBumpCommit(r.durableCommit())
 }
 
-// sendAppend sends the entries from pr.Next on, as many as fit into one message, and none if the
-// window is full: then the message only probes the follower. If the log no longer has pr.Next, it
-// sends a snapshot. It reports whether it sent anything. See book §3.1.5.
+// sendAppend sends a member as many entries as fit in one message, starting at pr.Next, and reports
+// whether it sent anything (book §3.1.5). If the member is paused, the message has no entries and
+// serves only to find out whether earlier ones arrived. If pr.Next has been compacted, sendAppend
+// tries to send a snapshot instead.
 func (r *raft) sendAppend(to uint64, pr *tracker.Progress) bool {
 	l := r.raftLog
 	prev := pr.Next - 1
 	if pr.Next < l.firstIndex() {
 		return r.maybeSendSnapshot(to, pr)
 	}
+
 	prevTerm, err := l.term(prev)
 	var ents []pb.Entry
 	if err == nil && !pr.IsPaused() {
@@ -125,6 +137,7 @@ func (r *raft) sendAppend(to uint64, pr *tracker.Progress) bool {
 	} else if err != nil {
 		r.logger.Panicf("%x: read the log from %d for %x: %v", r.id, prev, to, err)
 	}
+
 	commit := r.durableCommit()
 	r.send(pb.Message{To: to, Type: pb.MsgApp, Index: prev, LogTerm: prevTerm, Entries: ents, Commit: commit})
 	r.noteSent(pr, ents)
@@ -132,7 +145,7 @@ func (r *raft) sendAppend(to uint64, pr *tracker.Progress) bool {
 	return true
 }
 
-// noteSent updates the progress of a member after a message to it.
+// noteSent updates a member's progress after an append message containing ents has been sent to it.
 func (r *raft) noteSent(pr *tracker.Progress, ents []pb.Entry) {
 	switch {
 	case pr.State == tracker.StateProbe:
@@ -145,9 +158,9 @@ func (r *raft) noteSent(pr *tracker.Progress, ents []pb.Entry) {
 	r.checkProgress(pr)
 }
 
-// maybeSendSnapshot sends the state instead of entries that were compacted (Raft §7). A member that does
-// not answer gets none: a snapshot is large, and would be lost. It reports whether one was sent; if
-// not, it is tried again when the member answers a heartbeat.
+// maybeSendSnapshot sends a snapshot in place of entries that have been compacted (Raft §7), and
+// reports whether it did so. Snapshots are large, so it does not send one to a member that has not
+// been heard from recently. The leader tries again when the member next responds to a heartbeat.
 func (r *raft) maybeSendSnapshot(to uint64, pr *tracker.Progress) bool {
 	if !pr.RecentActive {
 		return false
@@ -160,20 +173,24 @@ func (r *raft) maybeSendSnapshot(to uint64, pr *tracker.Progress) bool {
 		r.logger.Panicf("%x: read the snapshot for %x: %v", r.id, to, err)
 	}
 	if IsEmptySnap(s) {
-		r.logger.Panicf("%x: the log starts at %d and there is no snapshot of the entries before it", r.id, r.raftLog.firstIndex())
+		r.logger.Panicf("%x: the log starts at %d and there is no snapshot of the entries before it",
+			r.id, r.raftLog.firstIndex())
 	}
-	r.logger.Infof("%x sends %x [%s] the snapshot [index: %d, term: %d]", r.id, to, pr, s.Metadata.Index, s.Metadata.Term)
+
+	r.logger.Infof("%x sends %x [%s] the snapshot [index: %d, term: %d]",
+		r.id, to, pr, s.Metadata.Index, s.Metadata.Term)
 	pr.BecomeSnapshot(s.Metadata.Index)
 	r.send(pb.Message{To: to, Type: pb.MsgSnap, Snapshot: s})
 	return true
 }
 
-// handleAppendResp learns how far a follower's log agrees.
+// handleAppendResp handles a follower's response to an append message or a snapshot.
 func (r *raft) handleAppendResp(m pb.Message) error {
 	pr := r.prs.Progress[m.From]
 	if pr == nil || m.From == r.id {
 		return nil
 	}
+
 	pr.RecentActive = true
 	switch {
 	case m.Reject:
@@ -188,12 +205,13 @@ func (r *raft) handleAppendResp(m pb.Message) error {
 	return nil
 }
 
-// handleRefusal goes back to where the logs may agree. The refusal has the follower's last entry
-// whose term is not above the one in the message, so one refusal skips a whole term (Raft §5.3,
-// last but one paragraph).
+// handleRefusal handles a rejected append by moving pr.Next back to where the two logs might agree.
+// The rejection carries the index and term of a follower's entry (see refuseAppend). The leader skips
+// all of its own entries that have a higher term, so each round trip goes back by a whole term rather
+// than by one entry (see the end of Raft §5.3).
 func (r *raft) handleRefusal(m pb.Message, pr *tracker.Progress) {
 	hint := m.RejectHint
-	if m.LogTerm > 0 { // peers before 3.5 send an index only
+	if m.LogTerm > 0 { // versions of etcd before 3.5 send no term with the hint
 		hint = r.raftLog.findConflictByTerm(hint, m.LogTerm)
 	}
 	if !pr.MaybeDecrTo(m.Index, hint) {
@@ -207,24 +225,27 @@ func (r *raft) handleRefusal(m pb.Message, pr *tracker.Progress) {
 	}
 }
 
-// handleAgreement records that the follower has all entries up to m.Index, and sends the next ones.
+// handleAgreement records that the follower's log matches up to m.Index, commits whatever that
+// allows, and sends the follower more entries.
 func (r *raft) handleAgreement(m pb.Message, pr *tracker.Progress) {
 	advanced := pr.MaybeUpdate(m.Index)
 	if advanced {
 		r.hop.At(hop.Counted, hop.IDs{Term: m.Term, Index: m.Index, Peer: m.From})
 	}
+
 	switch {
 	case pr.State == tracker.StateProbe && m.Index+1 == pr.Next:
-		// The response to the probe. Match need not have changed: otherwise a member that has all
-		// entries would stay in StateProbe, and get each new entry only after a heartbeat. A
-		// response with a lower index is older than the probe: it does not show that the member is
-		// reachable now, or that it has the snapshot.
+		// This is the response to the probe. It counts even if Match did not change. Otherwise a
+		// member that is fully up to date would stay in StateProbe, and would get each new entry
+		// only after a heartbeat. A response with a lower index predates the probe, so it shows
+		// neither that the member is reachable now nor that it has received its snapshot.
 		pr.BecomeReplicate()
 	case pr.State == tracker.StateSnapshot && r.canReplicateAfterSnapshot(pr):
 		pr.BecomeReplicate()
 	case pr.State == tracker.StateReplicate:
 		pr.Inflights.FreeLE(m.Index)
 	}
+
 	if advanced {
 		r.maybeCommit()
 		r.announceCommit()
@@ -237,27 +258,29 @@ func (r *raft) handleAgreement(m pb.Message, pr *tracker.Progress) {
 	}
 }
 
-// canReplicateAfterSnapshot reports whether a member that was sent a snapshot can receive entries
-// again: it has this snapshot, or another one that reaches the first entry of the log. A transport
-// may deliver an older snapshot than the one in the message, and its report may be lost.
+// canReplicateAfterSnapshot reports whether a member that was sent a snapshot is ready for entries
+// again. It is if it has that snapshot, or any other one that the leader's log can continue from. The
+// second case matters because a transport may deliver an older snapshot than raft asked for, and the
+// call to ReportSnapshot may never come.
 func (r *raft) canReplicateAfterSnapshot(pr *tracker.Progress) bool {
 	return pr.Match >= pr.PendingSnapshot || pr.Match+1 >= r.raftLog.firstIndex()
 }
 
-// fillWindow sends messages as long as the member needs any and the window is not full. A member
-// whose window was full when an entry was committed gets the commit index here.
+// fillWindow sends append messages until the member is up to date or has too many in flight. This is
+// also how a member learns of a commit that happened while it was paused.
 func (r *raft) fillWindow(to uint64, pr *tracker.Progress) {
 	for !pr.IsPaused() && r.needsAppend(pr) && r.sendAppend(to, pr) {
 	}
 }
 
-// handleBeat sends heartbeats. They have no entries, and a commit index up to which the member is
-// known to have the log.
+// handleBeat sends a heartbeat to every other member.
 func (r *raft) handleBeat(pb.Message) error {
 	r.bcastHeartbeat(r.readOnly.nextRound())
 	return nil
 }
 
+// bcastHeartbeat sends heartbeats with the given context. A follower accepts the commit index in a
+// heartbeat without comparing logs, so the index is capped at what the follower is known to have.
 func (r *raft) bcastHeartbeat(context []byte) {
 	r.prs.Visit(func(id uint64, pr *tracker.Progress) {
 		if id != r.id {
@@ -267,13 +290,14 @@ func (r *raft) bcastHeartbeat(context []byte) {
 	})
 }
 
-// handleHeartbeatResp records that the member is active. If it lacks entries, the next message is
-// sent: an earlier one may have been lost.
+// handleHeartbeatResp records that the member is alive, and counts its response toward pending reads.
+// If the member is behind, it is sent another append message, in case an earlier one was lost.
 func (r *raft) handleHeartbeatResp(m pb.Message) error {
 	pr := r.prs.Progress[m.From]
 	if pr == nil || m.From == r.id {
 		return nil
 	}
+
 	pr.RecentActive = true
 	pr.ProbeAcked()
 	if pr.State != tracker.StateSnapshot && (pr.Match < r.raftLog.lastIndex() || pr.State == tracker.StateProbe) {
@@ -283,7 +307,8 @@ func (r *raft) handleHeartbeatResp(m pb.Message) error {
 	return nil
 }
 
-// handleUnreachable goes back to probing: the messages in flight are probably lost.
+// handleUnreachable goes back to probing a member, because the messages in flight to it have
+// probably been lost.
 func (r *raft) handleUnreachable(m pb.Message) error {
 	if pr := r.prs.Progress[m.From]; pr != nil && pr.State == tracker.StateReplicate && m.From != r.id {
 		pr.BecomeProbe()
@@ -291,13 +316,15 @@ func (r *raft) handleUnreachable(m pb.Message) error {
 	return nil
 }
 
-// handleSnapStatus records that sending a snapshot has ended. The member's next response shows
-// whether it has the snapshot, so nothing is sent until it answers this message or a heartbeat.
+// handleSnapStatus handles the transport's report that a snapshot was sent or could not be sent.
+// Only the member itself can confirm that it has the snapshot, so it stays paused until it responds
+// to the snapshot or to a heartbeat.
 func (r *raft) handleSnapStatus(m pb.Message) error {
 	pr := r.prs.Progress[m.From]
 	if pr == nil || pr.State != tracker.StateSnapshot {
 		return nil
 	}
+
 	if m.Reject {
 		pr.PendingSnapshot = 0
 	}
@@ -307,8 +334,8 @@ func (r *raft) handleSnapStatus(m pb.Message) error {
 	return nil
 }
 
-// payload returns the bytes of data in ents. Only these count towards the limits, so that an empty
-// entry is never refused.
+// payload returns the total size of the data in ents. The limits on uncommitted and in-flight bytes
+// count only data, so that they never hold back an empty entry.
 func payload(ents []pb.Entry) (n uint64) {
 	for i := range ents {
 		n += uint64(len(ents[i].Data))
@@ -316,14 +343,14 @@ func payload(ents []pb.Entry) (n uint64) {
 	return n
 }
 
-// fitsUncommitted reports whether size more bytes may be appended. Without a quorum nothing is
-// committed, and without this limit clients that retry would fill the leader's memory.
+// fitsUncommitted reports whether the leader may accept another size bytes of data. A leader that has
+// lost its quorum commits nothing, so without this limit, retrying clients would exhaust its memory.
 func (r *raft) fitsUncommitted(size uint64) bool {
 	return size == 0 || r.uncommittedSize == 0 || r.uncommittedSize+size <= r.maxUncommittedSize
 }
 
-// reduceUncommittedSize subtracts entries that are handed out as committed. Entries of former leaders
-// were never counted, so the result is at least 0.
+// reduceUncommittedSize subtracts the size of entries that have been delivered as committed. It stops
+// at zero, because the entries of earlier leaders were never added.
 func (r *raft) reduceUncommittedSize(ents []pb.Entry) {
 	if r.uncommittedSize > 0 {
 		r.uncommittedSize -= min(r.uncommittedSize, payload(ents))

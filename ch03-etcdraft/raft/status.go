@@ -16,11 +16,11 @@ type BasicStatus struct {
 	SoftState
 
 	Applied        uint64
-	LeadTransferee uint64 // None unless leadership is being handed over
+	LeadTransferee uint64 // the target of a leadership transfer in progress, or None
 }
 
-// Status adds the configuration in force and, on the leader only, what it knows of
-// each member.
+// Status extends BasicStatus with the active configuration and the progress of each member. Progress
+// is set only on the leader.
 type Status struct {
 	BasicStatus
 	Config   tracker.Config
@@ -50,8 +50,8 @@ func (r *raft) getStatus() Status {
 	return s
 }
 
-// LogStatus has the first and last index of a node's log, stored or not: First is one above the
-// newest snapshot. Drawings and checkers use it; etcd's library has no such call.
+// LogStatus describes the extent of a node's log, including the entries that are not saved yet. It is
+// used by drawings and invariant checkers, and does not exist in etcd.
 type LogStatus struct {
 	First, Last uint64 // the indexes of the first and last entries
 	LastTerm    uint64 // the term of entry Last
@@ -59,7 +59,7 @@ type LogStatus struct {
 	Unstable    uint64 // the index of the first unsaved entry, or Last+1 if there is none
 }
 
-// LogStatus returns the first and last index of the log.
+// LogStatus returns the current extent of the node's log.
 func (rn *RawNode) LogStatus() LogStatus {
 	l := rn.raft.raftLog
 	first := l.firstIndex()
@@ -73,7 +73,8 @@ func (rn *RawNode) LogStatus() LogStatus {
 	}
 }
 
-// EntryAt returns the entry at index, stored or not; false if the log does not have it.
+// EntryAt returns the entry at index, whether or not it has been saved. It returns false if the log
+// does not contain that index.
 func (rn *RawNode) EntryAt(index uint64) (pb.Entry, bool) {
 	l := rn.raft.raftLog
 	if index < l.firstIndex() || index > l.lastIndex() {
@@ -86,7 +87,7 @@ func (rn *RawNode) EntryAt(index uint64) (pb.Entry, bool) {
 	return ents[0], true
 }
 
-// MarshalJSON writes etcd's form: IDs in hex without leading zeros.
+// MarshalJSON encodes the status in the same format as etcd, with IDs in hexadecimal.
 func (s Status) MarshalJSON() ([]byte, error) {
 	type progress struct {
 		Match uint64 `json:"match"`
@@ -97,6 +98,7 @@ func (s Status) MarshalJSON() ([]byte, error) {
 	for id, pr := range s.Progress {
 		members[hex(id)] = progress{Match: pr.Match, Next: pr.Next, State: pr.State.String()}
 	}
+
 	return json.Marshal(struct {
 		ID             string              `json:"id"`
 		Term           uint64              `json:"term"`
@@ -120,7 +122,7 @@ func (s Status) MarshalJSON() ([]byte, error) {
 	})
 }
 
-// String returns the JSON form.
+// String returns the status as JSON.
 func (s Status) String() string {
 	b, err := s.MarshalJSON()
 	if err != nil {

@@ -8,10 +8,11 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Storage is how raft reads what the application has persisted: the end of the log, the newest
-// snapshot and the HardState. The application writes it only when it handles a Ready. On an error
-// other than those named here the node panics: it must not vote with a log that it cannot read. See
-// book §3.1.2.
+// Storage gives raft read access to what the application has persisted: the most recent part of the
+// log, the latest snapshot, and the HardState (book §3.1.2). Most applications use [MemoryStorage].
+//
+// If a method returns an error other than those declared in this package, the node panics, because
+// it must not take part in elections with a log that it cannot read.
 //
 //	       snapshot           │  log
 //	1 ……………………………………… F-1  │  F   F+1  …  L
@@ -19,44 +20,53 @@ import (
 //	                  ▲          ▲            ▲
 //	   Term still known          FirstIndex   LastIndex
 type Storage interface {
-	// InitialState returns the HardState and the configuration of the newest snapshot. It is called
-	// once, when the node is created.
+	// InitialState returns the saved HardState and the membership recorded in the latest snapshot.
+	// It is called once, when the node is created.
 	InitialState() (pb.HardState, pb.ConfState, error)
-	// Entries returns the entries in [lo, hi), as many as have an encoded size of at most maxSize
-	// bytes together, but at least one. The error is ErrCompacted if lo is below FirstIndex,
-	// ErrUnavailable if entries are missing.
+
+	// Entries returns the entries in [lo, hi). It limits their total encoded size to maxSize bytes,
+	// except that the first entry is always included. It returns ErrCompacted if lo is less than
+	// FirstIndex, and ErrUnavailable if the entries are missing.
 	Entries(lo, hi, maxSize uint64) ([]pb.Entry, error)
-	// Term reports in which term entry i was created. It must also work for FirstIndex-1, although
-	// that entry is gone, because an append message names the term that precedes it (Raft §5.3).
+
+	// Term returns the term of entry i. It must also work for FirstIndex-1, even though that entry
+	// is gone, because an append message includes the term of the preceding entry (Raft §5.3).
 	Term(i uint64) (uint64, error)
-	// LastIndex reports where the log ends. If no entry follows the snapshot, that is the
-	// snapshot's index.
+
+	// LastIndex returns the index of the last entry, or that of the snapshot if no entry follows it.
 	LastIndex() (uint64, error)
-	// FirstIndex reports where the log begins after compaction. That is at most one above the
-	// snapshot's index, and it is LastIndex+1 if the log is empty.
+
+	// FirstIndex returns the index of the first entry that has not been compacted, or LastIndex+1 if
+	// there are no entries. There must be no gap between the snapshot and this index.
 	FirstIndex() (uint64, error)
-	// Snapshot returns the newest snapshot, or ErrSnapshotTemporarilyUnavailable.
+
+	// Snapshot returns the latest snapshot. It may return ErrSnapshotTemporarilyUnavailable if it
+	// needs time to prepare one.
 	Snapshot() (pb.Snapshot, error)
 }
 
-// Errors that a Storage returns. It must return these very values.
+// Errors returned by a Storage.
 var (
-	// ErrCompacted means that the index is below the first index of the log.
+	// ErrCompacted means that the requested index precedes the first entry of the log.
 	ErrCompacted = errors.New("raft: the entry has been compacted away")
-	// ErrSnapOutOfDate means that a newer snapshot is there already.
+
+	// ErrSnapOutOfDate means that the given snapshot is no newer than the one already stored.
 	ErrSnapOutOfDate = errors.New("raft: the storage already has a snapshot at least this new")
-	// ErrUnavailable means that the index is above the last index.
+
+	// ErrUnavailable means that the requested index is beyond the last entry of the log.
 	ErrUnavailable = errors.New("raft: the log does not reach that index")
-	// ErrSnapshotTemporarilyUnavailable means that raft should try again later.
+
+	// ErrSnapshotTemporarilyUnavailable means that raft should ask for the snapshot again later.
 	ErrSnapshotTemporarilyUnavailable = errors.New("raft: no snapshot is ready yet")
 )
 
-// limitSize returns the longest prefix of ents whose encoded size is at most maxSize bytes, and at
-// least the first entry, so that an entry larger than the limit does not block those after it.
+// limitSize returns the longest prefix of ents whose encoded size is at most maxSize bytes. It always
+// keeps the first entry, because otherwise an oversized entry would block the log forever.
 func limitSize(ents []pb.Entry, maxSize uint64) []pb.Entry {
 	if len(ents) <= 1 || maxSize == noLimit {
 		return ents
 	}
+
 	size := uint64(ents[0].Size())
 	for n := 1; n < len(ents); n++ {
 		size += uint64(ents[n].Size())
@@ -67,12 +77,13 @@ func limitSize(ents []pb.Entry, maxSize uint64) []pb.Entry {
 	return ents
 }
 
-// MemoryStorage is a Storage in memory. An application has one beside its write-ahead log: it
-// appends to the log on disk first and then to the MemoryStorage, so raft never reads entries that
-// could still be lost.
+// MemoryStorage is a Storage that keeps everything in memory. An application uses it alongside a
+// write-ahead log. It writes to the log on disk first and to the MemoryStorage second, so that raft
+// never treats an entry as stable while it could still be lost.
 //
-// ents[0] is a dummy: it has the index and term of the last compacted entry, and no data. After
-// entries 1 to 5 were appended and Compact(3) was called:
+// The first element of ents is a dummy entry, which has no data and only records the index and term
+// of the last compacted entry. After appending entries 1 to 5 and calling Compact(3), it looks like
+// this:
 //
 //	ents      [ 3 ] [ 4 ] [ 5 ]
 //	           dummy  ▲     ▲
@@ -83,11 +94,11 @@ func limitSize(ents []pb.Entry, maxSize uint64) []pb.Entry {
 //
 //  1. ents is never empty.
 //  2. ents[i].Index == ents[0].Index + i.
-//  3. snapshot.Metadata.Index ≤ LastIndex, and it is ≥ ents[0].Index unless the application has
-//     compacted entries after it.
+//  3. The snapshot's index is at most LastIndex. It is at least ents[0].Index, unless the application
+//     has compacted entries that its snapshot does not cover.
 //
-// All methods may be called from any goroutine. A later Append or Compact never writes into the
-// slices that were returned.
+// A MemoryStorage is safe for concurrent use. The slices that it returns are never modified by later
+// calls.
 type MemoryStorage struct {
 	sync.Mutex
 
@@ -98,12 +109,12 @@ type MemoryStorage struct {
 
 var _ Storage = (*MemoryStorage)(nil)
 
-// NewMemoryStorage returns an empty storage: the dummy has index 0 and term 0.
+// NewMemoryStorage returns an empty MemoryStorage.
 func NewMemoryStorage() *MemoryStorage {
 	return &MemoryStorage{ents: make([]pb.Entry, 1)}
 }
 
-// InitialState returns the last HardState set and the snapshot's configuration.
+// InitialState implements Storage.
 func (ms *MemoryStorage) InitialState() (pb.HardState, pb.ConfState, error) {
 	ms.Lock()
 	defer ms.Unlock()
@@ -118,11 +129,11 @@ func (ms *MemoryStorage) SetHardState(st pb.HardState) error {
 	return nil
 }
 
-// Entries returns [lo, hi) up to maxSize bytes; see Storage. It panics if hi is more than one above
-// the last index.
+// Entries implements Storage. It panics if hi is greater than LastIndex+1.
 func (ms *MemoryStorage) Entries(lo, hi, maxSize uint64) ([]pb.Entry, error) {
 	ms.Lock()
 	defer ms.Unlock()
+
 	dummy, last := ms.ents[0].Index, ms.lastIndex()
 	if lo <= dummy {
 		return nil, ErrCompacted
@@ -136,12 +147,13 @@ func (ms *MemoryStorage) Entries(lo, hi, maxSize uint64) ([]pb.Entry, error) {
 	return limitSize(ms.ents[lo-dummy:hi-dummy:hi-dummy], maxSize), nil
 }
 
-// EntriesAfter returns all entries after index i, none if there are none. The error is ErrCompacted
-// if the entry after i is compacted. A caller that does not write the log cannot use Entries for
-// this, because the last index may change at any moment.
+// EntriesAfter returns all entries after index i, or ErrCompacted if entry i+1 has been compacted.
+// It is meant for goroutines other than the one that writes the log. They cannot safely call
+// LastIndex and then Entries, because the log may be truncated between the two calls.
 func (ms *MemoryStorage) EntriesAfter(i uint64) ([]pb.Entry, error) {
 	ms.Lock()
 	defer ms.Unlock()
+
 	switch dummy, n := ms.ents[0].Index, len(ms.ents); {
 	case i < dummy:
 		return nil, ErrCompacted
@@ -156,6 +168,7 @@ func (ms *MemoryStorage) EntriesAfter(i uint64) ([]pb.Entry, error) {
 func (ms *MemoryStorage) Term(i uint64) (uint64, error) {
 	ms.Lock()
 	defer ms.Unlock()
+
 	switch dummy := ms.ents[0].Index; {
 	case i < dummy:
 		return 0, ErrCompacted
@@ -184,18 +197,19 @@ func (ms *MemoryStorage) FirstIndex() (uint64, error) {
 	return ms.ents[0].Index + 1, nil
 }
 
-// Snapshot returns the newest snapshot, empty if there was none.
+// Snapshot returns the latest snapshot, or an empty one if there is none. The error is always nil.
 func (ms *MemoryStorage) Snapshot() (pb.Snapshot, error) {
 	ms.Lock()
 	defer ms.Unlock()
 	return ms.snapshot, nil
 }
 
-// ApplySnapshot replaces all contents by snap, from a leader or from disk. The error is
-// ErrSnapOutOfDate if it is not newer than the current snapshot.
+// ApplySnapshot replaces the stored snapshot with snap and discards all entries. It returns
+// ErrSnapOutOfDate if snap is not newer than the stored snapshot.
 func (ms *MemoryStorage) ApplySnapshot(snap pb.Snapshot) error {
 	ms.Lock()
 	defer ms.Unlock()
+
 	if snap.Metadata.Index <= ms.snapshot.Metadata.Index {
 		return ErrSnapOutOfDate
 	}
@@ -204,7 +218,8 @@ func (ms *MemoryStorage) ApplySnapshot(snap pb.Snapshot) error {
 	return nil
 }
 
-// Save takes over the Snapshot, Entries and HardState of rd, AFTER they are on disk.
+// Save stores the Snapshot, Entries and HardState of rd. The caller must have written them to disk
+// first; [SaveReady] does both.
 func (ms *MemoryStorage) Save(rd Ready) error {
 	if !IsEmptySnap(rd.Snapshot) {
 		if err := ms.ApplySnapshot(rd.Snapshot); err != nil {
@@ -220,13 +235,16 @@ func (ms *MemoryStorage) Save(rd Ready) error {
 	return ms.SetHardState(rd.HardState)
 }
 
-// CreateSnapshot records that data is the state of the application after entry i, with
-// configuration cs (nil keeps the last one). The error is ErrSnapOutOfDate if there is such a
-// snapshot already; it panics if i is after the last entry. The log does not change: call Compact
-// to remove entries that are no longer needed.
+// CreateSnapshot stores and returns a new snapshot. The data is the application's state after it has
+// applied entry i, and cs is the membership at that point, or nil if it has not changed since the
+// previous snapshot. The log is left as it is; call Compact to discard entries.
+//
+// CreateSnapshot returns ErrSnapOutOfDate if the stored snapshot already covers i, and ErrCompacted if
+// the term of entry i is no longer known. It panics if i is beyond the last entry.
 func (ms *MemoryStorage) CreateSnapshot(i uint64, cs *pb.ConfState, data []byte) (pb.Snapshot, error) {
 	ms.Lock()
 	defer ms.Unlock()
+
 	if i <= ms.snapshot.Metadata.Index {
 		return pb.Snapshot{}, ErrSnapOutOfDate
 	}
@@ -237,6 +255,7 @@ func (ms *MemoryStorage) CreateSnapshot(i uint64, cs *pb.ConfState, data []byte)
 	if i < dummy {
 		return pb.Snapshot{}, ErrCompacted // its term is no longer known
 	}
+
 	ms.snapshot.Metadata.Index = i
 	ms.snapshot.Metadata.Term = ms.ents[i-dummy].Term
 	if cs != nil {
@@ -246,12 +265,13 @@ func (ms *MemoryStorage) CreateSnapshot(i uint64, cs *pb.ConfState, data []byte)
 	return ms.snapshot, nil
 }
 
-// Compact removes the entries up to and including i; entry i becomes the dummy. The error is
-// ErrCompacted if they were removed before; it panics if i is after the last entry. The caller must
-// have a snapshot at i or later.
+// Compact discards the entries up to and including index i. The caller must have a snapshot that
+// covers them. Compact returns ErrCompacted if they have already been discarded, and panics if i is
+// beyond the last entry.
 func (ms *MemoryStorage) Compact(i uint64) error {
 	ms.Lock()
 	defer ms.Unlock()
+
 	dummy := ms.ents[0].Index
 	if i <= dummy {
 		return ErrCompacted
@@ -259,6 +279,7 @@ func (ms *MemoryStorage) Compact(i uint64) error {
 	if last := ms.lastIndex(); i > last {
 		panic(fmt.Sprintf("raft: compaction at index %d of a storage whose last index is %d", i, last))
 	}
+
 	kept := ms.ents[i-dummy:]
 	ents := make([]pb.Entry, len(kept)) // a new array, so that the old one can be freed
 	copy(ents, kept)
@@ -267,12 +288,13 @@ func (ms *MemoryStorage) Compact(i uint64) error {
 	return nil
 }
 
-// Append adds entries, which must be consecutive, and replaces those from the first given index on:
-// a new leader may overwrite entries that were never committed (Raft §5.3). Entries that are
-// already compacted are ignored. It panics on a gap.
+// Append adds entries, which must have consecutive indexes. It replaces any stored entries from the
+// first of those indexes on, because a new leader may overwrite uncommitted entries (Raft §5.3). It
+// skips entries that have already been compacted, and panics if the log would have a gap.
 func (ms *MemoryStorage) Append(entries []pb.Entry) error {
 	ms.Lock()
 	defer ms.Unlock()
+
 	if len(entries) == 0 {
 		return nil
 	}
@@ -285,10 +307,12 @@ func (ms *MemoryStorage) Append(entries []pb.Entry) error {
 		entries = entries[dummy+1-first:]
 		first = dummy + 1
 	}
+
 	switch last := ms.lastIndex(); {
 	case first == last+1:
 		ms.ents = append(ms.ents, entries...)
-	case first <= last: // into a new array: the old one may be in use by a reader
+	case first <= last:
+		// Force append to allocate a new array, because a reader may still be using the old one.
 		kept := ms.ents[: first-dummy : first-dummy]
 		ms.ents = append(kept, entries...)
 	default:

@@ -5,13 +5,13 @@ import (
 	"insideetcd/ch03-etcdraft/tracker"
 )
 
-// Leadership transfer (Raft thesis §3.10): the leader accepts no more proposals, sends the target
-// all entries and tells it to campaign at once. If that does not succeed within an election
-// timeout, the leader continues.
+// This file implements leadership transfer (Raft thesis §3.10). The leader stops accepting proposals,
+// brings the target's log up to date, and then tells the target to start an election immediately. If
+// the target has not taken over within an election timeout, the leader resumes normal operation.
 
-// handleTransferLeader begins a transfer to m.From, and ends an earlier one. A transfer to the
-// leader itself only ends the earlier one; a target that was already told to campaign does so in
-// any case.
+// handleTransferLeader starts a transfer to m.From, replacing any transfer in progress. A request to
+// transfer to the leader itself just cancels the transfer in progress, although a target that has
+// already been told to campaign will still do so.
 func (r *raft) handleTransferLeader(m pb.Message) error {
 	target := m.From
 	if target == r.id && r.leadTransferee != None {
@@ -19,11 +19,13 @@ func (r *raft) handleTransferLeader(m pb.Message) error {
 		r.leadTransferee = None
 		return nil
 	}
+
 	pr := r.prs.Progress[target]
 	if pr == nil || pr.IsLearner || target == r.id || target == r.leadTransferee {
 		r.logger.Debugf("%x ignores a request to transfer leadership to %x", r.id, target)
 		return nil
 	}
+
 	r.logger.Infof("%x starts a leadership transfer to %x at term %d", r.id, target, r.Term)
 	r.electionElapsed = 0
 	r.leadTransferee = target
@@ -33,18 +35,21 @@ func (r *raft) handleTransferLeader(m pb.Message) error {
 	return nil
 }
 
-// tryHandOver tells the target to campaign, once it has the whole log.
+// maybeSendTimeoutNow tells the target to campaign if it has the leader's entire log, and reports whether it
+// did so.
 func (r *raft) maybeSendTimeoutNow(target uint64, pr *tracker.Progress) bool {
 	if pr.Match != r.raftLog.lastIndex() {
 		return false
 	}
+
 	r.logger.Infof("%x tells %x to take over at term %d", r.id, target, r.Term)
 	r.readOnly.endLease()
 	r.send(pb.Message{To: target, Type: pb.MsgTimeoutNow})
 	return true
 }
 
-// forwardTransfer sends the request to the leader. From is the target, not this node.
+// forwardTransfer forwards a transfer request to the leader. It leaves m.From alone, because in this
+// type of message that field names the target rather than the sender.
 func (r *raft) forwardTransfer(m pb.Message) error {
 	if r.lead == None {
 		r.logger.Infof("%x has no leader at term %d: the transfer is dropped", r.id, r.Term)

@@ -2,43 +2,43 @@ package raft
 
 import pb "insideetcd/ch03-etcdraft/raftpb"
 
-// entryChunk is the smallest capacity of unstable's array, so that not every proposal allocates
-// one.
+// entryChunk is the minimum capacity of unstable.entries, which saves an allocation per proposal.
 const entryChunk = 32
 
-// unstable is the part of the log that Storage does not have yet: entries that the application has
-// to persist, or a snapshot from a leader. See book §3.1.3.
+// unstable holds the part of the log that is not in Storage yet: new entries, and possibly a snapshot
+// received from the leader (book §3.1.3).
 //
-// Example: Storage has the entries up to 5; then 6, 7 and 8 were proposed.
+// Suppose that Storage ends at index 5, and that entries 6, 7 and 8 have just been proposed:
 //
 //	index          4     5  │  6     7     8
 //	Storage        ■     ■  │
 //	entries                 │ [0]   [1]   [2]
 //	                          ▲ offset = 6
 //
-// The next Ready hands out 6 to 8. While the application writes them, 9 is
-// proposed. Advance calls stableTo(8): offset becomes 9 and entries is [9].
+// The next Ready hands out entries 6 to 8. While the application is writing them, entry 9 is
+// proposed. Advance then calls stableTo for entry 8, which leaves offset at 9 and only entry 9 here.
 //
-// If another leader's entries 7' and 8' have replaced 7 and 8 in the meantime, stableTo(8, term of
-// 8) finds another term at index 8 and does nothing: the disk has the old entries. Without the
-// term, an entry that is not on disk would count as stored (the ABA problem).
+// Now suppose that a new leader replaces entries 7 and 8 during the write. What reaches the disk is
+// the old entries, so the new ones must stay here. That is why stableTo takes a term as well as an
+// index: it finds a different term at index 8, and does nothing. (This is the ABA problem.)
 //
 // Invariants:
 //
 //	U1. entries[i].Index == offset + i.
 //	U2. offset - 1 ≤ Storage's LastIndex, unless a snapshot is pending.
-//	U3. if a snapshot is pending, offset > its index.
-//	U4. entries that were handed out in a Ready are never overwritten in their array; others may be
-//	    appended after them.
+//	U3. If a snapshot is pending, offset is greater than its index.
+//	U4. Entries that have been handed out in a Ready are never overwritten in place, because the
+//	    application may still be reading them.
 //	U5. offset ≤ offsetInProgress ≤ offset + len(entries).
 type unstable struct {
-	snapshot *pb.Snapshot // nil unless one is pending
+	snapshot *pb.Snapshot // a snapshot waiting to be saved, or nil
 	entries  []pb.Entry
-	offset   uint64
+	offset   uint64 // the index of entries[0]
 	logger   Logger
 
-	// The entries before offsetInProgress were handed out to be written. They are not handed out
-	// again, even if their write is not confirmed because entries after them were replaced.
+	// offsetInProgress is the index of the first entry that has not been handed out for writing.
+	// Earlier entries are never handed out again, even if stableTo ignores their write because
+	// later entries were replaced.
 	offsetInProgress uint64
 }
 
@@ -47,8 +47,8 @@ func newUnstable(offset uint64, logger Logger) unstable {
 	return unstable{offset: offset, offsetInProgress: offset, logger: logger}
 }
 
-// maybeFirstIndex is known here only if a snapshot is pending: then the log starts after it, whatever
-// Storage still has.
+// maybeFirstIndex returns the first index of the log if a snapshot is pending. The log then starts
+// right after the snapshot, no matter what Storage still holds.
 func (u *unstable) maybeFirstIndex() (uint64, bool) {
 	if u.snapshot == nil {
 		return 0, false
@@ -56,7 +56,7 @@ func (u *unstable) maybeFirstIndex() (uint64, bool) {
 	return u.snapshot.Metadata.Index + 1, true
 }
 
-// maybeLastIndex is known here only if there is an entry or a snapshot.
+// maybeLastIndex returns the last index of the log if u holds any entries or a snapshot.
 func (u *unstable) maybeLastIndex() (uint64, bool) {
 	if n := len(u.entries); n > 0 {
 		return u.offset + uint64(n) - 1, true
@@ -67,7 +67,7 @@ func (u *unstable) maybeLastIndex() (uint64, bool) {
 	return 0, false
 }
 
-// maybeTerm returns the term of entry i if it is here.
+// maybeTerm returns the term of entry i if u holds that entry, or a snapshot that ends with it.
 func (u *unstable) maybeTerm(i uint64) (uint64, bool) {
 	if u.snapshot != nil && i == u.snapshot.Metadata.Index {
 		return u.snapshot.Metadata.Term, true
@@ -78,8 +78,8 @@ func (u *unstable) maybeTerm(i uint64) (uint64, bool) {
 	return u.entries[i-u.offset].Term, true
 }
 
-// truncateAndAppend appends ents, which are consecutive, and drops the entries from the index of
-// the first one on.
+// truncateAndAppend discards any entries from ents[0].Index on, and then appends ents, which must
+// have consecutive indexes.
 func (u *unstable) truncateAndAppend(ents []pb.Entry) {
 	first := ents[0].Index
 	switch end := u.offset + uint64(len(u.entries)); {
@@ -87,8 +87,8 @@ func (u *unstable) truncateAndAppend(ents []pb.Entry) {
 		u.grow(len(ents))
 		u.entries = append(u.entries, ents...)
 	case first <= u.offset:
-		// Storage has entries from first on. They will be overwritten, because Ready hands out all
-		// entries from offset on.
+		// The new entries replace everything here, and possibly some entries in Storage too. Moving
+		// offset back hides those until the application overwrites them for the next Ready.
 		u.logger.Infof("the unstable log now starts at index %d", first)
 		u.offset, u.offsetInProgress = first, first
 		u.entries = append(make([]pb.Entry, 0, max(len(ents), entryChunk)), ents...)
@@ -102,7 +102,7 @@ func (u *unstable) truncateAndAppend(ents []pb.Entry) {
 	}
 }
 
-// grow provides capacity for n more entries.
+// grow makes room for n more entries.
 func (u *unstable) grow(n int) {
 	live := len(u.entries)
 	if live+n <= cap(u.entries) {
@@ -113,16 +113,18 @@ func (u *unstable) grow(n int) {
 	u.entries = grown
 }
 
-// stableTo records that the entries up to i are in Storage, if the entry at i still has term t.
+// stableTo drops the entries up to index i, which the application has saved to Storage. It does
+// nothing unless entry i still has term t.
 func (u *unstable) stableTo(i, t uint64) {
 	if got, ok := u.maybeTerm(i); !ok || got != t || i < u.offset {
-		return // replaced by another entry or a snapshot since it was handed out
+		return // the entry was replaced after it had been handed out
 	}
+
 	u.entries = u.entries[i+1-u.offset:]
 	u.offset = i + 1
 	u.offsetInProgress = max(u.offsetInProgress, u.offset)
 	if len(u.entries) == 0 && cap(u.entries) > entryChunk {
-		u.entries = nil // release the large array of a burst
+		u.entries = nil // release the large array left behind by a burst of proposals
 	}
 }
 
@@ -133,14 +135,15 @@ func (u *unstable) stableSnapTo(i uint64) {
 	}
 }
 
-// restore replaces all entries by a snapshot.
+// restore replaces all entries with a snapshot.
 func (u *unstable) restore(s pb.Snapshot) {
 	u.offset, u.offsetInProgress = s.Metadata.Index+1, s.Metadata.Index+1
 	u.entries = nil
 	u.snapshot = &s
 }
 
-// nextEntries returns the entries that were not handed out yet; nil if there are none.
+// nextEntries returns the entries that have not been handed out for writing yet, or nil if there are
+// none.
 func (u *unstable) nextEntries() []pb.Entry {
 	from := u.offsetInProgress - u.offset
 	if from == uint64(len(u.entries)) {
@@ -149,7 +152,7 @@ func (u *unstable) nextEntries() []pb.Entry {
 	return u.entries[from:len(u.entries):len(u.entries)]
 }
 
-// acceptInProgress records that the application is writing all entries.
+// acceptInProgress records that all current entries have been handed out for writing.
 func (u *unstable) acceptInProgress() {
 	u.offsetInProgress = u.offset + uint64(len(u.entries))
 }
@@ -157,8 +160,8 @@ func (u *unstable) acceptInProgress() {
 // inProgress reports whether the application is writing entries.
 func (u *unstable) inProgress() bool { return u.offsetInProgress > u.offset }
 
-// slice returns the entries in [lo, hi), which must all be here. The result has no spare capacity,
-// so the caller cannot overwrite later entries.
+// slice returns the entries in [lo, hi), and panics unless u holds all of them. The result has no
+// spare capacity, so appending to it cannot overwrite later entries.
 func (u *unstable) slice(lo, hi uint64) []pb.Entry {
 	if end := u.offset + uint64(len(u.entries)); lo > hi || lo < u.offset || hi > end {
 		u.logger.Panicf("invariant U1: unstable entries [%d, %d) requested, but it holds [%d, %d)", lo, hi, u.offset, end)

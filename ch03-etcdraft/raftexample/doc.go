@@ -1,7 +1,8 @@
-// Package raftexample is a small but complete server with package raft: a replicated key-value
-// store over HTTP (book §3.3). It shows how an application uses the library. A PUT is answered when
-// it is committed and applied; a GET, on any member, includes every PUT that was answered before it
-// began; a member that was killed loses no acknowledged write.
+// Package raftexample shows how an application uses package raft. It is a small but complete replicated
+// key-value store with an HTTP API (book §3.3).
+//
+// A PUT returns only after it has been committed and applied. A GET on any member reflects every PUT that
+// returned before the GET began. Killing a member loses no acknowledged write.
 //
 // # Who owns what
 //
@@ -14,40 +15,41 @@
 //	                    │   └ reads           waiting GETs                           │    (network)
 //	                    └────────────────────────────────────────────────────────────┘
 //
-// Only that goroutine uses what is in the box, so nothing there has a lock. Other goroutines send
-// it functions over one channel, and each gets its response over a channel of its own. raftNode
-// itself has no goroutine and no clock, so tests call it directly.
+// Only that goroutine touches anything inside the box, so none of it needs a lock. Other goroutines send
+// it functions to run, and each of them waits for its result on a channel of its own. A raftNode has no
+// goroutine and no clock, so tests can drive it directly.
 //
 // # The life of a PUT
 //
-//  1. httpKVAPI calls Server.Put, which sends propose to the goroutine.
-//  2. propose gives the request an ID, remembers under it that a caller waits, and proposes the
-//     pair.
-//  3. raft makes it an entry; a Ready has it for the Log and for the other members.
-//  4. A Ready has it in CommittedEntries. apply stores the pair, and the caller that waits for this
-//     ID gets its response. On other members no caller waits for it.
+//  1. The HTTP handler calls Server.Put, which asks the goroutine to run propose.
+//  2. The propose method gives the request an ID, registers the caller under that ID, and proposes the
+//     key-value pair.
+//  3. Raft turns the proposal into an entry, and a Ready asks for it to be saved and sent to the other
+//     members.
+//  4. The entry appears in CommittedEntries on every member, and each one stores the pair. The member
+//     that finds a caller registered under the request ID responds to it.
 //
 // # The life of a GET
 //
-//  1. read adds it to the waiting reads.
-//  2. requestReadIndex asks the leader once for all waiting reads which index they must include.
-//     The leader makes sure that it still leads before it answers.
-//  3. The response, an index, is in ReadStates. Once that index is applied here, the pair is read and
-//     the client is answered. Nothing is written to the log.
+//  1. The read method adds the request to the list of waiting reads.
+//  2. The requestReadIndex method asks the leader, once for all waiting reads, which index they have to
+//     wait for. The leader confirms that it is still the leader before it responds.
+//  3. The index arrives in ReadStates. Once this member has applied it, the member looks up the key and
+//     responds to the client. Nothing is written to the log.
 //
-// # The order of a Ready
+// # Handling a Ready
 //
-//	save   Snapshot, then Entries, then HardState   on disk when it returns
-//	send   Messages                                 a vote or a response is a promise
-//	apply  Snapshot, CommittedEntries, ReadStates   and only now answer clients
-//	Advance
+//  1. Save Snapshot, Entries and HardState, in that order.
+//  2. Send Messages. Those that promise nothing about the disk are sent before step 1 instead.
+//  3. Apply Snapshot and CommittedEntries, and only then respond to clients.
+//  4. Call Advance.
 //
-// The in-memory Log and the HTTP Transport are here; a Log on disk is
-// ch05-wal-snap/cmd/raftexample.
+// This package includes an in-memory [Log] and an HTTP [Transport]. The program in
+// ch05-wal-snap/cmd/raftexample adds a Log on disk.
 //
 // # Where to start reading
 //
-// raftnode.go has the Ready loop; proposals.go and reads.go handle PUT and GET; kvstore.go and
-// members.go have the replicated state and its snapshots; log.go and transport.go have disk and
-// network; server.go has the settings and the goroutine, httpapi.go the HTTP API.
+// Start with the Ready loop in raftnode.go. Writes are in proposals.go and reads in reads.go. The
+// replicated state and its snapshots are in kvstore.go and members.go, the disk in log.go, and the network
+// in transport.go. Finally, server.go has the settings and the goroutine, and httpapi.go the HTTP API.
 package raftexample

@@ -14,21 +14,21 @@ const maxValueBytes = 1 << 20
 
 // httpKVAPI is the HTTP API for clients (book §3.3.2).
 //
-//	GET    /kv/KEY              200 value | 404
-//	PUT    /kv/KEY              200 and the previous value; the body is the new one
-//	PUT    /kv/KEY?prev=OLD     the same if the value is OLD | 412 and the value
-//	GET    /members             200 {"1":"http://…"}
-//	POST   /members/ID          204; the body is the address; ?learner=true: without a vote
-//	DELETE /members/ID          204
-//	GET    /status              200 and the state of this member
+//	GET    /kv/KEY              returns the value, or 404
+//	PUT    /kv/KEY              stores the body, and returns the previous value
+//	PUT    /kv/KEY?prev=OLD     does so only if the value is OLD; otherwise returns 412 and the value
+//	GET    /members             returns the members' addresses, as in {"1":"http://…"}
+//	POST   /members/ID          adds a member, or a learner with ?learner=true; the body is its address
+//	DELETE /members/ID          removes a member
+//	GET    /status              returns the state of this member
 //
-// 503 means that nothing was done, 504 that a write may have happened, 409 that the change of
-// members is not possible, 410 that this member was removed.
+// Status 503 means that the request was not executed, and 504 that it may have been. Status 409 means that
+// a membership change is invalid, and 410 that this member has been removed.
 type httpKVAPI struct {
 	store *Server
 }
 
-// NewHTTPHandler serves the API of s.
+// NewHTTPHandler returns a handler that serves the client API of s.
 func NewHTTPHandler(s *Server) http.Handler {
 	h := &httpKVAPI{store: s}
 	mux := http.NewServeMux()
@@ -58,6 +58,7 @@ func (h *httpKVAPI) put(w http.ResponseWriter, r *http.Request) {
 	if !ok {
 		return
 	}
+
 	key, query := r.PathValue("key"), r.URL.Query()
 	var result Result
 	var err error
@@ -103,6 +104,7 @@ func (h *httpKVAPI) addMember(w http.ResponseWriter, r *http.Request) {
 	if !ok {
 		return
 	}
+
 	if u, err := url.Parse(address); err != nil || u.Scheme == "" || u.Host == "" {
 		msg := fmt.Sprintf("the body must be the address where the member listens, such as http://10.0.0.4:9121, not %q",
 			address)
@@ -127,6 +129,8 @@ func (h *httpKVAPI) done(w http.ResponseWriter, err error) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
+// memberID parses the member ID in the request's path. If it returns false, it has already written an error
+// response.
 func memberID(w http.ResponseWriter, r *http.Request) (uint64, bool) {
 	id, err := strconv.ParseUint(r.PathValue("id"), 10, 64)
 	if err != nil || id == 0 || id > maxID {
@@ -137,6 +141,7 @@ func memberID(w http.ResponseWriter, r *http.Request) (uint64, bool) {
 	return id, true
 }
 
+// body reads the request's body. If it returns false, it has already written an error response.
 func body(w http.ResponseWriter, r *http.Request) (string, bool) {
 	b, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxValueBytes))
 	if err != nil {
@@ -150,7 +155,7 @@ func body(w http.ResponseWriter, r *http.Request) (string, bool) {
 	return string(b), true
 }
 
-// fail answers with a status that says whether the request may have been executed.
+// fail writes an error response whose status tells the client whether the request may have been executed.
 func fail(w http.ResponseWriter, err error) {
 	status := http.StatusGatewayTimeout
 	switch {

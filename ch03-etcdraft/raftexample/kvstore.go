@@ -9,33 +9,32 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// kvstore is the replicated state machine: the pairs and the members. It changes only by applying
-// entries in the order of the log, so after the same entry it is the same on all members.
+// kvstore is the replicated state machine, which holds the key-value pairs and the membership. It changes
+// only when entries are applied, so all members that have applied the same entries have the same state.
 type kvstore struct {
 	kvStore map[string]string
 	members map[uint64]string // the address of each member
-	removed map[uint64]bool   // IDs that must not be used again
+	removed map[uint64]bool   // the IDs of removed members, which must never be reused
 }
 
 func newKVStore() *kvstore {
 	return &kvstore{kvStore: map[string]string{}, members: map[uint64]string{}, removed: map[uint64]bool{}}
 }
 
-// kv is the data of an entry: store Val under Key; if If is set, only if the current value is Old.
-// ID is the ID of the request, by which the member that proposed it finds the waiting caller. Keys
-// and values are bytes, because JSON would change strings that are not UTF-8.
+// kv is the command in a log entry, which stores Val under Key. Keys and values are byte slices, because
+// encoding/json would corrupt strings that are not valid UTF-8.
 type kv struct {
-	ID  uint64 `json:"id"`
+	ID  uint64 `json:"id"` // lets the proposing member find the waiting caller
 	Key []byte `json:"key"`
 	Val []byte `json:"val"`
-	If  bool   `json:"if,omitempty"`
+	If  bool   `json:"if,omitempty"` // whether to store Val only if the current value equals Old
 	Old []byte `json:"old,omitempty"`
 }
 
 func (c kv) encode() []byte {
 	b, err := json.Marshal(c)
 	if err != nil {
-		panic(fmt.Sprintf("raftexample: a request cannot be encoded: %v", err)) // it has numbers and bytes only
+		panic(fmt.Sprintf("raftexample: a request cannot be encoded: %v", err)) // impossible for these types
 	}
 	return b
 }
@@ -47,8 +46,8 @@ func decodeKV(b []byte) (c kv, err error) {
 	return c, nil
 }
 
-// apply executes c and returns the previous value. A key that was never written has the empty
-// value.
+// apply executes c and returns the previous value. For the purpose of the comparison, a missing key has the
+// empty string as its value.
 func (s *kvstore) apply(c kv) Result {
 	before, found := s.kvStore[string(c.Key)]
 	if c.If && before != string(c.Old) {
@@ -65,28 +64,30 @@ func (s *kvstore) Lookup(key string) Result {
 
 // Result is the response to a request.
 type Result struct {
-	Value   string // a GET: the value; a PUT: the one before
-	Found   bool   // there was a value
-	Refused bool   // CompareAndSwap: Value is not what was expected, nothing was stored
+	Value   string // the value that a GET found, or that the key had before a PUT
+	Found   bool   // whether the key existed
+	Refused bool   // whether a CompareAndSwap stored nothing because Value did not match
 }
 
-// A snapshot is the whole kvstore after one entry, so the log before it can be removed. Raft sends
-// it to a member that needs removed entries, and a member reads it when it starts.
+// A snapshot is a copy of the whole kvstore as of one entry, which makes the log up to that entry
+// unnecessary. A member loads its snapshot when it starts, and raft sends it to any member that needs
+// entries that have been compacted.
 
-// snapshotIsDue reports whether snapCount entries were applied since the last snapshot, or the
-// members have changed. A new member needs a snapshot that includes it, because the beginning of
-// the log may be removed.
+// snapshotIsDue reports whether it is time for a new snapshot. That is the case after snapCount entries,
+// and also if the membership has changed since the last snapshot, because a new member that can no longer
+// be sent the start of the log needs a snapshot that includes it.
 func (n *raftNode) snapshotIsDue() bool {
 	membersChanged := n.snapshotIndex > 0 && n.confIndex > n.snapshotIndex
 	return membersChanged || n.appliedIndex-n.snapshotIndex >= n.snapCount
 }
 
-// maybeTriggerSnapshot makes a snapshot if one is due. The last catchUpEntries before it stay in
-// memory, so that a member that is a little behind gets entries and not a snapshot.
+// maybeTriggerSnapshot takes a snapshot and compacts the log if a snapshot is due. It keeps the last
+// catchUpEntries entries in memory, so that a member that is only slightly behind does not need a snapshot.
 func (n *raftNode) maybeTriggerSnapshot() error {
 	if !n.snapshotIsDue() {
 		return nil
 	}
+
 	snapshot, err := n.raftStorage.CreateSnapshot(n.appliedIndex, &n.confState, n.kvstore.getSnapshot())
 	if err != nil {
 		return fmt.Errorf("raftexample: make a snapshot at %d: %w", n.appliedIndex, err)
@@ -95,13 +96,14 @@ func (n *raftNode) maybeTriggerSnapshot() error {
 		return fmt.Errorf("raftexample: save the snapshot at %d: %w", n.appliedIndex, err)
 	}
 	n.snapshotIndex = n.appliedIndex
+
 	if first, _ := n.raftStorage.FirstIndex(); n.appliedIndex >= first+n.catchUpEntries {
 		return n.raftStorage.Compact(n.appliedIndex - n.catchUpEntries)
 	}
 	return nil
 }
 
-// publishSnapshot replaces the kvstore by the one in a snapshot.
+// publishSnapshot replaces the contents of the kvstore with those of a snapshot.
 func (n *raftNode) publishSnapshot(snapshot pb.Snapshot) error {
 	at := snapshot.Metadata
 	if at.Index <= n.appliedIndex {
@@ -110,13 +112,14 @@ func (n *raftNode) publishSnapshot(snapshot pb.Snapshot) error {
 	if err := n.kvstore.recoverFromSnapshot(snapshot.Data); err != nil {
 		return fmt.Errorf("%w (snapshot at index %d)", err, at.Index)
 	}
+
 	n.confState = at.ConfState
 	n.snapshotIndex, n.appliedIndex = at.Index, at.Index
 	n.transport.SetPeers(n.addresses())
 	return nil
 }
 
-// contents is the data of a snapshot. Pairs and IDs are sorted, so that equal stores have equal
+// contents is the format of a snapshot's data. The slices are sorted, so that equal stores produce identical
 // snapshots.
 type contents struct {
 	Pairs   []pair            `json:"pairs"`
@@ -136,7 +139,7 @@ func (s *kvstore) getSnapshot() []byte {
 	}
 	b, err := json.Marshal(c)
 	if err != nil {
-		panic(fmt.Sprintf("raftexample: the store cannot be encoded: %v", err)) // it has numbers and bytes only
+		panic(fmt.Sprintf("raftexample: the store cannot be encoded: %v", err)) // impossible for these types
 	}
 	return b
 }
@@ -146,6 +149,7 @@ func (s *kvstore) recoverFromSnapshot(data []byte) error {
 	if err := json.Unmarshal(data, &c); err != nil {
 		return fmt.Errorf("raftexample: a snapshot cannot be read: %w", err)
 	}
+
 	*s = *newKVStore()
 	for _, p := range c.Pairs {
 		s.kvStore[string(p.Key)] = string(p.Val)

@@ -9,33 +9,34 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Log stores what must survive a restart of the member.
+// A Log stores the state that must survive a restart of the member.
 type Log interface {
 	// Load returns what was saved before the restart. It is called once, before the other methods.
 	Load() (Saved, error)
 	raft.Log
 }
 
-// Saved is what a member finds at its start; the zero value is for a new member.
+// Saved is the state that a member loads when it starts. For a new member it is the zero value.
 type Saved struct {
-	Snapshot  pb.Snapshot // the newest that HardState.Commit covers
+	Snapshot  pb.Snapshot // the latest snapshot that HardState.Commit covers
 	HardState pb.HardState
-	Entries   []pb.Entry // those after Snapshot
+	Entries   []pb.Entry // the entries that follow Snapshot
 }
 
-// ErrLost means that entries or a snapshot are missing. The member must not start: it may have
-// acknowledged them.
+// ErrLost means that entries or a snapshot are missing from the log. The member must not start, because it
+// may have acknowledged them, and the cluster may be relying on that.
 var ErrLost = errors.New("raftexample: the log has lost entries")
 
-// isNew reports whether the member has promised nothing yet. A crash in its first save may leave
-// entries without a HardState; they do not count.
+// isNew reports whether the member has yet to complete its first save. A crash during that save may leave
+// entries without a HardState. The member has told nobody about those, so they can be ignored.
 func (s Saved) isNew() bool { return raft.IsEmptyHardState(s.HardState) }
 
-// storage returns the storage that raft reads from.
+// storage returns a MemoryStorage that holds the saved state.
 func (s Saved) storage() (*raft.MemoryStorage, error) {
 	if s.isNew() {
 		return raft.NewMemoryStorage(), nil
 	}
+
 	entries := withoutReplaced(s.Snapshot.Metadata.Term, s.Entries)
 	last := s.Snapshot.Metadata.Index + uint64(len(entries))
 	if s.HardState.Commit > last {
@@ -43,6 +44,7 @@ func (s Saved) storage() (*raft.MemoryStorage, error) {
 			"remove this member from the cluster and add it under another ID, with an empty log",
 			ErrLost, s.HardState.Commit, last)
 	}
+
 	ms := raft.NewMemoryStorage()
 	if !raft.IsEmptySnap(s.Snapshot) {
 		if err := ms.ApplySnapshot(s.Snapshot); err != nil {
@@ -55,11 +57,13 @@ func (s Saved) storage() (*raft.MemoryStorage, error) {
 	return ms, ms.Append(entries)
 }
 
-// withoutReplaced returns the entries that follow a snapshot of the given term, without those that
-// a snapshot from the leader has replaced. Replaced entries are still in an append-only log, before
-// the record of the snapshot. They have a lower term than the snapshot, and terms never decrease
-// along a log (Raft §5.3). If they were kept, the last term of this log would be too low, and the
-// member might vote for a candidate that lacks committed entries.
+// withoutReplaced takes the entries that follow a snapshot of the given term, and drops those that the
+// snapshot has invalidated.
+//
+// A snapshot from the leader replaces a member's whole log, but an append-only log still contains the old
+// entries, including any beyond the snapshot's index. They can be recognized by having a lower term than
+// the snapshot, since terms never decrease along a log (Raft §5.3). Keeping them would make the log's last
+// term too low, and the member might then vote for a candidate that lacks committed entries.
 func withoutReplaced(term uint64, entries []pb.Entry) []pb.Entry {
 	for i, e := range entries {
 		if e.Term < term {
@@ -70,13 +74,13 @@ func withoutReplaced(term uint64, entries []pb.Entry) []pb.Entry {
 	return entries
 }
 
-// MemoryLog is a Log in memory: it survives a restart of the member, not of the process. Like a log
-// on disk it is a list of records, and a crash may leave any number of them from the first on.
+// MemoryLog is an in-memory Log, which survives a restart of the member but not of the process. Like a log on
+// disk, it is an append-only list of records, so a test can simulate a crash by keeping only a prefix.
 type MemoryLog struct {
 	records []record
 }
 
-// record has a snapshot, or entries, or a HardState.
+// A record holds either a snapshot, some entries, or a HardState.
 type record struct {
 	snapshot *pb.Snapshot
 	entries  []pb.Entry
@@ -88,7 +92,7 @@ var _ Log = (*MemoryLog)(nil)
 // NewMemoryLog returns an empty log.
 func NewMemoryLog() *MemoryLog { return &MemoryLog{} }
 
-// Load reads the records from the first to the last.
+// Load implements Log by replaying the records in order.
 func (l *MemoryLog) Load() (Saved, error) {
 	var s Saved
 	for _, r := range l.records {
@@ -101,6 +105,7 @@ func (l *MemoryLog) Load() (Saved, error) {
 			s.Snapshot = *r.snapshot
 		}
 	}
+
 	for _, r := range l.records {
 		for _, e := range r.entries {
 			if e.Index <= s.Snapshot.Metadata.Index {
@@ -116,13 +121,14 @@ func (l *MemoryLog) Load() (Saved, error) {
 	return s, nil
 }
 
-// SaveSnapshot never fails.
+// SaveSnapshot implements Log. It never fails.
 func (l *MemoryLog) SaveSnapshot(snapshot pb.Snapshot) error {
 	l.records = append(l.records, record{snapshot: &snapshot})
 	return nil
 }
 
-// Save makes two records, entries first, because a crash may happen between them. It never fails.
+// Save implements Log. It never fails. It writes the entries first and st second, as separate records, so
+// that a crash between the two cannot leave a commit index without its entries.
 func (l *MemoryLog) Save(st pb.HardState, entries []pb.Entry) error {
 	if len(entries) > 0 {
 		l.records = append(l.records, record{entries: slices.Clone(entries)})

@@ -9,16 +9,16 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Errors of changes of members.
+// Errors returned for membership changes.
 var (
 	ErrIDRemoved  = errors.New("raftexample: a member with this ID was removed; use an ID that was never used")
 	ErrNotMember  = errors.New("raftexample: no member has this ID")
 	ErrLastMember = errors.New("raftexample: the last voting member cannot be removed")
 )
 
-// applyConfChange puts a committed change in force in raft, in the store and in the Transport. A
-// change that the store refuses is still applied in raft, without a member; otherwise raft would
-// refuse all later changes.
+// applyConfChange applies a committed membership change to raft, the store and the Transport, and returns
+// the ID of the request that proposed it. If the store rejects the change, it is still passed to raft, but
+// with NodeID 0, which makes it a no-op.
 func (n *raftNode) applyConfChange(e pb.Entry) (request uint64, err error) {
 	var cc pb.ConfChange
 	err = cc.Unmarshal(e.Data)
@@ -29,6 +29,7 @@ func (n *raftNode) applyConfChange(e pb.Entry) (request uint64, err error) {
 		n.lg.Warn("rejected a membership change", "index", e.Index, "error", err)
 		cc.NodeID = raft.None
 	}
+
 	n.confState = *n.node.ApplyConfChange(cc)
 	n.confIndex = e.Index
 	if err == nil {
@@ -38,8 +39,9 @@ func (n *raftNode) applyConfChange(e pb.Entry) (request uint64, err error) {
 	return cc.ID, err
 }
 
-// checkConfChange is called before a change is proposed, for an early error, and again when it is
-// applied, where all members get the same result.
+// checkConfChange returns an error if cc is not valid for the current membership. It is called before
+// proposing a change, to fail early, and again when applying it. Only the second check is authoritative,
+// because that is when all members have the same state and so reach the same verdict.
 func (s *kvstore) checkConfChange(cc pb.ConfChange) error {
 	_, member := s.members[cc.NodeID]
 	switch {
@@ -62,9 +64,9 @@ func (s *kvstore) applyConfChange(cc pb.ConfChange) {
 	s.members[cc.NodeID] = string(cc.Context)
 }
 
-// addresses returns the addresses of the other members: those of the command line, replaced by
-// those in the log. A new member needs the former, because it has to answer its leader before it
-// has applied any entry.
+// addresses returns the addresses of the other members. It starts from Config.Peers and overrides those
+// with the addresses in the log. A new member depends on Config.Peers, because it has to respond to its
+// leader before it has applied any entries.
 func (n *raftNode) addresses() map[uint64]string {
 	all := maps.Clone(n.initial)
 	if all == nil {
@@ -78,10 +80,10 @@ func (n *raftNode) addresses() map[uint64]string {
 	return all
 }
 
-// proposeConfChange proposes a change of members, and calls answer when it is in force.
+// proposeConfChange proposes a membership change, and calls answer once it has taken effect.
 //
-// While an earlier change is not applied, the leader replaces this one by an empty entry. Then
-// there is no response, and the client gets ErrTimeout.
+// If an earlier change is still pending, the leader replaces this one with an empty entry. That entry has no
+// request ID, so the caller gets ErrTimeout.
 func (n *raftNode) proposeConfChange(cc pb.ConfChange, answer func(Result, error)) {
 	if err := n.kvstore.checkConfChange(cc); err != nil {
 		answer(Result{}, err)
@@ -92,6 +94,7 @@ func (n *raftNode) proposeConfChange(cc pb.ConfChange, answer func(Result, error
 		answer(Result{}, ErrLastMember)
 		return
 	}
+
 	cc.ID = n.addProposal(answer)
 	n.finishProposal(cc.ID, n.node.ProposeConfChange(cc))
 }

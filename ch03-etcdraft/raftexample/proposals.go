@@ -8,8 +8,8 @@ import (
 	"insideetcd/ch01-intro/hop"
 )
 
-// Errors of requests. They say whether the request may have been executed, because the client's
-// next step depends on it.
+// Errors returned for requests. Each one says whether the request may have been executed, because that
+// determines whether the client can safely retry it.
 var (
 	ErrNotTaken = errors.New("raftexample: there is no leader, nothing was done; try again soon")
 	ErrTimeout  = errors.New("raftexample: the request timed out; a write may still happen, or may have happened")
@@ -17,21 +17,21 @@ var (
 	ErrRemoved  = errors.New("raftexample: this member was removed from the cluster; ask another one")
 )
 
-// proposal is a caller that waits until its entry is applied.
+// A proposal represents a caller that is waiting for its entry to be applied.
 type proposal struct {
 	answer func(Result, error)
-	until  int // the tick at which it gives up
+	until  int // the tick at which the request times out
 }
 
-// propose proposes c, and calls answer when it is applied here, which is after a majority has it on
-// disk. A proposal may get lost without an error, with a message or with its leader, so there is a
-// timeout.
+// propose proposes c, and calls answer once the entry has been committed and applied on this member. A
+// proposal can vanish without an error, for example if a message is lost or the leader is deposed, so
+// answer is called with ErrTimeout if that takes too long.
 func (n *raftNode) propose(c kv, answer func(Result, error)) {
 	c.ID = n.addProposal(answer)
 	n.finishProposal(c.ID, n.node.Propose(c.encode()))
 }
 
-// addProposal adds a waiting caller, and returns the ID of its proposal.
+// addProposal registers a waiting caller, and returns a new request ID for it.
 func (n *raftNode) addProposal(answer func(Result, error)) uint64 {
 	id := n.newID()
 	n.proposals[id] = proposal{answer: answer, until: n.now + n.requestTicks}
@@ -39,15 +39,15 @@ func (n *raftNode) addProposal(answer func(Result, error)) uint64 {
 	return id
 }
 
-// finishProposal answers a proposal that raft has not accepted.
+// finishProposal takes the result of proposing a request, and fails the request if raft dropped it.
 func (n *raftNode) finishProposal(id uint64, err error) {
 	if err != nil {
 		n.answer(id, Result{}, ErrNotTaken)
 	}
 }
 
-// answer answers the caller that waits for id. For most IDs there is none: the request was sent to
-// another member, or before the last restart.
+// answer responds to the caller that is waiting for the given request, if there is one. Usually there is
+// not, because the request was made on another member or before the last restart.
 func (n *raftNode) answer(id uint64, r Result, err error) {
 	if p, ok := n.proposals[id]; ok {
 		delete(n.proposals, id)
@@ -58,8 +58,8 @@ func (n *raftNode) answer(id uint64, r Result, err error) {
 	}
 }
 
-// expireProposals answers callers that have waited too long, in the order of their IDs, so that a
-// test run can be repeated.
+// expireProposals fails the requests that have timed out. It does so in order of ID, so that test runs are
+// repeatable.
 func (n *raftNode) expireProposals() {
 	for _, id := range slices.Sorted(maps.Keys(n.proposals)) {
 		if n.proposals[id].until <= n.now {

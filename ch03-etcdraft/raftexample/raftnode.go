@@ -10,19 +10,18 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// raftNode is a member without goroutine, clock or lock; one goroutine at a time may use it. Inputs
-// are tick, process, propose, proposeConfChange, read and the reports. settle MUST be called after
-// each input: it does everything that the input has caused.
+// A raftNode holds all the logic of a member, but has no goroutine, clock or lock, and so is not safe for
+// concurrent use. Its inputs are tick, process, propose, proposeConfChange, read, and the transport's
+// reports. After providing input, the caller must call settle, which does the resulting work.
 //
-// Invariants
+// Invariants:
 //
-//	N1. A client gets a response only after its entry is on the disks of a majority and applied here.
-//	N2. appliedIndex is the index of the last entry that is applied to kvstore; entries are applied
-//	    in order, each once.
-//	N3. After a failed save nothing is sent, applied or answered any more.
+//	N1. A write succeeds only after its entry is on a majority of disks and has been applied here.
+//	N2. Entries are applied to kvstore in order, each exactly once. The last one is at appliedIndex.
+//	N3. After a save has failed, nothing more is sent, applied or acknowledged.
 type raftNode struct {
 	id          uint64
-	initial     map[uint64]string // members and addresses of the command line
+	initial     map[uint64]string // the members' addresses from Config.Peers
 	node        *raft.RawNode
 	planner     raft.Planner
 	raftStorage *raft.MemoryStorage
@@ -34,19 +33,20 @@ type raftNode struct {
 
 	kvstore       *kvstore
 	confState     pb.ConfState
-	confIndex     uint64 // of the last entry that changed confState
+	confIndex     uint64 // the index of the last configuration change applied
 	appliedIndex  uint64
 	snapshotIndex uint64
 
-	proposals map[uint64]proposal
+	proposals map[uint64]proposal // the waiting callers, by request ID
 	reads     reads
-	now       int // ticks since the start
+	now       int // ticks since the node started
 
 	requestTicks, retryTicks  int
 	snapCount, catchUpEntries uint64
 }
 
-// newRaftNode starts a member with the contents of its log, which may be empty.
+// newRaftNode creates a member from the contents of c.Log. If the log is empty and c.Join is not set, it
+// bootstraps a new cluster.
 func newRaftNode(c Config) (*raftNode, error) {
 	saved, err := c.Log.Load()
 	if err != nil {
@@ -56,11 +56,22 @@ func newRaftNode(c Config) (*raftNode, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	n := &raftNode{
-		id: c.ID, initial: c.Peers, raftStorage: ms, log: c.Log, transport: c.Transport, lg: c.Logger, newID: c.newID, hop: c.Hop,
-		kvstore: newKVStore(), proposals: map[uint64]proposal{},
-		requestTicks: c.requestTicks(), retryTicks: electionTicks / 2,
-		snapCount: c.SnapCount, catchUpEntries: c.CatchUpEntries,
+		id:             c.ID,
+		initial:        c.Peers,
+		raftStorage:    ms,
+		log:            c.Log,
+		transport:      c.Transport,
+		lg:             c.Logger,
+		newID:          c.newID,
+		hop:            c.Hop,
+		kvstore:        newKVStore(),
+		proposals:      map[uint64]proposal{},
+		requestTicks:   c.requestTicks(),
+		retryTicks:     electionTicks / 2,
+		snapCount:      c.SnapCount,
+		catchUpEntries: c.CatchUpEntries,
 	}
 	if !raft.IsEmptySnap(saved.Snapshot) {
 		if err := n.publishSnapshot(saved.Snapshot); err != nil {
@@ -68,6 +79,7 @@ func newRaftNode(c Config) (*raftNode, error) {
 		}
 	}
 	n.transport.SetPeers(n.addresses())
+
 	n.node, err = raft.NewRawNode(c.raftConfig(ms, n.appliedIndex))
 	if err == nil && saved.isNew() && !c.Join {
 		err = n.node.Bootstrap(c.bootstrap())
@@ -75,7 +87,7 @@ func newRaftNode(c Config) (*raftNode, error) {
 	return n, err
 }
 
-// tick advances the time by one tick.
+// tick advances the clock by one tick, and fails any requests that have timed out.
 func (n *raftNode) tick() {
 	n.now++
 	n.node.Tick()
@@ -92,19 +104,20 @@ func (n *raftNode) process(m pb.Message) error {
 	if n.kvstore.removed[m.From] {
 		return fmt.Errorf("%w: %x", ErrIDRemoved, m.From)
 	}
+
 	if m.Type == pb.MsgApp {
 		hop.AtEntries(n.hop, hop.Received, m.Entries, m.From)
 	}
 	if err := n.node.Step(m); !errors.Is(err, raft.ErrProposalDropped) {
 		return err
 	}
-	return nil // the message has arrived; the member that sent the proposal will time out
+	return nil // a dropped proposal is not a delivery failure; its proposer will time out
 }
 
-// removed reports whether the member was taken out of its cluster.
+// removed reports whether this member has been removed from its cluster.
 func (n *raftNode) removed() bool { return n.kvstore.removed[n.id] }
 
-// settle handles Readies until there are none.
+// settle handles Readies until raft has no more work.
 func (n *raftNode) settle() error {
 	for {
 		n.requestReadIndexIfDue()
@@ -117,15 +130,17 @@ func (n *raftNode) settle() error {
 	}
 }
 
-// handle handles a Ready in the order that package raft requires.
+// handle saves, sends and applies one Ready, in the order that package raft requires.
 func (n *raftNode) handle(rd raft.Ready) error {
 	plan := n.planner.Plan(rd)
 	n.send(plan.SendNow)
+
 	hop.AtEntries(n.hop, hop.Saving, rd.Entries, raft.None)
 	if err := raft.SaveReady(rd, n.log, n.raftStorage); err != nil {
 		return fmt.Errorf("raftexample: member %x cannot write its log and has to stop: %w", n.id, err)
 	}
 	hop.AtEntries(n.hop, hop.Saved, rd.Entries, raft.None)
+
 	n.send(plan.SendAfterSave)
 	if err := n.publish(rd); err != nil {
 		return err
@@ -147,29 +162,34 @@ func (n *raftNode) send(messages []pb.Message) {
 	n.transport.Send(messages)
 }
 
-// publish applies committed entries, and answers the callers that wait for them.
+// publish applies the snapshot and the committed entries in rd, and responds to the writes and reads that
+// were waiting for them.
 func (n *raftNode) publish(rd raft.Ready) error {
 	if !raft.IsEmptySnap(rd.Snapshot) {
 		if err := n.publishSnapshot(rd.Snapshot); err != nil {
 			return err
 		}
 	}
+
 	hop.AtEntries(n.hop, hop.Committed, rd.CommittedEntries, raft.None)
 	for _, e := range rd.CommittedEntries {
 		if e.Index != n.appliedIndex+1 {
-			return fmt.Errorf("raftexample: invariant N2: entry %d is to be applied after entry %d", e.Index, n.appliedIndex)
+			return fmt.Errorf("raftexample: invariant N2: entry %d is to be applied after entry %d",
+				e.Index, n.appliedIndex)
 		}
 		request, result, err := n.publishEntry(e)
 		n.appliedIndex = e.Index
 		n.hop.At(hop.Applied, hop.IDs{Request: request, Term: e.Term, Index: e.Index})
 		n.answer(request, result, err)
 	}
+
 	n.confirm(rd.ReadStates)
 	n.answerReads()
 	return nil
 }
 
-// publishEntry returns the ID of the request that became the entry, and its response.
+// publishEntry applies one entry. It returns the ID of the request that proposed the entry, or 0 if there
+// was none, along with the result for that request.
 func (n *raftNode) publishEntry(e pb.Entry) (request uint64, r Result, err error) {
 	switch {
 	case e.Type == pb.EntryConfChange:
@@ -178,6 +198,7 @@ func (n *raftNode) publishEntry(e pb.Entry) (request uint64, r Result, err error
 	case e.Type != pb.EntryNormal || len(e.Data) == 0: // a new leader's empty entry
 		return 0, Result{}, nil
 	}
+
 	c, err := decodeKV(e.Data)
 	if err != nil {
 		// Every member fails on the same entry, so skipping it keeps them consistent.

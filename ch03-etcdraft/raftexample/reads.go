@@ -7,42 +7,42 @@ import (
 	"insideetcd/ch03-etcdraft/raft"
 )
 
-// reads has the waiting GETs, in three lists.
+// reads holds the GETs that have not been answered yet. Each one moves through three lists:
 //
-//	waiting ──ReadIndex──▶ requested ──the leader answers: index──▶ confirmed ──applied ≥ index──▶ answered
+//	waiting ──ReadIndex──▶ requested ──index arrives──▶ confirmed ──applied ≥ index──▶ answered
 //
-// One ReadIndex request is for all reads that arrived before it. A later read waits for the next
-// request: in between, a write may have been acknowledged that the response to the first request does
-// not include.
+// One ReadIndex request serves all the reads that arrived before it was sent. A later read has to wait for
+// the next request, because the response to the first one might not include a write that was acknowledged
+// in between.
 //
-// A request or its response may be lost, and a new leader does not know the request. Then it is sent
-// again, now also for the reads that have arrived since. So it must have a new ID: with the old
-// one, a late response to the first request would be used for the later reads, and they might return
-// old values (regression R1).
+// A request or its response can be lost, and a new leader knows nothing about requests to the old one. The
+// request is then retried, and the retry also covers the reads that have arrived since. It must therefore
+// have a new ID. Otherwise a late response to the first attempt would be accepted for those newer reads,
+// and they could return stale values (regression R1).
 //
-// Invariants
+// Invariants:
 //
-//	G1. every read in requested arrived before the request attempt was sent.
-//	G2. attempt is 0 exactly if requested is empty.
+//	G1. Every read in requested arrived before the current attempt was sent.
+//	G2. attempt is 0 if and only if requested is empty.
 type reads struct {
 	waiting   []read
 	requested []read
 	confirmed []read
 
-	attempt     uint64     // ID of the request that the reads in requested wait for
+	attempt     uint64     // the ID of the outstanding ReadIndex request
 	leadership  leadership // the leader that it was sent to
-	requestedAt int        // the tick when it was sent
+	requestedAt int        // the tick at which it was sent
 }
 
 type read struct {
 	key    string
 	answer func(Result, error)
-	until  int    // the tick at which it gives up
-	index  uint64 // once confirmed: what must be applied first
+	until  int    // the tick at which the read times out
+	index  uint64 // the index that must be applied first; set when the read is confirmed
 }
 
-// leadership is a leader and its term: a leader that was deposed and elected again does not know
-// earlier requests.
+// leadership identifies a leader together with its term. The term matters because a node that has been
+// deposed and elected again has forgotten the earlier requests.
 type leadership struct{ lead, term uint64 }
 
 func (n *raftNode) leadership() leadership {
@@ -50,17 +50,18 @@ func (n *raftNode) leadership() leadership {
 	return leadership{lead: s.Lead, term: s.Term}
 }
 
-// read calls answer with the value of key, not older than this call.
+// read starts a linearizable read of key, and calls answer with the result.
 func (n *raftNode) read(key string, answer func(Result, error)) {
 	n.reads.waiting = append(n.reads.waiting, read{key: key, answer: answer, until: n.now + n.requestTicks})
 }
 
-// requestReadIndexIfDue sends a request if reads wait for one. It sends it again if the leader has
-// changed (regression R2), or if there was no response for retryTicks.
+// requestReadIndexIfDue sends a ReadIndex request if reads are waiting and no request is outstanding. It
+// retries an outstanding request if the leader has changed (regression R2) or retryTicks have passed.
 func (n *raftNode) requestReadIndexIfDue() {
 	r := &n.reads
 	switch now := n.leadership(); {
 	case now.lead == raft.None:
+		// There is nobody to ask.
 	case len(r.requested) == 0 && len(r.waiting) > 0:
 		n.requestReadIndex(now)
 	case len(r.requested) > 0 && now != r.leadership:
@@ -70,8 +71,8 @@ func (n *raftNode) requestReadIndexIfDue() {
 	}
 }
 
-// requestReadIndex sends one request for all waiting reads. It records the leader and term BEFORE,
-// so that a change before the response is noticed.
+// requestReadIndex sends one request on behalf of all unconfirmed reads. It records the leader and term as
+// they were before the request, so that any change before the response arrives is noticed.
 func (n *raftNode) requestReadIndex(now leadership) {
 	r := &n.reads
 	r.requested = append(r.requested, r.waiting...)
@@ -85,7 +86,7 @@ func (n *raftNode) requestReadIndex(now leadership) {
 
 func requestContext(attempt uint64) []byte { return binary.BigEndian.AppendUint64(nil, attempt) }
 
-// confirm handles the leader's answers. A response to an earlier request is ignored.
+// confirm handles the responses to ReadIndex requests. It ignores responses to earlier attempts.
 func (n *raftNode) confirm(states []raft.ReadState) {
 	r := &n.reads
 	for _, rs := range states {
@@ -100,7 +101,7 @@ func (n *raftNode) confirm(states []raft.ReadState) {
 	}
 }
 
-// answerReads answers the reads whose index is applied.
+// answerReads answers the confirmed reads whose index has been applied.
 func (n *raftNode) answerReads() {
 	waiting := n.reads.confirmed[:0]
 	for _, read := range n.reads.confirmed {
@@ -113,7 +114,7 @@ func (n *raftNode) answerReads() {
 	n.reads.confirmed = waiting
 }
 
-// expireReads answers reads that have waited too long.
+// expireReads fails the reads that have timed out.
 func (n *raftNode) expireReads() {
 	r := &n.reads
 	for _, list := range []*[]read{&r.waiting, &r.requested, &r.confirmed} {

@@ -16,34 +16,35 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Config describes a member.
+// Config holds the settings of a member.
 type Config struct {
-	ID    uint64            // from 1 to 65,535, never used before by another member
-	Peers map[uint64]string // the members and their addresses, in the form that Transport expects
-	Join  bool              // the cluster is running, and this member was added to it
+	ID    uint64            // between 1 and 65,535, and never used by another member
+	Peers map[uint64]string // the address of each member, in the form that Transport expects
+	Join  bool              // whether this member is joining an existing cluster
 
 	Log       Log
 	Transport Transport
 
-	Tick           time.Duration // 0: 100 ms. An election takes 10 to 20 of them
-	RequestTimeout time.Duration // 0: 5 s
-	SnapCount      uint64        // entries between snapshots; 0: 10,000
-	CatchUpEntries uint64        // entries before a snapshot that stay in memory
-	Logger         *slog.Logger  // nil: slog.Default()
-	Hop            hop.Hook      // receives the steps of proposals, and the elections; may be nil
+	Tick           time.Duration // defaults to 100ms; the election timeout is 10 to 20 ticks
+	RequestTimeout time.Duration // defaults to 5s
+	SnapCount      uint64        // the number of entries between snapshots; defaults to 10,000
+	CatchUpEntries uint64        // how many entries to keep in memory when compacting the log
+	Logger         *slog.Logger  // defaults to slog.Default
+	Hop            hop.Hook      // an optional hook that traces proposals and elections
 
-	newID    func() uint64   // unique in the cluster, also after restarts
-	randIntn func(n int) int // see raft.Config; nil: random
-	raftLog  raft.Logger     // nil: Logger
+	// Tests can override the following.
+	newID    func() uint64   // returns request IDs that are unique across members and restarts
+	randIntn func(n int) int // see raft.Config.RandIntn
+	raftLog  raft.Logger     // defaults to writing to Logger
 }
 
 const (
 	electionTicks  = 10
 	heartbeatTicks = 1
-	maxID          = 1<<16 - 1 // request IDs have two bytes for the member's
+	maxID          = 1<<16 - 1 // a request ID has only two bytes for the member ID
 )
 
-// withDefaults checks c and fills in what was left out.
+// withDefaults validates c, and returns a copy with the defaults filled in.
 func (c Config) withDefaults() (Config, error) {
 	switch {
 	case c.ID == 0 || c.ID > maxID:
@@ -51,11 +52,14 @@ func (c Config) withDefaults() (Config, error) {
 	case c.Log == nil || c.Transport == nil:
 		return c, fmt.Errorf("raftexample: a member needs a Log and a Transport")
 	case c.Tick < 0 || c.RequestTimeout < 0:
-		return c, fmt.Errorf("raftexample: Tick is %v and RequestTimeout %v; neither may be below 0", c.Tick, c.RequestTimeout)
+		return c, fmt.Errorf("raftexample: Tick is %v and RequestTimeout %v; neither may be below 0",
+			c.Tick, c.RequestTimeout)
 	}
 	if _, listed := c.Peers[c.ID]; !listed {
-		return c, fmt.Errorf("raftexample: the members %v do not include this one, %d", slices.Sorted(maps.Keys(c.Peers)), c.ID)
+		return c, fmt.Errorf("raftexample: the members %v do not include this one, %d",
+			slices.Sorted(maps.Keys(c.Peers)), c.ID)
 	}
+
 	if c.Tick == 0 {
 		c.Tick = 100 * time.Millisecond
 	}
@@ -79,20 +83,30 @@ func (c Config) withDefaults() (Config, error) {
 
 func (c Config) requestTicks() int { return max(1, int(c.RequestTimeout/c.Tick)) }
 
-// raftConfig turns on the options that protect a leader: a member that was cut off does not depose
-// it when it is connected again (PreVote, CheckQuorum), and a leader that was removed steps down.
+// raftConfig returns the settings for package raft. PreVote and CheckQuorum keep a member that was cut off
+// from deposing the leader when it reconnects, and StepDownOnRemoval makes a removed leader give way.
 func (c Config) raftConfig(storage raft.Storage, applied uint64) *raft.Config {
 	return &raft.Config{
-		ID: c.ID, ElectionTick: electionTicks, HeartbeatTick: heartbeatTicks,
-		Storage: storage, Applied: applied,
-		MaxSizePerMsg: 1 << 20, MaxCommittedSizePerReady: math.MaxUint64,
-		MaxInflightMsgs: 256, MaxUncommittedEntriesSize: 64 << 20,
-		CheckQuorum: true, PreVote: true, StepDownOnRemoval: true,
-		Logger: c.raftLog, RandIntn: c.randIntn, Hop: c.Hop,
+		ID:                        c.ID,
+		ElectionTick:              electionTicks,
+		HeartbeatTick:             heartbeatTicks,
+		Storage:                   storage,
+		Applied:                   applied,
+		MaxSizePerMsg:             1 << 20,
+		MaxCommittedSizePerReady:  math.MaxUint64,
+		MaxInflightMsgs:           256,
+		MaxUncommittedEntriesSize: 64 << 20,
+		CheckQuorum:               true,
+		PreVote:                   true,
+		StepDownOnRemoval:         true,
+		Logger:                    c.raftLog,
+		RandIntn:                  c.randIntn,
+		Hop:                       c.Hop,
 	}
 }
 
-// bootstrap returns the members of a new cluster, in the same order on each of them.
+// bootstrap returns the initial members of a new cluster. They are sorted, because every member must start
+// with the same log.
 func (c Config) bootstrap() []raft.Peer {
 	var peers []raft.Peer
 	for _, id := range slices.Sorted(maps.Keys(c.Peers)) {
@@ -101,21 +115,21 @@ func (c Config) bootstrap() []raft.Peer {
 	return peers
 }
 
-// Server is a raftNode and the goroutine that owns it. Its methods may be called from any
-// goroutine.
+// A Server is a running member of the key-value store. It wraps a raftNode in a goroutine, and its methods
+// are safe for concurrent use.
 type Server struct {
 	tick      time.Duration
 	transport Transport
 	lg        *slog.Logger
 
-	inbox chan func(*raftNode)
+	inbox chan func(*raftNode) // functions for the run goroutine to execute
 	stop  chan struct{}
 	once  sync.Once
 	done  chan struct{} // closed when run has returned
-	err   error         // the reason; set BEFORE done is closed
+	err   error         // why run returned; set before done is closed
 }
 
-// Start starts a member. It needs Stop.
+// Start starts a member. The caller must eventually call Stop.
 func Start(c Config) (*Server, error) {
 	c, err := c.withDefaults()
 	if err != nil {
@@ -125,29 +139,35 @@ func Start(c Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := &Server{
-		tick: c.Tick, transport: c.Transport, lg: c.Logger,
-		inbox: make(chan func(*raftNode)), stop: make(chan struct{}), done: make(chan struct{}),
+		tick:      c.Tick,
+		transport: c.Transport,
+		lg:        c.Logger,
+		inbox:     make(chan func(*raftNode)),
+		stop:      make(chan struct{}),
+		done:      make(chan struct{}),
 	}
 	s.transport.Start(s)
 	go s.run(n)
 	return s, nil
 }
 
-// Stop ends the member and returns when its goroutine and its transport have ended.
+// Stop stops the member, and waits for its goroutine and its transport to shut down.
 func (s *Server) Stop() {
 	s.once.Do(func() { close(s.stop) })
 	<-s.done
 	s.transport.Stop()
 }
 
-// Done is closed when the member has ended; Err then says why, nil after Stop.
+// Done returns a channel that is closed when the member has stopped, whether because of Stop or an error.
 func (s *Server) Done() <-chan struct{} { return s.done }
 
-// Err returns why the member ended. Call it after Done.
+// Err returns the error that stopped the member, or nil if Stop did. It must not be called until Done is
+// closed.
 func (s *Server) Err() error { return s.err }
 
-// run owns n.
+// run is the member's main loop, and the only code that touches n.
 func (s *Server) run(n *raftNode) {
 	defer close(s.done)
 	ticker := time.NewTicker(s.tick)
@@ -158,6 +178,7 @@ func (s *Server) run(n *raftNode) {
 			s.lg.Error("the member is stopping", "member", n.id, "error", s.err)
 			return
 		}
+
 		select {
 		case input := <-s.inbox:
 			input(n)
@@ -170,11 +191,11 @@ func (s *Server) run(n *raftNode) {
 	}
 }
 
-// maxInputs limits how many inputs are handled in a row, so that ticks are handled in time.
+// maxInputs limits how many inputs are handled in a row, so that a flood of them cannot starve the ticks.
 const maxInputs = 256
 
-// takeMore handles the other waiting inputs, so that one Ready, and so one write to the disk, has
-// them all.
+// takeMore handles any other inputs that are already waiting, so that they can share one Ready and one write
+// to disk.
 func (s *Server) takeMore(n *raftNode) {
 	for range maxInputs {
 		select {
@@ -186,14 +207,14 @@ func (s *Server) takeMore(n *raftNode) {
 	}
 }
 
-// outcome is the response that a caller waits for.
+// outcome is the result of a request together with its error.
 type outcome struct {
 	Result
 	err error
 }
 
-// call runs ask in the goroutine of the member and waits for the response. The channel has capacity
-// 1, so the goroutine never waits for a caller that has given up.
+// call runs ask on the member's goroutine, and waits until the answer function that it is given has been
+// called. The result channel is buffered, so the goroutine never blocks on a caller that has given up.
 func (s *Server) call(ctx context.Context, ask func(n *raftNode, answer func(Result, error))) (Result, error) {
 	c := make(chan outcome, 1)
 	answer := func(r Result, err error) { c <- outcome{Result: r, err: err} }
@@ -204,6 +225,7 @@ func (s *Server) call(ctx context.Context, ask func(n *raftNode, answer func(Res
 		}
 		ask(n, answer)
 	}
+
 	if err := s.send(ctx, input); err != nil {
 		return Result{}, err
 	}
@@ -217,6 +239,7 @@ func (s *Server) call(ctx context.Context, ask func(n *raftNode, answer func(Res
 	}
 }
 
+// send hands input to the member's goroutine, without waiting for it to finish running.
 func (s *Server) send(ctx context.Context, input func(*raftNode)) error {
 	select {
 	case s.inbox <- input:
@@ -228,19 +251,19 @@ func (s *Server) send(ctx context.Context, input func(*raftNode)) error {
 	}
 }
 
-// Get returns the value of key, not older than the moment of the call.
+// Get returns the value of key. The result reflects every write that completed before the call.
 func (s *Server) Get(ctx context.Context, key string) (Result, error) {
 	return s.call(ctx, func(n *raftNode, answer func(Result, error)) { n.read(key, answer) })
 }
 
-// Put stores val under key and returns the previous value. ErrNotTaken means that nothing was
-// stored; after any other error it may have been, or may yet be.
+// Put stores val under key and returns the previous value. If the error is ErrNotTaken, nothing was stored.
+// After any other error, the write may have happened or may still happen.
 func (s *Server) Put(ctx context.Context, key, val string) (Result, error) {
 	return s.propose(ctx, kv{Key: []byte(key), Val: []byte(val)})
 }
 
-// CompareAndSwap stores val under key if the current value is old; a key that was never written has
-// the empty value. Errors are as for Put; another value is not an error.
+// CompareAndSwap is like Put, but stores val only if the current value is old. A missing key matches the
+// empty string. A mismatch is reported in Result.Refused, and is not an error.
 func (s *Server) CompareAndSwap(ctx context.Context, key, old, val string) (Result, error) {
 	return s.propose(ctx, kv{Key: []byte(key), Val: []byte(val), If: true, Old: []byte(old)})
 }
@@ -249,8 +272,8 @@ func (s *Server) propose(ctx context.Context, c kv) (Result, error) {
 	return s.call(ctx, func(n *raftNode, answer func(Result, error)) { n.propose(c, answer) })
 }
 
-// AddMember adds the member id at address, or changes its address. A learner gets all entries and
-// has no vote; AddMember without learner promotes it.
+// AddMember adds a member with the given ID and address, or updates the address of an existing one. A learner
+// receives the log but does not vote. To promote it, call AddMember again with learner set to false.
 func (s *Server) AddMember(ctx context.Context, id uint64, address string, learner bool) error {
 	cc := pb.ConfChange{Type: pb.ConfChangeAddNode, NodeID: id, Context: []byte(address)}
 	if learner {
@@ -269,14 +292,14 @@ func (s *Server) changeMembers(ctx context.Context, cc pb.ConfChange) error {
 	return err
 }
 
-// Status is the state of one member; it may be older than the leader's.
+// Status is one member's view of the cluster, which may lag behind the leader's.
 type Status struct {
 	ID       uint64            `json:"id"`
-	Lead     uint64            `json:"lead"` // 0: not known
+	Lead     uint64            `json:"lead"` // 0 if the leader is not known
 	Term     uint64            `json:"term"`
 	Commit   uint64            `json:"commit"`
 	Applied  uint64            `json:"applied"`
-	Snapshot uint64            `json:"snapshot"` // index of the last one made or received
+	Snapshot uint64            `json:"snapshot"` // the index of the latest snapshot
 	Voters   []uint64          `json:"voters"`
 	Learners []uint64          `json:"learners,omitempty"`
 	Members  map[uint64]string `json:"members"`
@@ -294,8 +317,15 @@ func (s *Server) Status(ctx context.Context) (Status, error) {
 func (n *raftNode) status() Status {
 	s := n.node.BasicStatus()
 	return Status{
-		ID: n.id, Lead: s.Lead, Term: s.Term, Commit: s.Commit, Applied: n.appliedIndex, Snapshot: n.snapshotIndex,
-		Voters: slices.Clone(n.confState.Voters), Learners: slices.Clone(n.confState.Learners), Members: maps.Clone(n.kvstore.members),
+		ID:       n.id,
+		Lead:     s.Lead,
+		Term:     s.Term,
+		Commit:   s.Commit,
+		Applied:  n.appliedIndex,
+		Snapshot: n.snapshotIndex,
+		Voters:   slices.Clone(n.confState.Voters),
+		Learners: slices.Clone(n.confState.Learners),
+		Members:  maps.Clone(n.kvstore.members),
 	}
 }
 
@@ -317,10 +347,11 @@ func (s *Server) Process(ctx context.Context, m pb.Message) error {
 
 // ReportUnreachable reports that a message to id was not delivered.
 func (s *Server) ReportUnreachable(id uint64) {
-	_ = s.send(context.Background(), func(n *raftNode) { n.node.ReportUnreachable(id) }) // the error is that the member has stopped
+	// The only possible error is that the member has stopped, and then the report no longer matters.
+	_ = s.send(context.Background(), func(n *raftNode) { n.node.ReportUnreachable(id) })
 }
 
-// ReportSnapshot reports how sending a snapshot to id ended.
+// ReportSnapshot reports whether a snapshot was successfully sent to the given member.
 func (s *Server) ReportSnapshot(id uint64, status raft.SnapshotStatus) {
 	_ = s.send(context.Background(), func(n *raftNode) { n.node.ReportSnapshot(id, status) })
 }

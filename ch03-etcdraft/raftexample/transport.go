@@ -15,24 +15,28 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Transport sends messages to other members. It may lose, delay and reorder them: raft sends again
-// what is needed. It MUST NOT deliver a message twice, because a forwarded proposal would become
+// A Transport sends messages to the other members. It may lose, delay and reorder them, because raft resends
+// whatever is needed. It must not deliver a message twice, because a forwarded proposal would then become
 // two entries.
 type Transport interface {
-	// Start is called once, before messages are sent; r gets the messages that arrive. SetPeers may
-	// be called before it.
+	// Start makes the Transport deliver incoming messages to r. It is called once, before Send, but
+	// possibly after SetPeers.
 	Start(r Raft)
-	// SetPeers sets the addresses of the other members. Messages to other IDs are dropped.
+
+	// SetPeers sets the addresses of the other members. Messages to any other ID are dropped.
 	SetPeers(addresses map[uint64]string)
-	// Send sends messages without waiting. It keeps the messages, but not the slice. It calls
-	// ReportUnreachable for a message that cannot be delivered, and ReportSnapshot for each
-	// MsgSnap, but not before it returns.
+
+	// Send queues messages without blocking, and does not retain the slice. The Transport calls
+	// ReportUnreachable if a delivery fails, and ReportSnapshot for every MsgSnap. It must make those
+	// calls from another goroutine, because they wait for the one that is calling Send.
 	Send(messages []pb.Message)
-	// Stop returns when no more messages will be delivered.
+
+	// Stop shuts the Transport down, and waits until it has stopped sending.
 	Stop()
 }
 
-// Raft is what a Transport needs of a member. Its methods may be called from any goroutine.
+// Raft is the interface through which a Transport talks to the local member. Its methods are safe for
+// concurrent use.
 type Raft interface {
 	Process(ctx context.Context, m pb.Message) error
 	ReportUnreachable(id uint64)
@@ -41,24 +45,24 @@ type Raft interface {
 
 const (
 	raftPath        = "/raft"
-	queueLength     = 1024 // messages that wait for a slow member; more are dropped
+	queueLength     = 1024 // how many messages may wait for a slow member before more are dropped
 	postTimeout     = 2 * time.Second
 	snapshotTimeout = 60 * time.Second
 	maxMessageBytes = 1 << 30
 )
 
-// HTTPTransport sends each message in a POST to address/raft of the member. Chapter 4 has the
-// transport that etcd uses.
+// HTTPTransport is a simple Transport that posts each message to the path /raft at the recipient's address.
+// The transport that etcd really uses is the subject of chapter 4.
 //
-//	Send ──▶ peer.queue ──▶ one goroutine a member ──▶ POST ──▶ Handler ──▶ Raft.Process
-//	    └──▶ MsgSnap: a goroutine of its own, so that heartbeats do not wait behind it
+//	Send ──▶ peer.queue ──▶ one goroutine per member ──▶ POST ──▶ Handler ──▶ Raft.Process
+//	    └──▶ a MsgSnap gets its own goroutine, so that heartbeats do not wait behind it
 type HTTPTransport struct {
 	lg     *slog.Logger
 	client *http.Client
-	ctx    context.Context // ends with Stop
+	ctx    context.Context // canceled by Stop
 	cancel context.CancelFunc
 	ready  chan struct{} // closed by Start
-	raft   Raft          // set BEFORE ready is closed
+	raft   Raft          // set before ready is closed
 	tasks  sync.WaitGroup
 
 	mu      sync.Mutex
@@ -76,7 +80,8 @@ type httpPeer struct {
 
 var _ Transport = (*HTTPTransport)(nil)
 
-// NewHTTPTransport sends through rt; nil means a new http.Transport.
+// NewHTTPTransport returns a transport that makes its requests through rt, or through a new http.Transport if
+// rt is nil. If lg is nil, slog.Default is used.
 func NewHTTPTransport(lg *slog.Logger, rt http.RoundTripper) *HTTPTransport {
 	if lg == nil {
 		lg = slog.Default()
@@ -84,26 +89,32 @@ func NewHTTPTransport(lg *slog.Logger, rt http.RoundTripper) *HTTPTransport {
 	if rt == nil {
 		rt = &http.Transport{MaxIdleConnsPerHost: 4, IdleConnTimeout: time.Minute}
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	return &HTTPTransport{
-		lg: lg, client: &http.Client{Transport: rt}, ctx: ctx, cancel: cancel,
-		ready: make(chan struct{}), peers: map[uint64]*httpPeer{},
+		lg:     lg,
+		client: &http.Client{Transport: rt},
+		ctx:    ctx,
+		cancel: cancel,
+		ready:  make(chan struct{}),
+		peers:  map[uint64]*httpPeer{},
 	}
 }
 
-// Start begins to send and receive messages.
+// Start implements Transport.
 func (t *HTTPTransport) Start(r Raft) {
 	t.raft = r
 	close(t.ready)
 }
 
-// SetPeers starts and stops the goroutines of members.
+// SetPeers implements Transport. It keeps one goroutine running for each member.
 func (t *HTTPTransport) SetPeers(addresses map[uint64]string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.stopped {
 		return
 	}
+
 	for id, p := range t.peers {
 		if addresses[id] != p.address {
 			p.cancel()
@@ -120,7 +131,7 @@ func (t *HTTPTransport) SetPeers(addresses map[uint64]string) {
 	}
 }
 
-// Send queues messages. If a queue is full they are dropped, and raft sends again what is needed.
+// Send implements Transport. It silently drops a message if the recipient's queue is full.
 func (t *HTTPTransport) Send(messages []pb.Message) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -142,7 +153,7 @@ func (t *HTTPTransport) Send(messages []pb.Message) {
 	}
 }
 
-// deliver sends the queued messages of p, one after the other.
+// deliver waits for Start, and then sends the messages in p's queue, one at a time.
 func (t *HTTPTransport) deliver(p *httpPeer) {
 	select {
 	case <-t.ready:
@@ -159,7 +170,7 @@ func (t *HTTPTransport) deliver(p *httpPeer) {
 	}
 }
 
-// report reports the outcome of a message to raft.
+// report tells raft about the outcome of sending m, if it failed or was a snapshot.
 func (t *HTTPTransport) report(m pb.Message, err error) {
 	if err != nil {
 		t.lg.Debug("a message was not delivered", "to", m.To, "type", m.Type, "error", err)
@@ -178,25 +189,26 @@ func (t *HTTPTransport) post(p *httpPeer, m pb.Message, timeout time.Duration) e
 	ctx, cancel := context.WithTimeout(p.ctx, timeout)
 	defer cancel()
 	b := m.AppendTo(make([]byte, 0, m.Size()))
-	// bytes.Reader lets net/http send the request again where it knows that the server
-	// has not seen it, and only there, because POST is not idempotent (RFC 9110 §9.2.2).
+	// With a bytes.Reader, net/http can retry the request. A POST is not idempotent, so it does that
+	// only if it knows that the server has not seen the request (RFC 9110 §9.2.2).
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, p.address+raftPath, bytes.NewReader(b))
 	if err != nil {
 		return err
 	}
+
 	resp, err := t.client.Do(req)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
-	text, _ := io.ReadAll(io.LimitReader(resp.Body, 1024)) // also lets the connection be used again
+	text, _ := io.ReadAll(io.LimitReader(resp.Body, 1024)) // reading the body lets the connection be reused
 	if resp.StatusCode != http.StatusNoContent {
 		return fmt.Errorf("%s: %s", resp.Status, bytes.TrimSpace(text))
 	}
 	return nil
 }
 
-// Handler handles the messages that other members POST.
+// Handler returns the HTTP handler that receives messages from the other members.
 func (t *HTTPTransport) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST "+raftPath, func(w http.ResponseWriter, r *http.Request) {
@@ -209,6 +221,7 @@ func (t *HTTPTransport) Handler() http.Handler {
 			http.Error(w, fmt.Sprintf("not a raft message: %v", err), http.StatusBadRequest)
 			return
 		}
+
 		select {
 		case <-t.ready:
 		default:
@@ -224,7 +237,7 @@ func (t *HTTPTransport) Handler() http.Handler {
 	return mux
 }
 
-// Stop ends all goroutines.
+// Stop implements Transport. It cancels any requests in progress.
 func (t *HTTPTransport) Stop() {
 	t.mu.Lock()
 	t.stopped = true

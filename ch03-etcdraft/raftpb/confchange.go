@@ -8,14 +8,15 @@ import (
 	"insideetcd/ch01-intro/api/wire"
 )
 
-// ConfChangeType is the kind of a change of one member.
+// ConfChangeType specifies what a configuration change does to a member.
 type ConfChangeType int32
 
+// The types of configuration change.
 const (
-	ConfChangeAddNode        ConfChangeType = 0 // becomes a voter; a learner is promoted
-	ConfChangeRemoveNode     ConfChangeType = 1
-	ConfChangeUpdateNode     ConfChangeType = 2 // changes only the application's Context, nothing in raft
-	ConfChangeAddLearnerNode ConfChangeType = 3 // gets the log, has no vote
+	ConfChangeAddNode        ConfChangeType = 0 // adds a voter, or promotes a learner
+	ConfChangeRemoveNode     ConfChangeType = 1 // removes a voter or a learner
+	ConfChangeUpdateNode     ConfChangeType = 2 // delivers Context to the application; raft ignores it
+	ConfChangeAddLearnerNode ConfChangeType = 3 // adds a learner, or demotes a voter
 )
 
 var confChangeTypeNames = []string{
@@ -25,14 +26,21 @@ var confChangeTypeNames = []string{
 // String returns the constant's name, or the number if it has none.
 func (t ConfChangeType) String() string { return enumName(int32(t), confChangeTypeNames) }
 
-// ConfChangeTransition chooses between the simple change of one voter (Ongaro's
-// dissertation §4.1) and joint consensus (Raft §6).
+// ConfChangeTransition specifies whether a ConfChangeV2 takes effect in a single step (Raft thesis
+// §4.1) or goes through a joint configuration (Raft §6).
 type ConfChangeTransition int32
 
 const (
-	ConfChangeTransitionAuto          ConfChangeTransition = 0 // joint only if there is more than one change
-	ConfChangeTransitionJointImplicit ConfChangeTransition = 1 // joint, and raft leaves it by itself
-	ConfChangeTransitionJointExplicit ConfChangeTransition = 2 // joint, until the application proposes to leave
+	// ConfChangeTransitionAuto uses a single step if there is only one change. Otherwise it behaves
+	// like ConfChangeTransitionJointImplicit.
+	ConfChangeTransitionAuto ConfChangeTransition = 0
+
+	// ConfChangeTransitionJointImplicit enters a joint configuration, which raft leaves automatically.
+	ConfChangeTransitionJointImplicit ConfChangeTransition = 1
+
+	// ConfChangeTransitionJointExplicit enters a joint configuration, which lasts until the
+	// application proposes an empty ConfChangeV2.
+	ConfChangeTransitionJointExplicit ConfChangeTransition = 2
 )
 
 var confChangeTransitionNames = []string{
@@ -42,40 +50,42 @@ var confChangeTransitionNames = []string{
 // String returns the constant's name, or the number if it has none.
 func (t ConfChangeTransition) String() string { return enumName(int32(t), confChangeTransitionNames) }
 
-// ConfChange is a change of one member. etcd's server proposes only this form.
+// A ConfChange adds, removes or updates a single member. It is the only form of configuration change
+// that the etcd server proposes.
 type ConfChange struct {
-	ID      uint64         `json:"id"` // set by the proposer, to recognize the entry
+	ID      uint64         `json:"id"` // chosen by the proposer, so that it can recognize the entry
 	Type    ConfChangeType `json:"type"`
-	NodeID  uint64         `json:"node_id"`           // 0 = refused by the application; changes nothing
-	Context []byte         `json:"context,omitempty"` // data of the application, e.g. the member's URLs
+	NodeID  uint64         `json:"node_id"`           // the member; 0 turns the change into a no-op
+	Context []byte         `json:"context,omitempty"` // application data, such as the member's URLs
 }
 
-// ConfChangeSingle is one step of a ConfChangeV2.
+// A ConfChangeSingle is the part of a ConfChangeV2 that concerns one member.
 type ConfChangeSingle struct {
 	Type   ConfChangeType `json:"type"`
 	NodeID uint64         `json:"node_id"`
 }
 
-// ConfChangeV2 has several changes that take effect together. Without Changes and with Transition
-// Auto it ends a joint configuration.
+// A ConfChangeV2 is a list of changes that take effect together. The zero value is a request to leave
+// a joint configuration.
 type ConfChangeV2 struct {
 	Transition ConfChangeTransition `json:"transition"`
 	Changes    []ConfChangeSingle   `json:"changes"`
 	Context    []byte               `json:"context,omitempty"`
 }
 
-// ConfChangeI is a membership change of version 1 or 2.
+// ConfChangeI is either a ConfChange (version 1) or a ConfChangeV2 (version 2).
 type ConfChangeI interface {
-	// AsV1 returns a change of version 1; ok is false for one of version 2.
+	// AsV1 returns the change and true if it is a ConfChange. Otherwise ok is false.
 	AsV1() (cc ConfChange, ok bool)
-	// AsV2 returns the change as one of version 2, which raft uses.
+
+	// AsV2 converts the change to a ConfChangeV2, the form that raft uses internally.
 	AsV2() ConfChangeV2
 }
 
 // AsV1 returns c itself.
 func (c ConfChange) AsV1() (ConfChange, bool) { return c, true }
 
-// AsV2 returns c as a list of one change, without its ID.
+// AsV2 returns a ConfChangeV2 that contains c as its only change. The ID is lost.
 func (c ConfChange) AsV2() ConfChangeV2 {
 	return ConfChangeV2{
 		Changes: []ConfChangeSingle{{Type: c.Type, NodeID: c.NodeID}},
@@ -83,14 +93,14 @@ func (c ConfChange) AsV2() ConfChangeV2 {
 	}
 }
 
-// AsV1 returns false: even a single change of version 2 is written as version 2.
+// AsV1 always returns false, even if c contains only a single change.
 func (c ConfChangeV2) AsV1() (ConfChange, bool) { return ConfChange{}, false }
 
 // AsV2 returns c itself.
 func (c ConfChangeV2) AsV2() ConfChangeV2 { return c }
 
-// EnterJoint reports whether c begins a joint configuration (ok), and whether raft ends it by
-// itself.
+// EnterJoint reports in ok whether c enters a joint configuration. If it does, autoLeave reports
+// whether raft leaves that configuration automatically.
 func (c ConfChangeV2) EnterJoint() (autoLeave, ok bool) {
 	switch c.Transition {
 	case ConfChangeTransitionAuto:
@@ -102,12 +112,13 @@ func (c ConfChangeV2) EnterJoint() (autoLeave, ok bool) {
 	}
 }
 
-// LeaveJoint reports whether c ends a joint configuration: it is empty except for its Context.
+// LeaveJoint reports whether c leaves a joint configuration, which it does if it is empty apart from
+// its Context.
 func (c ConfChangeV2) LeaveJoint() bool {
 	return c.Transition == ConfChangeTransitionAuto && len(c.Changes) == 0
 }
 
-// confChangeLetters is the notation of scripts: "v1 l2 r3 u4".
+// confChangeLetters holds the abbreviations used by ConfChangesFromString and ConfChangesToString.
 var confChangeLetters = map[ConfChangeType]byte{
 	ConfChangeAddNode:        'v',
 	ConfChangeAddLearnerNode: 'l',
@@ -115,8 +126,8 @@ var confChangeLetters = map[ConfChangeType]byte{
 	ConfChangeUpdateNode:     'u',
 }
 
-// ConfChangesFromString parses changes such as "v1 l2 r3 u4": make 1 a voter and 2 a learner,
-// remove 3, update 4. Blank text means no changes.
+// ConfChangesFromString parses a space-separated list of changes. For example, "v1 l2 r3 u4" makes
+// member 1 a voter and member 2 a learner, removes member 3, and updates member 4.
 func ConfChangesFromString(s string) ([]ConfChangeSingle, error) {
 	var changes []ConfChangeSingle
 	for _, word := range strings.Fields(s) {
@@ -140,11 +151,12 @@ func parseConfChange(word string) (ConfChangeSingle, error) {
 		}
 		return ConfChangeSingle{Type: typ, NodeID: id}, nil
 	}
-	return ConfChangeSingle{}, fmt.Errorf("raftpb: conf change %q: want v, l, r or u and a member number, as in v1", word)
+	return ConfChangeSingle{}, fmt.Errorf("raftpb: conf change %q: want v, l, r or u and a member number, as in v1",
+		word)
 }
 
-// ConfChangesToString is the inverse of ConfChangesFromString. A type without a letter
-// prints as "unknown(N)" before the number.
+// ConfChangesToString is the inverse of ConfChangesFromString. An unknown type N is written as
+// "unknown(N)" in place of a letter.
 func ConfChangesToString(changes []ConfChangeSingle) string {
 	var b strings.Builder
 	for i, c := range changes {
@@ -161,9 +173,9 @@ func ConfChangesToString(changes []ConfChangeSingle) string {
 	return b.String()
 }
 
-// MarshalConfChange returns the type and the Data of an entry with the change c. A change of
-// version 1 stays one, for old members that know no other; a nil c becomes an EntryConfChangeV2
-// without Data, which ends a joint configuration.
+// MarshalConfChange returns the Type and Data of the log entry that carries c. A ConfChange is encoded
+// as version 1, so that older members can read it. A nil c yields an EntryConfChangeV2 with no data,
+// which leaves a joint configuration.
 func MarshalConfChange(c ConfChangeI) (EntryType, []byte, error) {
 	if c == nil {
 		return EntryConfChangeV2, nil, nil
@@ -176,7 +188,7 @@ func MarshalConfChange(c ConfChangeI) (EntryType, []byte, error) {
 	return EntryConfChangeV2, data, err
 }
 
-// Size is the length of the encoding in bytes.
+// Size returns the length of the encoding in bytes.
 func (c ConfChange) Size() int {
 	return wire.SizeVarint(1, c.ID) +
 		wire.SizeVarint(2, enumBits(c.Type)) +
@@ -208,7 +220,7 @@ func (c *ConfChange) decode(d wire.Decoder) error {
 	return d.Err()
 }
 
-// Size is the length of the encoding in bytes.
+// Size returns the length of the encoding in bytes.
 func (c ConfChangeSingle) Size() int {
 	return wire.SizeVarint(1, enumBits(c.Type)) + wire.SizeVarint(2, c.NodeID)
 }
@@ -231,7 +243,7 @@ func (c *ConfChangeSingle) decode(d wire.Decoder) error {
 	return d.Err()
 }
 
-// Size is the length of the encoding in bytes.
+// Size returns the length of the encoding in bytes.
 func (c ConfChangeV2) Size() int {
 	n := wire.SizeVarint(1, enumBits(c.Transition))
 	for _, change := range c.Changes {

@@ -1,28 +1,29 @@
-// Package raftpb has the types of the raft library that are sent to other members or written to
-// disk: messages, log entries and snapshots.
+// Package raftpb defines the values that raft sends over the network or writes to disk: messages, log
+// entries and snapshots.
 //
-// An example shows how they are used. A proposal becomes an Entry. A Message of type MsgApp has it
-// for the followers. Each member writes it to its write-ahead log, together with a HardState. Later
-// a Snapshot replaces the entries up to an index, and its ConfState has the members at that index.
-// A ConfChange or ConfChangeV2 is the Data of an entry that changes the members.
+// A proposal becomes an [Entry], which the leader sends to its followers in a [Message] of type
+// MsgApp. Each member writes the entry to its write-ahead log, together with a [HardState]. Later, a
+// [Snapshot] replaces all entries up to some index, and its [ConfState] records the membership at
+// that index. An entry that changes the membership holds a [ConfChange] or a [ConfChangeV2].
 //
-// They are plain structs with the fields of etcd 3.4: a log is a []Entry in one array, so raft
-// allocates little. The encoding is written by hand (see package wire), because readers can see the
-// bytes, and because three properties of 3.4's encoding must be kept exactly:
+// The types are plain structs with the same fields as in etcd 3.4. A log is therefore a single
+// []Entry, and raft allocates very little. The protobuf encoding is written by hand, using package
+// wire, so that a reader can see where each byte comes from. It also has to reproduce three details
+// of etcd's encoding exactly:
 //
-//   - Scalars and single nested messages are proto2 fields that are always written, zero or not. So
-//     an empty ConfState is 28 00, and a Message always has a snapshot field, even an empty one: 4a
-//     0a 12 08 0a 02 28 00 10 00 18 00. Such an empty snapshot is decoded as the zero Snapshot,
-//     which means "none".
-//   - Bytes are written if they are not nil: nil Data is left out, empty Data is a tag and a zero
-//     length. Decoding keeps the difference.
-//   - Repeated integers are written with one tag each; decoding also accepts the packed form.
+//   - Scalars and non-repeated nested messages are always written, even if they are zero. An empty
+//     ConfState is encoded as 28 00, and every Message contains a snapshot field, if only the empty
+//     one, 4a 0a 12 08 0a 02 28 00 10 00 18 00. That decodes to the zero Snapshot, which means that
+//     there is none.
+//   - A byte slice is written unless it is nil. Nil Data is omitted, whereas empty Data is written as
+//     a tag and a zero length, and decoding preserves the difference.
+//   - Repeated integers are written with one tag each. The decoder also accepts the packed form.
 //
-// In decoding, missing fields are zero and unknown fields are skipped, because later versions add
-// fields. A known field must be correct: a wrong wire type, a truncated message or a number that is
-// too long is an error with the message, the field and the byte offset. This is needed to
-// distinguish two kinds of messages in the same log.
+// When decoding, missing fields are left zero and unknown fields are skipped, because later versions
+// may add fields. Known fields are checked strictly, because callers rely on decoding errors to tell
+// two kinds of messages in the same log apart. A wrong wire type, a truncated message or an overlong
+// number results in an error that names the message, the field and the byte offset.
 //
-// The types are in entry.go, message.go, snapshot.go and confchange.go; codec.go has the methods
-// that are the same for all.
+// The types are in entry.go, message.go, snapshot.go and confchange.go. The methods that they all
+// share are in codec.go.
 package raftpb

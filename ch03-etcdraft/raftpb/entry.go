@@ -2,18 +2,19 @@ package raftpb
 
 import "insideetcd/ch01-intro/api/wire"
 
-// Entry is one entry of the replicated log (Raft §5.3). Entries with the same Index and Term are
-// the same on all members.
+// An Entry is one element of the replicated log. If two members have entries with the same Index and
+// Term, those entries are identical (Raft §5.3).
 type Entry struct {
-	Term  uint64 // of the leader that created the entry
-	Index uint64 // position in the log, from 1
+	Term  uint64 // the term of the leader that created the entry
+	Index uint64 // the entry's position in the log, starting at 1
 	Type  EntryType
-	Data  []byte // the command, or an encoded ConfChange or ConfChangeV2; nil for a leader's first entry
+	Data  []byte // the command or configuration change; nil in the first entry of a leader's term
 }
 
-// EntryType says how to read an entry's Data.
+// EntryType specifies how to interpret an entry's Data.
 type EntryType int32
 
+// The types of entry.
 const (
 	EntryNormal       EntryType = 0 // a command for the state machine
 	EntryConfChange   EntryType = 1 // Data is a ConfChange
@@ -22,13 +23,13 @@ const (
 
 var entryTypeNames = []string{"EntryNormal", "EntryConfChange", "EntryConfChangeV2"}
 
-// String is the constant's name, or the number when it has none.
+// String returns the constant's name, or the number if it has none.
 func (t EntryType) String() string { return enumName(int32(t), entryTypeNames) }
 
-// Position returns term and index, which identify the entry on all members.
+// Position returns the term and index, which together identify the entry on all members.
 func (e Entry) Position() (term, index uint64) { return e.Term, e.Index }
 
-// Size is the length of the encoding in bytes. Raft's limits on messages use it.
+// Size returns the length of the encoding in bytes. Raft uses it to limit the size of messages.
 func (e Entry) Size() int {
 	return wire.SizeVarint(1, enumBits(e.Type)) +
 		wire.SizeVarint(2, e.Term) +
@@ -36,7 +37,7 @@ func (e Entry) Size() int {
 		wire.SizeBytes(4, e.Data)
 }
 
-// AppendTo appends the encoding to b. The order is that of the field numbers: the type comes first.
+// AppendTo appends the encoding to b. Fields are written in order of field number, so Type is first.
 func (e Entry) AppendTo(b []byte) []byte {
 	b = wire.AppendVarint(b, 1, enumBits(e.Type))
 	b = wire.AppendVarint(b, 2, e.Term)
@@ -60,16 +61,16 @@ func (e *Entry) decode(d wire.Decoder) error {
 	return d.Err()
 }
 
-// HardState is the state that a member must have on disk before it sends messages that depend on it
-// (Raft figure 2, "persistent state"): otherwise it could vote twice in a term after a crash.
-// Commit may be older than the real commit index.
+// HardState is the state that a member must save before it sends any message that depends on it (Raft
+// figure 2, "persistent state"). Otherwise it could vote twice in one term after a crash. The saved
+// Commit is allowed to lag behind the real commit index.
 type HardState struct {
 	Term   uint64 `json:"term"`
-	Vote   uint64 `json:"vote"` // member voted for in Term; 0 = none
+	Vote   uint64 `json:"vote"` // the member voted for in Term, or 0 if none
 	Commit uint64 `json:"commit"`
 }
 
-// Size is the length of the encoding in bytes.
+// Size returns the length of the encoding in bytes.
 func (st HardState) Size() int {
 	return wire.SizeVarint(1, st.Term) + wire.SizeVarint(2, st.Vote) + wire.SizeVarint(3, st.Commit)
 }

@@ -2,46 +2,55 @@ package raftpb
 
 import "insideetcd/ch01-intro/api/wire"
 
-// Message is a message between members. There is one struct for all types; which fields are used
-// depends on Type (Raft figure 2 has them for each RPC).
+// A Message is a request or a response between two members, or an input that a node sends to itself.
+// All types of message share this one struct, and Type determines which fields are used. The main
+// types correspond to the RPCs in Raft figure 2.
 type Message struct {
-	Type       MessageType `json:"type"`
-	To         uint64      `json:"to"`
-	From       uint64      `json:"from"`
-	Term       uint64      `json:"term"`    // 0 = local, or a forwarded proposal or read
-	LogTerm    uint64      `json:"logTerm"` // term of the entry at Index
-	Index      uint64      `json:"index"`   // of the entry before Entries, the candidate's last, or the acknowledged one
-	Entries    []Entry     `json:"entries"`
-	Commit     uint64      `json:"commit"`
-	Snapshot   Snapshot    `json:"snapshot"` // only MsgSnap fills it; zero = none
-	Reject     bool        `json:"reject"`
-	RejectHint uint64      `json:"rejectHint"` // where the refusing follower's log might match
-	Context    []byte      `json:"context,omitempty"`
+	Type MessageType `json:"type"`
+	To   uint64      `json:"to"`
+	From uint64      `json:"from"`
+
+	// Term is the sender's term. It is 0 in local messages and in forwarded proposals and reads.
+	Term uint64 `json:"term"`
+
+	// LogTerm and Index identify a log entry. In MsgApp it is the entry that precedes Entries, and in
+	// a vote request it is the candidate's last entry. In MsgAppResp, Index is the index that is
+	// being acknowledged or rejected.
+	LogTerm uint64 `json:"logTerm"`
+	Index   uint64 `json:"index"`
+
+	Entries    []Entry  `json:"entries"`
+	Commit     uint64   `json:"commit"`
+	Snapshot   Snapshot `json:"snapshot"` // empty except in MsgSnap
+	Reject     bool     `json:"reject"`
+	RejectHint uint64   `json:"rejectHint"` // the highest index at which the logs might still match
+	Context    []byte   `json:"context,omitempty"`
 }
 
-// MessageType says what a Message means and which of its fields are used.
+// MessageType specifies what a Message means and which of its fields are used.
 type MessageType int32
 
+// The types of message. Those marked as local never cross the network.
 const (
-	MsgHup            MessageType = 0  // local: start an election
-	MsgBeat           MessageType = 1  // local: send heartbeats
-	MsgProp           MessageType = 2  // a proposal, local or forwarded to the leader
-	MsgApp            MessageType = 3  // AppendEntries
-	MsgAppResp        MessageType = 4  // its response
-	MsgVote           MessageType = 5  // RequestVote
-	MsgVoteResp       MessageType = 6  // its response
-	MsgSnap           MessageType = 7  // InstallSnapshot
-	MsgHeartbeat      MessageType = 8  // AppendEntries without entries, its own type here
-	MsgHeartbeatResp  MessageType = 9  // its response
-	MsgUnreachable    MessageType = 10 // local: a message was not delivered
-	MsgSnapStatus     MessageType = 11 // local: how sending a snapshot ended
-	MsgCheckQuorum    MessageType = 12 // local: check whether a quorum still answers the leader
-	MsgTransferLeader MessageType = 13 // transfer the leadership to From
-	MsgTimeoutNow     MessageType = 14 // campaign at once
-	MsgReadIndex      MessageType = 15 // which index must a linearizable read see?
-	MsgReadIndexResp  MessageType = 16 // its response
-	MsgPreVote        MessageType = 17 // would I get your vote?
-	MsgPreVoteResp    MessageType = 18 // its response
+	MsgHup            MessageType = 0  // starts an election (local)
+	MsgBeat           MessageType = 1  // makes the leader send heartbeats (local)
+	MsgProp           MessageType = 2  // proposes entries; followers forward it to the leader
+	MsgApp            MessageType = 3  // the AppendEntries RPC
+	MsgAppResp        MessageType = 4  // the response to MsgApp or MsgSnap
+	MsgVote           MessageType = 5  // the RequestVote RPC
+	MsgVoteResp       MessageType = 6  // the response to MsgVote
+	MsgSnap           MessageType = 7  // the InstallSnapshot RPC
+	MsgHeartbeat      MessageType = 8  // replaces the paper's AppendEntries RPC without entries
+	MsgHeartbeatResp  MessageType = 9  // the response to MsgHeartbeat
+	MsgUnreachable    MessageType = 10 // reports that a message was not delivered (local)
+	MsgSnapStatus     MessageType = 11 // reports whether a snapshot was delivered (local)
+	MsgCheckQuorum    MessageType = 12 // makes the leader check that it still has a quorum (local)
+	MsgTransferLeader MessageType = 13 // asks the leader to transfer leadership to From
+	MsgTimeoutNow     MessageType = 14 // tells the recipient to start an election immediately
+	MsgReadIndex      MessageType = 15 // asks for the index that a linearizable read must wait for
+	MsgReadIndexResp  MessageType = 16 // the response to MsgReadIndex
+	MsgPreVote        MessageType = 17 // asks whether the recipient would grant its vote
+	MsgPreVoteResp    MessageType = 18 // the response to MsgPreVote
 )
 
 var messageTypeNames = []string{
@@ -51,10 +60,10 @@ var messageTypeNames = []string{
 	"MsgPreVoteResp",
 }
 
-// String is the constant's name, or the number when it has none.
+// String returns the constant's name, or the number if it has none.
 func (t MessageType) String() string { return enumName(int32(t), messageTypeNames) }
 
-// Size is the length of the encoding in bytes.
+// Size returns the length of the encoding in bytes.
 func (m Message) Size() int {
 	n := wire.SizeVarint(1, enumBits(m.Type)) +
 		wire.SizeVarint(2, m.To) +

@@ -5,19 +5,19 @@ import "insideetcd/ch01-intro/api/wire"
 // Snapshot replaces the log up to and including Metadata.Index (Raft §7). The zero value means "no
 // snapshot".
 type Snapshot struct {
-	Data     []byte           `json:"data,omitempty"` // in the format of the state machine
+	Data     []byte           `json:"data,omitempty"` // the application's state, in its own format
 	Metadata SnapshotMetadata `json:"metadata"`
 }
 
-// SnapshotMetadata has the last index and term of the entries in a snapshot, and the members at
-// that index: the entries that have changed them may be compacted.
+// SnapshotMetadata identifies the last entry that a snapshot covers. It also records the membership at
+// that point, because the entries that established it may have been compacted.
 type SnapshotMetadata struct {
 	ConfState ConfState `json:"conf_state"`
-	Index     uint64    `json:"index"` // of the last entry in the snapshot
-	Term      uint64    `json:"term"`  // of that entry
+	Index     uint64    `json:"index"`
+	Term      uint64    `json:"term"`
 }
 
-// Size is the length of the encoding in bytes.
+// Size returns the length of the encoding in bytes.
 func (s Snapshot) Size() int {
 	return wire.SizeBytes(1, s.Data) + wire.SizeNested(2, s.Metadata.Size())
 }
@@ -41,7 +41,7 @@ func (s *Snapshot) decode(d wire.Decoder) error {
 	return d.Err()
 }
 
-// Size is the length of the encoding in bytes.
+// Size returns the length of the encoding in bytes.
 func (m SnapshotMetadata) Size() int {
 	return wire.SizeNested(1, m.ConfState.Size()) + wire.SizeVarint(2, m.Index) + wire.SizeVarint(3, m.Term)
 }
@@ -68,18 +68,18 @@ func (m *SnapshotMetadata) decode(d wire.Decoder) error {
 	return d.Err()
 }
 
-// ConfState has the members of a cluster. Usually there are only Voters and Learners. In a joint
-// configuration (Raft §6) decisions need a majority of Voters and one of VotersOutgoing;
-// LearnersNext are outgoing voters that become learners when it ends.
+// ConfState lists the members of a cluster. Usually only Voters and Learners are set. In a joint
+// configuration (Raft §6), every decision needs a majority of both Voters and VotersOutgoing, and
+// LearnersNext lists the outgoing voters that will become learners when it ends.
 type ConfState struct {
 	Voters         []uint64 `json:"voters,omitempty"`
 	Learners       []uint64 `json:"learners,omitempty"`
 	VotersOutgoing []uint64 `json:"voters_outgoing,omitempty"`
 	LearnersNext   []uint64 `json:"learners_next,omitempty"`
-	AutoLeave      bool     `json:"auto_leave"` // raft ends the joint configuration by itself
+	AutoLeave      bool     `json:"auto_leave"` // whether raft leaves the joint configuration automatically
 }
 
-// Size is the length of the encoding in bytes.
+// Size returns the length of the encoding in bytes.
 func (cs ConfState) Size() int {
 	return wire.SizeVarints(1, cs.Voters) +
 		wire.SizeVarints(2, cs.Learners) +
@@ -88,8 +88,8 @@ func (cs ConfState) Size() int {
 		wire.SizeBool(5)
 }
 
-// AppendTo appends the encoding to b. AutoLeave is always there: an empty ConfState is
-// 28 00.
+// AppendTo appends the encoding to b. AutoLeave is always written, so even an empty ConfState takes
+// two bytes.
 func (cs ConfState) AppendTo(b []byte) []byte {
 	b = wire.AppendVarints(b, 1, cs.Voters)
 	b = wire.AppendVarints(b, 2, cs.Learners)

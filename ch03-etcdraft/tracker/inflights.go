@@ -2,18 +2,19 @@ package tracker
 
 import "fmt"
 
-// Inflights is the window of append messages that a follower has not acknowledged. It has the last
-// index of each in a ring, and is limited in messages and in bytes. See book §3.1.5.
+// Inflights is a sliding window of the append messages that have been sent to a follower but not yet
+// acknowledged (book §3.1.5). It limits both their number and their total size, so that the leader
+// does not flood a slow follower. Each message is recorded in a ring buffer by its last index.
 //
-// Example of a window of 4 messages after 11, 14, 20 were sent and 14 acknowledged:
+// This window has room for 4 messages. Three were sent, and the follower has acknowledged index 14:
 //
 //	buffer   11   14   20    ·
 //	                   ▲ start, count 1
 //
 // Invariants:
 //
-//	F1. count ≤ size; bytes may exceed maxBytes only by the last message.
-//	F2. indexes increase from start on.
+//	F1. count ≤ size, and only the most recent message can take bytes over maxBytes.
+//	F2. The indexes increase, beginning at start.
 type Inflights struct {
 	start    int    // the position in buffer of the oldest message
 	count    int    // the number of messages in flight
@@ -25,20 +26,20 @@ type Inflights struct {
 
 type inflight struct{ index, bytes uint64 }
 
-// NewInflights returns an empty window of at most size messages, which is also full when their
-// entries reach maxBytes bytes, unless maxBytes is 0.
+// NewInflights returns an empty window that is full when it holds size messages or maxBytes bytes,
+// whichever comes first. If maxBytes is 0, only the number of messages is limited.
 func NewInflights(size int, maxBytes uint64) *Inflights {
 	return &Inflights{size: size, maxBytes: maxBytes}
 }
 
-// Clone returns a window with the same contents that shares nothing with in.
+// Clone returns an independent copy of the window.
 func (in *Inflights) Clone() *Inflights {
 	c := *in
 	c.buffer = append([]inflight(nil), in.buffer...)
 	return &c
 }
 
-// Full reports whether no message may be sent until one is acknowledged.
+// Full reports whether the leader must wait for an acknowledgment before it sends more entries.
 func (in *Inflights) Full() bool {
 	return in.count == in.size || (in.maxBytes != 0 && in.bytes >= in.maxBytes)
 }
@@ -46,7 +47,7 @@ func (in *Inflights) Full() bool {
 // Count returns the number of messages in flight.
 func (in *Inflights) Count() int { return in.count }
 
-// Indexes returns the last index of each message in flight, for drawings.
+// Indexes returns the last index of each message in flight, oldest first. It is used by drawings.
 func (in *Inflights) Indexes() (all []uint64) {
 	for i := range in.count {
 		all = append(all, in.buffer[(in.start+i)%len(in.buffer)].index)
@@ -54,14 +55,17 @@ func (in *Inflights) Indexes() (all []uint64) {
 	return all
 }
 
-// Bytes returns the bytes in flight.
+// Bytes returns the total size of the messages in flight.
 func (in *Inflights) Bytes() uint64 { return in.bytes }
 
-// Add records a message whose last entry is at index. It panics if the window is full.
+// Add records a message of the given size whose last entry has the given index. It panics if the
+// window is full.
 func (in *Inflights) Add(index, bytes uint64) {
 	if in.Full() {
-		panic(fmt.Sprintf("invariant F1: message up to index %d added to a full window of %d messages, %d bytes", index, in.count, in.bytes))
+		panic(fmt.Sprintf("invariant F1: message up to index %d added to a full window of %d messages, %d bytes",
+			index, in.count, in.bytes))
 	}
+
 	if in.count == len(in.buffer) {
 		in.grow()
 	}
@@ -70,8 +74,8 @@ func (in *Inflights) Add(index, bytes uint64) {
 	in.bytes += bytes
 }
 
-// grow doubles the ring, up to size. Most followers never have more than a few messages in flight,
-// so the ring begins small.
+// grow doubles the ring buffer, up to size. The buffer starts out small because most followers never
+// have more than a few messages in flight.
 func (in *Inflights) grow() {
 	grown := make([]inflight, min(max(1, 2*len(in.buffer)), in.size))
 	n := copy(grown, in.buffer[in.start:])
@@ -79,7 +83,8 @@ func (in *Inflights) grow() {
 	in.start, in.buffer = 0, grown
 }
 
-// FreeLE removes all messages up to index from the window: the follower has their entries.
+// FreeLE removes the messages whose last index is less than or equal to index, which the follower has
+// acknowledged.
 func (in *Inflights) FreeLE(index uint64) {
 	for in.count > 0 && in.buffer[in.start].index <= index {
 		in.bytes -= in.buffer[in.start].bytes

@@ -1,6 +1,6 @@
-// Package tracker has what a leader knows of its cluster: the members and their roles (Config), how
-// far the log of each member is known to agree (Progress), and the votes of an election. See book
-// §3.1.5. Package raft uses it to decide what to send.
+// Package tracker records what a node knows about its cluster (book §3.1.5): the members and their
+// roles ([Config]), how much of the leader's log each of them has ([Progress]), and the votes cast in
+// an election. Package raft uses it to decide what to send, and to whom.
 package tracker
 
 import (
@@ -8,15 +8,18 @@ import (
 	"strings"
 )
 
-// StateType says how a leader sends to a member.
+// StateType is the mode in which a leader replicates its log to one member.
 type StateType uint64
 
 const (
-	// StateProbe means one message at a time, until it is known where the logs agree.
+	// StateProbe means that the leader does not know where the member's log matches its own. It
+	// sends one message at a time until it finds out.
 	StateProbe StateType = iota
-	// StateReplicate means messages are sent without waiting for responses.
+
+	// StateReplicate means that the leader streams entries without waiting for each response.
 	StateReplicate
-	// StateSnapshot means no entries are sent until a snapshot has arrived.
+
+	// StateSnapshot means that the leader has sent a snapshot, and sends no entries until it arrives.
 	StateSnapshot
 )
 
@@ -30,45 +33,47 @@ func (s StateType) String() string {
 	return fmt.Sprintf("StateType(%d)", uint64(s))
 }
 
-// Progress is what a leader knows of one member's log (Raft figure 2: nextIndex and matchIndex) and
-// how it sends to this member.
+// Progress is a leader's view of one member: how much of the log the member has, and how the leader is
+// sending it the rest. Match and Next are called matchIndex and nextIndex in Raft figure 2.
 //
-//	          first message, then a response that agrees
+//	                 the member accepts a probe
 //	StateProbe ───────────────────────────────────────▶ StateReplicate
-//	  ▲  │ ◀────────────────────────────────────────────    │
-//	  │  │        a response that disagrees, or unreachable  │
-//	  │  └──── the log before Next is gone ──▶ StateSnapshot ◀┘
+//	  ▲  │ ◀────────────────────────────────────────────     │
+//	  │  │      it rejects entries, or is unreachable        │
+//	  │  └───── Next has been compacted ───▶ StateSnapshot ◀─┘
 //	  └──────── the snapshot arrived or failed ────┘
 //
-// Invariants, checked by raft at each change:
+// Invariants (package raft checks P1 as it runs):
 //
 //	P1. Match < Next ≤ the leader's last index + 1.
-//	P2. Match never decreases in the leader's term.
-//	P3. PendingSnapshot is the index of the snapshot in StateSnapshot, otherwise 0.
-//	P4. Inflights is empty outside StateReplicate.
-//	P5. sentCommit < Next: a member cannot commit entries that were not sent to it.
+//	P2. Match never decreases during the leader's term.
+//	P3. PendingSnapshot is 0 except in StateSnapshot.
+//	P4. Inflights is empty except in StateReplicate.
+//	P5. sentCommit < Next, because a member cannot commit entries that it has not been sent.
 type Progress struct {
 	Match uint64 // the highest index up to which the member's log is known to match
 	Next  uint64 // the index of the next entry to send
 	State StateType
 
-	PendingSnapshot uint64 // index of the snapshot that was sent
+	// PendingSnapshot is the index of the snapshot that is on its way to the member.
+	PendingSnapshot uint64
 
-	// RecentActive reports whether the member has answered since the leader last checked its
-	// quorum.
+	// RecentActive reports whether the member has responded since the leader's last quorum check.
 	RecentActive bool
-	// ProbeSent reports whether a message was sent in StateProbe that is not answered yet.
+
+	// ProbeSent reports whether a probe is waiting for its response. It is used only in StateProbe.
 	ProbeSent bool
 
 	Inflights *Inflights
 	IsLearner bool
 
-	// sentCommit is the member's commit index after all messages to it have arrived.
+	// sentCommit is the commit index that the member will have once all the messages sent to it have
+	// arrived. It lets the leader skip messages that would tell the member nothing new.
 	sentCommit uint64
 }
 
-// ResetState enters state with no messages in flight. Earlier messages, and the commit index in
-// them, may be lost.
+// ResetState switches to the given state and forgets the messages in flight. They may have been lost,
+// so it also forgets the commit index that they carried.
 func (pr *Progress) ResetState(state StateType) {
 	pr.State = state
 	pr.ProbeSent = false
@@ -77,11 +82,11 @@ func (pr *Progress) ResetState(state StateType) {
 	pr.Inflights.reset()
 }
 
-// ProbeAcked allows the next message in StateProbe: the member has answered.
+// ProbeAcked records that the member has responded, which allows the leader to send another probe.
 func (pr *Progress) ProbeAcked() { pr.ProbeSent = false }
 
-// BecomeProbe starts to search where the logs agree. After a snapshot they agree at least up to its
-// index.
+// BecomeProbe switches to StateProbe. Probing starts after Match or, if the member has just been sent
+// a snapshot, after that snapshot.
 func (pr *Progress) BecomeProbe() {
 	snapshot := pr.PendingSnapshot // 0 if none was sent
 	pr.ResetState(StateProbe)
@@ -89,9 +94,9 @@ func (pr *Progress) BecomeProbe() {
 	pr.sentCommit = snapshot
 }
 
-// BecomeReplicate starts to send without waiting, from the first entry that the member lacks. The
-// member has answered the last message or snapshot, so it knows the commit index in it, up to
-// Match.
+// BecomeReplicate switches to StateReplicate, starting with the first entry that the member lacks. The
+// member has responded to the last probe or snapshot, so the commit index in that message still counts
+// as sent, up to Match.
 func (pr *Progress) BecomeReplicate() {
 	commit := min(max(pr.sentCommit, pr.PendingSnapshot), pr.Match)
 	pr.ResetState(StateReplicate)
@@ -99,14 +104,14 @@ func (pr *Progress) BecomeReplicate() {
 	pr.sentCommit = commit
 }
 
-// BecomeSnapshot waits until the snapshot at index has arrived.
+// BecomeSnapshot switches to StateSnapshot, to wait for the member to receive the snapshot at index.
 func (pr *Progress) BecomeSnapshot(index uint64) {
 	pr.ResetState(StateSnapshot)
 	pr.PendingSnapshot = index
 }
 
-// MaybeUpdate records that the member has all entries up to n, and reports whether Match has
-// changed.
+// MaybeUpdate records that the member has acknowledged the entries up to n. It reports whether that
+// advanced Match, which a stale or duplicate response does not.
 func (pr *Progress) MaybeUpdate(n uint64) bool {
 	pr.Next = max(pr.Next, n+1)
 	if n <= pr.Match {
@@ -117,36 +122,37 @@ func (pr *Progress) MaybeUpdate(n uint64) bool {
 	return true
 }
 
-// OptimisticUpdate records that all entries up to n were sent.
+// OptimisticUpdate records that the entries up to n have been sent, and assumes that they will arrive.
 func (pr *Progress) OptimisticUpdate(n uint64) { pr.Next = n + 1 }
 
-// SentCommit records a message that lets the member commit up to n.
+// SentCommit records that the member has been sent a message that lets it commit up to index n.
 func (pr *Progress) SentCommit(n uint64) { pr.sentCommit = n }
 
-// CanBumpCommit reports whether the commit index n would let the member commit more entries, once
-// it has all that were sent to it.
+// CanBumpCommit reports whether sending the commit index n would let the member commit more entries,
+// assuming that it receives all the entries that have been sent to it.
 func (pr *Progress) CanBumpCommit(n uint64) bool { return min(n, pr.Next-1) > pr.sentCommit }
 
-// MaybeDecrTo records that the member has refused the entries after rejected, and that the logs may
-// agree up to hint. It reports whether Next has changed: a response may be late, repeated or out of
-// order.
+// MaybeDecrTo moves Next back after the member has rejected an append message. The rejected argument
+// is that message's Index, and hint is the highest index at which the logs might still match.
+// MaybeDecrTo returns false, and changes nothing, if the rejection is stale or a duplicate.
 func (pr *Progress) MaybeDecrTo(rejected, hint uint64) bool {
 	if pr.State == StateReplicate {
 		if rejected <= pr.Match {
-			return false // an old response: the member has accepted these entries since
+			return false // the member has since accepted these entries
 		}
 		pr.Next = pr.Match + 1
 		return true
 	}
+
 	if pr.Next-1 != rejected {
-		return false // not the response to the current probe
+		return false // this is not the response to the current probe
 	}
 	pr.Next = max(pr.Match+1, min(rejected, hint+1))
 	pr.ProbeAcked()
 	return true
 }
 
-// IsPaused reports whether no entries may be sent to the member now.
+// IsPaused reports whether the leader has to wait before it sends the member more entries.
 func (pr *Progress) IsPaused() bool {
 	switch pr.State {
 	case StateProbe:
@@ -158,8 +164,7 @@ func (pr *Progress) IsPaused() bool {
 	}
 }
 
-// String shows the state, and what differs from the usual: StateProbe match=3 next=4 learner paused
-// inactive.
+// String returns a one-line summary, such as "StateProbe match=3 next=4 learner paused inactive".
 func (pr *Progress) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s match=%d next=%d", pr.State, pr.Match, pr.Next)
@@ -184,10 +189,10 @@ func (pr *Progress) String() string {
 	return b.String()
 }
 
-// ProgressMap is the progress of each member.
+// ProgressMap maps the ID of each member to its Progress.
 type ProgressMap map[uint64]*Progress
 
-// String shows one member a line, in ascending order.
+// String describes each member on a line of its own, in order of ID.
 func (m ProgressMap) String() string {
 	var b strings.Builder
 	for _, id := range m.ids() {

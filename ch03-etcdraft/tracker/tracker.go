@@ -10,35 +10,42 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Config has the members of the cluster.
+// Config is the membership of a cluster. Voters elect the leader and count toward a quorum, while
+// learners only receive the log.
 //
 // Invariants:
 //
-//	C1. no member is both voter and learner.
-//	C2. LearnersNext is a subset of the outgoing voters. They vote until the joint configuration
-//	    ends, and become learners then.
-//	C3. if the configuration is not joint, LearnersNext is empty and AutoLeave is false.
+//	C1. No member is both a voter and a learner.
+//	C2. Every member of LearnersNext is an outgoing voter and not an incoming one.
+//	C3. If the configuration is not joint, LearnersNext is empty and AutoLeave is false.
 type Config struct {
 	Voters quorum.JointConfig
-	// AutoLeave reports whether raft ends a joint configuration by itself.
+
+	// AutoLeave reports whether raft leaves the joint configuration automatically, rather than
+	// waiting for the application to propose that.
 	AutoLeave bool
-	Learners  map[uint64]struct{}
-	// LearnersNext are outgoing voters that become learners.
+
+	Learners map[uint64]struct{}
+
+	// LearnersNext holds the voters that are being demoted. They keep voting until the joint
+	// configuration ends, and then become learners.
 	LearnersNext map[uint64]struct{}
 }
 
-// Joint reports whether this is a joint configuration.
+// Joint reports whether this is a joint configuration, that is, one with two sets of voters.
 func (c Config) Joint() bool { return len(c.Voters[1]) > 0 }
 
-// Clone returns a Config with the same members that shares no set with c.
+// Clone returns a deep copy of c.
 func (c Config) Clone() Config {
 	return Config{
-		Voters:    quorum.JointConfig{maps.Clone(c.Voters[0]), maps.Clone(c.Voters[1])},
-		AutoLeave: c.AutoLeave, Learners: maps.Clone(c.Learners), LearnersNext: maps.Clone(c.LearnersNext),
+		Voters:       quorum.JointConfig{maps.Clone(c.Voters[0]), maps.Clone(c.Voters[1])},
+		AutoLeave:    c.AutoLeave,
+		Learners:     maps.Clone(c.Learners),
+		LearnersNext: maps.Clone(c.LearnersNext),
 	}
 }
 
-// String shows the sets that are not empty: voters=(1 2 3)&&(1 2) learners=(4).
+// String lists the members by role, as in "voters=(1 2 3)&&(1 2) learners=(4)".
 func (c Config) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "voters=%s", c.Voters)
@@ -54,16 +61,18 @@ func (c Config) String() string {
 	return b.String()
 }
 
-// ConfState returns the configuration in the form that snapshots have.
+// ConfState returns the configuration in the form in which snapshots store it.
 func (c Config) ConfState() pb.ConfState {
 	return pb.ConfState{
-		Voters: ascending(c.Voters[0]), VotersOutgoing: ascending(c.Voters[1]),
-		Learners: ascending(c.Learners), LearnersNext: ascending(c.LearnersNext),
-		AutoLeave: c.AutoLeave,
+		Voters:         ascending(c.Voters[0]),
+		VotersOutgoing: ascending(c.Voters[1]),
+		Learners:       ascending(c.Learners),
+		LearnersNext:   ascending(c.LearnersNext),
+		AutoLeave:      c.AutoLeave,
 	}
 }
 
-// ascending returns the members of set in order, nil if there are none.
+// ascending returns the IDs in set in ascending order, or nil if set is empty.
 func ascending(set map[uint64]struct{}) []uint64 {
 	if len(set) == 0 {
 		return nil
@@ -71,29 +80,31 @@ func ascending(set map[uint64]struct{}) []uint64 {
 	return slices.Sorted(maps.Keys(set))
 }
 
-// ProgressTracker has the progress of all members at a leader, and the votes of a candidate.
+// A ProgressTracker holds a node's active configuration. A leader also uses it to track the progress of
+// each member, and a candidate to count its votes.
 type ProgressTracker struct {
 	Config
 	Progress ProgressMap
-	Votes    map[uint64]bool
+	Votes    map[uint64]bool // whether each member that has responded granted its vote
 
-	MaxInflight      int    // messages to one member that are not acknowledged
-	MaxInflightBytes uint64 // bytes of their entries; 0: no limit
+	MaxInflight      int    // the limit on unacknowledged messages per member
+	MaxInflightBytes uint64 // the limit on their total size, or 0 for no limit
 
-	order []uint64 // the members of Progress in ascending order; see SetMembers
+	order []uint64 // the keys of Progress in ascending order, kept up to date by SetMembers
 }
 
-// MakeProgressTracker returns a tracker without members.
+// MakeProgressTracker returns a tracker that has no members.
 func MakeProgressTracker(maxInflight int, maxInflightBytes uint64) ProgressTracker {
 	return ProgressTracker{
-		Config:      Config{Voters: quorum.JointConfig{quorum.MajorityConfig{}}},
-		Progress:    ProgressMap{},
-		Votes:       map[uint64]bool{},
-		MaxInflight: maxInflight, MaxInflightBytes: maxInflightBytes,
+		Config:           Config{Voters: quorum.JointConfig{quorum.MajorityConfig{}}},
+		Progress:         ProgressMap{},
+		Votes:            map[uint64]bool{},
+		MaxInflight:      maxInflight,
+		MaxInflightBytes: maxInflightBytes,
 	}
 }
 
-// SetMembers sets the configuration, with the progress of exactly its members.
+// SetMembers replaces the configuration. The progress map must contain exactly the members of c.
 func (p *ProgressTracker) SetMembers(c Config, progress ProgressMap) {
 	p.Config = c
 	p.Progress = progress
@@ -105,7 +116,7 @@ func (p *ProgressTracker) IsSingleton() bool {
 	return len(p.Voters[0]) == 1 && len(p.Voters[1]) == 0
 }
 
-// AckedIndex returns Progress.Match, the index up to which a voter is known to agree.
+// AckedIndex implements quorum.AckedIndexer by returning the member's Match.
 func (p *ProgressTracker) AckedIndex(id uint64) (quorum.Index, bool) {
 	pr, ok := p.Progress[id]
 	if !ok {
@@ -117,15 +128,15 @@ func (p *ProgressTracker) AckedIndex(id uint64) (quorum.Index, bool) {
 // Committed returns the highest index that a quorum is known to have.
 func (p *ProgressTracker) Committed() uint64 { return uint64(p.Voters.CommittedIndex(p)) }
 
-// Visit calls f for each member in ascending order: the order of messages must not depend on the
-// order of a map.
+// Visit calls f for each member in order of ID. The fixed order keeps raft deterministic, which
+// iterating over the map would not.
 func (p *ProgressTracker) Visit(f func(id uint64, pr *Progress)) {
 	for _, id := range p.order {
 		f(id, p.Progress[id])
 	}
 }
 
-// QuorumActive reports whether a quorum has answered recently.
+// QuorumActive reports whether the members that have RecentActive set form a quorum.
 func (p *ProgressTracker) QuorumActive() bool {
 	votes := make(map[uint64]bool, len(p.Progress))
 	for id, pr := range p.Progress {
@@ -137,7 +148,7 @@ func (p *ProgressTracker) QuorumActive() bool {
 // VoterNodes returns the voters of both sets in ascending order.
 func (p *ProgressTracker) VoterNodes() []uint64 { return ascending(p.Voters.IDs()) }
 
-// ResetVotes begins an election.
+// ResetVotes discards the votes of the previous election.
 func (p *ProgressTracker) ResetVotes() { p.Votes = map[uint64]bool{} }
 
 // RecordVote records the vote of a member. Only its first response counts.
@@ -147,7 +158,8 @@ func (p *ProgressTracker) RecordVote(id uint64, granted bool) {
 	}
 }
 
-// TallyVotes counts the votes of the voters, and returns what they decide.
+// TallyVotes counts the votes for and against, and returns the state of the election. It ignores votes
+// from nodes that are not voters.
 func (p *ProgressTracker) TallyVotes() (granted, rejected int, result quorum.VoteResult) {
 	for id, vote := range p.Votes {
 		switch {

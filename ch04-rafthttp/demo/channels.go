@@ -37,6 +37,7 @@ func playChannels(w *world) {
 		}
 	}})
 	two.process = func(pb.Message) { appends.Add(1) }
+
 	sendAppends := func(first, last uint64, bytes int) (channel string) {
 		for index := first; index <= last; index++ {
 			m := appendOf(index)
@@ -82,7 +83,7 @@ func playChannels(w *world) {
 	drawCuts(w.Picture)
 }
 
-// repairDrops shows that raft itself sends again what the transport has dropped.
+// repairDrops shows that raft itself resends the entries that the transport has dropped.
 func repairDrops(w *world) {
 	n := memnet.New()
 	all := []*raftMember{startRaftMember(n, 1), startRaftMember(n, 2), startRaftMember(n, 3)}
@@ -92,6 +93,7 @@ func repairDrops(w *world) {
 			m.tr.AddPeer(o.id, []string{url(o.id)})
 		}
 	}
+
 	leader := all[0]
 	w.pass(time.Second)
 	must(leader.node.Campaign(context.Background()))
@@ -104,6 +106,7 @@ func repairDrops(w *world) {
 		w.drawLogs(when, all, s, sentence)
 	}
 	report("before", areLevel)
+
 	leader.tr.CutPeer(3)
 	w.cut = true
 	for _, word := range []string{"a", "b", "c"} {
@@ -111,6 +114,7 @@ func repairDrops(w *world) {
 	}
 	w.settle()
 	report("after three writes", areDropped)
+
 	leader.tr.MendPeer(3)
 	w.cut = false
 	w.pass(tick)

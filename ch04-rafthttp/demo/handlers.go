@@ -29,7 +29,8 @@ var (
 
 func playPipelineHandler(w *world) {
 	one, two := w.start(1), w.start(2)
-	post := func(from, to ids.ID, m pb.Message) *http.Request { // always at the URL of member 2
+	// The request always goes to member 2, even if the message is addressed to another member.
+	post := func(from, to ids.ID, m pb.Message) *http.Request {
 		m = addressed(from, to, m)
 		return request(from, 2, "POST", "/raft", m.AppendTo(nil))
 	}
@@ -64,7 +65,8 @@ func playPipelineHandler(w *world) {
 	w.settle()
 }
 
-// raftWithTenEntries returns a function that gives messages to a raft node of member 2, and notes its panic.
+// raftWithTenEntries creates a raft node for member 2 whose log ends at index 10. It returns a function that passes
+// a message to that node, and records the panic if there is one.
 func raftWithTenEntries(w *world) func(pb.Message) {
 	storage := raft.NewMemoryStorage()
 	at := pb.SnapshotMetadata{Index: 10, Term: term, ConfState: pb.ConfState{Voters: []uint64{1, 2, 3}}}
@@ -79,6 +81,7 @@ func raftWithTenEntries(w *world) func(pb.Message) {
 		Logger:          raft.DiscardLogger(),
 	})
 	must(err)
+
 	return func(m pb.Message) {
 		defer func() {
 			if reason := recover(); reason != nil {
@@ -86,7 +89,7 @@ func raftWithTenEntries(w *world) func(pb.Message) {
 			}
 		}()
 		w.note("2: Process(%s)", describe(m))
-		_ = node.Step(m) // a refusal by raft is not the subject
+		_ = node.Step(m) // the scene is about panics, not about errors
 	}
 }
 
@@ -111,7 +114,8 @@ var (
 
 func playStreamHandler(w *world) {
 	one, two := w.start(1), w.start(2)
-	get := func(stream string, from, to ids.ID) io.ReadCloser { // always at the URL of member 1
+	// The request always goes to member 1, even if its header names another recipient.
+	get := func(stream string, from, to ids.ID) io.ReadCloser {
 		name := stream + "/" + from.String()
 		r := withHeader(request(from, 1, "GET", "/raft/stream/"+name, nil), "X-Raft-To", to.String())
 		defer w.settle()
@@ -120,7 +124,9 @@ func playStreamHandler(w *world) {
 
 	w.Scene(goodStream)
 	one.addPeer(two)
-	w.pass(10 * time.Millisecond) // so that the two never dial at the same moment: the later result decides whether a peer is active
+	// Keep the two members from ever dialing at the same moment. Whichever result came last would decide
+	// whether the peer counts as active, so the output would vary.
+	w.pass(10 * time.Millisecond)
 	two.addPeer(one)
 	w.pass(140 * time.Millisecond)
 	one.send(2, heartbeat)

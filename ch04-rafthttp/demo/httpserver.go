@@ -16,8 +16,7 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// This scene shows the parts of http.Server that chapter 4 uses, in four steps on loopback (book
-// §4.1.1):
+// httpServerScene demonstrates the features of http.Server that chapter 4 relies on, in four steps (book §4.1.1):
 //
 //	go run ./ch04-rafthttp httpserver
 var httpServerScene = scene.Scene{
@@ -48,7 +47,7 @@ var httpServerSteps = []scene.Step{
 	}},
 }
 
-// serve runs a server on loopback until stop is called.
+// serve runs a server on a loopback port until stop is called.
 func serve(server *http.Server) (addr string, stop func()) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -62,7 +61,7 @@ func serve(server *http.Server) (addr string, stop func()) {
 	}
 }
 
-// newClient returns a client with its own connections.
+// newClient returns a client that shares no connections with other clients, and a function that closes them.
 func newClient() (c *http.Client, done func()) {
 	t := &http.Transport{}
 	return &http.Client{Transport: t}, t.CloseIdleConnections
@@ -74,12 +73,13 @@ func handlersAndMux() (seen []string, err error) {
 		fmt.Fprintf(w, "member %s", r.PathValue("id"))
 	})
 	mux.HandleFunc("POST /raft", func(w http.ResponseWriter, r *http.Request) {
-		w.WriteHeader(http.StatusNoContent) // the status is sent BEFORE the body: it cannot be changed later
+		w.WriteHeader(http.StatusNoContent) // the status precedes the body, so it cannot be changed later
 	})
 	addr, stop := serve(&http.Server{Handler: mux})
 	defer stop()
 	client, done := newClient()
 	defer done()
+
 	cases := []struct {
 		method, path string
 		status       int
@@ -117,11 +117,14 @@ func oneConnection() (seen []string, err error) {
 		},
 	})
 	defer stop()
-	conn, err := net.Dial("tcp", addr) // not an http.Client, which may open a second connection
+
+	// Use a raw connection, because an http.Client might open a second one.
+	conn, err := net.Dial("tcp", addr)
 	if err != nil {
 		return seen, err
 	}
 	defer conn.Close()
+
 	responses := bufio.NewReader(conn)
 	for range 5 {
 		fmt.Fprintf(conn, "GET / HTTP/1.1\r\nHost: %s\r\n\r\n", addr)
@@ -129,8 +132,9 @@ func oneConnection() (seen []string, err error) {
 		if err != nil {
 			return seen, err
 		}
-		_ = resp.Body.Close() // reads the rest of the response: the next one follows on the same connection
+		_ = resp.Body.Close() // consumes the rest of this response, so that the next one can be read
 	}
+
 	seen = append(seen, fmt.Sprintf("%d requests, %d connection", requests.Load(), connections.Load()))
 	return seen, scene.Expect(requests.Load() == 5 && connections.Load() == 1, "one connection serves all requests")
 }
@@ -139,7 +143,7 @@ func flushIsStreaming() (seen []string, err error) {
 	more := make(chan string)
 	addr, stop := serve(&http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		control := http.NewResponseController(w)
-		_ = control.Flush() // the header: the client's request returns now
+		_ = control.Flush() // sends the header, which lets the client's Get return
 		for text := range more {
 			fmt.Fprintln(w, text)
 			_ = control.Flush()
@@ -148,21 +152,25 @@ func flushIsStreaming() (seen []string, err error) {
 	defer stop()
 	client, done := newClient()
 	defer done()
+
 	resp, err := client.Get("http://" + addr)
 	if err != nil {
 		return seen, err
 	}
 	defer resp.Body.Close()
-	seen = append(seen, fmt.Sprintf("%s, transfer encoding %v: the length is not known", resp.Status, resp.TransferEncoding))
+	seen = append(seen,
+		fmt.Sprintf("%s, transfer encoding %v: the length is not known", resp.Status, resp.TransferEncoding))
+
 	lines := bufio.NewReader(resp.Body)
 	for _, text := range []string{"append 1", "append 2"} {
-		more <- text // the handler waits for the next text, so it has not returned
+		more <- text // the handler then waits for more, so it has not returned yet
 		line, err := lines.ReadString('\n')
 		if err != nil {
 			return seen, err
 		}
 		seen = append(seen, "read "+strings.TrimSpace(line)+" while the handler runs")
 	}
+
 	close(more)
 	_, err = lines.ReadByte()
 	seen = append(seen, fmt.Sprintf("the handler returns: %v", err))
@@ -181,17 +189,20 @@ func shutdownAndClose() (seen []string, err error) {
 		_ = http.NewResponseController(w).Flush()
 		<-r.Context().Done()
 	})
+
 	server := &http.Server{Handler: mux}
-	server.RegisterOnShutdown(func() { close(release) }) // so /short is in progress when Shutdown begins
+	server.RegisterOnShutdown(func() { close(release) }) // keeps /short in progress until Shutdown begins
 	addr, stop := serve(server)
 	defer stop()
 	client, done := newClient()
 	defer done()
+
 	stream, err := client.Get("http://" + addr + "/stream")
 	if err != nil {
 		return seen, err
 	}
 	defer stream.Body.Close()
+
 	short := make(chan string, 1)
 	go func() {
 		resp, err := client.Get("http://" + addr + "/short")
@@ -208,6 +219,7 @@ func shutdownAndClose() (seen []string, err error) {
 	case failure := <-short:
 		return seen, errors.New(failure)
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
 	defer cancel()
 	err = server.Shutdown(ctx)
@@ -217,6 +229,7 @@ func shutdownAndClose() (seen []string, err error) {
 	if err := scene.Expect(timedOut, "Shutdown waits for the stream: %v", err); err != nil {
 		return seen, err
 	}
+
 	_ = server.Close()
 	_, err = io.ReadAll(stream.Body)
 	seen = append(seen, fmt.Sprintf("Close breaks it: reader got an error: %v", err != nil))

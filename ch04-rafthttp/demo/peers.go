@@ -134,7 +134,7 @@ func playPipeline(w *world) {
 	one, two := w.start(1), w.start(2, network)
 	w.start(3, network)
 	w.urls = []string{url(3), url(2)}
-	one.AddRemote(2, w.urls) // a remote has a pipeline and nothing else
+	one.AddRemote(2, w.urls) // unlike a peer, a remote has only a pipeline
 
 	w.Scene(twoURLs)
 	one.send(2, vote)

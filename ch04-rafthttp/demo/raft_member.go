@@ -18,7 +18,7 @@ import (
 
 const tick = 100 * time.Millisecond
 
-// raftMember is a raft node with a Transport. Its state is a list of words.
+// A raftMember is a real raft node with a Transport. Its state machine is a list of the words proposed so far.
 type raftMember struct {
 	id      ids.ID
 	node    raft.Node
@@ -27,7 +27,7 @@ type raftMember struct {
 	server  *http.Server
 	stopc   chan struct{}
 	done    sync.WaitGroup
-	ticks   atomic.Bool // whether the node gets ticks
+	ticks   atomic.Bool // whether the node's clock is running
 
 	mu    sync.Mutex
 	words []string
@@ -39,9 +39,17 @@ func startRaftMember(n *memnet.Network, id ids.ID) *raftMember {
 	peers := []raft.Peer{{ID: 1}, {ID: 2}, {ID: 3}}
 	quiet := slog.New(slog.DiscardHandler)
 	m.node = raft.StartNode(&raft.Config{
-		ID: uint64(id), ElectionTick: 20, HeartbeatTick: 1, Storage: m.storage, MaxSizePerMsg: 1 << 20,
-		MaxInflightMsgs: 256, CheckQuorum: true, PreVote: true, Logger: raft.NewSlogLogger(quiet),
+		ID:              uint64(id),
+		ElectionTick:    20,
+		HeartbeatTick:   1,
+		Storage:         m.storage,
+		MaxSizePerMsg:   1 << 20,
+		MaxInflightMsgs: 256,
+		CheckQuorum:     true,
+		PreVote:         true,
+		Logger:          raft.NewSlogLogger(quiet),
 	}, peers)
+
 	m.tr = &rafthttp.Transport{
 		Logger:      quiet,
 		Dial:        n.Host(host(id)).DialContext,
@@ -52,6 +60,7 @@ func startRaftMember(n *memnet.Network, id ids.ID) *raftMember {
 		Raft:        m,
 	}
 	must(m.tr.Start())
+
 	l, err := n.Host(host(id)).Listen(addr(id))
 	must(err)
 	m.server = rafthttp.Server(quiet, m.tr.Handler())
@@ -68,7 +77,7 @@ func (m *raftMember) stop() {
 	m.done.Wait()
 }
 
-// run handles each Ready: save (here in memory), send, apply, Advance.
+// run ticks the node and handles its Readies until the member is stopped.
 func (m *raftMember) run() {
 	ticker := time.NewTicker(tick)
 	defer ticker.Stop()
@@ -110,7 +119,7 @@ func (m *raftMember) has(word string) bool {
 	return slices.Contains(m.words, word)
 }
 
-// The methods that a Transport needs.
+// The following methods implement rafthttp.Raft.
 
 func (m *raftMember) Process(ctx context.Context, msg pb.Message) error { return m.node.Step(ctx, msg) }
 func (m *raftMember) IsIDRemoved(uint64) bool                           { return false }

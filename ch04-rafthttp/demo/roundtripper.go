@@ -16,7 +16,7 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// This scene shows the parts of http.Transport that chapter 4 uses, in four steps on loopback (book
+// roundTripperScene demonstrates the features of http.Transport that chapter 4 relies on, in four steps (book
 // §4.1.2):
 //
 //	go run ./ch04-rafthttp roundtripper
@@ -76,7 +76,7 @@ func oneExchange() (seen []string, err error) {
 func reuse() (seen []string, err error) {
 	var connections atomic.Int32
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, _ = w.Write(make([]byte, 1<<20)) // more than Close reads of a body
+		_, _ = w.Write(make([]byte, 1<<20)) // too much for the client's Close to drain
 	}))
 	server.Config.ConnState = func(_ net.Conn, state http.ConnState) {
 		if state == http.StateNew {
@@ -85,6 +85,7 @@ func reuse() (seen []string, err error) {
 	}
 	server.Start()
 	defer server.Close()
+
 	const requests = 10
 	for _, read := range []bool{true, false} {
 		connections.Store(0)
@@ -100,7 +101,8 @@ func reuse() (seen []string, err error) {
 			_ = resp.Body.Close()
 		}
 		t.CloseIdleConnections()
-		// Usually one connection is enough, but Transport may open another one on a very busy machine.
+
+		// One connection is usually enough, but on a very busy machine the Transport may open another.
 		again := connections.Load() < requests
 		seen = append(seen, fmt.Sprintf("bodies read to the end: %-5v → connection used again: %v", read, again))
 		if again != read {
@@ -111,7 +113,7 @@ func reuse() (seen []string, err error) {
 }
 
 func otherNetwork() (seen []string, err error) {
-	ours, theirs := net.Pipe() // two ends in memory
+	ours, theirs := net.Pipe() // an in-memory connection
 	go func() {
 		defer theirs.Close()
 		req, err := http.ReadRequest(bufio.NewReader(theirs))
@@ -119,6 +121,7 @@ func otherNetwork() (seen []string, err error) {
 			fmt.Fprintf(theirs, "HTTP/1.1 200 OK\r\nContent-Length: 5\r\nConnection: close\r\n\r\n%.5s", req.Host)
 		}
 	}()
+
 	t := &http.Transport{DialContext: func(_ context.Context, network, addr string) (net.Conn, error) {
 		seen = append(seen, fmt.Sprintf("dial %s %s", network, addr))
 		return ours, nil
@@ -136,15 +139,17 @@ func otherNetwork() (seen []string, err error) {
 func noRetryOfPost() (seen []string, err error) {
 	for _, method := range []string{http.MethodGet, http.MethodPost} {
 		var arrived atomic.Int32
-		var used sync.Map // connections, by the client's end
+		var used sync.Map // the connections that have carried a request, keyed by the client's address
 		var lost atomic.Bool
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			arrived.Add(1)
-			if _, again := used.Swap(r.RemoteAddr, true); again { // it was idle, and is closed now
+			// Break a connection when it is reused, after the request has arrived.
+			if _, again := used.Swap(r.RemoteAddr, true); again {
 				lost.Store(true)
 				panic(http.ErrAbortHandler)
 			}
 		}))
+
 		t := &http.Transport{}
 		var last error
 		sent := 0
@@ -161,6 +166,7 @@ func noRetryOfPost() (seen []string, err error) {
 		}
 		t.CloseIdleConnections()
 		server.Close()
+
 		resent := int(arrived.Load()) > sent
 		seen = append(seen, fmt.Sprintf("%-4s sent again: %v, failed: %v", method, resent, last != nil))
 		if err := scene.Expect((last == nil) == (method == http.MethodGet), "%s: %v", method, last); err != nil {

@@ -1,12 +1,13 @@
-// Package demo has the tour of chapter 4 (tour.go) and its scenes.
-// Both run the real Transport on a network in memory.
+// Package demo contains the scenes of chapter 4, and the tour that plays some of them (tour.go). A scene is a
+// short program that calls the real code and prints what happens.
 //
-// Behind a Transport is a raft node (raft_member.go) or, in most scenes, a stub that only notes
-// what it is called with (stub_member.go). Scenes run in virtual time (world.go). In the order of
-// the book, the scenes are in timeouts.go, peers.go, channels.go, streams.go, snapshots.go and
-// handlers.go. Their frames for the companion are made in the files *_picture.go.
+// Most scenes run the real Transport on an in-memory network, in virtual time (world.go). Behind each Transport
+// is usually a stub that only records the calls that it receives (stub_member.go), and sometimes a raft node
+// (raft_member.go). In the order of the book, these scenes are in timeouts.go, peers.go, channels.go,
+// streams.go, snapshots.go and handlers.go. The files named *_picture.go produce the frames that the companion
+// draws in a browser, and can be skipped.
 //
-// The scenes in httpserver.go and roundtripper.go are different: they use only net/http, on loopback.
+// The scenes in httpserver.go and roundtripper.go are different. They use only net/http, over loopback.
 package demo
 
 import (
@@ -14,7 +15,7 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// Scenes are explained by the walks in book/.
+// Scenes lists the chapter's scenes. The pages in the book directory explain their output.
 var Scenes = []scene.Scene{
 	httpServerScene,
 	roundTripperScene,
@@ -44,5 +45,6 @@ var Scenes = []scene.Scene{
 		About: lang.Text{EN: "receiving a database", ZH: "接收資料庫"}},
 }
 
-// The scenes read as the calls that they show: these end a scene that cannot go on.
+// must and check abort a scene that cannot continue. They keep error handling from hiding the calls that a scene
+// is meant to show.
 var must, check = scene.Must, scene.Check

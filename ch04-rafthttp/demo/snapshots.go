@@ -62,7 +62,7 @@ func playSnapshot(w *world) {
 	one.draw(three, "given up", isGivenUp)
 }
 
-// sendSnapshot begins to send a database that is announced to have size bytes.
+// sendSnapshot starts sending a snapshot. It announces a database of size bytes, whatever the reader really holds.
 func (m *stubMember) sendSnapshot(to ids.ID, index uint64, database io.Reader, size int64) *rafthttp.SnapshotMessage {
 	s := rafthttp.NewSnapshotMessage(addressed(m.ID, to, snapshotAt(index)), io.NopCloser(database), size)
 	f := m.w.departs(s.Message)

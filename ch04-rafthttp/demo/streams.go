@@ -30,7 +30,7 @@ var (
 )
 
 func playWriter(w *world) {
-	var watched atomic.Value // the name of a stream
+	var watched atomic.Value // the name of the stream whose writes are printed
 	watch := func(stream string) filter {
 		return filter{prefix: "/raft/stream/" + stream, write: func(b []byte) {
 			if watched.Load() == stream {

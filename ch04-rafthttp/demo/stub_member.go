@@ -21,35 +21,44 @@ const (
 	removedID ids.ID = 9 // a former member of the cluster
 )
 
-// stubMember is a Transport with its server. It has no raft and no disk: it notes the calls to them.
+// A stubMember is a Transport and its HTTP server, without raft or a disk behind them. It records the calls that
+// the Transport would make to those.
 type stubMember struct {
 	*rafthttp.Transport
 	w        *world
 	server   *http.Server
-	channel  string           // of the last message that was sent
-	syncTime time.Duration    // how long it takes to sync a database
-	process  func(pb.Message) // if set, it gets the messages instead
-	reports  atomic.Int32     // calls of ReportUnreachable
+	channel  string           // the channel that the last outgoing message took
+	syncTime time.Duration    // how long it takes to sync a received database
+	process  func(pb.Message) // if set, replaces the default handling of incoming messages
+	reports  atomic.Int32     // the number of calls to ReportUnreachable
 	syncing  atomic.Bool
 	down     bool
 }
 
-const noChannel = "no channel" // the transport does not know the receiver
+// noChannel is shown for a message whose recipient the Transport does not know.
+const noChannel = "no channel"
 
 func host(id ids.ID) string { return "member" + id.String() }
 func addr(id ids.ID) string { return host(id) + ":2380" }
 func url(id ids.ID) string  { return "http://" + addr(id) }
 
-// start starts a member without peers. Requests pass through the filters before they reach its handler.
+// start starts a member that has no peers yet. Incoming requests pass through the filters.
 func (w *world) start(id ids.ID, filters ...filter) *stubMember {
 	m := &stubMember{w: w}
 	m.Transport = &rafthttp.Transport{
-		ID: id, URLs: []string{url(id)}, ClusterID: clusterID, Raft: m, Snapshotter: m,
-		Dial: w.net.Host(host(id)).DialContext, DialTimeout: 2 * time.Second,
-		Logger: slog.New(slog.DiscardHandler), ErrorC: make(chan error, 1),
-		Trace: func(_ ids.ID, _ *pb.Message, channel string) { m.channel = channel },
+		ID:          id,
+		URLs:        []string{url(id)},
+		ClusterID:   clusterID,
+		Raft:        m,
+		Snapshotter: m,
+		Dial:        w.net.Host(host(id)).DialContext,
+		DialTimeout: 2 * time.Second,
+		Logger:      slog.New(slog.DiscardHandler),
+		ErrorC:      make(chan error, 1),
+		Trace:       func(_ ids.ID, _ *pb.Message, channel string) { m.channel = channel },
 	}
 	must(m.Start())
+
 	m.server = rafthttp.Server(m.Logger, filtered(m.Handler(), filters))
 	l, err := w.net.Host(host(id)).Listen(addr(id))
 	must(err)
@@ -70,7 +79,7 @@ func (m *stubMember) addPeer(other *stubMember) {
 	m.w.settle()
 }
 
-// send sends a message, and prints its channel and what follows from it.
+// send sends a message, and prints the channel that it took and the events that it caused.
 func (m *stubMember) send(to ids.ID, msg pb.Message) {
 	channel := m.sendQuietly(to, msg)
 	m.showSent(to, describe(msg), channel)
@@ -81,6 +90,7 @@ func (m *stubMember) showSent(to ids.ID, what, channel string) {
 	m.w.Show("%s → %s  %s  [%s]", m.ID, to, what, channel)
 }
 
+// sendQuietly sends a message without printing anything, and returns the channel that it took.
 func (m *stubMember) sendQuietly(to ids.ID, msg pb.Message) (channel string) {
 	m.channel = noChannel
 	f := m.w.departs(addressed(m.ID, to, msg))
@@ -88,12 +98,13 @@ func (m *stubMember) sendQuietly(to ids.ID, msg pb.Message) (channel string) {
 
 	m.Send([]pb.Message{f.Message})
 	synctest.Wait()
+
 	f.channel = m.channel
 	f.reported = m.reports.Load() > reportsBefore
 	return m.channel
 }
 
-// flood sends one entry after the other, from index first on, as long as the channel accepts them.
+// flood sends consecutive entries, starting at index first, until the given channel stops accepting them.
 func (m *stubMember) flood(to ids.ID, first uint64, channel string) {
 	index := first
 	for m.sendQuietly(to, appendOf(index)) == channel {
@@ -104,7 +115,7 @@ func (m *stubMember) flood(to ids.ID, first uint64, channel string) {
 	m.w.settle()
 }
 
-// Process notes a message. A proposal then waits, as it does in a raft node without a leader.
+// Process records an incoming message. For a proposal it then blocks, as a raft node without a leader would.
 func (m *stubMember) Process(ctx context.Context, msg pb.Message) error {
 	m.w.arrives(msg)
 	if m.process != nil {
@@ -135,7 +146,7 @@ func (m *stubMember) ReportSnapshot(id uint64, status raft.SnapshotStatus) {
 	m.w.note("%s: ReportSnapshot(%d, %s)", m.ID, id, name)
 }
 
-// SaveDBFrom notes a database that was read without an error.
+// SaveDBFrom reads and discards a database. If that succeeds, it waits for syncTime and records the call.
 func (m *stubMember) SaveDBFrom(r io.Reader, index uint64) (int64, error) {
 	n, err := io.Copy(io.Discard, r)
 	if err == nil {

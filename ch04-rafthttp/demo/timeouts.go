@@ -29,7 +29,8 @@ func playServer(w *world) {
 	w.Show("silent client: %s", sendHeader(w, ""))
 }
 
-// sendHeader begins a header, and adds more to it every two seconds, for at most an hour.
+// sendHeader starts a request, and then appends more to its header every two seconds. It continues until the server
+// closes the connection or an hour has passed, and describes which of the two happened.
 func sendHeader(w *world, more string) (outcome string) {
 	conn, err := w.net.Host("client").DialContext(context.Background(), "tcp", addr(1))
 	must(err)
@@ -39,6 +40,7 @@ func sendHeader(w *world, more string) (outcome string) {
 		_, _ = io.Copy(io.Discard, conn)
 		close(closed)
 	}()
+
 	begin := time.Now()
 	fmt.Fprint(conn, "POST /raft HTTP/1.1\r\nX-Slow: ")
 	for time.Since(begin) < time.Hour {
@@ -68,7 +70,7 @@ func playClient(w *world) {
 	givenUp := map[string]chan struct{}{stream: make(chan struct{}), "/raft": make(chan struct{})}
 	silent := &http.Server{Handler: http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
-		<-r.Context().Done() // the client has closed the connection
+		<-r.Context().Done() // wait until the client closes the connection
 		select {
 		case givenUp[r.URL.Path] <- struct{}{}:
 		default: // the scene is not waiting for this request
@@ -89,6 +91,7 @@ func playClient(w *world) {
 		}
 		w.settle()
 	}
+
 	one := w.start(1)
 	w.Scene(silentStream)
 	one.AddPeer(2, []string{url(2)})

@@ -17,7 +17,7 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// world is the network of a scene with its members, and the events that were not printed yet.
+// A world is the environment of one scene: its network, its members, and the events waiting to be printed.
 type world struct {
 	lang.Story
 	net     *memnet.Network
@@ -28,7 +28,7 @@ type world struct {
 	film
 }
 
-// inWorld gives a scene a world of its own.
+// inWorld returns a scene function that runs play in a new world, and stops all members afterward.
 func inWorld(play func(*world)) func(lang.Story) error {
 	return func(story lang.Story) error {
 		w := &world{Story: story, net: memnet.New()}
@@ -40,7 +40,7 @@ func inWorld(play func(*world)) func(lang.Story) error {
 	}
 }
 
-// note records an event. It may be called from any goroutine.
+// note records an event, which the next call to settle prints. It may be called from any goroutine.
 func (w *world) note(format string, args ...any) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -49,7 +49,7 @@ func (w *world) note(format string, args ...any) {
 	w.noted = append(w.noted, event)
 }
 
-// settle lets all goroutines run until they wait, and prints the events. No time passes.
+// settle waits until all goroutines are blocked, without advancing the clock, and then prints the recorded events.
 func (w *world) settle() {
 	synctest.Wait()
 	w.mu.Lock()
@@ -60,20 +60,20 @@ func (w *world) settle() {
 	w.events = nil
 }
 
-// pass lets time pass, and prints the events.
+// pass advances the virtual clock by d, and then prints the recorded events.
 func (w *world) pass(d time.Duration) {
 	time.Sleep(d)
 	w.settle()
 }
 
-// connect makes two members peers of each other, and waits for their streams.
+// connect makes two members peers of each other, and waits for their streams to open.
 func (w *world) connect(a, b *stubMember) {
 	a.addPeer(b)
 	b.addPeer(a)
-	w.pass(150 * time.Millisecond) // b has refused the first attempt of a; the second comes after 100 ms
+	w.pass(150 * time.Millisecond) // b rejected a's first attempt, and a retries after 100ms
 }
 
-// term is the term of the leader in all scenes.
+// term is the leader's term in all scenes.
 const term = 3
 
 var (
@@ -81,13 +81,17 @@ var (
 	heartbeat = pb.Message{Type: pb.MsgHeartbeat, Term: term}
 )
 
-// appendOf returns an append of one entry. This entry and the one before it are of the leader's term.
+// appendOf returns a MsgApp with one entry at the given index. Both that entry and the preceding one belong to the
+// leader's term.
 func appendOf(index uint64) pb.Message { return appendAfter(index-1, term, term) }
 
-// appendAfter returns an append of the entry that follows the one at prevIndex.
+// appendAfter returns a MsgApp with one entry, which follows the entry at prevIndex.
 func appendAfter(prevIndex, prevTerm, entryTerm uint64) pb.Message {
 	return pb.Message{
-		Type: pb.MsgApp, Term: term, Index: prevIndex, LogTerm: prevTerm,
+		Type:    pb.MsgApp,
+		Term:    term,
+		Index:   prevIndex,
+		LogTerm: prevTerm,
 		Entries: []pb.Entry{{Index: prevIndex + 1, Term: entryTerm}},
 	}
 }
@@ -103,7 +107,7 @@ func addressed(from, to ids.ID, m pb.Message) pb.Message {
 	return m
 }
 
-// describe writes an entry as chapter 2 does: 11/t3 has index 11 and term 3.
+// describe returns a short description of m. As in chapter 2, "11/t3" means the entry at index 11, term 3.
 func describe(m pb.Message) string {
 	switch m.Type {
 	case pb.MsgApp:
@@ -115,14 +119,16 @@ func describe(m pb.Message) string {
 	return m.Type.String()
 }
 
-// filter watches or delays the requests whose path begins with a prefix. Each function may be nil.
+// A filter lets a scene observe or delay the requests whose path begins with prefix. Any of its functions may be
+// nil.
 type filter struct {
 	prefix string
-	before func(*http.Request)             // is called before the handler
-	status func(r *http.Request, code int) // before the status is written
-	write  func([]byte)                    // before bytes of the body are written
+	before func(*http.Request)             // called before the handler runs
+	status func(r *http.Request, code int) // called before the status is written
+	write  func([]byte)                    // called before each write to the body
 }
 
+// filtered wraps h so that each request passes through the filters that match it.
 func filtered(h http.Handler, filters []filter) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		for _, f := range filters {
@@ -158,10 +164,10 @@ func (a filteredResponse) Write(b []byte) (int, error) {
 	return a.ResponseWriter.Write(b)
 }
 
-// Unwrap lets http.ResponseController find Flush and the deadlines.
+// Unwrap gives http.ResponseController access to the underlying writer's Flush and deadline methods.
 func (a filteredResponse) Unwrap() http.ResponseWriter { return a.ResponseWriter }
 
-// request returns a request as a Transport would make it, so that a scene can change it.
+// request returns a request with the headers that a Transport would set, which a scene can then tamper with.
 func request(from, to ids.ID, method, path string, body []byte) *http.Request {
 	r, err := http.NewRequest(method, url(to)+path, bytes.NewReader(body))
 	must(err)
@@ -178,11 +184,13 @@ func withHeader(r *http.Request, name, value string) *http.Request {
 	return r
 }
 
-// ask makes a request and notes the response. If the response is a stream, it returns its body.
+// ask sends r, and records the response under the label what. If the response is a stream, it returns its body.
+// Otherwise it returns http.NoBody.
 func (w *world) ask(what string, r *http.Request) (stream io.ReadCloser) {
 	w.mu.Lock()
 	w.asked = what
 	w.mu.Unlock()
+
 	rt := &http.Transport{DialContext: w.net.Host("client").DialContext, DisableKeepAlives: true}
 	resp, err := rt.RoundTrip(r)
 	must(err)
@@ -190,6 +198,7 @@ func (w *world) ask(what string, r *http.Request) (stream io.ReadCloser) {
 		w.note("%s → %d", what, resp.StatusCode)
 		return resp.Body
 	}
+
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
 	must(err)

@@ -27,7 +27,7 @@ const (
 	toHeader         = "X-Raft-To"
 )
 
-// The reasons to refuse a request. The texts are the bodies of the responses.
+// These errors are the reasons for rejecting a request. Their text is sent as the response body.
 var (
 	errIncompatibleVersion = errors.New("incompatible version")
 	errClusterIDMismatch   = errors.New("cluster ID mismatch")
@@ -39,15 +39,15 @@ var (
 	errRemovedPeer         = errors.New("removed member")
 )
 
-// ErrMemberRemoved is sent to Transport.ErrorC when another member answers that this one was
-// removed from the cluster. This member has to stop.
+// ErrMemberRemoved is sent to Transport.ErrorC when another member responds that the local member has
+// been removed from the cluster. The local member must then stop.
 var ErrMemberRemoved = errors.New("the member has been permanently removed from the cluster")
 
-// noVersion is the version of a member without a version header, as before 2.1.
+// noVersion is the version assumed for a member that sends no version header, like etcd before 2.1.
 var noVersion = version.Version{Major: 2}
 
-// checkVersionCompatibility refuses a member whose protocol is too old for this one, or that requires a newer
-// one. A header that is not a version is refused, too.
+// checkVersionCompatibility returns an error if the headers show that the sender is too old for this
+// member or requires a newer version than this one, or if a version cannot be parsed.
 func checkVersionCompatibility(h http.Header) error {
 	server, err := versionIn(h, versionHeader)
 	if err != nil {
@@ -57,6 +57,7 @@ func checkVersionCompatibility(h http.Header) error {
 	if err != nil {
 		return err
 	}
+
 	if compareMinor(server, version.MustParse(version.MinCluster)) < 0 {
 		return fmt.Errorf("%w: the sender is version %s, but at least %s is required",
 			errIncompatibleVersion, server, version.MinCluster)
@@ -80,7 +81,8 @@ func versionIn(h http.Header, name string) (version.Version, error) {
 	return v, nil
 }
 
-// compareMinor compares major and minor versions: a patch version does not change the protocol.
+// compareMinor returns -1, 0 or 1 as a is older than, the same as, or newer than b. It ignores the patch
+// level, which never changes the protocol.
 func compareMinor(a, b version.Version) int {
 	a.Patch, b.Patch = 0, 0
 	switch {
@@ -92,7 +94,7 @@ func compareMinor(a, b version.Version) int {
 	return 0
 }
 
-// checkStreamSupport refuses a peer before version 2.1, which has no streams.
+// checkStreamSupport returns an error if the peer is older than etcd 2.1, which introduced these streams.
 func checkStreamSupport(h http.Header) error {
 	v, err := versionIn(h, versionHeader)
 	if err != nil {
@@ -115,7 +117,8 @@ func (t *Transport) setHeaders(h http.Header) {
 	}
 }
 
-// newRequest returns a request of this member for a path below a peer's URL.
+// newRequest returns a request for the given path under a peer's URL, with the headers that identify this
+// member.
 func (t *Transport) newRequest(
 	ctx context.Context, method string, peer url.URL, path string, body io.Reader,
 ) (*http.Request, error) {
@@ -128,14 +131,15 @@ func (t *Transport) newRequest(
 	return req, nil
 }
 
-// checkRequest checks method, versions and cluster ID, for all three handlers. If it returns false, the
-// request has been answered.
+// checkRequest performs the checks that all three handlers share: the method, the versions and the cluster
+// ID. If it returns false, it has already written an error response.
 func (t *Transport) checkRequest(w http.ResponseWriter, r *http.Request, method string) bool {
 	if r.Method != method {
 		w.Header().Set("Allow", method)
 		http.Error(w, "Method Not Allowed", http.StatusMethodNotAllowed)
 		return false
 	}
+
 	w.Header().Set(clusterIDHeader, t.ClusterID.String())
 	if err := checkVersionCompatibility(r.Header); err != nil {
 		t.refuse(w, r, http.StatusPreconditionFailed, errIncompatibleVersion, err)
@@ -149,7 +153,8 @@ func (t *Transport) checkRequest(w http.ResponseWriter, r *http.Request, method 
 	return true
 }
 
-// refuse responds with the text of public, and logs reason, which may say more.
+// refuse rejects a request. It sends the text of public to the client, and logs reason, which may contain
+// more detail.
 func (t *Transport) refuse(w http.ResponseWriter, r *http.Request, status int, public, reason error) {
 	t.lg.Log(r.Context(), levelOf(reason), "refused a peer", "path", r.URL.Path, "remote", r.RemoteAddr,
 		"from", truncate(r.Header.Get(fromHeader)), "status", status, "error", reason)
@@ -157,9 +162,10 @@ func (t *Transport) refuse(w http.ResponseWriter, r *http.Request, status int, p
 	http.Error(w, public.Error(), status)
 }
 
-// levelOf returns the log level for a refusal. Two are usual in a healthy cluster: a starting member
-// does not know its peers until it has applied the list of members (the other end has only the text of
-// that error), and a stopping one stops raft before its transport.
+// levelOf returns the level at which to log a failure. Two failures are normal in a healthy cluster, and so
+// are not warnings: a member that is starting does not know its peers until it has applied the membership
+// entries, and a member that is stopping shuts down raft before its transport. The first is matched by
+// its text, because that is all that the other end of the connection receives.
 func levelOf(reason error) slog.Level {
 	if strings.Contains(fmt.Sprint(reason), errPeerUnknown.Error()) || errors.Is(reason, raft.ErrStopped) {
 		return slog.LevelInfo
@@ -167,7 +173,7 @@ func levelOf(reason error) slog.Level {
 	return slog.LevelWarn
 }
 
-// truncate limits the length of foreign text in the log.
+// truncate shortens text that came from a peer, so that it cannot flood the log.
 func truncate(s string) string {
 	const maxLen = 64
 	if len(s) > maxLen {
@@ -176,20 +182,21 @@ func truncate(s string) string {
 	return s
 }
 
-// sender returns the member in the From header of a request; false if there is none.
+// sender returns the member ID in a request's X-Server-From header, or false if it is missing or invalid.
 func sender(h http.Header) (ids.ID, bool) {
 	id, err := ids.Parse(h.Get(fromHeader))
 	return id, err == nil && id != 0
 }
 
-// allowMessage calls checkMessage, and answers the request if the message is refused. Then it returns false.
+// allowMessage reports whether m passes checkMessage. If it does not, allowMessage writes the error
+// response.
 func (t *Transport) allowMessage(w http.ResponseWriter, r *http.Request, m *pb.Message) bool {
 	err := t.checkMessage(m)
 	switch {
 	case err == nil:
 		return true
 	case errors.Is(err, errRemovedSender):
-		// This answer makes the sender stop permanently.
+		// This response makes the sender shut down permanently.
 		body, _ := json.Marshal(map[string]string{"message": errRemovedSender.Error()})
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(http.StatusForbidden)
@@ -203,17 +210,20 @@ func (t *Transport) allowMessage(w http.ResponseWriter, r *http.Request, m *pb.M
 	return false
 }
 
-// processPosted passes a message to raft. If it returns false, the request has been answered.
+// processPosted checks a message from a POST request and passes it to raft. If it returns false, it has
+// already written an error response. If raft rejects the message, it responds with the text in failed and
+// aborts the handler.
 func (t *Transport) processPosted(w http.ResponseWriter, r *http.Request, m pb.Message, failed string) bool {
 	if !t.allowMessage(w, r, &m) {
 		return false
 	}
+
 	if err := t.process(context.WithValue(r.Context(), postedKey{}, true), m); err != nil {
 		t.lg.Log(r.Context(), levelOf(err), "raft rejected a message",
 			"from", ids.ID(m.From), "type", m.Type, "error", err)
 		http.Error(w, failed, http.StatusInternalServerError)
 		_ = http.NewResponseController(w).Flush()
-		// As in etcd, the connection is closed, so that other requests do not wait on it.
+		// Close the connection, as etcd does, so that other requests do not queue up on it.
 		panic(http.ErrAbortHandler)
 	}
 	return true
@@ -221,12 +231,12 @@ func (t *Transport) processPosted(w http.ResponseWriter, r *http.Request, m pb.M
 
 type postedKey struct{}
 
-// IsPosted reports whether the message of a Raft.Process call with ctx was sent in a POST request.
-// Without TLS any program that reaches the port can do that. All other messages come over streams
-// that this member has opened at a peer's URL.
+// IsPosted reports whether ctx, as passed to Raft.Process, belongs to a message that was posted to /raft.
+// Such a message deserves less trust, because without TLS any program that can reach the port can post
+// one. Messages on a stream, by contrast, come from a peer URL that this member dialed itself.
 func IsPosted(ctx context.Context) bool { return ctx.Value(postedKey{}) != nil }
 
-// addRemoteFromRequest remembers the address of an unknown sender, because raft may have to answer it.
+// addRemoteFromRequest remembers the address of an unknown sender, because raft may need to respond to it.
 func (t *Transport) addRemoteFromRequest(r *http.Request) {
 	from, ok := sender(r.Header)
 	urls := r.Header.Get(peerURLsHeader)
@@ -235,14 +245,14 @@ func (t *Transport) addRemoteFromRequest(r *http.Request) {
 	}
 }
 
-// Why a message is not passed to raft.
+// These errors are the reasons for not passing a message to raft.
 var (
 	errOtherMember   = errors.New("cannot process message to another member")
 	errRemovedSender = errors.New("cannot process message from removed member")
 )
 
-// checkMessage returns an error if a message must not be passed to raft. A message for another member
-// means that a URL is wrong (etcd checks this since 3.4.32).
+// checkMessage returns an error if m must not be passed to raft. A message addressed to another member
+// indicates a misconfigured URL. (etcd has checked for that since 3.4.32.)
 func (t *Transport) checkMessage(m *pb.Message) error {
 	switch {
 	case m.To != uint64(t.ID):

@@ -8,40 +8,41 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// encoder writes messages to a stream. They are sent after flush.
+// An encoder writes messages to a stream. It may buffer them until flush is called.
 type encoder interface {
 	encode(m *pb.Message) error
 	flush() error
 }
 
-// decoder reads messages. It returns io.EOF only between two messages.
+// A decoder reads messages from a stream. It returns io.EOF only if the stream ends between messages.
 type decoder interface {
 	decode() (pb.Message, error)
 }
 
 const (
-	// MaxMessageBytes is the size limit of a message from a peer, as in etcd.
+	// MaxMessageBytes is the size of the largest message accepted from a peer. It is the same as in etcd.
 	MaxMessageBytes = 512 << 20
 
-	frameBytes    = 256 << 10 // collected before a write
-	keptBytes     = 1 << 20   // a larger buffer is released
-	firstReadSize = 1 << 20   // memory that is allocated before any byte has arrived
+	frameBytes    = 256 << 10 // how much an encoder buffers before it writes
+	keptBytes     = 1 << 20   // the largest buffer that an encoder holds on to after a flush
+	firstReadSize = 1 << 20   // the most memory allocated for a message before its bytes arrive
 )
 
-// linkHeartbeat keeps a stream open. It is not a heartbeat of raft: it has no sender.
+// linkHeartbeat is sent periodically to keep an idle stream from timing out. It never reaches raft, and
+// differs from raft's own heartbeats in having no sender or recipient.
 var linkHeartbeat = pb.Message{Type: pb.MsgHeartbeat}
 
 func isLinkHeartbeatMessage(m *pb.Message) bool {
 	return m.Type == pb.MsgHeartbeat && m.From == 0 && m.To == 0
 }
 
-// frames collects encoded bytes, so that many small messages are one write.
+// frames buffers encoded messages, so that many small ones can go out in a single write.
 type frames struct {
 	w   io.Writer
 	buf []byte
 }
 
-// spill writes the collected bytes if there are at least frameBytes.
+// spill flushes the buffer if it holds at least frameBytes.
 func (f *frames) spill() error {
 	if len(f.buf) < frameBytes {
 		return nil
@@ -70,12 +71,13 @@ func readUint64(r io.Reader, scratch *[8]byte) (uint64, error) {
 	return binary.BigEndian.Uint64(scratch[:]), nil
 }
 
-// readBytes reads n bytes. After a first part, memory is allocated only as bytes arrive: a sender
-// cannot use much memory by sending only a length.
+// readBytes reads exactly n bytes. It grows its buffer as the bytes arrive, so that a sender cannot tie
+// up a lot of memory merely by announcing a large size.
 func readBytes(r io.Reader, n uint64) ([]byte, error) {
 	if n > MaxMessageBytes {
 		return nil, fmt.Errorf("rafthttp: message of %d bytes, at most %d are allowed", n, MaxMessageBytes)
 	}
+
 	b := make([]byte, min(n, firstReadSize))
 	for got := 0; ; {
 		k, err := io.ReadFull(r, b[got:])
@@ -86,13 +88,14 @@ func readBytes(r io.Reader, n uint64) ([]byte, error) {
 		if uint64(got) == n {
 			return b, nil
 		}
+
 		grown := make([]byte, min(n, uint64(2*len(b))))
 		copy(grown, b)
 		b = grown
 	}
 }
 
-// unexpected is for an end within a message.
+// unexpected converts io.EOF to io.ErrUnexpectedEOF, for use in the middle of a message.
 func unexpected(err error) error {
 	if err == io.EOF {
 		return io.ErrUnexpectedEOF
@@ -100,11 +103,10 @@ func unexpected(err error) error {
 	return err
 }
 
-// The message stream, and the beginning of a snapshot's body:
+// A messageEncoder writes the format of the message stream, which is also used for the message at the
+// start of a snapshot request:
 //
 //	repeat { uint64 length, big-endian; raftpb.Message }
-
-// messageEncoder writes any message.
 type messageEncoder struct{ frames }
 
 func newMessageEncoder(w io.Writer) *messageEncoder { return &messageEncoder{frames{w: w}} }
@@ -115,7 +117,7 @@ func (e *messageEncoder) encode(m *pb.Message) error {
 	return e.spill()
 }
 
-// messageDecoder reads any message.
+// A messageDecoder reads the format that messageEncoder writes.
 type messageDecoder struct {
 	r       io.Reader
 	scratch [8]byte
@@ -131,7 +133,8 @@ func (d *messageDecoder) decode() (m pb.Message, err error) {
 	return readMessage(d.r, n)
 }
 
-// readMessage reads a message of n bytes. The message keeps the buffer.
+// readMessage reads and decodes a message that is n bytes long. It allocates a new buffer each time,
+// because the message's byte slices point into it.
 func readMessage(r io.Reader, n uint64) (m pb.Message, err error) {
 	b, err := readBytes(r, n)
 	if err != nil {

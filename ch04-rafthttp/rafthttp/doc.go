@@ -1,7 +1,7 @@
-// Package rafthttp sends raft's messages between the members of a cluster over HTTP. The bytes are
-// the same as in etcd 3.4, so a cluster may have members of both (book §4.2, §4.3).
+// Package rafthttp carries raft messages between the members of a cluster over HTTP (book §4.2, §4.3).
+// It uses the same wire protocol as etcd 3.4, so a cluster can mix members of both kinds.
 //
-// # Which message takes which channel
+// # Streams, the pipeline and snapshots
 //
 //	                         ┌───────────────────── Transport ──────────────────────┐
 //	raft ──Send(messages)──▶ │  one peer for each other member                      │
@@ -14,20 +14,25 @@
 //	raft ◀───────Process──── │  recvc, propc ◀── streamReaders; the handlers call   │
 //	                         └──────────────────────────────────────────────────────┘
 //
-// There are three ways to send a message. A stream is one connection that stays open, so a message
-// needs no HTTP request of its own; most messages use streams. MsgApp has a stream of its own,
-// because large entries must not delay heartbeats, and because consecutive appends have a shorter
-// form there (msgappv2). The pipeline sends each message in an HTTP request; it works before the
-// streams are open and when they are broken. A snapshot has a whole database: sending it may take
-// minutes, it must not be in memory as a whole, and it must not delay other messages.
+// There are three ways to send a message, which this package calls channels.
 //
-// # The receiver opens a stream
+// Most messages travel on a stream, a long-lived connection that avoids the cost of one HTTP request
+// per message. MsgApp has a stream to itself, so that large entries cannot delay heartbeats, and so
+// that consecutive appends can use a more compact encoding, called msgappv2.
 //
-// The receiver opens the connection, the sender writes into it: the receiver requests GET
-// /raft/stream/msgapp/ID with its own ID, and the sender answers 200 with a body that does not end.
-// So the receiver notices a broken stream itself and opens a new one, and no member has to connect
-// again and again to one that was removed. Two members have four streams: two types in each
-// direction.
+// The pipeline sends each message in a separate HTTP request. It is the fallback while the streams
+// are not open yet or are broken.
+//
+// A snapshot gets a request of its own, because it includes an entire database. Sending it can take
+// minutes, so it must neither be held in memory nor delay other messages.
+//
+// # The receiver opens the stream
+//
+// A stream is opened by the member that wants to receive messages. It requests GET
+// /raft/stream/msgapp/ID with its own ID, and the sender replies with status 200 and a body that never
+// ends. This way the receiver, which notices when a stream goes quiet, is also the one to reopen it,
+// and no sender has to keep dialing a member that has been removed. There are four streams between
+// any two members: one of each type in each direction.
 //
 //	streamReader (B)                            streamHandler (A)
 //	  GET /raft/stream/msgapp/B  ───────────▶   checks; B's peer.attachOutgoingConn
@@ -35,29 +40,30 @@
 //
 // # What is reported to raft
 //
-// Send never waits and returns no error. ReportUnreachable reports a message that was not
-// delivered, so that raft stops sending without waiting for responses. ReportSnapshot reports the
-// outcome of every snapshot exactly once. A message may be lost, and messages on different channels
-// may arrive in another order; none is delivered twice. Raft works with all this.
+// Send never blocks and returns no error. Instead, the transport calls ReportUnreachable when it
+// cannot deliver a message, so that raft stops streaming entries to that member, and it calls
+// ReportSnapshot exactly once for each snapshot. Messages may be lost, and messages on different
+// channels may be reordered, but none is delivered twice. Raft tolerates all of this.
 //
 // # Limits
 //
-// The other side may be slow or hostile. Each queue has a limit of messages and bytes; further
-// messages are dropped. Memory for a message is allocated only as its bytes arrive. Every read and
-// write has a time limit (ConnReadTimeout, ConnWriteTimeout; Listener wraps a listener for that).
-// Only a few unknown senders are remembered. A message for another member, or from a removed one,
-// is refused.
+// The other end of a connection may be slow or hostile. Every queue therefore has a limit on both
+// messages and bytes, and drops whatever exceeds it. Memory for an incoming message is allocated only
+// as its bytes arrive. Every read and write has a timeout (see [Listener]). The transport remembers
+// only a few unknown senders, and rejects messages that are addressed to another member or come from
+// a removed one.
 //
 // # Where to start reading
 //
 //	transport.go                         the interfaces, and the Transport
-//	peer.go                              the channel of a message; remotes; the URLs of a peer
-//	pipeline.go                          a request for each message
-//	stream.go, codec.go                  the two types of streams, and the bytes of a message
-//	msgappv2_codec.go                    the short form of consecutive appends
+//	peer.go                              choosing a channel for each message
+//	pipeline.go                          sending one request per message
+//	stream.go, codec.go                  the two types of stream, and how messages are framed
+//	msgappv2_codec.go                    the compact encoding of consecutive appends
 //	stream_writer.go, stream_reader.go   the two ends of a stream
-//	snapshot_sender.go                   a snapshot with its database
-//	handler.go, check.go                 the three HTTP handlers, and what they refuse
+//	snapshot_sender.go                   sending a snapshot with its database
+//	handler.go, check.go                 the three HTTP handlers, and the requests that they reject
 //
-// The rest may be skipped: mailbox.go (the queues), limit_readers.go, probing.go and metrics.go.
+// The remaining files can be skipped: mailbox.go (the queues), limit_readers.go, probing.go and
+// metrics.go.
 package rafthttp

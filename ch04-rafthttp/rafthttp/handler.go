@@ -22,12 +22,13 @@ import (
 
 const (
 	headerTimeout  = ConnReadTimeout
-	requestTimeout = 5 * time.Minute // to read a request; it is extended for a snapshot that makes progress
+	requestTimeout = 5 * time.Minute // for reading a request; extended while a snapshot is making progress
 	headerBytes    = 64 << 10
 )
 
-// Server returns an HTTP server for a member's peer URLs, with time limits against hostile clients
-// and broken networks. h is the Transport's handler, alone or with others.
+// Server returns an HTTP server for a member's peer URLs, with timeouts that protect it from hostile
+// clients and broken networks. The handler h should include the Transport's Handler. If lg is nil,
+// slog.Default is used.
 func Server(lg *slog.Logger, h http.Handler) *http.Server {
 	if lg == nil {
 		lg = slog.Default()
@@ -36,23 +37,24 @@ func Server(lg *slog.Logger, h http.Handler) *http.Server {
 		Handler:           h,
 		ReadHeaderTimeout: headerTimeout,
 		ReadTimeout:       requestTimeout,
-		IdleTimeout:       requestTimeout, // the listener's limit is shorter
+		IdleTimeout:       requestTimeout, // in practice, Listener's shorter read timeout applies first
 		MaxHeaderBytes:    headerBytes,
 		ErrorLog:          slog.NewLogLogger(lg.Handler(), slog.LevelDebug),
 	}
 }
 
-// Listener sets the time limits of peer connections for each read and write.
+// Listener wraps l so that every read and write on its connections is subject to ConnReadTimeout and
+// ConnWriteTimeout.
 func Listener(l net.Listener) net.Listener {
 	return transport.TimeoutListener(l, ConnReadTimeout, ConnWriteTimeout)
 }
 
-// pipelineHandler handles POST /raft: one message in each request. The response 204 means that raft
-// has received the message, not that it had an effect.
+// pipelineHandler handles POST /raft, whose body is a single message. Status 204 means only that raft
+// has received the message, not that it has acted on it.
 type pipelineHandler struct {
 	tr       *Transport
-	held     *atomic.Int64 // bytes of all bodies that are being read
-	maxBytes int64         // limit of held, and of one body
+	held     *atomic.Int64 // the total size so far of all the bodies that are being read
+	maxBytes int64         // the limit on held, and therefore also on any single body
 }
 
 var (
@@ -67,6 +69,7 @@ func (h *pipelineHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	h.tr.addRemoteFromRequest(r)
+
 	b, err := h.read(r)
 	if err != nil {
 		h.tr.countFailed(r)
@@ -79,13 +82,15 @@ func (h *pipelineHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.tr.refuse(w, r, http.StatusBadRequest, errUnmarshalMessage, err)
 		return
 	}
+
 	h.tr.countReceived(r, len(b))
 	if h.tr.processPosted(w, r, m, errProcessingMessage.Error()) {
 		w.WriteHeader(http.StatusNoContent)
 	}
 }
 
-// read reads a body. Memory is allocated as bytes arrive, whatever the length in the header.
+// read returns the request's body. It does not trust a large Content-Length, and allocates memory only
+// as the bytes arrive.
 func (h *pipelineHandler) read(r *http.Request) ([]byte, error) {
 	body := &budgetReader{r: r.Body, budget: h.held, maxBytes: h.maxBytes}
 	defer body.release()
@@ -95,8 +100,8 @@ func (h *pipelineHandler) read(r *http.Request) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// streamHandler handles GET /raft/stream/TYPE/ID, where ID is the member that sends the request.
-// The response is the stream to that member; the handler returns when the stream is closed.
+// streamHandler handles GET /raft/stream/TYPE/ID, where ID identifies the member making the request. The
+// response body is the stream to that member, so the handler does not return until the stream is closed.
 type streamHandler struct {
 	tr *Transport
 }
@@ -104,7 +109,8 @@ type streamHandler struct {
 // ServeHTTP checks the request, and passes the connection to the peer's writer.
 func (h *streamHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodGet {
-		w.Header().Set(versionHeader, version.Compatible) // BEFORE any response: a dialer gives up without it
+		// Set the version even on error responses, because a dialer gives up without it.
+		w.Header().Set(versionHeader, version.Compatible)
 	}
 	if !h.tr.checkRequest(w, r, http.MethodGet) {
 		return
@@ -113,22 +119,29 @@ func (h *streamHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !ok {
 		return
 	}
+
 	w.WriteHeader(http.StatusOK)
 	control := http.NewResponseController(w)
 	if err := control.Flush(); err != nil {
 		h.tr.lg.Warn("cannot open a stream", "peer", p.id, "stream", typ, "error", err)
 		return
 	}
+
 	closed := newCloser()
 	p.attachOutgoingConn(&outgoingConn{
-		t: typ, Writer: w, flusher: control, Closer: closed,
-		// Not at once: the end of the response is still to be written. Without it TLS reports a damaged record.
+		t:       typ,
+		Writer:  w,
+		flusher: control,
+		Closer:  closed,
+		// Leave a moment for the end of the response to be written. If it were cut off, the peer's
+		// TLS layer would report a corrupt record.
 		interrupt: func() { _ = control.SetWriteDeadline(time.Now().Add(100 * time.Millisecond)) },
 	})
 	<-closed.c
 }
 
-// identify returns the type and the peer of the requested stream, or answers with an error.
+// identify returns the type of the requested stream and the peer that is asking for it. If it returns
+// false, it has already written an error response.
 func (h *streamHandler) identify(w http.ResponseWriter, r *http.Request) (typ streamType, p *peer, ok bool) {
 	switch path.Dir(r.URL.Path) {
 	case streamTypeMsgAppV2.endpoint():
@@ -139,6 +152,7 @@ func (h *streamHandler) identify(w http.ResponseWriter, r *http.Request) (typ st
 		h.tr.refuse(w, r, http.StatusNotFound, errInvalidPath, fmt.Errorf("%w %.64q", errInvalidPath, r.URL.Path))
 		return typ, nil, false
 	}
+
 	from, err := ids.Parse(path.Base(r.URL.Path))
 	if err != nil {
 		h.tr.refuse(w, r, http.StatusNotFound, errInvalidFrom, errors.New(truncate(err.Error())))
@@ -148,6 +162,7 @@ func (h *streamHandler) identify(w http.ResponseWriter, r *http.Request) (typ st
 		h.tr.refuse(w, r, http.StatusGone, errRemovedPeer, fmt.Errorf("%w %s", errRemovedPeer, from))
 		return typ, nil, false
 	}
+
 	p = h.tr.peer(from)
 	if p == nil {
 		h.tr.addRemoteFromRequest(r) // it may be a new member that this one does not know yet
@@ -162,7 +177,7 @@ func (h *streamHandler) identify(w http.ResponseWriter, r *http.Request) (typ st
 	return typ, p, true
 }
 
-// closeNotifier closes its channel.
+// A closeNotifier is an io.Closer that signals Close by closing a channel.
 type closeNotifier struct {
 	once sync.Once
 	c    chan struct{}
@@ -175,17 +190,20 @@ func (c *closeNotifier) Close() error {
 	return nil
 }
 
-// snapshotHandler handles POST /raft/snapshot: the body has a message with its length, then the
-// database.
+// snapshotHandler handles POST /raft/snapshot. The body consists of a length-prefixed message followed
+// by the database.
 //
-//  1. The database is durable BEFORE raft gets the message, because the server loads it then.
-//  2. At most one snapshot of a sender is received at a time, and at most maxReceiving in all, so
-//     that they do not fill the disk. Others get an error and are sent again.
+// Invariants:
+//
+//  1. The database is on disk before raft receives the message, because the server loads it as soon as
+//     raft accepts the snapshot.
+//  2. At most one snapshot per sender, and at most maxReceiving in total, are received at a time, so
+//     that they cannot fill the disk. Any others are rejected, and their senders retry later.
 type snapshotHandler struct {
 	tr *Transport
 
 	mu        sync.Mutex
-	receiving map[string]bool // by sender
+	receiving map[string]bool // the senders whose snapshots are being received
 }
 
 const maxReceiving = 4
@@ -194,7 +212,8 @@ func newSnapshotHandler(t *Transport) *snapshotHandler {
 	return &snapshotHandler{tr: t, receiving: map[string]bool{}}
 }
 
-// begin reports whether a snapshot from this sender may be received now.
+// begin reserves a slot for a snapshot from the given sender, and reports whether one was available. If
+// so, the caller must release it by calling end.
 func (h *snapshotHandler) begin(from string) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -224,6 +243,7 @@ func (h *snapshotHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	h.tr.addRemoteFromRequest(r)
+
 	from := h.tr.fromLabel(r)
 	if !h.begin(from) {
 		h.tr.refuse(w, r, http.StatusServiceUnavailable, errSnapshotBusy, errSnapshotBusy)
@@ -243,7 +263,8 @@ func (h *snapshotHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	snapshotReceiveSeconds.WithLabelValues(from).Observe(time.Since(start).Seconds())
 }
 
-// receive reports whether raft has the snapshot; if not, the request has been answered.
+// receive saves the snapshot's database and passes its message to raft. If it returns false, it has
+// already written an error response.
 func (h *snapshotHandler) receive(w http.ResponseWriter, r *http.Request, from string) bool {
 	body := &minRateReader{r: r.Body, control: http.NewResponseController(w)}
 	m, err := newMessageDecoder(body).decode()
@@ -257,9 +278,11 @@ func (h *snapshotHandler) receive(w http.ResponseWriter, r *http.Request, from s
 		h.tr.refuse(w, r, http.StatusBadRequest, errWrongType, fmt.Errorf("%w: %s", errWrongType, m.Type))
 		return false
 	}
-	if !h.tr.allowMessage(w, r, &m) { // BEFORE the database: it may be long
+	// Check the message first, to avoid downloading a large database only to reject it.
+	if !h.tr.allowMessage(w, r, &m) {
 		return false
 	}
+
 	index := m.Snapshot.Metadata.Index
 	h.tr.lg.Info("receiving a snapshot", "from", ids.ID(m.From), "index", index)
 	n, err := h.save(body, index)
@@ -271,8 +294,9 @@ func (h *snapshotHandler) receive(w http.ResponseWriter, r *http.Request, from s
 	}
 	receivedBytes.WithLabelValues(from).Add(float64(n + int64(m.Size())))
 	h.tr.lg.Info("received a snapshot", "from", ids.ID(m.From), "index", index, "bytes", n)
-	// Not r.Context(): net/http cancels it after ConnReadTimeout without a read, as if the sender
-	// had disconnected. But nothing is read while the database is synced.
+
+	// The request's context may already be canceled. Nothing is read while the database is being
+	// synced, and after ConnReadTimeout net/http treats that as if the sender had disconnected.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), snapshotResponseTimeout)
 	defer cancel()
 	if err := h.tr.process(ctx, m); err != nil {

@@ -10,16 +10,16 @@ import (
 	"time"
 )
 
-// These readers defend a member against a peer that sends too much, sends too slowly, or stops
-// reading. The way of a message can be understood without them.
+// The readers in this file protect a member from a peer that sends too much, sends too slowly, or stops
+// reading. You do not need them to understand how messages are delivered.
 
-// budgetReader reads at most maxBytes bytes, and all readers with the same budget together read no
-// more.
+// A budgetReader fails once it and the other readers that share its budget have together read more than
+// maxBytes. Calling release returns its bytes to the budget.
 type budgetReader struct {
 	r        io.Reader
-	budget   *atomic.Int64
+	budget   *atomic.Int64 // the bytes held by all readers
 	maxBytes int64
-	held     int64
+	held     int64 // the bytes held by this reader
 }
 
 var (
@@ -45,18 +45,18 @@ func (b *budgetReader) Read(p []byte) (int, error) {
 func (b *budgetReader) release() { b.budget.Add(-b.held) }
 
 const (
-	// The minimum rate of a sender: minRateBytes in each minRatePeriod.
+	// A snapshot's sender must deliver at least minRateBytes in every minRatePeriod.
 	minRateBytes  = 64 << 10
 	minRatePeriod = 30 * time.Second
 )
 
-// minRateReader reads a body of any length, as long as it arrives at the minimum rate: then the
-// server's deadline for the request is extended.
+// A minRateReader reads a request body that may take arbitrarily long to arrive. It keeps extending the
+// server's read deadline as long as the sender maintains a minimum rate, and fails otherwise.
 type minRateReader struct {
 	r       io.Reader
 	control *http.ResponseController
 	since   time.Time // when the current period began
-	got     int       // bytes in this period
+	got     int       // the bytes read in the current period
 }
 
 func (s *minRateReader) Read(b []byte) (int, error) {
@@ -65,19 +65,19 @@ func (s *minRateReader) Read(b []byte) (int, error) {
 			return 0, fmt.Errorf("rafthttp: the sender sent only %d bytes in %v", s.got, now.Sub(s.since))
 		}
 		s.since, s.got = now, 0
-		_ = s.control.SetReadDeadline(now.Add(2 * minRatePeriod)) // an error means that there is no deadline
+		_ = s.control.SetReadDeadline(now.Add(2 * minRatePeriod)) // if unsupported, there is none to extend
 	}
 	n, err := s.r.Read(b)
 	s.got += n
 	return n, err
 }
 
-// watchedReader detects that it is no longer read.
+// A watchedReader wraps a request body so that watch can tell whether it is still being read.
 type watchedReader struct {
 	r        io.Reader
-	read     atomic.Int64 // bytes
-	ended    atomic.Bool
-	progress chan struct{} // has a token after each Read
+	read     atomic.Int64  // the number of bytes read so far
+	ended    atomic.Bool   // whether r has reached EOF
+	progress chan struct{} // receives a token after each Read
 }
 
 func (w *watchedReader) Read(b []byte) (int, error) {
@@ -93,13 +93,15 @@ func (w *watchedReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// watch calls cancel when the receiver stops reading, or does not answer after the last byte.
+// watch calls cancel if the receiver stops reading, or takes too long to respond after the last byte. It
+// returns once it has done so, or when ctx is done.
 func (w *watchedReader) watch(ctx context.Context, cancel context.CancelCauseFunc) {
 	for {
 		limit := snapshotStall
 		if w.ended.Load() {
 			limit = snapshotResponseTimeout
 		}
+
 		timer := time.NewTimer(limit)
 		select {
 		case <-w.progress:

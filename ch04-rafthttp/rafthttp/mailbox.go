@@ -9,57 +9,64 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// maxQueuedBytes limits the bytes in one mailbox: as many as raft has in flight to one member at
-// most (512 appends of 512 KiB).
+// maxQueuedBytes limits the total size of the messages in one mailbox. It matches the most that the
+// server lets raft have in flight to one member, which is 512 appends of 512 KiB.
 const maxQueuedBytes = 256 << 20
 
-// mailbox is a queue of messages with a limit of messages and of bytes. A message that is larger
-// than the limit is accepted if the queue is empty. Unlike a channel of that length, an empty
-// mailbox needs no memory: a peer has several, and most are usually empty.
+// A mailbox is a queue that limits both the number of messages and their total size. An empty mailbox
+// accepts a message of any size. Unlike a buffered channel, a mailbox allocates memory only when it is
+// used, which matters because each peer has several and most of them are usually empty.
 //
-//  1. While there is a message, ready has a token, or a goroutine has received the token and not
-//     called next yet.
-//  2. queue[:head] has no messages.
+// Invariants:
+//
+//  1. Whenever the queue holds a message, either ready holds a token, or a goroutine has taken the
+//     token and is about to call next.
+//  2. The elements of queue[:head] are zero, so they keep no data alive.
 type mailbox struct {
 	maxMessages int
 	maxBytes    int64
-	ready       chan struct{} // has a token when there may be a message
+	ready       chan struct{} // holds a token when there may be a message
 
 	mu    sync.Mutex
 	queue []pb.Message
-	head  int   // of queue: the oldest message
-	bytes int64 // of the messages, by weight
+	head  int   // the position of the oldest message in queue
+	bytes int64 // the total weight of the queued messages
 }
 
 func newMailbox(messages int) *mailbox {
 	return &mailbox{maxMessages: messages, maxBytes: maxQueuedBytes, ready: make(chan struct{}, 1)}
 }
 
-// put never waits. It returns false if the mailbox is full.
+// put adds m to the queue without blocking. It returns false if the mailbox is full.
 func (b *mailbox) put(m pb.Message) bool {
 	w := weight(&m)
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	waiting := len(b.queue) - b.head
 	if waiting >= b.maxMessages || waiting > 0 && b.bytes+w > b.maxBytes {
 		return false
 	}
-	if len(b.queue) == cap(b.queue) && b.head > len(b.queue)/2 { // rather than grow
+
+	if len(b.queue) == cap(b.queue) && b.head > len(b.queue)/2 {
+		// Most of the array is unused, so move the messages to the front instead of growing it.
 		n := copy(b.queue, b.queue[b.head:])
 		clear(b.queue[n:])
 		b.queue, b.head = b.queue[:n], 0
 	}
+
 	b.queue = append(b.queue, m)
 	b.bytes += w
 	b.wake()
 	return true
 }
 
-// next removes the oldest message, if there is one. It MUST be called after a receive from ready,
-// and may also be called without one.
+// next moves the oldest message into m, or returns false if the mailbox is empty. A goroutine that
+// receives from ready must call next afterward, or the remaining messages could be left unnoticed.
 func (b *mailbox) next(m *pb.Message) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+
 	if b.head == len(b.queue) {
 		return false
 	}
@@ -71,6 +78,7 @@ func (b *mailbox) next(m *pb.Message) bool {
 		b.wake()
 		return true
 	}
+
 	b.queue, b.head = b.queue[:0], 0
 	if cap(b.queue) > keptMessages {
 		b.queue = nil
@@ -78,7 +86,7 @@ func (b *mailbox) next(m *pb.Message) bool {
 	return true
 }
 
-// waiting returns how many messages there are.
+// waiting returns the number of queued messages.
 func (b *mailbox) waiting() int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -93,9 +101,9 @@ func (b *mailbox) wake() {
 }
 
 const (
-	keptMessages  = 1024 // the array of an empty queue is released if it is larger
-	messageWeight = 256  // approximate size of the struct
-	entryWeight   = 64
+	keptMessages  = 1024 // the largest capacity that an empty queue holds on to
+	messageWeight = 256  // the approximate size of a pb.Message, without its data
+	entryWeight   = 64   // the approximate size of a pb.Entry, without its data
 )
 
 // weight returns the approximate size of a message in memory.
@@ -107,8 +115,8 @@ func weight(m *pb.Message) int64 {
 	return int64(n)
 }
 
-// dropLog logs messages that are dropped because a queue is full. While a peer does not answer
-// there may be thousands in a second, so it logs only the first and the end.
+// A dropLog logs that messages are being dropped because a queue is full. An unresponsive peer can cause
+// thousands of drops per second, so it logs only when the dropping starts and when it ends.
 type dropLog struct {
 	lg       *slog.Logger
 	receiver string // who is too slow, such as "the peer" or "raft"
@@ -122,7 +130,8 @@ func (d *dropLog) dropped(m *pb.Message) {
 	}
 }
 
-// delivered is called for each delivered message. It costs nothing unless messages were dropped.
+// delivered records that a message was queued successfully. It is cheap unless messages have been
+// dropped recently.
 func (d *dropLog) delivered() {
 	if count, lasted, over := d.incident.Ended(); over {
 		d.lg.Info("no longer dropping messages: "+d.receiver+" has caught up",

@@ -8,8 +8,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 )
 
-// Names, labels and buckets are those of etcd, so that its dashboards work. Only refused is new: it
-// counts messages that etcd 3.4.23 accepts.
+// These metrics have the same names, labels and buckets as etcd's, so that its dashboards work. The
+// exception is refused, which etcd 3.4.23 does not have.
 var (
 	activePeers = gauge("active_peers", "Whether a peer is active: 1 or 0.", "Local", "Remote")
 	knownPeers  = gauge("known_peers",
@@ -21,14 +21,16 @@ var (
 	receivedFailures  = counter("peer_received_failures_total", "Messages from a peer that could not be read.", "From")
 	roundTrip         = histogram("peer_round_trip_time_seconds", "Round-trip time of a probe.", 0.0001, 16, "To")
 
-	snapshotSendSuccess    = counter("snapshot_send_success", "Snapshots sent.", "To")
-	snapshotSendFailures   = counter("snapshot_send_failures", "Snapshots that could not be sent.", "To")
-	snapshotSendInflights  = gauge("snapshot_send_inflights_total", "Snapshots being sent.", "To")
-	snapshotSendSeconds    = histogram("snapshot_send_total_duration_seconds", "Time to send a snapshot.", 0.1, 10, "To")
+	snapshotSendSuccess   = counter("snapshot_send_success", "Snapshots sent.", "To")
+	snapshotSendFailures  = counter("snapshot_send_failures", "Snapshots that could not be sent.", "To")
+	snapshotSendInflights = gauge("snapshot_send_inflights_total", "Snapshots being sent.", "To")
+	snapshotSendSeconds   = histogram("snapshot_send_total_duration_seconds",
+		"Time to send a snapshot.", 0.1, 10, "To")
 	snapshotRecvSuccess    = counter("snapshot_receive_success", "Snapshots received.", "From")
 	snapshotRecvFailures   = counter("snapshot_receive_failures", "Snapshots that could not be received.", "From")
 	snapshotRecvInflights  = gauge("snapshot_receive_inflights_total", "Snapshots being received.", "From")
-	snapshotReceiveSeconds = histogram("snapshot_receive_total_duration_seconds", "Time to receive a snapshot.", 0.1, 10, "From")
+	snapshotReceiveSeconds = histogram("snapshot_receive_total_duration_seconds",
+		"Time to receive a snapshot.", 0.1, 10, "From")
 
 	refused = promauto.NewCounterVec(prometheus.CounterOpts{
 		Namespace: "insideetcd", Subsystem: "network", Name: "refused_messages_total",
@@ -53,8 +55,8 @@ func histogram(name, help string, first float64, buckets int, labels ...string) 
 	}, labels)
 }
 
-// fromLabel returns the sender for metrics. Only IDs of peers are used, because an unknown sender
-// may send any ID.
+// fromLabel returns the metric label for the sender of r. All senders that are not peers share one label,
+// because otherwise they could create any number of time series by making up IDs.
 func (t *Transport) fromLabel(r *http.Request) string {
 	from, ok := sender(r.Header)
 	if ok && t.peer(from) != nil {

@@ -7,8 +7,10 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// The msgapp stream, format msgappv2. A leader usually sends appends that each begin where the last
-// one ended, in the same term. Both ends remember this position, so such a message needs only its
+// These are the frame types of msgappv2, the format of the msgapp stream.
+//
+// Most of a leader's appends begin where the previous one ended, in the same term. Both ends of the
+// stream remember that position, so such an append can be sent in a short form that contains only its
 // entries and the commit index:
 //
 //	repeat { uint8 type; payload }
@@ -16,26 +18,25 @@ import (
 //	     1  next append      uint64 n; n × { uint64 size; raftpb.Entry }; uint64 commit
 //	     2  any MsgApp       uint64 size; raftpb.Message
 //
-// Worked example, after a connection is made (both remember term 0, index 0), of a leader of term 3
-// whose last index is 10:
+// For example, suppose that the leader of term 3 has a new connection, on which both ends start out at
+// term 0, index 0. The position after each message is shown as (term, index):
 //
-//	append (10, term 2) + 11, 12    type 2: 10 is not 0. Now (3, 12)
-//	append (12, term 3) + 13        type 1: it continues. Now (3, 13)
-//	append (13, term 3) + nothing   type 1: n = 0; the commit index moves. Still (3, 13)
-//	append (11, term 3) + 12, 13    type 2: the leader has gone back
+//	append 11, 12 after (2, 10)     type 2, because it does not follow (0, 0)     (3, 12)
+//	append 13 after (3, 12)         type 1                                        (3, 13)
+//	append nothing after (3, 13)    type 1 with n = 0, to send the commit index   (3, 13)
+//	append 12, 13 after (3, 11)     type 2, because the leader has gone back      (3, 13)
 const (
 	msgTypeLinkHeartbeat uint8 = 0
 	msgTypeAppEntries    uint8 = 1
 	msgTypeApp           uint8 = 2
 )
 
-// streamPosition is the position where the last append ended.
-//
-//	Both ends of a stream have the same streamPosition after the same message.
+// streamPosition is the position at which the previous append ended. The encoder and the decoder each
+// keep one, and must update it identically for every message.
 type streamPosition struct{ term, index uint64 }
 
-// continues reports whether m begins where the last append ended: then the other end knows its
-// Term, LogTerm and Index.
+// continues reports whether m begins where the previous append ended, in the same term. If so, the
+// decoder can infer its Term, LogTerm and Index.
 func (s streamPosition) continues(m *pb.Message) bool {
 	return s.index == m.Index && s.term == m.LogTerm && m.LogTerm == m.Term
 }
@@ -48,7 +49,7 @@ func (s *streamPosition) advance(m *pb.Message) {
 	}
 }
 
-// msgAppV2Encoder writes MsgApps and link heartbeats.
+// A msgAppV2Encoder writes MsgApps and link heartbeats in the msgappv2 format.
 type msgAppV2Encoder struct {
 	frames
 	streamPosition
@@ -83,7 +84,8 @@ func (e *msgAppV2Encoder) encode(m *pb.Message) error {
 	return e.spill()
 }
 
-// msgAppV2Decoder reads messages from remote to local.
+// A msgAppV2Decoder reads the msgappv2 format. It needs the IDs of both members, because the short form
+// omits the sender and the recipient.
 type msgAppV2Decoder struct {
 	r             io.Reader
 	local, remote uint64
@@ -99,6 +101,7 @@ func (d *msgAppV2Decoder) decode() (m pb.Message, err error) {
 	if _, err := io.ReadFull(d.r, d.scratch[:1]); err != nil {
 		return m, err
 	}
+
 	switch typ := d.scratch[0]; typ {
 	case msgTypeLinkHeartbeat:
 		return linkHeartbeat, nil
@@ -117,15 +120,16 @@ func (d *msgAppV2Decoder) decode() (m pb.Message, err error) {
 	return m, unexpected(err)
 }
 
-// decodeAppEntries reads an append in the short form, which begins where the last one ended.
+// decodeAppEntries reads an append in the short form.
 func (d *msgAppV2Decoder) decodeAppEntries() (m pb.Message, err error) {
 	m = pb.Message{Type: pb.MsgApp, From: d.remote, To: d.local, Term: d.term, LogTerm: d.term, Index: d.index}
 	n, err := readUint64(d.r, &d.scratch)
 	if err != nil {
 		return m, err
 	}
+
 	if n > 0 {
-		m.Entries = make([]pb.Entry, 0, min(n, 64))
+		m.Entries = make([]pb.Entry, 0, min(n, 64)) // n comes from the peer, so it cannot be trusted
 	}
 	for total := uint64(0); uint64(len(m.Entries)) < n; {
 		size, err := readUint64(d.r, &d.scratch)
@@ -136,6 +140,7 @@ func (d *msgAppV2Decoder) decodeAppEntries() (m pb.Message, err error) {
 		if size > MaxMessageBytes || total > MaxMessageBytes {
 			return m, fmt.Errorf("rafthttp: append of more than %d bytes", MaxMessageBytes)
 		}
+
 		b, err := readBytes(d.r, size)
 		if err != nil {
 			return m, err
@@ -145,6 +150,7 @@ func (d *msgAppV2Decoder) decodeAppEntries() (m pb.Message, err error) {
 			return m, fmt.Errorf("rafthttp: %w", err)
 		}
 	}
+
 	d.index += n
 	m.Commit, err = readUint64(d.r, &d.scratch)
 	return m, err

@@ -14,20 +14,25 @@ import (
 	"insideetcd/ch04-rafthttp/rafthttp/stats"
 )
 
-// Peer is another member of the cluster.
+// A Peer is the local representative of another member of the cluster.
 type Peer interface {
-	// send never waits. If it has to drop the message, it reports that to raft.
+	// send queues a message without blocking. If it has to drop the message, it tells raft.
 	send(m pb.Message)
-	// sendSnap sends a snapshot with its database, without delaying other messages.
+
+	// sendSnap sends a snapshot and its database in the background.
 	sendSnap(m *SnapshotMessage)
-	// update sets the URLs of the peer.
+
+	// update replaces the peer's URLs.
 	update(urls []url.URL)
-	// attachOutgoingConn passes a stream that the other member has opened. The Peer owns it from
-	// then on.
+
+	// attachOutgoingConn hands over a stream that the other member has opened. The Peer becomes
+	// responsible for closing it.
 	attachOutgoingConn(conn *outgoingConn)
-	// activeSince returns the zero time while the peer cannot be reached.
+
+	// activeSince returns the time at which the peer became reachable, or the zero time if it is not.
 	activeSince() time.Time
-	// stop returns when no more messages are sent or passed to raft.
+
+	// stop shuts the peer down, and waits until it has stopped sending and delivering messages.
 	stop()
 }
 
@@ -35,12 +40,12 @@ type Peer interface {
 type outcome int
 
 const (
-	accepted     outcome = iota
-	full                 // the channel is open, but its queue is full: the message is dropped
-	disconnected         // there is no connection: the next channel is tried
+	accepted     outcome = iota // the message has been queued
+	full                        // the channel's queue is full, so the message must be dropped
+	disconnected                // the channel has no connection, so the next one should be tried
 )
 
-// The names of the channels, for Transport.Trace.
+// The channel names that are reported by Transport.Trace and Transport.Channel.
 const (
 	ChannelMsgApp   = "stream msgapp"
 	ChannelMessage  = "stream message"
@@ -49,21 +54,22 @@ const (
 	ChannelNone     = "dropped"
 )
 
-// channel is a way to send messages to a peer.
+// A channel is one way of sending messages to a peer: a stream or the pipeline.
 type channel interface {
 	name() string
-	open() bool               // there is a connection, or none is needed
-	put(m pb.Message) outcome // never waits
+	open() bool               // reports whether the channel has a connection or needs none
+	put(m pb.Message) outcome // queues m without blocking
 }
 
-// peer is the Peer of a running Transport.
+// peer implements Peer.
 //
-//  1. send tries the channels of a message type in a fixed order, and uses the first one with a
-//     connection, even if it is full: otherwise messages would change their order when there are
-//     many.
-//  2. A dropped message is reported to raft.
-//  3. Messages from one stream are passed to raft in order; only proposals may be later, because
-//     they wait for a leader.
+// Invariants:
+//
+//  1. A message goes to the first suitable channel that has a connection, even if that channel is
+//     full. Overflowing into the next channel would reorder messages whenever the load is high.
+//  2. A message that is dropped because its channel is full is reported to raft.
+//  3. Messages from one stream reach raft in order. The exception is proposals, which have a
+//     separate queue because raft does not accept them while it has no leader.
 type peer struct {
 	id     ids.ID
 	tr     *Transport
@@ -76,14 +82,14 @@ type peer struct {
 	pipeline       *pipeline
 	snapSender     *snapshotSender
 	msgAppV2Reader *streamReader
-	msgAppReader   *streamReader // reads the message stream, in spite of its name
+	msgAppReader   *streamReader // reads the message stream, despite the name (which is etcd's)
 
-	allChannels [3]channel // msgapp stream, message stream, pipeline
+	allChannels [3]channel // the msgapp stream, the message stream and the pipeline, in that order
 	dropLog     dropLog
-	refused     logbound.Incident // by raft
+	refused     logbound.Incident // limits logging while raft is rejecting messages
 
-	recvc *mailbox
-	propc *mailbox
+	recvc *mailbox // incoming messages other than proposals
+	propc *mailbox // incoming proposals
 
 	mu      sync.Mutex
 	paused  bool
@@ -98,25 +104,31 @@ var _ Peer = (*peer)(nil)
 
 func (t *Transport) startPeer(id ids.ID, urls []url.URL) *peer {
 	p := &peer{
-		id: id, tr: t, status: newPeerStatus(t.lg, t.ID, id), picker: newURLPicker(urls),
+		id:            id,
+		tr:            t,
+		status:        newPeerStatus(t.lg, t.ID, id),
+		picker:        newURLPicker(urls),
 		followerStats: t.LeaderStats.Follower(id.String()),
-		recvc:         newMailbox(receiveBufferMessages), propc: newMailbox(proposalBufferMessages),
-		dropLog: dropLog{lg: t.lg, receiver: "the peer", peer: id},
+		recvc:         newMailbox(receiveBufferMessages),
+		propc:         newMailbox(proposalBufferMessages),
+		dropLog:       dropLog{lg: t.lg, receiver: "the peer", peer: id},
 	}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	p.tasks.Go(func() { p.deliver(p.recvc) })
 	p.tasks.Go(func() { p.deliver(p.propc) })
+
 	p.pipeline = t.startPipeline(p.ctx, id, p.picker, p.status, p.followerStats)
 	p.snapSender = newSnapshotSender(p.ctx, t, id, p.picker, p.status)
 	p.msgAppV2Writer = t.startStreamWriter(p, streamTypeMsgAppV2)
 	p.writer = t.startStreamWriter(p, streamTypeMessage)
 	p.allChannels = [3]channel{p.msgAppV2Writer, p.writer, p.pipeline}
+
 	p.msgAppV2Reader = t.startStreamReader(p, streamTypeMsgAppV2)
 	p.msgAppReader = t.startStreamReader(p, streamTypeMessage)
 	return p
 }
 
-// deliver passes queued messages to raft, one after the other.
+// deliver passes the messages in queue to raft, one at a time, until the peer is stopped.
 func (p *peer) deliver(queue *mailbox) {
 	var m pb.Message
 	for {
@@ -132,7 +144,8 @@ func (p *peer) deliver(queue *mailbox) {
 	}
 }
 
-// channels returns the channels for a message, the best first.
+// logResult logs when raft starts rejecting this peer's messages, and when it accepts them again. The
+// err argument is the result of processing a message of type typ.
 func (p *peer) logResult(typ pb.MessageType, err error) {
 	if err == nil {
 		if count, lasted, over := p.refused.Ended(); over {
@@ -148,7 +161,7 @@ func (p *peer) logResult(typ pb.MessageType, err error) {
 // channels returns the channels that can carry m, in order of preference.
 func (p *peer) channels(m *pb.Message) []channel {
 	switch {
-	case isMsgSnap(m): // without a database, but still too long for a stream
+	case isMsgSnap(m): // even without a database, a snapshot is too large for a stream
 		return p.allChannels[2:]
 	case isMsgApp(m):
 		return p.allChannels[:]
@@ -163,6 +176,7 @@ func (p *peer) send(m pb.Message) {
 	if paused {
 		return
 	}
+
 	for _, ch := range p.channels(&m) {
 		switch ch.put(m) {
 		case accepted:
@@ -182,10 +196,12 @@ func (p *peer) send(m pb.Message) {
 func (p *peer) sendSnap(m *SnapshotMessage) {
 	p.mu.Lock()
 	refused := p.paused || p.stopped
-	if !refused { // with the lock, because stop waits for all tasks
+	if !refused {
+		// Start the task under the lock, so that it cannot begin after stop has started waiting.
 		p.tasks.Go(func() { p.snapSender.send(m) })
 	}
 	p.mu.Unlock()
+
 	if refused {
 		m.CloseWithError(errNotSent)
 		p.tr.Raft.ReportSnapshot(m.To, raft.SnapshotFailure)
@@ -208,7 +224,7 @@ func (p *peer) attachOutgoingConn(conn *outgoingConn) {
 
 func (p *peer) activeSince() time.Time { return p.status.activeSince() }
 
-// pause drops all messages in both directions and keeps the connections. It is for tests.
+// pause sets whether the peer drops all messages, without closing any connections. See CutPeer.
 func (p *peer) pause(paused bool) {
 	p.mu.Lock()
 	p.paused = paused
@@ -221,6 +237,7 @@ func (p *peer) stop() {
 	p.mu.Lock()
 	p.stopped = true
 	p.mu.Unlock()
+
 	p.cancel()
 	p.msgAppV2Writer.stop()
 	p.writer.stop()
@@ -231,9 +248,9 @@ func (p *peer) stop() {
 	p.status.forget()
 }
 
-// remote is a member that this one does not know yet, but has to answer. An example: a new member
-// gets entries and vote requests from members whose entries it has not applied yet. A remote has
-// only a pipeline, and no streams.
+// A remote is a member that is not in the local configuration yet, but that raft has to respond to.
+// For example, a node that is catching up can receive entries from a leader that joined the cluster
+// later than anything in its own log. A remote has only a pipeline, and no streams.
 type remote struct {
 	id       ids.ID
 	tr       *Transport
@@ -245,7 +262,10 @@ type remote struct {
 func (t *Transport) startRemote(id ids.ID, urls []url.URL) *remote {
 	status := newPeerStatus(t.lg, t.ID, id)
 	return &remote{
-		id: id, tr: t, status: status, dropLog: dropLog{lg: t.lg, receiver: "the remote", peer: id},
+		id:       id,
+		tr:       t,
+		status:   status,
+		dropLog:  dropLog{lg: t.lg, receiver: "the remote", peer: id},
 		pipeline: t.startPipeline(context.Background(), id, newURLPicker(urls), status, nil),
 	}
 }
@@ -256,6 +276,7 @@ func (g *remote) send(m pb.Message) {
 		g.dropLog.delivered()
 		return
 	}
+
 	g.tr.trace(g.id, &m, ChannelNone)
 	g.dropLog.dropped(&m)
 	sentFailures.WithLabelValues(g.id.String()).Inc()
@@ -267,21 +288,21 @@ func (g *remote) stop() {
 	g.status.forget()
 }
 
-// failureType is the operation that has failed.
+// failureType describes a failed operation, for use in log messages.
 type failureType struct {
-	source string // the channel
-	action string // the operation on it
+	source string // the channel, such as "pipeline"
+	action string // the operation, such as "write"
 }
 
-// peerStatus records whether a peer can be reached. A peer is active from the first successful
-// operation until the next failure.
+// peerStatus records whether a peer is reachable. A peer becomes active when an operation succeeds, and
+// inactive when one fails.
 type peerStatus struct {
 	lg            *slog.Logger
 	local, id     ids.ID
 	mu            sync.Mutex
 	active        bool
-	since         time.Time // of active; zero if it is not
-	reportedBegin bool      // it was logged that the peer was never reached
+	since         time.Time // when the peer became active, or the zero time if it is inactive
+	reportedBegin bool      // whether "peer cannot be reached yet" has been logged
 }
 
 func newPeerStatus(lg *slog.Logger, local, id ids.ID) *peerStatus {
@@ -299,7 +320,7 @@ func (s *peerStatus) activate() {
 	s.lg.Info("peer became active", "peer", s.id)
 }
 
-// deactivate logs the reason if the state has changed.
+// deactivate marks the peer as inactive. Repeated failures are logged only at debug level.
 func (s *peerStatus) deactivate(f failureType, reason error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -308,7 +329,8 @@ func (s *peerStatus) deactivate(f failureType, reason error) {
 		s.active, s.since = false, time.Time{}
 		activePeers.WithLabelValues(s.local.String(), s.id.String()).Dec()
 		disconnectedPeers.WithLabelValues(s.local.String(), s.id.String()).Inc()
-		s.lg.Log(context.Background(), levelOf(reason), "peer became inactive", "peer", s.id, "channel", f.source, "action", f.action, "error", reason)
+		s.lg.Log(context.Background(), levelOf(reason), "peer became inactive",
+			"peer", s.id, "channel", f.source, "action", f.action, "error", reason)
 	case !s.reportedBegin:
 		s.reportedBegin = true
 		s.lg.Info("peer cannot be reached yet", "peer", s.id, "channel", f.source, "action", f.action, "error", reason)
@@ -317,7 +339,7 @@ func (s *peerStatus) deactivate(f failureType, reason error) {
 	}
 }
 
-// forget is deactivate for a removed peer, without logging a failure.
+// forget marks a removed peer as inactive, without logging or counting a failure.
 func (s *peerStatus) forget() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -327,15 +349,15 @@ func (s *peerStatus) forget() {
 	}
 }
 
-// activeSince returns the zero time while the peer is not active.
+// activeSince returns the time at which the peer became active, or the zero time if it is inactive.
 func (s *peerStatus) activeSince() time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.since
 }
 
-// urlPicker chooses one of a member's URLs: the last one that worked, and after a failure the next
-// one.
+// A urlPicker chooses among a member's URLs. It keeps using one URL until that fails, and then moves on
+// to the next.
 type urlPicker struct {
 	mu     sync.Mutex
 	urls   []url.URL
@@ -344,14 +366,14 @@ type urlPicker struct {
 
 func newURLPicker(urls []url.URL) *urlPicker { return &urlPicker{urls: urls} }
 
-// update replaces the URLs, and begins with the first one.
+// update replaces the URLs, and starts over with the first one.
 func (p *urlPicker) update(urls []url.URL) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.urls, p.picked = urls, 0
 }
 
-// pick returns the URL to use now; false means that there is none.
+// pick returns the current URL, or false if the member has no URLs.
 func (p *urlPicker) pick() (url.URL, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -361,7 +383,8 @@ func (p *urlPicker) pick() (url.URL, bool) {
 	return p.urls[p.picked], true
 }
 
-// unreachable moves on to the next URL, unless another caller has already done so.
+// unreachable reports that u has failed. The picker moves on to the next URL, unless another goroutine
+// has already reported the same failure.
 func (p *urlPicker) unreachable(u url.URL) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -18,15 +18,15 @@ import (
 )
 
 const (
-	connPerPipeline        = 4  // concurrent requests
-	pipelineBufferMessages = 64 // messages that wait for a request
+	connPerPipeline        = 4  // the maximum number of concurrent requests
+	pipelineBufferMessages = 64 // the maximum number of messages waiting to be sent
 
-	// The time limit for a request. After it the peer counts as unreachable.
+	// postTimeout limits the duration of a request. If it expires, the peer counts as unreachable.
 	postTimeout = ConnWriteTimeout + ConnReadTimeout
 )
 
-// pipeline sends each message in a request of its own: POST /raft. It needs no stream, but messages
-// may arrive in another order.
+// A pipeline sends each message in a separate POST request to /raft. It works without a stream, but it
+// makes several requests concurrently, so messages may arrive out of order.
 type pipeline struct {
 	peerID        ids.ID
 	tr            *Transport
@@ -43,8 +43,12 @@ func (t *Transport) startPipeline(
 	ctx context.Context, id ids.ID, picker *urlPicker, status *peerStatus, fs *stats.FollowerStats,
 ) *pipeline {
 	p := &pipeline{
-		peerID: id, tr: t, picker: picker, status: status, followerStats: fs,
-		msgc: newMailbox(pipelineBufferMessages),
+		peerID:        id,
+		tr:            t,
+		picker:        picker,
+		status:        status,
+		followerStats: fs,
+		msgc:          newMailbox(pipelineBufferMessages),
 	}
 	p.ctx, p.cancel = context.WithCancel(ctx)
 	for range connPerPipeline {
@@ -53,7 +57,7 @@ func (t *Transport) startPipeline(
 	return p
 }
 
-// put queues m. It never waits.
+// put queues m without blocking.
 func (p *pipeline) put(m pb.Message) outcome {
 	if p.msgc.put(m) {
 		return accepted
@@ -65,13 +69,13 @@ func (p *pipeline) name() string { return ChannelPipeline }
 
 func (p *pipeline) open() bool { return true }
 
-// stop cancels requests in progress.
+// stop cancels any requests in progress, and waits for the workers to exit.
 func (p *pipeline) stop() {
 	p.cancel()
 	p.wg.Wait()
 }
 
-// handle sends messages, one after the other.
+// handle is the loop of one worker. It sends queued messages, one at a time, until the pipeline stops.
 func (p *pipeline) handle() {
 	var m pb.Message
 	for {
@@ -94,6 +98,7 @@ func (p *pipeline) send(m *pb.Message) {
 	if p.ctx.Err() != nil {
 		return
 	}
+
 	if err != nil {
 		p.status.deactivate(failureType{source: "pipeline", action: "write"}, err)
 		sentFailures.WithLabelValues(p.peerID.String()).Inc()
@@ -103,6 +108,7 @@ func (p *pipeline) send(m *pb.Message) {
 		p.tr.reportUndelivered(m)
 		return
 	}
+
 	p.status.activate()
 	sentBytes.WithLabelValues(p.peerID.String()).Add(float64(len(body)))
 	if isMsgApp(m) && p.followerStats != nil {
@@ -113,12 +119,14 @@ func (p *pipeline) send(m *pb.Message) {
 	}
 }
 
-// post makes the request.
+// post sends one encoded message and waits for the response. After a failure, the next request will
+// use another of the peer's URLs.
 func (p *pipeline) post(body []byte) error {
 	u, ok := p.picker.pick()
 	if !ok {
 		return fmt.Errorf("rafthttp: no URL of peer %s is known", p.peerID)
 	}
+
 	ctx, cancel := context.WithTimeout(p.ctx, postTimeout)
 	defer cancel()
 	req, err := p.tr.newRequest(ctx, http.MethodPost, u, RaftPrefix, bytes.NewReader(body))
@@ -126,6 +134,7 @@ func (p *pipeline) post(body []byte) error {
 		return err
 	}
 	req.Header.Set("Content-Type", "application/protobuf")
+
 	resp, err := p.tr.pipelineRt.RoundTrip(req)
 	if err != nil {
 		p.picker.unreachable(u)
@@ -138,12 +147,13 @@ func (p *pipeline) post(body []byte) error {
 	return err
 }
 
-// checkPostResponse checks the response from /raft or /raft/snapshot. Any status except 204 is a failure; 403
-// means that this member was removed.
+// checkPostResponse closes the response to a POST to /raft or /raft/snapshot, and returns an error
+// unless its status is 204. Status 403 means that this member has been removed from the cluster.
 func (t *Transport) checkPostResponse(resp *http.Response, peer ids.ID) error {
-	// Read the whole body, so that the connection can be used again.
+	// Read the body, so that the connection can be reused.
 	text, err := io.ReadAll(io.LimitReader(resp.Body, errorBodyBytes))
 	_ = resp.Body.Close()
+
 	switch {
 	case resp.StatusCode == http.StatusForbidden:
 		t.reportCriticalError(ErrMemberRemoved)

@@ -20,7 +20,7 @@ const (
 	probeInterval  = 4 * time.Second
 	probeTimeout   = ConnReadTimeout
 	probeBodyBytes = 4 << 10
-	maxClockSkew   = time.Second // a larger difference is logged: leases and TLS may fail
+	maxClockSkew   = time.Second // a larger skew is logged, because it can break leases and TLS
 )
 
 // probeResponse is the body of the response to a probe.
@@ -29,7 +29,7 @@ type probeResponse struct {
 	Now time.Time
 }
 
-// probingHandler answers with this member's time.
+// probingHandler responds to a probe with this member's current time.
 type probingHandler struct{}
 
 func (probingHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -39,13 +39,14 @@ func (probingHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // ProbeStatus is the result of the last probe of a peer.
 type ProbeStatus struct {
 	Healthy   bool
-	RoundTrip time.Duration // of the last successful probe
-	ClockSkew time.Duration // how far the peer's clock is ahead, to within RoundTrip/2
-	Err       error         // why it is not healthy
+	RoundTrip time.Duration // the duration of the last successful probe
+	ClockSkew time.Duration // how far the peer's clock is ahead, accurate to within RoundTrip/2
+	Err       error         // why the probe failed, if it did
 }
 
-// prober sends a probe to each peer every probeInterval. It has no effect on raft. Its metrics and
-// log lines show operators problems that streams do not show, for example clocks that differ.
+// A prober sends a small request to each peer every probeInterval. Probes have no effect on raft. They
+// produce metrics and log messages that alert operators to problems that the streams do not reveal, such
+// as clock skew.
 type prober struct {
 	lg   *slog.Logger
 	rt   http.RoundTripper
@@ -59,7 +60,7 @@ func newProber(lg *slog.Logger, rt http.RoundTripper, name string) *prober {
 	return &prober{lg: lg, rt: rt, name: name, probes: map[ids.ID]*probe{}}
 }
 
-// probe has the probes of one peer.
+// A probe is the goroutine that probes one peer, together with its latest result.
 type probe struct {
 	*prober
 	id     ids.ID
@@ -70,8 +71,8 @@ type probe struct {
 
 	mu     sync.Mutex
 	status ProbeStatus
-	probed bool // there was a probe
-	skewed bool // a large ClockSkew was logged
+	probed bool // whether at least one probe has finished
+	skewed bool // whether the current clock skew has already been logged
 }
 
 func (p *prober) add(to *peer) {
@@ -131,12 +132,13 @@ func (p *probe) run(ctx context.Context) {
 	}
 }
 
-// once sends a probe and measures the time.
+// once sends a single probe, and measures the round-trip time and the clock skew.
 func (p *probe) once(ctx context.Context) (s ProbeStatus, err error) {
 	u, ok := p.picker.pick()
 	if !ok {
 		return s, fmt.Errorf("rafthttp: no URL of peer %s is known", p.id)
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	u.Path = strings.TrimSuffix(u.Path, "/") + ProbingPrefix
@@ -144,6 +146,7 @@ func (p *probe) once(ctx context.Context) (s ProbeStatus, err error) {
 	if err != nil {
 		return s, err
 	}
+
 	start := time.Now()
 	resp, err := p.rt.RoundTrip(req)
 	if err != nil {
@@ -155,16 +158,19 @@ func (p *probe) once(ctx context.Context) (s ProbeStatus, err error) {
 	if err != nil {
 		return s, err
 	}
+
 	var reply probeResponse
 	if err := json.Unmarshal(body, &reply); err != nil || resp.StatusCode != http.StatusOK || !reply.OK {
 		return s, fmt.Errorf("rafthttp: invalid response to a probe: %s: %s",
 			resp.Status, truncate(strings.TrimSpace(string(body))))
 	}
-	// Assume that the peer read its clock after half of the time.
+
+	// Assume that the peer read its clock halfway through the round trip.
 	return ProbeStatus{Healthy: true, RoundTrip: took, ClockSkew: reply.Now.Sub(start.Add(took / 2))}, nil
 }
 
-// record stores the result, and logs changes.
+// record stores the result of a probe, and logs any change in the peer's health or clock skew. A failed
+// probe keeps the measurements of the last successful one.
 func (p *probe) record(s ProbeStatus, err error) {
 	p.mu.Lock()
 	before, probed := p.status, p.probed
@@ -194,8 +200,8 @@ func (p *probe) record(s ProbeStatus, err error) {
 	}
 }
 
-// Probed returns the results of the last probes of a peer, over the connections of streams and of
-// the pipeline. They may differ, for example because of a firewall.
+// Probed returns the results of the latest probes of a peer. Streams and the pipeline use separate
+// connections, which are probed separately because a firewall, for example, may affect only one kind.
 func (t *Transport) Probed(id ids.ID) (stream, pipeline ProbeStatus) {
 	return t.streamProber.status(id), t.pipelineProber.status(id)
 }

@@ -15,16 +15,15 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// SnapshotStore saves the database of a snapshot. The Snapshotter of chapter 5 implements it.
+// A SnapshotStore saves the databases that arrive with snapshots. Chapter 5's Snapshotter implements it.
 type SnapshotStore interface {
-	// SaveDBFrom reads r to its end, and saves the data as the database of the snapshot at index.
-	// It is durable when SaveDBFrom returns; after an error of r nothing is saved. It returns the
-	// number of bytes.
+	// SaveDBFrom reads r until EOF, and durably saves the data as the database of the snapshot at
+	// index. It returns the number of bytes saved. If reading fails, it saves nothing.
 	SaveDBFrom(r io.Reader, index uint64) (int64, error)
 }
 
-// SnapshotMessage is a MsgSnap with its database: raft's snapshot has only the v2 store, the keys
-// of v3 are in the database.
+// A SnapshotMessage is a MsgSnap together with the backend database. The database has to be sent along
+// because raft's own snapshot contains only the v2 store, and not the v3 keys.
 type SnapshotMessage struct {
 	pb.Message
 	Database      io.ReadCloser
@@ -35,22 +34,24 @@ type SnapshotMessage struct {
 	done chan struct{}
 }
 
-// NewSnapshotMessage returns a message with the database db of size bytes. It closes db after
-// sending.
+// NewSnapshotMessage returns a message whose database is read from db and is exactly size bytes long.
+// The Transport closes db when it has finished with the message.
 func NewSnapshotMessage(m pb.Message, db io.ReadCloser, size int64) *SnapshotMessage {
 	return &SnapshotMessage{Message: m, Database: db, DatabaseBytes: size, done: make(chan struct{})}
 }
 
-// Done is closed when the snapshot was sent, or will not be.
+// Done returns a channel that is closed when the snapshot has been sent or has failed.
 func (m *SnapshotMessage) Done() <-chan struct{} { return m.done }
 
-// Err returns why the snapshot was not sent, or nil. It must not be called BEFORE Done is closed.
+// Err returns the reason why sending failed, or nil if it succeeded. It must not be called until Done is
+// closed.
 func (m *SnapshotMessage) Err() error { return m.err }
 
-// errNotSent is the error of a snapshot that was not sent at all.
+// errNotSent means that no attempt was made to send a snapshot.
 var errNotSent = errors.New("rafthttp: the peer is paused or has been removed")
 
-// CloseWithError closes the database and the Done channel.
+// CloseWithError records err as the outcome, and closes the database and the Done channel. Only the first
+// call has any effect.
 func (m *SnapshotMessage) CloseWithError(err error) {
 	m.once.Do(func() {
 		if closeErr := m.Database.Close(); err == nil && closeErr != nil {
@@ -61,8 +62,8 @@ func (m *SnapshotMessage) CloseWithError(err error) {
 	})
 }
 
-// sizedReader reads r, and fails unless it has exactly size bytes: the receiver cannot know
-// otherwise whether the database is complete.
+// A sizedReader reads from r, and fails unless r yields exactly size bytes. The sender has to check this,
+// because the receiver has no way to tell that a database is incomplete.
 type sizedReader struct {
 	r    io.Reader
 	left int64
@@ -80,30 +81,33 @@ func (e *sizedReader) Read(b []byte) (int, error) {
 	case e.left < 0:
 		return 0, fmt.Errorf("rafthttp: the database has more than the announced %d bytes", e.size)
 	case err == io.EOF && e.left > 0:
-		return 0, fmt.Errorf("rafthttp: the database ends %d bytes before the announced %d: %w", e.left, e.size, io.ErrUnexpectedEOF)
+		return 0, fmt.Errorf("rafthttp: the database ends %d bytes before the announced %d: %w",
+			e.left, e.size, io.ErrUnexpectedEOF)
 	}
 	return n, err
 }
 
 const (
-	// Sending fails if the receiver reads nothing for this time.
+	// snapshotStall is how long the receiver may go without reading before the sender gives up.
 	snapshotStall = 30 * time.Second
-	// After the last byte the receiver syncs the database and passes the message to raft.
+
+	// snapshotResponseTimeout is how long the sender waits after the last byte. It is long because the
+	// receiver has to sync the database and pass the message to raft before it responds.
 	snapshotResponseTimeout = 5 * time.Minute
-	// The time to read the response, which is short.
+
+	// snapshotBodyTimeout limits the time spent reading the body of the response.
 	snapshotBodyTimeout = 5 * time.Second
 )
 
-// snapshotSender sends a snapshot and its database: POST /raft/snapshot. The body has the message,
-// then the database, which is not kept in memory.
-//
-//	The outcome is reported exactly once: to raft, and to the callers that wait for the message.
+// A snapshotSender posts snapshots to /raft/snapshot. The request body consists of the message followed
+// by the database, which is streamed rather than held in memory. The outcome of each snapshot is reported
+// exactly once, both to raft and through the message's Done channel.
 type snapshotSender struct {
 	to     ids.ID
 	tr     *Transport
 	picker *urlPicker
 	status *peerStatus
-	ctx    context.Context // ends with the peer
+	ctx    context.Context // canceled when the peer is stopped
 }
 
 func newSnapshotSender(
@@ -112,7 +116,7 @@ func newSnapshotSender(
 	return &snapshotSender{to: to, tr: t, picker: picker, status: status, ctx: ctx}
 }
 
-// send returns when the snapshot has arrived or failed.
+// send sends a snapshot and reports the outcome. It blocks until the attempt is over.
 func (s *snapshotSender) send(m *SnapshotMessage) {
 	to := s.to.String()
 	start := time.Now()
@@ -130,25 +134,28 @@ func (s *snapshotSender) send(m *SnapshotMessage) {
 		}
 		sentFailures.WithLabelValues(to).Inc()
 		snapshotSendFailures.WithLabelValues(to).Inc()
-		// ReportUnreachable comes first: ReportSnapshot then makes raft probe the member again.
+		// Report the peer as unreachable first. ReportSnapshot then makes raft probe it again.
 		s.tr.Raft.ReportUnreachable(m.To)
 		s.tr.Raft.ReportSnapshot(m.To, raft.SnapshotFailure)
 		return
 	}
+
 	s.status.activate()
 	s.tr.Raft.ReportSnapshot(m.To, raft.SnapshotFinish)
 	sentBytes.WithLabelValues(to).Add(float64(sent))
 	snapshotSendSuccess.WithLabelValues(to).Inc()
 	snapshotSendSeconds.WithLabelValues(to).Observe(time.Since(start).Seconds())
-	s.tr.lg.Info("sent a snapshot", "peer", s.to, "index", m.Snapshot.Metadata.Index, "bytes", m.DatabaseBytes, "took", time.Since(start))
+	s.tr.lg.Info("sent a snapshot",
+		"peer", s.to, "index", m.Snapshot.Metadata.Index, "bytes", m.DatabaseBytes, "took", time.Since(start))
 }
 
-// post makes the request and returns how many bytes it was.
+// post makes the HTTP request, and returns the size of its body in bytes.
 func (s *snapshotSender) post(m *SnapshotMessage) (sent int64, err error) {
 	u, ok := s.picker.pick()
 	if !ok {
 		return 0, fmt.Errorf("rafthttp: no URL of peer %s is known", s.to)
 	}
+
 	var head bytes.Buffer
 	enc := newMessageEncoder(&head)
 	if err := enc.encode(&m.Message); err != nil {
@@ -157,6 +164,7 @@ func (s *snapshotSender) post(m *SnapshotMessage) (sent int64, err error) {
 	if err := enc.flush(); err != nil {
 		return 0, err
 	}
+
 	ctx, cancel := context.WithCancelCause(s.ctx)
 	defer cancel(nil)
 	database := newSizedReader(m.Database, m.DatabaseBytes)
@@ -176,6 +184,7 @@ func (s *snapshotSender) post(m *SnapshotMessage) (sent int64, err error) {
 		}
 		return 0, err
 	}
+
 	reading := time.AfterFunc(snapshotBodyTimeout, func() { cancel(context.DeadlineExceeded) })
 	defer reading.Stop()
 	if err := s.tr.checkPostResponse(resp, s.to); err != nil {

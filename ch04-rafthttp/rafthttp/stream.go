@@ -7,15 +7,15 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// streamType is one of the two types of streams.
+// streamType identifies one of the two streams that run in each direction between two members.
 type streamType string
 
 const (
-	streamTypeMessage  streamType = "message"  // any message, each with its length
-	streamTypeMsgAppV2 streamType = "msgappv2" // MsgApp, see msgappv2_codec.go
+	streamTypeMessage  streamType = "message"  // carries any type of message; see codec.go
+	streamTypeMsgAppV2 streamType = "msgappv2" // carries only MsgApp; see msgappv2_codec.go
 )
 
-// The paths of the peer protocol below a member's URL.
+// The paths of the peer protocol, relative to a member's peer URL.
 const (
 	RaftPrefix         = "/raft"
 	RaftStreamPrefix   = RaftPrefix + "/stream"
@@ -23,7 +23,7 @@ const (
 	ProbingPrefix      = RaftPrefix + "/probing"
 )
 
-// endpoint is the path of the stream, without the ID of the receiver.
+// endpoint returns the stream's path, to which the receiver appends its own ID.
 func (t streamType) endpoint() string {
 	if t == streamTypeMsgAppV2 {
 		return RaftStreamPrefix + "/msgapp"
@@ -32,29 +32,33 @@ func (t streamType) endpoint() string {
 }
 
 const (
-	// ConnReadTimeout and ConnWriteTimeout limit each read and each write on a connection
-	// between members.
+	// ConnReadTimeout and ConnWriteTimeout limit how long a single read or write may take on a
+	// connection between members.
 	ConnReadTimeout  = 5 * time.Second
 	ConnWriteTimeout = 5 * time.Second
 
-	heartbeatInterval = ConnReadTimeout / 3 // two may be lost before a read times out
+	// heartbeatInterval is the time between link heartbeats. It is short enough that a late one does
+	// not make the receiver's read time out.
+	heartbeatInterval = ConnReadTimeout / 3
 
-	streamBufferMessages   = 4096 // messages that wait for a stream
-	receiveBufferMessages  = 4096 // messages that wait for raft
-	proposalBufferMessages = 4096 // proposals that wait for raft, and for a leader
+	// These are the capacities of each peer's queues, in messages.
+	streamBufferMessages   = 4096 // outgoing messages waiting to be written to a stream
+	receiveBufferMessages  = 4096 // incoming messages waiting for raft
+	proposalBufferMessages = 4096 // incoming proposals waiting for raft
 )
 
-// outgoingConn is the response of a streamHandler: a stream to the member that has sent the request.
+// An outgoingConn is the sending end of a stream. It wraps the HTTP response to the peer's request,
+// which streamHandler hands over to a streamWriter.
 type outgoingConn struct {
 	t streamType
 	io.Writer
 	flusher
-	io.Closer        // lets the handler return; no writes are allowed after that
-	interrupt func() // ends a Write that waits; may be nil
+	io.Closer        // lets the handler return, after which no writes are allowed
+	interrupt func() // makes a blocked Write fail; may be nil
 }
 
-// flusher sends buffered data. Unlike http.Flusher it returns an error, so a broken stream is
-// noticed at once.
+// A flusher sends buffered data. Unlike http.Flusher, it returns an error, so that the writer notices a
+// broken stream immediately.
 type flusher interface{ Flush() error }
 
 func isMsgApp(m *pb.Message) bool { return m.Type == pb.MsgApp }

@@ -17,14 +17,16 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// streamReader opens one of the two streams from a peer and reads its messages. If the stream
-// breaks, it opens a new one, until it is stopped.
+// A streamReader opens one of the two streams from a peer, and reads messages from it. Whenever the
+// stream breaks, it opens a new one.
 //
-//  1. At most one connection at a time.
-//  2. Two attempts are at least DialRetryInterval apart; after several failures up to
-//     maxRetryFactor times that.
-//  3. A message goes to recvc or propc, or is dropped if that queue is full: a slow raft never
-//     stops the reading of a stream.
+// Invariants:
+//
+//  1. There is at most one connection at a time.
+//  2. Attempts to connect are at least DialRetryInterval apart. After repeated failures the interval
+//     grows, by a factor of up to maxRetryFactor.
+//  3. If recvc or propc is full, the message is dropped. A slow raft node therefore never keeps the
+//     stream from being read.
 type streamReader struct {
 	peerID ids.ID
 	typ    streamType
@@ -35,7 +37,7 @@ type streamReader struct {
 	propc  *mailbox
 
 	dropLog dropLog
-	refused logbound.Incident // refused messages
+	refused logbound.Incident // limits the logging of messages that fail checkMessage
 
 	mu     sync.Mutex
 	paused bool
@@ -47,14 +49,20 @@ type streamReader struct {
 
 const (
 	maxRetryFactor = 8
-	errorBodyBytes = 4 << 10 // of a response with an error
-	readerBytes    = 8 << 10 // buffer for small messages; larger ones are not copied
+	errorBodyBytes = 4 << 10 // how much of an error response is read
+	readerBytes    = 8 << 10 // the size of the read buffer, which larger messages bypass
 )
 
 func (t *Transport) startStreamReader(p *peer, typ streamType) *streamReader {
 	r := &streamReader{
-		peerID: p.id, typ: typ, tr: t, picker: p.picker, status: p.status,
-		recvc: p.recvc, propc: p.propc, done: make(chan struct{}),
+		peerID:  p.id,
+		typ:     typ,
+		tr:      t,
+		picker:  p.picker,
+		status:  p.status,
+		recvc:   p.recvc,
+		propc:   p.propc,
+		done:    make(chan struct{}),
 		dropLog: dropLog{lg: t.lg, receiver: "raft", peer: p.id},
 	}
 	r.ctx, r.cancel = context.WithCancel(p.ctx)
@@ -62,13 +70,13 @@ func (t *Transport) startStreamReader(p *peer, typ streamType) *streamReader {
 	return r
 }
 
-// stop returns when no more messages are read.
+// stop closes the stream, and waits for run to exit.
 func (cr *streamReader) stop() {
 	cr.cancel()
 	<-cr.done
 }
 
-// setPaused says whether messages are read and dropped, instead of being queued.
+// setPaused sets whether incoming messages are discarded instead of being queued.
 func (cr *streamReader) setPaused(paused bool) {
 	cr.mu.Lock()
 	defer cr.mu.Unlock()
@@ -89,7 +97,8 @@ func (cr *streamReader) run() {
 	}
 }
 
-// retryInterval doubles with each failure after the third in a row.
+// retryInterval returns the time between attempts after the given number of consecutive failures. It
+// starts at base, and doubles with each failure after the third, up to maxRetryFactor times base.
 func retryInterval(base time.Duration, failures int) time.Duration {
 	factor := 1
 	for ; failures > 3 && factor < maxRetryFactor; failures-- {
@@ -100,8 +109,11 @@ func retryInterval(base time.Duration, failures int) time.Duration {
 
 func (cr *streamReader) waitUntil(at time.Time) {
 	if !time.Now().Before(at) {
-		return // in a synctest bubble, timers that are due at once can crash the race detector of Go 1.26
+		// Do not create a timer that has already expired. In a synctest bubble, that can crash the
+		// race detector of Go 1.26.
+		return
 	}
+
 	timer := time.NewTimer(time.Until(at))
 	defer timer.Stop()
 	select {
@@ -122,6 +134,7 @@ func (cr *streamReader) once() bool {
 		}
 		return false
 	}
+
 	cr.status.activate()
 	cr.tr.lg.Info("opened a stream from a peer", "peer", cr.peerID, "stream", cr.typ)
 	err = cr.decodeLoop(body)
@@ -139,11 +152,13 @@ func (cr *streamReader) dial(ctx context.Context) (io.ReadCloser, error) {
 	if !ok {
 		return nil, fmt.Errorf("rafthttp: no URL of peer %s is known", cr.peerID)
 	}
+
 	req, err := cr.tr.newRequest(ctx, http.MethodGet, u, cr.typ.endpoint()+"/"+cr.tr.ID.String(), nil)
 	if err != nil {
 		return nil, err
 	}
 	req.Header.Set(toHeader, cr.peerID.String())
+
 	resp, err := cr.tr.streamRt.RoundTrip(req)
 	if err != nil {
 		cr.picker.unreachable(u)
@@ -156,7 +171,8 @@ func (cr *streamReader) dial(ctx context.Context) (io.ReadCloser, error) {
 	return resp.Body, nil
 }
 
-// check returns an error unless the response is the stream.
+// check returns an error unless resp is the start of a stream. After an error, the next attempt will use
+// another of the peer's URLs.
 func (cr *streamReader) check(resp *http.Response, u url.URL) error {
 	switch resp.StatusCode {
 	case http.StatusOK:
@@ -165,18 +181,19 @@ func (cr *streamReader) check(resp *http.Response, u url.URL) error {
 			return err
 		}
 		return nil
-	case http.StatusGone: // this member was removed, and does not know it yet
+	case http.StatusGone: // this member has been removed, but did not know it yet
 		cr.picker.unreachable(u)
 		cr.tr.reportCriticalError(ErrMemberRemoved)
 		return ErrMemberRemoved
 	}
+
 	cr.picker.unreachable(u)
 	text, _ := io.ReadAll(io.LimitReader(resp.Body, errorBodyBytes))
 	return fmt.Errorf("rafthttp: peer %s at %s refused to open the stream: %s: %s",
 		cr.peerID, u.Host, resp.Status, truncate(strings.TrimSpace(string(text))))
 }
 
-// decodeLoop reads messages until there is an error.
+// decodeLoop reads and queues messages until the stream ends, and returns the reason why it ended.
 func (cr *streamReader) decodeLoop(body io.Reader) error {
 	counted := &countingReader{r: body, count: receivedBytes.WithLabelValues(cr.peerID.String())}
 	dec := cr.typ.decoder(bufio.NewReaderSize(counted, readerBytes), uint64(cr.tr.ID), uint64(cr.peerID))
@@ -192,20 +209,24 @@ func (cr *streamReader) decodeLoop(body io.Reader) error {
 	}
 }
 
-// take queues a message for raft.
+// take queues an incoming message for raft. It discards link heartbeats and messages that fail
+// checkMessage.
 func (cr *streamReader) take(m pb.Message) {
 	cr.mu.Lock()
 	paused := cr.paused
 	cr.mu.Unlock()
+
 	if paused || isLinkHeartbeatMessage(&m) {
 		return
 	}
 	if err := cr.tr.checkMessage(&m); err != nil {
 		if cr.refused.Occurred() {
-			cr.tr.lg.Warn("refusing messages on a stream", "peer", cr.peerID, "stream", cr.typ, "type", m.Type, "error", err)
+			cr.tr.lg.Warn("refusing messages on a stream",
+				"peer", cr.peerID, "stream", cr.typ, "type", m.Type, "error", err)
 		}
 		return
 	}
+
 	queue := cr.recvc
 	if m.Type == pb.MsgProp {
 		queue = cr.propc

@@ -14,11 +14,13 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// streamWriter sends messages on the stream that the peer has opened.
+// A streamWriter sends messages over a stream that the peer has opened.
 //
-//  1. Only run writes to a connection, and only run closes it.
-//  2. put accepts a message only while there is a connection. When it breaks, waiting messages are
-//     dropped and reported to raft: a new connection gets no old messages.
+// Invariants:
+//
+//  1. Only the run goroutine writes to a connection or closes it.
+//  2. The writer accepts messages only while it has a connection. When the connection ends, any queued
+//     messages are dropped and reported to raft, so a new connection never carries stale ones.
 //  3. A link heartbeat is sent every heartbeatInterval.
 type streamWriter struct {
 	lg     *slog.Logger
@@ -27,31 +29,38 @@ type streamWriter struct {
 	status *peerStatus
 	fs     *stats.FollowerStats
 	r      Raft
-	sent   prometheus.Counter // bytes
-	failed prometheus.Counter
+	sent   prometheus.Counter // counts bytes written
+	failed prometheus.Counter // counts failed writes
 
 	mu      sync.Mutex
 	stopped bool
-	msgc    *mailbox      // nil = no connection
-	conn    *outgoingConn // that run writes to
+	msgc    *mailbox      // the queue for conn, or nil if there is no connection
+	conn    *outgoingConn // the current connection, or nil
 
-	connc chan *outgoingConn
+	connc chan *outgoingConn // delivers new connections to run
 	stopc chan struct{}
 	done  chan struct{}
 }
 
 func (t *Transport) startStreamWriter(p *peer, typ streamType) *streamWriter {
 	w := &streamWriter{
-		lg: t.lg, peerID: p.id, typ: typ, status: p.status, fs: p.followerStats, r: t.Raft,
+		lg:     t.lg,
+		peerID: p.id,
+		typ:    typ,
+		status: p.status,
+		fs:     p.followerStats,
+		r:      t.Raft,
 		sent:   sentBytes.WithLabelValues(p.id.String()),
 		failed: sentFailures.WithLabelValues(p.id.String()),
-		connc:  make(chan *outgoingConn), stopc: make(chan struct{}), done: make(chan struct{}),
+		connc:  make(chan *outgoingConn),
+		stopc:  make(chan struct{}),
+		done:   make(chan struct{}),
 	}
 	go w.run()
 	return w
 }
 
-// put queues m for the stream. It never waits.
+// put queues m for the stream without blocking.
 func (w *streamWriter) put(m pb.Message) outcome {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -77,8 +86,8 @@ func (w *streamWriter) open() bool {
 	return w.msgc != nil
 }
 
-// attach passes a connection to the writer, which replaces an earlier one. It returns false if the
-// writer has stopped; then the caller has to close the connection.
+// attach gives the writer a new connection, which replaces any previous one. It returns false if the
+// writer has stopped, in which case the caller must close the connection.
 func (w *streamWriter) attach(c *outgoingConn) bool {
 	select {
 	case w.connc <- c:
@@ -88,7 +97,7 @@ func (w *streamWriter) attach(c *outgoingConn) bool {
 	}
 }
 
-// stop returns when no more messages are written.
+// stop shuts the writer down, interrupting any write in progress, and waits for run to exit.
 func (w *streamWriter) stop() {
 	w.mu.Lock()
 	if !w.stopped {
@@ -102,7 +111,7 @@ func (w *streamWriter) stop() {
 	<-w.done
 }
 
-// run waits for a connection and writes to it, until stop.
+// run serves one connection after another until the writer is stopped.
 func (w *streamWriter) run() {
 	defer close(w.done)
 	for {
@@ -117,10 +126,11 @@ func (w *streamWriter) run() {
 	}
 }
 
-// errReplaced is not a failure: the peer has opened a new stream.
+// errReplaced means that the peer has opened a new stream. It does not count as a failure.
 var errReplaced = errors.New("the peer has opened another stream")
 
-// serve writes to c until it breaks, or another connection comes, which is returned.
+// serve writes to c until it breaks, the writer is stopped, or a new connection arrives. In the last
+// case it returns the new connection.
 func (w *streamWriter) serve(c *outgoingConn) (next *outgoingConn) {
 	inbox := w.begin(c)
 	if inbox == nil {
@@ -132,25 +142,29 @@ func (w *streamWriter) serve(c *outgoingConn) (next *outgoingConn) {
 	return next
 }
 
-// begin makes c the current connection. It returns nil if the writer was stopped.
+// begin makes c the current connection and returns a new queue for it, or nil if the writer has been
+// stopped.
 func (w *streamWriter) begin(c *outgoingConn) *mailbox {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.stopped {
 		return nil
 	}
+
 	w.msgc, w.conn = newMailbox(streamBufferMessages), c
 	w.status.activate()
 	w.lg.Info("opened a stream to a peer", "peer", w.peerID, "stream", w.typ)
 	return w.msgc
 }
 
-// finish closes c and drops waiting messages. err is nil after stop.
+// finish closes c and drops the messages that were still queued for it. The err argument is the reason
+// why the connection ended, or nil if the writer was stopped.
 func (w *streamWriter) finish(c *outgoingConn, inbox *mailbox, err error) {
 	w.mu.Lock()
 	w.msgc, w.conn = nil, nil
 	w.mu.Unlock()
 	_ = c.Close()
+
 	if inbox.waiting() > 0 {
 		w.r.ReportUnreachable(uint64(w.peerID))
 	}
@@ -160,12 +174,13 @@ func (w *streamWriter) finish(c *outgoingConn, inbox *mailbox, err error) {
 	w.lg.Info("closed a stream to a peer", "peer", w.peerID, "stream", w.typ, "reason", err)
 }
 
-// write sends queued messages and heartbeats.
+// write sends queued messages and link heartbeats over c. It returns for the same reasons as serve.
 func (w *streamWriter) write(c *outgoingConn, inbox *mailbox) (next *outgoingConn, err error) {
 	enc := w.typ.encoder(&countingWriter{w: c.Writer, count: w.sent})
 	heartbeat := time.NewTicker(heartbeatInterval)
 	defer heartbeat.Stop()
-	var m pb.Message // one variable for all messages, so that it is allocated once
+
+	var m pb.Message // declared outside the loop, so that it is allocated only once
 	for {
 		select {
 		case <-heartbeat.C:
@@ -186,7 +201,8 @@ func (w *streamWriter) write(c *outgoingConn, inbox *mailbox) (next *outgoingCon
 	}
 }
 
-// send encodes m and the other waiting messages, then flushes.
+// send writes m, followed by a batch of any other messages waiting in inbox, and then flushes them all
+// together. If inbox is nil, it writes only m.
 func (w *streamWriter) send(c *outgoingConn, enc encoder, m *pb.Message, inbox *mailbox) error {
 	start := time.Now()
 	appends := 0
@@ -201,12 +217,14 @@ func (w *streamWriter) send(c *outgoingConn, enc encoder, m *pb.Message, inbox *
 			break
 		}
 	}
+
 	if err := enc.flush(); err != nil {
 		return w.fail(appends, err)
 	}
 	if err := c.Flush(); err != nil {
 		return w.fail(appends, err)
 	}
+
 	took := time.Since(start)
 	for range appends {
 		w.fs.Succ(took)
@@ -214,7 +232,8 @@ func (w *streamWriter) send(c *outgoingConn, enc encoder, m *pb.Message, inbox *
 	return nil
 }
 
-// fail counts failed messages, and reports them to raft.
+// fail records that a batch containing the given number of MsgApps could not be written, and reports the
+// peer as unreachable. It returns err.
 func (w *streamWriter) fail(appends int, err error) error {
 	w.failed.Inc()
 	for range appends {

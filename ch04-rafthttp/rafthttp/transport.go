@@ -18,86 +18,110 @@ import (
 	"insideetcd/ch04-rafthttp/transport"
 )
 
-// Raft is what a Transport needs of its member. The methods may be called from any goroutine.
+// Raft is the interface through which a Transport talks to the local member. Its methods must be safe
+// for concurrent use.
 type Raft interface {
-	// Process handles a message from another member to this one. The sender is not a removed
-	// member. Process may wait, and MUST return when ctx ends.
+	// Process handles an incoming message. The Transport has already checked that it is addressed to
+	// this member and does not come from a removed one. Process may block, but must return when ctx
+	// is done.
 	Process(ctx context.Context, m pb.Message) error
+
+	// IsIDRemoved reports whether the given member has been removed from the cluster.
 	IsIDRemoved(id uint64) bool
-	// ReportUnreachable and ReportSnapshot may come while Send or SendSnapshot runs: they MUST NOT
-	// wait for the caller of those.
+
+	// ReportUnreachable and ReportSnapshot may be called from within Send or SendSnapshot. They must
+	// not wait for the goroutine that is sending, or they would deadlock.
 	ReportUnreachable(id uint64)
 	ReportSnapshot(id uint64, status raft.SnapshotStatus)
 }
 
-// Transporter sends messages to the other members, and receives theirs.
+// A Transporter exchanges raft messages with the other members of a cluster.
 type Transporter interface {
-	// Start prepares the Transporter. It MUST be called first.
+	// Start initializes the Transporter. It must be called before any other method.
 	Start() error
-	// Handler handles the requests of other members, below RaftPrefix.
+
+	// Handler returns the HTTP handler for requests from other members. It serves RaftPrefix and the
+	// paths below it.
 	Handler() http.Handler
-	// Send sends messages without waiting. Messages with To = 0 or to unknown members are dropped.
-	// It keeps the messages, but not the slice.
+
+	// Send queues messages for delivery, without blocking. It drops those whose To field is 0 or
+	// names an unknown member. The caller may reuse the slice, but not the data in the messages.
 	Send(m []pb.Message)
-	// SendSnapshot sends a snapshot with its database. It does not wait; m.Done is closed at the
-	// end.
+
+	// SendSnapshot starts sending a snapshot and its database, without blocking. The channel m.Done
+	// is closed when the attempt is over.
 	SendSnapshot(m *SnapshotMessage)
-	// AddRemote adds the address of a member that is not in this member's configuration yet.
+
+	// AddRemote records the address of a member that is not in this member's configuration yet, so
+	// that messages can be sent to it.
 	AddRemote(id ids.ID, urls []string)
-	// AddPeer adds a member. It does nothing if the member was added before.
+
+	// AddPeer adds a member and starts connecting to it. It does nothing if the member is already a
+	// peer.
 	AddPeer(id ids.ID, urls []string)
-	// RemovePeer removes a member. It returns when no more messages come from it.
+
+	// RemovePeer removes a member, and waits until its streams have stopped delivering messages.
 	RemovePeer(id ids.ID)
+
+	// RemoveAllPeers removes all peers and remotes.
 	RemoveAllPeers()
-	// UpdatePeer sets the URLs of a member.
+
+	// UpdatePeer replaces the URLs of a member.
 	UpdatePeer(id ids.ID, urls []string)
-	// ActiveSince returns when a peer became reachable; zero if it is not reachable.
+
+	// ActiveSince returns the time at which a peer became reachable, or the zero time if it is not
+	// reachable.
 	ActiveSince(id ids.ID) time.Time
-	// ActivePeers returns how many peers are reachable.
+
+	// ActivePeers returns the number of reachable peers.
 	ActivePeers() int
-	// Stop stops all peers. When it returns, no more messages are delivered.
+
+	// Stop removes all peers, and waits until their streams have stopped delivering messages.
 	Stop()
 }
 
-// Transport is a Transporter over HTTP. Set its fields before Start.
+// Transport implements Transporter over HTTP. Set its exported fields before calling Start.
 //
-//  1. Another member is a peer or a remote, not both.
-//  2. The Transport holds no lock while it stops a peer or calls raft.
-//  3. At most maxLearned remotes are known from requests; for a further one the oldest is removed.
+// Invariants:
+//
+//  1. Another member is either a peer or a remote, never both.
+//  2. The Transport holds no lock while it stops a peer or calls into raft.
+//  3. At most maxLearned remotes have been learned from incoming requests. Learning one more evicts
+//     the oldest.
 type Transport struct {
-	Logger *slog.Logger // nil = slog.Default()
+	Logger *slog.Logger // if nil, slog.Default is used
 
-	DialTimeout       time.Duration // of one connection; etcd uses 1 s + the election timeout
-	DialRetryInterval time.Duration // between two attempts to open a stream; 0 = 100 ms
+	DialTimeout       time.Duration // limits each dial; etcd uses 1s plus the election timeout
+	DialRetryInterval time.Duration // the time between attempts to open a stream; 100ms if zero
 	TLSInfo           transport.TLSInfo
-	Dial              transport.Dialer // nil = TCP
+	Dial              transport.Dialer // if nil, TCP is used
 
-	ID        ids.ID   // of this member
-	URLs      []string // the peer URLs of this member
+	ID        ids.ID   // this member's ID
+	URLs      []string // this member's peer URLs
 	ClusterID ids.ID
 
 	Raft        Raft
-	Snapshotter SnapshotStore // nil: snapshots with a database are refused
+	Snapshotter SnapshotStore // if nil, snapshots that include a database are rejected
 	ServerStats *stats.ServerStats
 	LeaderStats *stats.LeaderStats
 
-	// ErrorC receives an error after which this member has to stop, such as ErrMemberRemoved. The
-	// Transport does not wait for a receiver.
+	// ErrorC receives errors that require this member to stop, such as ErrMemberRemoved. The
+	// Transport drops the error if the channel is not ready, so the channel should be buffered.
 	ErrorC chan error
 
-	// Trace, if set, is called with the channel of each message. It must not wait.
+	// Trace, if set, is told which channel each outgoing message takes. It must not block.
 	Trace func(to ids.ID, m *pb.Message, channel string)
 
 	lg         *slog.Logger
-	streamRt   http.RoundTripper // with a time limit for each read and write
-	pipelineRt http.RoundTripper // without one: each request has its own
-	closeIdle  func()
+	streamRt   http.RoundTripper // has a timeout on every read and write
+	pipelineRt http.RoundTripper // has no such timeouts, because each request sets its own
+	closeIdle  func()            // closes the idle connections of both round trippers
 
 	mu      sync.RWMutex
 	stopped bool
 	peers   map[ids.ID]*peer
 	remotes map[ids.ID]*remote
-	learned []ids.ID // remotes that are known from requests, the oldest first
+	learned []ids.ID // the remotes that were learned from incoming requests, oldest first
 
 	pipelineProber *prober
 	streamProber   *prober
@@ -109,16 +133,19 @@ const (
 	defaultRetryInterval = 100 * time.Millisecond
 	maxLearned           = 16
 
-	// The other member closes a connection that is idle for ConnReadTimeout. A request at that
-	// moment would be lost, so this side closes it earlier.
+	// pipelineIdle is how long the pipeline keeps an idle connection. The other member closes it
+	// after ConnReadTimeout, and a request sent at that very moment would be lost, so this side
+	// closes it a little earlier.
 	pipelineIdle = ConnReadTimeout * 9 / 10
 )
 
-// Start creates the round trippers.
+// Start fills in defaults and creates the HTTP clients. It fails if ID or Raft is missing, or if the
+// TLS settings are invalid.
 func (t *Transport) Start() error {
 	if t.ID == 0 || t.Raft == nil {
 		return fmt.Errorf("rafthttp: a transport needs an ID and a Raft: got ID %s", t.ID)
 	}
+
 	t.lg = t.Logger
 	if t.lg == nil {
 		t.lg = slog.Default()
@@ -133,16 +160,19 @@ func (t *Transport) Start() error {
 	if t.LeaderStats == nil {
 		t.LeaderStats = stats.NewLeaderStats(t.ID.String())
 	}
+
 	client := transport.Client{TLS: t.TLSInfo, DialTimeout: t.DialTimeout, Dial: t.Dial, IdleTimeout: pipelineIdle}
 	pipelineRt, err := transport.NewTransport(client)
 	if err != nil {
 		return fmt.Errorf("rafthttp: %w", err)
 	}
+
 	client.ReadTimeout, client.WriteTimeout = ConnReadTimeout, ConnWriteTimeout
 	streamRt, err := transport.NewTransport(client)
 	if err != nil {
 		return fmt.Errorf("rafthttp: %w", err)
 	}
+
 	t.streamRt, t.pipelineRt = streamRt, pipelineRt
 	t.closeIdle = func() {
 		streamRt.CloseIdleConnections()
@@ -154,7 +184,7 @@ func (t *Transport) Start() error {
 	return nil
 }
 
-// Handler handles the requests of other members.
+// Handler implements Transporter.
 func (t *Transport) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle(RaftPrefix, &pipelineHandler{tr: t, held: new(atomic.Int64), maxBytes: MaxMessageBytes})
@@ -164,17 +194,19 @@ func (t *Transport) Handler() http.Handler {
 	return mux
 }
 
-// Send passes each message to its peer or remote.
+// Send implements Transporter by passing each message to its peer or remote.
 func (t *Transport) Send(messages []pb.Message) {
 	for i := range messages {
 		m := &messages[i]
 		if m.To == 0 {
-			continue // the caller does not want it sent
+			continue // the caller has canceled this message
 		}
+
 		to := ids.ID(m.To)
 		t.mu.RLock()
 		p, g := t.peers[to], t.remotes[to]
 		t.mu.RUnlock()
+
 		switch {
 		case p != nil:
 			if isMsgApp(m) {
@@ -189,7 +221,7 @@ func (t *Transport) Send(messages []pb.Message) {
 	}
 }
 
-// SendSnapshot passes a snapshot to its peer.
+// SendSnapshot implements Transporter. It reports a failure if the recipient is not a peer.
 func (t *Transport) SendSnapshot(m *SnapshotMessage) {
 	if p := t.peer(ids.ID(m.To)); p != nil {
 		p.sendSnap(m)
@@ -199,7 +231,7 @@ func (t *Transport) SendSnapshot(m *SnapshotMessage) {
 	t.Raft.ReportSnapshot(m.To, raft.SnapshotFailure)
 }
 
-// AddPeer adds a member.
+// AddPeer implements Transporter. If the member was a remote until now, the peer replaces it.
 func (t *Transport) AddPeer(id ids.ID, urls []string) {
 	where := t.parseURLs(id, urls)
 	t.mu.Lock()
@@ -207,12 +239,14 @@ func (t *Transport) AddPeer(id ids.ID, urls []string) {
 		t.mu.Unlock()
 		return
 	}
+
 	g := t.detachRemote(id)
 	p := t.startPeer(id, where)
 	t.peers[id] = p
 	t.pipelineProber.add(p)
 	t.streamProber.add(p)
 	t.mu.Unlock()
+
 	knownPeers.WithLabelValues(t.ID.String(), id.String()).Set(1)
 	if g != nil {
 		g.stop()
@@ -220,14 +254,17 @@ func (t *Transport) AddPeer(id ids.ID, urls []string) {
 	t.lg.Info("added a peer", "peer", id, "urls", urls)
 }
 
-// AddRemote adds the address of a member that is not in this member's configuration yet.
+// AddRemote implements Transporter.
 func (t *Transport) AddRemote(id ids.ID, urls []string) { t.addRemote(id, urls, false) }
 
+// addRemote adds a remote unless the member is already known. The learned flag marks an address that
+// came from an incoming request; the number of those is limited (invariant 3).
 func (t *Transport) addRemote(id ids.ID, urls []string, learned bool) {
 	where := t.parseURLs(id, urls)
 	if len(where) == 0 {
 		return
 	}
+
 	var forgotten *remote
 	t.mu.Lock()
 	if t.stopped || id == t.ID || t.peers[id] != nil || t.remotes[id] != nil {
@@ -242,13 +279,15 @@ func (t *Transport) addRemote(id ids.ID, urls []string, learned bool) {
 	}
 	t.remotes[id] = t.startRemote(id, where)
 	t.mu.Unlock()
+
 	if forgotten != nil {
 		forgotten.stop()
 	}
 	t.lg.Info("added a remote", "remote", id, "urls", urls)
 }
 
-// detachRemote removes a remote from the map; the caller stops it, without the lock.
+// detachRemote removes a remote from the Transport and returns it, or nil if there is none. The caller
+// must hold t.mu, and must stop the remote after releasing it.
 func (t *Transport) detachRemote(id ids.ID) *remote {
 	g := t.remotes[id]
 	delete(t.remotes, id)
@@ -258,7 +297,7 @@ func (t *Transport) detachRemote(id ids.ID) *remote {
 	return g
 }
 
-// RemovePeer removes a member.
+// RemovePeer implements Transporter.
 func (t *Transport) RemovePeer(id ids.ID) {
 	t.mu.Lock()
 	p := t.peers[id]
@@ -268,7 +307,7 @@ func (t *Transport) RemovePeer(id ids.ID) {
 	t.stopPeer(p, g)
 }
 
-// stopPeer stops p and g, unless they are nil. The caller must not hold the lock.
+// stopPeer stops p and g, either of which may be nil. The caller must not hold t.mu.
 func (t *Transport) stopPeer(p *peer, g *remote) {
 	if p != nil {
 		t.pipelineProber.remove(p.id)
@@ -283,13 +322,14 @@ func (t *Transport) stopPeer(p *peer, g *remote) {
 	}
 }
 
-// RemoveAllPeers removes all members.
+// RemoveAllPeers implements Transporter.
 func (t *Transport) RemoveAllPeers() {
 	t.mu.Lock()
 	peers, remotes := t.peers, t.remotes
 	t.peers, t.remotes = map[ids.ID]*peer{}, map[ids.ID]*remote{}
 	t.learned = nil
 	t.mu.Unlock()
+
 	var all sync.WaitGroup
 	for _, p := range peers {
 		all.Go(func() { t.stopPeer(p, nil) })
@@ -300,7 +340,7 @@ func (t *Transport) RemoveAllPeers() {
 	all.Wait()
 }
 
-// UpdatePeer sets the URLs of a member.
+// UpdatePeer implements Transporter.
 func (t *Transport) UpdatePeer(id ids.ID, urls []string) {
 	if p := t.peer(id); p != nil {
 		p.update(t.parseURLs(id, urls))
@@ -308,7 +348,7 @@ func (t *Transport) UpdatePeer(id ids.ID, urls []string) {
 	}
 }
 
-// ActiveSince returns when a peer became reachable; zero if it is not reachable.
+// ActiveSince implements Transporter.
 func (t *Transport) ActiveSince(id ids.ID) time.Time {
 	if p := t.peer(id); p != nil {
 		return p.activeSince()
@@ -316,7 +356,7 @@ func (t *Transport) ActiveSince(id ids.ID) time.Time {
 	return time.Time{}
 }
 
-// ActivePeers returns how many peers are reachable.
+// ActivePeers implements Transporter.
 func (t *Transport) ActivePeers() (n int) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -328,7 +368,7 @@ func (t *Transport) ActivePeers() (n int) {
 	return n
 }
 
-// Stop stops all peers.
+// Stop implements Transporter.
 func (t *Transport) Stop() {
 	t.mu.Lock()
 	t.stopped = true
@@ -337,8 +377,8 @@ func (t *Transport) Stop() {
 	t.closeIdle()
 }
 
-// CutPeer drops all messages to and from a peer and keeps the connections, until MendPeer. Probes
-// are still sent and answered.
+// CutPeer simulates a network partition. Until MendPeer is called, it drops outgoing messages to the
+// peer and messages that arrive on its streams. The connections stay open, and probes are unaffected.
 func (t *Transport) CutPeer(id ids.ID) { t.setPaused(id, true) }
 
 // MendPeer undoes CutPeer.
@@ -350,7 +390,8 @@ func (t *Transport) setPaused(id ids.ID, paused bool) {
 	}
 }
 
-// Channel returns the channel that a message of this type to a peer would use now.
+// Channel returns the name of the channel that a message of the given type to the given peer would take
+// at this moment.
 func (t *Transport) Channel(id ids.ID, typ pb.MessageType) string {
 	if p := t.peer(id); p != nil {
 		for _, ch := range p.channels(&pb.Message{Type: typ}) {
@@ -384,11 +425,12 @@ func (t *Transport) reportUndelivered(m *pb.Message) {
 	}
 }
 
+// reportCriticalError tells the server, through ErrorC, that this member has to stop.
 func (t *Transport) reportCriticalError(err error) {
 	t.lg.Error("this member has to stop", "error", err)
 	select {
 	case t.ErrorC <- err:
-	default: // there is an error already, or no receiver
+	default: // an earlier error is still pending, or nobody is listening
 	}
 }
 
@@ -398,12 +440,13 @@ func (t *Transport) trace(to ids.ID, m *pb.Message, channel string) {
 	}
 }
 
-// parseURLs parses the URLs of a member. Invalid ones are logged and left out.
+// parseURLs parses a member's URLs. It logs and skips those that are invalid.
 func (t *Transport) parseURLs(id ids.ID, urls []string) (parsed []url.URL) {
 	for _, text := range urls {
 		u, err := transport.ParsePeerURL(text)
 		if err != nil {
-			t.lg.Warn("a member's URL cannot be used", "member", id, "url", truncate(text), "error", truncate(err.Error()))
+			t.lg.Warn("a member's URL cannot be used",
+				"member", id, "url", truncate(text), "error", truncate(err.Error()))
 			continue
 		}
 		parsed = append(parsed, *u)

@@ -1,32 +1,35 @@
-// Package transport makes the connections between members, and between clients and members:
-// listeners and round trippers with time limits, and TLS with checks of certificates (book §4.1).
+// Package transport sets up the connections between members, and between clients and members (book
+// §4.1). It provides listeners and round trippers with timeouts, and TLS with extra checks on
+// certificates.
 //
-// # Time limits
+// # Timeouts
 //
-// TCP has no time limit for reads. If a peer is cut off, a read may never return. So every read and
-// every write on a connection between members has a limit (TimeoutListener, NewTransport). A stream
-// that is idle stays open because its writer sends heartbeats.
+// A TCP read has no timeout of its own, so it may block forever if the peer is cut off. Every read and
+// write on a connection between members therefore gets a deadline; see [TimeoutListener] and
+// [NewTransport]. An idle stream stays open only because its writer sends heartbeats.
 //
 // # Certificates
 //
-// TLSInfo has the certificate to use and the CAs to trust. The other side's certificate can be
-// checked in three more ways:
+// A [TLSInfo] names the certificate to present and the CAs to trust. It can also place three further
+// requirements on the other side's certificate:
 //
 //	AllowedCN         its common name must be one of these
 //	AllowedHostname   it must be valid for one of these hosts
 //	CRLFile           it must not be in this revocation list
 //
-// If a peer's certificate has hosts or addresses, the peer must connect from one of them. A port
-// for clients sets SkipClientSANVerify: there the hosts name a service, wherever it runs. All checks
-// are made in the TLS handshake of every connection, also of one that resumes an earlier session:
-// the usual hook, VerifyPeerCertificate, is not called there.
+// In addition, if a peer's certificate lists host names or IP addresses, the peer must connect from one
+// of them. Client ports turn that check off with SkipClientSANVerify, because a client's certificate
+// names a service, which may run anywhere.
 //
-// A TLS handshake starts with a message of the client. A client that never sends it uses a
-// goroutine and a file, so a handshake has its own time limit. It is not done in Accept, so a
-// silent client does not delay others.
+// The checks run during every handshake, including one that resumes an earlier session. That is why
+// they use the VerifyConnection hook: the more common VerifyPeerCertificate is skipped on resumption.
+//
+// A handshake begins with a message from the client, so a client that stays silent ties up a goroutine
+// and a file descriptor. Each handshake therefore has its own timeout, and runs outside Accept so that
+// it cannot delay other clients.
 //
 // # Where to start reading
 //
-// timeout.go has what the book's section needs, and url.go the schemes of URLs. The rest is TLS:
-// tlsinfo.go (the settings), listener.go, verify.go (the checks) and selfcert.go.
+// The book's section needs only timeout.go, and url.go explains the URL schemes. The remaining files
+// deal with TLS: tlsinfo.go (the settings), listener.go, verify.go (the checks) and selfcert.go.
 package transport

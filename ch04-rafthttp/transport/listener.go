@@ -19,25 +19,25 @@ var rejected = promauto.NewCounter(prometheus.CounterOpts{
 	Help: "Failed TLS handshakes with clients and peers, for example because of an invalid certificate.",
 })
 
-// tlsListener makes TLS handshakes in goroutines of their own, each with a time limit. Accept
-// returns connections after a successful handshake; a failed one is logged. The listener
-// below limits the number of concurrent handshakes.
+// A tlsListener runs each TLS handshake in its own goroutine, with a timeout. Accept returns only the
+// connections whose handshake succeeded, and failures are logged. It is up to the underlying listener to
+// limit the number of concurrent handshakes.
 type tlsListener struct {
 	net.Listener
 	lg        *slog.Logger
 	config    *tls.Config
 	timeout   time.Duration
-	ready     chan net.Conn
-	ctx       context.Context // ends with Close
+	ready     chan net.Conn   // delivers connections to Accept after their handshake
+	ctx       context.Context // canceled by Close
 	cancel    context.CancelFunc
 	tasks     sync.WaitGroup
 	mu        sync.Mutex
-	acceptErr error // why there will be no more connections
-	failed    chan struct{}
+	acceptErr error         // the error that ended run
+	failed    chan struct{} // closed when run has returned
 }
 
-// TLSListener returns a listener of TLS connections whose handshakes are complete. A nil lg
-// means slog.Default().
+// TLSListener wraps l in a listener that returns TLS connections whose handshake is already complete. If
+// lg is nil, slog.Default is used.
 func TLSListener(lg *slog.Logger, l net.Listener, info TLSInfo) (net.Listener, error) {
 	config, err := info.ServerConfig()
 	if err != nil {
@@ -51,24 +51,29 @@ func newTLSListener(lg *slog.Logger, l net.Listener, config *tls.Config, timeout
 		lg = slog.Default()
 	}
 	t := &tlsListener{
-		Listener: l, lg: lg, config: config, timeout: timeout,
-		ready: make(chan net.Conn), failed: make(chan struct{}),
+		Listener: l,
+		lg:       lg,
+		config:   config,
+		timeout:  timeout,
+		ready:    make(chan net.Conn),
+		failed:   make(chan struct{}),
 	}
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.tasks.Go(t.run)
 	return t
 }
 
-// acceptPause is the pause after Accept has failed because the system has no free files or memory.
+// acceptPause is how long to wait before trying again after Accept has failed.
 const acceptPause = 100 * time.Millisecond
 
-// run accepts connections until the listener below is closed.
+// run accepts connections until the underlying listener is closed.
 func (t *tlsListener) run() {
 	defer close(t.failed)
 	for {
 		c, err := t.Listener.Accept()
 		if err != nil {
-			if !errors.Is(err, net.ErrClosed) { // as when all files or buffers of the machine are in use
+			if !errors.Is(err, net.ErrClosed) {
+				// The system may have run out of file descriptors or buffers, which is temporary.
 				select {
 				case <-time.After(acceptPause):
 				case <-t.ctx.Done():
@@ -84,18 +89,23 @@ func (t *tlsListener) run() {
 	}
 }
 
+// handshake performs the TLS handshake on c and, if it succeeds, passes the connection to Accept.
 func (t *tlsListener) handshake(c net.Conn) {
 	ctx, cancel := context.WithTimeout(t.ctx, t.timeout)
 	defer cancel()
+
 	secured := tls.Server(&helloConn{Conn: c}, t.config)
 	if err := secured.HandshakeContext(ctx); err != nil {
-		if !errors.Is(err, net.ErrClosed) && !errors.Is(err, io.EOF) { // closed for a new connection, or by the client
+		// It is not a rejection if the client hung up, or if this side closed the connection to
+		// make room for a new one.
+		if !errors.Is(err, net.ErrClosed) && !errors.Is(err, io.EOF) {
 			rejected.Inc()
 			t.lg.Warn("rejected connection", "remote-addr", c.RemoteAddr().String(), "error", err)
 		}
 		_ = c.Close()
 		return
 	}
+
 	select {
 	case t.ready <- secured:
 	case <-t.ctx.Done():
@@ -115,7 +125,7 @@ func (t *tlsListener) Accept() (net.Conn, error) {
 	}
 }
 
-// Close also ends handshakes in progress.
+// Close closes the underlying listener, and aborts any handshakes in progress.
 func (t *tlsListener) Close() error {
 	err := t.Listener.Close()
 	t.cancel()
@@ -123,13 +133,15 @@ func (t *tlsListener) Close() error {
 	return err
 }
 
-// helloConn keeps a part of the client's first message that crypto/tls discards.
+// A helloConn remembers the protocols offered in the client's hello message, which crypto/tls does not
+// keep.
 type helloConn struct {
 	net.Conn
 	offered []string
 }
 
-// OfferedProtocols returns the protocols that a client of a TLSListener has offered (ALPN, RFC 7301).
+// OfferedProtocols returns the application protocols that the client offered during the handshake (ALPN,
+// RFC 7301). It returns nil if c did not come from a TLSListener.
 func OfferedProtocols(c net.Conn) []string {
 	if secured, ok := c.(*tls.Conn); ok {
 		if below, ok := secured.NetConn().(*helloConn); ok {

@@ -17,19 +17,22 @@ import (
 	"time"
 )
 
-// File names in a directory of SelfCert, as in etcd 3.4.
+// These are the names of the files that SelfCert creates. They are the same as in etcd 3.4.
 const (
 	selfCertFile = "cert.pem"
 	selfKeyFile  = "key.pem"
 )
 
-// SelfCert returns settings with a self-signed certificate in dir, for hosts (HOST or HOST:PORT,
-// each a name or an IP address). It is created if there is none, or if it has expired. The other
-// side cannot verify such a certificate, so the settings accept any server: the connection is
-// encrypted, but not authenticated.
+// SelfCert returns a TLSInfo that uses a self-signed certificate stored in dir. If there is no certificate
+// yet, or it has expired, SelfCert creates one for the given hosts. Each host is a name or an IP address,
+// optionally followed by a port.
+//
+// A self-signed certificate cannot be verified, so the TLSInfo accepts any server. Connections are
+// encrypted but not authenticated.
 func SelfCert(dir string, hosts []string, validity time.Duration, now time.Time) (TLSInfo, error) {
 	info := TLSInfo{
-		CertFile: filepath.Join(dir, selfCertFile), KeyFile: filepath.Join(dir, selfKeyFile),
+		CertFile:           filepath.Join(dir, selfCertFile),
+		KeyFile:            filepath.Join(dir, selfKeyFile),
 		InsecureSkipVerify: true,
 	}
 	pair, err := load(info.CertFile, info.KeyFile)
@@ -39,6 +42,7 @@ func SelfCert(dir string, hosts []string, validity time.Duration, now time.Time)
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return TLSInfo{}, fmt.Errorf("%w; remove both files to create new ones", err)
 	}
+
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return TLSInfo{}, fmt.Errorf("transport: self-signed certificate: %w", err)
 	}
@@ -52,6 +56,7 @@ func SelfCert(dir string, hosts []string, validity time.Duration, now time.Time)
 	return info, writePEM(info.CertFile, "CERTIFICATE", cert)
 }
 
+// selfSign generates a key and a self-signed certificate for hosts, and returns both in DER form.
 func selfSign(hosts []string, from, until time.Time) (cert, key []byte, err error) {
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -61,9 +66,13 @@ func selfSign(hosts []string, from, until time.Time) (cert, key []byte, err erro
 	if err != nil {
 		return nil, nil, err
 	}
+
 	template := &x509.Certificate{
-		SerialNumber: serial, Subject: pkix.Name{Organization: []string{"etcd"}},
-		NotBefore: from, NotAfter: until, KeyUsage: x509.KeyUsageDigitalSignature,
+		SerialNumber:          serial,
+		Subject:               pkix.Name{Organization: []string{"etcd"}},
+		NotBefore:             from,
+		NotAfter:              until,
+		KeyUsage:              x509.KeyUsageDigitalSignature,
 		ExtKeyUsage:           []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 		BasicConstraintsValid: true,
 	}
@@ -77,6 +86,7 @@ func selfSign(hosts []string, from, until time.Time) (cert, key []byte, err erro
 			template.DNSNames = append(template.DNSNames, host)
 		}
 	}
+
 	cert, err = x509.CreateCertificate(rand.Reader, template, template, &private.PublicKey, private)
 	if err != nil {
 		return nil, nil, err

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// timeoutConn limits the time of each read and each write. A deadline that its user sets also
-// counts, if it is earlier: otherwise a server's limit for a whole request would have no effect,
-// and a client could send one byte at a time forever.
+// A timeoutConn applies a timeout to each read and write. If the caller sets an earlier deadline, that
+// takes precedence. Otherwise each call would push back a server's deadline for the whole request, and a
+// client could hold the connection forever by sending one byte at a time.
 type timeoutConn struct {
 	net.Conn
 	read, write limit
@@ -22,19 +22,20 @@ func newTimeoutConn(c net.Conn, read, write time.Duration) *timeoutConn {
 	return &timeoutConn{Conn: c, read: limit{perCall: read}, write: limit{perCall: write}}
 }
 
-// limit is the time limit of reads or of writes.
+// limit holds the timeout and the deadline for one direction of a connection.
 type limit struct {
-	perCall time.Duration // 0 = no limit
+	perCall time.Duration // the timeout for each call, or 0 for none
 
 	mu           sync.Mutex
-	userDeadline time.Time // set by the user; zero = none
+	userDeadline time.Time // the deadline set by the caller, or the zero time for none
 }
 
-// begin sets the deadline of a call that begins now.
+// begin computes the deadline for a call that is about to start, and passes it to set.
 func (l *limit) begin(set func(time.Time) error) error {
 	if l.perCall == 0 {
 		return nil
 	}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	at := time.Now().Add(l.perCall)
@@ -44,7 +45,8 @@ func (l *limit) begin(set func(time.Time) error) error {
 	return set(at)
 }
 
-// setUserDeadline sets the user's deadline, also for a call in progress.
+// setUserDeadline records the caller's deadline. It also passes it to set, so that it applies to any call
+// already in progress.
 func (l *limit) setUserDeadline(end time.Time, set func(time.Time) error) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -52,7 +54,7 @@ func (l *limit) setUserDeadline(end time.Time, set func(time.Time) error) error 
 	return set(end)
 }
 
-// Read is Conn.Read with the limits.
+// Read implements net.Conn.
 func (c *timeoutConn) Read(b []byte) (int, error) {
 	if err := c.read.begin(c.Conn.SetReadDeadline); err != nil {
 		return 0, err
@@ -60,7 +62,7 @@ func (c *timeoutConn) Read(b []byte) (int, error) {
 	return c.Conn.Read(b)
 }
 
-// Write is Conn.Write with the limits.
+// Write implements net.Conn.
 func (c *timeoutConn) Write(b []byte) (int, error) {
 	if err := c.write.begin(c.Conn.SetWriteDeadline); err != nil {
 		return 0, err
@@ -68,23 +70,23 @@ func (c *timeoutConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// SetDeadline sets a deadline for all calls; zero removes it. The limit of each call stays.
+// SetDeadline implements net.Conn. The per-call timeouts continue to apply, even if t is zero.
 func (c *timeoutConn) SetDeadline(t time.Time) error {
 	return errors.Join(c.SetReadDeadline(t), c.SetWriteDeadline(t))
 }
 
-// SetReadDeadline is SetDeadline for reads.
+// SetReadDeadline implements net.Conn.
 func (c *timeoutConn) SetReadDeadline(t time.Time) error {
 	return c.read.setUserDeadline(t, c.Conn.SetReadDeadline)
 }
 
-// SetWriteDeadline is SetDeadline for writes.
+// SetWriteDeadline implements net.Conn.
 func (c *timeoutConn) SetWriteDeadline(t time.Time) error {
 	return c.write.setUserDeadline(t, c.Conn.SetWriteDeadline)
 }
 
-// TimeoutListener returns a listener on whose connections a read or write fails when it takes
-// longer. 0 means no limit.
+// TimeoutListener wraps l so that a read or write on one of its connections fails if it takes longer than
+// the corresponding timeout. A timeout of 0 means no limit.
 func TimeoutListener(l net.Listener, readTimeout, writeTimeout time.Duration) net.Listener {
 	return timeoutListener{l, readTimeout, writeTimeout}
 }
@@ -94,7 +96,7 @@ type timeoutListener struct {
 	readTimeout, writeTimeout time.Duration
 }
 
-// Accept waits for the next connection.
+// Accept implements net.Listener.
 func (l timeoutListener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
 	if err != nil {
@@ -103,28 +105,30 @@ func (l timeoutListener) Accept() (net.Conn, error) {
 	return newTimeoutConn(c, l.readTimeout, l.writeTimeout), nil
 }
 
-// Dialer makes connections: net.Dialer.DialContext, or one of memnet.
+// A Dialer opens a connection. It has the signature of net.Dialer.DialContext, and lets tests substitute
+// an in-memory network.
 type Dialer func(ctx context.Context, network, addr string) (net.Conn, error)
 
-// Client says how a round tripper connects.
+// Client holds the settings for NewTransport. Any timeout that is 0 is disabled.
 type Client struct {
 	TLS         TLSInfo
-	DialTimeout time.Duration // for one connection; 0 = no limit
-	Dial        Dialer        // nil means TCP
+	DialTimeout time.Duration // limits the time to open a connection
+	Dial        Dialer        // if nil, a net.Dialer is used
 
-	// Of each read and each write; 0 = no limit.
+	// ReadTimeout and WriteTimeout limit each individual read and write.
 	ReadTimeout, WriteTimeout time.Duration
-	// IdleTimeout closes a connection that was not used for this time; 0 = never.
+
+	// IdleTimeout is how long an unused connection is kept open.
 	IdleTimeout time.Duration
 }
 
 const (
 	handshakeTimeout = 10 * time.Second
-	bufferBytes      = 64 << 10 // for writes: raft's messages are large
+	bufferBytes      = 64 << 10 // the size of the write buffer; raft messages can be large
 )
 
-// NewTransport returns a round tripper for the URLs of ParsePeerURL. It speaks HTTP/1.1 only, as
-// members do.
+// NewTransport returns a round tripper that supports all the URL schemes that ParsePeerURL accepts. Like
+// etcd's peer protocol, it uses only HTTP/1.1.
 func NewTransport(c Client) (*http.Transport, error) {
 	var tlsConfig *tls.Config
 	if !c.TLS.Empty() || c.TLS.InsecureSkipVerify {
@@ -134,12 +138,14 @@ func NewTransport(c Client) (*http.Transport, error) {
 			return nil, err
 		}
 	}
+
 	dial, proxy := c.Dial, http.ProxyFromEnvironment
 	if dial == nil {
 		dial = (&net.Dialer{KeepAlive: 30 * time.Second}).DialContext
 	} else {
 		proxy = nil
 	}
+
 	t := &http.Transport{
 		Proxy: proxy,
 		DialContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
@@ -159,7 +165,7 @@ func NewTransport(c Client) (*http.Transport, error) {
 		MaxIdleConnsPerHost: 8,
 		IdleConnTimeout:     c.IdleTimeout,
 		WriteBufferSize:     bufferBytes,
-		// Reads use net/http's small buffer: a larger read does not use the buffer, so the body of
+		// The read buffer keeps its small default size. Large reads then bypass it, so the body of
 		// a stream is not copied.
 		DisableCompression: true,
 	}

@@ -11,46 +11,50 @@ import (
 	"strings"
 )
 
-// TLSInfo has the certificate files and the checks for one kind of connection. The zero value means
-// no TLS.
+// TLSInfo holds the TLS settings for one kind of connection. The zero value means that TLS is not used.
 //
-//  1. Files are read at each handshake, so a renewed certificate is used at once.
-//  2. The other side's certificate is checked in each handshake, also of a resumed session.
+// Invariants:
+//
+//  1. The certificate, its key and the revocation list are read again for every handshake, so they can be
+//     replaced without a restart. The trusted CAs are read only once.
+//  2. The other side's certificate is checked in every handshake, even one that resumes a session.
 type TLSInfo struct {
-	CertFile, KeyFile string // the certificate of the server, and of the client
+	// CertFile and KeyFile hold the certificate that is presented both as a server and as a client.
+	CertFile, KeyFile string
 
-	// ClientCertFile and ClientKeyFile are the certificate of the client instead, if set.
+	// ClientCertFile and ClientKeyFile, if set, hold a different certificate to present as a client.
 	ClientCertFile, ClientKeyFile string
 
-	TrustedCAFile  string // the CAs that may have signed the other side's certificate
-	ClientCertAuth bool   // a client must have a certificate
+	TrustedCAFile  string // the CAs that may sign the other side's certificate
+	ClientCertAuth bool   // whether clients must present a certificate
 
 	CRLFile string // a list of revoked certificates, in PEM or DER form
 
-	// SkipClientSANVerify lets a client connect from an address that is not in its certificate.
+	// AllowedCN and AllowedHostname are comma-separated lists of the common names and host names that
+	// the other side's certificate may have. An empty list allows any name.
 	AllowedCN       string
 	AllowedHostname string
 
 	// SkipClientSANVerify lets a client connect from an address that is not listed in its certificate.
 	SkipClientSANVerify bool
 
-	InsecureSkipVerify bool   // accept any certificate of a server
-	ServerName         string // the name in the server's certificate, if it is not the dialed one
+	InsecureSkipVerify bool   // whether to accept a server's certificate without verifying it
+	ServerName         string // the name to expect in the server's certificate; defaults to the dialed host
 
-	CipherSuites []uint16 // of TLS 1.2; nil = Go's default
+	CipherSuites []uint16 // the cipher suites for TLS 1.2, or nil for Go's defaults
 
-	MinVersion, MaxVersion uint16 // 0 = TLS 1.2, and the latest
+	MinVersion, MaxVersion uint16 // default to TLS 1.2 and the latest version, respectively
 }
 
-// ErrIncomplete means that there is a certificate file without a key file, or the other way round.
+// ErrIncomplete means that a certificate file or its key file has not been specified.
 var ErrIncomplete = errors.New("transport: a certificate file and a key file must be given together")
 
-// Empty reports whether there are no certificate files: then there is no TLS.
+// Empty reports whether info names no certificate, key or CA file, in which case TLS is not used.
 func (info TLSInfo) Empty() bool {
 	return info.CertFile == "" && info.KeyFile == "" && info.TrustedCAFile == ""
 }
 
-// ServerConfig returns the configuration of a listener.
+// ServerConfig returns the TLS configuration for accepting connections.
 func (info TLSInfo) ServerConfig() (*tls.Config, error) {
 	if info.CertFile == "" {
 		return nil, fmt.Errorf("%w: a TLS listener needs both", ErrIncomplete)
@@ -62,8 +66,10 @@ func (info TLSInfo) ServerConfig() (*tls.Config, error) {
 	base.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 		return load(info.CertFile, info.KeyFile)
 	}
-	// The server's order counts. A proxy that offers both needs HTTP/2 for gRPC.
+	// The server's order of preference decides. HTTP/2 comes first, because a proxy that offers both
+	// protocols needs it for gRPC.
 	base.NextProtos = []string{"h2", "http/1.1"}
+
 	var trusted []*x509.Certificate
 	base.ClientCAs, trusted, err = readCAs(info.TrustedCAFile)
 	if err != nil {
@@ -72,6 +78,7 @@ func (info TLSInfo) ServerConfig() (*tls.Config, error) {
 	if info.RequiresClientCert() {
 		base.ClientAuth = tls.RequireAndVerifyClientCert
 	}
+
 	base.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		if c, ok := hello.Conn.(*helloConn); ok {
 			c.offered = hello.SupportedProtos
@@ -86,13 +93,14 @@ func (info TLSInfo) ServerConfig() (*tls.Config, error) {
 	return base, nil
 }
 
-// RequiresClientCert reports whether a client must have a certificate. Every check of client
-// certificates requires one; as in etcd, a trusted CA is enough.
+// RequiresClientCert reports whether clients must present a certificate. Any setting that checks client
+// certificates implies that they must. As in etcd, so does merely specifying a trusted CA.
 func (info TLSInfo) RequiresClientCert() bool {
-	return info.ClientCertAuth || info.TrustedCAFile != "" || info.AllowedCN != "" || info.AllowedHostname != "" || info.CRLFile != ""
+	return info.ClientCertAuth || info.TrustedCAFile != "" ||
+		info.AllowedCN != "" || info.AllowedHostname != "" || info.CRLFile != ""
 }
 
-// ClientConfig returns the configuration of a dialer.
+// ClientConfig returns the TLS configuration for dialing a server.
 func (info TLSInfo) ClientConfig() (*tls.Config, error) {
 	certFile, keyFile := info.CertFile, info.KeyFile
 	if info.ClientCertFile != "" || info.ClientKeyFile != "" {
@@ -109,6 +117,7 @@ func (info TLSInfo) ClientConfig() (*tls.Config, error) {
 			return load(certFile, keyFile)
 		}
 	}
+
 	var trusted []*x509.Certificate
 	config.RootCAs, trusted, err = readCAs(info.TrustedCAFile)
 	if err != nil {
@@ -118,8 +127,8 @@ func (info TLSInfo) ClientConfig() (*tls.Config, error) {
 	return config, nil
 }
 
-// base checks that all files can be read: an error at the start is better than one at each
-// handshake.
+// base returns the part of the configuration that clients and servers share. It also checks that the files
+// can be read, because one error at startup is better than an error in every handshake.
 func (info TLSInfo) base(certFile, keyFile string) (*tls.Config, error) {
 	if (certFile == "") != (keyFile == "") {
 		return nil, fmt.Errorf("%w: got %q and %q", ErrIncomplete, certFile, keyFile)
@@ -134,8 +143,10 @@ func (info TLSInfo) base(certFile, keyFile string) (*tls.Config, error) {
 			return nil, err
 		}
 	}
+
 	return &tls.Config{
-		MinVersion: max(info.MinVersion, tls.VersionTLS12), MaxVersion: info.MaxVersion,
+		MinVersion:   max(info.MinVersion, tls.VersionTLS12),
+		MaxVersion:   info.MaxVersion,
 		CipherSuites: slices.Clone(info.CipherSuites),
 	}, nil
 }
@@ -148,8 +159,8 @@ func load(certFile, keyFile string) (*tls.Certificate, error) {
 	return &pair, nil
 }
 
-// readCAs returns the certificates in a file. Without a file the pool is nil, which stands for the
-// CAs of the operating system.
+// readCAs returns the certificates in a PEM file, both as a pool and as a list. If path is empty, it returns
+// a nil pool, which makes crypto/tls use the operating system's CAs.
 func readCAs(path string) (pool *x509.CertPool, cas []*x509.Certificate, err error) {
 	if path == "" {
 		return nil, nil, nil
@@ -158,6 +169,7 @@ func readCAs(path string) (pool *x509.CertPool, cas []*x509.Certificate, err err
 	if err != nil {
 		return nil, nil, fmt.Errorf("transport: trusted CAs: %w", err)
 	}
+
 	pool = x509.NewCertPool()
 	for _, der := range pemBlocks(text, "CERTIFICATE") {
 		ca, err := x509.ParseCertificate(der)
@@ -173,7 +185,7 @@ func readCAs(path string) (pool *x509.CertPool, cas []*x509.Certificate, err err
 	return pool, cas, nil
 }
 
-// pemBlocks returns the contents of the blocks of one type.
+// pemBlocks returns the contents of all PEM blocks of the given type.
 func pemBlocks(text []byte, kind string) (ders [][]byte) {
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type == kind {
@@ -183,9 +195,8 @@ func pemBlocks(text []byte, kind string) (ders [][]byte) {
 	return ders
 }
 
-// CipherSuite returns the cipher suite with this name, such as
-// TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256. Two suites also have an old name that ends with
-// _CHACHA20_POLY1305, without the hash.
+// CipherSuite returns the ID of the named cipher suite, such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256. It
+// also accepts the old names of the two ChaCha20 suites, which lack the _SHA256 suffix.
 func CipherSuite(name string) (id uint16, found bool) {
 	if strings.HasSuffix(name, "_CHACHA20_POLY1305") {
 		name += "_SHA256"

@@ -12,10 +12,12 @@ import (
 	"syscall"
 )
 
-// ParsePeerURL parses the URL of a member for other members: http, https, unix or unixs, then
-// HOST:PORT, and nothing after it. For unix and unixs HOST:PORT is the name of the socket file, in
-// the working directory of the member. The checks and error texts are those of etcd 3.4. Do not
-// accept other URLs: a member of 3.4 panics when a member with such a URL joins its cluster.
+// ParsePeerURL parses the URL at which a member is reached by its peers. The URL must have the form
+// SCHEME://HOST:PORT, where the scheme is http, https, unix or unixs. For the last two, HOST:PORT is the
+// name of a socket file in the member's working directory.
+//
+// The checks and error messages are the same as in etcd 3.4. They must not be relaxed, because an etcd 3.4
+// member panics if a member with any other kind of URL joins its cluster.
 func ParsePeerURL(s string) (*url.URL, error) {
 	u, err := url.Parse(strings.TrimSpace(s))
 	if err != nil {
@@ -35,8 +37,8 @@ func ParsePeerURL(s string) (*url.URL, error) {
 
 func isSocket(scheme string) bool { return scheme == "unix" || scheme == "unixs" }
 
-// Listen listens on addr, on TCP for the schemes http and https, on a socket file for unix and
-// unixs. For TLS, wrap the listener with TLSListener.
+// Listen listens on addr, which is a TCP address if the scheme is http or https, and a socket file if it is
+// unix or unixs. It does not set up TLS; use TLSListener for that.
 func Listen(scheme, addr string) (net.Listener, error) {
 	switch scheme {
 	case "http", "https":
@@ -47,8 +49,8 @@ func Listen(scheme, addr string) (net.Listener, error) {
 	return nil, fmt.Errorf("scheme %q is not supported; use http, https, unix or unixs", scheme)
 }
 
-// listenUnix replaces a socket file that no process listens on: it was left by a killed process.
-// Any other existing file is an error.
+// listenUnix listens on a Unix socket. If a killed process has left a socket file behind, listenUnix
+// replaces it. It fails if the socket is still in use, or if the path names any other kind of file.
 func listenUnix(path string) (net.Listener, error) {
 	info, err := os.Lstat(path)
 	if err == nil && info.Mode()&fs.ModeSocket != 0 {
@@ -63,21 +65,22 @@ func listenUnix(path string) (net.Listener, error) {
 	return net.Listen("unix", path)
 }
 
-// serveSockets lets t also send requests to unix://… and unixs://…, over a socket file whose name
-// has the form of an address.
+// serveSockets adds support for the unix and unixs schemes to t. The URL's HOST:PORT is used as the name of
+// the socket file.
 func serveSockets(t *http.Transport) {
 	sockets := t.Clone()
 	sockets.Proxy = nil
 	sockets.DialContext = func(ctx context.Context, _, addr string) (net.Conn, error) {
 		return t.DialContext(ctx, "unix", addr)
 	}
-	// t.CloseIdleConnections would not close them, and to dial a socket file is cheap.
+	// Do not keep idle connections, because t.CloseIdleConnections would not close them. Dialing a
+	// Unix socket is cheap anyway.
 	sockets.DisableKeepAlives = true
 	t.RegisterProtocol("unix", socketRoundTripper{sockets, "http"})
 	t.RegisterProtocol("unixs", socketRoundTripper{sockets, "https"})
 }
 
-// socketRoundTripper sends requests over socket files, with the scheme http or https.
+// A socketRoundTripper sends requests over Unix sockets, after rewriting their scheme to http or https.
 type socketRoundTripper struct {
 	sockets *http.Transport
 	scheme  string

@@ -14,21 +14,22 @@ import (
 	"strings"
 )
 
-// Why a certificate is refused that a trusted CA has signed.
+// These errors are the reasons for rejecting a certificate even though a trusted CA has signed it.
 var (
 	ErrRevoked      = errors.New("transport: certificate is revoked")
 	ErrNotAllowed   = errors.New("transport: the name in the certificate is not allowed")
 	ErrWrongAddress = errors.New("transport: the certificate is for another address")
 )
 
-// verifyClient makes all checks of a client's certificate, except for the signatures, which were
-// checked before. The error begins as in etcd, because monitoring searches logs for this text.
+// verifyClient checks a client's certificate after crypto/tls has verified its signatures. The error
+// message begins in the same way as etcd's, because monitoring tools search the logs for that text.
 func (info TLSInfo) verifyClient(
 	state tls.ConnectionState, trusted []*x509.Certificate, hello *tls.ClientHelloInfo,
 ) error {
 	if len(state.PeerCertificates) == 0 {
-		return nil // ClientAuth allows it, or the handshake would have failed
+		return nil // if a certificate were required, the handshake would already have failed
 	}
+
 	err := info.verify(state, trusted)
 	if err == nil && !info.SkipClientSANVerify {
 		err = checkAddress(hello.Context(), net.DefaultResolver, state.PeerCertificates[0], hello.Conn.RemoteAddr())
@@ -39,15 +40,16 @@ func (info TLSInfo) verifyClient(
 	return nil
 }
 
-// verify makes the checks that both ends of a connection make: a member also sends its data to the
-// peers that it dials.
+// verify checks the other side's certificate against the allowed names and the revocation list. Both ends
+// of a connection do this, because a member also entrusts its data to the peers that it dials.
 func (info TLSInfo) verify(state tls.ConnectionState, trusted []*x509.Certificate) error {
 	cert := state.PeerCertificates[0]
 	if !allows(info.AllowedCN, func(name string) bool { return name == cert.Subject.CommonName }) {
 		return fmt.Errorf("%w: common name %q, want %q", ErrNotAllowed, cert.Subject.CommonName, info.AllowedCN)
 	}
 	if !allows(info.AllowedHostname, func(name string) bool { return cert.VerifyHostname(name) == nil }) {
-		return fmt.Errorf("%w: hosts %v %v, want %q", ErrNotAllowed, cert.DNSNames, cert.IPAddresses, info.AllowedHostname)
+		return fmt.Errorf("%w: hosts %v %v, want %q",
+			ErrNotAllowed, cert.DNSNames, cert.IPAddresses, info.AllowedHostname)
 	}
 	if info.CRLFile == "" {
 		return nil
@@ -55,8 +57,9 @@ func (info TLSInfo) verify(state tls.ConnectionState, trusted []*x509.Certificat
 	return checkRevoked(info.CRLFile, state.VerifiedChains, trusted)
 }
 
-// allows reports whether a list of names, separated by commas, is empty or has a name that matches.
-// The whole list is a name too: etcd 3.4 takes only one, which may be "Acme, Inc.".
+// allows reports whether a comma-separated list is empty or contains a name for which matches is true. It
+// also tries the whole list as a single name, because etcd 3.4 accepts only one name, and that name may
+// contain a comma, as in "Acme, Inc.".
 func allows(list string, matches func(name string) bool) bool {
 	if list == "" {
 		return true
@@ -74,30 +77,33 @@ type resolver interface {
 	LookupHost(ctx context.Context, name string) (addrs []string, err error)
 }
 
-// checkAddress returns an error unless a client connects from an address that its certificate
-// names: as an address, as a host that resolves to it, or as the host that it resolves to in
-// reverse. A certificate without addresses and hosts is valid for any address.
+// checkAddress returns an error unless the client is connecting from an address that its certificate
+// covers. The certificate may list the address itself, a host name that resolves to it, or the name that a
+// reverse lookup returns for it. A certificate that lists no addresses or hosts is valid everywhere.
 func checkAddress(ctx context.Context, dns resolver, cert *x509.Certificate, remote net.Addr) error {
 	from, err := netip.ParseAddrPort(remote.String())
 	if err != nil || len(cert.IPAddresses)+len(cert.DNSNames) == 0 {
-		return nil // after an error: not an IP network
+		return nil // if the address cannot be parsed, this is not an IP network
 	}
+
 	ip := from.Addr().WithZone("").String()
 	if cert.VerifyHostname(ip) == nil || len(cert.DNSNames) > 0 && resolves(ctx, dns, cert.DNSNames, ip) {
 		return nil
 	}
-	return fmt.Errorf("%w: the client is at %s, the certificate is for %v %v", ErrWrongAddress, ip, cert.IPAddresses, cert.DNSNames)
+	return fmt.Errorf("%w: the client is at %s, the certificate is for %v %v",
+		ErrWrongAddress, ip, cert.IPAddresses, cert.DNSNames)
 }
 
-// resolves reports whether one of the hosts has this address. The lookups run concurrently, so that
-// one without a response does not use up the time of the handshake.
+// resolves reports whether a forward or reverse DNS lookup connects ip to one of the hosts. The lookups run
+// concurrently, so that one that hangs cannot use up the handshake's whole timeout.
 func resolves(ctx context.Context, dns resolver, hosts []string, ip string) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	found := make(chan bool, len(hosts)+1)
 	for _, host := range hosts {
 		go func() {
-			addrs, _ := dns.LookupHost(ctx, host) // after an error there are none
+			addrs, _ := dns.LookupHost(ctx, host) // a failed lookup simply matches nothing
 			found <- slices.Contains(addrs, ip)
 		}()
 	}
@@ -105,6 +111,7 @@ func resolves(ctx context.Context, dns resolver, hosts []string, ip string) bool
 		names, _ := dns.LookupAddr(ctx, ip)
 		found <- slices.ContainsFunc(names, func(name string) bool { return covers(hosts, name) })
 	}()
+
 	for range cap(found) {
 		if <-found {
 			return true
@@ -113,8 +120,8 @@ func resolves(ctx context.Context, dns resolver, hosts []string, ip string) bool
 	return false
 }
 
-// covers reports whether name is one of the hosts. As in etcd, and unlike in VerifyHostname, a
-// wildcard stands for any number of labels: *.svc covers pod.set.svc.
+// covers reports whether name matches one of the hosts. As in etcd, but unlike in VerifyHostname, a wildcard
+// matches any number of labels, so *.svc covers pod.set.svc.
 func covers(hosts []string, name string) bool {
 	name = strings.ToLower(strings.TrimSuffix(name, "."))
 	return slices.ContainsFunc(hosts, func(host string) bool {
@@ -123,14 +130,14 @@ func covers(hosts []string, name string) bool {
 	})
 }
 
-// revocationList is the content of a CRL.
+// revocationList is the parsed form of a certificate revocation list (CRL).
 //
-//nolint:staticcheck // Only the deprecated parser reads lists of version 1: see readCRL.
+//nolint:staticcheck // Only the deprecated parser reads version 1 lists; see readCRL.
 type revocationList = pkix.TBSCertificateList
 
-// checkRevoked returns an error if every chain to a trusted CA has a revoked certificate, which may
-// be an intermediate CA's. The file is read each time, so a change has effect at once. If it
-// cannot be read, all certificates are refused.
+// checkRevoked returns an error if every chain to a trusted CA contains a revoked certificate, whether the
+// peer's own or an intermediate CA's. It reads the file each time, so that changes take effect immediately.
+// If the file cannot be read, every certificate is rejected.
 func checkRevoked(file string, chains [][]*x509.Certificate, trusted []*x509.Certificate) error {
 	lists, err := readCRL(file)
 	if err != nil {
@@ -145,25 +152,30 @@ func checkRevoked(file string, chains [][]*x509.Certificate, trusted []*x509.Cer
 	return err
 }
 
-// revokedIn returns an error if a list has the serial number of a certificate in the chain.
+// revokedIn returns an error if one of the lists contains the serial number of a certificate in the chain.
 //
-// A serial number is unique only for its issuer, so the list of another known CA does not count.
-// Every other list does, and its signature is not checked: its file is trusted like the CA
-// file, and a list that is ignored would let revoked clients in.
+// Serial numbers are unique only per issuer, so a list from a known CA applies only to that CA's
+// certificates. A list from an unknown issuer applies to all of them, because ignoring it could let revoked
+// clients in. The signatures of the lists are not checked, since their file is as trusted as the CA file.
 func revokedIn(chain []*x509.Certificate, lists []revocationList, known []*x509.Certificate) error {
 	for _, list := range lists {
 		var name pkix.Name
 		name.FillFromRDNSequence(&list.Issuer)
 		issuer := name.String()
-		isKnown := slices.ContainsFunc(known, func(ca *x509.Certificate) bool { return ca.IsCA && ca.Subject.String() == issuer })
+		isKnown := slices.ContainsFunc(known, func(ca *x509.Certificate) bool {
+			return ca.IsCA && ca.Subject.String() == issuer
+		})
+
 		for i, cert := range chain {
-			isRoot := i > 0 && slices.Equal(cert.RawSubject, cert.RawIssuer) // its number may be a client's too
+			// Skip the root, whose serial number may happen to equal that of a revoked client.
+			isRoot := i > 0 && slices.Equal(cert.RawSubject, cert.RawIssuer)
 			if isRoot || isKnown && issuer != cert.Issuer.String() {
 				continue
 			}
 			for _, entry := range list.RevokedCertificates {
 				if entry.SerialNumber.Cmp(cert.SerialNumber) == 0 {
-					return fmt.Errorf("%w: serial number %x, of %q, in the list of %q", ErrRevoked, cert.SerialNumber, cert.Subject, issuer)
+					return fmt.Errorf("%w: serial number %x, of %q, in the list of %q",
+						ErrRevoked, cert.SerialNumber, cert.Subject, issuer)
 				}
 			}
 		}
@@ -171,7 +183,7 @@ func revokedIn(chain []*x509.Certificate, lists []revocationList, known []*x509.
 	return nil
 }
 
-// readCRL reads one or more lists in PEM form, or one in DER form.
+// readCRL reads a file that contains either any number of revocation lists in PEM form, or one in DER form.
 func readCRL(path string) (lists []revocationList, err error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -181,6 +193,7 @@ func readCRL(path string) (lists []revocationList, err error) {
 	if len(ders) == 0 {
 		ders = [][]byte{text}
 	}
+
 	for _, der := range ders {
 		//nolint:staticcheck // ParseRevocationList refuses version 1, which openssl writes without a crlnumber.
 		list, err := x509.ParseDERCRL(der)

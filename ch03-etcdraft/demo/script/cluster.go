@@ -10,23 +10,24 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// cluster has members and a network in which messages wait until a command delivers or drops them.
+// A cluster is a set of members and a network, in which messages wait until a command delivers or drops them.
 type cluster struct {
 	out     *bytes.Buffer
 	options scenario.Words
-	ids     []uint64 // in the order in which they joined, so that each run is the same
+	ids     []uint64 // in order of joining; iterating over the map would make runs differ
 	members map[uint64]*member
 	network []pb.Message
 	painter *painter
 	events  happened
 }
 
-// happened is what the next frame of a picture tells.
+// happened collects the events that the next frame of the drawing has to show.
 type happened struct {
 	arrived, lost []pb.Message
 	answers       []answer
 }
 
+// An answer is a read index that member id has received.
 type answer struct {
 	id uint64
 	raft.ReadState
@@ -44,6 +45,7 @@ func newCluster(out *bytes.Buffer, voters uint64, options scenario.Words) *clust
 	return c
 }
 
+// join starts a member whose disk initially holds the contents of onDisk.
 func (c *cluster) join(id uint64, onDisk raft.Ready) {
 	m := newMember(c.out)
 	must(m.disk.Save(onDisk))
@@ -85,12 +87,13 @@ func (c *cluster) run(verb string, args scenario.Words) error {
 	return nil
 }
 
-// runAt runs a command that names a member.
+// runAt runs a command whose first argument was the member id.
 func (c *cluster) runAt(id uint64, verb string, args scenario.Words) error {
 	m := c.members[id]
 	if m == nil {
 		scenario.Failf("there is no such member")
 	}
+
 	switch verb {
 	case "elect":
 		return c.elect(m)
@@ -120,12 +123,14 @@ func (c *cluster) runAt(id uint64, verb string, args scenario.Words) error {
 	return nil
 }
 
+// elect makes m campaign and delivers all messages, printing only the outcome.
 func (c *cluster) elect(m *member) error {
 	before := c.out.Len()
 	must(m.node.Campaign())
 	c.handleReadies()
 	c.settle(func() {})
 	c.out.Truncate(before)
+
 	s := m.node.BasicStatus()
 	if s.RaftState != raft.StateLeader {
 		return fmt.Errorf("S%d is not elected", s.ID)
@@ -134,7 +139,7 @@ func (c *cluster) elect(m *member) error {
 	return nil
 }
 
-// settle delivers messages until there are none.
+// settle delivers messages in rounds until there are none left, and calls afterRound after each round.
 func (c *cluster) settle(afterRound func()) {
 	for round := 0; len(c.network) > 0; round++ {
 		if round == 1000 {
@@ -146,8 +151,8 @@ func (c *cluster) settle(afterRound func()) {
 	}
 }
 
-// handleReadies handles the Readies of all members that are not slow. What members have sent is then in
-// the network.
+// handleReadies handles all pending Readies, except those of members that are marked as slow. It then moves
+// every member's outgoing messages into the network.
 func (c *cluster) handleReadies() {
 	for _, id := range c.ids {
 		m := c.members[id]
@@ -167,7 +172,7 @@ func (c *cluster) deliver(filter scenario.Words) {
 		}
 		c.events.arrived = append(c.events.arrived, msg)
 		fmt.Fprintln(c.out, describe(msg))
-		_ = c.members[msg.To].node.Step(msg) // the error is for a sender that is not a member
+		_ = c.members[msg.To].node.Step(msg) // a response from a non-member is rejected, which is expected
 	}
 }
 
@@ -178,7 +183,8 @@ func (c *cluster) lose(msg pb.Message) {
 
 func (c *cluster) connected(id uint64) bool { return c.members[id] != nil && !c.members[id].isolated }
 
-// take removes the messages that match from the network; without a filter, all.
+// take removes the messages that match the filter from the network, and returns them. An empty filter matches
+// every message.
 func (c *cluster) take(filter scenario.Words) (taken []pb.Message) {
 	taken, c.network = scenario.Select(c.network, filter, func(m pb.Message) scenario.Header {
 		return scenario.Header{From: m.From, To: m.To, Kind: m.Type.String()}

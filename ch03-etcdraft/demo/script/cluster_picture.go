@@ -13,16 +13,18 @@ import (
 	"insideetcd/ch03-etcdraft/tracker"
 )
 
-// overview is a frame of the picture progress: the logs of all members, a table beside them, and the messages.
+// An overview is a frame of the "progress" drawing. It shows the log of every member, a table with more of their
+// state, and the messages between them.
 type overview struct {
 	Columns []string `json:"columns"`
 	Rows    []row    `json:"rows"`
-	Leader  int      `json:"leader"` // the place of the newest, whose Progress the table has; -1 if there is none
-	Waiting []string `json:"waiting,omitempty"`
-	Arrived []string `json:"arrived,omitempty"` // since the frame before
-	Lost    []string `json:"lost,omitempty"`
+	Leader  int      `json:"leader"`            // the row of the leader with the highest term, or -1 if there is none
+	Waiting []string `json:"waiting,omitempty"` // the messages still in the network
+	Arrived []string `json:"arrived,omitempty"` // the messages delivered since the previous frame
+	Lost    []string `json:"lost,omitempty"`    // the messages dropped since the previous frame
 }
 
+// A row describes one member in an overview.
 type row struct {
 	Name     string   `json:"name"`
 	Role     string   `json:"role"`
@@ -30,26 +32,30 @@ type row struct {
 	Snapshot uint64   `json:"snapshot"`
 	Log      []Box    `json:"log"`
 	Commit   uint64   `json:"commit"`
-	Unstable uint64   `json:"unstable,omitempty"` // the offset, if it has entries
-	Cells    []string `json:"cells"`
-	Answered []any    `json:"answered,omitempty"` // the last read of this step, and its index
-	Cut      bool     `json:"cut,omitempty"`
-	Broken   bool     `json:"broken,omitempty"`
-	Fault    string   `json:"fault,omitempty"` // one of overviewWords, if no cell shows what is broken
+	Unstable uint64   `json:"unstable,omitempty"` // the index of the first unsaved entry, if any
+	Cells    []string `json:"cells"`              // one value for each of the overview's Columns
+	Answered []any    `json:"answered,omitempty"` // the name and index of a read that was just answered
+	Cut      bool     `json:"cut,omitempty"`      // whether the member is isolated
+	Broken   bool     `json:"broken,omitempty"`   // whether the member has violated a rule
+	Fault    string   `json:"fault,omitempty"`    // a key in overviewWords, if no cell shows the violation
 
-	voters, state string
+	voters, state string // used to detect changes between frames
 }
 
-// read is a request of an application.
+// A read is a read request that has not been answered yet.
 type read struct {
 	name      string
-	committed uint64 // by any member when it was made: it must see that much
+	committed uint64 // the highest commit index when the read began; a lower read index is stale
 }
 
 var roles = map[raft.StateType]string{
-	raft.StateFollower: "follower", raft.StatePreCandidate: "pre-candidate", raft.StateCandidate: "candidate", raft.StateLeader: "leader",
+	raft.StateFollower:     "follower",
+	raft.StatePreCandidate: "pre-candidate",
+	raft.StateCandidate:    "candidate",
+	raft.StateLeader:       "leader",
 }
 
+// overviewOf returns a frame that shows the current state of the cluster.
 func (p *painter) overviewOf(c *cluster) overview {
 	o := overview{Columns: p.columns, Leader: -1, Waiting: lines(c.network)}
 	var leader raft.Status
@@ -58,12 +64,19 @@ func (p *painter) overviewOf(c *cluster) overview {
 			o.Leader, leader = i, s
 		}
 	}
+
 	for _, id := range c.ids {
 		m := c.members[id]
 		s, log := m.node.Status(), m.node.LogStatus()
 		r := row{
-			Name: name(id), Role: roles[s.RaftState], Term: s.Term, Snapshot: log.First - 1, Log: Boxes(entriesFrom(m.node, log.First)),
-			Commit: s.Commit, Cut: m.isolated, voters: s.Config.Voters.String(),
+			Name:     name(id),
+			Role:     roles[s.RaftState],
+			Term:     s.Term,
+			Snapshot: log.First - 1,
+			Log:      Boxes(entriesFrom(m.node, log.First)),
+			Commit:   s.Commit,
+			Cut:      m.isolated,
+			voters:   s.Config.Voters.String(),
 		}
 		if slices.Contains(s.Config.ConfState().Learners, id) {
 			r.Role = "learner"
@@ -71,6 +84,7 @@ func (p *painter) overviewOf(c *cluster) overview {
 		if log.Unstable <= log.Last {
 			r.Unstable = log.Unstable
 		}
+
 		cells := map[string]string{"vote": name(s.Vote), "lead": name(s.Lead), "voters": r.voters}
 		for _, pending := range p.asked[id] {
 			cells["reads"] += " " + pending.name
@@ -89,13 +103,15 @@ func (p *painter) overviewOf(c *cluster) overview {
 	return o
 }
 
-// lines shows messages as a script does, but only the indexes of their entries.
+// lines formats messages as in a script's output, except that entries are reduced to their indexes and snapshots
+// omit their membership.
 func lines(messages []pb.Message) (all []string) {
 	for _, m := range messages {
 		var indexes []uint64
 		for _, e := range m.Entries {
 			indexes = append(indexes, e.Index)
 		}
+
 		m.Entries = nil
 		line, _, _ := strings.Cut(describe(m), " ConfState:")
 		if m.Type == pb.MsgApp && indexes != nil {
@@ -106,6 +122,8 @@ func lines(messages []pb.Message) (all []string) {
 	return all
 }
 
+// paintCluster draws an overview after a command, unless nothing has changed. The err argument is the command's
+// result.
 func (p *painter) paintCluster(c *cluster, err error) {
 	verb := p.command[0]
 	events := c.events
@@ -114,12 +132,15 @@ func (p *painter) paintCluster(c *cluster, err error) {
 		events.arrived, events.lost = nil, nil
 	}
 	answer, stale := p.followReads(c, events.answers)
+
 	before := p.overview
 	o := p.overviewOf(c)
 	p.overview = o
 	if verb == "cluster" || reflect.DeepEqual(before, o) && events.arrived == nil {
 		return
 	}
+
+	// Annotate a copy of the rows, so that the annotations do not count as a change in the next frame.
 	o.Rows = slices.Clone(o.Rows)
 	o.Arrived, o.Lost = lines(events.arrived), lines(events.lost)
 	for _, a := range events.answers {
@@ -135,12 +156,15 @@ func (p *painter) paintCluster(c *cluster, err error) {
 		r.Fault = "loses"
 		fault = isNotElected.With(p.command[1])
 	}
+
+	// Caption the frame with the most important thing that there is to say.
 	caption := cmp.Or(fault, answer,
 		p.commandCaption(), o.changeCaption(before), messageCaption(events), networkCaption(c.network))
 	p.draw(verb, o, caption)
 }
 
-// followReads keeps the reads that have no answer. It returns the sentence of an answer, and a member whose answer is too old.
+// followReads updates the list of unanswered reads. If a read has just been answered, it returns a caption for
+// that. If the answer was stale, it also returns the ID of the member that gave it.
 func (p *painter) followReads(c *cluster, answers []answer) (sentence lang.Text, stale uint64) {
 	if p.command[0] == "read" {
 		request := read{name: p.command[2]}
@@ -150,6 +174,7 @@ func (p *painter) followReads(c *cluster, answers []answer) (sentence lang.Text,
 		id := p.command.Number(1)
 		p.asked[id] = append(p.asked[id], request)
 	}
+
 	for _, a := range answers {
 		at := slices.IndexFunc(p.asked[a.id], func(r read) bool { return r.name == string(a.RequestCtx) })
 		request := p.asked[a.id][at]
@@ -162,7 +187,8 @@ func (p *painter) followReads(c *cluster, answers []answer) (sentence lang.Text,
 	return sentence, raft.None
 }
 
-// findFault marks the members that break a rule, and says which.
+// findFault looks for two leaders in one term, and for a member that ignores a stale leader instead of telling it
+// the new term. It marks the members involved, and returns a caption for the violation, if there is one.
 func (o overview) findFault(c *cluster, arrived []pb.Message) (fault lang.Text) {
 	for i, r := range o.Rows {
 		if r.Role == "leader" && i != o.Leader && r.Term == o.Rows[o.Leader].Term {
@@ -170,6 +196,7 @@ func (o overview) findFault(c *cluster, arrived []pb.Message) (fault lang.Text) 
 			fault = hasTwoLeaders.With(r.Term)
 		}
 	}
+
 	for _, m := range arrived {
 		to := &o.Rows[slices.Index(c.ids, m.To)]
 		answered := slices.ContainsFunc(c.network, func(reply pb.Message) bool {
@@ -184,6 +211,7 @@ func (o overview) findFault(c *cluster, arrived []pb.Message) (fault lang.Text) 
 	return fault
 }
 
+// commandCaption returns a caption for the current command, or the zero Text if that command has none.
 func (p *painter) commandCaption() lang.Text {
 	verb := p.command[0]
 	if verb == "heal" {
@@ -195,7 +223,8 @@ func (p *painter) commandCaption() lang.Text {
 	return lang.Text{}
 }
 
-// tellChange says what is new. Of several changes it takes the one that comes last here.
+// changeCaption returns a caption for the most important change since the previous frame, or the zero Text if
+// there is none.
 func (o overview) changeCaption(before overview) lang.Text {
 	var commit, state, voters, role, leader lang.Text
 	for i, old := range before.Rows {
@@ -219,6 +248,7 @@ func (o overview) changeCaption(before overview) lang.Text {
 	return cmp.Or(leader, role, voters, state, commit)
 }
 
+// messageCaption returns a caption for the first message that arrived or, if none did, the first that was lost.
 func messageCaption(events happened) lang.Text {
 	if len(events.arrived) == 0 && len(events.lost) > 0 {
 		return isLost.With(name(events.lost[0].From), name(events.lost[0].To))
@@ -226,12 +256,14 @@ func messageCaption(events happened) lang.Text {
 	if len(events.arrived) == 0 {
 		return lang.Text{}
 	}
+
 	m := events.arrived[0]
 	kind := m.Type.String() + mark(m.Reject, " Rejected") + mark(m.Type == pb.MsgApp && m.Entries == nil, " empty")
 	sentence := cmp.Or(messageSentences[kind], hasArrived)
 	return sentence.With(name(m.From), name(m.To), m.Index, m.LogTerm, m.Type)
 }
 
+// networkCaption returns a caption for the newest message in the network. It is the caption of last resort.
 func networkCaption(network []pb.Message) lang.Text {
 	if len(network) == 0 {
 		return isQuiet
@@ -272,6 +304,7 @@ var (
 			ZH: "%s需要的條目已被壓縮，Leader改送快照。",
 		},
 	}
+	// The arguments of these sentences are the sender, the recipient, Index and LogTerm.
 	messageSentences = map[string]lang.Text{
 		"MsgApp": {EN: "%[2]s gets entries that follow %[3]d/t%[4]d.", ZH: "%[2]s收到接在%[3]d/t%[4]d之後的條目。"},
 		"MsgApp empty": {
@@ -306,6 +339,7 @@ var (
 	}
 )
 
+// overviewWords holds the labels of the "progress" drawing.
 var overviewWords = map[string]lang.Text{
 	"hint": {
 		EN: "Step through the script. A vertical bar marks a commit index; hatched entries are in a snapshot.",

@@ -11,23 +11,23 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// member is a node and its application.
+// A member is a raft node together with its application.
 type member struct {
 	out            io.Writer
 	disk           *raft.MemoryStorage
 	isolated, slow bool
-	did            func(part string, rd raft.Ready) // is told how far a Ready is handled
+	did            func(part string, rd raft.Ready) // called after each part of a Ready has been handled
 	process
 }
 
-// process is what a crash loses.
+// process holds the state that a member loses when it crashes.
 type process struct {
 	node    *raft.RawNode
-	rd      raft.Ready   // the one that is being handled
-	applied uint64       // the index
-	outbox  []pb.Message // for the network
+	rd      raft.Ready   // the Ready that is being handled
+	applied uint64       // the index of the last entry applied
+	outbox  []pb.Message // messages that have not been moved to the network yet
 
-	// Results that were not shown yet.
+	// These are the applied proposals and the answered reads that have not been printed yet.
 	data  []string
 	reads []raft.ReadState
 }
@@ -41,6 +41,7 @@ func (m *member) run(verb string, args scenario.Words) error {
 	if m.node == nil && verb != "start" {
 		scenario.Failf("the member is not running")
 	}
+
 	switch verb {
 	case "start":
 		m.start(1, args)
@@ -87,11 +88,12 @@ func (m *member) run(verb string, args scenario.Words) error {
 	return nil
 }
 
-// start starts a process. It reads the snapshot and only the entries after it.
+// start starts a new process. Like a real server, it sees only the snapshot and the entries that follow it.
 func (m *member) start(id uint64, options scenario.Words) {
 	snap, err := m.disk.Snapshot()
 	must(err)
-	_ = m.disk.Compact(snap.Metadata.Index) // the error is that there are no entries before it
+	_ = m.disk.Compact(snap.Metadata.Index) // fails harmlessly if the log is already compacted
+
 	c := config(options)
 	c.ID = id
 	c.Storage = m.disk
@@ -117,6 +119,7 @@ func (m *member) proposeConf(args scenario.Words) error {
 	if err != nil {
 		scenario.Failf("%w", err)
 	}
+
 	if v1 {
 		return m.node.ProposeConfChange(pb.ConfChange{Type: changes[0].Type, NodeID: changes[0].NodeID})
 	}
@@ -146,7 +149,7 @@ func (m *member) persist(part string) error {
 	return nil
 }
 
-// sync does all that rd asks for.
+// sync handles rd completely: it saves, sends, applies and advances.
 func (m *member) sync(rd raft.Ready) {
 	m.did("ready", rd)
 	m.reads = append(m.reads, rd.ReadStates...)
@@ -160,7 +163,7 @@ func (m *member) sync(rd raft.Ready) {
 	m.did("advance", rd)
 }
 
-// apply is the state machine. It checks that entries come without a gap, and each once.
+// apply applies rd's snapshot and committed entries. It panics if an entry is skipped or repeated.
 func (m *member) apply(rd raft.Ready) {
 	m.applied = max(m.applied, rd.Snapshot.Metadata.Index)
 	for _, e := range rd.CommittedEntries {
@@ -183,7 +186,7 @@ func (m *member) apply(rd raft.Ready) {
 	}
 }
 
-// compact makes a snapshot, and removes the entries in it unless keepLog is set.
+// compact takes a snapshot at index and, unless keepLog is set, discards the entries that it covers.
 func (m *member) compact(index uint64, keepLog bool) error {
 	members := m.node.Status().Config.ConfState()
 	snap, err := m.disk.CreateSnapshot(index, &members, []byte("state"))

@@ -10,12 +10,17 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// view says what the picture of a script shows: one member (ruler_picture.go), or all (cluster_picture.go).
+// A view selects the drawing for a script. It shows either the log of one member in detail (ruler_picture.go) or
+// an overview of the whole cluster (cluster_picture.go).
 type view struct {
-	member  uint64
-	columns []string // of the table beside the logs of all: state, match, next, inflights, vote, lead, voters, reads
+	member uint64 // the member to show in detail, or 0 for the overview
+
+	// columns lists the columns of the table in the overview. The choices are state, match, next, inflights,
+	// vote, lead, voters and reads.
+	columns []string
 }
 
+// views holds the view for each script that has a drawing.
 var views = map[string]view{
 	"unstable":              {member: 3},
 	"raftlog":               {member: 1},
@@ -33,18 +38,18 @@ var views = map[string]view{
 	"transfer":              {columns: []string{"voters", "match"}},
 }
 
-// painter draws a frame after each command that changes something. The frame "4.2 deliver" is of the second
-// command of the fourth paragraph. A nil painter draws nothing.
+// A painter draws a frame after each command that changes something. Frames are named after their position in
+// the script, so "4.2 deliver" belongs to the second command of the fourth paragraph. A nil painter draws nothing.
 type painter struct {
 	view
 	story           lang.Story
-	paragraph, line int
+	paragraph, line int // the position of the current command
 	command         scenario.Words
-	names           map[string]int // how often each was used
+	names           map[string]int // how many frames have been given each name
 
-	ruler    Ruler // as drawn last, if the view has a member
-	overview overview
-	asked    map[uint64][]read // by each member, and not answered
+	ruler    Ruler             // the previous frame, if the view shows one member
+	overview overview          // the previous frame, if the view shows the cluster
+	asked    map[uint64][]read // each member's unanswered reads
 }
 
 func newPainter(story lang.Story, script string) *painter {
@@ -74,14 +79,14 @@ func (p *painter) beginCommand(command scenario.Words) {
 	}
 }
 
-// paintRound is called after each round of "settle".
+// paintRound draws the state after one round of the settle command.
 func (p *painter) paintRound(c *cluster) {
 	if p != nil && !slices.Contains(p.command, "quietly") {
 		p.paint(c, nil)
 	}
 }
 
-// paint is called after a command, with its error.
+// paint draws the state after a command, which returned err.
 func (p *painter) paint(c *cluster, err error) {
 	switch {
 	case p == nil:
@@ -92,6 +97,7 @@ func (p *painter) paint(c *cluster, err error) {
 	}
 }
 
+// draw adds a frame. If the current command has already produced one of the same name, it appends a number.
 func (p *painter) draw(what string, state any, sentence lang.Text) {
 	name := fmt.Sprintf("%d.%d %s", p.paragraph, p.line, what)
 	p.names[name]++
@@ -101,10 +107,11 @@ func (p *painter) draw(what string, state any, sentence lang.Text) {
 	p.story.Draw(name, state, sentence)
 }
 
-// Box is an entry in a frame: index, term and text. A frame has many, so they have no names.
+// A Box is a log entry in a frame, and holds its index, term and text. It is an array rather than a struct to
+// keep the JSON small, because a frame contains many of them.
 type Box [3]any
 
-// Boxes returns entries as a frame has them.
+// Boxes converts entries to the form used in frames.
 func Boxes(entries []pb.Entry) []Box {
 	all := []Box{}
 	for _, e := range entries {
@@ -117,7 +124,7 @@ func Boxes(entries []pb.Entry) []Box {
 	return all
 }
 
-// entriesFrom returns the end of a node's log, stored or not.
+// entriesFrom returns the entries of a node's log from index on, whether or not they have been saved.
 func entriesFrom(node *raft.RawNode, index uint64) (all []pb.Entry) {
 	for e, ok := node.EntryAt(index); ok; e, ok = node.EntryAt(e.Index + 1) {
 		all = append(all, e)

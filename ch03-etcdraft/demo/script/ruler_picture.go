@@ -11,14 +11,15 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Ruler is a frame of the picture ruler: the log of one node along its indexes, and the Ready that it has handed out.
+// A Ruler is a frame of the "ruler" drawing. It shows one node's log laid out by index, and the Ready that the
+// node's application is handling.
 type Ruler struct {
-	Storage  []Box             `json:"storage"` // the first is the dummy
+	Storage  []Box             `json:"storage"` // the stored entries, starting with the dummy entry
 	Snapshot uint64            `json:"snapshot,omitempty"`
-	Terms    map[uint64]string `json:"terms,omitempty"` // what Storage.Term has returned
+	Terms    map[uint64]string `json:"terms,omitempty"` // the results of Storage.Term, by index
 	Saved    string            `json:"saved,omitempty"` // the HardState in Storage
 
-	Node      string `json:"node,omitempty"` // empty if none is running
+	Node      string `json:"node,omitempty"` // the node's name, or "" if it is not running
 	HardState string `json:"hardState,omitempty"`
 	Applied   uint64 `json:"applied"`
 	Committed uint64 `json:"committed"`
@@ -26,18 +27,18 @@ type Ruler struct {
 	Unstable  []Box  `json:"unstable,omitempty"`
 
 	Ready    []Part `json:"ready,omitempty"`
-	Done     int    `json:"done,omitempty"` // of these parts
+	Done     int    `json:"done,omitempty"` // how many parts of Ready have been completed
 	MustSync bool   `json:"mustSync,omitempty"`
-	Broken   string `json:"broken,omitempty"` // "storage 3", or the name of a part
+	Broken   string `json:"broken,omitempty"` // what to mark as wrong: an entry ("storage 3") or a Part's name
 }
 
-// Part is a step of the work that a Ready asks for.
+// A Part is one step in handling a Ready, such as saving or sending.
 type Part struct {
 	Name   string      `json:"name"`
-	Fields [][2]string `json:"fields,omitempty"` // the name and the value of those that are not empty
+	Fields [][2]string `json:"fields,omitempty"` // the names and values of the nonempty fields involved
 }
 
-// RulerOf asks a storage what it has.
+// RulerOf returns a frame that shows the contents of disk.
 func RulerOf(disk *raft.MemoryStorage) Ruler {
 	first, err := disk.FirstIndex()
 	must(err)
@@ -47,18 +48,19 @@ func RulerOf(disk *raft.MemoryStorage) Ruler {
 	must(err)
 	snap, err := disk.Snapshot()
 	must(err)
+
 	dummy := pb.Entry{Index: first - 1, Term: term}
 	return Ruler{Storage: Boxes(append([]pb.Entry{dummy}, entries...)), Snapshot: snap.Metadata.Index}
 }
 
-// Running adds what a node says of itself.
+// Running returns a copy of r that also shows a running node with the given status.
 func (r Ruler) Running(s raft.BasicStatus) Ruler {
 	r.Node = name(s.ID)
 	r.Applied, r.Committed = s.Applied, s.Commit
 	return r
 }
 
-// Parts returns the work of rd in the order that is always safe.
+// Parts returns the steps for handling rd in the simple order: save, send, apply, advance.
 func Parts(rd raft.Ready) []Part {
 	return []Part{
 		saving(rd),
@@ -68,12 +70,14 @@ func Parts(rd raft.Ready) []Part {
 	}
 }
 
-// PlannedParts returns the work of rd in the order of its plan.
+// PlannedParts returns the steps for handling rd in the order given by plan.
 func PlannedParts(rd raft.Ready, plan raft.Plan) []Part {
 	return []Part{
 		part("now", "SendNow", receivers(plan.SendNow), "ApplyNow", positions(plan.ApplyNow)),
 		saving(rd),
-		part("after", "SendAfterSave", receivers(plan.SendAfterSave), "ApplyAfterSave", positions(plan.ApplyAfterSave)),
+		part("after",
+			"SendAfterSave", receivers(plan.SendAfterSave),
+			"ApplyAfterSave", positions(plan.ApplyAfterSave)),
 		advancing(rd),
 	}
 }
@@ -83,12 +87,12 @@ func saving(rd raft.Ready) Part {
 	return part("save", "Entries", positions(rd.Entries), "HardState", hardState)
 }
 
-// advancing has the entry that Advance reports as saved: the last.
+// advancing returns the Advance step. It shows the last of rd.Entries, which Advance passes to stableTo.
 func advancing(rd raft.Ready) Part {
 	return part("advance", "stableTo", positions(rd.Entries[max(0, len(rd.Entries)-1):]))
 }
 
-// part takes the name and the value of each field in turn.
+// part builds a Part from alternating field names and values, and leaves out the fields whose value is empty.
 func part(name string, fields ...string) Part {
 	p := Part{Name: name}
 	for field := range slices.Chunk(fields, 2) {
@@ -107,7 +111,7 @@ func positions(entries []pb.Entry) string {
 	return strings.Join(all, " ")
 }
 
-// receivers returns such as "MsgApp → S2 S3".
+// receivers summarizes messages by type and recipient, as in "MsgApp → S2 S3".
 func receivers(messages []pb.Message) string {
 	var all []string
 	for i, m := range messages {
@@ -124,16 +128,18 @@ func receivers(messages []pb.Message) string {
 	return strings.Join(all, " ")
 }
 
-// rulerOf asks the member of the view. It also returns the sentence of a rule that is broken.
+// rulerOf returns a frame that shows the member selected by the view. If that member has violated a rule, it marks
+// the entry involved and also returns a caption for the violation.
 func (p *painter) rulerOf(c *cluster) (r Ruler, fault lang.Text) {
 	m := c.members[p.member]
 	r = RulerOf(m.disk).Running(m.node.BasicStatus())
 	r.Snapshot = 0 // not worth showing, because it is merely the script's starting point
 	r.Offset = m.node.LogStatus().Unstable
 	r.Unstable = Boxes(entriesFrom(m.node, r.Offset))
-	if p.ruler.Done < len(p.ruler.Ready) {
+	if p.ruler.Done < len(p.ruler.Ready) { // the previous frame's Ready is still being handled
 		r.Ready, r.Done, r.MustSync = p.ruler.Ready, p.ruler.Done, p.ruler.MustSync
 	}
+
 	broken := func(index uint64, sentence lang.Text) {
 		r.Broken = fmt.Sprint("storage ", index)
 		fault = sentence
@@ -145,6 +151,8 @@ func (p *painter) rulerOf(c *cluster) (r Ruler, fault lang.Text) {
 			broken(index, isNeverSaved.With(index, e[1]))
 		}
 	}
+
+	// Members must agree on committed entries.
 	for _, id := range c.ids {
 		own, _ := m.node.EntryAt(r.Committed)
 		if other := c.members[id].node; other.BasicStatus().Commit >= r.Committed {
@@ -153,6 +161,8 @@ func (p *painter) rulerOf(c *cluster) (r Ruler, fault lang.Text) {
 			}
 		}
 	}
+
+	// Raft must not count an entry as applied that the state machine has never seen.
 	if r.Applied > m.applied {
 		broken(m.applied+1, isSkipped.With(m.applied+1))
 	}
@@ -167,12 +177,13 @@ func (p *painter) drawRuler(what string, r Ruler, sentence, fault lang.Text) {
 	p.draw(what, r, sentence)
 }
 
-// paintMember draws what a command has done to the log.
+// paintMember draws a frame if the last command has changed the selected member's log.
 func (p *painter) paintMember(c *cluster) {
 	if p.command[0] == "cluster" {
 		c.members[p.member].did = func(what string, rd raft.Ready) { p.paintReady(c, what, rd) }
 		return
 	}
+
 	before := p.ruler
 	r, fault := p.rulerOf(c)
 	switch {
@@ -187,16 +198,20 @@ func (p *painter) paintMember(c *cluster) {
 	}
 }
 
-// paintReady draws a Ready when it is handed out, and after each part of it that is not empty.
+// paintReady draws a Ready when it is handed out, and again after each step that had something to do. The what
+// argument is "ready" or the name of the step.
 func (p *painter) paintReady(c *cluster, what string, rd raft.Ready) {
 	r, fault := p.rulerOf(c)
-	if p.command[0] == "elect" || what == "ready" && r.Ready != nil { // "sync" continues with the Ready of "ready"
+	// A sync command continues with the Ready that an earlier ready command has already drawn.
+	if p.command[0] == "elect" || what == "ready" && r.Ready != nil {
 		return
 	}
+
 	if what == "ready" {
 		r.Ready, r.MustSync = Parts(rd), rd.MustSync
 	}
 	r.Done = 1 + slices.IndexFunc(r.Ready, func(part Part) bool { return part.Name == what })
+
 	saves, applies := len(rd.Entries) > 0, len(rd.CommittedEntries) > 0
 	var sentence lang.Text
 	switch {
@@ -274,7 +289,7 @@ var (
 	}
 )
 
-// RulerWords are the words of the picture ruler.
+// RulerWords holds the labels of the "ruler" drawing.
 var RulerWords = map[string]lang.Text{
 	"hint": {
 		EN: "Step through it. A dashed entry is only in memory, a tinted one is saved, a solid one is committed too.",

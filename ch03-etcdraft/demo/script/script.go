@@ -1,49 +1,56 @@
-// Package script plays scripts on nodes of package raft. Below each step of a script is what the nodes
-// did, so a script describes the library and also tests it:
+// Package script runs scripts that drive nodes of package raft step by step. Each step of a script is followed
+// by its expected output, so a script both documents the library and tests it. The scripts are in the testdata
+// directory. To play one, run:
 //
 //	go run ./ch03-etcdraft life_of_a_proposal
 //
-// The format and the common commands are those of ch02-raft/demo/scenario. An election timeout is
-// always 10 ticks. The commands for one member (arguments in brackets are optional):
+// Package ch02-raft/demo/scenario defines the file format. The election timeout is always 10 ticks.
 //
-//	start [OPTION…]                      start a node with what is on disk
-//	bootstrap                            begin a cluster of node 1
-//	tick COUNT | campaign                ticks pass | campaign at once
-//	propose WORD…                        a proposal for each word
-//	propose-conf CHANGE… [v1|explicit]   CHANGE as in "v1 l2 r3 u4"; then v1: version 1,
-//	                                     explicit: the application ends the transition
+// A script begins with a single member, which accepts these commands. Arguments in brackets are optional.
+//
+//	start [OPTION…]                      start a node from what is on the disk
+//	bootstrap                            create a cluster that consists of node 1
+//	tick COUNT                           advance the clock
+//	campaign                             start an election
+//	propose WORD…                        propose each word
+//	propose-conf CHANGE… [v1|explicit]   propose changes such as "v1 l2 r3 u4"; a final v1 uses the
+//	                                     version 1 format, and explicit disables AutoLeave
 //	read CTX                             request a read index
-//	ready                                get a Ready and show it
-//	persist entries|hardstate|all        write parts of it to disk
-//	apply | advance                      continue with it
-//	sync                                 persist all, send, apply, advance
-//	handle                               ready and sync, until there is no Ready
-//	compact INDEX [keeplog]              make a snapshot, and remove the log up to it
-//	crash                                lose all but the disk
-//	log | status                         draw the log | show the status
+//	ready                                get a Ready and print it
+//	persist entries|hardstate|all        write part or all of the Ready to disk
+//	apply                                apply its committed entries
+//	advance                              call Advance
+//	sync                                 persist all, send, apply and advance
+//	handle                               repeat ready and sync until there is no Ready
+//	compact INDEX [keeplog]              take a snapshot, and discard the log up to it
+//	crash                                lose everything except the disk
+//	log                                  draw the log
+//	status                               print the status
 //
-// After "cluster" there are several members, and the first argument of a command above is a member N, as
-// in "propose 1 a b". Readies are handled at once, and messages wait in the network. FILTER is any of
-// from=N to=N kind=NAME n=COUNT.
+// The cluster command switches to several members. The commands above then take a member's ID as their first
+// argument, as in "propose 1 a b". Readies are handled automatically, and messages wait in the network until a
+// command delivers them. A FILTER is any combination of from=N, to=N, kind=NAME and n=COUNT.
 //
-//	cluster COUNT [OPTION…]   voters whose disks hold a snapshot at index 1, term 1
-//	join N                    a new member with an empty disk, which is not in the configuration yet
-//	elect N                   N campaigns, all messages arrive and are not shown
-//	deliver [FILTER]          the messages in the network arrive
-//	drop [FILTER]             … are lost
-//	wire                      show the messages in the network
-//	settle                    deliver messages until there are none
-//	isolate N | heal          messages from and to N are lost | all messages arrive again
-//	slow N | fast N           N's Readies wait for ready and sync | are handled at once again
-//	transfer N TO             N is told to hand over to TO
-//	unreachable N PEER        N's transport reports that a message to PEER failed
-//	sent N PEER [failed]      N's transport reports how sending a snapshot to PEER ended
-//	restart N                 N is restarted with what is on its disk
-//	progress N                what the leader N knows of each member
-//	members                   role, term, vote, leader and log of each
+//	cluster COUNT [OPTION…]   start voters whose disks hold a snapshot at index 1, term 1
+//	join N                    start a node with an empty disk, which is not a member yet
+//	elect N                   make N campaign, and silently deliver all messages
+//	deliver [FILTER]          deliver messages that are in the network
+//	drop [FILTER]             drop messages that are in the network
+//	wire                      print the messages in the network
+//	settle                    keep delivering messages until there are none
+//	isolate N                 drop all messages to and from N
+//	heal                      undo isolate
+//	slow N                    handle N's Readies only on the commands ready and sync
+//	fast N                    undo slow
+//	transfer N TO             ask N to transfer leadership to TO
+//	unreachable N PEER        report to N that a message to PEER was not delivered
+//	sent N PEER [failed]      report to N the outcome of sending a snapshot to PEER
+//	restart N                 restart N from what is on its disk
+//	progress N                print the leader N's view of each member
+//	members                   print each member's role, term, vote, leader and log
 //
 // The options are prevote, checkquorum, stepdown, applied=INDEX, window=MESSAGES, msgsize=BYTES,
-// page=BYTES and uncommitted=BYTES. A command that ends with "quietly" prints nothing.
+// page=BYTES and uncommitted=BYTES. A command whose last word is "quietly" prints nothing.
 package script
 
 import (
@@ -60,24 +67,25 @@ import (
 //go:embed testdata
 var files embed.FS
 
-// Play plays the named script and returns it, with comments in the story's language and with what the nodes
-// did this time. It also draws the script's picture, if there is one. The error reports wrong commands, and
-// outputs that differ from the recorded ones.
+// Play runs the named script. It returns the script's text, with its comments in the story's language and with
+// the output of this run. If the script has a drawing, Play adds its frames to the story. It returns an error if
+// a command is invalid or the output differs from what the script expects.
 func Play(story lang.Story, name string) (output string, err error) {
 	text, err := files.ReadFile("testdata/" + name + ".txt")
 	if err != nil {
 		return "", err
 	}
+
 	p := newPlayer()
 	p.painter = newPainter(story, name)
 	return scenario.Replay(scenario.In(string(text), story.In), p.play)
 }
 
-// player runs commands, on one member or on a cluster.
+// A player executes a script's commands, either on a single member or on a cluster.
 type player struct {
 	out     bytes.Buffer
 	single  *member
-	cluster *cluster // nil until the command "cluster"
+	cluster *cluster // nil until the script runs the cluster command
 	painter *painter
 }
 
@@ -110,8 +118,9 @@ func (p *player) execute(command scenario.Words) {
 	last := len(command) - 1
 	if command[last] == "quietly" {
 		command = command[:last]
-		defer p.out.Truncate(p.out.Len())
+		defer p.out.Truncate(p.out.Len()) // discard whatever the command prints
 	}
+
 	err := p.run(command.At(0), command[1:])
 	if err != nil {
 		fmt.Fprintf(&p.out, "error: %v\n", err)
@@ -122,13 +131,14 @@ func (p *player) execute(command scenario.Words) {
 func (p *player) run(verb string, args scenario.Words) error {
 	switch {
 	case verb == "cluster":
-		defer p.out.Truncate(p.out.Len()) // the log lines of the start
+		defer p.out.Truncate(p.out.Len()) // discard the nodes' startup messages
 		p.cluster = newCluster(&p.out, args.Number(0), args[1:])
 		p.cluster.painter = p.painter
 		return nil
 	case p.cluster == nil:
 		return p.single.run(verb, args)
 	}
+
 	err := p.cluster.run(verb, args)
 	p.cluster.handleReadies()
 	p.cluster.showResults()
@@ -137,7 +147,8 @@ func (p *player) run(verb string, args scenario.Words) error {
 
 // config returns the settings that the options in args describe.
 func config(args scenario.Words) *raft.Config {
-	options := args.Options("prevote", "checkquorum", "stepdown", "applied", "window", "msgsize", "page", "uncommitted")
+	options := args.Options(
+		"prevote", "checkquorum", "stepdown", "applied", "window", "msgsize", "page", "uncommitted")
 	return &raft.Config{
 		ElectionTick:              10,
 		HeartbeatTick:             1,

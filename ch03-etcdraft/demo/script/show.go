@@ -10,10 +10,10 @@ import (
 	"insideetcd/ch03-etcdraft/tracker"
 )
 
-// lost stands before a message that does not arrive.
+// lost is printed in front of a message that does not arrive.
 const lost = "✗"
 
-// describe shows a message, and the number of the round of reads that a heartbeat carries.
+// describe formats a message. For a heartbeat that confirms reads, or its response, it adds the round number.
 func describe(m pb.Message) string {
 	text := raft.DescribeMessage(m)
 	if len(m.Context) == 8 {
@@ -22,7 +22,7 @@ func describe(m pb.Message) string {
 	return text
 }
 
-// showResults shows what members have applied since the last call, and which reads they may answer.
+// showResults prints what each member has applied since the last call, and which reads it can now answer.
 func (c *cluster) showResults() {
 	for _, id := range c.ids {
 		m := c.members[id]
@@ -45,10 +45,11 @@ func (m *member) showProgress() {
 	fmt.Fprint(m.out, all)
 }
 
-// showLine shows the member in a line. The entries after the bar are not known to be committed.
+// showLine prints the member's state on one line. A bar in the log marks the commit index.
 func (m *member) showLine() {
 	s, log := m.node.BasicStatus(), m.node.LogStatus()
-	fmt.Fprintf(m.out, "S%d %-17s term %d vote %-2s lead %-2s log", s.ID, s.RaftState, s.Term, name(s.Vote), name(s.Lead))
+	fmt.Fprintf(m.out, "S%d %-17s term %d vote %-2s lead %-2s log",
+		s.ID, s.RaftState, s.Term, name(s.Vote), name(s.Lead))
 	for i := log.First - 1; i <= log.Last; i++ {
 		if e, kept := m.node.EntryAt(i); kept {
 			fmt.Fprintf(m.out, " %d/t%d", i, e.Term)
@@ -60,14 +61,16 @@ func (m *member) showLine() {
 	fmt.Fprintln(m.out)
 }
 
-// drawLog shows which entries are stored or unstable, and the applied and committed indexes.
+// drawLog prints a table with one column per entry. It shows whether the entry is in Storage or in unstable, and
+// marks the applied and committed indexes.
 func (m *member) drawLog() {
 	s, log := m.node.BasicStatus(), m.node.LogStatus()
 	stored, err := m.disk.LastIndex()
 	must(err)
+
 	rows := []string{"index     ", "term      ", "in Storage", "unstable  ", "mark      "}
 	for i := log.First - 1; i <= log.Last; i++ {
-		term, inStorage := log.BaseTerm, "·" // the dummy
+		term, inStorage := log.BaseTerm, "·" // for the dummy entry
 		if e, kept := m.node.EntryAt(i); kept {
 			term, inStorage = e.Term, mark(i <= stored, "■")
 		}
@@ -76,6 +79,7 @@ func (m *member) drawLog() {
 			rows[row] += fmt.Sprintf(" %3v", cell)
 		}
 	}
+
 	for _, row := range rows {
 		fmt.Fprintln(m.out, strings.TrimRight(row, " "))
 	}
@@ -88,6 +92,7 @@ func name(id uint64) string {
 	return fmt.Sprintf("S%d", id)
 }
 
+// mark returns sign if set is true, and the empty string otherwise.
 func mark(set bool, sign string) string {
 	if set {
 		return sign
@@ -95,7 +100,7 @@ func mark(set bool, sign string) string {
 	return ""
 }
 
-// logger shows a node's log lines of the levels Info and Warning.
+// logger adds a node's info and warning messages to the script's output.
 type logger struct {
 	raft.Logger
 	out io.Writer

@@ -1,5 +1,5 @@
-// Package sequence has the frames of the picture sequence: who calls whom, in which order, and what each has afterwards.
-// The scenes of chapters 3 and 8 draw it.
+// Package sequence produces the frames of a sequence diagram for the companion. The diagram shows who calls
+// whom, in which order, and the state after each call. The scenes of chapters 3 and 8 use it.
 package sequence
 
 import (
@@ -8,11 +8,11 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Party is a goroutine, a client or a member. It has a lane.
+// A Party is a participant in a diagram, such as a goroutine, a client or a member. Each has its own lane.
 type Party struct {
 	Name  lang.Text `json:"name"`
 	Note  lang.Text `json:"note,omitzero"`
-	Thick lang.Text `json:"thick,omitzero"` // what a thick lane means
+	Thick lang.Text `json:"thick,omitzero"` // the legend that explains why the lane is drawn thick
 }
 
 // Named returns a party whose name is the same in all languages.
@@ -20,45 +20,51 @@ func Named(name string, note lang.Text) Party {
 	return Party{Name: lang.Text{EN: name, ZH: name}, Note: note}
 }
 
-// Call is a request with its reply; either may be empty. Without To it is an event at From, which Note describes.
+// A Call is a request from one party to another, together with its reply. Either of the two may be empty. A
+// Call without To is an event that happens at From, and is described by Note.
 type Call struct {
 	From  Party     `json:"-"`
 	To    Party     `json:"-"`
 	Ask   string    `json:"ask,omitempty"`
-	Via   string    `json:"via,omitempty"` // such as a channel
+	Via   string    `json:"via,omitempty"` // what carries the request, such as a channel
 	Reply string    `json:"reply,omitempty"`
 	Note  lang.Text `json:"note,omitzero"`
-	Lost  string    `json:"lost,omitempty"`  // "ask" or "reply" does not arrive; "party": From or its connection fails
-	Wrong bool      `json:"wrong,omitempty"` // it breaks a rule
+
+	// Lost is "ask" or "reply" if that message does not arrive, and "party" if From crashes or is
+	// disconnected.
+	Lost string `json:"lost,omitempty"`
+
+	// Wrong marks a call that violates a rule, which happens when a bug has been planted.
+	Wrong bool `json:"wrong,omitempty"`
 }
 
-// Row is something that a party has.
+// A Row is one line of state below the diagram, such as the entries on a disk.
 type Row struct {
 	Name  lang.Text `json:"name"`
 	Boxes []Box     `json:"boxes,omitempty"`
 }
 
-// Box is a value in a row. A cue marks it by its text.
+// A Box is one value in a Row. A page can highlight it by referring to its Text.
 type Box struct {
 	Text  string `json:"text"`
 	Rev   int64  `json:"rev,omitempty"`
 	Term  uint64 `json:"term,omitempty"`
-	Look  string `json:"look,omitempty"` // memory, disk, committed or gone
+	Look  string `json:"look,omitempty"` // the style: "memory", "disk", "committed" or "gone"
 	Wrong bool   `json:"wrong,omitempty"`
 }
 
-// Frame has one call. The drawing takes the earlier calls from the earlier frames.
+// A Frame adds one call to a diagram. The drawing gets the earlier calls from the earlier frames.
 type Frame struct {
 	Call
-	Parties []Party `json:"parties,omitempty"` // in the first frame of a diagram
-	Ends    [2]int  `json:"ends"`              // the places of From and To among them; -1 is none
-	Thick   []int   `json:"thick,omitempty"`
+	Parties []Party `json:"parties,omitempty"` // set only in the first frame of a diagram
+	Ends    [2]int  `json:"ends"`              // the indexes of From and To in Parties, or -1 if absent
+	Thick   []int   `json:"thick,omitempty"`   // the indexes of the parties whose lanes are thick
 	Rows    []Row   `json:"rows"`
 }
 
-// Diagram draws calls between some parties. A scene may draw several, one after the other.
+// A Diagram records the calls among a fixed set of parties. A scene may draw several, one after another.
 type Diagram struct {
-	Thick []Party // whose lanes are thick from the next call on
+	Thick []Party // the parties whose lanes will be thick in the following frames
 
 	story   lang.Story
 	parties []Party
@@ -66,17 +72,18 @@ type Diagram struct {
 	begun   bool
 }
 
-// New begins a diagram. It calls rows for each frame.
+// New begins a diagram, with hint as its caption. The rows function supplies the state for each frame.
 func New(story lang.Story, hint lang.Text, rows func() []Row, parties ...Party) *Diagram {
 	story.Drawing("sequence", map[string]lang.Text{"hint": hint, "nothing": {EN: "nothing", ZH: "沒有"}})
 	return &Diagram{story: story, parties: parties, rows: rows}
 }
 
-// Draw adds a call that has happened.
+// Draw adds a frame that shows c and is explained by sentence. It does nothing if the story is not being drawn.
 func (d *Diagram) Draw(name string, c Call, sentence lang.Text) {
 	if d.story.Picture == nil {
 		return
 	}
+
 	f := Frame{
 		Call: c,
 		Ends: [2]int{slices.Index(d.parties, c.From), slices.Index(d.parties, c.To)},

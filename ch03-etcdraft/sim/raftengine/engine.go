@@ -1,6 +1,9 @@
-// Package raftengine lets the simulator of chapter 2 run package raft: RawNode, used as its package
-// comment says. It is the application of the node: it has the Storage, puts configuration changes
-// in force, and reports how sending a snapshot ended.
+// Package raftengine connects package raft to the simulator of chapter 2. It plays the part of the
+// application around each RawNode: it owns the Storage, applies configuration changes, and reports the
+// outcome of snapshots. The simulator provides the clock, the disk and the network.
+//
+// The node's life cycle is in engine.go and its Storage in storage.go. Membership changes are in
+// member.go, and translate.go converts between raft's types and the simulator's.
 package raftengine
 
 import (
@@ -13,26 +16,27 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Engine is the engine "raft". The zero value runs raft with large limits.
+// Engine implements sim.Engine using package raft. The zero value runs raft with generous limits.
 type Engine struct {
-	// Tune changes the configuration of a node that starts, e.g. its limits.
+	// Tune, if set, adjusts the configuration of each node just before it starts.
 	Tune func(*raft.Config, sim.Config)
 }
 
-// ChangesMembers returns true: runs of this engine also change the members of the cluster.
+// ChangesMembers returns true, which tells the simulator that this engine supports membership changes.
 func (Engine) ChangesMembers() bool { return true }
 
-// Name is "raft".
+// Name returns "raft".
 func (Engine) Name() string { return "raft" }
 
-// Start starts a node with the contents of its disk. If they are not consistent, raft panics, and
-// Start returns an error.
+// Start starts a node from the contents of its disk. If those are inconsistent, raft panics, and Start
+// returns the panic as an error.
 func (e Engine) Start(cfg sim.Config, disk sim.Stored) (n sim.Node, err error) {
 	defer func() {
 		if v := recover(); v != nil {
 			n, err = nil, fmt.Errorf("start raft node %d: %v", cfg.ID, v)
 		}
 	}()
+
 	store, err := load(cfg, disk)
 	if err != nil {
 		return nil, err
@@ -42,21 +46,32 @@ func (e Engine) Start(cfg sim.Config, disk sim.Stored) (n sim.Node, err error) {
 		return nil, err
 	}
 	return &node{
-		id: cfg.ID, servers: cfg.Servers,
-		rn: rn, store: store, explain: cfg.Explain, appliedAtStart: disk.Applied, reportTicks: 2 * cfg.ElectionTicks,
+		id:             cfg.ID,
+		servers:        cfg.Servers,
+		rn:             rn,
+		store:          store,
+		explain:        cfg.Explain,
+		appliedAtStart: disk.Applied,
+		reportTicks:    2 * cfg.ElectionTicks,
 	}, nil
 }
 
-// config leaves Applied unset, so that raft hands out all changes of members after the snapshot
-// again.
+// config returns the raft configuration for a node. It leaves Applied unset, so that after a restart raft
+// redelivers all the membership changes that follow the snapshot.
 func (e Engine) config(cfg sim.Config, store raft.Storage) *raft.Config {
 	c := &raft.Config{
-		ID: cfg.ID, ElectionTick: cfg.ElectionTicks, HeartbeatTick: cfg.HeartbeatTicks,
-		Storage: store, MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 64,
-		CheckQuorum: cfg.CheckQuorum, PreVote: cfg.PreVote,
-		Logger: raft.DiscardLogger(), RandIntn: cfg.Rand.IntN,
-		// The simulator's network may deliver a message twice, unlike TCP: a forwarded proposal
-		// could be appended twice.
+		ID:              cfg.ID,
+		ElectionTick:    cfg.ElectionTicks,
+		HeartbeatTick:   cfg.HeartbeatTicks,
+		Storage:         store,
+		MaxSizePerMsg:   1 << 20,
+		MaxInflightMsgs: 64,
+		CheckQuorum:     cfg.CheckQuorum,
+		PreVote:         cfg.PreVote,
+		Logger:          raft.DiscardLogger(),
+		RandIntn:        cfg.Rand.IntN,
+		// Unlike TCP, the simulated network may duplicate messages, so a forwarded proposal could
+		// be appended twice.
 		DisableProposalForwarding: true,
 	}
 	if cfg.LeaseRead {
@@ -68,7 +83,7 @@ func (e Engine) config(cfg sim.Config, store raft.Storage) *raft.Config {
 	return c
 }
 
-// node is a RawNode and its application.
+// node implements sim.Node. It is a RawNode together with the application state around it.
 type node struct {
 	rn         *raft.RawNode
 	planner    raft.Planner
@@ -78,29 +93,30 @@ type node struct {
 	nextTarget int  // rotates through the voters while a removed leader tries to transfer leadership
 	explain    bool // whether Status includes each member's progress
 
-	appliedAtStart uint64       // index that the state machine had applied when the node started
-	ownSnapshot    *pb.Snapshot // a snapshot of this node's state machine that is not saved yet
-	newest         uint64       // index of the last snapshot that was handed out to be saved
+	appliedAtStart uint64       // the state machine's applied index when the node started
+	ownSnapshot    *pb.Snapshot // a snapshot of the local state machine that has not been saved yet
+	newest         uint64       // the index of the last snapshot that was handed out to be saved
 
-	reportTicks int // ticks until the application reports that a snapshot was sent
+	reportTicks int // how long to wait before reporting a snapshot as sent
 	sending     []sending
 }
 
+// sending is a snapshot that has been sent but not yet reported to raft.
 type sending struct {
 	to    uint64
-	ticks int
+	ticks int // the ticks left until it is reported
 }
 
-// Tick also reports snapshots as sent after a while, whether they have arrived or not.
-//
-// A leader that was removed, or became a learner, leads until another node is elected, so the
-// application transfers the leadership.
+// Tick advances raft's clock, and does two of the application's periodic jobs. A leader that is no longer a
+// voter would otherwise stay in charge until another node is elected, so Tick transfers its leadership. Tick
+// also reports each snapshot as sent after reportTicks, whether or not it has arrived.
 func (n *node) Tick() {
 	n.rn.Tick()
 	if voters := n.store.conf.Voters; n.leads() && !slices.Contains(voters, n.id) {
 		n.nextTarget++
 		n.rn.TransferLeader(voters[n.nextTarget%len(voters)])
 	}
+
 	kept := n.sending[:0]
 	for _, s := range n.sending {
 		s.ticks--
@@ -113,7 +129,7 @@ func (n *node) Tick() {
 	n.sending = kept
 }
 
-// Step ignores errors: they are for responses from a node that is not a member.
+// Step passes a message to raft. It ignores errors, such as the one for a response from a former member.
 func (n *node) Step(m sim.Message) { _ = n.rn.Step(pb.Message(m.Body.(message))) }
 
 func (n *node) Propose(data []byte) error { return n.rn.Propose(data) }
@@ -131,11 +147,12 @@ func (n *node) Transfer(to uint64) {
 
 func (n *node) leads() bool { return n.rn.BasicStatus().RaftState == raft.StateLeader }
 
-// Compact makes a snapshot, which is used once it is saved.
+// Compact records a snapshot of the state machine. It is saved with the next Ready, and only then is the log
+// compacted.
 func (n *node) Compact(index uint64, state []byte) {
 	term, err := n.store.Term(index)
 	if errors.Is(err, raft.ErrCompacted) {
-		return // there is a newer one from the leader
+		return // the leader has already sent a newer snapshot
 	} else if err != nil {
 		panic(fmt.Sprintf("a snapshot at %d, which is not an index of the log: %v", index, err))
 	}
@@ -145,13 +162,13 @@ func (n *node) Compact(index uint64, state []byte) {
 	}
 }
 
-// readyRecord is what Saved and Applied need to know of a Ready.
+// A readyRecord travels inside a sim.Ready, and tells Saved and Applied what that Ready stood for.
 type readyRecord struct {
 	rd           raft.Ready
-	needsAdvance bool         // rd is from raft and not early: Advance must follow
-	ownSnapshot  *pb.Snapshot // a snapshot of this node, to be saved with rd
+	needsAdvance bool         // whether rd is a regular Ready from raft, which needs an Advance
+	ownSnapshot  *pb.Snapshot // a local snapshot to save along with rd, or nil
 
-	early bool // rd is an early Ready: nothing is to be saved or applied
+	early bool // whether rd is an early Ready, which has nothing to save or apply
 }
 
 func (n *node) Ready() (sim.Ready, bool) {
@@ -161,11 +178,14 @@ func (n *node) Ready() (sim.Ready, bool) {
 	if n.ownSnapshot == nil && !n.rn.HasReady() {
 		return sim.Ready{}, false
 	}
+
 	var t readyRecord
 	if n.rn.HasReady() {
 		t.rd, t.needsAdvance = n.rn.Ready(), true
 	}
+
 	n.newest = max(n.newest, t.rd.Snapshot.Metadata.Index)
+	// Save the local snapshot, unless the leader has sent a newer one.
 	if n.ownSnapshot != nil && n.ownSnapshot.Metadata.Index > n.newest {
 		t.ownSnapshot = n.ownSnapshot
 		n.newest = n.ownSnapshot.Metadata.Index
@@ -176,7 +196,7 @@ func (n *node) Ready() (sim.Ready, bool) {
 	return n.translate(t), true
 }
 
-// earlyReady returns what need not wait until the last Ready is written and applied.
+// earlyReady returns the output that does not have to wait for the last Ready to be saved and applied.
 func (n *node) earlyReady() (sim.Ready, bool) {
 	if !n.rn.HasEarlyReady() {
 		return sim.Ready{}, false
@@ -184,13 +204,15 @@ func (n *node) earlyReady() (sim.Ready, bool) {
 	return n.translate(readyRecord{rd: n.rn.EarlyReady(), early: true}), true
 }
 
-// translate returns t as a Ready of the simulator, which applies all entries after the save.
+// translate converts t to the simulator's form of a Ready. It leaves out the committed entries that the state
+// machine applied before a restart. The simulator applies the rest only after the save.
 func (n *node) translate(t readyRecord) sim.Ready {
 	rd := t.rd
 	committed := rd.CommittedEntries
 	for len(committed) > 0 && committed[0].Index <= n.appliedAtStart {
 		committed = committed[1:]
 	}
+
 	out := sim.Ready{Save: save(t), Committed: toSim(committed)}
 	if !raft.IsEmptySnap(rd.Snapshot) {
 		out.Snapshot = toSimSnapshot(rd.Snapshot)
@@ -198,6 +220,7 @@ func (n *node) translate(t readyRecord) sim.Ready {
 	for _, rs := range rd.ReadStates {
 		out.Reads = append(out.Reads, sim.ReadState{ID: idOf(rs.RequestCtx), Index: rs.Index})
 	}
+
 	plan := n.planner.Plan(rd)
 	n.store.mustHold(plan.ApplyNow)
 	out.Send, out.SendAfterSave = n.messages(plan.SendNow), n.messages(plan.SendAfterSave)
@@ -222,7 +245,8 @@ func (n *node) messages(in []pb.Message) []sim.Message {
 func (n *node) Saved(r sim.Ready) {
 	t := r.Engine.(readyRecord)
 	must(n.store.Save(t.rd))
-	if !raft.IsEmptySnap(t.rd.Snapshot) { // the same Ready may have changes of members after it
+	if !raft.IsEmptySnap(t.rd.Snapshot) {
+		// Set the snapshot's members now, because the same Ready may contain later changes.
 		n.store.setMembers(t.rd.Snapshot.Metadata.ConfState)
 	}
 	if t.ownSnapshot != nil {
@@ -235,6 +259,7 @@ func (n *node) Applied(r sim.Ready) {
 	if t.early {
 		return
 	}
+
 	n.store.writing = false
 	for _, e := range t.rd.CommittedEntries {
 		if cc, ok := confChange(e); ok {
@@ -262,6 +287,7 @@ func (n *node) Status() sim.Status {
 		BaseTerm: l.BaseTerm,
 		Members:  n.store.members,
 	}
+
 	if out.Role == sim.Leader { // a single voter commits entries before they are on disk
 		stored, _ := n.store.LastIndex()
 		out.Commit = min(out.Commit, stored)
@@ -283,8 +309,8 @@ func (n *node) EntryAt(index uint64) (sim.Entry, bool) {
 	return entry(e), ok
 }
 
-// DrawLimits is a Tune that sets random limits in raft.Config, from none to very small ones, with
-// the node's random source.
+// DrawLimits is a function for Engine.Tune. It uses the node's random source to choose the limits in
+// raft.Config, ranging from tiny to unlimited, and whether a removed leader steps down.
 func DrawLimits(c *raft.Config, cfg sim.Config) {
 	draw := func(choices ...uint64) uint64 { return choices[cfg.Rand.IntN(len(choices))] }
 	c.MaxSizePerMsg = draw(0, 40, 200, 1<<20)

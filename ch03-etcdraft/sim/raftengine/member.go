@@ -8,14 +8,14 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// Node is a node of this engine for an application that manages the members itself, as etcd's
-// server does. Its changes of members are of version 1. The engine does not apply those: the
-// application MUST call ApplyConfChange when it applies the entry, BEFORE the next one.
+// Node extends sim.Node for an application that manages the membership itself, as the etcd server does. Such
+// an application uses version 1 configuration changes, which the engine leaves alone. The application must
+// call ApplyConfChange when it reaches such an entry, before it applies the next one.
 type Node interface {
 	sim.Node
 	ProposeConfChange(cc pb.ConfChange) error
 	ApplyConfChange(cc pb.ConfChange) pb.ConfState
-	// Matches returns Progress.Match of each member; nil if this node is not the leader.
+	// Matches returns each member's Progress.Match, or nil if this node is not the leader.
 	Matches() map[uint64]uint64
 }
 
@@ -39,7 +39,7 @@ func (n *node) Matches() map[uint64]uint64 {
 	return matches
 }
 
-// SnapshotOf returns the snapshot in a message, nil if there is none.
+// SnapshotOf returns the snapshot in m, or nil if m is not a MsgSnap.
 func SnapshotOf(m sim.Message) *pb.Snapshot {
 	if body, ok := m.Body.(message); ok && body.Type == pb.MsgSnap {
 		return &body.Snapshot
@@ -47,7 +47,7 @@ func SnapshotOf(m sim.Message) *pb.Snapshot {
 	return nil
 }
 
-// ProposalOf returns the data of a forwarded proposal; nil if m is another message.
+// ProposalOf returns the data of a forwarded proposal, or nil if m is not a MsgProp.
 func ProposalOf(m sim.Message) []byte {
 	if body, ok := m.Body.(message); ok && body.Type == pb.MsgProp {
 		return body.Entries[0].Data
@@ -55,7 +55,7 @@ func ProposalOf(m sim.Message) []byte {
 	return nil
 }
 
-// WithSnapshot returns m with another snapshot.
+// WithSnapshot returns a copy of m whose snapshot is replaced by s.
 func WithSnapshot(m sim.Message, s pb.Snapshot) sim.Message {
 	body := m.Body.(message)
 	body.Snapshot = s
@@ -63,13 +63,14 @@ func WithSnapshot(m sim.Message, s pb.Snapshot) sim.Message {
 	return m
 }
 
-// Change proposes a random change of members, with draw as the seed: one or several, simple or
-// joint, ended by raft or by a later change. Raft has to refuse many of them.
+// Change proposes a random membership change, using draw as the seed. The change may affect one member or
+// several, and may be simple or joint. Many of these changes are invalid, which tests that raft rejects them.
 func (n *node) Change(draw uint64) error {
 	rnd := rand.New(rand.NewPCG(draw, 0))
 	return n.rn.ProposeConfChange(drawChange(rnd, n.servers, n.store.conf))
 }
 
+// changeTypes lists the types that drawChange picks from. Adding a voter is twice as likely as the others.
 var changeTypes = []pb.ConfChangeType{
 	pb.ConfChangeAddNode, pb.ConfChangeAddNode, pb.ConfChangeAddLearnerNode, pb.ConfChangeRemoveNode,
 }
@@ -78,8 +79,9 @@ var changeTypes = []pb.ConfChangeType{
 func drawChange(rnd *rand.Rand, servers []uint64, conf pb.ConfState) pb.ConfChangeV2 {
 	joint := len(conf.VotersOutgoing) > 0
 	if joint && rnd.IntN(4) > 0 {
-		return pb.ConfChangeV2{} // leave
+		return pb.ConfChangeV2{} // leaves the joint configuration
 	}
+
 	cc := pb.ConfChangeV2{Transition: pb.ConfChangeTransition(rnd.IntN(3))}
 	voters := slices.Clone(conf.Voters)
 	for range 1 + rnd.IntN(1+rnd.IntN(3)) {
@@ -88,7 +90,8 @@ func drawChange(rnd *rand.Rand, servers []uint64, conf pb.ConfState) pb.ConfChan
 		if kind != pb.ConfChangeAddNode {
 			voters = slices.DeleteFunc(voters, func(v uint64) bool { return v == id })
 		}
-		if len(voters) < 2 { // one voter counts its vote before it is on disk
+		if len(voters) < 2 {
+			// Keep at least two voters, because a lone voter counts its vote before saving it.
 			break
 		}
 		cc.Changes = append(cc.Changes, pb.ConfChangeSingle{Type: kind, NodeID: id})

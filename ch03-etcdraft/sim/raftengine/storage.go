@@ -9,24 +9,23 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// storage is the Storage of a node, with the contents of its disk: raft's MemoryStorage, and the
-// members, which a new cluster has before its first snapshot.
+// storage is a simulated node's raft.Storage. It extends MemoryStorage with the membership, because the nodes
+// of a new simulated cluster know their members before they have any snapshot or log.
 type storage struct {
 	*raft.MemoryStorage
-	first   pb.ConfState // at the start of the node
-	conf    pb.ConfState // in force
-	members []uint64     // of conf, sorted
-	writing bool         // a Ready is being saved or applied
+	first   pb.ConfState // the membership when the node started
+	conf    pb.ConfState // the current membership
+	members []uint64     // the IDs in conf, sorted
+	writing bool         // whether a Ready is being saved or applied
 }
 
-// InitialState returns the state of MemoryStorage, with the members even if there is no snapshot.
+// InitialState implements raft.Storage. It returns the initial membership even if there is no snapshot.
 func (s *storage) InitialState() (pb.HardState, pb.ConfState, error) {
 	hs, _, err := s.MemoryStorage.InitialState()
 	return hs, s.first, err
 }
 
-// load returns a Storage with the contents of the disk. After a crash during a save the HardState
-// may be older than the snapshot, whose entries are always committed.
+// load builds a storage from the contents of a node's disk.
 func load(cfg sim.Config, disk sim.Stored) (*storage, error) {
 	s := &storage{MemoryStorage: raft.NewMemoryStorage(), first: pb.ConfState{Voters: slices.Clone(cfg.Voters)}}
 	if snap := disk.Snapshot; snap.Index > 0 {
@@ -43,6 +42,9 @@ func load(cfg sim.Config, disk sim.Stored) (*storage, error) {
 	if err := s.Append(toRaft(disk.Entries)); err != nil {
 		return nil, err
 	}
+
+	// After a crash in the middle of a save, the HardState may be older than the snapshot. Everything
+	// in a snapshot is committed, so the commit index can safely be raised to match.
 	hs := pb.HardState{
 		Term:   disk.State.Term,
 		Vote:   disk.State.Vote,
@@ -56,19 +58,23 @@ func load(cfg sim.Config, disk sim.Stored) (*storage, error) {
 
 func (s *storage) setMembers(conf pb.ConfState) { s.conf, s.members = conf, members(conf) }
 
-// mustHold checks invariant P1 of raft.Planner: entries that are applied before a save are stored
-// already.
+// mustHold panics unless the entries are already stored. It checks invariant P1 of raft.Planner for the
+// entries that a Plan allows to be applied before the save.
 func (s *storage) mustHold(entries []pb.Entry) {
 	if len(entries) == 0 {
 		return
 	}
-	last := entries[len(entries)-1] // and with it all before, Raft §5.3
+
+	// If the last entry matches, so do all the earlier ones (Raft §5.3).
+	last := entries[len(entries)-1]
 	if term, err := s.Term(last.Index); err != nil || term != last.Term {
-		panic(fmt.Sprintf("invariant P1: entry %d of term %d is to be applied; the log has term %d there (%v)", last.Index, last.Term, term, err))
+		panic(fmt.Sprintf("invariant P1: entry %d of term %d is to be applied; the log has term %d there (%v)",
+			last.Index, last.Term, term, err))
 	}
 }
 
-// compact takes over a snapshot of this node, and removes the entries that it includes.
+// compact stores a local snapshot and discards the entries that it covers, unless a newer snapshot is stored
+// already.
 func (s *storage) compact(snap pb.Snapshot) {
 	at := snap.Metadata
 	if stored, _ := s.Snapshot(); stored.Metadata.Index >= at.Index {

@@ -9,12 +9,12 @@ import (
 	pb "insideetcd/ch03-etcdraft/raftpb"
 )
 
-// message is a message of raft in the simulator's network.
+// message wraps a raft message for use as the Body of a sim.Message.
 type message pb.Message
 
 func (m message) String() string { return raft.DescribeMessage(pb.Message(m)) }
 
-// Describe returns what a picture shows of a message.
+// Describe returns the details of a message that the simulator's drawings show.
 func (Engine) Describe(m sim.Message) sim.Contents {
 	body, _ := m.Body.(message) // stays empty if an application has wrapped the body in its own type
 	c := sim.Contents{
@@ -31,14 +31,16 @@ func (Engine) Describe(m sim.Message) sim.Contents {
 }
 
 var roles = map[raft.StateType]sim.Role{
-	raft.StateFollower: sim.Follower, raft.StatePreCandidate: sim.PreCandidate,
-	raft.StateCandidate: sim.Candidate, raft.StateLeader: sim.Leader,
+	raft.StateFollower:     sim.Follower,
+	raft.StatePreCandidate: sim.PreCandidate,
+	raft.StateCandidate:    sim.Candidate,
+	raft.StateLeader:       sim.Leader,
 }
 
 func contextOf(id uint64) []byte { return binary.BigEndian.AppendUint64(nil, id) }
 func idOf(context []byte) uint64 { return binary.BigEndian.Uint64(context) }
 
-// save returns what has to be written for a Ready, or for a snapshot of this node.
+// save returns what the simulator has to write to disk for t.
 func save(t readyRecord) sim.Save {
 	out := sim.Save{Entries: toSim(t.rd.Entries)}
 	if hs := t.rd.HardState; !raft.IsEmptyHardState(hs) {
@@ -77,7 +79,8 @@ func toRaft(ents []sim.Entry) []pb.Entry {
 	return out
 }
 
-// confChange returns the change in an entry, if the engine has to apply it: see Node.
+// confChange decodes the configuration change in e. It returns false unless e is of version 2, because version
+// 1 changes are left to the application (see Node).
 func confChange(e pb.Entry) (cc pb.ConfChangeV2, ok bool) {
 	if e.Type != pb.EntryConfChangeV2 {
 		return cc, false
@@ -91,7 +94,7 @@ func toSimSnapshot(s pb.Snapshot) *sim.Snapshot {
 	return &sim.Snapshot{Index: m.Index, Term: m.Term, State: s.Data, Engine: m.ConfState}
 }
 
-// ToRaftSnapshot converts a snapshot of this engine to one of package raft.
+// ToRaftSnapshot converts a snapshot that this engine gave to the simulator back to raft's form.
 func ToRaftSnapshot(s sim.Snapshot) pb.Snapshot {
 	conf, _ := s.Engine.(pb.ConfState)
 	return pb.Snapshot{Data: s.State, Metadata: pb.SnapshotMetadata{Index: s.Index, Term: s.Term, ConfState: conf}}

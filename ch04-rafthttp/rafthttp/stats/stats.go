@@ -1,5 +1,6 @@
-// Package stats counts the messages between members for the v2 API: /v2/stats/self and
-// /v2/stats/leader. Names and units in the JSON are those of etcd.
+// Package stats collects the statistics about messages between members that the v2 API serves at
+// /v2/stats/self and /v2/stats/leader. The JSON uses the same names and units as etcd's. All types are
+// safe for concurrent use.
 package stats
 
 import (
@@ -9,26 +10,26 @@ import (
 	"time"
 )
 
-// LeaderStats has a leader's counters of its followers.
+// LeaderStats holds a leader's statistics about each of its followers.
 type LeaderStats struct {
 	mu        sync.Mutex
 	leader    string
 	followers map[string]*FollowerStats
 }
 
-// NewLeaderStats returns the counters of the member with this ID, in hexadecimal.
+// NewLeaderStats returns empty statistics for the member with the given hexadecimal ID.
 func NewLeaderStats(id string) *LeaderStats {
 	return &LeaderStats{leader: id, followers: map[string]*FollowerStats{}}
 }
 
-// Follower returns the counters of a member, and creates them if necessary.
+// Follower returns the statistics for the given member, creating them if necessary.
 func (ls *LeaderStats) Follower(id string) *FollowerStats {
 	ls.mu.Lock()
 	defer ls.mu.Unlock()
 	fs := ls.followers[id]
 	if fs == nil {
 		fs = &FollowerStats{}
-		fs.latency.Minimum = math.MaxInt64 + 1.0 // 2^63: larger than any latency
+		fs.latency.Minimum = math.MaxInt64 + 1.0 // 2^63, which is larger than any real latency
 		ls.followers[id] = fs
 	}
 	return fs
@@ -41,7 +42,7 @@ func (ls *LeaderStats) Forget(id string) {
 	delete(ls.followers, id)
 }
 
-// JSON returns the response of /v2/stats/leader.
+// JSON returns the response body for /v2/stats/leader.
 func (ls *LeaderStats) JSON() []byte {
 	ls.mu.Lock()
 	defer ls.mu.Unlock()
@@ -55,17 +56,17 @@ func (ls *LeaderStats) JSON() []byte {
 	return b
 }
 
-// FollowerStats counts the MsgApps to one follower. All methods may be called from any
-// goroutine.
+// FollowerStats counts the MsgApps sent to one follower, and records how long they took to send.
 type FollowerStats struct {
 	mu         sync.Mutex
 	latency    latency
 	count      counts
-	sumSquares float64
+	sumSquares float64 // the sum of the squared latencies, for the standard deviation
 }
 
+// latency summarizes the time taken to send messages, in milliseconds.
 type latency struct {
-	Current           float64 `json:"current"` // all in milliseconds
+	Current           float64 `json:"current"`
 	Average           float64 `json:"average"`
 	StandardDeviation float64 `json:"standardDeviation"`
 	Minimum           float64 `json:"minimum"`
@@ -77,29 +78,31 @@ type counts struct {
 	Success uint64 `json:"success"`
 }
 
-// Succ counts a message that was sent in time d.
+// Succ records a message that was sent successfully and took d.
 func (fs *FollowerStats) Succ(d time.Duration) {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
+
 	ms := float64(d) / float64(time.Millisecond)
 	n := float64(fs.count.Success)
 	total := n*fs.latency.Average + ms
 	fs.sumSquares += ms * ms
 	fs.count.Success++
+
 	l := &fs.latency
 	l.Current, l.Average = ms, total/(n+1)
 	l.Minimum, l.Maximum = min(l.Minimum, ms), max(l.Maximum, ms)
 	l.StandardDeviation = math.Sqrt(max(0, fs.sumSquares/(n+1)-l.Average*l.Average))
 }
 
-// Fail counts a message that could not be sent.
+// Fail records a message that could not be sent.
 func (fs *FollowerStats) Fail() {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
 	fs.count.Fail++
 }
 
-// MarshalJSON returns one follower of LeaderStats.JSON.
+// MarshalJSON implements json.Marshaler.
 func (fs *FollowerStats) MarshalJSON() ([]byte, error) {
 	fs.mu.Lock()
 	defer fs.mu.Unlock()
@@ -122,14 +125,14 @@ type ServerStats struct {
 	start     time.Time
 	state     string
 	leader    string
-	since     time.Time // of the leader
+	since     time.Time // when the leader last changed
 	received  window
 	sent      window
 	recvCount uint64
 	sendCount uint64
 }
 
-// NewServerStats returns the counters of the member with this name and ID, in hexadecimal.
+// NewServerStats returns empty statistics for the member with the given name and hexadecimal ID.
 func NewServerStats(name, id string) *ServerStats {
 	now := time.Now()
 	return &ServerStats{name: name, id: id, start: now, since: now, state: StateFollower}
@@ -146,7 +149,7 @@ func (ss *ServerStats) Follow(leader string) {
 	ss.become(state, leader)
 }
 
-// RecvAppendReq counts a MsgApp from the leader. This member is a follower then.
+// RecvAppendReq records a MsgApp received from the leader, which implies that this member is a follower.
 func (ss *ServerStats) RecvAppendReq(leader string, bytes int) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
@@ -155,7 +158,7 @@ func (ss *ServerStats) RecvAppendReq(leader string, bytes int) {
 	ss.received.add(time.Now(), bytes)
 }
 
-// SendAppendReq counts a MsgApp to a follower. This member is the leader then.
+// SendAppendReq records a MsgApp sent to a follower, which implies that this member is the leader.
 func (ss *ServerStats) SendAppendReq(bytes int) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
@@ -191,18 +194,23 @@ type serverJSON struct {
 	SendBandwidth float64    `json:"sendBandwidthRate,omitempty"`
 }
 
-// JSON returns the response of /v2/stats/self.
+// JSON returns the response body for /v2/stats/self.
 func (ss *ServerStats) JSON() []byte {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	now := time.Now()
 	j := serverJSON{
-		Name: ss.name, ID: ss.id, State: ss.state, StartTime: ss.start,
+		Name:       ss.name,
+		ID:         ss.id,
+		State:      ss.state,
+		StartTime:  ss.start,
 		LeaderInfo: leaderInfo{Leader: ss.leader, Uptime: now.Sub(ss.since).String(), Since: ss.since},
-		RecvCount:  ss.recvCount, SendCount: ss.sendCount,
+		RecvCount:  ss.recvCount,
+		SendCount:  ss.sendCount,
 	}
 	j.RecvRate, j.RecvBandwidth = ss.received.rates(now)
 	j.SendRate, j.SendBandwidth = ss.sent.rates(now)
+
 	b, err := json.Marshal(j)
 	if err != nil {
 		panic("stats: unexpected error from json.Marshal: " + err.Error())
@@ -210,17 +218,17 @@ func (ss *ServerStats) JSON() []byte {
 	return b
 }
 
-// window has the last requests, to compute their rate.
+// A window is a ring buffer of the last windowLen requests, from which their rate is computed.
 type window struct {
 	at    [windowLen]time.Time
 	bytes [windowLen]int
-	total int // all requests; the last windowLen of them are kept
-	sum   int // of bytes kept
+	total int // the number of requests ever added
+	sum   int // the total size of the requests still in the buffer
 }
 
 const (
 	windowLen = 200
-	stale     = 10 * time.Second // if the last request is older, the rate is 0
+	stale     = 10 * time.Second // after this long without a request, the rates are reported as 0
 )
 
 func (w *window) add(now time.Time, bytes int) {
@@ -230,7 +238,7 @@ func (w *window) add(now time.Time, bytes int) {
 	w.total++
 }
 
-// rates returns requests and bytes per second.
+// rates returns the recent number of requests per second and of bytes per second.
 func (w *window) rates(now time.Time) (requests, bytes float64) {
 	n := min(w.total, windowLen)
 	if n == 0 || now.Sub(w.at[(w.total-1)%windowLen]) > stale {
