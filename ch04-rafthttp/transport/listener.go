@@ -31,8 +31,7 @@ type tlsListener struct {
 	ctx       context.Context // canceled by Close
 	cancel    context.CancelFunc
 	tasks     sync.WaitGroup
-	mu        sync.Mutex
-	acceptErr error         // the error that ended run
+	acceptErr error         // the error that ended run; set before failed is closed
 	failed    chan struct{} // closed when run has returned
 }
 
@@ -66,26 +65,27 @@ func newTLSListener(lg *slog.Logger, l net.Listener, config *tls.Config, timeout
 // acceptPause is how long to wait before trying again after Accept has failed.
 const acceptPause = 100 * time.Millisecond
 
-// run accepts connections until the underlying listener is closed.
+// run accepts connections until either this listener or the underlying one is closed.
 func (t *tlsListener) run() {
 	defer close(t.failed)
 	for {
 		c, err := t.Listener.Accept()
-		if err != nil {
-			if !errors.Is(err, net.ErrClosed) {
-				// The system may have run out of file descriptors or buffers, which is temporary.
-				select {
-				case <-time.After(acceptPause):
-				case <-t.ctx.Done():
-				}
-				continue
-			}
-			t.mu.Lock()
+		if err == nil {
+			t.tasks.Go(func() { t.handshake(c) })
+			continue
+		}
+		if errors.Is(err, net.ErrClosed) {
 			t.acceptErr = err
-			t.mu.Unlock()
 			return
 		}
-		t.tasks.Go(func() { t.handshake(c) })
+
+		// The system may have run out of file descriptors or buffers, which is temporary.
+		select {
+		case <-time.After(acceptPause):
+		case <-t.ctx.Done():
+			t.acceptErr = net.ErrClosed
+			return
+		}
 	}
 }
 
@@ -119,8 +119,6 @@ func (t *tlsListener) Accept() (net.Conn, error) {
 	case c := <-t.ready:
 		return c, nil
 	case <-t.failed:
-		t.mu.Lock()
-		defer t.mu.Unlock()
 		return nil, t.acceptErr
 	}
 }

@@ -252,6 +252,35 @@ func TestATLSListenerSurvivesAnAcceptError(t *testing.T) {
 	})
 }
 
+// ownErrorListener reports that it is closed with an error other than net.ErrClosed, as wrappers may.
+type ownErrorListener struct{ net.Listener }
+
+func (l ownErrorListener) Accept() (net.Conn, error) {
+	c, err := l.Listener.Accept()
+	if err != nil {
+		return nil, errors.New("the listener is closed")
+	}
+	return c, nil
+}
+
+func TestATLSListenerClosesWhateverErrorAcceptReturns(t *testing.T) {
+	below, err := memnet.New().Host("server").Listen("server:1")
+	require.NoError(t, err)
+	l := newTLSListener(quiet, ownErrorListener{below}, &tls.Config{}, handshakeTimeout)
+
+	closed := make(chan error, 1)
+	go func() { closed <- l.Close() }()
+	select {
+	case err := <-closed:
+		require.NoError(t, err)
+	case <-time.After(10 * time.Second):
+		t.Fatal("Close does not return, because the accept loop is still retrying")
+	}
+
+	_, err = l.Accept()
+	require.ErrorIs(t, err, net.ErrClosed)
+}
+
 func TestARenewedCertificateCountsAtOnce(t *testing.T) {
 	ca := testcert.NewCA(t, "ca")
 	old, oldKey := ca.Issue(t, testcert.Name{CN: "server", Until: time.Now().Add(-time.Minute)})
