@@ -10,15 +10,15 @@ import (
 
 var (
 	proposing = lang.Text{
-		EN: "1. A proposal at the leader of three nodes, and then the answer of node 2:",
+		EN: "1. The leader of three nodes gets a proposal, and then node 2 responds:",
 		ZH: "1. 向三個節點的Leader發起提議，接著節點2回覆：",
 	}
 	reading = lang.Text{
-		EN: "2. A read. Node 2 answers the heartbeat that it causes:",
+		EN: "2. A read triggers a heartbeat, and node 2 responds:",
 		ZH: "2. 一次讀取。Leader為此送出心跳，節點2回覆：",
 	}
 	handingOver = lang.Text{
-		EN: "3. A proposal while the leader hands over to node 2:",
+		EN: "3. A proposal arrives during a leadership transfer to node 2:",
 		ZH: "3. 在Leader轉移給節點2的期間發起提議：",
 	}
 	stopped = lang.Text{
@@ -42,6 +42,7 @@ func playCalls(s lang.Story) error {
 	s.Show("Propose a: %v", err)
 	g.proposed("propose", "a", err, isAccepted)
 	handleReady("saved", isOnlySaved)
+
 	answer := pb.Message{From: 2, To: 1, Type: pb.MsgAppResp, Term: 2, Index: 3}
 	s.Show("Step %s: %v", answer.Type, n.Step(background, answer))
 	g.call("step", "Step MsgAppResp", "recvc", isAnswered)
@@ -54,8 +55,10 @@ func playCalls(s lang.Story) error {
 	rd := <-n.Ready()
 	round := rd.Messages[0].Context
 	g.finish("heartbeats", rd, asksMajority)
+
 	n.receive(pb.Message{From: 2, Type: pb.MsgHeartbeatResp, Term: 2, Context: round})
 	g.call("confirmed", "Step MsgHeartbeatResp", "recvc", isConfirmed)
+
 	rd = <-n.Ready()
 	s.Show("Ready: read %s at index %d", rd.ReadStates[0].RequestCtx, rd.ReadStates[0].Index)
 	g.finish("index", rd, showsIndex)

@@ -18,11 +18,11 @@ var (
 		ZH: "1. 三個節點剛啟動，還沒有Leader：",
 	}
 	anyMember = lang.Text{
-		EN: "2. m1 leads. Clients may ask any member:",
+		EN: "2. m1 is the leader. Clients may use any member:",
 		ZH: "2. m1是Leader。客戶端可以問任何一個節點：",
 	}
 	memberCutOff = lang.Text{
-		EN: "3. m3 is cut off. Its clients get no answer and give up:",
+		EN: "3. m3 is cut off. Its clients get no response and give up:",
 		ZH: "3. m3斷線了。它的客戶端等不到回覆，只好放棄：",
 	}
 )
@@ -39,7 +39,10 @@ func playHTTP(s lang.Story) error {
 			answer = fmt.Sprintf("%q", strings.TrimSpace(w.Body.String()))
 		}
 		s.Show("m%d: %-24s → %d %s", id, method+" "+target+" "+body, w.Code, answer)
-		drawn.draw(name, id, strings.TrimSpace(method+" "+strings.Replace(target, "?", " ?", 1)+" "+body), w.Code, answer, sentence)
+
+		// The extra space lets the drawing wrap the label before the query.
+		label := strings.TrimSpace(method + " " + strings.Replace(target, "?", " ?", 1) + " " + body)
+		drawn.draw(name, id, label, w.Code, answer, sentence)
 		return w.Code
 	}
 
@@ -64,7 +67,8 @@ func playHTTP(s lang.Story) error {
 	return expect(status != http.StatusOK, "no GET returns an overwritten value")
 }
 
-// serve passes r to the handler of a member. The client gives up as soon as the network has lost its request.
+// serve passes r to a member's HTTP handler. Since no clock ticks, it simulates a timeout by canceling the
+// request as soon as the network has lost the corresponding raft message.
 func (c *cluster) serve(id uint64, r *http.Request) *httptest.ResponseRecorder {
 	ctx, giveUp := context.WithCancel(background)
 	var watcher sync.WaitGroup
@@ -75,6 +79,7 @@ func (c *cluster) serve(id uint64, r *http.Request) *httptest.ResponseRecorder {
 		case <-ctx.Done():
 		}
 	})
+
 	w := httptest.NewRecorder()
 	raftexample.NewHTTPHandler(c.members[id]).ServeHTTP(w, r.WithContext(ctx))
 	giveUp()

@@ -19,14 +19,16 @@ var twoPuts = lang.Text{
 	ZH: "只有一個節點的叢集。Put x=1成功；Put x=2的時候磁碟故障：",
 }
 
-// shownLog is a Log that can fail. It prints what it saves, and the steps of proposals before and after.
+// A shownLog wraps a Log to print what it saves, and can be made to fail. Its step method prints the other
+// steps of each proposal, so that the output shows the order of all of them.
 type shownLog struct {
 	raftexample.Log
 	*sequence.Diagram
-	story         lang.Story
-	shown, broken atomic.Bool
-	answers       int
-	proposed      uint64 // the index of the last put
+	story    lang.Story
+	shown    atomic.Bool // whether to print
+	broken   atomic.Bool // whether saving entries fails
+	answers  int         // the number of puts that have been acknowledged
+	proposed uint64      // the index of the most recent put
 }
 
 func (l *shownLog) Save(state pb.HardState, entries []pb.Entry) error {
@@ -36,6 +38,7 @@ func (l *shownLog) Save(state pb.HardState, entries []pb.Entry) error {
 		l.Draw("disk fails", saving, failsToSave)
 		return errors.New("disk failure")
 	}
+
 	err := l.Log.Save(state, entries)
 	if l.shown.Load() && len(entries) > 0 {
 		l.story.Show("saved: entries %v, %s", positions(entries), raft.DescribeHardState(state))
@@ -44,6 +47,7 @@ func (l *shownLog) Save(state pb.HardState, entries []pb.Entry) error {
 	return err
 }
 
+// step is the member's tracing hook.
 func (l *shownLog) step(step hop.Step, of hop.IDs) {
 	switch {
 	case !l.shown.Load():
@@ -65,8 +69,9 @@ func playRaftNode(s lang.Story) error {
 	c := startCluster(raftexample.Config{Log: disk, Hop: disk.step})
 	member := c.elect()
 	finishReady := func() {
-		scene.Get(member.Get(background, "x")) // is answered within a Ready,
-		scene.Get(member.Status(background))   // and this after it
+		// The Get is answered while a Ready is being handled, and the status only after that.
+		scene.Get(member.Get(background, "x"))
+		statusOf(member)
 	}
 
 	s.Scene(twoPuts)
@@ -75,7 +80,7 @@ func playRaftNode(s lang.Story) error {
 	scene.Get(member.Put(background, "x", "1"))
 	finishReady()
 	disk.broken.Store(true)
-	_, _ = member.Put(background, "x", "2") // step shows whether it succeeds
+	_, _ = member.Put(background, "x", "2") // if this succeeds, step prints that
 	<-member.Done()
 	s.Show("stopped: %v", member.Err())
 	c.stop()
@@ -84,7 +89,10 @@ func playRaftNode(s lang.Story) error {
 	defer c.stop()
 	x := scene.Get(c.elect().Get(background, "x")).Value
 	s.Show("restarted: x=%s", x)
-	scene.Get(c.members[1].Status(background)) // is answered when the member is idle
-	disk.Draw("restarted", sequence.Call{From: clients, To: raftNode, Ask: "restart, Get x", Reply: "x=" + x, Wrong: x != fmt.Sprint(disk.answers)}, replaysLog.With(x))
-	return expect(x == fmt.Sprint(disk.answers), "the last acknowledged write survives a restart")
+	statusOf(c.members[1]) // wait until the member is idle, so that its log can be drawn
+
+	survived := x == fmt.Sprint(disk.answers)
+	call := sequence.Call{From: clients, To: raftNode, Ask: "restart, Get x", Reply: "x=" + x, Wrong: !survived}
+	disk.Draw("restarted", call, replaysLog.With(x))
+	return expect(survived, "the last acknowledged write survives a restart")
 }

@@ -24,15 +24,17 @@ var (
 	}
 )
 
-const patience = 20 * time.Millisecond
+// shortTimeout is how long the scene waits to show that a call is blocked.
+const shortTimeout = 20 * time.Millisecond
 
 func playRun(s lang.Story) error {
 	s.Scene(noLeader)
 	n := restart(config(diskOfThree()))
 	defer n.Stop()
-	ctx, cancel := context.WithTimeout(background, patience)
+	ctx, cancel := context.WithTimeout(background, shortTimeout)
 	defer cancel()
-	g, err := goroutinesOf(s, n), n.Propose(ctx, []byte("a"))
+	g := goroutinesOf(s, n)
+	err := n.Propose(ctx, []byte("a"))
 	s.Show("Propose: %v", err)
 	g.notTaken("no leader", "a", err, waitsForLeader)
 
@@ -41,7 +43,9 @@ func playRun(s lang.Story) error {
 	g.call("campaign", "Campaign", "recvc", campaigns)
 	role := n.Status().RaftState
 	s.Show("Status: %s", role)
-	g.Draw("status", sequence.Call{From: callers, To: loop, Ask: "Status", Via: "status", Reply: role.String()}, statusWins)
+	call := sequence.Call{From: callers, To: loop, Ask: "Status", Via: "status", Reply: role.String()}
+	g.Draw("status", call, statusWins)
+
 	rd := <-n.Ready()
 	s.Show("Ready: %d vote requests", len(rd.Messages))
 	g.votesTaken(rd)
@@ -57,25 +61,30 @@ func proposeWhileWriting(s lang.Story) error {
 	n := leader(config(diskOfThree()))
 	defer n.Stop()
 	g := goroutinesOf(s, n)
+
 	must(n.Propose(background, []byte("a")))
 	g.proposed("propose a", "a", nil, isAccepted)
 	rd := <-n.Ready()
 	s.Show("Ready: entries %v", positions(rd.Entries))
 	g.taken("ready", rd, beginsToWrite)
+
 	for _, word := range []string{"b", "c"} {
 		err := n.Propose(background, []byte(word))
 		s.Show("Propose %s: %v", word, err)
 		g.proposed("propose "+word, word, err, takesMore.With(word))
 	}
+
 	select {
 	case <-n.Ready():
 		return errors.New("a second Ready before Advance")
-	case <-time.After(patience):
+	case <-time.After(shortTimeout):
 		s.Show("no Ready before Advance")
 	}
+
 	early := <-n.EarlyReady()
 	showMessages(s, "EarlyReady", early.Messages)
 	g.Draw("early", sequence.Call{From: loop, To: application, Ask: "EarlyReady: " + contents(early)}, sendsEarly)
+
 	n.finish(rd)
 	g.Thick = nil
 	g.Draw("advance", sequence.Call{From: application, To: loop, Ask: "Advance", Via: "advancec"}, advances)

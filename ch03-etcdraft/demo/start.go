@@ -17,7 +17,7 @@ var (
 		ZH: "2. 節點當選。它的狀態機是計數器，每個提議加一：",
 	}
 	restartEmpty = lang.Text{
-		EN: "3. RestartNode. The counter was in memory and begins at 0:",
+		EN: "3. RestartNode. The counter was only in memory, so it starts at 0:",
 		ZH: "3. RestartNode。計數器只存在記憶體裡，所以從0開始：",
 	}
 	restartApplied = lang.Text{
@@ -31,9 +31,10 @@ func playStart(s lang.Story) error {
 	s.Scene(firstStart)
 	disk := raft.NewMemoryStorage()
 	n := node{raft.StartNode(config(disk), []raft.Peer{{ID: 1}}), disk}
-	n.finishDrawn(s, "bootstrap", showReady(s, <-n.Ready()), counter{}, 0, bootstraps)
+	rd := showReady(s, <-n.Ready())
+	n.finishDrawn(s, "bootstrap", rd, counter{}, 0, bootstraps)
 	members := n.Status().Config.ConfState()
-	scene.Get(disk.CreateSnapshot(1, &members, nil)) // a restart takes the members from it
+	scene.Get(disk.CreateSnapshot(1, &members, nil)) // a restarted node learns the membership from the snapshot
 	must(disk.Compact(1))
 
 	s.Scene(counting)
@@ -53,17 +54,19 @@ func playStart(s lang.Story) error {
 	return expect(replayed == want && resumed == want, "each entry counts once")
 }
 
-// counter is the state machine as it is found at a start.
+// counter is the scene's state machine, as the application finds it when it starts.
 type counter struct {
 	value   int
 	applied uint64
 }
 
-// countAndStop applies one Ready to a counter, and returns its new value.
+// countAndStop applies one Ready to the counter, stops the node, and returns the counter's new value.
 func countAndStop(s lang.Story, n node, frame string, before counter, sentence lang.Text) int {
 	defer n.Stop()
 	status := n.Status()
-	s.Show("%s %s Applied:%d %s", status.RaftState, raft.DescribeHardState(status.HardState), status.Applied, status.Config)
+	s.Show("%s %s Applied:%d %s",
+		status.RaftState, raft.DescribeHardState(status.HardState), status.Applied, status.Config)
+
 	rd := <-n.Ready()
 	value := before.value
 	for _, e := range rd.CommittedEntries {

@@ -5,7 +5,8 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// Tour shows what the raft library asks of an application, and then an application that does it.
+// Tour shows what the raft library requires of an application, and then an application that meets those
+// requirements.
 var Tour = scene.Tour{
 	Chapter: "ch03-etcdraft",
 	Opening: lang.Text{
@@ -43,7 +44,13 @@ var Tour = scene.Tour{
 		},
 	},
 	Next: []scene.Command{
-		{Line: "go run ./ch03-etcdraft sim -seeds 100", Purpose: lang.Text{EN: "this library under random faults", ZH: "用隨機的故障測試這個函式庫"}},
-		{Line: "go run ./ch04-rafthttp", Purpose: lang.Text{EN: "next: how the messages travel between members", ZH: "下一章：訊息如何在成員之間傳遞"}},
+		{
+			Line:    "go run ./ch03-etcdraft sim -seeds 100",
+			Purpose: lang.Text{EN: "this library under random faults", ZH: "用隨機的故障測試這個函式庫"},
+		},
+		{
+			Line:    "go run ./ch04-rafthttp",
+			Purpose: lang.Text{EN: "next: how the messages travel between members", ZH: "下一章：訊息如何在成員之間傳遞"},
+		},
 	},
 }

@@ -16,11 +16,11 @@ type BasicStatus struct {
 	SoftState
 
 	Applied        uint64
-	LeadTransferee uint64 // None unless leadership is being handed over
+	LeadTransferee uint64 // the target of a leadership transfer in progress, or None
 }
 
-// Status adds the configuration in force and, on the leader only, what it knows of
-// each member.
+// Status extends BasicStatus with the active configuration and the progress of each member. Progress
+// is set only on the leader.
 type Status struct {
 	BasicStatus
 	Config   tracker.Config
@@ -28,7 +28,13 @@ type Status struct {
 }
 
 func (r *raft) basicStatus() BasicStatus {
-	return BasicStatus{ID: r.id, HardState: r.hardState(), SoftState: r.softState(), Applied: r.raftLog.applied, LeadTransferee: r.leadTransferee}
+	return BasicStatus{
+		ID:             r.id,
+		HardState:      r.hardState(),
+		SoftState:      r.softState(),
+		Applied:        r.raftLog.applied,
+		LeadTransferee: r.leadTransferee,
+	}
 }
 
 func (r *raft) getStatus() Status {
@@ -44,23 +50,31 @@ func (r *raft) getStatus() Status {
 	return s
 }
 
-// LogStatus has the first and last index of a node's log, stored or not: First is one above the
-// newest snapshot. Drawings and checkers use it; etcd's library has no such call.
+// LogStatus describes the extent of a node's log, including the entries that are not saved yet. It is
+// used by drawings and invariant checkers, and does not exist in etcd.
 type LogStatus struct {
-	First, Last, LastTerm uint64
-	BaseTerm              uint64 // of the entry before First
-	Unstable              uint64 // the first index in unstable; Last+1 if it has no entries
+	First, Last uint64 // the indexes of the first and last entries
+	LastTerm    uint64 // the term of entry Last
+	BaseTerm    uint64 // the term of entry First-1
+	Unstable    uint64 // the index of the first unsaved entry, or Last+1 if there is none
 }
 
-// LogStatus returns the first and last index of the log.
+// LogStatus returns the current extent of the node's log.
 func (rn *RawNode) LogStatus() LogStatus {
 	l := rn.raft.raftLog
 	first := l.firstIndex()
-	base, _ := l.term(first - 1) // 0 where the log begins
-	return LogStatus{First: first, Last: l.lastIndex(), LastTerm: l.lastTerm(), BaseTerm: base, Unstable: l.unstable.offset}
+	base, _ := l.term(first - 1) // 0 if nothing has been compacted
+	return LogStatus{
+		First:    first,
+		Last:     l.lastIndex(),
+		LastTerm: l.lastTerm(),
+		BaseTerm: base,
+		Unstable: l.unstable.offset,
+	}
 }
 
-// EntryAt returns the entry at index, stored or not; false if the log does not have it.
+// EntryAt returns the entry at index, whether or not it has been saved. It returns false if the log
+// does not contain that index.
 func (rn *RawNode) EntryAt(index uint64) (pb.Entry, bool) {
 	l := rn.raft.raftLog
 	if index < l.firstIndex() || index > l.lastIndex() {
@@ -73,7 +87,7 @@ func (rn *RawNode) EntryAt(index uint64) (pb.Entry, bool) {
 	return ents[0], true
 }
 
-// MarshalJSON writes etcd's form: IDs in hex without leading zeros.
+// MarshalJSON encodes the status in the same format as etcd, with IDs in hexadecimal.
 func (s Status) MarshalJSON() ([]byte, error) {
 	type progress struct {
 		Match uint64 `json:"match"`
@@ -84,6 +98,7 @@ func (s Status) MarshalJSON() ([]byte, error) {
 	for id, pr := range s.Progress {
 		members[hex(id)] = progress{Match: pr.Match, Next: pr.Next, State: pr.State.String()}
 	}
+
 	return json.Marshal(struct {
 		ID             string              `json:"id"`
 		Term           uint64              `json:"term"`
@@ -95,11 +110,19 @@ func (s Status) MarshalJSON() ([]byte, error) {
 		Progress       map[string]progress `json:"progress"`
 		LeadTransferee string              `json:"leadtransferee"`
 	}{
-		hex(s.ID), s.Term, hex(s.Vote), s.Commit, hex(s.Lead), s.RaftState, s.Applied, members, hex(s.LeadTransferee),
+		ID:             hex(s.ID),
+		Term:           s.Term,
+		Vote:           hex(s.Vote),
+		Commit:         s.Commit,
+		Lead:           hex(s.Lead),
+		RaftState:      s.RaftState,
+		Applied:        s.Applied,
+		Progress:       members,
+		LeadTransferee: hex(s.LeadTransferee),
 	})
 }
 
-// String returns the JSON form.
+// String returns the status as JSON.
 func (s Status) String() string {
 	b, err := s.MarshalJSON()
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 
 var (
 	costOfRequests = lang.Text{
-		EN: "1. Member 1 sends 60 appends at once, first without streams, then with them:",
+		EN: "1. Member 1 sends a burst of 60 appends, first without streams, then with them:",
 		ZH: "1. 成員1一次送出60個追加訊息，起初沒有stream，後來有：",
 	}
 	costOfOneQueue = lang.Text{
@@ -37,6 +37,7 @@ func playChannels(w *world) {
 		}
 	}})
 	two.process = func(pb.Message) { appends.Add(1) }
+
 	sendAppends := func(first, last uint64, bytes int) (channel string) {
 		for index := first; index <= last; index++ {
 			m := appendOf(index)
@@ -82,7 +83,7 @@ func playChannels(w *world) {
 	drawCuts(w.Picture)
 }
 
-// repairDrops shows that raft itself sends again what the transport has dropped.
+// repairDrops shows that raft itself resends the entries that the transport has dropped.
 func repairDrops(w *world) {
 	n := memnet.New()
 	all := []*raftMember{startRaftMember(n, 1), startRaftMember(n, 2), startRaftMember(n, 3)}
@@ -92,6 +93,7 @@ func repairDrops(w *world) {
 			m.tr.AddPeer(o.id, []string{url(o.id)})
 		}
 	}
+
 	leader := all[0]
 	w.pass(time.Second)
 	must(leader.node.Campaign(context.Background()))
@@ -99,10 +101,12 @@ func repairDrops(w *world) {
 	w.pass(tick / 2)
 	report := func(when string, sentence lang.Text) {
 		s := leader.node.Status()
-		w.Show("%-22s committed: %d; sent to member 3: %d; acknowledged: %d", when, s.Commit, s.Progress[3].Next-1, s.Progress[3].Match)
+		third := s.Progress[3]
+		w.Show("%-22s committed: %d; sent to member 3: %d; acknowledged: %d", when, s.Commit, third.Next-1, third.Match)
 		w.drawLogs(when, all, s, sentence)
 	}
 	report("before", areLevel)
+
 	leader.tr.CutPeer(3)
 	w.cut = true
 	for _, word := range []string{"a", "b", "c"} {
@@ -110,6 +114,7 @@ func repairDrops(w *world) {
 	}
 	w.settle()
 	report("after three writes", areDropped)
+
 	leader.tr.MendPeer(3)
 	w.cut = false
 	w.pass(tick)

@@ -3,7 +3,6 @@ package demo
 import (
 	"fmt"
 	"io"
-	"log/slog"
 	"net/http"
 	"time"
 
@@ -15,7 +14,7 @@ import (
 
 var (
 	goodPost = lang.Text{
-		EN: "1. Member 1 posts a message to member 2, which does not know it. Member 2 answers:",
+		EN: "1. Member 1 posts a message to member 2, which does not know it. Member 2 responds:",
 		ZH: "1. 成員1用POST送訊息給還不認識它的成員2，成員2回覆：",
 	}
 	badRequests = lang.Text{
@@ -30,7 +29,8 @@ var (
 
 func playPipelineHandler(w *world) {
 	one, two := w.start(1), w.start(2)
-	post := func(from, to ids.ID, m pb.Message) *http.Request { // always at the URL of member 2
+	// The request always goes to member 2, even if the message is addressed to another member.
+	post := func(from, to ids.ID, m pb.Message) *http.Request {
 		m = addressed(from, to, m)
 		return request(from, 2, "POST", "/raft", m.AppendTo(nil))
 	}
@@ -55,7 +55,8 @@ func playPipelineHandler(w *world) {
 
 	w.Scene(badMessages)
 	two.process = raftWithTenEntries(w)
-	w.ask("MsgHeartbeat commit 12 from 1 to 3", post(1, 3, pb.Message{Type: pb.MsgHeartbeat, Term: term, Commit: 12}))
+	misdirected := pb.Message{Type: pb.MsgHeartbeat, Term: term, Commit: 12}
+	w.ask("MsgHeartbeat commit 12 from 1 to 3", post(1, 3, misdirected))
 	two.drawRequestRule(pipelineHandler, 1, "recipient", isForAnother, !w.hasNoted("panic"), panics)
 	w.ask("MsgHup from 1 to 2", post(1, 2, pb.Message{Type: pb.MsgHup}))
 	two.drawRequest(pipelineHandler, 1, "type", isLocal)
@@ -64,17 +65,23 @@ func playPipelineHandler(w *world) {
 	w.settle()
 }
 
-// raftWithTenEntries returns a function that gives messages to a raft node of member 2, and notes its panic.
+// raftWithTenEntries creates a raft node for member 2 whose log ends at index 10. It returns a function that passes
+// a message to that node, and records the panic if there is one.
 func raftWithTenEntries(w *world) func(pb.Message) {
 	storage := raft.NewMemoryStorage()
-	must(storage.ApplySnapshot(pb.Snapshot{Metadata: pb.SnapshotMetadata{
-		Index: 10, Term: term, ConfState: pb.ConfState{Voters: []uint64{1, 2, 3}},
-	}}))
+	at := pb.SnapshotMetadata{Index: 10, Term: term, ConfState: pb.ConfState{Voters: []uint64{1, 2, 3}}}
+	must(storage.ApplySnapshot(pb.Snapshot{Metadata: at}))
 	node, err := raft.NewRawNode(&raft.Config{
-		ID: 2, ElectionTick: 10, HeartbeatTick: 1, Storage: storage, MaxSizePerMsg: 1 << 20, MaxInflightMsgs: 256,
-		Logger: raft.NewSlogLogger(slog.New(slog.DiscardHandler)),
+		ID:              2,
+		ElectionTick:    10,
+		HeartbeatTick:   1,
+		Storage:         storage,
+		MaxSizePerMsg:   1 << 20,
+		MaxInflightMsgs: 256,
+		Logger:          raft.DiscardLogger(),
 	})
 	must(err)
+
 	return func(m pb.Message) {
 		defer func() {
 			if reason := recover(); reason != nil {
@@ -82,13 +89,13 @@ func raftWithTenEntries(w *world) func(pb.Message) {
 			}
 		}()
 		w.note("2: Process(%s)", describe(m))
-		_ = node.Step(m) // a refusal by raft is not the subject
+		_ = node.Step(m) // the scene is about panics, not about errors
 	}
 }
 
 var (
 	goodStream = lang.Text{
-		EN: "1. Member 2 has asked member 1 for its streams. Member 1 writes into one of the answers:",
+		EN: "1. Member 2 has asked member 1 for its streams. Member 1 writes into one of the responses:",
 		ZH: "1. 成員2已經向成員1請求stream，成員1把訊息寫進其中一個回覆：",
 	}
 	badStreams = lang.Text{
@@ -107,7 +114,8 @@ var (
 
 func playStreamHandler(w *world) {
 	one, two := w.start(1), w.start(2)
-	get := func(stream string, from, to ids.ID) io.ReadCloser { // always at the URL of member 1
+	// The request always goes to member 1, even if its header names another recipient.
+	get := func(stream string, from, to ids.ID) io.ReadCloser {
 		name := stream + "/" + from.String()
 		r := withHeader(request(from, 1, "GET", "/raft/stream/"+name, nil), "X-Raft-To", to.String())
 		defer w.settle()
@@ -116,7 +124,9 @@ func playStreamHandler(w *world) {
 
 	w.Scene(goodStream)
 	one.addPeer(two)
-	w.pass(10 * time.Millisecond) // so that the two never dial at the same moment: the later result decides whether a peer is active
+	// Keep the two members from ever dialing at the same moment. Whichever result came last would decide
+	// whether the peer counts as active, so the output would vary.
+	w.pass(10 * time.Millisecond)
 	two.addPeer(one)
 	w.pass(140 * time.Millisecond)
 	one.send(2, heartbeat)

@@ -16,7 +16,7 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// This scene shows the parts of http.Transport that chapter 4 uses, in four steps on loopback (book
+// roundTripperScene demonstrates the features of http.Transport that chapter 4 relies on, in four steps (book
 // §4.1.2):
 //
 //	go run ./ch04-rafthttp roundtripper
@@ -33,15 +33,15 @@ var roundTripperScene = scene.Scene{
 
 var roundTripperSteps = []scene.Step{
 	{Run: oneExchange, Proves: lang.Text{
-		EN: "A RoundTripper sends one request and returns one answer. It follows no redirects.",
+		EN: "A RoundTripper sends one request and returns one response. It does not follow redirects.",
 		ZH: "RoundTripper送出一個請求，傳回一個回覆；它不會跟隨重新導向。",
 	}},
 	{Run: reuse, Proves: lang.Text{
-		EN: "A connection is used again if the answer's body was read to its end; otherwise it is closed.",
+		EN: "A connection is reused if the response body was read to the end; otherwise it is closed.",
 		ZH: "把回覆的body讀完，連線才能重複使用；否則連線會關閉。",
 	}},
 	{Run: otherNetwork, Proves: lang.Text{
-		EN: "Transport connects with a function that can be replaced, and with it the network.",
+		EN: "Replacing a Transport's dial function replaces the whole network.",
 		ZH: "Transport建立連線的函式可以替換，所以整個網路都可以替換。",
 	}},
 	{Run: noRetryOfPost, Proves: lang.Text{
@@ -68,14 +68,15 @@ func oneExchange() (seen []string, err error) {
 		return seen, err
 	}
 	defer resp.Body.Close()
-	seen = append(seen, fmt.Sprintf("%s, Location %s: the caller may follow it", resp.Status, resp.Header.Get("Location")))
+	location := resp.Header.Get("Location")
+	seen = append(seen, fmt.Sprintf("%s, Location %s: the caller may follow it", resp.Status, location))
 	return seen, scene.Expect(resp.StatusCode == http.StatusFound, "RoundTrip followed a redirect: %s", resp.Status)
 }
 
 func reuse() (seen []string, err error) {
 	var connections atomic.Int32
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, _ = w.Write(make([]byte, 1<<20)) // more than Close reads of a body
+		_, _ = w.Write(make([]byte, 1<<20)) // too much for the client's Close to drain
 	}))
 	server.Config.ConnState = func(_ net.Conn, state http.ConnState) {
 		if state == http.StateNew {
@@ -84,6 +85,7 @@ func reuse() (seen []string, err error) {
 	}
 	server.Start()
 	defer server.Close()
+
 	const requests = 10
 	for _, read := range []bool{true, false} {
 		connections.Store(0)
@@ -99,7 +101,8 @@ func reuse() (seen []string, err error) {
 			_ = resp.Body.Close()
 		}
 		t.CloseIdleConnections()
-		// Usually one connection is enough, but Transport may open another one on a very busy machine.
+
+		// One connection is usually enough, but on a very busy machine the Transport may open another.
 		again := connections.Load() < requests
 		seen = append(seen, fmt.Sprintf("bodies read to the end: %-5v → connection used again: %v", read, again))
 		if again != read {
@@ -110,7 +113,7 @@ func reuse() (seen []string, err error) {
 }
 
 func otherNetwork() (seen []string, err error) {
-	ours, theirs := net.Pipe() // two ends in memory
+	ours, theirs := net.Pipe() // an in-memory connection
 	go func() {
 		defer theirs.Close()
 		req, err := http.ReadRequest(bufio.NewReader(theirs))
@@ -118,6 +121,7 @@ func otherNetwork() (seen []string, err error) {
 			fmt.Fprintf(theirs, "HTTP/1.1 200 OK\r\nContent-Length: 5\r\nConnection: close\r\n\r\n%.5s", req.Host)
 		}
 	}()
+
 	t := &http.Transport{DialContext: func(_ context.Context, network, addr string) (net.Conn, error) {
 		seen = append(seen, fmt.Sprintf("dial %s %s", network, addr))
 		return ours, nil
@@ -135,15 +139,17 @@ func otherNetwork() (seen []string, err error) {
 func noRetryOfPost() (seen []string, err error) {
 	for _, method := range []string{http.MethodGet, http.MethodPost} {
 		var arrived atomic.Int32
-		var used sync.Map // connections, by the client's end
+		var used sync.Map // the connections that have carried a request, keyed by the client's address
 		var lost atomic.Bool
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			arrived.Add(1)
-			if _, again := used.Swap(r.RemoteAddr, true); again { // it was idle, and is closed now
+			// Break a connection when it is reused, after the request has arrived.
+			if _, again := used.Swap(r.RemoteAddr, true); again {
 				lost.Store(true)
 				panic(http.ErrAbortHandler)
 			}
 		}))
+
 		t := &http.Transport{}
 		var last error
 		sent := 0
@@ -153,13 +159,16 @@ func noRetryOfPost() (seen []string, err error) {
 				req, _ = http.NewRequest(method, server.URL, nil)
 			}
 			var resp *http.Response
-			if resp, last = t.RoundTrip(req); last == nil {
+			resp, last = t.RoundTrip(req)
+			if last == nil {
 				_ = resp.Body.Close()
 			}
 		}
 		t.CloseIdleConnections()
 		server.Close()
-		seen = append(seen, fmt.Sprintf("%-4s sent again: %v, failed: %v", method, int(arrived.Load()) > sent, last != nil))
+
+		resent := int(arrived.Load()) > sent
+		seen = append(seen, fmt.Sprintf("%-4s sent again: %v, failed: %v", method, resent, last != nil))
 		if err := scene.Expect((last == nil) == (method == http.MethodGet), "%s: %v", method, last); err != nil {
 			return seen, err
 		}

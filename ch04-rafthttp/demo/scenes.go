@@ -1,12 +1,13 @@
-// Package demo has the tour of chapter 4 (tour.go) and its scenes.
-// Both run the real Transport on a network in memory.
+// Package demo contains the scenes of chapter 4, and the tour that plays some of them (tour.go). A scene is a
+// short program that calls the real code and prints what happens.
 //
-// Behind a Transport is a raft node (raft_member.go) or, in most scenes, a stub that only notes
-// what it is called with (stub_member.go). Scenes run in virtual time (world.go). In the order of
-// the book, the scenes are in timeouts.go, peers.go, channels.go, streams.go, snapshots.go and
-// handlers.go. Their frames for the companion are made in the files *_picture.go.
+// Most scenes run the real Transport on an in-memory network, in virtual time (world.go). Behind each Transport
+// is usually a stub that only records the calls that it receives (stub_member.go), and sometimes a raft node
+// (raft_member.go). In the order of the book, these scenes are in timeouts.go, peers.go, channels.go,
+// streams.go, snapshots.go and handlers.go. The files named *_picture.go produce the frames that the companion
+// draws in a browser, and can be skipped.
 //
-// The scenes in httpserver.go and roundtripper.go are different: they use only net/http, on loopback.
+// The scenes in httpserver.go and roundtripper.go are different. They use only net/http, over loopback.
 package demo
 
 import (
@@ -14,20 +15,20 @@ import (
 	"insideetcd/ch01-intro/support/scene"
 )
 
-// Scenes are explained by the walks in book/.
+// Scenes lists the chapter's scenes. The pages in the book directory explain their output.
 var Scenes = []scene.Scene{
 	httpServerScene,
 	roundTripperScene,
 	{Name: "server", Section: "4.1.1", Virtual: true, Play: inWorld(playServer),
-		About: lang.Text{EN: "time limits against slow clients", ZH: "用時間限制對付太慢的客戶端"}},
+		About: lang.Text{EN: "timeouts that guard against slow clients", ZH: "用時間限制對付太慢的客戶端"}},
 	{Name: "client", Section: "4.1.2", Virtual: true, Play: inWorld(playClient),
-		About: lang.Text{EN: "time limits against a server that never answers", ZH: "用時間限制對付不回覆的伺服器"}},
+		About: lang.Text{EN: "timeouts that guard against a silent server", ZH: "用時間限制對付不回覆的伺服器"}},
 	{Name: "transporter", Section: "4.2.1", Virtual: true, Play: inWorld(playTransporter),
-		About: lang.Text{EN: "what raft hands over, and what it is told", ZH: "raft交出什麼，又得知什麼"}},
+		About: lang.Text{EN: "what raft gives the transport, and what it hears back", ZH: "raft交出什麼，又得知什麼"}},
 	{Name: "peer", Section: "4.2.2", Virtual: true, Play: inWorld(playPeer),
 		About: lang.Text{EN: "which message takes which channel", ZH: "哪個訊息走哪個通道"}},
 	{Name: "channels", Section: "4.2.2", Virtual: true, Play: inWorld(playChannels),
-		About: lang.Text{EN: "what requests, one queue and dropped messages cost", ZH: "逐一請求、共用佇列和丟棄訊息的代價"}},
+		About: lang.Text{EN: "the cost of requests, a shared queue and dropped messages", ZH: "逐一請求、共用佇列和丟棄訊息的代價"}},
 	{Name: "pipeline", Section: "4.2.3", Virtual: true, Play: inWorld(playPipeline),
 		About: lang.Text{EN: "a request for each message", ZH: "每個訊息一個請求"}},
 	{Name: "writer", Section: "4.2.4", Virtual: true, Play: inWorld(playWriter),
@@ -37,12 +38,13 @@ var Scenes = []scene.Scene{
 	{Name: "snapshot", Section: "4.2.6", Virtual: true, Play: inWorld(playSnapshot),
 		About: lang.Text{EN: "sending a database", ZH: "送出資料庫"}},
 	{Name: "pipeline-handler", Section: "4.3.1", Virtual: true, Play: inWorld(playPipelineHandler),
-		About: lang.Text{EN: "the answers to a posted message", ZH: "如何回覆POST送來的訊息"}},
+		About: lang.Text{EN: "the responses to a posted message", ZH: "如何回覆POST送來的訊息"}},
 	{Name: "stream-handler", Section: "4.3.2", Virtual: true, Play: inWorld(playStreamHandler),
-		About: lang.Text{EN: "how an answer becomes a stream", ZH: "回覆如何成為stream"}},
+		About: lang.Text{EN: "how a response becomes a stream", ZH: "回覆如何成為stream"}},
 	{Name: "snapshot-handler", Section: "4.3.3", Virtual: true, Play: inWorld(playSnapshotHandler),
 		About: lang.Text{EN: "receiving a database", ZH: "接收資料庫"}},
 }
 
-// The scenes read as the calls that they show: these end a scene that cannot go on.
+// must and check abort a scene that cannot continue. They keep error handling from hiding the calls that a scene
+// is meant to show.
 var must, check = scene.Must, scene.Check
