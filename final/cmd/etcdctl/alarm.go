@@ -37,8 +37,9 @@ func (c *ctl) alarmCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				if len(r.Alarms) > 0 { // the output is the same as for `alarm list`
-					printWarning("hint: these alarms have ended; an alarm returns if its cause still exists\n")
+				if len(r.Alarms) > 0 {
+					// The output looks exactly like that of "alarm list", which is easy to misread.
+					printWarning("hint: these alarms were cleared; an alarm is raised again if its cause remains\n")
 				}
 				return c.display.Alarm(r)
 			}),
@@ -87,12 +88,13 @@ func alarmsAt(ctx context.Context, client *clientv3.Client, endpoint string) err
 func alarmsOf(s *clientv3.StatusResponse) error {
 	var alarms []*pb.AlarmMember
 	for _, text := range s.Errors {
-		if a := new(pb.AlarmMember); prototext.Unmarshal([]byte(text), a) == nil {
+		a := new(pb.AlarmMember)
+		if err := prototext.Unmarshal([]byte(text), a); err == nil {
 			alarms = append(alarms, a)
 		}
 	}
 	if len(alarms) == 0 {
 		return nil
 	}
-	return &alarmedError{alarms, s.Header.GetRevision()}
+	return &alarmedError{alarms: alarms, revision: s.Header.GetRevision()}
 }

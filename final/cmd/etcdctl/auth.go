@@ -16,13 +16,13 @@ func (c *ctl) authCommand() *cobra.Command {
 	enable := &cobra.Command{
 		Use:   "enable",
 		Short: "Require clients to log in, and enforce the permissions of their roles",
-		Long:  "There must be a user root. It gets the role root if that does not exist yet.",
+		Long:  "Create a user named root first. If the role root does not exist yet, it is created and given to that user.",
 		RunE: c.withArgs(0, "auth enable command does not accept any arguments",
 			func(ctx context.Context, client *clientv3.Client, _ []string) error {
 				if err := enableAuth(ctx, client); err != nil {
 					return err
 				}
-				printLine("Authentication Enabled\n")
+				printf("Authentication Enabled\n")
 				return nil
 			}),
 	}
@@ -34,7 +34,7 @@ func (c *ctl) authCommand() *cobra.Command {
 				if _, err := client.AuthDisable(ctx); err != nil {
 					return err
 				}
-				printLine("Authentication Disabled\n")
+				printf("Authentication Disabled\n")
 				return nil
 			}),
 	}
@@ -48,7 +48,8 @@ func (c *ctl) authCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				if err := c.display.Changed(fmt.Sprintf("Authentication Status: %t\nAuthRevision: %d", r.Enabled, r.AuthRevision), (*pb.AuthStatusResponse)(r)); err != nil {
+				text := fmt.Sprintf("Authentication Status: %t\nAuthRevision: %d", r.Enabled, r.AuthRevision)
+				if err := c.display.Changed(text, (*pb.AuthStatusResponse)(r)); err != nil {
 					return err
 				}
 				if _, ok := c.display.(*fieldsDisplay); ok {

@@ -15,51 +15,70 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"insideetcd/ch08-client/clientv3"
 )
 
 // workload is the load of `check perf`: a number of writes per second for a minute.
-type workload struct {
-	limit   int // writes per second
-	clients int
-	seconds int
+type checkFlags struct {
+	load            string
+	prefix          string
+	compact, defrag bool
 }
 
+func (f *checkFlags) declare(fs *pflag.FlagSet, defaultPrefix string) {
+	fs.StringVar(&f.load, "load", "s", "size of the test: s, m, l or xl")
+	fs.StringVar(&f.prefix, "prefix", defaultPrefix, "prefix of the keys that are written")
+	fs.BoolVar(&f.compact, "auto-compact", false, "compact when done")
+	fs.BoolVar(&f.defrag, "auto-defrag", false, "defragment when done")
+}
+
+// A workload describes the load that "check perf" puts on a cluster.
+type workload struct {
+	rate    int // writes per second
+	clients int
+}
+
+// workloadSeconds is how long every workload runs.
+const workloadSeconds = 60
+
+// workloads maps the values of --load to workloads. Each size has a short and a long name.
 var workloads = map[string]workload{
-	"s": {150, 50, 60}, "small": {150, 50, 60},
-	"m": {1000, 200, 60}, "medium": {1000, 200, 60},
-	"l": {8000, 500, 60}, "large": {8000, 500, 60},
-	"xl": {15000, 1000, 60}, "xLarge": {15000, 1000, 60},
+	"s":      {rate: 150, clients: 50},
+	"small":  {rate: 150, clients: 50},
+	"m":      {rate: 1000, clients: 200},
+	"medium": {rate: 1000, clients: 200},
+	"l":      {rate: 8000, clients: 500},
+	"large":  {rate: 8000, clients: 500},
+	"xl":     {rate: 15000, clients: 1000},
+	"xLarge": {rate: 15000, clients: 1000},
 }
 
 func (c *ctl) checkCommand() *cobra.Command {
-	var load, prefix string
-	var compact, defrag bool
+	var f checkFlags
 	perf := &cobra.Command{
 		Use:   "perf",
 		Short: "Write keys for a minute and judge the throughput and latency",
 		RunE: func(*cobra.Command, []string) error {
-			w, ok := workloads[load]
+			w, ok := workloads[f.load]
 			if !ok {
-				return failf(exitBadFeature, "unknown load option %v", load)
+				return failf(exitBadFeature, "unknown load option %v", f.load)
 			}
-			return c.checkPerf(w, prefix, compact, defrag)
+			return c.checkPerf(w, f.prefix, f.compact, f.defrag)
 		},
 	}
-	perf.Flags().StringVar(&load, "load", "s", "work load: s, m, l or xl")
-	perf.Flags().StringVar(&prefix, "prefix", "/etcdctl-check-perf/", "prefix of the keys that are written")
-	perf.Flags().BoolVar(&compact, "auto-compact", false, "compact when done")
-	perf.Flags().BoolVar(&defrag, "auto-defrag", false, "defragment when done")
+	f.declare(perf.Flags(), "/etcdctl-check-perf/")
 	return group("check", "Measure a cluster under a test load", perf, c.datascaleCommand())
 }
 
 func (c *ctl) checkPerf(w workload, prefix string, compact, defrag bool) error {
-	clients, closeAll, err := c.clientsForCheck(w.clients, prefix)
+	clients, err := c.clientsForCheck(w.clients, prefix)
 	if err != nil {
 		return err
 	}
-	defer closeAll()
+	defer closeAll(clients)
+
 	m := w.run(clients, prefix)
 	if err := deleteWritten(clients[0], prefix, compact, defrag); err != nil {
 		return err
@@ -68,17 +87,13 @@ func (c *ctl) checkPerf(w workload, prefix string, compact, defrag bool) error {
 }
 
 // clientsForCheck opens n clients to write below prefix, where no keys may exist.
-func (c *ctl) clientsForCheck(n int, prefix string) (clients []*clientv3.Client, closeAll func(), err error) {
-	closeAll = func() {
-		for _, client := range clients {
-			_ = client.Close()
-		}
-	}
+func (c *ctl) clientsForCheck(n int, prefix string) ([]*clientv3.Client, error) {
+	var clients []*clientv3.Client
 	for range n {
 		client, err := c.globals.client()
 		if err != nil {
-			closeAll()
-			return nil, nil, err
+			closeAll(clients)
+			return nil, err
 		}
 		clients = append(clients, client)
 	}
@@ -89,27 +104,36 @@ func (c *ctl) clientsForCheck(n int, prefix string) (clients []*clientv3.Client,
 		err = failf(exitInvalidInput, "prefix %q has keys. Delete with etcdctl del --prefix %s first", prefix, prefix)
 	}
 	if err != nil {
-		closeAll()
-		return nil, nil, err
+		closeAll(clients)
+		return nil, err
 	}
-	return clients, closeAll, nil
+	return clients, nil
 }
 
 // result has the measurements of a workload.
-type result struct {
-	mu     sync.Mutex
-	took   []float64 // seconds of each write that succeeded
-	errs   map[string]int
-	lasted time.Duration
+func closeAll(clients []*clientv3.Client) {
+	for _, client := range clients {
+		_ = client.Close()
+	}
 }
 
 // run starts write i after i/limit seconds.
+type result struct {
+	mu        sync.Mutex
+	latencies []float64      // in seconds, one for each successful write
+	errs      map[string]int // the number of failed writes, by error message
+	elapsed   time.Duration
+}
+
+// run starts writes at the workload's rate, handing each to whichever client is free. If the cluster
+// cannot keep up, the run takes longer, and writes begin to fail once it is 30 seconds overdue.
 func (w workload) run(clients []*clientv3.Client, prefix string) *result {
+	ctx, cancel := context.WithTimeout(context.Background(), (workloadSeconds+30)*time.Second)
+	defer cancel()
+
 	m := &result{errs: map[string]int{}}
 	due := make(chan struct{}, w.clients)
 	var writers sync.WaitGroup
-	ctx, cancel := context.WithTimeout(context.Background(), time.Duration(w.seconds)*time.Second+30*time.Second)
-	defer cancel()
 	for _, client := range clients {
 		writers.Go(func() {
 			for range due {
@@ -118,27 +142,25 @@ func (w workload) run(clients []*clientv3.Client, prefix string) *result {
 		})
 	}
 	start := time.Now()
-	total := w.limit * w.seconds
+	total := w.rate * workloadSeconds
 	bar := progressBar{total: total}
 	for i := range total {
-		if at := start.Add(time.Duration(i) * time.Second / time.Duration(w.limit)); time.Until(at) > 0 {
-			time.Sleep(time.Until(at))
-		}
+		dueAt := start.Add(time.Duration(i) * time.Second / time.Duration(w.rate))
+		time.Sleep(time.Until(dueAt))
 		due <- struct{}{}
 		bar.show(i + 1)
 	}
 	close(due)
 	writers.Wait()
-	m.lasted = time.Since(start)
+	m.elapsed = time.Since(start)
 	bar.end()
 	return m
 }
 
 func (m *result) write(ctx context.Context, client *clientv3.Client, prefix string) {
-	var key [256]byte // random, so that all keys differ
-	if _, err := rand.Read(key[:]); err != nil {
-		panic(err) // never fails, according to its documentation
-	}
+	var key [256]byte
+	_, _ = rand.Read(key[:]) // never fails
+
 	start := time.Now()
 	_, err := client.Put(ctx, prefix+string(key[:]), string(key[:]))
 	took := time.Since(start).Seconds()
@@ -148,38 +170,37 @@ func (m *result) write(ctx context.Context, client *clientv3.Client, prefix stri
 		m.errs[err.Error()]++
 		return
 	}
-	m.took = append(m.took, took)
+	m.latencies = append(m.latencies, took)
 }
 
 // printVerdict compares the result with that of a healthy cluster: more than nine tenths of the rate,
 // no write above half a second, a deviation of at most a tenth.
 func (m *result) printVerdict(w workload) error {
-	ok := true
-	verdict := func(good bool, pass, bad string) {
-		if good {
-			printLine("PASS: %s\n", pass)
+	ok := len(m.errs) == 0
+	for text, n := range m.errs {
+		printf("FAIL: %d writes failed: %s\n", n, text)
+	}
+
+	check := func(passed bool, passFormat, failFormat string, value any) {
+		if passed {
+			printf(passFormat, value)
 		} else {
-			printLine("%s\n", bad)
+			printf(failFormat, value)
 			ok = false
 		}
 	}
-	for text, n := range m.errs {
-		printLine("FAIL: %d writes failed: %s\n", n, text)
-		ok = false
-	}
-	rate := float64(len(m.took)) / m.lasted.Seconds()
-	slowest, deviation := spread(m.took)
-	verdict(rate > 0.9*float64(w.limit), fmt.Sprintf("Throughput is %d writes/s", int(rate)+1),
-		fmt.Sprintf("FAIL: Throughput too low: %d writes/s", int(rate)+1))
-	verdict(slowest <= 0.5, fmt.Sprintf("Slowest request took %fs", slowest),
-		fmt.Sprintf("Slowest request took too long: %fs", slowest))
-	verdict(deviation <= 0.1, fmt.Sprintf("Stddev is %fs", deviation),
-		fmt.Sprintf("Stddev too high: %fs", deviation))
+	rate := float64(len(m.latencies)) / m.elapsed.Seconds()
+	slowest, deviation := spread(m.latencies)
+	check(rate > 0.9*float64(w.rate),
+		"PASS: Throughput is %d writes/s\n", "FAIL: Throughput too low: %d writes/s\n", int(rate)+1)
+	check(slowest <= 0.5, "PASS: Slowest request took %fs\n", "Slowest request took too long: %fs\n", slowest)
+	check(deviation <= 0.1, "PASS: Stddev is %fs\n", "Stddev too high: %fs\n", deviation)
+
 	if !ok {
-		printLine("FAIL\n")
+		printf("FAIL\n")
 		return alreadyPrinted(exitError)
 	}
-	printLine("PASS\n")
+	printf("PASS\n")
 	return nil
 }
 
@@ -209,23 +230,23 @@ func deleteWritten(client *clientv3.Client, prefix string, compact, defrag bool)
 		return err
 	}
 	if compact {
-		printLine("Compacting with revision %d\n", r.Header.GetRevision())
+		printf("Compacting with revision %d\n", r.Header.GetRevision())
 		if _, err := client.Compact(ctx, r.Header.GetRevision(), clientv3.WithCompactPhysical()); err != nil {
 			return err
 		}
-		printLine("Compacted with revision %d\n", r.Header.GetRevision())
+		printf("Compacted with revision %d\n", r.Header.GetRevision())
 	}
 	if !defrag {
 		return nil
 	}
 	var errs []error
 	for _, endpoint := range client.Endpoints() {
-		printLine("Defragmenting %q\n", endpoint)
+		printf("Defragmenting %q\n", endpoint)
 		if _, err := client.Defragment(ctx, endpoint); err != nil {
 			errs = append(errs, fmt.Errorf("defragment %s: %w", endpoint, err))
 			continue
 		}
-		printLine("Defragmented %q\n", endpoint)
+		printf("Defragmented %q\n", endpoint)
 	}
 	return errors.Join(errs...)
 }
@@ -257,48 +278,50 @@ var datascales = map[string]datascale{
 }
 
 func (c *ctl) datascaleCommand() *cobra.Command {
-	var load, prefix string
-	var compact, defrag bool
+	var f checkFlags
 	cmd := &cobra.Command{
 		Use:   "datascale",
 		Short: "Write many keys and report how much a member's memory grows",
-		Long:  "It measures the memory of the first endpoint, by default that on this machine.",
+		Long:  "Memory is measured on the first endpoint, which by default is the member on this machine.",
 		RunE: func(*cobra.Command, []string) error {
-			d, ok := datascales[load]
+			d, ok := datascales[f.load]
 			if !ok {
-				return failf(exitBadFeature, "unknown load option %v", load)
+				return failf(exitBadFeature, "unknown load option %v", f.load)
 			}
-			return c.checkDatascale(d, prefix, compact, defrag)
+			return c.checkDatascale(d, f.prefix, f.compact, f.defrag)
 		},
 	}
-	cmd.Flags().StringVar(&load, "load", "s", "work load: s, m, l or xl")
-	cmd.Flags().StringVar(&prefix, "prefix", "/etcdctl-check-datascale/", "prefix of the keys that are written")
-	cmd.Flags().BoolVar(&compact, "auto-compact", false, "compact when done")
-	cmd.Flags().BoolVar(&defrag, "auto-defrag", false, "defragment when done")
+	f.declare(cmd.Flags(), "/etcdctl-check-datascale/")
 	return cmd
 }
 
 func (c *ctl) checkDatascale(d datascale, prefix string, compact, defrag bool) error {
-	clients, closeAll, err := c.clientsForCheck(d.clients, prefix)
+	clients, err := c.clientsForCheck(d.clients, prefix)
 	if err != nil {
 		return err
 	}
-	defer closeAll()
-	before, err := c.residentBytes(clients[0].Endpoints()[0])
+	defer closeAll(clients)
+
+	endpoint := clients[0].Endpoints()[0]
+	before, err := c.residentBytes(endpoint)
 	if err != nil {
 		return err
 	}
-	printLine("Start data scale check for work load [%d key-value pairs, %d bytes per key-value, %d concurrent clients].\n", d.pairs, d.bytes, d.clients)
-	failed := d.fill(clients, prefix)
-	after, err := c.residentBytes(clients[0].Endpoints()[0]) // BEFORE the keys are deleted
-	if err = errors.Join(err, deleteWritten(clients[0], prefix, compact, defrag)); err != nil {
+	printf("Start data scale check for work load [%d key-value pairs, %d bytes per key-value, %d concurrent clients].\n",
+		d.pairs, d.bytes, d.clients)
+	fillErr := d.fill(clients, prefix)
+
+	// Measure while the keys still exist, and delete them even if something has failed.
+	after, measureErr := c.residentBytes(endpoint)
+	deleteErr := deleteWritten(clients[0], prefix, compact, defrag)
+	if err := errors.Join(measureErr, deleteErr); err != nil {
 		return err
 	}
-	if failed != nil {
-		printLine("FAIL: %v\n", failed)
+	if fillErr != nil {
+		printf("FAIL: %v\n", fillErr)
 		return alreadyPrinted(exitError)
 	}
-	printLine("PASS: Approximate system memory used : %.2f MB.\n", float64(after-before)/(1<<20))
+	printf("PASS: Approximate system memory used : %.2f MB.\n", float64(after-before)/(1<<20))
 	return nil
 }
 
@@ -313,10 +336,9 @@ func (d datascale) fill(clients []*clientv3.Client, prefix string) error {
 		writers.Go(func() {
 			pair := make([]byte, d.bytes)
 			for n := next.Add(1); n <= int64(d.pairs) && ctx.Err() == nil; n = next.Add(1) {
-				if _, err := rand.Read(pair); err != nil {
-					panic(err) // never fails, according to its documentation
-				}
-				if _, err := client.Put(ctx, prefix+string(pair[:d.bytes/2]), string(pair[d.bytes/2:])); err != nil {
+				_, _ = rand.Read(pair) // never fails
+				key, value := pair[:d.bytes/2], pair[d.bytes/2:]
+				if _, err := client.Put(ctx, prefix+string(key), string(value)); err != nil {
 					cancel(fmt.Errorf("write %d of %d: %w", n, d.pairs, err))
 				}
 				if i == 0 {
@@ -334,17 +356,24 @@ const residentMetric = "process_resident_memory_bytes"
 
 // residentBytes returns the memory in use of a member, from its /metrics.
 func (c *ctl) residentBytes(endpoint string) (int64, error) {
-	secure, err := c.globals.tls()
+	tlsConfig, err := c.globals.tls()
 	if err != nil {
 		return 0, err
 	}
 	if !strings.Contains(endpoint, "://") {
-		endpoint = map[bool]string{false: "http://", true: "https://"}[secure != nil] + endpoint
+		scheme := "http://"
+		if tlsConfig != nil {
+			scheme = "https://"
+		}
+		endpoint = scheme + endpoint
 	}
-	client := http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{TLSClientConfig: secure, DisableKeepAlives: true}}
+	client := http.Client{
+		Timeout:   10 * time.Second,
+		Transport: &http.Transport{TLSClientConfig: tlsConfig, DisableKeepAlives: true},
+	}
 	r, err := client.Get(endpoint + "/metrics")
 	if err != nil {
-		return 0, fmt.Errorf("read the memory in use: %w", err)
+		return 0, fmt.Errorf("reading the member's memory usage: %w", err)
 	}
 	defer r.Body.Close()
 	lines := bufio.NewScanner(r.Body)
@@ -354,5 +383,6 @@ func (c *ctl) residentBytes(endpoint string) (int64, error) {
 			return int64(n), err
 		}
 	}
-	return 0, fmt.Errorf("%s/metrics (%s) has no %s: it is not measured on the member's system", endpoint, r.Status, residentMetric)
+	return 0, fmt.Errorf("%s/metrics (%s) does not include %s; the member's operating system may not report it",
+		endpoint, r.Status, residentMetric)
 }

@@ -35,7 +35,11 @@ func (c *ctl) withClient(call func(context.Context, *clientv3.Client) error) err
 
 // withArgs returns the function of a command that takes n arguments and makes one call. usage is the
 // error for another number.
-func (c *ctl) withArgs(n int, usage string, call func(context.Context, *clientv3.Client, []string) error) func(*cobra.Command, []string) error {
+type runFunc = func(cmd *cobra.Command, args []string) error
+
+// withArgs returns the body of a command that takes exactly n arguments and runs call as withClient
+// does. With any other number of arguments, the command fails with the message in usage.
+func (c *ctl) withArgs(n int, usage string, call func(context.Context, *clientv3.Client, []string) error) runFunc {
 	return func(_ *cobra.Command, args []string) error {
 		if len(args) != n {
 			return badArgs("%s", usage)
@@ -55,7 +59,12 @@ func (c *ctl) do(op clientv3.Op) (r clientv3.OpResponse, err error) {
 
 // visit calls each endpoint in turn, each with the full timeout of a command. failed is the last
 // error.
-func (c *ctl) visit(all bool, call func(context.Context, *clientv3.Client, string) error) (failed, err error) {
+type endpointFunc func(ctx context.Context, client *clientv3.Client, endpoint string) error
+
+// forEachEndpoint runs call for each selected endpoint in turn, giving each the full
+// --command-timeout. A failed call does not stop the loop, and the error of the last one is returned
+// in failed. If err is not nil, the loop could not start at all.
+func (c *ctl) forEachEndpoint(all bool, call endpointFunc) (failed, err error) {
 	if err := c.chooseDisplay(); err != nil {
 		return nil, err
 	}
@@ -91,7 +100,8 @@ func (c *ctl) selectedEndpoints(all bool) ([]string, error) {
 		}
 		for _, m := range r.Members {
 			if len(m.ClientURLs) == 0 {
-				printWarning("hint: member %x (%s) is skipped: it was added and has never started\n", m.ID, strings.Join(m.PeerURLs, ","))
+				printWarning("hint: skipping member %x (%s), which was added but has never started\n",
+					m.ID, strings.Join(m.PeerURLs, ","))
 			}
 			out = append(out, m.ClientURLs...)
 		}
@@ -104,14 +114,17 @@ func (c *ctl) selectedEndpoints(all bool) ([]string, error) {
 // a watch. If there is no response within --command-timeout, it fails if the user has set that flag.
 // Otherwise it prints a hint and keeps waiting, because such commands are often started before the
 // server. Whatever follows the first response has no time limit, and ends with parent.
-func firstResponse[Stream any](c *ctl, parent context.Context, client *clientv3.Client, open func(context.Context) (Stream, error)) (Stream, error) {
+func firstResponse[Stream any](
+	parent context.Context, c *ctl, client *clientv3.Client, open func(context.Context) (Stream, error),
+) (Stream, error) {
 	if c.globals.commandTimeout == 0 {
 		return open(parent)
 	}
 
 	if !c.globals.flags.Changed("command-timeout") {
 		hint := time.AfterFunc(c.globals.commandTimeout, func() {
-			printWarning("hint: still waiting (set --command-timeout to give up): %v\n", client.Explain(context.DeadlineExceeded))
+			reason := client.Explain(context.DeadlineExceeded)
+			printWarning("hint: still waiting (set --command-timeout to give up): %v\n", reason)
 		})
 		defer hint.Stop()
 		return open(parent)
@@ -129,9 +142,14 @@ func firstResponse[Stream any](c *ctl, parent context.Context, client *clientv3.
 // discover finds members by the SRV records _etcd-client-ssl._tcp.DOMAIN (TLS) and
 // _etcd-client._tcp.DOMAIN; suffix is appended to the service with a dash.
 func discover(domain, suffix string, insecure bool) ([]string, error) {
+	kinds := []struct{ service, scheme string }{
+		{"etcd-client-ssl", "https"},
+		{"etcd-client", "http"},
+	}
+
 	var endpoints []string
 	var errs []string
-	for _, kind := range []struct{ service, scheme string }{{"etcd-client-ssl", "https"}, {"etcd-client", "http"}} {
+	for _, kind := range kinds {
 		service := kind.service
 		if suffix != "" {
 			service += "-" + suffix
@@ -149,7 +167,7 @@ func discover(domain, suffix string, insecure bool) ([]string, error) {
 			endpoints = append(endpoints, kind.scheme+"://"+host)
 		}
 	}
-	if len(errs) == 2 {
+	if len(errs) == len(kinds) {
 		return nil, fmt.Errorf("dns lookup errors: %s", strings.Join(errs, " and "))
 	}
 	return endpoints, nil

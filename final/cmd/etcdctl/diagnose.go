@@ -15,10 +15,11 @@ func (c *ctl) diagnoseCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "diagnose",
 		Short: "Find out why a cluster does not respond, and how to fix it",
-		Long: `Takes the steps of any call to each endpoint, one line a step: configuration, name
-resolution, TCP, TLS, HTTP/2, gRPC, leader, sign-in, quorum, alarms, clock, disk. Below a
-step that failed stands the flag or the command that mends it. Changes nothing. The exit
-status is 0 if no step failed. Each question has --command-timeout for its answer.`,
+		Long: `For each endpoint, diagnose tries the steps that every request depends on, and prints a line
+for each: configuration, name resolution, TCP, TLS, HTTP/2, gRPC, leader, sign-in, quorum, alarms,
+clock and disk. If a step fails, the next line suggests a flag or command that fixes it. Nothing in
+the cluster is changed. Each request may take up to --command-timeout, and the exit code is 0 if no
+step failed.`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) != 0 {
 				return badArgs("diagnose command accepts no arguments")
@@ -47,11 +48,12 @@ status is 0 if no step failed. Each question has --command-timeout for its answe
 func (*simpleDisplay) Diagnosis(r diagnose.Report) error {
 	for i, f := range r {
 		if i == 0 || f.Endpoint != r[i-1].Endpoint {
-			printLine("%s\n", cmp.Or(f.Endpoint, "the cluster"))
+			printf("%s\n", cmp.Or(f.Endpoint, "the cluster"))
 		}
-		printLine("  %s\n", strings.TrimRight(fmt.Sprintf("%-7s  %-15s  %s", f.Outcome, f.Step, f.Seen), " "))
+		line := fmt.Sprintf("%-7s  %-15s  %s", f.Outcome, f.Step, f.Seen)
+		printf("  %s\n", strings.TrimRight(line, " "))
 		if f.Advice != "" {
-			printLine("%11s→ %s\n", "", f.Advice)
+			printf("%11s→ %s\n", "", f.Advice)
 		}
 	}
 	return nil

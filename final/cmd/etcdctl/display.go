@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"os"
 
@@ -37,7 +36,7 @@ type display interface {
 	SnapshotStatus(snapshotStatus) error
 
 	// Changed prints the result of a change of users or roles; said is its text.
-	Changed(said string, r changed) error
+	Changed(text string, r changed) error
 	UserGet(name string, r *clientv3.AuthUserGetResponse) error
 	UserList(*clientv3.AuthUserListResponse) error
 	RoleGet(role string, r *clientv3.AuthRoleGetResponse) error
@@ -70,7 +69,7 @@ func (c *ctl) chooseDisplay() (err error) {
 type unsupported struct{ format string }
 
 func (u unsupported) refuse() error {
-	return fail(exitBadFeature, errors.New(u.format+" not supported as output format"))
+	return failf(exitBadFeature, "%s not supported as output format", u.format)
 }
 
 func (u unsupported) Del(*clientv3.DeleteResponse) error                           { return u.refuse() }
@@ -132,5 +131,5 @@ func hexBytes(b []byte) string {
 	return string(out)
 }
 
-func printLine(format string, args ...any)    { fmt.Fprintf(os.Stdout, format, args...) }
+func printf(format string, args ...any)       { fmt.Fprintf(os.Stdout, format, args...) }
 func printWarning(format string, args ...any) { fmt.Fprintf(os.Stderr, format, args...) }

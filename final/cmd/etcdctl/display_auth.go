@@ -17,22 +17,22 @@ type changed interface {
 	GetHeader() *pb.ResponseHeader
 }
 
-func (d *simpleDisplay) Changed(said string, _ changed) error {
-	printLine("%s\n", said)
+func (d *simpleDisplay) Changed(text string, _ changed) error {
+	printf("%s\n", text)
 	return nil
 }
 
 func (d *simpleDisplay) UserGet(name string, r *clientv3.AuthUserGetResponse) error {
-	printLine("User: %s\n%s\n", name, strings.Join(append([]string{"Roles:"}, r.Roles...), " "))
+	printf("User: %s\n%s\n", name, strings.Join(append([]string{"Roles:"}, r.Roles...), " "))
 	return nil
 }
 
-func (d *simpleDisplay) UserList(r *clientv3.AuthUserListResponse) error { return lines(r.Users) }
-func (d *simpleDisplay) RoleList(r *clientv3.AuthRoleListResponse) error { return lines(r.Roles) }
+func (d *simpleDisplay) UserList(r *clientv3.AuthUserListResponse) error { return printNames(r.Users) }
+func (d *simpleDisplay) RoleList(r *clientv3.AuthRoleListResponse) error { return printNames(r.Roles) }
 
-func lines(names []string) error {
+func printNames(names []string) error {
 	for _, n := range names {
-		printLine("%s\n", n)
+		printf("%s\n", n)
 	}
 	return nil
 }
@@ -40,18 +40,17 @@ func lines(names []string) error {
 // RoleGet lists the keys with permission to read, then those with permission to write. Keys with both
 // are in both lists.
 func (d *simpleDisplay) RoleGet(role string, r *clientv3.AuthRoleGetResponse) error {
-	printLine("Role %s\n", role)
-	for _, list := range []struct {
-		title string
-		kind  authpb.Permission_Type
-	}{{"KV Read:", authpb.Permission_READ}, {"KV Write:", authpb.Permission_WRITE}} {
-		printLine("%s\n", list.title)
+	printList := func(title string, kind authpb.Permission_Type) {
+		printf("%s\n", title)
 		for _, p := range r.Perm {
-			if p.PermType == list.kind || p.PermType == authpb.Permission_READWRITE {
-				printLine("\t%s\n", permissionText(string(p.Key), string(p.RangeEnd)))
+			if p.PermType == kind || p.PermType == authpb.Permission_READWRITE {
+				printf("\t%s\n", permissionText(string(p.Key), string(p.RangeEnd)))
 			}
 		}
 	}
+	printf("Role %s\n", role)
+	printList("KV Read:", authpb.Permission_READ)
+	printList("KV Write:", authpb.Permission_WRITE)
 	return nil
 }
 
@@ -82,7 +81,7 @@ func (d *fieldsDisplay) Changed(_ string, r changed) error {
 func (d *fieldsDisplay) RoleGet(_ string, r *clientv3.AuthRoleGetResponse) error {
 	headerFields(r.Header)
 	for _, p := range r.Perm {
-		printLine("\"PermType\" :  %s\n", p.PermType) // two spaces, as in 3.4
+		printf("\"PermType\" :  %s\n", p.PermType) // etcdctl 3.4 prints two spaces here too
 		field("Key", p.Key)
 		field("RangeEnd", p.RangeEnd)
 	}
@@ -91,11 +90,11 @@ func (d *fieldsDisplay) RoleGet(_ string, r *clientv3.AuthRoleGetResponse) error
 
 func (d *fieldsDisplay) RoleList(r *clientv3.AuthRoleListResponse) error {
 	headerFields(r.Header)
-	printLine("\"Roles\" :")
+	printf("\"Roles\" :")
 	for _, role := range r.Roles {
-		printLine(" %q", role)
+		printf(" %q", role)
 	}
-	printLine("\n")
+	printf("\n")
 	return nil
 }
 

@@ -13,11 +13,11 @@ type fieldsDisplay struct{ unsupported }
 func field(name string, value any) {
 	switch v := value.(type) {
 	case string:
-		printLine("%q : %q\n", name, v)
+		printf("%q : %q\n", name, v)
 	case []byte:
-		printLine("%q : %q\n", name, string(v))
+		printf("%q : %q\n", name, string(v))
 	default:
-		printLine("%q : %v\n", name, v)
+		printf("%q : %v\n", name, v)
 	}
 }
 
@@ -137,7 +137,7 @@ func (d *fieldsDisplay) MemberList(r *clientv3.MemberListResponse) error {
 			field("ClientURL", u)
 		}
 		field("IsLearner", m.IsLearner)
-		printLine("\n")
+		printf("\n")
 	}
 	return nil
 }
@@ -146,7 +146,7 @@ func (d *fieldsDisplay) EndpointHealth(list []endpointHealth) error {
 	for _, h := range list {
 		field("Endpoint", h.Endpoint)
 		field("Health", h.Health)
-		printLine("\"Took\" : %s\n\"Error\" : %s\n\n", h.Took, h.Error) // without quotes, as in 3.4
+		printf("\"Took\" : %s\n\"Error\" : %s\n\n", h.Took, h.Error) // etcdctl 3.4 does not quote these
 	}
 	return nil
 }
@@ -164,7 +164,7 @@ func (d *fieldsDisplay) EndpointStatus(list []endpointStatus) error {
 		field("RaftAppliedIndex", s.RaftAppliedIndex)
 		field("Errors", s.Errors)
 		field("Endpoint", e.Endpoint)
-		printLine("\n")
+		printf("\n")
 	}
 	return nil
 }
@@ -174,7 +174,7 @@ func (d *fieldsDisplay) EndpointHashKV(list []endpointHash) error {
 		headerFields(e.HashKV.Header)
 		field("Endpoint", e.Endpoint)
 		field("Hash", e.HashKV.Hash)
-		printLine("\n")
+		printf("\n")
 	}
 	return nil
 }
@@ -186,7 +186,7 @@ func (d *fieldsDisplay) Alarm(r *clientv3.AlarmResponse) error {
 	for _, a := range r.Alarms {
 		field("MemberID", a.MemberID)
 		field("AlarmType", a.Alarm.String())
-		printLine("\n")
+		printf("\n")
 	}
 	return nil
 }

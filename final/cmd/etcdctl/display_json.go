@@ -19,7 +19,7 @@ func (*jsonDisplay) print(v any) error {
 	if err != nil {
 		return fail(exitError, err)
 	}
-	printLine("%s\n", b)
+	printf("%s\n", b)
 	return nil
 }
 
@@ -117,7 +117,12 @@ func (d *protobufDisplay) MemberPromote(_ uint64, r *clientv3.MemberPromoteRespo
 }
 
 func (d *protobufDisplay) Watch(r *clientv3.WatchResponse) error {
-	m := &pb.WatchResponse{Header: r.Header, CompactRevision: r.CompactRevision, Canceled: r.Canceled, Created: r.Created}
+	m := &pb.WatchResponse{
+		Header:          r.Header,
+		CompactRevision: r.CompactRevision,
+		Canceled:        r.Canceled,
+		Created:         r.Created,
+	}
 	for _, e := range r.Events {
 		m.Events = append(m.Events, (*mvccpb.Event)(e))
 	}

@@ -24,9 +24,9 @@ func (d *simpleDisplay) bytes(b []byte) string {
 
 func (d *simpleDisplay) kv(kv *mvccpb.KeyValue) {
 	if !d.valueOnly {
-		printLine("%s\n", d.bytes(kv.Key))
+		printf("%s\n", d.bytes(kv.Key))
 	}
-	printLine("%s\n", d.bytes(kv.Value))
+	printf("%s\n", d.bytes(kv.Value))
 }
 
 func (d *simpleDisplay) Get(r *clientv3.GetResponse) error {
@@ -37,7 +37,7 @@ func (d *simpleDisplay) Get(r *clientv3.GetResponse) error {
 }
 
 func (d *simpleDisplay) Put(r *clientv3.PutResponse) error {
-	printLine("OK\n")
+	printf("OK\n")
 	if r.PrevKv != nil {
 		d.kv(r.PrevKv)
 	}
@@ -45,7 +45,7 @@ func (d *simpleDisplay) Put(r *clientv3.PutResponse) error {
 }
 
 func (d *simpleDisplay) Del(r *clientv3.DeleteResponse) error {
-	printLine("%d\n", r.Deleted)
+	printf("%d\n", r.Deleted)
 	for _, kv := range r.PrevKvs {
 		d.kv(kv)
 	}
@@ -54,12 +54,12 @@ func (d *simpleDisplay) Del(r *clientv3.DeleteResponse) error {
 
 func (d *simpleDisplay) Txn(r *clientv3.TxnResponse) error {
 	if r.Succeeded {
-		printLine("SUCCESS\n")
+		printf("SUCCESS\n")
 	} else {
-		printLine("FAILURE\n")
+		printf("FAILURE\n")
 	}
 	for _, op := range r.Responses {
-		printLine("\n")
+		printf("\n")
 		if err := showOp(d, op); err != nil {
 			return err
 		}
@@ -79,12 +79,12 @@ func showOp(d display, op *pb.ResponseOp) error {
 	case *pb.ResponseOp_ResponseTxn:
 		return d.Txn((*clientv3.TxnResponse)(r.ResponseTxn))
 	}
-	return failf(exitError, "the server answered an operation with %T", op.Response)
+	return failf(exitError, "the transaction returned an unexpected response of type %T", op.Response)
 }
 
 func (d *simpleDisplay) Watch(r *clientv3.WatchResponse) error {
 	for _, e := range r.Events {
-		printLine("%s\n", e.Type)
+		printf("%s\n", e.Type)
 		if e.PrevKv != nil {
 			d.kv(e.PrevKv)
 		}
@@ -94,48 +94,48 @@ func (d *simpleDisplay) Watch(r *clientv3.WatchResponse) error {
 }
 
 func (d *simpleDisplay) Grant(r *clientv3.LeaseGrantResponse) error {
-	printLine("lease %016x granted with TTL(%ds)\n", int64(r.ID), r.TTL)
+	printf("lease %016x granted with TTL(%ds)\n", int64(r.ID), r.TTL)
 	return nil
 }
 
 func (d *simpleDisplay) Revoke(id clientv3.LeaseID, _ *clientv3.LeaseRevokeResponse) error {
-	printLine("lease %016x revoked\n", int64(id))
+	printf("lease %016x revoked\n", int64(id))
 	return nil
 }
 
 func (d *simpleDisplay) KeepAlive(r *clientv3.LeaseKeepAliveResponse) error {
-	printLine("lease %016x keepalived with TTL(%d)\n", int64(r.ID), r.TTL)
+	printf("lease %016x keepalived with TTL(%d)\n", int64(r.ID), r.TTL)
 	return nil
 }
 
 func (d *simpleDisplay) TimeToLive(r *clientv3.LeaseTimeToLiveResponse, keys bool) error {
 	if r.GrantedTTL == 0 && r.TTL == -1 {
-		printLine("lease %016x already expired\n", int64(r.ID))
+		printf("lease %016x already expired\n", int64(r.ID))
 		return nil
 	}
-	printLine("lease %016x granted with TTL(%ds), remaining(%ds)", int64(r.ID), r.GrantedTTL, r.TTL)
+	printf("lease %016x granted with TTL(%ds), remaining(%ds)", int64(r.ID), r.GrantedTTL, r.TTL)
 	if keys {
 		names := make([]string, 0, len(r.Keys))
 		for _, k := range r.Keys {
 			names = append(names, string(k))
 		}
-		printLine(", attached keys(%v)", names)
+		printf(", attached keys(%v)", names)
 	}
-	printLine("\n")
+	printf("\n")
 	return nil
 }
 
 func (d *simpleDisplay) Leases(r *clientv3.LeaseLeasesResponse) error {
-	printLine("found %d leases\n", len(r.Leases))
+	printf("found %d leases\n", len(r.Leases))
 	for _, l := range r.Leases {
-		printLine("%016x\n", int64(l.ID))
+		printf("%016x\n", int64(l.ID))
 	}
 	return nil
 }
 
 func (d *simpleDisplay) rows(rows [][]string) error {
 	for _, row := range rows {
-		printLine("%s\n", strings.Join(row, ", "))
+		printf("%s\n", strings.Join(row, ", "))
 	}
 	return nil
 }
@@ -145,22 +145,22 @@ func (d *simpleDisplay) MemberList(r *clientv3.MemberListResponse) error {
 }
 
 func (d *simpleDisplay) MemberAdd(r *clientv3.MemberAddResponse) error {
-	printLine("Member %16x added to cluster %16x\n", r.Member.ID, r.Header.ClusterId)
+	printf("Member %16x added to cluster %16x\n", r.Member.ID, r.Header.ClusterId)
 	return nil
 }
 
 func (d *simpleDisplay) MemberRemove(id uint64, r *clientv3.MemberRemoveResponse) error {
-	printLine("Member %16x removed from cluster %16x\n", id, r.Header.ClusterId)
+	printf("Member %16x removed from cluster %16x\n", id, r.Header.ClusterId)
 	return nil
 }
 
 func (d *simpleDisplay) MemberUpdate(id uint64, r *clientv3.MemberUpdateResponse) error {
-	printLine("Member %16x updated in cluster %16x\n", id, r.Header.ClusterId)
+	printf("Member %16x updated in cluster %16x\n", id, r.Header.ClusterId)
 	return nil
 }
 
 func (d *simpleDisplay) MemberPromote(id uint64, r *clientv3.MemberPromoteResponse) error {
-	printLine("Member %16x promoted in cluster %16x\n", id, r.Header.ClusterId)
+	printf("Member %16x promoted in cluster %16x\n", id, r.Header.ClusterId)
 	return nil
 }
 
@@ -195,7 +195,7 @@ func (d *simpleDisplay) SnapshotStatus(s snapshotStatus) error {
 // Alarm prints each alarm as 3.4 does, with a space at the end.
 func (d *simpleDisplay) Alarm(r *clientv3.AlarmResponse) error {
 	for _, a := range r.Alarms {
-		printLine("%s\n", a.Text())
+		printf("%s\n", a.Text())
 	}
 	return nil
 }

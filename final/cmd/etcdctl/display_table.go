@@ -23,8 +23,14 @@ func memberTable(r *clientv3.MemberListResponse) table {
 		if m.Name == "" {
 			status = "unstarted"
 		}
-		t.rows = append(t.rows, []string{fmt.Sprintf("%x", m.ID), status, m.Name,
-			strings.Join(m.PeerURLs, ","), strings.Join(m.ClientURLs, ","), strconv.FormatBool(m.IsLearner)})
+		t.rows = append(t.rows, []string{
+			fmt.Sprintf("%x", m.ID),
+			status,
+			m.Name,
+			strings.Join(m.PeerURLs, ","),
+			strings.Join(m.ClientURLs, ","),
+			strconv.FormatBool(m.IsLearner),
+		})
 	}
 	return t
 }
@@ -42,9 +48,19 @@ func statusTable(list []endpointStatus) table {
 		"RAFT TERM", "RAFT INDEX", "RAFT APPLIED INDEX", "ERRORS"}}
 	for _, e := range list {
 		s := e.Status
-		t.rows = append(t.rows, []string{e.Endpoint, fmt.Sprintf("%x", s.Header.GetMemberId()), s.Version,
-			humanBytes(uint64(s.DbSize)), strconv.FormatBool(s.Leader == s.Header.GetMemberId()), strconv.FormatBool(s.IsLearner),
-			decimal(s.RaftTerm), decimal(s.RaftIndex), decimal(s.RaftAppliedIndex), strings.Join(s.Errors, ", ")})
+		id := s.Header.GetMemberId()
+		t.rows = append(t.rows, []string{
+			e.Endpoint,
+			fmt.Sprintf("%x", id),
+			s.Version,
+			humanBytes(uint64(s.DbSize)),
+			strconv.FormatBool(s.Leader == id),
+			strconv.FormatBool(s.IsLearner),
+			decimal(s.RaftTerm),
+			decimal(s.RaftIndex),
+			decimal(s.RaftAppliedIndex),
+			strings.Join(s.Errors, ", "),
+		})
 	}
 	return t
 }
@@ -58,9 +74,13 @@ func hashTable(list []endpointHash) table {
 }
 
 func snapshotTable(s snapshotStatus) table {
-	return table{header: []string{"HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE"},
-		rows: [][]string{{fmt.Sprintf("%x", s.Hash), strconv.FormatInt(s.Revision, 10),
-			strconv.Itoa(s.TotalKey), humanBytes(uint64(s.TotalSize))}}}
+	row := []string{
+		fmt.Sprintf("%x", s.Hash),
+		strconv.FormatInt(s.Revision, 10),
+		strconv.Itoa(s.TotalKey),
+		humanBytes(uint64(s.TotalSize)),
+	}
+	return table{header: []string{"HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE"}, rows: [][]string{row}}
 }
 
 func decimal(n uint64) string { return strconv.FormatUint(n, 10) }
@@ -71,12 +91,13 @@ func humanBytes(n uint64) string {
 		return fmt.Sprintf("%d B", n)
 	}
 	units := []string{"B", "kB", "MB", "GB", "TB", "PB", "EB"}
-	e := math.Floor(math.Log(float64(n)) / math.Log(1000))
-	value := math.Floor(float64(n)/math.Pow(1000, e)*10+0.5) / 10
+	exponent := math.Floor(math.Log(float64(n)) / math.Log(1000))
+	unit := units[int(exponent)]
+	value := math.Floor(float64(n)/math.Pow(1000, exponent)*10+0.5) / 10 // rounded to one decimal place
 	if value < 10 {
-		return fmt.Sprintf("%.1f %s", value, units[int(e)])
+		return fmt.Sprintf("%.1f %s", value, unit)
 	}
-	return fmt.Sprintf("%.0f %s", value, units[int(e)])
+	return fmt.Sprintf("%.0f %s", value, unit)
 }
 
 // tableDisplay prints lists as tables, and refuses other responses.
@@ -117,17 +138,19 @@ func (t table) draw() error {
 		frame.WriteString("+" + strings.Repeat("-", w+2))
 	}
 	rule := frame.String() + "+\n"
-	printLine("%s", rule)
+	printf("%s", rule)
 	for i, h := range t.header {
 		left := (widths[i] - len(h)) / 2
-		printLine("| %s%s%s ", strings.Repeat(" ", left), h, strings.Repeat(" ", widths[i]-len(h)-left))
+		right := widths[i] - len(h) - left
+		printf("| %s%s%s ", strings.Repeat(" ", left), h, strings.Repeat(" ", right))
 	}
-	printLine("|\n%s", rule)
+	printf("|\n%s", rule)
+
 	for _, row := range lines {
 		drawRow(row, widths)
 	}
 	if len(t.rows) > 0 {
-		printLine("%s", rule)
+		printf("%s", rule)
 	}
 	return nil
 }
@@ -143,9 +166,9 @@ func drawRow(cells [][]string, widths []int) {
 			if line < len(c) {
 				text = c[line]
 			}
-			printLine("| %s%s ", strings.Repeat(" ", widths[i]-lang.Width(text)), text)
+			printf("| %s%s ", strings.Repeat(" ", widths[i]-lang.Width(text)), text)
 		}
-		printLine("|\n")
+		printf("|\n")
 	}
 }
 
@@ -158,7 +181,8 @@ func wrap(text string) []string {
 	words := strings.Split(text, " ")
 	out := []string{words[0]}
 	for _, word := range words[1:] {
-		if last := &out[len(out)-1]; lang.Width(*last+" "+word) <= widestCell {
+		last := &out[len(out)-1]
+		if lang.Width(*last+" "+word) <= widestCell {
 			*last += " " + word
 		} else {
 			out = append(out, word)

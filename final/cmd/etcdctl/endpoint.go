@@ -37,9 +37,9 @@ its applied index, and any errors. Use -w table to see these columns with headin
 		Short: "Hash each endpoint's keys and their history, to see whether the members agree",
 		RunE:  func(*cobra.Command, []string) error { return c.endpointHashKV(all, rev) },
 	}
-	hash.Flags().Int64Var(&rev, "rev", 0, "last revision to hash (0: the newest)")
+	hash.Flags().Int64Var(&rev, "rev", 0, "last revision to hash (0 means the newest)")
 	g := group("endpoint", "Inspect each member in --endpoints separately", health, status, hash)
-	g.PersistentFlags().BoolVar(&all, "cluster", false, "all endpoints of the cluster's member list")
+	g.PersistentFlags().BoolVar(&all, "cluster", false, "inspect every member, not just those in --endpoints")
 	return g
 }
 
@@ -53,23 +53,25 @@ func (c *ctl) endpointHealth(all bool) error {
 		return err
 	}
 	configs := make([]clientv3.Config, len(endpoints))
-	for i, endpoint := range endpoints { // BEFORE the goroutines: the password is requested once at most
-		if configs[i], err = c.globals.config([]string{endpoint}); err != nil {
+	for i, endpoint := range endpoints {
+		configs[i], err = c.globals.config([]string{endpoint})
+		if err != nil {
 			return err
 		}
 	}
 	var mu sync.Mutex
 	list := []endpointHealth{}
-	var asking sync.WaitGroup
+	var wg sync.WaitGroup
 	for _, cfg := range configs {
-		asking.Go(func() {
+		wg.Go(func() {
 			h := c.healthOf(cfg)
 			mu.Lock()
 			defer mu.Unlock()
 			list = append(list, h)
 		})
 	}
-	asking.Wait()
+	wg.Wait()
+
 	if err := c.display.EndpointHealth(list); err != nil {
 		return err
 	}
@@ -100,7 +102,8 @@ func (c *ctl) healthOf(cfg clientv3.Config) endpointHealth {
 	}
 	h.Health = err == nil
 	if err != nil {
-		h.Error, h.err = shortText(err), err
+		h.Error = shortText(err)
+		h.err = err
 	}
 	return h
 }
@@ -116,7 +119,7 @@ func probe(ctx context.Context, client *clientv3.Client) error {
 
 func (c *ctl) endpointStatus(all bool) error {
 	list := []endpointStatus{}
-	failed, err := c.visit(all, func(ctx context.Context, client *clientv3.Client, endpoint string) error {
+	failed, err := c.forEachEndpoint(all, func(ctx context.Context, client *clientv3.Client, endpoint string) error {
 		r, err := client.Status(ctx, endpoint)
 		if err != nil {
 			printWarning("Failed to get the status of endpoint %s (%s)\n", endpoint, shortText(err))
@@ -145,7 +148,7 @@ func (c *ctl) endpointStatus(all bool) error {
 
 func (c *ctl) endpointHashKV(all bool, rev int64) error {
 	list := []endpointHash{}
-	failed, err := c.visit(all, func(ctx context.Context, client *clientv3.Client, endpoint string) error {
+	failed, err := c.forEachEndpoint(all, func(ctx context.Context, client *clientv3.Client, endpoint string) error {
 		r, err := client.HashKV(ctx, endpoint, rev)
 		if err != nil {
 			printWarning("Failed to get the hash of endpoint %s (%s)\n", endpoint, shortText(err))

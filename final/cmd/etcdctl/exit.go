@@ -100,10 +100,11 @@ func printHints(errs ...error) {
 func hints(err error) (lines []string) {
 	var unanswered *clientv3.UnansweredError
 	var alarmed *alarmedError
-	ambiguous := leavesResultOpen(err)
-	if errors.As(err, &alarmed) {
+	ambiguous := isAmbiguous(err)
+	switch {
+	case errors.As(err, &alarmed):
 		lines = alarmed.hints()
-	} else if errors.As(err, &unanswered) {
+	case errors.As(err, &unanswered):
 		ambiguous = unanswered.MayHaveTakenEffect
 		for _, endpoint := range unanswered.Endpoints {
 			line := endpoint.Error()
@@ -112,24 +113,24 @@ func hints(err error) (lines []string) {
 			}
 			lines = append(lines, line)
 		}
-	} else if advice := diagnose.Advice(err); advice != "" {
-		lines = append(lines, advice)
+	default:
+		if advice := diagnose.Advice(err); advice != "" {
+			lines = append(lines, advice)
+		}
 	}
 	if ambiguous {
-		lines = append(lines, "a write may have taken effect, or may still do so: read before you repeat it")
+		lines = append(lines, "a write may have taken effect, or may still do so; check before you retry it")
 	}
 	return lines
 }
 
 // leavesResultOpen reports whether the request may have been executed in spite of err: the server had
 // a timeout, or the connection broke.
-func leavesResultOpen(err error) bool {
-	for _, timeout := range []error{rpctypes.ErrTimeout, rpctypes.ErrTimeoutDueToLeaderFail, rpctypes.ErrTimeoutDueToConnectionLost} {
-		if errors.Is(err, timeout) {
-			return true
-		}
-	}
-	return status.Code(err) == codes.Unavailable
+func isAmbiguous(err error) bool {
+	return errors.Is(err, rpctypes.ErrTimeout) ||
+		errors.Is(err, rpctypes.ErrTimeoutDueToLeaderFail) ||
+		errors.Is(err, rpctypes.ErrTimeoutDueToConnectionLost) ||
+		status.Code(err) == codes.Unavailable
 }
 
 // flagError formats the error of a flag's value as etcdctl 3.4 does, with the reason of the parser for

@@ -44,33 +44,41 @@ type globals struct {
 
 func (g *globals) declare(fs *pflag.FlagSet) {
 	g.flags = fs
-	fs.StringSliceVar(&g.endpoints, "endpoints", []string{"127.0.0.1:2379"}, "client URLs of members")
-	fs.BoolVar(&g.debug, "debug", false, "print the flags as environment variables")
+	fs.StringSliceVar(&g.endpoints, "endpoints", []string{"127.0.0.1:2379"}, "client URLs of the members to contact")
+	fs.BoolVar(&g.debug, "debug", false, "print the global flags in the form of environment variables")
 	fs.StringVarP(&g.writeOut, "write-out", "w", "simple", "print results as simple, table, json, fields or protobuf")
-	fs.BoolVar(&g.hex, "hex", false, "print keys and values as \\xNN")
-	fs.DurationVar(&g.dialTimeout, "dial-timeout", 2*time.Second, "time for one attempt to connect")
-	fs.DurationVar(&g.commandTimeout, "command-timeout", 5*time.Second, "timeout of commands that end by themselves")
-	fs.DurationVar(&g.keepAliveTime, "keepalive-time", 2*time.Second, "time without an answer after which a ping is sent")
-	fs.DurationVar(&g.keepAliveTimeout, "keepalive-timeout", 6*time.Second, "time for the answer to a ping")
-	fs.BoolVar(&g.insecureTransport, "insecure-transport", true, "no TLS, unless an endpoint or a certificate needs it")
-	fs.BoolVar(&g.insecureSkipVerify, "insecure-skip-tls-verify", false, "accept any server certificate (for tests only)")
-	fs.BoolVar(&g.insecureDiscovery, "insecure-discovery", true, "accept members without TLS from SRV records")
-	fs.StringVar(&g.cert, "cert", "", "file of the client's certificate")
-	fs.StringVar(&g.key, "key", "", "file of the key to that certificate")
-	fs.StringVar(&g.cacert, "cacert", "", "file with the authorities for servers' certificates")
-	fs.StringVar(&g.user, "user", "", "username[:password]; without the password, etcdctl asks for it")
-	fs.StringVar(&g.password, "password", "", "password of --user, which then has only the name")
-	fs.StringVar(&g.token, "auth-jwt-token", "", "signed token (JWT) from elsewhere, instead of --user")
-	fs.IntVar(&g.maxSendBytes, "max-request-bytes", 0, "largest request in bytes (0: 2 MiB)")
-	fs.IntVar(&g.maxReceiveBytes, "max-recv-bytes", 0, "largest answer in bytes (0: no limit)")
+	fs.BoolVar(&g.hex, "hex", false, "print each byte of a key or value as \\xNN")
+
+	fs.DurationVar(&g.dialTimeout, "dial-timeout", 2*time.Second, "time limit for one connection attempt")
+	fs.DurationVar(&g.commandTimeout, "command-timeout", 5*time.Second,
+		"time limit for a request; a command such as watch applies it only to the first response")
+	fs.DurationVar(&g.keepAliveTime, "keepalive-time", 2*time.Second, "ping a server that has been silent this long")
+	fs.DurationVar(&g.keepAliveTimeout, "keepalive-timeout", 6*time.Second, "how long to wait for the reply to a ping")
+
+	fs.BoolVar(&g.insecureTransport, "insecure-transport", true,
+		"connect without TLS unless an endpoint or a certificate calls for it")
+	fs.BoolVar(&g.insecureSkipVerify, "insecure-skip-tls-verify", false,
+		"accept any server certificate (for testing only)")
+	fs.StringVar(&g.cert, "cert", "", "file containing the client's certificate")
+	fs.StringVar(&g.key, "key", "", "file containing the private key for --cert")
+	fs.StringVar(&g.cacert, "cacert", "", "file containing the certificate authorities to trust")
+
+	fs.StringVar(&g.user, "user", "", "username[:password]; etcdctl asks for a missing password")
+	fs.StringVar(&g.password, "password", "", "password to log in with; all of --user is then taken as the name")
+	fs.StringVar(&g.token, "auth-jwt-token", "", "signed token (JWT) to use instead of logging in with --user")
+
+	fs.IntVar(&g.maxSendBytes, "max-request-bytes", 0, "size limit for a request (0 means 2 MiB)")
+	fs.IntVar(&g.maxReceiveBytes, "max-recv-bytes", 0, "size limit for a response (0 means no limit)")
+
 	fs.StringVarP(&g.discoverySRV, "discovery-srv", "d", "", "domain whose SRV records list the members")
-	fs.StringVar(&g.discoverySRVName, "discovery-srv-name", "", "suffix of the service in those records")
+	fs.StringVar(&g.discoverySRVName, "discovery-srv-name", "", "suffix for the service name in the SRV records")
+	fs.BoolVar(&g.insecureDiscovery, "insecure-discovery", true, "also use members from SRV records that lack TLS")
 }
 
 const envPrefix = "ETCDCTL_"
 
 // notFlags are variables with the prefix that do not belong to a flag.
-var notFlags = []string{"ETCDCTL_API", "ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END"}
+var notFlags = []string{"ETCDCTL_API", envWatchKey, envWatchRangeEnd}
 
 func envName(flag string) string {
 	return envPrefix + strings.ReplaceAll(strings.ToUpper(flag), "-", "_")
@@ -79,31 +87,31 @@ func envName(flag string) string {
 // fromEnvironment sets the global flags that were not given. A flag that is also given as a variable
 // is an error. Empty variables are ignored.
 func (g *globals) fromEnvironment(given *pflag.FlagSet, environ []string) error {
-	var first error
+	var firstErr error
 	var known []string
 	g.flags.VisitAll(func(f *pflag.Flag) {
 		name := envName(f.Name)
 		known = append(known, name)
 		value := lookup(environ, name)
 		switch {
-		case value == "" || first != nil:
+		case value == "" || firstErr != nil:
 		case given.Changed(f.Name):
-			fmt.Fprintln(os.Stderr, console.LogHead('C')+"pkg/flags: conflicting environment variable "+
-				fmt.Sprintf("%q is shadowed by corresponding command-line flag (either unset environment variable or disable flag)", name))
-			first = alreadyPrinted(exitError)
+			printWarning("%spkg/flags: conflicting environment variable %q is shadowed by corresponding command-line "+
+				"flag (either unset environment variable or disable flag)\n", console.LogPrefix('C'), name)
+			firstErr = alreadyPrinted(exitError)
 		default:
 			if err := given.Set(f.Name, value); err != nil {
-				first = failf(exitError, "environment variable %s: %w", name, err)
+				firstErr = failf(exitError, "environment variable %s: %w", name, err)
 			}
 		}
 	})
-	if first != nil {
-		return first
+	if firstErr != nil {
+		return firstErr
 	}
 	for _, kv := range environ {
 		name, _, _ := strings.Cut(kv, "=")
 		if strings.HasPrefix(name, envPrefix) && !slices.Contains(known, name) && !slices.Contains(notFlags, name) {
-			fmt.Fprintln(os.Stderr, console.LogHead('W')+"pkg/flags: unrecognized environment variable "+kv)
+			printWarning("%spkg/flags: unrecognized environment variable %s\n", console.LogPrefix('W'), kv)
 		}
 	}
 	return nil
@@ -139,7 +147,8 @@ func (g *globals) client(endpoints ...string) (*clientv3.Client, error) {
 func (g *globals) config(endpoints []string) (clientv3.Config, error) {
 	var err error
 	if len(endpoints) == 0 {
-		if endpoints, err = g.endpointList(); err != nil {
+		endpoints, err = g.endpointList()
+		if err != nil {
 			return clientv3.Config{}, err
 		}
 	}
@@ -148,12 +157,13 @@ func (g *globals) config(endpoints []string) (clientv3.Config, error) {
 		DialTimeout:          g.dialTimeout,
 		DialKeepAliveTime:    g.keepAliveTime,
 		DialKeepAliveTimeout: g.keepAliveTimeout,
-		Logger:               jsonLines(os.Stderr, slog.LevelWarn),
+		Logger:               jsonLogger(os.Stderr, slog.LevelWarn),
 		Token:                g.token,
 		MaxCallSendMsgSize:   g.maxSendBytes,
 		MaxCallRecvMsgSize:   g.maxReceiveBytes,
 	}
-	if cfg.TLS, err = g.tls(); err != nil {
+	cfg.TLS, err = g.tls()
+	if err != nil {
 		return cfg, err
 	}
 	cfg.Username, cfg.Password, err = g.credentials()
@@ -200,7 +210,7 @@ func (g *globals) tls() (*tls.Config, error) {
 		}
 		cfg.RootCAs = x509.NewCertPool()
 		if !cfg.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, badArgs("%s has no certificate in PEM format", g.cacert)
+			return nil, badArgs("%s does not contain a certificate in PEM format", g.cacert)
 		}
 	}
 	return cfg, nil
@@ -218,8 +228,9 @@ func (g *globals) credentials() (user, password string, err error) {
 		return "", "", badArgs("--user has no name")
 	}
 	if !ok {
-		if password, err = console.AskHidden(bufio.NewReader(os.Stdin), "Password: "); err != nil {
-			return "", "", fail(exitIO, fmt.Errorf("read the password: %w", err))
+		password, err = console.AskHidden(bufio.NewReader(os.Stdin), "Password: ")
+		if err != nil {
+			return "", "", fail(exitIO, fmt.Errorf("reading the password: %w", err))
 		}
 	}
 	return user, password, nil
@@ -234,6 +245,6 @@ func (g *globals) context() (context.Context, context.CancelFunc) {
 }
 
 // jsonLines returns a logger with the format of etcdctl 3.4. It omits levels below least.
-func jsonLines(w io.Writer, least slog.Level) *slog.Logger {
-	return slog.New(zaplog.NewHandler(w, least, time.UTC))
+func jsonLogger(w io.Writer, minLevel slog.Level) *slog.Logger {
+	return slog.New(zaplog.NewHandler(w, minLevel, time.UTC))
 }

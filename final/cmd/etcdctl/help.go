@@ -25,7 +25,7 @@ func usage(cmd *cobra.Command) error {
 		section("VERSION")
 		fmt.Fprintf(w, "\t%s\n", version.Compatible)
 	}
-	if commands := listed(cmd); len(commands) > 0 {
+	if commands := leafCommands(cmd); len(commands) > 0 {
 		section("API VERSION")
 		fmt.Fprintf(w, "\t%s\n\n", apiVersion)
 		section("COMMANDS")
@@ -57,7 +57,7 @@ func name(cmd *cobra.Command) string {
 	if !cmd.HasParent() {
 		return cmd.Name()
 	}
-	return strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" ")
+	return relativeName(cmd.Root(), cmd)
 }
 
 func relativeName(ancestor, cmd *cobra.Command) string {
@@ -65,10 +65,10 @@ func relativeName(ancestor, cmd *cobra.Command) string {
 }
 
 // listed returns the commands below cmd, with those in groups.
-func listed(cmd *cobra.Command) (out []*cobra.Command) {
+func leafCommands(cmd *cobra.Command) (out []*cobra.Command) {
 	for _, c := range cmd.Commands() {
 		if c.HasAvailableSubCommands() {
-			out = append(out, listed(c)...)
+			out = append(out, leafCommands(c)...)
 		} else if c.IsAvailableCommand() || c.Name() == "help" {
 			out = append(out, c)
 		}

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"io"
 	"os"
 	"strconv"
@@ -29,19 +28,19 @@ type getFlags struct {
 
 func (f *getFlags) declare(fs *pflag.FlagSet) {
 	fs.StringVar(&f.consistency, "consistency", "l", "l (linearizable) or s (serializable)")
-	fs.StringVar(&f.order, "order", "", "order of the answer: ASCEND or DESCEND")
+	fs.StringVar(&f.order, "order", "", "sort order: ASCEND or DESCEND")
 	fs.StringVar(&f.sortBy, "sort-by", "", "sort by KEY, VALUE, VERSION, or the revision of CREATE or MODIFY")
-	fs.Int64Var(&f.limit, "limit", 0, "largest number of keys in the answer (0: no limit)")
-	fs.BoolVar(&f.prefix, "prefix", false, "all keys that begin with the key")
-	fs.BoolVar(&f.fromKey, "from-key", false, "the key and all after it")
-	fs.Int64Var(&f.rev, "rev", 0, "revision to read at (0: the newest)")
-	fs.BoolVar(&f.keysOnly, "keys-only", false, "without values")
-	fs.BoolVar(&f.valueOnly, "print-value-only", false, "print values only, with -w simple")
+	fs.Int64Var(&f.limit, "limit", 0, "return at most this many keys (0 means no limit)")
+	fs.BoolVar(&f.prefix, "prefix", false, "read all keys that begin with KEY")
+	fs.BoolVar(&f.fromKey, "from-key", false, "read KEY and all keys that sort after it")
+	fs.Int64Var(&f.rev, "rev", 0, "revision to read at (0 means the newest)")
+	fs.BoolVar(&f.keysOnly, "keys-only", false, "leave out the values")
+	fs.BoolVar(&f.valueOnly, "print-value-only", false, "leave out the keys (requires -w simple)")
 	fs.BoolVar(&f.countOnly, "count-only", false, "print only the number of keys")
-	fs.Int64Var(&f.minModRev, "min-mod-rev", 0, "first revision of the last change (0: any)")
-	fs.Int64Var(&f.maxModRev, "max-mod-rev", 0, "last revision of the last change (0: any)")
-	fs.Int64Var(&f.minCreateRev, "min-create-rev", 0, "first revision of the creation (0: any)")
-	fs.Int64Var(&f.maxCreateRev, "max-create-rev", 0, "last revision of the creation (0: any)")
+	fs.Int64Var(&f.minModRev, "min-mod-rev", 0, "skip keys last changed before this revision")
+	fs.Int64Var(&f.maxModRev, "max-mod-rev", 0, "skip keys last changed after this revision (0 means no limit)")
+	fs.Int64Var(&f.minCreateRev, "min-create-rev", 0, "skip keys created before this revision")
+	fs.Int64Var(&f.maxCreateRev, "max-create-rev", 0, "skip keys created after this revision (0 means no limit)")
 }
 
 var sortTargets = map[string]clientv3.SortTarget{
@@ -121,13 +120,16 @@ func keyRange(args []string, prefix, fromKey bool) ([]clientv3.OpOption, error) 
 	return nil, nil
 }
 
-type delFlags struct{ prefix, fromKey, prevKV, keyRange bool }
+type delFlags struct {
+	prefix, fromKey bool
+	prevKV          bool
+}
 
 func (f *delFlags) declare(fs *pflag.FlagSet) {
-	fs.BoolVar(&f.prefix, "prefix", false, "all keys that begin with the key")
+	fs.BoolVar(&f.prefix, "prefix", false, "delete all keys that begin with KEY")
 	fs.BoolVar(&f.prevKV, "prev-kv", false, "print the deleted keys and values")
-	fs.BoolVar(&f.keyRange, "range", false, "from the key up to range_end, which is also the default; etcdctl 3.6 needs this flag for it")
-	fs.BoolVar(&f.fromKey, "from-key", false, "the key and all after it")
+	fs.Bool("range", false, "has no effect; accepted because etcdctl 3.6 expects it with RANGE_END")
+	fs.BoolVar(&f.fromKey, "from-key", false, "delete KEY and all keys that sort after it")
 }
 
 func (f *delFlags) op(args []string) (clientv3.Op, error) {
@@ -150,17 +152,17 @@ type putFlags struct {
 }
 
 func (f *putFlags) declare(fs *pflag.FlagSet) {
-	fs.StringVar(&f.lease, "lease", "0", "ID (in hex) of the lease for the key")
+	fs.StringVar(&f.lease, "lease", "0", "hexadecimal ID of the key's lease")
 	fs.BoolVar(&f.prevKV, "prev-kv", false, "print the previous key and value")
-	fs.BoolVar(&f.ignoreValue, "ignore-value", false, "keep the value")
-	fs.BoolVar(&f.ignoreLease, "ignore-lease", false, "keep the lease")
+	fs.BoolVar(&f.ignoreValue, "ignore-value", false, "leave the key's value unchanged")
+	fs.BoolVar(&f.ignoreLease, "ignore-lease", false, "leave the key's lease unchanged")
 }
 
 // op reads the value from stdin if it is not in args.
 func (f *putFlags) op(args []string, stdin io.Reader) (clientv3.Op, error) {
 	var none clientv3.Op
 	if len(args) == 0 {
-		return none, errPutArgs()
+		return none, errPutArgs
 	}
 	var value string
 	switch {
@@ -172,7 +174,7 @@ func (f *putFlags) op(args []string, stdin io.Reader) (clientv3.Op, error) {
 	default:
 		b, err := io.ReadAll(stdin)
 		if err != nil || len(b) == 0 {
-			return none, errPutArgs()
+			return none, errPutArgs
 		}
 		value = string(b)
 	}
@@ -196,9 +198,7 @@ func (f *putFlags) op(args []string, stdin io.Reader) (clientv3.Op, error) {
 	return clientv3.OpPut(args[0], value, opts...), nil
 }
 
-func errPutArgs() error {
-	return badArgs("put command needs 1 argument and input from stdin or 2 arguments")
-}
+var errPutArgs = badArgs("put command needs 1 argument and input from stdin or 2 arguments")
 
 func (c *ctl) getCommand() *cobra.Command {
 	var f getFlags
@@ -215,15 +215,15 @@ func (c *ctl) getCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			simple, isSimple := c.display.(*simpleDisplay)
 			if f.valueOnly {
-				simple, ok := c.display.(*simpleDisplay)
-				if !ok {
-					return fail(exitBadArgs, errors.New("print-value-only is only for `--write-out=simple`"))
+				if !isSimple {
+					return badArgs("print-value-only is only for `--write-out=simple`")
 				}
 				simple.valueOnly = true
 			}
-			if _, ok := c.display.(*simpleDisplay); ok && f.countOnly {
-				printLine("%d\n", r.Get().Count)
+			if isSimple && f.countOnly {
+				printf("%d\n", r.Get().Count)
 				return nil
 			}
 			return c.display.Get(r.Get())
@@ -301,7 +301,7 @@ func (c *ctl) compactionCommand() *cobra.Command {
 				if _, err := client.Compact(ctx, rev, opts...); err != nil {
 					return err
 				}
-				printLine("compacted revision %d\n", rev)
+				printf("compacted revision %d\n", rev)
 				return nil
 			})
 		},

@@ -18,9 +18,9 @@ func (c *ctl) leaseCommand() *cobra.Command {
 }
 
 // parseLease reads the argument of a command for one lease.
-func parseLease(args []string, missing string) (clientv3.LeaseID, error) {
+func parseLease(args []string, usage string) (clientv3.LeaseID, error) {
 	if len(args) != 1 {
-		return 0, badArgs("%s", missing)
+		return 0, badArgs("%s", usage)
 	}
 	id, err := strconv.ParseInt(args[0], 16, 64)
 	if err != nil {
@@ -96,7 +96,7 @@ func (c *ctl) leaseTimeToLive() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&keys, "keys", false, "with the keys of the lease")
+	cmd.Flags().BoolVar(&keys, "keys", false, "also list the lease's keys")
 	return cmd
 }
 
@@ -152,7 +152,7 @@ func (c *ctl) keepAlive(client *clientv3.Client, id clientv3.LeaseID) error {
 		r, err := c.renewNow(client, id)
 		if errors.Is(err, rpctypes.ErrLeaseNotFound) {
 			if _, ok := c.display.(*simpleDisplay); ok {
-				printLine("lease %016x expired or revoked.\n", int64(id))
+				printf("lease %016x expired or revoked.\n", int64(id))
 			}
 			return nil
 		}

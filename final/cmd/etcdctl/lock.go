@@ -22,9 +22,9 @@ func (c *ctl) lockCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "lock NAME [PROGRAM [ARGUMENT...]]",
 		Short: "Wait for a lock, then hold it while a program runs or until you interrupt the command",
-		Long: `Without a command the lock is held until a signal comes. A command runs while it is held, with
-ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment. ETCD_LOCK_REV grows from holder to holder: sent
-along with what the command writes, it lets the storage refuse those who had the lock before.`,
+		Long: `If you name a program, it runs with ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment, and the
+lock is released when it exits. Each holder gets a higher ETCD_LOCK_REV than the one before. If the
+program sends this number along with its writes, the storage can reject writes from earlier holders.`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return badArgs("lock takes a lock name argument and an optional command to execute")
@@ -34,7 +34,7 @@ along with what the command writes, it lets the storage refuse those who had the
 			})
 		},
 	}
-	cmd.Flags().IntVar(&ttl, "ttl", ttl, "seconds after which the lock of a dead client is released")
+	cmd.Flags().IntVar(&ttl, "ttl", ttl, "seconds until the lock is released if this client dies")
 	return cmd
 }
 
@@ -53,12 +53,13 @@ func (c *ctl) inSession(ttl int, hold func(context.Context, *concurrency.Session
 	if err != nil {
 		return err
 	}
-	return errors.Join(hold(ctx, s), s.Close())
+	err = hold(ctx, s)
+	return errors.Join(err, s.Close())
 }
 
 // newSession grants a lease and returns a session that keeps it alive. ctx applies only to the grant.
 func (c *ctl) newSession(ctx context.Context, client *clientv3.Client, ttl int) (*concurrency.Session, error) {
-	lease, err := firstResponse(c, ctx, client, func(ctx context.Context) (*clientv3.LeaseGrantResponse, error) {
+	lease, err := firstResponse(ctx, c, client, func(ctx context.Context) (*clientv3.LeaseGrantResponse, error) {
 		return client.Grant(ctx, int64(ttl))
 	})
 	if err != nil {
@@ -80,7 +81,7 @@ func (c *ctl) lock(ctx context.Context, name string, s *concurrency.Session, com
 		}
 		return m.Unlock(s.Client().Ctx()) // it returns an error if the lock was lost
 	}
-	if err := c.show(ctx, s.Client(), m.Key()); err != nil {
+	if err := c.printKey(ctx, s.Client(), m.Key()); err != nil {
 		return err
 	}
 	return c.untilSignal(ctx, s)
@@ -90,7 +91,8 @@ func (c *ctl) lock(ctx context.Context, name string, s *concurrency.Session, com
 // second.
 func printWaitingHint(name string) *time.Timer {
 	return time.AfterFunc(time.Second, func() {
-		printWarning("hint: still waiting; the holder and the waiting clients, in order: etcdctl get --prefix %q --sort-by CREATE\n", name+"/")
+		printWarning("hint: still waiting; to list the holder and the queue behind it: etcdctl get --prefix %q --sort-by CREATE\n",
+			name+"/")
 	})
 }
 
@@ -103,7 +105,7 @@ func runLocked(m *concurrency.Mutex, command []string) error {
 }
 
 // show prints the key of the lock or leadership.
-func (c *ctl) show(ctx context.Context, client *clientv3.Client, key string) error {
+func (c *ctl) printKey(ctx context.Context, client *clientv3.Client, key string) error {
 	r, err := client.Get(ctx, key)
 	if err != nil {
 		return err
@@ -119,7 +121,8 @@ func (c *ctl) untilSignal(ctx context.Context, s *concurrency.Session) error {
 		return nil
 	case <-s.Done():
 	}
-	if _, err := c.renewNow(s.Client(), s.Lease()); err != nil && !errors.Is(err, rpctypes.ErrLeaseNotFound) {
+	_, err := c.renewNow(s.Client(), s.Lease())
+	if err != nil && !errors.Is(err, rpctypes.ErrLeaseNotFound) {
 		return fmt.Errorf("the session could not be renewed, and may have expired: %w", err)
 	}
 	return errors.New("session expired")
@@ -152,14 +155,14 @@ func (c *ctl) electCommand() *cobra.Command {
 					return err
 				}
 				waiting.Stop()
-				if err := c.show(ctx, s.Client(), e.Key()); err != nil {
+				if err := c.printKey(ctx, s.Client(), e.Key()); err != nil {
 					return err
 				}
 				return c.untilSignal(ctx, s)
 			})
 		},
 	}
-	cmd.Flags().BoolVarP(&listen, "listen", "l", false, "print the leader, and each change")
+	cmd.Flags().BoolVarP(&listen, "listen", "l", false, "print the current leader and each new one")
 	return cmd
 }
 

@@ -87,8 +87,9 @@ func (c *ctl) rootCommand() *cobra.Command {
 	root.AddCommand(
 		c.getCommand(), c.putCommand(), c.delCommand(), c.txnCommand(), c.compactionCommand(),
 		c.watchCommand(), c.leaseCommand(),
-		c.memberCommand(), c.endpointCommand(), c.alarmCommand(), c.defragCommand(), c.snapshotCommand(), c.checkCommand(),
-		c.makeMirrorCommand(), c.moveLeaderCommand(), migrateCommand(), c.diagnoseCommand(), c.lockCommand(), c.electCommand(),
+		c.memberCommand(), c.endpointCommand(), c.alarmCommand(), c.moveLeaderCommand(),
+		c.defragCommand(), c.snapshotCommand(), c.checkCommand(), c.diagnoseCommand(),
+		c.makeMirrorCommand(), migrateCommand(), c.lockCommand(), c.electCommand(),
 		c.userCommand(), c.roleCommand(), c.authCommand(),
 		versionCommand(),
 	)
@@ -148,7 +149,8 @@ func group(use, short string, subcommands ...*cobra.Command) *cobra.Command {
 				names = append(names, c.Name())
 			}
 		}
-		return failf(exitError, "unknown command %q for %q: there is %s", args[0], g.CommandPath(), strings.Join(names, ", "))
+		return failf(exitError, "unknown command %q for %q; try one of: %s",
+			args[0], g.CommandPath(), strings.Join(names, ", "))
 	}
 	g.AddCommand(subcommands...)
 	return g
@@ -157,10 +159,11 @@ func group(use, short string, subcommands ...*cobra.Command) *cobra.Command {
 // maxArgs warns about arguments that the command does not use. 3.4 ignores them, and scripts may
 // depend on it. The hint is for a value with spaces without quotes, and for an endpoint that was given
 // as an argument.
-func maxArgs(most int) cobra.PositionalArgs {
+func maxArgs(n int) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error {
-		if len(args) > most {
-			printWarning("hint: unused arguments: %q (a value with spaces needs quotes; members are selected with --endpoints)\n", args[most:])
+		if len(args) > n {
+			printWarning("hint: unused arguments: %q (quote a value that contains spaces; select members with --endpoints)\n",
+				args[n:])
 		}
 		return nil
 	}

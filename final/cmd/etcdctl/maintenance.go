@@ -29,19 +29,19 @@ func (c *ctl) defragCommand() *cobra.Command {
 			return c.defrag(all)
 		},
 	}
-	cmd.Flags().BoolVar(&all, "cluster", false, "all endpoints of the cluster's member list")
-	cmd.Flags().StringVar(&dataDir, "data-dir", "", "data directory of a stopped member, instead of endpoints")
+	cmd.Flags().BoolVar(&all, "cluster", false, "defragment every member, not just those in --endpoints")
+	cmd.Flags().StringVar(&dataDir, "data-dir", "", "work directly on a stopped member's data directory")
 	return cmd
 }
 
 func (c *ctl) defrag(all bool) error {
-	failed, err := c.visit(all, func(ctx context.Context, client *clientv3.Client, endpoint string) error {
+	failed, err := c.forEachEndpoint(all, func(ctx context.Context, client *clientv3.Client, endpoint string) error {
 		if _, err := client.Defragment(ctx, endpoint); err != nil {
 			printWarning("Failed to defragment etcd member[%s] (%s)\n", endpoint, shortText(err))
 			printDefragHints(err)
 			return err
 		}
-		printLine("Finished defragmenting etcd member[%s]\n", endpoint)
+		printf("Finished defragmenting etcd member[%s]\n", endpoint)
 		return nil
 	})
 	if err != nil {
@@ -68,26 +68,32 @@ func printDefragHints(err error) {
 // defragDataDir defragments the database of a stopped member. A running one has locked the file.
 func defragDataDir(dir string) error {
 	path := filepath.Join(dir, "member", "snap", "db")
-	info, err := os.Stat(path)
+	before, err := os.Stat(path)
 	if err == nil {
-		err = checkContent(info, path)
+		err = defragFile(before, path)
 	}
 	if err != nil {
 		return fmt.Errorf("failed to defragment etcd data[%s] (%w)", dir, err)
 	}
-	b, err := backend.Open(backend.Config{Path: path, Logger: jsonLines(os.Stderr, slog.LevelWarn)})
+	after, err := os.Stat(path)
 	if err != nil {
-		return fmt.Errorf("failed to defragment etcd data[%s] (%w)", dir, err)
-	}
-	if err := errors.Join(b.Defrag(), b.Close()); err != nil {
-		return fmt.Errorf("failed to defragment etcd data[%s] (%w)", dir, err)
-	}
-	before := info.Size()
-	if info, err = os.Stat(path); err != nil {
 		return err
 	}
-	jsonLines(os.Stderr, slog.LevelInfo).Info("defragmented", "path", path, "bytes-before", before, "bytes", info.Size())
+	log := jsonLogger(os.Stderr, slog.LevelInfo)
+	log.Info("defragmented", "path", path, "bytes-before", before.Size(), "bytes", after.Size())
 	return nil
+}
+
+func defragFile(info os.FileInfo, path string) error {
+	if err := checkContent(info, path); err != nil {
+		return err
+	}
+	b, err := backend.Open(backend.Config{Path: path, Logger: jsonLogger(os.Stderr, slog.LevelWarn)})
+	if err != nil {
+		return err
+	}
+	err = b.Defrag()
+	return errors.Join(err, b.Close())
 }
 
 func (c *ctl) moveLeaderCommand() *cobra.Command {
@@ -110,7 +116,7 @@ func (c *ctl) moveLeaderCommand() *cobra.Command {
 // moveLeader sends the request to the leader, because other members do not forward it.
 func (c *ctl) moveLeader(target uint64) error {
 	moved := false
-	failed, err := c.visit(false, func(ctx context.Context, client *clientv3.Client, endpoint string) error {
+	failed, err := c.forEachEndpoint(false, func(ctx context.Context, client *clientv3.Client, endpoint string) error {
 		s, err := client.Status(ctx, endpoint)
 		if err != nil || moved || s.Header.GetMemberId() != s.Leader {
 			return err
@@ -124,14 +130,14 @@ func (c *ctl) moveLeader(target uint64) error {
 			return err
 		}
 		moved = true
-		printLine("Leadership transferred from %x to %x\n", s.Leader, target)
+		printf("Leadership transferred from %x to %x\n", s.Leader, target)
 		return nil
 	})
-	if err := errors.Join(err, failed); err != nil && !moved {
+	if moved {
+		return nil
+	}
+	if err := errors.Join(err, failed); err != nil {
 		return err
 	}
-	if !moved {
-		return badArgs("no leader endpoint given at %v", c.globals.endpoints)
-	}
-	return nil
+	return badArgs("no leader endpoint given at %v", c.globals.endpoints)
 }

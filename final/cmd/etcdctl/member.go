@@ -24,7 +24,7 @@ func (c *ctl) memberList() *cobra.Command {
 		Use:   "list",
 		Args:  maxArgs(0),
 		Short: "Show the ID, name and URLs of every member",
-		Long: `Each line of the default output has a member's ID, whether it has started, its name, its URLs
+		Long: `Each line of the default output shows a member's ID, whether it has started, its name, its URLs
 for peers and for clients, and whether it is a learner. By default the list comes from a single
 member, so the command also works when the cluster has lost its majority.`,
 		RunE: func(*cobra.Command, []string) error {
@@ -41,7 +41,8 @@ member, so the command also works when the cluster has lost its majority.`,
 			})
 		},
 	}
-	list.Flags().StringVar(&consistency, "consistency", "s", "l: the newest list, confirmed by a majority; s: the list of one member")
+	list.Flags().StringVar(&consistency, "consistency", "s",
+		"l to have a majority confirm that the list is current, or s to trust a single member")
 	return list
 }
 
@@ -96,39 +97,42 @@ func printStartSettings(name string, added *clientv3.MemberAddResponse) {
 		if m.ID == added.Member.ID {
 			m.Name = name
 		}
-		for _, u := range m.PeerURLs { // a member that has never run has no name yet; two such members would look like one
-			cluster = append(cluster, cmp.Or(m.Name, fmt.Sprintf("%x", m.ID))+"="+u)
+		label := cmp.Or(m.Name, fmt.Sprintf("%x", m.ID))
+		for _, u := range m.PeerURLs {
+			cluster = append(cluster, label+"="+u)
 		}
 	}
-	printLine("\nETCD_NAME=%q\n", name)
-	printLine("ETCD_INITIAL_CLUSTER=%q\n", strings.Join(cluster, ","))
-	printLine("ETCD_INITIAL_ADVERTISE_PEER_URLS=%q\n", strings.Join(added.Member.PeerURLs, ","))
-	printLine("ETCD_INITIAL_CLUSTER_STATE=\"existing\"\n")
-	if running, needed := majority(added); running < needed {
-		printWarning("hint: no write is possible until %s runs: a majority is %d members now, and only %d has ever started\n", name, needed, running)
+	printf("\nETCD_NAME=%q\n", name)
+	printf("ETCD_INITIAL_CLUSTER=%q\n", strings.Join(cluster, ","))
+	printf("ETCD_INITIAL_ADVERTISE_PEER_URLS=%q\n", strings.Join(added.Member.PeerURLs, ","))
+	printf("ETCD_INITIAL_CLUSTER_STATE=\"existing\"\n")
+
+	if started, needed := majority(added); started < needed {
+		printWarning("hint: writes are blocked until %s is running: a majority is now %d members, but only %d started\n",
+			name, needed, started)
 	}
 }
 
 // majority returns the number of voters that have ever run, and the size of a majority with the new member.
-func majority(added *clientv3.MemberAddResponse) (running, needed int) {
+func majority(added *clientv3.MemberAddResponse) (started, needed int) {
 	voters := 0
 	for _, m := range added.Members {
 		if m.IsLearner {
 			continue
 		}
 		voters++
-		if len(m.ClientURLs) > 0 {
-			running++
+		if len(m.ClientURLs) > 0 { // a member publishes these when it first starts
+			started++
 		}
 	}
-	return running, voters/2 + 1
+	return started, voters/2 + 1
 }
 
 func (c *ctl) memberRemove() *cobra.Command {
 	return &cobra.Command{
 		Use:   "remove MEMBER_ID",
 		Short: "Take a member out of the cluster",
-		Long:  "The removal is permanent: the ID cannot be used again. The member stops by itself.",
+		Long:  "The removal is permanent, and the ID cannot be used again. The member shuts itself down.",
 		RunE: c.withMember(func(ctx context.Context, client *clientv3.Client, id uint64) error {
 			r, err := client.MemberRemove(ctx, id)
 			if err != nil {
@@ -144,7 +148,7 @@ func (c *ctl) memberUpdate() *cobra.Command {
 	update := &cobra.Command{
 		Use:   "update MEMBER_ID",
 		Short: "Change the URLs at which a member's peers reach it",
-		Long:  "Replaces the URLs for the other members. Restart the member with the new --initial-advertise-peer-urls.",
+		Long:  "This tells the other members about the new URLs. Afterward, restart the member with the new --initial-advertise-peer-urls.",
 		RunE: c.withMember(func(ctx context.Context, client *clientv3.Client, id uint64) error {
 			if len(urls) == 0 {
 				return badArgs("member peer urls not provided")
@@ -164,7 +168,7 @@ func (c *ctl) memberPromote() *cobra.Command {
 	return &cobra.Command{
 		Use:   "promote MEMBER_ID",
 		Short: "Turn a learner into a member that votes",
-		Long:  "This is possible when the learner has nearly all of the leader's data.",
+		Long:  "This succeeds only when the learner has nearly caught up with the leader.",
 		RunE: c.withMember(func(ctx context.Context, client *clientv3.Client, id uint64) error {
 			r, err := client.MemberPromote(ctx, id)
 			if err != nil {
@@ -176,7 +180,7 @@ func (c *ctl) memberPromote() *cobra.Command {
 }
 
 // withMember returns the function of a command for one member, whose ID is the argument.
-func (c *ctl) withMember(do func(ctx context.Context, client *clientv3.Client, id uint64) error) func(*cobra.Command, []string) error {
+func (c *ctl) withMember(call func(ctx context.Context, client *clientv3.Client, id uint64) error) runFunc {
 	return func(_ *cobra.Command, args []string) error {
 		if len(args) != 1 {
 			return badArgs("member ID is not provided")
@@ -185,6 +189,8 @@ func (c *ctl) withMember(do func(ctx context.Context, client *clientv3.Client, i
 		if err != nil {
 			return badArgs("bad member ID arg (%w), expecting ID in Hex", err)
 		}
-		return c.withClient(func(ctx context.Context, client *clientv3.Client) error { return do(ctx, client, id) })
+		return c.withClient(func(ctx context.Context, client *clientv3.Client) error {
+			return call(ctx, client, id)
+		})
 	}
 }

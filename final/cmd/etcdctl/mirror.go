@@ -34,10 +34,10 @@ func (c *ctl) makeMirrorCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "make-mirror DESTINATION",
 		Short: "Copy keys to another cluster and keep the copies up to date",
-		Long: `Copies all keys, then every change, until it is interrupted. Every 30 seconds it prints how
-many keys it has written. If the source forgets history that was not read yet (a compaction), all
-keys are read again, and keys that are gone by then are deleted at the destination, too. With
---rev, a compaction is an error instead.`,
+		Long: `Copies all keys, and then every change, until you interrupt it. Every 30 seconds it prints how
+many writes it has made. If the source compacts changes that have not been copied yet, all keys are
+read again, and keys that have disappeared in the meantime are deleted at the destination too. With
+--rev, such a compaction is an error instead.`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return badArgs("make-mirror takes one destination argument")
@@ -48,23 +48,25 @@ keys are read again, and keys that are gone by then are deleted at the destinati
 			if m.destPrefix == "" && !noPrefix {
 				m.destPrefix = m.prefix
 			}
-			dest.flags, dest.dialTimeout = c.globals.flags, c.globals.dialTimeout
-			dest.keepAliveTime, dest.keepAliveTimeout = c.globals.keepAliveTime, c.globals.keepAliveTimeout
+			dest.dialTimeout = c.globals.dialTimeout
+			dest.keepAliveTime = c.globals.keepAliveTime
+			dest.keepAliveTimeout = c.globals.keepAliveTimeout
 			return c.makeMirror(&dest, args[0], m)
 		},
 	}
 	fs := cmd.Flags()
 	fs.StringVar(&m.prefix, "prefix", "", "prefix of the keys to mirror")
-	fs.StringVar(&m.destPrefix, "dest-prefix", "", "prefix at the destination (default: the same)")
-	fs.BoolVar(&noPrefix, "no-dest-prefix", false, "no prefix at the destination")
-	fs.StringVar(&dest.cert, "dest-cert", "", "file of the client's certificate for the destination")
-	fs.StringVar(&dest.key, "dest-key", "", "file of the key to that certificate")
-	fs.StringVar(&dest.cacert, "dest-cacert", "", "file with the authorities for the destination's certificate")
-	fs.StringVar(&dest.user, "dest-user", "", "username[:password] at the destination")
-	fs.StringVar(&dest.password, "dest-password", "", "password of --dest-user, which then has only the name")
-	fs.BoolVar(&dest.insecureTransport, "dest-insecure-transport", true, "no TLS, unless the destination or a certificate needs it")
+	fs.StringVar(&m.destPrefix, "dest-prefix", "", "prefix that replaces --prefix at the destination")
+	fs.BoolVar(&noPrefix, "no-dest-prefix", false, "strip --prefix from the copied keys")
+	fs.StringVar(&dest.cert, "dest-cert", "", "like --cert, for the destination")
+	fs.StringVar(&dest.key, "dest-key", "", "like --key, for the destination")
+	fs.StringVar(&dest.cacert, "dest-cacert", "", "like --cacert, for the destination")
+	fs.StringVar(&dest.user, "dest-user", "", "like --user, for the destination")
+	fs.StringVar(&dest.password, "dest-password", "", "like --password, for the destination")
+	fs.BoolVar(&dest.insecureTransport, "dest-insecure-transport", true,
+		"like --insecure-transport, for the destination")
 	fs.Int64Var(&m.firstRev, "rev", 0, "copy only the changes since this revision, instead of all keys")
-	fs.IntVar(&m.maxOps, "max-txn-ops", mirrorOps, "largest number of writes in one transaction at the destination")
+	fs.IntVar(&m.maxOps, "max-txn-ops", mirrorOps, "send at most this many writes in one transaction")
 	return cmd
 }
 
@@ -79,17 +81,13 @@ func (c *ctl) makeMirror(dest *globals, destination string, m *mirrorMaker) erro
 		return err
 	}
 	defer to.Close()
-	for _, side := range []struct {
-		name   string
-		client *clientv3.Client
-	}{{"source", from}, {"destination", to}} { // later either may be unreachable for a while
-		_, err := firstResponse(c, context.Background(), side.client, func(ctx context.Context) (any, error) {
-			return nil, probe(ctx, side.client)
-		})
-		if err != nil {
-			return fmt.Errorf("the %s: %w", side.name, err)
-		}
+	if err := c.awaitCluster(from); err != nil {
+		return fmt.Errorf("the source: %w", err)
 	}
+	if err := c.awaitCluster(to); err != nil {
+		return fmt.Errorf("the destination: %w", err)
+	}
+
 	m.from, m.to = from, to
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
@@ -98,6 +96,15 @@ func (c *ctl) makeMirror(dest *globals, destination string, m *mirrorMaker) erro
 }
 
 // mirrorMaker copies from one cluster to another.
+func (c *ctl) awaitCluster(client *clientv3.Client) error {
+	_, err := firstResponse(context.Background(), c, client, func(ctx context.Context) (any, error) {
+		return nil, probe(ctx, client)
+	})
+	return err
+}
+
+// A mirrorMaker copies keys from one cluster to another. It works in rounds. Each round reads all
+// keys from the source and then follows its changes, until a compaction forces a new round.
 //
 //	1  The destination gets the changes of the source in their order.
 //	2  Only keys that it has written itself are deleted there.
@@ -120,7 +127,7 @@ func (m *mirrorMaker) report(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			printLine("%d\n", m.written.Load())
+			printf("%d\n", m.written.Load())
 		}
 	}
 }
@@ -132,7 +139,7 @@ func (m *mirrorMaker) run(ctx context.Context) error {
 		return m.copyChanges(ctx, mirror.NewSyncer(m.from, m.prefix, m.firstRev-1))
 	}
 	for {
-		err := m.follow(ctx)
+		err := m.runRound(ctx)
 		if !errors.Is(err, rpctypes.ErrCompacted) {
 			return err
 		}
@@ -140,7 +147,7 @@ func (m *mirrorMaker) run(ctx context.Context) error {
 	}
 }
 
-func (m *mirrorMaker) follow(ctx context.Context) error {
+func (m *mirrorMaker) runRound(ctx context.Context) error {
 	m.round++
 	source := mirror.NewSyncer(m.from, m.prefix, 0)
 	base, failed := source.SyncBase(ctx)
@@ -167,7 +174,7 @@ func (m *mirrorMaker) copyChanges(ctx context.Context, source mirror.Syncer) err
 		if err := r.Err(); err != nil {
 			return err
 		}
-		if err := m.change(ctx, r.Events); err != nil {
+		if err := m.writeEvents(ctx, r.Events); err != nil {
 			return err
 		}
 	}
@@ -186,7 +193,7 @@ func (m *mirrorMaker) deleteGone(ctx context.Context) error {
 }
 
 // change writes the changes, those of one revision in one transaction if they fit.
-func (m *mirrorMaker) change(ctx context.Context, events []*clientv3.Event) error {
+func (m *mirrorMaker) writeEvents(ctx context.Context, events []*clientv3.Event) error {
 	var ops []clientv3.Op
 	for i, e := range events {
 		if i > 0 && e.Kv.ModRevision != events[i-1].Kv.ModRevision {
@@ -221,13 +228,9 @@ func (m *mirrorMaker) del(key string) clientv3.Op {
 // write sends ops in as many transactions as necessary.
 func (m *mirrorMaker) write(ctx context.Context, ops []clientv3.Op) error {
 	for len(ops) > 0 {
-		n, size := 0, 0
-		for n == 0 || n < min(len(ops), m.maxOps) && size+len(ops[n].ValueBytes()) <= mirrorBytes {
-			size += len(ops[n].ValueBytes())
-			n++
-		}
+		n := m.batchLen(ops)
 		if err := m.commit(ctx, ops[:n]); err != nil {
-			return fmt.Errorf("write to the destination, from key %q on: %w", ops[0].KeyBytes(), err)
+			return fmt.Errorf("writing to the destination, starting at key %q: %w", ops[0].KeyBytes(), err)
 		}
 		m.written.Add(int64(n))
 		ops = ops[n:]
@@ -237,6 +240,20 @@ func (m *mirrorMaker) write(ctx context.Context, ops []clientv3.Op) error {
 
 // commit retries while the destination is unreachable. Repeating the same writes in the same order
 // changes nothing.
+func (m *mirrorMaker) batchLen(ops []clientv3.Op) int {
+	size := 0
+	for i, op := range ops {
+		size += len(op.ValueBytes())
+		if i > 0 && (i >= m.maxOps || size > mirrorBytes) {
+			return i
+		}
+	}
+	return len(ops)
+}
+
+// commit executes ops in one transaction, retrying for as long as the destination is unavailable.
+// An attempt that failed may still have taken effect, but applying the same writes twice in a row
+// leaves the same keys and values.
 func (m *mirrorMaker) commit(ctx context.Context, ops []clientv3.Op) error {
 	for {
 		_, err := m.to.Txn(ctx).Then(ops...).Commit()

@@ -36,26 +36,32 @@ import (
 
 // restoreFlags are the settings of the restored member.
 type restoreFlags struct {
-	dataDir, walDir       string
-	name, cluster, token  string
-	peerURLs              string
-	skipHash              bool
-	bump                  uint64 // revisions to skip
-	markCompacted         bool
-	memberWAL, memberSnap string                  // the directories, set by resolve
-	planned               *membership.RaftCluster // the cluster of --initial-cluster
-	self                  *membership.Member
+	dataDir, walDir      string
+	name, cluster, token string
+	peerURLs             string
+	skipHash             bool
+	bump                 uint64 // how much to add to the snapshot's revision
+	markCompacted        bool
+
+	// These fields are derived from the flags by resolve.
+	memberWAL  string                  // the directory for the log
+	memberSnap string                  // the directory for the database and the Raft snapshot
+	planned    *membership.RaftCluster // the cluster that --initial-cluster describes
+	self       *membership.Member      // the member of planned that is being restored
 }
 
 func (f *restoreFlags) declare(fs *pflag.FlagSet) {
 	fs.StringVar(&f.dataDir, "data-dir", "", "data directory to create (default NAME.etcd)")
-	fs.StringVar(&f.walDir, "wal-dir", "", "directory of the log, if not in the data directory")
+	fs.StringVar(&f.walDir, "wal-dir", "", "directory for the log, if it should be outside the data directory")
 	fs.StringVar(&f.name, "name", "default", "name of this member")
-	fs.StringVar(&f.cluster, "initial-cluster", "default=http://localhost:2380", "members of the new cluster, as NAME=URL,…")
-	fs.StringVar(&f.token, "initial-cluster-token", "etcd-cluster", "distinguishes clusters with equal URLs")
+	fs.StringVar(&f.cluster, "initial-cluster", "default=http://localhost:2380",
+		"members of the new cluster, as NAME=URL,…")
+	fs.StringVar(&f.token, "initial-cluster-token", "etcd-cluster", "tells apart clusters that use the same URLs")
 	fs.StringVar(&f.peerURLs, "initial-advertise-peer-urls", "http://localhost:2380", "peer URLs of this member")
-	fs.Uint64Var(&f.bump, "bump-revision", 0, "number of revisions to skip, at least as many as were created after the snapshot; needs --mark-compacted")
-	fs.BoolVar(&f.markCompacted, "mark-compacted", false, "return a compaction error for watches and reads of the old revisions; needs --bump-revision")
+	fs.Uint64Var(&f.bump, "bump-revision", 0,
+		"skip this many revisions, at least as many as were created after the snapshot (requires --mark-compacted)")
+	fs.BoolVar(&f.markCompacted, "mark-compacted", false,
+		"make watches and reads of old revisions fail with a compaction error (requires --bump-revision)")
 	fs.BoolVar(&f.skipHash, "skip-hash-check", false, "accept a file without a hash, such as a copied database")
 }
 
@@ -64,7 +70,7 @@ func restoreCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
 		Short: "Build a new member's data directory from a backup file",
-		Long: `Makes the data directory of one member of a new cluster. Restore the same file for
+		Long: `Creates the data directory for one member of a new cluster. Restore the same file for
 each member, with the same --initial-cluster and --initial-cluster-token.
 
 Clients that watched the old cluster, such as Kubernetes' controllers, have seen revisions that are
@@ -88,7 +94,7 @@ runbook derives such a number from the current time.`,
 // resolve finds the identity of the member and its directories. It writes nothing.
 func (f *restoreFlags) resolve() error {
 	if (f.bump > 0) != f.markCompacted {
-		return badArgs("--bump-revision and --mark-compacted need each other: a client must learn that revisions are missing")
+		return badArgs("--bump-revision and --mark-compacted must be used together, so that clients notice the missing revisions")
 	}
 	members, err := parseMembers(f.cluster)
 	if err != nil {
@@ -112,7 +118,8 @@ func (f *restoreFlags) resolve() error {
 		return fmt.Errorf("--initial-cluster has %s but missing from --initial-advertise-peer-urls=%s (resolved urls: %q != %q)",
 			strings.Join(prefixed(f.name+"=", urls), ","), f.peerURLs, strings.Join(advertised, ","), strings.Join(urls, ","))
 	}
-	if f.planned, err = membership.NewClusterFromURLsMap(quiet, f.token, members); err != nil {
+	f.planned, err = membership.NewClusterFromURLsMap(quiet, f.token, members)
+	if err != nil {
 		return err
 	}
 	f.self = f.planned.MemberByName(f.name)
@@ -124,10 +131,11 @@ func (f *restoreFlags) resolve() error {
 	if f.walDir != "" {
 		f.memberWAL = f.walDir
 	}
-	for _, d := range []struct{ name, path string }{{"data-dir", f.dataDir}, {"wal-dir", f.walDir}} {
-		if d.path != "" && isNotEmpty(d.path) {
-			return fmt.Errorf("%s %q exists", d.name, d.path)
-		}
+	if isNotEmpty(f.dataDir) {
+		return fmt.Errorf("data-dir %q exists", f.dataDir)
+	}
+	if f.walDir != "" && isNotEmpty(f.walDir) {
+		return fmt.Errorf("wal-dir %q exists", f.walDir)
 	}
 	return nil
 }
@@ -135,7 +143,10 @@ func (f *restoreFlags) resolve() error {
 // isNotEmpty reports whether path exists, except for an empty directory, which may be a new disk.
 func isNotEmpty(path string) bool {
 	entries, err := os.ReadDir(path)
-	return err != nil && !os.IsNotExist(err) || slices.ContainsFunc(entries, isData)
+	if err != nil {
+		return !os.IsNotExist(err)
+	}
+	return slices.ContainsFunc(entries, isData)
 }
 
 func isData(e os.DirEntry) bool { return e.Name() != "lost+found" }
@@ -152,10 +163,10 @@ func parseMembers(s string) (map[string][]string, error) {
 	members := map[string][]string{}
 	for part := range strings.SplitSeq(s, ",") {
 		name, raw, _ := strings.Cut(strings.TrimSpace(part), "=")
-		urls, err := embed.ParsePeerURLs(raw)
 		if raw == "" {
-			err = errors.New("URL scheme must be http, https, unix, or unixs: ")
+			return nil, errors.New("URL scheme must be http, https, unix, or unixs: ")
 		}
+		urls, err := embed.ParsePeerURLs(raw)
 		if err != nil {
 			return nil, err
 		}
@@ -212,14 +223,14 @@ func (f *restoreFlags) write(path string) error {
 	}
 	defer source.Close()
 	if err := f.restoreDatabase(source, io.NewSectionReader(file, 0, size)); err != nil {
-		return fmt.Errorf("restore the database: %w", err)
+		return fmt.Errorf("restoring the database: %w", err)
 	}
 	state, err := f.addMembers()
 	if err != nil {
-		return fmt.Errorf("restore the members: %w", err)
+		return fmt.Errorf("restoring the members: %w", err)
 	}
 	if err := f.restoreLog(state); err != nil {
-		return fmt.Errorf("restore the log: %w", err)
+		return fmt.Errorf("restoring the log: %w", err)
 	}
 	return nil
 }
@@ -238,7 +249,7 @@ func (f *restoreFlags) commonFlags() (flags string) {
 // printResult prints the result on standard error, in the log lines of 3.4: an administrator reads the
 // members of the cluster there, with their IDs and URLs.
 func (f *restoreFlags) printResult(path string) {
-	log := jsonLines(os.Stderr, slog.LevelInfo)
+	log := jsonLogger(os.Stderr, slog.LevelInfo)
 	for _, m := range f.planned.Members() {
 		log.Info("added member", "cluster-id", f.planned.ID().String(), "local-member-id", "0",
 			"added-peer-id", m.ID.String(), "added-peer-peer-urls", m.PeerURLs)
@@ -246,7 +257,8 @@ func (f *restoreFlags) printResult(path string) {
 	log.Info("restored snapshot", "path", path, "wal-dir", f.memberWAL, "data-dir", f.dataDir, "snap-dir", f.memberSnap)
 	for _, m := range f.planned.Members() {
 		if m.ID != f.self.ID {
-			printWarning("hint: restore the same file for %s: etcdctl snapshot restore %s --name %s --initial-cluster %s --initial-cluster-token %s --initial-advertise-peer-urls %s%s\n",
+			printWarning("hint: restore the same file for %s: etcdctl snapshot restore %s --name %s "+
+				"--initial-cluster %s --initial-cluster-token %s --initial-advertise-peer-urls %s%s\n",
 				m.Name, path, m.Name, f.cluster, f.token, strings.Join(m.PeerURLs, ","), f.commonFlags())
 		}
 	}
@@ -271,7 +283,7 @@ func (f *restoreFlags) restoreDatabase(source *backend.File, content io.Reader) 
 	if err := cmp.Or(err, db.Close()); err != nil {
 		return err
 	}
-	if err := source.RepairFreelist(f.databasePath(), jsonLines(os.Stderr, slog.LevelWarn)); err != nil {
+	if err := source.RepairFreelist(f.databasePath(), jsonLogger(os.Stderr, slog.LevelWarn)); err != nil {
 		return err
 	}
 	return f.forgetOldCluster()
@@ -302,8 +314,12 @@ func (f *restoreFlags) forgetOldCluster() error {
 			return err
 		}
 		index := binary.BigEndian.AppendUint64(nil, uint64(len(f.planned.Members())))
-		if err := meta.Put(backend.MetaConsistentIndex, index); err != nil || f.bump == 0 {
+		if err := meta.Put(backend.MetaConsistentIndex, index); err != nil {
 			return err
+		}
+
+		if f.bump == 0 {
+			return nil
 		}
 		return raiseRevision(tx, f.bump)
 	})
@@ -353,9 +369,11 @@ func (f *restoreFlags) restoreLog(state []byte) error {
 	if err := log.Save(hardState, entries); err != nil {
 		return err
 	}
-	shot := raftpb.Snapshot{Data: state, Metadata: raftpb.SnapshotMetadata{
-		Index: last, Term: 1, ConfState: raftpb.ConfState{Voters: voters}}}
-	if err := snap.New(quiet, f.memberSnap).SaveSnap(shot); err != nil { // BEFORE the log names it
+	snapshot := raftpb.Snapshot{
+		Data:     state,
+		Metadata: raftpb.SnapshotMetadata{Index: last, Term: 1, ConfState: raftpb.ConfState{Voters: voters}},
+	}
+	if err := snap.New(quiet, f.memberSnap).SaveSnap(snapshot); err != nil {
 		return err
 	}
 	return log.SaveSnapshot(walpb.Snapshot{Index: last, Term: 1})
@@ -363,11 +381,11 @@ func (f *restoreFlags) restoreLog(state []byte) error {
 
 func (f *restoreFlags) firstEntries() (entries []raftpb.Entry, voters []uint64, err error) {
 	for i, m := range f.planned.Members() {
-		context, err := json.Marshal(m)
+		member, err := json.Marshal(m)
 		if err != nil {
 			return nil, nil, err
 		}
-		change := raftpb.ConfChange{Type: raftpb.ConfChangeAddNode, NodeID: uint64(m.ID), Context: context}
+		change := raftpb.ConfChange{Type: raftpb.ConfChangeAddNode, NodeID: uint64(m.ID), Context: member}
 		data, err := change.Marshal()
 		if err != nil {
 			return nil, nil, err
@@ -386,18 +404,20 @@ func raiseRevision(tx *bolt.Tx, by uint64) error {
 		return err
 	}
 	var newest mvcc.Revision
-	if last, _ := records.Cursor().Last(); last != nil { // the records are in order of revision
-		if newest, err = mvcc.ParseRevision(last); err != nil {
+	if last, _ := records.Cursor().Last(); last != nil { // the records are sorted by revision
+		newest, err = mvcc.ParseRevision(last)
+		if err != nil {
 			return err
 		}
 	}
 	if by > uint64(math.MaxInt64-newest.Main) {
-		return fmt.Errorf("--bump-revision=%d is too much: the newest revision is %d, and the largest possible one %d", by, newest.Main, int64(math.MaxInt64))
+		return fmt.Errorf("--bump-revision=%d is too large: the newest revision is %d, and the maximum is %d",
+			by, newest.Main, int64(math.MaxInt64))
 	}
 	raised := mvcc.Revision{Main: newest.Main + int64(by), Sub: newest.Sub}
 	if err := records.Put(raised.AppendTo(nil), nil); err != nil {
 		return err
 	}
-	order := mvcc.Revision{Main: raised.Main}
-	return tx.Bucket(backend.BucketMeta.Name()).Put(backend.MetaScheduledCompactRev, order.AppendTo(nil))
+	compactAt := mvcc.Revision{Main: raised.Main}
+	return tx.Bucket(backend.BucketMeta.Name()).Put(backend.MetaScheduledCompactRev, compactAt.AppendTo(nil))
 }

@@ -44,7 +44,7 @@ func (c *ctl) roleAdd() *cobra.Command {
 func (c *ctl) roleDelete() *cobra.Command {
 	return &cobra.Command{
 		Use:   "delete ROLE",
-		Short: "Remove a role, also from the users who have it",
+		Short: "Remove a role, and take it away from every user who has it",
 		RunE: c.withArgs(1, "role delete command requires role name as its argument",
 			func(ctx context.Context, client *clientv3.Client, args []string) error {
 				r, err := client.RoleDelete(ctx, args[0])
@@ -107,7 +107,7 @@ func (c *ctl) roleRevokePermission() *cobra.Command {
 	revoke := &cobra.Command{
 		Use:   "revoke-permission ROLE KEY [RANGE_END]",
 		Short: "Take a permission away from a role",
-		Long:  "Revokes the permission that was granted with the same key, end and flags.",
+		Long:  "Name the permission with the same KEY, RANGE_END and flags that were used to grant it.",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) < 2 {
 				return badArgs("role revoke-permission command requires role name and key [endkey] as its argument")
@@ -121,11 +121,12 @@ func (c *ctl) roleRevokePermission() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				said := "Permission of key " + args[1]
+				what := "key " + args[1]
 				if end != "" {
-					said = "Permission of range " + rangeText(args[1], end)
+					what = "range " + rangeText(args[1], end)
 				}
-				return c.display.Changed(said+" is revoked from role "+args[0], (*pb.AuthRoleRevokePermissionResponse)(r))
+				text := "Permission of " + what + " is revoked from role " + args[0]
+				return c.display.Changed(text, (*pb.AuthRoleRevokePermissionResponse)(r))
 			})
 		},
 	}
@@ -137,8 +138,8 @@ func (c *ctl) roleRevokePermission() *cobra.Command {
 type permFlags struct{ prefix, fromKey bool }
 
 func (f *permFlags) declare(cmd *cobra.Command, verb string) {
-	cmd.Flags().BoolVar(&f.prefix, "prefix", false, verb+" a permission for all keys that begin with the key")
-	cmd.Flags().BoolVar(&f.fromKey, "from-key", false, verb+" a permission for the key and all after it")
+	cmd.Flags().BoolVar(&f.prefix, "prefix", false, verb+" a permission for all keys that begin with KEY")
+	cmd.Flags().BoolVar(&f.fromKey, "from-key", false, verb+" a permission for KEY and all keys that sort after it")
 }
 
 // interval returns [key, end) in the server's form. The shortest key has one byte, so an empty key
@@ -154,7 +155,7 @@ func (f *permFlags) interval(args []string) (key, end string, err error) {
 	}
 	key = args[0]
 	switch {
-	case f.fromKey || f.prefix && key == "":
+	case f.fromKey || (f.prefix && key == ""):
 		end = "\x00"
 	case f.prefix:
 		end = clientv3.GetPrefixRangeEnd(key)

@@ -33,7 +33,7 @@ func (c *ctl) snapshotCommand() *cobra.Command {
 	status := &cobra.Command{
 		Use:   "status FILE",
 		Short: "Check a backup file and summarize its contents",
-		Long:  "The default output has the file's checksum, its revision, its number of records and its size.",
+		Long:  "The default output shows the file's checksum, its revision, its number of records and its size.",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return badArgs("snapshot status requires exactly one argument")
@@ -57,7 +57,7 @@ func (c *ctl) snapshotSave(path string) error {
 	part := path + ".part"
 	for _, p := range []string{path, part} {
 		if info, err := os.Lstat(p); err == nil && !info.Mode().IsRegular() {
-			return badArgs("%s is not a regular file (%s) and would be replaced by one: choose another file", p, info.Mode())
+			return badArgs("%s is not a regular file (%s) and would be overwritten; choose another name", p, info.Mode())
 		}
 	}
 	client, err := c.open()
@@ -65,12 +65,12 @@ func (c *ctl) snapshotSave(path string) error {
 		return err
 	}
 	defer client.Close()
-	if n := len(client.Endpoints()); n != 1 {
+	if len(client.Endpoints()) != 1 {
 		return fmt.Errorf("snapshot must be requested to one selected node, not multiple %v", client.Endpoints())
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	snapshot, err := firstResponse(c, ctx, client, client.SnapshotWithVersion)
+	snapshot, err := firstResponse(ctx, c, client, client.SnapshotWithVersion)
 	if err != nil {
 		return fail(exitInterrupted, err)
 	}
@@ -79,9 +79,10 @@ func (c *ctl) snapshotSave(path string) error {
 		return err
 	}
 	if err := os.Rename(part, path); err != nil {
-		return errors.Join(failf(exitInterrupted, "could not save the snapshot at %s (%w)", path, err), os.Remove(part))
+		err = failf(exitInterrupted, "could not save the snapshot at %s (%w)", path, err)
+		return errors.Join(err, os.Remove(part))
 	}
-	printLine("Snapshot saved at %s\n", path)
+	printf("Snapshot saved at %s\n", path)
 	return nil
 }
 
@@ -98,7 +99,8 @@ func writeSnapshot(snapshot io.Reader, path string) error {
 	if err == nil {
 		err = file.Sync()
 	}
-	if err = errors.Join(err, file.Close()); err != nil {
+	err = errors.Join(err, file.Close())
+	if err != nil {
 		return fail(exitInterrupted, errors.Join(err, os.Remove(path)))
 	}
 	return nil
@@ -128,7 +130,7 @@ func checkHash(file *os.File, skip bool) (size int64, err error) {
 	}
 	size = info.Size()
 	if size < sha256.Size {
-		return 0, fmt.Errorf("%s has %d bytes: it is not a snapshot, or not complete", file.Name(), size)
+		return 0, fmt.Errorf("%s has only %d bytes, so it is not a complete snapshot", file.Name(), size)
 	}
 	hasHash := size%512 == sha256.Size
 	if hasHash {

@@ -18,13 +18,14 @@ func (c *ctl) txnCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "txn",
 		Short: "Test conditions and run one of two lists of requests, all in one atomic step",
-		Long: `Reads from standard input: conditions, an empty line, what to do if all of them hold,
-an empty line, what to do if not, an empty line. A condition is one of
+		Long: `The transaction is read from standard input as three blocks, each followed by an empty line:
+the conditions, the requests to run if all of them hold, and the requests to run otherwise.
+A condition has one of these forms, and can use =, !=, < or >:
 
   mod("key") > "0"    create("key") = "0"    ver("key") = "1"    lease("key") = "0"
   val("key") = "value"
 
-with =, !=, < or >; what to do is a get, put or del with its flags.`,
+A request is a get, put or del, written as it would be on the command line.`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) != 0 {
 				return badArgs("txn command does not accept argument")
@@ -32,28 +33,28 @@ with =, !=, < or >; what to do is a get, put or del with its flags.`,
 			return c.txn(bufio.NewReader(os.Stdin), interactive)
 		},
 	}
-	cmd.Flags().BoolVarP(&interactive, "interactive", "i", false, "print prompts")
+	cmd.Flags().BoolVarP(&interactive, "interactive", "i", false, "print a prompt before each block")
 	return cmd
 }
 
-func (c *ctl) txn(in *bufio.Reader, prompts bool) error {
-	say := func(text string) {
-		if prompts {
+func (c *ctl) txn(in *bufio.Reader, interactive bool) error {
+	prompt := func(text string) {
+		if interactive {
 			fmt.Println(text)
 		}
 	}
-	say("compares:")
-	cmps, err := readCompares(in)
+	prompt("compares:")
+	cmps, err := readBlock(in, parseCompare)
 	if err != nil {
 		return err
 	}
-	say("success requests (get, put, del):")
-	then, err := readOps(in)
+	prompt("success requests (get, put, del):")
+	then, err := readBlock(in, parseOp)
 	if err != nil {
 		return err
 	}
-	say("failure requests (get, put, del):")
-	otherwise, err := readOps(in)
+	prompt("failure requests (get, put, del):")
+	otherwise, err := readBlock(in, parseOp)
 	if err != nil {
 		return err
 	}
@@ -66,37 +67,23 @@ func (c *ctl) txn(in *bufio.Reader, prompts bool) error {
 
 // readBlock calls use for each line up to an empty one. If the input ends before, it returns an error:
 // a partial transaction must not be executed.
-func readBlock(in *bufio.Reader, use func(line string) error) error {
+func readBlock[T any](in *bufio.Reader, parse func(line string) (T, error)) ([]T, error) {
+	var block []T
 	for {
 		line, err := in.ReadString('\n')
 		if err != nil {
-			return fail(exitInvalidInput, err)
+			return nil, fail(exitInvalidInput, err)
 		}
-		if line = line[:len(line)-1]; line == "" {
-			return nil
+		line = strings.TrimSuffix(line, "\n")
+		if line == "" {
+			return block, nil
 		}
-		if err := use(line); err != nil {
-			return err
+		item, err := parse(line)
+		if err != nil {
+			return nil, err
 		}
+		block = append(block, item)
 	}
-}
-
-func readCompares(in *bufio.Reader) (cmps []clientv3.Cmp, err error) {
-	err = readBlock(in, func(line string) error {
-		cmp, err := parseCompare(line)
-		cmps = append(cmps, cmp)
-		return err
-	})
-	return cmps, err
-}
-
-func readOps(in *bufio.Reader) (ops []clientv3.Op, err error) {
-	err = readBlock(in, func(line string) error {
-		op, err := parseOp(line)
-		ops = append(ops, op)
-		return err
-	})
-	return ops, err
 }
 
 var compareTargets = map[string]func(string) clientv3.Cmp{
@@ -118,7 +105,7 @@ func parseCompare(line string) (clientv3.Cmp, error) {
 	if n, err := fmt.Sscanf(rest, "%q) %s %q", &key, &op, &value); n != 3 || err != nil {
 		return none, failf(exitInvalidInput, "malformed comparison: %s; got %s(%q) %s %q", line, target, key, op, value)
 	}
-	begin, ok := compareTargets[target]
+	newCmp, ok := compareTargets[target]
 	if !ok {
 		return none, failf(exitInvalidInput, "malformed comparison: %s (unknown target %s)", line, target)
 	}
@@ -129,7 +116,7 @@ func parseCompare(line string) (clientv3.Cmp, error) {
 	if err != nil {
 		return none, failf(exitInvalidInput, "invalid txn compare request: %s", line)
 	}
-	return clientv3.Compare(begin(key), op, operand), nil
+	return clientv3.Compare(newCmp(key), op, operand), nil
 }
 
 // compareOperand parses the value of a comparison: values are text, leases are hexadecimal as

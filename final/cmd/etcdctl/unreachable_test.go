@@ -89,7 +89,7 @@ func TestWithoutACommandTimeoutTheFirstResponseIsAwaited(t *testing.T) {
 	c.rootCommand()
 	c.globals.commandTimeout = time.Millisecond // This changes the default, without setting the flag.
 
-	got, err := firstResponse(c, t.Context(), client, func(ctx context.Context) (string, error) {
+	got, err := firstResponse(t.Context(), c, client, func(ctx context.Context) (string, error) {
 		select {
 		case <-time.After(50 * time.Millisecond):
 			return "late response", nil

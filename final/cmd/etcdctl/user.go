@@ -31,13 +31,15 @@ func (c *ctl) userCommand() *cobra.Command {
 		c.userAdd(), c.userDelete(), c.userGet(), list, c.userPasswd(), c.userGrantRole(), c.userRevokeRole())
 }
 
+const interactiveUsage = "ask for the password twice; if false, read it once from standard input"
+
 func (c *ctl) userAdd() *cobra.Command {
 	var interactive, noPassword bool
 	var given string
 	add := &cobra.Command{
 		Use:   "add USER[:PASSWORD]",
 		Short: "Create a user, who starts out with no roles",
-		Long:  "Without a password in the argument or in a flag, etcdctl asks for it twice.",
+		Long:  "If neither the argument nor a flag supplies the password, etcdctl asks for it.",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return badArgs("user add command requires user name as its argument")
@@ -47,7 +49,8 @@ func (c *ctl) userAdd() *cobra.Command {
 				return err
 			}
 			return c.withClient(func(ctx context.Context, client *clientv3.Client) error {
-				r, err := client.UserAddWithOptions(ctx, name, password, &clientv3.UserAddOptions{NoPassword: noPassword})
+				opts := &clientv3.UserAddOptions{NoPassword: noPassword}
+				r, err := client.UserAddWithOptions(ctx, name, password, opts)
 				if err != nil {
 					return err
 				}
@@ -55,9 +58,9 @@ func (c *ctl) userAdd() *cobra.Command {
 			})
 		},
 	}
-	add.Flags().BoolVar(&interactive, "interactive", true, "ask for the password at the terminal (false: read it from standard input, once)")
-	add.Flags().StringVar(&given, "new-user-password", "", "the password (other users of this machine may see it)")
-	add.Flags().BoolVar(&noPassword, "no-password", false, "a user without a password, which signs in with a certificate")
+	add.Flags().BoolVar(&interactive, "interactive", true, interactiveUsage)
+	add.Flags().StringVar(&given, "new-user-password", "", "the password (visible to other users of this machine)")
+	add.Flags().BoolVar(&noPassword, "no-password", false, "create a user who can log in only with a certificate")
 	return add
 }
 
@@ -143,13 +146,13 @@ func (c *ctl) userGet() *cobra.Command {
 }
 
 func (c *ctl) userDetail(ctx context.Context, client *clientv3.Client, name string, roles []string) error {
-	printLine("User: %s\n", name)
+	printf("User: %s\n", name)
 	for _, role := range roles {
 		r, err := client.RoleGet(ctx, role)
 		if err != nil {
 			return err
 		}
-		printLine("\n")
+		printf("\n")
 		if err := c.display.RoleGet(role, r); err != nil {
 			return err
 		}
@@ -179,7 +182,7 @@ func (c *ctl) userPasswd() *cobra.Command {
 			})
 		},
 	}
-	passwd.Flags().BoolVar(&interactive, "interactive", true, "ask for the password at the terminal (false: read it from standard input, once)")
+	passwd.Flags().BoolVar(&interactive, "interactive", true, interactiveUsage)
 	return passwd
 }
 
@@ -193,8 +196,8 @@ func (c *ctl) userGrantRole() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				said := fmt.Sprintf("Role %s is granted to user %s", args[1], args[0])
-				return c.display.Changed(said, (*pb.AuthUserGrantRoleResponse)(r))
+				text := fmt.Sprintf("Role %s is granted to user %s", args[1], args[0])
+				return c.display.Changed(text, (*pb.AuthUserGrantRoleResponse)(r))
 			}),
 	}
 }
@@ -209,8 +212,8 @@ func (c *ctl) userRevokeRole() *cobra.Command {
 				if err != nil {
 					return err
 				}
-				said := fmt.Sprintf("Role %s is revoked from user %s", args[1], args[0])
-				return c.display.Changed(said, (*pb.AuthUserRevokeRoleResponse)(r))
+				text := fmt.Sprintf("Role %s is revoked from user %s", args[1], args[0])
+				return c.display.Changed(text, (*pb.AuthUserRevokeRoleResponse)(r))
 			}),
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -23,9 +22,9 @@ func (c *ctl) watchCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "watch [KEY [RANGE_END]] [-- PROGRAM [ARGUMENT...]]",
 		Short: "Print changes to one or more keys as they happen",
-		Long: `The command after -- runs for each event, with ETCD_WATCH_REVISION, ETCD_WATCH_EVENT_TYPE,
-ETCD_WATCH_KEY and ETCD_WATCH_VALUE in its environment. The key may also stand in
-ETCDCTL_WATCH_KEY, the end of the range in ETCDCTL_WATCH_RANGE_END.`,
+		Long: `If you name a program after --, it runs once for each event, with ETCD_WATCH_REVISION,
+ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY and ETCD_WATCH_VALUE in its environment. Instead of passing
+KEY and RANGE_END as arguments, you can set ETCDCTL_WATCH_KEY and ETCDCTL_WATCH_RANGE_END.`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if dash := cmd.ArgsLenAtDash(); dash >= 0 {
 				args = args[:dash]
@@ -57,10 +56,10 @@ type watchFlags struct {
 }
 
 func (f *watchFlags) declare(fs *pflag.FlagSet) {
-	fs.BoolVar(&f.prefix, "prefix", false, "all keys that begin with the key")
-	fs.Int64Var(&f.rev, "rev", 0, "first revision to report (0: from now on)")
+	fs.BoolVar(&f.prefix, "prefix", false, "watch all keys that begin with KEY")
+	fs.Int64Var(&f.rev, "rev", 0, "first revision to report (0 means from now on)")
 	fs.BoolVar(&f.prevKV, "prev-kv", false, "also print the previous key and value")
-	fs.BoolVar(&f.progress, "progress-notify", false, "print the revision every ten minutes without events")
+	fs.BoolVar(&f.progress, "progress-notify", false, "print the current revision after ten minutes without events")
 }
 
 // watchContext returns a context with which a watch ends, instead of waiting, when its member loses the leader.
@@ -81,7 +80,7 @@ func (c *ctl) startWatch(client *clientv3.Client, w watchRequest) (clientv3.Watc
 	if w.flags.prevKV {
 		opts = append(opts, clientv3.WithPrevKV())
 	}
-	return firstResponse(c, watchContext(), client, func(ctx context.Context) (clientv3.WatchChan, error) {
+	return firstResponse(watchContext(), c, client, func(ctx context.Context) (clientv3.WatchChan, error) {
 		return client.Watch(ctx, w.key, opts...), nil
 	})
 }
@@ -112,27 +111,21 @@ func (c *ctl) watchInteractively(in io.Reader) error {
 	}
 	defer client.Close()
 	failed := make(chan error)
-	lines := make(chan error)
 	go func() {
 		reader := bufio.NewReader(in)
 		for {
 			line, err := reader.ReadString('\n')
-			if err == nil {
-				err = c.watchLine(client, line, failed)
-			} else {
-				err = failf(exitInvalidInput, "Error reading watch request line: %w", err)
-			}
 			if err != nil {
-				lines <- err
+				failed <- failf(exitInvalidInput, "Error reading watch request line: %w", err)
+				return
+			}
+			if err := c.watchLine(client, line, failed); err != nil {
+				failed <- err
 				return
 			}
 		}
 	}()
-	select { // the program ends with either
-	case err = <-lines:
-	case err = <-failed:
-	}
-	return err
+	return <-failed
 }
 
 // watchLine executes one line. After an invalid line it prints an error and continues. Only invalid
@@ -150,12 +143,12 @@ func (c *ctl) watchLine(client *clientv3.Client, line string, failed chan<- erro
 			return nil
 		}
 		w, err := parseWatchLine(words, c.environ)
+		if errors.Is(err, errWatchEndAndPrefix) {
+			printWarning("Invalid command %s (%v)\n", trimLine(line), err)
+			return nil
+		}
 		if err != nil {
 			return fail(exitBadArgs, err)
-		}
-		if w.invalid != nil {
-			printWarning("Invalid command %s (%v)\n", trimLine(line), w.invalid)
-			return nil
 		}
 		responses, err := c.startWatch(client, w)
 		if err != nil {
@@ -183,7 +176,7 @@ func (c *ctl) printWatch(responses clientv3.WatchChan, command []string) error {
 			printWarning("watch was canceled (%v)\n", r.Err())
 		}
 		if r.IsProgressNotify() {
-			printLine("progress notify: %d\n", r.Header.GetRevision())
+			printf("progress notify: %d\n", r.Header.GetRevision())
 		}
 		if err := c.display.Watch(&r); err != nil {
 			return err
@@ -222,20 +215,23 @@ type watchRequest struct {
 	key, rangeEnd string
 	command       []string
 	flags         watchFlags
-	invalid       error // of a line: printed, and the program continues
 }
 
 var (
-	errWatchArgs    = errors.New("bad number of arguments")
-	errWatchNoCmd   = errors.New("bad number of arguments (found separator --, but no commands)")
-	errWatchEnvKey  = errors.New("bad number of arguments (found conflicting environment key)")
-	errWatchBothEnd = errors.New("`range_end` and `--prefix` are mutually exclusive")
+	errWatchArgs         = errors.New("bad number of arguments")
+	errWatchNoCmd        = errors.New("bad number of arguments (found separator --, but no commands)")
+	errWatchEnvKey       = errors.New("bad number of arguments (found conflicting environment key)")
+	errWatchEndAndPrefix = errors.New("`range_end` and `--prefix` are mutually exclusive")
 )
 
 // newWatchRequest parses the arguments after the flags. dash is the number of arguments before "--",
 // or -1 without it.
 func newWatchRequest(f watchFlags, args []string, dash int, environ []string) (watchRequest, error) {
-	w := watchRequest{flags: f, key: lookup(environ, envWatchKey), rangeEnd: lookup(environ, envWatchRangeEnd)}
+	w := watchRequest{
+		key:      lookup(environ, envWatchKey),
+		rangeEnd: lookup(environ, envWatchRangeEnd),
+		flags:    f,
+	}
 	names := args
 	if dash >= 0 {
 		names, w.command = args[:dash], args[dash:]
@@ -257,7 +253,7 @@ func newWatchRequest(f watchFlags, args []string, dash int, environ []string) (w
 		}
 	}
 	if w.rangeEnd != "" && f.prefix {
-		return w, errWatchBothEnd
+		return w, errWatchEndAndPrefix
 	}
 	return w, nil
 }
@@ -271,12 +267,7 @@ func parseWatchLine(words, environ []string) (watchRequest, error) {
 	if err := fs.Parse(words[1:]); err != nil {
 		return watchRequest{}, flagError(err)
 	}
-	w, err := newWatchRequest(f, slices.Clone(fs.Args()), fs.ArgsLenAtDash(), environ)
-	if errors.Is(err, errWatchBothEnd) {
-		w.invalid = err
-		err = nil
-	}
-	return w, err
+	return newWatchRequest(f, fs.Args(), fs.ArgsLenAtDash(), environ)
 }
 
 func trimLine(line string) string { return strings.TrimRight(line, "\r\n") }

@@ -47,17 +47,21 @@ type backup struct {
 
 func (c *ctl) backupCommand() *command {
 	var b backup
-	cmd := &command{name: "backup", short: "copy a data directory, without the members, for etcd --force-new-cluster", flags: newFlags()}
+	cmd := &command{
+		name:  "backup",
+		short: "copy a data directory, without the members, for etcd --force-new-cluster",
+		flags: newFlags(),
+	}
 	cmd.run = func([]string) error {
 		if err := b.run(); err != nil {
-			return fmt.Errorf("%s%w", console.LogHead('I'), err)
+			return fmt.Errorf("%s%w", console.LogPrefix('I'), err)
 		}
 		return nil
 	}
 	cmd.flags.StringVar(&b.dataDir, "data-dir", "", "the member's data directory")
-	cmd.flags.StringVar(&b.walDir, "wal-dir", "", "directory of the log, if not in the data directory")
+	cmd.flags.StringVar(&b.walDir, "wal-dir", "", "directory of the log, if it is outside the data directory")
 	cmd.flags.StringVar(&b.backupDir, "backup-dir", "", "data directory to create")
-	cmd.flags.StringVar(&b.backupWALDir, "backup-wal-dir", "", "directory for the log, if not in --backup-dir")
+	cmd.flags.StringVar(&b.backupWALDir, "backup-wal-dir", "", "where to put the log, if not in --backup-dir")
 	cmd.flags.BoolVar(&b.withV3, "with-v3", false, "also copy the keys of the v3 API; the member must be stopped")
 	return cmd
 }
@@ -82,8 +86,9 @@ func (b *backup) run() error {
 	}
 	for i := range b.entries {
 		if what := b.excluded(b.entries[i]); what != "" {
-			fmt.Fprintln(os.Stderr, console.LogHead('I')+"ignoring "+what)
-			b.entries[i].Type, b.entries[i].Data = raftpb.EntryNormal, nil
+			fmt.Fprintln(os.Stderr, console.LogPrefix('I')+"ignoring "+what)
+			b.entries[i].Type = raftpb.EntryNormal
+			b.entries[i].Data = nil
 		}
 	}
 	return etcdserver.WriteDataDir(b.backupDir, b.write)
@@ -113,10 +118,12 @@ func (b *backup) read() error {
 		return err
 	}
 	defer log.Close()
-	if _, b.state, b.entries, err = log.ReadAll(); err != nil {
+	_, b.state, b.entries, err = log.ReadAll()
+	if err != nil {
 		return err
 	}
-	return wal.CheckComplete(b.snapshot.Metadata.Index+uint64(len(b.entries)), b.state.Commit, 0)
+	lastIndex := b.snapshot.Metadata.Index + uint64(len(b.entries))
+	return wal.CheckComplete(lastIndex, b.state.Commit, 0)
 }
 
 func (b *backup) logSnapshot() walpb.Snapshot {
@@ -125,7 +132,7 @@ func (b *backup) logSnapshot() walpb.Snapshot {
 
 func checkEmpty(dir string) error {
 	files, err := os.ReadDir(dir)
-	if errors.Is(err, os.ErrNotExist) || err == nil && len(files) == 0 {
+	if errors.Is(err, os.ErrNotExist) || (err == nil && len(files) == 0) {
 		return nil
 	}
 	if err == nil {
@@ -213,27 +220,41 @@ func (b *backup) writeDatabase() error {
 		return err
 	}
 	err = db.Update(func(tx *bolt.Tx) error {
-		if !b.withV3 {
-			meta, err := tx.CreateBucket(backend.BucketMeta.Name())
-			if err == nil {
-				_, err = tx.CreateBucket(backend.BucketKey.Name()) // without it the database counts as damaged
-			}
-			if err != nil {
-				return err
-			}
-			return meta.Put(backend.MetaConsistentIndex, binary.BigEndian.AppendUint64(nil, b.state.Commit))
+		if b.withV3 {
+			return deleteMembership(tx)
 		}
-		for _, bucket := range []backend.Bucket{backend.BucketMembers, backend.BucketMembersRemoved, backend.BucketCluster} {
-			if err := tx.DeleteBucket(bucket.Name()); err != nil && !errors.Is(err, bolterrors.ErrBucketNotFound) {
-				return err
-			}
-		}
-		return nil
+		return initEmpty(tx, b.state.Commit)
 	})
 	return errors.Join(err, db.Close())
 }
 
 // copyDatabase copies the committed data. The database of a running member is locked.
+func initEmpty(tx *bolt.Tx, consistentIndex uint64) error {
+	// The server considers a database without this bucket to be damaged.
+	if _, err := tx.CreateBucket(backend.BucketKey.Name()); err != nil {
+		return err
+	}
+	meta, err := tx.CreateBucket(backend.BucketMeta.Name())
+	if err != nil {
+		return err
+	}
+	return meta.Put(backend.MetaConsistentIndex, binary.BigEndian.AppendUint64(nil, consistentIndex))
+}
+
+// deleteMembership removes the buckets that describe the old cluster and its members.
+func deleteMembership(tx *bolt.Tx) error {
+	buckets := []backend.Bucket{backend.BucketMembers, backend.BucketMembersRemoved, backend.BucketCluster}
+	for _, bucket := range buckets {
+		err := tx.DeleteBucket(bucket.Name())
+		if err != nil && !errors.Is(err, bolterrors.ErrBucketNotFound) {
+			return err
+		}
+	}
+	return nil
+}
+
+// copyDatabase copies the committed contents of a database to a new file. It fails if the member is
+// running, because the member keeps its database locked.
 func copyDatabase(from, to string) error {
 	db, err := backend.OpenFile(from, time.Second)
 	if errors.Is(err, backend.ErrInUse) {

@@ -23,7 +23,7 @@ type command struct {
 // execute runs the command for the words after the name of c. path is that name with those before it.
 func (c *command) execute(path string, words []string) error {
 	if c.run != nil {
-		return c.runAlone(path, words)
+		return c.parseAndRun(path, words)
 	}
 	if err := c.flags.Parse(words); err != nil {
 		return c.usageError(path, "Incorrect Usage. ", err)
@@ -44,7 +44,7 @@ func (c *command) execute(path string, words []string) error {
 	return sub.execute(path+" "+sub.name, words[1:])
 }
 
-func (c *command) runAlone(path string, words []string) error {
+func (c *command) parseAndRun(path string, words []string) error {
 	if err := c.flags.Parse(flagsFirst(c.flags, words)); err != nil {
 		return c.usageError(path, "Incorrect Usage: ", err)
 	}

@@ -36,7 +36,7 @@ func fail(status int, err error) error { return &failure{status: status, err: er
 
 // failWithText returns a failure that is printed without "Error: ".
 func failWithText(status int, format string, args ...any) error {
-	return &failure{status, fmt.Errorf(format, args...), true}
+	return &failure{status: status, err: fmt.Errorf(format, args...), plain: true}
 }
 
 // keysError returns the failure of a command on keys, nil for nil.
@@ -55,7 +55,7 @@ func exitStatus(err error) int {
 	case err == nil:
 		return exitSuccess
 	case !errors.As(err, &f):
-		f = &failure{exitError, err, true}
+		f = &failure{status: exitError, err: err, plain: true}
 	}
 	if f.plain {
 		if text := f.Error(); text != "" {

@@ -36,7 +36,7 @@ const defaultEndpoints = "http://127.0.0.1:2379,http://127.0.0.1:4001"
 // Run is the whole program, and returns the exit status. getenv reads the environment, as os.Getenv does.
 func Run(args []string, getenv func(string) string) int {
 	c := new(ctl)
-	root := group("etcdctl", "a command line client of the v2 API of etcd",
+	root := group("etcdctl", "read and write keys, and manage an etcd cluster, through the v2 API",
 		c.backupCommand(), c.healthCommand(),
 		c.mkCommand(), c.mkdirCommand(), c.rmCommand(), c.rmdirCommand(), c.getCommand(), c.lsCommand(),
 		c.setCommand(), c.setdirCommand(), c.updateCommand(), c.updatedirCommand(),
@@ -50,23 +50,25 @@ func Run(args []string, getenv func(string) string) int {
 
 func (c *ctl) declare(flags *flag.FlagSet) {
 	flags.BoolVar(&c.debug, "debug", false, "print each request as a curl command")
-	flags.BoolVar(&c.noSync, "no-sync", false, "use only the given endpoints, without the other members")
-	flags.StringVar(&c.output, "output", "simple", "how to print results: simple (values only), extended (with metadata) or json")
+	flags.BoolVar(&c.noSync, "no-sync", false, "contact only the given endpoints instead of discovering all members")
+	flags.StringVar(&c.output, "output", "simple",
+		"how to print results: simple (values only), extended (with metadata) or json")
 	alias(flags, "o", "output")
 	flags.StringVar(&c.discoverySRV, "discovery-srv", "", "domain whose SRV records list the members")
 	alias(flags, "D", "discovery-srv")
-	flags.BoolVar(&c.insecureDiscovery, "insecure-discovery", false, "accept members without TLS from those records")
+	flags.BoolVar(&c.insecureDiscovery, "insecure-discovery", false, "also use members from SRV records that lack TLS")
 	flags.StringVar(&c.peers, "peers", "", "old name of --endpoints")
 	alias(flags, "C", "peers")
 	flags.StringVar(&c.endpoint, "endpoint", "", "old name of --endpoints")
-	flags.StringVar(&c.endpoints, "endpoints", "", "client URLs of members, separated by commas (default "+defaultEndpoints+")")
-	flags.StringVar(&c.tls.CertFile, "cert-file", "", "file of the client's certificate")
-	flags.StringVar(&c.tls.KeyFile, "key-file", "", "file of the key to that certificate")
-	flags.StringVar(&c.tls.TrustedCAFile, "ca-file", "", "file with the authorities for servers' certificates")
-	flags.StringVar(&c.username, "username", "", "NAME[:PASSWORD]; without the password, etcdctl asks for it")
+	flags.StringVar(&c.endpoints, "endpoints", "",
+		"client URLs of the members to contact, separated by commas (default "+defaultEndpoints+")")
+	flags.StringVar(&c.tls.CertFile, "cert-file", "", "file containing the client's certificate")
+	flags.StringVar(&c.tls.KeyFile, "key-file", "", "file containing the private key for --cert-file")
+	flags.StringVar(&c.tls.TrustedCAFile, "ca-file", "", "file containing the certificate authorities to trust")
+	flags.StringVar(&c.username, "username", "", "NAME[:PASSWORD]; etcdctl asks for a missing password")
 	alias(flags, "u", "username")
-	flags.DurationVar(&c.timeout, "timeout", 2*time.Second, "time for the answer of one member")
-	flags.DurationVar(&c.totalTimeout, "total-timeout", 5*time.Second, "timeout of commands that end by themselves")
+	flags.DurationVar(&c.timeout, "timeout", 2*time.Second, "how long to wait for one member to respond")
+	flags.DurationVar(&c.totalTimeout, "total-timeout", 5*time.Second, "time limit for any command other than a watch")
 	flags.BoolVar(&c.version, "version", false, "show which etcd release this program is compatible with")
 	alias(flags, "v", "version")
 }
@@ -148,7 +150,8 @@ func (c *ctl) unsynced() (clientv2.Client, error) {
 	}
 	cfg := clientv2.Config{Endpoints: endpoints, Transport: transport, HeaderTimeoutPerRequest: c.timeout}
 	if c.username != "" {
-		if cfg.Username, cfg.Password, err = splitPassword(c.username, "Password: "); err != nil {
+		cfg.Username, cfg.Password, err = splitPassword(c.username, "Password: ")
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -13,8 +13,12 @@ import (
 
 // keyCommand returns a command on a key. do gets a context with the timeout --total-timeout, and the
 // arguments after the key.
-func (c *ctl) keyCommand(name, args, short string, do func(ctx context.Context, keys clientv2.KeysAPI, key string, more []string) error) *command {
-	return &command{name: name, args: args, short: short, flags: newFlags(), run: func(args []string) error {
+type keyFunc func(ctx context.Context, keys clientv2.KeysAPI, key string, rest []string) error
+
+// keyCommand returns a command whose first argument is a key.
+func (c *ctl) keyCommand(name, args, short string, do keyFunc) *command {
+	cmd := &command{name: name, args: args, short: short, flags: newFlags()}
+	cmd.run = func(args []string) error {
 		client, err := c.client()
 		if err != nil {
 			return err
@@ -25,15 +29,16 @@ func (c *ctl) keyCommand(name, args, short string, do func(ctx context.Context, 
 		ctx, cancel := c.context()
 		defer cancel()
 		return do(ctx, clientv2.NewKeysAPI(client), args[0], args[1:])
-	}}
+	}
+	return cmd
 }
 
 var errNoKey = fail(exitError, errors.New("key required"))
 
 // value returns the argument after the key, or all of standard input, which must not be empty.
-func value(more []string) (string, error) {
-	if len(more) > 0 {
-		return more[0], nil
+func readValue(rest []string) (string, error) {
+	if len(rest) > 0 {
+		return rest[0], nil
 	}
 	input, err := io.ReadAll(os.Stdin)
 	if err == nil && len(input) == 0 {
@@ -67,7 +72,7 @@ func (c *ctl) getCommand() *command {
 	return cmd
 }
 
-const quorumUsage = "read the newest value in the cluster, not that of one member"
+const quorumUsage = "go through Raft, so that the result cannot be stale"
 
 func (c *ctl) lsCommand() *command {
 	var o clientv2.GetOptions
@@ -90,7 +95,7 @@ func (c *ctl) lsCommand() *command {
 	run := cmd.run
 	cmd.run = func(args []string) error { return run(append(args, "/")) } // without KEY, the root
 	cmd.flags.BoolVar(&o.Sort, "sort", false, "sort by key")
-	cmd.flags.BoolVar(&o.Recursive, "recursive", false, "with all keys below")
+	cmd.flags.BoolVar(&o.Recursive, "recursive", false, "also list the contents of subdirectories")
 	alias(cmd.flags, "r", "recursive")
 	cmd.flags.BoolVar(&slash, "p", false, "append a slash to directories")
 	cmd.flags.BoolVar(&o.Quorum, "quorum", false, quorumUsage)
@@ -112,17 +117,25 @@ func list(dir *clientv2.Node, slash bool) {
 
 // valueCommand returns a command that stores a value. A value that looks like a flag of the command
 // has to follow a --, as in: set -- KEY --ttl
-func (c *ctl) valueCommand(name, short string, store func(ctx context.Context, keys clientv2.KeysAPI, key, value string, ttl time.Duration) (*clientv2.Response, error)) *command {
+type storeFunc func(
+	ctx context.Context, keys clientv2.KeysAPI, key, value string, ttl time.Duration,
+) (*response, error)
+
+type response = clientv2.Response
+
+// valueCommand returns a command that writes a value to a key. To write a value that looks like one
+// of the command's flags, the user has to put -- first, as in "set -- KEY --ttl".
+func (c *ctl) valueCommand(name, short string, store storeFunc) *command {
 	var ttl int
-	cmd := c.keyCommand(name, "KEY [VALUE]", short+"; without VALUE it is read from standard input",
-		func(ctx context.Context, keys clientv2.KeysAPI, key string, more []string) error {
-			value, err := value(more)
+	cmd := c.keyCommand(name, "KEY [VALUE]", short+"; VALUE defaults to standard input",
+		func(ctx context.Context, keys clientv2.KeysAPI, key string, rest []string) error {
+			value, err := readValue(rest)
 			if err != nil {
 				return err
 			}
-			return c.printed(store(ctx, keys, key, value, seconds(ttl)))
+			return c.printResult(store(ctx, keys, key, value, seconds(ttl)))
 		})
-	cmd.flags.IntVar(&ttl, "ttl", 0, "seconds until the key expires (0: never)")
+	cmd.flags.IntVar(&ttl, "ttl", 0, "seconds until the key expires (0 means never)")
 	return cmd
 }
 
@@ -130,18 +143,19 @@ func (c *ctl) setCommand() *command {
 	var o clientv2.SetOptions
 	var index int
 	cmd := c.valueCommand("set", "create or overwrite a key",
-		func(ctx context.Context, keys clientv2.KeysAPI, key, value string, ttl time.Duration) (*clientv2.Response, error) {
-			o.TTL, o.PrevIndex = ttl, uint64(index)
+		func(ctx context.Context, keys clientv2.KeysAPI, key, value string, ttl time.Duration) (*response, error) {
+			o.TTL = ttl
+			o.PrevIndex = uint64(index)
 			return keys.Set(ctx, key, value, &o)
 		})
-	cmd.flags.StringVar(&o.PrevValue, "swap-with-value", "", "only if this is the present value")
-	cmd.flags.IntVar(&index, "swap-with-index", 0, "only if this is the index of the key's last change")
+	cmd.flags.StringVar(&o.PrevValue, "swap-with-value", "", "fail unless the key currently has this value")
+	cmd.flags.IntVar(&index, "swap-with-index", 0, "fail unless the key was last changed at this index")
 	return cmd
 }
 
 func (c *ctl) updateCommand() *command {
 	return c.valueCommand("update", "overwrite a key, but fail if it does not exist",
-		func(ctx context.Context, keys clientv2.KeysAPI, key, value string, ttl time.Duration) (*clientv2.Response, error) {
+		func(ctx context.Context, keys clientv2.KeysAPI, key, value string, ttl time.Duration) (*response, error) {
 			return keys.Set(ctx, key, value, &clientv2.SetOptions{TTL: ttl, PrevExist: clientv2.PrevExist})
 		})
 }
@@ -149,18 +163,19 @@ func (c *ctl) updateCommand() *command {
 func (c *ctl) mkCommand() *command {
 	var inOrder bool
 	cmd := c.valueCommand("mk", "create a key",
-		func(ctx context.Context, keys clientv2.KeysAPI, key, value string, ttl time.Duration) (*clientv2.Response, error) {
+		func(ctx context.Context, keys clientv2.KeysAPI, key, value string, ttl time.Duration) (*response, error) {
 			if inOrder {
 				return keys.CreateInOrder(ctx, key, value, &clientv2.CreateInOrderOptions{TTL: ttl})
 			}
 			return keys.Set(ctx, key, value, &clientv2.SetOptions{TTL: ttl, PrevExist: clientv2.PrevNoExist})
 		})
-	cmd.flags.BoolVar(&inOrder, "in-order", false, "KEY is a directory; the new key in it has a name that sorts after all previous ones")
+	cmd.flags.BoolVar(&inOrder, "in-order", false,
+		"treat KEY as a directory, and add a key whose name sorts after those added before")
 	return cmd
 }
 
 // printed prints the response to a command on a key.
-func (c *ctl) printed(r *clientv2.Response, err error) error {
+func (c *ctl) printResult(r *clientv2.Response, err error) error {
 	if err != nil {
 		return keysError(err)
 	}
@@ -173,13 +188,13 @@ func (c *ctl) rmCommand() *command {
 	cmd := c.keyCommand("rm", "KEY", "delete a key; deleting a directory needs --dir or --recursive",
 		func(ctx context.Context, keys clientv2.KeysAPI, key string, _ []string) error {
 			o.PrevIndex = uint64(index)
-			return c.removed(keys.Delete(ctx, key, &o))
+			return c.printRemoved(keys.Delete(ctx, key, &o))
 		})
-	cmd.flags.BoolVar(&o.Dir, "dir", false, "also an empty directory")
-	cmd.flags.BoolVar(&o.Recursive, "recursive", false, "also a directory with its content")
+	cmd.flags.BoolVar(&o.Dir, "dir", false, "allow KEY to be an empty directory")
+	cmd.flags.BoolVar(&o.Recursive, "recursive", false, "allow KEY to be a directory, and delete everything in it")
 	alias(cmd.flags, "r", "recursive")
-	cmd.flags.StringVar(&o.PrevValue, "with-value", "", "only if this is the present value")
-	cmd.flags.IntVar(&index, "with-index", 0, "only if this is the index of its last change")
+	cmd.flags.StringVar(&o.PrevValue, "with-value", "", "fail unless the key currently has this value")
+	cmd.flags.IntVar(&index, "with-index", 0, "fail unless the key was last changed at this index")
 	return cmd
 }
 
@@ -188,7 +203,7 @@ func (c *ctl) mkdirCommand() *command {
 }
 
 func (c *ctl) setdirCommand() *command {
-	return c.makeDirectory("setdir", "create a directory, also replacing a key", clientv2.PrevIgnore)
+	return c.makeDirectory("setdir", "create a directory, replacing any key with that name", clientv2.PrevIgnore)
 }
 
 func (c *ctl) updatedirCommand() *command {
@@ -203,23 +218,23 @@ func (c *ctl) makeDirectory(name, short string, exist clientv2.PrevExistType) *c
 			if err == nil && c.output == "simple" {
 				return nil // a directory has no value to show
 			}
-			return c.printed(r, err)
+			return c.printResult(r, err)
 		})
-	cmd.flags.IntVar(&ttl, "ttl", 0, "seconds until the directory expires with its content (0: never)")
+	cmd.flags.IntVar(&ttl, "ttl", 0, "seconds until the directory and its contents expire (0 means never)")
 	return cmd
 }
 
 func (c *ctl) rmdirCommand() *command {
 	return c.keyCommand("rmdir", "KEY", "delete a directory that has nothing in it; also works on a key",
 		func(ctx context.Context, keys clientv2.KeysAPI, key string, _ []string) error {
-			return c.removed(keys.Delete(ctx, key, &clientv2.DeleteOptions{Dir: true}))
+			return c.printRemoved(keys.Delete(ctx, key, &clientv2.DeleteOptions{Dir: true}))
 		})
 }
 
 // removed ends a command that removed a key or a directory.
-func (c *ctl) removed(r *clientv2.Response, err error) error {
+func (c *ctl) printRemoved(r *clientv2.Response, err error) error {
 	if err == nil && r.Node.Dir && c.output == "simple" {
 		return nil
 	}
-	return c.printed(r, err)
+	return c.printResult(r, err)
 }

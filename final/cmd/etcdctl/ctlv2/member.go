@@ -17,8 +17,13 @@ func (c *ctl) memberCommand() *command {
 }
 
 // leaf returns a command of a group. It checks the arguments BEFORE it sends a request.
-func (c *ctl) leaf(name, args, short string, check func(args []string) error, do func(ctx context.Context, client clientv2.Client, args []string) error) *command {
-	return &command{name: name, args: args, short: short, flags: newFlags(), run: func(args []string) error {
+type clientFunc func(ctx context.Context, client clientv2.Client, args []string) error
+
+// subcommand returns a command for the member, user, role or auth group. The command calls check on
+// its arguments first, so that a mistake is reported without contacting the cluster.
+func (c *ctl) subcommand(name, args, short string, check func(args []string) error, do clientFunc) *command {
+	cmd := &command{name: name, args: args, short: short, flags: newFlags()}
+	cmd.run = func(args []string) error {
 		if err := check(args); err != nil {
 			return err
 		}
@@ -29,14 +34,15 @@ func (c *ctl) leaf(name, args, short string, check func(args []string) error, do
 		ctx, cancel := c.context()
 		defer cancel()
 		return do(ctx, client, args)
-	}}
+	}
+	return cmd
 }
 
 // exactly checks the number of arguments.
-func exactly(n int, otherwise string) func([]string) error {
+func exactly(n int, message string) func([]string) error {
 	return func(args []string) error {
 		if len(args) != n {
-			return errors.New(otherwise)
+			return errors.New(message)
 		}
 		return nil
 	}
@@ -45,7 +51,7 @@ func exactly(n int, otherwise string) func([]string) error {
 const noArguments = "No arguments accepted"
 
 func (c *ctl) memberList() *command {
-	return c.leaf("list", "", "list all members", exactly(0, noArguments),
+	return c.subcommand("list", "", "list all members", exactly(0, noArguments),
 		func(ctx context.Context, client clientv2.Client, _ []string) error {
 			api := clientv2.NewMembersAPI(client)
 			members, err := api.List(ctx)
@@ -69,7 +75,8 @@ func (c *ctl) memberList() *command {
 }
 
 func (c *ctl) memberAdd() *command {
-	return c.leaf("add", "NAME PEERURL", "add a member, which has to be started afterwards", exactly(2, "Provide a name and a single member peerURL"),
+	return c.subcommand("add", "NAME PEERURL", "register a new member; do this before you start it",
+		exactly(2, "Provide a name and a single member peerURL"),
 		func(ctx context.Context, client clientv2.Client, args []string) error {
 			name, peerURL := args[0], args[1]
 			urls, err := embed.ParsePeerURLs(peerURL)
@@ -111,7 +118,7 @@ func printSettings(name, id string, members []clientv2.Member) {
 }
 
 func (c *ctl) memberRemove() *command {
-	return c.leaf("remove", "ID", "remove a member permanently", exactly(1, "Provide a single member ID"),
+	return c.subcommand("remove", "ID", "remove a member permanently", exactly(1, "Provide a single member ID"),
 		func(ctx context.Context, client clientv2.Client, args []string) error {
 			id := args[0]
 			api := clientv2.NewMembersAPI(client)
@@ -131,13 +138,14 @@ func (c *ctl) memberRemove() *command {
 }
 
 func (c *ctl) memberUpdate() *command {
-	return c.leaf("update", "ID PEERURL[,PEERURL...]", "change the peer URLs of a member",
+	return c.subcommand("update", "ID PEERURL[,PEERURL...]", "change the peer URLs of a member",
 		exactly(2, "Provide an ID and a list of comma separated peerURL (0xabcd http://example.com,http://example1.com)"),
 		func(ctx context.Context, client clientv2.Client, args []string) error {
 			if _, err := embed.ParsePeerURLs(args[1]); err != nil {
 				return err
 			}
-			if err := clientv2.NewMembersAPI(client).Update(ctx, args[0], strings.Split(args[1], ",")); err != nil {
+			api := clientv2.NewMembersAPI(client)
+			if err := api.Update(ctx, args[0], strings.Split(args[1], ",")); err != nil {
 				return err
 			}
 			fmt.Printf("Updated member with ID %s in cluster\n", args[0])

@@ -21,7 +21,7 @@ func (c *ctl) roleCommand() *command {
 }
 
 func (c *ctl) roleAdd() *command {
-	return c.leaf("add", "ROLE", "add a role", exactly(1, roleRequired),
+	return c.subcommand("add", "ROLE", "add a role", exactly(1, roleRequired),
 		func(ctx context.Context, client clientv2.Client, args []string) error {
 			api := clientv2.NewAuthRoleAPI(client)
 			if _, err := api.GetRole(ctx, args[0]); err == nil {
@@ -36,7 +36,7 @@ func (c *ctl) roleAdd() *command {
 }
 
 func (c *ctl) roleGet() *command {
-	return c.leaf("get", "ROLE", "print the permissions of a role", exactly(1, roleRequired),
+	return c.subcommand("get", "ROLE", "print the permissions of a role", exactly(1, roleRequired),
 		func(ctx context.Context, client clientv2.Client, args []string) error {
 			role, err := clientv2.NewAuthRoleAPI(client).GetRole(ctx, args[0])
 			if err != nil {
@@ -55,14 +55,14 @@ func (c *ctl) roleGet() *command {
 }
 
 func (c *ctl) roleList() *command {
-	return c.leaf("list", "", "print the name of every role", exactly(0, noArguments),
+	return c.subcommand("list", "", "print the name of every role", exactly(0, noArguments),
 		func(ctx context.Context, client clientv2.Client, _ []string) error {
 			return printLines(clientv2.NewAuthRoleAPI(client).ListRoles(ctx))
 		})
 }
 
 func (c *ctl) roleRemove() *command {
-	return c.leaf("remove", "ROLE", "remove a role", exactly(1, roleRequired),
+	return c.subcommand("remove", "ROLE", "remove a role", exactly(1, roleRequired),
 		func(ctx context.Context, client clientv2.Client, args []string) error {
 			if err := clientv2.NewAuthRoleAPI(client).RemoveRole(ctx, args[0]); err != nil {
 				return err
@@ -79,10 +79,10 @@ type access struct {
 }
 
 func (a *access) declare(flags *flag.FlagSet) {
-	flags.StringVar(&a.path, "path", "", "a key, or with * at its end all keys with that prefix")
-	flags.BoolVar(&a.read, "read", false, "to read")
-	flags.BoolVar(&a.write, "write", false, "to write")
-	flags.BoolVar(&a.readWrite, "readwrite", false, "both")
+	flags.StringVar(&a.path, "path", "", "a key, or a prefix followed by *")
+	flags.BoolVar(&a.read, "read", false, "permission to read")
+	flags.BoolVar(&a.write, "write", false, "permission to write")
+	flags.BoolVar(&a.readWrite, "readwrite", false, "permission to do both")
 	alias(flags, "rw", "readwrite")
 }
 
@@ -94,12 +94,12 @@ func (a *access) check() (clientv2.PermissionType, error) {
 	if clean := canonical(a.path); clean != a.path {
 		return 0, fmt.Errorf("Not canonical path; please use `--path=%s`", clean)
 	}
-	switch [3]bool{a.read, a.write, a.readWrite} {
-	case [3]bool{true, false, false}:
+	switch {
+	case a.read && !a.write && !a.readWrite:
 		return clientv2.ReadPermission, nil
-	case [3]bool{false, true, false}:
+	case a.write && !a.read && !a.readWrite:
 		return clientv2.WritePermission, nil
-	case [3]bool{false, false, true}:
+	case a.readWrite && !a.read && !a.write:
 		return clientv2.ReadWritePermission, nil
 	}
 	return 0, errors.New("Please specify exactly one of --read, --write or --readwrite")
@@ -115,18 +115,25 @@ func canonical(key string) string {
 }
 
 // rolePaths returns the command grant or revoke.
-func (c *ctl) rolePaths(name, short string, change func(clientv2.AuthRoleAPI, context.Context, string, []string, clientv2.PermissionType) (*clientv2.Role, error)) *command {
+type roleChange func(
+	api clientv2.AuthRoleAPI, ctx context.Context, role string, paths []string, kind clientv2.PermissionType,
+) (*clientv2.Role, error)
+
+// rolePaths returns the "role grant" or "role revoke" command, depending on change.
+func (c *ctl) rolePaths(name, short string, change roleChange) *command {
 	var a access
 	var kind clientv2.PermissionType
 	check := func(args []string) (err error) {
-		if kind, err = a.check(); err != nil {
+		kind, err = a.check()
+		if err != nil {
 			return err
 		}
 		return exactly(1, roleRequired)(args)
 	}
-	cmd := c.leaf(name, "ROLE", short, check,
+	cmd := c.subcommand(name, "ROLE", short, check,
 		func(ctx context.Context, client clientv2.Client, args []string) error {
-			if _, err := change(clientv2.NewAuthRoleAPI(client), ctx, args[0], []string{a.path}, kind); err != nil {
+			api := clientv2.NewAuthRoleAPI(client)
+			if _, err := change(api, ctx, args[0], []string{a.path}, kind); err != nil {
 				return err
 			}
 			fmt.Printf("Role %s updated\n", args[0])

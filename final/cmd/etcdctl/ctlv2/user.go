@@ -19,7 +19,8 @@ func (c *ctl) userCommand() *command {
 }
 
 func (c *ctl) userAdd() *command {
-	return c.leaf("add", "NAME[:PASSWORD]", "add a user; without the password, etcdctl asks for it", exactly(1, userRequired),
+	return c.subcommand("add", "NAME[:PASSWORD]", "add a user; etcdctl asks for a missing password",
+		exactly(1, userRequired),
 		func(_ context.Context, client clientv2.Client, args []string) error {
 			name, password, err := splitPassword(args[0], "New password: ")
 			if err != nil {
@@ -36,7 +37,7 @@ func (c *ctl) userAdd() *command {
 }
 
 func (c *ctl) userGet() *command {
-	return c.leaf("get", "NAME", "print the roles of a user", exactly(1, userRequired),
+	return c.subcommand("get", "NAME", "print the roles of a user", exactly(1, userRequired),
 		func(ctx context.Context, client clientv2.Client, args []string) error {
 			user, err := clientv2.NewAuthUserAPI(client).GetUser(ctx, args[0])
 			if err != nil {
@@ -52,7 +53,7 @@ func (c *ctl) userGet() *command {
 }
 
 func (c *ctl) userList() *command {
-	return c.leaf("list", "", "print the name of every user", exactly(0, noArguments),
+	return c.subcommand("list", "", "print the name of every user", exactly(0, noArguments),
 		func(ctx context.Context, client clientv2.Client, _ []string) error {
 			return printLines(clientv2.NewAuthUserAPI(client).ListUsers(ctx))
 		})
@@ -66,7 +67,7 @@ func printLines(lines []string, err error) error {
 }
 
 func (c *ctl) userRemove() *command {
-	return c.leaf("remove", "NAME", "remove a user", exactly(1, userRequired),
+	return c.subcommand("remove", "NAME", "remove a user", exactly(1, userRequired),
 		func(ctx context.Context, client clientv2.Client, args []string) error {
 			if err := clientv2.NewAuthUserAPI(client).RemoveUser(ctx, args[0]); err != nil {
 				return err
@@ -77,7 +78,10 @@ func (c *ctl) userRemove() *command {
 }
 
 // userRoles returns the command grant or revoke.
-func (c *ctl) userRoles(name, short string, change func(clientv2.AuthUserAPI, context.Context, string, []string) (*clientv2.User, error)) *command {
+type userChange func(api clientv2.AuthUserAPI, ctx context.Context, user string, roles []string) (*clientv2.User, error)
+
+// userRoles returns the "user grant" or "user revoke" command, depending on change.
+func (c *ctl) userRoles(name, short string, change userChange) *command {
 	var roles []string
 	check := func(args []string) error {
 		if len(roles) == 0 {
@@ -85,7 +89,7 @@ func (c *ctl) userRoles(name, short string, change func(clientv2.AuthUserAPI, co
 		}
 		return exactly(1, userRequired)(args)
 	}
-	cmd := c.leaf(name, "NAME", short, check,
+	cmd := c.subcommand(name, "NAME", short, check,
 		func(ctx context.Context, client clientv2.Client, args []string) error {
 			if _, err := change(clientv2.NewAuthUserAPI(client), ctx, args[0], roles); err != nil {
 				return err
@@ -93,7 +97,7 @@ func (c *ctl) userRoles(name, short string, change func(clientv2.AuthUserAPI, co
 			fmt.Printf("User %s updated\n", args[0])
 			return nil
 		})
-	cmd.flags.Func("roles", "a role; give the flag once for each", func(role string) error {
+	cmd.flags.Func("roles", "a role; repeat the flag to name several", func(role string) error {
 		roles = append(roles, role)
 		return nil
 	})
@@ -101,7 +105,7 @@ func (c *ctl) userRoles(name, short string, change func(clientv2.AuthUserAPI, co
 }
 
 func (c *ctl) userPasswd() *command {
-	return c.leaf("passwd", "NAME", "set a new password for a user", exactly(1, userRequired),
+	return c.subcommand("passwd", "NAME", "set a new password for a user", exactly(1, userRequired),
 		func(_ context.Context, client clientv2.Client, args []string) error {
 			password, err := askPassword("New password: ")
 			if err != nil {
@@ -119,14 +123,15 @@ func (c *ctl) userPasswd() *command {
 
 func (c *ctl) authCommand() *command {
 	return group("auth", "enable and disable authentication",
-		c.authSwitch("enable", "require users for requests; needs a user root", "Authentication Enabled", clientv2.AuthAPI.Enable),
+		c.authSwitch("enable", "require clients to log in; create the user root first",
+			"Authentication Enabled", clientv2.AuthAPI.Enable),
 		c.authSwitch("disable", "allow every request", "Authentication Disabled", clientv2.AuthAPI.Disable))
 }
 
-func (c *ctl) authSwitch(name, short, done string, turn func(clientv2.AuthAPI, context.Context) error) *command {
-	return c.leaf(name, "", short, exactly(0, noArguments),
+func (c *ctl) authSwitch(name, short, done string, change func(clientv2.AuthAPI, context.Context) error) *command {
+	return c.subcommand(name, "", short, exactly(0, noArguments),
 		func(ctx context.Context, client clientv2.Client, _ []string) error {
-			if err := turn(clientv2.NewAuthAPI(client), ctx); err != nil {
+			if err := change(clientv2.NewAuthAPI(client), ctx); err != nil {
 				return err
 			}
 			fmt.Println(done)

@@ -20,17 +20,22 @@ type watchOptions struct {
 }
 
 func (w *watchOptions) declare(flags *flag.FlagSet) {
-	flags.IntVar(&w.afterIndex, "after-index", 0, "report the changes after this index (0: from now on)")
-	flags.BoolVar(&w.recursive, "recursive", false, "also all keys below")
+	flags.IntVar(&w.afterIndex, "after-index", 0, "report the changes after this index (0 means from now on)")
+	flags.BoolVar(&w.recursive, "recursive", false, "also watch all keys below KEY")
 	alias(flags, "r", "recursive")
 }
 
 // each calls handle for the events of a key until it reports that it is done. Ctrl-C is the normal end
 // of a watch and not an error.
-func (c *ctl) each(client clientv2.Client, key string, w watchOptions, handle func(*clientv2.Response) (done bool, err error)) error {
+type eventHandler func(*clientv2.Response) (done bool, err error)
+
+// watch calls handle for each change to key, until handle is done or fails. Pressing Ctrl-C is the
+// normal way to stop a watch, so it is not an error.
+func watch(client clientv2.Client, key string, w watchOptions, handle eventHandler) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	watcher := clientv2.NewKeysAPI(client).Watcher(key, &clientv2.WatcherOptions{AfterIndex: uint64(w.afterIndex), Recursive: w.recursive})
+	opts := &clientv2.WatcherOptions{AfterIndex: uint64(w.afterIndex), Recursive: w.recursive}
+	watcher := clientv2.NewKeysAPI(client).Watcher(key, opts)
 	for {
 		r, err := watcher.Next(ctx)
 		if err != nil && ctx.Err() != nil {
@@ -57,7 +62,7 @@ func (c *ctl) watchCommand() *command {
 		if len(args) == 0 {
 			return errNoKey
 		}
-		return c.each(client, args[0], w, func(r *clientv2.Response) (done bool, err error) {
+		return watch(client, args[0], w, func(r *clientv2.Response) (done bool, err error) {
 			if r.Node.Dir {
 				return false, nil
 			}
@@ -90,7 +95,7 @@ func (c *ctl) execWatchCommand() *command {
 		if len(program) == 0 {
 			return fail(exitError, errors.New("key and command to exec required"))
 		}
-		return c.each(client, key, w, func(r *clientv2.Response) (done bool, err error) {
+		return watch(client, key, w, func(r *clientv2.Response) (done bool, err error) {
 			if r.Node.Dir {
 				fmt.Fprintf(os.Stderr, "Ignored dir %s change\n", r.Node.Key)
 				return false, nil

@@ -9,7 +9,7 @@ import (
 )
 
 // compareMembers finds problems that one endpoint alone does not show.
-func compareMembers(visits []*visit) (all Report) {
+func compareMembers(visits []*visit) Report {
 	var answered []*visit
 	for _, v := range visits {
 		if v.status != nil {
@@ -19,19 +19,26 @@ func compareMembers(visits []*visit) (all Report) {
 	if len(answered) == 0 {
 		return nil
 	}
-	all = append(all, oneCluster(answered), versions(answered))
-	return append(append(all, membersWithoutEndpoint(answered)...), alarms(answered)...)
+	all := Report{oneCluster(answered), versions(answered)}
+	all = append(all, membersWithoutEndpoint(answered)...)
+	return append(all, alarms(answered)...)
 }
 
 func oneCluster(visits []*visit) Finding {
 	first := visits[0]
+	want := first.status.Header.ClusterId
 	for _, v := range visits[1:] {
-		if v.status.Header.ClusterId != first.status.Header.ClusterId {
-			return Finding{"", "cluster", Failed, fmt.Sprintf("%s and %s belong to different clusters (%x and %x)", first.endpoint, v.endpoint,
-				first.status.Header.ClusterId, v.status.Header.ClusterId), "leave one of them out of --endpoints"}
+		if got := v.status.Header.ClusterId; got != want {
+			return Finding{
+				Step:    "cluster",
+				Outcome: Failed,
+				Seen: fmt.Sprintf("%s and %s belong to different clusters (%x and %x)",
+					first.endpoint, v.endpoint, want, got),
+				Advice: "leave one of them out of --endpoints",
+			}
 		}
 	}
-	return Finding{"", "cluster", OK, fmt.Sprintf("%x", first.status.Header.ClusterId), ""}
+	return Finding{Step: "cluster", Outcome: OK, Seen: fmt.Sprintf("%x", want)}
 }
 
 func versions(visits []*visit) Finding {
@@ -41,10 +48,12 @@ func versions(visits []*visit) Finding {
 	}
 	slices.Sort(all)
 	all = slices.Compact(all)
-	if minors := len(slices.CompactFunc(slices.Clone(all), func(a, b string) bool { return minor(a) == minor(b) })); minors > 1 {
-		return Finding{"", "versions", Warning, strings.Join(all, ", "), "finish the upgrade: new features work when every member has them"}
+	f := Finding{Step: "versions", Outcome: OK, Seen: strings.Join(all, ", ")}
+	if slices.ContainsFunc(all, func(version string) bool { return minor(version) != minor(all[0]) }) {
+		f.Outcome = Warning
+		f.Advice = "finish the upgrade: new features become available once every member supports them"
 	}
-	return Finding{"", "versions", OK, strings.Join(all, ", "), ""}
+	return f
 }
 
 func minor(version string) string { return version[:max(0, strings.LastIndex(version, "."))] }
@@ -58,14 +67,19 @@ func membersWithoutEndpoint(visits []*visit) (all Report) {
 		}
 	}
 	for _, m := range members {
-		if m.Name == "" {
-			all = append(all, Finding{"", "members", Warning, fmt.Sprintf("%x (%s) was added and has never started", m.ID, strings.Join(m.PeerURLs, ",")),
-				fmt.Sprintf("start it with --initial-cluster-state=existing, or: etcdctl member remove %x", m.ID)})
+		f := Finding{Step: "members", Outcome: Warning}
+		reached := slices.ContainsFunc(visits, func(v *visit) bool { return v.status.Header.MemberId == m.ID })
+		switch {
+		case m.Name == "":
+			f.Seen = fmt.Sprintf("%x (%s) was added but has never started", m.ID, strings.Join(m.PeerURLs, ","))
+			f.Advice = fmt.Sprintf("start it with --initial-cluster-state=existing, or: etcdctl member remove %x", m.ID)
+		case !reached:
+			f.Seen = m.Name + " was not asked, or did not answer"
+			f.Advice = endpointsFlag(m.ClientURLs)
+		default:
 			continue
 		}
-		if !slices.ContainsFunc(visits, func(v *visit) bool { return v.status.Header.MemberId == m.ID }) {
-			all = append(all, Finding{"", "members", Warning, m.Name + " was not asked, or did not answer", endpointsFlag(m.ClientURLs)})
-		}
+		all = append(all, f)
 	}
 	return all
 }
@@ -73,18 +87,24 @@ func membersWithoutEndpoint(visits []*visit) (all Report) {
 // ExplainAlarm returns the meaning of an alarm, and the commands that solve its cause and end it.
 // revision is the newest one of the cluster: the history before it can be compacted.
 func ExplainAlarm(alarm *pb.AlarmMember, revision int64) (seen, advice string) {
-	member, id, find := fmt.Sprintf("member %x", alarm.MemberID), fmt.Sprintf("%x", alarm.MemberID), ""
-	if alarm.MemberID == 0 { // etcd 3.4 often does not say which
-		member, id, find = "a member", "ID", "find the member whose hash differs: etcdctl endpoint hashkv --cluster; "
+	id := fmt.Sprintf("%x", alarm.MemberID)
+	member := "member " + id
+	findMember := ""
+	if alarm.MemberID == 0 {
+		// etcd 3.4 often raises an alarm without saying which member it is about.
+		id = "ID"
+		member = "a member"
+		findMember = "find the member whose hash differs: etcdctl endpoint hashkv --cluster; "
 	}
 	seen = fmt.Sprintf("%s of %s", alarm.Alarm, member)
 	switch alarm.Alarm {
 	case pb.AlarmType_NOSPACE:
-		seen += ": its database has reached --quota-backend-bytes, and no write is accepted"
+		seen += ": its database has reached --quota-backend-bytes, so writes are rejected"
 		advice = fmt.Sprintf("etcdctl compaction %d && etcdctl defrag --cluster && etcdctl alarm disarm", revision)
 	case pb.AlarmType_CORRUPT:
-		seen += ": its data differ from those of the other members"
-		advice = find + "stop that member; etcdctl member remove " + id + "; add it again with an empty data directory; etcdctl alarm disarm"
+		seen += ": its data differs from that of the other members"
+		advice = findMember + "stop that member; etcdctl member remove " + id +
+			"; add it again with an empty data directory; etcdctl alarm disarm"
 	}
 	return seen, advice
 }
@@ -92,15 +112,15 @@ func ExplainAlarm(alarm *pb.AlarmMember, revision int64) (seen, advice string) {
 // alarms returns the alarms of the cluster, which every member knows.
 func alarms(visits []*visit) (all Report) {
 	for _, v := range visits {
-		for _, alarm := range v.alarms.GetAlarms() {
-			seen, advice := ExplainAlarm(alarm, v.status.Header.Revision)
-			all = append(all, Finding{"", "alarms", Failed, seen, advice})
-		}
 		if v.alarms == nil {
 			continue
 		}
+		for _, alarm := range v.alarms.Alarms {
+			seen, advice := ExplainAlarm(alarm, v.status.Header.Revision)
+			all = append(all, Finding{Step: "alarms", Outcome: Failed, Seen: seen, Advice: advice})
+		}
 		if len(all) == 0 {
-			all = append(all, Finding{"", "alarms", OK, "none", ""})
+			all = append(all, Finding{Step: "alarms", Outcome: OK, Seen: "none"})
 		}
 		return all
 	}

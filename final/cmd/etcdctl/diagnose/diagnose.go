@@ -62,13 +62,14 @@ func (r Report) Healthy() bool {
 // Run examines the endpoints of cfg. timeout is the timeout of each request.
 func Run(ctx context.Context, cfg clientv3.Config, timeout time.Duration) Report {
 	visits := make([]*visit, len(cfg.Endpoints))
-	var all sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, endpoint := range cfg.Endpoints {
 		visits[i] = &visit{cfg: cfg, endpoint: endpoint, timeout: timeout}
 		visits[i].cfg.Endpoints = []string{endpoint}
-		all.Go(func() { visits[i].run(ctx) })
+		wg.Go(func() { visits[i].run(ctx) })
 	}
-	all.Wait()
+	wg.Wait()
+
 	var r Report
 	for _, v := range visits {
 		r = append(r, v.findings...)

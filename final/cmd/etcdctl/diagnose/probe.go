@@ -23,7 +23,7 @@ func (v *visit) identify(ctx context.Context, failure *clientv3.EndpointError) (
 	switch {
 	case errors.Is(failure, clientv3.ErrNotHTTP2):
 		if name, urls := v.peerPort(ctx); name != "" {
-			return "this is the port of " + name + " for its peers", endpointsFlag(urls)
+			return "this is the port that " + name + " uses for its peers", endpointsFlag(urls)
 		}
 		if resp, _, err := v.get(ctx, v.scheme(), "/"); err == nil && resp.Header.Get("Server") != "" {
 			seen += fmt.Sprintf(" (%s)", resp.Header.Get("Server"))
@@ -34,7 +34,8 @@ func (v *visit) identify(ctx context.Context, failure *clientv3.EndpointError) (
 		}
 	case errors.Is(failure, clientv3.ErrNoTLS):
 		if _, _, err := v.get(ctx, "http", "/version"); err == nil {
-			return "the server does not speak TLS on this port", "--endpoints=http://" + v.address() + ", without --cacert, --cert and --key"
+			advice = "--endpoints=http://" + v.address() + ", without --cacert, --cert and --key"
+			return "the server does not speak TLS on this port", advice
 		}
 	}
 	return seen, advice
@@ -61,7 +62,7 @@ func (v *visit) peerPort(ctx context.Context) (name string, clientURLs []string)
 		return "", nil
 	}
 	for _, m := range members {
-		if names(m.PeerURLs, v.address()) {
+		if hasAddress(m.PeerURLs, v.address()) {
 			return m.Name, m.ClientURLs
 		}
 	}
@@ -72,7 +73,8 @@ func (v *visit) peerPort(ctx context.Context) (name string, clientURLs []string)
 func (v *visit) speaksTLS(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, v.timeout)
 	defer cancel()
-	conn, err := (&tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}}).DialContext(ctx, "tcp", v.address()) // nothing is sent over it
+	dialer := &tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}}
+	conn, err := dialer.DialContext(ctx, "tcp", v.address())
 	if err == nil {
 		_ = conn.Close()
 	}
@@ -98,9 +100,14 @@ func (v *visit) get(ctx context.Context, scheme, path string) (*http.Response, [
 }
 
 const (
-	largestSkew   = 5 * time.Second // the Date header has whole seconds, and needs some time
-	expiresSoon   = 30 * 24 * time.Hour
-	slowestFsyncs = 100 * time.Millisecond // the default heartbeat interval: a slower leader sends its heartbeats late
+	maxSkew = 5 * time.Second
+
+	// expiresSoon is how long before a certificate expires the warnings begin.
+	expiresSoon = 30 * 24 * time.Hour
+
+	// maxFsync is the fsync time above which a disk is considered slow. It equals the default
+	// heartbeat interval, because a leader with a slower disk sends its heartbeats late.
+	maxFsync = 100 * time.Millisecond
 )
 
 // machine examines the environment of the member: clock, certificate and disk. It omits what it cannot
@@ -114,21 +121,28 @@ func (v *visit) machine(ctx context.Context) bool {
 		return true
 	}
 	if resp.TLS != nil && len(resp.TLS.PeerCertificates) > 0 {
-		if end := resp.TLS.PeerCertificates[0].NotAfter; time.Until(end) < expiresSoon {
-			v.add("certificate", Warning, "the server's expires on "+day(end), "issue a new one; the server reads --cert-file again by itself")
+		expiry := resp.TLS.PeerCertificates[0].NotAfter
+		if time.Until(expiry) < expiresSoon {
+			v.add("certificate", Warning, "the server's certificate expires on "+formatTime(expiry),
+				"issue a new one; the server reloads --cert-file automatically")
 		}
 	}
-	if there, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
-		if skew := time.Until(there).Round(time.Second); skew.Abs() > largestSkew {
-			v.add("clock", Failed, fmt.Sprintf("%s from this machine's", skew), "let both follow a time server: timedatectl set-ntp true")
+	if serverTime, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
+		skew := time.Until(serverTime).Round(time.Second)
+		if skew.Abs() > maxSkew {
+			v.add("clock", Failed, fmt.Sprintf("differs from this machine's by %s", skew),
+				"synchronize both with a time server: timedatectl set-ntp true")
 		} else {
-			v.ok("clock", "as here")
+			v.ok("clock", "agrees with this machine's")
 		}
 	}
-	if slow, ok := fsyncTime(string(body)); ok && slow > slowestFsyncs {
-		v.add("disk", Warning, "one fsync of the log in a hundred takes longer than "+slowestFsyncs.String(), "give --data-dir a faster disk, or one that etcd has for itself")
-	} else if ok {
-		v.ok("disk", "99 of 100 fsyncs of the log take at most %s", slow)
+	if p99, ok := fsyncTime(string(body)); ok {
+		if p99 > maxFsync {
+			v.add("disk", Warning, "more than 1% of the log's fsyncs take longer than "+maxFsync.String(),
+				"move --data-dir to a faster disk, or to one that only etcd uses")
+		} else {
+			v.ok("disk", "99%% of the log's fsyncs take at most %s", p99)
+		}
 	}
 	return true
 }
@@ -140,11 +154,14 @@ func fsyncTime(metrics string) (time.Duration, bool) {
 	var buckets []bucket
 	for line := range strings.Lines(metrics) {
 		rest, found := strings.CutPrefix(line, `etcd_disk_wal_fsync_duration_seconds_bucket{le="`)
-		bound, count, _ := strings.Cut(rest, `"} `)
-		b, err1 := strconv.ParseFloat(bound, 64)
-		n, err2 := strconv.ParseFloat(strings.TrimSpace(count), 64)
-		if found && err1 == nil && err2 == nil {
-			buckets = append(buckets, bucket{b, n})
+		if !found {
+			continue
+		}
+		boundText, countText, _ := strings.Cut(rest, `"} `)
+		bound, boundErr := strconv.ParseFloat(boundText, 64)
+		count, countErr := strconv.ParseFloat(strings.TrimSpace(countText), 64)
+		if boundErr == nil && countErr == nil {
+			buckets = append(buckets, bucket{bound, count})
 		}
 	}
 	if len(buckets) == 0 || buckets[len(buckets)-1].count == 0 {

@@ -29,7 +29,8 @@ type visit struct {
 }
 
 func (v *visit) add(step string, outcome Outcome, seen, advice string) bool {
-	v.findings = append(v.findings, Finding{v.endpoint, step, outcome, seen, advice})
+	f := Finding{Endpoint: v.endpoint, Step: step, Outcome: outcome, Seen: seen, Advice: advice}
+	v.findings = append(v.findings, f)
 	return outcome != Failed
 }
 
@@ -58,28 +59,33 @@ func (v *visit) run(ctx context.Context) {
 
 // configuration reports whether the client uses TLS, and finds an expired certificate.
 func (v *visit) configuration(context.Context) bool {
-	said := []string{"no TLS"}
-	if v.secure() {
-		said[0] = "TLS"
-		if v.cfg.TLS == nil || v.cfg.TLS.RootCAs == nil {
-			said[0] = "TLS with the system's authorities"
-		}
+	var facts []string
+	switch {
+	case !v.secure():
+		facts = append(facts, "no TLS")
+	case v.cfg.TLS == nil || v.cfg.TLS.RootCAs == nil:
+		facts = append(facts, "TLS with the system's authorities")
+	default:
+		facts = append(facts, "TLS")
 	}
+
 	if v.cfg.TLS != nil && len(v.cfg.TLS.Certificates) > 0 {
-		own, err := x509.ParseCertificate(v.cfg.TLS.Certificates[0].Certificate[0])
-		switch now := time.Now(); {
-		case err != nil:
+		cert, err := x509.ParseCertificate(v.cfg.TLS.Certificates[0].Certificate[0])
+		if err != nil {
 			return v.fail("configuration", err)
-		case now.After(own.NotAfter), now.Before(own.NotBefore):
-			return v.add("configuration", Failed, fmt.Sprintf("the client's certificate (%s) is valid from %s to %s only",
-				own.Subject, day(own.NotBefore), day(own.NotAfter)), "issue a new one for --cert and --key")
 		}
-		said = append(said, fmt.Sprintf("certificate of %s", own.Subject))
+		now := time.Now()
+		if now.After(cert.NotAfter) || now.Before(cert.NotBefore) {
+			seen := fmt.Sprintf("the client's certificate (%s) is valid only from %s to %s",
+				cert.Subject, formatTime(cert.NotBefore), formatTime(cert.NotAfter))
+			return v.add("configuration", Failed, seen, "issue a new one for --cert and --key")
+		}
+		facts = append(facts, fmt.Sprintf("certificate of %s", cert.Subject))
 	}
 	if v.cfg.Username != "" {
-		said = append(said, "user "+v.cfg.Username)
+		facts = append(facts, "user "+v.cfg.Username)
 	}
-	return v.ok("configuration", "%s", strings.Join(said, ", "))
+	return v.ok("configuration", "%s", strings.Join(facts, ", "))
 }
 
 func (v *visit) secure() bool {
@@ -89,10 +95,14 @@ func (v *visit) secure() bool {
 	return v.cfg.TLS != nil || strings.HasPrefix(v.endpoint, "https:") || strings.HasPrefix(v.endpoint, "unixs:")
 }
 
-func day(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 MST") }
+func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 MST") }
 
 // ask creates a client and calls it.
-func (v *visit) ask(ctx context.Context, cfg clientv3.Config, call func(context.Context, *clientv3.Client) error) error {
+type request func(context.Context, *clientv3.Client) error
+
+// ask makes a request with a new client. The visit's timeout covers both the request and creating
+// the client, which includes signing in.
+func (v *visit) ask(ctx context.Context, cfg clientv3.Config, call request) error {
 	ctx, cancel := context.WithTimeout(ctx, v.timeout)
 	defer cancel()
 	cfg.Context = ctx
@@ -199,8 +209,9 @@ func (v *visit) member(ctx context.Context) bool {
 		if m.ID == v.status.Header.MemberId && m.Name != "" {
 			name = m.Name
 		}
-		if names(m.PeerURLs, v.address()) && !names(m.ClientURLs, v.address()) {
-			return v.add("member", Failed, "this is the port of "+m.Name+" for its peers", endpointsFlag(m.ClientURLs))
+		if hasAddress(m.PeerURLs, v.address()) && !hasAddress(m.ClientURLs, v.address()) {
+			seen := "this is the port that " + m.Name + " uses for its peers"
+			return v.add("member", Failed, seen, endpointsFlag(m.ClientURLs))
 		}
 	}
 	if err != nil && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, rpctypes.ErrNoLeader) { // without a majority there may be no list
@@ -209,7 +220,7 @@ func (v *visit) member(ctx context.Context) bool {
 	return v.ok("member", "%s, etcd %s, database of %d KiB", name, v.status.Version, v.status.DbSize/1024)
 }
 
-func names(urls []string, address string) bool {
+func hasAddress(urls []string, address string) bool {
 	for _, u := range urls {
 		if strings.HasSuffix(u, "://"+address) {
 			return true
@@ -250,7 +261,7 @@ func (v *visit) quorum(ctx context.Context) bool {
 	case errors.Is(err, rpctypes.ErrAuthFailed), errors.Is(err, rpctypes.ErrUserEmpty):
 		return v.fail("sign-in", err)
 	case errors.Is(err, context.DeadlineExceeded):
-		return v.add("quorum", Failed, "no majority has confirmed a read within "+v.timeout.String(), Advice(rpctypes.ErrTimeout))
+		return v.add("quorum", Failed, "no majority has confirmed a read within "+v.timeout.String(), startMajority)
 	case err != nil && !errors.Is(err, rpctypes.ErrPermissionDenied):
 		return v.fail("quorum", err)
 	}
