@@ -47,11 +47,11 @@ func (c *ctl) alarmCommand() *cobra.Command {
 	return group("alarm", "List and clear the alarms that make a cluster reject requests", list, disarm)
 }
 
-// alarmedError is the error of a member that answers but is not healthy: reads work, and writes may be
-// refused. Its text is as in etcdctl 3.5.
+// An alarmedError reports that a member responds, but is unhealthy because an alarm is active and
+// requests may be rejected. Its message is the same as in etcdctl 3.5.
 type alarmedError struct {
 	alarms   []*pb.AlarmMember
-	revision int64 // of the cluster, from the member's response
+	revision int64 // the member's current revision, which the hints suggest compacting to
 }
 
 func (e *alarmedError) Error() string {
@@ -70,12 +70,13 @@ func (e *alarmedError) hints() (lines []string) {
 	return lines
 }
 
-// alarmsAt reads the alarms from the status of a member. Unlike a list of alarms, this needs no
-// entry in the log.
+// alarmsAt returns an error if the member at endpoint reports any alarms. It reads them from the
+// member's status because that, unlike listing the alarms, does not add an entry to the Raft log.
 func alarmsAt(ctx context.Context, client *clientv3.Client, endpoint string) error {
 	s, err := client.Status(ctx, endpoint)
 	if errors.Is(err, rpctypes.ErrPermissionDenied) {
-		return nil // etcd 3.4.45 shows its status only to root, which does not make it unhealthy.
+		// etcd 3.4.45 shows its status only to root. That is no reason to call it unhealthy.
+		return nil
 	}
 	if err != nil {
 		return fmt.Errorf("its alarms could not be read: %w", err)
@@ -83,8 +84,8 @@ func alarmsAt(ctx context.Context, client *clientv3.Client, endpoint string) err
 	return alarmsOf(s)
 }
 
-// alarmsOf returns an alarmedError if there are alarms, else nil. They are among the errors of a status,
-// in protobuf's text format.
+// alarmsOf returns an [alarmedError] if the status contains alarms, and nil otherwise. A status has
+// no field for alarms. They appear among its error messages, in protobuf's text format.
 func alarmsOf(s *clientv3.StatusResponse) error {
 	var alarms []*pb.AlarmMember
 	for _, text := range s.Errors {

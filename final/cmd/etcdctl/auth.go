@@ -48,6 +48,7 @@ func (c *ctl) authCommand() *cobra.Command {
 				if err != nil {
 					return err
 				}
+
 				text := fmt.Sprintf("Authentication Status: %t\nAuthRevision: %d", r.Enabled, r.AuthRevision)
 				if err := c.display.Changed(text, (*pb.AuthStatusResponse)(r)); err != nil {
 					return err
@@ -65,13 +66,15 @@ func (c *ctl) authCommand() *cobra.Command {
 	return g
 }
 
-// enableAuth creates the role root and grants it to the user root, if only the role is missing. If the
-// role exists and the user does not have it, the error is returned, as in 3.4.
+// enableAuth turns authentication on. The server refuses unless the user root has the role root, so
+// if that is the only problem, enableAuth creates the role, grants it and tries again. As in etcdctl
+// 3.4, this fails if the role already exists but has not been granted.
 func enableAuth(ctx context.Context, client *clientv3.Client) error {
 	_, err := client.AuthEnable(ctx)
 	if !errors.Is(err, rpctypes.ErrRootRoleNotExist) {
 		return err
 	}
+
 	if _, err := client.RoleAdd(ctx, "root"); err != nil {
 		return err
 	}

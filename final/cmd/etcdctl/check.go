@@ -20,7 +20,7 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// workload is the load of `check perf`: a number of writes per second for a minute.
+// checkFlags holds the flags that "check perf" and "check datascale" have in common.
 type checkFlags struct {
 	load            string
 	prefix          string
@@ -86,7 +86,8 @@ func (c *ctl) checkPerf(w workload, prefix string, compact, defrag bool) error {
 	return m.printVerdict(w)
 }
 
-// clientsForCheck opens n clients to write below prefix, where no keys may exist.
+// clientsForCheck opens n clients for a check that will write keys under prefix. It fails if such
+// keys already exist, because the check deletes everything under the prefix when it is done.
 func (c *ctl) clientsForCheck(n int, prefix string) ([]*clientv3.Client, error) {
 	var clients []*clientv3.Client
 	for range n {
@@ -97,6 +98,7 @@ func (c *ctl) clientsForCheck(n int, prefix string) ([]*clientv3.Client, error) 
 		}
 		clients = append(clients, client)
 	}
+
 	ctx, cancel := c.globals.context()
 	defer cancel()
 	old, err := clients[0].Get(ctx, prefix, clientv3.WithPrefix(), clientv3.WithLimit(1))
@@ -110,14 +112,13 @@ func (c *ctl) clientsForCheck(n int, prefix string) ([]*clientv3.Client, error) 
 	return clients, nil
 }
 
-// result has the measurements of a workload.
 func closeAll(clients []*clientv3.Client) {
 	for _, client := range clients {
 		_ = client.Close()
 	}
 }
 
-// run starts write i after i/limit seconds.
+// A result collects the measurements of a workload.
 type result struct {
 	mu        sync.Mutex
 	latencies []float64      // in seconds, one for each successful write
@@ -141,6 +142,7 @@ func (w workload) run(clients []*clientv3.Client, prefix string) *result {
 			}
 		})
 	}
+
 	start := time.Now()
 	total := w.rate * workloadSeconds
 	bar := progressBar{total: total}
@@ -152,11 +154,13 @@ func (w workload) run(clients []*clientv3.Client, prefix string) *result {
 	}
 	close(due)
 	writers.Wait()
+
 	m.elapsed = time.Since(start)
 	bar.end()
 	return m
 }
 
+// write puts one random key and records the outcome. It is safe for concurrent use.
 func (m *result) write(ctx context.Context, client *clientv3.Client, prefix string) {
 	var key [256]byte
 	_, _ = rand.Read(key[:]) // never fails
@@ -164,6 +168,7 @@ func (m *result) write(ctx context.Context, client *clientv3.Client, prefix stri
 	start := time.Now()
 	_, err := client.Put(ctx, prefix+string(key[:]), string(key[:]))
 	took := time.Since(start).Seconds()
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if err != nil {
@@ -173,8 +178,9 @@ func (m *result) write(ctx context.Context, client *clientv3.Client, prefix stri
 	m.latencies = append(m.latencies, took)
 }
 
-// printVerdict compares the result with that of a healthy cluster: more than nine tenths of the rate,
-// no write above half a second, a deviation of at most a tenth.
+// printVerdict prints whether the cluster passed, and returns an error if it did not. To pass, it
+// must complete every write, sustain more than 90% of the requested rate, take at most 0.5 s for any
+// write, and keep the standard deviation of the latencies within 0.1 s.
 func (m *result) printVerdict(w workload) error {
 	ok := len(m.errs) == 0
 	for text, n := range m.errs {
@@ -204,11 +210,12 @@ func (m *result) printVerdict(w workload) error {
 	return nil
 }
 
-// spread returns the largest value and the standard deviation.
+// spread returns the maximum and the standard deviation of values.
 func spread(values []float64) (largest, deviation float64) {
 	if len(values) == 0 {
 		return 0, 0
 	}
+
 	var sum, squares float64
 	for _, v := range values {
 		largest = max(largest, v)
@@ -221,7 +228,8 @@ func spread(values []float64) (largest, deviation float64) {
 	return largest, math.Sqrt(squares / float64(len(values)))
 }
 
-// deleteWritten deletes the keys of the check.
+// deleteWritten deletes the keys that a check has written. It can also compact and defragment, which
+// gives their space back.
 func deleteWritten(client *clientv3.Client, prefix string, compact, defrag bool) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
@@ -229,6 +237,7 @@ func deleteWritten(client *clientv3.Client, prefix string, compact, defrag bool)
 	if err != nil {
 		return err
 	}
+
 	if compact {
 		printf("Compacting with revision %d\n", r.Header.GetRevision())
 		if _, err := client.Compact(ctx, r.Header.GetRevision(), clientv3.WithCompactPhysical()); err != nil {
@@ -236,6 +245,7 @@ func deleteWritten(client *clientv3.Client, prefix string, compact, defrag bool)
 		}
 		printf("Compacted with revision %d\n", r.Header.GetRevision())
 	}
+
 	if !defrag {
 		return nil
 	}
@@ -251,7 +261,8 @@ func deleteWritten(client *clientv3.Client, prefix string, compact, defrag bool)
 	return errors.Join(errs...)
 }
 
-// progressBar is printed to standard error, so that standard output has only the verdict.
+// A progressBar shows how far a check has come. It is drawn on standard error, to keep it out of the
+// results on standard output.
 type progressBar struct{ total, percent int }
 
 func (b *progressBar) show(done int) {
@@ -263,13 +274,14 @@ func (b *progressBar) show(done int) {
 
 func (b *progressBar) end() { printWarning("\n") }
 
-// datascale is the amount of data of `check datascale`.
+// A datascale describes the data that "check datascale" writes.
 type datascale struct {
 	pairs   int
-	bytes   int // of each key with its value
+	bytes   int // the combined size of one key and its value
 	clients int
 }
 
+// datascales maps the values of --load to amounts of data. Each size has a short and a long name.
 var datascales = map[string]datascale{
 	"s": {10_000, 1024, 50}, "small": {10_000, 1024, 50},
 	"m": {100_000, 1024, 200}, "medium": {100_000, 1024, 200},
@@ -317,6 +329,7 @@ func (c *ctl) checkDatascale(d datascale, prefix string, compact, defrag bool) e
 	if err := errors.Join(measureErr, deleteErr); err != nil {
 		return err
 	}
+
 	if fillErr != nil {
 		printf("FAIL: %v\n", fillErr)
 		return alreadyPrinted(exitError)
@@ -325,10 +338,12 @@ func (c *ctl) checkDatascale(d datascale, prefix string, compact, defrag bool) e
 	return nil
 }
 
-// fill writes the data; each client makes one write at a time. It returns the first error.
+// fill writes random pairs, with all clients working concurrently. It stops at the first error and
+// returns it.
 func (d datascale) fill(clients []*clientv3.Client, prefix string) error {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	defer cancel(nil)
+
 	var next atomic.Int64
 	var writers sync.WaitGroup
 	bar := progressBar{total: d.pairs}
@@ -341,12 +356,13 @@ func (d datascale) fill(clients []*clientv3.Client, prefix string) error {
 				if _, err := client.Put(ctx, prefix+string(key), string(value)); err != nil {
 					cancel(fmt.Errorf("write %d of %d: %w", n, d.pairs, err))
 				}
-				if i == 0 {
+				if i == 0 { // the bar is not safe for concurrent use
 					bar.show(int(n))
 				}
 			}
 		})
 	}
+
 	writers.Wait()
 	bar.end()
 	return context.Cause(ctx)
@@ -354,7 +370,7 @@ func (d datascale) fill(clients []*clientv3.Client, prefix string) error {
 
 const residentMetric = "process_resident_memory_bytes"
 
-// residentBytes returns the memory in use of a member, from its /metrics.
+// residentBytes reads a member's /metrics page and returns how much memory the member is using.
 func (c *ctl) residentBytes(endpoint string) (int64, error) {
 	tlsConfig, err := c.globals.tls()
 	if err != nil {
@@ -367,6 +383,7 @@ func (c *ctl) residentBytes(endpoint string) (int64, error) {
 		}
 		endpoint = scheme + endpoint
 	}
+
 	client := http.Client{
 		Timeout:   10 * time.Second,
 		Transport: &http.Transport{TLSClientConfig: tlsConfig, DisableKeepAlives: true},
@@ -376,6 +393,7 @@ func (c *ctl) residentBytes(endpoint string) (int64, error) {
 		return 0, fmt.Errorf("reading the member's memory usage: %w", err)
 	}
 	defer r.Body.Close()
+
 	lines := bufio.NewScanner(r.Body)
 	for lines.Scan() {
 		if value, ok := strings.CutPrefix(lines.Text(), residentMetric+" "); ok {

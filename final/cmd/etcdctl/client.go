@@ -12,8 +12,8 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// open creates the display and a client, as nearly every command needs. It checks the format first, so
-// that a command is not sent if its response could not be printed.
+// open chooses the display and returns a new client. The display comes first, so that a mistake in
+// --write-out is reported before any request is sent.
 func (c *ctl) open() (*clientv3.Client, error) {
 	if err := c.chooseDisplay(); err != nil {
 		return nil, err
@@ -21,20 +21,21 @@ func (c *ctl) open() (*clientv3.Client, error) {
 	return c.globals.client()
 }
 
-// withClient opens a client for one call.
+// withClient opens a client, passes it to call together with a context that expires after
+// --command-timeout, and closes it again.
 func (c *ctl) withClient(call func(context.Context, *clientv3.Client) error) error {
 	client, err := c.open()
 	if err != nil {
 		return err
 	}
 	defer client.Close()
+
 	ctx, cancel := c.globals.context()
 	defer cancel()
 	return call(ctx, client)
 }
 
-// withArgs returns the function of a command that takes n arguments and makes one call. usage is the
-// error for another number.
+// A runFunc is the body of a cobra command.
 type runFunc = func(cmd *cobra.Command, args []string) error
 
 // withArgs returns the body of a command that takes exactly n arguments and runs call as withClient
@@ -44,11 +45,13 @@ func (c *ctl) withArgs(n int, usage string, call func(context.Context, *clientv3
 		if len(args) != n {
 			return badArgs("%s", usage)
 		}
-		return c.withClient(func(ctx context.Context, client *clientv3.Client) error { return call(ctx, client, args) })
+		return c.withClient(func(ctx context.Context, client *clientv3.Client) error {
+			return call(ctx, client, args)
+		})
 	}
 }
 
-// do executes one operation.
+// do opens a client and executes a single operation.
 func (c *ctl) do(op clientv3.Op) (r clientv3.OpResponse, err error) {
 	err = c.withClient(func(ctx context.Context, client *clientv3.Client) error {
 		r, err = client.Do(ctx, op)
@@ -57,8 +60,7 @@ func (c *ctl) do(op clientv3.Op) (r clientv3.OpResponse, err error) {
 	return r, err
 }
 
-// visit calls each endpoint in turn, each with the full timeout of a command. failed is the last
-// error.
+// An endpointFunc sends a request to one particular endpoint.
 type endpointFunc func(ctx context.Context, client *clientv3.Client, endpoint string) error
 
 // forEachEndpoint runs call for each selected endpoint in turn, giving each the full
@@ -77,6 +79,7 @@ func (c *ctl) forEachEndpoint(all bool, call endpointFunc) (failed, err error) {
 		return nil, err
 	}
 	defer client.Close()
+
 	for _, endpoint := range endpoints {
 		ctx, cancel := c.globals.context()
 		if err := call(ctx, client, endpoint); err != nil {
@@ -87,14 +90,17 @@ func (c *ctl) forEachEndpoint(all bool, call endpointFunc) (failed, err error) {
 	return failed, nil
 }
 
-// selectedEndpoints returns the endpoints of the flags, or those of all members.
+// selectedEndpoints returns the endpoints that the flags select. If all is set, it instead asks the
+// cluster for the client URLs of all its members.
 func (c *ctl) selectedEndpoints(all bool) ([]string, error) {
 	if !all {
 		return c.globals.endpointList()
 	}
+
 	var out []string
 	err := c.withClient(func(ctx context.Context, client *clientv3.Client) error {
-		r, err := client.MemberList(ctx, clientv3.WithSerializable()) // works without a majority
+		// A serializable read works even if the cluster has lost its majority.
+		r, err := client.MemberList(ctx, clientv3.WithSerializable())
 		if err != nil {
 			return fmt.Errorf("failed to fetch endpoints from etcd cluster member list: %w", err)
 		}
@@ -110,10 +116,13 @@ func (c *ctl) selectedEndpoints(all bool) ([]string, error) {
 	return out, err
 }
 
-// firstResponse calls open, which makes the first call of a command that runs for a long time, such as
-// a watch. If there is no response within --command-timeout, it fails if the user has set that flag.
-// Otherwise it prints a hint and keeps waiting, because such commands are often started before the
-// server. Whatever follows the first response has no time limit, and ends with parent.
+// firstResponse calls open, which makes the first request of a long-running command such as watch,
+// and returns its result. What happens if open takes longer than --command-timeout depends on
+// whether the user set that flag. If so, firstResponse fails. If not, it prints a hint and keeps
+// waiting, because such commands are often started before the server is.
+//
+// Once open has returned, the timeout no longer applies, and the context that open received stays
+// valid until parent is canceled.
 func firstResponse[Stream any](
 	parent context.Context, c *ctl, client *clientv3.Client, open func(context.Context) (Stream, error),
 ) (Stream, error) {
@@ -139,8 +148,10 @@ func firstResponse[Stream any](
 	return stream, err
 }
 
-// discover finds members by the SRV records _etcd-client-ssl._tcp.DOMAIN (TLS) and
-// _etcd-client._tcp.DOMAIN; suffix is appended to the service with a dash.
+// discover finds members by looking up the SRV records _etcd-client-ssl._tcp.DOMAIN and
+// _etcd-client._tcp.DOMAIN. The second kind lists members without TLS, and is used only if insecure
+// is set. A nonempty suffix is appended to the service name after a dash. It is an error only if
+// both lookups fail.
 func discover(domain, suffix string, insecure bool) ([]string, error) {
 	kinds := []struct{ service, scheme string }{
 		{"etcd-client-ssl", "https"},
@@ -167,6 +178,7 @@ func discover(domain, suffix string, insecure bool) ([]string, error) {
 			endpoints = append(endpoints, kind.scheme+"://"+host)
 		}
 	}
+
 	if len(errs) == len(kinds) {
 		return nil, fmt.Errorf("dns lookup errors: %s", strings.Join(errs, " and "))
 	}

@@ -31,7 +31,8 @@ step failed.`,
 			if err != nil {
 				return err
 			}
-			cfg.Logger = nil // the report has the errors
+
+			cfg.Logger = nil // the report already includes any errors
 			report := diagnose.Run(context.Background(), cfg, c.globals.commandTimeout)
 			if err := c.display.Diagnosis(report); err != nil {
 				return err
@@ -44,7 +45,7 @@ step failed.`,
 	}
 }
 
-// Diagnosis prints the steps below their endpoint.
+// Diagnosis prints the findings, grouped under the endpoint that they belong to.
 func (*simpleDisplay) Diagnosis(r diagnose.Report) error {
 	for i, f := range r {
 		if i == 0 || f.Endpoint != r[i-1].Endpoint {

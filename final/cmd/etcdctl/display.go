@@ -8,8 +8,8 @@ import (
 	"insideetcd/final/cmd/etcdctl/diagnose"
 )
 
-// display prints responses in one format. A format that cannot show a response returns an
-// error, which ends the program with exitBadFeature.
+// A display prints responses in one of the formats of --write-out. If the format does not support a
+// kind of response, the method returns an error with the code exitBadFeature.
 type display interface {
 	Del(*clientv3.DeleteResponse) error
 	Get(*clientv3.GetResponse) error
@@ -35,7 +35,8 @@ type display interface {
 	Alarm(*clientv3.AlarmResponse) error
 	SnapshotStatus(snapshotStatus) error
 
-	// Changed prints the result of a change of users or roles; said is its text.
+	// Changed prints the response to a request that changed a user or a role. The simple format
+	// prints text instead of the response.
 	Changed(text string, r changed) error
 	UserGet(name string, r *clientv3.AuthUserGetResponse) error
 	UserList(*clientv3.AuthUserListResponse) error
@@ -43,7 +44,8 @@ type display interface {
 	RoleList(*clientv3.AuthRoleListResponse) error
 }
 
-// newDisplay returns the display for a format.
+// newDisplay returns the display for a value of --write-out. If hex is set, the simple format
+// escapes keys and values.
 func newDisplay(format string, hex bool) (display, error) {
 	switch format {
 	case "simple":
@@ -65,7 +67,8 @@ func (c *ctl) chooseDisplay() (err error) {
 	return err
 }
 
-// unsupported refuses every response. Formats override the methods that they support.
+// unsupported is a display whose methods all fail. Formats that can print only some responses embed
+// it and override the methods that they support.
 type unsupported struct{ format string }
 
 func (u unsupported) refuse() error {
@@ -94,27 +97,29 @@ func (u unsupported) Diagnosis(diagnose.Report) error                           
 func (u unsupported) Alarm(*clientv3.AlarmResponse) error                          { return u.refuse() }
 func (u unsupported) SnapshotStatus(snapshotStatus) error                          { return u.refuse() }
 
-// endpointHealth, endpointStatus and endpointHash are the results of one endpoint.
+// endpointHealth is the result of "endpoint health" for one endpoint.
 type endpointHealth struct {
 	Endpoint string `json:"endpoint"`
 	Health   bool   `json:"health"`
 	Took     string `json:"took"`
 	Error    string `json:"error,omitempty"`
 
-	err error
+	err error // the original error, from which the hints are derived
 }
 
+// endpointStatus is the result of "endpoint status" for one endpoint.
 type endpointStatus struct {
 	Endpoint string                   `json:"Endpoint"`
 	Status   *clientv3.StatusResponse `json:"Status"`
 }
 
+// endpointHash is the result of "endpoint hashkv" for one endpoint.
 type endpointHash struct {
 	Endpoint string                   `json:"Endpoint"`
 	HashKV   *clientv3.HashKVResponse `json:"HashKV"`
 }
 
-// snapshotStatus is the status of a snapshot file.
+// snapshotStatus is the result of "snapshot status".
 type snapshotStatus struct {
 	Hash      uint32 `json:"hash"`
 	Revision  int64  `json:"revision"`
@@ -122,7 +127,7 @@ type snapshotStatus struct {
 	TotalSize int64  `json:"totalSize"`
 }
 
-// hexBytes writes every byte as \xNN.
+// hexBytes returns b with every byte written as \xNN.
 func hexBytes(b []byte) string {
 	out := make([]byte, 0, 4*len(b))
 	for _, c := range b {
@@ -131,5 +136,5 @@ func hexBytes(b []byte) string {
 	return string(out)
 }
 
-func printf(format string, args ...any)       { fmt.Fprintf(os.Stdout, format, args...) }
+func printf(format string, args ...any)    { fmt.Fprintf(os.Stdout, format, args...) }
 func printWarning(format string, args ...any) { fmt.Fprintf(os.Stderr, format, args...) }

@@ -9,9 +9,10 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// The output about users and roles in each format.
+// This file contains the methods of all displays that print users and roles.
 
-// changed is the response to a change of users or roles, which has only a header.
+// changed is the response to a request that changed a user or a role. Such responses contain only a
+// header.
 type changed interface {
 	message
 	GetHeader() *pb.ResponseHeader
@@ -37,8 +38,8 @@ func printNames(names []string) error {
 	return nil
 }
 
-// RoleGet lists the keys with permission to read, then those with permission to write. Keys with both
-// are in both lists.
+// RoleGet lists the keys that the role may read, and then those that it may write. A readwrite
+// permission appears in both lists.
 func (d *simpleDisplay) RoleGet(role string, r *clientv3.AuthRoleGetResponse) error {
 	printList := func(title string, kind authpb.Permission_Type) {
 		printf("%s\n", title)
@@ -48,6 +49,7 @@ func (d *simpleDisplay) RoleGet(role string, r *clientv3.AuthRoleGetResponse) er
 			}
 		}
 	}
+
 	printf("Role %s\n", role)
 	printList("KV Read:", authpb.Permission_READ)
 	printList("KV Write:", authpb.Permission_WRITE)
@@ -65,7 +67,8 @@ func permissionText(key, end string) string {
 	return text
 }
 
-// rangeText writes an interval as 3.4 does; without an end there is no closing bracket.
+// rangeText formats a range of keys exactly as etcdctl 3.4 does, which leaves out the closing bracket
+// if the range has no upper limit.
 func rangeText(key, end string) string {
 	if end == "\x00" {
 		return "[" + key + ", <open ended>"

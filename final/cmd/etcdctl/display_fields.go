@@ -6,8 +6,8 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// fieldsDisplay prints each field on a line: "Name" : value. It quotes all bytes, so --hex has no
-// effect.
+// fieldsDisplay prints each field of a response on its own line, in the form "Name" : value. It
+// always quotes keys and values, so --hex has no effect.
 type fieldsDisplay struct{ unsupported }
 
 func field(name string, value any) {

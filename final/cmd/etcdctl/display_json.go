@@ -10,8 +10,9 @@ import (
 	"insideetcd/final/cmd/etcdctl/diagnose"
 )
 
-// jsonDisplay prints a response on one line: names of the proto files, without zero fields, bytes in
-// base64, 64-bit numbers as numbers.
+// jsonDisplay prints each response as one line of JSON. Like etcdctl 3.4, it uses encoding/json
+// instead of protobuf's JSON mapping, so 64-bit integers appear as numbers and not as strings. Keys
+// and values are encoded in base64.
 type jsonDisplay struct{}
 
 func (*jsonDisplay) print(v any) error {
@@ -59,7 +60,8 @@ func (d *jsonDisplay) TimeToLive(r *clientv3.LeaseTimeToLiveResponse, _ bool) er
 	return d.print(r)
 }
 
-// Watch prints the same fields as 3.4, without the reason.
+// Watch prints only the fields that etcdctl 3.4 prints, which leaves out the reason for a
+// cancellation.
 func (d *jsonDisplay) Watch(r *clientv3.WatchResponse) error {
 	return d.print(struct {
 		Header            *pb.ResponseHeader
@@ -69,10 +71,11 @@ func (d *jsonDisplay) Watch(r *clientv3.WatchResponse) error {
 	}{r.Header, r.Events, r.CompactRevision, r.Canceled, r.Created})
 }
 
-// protobufDisplay writes the received message without a line end. For responses about leases it writes
-// only the header, as etcdctl 3.4 does.
+// protobufDisplay writes each response in protobuf's binary encoding, without a trailing newline. As
+// in etcdctl 3.4, only the header of a lease response is written.
 type protobufDisplay struct{ unsupported }
 
+// A message is a response that can encode itself as protobuf.
 type message interface{ MarshalVTStrict() ([]byte, error) }
 
 func (*protobufDisplay) write(m message) error {
@@ -89,9 +92,11 @@ func (*protobufDisplay) write(m message) error {
 func (d *protobufDisplay) Del(r *clientv3.DeleteResponse) error {
 	return d.write((*pb.DeleteRangeResponse)(r))
 }
+
 func (d *protobufDisplay) Get(r *clientv3.GetResponse) error { return d.write((*pb.RangeResponse)(r)) }
 func (d *protobufDisplay) Put(r *clientv3.PutResponse) error { return d.write((*pb.PutResponse)(r)) }
 func (d *protobufDisplay) Txn(r *clientv3.TxnResponse) error { return d.write((*pb.TxnResponse)(r)) }
+
 func (d *protobufDisplay) Alarm(r *clientv3.AlarmResponse) error {
 	return d.write((*pb.AlarmResponse)(r))
 }

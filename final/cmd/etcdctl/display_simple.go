@@ -9,10 +9,10 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// simpleDisplay prints lines for users and simple scripts.
+// simpleDisplay is the default format. It prints plain lines for people and simple scripts to read.
 type simpleDisplay struct {
-	hex       bool
-	valueOnly bool // get --print-value-only
+	hex       bool // set by --hex
+	valueOnly bool // set by get --print-value-only
 }
 
 func (d *simpleDisplay) bytes(b []byte) string {
@@ -67,7 +67,7 @@ func (d *simpleDisplay) Txn(r *clientv3.TxnResponse) error {
 	return nil
 }
 
-// showOp shows the response to one operation of a transaction.
+// showOp prints the response to one operation of a transaction.
 func showOp(d display, op *pb.ResponseOp) error {
 	switch r := op.Response.(type) {
 	case *pb.ResponseOp_ResponseRange:
@@ -113,6 +113,7 @@ func (d *simpleDisplay) TimeToLive(r *clientv3.LeaseTimeToLiveResponse, keys boo
 		printf("lease %016x already expired\n", int64(r.ID))
 		return nil
 	}
+
 	printf("lease %016x granted with TTL(%ds), remaining(%ds)", int64(r.ID), r.GrantedTTL, r.TTL)
 	if keys {
 		names := make([]string, 0, len(r.Keys))
@@ -164,7 +165,7 @@ func (d *simpleDisplay) MemberPromote(id uint64, r *clientv3.MemberPromoteRespon
 	return nil
 }
 
-// EndpointHealth is printed to standard error, as in etcdctl 3.4.
+// EndpointHealth prints to standard error, even for healthy endpoints, as etcdctl 3.4 does.
 func (d *simpleDisplay) EndpointHealth(list []endpointHealth) error {
 	for _, h := range list {
 		var alarmed *alarmedError
@@ -192,7 +193,7 @@ func (d *simpleDisplay) SnapshotStatus(s snapshotStatus) error {
 	return d.rows(snapshotTable(s).rows)
 }
 
-// Alarm prints each alarm as 3.4 does, with a space at the end.
+// Alarm prints one line per alarm. As in etcdctl 3.4, each line ends with a space.
 func (d *simpleDisplay) Alarm(r *clientv3.AlarmResponse) error {
 	for _, a := range r.Alarms {
 		printf("%s\n", a.Text())

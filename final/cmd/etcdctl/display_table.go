@@ -10,7 +10,8 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// table is rows of text under a header.
+// A table holds rows of text and their column headings. The table format draws it with a frame, and
+// the simple format prints only the rows.
 type table struct {
 	header []string
 	rows   [][]string
@@ -85,11 +86,12 @@ func snapshotTable(s snapshotStatus) table {
 
 func decimal(n uint64) string { return strconv.FormatUint(n, 10) }
 
-// humanBytes formats a size in decimal units with two digits or more: 999 B, 1.5 kB, 25 kB.
+// humanBytes formats a size in powers of 1000, for example as "999 B", "1.5 kB" or "25 kB".
 func humanBytes(n uint64) string {
 	if n < 10 {
 		return fmt.Sprintf("%d B", n)
 	}
+
 	units := []string{"B", "kB", "MB", "GB", "TB", "PB", "EB"}
 	exponent := math.Floor(math.Log(float64(n)) / math.Log(1000))
 	unit := units[int(exponent)]
@@ -100,27 +102,29 @@ func humanBytes(n uint64) string {
 	return fmt.Sprintf("%.0f %s", value, unit)
 }
 
-// tableDisplay prints lists as tables, and refuses other responses.
+// tableDisplay draws lists as tables. It does not support other responses.
 type tableDisplay struct{ unsupported }
 
 func (*tableDisplay) MemberList(r *clientv3.MemberListResponse) error {
 	return memberTable(r).draw()
 }
+
 func (*tableDisplay) EndpointHealth(list []endpointHealth) error { return healthTable(list).draw() }
 func (*tableDisplay) EndpointStatus(list []endpointStatus) error { return statusTable(list).draw() }
 func (*tableDisplay) EndpointHashKV(list []endpointHash) error   { return hashTable(list).draw() }
 func (*tableDisplay) SnapshotStatus(s snapshotStatus) error      { return snapshotTable(s).draw() }
 
-// widestCell is the width above which a text is wrapped between words.
+// widestCell is the width, in terminal columns, beyond which the text of a cell is wrapped.
 const widestCell = 30
 
-// draw prints the table: the header centered, cells aligned to the right.
+// draw prints the table in a frame, with the headings centered and the cells aligned to the right.
 func (t table) draw() error {
+	// Wrap the cells and find the width of each column.
 	widths := make([]int, len(t.header))
 	for i, h := range t.header {
 		widths[i] = len(h)
 	}
-	lines := make([][][]string, len(t.rows)) // row, column, line
+	lines := make([][][]string, len(t.rows)) // indexed by row, column, and line within the cell
 	for r, row := range t.rows {
 		for i, cell := range row {
 			parts := wrap(cell)
@@ -133,11 +137,13 @@ func (t table) draw() error {
 			}
 		}
 	}
+
 	var frame strings.Builder
 	for _, w := range widths {
 		frame.WriteString("+" + strings.Repeat("-", w+2))
 	}
 	rule := frame.String() + "+\n"
+
 	printf("%s", rule)
 	for i, h := range t.header {
 		left := (widths[i] - len(h)) / 2
@@ -155,11 +161,14 @@ func (t table) draw() error {
 	return nil
 }
 
+// drawRow prints one row of a table. Each cell is a list of lines, and the tallest cell determines
+// the height of the row.
 func drawRow(cells [][]string, widths []int) {
 	height := 1
 	for _, c := range cells {
 		height = max(height, len(c))
 	}
+
 	for line := range height {
 		for i, c := range cells {
 			text := ""
@@ -172,12 +181,13 @@ func drawRow(cells [][]string, widths []int) {
 	}
 }
 
-// wrap breaks text between words into lines of at most widestCell columns. It does not break a longer
-// word, and keeps spaces at the end.
+// wrap breaks text at spaces into lines of at most widestCell columns. A word that is longer than
+// that gets a line to itself. Trailing spaces are preserved.
 func wrap(text string) []string {
 	if lang.Width(text) <= widestCell {
 		return []string{text}
 	}
+
 	words := strings.Split(text, " ")
 	out := []string{words[0]}
 	for _, word := range words[1:] {

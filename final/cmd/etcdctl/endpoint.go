@@ -43,7 +43,8 @@ its applied index, and any errors. Use -w table to see these columns with headin
 	return g
 }
 
-// endpointHealth checks all endpoints at the same time, and prints them in the order of their responses.
+// endpointHealth checks all endpoints concurrently, and prints the results in the order in which
+// the checks finished.
 func (c *ctl) endpointHealth(all bool) error {
 	if err := c.chooseDisplay(); err != nil {
 		return err
@@ -52,6 +53,8 @@ func (c *ctl) endpointHealth(all bool) error {
 	if err != nil {
 		return err
 	}
+
+	// Creating a configuration may prompt for a password, so it cannot be left to the goroutines.
 	configs := make([]clientv3.Config, len(endpoints))
 	for i, endpoint := range endpoints {
 		configs[i], err = c.globals.config([]string{endpoint})
@@ -59,6 +62,7 @@ func (c *ctl) endpointHealth(all bool) error {
 			return err
 		}
 	}
+
 	var mu sync.Mutex
 	list := []endpointHealth{}
 	var wg sync.WaitGroup
@@ -86,6 +90,7 @@ func (c *ctl) endpointHealth(all bool) error {
 	return nil
 }
 
+// healthOf checks the only endpoint in cfg. It is healthy if it can serve a read and has no alarms.
 func (c *ctl) healthOf(cfg clientv3.Config) endpointHealth {
 	h := endpointHealth{Endpoint: cfg.Endpoints[0]}
 	client, err := clientv3.New(cfg)
@@ -100,6 +105,7 @@ func (c *ctl) healthOf(cfg clientv3.Config) endpointHealth {
 			err = alarmsAt(ctx, client, h.Endpoint)
 		}
 	}
+
 	h.Health = err == nil
 	if err != nil {
 		h.Error = shortText(err)
@@ -108,7 +114,8 @@ func (c *ctl) healthOf(cfg clientv3.Config) endpointHealth {
 	return h
 }
 
-// probe makes a linearizable read. A refusal for lack of permission is also a response.
+// probe checks that the cluster can serve a linearizable read. A permission error counts as success,
+// because it shows that the cluster is working.
 func probe(ctx context.Context, client *clientv3.Client) error {
 	_, err := client.Get(ctx, "health")
 	if errors.Is(err, rpctypes.ErrPermissionDenied) {
@@ -132,6 +139,7 @@ func (c *ctl) endpointStatus(all bool) error {
 	if err != nil {
 		return err
 	}
+
 	if err := c.display.EndpointStatus(list); err != nil {
 		return err
 	}
@@ -160,6 +168,7 @@ func (c *ctl) endpointHashKV(all bool, rev int64) error {
 	if err != nil {
 		return err
 	}
+
 	if err := c.display.EndpointHashKV(list); err != nil {
 		return err
 	}

@@ -18,19 +18,20 @@ import (
 	"insideetcd/final/cmd/etcdctl/diagnose"
 )
 
-// The exit statuses.
+// These exit codes are the same as in etcdctl 3.4.
 const (
 	exitSuccess       = 0
-	exitError         = 1   // an error, usually from the server
-	exitBadConnection = 2   // no client could be created, or a keep-alive found no lease
-	exitInvalidInput  = 3   // invalid lines on standard input
-	exitBadFeature    = 4   // an unknown output format or option
-	exitInterrupted   = 5   // a watch was ended by the server
-	exitIO            = 6   // a local file
-	exitBadArgs       = 128 // wrong number or form of arguments
+	exitError         = 1   // any other error, usually from the server
+	exitBadConnection = 2   // the client could not be created, or a lease could not be renewed
+	exitInvalidInput  = 3   // standard input could not be parsed
+	exitBadFeature    = 4   // an output format or option is unknown
+	exitInterrupted   = 5   // a watch or the download of a snapshot was cut short
+	exitIO            = 6   // reading the password or writing the output failed
+	exitBadArgs       = 128 // the arguments are missing or malformed
 )
 
-// failure is an error with its exit code. If err is nil, it was printed before.
+// A failure is an error that carries an exit code. If err is nil, the message has already been
+// printed.
 type failure struct {
 	code int
 	err  error
@@ -53,14 +54,17 @@ func failf(code int, format string, args ...any) error {
 
 func badArgs(format string, args ...any) error { return failf(exitBadArgs, format, args...) }
 
-// alreadyPrinted ends the command with a code. The error is on standard error already.
+// alreadyPrinted returns an error that sets the exit code without printing anything. Commands use
+// it when they have reported the problem themselves.
 func alreadyPrinted(code int) error { return &failure{code, nil} }
 
-// exitCode prints an error, unless it was printed before, and returns its code. An error without a code is from the server.
+// exitCode prints err and its hints, and returns the exit code that goes with it. An error that is
+// not a [failure] gets exitError.
 func exitCode(err error) int {
 	if err == nil {
 		return exitSuccess
 	}
+
 	var f *failure
 	if !errors.As(err, &f) {
 		f = &failure{exitError, err}
@@ -72,8 +76,9 @@ func exitCode(err error) int {
 	return f.code
 }
 
-// shortText returns the text of err as in etcdctl 3.4, for scripts that compare it: without the failed
-// step of each endpoint. printHints prints that.
+// shortText returns the message of err as etcdctl 3.4 would print it, because scripts may depend on
+// the wording. Our client adds details about what went wrong at each endpoint. Those are removed
+// here, and printHints prints them separately.
 func shortText(err error) string {
 	var unanswered *clientv3.UnansweredError
 	if !errors.As(err, &unanswered) {
@@ -82,8 +87,8 @@ func shortText(err error) string {
 	return strings.ReplaceAll(err.Error(), unanswered.Error(), unanswered.Err.Error())
 }
 
-// printHints prints information that etcdctl 3.4 does not have, to standard error, on separate lines
-// after the result. Hints for several errors are printed once.
+// printHints prints the hints for errs to standard error, one per line. A hint that applies to more
+// than one of the errors is printed only once.
 func printHints(errs ...error) {
 	var lines []string
 	for _, err := range errs {
@@ -96,7 +101,8 @@ func printHints(errs ...error) {
 	}
 }
 
-// hints returns the steps that failed, their solutions, and whether a write may have happened.
+// hints returns what the user should know beyond the error message: what went wrong at each
+// endpoint, how to fix it, and whether a write may have taken effect despite the error.
 func hints(err error) (lines []string) {
 	var unanswered *clientv3.UnansweredError
 	var alarmed *alarmedError
@@ -118,14 +124,15 @@ func hints(err error) (lines []string) {
 			lines = append(lines, advice)
 		}
 	}
+
 	if ambiguous {
 		lines = append(lines, "a write may have taken effect, or may still do so; check before you retry it")
 	}
 	return lines
 }
 
-// leavesResultOpen reports whether the request may have been executed in spite of err: the server had
-// a timeout, or the connection broke.
+// isAmbiguous reports whether a request that failed with err may have been executed anyway. That is
+// the case if the server timed out waiting for it, or if the connection broke.
 func isAmbiguous(err error) bool {
 	return errors.Is(err, rpctypes.ErrTimeout) ||
 		errors.Is(err, rpctypes.ErrTimeoutDueToLeaderFail) ||
@@ -133,13 +140,15 @@ func isAmbiguous(err error) bool {
 		status.Code(err) == codes.Unavailable
 }
 
-// flagError formats the error of a flag's value as etcdctl 3.4 does, with the reason of the parser for
-// its type. Newer versions of pflag have other texts.
+// flagError rewords an error about an invalid flag value to match etcdctl 3.4, which was built with
+// an older version of pflag. The old message ends with the error from the value's parser, so
+// flagError parses the value again to get it.
 func flagError(err error) error {
 	var invalid *pflag.InvalidValueError
 	if !errors.As(err, &invalid) {
 		return err
 	}
+
 	flag, value := invalid.GetFlag(), invalid.GetValue()
 	var reason error
 	switch flag.Value.Type() {
@@ -153,6 +162,7 @@ func flagError(err error) error {
 	if reason == nil {
 		return err
 	}
+
 	name := "--" + flag.Name
 	if flag.Shorthand != "" {
 		name = "-" + flag.Shorthand + ", " + name

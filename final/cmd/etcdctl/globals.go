@@ -20,7 +20,7 @@ import (
 	"insideetcd/final/internal/zaplog"
 )
 
-// globals are the flags of all commands.
+// globals holds the flags that every command accepts. Most of them describe how to reach a cluster.
 type globals struct {
 	endpoints                     []string
 	dialTimeout                   time.Duration
@@ -39,7 +39,7 @@ type globals struct {
 	token                         string
 	maxSendBytes, maxReceiveBytes int
 
-	flags *pflag.FlagSet
+	flags *pflag.FlagSet // records which of the flags were set explicitly
 }
 
 func (g *globals) declare(fs *pflag.FlagSet) {
@@ -77,15 +77,16 @@ func (g *globals) declare(fs *pflag.FlagSet) {
 
 const envPrefix = "ETCDCTL_"
 
-// notFlags are variables with the prefix that do not belong to a flag.
+// notFlags lists the valid environment variables that begin with envPrefix but do not set a flag.
 var notFlags = []string{"ETCDCTL_API", envWatchKey, envWatchRangeEnd}
 
 func envName(flag string) string {
 	return envPrefix + strings.ReplaceAll(strings.ToUpper(flag), "-", "_")
 }
 
-// fromEnvironment sets the global flags that were not given. A flag that is also given as a variable
-// is an error. Empty variables are ignored.
+// fromEnvironment sets global flags from their environment variables, ignoring empty ones. Setting a
+// flag both on the command line and in the environment is an error. A variable that begins with
+// envPrefix but has no meaning only causes a warning.
 func (g *globals) fromEnvironment(given *pflag.FlagSet, environ []string) error {
 	var firstErr error
 	var known []string
@@ -108,6 +109,7 @@ func (g *globals) fromEnvironment(given *pflag.FlagSet, environ []string) error 
 	if firstErr != nil {
 		return firstErr
 	}
+
 	for _, kv := range environ {
 		name, _, _ := strings.Cut(kv, "=")
 		if strings.HasPrefix(name, envPrefix) && !slices.Contains(known, name) && !slices.Contains(notFlags, name) {
@@ -117,7 +119,8 @@ func (g *globals) fromEnvironment(given *pflag.FlagSet, environ []string) error 
 	return nil
 }
 
-// print prints the flags as variables for --debug, without passwords.
+// print implements --debug. It prints the global flags as environment variables, with passwords and
+// tokens masked.
 func (g *globals) print(fs *pflag.FlagSet) {
 	g.flags.VisitAll(func(f *pflag.Flag) {
 		value := fs.Lookup(f.Name).Value.String()
@@ -131,7 +134,8 @@ func (g *globals) print(fs *pflag.FlagSet) {
 	})
 }
 
-// client connects to endpoints, or to those of the flags if there are none.
+// client returns a client for the given endpoints. If none are given, it uses the endpoints that
+// the flags select.
 func (g *globals) client(endpoints ...string) (*clientv3.Client, error) {
 	cfg, err := g.config(endpoints)
 	if err != nil {
@@ -144,6 +148,7 @@ func (g *globals) client(endpoints ...string) (*clientv3.Client, error) {
 	return c, nil
 }
 
+// config returns the configuration for [globals.client]. It may prompt for a password.
 func (g *globals) config(endpoints []string) (clientv3.Config, error) {
 	var err error
 	if len(endpoints) == 0 {
@@ -152,6 +157,7 @@ func (g *globals) config(endpoints []string) (clientv3.Config, error) {
 			return clientv3.Config{}, err
 		}
 	}
+
 	cfg := clientv3.Config{
 		Endpoints:            endpoints,
 		DialTimeout:          g.dialTimeout,
@@ -170,19 +176,21 @@ func (g *globals) config(endpoints []string) (clientv3.Config, error) {
 	return cfg, err
 }
 
-// endpointList returns the endpoints from DNS, if a flag says so, else the given ones.
+// endpointList returns the endpoints found in DNS if --discovery-srv is set, and otherwise those
+// listed in --endpoints.
 func (g *globals) endpointList() ([]string, error) {
 	if g.discoverySRV != "" {
 		return discover(g.discoverySRV, g.discoverySRVName, g.insecureDiscovery)
 	}
 	endpoints := make([]string, len(g.endpoints))
-	for i, e := range g.endpoints { // there may be a space after the comma
-		endpoints[i] = strings.TrimSpace(e)
+	for i, e := range g.endpoints {
+		endpoints[i] = strings.TrimSpace(e) // the user may have put a space after the comma
 	}
 	return endpoints, nil
 }
 
-// tls returns nil if no flag needs TLS. The client checks the endpoints itself.
+// tls returns the TLS configuration that the flags describe, or nil if none of them asks for TLS.
+// The client uses TLS for an https endpoint even if the result is nil.
 func (g *globals) tls() (*tls.Config, error) {
 	for _, f := range []struct{ name, value string }{{"cacert", g.cacert}, {"cert", g.cert}, {"key", g.key}} {
 		if g.flags.Changed(f.name) && f.value == "" {
@@ -195,6 +203,7 @@ func (g *globals) tls() (*tls.Config, error) {
 	if g.cert == "" && g.cacert == "" && g.insecureTransport && !g.insecureSkipVerify {
 		return nil, nil
 	}
+
 	cfg := &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: g.insecureSkipVerify}
 	if g.cert != "" {
 		pair, err := tls.LoadX509KeyPair(g.cert, g.key)
@@ -216,6 +225,8 @@ func (g *globals) tls() (*tls.Config, error) {
 	return cfg, nil
 }
 
+// credentials returns the user name and password to log in with, or empty strings if --user is not
+// set. It prompts for the password if the flags do not include one.
 func (g *globals) credentials() (user, password string, err error) {
 	if g.user == "" {
 		return "", "", nil
@@ -223,6 +234,7 @@ func (g *globals) credentials() (user, password string, err error) {
 	if g.password != "" {
 		return g.user, g.password, nil
 	}
+
 	user, password, ok := strings.Cut(g.user, ":")
 	if user == "" {
 		return "", "", badArgs("--user has no name")
@@ -236,7 +248,7 @@ func (g *globals) credentials() (user, password string, err error) {
 	return user, password, nil
 }
 
-// context has the timeout of a command that ends by itself.
+// context returns a context that expires after --command-timeout, or never if the timeout is 0.
 func (g *globals) context() (context.Context, context.CancelFunc) {
 	if g.commandTimeout == 0 {
 		return context.WithCancel(context.Background())
@@ -244,7 +256,8 @@ func (g *globals) context() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.Background(), g.commandTimeout)
 }
 
-// jsonLines returns a logger with the format of etcdctl 3.4. It omits levels below least.
+// jsonLogger returns a logger that writes one JSON object per line, as etcdctl 3.4 does. It drops
+// messages below minLevel.
 func jsonLogger(w io.Writer, minLevel slog.Level) *slog.Logger {
 	return slog.New(zaplog.NewHandler(w, minLevel, time.UTC))
 }

@@ -13,11 +13,12 @@ import (
 	"insideetcd/ch01-intro/version"
 )
 
-// usage prints the help of a command on standard output, in the layout of etcdctl 3.4. This is also so
-// after an error, for which cobra would use standard error.
+// usage prints the help page of a command in the layout of etcdctl 3.4. Like that program, it always
+// writes to standard output, even after an error, when cobra would use standard error.
 func usage(cmd *cobra.Command) error {
 	w := tabwriter.NewWriter(os.Stdout, 0, 8, 1, '\t', 0)
 	section := func(name string) { fmt.Fprintf(w, "\n%s:\n", name) }
+
 	fmt.Fprintf(w, "NAME:\n\t%s - %s\n", name(cmd), cmd.Short)
 	section("USAGE")
 	fmt.Fprintf(w, "\t%s\n", cmd.UseLine())
@@ -39,6 +40,7 @@ func usage(cmd *cobra.Command) error {
 			fmt.Fprintf(w, "\t%s\n", line)
 		}
 	}
+
 	cmd.InitDefaultHelpFlag()
 	if flags := cmd.LocalFlags(); flags.HasAvailableFlags() {
 		section("OPTIONS")
@@ -48,11 +50,13 @@ func usage(cmd *cobra.Command) error {
 		section("GLOBAL OPTIONS")
 		printFlags(w, flags)
 	}
+
 	fmt.Fprintln(w)
 	return w.Flush()
 }
 
-// name returns the path of a command without etcdctl, or etcdctl itself.
+// name returns the words that select cmd on the command line, such as "lease grant". For the root
+// command, it returns "etcdctl".
 func name(cmd *cobra.Command) string {
 	if !cmd.HasParent() {
 		return cmd.Name()
@@ -64,7 +68,7 @@ func relativeName(ancestor, cmd *cobra.Command) string {
 	return strings.TrimPrefix(cmd.CommandPath(), ancestor.CommandPath()+" ")
 }
 
-// listed returns the commands below cmd, with those in groups.
+// leafCommands returns the commands below cmd, with each group replaced by its subcommands.
 func leafCommands(cmd *cobra.Command) (out []*cobra.Command) {
 	for _, c := range cmd.Commands() {
 		if c.HasAvailableSubCommands() {
@@ -81,6 +85,7 @@ func printFlags(w io.Writer, flags *pflag.FlagSet) {
 		if f.Hidden {
 			return
 		}
+
 		short := "    "
 		if f.Shorthand != "" {
 			short = "-" + f.Shorthand + ", "

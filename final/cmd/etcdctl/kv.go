@@ -13,8 +13,8 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// Each of get, put and del has one function that converts its flags and arguments to an Op, because
-// the lines of a transaction are such commands, too.
+// The get, put and del commands can also appear inside a transaction (see parseOp). Each of them
+// therefore has a type for its flags, with an op method that builds the request without sending it.
 
 type getFlags struct {
 	consistency, order, sortBy string
@@ -44,12 +44,18 @@ func (f *getFlags) declare(fs *pflag.FlagSet) {
 }
 
 var sortTargets = map[string]clientv3.SortTarget{
-	"": clientv3.SortByKey, "KEY": clientv3.SortByKey, "CREATE": clientv3.SortByCreateRevision,
-	"MODIFY": clientv3.SortByModRevision, "VALUE": clientv3.SortByValue, "VERSION": clientv3.SortByVersion,
+	"":        clientv3.SortByKey,
+	"KEY":     clientv3.SortByKey,
+	"CREATE":  clientv3.SortByCreateRevision,
+	"MODIFY":  clientv3.SortByModRevision,
+	"VALUE":   clientv3.SortByValue,
+	"VERSION": clientv3.SortByVersion,
 }
 
 var sortOrders = map[string]clientv3.SortOrder{
-	"": clientv3.SortNone, "ASCEND": clientv3.SortAscend, "DESCEND": clientv3.SortDescend,
+	"":        clientv3.SortNone,
+	"ASCEND":  clientv3.SortAscend,
+	"DESCEND": clientv3.SortDescend,
 }
 
 func (f *getFlags) op(args []string) (clientv3.Op, error) {
@@ -66,6 +72,7 @@ func (f *getFlags) op(args []string) (clientv3.Op, error) {
 		return none, err
 	}
 	opts = append(opts, consistency...)
+
 	order, ok := sortOrders[strings.ToUpper(f.order)]
 	if !ok {
 		return none, failf(exitBadFeature, "bad sort order %v", f.order)
@@ -74,12 +81,14 @@ func (f *getFlags) op(args []string) (clientv3.Op, error) {
 	if !ok {
 		return none, failf(exitBadFeature, "bad sort target %v", f.sortBy)
 	}
+
 	opts = append(opts, clientv3.WithLimit(f.limit), clientv3.WithSort(target, order),
 		clientv3.WithMinModRev(f.minModRev), clientv3.WithMaxModRev(f.maxModRev),
 		clientv3.WithMinCreateRev(f.minCreateRev), clientv3.WithMaxCreateRev(f.maxCreateRev))
 	if f.rev > 0 {
 		opts = append(opts, clientv3.WithRev(f.rev))
 	}
+
 	if f.keysOnly && f.countOnly {
 		return none, badArgs("`--keys-only` and `--count-only` cannot be set at the same time, choose one")
 	}
@@ -92,7 +101,8 @@ func (f *getFlags) op(args []string) (clientv3.Op, error) {
 	return clientv3.OpGet(args[0], opts...), nil
 }
 
-// consistencyOption converts --consistency: "l" is a linearizable read, "s" a serializable one.
+// consistencyOption returns the options for a value of --consistency, which is "l" for a
+// linearizable read or "s" for a serializable one.
 func consistencyOption(flag string) ([]clientv3.OpOption, error) {
 	switch flag {
 	case "l":
@@ -103,7 +113,7 @@ func consistencyOption(flag string) ([]clientv3.OpOption, error) {
 	return nil, failf(exitBadFeature, "unknown consistency flag %q", flag)
 }
 
-// keyRange converts the arguments and flags of get and del that select keys.
+// keyRange returns the options that tell get or del which keys to include besides the one in args[0].
 func keyRange(args []string, prefix, fromKey bool) ([]clientv3.OpOption, error) {
 	switch {
 	case prefix && fromKey:
@@ -158,12 +168,13 @@ func (f *putFlags) declare(fs *pflag.FlagSet) {
 	fs.BoolVar(&f.ignoreLease, "ignore-lease", false, "leave the key's lease unchanged")
 }
 
-// op reads the value from stdin if it is not in args.
+// op builds the put request. If args has no value after the key, op reads the value from stdin.
 func (f *putFlags) op(args []string, stdin io.Reader) (clientv3.Op, error) {
 	var none clientv3.Op
 	if len(args) == 0 {
 		return none, errPutArgs
 	}
+
 	var value string
 	switch {
 	case f.ignoreValue && len(args) > 1:
@@ -178,10 +189,12 @@ func (f *putFlags) op(args []string, stdin io.Reader) (clientv3.Op, error) {
 		}
 		value = string(b)
 	}
+
 	id, err := strconv.ParseInt(f.lease, 16, 64)
 	if err != nil {
 		return none, badArgs("bad lease ID (%w), expecting ID in Hex", err)
 	}
+
 	var opts []clientv3.OpOption
 	if id != 0 {
 		opts = append(opts, clientv3.WithLease(clientv3.LeaseID(id)))
@@ -215,6 +228,7 @@ func (c *ctl) getCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			simple, isSimple := c.display.(*simpleDisplay)
 			if f.valueOnly {
 				if !isSimple {
@@ -293,6 +307,7 @@ func (c *ctl) compactionCommand() *cobra.Command {
 			if err != nil {
 				return fail(exitError, err)
 			}
+
 			var opts []clientv3.CompactOption
 			if physical {
 				opts = append(opts, clientv3.WithCompactPhysical())

@@ -17,7 +17,8 @@ func (c *ctl) leaseCommand() *cobra.Command {
 		c.leaseGrant(), c.leaseRevoke(), c.leaseTimeToLive(), c.leaseList(), c.leaseKeepAlive())
 }
 
-// parseLease reads the argument of a command for one lease.
+// parseLease parses the arguments of a command that takes a single lease ID. If the number of
+// arguments is wrong, it returns an error with the message in usage.
 func parseLease(args []string, usage string) (clientv3.LeaseID, error) {
 	if len(args) != 1 {
 		return 0, badArgs("%s", usage)
@@ -132,6 +133,7 @@ func (c *ctl) leaseKeepAlive() *cobra.Command {
 				return err
 			}
 			defer client.Close()
+
 			if once {
 				r, err := c.renewNow(client, id)
 				if err != nil {
@@ -146,7 +148,8 @@ func (c *ctl) leaseKeepAlive() *cobra.Command {
 	return cmd
 }
 
-// keepAlive runs until the lease has ended, or no member answered for as long as it lasts.
+// keepAlive renews a lease and prints each response. It returns nil once the lease has expired or
+// been revoked, and an error if the cluster is unreachable for so long that it may have expired.
 func (c *ctl) keepAlive(client *clientv3.Client, id clientv3.LeaseID) error {
 	for {
 		r, err := c.renewNow(client, id)
@@ -162,21 +165,23 @@ func (c *ctl) keepAlive(client *clientv3.Client, id clientv3.LeaseID) error {
 		if err := c.display.KeepAlive(r); err != nil {
 			return err
 		}
+
 		responses, err := client.KeepAlive(context.Background(), id)
 		if err != nil {
 			return fail(exitBadConnection, err)
 		}
-		<-responses // the first renewal, which was printed already
+		<-responses // skip the first renewal, which would repeat the line just printed
 		for r := range responses {
 			if err := c.display.KeepAlive(r); err != nil {
 				return err
 			}
 		}
-		// The channel was closed because the lease has ended, or no member answered for as long as it lasts.
+		// The client closes the channel if the lease is gone, but also if no member responded for a
+		// whole TTL. The renewal at the top of the loop finds out which of the two happened.
 	}
 }
 
-// renewNow renews the lease once, with the timeout of a command.
+// renewNow renews the lease once, waiting at most --command-timeout for the response.
 func (c *ctl) renewNow(client *clientv3.Client, id clientv3.LeaseID) (*clientv3.LeaseKeepAliveResponse, error) {
 	ctx, cancel := c.globals.context()
 	defer cancel()

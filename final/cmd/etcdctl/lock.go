@@ -38,17 +38,20 @@ program sends this number along with its writes, the storage can reject writes f
 	return cmd
 }
 
-// inSession runs a command that holds a lock or a leadership until a signal arrives, which ends ctx.
-// Both are released when it returns. A second signal ends the program at once.
+// inSession calls hold with a new session, whose lease has the given TTL in seconds, and a context
+// that is canceled when the program receives a signal. When hold returns, inSession closes the
+// session, which releases any lock or leadership that was acquired with it.
 func (c *ctl) inSession(ttl int, hold func(context.Context, *concurrency.Session) error) error {
 	client, err := c.open()
 	if err != nil {
 		return err
 	}
 	defer client.Close()
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	context.AfterFunc(ctx, stop)
+	context.AfterFunc(ctx, stop) // let a second signal kill the program immediately
+
 	s, err := c.newSession(ctx, client, ttl)
 	if err != nil {
 		return err
@@ -57,7 +60,8 @@ func (c *ctl) inSession(ttl int, hold func(context.Context, *concurrency.Session
 	return errors.Join(err, s.Close())
 }
 
-// newSession grants a lease and returns a session that keeps it alive. ctx applies only to the grant.
+// newSession grants a lease and returns a session that keeps it alive. Canceling ctx aborts the
+// grant, but has no effect on the session afterward.
 func (c *ctl) newSession(ctx context.Context, client *clientv3.Client, ttl int) (*concurrency.Session, error) {
 	lease, err := firstResponse(ctx, c, client, func(ctx context.Context) (*clientv3.LeaseGrantResponse, error) {
 		return client.Grant(ctx, int64(ttl))
@@ -68,6 +72,8 @@ func (c *ctl) newSession(ctx context.Context, client *clientv3.Client, ttl int) 
 	return concurrency.NewSession(client, concurrency.WithTTL(ttl), concurrency.WithLease(lease.ID))
 }
 
+// lock acquires the named lock and holds it while command runs. If command is empty, it prints the
+// lock's key and holds the lock until ctx is canceled.
 func (c *ctl) lock(ctx context.Context, name string, s *concurrency.Session, command []string) error {
 	m := concurrency.NewMutex(s, name)
 	waiting := printWaitingHint(name)
@@ -75,11 +81,12 @@ func (c *ctl) lock(ctx context.Context, name string, s *concurrency.Session, com
 		return err
 	}
 	waiting.Stop()
+
 	if len(command) > 0 {
 		if err := runLocked(m, command); err != nil {
 			return err
 		}
-		return m.Unlock(s.Client().Ctx()) // it returns an error if the lock was lost
+		return m.Unlock(s.Client().Ctx()) // fails if the lock was lost in the meantime
 	}
 	if err := c.printKey(ctx, s.Client(), m.Key()); err != nil {
 		return err
@@ -87,8 +94,8 @@ func (c *ctl) lock(ctx context.Context, name string, s *concurrency.Session, com
 	return c.untilSignal(ctx, s)
 }
 
-// printWaitingHint prints how to list the waiting clients, unless the timer is stopped within a
-// second.
+// printWaitingHint starts a timer that, after a second, tells the user how to see who else is in the
+// queue. The caller stops the timer when its wait is over.
 func printWaitingHint(name string) *time.Timer {
 	return time.AfterFunc(time.Second, func() {
 		printWarning("hint: still waiting; to list the holder and the queue behind it: etcdctl get --prefix %q --sort-by CREATE\n",
@@ -96,7 +103,8 @@ func printWaitingHint(name string) *time.Timer {
 	})
 }
 
-// runLocked lets the command run to its end, also if the lock is lost.
+// runLocked runs command with the lock's key and revision in its environment. It does not stop the
+// command if the lock is lost.
 func runLocked(m *concurrency.Mutex, command []string) error {
 	cmd := exec.Command(command[0], command[1:]...)
 	cmd.Env = append(os.Environ(), "ETCD_LOCK_KEY="+m.Key(), fmt.Sprintf("ETCD_LOCK_REV=%d", m.Header().Revision))
@@ -104,7 +112,7 @@ func runLocked(m *concurrency.Mutex, command []string) error {
 	return cmd.Run()
 }
 
-// show prints the key of the lock or leadership.
+// printKey reads and prints the key that represents a lock or a leadership.
 func (c *ctl) printKey(ctx context.Context, client *clientv3.Client, key string) error {
 	r, err := client.Get(ctx, key)
 	if err != nil {
@@ -113,14 +121,17 @@ func (c *ctl) printKey(ctx context.Context, client *clientv3.Client, key string)
 	return c.display.Get(r)
 }
 
-// untilSignal returns an error when the session ends before the signal. This also happens when no
-// member answered for as long as the lease lasts; then other clients may have the lock.
+// untilSignal waits until a signal cancels ctx. It returns an error if the session ends first,
+// because another client may then take over. A session ends when its lease is gone, but also when
+// no member has responded for a whole TTL.
 func (c *ctl) untilSignal(ctx context.Context, s *concurrency.Session) error {
 	select {
 	case <-ctx.Done():
 		return nil
 	case <-s.Done():
 	}
+
+	// Try one more renewal, so that the error can say which of the two happened.
 	_, err := c.renewNow(s.Client(), s.Lease())
 	if err != nil && !errors.Is(err, rpctypes.ErrLeaseNotFound) {
 		return fmt.Errorf("the session could not be renewed, and may have expired: %w", err)
@@ -128,7 +139,8 @@ func (c *ctl) untilSignal(ctx context.Context, s *concurrency.Session) error {
 	return errors.New("session expired")
 }
 
-// electTTL is the number of seconds after which a dead leader is replaced.
+// electTTL is the TTL of a candidate's session, in seconds. It is how long it can take to replace a
+// leader that has died.
 const electTTL = 60
 
 func (c *ctl) electCommand() *cobra.Command {
@@ -145,16 +157,19 @@ func (c *ctl) electCommand() *cobra.Command {
 			case len(args) == 1 && !listen:
 				return badArgs("no proposal argument but -l not set")
 			}
+
 			return c.inSession(electTTL, func(ctx context.Context, s *concurrency.Session) error {
 				e := concurrency.NewElection(s, args[0])
 				if listen {
 					return c.observe(ctx, e)
 				}
+
 				waiting := printWaitingHint(args[0])
 				if err := e.Campaign(ctx, args[1]); err != nil {
 					return err
 				}
 				waiting.Stop()
+
 				if err := c.printKey(ctx, s.Client(), e.Key()); err != nil {
 					return err
 				}
@@ -166,7 +181,8 @@ func (c *ctl) electCommand() *cobra.Command {
 	return cmd
 }
 
-// observe runs until a signal comes, or until there is no permission to read the election.
+// observe prints each leader of an election until ctx is canceled or the election can no longer be
+// read, for example because permission is denied.
 func (c *ctl) observe(ctx context.Context, e *concurrency.Election) error {
 	for leader := range e.Observe(ctx) {
 		if err := c.display.Get(leader); err != nil {
@@ -176,6 +192,8 @@ func (c *ctl) observe(ctx context.Context, e *concurrency.Election) error {
 	if ctx.Err() != nil {
 		return nil
 	}
-	_, err := e.Leader(ctx) // it returns the error
+
+	// Observe does not say why it stopped, so make a request that fails for the same reason.
+	_, err := e.Leader(ctx)
 	return err
 }

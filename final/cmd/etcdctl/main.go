@@ -1,11 +1,13 @@
-// Etcdctl is the command line client of the v3 API, and with ETCDCTL_API=2 of the v2 API
-// (package ctlv2). Its commands, flags, outputs and exit codes are those of etcdctl 3.4, so
-// that scripts work with both; the texts of its help are its own.
+// Etcdctl is the command-line client for etcd. It uses the v3 API unless ETCDCTL_API=2 is set, in
+// which case package ctlv2 takes over. Its commands, flags, output and exit codes match those of
+// etcdctl 3.4, so a script works with either program. Only the help texts are different.
 //
-// The way of a command: cobra finds it and parses its flags (main.go, globals.go). The command opens
-// a client (client.go), calls ch08's clientv3, and passes the response to a display (display.go, and
-// display_*.go for the formats), which --write-out selects. Errors become exit codes and hints in
-// exit.go; help.go prints the usage.
+// Every command goes through the same steps. Cobra finds the command and parses its flags (main.go
+// and globals.go). The command opens a client (client.go) and calls chapter 8's clientv3. It passes
+// the response to a display, which prints it in the format selected by --write-out (display.go and
+// display_*.go). If anything fails, exit.go turns the error into a message, hints and an exit code.
+//
+// The commands are in these files:
 //
 //	kv.go, txn.go, watch.go, lease.go     get, put, del, compaction; txn; watch; lease
 //	lock.go, mirror.go                    lock, elect; make-mirror
@@ -13,12 +15,14 @@
 //	maintenance.go, check.go              defrag, move-leader; check
 //	snapshot.go, restore.go               snapshot save and status; snapshot restore
 //	auth.go, user.go, role.go             auth; user; role
-//	diagnose.go                           diagnose, with the package of that name
+//	diagnose.go                           diagnose
 //
-// New compared with 3.4.23: `diagnose`, and after an error lines that begin with "hint: ".
-// Different: a comparison of leases in txn works, and an unknown operator
-// is an error, where 3.4.23 panics; `alarm -w fields` works; a value in the environment
-// that is invalid for its flag is an error; --debug does not print passwords.
+// This program differs from etcdctl 3.4.23 in a few ways:
+//   - The diagnose command is new, and so are the lines beginning with "hint: " that follow an error.
+//   - A txn can compare leases, and an unknown operator causes an error instead of a panic.
+//   - The alarm commands support -w fields.
+//   - An environment variable whose value is invalid for its flag is an error.
+//   - The --debug flag does not print passwords.
 package main
 
 import (
@@ -37,7 +41,7 @@ func main() {
 	os.Exit(run(os.Args[1:], os.Environ()))
 }
 
-// run is the whole program, and returns the exit status. ETCDCTL_API selects the API.
+// run executes the command line in args and returns the exit code.
 func run(args, environ []string) int {
 	switch api := lookup(environ, "ETCDCTL_API"); api {
 	case "", "3":
@@ -47,12 +51,14 @@ func run(args, environ []string) int {
 		fmt.Fprintln(os.Stderr, "unsupported API version", api)
 		return exitError
 	}
+
 	ctl := &ctl{environ: environ}
 	root := ctl.rootCommand()
 	root.SetArgs(args)
 	return exitCode(root.Execute())
 }
 
+// lookup returns the value of a variable in environ, or "" if it is not set.
 func lookup(environ []string, name string) string {
 	for _, kv := range environ {
 		if value, ok := strings.CutPrefix(kv, name+"="); ok {
@@ -62,18 +68,18 @@ func lookup(environ []string, name string) string {
 	return ""
 }
 
-// quiet is the logger of the commands that work on a data directory.
+// quiet discards the log output of the storage packages while a command works on a data directory.
 var quiet = slog.New(slog.DiscardHandler)
 
-// ctl is one run of the program.
+// ctl holds the state that all commands share during one run of the program.
 type ctl struct {
 	globals globals
 	environ []string
-	display display
+	display display // nil until chooseDisplay is called
 }
 
 func (c *ctl) rootCommand() *cobra.Command {
-	cobra.EnablePrefixMatching = true // `mem list` is `member list`, as in 3.4
+	cobra.EnablePrefixMatching = true // as in etcdctl 3.4, "mem list" means "member list"
 	root := &cobra.Command{
 		Use:               "etcdctl",
 		Short:             "Read and write keys, and manage an etcd cluster, through the v3 API",
@@ -84,6 +90,7 @@ func (c *ctl) rootCommand() *cobra.Command {
 	root.SetUsageFunc(usage)
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return flagError(err) })
 	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { _ = usage(cmd) })
+
 	root.AddCommand(
 		c.getCommand(), c.putCommand(), c.delCommand(), c.txnCommand(), c.compactionCommand(),
 		c.watchCommand(), c.leaseCommand(),
@@ -96,8 +103,9 @@ func (c *ctl) rootCommand() *cobra.Command {
 	return root
 }
 
-// prepare runs before a command, when the flags have been parsed. After this, cobra prints neither
-// errors nor the usage; exitCode does.
+// prepare runs before every command, once the flags have been parsed, and fills in the flags that
+// are set in the environment. It also stops cobra from printing errors and the usage, because from
+// here on exitCode reports errors.
 func (c *ctl) prepare(cmd *cobra.Command, _ []string) error {
 	cmd.SilenceErrors, cmd.SilenceUsage = true, true
 	if err := c.globals.fromEnvironment(cmd.Flags(), c.environ); err != nil {
@@ -121,9 +129,11 @@ func versionCommand() *cobra.Command {
 	}
 }
 
+// apiVersion is the version of etcd's API that this program reports.
 const apiVersion = "3.4"
 
-// migrateCommand returns a hidden command that only says where to find the real one.
+// migrateCommand returns a hidden placeholder for etcdctl's migrate command, which is not
+// implemented. It tells the user where to find the real one.
 func migrateCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:                "migrate",
@@ -135,14 +145,16 @@ func migrateCommand() *cobra.Command {
 	}
 }
 
-// group returns a command that only contains others. Without a subcommand it prints its usage. An
-// unknown subcommand is an error, so that a script does not take the usage for success, as with 3.4.
+// group returns a command that only contains subcommands. Run on its own, it prints its usage.
+// Unlike etcdctl 3.4, it fails on an unknown subcommand, so that a script with a typo does not
+// appear to succeed.
 func group(use, short string, subcommands ...*cobra.Command) *cobra.Command {
 	g := &cobra.Command{Use: use + " COMMAND", Short: short, SuggestionsMinimumDistance: 3}
 	g.RunE = func(_ *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return usage(g)
 		}
+
 		names := g.SuggestionsFor(args[0])
 		if len(names) == 0 {
 			for _, c := range subcommands {
@@ -156,9 +168,9 @@ func group(use, short string, subcommands ...*cobra.Command) *cobra.Command {
 	return g
 }
 
-// maxArgs warns about arguments that the command does not use. 3.4 ignores them, and scripts may
-// depend on it. The hint is for a value with spaces without quotes, and for an endpoint that was given
-// as an argument.
+// maxArgs returns a check that prints a hint if there are more than n arguments. Extra arguments are
+// not an error, because etcdctl 3.4 ignores them and scripts may depend on that. They usually mean
+// that the user forgot to quote a value, or gave an endpoint as an argument.
 func maxArgs(n int) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error {
 		if len(args) > n {

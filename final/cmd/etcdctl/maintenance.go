@@ -53,8 +53,9 @@ func (c *ctl) defrag(all bool) error {
 	return nil
 }
 
-// printDefragHints replaces the usual hints for a timeout, which suspect the cluster. A
-// defragmentation involves no other member, and it continues when its caller gives up.
+// printDefragHints prints the hints for a failed defragmentation. The usual hints for a timeout blame
+// the cluster, which would be misleading here. Defragmenting involves no other member, can simply
+// take a long time, and continues after the client has given up.
 func printDefragHints(err error) {
 	var unanswered *clientv3.UnansweredError
 	if errors.As(err, &unanswered) && unanswered.MayHaveTakenEffect {
@@ -65,7 +66,8 @@ func printDefragHints(err error) {
 	printHints(err)
 }
 
-// defragDataDir defragments the database of a stopped member. A running one has locked the file.
+// defragDataDir defragments the database in a data directory. The member must be stopped, because
+// it locks the file while it runs.
 func defragDataDir(dir string) error {
 	path := filepath.Join(dir, "member", "snap", "db")
 	before, err := os.Stat(path)
@@ -75,6 +77,7 @@ func defragDataDir(dir string) error {
 	if err != nil {
 		return fmt.Errorf("failed to defragment etcd data[%s] (%w)", dir, err)
 	}
+
 	after, err := os.Stat(path)
 	if err != nil {
 		return err
@@ -113,7 +116,8 @@ func (c *ctl) moveLeaderCommand() *cobra.Command {
 	}
 }
 
-// moveLeader sends the request to the leader, because other members do not forward it.
+// moveLeader transfers leadership to the target member. It has to find the current leader among the
+// endpoints first, because other members do not forward this request.
 func (c *ctl) moveLeader(target uint64) error {
 	moved := false
 	failed, err := c.forEachEndpoint(false, func(ctx context.Context, client *clientv3.Client, endpoint string) error {
@@ -121,6 +125,7 @@ func (c *ctl) moveLeader(target uint64) error {
 		if err != nil || moved || s.Header.GetMemberId() != s.Leader {
 			return err
 		}
+
 		leader, err := c.globals.client(endpoint)
 		if err != nil {
 			return err
@@ -133,6 +138,7 @@ func (c *ctl) moveLeader(target uint64) error {
 		printf("Leadership transferred from %x to %x\n", s.Leader, target)
 		return nil
 	})
+
 	if moved {
 		return nil
 	}

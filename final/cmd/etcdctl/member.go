@@ -65,6 +65,7 @@ func (c *ctl) memberAdd() *cobra.Command {
 			if _, err := embed.ParsePeerURLs(strings.Join(urls, ",")); err != nil {
 				return err
 			}
+
 			return c.withClient(func(ctx context.Context, client *clientv3.Client) error {
 				add := client.MemberAdd
 				if learner {
@@ -74,6 +75,7 @@ func (c *ctl) memberAdd() *cobra.Command {
 				if err != nil {
 					return err
 				}
+
 				if err := c.display.MemberAdd(r); err != nil {
 					return err
 				}
@@ -89,19 +91,23 @@ func (c *ctl) memberAdd() *cobra.Command {
 	return add
 }
 
-// printStartSettings prints the environment for the new member. It uses the members in the response,
-// because a linearizable list may need the new member for a majority.
+// printStartSettings prints the environment variables with which to start the new member. It takes
+// the list of members from the response instead of asking for it again. A linearizable request could
+// hang, because the cluster may have no majority until the new member is running.
 func printStartSettings(name string, added *clientv3.MemberAddResponse) {
 	var cluster []string
 	for _, m := range added.Members {
 		if m.ID == added.Member.ID {
 			m.Name = name
 		}
+		// A member that has never started has no name yet. Use its ID instead, or two such members
+		// would look like a single one with two URLs.
 		label := cmp.Or(m.Name, fmt.Sprintf("%x", m.ID))
 		for _, u := range m.PeerURLs {
 			cluster = append(cluster, label+"="+u)
 		}
 	}
+
 	printf("\nETCD_NAME=%q\n", name)
 	printf("ETCD_INITIAL_CLUSTER=%q\n", strings.Join(cluster, ","))
 	printf("ETCD_INITIAL_ADVERTISE_PEER_URLS=%q\n", strings.Join(added.Member.PeerURLs, ","))
@@ -113,7 +119,8 @@ func printStartSettings(name string, added *clientv3.MemberAddResponse) {
 	}
 }
 
-// majority returns the number of voters that have ever run, and the size of a majority with the new member.
+// majority returns how many voters have been started at least once, and how many are needed for a
+// majority now that the new member has been added.
 func majority(added *clientv3.MemberAddResponse) (started, needed int) {
 	voters := 0
 	for _, m := range added.Members {
@@ -179,7 +186,7 @@ func (c *ctl) memberPromote() *cobra.Command {
 	}
 }
 
-// withMember returns the function of a command for one member, whose ID is the argument.
+// withMember is like withArgs, for a command whose only argument is a member ID in hexadecimal.
 func (c *ctl) withMember(call func(ctx context.Context, client *clientv3.Client, id uint64) error) runFunc {
 	return func(_ *cobra.Command, args []string) error {
 		if len(args) != 1 {

@@ -21,8 +21,9 @@ import (
 const (
 	mirrorReportEvery = 30 * time.Second
 	mirrorRetryPause  = 500 * time.Millisecond
-	// The limits of one transaction at the destination: a server accepts 128 operations and 1.5 MiB. A
-	// value of that size gets its own transaction.
+
+	// These limit the size of one transaction at the destination. By default, a server accepts at
+	// most 128 operations and 1.5 MiB. A write larger than mirrorBytes is sent on its own.
 	mirrorOps   = 128
 	mirrorBytes = 512 << 10
 )
@@ -30,7 +31,7 @@ const (
 func (c *ctl) makeMirrorCommand() *cobra.Command {
 	m := &mirrorMaker{copied: map[string]int{}}
 	var noPrefix bool
-	dest := c.globals // another cluster, with the same timeouts
+	dest := c.globals // the settings for the destination, which start out as the defaults
 	cmd := &cobra.Command{
 		Use:   "make-mirror DESTINATION",
 		Short: "Copy keys to another cluster and keep the copies up to date",
@@ -48,12 +49,14 @@ read again, and keys that have disappeared in the meantime are deleted at the de
 			if m.destPrefix == "" && !noPrefix {
 				m.destPrefix = m.prefix
 			}
+
 			dest.dialTimeout = c.globals.dialTimeout
 			dest.keepAliveTime = c.globals.keepAliveTime
 			dest.keepAliveTimeout = c.globals.keepAliveTimeout
 			return c.makeMirror(&dest, args[0], m)
 		},
 	}
+
 	fs := cmd.Flags()
 	fs.StringVar(&m.prefix, "prefix", "", "prefix of the keys to mirror")
 	fs.StringVar(&m.destPrefix, "dest-prefix", "", "prefix that replaces --prefix at the destination")
@@ -81,6 +84,9 @@ func (c *ctl) makeMirror(dest *globals, destination string, m *mirrorMaker) erro
 		return err
 	}
 	defer to.Close()
+
+	// Make sure that both clusters are reachable now, so that a wrong address is noticed. Once the
+	// mirror is running, it waits for an unreachable cluster to come back.
 	if err := c.awaitCluster(from); err != nil {
 		return fmt.Errorf("the source: %w", err)
 	}
@@ -95,7 +101,7 @@ func (c *ctl) makeMirror(dest *globals, destination string, m *mirrorMaker) erro
 	return m.run(ctx)
 }
 
-// mirrorMaker copies from one cluster to another.
+// awaitCluster waits until a cluster can serve a read, with the same timeout rules as firstResponse.
 func (c *ctl) awaitCluster(client *clientv3.Client) error {
 	_, err := firstResponse(context.Background(), c, client, func(ctx context.Context) (any, error) {
 		return nil, probe(ctx, client)
@@ -106,19 +112,22 @@ func (c *ctl) awaitCluster(client *clientv3.Client) error {
 // A mirrorMaker copies keys from one cluster to another. It works in rounds. Each round reads all
 // keys from the source and then follows its changes, until a compaction forces a new round.
 //
-//	1  The destination gets the changes of the source in their order.
-//	2  Only keys that it has written itself are deleted there.
+// Invariants:
+//  1. The destination receives changes in the order in which they happened at the source.
+//  2. A key is deleted at the destination only because it was deleted at the source. Keys that other
+//     clients wrote to the destination are left alone.
 type mirrorMaker struct {
 	from, to           *clientv3.Client
 	prefix, destPrefix string
-	firstRev           int64 // if it is above 1, only the changes since this revision are copied
-	maxOps             int   // the largest number of writes in one transaction
+	firstRev           int64 // if greater than 1, only changes from this revision on are copied
+	maxOps             int   // the maximum number of writes in one transaction
 
-	written atomic.Int64
-	copied  map[string]int // keys that it has written, with the last round in which the source had them
-	round   int            // number of complete reads of the source
+	written atomic.Int64   // the number of puts and deletes made so far
+	copied  map[string]int // for each key copied, the last round in which the source had it
+	round   int            // the current round, counting from 1
 }
 
+// report periodically prints the number of writes so far, until ctx is canceled.
 func (m *mirrorMaker) report(ctx context.Context) {
 	ticker := time.NewTicker(mirrorReportEvery)
 	defer ticker.Stop()
@@ -132,12 +141,14 @@ func (m *mirrorMaker) report(ctx context.Context) {
 	}
 }
 
-// run starts again when the source has compacted the next revisions. With firstRev it fails instead,
+// run mirrors the source until an error occurs or ctx is canceled. If the source compacts changes
+// that have not been copied yet, run starts a new round. If firstRev is set, it fails instead,
 // because the user did not ask for a copy of all keys.
 func (m *mirrorMaker) run(ctx context.Context) error {
 	if m.firstRev > 1 {
 		return m.copyChanges(ctx, mirror.NewSyncer(m.from, m.prefix, m.firstRev-1))
 	}
+
 	for {
 		err := m.runRound(ctx)
 		if !errors.Is(err, rpctypes.ErrCompacted) {
@@ -147,6 +158,7 @@ func (m *mirrorMaker) run(ctx context.Context) error {
 	}
 }
 
+// runRound copies all keys as of one revision, and then every change after that revision.
 func (m *mirrorMaker) runRound(ctx context.Context) error {
 	m.round++
 	source := mirror.NewSyncer(m.from, m.prefix, 0)
@@ -163,6 +175,7 @@ func (m *mirrorMaker) runRound(ctx context.Context) error {
 	if err := <-failed; err != nil {
 		return err
 	}
+
 	if err := m.deleteGone(ctx); err != nil {
 		return err
 	}
@@ -181,7 +194,8 @@ func (m *mirrorMaker) copyChanges(ctx context.Context, source mirror.Syncer) err
 	return ctx.Err()
 }
 
-// deleteGone deletes keys from earlier rounds that the source does not have any more.
+// deleteGone deletes the keys that were copied in an earlier round but not in this one. The source
+// must have deleted them, in a revision that was compacted before the mirror could see it.
 func (m *mirrorMaker) deleteGone(ctx context.Context) error {
 	var ops []clientv3.Op
 	for key, round := range m.copied {
@@ -192,7 +206,8 @@ func (m *mirrorMaker) deleteGone(ctx context.Context) error {
 	return m.write(ctx, ops)
 }
 
-// change writes the changes, those of one revision in one transaction if they fit.
+// writeEvents applies events to the destination. The events of one revision go into one transaction
+// if they fit, so that the destination sees them atomically too.
 func (m *mirrorMaker) writeEvents(ctx context.Context, events []*clientv3.Event) error {
 	var ops []clientv3.Op
 	for i, e := range events {
@@ -215,17 +230,19 @@ func (m *mirrorMaker) destKey(key string) string {
 	return m.destPrefix + strings.TrimPrefix(key, m.prefix)
 }
 
+// put records that kv has been copied in this round, and returns the operation that copies it.
 func (m *mirrorMaker) put(kv *mvccpb.KeyValue) clientv3.Op {
 	m.copied[string(kv.Key)] = m.round
 	return clientv3.OpPut(m.destKey(string(kv.Key)), string(kv.Value))
 }
 
+// del forgets a key, and returns the operation that deletes its copy.
 func (m *mirrorMaker) del(key string) clientv3.Op {
 	delete(m.copied, key)
 	return clientv3.OpDelete(m.destKey(key))
 }
 
-// write sends ops in as many transactions as necessary.
+// write sends ops to the destination in order, split into as many transactions as necessary.
 func (m *mirrorMaker) write(ctx context.Context, ops []clientv3.Op) error {
 	for len(ops) > 0 {
 		n := m.batchLen(ops)
@@ -238,8 +255,8 @@ func (m *mirrorMaker) write(ctx context.Context, ops []clientv3.Op) error {
 	return nil
 }
 
-// commit retries while the destination is unreachable. Repeating the same writes in the same order
-// changes nothing.
+// batchLen returns how many operations at the start of ops fit into one transaction. The first
+// operation is always included, however large it is.
 func (m *mirrorMaker) batchLen(ops []clientv3.Op) int {
 	size := 0
 	for i, op := range ops {
@@ -268,7 +285,7 @@ func (m *mirrorMaker) commit(ctx context.Context, ops []clientv3.Op) error {
 	}
 }
 
-// isUnavailable reports whether the cluster may answer later.
+// isUnavailable reports whether err is a temporary failure, after which a retry may succeed.
 func isUnavailable(err error) bool {
 	var refused rpctypes.EtcdError
 	if errors.As(err, &refused) {

@@ -34,7 +34,7 @@ import (
 	"insideetcd/final/embed"
 )
 
-// restoreFlags are the settings of the restored member.
+// restoreFlags describes the member that "snapshot restore" creates.
 type restoreFlags struct {
 	dataDir, walDir      string
 	name, cluster, token string
@@ -91,11 +91,13 @@ runbook derives such a number from the current time.`,
 	return cmd
 }
 
-// resolve finds the identity of the member and its directories. It writes nothing.
+// resolve validates the flags, and works out the member's identity and directories. It does not
+// write anything.
 func (f *restoreFlags) resolve() error {
 	if (f.bump > 0) != f.markCompacted {
 		return badArgs("--bump-revision and --mark-compacted must be used together, so that clients notice the missing revisions")
 	}
+
 	members, err := parseMembers(f.cluster)
 	if err != nil {
 		return err
@@ -108,6 +110,7 @@ func (f *restoreFlags) resolve() error {
 	if !ok {
 		return fmt.Errorf("couldn't find local name %q in the initial cluster configuration", f.name)
 	}
+
 	var advertised []string
 	for i := range own {
 		advertised = append(advertised, own[i].String())
@@ -116,13 +119,16 @@ func (f *restoreFlags) resolve() error {
 	defer cancel()
 	if !membership.SameURLs(ctx, urls, advertised) {
 		return fmt.Errorf("--initial-cluster has %s but missing from --initial-advertise-peer-urls=%s (resolved urls: %q != %q)",
-			strings.Join(prefixed(f.name+"=", urls), ","), f.peerURLs, strings.Join(advertised, ","), strings.Join(urls, ","))
+			strings.Join(prefixed(f.name+"=", urls), ","), f.peerURLs,
+			strings.Join(advertised, ","), strings.Join(urls, ","))
 	}
+
 	f.planned, err = membership.NewClusterFromURLsMap(quiet, f.token, members)
 	if err != nil {
 		return err
 	}
 	f.self = f.planned.MemberByName(f.name)
+
 	if f.dataDir == "" {
 		f.dataDir = f.name + ".etcd"
 	}
@@ -131,6 +137,7 @@ func (f *restoreFlags) resolve() error {
 	if f.walDir != "" {
 		f.memberWAL = f.walDir
 	}
+
 	if isNotEmpty(f.dataDir) {
 		return fmt.Errorf("data-dir %q exists", f.dataDir)
 	}
@@ -140,7 +147,8 @@ func (f *restoreFlags) resolve() error {
 	return nil
 }
 
-// isNotEmpty reports whether path exists, except for an empty directory, which may be a new disk.
+// isNotEmpty reports whether path exists and is anything other than an empty directory. Restoring
+// into an empty directory is allowed, because it may be the mount point of a new disk.
 func isNotEmpty(path string) bool {
 	entries, err := os.ReadDir(path)
 	if err != nil {
@@ -149,6 +157,7 @@ func isNotEmpty(path string) bool {
 	return slices.ContainsFunc(entries, isData)
 }
 
+// isData reports whether e is anything but the lost+found directory that a new file system contains.
 func isData(e os.DirEntry) bool { return e.Name() != "lost+found" }
 
 func prefixed(prefix string, list []string) (out []string) {
@@ -158,7 +167,8 @@ func prefixed(prefix string, list []string) (out []string) {
 	return out
 }
 
-// parseMembers reads NAME=URL,NAME=URL,…; a name may be repeated.
+// parseMembers parses a list of the form NAME=URL,NAME=URL,… and returns the sorted URLs for each
+// name. A member with several URLs appears in the list several times.
 func parseMembers(s string) (map[string][]string, error) {
 	members := map[string][]string{}
 	for part := range strings.SplitSeq(s, ",") {
@@ -172,14 +182,15 @@ func parseMembers(s string) (map[string][]string, error) {
 		}
 		members[name] = append(members[name], urls[0].String())
 	}
+
 	for _, urls := range members {
 		slices.Sort(urls)
 	}
 	return members, nil
 }
 
-// restore creates the data directory. After an error it removes what it wrote, so that the command can be
-// repeated.
+// restore creates the data directory from the snapshot file at path. If it fails, it removes
+// whatever it has written, so that the user can run the command again.
 func (f *restoreFlags) restore(path string) error {
 	undoLog, undoData := remover(f.walDir), remover(f.dataDir)
 	if err := etcdserver.WriteDataDir(f.dataDir, func() error { return f.write(path) }); err != nil {
@@ -189,8 +200,8 @@ func (f *restoreFlags) restore(path string) error {
 	return nil
 }
 
-// remover returns a function that removes what is written to dir from now on. An existing dir stays,
-// because it may be a mounted disk.
+// remover returns a function that undoes everything written to dir, which must be empty or not exist
+// yet. If dir exists already, the function only empties it, because it may be a mount point.
 func remover(dir string) func() error {
 	if _, err := os.Stat(dir); err != nil {
 		return func() error { return os.RemoveAll(dir) }
@@ -206,22 +217,25 @@ func remover(dir string) func() error {
 	}
 }
 
-// write writes database, snapshot file and log.
+// write verifies the snapshot file at path, and then writes the member's database, Raft snapshot
+// and log.
 func (f *restoreFlags) write(path string) error {
 	file, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
+
 	size, err := checkHash(file, f.skipHash)
 	if err != nil {
 		return err
 	}
-	source, err := backend.OpenFile(path, 0) // refuses a damaged file
+	source, err := backend.OpenFile(path, 0) // fails if the database is damaged
 	if err != nil {
 		return err
 	}
 	defer source.Close()
+
 	if err := f.restoreDatabase(source, io.NewSectionReader(file, 0, size)); err != nil {
 		return fmt.Errorf("restoring the database: %w", err)
 	}
@@ -235,7 +249,8 @@ func (f *restoreFlags) write(path string) error {
 	return nil
 }
 
-// commonFlags returns the other flags that have to be the same for all members.
+// commonFlags returns the optional flags that must be repeated when the other members are restored.
+// Each is preceded by a space.
 func (f *restoreFlags) commonFlags() (flags string) {
 	if f.skipHash {
 		flags += " --skip-hash-check"
@@ -246,8 +261,8 @@ func (f *restoreFlags) commonFlags() (flags string) {
 	return flags
 }
 
-// printResult prints the result on standard error, in the log lines of 3.4: an administrator reads the
-// members of the cluster there, with their IDs and URLs.
+// printResult logs the IDs and URLs of the new cluster's members to standard error, as etcdctl 3.4
+// does. It then suggests the commands that restore the other members.
 func (f *restoreFlags) printResult(path string) {
 	log := jsonLogger(os.Stderr, slog.LevelInfo)
 	for _, m := range f.planned.Members() {
@@ -255,6 +270,7 @@ func (f *restoreFlags) printResult(path string) {
 			"added-peer-id", m.ID.String(), "added-peer-peer-urls", m.PeerURLs)
 	}
 	log.Info("restored snapshot", "path", path, "wal-dir", f.memberWAL, "data-dir", f.dataDir, "snap-dir", f.memberSnap)
+
 	for _, m := range f.planned.Members() {
 		if m.ID != f.self.ID {
 			printWarning("hint: restore the same file for %s: etcdctl snapshot restore %s --name %s "+
@@ -266,8 +282,8 @@ func (f *restoreFlags) printResult(path string) {
 
 func (f *restoreFlags) databasePath() string { return filepath.Join(f.memberSnap, "db") }
 
-// restoreDatabase copies the database and sets its consistent index to the end of the new log, which
-// has one entry for each member.
+// restoreDatabase copies content, the database without its trailing hash, into the data directory
+// and adapts it to the new cluster. The source argument is the same database, opened for reading.
 func (f *restoreFlags) restoreDatabase(source *backend.File, content io.Reader) error {
 	if err := fileutil.TouchDirAll(f.memberSnap); err != nil {
 		return err
@@ -283,15 +299,19 @@ func (f *restoreFlags) restoreDatabase(source *backend.File, content io.Reader) 
 	if err := cmp.Or(err, db.Close()); err != nil {
 		return err
 	}
+
 	if err := source.RepairFreelist(f.databasePath(), jsonLogger(os.Stderr, slog.LevelWarn)); err != nil {
 		return err
 	}
 	return f.forgetOldCluster()
 }
 
-// forgetOldCluster writes to bbolt directly, because the backend does not allow a smaller consistent
-// index. It also deletes the old members. 3.4 leaves them in their buckets, where a later version
-// finds members that never answer.
+// forgetOldCluster removes the old cluster's members from the database, and sets the consistent index
+// to the end of the new log, which has one entry per member. It uses bbolt directly, because the
+// backend never lets the consistent index go backward.
+//
+// etcd 3.4 leaves the old members in the database. A later version would find them there and treat
+// them as members that never respond.
 func (f *restoreFlags) forgetOldCluster() error {
 	db, err := bolt.Open(f.databasePath(), 0o600, &bolt.Options{NoFreelistSync: true})
 	if err != nil {
@@ -301,6 +321,7 @@ func (f *restoreFlags) forgetOldCluster() error {
 		if err := backend.RemoveLaterVersion(tx); err != nil {
 			return err
 		}
+
 		for _, b := range []backend.Bucket{backend.BucketMembers, backend.BucketMembersRemoved} {
 			if err := tx.DeleteBucket(b.Name()); err != nil && !errors.Is(err, bolterrors.ErrBucketNotFound) {
 				return err
@@ -309,6 +330,7 @@ func (f *restoreFlags) forgetOldCluster() error {
 				return err
 			}
 		}
+
 		meta, err := tx.CreateBucketIfNotExists(backend.BucketMeta.Name())
 		if err != nil {
 			return err
@@ -326,14 +348,15 @@ func (f *restoreFlags) forgetOldCluster() error {
 	return cmp.Or(err, db.Close())
 }
 
-// addMembers writes the new members to the buckets of the database and to a v2 tree, and returns that
-// tree as JSON.
+// addMembers records the new members both in the database and in a new v2 store. It returns the v2
+// store as JSON, which becomes the data of the Raft snapshot.
 func (f *restoreFlags) addMembers() ([]byte, error) {
 	be, err := backend.Open(backend.Config{Path: f.databasePath(), Logger: quiet})
 	if err != nil {
 		return nil, err
 	}
 	defer be.Close()
+
 	tree := v2store.New(membership.StoreClusterPrefix, membership.StoreKeysPrefix)
 	cluster := membership.NewCluster(quiet, f.token)
 	cluster.SetStore(tree)
@@ -345,8 +368,8 @@ func (f *restoreFlags) addMembers() ([]byte, error) {
 	return tree.Save()
 }
 
-// restoreLog writes the log of a cluster whose first entries added its members, and a
-// snapshot after the last of them.
+// restoreLog writes the log that a new cluster would have, with one committed entry for adding each
+// member. It also writes a Raft snapshot that covers these entries and has state as its data.
 func (f *restoreFlags) restoreLog(state []byte) error {
 	metadata, err := pb.Metadata{NodeID: uint64(f.self.ID), ClusterID: uint64(f.planned.ID())}.Marshal()
 	if err != nil {
@@ -360,6 +383,7 @@ func (f *restoreFlags) restoreLog(state []byte) error {
 		return err
 	}
 	defer log.Close()
+
 	entries, voters, err := f.firstEntries()
 	if err != nil {
 		return err
@@ -369,6 +393,8 @@ func (f *restoreFlags) restoreLog(state []byte) error {
 	if err := log.Save(hardState, entries); err != nil {
 		return err
 	}
+
+	// Save the snapshot before the log refers to it.
 	snapshot := raftpb.Snapshot{
 		Data:     state,
 		Metadata: raftpb.SnapshotMetadata{Index: last, Term: 1, ConfState: raftpb.ConfState{Voters: voters}},
@@ -379,6 +405,7 @@ func (f *restoreFlags) restoreLog(state []byte) error {
 	return log.SaveSnapshot(walpb.Snapshot{Index: last, Term: 1})
 }
 
+// firstEntries returns the configuration changes that add the new members, and the members' IDs.
 func (f *restoreFlags) firstEntries() (entries []raftpb.Entry, voters []uint64, err error) {
 	for i, m := range f.planned.Members() {
 		member, err := json.Marshal(m)
@@ -396,13 +423,15 @@ func (f *restoreFlags) firstEntries() (entries []raftpb.Entry, voters []uint64, 
 	return entries, voters, nil
 }
 
-// raiseRevision increases the revision by the given number. As in 3.4.27 it writes a record without a
-// key at the new revision, and schedules a compaction there, which the member executes when it starts.
+// raiseRevision adds by to the revision of the database, in the same way as etcd 3.4.27. A member
+// takes its revision from the newest record, so raiseRevision writes an empty record at the new
+// revision. It also schedules a compaction at that revision, which the member runs when it starts.
 func raiseRevision(tx *bolt.Tx, by uint64) error {
 	records, err := tx.CreateBucketIfNotExists(backend.BucketKey.Name())
 	if err != nil {
 		return err
 	}
+
 	var newest mvcc.Revision
 	if last, _ := records.Cursor().Last(); last != nil { // the records are sorted by revision
 		newest, err = mvcc.ParseRevision(last)
@@ -414,6 +443,7 @@ func raiseRevision(tx *bolt.Tx, by uint64) error {
 		return fmt.Errorf("--bump-revision=%d is too large: the newest revision is %d, and the maximum is %d",
 			by, newest.Main, int64(math.MaxInt64))
 	}
+
 	raised := mvcc.Revision{Main: newest.Main + int64(by), Sub: newest.Sub}
 	if err := records.Put(raised.AppendTo(nil), nil); err != nil {
 		return err

@@ -89,6 +89,7 @@ func (c *ctl) roleGrantPermission() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			return c.withClient(func(ctx context.Context, client *clientv3.Client) error {
 				r, err := client.RoleGrantPermission(ctx, args[0], key, end, kind)
 				if err != nil {
@@ -116,11 +117,13 @@ func (c *ctl) roleRevokePermission() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
 			return c.withClient(func(ctx context.Context, client *clientv3.Client) error {
 				r, err := client.RoleRevokePermission(ctx, args[0], key, end)
 				if err != nil {
 					return err
 				}
+
 				what := "key " + args[1]
 				if end != "" {
 					what = "range " + rangeText(args[1], end)
@@ -134,7 +137,7 @@ func (c *ctl) roleRevokePermission() *cobra.Command {
 	return revoke
 }
 
-// permFlags select several keys for a permission.
+// permFlags holds the flags that extend a permission from one key to a range of keys.
 type permFlags struct{ prefix, fromKey bool }
 
 func (f *permFlags) declare(cmd *cobra.Command, verb string) {
@@ -142,8 +145,9 @@ func (f *permFlags) declare(cmd *cobra.Command, verb string) {
 	cmd.Flags().BoolVar(&f.fromKey, "from-key", false, verb+" a permission for KEY and all keys that sort after it")
 }
 
-// interval returns [key, end) in the server's form. The shortest key has one byte, so an empty key
-// means the smallest one.
+// interval converts the arguments KEY and RANGE_END, together with the flags, into the range
+// [key, end) that the server expects. An empty end selects a single key, and an end of "\x00" means
+// that there is no upper limit. Keys cannot be empty, so an empty KEY becomes "\x00", the smallest key.
 func (f *permFlags) interval(args []string) (key, end string, err error) {
 	switch {
 	case f.prefix && f.fromKey:
@@ -153,6 +157,7 @@ func (f *permFlags) interval(args []string) (key, end string, err error) {
 	case f.fromKey && len(args) > 1:
 		return "", "", badArgs("unexpected endkey argument with --from-key flag")
 	}
+
 	key = args[0]
 	switch {
 	case f.fromKey || (f.prefix && key == ""):

@@ -51,8 +51,9 @@ func (c *ctl) snapshotCommand() *cobra.Command {
 	return group("snapshot", "Back up a cluster and restore it", save, status, restoreCommand())
 }
 
-// snapshotSave writes to FILE.part first, so that FILE is always complete. After an error or an
-// interruption neither exists.
+// snapshotSave downloads a snapshot to path. It writes to a temporary file with the suffix .part and
+// renames that at the end, so a file at path is always complete. If the download fails or is
+// interrupted, the temporary file is removed.
 func (c *ctl) snapshotSave(path string) error {
 	part := path + ".part"
 	for _, p := range []string{path, part} {
@@ -60,6 +61,7 @@ func (c *ctl) snapshotSave(path string) error {
 			return badArgs("%s is not a regular file (%s) and would be overwritten; choose another name", p, info.Mode())
 		}
 	}
+
 	client, err := c.open()
 	if err != nil {
 		return err
@@ -68,6 +70,7 @@ func (c *ctl) snapshotSave(path string) error {
 	if len(client.Endpoints()) != 1 {
 		return fmt.Errorf("snapshot must be requested to one selected node, not multiple %v", client.Endpoints())
 	}
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	snapshot, err := firstResponse(ctx, c, client, client.SnapshotWithVersion)
@@ -75,6 +78,7 @@ func (c *ctl) snapshotSave(path string) error {
 		return fail(exitInterrupted, err)
 	}
 	defer snapshot.Snapshot.Close()
+
 	if err := writeSnapshot(snapshot.Snapshot, part); err != nil {
 		return err
 	}
@@ -86,12 +90,14 @@ func (c *ctl) snapshotSave(path string) error {
 	return nil
 }
 
-// writeSnapshot writes a snapshot, and checks the hash after the database.
+// writeSnapshot writes a snapshot to path, verifies its hash and syncs the file. If any of that
+// fails, it removes the file.
 func writeSnapshot(snapshot io.Reader, path string) error {
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return failf(exitInterrupted, "could not open %s (%w)", path, err)
 	}
+
 	_, err = io.Copy(file, snapshot)
 	if err == nil {
 		_, err = checkHash(file, false)
@@ -106,8 +112,8 @@ func writeSnapshot(snapshot io.Reader, path string) error {
 	return nil
 }
 
-// checkContent refuses an empty file, from which bbolt would create a new database, and files whose
-// reading could block.
+// checkContent returns an error unless file is a nonempty regular file. Given an empty file, bbolt
+// would silently create a new database, and reading something like a named pipe could block forever.
 func checkContent(file fs.FileInfo, path string) error {
 	switch {
 	case !file.Mode().IsRegular():
@@ -118,8 +124,8 @@ func checkContent(file fs.FileInfo, path string) error {
 	return nil
 }
 
-// checkHash returns the size of the database in a snapshot file, without the SHA-256 after it. The
-// size of a database is a multiple of the page size, so 32 additional bytes are the hash.
+// checkHash verifies the SHA-256 hash at the end of a snapshot file, and returns the size of the
+// database that precedes it. If skip is set, the hash is not verified and may be missing.
 func checkHash(file *os.File, skip bool) (size int64, err error) {
 	info, err := file.Stat()
 	if err != nil {
@@ -132,6 +138,8 @@ func checkHash(file *os.File, skip bool) (size int64, err error) {
 	if size < sha256.Size {
 		return 0, fmt.Errorf("%s has only %d bytes, so it is not a complete snapshot", file.Name(), size)
 	}
+
+	// A database consists of whole pages, each a multiple of 512 bytes, so any remainder is the hash.
 	hasHash := size%512 == sha256.Size
 	if hasHash {
 		size -= sha256.Size
@@ -142,6 +150,7 @@ func checkHash(file *os.File, skip bool) (size int64, err error) {
 	if !hasHash {
 		return 0, errors.New("snapshot missing hash but --skip-hash-check=false")
 	}
+
 	want := make([]byte, sha256.Size)
 	if _, err := file.ReadAt(want, size); err != nil {
 		return 0, err
@@ -156,7 +165,8 @@ func checkHash(file *os.File, skip bool) (size int64, err error) {
 	return size, nil
 }
 
-// readSnapshotStatus reads a file that may be truncated or damaged.
+// readSnapshotStatus summarizes a snapshot file. It returns an error, instead of crashing, if the
+// file is truncated or damaged.
 func readSnapshotStatus(path string) (s snapshotStatus, err error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -165,19 +175,22 @@ func readSnapshotStatus(path string) (s snapshotStatus, err error) {
 	if err := checkContent(info, path); err != nil {
 		return s, err
 	}
-	// A missing page causes a fault, and a damaged one may cause a panic in bbolt. In both cases the
-	// file is not a valid database.
+
+	// bbolt maps the file into memory, so reading a missing page causes a memory fault, and a damaged
+	// page can make it panic. Turn both into errors.
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if r := recover(); r != nil {
 			err = fmt.Errorf("%s is damaged: %v", path, r)
 		}
 	}()
+
 	db, err := bolt.Open(path, 0o400, &bolt.Options{ReadOnly: true})
 	if err != nil {
 		return s, err
 	}
 	defer db.Close()
+
 	err = db.View(func(tx *bolt.Tx) error {
 		if info, err := os.Stat(path); err != nil || info.Size() < tx.Size() {
 			return fmt.Errorf("%s is truncated: it should have %d bytes", path, tx.Size())
@@ -188,6 +201,7 @@ func readSnapshotStatus(path string) (s snapshotStatus, err error) {
 	return s, err
 }
 
+// statusOf reads every record of a database to compute its checksum, revision and number of records.
 func statusOf(tx *bolt.Tx) (snapshotStatus, error) {
 	s := snapshotStatus{TotalSize: tx.Size()}
 	hash := crc32.New(crc32.MakeTable(crc32.Castagnoli))
@@ -203,7 +217,7 @@ func statusOf(tx *bolt.Tx) (snapshotStatus, error) {
 			hash.Write(v)
 			s.TotalKey++
 			if string(name) == "key" && len(k) >= 8 {
-				s.Revision = int64(binary.BigEndian.Uint64(k)) // the records are in order of revision
+				s.Revision = int64(binary.BigEndian.Uint64(k)) // the last record has the newest revision
 			}
 			return nil
 		})

@@ -37,12 +37,14 @@ A request is a get, put or del, written as it would be on the command line.`,
 	return cmd
 }
 
+// txn reads a transaction from in, executes it and prints the response.
 func (c *ctl) txn(in *bufio.Reader, interactive bool) error {
 	prompt := func(text string) {
 		if interactive {
 			fmt.Println(text)
 		}
 	}
+
 	prompt("compares:")
 	cmps, err := readBlock(in, parseCompare)
 	if err != nil {
@@ -58,6 +60,7 @@ func (c *ctl) txn(in *bufio.Reader, interactive bool) error {
 	if err != nil {
 		return err
 	}
+
 	r, err := c.do(clientv3.OpTxn(cmps, then, otherwise))
 	if err != nil {
 		return err
@@ -65,8 +68,8 @@ func (c *ctl) txn(in *bufio.Reader, interactive bool) error {
 	return c.display.Txn(r.Txn())
 }
 
-// readBlock calls use for each line up to an empty one. If the input ends before, it returns an error:
-// a partial transaction must not be executed.
+// readBlock reads lines up to the next empty one, and returns the result of parsing each. Reaching
+// the end of the input first is an error, so that a truncated transaction is never executed.
 func readBlock[T any](in *bufio.Reader, parse func(line string) (T, error)) ([]T, error) {
 	var block []T
 	for {
@@ -78,6 +81,7 @@ func readBlock[T any](in *bufio.Reader, parse func(line string) (T, error)) ([]T
 		if line == "" {
 			return block, nil
 		}
+
 		item, err := parse(line)
 		if err != nil {
 			return nil, err
@@ -94,7 +98,7 @@ var compareTargets = map[string]func(string) clientv3.Cmp{
 	"lease": clientv3.LeaseValue,
 }
 
-// parseCompare reads TARGET("KEY") OP "VALUE".
+// parseCompare parses a condition of the form TARGET("KEY") OP "VALUE".
 func parseCompare(line string) (clientv3.Cmp, error) {
 	var none clientv3.Cmp
 	target, rest, ok := strings.Cut(line, "(")
@@ -103,8 +107,10 @@ func parseCompare(line string) (clientv3.Cmp, error) {
 	}
 	var key, op, value string
 	if n, err := fmt.Sscanf(rest, "%q) %s %q", &key, &op, &value); n != 3 || err != nil {
-		return none, failf(exitInvalidInput, "malformed comparison: %s; got %s(%q) %s %q", line, target, key, op, value)
+		return none, failf(exitInvalidInput, "malformed comparison: %s; got %s(%q) %s %q",
+			line, target, key, op, value)
 	}
+
 	newCmp, ok := compareTargets[target]
 	if !ok {
 		return none, failf(exitInvalidInput, "malformed comparison: %s (unknown target %s)", line, target)
@@ -119,8 +125,8 @@ func parseCompare(line string) (clientv3.Cmp, error) {
 	return clientv3.Compare(newCmp(key), op, operand), nil
 }
 
-// compareOperand parses the value of a comparison: values are text, leases are hexadecimal as
-// everywhere in etcdctl, and the others are decimal.
+// compareOperand parses the right-hand side of a condition. A value is taken literally, a lease ID is
+// hexadecimal as it is everywhere in etcdctl, and revisions and versions are decimal.
 func compareOperand(target, value string) (any, error) {
 	switch target {
 	case "val", "value":
@@ -131,13 +137,14 @@ func compareOperand(target, value string) (any, error) {
 	return strconv.ParseInt(value, 10, 64)
 }
 
-// parseOp parses a get, put or del as on the command line. But a put needs its value on the line,
-// because standard input has the rest of the transaction.
+// parseOp parses a get, put or del request. The syntax is the same as on the command line, except
+// that a put cannot take its value from standard input, which holds the rest of the transaction.
 func parseOp(line string) (op clientv3.Op, err error) {
 	words := splitWords(line)
 	if len(words) < 2 {
 		return op, failf(exitInvalidInput, "invalid txn compare request: %s", line)
 	}
+
 	fs := pflag.NewFlagSet(words[0], pflag.ContinueOnError)
 	fs.Usage = func() {}
 	var parse func(args []string) (clientv3.Op, error)
@@ -157,15 +164,16 @@ func parseOp(line string) (op clientv3.Op, err error) {
 	default:
 		return op, failf(exitInvalidInput, "invalid txn request: %s", line)
 	}
+
 	if err := fs.Parse(words[1:]); err != nil {
 		return op, failf(exitInvalidInput, "invalid txn request: %s", line)
 	}
 	return parse(fs.Args())
 }
 
-// splitWords splits a line of the interactive commands into words between spaces. A word that begins
-// with " ends at the next " and may have Go's escapes. One that begins with ' ends at the next ' and
-// has none. A quote without an end is part of the word.
+// splitWords splits a line of input into words at white space. A word may be enclosed in double
+// quotes, in which case Go's escape sequences apply, or in single quotes, in which case it is taken
+// literally. A quote that is never closed is treated as an ordinary character.
 func splitWords(line string) []string {
 	var out []string
 	for {
@@ -179,6 +187,7 @@ func splitWords(line string) []string {
 	}
 }
 
+// nextWord splits the first word off line, which must not be empty or begin with white space.
 func nextWord(line string) (word, rest string) {
 	switch line[0] {
 	case '"':

@@ -64,12 +64,14 @@ func (c *ctl) userAdd() *cobra.Command {
 	return add
 }
 
-// newUser returns name and password from the argument. If the password comes from elsewhere, the whole
-// argument is the name.
+// newUser returns the name and password for "user add". The argument has the form USER[:PASSWORD],
+// and newUser asks for the password if it is missing. If a flag has already given the password, or
+// said that there is none, the whole argument is the name, even if it contains a colon.
 func newUser(arg, given string, noPassword, interactive bool) (name, password string, err error) {
 	if noPassword || given != "" {
 		return arg, given, nil
 	}
+
 	name, password, ok := strings.Cut(arg, ":")
 	if ok {
 		if name == "" {
@@ -81,7 +83,8 @@ func newUser(arg, given string, noPassword, interactive bool) (name, password st
 	return name, password, err
 }
 
-// newPassword asks twice, or reads one word from standard input; without input the password is empty.
+// newPassword asks for a new password twice, and checks that both answers match. If interactive is
+// false, it instead returns the first word on standard input, or "" if there is none.
 func newPassword(user string, interactive bool) (string, error) {
 	in := bufio.NewReader(os.Stdin)
 	if !interactive {
@@ -92,6 +95,7 @@ func newPassword(user string, interactive bool) (string, error) {
 		word, _, _ := strings.Cut(strings.TrimSpace(line), " ")
 		return word, nil
 	}
+
 	first, err := console.AskHidden(in, "Password of "+user+": ")
 	if err != nil {
 		return "", err
@@ -99,6 +103,7 @@ func newPassword(user string, interactive bool) (string, error) {
 	if first == "" {
 		return "", badArgs("empty password")
 	}
+
 	again, err := console.AskHidden(in, "Type password of "+user+" again for confirmation: ")
 	if err != nil {
 		return "", err

@@ -62,10 +62,11 @@ func (f *watchFlags) declare(fs *pflag.FlagSet) {
 	fs.BoolVar(&f.progress, "progress-notify", false, "print the current revision after ten minutes without events")
 }
 
-// watchContext returns a context with which a watch ends, instead of waiting, when its member loses the leader.
+// watchContext returns the context for all watches. It makes a watch fail when its member has no
+// leader. Otherwise a watch on a member that is cut off from the others would silently stall.
 func watchContext() context.Context { return clientv3.WithRequireLeader(context.Background()) }
 
-// startWatch returns when the server has created the watch.
+// startWatch opens a watch and waits until the server has created it.
 func (c *ctl) startWatch(client *clientv3.Client, w watchRequest) (clientv3.WatchChan, error) {
 	opts := []clientv3.OpOption{clientv3.WithRev(w.flags.rev)}
 	if w.rangeEnd != "" {
@@ -80,18 +81,20 @@ func (c *ctl) startWatch(client *clientv3.Client, w watchRequest) (clientv3.Watc
 	if w.flags.prevKV {
 		opts = append(opts, clientv3.WithPrevKV())
 	}
+
 	return firstResponse(watchContext(), c, client, func(ctx context.Context) (clientv3.WatchChan, error) {
 		return client.Watch(ctx, w.key, opts...), nil
 	})
 }
 
-// watch prints one watch until it ends with an error.
+// watch opens a watch and prints its events. It returns only when something goes wrong.
 func (c *ctl) watch(w watchRequest) error {
 	client, err := c.globals.client()
 	if err != nil {
 		return err
 	}
 	defer client.Close()
+
 	responses, err := c.startWatch(client, w)
 	if err != nil {
 		return fail(exitInterrupted, err)
@@ -102,14 +105,15 @@ func (c *ctl) watch(w watchRequest) error {
 	return failf(exitInterrupted, "watch is canceled by the server")
 }
 
-// watchInteractively opens a watch for each line and prints them all, until the input
-// ends.
+// watchInteractively executes the watch and progress commands in the input, and prints the events of
+// all the watches that they open. It returns an error when the input ends or a watch fails.
 func (c *ctl) watchInteractively(in io.Reader) error {
 	client, err := c.globals.client()
 	if err != nil {
 		return err
 	}
 	defer client.Close()
+
 	failed := make(chan error)
 	go func() {
 		reader := bufio.NewReader(in)
@@ -128,14 +132,18 @@ func (c *ctl) watchInteractively(in io.Reader) error {
 	return <-failed
 }
 
-// watchLine executes one line. After an invalid line it prints an error and continues. Only invalid
-// flags or a missing key end the program.
+// watchLine executes one line of interactive input. If the line starts a watch, a new goroutine
+// prints its events and reports any error on failed.
+//
+// As in etcdctl 3.4, some mistakes only cause a warning, while others, such as an invalid flag, are
+// returned as errors and make the program exit.
 func (c *ctl) watchLine(client *clientv3.Client, line string, failed chan<- error) error {
 	words := splitWords(line)
 	if len(words) == 0 {
 		printWarning("Invalid command: %s (watch and progress supported)\n", trimLine(line))
 		return nil
 	}
+
 	switch words[0] {
 	case "watch":
 		if len(words) < 2 && lookup(c.environ, envWatchKey) == "" {
@@ -150,6 +158,7 @@ func (c *ctl) watchLine(client *clientv3.Client, line string, failed chan<- erro
 		if err != nil {
 			return fail(exitBadArgs, err)
 		}
+
 		responses, err := c.startWatch(client, w)
 		if err != nil {
 			return fail(exitInterrupted, err)
@@ -169,7 +178,8 @@ func (c *ctl) watchLine(client *clientv3.Client, line string, failed chan<- erro
 	return nil
 }
 
-// printWatch prints responses and runs the command for each event, in sequence.
+// printWatch prints responses until the channel is closed. If command is not empty, it also runs the
+// command for each event, and waits for it to finish before going to the next one.
 func (c *ctl) printWatch(responses clientv3.WatchChan, command []string) error {
 	for r := range responses {
 		if r.Canceled {
@@ -181,6 +191,7 @@ func (c *ctl) printWatch(responses clientv3.WatchChan, command []string) error {
 		if err := c.display.Watch(&r); err != nil {
 			return err
 		}
+
 		if len(command) == 0 {
 			continue
 		}
@@ -194,6 +205,7 @@ func (c *ctl) printWatch(responses clientv3.WatchChan, command []string) error {
 	return nil
 }
 
+// runCommand runs command with a description of the event in its environment.
 func (c *ctl) runCommand(e *clientv3.Event, rev int64, command []string) error {
 	cmd := exec.Command(command[0], command[1:]...)
 	cmd.Env = append(os.Environ(),
@@ -210,7 +222,7 @@ const (
 	envWatchRangeEnd = "ETCDCTL_WATCH_RANGE_END"
 )
 
-// watchRequest has the keys to watch, and the command for each event.
+// A watchRequest describes which keys to watch, and which command, if any, to run for each event.
 type watchRequest struct {
 	key, rangeEnd string
 	command       []string
@@ -224,8 +236,8 @@ var (
 	errWatchEndAndPrefix = errors.New("`range_end` and `--prefix` are mutually exclusive")
 )
 
-// newWatchRequest parses the arguments after the flags. dash is the number of arguments before "--",
-// or -1 without it.
+// newWatchRequest builds a request from the flags, the remaining arguments and the environment. The
+// value of dash is the number of arguments that came before "--", or -1 if there was no "--".
 func newWatchRequest(f watchFlags, args []string, dash int, environ []string) (watchRequest, error) {
 	w := watchRequest{
 		key:      lookup(environ, envWatchKey),
@@ -239,6 +251,7 @@ func newWatchRequest(f watchFlags, args []string, dash int, environ []string) (w
 			return w, errWatchNoCmd
 		}
 	}
+
 	switch {
 	case w.key == "" && w.rangeEnd != "":
 		return w, fmt.Errorf("%s is empty but got %s=%q", envWatchKey, envWatchRangeEnd, w.rangeEnd)
@@ -252,13 +265,14 @@ func newWatchRequest(f watchFlags, args []string, dash int, environ []string) (w
 			w.rangeEnd = names[1]
 		}
 	}
+
 	if w.rangeEnd != "" && f.prefix {
 		return w, errWatchEndAndPrefix
 	}
 	return w, nil
 }
 
-// parseWatchLine reads a line of the interactive mode, which begins with "watch".
+// parseWatchLine parses the words of an interactive command, the first of which is "watch".
 func parseWatchLine(words, environ []string) (watchRequest, error) {
 	var f watchFlags
 	fs := pflag.NewFlagSet("watch", pflag.ContinueOnError)

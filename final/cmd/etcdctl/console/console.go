@@ -1,5 +1,5 @@
-// Package console has the functions for the terminal that the commands of both APIs use: reading a
-// password, and the format of log lines.
+// Package console contains the terminal helpers that etcdctl's v2 and v3 commands share: reading a
+// password, and formatting log lines the way etcd 3.4 does.
 package console
 
 import (
@@ -15,20 +15,26 @@ import (
 	"golang.org/x/term"
 )
 
-// AskHidden prints a question and reads a line: from the terminal without showing it, or else from in.
+// AskHidden prints a question and returns the line that the user types, without echoing it. If
+// standard input is not a terminal, AskHidden reads the line from in instead. It returns an error if
+// the user interrupts it.
 func AskHidden(in *bufio.Reader, question string) (string, error) {
 	fmt.Print(question)
 	defer fmt.Println()
+
 	terminal := int(os.Stdin.Fd())
 	before, err := term.GetState(terminal)
-	if err != nil { // a pipe or a file
-		line, _ := in.ReadString('\n') // the end of the input also ends the line
+	if err != nil {
+		// The input is a pipe or a file. Its last line does not have to end with a newline.
+		line, _ := in.ReadString('\n')
 		return strings.TrimRight(line, "\r\n"), nil
 	}
-	// Without a handler Ctrl-C would end the process, and the echo would stay off.
+
+	// Catch Ctrl-C, which would otherwise kill the process and leave the terminal's echo turned off.
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	defer signal.Stop(signals)
+
 	var password []byte
 	read := make(chan error, 1)
 	go func() {
@@ -44,8 +50,8 @@ func AskHidden(in *bufio.Reader, question string) (string, error) {
 	}
 }
 
-// LogHead returns the beginning of a log line as etcd 3.4 writes it without a logger: the time, and
-// the first letter of the level.
+// LogPrefix returns the start of a log line in etcd 3.4's plain-text format. It consists of the
+// current time and level, which is the first letter of the log level, such as 'W' for a warning.
 func LogPrefix(level rune) string {
 	return time.Now().Format("2006-01-02 15:04:05.000000 ") + string(level) + " | "
 }

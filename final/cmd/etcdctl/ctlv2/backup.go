@@ -27,22 +27,24 @@ import (
 	"insideetcd/final/cmd/etcdctl/console"
 )
 
-// backup copies a data directory for `etcd --force-new-cluster`, which creates a new cluster from it:
-// with all keys, but without the members. The member may run during the backup, except with --with-v3,
-// which also copies the database.
+// A backup copies a data directory, keeping the keys but not the members, so that
+// "etcd --force-new-cluster" can start a new cluster from the copy. The member may keep running
+// during the backup, unless --with-v3 is set, which also copies the v3 database.
 //
-// Invariants
-//
-//	1  Nothing is written BEFORE all of the log is read, and no backup is overwritten.
-//	2  Entries keep their index: an excluded entry becomes an empty one. So the consistent index of the
-//	   database fits the log. (3.4 removes such entries.)
+// Invariants:
+//  1. Nothing is written until the whole log has been read, and an existing backup is never
+//     overwritten.
+//  2. Every entry keeps its index, so the consistent index in the database still matches the log.
+//     An entry that must be left out is therefore replaced by an empty one. (etcd 3.4 removes it.)
 type backup struct {
 	dataDir, walDir         string
 	backupDir, backupWALDir string
 	withV3                  bool
-	snapshot                raftpb.Snapshot // with index 0 there is none
-	state                   raftpb.HardState
-	entries                 []raftpb.Entry // after the snapshot
+
+	// These fields are filled in by read.
+	snapshot raftpb.Snapshot // has index 0 if the member has not taken a snapshot yet
+	state    raftpb.HardState
+	entries  []raftpb.Entry // the entries that follow the snapshot
 }
 
 func (c *ctl) backupCommand() *command {
@@ -58,6 +60,7 @@ func (c *ctl) backupCommand() *command {
 		}
 		return nil
 	}
+
 	cmd.flags.StringVar(&b.dataDir, "data-dir", "", "the member's data directory")
 	cmd.flags.StringVar(&b.walDir, "wal-dir", "", "directory of the log, if it is outside the data directory")
 	cmd.flags.StringVar(&b.backupDir, "backup-dir", "", "data directory to create")
@@ -84,6 +87,7 @@ func (b *backup) run() error {
 	if err := checkEmpty(snapDir(b.backupDir)); err != nil {
 		return err
 	}
+
 	for i := range b.entries {
 		if what := b.excluded(b.entries[i]); what != "" {
 			fmt.Fprintln(os.Stderr, console.LogPrefix('I')+"ignoring "+what)
@@ -94,7 +98,7 @@ func (b *backup) run() error {
 	return etcdserver.WriteDataDir(b.backupDir, b.write)
 }
 
-// read finds the newest snapshot in the log, and reads the log after it.
+// read loads the newest readable snapshot that the log refers to, and the entries that follow it.
 func (b *backup) read() error {
 	dir := logDir(b.dataDir, b.walDir)
 	for _, needed := range []string{snapDir(b.dataDir), dir} {
@@ -102,6 +106,7 @@ func (b *backup) read() error {
 			return err
 		}
 	}
+
 	named, err := wal.ValidSnapshotEntries(quiet, dir)
 	if err != nil {
 		return err
@@ -113,6 +118,7 @@ func (b *backup) read() error {
 			break
 		}
 	}
+
 	log, err := wal.OpenForRead(quiet, dir, b.logSnapshot())
 	if err != nil {
 		return err
@@ -148,8 +154,9 @@ func names(files []os.DirEntry) (all []string) {
 	return all
 }
 
-// excluded returns a description of entries that the backup does not contain: changes of members,
-// because the new cluster would wait for them, and v3 requests without their database.
+// excluded returns a description of e if the backup must leave it out, and "" otherwise. Entries
+// about members are left out because the new cluster would wait for members that never come. Unless
+// the v3 database is being copied, v3 requests are left out as well.
 func (b *backup) excluded(e raftpb.Entry) string {
 	if e.Type != raftpb.EntryNormal {
 		return "EntryConfChange raft entry"
@@ -157,6 +164,7 @@ func (b *backup) excluded(e raftpb.Entry) string {
 	if len(e.Data) == 0 {
 		return ""
 	}
+
 	_, v2, err := pb.DecodeRaftEntry(e.Data)
 	switch {
 	case err != nil:
@@ -174,7 +182,7 @@ func isMemberAttributes(key string) bool {
 	return matches && err == nil
 }
 
-// write creates the database, the snapshot and the log.
+// write creates the database, the snapshot and the log in the backup directory.
 func (b *backup) write() error {
 	if err := fileutil.TouchDirAll(snapDir(b.backupDir)); err != nil {
 		return err
@@ -185,7 +193,8 @@ func (b *backup) write() error {
 	if err := snap.New(quiet, snapDir(b.backupDir)).SaveSnap(b.snapshot); err != nil {
 		return err
 	}
-	// New IDs, so that members of the old cluster cannot communicate with the new one.
+
+	// Pick new IDs, so that members of the old cluster cannot communicate with the new one.
 	metadata, err := pb.Metadata{NodeID: rand.Uint64(), ClusterID: rand.Uint64()}.Marshal()
 	if err != nil {
 		return err
@@ -205,9 +214,10 @@ func (b *backup) write() error {
 	return errors.Join(err, log.Close())
 }
 
-// writeDatabase creates the database of the v3 API: a copy without the members, or an empty one whose
-// consistent index is the end of the log. Without a database, etcd would look for the
-// snapshot's database.
+// writeDatabase creates the backup's v3 database. With --with-v3, that is a copy of the member's
+// database without the membership. Otherwise it is an empty database that claims to have applied all
+// committed entries. It cannot simply be omitted, because etcd would then look for a database that
+// was sent along with the snapshot.
 func (b *backup) writeDatabase() error {
 	path := filepath.Join(snapDir(b.backupDir), "db")
 	if b.withV3 {
@@ -215,6 +225,7 @@ func (b *backup) writeDatabase() error {
 			return err
 		}
 	}
+
 	db, err := bolt.Open(path, 0o600, nil)
 	if err != nil {
 		return err
@@ -228,7 +239,7 @@ func (b *backup) writeDatabase() error {
 	return errors.Join(err, db.Close())
 }
 
-// copyDatabase copies the committed data. The database of a running member is locked.
+// initEmpty sets up a new database that has no keys and the given consistent index.
 func initEmpty(tx *bolt.Tx, consistentIndex uint64) error {
 	// The server considers a database without this bucket to be damaged.
 	if _, err := tx.CreateBucket(backend.BucketKey.Name()); err != nil {
@@ -264,6 +275,7 @@ func copyDatabase(from, to string) error {
 		return err
 	}
 	defer db.Close()
+
 	file, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err

@@ -9,22 +9,27 @@ import (
 	"text/tabwriter"
 )
 
-// command is a command, or a group of commands.
+// A command is either a single command, which has a run function, or a group of subcommands.
 type command struct {
 	name     string
-	args     string // as in its usage
-	short    string // description in one line
+	args     string // the arguments, as shown in the usage line
+	short    string // a one-line description
 	flags    *flag.FlagSet
 	run      func(args []string) error
 	commands []*command
-	before   func() (done bool) // for a group with flags such as --version
+
+	// before, if set, is called once a group's flags have been parsed. It returns true if it has
+	// handled the command line itself, as it does for --version.
+	before func() (done bool)
 }
 
-// execute runs the command for the words after the name of c. path is that name with those before it.
+// execute runs c with the words that follow its name on the command line. The path is the command
+// line up to and including that name, such as "etcdctl member", and is used in help pages.
 func (c *command) execute(path string, words []string) error {
 	if c.run != nil {
 		return c.parseAndRun(path, words)
 	}
+
 	if err := c.flags.Parse(words); err != nil {
 		return c.usageError(path, "Incorrect Usage. ", err)
 	}
@@ -37,6 +42,7 @@ func (c *command) execute(path string, words []string) error {
 	case words[0] == "help" || words[0] == "h":
 		return c.helpOn(path, words[1:])
 	}
+
 	sub, err := c.find(words[0])
 	if err != nil {
 		return err
@@ -59,8 +65,8 @@ func (c *command) find(name string) (*command, error) {
 	return c.commands[i], nil
 }
 
-// usageError prints the help of a command, with the error above and below it. If the "error" is a
-// request for help, it prints only the help and returns nil.
+// usageError prints an error from parsing flags, followed by the help page, and returns the error. If
+// err only means that the user asked for help, usageError prints just the page and returns nil.
 func (c *command) usageError(path, introduction string, err error) error {
 	if errors.Is(err, flag.ErrHelp) {
 		return c.printHelp(path)
@@ -96,7 +102,7 @@ func (c *command) printHelp(path string) error {
 	return w.Flush()
 }
 
-// group returns a command that only contains others.
+// group returns a command that only contains subcommands.
 func group(name, short string, commands ...*command) *command {
 	return &command{name: name, args: "COMMAND [arguments]", short: short, flags: newFlags(), commands: commands}
 }

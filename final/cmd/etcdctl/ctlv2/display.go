@@ -8,8 +8,8 @@ import (
 	"insideetcd/ch08-client/clientv2"
 )
 
-// print prints the result for a key in the format of --output. An unknown format causes a message but
-// no error, because the command was executed.
+// print prints the response to a key command in the format selected by --output. An unknown format
+// causes a warning instead of an error, because the command has already been executed.
 func (c *ctl) print(r *clientv2.Response) error {
 	switch c.output {
 	case "simple":

@@ -1,16 +1,18 @@
-// Package ctlv2 is etcdctl with ETCDCTL_API=2: the commands of the v2 API, with the flags,
-// outputs and exit statuses of etcdctl 3.4, so that old scripts still work.
+// Package ctlv2 implements the commands that etcdctl offers when ETCDCTL_API=2 is set. They use the
+// v2 API and have the same flags, output and exit codes as in etcdctl 3.4, so old scripts still work.
 //
-// The way of a command: command.go finds it, and package flag parses its flags (flags.go).
-// globals.go creates a client and lets it find the members. The command calls ch08's clientv2 and
-// passes the response to display.go, which prints it in the format of --output. exit.go converts
-// errors to exit statuses.
+// Every command goes through the same steps. The code in command.go finds it, and flags.go arranges
+// its arguments so that package flag can parse them. The command then gets a client from globals.go,
+// which first asks the cluster for its members, and calls chapter 8's clientv2. Finally, display.go
+// prints the response in the format selected by --output, or exit.go turns an error into an exit code.
+//
+// The commands are in these files:
 //
 //	keys.go                get, ls, set, mk, update, rm; mkdir, setdir, updatedir, rmdir
 //	watch.go               watch, exec-watch
 //	member.go, health.go   member; cluster-health
 //	user.go, role.go       user, auth; role
-//	backup.go              backup, the only one that needs no server
+//	backup.go              backup, the only command that does not need a server
 //
-// Keys, users and members of this API are separate from those of v3.
+// The keys, users and roles of the v2 API are separate from those of the v3 API.
 package ctlv2

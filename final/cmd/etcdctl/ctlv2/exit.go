@@ -11,22 +11,22 @@ import (
 	"insideetcd/ch08-client/clientv2"
 )
 
-// The exit statuses.
+// These exit codes are the same as in etcdctl 3.4.
 const (
 	exitSuccess       = 0
-	exitError         = 1 // wrong arguments, or any error about members, users and roles
-	exitBadConnection = 2 // no member returned the list of members
-	exitNoCommand     = 3
-	exitServerError   = 4 // the response to a command on keys was an error
-	exitUnhealthy     = 5 // cluster-health
+	exitError         = 1 // the arguments are wrong, or a member, user or role command failed
+	exitBadConnection = 2 // no member could be reached to get the list of members
+	exitNoCommand     = 3 // the command is unknown
+	exitServerError   = 4 // a key command failed
+	exitUnhealthy     = 5 // cluster-health found an unhealthy member
 )
 
-// failure is an error with its exit status. Any other error is printed as it is and ends with
-// exitError.
+// A failure is an error that carries an exit code. Errors of other types are printed without a
+// prefix, and get the code exitError.
 type failure struct {
 	status int
 	err    error
-	plain  bool // printed without "Error: "
+	plain  bool // whether to omit the prefix "Error: "
 }
 
 func (f *failure) Error() string { return f.err.Error() }
@@ -39,7 +39,8 @@ func failWithText(status int, format string, args ...any) error {
 	return &failure{status: status, err: fmt.Errorf(format, args...), plain: true}
 }
 
-// keysError returns the failure of a command on keys, nil for nil.
+// keysError gives the error from a key command the exit code exitServerError. It returns nil if err
+// is nil.
 func keysError(err error) error {
 	if err == nil {
 		return nil
@@ -47,8 +48,8 @@ func keysError(err error) error {
 	return fail(exitServerError, err)
 }
 
-// exitStatus prints an error and returns the status. As in 3.4, the response of each member is printed
-// twice, in the error and below it.
+// exitStatus prints err and returns the exit code that goes with it. If all members failed, their
+// errors appear twice, first in the message and again below it, as they do in etcdctl 3.4.
 func exitStatus(err error) int {
 	var f *failure
 	switch {
@@ -57,12 +58,14 @@ func exitStatus(err error) int {
 	case !errors.As(err, &f):
 		f = &failure{status: exitError, err: err, plain: true}
 	}
+
 	if f.plain {
 		if text := f.Error(); text != "" {
 			fmt.Fprintln(os.Stderr, text)
 		}
 		return f.status
 	}
+
 	fmt.Fprintln(os.Stderr, "Error: ", f.err)
 	var cluster *clientv2.ClusterError
 	if errors.As(f.err, &cluster) {
@@ -71,7 +74,8 @@ func exitStatus(err error) int {
 	return f.status
 }
 
-// unreachable reports whether all errors are those of connections, so that no member has answered.
+// unreachable reports whether err consists only of connection failures and timeouts, which means
+// that no member responded.
 func unreachable(err error) bool {
 	var cluster *clientv2.ClusterError
 	if errors.As(err, &cluster) {

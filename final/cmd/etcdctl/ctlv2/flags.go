@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// newFlags returns an empty set of flags that prints nothing by itself.
+// newFlags returns an empty flag set that leaves the printing of errors to its caller.
 //
 // The v2 commands use package flag and not cobra, because scripts for etcdctl 3.4 may write a long
 // flag with a single dash, as in -no-sync, and an argument that begins with a dash, as in "set k -5".
@@ -22,14 +22,16 @@ func alias(flags *flag.FlagSet, short, long string) {
 	flags.Var(flags.Lookup(long).Value, short, "short for -"+long)
 }
 
-// flagsFirst moves the flags of a command before its arguments, where package flag expects them:
+// flagsFirst reorders words so that the flags come before the arguments, as package flag requires.
+// It follows the rules of etcdctl 3.4:
 //
+//	command line             result
 //	set k v --ttl 5          --ttl 5 k v
-//	set k -5                 k -5             an unknown flag is an argument
-//	exec-watch -r k -- ls    -r k -- ls       the word after a flag goes with it, also without need,
-//	exec-watch k -- ls       -- k ls          and another -- comes before all arguments
+//	set k -5                 k -5          An unknown flag is treated as an argument.
+//	exec-watch -r k -- ls    -r k -- ls    The word after a flag moves with it, even after a boolean.
+//	exec-watch k -- ls       -- k ls       A -- moves in front of the arguments that are left.
 //
-// The last two lines determine the key of exec-watch, as in etcdctl 3.4.
+// The last two rules affect which argument exec-watch takes as its key (see keyAndProgram).
 func flagsFirst(known *flag.FlagSet, words []string) []string {
 	var flags, args []string
 	afterFlag := false

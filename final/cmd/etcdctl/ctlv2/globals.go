@@ -19,9 +19,9 @@ import (
 	"insideetcd/final/cmd/etcdctl/console"
 )
 
-// ctl is one run of the program: the flags of all commands.
+// ctl holds the global flags, which apply to every command.
 type ctl struct {
-	endpoints, endpoint, peers string // the first non-empty one is used
+	endpoints, endpoint, peers string // three names for one setting; the first nonempty one wins
 	discoverySRV               string
 	insecureDiscovery          bool
 	tls                        transport.TLSInfo
@@ -33,7 +33,8 @@ type ctl struct {
 
 const defaultEndpoints = "http://127.0.0.1:2379,http://127.0.0.1:4001"
 
-// Run is the whole program, and returns the exit status. getenv reads the environment, as os.Getenv does.
+// Run executes the command line in args, which does not include the program's name, and returns the
+// exit code. It calls getenv to read environment variables.
 func Run(args []string, getenv func(string) string) int {
 	c := new(ctl)
 	root := group("etcdctl", "read and write keys, and manage an etcd cluster, through the v2 API",
@@ -93,12 +94,13 @@ func (c *ctl) printVersion() (done bool) {
 	return c.version
 }
 
-// context has the timeout of a command that ends by itself.
+// context returns a context that expires after --total-timeout.
 func (c *ctl) context() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.Background(), c.totalTimeout)
 }
 
-// client returns a client with the endpoints of all members, or only the given ones with --no-sync.
+// client returns a client for the cluster. Unless --no-sync is set, it replaces the given endpoints
+// with the client URLs of all members.
 func (c *ctl) client() (clientv2.Client, error) {
 	client, err := c.unsynced()
 	if err != nil {
@@ -113,11 +115,13 @@ func (c *ctl) client() (clientv2.Client, error) {
 	return client, nil
 }
 
-// sync returns an error only if the command could not succeed either: no member answers, or no member
-// has client URLs. A member that returned another error may still execute the command.
+// sync replaces the client's endpoints with the client URLs of all members. It returns an error only
+// if the command itself would fail too, because no member responds or none has published a client
+// URL. It ignores other errors, since a member that cannot list the members may still serve keys.
 func (c *ctl) sync(client clientv2.Client) error {
 	given := strings.Join(client.Endpoints(), ",")
 	c.debugf("start to sync cluster using endpoints(%s)", given)
+
 	ctx, cancel := c.context()
 	defer cancel()
 	err := client.Sync(ctx)
@@ -129,6 +133,7 @@ func (c *ctl) sync(client clientv2.Client) error {
 	case err != nil && unreachable(err):
 		return fail(exitBadConnection, err)
 	}
+
 	c.debugf("got endpoints(%s) after sync", strings.Join(client.Endpoints(), ","))
 	return nil
 }
@@ -139,6 +144,7 @@ func (c *ctl) debugf(format string, args ...any) {
 	}
 }
 
+// unsynced returns a client that uses only the endpoints that the flags select.
 func (c *ctl) unsynced() (clientv2.Client, error) {
 	endpoints, err := c.endpointList()
 	if err != nil {
@@ -148,6 +154,7 @@ func (c *ctl) unsynced() (clientv2.Client, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	cfg := clientv2.Config{Endpoints: endpoints, Transport: transport, HeaderTimeoutPerRequest: c.timeout}
 	if c.username != "" {
 		cfg.Username, cfg.Password, err = splitPassword(c.username, "Password: ")
@@ -166,6 +173,7 @@ func (c *ctl) endpointList() ([]string, error) {
 		given := strings.Split(cmp.Or(c.endpoints, c.endpoint, c.peers, defaultEndpoints), ",")
 		return slices.DeleteFunc(given, func(endpoint string) bool { return endpoint == "" }), nil
 	}
+
 	found, err := clientv2.NewSRVDiscover().Discover(c.discoverySRV, "")
 	if !c.insecureDiscovery {
 		found = slices.DeleteFunc(found, func(endpoint string) bool { return !strings.HasPrefix(endpoint, "https:") })
@@ -183,7 +191,8 @@ func (c *ctl) transport() (*http.Transport, error) {
 	return t, nil
 }
 
-// splitPassword splits NAME:PASSWORD, or asks for the password.
+// splitPassword splits user, which has the form NAME[:PASSWORD]. If the password is missing, it
+// prints question and reads the password from the terminal.
 func splitPassword(user, question string) (name, password string, err error) {
 	name, password, ok := strings.Cut(user, ":")
 	if !ok {

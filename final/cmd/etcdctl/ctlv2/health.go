@@ -20,7 +20,7 @@ func (c *ctl) healthCommand() *command {
 	var forever bool
 	cmd := &command{name: "cluster-health", short: "check the health of every member", flags: newFlags()}
 	cmd.run = func([]string) error {
-		c.noSync = true // it uses the member list itself
+		c.noSync = true // the check fetches the list of members itself
 		client, err := c.client()
 		if err != nil {
 			return err
@@ -33,6 +33,7 @@ func (c *ctl) healthCommand() *command {
 		if !forever {
 			return c.health(client, httpClient)
 		}
+
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 		defer stop()
 		for ctx.Err() == nil {
@@ -52,7 +53,7 @@ func (c *ctl) healthCommand() *command {
 	return cmd
 }
 
-// errUnhealthy has no text, because the results are printed already.
+// errUnhealthy only sets the exit code. It has no message because the results have been printed.
 var errUnhealthy = failWithText(exitUnhealthy, "")
 
 // health prints the health of each member and of the cluster. The cluster is healthy if all members
@@ -65,12 +66,14 @@ func (c *ctl) health(client clientv2.Client, httpClient *http.Client) error {
 		fmt.Println("cluster may be unhealthy: failed to list members")
 		return keysError(err)
 	}
+
 	healthy := 0
 	for _, m := range members {
 		if memberIsHealthy(httpClient, m) {
 			healthy++
 		}
 	}
+
 	switch healthy {
 	case len(members):
 		fmt.Println("cluster is healthy")
@@ -83,7 +86,8 @@ func (c *ctl) health(client clientv2.Client, httpClient *http.Client) error {
 	return errUnhealthy
 }
 
-// memberIsHealthy uses the first response from the member's URLs.
+// memberIsHealthy tries the member's client URLs in turn until one responds. It prints the result
+// and reports whether the member is healthy.
 func memberIsHealthy(httpClient *http.Client, m clientv2.Member) bool {
 	if len(m.ClientURLs) == 0 {
 		fmt.Printf("member %s is unreachable: no available published client urls\n", m.ID)
@@ -112,7 +116,8 @@ func askHealth(httpClient *http.Client, url string) (bool, error) {
 		return false, err
 	}
 	defer resp.Body.Close()
-	var body struct{ Health any } // "true", or true from etcd 2
+
+	var body struct{ Health any } // etcd 3 sends the string "true", and etcd 2 a boolean
 	if err := json.NewDecoder(resp.Body).Decode(&body); err != nil {
 		return false, err
 	}

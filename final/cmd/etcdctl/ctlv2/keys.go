@@ -11,8 +11,8 @@ import (
 	"insideetcd/ch08-client/clientv2"
 )
 
-// keyCommand returns a command on a key. do gets a context with the timeout --total-timeout, and the
-// arguments after the key.
+// A keyFunc is the body of a command that works on one key. Its context expires after
+// --total-timeout, and rest holds the arguments that follow the key.
 type keyFunc func(ctx context.Context, keys clientv2.KeysAPI, key string, rest []string) error
 
 // keyCommand returns a command whose first argument is a key.
@@ -26,6 +26,7 @@ func (c *ctl) keyCommand(name, args, short string, do keyFunc) *command {
 		if len(args) == 0 {
 			return errNoKey
 		}
+
 		ctx, cancel := c.context()
 		defer cancel()
 		return do(ctx, clientv2.NewKeysAPI(client), args[0], args[1:])
@@ -35,11 +36,13 @@ func (c *ctl) keyCommand(name, args, short string, do keyFunc) *command {
 
 var errNoKey = fail(exitError, errors.New("key required"))
 
-// value returns the argument after the key, or all of standard input, which must not be empty.
+// readValue returns the first argument in rest. If there is none, it returns all of standard input,
+// which must not be empty.
 func readValue(rest []string) (string, error) {
 	if len(rest) > 0 {
 		return rest[0], nil
 	}
+
 	input, err := io.ReadAll(os.Stdin)
 	if err == nil && len(input) == 0 {
 		err = errors.New("value required")
@@ -50,7 +53,7 @@ func readValue(rest []string) (string, error) {
 	return string(input), nil
 }
 
-// seconds converts --ttl. A negative value means no TTL.
+// seconds converts the value of --ttl to a duration. A negative value becomes 0, which means no TTL.
 func seconds(ttl int) time.Duration { return time.Duration(max(ttl, 0)) * time.Second }
 
 func (c *ctl) getCommand() *command {
@@ -92,8 +95,11 @@ func (c *ctl) lsCommand() *command {
 			list(r.Node, slash)
 			return nil
 		})
+
+	// Append the root directory to the arguments, where it serves as the key if none was given.
 	run := cmd.run
-	cmd.run = func(args []string) error { return run(append(args, "/")) } // without KEY, the root
+	cmd.run = func(args []string) error { return run(append(args, "/")) }
+
 	cmd.flags.BoolVar(&o.Sort, "sort", false, "sort by key")
 	cmd.flags.BoolVar(&o.Recursive, "recursive", false, "also list the contents of subdirectories")
 	alias(cmd.flags, "r", "recursive")
@@ -103,7 +109,7 @@ func (c *ctl) lsCommand() *command {
 	return cmd
 }
 
-// list prints all keys of a response below a directory.
+// list recursively prints the keys below dir. If slash is set, directories end with a slash.
 func list(dir *clientv2.Node, slash bool) {
 	for _, node := range dir.Nodes {
 		if node.Dir && slash {
@@ -115,8 +121,7 @@ func list(dir *clientv2.Node, slash bool) {
 	}
 }
 
-// valueCommand returns a command that stores a value. A value that looks like a flag of the command
-// has to follow a --, as in: set -- KEY --ttl
+// A storeFunc sends the request of a command that writes a value.
 type storeFunc func(
 	ctx context.Context, keys clientv2.KeysAPI, key, value string, ttl time.Duration,
 ) (*response, error)
@@ -174,7 +179,7 @@ func (c *ctl) mkCommand() *command {
 	return cmd
 }
 
-// printed prints the response to a command on a key.
+// printResult prints the response to a key command, or returns err with its exit code.
 func (c *ctl) printResult(r *clientv2.Response, err error) error {
 	if err != nil {
 		return keysError(err)
@@ -210,6 +215,8 @@ func (c *ctl) updatedirCommand() *command {
 	return c.makeDirectory("updatedir", "change the TTL of an existing directory", clientv2.PrevExist)
 }
 
+// makeDirectory returns a command that sets a directory. The commands differ only in exist, which
+// says whether the directory must already exist, must not, or may.
 func (c *ctl) makeDirectory(name, short string, exist clientv2.PrevExistType) *command {
 	var ttl int
 	cmd := c.keyCommand(name, "KEY", short,
@@ -231,7 +238,8 @@ func (c *ctl) rmdirCommand() *command {
 		})
 }
 
-// removed ends a command that removed a key or a directory.
+// printRemoved is like printResult, except that the simple format prints nothing for a directory,
+// which has no value to show.
 func (c *ctl) printRemoved(r *clientv2.Response, err error) error {
 	if err == nil && r.Node.Dir && c.output == "simple" {
 		return nil

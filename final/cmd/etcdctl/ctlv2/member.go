@@ -16,7 +16,7 @@ func (c *ctl) memberCommand() *command {
 		c.memberList(), c.memberAdd(), c.memberRemove(), c.memberUpdate())
 }
 
-// leaf returns a command of a group. It checks the arguments BEFORE it sends a request.
+// A clientFunc is the body of a subcommand. Its context expires after --total-timeout.
 type clientFunc func(ctx context.Context, client clientv2.Client, args []string) error
 
 // subcommand returns a command for the member, user, role or auth group. The command calls check on
@@ -31,6 +31,7 @@ func (c *ctl) subcommand(name, args, short string, check func(args []string) err
 		if err != nil {
 			return err
 		}
+
 		ctx, cancel := c.context()
 		defer cancel()
 		return do(ctx, client, args)
@@ -38,7 +39,7 @@ func (c *ctl) subcommand(name, args, short string, check func(args []string) err
 	return cmd
 }
 
-// exactly checks the number of arguments.
+// exactly returns a check that fails with the given message unless there are exactly n arguments.
 func exactly(n int, message string) func([]string) error {
 	return func(args []string) error {
 		if len(args) != n {
@@ -62,6 +63,7 @@ func (c *ctl) memberList() *command {
 			if err != nil {
 				return fmt.Errorf("Failed to get leader:  %w", err)
 			}
+
 			for _, m := range members {
 				if m.Name == "" {
 					fmt.Printf("%s[unstarted]: peerURLs=%s\n", m.ID, strings.Join(m.PeerURLs, ","))
@@ -86,12 +88,14 @@ func (c *ctl) memberAdd() *command {
 			if len(urls) != 1 {
 				return fmt.Errorf(`URL address does not have the form "host:port": %s`, peerURL)
 			}
+
 			api := clientv2.NewMembersAPI(client)
 			added, err := api.Add(ctx, urls[0].String())
 			if err != nil {
 				return err
 			}
 			fmt.Printf("Added member named %s with ID %s to cluster\n\n", name, added.ID)
+
 			members, err := api.List(ctx)
 			if err != nil {
 				return err
@@ -101,17 +105,18 @@ func (c *ctl) memberAdd() *command {
 		})
 }
 
-// printSettings prints the settings for starting the new member.
+// printSettings prints the environment variables with which to start the new member.
 func printSettings(name, id string, members []clientv2.Member) {
 	var cluster []string
 	for _, m := range members {
 		if m.ID == id {
-			m.Name = name // the cluster gets the name from the member later
+			m.Name = name // the cluster learns the name only when the member starts
 		}
 		for _, url := range m.PeerURLs {
 			cluster = append(cluster, m.Name+"="+url)
 		}
 	}
+
 	fmt.Printf("ETCD_NAME=%q\n", name)
 	fmt.Printf("ETCD_INITIAL_CLUSTER=%q\n", strings.Join(cluster, ","))
 	fmt.Printf("ETCD_INITIAL_CLUSTER_STATE=%q\n", "existing")
@@ -129,6 +134,7 @@ func (c *ctl) memberRemove() *command {
 			if !slices.ContainsFunc(members, func(m clientv2.Member) bool { return m.ID == id }) {
 				return fmt.Errorf("Couldn't find a member in the cluster with an ID of %s.", id)
 			}
+
 			if err := api.Remove(ctx, id); err != nil {
 				return fmt.Errorf("Received an error trying to remove member %s: %w", id, err)
 			}

@@ -72,7 +72,7 @@ func (c *ctl) roleRemove() *command {
 		})
 }
 
-// access has the flags of grant and revoke.
+// access holds the flags of "role grant" and "role revoke", which describe one permission.
 type access struct {
 	path                   string
 	read, write, readWrite bool
@@ -86,7 +86,7 @@ func (a *access) declare(flags *flag.FlagSet) {
 	alias(flags, "rw", "readwrite")
 }
 
-// check returns the type of the permission; exactly one has to be given.
+// check validates the flags and returns the type of permission that they select.
 func (a *access) check() (clientv2.PermissionType, error) {
 	if a.path == "" {
 		return 0, errors.New("No path specified; please use `--path`")
@@ -94,6 +94,7 @@ func (a *access) check() (clientv2.PermissionType, error) {
 	if clean := canonical(a.path); clean != a.path {
 		return 0, fmt.Errorf("Not canonical path; please use `--path=%s`", clean)
 	}
+
 	switch {
 	case a.read && !a.write && !a.readWrite:
 		return clientv2.ReadPermission, nil
@@ -105,7 +106,7 @@ func (a *access) check() (clientv2.PermissionType, error) {
 	return 0, errors.New("Please specify exactly one of --read, --write or --readwrite")
 }
 
-// canonical returns a key as the server stores it, with a slash at the end if it had one.
+// canonical cleans up a key the way the server does, except that it keeps a trailing slash.
 func canonical(key string) string {
 	clean := path.Clean("/" + key)
 	if strings.HasSuffix(key, "/") && clean != "/" {
@@ -114,7 +115,7 @@ func canonical(key string) string {
 	return clean
 }
 
-// rolePaths returns the command grant or revoke.
+// A roleChange is the GrantRoleKV or RevokeRoleKV method of [clientv2.AuthRoleAPI].
 type roleChange func(
 	api clientv2.AuthRoleAPI, ctx context.Context, role string, paths []string, kind clientv2.PermissionType,
 ) (*clientv2.Role, error)
@@ -130,6 +131,7 @@ func (c *ctl) rolePaths(name, short string, change roleChange) *command {
 		}
 		return exactly(1, roleRequired)(args)
 	}
+
 	cmd := c.subcommand(name, "ROLE", short, check,
 		func(ctx context.Context, client clientv2.Client, args []string) error {
 			api := clientv2.NewAuthRoleAPI(client)

@@ -26,7 +26,9 @@ func (c *ctl) userAdd() *command {
 			if err != nil {
 				return err
 			}
-			ctx, cancel := c.context() // AFTER the password was typed
+
+			// Start the timeout only now, because typing the password may have taken a while.
+			ctx, cancel := c.context()
 			defer cancel()
 			if err := clientv2.NewAuthUserAPI(client).AddUser(ctx, name, password); err != nil {
 				return err
@@ -77,7 +79,7 @@ func (c *ctl) userRemove() *command {
 		})
 }
 
-// userRoles returns the command grant or revoke.
+// A userChange is the GrantUser or RevokeUser method of [clientv2.AuthUserAPI].
 type userChange func(api clientv2.AuthUserAPI, ctx context.Context, user string, roles []string) (*clientv2.User, error)
 
 // userRoles returns the "user grant" or "user revoke" command, depending on change.
@@ -89,6 +91,7 @@ func (c *ctl) userRoles(name, short string, change userChange) *command {
 		}
 		return exactly(1, userRequired)(args)
 	}
+
 	cmd := c.subcommand(name, "NAME", short, check,
 		func(ctx context.Context, client clientv2.Client, args []string) error {
 			if _, err := change(clientv2.NewAuthUserAPI(client), ctx, args[0], roles); err != nil {
@@ -111,7 +114,9 @@ func (c *ctl) userPasswd() *command {
 			if err != nil {
 				return err
 			}
-			ctx, cancel := c.context() // AFTER the password was typed
+
+			// Start the timeout only now, because typing the password may have taken a while.
+			ctx, cancel := c.context()
 			defer cancel()
 			if _, err := clientv2.NewAuthUserAPI(client).ChangePassword(ctx, args[0], password); err != nil {
 				return err
@@ -128,6 +133,8 @@ func (c *ctl) authCommand() *command {
 		c.authSwitch("disable", "allow every request", "Authentication Disabled", clientv2.AuthAPI.Disable))
 }
 
+// authSwitch returns the "auth enable" or "auth disable" command, which calls change and then prints
+// the message in done.
 func (c *ctl) authSwitch(name, short, done string, change func(clientv2.AuthAPI, context.Context) error) *command {
 	return c.subcommand(name, "", short, exactly(0, noArguments),
 		func(ctx context.Context, client clientv2.Client, _ []string) error {

@@ -13,7 +13,7 @@ import (
 	"insideetcd/ch08-client/clientv2"
 )
 
-// watchOptions are the flags of watch and exec-watch.
+// watchOptions holds the flags that watch and exec-watch have in common.
 type watchOptions struct {
 	afterIndex int
 	recursive  bool
@@ -25,8 +25,7 @@ func (w *watchOptions) declare(flags *flag.FlagSet) {
 	alias(flags, "r", "recursive")
 }
 
-// each calls handle for the events of a key until it reports that it is done. Ctrl-C is the normal end
-// of a watch and not an error.
+// An eventHandler processes one event of a watch, and reports whether the watch should stop.
 type eventHandler func(*clientv2.Response) (done bool, err error)
 
 // watch calls handle for each change to key, until handle is done or fails. Pressing Ctrl-C is the
@@ -34,6 +33,7 @@ type eventHandler func(*clientv2.Response) (done bool, err error)
 func watch(client clientv2.Client, key string, w watchOptions, handle eventHandler) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
+
 	opts := &clientv2.WatcherOptions{AfterIndex: uint64(w.afterIndex), Recursive: w.recursive}
 	watcher := clientv2.NewKeysAPI(client).Watcher(key, opts)
 	for {
@@ -62,6 +62,7 @@ func (c *ctl) watchCommand() *command {
 		if len(args) == 0 {
 			return errNoKey
 		}
+
 		return watch(client, args[0], w, func(r *clientv2.Response) (done bool, err error) {
 			if r.Node.Dir {
 				return false, nil
@@ -95,6 +96,7 @@ func (c *ctl) execWatchCommand() *command {
 		if len(program) == 0 {
 			return fail(exitError, errors.New("key and command to exec required"))
 		}
+
 		return watch(client, key, w, func(r *clientv2.Response) (done bool, err error) {
 			if r.Node.Dir {
 				fmt.Fprintf(os.Stderr, "Ignored dir %s change\n", r.Node.Key)
@@ -107,8 +109,8 @@ func (c *ctl) execWatchCommand() *command {
 	return cmd
 }
 
-// keyAndProgram splits the arguments: the key is the first one if a -- follows later, else the last
-// one. flagsFirst decides about the position of the --.
+// keyAndProgram splits the arguments of exec-watch, after flagsFirst has reordered them. If they
+// still contain "--", they have the form KEY -- PROGRAM. Otherwise the key comes last.
 func keyAndProgram(args []string) (key string, program []string) {
 	switch {
 	case len(args) < 2:
@@ -120,8 +122,8 @@ func keyAndProgram(args []string) (key string, program []string) {
 	return args[last], args[:last]
 }
 
-// start runs the program with the event in its environment. Slow programs run in parallel; their exit
-// status is ignored.
+// start starts the program with a description of the event in its environment. It does not wait for
+// the program, so several copies may run at the same time, and their exit codes are ignored.
 func start(program []string, r *clientv2.Response) error {
 	cmd := exec.Command(program[0], program[1:]...)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr

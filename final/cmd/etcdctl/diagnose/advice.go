@@ -8,14 +8,15 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// Advice returns the flag of etcdctl, or the command, that corrects an error of the client; "" if
-// there is none.
+// Advice suggests how to fix an error returned by the client, usually by naming an etcdctl flag or
+// command. It returns "" if it has nothing to suggest.
 func Advice(err error) string {
 	for _, known := range knownErrors {
 		if errors.Is(err, known.err) {
 			return known.advice
 		}
 	}
+
 	var failure *clientv3.EndpointError
 	if !errors.As(err, &failure) {
 		return ""
@@ -23,6 +24,7 @@ func Advice(err error) string {
 	if advice := adviceOnCertificates(failure.Err); advice != "" {
 		return advice
 	}
+
 	silent := errors.Is(failure, clientv3.ErrSilent)
 	switch {
 	case failure.Step == clientv3.StepResolve:
@@ -60,6 +62,7 @@ func adviceOnCertificates(err error) string {
 
 const startMajority = "start the other members: more than half of them must be running and able to reach each other"
 
+// knownErrors holds the advice for errors that can be recognized with [errors.Is].
 var knownErrors = []struct {
 	err    error
 	advice string

@@ -8,7 +8,8 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// compareMembers finds problems that one endpoint alone does not show.
+// compareMembers looks for problems with the cluster as a whole, using what the visits have learned
+// about each member. It returns nil if no member responded.
 func compareMembers(visits []*visit) Report {
 	var answered []*visit
 	for _, v := range visits {
@@ -19,11 +20,13 @@ func compareMembers(visits []*visit) Report {
 	if len(answered) == 0 {
 		return nil
 	}
+
 	all := Report{oneCluster(answered), versions(answered)}
 	all = append(all, membersWithoutEndpoint(answered)...)
 	return append(all, alarms(answered)...)
 }
 
+// oneCluster checks that all endpoints belong to the same cluster.
 func oneCluster(visits []*visit) Finding {
 	first := visits[0]
 	want := first.status.Header.ClusterId
@@ -41,6 +44,7 @@ func oneCluster(visits []*visit) Finding {
 	return Finding{Step: "cluster", Outcome: OK, Seen: fmt.Sprintf("%x", want)}
 }
 
+// versions lists the members' versions, and warns if they differ by more than a patch release.
 func versions(visits []*visit) Finding {
 	var all []string
 	for _, v := range visits {
@@ -48,6 +52,7 @@ func versions(visits []*visit) Finding {
 	}
 	slices.Sort(all)
 	all = slices.Compact(all)
+
 	f := Finding{Step: "versions", Outcome: OK, Seen: strings.Join(all, ", ")}
 	if slices.ContainsFunc(all, func(version string) bool { return minor(version) != minor(all[0]) }) {
 		f.Outcome = Warning
@@ -56,9 +61,10 @@ func versions(visits []*visit) Finding {
 	return f
 }
 
+// minor removes the patch number from a version, so that "3.4.23" becomes "3.4".
 func minor(version string) string { return version[:max(0, strings.LastIndex(version, "."))] }
 
-// membersWithoutEndpoint lists the members that were not reached through any endpoint.
+// membersWithoutEndpoint returns a warning for each member that none of the visits reached.
 func membersWithoutEndpoint(visits []*visit) (all Report) {
 	var members []*pb.Member
 	for _, v := range visits {
@@ -66,6 +72,7 @@ func membersWithoutEndpoint(visits []*visit) (all Report) {
 			members = v.members
 		}
 	}
+
 	for _, m := range members {
 		f := Finding{Step: "members", Outcome: Warning}
 		reached := slices.ContainsFunc(visits, func(v *visit) bool { return v.status.Header.MemberId == m.ID })
@@ -84,8 +91,8 @@ func membersWithoutEndpoint(visits []*visit) (all Report) {
 	return all
 }
 
-// ExplainAlarm returns the meaning of an alarm, and the commands that solve its cause and end it.
-// revision is the newest one of the cluster: the history before it can be compacted.
+// ExplainAlarm returns a description of an alarm, and the commands that fix its cause and clear it.
+// The revision should be the cluster's newest. The advice for NOSPACE is to compact up to it.
 func ExplainAlarm(alarm *pb.AlarmMember, revision int64) (seen, advice string) {
 	id := fmt.Sprintf("%x", alarm.MemberID)
 	member := "member " + id
@@ -96,6 +103,7 @@ func ExplainAlarm(alarm *pb.AlarmMember, revision int64) (seen, advice string) {
 		member = "a member"
 		findMember = "find the member whose hash differs: etcdctl endpoint hashkv --cluster; "
 	}
+
 	seen = fmt.Sprintf("%s of %s", alarm.Alarm, member)
 	switch alarm.Alarm {
 	case pb.AlarmType_NOSPACE:
@@ -109,7 +117,8 @@ func ExplainAlarm(alarm *pb.AlarmMember, revision int64) (seen, advice string) {
 	return seen, advice
 }
 
-// alarms returns the alarms of the cluster, which every member knows.
+// alarms returns a finding for each active alarm. Alarms are replicated, so it is enough to look at
+// the first member that listed them.
 func alarms(visits []*visit) (all Report) {
 	for _, v := range visits {
 		if v.alarms == nil {

@@ -1,22 +1,19 @@
-// Package diagnose finds out why a cluster does not answer, and which command or flag solves the
-// problem.
+// Package diagnose finds out why a cluster does not respond, and suggests a command or flag that
+// fixes the problem. It works with any version 3 of etcd, and does not change the cluster's data.
 //
-// Run examines all endpoints of a client's configuration at the same time. It takes the steps of a
-// normal call in their order and stops at the first that fails, because the next ones would fail for
-// the same reason:
+// [Run] examines all endpoints concurrently. For each one, it tries the steps that a normal request
+// depends on, in order, and stops at the first that fails, because the rest would fail for the same
+// reason:
 //
 //	configuration → name → TCP → TLS → HTTP/2 → gRPC → member → leader → sign-in → quorum → clock → disk
 //
-// A member that shows its status only to users makes the sign-in come right after gRPC.
+// If a member shows its status only to authenticated users, the sign-in moves up to follow gRPC.
 //
-// Then it compares the responses: alarms, versions, members that were not reached. It changes nothing,
-// and works with every etcd of version 3.
+// Run then examines the cluster as a whole. It reports alarms, mixed versions, and members that none
+// of the endpoints led to.
 //
-//	diagnose.go   Run and its report
-//	visit.go      the steps for one endpoint
-//	cluster.go    compares the responses of the members
-//	probe.go      HTTP requests: the type of the server, its clock, its disk
-//	advice.go     the solution for each error of the client
+// The steps for one endpoint are in visit.go, except for those that use plain HTTP, which are in
+// probe.go. The checks on the whole cluster are in cluster.go, and advice.go maps errors to fixes.
 package diagnose
 
 import (
@@ -27,26 +24,27 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// Outcome is the result of a step.
+// An Outcome says whether a step succeeded.
 type Outcome string
 
-// The outcomes; only Failed makes a report unhealthy.
+// These are the possible outcomes. Only Failed makes a report unhealthy.
 const (
 	OK      Outcome = "ok"
-	Warning Outcome = "warning" // it works, but may fail soon
+	Warning Outcome = "warning" // the cluster works, but something needs attention
 	Failed  Outcome = "failed"
 )
 
-// Finding is the result of one step.
+// A Finding is the result of one step.
 type Finding struct {
-	Endpoint string  `json:"endpoint,omitempty"` // "" is the cluster as a whole
+	Endpoint string  `json:"endpoint,omitempty"` // empty if the finding is about the whole cluster
 	Step     string  `json:"step"`
 	Outcome  Outcome `json:"outcome"`
-	Seen     string  `json:"seen"`             // the observation
-	Advice   string  `json:"advice,omitempty"` // the command or flag that solves the problem
+	Seen     string  `json:"seen"`             // what the step observed
+	Advice   string  `json:"advice,omitempty"` // how to fix the problem, if there is one
 }
 
-// Report lists the findings for each endpoint, in the order of the configuration, and then those for the cluster.
+// A Report lists the findings for each endpoint, in the order in which the endpoints were
+// configured, followed by the findings for the whole cluster.
 type Report []Finding
 
 // Healthy reports whether no step failed.
@@ -59,7 +57,8 @@ func (r Report) Healthy() bool {
 	return true
 }
 
-// Run examines the endpoints of cfg. timeout is the timeout of each request.
+// Run examines the endpoints in cfg and reports what it finds. The timeout applies separately to
+// each request that it makes.
 func Run(ctx context.Context, cfg clientv3.Config, timeout time.Duration) Report {
 	visits := make([]*visit, len(cfg.Endpoints))
 	var wg sync.WaitGroup

@@ -17,7 +17,8 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// identify finds out which server listens at an endpoint that gRPC could not use.
+// identify describes why gRPC could not use an endpoint, and how to fix it. For the errors that
+// suggest a wrong port or scheme, it probes the endpoint to find out what is really listening there.
 func (v *visit) identify(ctx context.Context, failure *clientv3.EndpointError) (seen, advice string) {
 	seen, advice = failure.Err.Error(), Advice(failure)
 	switch {
@@ -48,7 +49,9 @@ func (v *visit) scheme() string {
 	return "http"
 }
 
-// peerPort reads the list of members that etcd serves to its peers.
+// peerPort checks whether the endpoint is a member's peer port, by requesting the list of members
+// that etcd serves there. If so, it returns that member's name and client URLs. Otherwise the name
+// is empty.
 func (v *visit) peerPort(ctx context.Context) (name string, clientURLs []string) {
 	_, body, err := v.get(ctx, v.scheme(), "/members")
 	if err != nil {
@@ -61,18 +64,24 @@ func (v *visit) peerPort(ctx context.Context) (name string, clientURLs []string)
 	if json.Unmarshal(body, &members) != nil || len(members) == 0 {
 		return "", nil
 	}
+
 	for _, m := range members {
 		if hasAddress(m.PeerURLs, v.address()) {
 			return m.Name, m.ClientURLs
 		}
 	}
-	return "a member", members[0].ClientURLs // peers may use another address
+
+	// The peers know this member by a different address, so there is no telling which one it is.
+	return "a member", members[0].ClientURLs
 }
 
-// speaksTLS begins a handshake. An alert also shows that the server speaks TLS.
+// speaksTLS reports whether the endpoint responds to a TLS handshake. A server that rejects the
+// handshake with a TLS alert counts too.
 func (v *visit) speaksTLS(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, v.timeout)
 	defer cancel()
+
+	// No data is sent over this connection, so there is no need to verify the server.
 	dialer := &tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}}
 	conn, err := dialer.DialContext(ctx, "tcp", v.address())
 	if err == nil {
@@ -81,7 +90,8 @@ func (v *visit) speaksTLS(ctx context.Context) bool {
 	return err == nil || strings.Contains(err.Error(), "remote error: tls")
 }
 
-// get reads a page of the endpoint: at most 1 MiB, which is enough for etcd's.
+// get sends an HTTP GET request to the endpoint, and returns the response and the first MiB of its
+// body. All of etcd's pages are smaller than that.
 func (v *visit) get(ctx context.Context, scheme, path string) (*http.Response, []byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, v.timeout)
 	defer cancel()
@@ -89,6 +99,7 @@ func (v *visit) get(ctx context.Context, scheme, path string) (*http.Response, [
 	if err != nil {
 		return nil, nil, err
 	}
+
 	transport := &http.Transport{TLSClientConfig: v.cfg.TLS.Clone(), DisableKeepAlives: true}
 	resp, err := transport.RoundTrip(request)
 	if err != nil {
@@ -100,6 +111,8 @@ func (v *visit) get(ctx context.Context, scheme, path string) (*http.Response, [
 }
 
 const (
+	// maxSkew is the largest clock difference that is tolerated. It is generous because the Date
+	// header is rounded to seconds and takes time to arrive.
 	maxSkew = 5 * time.Second
 
 	// expiresSoon is how long before a certificate expires the warnings begin.
@@ -110,8 +123,9 @@ const (
 	maxFsync = 100 * time.Millisecond
 )
 
-// machine examines the environment of the member: clock, certificate and disk. It omits what it cannot
-// see (a unix socket, /metrics on another port).
+// machine checks the member's certificate, clock and disk, all from one request for /metrics. It
+// skips whatever it cannot see, for example because the endpoint is a Unix socket or the metrics are
+// served on another port.
 func (v *visit) machine(ctx context.Context) bool {
 	if strings.HasPrefix(v.endpoint, "unix") {
 		return true
@@ -120,6 +134,7 @@ func (v *visit) machine(ctx context.Context) bool {
 	if err != nil {
 		return true
 	}
+
 	if resp.TLS != nil && len(resp.TLS.PeerCertificates) > 0 {
 		expiry := resp.TLS.PeerCertificates[0].NotAfter
 		if time.Until(expiry) < expiresSoon {
@@ -127,6 +142,7 @@ func (v *visit) machine(ctx context.Context) bool {
 				"issue a new one; the server reloads --cert-file automatically")
 		}
 	}
+
 	if serverTime, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
 		skew := time.Until(serverTime).Round(time.Second)
 		if skew.Abs() > maxSkew {
@@ -136,6 +152,7 @@ func (v *visit) machine(ctx context.Context) bool {
 			v.ok("clock", "agrees with this machine's")
 		}
 	}
+
 	if p99, ok := fsyncTime(string(body)); ok {
 		if p99 > maxFsync {
 			v.add("disk", Warning, "more than 1% of the log's fsyncs take longer than "+maxFsync.String(),
@@ -147,8 +164,9 @@ func (v *visit) machine(ctx context.Context) bool {
 	return true
 }
 
-// fsyncTime returns the time within which 99 % of the log's fsyncs have ended since the member's
-// start. It is the limit of a bucket in the histogram.
+// fsyncTime returns the 99th percentile of the time that the member has needed to sync its log since
+// it started. The metrics contain only a histogram, so the result is rounded up to the upper bound of
+// a bucket. The boolean is false if the metrics do not record any syncs.
 func fsyncTime(metrics string) (time.Duration, bool) {
 	type bucket struct{ bound, count float64 }
 	var buckets []bucket
@@ -167,6 +185,8 @@ func fsyncTime(metrics string) (time.Duration, bool) {
 	if len(buckets) == 0 || buckets[len(buckets)-1].count == 0 {
 		return 0, false
 	}
+
+	// The counts are cumulative, so the last bucket holds the total.
 	enough := 0.99 * buckets[len(buckets)-1].count
 	i := slices.IndexFunc(buckets, func(b bucket) bool { return b.count >= enough })
 	if math.IsInf(buckets[i].bound, 1) {

@@ -14,20 +14,23 @@ import (
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 )
 
-// visit examines one endpoint.
+// A visit is the examination of one endpoint. Each of its steps is a method that records findings
+// and reports whether the visit should continue.
 type visit struct {
-	cfg      clientv3.Config // with this endpoint only
-	reader   clientv3.Config // like cfg, but without the user unless the member requires one
+	cfg      clientv3.Config // the user's configuration, restricted to this endpoint
+	reader   clientv3.Config // like cfg, but anonymous unless the member requires a user
 	endpoint string
 	timeout  time.Duration
 
 	findings []Finding
-	// The responses of the endpoint; nil before their step.
+
+	// These are the member's responses. Each is nil until the step that requests it has succeeded.
 	status  *clientv3.StatusResponse
 	members []*pb.Member
 	alarms  *pb.AlarmResponse
 }
 
+// add records a finding, and reports whether the visit should continue.
 func (v *visit) add(step string, outcome Outcome, seen, advice string) bool {
 	f := Finding{Endpoint: v.endpoint, Step: step, Outcome: outcome, Seen: seen, Advice: advice}
 	v.findings = append(v.findings, f)
@@ -57,7 +60,8 @@ func (v *visit) run(ctx context.Context) {
 	}
 }
 
-// configuration reports whether the client uses TLS, and finds an expired certificate.
+// configuration records how the client is going to connect, and fails if the client's certificate
+// has expired or is not valid yet.
 func (v *visit) configuration(context.Context) bool {
 	var facts []string
 	switch {
@@ -82,22 +86,24 @@ func (v *visit) configuration(context.Context) bool {
 		}
 		facts = append(facts, fmt.Sprintf("certificate of %s", cert.Subject))
 	}
+
 	if v.cfg.Username != "" {
 		facts = append(facts, "user "+v.cfg.Username)
 	}
 	return v.ok("configuration", "%s", strings.Join(facts, ", "))
 }
 
+// secure reports whether the client uses TLS for this endpoint.
 func (v *visit) secure() bool {
 	if strings.HasPrefix(v.endpoint, "http:") {
-		return false // also with certificates
+		return false // the scheme takes precedence over any certificates
 	}
 	return v.cfg.TLS != nil || strings.HasPrefix(v.endpoint, "https:") || strings.HasPrefix(v.endpoint, "unixs:")
 }
 
 func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 MST") }
 
-// ask creates a client and calls it.
+// A request makes one call to the cluster.
 type request func(context.Context, *clientv3.Client) error
 
 // ask makes a request with a new client. The visit's timeout covers both the request and creating
@@ -105,6 +111,7 @@ type request func(context.Context, *clientv3.Client) error
 func (v *visit) ask(ctx context.Context, cfg clientv3.Config, call request) error {
 	ctx, cancel := context.WithTimeout(ctx, v.timeout)
 	defer cancel()
+
 	cfg.Context = ctx
 	client, err := clientv3.New(cfg)
 	if err != nil {
@@ -119,13 +126,15 @@ func (v *visit) readStatus(ctx context.Context, client *clientv3.Client) (err er
 	return err
 }
 
-// connect asks for the member's status, which needs no leader. If there is no response, the client's
-// error names the step that failed. A rejection for lack of a user counts as a response.
+// connect requests the member's status, which works even without a leader. This covers all the steps
+// from name resolution to gRPC, because if there is no response, the client's error says how far it
+// got. A member that rejects the request because it requires a user has still responded.
 func (v *visit) connect(ctx context.Context) bool {
 	begin := time.Now()
 	once := v.reader
-	once.DisableRetry = true // the first failure is the result
+	once.DisableRetry = true // report the first failure instead of retrying until the timeout
 	err := v.ask(ctx, once, v.readStatus)
+
 	reached := clientv3.StepCall
 	var unanswered *clientv3.UnansweredError
 	if errors.As(err, &unanswered) {
@@ -136,6 +145,7 @@ func (v *visit) connect(ctx context.Context) bool {
 			v.ok(step.String(), "")
 		}
 	}
+
 	switch {
 	case unanswered != nil:
 		failure := unanswered.Endpoints[0]
@@ -147,7 +157,8 @@ func (v *visit) connect(ctx context.Context) bool {
 	return v.ok(reached.String(), "answered after %s", time.Since(begin).Round(100*time.Microsecond))
 }
 
-// signIn reads the status as the configured user if the member did not show it to connect.
+// signIn requests the status again as the configured user, if the member refused to show it to an
+// anonymous client.
 func (v *visit) signIn(ctx context.Context) bool {
 	if v.status != nil {
 		return true
@@ -170,7 +181,8 @@ func (v *visit) signIn(ctx context.Context) bool {
 	return false
 }
 
-// hasStep reports whether the endpoint has a step: an IP address needs no name resolution.
+// hasStep reports whether a step applies to this endpoint. For example, an IP address does not need
+// name resolution.
 func (v *visit) hasStep(step clientv3.Step) bool {
 	switch step {
 	case clientv3.StepResolve:
@@ -191,19 +203,22 @@ func (v *visit) address() string {
 	return strings.TrimSuffix(address, "/")
 }
 
-// member finds out which member answered, and whether this is its port for clients. etcd 3.4 also
-// serves clients at the port for peers, unless --peer-client-cert-auth is set.
+// member finds out which member responded, and checks that the endpoint is its client port. Getting
+// a response does not prove that, because etcd 3.4 also serves clients on its peer port unless
+// --peer-client-cert-auth is set.
 func (v *visit) member(ctx context.Context) bool {
-	if v.status.IsLearner { // It does not list the members.
+	if v.status.IsLearner { // a learner refuses to list the members
 		return v.ok("member", "%x, a learner, etcd %s", v.status.Header.MemberId, v.status.Version)
 	}
+
 	err := v.ask(ctx, v.reader, func(ctx context.Context, client *clientv3.Client) error {
-		list, err := client.MemberList(ctx, clientv3.WithSerializable()) // there may be no majority
+		list, err := client.MemberList(ctx, clientv3.WithSerializable()) // does not need a majority
 		if err == nil {
 			v.members = list.Members
 		}
 		return err
 	})
+
 	name := fmt.Sprintf("%x", v.status.Header.MemberId)
 	for _, m := range v.members {
 		if m.ID == v.status.Header.MemberId && m.Name != "" {
@@ -214,12 +229,15 @@ func (v *visit) member(ctx context.Context) bool {
 			return v.add("member", Failed, seen, endpointsFlag(m.ClientURLs))
 		}
 	}
-	if err != nil && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, rpctypes.ErrNoLeader) { // without a majority there may be no list
+
+	// The request may have failed anyway for lack of a majority. Leave that to the later steps.
+	if err != nil && !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, rpctypes.ErrNoLeader) {
 		return v.fail("member", err)
 	}
 	return v.ok("member", "%s, etcd %s, database of %d KiB", name, v.status.Version, v.status.DbSize/1024)
 }
 
+// hasAddress reports whether any of urls has the given host and port.
 func hasAddress(urls []string, address string) bool {
 	for _, u := range urls {
 		if strings.HasSuffix(u, "://"+address) {
@@ -231,6 +249,7 @@ func hasAddress(urls []string, address string) bool {
 
 func endpointsFlag(urls []string) string { return "--endpoints=" + strings.Join(urls, ",") }
 
+// leader checks that the member knows of a leader.
 func (v *visit) leader(context.Context) bool {
 	if v.status.Leader == 0 {
 		return v.fail("leader", rpctypes.ErrNoLeader)
@@ -243,12 +262,14 @@ func (v *visit) leader(context.Context) bool {
 	return v.ok("leader", "%x, term %d", v.status.Leader, v.status.RaftTerm)
 }
 
-// quorum signs in and makes a linearizable read, which needs a majority. The server checks the user's
-// permission after that.
+// quorum signs in and makes a linearizable read, which succeeds only if the cluster has a majority.
+// A permission error counts as success, because the server checks permissions only after the
+// majority has confirmed the read.
 func (v *visit) quorum(ctx context.Context) bool {
 	if v.status.IsLearner {
-		return true // learners do not answer such reads
+		return true // a learner does not serve linearizable reads
 	}
+
 	begin := time.Now()
 	err := v.ask(ctx, v.cfg, func(ctx context.Context, client *clientv3.Client) error {
 		if v.cfg.Username != "" {
@@ -257,6 +278,7 @@ func (v *visit) quorum(ctx context.Context) bool {
 		_, err := client.Get(ctx, "health")
 		return err
 	})
+
 	switch {
 	case errors.Is(err, rpctypes.ErrAuthFailed), errors.Is(err, rpctypes.ErrUserEmpty):
 		return v.fail("sign-in", err)
@@ -268,11 +290,13 @@ func (v *visit) quorum(ctx context.Context) bool {
 	return v.ok("quorum", "a majority confirmed a read after %s", time.Since(begin).Round(100*time.Microsecond))
 }
 
-// askAlarms comes after quorum, because etcd 3.4 needs a majority for this list.
+// askAlarms fetches the list of alarms for compareMembers. It runs after the quorum step, because
+// etcd 3.4 needs a majority to list alarms.
 func (v *visit) askAlarms(ctx context.Context) bool {
 	if v.status.IsLearner {
 		return true
 	}
+
 	err := v.ask(ctx, v.reader, func(ctx context.Context, client *clientv3.Client) error {
 		list, err := client.AlarmList(ctx)
 		v.alarms = (*pb.AlarmResponse)(list)
