@@ -32,14 +32,19 @@ type row struct {
 }
 
 type shape struct {
-	suffix, title string
-	members       int // requests go to all of them, and their CPU time is added up
-	tls           bool
+	suffix  string
+	title   string // the heading in the picture
+	members int    // requests go to all members, and their CPU times are added up
+	tls     bool
 }
 
 var (
-	oneMember = shape{"", "one member", 1, false}
-	shapes    = []shape{oneMember, {"-3m", "three members", 3, false}, {"-tls", "one member, TLS", 1, true}}
+	oneMember = shape{title: "one member", members: 1}
+	shapes    = []shape{
+		oneMember,
+		{suffix: "-3m", title: "three members", members: 3},
+		{suffix: "-tls", title: "one member, TLS", members: 1, tls: true},
+	}
 )
 
 func (r row) name() string { return r.scenario.name + r.shape.suffix }
@@ -47,12 +52,13 @@ func (r row) name() string { return r.scenario.name + r.shape.suffix }
 func rowNamed(name string) (row, error) {
 	for _, s := range scenarios {
 		for _, sh := range shapes {
-			if r := (row{s, sh}); r.name() == name {
+			r := row{scenario: s, shape: sh}
+			if r.name() == name {
 				return r, nil
 			}
 		}
 	}
-	return row{}, fmt.Errorf("no row %q: `benchmark compare --help` lists the rows", name)
+	return row{}, fmt.Errorf("unknown row %q; run `benchmark compare --help` for a list", name)
 }
 
 func compareCommand() *cobra.Command {
@@ -60,16 +66,18 @@ func compareCommand() *cobra.Command {
 	var pictureFile string
 	cmd := &cobra.Command{
 		Use:   "compare [ROW…]",
-		Short: "Start our server and the references, and measure them in turn",
-		Long: "Start our server and the references, and measure them in turn. A row is a scenario, alone or followed by\n" +
-			"-3m (three members) or -tls. The default is:\n\n" + strings.Join(wholeTable, " "),
+		Short: "Start our server and the reference servers, and measure them in turn",
+		Long: "Start our server and the reference servers, and measure them in turn. A row is the name of a scenario,\n" +
+			"optionally followed by -3m (three members) or -tls. The default rows are:\n\n" +
+			strings.Join(wholeTable, " "),
 		RunE: func(cmd *cobra.Command, names []string) (err error) {
 			if len(names) == 0 {
 				names = wholeTable
 			}
 			rows := make([]row, len(names))
 			for i, name := range names {
-				if rows[i], err = rowNamed(name); err != nil {
+				rows[i], err = rowNamed(name)
+				if err != nil {
 					return err
 				}
 			}
@@ -79,7 +87,8 @@ func compareCommand() *cobra.Command {
 				if err != nil || pictureFile == "" {
 					return err
 				}
-				return os.WriteFile(pictureFile, []byte(picture(table, c.conditions(), commandLine(os.Args[1:]))), 0o644)
+				svg := picture(table, c.conditions(), commandLine(os.Args[1:]))
+				return os.WriteFile(pictureFile, []byte(svg), 0o644)
 			})
 		},
 	}
@@ -92,7 +101,8 @@ func compareCommand() *cobra.Command {
 func (c *runner) run(ctx context.Context, rows []row, dir string, out io.Writer) (table []comparison, err error) {
 	for i, r := range rows {
 		var found comparison
-		if found, err = c.compare(ctx, r, dir, i+1, len(rows)); err != nil {
+		found, err = c.compare(ctx, r, dir, i+1, len(rows))
+		if err != nil {
 			break
 		}
 		table = append(table, found)
@@ -108,15 +118,17 @@ func (c *runner) run(ctx context.Context, rows []row, dir string, out io.Writer)
 func (c *runner) size(r row) *options {
 	o := r.scenario.adapted(c.options)
 	if r.shape.members > 1 {
-		o.total, o.warmup = (o.total+1)/2, (o.warmup+1)/2
+		o.total = (o.total + 1) / 2
+		o.warmup = (o.warmup + 1) / 2
 	}
 	return o
 }
 
 // compare runs the rounds of one row on new servers. All run all the time, but only one is loaded.
 func (c *runner) compare(ctx context.Context, r row, dir string, number, rows int) (found comparison, err error) {
-	if dir, err = os.MkdirTemp(dir, r.name()+"-"); err != nil {
-		return found, fmt.Errorf("create a data directory: %w", err)
+	dir, err = os.MkdirTemp(dir, r.name()+"-")
+	if err != nil {
+		return found, fmt.Errorf("creating a data directory: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	found.row = r
@@ -167,23 +179,15 @@ func prepareMembers(s server, r row, dir string) (members []*testenv.Server, end
 		if err != nil {
 			return members, nil, err
 		}
-		members, peers = append(members, m), append(peers, name+"=http://"+m.PeerAddr)
+		members = append(members, m)
+		peers = append(peers, name+"=http://"+m.PeerAddr)
+
 		endpoint := "http://" + m.ClientAddr
-		if r.shape.tls { // beside the plain port, at which the start is awaited
-			secure, err := loopback.FreeAddr()
+		if r.shape.tls {
+			endpoint, err = addTLSPort(s, m)
 			if err != nil {
 				return members, nil, err
 			}
-			m.Args = append(m.Args, "--auto-tls")
-			listen := slices.Index(m.Args, "--listen-client-urls") + 1
-			m.Args[listen] = "https://" + secure
-			// etcd serves gRPC through net/http, which is far slower, unless HTTP has its own port.
-			if help, _ := exec.Command(s.program, "--help").CombinedOutput(); strings.Contains(string(help), httpURLsFlag) {
-				m.Args = append(m.Args, httpURLsFlag, endpoint)
-			} else {
-				m.Args[listen] += "," + endpoint
-			}
-			endpoint = "https://" + secure
 		}
 		endpoints = append(endpoints, endpoint)
 	}
@@ -194,6 +198,30 @@ func prepareMembers(s server, r row, dir string) (members []*testenv.Server, end
 }
 
 // startMembers starts the members and returns their process IDs when all of them serve.
+func addTLSPort(s server, m *testenv.Server) (string, error) {
+	addr, err := loopback.FreeAddr()
+	if err != nil {
+		return "", err
+	}
+	secure := "https://" + addr
+	plain := "http://" + m.ClientAddr
+
+	listen := slices.Index(m.Args, "--listen-client-urls") + 1
+	m.Args[listen] = secure
+	m.Args = append(m.Args, "--auto-tls")
+
+	// If gRPC shares a TLS port with HTTP, etcd serves it through net/http, which is much slower. To
+	// keep the comparison fair, move HTTP to the plain port if this version allows it.
+	help, _ := exec.Command(s.program, "--help").CombinedOutput()
+	if strings.Contains(string(help), httpURLsFlag) {
+		m.Args = append(m.Args, httpURLsFlag, plain)
+	} else {
+		m.Args[listen] += "," + plain
+	}
+	return secure, nil
+}
+
+// startMembers starts the members, waits until all of them are healthy, and returns their process IDs.
 func startMembers(members []*testenv.Server) (pids []int, err error) {
 	for _, m := range members {
 		if err := m.Launch(); err != nil {

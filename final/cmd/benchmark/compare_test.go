@@ -17,7 +17,7 @@ import (
 
 // measured returns a side whose rounds took these µs of CPU time for each operation.
 func measured(name string, cpu ...int) side {
-	s := side{server: server{name: name, peer: strings.HasPrefix(name, "etcd")}}
+	s := side{server: server{name: name, reference: strings.HasPrefix(name, "etcd")}}
 	for _, us := range cpu {
 		s.rounds = append(s.rounds, result{operations: 1000, elapsed: time.Second, cpu: time.Duration(us) * time.Millisecond})
 	}

@@ -12,9 +12,10 @@ import (
 func cpuTime(pids []int) (time.Duration, error) {
 	var sum time.Duration
 	for _, pid := range pids {
+		clock := int32(^pid<<3 | 2) // the ID that clock_getcpuclockid(3) would return
 		var used unix.Timespec
-		if err := unix.ClockGettime(int32(^pid<<3|2), &used); err != nil {
-			return 0, fmt.Errorf("CPU time of process %d: %w", pid, err)
+		if err := unix.ClockGettime(clock, &used); err != nil {
+			return 0, fmt.Errorf("reading the CPU time of process %d: %w", pid, err)
 		}
 		sum += time.Duration(used.Nano())
 	}

@@ -75,10 +75,11 @@ func (l *load) run(ctx context.Context) (result, error) {
 	// Not a deadline: gRPC would send it with every request, which costs the server time.
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	bound := time.AfterFunc(l.options.timeout, func() {
+	timer := time.AfterFunc(l.options.timeout, func() {
 		cancel(fmt.Errorf("not done after %s", l.options.timeout))
 	})
-	defer bound.Stop()
+	defer timer.Stop()
+
 	if l.scenario.readsKeys {
 		if err := l.fill(ctx, l.options.keySpaceSize); err != nil {
 			return result{}, fmt.Errorf("prepare %s: %w", l.scenario.name, err)
@@ -112,13 +113,16 @@ func (l *load) measure(ctx context.Context) (result, error) {
 	if err := runClients(ctx, l.clients, l.options.total, l.scenario.operate); err != nil {
 		return result{}, fmt.Errorf("%s: %w", l.scenario.name, err)
 	}
-	r := result{operations: l.options.total * l.scenario.counted(l.options), elapsed: time.Since(begin)}
+	elapsed := time.Since(begin)
 	after, err := cpuTime(l.servers)
 	if err != nil {
 		return result{}, err
 	}
-	r.cpu = after - before
-	return r, nil
+	return result{
+		operations: l.options.total * l.scenario.counted(l.options),
+		elapsed:    elapsed,
+		cpu:        after - before,
+	}, nil
 }
 
 // runClients distributes count operations, numbered from 0, over the clients. Each client does one
@@ -157,7 +161,8 @@ func (l *load) fill(ctx context.Context, n int) error {
 		fillers[i] = l.newClient(i)
 	}
 	// In a random order: a sorted one is unusual, and too easy for the B-tree.
-	order := rand.New(rand.NewPCG(seed, 0)).Perm((n + fillBatch - 1) / fillBatch)
+	batches := (n + fillBatch - 1) / fillBatch
+	order := rand.New(rand.NewPCG(seed, 0)).Perm(batches)
 	return runClients(ctx, fillers, len(order), func(ctx context.Context, c *client, i int) error {
 		first := order[i] * fillBatch
 		return fillInTxn(ctx, c, first, min(n, first+fillBatch))
@@ -165,17 +170,21 @@ func (l *load) fill(ctx context.Context, n int) error {
 }
 
 // fillInTxn puts the keys from first to last, which is excluded, in one transaction.
-func fillInTxn(ctx context.Context, c *client, first, last int) error {
+func fillInTxn(ctx context.Context, c *client, first, end int) error {
 	txn := &pb.TxnRequest{}
-	for i := first; i < last; i++ {
-		txn.Success = append(txn.Success, &pb.RequestOp{Request: &pb.RequestOp_RequestPut{
-			RequestPut: &pb.PutRequest{Key: key(i), Value: c.value}}})
+	for i := first; i < end; i++ {
+		txn.Success = append(txn.Success, putOp(key(i), c.value))
 	}
 	_, err := c.kv.Txn(ctx, txn)
 	return err
 }
 
 // options are the size of a load. A number of operations and a timeout limit it.
+func putOp(key, value []byte) *pb.RequestOp {
+	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: key, Value: value}}}
+}
+
+// options determine the size of a load.
 type options struct {
 	clients      int           // that send operations at the same time
 	conns        int           // HTTP/2 connections that the clients share

@@ -312,7 +312,7 @@ func TestTheTimeoutEndsTheLoad(t *testing.T) {
 func TestMistakesOnTheCommandLine(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
 		{"fly", "unknown command"},
-		{"compare fly", `no row "fly"`},
+		{"compare fly", `unknown row "fly"`},
 		{"compare put --rounds 0", "must be at least 1"},
 		{"compare put --total 0", "must be at least 1"},
 		{"compare put --ours x --reference /no/such/etcd", "/no/such/etcd"},

@@ -27,63 +27,98 @@ text { font: 14px -apple-system, "Segoe UI", "Noto Sans", "Liberation Sans", san
 
 // Positions in the picture, in pixels.
 const (
-	pictureWidth      = 760
-	margin, rowHeight = 24, 22
-	barsLeft, barsMax = 220, 490
+	pictureWidth = 760
+	margin       = 24
+
+	titleY    = 36
+	subtitleY = 56
+	chartTop  = 88
+
+	groupGap   = 32 // from the previous row to the heading of a group of rows
+	rowHeight  = 22
+	noteHeight = 17
+
+	barsLeft = 220 // where all bars begin
+	barsMax  = 490 // the length of the longest bar that fits
 )
 
 // picture draws the table as SVG: one bar for each row, our CPU time as a share of the best
 // reference's. The notes go below.
+type chart struct {
+	strings.Builder
+	unit float64 // the length of a bar for a ratio of 1
+}
+
+// x returns the horizontal position at which a bar for the given ratio ends.
+func (c *chart) x(ratio float64) float64 { return barsLeft + ratio*c.unit }
+
+func (c *chart) text(x float64, y int, class, anchor, s string) {
+	fmt.Fprintf(c, `<text x="%.0f" y="%d" class="%s" text-anchor="%s">%s</text>`+"\n",
+		x, y, class, anchor, html.EscapeString(s))
+}
+
+func (c *chart) bar(y int, class string, ratio float64) {
+	fmt.Fprintf(c, `<rect x="%d" y="%d" width="%.1f" height="14" class="%s"/>`+"\n",
+		barsLeft, y-12, ratio*c.unit, class)
+}
+
+// row draws a label, a bar for the median of ratios, and whiskers that span their range.
+func (c *chart) row(y int, label string, ratios []float64) {
+	c.text(margin+12, y, "", "start", label)
+	c.text(barsLeft-10, y, "", "end", fmt.Sprintf("%.2f", median(ratios)))
+	c.bar(y, "track", 1)
+	c.bar(y, "bar", median(ratios))
+	fmt.Fprintf(c, `<path d="M%.1f %dv6m0 -3H%.1fm0 -3v6"/>`+"\n",
+		c.x(slices.Min(ratios)), y-8, c.x(slices.Max(ratios)))
+}
+
+// picture draws the results as an SVG bar chart, with the notes below it. Each bar shows our CPU time
+// for one row as a fraction of the best reference server's.
 func picture(table []comparison, notes ...string) string {
-	most := 1.1
-	for _, c := range table {
-		most = slices.Max(append(c.ratios(c.best()), most))
+	largest := 1.1
+	for _, result := range table {
+		largest = slices.Max(append(result.ratios(result.best()), largest))
 	}
-	unit := barsMax / most // the length of 1.0
-	var b strings.Builder
-	text := func(x float64, y int, class, anchor, s string) {
-		fmt.Fprintf(&b, `<text x="%.0f" y="%d" class="%s" text-anchor="%s">%s</text>`+"\n", x, y, class, anchor, html.EscapeString(s))
-	}
-	bar := func(y int, class string, share float64) {
-		fmt.Fprintf(&b, `<rect x="%d" y="%d" width="%.1f" height="14" class="%s"/>`+"\n", barsLeft, y-12, share*unit, class)
-	}
-	text(margin, 36, "title", "start", "CPU time for a request, as a share of etcd's")
-	text(margin, 56, "note", "start", "Shorter is better. Bars: the median of the rounds. Whiskers: the least and the most.")
-	const top = 88
-	text(barsLeft+unit, top-2, "strong", "middle", "best etcd = 1.0")
-	y := top - 30
+	c := &chart{unit: barsMax / largest}
+
+	c.text(margin, titleY, "title", "start", "CPU time per request, as a fraction of etcd's")
+	c.text(margin, subtitleY, "note", "start",
+		"Shorter is better. Bars show the median of the rounds, and whiskers the minimum and maximum.")
+	c.text(c.x(1), chartTop-2, "strong", "middle", "best etcd = 1.0")
+
+	// Draw the rows, grouped by shape. The first heading ends up level with the top of the chart.
+	y := chartTop + 2 - groupGap
 	for _, sh := range shapes {
-		first := true
-		for _, c := range table {
-			ratios := c.ratios(c.best())
-			if c.row.shape != sh || ratios == nil {
+		needsHeading := true
+		for _, result := range table {
+			ratios := result.ratios(result.best())
+			if result.row.shape != sh || ratios == nil {
 				continue
 			}
-			if first {
-				y, first = y+32, false
-				text(margin, y, "strong", "start", sh.title)
+			if needsHeading {
+				needsHeading = false
+				y += groupGap
+				c.text(margin, y, "strong", "start", sh.title)
 			}
 			y += rowHeight
-			text(margin+12, y, "", "start", cmp.Or(labels[c.row.scenario.name], c.row.scenario.name))
-			text(barsLeft-10, y, "", "end", fmt.Sprintf("%.2f", median(ratios)))
-			bar(y, "track", 1)
-			bar(y, "bar", median(ratios))
-			fmt.Fprintf(&b, `<path d="M%.1f %dv6m0 -3H%.1fm0 -3v6"/>`+"\n", barsLeft+slices.Min(ratios)*unit, y-8, barsLeft+slices.Max(ratios)*unit)
+			name := result.row.scenario.name
+			c.row(y, cmp.Or(labels[name], name), ratios)
 		}
 	}
-	fmt.Fprintf(&b, `<path d="M%.1f %dV%d" stroke-width="1.5"/>`+"\n", barsLeft+unit, top+6, y+8)
+	fmt.Fprintf(c, `<path d="M%.1f %dV%d" stroke-width="1.5"/>`+"\n", c.x(1), chartTop+6, y+8)
+
 	y += 18
 	for _, note := range notes {
 		for _, line := range noteLine.FindAllString(note, -1) {
-			y += 17
-			text(margin, y, "note", "start", strings.TrimSpace(line))
+			y += noteHeight
+			c.text(margin, y, "note", "start", strings.TrimSpace(line))
 		}
 	}
 	return fmt.Sprintf(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %[1]d %[2]d" width="%[1]d" height="%[2]d">
 %s
 <rect width="100%%" height="100%%" rx="6" class="paper"/>
 %s</svg>
-`, pictureWidth, y+margin, pictureStyle, b.String())
+`, pictureWidth, y+margin, pictureStyle, c.String())
 }
 
 // noteLine matches as many words as fit into a line.

@@ -34,7 +34,10 @@ func (s side) cpu() (all []float64) {
 // best returns the reference with the least median of CPU time, or the zero side.
 func (c comparison) best() (best side) {
 	for _, s := range c.sides {
-		if s.peer && s.cpu() != nil && (!best.peer || median(s.cpu()) < median(best.cpu())) {
+		if !s.reference || s.cpu() == nil {
+			continue
+		}
+		if best.rounds == nil || median(s.cpu()) < median(best.cpu()) {
 			best = s
 		}
 	}
@@ -62,7 +65,7 @@ func (c comparison) ratios(other side) (all []float64) {
 // printTable prints the medians over the rounds, for each row and server.
 func printTable(w io.Writer, table []comparison) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(t, "\nrow\tserver\tCPU µs/op (least–most)\tops/s\t")
+	fmt.Fprintln(t, "\nrow\tserver\tCPU µs/op (min–max)\tops/s\t")
 	for _, c := range table {
 		for _, s := range c.sides {
 			var throughputs []float64

@@ -18,11 +18,12 @@ import (
 
 // runner measures several server programs in turn.
 type runner struct {
-	ours, before string // programs
-	references   []string
-	rounds       int
-	options      options
-	log          io.Writer // progress
+	ours       string   // the path of our server
+	before     string   // the path of our server from an earlier commit, if any
+	references []string // the paths or names of the etcd programs to compare with
+	rounds     int
+	options    options
+	log        io.Writer // receives progress messages
 
 	servers []server // ours is the first
 	commit  string   // of ours, if it was built here
@@ -33,15 +34,17 @@ type runner struct {
 // server is a program that is measured.
 type server struct {
 	name, program string
-	peer          bool // a reference; its name is its version
+	reference     bool // whether it is a release of etcd, in which case it is named after its version
 }
 
 func (c *runner) register(flags *pflag.FlagSet) {
-	flags.StringVar(&c.ours, "ours", "", "our server program (default: final/cmd/etcd is built)")
-	flags.StringSliceVar(&c.references, "reference", []string{"etcd"}, `an etcd, as a path or a name in $PATH; may be repeated, or "" for none`)
-	flags.StringVar(&c.before, "before", "", "our server of an earlier commit; it does not count as a reference")
-	flags.IntVar(&c.rounds, "rounds", 5, "how often each server is measured")
-	flags.IntVar(&c.options.total, "total", c.options.total, "operations in a round; fewer in scenarios whose operations are expensive")
+	flags.StringVar(&c.ours, "ours", "", "path of our server (by default, final/cmd/etcd is built)")
+	flags.StringSliceVar(&c.references, "reference", []string{"etcd"},
+		`etcd to compare with, as a path or a name in $PATH; may be repeated, or "" for none`)
+	flags.StringVar(&c.before, "before", "", "our server from an earlier commit; it does not count as a reference")
+	flags.IntVar(&c.rounds, "rounds", 5, "how many times each server is measured")
+	flags.IntVar(&c.options.total, "total", c.options.total,
+		"operations per round; scenarios with expensive operations run fewer")
 }
 
 // withDir checks the options, finds the programs, and calls do with a new directory, which it
@@ -52,11 +55,12 @@ func (c *runner) withDir(ctx context.Context, do func(dir string) error) (err er
 	}
 	dir, err := os.MkdirTemp("", "benchmark-")
 	if err != nil {
-		return fmt.Errorf("create a directory for the data: %w", err)
+		return fmt.Errorf("creating a directory for the data: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	if c.ours == "" {
-		if c.ours, err = build(ctx, dir, c.log); err != nil {
+		c.ours, err = build(ctx, dir, c.log)
+		if err != nil {
 			return err
 		}
 		c.commit = firstLine(ctx, "git", "describe", "--always", "--dirty")
@@ -68,10 +72,10 @@ func (c *runner) withDir(ctx context.Context, do func(dir string) error) (err er
 	for _, name := range c.references {
 		program, err := exec.LookPath(name)
 		if err != nil {
-			return fmt.Errorf("the reference server: %w (name one with --reference)", err)
+			return fmt.Errorf("finding the reference server: %w (name one with --reference)", err)
 		}
 		version := strings.Replace(firstLine(ctx, program, "--version"), " Version:", "", 1)
-		c.servers = append(c.servers, server{name: cmp.Or(version, name), program: program, peer: true})
+		c.servers = append(c.servers, server{name: cmp.Or(version, name), program: program, reference: true})
 	}
 	return do(dir)
 }
@@ -84,7 +88,7 @@ func build(ctx context.Context, dir string, log io.Writer) (string, error) {
 	fmt.Fprintln(log, "building final/cmd/etcd")
 	out, err := exec.CommandContext(ctx, "go", "build", "-o", program, "insideetcd/final/cmd/etcd").CombinedOutput()
 	if err != nil {
-		return "", fmt.Errorf("build final/cmd/etcd: %w (name a built server with --ours)\n%s", err, out)
+		return "", fmt.Errorf("building final/cmd/etcd: %w (or pass a built server with --ours)\n%s", err, out)
 	}
 	return program, nil
 }
@@ -103,7 +107,7 @@ func (c *runner) conditions() string {
 		text = "ours: commit " + c.commit
 	}
 	for _, s := range c.servers {
-		if s.peer {
+		if s.reference {
 			text += "; " + s.name
 		}
 	}
@@ -116,7 +120,8 @@ func (c *runner) inTurn(what string, rowsLeft int, measure func(i int) (found st
 	if c.begun.IsZero() {
 		c.begun = time.Now()
 	}
-	for n := range c.rounds * len(c.servers) {
+	perRow := c.rounds * len(c.servers)
+	for n := range perRow {
 		round := n / len(c.servers)
 		i := (round + n) % len(c.servers)
 		found, err := measure(i)
@@ -124,9 +129,11 @@ func (c *runner) inTurn(what string, rowsLeft int, measure func(i int) (found st
 			return fmt.Errorf("%s, round %d, %s: %w", what, round+1, c.servers[i].name, err)
 		}
 		c.done++
-		left := c.rounds*len(c.servers)*(1+rowsLeft) - n - 1
-		timeLeft := time.Since(c.begun) / time.Duration(c.done) * time.Duration(left)
-		fmt.Fprintf(c.log, "%s, round %d of %d, %s: %s; about %s left\n", what, round+1, c.rounds, c.servers[i].name, found, timeLeft.Round(time.Second))
+		left := perRow*(1+rowsLeft) - n - 1
+		average := time.Since(c.begun) / time.Duration(c.done)
+		timeLeft := (average * time.Duration(left)).Round(time.Second)
+		fmt.Fprintf(c.log, "%s, round %d of %d, %s: %s; about %s left\n",
+			what, round+1, c.rounds, c.servers[i].name, found, timeLeft)
 	}
 	return nil
 }

@@ -119,7 +119,7 @@ func get(ctx context.Context, c *client, _ int) error {
 	request := &pb.RangeRequest{Key: c.randomKey()}
 	response, err := c.kv.Range(ctx, request)
 	if err == nil && len(response.Kvs) != 1 {
-		return fmt.Errorf("key %s is not there", request.Key)
+		return fmt.Errorf("key %s does not exist", request.Key)
 	}
 	return err
 }
@@ -129,11 +129,19 @@ func get(ctx context.Context, c *client, _ int) error {
 func compareAndSwap(ctx context.Context, c *client, _ int) error {
 	own := max(1, c.o.keySpaceSize/c.o.clients)
 	i := c.number + c.random.IntN(own)*c.o.clients
+	k := key(i)
+
+	unchanged := &pb.Compare{
+		Key:         k,
+		Target:      pb.Compare_MOD,
+		Result:      pb.Compare_EQUAL,
+		TargetUnion: &pb.Compare_ModRevision{ModRevision: c.seen[i]},
+	}
+	read := &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: k}}}
 	response, err := c.kv.Txn(ctx, &pb.TxnRequest{
-		Compare: []*pb.Compare{{Key: key(i), Target: pb.Compare_MOD, Result: pb.Compare_EQUAL,
-			TargetUnion: &pb.Compare_ModRevision{ModRevision: c.seen[i]}}},
-		Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: key(i), Value: c.value}}}},
-		Failure: []*pb.RequestOp{{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: key(i)}}}},
+		Compare: []*pb.Compare{unchanged},
+		Success: []*pb.RequestOp{putOp(k, c.value)},
+		Failure: []*pb.RequestOp{read},
 	})
 	if err != nil {
 		return err
@@ -171,7 +179,7 @@ func (c *client) list(ctx context.Context, request *pb.RangeRequest) error {
 	request.Key, request.RangeEnd = prefix, prefixEnd
 	response, err := c.kv.Range(ctx, request)
 	if err == nil && len(response.Kvs) != c.o.keySpaceSize {
-		return fmt.Errorf("the list has %d keys, but there are %d", len(response.Kvs), c.o.keySpaceSize)
+		return fmt.Errorf("listed %d keys, want %d", len(response.Kvs), c.o.keySpaceSize)
 	}
 	return err
 }
@@ -192,8 +200,9 @@ func keepAlive(ctx context.Context, c *client, n int) (err error) {
 			return err
 		}
 	}
-	if c.renewals == nil || c.renewals.Context().Err() != nil { // the stream of the last run has ended
-		if c.renewals, err = c.leases.LeaseKeepAlive(ctx); err != nil {
+	if c.renewals == nil || c.renewals.Context().Err() != nil {
+		c.renewals, err = c.leases.LeaseKeepAlive(ctx)
+		if err != nil {
 			return err
 		}
 	}
@@ -205,7 +214,7 @@ func keepAlive(ctx context.Context, c *client, n int) (err error) {
 		return err
 	}
 	if renewed.TTL <= 0 {
-		return fmt.Errorf("lease %x is gone", c.lease)
+		return fmt.Errorf("lease %x no longer exists", c.lease)
 	}
 	return nil
 }

@@ -13,12 +13,12 @@ import (
 // watcherSet is a set of watchers, with one stream for each connection. It counts the
 // deliveries of each revision.
 type watcherSet struct {
-	end func() // closes the streams and waits for their receivers
+	end func() // closes the streams and waits for the goroutines that read them
+	all int    // how many deliveries each revision should have
 
 	mu      sync.Mutex
-	missing map[int64]int // revision → watchers without its event
-	waiting map[int64]chan struct{}
-	all     int // deliveries of each revision
+	missing map[int64]int           // the number of deliveries still outstanding, by revision
+	waiting map[int64]chan struct{} // closed when the revision's last delivery has arrived
 }
 
 // putAndAwait puts a key and waits until every watcher has received the event. Each put has its own
@@ -29,10 +29,6 @@ func putAndAwait(ctx context.Context, c *client, _ int) error {
 		return err
 	}
 	return c.watchers.await(ctx, response.Header.Revision)
-}
-
-func newWatching(watchers int) *watcherSet {
-	return &watcherSet{missing: map[int64]int{}, waiting: map[int64]chan struct{}{}, all: watchers}
 }
 
 // await waits until every watcher has received the event of this revision.
@@ -49,7 +45,6 @@ func (w *watcherSet) await(ctx context.Context, revision int64) error {
 // watch opens the watchers, distributed evenly over the connections. If a stream ends before end is
 // called, it calls fail.
 func watch(ctx context.Context, fail context.CancelCauseFunc, l *load) (*watcherSet, error) {
-	w := newWatching(l.scenario.counted(l.options))
 	wanted := slices.Repeat([]*pb.WatchCreateRequest{{Key: prefix, RangeEnd: prefixEnd}}, l.options.watchers)
 	if l.scenario.ownKeys {
 		wanted = nil
@@ -59,18 +54,30 @@ func watch(ctx context.Context, fail context.CancelCauseFunc, l *load) (*watcher
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	var receiving sync.WaitGroup
-	w.end = func() { cancel(); receiving.Wait() }
+	w := &watcherSet{
+		all:     l.scenario.counted(l.options),
+		missing: map[int64]int{},
+		waiting: map[int64]chan struct{}{},
+	}
+	w.end = func() {
+		cancel()
+		receiving.Wait()
+	}
+
 	for i, conn := range l.conns {
+		first := i * len(wanted) / len(l.conns)
+		end := (i + 1) * len(wanted) / len(l.conns)
 		stream, err := stub.NewWatchClient(conn).Watch(ctx)
 		if err == nil {
-			err = create(stream, wanted[i*len(wanted)/len(l.conns):(i+1)*len(wanted)/len(l.conns)])
+			err = create(stream, wanted[first:end])
 		}
 		if err != nil {
 			w.end()
-			return nil, fmt.Errorf("open watchers: %w", err)
+			return nil, fmt.Errorf("opening watchers: %w", err)
 		}
 		receiving.Go(func() {
-			if err := w.receive(stream); ctx.Err() == nil {
+			err := w.receive(stream)
+			if ctx.Err() == nil {
 				fail(fmt.Errorf("watch: %w", err))
 			}
 		})
@@ -91,7 +98,7 @@ func create(stream stub.Watch_WatchClient, watchers []*pb.WatchCreateRequest) er
 			return err
 		}
 		if !response.Created || response.Canceled {
-			return fmt.Errorf("refused: %v", response)
+			return fmt.Errorf("the server refused a watcher: %v", response)
 		}
 	}
 	return nil
