@@ -17,20 +17,22 @@ import (
 	"insideetcd/ch01-intro/support/testenv/loopback"
 )
 
-// wholeTable is what `compare` measures if no row is named.
+// wholeTable lists the rows that "benchmark compare" measures by default.
 var wholeTable = []string{
-	"put-1", "put", "put-16k", "get", "list", "list-keys", "txn-cas", "mixed", "watch", "watch-own", "lease-grant", "keep-alive",
+	"put-1", "put", "put-16k", "get", "list", "list-keys", "txn-cas", "mixed",
+	"watch", "watch-own", "lease-grant", "keep-alive",
 	"put-1-3m", "put-3m", "get-3m", "watch-3m",
 	"put-tls", "get-tls", "watch-tls",
 }
 
-// A row is a scenario on a shape of servers. Its name is the scenario's, followed by the shape's
-// suffix.
+// A row is one line of the results: a scenario that runs on a particular shape of cluster. Its name
+// is the scenario's name followed by the shape's suffix, as in "put-3m".
 type row struct {
 	scenario scenario
 	shape    shape
 }
 
+// A shape describes how the servers are set up for a row.
 type shape struct {
 	suffix  string
 	title   string // the heading in the picture
@@ -81,6 +83,7 @@ func compareCommand() *cobra.Command {
 					return err
 				}
 			}
+
 			c.log = cmd.ErrOrStderr()
 			return c.withDir(cmd.Context(), func(dir string) error {
 				table, err := c.run(cmd.Context(), rows, dir, cmd.OutOrStdout())
@@ -97,7 +100,8 @@ func compareCommand() *cobra.Command {
 	return cmd
 }
 
-// run measures the rows and prints the table; after an error, the rows before it.
+// run measures the rows and prints the results. If a row fails, run stops there and prints the rows
+// that it has completed.
 func (c *runner) run(ctx context.Context, rows []row, dir string, out io.Writer) (table []comparison, err error) {
 	for i, r := range rows {
 		var found comparison
@@ -107,14 +111,15 @@ func (c *runner) run(ctx context.Context, rows []row, dir string, out io.Writer)
 		}
 		table = append(table, found)
 	}
+
 	fmt.Fprintln(out, c.conditions())
 	printTable(out, table)
 	printRatios(out, table)
 	return table, err
 }
 
-// size returns the options of a round. A cluster gets half of the operations, and needs about the
-// same time for them.
+// size returns the options for one round of a row. A cluster gets half as many operations as a single
+// member, so that its rounds take about as long.
 func (c *runner) size(r row) *options {
 	o := r.scenario.adapted(c.options)
 	if r.shape.members > 1 {
@@ -124,13 +129,16 @@ func (c *runner) size(r row) *options {
 	return o
 }
 
-// compare runs the rounds of one row on new servers. All run all the time, but only one is loaded.
+// compare starts fresh servers and measures all rounds of one row. The servers all keep running
+// throughout, but only one of them is under load at a time. For the progress messages, the caller
+// passes the row's number, counting from 1, and the total number of rows.
 func (c *runner) compare(ctx context.Context, r row, dir string, number, rows int) (found comparison, err error) {
 	dir, err = os.MkdirTemp(dir, r.name()+"-")
 	if err != nil {
 		return found, fmt.Errorf("creating a data directory: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+
 	found.row = r
 	loads := make([]*load, len(c.servers))
 	for i, s := range c.servers {
@@ -146,6 +154,7 @@ func (c *runner) compare(ctx context.Context, r row, dir string, number, rows in
 		if err != nil {
 			return found, fmt.Errorf("%s, %s: %w", r.name(), s.name, err)
 		}
+
 		conns, closeAll, err := dial(endpoints, c.options.conns)
 		if err != nil {
 			return found, err
@@ -153,6 +162,7 @@ func (c *runner) compare(ctx context.Context, r row, dir string, number, rows in
 		defer closeAll()
 		loads[i] = &load{scenario: r.scenario, options: c.size(r), conns: conns, members: len(members), servers: pids}
 	}
+
 	what := fmt.Sprintf("row %d of %d, %s", number, rows, r.name())
 	err = c.inTurn(what, rows-number, func(i int) (string, error) {
 		got, err := loads[i].run(ctx)
@@ -162,15 +172,20 @@ func (c *runner) compare(ctx context.Context, r row, dir string, number, rows in
 	return found, err
 }
 
-// benchmarkFlags set etcd's default intervals, which testenv shortens.
+// benchmarkFlags restore etcd's default timing, which package testenv shortens for tests, and raise
+// the storage quota to 8 GiB.
 var benchmarkFlags = []string{
 	"--heartbeat-interval", "100", "--election-timeout", "1000", "--quota-backend-bytes", "8589934592",
 }
 
-const httpURLsFlag = "--listen-client-http-urls" // since etcd 3.4.25
+// httpURLsFlag gives plain HTTP requests a port of their own. etcd has had it since version 3.4.25.
+const httpURLsFlag = "--listen-client-http-urls"
 
-// prepareMembers prepares a new cluster. Its members talk to each other directly: the proxies of
-// package localcluster would take CPU time from them, and change the size of their batches.
+// prepareMembers configures the members of a new cluster without starting them. The caller must close
+// the members that it returns, even if there is also an error.
+//
+// The members talk to each other directly. Package localcluster is not used, because its proxies
+// would compete with them for CPU time and change how their messages are batched.
 func prepareMembers(s server, r row, dir string) (members []*testenv.Server, endpoints []string, err error) {
 	var peers []string
 	for i := range r.shape.members {
@@ -191,13 +206,15 @@ func prepareMembers(s server, r row, dir string) (members []*testenv.Server, end
 		}
 		endpoints = append(endpoints, endpoint)
 	}
+
 	for _, m := range members {
 		m.Args = append(m.Args, "--initial-cluster", strings.Join(peers, ","))
 	}
 	return members, endpoints, nil
 }
 
-// startMembers starts the members and returns their process IDs when all of them serve.
+// addTLSPort makes a member serve clients over TLS on a new port, and returns that port's URL. The
+// plain port stays open, because startMembers uses it to check whether the member is ready.
 func addTLSPort(s server, m *testenv.Server) (string, error) {
 	addr, err := loopback.FreeAddr()
 	if err != nil {
@@ -229,6 +246,7 @@ func startMembers(members []*testenv.Server) (pids []int, err error) {
 		}
 		pids = append(pids, m.PID())
 	}
+
 	for _, m := range members {
 		if err := m.Await(m.CheckHealth); err != nil {
 			return nil, err

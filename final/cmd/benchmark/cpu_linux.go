@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// cpuTime returns the CPU time, user and system, that the processes have used so far. It reads their
-// clocks (clock_getcpuclockid(3)), because /proc counts in steps of 10 ms.
+// cpuTime returns the total CPU time, both user and system, that the processes have used so far. It
+// reads each process's CPU clock, because the numbers in /proc have a resolution of only 10 ms.
 func cpuTime(pids []int) (time.Duration, error) {
 	var sum time.Duration
 	for _, pid := range pids {

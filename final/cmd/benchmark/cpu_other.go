@@ -4,5 +4,5 @@ package main
 
 import "time"
 
-// cpuTime returns zero, which stands for an unknown time, because only Linux is supported.
+// cpuTime is implemented only on Linux. Elsewhere it returns 0, which the report shows as unknown.
 func cpuTime([]int) (time.Duration, error) { return 0, nil }

@@ -18,33 +18,36 @@ import (
 	"insideetcd/ch08-client/v3rpc/codec"
 )
 
-// result has the measurements of a load.
+// A result holds the measurements from one run of a load.
 type result struct {
-	operations int // or deliveries, where there are watchers
+	operations int // in scenarios with watchers, this is the number of events delivered
 	elapsed    time.Duration
-	cpu        time.Duration // of all servers together; 0 = unknown
+	cpu        time.Duration // the total for all members, or 0 if it is unknown
 }
 
 func (r result) perSecond() float64 { return float64(r.operations) / r.elapsed.Seconds() }
 
-// cpuPerOp is in microseconds; 0 = unknown.
+// cpuPerOp returns the CPU time per operation in microseconds, or 0 if it is unknown.
 func (r result) cpuPerOp() float64 {
 	return float64(r.cpu) / float64(time.Microsecond) / float64(r.operations)
 }
 
-// load runs a scenario with these options on these connections.
+// A load runs a scenario against one cluster. It can be run repeatedly, once for each round.
 type load struct {
 	scenario scenario
 	options  *options
 	conns    []*grpc.ClientConn
-	members  int   // over which conns are distributed; 0 = 1
-	servers  []int // process IDs whose CPU time is counted
+	members  int   // how many members conns are spread over; 0 is treated as 1
+	servers  []int // the IDs of the processes whose CPU time is measured
 
-	clients []*client // created by the first run; the next runs use what they know of the store
+	// clients are created by the first run and reused by later ones, because they remember things
+	// about the store, such as their leases and the revisions of their keys.
+	clients []*client
 }
 
-// dial opens the connections, distributed over the endpoints (http://… or https://…). Their
-// number is rounded up, so that each endpoint has as many.
+// dial opens at least conns connections, assigning them to the endpoints in rotation, and returns
+// them with a function that closes them all. The number is rounded up so that every endpoint gets
+// the same share. Each endpoint must begin with http:// or https://.
 func dial(endpoints []string, conns int) ([]*grpc.ClientConn, func(), error) {
 	var open []*grpc.ClientConn
 	closeAll := func() {
@@ -52,10 +55,12 @@ func dial(endpoints []string, conns int) ([]*grpc.ClientConn, func(), error) {
 			conn.Close()
 		}
 	}
+
 	for i := 0; i < conns || i%len(endpoints) != 0; i++ {
 		scheme, addr, _ := strings.Cut(endpoints[i%len(endpoints)], "://")
 		security := insecure.NewCredentials()
-		if scheme == "https" { // a load has nothing to protect
+		if scheme == "https" {
+			// The server's certificate is self-signed, and the data is not worth protecting.
 			security = credentials.NewTLS(&tls.Config{InsecureSkipVerify: true})
 		}
 		conn, err := grpc.NewClient("passthrough:///"+addr,
@@ -72,7 +77,8 @@ func dial(endpoints []string, conns int) ([]*grpc.ClientConn, func(), error) {
 
 // run prepares the store, warms up, and measures.
 func (l *load) run(ctx context.Context) (result, error) {
-	// Not a deadline: gRPC would send it with every request, which costs the server time.
+	// Enforce the timeout with a timer instead of a context deadline. gRPC would send a deadline
+	// along with every request, and handling it would add to the server's CPU time.
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	timer := time.AfterFunc(l.options.timeout, func() {
@@ -98,6 +104,7 @@ func (l *load) run(ctx context.Context) (result, error) {
 			c.watchers = w
 		}
 	}
+
 	if err := runClients(ctx, l.clients, l.options.warmup, l.scenario.operate); err != nil {
 		return result{}, fmt.Errorf("warm up for %s: %w", l.scenario.name, err)
 	}
@@ -113,6 +120,7 @@ func (l *load) measure(ctx context.Context) (result, error) {
 	if err := runClients(ctx, l.clients, l.options.total, l.scenario.operate); err != nil {
 		return result{}, fmt.Errorf("%s: %w", l.scenario.name, err)
 	}
+
 	elapsed := time.Since(begin)
 	after, err := cpuTime(l.servers)
 	if err != nil {
@@ -125,11 +133,12 @@ func (l *load) measure(ctx context.Context) (result, error) {
 	}, nil
 }
 
-// runClients distributes count operations, numbered from 0, over the clients. Each client does one
-// operation at a time. The first error stops all clients.
+// runClients has the clients perform count operations, numbered from 0. Each client takes the next
+// number as soon as it has finished its previous operation. The first error stops all clients.
 func runClients(ctx context.Context, clients []*client, count int, operate operation) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+
 	var next atomic.Int64
 	var running sync.WaitGroup
 	for _, c := range clients {
@@ -151,16 +160,17 @@ func runClients(ctx context.Context, clients []*client, count int, operate opera
 	return context.Cause(ctx)
 }
 
-// fillBatch is the number of keys that fill puts in one transaction: etcd allows 128.
+// fillBatch is how many keys fill puts in one transaction. By default, etcd allows at most 128.
 const fillBatch = 100
 
-// fill puts the keys 0 to n-1 in large transactions, before the measurement.
+// fill creates the keys numbered 0 to n-1, so that a scenario has something to read.
 func (l *load) fill(ctx context.Context, n int) error {
 	fillers := make([]*client, min(l.options.clients, 8))
 	for i := range fillers {
 		fillers[i] = l.newClient(i)
 	}
-	// In a random order: a sorted one is unusual, and too easy for the B-tree.
+
+	// Write the batches in random order. Sorted input would be unrealistically easy for the B-tree.
 	batches := (n + fillBatch - 1) / fillBatch
 	order := rand.New(rand.NewPCG(seed, 0)).Perm(batches)
 	return runClients(ctx, fillers, len(order), func(ctx context.Context, c *client, i int) error {
@@ -169,7 +179,7 @@ func (l *load) fill(ctx context.Context, n int) error {
 	})
 }
 
-// fillInTxn puts the keys from first to last, which is excluded, in one transaction.
+// fillInTxn puts the keys numbered first to end-1 in one transaction.
 func fillInTxn(ctx context.Context, c *client, first, end int) error {
 	txn := &pb.TxnRequest{}
 	for i := first; i < end; i++ {
@@ -179,21 +189,20 @@ func fillInTxn(ctx context.Context, c *client, first, end int) error {
 	return err
 }
 
-// options are the size of a load. A number of operations and a timeout limit it.
 func putOp(key, value []byte) *pb.RequestOp {
 	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: key, Value: value}}}
 }
 
 // options determine the size of a load.
 type options struct {
-	clients      int           // that send operations at the same time
-	conns        int           // HTTP/2 connections that the clients share
-	total        int           // operations that are measured
-	warmup       int           // operations before them
-	valueSize    int           // bytes of a value, unless the scenario sets its own size
-	keySpaceSize int           // different keys
-	watchers     int           // of the prefix of all keys
-	timeout      time.Duration // for one load, preparation and warm-up included
+	clients      int           // number of concurrent clients
+	conns        int           // number of HTTP/2 connections that the clients share
+	total        int           // number of operations to measure
+	warmup       int           // number of operations to run before measuring
+	valueSize    int           // size of a value in bytes, unless the scenario overrides it
+	keySpaceSize int           // number of distinct keys
+	watchers     int           // number of watchers in scenarios where each one watches all keys
+	timeout      time.Duration // time limit for one run, including preparation and warm-up
 }
 
 // defaultOptions are the options with which final/cost.svg was measured.
@@ -208,5 +217,5 @@ var defaultOptions = options{
 	timeout:      5 * time.Minute,
 }
 
-// seed makes every server receive the same random keys and values.
+// seed is fixed so that the clients of every server generate the same random keys and values.
 const seed = 1

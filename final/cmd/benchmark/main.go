@@ -1,16 +1,17 @@
-// Command benchmark compares the CPU time that our server needs for a request with that of etcd, or
-// with that of an earlier commit. It can read CPU times only on Linux.
+// Command benchmark measures how much CPU time our server needs per request, and compares it with
+// etcd or with an earlier commit. It can read CPU times only on Linux.
 //
 //	benchmark compare --reference etcd --reference etcd-3.7 --picture final/cost.svg
 //	benchmark compare put-1 get-3m --before etcd-of-the-last-commit
 //
-// A scenario (scenario.go) defines one operation, and a load (load.go) runs it in many clients
-// concurrently, after a warm-up that is not measured. compare.go starts the servers with one member,
-// with three, or with TLS, and runner.go measures them in turn. report.go prints the results, and
-// picture.go draws them.
+// It focuses on CPU time per operation instead of throughput, because throughput depends far more on
+// whatever else the machine is doing.
 //
-// CPU time per operation is more reliable than throughput, which also depends on what else the
-// machine is doing.
+// A scenario (scenario.go) defines one kind of operation, such as a put. A load (load.go) has many
+// concurrent clients repeat that operation, first to warm up the server and then to measure it. For
+// each row of the results, compare.go starts every server being compared, as a single member, as a
+// cluster of three, or with TLS. Then runner.go measures the servers in turn, over several rounds.
+// Finally, report.go prints the results and picture.go draws them.
 package main
 
 import (

@@ -10,13 +10,21 @@ import (
 	"strings"
 )
 
-// labels describe the scenarios in the picture. A scenario without a label appears with its name.
+// labels holds the names under which scenarios appear in the picture, where those differ from their
+// names on the command line.
 var labels = map[string]string{
-	"put-1": "put, one client", "put-16k": "put, 16 KiB", "list-keys": "list, keys only", "txn-cas": "txn", "mixed": "get and put",
-	"watch": "watch, one prefix", "watch-own": "watch, many keys", "lease-grant": "lease grant",
+	"put-1":       "put, one client",
+	"put-16k":     "put, 16 KiB",
+	"list-keys":   "list, keys only",
+	"txn-cas":     "txn",
+	"mixed":       "get and put",
+	"watch":       "watch, one prefix",
+	"watch-own":   "watch, many keys",
+	"lease-grant": "lease grant",
 }
 
-// The picture has its own background, so it is legible on a page of either theme.
+// pictureStyle is the picture's style sheet. The picture paints its own background, so that it stays
+// legible on both light and dark pages.
 const pictureStyle = `<style>
 svg { --paper: #ffffff; --ink: #1f2328; --faint: #59636e; --bar: #62b8a7; --track: #eef0f2 }
 @media (prefers-color-scheme: dark) { svg { --paper: #0d1117; --ink: #e6edf3; --faint: #9198a1; --bar: #23806f; --track: #1c222b } }
@@ -25,7 +33,7 @@ text { font: 14px -apple-system, "Segoe UI", "Noto Sans", "Liberation Sans", san
 .paper { fill: var(--paper) } .bar { fill: var(--bar) } .track { fill: var(--track) } path { stroke: var(--ink); fill: none }
 </style>`
 
-// Positions in the picture, in pixels.
+// These constants define the layout of the picture, in pixels.
 const (
 	pictureWidth = 760
 	margin       = 24
@@ -42,8 +50,8 @@ const (
 	barsMax  = 490 // the length of the longest bar that fits
 )
 
-// picture draws the table as SVG: one bar for each row, our CPU time as a share of the best
-// reference's. The notes go below.
+// A chart accumulates the SVG elements of the picture. Every y coordinate passed to its methods is
+// the baseline of a line of text.
 type chart struct {
 	strings.Builder
 	unit float64 // the length of a bar for a ratio of 1
@@ -75,6 +83,7 @@ func (c *chart) row(y int, label string, ratios []float64) {
 // picture draws the results as an SVG bar chart, with the notes below it. Each bar shows our CPU time
 // for one row as a fraction of the best reference server's.
 func picture(table []comparison, notes ...string) string {
+	// Choose a scale that fits the largest ratio, and always leaves some room to the right of 1.0.
 	largest := 1.1
 	for _, result := range table {
 		largest = slices.Max(append(result.ratios(result.best()), largest))
@@ -105,6 +114,8 @@ func picture(table []comparison, notes ...string) string {
 			c.row(y, cmp.Or(labels[name], name), ratios)
 		}
 	}
+
+	// Draw a vertical line at 1.0 through all the rows.
 	fmt.Fprintf(c, `<path d="M%.1f %dV%d" stroke-width="1.5"/>`+"\n", c.x(1), chartTop+6, y+8)
 
 	y += 18
@@ -114,6 +125,7 @@ func picture(table []comparison, notes ...string) string {
 			c.text(margin, y, "note", "start", strings.TrimSpace(line))
 		}
 	}
+
 	return fmt.Sprintf(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %[1]d %[2]d" width="%[1]d" height="%[2]d">
 %s
 <rect width="100%%" height="100%%" rx="6" class="paper"/>
@@ -121,11 +133,11 @@ func picture(table []comparison, notes ...string) string {
 `, pictureWidth, y+margin, pictureStyle, c.String())
 }
 
-// noteLine matches as many words as fit into a line.
+// noteLine matches as many words of a note as fit on one line of the picture.
 var noteLine = regexp.MustCompile(`.{1,115}( |$)`)
 
-// commandLine returns the command with these arguments. Of absolute paths it keeps the last
-// element, because they mean nothing on another machine.
+// commandLine returns the command that repeats this run, for a note in the picture. Absolute paths are
+// shortened to their last element, because the rest would mean nothing on another machine.
 func commandLine(args []string) string {
 	line := "go run ./final/cmd/benchmark"
 	for _, arg := range args {

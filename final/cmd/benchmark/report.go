@@ -8,19 +8,19 @@ import (
 	"text/tabwriter"
 )
 
-// comparison has the results of `compare` for one row. The first side is ours.
+// A comparison holds the results for one row, with one side for each server. Ours comes first.
 type comparison struct {
 	row   row
 	sides []side
 }
 
-// side has the rounds of one server.
+// A side holds one server's results for a row, one for each round.
 type side struct {
 	server
 	rounds []result
 }
 
-// cpu returns the CPU time per operation of each round, in microseconds; nil = unknown.
+// cpu returns the CPU time per operation in each round, in microseconds, or nil if it is unknown.
 func (s side) cpu() (all []float64) {
 	for _, r := range s.rounds {
 		if r.cpu == 0 {
@@ -31,7 +31,8 @@ func (s side) cpu() (all []float64) {
 	return all
 }
 
-// best returns the reference with the least median of CPU time, or the zero side.
+// best returns the reference server with the lowest median CPU time. It returns the zero side if no
+// reference has a known CPU time.
 func (c comparison) best() (best side) {
 	for _, s := range c.sides {
 		if !s.reference || s.cpu() == nil {
@@ -44,7 +45,7 @@ func (c comparison) best() (best side) {
 	return best
 }
 
-// side returns the side of this name, or the zero side.
+// side returns the side with the given name, or the zero side if there is none.
 func (c comparison) side(name string) side {
 	if i := slices.IndexFunc(c.sides, func(s side) bool { return s.name == name }); i >= 0 {
 		return c.sides[i]
@@ -52,8 +53,9 @@ func (c comparison) side(name string) side {
 	return side{}
 }
 
-// ratios returns our CPU time divided by the other's, for each round; nil = unknown. Rounds are
-// compared, and not medians, because other load on the machine disturbs all servers of a round.
+// ratios returns our CPU time divided by the other side's for each round, or nil if either is unknown.
+// Comparing round by round is more robust than comparing medians, because background activity on the
+// machine tends to slow down all the servers in a round alike.
 func (c comparison) ratios(other side) (all []float64) {
 	ours, theirs := c.sides[0].cpu(), other.cpu()
 	for i := range min(len(ours), len(theirs)) {
@@ -62,7 +64,7 @@ func (c comparison) ratios(other side) (all []float64) {
 	return all
 }
 
-// printTable prints the medians over the rounds, for each row and server.
+// printTable prints each server's median CPU time and throughput for each row.
 func printTable(w io.Writer, table []comparison) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "\nrow\tserver\tCPU µs/op (min–max)\tops/s\t")
@@ -78,7 +80,8 @@ func printTable(w io.Writer, table []comparison) {
 	t.Flush()
 }
 
-// printRatios prints one line for each row: our CPU time as a share of that of the others.
+// printRatios prints, for each row, our CPU time as a fraction of the best reference's and of the
+// earlier commit's.
 func printRatios(w io.Writer, table []comparison) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "\nrow\tbest reference\tours / best\tours / before\t")
@@ -92,7 +95,7 @@ func printRatios(w io.Writer, table []comparison) {
 	t.Flush()
 }
 
-// spread formats the median, the least and the most of the values.
+// spread formats values as "median (min–max)", using format for each of the three numbers.
 func spread(format string, values []float64) string {
 	if len(values) == 0 {
 		return notAvailable

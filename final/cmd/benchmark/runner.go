@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// runner measures several server programs in turn.
+// A runner measures several server programs in turn.
 type runner struct {
 	ours       string   // the path of our server
 	before     string   // the path of our server from an earlier commit, if any
@@ -25,13 +25,13 @@ type runner struct {
 	options    options
 	log        io.Writer // receives progress messages
 
-	servers []server // ours is the first
-	commit  string   // of ours, if it was built here
-	begun   time.Time
-	done    int // measurements so far
+	servers []server  // all servers to measure, beginning with ours
+	commit  string    // the commit that our server was built from, if the runner built it
+	begun   time.Time // when the first measurement began
+	done    int       // the number of measurements completed so far
 }
 
-// server is a program that is measured.
+// A server is one of the programs being compared.
 type server struct {
 	name, program string
 	reference     bool // whether it is a release of etcd, in which case it is named after its version
@@ -47,17 +47,19 @@ func (c *runner) register(flags *pflag.FlagSet) {
 		"operations per round; scenarios with expensive operations run fewer")
 }
 
-// withDir checks the options, finds the programs, and calls do with a new directory, which it
-// removes afterwards, also after an error or an interrupt.
+// withDir checks the options, finds or builds the server programs, and calls do with a temporary
+// directory. It removes the directory afterward, even if do fails or is interrupted.
 func (c *runner) withDir(ctx context.Context, do func(dir string) error) (err error) {
 	if c.rounds < 1 || c.options.total < 1 {
 		return errors.New("--rounds and --total must be at least 1")
 	}
+
 	dir, err := os.MkdirTemp("", "benchmark-")
 	if err != nil {
 		return fmt.Errorf("creating a directory for the data: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+
 	if c.ours == "" {
 		c.ours, err = build(ctx, dir, c.log)
 		if err != nil {
@@ -65,6 +67,7 @@ func (c *runner) withDir(ctx context.Context, do func(dir string) error) (err er
 		}
 		c.commit = firstLine(ctx, "git", "describe", "--always", "--dirty")
 	}
+
 	c.servers = []server{{name: "ours", program: c.ours}}
 	if c.before != "" {
 		c.servers = append(c.servers, server{name: "before", program: c.before})
@@ -80,11 +83,13 @@ func (c *runner) withDir(ctx context.Context, do func(dir string) error) (err er
 	return do(dir)
 }
 
+// build compiles our server into dir and returns the path of the program.
 func build(ctx context.Context, dir string, log io.Writer) (string, error) {
 	program := filepath.Join(dir, "etcd")
 	if runtime.GOOS == "windows" {
 		program += ".exe"
 	}
+
 	fmt.Fprintln(log, "building final/cmd/etcd")
 	out, err := exec.CommandContext(ctx, "go", "build", "-o", program, "insideetcd/final/cmd/etcd").CombinedOutput()
 	if err != nil {
@@ -93,14 +98,14 @@ func build(ctx context.Context, dir string, log io.Writer) (string, error) {
 	return program, nil
 }
 
-// firstLine returns the first line that a command prints; "" if it prints none.
+// firstLine runs a program and returns the first line of its output, or "" if there is none.
 func firstLine(ctx context.Context, program string, args ...string) string {
 	out, _ := exec.CommandContext(ctx, program, args...).Output()
 	first, _, _ := strings.Cut(string(out), "\n")
 	return strings.TrimSpace(first)
 }
 
-// conditions describes what the results depend on.
+// conditions returns a one-line description of the servers and the machine, to go with the results.
 func (c *runner) conditions() string {
 	text := "ours: " + filepath.Base(c.ours)
 	if c.commit != "" {
@@ -111,15 +116,18 @@ func (c *runner) conditions() string {
 			text += "; " + s.name
 		}
 	}
-	return fmt.Sprintf("%s; %d rounds; %s/%s, %d CPUs, shared with the clients", text, c.rounds, runtime.GOOS, runtime.GOARCH, runtime.NumCPU())
+	return fmt.Sprintf("%s; %d rounds; %s/%s, %d CPUs, shared with the clients",
+		text, c.rounds, runtime.GOOS, runtime.GOARCH, runtime.NumCPU())
 }
 
-// inTurn calls measure with the index of each server, once in each round. Another server goes first
-// in each round. It logs what measure has found, and how long this row and rowsLeft others will take.
+// inTurn calls measure with the index of each server, once per round. A different server goes first in
+// each round, so that none of them benefits from its position. After each call, inTurn logs the summary
+// that measure returned, with an estimate of the time needed for this row and rowsLeft more.
 func (c *runner) inTurn(what string, rowsLeft int, measure func(i int) (found string, err error)) error {
 	if c.begun.IsZero() {
 		c.begun = time.Now()
 	}
+
 	perRow := c.rounds * len(c.servers)
 	for n := range perRow {
 		round := n / len(c.servers)
@@ -128,6 +136,7 @@ func (c *runner) inTurn(what string, rowsLeft int, measure func(i int) (found st
 		if err != nil {
 			return fmt.Errorf("%s, round %d, %s: %w", what, round+1, c.servers[i].name, err)
 		}
+
 		c.done++
 		left := perRow*(1+rowsLeft) - n - 1
 		average := time.Since(c.begun) / time.Duration(c.done)

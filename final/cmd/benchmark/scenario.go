@@ -11,30 +11,37 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// An operation sends the requests of operation number n as client c.
+// An operation is the unit of work that a load repeats. It sends one or more requests using client c,
+// and n is its sequence number.
 type operation func(ctx context.Context, c *client, n int) error
 
-// A scenario defines one operation, and what must exist before the first one.
+// A scenario describes an operation to measure, and the setup that it needs.
 type scenario struct {
 	name    string
 	operate operation
 
-	// readsKeys is true if all keys must be put before the load.
+	// readsKeys means that all keys have to be created before the first operation.
 	readsKeys bool
-	// weight is the work of one operation, in puts; 0 = 1.
+
+	// weight is the approximate cost of one operation, relative to a put. Zero is treated as 1.
 	weight float64
-	// clients limits the number of clients; 0 = no limit.
+
+	// clients, if not zero, caps the number of concurrent clients.
 	clients int
-	// valueSize is the size of values in bytes; 0 = that of the options.
+
+	// valueSize, if not zero, overrides the size of values in the options.
 	valueSize int
-	// watched opens options.watchers watchers of all keys, whose deliveries are counted.
+
+	// watched means that the keys have watchers, and that the result counts the events delivered to
+	// them. There are options.watchers of them, each watching all keys, unless ownKeys is set.
 	watched bool
-	// ownKeys gives each key one watcher instead, so that a put has one delivery.
+
+	// ownKeys gives each key a single watcher of its own, so that a put causes exactly one delivery.
 	ownKeys bool
 }
 
-// adapted returns the options of a load of this scenario. Scenarios with expensive operations have
-// fewer of them, so that all scenarios take about the same time.
+// adapted returns a copy of o that is adjusted for this scenario. A scenario with expensive operations
+// runs fewer of them, so that all scenarios take about the same time.
 func (s scenario) adapted(o options) *options {
 	o.valueSize = cmp.Or(s.valueSize, o.valueSize)
 	weight := cmp.Or(s.weight, 1)
@@ -46,7 +53,8 @@ func (s scenario) adapted(o options) *options {
 	return &o
 }
 
-// counted returns how much one operation counts: with watchers, the number of deliveries.
+// counted returns how much each operation adds to a result's count. That is 1, unless every operation
+// delivers an event to many watchers.
 func (s scenario) counted(o *options) int {
 	if s.watched && !s.ownKeys {
 		return o.watchers
@@ -69,24 +77,24 @@ var scenarios = []scenario{
 	{name: "keep-alive", operate: keepAlive, weight: 0.25},
 }
 
-// client is one client of a load. Only one goroutine uses it.
+// A client is one simulated user of the cluster. It is used by only one goroutine at a time.
 type client struct {
-	// Like etcd's client, it sends its requests to all members in turn. Otherwise the result of
-	// one client would depend on whether its member leads.
+	// Like etcd's own client, a client spreads its requests over all members. Otherwise, the result
+	// of a scenario with a single client would depend on whether its member happened to be the leader.
 	members []stub.KVClient
-	kv      stub.KVClient // of this operation
+	kv      stub.KVClient // the member to use for the current operation
 
 	o      *options
-	number int // from 0
+	number int // the client's index within the load
 	random *rand.Rand
-	value  []byte
+	value  []byte // the value that the client writes
 
-	seen     map[int]int64 // txn-cas: mod revisions of the keys that only this client changes
-	watchers *watcherSet   // watch: all watchers of the load
-
+	// These fields are used only by some scenarios.
+	seen     map[int]int64 // for txn-cas, the last known mod revision of each key, by key number
+	watchers *watcherSet   // for the watch scenarios, all the watchers of the load
 	leases   stub.LeaseClient
-	renewals stub.Lease_LeaseKeepAliveClient // keep-alive
-	lease    int64                           // the last one granted
+	renewals stub.Lease_LeaseKeepAliveClient // for keep-alive, the stream that carries renewals
+	lease    int64                           // the lease most recently granted to this client
 }
 
 func (l *load) newClient(number int) *client {
@@ -97,6 +105,7 @@ func (l *load) newClient(number int) *client {
 	for i := range members {
 		c.members = append(c.members, stub.NewKVClient(l.conns[(number*members+i)%len(l.conns)]))
 	}
+
 	c.random = rand.New(rand.NewPCG(seed, uint64(number)))
 	c.value = make([]byte, o.valueSize)
 	for i := range c.value {
@@ -105,7 +114,7 @@ func (l *load) newClient(number int) *client {
 	return c
 }
 
-// key returns key number i, which has 16 bytes.
+// key returns the key with number i. Every key is 16 bytes long.
 func key(i int) []byte { return fmt.Appendf(nil, "benchmk/%08d", i) }
 
 func (c *client) randomKey() []byte { return key(c.random.IntN(c.o.keySpaceSize)) }
@@ -124,8 +133,9 @@ func get(ctx context.Context, c *client, _ int) error {
 	return err
 }
 
-// compareAndSwap chooses one of the keys that only this client changes (number, number+clients, …),
-// so that at most the first attempt at a key fails.
+// compareAndSwap updates a key on the condition that it has not changed since this client last saw it.
+// With N clients, each one has every Nth key to itself, so clients never conflict. Only a client's
+// first attempt on a key can fail, if the key existed already.
 func compareAndSwap(ctx context.Context, c *client, _ int) error {
 	own := max(1, c.o.keySpaceSize/c.o.clients)
 	i := c.number + c.random.IntN(own)*c.o.clients
@@ -146,6 +156,7 @@ func compareAndSwap(ctx context.Context, c *client, _ int) error {
 	if err != nil {
 		return err
 	}
+
 	if response.Succeeded {
 		c.seen[i] = response.Header.Revision
 		return nil
@@ -157,6 +168,7 @@ func compareAndSwap(ctx context.Context, c *client, _ int) error {
 	return nil
 }
 
+// mixed performs a get 80% of the time, and a put otherwise.
 func mixed(ctx context.Context, c *client, n int) error {
 	if c.random.IntN(100) < 80 {
 		return get(ctx, c, n)
@@ -164,7 +176,7 @@ func mixed(ctx context.Context, c *client, n int) error {
 	return put(ctx, c, n)
 }
 
-// prefix is the prefix of all keys; prefixEnd is the end of their range.
+// All keys begin with prefix, so they lie in the range [prefix, prefixEnd).
 var prefix, prefixEnd = []byte("benchmk/"), []byte("benchmk0")
 
 func list(ctx context.Context, c *client, _ int) error {
@@ -184,7 +196,8 @@ func (c *client) list(ctx context.Context, request *pb.RangeRequest) error {
 	return err
 }
 
-// leaseSeconds is longer than any load, because the clients do not renew their leases.
+// leaseSeconds is the TTL of every lease. It is long enough that no lease expires during a
+// measurement, even if it is never renewed.
 const leaseSeconds = 3600
 
 func grant(ctx context.Context, c *client, _ int) error {
@@ -193,19 +206,22 @@ func grant(ctx context.Context, c *client, _ int) error {
 	return err
 }
 
-// keepAlive renews the client's lease. A client without one gets one first.
+// keepAlive renews the client's lease, first granting one if the client has none.
 func keepAlive(ctx context.Context, c *client, n int) (err error) {
 	if c.lease == 0 {
 		if err := grant(ctx, c, n); err != nil {
 			return err
 		}
 	}
+
+	// A stream lasts only as long as the run that opened it, so each run needs a new one.
 	if c.renewals == nil || c.renewals.Context().Err() != nil {
 		c.renewals, err = c.leases.LeaseKeepAlive(ctx)
 		if err != nil {
 			return err
 		}
 	}
+
 	if err := c.renewals.Send(&pb.LeaseKeepAliveRequest{ID: c.lease}); err != nil {
 		return err
 	}

@@ -10,8 +10,8 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// watcherSet is a set of watchers, with one stream for each connection. It counts the
-// deliveries of each revision.
+// A watcherSet holds all the watchers of a load, with one stream per connection. It counts how many
+// watchers have received each revision, so that a client can wait until its put has reached them all.
 type watcherSet struct {
 	end func() // closes the streams and waits for the goroutines that read them
 	all int    // how many deliveries each revision should have
@@ -21,8 +21,8 @@ type watcherSet struct {
 	waiting map[int64]chan struct{} // closed when the revision's last delivery has arrived
 }
 
-// putAndAwait puts a key and waits until every watcher has received the event. Each put has its own
-// revision.
+// putAndAwait puts a key and waits until all of its watchers have received the event. The event can be
+// identified by its revision, because every put creates a new one.
 func putAndAwait(ctx context.Context, c *client, _ int) error {
 	response, err := c.kv.Put(ctx, &pb.PutRequest{Key: c.randomKey(), Value: c.value})
 	if err != nil {
@@ -42,8 +42,8 @@ func (w *watcherSet) await(ctx context.Context, revision int64) error {
 	}
 }
 
-// watch opens the watchers, distributed evenly over the connections. If a stream ends before end is
-// called, it calls fail.
+// watch creates the watchers for a load, spread evenly over its connections. If a stream fails before
+// the set's end function is called, watch reports the error to fail.
 func watch(ctx context.Context, fail context.CancelCauseFunc, l *load) (*watcherSet, error) {
 	wanted := slices.Repeat([]*pb.WatchCreateRequest{{Key: prefix, RangeEnd: prefixEnd}}, l.options.watchers)
 	if l.scenario.ownKeys {
@@ -52,6 +52,7 @@ func watch(ctx context.Context, fail context.CancelCauseFunc, l *load) (*watcher
 			wanted = append(wanted, &pb.WatchCreateRequest{Key: key(i)})
 		}
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	var receiving sync.WaitGroup
 	w := &watcherSet{
@@ -85,13 +86,15 @@ func watch(ctx context.Context, fail context.CancelCauseFunc, l *load) (*watcher
 	return w, nil
 }
 
-// create creates watchers on a stream, and waits for the confirmation of each.
+// create adds watchers to a stream, and waits until the server has confirmed each of them.
 func create(stream stub.Watch_WatchClient, watchers []*pb.WatchCreateRequest) error {
 	go func() {
-		for _, r := range watchers { // if Send fails, Recv returns the reason
+		for _, r := range watchers {
+			// If Send fails, the next Recv fails too, and returns the reason.
 			_ = stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: r}})
 		}
 	}()
+
 	for range watchers {
 		response, err := stream.Recv()
 		if err != nil {
@@ -104,6 +107,7 @@ func create(stream stub.Watch_WatchClient, watchers []*pb.WatchCreateRequest) er
 	return nil
 }
 
+// receive counts the events that arrive on a stream, until the stream fails.
 func (w *watcherSet) receive(stream stub.Watch_WatchClient) error {
 	for {
 		response, err := stream.Recv()
@@ -113,6 +117,7 @@ func (w *watcherSet) receive(stream stub.Watch_WatchClient) error {
 		if response.Canceled {
 			return fmt.Errorf("watcher %d was canceled: %v", response.WatchId, response)
 		}
+
 		w.mu.Lock()
 		for _, e := range response.Events {
 			w.countDelivery(e.Kv.ModRevision)
@@ -121,7 +126,7 @@ func (w *watcherSet) receive(stream stub.Watch_WatchClient) error {
 	}
 }
 
-// countDelivery counts one delivery. The caller holds mu.
+// countDelivery records that one more watcher has received a revision. The caller must hold mu.
 func (w *watcherSet) countDelivery(revision int64) {
 	left, isKnown := w.missing[revision]
 	if !isKnown {
@@ -133,7 +138,9 @@ func (w *watcherSet) countDelivery(revision int64) {
 	}
 }
 
-// wait returns the channel that is closed at the last delivery. The caller holds mu.
+// wait returns a channel that is closed once all watchers have received a revision. It creates the
+// channel on demand, because the events may arrive before the response to the put does. The caller
+// must hold mu.
 func (w *watcherSet) wait(revision int64) chan struct{} {
 	if w.waiting[revision] == nil {
 		w.waiting[revision] = make(chan struct{})
