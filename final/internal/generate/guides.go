@@ -40,40 +40,51 @@ func guides(top fs.FS) (output, error) {
 	var names []string
 	for _, pattern := range []string{"*", "*/*", "*/*/*"} {
 		found, _ := fs.Glob(top, lang.Traditional.Document(pattern)) // the pattern is well-formed
-		names = append(names, found...)
+		for _, file := range found {
+			names = append(names, strings.TrimSuffix(file, lang.Traditional.Document("")))
+		}
 	}
 	files := output{}
 	var errs []error
 	for _, l := range lang.All {
 		all, _ := walksIn(top, l) // walks reports their mistakes
 		for _, name := range names {
-			name = strings.TrimSuffix(name, lang.Traditional.Document(""))
-			text, err := written(top, name, l)
-			g := guide{top, l.Document(name), l, all}
-			text = namedPart.ReplaceAllStringFunc(text, func(old string) string {
-				part := namedPart.FindStringSubmatch(old)[1]
-				if guideParts[part] == nil {
-					err = fmt.Errorf("%s: there is no generated part %q", g.file, part)
-					return old
-				}
-				return generated(part, guideParts[part](g))
-			})
-			if path.Base(g.file) == "GLOSSARY.md" {
-				text = simplifiedColumn(text)
+			g := guide{top: top, file: l.Document(name), in: l, walks: all}
+			text, err := g.page(name)
+			if err != nil {
+				errs = append(errs, err)
+				continue
 			}
-			if errs = append(errs, err); err == nil {
-				links := languageLinks(l, func(l lang.Language) string { return l.Document(name) })
-				files[g.file] = []byte(generated("", links) + "\n\n" + text)
-			}
+			files[g.file] = []byte(text)
 		}
 	}
 	return files, errors.Join(errs...)
 }
 
 // written returns a document without its links to the other languages.
-func written(top fs.FS, name string, l lang.Language) (string, error) {
+func (g guide) page(name string) (string, error) {
+	text, err := readGuide(g.top, name, g.in)
+	text = namedPart.ReplaceAllStringFunc(text, func(old string) string {
+		part := namedPart.FindStringSubmatch(old)[1]
+		if guideParts[part] == nil {
+			err = fmt.Errorf("%s: unknown generated part %q", g.file, part)
+			return old
+		}
+		return generated(part, guideParts[part](g))
+	})
+	if path.Base(g.file) == "GLOSSARY.md" {
+		text = simplifiedColumn(text)
+	}
+
+	links := languageLinks(g.in, func(l lang.Language) string { return l.Document(name) })
+	return generated("", links) + "\n\n" + text, err
+}
+
+// readGuide returns the source of a guide without its links to the other languages. For Simplified
+// Chinese, which has no source of its own, it converts the Traditional text.
+func readGuide(top fs.FS, name string, l lang.Language) (string, error) {
 	if l == lang.Simplified {
-		text, err := written(top, name, lang.Traditional)
+		text, err := readGuide(top, name, lang.Traditional)
 		return lang.Simplify(text), err
 	}
 	text, err := fs.ReadFile(top, l.Document(name))
@@ -95,7 +106,7 @@ func (g guide) link(w walk.Walk) string { return linkTo(g.file, w.Title, w.File(
 
 // chapter returns a link to the guide of a chapter, with that guide's title.
 func (g guide) chapter(folder string) string {
-	text, _ := written(g.top, folder+"/README", g.in) // guides reports a missing one
+	text, _ := readGuide(g.top, folder+"/README", g.in) // the guides function reports a missing file
 	return linkTo(g.file, walk.TitleOf(text), g.in.Document(folder+"/README"))
 }
 
@@ -118,7 +129,8 @@ func (g guide) walkTable() string {
 	table := walksHead.In(g.in) + "\n|---|---|\n"
 	for _, w := range g.walks {
 		if w.Chapter == path.Dir(g.file) {
-			table += "| " + g.link(w) + " | " + strings.Join(w.Questions[:min(2, len(w.Questions))], "<br>") + " |\n"
+			questions := w.Questions[:min(2, len(w.Questions))]
+			table += "| " + g.link(w) + " | " + strings.Join(questions, "<br>") + " |\n"
 		}
 	}
 	return table

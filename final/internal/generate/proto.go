@@ -83,7 +83,7 @@ func compile(top fs.FS) (linker.Files, error) {
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("read the .proto files: %w", err)
+		return nil, fmt.Errorf("reading the .proto files: %w", err)
 	}
 	c := protocompile.Compiler{
 		Resolver: protocompile.WithStandardImports(&protocompile.SourceResolver{
@@ -93,7 +93,7 @@ func compile(top fs.FS) (linker.Files, error) {
 	}
 	files, err := c.Compile(context.Background(), slices.Sorted(maps.Keys(sources))...)
 	if err != nil {
-		return nil, fmt.Errorf("compile: %w", err)
+		return nil, fmt.Errorf("compiling the .proto files: %w", err)
 	}
 	return files, nil
 }
@@ -131,16 +131,18 @@ func (p plugin) run(req *pluginpb.CodeGeneratorRequest) (*pluginpb.CodeGenerator
 	}
 	in, err := proto.MarshalOptions{Deterministic: true}.Marshal(req)
 	if err != nil {
-		return nil, fmt.Errorf("encode the request for %s: %w", p.tool, err)
+		return nil, fmt.Errorf("encoding the request for %s: %w", p.tool, err)
 	}
 	var stdout, stderr bytes.Buffer
 	cmd := exec.Command("go", "tool", p.tool)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = bytes.NewReader(in), &stdout, &stderr
+	cmd.Stdin = bytes.NewReader(in)
+	cmd.Stdout = &stdout
+	cmd.Stderr = &stderr
 	if err := cmd.Run(); err != nil {
 		return nil, fmt.Errorf("go tool %s: %w\n%s", p.tool, err, stderr.Bytes())
 	}
 	if err := proto.Unmarshal(stdout.Bytes(), resp); err != nil {
-		return nil, fmt.Errorf("decode the answer of %s: %w", p.tool, err)
+		return nil, fmt.Errorf("decoding the response from %s: %w", p.tool, err)
 	}
 	if resp.Error != nil {
 		return nil, fmt.Errorf("%s: %s", p.tool, resp.GetError())

@@ -81,7 +81,8 @@ func neededRecordings() ([]recording, error) {
 	sources := map[string][]byte{}
 	for _, w := range walks {
 		if sources[w.Chapter] == nil {
-			if sources[w.Chapter], err = sourceSum(w.Chapter); err != nil {
+			sources[w.Chapter], err = sourceSum(w.Chapter)
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -92,11 +93,13 @@ func neededRecordings() ([]recording, error) {
 				bug:    cue.Bug,
 				inputs: slices.Concat(sources[w.Chapter], bugs[cue.Bug]),
 			}
-			playedLive := cue.Paragraph > 0 && cue.Bug == "" // the companion runs chapter 2's scripts itself
-			if playedLive || slices.ContainsFunc(all, func(other recording) bool { return other.file == r.file }) {
+			playedLive := cue.Paragraph > 0 && cue.Bug == ""
+			listed := slices.ContainsFunc(all, func(other recording) bool { return other.file == r.file })
+			if playedLive || listed {
 				continue
 			}
-			if r.command, err = commandOf(w.Chapter, cue); err != nil {
+			r.command, err = commandOf(w.Chapter, cue)
+			if err != nil {
 				return nil, fmt.Errorf("%s: %w", r.cue, err)
 			}
 			all = append(all, r)

@@ -17,37 +17,45 @@ import (
 const rulesHead = `<!-- Made by: go generate ./... -->
 # From the paper to the code
 
-Every rule of Figure 2 of the Raft paper, of its later sections and of the dissertation (d.), with its function in
-chapter 2, which follows the paper, its function in the library, and what the library does differently there.
+These tables list the rules from Figure 2 of the Raft paper, from its later sections, and from the dissertation (d.). Each row names the
+function that applies the rule in chapter 2, which follows the paper, and the one in the library, and says what the library does differently.
 `
 
 // ruleTable returns RULES.md. Package paper names each rule where it applies it; library has the other half.
 func ruleTable(top fs.FS) (output, error) {
-	inPaper, err1 := walk.Declarations(top, "ch02-raft/paper")
-	inLibrary, err2 := walk.Declarations(top, "ch03-etcdraft/raft")
-	errs, table, box := []error{err1, err2}, []byte(rulesHead), ""
+	inPaper, paperErr := walk.Declarations(top, "ch02-raft/paper")
+	inLibrary, libraryErr := walk.Declarations(top, "ch03-etcdraft/raft")
+	errs := []error{paperErr, libraryErr}
+
+	table := []byte(rulesHead)
+	box := "" // the rules are grouped like the boxes in the paper's figures
 	for _, rule := range paper.Rules() {
 		if rule.Box != box {
 			box = rule.Box
-			table = fmt.Appendf(table, "\n## %s\n\n| rule | | says | paper | raft | differs |\n|---|---|---|---|---|---|\n", box)
+			table = fmt.Appendf(table, "\n## %s\n\n", box)
+			table = append(table, "| rule | | says | paper | raft | differs |\n|---|---|---|---|---|---|\n"...)
 		}
-		links, here := applying(inPaper, rule), library[rule.Name]
+		links := linksToUses(inPaper, rule)
 		if links == nil {
 			errs = append(errs, fmt.Errorf("package paper does not apply the rule %q", rule.Name))
 		}
-		file := inLibrary[here.function].File
+		entry := library[rule.Name]
+		file := inLibrary[entry.function].File
 		if file == "" {
-			errs = append(errs, fmt.Errorf("final/internal/generate/rules.go: rule %q: package raft has no function %q", rule.Name, here.function))
+			errs = append(errs, fmt.Errorf("final/internal/generate/rules.go: rule %q: package raft has no function %q",
+				rule.Name, entry.function))
 		}
 		table = fmt.Appendf(table, "| %s | %s | %s | %s | [`%s`](raft/%s) | %s |\n", rule.Name, rule.Section, rule.Text,
-			strings.Join(links, ", "), here.function, path.Base(file), here.differs)
+			strings.Join(links, ", "), entry.function, path.Base(file), entry.differs)
 	}
 	return output{"ch03-etcdraft/RULES.md": table}, errors.Join(errs...)
 }
 
 // applying returns links to the functions of package paper that use the constant of a rule.
-func applying(declared map[string]walk.Declaration, rule paper.RuleText) (links []string) {
-	constant := regexp.MustCompile(`(Rule\w+): +\{"` + rule.Name + `"`).FindStringSubmatch(declared["ruleTexts"].Source)
+func linksToUses(declared map[string]walk.Declaration, rule paper.RuleText) (links []string) {
+	// Find the constant's name in the source of paper's ruleTexts table.
+	tableEntry := regexp.MustCompile(`(Rule\w+): +\{"` + rule.Name + `"`)
+	constant := tableEntry.FindStringSubmatch(declared["ruleTexts"].Source)
 	if constant == nil {
 		return nil
 	}

@@ -33,16 +33,19 @@ func generated(name, text string) string {
 
 // walks returns every walk with its generated parts, in all languages.
 func walks(top fs.FS) (output, error) {
-	english, err1 := walk.Read(top, lang.English)
-	bridge, err2 := walk.ReadBridge(top)
-	emptied, err3 := walk.EmptiedByLabs(top)
-	files, errs := output{}, []error{err1, err2, err3}
+	english, walksErr := walk.Read(top, lang.English)
+	bridge, bridgeErr := walk.ReadBridge(top)
+	emptied, labsErr := walk.EmptiedByLabs(top)
+	errs := []error{walksErr, bridgeErr, labsErr}
+
+	// Only the English walks have code anchors, so they determine the code for all languages.
 	code := map[string][]stopCode{}
 	for _, w := range english {
 		for _, s := range w.Stops {
 			c, err := codeOf(top, bridge, w, s)
+			errs = append(errs, err)
 			c.labs = emptied[path.Dir(c.file)+" "+s.Symbol]
-			code[w.ID], errs = append(code[w.ID], c), append(errs, err)
+			code[w.ID] = append(code[w.ID], c)
 		}
 		for _, cue := range w.Cues {
 			if cue.Code.First != "" {
@@ -51,6 +54,7 @@ func walks(top fs.FS) (output, error) {
 			}
 		}
 	}
+	files := output{}
 	for _, l := range lang.All {
 		all, err := walksIn(top, l)
 		if l == lang.Traditional { // the others have no mistakes that are not told already
@@ -91,13 +95,15 @@ func codeOf(top fs.FS, bridge walk.Bridge, w walk.Walk, s walk.Stop) (stopCode, 
 		return stopCode{file: s.Path}, err
 	}
 	c := stopCode{file: d.File, rows: bridge.About(w, d)}
-	if c.excerpt, err = d.Excerpt(s.Spans); err == nil && len(c.rows) == 0 {
-		err = fmt.Errorf("add a row with %s.%s to %s", path.Base(path.Dir(d.File)), s.Symbol, walk.BridgeFile)
-	}
+	c.excerpt, err = d.Excerpt(s.Spans)
 	if err != nil {
-		err = fmt.Errorf("%s:%d: %w", w.File(), s.Line, err)
+		return c, fmt.Errorf("%s:%d: %w", w.File(), s.Line, err)
 	}
-	return c, err
+	if len(c.rows) == 0 {
+		pkg := path.Base(path.Dir(d.File))
+		return c, fmt.Errorf("%s:%d: add a row with %s.%s to %s", w.File(), s.Line, pkg, s.Symbol, walk.BridgeFile)
+	}
+	return c, nil
 }
 
 // page returns the file of a walk. Like gofmt, it also gives the written parts one form.
@@ -107,14 +113,18 @@ func page(w walk.Walk, navigation string, code []stopCode, rows walk.Bridge) str
 		parts = append(parts, generated("", figure(w.File(), w)))
 	}
 	for i, s := range w.Stops {
-		heading := fmt.Sprintf("## %d. %s · %s `%s`", i+1, s.Subject, linkTo(w.File(), s.Path, code[i].file), s.Symbol)
-		rows = slices.DeleteFunc(rows, func(r walk.Row) bool { // the table does not repeat the stop
-			return r.Note.EN == "" && slices.ContainsFunc(code[i].rows, func(at walk.Row) bool { return reflect.DeepEqual(at, r) })
-		})
+		c := code[i]
+		heading := fmt.Sprintf("## %d. %s · %s `%s`", i+1, s.Subject, linkTo(w.File(), s.Path, c.file), s.Symbol)
 		for _, span := range s.Spans {
 			heading += "\n<!-- code: " + strings.TrimSuffix(span.First+" … "+span.Last, " … ") + " -->"
 		}
-		parts = append(parts, heading, excerpt(code[i], w.In), s.Text.Markdown, generated("", counterparts(code[i].rows, w.In)))
+		parts = append(parts, heading, excerpt(c, w.In), s.Text.Markdown, generated("", counterparts(c.rows, w.In)))
+
+		// The table at the end of the page does not repeat this stop's rows, unless they have a note.
+		rows = slices.DeleteFunc(rows, func(r walk.Row) bool {
+			shown := slices.ContainsFunc(c.rows, func(at walk.Row) bool { return reflect.DeepEqual(at, r) })
+			return shown && r.Note.EN == ""
+		})
 	}
 	for _, e := range w.Examples()[1:] {
 		parts = append(parts, examplePart(e))
@@ -123,14 +133,17 @@ func page(w walk.Walk, navigation string, code []stopCode, rows walk.Bridge) str
 		parts = append(parts, generated("", functionTable(w, rows)))
 	}
 	parts = append(parts, "## "+walk.ThinkHeading.In(w.In), w.Think.Markdown, navigation)
-	return strings.Join(slices.DeleteFunc(parts, func(p string) bool { return p == "" }), "\n\n") + "\n"
+	parts = slices.DeleteFunc(parts, func(p string) bool { return p == "" })
+	return strings.Join(parts, "\n\n") + "\n"
 }
 
 // linkTo returns a link in the file from, to a file; both are seen from the top.
 func linkTo(from, text, file string) string {
-	dir, up := path.Dir(from), ""
+	dir := path.Dir(from)
+	up := ""
 	for dir != "." && !strings.HasPrefix(file, dir+"/") {
-		dir, up = path.Dir(dir), up+"../"
+		dir = path.Dir(dir)
+		up += "../"
 	}
 	return "[" + text + "](" + up + strings.TrimPrefix(file, dir+"/") + ")"
 }
@@ -142,10 +155,12 @@ func figure(file string, w walk.Walk) string {
 
 func navigation(all []walk.Walk, i int) string {
 	w := all[i]
-	links := []string{linkTo(w.File(), fmt.Sprintf(chapterWord.In(w.In), w.ID[0]), w.In.Document(w.Chapter+"/README"))}
+	var links []string
 	if i > 0 {
-		links = slices.Insert(links, 0, linkTo(w.File(), "← "+all[i-1].Title, all[i-1].File()))
+		links = append(links, linkTo(w.File(), "← "+all[i-1].Title, all[i-1].File()))
 	}
+	chapter := fmt.Sprintf(chapterWord.In(w.In), w.ID[0])
+	links = append(links, linkTo(w.File(), chapter, w.In.Document(w.Chapter+"/README")))
 	if i+1 < len(all) {
 		links = append(links, linkTo(w.File(), all[i+1].Title+" →", all[i+1].File()))
 	}
@@ -173,7 +188,8 @@ func examplePart(e walk.Example) string {
 	if e.ByHand {
 		mark = "try"
 	}
-	return strings.TrimSpace("## "+e.Heading+"\n\n"+e.Before.Markdown) + "\n\n" + fence(mark, e.Commands) + "\n\n" + outputAndText(e)
+	intro := strings.TrimSpace("## " + e.Heading + "\n\n" + e.Before.Markdown)
+	return intro + "\n\n" + fence(mark, e.Commands) + "\n\n" + outputAndText(e)
 }
 
 // outputAndText puts the marks of the stops in one column.
@@ -205,13 +221,15 @@ func excerpt(c stopCode, l lang.Language) string {
 		return generated("", code)
 	}
 	summary := fmt.Sprintf(solution.In(l), strings.Join(c.labs, ", "))
-	return generated("solution of "+strings.Join(c.labs, " "), "<details><summary>"+summary+"</summary>\n\n"+code+"\n\n</details>\n")
+	collapsed := "<details><summary>" + summary + "</summary>\n\n" + code + "\n\n</details>\n"
+	return generated("solution of "+strings.Join(c.labs, " "), collapsed)
 }
 
 func counterparts(rows walk.Bridge, l lang.Language) string {
 	var book, today []walk.Place
 	for _, r := range rows {
-		book, today = append(book, r.Book...), append(today, r.Today...)
+		book = append(book, r.Book...)
+		today = append(today, r.Today...)
 	}
 	where := onlyHere.In(l)
 	if len(book)+len(today) > 0 {
