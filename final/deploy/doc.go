@@ -1,6 +1,7 @@
-// Package deploy has no code. Its folder holds the files that put the server on hosts, in containers
-// and on Kubernetes; README.md lists them.
+// Package deploy contains no code. Its directory holds the files for running the server on hosts, in
+// containers and on Kubernetes. They are listed in README.md.
 //
-// The tests give these files to the programs that operators use. They need root and those programs, so they
-// have the build tag deploy: "bash .ci/run deploy" installs the programs and runs them.
+// The tests check these files with the same programs that operators use. Because they need those
+// programs and root privileges, they are behind the build tag "deploy". The command
+// "bash .ci/run deploy" installs the programs and runs the tests.
 package deploy

@@ -14,7 +14,11 @@ import (
 )
 
 var (
-	namedPart   = regexp.MustCompile(`(?s)<!-- generated (\w+) -->\n.*?<!-- end -->`)
+	// namedPart matches a generated part of a guide, and captures its name.
+	namedPart = regexp.MustCompile(`(?s)<!-- generated (\w+) -->\n.*?<!-- end -->`)
+
+	// glossaryRow matches a table row. Its second group is the second cell, and the other groups
+	// capture everything else except the third cell.
 	glossaryRow = regexp.MustCompile(`(?m)^(\| [^|\n]+ \| )([^|\n]+)( \| )[^|\n]+( \|.*)`)
 
 	contentsHead = lang.Text{EN: "| guide | walks |", ZH: "| 指南 | 導讀 |"}
@@ -22,20 +26,26 @@ var (
 	bugsHead     = lang.Text{EN: "| what goes wrong | walk |", ZH: "| 問題 | 導讀 |"}
 )
 
-// guide is a document in one language, and the walks that it may list.
+// A guide is one language's version of a document, such as a chapter's README.
 type guide struct {
 	top   fs.FS
 	file  string
 	in    lang.Language
-	walks []walk.Walk
+	walks []walk.Walk // all walks of the project, in the same language
 }
 
-// guideParts write what stands between <!-- generated NAME --> and <!-- end -->.
+// guideParts maps each NAME to the function that produces the text between <!-- generated NAME -->
+// and <!-- end -->.
 var guideParts = map[string]func(guide) string{
-	"contents": guide.contents, "walks": guide.walkTable, "questions": guide.questions, "bugs": guide.bugs, "figure": guide.figure,
+	"contents":  guide.contents,
+	"walks":     guide.walkTable,
+	"questions": guide.questions,
+	"bugs":      guide.bugs,
+	"figure":    guide.figure,
 }
 
-// guides returns every document that is written in Chinese too, in all languages, each with links to the others.
+// guides returns every guide in every language. A document counts as a guide if it has a version in
+// Traditional Chinese.
 func guides(top fs.FS) (output, error) {
 	var names []string
 	for _, pattern := range []string{"*", "*/*", "*/*/*"} {
@@ -44,10 +54,11 @@ func guides(top fs.FS) (output, error) {
 			names = append(names, strings.TrimSuffix(file, lang.Traditional.Document("")))
 		}
 	}
+
 	files := output{}
 	var errs []error
 	for _, l := range lang.All {
-		all, _ := walksIn(top, l) // walks reports their mistakes
+		all, _ := walksIn(top, l) // the walks function reports any mistakes
 		for _, name := range names {
 			g := guide{top: top, file: l.Document(name), in: l, walks: all}
 			text, err := g.page(name)
@@ -61,7 +72,8 @@ func guides(top fs.FS) (output, error) {
 	return files, errors.Join(errs...)
 }
 
-// written returns a document without its links to the other languages.
+// page returns the guide's text with its generated parts filled in, preceded by links to the other
+// languages. The name is the guide's path without its language and extension.
 func (g guide) page(name string) (string, error) {
 	text, err := readGuide(g.top, name, g.in)
 	text = namedPart.ReplaceAllStringFunc(text, func(old string) string {
@@ -91,11 +103,12 @@ func readGuide(top fs.FS, name string, l lang.Language) (string, error) {
 	return walk.WithoutLanguages(string(text)), err
 }
 
-// simplifiedColumn fills the third column of the English glossary from the second.
+// simplifiedColumn fills in the glossary's third column by converting the Traditional Chinese terms in
+// its second column to Simplified Chinese.
 func simplifiedColumn(text string) string {
 	return glossaryRow.ReplaceAllStringFunc(text, func(row string) string {
 		m := glossaryRow.FindStringSubmatch(row)
-		if m[2] == lang.Traditional.Name() { // the head of a table
+		if m[2] == lang.Traditional.Name() { // the row of headings
 			return row
 		}
 		return m[1] + m[2] + m[3] + lang.Simplify(m[2]) + m[4]
@@ -104,14 +117,16 @@ func simplifiedColumn(text string) string {
 
 func (g guide) link(w walk.Walk) string { return linkTo(g.file, w.Title, w.File()) }
 
-// chapter returns a link to the guide of a chapter, with that guide's title.
+// chapter returns a link to a chapter's README, labeled with its title.
 func (g guide) chapter(folder string) string {
 	text, _ := readGuide(g.top, folder+"/README", g.in) // the guides function reports a missing file
 	return linkTo(g.file, walk.TitleOf(text), g.in.Document(folder+"/README"))
 }
 
+// beginsChapter reports whether walk i is the first one in its chapter.
 func (g guide) beginsChapter(i int) bool { return i == 0 || g.walks[i-1].Chapter != g.walks[i].Chapter }
 
+// contents returns a table with a row for each chapter, which links to all of that chapter's walks.
 func (g guide) contents() string {
 	table := contentsHead.In(g.in) + "\n|---|---|"
 	for i, w := range g.walks {
@@ -136,9 +151,10 @@ func (g guide) walkTable() string {
 	return table
 }
 
-// pictured are the walks whose figures stand in the guides.
+// pictured lists, for each chapter, the walk whose figure appears in the chapter's README.
 var pictured = []string{"1.2", "2.2", "3.1.4", "4.2.2-channels", "5.1.3", "6.2.1d", "7.3.3b", "8.2.2"}
 
+// figure returns the figure that represents the guide's chapter, with a link to its walk.
 func (g guide) figure() string {
 	for _, w := range g.walks {
 		if w.Chapter == path.Dir(g.file) && slices.Contains(pictured, w.ID) && len(w.Cues) > 0 {
@@ -148,6 +164,7 @@ func (g guide) figure() string {
 	return ""
 }
 
+// questions lists the questions that each walk answers, grouped by chapter.
 func (g guide) questions() string {
 	var list string
 	for i, w := range g.walks {
@@ -159,6 +176,7 @@ func (g guide) questions() string {
 	return list
 }
 
+// bugs returns a table of the planted bugs that the walks demonstrate.
 func (g guide) bugs() string {
 	table := bugsHead.In(g.in) + "\n|---|---|\n"
 	for _, w := range g.walks {

@@ -1,13 +1,17 @@
 // Command generate writes every file that is derived from other files. `go generate ./...` runs it.
 //
-// It works in three phases, the quick ones first, and stops after a phase that has found mistakes:
+// It works in three phases, beginning with the quickest, and stops after any phase that finds mistakes:
 //
 //  1. It generates Go code from the .proto files (proto.go).
-//  2. It checks the names and code anchors of all pages. If they are right, it fills in the generated
-//     parts of the walks (walks.go), the guides (guides.go) and RULES.md (rules.go), and converts the
-//     Chinese pages to Simplified Chinese. It also reports English sections that have changed without
-//     their translation (translations.go).
+//  2. It checks that the names and code anchors on all pages still match the code. If so, it fills in
+//     the generated parts of the walks (walks.go), the guides (guides.go) and RULES.md (rules.go), and
+//     converts the Chinese pages to Simplified Chinese. It also reports English sections that have
+//     changed while their translation has not (translations.go).
 //  3. It records the scenes that the companion plays, unless they are up to date (recordings.go).
+//
+// A walk is a page that leads the reader through the code behind one section of the book, as a series
+// of stops that each show a declaration. A guide is any other translated page, such as a README. A
+// scene is a small demo program, and the companion is the web application that shows walks and scenes.
 //
 // .ci/run generates everything from scratch, and fails if that changes a file.
 package main
@@ -25,7 +29,8 @@ import (
 	"slices"
 )
 
-// output holds the contents of files. The keys are slash-separated paths from the top of the project.
+// An output maps file names to their generated contents. The names are slash-separated paths relative
+// to the project's root.
 type output map[string][]byte
 
 func main() {
@@ -39,7 +44,7 @@ func main() {
 	}
 }
 
-// run generates the files of the project whose top folder is root.
+// run generates all files for the project in the directory root.
 func run(root string) error {
 	if err := os.Chdir(root); err != nil {
 		return err
@@ -56,8 +61,8 @@ func run(root string) error {
 	return updateRecordings()
 }
 
-// pages returns all generated pages, or all the mistakes in their sources. It returns no page at all
-// if one has a mistake, because the others would lose their links to that page.
+// pages returns all generated pages. If their sources contain mistakes, it reports every one of them
+// and returns no pages at all, because the remaining pages would lose their links to the broken ones.
 func pages(top fs.FS) (output, error) {
 	all := output{}
 	var errs []error

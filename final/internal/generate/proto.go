@@ -18,22 +18,26 @@ import (
 	"google.golang.org/protobuf/types/pluginpb"
 )
 
-// modulePath is removed from the generated files' Go import paths to get their place on disk.
+// modulePath is the prefix that the plugins strip from a Go import path to get the directory for a
+// generated file.
 const modulePath = "insideetcd"
 
-// plugin is a plugin of protoc, and the files that it handles.
+// A plugin is a code generator that speaks protoc's plugin protocol.
 type plugin struct {
-	tool    string // name in go.mod's tool block
-	options string
+	tool    string // the name to pass to "go tool"
+	options string // extra parameters, each preceded by a comma
+
+	// handles reports whether the plugin should generate code for a .proto file.
 	handles func(protoreflect.FileDescriptor) bool
 }
 
-// plugins have their versions in go.mod's tool block, so every machine generates the same code:
+// plugins lists the generators to run. Their versions are pinned in go.mod, so every machine generates
+// the same code.
 //
-//   - protoc-gen-go: the Go types, with reflection;
-//   - protoc-gen-go-vtproto: MarshalVT, UnmarshalVT and friends, without reflection. Its "strict"
-//     marshalling writes fields in number order even in oneofs, as in etcd's own files;
-//   - protoc-gen-go-grpc: client and server stubs.
+//   - protoc-gen-go generates the Go types, which support reflection.
+//   - protoc-gen-go-vtproto adds faster methods such as MarshalVT that do not use reflection. Its
+//     "strict" variant writes fields in numerical order even within a oneof, as etcd does.
+//   - protoc-gen-go-grpc generates the client and server stubs.
 var plugins = []plugin{
 	{
 		tool:    "protoc-gen-go",
@@ -42,9 +46,11 @@ var plugins = []plugin{
 	{
 		tool:    "protoc-gen-go-vtproto",
 		options: ",features=marshal+marshal_strict+unmarshal+size+clone+equal",
-		// etcd's messages are in files without services. A file with both is an example
-		// (ch08-client/demo/tinykvpb): there the standard code is enough, and shorter to read.
-		handles: func(f protoreflect.FileDescriptor) bool { return f.Messages().Len() > 0 && f.Services().Len() == 0 },
+		// etcd's messages are all in files without services. A file that has both is an example (see
+		// ch08-client/demo/tinykvpb), for which the standard code is sufficient and easier to read.
+		handles: func(f protoreflect.FileDescriptor) bool {
+			return f.Messages().Len() > 0 && f.Services().Len() == 0
+		},
 	},
 	{
 		tool:    "protoc-gen-go-grpc",
@@ -58,6 +64,7 @@ func protoCode(top fs.FS) (output, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	out := make(output)
 	for _, p := range plugins {
 		resp, err := p.run(request(p, files))
@@ -71,7 +78,8 @@ func protoCode(top fs.FS) (output, error) {
 	return out, nil
 }
 
-// compile needs no protoc. The files import each other by their paths from the top.
+// compile parses and links all .proto files, using a Go library so that protoc need not be installed.
+// The files import each other by their paths relative to the project's root.
 func compile(top fs.FS) (linker.Files, error) {
 	sources := map[string]string{}
 	err := fs.WalkDir(top, ".", func(name string, _ fs.DirEntry, err error) error {
@@ -85,6 +93,7 @@ func compile(top fs.FS) (linker.Files, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the .proto files: %w", err)
 	}
+
 	c := protocompile.Compiler{
 		Resolver: protocompile.WithStandardImports(&protocompile.SourceResolver{
 			Accessor: protocompile.SourceAccessorFromMap(sources),
@@ -98,8 +107,8 @@ func compile(top fs.FS) (linker.Files, error) {
 	return files, nil
 }
 
-// request returns the request to p for the files that it handles. Plugins require that an imported
-// file comes BEFORE its importer in ProtoFile.
+// request builds the request that asks p to generate code for the files that it handles. The protocol
+// requires ProtoFile to list every file after the files that it imports.
 func request(p plugin, files linker.Files) *pluginpb.CodeGeneratorRequest {
 	req := &pluginpb.CodeGeneratorRequest{Parameter: proto.String("module=" + modulePath + p.options)}
 	seen := make(map[string]bool)
@@ -114,6 +123,7 @@ func request(p plugin, files linker.Files) *pluginpb.CodeGeneratorRequest {
 		}
 		req.ProtoFile = append(req.ProtoFile, protoutil.ProtoFromFileDescriptor(f))
 	}
+
 	for _, f := range files {
 		add(f)
 		if p.handles(f) {
@@ -123,12 +133,14 @@ func request(p plugin, files linker.Files) *pluginpb.CodeGeneratorRequest {
 	return req
 }
 
-// run starts the plugin: a CodeGeneratorRequest on its standard input, the response on its output.
+// run executes the plugin, which reads the request from its standard input and writes the response to
+// its standard output.
 func (p plugin) run(req *pluginpb.CodeGeneratorRequest) (*pluginpb.CodeGeneratorResponse, error) {
 	resp := new(pluginpb.CodeGeneratorResponse)
 	if len(req.FileToGenerate) == 0 {
 		return resp, nil
 	}
+
 	in, err := proto.MarshalOptions{Deterministic: true}.Marshal(req)
 	if err != nil {
 		return nil, fmt.Errorf("encoding the request for %s: %w", p.tool, err)
@@ -141,6 +153,7 @@ func (p plugin) run(req *pluginpb.CodeGeneratorRequest) (*pluginpb.CodeGenerator
 	if err := cmd.Run(); err != nil {
 		return nil, fmt.Errorf("go tool %s: %w\n%s", p.tool, err, stderr.Bytes())
 	}
+
 	if err := proto.Unmarshal(stdout.Bytes(), resp); err != nil {
 		return nil, fmt.Errorf("decoding the response from %s: %w", p.tool, err)
 	}

@@ -21,19 +21,20 @@ import (
 	"insideetcd/ch02-raft/demo/scenario"
 )
 
-// stampFolder has a stamp for each recording that was made in this clone. A stamp is a checksum of the
-// recording and of everything that it was made from, so the recording is up to date as long as its
+// stampFolder holds a stamp for each recording that was made in this clone. A stamp is a checksum of
+// the recording and of everything that it was made from, so the recording is up to date as long as its
 // stamp matches. Git ignores the folder. Delete it to record everything again.
 const stampFolder = ".cache/recordings"
 
 // A recording is the output of a scene, stored in a file. The companion plays recordings because it
-// starts no programs, and so cannot run a scene or plant a bug itself.
+// does not start other programs, and so cannot run a scene or plant a bug itself. A walk refers to a
+// recording with a cue, which is a comment that names a scene and a moment in it.
 type recording struct {
 	file    string
-	cue     string   // file and line of the first cue that needs the recording
-	command []string // the arguments of go run
-	bug     string   // the planted bug, if there is one
-	inputs  []byte   // a checksum of the chapter's source code, and the definition of the bug
+	cue     string   // the file and line of the first cue that needs the recording
+	command []string // the arguments for "go run"
+	bug     string   // the ID of the planted bug, if there is one
+	inputs  []byte   // a checksum of the chapter's source code, followed by the bug's definition
 }
 
 // updateRecordings records the scenes whose recordings are not up to date.
@@ -86,6 +87,7 @@ func neededRecordings() ([]recording, error) {
 				return nil, err
 			}
 		}
+
 		for _, cue := range w.Cues {
 			r := recording{
 				file:   walk.RecordingFile(w.Chapter, cmp.Or(cue.Bug, cue.Script)),
@@ -93,11 +95,14 @@ func neededRecordings() ([]recording, error) {
 				bug:    cue.Bug,
 				inputs: slices.Concat(sources[w.Chapter], bugs[cue.Bug]),
 			}
+
+			// The companion runs chapter 2's scripts itself, unless they need a planted bug.
 			playedLive := cue.Paragraph > 0 && cue.Bug == ""
 			listed := slices.ContainsFunc(all, func(other recording) bool { return other.file == r.file })
 			if playedLive || listed {
 				continue
 			}
+
 			r.command, err = commandOf(w.Chapter, cue)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", r.cue, err)
@@ -108,7 +113,7 @@ func neededRecordings() ([]recording, error) {
 	return all, nil
 }
 
-// commandOf returns the arguments of go run that print the recording for a cue.
+// commandOf returns the arguments for the "go run" command that prints the recording for a cue.
 func commandOf(chapter string, cue walk.Cue) ([]string, error) {
 	command := []string{"./" + chapter, cue.Script, "-frames"}
 	if cue.Paragraph > 0 {
@@ -150,13 +155,14 @@ const listSources = `{{if and .Module .Module.Main}}{{range .GoFiles}}{{$.Dir}}/
 {{end}}{{range .EmbedFiles}}{{$.Dir}}/{{.}}
 {{end}}{{end}}`
 
-// sourceSum returns a checksum of the code that the program of a chapter is built from. The versions in
-// go.mod stand for the code of other modules.
+// sourceSum returns a checksum of the code that a chapter's program is built from. It covers other
+// modules by including go.mod, which pins their versions.
 func sourceSum(chapter string) ([]byte, error) {
 	files, err := goCommand("list", "-deps", "-f", listSources, "./"+chapter)
 	if err != nil {
 		return nil, fmt.Errorf("listing the files of %s: %w", chapter, err)
 	}
+
 	sum := sha256.New()
 	for file := range strings.Lines("go.mod\n" + string(files)) {
 		text, err := os.ReadFile(strings.TrimSpace(file))
@@ -203,7 +209,8 @@ func (r recording) stamp(text []byte) []byte {
 	return sum[:]
 }
 
-// goCommand runs the go command, and returns its output. An error includes what it printed to stderr.
+// goCommand runs the go command and returns its standard output. If the command fails, the error
+// includes its standard error.
 func goCommand(args ...string) ([]byte, error) {
 	var stderr strings.Builder
 	cmd := exec.Command("go", args...)

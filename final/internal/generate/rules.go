@@ -21,7 +21,8 @@ These tables list the rules from Figure 2 of the Raft paper, from its later sect
 function that applies the rule in chapter 2, which follows the paper, and the one in the library, and says what the library does differently.
 `
 
-// ruleTable returns RULES.md. Package paper names each rule where it applies it; library has the other half.
+// ruleTable returns RULES.md. It finds the functions of package paper by searching their source for
+// each rule's constant, and takes those of package raft from the library table below.
 func ruleTable(top fs.FS) (output, error) {
 	inPaper, paperErr := walk.Declarations(top, "ch02-raft/paper")
 	inLibrary, libraryErr := walk.Declarations(top, "ch03-etcdraft/raft")
@@ -35,6 +36,7 @@ func ruleTable(top fs.FS) (output, error) {
 			table = fmt.Appendf(table, "\n## %s\n\n", box)
 			table = append(table, "| rule | | says | paper | raft | differs |\n|---|---|---|---|---|---|\n"...)
 		}
+
 		links := linksToUses(inPaper, rule)
 		if links == nil {
 			errs = append(errs, fmt.Errorf("package paper does not apply the rule %q", rule.Name))
@@ -45,13 +47,14 @@ func ruleTable(top fs.FS) (output, error) {
 			errs = append(errs, fmt.Errorf("final/internal/generate/rules.go: rule %q: package raft has no function %q",
 				rule.Name, entry.function))
 		}
+
 		table = fmt.Appendf(table, "| %s | %s | %s | %s | [`%s`](raft/%s) | %s |\n", rule.Name, rule.Section, rule.Text,
 			strings.Join(links, ", "), entry.function, path.Base(file), entry.differs)
 	}
 	return output{"ch03-etcdraft/RULES.md": table}, errors.Join(errs...)
 }
 
-// applying returns links to the functions of package paper that use the constant of a rule.
+// linksToUses returns links to the functions in package paper that mention a rule's constant.
 func linksToUses(declared map[string]walk.Declaration, rule paper.RuleText) (links []string) {
 	// Find the constant's name in the source of paper's ruleTexts table.
 	tableEntry := regexp.MustCompile(`(Rule\w+): +\{"` + rule.Name + `"`)
@@ -59,6 +62,7 @@ func linksToUses(declared map[string]walk.Declaration, rule paper.RuleText) (lin
 	if constant == nil {
 		return nil
 	}
+
 	use := regexp.MustCompile(`(?s)\bfunc .*\b` + constant[1] + `\b`)
 	for _, name := range slices.Sorted(maps.Keys(declared)) {
 		if d := declared[name]; !strings.HasSuffix(d.File, "_test.go") && use.MatchString(d.Source) {
@@ -68,7 +72,8 @@ func linksToUses(declared map[string]walk.Declaration, rule paper.RuleText) (lin
 	return links
 }
 
-// library has the function of package raft for each rule, and how it differs from the paper.
+// library maps the name of each rule to the function in package raft that applies it, and to a note on
+// how that function differs from the paper.
 var library = map[string]struct{ function, differs string }{
 	"AppendEntries receiver 1": {"raft.answerLowerTerm", "the response has only the term, and is not marked as a refusal"},
 	"AppendEntries receiver 2": {"raft.handleAppendEntries", "the refusal says where the logs may agree (`raft.refuseAppend`)"},

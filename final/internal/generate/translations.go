@@ -23,18 +23,19 @@ const sumsFile = "final/internal/generate/translations.sum"
 const awaitingTranslation = "<!-- awaiting translation -->"
 
 var (
-	// notTranslated matches what exists only in English: a code anchor, the moment that a cue names
-	// after its sentence, and the mark above.
+	// notTranslated matches the markup that exists only on English pages: code anchors, the part of a
+	// cue that follows its sentence, and the awaitingTranslation mark.
 	notTranslated = regexp.MustCompile(`<!-- code: .* -->| \| .* -->|` + awaitingTranslation)
 
+	// englishName converts the name of a Traditional Chinese page to that of the English one.
 	englishName = strings.NewReplacer("/zh-TW/", "/en/", ".zh-TW.md", ".md")
 )
 
-// section is the part of a page from one second-level heading to the next.
+// A section is the part of a page from one second-level heading to the next.
 type section struct {
 	heading string
-	sum     string // does not depend on how the text is wrapped
-	marked  bool   // as awaiting translation
+	sum     string // a checksum of the words, which ignores how the lines are wrapped
+	marked  bool   // whether the section contains the awaitingTranslation mark
 }
 
 // checkTranslations reports each English section that has changed while its Chinese counterpart has
@@ -46,7 +47,7 @@ func checkTranslations(top fs.FS, pages output) ([]byte, error) {
 	for _, chineseFile := range slices.Sorted(maps.Keys(pages)) {
 		englishFile := englishName.Replace(chineseFile)
 		if englishFile == chineseFile {
-			continue
+			continue // not a Traditional Chinese page
 		}
 		english, chinese := sectionsOf(pages[englishFile]), sectionsOf(pages[chineseFile])
 		if len(english) != len(chinese) {
@@ -60,7 +61,8 @@ func checkTranslations(top fs.FS, pages output) ([]byte, error) {
 			englishChanged := !slices.Contains(known[englishFile], s.sum)
 			chineseChanged := !slices.Contains(known[englishFile], chinese[i].sum)
 			if englishChanged && !chineseChanged && !s.marked {
-				errs = append(errs, fmt.Errorf(untranslated, englishFile, s.heading, chineseFile, awaitingTranslation, sumsFile))
+				errs = append(errs,
+					fmt.Errorf(untranslated, englishFile, s.heading, chineseFile, awaitingTranslation, sumsFile))
 			}
 			line += " " + s.sum + " " + chinese[i].sum
 		}

@@ -26,12 +26,13 @@ var (
 	}
 )
 
-// generated marks a part of a written file. The name may be empty.
+// generated wraps text in the markers that distinguish it from the hand-written parts of a page. The
+// name may be empty.
 func generated(name, text string) string {
 	return "<!-- " + strings.TrimSpace("generated "+name) + " -->\n" + text + "\n<!-- end -->"
 }
 
-// walks returns every walk with its generated parts, in all languages.
+// walks returns every walk in every language, with its generated parts filled in.
 func walks(top fs.FS) (output, error) {
 	english, walksErr := walk.Read(top, lang.English)
 	bridge, bridgeErr := walk.ReadBridge(top)
@@ -49,15 +50,17 @@ func walks(top fs.FS) (output, error) {
 		}
 		for _, cue := range w.Cues {
 			if cue.Code.First != "" {
-				_, err := w.LinesOf(top, cue)
+				_, err := w.LinesOf(top, cue) // only check that the anchor still matches
 				errs = append(errs, err)
 			}
 		}
 	}
+
 	files := output{}
 	for _, l := range lang.All {
 		all, err := walksIn(top, l)
-		if l == lang.Traditional { // the others have no mistakes that are not told already
+		// Mistakes in English were reported above, and Simplified Chinese is derived from Traditional.
+		if l == lang.Traditional {
 			errs = append(errs, err)
 		}
 		for i, w := range all {
@@ -67,33 +70,40 @@ func walks(top fs.FS) (output, error) {
 	return files, errors.Join(errs...)
 }
 
-// walksIn is walk.Read, but makes the Simplified walks from the Traditional ones.
+// walksIn is like [walk.Read], except that it produces the Simplified Chinese walks by converting the
+// Traditional ones instead of reading them.
 func walksIn(top fs.FS, l lang.Language) ([]walk.Walk, error) {
 	if l != lang.Simplified {
 		return walk.Read(top, l)
 	}
+
 	all, err := walk.Read(top, lang.Traditional)
 	for i, w := range all {
-		text, _ := fs.ReadFile(top, w.File()) // it has just been read
+		text, _ := fs.ReadFile(top, w.File()) // walk.Read has just read this file
 		w.In = l
-		all[i], _ = walk.Parse(w, lang.Simplify(string(text))) // the fixed words are converted in the same way
+		// The converted text parses too, because the headings that Parse expects are converted the
+		// same way.
+		all[i], _ = walk.Parse(w, lang.Simplify(string(text)))
 	}
 	return all, err
 }
 
-// stopCode is what a stop shows in every language.
+// stopCode holds the parts of a stop that are the same in every language.
 type stopCode struct {
-	file    string
-	excerpt []string
-	rows    walk.Bridge
-	labs    []string // that empty the function
+	file    string      // the file that contains the stop's declaration
+	excerpt []string    // the lines of code to show
+	rows    walk.Bridge // the corresponding places in etcd's source
+	labs    []string    // the labs in which students write this function themselves
 }
 
+// codeOf looks up the code for stop s of walk w. It is an error if the declaration is missing, if the
+// stop's anchors do not match it, or if the bridge, which maps our code to etcd's, has no row for it.
 func codeOf(top fs.FS, bridge walk.Bridge, w walk.Walk, s walk.Stop) (stopCode, error) {
 	d, err := w.Declaration(top, s)
 	if err != nil {
 		return stopCode{file: s.Path}, err
 	}
+
 	c := stopCode{file: d.File, rows: bridge.About(w, d)}
 	c.excerpt, err = d.Excerpt(s.Spans)
 	if err != nil {
@@ -106,12 +116,14 @@ func codeOf(top fs.FS, bridge walk.Bridge, w walk.Walk, s walk.Stop) (stopCode, 
 	return c, nil
 }
 
-// page returns the file of a walk. Like gofmt, it also gives the written parts one form.
+// page returns the complete text of a walk. It is rebuilt from the parsed walk, so, as with gofmt, even
+// the hand-written parts come out in a standard layout.
 func page(w walk.Walk, navigation string, code []stopCode, rows walk.Bridge) string {
 	parts := []string{navigation, "# " + w.Title, w.Intro.Markdown, examplePart(w.Try)}
 	if len(w.Cues) > 0 {
 		parts = append(parts, generated("", figure(w.File(), w)))
 	}
+
 	for i, s := range w.Stops {
 		c := code[i]
 		heading := fmt.Sprintf("## %d. %s · %s `%s`", i+1, s.Subject, linkTo(w.File(), s.Path, c.file), s.Symbol)
@@ -126,18 +138,21 @@ func page(w walk.Walk, navigation string, code []stopCode, rows walk.Bridge) str
 			return shown && r.Note.EN == ""
 		})
 	}
-	for _, e := range w.Examples()[1:] {
+
+	for _, e := range w.Examples()[1:] { // the first example is w.Try
 		parts = append(parts, examplePart(e))
 	}
 	if len(rows) > 0 {
 		parts = append(parts, generated("", functionTable(w, rows)))
 	}
 	parts = append(parts, "## "+walk.ThinkHeading.In(w.In), w.Think.Markdown, navigation)
+
 	parts = slices.DeleteFunc(parts, func(p string) bool { return p == "" })
 	return strings.Join(parts, "\n\n") + "\n"
 }
 
-// linkTo returns a link in the file from, to a file; both are seen from the top.
+// linkTo returns a relative Markdown link to file, for use in the page named from. Both names are
+// relative to the project's root.
 func linkTo(from, text, file string) string {
 	dir := path.Dir(from)
 	up := ""
@@ -148,11 +163,14 @@ func linkTo(from, text, file string) string {
 	return "[" + text + "](" + up + strings.TrimPrefix(file, dir+"/") + ")"
 }
 
-// figure shows a still of a walk's picture in a file, with its sentence.
+// figure returns the Markdown that shows a walk's figure in the given file. The sentence of the walk's
+// first cue serves as the caption.
 func figure(file string, w walk.Walk) string {
 	return "!" + linkTo(file, w.Title, w.Figure()) + "\n\n" + w.Cues[0].Sentence
 }
 
+// navigation returns the line at the top and bottom of walk i. It links to the previous walk, the
+// chapter, the next walk and the other languages.
 func navigation(all []walk.Walk, i int) string {
 	w := all[i]
 	var links []string
@@ -167,7 +185,8 @@ func navigation(all []walk.Walk, i int) string {
 	return generated("", strings.Join(links, " · ")+" ｜ "+languageLinks(w.In, w.FileIn))
 }
 
-// languageLinks leads from the file of one language to those of the others.
+// languageLinks returns links from the page in one language to its versions in the others. The file
+// function gives the page's name in each language.
 func languageLinks(in lang.Language, file func(lang.Language) string) string {
 	var links []string
 	for _, l := range slices.Backward(lang.All) {
@@ -180,6 +199,8 @@ func languageLinks(in lang.Language, file func(lang.Language) string) string {
 	return strings.Join(links, " · ")
 }
 
+// examplePart formats a section that shows commands and their output. It returns "" if the example is
+// absent.
 func examplePart(e walk.Example) string {
 	if e.Heading == "" {
 		return ""
@@ -192,7 +213,8 @@ func examplePart(e walk.Example) string {
 	return intro + "\n\n" + fence(mark, e.Commands) + "\n\n" + outputAndText(e)
 }
 
-// outputAndText puts the marks of the stops in one column.
+// outputAndText formats an example's output and the text that follows it. Lines that refer to a stop
+// end with an arrow and the stop's number, and the arrows are aligned.
 func outputAndText(e walk.Example) string {
 	width := 0
 	for _, line := range e.Output {
@@ -200,6 +222,7 @@ func outputAndText(e walk.Example) string {
 			width = max(width, lang.Width(line.Text))
 		}
 	}
+
 	var lines []string
 	for _, line := range e.Output {
 		if line.Stop != 0 {
@@ -214,23 +237,28 @@ func fence(mark string, lines []string) string {
 	return "```" + mark + "\n" + strings.Join(lines, "\n") + "\n```"
 }
 
-// excerpt folds the solution of a lab. `labs start` finds it by the name of its marker, and removes it.
+// excerpt formats the code of a stop. If the code is the solution to a lab, it is collapsed so that
+// readers do not see it by accident, and its marker names the lab so that "labs start" can remove it.
 func excerpt(c stopCode, l lang.Language) string {
 	code := fence(strings.TrimPrefix(path.Ext(c.file), "."), c.excerpt)
 	if c.labs == nil {
 		return generated("", code)
 	}
+
 	summary := fmt.Sprintf(solution.In(l), strings.Join(c.labs, ", "))
 	collapsed := "<details><summary>" + summary + "</summary>\n\n" + code + "\n\n</details>\n"
 	return generated("solution of "+strings.Join(c.labs, " "), collapsed)
 }
 
+// counterparts returns the line below a stop that links to the corresponding code in etcd, both in the
+// version that the book describes and in the current one.
 func counterparts(rows walk.Bridge, l lang.Language) string {
 	var book, today []walk.Place
 	for _, r := range rows {
 		book = append(book, r.Book...)
 		today = append(today, r.Today...)
 	}
+
 	where := onlyHere.In(l)
 	if len(book)+len(today) > 0 {
 		where = fmt.Sprintf(bothTimes.In(l), placeLinks(book), placeLinks(today))
@@ -238,7 +266,8 @@ func counterparts(rows walk.Bridge, l lang.Language) string {
 	return "> " + fmt.Sprintf(inEtcd.In(l), where)
 }
 
-// placeLinks names a file once for places that follow each other in it.
+// placeLinks returns links to places in etcd's source, skipping duplicates. When consecutive places are
+// in the same file, only the first link names the file.
 func placeLinks(places []walk.Place) string {
 	var links []string
 	for i, p := range places {
@@ -258,6 +287,7 @@ func placeLinks(places []walk.Place) string {
 
 func orDash(links []string) string { return cmp.Or(strings.Join(links, ", "), "–") }
 
+// functionTable returns the collapsed table that maps the book's functions to etcd's and to ours.
 func functionTable(w walk.Walk, rows walk.Bridge) string {
 	table := fmt.Sprintf(functions.In(w.In), walk.BookTag, walk.TodayTag) + "\n|---|---|---|---|\n"
 	for _, r := range rows {
@@ -265,7 +295,8 @@ func functionTable(w walk.Walk, rows walk.Bridge) string {
 		for _, name := range r.Ours {
 			ours = append(ours, linkTo(w.File(), "`"+name.Name+"`", name.File))
 		}
-		table += fmt.Sprintf("| %s | %s | %s | %s |\n", placeLinks(r.Book), placeLinks(r.Today), orDash(ours), r.Note.In(w.In))
+		table += fmt.Sprintf("| %s | %s | %s | %s |\n",
+			placeLinks(r.Book), placeLinks(r.Today), orDash(ours), r.Note.In(w.In))
 	}
 	return table + "\n</details>\n"
 }
