@@ -81,7 +81,7 @@ func TestDiagnoseOneMember(t *testing.T) {
 		if binary == reference(t) {
 			peerStep = "member" // it serves clients at that port, too
 		}
-		requireFailure(t, at(s.PeerAddr), peerStep, "for its peers", "--endpoints=http://"+s.ClientAddr)
+		requireFailure(t, at(s.PeerAddr), peerStep, "peer port", "--endpoints=http://"+s.ClientAddr)
 
 		for ctl("put", "k", strings.Repeat("v", 20_000)) == nil {
 		}

@@ -24,7 +24,7 @@ func (v *visit) identify(ctx context.Context, failure *clientv3.EndpointError) (
 	switch {
 	case errors.Is(failure, clientv3.ErrNotHTTP2):
 		if name, urls := v.peerPort(ctx); name != "" {
-			return "this is the port that " + name + " uses for its peers", endpointsFlag(urls)
+			return "this is the peer port of " + name, endpointsFlag(urls)
 		}
 		if resp, _, err := v.get(ctx, v.scheme(), "/"); err == nil && resp.Header.Get("Server") != "" {
 			seen += fmt.Sprintf(" (%s)", resp.Header.Get("Server"))

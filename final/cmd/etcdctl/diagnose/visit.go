@@ -225,7 +225,7 @@ func (v *visit) member(ctx context.Context) bool {
 			name = m.Name
 		}
 		if hasAddress(m.PeerURLs, v.address()) && !hasAddress(m.ClientURLs, v.address()) {
-			seen := "this is the port that " + m.Name + " uses for its peers"
+			seen := "this is the peer port of " + m.Name
 			return v.add("member", Failed, seen, endpointsFlag(m.ClientURLs))
 		}
 	}
