@@ -290,7 +290,7 @@ func TestTheFirstErrorEndsTheLoad(t *testing.T) {
 // TestIncompleteListsAreErrors: an incomplete list ends the load, because its time would be wrong.
 func TestIncompleteListsAreErrors(t *testing.T) {
 	for name, want := range map[string]string{
-		"list": "149 keys, but there are 150", "list-keys": "149 keys",
+		"list": "149 keys, want 150", "list-keys": "149 keys",
 	} {
 		var k fakeKV
 		l := newLoad(t, &k, name, small())
