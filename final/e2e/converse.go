@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"os/exec"
 	"strconv"
@@ -22,13 +23,13 @@ import (
 // Output waits until the script receives it. So a script that needs an order receives BEFORE it
 // changes anything else.
 type conversation struct {
-	name  string
-	items <-chan item                  // closed at the end
-	send  func(text string) error      // a line or a request
-	close func() error                 // ends the input
-	kill  func()                       // ends the conversation at once; a second call does nothing
-	stop  func() error                 // what Ctrl-C does to a program; nil for a stream
-	ended func() (how string, e error) // once items is closed
+	name      string
+	items     <-chan item             // delivers the output, and is closed when it ends
+	send      func(text string) error // sends a line of input or a request
+	close     func() error            // closes the input
+	kill      func()                  // ends the conversation immediately; safe to call again
+	interrupt func() error            // sends Ctrl-C to a program; nil for a stream
+	status    func() string           // describes how it ended; valid once items is closed
 }
 
 // item is one line of a program's output, or one message of a stream.
@@ -38,15 +39,15 @@ type item struct {
 }
 
 // next waits for the next item. At the end ok is false, and how is the exit status or the code.
-func (c *conversation) next(ctx context.Context) (s item, how string, ok bool, err error) {
+func (c *conversation) next(ctx context.Context) (it item, ok bool, err error) {
 	select {
-	case s, ok = <-c.items:
+	case it, ok = <-c.items:
 		if !ok {
-			how, err = c.ended()
+			it.text = c.status()
 		}
-		return s, how, ok, err
+		return it, ok, nil
 	case <-ctx.Done():
-		return s, "", false, fmt.Errorf("%s: no more output: %w", c.name, ctx.Err())
+		return item{}, false, fmt.Errorf("%s: no more output: %w", c.name, ctx.Err())
 	}
 }
 
@@ -54,11 +55,11 @@ func (c *conversation) next(ctx context.Context) (s item, how string, ok bool, e
 func (c *conversation) recv(ctx context.Context, n int) (string, error) {
 	var b strings.Builder
 	for range n {
-		s, how, ok, err := c.next(ctx)
+		it, ok, err := c.next(ctx)
 		if err != nil {
 			return "", fmt.Errorf("%w; so far:\n%s", err, b.String())
 		}
-		b.WriteString(s.text + how)
+		b.WriteString(it.text)
 		if !ok {
 			break
 		}
@@ -71,17 +72,7 @@ func (c *conversation) finish(ctx context.Context) (string, error) {
 	if err := c.close(); err != nil {
 		return "", err
 	}
-	var b strings.Builder
-	for {
-		s, how, ok, err := c.next(ctx)
-		if err != nil {
-			return "", fmt.Errorf("%w; so far:\n%s", err, b.String())
-		}
-		b.WriteString(s.text + how)
-		if !ok {
-			return b.String(), nil
-		}
-	}
+	return c.recv(ctx, math.MaxInt)
 }
 
 // startProgram runs cmd, whose input and output are lines. Its standard error is returned at its
@@ -101,7 +92,8 @@ func startProgram(name string, cmd *exec.Cmd) (*conversation, error) {
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	items, stopped := make(chan item), make(chan struct{})
+	items := make(chan item)
+	stopped := make(chan struct{})
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -120,7 +112,7 @@ func startProgram(name string, cmd *exec.Cmd) (*conversation, error) {
 			stdin.Close() // fails if the program has ended: Wait has closed the pipe then
 			return nil
 		},
-		stop: func() error { return cmd.Process.Signal(os.Interrupt) },
+		interrupt: func() error { return cmd.Process.Signal(os.Interrupt) },
 		kill: sync.OnceFunc(func() {
 			close(stopped)
 			_ = cmd.Process.Kill() // an error means it has ended already
@@ -128,9 +120,7 @@ func startProgram(name string, cmd *exec.Cmd) (*conversation, error) {
 			stdout.Close() // which a child may hold too
 			<-done
 		}),
-		ended: func() (string, error) {
-			return errorLines(stderr.String()) + fmt.Sprintf("[exit %d]\n", cmd.ProcessState.ExitCode()), nil
-		},
+		status: func() string { return exitLines(cmd, stderr.String()) },
 	}, nil
 }
 
@@ -160,12 +150,12 @@ func wholeLines(output string) string {
 	return output
 }
 
-func errorLines(stderr string) string {
+func exitLines(cmd *exec.Cmd, stderr string) string {
 	var b strings.Builder
 	for line := range strings.Lines(stderr) {
 		b.WriteString("stderr: " + line)
 	}
-	return wholeLines(b.String())
+	return wholeLines(b.String()) + fmt.Sprintf("[exit %d]\n", cmd.ProcessState.ExitCode())
 }
 
 // conversationStep executes a step of a conversation; text is what follows the name.
@@ -185,10 +175,10 @@ func (r *run) conversationStep(ctx context.Context, step Step, text string) (str
 		defer c.kill()
 		return c.finish(ctx)
 	case "interrupt":
-		if c.stop == nil {
-			return "", fmt.Errorf("%q is no program", step.Name)
+		if c.interrupt == nil {
+			return "", fmt.Errorf("%q is a stream, and only a program can be interrupted", step.Name)
 		}
-		if err := c.stop(); err != nil {
+		if err := c.interrupt(); err != nil {
 			return "", err
 		}
 		delete(r.conversations, step.Name)
@@ -209,35 +199,39 @@ func (r *run) conversationStep(ctx context.Context, step Step, text string) (str
 	return c.recv(ctx, n)
 }
 
-func (r *run) open(name string, step Step, command string) (err error) {
+func (r *run) open(name string, step Step, command string) error {
 	if r.conversations[name] != nil {
-		return fmt.Errorf("%q is open already", name)
+		return fmt.Errorf("%q is already open", name)
 	}
-	program, rest, _ := strings.Cut(command, " ")
-	var c *conversation
-	if program == "grpc" {
-		c, err = startStream(r.server.Conn, rest)
-	} else {
-		var cmd *exec.Cmd
-		if cmd, err = r.command(context.Background(), program, step.Env, rest); err == nil {
-			c, err = startProgram(program, cmd)
-		}
+	c, err := r.startConversation(step, command)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		r.conversations[name] = c
-	}
-	return err
+	r.conversations[name] = c
+	return nil
 }
 
 // until runs a program that does not end by itself: it sends all the input and stops the program
 // after step.Count lines of output.
+func (r *run) startConversation(step Step, command string) (*conversation, error) {
+	program, rest, _ := strings.Cut(command, " ")
+	if program == "grpc" {
+		return startStream(r.server.Conn, rest)
+	}
+	cmd, err := r.command(context.Background(), program, step.Env, rest)
+	if err != nil {
+		return nil, err
+	}
+	return startProgram(program, cmd)
+}
+
+// until runs a program that would never exit on its own. It sends the program all of input, and kills
+// it once it has printed step.Count lines.
 func (r *run) until(ctx context.Context, step Step, command, input string) (string, error) {
-	const name = "until"
-	if err := r.open(name, step, command); err != nil {
+	c, err := r.startConversation(step, command)
+	if err != nil {
 		return "", err
 	}
-	c := r.conversations[name]
-	defer delete(r.conversations, name)
 	defer c.kill()
 	for line := range strings.Lines(input) {
 		if err := c.send(strings.TrimSuffix(line, "\n")); err != nil {

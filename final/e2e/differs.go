@@ -55,12 +55,12 @@ func WithoutTest(rows []Difference, marked map[string]bool, top string) (lines [
 	for _, row := range rows {
 		switch {
 		case seen[row.ID]:
-			lines = append(lines, fmt.Sprintf("%s is there twice", row.ID))
+			lines = append(lines, fmt.Sprintf("%s is listed twice", row.ID))
 		case marked[row.ID] && row.Test != "":
-			lines = append(lines, fmt.Sprintf("%s is marked by a scenario and needs no test: remove the name of the test", row.ID))
+			lines = append(lines, row.ID+" is marked by a scenario and needs no test: remove the test's name")
 		case marked[row.ID]:
 		case row.Test == "":
-			lines = append(lines, fmt.Sprintf("%s is marked by no scenario and names no test: remove the row", row.ID))
+			lines = append(lines, row.ID+" is not marked by any scenario and names no test: remove the row")
 		case !testExists(top, row.Test):
 			lines = append(lines, fmt.Sprintf("%s names the test %s, which does not exist", row.ID, row.Test))
 		}

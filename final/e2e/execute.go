@@ -49,16 +49,25 @@ func Run(s Scenario, etcd, etcdctl, tmp string) (t Transcript, log string, err e
 			return nil, "", err
 		}
 	}
-	run := &run{server: server, etcdctl: etcdctl, api: cmp.Or(s.API, "3"), mask: server.Mask(s.FixedIdentity), dir: tmp, conversations: map[string]*conversation{}}
+	run := &run{
+		server:        server,
+		etcdctl:       etcdctl,
+		api:           cmp.Or(s.API, "3"),
+		mask:          server.Mask(s.FixedIdentity),
+		dir:           tmp,
+		conversations: map[string]*conversation{},
+	}
 	defer run.endConversations()
 	for _, step := range s.Steps {
 		output, err := run.step(step)
+		if err == nil {
+			t = append(t, Entry{Step: step, Output: output})
+			if status := server.ExitStatus(); !s.NoServer && status != "" {
+				err = fmt.Errorf("the server exited: %s", status)
+			}
+		}
 		if err != nil {
 			return t, server.Log(), fmt.Errorf("line %d: %s: %w", step.Line, step.Text, err)
-		}
-		t = append(t, Entry{step, output})
-		if !s.NoServer && server.ExitStatus() != "" {
-			return t, server.Log(), fmt.Errorf("line %d: %s: the server ended: %s", step.Line, step.Text, server.ExitStatus())
 		}
 	}
 	return t, server.Log(), nil
@@ -113,10 +122,11 @@ func (r *run) once(step Step, i int) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 	defer cancel()
 	values := r.values(i)
-	rest, input := expand(step.Rest, values), expand(step.Input, values)
-	step.Env = slices.Clone(step.Env)
-	for i := range step.Env {
-		step.Env[i] = expand(step.Env[i], values)
+	rest := expand(step.Rest, values)
+	input := expand(step.Input, values)
+	step.Env = slices.Clone(step.Env) // the original is shared with other runs
+	for j := range step.Env {
+		step.Env[j] = expand(step.Env[j], values)
 	}
 	switch step.Verb {
 	case "etcdctl", "curl", "sh":
@@ -158,9 +168,9 @@ func (r *run) program(ctx context.Context, step Step, rest, input string) (strin
 		return "", fmt.Errorf("%s: %w", step.Verb, err)
 	}
 	if err := ctx.Err(); err != nil {
-		return "", fmt.Errorf("%s did not end: %w\n%s%s", step.Verb, err, &stdout, &stderr)
+		return "", fmt.Errorf("%s did not finish: %w\n%s%s", step.Verb, err, &stdout, &stderr)
 	}
-	return wholeLines(stdout.String()) + errorLines(stderr.String()) + fmt.Sprintf("[exit %d]\n", cmd.ProcessState.ExitCode()), nil
+	return wholeLines(stdout.String()) + exitLines(cmd, stderr.String()), nil
 }
 
 // command prepares etcdctl, curl or sh.
@@ -168,7 +178,8 @@ func (r *run) command(ctx context.Context, program string, env []string, rest st
 	words := []string{"-c", rest}
 	if program != "sh" {
 		var err error
-		if words, err = shell.Fields(rest, nil); err != nil {
+		words, err = shell.Fields(rest, nil)
+		if err != nil {
 			return nil, fmt.Errorf("the arguments must be quoted as in bash: %w", err)
 		}
 	}
@@ -190,7 +201,8 @@ func (r *run) command(ctx context.Context, program string, env []string, rest st
 		return nil, fmt.Errorf("unknown program %q", program)
 	}
 	cmd := testenv.Command(ctx, program, words...)
-	cmd.Dir, cmd.Env = r.dir, slices.Concat(cmd.Env, settings, env)
+	cmd.Dir = r.dir
+	cmd.Env = slices.Concat(cmd.Env, settings, env)
 	return cmd, nil
 }
 
@@ -246,7 +258,7 @@ func (r *run) exposition(ctx context.Context) (string, error) {
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
 	if err != nil {
-		return "", fmt.Errorf("read /metrics: %w", err)
+		return "", fmt.Errorf("reading /metrics: %w", err)
 	}
 	return string(body), nil
 }
@@ -254,13 +266,14 @@ func (r *run) exposition(ctx context.Context) (string, error) {
 func pickMetrics(exposition string, names []string) string {
 	var b strings.Builder
 	for _, name := range names {
-		name, values := strings.CutSuffix(name, "=")
+		name, withSamples := strings.CutSuffix(name, "=")
 		kind := "absent"
-		if m := regexp.MustCompile(`(?m)^# TYPE ` + name + ` (\w+)$`).FindStringSubmatch(exposition); m != nil {
+		typeLine := regexp.MustCompile(`(?m)^# TYPE ` + name + ` (\w+)$`)
+		if m := typeLine.FindStringSubmatch(exposition); m != nil {
 			kind = m[1]
 		}
 		fmt.Fprintf(&b, "%s %s\n", name, kind)
-		if values {
+		if withSamples {
 			samples := regexp.MustCompile(`(?m)^`+name+`(\{.*\})? .*$`).FindAllString(exposition, -1)
 			slices.Sort(samples)
 			for _, sample := range samples {
@@ -307,7 +320,6 @@ func (r *run) learnLeases(step Step, text string) {
 // long lines cut down to their head, length and hash.
 func (r *run) visible(step Step, text string) string {
 	r.learnLeases(step, text)
-	var b strings.Builder
 	text = strings.ReplaceAll(r.mask.Apply(text), r.dir, "$DIR")
 	if step.Verb == "etcdctl" {
 		text = hideHelp(text)
@@ -315,6 +327,7 @@ func (r *run) visible(step Step, text string) string {
 	if strings.Contains(step.Rest, "-w table") {
 		text = squeezeTable(text)
 	}
+	var b strings.Builder
 	for line := range strings.Lines(text) {
 		b.WriteString(printable(strings.TrimSuffix(line, "\n")) + "\n")
 	}
@@ -326,8 +339,8 @@ func printable(line string) string {
 	if len(line) > longest {
 		return fmt.Sprintf("%s… (%d bytes, sha256 %x)", printable(line[:head]), len(line), sha256.Sum256([]byte(line)))
 	}
-	odd := strings.ContainsFunc(line, func(c rune) bool { return !unicode.IsPrint(c) && c != '\t' })
-	if odd || !utf8.ValidString(line) {
+	unprintable := strings.ContainsFunc(line, func(c rune) bool { return !unicode.IsPrint(c) && c != '\t' })
+	if unprintable || !utf8.ValidString(line) {
 		return strconv.Quote(line)
 	}
 	return line

@@ -27,14 +27,14 @@ func callGRPC(ctx context.Context, conn grpc.ClientConnInterface, call string) (
 		return "", err
 	}
 	if method.IsStreamingClient() || method.IsStreamingServer() {
-		return "", fmt.Errorf("%s is a stream: open it", name)
+		return "", fmt.Errorf("%s is a stream: use \"open\" instead", name)
 	}
 	request, err := newMessage(method.Input())
 	if err != nil {
 		return "", err
 	}
 	if err := prototext.Unmarshal([]byte(text), request); err != nil {
-		return "", fmt.Errorf("request of %s: %w", name, err)
+		return "", fmt.Errorf("parsing the request for %s: %w", name, err)
 	}
 	response, err := newMessage(method.Output())
 	if err != nil {

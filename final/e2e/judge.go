@@ -18,7 +18,8 @@ import (
 func Judge(s Scenario, played map[Combo]Transcript, reasons map[string]string) []string {
 	for combo, t := range played {
 		if len(t) != len(s.Steps) {
-			return []string{fmt.Sprintf("J1: the script has %d steps, the transcript of %s %d", len(s.Steps), combo, len(t))}
+			return []string{fmt.Sprintf("J1: the script has %d steps, but the transcript of %s has %d",
+				len(s.Steps), combo, len(t))}
 		}
 	}
 	var complaints []string
@@ -27,33 +28,35 @@ func Judge(s Scenario, played map[Combo]Transcript, reasons map[string]string) [
 		for combo, t := range played {
 			outputs[combo] = t[i].Output
 		}
-		j := judgement{step: step, outputs: outputs}
+		j := judgment{step: step, outputs: outputs}
 		j.compare(ServerAxis, step.Differs, reasons)
 		j.compare(ClientAxis, step.CtlDiffers, reasons)
-		j.texts()
+		j.checkRequiredText()
 		complaints = append(complaints, j.complaints...)
 	}
 	if !allShowSomething(played) {
-		complaints = append(complaints, "J4: the masks hide the whole output: the scenario proves nothing")
+		complaints = append(complaints, "J4: the masks hide the whole output, so the scenario proves nothing")
 	}
 	return complaints
 }
 
 // judgement compares the outputs of one step.
-type judgement struct {
+type judgment struct {
 	step       Step
 	outputs    map[Combo]string
 	complaints []string
 }
 
-func (j *judgement) complain(rule, format string, args ...any) {
+func (j *judgment) complain(rule, format string, args ...any) {
 	where := fmt.Sprintf("%s: line %d: %s: ", rule, j.step.Line, j.step.Text)
 	j.complaints = append(j.complaints, where+fmt.Sprintf(format, args...))
 }
 
-func (j *judgement) compare(axis Axis, mark string, reasons map[string]string) {
+func (j *judgment) compare(axis Axis, mark string, reasons map[string]string) {
 	all := pairs(j.outputs, axis)
-	differing := slices.DeleteFunc(slices.Clone(all), func(p [2]Combo) bool { return j.outputs[p[0]] == j.outputs[p[1]] })
+	same := func(p [2]Combo) bool { return j.outputs[p[0]] == j.outputs[p[1]] }
+	differing := slices.DeleteFunc(slices.Clone(all), same)
+
 	switch {
 	case mark == "":
 		for _, p := range differing {
@@ -62,34 +65,36 @@ func (j *judgement) compare(axis Axis, mark string, reasons map[string]string) {
 	case reasons[mark] == "":
 		j.complain("J2", "mark %q has no row in DIFFERS.md", mark)
 	case len(all) == 0:
-		j.complain("J2", "marked %s, but the scenario has only one side of the %s", mark, axis)
+		j.complain("J2", "marked %s, but the scenario does not compare the %s", mark, axis)
 	case len(differing) == 0:
-		j.complain("J2", "marked %s, but the %s answer the same; remove the mark", mark, axis)
+		j.complain("J2", "marked %s, but the %s give the same output; remove the mark", mark, axis)
 	}
 }
 
 // texts checks the required texts: =debian in the reference, =ours where every marked program is
 // ours, and = in all outputs.
-func (j *judgement) texts() {
+func (j *judgment) checkRequiredText() {
 	for _, combo := range inOrder(j.outputs) {
 		want := slices.Clone(j.step.Want)
 		if combo == Reference {
 			want = append(want, j.step.WantDebian...)
 		}
-		if (j.step.Differs == "" || combo.Server == Ours) && (j.step.CtlDiffers == "" || combo.Client == Ours) {
+		serverApplies := j.step.Differs == "" || combo.Server == Ours
+		clientApplies := j.step.CtlDiffers == "" || combo.Client == Ours
+		if serverApplies && clientApplies {
 			want = append(want, j.step.WantOurs...)
 		}
 		for _, text := range want {
 			if !strings.Contains(j.outputs[combo], text) {
-				j.complain("J3", "%s does not say %q", combo, text)
+				j.complain("J3", "the output of %s does not contain %q", combo, text)
 			}
 		}
 	}
 }
 
 var (
-	frame   = regexp.MustCompile(`(?m)^\[(exit 0|OK)\]$`)
-	content = regexp.MustCompile(`[\p{L}\p{N}]`)
+	successLine   = regexp.MustCompile(`(?m)^\[(exit 0|OK)\]$`)
+	letterOrDigit = regexp.MustCompile(`[\p{L}\p{N}]`)
 )
 
 func allShowSomething(played map[Combo]Transcript) bool {
@@ -104,8 +109,9 @@ func allShowSomething(played map[Combo]Transcript) bool {
 // showsSomething reports whether the transcript contains more than masks and exit statuses.
 func showsSomething(t Transcript) bool {
 	for _, entry := range t {
-		rest := frame.ReplaceAllString(maskName.ReplaceAllString(entry.Output, ""), "")
-		if content.MatchString(rest) {
+		rest := maskName.ReplaceAllString(entry.Output, "")
+		rest = successLine.ReplaceAllString(rest, "")
+		if letterOrDigit.MatchString(rest) {
 			return true
 		}
 	}
@@ -124,9 +130,11 @@ func (t Transcript) String() string {
 // Diff returns the differences between the transcript of name and the reference.
 func Diff(reference, other Transcript, name string) string {
 	text, err := difflib.GetUnifiedDiffString(difflib.UnifiedDiff{
-		A: difflib.SplitLines(reference.String()), FromFile: "reference",
-		B: difflib.SplitLines(other.String()), ToFile: name,
-		Context: 3,
+		A:        difflib.SplitLines(reference.String()),
+		B:        difflib.SplitLines(other.String()),
+		FromFile: "reference",
+		ToFile:   name,
+		Context:  3,
 	})
 	if err != nil {
 		return err.Error()

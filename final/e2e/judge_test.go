@@ -39,7 +39,7 @@ func TestJudgeWantsAMarkedDifference(t *testing.T) {
 	same, other := transcriptOf(s, "1\n", "2\n"), transcriptOf(s, "1\n", "3\n")
 	reasons := map[string]string{"S9": "because"}
 	require.Empty(t, Judge(s, servers(same, other), reasons))
-	require.Contains(t, Judge(s, servers(same, same), reasons)[0], "J2: line 5: etcdctl get b: marked S9, but the servers answer the same")
+	require.Contains(t, Judge(s, servers(same, same), reasons)[0], "J2: line 5: etcdctl get b: marked S9, but the servers give the same output")
 	require.Contains(t, Judge(s, servers(same, other), nil)[0], "no row in DIFFERS.md")
 }
 
@@ -80,7 +80,7 @@ func TestJudgeKnowsTheAxes(t *testing.T) {
 		{"server marked, seen by one etcdctl only", "differs: S\netcdctl-differs: C\n", "1", "2", "3", "3", nil},
 		{"server marked, etcdctl differs", "differs: S\n", "1", "1", "2", "2", []string{"marked S, but the servers", "etcdctl programs differ", "etcdctl programs differ"}},
 		{"etcdctl marked", "etcdctl-differs: C\n", "1", "1", "2", "2", nil},
-		{"etcdctl marked without a difference", "etcdctl-differs: C\n", "1", "1", "1", "1", []string{"marked C, but the etcdctl programs answer the same"}},
+		{"etcdctl marked without a difference", "etcdctl-differs: C\n", "1", "1", "1", "1", []string{"marked C, but the etcdctl programs give the same output"}},
 		{"unknown", "etcdctl-differs: X\n", "1", "1", "2", "2", []string{`mark "X" has no row`}},
 	}
 	for _, row := range rows {

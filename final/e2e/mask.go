@@ -34,8 +34,11 @@ func (m *Mask) Hide(value, name string) {
 		return
 	}
 	// \b does not see the dots of an address or a version.
-	pattern := regexp.MustCompile(`(^|[^0-9A-Za-z.])` + regexp.QuoteMeta(value) + `($|\.?[^0-9A-Za-z.]|\.$)`)
-	m.literals = append(m.literals, literal{value, pattern, "${1}" + strings.ReplaceAll(name, "$", "$$") + "${2}"})
+	m.literals = append(m.literals, literal{
+		value:   value,
+		pattern: regexp.MustCompile(`(^|[^0-9A-Za-z.])` + regexp.QuoteMeta(value) + `($|\.?[^0-9A-Za-z.]|\.$)`),
+		with:    "${1}" + strings.ReplaceAll(name, "$", "$$") + "${2}",
+	})
 }
 
 // HideID hides an ID in the two forms that clients print: hex and decimal.
@@ -86,45 +89,78 @@ type fieldMask struct {
 // fieldMasks find a value by its field: in JSON ("raft_term":2), etcdctl's fields ("RaftTerm" : 2),
 // protobuf text (raft_term: 2), the simple and table forms of endpoint status, and the log lines of
 // etcdctl.
+const durationPattern = `[0-9.]+(?:ns|µs|ms|s)`
+
+// fieldMasks lists the fields that are hidden in every transcript. They are applied in order.
 var fieldMasks = []fieldMask{
 	field("term", `raft_term|raftTerm|RaftTerm`, `\d+`),
 	field("index", `raftIndex|raftAppliedIndex|RaftIndex|RaftAppliedIndex`, `\d+`),
 	field("dbsize", `dbSize|dbSizeInUse|DBSize|DBSizeInUse`, `\d+`),
-	field("took", `took|Took`, `"?[0-9.]+(?:ns|µs|ms|s)"?`),
-	{"took-simple", []string{"took = "}, regexp.MustCompile(`took = [0-9.]+(ns|µs|ms|s)\b`), "took = <took>"},
-	{"took-table", []string{"$EP |"}, regexp.MustCompile(`(?m)^(\| +(?:https?://)?\$EP \| +(?:true|false) \|) +[0-9.]+(?:ns|µs|ms|s) \|`), "$1 <took> |"},
-	{"status-simple", []string{"$EP, "}, regexp.MustCompile(`(?m)^((?:https?://)?\$EP, [^,]+, [^,]+), [0-9.]+ [kMG]?B, (true|false), (true|false), \d+, \d+, \d+,`),
-		"$1, <dbsize>, $2, $3, <term>, <index>, <index>,"},
-	{"status-table", []string{"$EP |"}, regexp.MustCompile(`(?m)^\| +((?:https?://)?\$EP) \| +([^ |]+) \| +([^ |]+) \| +[0-9.]+ [kMG]?B \| +(true|false) \| +(true|false) \| +\d+ \| +\d+ \| +\d+ \|`),
-		"| $1 | $2 | $3 | <dbsize> | $4 | $5 | <term> | <index> | <index> |"},
-	{"log-time", []string{`"ts"`}, regexp.MustCompile(`("ts"):(?:"[-0-9T:.Z+]+"|[0-9.]+)`), `$1:"<time>"`},
-	{"log-date", []string{"stderr: 2"}, regexp.MustCompile(`^stderr: \d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d+`), "stderr: <time>"},
-	{"log-progress", []string{`{"level":"info"`}, regexp.MustCompile(`^stderr: \{"level":"info".*\n`), ""},
-	{"hint", []string{"stderr: hint: "}, regexp.MustCompile(`^stderr: hint: .*\n`), ""},
-	{"log-caller", []string{`"caller"`}, regexp.MustCompile(`"caller":"[^"]*"`), `"caller":"<caller>"`},
-	{"log-target", []string{`"target"`}, regexp.MustCompile(`"target":"[a-z-]+://[^/"]*/`), `"target":"<resolver>/`},
-	{"remaining", []string{"remaining("}, regexp.MustCompile(`remaining\(\d+s\)`), "remaining(<ttl>)"},
-	{"remaining-fields", []string{`"TTL" : `}, regexp.MustCompile(`"TTL" : \d{2,}`), `"TTL" : <ttl>`},
-	{"remaining-json", []string{"granted-ttl", "grantedTTL"}, regexp.MustCompile(`"(ttl|TTL)":"?\d+"?`), `"$1":<ttl>`},
-	{"file-size", []string{" kB"}, regexp.MustCompile(`(?m)^([0-9a-f]+, \d+, \d+), [0-9.]+ kB$`), "$1, <size>"},
-	{"file-size-table", []string{" kB "}, regexp.MustCompile(`(?m)^(\| +[0-9a-f]+ \| +\d+ \| +\d+ \|) +[0-9.]+ kB +\|$`), "$1 <size> |"},
-	{"file-size-fields", []string{`"Size" : `, `"totalSize":`}, regexp.MustCompile(`("Size" : |"totalSize":)\d+`), "$1<size>"},
-	{"snapshot-hash", []string{"expected sha256 "}, regexp.MustCompile(`expected sha256 \[[\d ]+\], got \[[\d ]+\]`), "expected sha256 <hash>, got <hash>"},
-	{"expiration", []string{`"expiration"`}, regexp.MustCompile(`"expiration":"[-0-9T:.]+Z"`), `"expiration":"<time>"`},
-	{"v2-ttl", []string{`"expiration"`}, regexp.MustCompile(`"ttl":\d{3,}`), `"ttl":<ttl>`},
-	{"v2-ttl-past", []string{`"expiration"`}, regexp.MustCompile(`"ttl":-\d+,`), ""}, // of a key that expired a second late
-	{"v2-ttl-extended", []string{"TTL: "}, regexp.MustCompile(`(?m)^TTL: \d{3,}$`), `TTL: <ttl>`},
-	{"http-raft", []string{"X-Raft-"}, regexp.MustCompile(`(?m)^X-Raft-(Index|Term): \d+`), "X-Raft-$1: <raft>"},
-	{"http-date", []string{"Date: ", "date: "}, regexp.MustCompile(`(?m)^(Date|date): .*$`), "$1: <time>"},
+	field("took", `took|Took`, `"?`+durationPattern+`"?`),
+
+	// These mask the simple and table formats of "endpoint health" and "endpoint status".
+	replace("took-simple", `took = `+durationPattern+`\b`, "took = <took>", "took = "),
+	replace("took-table",
+		`(?m)^(\| +(?:https?://)?\$EP \| +(?:true|false) \|) +`+durationPattern+` \|`,
+		"$1 <took> |",
+		"$EP |"),
+	replace("status-simple",
+		`(?m)^((?:https?://)?\$EP, [^,]+, [^,]+), [0-9.]+ [kMG]?B, (true|false), (true|false), \d+, \d+, \d+,`,
+		"$1, <dbsize>, $2, $3, <term>, <index>, <index>,",
+		"$EP, "),
+	replace("status-table",
+		`(?m)^\| +((?:https?://)?\$EP) \| +([^ |]+) \| +([^ |]+) \| +[0-9.]+ [kMG]?B \| `+
+			`+(true|false) \| +(true|false) \| +\d+ \| +\d+ \| +\d+ \|`,
+		"| $1 | $2 | $3 | <dbsize> | $4 | $5 | <term> | <index> | <index> |",
+		"$EP |"),
+
+	// These mask etcdctl's log lines and hints.
+	replace("log-time", `("ts"):(?:"[-0-9T:.Z+]+"|[0-9.]+)`, `$1:"<time>"`, `"ts"`),
+	replace("log-date", `^stderr: \d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d+`, "stderr: <time>", "stderr: 2"),
+	replace("log-progress", `^stderr: \{"level":"info".*\n`, "", `{"level":"info"`),
+	replace("hint", `^stderr: hint: .*\n`, "", "stderr: hint: "),
+	replace("log-caller", `"caller":"[^"]*"`, `"caller":"<caller>"`, `"caller"`),
+	replace("log-target", `"target":"[a-z-]+://[^/"]*/`, `"target":"<resolver>/`, `"target"`),
+
+	// These mask the time that a lease has left.
+	replace("remaining", `remaining\(\d+s\)`, "remaining(<ttl>)", "remaining("),
+	replace("remaining-fields", `"TTL" : \d{2,}`, `"TTL" : <ttl>`, `"TTL" : `),
+	replace("remaining-json", `"(ttl|TTL)":"?\d+"?`, `"$1":<ttl>`, "granted-ttl", "grantedTTL"),
+
+	// These mask the size and checksum of a snapshot file, which depend on its page layout.
+	replace("file-size", `(?m)^([0-9a-f]+, \d+, \d+), [0-9.]+ kB$`, "$1, <size>", " kB"),
+	replace("file-size-table", `(?m)^(\| +[0-9a-f]+ \| +\d+ \| +\d+ \|) +[0-9.]+ kB +\|$`, "$1 <size> |", " kB "),
+	replace("file-size-fields", `("Size" : |"totalSize":)\d+`, "$1<size>", `"Size" : `, `"totalSize":`),
+	replace("snapshot-hash",
+		`expected sha256 \[[\d ]+\], got \[[\d ]+\]`,
+		"expected sha256 <hash>, got <hash>",
+		"expected sha256 "),
+
+	// These mask expiration times in the v2 API. A TTL is negative if the key expired a second late.
+	replace("expiration", `"expiration":"[-0-9T:.]+Z"`, `"expiration":"<time>"`, `"expiration"`),
+	replace("v2-ttl", `"ttl":\d{3,}`, `"ttl":<ttl>`, `"expiration"`),
+	replace("v2-ttl-past", `"ttl":-\d+,`, "", `"expiration"`),
+	replace("v2-ttl-extended", `(?m)^TTL: \d{3,}$`, `TTL: <ttl>`, "TTL: "),
+
+	// These mask HTTP headers.
+	replace("http-raft", `(?m)^X-Raft-(Index|Term): \d+`, "X-Raft-$1: <raft>", "X-Raft-"),
+	replace("http-date", `(?m)^(Date|date): .*$`, "$1: <time>", "Date: ", "date: "),
 }
 
 // field hides value after "NAME": or NAME:, keeping the name.
-func field(mask, names, value string) fieldMask {
-	return fieldMask{mask, strings.Split(names, "|"), regexp.MustCompile(`(\b(?:` + names + `)"? ?: ?)"?` + value + `"?`), "${1}<" + mask + ">"}
+func replace(name, pattern, with string, words ...string) fieldMask {
+	return fieldMask{name: name, words: words, pattern: regexp.MustCompile(pattern), with: with}
 }
 
 // squeezeTable removes the padding of etcdctl's tables, whose column widths depend on the masked
 // values. It is only for commands with -w table.
+func field(mask, names, value string) fieldMask {
+	pattern := `(\b(?:` + names + `)"? ?: ?)"?` + value + `"?`
+	return replace(mask, pattern, "${1}<"+mask+">", strings.Split(names, "|")...)
+}
+
+// squeezeTable removes the padding from etcdctl's tables, because the width of a column would reveal
+// the length of the values that were masked. It must be applied only to the output of -w table.
 func squeezeTable(text string) string {
 	text = tableRule.ReplaceAllStringFunc(text, func(rule string) string {
 		return strings.Repeat("+-", strings.Count(rule, "+")-1) + "+"

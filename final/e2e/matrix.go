@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -23,7 +24,7 @@ func (s Side) String() string { return [...]string{"Debian's", "our"}[s] }
 type Combo struct{ Client, Server Side }
 
 // Reference is the combination with which the others are compared.
-var Reference = Combo{Debian, Debian}
+var Reference = Combo{Client: Debian, Server: Debian}
 
 // String names the combination in messages.
 func (c Combo) String() string { return fmt.Sprintf("%s etcdctl on %s etcd", c.Client, c.Server) }
@@ -121,7 +122,9 @@ func pairs[T any](played map[Combo]T, a Axis) (all [][2]Combo) {
 	return all
 }
 
-func compareCombos(x, y Combo) int { return int(x.Client-y.Client)*2 + int(x.Server-y.Server) }
+func compareCombos(x, y Combo) int {
+	return cmp.Or(cmp.Compare(x.Client, y.Client), cmp.Compare(x.Server, y.Server))
+}
 
 // inOrder lists the combinations, the reference first.
 func inOrder[T any](played map[Combo]T) []Combo {

@@ -93,8 +93,10 @@ func (s Step) marked() bool { return s.Differs != "" || s.CtlDiffers != "" }
 
 // callsEtcdctl reports whether the step runs etcdctl.
 func (s Step) callsEtcdctl() bool {
-	runsOn := s.Verb == "open" || s.Verb == "until"
-	return s.Verb == "etcdctl" || runsOn && strings.HasPrefix(s.Rest, "etcdctl ")
+	if s.Verb == "open" || s.Verb == "until" {
+		return strings.HasPrefix(s.Rest, "etcdctl ")
+	}
+	return s.Verb == "etcdctl"
 }
 
 // verbs has each verb, and whether the name of a conversation follows it.
@@ -108,16 +110,16 @@ var verbs = map[string]bool{
 func LoadScenarios(dir string) ([]Scenario, error) {
 	files, err := filepath.Glob(filepath.Join(dir, "*.txt")) // sorted by Glob
 	if err != nil {
-		return nil, fmt.Errorf("list scenarios: %w", err)
+		return nil, fmt.Errorf("listing the scenarios: %w", err)
 	}
 	if len(files) == 0 {
-		return nil, fmt.Errorf("no scenario (*.txt) in %s", dir)
+		return nil, fmt.Errorf("no scenarios (*.txt) in %s", dir)
 	}
 	var all []Scenario
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {
-			return nil, fmt.Errorf("read scenario: %w", err)
+			return nil, fmt.Errorf("reading a scenario: %w", err)
 		}
 		name := strings.TrimSuffix(filepath.Base(file), ".txt")
 		scenario, err := ParseScenario(name, string(text))
@@ -152,36 +154,30 @@ type parser struct {
 	joined   string // text of lines that ended in a backslash
 }
 
+var headerLine = regexp.MustCompile(`^(title|proves|server|identity|api|differs|etcdctl-differs): *(.*)$`)
+
 func (p *parser) line(number int, line string) error {
-	if strings.HasPrefix(line, "|") {
-		return p.input(strings.TrimPrefix(strings.TrimPrefix(line, "|"), " "))
+	if input, ok := strings.CutPrefix(line, "|"); ok {
+		return p.input(strings.TrimPrefix(input, " "))
 	}
 	line = strings.TrimSpace(line)
 	if head, more := strings.CutSuffix(line, `\`); more {
 		p.joined += strings.TrimSpace(head) + " "
 		return nil
 	}
-	line, p.joined = p.joined+line, ""
+	line = p.joined + line
+	p.joined = ""
+
 	switch {
 	case line == "" || strings.HasPrefix(line, "#"):
 		return nil
 	case strings.HasPrefix(line, "="):
 		return p.want(line)
 	}
-	if key, value, ok := cutHeader(line); ok {
-		return p.header(key, value)
+	if m := headerLine.FindStringSubmatch(line); m != nil {
+		return p.header(m[1], m[2])
 	}
 	return p.step(number, line)
-}
-
-var headerLine = regexp.MustCompile(`^(title|proves|server|identity|api|differs|etcdctl-differs): *(.*)$`)
-
-func cutHeader(line string) (key, value string, ok bool) {
-	m := headerLine.FindStringSubmatch(line)
-	if m == nil {
-		return "", "", false
-	}
-	return m[1], m[2], true
 }
 
 func (p *parser) header(key, value string) error {
@@ -211,7 +207,7 @@ func (p *parser) header(key, value string) error {
 		return err
 	case "api":
 		if value != "2" {
-			return fmt.Errorf("api: %s, want 2 (3 needs no line)", value)
+			return fmt.Errorf("api: %s, want 2 (omit the line for version 3)", value)
 		}
 		p.scenario.API = value
 	case "identity":
@@ -226,53 +222,62 @@ func (p *parser) header(key, value string) error {
 func (p *parser) step(number int, line string) (err error) {
 	step := p.marks
 	p.marks = Step{}
-	step.Line, step.Text, step.Repeat = number, line, 1
-	word, rest := cutBlank(line)
+	step.Line = number
+	step.Text = line
+	step.Repeat = 1
+
+	word, rest := cutWord(line)
 	if word == "repeat" {
-		if step.Repeat, rest, err = cutCount(rest); err != nil {
+		step.Repeat, rest, err = cutCount(rest)
+		if err != nil {
 			return fmt.Errorf("repeat: %w", err)
 		}
-		word, rest = cutBlank(rest)
+		word, rest = cutWord(rest)
 	}
 	if word == "until" {
-		if step.Count, rest, err = cutCount(rest); err != nil {
+		step.Count, rest, err = cutCount(rest)
+		if err != nil {
 			return fmt.Errorf("until: %w", err)
 		}
-		word, rest = cutBlank(rest)
+		word, rest = cutWord(rest)
 	}
-	for setting.MatchString(word) {
+	for envSetting.MatchString(word) {
 		step.Env = append(step.Env, word)
-		word, rest = cutBlank(rest)
+		word, rest = cutWord(rest)
 	}
+	step.Verb = word
+	step.Rest = rest
 	if step.Count > 0 {
-		word, rest = "until", word+" "+rest
+		step.Verb = "until"
+		step.Rest = word + " " + rest
 	}
-	named, known := verbs[word]
+	takesName, known := verbs[step.Verb]
 	if !known {
-		return fmt.Errorf("unknown command %q", word)
+		return fmt.Errorf("unknown command %q", step.Verb)
 	}
-	if step.Verb = word; named {
-		if step.Name, rest = cutBlank(rest); step.Name == "" {
-			return fmt.Errorf("%s: want the name of a conversation", word)
+	if takesName {
+		step.Name, step.Rest = cutWord(rest)
+		if step.Name == "" {
+			return fmt.Errorf("%s: want the name of a conversation", step.Verb)
 		}
 	}
-	step.Rest = rest
 	p.scenario.Steps = append(p.scenario.Steps, step)
 	return nil
 }
 
-var setting = regexp.MustCompile(`^[A-Z_]+=`)
+var envSetting = regexp.MustCompile(`^[A-Z_]+=`)
 
 // cutBlank splits text after the first word.
-func cutBlank(text string) (word, rest string) {
+func cutWord(text string) (word, rest string) {
 	word, rest, _ = strings.Cut(text, " ")
 	return word, strings.TrimSpace(rest)
 }
 
 // cutCount splits the count from the command that follows it.
 func cutCount(text string) (n int, rest string, err error) {
-	count, rest := cutBlank(text)
-	if n, err = strconv.Atoi(count); err != nil || n < 1 {
+	count, rest := cutWord(text)
+	n, err = strconv.Atoi(count)
+	if err != nil || n < 1 {
 		return 0, "", fmt.Errorf("%q: want a count, then a command", count)
 	}
 	return n, rest, nil

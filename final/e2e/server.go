@@ -24,9 +24,9 @@ const (
 
 // Options configure a server. Every field has a default.
 type Options struct {
-	Dir   string   // data directory; "" takes a fresh one
-	Flags []string // further flags, after the harness's own
-	Where string   // working directory of the process; "" is the test's
+	Dir     string   // the data directory; if empty, a new one is used
+	Flags   []string // extra flags, which follow the standard ones and so override them
+	WorkDir string   // the process's working directory; if empty, it is the test's
 
 	// FixedIdentity advertises URLs that do not depend on the ports.
 	FixedIdentity bool
@@ -50,14 +50,18 @@ func NewServer(binary, tmp string, o Options) (*Server, error) {
 	}
 	if o.FixedIdentity {
 		const client, peer = "http://127.0.0.1:2379", "http://127.0.0.1:2380"
-		o.Flags = append([]string{"--advertise-client-urls", client, "--initial-advertise-peer-urls", peer,
-			"--initial-cluster", "default=" + peer}, o.Flags...)
+		identity := []string{
+			"--advertise-client-urls", client,
+			"--initial-advertise-peer-urls", peer,
+			"--initial-cluster", "default=" + peer,
+		}
+		o.Flags = append(identity, o.Flags...)
 	}
 	p, err := testenv.New(binary, o.Dir, o.Flags...)
 	if err != nil {
 		return nil, err
 	}
-	p.WorkDir = o.Where
+	p.WorkDir = o.WorkDir
 	s := &Server{Server: p}
 	return s, s.connect()
 }
@@ -68,14 +72,19 @@ func (s *Server) connect() (err error) {
 }
 
 // dial returns a connection to a member, which need not be running yet and may restart.
-func dial(addr string, more ...grpc.DialOption) (*grpc.ClientConn, error) {
-	conn, err := grpc.NewClient("passthrough:///"+addr, append(more,
+func dial(addr string, opts ...grpc.DialOption) (*grpc.ClientConn, error) {
+	reconnect := grpc.ConnectParams{
+		MinConnectTimeout: time.Second,
+		Backoff:           backoff.Config{BaseDelay: pollInterval, Multiplier: 1, MaxDelay: pollInterval},
+	}
+	opts = append(opts,
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1<<30), grpc.WaitForReady(true)),
-		grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: time.Second,
-			Backoff: backoff.Config{BaseDelay: pollInterval, Multiplier: 1, MaxDelay: pollInterval}}))...)
+		grpc.WithConnectParams(reconnect))
+
+	conn, err := grpc.NewClient("passthrough:///"+addr, opts...)
 	if err != nil {
-		return nil, fmt.Errorf("client of %s: %w", addr, err)
+		return nil, fmt.Errorf("creating a client for %s: %w", addr, err)
 	}
 	return conn, nil
 }
@@ -111,7 +120,9 @@ func (s *Server) ready(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("first read: %w", err)
 	}
-	s.Version, s.MemberID, s.ClusterID = version, read.Header.MemberId, read.Header.ClusterId
+	s.Version = version
+	s.MemberID = read.Header.MemberId
+	s.ClusterID = read.Header.ClusterId
 	return nil
 }
 

@@ -26,7 +26,7 @@ func TestMembersConnectOverSocketFiles(t *testing.T) {
 	var starting sync.WaitGroup
 	members, errs := make([]*Server, len(binaries)), make([]error, len(binaries))
 	for i, binary := range binaries {
-		members[i], err = NewServer(binary, t.TempDir(), Options{Where: where, Flags: []string{
+		members[i], err = NewServer(binary, t.TempDir(), Options{WorkDir: where, Flags: []string{
 			"--name", fmt.Sprintf("m%d", i), "--listen-peer-urls", url(i), "--initial-advertise-peer-urls", url(i),
 			"--initial-cluster", strings.Join(cluster, ","), "--heartbeat-interval=100", "--election-timeout=1000",
 		}})

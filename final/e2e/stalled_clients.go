@@ -29,21 +29,22 @@ type stalledClient struct {
 // snapshot, and do not read the response.
 func stalledClients() []stalledClient {
 	client := func(s *Server) string { return s.ClientAddr }
-	tls := func(s *Server) string { return s.TLSAddr }
+	secure := func(s *Server) string { return s.TLSAddr }
 	peer := func(s *Server) string { return s.PeerAddr }
-	half := func(text string) []byte { return []byte(strings.ReplaceAll(text, "\n", "\r\n")) }
+	crlf := func(text string) []byte { return []byte(strings.ReplaceAll(text, "\n", "\r\n")) }
+
 	return []stalledClient{
 		{"idle", client, nil},
 		{"idle at the peer port", peer, nil},
-		{"silent in TLS", tls, halfClientHello()},
-		{"half a header", client, half("GET /health HTTP/1.1\nHost: ")},
-		{"half a header at the peer port", peer, half("GET /members HTTP/1.1\nHost: ")},
-		{"half a body", client, half("POST /v3/kv/range HTTP/1.1\nHost: x\nContent-Length: 100\n\n{")},
+		{"silent in TLS", secure, halfClientHello()},
+		{"half a header", client, crlf("GET /health HTTP/1.1\nHost: ")},
+		{"half a header at the peer port", peer, crlf("GET /members HTTP/1.1\nHost: ")},
+		{"half a body", client, crlf("POST /v3/kv/range HTTP/1.1\nHost: x\nContent-Length: 100\n\n{")},
 		{"HTTP/2 preface", client, clientPreface(http2.Setting{ID: http2.SettingInitialWindowSize, Val: 1 << 16})},
 		{"half a gRPC header", client, halfHeaders()},
-		{"half a gRPC request", client, append(prefaceWithoutWindow(), halfCall("/etcdserverpb.KV/Put", make([]byte, 10), 1<<20)...)},
-		{"unread answer", client, append(prefaceWithoutWindow(), halfCall("/etcdserverpb.KV/Range", allBigKeys(), 0)...)},
-		{"unread snapshot", client, append(prefaceWithoutWindow(), halfCall("/etcdserverpb.Maintenance/Snapshot", nil, 0)...)},
+		{"half a gRPC request", client, stalledCall("/etcdserverpb.KV/Put", make([]byte, 10), 1<<20)},
+		{"unread answer", client, stalledCall("/etcdserverpb.KV/Range", allBigKeys(), 0)},
+		{"unread snapshot", client, stalledCall("/etcdserverpb.Maintenance/Snapshot", nil, 0)},
 	}
 }
 
@@ -79,25 +80,34 @@ func prefaceWithoutWindow() []byte {
 }
 
 func headers(method string) []byte {
+	fields := []hpack.HeaderField{
+		{Name: ":method", Value: "POST"},
+		{Name: ":scheme", Value: "http"},
+		{Name: ":path", Value: method},
+		{Name: ":authority", Value: "x"},
+		{Name: "content-type", Value: "application/grpc"},
+		{Name: "te", Value: "trailers"},
+	}
+
 	var b bytes.Buffer
 	e := hpack.NewEncoder(&b)
-	for _, f := range [][2]string{{":method", "POST"}, {":scheme", "http"}, {":path", method}, {":authority", "x"},
-		{"content-type", "application/grpc"}, {"te", "trailers"}} {
-		e.WriteField(hpack.HeaderField{Name: f[0], Value: f[1]})
+	for _, f := range fields {
+		e.WriteField(f)
 	}
 	return b.Bytes()
 }
 
 func halfHeaders() []byte {
 	b := bytes.NewBuffer(clientPreface())
-	http2.NewFramer(b, nil).WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: headers("/etcdserverpb.KV/Range")[:10]})
+	fragment := headers("/etcdserverpb.KV/Range")[:10]
+	http2.NewFramer(b, nil).WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: fragment})
 	return b.Bytes()
 }
 
 // halfCall returns a call that announces a request of missing more bytes than it contains.
-func halfCall(method string, request []byte, missing int) []byte {
-	var b bytes.Buffer
-	f := http2.NewFramer(&b, nil)
+func stalledCall(method string, request []byte, missing int) []byte {
+	b := bytes.NewBuffer(prefaceWithoutWindow())
+	f := http2.NewFramer(b, nil)
 	f.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: headers(method), EndHeaders: true})
 	message := binary.BigEndian.AppendUint32([]byte{0}, uint32(len(request)+missing))
 	f.WriteData(1, missing == 0, append(message, request...))

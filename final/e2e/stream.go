@@ -31,7 +31,7 @@ func startStream(conn grpc.ClientConnInterface, name string) (*conversation, err
 	stream, err := conn.NewStream(ctx, desc, pathOf(method))
 	if err != nil {
 		cancel()
-		return nil, fmt.Errorf("open %s: %w", name, err)
+		return nil, fmt.Errorf("opening %s: %w", name, err)
 	}
 	items := make(chan item)
 	var failure error // how the stream ended; read after items is closed
@@ -48,7 +48,7 @@ func startStream(conn grpc.ClientConnInterface, name string) (*conversation, err
 				return err
 			}
 			if err := prototext.Unmarshal([]byte(text), request); err != nil {
-				return fmt.Errorf("request of %s: %w", name, err)
+				return fmt.Errorf("parsing the request for %s: %w", name, err)
 			}
 			if err := stream.SendMsg(request); err != nil || method.IsStreamingClient() {
 				return err
@@ -57,19 +57,21 @@ func startStream(conn grpc.ClientConnInterface, name string) (*conversation, err
 		},
 		close: stream.CloseSend,
 		kill:  cancel,
-		ended: func() (string, error) {
+		status: func() string {
 			if failure == io.EOF {
-				return "[OK]\n", nil
+				return "[OK]\n"
 			}
 			s := status.Convert(failure)
-			return fmt.Sprintf("[%s] %s\n", s.Code(), s.Message()), nil
+			return fmt.Sprintf("[%s] %s\n", s.Code(), s.Message())
 		},
 	}, nil
 }
 
 // receiveAll sends the responses of stream to the channel until the stream ends, and returns its
 // error.
-func receiveAll(ctx context.Context, stream grpc.ClientStream, kind protoreflect.MessageDescriptor, to chan<- item) error {
+func receiveAll(
+	ctx context.Context, stream grpc.ClientStream, kind protoreflect.MessageDescriptor, to chan<- item,
+) error {
 	for {
 		response, err := newMessage(kind)
 		if err != nil {
@@ -80,7 +82,7 @@ func receiveAll(ctx context.Context, stream grpc.ClientStream, kind protoreflect
 		}
 		text := strings.Join(fieldsOf(response.ProtoReflect()), " ") + "\n"
 		select {
-		case to <- item{text, response}:
+		case to <- item{text: text, message: response}:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -93,41 +95,41 @@ func receiveAll(ctx context.Context, stream grpc.ClientStream, kind protoreflect
 // How events are spread over responses, and which of several watchers receives them first, differs
 // from run to run. The order for each watcher is fixed.
 func (c *conversation) collect(ctx context.Context, n int) (string, error) {
-	things := map[int64][]string{}
+	byWatcher := map[int64][]string{}
 	for n > 0 {
-		s, how, ok, err := c.next(ctx)
+		it, ok, err := c.next(ctx)
 		if err != nil {
-			return "", fmt.Errorf("%w; %d are missing, so far:\n%s", err, n, inOrderOfWatchers(things))
+			return "", fmt.Errorf("%w; %d lines are missing; so far:\n%s", err, n, joinByWatcher(byWatcher))
 		}
 		if !ok {
-			return inOrderOfWatchers(things) + how, nil
+			return joinByWatcher(byWatcher) + it.text, nil
 		}
-		response, isWatch := s.message.(*pb.WatchResponse)
+		response, isWatch := it.message.(*pb.WatchResponse)
 		if !isWatch {
 			return "", fmt.Errorf("%s: only watches can be collected", c.name)
 		}
-		list := watchLines(response, s.text)
-		things[response.WatchId] = append(things[response.WatchId], list...)
-		n -= len(list)
+		lines := watchLines(response, it.text)
+		byWatcher[response.WatchId] = append(byWatcher[response.WatchId], lines...)
+		n -= len(lines)
 	}
-	return inOrderOfWatchers(things), nil
+	return joinByWatcher(byWatcher), nil
 }
 
-func watchLines(response *pb.WatchResponse, text string) (list []string) {
+func watchLines(response *pb.WatchResponse, text string) (lines []string) {
 	if len(response.Events) == 0 {
 		return []string{text}
 	}
 	for _, event := range response.Events {
-		list = append(list, strings.Join(fieldsOf(event.ProtoReflect()), " ")+"\n")
+		lines = append(lines, strings.Join(fieldsOf(event.ProtoReflect()), " ")+"\n")
 	}
-	return list
+	return lines
 }
 
-func inOrderOfWatchers(things map[int64][]string) string {
+func joinByWatcher(byWatcher map[int64][]string) string {
 	var b strings.Builder
-	for _, id := range slices.Sorted(maps.Keys(things)) {
-		for _, thing := range things[id] {
-			fmt.Fprintf(&b, "watcher %d: %s", id, thing)
+	for _, id := range slices.Sorted(maps.Keys(byWatcher)) {
+		for _, line := range byWatcher[id] {
+			fmt.Fprintf(&b, "watcher %d: %s", id, line)
 		}
 	}
 	return b.String()
