@@ -5,7 +5,8 @@ import (
 	"sync"
 )
 
-// bearer adds a token to each call of a connection, unless the call has its own.
+// A bearer attaches an authentication token to every call on a connection. A single call can override
+// the token by using withToken.
 type bearer struct {
 	mu    sync.Mutex
 	token string
@@ -13,7 +14,7 @@ type bearer struct {
 
 type tokenKey struct{}
 
-// withToken returns a context whose calls send this token, or none if it is empty.
+// withToken returns a context that makes calls send the given token, or no token if it is empty.
 func withToken(ctx context.Context, token string) context.Context {
 	return context.WithValue(ctx, tokenKey{}, token)
 }

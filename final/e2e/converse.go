@@ -17,11 +17,11 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// conversation is an exchange that continues across steps, with a program that keeps running
-// (etcdctl watch, a streaming curl) or over a gRPC stream.
+// A conversation is an exchange that lasts for several steps, either with a program that keeps running
+// (such as "etcdctl watch") or over a gRPC stream. Its functions hide the difference between the two.
 //
-// Output waits until the script receives it. So a script that needs an order receives BEFORE it
-// changes anything else.
+// Output is not recorded until a step asks for it. If a script depends on something having been
+// received, it must therefore receive it before making further changes.
 type conversation struct {
 	name      string
 	items     <-chan item             // delivers the output, and is closed when it ends
@@ -32,13 +32,14 @@ type conversation struct {
 	status    func() string           // describes how it ended; valid once items is closed
 }
 
-// item is one line of a program's output, or one message of a stream.
+// An item is one line of a program's output, or one message from a stream.
 type item struct {
 	text    string
 	message proto.Message // nil for a line
 }
 
-// next waits for the next item. At the end ok is false, and how is the exit status or the code.
+// next waits for the next item. If the conversation has ended, ok is false and the item's text is the
+// final status.
 func (c *conversation) next(ctx context.Context) (it item, ok bool, err error) {
 	select {
 	case it, ok = <-c.items:
@@ -51,7 +52,8 @@ func (c *conversation) next(ctx context.Context) (it item, ok bool, err error) {
 	}
 }
 
-// recv returns the next n items in their order; at the end fewer, and how the conversation ended.
+// recv returns the text of the next n items. If the conversation ends first, it returns the items that
+// there were, followed by the final status.
 func (c *conversation) recv(ctx context.Context, n int) (string, error) {
 	var b strings.Builder
 	for range n {
@@ -67,7 +69,7 @@ func (c *conversation) recv(ctx context.Context, n int) (string, error) {
 	return b.String(), nil
 }
 
-// finish ends the input and returns everything until the end.
+// finish closes the input, and returns all remaining output followed by the final status.
 func (c *conversation) finish(ctx context.Context) (string, error) {
 	if err := c.close(); err != nil {
 		return "", err
@@ -75,8 +77,8 @@ func (c *conversation) finish(ctx context.Context) (string, error) {
 	return c.recv(ctx, math.MaxInt)
 }
 
-// startProgram runs cmd, whose input and output are lines. Its standard error is returned at its
-// end.
+// startProgram starts cmd and returns a conversation that exchanges lines with it. The program's
+// standard error is held back and reported as part of the final status.
 func startProgram(name string, cmd *exec.Cmd) (*conversation, error) {
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
@@ -88,19 +90,21 @@ func startProgram(name string, cmd *exec.Cmd) (*conversation, error) {
 	}
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
-	cmd.WaitDelay = time.Second // a child of the program may hold standard error
+	cmd.WaitDelay = time.Second // do not wait forever for a child that keeps standard error open
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
+
 	items := make(chan item)
 	stopped := make(chan struct{})
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		readLines(stdout, items, stopped)
-		_ = cmd.Wait() // its error is the exit status, read from ProcessState
+		_ = cmd.Wait() // the exit code is read from ProcessState instead
 		close(items)
 	}()
+
 	return &conversation{
 		name:  name,
 		items: items,
@@ -109,22 +113,22 @@ func startProgram(name string, cmd *exec.Cmd) (*conversation, error) {
 			return err
 		},
 		close: func() error {
-			stdin.Close() // fails if the program has ended: Wait has closed the pipe then
+			stdin.Close() // fails harmlessly if the program has exited and Wait has closed the pipe
 			return nil
 		},
 		interrupt: func() error { return cmd.Process.Signal(os.Interrupt) },
 		kill: sync.OnceFunc(func() {
 			close(stopped)
-			_ = cmd.Process.Kill() // an error means it has ended already
+			_ = cmd.Process.Kill() // fails only if the program has already exited
 			stdin.Close()
-			stdout.Close() // which a child may hold too
+			stdout.Close() // unblocks readLines even if a child still has the pipe open
 			<-done
 		}),
 		status: func() string { return exitLines(cmd, stderr.String()) },
 	}, nil
 }
 
-// readLines sends the lines of r until its end, or until stopped is closed.
+// readLines sends each line of r to the channel, until r ends or stopped is closed.
 func readLines(r io.Reader, to chan<- item, stopped <-chan struct{}) {
 	reader := bufio.NewReader(r)
 	for {
@@ -142,7 +146,8 @@ func readLines(r io.Reader, to chan<- item, stopped <-chan struct{}) {
 	}
 }
 
-// wholeLines marks a missing newline at the end of an output, because it is part of the response.
+// wholeLines makes sure that output ends with a newline. If it has to add one, it also adds a visible
+// mark, so that a missing newline still shows up as a difference between transcripts.
 func wholeLines(output string) string {
 	if output != "" && !strings.HasSuffix(output, "\n") {
 		output += "⏎\n"
@@ -150,6 +155,7 @@ func wholeLines(output string) string {
 	return output
 }
 
+// exitLines formats the standard error and exit code of a finished program for the transcript.
 func exitLines(cmd *exec.Cmd, stderr string) string {
 	var b strings.Builder
 	for line := range strings.Lines(stderr) {
@@ -158,7 +164,8 @@ func exitLines(cmd *exec.Cmd, stderr string) string {
 	return wholeLines(b.String()) + fmt.Sprintf("[exit %d]\n", cmd.ProcessState.ExitCode())
 }
 
-// conversationStep executes a step of a conversation; text is what follows the name.
+// conversationStep executes a step that works on a named conversation. The text is the rest of the
+// line after the name.
 func (r *run) conversationStep(ctx context.Context, step Step, text string) (string, error) {
 	if step.Verb == "open" {
 		return "", r.open(step.Name, step, text)
@@ -167,6 +174,7 @@ func (r *run) conversationStep(ctx context.Context, step Step, text string) (str
 	if c == nil {
 		return "", fmt.Errorf("%q is not open", step.Name)
 	}
+
 	switch step.Verb {
 	case "send":
 		return "", c.send(text)
@@ -189,6 +197,7 @@ func (r *run) conversationStep(ctx context.Context, step Step, text string) (str
 		c.kill()
 		return "", nil
 	}
+
 	n, err := strconv.Atoi(text)
 	if err != nil {
 		return "", fmt.Errorf("%s: want a number, not %q", step.Verb, text)
@@ -199,6 +208,7 @@ func (r *run) conversationStep(ctx context.Context, step Step, text string) (str
 	return c.recv(ctx, n)
 }
 
+// open starts the conversation that command describes, and registers it under name.
 func (r *run) open(name string, step Step, command string) error {
 	if r.conversations[name] != nil {
 		return fmt.Errorf("%q is already open", name)
@@ -211,8 +221,6 @@ func (r *run) open(name string, step Step, command string) error {
 	return nil
 }
 
-// until runs a program that does not end by itself: it sends all the input and stops the program
-// after step.Count lines of output.
 func (r *run) startConversation(step Step, command string) (*conversation, error) {
 	program, rest, _ := strings.Cut(command, " ")
 	if program == "grpc" {
@@ -233,6 +241,7 @@ func (r *run) until(ctx context.Context, step Step, command, input string) (stri
 		return "", err
 	}
 	defer c.kill()
+
 	for line := range strings.Lines(input) {
 		if err := c.send(strings.TrimSuffix(line, "\n")); err != nil {
 			return "", err
@@ -241,7 +250,7 @@ func (r *run) until(ctx context.Context, step Step, command, input string) (stri
 	return c.recv(ctx, step.Count)
 }
 
-// endConversations ends the conversations that the script has left open.
+// endConversations kills any conversations that the script has left open.
 func (r *run) endConversations() {
 	for _, c := range r.conversations {
 		c.kill()

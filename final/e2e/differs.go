@@ -8,15 +8,15 @@ import (
 	"strings"
 )
 
-// Difference is a row of DIFFERS.md: an intended difference from etcd 3.4.
+// A Difference is one row of DIFFERS.md, which describes an intentional difference from etcd 3.4.
 type Difference struct {
-	ID   string // which marked steps of scenarios name
+	ID   string // the name by which scenarios refer to the row
 	Why  string
-	Test string // folder.Name of the test that covers it; "" if a scenario does
+	Test string // the test that covers it, as "dir.TestName", or "" if a scenario covers it
 }
 
-// ParseDiffers reads the tables of DIFFERS.md, whose rows are | ID | why | `test` |; the last
-// cell may be left out.
+// ParseDiffers returns the rows of all tables in DIFFERS.md. A row has the form | ID | why | `test` |,
+// where the last cell is optional.
 func ParseDiffers(markdown string) (rows []Difference) {
 	for line := range strings.Lines(markdown) {
 		line = strings.TrimSpace(line)
@@ -28,8 +28,9 @@ func ParseDiffers(markdown string) (rows []Difference) {
 			cells[i] = strings.TrimSpace(cells[i])
 		}
 		if len(cells) < 2 || cells[0] == "ID" || strings.HasPrefix(cells[0], "--") || cells[1] == "" {
-			continue
+			continue // a heading, the rule below it, or a row without a reason
 		}
+
 		row := Difference{ID: cells[0], Why: cells[1]}
 		if len(cells) > 2 {
 			row.Test = strings.Trim(cells[2], "`")
@@ -39,7 +40,7 @@ func ParseDiffers(markdown string) (rows []Difference) {
 	return rows
 }
 
-// Reasons returns the reasons of the differences by ID.
+// Reasons returns a map from each difference's ID to the reason for it.
 func Reasons(rows []Difference) map[string]string {
 	reasons := map[string]string{}
 	for _, row := range rows {
@@ -48,8 +49,9 @@ func Reasons(rows []Difference) map[string]string {
 	return reasons
 }
 
-// WithoutTest returns one line for each row that no test covers: no scenario marks it, and it names
-// no existing test. top is the root directory of the project.
+// WithoutTest checks that each row is covered either by a scenario or by the test that it names, but
+// not by both, and that no ID is repeated. It returns a message for each problem. The marked map holds
+// the IDs that scenarios use, and top is the project's root directory.
 func WithoutTest(rows []Difference, marked map[string]bool, top string) (lines []string) {
 	seen := map[string]bool{}
 	for _, row := range rows {
@@ -69,11 +71,11 @@ func WithoutTest(rows []Difference, marked map[string]bool, top string) (lines [
 	return lines
 }
 
-// testExists reports whether the folder has a test of that name.
+// testExists reports whether test, which has the form "dir.TestName", is declared in that directory.
 func testExists(top, test string) bool {
 	folder, name, _ := strings.Cut(test, ".")
 	declaration := regexp.MustCompile(`(?m)^func ` + regexp.QuoteMeta(name) + `\(`)
-	files, _ := filepath.Glob(filepath.Join(top, folder, "*_test.go")) // fails for a bad pattern only
+	files, _ := filepath.Glob(filepath.Join(top, folder, "*_test.go")) // fails only for a malformed pattern
 	for _, file := range files {
 		if source, err := os.ReadFile(file); err == nil && declaration.Match(source) {
 			return true

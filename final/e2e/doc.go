@@ -1,31 +1,33 @@
-// Package e2e tests the server as a process, through its clients.
+// Package e2e tests the server from the outside, by running it as a process and talking to it with
+// real clients.
 //
-// A scenario is a short script of client commands (testdata/scenarios). It
-// runs in four combinations at the same time, each in a fresh data directory on
-// free loopback ports: Debian's etcdctl 3.4.23 and this project's, each on
-// Debian's etcd 3.4.23 and on this project's. What the commands printed, with
-// their exit statuses, is the transcript, and all transcripts must be equal to
-// that of the reference, Debian's etcdctl on Debian's etcd:
+// Most of the tests compare this project with Debian's etcd 3.4.23. A scenario is a short script of
+// client commands, called steps (see testdata/scenarios). Running it produces a transcript, which
+// records the output and exit code of every step. Each scenario runs concurrently in four
+// combinations of client and server, each with a fresh data directory and its own loopback ports:
 //
-//	              Debian's etcd    our etcd
-//	Debian's ctl  the reference ── is the server right?
-//	our ctl       is etcdctl right? ── are they together?
+//	                    Debian's etcd        our etcd
+//	Debian's etcdctl    the reference        tests our server
+//	our etcdctl         tests our etcdctl    tests both together
 //
-// A script that never calls etcdctl runs on both servers only, one without a
-// server with both etcdctl only (matrix.go).
+// All four transcripts must be the same. A scenario that never calls etcdctl, or that needs no
+// server, runs in only two combinations.
 //
-// Vocabulary. A step is one command of a script. A mask replaces a part of the output that differs
-// between any two servers (IDs, ports, times, sizes); masks are few, named and tested, because a
-// mask that hides a revision would hide a fault. A marked step ("differs: ID") must differ, and
-// DIFFERS.md must give the reason for ID. So each difference has a reason, and a difference that no
-// longer exists fails the test. A conversation is a stream or a program that runs across several
-// steps, such as a watch.
+// Some output, such as IDs, ports, times and sizes, differs between any two servers. Masks replace it
+// with placeholders before the comparison. There are few of them, and each is named and tested,
+// because a mask that hid too much (a revision, for example) could hide a bug.
 //
-// The harness, in the order of reading: scenario.go reads a script, matrix.go runs it in each
-// combination, server.go starts a server, and execute.go executes the steps (with converse.go, grpc.go
-// and stream.go). mask.go hides what may differ, judge.go compares the transcripts, and differs.go reads
+// Where this project differs from etcd on purpose, the step is marked with "differs: ID", and
+// DIFFERS.md gives the reason under that ID. A marked step is required to differ, so the list of
+// differences cannot go out of date.
+//
+// Start reading with scenario.go, which parses a script, and matrix.go, which runs it in each
+// combination. Then server.go starts a server and execute.go runs the steps, with help from grpc.go
+// for gRPC calls, and from converse.go and stream.go for programs and streams that stay open across
+// steps. Finally, mask.go applies the masks, judge.go compares the transcripts, and differs.go reads
 // DIFFERS.md.
 //
-// Other tests run storms (storm_test.go), start Debian's etcd and ours on the same data
-// directory (exchange_test.go), and run clusters of both (cluster_test.go).
+// The package has other kinds of tests too. For example, they inject random faults (storm_test.go),
+// start Debian's etcd and ours on the same data directory (exchange_test.go), and run clusters that
+// mix the two (cluster_test.go).
 package e2e

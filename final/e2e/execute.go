@@ -23,21 +23,25 @@ import (
 	"insideetcd/ch01-intro/support/testenv"
 )
 
-// stepTimeout limits one command; etcdctl itself gives up after five seconds.
+// stepTimeout is the time limit for one command. It is far longer than etcdctl's own default of five
+// seconds, so it only catches commands that hang.
 const stepTimeout = 30 * time.Second
 
-// Transcript is the output of one run of a scenario, with an entry for each step.
+// A Transcript is the output of one run of a scenario, with one entry per step.
 type Transcript []Entry
 
-// Entry is the masked output of one step.
+// An Entry holds the output of one step, after masking.
 type Entry struct {
 	Step   Step
 	Output string
 }
 
-// Run runs the scenario with the binary etcdctl on a new server of the binary etcd, whose files are
-// below tmp. The error means that the run itself failed: the server did not start or ended, or a
-// command could not be run. log is the server's log.
+// Run starts a new server and runs a scenario against it. The arguments etcd and etcdctl are the
+// programs to use, and all files are created under tmp. Run returns the transcript and the server's
+// log.
+//
+// A command that fails is simply recorded in the transcript. Run returns an error only if the run
+// itself went wrong, because the server did not start or exited, or a command could not be executed.
 func Run(s Scenario, etcd, etcdctl, tmp string) (t Transcript, log string, err error) {
 	server, err := NewServer(etcd, tmp, Options{Flags: s.ServerFlags, FixedIdentity: s.FixedIdentity})
 	if err != nil {
@@ -49,6 +53,7 @@ func Run(s Scenario, etcd, etcdctl, tmp string) (t Transcript, log string, err e
 			return nil, "", err
 		}
 	}
+
 	run := &run{
 		server:        server,
 		etcdctl:       etcdctl,
@@ -58,6 +63,7 @@ func Run(s Scenario, etcd, etcdctl, tmp string) (t Transcript, log string, err e
 		conversations: map[string]*conversation{},
 	}
 	defer run.endConversations()
+
 	for _, step := range s.Steps {
 		output, err := run.step(step)
 		if err == nil {
@@ -73,16 +79,18 @@ func Run(s Scenario, etcd, etcdctl, tmp string) (t Transcript, log string, err e
 	return t, server.Log(), nil
 }
 
+// A run holds the state of one scenario while it is executed with one client and one server.
 type run struct {
 	server        *Server
 	etcdctl       string
-	api           string // that etcdctl speaks
+	api           string // the value of ETCDCTL_API
 	mask          *Mask
 	dir           string
-	leases        []string                 // hex IDs of the leases granted so far: $LEASE1, …
-	conversations map[string]*conversation // those that are open, by name
+	leases        []string                 // hexadecimal IDs of the leases so far, for $LEASE1, $LEASE2, …
+	conversations map[string]*conversation // the open conversations, by name
 }
 
+// step executes all repetitions of a step, and returns their output as it appears in the transcript.
 func (r *run) step(step Step) (string, error) {
 	var output strings.Builder
 	for i := 1; i <= step.Repeat; i++ {
@@ -95,10 +103,11 @@ func (r *run) step(step Step) (string, error) {
 	return output.String(), nil
 }
 
-// values replaces $EP, $I and the other variables in the i-th repetition of a step.
+// values returns a replacer for the script's variables, with $I set to i.
 func (r *run) values(i int) *strings.Replacer {
 	pairs := []string{"$EP", r.server.ClientAddr, "$PEER", r.server.PeerAddr, "$I", strconv.Itoa(i), "$DIR", r.dir}
-	for n := len(r.leases); n > 0; n-- { // $LEASE12 before $LEASE1
+	// Go backward, so that $LEASE12 is not mistaken for $LEASE1 followed by a 2.
+	for n := len(r.leases); n > 0; n-- {
 		pairs = append(pairs, fmt.Sprintf("$LEASE%d", n), r.leases[n-1])
 	}
 	return strings.NewReplacer(pairs...)
@@ -106,7 +115,7 @@ func (r *run) values(i int) *strings.Replacer {
 
 var repeatCall = regexp.MustCompile(`\$\(repeat ([^ ()]+) (\d+)\)`)
 
-// expand replaces the variables $EP, $I and so on, and then $(repeat TEXT N).
+// expand replaces the variables in text, and then replaces each $(repeat TEXT N) with N copies of TEXT.
 func expand(text string, values *strings.Replacer) string {
 	return repeatCall.ReplaceAllStringFunc(values.Replace(text), func(call string) string {
 		m := repeatCall.FindStringSubmatch(call)
@@ -118,9 +127,11 @@ func expand(text string, values *strings.Replacer) string {
 	})
 }
 
+// once executes repetition i of a step and returns its raw output.
 func (r *run) once(step Step, i int) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
 	defer cancel()
+
 	values := r.values(i)
 	rest := expand(step.Rest, values)
 	input := expand(step.Input, values)
@@ -128,6 +139,7 @@ func (r *run) once(step Step, i int) (string, error) {
 	for j := range step.Env {
 		step.Env[j] = expand(step.Env[j], values)
 	}
+
 	switch step.Verb {
 	case "etcdctl", "curl", "sh":
 		return r.program(ctx, step, rest, input)
@@ -154,7 +166,8 @@ func (r *run) once(step Step, i int) (string, error) {
 	return "", fmt.Errorf("unknown command %q", step.Verb)
 }
 
-// program runs a client program and returns its output, its standard error and its exit status.
+// program runs a program to completion, and returns its standard output, standard error and exit code
+// as one text.
 func (r *run) program(ctx context.Context, step Step, rest, input string) (string, error) {
 	cmd, err := r.command(ctx, step.Verb, step.Env, rest)
 	if err != nil {
@@ -163,6 +176,7 @@ func (r *run) program(ctx context.Context, step Step, rest, input string) (strin
 	cmd.Stdin = strings.NewReader(input)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+
 	var exit *exec.ExitError
 	if err := cmd.Run(); err != nil && !errors.As(err, &exit) {
 		return "", fmt.Errorf("%s: %w", step.Verb, err)
@@ -173,7 +187,7 @@ func (r *run) program(ctx context.Context, step Step, rest, input string) (strin
 	return wholeLines(stdout.String()) + exitLines(cmd, stderr.String()), nil
 }
 
-// command prepares etcdctl, curl or sh.
+// command prepares to run program, which must be etcdctl, curl or sh, with the arguments in rest.
 func (r *run) command(ctx context.Context, program string, env []string, rest string) (*exec.Cmd, error) {
 	words := []string{"-c", rest}
 	if program != "sh" {
@@ -191,22 +205,24 @@ func (r *run) command(ctx context.Context, program string, env []string, rest st
 		if !strings.Contains(rest, "--endpoints") {
 			settings = append(settings, "ETCDCTL_ENDPOINTS="+r.endpoint())
 		}
-		if r.api == "2" && !strings.Contains(rest, "timeout") { // 2 s are too short for a password on a busy machine
+		if r.api == "2" && !strings.Contains(rest, "timeout") {
+			// The default of 2 s is not always enough to hash a password on a busy machine.
 			words = append([]string{"--timeout=20s", "--total-timeout=20s"}, words...)
 		}
 	case "curl":
 		words = append([]string{"--silent", "--show-error"}, words...)
-	case "sh": // needs no further arguments
+	case "sh":
 	default:
 		return nil, fmt.Errorf("unknown program %q", program)
 	}
+
 	cmd := testenv.Command(ctx, program, words...)
 	cmd.Dir = r.dir
 	cmd.Env = slices.Concat(cmd.Env, settings, env)
 	return cmd, nil
 }
 
-// endpoint returns the endpoint for etcdctl: its v2 commands need a URL.
+// endpoint returns the server's address in the form that etcdctl expects. The v2 commands need a URL.
 func (r *run) endpoint() string {
 	if r.api == "2" {
 		return "http://" + r.server.ClientAddr
@@ -214,8 +230,7 @@ func (r *run) endpoint() string {
 	return r.server.ClientAddr
 }
 
-// metrics returns the type of each metric, or absent if GET /metrics does not have it; for NAME=
-// also its samples.
+// metrics fetches the server's metrics and describes the named ones (see pickMetrics).
 func (r *run) metrics(ctx context.Context, names []string) (string, error) {
 	exposition, err := r.exposition(ctx)
 	if err != nil {
@@ -224,8 +239,8 @@ func (r *run) metrics(ctx context.Context, names []string) (string, error) {
 	return pickMetrics(exposition, names), nil
 }
 
-// await polls /metrics until it has the sample: name, labels and value. So a script can wait until
-// a watch of etcdctl is open, which prints nothing before its first event.
+// await polls /metrics until one of its lines equals sample. Scripts use it to wait for something that
+// has no other visible effect. For example, "etcdctl watch" prints nothing when its watch is ready.
 func (r *run) await(ctx context.Context, sample string) (string, error) {
 	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
@@ -246,6 +261,7 @@ func (r *run) await(ctx context.Context, sample string) (string, error) {
 	}
 }
 
+// exposition returns the text of the server's /metrics page.
 func (r *run) exposition(ctx context.Context) (string, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+r.server.ClientAddr+"/metrics", nil)
 	if err != nil {
@@ -263,6 +279,8 @@ func (r *run) exposition(ctx context.Context) (string, error) {
 	return string(body), nil
 }
 
+// pickMetrics returns a line for each name that gives the metric's type, or "absent" if exposition
+// does not contain it. If a name ends with "=", the metric's samples follow in sorted order.
 func pickMetrics(exposition string, names []string) string {
 	var b strings.Builder
 	for _, name := range names {
@@ -273,6 +291,7 @@ func pickMetrics(exposition string, names []string) string {
 			kind = m[1]
 		}
 		fmt.Fprintf(&b, "%s %s\n", name, kind)
+
 		if withSamples {
 			samples := regexp.MustCompile(`(?m)^`+name+`(\{.*\})? .*$`).FindAllString(exposition, -1)
 			slices.Sort(samples)
@@ -284,19 +303,24 @@ func pickMetrics(exposition string, names []string) string {
 	return b.String()
 }
 
-// leaseGranted finds the ID in the output of etcdctl lease grant; leaseID finds it in the responses
-// of gRPC and the gateway, and in etcdctl's other formats.
 var (
+	// leaseGranted matches the hexadecimal ID in the default output of "etcdctl lease grant".
 	leaseGranted = regexp.MustCompile(`(?m)^lease ([0-9a-f]{16}) granted with TTL`)
-	leaseID      = regexp.MustCompile(`(?m)^ID: (\d+)$|"(?:ID|id)" ?: ?"?(\d+)`)
-	grantsLease  = regexp.MustCompile(`^Lease/LeaseGrant|^lease grant|/lease/(grant|leases)`)
+
+	// leaseID matches the decimal ID in a gRPC or gateway response, or in etcdctl's other formats.
+	leaseID = regexp.MustCompile(`(?m)^ID: (\d+)$|"(?:ID|id)" ?: ?"?(\d+)`)
+
+	// grantsLease matches the commands whose output may reveal a new lease.
+	grantsLease = regexp.MustCompile(`^Lease/LeaseGrant|^lease grant|/lease/(grant|leases)`)
 )
 
-// learnLeases makes new lease IDs known to masks and to $LEASE1, $LEASE2, …
+// learnLeases looks for new lease IDs in the output of a step. Each server chooses different IDs, so
+// they are masked from now on, and the script refers to them as $LEASE1, $LEASE2 and so on.
 func (r *run) learnLeases(step Step, text string) {
 	if !grantsLease.MatchString(step.Rest) {
 		return
 	}
+
 	var ids []uint64
 	for _, m := range leaseGranted.FindAllStringSubmatch(text, -1) {
 		if id, err := strconv.ParseUint(m[1], 16, 64); err == nil {
@@ -304,10 +328,12 @@ func (r *run) learnLeases(step Step, text string) {
 		}
 	}
 	for _, m := range leaseID.FindAllStringSubmatch(text, -1) {
-		if id, err := strconv.ParseUint(m[1]+m[2], 10, 64); err == nil && id>>32 != 0 { // not an ID that the script has set
+		// A small ID was chosen by the script, so it is the same everywhere.
+		if id, err := strconv.ParseUint(m[1]+m[2], 10, 64); err == nil && id>>32 != 0 {
 			ids = append(ids, id)
 		}
 	}
+
 	for _, id := range ids {
 		if hex := strconv.FormatUint(id, 16); !slices.Contains(r.leases, hex) {
 			r.leases = append(r.leases, hex)
@@ -316,10 +342,10 @@ func (r *run) learnLeases(step Step, text string) {
 	}
 }
 
-// visible turns raw output into transcript lines: masked, printable, and with
-// long lines cut down to their head, length and hash.
+// visible converts the raw output of a step to the form in which it appears in the transcript.
 func (r *run) visible(step Step, text string) string {
 	r.learnLeases(step, text)
+
 	text = strings.ReplaceAll(r.mask.Apply(text), r.dir, "$DIR")
 	if step.Verb == "etcdctl" {
 		text = hideHelp(text)
@@ -327,6 +353,7 @@ func (r *run) visible(step Step, text string) string {
 	if strings.Contains(step.Rest, "-w table") {
 		text = squeezeTable(text)
 	}
+
 	var b strings.Builder
 	for line := range strings.Lines(text) {
 		b.WriteString(printable(strings.TrimSuffix(line, "\n")) + "\n")
@@ -334,6 +361,8 @@ func (r *run) visible(step Step, text string) string {
 	return b.String()
 }
 
+// printable makes a line safe to show in a diff. It quotes a line with unprintable characters, and
+// shortens a very long line to its beginning, its length and its hash.
 func printable(line string) string {
 	const longest, head = 2000, 60
 	if len(line) > longest {

@@ -15,11 +15,12 @@ import (
 
 	_ "google.golang.org/grpc/health/grpc_health_v1" // registers the health service
 
-	_ "insideetcd/ch08-client/v3rpc/stub" // … and the services of etcd
+	_ "insideetcd/ch08-client/v3rpc/stub" // registers etcd's services
 )
 
-// callGRPC makes the unary call "SERVICE/METHOD TEXTPROTO" and returns its response as text: the
-// code, and then the message of the error or one line for each field.
+// callGRPC makes a unary call, given in the form "SERVICE/METHOD REQUEST" with the request in protobuf's
+// text format. It returns the status code, followed by either the error message or the fields of the
+// response. The error is non-nil only if the call itself is malformed.
 func callGRPC(ctx context.Context, conn grpc.ClientConnInterface, call string) (string, error) {
 	name, text, _ := strings.Cut(call, " ")
 	method, err := findMethod(name)
@@ -29,6 +30,7 @@ func callGRPC(ctx context.Context, conn grpc.ClientConnInterface, call string) (
 	if method.IsStreamingClient() || method.IsStreamingServer() {
 		return "", fmt.Errorf("%s is a stream: use \"open\" instead", name)
 	}
+
 	request, err := newMessage(method.Input())
 	if err != nil {
 		return "", err
@@ -40,6 +42,7 @@ func callGRPC(ctx context.Context, conn grpc.ClientConnInterface, call string) (
 	if err != nil {
 		return "", err
 	}
+
 	if err := conn.Invoke(ctx, pathOf(method), request, response); err != nil {
 		s := status.Convert(err)
 		return fmt.Sprintf("[%s] %s\n", s.Code(), s.Message()), nil
@@ -47,7 +50,8 @@ func callGRPC(ctx context.Context, conn grpc.ClientConnInterface, call string) (
 	return "[OK]\n" + renderMessage(response.ProtoReflect()), nil
 }
 
-// findMethod knows KV/Range (a service of etcdserverpb) and v3lockpb.Lock/Lock.
+// findMethod looks up a method by a name such as "v3lockpb.Lock/Lock". If the service has no package,
+// as in "KV/Range", it is taken to be in etcdserverpb.
 func findMethod(name string) (protoreflect.MethodDescriptor, error) {
 	service, method, _ := strings.Cut(name, "/")
 	if !strings.Contains(service, ".") {
@@ -72,8 +76,8 @@ func newMessage(d protoreflect.MessageDescriptor) (proto.Message, error) {
 	return kind.New().Interface(), nil
 }
 
-// renderMessage writes one line for each field, in the order of their declaration. It does not use
-// prototext, whose spaces differ from build to build.
+// renderMessage formats a message with one line per field, in the order in which the fields are
+// declared. It does not use prototext, which deliberately varies its spacing from build to build.
 func renderMessage(m protoreflect.Message) string {
 	var b strings.Builder
 	for _, line := range fieldsOf(m) {
@@ -82,8 +86,8 @@ func renderMessage(m protoreflect.Message) string {
 	return b.String()
 }
 
-// fieldsOf lists the set fields as "name: value". Bytes of unknown fields are
-// listed too: a response may not carry what the reference does not send.
+// fieldsOf returns each populated field of m in the form "name: value". It includes unknown fields too,
+// so that a server cannot send anything extra without being noticed.
 func fieldsOf(m protoreflect.Message) []string {
 	var lines []string
 	fields := m.Descriptor().Fields()
@@ -102,6 +106,7 @@ func fieldsOf(m protoreflect.Message) []string {
 			lines = append(lines, string(fd.Name())+": "+renderValue(fd, list.Get(j)))
 		}
 	}
+
 	if unknown := m.GetUnknown(); len(unknown) > 0 {
 		lines = append(lines, fmt.Sprintf("unknown: %x", []byte(unknown)))
 	}

@@ -9,12 +9,14 @@ import (
 	"github.com/pmezard/go-difflib/difflib"
 )
 
-// Judge compares the transcripts of all combinations of a scenario and returns every violation:
+// Judge compares the transcripts of a scenario in all its combinations, and returns a message for each
+// violation of these rules:
 //
-//	J1  steps without a mark for an axis are equal along it
-//	J2  steps with a mark differ along the axis, and DIFFERS.md has a row for the mark
-//	J3  the output contains the texts that the script requires
-//	J4  the transcripts contain more than masks
+//	J1  Swapping Debian's server or etcdctl for ours does not change the output of a step, unless
+//	    the step is marked for that program.
+//	J2  If a step is marked, the swap does change its output, and reasons has an entry for the mark.
+//	J3  Each output contains the text that the script requires.
+//	J4  Something is left of every transcript after masking.
 func Judge(s Scenario, played map[Combo]Transcript, reasons map[string]string) []string {
 	for combo, t := range played {
 		if len(t) != len(s.Steps) {
@@ -22,6 +24,7 @@ func Judge(s Scenario, played map[Combo]Transcript, reasons map[string]string) [
 				len(s.Steps), combo, len(t))}
 		}
 	}
+
 	var complaints []string
 	for i, step := range s.Steps {
 		outputs := map[Combo]string{}
@@ -34,13 +37,14 @@ func Judge(s Scenario, played map[Combo]Transcript, reasons map[string]string) [
 		j.checkRequiredText()
 		complaints = append(complaints, j.complaints...)
 	}
+
 	if !allShowSomething(played) {
 		complaints = append(complaints, "J4: the masks hide the whole output, so the scenario proves nothing")
 	}
 	return complaints
 }
 
-// judgement compares the outputs of one step.
+// A judgment compares the outputs of one step in all combinations, and collects the violations.
 type judgment struct {
 	step       Step
 	outputs    map[Combo]string
@@ -52,6 +56,7 @@ func (j *judgment) complain(rule, format string, args ...any) {
 	j.complaints = append(j.complaints, where+fmt.Sprintf(format, args...))
 }
 
+// compare checks rules J1 and J2 along one axis. The mark is the step's mark for that axis, if any.
 func (j *judgment) compare(axis Axis, mark string, reasons map[string]string) {
 	all := pairs(j.outputs, axis)
 	same := func(p [2]Combo) bool { return j.outputs[p[0]] == j.outputs[p[1]] }
@@ -71,8 +76,7 @@ func (j *judgment) compare(axis Axis, mark string, reasons map[string]string) {
 	}
 }
 
-// texts checks the required texts: =debian in the reference, =ours where every marked program is
-// ours, and = in all outputs.
+// checkRequiredText checks rule J3.
 func (j *judgment) checkRequiredText() {
 	for _, combo := range inOrder(j.outputs) {
 		want := slices.Clone(j.step.Want)
@@ -84,6 +88,7 @@ func (j *judgment) checkRequiredText() {
 		if serverApplies && clientApplies {
 			want = append(want, j.step.WantOurs...)
 		}
+
 		for _, text := range want {
 			if !strings.Contains(j.outputs[combo], text) {
 				j.complain("J3", "the output of %s does not contain %q", combo, text)
@@ -106,7 +111,8 @@ func allShowSomething(played map[Combo]Transcript) bool {
 	return true
 }
 
-// showsSomething reports whether the transcript contains more than masks and exit statuses.
+// showsSomething reports whether a transcript contains anything besides the placeholders left by masks
+// and the lines that report success.
 func showsSomething(t Transcript) bool {
 	for _, entry := range t {
 		rest := maskName.ReplaceAllString(entry.Output, "")
@@ -118,7 +124,7 @@ func showsSomething(t Transcript) bool {
 	return false
 }
 
-// String returns the transcript as text: each command with its output.
+// String formats the transcript as each command followed by its output.
 func (t Transcript) String() string {
 	var b strings.Builder
 	for _, entry := range t {
@@ -127,7 +133,7 @@ func (t Transcript) String() string {
 	return b.String()
 }
 
-// Diff returns the differences between the transcript of name and the reference.
+// Diff returns a unified diff from the reference transcript to other, which it labels with name.
 func Diff(reference, other Transcript, name string) string {
 	text, err := difflib.GetUnifiedDiffString(difflib.UnifiedDiff{
 		A:        difflib.SplitLines(reference.String()),

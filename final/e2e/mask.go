@@ -8,32 +8,37 @@ import (
 	"strings"
 )
 
-// Mask hides what differs between any two servers, and nothing else.
+// A Mask hides the parts of a transcript that would differ between any two servers. To make sure that
+// it cannot hide a bug, it follows these rules:
 //
-//  1. An ID, an address or a version is hidden by its exact value, which the server has
-//     reported, never by its form.
-//  2. A number is hidden only under the name of its field.
-//  3. A mask leaves its name in the text, so a missing field still shows.
-//  4. Only three things are removed: help texts, the progress that etcdctl 3.4 logs, and the
-//     hints that our etcdctl prints below an error.
-//  5. Revisions, versions of keys, counts, keys, values and hashes are never hidden.
+//  1. An ID, address or version is hidden only if it is the exact value that the server reported.
+//     Merely looking like one is not enough.
+//  2. Any other number is hidden only if its context shows which field it belongs to.
+//  3. A hidden value is replaced by a placeholder, so a missing field still shows up as a difference.
+//  4. Only three things are removed altogether: help texts, the progress messages that etcdctl 3.4
+//     logs, and the hints that our etcdctl prints below an error.
+//  5. Revisions, key versions, counts, keys, values and hashes of the store are never hidden.
+//
+// The zero Mask hides only the fields listed in fieldMasks.
 type Mask struct {
 	literals []literal
 }
 
-// literal hides one exact value that is a whole word.
+// A literal hides one exact value wherever it appears as a whole word.
 type literal struct {
 	value   string
 	pattern *regexp.Regexp
 	with    string
 }
 
-// Hide replaces value by name from now on. An empty value hides nothing.
+// Hide makes the mask replace value with name. It does nothing if value is empty.
 func (m *Mask) Hide(value, name string) {
 	if value == "" {
 		return
 	}
-	// \b does not see the dots of an address or a version.
+
+	// Match the characters on both sides explicitly. A word boundary (\b) would also match at the dots
+	// inside a longer address or version.
 	m.literals = append(m.literals, literal{
 		value:   value,
 		pattern: regexp.MustCompile(`(^|[^0-9A-Za-z.])` + regexp.QuoteMeta(value) + `($|\.?[^0-9A-Za-z.]|\.$)`),
@@ -41,7 +46,8 @@ func (m *Mask) Hide(value, name string) {
 	})
 }
 
-// HideID hides an ID in the two forms that clients print: hex and decimal.
+// HideID makes the mask replace an ID with name in every form that clients print: hexadecimal, with or
+// without leading zeros, and decimal. It does nothing if id is 0.
 func (m *Mask) HideID(id uint64, name string) {
 	if id == 0 {
 		return
@@ -51,7 +57,7 @@ func (m *Mask) HideID(id uint64, name string) {
 	m.Hide(strconv.FormatUint(id, 10), name)
 }
 
-// Apply returns text with every mask in place.
+// Apply returns a masked copy of text.
 func (m *Mask) Apply(text string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
@@ -60,17 +66,19 @@ func (m *Mask) Apply(text string) string {
 	return b.String()
 }
 
-// line searches for plain words before it uses regular expressions, which would be slow for large
-// values.
+// line masks one line. Regular expressions are slow on lines that contain large values, so each one
+// runs only after a plain substring search has shown that it might match.
 func (m *Mask) line(line string) string {
 	for _, l := range m.literals {
-		// Twice: two neighbours share the character between them, and a match includes it.
+		// A match includes the character after the value. If only that character separates two
+		// occurrences, the first pass misses the second one.
 		for range 2 {
 			if strings.Contains(line, l.value) {
 				line = l.pattern.ReplaceAllString(line, l.with)
 			}
 		}
 	}
+
 	for _, f := range fieldMasks {
 		if slices.ContainsFunc(f.words, func(word string) bool { return strings.Contains(line, word) }) {
 			line = f.pattern.ReplaceAllString(line, f.with)
@@ -79,20 +87,20 @@ func (m *Mask) line(line string) string {
 	return line
 }
 
+// A fieldMask hides the value of one field, which it recognizes by the surrounding text.
 type fieldMask struct {
-	name    string   // for the tests; unique
-	words   []string // one of them is in every line that the pattern matches
+	name    string   // identifies the mask in tests
+	words   []string // every line that pattern matches contains at least one of these
 	pattern *regexp.Regexp
-	with    string
+	with    string // the replacement, which may refer to groups in pattern
 }
 
-// fieldMasks find a value by its field: in JSON ("raft_term":2), etcdctl's fields ("RaftTerm" : 2),
-// protobuf text (raft_term: 2), the simple and table forms of endpoint status, and the log lines of
-// etcdctl.
+// durationPattern matches a formatted time.Duration that has a single unit.
 const durationPattern = `[0-9.]+(?:ns|µs|ms|s)`
 
 // fieldMasks lists the fields that are hidden in every transcript. They are applied in order.
 var fieldMasks = []fieldMask{
+	// These fields can appear in JSON, in etcdctl's "fields" format, or in protobuf's text format.
 	field("term", `raft_term|raftTerm|RaftTerm`, `\d+`),
 	field("index", `raftIndex|raftAppliedIndex|RaftIndex|RaftAppliedIndex`, `\d+`),
 	field("dbsize", `dbSize|dbSizeInUse|DBSize|DBSizeInUse`, `\d+`),
@@ -147,13 +155,13 @@ var fieldMasks = []fieldMask{
 	replace("http-date", `(?m)^(Date|date): .*$`, "$1: <time>", "Date: ", "date: "),
 }
 
-// field hides value after "NAME": or NAME:, keeping the name.
+// replace returns a mask that replaces matches of pattern, but only in lines that contain one of words.
 func replace(name, pattern, with string, words ...string) fieldMask {
 	return fieldMask{name: name, words: words, pattern: regexp.MustCompile(pattern), with: with}
 }
 
-// squeezeTable removes the padding of etcdctl's tables, whose column widths depend on the masked
-// values. It is only for commands with -w table.
+// field returns a mask for a field that is written as NAME: VALUE, with or without quotes. The
+// argument names lists the field's spellings, separated by "|", and value is a pattern for its value.
 func field(mask, names, value string) fieldMask {
 	pattern := `(\b(?:` + names + `)"? ?: ?)"?` + value + `"?`
 	return replace(mask, pattern, "${1}<"+mask+">", strings.Split(names, "|")...)
@@ -173,10 +181,10 @@ var (
 	tableBlanks = regexp.MustCompile(` {2,}`)
 )
 
-// hideHelp removes etcdctl's help, from its first heading to the end.
+// hideHelp replaces a help page, which is worded differently in our etcdctl, with a placeholder.
 func hideHelp(text string) string { return help.ReplaceAllString(text, "<help>\n$1") }
 
 var help = regexp.MustCompile(`(?s)(?:stderr: )?NAME:\n.*?(\[exit \d+\]\n)`)
 
-// maskName matches the names that masks leave in the text.
+// maskName matches the placeholders that masks leave in the text.
 var maskName = regexp.MustCompile(`<[a-z0-9]+>|\$EP|\$PEER|\$DIR`)

@@ -9,38 +9,41 @@ import (
 	"sync"
 )
 
-// Side says whether a program is Debian's or ours.
+// A Side says whether a program is Debian's or ours.
 type Side int
 
+// These are the two sides of every comparison.
 const (
 	Debian Side = iota
 	Ours
 )
 
-// String returns the word before a program's name.
+// String returns the possessive that goes before a program's name, as in "our etcd".
 func (s Side) String() string { return [...]string{"Debian's", "our"}[s] }
 
-// Combo is a client program against a server program.
+// A Combo is a combination of one side's etcdctl with one side's server.
 type Combo struct{ Client, Server Side }
 
 // Reference is the combination with which the others are compared.
 var Reference = Combo{Client: Debian, Server: Debian}
 
-// String names the combination in messages.
+// String describes the combination for use in messages.
 func (c Combo) String() string { return fmt.Sprintf("%s etcdctl on %s etcd", c.Client, c.Server) }
 
-// Axis is one of the two ways in which a combination can differ from another.
+// An Axis selects one of the two programs in a combination. To compare along an axis is to swap that
+// program while keeping the other one the same.
 type Axis int
 
+// These axes select the server and etcdctl, respectively.
 const (
 	ServerAxis Axis = iota
 	ClientAxis
 )
 
-// String names what is compared along the axis.
+// String returns the plural name of the programs that the axis selects.
 func (a Axis) String() string { return [...]string{"servers", "etcdctl programs"}[a] }
 
-// side returns the side of the program on the axis.
+// side returns whose program c uses on axis a.
 func (c Combo) side(a Axis) Side {
 	if a == ServerAxis {
 		return c.Server
@@ -48,7 +51,7 @@ func (c Combo) side(a Axis) Side {
 	return c.Client
 }
 
-// with returns c with another program on the axis.
+// with returns a copy of c that uses side s on axis a.
 func (c Combo) with(a Axis, s Side) Combo {
 	if a == ServerAxis {
 		c.Server = s
@@ -58,11 +61,11 @@ func (c Combo) with(a Axis, s Side) Combo {
 	return c
 }
 
-// Programs are the binaries of both sides.
+// Programs holds the paths of the binaries under test. Both arrays are indexed by [Side].
 type Programs struct{ Etcd, Etcdctl [2]string }
 
-// Axes returns the axes along which the scenario can differ: none for the server if the scenario
-// has no server, and none for etcdctl if no step calls it.
+// Axes returns the axes along which the scenario is worth comparing. It leaves out the server if the
+// scenario has none, and etcdctl if no step calls it.
 func (s Scenario) Axes() (axes []Axis) {
 	if !s.NoServer {
 		axes = append(axes, ServerAxis)
@@ -73,7 +76,7 @@ func (s Scenario) Axes() (axes []Axis) {
 	return axes
 }
 
-// Combos returns all combinations along the scenario's axes, the reference first.
+// Combos returns the combinations in which the scenario runs, beginning with the reference.
 func (s Scenario) Combos() []Combo {
 	combos := []Combo{Reference}
 	for _, axis := range s.Axes() {
@@ -84,15 +87,15 @@ func (s Scenario) Combos() []Combo {
 	return combos
 }
 
-// Played is the result of one combination.
+// Played is the result of running a scenario in one combination. Its fields are the results of [Run].
 type Played struct {
 	Transcript Transcript
-	Log        string // of the server
-	Err        error  // the run itself failed
+	Log        string // the server's log
+	Err        error  // non-nil if the run could not be completed
 }
 
-// PlayAll runs the scenario in all its combinations at the same time, each with a new server and a
-// new directory from newDir.
+// PlayAll runs a scenario in all its combinations concurrently. Each run gets its own server, and its
+// own directory from newDir.
 func PlayAll(s Scenario, p Programs, newDir func() string) map[Combo]Played {
 	results := map[Combo]Played{}
 	var mu sync.Mutex
@@ -111,7 +114,8 @@ func PlayAll(s Scenario, p Programs, newDir func() string) map[Combo]Played {
 	return results
 }
 
-// pairs returns the pairs of combinations that differ only along the axis, Debian's first.
+// pairs returns every pair of combinations in played that differ only along axis a. The first element
+// of each pair is the one with Debian's program.
 func pairs[T any](played map[Combo]T, a Axis) (all [][2]Combo) {
 	for c := range played {
 		if _, ok := played[c.with(a, Ours)]; ok && c.side(a) == Debian {
@@ -122,16 +126,17 @@ func pairs[T any](played map[Combo]T, a Axis) (all [][2]Combo) {
 	return all
 }
 
+// compareCombos orders combinations by client and then by server, with Debian's first.
 func compareCombos(x, y Combo) int {
 	return cmp.Or(cmp.Compare(x.Client, y.Client), cmp.Compare(x.Server, y.Server))
 }
 
-// inOrder lists the combinations, the reference first.
+// inOrder returns the combinations in played, sorted so that the reference comes first.
 func inOrder[T any](played map[Combo]T) []Combo {
 	return slices.SortedFunc(maps.Keys(played), compareCombos)
 }
 
-// Diffs returns the differences between each combination and the reference.
+// Diffs returns the diff of each transcript against the reference, one after another.
 func Diffs(played map[Combo]Transcript) string {
 	var b strings.Builder
 	for _, combo := range inOrder(played) {

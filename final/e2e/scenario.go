@@ -13,82 +13,92 @@ import (
 	"mvdan.cc/sh/v3/shell"
 )
 
-// Scenario is one script:
+// A Scenario is a parsed script. A script begins with a header:
 //
-//	title: one line
-//	proves: what equal transcripts prove
-//	server: further flags of the server (optional); none: the script needs no server
-//	identity: fixed (optional; see Scenario.FixedIdentity)
-//	api: 2 (optional; etcdctl speaks the v2 API)
+//	title: TEXT                a one-line title
+//	proves: TEXT               what it shows if the transcripts are equal
+//	server: FLAGS              optional; extra flags for the server, or "none" to run without one
+//	identity: fixed            optional; see FixedIdentity
+//	api: 2                     optional; makes etcdctl use the v2 API
+//
+// The steps follow, one per line:
 //
 //	# a comment
-//	etcdctl put foo bar        one command a line; $EP is the client address
-//	= OK                       the output must contain this text
+//	etcdctl put foo bar        runs etcdctl (or curl, whose URL can use $EP, the client address)
+//	= OK                       requires the output of the step above to contain this text
 //	etcdctl txn
-//	| mod("foo") > "0"         standard input of the command above
-//	NAME=value etcdctl get a   … with a variable of its environment
-//	grpc KV/Range key:"foo"    a gRPC call, with the request in protobuf's text form
-//	sh head -c 9 db > cut      a shell command in the run's directory
-//	repeat 3 etcdctl put k v$I the same command with $I = 1, 2, 3
-//	restart                    stop with SIGTERM, start again; kill: with SIGKILL
-//	differs: S9                with the next command, our server must differ from
-//	                           Debian's, see DIFFERS.md
-//	etcdctl-differs: HELP      … or our etcdctl from Debian's, or both
-//	=debian TEXT               … and the output of the reference must contain this
-//	=ours TEXT                 … and this is for outputs in which the marked program is ours
+//	| mod("foo") > "0"         adds a line to the standard input of the step above
+//	NAME=value etcdctl get a   runs a command with an environment variable
+//	grpc KV/Range key:"foo"    makes a gRPC call, with the request in protobuf's text format
+//	sh head -c 9 db > cut      runs a shell command in the run's directory
+//	repeat 3 etcdctl put k v$I runs a command with $I set to 1, 2 and 3
+//	metrics NAME NAME=         shows the type of each metric, and with "=" also its samples
+//	await NAME VALUE           waits until /metrics contains this sample
+//	restart                    stops the server with SIGTERM and starts it again
+//	kill                       does the same with SIGKILL
 //
-// Arguments are quoted as in bash, except that $EP and the other variables of the script are
-// replaced first, even between single quotes.
+// Arguments are quoted as in bash, except that $EP and the script's other variables are replaced
+// first, even between single quotes.
 //
-// Conversations continue across commands (see conversation):
+// A step whose output is meant to differ is marked with the ID of a row in DIFFERS.md:
 //
-//	open w grpc Watch/Watch    a stream, named w; or: open w etcdctl watch -i
-//	send w create_request:{}   a request in protobuf's text form, a line of input
-//	recv w 3                   the next three messages or lines, in their order
-//	collect w 3                the next three events of a watch, sorted by watcher
-//	close w                    end of input; shows what follows and how it ended
-//	interrupt w                the same after Ctrl-C
-//	stop w                     ends it at once and shows nothing
-//	until 9 etcdctl watch a    open, all the input, recv 9, stop
-//	await NAME VALUE           waits until /metrics has this sample
+//	differs: S9                in the next step, our server must differ from Debian's
+//	etcdctl-differs: HELP      in the next step, our etcdctl must differ from Debian's
+//	=debian TEXT               after a marked step, text that the reference must print
+//	=ours TEXT                 after a marked step, text that our marked programs must print
+//
+// A conversation is a program or gRPC stream that stays open across several steps:
+//
+//	open w grpc Watch/Watch    opens a stream and names it w
+//	open w etcdctl watch -i    starts a program and names it w
+//	send w create_request:{}   sends a request to a stream, or a line of input to a program
+//	recv w 3                   shows the next three messages or lines
+//	collect w 3                shows the next three events of a watch, sorted by watcher
+//	close w                    closes the input, and shows the remaining output and the final status
+//	interrupt w                does the same after sending Ctrl-C
+//	stop w                     kills it without showing anything
+//	until 9 etcdctl watch a    starts a program, sends it all the input, shows 9 lines and kills it
 type Scenario struct {
-	Name        string // file name without .txt
+	Name        string // the file's name without ".txt"
 	Title       string
 	Proves      string
 	ServerFlags []string
 	NoServer    bool
-	API         string // that etcdctl speaks; "": 3
+	API         string // the value of ETCDCTL_API; empty means "3"
 
-	// FixedIdentity makes both servers advertise the same URLs, whatever ports they listen on.
-	// Member and cluster IDs are hashes of these URLs, so they are equal and not masked, like the
-	// hashes of the whole database.
+	// FixedIdentity makes every server advertise the same URLs, whichever ports it listens on.
+	// Member and cluster IDs are derived from those URLs, so they come out the same and need not be
+	// masked. The same is then true for hashes of the whole database.
 	FixedIdentity bool
 
 	Steps []Step
 }
 
-// Step is one command of a scenario.
+// A Step is one command of a scenario.
 type Step struct {
-	Line   int      // in the script, from 1
-	Text   string   // as written
-	Env    []string // NAME=value before the verb
-	Verb   string   // one of verbs
-	Name   string   // of the conversation
-	Rest   string   // what follows verb and name
-	Repeat int      // how often to run it, $I counts from 1
-	Count  int      // of until
-	Input  string   // standard input
+	Line   int      // the line number in the script, starting at 1
+	Text   string   // the command as it was written
+	Env    []string // the NAME=value settings that precede the verb
+	Verb   string   // a key of the verbs map
+	Name   string   // the conversation's name, if the verb takes one
+	Rest   string   // everything after the verb and the name
+	Repeat int      // how many times to run the step
+	Count  int      // for "until", the number of lines to wait for
+	Input  string   // the command's standard input
 
-	// IDs of DIFFERS.md; "" where Debian's and ours must agree.
-	Differs    string // server
-	CtlDiffers string // etcdctl
+	// Differs and CtlDiffers mark a step in which our server or our etcdctl is meant to differ from
+	// Debian's. Each is the ID of a row in DIFFERS.md, or empty if the programs must agree.
+	Differs    string
+	CtlDiffers string
 
-	Want       []string // texts in all outputs
-	WantDebian []string // texts in the output of the reference (marked steps)
-	WantOurs   []string // texts in the outputs in which all marked programs are ours (marked steps)
+	// These fields list text that the output must contain. An unmarked step uses only Want, and a
+	// marked step uses only the other two.
+	Want       []string // required in every combination
+	WantDebian []string // required in the reference
+	WantOurs   []string // required wherever all the marked programs are ours
 }
 
-// marked reports whether the step may differ anywhere.
+// marked reports whether the step is marked as differing for the server, for etcdctl, or for both.
 func (s Step) marked() bool { return s.Differs != "" || s.CtlDiffers != "" }
 
 // callsEtcdctl reports whether the step runs etcdctl.
@@ -99,22 +109,26 @@ func (s Step) callsEtcdctl() bool {
 	return s.Verb == "etcdctl"
 }
 
-// verbs has each verb, and whether the name of a conversation follows it.
+// verbs has a key for every valid verb. The value is true if the verb is followed by the name of a
+// conversation.
 var verbs = map[string]bool{
 	"etcdctl": false, "curl": false, "grpc": false, "sh": false, "metrics": false, "await": false,
 	"restart": false, "kill": false, "until": false,
+
 	"open": true, "send": true, "recv": true, "collect": true, "close": true, "interrupt": true, "stop": true,
 }
 
-// LoadScenarios reads every *.txt of dir, in name order.
+// LoadScenarios parses every .txt file in dir, and returns the scenarios sorted by name. It is an
+// error if there are none.
 func LoadScenarios(dir string) ([]Scenario, error) {
-	files, err := filepath.Glob(filepath.Join(dir, "*.txt")) // sorted by Glob
+	files, err := filepath.Glob(filepath.Join(dir, "*.txt"))
 	if err != nil {
 		return nil, fmt.Errorf("listing the scenarios: %w", err)
 	}
 	if len(files) == 0 {
 		return nil, fmt.Errorf("no scenarios (*.txt) in %s", dir)
 	}
+
 	var all []Scenario
 	for _, file := range files {
 		text, err := os.ReadFile(file)
@@ -131,7 +145,7 @@ func LoadScenarios(dir string) ([]Scenario, error) {
 	return all, nil
 }
 
-// ParseScenario reads one script. Errors name the line.
+// ParseScenario parses the text of one script. An error about a particular line includes its number.
 func ParseScenario(name, text string) (Scenario, error) {
 	p := parser{scenario: Scenario{Name: name}}
 	lines := bufio.NewScanner(strings.NewReader(text))
@@ -148,10 +162,11 @@ func ParseScenario(name, text string) (Scenario, error) {
 	return p.finish()
 }
 
+// A parser builds a scenario from the lines of its script.
 type parser struct {
 	scenario Scenario
-	marks    Step   // the marks for the next step
-	joined   string // text of lines that ended in a backslash
+	marks    Step   // holds the "differs" marks that will apply to the next step
+	joined   string // the beginning of a line that was continued with a backslash
 }
 
 var headerLine = regexp.MustCompile(`^(title|proves|server|identity|api|differs|etcdctl-differs): *(.*)$`)
@@ -160,6 +175,7 @@ func (p *parser) line(number int, line string) error {
 	if input, ok := strings.CutPrefix(line, "|"); ok {
 		return p.input(strings.TrimPrefix(input, " "))
 	}
+
 	line = strings.TrimSpace(line)
 	if head, more := strings.CutSuffix(line, `\`); more {
 		p.joined += strings.TrimSpace(head) + " "
@@ -180,6 +196,7 @@ func (p *parser) line(number int, line string) error {
 	return p.step(number, line)
 }
 
+// header handles a line of the form "key: value", which is either a mark or part of the header.
 func (p *parser) header(key, value string) error {
 	switch key {
 	case "differs":
@@ -189,6 +206,7 @@ func (p *parser) header(key, value string) error {
 		p.marks.CtlDiffers = value
 		return nil
 	}
+
 	if len(p.scenario.Steps) > 0 {
 		return fmt.Errorf("%s: belongs above the first command", key)
 	}
@@ -219,6 +237,9 @@ func (p *parser) header(key, value string) error {
 	return nil
 }
 
+// step parses a command, which has the form
+//
+//	[repeat N] [until N] [NAME=value...] VERB [CONVERSATION] REST
 func (p *parser) step(number int, line string) (err error) {
 	step := p.marks
 	p.marks = Step{}
@@ -245,12 +266,15 @@ func (p *parser) step(number int, line string) (err error) {
 		step.Env = append(step.Env, word)
 		word, rest = cutWord(rest)
 	}
+
 	step.Verb = word
 	step.Rest = rest
 	if step.Count > 0 {
+		// The verb is "until", and the word just read is the program for it to run.
 		step.Verb = "until"
 		step.Rest = word + " " + rest
 	}
+
 	takesName, known := verbs[step.Verb]
 	if !known {
 		return fmt.Errorf("unknown command %q", step.Verb)
@@ -261,19 +285,20 @@ func (p *parser) step(number int, line string) (err error) {
 			return fmt.Errorf("%s: want the name of a conversation", step.Verb)
 		}
 	}
+
 	p.scenario.Steps = append(p.scenario.Steps, step)
 	return nil
 }
 
 var envSetting = regexp.MustCompile(`^[A-Z_]+=`)
 
-// cutBlank splits text after the first word.
+// cutWord splits text into its first word and the rest.
 func cutWord(text string) (word, rest string) {
 	word, rest, _ = strings.Cut(text, " ")
 	return word, strings.TrimSpace(rest)
 }
 
-// cutCount splits the count from the command that follows it.
+// cutCount splits text into a leading positive number and the rest.
 func cutCount(text string) (n int, rest string, err error) {
 	count, rest := cutWord(text)
 	n, err = strconv.Atoi(count)
@@ -317,6 +342,7 @@ func (p *parser) want(line string) error {
 	return nil
 }
 
+// finish checks the script as a whole and returns the scenario.
 func (p *parser) finish() (Scenario, error) {
 	s := p.scenario
 	switch {
@@ -329,6 +355,7 @@ func (p *parser) finish() (Scenario, error) {
 	case p.joined != "":
 		return s, errors.New(`last line ends in \`)
 	}
+
 	for _, step := range s.Steps {
 		if !step.marked() && len(step.WantDebian)+len(step.WantOurs) > 0 {
 			return s, fmt.Errorf("line %d: =debian and =ours need a differs: mark", step.Line)

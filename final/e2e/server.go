@@ -22,28 +22,28 @@ const (
 	pollInterval = 10 * time.Millisecond
 )
 
-// Options configure a server. Every field has a default.
+// Options configure a server. The zero value is valid.
 type Options struct {
 	Dir     string   // the data directory; if empty, a new one is used
 	Flags   []string // extra flags, which follow the standard ones and so override them
 	WorkDir string   // the process's working directory; if empty, it is the test's
 
-	// FixedIdentity advertises URLs that do not depend on the ports.
+	// FixedIdentity makes the server advertise the default URLs, whichever ports it listens on.
 	FixedIdentity bool
 }
 
-// Server is one member, which runs as a process, and a connection to it.
+// A Server is one member running as a separate process, together with a gRPC connection to it.
 type Server struct {
 	*testenv.Server
-	TLSAddr string           // a second address for clients, if a test listens there
-	Conn    *grpc.ClientConn // reconnects by itself after a restart
+	TLSAddr string           // a client address with TLS, if the test has configured one
+	Conn    *grpc.ClientConn // reconnects automatically after a restart
 
-	// Set when the server is ready.
+	// These fields are set by Start.
 	MemberID, ClusterID uint64
 	Version             string
 }
 
-// NewServer prepares a server whose files go below tmp. Start runs it.
+// NewServer prepares to run binary as a server, with its files under tmp. It does not start it.
 func NewServer(binary, tmp string, o Options) (*Server, error) {
 	if o.Dir == "" {
 		o.Dir = filepath.Join(tmp, "data")
@@ -57,6 +57,7 @@ func NewServer(binary, tmp string, o Options) (*Server, error) {
 		}
 		o.Flags = append(identity, o.Flags...)
 	}
+
 	p, err := testenv.New(binary, o.Dir, o.Flags...)
 	if err != nil {
 		return nil, err
@@ -71,7 +72,8 @@ func (s *Server) connect() (err error) {
 	return err
 }
 
-// dial returns a connection to a member, which need not be running yet and may restart.
+// dial returns a connection to a member. Calls on it wait until the member is reachable, so the member
+// need not be running yet and may be restarted.
 func dial(addr string, opts ...grpc.DialOption) (*grpc.ClientConn, error) {
 	reconnect := grpc.ConnectParams{
 		MinConnectTimeout: time.Second,
@@ -89,7 +91,7 @@ func dial(addr string, opts ...grpc.DialOption) (*grpc.ClientConn, error) {
 	return conn, nil
 }
 
-// FreeAddr returns a loopback address that is not in use.
+// FreeAddr returns a loopback address that is not in use. It panics if it cannot find one.
 func FreeAddr() string {
 	addr, err := loopback.FreeAddr()
 	if err != nil {
@@ -98,42 +100,47 @@ func FreeAddr() string {
 	return addr
 }
 
-// Start starts the process and returns when it answers a linearizable read and
-// has decided its cluster version.
+// Start starts the process, and waits until it has decided on its cluster version and can serve a
+// linearizable read.
 func (s *Server) Start() error { return s.StartUntil(s.ready) }
 
+// ready returns nil if the server is ready for the test, and records its version and IDs.
 func (s *Server) ready(ctx context.Context) error {
-	if s.Conn.Target() != "passthrough:///"+s.ClientAddr { // its port was taken
+	if s.Conn.Target() != "passthrough:///"+s.ClientAddr {
+		// Another process took the server's port, so it has been moved to a new one.
 		s.Conn.Close()
 		if err := s.connect(); err != nil {
 			return err
 		}
 	}
+
 	version, err := s.ServerVersion(ctx)
 	if err != nil {
 		return err
 	}
 	read, err := stub.NewKVClient(s.Conn).Range(ctx, &etcdserverpb.RangeRequest{Key: []byte("ready?")})
 	if rpctypes.Error(err) == rpctypes.ErrUserEmpty {
-		return nil // It serves only users, so the version and the IDs remain those of its previous start.
+		// Authentication is on. Keep the version and the IDs from the previous start.
+		return nil
 	}
 	if err != nil {
 		return fmt.Errorf("first read: %w", err)
 	}
+
 	s.Version = version
 	s.MemberID = read.Header.MemberId
 	s.ClusterID = read.Header.ClusterId
 	return nil
 }
 
-// Close stops the server and closes the connection. The data directory stays.
+// Close stops the server and closes the connection. It does not remove the data directory.
 func (s *Server) Close() {
 	s.Server.Close()
 	s.Conn.Close()
 }
 
-// Mask returns a mask that hides the server's addresses and version, and its IDs unless the
-// identity is fixed.
+// Mask returns a mask that hides the server's addresses and version. Unless fixedIdentity is set, it
+// also hides the member and cluster IDs.
 func (s *Server) Mask(fixedIdentity bool) *Mask {
 	m := &Mask{}
 	m.Hide(s.ClientAddr, "$EP")

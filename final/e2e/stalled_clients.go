@@ -17,16 +17,16 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// stalledClient is a client that sends the beginning of a request and then stops, but keeps its
-// connection.
+// A stalledClient sends the beginning of a request and then does nothing more, but keeps its connection
+// open. Tests use such clients to check that they cannot exhaust the server's resources.
 type stalledClient struct {
 	name string
-	addr func(*Server) string
-	send []byte
+	addr func(*Server) string // selects the port to connect to
+	send []byte               // everything that the client ever sends
 }
 
-// stalledClients returns one client of each kind. Some request the keys below bigKeys, or a
-// snapshot, and do not read the response.
+// stalledClients returns one client for each point at which a request can stall. The last two send a
+// complete request for a large response, and never let the server deliver it.
 func stalledClients() []stalledClient {
 	client := func(s *Server) string { return s.ClientAddr }
 	secure := func(s *Server) string { return s.TLSAddr }
@@ -48,9 +48,10 @@ func stalledClients() []stalledClient {
 	}
 }
 
-// bigKeys is the prefix of large values, so that the unread responses are large.
+// bigKeys is the prefix under which a test stores large values, to make the unread responses large.
 const bigKeys = "big/"
 
+// allBigKeys returns an encoded request that reads all keys under bigKeys.
 func allBigKeys() []byte {
 	b, _ := proto.Marshal(&pb.RangeRequest{Key: []byte(bigKeys), RangeEnd: []byte("big0"), Serializable: true})
 	return b
@@ -60,7 +61,7 @@ func allBigKeys() []byte {
 func halfClientHello() []byte {
 	near, far := net.Pipe()
 	defer far.Close()
-	go tls.Client(near, &tls.Config{ServerName: "x"}).Handshake() // ends with far
+	go tls.Client(near, &tls.Config{ServerName: "x"}).Handshake() // returns when far is closed
 	b := make([]byte, 40)
 	io.ReadFull(far, b)
 	return b
@@ -74,11 +75,13 @@ func clientPreface(settings ...http2.Setting) []byte {
 	return b.Bytes()
 }
 
-// prefaceWithoutWindow is the preface of a client that accepts no byte of any response.
+// prefaceWithoutWindow returns a preface that sets the flow-control window to zero, which forbids the
+// server to send the body of any response.
 func prefaceWithoutWindow() []byte {
 	return clientPreface(http2.Setting{ID: http2.SettingInitialWindowSize, Val: 0})
 }
 
+// headers returns the encoded HTTP/2 headers of a gRPC call.
 func headers(method string) []byte {
 	fields := []hpack.HeaderField{
 		{Name: ":method", Value: "POST"},
@@ -97,6 +100,7 @@ func headers(method string) []byte {
 	return b.Bytes()
 }
 
+// halfHeaders returns a preface followed by the first few bytes of a call's headers.
 func halfHeaders() []byte {
 	b := bytes.NewBuffer(clientPreface())
 	fragment := headers("/etcdserverpb.KV/Range")[:10]
@@ -104,24 +108,27 @@ func halfHeaders() []byte {
 	return b.Bytes()
 }
 
-// halfCall returns a call that announces a request of missing more bytes than it contains.
+// stalledCall returns prefaceWithoutWindow followed by a gRPC call. The call claims that its request is
+// longer than it is by the given number of missing bytes, so unless that is 0, the server keeps waiting.
 func stalledCall(method string, request []byte, missing int) []byte {
 	b := bytes.NewBuffer(prefaceWithoutWindow())
 	f := http2.NewFramer(b, nil)
 	f.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: headers(method), EndHeaders: true})
+
+	// A gRPC message begins with a compression flag and its length.
 	message := binary.BigEndian.AppendUint32([]byte{0}, uint32(len(request)+missing))
 	f.WriteData(1, missing == 0, append(message, request...))
 	return b.Bytes()
 }
 
-// connectUntil connects, sends, and waits until the server closes the connection. It connects again
-// after a second, until ctx ends.
+// connectUntil connects to the server, sends the client's bytes, and waits for the server to close the
+// connection. It then pauses for a second and starts over, until ctx is canceled.
 func (s stalledClient) connectUntil(ctx context.Context, server *Server) {
 	for ctx.Err() == nil {
 		if conn, err := new(net.Dialer).DialContext(ctx, "tcp", s.addr(server)); err == nil {
 			stop := context.AfterFunc(ctx, func() { conn.Close() })
 			conn.Write(s.send)
-			io.Copy(io.Discard, conn) // until the server closes the connection
+			io.Copy(io.Discard, conn)
 			stop()
 			conn.Close()
 		}

@@ -16,8 +16,8 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// startStream opens the stream SERVICE/METHOD. Requests are in protobuf's text form; each response is
-// one line.
+// startStream opens a gRPC stream for the method "SERVICE/METHOD", and returns it as a conversation.
+// Requests are written in protobuf's text format, and each response becomes one line.
 func startStream(conn grpc.ClientConnInterface, name string) (*conversation, error) {
 	method, err := findMethod(strings.TrimSpace(name))
 	if err != nil {
@@ -26,6 +26,7 @@ func startStream(conn grpc.ClientConnInterface, name string) (*conversation, err
 	if !method.IsStreamingServer() {
 		return nil, fmt.Errorf("%s is not a stream", name)
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	desc := &grpc.StreamDesc{ServerStreams: true, ClientStreams: method.IsStreamingClient()}
 	stream, err := conn.NewStream(ctx, desc, pathOf(method))
@@ -33,12 +34,14 @@ func startStream(conn grpc.ClientConnInterface, name string) (*conversation, err
 		cancel()
 		return nil, fmt.Errorf("opening %s: %w", name, err)
 	}
+
 	items := make(chan item)
-	var failure error // how the stream ended; read after items is closed
+	var failure error // why the stream ended; may be read only after items is closed
 	go func() {
 		defer close(items)
 		failure = receiveAll(ctx, stream, method.Output(), items)
 	}()
+
 	return &conversation{
 		name:  name,
 		items: items,
@@ -53,7 +56,7 @@ func startStream(conn grpc.ClientConnInterface, name string) (*conversation, err
 			if err := stream.SendMsg(request); err != nil || method.IsStreamingClient() {
 				return err
 			}
-			return stream.CloseSend()
+			return stream.CloseSend() // the method takes only one request
 		},
 		close: stream.CloseSend,
 		kill:  cancel,
@@ -67,8 +70,8 @@ func startStream(conn grpc.ClientConnInterface, name string) (*conversation, err
 	}, nil
 }
 
-// receiveAll sends the responses of stream to the channel until the stream ends, and returns its
-// error.
+// receiveAll forwards the responses on stream, which are messages of the given kind, to the channel. It
+// returns the error that ended the stream, which is io.EOF after a normal end.
 func receiveAll(
 	ctx context.Context, stream grpc.ClientStream, kind protoreflect.MessageDescriptor, to chan<- item,
 ) error {
@@ -89,11 +92,11 @@ func receiveAll(
 	}
 }
 
-// collect returns the next n lines of a watch stream, sorted by watcher: one for each event, and
-// one for each response without events.
+// collect returns the next n lines from a watch stream, grouped by watcher. Each event counts as one
+// line, and so does each response that has no events.
 //
-// How events are spread over responses, and which of several watchers receives them first, differs
-// from run to run. The order for each watcher is fixed.
+// Unlike recv, it gives the same result in every run. The server is free to choose how it batches events
+// into responses and which watcher it serves first, and only guarantees the order within each watcher.
 func (c *conversation) collect(ctx context.Context, n int) (string, error) {
 	byWatcher := map[int64][]string{}
 	for n > 0 {
@@ -104,6 +107,7 @@ func (c *conversation) collect(ctx context.Context, n int) (string, error) {
 		if !ok {
 			return joinByWatcher(byWatcher) + it.text, nil
 		}
+
 		response, isWatch := it.message.(*pb.WatchResponse)
 		if !isWatch {
 			return "", fmt.Errorf("%s: only watches can be collected", c.name)
@@ -115,6 +119,7 @@ func (c *conversation) collect(ctx context.Context, n int) (string, error) {
 	return joinByWatcher(byWatcher), nil
 }
 
+// watchLines returns one line for each event in response, or just text if there are no events.
 func watchLines(response *pb.WatchResponse, text string) (lines []string) {
 	if len(response.Events) == 0 {
 		return []string{text}
@@ -135,7 +140,7 @@ func joinByWatcher(byWatcher map[int64][]string) string {
 	return b.String()
 }
 
-// pathOf is the HTTP/2 path of a method.
+// pathOf returns the HTTP/2 path that calls a method.
 func pathOf(method protoreflect.MethodDescriptor) string {
 	return "/" + string(method.Parent().FullName()) + "/" + string(method.Name())
 }
