@@ -46,7 +46,7 @@ func TestAMirrorContinuesAfterACompaction(t *testing.T) {
 		theirs := strings.ReplaceAll(keysBelow(t, to, "b/")+"\n", "foreign=stays\n", "")
 		return theirs == keysBelow(t, from, "a/")+"\n"
 	}
-	go func() { ended <- m.follow(ctx) }()
+	go func() { ended <- m.runRound(ctx) }()
 	require.Eventually(t, same, 30*time.Second, time.Millisecond)
 
 	// One revision with more deletions than the limit of a transaction, then a put.
