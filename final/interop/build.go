@@ -19,7 +19,7 @@ const module = "insideetcd/final/interop"
 type Imports []string
 
 // in replaces the imports in Go source, or an import path in quotes.
-func (pairs Imports) in(source string) string {
+func (pairs Imports) rewrite(source string) string {
 	quoted := make([]string, len(pairs))
 	for i, path := range pairs {
 		quoted[i] = `"` + path
@@ -30,9 +30,19 @@ func (pairs Imports) in(source string) string {
 // Build builds the first of the packages, which is a program, and returns the path of the binary. All
 // the packages are compiled with the replaced imports. A package whose own path is replaced by one of
 // this module is compiled as that package; its directory need not exist.
+func (pairs Imports) rewritePath(path string) string {
+	return strings.TrimPrefix(pairs.rewrite(`"`+path), `"`)
+}
+
+// Build compiles the given packages with their imports rewritten, and returns the path of the resulting
+// binary. The first package must be the main one. No source file is changed, because the rewritten
+// copies are passed to the go command in an overlay.
+//
+// If imports maps the path of one of the packages to a path in this module, the package is compiled
+// as if it were located there, even though that directory does not exist.
 func Build(t *testing.T, imports Imports, packages ...string) string {
 	dir := t.TempDir()
-	text, err := json.Marshal(map[string]any{"Replace": replaced(t, dir, imports, packages)})
+	text, err := json.Marshal(map[string]any{"Replace": writeCopies(t, dir, imports, packages)})
 	require.NoError(t, err)
 	overlay := filepath.Join(dir, "overlay.json")
 	require.NoError(t, os.WriteFile(overlay, text, 0o600))
@@ -51,19 +61,19 @@ func goBuild(t *testing.T, dir string, args ...string) string {
 
 // replaced writes the files with replaced imports into dir, and returns their paths by the paths
 // that they replace.
-func replaced(t *testing.T, dir string, imports Imports, packages []string) map[string]string {
+func writeCopies(t *testing.T, dir string, imports Imports, packages []string) map[string]string {
 	files := map[string]string{}
 	for _, p := range list(t, packages) {
 		place := p.Dir
-		if path := strings.Trim(imports.in(`"`+p.ImportPath+`"`), `"`); path != p.ImportPath {
-			place = strings.TrimPrefix(path, module+"/") // relative to the directory of the build
+		if path := imports.rewritePath(p.ImportPath); path != p.ImportPath {
+			place = strings.TrimPrefix(path, module+"/") // relative to the working directory
 		}
 		for _, file := range p.GoFiles {
 			source, err := os.ReadFile(filepath.Join(p.Dir, file))
 			require.NoError(t, err)
 			changed, err := os.CreateTemp(dir, "*-"+file)
 			require.NoError(t, err)
-			_, err = changed.WriteString(imports.in(string(source)))
+			_, err = changed.WriteString(imports.rewrite(string(source)))
 			require.NoError(t, err)
 			require.NoError(t, changed.Close())
 			files[filepath.Join(place, file)] = changed.Name()

@@ -26,7 +26,7 @@ func Load(t *testing.T, imports Imports, packages ...string) map[string]Names {
 		p, err := compiled.Import(path)
 		require.NoError(t, err)
 		all[path] = namesOf(p, func(other *types.Package) string {
-			return strings.Trim(imports.in(`"`+other.Path()+`"`), `"`)
+			return imports.rewritePath(other.Path())
 		})
 	}
 	return all
@@ -34,7 +34,8 @@ func Load(t *testing.T, imports Imports, packages ...string) map[string]Names {
 
 // exportData returns a lookup of the export data of packages and all their imports.
 func exportData(t *testing.T, packages []string) importer.Lookup {
-	list := exec.Command("go", append([]string{"list", "-deps", "-export", "-f", "{{.ImportPath}} {{.Export}}"}, packages...)...)
+	list := exec.Command("go", "list", "-deps", "-export", "-f", "{{.ImportPath}} {{.Export}}")
+	list.Args = append(list.Args, packages...)
 	list.Stderr = os.Stderr
 	out, err := list.Output()
 	require.NoError(t, err)
@@ -58,16 +59,18 @@ func namesOf(p *types.Package, qualifier types.Qualifier) Names {
 		if constant, ok := object.(*types.Const); ok {
 			all[name] += " = " + constant.Val().String()
 		}
-		if _, isType := object.(*types.TypeName); isType {
-			switch under := object.Type().Underlying().(type) {
-			case *types.Struct, *types.Interface:
-			default:
-				all[name] += " " + types.TypeString(unnamed(under), qualifier)
-			}
-			eachMember(object.Type(), func(member types.Object, tag string) {
-				all[name+"."+member.Name()] = types.TypeString(unnamed(member.Type()), qualifier) + tag
-			})
+		if _, isType := object.(*types.TypeName); !isType {
+			continue
 		}
+		switch under := object.Type().Underlying().(type) {
+		case *types.Struct, *types.Interface:
+			// These are described member by member, so that one of them may have extra members.
+		default:
+			all[name] += " " + types.TypeString(unnamed(under), qualifier)
+		}
+		eachMember(object.Type(), func(member types.Object, tag string) {
+			all[name+"."+member.Name()] = types.TypeString(unnamed(member.Type()), qualifier) + tag
+		})
 	}
 	return all
 }
@@ -101,8 +104,12 @@ func eachMember(of types.Type, f func(member types.Object, tag string)) {
 		}
 	}
 	fields, ok := of.Underlying().(*types.Struct)
-	for i := 0; ok && i < fields.NumFields(); i++ {
-		field, tag := fields.Field(i), " "+fields.Tag(i)
+	if !ok {
+		return
+	}
+	for i := range fields.NumFields() {
+		field := fields.Field(i)
+		tag := " " + fields.Tag(i)
 		if strings.HasSuffix(field.Pkg().Path(), "pb") {
 			tag = ""
 		}

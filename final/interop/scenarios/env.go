@@ -49,12 +49,12 @@ func setUp(ctx context.Context, server Server, name string) (*env, error) {
 	s := &env{ctx: ctx, server: server, prefix: "interop/" + name + "/"}
 	client, err := clientv3.New(s.config())
 	if err != nil {
-		return nil, fmt.Errorf("client of %s: %w", server.Endpoint, err)
+		return nil, fmt.Errorf("creating a client for %s: %w", server.Endpoint, err)
 	}
 	s.client = client
 	r, err := client.Delete(ctx, s.prefix, clientv3.WithPrefix())
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("clear %s: %w", s.prefix, err), client.Close())
+		return nil, errors.Join(fmt.Errorf("clearing %s: %w", s.prefix, err), client.Close())
 	}
 	s.base = r.Header.Revision
 	return s, nil
@@ -151,11 +151,7 @@ func (s *env) put(name, value string, opts ...clientv3.OpOption) {
 		s.record("put %s: %s", name, outcome(err))
 		return
 	}
-	text := ""
-	if r.PrevKv != nil {
-		text = ", before: " + s.kv(r.PrevKv)
-	}
-	s.record("put %s at %s%s", name, s.rev(r.Header.Revision), text)
+	s.record("put %s at %s%s", name, s.rev(r.Header.Revision), s.before(r.PrevKv))
 }
 
 // get reads keys and records the result. The label describes the options.
@@ -189,6 +185,14 @@ func (s *env) delete(label, name string, opts ...clientv3.OpOption) {
 }
 
 // events records the next n events of a watch, however they are spread over responses.
+func (s *env) watch(ctx context.Context, label, name string, opts ...clientv3.OpOption) clientv3.WatchChan {
+	w := s.client.Watch(ctx, s.key(name), append(opts, clientv3.WithCreatedNotify())...)
+	s.created(label, w)
+	return w
+}
+
+// events records the next n events of a watch. It ignores how they are batched into responses, since
+// that depends on timing.
 func (s *env) events(label string, w clientv3.WatchChan, n int) {
 	for n > 0 {
 		r, ok := next(s, w)
@@ -201,7 +205,7 @@ func (s *env) events(label string, w clientv3.WatchChan, n int) {
 			return
 		}
 		for _, e := range r.Events {
-			s.record("%s %s: %s%s", label, e.Type, s.kv(e.Kv), s.before(e))
+			s.record("%s %s: %s%s", label, e.Type, s.kv(e.Kv), s.before(e.PrevKv))
 			n--
 		}
 	}
@@ -210,11 +214,11 @@ func (s *env) events(label string, w clientv3.WatchChan, n int) {
 	}
 }
 
-func (s *env) before(e *clientv3.Event) string {
-	if e.PrevKv == nil {
+func (s *env) before(prev *mvccpb.KeyValue) string {
+	if prev == nil {
 		return ""
 	}
-	return ", before: " + s.kv(e.PrevKv)
+	return ", before: " + s.kv(prev)
 }
 
 // created records the notification that a watch was created.

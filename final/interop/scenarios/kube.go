@@ -35,8 +35,9 @@ func kube(s *env) {
 		if int64(len(list.Kvs)) == list.Count {
 			break
 		}
-		last := string(list.Kvs[len(list.Kvs)-1].Key) + "\x00" // the next possible key
-		list, err = client.List(s.ctx, s.key("registry/pods/"), kubernetes.ListOptions{Limit: 2, Continue: last, Revision: revision})
+		nextKey := string(list.Kvs[len(list.Kvs)-1].Key) + "\x00" // the smallest key after the last one
+		nextPage := kubernetes.ListOptions{Limit: 2, Continue: nextKey, Revision: revision}
+		list, err = client.List(s.ctx, s.key("registry/pods/"), nextPage)
 		s.must(err)
 	}
 	n, err := client.Count(s.ctx, s.key("registry/"), kubernetes.CountOptions{})

@@ -18,12 +18,15 @@ func putGet(s *env) {
 	s.get("a prefix", "c/", clientv3.WithPrefix())
 	s.get("two of a prefix", "c/", clientv3.WithPrefix(), clientv3.WithLimit(2))
 	s.get("how many", "", clientv3.WithPrefix(), clientv3.WithCountOnly())
-	s.get("keys alone", "", clientv3.WithPrefix(), clientv3.WithKeysOnly())
-	s.get("newest first", "", clientv3.WithPrefix(), clientv3.WithSort(clientv3.SortByModRevision, clientv3.SortDescend))
+	s.get("keys only", "", clientv3.WithPrefix(), clientv3.WithKeysOnly())
+
+	s.get("newest first", "", clientv3.WithPrefix(),
+		clientv3.WithSort(clientv3.SortByModRevision, clientv3.SortDescend))
 	s.get("by value", "", clientv3.WithPrefix(), clientv3.WithSort(clientv3.SortByValue, clientv3.SortAscend))
 	s.get("by version, limited after sorting", "", clientv3.WithPrefix(), clientv3.WithLimit(1), clientv3.WithSort(clientv3.SortByVersion, clientv3.SortDescend))
 	s.get("the first created", "", clientv3.WithFirstCreate()...)
-	s.get("the last revised", "", clientv3.WithLastRev()...)
+	s.get("the last modified", "", clientv3.WithLastRev()...)
+
 	s.get("modified since +5", "", clientv3.WithPrefix(), clientv3.WithMinModRev(s.at(5)))
 	s.get("created until +2", "", clientv3.WithPrefix(), clientv3.WithMaxCreateRev(s.at(2)))
 	s.get("as it was at +3", "", clientv3.WithPrefix(), clientv3.WithRev(s.at(3)))
@@ -46,7 +49,7 @@ func putDelete(s *env) {
 	s.delete("one that is gone", "a", clientv3.WithPrevKV())
 	s.delete("the rest", "", clientv3.WithPrefix(), clientv3.WithPrevKV())
 	s.put("a", "new life")
-	s.get("with a new life", "a")
+	s.get("after recreating it", "a")
 	_, err = s.client.Revoke(s.ctx, lease.ID)
 	s.record("revoke the former lease: %s", outcome(err))
 	s.get("without the former lease", "a")
@@ -60,21 +63,22 @@ func refused(s *env) {
 	s.put("a", "x", clientv3.WithLease(12345))
 	s.put("a", "x")
 	_, err = s.client.Get(s.ctx, s.key("a"), clientv3.WithRev(s.at(100)))
-	s.record("get of the future: %s", outcome(err))
+	s.record("get at a future revision: %s", outcome(err))
 	_, err = s.client.Compact(s.ctx, s.at(100))
-	s.record("compaction of the future: %s", outcome(err))
+	s.record("compact at a future revision: %s", outcome(err))
+
 	var ops []clientv3.Op
 	for i := range 129 {
 		ops = append(ops, clientv3.OpPut(s.key(fmt.Sprint("k", i)), "x"))
 	}
-	_, err = s.client.Txn(s.ctx).Then(ops...).Commit()
-	s.record("a transaction of 129 operations: %s", outcome(err))
-	_, err = s.client.Txn(s.ctx).Then(clientv3.OpPut(s.key("a"), "1"), clientv3.OpPut(s.key("a"), "2")).Commit()
-	s.record("a key put twice: %s", outcome(err))
-	_, err = s.client.Txn(s.ctx).Then(clientv3.OpPut(s.key("a"), "1"), clientv3.OpDelete(s.key(""), clientv3.WithPrefix())).Commit()
-	s.record("a key put and deleted: %s", outcome(err))
-	_, err = s.client.Put(s.ctx, s.key("a"), strings.Repeat("x", 1572864))
-	s.record("a request as large as the limit and its frame: %s", outcome(err))
+	s.commit("a transaction of 129 operations", s.txn().Then(ops...))
+	putA := clientv3.OpPut(s.key("a"), "1")
+	s.commit("a key put twice", s.txn().Then(putA, clientv3.OpPut(s.key("a"), "2")))
+	s.commit("a key put and deleted", s.txn().Then(putA, clientv3.OpDelete(s.key(""), clientv3.WithPrefix())))
+
+	const maxRequestBytes = 1536 << 10 // the server's default
+	_, err = s.client.Put(s.ctx, s.key("a"), strings.Repeat("x", maxRequestBytes))
+	s.record("a request just over the size limit: %s", outcome(err))
 	s.get("after all that", "", clientv3.WithPrefix())
 }
 

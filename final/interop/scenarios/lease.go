@@ -17,21 +17,18 @@ func leases(s *env) {
 	s.put("c", "1")
 	ttl, err := s.client.TimeToLive(s.ctx, lease.ID, clientv3.WithAttachedKeys())
 	s.must(err)
-	s.record("granted %d, left within it %t, keys %q", ttl.GrantedTTL, ttl.TTL > 50 && ttl.TTL <= 60, sorted(ttl.Keys))
+	plausible := ttl.TTL > 50 && ttl.TTL <= 60
+	s.record("granted %d, remaining TTL plausible %t, keys %q", ttl.GrantedTTL, plausible, sorted(ttl.Keys))
 	list, err := s.client.Leases(s.ctx)
 	s.must(err)
-	found := false
-	for _, l := range list.Leases {
-		found = found || l.ID == lease.ID
-	}
-	s.record("listed %t", found)
+	listed := slices.ContainsFunc(list.Leases, func(l clientv3.LeaseStatus) bool { return l.ID == lease.ID })
+	s.record("listed %t", listed)
 	once, err := s.client.KeepAliveOnce(s.ctx, lease.ID)
 	s.must(err)
 	s.record("renewed once, TTL %d, the same lease %t", once.TTL, once.ID == lease.ID)
 
-	s.put("b", "2") // leaves the lease
-	w := s.client.Watch(s.ctx, s.key(""), clientv3.WithPrefix(), clientv3.WithPrevKV(), clientv3.WithCreatedNotify())
-	s.created("all", w)
+	s.put("b", "2") // detaches b from the lease
+	w := s.watch(s.ctx, "all", "", clientv3.WithPrefix(), clientv3.WithPrevKV())
 	revoked, err := s.client.Revoke(s.ctx, lease.ID)
 	s.must(err)
 	s.record("revoked at %s", s.rev(revoked.Header.Revision))
@@ -56,8 +53,8 @@ func leaseExpiry(s *env) {
 	for _, name := range []string{"b", "a", "c"} {
 		s.put(name, "1", clientv3.WithLease(lease.ID))
 	}
-	w := s.client.Watch(s.ctx, s.key(""), clientv3.WithPrefix(), clientv3.WithCreatedNotify())
-	s.created("all", w)
+	w := s.watch(s.ctx, "all", "", clientv3.WithPrefix())
+
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
 	alive, err := s.client.KeepAlive(ctx, lease.ID)
@@ -84,12 +81,13 @@ func leaseRefused(s *env) {
 	s.must(err)
 	s.record("a TTL too short becomes %d", short.TTL)
 	_, err = s.client.Revoke(s.ctx, 12345)
-	s.record("revoke one that is not there: %s", outcome(err))
+	s.record("revoke an unknown lease: %s", outcome(err))
 	_, err = s.client.KeepAliveOnce(s.ctx, 12345)
-	s.record("renew one that is not there: %s", outcome(err))
+	s.record("renew an unknown lease: %s", outcome(err))
 	ttl, err := s.client.TimeToLive(s.ctx, 12345, clientv3.WithAttachedKeys())
 	s.must(err)
-	s.record("look at one that is not there: TTL %d, granted %d, %d keys", ttl.TTL, ttl.GrantedTTL, len(ttl.Keys))
+	s.record("query an unknown lease: TTL %d, granted %d, %d keys", ttl.TTL, ttl.GrantedTTL, len(ttl.Keys))
+
 	_, err = s.client.Revoke(s.ctx, lease.ID)
 	s.record("revoke: %s", outcome(err))
 	_, err = s.client.Revoke(s.ctx, lease.ID)

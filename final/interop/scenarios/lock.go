@@ -35,8 +35,11 @@ func async(call func() error) <-chan error {
 }
 
 func lock(s *env) {
-	first, second := s.session(s.client), s.session(s.newClient())
-	a, b := concurrency.NewMutex(first, s.key("lock")), concurrency.NewMutex(second, s.key("lock"))
+	first := s.session(s.client)
+	second := s.session(s.newClient())
+	a := concurrency.NewMutex(first, s.key("lock"))
+	b := concurrency.NewMutex(second, s.key("lock"))
+
 	s.record("a locks: %s", outcome(a.Lock(s.ctx)))
 	s.record("b tries: %s", outcome(b.TryLock(s.ctx)))
 	waiting := async(func() error { return b.Lock(s.ctx) })
@@ -68,7 +71,7 @@ func lock(s *env) {
 
 // guarded returns a transaction that writes if the client still owns m.
 func (s *env) guarded(m *concurrency.Mutex) clientv3.Txn {
-	return s.client.Txn(s.ctx).If(m.IsOwner()).Then(clientv3.OpPut(s.key("data"), "written by the owner"))
+	return s.txn().If(m.IsOwner()).Then(clientv3.OpPut(s.key("data"), "written by the owner"))
 }
 
 // fencing uses the create revision of the owner's key as a fencing token: it increases with each
@@ -78,17 +81,18 @@ func fencing(s *env, owner *concurrency.Mutex) {
 	s.must(err)
 	token := r.Kvs[0].CreateRevision
 	write := func(token int64) clientv3.Txn {
-		fence := s.key("fence")
-		return s.client.Txn(s.ctx).If(clientv3.Compare(clientv3.CreateRevision(owner.Key()), "=", token)).
-			Then(clientv3.OpPut(fence, "held"))
+		return s.txn().
+			If(clientv3.Compare(clientv3.CreateRevision(owner.Key()), "=", token)).
+			Then(clientv3.OpPut(s.key("fence"), "held"))
 	}
 	s.commit("with the token of the owner", write(token))
 	s.commit("with an older token", write(token-1))
-	s.record("the token is the revision at which the owner came: %t", token <= owner.Header().Revision)
+	s.record("the token is no newer than the lock: %t", token <= owner.Header().Revision)
 }
 
 func election(s *env) {
-	one, two := concurrency.NewElection(s.session(s.client), s.key("election")), concurrency.NewElection(s.session(s.newClient()), s.key("election"))
+	one := concurrency.NewElection(s.session(s.client), s.key("election"))
+	two := concurrency.NewElection(s.session(s.newClient()), s.key("election"))
 	_, err := one.Leader(s.ctx)
 	s.record("before: %s", outcome(err))
 	ctx, cancel := context.WithCancel(s.ctx)
@@ -96,7 +100,7 @@ func election(s *env) {
 	observed := concurrency.NewElection(s.session(s.newClient()), s.key("election")).Observe(ctx)
 	observe := func() {
 		r, ok := next(s, observed)
-		s.record("observed %q, open %t", answer(r).Kvs[0].Value, ok)
+		s.record("observed %q, open %t", asPointer(r).Kvs[0].Value, ok)
 	}
 	s.record("one runs: %s", outcome(one.Campaign(s.ctx, "one")))
 	observe()
@@ -127,7 +131,7 @@ func election(s *env) {
 
 // answer converts an element of a channel: up to client 3.6 some channels have values, from 3.7 on
 // pointers.
-func answer(v any) *clientv3.GetResponse {
+func asPointer(v any) *clientv3.GetResponse {
 	if r, ok := v.(clientv3.GetResponse); ok {
 		return &r
 	}

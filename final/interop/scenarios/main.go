@@ -11,8 +11,10 @@ import (
 func main() {
 	log.SetFlags(0)
 	var server Server
-	flag.StringVar(&server.Endpoint, "endpoint", "127.0.0.1:2379", "`host:port` of a running server without other writers")
-	flag.StringVar(&server.RestartURL, "restart", "", "`URL` to which a POST restarts the server; without it, watch-restart is skipped")
+	flag.StringVar(&server.Endpoint, "endpoint", "127.0.0.1:2379",
+		"`host:port` of a running server that no other client is writing to")
+	flag.StringVar(&server.RestartURL, "restart", "",
+		"`URL` that restarts the server on a POST; without it, watch-restart is skipped")
 	list := flag.Bool("list", false, "list the scenarios instead of running them")
 	flag.Parse()
 
@@ -24,8 +26,8 @@ func main() {
 		switch {
 		case *list:
 			fmt.Printf("%-16s %s\n", sc.Name, sc.Proves)
-		case sc.Restarts && server.RestartURL == "":
-			log.Printf("%s is skipped, because it needs -restart", sc.Name)
+		case sc.Name == restartScenario && server.RestartURL == "":
+			log.Printf("skipping %s, which needs -restart", sc.Name)
 		default:
 			transcript, err := sc.Play(context.Background(), server)
 			fmt.Printf("# %s: %s\n%s", sc.Name, sc.Proves, transcript)
@@ -46,7 +48,7 @@ func choose(names []string) ([]Scenario, error) {
 	for _, name := range names {
 		i := slices.IndexFunc(all, func(sc Scenario) bool { return sc.Name == name })
 		if i < 0 {
-			return nil, fmt.Errorf("there is no scenario %q; -list names them", name)
+			return nil, fmt.Errorf("unknown scenario %q; use -list to see them all", name)
 		}
 		chosen = append(chosen, all[i])
 	}

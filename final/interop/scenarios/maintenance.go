@@ -24,7 +24,8 @@ func snapshots(s *env) {
 	}
 	database, hash := image[:len(image)-sha256.Size], image[len(image)-sha256.Size:]
 	sum := sha256.Sum256(database)
-	s.record("whole pages %t, hash holds %t, has the value %t", len(database)%512 == 0, bytes.Equal(sum[:], hash), bytes.Contains(database, []byte(mark)))
+	s.record("whole pages %t, hash matches %t, has the value %t",
+		len(database)%512 == 0, bytes.Equal(sum[:], hash), bytes.Contains(database, []byte(mark)))
 }
 
 func maintenance(s *env) {
@@ -36,11 +37,14 @@ func maintenance(s *env) {
 	s.must(err)
 	status, err := s.client.Status(s.ctx, endpoint)
 	s.must(err)
-	s.record("version 3.4: %t, leader itself: %t, learner: %t, errors: %d", strings.HasPrefix(status.Version, "3.4."),
-		status.Leader == status.Header.MemberId, status.IsLearner, len(status.Errors))
-	s.record("revision %s, applied what is committed: %t, a term: %t", s.rev(status.Header.Revision),
-		status.RaftAppliedIndex >= earlier.RaftIndex && earlier.RaftIndex >= earlier.RaftAppliedIndex, status.RaftTerm > 0)
-	s.record("database %t, in use within it %t", status.DbSize > 0, status.DbSizeInUse > 0 && status.DbSizeInUse <= status.DbSize)
+	s.record("version 3.4: %t, leader itself: %t, learner: %t, errors: %d",
+		strings.HasPrefix(status.Version, "3.4."), status.Leader == status.Header.MemberId,
+		status.IsLearner, len(status.Errors))
+	caughtUp := status.RaftAppliedIndex >= earlier.RaftIndex && earlier.RaftIndex >= earlier.RaftAppliedIndex
+	s.record("revision %s, caught up: %t, a term: %t",
+		s.rev(status.Header.Revision), caughtUp, status.RaftTerm > 0)
+	inUseFits := status.DbSizeInUse > 0 && status.DbSizeInUse <= status.DbSize
+	s.record("database %t, size in use plausible %t", status.DbSize > 0, inUseFits)
 
 	before, err := s.client.HashKV(s.ctx, endpoint, s.at(1))
 	s.must(err)
@@ -49,9 +53,10 @@ func maintenance(s *env) {
 	s.must(err)
 	now, err := s.client.HashKV(s.ctx, endpoint, 0)
 	s.must(err)
-	s.record("the hash of the past stays: %t, that of now is another: %t", before.Hash == after.Hash, before.Hash != now.Hash)
+	s.record("the old revision's hash is unchanged: %t, the current one differs: %t",
+		before.Hash == after.Hash, before.Hash != now.Hash)
 	_, err = s.client.HashKV(s.ctx, endpoint, s.at(100))
-	s.record("the hash of the future: %s", outcome(err))
+	s.record("hash at a future revision: %s", outcome(err))
 
 	_, err = s.client.Defragment(s.ctx, endpoint)
 	s.record("defragment: %s", outcome(err))
@@ -63,9 +68,9 @@ func maintenance(s *env) {
 	s.must(err)
 	s.record("%d disarmed", len(disarmed.Alarms))
 	_, err = s.client.MoveLeader(s.ctx, 12345)
-	s.record("make an unknown member leader: %s", outcome(err))
+	s.record("transfer leadership to an unknown member: %s", outcome(err))
 	_, err = s.client.MoveLeader(s.ctx, status.Leader)
-	s.record("make the leader leader: %s", outcome(err))
+	s.record("transfer leadership to the leader: %s", outcome(err))
 }
 
 func cluster(s *env) {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -25,7 +26,7 @@ func mirrored(s *env) {
 	base, failed := syncer.SyncBase(s.ctx)
 	for r := range base {
 		batches++
-		for _, kv := range answer(r).Kvs {
+		for _, kv := range asPointer(r).Kvs {
 			s.copy(clientv3.OpPut(s.mirrorOf(kv.Key), string(kv.Value)))
 			copied++
 		}
@@ -34,7 +35,7 @@ func mirrored(s *env) {
 	s.record("copied %d keys in %d batches: %s", copied, batches, outcome(err))
 
 	updates := syncer.SyncUpdates(s.ctx)
-	s.must(s.writeBehind())
+	s.must(s.changeSource())
 	for n := 0; n < 5; {
 		r, _ := next(s, updates)
 		s.must(r.Err())
@@ -49,11 +50,11 @@ func mirrored(s *env) {
 		}
 	}
 	from, to := s.contents("from/"), s.contents("to/")
-	s.record("%d keys here, %d there, equal %t", len(from), len(to), strings.Join(from, "\n") == strings.Join(to, "\n"))
+	s.record("%d keys here, %d there, equal %t", len(from), len(to), slices.Equal(from, to))
 }
 
 // writeBehind changes keys that are already copied.
-func (s *env) writeBehind() error {
+func (s *env) changeSource() error {
 	if _, err := s.client.Put(s.ctx, s.key("from/0000"), "changed"); err != nil {
 		return err
 	}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
@@ -17,13 +16,19 @@ func naming(s *env) {
 	service := s.key("service")
 	manager, err := endpoints.NewManager(s.client, service)
 	s.must(err)
-	s.must(manager.AddEndpoint(s.ctx, service+"/1", endpoints.Endpoint{Addr: s.server.Endpoint, Metadata: "the first"}))
+	first := endpoints.Endpoint{Addr: s.server.Endpoint, Metadata: "the first"}
+	s.must(manager.AddEndpoint(s.ctx, service+"/1", first))
+
 	updates, err := manager.NewWatchChannel(s.ctx)
 	s.must(err)
 	recordUpdates := func() {
 		list, _ := next(s, updates)
 		for _, u := range list {
-			s.record("%s %s, metadata %v", map[endpoints.Operation]string{endpoints.Add: "added", endpoints.Delete: "deleted"}[u.Op], u.Key, u.Endpoint.Metadata)
+			verb := "added"
+			if u.Op == endpoints.Delete {
+				verb = "deleted"
+			}
+			s.record("%s %s, metadata %v", verb, u.Key, u.Endpoint.Metadata)
 		}
 	}
 	recordUpdates()
@@ -39,7 +44,8 @@ func naming(s *env) {
 
 	builder, err := resolver.NewBuilder(s.client)
 	s.must(err)
-	conn, err := grpc.NewClient(fmt.Sprintf("etcd:///%s", service), grpc.WithResolvers(builder), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	conn, err := grpc.NewClient("etcd:///"+service,
+		grpc.WithResolvers(builder), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	s.must(err)
 	defer conn.Close()
 	health, err := healthpb.NewHealthClient(conn).Check(s.ctx, &healthpb.HealthCheckRequest{}, grpc.WaitForReady(true))

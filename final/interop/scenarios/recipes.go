@@ -1,6 +1,8 @@
 package main
 
 import (
+	"fmt"
+
 	recipe "go.etcd.io/etcd/client/v3/experimental/recipes"
 )
 
@@ -16,7 +18,7 @@ func recipes(s *env) {
 	waiting := async(func() error {
 		v, err := queue.Dequeue()
 		if err == nil && v != "late" {
-			s.must(recipe.ErrKeyExists)
+			return fmt.Errorf("dequeued %q, want \"late\"", v)
 		}
 		return err
 	})
@@ -65,8 +67,8 @@ func readersAndWriters(s *env) {
 	s.record("read too: %s", outcome(other.RLock()))
 	writes := async(writer.Lock)
 	s.waitFor(3, "rw/")
-	s.record("read no more: %s, %s", outcome(reader.RUnlock()), outcome(other.RUnlock()))
+	s.record("readers unlock: %s, %s", outcome(reader.RUnlock()), outcome(other.RUnlock()))
 	got, _ := next(s, writes)
 	s.record("write: %s", outcome(got))
-	s.record("write no more: %s", outcome(writer.Unlock()))
+	s.record("writer unlocks: %s", outcome(writer.Unlock()))
 }

@@ -8,41 +8,43 @@ import (
 
 // Scenario is a program that uses one feature of etcd.
 type Scenario struct {
-	Name     string
-	Proves   string
-	Restarts bool // it restarts the server
-	play     func(s *env)
+	Name   string
+	play   func(s *env)
+	Proves string // what it shows if the transcript matches the recorded one
 }
 
 // All returns all scenarios, simple ones first.
+const restartScenario = "watch-restart"
+
+// All returns every scenario, beginning with the simplest.
 func All() []Scenario {
 	return []Scenario{
-		{Name: "put-get", Proves: "reads return what was put, with every sort order, range and revision", play: putGet},
-		{Name: "put-delete", Proves: "options of put and delete, and previous values", play: putDelete},
-		{Name: "refused", Proves: "invalid requests get the code and text that clients compare", play: refused},
-		{Name: "compaction", Proves: "reads before a compaction are refused", play: compaction},
-		{Name: "txn", Proves: "a transaction executes one of two branches, at one revision", play: txn},
-		{Name: "txn-nested", Proves: "transactions inside transactions: every comparison is decided before the first write", play: txnNested},
-		{Name: "watch-history", Proves: "a watch receives the history from a revision on, then new events, with previous values", play: watchHistory},
-		{Name: "watch-many", Proves: "several watches on one stream: keys, prefixes, filters, future revisions", play: watchMany},
-		{Name: "watch-progress", Proves: "a watch without events gets progress notifications, on request and regularly", play: watchProgress},
-		{Name: "watch-compacted", Proves: "a watch from a compacted revision ends with the compact revision", play: watchCompacted},
-		{Name: "watch-restart", Proves: "a watch and a lease continue after a restart of the server, without lost or repeated events", Restarts: true, play: watchRestart},
-		{Name: "lease", Proves: "a lease is granted, renewed, listed and revoked with its keys", play: leases},
-		{Name: "lease-expiry", Proves: "an expired lease deletes its keys at one revision", play: leaseExpiry},
-		{Name: "lease-refused", Proves: "invalid requests for leases are refused", play: leaseRefused},
-		{Name: "lock", Proves: "a mutex has one owner, and a fencing token", play: lock},
-		{Name: "election", Proves: "one candidate leads at a time, and observers see which one", play: election},
-		{Name: "stm", Proves: "concurrent software transactions lose no update", play: stm},
-		{Name: "mirror", Proves: "a mirror that copies history and follows changes is an equal copy", play: mirrored},
-		{Name: "snapshot", Proves: "a snapshot is a whole database with its hash", play: snapshots},
-		{Name: "maintenance", Proves: "status, hash, alarms, defragmentation, and invalid leadership transfers", play: maintenance},
-		{Name: "cluster", Proves: "the member list and the health service", play: cluster},
-		{Name: "namespace", Proves: "a client in a namespace sees only its keys", play: namespaced},
-		{Name: "naming", Proves: "services found by name: registered, watched, resolved for gRPC", play: naming},
-		{Name: "recipes", Proves: "queues, barriers and a lock of readers and writers", play: recipes},
-		{Name: "kubernetes", Proves: "the calls of a Kubernetes API server", play: kube},
-		{Name: "large", Proves: "values up to the limit, answers beyond it", play: large},
+		{"put-get", putGet, "reads return what was written, for every sort order, range and revision"},
+		{"put-delete", putDelete, "the options of put and delete work, including previous values"},
+		{"refused", refused, "invalid requests fail with the codes and messages that clients expect"},
+		{"compaction", compaction, "reads of compacted revisions are refused"},
+		{"txn", txn, "a transaction executes one of two branches, at one revision"},
+		{"txn-nested", txnNested, "in nested transactions, every comparison is decided before the first write"},
+		{"watch-history", watchHistory, "a watch receives past events and then new ones, with previous values"},
+		{"watch-many", watchMany, "watches with different keys, filters and revisions can share a stream"},
+		{"watch-progress", watchProgress, "an idle watch gets progress notifications, on request and periodically"},
+		{"watch-compacted", watchCompacted, "a watch from a compacted revision fails and reports the compaction"},
+		{restartScenario, watchRestart, "a watch and a lease survive a restart, with no lost or repeated events"},
+		{"lease", leases, "a lease can be granted, renewed, listed, and revoked along with its keys"},
+		{"lease-expiry", leaseExpiry, "an expired lease deletes all its keys at one revision"},
+		{"lease-refused", leaseRefused, "invalid lease requests are refused"},
+		{"lock", lock, "a mutex has one owner at a time, and provides a fencing token"},
+		{"election", election, "one candidate leads at a time, and observers see which one"},
+		{"stm", stm, "concurrent software transactions do not lose updates"},
+		{"mirror", mirrored, "a mirror that copies all keys and then follows changes is an exact copy"},
+		{"snapshot", snapshots, "a snapshot is a complete database followed by its hash"},
+		{"maintenance", maintenance, "status, hashes, alarms, defragmentation and leadership transfer work"},
+		{"cluster", cluster, "the member list and the health service work"},
+		{"namespace", namespaced, "a client in a namespace sees only its own keys"},
+		{"naming", naming, "services can be registered, watched, and resolved by name for gRPC"},
+		{"recipes", recipes, "queues, barriers and reader-writer locks work"},
+		{"kubernetes", kube, "the calls that a Kubernetes API server makes work"},
+		{"large", large, "large values can be written, and even larger responses received"},
 	}
 }
 

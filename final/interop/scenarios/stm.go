@@ -1,9 +1,10 @@
 package main
 
 import (
-	"fmt"
+	"errors"
 	"strconv"
 	"sync"
+	"sync/atomic"
 
 	"go.etcd.io/etcd/client/v3/concurrency"
 )
@@ -14,13 +15,10 @@ func stm(s *env) {
 	for _, account := range []string{"x", "y", "z"} {
 		s.put(account, "100")
 	}
-	for _, level := range []struct {
-		name string
-		is   concurrency.Isolation
-	}{{"serializable snapshot", concurrency.SerializableSnapshot}, {"serializable", concurrency.Serializable}, {"repeatable reads", concurrency.RepeatableReads}} {
-		failed := transfers(s, level.is)
-		s.record("%s: %d of 24 transfers failed", level.name, failed)
-	}
+	s.transfers("serializable snapshot", concurrency.SerializableSnapshot)
+	s.transfers("serializable", concurrency.Serializable)
+	s.transfers("repeatable reads", concurrency.RepeatableReads)
+
 	total := 0
 	for _, account := range []string{"x", "y", "z"} {
 		r, err := s.client.Get(s.ctx, s.key(account))
@@ -31,8 +29,9 @@ func stm(s *env) {
 		s.record("%s has %d after %d changes", account, balance, r.Kvs[0].Version)
 	}
 	s.record("together %d", total)
-	r, err := concurrency.NewSTM(s.client, func(concurrency.STM) error { return fmt.Errorf("no money") })
-	s.record("given up: %s, no answer %t", outcome(err), r == nil)
+	r, err := concurrency.NewSTM(s.client, func(concurrency.STM) error { return errors.New("no money") })
+	s.record("aborted: %s, no answer %t", outcome(err), r == nil)
+
 	_, err = concurrency.NewSTM(s.client, func(m concurrency.STM) error {
 		m.Del(s.key("x"))
 		m.Put(s.key("new"), "seen inside: "+m.Get(s.key("y")))
@@ -44,32 +43,36 @@ func stm(s *env) {
 }
 
 // transfers runs eight goroutines with three transfers each and returns how many failed.
-func transfers(s *env, level concurrency.Isolation) (failed int) {
+func (s *env) transfers(label string, level concurrency.Isolation) {
 	accounts := []string{s.key("x"), s.key("y"), s.key("z")}
-	var mu sync.Mutex
-	var all sync.WaitGroup
+	var failed atomic.Int64
+	var wg sync.WaitGroup
 	for i := range 8 {
-		all.Go(func() {
+		wg.Go(func() {
 			for n := range 3 {
-				from, to := accounts[n%3], accounts[(n+1+i%2)%3]
-				_, err := concurrency.NewSTM(s.client, func(m concurrency.STM) error {
-					for account, change := range map[string]int{from: -(i + 1), to: i + 1} {
-						balance, err := strconv.Atoi(m.Get(account))
-						if err != nil {
-							return err
-						}
-						m.Put(account, strconv.Itoa(balance+change))
-					}
-					return nil
-				}, concurrency.WithIsolation(level), concurrency.WithPrefetch(from), concurrency.WithAbortContext(s.ctx))
-				if err != nil {
-					mu.Lock()
-					failed++
-					mu.Unlock()
+				from := accounts[n]
+				to := accounts[(n+1+i%2)%3]
+				if err := s.transfer(level, from, to, i+1); err != nil {
+					failed.Add(1)
 				}
 			}
 		})
 	}
-	all.Wait()
-	return failed
+	wg.Wait()
+	s.record("%s: %d of 24 transfers failed", label, failed.Load())
+}
+func (s *env) transfer(level concurrency.Isolation, from, to string, amount int) error {
+	apply := func(m concurrency.STM) error {
+		for account, change := range map[string]int{from: -amount, to: amount} {
+			balance, err := strconv.Atoi(m.Get(account))
+			if err != nil {
+				return err
+			}
+			m.Put(account, strconv.Itoa(balance+change))
+		}
+		return nil
+	}
+	_, err := concurrency.NewSTM(s.client, apply,
+		concurrency.WithIsolation(level), concurrency.WithPrefetch(from), concurrency.WithAbortContext(s.ctx))
+	return err
 }

@@ -13,7 +13,7 @@ func watchHistory(s *env) {
 	s.delete("b", "b")
 	w := s.client.Watch(s.ctx, s.key(""), clientv3.WithPrefix(), clientv3.WithRev(s.at(1)), clientv3.WithPrevKV())
 	s.events("all", w, 4)
-	s.commit("two changes at once", s.client.Txn(s.ctx).Then(
+	s.commit("two changes at once", s.txn().Then(
 		clientv3.OpPut(s.key("a"), "3"), clientv3.OpPut(s.key("c"), "1"), clientv3.OpDelete(s.key("none"))))
 	s.events("all", w, 2)
 	s.delete("all", "", clientv3.WithPrefix())
@@ -25,18 +25,12 @@ func watchHistory(s *env) {
 func watchMany(s *env) {
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
-	one := s.client.Watch(ctx, s.key("k1"), clientv3.WithCreatedNotify())
-	s.created("k1", one)
-	all := s.client.Watch(s.ctx, s.key("k"), clientv3.WithPrefix(), clientv3.WithCreatedNotify())
-	s.created("prefix", all)
-	puts := s.client.Watch(s.ctx, s.key("k"), clientv3.WithPrefix(), clientv3.WithFilterDelete(), clientv3.WithCreatedNotify())
-	s.created("puts", puts)
-	deletes := s.client.Watch(s.ctx, s.key("k"), clientv3.WithPrefix(), clientv3.WithFilterPut(), clientv3.WithPrevKV(), clientv3.WithCreatedNotify())
-	s.created("deletes", deletes)
-	half := s.client.Watch(s.ctx, s.key("k2"), clientv3.WithRange(s.key("k4")), clientv3.WithCreatedNotify())
-	s.created("k2 to k4", half)
-	onwards := s.client.Watch(s.ctx, s.key("k3"), clientv3.WithPrefix(), clientv3.WithRev(s.at(6)), clientv3.WithCreatedNotify())
-	s.created("k3 from +6", onwards)
+	one := s.watch(ctx, "k1", "k1")
+	all := s.watch(s.ctx, "prefix", "k", clientv3.WithPrefix())
+	puts := s.watch(s.ctx, "puts", "k", clientv3.WithPrefix(), clientv3.WithFilterDelete())
+	deletes := s.watch(s.ctx, "deletes", "k", clientv3.WithPrefix(), clientv3.WithFilterPut(), clientv3.WithPrevKV())
+	ranged := s.watch(s.ctx, "k2 to k4", "k2", clientv3.WithRange(s.key("k4")))
+	future := s.watch(s.ctx, "k3 from +6", "k3", clientv3.WithPrefix(), clientv3.WithRev(s.at(6)))
 
 	for _, name := range []string{"k1", "k2", "k3", "k4"} {
 		s.put(name, "1")
@@ -47,8 +41,8 @@ func watchMany(s *env) {
 	s.events("prefix", all, 6)
 	s.events("puts", puts, 5)
 	s.events("deletes", deletes, 1)
-	s.events("k2 to k4", half, 4)
-	s.events("k3 from +6", onwards, 1)
+	s.events("k2 to k4", ranged, 4)
+	s.events("k3 from +6", future, 1)
 
 	cancel()
 	_, open := next(s, one)
@@ -62,8 +56,7 @@ func watchMany(s *env) {
 }
 
 func watchProgress(s *env) {
-	w := s.client.Watch(s.ctx, s.key("a"), clientv3.WithCreatedNotify())
-	s.created("a", w)
+	w := s.watch(s.ctx, "a", "a")
 	s.put("a", "1")
 	s.put("elsewhere", "1")
 	s.events("a", w, 1)
@@ -73,9 +66,10 @@ func watchProgress(s *env) {
 
 	quiet := s.client.Watch(s.ctx, s.key("quiet"), clientv3.WithProgressNotify())
 	r, _ = next(s, quiet)
-	s.record("unasked: progress %t, up to %s, %d events", r.IsProgressNotify(), s.rev(r.Header.Revision), len(r.Events))
+	s.record("periodic: progress %t, up to %s, %d events",
+		r.IsProgressNotify(), s.rev(r.Header.Revision), len(r.Events))
 	s.put("quiet", "1")
-	for !(len(r.Events) > 0) {
+	for len(r.Events) == 0 {
 		r, _ = next(s, quiet)
 	}
 	s.record("then the event: %s", s.kv(r.Events[0].Kv))
@@ -111,8 +105,7 @@ func watchRestart(s *env) {
 	s.record("lease alive, TTL %d", r.TTL)
 	s.put("a", "1", clientv3.WithLease(grant.ID))
 	w := s.client.Watch(s.ctx, s.key(""), clientv3.WithPrefix(), clientv3.WithRev(s.at(1)), clientv3.WithPrevKV())
-	idle := s.client.Watch(s.ctx, s.key("b"), clientv3.WithCreatedNotify())
-	s.created("idle", idle)
+	idle := s.watch(s.ctx, "idle", "b")
 	s.events("all", w, 1)
 	for _, value := range []string{"2", "3"} {
 		s.must(s.server.restart())

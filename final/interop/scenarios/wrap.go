@@ -29,7 +29,8 @@ func namespaced(s *env) {
 	t, err := kv.Txn(s.ctx).If(clientv3.Compare(clientv3.Value("a"), "=", "1")).Then(clientv3.OpPut("a", "3"), clientv3.OpGet("b")).Commit()
 	s.must(err)
 	s.record("txn inside: succeeded %t", t.Succeeded)
-	s.answers("  ", t)
+	s.recordResponses("  ", t)
+
 	_, err = lessor.Revoke(s.ctx, lease.ID)
 	s.must(err)
 	d, err := kv.Delete(s.ctx, "", clientv3.WithFromKey(), clientv3.WithPrevKV())

@@ -14,58 +14,76 @@ func members(s *env) {
 	me := list[0]
 	fmt.Println(len(list), "member,", me.Name, "leads:", leader.ID == me.ID, "serves here:", me.ClientURLs[0] == s.endpoint)
 	_, err := api.Add(s.ctx, me.PeerURLs[0])
-	printResult("add the same", nil, err)
-	fmt.Println("remove what is none: an error:", api.Remove(s.ctx, "1234") != nil) // the official client returns no text
-	printResult("update what is none", nil, api.Update(s.ctx, "1234", []string{"http://127.0.0.1:1"}))
-	printResult("update to the same", nil, api.Update(s.ctx, me.ID, me.PeerURLs))
+	printResult("add an existing peer URL", nil, err)
+	// The official client's error has no message in this case, so only check that there is one.
+	fmt.Println("removing an unknown member fails:", api.Remove(s.ctx, "1234") != nil)
+	printResult("update an unknown member", nil, api.Update(s.ctx, "1234", []string{"http://127.0.0.1:1"}))
+	printResult("update without a change", nil, api.Update(s.ctx, me.ID, me.PeerURLs))
+
 	printResult("sync", nil, s.client.Sync(s.ctx))
-	fmt.Println("endpoints: one, this one:", fmt.Sprint(s.client.Endpoints()) == fmt.Sprint([]string{s.endpoint}))
+	fmt.Println("endpoints unchanged:", slices.Equal(s.client.Endpoints(), []string{s.endpoint}))
 	fmt.Println("cluster version", must(s.client.GetVersion(s.ctx)).Cluster)
 }
 
 // accounts removes its users and disables authentication at the end.
+func printRole(what string) func(*client.Role, error) {
+	return func(r *client.Role, err error) {
+		if err != nil {
+			printResult(what, nil, err)
+			return
+		}
+		printResult(what, fmt.Sprintf("%s %+v", r.Role, r.Permissions.KV), nil)
+	}
+}
+
+// printUser returns a function that prints the result of a call that returns a user.
+func printUser(what string) func(*client.User, error) {
+	return func(u *client.User, err error) {
+		if err != nil {
+			printResult(what, nil, err)
+			return
+		}
+		// The official client includes empty names in the list of roles.
+		roles := slices.DeleteFunc(u.Roles, func(name string) bool { return name == "" })
+		printResult(what, fmt.Sprintf("%s %q", u.User, roles), nil)
+	}
+}
+
+// accounts exercises users, roles and authentication. It cleans up after itself, so it leaves
+// authentication disabled.
 func accounts(s *env) {
-	users, roles, auth := client.NewAuthUserAPI(s.client), client.NewAuthRoleAPI(s.client), client.NewAuthAPI(s.client)
-	report := func(what string) func(any, error) { return func(v any, err error) { printResult(what, v, err) } }
-	role := func(r *client.Role, err error) (any, error) {
-		if err != nil {
-			return nil, err
-		}
-		return fmt.Sprintf("%s %+v", r.Role, r.Permissions.KV), nil
-	}
-	user := func(u *client.User, err error) (any, error) {
-		if err != nil {
-			return nil, err
-		}
-		names := slices.DeleteFunc(u.Roles, func(name string) bool { return name == "" }) // the official client returns empty names
-		return fmt.Sprintf("%s %q", u.User, names), nil
-	}
+	users := client.NewAuthUserAPI(s.client)
+	roles := client.NewAuthRoleAPI(s.client)
+	auth := client.NewAuthAPI(s.client)
+
 	printResult("enable without root", nil, auth.Enable(s.ctx))
 	printResult("add root", nil, users.AddUser(s.ctx, "root", "secret"))
 	printResult("add user", nil, users.AddUser(s.ctx, "mary", "pass"))
 	printResult("add without password", nil, users.AddUser(s.ctx, "peter", ""))
 	printResult("add role", nil, roles.AddRole(s.ctx, "reader"))
 	printResult("add role again", nil, roles.AddRole(s.ctx, "reader"))
-	report("grant reading")(role(roles.GrantRoleKV(s.ctx, "reader", []string{"/accounts/*"}, client.ReadPermission)))
-	report("grant both")(role(roles.GrantRoleKV(s.ctx, "reader", []string{"/accounts/hers"}, client.ReadWritePermission)))
-	report("revoke writing")(role(roles.RevokeRoleKV(s.ctx, "reader", []string{"/accounts/hers"}, client.WritePermission)))
-	report("role")(role(roles.GetRole(s.ctx, "reader")))
+	all, hers := []string{"/accounts/*"}, []string{"/accounts/hers"}
+	printRole("grant reading")(roles.GrantRoleKV(s.ctx, "reader", all, client.ReadPermission))
+	printRole("grant both")(roles.GrantRoleKV(s.ctx, "reader", hers, client.ReadWritePermission))
+	printRole("revoke writing")(roles.RevokeRoleKV(s.ctx, "reader", hers, client.WritePermission))
+	printRole("role")(roles.GetRole(s.ctx, "reader"))
 	_, err := roles.GetRole(s.ctx, "none")
 	printResult("no role", client.IsRoleNotFound(err), nil)
 	names, err := roles.ListRoles(s.ctx)
 	printResult("roles", names, err)
-	report("grant role")(user(users.GrantUser(s.ctx, "mary", []string{"reader"})))
-	report("grant role again")(user(users.GrantUser(s.ctx, "mary", []string{"reader"})))
-	report("change password")(user(users.ChangePassword(s.ctx, "mary", "word")))
-	report("user")(user(users.GetUser(s.ctx, "mary")))
+	printUser("grant role")(users.GrantUser(s.ctx, "mary", []string{"reader"}))
+	printUser("grant role again")(users.GrantUser(s.ctx, "mary", []string{"reader"}))
+	printUser("change password")(users.ChangePassword(s.ctx, "mary", "word"))
+	printUser("user")(users.GetUser(s.ctx, "mary"))
 	_, err = users.GetUser(s.ctx, "none")
 	printResult("no user", client.IsUserNotFound(err), nil)
 	names, err = users.ListUsers(s.ctx)
 	printResult("users", names, err)
 
 	printResult("enable", nil, auth.Enable(s.ctx))
-	s.enabled()
-	report("revoke role")(user(users.RevokeUser(s.ctx, "mary", []string{"reader"})))
+	s.whileAuthEnabled()
+
+	printUser("revoke role")(users.RevokeUser(s.ctx, "mary", []string{"reader"}))
 	printResult("remove role", nil, roles.RemoveRole(s.ctx, "reader"))
 	printResult("remove user", nil, users.RemoveUser(s.ctx, "mary"))
 	printResult("remove user again", nil, users.RemoveUser(s.ctx, "mary"))
@@ -74,7 +92,7 @@ func accounts(s *env) {
 }
 
 // enabled records what users may do while authentication is on, and then disables it.
-func (s *env) enabled() {
+func (s *env) whileAuthEnabled() {
 	as := func(username, password string) client.Client {
 		return must(client.New(client.Config{Endpoints: []string{s.endpoint}, Username: username, Password: password}))
 	}
@@ -83,9 +101,13 @@ func (s *env) enabled() {
 	printResult("disable as guest", nil, client.NewAuthAPI(s.client).Disable(s.ctx))
 	_, err := client.NewAuthRoleAPI(root).RevokeRoleKV(s.ctx, "guest", []string{"/*"}, client.ReadWritePermission)
 	printResult("revoke all from guest", nil, err)
-	for _, user := range []struct{ name, username, password string }{
-		{"guest", "", ""}, {"mary", "mary", "word"}, {"mary with her old password", "mary", "pass"}, {"root", "root", "secret"},
-	} {
+	logins := []struct{ name, username, password string }{
+		{"guest", "", ""},
+		{"mary", "mary", "word"},
+		{"mary with her old password", "mary", "pass"},
+		{"root", "root", "secret"},
+	}
+	for _, user := range logins {
 		keys := client.NewKeysAPI(as(user.username, user.password))
 		_, err := keys.Set(s.ctx, "/accounts/k", user.name, nil)
 		fmt.Println(user.name, "writes:", code(err))

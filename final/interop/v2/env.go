@@ -52,6 +52,12 @@ func (s *env) show(what string, r *client.Response, err error) {
 	}
 }
 
+// print returns a function that calls show. It lets a scenario pass both results of a call directly, as
+// in s.print("get")(s.keys.Get(…)).
+func (s *env) print(what string) func(*client.Response, error) {
+	return func(r *client.Response, err error) { s.show(what, r, err) }
+}
+
 func (s *env) list(nodes client.Nodes, indent string) {
 	for _, n := range nodes {
 		fmt.Printf("%s%s\n", indent, s.node(n))

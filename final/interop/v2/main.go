@@ -19,33 +19,40 @@ import (
 )
 
 // use is a part of the program that uses one feature of the API.
-type use struct {
+type scenario struct {
 	name string
 	play func(*env)
 }
 
 // uses are all parts. They need a server without other writers.
-var uses = []use{
-	{"keys", keys}, {"directories", directories}, {"conditions", conditions}, {"refused", refused}, {"expiry", expiry},
-	{"watch", watch}, {"outdated", outdated}, {"members", members}, {"accounts", accounts},
+var scenarios = []scenario{
+	{"keys", keys},
+	{"directories", directories},
+	{"conditions", conditions},
+	{"refused", refused},
+	{"expiry", expiry},
+	{"watch", watch},
+	{"outdated", outdated},
+	{"members", members},
+	{"accounts", accounts},
 }
 
 func main() {
 	endpoint := flag.String("endpoint", "http://127.0.0.1:2379", "client URL of a server with --enable-v2")
 	flag.Parse()
-	for _, u := range uses {
-		if flag.NArg() > 0 && !slices.Contains(flag.Args(), u.name) {
+	for _, sc := range scenarios {
+		if flag.NArg() > 0 && !slices.Contains(flag.Args(), sc.name) {
 			continue
 		}
-		fmt.Printf("# %s\n", u.name)
-		if err := play(*endpoint, u); err != nil {
-			fmt.Fprintf(os.Stderr, "%s: %v\n", u.name, err)
+		fmt.Printf("# %s\n", sc.name)
+		if err := play(*endpoint, sc); err != nil {
+			fmt.Fprintf(os.Stderr, "%s: %v\n", sc.name, err)
 			os.Exit(1)
 		}
 	}
 }
 
-func play(endpoint string, u use) (err error) {
+func play(endpoint string, sc scenario) (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
 	c, err := client.New(client.Config{Endpoints: []string{endpoint}})
@@ -58,7 +65,7 @@ func play(endpoint string, u use) (err error) {
 			err = why.error
 		}
 	}()
-	s.begin("/" + u.name)
-	u.play(s)
+	s.begin("/" + sc.name)
+	sc.play(s)
 	return nil
 }

@@ -23,12 +23,12 @@ func watch(s *env) {
 		s.next("all keys", all)
 	}
 
-	s.present()
+	s.watchFromNow()
 }
 
 // present tests a watcher without an index, which receives events only after its request has
 // reached the server. So the key is written repeatedly until then.
-func (s *env) present() {
+func (s *env) watchFromNow() {
 	w := s.keys.Watcher("/watch/present", nil)
 	ctx, cancel := context.WithCancel(s.ctx)
 	written := make(chan error)
@@ -42,7 +42,7 @@ func (s *env) present() {
 	r, err := w.Next(s.ctx)
 	cancel()
 	<-written
-	fmt.Println("the present:", must(r, err).Action, r.Node.Key)
+	fmt.Println("watch from now:", must(r, err).Action, r.Node.Key)
 }
 
 func (s *env) next(what string, w client.Watcher) {
@@ -67,5 +67,5 @@ func outdated(s *env) {
 	state := must(s.keys.Get(s.ctx, "/outdated/k", nil))
 	w = s.keys.Watcher("/outdated/k", &client.WatcherOptions{AfterIndex: state.Index})
 	must(s.keys.Set(s.ctx, "/outdated/k", "new", nil))
-	s.next("from there on", w)
+	s.next("after recovering", w)
 }
