@@ -11,14 +11,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// module is the import path of this directory, in which the tests run.
+// module is the import path of this directory, which is the working directory of the tests.
 const module = "insideetcd/final/interop"
 
-// Imports are pairs of import paths: the one in the source, and its replacement. A pair also
-// replaces packages below the path, so a longer path comes before a shorter one.
+// Imports is a list of import paths to rewrite, in which each old path is followed by its replacement.
+// An entry also applies to the packages below its path, and the first match wins, so longer paths
+// must come first.
 type Imports []string
 
-// in replaces the imports in Go source, or an import path in quotes.
+// rewrite replaces the import paths in Go source code.
 func (pairs Imports) rewrite(source string) string {
 	quoted := make([]string, len(pairs))
 	for i, path := range pairs {
@@ -27,9 +28,7 @@ func (pairs Imports) rewrite(source string) string {
 	return strings.NewReplacer(quoted...).Replace(source)
 }
 
-// Build builds the first of the packages, which is a program, and returns the path of the binary. All
-// the packages are compiled with the replaced imports. A package whose own path is replaced by one of
-// this module is compiled as that package; its directory need not exist.
+// rewritePath returns the replacement for one import path, or the same path if there is none.
 func (pairs Imports) rewritePath(path string) string {
 	return strings.TrimPrefix(pairs.rewrite(`"`+path), `"`)
 }
@@ -49,7 +48,7 @@ func Build(t *testing.T, imports Imports, packages ...string) string {
 	return goBuild(t, ".", "-overlay", overlay, packages[0])
 }
 
-// goBuild runs "go build" with further arguments in dir, and returns the path of the binary.
+// goBuild runs "go build" in dir with the given arguments, and returns the path of the binary.
 func goBuild(t *testing.T, dir string, args ...string) string {
 	program := filepath.Join(t.TempDir(), "program.exe")
 	build := exec.Command("go", append([]string{"build", "-o", program}, args...)...)
@@ -59,8 +58,8 @@ func goBuild(t *testing.T, dir string, args ...string) string {
 	return program
 }
 
-// replaced writes the files with replaced imports into dir, and returns their paths by the paths
-// that they replace.
+// writeCopies writes copies of the packages' files into dir, with their imports rewritten. It returns a
+// map from the place where the go command will look for each file to the path of the copy.
 func writeCopies(t *testing.T, dir string, imports Imports, packages []string) map[string]string {
 	files := map[string]string{}
 	for _, p := range list(t, packages) {
@@ -68,6 +67,7 @@ func writeCopies(t *testing.T, dir string, imports Imports, packages []string) m
 		if path := imports.rewritePath(p.ImportPath); path != p.ImportPath {
 			place = strings.TrimPrefix(path, module+"/") // relative to the working directory
 		}
+
 		for _, file := range p.GoFiles {
 			source, err := os.ReadFile(filepath.Join(p.Dir, file))
 			require.NoError(t, err)
@@ -87,7 +87,7 @@ type goPackage struct {
 	GoFiles         []string
 }
 
-// list calls go list for one package at a time, because go list sorts its output.
+// list returns what "go list" reports about each of the packages, in the same order.
 func list(t *testing.T, packages []string) (found []goPackage) {
 	for _, path := range packages {
 		cmd := exec.Command("go", "list", "-json=Dir,ImportPath,GoFiles", path)

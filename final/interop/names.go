@@ -13,12 +13,13 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// Names are the types of all exported names of a package; methods and fields have names such as
-// "Client.Close".
+// Names maps each exported name of a package to a description of its type. Methods and fields appear
+// under names such as "Client.Close".
 type Names map[string]string
 
-// Load returns the exported names of packages from the compiler's export data, without linking the
-// packages. Imports in their types are replaced.
+// Load returns the exported names of each package, by import path. It reads the compiler's export data,
+// so the packages do not have to be linked into the test. Import paths within types are rewritten with
+// imports, which makes corresponding types in the two clients compare equal.
 func Load(t *testing.T, imports Imports, packages ...string) map[string]Names {
 	compiled := importer.ForCompiler(token.NewFileSet(), "gc", exportData(t, packages))
 	all := map[string]Names{}
@@ -32,13 +33,15 @@ func Load(t *testing.T, imports Imports, packages ...string) map[string]Names {
 	return all
 }
 
-// exportData returns a lookup of the export data of packages and all their imports.
+// exportData compiles the packages and their dependencies, and returns a function that opens the export
+// data for any of them.
 func exportData(t *testing.T, packages []string) importer.Lookup {
 	list := exec.Command("go", "list", "-deps", "-export", "-f", "{{.ImportPath}} {{.Export}}")
 	list.Args = append(list.Args, packages...)
 	list.Stderr = os.Stderr
 	out, err := list.Output()
 	require.NoError(t, err)
+
 	files := map[string]string{}
 	for line := range strings.Lines(string(out)) {
 		path, file, _ := strings.Cut(strings.TrimSpace(line), " ")
@@ -54,6 +57,7 @@ func namesOf(p *types.Package, qualifier types.Qualifier) Names {
 		if !object.Exported() {
 			continue
 		}
+
 		kind, _, _ := strings.Cut(object.String(), " ")
 		all[name] = kind + " " + types.TypeString(unnamed(object.Type()), qualifier)
 		if constant, ok := object.(*types.Const); ok {
@@ -62,6 +66,7 @@ func namesOf(p *types.Package, qualifier types.Qualifier) Names {
 		if _, isType := object.(*types.TypeName); !isType {
 			continue
 		}
+
 		switch under := object.Type().Underlying().(type) {
 		case *types.Struct, *types.Interface:
 			// These are described member by member, so that one of them may have extra members.
@@ -75,12 +80,14 @@ func namesOf(p *types.Package, qualifier types.Qualifier) Names {
 	return all
 }
 
-// unnamed returns a type without the names of parameters and results.
+// unnamed removes the names of parameters and results from a function type, because they do not affect
+// compatibility. It returns other types unchanged.
 func unnamed(t types.Type) types.Type {
 	f, ok := t.(*types.Signature)
 	if !ok {
 		return t
 	}
+
 	tuple := func(named *types.Tuple) *types.Tuple {
 		var vars []*types.Var
 		for v := range named.Variables() {
@@ -91,8 +98,8 @@ func unnamed(t types.Type) types.Type {
 	return types.NewSignatureType(nil, nil, nil, tuple(f.Params()), tuple(f.Results()), f.Variadic())
 }
 
-// eachMember calls f for each exported field and method of a type, and of its pointer. It leaves
-// out methods of protobuf messages, which depend on the generator.
+// eachMember calls f for each exported method and field of a type, including methods with a pointer
+// receiver. It omits the methods and tags of protobuf messages, which depend on the code generator.
 func eachMember(of types.Type, f func(member types.Object, tag string)) {
 	methods := types.NewMethodSet(of)
 	if !types.IsInterface(of) {
@@ -103,6 +110,7 @@ func eachMember(of types.Type, f func(member types.Object, tag string)) {
 			f(method.Obj(), "")
 		}
 	}
+
 	fields, ok := of.Underlying().(*types.Struct)
 	if !ok {
 		return

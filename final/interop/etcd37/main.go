@@ -1,9 +1,10 @@
-// Command etcd37 is the server of etcd 3.7, the newest release, which Debian does not have:
+// Command etcd37 builds the server of etcd 3.7, the newest release, which Debian does not package. It
+// serves as a reference for the benchmark:
 //
 //	cd final/interop/etcd37 && go build -o /tmp/etcd37 .
 //	go run ./final/cmd/benchmark compare put get --reference /tmp/etcd37
 //
-// It is a separate module, so that this project does not depend on etcd. The release is in go.mod.
+// It is a separate module, so that this project does not depend on etcd. Its go.mod selects the release.
 package main
 
 import (

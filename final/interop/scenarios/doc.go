@@ -1,19 +1,18 @@
-// Command scenarios runs typical programs of etcd's users. Each scenario uses one feature through the
-// official Go client, and prints a transcript of the results:
+// Command scenarios uses etcd the way typical applications do. Each scenario exercises one feature
+// through the official Go client, and prints a transcript of the results. The command runs the
+// scenarios named on its command line, or all of them if none is named:
 //
 //	go run . -list
-//	go run . -endpoint 127.0.0.1:2379 lock election     (no names: all scenarios)
+//	go run . -endpoint 127.0.0.1:2379 lock election
 //
-// The directory transcripts has the expected transcripts, which were recorded with Debian's etcd
-// 3.4. The tests of the parent directory compare them. This is a module of its own, because one
-// module can require only one version of the client: here it is 3.5, and in the parent 3.7.
+// The expected transcripts, which were recorded with Debian's etcd 3.4, are in the transcripts
+// directory. The tests in the parent directory compare the output with them. This is a separate module
+// because a module can require only one version of the client. It uses 3.5, and the parent uses 3.7.
 //
-// A transcript is the same in every run: revisions are relative to the beginning of the scenario,
-// or to a point in it, keys are written without the scenario's prefix, and IDs, times and addresses
-// are left out. So a scenario can run on any etcd without other writers.
+// A transcript is the same in every run, on any etcd that no other client is writing to. To achieve
+// that, revisions are shown relative to the start of the scenario, keys are shown without the
+// scenario's prefix, and IDs, times and addresses are omitted.
 //
-//	env.go          the client of a scenario, and how it writes the transcript
-//	run.go          the list of scenarios, and how one is run
-//	main.go         the command line
-//	kv.go, …        the scenarios, one file for each feature
+// The list of scenarios is in run.go, and the helpers that they use to record results are in env.go.
+// The scenarios themselves are in the other files, one for each feature.
 package main

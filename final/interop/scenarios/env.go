@@ -13,13 +13,13 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// scenarioTimeout is the time limit of a scenario, restarts of the server included.
+// scenarioTimeout is the time limit for one scenario, including any restarts of the server.
 const scenarioTimeout = 30 * time.Second
 
-// Server is the server on which a scenario runs.
+// A Server describes the server that scenarios run against.
 type Server struct {
-	Endpoint   string // host:port
-	RestartURL string // a POST to it returns when the server has been restarted
+	Endpoint   string // its client address, as host:port
+	RestartURL string // a POST to this URL restarts the server, and returns once it is running again
 }
 
 func (s Server) restart() error {
@@ -30,21 +30,21 @@ func (s Server) restart() error {
 	return response.Body.Close()
 }
 
-// env is the environment of one scenario: its client, its keys and its transcript.
+// An env holds the state of one running scenario, including the transcript so far.
 type env struct {
 	ctx    context.Context
 	server Server
 	client *clientv3.Client
-	more   []*clientv3.Client // opened by the scenario
-	prefix string             // of all its keys
-	base   int64              // revisions are relative to this one
-	lines  []string
+	more   []*clientv3.Client // additional clients that the scenario has opened
+	prefix string             // all keys of the scenario begin with this
+	base   int64              // revisions are recorded relative to this one
+	lines  []string           // the transcript
 }
 
-// aborted is the panic value of a scenario that cannot continue; Play recovers it.
+// aborted is the panic value that stops a scenario after an unexpected error. Play recovers it.
 type aborted struct{ error }
 
-// setUp opens a client, and deletes the keys of earlier runs.
+// setUp opens a client for the named scenario, and deletes any keys left over from earlier runs.
 func setUp(ctx context.Context, server Server, name string) (*env, error) {
 	s := &env{ctx: ctx, server: server, prefix: "interop/" + name + "/"}
 	client, err := clientv3.New(s.config())
@@ -52,6 +52,7 @@ func setUp(ctx context.Context, server Server, name string) (*env, error) {
 		return nil, fmt.Errorf("creating a client for %s: %w", server.Endpoint, err)
 	}
 	s.client = client
+
 	r, err := client.Delete(ctx, s.prefix, clientv3.WithPrefix())
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("clearing %s: %w", s.prefix, err), client.Close())
@@ -62,7 +63,7 @@ func setUp(ctx context.Context, server Server, name string) (*env, error) {
 
 func (s *env) tearDown() {
 	for _, c := range append(s.more, s.client) {
-		_ = c.Close() // the error is that the scenario's context has ended
+		_ = c.Close() // any error only says that the client's context is done
 	}
 }
 
@@ -70,7 +71,7 @@ func (s *env) config() clientv3.Config {
 	return clientv3.Config{Endpoints: []string{s.server.Endpoint}, DialTimeout: scenarioTimeout / 2, Context: s.ctx}
 }
 
-// newClient returns a client with a new connection.
+// newClient returns a client with its own connection. It is closed when the scenario ends.
 func (s *env) newClient() *clientv3.Client {
 	c, err := clientv3.New(s.config())
 	s.must(err)
@@ -78,14 +79,15 @@ func (s *env) newClient() *clientv3.Client {
 	return c
 }
 
-// must ends the scenario after an error that is not part of the transcript.
+// must aborts the scenario if err is not nil. It is for errors that do not belong in the transcript.
 func (s *env) must(err error) {
 	if err != nil {
 		panic(aborted{err})
 	}
 }
 
-// next receives from c; ok is false if c is closed.
+// next receives a value from c, and reports whether c was still open. It aborts the scenario if the
+// time limit passes first.
 func next[T any](s *env, c <-chan T) (v T, ok bool) {
 	select {
 	case v, ok = <-c:
@@ -95,12 +97,13 @@ func next[T any](s *env, c <-chan T) (v T, ok bool) {
 	}
 }
 
-// record adds a line to the transcript.
+// record adds a line to the transcript, removing the scenario's prefix from any keys in it.
 func (s *env) record(format string, args ...any) {
 	s.lines = append(s.lines, strings.ReplaceAll(fmt.Sprintf(format, args...), s.prefix, ""))
 }
 
-// outcome returns "ok", or the code and the text of an error.
+// outcome describes err for the transcript. A nil error becomes "ok", and an error from etcd is shown
+// with its gRPC code.
 func outcome(err error) string {
 	if err == nil {
 		return "ok"
@@ -114,7 +117,7 @@ func outcome(err error) string {
 
 func (s *env) key(name string) string { return s.prefix + name }
 
-// rev returns a revision relative to the beginning of the scenario; 0 stays 0.
+// rev formats a revision relative to s.base, as in "+3". Zero, which means no revision, stays "0".
 func (s *env) rev(revision int64) string {
 	if revision == 0 {
 		return "0"
@@ -122,29 +125,30 @@ func (s *env) rev(revision int64) string {
 	return fmt.Sprintf("%+d", revision-s.base)
 }
 
-// countFromHere makes revisions relative to the current one, because clients may need different
-// numbers of writes until here.
+// countFromHere makes later revisions relative to the current one. A scenario calls it after steps for
+// which different clients may need different numbers of writes.
 func (s *env) countFromHere() {
 	r, err := s.client.Get(s.ctx, s.prefix)
 	s.must(err)
 	s.base = r.Header.Revision
 }
 
-// at returns the revision that rev writes as +n.
+// at is the inverse of rev. It returns the absolute revision that appears as +n in the transcript.
 func (s *env) at(n int64) int64 { return s.base + n }
 
 func (s *env) kv(kv *mvccpb.KeyValue) string {
 	if kv == nil {
 		return "nothing"
 	}
-	text := fmt.Sprintf("%s=%q create %s mod %s version %d", kv.Key, kv.Value, s.rev(kv.CreateRevision), s.rev(kv.ModRevision), kv.Version)
+	text := fmt.Sprintf("%s=%q create %s mod %s version %d",
+		kv.Key, kv.Value, s.rev(kv.CreateRevision), s.rev(kv.ModRevision), kv.Version)
 	if kv.Lease != 0 {
 		text += " leased"
 	}
 	return text
 }
 
-// put puts a key and records the result.
+// put writes a key and records the result.
 func (s *env) put(name, value string, opts ...clientv3.OpOption) {
 	r, err := s.client.Put(s.ctx, s.key(name), value, opts...)
 	if err != nil {
@@ -154,7 +158,7 @@ func (s *env) put(name, value string, opts ...clientv3.OpOption) {
 	s.record("put %s at %s%s", name, s.rev(r.Header.Revision), s.before(r.PrevKv))
 }
 
-// get reads keys and records the result. The label describes the options.
+// get reads keys and records the result under the given label.
 func (s *env) get(label, name string, opts ...clientv3.OpOption) {
 	r, err := s.client.Get(s.ctx, s.key(name), opts...)
 	if err != nil {
@@ -171,7 +175,7 @@ func (s *env) recordRange(label string, r *clientv3.GetResponse) {
 	}
 }
 
-// delete deletes keys and records the result.
+// delete deletes keys and records the result under the given label.
 func (s *env) delete(label, name string, opts ...clientv3.OpOption) {
 	r, err := s.client.Delete(s.ctx, s.key(name), opts...)
 	if err != nil {
@@ -184,7 +188,7 @@ func (s *env) delete(label, name string, opts ...clientv3.OpOption) {
 	}
 }
 
-// events records the next n events of a watch, however they are spread over responses.
+// watch opens a watch on a key, and records the notification that it has been created.
 func (s *env) watch(ctx context.Context, label, name string, opts ...clientv3.OpOption) clientv3.WatchChan {
 	w := s.client.Watch(ctx, s.key(name), append(opts, clientv3.WithCreatedNotify())...)
 	s.created(label, w)
@@ -214,6 +218,7 @@ func (s *env) events(label string, w clientv3.WatchChan, n int) {
 	}
 }
 
+// before formats a previous key-value pair for the end of a line. It returns "" if prev is nil.
 func (s *env) before(prev *mvccpb.KeyValue) string {
 	if prev == nil {
 		return ""

@@ -6,11 +6,12 @@ import (
 	"go.etcd.io/etcd/client/v3/kubernetes"
 )
 
-// kube uses etcd as a Kubernetes API server does.
+// kube makes the calls that a Kubernetes API server makes, through the client package written for it.
 func kube(s *env) {
 	client, err := kubernetes.New(s.config())
 	s.must(err)
 	defer client.Close()
+
 	pod := func(i int) string { return s.key(fmt.Sprintf("registry/pods/default/%d", i)) }
 	for i := range 5 {
 		r, err := client.OptimisticPut(s.ctx, pod(i), []byte(fmt.Sprint("pod ", i)), 0, kubernetes.PutOptions{})
@@ -40,12 +41,14 @@ func kube(s *env) {
 		list, err = client.List(s.ctx, s.key("registry/pods/"), nextPage)
 		s.must(err)
 	}
+
 	n, err := client.Count(s.ctx, s.key("registry/"), kubernetes.CountOptions{})
 	s.must(err)
 	s.record("count %d", n)
 	got, err := client.Kubernetes.Get(s.ctx, pod(0), kubernetes.GetOptions{Revision: s.at(1)})
 	s.must(err)
 	s.record("as it was: %s", s.kv(got.KV))
+
 	deleted, err := client.OptimisticDelete(s.ctx, pod(0), s.at(1), kubernetes.DeleteOptions{GetOnFailure: true})
 	s.must(err)
 	s.record("delete what has changed: succeeded %t, there is %s", deleted.Succeeded, s.kv(deleted.KV))

@@ -12,6 +12,7 @@ func putGet(s *env) {
 		s.put(name, "value of "+name)
 	}
 	s.put("a", "changed")
+
 	s.get("one key", "a")
 	s.get("a key that is not there", "none")
 	s.get("a range", "a", clientv3.WithRange(s.key("c/2")))
@@ -23,7 +24,8 @@ func putGet(s *env) {
 	s.get("newest first", "", clientv3.WithPrefix(),
 		clientv3.WithSort(clientv3.SortByModRevision, clientv3.SortDescend))
 	s.get("by value", "", clientv3.WithPrefix(), clientv3.WithSort(clientv3.SortByValue, clientv3.SortAscend))
-	s.get("by version, limited after sorting", "", clientv3.WithPrefix(), clientv3.WithLimit(1), clientv3.WithSort(clientv3.SortByVersion, clientv3.SortDescend))
+	s.get("by version, limited after sorting", "", clientv3.WithPrefix(), clientv3.WithLimit(1),
+		clientv3.WithSort(clientv3.SortByVersion, clientv3.SortDescend))
 	s.get("the first created", "", clientv3.WithFirstCreate()...)
 	s.get("the last modified", "", clientv3.WithLastRev()...)
 
@@ -42,12 +44,14 @@ func putDelete(s *env) {
 	s.put("a", "", clientv3.WithIgnoreValue(), clientv3.WithLease(lease.ID))
 	s.put("a", "4", clientv3.WithIgnoreLease())
 	s.get("with a lease", "a")
+
 	s.put("b", "")
 	s.put("c", "\x00\xff binary")
 	s.get("all", "", clientv3.WithPrefix())
 	s.delete("one", "a", clientv3.WithPrevKV())
 	s.delete("one that is gone", "a", clientv3.WithPrevKV())
 	s.delete("the rest", "", clientv3.WithPrefix(), clientv3.WithPrevKV())
+
 	s.put("a", "new life")
 	s.get("after recreating it", "a")
 	_, err = s.client.Revoke(s.ctx, lease.ID)
@@ -62,6 +66,7 @@ func refused(s *env) {
 	s.put("a", "", clientv3.WithIgnoreValue())
 	s.put("a", "x", clientv3.WithLease(12345))
 	s.put("a", "x")
+
 	_, err = s.client.Get(s.ctx, s.key("a"), clientv3.WithRev(s.at(100)))
 	s.record("get at a future revision: %s", outcome(err))
 	_, err = s.client.Compact(s.ctx, s.at(100))
@@ -88,12 +93,14 @@ func compaction(s *env) {
 	s.put("b", "1")
 	s.delete("b", "b")
 	s.put("a", "3")
+
 	_, err := s.client.Compact(s.ctx, s.at(3), clientv3.WithCompactPhysical())
 	s.record("compact at +3: %s", outcome(err))
 	s.get("before it", "a", clientv3.WithRev(s.at(2)))
 	s.get("at it", "", clientv3.WithPrefix(), clientv3.WithRev(s.at(3)))
 	s.get("after it", "", clientv3.WithPrefix(), clientv3.WithRev(s.at(4)))
 	s.get("now", "", clientv3.WithPrefix())
+
 	_, err = s.client.Compact(s.ctx, s.at(3))
 	s.record("compact at +3 again: %s", outcome(err))
 	_, err = s.client.Compact(s.ctx, s.at(5))
@@ -102,13 +109,15 @@ func compaction(s *env) {
 	s.get("now", "", clientv3.WithPrefix())
 }
 
-// large puts values below the client's default send limit of 2 MiB, and reads answers above it.
+// large writes values that each fit into one request, and then reads and watches them together, which
+// makes the responses much larger than any request may be.
 func large(s *env) {
 	value := strings.Repeat("0123456789abcdef", 60_000) // 960,000 bytes
 	for _, name := range []string{"1", "2", "3", "4", "5", "6"} {
 		_, err := s.client.Put(s.ctx, s.key(name), value)
 		s.record("put %s of %d bytes: %s", name, len(value), outcome(err))
 	}
+
 	r, err := s.client.Get(s.ctx, s.key(""), clientv3.WithPrefix())
 	s.must(err)
 	total, same := 0, true
@@ -117,6 +126,7 @@ func large(s *env) {
 		same = same && string(kv.Value) == value
 	}
 	s.record("got %d values, %d bytes, as they were put: %t", len(r.Kvs), total, same)
+
 	w := s.client.Watch(s.ctx, s.key(""), clientv3.WithPrefix(), clientv3.WithRev(s.at(1)), clientv3.WithFragment())
 	for n := 0; n < 6; {
 		r, ok := next(s, w)

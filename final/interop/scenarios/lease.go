@@ -15,6 +15,7 @@ func leases(s *env) {
 	s.put("a", "1", clientv3.WithLease(lease.ID))
 	s.put("b", "1", clientv3.WithLease(lease.ID))
 	s.put("c", "1")
+
 	ttl, err := s.client.TimeToLive(s.ctx, lease.ID, clientv3.WithAttachedKeys())
 	s.must(err)
 	plausible := ttl.TTL > 50 && ttl.TTL <= 60
@@ -34,6 +35,7 @@ func leases(s *env) {
 	s.record("revoked at %s", s.rev(revoked.Header.Revision))
 	s.events("all", w, 1)
 	s.get("what is left", "", clientv3.WithPrefix())
+
 	ttl, err = s.client.TimeToLive(s.ctx, lease.ID)
 	s.must(err)
 	s.record("afterwards: TTL %d, granted %d", ttl.TTL, ttl.GrantedTTL)
@@ -45,7 +47,7 @@ func leases(s *env) {
 	s.record("keep alive: open %t", open)
 }
 
-// leaseExpiry renews a lease of one second five times, and then lets it expire.
+// leaseExpiry keeps a one-second lease alive for five renewals, and then lets it expire.
 func leaseExpiry(s *env) {
 	lease, err := s.client.Grant(s.ctx, 1)
 	s.must(err)
@@ -59,11 +61,13 @@ func leaseExpiry(s *env) {
 	defer cancel()
 	alive, err := s.client.KeepAlive(ctx, lease.ID)
 	s.must(err)
-	for range 5 { // one renewal each third of the TTL: longer than the lease lasts without them
+	// The client renews three times per TTL, so five renewals take longer than the original TTL.
+	for range 5 {
 		r, _ := next(s, alive)
 		s.record("renewed, TTL %d", r.TTL)
 	}
 	s.get("while it lives", "", clientv3.WithPrefix(), clientv3.WithCountOnly())
+
 	cancel()
 	s.events("all", w, 3)
 	ttl, err := s.client.TimeToLive(s.ctx, lease.ID)
@@ -80,6 +84,7 @@ func leaseRefused(s *env) {
 	short, err := s.client.Grant(s.ctx, -5)
 	s.must(err)
 	s.record("a TTL too short becomes %d", short.TTL)
+
 	_, err = s.client.Revoke(s.ctx, 12345)
 	s.record("revoke an unknown lease: %s", outcome(err))
 	_, err = s.client.KeepAliveOnce(s.ctx, 12345)
@@ -94,7 +99,7 @@ func leaseRefused(s *env) {
 	s.record("revoke again: %s", outcome(err))
 }
 
-// sorted sorts the keys of a lease, which the reference lists in a random order.
+// sorted sorts the keys of a lease, because Debian's etcd lists them in random order.
 func sorted(keys [][]byte) [][]byte {
 	slices.SortFunc(keys, bytes.Compare)
 	return keys

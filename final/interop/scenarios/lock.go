@@ -13,7 +13,8 @@ func (s *env) session(c *clientv3.Client) *concurrency.Session {
 	return session
 }
 
-// waitFor waits until the prefix has n keys: one for each candidate.
+// waitFor waits until there are exactly n keys under prefix. Every client that holds or is waiting for
+// a lock has one such key, so this shows that a call in the background has joined the queue.
 func (s *env) waitFor(n int64, prefix string) {
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
@@ -27,7 +28,7 @@ func (s *env) waitFor(n int64, prefix string) {
 	}
 }
 
-// async runs a call that may wait, and sends its error.
+// async runs call in a new goroutine, and returns a channel that receives its result.
 func async(call func() error) <-chan error {
 	done := make(chan error, 1)
 	go func() { done <- call() }()
@@ -42,6 +43,7 @@ func lock(s *env) {
 
 	s.record("a locks: %s", outcome(a.Lock(s.ctx)))
 	s.record("b tries: %s", outcome(b.TryLock(s.ctx)))
+
 	waiting := async(func() error { return b.Lock(s.ctx) })
 	s.waitFor(2, "lock/")
 	s.countFromHere()
@@ -53,7 +55,7 @@ func lock(s *env) {
 	s.commit("b writes", s.guarded(b))
 	fencing(s, b)
 
-	// b's session ends without an unlock: the lease takes the lock away.
+	// If b's session ends while it holds the lock, losing the lease releases the lock.
 	again := concurrency.NewMutex(first, s.key("lock"))
 	waiting = async(func() error { return again.Lock(s.ctx) })
 	s.waitFor(2, "lock/")
@@ -64,22 +66,24 @@ func lock(s *env) {
 	_, open := next(s, second.Done())
 	s.record("b's session open %t", open)
 	s.commit("b, whose session is over, does not write", s.guarded(b))
+
 	s.record("a unlocks: %s", outcome(again.Unlock(s.ctx)))
 	s.record("a's session closes: %s", outcome(first.Close()))
 	s.get("what is left of the lock", "lock/", clientv3.WithPrefix(), clientv3.WithCountOnly())
 }
 
-// guarded returns a transaction that writes if the client still owns m.
+// guarded returns a transaction that writes a key only if m still holds the lock.
 func (s *env) guarded(m *concurrency.Mutex) clientv3.Txn {
 	return s.txn().If(m.IsOwner()).Then(clientv3.OpPut(s.key("data"), "written by the owner"))
 }
 
-// fencing uses the create revision of the owner's key as a fencing token: it increases with each
-// owner, so a write with an older token can be refused.
+// fencing uses the revision at which the owner's key was created as a fencing token. Each owner has a
+// higher token than the one before, so a write from an earlier owner can be recognized and refused.
 func fencing(s *env, owner *concurrency.Mutex) {
 	r, err := s.client.Get(s.ctx, owner.Key())
 	s.must(err)
 	token := r.Kvs[0].CreateRevision
+
 	write := func(token int64) clientv3.Txn {
 		return s.txn().
 			If(clientv3.Compare(clientv3.CreateRevision(owner.Key()), "=", token)).
@@ -95,6 +99,7 @@ func election(s *env) {
 	two := concurrency.NewElection(s.session(s.newClient()), s.key("election"))
 	_, err := one.Leader(s.ctx)
 	s.record("before: %s", outcome(err))
+
 	ctx, cancel := context.WithCancel(s.ctx)
 	defer cancel()
 	observed := concurrency.NewElection(s.session(s.newClient()), s.key("election")).Observe(ctx)
@@ -102,6 +107,7 @@ func election(s *env) {
 		r, ok := next(s, observed)
 		s.record("observed %q, open %t", asPointer(r).Kvs[0].Value, ok)
 	}
+
 	s.record("one runs: %s", outcome(one.Campaign(s.ctx, "one")))
 	observe()
 	elected := async(func() error { return two.Campaign(s.ctx, "two") })
@@ -111,17 +117,20 @@ func election(s *env) {
 	leader, err := two.Leader(s.ctx)
 	s.must(err)
 	s.record("the leader: %q at version %d", leader.Kvs[0].Value, leader.Kvs[0].Version)
+
 	s.record("one resigns: %s", outcome(one.Resign(s.ctx)))
 	got, _ := next(s, elected)
 	s.record("two is elected: %s", outcome(got))
 	observe()
 	s.record("one, after resigning, proclaims: %s", outcome(one.Proclaim(s.ctx, "lost")))
+
 	resumed := concurrency.ResumeElection(s.session(s.client), s.key("election"), two.Key(), two.Rev())
 	s.record("two, resumed, proclaims: %s", outcome(resumed.Proclaim(s.ctx, "two again")))
 	observe()
 	s.record("and resigns: %s", outcome(resumed.Resign(s.ctx)))
 	_, err = one.Leader(s.ctx)
 	s.record("after: %s", outcome(err))
+
 	cancel()
 	for ok := true; ok; {
 		_, ok = next(s, observed)
@@ -129,8 +138,8 @@ func election(s *env) {
 	s.record("the observer has ended")
 }
 
-// answer converts an element of a channel: up to client 3.6 some channels have values, from 3.7 on
-// pointers.
+// asPointer converts a response received from a channel to a pointer. The client's channels carry
+// values up to version 3.6 and pointers from 3.7 on, and this program has to compile with both.
 func asPointer(v any) *clientv3.GetResponse {
 	if r, ok := v.(clientv3.GetResponse); ok {
 		return &r

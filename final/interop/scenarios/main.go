@@ -38,12 +38,13 @@ func main() {
 	}
 }
 
-// choose returns the scenarios of these names, or all if there are no names.
+// choose returns the scenarios with the given names, or all of them if names is empty.
 func choose(names []string) ([]Scenario, error) {
 	all := All()
 	if len(names) == 0 {
 		return all, nil
 	}
+
 	var chosen []Scenario
 	for _, name := range names {
 		i := slices.IndexFunc(all, func(sc Scenario) bool { return sc.Name == name })

@@ -22,6 +22,7 @@ func snapshots(s *env) {
 		s.record("a snapshot of %d bytes", len(image))
 		return
 	}
+
 	database, hash := image[:len(image)-sha256.Size], image[len(image)-sha256.Size:]
 	sum := sha256.Sum256(database)
 	s.record("whole pages %t, hash matches %t, has the value %t",
@@ -33,10 +34,13 @@ func maintenance(s *env) {
 	endpoint := s.server.Endpoint
 	earlier, err := s.client.Status(s.ctx, endpoint)
 	s.must(err)
-	_, err = s.client.Get(s.ctx, s.key("a")) // waits until all that is committed now is applied
+
+	// A linearizable read waits until everything committed so far has been applied.
+	_, err = s.client.Get(s.ctx, s.key("a"))
 	s.must(err)
 	status, err := s.client.Status(s.ctx, endpoint)
 	s.must(err)
+
 	s.record("version 3.4: %t, leader itself: %t, learner: %t, errors: %d",
 		strings.HasPrefix(status.Version, "3.4."), status.Leader == status.Header.MemberId,
 		status.IsLearner, len(status.Errors))
@@ -61,12 +65,14 @@ func maintenance(s *env) {
 	_, err = s.client.Defragment(s.ctx, endpoint)
 	s.record("defragment: %s", outcome(err))
 	s.get("after it", "a")
+
 	alarms, err := s.client.AlarmList(s.ctx)
 	s.must(err)
 	s.record("%d alarms", len(alarms.Alarms))
 	disarmed, err := s.client.AlarmDisarm(s.ctx, &clientv3.AlarmMember{})
 	s.must(err)
 	s.record("%d disarmed", len(disarmed.Alarms))
+
 	_, err = s.client.MoveLeader(s.ctx, 12345)
 	s.record("transfer leadership to an unknown member: %s", outcome(err))
 	_, err = s.client.MoveLeader(s.ctx, status.Leader)
@@ -80,6 +86,7 @@ func cluster(s *env) {
 		s.record("member %q, %d peer URLs, %d client URLs, learner %t, the one that answers %t",
 			m.Name, len(m.PeerURLs), len(m.ClientURLs), m.IsLearner, m.ID == list.Header.MemberId)
 	}
+
 	s.record("endpoints from the member list: %s", outcome(s.client.Sync(s.ctx)))
 	_, err = s.client.Put(clientv3.WithRequireLeader(s.ctx), s.key("a"), "1")
 	s.record("put with a leader: %s", outcome(err))

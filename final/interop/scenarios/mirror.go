@@ -9,8 +9,8 @@ import (
 	"go.etcd.io/etcd/client/v3/mirror"
 )
 
-// mirrored copies keys from the prefix from/ to the prefix to/ as etcdctl make-mirror does: first
-// all keys at one revision, in batches of a thousand, and then every later change.
+// mirrored copies the keys under from/ to to/, in the same way as "etcdctl make-mirror". It first reads
+// all keys as of one revision, which takes several batches, and then follows every later change.
 func mirrored(s *env) {
 	const keys = 2100
 	for i := 0; i < keys; i += 100 {
@@ -21,6 +21,7 @@ func mirrored(s *env) {
 		_, err := s.client.Txn(s.ctx).Then(ops...).Commit()
 		s.must(err)
 	}
+
 	syncer := mirror.NewSyncer(s.client, s.key("from/"), 0)
 	copied, batches := 0, 0
 	base, failed := syncer.SyncBase(s.ctx)
@@ -31,7 +32,7 @@ func mirrored(s *env) {
 			copied++
 		}
 	}
-	err, _ := next(s, failed) // closed without an error
+	err, _ := next(s, failed) // nil if the channel was closed without an error
 	s.record("copied %d keys in %d batches: %s", copied, batches, outcome(err))
 
 	updates := syncer.SyncUpdates(s.ctx)
@@ -49,11 +50,12 @@ func mirrored(s *env) {
 			s.record("followed %s %s=%q", e.Type, e.Kv.Key, e.Kv.Value)
 		}
 	}
+
 	from, to := s.contents("from/"), s.contents("to/")
 	s.record("%d keys here, %d there, equal %t", len(from), len(to), slices.Equal(from, to))
 }
 
-// writeBehind changes keys that are already copied.
+// changeSource makes five changes under from/ after the initial copy: two puts and three deletions.
 func (s *env) changeSource() error {
 	if _, err := s.client.Put(s.ctx, s.key("from/0000"), "changed"); err != nil {
 		return err

@@ -11,7 +11,7 @@ import (
 	healthpb "google.golang.org/grpc/health/grpc_health_v1"
 )
 
-// naming registers the server as a service, and connects to it by its name.
+// naming registers the etcd server itself as a service, and then connects to it by the service's name.
 func naming(s *env) {
 	service := s.key("service")
 	manager, err := endpoints.NewManager(s.client, service)
@@ -36,6 +36,7 @@ func naming(s *env) {
 	recordUpdates()
 	s.must(manager.DeleteEndpoint(s.ctx, service+"/2"))
 	recordUpdates()
+
 	list, err := manager.List(s.ctx)
 	s.must(err)
 	for _, key := range slices.Sorted(maps.Keys(list)) {

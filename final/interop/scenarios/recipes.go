@@ -15,6 +15,7 @@ func recipes(s *env) {
 		v, err := queue.Dequeue()
 		s.record("queue: %s %s", v, outcome(err))
 	}
+
 	waiting := async(func() error {
 		v, err := queue.Dequeue()
 		if err == nil && v != "late" {
@@ -34,6 +35,7 @@ func recipes(s *env) {
 		v, err := priority.Dequeue()
 		s.record("priority: %s %s", v, outcome(err))
 	}
+
 	barriers(s)
 	readersAndWriters(s)
 }

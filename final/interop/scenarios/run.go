@@ -6,14 +6,14 @@ import (
 	"strings"
 )
 
-// Scenario is a program that uses one feature of etcd.
+// A Scenario is a short program that exercises one feature of etcd.
 type Scenario struct {
 	Name   string
 	play   func(s *env)
 	Proves string // what it shows if the transcript matches the recorded one
 }
 
-// All returns all scenarios, simple ones first.
+// restartScenario is the name of the only scenario that needs to restart the server.
 const restartScenario = "watch-restart"
 
 // All returns every scenario, beginning with the simplest.
@@ -48,8 +48,8 @@ func All() []Scenario {
 	}
 }
 
-// Play runs the scenario on a server and returns its transcript, which is incomplete after an
-// error.
+// Play runs the scenario against a server and returns its transcript. If it also returns an error, the
+// transcript covers only the steps before the error.
 func (sc Scenario) Play(ctx context.Context, server Server) (transcript string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, scenarioTimeout)
 	defer cancel()
@@ -58,6 +58,7 @@ func (sc Scenario) Play(ctx context.Context, server Server) (transcript string, 
 		return "", err
 	}
 	defer s.tearDown()
+
 	defer func() {
 		transcript = strings.Join(s.lines, "\n") + "\n"
 		switch why := recover().(type) {
@@ -69,5 +70,5 @@ func (sc Scenario) Play(ctx context.Context, server Server) (transcript string, 
 		}
 	}()
 	sc.play(s)
-	return "", nil
+	return "", nil // the deferred function fills in the transcript
 }

@@ -9,12 +9,13 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 )
 
-// stm transfers money between three accounts in many goroutines. The order of the transfers does
-// not change the final balances.
+// stm uses software transactional memory to transfer money between three accounts from many goroutines.
+// The final balances do not depend on the order of the transfers, so they can be part of the transcript.
 func stm(s *env) {
 	for _, account := range []string{"x", "y", "z"} {
 		s.put(account, "100")
 	}
+
 	s.transfers("serializable snapshot", concurrency.SerializableSnapshot)
 	s.transfers("serializable", concurrency.Serializable)
 	s.transfers("repeatable reads", concurrency.RepeatableReads)
@@ -29,6 +30,7 @@ func stm(s *env) {
 		s.record("%s has %d after %d changes", account, balance, r.Kvs[0].Version)
 	}
 	s.record("together %d", total)
+
 	r, err := concurrency.NewSTM(s.client, func(concurrency.STM) error { return errors.New("no money") })
 	s.record("aborted: %s, no answer %t", outcome(err), r == nil)
 
@@ -42,7 +44,8 @@ func stm(s *env) {
 	s.get("deleted", "x")
 }
 
-// transfers runs eight goroutines with three transfers each and returns how many failed.
+// transfers runs eight goroutines that make three transfers each at the given isolation level, and
+// records how many of them failed.
 func (s *env) transfers(label string, level concurrency.Isolation) {
 	accounts := []string{s.key("x"), s.key("y"), s.key("z")}
 	var failed atomic.Int64
@@ -61,6 +64,8 @@ func (s *env) transfers(label string, level concurrency.Isolation) {
 	wg.Wait()
 	s.record("%s: %d of 24 transfers failed", label, failed.Load())
 }
+
+// transfer moves an amount from one account to another in a single software transaction.
 func (s *env) transfer(level concurrency.Isolation, from, to string, amount int) error {
 	apply := func(m concurrency.STM) error {
 		for account, change := range map[string]int{from: -amount, to: amount} {

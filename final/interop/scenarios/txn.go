@@ -2,7 +2,7 @@ package main
 
 import clientv3 "go.etcd.io/etcd/client/v3"
 
-// commit commits a transaction and records its branch and its responses.
+// txn begins a transaction on the scenario's client.
 func (s *env) txn() clientv3.Txn { return s.client.Txn(s.ctx) }
 
 // commit commits a transaction, and records which branch it took and the response to each operation.
@@ -52,6 +52,7 @@ func txn(s *env) {
 	}
 	s.commit("create a", create())
 	s.commit("create a again", create())
+
 	s.commit("swap by value", s.txn().
 		If(clientv3.Compare(clientv3.Value(a), "=", "1")).
 		Then(clientv3.OpPut(a, "2", clientv3.WithPrevKV()), clientv3.OpPut(b, "1"), clientv3.OpGet(a)))
@@ -69,6 +70,7 @@ func txn(s *env) {
 	s.commit("a range in which every key is recent", s.txn().
 		If(clientv3.Compare(clientv3.ModRevision(s.key("")), ">", s.base).WithPrefix()).
 		Then(clientv3.OpGet(s.key(""), clientv3.WithPrefix(), clientv3.WithCountOnly())))
+
 	s.commit("no comparison, no operation", s.txn())
 	s.commit("reads do not advance the revision", s.txn().Then(clientv3.OpGet(a), clientv3.OpGet(b)))
 	s.commit("delete and put different keys", s.txn().
@@ -82,6 +84,7 @@ func txn(s *env) {
 	s.commit("and again", s.txn().
 		If(clientv3.Compare(clientv3.LeaseValue(c), "=", lease.ID)).
 		Then(clientv3.OpGet(c)))
+
 	s.commit("compare a missing key", s.txn().
 		If(clientv3.Compare(clientv3.Value(s.key("none")), "!=", "x")).
 		Then(clientv3.OpPut(c, "lost")))

@@ -11,6 +11,7 @@ func watchHistory(s *env) {
 	s.put("b", "1")
 	s.put("a", "2")
 	s.delete("b", "b")
+
 	w := s.client.Watch(s.ctx, s.key(""), clientv3.WithPrefix(), clientv3.WithRev(s.at(1)), clientv3.WithPrevKV())
 	s.events("all", w, 4)
 	s.commit("two changes at once", s.txn().Then(
@@ -18,6 +19,7 @@ func watchHistory(s *env) {
 	s.events("all", w, 2)
 	s.delete("all", "", clientv3.WithPrefix())
 	s.events("all", w, 2)
+
 	later := s.client.Watch(s.ctx, s.key("a"), clientv3.WithRev(s.at(3)))
 	s.events("a from +3", later, 3)
 }
@@ -49,6 +51,7 @@ func watchMany(s *env) {
 	s.record("k1 canceled, open %t", open)
 	s.put("k1", "2")
 	s.events("prefix", all, 1)
+
 	elsewhere := s.newClient().Watch(s.ctx, s.key("k1"), clientv3.WithRev(s.at(1)))
 	s.events("k1 on another connection", elsewhere, 2)
 	needsLeader := s.client.Watch(clientv3.WithRequireLeader(s.ctx), s.key("k1"), clientv3.WithRev(s.at(7)))
@@ -60,6 +63,7 @@ func watchProgress(s *env) {
 	s.put("a", "1")
 	s.put("elsewhere", "1")
 	s.events("a", w, 1)
+
 	s.must(s.client.RequestProgress(s.ctx))
 	r, _ := next(s, w)
 	s.record("asked: progress %t, up to %s, %d events", r.IsProgressNotify(), s.rev(r.Header.Revision), len(r.Events))
@@ -83,19 +87,21 @@ func watchCompacted(s *env) {
 	}
 	_, err := s.client.Compact(s.ctx, s.at(3))
 	s.must(err)
+
 	old := s.client.Watch(s.ctx, s.key("a"), clientv3.WithRev(s.at(2)))
 	s.events("from +2", old, 1)
 	_, open := next(s, old)
 	s.record("from +2 open %t", open)
 	s.events("from +3", s.client.Watch(s.ctx, s.key("a"), clientv3.WithRev(s.at(3))), 2)
+
 	ctx, cancel := context.WithCancel(s.ctx)
 	cancel()
 	_, open = next(s, s.client.Watch(ctx, s.key("a")))
 	s.record("a watch with a canceled context, open %t", open)
 }
 
-// watchRestart writes with separate clients, so that only the watch and the lease have to
-// reconnect.
+// watchRestart checks that watches and a lease survive two restarts of the server. After each restart it
+// writes with a new client, so that only the watches and the lease depend on reconnecting.
 func watchRestart(s *env) {
 	grant, err := s.client.Grant(s.ctx, 10)
 	s.must(err)
@@ -103,10 +109,12 @@ func watchRestart(s *env) {
 	s.must(err)
 	r, _ := next(s, alive)
 	s.record("lease alive, TTL %d", r.TTL)
+
 	s.put("a", "1", clientv3.WithLease(grant.ID))
 	w := s.client.Watch(s.ctx, s.key(""), clientv3.WithPrefix(), clientv3.WithRev(s.at(1)), clientv3.WithPrevKV())
 	idle := s.watch(s.ctx, "idle", "b")
 	s.events("all", w, 1)
+
 	for _, value := range []string{"2", "3"} {
 		s.must(s.server.restart())
 		s.record("restarted")
@@ -118,6 +126,7 @@ func watchRestart(s *env) {
 		s.events("all", w, 2)
 		s.events("idle", idle, 1)
 	}
+
 	ttl, err := s.newClient().TimeToLive(s.ctx, grant.ID, clientv3.WithAttachedKeys())
 	s.must(err)
 	s.record("lease lives %t, granted %d, keys %q", ttl.TTL > 0, ttl.GrantedTTL, ttl.Keys)

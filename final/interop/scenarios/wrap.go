@@ -11,6 +11,7 @@ func namespaced(s *env) {
 	lessor := namespace.NewLease(s.client, s.key("in/"))
 	w := watcher.Watch(s.ctx, "", clientv3.WithFromKey(), clientv3.WithCreatedNotify())
 	s.created("namespace", w)
+
 	s.put("before", "outside")
 	_, err := kv.Put(s.ctx, "a", "1")
 	s.record("put inside: %s", outcome(err))
@@ -19,6 +20,7 @@ func namespaced(s *env) {
 	s.must(err)
 	_, err = kv.Put(s.ctx, "b", "2", clientv3.WithLease(lease.ID))
 	s.must(err)
+
 	r, err := kv.Get(s.ctx, "", clientv3.WithFromKey())
 	s.must(err)
 	s.recordRange("all inside", r)
@@ -26,7 +28,11 @@ func namespaced(s *env) {
 	ttl, err := lessor.TimeToLive(s.ctx, lease.ID, clientv3.WithAttachedKeys())
 	s.must(err)
 	s.record("keys of the lease: %q", ttl.Keys)
-	t, err := kv.Txn(s.ctx).If(clientv3.Compare(clientv3.Value("a"), "=", "1")).Then(clientv3.OpPut("a", "3"), clientv3.OpGet("b")).Commit()
+
+	t, err := kv.Txn(s.ctx).
+		If(clientv3.Compare(clientv3.Value("a"), "=", "1")).
+		Then(clientv3.OpPut("a", "3"), clientv3.OpGet("b")).
+		Commit()
 	s.must(err)
 	s.record("txn inside: succeeded %t", t.Succeeded)
 	s.recordResponses("  ", t)

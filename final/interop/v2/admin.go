@@ -12,7 +12,9 @@ func members(s *env) {
 	list := must(api.List(s.ctx))
 	leader := must(api.Leader(s.ctx))
 	me := list[0]
-	fmt.Println(len(list), "member,", me.Name, "leads:", leader.ID == me.ID, "serves here:", me.ClientURLs[0] == s.endpoint)
+	fmt.Println(len(list), "member,", me.Name, "leads:", leader.ID == me.ID,
+		"serves here:", me.ClientURLs[0] == s.endpoint)
+
 	_, err := api.Add(s.ctx, me.PeerURLs[0])
 	printResult("add an existing peer URL", nil, err)
 	// The official client's error has no message in this case, so only check that there is one.
@@ -25,7 +27,7 @@ func members(s *env) {
 	fmt.Println("cluster version", must(s.client.GetVersion(s.ctx)).Cluster)
 }
 
-// accounts removes its users and disables authentication at the end.
+// printRole returns a function that prints the result of a call that returns a role.
 func printRole(what string) func(*client.Role, error) {
 	return func(r *client.Role, err error) {
 		if err != nil {
@@ -60,6 +62,7 @@ func accounts(s *env) {
 	printResult("add root", nil, users.AddUser(s.ctx, "root", "secret"))
 	printResult("add user", nil, users.AddUser(s.ctx, "mary", "pass"))
 	printResult("add without password", nil, users.AddUser(s.ctx, "peter", ""))
+
 	printResult("add role", nil, roles.AddRole(s.ctx, "reader"))
 	printResult("add role again", nil, roles.AddRole(s.ctx, "reader"))
 	all, hers := []string{"/accounts/*"}, []string{"/accounts/hers"}
@@ -71,6 +74,7 @@ func accounts(s *env) {
 	printResult("no role", client.IsRoleNotFound(err), nil)
 	names, err := roles.ListRoles(s.ctx)
 	printResult("roles", names, err)
+
 	printUser("grant role")(users.GrantUser(s.ctx, "mary", []string{"reader"}))
 	printUser("grant role again")(users.GrantUser(s.ctx, "mary", []string{"reader"}))
 	printUser("change password")(users.ChangePassword(s.ctx, "mary", "word"))
@@ -91,16 +95,18 @@ func accounts(s *env) {
 	printResult("remove guest", nil, roles.RemoveRole(s.ctx, "guest"))
 }
 
-// enabled records what users may do while authentication is on, and then disables it.
+// whileAuthEnabled prints what each user may do while authentication is on, and then turns it off.
 func (s *env) whileAuthEnabled() {
 	as := func(username, password string) client.Client {
 		return must(client.New(client.Config{Endpoints: []string{s.endpoint}, Username: username, Password: password}))
 	}
 	root := as("root", "secret")
 	defer func() { printResult("disable", nil, client.NewAuthAPI(root).Disable(s.ctx)) }()
+
 	printResult("disable as guest", nil, client.NewAuthAPI(s.client).Disable(s.ctx))
 	_, err := client.NewAuthRoleAPI(root).RevokeRoleKV(s.ctx, "guest", []string{"/*"}, client.ReadWritePermission)
 	printResult("revoke all from guest", nil, err)
+
 	logins := []struct{ name, username, password string }{
 		{"guest", "", ""},
 		{"mary", "mary", "word"},
@@ -116,8 +122,8 @@ func (s *env) whileAuthEnabled() {
 	}
 }
 
-// code returns the code of an error, or 0. The index of an error depends on earlier runs, because
-// accounts are keys, too.
+// code returns the etcd error code of err, or 0 if it has none. The rest of the error is not printed
+// because its index is unpredictable: accounts are stored as keys, so changing them advances the index.
 func code(err error) int {
 	refusal, _ := err.(client.Error)
 	return refusal.Code

@@ -10,19 +10,20 @@ import (
 	client "go.etcd.io/etcd/client/v2"
 )
 
-// env is the environment of one use, and prints the results. Indexes are relative to the beginning
-// of the use; expiration times and IDs are not printed.
+// An env holds the state of one scenario, and prints its results. To make the output the same in every
+// run, it prints indexes relative to the start of the scenario, and omits expiration times and IDs.
 type env struct {
 	ctx      context.Context
 	endpoint string
 	client   client.Client
 	keys     client.KeysAPI
-	base     uint64 // index of the store at the beginning
+	base     uint64 // the store's index when the scenario began
 }
 
-// aborted is the panic value that ends a use after an unexpected error.
+// aborted is the panic value that stops a scenario after an unexpected error.
 type aborted struct{ error }
 
+// must returns value, or aborts the scenario if err is not nil.
 func must[T any](value T, err error) T {
 	if err != nil {
 		panic(aborted{err})
@@ -30,18 +31,21 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// begin creates an empty directory. Indexes are relative to its index.
+// begin creates an empty directory for the scenario, and makes its index the base for all others.
 func (s *env) begin(dir string) {
 	_, _ = s.keys.Delete(s.ctx, dir, &client.DeleteOptions{Recursive: true})
 	s.base = must(s.keys.Set(s.ctx, dir, "", &client.SetOptions{Dir: true})).Node.ModifiedIndex
 }
 
-// show prints an answer of the keys API: "set a  →  set /a=1 (created 1, modified 1), index 1".
+// show prints the result of a call to the keys API, for example:
+//
+//	set  →  set "/a" = "1" (created 1, modified 1), index 1
 func (s *env) show(what string, r *client.Response, err error) {
 	if err != nil {
 		fmt.Printf("%s  →  %s\n", what, s.failure(err))
 		return
 	}
+
 	fmt.Printf("%s  →  %s %s", what, r.Action, s.node(r.Node))
 	if r.PrevNode != nil {
 		fmt.Printf(", before: %s", s.node(r.PrevNode))
@@ -80,15 +84,16 @@ func (s *env) node(n *client.Node) string {
 	return text + ")"
 }
 
-// indexes matches the two indexes in the cause of an error 101.
+// indexes matches the numbers in an error's cause. When a comparison fails, the cause names two indexes.
 var indexes = regexp.MustCompile(`\b\d+\b`)
 
-// failure formats an error with its code and relative indexes.
+// failure formats an error, converting the indexes in it to relative ones.
 func (s *env) failure(err error) string {
 	var refusal client.Error
 	if !errors.As(err, &refusal) {
 		return err.Error()
 	}
+
 	index := "0"
 	if refusal.Index > 0 {
 		index = fmt.Sprint(refusal.Index - s.base)
@@ -97,6 +102,7 @@ func (s *env) failure(err error) string {
 		n, _ := strconv.ParseUint(absolute, 10, 64)
 		return fmt.Sprint(n - s.base)
 	})
+
 	text := fmt.Sprintf("%d %s: %s, index %s", refusal.Code, refusal.Message, cause, index)
 	if client.IsKeyNotFound(err) {
 		text += " (IsKeyNotFound)"
@@ -104,7 +110,7 @@ func (s *env) failure(err error) string {
 	return text
 }
 
-// printResult prints the result of a call of another API, or its error.
+// printResult prints value, or err if it is not nil. It is used for all APIs other than the keys API.
 func printResult(what string, value any, err error) {
 	if err != nil {
 		value = err

@@ -55,7 +55,8 @@ func directories(s *env) {
 	s.print("delete an empty one")(s.keys.Delete(s.ctx, "/directories/made", &client.DeleteOptions{Dir: true}))
 }
 
-// inOrder prints the answer without the key's name, which contains an absolute index.
+// inOrder prints the result of CreateInOrder. The new key is named after its absolute index, so if the
+// name is correct, inOrder replaces it with a placeholder.
 func (s *env) inOrder(what string, r *client.Response, err error) {
 	if err == nil {
 		want := fmt.Sprintf("/directories/queue/%020d", r.Node.CreatedIndex)
@@ -74,6 +75,7 @@ func conditions(s *env) {
 		}
 		s.print(what)(s.keys.Set(s.ctx, "/conditions/k", "new", &options))
 	}
+
 	set(client.SetOptions{PrevExist: client.PrevExist})
 	set(client.SetOptions{PrevValue: "new"})
 	set(client.SetOptions{PrevExist: client.PrevNoExist})
@@ -81,11 +83,13 @@ func conditions(s *env) {
 	set(client.SetOptions{PrevExist: client.PrevExist})
 	set(client.SetOptions{PrevValue: "new"})
 	set(client.SetOptions{PrevValue: "old"})
+
 	index := must(s.keys.Get(s.ctx, "/conditions/k", nil)).Node.ModifiedIndex
 	set(client.SetOptions{PrevIndex: index})
 	set(client.SetOptions{PrevIndex: index})
 	set(client.SetOptions{PrevIndex: index, PrevValue: "old"})
 	set(client.SetOptions{PrevIndex: index, PrevValue: "new", PrevExist: client.PrevExist})
+
 	for _, options := range []client.DeleteOptions{{PrevValue: "old"}, {PrevIndex: index}, {PrevValue: "new"}} {
 		what := fmt.Sprintf("delete if %q, with an index: %t", options.PrevValue, options.PrevIndex > 0)
 		s.print(what)(s.keys.Delete(s.ctx, "/conditions/k", &options))
@@ -98,6 +102,7 @@ func refused(s *env) {
 	set := func(what, key, value string, options client.SetOptions) {
 		s.print(what)(s.keys.Set(s.ctx, key, value, &options))
 	}
+
 	s.print("get a missing key")(s.keys.Get(s.ctx, "/refused/none/below", nil))
 	s.print("delete a missing key")(s.keys.Delete(s.ctx, "/refused/none", nil))
 	s.print("update a missing key")(s.keys.Update(s.ctx, "/refused/none", "v"))
@@ -128,6 +133,7 @@ func expiry(s *env) {
 	w := s.keys.Watcher("/expiry", &client.WatcherOptions{AfterIndex: after + 1, Recursive: true})
 	r, err := w.Next(s.ctx)
 	if err == nil && r.PrevNode != nil {
+		// These values depend on timing.
 		r.Index = s.base
 		r.PrevNode.TTL = 0
 	}

@@ -1,10 +1,10 @@
-// Command v2 uses the v2 API through the official Go client, go.etcd.io/etcd/client/v2, and prints
-// the results:
+// Command v2 exercises the v2 API through the official Go client, go.etcd.io/etcd/client/v2, and prints
+// the results. It runs the scenarios named on the command line, or all of them if none is named:
 //
-//	go run . -endpoint http://127.0.0.1:2379 keys watch     (no names: all uses)
+//	go run . -endpoint http://127.0.0.1:2379 keys watch
 //
-// The test of the parent directory builds it with the official client and with this project's, and
-// compares the output on both servers with transcript.txt.
+// A test in the parent directory builds it with both the official client and this project's, runs it
+// against both servers, and compares the output with transcript.txt.
 package main
 
 import (
@@ -18,13 +18,13 @@ import (
 	client "go.etcd.io/etcd/client/v2"
 )
 
-// use is a part of the program that uses one feature of the API.
+// A scenario exercises one feature of the API.
 type scenario struct {
 	name string
 	play func(*env)
 }
 
-// uses are all parts. They need a server without other writers.
+// scenarios lists all scenarios. They require a server that no other client is writing to.
 var scenarios = []scenario{
 	{"keys", keys},
 	{"directories", directories},
@@ -40,6 +40,7 @@ var scenarios = []scenario{
 func main() {
 	endpoint := flag.String("endpoint", "http://127.0.0.1:2379", "client URL of a server with --enable-v2")
 	flag.Parse()
+
 	for _, sc := range scenarios {
 		if flag.NArg() > 0 && !slices.Contains(flag.Args(), sc.name) {
 			continue
@@ -52,6 +53,7 @@ func main() {
 	}
 }
 
+// play runs one scenario with a new client, and returns the error that aborted it, if any.
 func play(endpoint string, sc scenario) (err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
@@ -59,6 +61,7 @@ func play(endpoint string, sc scenario) (err error) {
 	if err != nil {
 		return err
 	}
+
 	s := &env{ctx: ctx, endpoint: endpoint, client: c, keys: client.NewKeysAPI(c)}
 	defer func() {
 		if why, ok := recover().(aborted); ok {

@@ -10,12 +10,14 @@ import (
 func watch(s *env) {
 	single := s.keys.Watcher("/watch/k", &client.WatcherOptions{AfterIndex: s.base})
 	all := s.keys.Watcher("/watch", &client.WatcherOptions{AfterIndex: s.base, Recursive: true})
+
 	must(s.keys.Set(s.ctx, "/watch/k", "1", nil))
 	must(s.keys.Create(s.ctx, "/watch/other/deep", "2"))
 	must(s.keys.Update(s.ctx, "/watch/k", "3"))
 	must(s.keys.Set(s.ctx, "/watch/k", "4", &client.SetOptions{PrevValue: "3"}))
 	must(s.keys.Delete(s.ctx, "/watch/k", &client.DeleteOptions{PrevValue: "4"}))
 	must(s.keys.Delete(s.ctx, "/watch/other", &client.DeleteOptions{Recursive: true}))
+
 	for range 4 {
 		s.next("one key", single)
 	}
@@ -26,8 +28,9 @@ func watch(s *env) {
 	s.watchFromNow()
 }
 
-// present tests a watcher without an index, which receives events only after its request has
-// reached the server. So the key is written repeatedly until then.
+// watchFromNow tests a watcher that has no starting index. Such a watcher only sees changes made after
+// its request has reached the server. There is no way to tell when that is, so the key is written
+// repeatedly until an event arrives.
 func (s *env) watchFromNow() {
 	w := s.keys.Watcher("/watch/present", nil)
 	ctx, cancel := context.WithCancel(s.ctx)
@@ -35,10 +38,12 @@ func (s *env) watchFromNow() {
 	go func() {
 		var err error
 		for err == nil && ctx.Err() == nil {
-			_, err = s.keys.Set(s.ctx, "/watch/present", "v", nil) // not canceled: it could take effect in the next use
+			// Do not use ctx here. A canceled write could still take effect during the next scenario.
+			_, err = s.keys.Set(s.ctx, "/watch/present", "v", nil)
 		}
 		written <- err
 	}()
+
 	r, err := w.Next(s.ctx)
 	cancel()
 	<-written
@@ -48,22 +53,25 @@ func (s *env) watchFromNow() {
 func (s *env) next(what string, w client.Watcher) {
 	r, err := w.Next(s.ctx)
 	if err == nil {
-		r.Index = s.base // the index at the beginning of the watch depends on timing
+		r.Index = s.base // the server reports its index as of the request, which depends on timing
 	}
 	s.show(what, r, err)
 }
 
-// outdated makes more changes than a server keeps events. The watcher gets an error, and the
-// program reads the key and watches from the index of the answer.
+// outdated makes more changes than the server's event history can hold, so that a watcher falls behind
+// and gets an error. It then recovers as a real program would, by reading the key again and watching
+// from the index of that response.
 func outdated(s *env) {
 	must(s.keys.Set(s.ctx, "/outdated/k", "old", nil))
 	w := s.keys.Watcher("/outdated/k", &client.WatcherOptions{AfterIndex: s.base})
 	for i := range 1100 {
 		must(s.keys.Set(s.ctx, "/outdated/other", fmt.Sprint(i), nil))
 	}
+
 	_, err := w.Next(s.ctx)
 	refusal, ok := err.(client.Error)
 	fmt.Println("401:", ok && refusal.Code == client.ErrorCodeEventIndexCleared, refusal.Message, refusal.Index-s.base)
+
 	state := must(s.keys.Get(s.ctx, "/outdated/k", nil))
 	w = s.keys.Watcher("/outdated/k", &client.WatcherOptions{AfterIndex: state.Index})
 	must(s.keys.Set(s.ctx, "/outdated/k", "new", nil))
