@@ -27,10 +27,13 @@ var labels = map[string]string{
 // legible on both light and dark pages.
 const pictureStyle = `<style>
 svg { --paper: #ffffff; --ink: #1f2328; --faint: #59636e; --bar: #62b8a7; --track: #eef0f2 }
-@media (prefers-color-scheme: dark) { svg { --paper: #0d1117; --ink: #e6edf3; --faint: #9198a1; --bar: #23806f; --track: #1c222b } }
+@media (prefers-color-scheme: dark) {
+  svg { --paper: #0d1117; --ink: #e6edf3; --faint: #9198a1; --bar: #23806f; --track: #1c222b }
+}
 text { font: 14px -apple-system, "Segoe UI", "Noto Sans", "Liberation Sans", sans-serif; fill: var(--ink) }
 .title { font-size: 19px; font-weight: 600 } .strong { font-weight: 600 } .note { font-size: 12px; fill: var(--faint) }
-.paper { fill: var(--paper) } .bar { fill: var(--bar) } .track { fill: var(--track) } path { stroke: var(--ink); fill: none }
+.paper { fill: var(--paper) } .bar { fill: var(--bar) } .track { fill: var(--track) }
+path { stroke: var(--ink); fill: none }
 </style>`
 
 // These constants define the layout of the picture, in pixels.

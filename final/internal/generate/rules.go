@@ -17,8 +17,9 @@ import (
 const rulesHead = `<!-- Made by: go generate ./... -->
 # From the paper to the code
 
-These tables list the rules from Figure 2 of the Raft paper, from its later sections, and from the dissertation (d.). Each row names the
-function that applies the rule in chapter 2, which follows the paper, and the one in the library, and says what the library does differently.
+These tables list the rules from Figure 2 of the Raft paper, from its later sections, and from the dissertation (d.).
+Each row names the function that applies the rule in chapter 2, which follows the paper, and the one in the library.
+The last column says what the library does differently.
 `
 
 // ruleTable returns RULES.md. It finds the functions of package paper by searching their source for
