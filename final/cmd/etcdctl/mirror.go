@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -31,7 +32,12 @@ const (
 func (c *ctl) makeMirrorCommand() *cobra.Command {
 	m := &mirrorMaker{copied: map[string]int{}}
 	var noPrefix bool
-	dest := c.globals // the settings for the destination, which start out as the defaults
+
+	// The settings for the destination start out as the defaults. They get an empty flag set, because
+	// the global one records which flags were given for the source.
+	dest := c.globals
+	dest.flags = new(pflag.FlagSet)
+
 	cmd := &cobra.Command{
 		Use:   "make-mirror DESTINATION",
 		Short: "Copy keys to another cluster and keep the copies up to date",

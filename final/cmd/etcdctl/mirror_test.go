@@ -10,6 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/ch01-intro/support/testenv/loopback"
+	"insideetcd/ch01-intro/support/testenv/testcert"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
@@ -135,4 +137,14 @@ func TestDatascale(t *testing.T) {
 	require.NoError(t, err)
 	require.EqualError(t, c.checkDatascale(datascale{200, 1024, 5}, "p/", false, false),
 		`prefix "p/" has keys. Delete with etcdctl del --prefix p/ first`)
+}
+
+// The source's TLS flags must not be mistaken for flags of the destination.
+func TestAMirrorMayUseTLSForTheSourceOnly(t *testing.T) {
+	ca := testcert.NewCA(t, "source")
+	source := "http://" + v3rpctest.Start(t)
+
+	stderr := warns(t, exitError, "make-mirror", loopback.Free(t),
+		"--endpoints", source, "--cacert", ca.File, "--command-timeout", "100ms")
+	require.Contains(t, stderr, "deadline exceeded", "the mirror gets as far as waiting for a response")
 }
