@@ -266,7 +266,7 @@ func (m *mirrorMaker) write(ctx context.Context, ops []clientv3.Op) error {
 func (m *mirrorMaker) batchLen(ops []clientv3.Op) int {
 	size := 0
 	for i, op := range ops {
-		size += len(op.ValueBytes())
+		size += len(op.KeyBytes()) + len(op.ValueBytes())
 		if i > 0 && (i >= m.maxOps || size > mirrorBytes) {
 			return i
 		}

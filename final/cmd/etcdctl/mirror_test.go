@@ -148,3 +148,12 @@ func TestAMirrorMayUseTLSForTheSourceOnly(t *testing.T) {
 		"--endpoints", source, "--cacert", ca.File, "--command-timeout", "100ms")
 	require.Contains(t, stderr, "deadline exceeded", "the mirror gets as far as waiting for a response")
 }
+
+func TestAMirrorCountsKeysTowardTheSizeOfATransaction(t *testing.T) {
+	m := &mirrorMaker{to: v3rpctest.Client(t, v3rpctest.Start(t)), maxOps: mirrorOps}
+	var ops []clientv3.Op
+	for i := range 100 { // 1.6 MiB in all, which is too much for one request
+		ops = append(ops, clientv3.OpPut(fmt.Sprint(i, strings.Repeat("k", 17<<10)), ""))
+	}
+	require.NoError(t, m.write(t.Context(), ops))
+}
