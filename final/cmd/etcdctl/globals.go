@@ -244,6 +244,7 @@ func (g *globals) credentials() (user, password string, err error) {
 		if err != nil {
 			return "", "", fail(exitIO, fmt.Errorf("reading the password: %w", err))
 		}
+		g.user = user + ":" + password // a command that opens several clients must not ask again
 	}
 	return user, password, nil
 }
