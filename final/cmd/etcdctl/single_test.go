@@ -163,3 +163,8 @@ func TestThePasswordIsRequestedOnlyOnce(t *testing.T) {
 	out := prints(t, exitSuccess, "endpoint", "health", "--endpoints", member+","+member, "--user", "al")
 	require.Equal(t, 1, strings.Count(out, "Password: "))
 }
+
+// As with every other command, a timeout of 0 means that there is no limit.
+func TestDiagnoseWithoutATimeout(t *testing.T) {
+	prints(t, exitSuccess, "diagnose", "--endpoints", v3rpctest.Start(t), "--command-timeout", "0")
+}

@@ -58,7 +58,7 @@ func (r Report) Healthy() bool {
 }
 
 // Run examines the endpoints in cfg and reports what it finds. The timeout applies separately to
-// each request that it makes.
+// each request that it makes, and 0 means that there is no limit.
 func Run(ctx context.Context, cfg clientv3.Config, timeout time.Duration) Report {
 	visits := make([]*visit, len(cfg.Endpoints))
 	var wg sync.WaitGroup

@@ -78,7 +78,7 @@ func (v *visit) peerPort(ctx context.Context) (name string, clientURLs []string)
 // speaksTLS reports whether the endpoint responds to a TLS handshake. A server that rejects the
 // handshake with a TLS alert counts too.
 func (v *visit) speaksTLS(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, v.timeout)
+	ctx, cancel := v.withTimeout(ctx)
 	defer cancel()
 
 	// No data is sent over this connection, so there is no need to verify the server.
@@ -93,7 +93,7 @@ func (v *visit) speaksTLS(ctx context.Context) bool {
 // get sends an HTTP GET request to the endpoint, and returns the response and the first MiB of its
 // body. All of etcd's pages are smaller than that.
 func (v *visit) get(ctx context.Context, scheme, path string) (*http.Response, []byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, v.timeout)
+	ctx, cancel := v.withTimeout(ctx)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+"://"+v.address()+path, nil)
 	if err != nil {

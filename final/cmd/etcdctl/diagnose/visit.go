@@ -103,13 +103,21 @@ func (v *visit) secure() bool {
 
 func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 MST") }
 
+// withTimeout returns a context that expires after the visit's timeout, unless that is 0.
+func (v *visit) withTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	if v.timeout == 0 {
+		return context.WithCancel(ctx)
+	}
+	return context.WithTimeout(ctx, v.timeout)
+}
+
 // A request makes one call to the cluster.
 type request func(context.Context, *clientv3.Client) error
 
 // ask makes a request with a new client. The visit's timeout covers both the request and creating
 // the client, which includes signing in.
 func (v *visit) ask(ctx context.Context, cfg clientv3.Config, call request) error {
-	ctx, cancel := context.WithTimeout(ctx, v.timeout)
+	ctx, cancel := v.withTimeout(ctx)
 	defer cancel()
 
 	cfg.Context = ctx
