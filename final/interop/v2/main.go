@@ -64,8 +64,12 @@ func play(endpoint string, sc scenario) (err error) {
 
 	s := &env{ctx: ctx, endpoint: endpoint, client: c, keys: client.NewKeysAPI(c)}
 	defer func() {
-		if why, ok := recover().(aborted); ok {
+		switch why := recover().(type) {
+		case nil:
+		case aborted:
 			err = why.error
+		default:
+			panic(why)
 		}
 	}()
 	s.begin("/" + sc.name)
