@@ -136,5 +136,5 @@ func hexBytes(b []byte) string {
 	return string(out)
 }
 
-func printf(format string, args ...any)    { fmt.Fprintf(os.Stdout, format, args...) }
+func printf(format string, args ...any)       { fmt.Fprintf(os.Stdout, format, args...) }
 func printWarning(format string, args ...any) { fmt.Fprintf(os.Stderr, format, args...) }
