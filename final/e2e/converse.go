@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"os/exec"
 	"strconv"
@@ -16,49 +17,51 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// conversation is an exchange that continues across steps, with a program that keeps running
-// (etcdctl watch, a streaming curl) or over a gRPC stream.
+// A conversation is an exchange that lasts for several steps, either with a program that keeps running
+// (such as "etcdctl watch") or over a gRPC stream. Its functions hide the difference between the two.
 //
-// Output waits until the script receives it. So a script that needs an order receives BEFORE it
-// changes anything else.
+// Output is not recorded until a step asks for it. If a script depends on something having been
+// received, it must therefore receive it before making further changes.
 type conversation struct {
-	name  string
-	items <-chan item                  // closed at the end
-	send  func(text string) error      // a line or a request
-	close func() error                 // ends the input
-	kill  func()                       // ends the conversation at once; a second call does nothing
-	stop  func() error                 // what Ctrl-C does to a program; nil for a stream
-	ended func() (how string, e error) // once items is closed
+	name      string
+	items     <-chan item             // delivers the output, and is closed when it ends
+	send      func(text string) error // sends a line of input or a request
+	close     func() error            // closes the input
+	kill      func()                  // ends the conversation immediately; safe to call again
+	interrupt func() error            // sends Ctrl-C to a program; nil for a stream
+	status    func() string           // describes how it ended; valid once items is closed
 }
 
-// item is one line of a program's output, or one message of a stream.
+// An item is one line of a program's output, or one message from a stream.
 type item struct {
 	text    string
 	message proto.Message // nil for a line
 }
 
-// next waits for the next item. At the end ok is false, and how is the exit status or the code.
-func (c *conversation) next(ctx context.Context) (s item, how string, ok bool, err error) {
+// next waits for the next item. If the conversation has ended, ok is false and the item's text is the
+// final status.
+func (c *conversation) next(ctx context.Context) (it item, ok bool, err error) {
 	select {
-	case s, ok = <-c.items:
+	case it, ok = <-c.items:
 		if !ok {
-			how, err = c.ended()
+			it.text = c.status()
 		}
-		return s, how, ok, err
+		return it, ok, nil
 	case <-ctx.Done():
-		return s, "", false, fmt.Errorf("%s: no more output: %w", c.name, ctx.Err())
+		return item{}, false, fmt.Errorf("%s: no more output: %w", c.name, ctx.Err())
 	}
 }
 
-// recv returns the next n items in their order; at the end fewer, and how the conversation ended.
+// recv returns the text of the next n items. If the conversation ends first, it returns the items that
+// there were, followed by the final status.
 func (c *conversation) recv(ctx context.Context, n int) (string, error) {
 	var b strings.Builder
 	for range n {
-		s, how, ok, err := c.next(ctx)
+		it, ok, err := c.next(ctx)
 		if err != nil {
 			return "", fmt.Errorf("%w; so far:\n%s", err, b.String())
 		}
-		b.WriteString(s.text + how)
+		b.WriteString(it.text)
 		if !ok {
 			break
 		}
@@ -66,26 +69,16 @@ func (c *conversation) recv(ctx context.Context, n int) (string, error) {
 	return b.String(), nil
 }
 
-// finish ends the input and returns everything until the end.
+// finish closes the input, and returns all remaining output followed by the final status.
 func (c *conversation) finish(ctx context.Context) (string, error) {
 	if err := c.close(); err != nil {
 		return "", err
 	}
-	var b strings.Builder
-	for {
-		s, how, ok, err := c.next(ctx)
-		if err != nil {
-			return "", fmt.Errorf("%w; so far:\n%s", err, b.String())
-		}
-		b.WriteString(s.text + how)
-		if !ok {
-			return b.String(), nil
-		}
-	}
+	return c.recv(ctx, math.MaxInt)
 }
 
-// startProgram runs cmd, whose input and output are lines. Its standard error is returned at its
-// end.
+// startProgram starts cmd and returns a conversation that exchanges lines with it. The program's
+// standard error is held back and reported as part of the final status.
 func startProgram(name string, cmd *exec.Cmd) (*conversation, error) {
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
@@ -97,18 +90,21 @@ func startProgram(name string, cmd *exec.Cmd) (*conversation, error) {
 	}
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
-	cmd.WaitDelay = time.Second // a child of the program may hold standard error
+	cmd.WaitDelay = time.Second // do not wait forever for a child that keeps standard error open
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	items, stopped := make(chan item), make(chan struct{})
+
+	items := make(chan item)
+	stopped := make(chan struct{})
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		readLines(stdout, items, stopped)
-		_ = cmd.Wait() // its error is the exit status, read from ProcessState
+		_ = cmd.Wait() // the exit code is read from ProcessState instead
 		close(items)
 	}()
+
 	return &conversation{
 		name:  name,
 		items: items,
@@ -117,24 +113,22 @@ func startProgram(name string, cmd *exec.Cmd) (*conversation, error) {
 			return err
 		},
 		close: func() error {
-			stdin.Close() // fails if the program has ended: Wait has closed the pipe then
+			stdin.Close() // fails harmlessly if the program has exited and Wait has closed the pipe
 			return nil
 		},
-		stop: func() error { return cmd.Process.Signal(os.Interrupt) },
+		interrupt: func() error { return cmd.Process.Signal(os.Interrupt) },
 		kill: sync.OnceFunc(func() {
 			close(stopped)
-			_ = cmd.Process.Kill() // an error means it has ended already
+			_ = cmd.Process.Kill() // fails only if the program has already exited
 			stdin.Close()
-			stdout.Close() // which a child may hold too
+			stdout.Close() // unblocks readLines even if a child still has the pipe open
 			<-done
 		}),
-		ended: func() (string, error) {
-			return errorLines(stderr.String()) + fmt.Sprintf("[exit %d]\n", cmd.ProcessState.ExitCode()), nil
-		},
+		status: func() string { return exitLines(cmd, stderr.String()) },
 	}, nil
 }
 
-// readLines sends the lines of r until its end, or until stopped is closed.
+// readLines sends each line of r to the channel, until r ends or stopped is closed.
 func readLines(r io.Reader, to chan<- item, stopped <-chan struct{}) {
 	reader := bufio.NewReader(r)
 	for {
@@ -152,7 +146,8 @@ func readLines(r io.Reader, to chan<- item, stopped <-chan struct{}) {
 	}
 }
 
-// wholeLines marks a missing newline at the end of an output, because it is part of the response.
+// wholeLines makes sure that output ends with a newline. If it has to add one, it also adds a visible
+// mark, so that a missing newline still shows up as a difference between transcripts.
 func wholeLines(output string) string {
 	if output != "" && !strings.HasSuffix(output, "\n") {
 		output += "⏎\n"
@@ -160,15 +155,17 @@ func wholeLines(output string) string {
 	return output
 }
 
-func errorLines(stderr string) string {
+// exitLines formats the standard error and exit code of a finished program for the transcript.
+func exitLines(cmd *exec.Cmd, stderr string) string {
 	var b strings.Builder
 	for line := range strings.Lines(stderr) {
 		b.WriteString("stderr: " + line)
 	}
-	return wholeLines(b.String())
+	return wholeLines(b.String()) + fmt.Sprintf("[exit %d]\n", cmd.ProcessState.ExitCode())
 }
 
-// conversationStep executes a step of a conversation; text is what follows the name.
+// conversationStep executes a step that works on a named conversation. The text is the rest of the
+// line after the name.
 func (r *run) conversationStep(ctx context.Context, step Step, text string) (string, error) {
 	if step.Verb == "open" {
 		return "", r.open(step.Name, step, text)
@@ -177,6 +174,7 @@ func (r *run) conversationStep(ctx context.Context, step Step, text string) (str
 	if c == nil {
 		return "", fmt.Errorf("%q is not open", step.Name)
 	}
+
 	switch step.Verb {
 	case "send":
 		return "", c.send(text)
@@ -185,10 +183,10 @@ func (r *run) conversationStep(ctx context.Context, step Step, text string) (str
 		defer c.kill()
 		return c.finish(ctx)
 	case "interrupt":
-		if c.stop == nil {
-			return "", fmt.Errorf("%q is no program", step.Name)
+		if c.interrupt == nil {
+			return "", fmt.Errorf("%q is a stream, and only a program can be interrupted", step.Name)
 		}
-		if err := c.stop(); err != nil {
+		if err := c.interrupt(); err != nil {
 			return "", err
 		}
 		delete(r.conversations, step.Name)
@@ -199,6 +197,7 @@ func (r *run) conversationStep(ctx context.Context, step Step, text string) (str
 		c.kill()
 		return "", nil
 	}
+
 	n, err := strconv.Atoi(text)
 	if err != nil {
 		return "", fmt.Errorf("%s: want a number, not %q", step.Verb, text)
@@ -209,36 +208,40 @@ func (r *run) conversationStep(ctx context.Context, step Step, text string) (str
 	return c.recv(ctx, n)
 }
 
-func (r *run) open(name string, step Step, command string) (err error) {
+// open starts the conversation that command describes, and registers it under name.
+func (r *run) open(name string, step Step, command string) error {
 	if r.conversations[name] != nil {
-		return fmt.Errorf("%q is open already", name)
+		return fmt.Errorf("%q is already open", name)
 	}
-	program, rest, _ := strings.Cut(command, " ")
-	var c *conversation
-	if program == "grpc" {
-		c, err = startStream(r.server.Conn, rest)
-	} else {
-		var cmd *exec.Cmd
-		if cmd, err = r.command(context.Background(), program, step.Env, rest); err == nil {
-			c, err = startProgram(program, cmd)
-		}
+	c, err := r.startConversation(step, command)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		r.conversations[name] = c
-	}
-	return err
+	r.conversations[name] = c
+	return nil
 }
 
-// until runs a program that does not end by itself: it sends all the input and stops the program
-// after step.Count lines of output.
+func (r *run) startConversation(step Step, command string) (*conversation, error) {
+	program, rest, _ := strings.Cut(command, " ")
+	if program == "grpc" {
+		return startStream(r.server.Conn, rest)
+	}
+	cmd, err := r.command(context.Background(), program, step.Env, rest)
+	if err != nil {
+		return nil, err
+	}
+	return startProgram(program, cmd)
+}
+
+// until runs a program that would never exit on its own. It sends the program all of input, and kills
+// it once it has printed step.Count lines.
 func (r *run) until(ctx context.Context, step Step, command, input string) (string, error) {
-	const name = "until"
-	if err := r.open(name, step, command); err != nil {
+	c, err := r.startConversation(step, command)
+	if err != nil {
 		return "", err
 	}
-	c := r.conversations[name]
-	defer delete(r.conversations, name)
 	defer c.kill()
+
 	for line := range strings.Lines(input) {
 		if err := c.send(strings.TrimSuffix(line, "\n")); err != nil {
 			return "", err
@@ -247,7 +250,7 @@ func (r *run) until(ctx context.Context, step Step, command, input string) (stri
 	return c.recv(ctx, step.Count)
 }
 
-// endConversations ends the conversations that the script has left open.
+// endConversations kills any conversations that the script has left open.
 func (r *run) endConversations() {
 	for _, c := range r.conversations {
 		c.kill()

@@ -22,42 +22,47 @@ const (
 	pollInterval = 10 * time.Millisecond
 )
 
-// Options configure a server. Every field has a default.
+// Options configure a server. The zero value is valid.
 type Options struct {
-	Dir   string   // data directory; "" takes a fresh one
-	Flags []string // further flags, after the harness's own
-	Where string   // working directory of the process; "" is the test's
+	Dir     string   // the data directory; if empty, a new one is used
+	Flags   []string // extra flags, which follow the standard ones and so override them
+	WorkDir string   // the process's working directory; if empty, it is the test's
 
-	// FixedIdentity advertises URLs that do not depend on the ports.
+	// FixedIdentity makes the server advertise the default URLs, whichever ports it listens on.
 	FixedIdentity bool
 }
 
-// Server is one member, which runs as a process, and a connection to it.
+// A Server is one member running as a separate process, together with a gRPC connection to it.
 type Server struct {
 	*testenv.Server
-	TLSAddr string           // a second address for clients, if a test listens there
-	Conn    *grpc.ClientConn // reconnects by itself after a restart
+	TLSAddr string           // a client address with TLS, if the test has configured one
+	Conn    *grpc.ClientConn // reconnects automatically after a restart
 
-	// Set when the server is ready.
+	// These fields are set by Start.
 	MemberID, ClusterID uint64
 	Version             string
 }
 
-// NewServer prepares a server whose files go below tmp. Start runs it.
+// NewServer prepares to run binary as a server, with its files under tmp. It does not start it.
 func NewServer(binary, tmp string, o Options) (*Server, error) {
 	if o.Dir == "" {
 		o.Dir = filepath.Join(tmp, "data")
 	}
 	if o.FixedIdentity {
 		const client, peer = "http://127.0.0.1:2379", "http://127.0.0.1:2380"
-		o.Flags = append([]string{"--advertise-client-urls", client, "--initial-advertise-peer-urls", peer,
-			"--initial-cluster", "default=" + peer}, o.Flags...)
+		identity := []string{
+			"--advertise-client-urls", client,
+			"--initial-advertise-peer-urls", peer,
+			"--initial-cluster", "default=" + peer,
+		}
+		o.Flags = append(identity, o.Flags...)
 	}
+
 	p, err := testenv.New(binary, o.Dir, o.Flags...)
 	if err != nil {
 		return nil, err
 	}
-	p.WorkDir = o.Where
+	p.WorkDir = o.WorkDir
 	s := &Server{Server: p}
 	return s, s.connect()
 }
@@ -67,20 +72,26 @@ func (s *Server) connect() (err error) {
 	return err
 }
 
-// dial returns a connection to a member, which need not be running yet and may restart.
-func dial(addr string, more ...grpc.DialOption) (*grpc.ClientConn, error) {
-	conn, err := grpc.NewClient("passthrough:///"+addr, append(more,
+// dial returns a connection to a member. Calls on it wait until the member is reachable, so the member
+// need not be running yet and may be restarted.
+func dial(addr string, opts ...grpc.DialOption) (*grpc.ClientConn, error) {
+	reconnect := grpc.ConnectParams{
+		MinConnectTimeout: time.Second,
+		Backoff:           backoff.Config{BaseDelay: pollInterval, Multiplier: 1, MaxDelay: pollInterval},
+	}
+	opts = append(opts,
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1<<30), grpc.WaitForReady(true)),
-		grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: time.Second,
-			Backoff: backoff.Config{BaseDelay: pollInterval, Multiplier: 1, MaxDelay: pollInterval}}))...)
+		grpc.WithConnectParams(reconnect))
+
+	conn, err := grpc.NewClient("passthrough:///"+addr, opts...)
 	if err != nil {
-		return nil, fmt.Errorf("client of %s: %w", addr, err)
+		return nil, fmt.Errorf("creating a client for %s: %w", addr, err)
 	}
 	return conn, nil
 }
 
-// FreeAddr returns a loopback address that is not in use.
+// FreeAddr returns a loopback address that is not in use. It panics if it cannot find one.
 func FreeAddr() string {
 	addr, err := loopback.FreeAddr()
 	if err != nil {
@@ -89,40 +100,47 @@ func FreeAddr() string {
 	return addr
 }
 
-// Start starts the process and returns when it answers a linearizable read and
-// has decided its cluster version.
+// Start starts the process, and waits until it has decided on its cluster version and can serve a
+// linearizable read.
 func (s *Server) Start() error { return s.StartUntil(s.ready) }
 
+// ready returns nil if the server is ready for the test, and records its version and IDs.
 func (s *Server) ready(ctx context.Context) error {
-	if s.Conn.Target() != "passthrough:///"+s.ClientAddr { // its port was taken
+	if s.Conn.Target() != "passthrough:///"+s.ClientAddr {
+		// Another process took the server's port, so it has been moved to a new one.
 		s.Conn.Close()
 		if err := s.connect(); err != nil {
 			return err
 		}
 	}
+
 	version, err := s.ServerVersion(ctx)
 	if err != nil {
 		return err
 	}
 	read, err := stub.NewKVClient(s.Conn).Range(ctx, &etcdserverpb.RangeRequest{Key: []byte("ready?")})
 	if rpctypes.Error(err) == rpctypes.ErrUserEmpty {
-		return nil // It serves only users, so the version and the IDs remain those of its previous start.
+		// Authentication is on. Keep the version and the IDs from the previous start.
+		return nil
 	}
 	if err != nil {
 		return fmt.Errorf("first read: %w", err)
 	}
-	s.Version, s.MemberID, s.ClusterID = version, read.Header.MemberId, read.Header.ClusterId
+
+	s.Version = version
+	s.MemberID = read.Header.MemberId
+	s.ClusterID = read.Header.ClusterId
 	return nil
 }
 
-// Close stops the server and closes the connection. The data directory stays.
+// Close stops the server and closes the connection. It does not remove the data directory.
 func (s *Server) Close() {
 	s.Server.Close()
 	s.Conn.Close()
 }
 
-// Mask returns a mask that hides the server's addresses and version, and its IDs unless the
-// identity is fixed.
+// Mask returns a mask that hides the server's addresses and version. Unless fixedIdentity is set, it
+// also hides the member and cluster IDs.
 func (s *Server) Mask(fixedIdentity bool) *Mask {
 	m := &Mask{}
 	m.Hide(s.ClientAddr, "$EP")

@@ -16,8 +16,8 @@ import (
 	pb "insideetcd/ch01-intro/api/etcdserverpb"
 )
 
-// startStream opens the stream SERVICE/METHOD. Requests are in protobuf's text form; each response is
-// one line.
+// startStream opens a gRPC stream for the method "SERVICE/METHOD", and returns it as a conversation.
+// Requests are written in protobuf's text format, and each response becomes one line.
 func startStream(conn grpc.ClientConnInterface, name string) (*conversation, error) {
 	method, err := findMethod(strings.TrimSpace(name))
 	if err != nil {
@@ -26,19 +26,22 @@ func startStream(conn grpc.ClientConnInterface, name string) (*conversation, err
 	if !method.IsStreamingServer() {
 		return nil, fmt.Errorf("%s is not a stream", name)
 	}
+
 	ctx, cancel := context.WithCancel(context.Background())
 	desc := &grpc.StreamDesc{ServerStreams: true, ClientStreams: method.IsStreamingClient()}
 	stream, err := conn.NewStream(ctx, desc, pathOf(method))
 	if err != nil {
 		cancel()
-		return nil, fmt.Errorf("open %s: %w", name, err)
+		return nil, fmt.Errorf("opening %s: %w", name, err)
 	}
+
 	items := make(chan item)
-	var failure error // how the stream ended; read after items is closed
+	var failure error // why the stream ended; may be read only after items is closed
 	go func() {
 		defer close(items)
 		failure = receiveAll(ctx, stream, method.Output(), items)
 	}()
+
 	return &conversation{
 		name:  name,
 		items: items,
@@ -48,28 +51,30 @@ func startStream(conn grpc.ClientConnInterface, name string) (*conversation, err
 				return err
 			}
 			if err := prototext.Unmarshal([]byte(text), request); err != nil {
-				return fmt.Errorf("request of %s: %w", name, err)
+				return fmt.Errorf("parsing the request for %s: %w", name, err)
 			}
 			if err := stream.SendMsg(request); err != nil || method.IsStreamingClient() {
 				return err
 			}
-			return stream.CloseSend()
+			return stream.CloseSend() // the method takes only one request
 		},
 		close: stream.CloseSend,
 		kill:  cancel,
-		ended: func() (string, error) {
+		status: func() string {
 			if failure == io.EOF {
-				return "[OK]\n", nil
+				return "[OK]\n"
 			}
 			s := status.Convert(failure)
-			return fmt.Sprintf("[%s] %s\n", s.Code(), s.Message()), nil
+			return fmt.Sprintf("[%s] %s\n", s.Code(), s.Message())
 		},
 	}, nil
 }
 
-// receiveAll sends the responses of stream to the channel until the stream ends, and returns its
-// error.
-func receiveAll(ctx context.Context, stream grpc.ClientStream, kind protoreflect.MessageDescriptor, to chan<- item) error {
+// receiveAll forwards the responses on stream, which are messages of the given kind, to the channel. It
+// returns the error that ended the stream, which is io.EOF after a normal end.
+func receiveAll(
+	ctx context.Context, stream grpc.ClientStream, kind protoreflect.MessageDescriptor, to chan<- item,
+) error {
 	for {
 		response, err := newMessage(kind)
 		if err != nil {
@@ -80,60 +85,62 @@ func receiveAll(ctx context.Context, stream grpc.ClientStream, kind protoreflect
 		}
 		text := strings.Join(fieldsOf(response.ProtoReflect()), " ") + "\n"
 		select {
-		case to <- item{text, response}:
+		case to <- item{text: text, message: response}:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
 }
 
-// collect returns the next n lines of a watch stream, sorted by watcher: one for each event, and
-// one for each response without events.
+// collect returns the next n lines from a watch stream, grouped by watcher. Each event counts as one
+// line, and so does each response that has no events.
 //
-// How events are spread over responses, and which of several watchers receives them first, differs
-// from run to run. The order for each watcher is fixed.
+// Unlike recv, it gives the same result in every run. The server is free to choose how it batches events
+// into responses and which watcher it serves first, and only guarantees the order within each watcher.
 func (c *conversation) collect(ctx context.Context, n int) (string, error) {
-	things := map[int64][]string{}
+	byWatcher := map[int64][]string{}
 	for n > 0 {
-		s, how, ok, err := c.next(ctx)
+		it, ok, err := c.next(ctx)
 		if err != nil {
-			return "", fmt.Errorf("%w; %d are missing, so far:\n%s", err, n, inOrderOfWatchers(things))
+			return "", fmt.Errorf("%w; %d lines are missing; so far:\n%s", err, n, joinByWatcher(byWatcher))
 		}
 		if !ok {
-			return inOrderOfWatchers(things) + how, nil
+			return joinByWatcher(byWatcher) + it.text, nil
 		}
-		response, isWatch := s.message.(*pb.WatchResponse)
+
+		response, isWatch := it.message.(*pb.WatchResponse)
 		if !isWatch {
 			return "", fmt.Errorf("%s: only watches can be collected", c.name)
 		}
-		list := watchLines(response, s.text)
-		things[response.WatchId] = append(things[response.WatchId], list...)
-		n -= len(list)
+		lines := watchLines(response, it.text)
+		byWatcher[response.WatchId] = append(byWatcher[response.WatchId], lines...)
+		n -= len(lines)
 	}
-	return inOrderOfWatchers(things), nil
+	return joinByWatcher(byWatcher), nil
 }
 
-func watchLines(response *pb.WatchResponse, text string) (list []string) {
+// watchLines returns one line for each event in response, or just text if there are no events.
+func watchLines(response *pb.WatchResponse, text string) (lines []string) {
 	if len(response.Events) == 0 {
 		return []string{text}
 	}
 	for _, event := range response.Events {
-		list = append(list, strings.Join(fieldsOf(event.ProtoReflect()), " ")+"\n")
+		lines = append(lines, strings.Join(fieldsOf(event.ProtoReflect()), " ")+"\n")
 	}
-	return list
+	return lines
 }
 
-func inOrderOfWatchers(things map[int64][]string) string {
+func joinByWatcher(byWatcher map[int64][]string) string {
 	var b strings.Builder
-	for _, id := range slices.Sorted(maps.Keys(things)) {
-		for _, thing := range things[id] {
-			fmt.Fprintf(&b, "watcher %d: %s", id, thing)
+	for _, id := range slices.Sorted(maps.Keys(byWatcher)) {
+		for _, line := range byWatcher[id] {
+			fmt.Fprintf(&b, "watcher %d: %s", id, line)
 		}
 	}
 	return b.String()
 }
 
-// pathOf is the HTTP/2 path of a method.
+// pathOf returns the HTTP/2 path that calls a method.
 func pathOf(method protoreflect.MethodDescriptor) string {
 	return "/" + string(method.Parent().FullName()) + "/" + string(method.Name())
 }

@@ -11,15 +11,16 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// module is the import path of this directory, in which the tests run.
+// module is the import path of this directory, which is the working directory of the tests.
 const module = "insideetcd/final/interop"
 
-// Imports are pairs of import paths: the one in the source, and its replacement. A pair also
-// replaces packages below the path, so a longer path comes before a shorter one.
+// Imports is a list of import paths to rewrite, in which each old path is followed by its replacement.
+// An entry also applies to the packages below its path, and the first match wins, so longer paths
+// must come first.
 type Imports []string
 
-// in replaces the imports in Go source, or an import path in quotes.
-func (pairs Imports) in(source string) string {
+// rewrite replaces the import paths in Go source code.
+func (pairs Imports) rewrite(source string) string {
 	quoted := make([]string, len(pairs))
 	for i, path := range pairs {
 		quoted[i] = `"` + path
@@ -27,19 +28,27 @@ func (pairs Imports) in(source string) string {
 	return strings.NewReplacer(quoted...).Replace(source)
 }
 
-// Build builds the first of the packages, which is a program, and returns the path of the binary. All
-// the packages are compiled with the replaced imports. A package whose own path is replaced by one of
-// this module is compiled as that package; its directory need not exist.
+// rewritePath returns the replacement for one import path, or the same path if there is none.
+func (pairs Imports) rewritePath(path string) string {
+	return strings.TrimPrefix(pairs.rewrite(`"`+path), `"`)
+}
+
+// Build compiles the given packages with their imports rewritten, and returns the path of the resulting
+// binary. The first package must be the main one. No source file is changed, because the rewritten
+// copies are passed to the go command in an overlay.
+//
+// If imports maps the path of one of the packages to a path in this module, the package is compiled
+// as if it were located there, even though that directory does not exist.
 func Build(t *testing.T, imports Imports, packages ...string) string {
 	dir := t.TempDir()
-	text, err := json.Marshal(map[string]any{"Replace": replaced(t, dir, imports, packages)})
+	text, err := json.Marshal(map[string]any{"Replace": writeCopies(t, dir, imports, packages)})
 	require.NoError(t, err)
 	overlay := filepath.Join(dir, "overlay.json")
 	require.NoError(t, os.WriteFile(overlay, text, 0o600))
 	return goBuild(t, ".", "-overlay", overlay, packages[0])
 }
 
-// goBuild runs "go build" with further arguments in dir, and returns the path of the binary.
+// goBuild runs "go build" in dir with the given arguments, and returns the path of the binary.
 func goBuild(t *testing.T, dir string, args ...string) string {
 	program := filepath.Join(t.TempDir(), "program.exe")
 	build := exec.Command("go", append([]string{"build", "-o", program}, args...)...)
@@ -49,21 +58,22 @@ func goBuild(t *testing.T, dir string, args ...string) string {
 	return program
 }
 
-// replaced writes the files with replaced imports into dir, and returns their paths by the paths
-// that they replace.
-func replaced(t *testing.T, dir string, imports Imports, packages []string) map[string]string {
+// writeCopies writes copies of the packages' files into dir, with their imports rewritten. It returns a
+// map from the place where the go command will look for each file to the path of the copy.
+func writeCopies(t *testing.T, dir string, imports Imports, packages []string) map[string]string {
 	files := map[string]string{}
 	for _, p := range list(t, packages) {
 		place := p.Dir
-		if path := strings.Trim(imports.in(`"`+p.ImportPath+`"`), `"`); path != p.ImportPath {
-			place = strings.TrimPrefix(path, module+"/") // relative to the directory of the build
+		if path := imports.rewritePath(p.ImportPath); path != p.ImportPath {
+			place = strings.TrimPrefix(path, module+"/") // relative to the working directory
 		}
+
 		for _, file := range p.GoFiles {
 			source, err := os.ReadFile(filepath.Join(p.Dir, file))
 			require.NoError(t, err)
 			changed, err := os.CreateTemp(dir, "*-"+file)
 			require.NoError(t, err)
-			_, err = changed.WriteString(imports.in(string(source)))
+			_, err = changed.WriteString(imports.rewrite(string(source)))
 			require.NoError(t, err)
 			require.NoError(t, changed.Close())
 			files[filepath.Join(place, file)] = changed.Name()
@@ -77,7 +87,7 @@ type goPackage struct {
 	GoFiles         []string
 }
 
-// list calls go list for one package at a time, because go list sorts its output.
+// list returns what "go list" reports about each of the packages, in the same order.
 func list(t *testing.T, packages []string) (found []goPackage) {
 	for _, path := range packages {
 		cmd := exec.Command("go", "list", "-json=Dir,ImportPath,GoFiles", path)

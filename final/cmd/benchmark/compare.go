@@ -17,29 +17,36 @@ import (
 	"insideetcd/ch01-intro/support/testenv/loopback"
 )
 
-// wholeTable is what `compare` measures if no row is named.
+// wholeTable lists the rows that "benchmark compare" measures by default.
 var wholeTable = []string{
-	"put-1", "put", "put-16k", "get", "list", "list-keys", "txn-cas", "mixed", "watch", "watch-own", "lease-grant", "keep-alive",
+	"put-1", "put", "put-16k", "get", "list", "list-keys", "txn-cas", "mixed",
+	"watch", "watch-own", "lease-grant", "keep-alive",
 	"put-1-3m", "put-3m", "get-3m", "watch-3m",
 	"put-tls", "get-tls", "watch-tls",
 }
 
-// A row is a scenario on a shape of servers. Its name is the scenario's, followed by the shape's
-// suffix.
+// A row is one line of the results: a scenario that runs on a particular shape of cluster. Its name
+// is the scenario's name followed by the shape's suffix, as in "put-3m".
 type row struct {
 	scenario scenario
 	shape    shape
 }
 
+// A shape describes how the servers are set up for a row.
 type shape struct {
-	suffix, title string
-	members       int // requests go to all of them, and their CPU time is added up
-	tls           bool
+	suffix  string
+	title   string // the heading in the picture
+	members int    // requests go to all members, and their CPU times are added up
+	tls     bool
 }
 
 var (
-	oneMember = shape{"", "one member", 1, false}
-	shapes    = []shape{oneMember, {"-3m", "three members", 3, false}, {"-tls", "one member, TLS", 1, true}}
+	oneMember = shape{title: "one member", members: 1}
+	shapes    = []shape{
+		oneMember,
+		{suffix: "-3m", title: "three members", members: 3},
+		{suffix: "-tls", title: "one member, TLS", members: 1, tls: true},
+	}
 )
 
 func (r row) name() string { return r.scenario.name + r.shape.suffix }
@@ -47,12 +54,13 @@ func (r row) name() string { return r.scenario.name + r.shape.suffix }
 func rowNamed(name string) (row, error) {
 	for _, s := range scenarios {
 		for _, sh := range shapes {
-			if r := (row{s, sh}); r.name() == name {
+			r := row{scenario: s, shape: sh}
+			if r.name() == name {
 				return r, nil
 			}
 		}
 	}
-	return row{}, fmt.Errorf("no row %q: `benchmark compare --help` lists the rows", name)
+	return row{}, fmt.Errorf("unknown row %q; run `benchmark compare --help` for a list", name)
 }
 
 func compareCommand() *cobra.Command {
@@ -60,26 +68,30 @@ func compareCommand() *cobra.Command {
 	var pictureFile string
 	cmd := &cobra.Command{
 		Use:   "compare [ROW…]",
-		Short: "Start our server and the references, and measure them in turn",
-		Long: "Start our server and the references, and measure them in turn. A row is a scenario, alone or followed by\n" +
-			"-3m (three members) or -tls. The default is:\n\n" + strings.Join(wholeTable, " "),
+		Short: "Start our server and the reference servers, and measure them in turn",
+		Long: "Start our server and the reference servers, and measure them in turn. A row is the name of a scenario,\n" +
+			"optionally followed by -3m (three members) or -tls. The default rows are:\n\n" +
+			strings.Join(wholeTable, " "),
 		RunE: func(cmd *cobra.Command, names []string) (err error) {
 			if len(names) == 0 {
 				names = wholeTable
 			}
 			rows := make([]row, len(names))
 			for i, name := range names {
-				if rows[i], err = rowNamed(name); err != nil {
+				rows[i], err = rowNamed(name)
+				if err != nil {
 					return err
 				}
 			}
+
 			c.log = cmd.ErrOrStderr()
 			return c.withDir(cmd.Context(), func(dir string) error {
 				table, err := c.run(cmd.Context(), rows, dir, cmd.OutOrStdout())
 				if err != nil || pictureFile == "" {
 					return err
 				}
-				return os.WriteFile(pictureFile, []byte(picture(table, c.conditions(), commandLine(os.Args[1:]))), 0o644)
+				svg := picture(table, c.conditions(), commandLine(os.Args[1:]))
+				return os.WriteFile(pictureFile, []byte(svg), 0o644)
 			})
 		},
 	}
@@ -88,37 +100,45 @@ func compareCommand() *cobra.Command {
 	return cmd
 }
 
-// run measures the rows and prints the table; after an error, the rows before it.
+// run measures the rows and prints the results. If a row fails, run stops there and prints the rows
+// that it has completed.
 func (c *runner) run(ctx context.Context, rows []row, dir string, out io.Writer) (table []comparison, err error) {
 	for i, r := range rows {
 		var found comparison
-		if found, err = c.compare(ctx, r, dir, i+1, len(rows)); err != nil {
+		found, err = c.compare(ctx, r, dir, i+1, len(rows))
+		if err != nil {
 			break
 		}
 		table = append(table, found)
 	}
+
 	fmt.Fprintln(out, c.conditions())
 	printTable(out, table)
 	printRatios(out, table)
 	return table, err
 }
 
-// size returns the options of a round. A cluster gets half of the operations, and needs about the
-// same time for them.
+// size returns the options for one round of a row. A cluster gets half as many operations as a single
+// member, so that its rounds take about as long.
 func (c *runner) size(r row) *options {
 	o := r.scenario.adapted(c.options)
 	if r.shape.members > 1 {
-		o.total, o.warmup = (o.total+1)/2, (o.warmup+1)/2
+		o.total = (o.total + 1) / 2
+		o.warmup = (o.warmup + 1) / 2
 	}
 	return o
 }
 
-// compare runs the rounds of one row on new servers. All run all the time, but only one is loaded.
+// compare starts fresh servers and measures all rounds of one row. The servers all keep running
+// throughout, but only one of them is under load at a time. For the progress messages, the caller
+// passes the row's number, counting from 1, and the total number of rows.
 func (c *runner) compare(ctx context.Context, r row, dir string, number, rows int) (found comparison, err error) {
-	if dir, err = os.MkdirTemp(dir, r.name()+"-"); err != nil {
-		return found, fmt.Errorf("create a data directory: %w", err)
+	dir, err = os.MkdirTemp(dir, r.name()+"-")
+	if err != nil {
+		return found, fmt.Errorf("creating a data directory: %w", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+
 	found.row = r
 	loads := make([]*load, len(c.servers))
 	for i, s := range c.servers {
@@ -134,6 +154,7 @@ func (c *runner) compare(ctx context.Context, r row, dir string, number, rows in
 		if err != nil {
 			return found, fmt.Errorf("%s, %s: %w", r.name(), s.name, err)
 		}
+
 		conns, closeAll, err := dial(endpoints, c.options.conns)
 		if err != nil {
 			return found, err
@@ -141,6 +162,7 @@ func (c *runner) compare(ctx context.Context, r row, dir string, number, rows in
 		defer closeAll()
 		loads[i] = &load{scenario: r.scenario, options: c.size(r), conns: conns, members: len(members), servers: pids}
 	}
+
 	what := fmt.Sprintf("row %d of %d, %s", number, rows, r.name())
 	err = c.inTurn(what, rows-number, func(i int) (string, error) {
 		got, err := loads[i].run(ctx)
@@ -150,15 +172,20 @@ func (c *runner) compare(ctx context.Context, r row, dir string, number, rows in
 	return found, err
 }
 
-// benchmarkFlags set etcd's default intervals, which testenv shortens.
+// benchmarkFlags restore etcd's default timing, which package testenv shortens for tests, and raise
+// the storage quota to 8 GiB.
 var benchmarkFlags = []string{
 	"--heartbeat-interval", "100", "--election-timeout", "1000", "--quota-backend-bytes", "8589934592",
 }
 
-const httpURLsFlag = "--listen-client-http-urls" // since etcd 3.4.25
+// httpURLsFlag gives plain HTTP requests a port of their own. etcd has had it since version 3.4.25.
+const httpURLsFlag = "--listen-client-http-urls"
 
-// prepareMembers prepares a new cluster. Its members talk to each other directly: the proxies of
-// package localcluster would take CPU time from them, and change the size of their batches.
+// prepareMembers configures the members of a new cluster without starting them. The caller must close
+// the members that it returns, even if there is also an error.
+//
+// The members talk to each other directly. Package localcluster is not used, because its proxies
+// would compete with them for CPU time and change how their messages are batched.
 func prepareMembers(s server, r row, dir string) (members []*testenv.Server, endpoints []string, err error) {
 	var peers []string
 	for i := range r.shape.members {
@@ -167,33 +194,51 @@ func prepareMembers(s server, r row, dir string) (members []*testenv.Server, end
 		if err != nil {
 			return members, nil, err
 		}
-		members, peers = append(members, m), append(peers, name+"=http://"+m.PeerAddr)
+		members = append(members, m)
+		peers = append(peers, name+"=http://"+m.PeerAddr)
+
 		endpoint := "http://" + m.ClientAddr
-		if r.shape.tls { // beside the plain port, at which the start is awaited
-			secure, err := loopback.FreeAddr()
+		if r.shape.tls {
+			endpoint, err = addTLSPort(s, m)
 			if err != nil {
 				return members, nil, err
 			}
-			m.Args = append(m.Args, "--auto-tls")
-			listen := slices.Index(m.Args, "--listen-client-urls") + 1
-			m.Args[listen] = "https://" + secure
-			// etcd serves gRPC through net/http, which is far slower, unless HTTP has its own port.
-			if help, _ := exec.Command(s.program, "--help").CombinedOutput(); strings.Contains(string(help), httpURLsFlag) {
-				m.Args = append(m.Args, httpURLsFlag, endpoint)
-			} else {
-				m.Args[listen] += "," + endpoint
-			}
-			endpoint = "https://" + secure
 		}
 		endpoints = append(endpoints, endpoint)
 	}
+
 	for _, m := range members {
 		m.Args = append(m.Args, "--initial-cluster", strings.Join(peers, ","))
 	}
 	return members, endpoints, nil
 }
 
-// startMembers starts the members and returns their process IDs when all of them serve.
+// addTLSPort makes a member serve clients over TLS on a new port, and returns that port's URL. The
+// plain port stays open, because startMembers uses it to check whether the member is ready.
+func addTLSPort(s server, m *testenv.Server) (string, error) {
+	addr, err := loopback.FreeAddr()
+	if err != nil {
+		return "", err
+	}
+	secure := "https://" + addr
+	plain := "http://" + m.ClientAddr
+
+	listen := slices.Index(m.Args, "--listen-client-urls") + 1
+	m.Args[listen] = secure
+	m.Args = append(m.Args, "--auto-tls")
+
+	// If gRPC shares a TLS port with HTTP, etcd serves it through net/http, which is much slower. To
+	// keep the comparison fair, move HTTP to the plain port if this version allows it.
+	help, _ := exec.Command(s.program, "--help").CombinedOutput()
+	if strings.Contains(string(help), httpURLsFlag) {
+		m.Args = append(m.Args, httpURLsFlag, plain)
+	} else {
+		m.Args[listen] += "," + plain
+	}
+	return secure, nil
+}
+
+// startMembers starts the members, waits until all of them are healthy, and returns their process IDs.
 func startMembers(members []*testenv.Server) (pids []int, err error) {
 	for _, m := range members {
 		if err := m.Launch(); err != nil {
@@ -201,6 +246,7 @@ func startMembers(members []*testenv.Server) (pids []int, err error) {
 		}
 		pids = append(pids, m.PID())
 	}
+
 	for _, m := range members {
 		if err := m.Await(m.CheckHealth); err != nil {
 			return nil, err

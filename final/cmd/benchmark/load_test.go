@@ -290,7 +290,7 @@ func TestTheFirstErrorEndsTheLoad(t *testing.T) {
 // TestIncompleteListsAreErrors: an incomplete list ends the load, because its time would be wrong.
 func TestIncompleteListsAreErrors(t *testing.T) {
 	for name, want := range map[string]string{
-		"list": "149 keys, but there are 150", "list-keys": "149 keys",
+		"list": "149 keys, want 150", "list-keys": "149 keys",
 	} {
 		var k fakeKV
 		l := newLoad(t, &k, name, small())
@@ -312,7 +312,7 @@ func TestTheTimeoutEndsTheLoad(t *testing.T) {
 func TestMistakesOnTheCommandLine(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
 		{"fly", "unknown command"},
-		{"compare fly", `no row "fly"`},
+		{"compare fly", `unknown row "fly"`},
 		{"compare put --rounds 0", "must be at least 1"},
 		{"compare put --total 0", "must be at least 1"},
 		{"compare put --ours x --reference /no/such/etcd", "/no/such/etcd"},

@@ -10,29 +10,25 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// watcherSet is a set of watchers, with one stream for each connection. It counts the
-// deliveries of each revision.
+// A watcherSet holds all the watchers of a load, with one stream per connection. It counts how many
+// watchers have received each revision, so that a client can wait until its put has reached them all.
 type watcherSet struct {
-	end func() // closes the streams and waits for their receivers
+	end func() // closes the streams and waits for the goroutines that read them
+	all int    // how many deliveries each revision should have
 
 	mu      sync.Mutex
-	missing map[int64]int // revision → watchers without its event
-	waiting map[int64]chan struct{}
-	all     int // deliveries of each revision
+	missing map[int64]int           // the number of deliveries still outstanding, by revision
+	waiting map[int64]chan struct{} // closed when the revision's last delivery has arrived
 }
 
-// putAndAwait puts a key and waits until every watcher has received the event. Each put has its own
-// revision.
+// putAndAwait puts a key and waits until all of its watchers have received the event. The event can be
+// identified by its revision, because every put creates a new one.
 func putAndAwait(ctx context.Context, c *client, _ int) error {
 	response, err := c.kv.Put(ctx, &pb.PutRequest{Key: c.randomKey(), Value: c.value})
 	if err != nil {
 		return err
 	}
 	return c.watchers.await(ctx, response.Header.Revision)
-}
-
-func newWatching(watchers int) *watcherSet {
-	return &watcherSet{missing: map[int64]int{}, waiting: map[int64]chan struct{}{}, all: watchers}
 }
 
 // await waits until every watcher has received the event of this revision.
@@ -46,10 +42,9 @@ func (w *watcherSet) await(ctx context.Context, revision int64) error {
 	}
 }
 
-// watch opens the watchers, distributed evenly over the connections. If a stream ends before end is
-// called, it calls fail.
+// watch creates the watchers for a load, spread evenly over its connections. If a stream fails before
+// the set's end function is called, watch reports the error to fail.
 func watch(ctx context.Context, fail context.CancelCauseFunc, l *load) (*watcherSet, error) {
-	w := newWatching(l.scenario.counted(l.options))
 	wanted := slices.Repeat([]*pb.WatchCreateRequest{{Key: prefix, RangeEnd: prefixEnd}}, l.options.watchers)
 	if l.scenario.ownKeys {
 		wanted = nil
@@ -57,20 +52,33 @@ func watch(ctx context.Context, fail context.CancelCauseFunc, l *load) (*watcher
 			wanted = append(wanted, &pb.WatchCreateRequest{Key: key(i)})
 		}
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	var receiving sync.WaitGroup
-	w.end = func() { cancel(); receiving.Wait() }
+	w := &watcherSet{
+		all:     l.scenario.counted(l.options),
+		missing: map[int64]int{},
+		waiting: map[int64]chan struct{}{},
+	}
+	w.end = func() {
+		cancel()
+		receiving.Wait()
+	}
+
 	for i, conn := range l.conns {
+		first := i * len(wanted) / len(l.conns)
+		end := (i + 1) * len(wanted) / len(l.conns)
 		stream, err := stub.NewWatchClient(conn).Watch(ctx)
 		if err == nil {
-			err = create(stream, wanted[i*len(wanted)/len(l.conns):(i+1)*len(wanted)/len(l.conns)])
+			err = create(stream, wanted[first:end])
 		}
 		if err != nil {
 			w.end()
-			return nil, fmt.Errorf("open watchers: %w", err)
+			return nil, fmt.Errorf("opening watchers: %w", err)
 		}
 		receiving.Go(func() {
-			if err := w.receive(stream); ctx.Err() == nil {
+			err := w.receive(stream)
+			if ctx.Err() == nil {
 				fail(fmt.Errorf("watch: %w", err))
 			}
 		})
@@ -78,25 +86,28 @@ func watch(ctx context.Context, fail context.CancelCauseFunc, l *load) (*watcher
 	return w, nil
 }
 
-// create creates watchers on a stream, and waits for the confirmation of each.
+// create adds watchers to a stream, and waits until the server has confirmed each of them.
 func create(stream stub.Watch_WatchClient, watchers []*pb.WatchCreateRequest) error {
 	go func() {
-		for _, r := range watchers { // if Send fails, Recv returns the reason
+		for _, r := range watchers {
+			// If Send fails, the next Recv fails too, and returns the reason.
 			_ = stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: r}})
 		}
 	}()
+
 	for range watchers {
 		response, err := stream.Recv()
 		if err != nil {
 			return err
 		}
 		if !response.Created || response.Canceled {
-			return fmt.Errorf("refused: %v", response)
+			return fmt.Errorf("the server refused a watcher: %v", response)
 		}
 	}
 	return nil
 }
 
+// receive counts the events that arrive on a stream, until the stream fails.
 func (w *watcherSet) receive(stream stub.Watch_WatchClient) error {
 	for {
 		response, err := stream.Recv()
@@ -106,6 +117,7 @@ func (w *watcherSet) receive(stream stub.Watch_WatchClient) error {
 		if response.Canceled {
 			return fmt.Errorf("watcher %d was canceled: %v", response.WatchId, response)
 		}
+
 		w.mu.Lock()
 		for _, e := range response.Events {
 			w.countDelivery(e.Kv.ModRevision)
@@ -114,7 +126,7 @@ func (w *watcherSet) receive(stream stub.Watch_WatchClient) error {
 	}
 }
 
-// countDelivery counts one delivery. The caller holds mu.
+// countDelivery records that one more watcher has received a revision. The caller must hold mu.
 func (w *watcherSet) countDelivery(revision int64) {
 	left, isKnown := w.missing[revision]
 	if !isKnown {
@@ -126,7 +138,9 @@ func (w *watcherSet) countDelivery(revision int64) {
 	}
 }
 
-// wait returns the channel that is closed at the last delivery. The caller holds mu.
+// wait returns a channel that is closed once all watchers have received a revision. It creates the
+// channel on demand, because the events may arrive before the response to the put does. The caller
+// must hold mu.
 func (w *watcherSet) wait(revision int64) chan struct{} {
 	if w.waiting[revision] == nil {
 		w.waiting[revision] = make(chan struct{})

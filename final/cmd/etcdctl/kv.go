@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"io"
 	"os"
 	"strconv"
@@ -14,8 +13,8 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// Each of get, put and del has one function that converts its flags and arguments to an Op, because
-// the lines of a transaction are such commands, too.
+// The get, put and del commands can also appear inside a transaction (see parseOp). Each of them
+// therefore has a type for its flags, with an op method that builds the request without sending it.
 
 type getFlags struct {
 	consistency, order, sortBy string
@@ -29,28 +28,34 @@ type getFlags struct {
 
 func (f *getFlags) declare(fs *pflag.FlagSet) {
 	fs.StringVar(&f.consistency, "consistency", "l", "l (linearizable) or s (serializable)")
-	fs.StringVar(&f.order, "order", "", "order of the answer: ASCEND or DESCEND")
+	fs.StringVar(&f.order, "order", "", "sort order: ASCEND or DESCEND")
 	fs.StringVar(&f.sortBy, "sort-by", "", "sort by KEY, VALUE, VERSION, or the revision of CREATE or MODIFY")
-	fs.Int64Var(&f.limit, "limit", 0, "largest number of keys in the answer (0: no limit)")
-	fs.BoolVar(&f.prefix, "prefix", false, "all keys that begin with the key")
-	fs.BoolVar(&f.fromKey, "from-key", false, "the key and all after it")
-	fs.Int64Var(&f.rev, "rev", 0, "revision to read at (0: the newest)")
-	fs.BoolVar(&f.keysOnly, "keys-only", false, "without values")
-	fs.BoolVar(&f.valueOnly, "print-value-only", false, "print values only, with -w simple")
+	fs.Int64Var(&f.limit, "limit", 0, "return at most this many keys (0 means no limit)")
+	fs.BoolVar(&f.prefix, "prefix", false, "read all keys that begin with KEY")
+	fs.BoolVar(&f.fromKey, "from-key", false, "read KEY and all keys that sort after it")
+	fs.Int64Var(&f.rev, "rev", 0, "revision to read at (0 means the newest)")
+	fs.BoolVar(&f.keysOnly, "keys-only", false, "leave out the values")
+	fs.BoolVar(&f.valueOnly, "print-value-only", false, "leave out the keys (requires -w simple)")
 	fs.BoolVar(&f.countOnly, "count-only", false, "print only the number of keys")
-	fs.Int64Var(&f.minModRev, "min-mod-rev", 0, "first revision of the last change (0: any)")
-	fs.Int64Var(&f.maxModRev, "max-mod-rev", 0, "last revision of the last change (0: any)")
-	fs.Int64Var(&f.minCreateRev, "min-create-rev", 0, "first revision of the creation (0: any)")
-	fs.Int64Var(&f.maxCreateRev, "max-create-rev", 0, "last revision of the creation (0: any)")
+	fs.Int64Var(&f.minModRev, "min-mod-rev", 0, "skip keys last changed before this revision")
+	fs.Int64Var(&f.maxModRev, "max-mod-rev", 0, "skip keys last changed after this revision (0 means no limit)")
+	fs.Int64Var(&f.minCreateRev, "min-create-rev", 0, "skip keys created before this revision")
+	fs.Int64Var(&f.maxCreateRev, "max-create-rev", 0, "skip keys created after this revision (0 means no limit)")
 }
 
 var sortTargets = map[string]clientv3.SortTarget{
-	"": clientv3.SortByKey, "KEY": clientv3.SortByKey, "CREATE": clientv3.SortByCreateRevision,
-	"MODIFY": clientv3.SortByModRevision, "VALUE": clientv3.SortByValue, "VERSION": clientv3.SortByVersion,
+	"":        clientv3.SortByKey,
+	"KEY":     clientv3.SortByKey,
+	"CREATE":  clientv3.SortByCreateRevision,
+	"MODIFY":  clientv3.SortByModRevision,
+	"VALUE":   clientv3.SortByValue,
+	"VERSION": clientv3.SortByVersion,
 }
 
 var sortOrders = map[string]clientv3.SortOrder{
-	"": clientv3.SortNone, "ASCEND": clientv3.SortAscend, "DESCEND": clientv3.SortDescend,
+	"":        clientv3.SortNone,
+	"ASCEND":  clientv3.SortAscend,
+	"DESCEND": clientv3.SortDescend,
 }
 
 func (f *getFlags) op(args []string) (clientv3.Op, error) {
@@ -67,6 +72,7 @@ func (f *getFlags) op(args []string) (clientv3.Op, error) {
 		return none, err
 	}
 	opts = append(opts, consistency...)
+
 	order, ok := sortOrders[strings.ToUpper(f.order)]
 	if !ok {
 		return none, failf(exitBadFeature, "bad sort order %v", f.order)
@@ -75,12 +81,14 @@ func (f *getFlags) op(args []string) (clientv3.Op, error) {
 	if !ok {
 		return none, failf(exitBadFeature, "bad sort target %v", f.sortBy)
 	}
+
 	opts = append(opts, clientv3.WithLimit(f.limit), clientv3.WithSort(target, order),
 		clientv3.WithMinModRev(f.minModRev), clientv3.WithMaxModRev(f.maxModRev),
 		clientv3.WithMinCreateRev(f.minCreateRev), clientv3.WithMaxCreateRev(f.maxCreateRev))
 	if f.rev > 0 {
 		opts = append(opts, clientv3.WithRev(f.rev))
 	}
+
 	if f.keysOnly && f.countOnly {
 		return none, badArgs("`--keys-only` and `--count-only` cannot be set at the same time, choose one")
 	}
@@ -93,7 +101,8 @@ func (f *getFlags) op(args []string) (clientv3.Op, error) {
 	return clientv3.OpGet(args[0], opts...), nil
 }
 
-// consistencyOption converts --consistency: "l" is a linearizable read, "s" a serializable one.
+// consistencyOption returns the options for a value of --consistency, which is "l" for a
+// linearizable read or "s" for a serializable one.
 func consistencyOption(flag string) ([]clientv3.OpOption, error) {
 	switch flag {
 	case "l":
@@ -104,7 +113,7 @@ func consistencyOption(flag string) ([]clientv3.OpOption, error) {
 	return nil, failf(exitBadFeature, "unknown consistency flag %q", flag)
 }
 
-// keyRange converts the arguments and flags of get and del that select keys.
+// keyRange returns the options that tell get or del which keys to include besides the one in args[0].
 func keyRange(args []string, prefix, fromKey bool) ([]clientv3.OpOption, error) {
 	switch {
 	case prefix && fromKey:
@@ -121,13 +130,16 @@ func keyRange(args []string, prefix, fromKey bool) ([]clientv3.OpOption, error) 
 	return nil, nil
 }
 
-type delFlags struct{ prefix, fromKey, prevKV, keyRange bool }
+type delFlags struct {
+	prefix, fromKey bool
+	prevKV          bool
+}
 
 func (f *delFlags) declare(fs *pflag.FlagSet) {
-	fs.BoolVar(&f.prefix, "prefix", false, "all keys that begin with the key")
+	fs.BoolVar(&f.prefix, "prefix", false, "delete all keys that begin with KEY")
 	fs.BoolVar(&f.prevKV, "prev-kv", false, "print the deleted keys and values")
-	fs.BoolVar(&f.keyRange, "range", false, "from the key up to range_end, which is also the default; etcdctl 3.6 needs this flag for it")
-	fs.BoolVar(&f.fromKey, "from-key", false, "the key and all after it")
+	fs.Bool("range", false, "has no effect; accepted because etcdctl 3.6 expects it with RANGE_END")
+	fs.BoolVar(&f.fromKey, "from-key", false, "delete KEY and all keys that sort after it")
 }
 
 func (f *delFlags) op(args []string) (clientv3.Op, error) {
@@ -150,18 +162,19 @@ type putFlags struct {
 }
 
 func (f *putFlags) declare(fs *pflag.FlagSet) {
-	fs.StringVar(&f.lease, "lease", "0", "ID (in hex) of the lease for the key")
+	fs.StringVar(&f.lease, "lease", "0", "hexadecimal ID of the key's lease")
 	fs.BoolVar(&f.prevKV, "prev-kv", false, "print the previous key and value")
-	fs.BoolVar(&f.ignoreValue, "ignore-value", false, "keep the value")
-	fs.BoolVar(&f.ignoreLease, "ignore-lease", false, "keep the lease")
+	fs.BoolVar(&f.ignoreValue, "ignore-value", false, "leave the key's value unchanged")
+	fs.BoolVar(&f.ignoreLease, "ignore-lease", false, "leave the key's lease unchanged")
 }
 
-// op reads the value from stdin if it is not in args.
+// op builds the put request. If args has no value after the key, op reads the value from stdin.
 func (f *putFlags) op(args []string, stdin io.Reader) (clientv3.Op, error) {
 	var none clientv3.Op
 	if len(args) == 0 {
-		return none, errPutArgs()
+		return none, errPutArgs
 	}
+
 	var value string
 	switch {
 	case f.ignoreValue && len(args) > 1:
@@ -172,14 +185,16 @@ func (f *putFlags) op(args []string, stdin io.Reader) (clientv3.Op, error) {
 	default:
 		b, err := io.ReadAll(stdin)
 		if err != nil || len(b) == 0 {
-			return none, errPutArgs()
+			return none, errPutArgs
 		}
 		value = string(b)
 	}
+
 	id, err := strconv.ParseInt(f.lease, 16, 64)
 	if err != nil {
 		return none, badArgs("bad lease ID (%w), expecting ID in Hex", err)
 	}
+
 	var opts []clientv3.OpOption
 	if id != 0 {
 		opts = append(opts, clientv3.WithLease(clientv3.LeaseID(id)))
@@ -196,9 +211,7 @@ func (f *putFlags) op(args []string, stdin io.Reader) (clientv3.Op, error) {
 	return clientv3.OpPut(args[0], value, opts...), nil
 }
 
-func errPutArgs() error {
-	return badArgs("put command needs 1 argument and input from stdin or 2 arguments")
-}
+var errPutArgs = badArgs("put command needs 1 argument and input from stdin or 2 arguments")
 
 func (c *ctl) getCommand() *cobra.Command {
 	var f getFlags
@@ -215,15 +228,16 @@ func (c *ctl) getCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
+
+			simple, isSimple := c.display.(*simpleDisplay)
 			if f.valueOnly {
-				simple, ok := c.display.(*simpleDisplay)
-				if !ok {
-					return fail(exitBadArgs, errors.New("print-value-only is only for `--write-out=simple`"))
+				if !isSimple {
+					return badArgs("print-value-only is only for `--write-out=simple`")
 				}
 				simple.valueOnly = true
 			}
-			if _, ok := c.display.(*simpleDisplay); ok && f.countOnly {
-				printLine("%d\n", r.Get().Count)
+			if isSimple && f.countOnly {
+				printf("%d\n", r.Get().Count)
 				return nil
 			}
 			return c.display.Get(r.Get())
@@ -293,6 +307,7 @@ func (c *ctl) compactionCommand() *cobra.Command {
 			if err != nil {
 				return fail(exitError, err)
 			}
+
 			var opts []clientv3.CompactOption
 			if physical {
 				opts = append(opts, clientv3.WithCompactPhysical())
@@ -301,7 +316,7 @@ func (c *ctl) compactionCommand() *cobra.Command {
 				if _, err := client.Compact(ctx, rev, opts...); err != nil {
 					return err
 				}
-				printLine("compacted revision %d\n", rev)
+				printf("compacted revision %d\n", rev)
 				return nil
 			})
 		},

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -21,8 +22,9 @@ import (
 const (
 	mirrorReportEvery = 30 * time.Second
 	mirrorRetryPause  = 500 * time.Millisecond
-	// The limits of one transaction at the destination: a server accepts 128 operations and 1.5 MiB. A
-	// value of that size gets its own transaction.
+
+	// These limit the size of one transaction at the destination. By default, a server accepts at
+	// most 128 operations and 1.5 MiB. A write larger than mirrorBytes is sent on its own.
 	mirrorOps   = 128
 	mirrorBytes = 512 << 10
 )
@@ -30,14 +32,19 @@ const (
 func (c *ctl) makeMirrorCommand() *cobra.Command {
 	m := &mirrorMaker{copied: map[string]int{}}
 	var noPrefix bool
-	dest := c.globals // another cluster, with the same timeouts
+
+	// The settings for the destination start out as the defaults. They get an empty flag set, because
+	// the global one records which flags were given for the source.
+	dest := c.globals
+	dest.flags = new(pflag.FlagSet)
+
 	cmd := &cobra.Command{
 		Use:   "make-mirror DESTINATION",
 		Short: "Copy keys to another cluster and keep the copies up to date",
-		Long: `Copies all keys, then every change, until it is interrupted. Every 30 seconds it prints how
-many keys it has written. If the source forgets history that was not read yet (a compaction), all
-keys are read again, and keys that are gone by then are deleted at the destination, too. With
---rev, a compaction is an error instead.`,
+		Long: `Copies all keys, and then every change, until you interrupt it. Every 30 seconds it prints how
+many writes it has made. If the source compacts changes that have not been copied yet, all keys are
+read again, and keys that have disappeared in the meantime are deleted at the destination too. With
+--rev, such a compaction is an error instead.`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return badArgs("make-mirror takes one destination argument")
@@ -48,23 +55,27 @@ keys are read again, and keys that are gone by then are deleted at the destinati
 			if m.destPrefix == "" && !noPrefix {
 				m.destPrefix = m.prefix
 			}
-			dest.flags, dest.dialTimeout = c.globals.flags, c.globals.dialTimeout
-			dest.keepAliveTime, dest.keepAliveTimeout = c.globals.keepAliveTime, c.globals.keepAliveTimeout
+
+			dest.dialTimeout = c.globals.dialTimeout
+			dest.keepAliveTime = c.globals.keepAliveTime
+			dest.keepAliveTimeout = c.globals.keepAliveTimeout
 			return c.makeMirror(&dest, args[0], m)
 		},
 	}
+
 	fs := cmd.Flags()
 	fs.StringVar(&m.prefix, "prefix", "", "prefix of the keys to mirror")
-	fs.StringVar(&m.destPrefix, "dest-prefix", "", "prefix at the destination (default: the same)")
-	fs.BoolVar(&noPrefix, "no-dest-prefix", false, "no prefix at the destination")
-	fs.StringVar(&dest.cert, "dest-cert", "", "file of the client's certificate for the destination")
-	fs.StringVar(&dest.key, "dest-key", "", "file of the key to that certificate")
-	fs.StringVar(&dest.cacert, "dest-cacert", "", "file with the authorities for the destination's certificate")
-	fs.StringVar(&dest.user, "dest-user", "", "username[:password] at the destination")
-	fs.StringVar(&dest.password, "dest-password", "", "password of --dest-user, which then has only the name")
-	fs.BoolVar(&dest.insecureTransport, "dest-insecure-transport", true, "no TLS, unless the destination or a certificate needs it")
+	fs.StringVar(&m.destPrefix, "dest-prefix", "", "prefix that replaces --prefix at the destination")
+	fs.BoolVar(&noPrefix, "no-dest-prefix", false, "strip --prefix from the copied keys")
+	fs.StringVar(&dest.cert, "dest-cert", "", "like --cert, for the destination")
+	fs.StringVar(&dest.key, "dest-key", "", "like --key, for the destination")
+	fs.StringVar(&dest.cacert, "dest-cacert", "", "like --cacert, for the destination")
+	fs.StringVar(&dest.user, "dest-user", "", "like --user, for the destination")
+	fs.StringVar(&dest.password, "dest-password", "", "like --password, for the destination")
+	fs.BoolVar(&dest.insecureTransport, "dest-insecure-transport", true,
+		"like --insecure-transport, for the destination")
 	fs.Int64Var(&m.firstRev, "rev", 0, "copy only the changes since this revision, instead of all keys")
-	fs.IntVar(&m.maxOps, "max-txn-ops", mirrorOps, "largest number of writes in one transaction at the destination")
+	fs.IntVar(&m.maxOps, "max-txn-ops", mirrorOps, "send at most this many writes in one transaction")
 	return cmd
 }
 
@@ -79,17 +90,16 @@ func (c *ctl) makeMirror(dest *globals, destination string, m *mirrorMaker) erro
 		return err
 	}
 	defer to.Close()
-	for _, side := range []struct {
-		name   string
-		client *clientv3.Client
-	}{{"source", from}, {"destination", to}} { // later either may be unreachable for a while
-		_, err := firstResponse(c, context.Background(), side.client, func(ctx context.Context) (any, error) {
-			return nil, probe(ctx, side.client)
-		})
-		if err != nil {
-			return fmt.Errorf("the %s: %w", side.name, err)
-		}
+
+	// Make sure that both clusters are reachable now, so that a wrong address is noticed. Once the
+	// mirror is running, it waits for an unreachable cluster to come back.
+	if err := c.awaitCluster(from); err != nil {
+		return fmt.Errorf("the source: %w", err)
 	}
+	if err := c.awaitCluster(to); err != nil {
+		return fmt.Errorf("the destination: %w", err)
+	}
+
 	m.from, m.to = from, to
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
@@ -97,21 +107,33 @@ func (c *ctl) makeMirror(dest *globals, destination string, m *mirrorMaker) erro
 	return m.run(ctx)
 }
 
-// mirrorMaker copies from one cluster to another.
+// awaitCluster waits until a cluster can serve a read, with the same timeout rules as firstResponse.
+func (c *ctl) awaitCluster(client *clientv3.Client) error {
+	_, err := firstResponse(context.Background(), c, client, func(ctx context.Context) (any, error) {
+		return nil, probe(ctx, client)
+	})
+	return err
+}
+
+// A mirrorMaker copies keys from one cluster to another. It works in rounds. Each round reads all
+// keys from the source and then follows its changes, until a compaction forces a new round.
 //
-//	1  The destination gets the changes of the source in their order.
-//	2  Only keys that it has written itself are deleted there.
+// Invariants:
+//  1. The destination receives changes in the order in which they happened at the source.
+//  2. A key is deleted at the destination only because it was deleted at the source. Keys that other
+//     clients wrote to the destination are left alone.
 type mirrorMaker struct {
 	from, to           *clientv3.Client
 	prefix, destPrefix string
-	firstRev           int64 // if it is above 1, only the changes since this revision are copied
-	maxOps             int   // the largest number of writes in one transaction
+	firstRev           int64 // if greater than 1, only changes from this revision on are copied
+	maxOps             int   // the maximum number of writes in one transaction
 
-	written atomic.Int64
-	copied  map[string]int // keys that it has written, with the last round in which the source had them
-	round   int            // number of complete reads of the source
+	written atomic.Int64   // the number of puts and deletes made so far
+	copied  map[string]int // for each key copied, the last round in which the source had it
+	round   int            // the current round, counting from 1
 }
 
+// report periodically prints the number of writes so far, until ctx is canceled.
 func (m *mirrorMaker) report(ctx context.Context) {
 	ticker := time.NewTicker(mirrorReportEvery)
 	defer ticker.Stop()
@@ -120,19 +142,21 @@ func (m *mirrorMaker) report(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
-			printLine("%d\n", m.written.Load())
+			printf("%d\n", m.written.Load())
 		}
 	}
 }
 
-// run starts again when the source has compacted the next revisions. With firstRev it fails instead,
+// run mirrors the source until an error occurs or ctx is canceled. If the source compacts changes
+// that have not been copied yet, run starts a new round. If firstRev is set, it fails instead,
 // because the user did not ask for a copy of all keys.
 func (m *mirrorMaker) run(ctx context.Context) error {
 	if m.firstRev > 1 {
 		return m.copyChanges(ctx, mirror.NewSyncer(m.from, m.prefix, m.firstRev-1))
 	}
+
 	for {
-		err := m.follow(ctx)
+		err := m.runRound(ctx)
 		if !errors.Is(err, rpctypes.ErrCompacted) {
 			return err
 		}
@@ -140,7 +164,8 @@ func (m *mirrorMaker) run(ctx context.Context) error {
 	}
 }
 
-func (m *mirrorMaker) follow(ctx context.Context) error {
+// runRound copies all keys as of one revision, and then every change after that revision.
+func (m *mirrorMaker) runRound(ctx context.Context) error {
 	m.round++
 	source := mirror.NewSyncer(m.from, m.prefix, 0)
 	base, failed := source.SyncBase(ctx)
@@ -156,6 +181,7 @@ func (m *mirrorMaker) follow(ctx context.Context) error {
 	if err := <-failed; err != nil {
 		return err
 	}
+
 	if err := m.deleteGone(ctx); err != nil {
 		return err
 	}
@@ -167,14 +193,15 @@ func (m *mirrorMaker) copyChanges(ctx context.Context, source mirror.Syncer) err
 		if err := r.Err(); err != nil {
 			return err
 		}
-		if err := m.change(ctx, r.Events); err != nil {
+		if err := m.writeEvents(ctx, r.Events); err != nil {
 			return err
 		}
 	}
 	return ctx.Err()
 }
 
-// deleteGone deletes keys from earlier rounds that the source does not have any more.
+// deleteGone deletes the keys that were copied in an earlier round but not in this one. The source
+// must have deleted them, in a revision that was compacted before the mirror could see it.
 func (m *mirrorMaker) deleteGone(ctx context.Context) error {
 	var ops []clientv3.Op
 	for key, round := range m.copied {
@@ -185,8 +212,9 @@ func (m *mirrorMaker) deleteGone(ctx context.Context) error {
 	return m.write(ctx, ops)
 }
 
-// change writes the changes, those of one revision in one transaction if they fit.
-func (m *mirrorMaker) change(ctx context.Context, events []*clientv3.Event) error {
+// writeEvents applies events to the destination. The events of one revision go into one transaction
+// if they fit, so that the destination sees them atomically too.
+func (m *mirrorMaker) writeEvents(ctx context.Context, events []*clientv3.Event) error {
 	var ops []clientv3.Op
 	for i, e := range events {
 		if i > 0 && e.Kv.ModRevision != events[i-1].Kv.ModRevision {
@@ -208,26 +236,24 @@ func (m *mirrorMaker) destKey(key string) string {
 	return m.destPrefix + strings.TrimPrefix(key, m.prefix)
 }
 
+// put records that kv has been copied in this round, and returns the operation that copies it.
 func (m *mirrorMaker) put(kv *mvccpb.KeyValue) clientv3.Op {
 	m.copied[string(kv.Key)] = m.round
 	return clientv3.OpPut(m.destKey(string(kv.Key)), string(kv.Value))
 }
 
+// del forgets a key, and returns the operation that deletes its copy.
 func (m *mirrorMaker) del(key string) clientv3.Op {
 	delete(m.copied, key)
 	return clientv3.OpDelete(m.destKey(key))
 }
 
-// write sends ops in as many transactions as necessary.
+// write sends ops to the destination in order, split into as many transactions as necessary.
 func (m *mirrorMaker) write(ctx context.Context, ops []clientv3.Op) error {
 	for len(ops) > 0 {
-		n, size := 0, 0
-		for n == 0 || n < min(len(ops), m.maxOps) && size+len(ops[n].ValueBytes()) <= mirrorBytes {
-			size += len(ops[n].ValueBytes())
-			n++
-		}
+		n := m.batchLen(ops)
 		if err := m.commit(ctx, ops[:n]); err != nil {
-			return fmt.Errorf("write to the destination, from key %q on: %w", ops[0].KeyBytes(), err)
+			return fmt.Errorf("writing to the destination, starting at key %q: %w", ops[0].KeyBytes(), err)
 		}
 		m.written.Add(int64(n))
 		ops = ops[n:]
@@ -235,8 +261,22 @@ func (m *mirrorMaker) write(ctx context.Context, ops []clientv3.Op) error {
 	return nil
 }
 
-// commit retries while the destination is unreachable. Repeating the same writes in the same order
-// changes nothing.
+// batchLen returns how many operations at the start of ops fit into one transaction. The first
+// operation is always included, however large it is.
+func (m *mirrorMaker) batchLen(ops []clientv3.Op) int {
+	size := 0
+	for i, op := range ops {
+		size += len(op.KeyBytes()) + len(op.ValueBytes())
+		if i > 0 && (i >= m.maxOps || size > mirrorBytes) {
+			return i
+		}
+	}
+	return len(ops)
+}
+
+// commit executes ops in one transaction, retrying for as long as the destination is unavailable.
+// An attempt that failed may still have taken effect, but applying the same writes twice in a row
+// leaves the same keys and values.
 func (m *mirrorMaker) commit(ctx context.Context, ops []clientv3.Op) error {
 	for {
 		_, err := m.to.Txn(ctx).Then(ops...).Commit()
@@ -251,7 +291,7 @@ func (m *mirrorMaker) commit(ctx context.Context, ops []clientv3.Op) error {
 	}
 }
 
-// isUnavailable reports whether the cluster may answer later.
+// isUnavailable reports whether err is a temporary failure, after which a retry may succeed.
 func isUnavailable(err error) bool {
 	var refused rpctypes.EtcdError
 	if errors.As(err, &refused) {

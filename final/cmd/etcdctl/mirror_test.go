@@ -10,6 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"insideetcd/ch01-intro/support/testenv"
+	"insideetcd/ch01-intro/support/testenv/loopback"
+	"insideetcd/ch01-intro/support/testenv/testcert"
 	"insideetcd/ch08-client/clientv3"
 	"insideetcd/ch08-client/v3rpc/rpctypes"
 	"insideetcd/ch08-client/v3rpc/v3rpctest"
@@ -46,7 +48,7 @@ func TestAMirrorContinuesAfterACompaction(t *testing.T) {
 		theirs := strings.ReplaceAll(keysBelow(t, to, "b/")+"\n", "foreign=stays\n", "")
 		return theirs == keysBelow(t, from, "a/")+"\n"
 	}
-	go func() { ended <- m.follow(ctx) }()
+	go func() { ended <- m.runRound(ctx) }()
 	require.Eventually(t, same, 30*time.Second, time.Millisecond)
 
 	// One revision with more deletions than the limit of a transaction, then a put.
@@ -135,4 +137,23 @@ func TestDatascale(t *testing.T) {
 	require.NoError(t, err)
 	require.EqualError(t, c.checkDatascale(datascale{200, 1024, 5}, "p/", false, false),
 		`prefix "p/" has keys. Delete with etcdctl del --prefix p/ first`)
+}
+
+// The source's TLS flags must not be mistaken for flags of the destination.
+func TestAMirrorMayUseTLSForTheSourceOnly(t *testing.T) {
+	ca := testcert.NewCA(t, "source")
+	source := "http://" + v3rpctest.Start(t)
+
+	stderr := warns(t, exitError, "make-mirror", loopback.Free(t),
+		"--endpoints", source, "--cacert", ca.File, "--command-timeout", "100ms")
+	require.Contains(t, stderr, "deadline exceeded", "the mirror gets as far as waiting for a response")
+}
+
+func TestAMirrorCountsKeysTowardTheSizeOfATransaction(t *testing.T) {
+	m := &mirrorMaker{to: v3rpctest.Client(t, v3rpctest.Start(t)), maxOps: mirrorOps}
+	var ops []clientv3.Op
+	for i := range 100 { // 1.6 MiB in all, which is too much for one request
+		ops = append(ops, clientv3.OpPut(fmt.Sprint(i, strings.Repeat("k", 17<<10)), ""))
+	}
+	require.NoError(t, m.write(t.Context(), ops))
 }

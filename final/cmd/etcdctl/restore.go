@@ -34,28 +34,34 @@ import (
 	"insideetcd/final/embed"
 )
 
-// restoreFlags are the settings of the restored member.
+// restoreFlags describes the member that "snapshot restore" creates.
 type restoreFlags struct {
-	dataDir, walDir       string
-	name, cluster, token  string
-	peerURLs              string
-	skipHash              bool
-	bump                  uint64 // revisions to skip
-	markCompacted         bool
-	memberWAL, memberSnap string                  // the directories, set by resolve
-	planned               *membership.RaftCluster // the cluster of --initial-cluster
-	self                  *membership.Member
+	dataDir, walDir      string
+	name, cluster, token string
+	peerURLs             string
+	skipHash             bool
+	bump                 uint64 // how much to add to the snapshot's revision
+	markCompacted        bool
+
+	// These fields are derived from the flags by resolve.
+	memberWAL  string                  // the directory for the log
+	memberSnap string                  // the directory for the database and the Raft snapshot
+	planned    *membership.RaftCluster // the cluster that --initial-cluster describes
+	self       *membership.Member      // the member of planned that is being restored
 }
 
 func (f *restoreFlags) declare(fs *pflag.FlagSet) {
 	fs.StringVar(&f.dataDir, "data-dir", "", "data directory to create (default NAME.etcd)")
-	fs.StringVar(&f.walDir, "wal-dir", "", "directory of the log, if not in the data directory")
+	fs.StringVar(&f.walDir, "wal-dir", "", "directory for the log, if it should be outside the data directory")
 	fs.StringVar(&f.name, "name", "default", "name of this member")
-	fs.StringVar(&f.cluster, "initial-cluster", "default=http://localhost:2380", "members of the new cluster, as NAME=URL,…")
-	fs.StringVar(&f.token, "initial-cluster-token", "etcd-cluster", "distinguishes clusters with equal URLs")
+	fs.StringVar(&f.cluster, "initial-cluster", "default=http://localhost:2380",
+		"members of the new cluster, as NAME=URL,…")
+	fs.StringVar(&f.token, "initial-cluster-token", "etcd-cluster", "tells apart clusters that use the same URLs")
 	fs.StringVar(&f.peerURLs, "initial-advertise-peer-urls", "http://localhost:2380", "peer URLs of this member")
-	fs.Uint64Var(&f.bump, "bump-revision", 0, "number of revisions to skip, at least as many as were created after the snapshot; needs --mark-compacted")
-	fs.BoolVar(&f.markCompacted, "mark-compacted", false, "return a compaction error for watches and reads of the old revisions; needs --bump-revision")
+	fs.Uint64Var(&f.bump, "bump-revision", 0,
+		"skip this many revisions, at least as many as were created after the snapshot (requires --mark-compacted)")
+	fs.BoolVar(&f.markCompacted, "mark-compacted", false,
+		"make watches and reads of old revisions fail with a compaction error (requires --bump-revision)")
 	fs.BoolVar(&f.skipHash, "skip-hash-check", false, "accept a file without a hash, such as a copied database")
 }
 
@@ -64,7 +70,7 @@ func restoreCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
 		Short: "Build a new member's data directory from a backup file",
-		Long: `Makes the data directory of one member of a new cluster. Restore the same file for
+		Long: `Creates the data directory for one member of a new cluster. Restore the same file for
 each member, with the same --initial-cluster and --initial-cluster-token.
 
 Clients that watched the old cluster, such as Kubernetes' controllers, have seen revisions that are
@@ -85,11 +91,13 @@ runbook derives such a number from the current time.`,
 	return cmd
 }
 
-// resolve finds the identity of the member and its directories. It writes nothing.
+// resolve validates the flags, and works out the member's identity and directories. It does not
+// write anything.
 func (f *restoreFlags) resolve() error {
 	if (f.bump > 0) != f.markCompacted {
-		return badArgs("--bump-revision and --mark-compacted need each other: a client must learn that revisions are missing")
+		return badArgs("--bump-revision and --mark-compacted must be used together, so that clients notice the missing revisions")
 	}
+
 	members, err := parseMembers(f.cluster)
 	if err != nil {
 		return err
@@ -102,6 +110,7 @@ func (f *restoreFlags) resolve() error {
 	if !ok {
 		return fmt.Errorf("couldn't find local name %q in the initial cluster configuration", f.name)
 	}
+
 	var advertised []string
 	for i := range own {
 		advertised = append(advertised, own[i].String())
@@ -110,12 +119,16 @@ func (f *restoreFlags) resolve() error {
 	defer cancel()
 	if !membership.SameURLs(ctx, urls, advertised) {
 		return fmt.Errorf("--initial-cluster has %s but missing from --initial-advertise-peer-urls=%s (resolved urls: %q != %q)",
-			strings.Join(prefixed(f.name+"=", urls), ","), f.peerURLs, strings.Join(advertised, ","), strings.Join(urls, ","))
+			strings.Join(prefixed(f.name+"=", urls), ","), f.peerURLs,
+			strings.Join(advertised, ","), strings.Join(urls, ","))
 	}
-	if f.planned, err = membership.NewClusterFromURLsMap(quiet, f.token, members); err != nil {
+
+	f.planned, err = membership.NewClusterFromURLsMap(quiet, f.token, members)
+	if err != nil {
 		return err
 	}
 	f.self = f.planned.MemberByName(f.name)
+
 	if f.dataDir == "" {
 		f.dataDir = f.name + ".etcd"
 	}
@@ -124,20 +137,27 @@ func (f *restoreFlags) resolve() error {
 	if f.walDir != "" {
 		f.memberWAL = f.walDir
 	}
-	for _, d := range []struct{ name, path string }{{"data-dir", f.dataDir}, {"wal-dir", f.walDir}} {
-		if d.path != "" && isNotEmpty(d.path) {
-			return fmt.Errorf("%s %q exists", d.name, d.path)
-		}
+
+	if isNotEmpty(f.dataDir) {
+		return fmt.Errorf("data-dir %q exists", f.dataDir)
+	}
+	if f.walDir != "" && isNotEmpty(f.walDir) {
+		return fmt.Errorf("wal-dir %q exists", f.walDir)
 	}
 	return nil
 }
 
-// isNotEmpty reports whether path exists, except for an empty directory, which may be a new disk.
+// isNotEmpty reports whether path exists and is anything other than an empty directory. Restoring
+// into an empty directory is allowed, because it may be the mount point of a new disk.
 func isNotEmpty(path string) bool {
 	entries, err := os.ReadDir(path)
-	return err != nil && !os.IsNotExist(err) || slices.ContainsFunc(entries, isData)
+	if err != nil {
+		return !os.IsNotExist(err)
+	}
+	return slices.ContainsFunc(entries, isData)
 }
 
+// isData reports whether e is anything but the lost+found directory that a new file system contains.
 func isData(e os.DirEntry) bool { return e.Name() != "lost+found" }
 
 func prefixed(prefix string, list []string) (out []string) {
@@ -147,28 +167,30 @@ func prefixed(prefix string, list []string) (out []string) {
 	return out
 }
 
-// parseMembers reads NAME=URL,NAME=URL,…; a name may be repeated.
+// parseMembers parses a list of the form NAME=URL,NAME=URL,… and returns the sorted URLs for each
+// name. A member with several URLs appears in the list several times.
 func parseMembers(s string) (map[string][]string, error) {
 	members := map[string][]string{}
 	for part := range strings.SplitSeq(s, ",") {
 		name, raw, _ := strings.Cut(strings.TrimSpace(part), "=")
-		urls, err := embed.ParsePeerURLs(raw)
 		if raw == "" {
-			err = errors.New("URL scheme must be http, https, unix, or unixs: ")
+			return nil, errors.New("URL scheme must be http, https, unix, or unixs: ")
 		}
+		urls, err := embed.ParsePeerURLs(raw)
 		if err != nil {
 			return nil, err
 		}
 		members[name] = append(members[name], urls[0].String())
 	}
+
 	for _, urls := range members {
 		slices.Sort(urls)
 	}
 	return members, nil
 }
 
-// restore creates the data directory. After an error it removes what it wrote, so that the command can be
-// repeated.
+// restore creates the data directory from the snapshot file at path. If it fails, it removes
+// whatever it has written, so that the user can run the command again.
 func (f *restoreFlags) restore(path string) error {
 	undoLog, undoData := remover(f.walDir), remover(f.dataDir)
 	if err := etcdserver.WriteDataDir(f.dataDir, func() error { return f.write(path) }); err != nil {
@@ -178,8 +200,8 @@ func (f *restoreFlags) restore(path string) error {
 	return nil
 }
 
-// remover returns a function that removes what is written to dir from now on. An existing dir stays,
-// because it may be a mounted disk.
+// remover returns a function that undoes everything written to dir, which must be empty or not exist
+// yet. If dir exists already, the function only empties it, because it may be a mount point.
 func remover(dir string) func() error {
 	if _, err := os.Stat(dir); err != nil {
 		return func() error { return os.RemoveAll(dir) }
@@ -195,36 +217,40 @@ func remover(dir string) func() error {
 	}
 }
 
-// write writes database, snapshot file and log.
+// write verifies the snapshot file at path, and then writes the member's database, Raft snapshot
+// and log.
 func (f *restoreFlags) write(path string) error {
 	file, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
+
 	size, err := checkHash(file, f.skipHash)
 	if err != nil {
 		return err
 	}
-	source, err := backend.OpenFile(path, 0) // refuses a damaged file
+	source, err := backend.OpenFile(path, 0) // fails if the database is damaged
 	if err != nil {
 		return err
 	}
 	defer source.Close()
+
 	if err := f.restoreDatabase(source, io.NewSectionReader(file, 0, size)); err != nil {
-		return fmt.Errorf("restore the database: %w", err)
+		return fmt.Errorf("restoring the database: %w", err)
 	}
 	state, err := f.addMembers()
 	if err != nil {
-		return fmt.Errorf("restore the members: %w", err)
+		return fmt.Errorf("restoring the members: %w", err)
 	}
 	if err := f.restoreLog(state); err != nil {
-		return fmt.Errorf("restore the log: %w", err)
+		return fmt.Errorf("restoring the log: %w", err)
 	}
 	return nil
 }
 
-// commonFlags returns the other flags that have to be the same for all members.
+// commonFlags returns the optional flags that must be repeated when the other members are restored.
+// Each is preceded by a space.
 func (f *restoreFlags) commonFlags() (flags string) {
 	if f.skipHash {
 		flags += " --skip-hash-check"
@@ -235,18 +261,20 @@ func (f *restoreFlags) commonFlags() (flags string) {
 	return flags
 }
 
-// printResult prints the result on standard error, in the log lines of 3.4: an administrator reads the
-// members of the cluster there, with their IDs and URLs.
+// printResult logs the IDs and URLs of the new cluster's members to standard error, as etcdctl 3.4
+// does. It then suggests the commands that restore the other members.
 func (f *restoreFlags) printResult(path string) {
-	log := jsonLines(os.Stderr, slog.LevelInfo)
+	log := jsonLogger(os.Stderr, slog.LevelInfo)
 	for _, m := range f.planned.Members() {
 		log.Info("added member", "cluster-id", f.planned.ID().String(), "local-member-id", "0",
 			"added-peer-id", m.ID.String(), "added-peer-peer-urls", m.PeerURLs)
 	}
 	log.Info("restored snapshot", "path", path, "wal-dir", f.memberWAL, "data-dir", f.dataDir, "snap-dir", f.memberSnap)
+
 	for _, m := range f.planned.Members() {
 		if m.ID != f.self.ID {
-			printWarning("hint: restore the same file for %s: etcdctl snapshot restore %s --name %s --initial-cluster %s --initial-cluster-token %s --initial-advertise-peer-urls %s%s\n",
+			printWarning("hint: restore the same file for %s: etcdctl snapshot restore %s --name %s "+
+				"--initial-cluster %s --initial-cluster-token %s --initial-advertise-peer-urls %s%s\n",
 				m.Name, path, m.Name, f.cluster, f.token, strings.Join(m.PeerURLs, ","), f.commonFlags())
 		}
 	}
@@ -254,8 +282,8 @@ func (f *restoreFlags) printResult(path string) {
 
 func (f *restoreFlags) databasePath() string { return filepath.Join(f.memberSnap, "db") }
 
-// restoreDatabase copies the database and sets its consistent index to the end of the new log, which
-// has one entry for each member.
+// restoreDatabase copies content, the database without its trailing hash, into the data directory
+// and adapts it to the new cluster. The source argument is the same database, opened for reading.
 func (f *restoreFlags) restoreDatabase(source *backend.File, content io.Reader) error {
 	if err := fileutil.TouchDirAll(f.memberSnap); err != nil {
 		return err
@@ -271,15 +299,19 @@ func (f *restoreFlags) restoreDatabase(source *backend.File, content io.Reader) 
 	if err := cmp.Or(err, db.Close()); err != nil {
 		return err
 	}
-	if err := source.RepairFreelist(f.databasePath(), jsonLines(os.Stderr, slog.LevelWarn)); err != nil {
+
+	if err := source.RepairFreelist(f.databasePath(), jsonLogger(os.Stderr, slog.LevelWarn)); err != nil {
 		return err
 	}
 	return f.forgetOldCluster()
 }
 
-// forgetOldCluster writes to bbolt directly, because the backend does not allow a smaller consistent
-// index. It also deletes the old members. 3.4 leaves them in their buckets, where a later version
-// finds members that never answer.
+// forgetOldCluster removes the old cluster's members from the database, and sets the consistent index
+// to the end of the new log, which has one entry per member. It uses bbolt directly, because the
+// backend never lets the consistent index go backward.
+//
+// etcd 3.4 leaves the old members in the database. A later version would find them there and treat
+// them as members that never respond.
 func (f *restoreFlags) forgetOldCluster() error {
 	db, err := bolt.Open(f.databasePath(), 0o600, &bolt.Options{NoFreelistSync: true})
 	if err != nil {
@@ -289,6 +321,7 @@ func (f *restoreFlags) forgetOldCluster() error {
 		if err := backend.RemoveLaterVersion(tx); err != nil {
 			return err
 		}
+
 		for _, b := range []backend.Bucket{backend.BucketMembers, backend.BucketMembersRemoved} {
 			if err := tx.DeleteBucket(b.Name()); err != nil && !errors.Is(err, bolterrors.ErrBucketNotFound) {
 				return err
@@ -297,27 +330,33 @@ func (f *restoreFlags) forgetOldCluster() error {
 				return err
 			}
 		}
+
 		meta, err := tx.CreateBucketIfNotExists(backend.BucketMeta.Name())
 		if err != nil {
 			return err
 		}
 		index := binary.BigEndian.AppendUint64(nil, uint64(len(f.planned.Members())))
-		if err := meta.Put(backend.MetaConsistentIndex, index); err != nil || f.bump == 0 {
+		if err := meta.Put(backend.MetaConsistentIndex, index); err != nil {
 			return err
+		}
+
+		if f.bump == 0 {
+			return nil
 		}
 		return raiseRevision(tx, f.bump)
 	})
 	return cmp.Or(err, db.Close())
 }
 
-// addMembers writes the new members to the buckets of the database and to a v2 tree, and returns that
-// tree as JSON.
+// addMembers records the new members both in the database and in a new v2 store. It returns the v2
+// store as JSON, which becomes the data of the Raft snapshot.
 func (f *restoreFlags) addMembers() ([]byte, error) {
 	be, err := backend.Open(backend.Config{Path: f.databasePath(), Logger: quiet})
 	if err != nil {
 		return nil, err
 	}
 	defer be.Close()
+
 	tree := v2store.New(membership.StoreClusterPrefix, membership.StoreKeysPrefix)
 	cluster := membership.NewCluster(quiet, f.token)
 	cluster.SetStore(tree)
@@ -329,8 +368,8 @@ func (f *restoreFlags) addMembers() ([]byte, error) {
 	return tree.Save()
 }
 
-// restoreLog writes the log of a cluster whose first entries added its members, and a
-// snapshot after the last of them.
+// restoreLog writes the log that a new cluster would have, with one committed entry for adding each
+// member. It also writes a Raft snapshot that covers these entries and has state as its data.
 func (f *restoreFlags) restoreLog(state []byte) error {
 	metadata, err := pb.Metadata{NodeID: uint64(f.self.ID), ClusterID: uint64(f.planned.ID())}.Marshal()
 	if err != nil {
@@ -344,6 +383,7 @@ func (f *restoreFlags) restoreLog(state []byte) error {
 		return err
 	}
 	defer log.Close()
+
 	entries, voters, err := f.firstEntries()
 	if err != nil {
 		return err
@@ -353,21 +393,26 @@ func (f *restoreFlags) restoreLog(state []byte) error {
 	if err := log.Save(hardState, entries); err != nil {
 		return err
 	}
-	shot := raftpb.Snapshot{Data: state, Metadata: raftpb.SnapshotMetadata{
-		Index: last, Term: 1, ConfState: raftpb.ConfState{Voters: voters}}}
-	if err := snap.New(quiet, f.memberSnap).SaveSnap(shot); err != nil { // BEFORE the log names it
+
+	// Save the snapshot before the log refers to it.
+	snapshot := raftpb.Snapshot{
+		Data:     state,
+		Metadata: raftpb.SnapshotMetadata{Index: last, Term: 1, ConfState: raftpb.ConfState{Voters: voters}},
+	}
+	if err := snap.New(quiet, f.memberSnap).SaveSnap(snapshot); err != nil {
 		return err
 	}
 	return log.SaveSnapshot(walpb.Snapshot{Index: last, Term: 1})
 }
 
+// firstEntries returns the configuration changes that add the new members, and the members' IDs.
 func (f *restoreFlags) firstEntries() (entries []raftpb.Entry, voters []uint64, err error) {
 	for i, m := range f.planned.Members() {
-		context, err := json.Marshal(m)
+		member, err := json.Marshal(m)
 		if err != nil {
 			return nil, nil, err
 		}
-		change := raftpb.ConfChange{Type: raftpb.ConfChangeAddNode, NodeID: uint64(m.ID), Context: context}
+		change := raftpb.ConfChange{Type: raftpb.ConfChangeAddNode, NodeID: uint64(m.ID), Context: member}
 		data, err := change.Marshal()
 		if err != nil {
 			return nil, nil, err
@@ -378,26 +423,31 @@ func (f *restoreFlags) firstEntries() (entries []raftpb.Entry, voters []uint64, 
 	return entries, voters, nil
 }
 
-// raiseRevision increases the revision by the given number. As in 3.4.27 it writes a record without a
-// key at the new revision, and schedules a compaction there, which the member executes when it starts.
+// raiseRevision adds by to the revision of the database, in the same way as etcd 3.4.27. A member
+// takes its revision from the newest record, so raiseRevision writes an empty record at the new
+// revision. It also schedules a compaction at that revision, which the member runs when it starts.
 func raiseRevision(tx *bolt.Tx, by uint64) error {
 	records, err := tx.CreateBucketIfNotExists(backend.BucketKey.Name())
 	if err != nil {
 		return err
 	}
+
 	var newest mvcc.Revision
-	if last, _ := records.Cursor().Last(); last != nil { // the records are in order of revision
-		if newest, err = mvcc.ParseRevision(last); err != nil {
+	if last, _ := records.Cursor().Last(); last != nil { // the records are sorted by revision
+		newest, err = mvcc.ParseRevision(last)
+		if err != nil {
 			return err
 		}
 	}
 	if by > uint64(math.MaxInt64-newest.Main) {
-		return fmt.Errorf("--bump-revision=%d is too much: the newest revision is %d, and the largest possible one %d", by, newest.Main, int64(math.MaxInt64))
+		return fmt.Errorf("--bump-revision=%d is too large: the newest revision is %d, and the maximum is %d",
+			by, newest.Main, int64(math.MaxInt64))
 	}
+
 	raised := mvcc.Revision{Main: newest.Main + int64(by), Sub: newest.Sub}
 	if err := records.Put(raised.AppendTo(nil), nil); err != nil {
 		return err
 	}
-	order := mvcc.Revision{Main: raised.Main}
-	return tx.Bucket(backend.BucketMeta.Name()).Put(backend.MetaScheduledCompactRev, order.AppendTo(nil))
+	compactAt := mvcc.Revision{Main: raised.Main}
+	return tx.Bucket(backend.BucketMeta.Name()).Put(backend.MetaScheduledCompactRev, compactAt.AppendTo(nil))
 }

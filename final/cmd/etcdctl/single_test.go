@@ -148,3 +148,23 @@ func TestTablesCountColumns(t *testing.T) {
 +-----------------------+
 `, stdoutOf(t, func() { require.NoError(t, names.draw()) }))
 }
+
+func TestThePasswordIsRequestedOnlyOnce(t *testing.T) {
+	input, typed, err := os.Pipe()
+	require.NoError(t, err)
+	defer input.Close()
+	_, err = typed.WriteString("secret\n")
+	require.NoError(t, err)
+	require.NoError(t, typed.Close())
+	defer func(stdin *os.File) { os.Stdin = stdin }(os.Stdin)
+	os.Stdin = input
+
+	member := v3rpctest.Start(t)
+	out := prints(t, exitSuccess, "endpoint", "health", "--endpoints", member+","+member, "--user", "al")
+	require.Equal(t, 1, strings.Count(out, "Password: "))
+}
+
+// As with every other command, a timeout of 0 means that there is no limit.
+func TestDiagnoseWithoutATimeout(t *testing.T) {
+	prints(t, exitSuccess, "diagnose", "--endpoints", v3rpctest.Start(t), "--command-timeout", "0")
+}

@@ -17,40 +17,53 @@ import (
 const rulesHead = `<!-- Made by: go generate ./... -->
 # From the paper to the code
 
-Every rule of Figure 2 of the Raft paper, of its later sections and of the dissertation (d.), with its function in
-chapter 2, which follows the paper, its function in the library, and what the library does differently there.
+These tables list the rules from Figure 2 of the Raft paper, from its later sections, and from the dissertation (d.).
+Each row names the function that applies the rule in chapter 2, which follows the paper, and the one in the library.
+The last column says what the library does differently.
 `
 
-// ruleTable returns RULES.md. Package paper names each rule where it applies it; library has the other half.
+// ruleTable returns RULES.md. It finds the functions of package paper by searching their source for
+// each rule's constant, and takes those of package raft from the library table below.
 func ruleTable(top fs.FS) (output, error) {
-	inPaper, err1 := walk.Declarations(top, "ch02-raft/paper")
-	inLibrary, err2 := walk.Declarations(top, "ch03-etcdraft/raft")
-	errs, table, box := []error{err1, err2}, []byte(rulesHead), ""
+	inPaper, paperErr := walk.Declarations(top, "ch02-raft/paper")
+	inLibrary, libraryErr := walk.Declarations(top, "ch03-etcdraft/raft")
+	errs := []error{paperErr, libraryErr}
+
+	table := []byte(rulesHead)
+	box := "" // the rules are grouped like the boxes in the paper's figures
 	for _, rule := range paper.Rules() {
 		if rule.Box != box {
 			box = rule.Box
-			table = fmt.Appendf(table, "\n## %s\n\n| rule | | says | paper | raft | differs |\n|---|---|---|---|---|---|\n", box)
+			table = fmt.Appendf(table, "\n## %s\n\n", box)
+			table = append(table, "| rule | | says | paper | raft | differs |\n|---|---|---|---|---|---|\n"...)
 		}
-		links, here := applying(inPaper, rule), library[rule.Name]
+
+		links := linksToUses(inPaper, rule)
 		if links == nil {
 			errs = append(errs, fmt.Errorf("package paper does not apply the rule %q", rule.Name))
 		}
-		file := inLibrary[here.function].File
+		entry := library[rule.Name]
+		file := inLibrary[entry.function].File
 		if file == "" {
-			errs = append(errs, fmt.Errorf("final/internal/generate/rules.go: rule %q: package raft has no function %q", rule.Name, here.function))
+			errs = append(errs, fmt.Errorf("final/internal/generate/rules.go: rule %q: package raft has no function %q",
+				rule.Name, entry.function))
 		}
+
 		table = fmt.Appendf(table, "| %s | %s | %s | %s | [`%s`](raft/%s) | %s |\n", rule.Name, rule.Section, rule.Text,
-			strings.Join(links, ", "), here.function, path.Base(file), here.differs)
+			strings.Join(links, ", "), entry.function, path.Base(file), entry.differs)
 	}
 	return output{"ch03-etcdraft/RULES.md": table}, errors.Join(errs...)
 }
 
-// applying returns links to the functions of package paper that use the constant of a rule.
-func applying(declared map[string]walk.Declaration, rule paper.RuleText) (links []string) {
-	constant := regexp.MustCompile(`(Rule\w+): +\{"` + rule.Name + `"`).FindStringSubmatch(declared["ruleTexts"].Source)
+// linksToUses returns links to the functions in package paper that mention a rule's constant.
+func linksToUses(declared map[string]walk.Declaration, rule paper.RuleText) (links []string) {
+	// Find the constant's name in the source of paper's ruleTexts table.
+	tableEntry := regexp.MustCompile(`(Rule\w+): +\{"` + rule.Name + `"`)
+	constant := tableEntry.FindStringSubmatch(declared["ruleTexts"].Source)
 	if constant == nil {
 		return nil
 	}
+
 	use := regexp.MustCompile(`(?s)\bfunc .*\b` + constant[1] + `\b`)
 	for _, name := range slices.Sorted(maps.Keys(declared)) {
 		if d := declared[name]; !strings.HasSuffix(d.File, "_test.go") && use.MatchString(d.Source) {
@@ -60,48 +73,49 @@ func applying(declared map[string]walk.Declaration, rule paper.RuleText) (links 
 	return links
 }
 
-// library has the function of package raft for each rule, and how it differs from the paper.
+// library maps the name of each rule to the function in package raft that applies it, and to a note on
+// how that function differs from the paper.
 var library = map[string]struct{ function, differs string }{
-	"AppendEntries receiver 1": {"raft.answerLowerTerm", "the response has only the term, and is not marked as a refusal"},
-	"AppendEntries receiver 2": {"raft.handleAppendEntries", "the refusal says where the logs may agree (`raft.refuseAppend`)"},
-	"AppendEntries receiver 3": {"unstable.truncateAndAppend", "the entries of Storage from there on are overwritten by the next `Ready`"},
+	"AppendEntries receiver 1": {"raft.answerLowerTerm", "the response carries only the term, and is not marked as a rejection"},
+	"AppendEntries receiver 2": {"raft.handleAppendEntries", "the rejection includes a hint about where the logs may match (`raft.refuseAppend`)"},
+	"AppendEntries receiver 3": {"unstable.truncateAndAppend", "the next `Ready` overwrites the conflicting entries in Storage"},
 	"AppendEntries receiver 4": {"raft.handleAppendEntries", ""},
 	"AppendEntries receiver 5": {"raft.handleAppendEntries", ""},
 
-	"RequestVote receiver 1":         {"raft.checkTerm", "ignored: the candidate's timeout has the same effect"},
-	"RequestVote receiver 2":         {"raft.handleVote", "no vote while a leader of this term is known"},
+	"RequestVote receiver 1":         {"raft.checkTerm", "the request is ignored, since the candidate's timeout has the same effect"},
+	"RequestVote receiver 2":         {"raft.handleVote", "no vote is granted while a leader for this term is known"},
 	"RequestVote receiver 2 voted":   {"raft.handleVote", ""},
 	"RequestVote receiver 2 old log": {"raftLog.isUpToDate", ""},
 
-	"All servers 1":      {"raftLog.nextEnts", "handed out to the application, which applies them"},
+	"All servers 1":      {"raftLog.nextEnts", "the entries are handed to the application, which applies them"},
 	"All servers 2":      {"raft.checkTerm", ""},
-	"Followers 2":        {"raft.tick", "only voters campaign, and not with an unapplied change of members (`raft.hup`)"},
+	"Followers 2":        {"raft.tick", "only voters campaign, and not while a membership change is waiting to be applied (`raft.hup`)"},
 	"Candidates 1":       {"raft.campaign", ""},
-	"Candidates 2":       {"raft.countVote", "in a joint configuration: of both majorities"},
+	"Candidates 2":       {"raft.countVote", "a joint configuration requires both majorities"},
 	"Candidates 3":       {"becomeFollowerThen", ""},
-	"Candidates 4":       {"raft.tick", "ends as soon as a majority has refused (`quorum.VoteLost`)"},
-	"Leaders 1":          {"raft.becomeLeader", "the first message to all is an empty entry; heartbeats (`raft.handleBeat`) have their own message type"},
-	"Leaders 2":          {"raft.handleProposal", "the application answers the client"},
-	"Leaders 3":          {"raft.sendAppend", "within a window, without waiting for answers"},
+	"Candidates 4":       {"raft.tick", "the election ends as soon as a majority has refused (`quorum.VoteLost`)"},
+	"Leaders 1":          {"raft.becomeLeader", "the leader begins by appending an empty entry; heartbeats (`raft.handleBeat`) have their own message type"},
+	"Leaders 2":          {"raft.handleProposal", "the application responds to the client"},
+	"Leaders 3":          {"raft.sendAppend", "entries are pipelined up to a limit, without waiting for responses"},
 	"Leaders 3 success":  {"raft.handleAgreement", ""},
-	"Leaders 3 conflict": {"raft.handleRefusal", "by a whole term, not by one entry"},
+	"Leaders 3 conflict": {"raft.handleRefusal", "the leader backs up by a whole term instead of one entry"},
 	"Leaders 4":          {"raft.maybeCommit", ""},
 	"Leaders 4 old term": {"raft.maybeCommit", ""},
 
-	"InstallSnapshot receiver 1": {"raft.checkTerm", "ignored"},
-	"InstallSnapshot receiver 6": {"raft.restore", "entries before it are kept as well"},
-	"InstallSnapshot receiver 8": {"raft.restore", "in one message; the transport sends the state"},
-	"Leaders snapshot":           {"raft.maybeSendSnapshot", "only to a member that has answered recently"},
+	"InstallSnapshot receiver 1": {"raft.checkTerm", "the request is ignored"},
+	"InstallSnapshot receiver 6": {"raft.restore", "the entries before the snapshot are kept as well"},
+	"InstallSnapshot receiver 8": {"raft.restore", "the snapshot is a single message, and the transport sends the state"},
+	"Leaders snapshot":           {"raft.maybeSendSnapshot", "it is sent only to a member that has responded recently"},
 
 	"PreVote 1":          {"raft.campaign", ""},
-	"PreVote 2":          {"raft.handleVote", "the messages of a leader count with CheckQuorum only (`raft.inLease`)"},
+	"PreVote 2":          {"raft.handleVote", "recent messages from a leader matter only with CheckQuorum (`raft.inLease`)"},
 	"PreVote 2 refused":  {"raft.handleVote", ""},
 	"PreVote 3":          {"raft.countVote", ""},
-	"Disruptive servers": {"raft.checkTerm", "with CheckQuorum"},
+	"Disruptive servers": {"raft.checkTerm", "applies only with CheckQuorum"},
 	"CheckQuorum":        {"raft.handleCheckQuorum", ""},
 	"ReadIndex 2":        {"raft.startRead", ""},
 	"ReadIndex 3":        {"raft.answerConfirmedReads", ""},
-	"Lease":              {"raft.startRead", "it is a quarter shorter than the election timeout"},
+	"Lease":              {"raft.startRead", "the lease is a quarter shorter than the election timeout"},
 	"Transfer 1":         {"raft.handleProposal", ""},
 	"Transfer 2":         {"raft.maybeSendTimeoutNow", ""},
 	"Transfer 3":         {"raft.handleTimeoutNow", ""},

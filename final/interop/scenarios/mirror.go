@@ -2,14 +2,15 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/mirror"
 )
 
-// mirrored copies keys from the prefix from/ to the prefix to/ as etcdctl make-mirror does: first
-// all keys at one revision, in batches of a thousand, and then every later change.
+// mirrored copies the keys under from/ to to/, in the same way as "etcdctl make-mirror". It first reads
+// all keys as of one revision, which takes several batches, and then follows every later change.
 func mirrored(s *env) {
 	const keys = 2100
 	for i := 0; i < keys; i += 100 {
@@ -20,21 +21,22 @@ func mirrored(s *env) {
 		_, err := s.client.Txn(s.ctx).Then(ops...).Commit()
 		s.must(err)
 	}
+
 	syncer := mirror.NewSyncer(s.client, s.key("from/"), 0)
 	copied, batches := 0, 0
 	base, failed := syncer.SyncBase(s.ctx)
 	for r := range base {
 		batches++
-		for _, kv := range answer(r).Kvs {
+		for _, kv := range asPointer(r).Kvs {
 			s.copy(clientv3.OpPut(s.mirrorOf(kv.Key), string(kv.Value)))
 			copied++
 		}
 	}
-	err, _ := next(s, failed) // closed without an error
+	err, _ := next(s, failed) // nil if the channel was closed without an error
 	s.record("copied %d keys in %d batches: %s", copied, batches, outcome(err))
 
 	updates := syncer.SyncUpdates(s.ctx)
-	s.must(s.writeBehind())
+	s.must(s.changeSource())
 	for n := 0; n < 5; {
 		r, _ := next(s, updates)
 		s.must(r.Err())
@@ -48,12 +50,13 @@ func mirrored(s *env) {
 			s.record("followed %s %s=%q", e.Type, e.Kv.Key, e.Kv.Value)
 		}
 	}
+
 	from, to := s.contents("from/"), s.contents("to/")
-	s.record("%d keys here, %d there, equal %t", len(from), len(to), strings.Join(from, "\n") == strings.Join(to, "\n"))
+	s.record("%d keys here, %d there, equal %t", len(from), len(to), slices.Equal(from, to))
 }
 
-// writeBehind changes keys that are already copied.
-func (s *env) writeBehind() error {
+// changeSource makes five changes under from/ after the initial copy: two puts and three deletions.
+func (s *env) changeSource() error {
 	if _, err := s.client.Put(s.ctx, s.key("from/0000"), "changed"); err != nil {
 		return err
 	}

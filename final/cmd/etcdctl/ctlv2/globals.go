@@ -19,9 +19,9 @@ import (
 	"insideetcd/final/cmd/etcdctl/console"
 )
 
-// ctl is one run of the program: the flags of all commands.
+// ctl holds the global flags, which apply to every command.
 type ctl struct {
-	endpoints, endpoint, peers string // the first non-empty one is used
+	endpoints, endpoint, peers string // three names for one setting; the first nonempty one wins
 	discoverySRV               string
 	insecureDiscovery          bool
 	tls                        transport.TLSInfo
@@ -33,10 +33,11 @@ type ctl struct {
 
 const defaultEndpoints = "http://127.0.0.1:2379,http://127.0.0.1:4001"
 
-// Run is the whole program, and returns the exit status. getenv reads the environment, as os.Getenv does.
+// Run executes the command line in args, which does not include the program's name, and returns the
+// exit code. It calls getenv to read environment variables.
 func Run(args []string, getenv func(string) string) int {
 	c := new(ctl)
-	root := group("etcdctl", "a command line client of the v2 API of etcd",
+	root := group("etcdctl", "read and write keys, and manage an etcd cluster, through the v2 API",
 		c.backupCommand(), c.healthCommand(),
 		c.mkCommand(), c.mkdirCommand(), c.rmCommand(), c.rmdirCommand(), c.getCommand(), c.lsCommand(),
 		c.setCommand(), c.setdirCommand(), c.updateCommand(), c.updatedirCommand(),
@@ -50,23 +51,25 @@ func Run(args []string, getenv func(string) string) int {
 
 func (c *ctl) declare(flags *flag.FlagSet) {
 	flags.BoolVar(&c.debug, "debug", false, "print each request as a curl command")
-	flags.BoolVar(&c.noSync, "no-sync", false, "use only the given endpoints, without the other members")
-	flags.StringVar(&c.output, "output", "simple", "how to print results: simple (values only), extended (with metadata) or json")
+	flags.BoolVar(&c.noSync, "no-sync", false, "contact only the given endpoints instead of discovering all members")
+	flags.StringVar(&c.output, "output", "simple",
+		"how to print results: simple (values only), extended (with metadata) or json")
 	alias(flags, "o", "output")
 	flags.StringVar(&c.discoverySRV, "discovery-srv", "", "domain whose SRV records list the members")
 	alias(flags, "D", "discovery-srv")
-	flags.BoolVar(&c.insecureDiscovery, "insecure-discovery", false, "accept members without TLS from those records")
+	flags.BoolVar(&c.insecureDiscovery, "insecure-discovery", false, "also use members from SRV records that lack TLS")
 	flags.StringVar(&c.peers, "peers", "", "old name of --endpoints")
 	alias(flags, "C", "peers")
 	flags.StringVar(&c.endpoint, "endpoint", "", "old name of --endpoints")
-	flags.StringVar(&c.endpoints, "endpoints", "", "client URLs of members, separated by commas (default "+defaultEndpoints+")")
-	flags.StringVar(&c.tls.CertFile, "cert-file", "", "file of the client's certificate")
-	flags.StringVar(&c.tls.KeyFile, "key-file", "", "file of the key to that certificate")
-	flags.StringVar(&c.tls.TrustedCAFile, "ca-file", "", "file with the authorities for servers' certificates")
-	flags.StringVar(&c.username, "username", "", "NAME[:PASSWORD]; without the password, etcdctl asks for it")
+	flags.StringVar(&c.endpoints, "endpoints", "",
+		"client URLs of the members to contact, separated by commas (default "+defaultEndpoints+")")
+	flags.StringVar(&c.tls.CertFile, "cert-file", "", "file containing the client's certificate")
+	flags.StringVar(&c.tls.KeyFile, "key-file", "", "file containing the private key for --cert-file")
+	flags.StringVar(&c.tls.TrustedCAFile, "ca-file", "", "file containing the certificate authorities to trust")
+	flags.StringVar(&c.username, "username", "", "NAME[:PASSWORD]; etcdctl asks for a missing password")
 	alias(flags, "u", "username")
-	flags.DurationVar(&c.timeout, "timeout", 2*time.Second, "time for the answer of one member")
-	flags.DurationVar(&c.totalTimeout, "total-timeout", 5*time.Second, "timeout of commands that end by themselves")
+	flags.DurationVar(&c.timeout, "timeout", 2*time.Second, "how long to wait for one member to respond")
+	flags.DurationVar(&c.totalTimeout, "total-timeout", 5*time.Second, "time limit for any command other than a watch")
 	flags.BoolVar(&c.version, "version", false, "show which etcd release this program is compatible with")
 	alias(flags, "v", "version")
 }
@@ -91,12 +94,13 @@ func (c *ctl) printVersion() (done bool) {
 	return c.version
 }
 
-// context has the timeout of a command that ends by itself.
+// context returns a context that expires after --total-timeout.
 func (c *ctl) context() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.Background(), c.totalTimeout)
 }
 
-// client returns a client with the endpoints of all members, or only the given ones with --no-sync.
+// client returns a client for the cluster. Unless --no-sync is set, it replaces the given endpoints
+// with the client URLs of all members.
 func (c *ctl) client() (clientv2.Client, error) {
 	client, err := c.unsynced()
 	if err != nil {
@@ -111,11 +115,13 @@ func (c *ctl) client() (clientv2.Client, error) {
 	return client, nil
 }
 
-// sync returns an error only if the command could not succeed either: no member answers, or no member
-// has client URLs. A member that returned another error may still execute the command.
+// sync replaces the client's endpoints with the client URLs of all members. It returns an error only
+// if the command itself would fail too, because no member responds or none has published a client
+// URL. It ignores other errors, since a member that cannot list the members may still serve keys.
 func (c *ctl) sync(client clientv2.Client) error {
 	given := strings.Join(client.Endpoints(), ",")
 	c.debugf("start to sync cluster using endpoints(%s)", given)
+
 	ctx, cancel := c.context()
 	defer cancel()
 	err := client.Sync(ctx)
@@ -127,6 +133,7 @@ func (c *ctl) sync(client clientv2.Client) error {
 	case err != nil && unreachable(err):
 		return fail(exitBadConnection, err)
 	}
+
 	c.debugf("got endpoints(%s) after sync", strings.Join(client.Endpoints(), ","))
 	return nil
 }
@@ -137,6 +144,7 @@ func (c *ctl) debugf(format string, args ...any) {
 	}
 }
 
+// unsynced returns a client that uses only the endpoints that the flags select.
 func (c *ctl) unsynced() (clientv2.Client, error) {
 	endpoints, err := c.endpointList()
 	if err != nil {
@@ -146,9 +154,11 @@ func (c *ctl) unsynced() (clientv2.Client, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	cfg := clientv2.Config{Endpoints: endpoints, Transport: transport, HeaderTimeoutPerRequest: c.timeout}
 	if c.username != "" {
-		if cfg.Username, cfg.Password, err = splitPassword(c.username, "Password: "); err != nil {
+		cfg.Username, cfg.Password, err = splitPassword(c.username, "Password: ")
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -163,6 +173,7 @@ func (c *ctl) endpointList() ([]string, error) {
 		given := strings.Split(cmp.Or(c.endpoints, c.endpoint, c.peers, defaultEndpoints), ",")
 		return slices.DeleteFunc(given, func(endpoint string) bool { return endpoint == "" }), nil
 	}
+
 	found, err := clientv2.NewSRVDiscover().Discover(c.discoverySRV, "")
 	if !c.insecureDiscovery {
 		found = slices.DeleteFunc(found, func(endpoint string) bool { return !strings.HasPrefix(endpoint, "https:") })
@@ -180,7 +191,8 @@ func (c *ctl) transport() (*http.Transport, error) {
 	return t, nil
 }
 
-// splitPassword splits NAME:PASSWORD, or asks for the password.
+// splitPassword splits user, which has the form NAME[:PASSWORD]. If the password is missing, it
+// prints question and reads the password from the terminal.
 func splitPassword(user, question string) (name, password string, err error) {
 	name, password, ok := strings.Cut(user, ":")
 	if !ok {

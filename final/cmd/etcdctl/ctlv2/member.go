@@ -16,9 +16,14 @@ func (c *ctl) memberCommand() *command {
 		c.memberList(), c.memberAdd(), c.memberRemove(), c.memberUpdate())
 }
 
-// leaf returns a command of a group. It checks the arguments BEFORE it sends a request.
-func (c *ctl) leaf(name, args, short string, check func(args []string) error, do func(ctx context.Context, client clientv2.Client, args []string) error) *command {
-	return &command{name: name, args: args, short: short, flags: newFlags(), run: func(args []string) error {
+// A clientFunc is the body of a subcommand. Its context expires after --total-timeout.
+type clientFunc func(ctx context.Context, client clientv2.Client, args []string) error
+
+// subcommand returns a command for the member, user, role or auth group. The command calls check on
+// its arguments first, so that a mistake is reported without contacting the cluster.
+func (c *ctl) subcommand(name, args, short string, check func(args []string) error, do clientFunc) *command {
+	cmd := &command{name: name, args: args, short: short, flags: newFlags()}
+	cmd.run = func(args []string) error {
 		if err := check(args); err != nil {
 			return err
 		}
@@ -26,17 +31,19 @@ func (c *ctl) leaf(name, args, short string, check func(args []string) error, do
 		if err != nil {
 			return err
 		}
+
 		ctx, cancel := c.context()
 		defer cancel()
 		return do(ctx, client, args)
-	}}
+	}
+	return cmd
 }
 
-// exactly checks the number of arguments.
-func exactly(n int, otherwise string) func([]string) error {
+// exactly returns a check that fails with the given message unless there are exactly n arguments.
+func exactly(n int, message string) func([]string) error {
 	return func(args []string) error {
 		if len(args) != n {
-			return errors.New(otherwise)
+			return errors.New(message)
 		}
 		return nil
 	}
@@ -45,7 +52,7 @@ func exactly(n int, otherwise string) func([]string) error {
 const noArguments = "No arguments accepted"
 
 func (c *ctl) memberList() *command {
-	return c.leaf("list", "", "list all members", exactly(0, noArguments),
+	return c.subcommand("list", "", "list all members", exactly(0, noArguments),
 		func(ctx context.Context, client clientv2.Client, _ []string) error {
 			api := clientv2.NewMembersAPI(client)
 			members, err := api.List(ctx)
@@ -56,6 +63,7 @@ func (c *ctl) memberList() *command {
 			if err != nil {
 				return fmt.Errorf("Failed to get leader:  %w", err)
 			}
+
 			for _, m := range members {
 				if m.Name == "" {
 					fmt.Printf("%s[unstarted]: peerURLs=%s\n", m.ID, strings.Join(m.PeerURLs, ","))
@@ -69,7 +77,8 @@ func (c *ctl) memberList() *command {
 }
 
 func (c *ctl) memberAdd() *command {
-	return c.leaf("add", "NAME PEERURL", "add a member, which has to be started afterwards", exactly(2, "Provide a name and a single member peerURL"),
+	return c.subcommand("add", "NAME PEERURL", "register a new member; do this before you start it",
+		exactly(2, "Provide a name and a single member peerURL"),
 		func(ctx context.Context, client clientv2.Client, args []string) error {
 			name, peerURL := args[0], args[1]
 			urls, err := embed.ParsePeerURLs(peerURL)
@@ -79,12 +88,14 @@ func (c *ctl) memberAdd() *command {
 			if len(urls) != 1 {
 				return fmt.Errorf(`URL address does not have the form "host:port": %s`, peerURL)
 			}
+
 			api := clientv2.NewMembersAPI(client)
 			added, err := api.Add(ctx, urls[0].String())
 			if err != nil {
 				return err
 			}
 			fmt.Printf("Added member named %s with ID %s to cluster\n\n", name, added.ID)
+
 			members, err := api.List(ctx)
 			if err != nil {
 				return err
@@ -94,24 +105,25 @@ func (c *ctl) memberAdd() *command {
 		})
 }
 
-// printSettings prints the settings for starting the new member.
+// printSettings prints the environment variables with which to start the new member.
 func printSettings(name, id string, members []clientv2.Member) {
 	var cluster []string
 	for _, m := range members {
 		if m.ID == id {
-			m.Name = name // the cluster gets the name from the member later
+			m.Name = name // the cluster learns the name only when the member starts
 		}
 		for _, url := range m.PeerURLs {
 			cluster = append(cluster, m.Name+"="+url)
 		}
 	}
+
 	fmt.Printf("ETCD_NAME=%q\n", name)
 	fmt.Printf("ETCD_INITIAL_CLUSTER=%q\n", strings.Join(cluster, ","))
 	fmt.Printf("ETCD_INITIAL_CLUSTER_STATE=%q\n", "existing")
 }
 
 func (c *ctl) memberRemove() *command {
-	return c.leaf("remove", "ID", "remove a member permanently", exactly(1, "Provide a single member ID"),
+	return c.subcommand("remove", "ID", "remove a member permanently", exactly(1, "Provide a single member ID"),
 		func(ctx context.Context, client clientv2.Client, args []string) error {
 			id := args[0]
 			api := clientv2.NewMembersAPI(client)
@@ -122,6 +134,7 @@ func (c *ctl) memberRemove() *command {
 			if !slices.ContainsFunc(members, func(m clientv2.Member) bool { return m.ID == id }) {
 				return fmt.Errorf("Couldn't find a member in the cluster with an ID of %s.", id)
 			}
+
 			if err := api.Remove(ctx, id); err != nil {
 				return fmt.Errorf("Received an error trying to remove member %s: %w", id, err)
 			}
@@ -131,13 +144,14 @@ func (c *ctl) memberRemove() *command {
 }
 
 func (c *ctl) memberUpdate() *command {
-	return c.leaf("update", "ID PEERURL[,PEERURL...]", "change the peer URLs of a member",
+	return c.subcommand("update", "ID PEERURL[,PEERURL...]", "change the peer URLs of a member",
 		exactly(2, "Provide an ID and a list of comma separated peerURL (0xabcd http://example.com,http://example1.com)"),
 		func(ctx context.Context, client clientv2.Client, args []string) error {
 			if _, err := embed.ParsePeerURLs(args[1]); err != nil {
 				return err
 			}
-			if err := clientv2.NewMembersAPI(client).Update(ctx, args[0], strings.Split(args[1], ",")); err != nil {
+			api := clientv2.NewMembersAPI(client)
+			if err := api.Update(ctx, args[0], strings.Split(args[1], ",")); err != nil {
 				return err
 			}
 			fmt.Printf("Updated member with ID %s in cluster\n", args[0])

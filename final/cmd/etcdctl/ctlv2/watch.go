@@ -13,24 +13,29 @@ import (
 	"insideetcd/ch08-client/clientv2"
 )
 
-// watchOptions are the flags of watch and exec-watch.
+// watchOptions holds the flags that watch and exec-watch have in common.
 type watchOptions struct {
 	afterIndex int
 	recursive  bool
 }
 
 func (w *watchOptions) declare(flags *flag.FlagSet) {
-	flags.IntVar(&w.afterIndex, "after-index", 0, "report the changes after this index (0: from now on)")
-	flags.BoolVar(&w.recursive, "recursive", false, "also all keys below")
+	flags.IntVar(&w.afterIndex, "after-index", 0, "report the changes after this index (0 means from now on)")
+	flags.BoolVar(&w.recursive, "recursive", false, "also watch all keys below KEY")
 	alias(flags, "r", "recursive")
 }
 
-// each calls handle for the events of a key until it reports that it is done. Ctrl-C is the normal end
-// of a watch and not an error.
-func (c *ctl) each(client clientv2.Client, key string, w watchOptions, handle func(*clientv2.Response) (done bool, err error)) error {
+// An eventHandler processes one event of a watch, and reports whether the watch should stop.
+type eventHandler func(*clientv2.Response) (done bool, err error)
+
+// watch calls handle for each change to key, until handle is done or fails. Pressing Ctrl-C is the
+// normal way to stop a watch, so it is not an error.
+func watch(client clientv2.Client, key string, w watchOptions, handle eventHandler) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	watcher := clientv2.NewKeysAPI(client).Watcher(key, &clientv2.WatcherOptions{AfterIndex: uint64(w.afterIndex), Recursive: w.recursive})
+
+	opts := &clientv2.WatcherOptions{AfterIndex: uint64(w.afterIndex), Recursive: w.recursive}
+	watcher := clientv2.NewKeysAPI(client).Watcher(key, opts)
 	for {
 		r, err := watcher.Next(ctx)
 		if err != nil && ctx.Err() != nil {
@@ -57,7 +62,8 @@ func (c *ctl) watchCommand() *command {
 		if len(args) == 0 {
 			return errNoKey
 		}
-		return c.each(client, args[0], w, func(r *clientv2.Response) (done bool, err error) {
+
+		return watch(client, args[0], w, func(r *clientv2.Response) (done bool, err error) {
 			if r.Node.Dir {
 				return false, nil
 			}
@@ -90,7 +96,8 @@ func (c *ctl) execWatchCommand() *command {
 		if len(program) == 0 {
 			return fail(exitError, errors.New("key and command to exec required"))
 		}
-		return c.each(client, key, w, func(r *clientv2.Response) (done bool, err error) {
+
+		return watch(client, key, w, func(r *clientv2.Response) (done bool, err error) {
 			if r.Node.Dir {
 				fmt.Fprintf(os.Stderr, "Ignored dir %s change\n", r.Node.Key)
 				return false, nil
@@ -102,8 +109,8 @@ func (c *ctl) execWatchCommand() *command {
 	return cmd
 }
 
-// keyAndProgram splits the arguments: the key is the first one if a -- follows later, else the last
-// one. flagsFirst decides about the position of the --.
+// keyAndProgram splits the arguments of exec-watch, after flagsFirst has reordered them. If they
+// still contain "--", they have the form KEY -- PROGRAM. Otherwise the key comes last.
 func keyAndProgram(args []string) (key string, program []string) {
 	switch {
 	case len(args) < 2:
@@ -115,8 +122,8 @@ func keyAndProgram(args []string) (key string, program []string) {
 	return args[last], args[:last]
 }
 
-// start runs the program with the event in its environment. Slow programs run in parallel; their exit
-// status is ignored.
+// start starts the program with a description of the event in its environment. It does not wait for
+// the program, so several copies may run at the same time, and their exit codes are ignored.
 func start(program []string, r *clientv2.Response) error {
 	cmd := exec.Command(program[0], program[1:]...)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr

@@ -17,13 +17,14 @@ import (
 	"insideetcd/ch08-client/clientv3"
 )
 
-// identify finds out which server listens at an endpoint that gRPC could not use.
+// identify describes why gRPC could not use an endpoint, and how to fix it. For the errors that
+// suggest a wrong port or scheme, it probes the endpoint to find out what is really listening there.
 func (v *visit) identify(ctx context.Context, failure *clientv3.EndpointError) (seen, advice string) {
 	seen, advice = failure.Err.Error(), Advice(failure)
 	switch {
 	case errors.Is(failure, clientv3.ErrNotHTTP2):
 		if name, urls := v.peerPort(ctx); name != "" {
-			return "this is the port of " + name + " for its peers", endpointsFlag(urls)
+			return "this is the peer port of " + name, endpointsFlag(urls)
 		}
 		if resp, _, err := v.get(ctx, v.scheme(), "/"); err == nil && resp.Header.Get("Server") != "" {
 			seen += fmt.Sprintf(" (%s)", resp.Header.Get("Server"))
@@ -34,7 +35,8 @@ func (v *visit) identify(ctx context.Context, failure *clientv3.EndpointError) (
 		}
 	case errors.Is(failure, clientv3.ErrNoTLS):
 		if _, _, err := v.get(ctx, "http", "/version"); err == nil {
-			return "the server does not speak TLS on this port", "--endpoints=http://" + v.address() + ", without --cacert, --cert and --key"
+			advice = "--endpoints=http://" + v.address() + ", without --cacert, --cert and --key"
+			return "the server does not speak TLS on this port", advice
 		}
 	}
 	return seen, advice
@@ -47,7 +49,9 @@ func (v *visit) scheme() string {
 	return "http"
 }
 
-// peerPort reads the list of members that etcd serves to its peers.
+// peerPort checks whether the endpoint is a member's peer port, by requesting the list of members
+// that etcd serves there. If so, it returns that member's name and client URLs. Otherwise the name
+// is empty.
 func (v *visit) peerPort(ctx context.Context) (name string, clientURLs []string) {
 	_, body, err := v.get(ctx, v.scheme(), "/members")
 	if err != nil {
@@ -60,33 +64,42 @@ func (v *visit) peerPort(ctx context.Context) (name string, clientURLs []string)
 	if json.Unmarshal(body, &members) != nil || len(members) == 0 {
 		return "", nil
 	}
+
 	for _, m := range members {
-		if names(m.PeerURLs, v.address()) {
+		if hasAddress(m.PeerURLs, v.address()) {
 			return m.Name, m.ClientURLs
 		}
 	}
-	return "a member", members[0].ClientURLs // peers may use another address
+
+	// The peers know this member by a different address, so there is no telling which one it is.
+	return "a member", members[0].ClientURLs
 }
 
-// speaksTLS begins a handshake. An alert also shows that the server speaks TLS.
+// speaksTLS reports whether the endpoint responds to a TLS handshake. A server that rejects the
+// handshake with a TLS alert counts too.
 func (v *visit) speaksTLS(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, v.timeout)
+	ctx, cancel := v.withTimeout(ctx)
 	defer cancel()
-	conn, err := (&tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}}).DialContext(ctx, "tcp", v.address()) // nothing is sent over it
+
+	// No data is sent over this connection, so there is no need to verify the server.
+	dialer := &tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}}
+	conn, err := dialer.DialContext(ctx, "tcp", v.address())
 	if err == nil {
 		_ = conn.Close()
 	}
 	return err == nil || strings.Contains(err.Error(), "remote error: tls")
 }
 
-// get reads a page of the endpoint: at most 1 MiB, which is enough for etcd's.
+// get sends an HTTP GET request to the endpoint, and returns the response and the first MiB of its
+// body. All of etcd's pages are smaller than that.
 func (v *visit) get(ctx context.Context, scheme, path string) (*http.Response, []byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, v.timeout)
+	ctx, cancel := v.withTimeout(ctx)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+"://"+v.address()+path, nil)
 	if err != nil {
 		return nil, nil, err
 	}
+
 	transport := &http.Transport{TLSClientConfig: v.cfg.TLS.Clone(), DisableKeepAlives: true}
 	resp, err := transport.RoundTrip(request)
 	if err != nil {
@@ -98,13 +111,21 @@ func (v *visit) get(ctx context.Context, scheme, path string) (*http.Response, [
 }
 
 const (
-	largestSkew   = 5 * time.Second // the Date header has whole seconds, and needs some time
-	expiresSoon   = 30 * 24 * time.Hour
-	slowestFsyncs = 100 * time.Millisecond // the default heartbeat interval: a slower leader sends its heartbeats late
+	// maxSkew is the largest clock difference that is tolerated. It is generous because the Date
+	// header is rounded to seconds and takes time to arrive.
+	maxSkew = 5 * time.Second
+
+	// expiresSoon is how long before a certificate expires the warnings begin.
+	expiresSoon = 30 * 24 * time.Hour
+
+	// maxFsync is the fsync time above which a disk is considered slow. It equals the default
+	// heartbeat interval, because a leader with a slower disk sends its heartbeats late.
+	maxFsync = 100 * time.Millisecond
 )
 
-// machine examines the environment of the member: clock, certificate and disk. It omits what it cannot
-// see (a unix socket, /metrics on another port).
+// machine checks the member's certificate, clock and disk, all from one request for /metrics. It
+// skips whatever it cannot see, for example because the endpoint is a Unix socket or the metrics are
+// served on another port.
 func (v *visit) machine(ctx context.Context) bool {
 	if strings.HasPrefix(v.endpoint, "unix") {
 		return true
@@ -113,43 +134,59 @@ func (v *visit) machine(ctx context.Context) bool {
 	if err != nil {
 		return true
 	}
+
 	if resp.TLS != nil && len(resp.TLS.PeerCertificates) > 0 {
-		if end := resp.TLS.PeerCertificates[0].NotAfter; time.Until(end) < expiresSoon {
-			v.add("certificate", Warning, "the server's expires on "+day(end), "issue a new one; the server reads --cert-file again by itself")
+		expiry := resp.TLS.PeerCertificates[0].NotAfter
+		if time.Until(expiry) < expiresSoon {
+			v.add("certificate", Warning, "the server's certificate expires on "+formatTime(expiry),
+				"issue a new one; the server reloads --cert-file automatically")
 		}
 	}
-	if there, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
-		if skew := time.Until(there).Round(time.Second); skew.Abs() > largestSkew {
-			v.add("clock", Failed, fmt.Sprintf("%s from this machine's", skew), "let both follow a time server: timedatectl set-ntp true")
+
+	if serverTime, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
+		skew := time.Until(serverTime).Round(time.Second)
+		if skew.Abs() > maxSkew {
+			v.add("clock", Failed, fmt.Sprintf("differs from this machine's by %s", skew),
+				"synchronize both with a time server: timedatectl set-ntp true")
 		} else {
-			v.ok("clock", "as here")
+			v.ok("clock", "agrees with this machine's")
 		}
 	}
-	if slow, ok := fsyncTime(string(body)); ok && slow > slowestFsyncs {
-		v.add("disk", Warning, "one fsync of the log in a hundred takes longer than "+slowestFsyncs.String(), "give --data-dir a faster disk, or one that etcd has for itself")
-	} else if ok {
-		v.ok("disk", "99 of 100 fsyncs of the log take at most %s", slow)
+
+	if p99, ok := fsyncTime(string(body)); ok {
+		if p99 > maxFsync {
+			v.add("disk", Warning, "more than 1% of the log's fsyncs take longer than "+maxFsync.String(),
+				"move --data-dir to a faster disk, or to one that only etcd uses")
+		} else {
+			v.ok("disk", "99%% of the log's fsyncs take at most %s", p99)
+		}
 	}
 	return true
 }
 
-// fsyncTime returns the time within which 99 % of the log's fsyncs have ended since the member's
-// start. It is the limit of a bucket in the histogram.
+// fsyncTime returns the 99th percentile of the time that the member has needed to sync its log since
+// it started. The metrics contain only a histogram, so the result is rounded up to the upper bound of
+// a bucket. The boolean is false if the metrics do not record any syncs.
 func fsyncTime(metrics string) (time.Duration, bool) {
 	type bucket struct{ bound, count float64 }
 	var buckets []bucket
 	for line := range strings.Lines(metrics) {
 		rest, found := strings.CutPrefix(line, `etcd_disk_wal_fsync_duration_seconds_bucket{le="`)
-		bound, count, _ := strings.Cut(rest, `"} `)
-		b, err1 := strconv.ParseFloat(bound, 64)
-		n, err2 := strconv.ParseFloat(strings.TrimSpace(count), 64)
-		if found && err1 == nil && err2 == nil {
-			buckets = append(buckets, bucket{b, n})
+		if !found {
+			continue
+		}
+		boundText, countText, _ := strings.Cut(rest, `"} `)
+		bound, boundErr := strconv.ParseFloat(boundText, 64)
+		count, countErr := strconv.ParseFloat(strings.TrimSpace(countText), 64)
+		if boundErr == nil && countErr == nil {
+			buckets = append(buckets, bucket{bound, count})
 		}
 	}
 	if len(buckets) == 0 || buckets[len(buckets)-1].count == 0 {
 		return 0, false
 	}
+
+	// The counts are cumulative, so the last bucket holds the total.
 	enough := 0.99 * buckets[len(buckets)-1].count
 	i := slices.IndexFunc(buckets, func(b bucket) bool { return b.count >= enough })
 	if math.IsInf(buckets[i].bound, 1) {
