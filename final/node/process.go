@@ -3,7 +3,6 @@ package node
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -74,18 +73,27 @@ type Process struct {
 	overdue *time.Timer
 }
 
-// Launch starts a node. The caller sets the command's Stderr, and calls Close.
+// Launch starts a node. The caller must set cmd.Stderr if it wants the node's log, and must call
+// Close when it is done with the process. Launch closes cmd.ExtraFiles, even if it fails.
 func Launch(cmd *exec.Cmd, limits Limits) (*Process, error) {
-	in, errIn := cmd.StdinPipe()
-	out, errOut := cmd.StdoutPipe()
-	ownGroup(cmd)
-	err := cmp.Or(errIn, errOut, cmd.Start())
 	for _, f := range cmd.ExtraFiles {
-		f.Close()
+		defer f.Close()
 	}
+
+	in, err := cmd.StdinPipe()
 	if err != nil {
-		return nil, fmt.Errorf("the node cannot be started: %w", err)
+		return nil, fmt.Errorf("connecting to the node's input: %w", err)
 	}
+	out, err := cmd.StdoutPipe()
+	if err != nil {
+		in.Close()
+		return nil, fmt.Errorf("connecting to the node's output: %w", err)
+	}
+	ownGroup(cmd)
+	if err := cmd.Start(); err != nil {
+		return nil, fmt.Errorf("starting the node: %w", err)
+	}
+
 	p := &Process{cmd: cmd, limits: limits, in: in, out: out, lines: bufio.NewReader(out)}
 	p.overdue = time.AfterFunc(time.Hour, func() { p.hangs.Store(true); p.Kill() })
 	p.overdue.Stop()
