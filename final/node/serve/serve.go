@@ -10,7 +10,6 @@
 package serve
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -85,14 +84,25 @@ func Run(ctx context.Context, cfg Config) error {
 	s.id = 1 + slices.IndexFunc(cfg.Members, func(m Member) bool { return m.Name == cfg.Name })
 	s.status.Store(&node.Status{})
 	s.requests.Store(rand.Int64N(1 << 30)) // a node may confuse them with those of its last life
-	clients, errClients := net.Listen("tcp", cfg.ClientAddr)
-	peers, errPeers := net.Listen("tcp", cfg.PeerAddr)
-	self, errSelf := clientv3.New(clientv3.Config{Endpoints: []string{cfg.ClientAddr}})
-	files, err := s.files.Load()
-	if err := cmp.Or(errClients, errPeers, errSelf, err); err != nil {
+	clients, err := net.Listen("tcp", cfg.ClientAddr)
+	if err != nil {
+		return err
+	}
+	defer clients.Close()
+	peers, err := net.Listen("tcp", cfg.PeerAddr)
+	if err != nil {
+		return err
+	}
+	defer peers.Close()
+	self, err := clientv3.New(clientv3.Config{Endpoints: []string{cfg.ClientAddr}})
+	if err != nil {
 		return err
 	}
 	defer self.Close()
+	files, err := s.files.Load()
+	if err != nil {
+		return err
+	}
 	if s.process, err = node.Launch(cfg.Command, node.Limits{Time: time.Minute, Bytes: 1 << 30, Effects: 1 << 20}); err != nil {
 		return err
 	}
