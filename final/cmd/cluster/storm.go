@@ -40,13 +40,7 @@ func runStorm(ctx context.Context, args []string, out io.Writer) (status int) {
 			status = tellVerdict(s, v, cfg.Seed, ctx.Err() != nil)
 			if status != noViolation && ctx.Err() == nil {
 				s.say(stormAgain)
-				if !strings.Contains(strings.Join(args, " "), "-seed") {
-					args = append(args, "-seed", fmt.Sprint(cfg.Seed))
-				}
-				if at := slices.Index(args, o.node); at >= 0 && strings.Contains(o.node, " ") {
-					args[at] = strconv.Quote(o.node)
-				}
-				s.show("go run ./final/cmd/cluster storm " + strings.Join(args, " "))
+				s.show(repeatCommand(args, cfg.Seed))
 			}
 		})
 	}
@@ -55,6 +49,27 @@ func runStorm(ctx context.Context, args []string, out io.Writer) (status int) {
 		return notStarted
 	}
 	return status
+}
+
+// repeatCommand returns a command line that repeats a storm, given the arguments of that storm.
+func repeatCommand(args []string, seed uint64) string {
+	words := []string{"go run ./final/cmd/cluster storm"}
+	hasSeed := false
+	for _, arg := range args {
+		name, _, _ := strings.Cut(arg, "=")
+		if name == "-seed" || name == "--seed" {
+			hasSeed = true
+		}
+		if arg == "" || strings.Contains(arg, " ") {
+			arg = strconv.Quote(arg)
+		}
+		words = append(words, arg)
+	}
+
+	if !hasSeed {
+		words = append(words, "-seed", fmt.Sprint(seed))
+	}
+	return strings.Join(words, " ")
 }
 
 func parseStorm(args []string, out io.Writer) (o options, cfg storm.Config, err error) {

@@ -64,3 +64,15 @@ func TestAStormThatCannotBegin(t *testing.T) {
 		require.Contains(t, c.String(), want)
 	}
 }
+
+func TestRepeatCommandKeepsTheSeedAndTheArguments(t *testing.T) {
+	for want, args := range map[string][]string{
+		`-seed=7`:                         {"-seed=7"},
+		`-node ./no-seed -seed 7`:         {"-node", "./no-seed"},
+		`-node "python3 main.py" -seed 7`: {"-node", "python3 main.py"},
+		`"-node=python3 main.py" -seed 7`: {"-node=python3 main.py"},
+		`-faults "" -clients put -seed 7`: {"-faults", "", "-clients", "put"},
+	} {
+		require.Equal(t, "go run ./final/cmd/cluster storm "+want, repeatCommand(args, 7))
+	}
+}
