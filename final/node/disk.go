@@ -16,13 +16,17 @@ var fileOps = []string{"append", "write", "truncate", "rename", "remove", "sync"
 //
 // Invariant: operations are done in their order, and none begins before an earlier sync has ended.
 type Files struct {
-	FS        fileutil.FS
-	Dir       string
-	MostBytes int64 // of all files, if it is not 0. A disk lets a file with holes be larger than itself.
-	Holes     int64 // bytes by which files have grown without data
+	FS  fileutil.FS
+	Dir string
 
-	waiting []FileOp // the first is a sync
-	named   bool     // no name has changed since the last sync
+	MaxBytes int64
+
+	// Holes is the number of bytes by which the files have grown without data being written. The
+	// caller may reset it.
+	Holes int64
+
+	waiting     []FileOp // operations that have not been executed; the first one is always a sync
+	namesSynced bool     // whether the directory is unchanged since it was last synced
 }
 
 // Load returns all files. It syncs them, because a process that was killed may have left them in the cache.
@@ -30,28 +34,44 @@ func (f *Files) Load() (map[string][]byte, error) {
 	if err := f.FS.MkdirAll(f.Dir); err != nil {
 		return nil, err
 	}
-	names, err := f.FS.ReadDir(f.Dir)
-	all := map[string][]byte{}
-	for _, name := range names {
-		err = errors.Join(err, f.with(name.Name(), func(file fileutil.File, size int64) (err error) {
-			all[name.Name()], err = io.ReadAll(io.NewSectionReader(file, 0, size))
-			return errors.Join(err, file.Sync())
-		}))
+	entries, err := f.FS.ReadDir(f.Dir)
+	if err != nil {
+		return nil, err
 	}
-	return all, errors.Join(err, f.FS.SyncDir(f.Dir), f.FS.SyncDir(filepath.Dir(f.Dir)))
+	contents := map[string][]byte{}
+	for _, entry := range entries {
+		err := f.withFile(entry.Name(), func(file fileutil.File, size int64) (err error) {
+			contents[entry.Name()], err = io.ReadAll(io.NewSectionReader(file, 0, size))
+			if err != nil {
+				return err
+			}
+			return file.Sync()
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+
+	if err := f.FS.SyncDir(f.Dir); err != nil {
+		return nil, err
+	}
+	return contents, f.FS.SyncDir(filepath.Dir(f.Dir))
 }
 
 // Add does an operation as soon as no sync is before it. A sync waits for EndSync.
 func (f *Files) Add(op FileOp) error {
 	f.waiting = append(f.waiting, op)
-	return f.advance()
+	return f.runUntilSync()
 }
 
 // Bytes returns the length of all files.
 func (f *Files) Bytes() (sum int64) {
-	names, _ := f.FS.ReadDir(f.Dir) // Load has read it
-	for _, name := range names {
-		_ = f.with(name.Name(), func(_ fileutil.File, size int64) error { sum += size; return nil }) // one that fails counts as empty
+	entries, _ := f.FS.ReadDir(f.Dir)
+	for _, entry := range entries {
+		_ = f.withFile(entry.Name(), func(_ fileutil.File, size int64) error {
+			sum += size
+			return nil
+		})
 	}
 	return sum
 }
@@ -63,34 +83,39 @@ func (f *Files) Syncing() bool { return len(f.waiting) > 0 }
 func (f *Files) EndSync() (id int, err error) {
 	op := f.waiting[0]
 	f.waiting = f.waiting[1:]
-	if err := f.do(op); err != nil {
+	if err := f.execute(op); err != nil {
 		return 0, err
 	}
-	return op.ID, f.advance()
+	return op.ID, f.runUntilSync()
 }
 
-func (f *Files) advance() error {
-	for ; len(f.waiting) > 0 && f.waiting[0].Op != "sync"; f.waiting = f.waiting[1:] {
-		if err := f.do(f.waiting[0]); err != nil {
+func (f *Files) runUntilSync() error {
+	for len(f.waiting) > 0 && f.waiting[0].Op != "sync" {
+		if err := f.execute(f.waiting[0]); err != nil {
 			return err
 		}
+		f.waiting = f.waiting[1:]
 	}
 	return nil
 }
 
-func (f *Files) do(op FileOp) error {
+func (f *Files) execute(op FileOp) error {
 	path := filepath.Join(f.Dir, op.File)
-	if op.Op == "rename" || op.Op == "remove" {
-		if f.named = false; op.Op == "remove" {
-			return f.FS.RemoveAll(path)
-		}
+	switch op.Op {
+	case "remove":
+		f.namesSynced = false
+		return f.FS.RemoveAll(path)
+	case "rename":
+		f.namesSynced = false
 		return f.FS.Rename(path, filepath.Join(f.Dir, op.To))
 	}
-	return f.with(op.File, func(file fileutil.File, size int64) (err error) {
-		if f.MostBytes > 0 && op.Offset > size && op.Offset-size > f.MostBytes-f.Bytes() {
-			return fmt.Errorf("%s %s: the offset %d is beyond the disk", op.Op, op.File, op.Offset)
+	return f.withFile(op.File, func(file fileutil.File, size int64) (err error) {
+		hole := max(0, op.Offset-size)
+		if hole > 0 && f.MaxBytes > 0 && hole > f.MaxBytes-f.Bytes() {
+			return fmt.Errorf("%s %s: the offset %d is beyond the capacity of the disk", op.Op, op.File, op.Offset)
 		}
-		f.Holes += max(0, op.Offset-size)
+		f.Holes += hole
+
 		switch op.Op {
 		case "append":
 			_, err = file.WriteAt(op.Data, size)
@@ -99,8 +124,10 @@ func (f *Files) do(op FileOp) error {
 		case "truncate":
 			err = file.Truncate(op.Offset)
 		case "sync":
-			if err = file.Datasync(); err == nil && !f.named {
-				f.named, err = true, f.FS.SyncDir(f.Dir)
+			err = file.Datasync()
+			if err == nil && !f.namesSynced {
+				f.namesSynced = true
+				err = f.FS.SyncDir(f.Dir)
 			}
 		}
 		return err
@@ -108,13 +135,16 @@ func (f *Files) do(op FileOp) error {
 }
 
 // with opens a file for use, and creates it if there is none.
-func (f *Files) with(name string, use func(file fileutil.File, size int64) error) error {
+func (f *Files) withFile(name string, use func(file fileutil.File, size int64) error) error {
 	file, err := f.FS.OpenFile(filepath.Join(f.Dir, name), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}
 	size, err := file.Size()
-	if f.named = f.named && size > 0; err == nil { // an empty file may be new
+	if size == 0 { // the file may have just been created
+		f.namesSynced = false
+	}
+	if err == nil {
 		err = use(file, size)
 	}
 	return errors.Join(err, file.Close())

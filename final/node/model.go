@@ -15,8 +15,11 @@ var (
 )
 
 // Errors has the error of the model for each error of a Response, except NotLeader.
-var Errors = map[string]*model.Error{
-	Compacted: model.ErrCompacted, FutureRevision: model.ErrFutureRev, LeaseNotFound: model.ErrLeaseNotFound, LeaseExists: model.ErrLeaseExist,
+var modelErrors = map[string]error{
+	Compacted:      model.ErrCompacted,
+	FutureRevision: model.ErrFutureRev,
+	LeaseNotFound:  model.ErrLeaseNotFound,
+	LeaseExists:    model.ErrLeaseExist,
 }
 
 // Execute executes any request but a watch, and returns the response without an ID.
@@ -25,9 +28,9 @@ func Execute(s *model.Store, r Request) Response { return ResponseOf(s.Do(r.Mess
 // ResponseOf translates the model's response or error. It panics if the request was invalid, because
 // a host never sends such a request.
 func ResponseOf(message any, err error) Response {
-	for word, known := range Errors {
-		if err == error(known) {
-			return Response{Error: word}
+	for name, known := range modelErrors {
+		if err == known {
+			return Response{Error: name}
 		}
 	}
 	if err != nil {
@@ -59,8 +62,12 @@ func EventsOf(events []*mvccpb.Event) (kvs []KV) {
 // Event returns the event of etcd's API that has made this version of a key.
 func (kv KV) Event() *mvccpb.Event {
 	e := &mvccpb.Event{Kv: &mvccpb.KeyValue{
-		Key: []byte(kv.Key), Value: []byte(kv.Value), Lease: kv.Lease,
-		CreateRevision: kv.Create, ModRevision: kv.Mod, Version: kv.Version,
+		Key:            []byte(kv.Key),
+		Value:          []byte(kv.Value),
+		CreateRevision: kv.Create,
+		ModRevision:    kv.Mod,
+		Version:        kv.Version,
+		Lease:          kv.Lease,
 	}}
 	if kv.Version == 0 {
 		e.Type = mvccpb.Event_DELETE
@@ -108,19 +115,35 @@ func (r Request) op() *pb.RequestOp {
 	key, end := []byte(r.Key), []byte(r.End)
 	switch r.Op {
 	case "put":
-		return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: key, Value: []byte(r.Value), Lease: r.Lease, PrevKv: true}}}
+		put := &pb.PutRequest{Key: key, Value: []byte(r.Value), Lease: r.Lease, PrevKv: true}
+		return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: put}}
 	case "delete":
-		return &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: key, RangeEnd: end, PrevKv: true}}}
+		deletion := &pb.DeleteRangeRequest{Key: key, RangeEnd: end, PrevKv: true}
+		return &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: deletion}}
 	}
-	read := &pb.RangeRequest{Key: key, RangeEnd: end, Revision: r.Revision, Limit: r.Limit, MaxCreateRevision: r.MaxCreate, Serializable: r.Serializable}
-	if order := slices.Index([]string{"", "create", "-create"}, r.Sort); order > 0 {
-		read.SortTarget, read.SortOrder = pb.RangeRequest_CREATE, pb.RangeRequest_SortOrder(order)
+	read := &pb.RangeRequest{
+		Key:               key,
+		RangeEnd:          end,
+		Revision:          r.Revision,
+		Limit:             r.Limit,
+		MaxCreateRevision: r.MaxCreate,
+		Serializable:      r.Serializable,
+	}
+	switch r.Sort {
+	case "create":
+		read.SortTarget, read.SortOrder = pb.RangeRequest_CREATE, pb.RangeRequest_ASCEND
+	case "-create":
+		read.SortTarget, read.SortOrder = pb.RangeRequest_CREATE, pb.RangeRequest_DESCEND
 	}
 	return &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: read}}
 }
 
 func (c Compare) message() *pb.Compare {
-	m := &pb.Compare{Key: []byte(c.Key), Target: pb.Compare_CompareTarget(slices.Index(Targets, c.Target)), Result: pb.Compare_CompareResult(slices.Index(Results, c.Result))}
+	m := &pb.Compare{
+		Key:    []byte(c.Key),
+		Target: pb.Compare_CompareTarget(slices.Index(Targets, c.Target)),
+		Result: pb.Compare_CompareResult(slices.Index(Results, c.Result)),
+	}
 	switch c.Target {
 	case "version":
 		m.TargetUnion = &pb.Compare_Version{Version: c.Number}
@@ -161,9 +184,17 @@ func responseOf(message any) (r Response) {
 
 func kvsOf(all ...*mvccpb.KeyValue) (kvs []KV) {
 	for _, kv := range all {
-		if kv != nil {
-			kvs = append(kvs, KV{string(kv.Key), string(kv.Value), kv.CreateRevision, kv.ModRevision, kv.Version, kv.Lease})
+		if kv == nil {
+			continue
 		}
+		kvs = append(kvs, KV{
+			Key:     string(kv.Key),
+			Value:   string(kv.Value),
+			Create:  kv.CreateRevision,
+			Mod:     kv.ModRevision,
+			Version: kv.Version,
+			Lease:   kv.Lease,
+		})
 	}
 	return kvs
 }

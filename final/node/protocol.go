@@ -127,9 +127,13 @@ var out = bufio.NewWriter(os.Stdout)
 
 // Send, Respond and Disk write an effect. A body is any value that package json can encode.
 func Send(to int, body any) { emit("send", Message{To: to, Body: encode(body)}) }
-func Respond(r Response)    { emit("respond", r) }
-func Disk(op FileOp)        { emit("disk", op) }
 
+func Respond(r Response) { emit("respond", r) }
+
+// Disk requests an operation on one of the node's files.
+func Disk(op FileOp) { emit("disk", op) }
+
+// emit writes one effect to the output buffer.
 func emit(name string, value any) {
 	_, _ = out.WriteString(`{"` + name + `":` + string(encode(value)) + "}\n")
 }
@@ -147,7 +151,13 @@ func Run(start func(Start) Node) {
 	log.SetFlags(0) // the host knows the time
 	var n Node
 	reported := string(encode(Status{}))
-	for in, e := json.NewDecoder(os.Stdin), (Event{}); in.Decode(&e) == nil; e = (Event{}) {
+	in := json.NewDecoder(os.Stdin)
+	for {
+		var e Event
+		if err := in.Decode(&e); err != nil {
+			return
+		}
+
 		switch {
 		case e.Start != nil:
 			n = start(*e.Start)

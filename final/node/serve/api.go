@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"net/http"
-	"slices"
 	"unicode/utf8"
 
 	"google.golang.org/grpc"
@@ -38,81 +37,136 @@ type api struct {
 }
 
 func newAPI(s *Server, self *clientv3.Client) *grpc.Server {
-	g, a := grpc.NewServer(), &api{Server: s, self: self}
-	for _, service := range []*grpc.ServiceDesc{&stub.KV_ServiceDesc, &stub.Watch_ServiceDesc, &stub.Lease_ServiceDesc, &stub.Lock_ServiceDesc, &stub.Cluster_ServiceDesc, &stub.Maintenance_ServiceDesc} {
+	g := grpc.NewServer()
+	a := &api{Server: s, self: self}
+	for _, service := range []*grpc.ServiceDesc{
+		&stub.KV_ServiceDesc,
+		&stub.Watch_ServiceDesc,
+		&stub.Lease_ServiceDesc,
+		&stub.Lock_ServiceDesc,
+		&stub.Cluster_ServiceDesc,
+		&stub.Maintenance_ServiceDesc,
+	} {
 		g.RegisterService(service, a)
 	}
 	return g
 }
 
-func uncovered(what string) error {
-	return status.Error(codes.Unimplemented, what+": not among the stages of \"Build your own etcd\"")
+func unsupported(feature string) error {
+	return status.Error(codes.Unimplemented, feature+": not covered by the stages of \"Build your own etcd\"")
 }
 
-var errorsOfNodes = map[string]error{
-	"": nil, node.Compacted: rpctypes.ErrGRPCCompacted, node.FutureRevision: rpctypes.ErrGRPCFutureRev,
-	node.LeaseNotFound: rpctypes.ErrGRPCLeaseNotFound, node.LeaseExists: rpctypes.ErrGRPCLeaseExist,
+var grpcErrors = map[string]error{
+	"":                  nil,
+	node.Compacted:      rpctypes.ErrGRPCCompacted,
+	node.FutureRevision: rpctypes.ErrGRPCFutureRev,
+	node.LeaseNotFound:  rpctypes.ErrGRPCLeaseNotFound,
+	node.LeaseExists:    rpctypes.ErrGRPCLeaseExist,
 }
 
-func statusOf(word string) error {
-	if err, known := errorsOfNodes[word]; known {
+func errorOf(r node.Response) error {
+	if err, known := grpcErrors[r.Error]; known {
 		return err
 	}
-	return status.Errorf(codes.Internal, "the node responds with the unknown error %q", word)
+	return status.Errorf(codes.Internal, "the node responded with the unknown error %q", r.Error)
 }
 
 func (s *Server) header(revision int64) *pb.ResponseHeader {
-	return &pb.ResponseHeader{ClusterId: uint64(s.Members[0].ID), MemberId: uint64(s.Members[s.id-1].ID), Revision: revision, RaftTerm: uint64(s.NodeStatus().Term)}
-}
-
-// translation turns messages of the API into requests. It keeps the first reason why that is not possible.
-type translation struct{ err error }
-
-func (t *translation) refuse(is bool, what string) {
-	if is && t.err == nil {
-		t.err = uncovered(what)
+	return &pb.ResponseHeader{
+		ClusterId: uint64(s.member(1).ID), // any number will do, as long as all members agree
+		MemberId:  uint64(s.member(s.id).ID),
+		Revision:  revision,
+		RaftTerm:  uint64(s.NodeStatus().Term),
 	}
 }
 
-func (t *translation) text(bytes []byte) string {
-	t.refuse(!utf8.Valid(bytes), "keys and values that are not UTF-8")
+type translator struct{ err error }
+
+// rejectIf records that the request uses an unsupported feature, if the condition is true.
+func (t *translator) rejectIf(condition bool, feature string) {
+	if condition && t.err == nil {
+		t.err = unsupported(feature)
+	}
+}
+
+// text converts a key or a value to a string. JSON cannot carry arbitrary bytes, so it must be UTF-8.
+func (t *translator) text(bytes []byte) string {
+	t.rejectIf(!utf8.Valid(bytes), "keys and values that are not UTF-8")
 	return string(bytes)
 }
 
-func (t *translation) request(message any) (r node.Request) {
+func (t *translator) request(message any) (r node.Request) {
 	if err := model.Check(message); err != nil && t.err == nil {
 		t.err = status.Error(codes.InvalidArgument, err.Error())
 	}
 	switch m := message.(type) {
 	case *pb.PutRequest:
-		t.refuse(m.IgnoreValue || m.IgnoreLease, "ignore_value and ignore_lease")
-		return node.Request{Op: "put", Key: t.text(m.Key), Value: t.text(m.Value), Lease: m.Lease}
+		t.rejectIf(m.IgnoreValue || m.IgnoreLease, "ignore_value and ignore_lease")
+		r = node.Request{Op: "put", Key: t.text(m.Key), Value: t.text(m.Value), Lease: m.Lease}
 	case *pb.DeleteRangeRequest:
-		return node.Request{Op: "delete", Key: t.text(m.Key), End: t.text(m.RangeEnd)}
+		r = node.Request{Op: "delete", Key: t.text(m.Key), End: t.text(m.RangeEnd)}
 	case *pb.RangeRequest:
-		r = node.Request{Op: "range", Key: t.text(m.Key), End: t.text(m.RangeEnd), Revision: max(0, m.Revision), MaxCreate: m.MaxCreateRevision, Serializable: m.Serializable}
-		if m.Limit > 0 {
-			r.Limit = min(m.Limit, 1<<31) + 1 // to know whether there are more
-		}
-		if m.SortTarget == pb.RangeRequest_CREATE {
-			r.Sort = map[bool]string{false: "create", true: "-create"}[m.SortOrder == pb.RangeRequest_DESCEND]
-		}
-		t.refuse(r.Sort == "" && (m.SortTarget != pb.RangeRequest_KEY || m.SortOrder == pb.RangeRequest_DESCEND), "this order")
-		t.refuse(m.MinCreateRevision != 0 || m.MinModRevision != 0 || m.MaxModRevision != 0, "bounds other than max_create_revision")
+		r = t.rangeRequest(m)
 	case *pb.TxnRequest:
-		r = node.Request{Op: "txn", Success: t.operations(m.Success), Failure: t.operations(m.Failure)}
-		for _, c := range m.Compare {
-			covered := len(c.RangeEnd) == 0 && uint(c.Target) < uint(len(node.Targets)) && uint(c.Result) < uint(len(node.Results))
-			if t.refuse(!covered, "compares of intervals and leases"); covered {
-				r.Compare = append(r.Compare, node.Compare{Key: t.text(c.Key), Target: node.Targets[c.Target], Result: node.Results[c.Result],
-					Number: c.GetVersion() + c.GetCreateRevision() + c.GetModRevision(), Value: t.text(c.GetValue())})
-			}
+		r = node.Request{
+			Op:      "txn",
+			Success: t.operations(m.Success),
+			Failure: t.operations(m.Failure),
+			Compare: t.compares(m.Compare),
 		}
 	}
 	return r
 }
 
-func (t *translation) operations(ops []*pb.RequestOp) (all []node.Request) {
+func (t *translator) rangeRequest(m *pb.RangeRequest) node.Request {
+	r := node.Request{
+		Op:           "range",
+		Key:          t.text(m.Key),
+		End:          t.text(m.RangeEnd),
+		Revision:     max(0, m.Revision),
+		MaxCreate:    m.MaxCreateRevision,
+		Serializable: m.Serializable,
+	}
+	if m.Limit > 0 {
+		r.Limit = min(m.Limit, 1<<31) + 1 // the extra key tells rangeResponse whether there are more
+	}
+
+	descending := m.SortOrder == pb.RangeRequest_DESCEND
+	switch {
+	case m.SortTarget != pb.RangeRequest_CREATE:
+		t.rejectIf(m.SortTarget != pb.RangeRequest_KEY || descending, "this sort order")
+	case descending:
+		r.Sort = "-create"
+	default:
+		r.Sort = "create"
+	}
+
+	hasOtherFilter := m.MinCreateRevision != 0 || m.MinModRevision != 0 || m.MaxModRevision != 0
+	t.rejectIf(hasOtherFilter, "revision filters other than max_create_revision")
+	return r
+}
+
+func (t *translator) compares(compares []*pb.Compare) (all []node.Compare) {
+	for _, c := range compares {
+		isKnown := uint(c.Target) < uint(len(node.Targets)) && uint(c.Result) < uint(len(node.Results))
+		t.rejectIf(!isKnown || len(c.RangeEnd) > 0, "comparing a range of keys or a lease")
+		if t.err != nil {
+			return nil
+		}
+
+		all = append(all, node.Compare{
+			Key:    t.text(c.Key),
+			Target: node.Targets[c.Target],
+			Result: node.Results[c.Result],
+			Number: cmp.Or(c.GetVersion(), c.GetCreateRevision(), c.GetModRevision()),
+			Value:  t.text(c.GetValue()),
+		})
+	}
+	return all
+}
+
+// operations translates one branch of a transaction.
+func (t *translator) operations(ops []*pb.RequestOp) (all []node.Request) {
 	for _, op := range ops {
 		var r node.Request
 		switch op := op.Request.(type) {
@@ -123,7 +177,7 @@ func (t *translation) operations(ops []*pb.RequestOp) (all []node.Request) {
 		case *pb.RequestOp_RequestRange:
 			r = t.request(op.RequestRange)
 		}
-		t.refuse(r.Op == "" || r.Revision != 0, "transactions and past revisions inside a transaction")
+		t.rejectIf(r.Op == "" || r.Revision != 0, "nested transactions, and past revisions inside a transaction")
 		r.Serializable = false
 		all = append(all, r)
 	}
@@ -132,11 +186,12 @@ func (t *translation) operations(ops []*pb.RequestOp) (all []node.Request) {
 
 // execute lets the cluster execute a message of the KV service.
 func (a *api) execute(ctx context.Context, message any) (node.Response, error) {
-	var t translation
-	if r := t.request(message); t.err == nil {
-		return a.do(ctx, r)
+	var t translator
+	r := t.request(message)
+	if t.err != nil {
+		return node.Response{}, t.err
 	}
-	return node.Response{}, t.err
+	return a.do(ctx, r)
 }
 
 func keyValues(kvs []node.KV) (all []*mvccpb.KeyValue) {
@@ -167,13 +222,16 @@ func rangeResponse(h *pb.ResponseHeader, m *pb.RangeRequest, r node.Response) *p
 	if m.CountOnly {
 		return response
 	}
-	if response.More = m.Limit > 0 && int64(len(r.KVs)) > m.Limit; response.More {
+	if m.Limit > 0 && int64(len(r.KVs)) > m.Limit {
+		response.More = true
 		r.KVs = r.KVs[:m.Limit]
 	}
-	for i := 0; m.KeysOnly && i < len(r.KVs); i++ {
-		r.KVs[i].Value = ""
-	}
 	response.Kvs = keyValues(r.KVs)
+	if m.KeysOnly {
+		for _, kv := range response.Kvs {
+			kv.Value = nil
+		}
+	}
 	return response
 }
 
@@ -194,28 +252,38 @@ func (a *api) Range(ctx context.Context, m *pb.RangeRequest) (*pb.RangeResponse,
 
 func (a *api) Txn(ctx context.Context, m *pb.TxnRequest) (*pb.TxnResponse, error) {
 	r, err := a.execute(ctx, m)
-	response, ops := &pb.TxnResponse{Header: a.header(r.Revision), Succeeded: r.Succeeded}, m.Failure
+	response := &pb.TxnResponse{Header: a.header(r.Revision), Succeeded: r.Succeeded}
+	ops := m.Failure
 	if r.Succeeded {
 		ops = m.Success
 	}
-	ops, firstChange := ops[:min(len(ops), len(r.Responses))], -1
-	for i, op := range slices.Backward(ops) {
-		if op.GetRequestPut() != nil || op.GetRequestDeleteRange() != nil && len(r.Responses[i].KVs) > 0 {
+	ops = ops[:min(len(ops), len(r.Responses))]
+
+	// In etcd, the header of each operation has the revision at that point in the transaction. The
+	// operations before the first change therefore still report the old revision.
+	firstChange := -1
+	for i, op := range ops {
+		deletesKeys := op.GetRequestDeleteRange() != nil && len(r.Responses[i].KVs) > 0
+		if op.GetRequestPut() != nil || deletesKeys {
 			firstChange = i
+			break
 		}
 	}
 	for i, op := range ops {
-		out, h := &pb.ResponseOp{}, &pb.ResponseHeader{Revision: r.Revision}
+		h := &pb.ResponseHeader{Revision: r.Revision}
 		if i < firstChange {
 			h.Revision--
 		}
+		out := &pb.ResponseOp{}
+		result := r.Responses[i]
 		switch op := op.Request.(type) {
 		case *pb.RequestOp_RequestPut:
-			out.Response = &pb.ResponseOp_ResponsePut{ResponsePut: putResponse(h, op.RequestPut, r.Responses[i])}
+			out.Response = &pb.ResponseOp_ResponsePut{ResponsePut: putResponse(h, op.RequestPut, result)}
 		case *pb.RequestOp_RequestDeleteRange:
-			out.Response = &pb.ResponseOp_ResponseDeleteRange{ResponseDeleteRange: deleteResponse(h, op.RequestDeleteRange, r.Responses[i])}
+			deleted := deleteResponse(h, op.RequestDeleteRange, result)
+			out.Response = &pb.ResponseOp_ResponseDeleteRange{ResponseDeleteRange: deleted}
 		case *pb.RequestOp_RequestRange:
-			out.Response = &pb.ResponseOp_ResponseRange{ResponseRange: rangeResponse(h, op.RequestRange, r.Responses[i])}
+			out.Response = &pb.ResponseOp_ResponseRange{ResponseRange: rangeResponse(h, op.RequestRange, result)}
 		}
 		response.Responses = append(response.Responses, out)
 	}
@@ -224,7 +292,7 @@ func (a *api) Txn(ctx context.Context, m *pb.TxnRequest) (*pb.TxnResponse, error
 
 func (a *api) Compact(ctx context.Context, m *pb.CompactionRequest) (*pb.CompactionResponse, error) {
 	if m.Revision < 1 {
-		return nil, uncovered("revisions below 1")
+		return nil, unsupported("revisions below 1")
 	}
 	r, err := a.do(ctx, node.Request{Op: "compact", Revision: m.Revision})
 	return &pb.CompactionResponse{Header: a.header(r.Revision)}, err
@@ -245,14 +313,19 @@ func (a *api) LeaseRevoke(ctx context.Context, m *pb.LeaseRevokeRequest) (*pb.Le
 }
 
 func (a *api) LeaseKeepAlive(stream stub.Lease_LeaseKeepAliveServer) error {
-	for m, err := stream.Recv(); err == nil; m, err = stream.Recv() {
+	for {
+		m, err := stream.Recv()
+		if err != nil {
+			return nil
+		}
+
+		// etcd reports an unknown lease with a TTL of 0 rather than with an error.
 		r, err := a.do(stream.Context(), node.Request{Op: "keepalive", Lease: m.ID})
 		if err != nil && r.Error != node.LeaseNotFound { // which etcd reports as TTL 0
 			return err
 		}
 		_ = stream.Send(&pb.LeaseKeepAliveResponse{Header: a.header(r.Revision), ID: m.ID, TTL: r.TTL}) // Recv has the reason
 	}
-	return nil
 }
 
 // Lock is the client's recipe, as in chapter 8. etcdctl has its own, and does not call this.
@@ -274,20 +347,28 @@ func (a *api) Unlock(ctx context.Context, m *v3lockpb.UnlockRequest) (*v3lockpb.
 
 // HashKV is the hash of all keys at a revision. etcd's also covers their history.
 func (a *api) HashKV(ctx context.Context, m *pb.HashKVRequest) (*pb.HashKVResponse, error) {
-	r, err := a.execute(ctx, &pb.RangeRequest{Key: []byte{0}, RangeEnd: []byte{0}, Revision: m.Revision, Serializable: true})
-	return &pb.HashKVResponse{Header: a.header(r.Revision), Hash: crc32.ChecksumIEEE(fmt.Appendf(nil, "%+v", r.KVs))}, err
+	all := &pb.RangeRequest{Key: []byte{0}, RangeEnd: []byte{0}, Revision: m.Revision, Serializable: true}
+	r, err := a.execute(ctx, all)
+	hash := crc32.ChecksumIEEE(fmt.Appendf(nil, "%+v", r.KVs))
+	return &pb.HashKVResponse{Header: a.header(r.Revision), Hash: hash}, err
 }
 
 func (s *Server) leaderID() uint64 {
 	if leader := s.NodeStatus().Leader; leader != 0 {
-		return uint64(s.Members[leader-1].ID)
+		return uint64(s.member(leader).ID)
 	}
 	return 0
 }
 
 func (a *api) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
 	s := a.NodeStatus()
-	return &pb.StatusResponse{Header: a.header(0), Version: version.Compatible, Leader: a.leaderID(), RaftTerm: uint64(s.Term), RaftIndex: uint64(s.Commit)}, nil
+	return &pb.StatusResponse{
+		Header:    a.header(0),
+		Version:   version.Compatible,
+		Leader:    a.leaderID(),
+		RaftTerm:  uint64(s.Term),
+		RaftIndex: uint64(s.Commit),
+	}, nil
 }
 
 func (a *api) MemberList(context.Context, *pb.MemberListRequest) (*pb.MemberListResponse, error) {
@@ -314,7 +395,11 @@ func (s *Server) clientHandler() http.Handler {
 		fmt.Fprintf(w, `{"raft.status":{"lead":"%x","term":%d,"commit":%d}}`, s.leaderID(), status.Term, status.Commit)
 	})
 	mux.HandleFunc("/metrics", func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprintf(w, "\netcd_server_is_leader %d\n", map[bool]int{true: 1}[s.NodeStatus().Role == "leader"])
+		isLeader := 0
+		if s.NodeStatus().Role == "leader" {
+			isLeader = 1
+		}
+		fmt.Fprintf(w, "\netcd_server_is_leader %d\n", isLeader)
 	})
 	if s.Inside != nil {
 		mux.HandleFunc(s.InsidePath, func(w http.ResponseWriter, r *http.Request) { s.Inside(s, w, r) })

@@ -13,7 +13,7 @@ import (
 )
 
 // from names the sender of a request, as in etcd: the proxies of localcluster cut links by it, and no web page can send it.
-const from = "X-Server-From"
+const fromHeader = "X-Server-From"
 
 var peerClient = http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}
 
@@ -22,71 +22,85 @@ func (s *Server) post(ctx context.Context, url string, body io.Reader) (*http.Re
 	if err != nil {
 		return nil, err
 	}
-	request.Header.Set(from, s.Members[s.id-1].ID.String())
+	request.Header.Set(fromHeader, s.member(s.id).ID.String())
 	return peerClient.Do(request)
 }
 
 // stream sends messages to a peer, as the lines of one endless request.
 func (s *Server) stream(ctx context.Context, to Member, messages chan []byte) {
-	for ; ctx.Err() == nil; time.Sleep(s.Tick) {
-		for len(messages) > 0 { // they are old
+	for ctx.Err() == nil {
+		// Drop the messages that piled up while the peer was unreachable. They are out of date.
+		for len(messages) > 0 {
 			<-messages
 		}
-		connected, cancel := context.WithCancel(ctx)
-		if response, err := s.post(connected, to.PeerURL+"/messages", &lines{ctx: connected, messages: messages}); err == nil {
+		attempt, cancel := context.WithCancel(ctx)
+		response, err := s.post(attempt, to.PeerURL+"/messages", &lineReader{ctx: attempt, messages: messages})
+		if err == nil {
 			response.Body.Close()
 		}
 		cancel()
+		time.Sleep(s.Tick)
 	}
 }
 
 // lines reads a channel.
-type lines struct {
+type lineReader struct {
 	ctx      context.Context
 	messages chan []byte
-	rest     bytes.Buffer
+	unread   bytes.Buffer // the remainder of the current line
 }
 
-func (l *lines) Read(p []byte) (int, error) {
-	if l.rest.Len() == 0 {
+func (l *lineReader) Read(p []byte) (int, error) {
+	if l.unread.Len() == 0 {
 		select {
 		case m := <-l.messages:
-			l.rest.Write(append(m, '\n'))
+			l.unread.Write(append(m, '\n'))
 		case <-l.ctx.Done():
 			return 0, io.EOF
 		}
 	}
-	return l.rest.Read(p)
+	return l.unread.Read(p)
 }
 
 func (s *Server) forward(ctx context.Context, to Member, r node.Request) (response node.Response, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*s.electionTimeout())
 	defer cancel()
-	text, _ := json.Marshal(r) // it has only plain values
-	answer, err := s.post(ctx, to.PeerURL+"/request", bytes.NewReader(text))
+	text, _ := json.Marshal(r) // cannot fail, because a request holds only plain values
+	reply, err := s.post(ctx, to.PeerURL+"/request", bytes.NewReader(text))
 	if err != nil {
 		return response, err
 	}
-	defer answer.Body.Close()
-	text, _ = io.ReadAll(answer.Body) // a part of it is no JSON
-	return response, json.Unmarshal(text, &response)
+	defer reply.Body.Close()
+
+	text, _ = io.ReadAll(reply.Body) // if the body is incomplete, Unmarshal fails
+	err = json.Unmarshal(text, &response)
+	return response, err
 }
 
-func (s *Server) peerHandler() http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		sender := 1 + slices.IndexFunc(s.Members, func(m Member) bool { return m.ID.String() == r.Header.Get(from) })
-		var request node.Request
-		switch body := json.NewDecoder(r.Body); {
-		case sender == 0:
-			http.Error(w, "this port is for the other members", http.StatusForbidden)
-		case r.URL.Path == "/messages":
-			for m := (&node.Message{From: sender}); body.Decode(&m.Body) == nil; m = (&node.Message{From: sender}) {
-				s.inbox <- input{Event: node.Event{Message: m}}
+func (s *Server) servePeer(w http.ResponseWriter, r *http.Request) {
+	sender := 1 + slices.IndexFunc(s.Members, func(m Member) bool { return m.ID.String() == r.Header.Get(fromHeader) })
+	if sender == 0 {
+		http.Error(w, "this port is only for the other members", http.StatusForbidden)
+		return
+	}
+	body := json.NewDecoder(r.Body)
+
+	if r.URL.Path == "/messages" {
+		for {
+			m := &node.Message{From: sender}
+			if body.Decode(&m.Body) != nil {
+				return
 			}
-		case body.Decode(&request) == nil:
-			if response, err := s.Ask(r.Context(), request); err == nil {
-				_ = json.NewEncoder(w).Encode(response) // the sender has given up
-			}
+			s.inbox <- input{Event: node.Event{Message: m}}
 		}
-	})
+	}
+
+	// After an error the reply is empty, which makes forward fail.
+	var request node.Request
+	if body.Decode(&request) != nil {
+		return
+	}
+	if response, err := s.Ask(r.Context(), request); err == nil {
+		_ = json.NewEncoder(w).Encode(response) // fails only if the sender has given up
+	}
 }

@@ -11,7 +11,6 @@ package serve
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"net"
@@ -32,15 +31,21 @@ import (
 
 // Config describes one member.
 type Config struct {
-	Command              *exec.Cmd // of the node
-	Name, Dir            string
-	ClientAddr, PeerAddr string   // at which it listens
-	Members              []Member // all; the node calls them 1, 2, …
-	Tick                 time.Duration
-	ElectionTicks        int
+	Command *exec.Cmd // starts the node
+	Name    string    // the name of this member in Members
+	Dir     string    // the directory for the node's files
 
-	InsidePath string // at which Inside responds on the client port
+	ClientAddr, PeerAddr string
+
+	// Members lists all members, including this one. Nodes know them by their position, starting at 1.
+	Members []Member
+
+	Tick          time.Duration // the time between two ticks
+	ElectionTicks int           // the election timeout, in ticks
+
+	// Inside, if not nil, handles HTTP requests for InsidePath on the client port.
 	Inside     func(*Server, http.ResponseWriter, *http.Request)
+	InsidePath string
 }
 
 // Member is one of the cluster.
@@ -52,17 +57,20 @@ type Member struct {
 // Server is a running member. Only its loop uses the process and the files.
 type Server struct {
 	Config
-	id      int // for the node
+	id     int                 // the number by which the nodes know this member
+	inbox  chan input          // events for the node
+	outbox map[int]chan []byte // messages from the node, by recipient
+
+	// These fields are used only by the goroutine that runs loop.
 	process *node.Process
 	files   *node.Files
-	inbox   chan input
-	waiting map[int]input // by the ID of the request
-	outbox  map[int]chan []byte
+	waiting map[int]input // the requests that are waiting for a response, by ID
 
-	status   atomic.Pointer[node.Status]
-	requests atomic.Int64
-	mu       sync.Mutex
-	idle     []*session
+	status        atomic.Pointer[node.Status]
+	lastRequestID atomic.Int64
+
+	mu   sync.Mutex
+	idle []*session // sessions that no write is using; guarded by mu
 }
 
 // input is an event. A request also has a place for its responses, which is closed if a watch's client is too slow.
@@ -74,16 +82,18 @@ type input struct {
 // session is what the node knows as a client. etcd's clients have no IDs, so each write borrows one.
 type session struct{ client, serial int64 }
 
-const queued = 4096 // events, messages to a peer, responses to a watch
+const queueLength = 4096
 
 // Run serves until ctx ends, or the node makes a mistake.
+var limits = node.Limits{Time: time.Minute, Bytes: 1 << 30, Effects: 1 << 20}
+
+// Run runs a member until ctx is canceled, in which case it returns nil. It returns an error if the
+// member cannot start, if its disk fails, or if the node violates the protocol.
 func Run(ctx context.Context, cfg Config) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	s := &Server{Config: cfg, files: &node.Files{FS: fileutil.OS, Dir: cfg.Dir}, inbox: make(chan input, queued), waiting: map[int]input{}, outbox: map[int]chan []byte{}}
-	s.id = 1 + slices.IndexFunc(cfg.Members, func(m Member) bool { return m.Name == cfg.Name })
-	s.status.Store(&node.Status{})
-	s.requests.Store(rand.Int64N(1 << 30)) // a node may confuse them with those of its last life
+	s := newServer(cfg)
+
 	clients, err := net.Listen("tcp", cfg.ClientAddr)
 	if err != nil {
 		return err
@@ -103,40 +113,87 @@ func Run(ctx context.Context, cfg Config) error {
 	if err != nil {
 		return err
 	}
-	if s.process, err = node.Launch(cfg.Command, node.Limits{Time: time.Minute, Bytes: 1 << 30, Effects: 1 << 20}); err != nil {
+	s.process, err = node.Launch(cfg.Command, limits)
+	if err != nil {
 		return err
 	}
 	defer s.process.Close()
-	start := &node.Start{
-		Protocol: node.Version, ID: s.id, Peers: []int{}, Seed: int64(rand.Int32()), Files: files, MaxEntries: 64, SnapshotEntries: 1000,
-		ElectionTicks: cfg.ElectionTicks, HeartbeatTicks: 1, TicksPerSecond: int(time.Second/cfg.Tick) + 1, // a node may count one tick less
+	context.AfterFunc(ctx, s.process.Kill) // in case the loop is waiting for a node that hangs
+
+	start := s.startEvent(files)
+	for _, peer := range start.Peers {
+		s.outbox[peer] = make(chan []byte, queueLength)
+		go s.stream(ctx, s.member(peer), s.outbox[peer])
 	}
-	for i, m := range cfg.Members {
-		if i+1 != s.id {
-			start.Peers, s.outbox[i+1] = append(start.Peers, i+1), make(chan []byte, queued)
-			go s.stream(ctx, m, s.outbox[i+1])
-		}
-	}
-	peerPort, clientPort := &http.Server{Handler: s.peerHandler()}, clientport.New(slog.Default(), newAPI(s, self), s.clientHandler())
+
+	peerPort := &http.Server{Handler: http.HandlerFunc(s.servePeer)}
 	go func() { _ = peerPort.Serve(peers) }()
 	defer peerPort.Close()
+
+	clientPort := clientport.New(slog.Default(), newAPI(s, self), s.clientHandler())
 	clientPort.ServeClients(clients)
 	defer clientPort.Stop()
-	context.AfterFunc(ctx, s.process.Kill) // it may hang
-	if err := s.loop(ctx, start); ctx.Err() == nil {
-		return err
+
+	err = s.loop(ctx, start)
+	if ctx.Err() != nil {
+		return nil // any error comes from killing the node
 	}
-	return nil
+	return err
+}
+
+func newServer(cfg Config) *Server {
+	s := &Server{
+		Config:  cfg,
+		id:      1 + slices.IndexFunc(cfg.Members, func(m Member) bool { return m.Name == cfg.Name }),
+		inbox:   make(chan input, queueLength),
+		outbox:  map[int]chan []byte{},
+		files:   &node.Files{FS: fileutil.OS, Dir: cfg.Dir},
+		waiting: map[int]input{},
+	}
+	s.status.Store(&node.Status{})
+
+	// Start at a random ID. A node may keep request IDs in its log, and could otherwise mistake an
+	// entry from before a restart for a new request.
+	s.lastRequestID.Store(rand.Int64N(1 << 30))
+	return s
+}
+
+// member returns the member that the nodes know by the given number.
+func (s *Server) member(id int) Member { return s.Members[id-1] }
+
+// startEvent returns the first event for a node that has the given files.
+func (s *Server) startEvent(files map[string][]byte) *node.Start {
+	start := &node.Start{
+		Protocol:        node.Version,
+		ID:              s.id,
+		Peers:           []int{},
+		Seed:            int64(rand.Int32()),
+		ElectionTicks:   s.ElectionTicks,
+		HeartbeatTicks:  1,
+		TicksPerSecond:  int(time.Second/s.Tick) + 1, // one extra, because a lease may end a tick early
+		MaxEntries:      64,
+		SnapshotEntries: 1000,
+		Files:           files,
+	}
+	for id := 1; id <= len(s.Members); id++ {
+		if id != s.id {
+			start.Peers = append(start.Peers, id)
+		}
+	}
+	return start
 }
 
 // loop passes one event after the other to the node. Before a sync it passes those that wait, so that they can share the next.
 func (s *Server) loop(ctx context.Context, start *node.Start) error {
-	timer := time.NewTimer(s.Tick) // a Ticker could tick twice in a row, and a lease would end early
+	timer := time.NewTimer(s.Tick)
+	alwaysReady := make(chan struct{})
+	close(alwaysReady)
+
 	err := s.turn(input{Event: node.Event{Start: start}})
 	for err == nil && ctx.Err() == nil {
-		idle := ctx.Done()
+		var syncPending chan struct{} // a nil channel is never ready
 		if s.files.Syncing() {
-			idle = closed
+			syncPending = alwaysReady
 		}
 		select {
 		case <-timer.C:
@@ -144,22 +201,21 @@ func (s *Server) loop(ctx context.Context, start *node.Start) error {
 			err = s.turn(input{Event: node.Event{Tick: true}})
 		case in := <-s.inbox:
 			err = s.turn(in)
-		case <-idle:
+		case <-syncPending:
 			err = s.sync()
+		case <-ctx.Done():
 		}
 	}
 	return err
 }
 
-var closed = func() chan struct{} { c := make(chan struct{}); close(c); return c }()
+func (s *Server) sync() error {
+	for range len(s.inbox) {
+		if err := s.turn(<-s.inbox); err != nil {
+			return err
+		}
+	}
 
-func (s *Server) sync() (err error) {
-	for n := len(s.inbox); n > 0 && err == nil; n-- {
-		err = s.turn(<-s.inbox)
-	}
-	if err != nil || !s.files.Syncing() {
-		return err
-	}
 	id, err := s.files.EndSync()
 	if err != nil {
 		return err
@@ -168,17 +224,18 @@ func (s *Server) sync() (err error) {
 }
 
 func (s *Server) turn(in input) error {
-	if in.Request != nil {
+	switch {
+	case in.Request != nil:
 		s.waiting[in.Request.ID] = in
-	} else if in.Cancel != nil {
-		if _, waits := s.waiting[*in.Cancel]; !waits {
-			return nil
+	case in.Cancel != nil:
+		if _, ok := s.waiting[*in.Cancel]; !ok {
+			return nil // the node has already responded
 		}
 		delete(s.waiting, *in.Cancel)
 	}
 	effects, mistake := s.process.Turn(in.Event)
 	if mistake != nil {
-		return fmt.Errorf("the node: %w", mistake)
+		return mistake
 	}
 	for _, e := range effects {
 		switch {
@@ -191,7 +248,7 @@ func (s *Server) turn(in input) error {
 			s.respond(*e.Respond)
 		case e.Status != nil:
 			s.status.Store(e.Status)
-		default:
+		case e.Disk != nil:
 			if err := s.files.Add(*e.Disk); err != nil {
 				return err
 			}
@@ -201,8 +258,8 @@ func (s *Server) turn(in input) error {
 }
 
 func (s *Server) respond(r node.Response) {
-	in, waits := s.waiting[r.ID]
-	if !waits || in.responses == nil {
+	in := s.waiting[r.ID]
+	if in.responses == nil {
 		return
 	}
 	select {
@@ -220,9 +277,9 @@ func (s *Server) respond(r node.Response) {
 func (s *Server) NodeStatus() node.Status { return *s.status.Load() }
 
 // open passes a request to the node. When ctx ends it is canceled.
-func (s *Server) open(ctx context.Context, r node.Request, responses int) <-chan node.Response {
-	r.ID = int(s.requests.Add(1))
-	in := input{node.Event{Request: &r}, make(chan node.Response, responses)}
+func (s *Server) submit(ctx context.Context, r node.Request, capacity int) <-chan node.Response {
+	r.ID = int(s.lastRequestID.Add(1))
+	in := input{Event: node.Event{Request: &r}, responses: make(chan node.Response, capacity)}
 	select {
 	case s.inbox <- in:
 		context.AfterFunc(ctx, func() { s.inbox <- input{Event: node.Event{Cancel: &r.ID}} })
@@ -238,7 +295,7 @@ func (s *Server) Ask(ctx context.Context, r node.Request) (node.Response, error)
 	ctx, cancel := context.WithTimeout(ctx, 2*s.electionTimeout())
 	defer cancel()
 	select {
-	case response := <-s.open(ctx, r, 1):
+	case response := <-s.submit(ctx, r, 1):
 		return response, nil
 	case <-ctx.Done():
 		return node.Response{}, ctx.Err()
@@ -250,32 +307,43 @@ func (s *Server) do(ctx context.Context, r node.Request) (node.Response, error) 
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second+2*s.electionTimeout())
 	defer cancel()
 	if r.Op != "range" {
-		session := s.borrow()
-		defer func() { s.mu.Lock(); s.idle = append(s.idle, session); s.mu.Unlock() }()
+		session := s.borrowSession()
+		defer s.returnSession(session)
 		r.Client, r.Serial = session.client, session.serial
 	}
-	for ; ctx.Err() == nil; time.Sleep(s.Tick / 2) {
+	for ctx.Err() == nil {
 		response, err := s.Ask(ctx, r)
-		if leader := s.NodeStatus().Leader; response.Error == node.NotLeader && leader != 0 && leader != s.id {
-			response, err = s.forward(ctx, s.Members[leader-1], r)
+		leader := s.NodeStatus().Leader
+		if response.Error == node.NotLeader && leader != 0 && leader != s.id {
+			response, err = s.forward(ctx, s.member(leader), r)
 		}
 		if err == nil && response.Error != node.NotLeader {
-			return response, statusOf(response.Error)
+			return response, errorOf(response)
 		}
+		time.Sleep(s.Tick / 2)
 	}
 	return node.Response{}, rpctypes.ErrGRPCTimeout
 }
 
-func (s *Server) borrow() *session {
+func (s *Server) borrowSession() *session {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.idle) == 0 {
-		return &session{newID(), 1}
+		return &session{client: newID(), serial: 1}
 	}
 	last := s.idle[len(s.idle)-1]
-	s.idle, last.serial = s.idle[:len(s.idle)-1], last.serial+1
+	s.idle = s.idle[:len(s.idle)-1]
+	last.serial++
 	return last
 }
 
 // newID returns a number that every language can hold.
+func (s *Server) returnSession(session *session) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.idle = append(s.idle, session)
+}
+
+// newID returns a random ID for a session or a lease. It is below 2^53, so that it survives in
+// languages that represent all numbers as floating point.
 func newID() int64 { return 1 + rand.Int64N(1<<53-1) }

@@ -3,6 +3,7 @@ package serve
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 	"sync"
 
@@ -18,10 +19,10 @@ import (
 // watchStream has the watches of one gRPC stream. Each is a request to this member's node, and a goroutine.
 type watchStream struct {
 	*Server
-	stream stub.Watch_WatchServer
-	end    context.CancelCauseFunc
+	end context.CancelCauseFunc // closes the stream with an error
 
-	mu      sync.Mutex // also for sending
+	mu      sync.Mutex             // guards the fields below, and serializes calls to stream.Send
+	stream  stub.Watch_WatchServer // nil once the handler has returned
 	watches map[int64]*watch
 }
 
@@ -35,17 +36,7 @@ type watch struct {
 func (a *api) Watch(stream stub.Watch_WatchServer) error {
 	ctx, end := context.WithCancelCause(stream.Context())
 	s := &watchStream{Server: a.Server, stream: stream, end: end, watches: map[int64]*watch{}}
-	go func() {
-		var id int64
-		for m, err := stream.Recv(); err == nil; m, err = stream.Recv() {
-			if create := m.GetCreateRequest(); create != nil {
-				s.create(ctx, &watch{WatchCreateRequest: create, id: id})
-				id++
-			} else {
-				s.control(m.GetCancelRequest())
-			}
-		}
-	}()
+	go s.receive(ctx, stream)
 	<-ctx.Done()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -54,33 +45,72 @@ func (a *api) Watch(stream stub.Watch_WatchServer) error {
 }
 
 // control cancels a watch, or with nil tells how far all have come.
-func (s *watchStream) control(cancel *pb.WatchCancelRequest) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if w := s.watches[cancel.GetWatchId()]; cancel != nil && w != nil {
-		s.sendLocked(w, &pb.WatchResponse{Header: s.header(w.through), Canceled: true})
-	} else if cancel == nil && len(s.watches) > 0 && s.stream != nil {
-		through := int64(1 << 62)
-		for _, w := range s.watches {
-			through = min(through, w.through)
+func (s *watchStream) receive(ctx context.Context, stream stub.Watch_WatchServer) {
+	var nextID int64
+	for {
+		m, err := stream.Recv()
+		switch {
+		case err != nil:
+			return
+		case m.GetCreateRequest() != nil:
+			s.create(ctx, &watch{WatchCreateRequest: m.GetCreateRequest(), id: nextID})
+			nextID++
+		case m.GetCancelRequest() != nil:
+			s.cancel(m.GetCancelRequest().WatchId)
+		default:
+			s.reportProgress()
 		}
-		_ = s.stream.Send(&pb.WatchResponse{Header: s.header(through), WatchId: -1}) // the stream's context ends
 	}
 }
 
 // create returns after the node's first response: a client matches the confirmations by their order.
+func (s *watchStream) cancel(id int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if w := s.watches[id]; w != nil {
+		s.sendLocked(w, &pb.WatchResponse{Header: s.header(w.through), Canceled: true})
+	}
+}
+
+// reportProgress sends the revision up to which all watches on the stream have received their events.
+func (s *watchStream) reportProgress() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.watches) == 0 || s.stream == nil {
+		return
+	}
+
+	through := int64(math.MaxInt64)
+	for _, w := range s.watches {
+		through = min(through, w.through)
+	}
+	_ = s.stream.Send(&pb.WatchResponse{Header: s.header(through), WatchId: -1}) // see sendLocked
+}
+
+// create starts a watch. It waits for the node's first response before it returns, because a client
+// expects its watches to be confirmed in the order in which it requested them.
 func (s *watchStream) create(ctx context.Context, w *watch) {
-	var t translation
-	r := node.Request{Op: "watch", Key: cmp.Or(t.text(w.Key), "\x00"), End: t.text(w.RangeEnd), Revision: w.StartRevision}
-	if t.refuse(w.WatchId != 0 || w.StartRevision < 0, "watch IDs of the client, and negative revisions"); t.err != nil {
+	var t translator
+	r := node.Request{
+		Op:       "watch",
+		Key:      cmp.Or(t.text(w.Key), "\x00"),
+		End:      t.text(w.RangeEnd),
+		Revision: w.StartRevision,
+	}
+	t.rejectIf(w.WatchId != 0 || w.StartRevision < 0, "watch IDs chosen by the client, and negative revisions")
+	if t.err != nil {
 		s.end(t.err)
 		return
 	}
 	ctx, w.cancel = context.WithCancel(ctx)
-	responses := s.open(ctx, r, queued)
+	responses := s.submit(ctx, r, queueLength)
 	select {
 	case first := <-responses:
-		w.through = min(first.Revision, cmp.Or(w.StartRevision, first.Revision+1)-1)
+		w.through = first.Revision
+		if w.StartRevision != 0 {
+			w.through = min(first.Revision, w.StartRevision-1)
+		}
+
 		s.mu.Lock()
 		s.watches[w.id] = w
 		s.sendLocked(w, &pb.WatchResponse{Header: s.header(first.Revision), Created: true})
@@ -90,36 +120,48 @@ func (s *watchStream) create(ctx context.Context, w *watch) {
 	}
 }
 
-func (s *watchStream) follow(ctx context.Context, w *watch, r node.Response, responses <-chan node.Response) {
-	for open := true; open; {
-		response := &pb.WatchResponse{Header: s.header(r.Revision), Canceled: r.Error != ""}
-		if r.Error == node.Compacted {
-			response.CompactRevision = r.Revision
-		}
-		for _, kv := range r.Events {
-			response.Header.Revision = kv.Mod
-			if e := s.event(ctx, w, kv); e != nil {
-				response.Events = append(response.Events, e)
-			}
-		}
-		s.mu.Lock()
-		if len(response.Events) > 0 || response.Canceled {
-			s.sendLocked(w, response)
-			w.through = max(w.through, response.Header.Revision)
-		}
-		s.mu.Unlock()
+func (s *watchStream) follow(ctx context.Context, w *watch, first node.Response, responses <-chan node.Response) {
+	s.relay(ctx, w, first)
+	for {
 		select {
-		case r, open = <-responses:
+		case r, ok := <-responses:
+			if !ok {
+				s.end(status.Error(codes.Unavailable, "the client is reading its events too slowly"))
+				return
+			}
+			s.relay(ctx, w, r)
 		case <-ctx.Done():
 			return
 		}
 	}
-	s.end(status.Error(codes.Unavailable, "the client reads its events too slowly"))
 }
 
 // event returns nil if the watch filters it out.
+func (s *watchStream) relay(ctx context.Context, w *watch, r node.Response) {
+	response := &pb.WatchResponse{Header: s.header(r.Revision), Canceled: r.Error != ""}
+	if r.Error == node.Compacted {
+		response.CompactRevision = r.Revision
+	}
+	for _, kv := range r.Events {
+		response.Header.Revision = kv.Mod
+		if e := s.event(ctx, w, kv); e != nil {
+			response.Events = append(response.Events, e)
+		}
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(response.Events) > 0 || response.Canceled {
+		s.sendLocked(w, response)
+		w.through = max(w.through, response.Header.Revision)
+	}
+}
+
+// event translates one event, and adds the key's previous value if the watch asks for it. It returns
+// nil if the watch filters the event out.
 func (s *watchStream) event(ctx context.Context, w *watch, kv node.KV) *mvccpb.Event {
-	e, filter := kv.Event(), pb.WatchCreateRequest_NOPUT
+	e := kv.Event()
+	filter := pb.WatchCreateRequest_NOPUT
 	if e.Type == mvccpb.Event_DELETE {
 		filter = pb.WatchCreateRequest_NODELETE
 	}
@@ -128,10 +170,10 @@ func (s *watchStream) event(ctx context.Context, w *watch, kv node.KV) *mvccpb.E
 	}
 	if w.PrevKv && kv.Version != 1 {
 		before, err := s.Ask(ctx, node.Request{Op: "range", Key: kv.Key, Revision: kv.Mod - 1, Serializable: true})
-		if len(before.KVs) > 0 { // else it is compacted
+		if err != nil {
+			s.cancel(w.id)
+		} else if len(before.KVs) > 0 { // otherwise the previous value has been compacted
 			e.PrevKv = keyValues(before.KVs)[0]
-		} else if err != nil {
-			s.control(&pb.WatchCancelRequest{WatchId: w.id})
 		}
 	}
 	return e
@@ -142,7 +184,8 @@ func (s *watchStream) sendLocked(w *watch, response *pb.WatchResponse) {
 		return
 	}
 	response.WatchId = w.id
-	if _ = s.stream.Send(response); response.Canceled { // after an error the stream's context ends
+	_ = s.stream.Send(response) // a failure cancels the stream's context, which ends all watches
+	if response.Canceled {
 		w.cancel()
 		delete(s.watches, w.id)
 	}

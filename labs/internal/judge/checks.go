@@ -10,32 +10,62 @@ type check struct {
 	track.Check
 	nodes []int // the seed chooses one
 
-	clients, level int
-	faults         bool
+	clients int  // the maximum number of requests in progress, not counting watches
+	level   int  // the kinds of requests; see draw.go
+	faults  bool // whether there are random faults
 
 	schedule        func(*director)
 	maxEntries      int    // 0: the seed chooses
 	snapshotEntries uint64 // 0: none are needed
 }
 
+func (c check) maxEntriesFor(seed uint64) int {
+	switch {
+	case c.maxEntries != 0:
+		return c.maxEntries
+	case seed/4%2 == 0:
+		return 64
+	}
+	return 3
+}
+
+// These are the choices for check.nodes.
 var (
-	three, five = []int{3}, []int{5}
+	three       = []int{3}
+	five        = []int{5}
+	threeOrFive = []int{3, 5}
 	anySize     = []int{3, 5, 3, 4}
 )
 
-func named(name string, points, runs int, title lang.Text) track.Check {
-	return track.Check{Name: name, Points: points, Runs: runs, Title: title}
+func singleNode(name string, level int, title lang.Text) check {
+	info := track.Check{Name: name, Points: 20, Runs: 12, Title: title}
+	return check{Check: info, nodes: []int{1}, clients: 1, level: level}
 }
 
-func alone(level int, name string, title lang.Text) check {
-	return check{Check: named(name, 20, 12, title), nodes: []int{1}, clients: 1, level: level}
+func faultless(name string, points, level int, title lang.Text) check {
+	info := track.Check{Name: name, Points: points, Runs: 6, Title: title}
+	return check{Check: info, nodes: three, clients: 5, level: level}
 }
 
-func aimed(schedule func(*director), nodes []int, name string, points int, title lang.Text) check {
-	return check{Check: named(name, points, 6, title), nodes: nodes, schedule: schedule, maxEntries: 64}
+func chaos(clients, level int) check {
+	title := lang.Text{EN: "random faults", ZH: "隨機的故障"}
+	info := track.Check{Name: "chaos", Points: 30, Runs: 32, Title: title}
+	return check{Check: info, nodes: anySize, clients: clients, level: level, faults: true}
 }
 
-func (c check) with(change func(*check)) check { change(&c); return c }
+func scheduled(name string, points int, schedule func(*director), nodes []int, title lang.Text,
+	options ...func(*check),
+) check {
+	info := track.Check{Name: name, Points: points, Runs: 6, Title: title}
+	c := check{Check: info, nodes: nodes, schedule: schedule, maxEntries: 64}
+	for _, apply := range options {
+		apply(&c)
+	}
+	return c
+}
+
+// These functions are options for scheduled. Checks use manyRuns if a bug shows only when a power
+// failure happens to lose the right data.
 
 func fewRuns(c *check)   { c.Runs = 2 }
 func manyRuns(c *check)  { c.Runs = 18 } // chance decides what a power failure leaves
@@ -43,66 +73,85 @@ func oneEntry(c *check)  { c.maxEntries = 1 }
 func snapshots(c *check) { c.snapshotEntries = 12 }
 
 // chaos is the last check of each stage with a cluster.
-func chaos(clients, level, points int) check {
-	title := lang.Text{EN: "faults at random", ZH: "隨機的故障"}
-	return check{Check: named("chaos", points, 32, title), nodes: anySize, clients: clients, level: level, faults: true}
-}
-
-func quiet(level int, name string, points int, title lang.Text) check {
-	return check{Check: named(name, points, 6, title), nodes: three, clients: 5, level: level}
-}
-
-// checks has those of each stage.
 var checks = map[int][]check{
 	1: {
-		alone(puts, "put", lang.Text{EN: "put and read one key", ZH: "寫入和讀取單一個鍵"}),
-		alone(ranges, "ranges", lang.Text{EN: "intervals, limits and deletions", ZH: "區間、limit和刪除"}),
-		alone(txns, "txn", lang.Text{EN: "transactions", ZH: "交易"}),
-		alone(past, "past", lang.Text{EN: "past revisions and compaction", ZH: "過去的revision與壓縮"}),
-		alone(locks, "lock", lang.Text{EN: "the ranges that a lock needs", ZH: "鎖需要的範圍查詢"}),
+		singleNode("put", puts, lang.Text{EN: "put and read one key", ZH: "寫入和讀取單一個鍵"}),
+		singleNode("ranges", ranges, lang.Text{EN: "intervals, limits and deletions", ZH: "區間、limit和刪除"}),
+		singleNode("txn", txns, lang.Text{EN: "transactions", ZH: "交易"}),
+		singleNode("past", past, lang.Text{EN: "past revisions and compaction", ZH: "過去的revision與壓縮"}),
+		singleNode("lock", locks, lang.Text{EN: "the ranges that a lock needs", ZH: "鎖需要的範圍查詢"}),
 	},
 	2: {
-		aimed(calm, anySize, "calm", 20, lang.Text{EN: "a leader is elected, and stays", ZH: "選出Leader，而且不再更換"}),
-		aimed(failover, []int{3, 5}, "failover", 20, lang.Text{EN: "leaders crash", ZH: "Leader當機"}),
-		aimed(twoCandidates, three, "split", 15, lang.Text{EN: "two candidates in one term", ZH: "同一個任期有兩個Candidate"}),
-		aimed(lateVotes, three, "late-votes", 15, lang.Text{EN: "votes arrive a term too late", ZH: "選票晚了一個任期才到"}),
-		chaos(0, puts, 30),
+		scheduled("calm", 20, calm, anySize,
+			lang.Text{EN: "a leader is elected and stays in office", ZH: "選出Leader，而且不再更換"}),
+		scheduled("failover", 20, failover, threeOrFive,
+			lang.Text{EN: "leaders crash", ZH: "Leader當機"}),
+		scheduled("split", 15, twoCandidates, three,
+			lang.Text{EN: "two candidates in one term", ZH: "同一個任期有兩個Candidate"}),
+		scheduled("late-votes", 15, lateVotes, three,
+			lang.Text{EN: "votes arrive a term too late", ZH: "選票晚了一個任期才到"}),
+		chaos(0, puts),
 	},
 	3: {
-		quiet(locks, "agree", 15, lang.Text{EN: "five clients, no faults", ZH: "五個客戶端，沒有故障"}),
-		quiet(retries, "retry", 15, lang.Text{EN: "requests come twice", ZH: "請求重複送達"}),
-		aimed(failover, []int{3, 5}, "failover", 10, lang.Text{EN: "leaders crash after a write", ZH: "Leader在寫入之後當機"}),
-		aimed(deposedLeader, three, "deposed", 10, lang.Text{EN: "a deposed leader is asked", ZH: "向已經被取代的Leader送出請求"}),
-		aimed(figure8, three, "figure-8", 10, lang.Text{EN: "Figure 8 of the paper", ZH: "論文的圖8"}).with(oneEntry),
-		aimed(staleReply, five, "stale-reply", 10, lang.Text{EN: "replies arrive two terms too late", ZH: "回覆晚了兩個任期才到"}),
-		chaos(5, retries, 30),
+		faultless("agree", 15, locks,
+			lang.Text{EN: "five clients, no faults", ZH: "五個客戶端，沒有故障"}),
+		faultless("retry", 15, retries,
+			lang.Text{EN: "requests arrive twice", ZH: "請求重複送達"}),
+		scheduled("failover", 10, failover, threeOrFive,
+			lang.Text{EN: "leaders crash after a write", ZH: "Leader在寫入之後當機"}),
+		scheduled("deposed", 10, deposedLeader, three,
+			lang.Text{EN: "requests to a deposed leader", ZH: "向已經被取代的Leader送出請求"}),
+		scheduled("figure-8", 10, figure8, three,
+			lang.Text{EN: "Figure 8 of the paper", ZH: "論文的圖8"}, oneEntry),
+		scheduled("stale-reply", 10, staleReply, five,
+			lang.Text{EN: "replies arrive two terms too late", ZH: "回覆晚了兩個任期才到"}),
+		chaos(5, retries),
 	},
 	4: {
-		aimed(restarts(false), three, "restart", 15, lang.Text{EN: "all nodes restart", ZH: "所有節點重新啟動"}).with(fewRuns),
-		aimed(twoCandidates, three, "vote", 10, lang.Text{EN: "a voter restarts", ZH: "投票的節點重新啟動"}),
-		aimed(unsynced, three, "unsynced", 15, lang.Text{EN: "the power fails before a sync ends", ZH: "sync完成之前斷電"}).with(manyRuns),
-		aimed(restarts(true), three, "torn", 15, lang.Text{EN: "records are torn", ZH: "記錄只寫了一部分"}),
-		aimed(syncs, three, "cost", 15, lang.Text{EN: "syncs and bytes for each write", ZH: "每次寫入的sync次數和位元組數"}).with(fewRuns),
-		chaos(5, retries, 30),
+		scheduled("restart", 15, restarts(false), three,
+			lang.Text{EN: "all nodes restart", ZH: "所有節點重新啟動"}, fewRuns),
+		scheduled("vote", 10, twoCandidates, three,
+			lang.Text{EN: "a voter restarts", ZH: "投票的節點重新啟動"}),
+		scheduled("unsynced", 15, unsynced, three,
+			lang.Text{EN: "the power fails before a sync ends", ZH: "sync完成之前斷電"}, manyRuns),
+		scheduled("torn", 15, restarts(true), three,
+			lang.Text{EN: "records are torn", ZH: "記錄只寫了一部分"}),
+		scheduled("cost", 15, syncs, three,
+			lang.Text{EN: "syncs and bytes per write", ZH: "每次寫入的sync次數和位元組數"}, fewRuns),
+		chaos(5, retries),
 	},
 	5: {
-		aimed(boundedDisk, three, "bounded", 25, lang.Text{EN: "disk and log stop growing", ZH: "磁碟和日誌不再成長"}).with(snapshots).with(fewRuns),
-		aimed(farBehind, three, "behind", 25, lang.Text{EN: "a node far behind catches up, and leads", ZH: "落後很多的節點追上，並且成為Leader"}).with(snapshots),
-		aimed(snapshotCut, three, "power-cut", 20, lang.Text{EN: "the power fails during a snapshot", ZH: "寫快照時斷電"}).with(snapshots).with(manyRuns),
-		chaos(5, retries, 30),
+		scheduled("bounded", 25, boundedDisk, three,
+			lang.Text{EN: "disk and log stop growing", ZH: "磁碟和日誌不再成長"}, snapshots, fewRuns),
+		scheduled("behind", 25, farBehind, three,
+			lang.Text{
+				EN: "a node that is far behind catches up and leads",
+				ZH: "落後很多的節點追上，並且成為Leader",
+			}, snapshots),
+		scheduled("power-cut", 20, snapshotCut, three,
+			lang.Text{EN: "the power fails during a snapshot", ZH: "寫快照時斷電"}, snapshots, manyRuns),
+		chaos(5, retries),
 	},
 	6: {
-		aimed(cheapReads, three, "cheap", 20, lang.Text{EN: "reads write nothing", ZH: "讀取不寫入任何東西"}).with(fewRuns),
-		aimed(deposedLeader, three, "deposed", 15, lang.Text{EN: "a read at a deposed leader", ZH: "向已經被取代的Leader讀取"}),
-		aimed(newLeader, three, "new-leader", 15, lang.Text{EN: "a read at a new leader", ZH: "向剛當選的Leader讀取"}),
-		aimed(returning, []int{3, 5}, "returning", 20, lang.Text{EN: "a node comes back, and disturbs no leader", ZH: "節點回來時不干擾Leader"}),
-		chaos(5, serializable, 30),
+		scheduled("cheap", 20, cheapReads, three,
+			lang.Text{EN: "reads write nothing", ZH: "讀取不寫入任何東西"}, fewRuns),
+		scheduled("deposed", 15, deposedLeader, three,
+			lang.Text{EN: "a read at a deposed leader", ZH: "向已經被取代的Leader讀取"}),
+		scheduled("new-leader", 15, newLeader, three,
+			lang.Text{EN: "a read at a new leader", ZH: "向剛當選的Leader讀取"}),
+		scheduled("returning", 20, returning, threeOrFive,
+			lang.Text{EN: "a returning node does not disturb the leader", ZH: "節點回來時不干擾Leader"}),
+		chaos(5, serializable),
 	},
 	7: {
-		quiet(watches, "watch", 20, lang.Text{EN: "watches, no faults", ZH: "watch，沒有故障"}),
-		quiet(leases, "lease", 15, lang.Text{EN: "leases, no faults", ZH: "租約，沒有故障"}),
-		aimed(renewals, three, "renewals", 20, lang.Text{EN: "a lease outlives crashes, and then ends", ZH: "租約撐過當機，之後到期"}).with(snapshots),
-		aimed(lateRenewal, three, "late-renewal", 15, lang.Text{EN: "a renewal meets the expiry", ZH: "續約和到期同時發生"}),
-		chaos(5, leases, 30),
+		faultless("watch", 20, watches,
+			lang.Text{EN: "watches, no faults", ZH: "watch，沒有故障"}),
+		faultless("lease", 15, leases,
+			lang.Text{EN: "leases, no faults", ZH: "租約，沒有故障"}),
+		scheduled("renewals", 20, renewals, three,
+			lang.Text{EN: "a lease survives crashes and then expires", ZH: "租約撐過當機，之後到期"}, snapshots),
+		scheduled("late-renewal", 15, lateRenewal, three,
+			lang.Text{EN: "a renewal races with the expiry", ZH: "續約和到期同時發生"}),
+		chaos(5, leases),
 	},
 }

@@ -8,7 +8,7 @@ import (
 	"insideetcd/final/node"
 )
 
-const mostUnderWay = 2000 // messages
+const maxInFlight = 2000
 
 // director aims faults. It cannot read a node's messages, so it decides only whose clock runs, which links are open and who
 // crashes, by what the statuses show. Messages take no time, and arrive one by one in the order of their sending.
@@ -25,14 +25,23 @@ type director struct {
 }
 
 func (r *run) direct() {
-	d := &director{run: r, Rand: rand.New(rand.NewPCG(r.plan.Seed, 2)), linked: always, holding: neverHeld}
 	config := sim.Config{ElectionTicks: r.plan.Rates.ElectionTicks, HeartbeatTicks: r.plan.Rates.HeartbeatTicks}
-	if d.bench, _ = sim.NewBench(r, config, r.plan.Nodes, r.plan.Seed, r); r.isOver() { // until finds a violation
+	bench, _ := sim.NewBench(r, config, r.plan.Nodes, r.plan.Seed, r)
+	if r.hasFailed() {
 		return
 	}
-	r.cluster, r.move, d.ticking = d.bench.Cluster, d.next, r.members
+	d := &director{
+		run:     r,
+		Rand:    rand.New(rand.NewPCG(r.plan.Seed, 2)),
+		bench:   bench,
+		linked:  allLinks,
+		holding: noLinks,
+		ticking: r.members,
+	}
+	r.cluster = bench.Cluster
+	r.move = d.next
 	r.frame = func() sim.Frame {
-		f := d.bench.Frame()
+		f := bench.Frame()
 		f.Cuts = d.cuts()
 		return f
 	}
@@ -41,18 +50,19 @@ func (r *run) direct() {
 	d.releaseMessages()
 }
 
-func always(_, _ *member) bool    { return true }
-func neverHeld(_, _ *member) bool { return false }
+func allLinks(_, _ *member) bool { return true }
+func noLinks(_, _ *member) bool  { return false }
 
 // next delivers or loses a message. If none is under way, a tick passes.
 func (d *director) next() {
 	wire := d.bench.Wire()
-	if len(wire) > mostUnderWay {
-		d.fail(bounds, 0, tooManyMessages, mostUnderWay)
+	if len(wire) > maxInFlight {
+		d.fail(bounds, 0, tooManyMessages, maxInFlight)
 	}
 	for _, f := range wire {
-		switch from, to := d.members[f.From-1], d.members[f.To-1]; {
-		case slices.Contains(d.held, f.Seq):
+		from, to := d.members[f.From-1], d.members[f.To-1]
+		switch {
+		case slices.Contains(d.held, f.Seq): // it waits for releaseMessages
 		case d.holding(from, to):
 			d.held = append(d.held, f.Seq)
 		case d.linked(from, to):
@@ -68,8 +78,6 @@ func (d *director) next() {
 	}
 }
 
-func (d *director) wait(ticks int) { d.until(ticks, func() bool { return false }) }
-
 func (d *director) cuts() (cuts [][2]uint64) {
 	for _, from := range d.members {
 		for _, to := range d.members {
@@ -84,7 +92,9 @@ func (d *director) cuts() (cuts [][2]uint64) {
 // link opens these links, and cuts all others.
 func (d *director) link(linked func(from, to *member) bool) {
 	before := d.cuts()
-	if d.linked, d.holding = linked, neverHeld; !slices.Equal(before, d.cuts()) {
+	d.linked = linked
+	d.holding = noLinks
+	if !slices.Equal(before, d.cuts()) {
 		d.noteCuts(d.cuts())
 	}
 }
@@ -103,7 +113,7 @@ func (d *director) clocks(running ...*member) {
 }
 
 func (d *director) heal() {
-	d.link(always)
+	d.link(allLinks)
 	d.clocks(d.members...)
 }
 
@@ -120,11 +130,17 @@ func (d *director) releaseMessages() {
 	for _, seq := range d.held {
 		d.bench.Deliver(seq)
 	}
-	d.held, d.holding = nil, neverHeld
+	d.held = nil
+	d.holding = noLinks
 }
 
 // slow keeps the syncs of a node from ending, until it crashes or is fast again.
-func (d *director) slow(m *member) { d.noteAt(m, diskStalls); d.bench.Slow(uint64(m.id)) }
+func (d *director) slow(m *member) {
+	d.noteAt(m, diskStalls)
+	d.bench.Slow(uint64(m.id))
+}
+
+// fast undoes slow.
 func (d *director) fast(m *member) { d.bench.Fast(uint64(m.id)) }
 
 func (d *director) crash(group ...*member) {
@@ -184,7 +200,8 @@ func (d *director) elect(candidate *member, voters ...*member) bool {
 // send gives a request to one node, now. No other node gets it before the schedule has ended.
 func (d *director) send(to *member, request node.Request) *operation {
 	op := d.begin(request, to)
-	if op.pinned = true; !d.isOver() {
+	op.pinned = true
+	if !d.hasFailed() {
 		d.attempt(op)
 	}
 	return op

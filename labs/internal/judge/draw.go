@@ -24,210 +24,296 @@ const (
 )
 
 const (
-	longestFaults = 400 // ticks
-	mostCrashes   = 12  // each costs a process
+	maxFaultTicks = 400 // the maximum length of the first phase of a run
+	maxCrashes    = 12  // per run, because starting a process is slow
 )
 
 // plan returns the case of a seed: the simulator's, without what the stage does not have.
-func (t trial) plan(seed uint64) sim.Case {
-	c := sim.Draw("own", t.check.nodes[seed%uint64(len(t.check.nodes))], seed)
-	drawn, r := c.Actions, &c.Rates
-	r.PreVote, r.CheckQuorum, r.LeaseRead, r.LoseTail, r.KeepEvery, r.ApplyMax = false, false, false, false, 0, 0 // the node decides
-	r.ElectionTicks, r.HeartbeatTicks, r.Ticks = max(10, r.ElectionTicks), max(2, r.HeartbeatTicks), min(r.Ticks, longestFaults)
-	if !t.check.faults {
-		*r, drawn = sim.Rates{Ticks: 100, ElectionTicks: 10, HeartbeatTicks: 2, DelayMin: 200, DelayMax: 2000, Ordered: true, Torn: r.Torn}, nil
-	}
-	if r.CompactEvery = max(5, r.CompactEvery); t.check.schedule != nil {
-		r.CompactEvery = t.check.snapshotEntries
-	} else if t.Stage < 5 {
-		r.CompactEvery = 0
-	}
-	if t.check.level >= leases {
-		r.DriftPercent = 0 // a fast clock would end them early
-	}
-	c.Actions = t.faults(drawn, r.Ticks)
-	random := rand.New(rand.NewPCG(seed, 1))
-	for n := 30 + random.IntN(70); n > 0 && t.check.clients > 0; n-- {
-		c.Actions = append(c.Actions, sim.Action{At: random.Int64N(r.Ticks * sim.Tick), Kind: sim.Request, Arg: random.Uint64()})
+func (t trial) drawPlan(seed uint64) sim.Case {
+	nodes := t.check.nodes[seed%uint64(len(t.check.nodes))]
+	c := sim.Draw("own", nodes, seed)
+	c.Rates = t.adjustRates(c.Rates)
+	c.Actions = t.adjustFaults(c.Actions, c.Rates.Ticks)
+
+	if t.check.clients > 0 {
+		random := rand.New(rand.NewPCG(seed, 1))
+		for range 30 + random.IntN(70) {
+			at := random.Int64N(c.Rates.Ticks * sim.Tick)
+			c.Actions = append(c.Actions, sim.Action{At: at, Kind: sim.Request, Arg: random.Uint64()})
+		}
 	}
 	slices.SortStableFunc(c.Actions, func(a, b sim.Action) int { return cmp.Compare(a.At, b.At) })
 	return c
 }
 
 // faults returns those of the actions. Before stage 4 no node can come back, so it is cut off instead.
-func (t trial) faults(actions []sim.Action, ticks int64) (kept []sim.Action) {
-	instead, crashes := map[string]string{sim.Crash: sim.Isolate, sim.CrashWriting: sim.Isolate, sim.CrashElected: sim.IsolateElected}, 0
+func (t trial) adjustRates(r sim.Rates) sim.Rates {
+	if t.check.faults {
+		// These settings are up to the node, not the simulator.
+		r.PreVote, r.CheckQuorum, r.LeaseRead, r.LoseTail = false, false, false, false
+		r.KeepEvery, r.ApplyMax = 0, 0
+
+		r.ElectionTicks = max(10, r.ElectionTicks)
+		r.HeartbeatTicks = max(2, r.HeartbeatTicks)
+		r.Ticks = min(r.Ticks, maxFaultTicks)
+	} else {
+		r = sim.Rates{
+			Ticks:          100,
+			ElectionTicks:  10,
+			HeartbeatTicks: 2,
+			DelayMin:       200,
+			DelayMax:       2000,
+			Ordered:        true,
+			Torn:           r.Torn,
+		}
+	}
+
+	switch {
+	case t.check.schedule != nil:
+		r.CompactEvery = t.check.snapshotEntries
+	case t.Stage < 5: // the stage that introduces snapshots
+		r.CompactEvery = 0
+	default:
+		r.CompactEvery = max(5, r.CompactEvery)
+	}
+
+	if t.check.level >= leases {
+		r.DriftPercent = 0 // a fast clock would make even a correct node end leases early
+	}
+	return r
+}
+
+// insteadOfCrash maps each kind of crash to a fault that only disconnects the node.
+var insteadOfCrash = map[string]string{
+	sim.Crash:        sim.Isolate,
+	sim.CrashWriting: sim.Isolate,
+	sim.CrashElected: sim.IsolateElected,
+}
+
+// adjustFaults returns the faults among the simulator's actions that begin within the given number of
+// ticks. Before stage 4 a node has no disk to restart from, so it is isolated instead of crashed.
+func (t trial) adjustFaults(actions []sim.Action, ticks int64) (faults []sim.Action) {
+	if !t.check.faults {
+		return nil
+	}
+
+	crashes := 0
 	for _, a := range actions {
-		if kind, isCrash := instead[a.Kind]; isCrash {
-			if crashes++; t.Stage < 4 || crashes > mostCrashes {
-				a.Kind = kind
+		if isolate, isCrash := insteadOfCrash[a.Kind]; isCrash {
+			crashes++
+			if t.Stage < 4 || crashes > maxCrashes {
+				a.Kind = isolate
 			}
 		}
 		if a.Kind == sim.SlowDisk {
 			a.Arg = min(a.Arg, 20)
 		}
-		if a.At < ticks*sim.Tick && !slices.Contains([]string{sim.Put, sim.Get, sim.CAS, sim.Transfer}, a.Kind) {
-			kept = append(kept, a)
+		isRequest := slices.Contains([]string{sim.Put, sim.Get, sim.CAS, sim.Transfer}, a.Kind)
+		if !isRequest && a.At < ticks*sim.Tick {
+			faults = append(faults, a)
 		}
 	}
-	return kept
+	return faults
 }
 
 var (
 	keys       = []string{"a", "b", "b/1", "b/2", "c"}
-	intervals  = [][2]string{{"a", "c"}, {"b/", "b0"}, {"b", "\x00"}, {"\x00", "\x00"}, {"b", "b/2"}, {"c", "a"}}
+	intervals  = []interval{{"a", "c"}, {"b/", "b0"}, {"b", "\x00"}, {"\x00", "\x00"}, {"b", "b/2"}, backward}
+	backward   = interval{"c", "a"} // contains no keys
 	everything = node.Request{Op: "range", Key: "\x00", End: "\x00"}
 )
 
 // put returns a put of a new value.
+type interval struct{ key, end string }
+
+// put returns a put request with a value that has not been used before.
 func (r *run) put() node.Request {
 	r.values++
 	return node.Request{Op: "put", Key: keys[r.values%len(keys)], Value: fmt.Sprint("v", r.values)}
 }
 
 // drawing makes one request from a random number and from what clients know.
-type drawing struct {
+type generator struct {
 	*run
 	*rand.Rand
 }
 
-func pick[T any](d drawing, from ...T) T { return from[d.IntN(len(from))] }
+func pick[T any](g generator, choices ...T) T { return choices[g.IntN(len(choices))] }
 
 // sometimes is true one time in n, if the check has that level.
-func (d drawing) sometimes(level, n int) bool { return d.IntN(n) == 0 && d.check.level >= level }
+func (g generator) sometimes(level, n int) bool { return g.IntN(n) == 0 && g.check.level >= level }
 
 // draw lets a client do something.
 func (r *run) draw(a sim.Action) {
-	d := drawing{r, rand.New(rand.NewPCG(a.Arg, 0))}
-	to := pick(d, r.members...)
+	g := generator{r, rand.New(rand.NewPCG(a.Arg, 0))}
+	to := pick(g, r.members...)
 	if r.check.level >= watches && !slices.ContainsFunc(r.open, (*operation).isWatch) {
 		r.observe()
 	}
 	switch {
-	case d.sometimes(watches, 6):
-		d.watch(to)
-	case d.sometimes(retries, 15) && len(r.written) > 0:
-		if old := pick(d, r.written...); !slices.Contains(r.open, old) {
+	case g.sometimes(watches, 6):
+		g.changeWatches(to)
+	case g.sometimes(retries, 15) && len(r.written) > 0:
+		// Deliver a late copy of a write that has already completed.
+		if old := pick(g, r.written...); !slices.Contains(r.open, old) {
 			r.note(lateCopy, old.request.Client)
 			r.attempt(&operation{request: old.request, to: r.leader()})
 		}
 	default:
-		op := r.begin(d.request(), to)
-		op.repeat = op.isWrite() && d.sometimes(retries, 6)
+		op := r.begin(g.request(), to)
+		op.repeat = op.isWrite() && g.sometimes(retries, 6)
 	}
 }
 
 // observe begins the watch of all keys, from which the history learns when leases end.
 func (r *run) observe() {
-	r.history.observer = r.begin(node.Request{Op: "watch", Key: "\x00", End: "\x00", Revision: r.history.Head() + 1}, r.members[0])
+	watch := node.Request{Op: "watch", Key: "\x00", End: "\x00", Revision: r.history.Head() + 1}
+	r.history.observer = r.begin(watch, r.members[0])
 }
 
 // watch begins one, or moves one to another node, or ends one.
-func (d drawing) watch(to *member) {
-	open := slices.DeleteFunc(slices.Clone(d.open), func(op *operation) bool { return !op.isWatch() })
-	op := pick(d, open...)
-	if d.IntN(3) == 0 {
-		d.cancel(op)
-		op.to, op.due = to, d.now()
+func (g generator) changeWatches(to *member) {
+	open := slices.DeleteFunc(slices.Clone(g.open), func(op *operation) bool { return !op.isWatch() })
+	op := pick(g, open...)
+	if g.IntN(3) == 0 {
+		g.cancel(op)
+		op.to = to
+		op.due = g.now()
 		return
 	}
-	if len(open) > 3 && op != d.history.observer {
-		d.cancel(op)
-		d.end(op)
+	if len(open) > 3 && op != g.history.observer {
+		g.cancel(op)
+		g.end(op)
 	}
-	r := d.keys("watch")
-	r.Revision = pick(d, 0, 1, d.revision(), d.revision()+2)
-	d.begin(r, to)
+	r := g.onKeys("watch")
+	r.Revision = pick(g, 0, 1, g.revision(), g.revision()+2)
+	g.begin(r, to)
 }
 
-func (d drawing) request() node.Request {
+func (g generator) request() node.Request {
 	switch {
-	case d.sometimes(leases, 2):
-		return d.leaseRequest()
-	case d.sometimes(past, 12):
-		return node.Request{Op: "compact", Revision: pick(d, min(d.revision(), d.history.Head()), d.history.Head(), d.history.Head()/2+1, 9999)}
-	case d.sometimes(txns, 4):
-		return d.txn()
-	case d.sometimes(ranges, 7):
-		return d.keys("delete")
-	case d.IntN(2) == 0:
-		return d.write(pick(d, keys...))
+	case g.sometimes(leases, 2):
+		return g.leaseRequest()
+	case g.sometimes(past, 12):
+		const farFuture = 9999
+		head := g.history.Head()
+		return node.Request{Op: "compact", Revision: pick(g, min(g.revision(), head), head, head/2+1, farFuture)}
+	case g.sometimes(txns, 4):
+		return g.txn()
+	case g.sometimes(ranges, 7):
+		return g.onKeys("delete")
+	case g.IntN(2) == 0:
+		return g.write(pick(g, keys...))
 	}
-	r := d.read()
-	if d.sometimes(past, 3) {
-		r.Revision = d.revision()
+	r := g.read()
+	if g.sometimes(past, 3) {
+		r.Revision = g.revision()
 	}
-	r.Serializable = d.sometimes(serializable, 4)
+	r.Serializable = g.sometimes(serializable, 4)
 	return r
 }
 
 // keys returns a request about one key or an interval.
-func (d drawing) keys(op string) node.Request {
-	r := node.Request{Op: op, Key: pick(d, keys...)}
-	if in := pick(d, intervals...); d.sometimes(ranges, 2) && (op != "watch" || in[0] != "c") {
-		r.Key, r.End = in[0], in[1]
+func (g generator) onKeys(op string) node.Request {
+	r := node.Request{Op: op, Key: pick(g, keys...)}
+	span := pick(g, intervals...)
+	if g.sometimes(ranges, 2) && (op != "watch" || span != backward) {
+		r.Key, r.End = span.key, span.end
 	}
 	return r
 }
 
-func (d drawing) write(key string) node.Request {
-	r := d.put()
+func (g generator) write(key string) node.Request {
+	r := g.put()
 	r.Key = key
 	return r
 }
 
-func (d drawing) read() node.Request {
-	r := d.keys("range")
-	if r.End != "" && d.sometimes(ranges, 3) {
-		r.Limit = 1 + d.Int64N(3)
+func (g generator) read() node.Request {
+	r := g.onKeys("range")
+	if r.End != "" && g.sometimes(ranges, 3) {
+		r.Limit = 1 + g.Int64N(3)
 	}
-	if r.End != "" && d.sometimes(locks, 2) {
-		r.Sort, r.MaxCreate = pick(d, "create", "-create"), pick(d, 0, d.revision())
+	if r.End != "" && g.sometimes(locks, 2) {
+		r.Sort = pick(g, "create", "-create")
+		r.MaxCreate = pick(g, 0, g.revision())
 	}
 	return r
 }
 
 // revision is one near the newest, or near the last compaction: there a store is most easily wrong.
-func (d drawing) revision() int64 {
-	return max(1, pick(d, d.history.Head()+1-d.Int64N(8), d.history.compacted(never)-1+d.Int64N(3)))
+func (g generator) revision() int64 {
+	nearHead := g.history.Head() + 1 - g.Int64N(8)
+	nearCompaction := g.history.compacted(never) - 1 + g.Int64N(3)
+	return max(1, pick(g, nearHead, nearCompaction))
 }
 
 // txn has compares that often hold, and writes no key twice.
-func (d drawing) txn() node.Request {
+func (g generator) txn() node.Request {
 	r := node.Request{Op: "txn"}
-	for range d.IntN(3) {
-		c, kv := node.Compare{Key: pick(d, keys...), Target: pick(d, node.Targets...), Result: pick(d, "=", pick(d, node.Results...))}, node.KV{}
-		if found := d.history.read(node.Request{Op: "range", Key: pick(d, c.Key, c.Key, "a")}); len(found) > 0 {
-			kv = found[0]
-		}
-		if c.Number = map[string]int64{"version": kv.Version, "create": kv.Create, "mod": kv.Mod}[c.Target]; c.Target == "value" {
-			c.Value = kv.Value
-		}
-		r.Compare = append(r.Compare, c)
+	for range g.IntN(3) {
+		r.Compare = append(r.Compare, g.compare())
 	}
-	for _, branch := range []*[]node.Request{&r.Success, &r.Failure} {
-		writes := []node.Request{d.write("a"), d.write("b"), pick(d, d.write("c"), node.Request{Op: "delete", Key: "c"}),
-			pick(d, d.write("b/1"), d.write("b/2"), node.Request{Op: "delete", Key: "b/", End: "b0"})}
-		for _, i := range d.Perm(len(writes))[:d.IntN(4)] {
-			*branch = append(*branch, pick(d, writes[i], writes[i], d.read()))
-		}
-	}
+	r.Success = g.txnBranch()
+	r.Failure = g.txnBranch()
 	return r
 }
 
-func (d drawing) leaseRequest() node.Request {
-	granted := d.history.granted()
-	if len(granted) == 0 || d.IntN(8) == 0 {
-		return d.grant(2 + d.Int64N(4))
+func (g generator) compare() node.Compare {
+	c := node.Compare{
+		Key:    pick(g, keys...),
+		Target: pick(g, node.Targets...),
+		Result: pick(g, "=", pick(g, node.Results...)),
 	}
-	id := pick(d, granted[max(0, len(granted)-2):]...)
-	if d.IntN(20) == 0 {
+	var kv node.KV
+	source := pick(g, c.Key, c.Key, "a")
+	if found := g.history.read(node.Request{Op: "range", Key: source}); len(found) > 0 {
+		kv = found[0]
+	}
+	switch c.Target {
+	case "version":
+		c.Number = kv.Version
+	case "create":
+		c.Number = kv.Create
+	case "mod":
+		c.Number = kv.Mod
+	case "value":
+		c.Value = kv.Value
+	}
+	return c
+}
+
+// txnBranch returns up to three operations for a transaction. No two of them write the same key.
+func (g generator) txnBranch() (ops []node.Request) {
+	writes := []node.Request{
+		g.write("a"),
+		g.write("b"),
+		pick(g, g.write("c"), node.Request{Op: "delete", Key: "c"}),
+		pick(g, g.write("b/1"), g.write("b/2"), node.Request{Op: "delete", Key: "b/", End: "b0"}),
+	}
+	order := g.Perm(len(writes))
+	for _, i := range order[:g.IntN(4)] {
+		ops = append(ops, pick(g, writes[i], writes[i], g.read()))
+	}
+	return ops
+}
+
+// leaseRequest returns a grant, or a request that uses one of the two most recent leases.
+func (g generator) leaseRequest() node.Request {
+	granted := g.history.granted()
+	if len(granted) == 0 || g.IntN(8) == 0 {
+		return g.grant(2 + g.Int64N(4))
+	}
+	id := pick(g, granted[max(0, len(granted)-2):]...)
+	if g.IntN(20) == 0 {
 		id = 999 // there is no such lease
 	}
-	put := d.write(pick(d, "c", fmt.Sprint("l/", d.IntN(4))))
+	put := g.write(pick(g, "c", fmt.Sprint("l/", g.IntN(4))))
 	put.Lease = id
-	renewal, both := node.Request{Op: "keepalive", Lease: id}, node.Request{Op: "txn", Success: []node.Request{d.write("a"), put}}
-	return pick(d, put, put, put, both, renewal, renewal, renewal, renewal, renewal, node.Request{Op: "revoke", Lease: id})
+	txn := node.Request{Op: "txn", Success: []node.Request{g.write("a"), put}}
+	renew := node.Request{Op: "keepalive", Lease: id}
+	revoke := node.Request{Op: "revoke", Lease: id}
+	return pick(g, put, put, put, txn, renew, renew, renew, renew, renew, revoke)
 }
 
 func (r *run) grant(seconds int64) node.Request {

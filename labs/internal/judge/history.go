@@ -29,7 +29,8 @@ func newHistory(r *run) *history {
 }
 
 func compareResponse(op consistency.Operation, want any, err error) (any, bool) {
-	expected := compact(essence(op.Source.(*operation).request, node.ResponseOf(want, err)))
+	request := op.Source.(*operation).request
+	expected := toJSON(normalize(request, node.ResponseOf(want, err)))
 	return expected, expected == op.Response
 }
 
@@ -39,9 +40,9 @@ func show(arg any) any {
 	case time.Duration:
 		return fmt.Sprintf("tick %.2f", ticks(int64(arg)))
 	case []*mvccpb.Event:
-		return compact(node.EventsOf(arg))
+		return toJSON(node.EventsOf(arg))
 	case *pb.RangeResponse:
-		return compact(node.ResponseOf(arg, nil).KVs)
+		return toJSON(node.ResponseOf(arg, nil).KVs)
 	}
 	return arg
 }
@@ -61,7 +62,7 @@ func (h *history) begin(op *operation) {
 // compacted returns the highest compaction that was acknowledged before a time.
 func (h *history) compacted(before int64) (revision int64) {
 	for _, op := range h.compactions {
-		if op.isAnswered() && op.response.Error == "" && op.ended < before {
+		if op.succeeded() && op.ended < before {
 			revision = max(revision, op.request.Revision)
 		}
 	}
@@ -69,62 +70,68 @@ func (h *history) compacted(before int64) (revision int64) {
 }
 
 // mayBeCompacted reports whether a compaction that is not op may have removed a revision by now.
-func (h *history) mayBeCompacted(revision int64, op *operation) bool {
+func (h *history) mayBeCompacted(revision int64, except *operation) bool {
 	return slices.ContainsFunc(h.compactions, func(c *operation) bool {
-		return c != op && c.request.Revision > revision && (!c.isAnswered() && c.request.Revision <= c.floor || c.isAnswered() && c.response.Error == "")
+		maySucceed := !c.isAnswered() && c.request.Revision <= c.floor
+		return c != except && c.request.Revision > revision && (c.succeeded() || maySucceed)
 	})
 }
 
 // refusals returns the errors that a request may get, and the one that it must get. What overlaps with a compaction or
 // with the end of a lease can have either outcome.
-func (h *history) refusals(op *operation) (may []string, must string) {
-	r, needed := op.request, op.request.Revision
+func (h *history) expectedErrors(op *operation) (allowed []string, required string) {
+	r := op.request
+	needed := r.Revision
 	if r.Op == "compact" {
 		needed-- // a compaction cannot be repeated
 	}
+	leaseMayBeGone, leaseIsGone := h.leaseState(op)
+
 	if r.Revision > 0 && h.mayBeCompacted(needed, op) {
-		may = append(may, node.Compacted)
+		allowed = append(allowed, node.Compacted)
 	}
-	if r.Revision > op.floor || r.Revision > 0 && r.Serializable {
-		may = append(may, node.FutureRevision)
+	if r.Revision > op.floor || (r.Revision > 0 && r.Serializable) {
+		allowed = append(allowed, node.FutureRevision)
 	}
-	mayBeGone, isGone := h.leaseState(op)
-	if mayBeGone {
-		may = append(may, node.LeaseNotFound)
+	if leaseMayBeGone {
+		allowed = append(allowed, node.LeaseNotFound)
 	}
 	switch {
-	case isGone:
-		must = node.LeaseNotFound
+	case leaseIsGone:
+		required = node.LeaseNotFound
 	case r.Revision > 0 && needed < h.compacted(op.began) && !r.Serializable:
-		must = node.Compacted
-	case op.response.Error == "" && r.Revision > max(op.response.Revision, op.floor):
-		must = node.FutureRevision
+		required = node.Compacted
+	case op.succeeded() && r.Revision > max(op.response.Revision, op.floor):
+		required = node.FutureRevision
 	}
-	return may, must
+	return allowed, required
 }
 
 // answered checks a response as far as that is possible now.
 func (h *history) answered(op *operation) {
 	r, response := h.run, *op.response
 	op.ended = int64(len(r.story))
-	may, must := h.refusals(op)
+	allowed, required := h.expectedErrors(op)
+	isForbiddenError := response.Error != "" && !slices.Contains(allowed, response.Error)
+	leaseID := leaseOf(op.request)
+
 	switch {
-	case must != "" && response.Error != must:
-		h.wrong(op, node.Response{Error: must})
-	case response.Error == node.LeaseNotFound && !slices.Contains(may, response.Error) && leaseOf(op.request) != 0:
-		r.fail(leaseRule, op.from, notFoundEarly, op, ticks(int64(h.Promised(leaseOf(op.request)))))
-	case response.Error != "" && must == "" && !slices.Contains(may, response.Error):
-		r.fail(h.rule(), op.from, noReason, op, response.Error)
+	case required != "" && response.Error != required:
+		h.failResponse(op, node.Response{Error: required})
+	case isForbiddenError && response.Error == node.LeaseNotFound && leaseID != 0:
+		r.fail(leaseRule, op.from, notFoundEarly, op, ticks(int64(h.Promised(leaseID))))
+	case isForbiddenError && required == "":
+		r.fail(h.responseRule(), op.from, noReason, op, response.Error)
 	case response.Error != "":
 	case op.request.Op == "keepalive":
-		h.renewed(op)
+		h.checkRenewal(op)
 	case op.request.Serializable && response.Revision < 1:
-		r.fail(linearizability, op.from, noRevision, op, compact(response))
+		r.fail(linearizability, op.from, noRevision, op, toJSON(response))
 	default:
 		h.Add(consistency.Operation{
 			Source:   op,
 			Request:  op.request.Message(),
-			Response: compact(response),
+			Response: toJSON(response),
 			Sent:     time.Duration(op.sent),
 			Floor:    op.floor,
 			Revision: response.Revision,
@@ -145,18 +152,19 @@ func hasChanged(request node.Request, r node.Response) bool {
 			return true
 		}
 	}
-	return request.Op == "put" || request.Op == "delete" && len(r.KVs) > 0
+	return request.Op == "put" || (request.Op == "delete" && len(r.KVs) > 0)
 }
 
-func (h *history) rule() *rule {
+func (h *history) responseRule() *rule {
 	if h.run.Stage == 1 {
 		return theModel
 	}
 	return linearizability
 }
 
-func (h *history) wrong(op *operation, want node.Response) {
-	h.run.fail(h.rule(), op.from, consistency.WrongResponse, op, compact(want), compact(op.response), compact(h.read(everything)), h.Head())
+func (h *history) failResponse(op *operation, want node.Response) {
+	h.run.fail(h.responseRule(), op.from, consistency.WrongResponse,
+		op, toJSON(want), toJSON(op.response), toJSON(h.read(everything)), h.Head())
 }
 
 // advance checks everything that no longer depends on a write that awaits its response.
@@ -170,7 +178,7 @@ func (h *history) advance() {
 
 	for _, v := range h.Advance(openSince) {
 		rules := map[string]*rule{
-			consistency.Linearizable: h.rule(),
+			consistency.Linearizable: h.responseRule(),
 			consistency.Once:         once,
 			consistency.Lease:        leaseRule,
 			consistency.Watch:        watchRule,
@@ -187,17 +195,17 @@ func (h *history) advance() {
 func (h *history) watched(c *call, response node.Response) {
 	r, op := h.run, c.op
 	isFirst := !c.created && response.Error == ""
-	if c.created = true; isFirst {
+	c.created = true
+	if isFirst {
+		// A watch without a start revision begins right after the revision of its first response.
 		op.request.Revision = cmp.Or(op.request.Revision, response.Revision+1)
 		h.see(response.Revision)
 	}
 	switch {
 	case isFirst && response.Revision < 1:
-		r.fail(watchRule, c.at.id, noRevision, op, compact(response))
-	case response.Error != "" && (response.Error != node.Compacted || op.request.Revision == 0 || !h.mayBeCompacted(op.request.Revision, nil)):
-		r.fail(watchRule, c.at.id, noReason, op, response.Error)
-	case response.Error != "" && (response.Revision <= op.request.Revision || !h.mayBeCompacted(response.Revision-1, nil)):
-		r.fail(watchRule, c.at.id, noCompactRevision, op, compact(response))
+		r.fail(watchRule, c.at.id, noRevision, op, toJSON(response))
+	case response.Error != "":
+		h.checkWatchError(c, response)
 	case len(response.Events) > 0:
 		h.addEvents(c, response.Events)
 	}
@@ -205,6 +213,17 @@ func (h *history) watched(c *call, response node.Response) {
 }
 
 // addEvents takes the events of one response, and moves the watch to the revision after them.
+func (h *history) checkWatchError(c *call, response node.Response) {
+	next := c.op.request.Revision
+	switch {
+	case response.Error != node.Compacted || next == 0 || !h.mayBeCompacted(next, nil):
+		h.run.fail(watchRule, c.at.id, noReason, c.op, response.Error)
+	case response.Revision <= next || !h.mayBeCompacted(response.Revision-1, nil):
+		h.run.fail(watchRule, c.at.id, noCompactRevision, c.op, toJSON(response))
+	}
+}
+
+// addEvents passes the events of one response to the checker, and advances the watch past them.
 func (h *history) addEvents(c *call, events []node.KV) {
 	op := c.op
 	batch := consistency.Batch{
@@ -226,6 +245,6 @@ func (h *history) addEvents(c *call, events []node.KV) {
 }
 
 // owes reports whether a watch has not received all its events.
-func (h *history) owes(watch *operation) bool {
+func (h *history) isBehind(watch *operation) bool {
 	return len(h.Events(watch.request.Watch(), max(watch.request.Revision, 1), h.Head())) > 0
 }

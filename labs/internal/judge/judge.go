@@ -38,29 +38,33 @@ func (Judge) Checks(stage int) (all []track.Check) {
 }
 
 // Try runs a check. The first seed runs twice, to see whether the node is deterministic.
-func (Judge) Try(ctx context.Context, t track.Trial) (track.Verdict, error) {
-	at := slices.IndexFunc(checks[t.Stage], func(c check) bool { return c.Name == t.Check })
-	if at < 0 {
-		return track.Verdict{}, fmt.Errorf("judge: stage %d has no check %q", t.Stage, t.Check)
+func (Judge) Try(ctx context.Context, request track.Trial) (track.Verdict, error) {
+	stage := checks[request.Stage]
+	i := slices.IndexFunc(stage, func(c check) bool { return c.Name == request.Check })
+	if i < 0 {
+		return track.Verdict{}, fmt.Errorf("judge: stage %d has no check %q", request.Stage, request.Check)
 	}
-	j := trial{t, checks[t.Stage][at], ctx}
-	first, failed := j.sweep()
+	t := trial{Trial: request, check: stage[i], ctx: ctx}
+
+	// The run to repeat is the one that failed or, if all passed, the first.
+	sample, failed := t.runSeeds()
 	if failed != nil {
-		first = failed
+		sample = failed
 	}
-	if first.err != nil {
-		return track.Verdict{}, first.err
+	if sample.err != nil {
+		return track.Verdict{}, sample.err
 	}
 	var v track.Verdict
-	if !first.tooSlow() {
-		again := j.play(first.plan, 0)
-		if v.Differs = difference(first, again); again.err != nil {
+	if !sample.tooSlowToRepeat() {
+		again := t.play(sample.plan, 0)
+		v.Differs = difference(sample, again)
+		if again.err != nil {
 			return v, again.err
 		}
 	}
 	if failed != nil {
-		if t.Shrink && v.Differs == "" && !failed.tooSlow() {
-			failed = j.shrink(failed)
+		if t.Shrink && v.Differs == "" && !failed.tooSlowToRepeat() {
+			failed = t.shrink(failed)
 		}
 		v.Failure = failed.report()
 	}
@@ -74,21 +78,29 @@ type trial struct {
 }
 
 // sweep returns the run of the first seed, and that of the lowest seed that fails.
-func (t trial) sweep() (first, failed *run) {
-	var next atomic.Int64
-	var mu sync.Mutex
-	var workers sync.WaitGroup
+func (t trial) runSeeds() (first, failed *run) {
+	var (
+		runs    = int64(max(1, t.Runs))
+		started atomic.Int64
+		mu      sync.Mutex // guards first and failed
+		workers sync.WaitGroup
+	)
 	for range max(1, t.Workers) {
 		workers.Go(func() {
-			for i := next.Add(1) - 1; i < int64(max(1, t.Runs)); i = next.Add(1) - 1 {
-				r := t.play(t.plan(t.Seed+uint64(i)), 0)
+			for {
+				i := started.Add(1) - 1
+				if i >= runs {
+					return
+				}
+				r := t.play(t.drawPlan(t.Seed+uint64(i)), 0)
+
 				mu.Lock()
 				if i == 0 {
 					first = r
 				}
-				if r.isOver() && (failed == nil || r.plan.Seed < failed.plan.Seed) {
+				if r.hasFailed() && (failed == nil || r.seed < failed.seed) {
 					failed = r
-					next.Store(int64(t.Runs) + 1)
+					started.Store(runs) // start no more runs
 				}
 				mu.Unlock()
 			}
@@ -99,30 +111,38 @@ func (t trial) sweep() (first, failed *run) {
 }
 
 // shrinkEvents bounds the search for a smaller case. Time would make its result depend on the machine.
-const shrinkEvents = 80_000
+const (
+	maxShrinkEvents = 80_000
+	maxShrinkRuns   = 1000
+)
 
 // shrink returns a run that breaks the same rule with fewer faults and requests, and has a recording.
 func (t trial) shrink(failed *run) *run {
-	if t.check.schedule == nil {
-		budget := shrinkEvents
-		sim.ShrinkWith(func(c sim.Case) *sim.Violation {
-			if budget <= 0 || c.Nodes < slices.Min(t.check.nodes) {
-				return nil
-			}
-			r := t.play(c, 0)
-			if budget -= r.cost; r.failure == nil || r.failure.rule != failed.failure.rule {
-				return nil
-			}
-			r.seed, failed = failed.seed, r
-			return &sim.Violation{At: r.failure.at}
-		}, failed.plan, &sim.Violation{At: failed.failure.at}, 1000)
+	budget := maxShrinkEvents
+	try := func(candidate sim.Case) *sim.Violation {
+		if budget <= 0 || candidate.Nodes < slices.Min(t.check.nodes) {
+			return nil
+		}
+
+		r := t.play(candidate, 0)
+		budget -= r.cost
+		if r.failure == nil || r.failure.rule != failed.failure.rule {
+			return nil
+		}
+
+		r.seed = failed.seed
+		failed = r
+		return &sim.Violation{At: r.failure.at}
 	}
-	failed.recording = t.play(failed.plan, failed.moves).recorded()
+	if t.check.schedule == nil {
+		sim.ShrinkWith(try, failed.plan, &sim.Violation{At: failed.failure.at}, maxShrinkRuns)
+	}
+	failed.recording = t.play(failed.plan, failed.moves).finishRecording()
 	return failed
 }
 
 // recorded returns the recording, which ends with the failure.
-func (r *run) recorded() json.RawMessage {
+func (r *run) finishRecording() json.RawMessage {
 	if r.failure == nil || r.recorder == nil || r.frame == nil {
 		return nil
 	}
@@ -130,8 +150,12 @@ func (r *run) recorded() json.RawMessage {
 	rec.Moved("check", r.picture())
 	rec.Start = len(rec.Steps) - 1
 	last := &rec.Steps[rec.Start]
-	last.Broken, last.Sentence, last.Subject, last.Routine = rec.Add(f.rule.name), rec.Add(f.rule.meaning), uint64(f.node), false
+	last.Broken = rec.Add(f.rule.name)
+	last.Sentence = rec.Add(f.rule.meaning)
 	last.Story = rec.Add(lang.Text{EN: f.detail.in(lang.English), ZH: f.detail.in(lang.Traditional)})
-	text, _ := json.Marshal(r.recorder.Recording) // it has only plain values
+	last.Subject = uint64(f.node)
+	last.Routine = false
+
+	text, _ := json.Marshal(rec.Recording) // cannot fail, because a recording holds only plain values
 	return text
 }

@@ -39,7 +39,7 @@ func serve(e node.Event) {
 	}
 }
 
-func say(effect string, value any) { fmt.Printf(`{%q:%s}`+"\n", effect, compact(value)) }
+func say(effect string, value any) { fmt.Printf(`{%q:%s}`+"\n", effect, toJSON(value)) }
 
 func writes(line string) func(node.Event, node.Start) {
 	return func(node.Event, node.Start) { fmt.Println(line) }
@@ -54,28 +54,28 @@ func floods(w io.Writer) func(node.Event, node.Start) {
 }
 
 var misbehaviours = map[string]misbehaviour{
-	"prints":         {"1/put", "the protocol", `"hello", which is no JSON`, writes("hello")},
+	"prints":         {"1/put", "the protocol", `"hello", which is not a JSON object`, writes("hello")},
 	"misspells":      {"1/put", "the protocol", `unknown field "revison"`, writes(`{"respond":{"id":1,"revison":2}}`)},
 	"two in a line":  {"1/put", "the protocol", "exactly one effect", writes(`{"done":true}{"done":true}`)},
-	"no request":     {"1/put", "the protocol", `{"id":99}, but this process has got no request`, writes(`{"respond":{"id":99}}`)},
+	"no request":     {"1/put", "the protocol", `{"id":99}, but this process received no request`, writes(`{"respond":{"id":99}}`)},
 	"no peer":        {"2/calm", "the protocol", "one of the peers", writes(`{"send":{"to":9,"body":1}}`)},
-	"leaves its dir": {"1/put", "the protocol", "a name has only", writes(`{"disk":{"op":"remove","file":"../x"}}`)},
-	"a huge file":    {"1/put", "the protocol", "beyond the disk", writes(`{"disk":{"op":"truncate","file":"x","offset":1000000000000}}`)},
+	"leaves its dir": {"1/put", "the protocol", "a file name may contain only", writes(`{"disk":{"op":"remove","file":"../x"}}`)},
+	"a huge file":    {"1/put", "the protocol", "beyond the capacity of the disk", writes(`{"disk":{"op":"truncate","file":"x","offset":1000000000000}}`)},
 	"a huge term":    {"2/calm", "bounds", "above 100000", writes(`{"status":{"role":"follower","term":1000000000000}}`)},
 	"elects itself":  {"2/calm", "majority", "heard from 0", writes(`{"status":{"role":"leader","term":1}}`)},
 	"commits alone":  {"2/calm", "majority", "only these logs", writes(`{"status":{"role":"follower","term":1,"commit":1,"terms":[1]}}`)},
 	"no status":      {"2/calm", "the protocol", "no status", func(node.Event, node.Start) {}},
-	"is silent":      {"1/put", "liveness", "has got no response", func(node.Event, node.Start) {}},
+	"is silent":      {"1/put", "liveness", "received no response", func(node.Event, node.Start) {}},
 	"huge output":    {"1/put", "the protocol", "more than 2 MiB", floods(os.Stdout)},
 	"huge log":       {"1/put", "bounds", "more than 64 MiB", floods(os.Stderr)},
 	"exits":          {"1/put", "the protocol", "exit status 3", func(node.Event, node.Start) { os.Exit(3) }},
-	"half a line":    {"1/put", "the protocol", `"{\"do", and did not end`, func(node.Event, node.Start) { fmt.Print(`{"do`); os.Exit(0) }},
-	"responds twice": {"1/put", "the protocol", "responded to that request before", func(e node.Event, _ node.Start) { serve(e); serve(e) }},
+	"half a line":    {"1/put", "the protocol", `"{\"do", but did not finish`, func(node.Event, node.Start) { fmt.Print(`{"do`); os.Exit(0) }},
+	"responds twice": {"1/put", "the protocol", "already responded to that request", func(e node.Event, _ node.Start) { serve(e); serve(e) }},
 	"a real file": {"1/put", "the protocol", `the real file "state"`, func(e node.Event, _ node.Start) {
 		serve(e)
 		os.WriteFile("state", nil, 0o600)
 	}},
-	"many large files": {"1/put", "the protocol", "Its disk, which has 16 MiB, refuses", func(node.Event, node.Start) {
+	"many large files": {"1/put", "the protocol", "which holds 16 MiB, rejected", func(node.Event, node.Start) {
 		for i := range 900 {
 			say("disk", node.FileOp{Op: "truncate", File: fmt.Sprint("f", i), Offset: 8 << 20})
 		}
@@ -85,7 +85,7 @@ var misbehaviours = map[string]misbehaviour{
 		say("disk", node.FileOp{Op: "truncate", File: "f", Offset: 8 << 20})
 		say("disk", node.FileOp{Op: "truncate", File: "f"})
 	}},
-	"always leads": {"2/split", "liveness", "no other node has replaced the leader", func(e node.Event, start node.Start) {
+	"always leads": {"2/split", "liveness", "no other node has replaced the paused leader", func(e node.Event, start node.Start) {
 		if e.Start != nil {
 			say("status", node.Status{Role: "follower", Term: 1, Leader: 1})
 		} else if e.Tick && start.ID != 1 {
@@ -94,7 +94,7 @@ var misbehaviours = map[string]misbehaviour{
 			say("status", node.Status{Role: "leader", Term: 1, Leader: 1})
 		}
 	}},
-	"echoes": {"2/calm", "bounds", "messages are under way", func(_ node.Event, start node.Start) {
+	"echoes": {"2/calm", "bounds", "messages are in flight", func(_ node.Event, start node.Start) {
 		say("status", node.Status{Role: "follower"})
 		for range 50 {
 			say("send", node.Message{To: start.Peers[0], Body: json.RawMessage("1")})
@@ -200,7 +200,7 @@ func TestTheJudgeDoesNotWaitForTheChildOfANode(t *testing.T) {
 func TestANodeThatDiffersPassesAndIsToldWhere(t *testing.T) {
 	v := try(t, "1/put", "differs")
 	require.Nil(t, v.Failure)
-	require.Regexp(t, `(?s)first at S1.*once +disk {"op":"remove"`, v.Differs)
+	require.Regexp(t, `(?s)starting at S1.*first +disk {"op":"remove"`, v.Differs)
 }
 
 func TestAFailureIsShrunkAndToldWithTheLog(t *testing.T) {

@@ -48,15 +48,25 @@ func (h *history) beginLease(op *operation) {
 
 // leaseState reports whether the lease of a request may have ended, and whether it had when the request was sent.
 func (h *history) leaseState(op *operation) (mayBeGone, isGone bool) {
+	id := leaseOf(op.request)
+	if id == 0 || op.request.Op == "grant" {
+		return false, false
+	}
 	l := h.lease(op.request)
-	if l == nil || op.request.Op == "grant" {
-		return l == nil && leaseOf(op.request) != 0, l == nil && leaseOf(op.request) != 0
+	if l == nil { // the lease never existed
+		return true, true
 	}
+	mayBeGone = time.Duration(h.run.now()) >= h.Promised(id)
 	for _, revoke := range l.revokes {
-		mayBeGone = mayBeGone || revoke != op
-		isGone = isGone || revoke != op && revoke.isAnswered() && revoke.response.Error == "" && revoke.ended < op.began
+		if revoke == op {
+			continue
+		}
+		mayBeGone = true
+		if revoke.succeeded() && revoke.ended < op.began {
+			isGone = true
+		}
 	}
-	return mayBeGone || time.Duration(h.run.now()) >= h.Promised(leaseOf(op.request)), isGone
+	return mayBeGone, isGone
 }
 
 // acknowledgeLease notes what a response promises. A node counts whole ticks, so it may be early by one.
@@ -67,9 +77,9 @@ func (h *history) acknowledgeLease(op *operation) {
 	}
 }
 
-func (h *history) renewed(op *operation) {
+func (h *history) checkRenewal(op *operation) {
 	if l := h.lease(op.request); op.response.TTL != l.ttl {
-		h.wrong(op, node.Response{TTL: l.ttl})
+		h.failResponse(op, node.Response{TTL: l.ttl})
 	}
 }
 

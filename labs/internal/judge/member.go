@@ -17,12 +17,12 @@ import (
 
 // Limits that no honest node comes near. They protect the judge.
 const (
-	mostEvents    = 60_000   // of a run
-	mostBytes     = 64 << 20 // that its nodes write, logs included
-	diskBytes     = 16 << 20
-	highestNumber = 100_000 // term, index or revision
-	startCost     = 300     // events that take as long as starting a process
+	maxEvents = 60_000   // events in one run
+	maxBytes  = 64 << 20 // output of all nodes in one run, including their logs
+	maxNumber = 100_000  // the highest term, index or revision
+	diskBytes = 16 << 20 // the capacity of each node's disk
 )
+const startCost = 300
 
 var turnLimits = node.Limits{Time: 10 * time.Second, Bytes: 2 << 20, Effects: 1000}
 
@@ -33,11 +33,11 @@ type member struct {
 	id   int
 	host sim.Server
 
-	process *node.Process // nil while it is down
-	dir     string        // has the folder in which the process runs, and its log
-	log     *os.File
-	logged  int64 // bytes
-	readies []sim.Ready
+	process *node.Process // nil while the node is down
+	dir     string        // a temporary directory for the process's log and working directory
+	log     *os.File      // the process's standard error
+	logRead int64         // the number of bytes of the log that are already in the story
+	readies []sim.Ready   // messages and syncs that the simulator has not picked up yet
 
 	disk  *simdisk.Disk
 	files *node.Files
@@ -59,59 +59,91 @@ func newMember(r *run, host sim.Server) *member {
 }
 
 func (m *member) leads() bool { return m.process != nil && m.status.Role == "leader" }
-func (m *member) last() int   { return m.status.Snapshot + len(m.status.Terms) }
 
+func (m *member) last() int { return lastIndex(m.status) }
+
+// start launches a new process and sends it the start event, which includes the files on its disk.
 func (m *member) start(cfg sim.Config) {
 	r := m.run
-	m.files, m.heard = &node.Files{FS: m.disk, Dir: "/node", MostBytes: diskBytes}, map[int]bool{}
 	m.status, m.shown = node.Status{}, node.Status{}
+	m.heard = map[int]bool{}
+	m.files = &node.Files{FS: m.disk, Dir: "/node", MaxBytes: diskBytes}
 	files, err := m.files.Load()
-	if r.isOver() {
+	if r.hasFailed() {
 		return
 	}
-	if r.err = cmp.Or(err, m.launch()); r.err != nil {
+	if err == nil {
+		err = m.launch()
+	}
+	if err != nil {
+		r.err = err
 		return
 	}
+	r.cost += startCost
+
 	start := &node.Start{
-		Protocol: node.Version, ID: m.id, Peers: []int{}, Seed: int64(cfg.Rand.Int32()), Files: files,
-		ElectionTicks: cfg.ElectionTicks, HeartbeatTicks: cfg.HeartbeatTicks, TicksPerSecond: ticksPerSecond,
-		MaxEntries: r.maxEntries, SnapshotEntries: cmp.Or(int(r.plan.Rates.CompactEvery), noSnapshots),
+		Protocol:        node.Version,
+		ID:              m.id,
+		Peers:           []int{},
+		Seed:            int64(cfg.Rand.Int32()),
+		ElectionTicks:   cfg.ElectionTicks,
+		HeartbeatTicks:  cfg.HeartbeatTicks,
+		TicksPerSecond:  ticksPerSecond,
+		MaxEntries:      r.maxEntries,
+		SnapshotEntries: r.snapshotEntries(),
+		Files:           files,
 	}
 	for _, id := range cfg.Servers {
 		if id != cfg.ID {
 			start.Peers = append(start.Peers, int(id))
 		}
 	}
-	r.cost += startCost
-	if m.turn(node.Event{Start: start}); r.Stage > 1 && m.status.Role == "" {
+	m.turn(node.Event{Start: start})
+	if r.Stage > 1 && m.status.Role == "" {
 		r.fail(protocol, m.id, noStatus)
 	}
 }
 
 // launch starts the process. Its log is a file: unlike with a pipe, it is then known what it has logged at which event.
 func (m *member) launch() (err error) {
-	if m.dir, err = os.MkdirTemp("", "node-"); err != nil {
+	m.dir, err = os.MkdirTemp("", "node-")
+	if err != nil {
 		return err
 	}
 	m.log, err = os.OpenFile(filepath.Join(m.dir, "log"), os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600)
-	if m.logged, err = 0, cmp.Or(err, os.Mkdir(filepath.Join(m.dir, "empty"), 0o700)); err != nil {
+	if err != nil {
 		return err
 	}
-	cmd, err := m.run.Launch(filepath.Join(m.dir, "empty"))
+	m.logRead = 0
+	if err := os.Mkdir(m.workDir(), 0o700); err != nil {
+		return err
+	}
+
+	cmd, err := m.run.Launch(m.workDir())
 	if err != nil {
 		return err
 	}
 	cmd.Stderr = m.log
-	if m.process, err = node.Launch(cmd, turnLimits); err == nil {
-		go limitLog(m.log, m.process)
+	m.process, err = node.Launch(cmd, turnLimits)
+	if err != nil {
+		return err
 	}
-	return err
+	go limitLog(m.log, m.process)
+	return nil
 }
 
 // limitLog kills a process that fills the disk with its log. It returns when the log is closed.
+func (m *member) workDir() string { return filepath.Join(m.dir, "empty") }
+
+// limitLog kills the process if its log grows too large, before it can fill the real disk. Otherwise
+// it returns when the log is closed.
 func limitLog(log *os.File, p *node.Process) {
-	for info, err := log.Stat(); err == nil; info, err = log.Stat() {
-		if info.Size() > mostBytes {
+	for {
+		info, err := log.Stat()
+		if err != nil {
+			return
+		}
+		if info.Size() > maxBytes {
 			p.Kill()
 			return
 		}
@@ -122,44 +154,53 @@ func limitLog(log *os.File, p *node.Process) {
 func (m *member) stop() {
 	if m.process != nil {
 		m.process.Close()
-		if left, _ := os.ReadDir(filepath.Join(m.dir, "empty")); len(left) > 0 {
+		if left, _ := os.ReadDir(m.workDir()); len(left) > 0 {
 			m.run.fail(protocol, m.id, realFile, left[0].Name())
 		}
 	}
 	m.log.Close()
 	os.RemoveAll(m.dir)
-	m.process, m.dir, m.readies, m.stall = nil, "", nil, nil
+	m.dir = ""
+	m.process = nil
+	m.readies = nil
+	m.stall = nil
 }
 
 // turn passes an event to the node, and does what it says.
 func (m *member) turn(e node.Event) {
 	r := m.run
-	if r.err = cmp.Or(r.err, r.ctx.Err()); r.isOver() { // a node can cause many turns within one move
+	r.err = cmp.Or(r.err, r.ctx.Err())
+	if r.hasFailed() {
 		return
 	}
-	before, began := m.process.Bytes, time.Now()
+	bytesBefore := m.process.BytesWritten
+	began := time.Now()
 	effects, mistake := m.process.Turn(e)
-	r.waited = time.Since(began)
-	// A node may send in the order of a map. The network must not depend on that.
-	slices.SortStableFunc(effects, func(a, b node.Effect) int { return receiver(a) - receiver(b) })
+	r.lastTurn = time.Since(began)
+	r.bytes += m.process.BytesWritten - bytesBefore
+	r.cost++
+
+	// A node may send its messages in the iteration order of a map. Sort them by recipient, so that
+	// the run is repeatable anyway.
+	slices.SortStableFunc(effects, func(a, b node.Effect) int { return recipient(a) - recipient(b) })
 	r.story = append(r.story, turn{at: r.now(), node: m.id, event: e, effects: effects, log: m.readLog()})
-	r.cost, r.bytes = r.cost+1, r.bytes+m.process.Bytes-before
 	switch {
-	case r.bytes > mostBytes:
-		r.fail(bounds, m.id, tooManyBytes, mostBytes>>20)
+	case r.bytes > maxBytes:
+		r.fail(bounds, m.id, tooManyBytes, maxBytes>>20)
 	case mistake != nil:
 		r.fail(protocol, m.id, mistake.What, mistake.Args...)
-	case len(r.story) > mostEvents:
-		r.fail(bounds, m.id, tooManyEvents, mostEvents)
+	case len(r.story) > maxEvents:
+		r.fail(bounds, m.id, tooManyEvents, maxEvents)
 	}
 	for _, effect := range effects {
-		if !r.isOver() {
-			m.do(effect, e)
+		if r.hasFailed() {
+			return
 		}
+		m.perform(effect, e)
 	}
 }
 
-func receiver(e node.Effect) int {
+func recipient(e node.Effect) int {
 	if e.Send == nil {
 		return 0
 	}
@@ -168,163 +209,251 @@ func receiver(e node.Effect) int {
 
 // readLog returns the beginning and the end of what the node has logged since the last call.
 func (m *member) readLog() []byte {
-	const half = 2000
-	size, _ := m.log.Seek(0, io.SeekEnd)
+	const kept = 2000 // bytes at each end
 	read := func(from, to int64) []byte {
 		text := make([]byte, max(0, to-from))
 		n, _ := m.log.ReadAt(text, from)
 		return text[:n]
 	}
-	from := m.logged
-	m.logged, m.run.bytes = size, m.run.bytes+int(max(0, size-from))
-	if size-from > 2*half {
-		return slices.Concat(read(from, from+half), []byte("\n…\n"), read(size-half, size))
+	from := m.logRead
+	to, _ := m.log.Seek(0, io.SeekEnd)
+	m.logRead = to
+	m.run.bytes += int(max(0, to-from))
+
+	if to-from > 2*kept {
+		return slices.Concat(read(from, from+kept), []byte("\n…\n"), read(to-kept, to))
 	}
-	return read(from, size)
+	return read(from, to)
 }
 
-func (m *member) do(effect node.Effect, e node.Event) {
-	switch op := effect.Disk; {
+func (m *member) perform(effect node.Effect, cause node.Event) {
+	r := m.run
+	switch {
 	case effect.Send != nil:
-		message := sim.Message{From: uint64(m.id), To: uint64(effect.Send.To), Term: uint64(m.status.Term), Kind: "message", Body: body(effect.Send.Body)}
-		if m.run.recorder != nil {
-			message.Kind = kindOf(effect.Send.Body)
-		}
-		m.readies = append(m.readies, sim.Ready{Send: []sim.Message{message}})
-	case effect.Respond != nil && !m.run.weigh(*effect.Respond):
-		m.run.fail(protocol, m.id, wildRevision, compact(effect.Respond))
+		m.send(effect.Send)
 	case effect.Respond != nil:
-		m.run.receive(m, *effect.Respond)
-	case effect.Status != nil && m.run.Stage > 1:
-		m.update(*effect.Status, e)
-	case op != nil:
-		m.usage.operations, m.usage.bytes = m.usage.operations+1, m.usage.bytes+len(op.Data)
-		if op.Op == "sync" {
-			m.usage.syncs++
-			m.readies = append(m.readies, sim.Ready{Save: sim.Save{Sync: op.File}})
+		response := *effect.Respond
+		r.bytes += memoryCost(response)
+		if !hasValidRevisions(response) {
+			r.fail(protocol, m.id, wildRevision, toJSON(response))
+			return
 		}
-		m.checkDisk(m.files.Add(*op))
+		r.receive(m, response)
+	case effect.Status != nil && r.Stage > 1:
+		m.updateStatus(*effect.Status, cause)
+	case effect.Disk != nil:
+		m.useDisk(*effect.Disk)
 	}
 }
 
 // weigh charges a response's memory, which can be far more than its text. It reports whether all its revisions are possible.
-func (r *run) weigh(response node.Response) (possible bool) {
-	r.bytes += 100 * (len(response.KVs) + len(response.Events) + len(response.Responses))
-	possible = response.Revision >= 0 && response.Revision <= highestNumber
-	for _, e := range response.Events {
-		possible = possible && e.Mod > 0 && e.Mod <= highestNumber
+func (m *member) send(out *node.Message) {
+	message := sim.Message{
+		From: uint64(m.id),
+		To:   uint64(out.To),
+		Term: uint64(m.status.Term),
+		Kind: "message",
+		Body: body(out.Body),
 	}
-	for _, inner := range response.Responses {
-		possible = r.weigh(inner) && possible
+	if m.run.recorder != nil {
+		message.Kind = kindOf(out.Body)
 	}
-	return possible
+	m.readies = append(m.readies, sim.Ready{Send: []sim.Message{message}})
 }
 
+// memoryCost estimates the memory that a decoded response occupies, in bytes. That can be far more
+// than its JSON, for example if it holds a long list of empty objects.
+func memoryCost(response node.Response) int {
+	cost := 100 * (len(response.KVs) + len(response.Events) + len(response.Responses))
+	for _, inner := range response.Responses {
+		cost += memoryCost(inner)
+	}
+	return cost
+}
+
+// hasValidRevisions reports whether a response, its events and its nested responses all have
+// revisions that could occur in a run.
+func hasValidRevisions(response node.Response) bool {
+	for _, e := range response.Events {
+		if e.Mod < 1 || e.Mod > maxNumber {
+			return false
+		}
+	}
+	for _, inner := range response.Responses {
+		if !hasValidRevisions(inner) {
+			return false
+		}
+	}
+	return response.Revision >= 0 && response.Revision <= maxNumber
+}
+
+func (m *member) useDisk(op node.FileOp) {
+	m.usage.operations++
+	m.usage.bytes += len(op.Data)
+	if op.Op == "sync" {
+		m.usage.syncs++
+		m.readies = append(m.readies, sim.Ready{Save: sim.Save{Sync: op.File}})
+	}
+	m.checkDisk(m.files.Add(op))
+}
+
+// checkDisk fails the run if a disk operation returned an error. It also counts new holes in the
+// node's files as output, because a very short effect can create a very large hole.
 func (m *member) checkDisk(err error) {
-	if m.run.bytes, m.files.Holes = m.run.bytes+int(m.files.Holes), 0; m.run.bytes > mostBytes {
-		m.run.fail(bounds, m.id, tooManyBytes, mostBytes>>20)
+	r := m.run
+	r.bytes += int(m.files.Holes)
+	m.files.Holes = 0
+
+	if r.bytes > maxBytes {
+		r.fail(bounds, m.id, tooManyBytes, maxBytes>>20)
 	} else if err != nil {
-		m.run.fail(protocol, m.id, diskFails, diskBytes>>20, err)
+		r.fail(protocol, m.id, diskFails, diskBytes>>20, err)
 	}
 }
 
 // update takes a new status, and checks what the simulator cannot: it does not know the node's votes and disk.
-func (m *member) update(s node.Status, e node.Event) {
-	r, old := m.run, m.status
-	if max(s.Term, s.Commit, s.Snapshot, len(s.Terms)) > highestNumber {
-		r.fail(bounds, m.id, tooHigh, highestNumber)
+func (m *member) updateStatus(s node.Status, cause node.Event) {
+	r := m.run
+	if max(s.Term, s.Commit, s.Snapshot, len(s.Terms)) > maxNumber {
+		r.fail(bounds, m.id, tooHigh, maxNumber)
 		return
 	}
-	if s.Term != old.Term {
-		if clear(m.heard); e.Message != nil {
-			m.heard[e.Message.From] = true
+	if s.Term != m.status.Term {
+		clear(m.heard)
+		if cause.Message != nil {
+			m.heard[cause.Message.From] = true
 		}
 	}
-	if s.Role == "leader" && 2*(len(m.heard)+1) <= r.plan.Nodes {
+	if s.Role == "leader" && !r.isMajority(len(m.heard)+1) {
 		r.fail(majority, m.id, notElected, s.Term, len(m.heard), r.plan.Nodes-1)
 	}
-	if grown := s.Snapshot + len(s.Terms) - max(m.last(), s.Snapshot); e.Message != nil && grown > r.maxEntries && s.Role == "follower" {
-		r.fail(bounds, m.id, tooManyEntries, grown, r.maxEntries)
+	appended := lastIndex(s) - max(m.last(), s.Snapshot)
+	if cause.Message != nil && s.Role == "follower" && appended > r.maxEntries {
+		r.fail(bounds, m.id, tooManyEntries, appended, r.maxEntries)
 	}
 	m.status = s
 	// The simulator must see an entry committed BEFORE it is compacted, and a node may do both at one event.
-	if replaced := s.Snapshot - m.shown.Snapshot; replaced >= 0 && termAt(m.shown, s.Snapshot) == s.SnapshotTerm {
-		s.Snapshot, s.SnapshotTerm, s.Terms = m.shown.Snapshot, m.shown.SnapshotTerm, slices.Concat(m.shown.Terms[:replaced], s.Terms)
+	m.show(s)
+	if term := termAt(m.shown, s.Commit); s.Commit > r.commit.index && term > 0 {
+		r.commit = entryID{index: s.Commit, term: term}
 	}
-	if m.shown = s; s.Commit > r.commit[0] && termAt(s, s.Commit) > 0 {
-		r.commit = [2]int{s.Commit, termAt(s, s.Commit)}
+	m.checkReplication()
+}
+
+// show sets the status that the simulator sees. The simulator can check a committed entry only while
+// it is in the log, but a node may commit and compact an entry in a single event. If the snapshot in
+// s merely replaces entries that were shown before, show therefore hides it until the next tick.
+func (m *member) show(s node.Status) {
+	replaced := s.Snapshot - m.shown.Snapshot
+	if replaced >= 0 && termAt(m.shown, s.Snapshot) == s.SnapshotTerm {
+		s.Snapshot, s.SnapshotTerm = m.shown.Snapshot, m.shown.SnapshotTerm
+		s.Terms = slices.Concat(m.shown.Terms[:replaced], s.Terms)
 	}
+	m.shown = s
+}
+
+// checkReplication checks that a majority of the nodes holds the last committed entry, either in the
+// log or in a snapshot. For a node that is down, the last status before the crash counts.
+func (m *member) checkReplication() {
+	r := m.run
 	var holders []*member
 	for _, other := range r.members {
-		if other.status.Snapshot >= r.commit[0] || termAt(other.status, r.commit[0]) == r.commit[1] {
+		if other.status.Snapshot >= r.commit.index || termAt(other.status, r.commit.index) == r.commit.term {
 			holders = append(holders, other)
 		}
 	}
-	if r.commit[0] > 0 && 2*len(holders) <= r.plan.Nodes {
-		r.fail(majority, m.id, notReplicated, r.commit[0], r.commit[1], names(holders), r.statuses())
+	if r.commit.index > 0 && !r.isMajority(len(holders)) {
+		r.fail(majority, m.id, notReplicated, r.commit.index, r.commit.term, names(holders), r.statuses())
 	}
 }
 
 // termAt returns the term of an entry; -1 if the log does not have it.
+func (r *run) isMajority(nodes int) bool { return 2*nodes > r.plan.Nodes }
+
+func lastIndex(s node.Status) int { return s.Snapshot + len(s.Terms) }
+
+// termAt returns the term of the entry with the given index, or -1 if the status does not include it.
 func termAt(s node.Status, index int) int {
-	switch at := index - s.Snapshot; {
-	case at == 0:
+	switch offset := index - s.Snapshot; {
+	case offset == 0:
 		return s.SnapshotTerm
-	case at < 0 || at > len(s.Terms):
+	case offset < 0 || offset > len(s.Terms):
 		return -1
 	default:
-		return s.Terms[at-1]
+		return s.Terms[offset-1]
 	}
 }
 
 // body is that of a message.
 type body json.RawMessage
 
-func (b body) String() string { return string(b[:min(len(b), lineBytes)]) }
+func (b body) String() string { return string(b[:min(len(b), maxLineBytes)]) }
 
 // kindOf returns the name of a message for the picture.
 func kindOf(text []byte) string {
 	var named struct{ Type string }
-	_ = json.Unmarshal(text, &named) // it need not have one
-	return cmp.Or(string(bytes.ToValidUTF8([]byte(named.Type[:min(len(named.Type), 30)]), nil)), "message")
+	_ = json.Unmarshal(text, &named) // the body does not have to be an object
+	kind := named.Type[:min(len(named.Type), 30)]
+	return cmp.Or(string(bytes.ToValidUTF8([]byte(kind), nil)), "message")
 }
 
 func (m *member) Tick() {
-	if m.shown = m.status; m != m.run.paused {
+	m.shown = m.status
+	if m != m.run.paused {
 		m.turn(node.Event{Tick: true})
 	}
 }
 
 func (m *member) Step(message sim.Message) {
-	if m != m.run.paused {
-		m.heard[int(message.From)] = true
-		m.turn(node.Event{Message: &node.Message{From: int(message.From), Body: json.RawMessage(message.Body.(body))}})
+	if m == m.run.paused {
+		return
 	}
+	from := int(message.From)
+	m.heard[from] = true
+	m.turn(node.Event{Message: &node.Message{From: from, Body: json.RawMessage(message.Body.(body))}})
 }
 
-func (m *member) Ready() (rd sim.Ready, ok bool) {
-	if ok = len(m.readies) > 0; ok {
-		rd, m.readies = m.readies[0], m.readies[1:]
+// Ready implements [sim.Node].
+func (m *member) Ready() (sim.Ready, bool) {
+	if len(m.readies) == 0 {
+		return sim.Ready{}, false
 	}
-	return rd, ok
+	rd := m.readies[0]
+	m.readies = m.readies[1:]
+	return rd, true
 }
 
+// Saved implements [sim.Node]. If rd is a sync, Saved completes it and notifies the node.
 func (m *member) Saved(rd sim.Ready) {
-	if rd.Save.Sync != "" && !m.run.isOver() && (m.stall == nil || !m.stall()) {
-		id, err := m.files.EndSync()
-		m.checkDisk(err)
-		m.turn(node.Event{Synced: &id})
+	if rd.Save.Sync == "" || m.run.hasFailed() {
+		return
 	}
+	if m.stall != nil && m.stall() {
+		return
+	}
+
+	id, err := m.files.EndSync()
+	m.checkDisk(err)
+	m.turn(node.Event{Synced: &id})
 }
 
+// Applied implements [sim.Node].
 func (m *member) Applied(sim.Ready) {}
 
+// Status implements [sim.Node].
 func (m *member) Status() sim.Status {
 	s := m.shown
-	last := s.Snapshot + len(s.Terms)
+	last := lastIndex(s)
 	return sim.Status{
-		ID: uint64(m.id), Term: uint64(s.Term), Leader: uint64(s.Leader), Role: sim.Role(max(0, slices.Index(node.Roles, s.Role))), Commit: uint64(s.Commit),
-		First: uint64(s.Snapshot + 1), Last: uint64(last), LastTerm: uint64(termAt(s, last)), BaseTerm: uint64(s.SnapshotTerm),
+		ID:       uint64(m.id),
+		Role:     sim.Role(max(0, slices.Index(node.Roles, s.Role))),
+		Term:     uint64(s.Term),
+		Leader:   uint64(s.Leader),
+		Commit:   uint64(s.Commit),
+		First:    uint64(s.Snapshot + 1),
+		Last:     uint64(last),
+		LastTerm: uint64(termAt(s, last)),
+		BaseTerm: uint64(s.SnapshotTerm),
 	}
 }
 
@@ -335,22 +464,23 @@ func (m *member) EntryAt(index uint64) (sim.Entry, bool) {
 
 // machine is a member as a sim.Machine, as far as an opaque engine needs it.
 type machine struct {
-	sim.Machine
-	m *member
+	sim.Machine // always nil, like member.Node
+	member      *member
 }
 
 func (machine) Start(sim.Stored) (uint64, error) { return 0, nil }
 func (machine) Tick() error                      { return nil }
 func (machine) Lines() []string                  { return nil }
 
-func (h machine) Request(op *sim.Op) error {
-	h.m.run.deliver(h.m, int(op.ID))
+func (a machine) Request(op *sim.Op) error {
+	a.member.run.deliver(a.member, int(op.ID))
 	return nil
 }
 
 // Crash is a power failure.
-func (h machine) Crash() error {
-	m, r, loss := h.m, h.m.run, simdisk.InOrder
+func (a machine) Crash() error {
+	m, r := a.member, a.member.run
+	loss := simdisk.InOrder
 	if r.plan.Rates.Torn {
 		loss = simdisk.AnyOrder
 	}

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	lineBytes = 400
-	toldTurns = 20_000
+	maxLineBytes  = 400    // longer lines of a story are truncated
+	maxStoryTurns = 20_000 // only this many turns before a failure are reported
 )
 
 // turn is an event at a node with all that it has caused, or a note of the judge. It is put into words only after a failure.
@@ -35,19 +35,21 @@ type turn struct {
 func (r *run) note(text lang.Text, args ...any) { r.noteAt(&member{}, text, args...) }
 
 func (r *run) noteAt(m *member, text lang.Text, args ...any) {
-	if !r.isOver() {
+	if !r.hasFailed() {
 		r.story = append(r.story, turn{at: r.now(), node: m.id, note: &sentence{text, args}})
 	}
 }
 
 func (r *run) noteCuts(cuts [][2]uint64) {
+	isOpen := func(from, to *member) bool {
+		return !slices.Contains(cuts, [2]uint64{uint64(from.id), uint64(to.id)})
+	}
 	var open []string
 	for _, a := range r.members {
 		for _, b := range r.members {
-			there, back := !slices.Contains(cuts, [2]uint64{uint64(a.id), uint64(b.id)}), !slices.Contains(cuts, [2]uint64{uint64(b.id), uint64(a.id)})
-			if there && !back {
+			if isOpen(a, b) && !isOpen(b, a) {
 				open = append(open, fmt.Sprintf("S%d→S%d", a.id, b.id))
-			} else if there && a.id < b.id {
+			} else if isOpen(a, b) && a.id < b.id {
 				open = append(open, fmt.Sprintf("S%d↔S%d", a.id, b.id))
 			}
 		}
@@ -87,7 +89,7 @@ func (r *run) picture() sim.Frame {
 func ticks(at int64) float64 { return float64(at) / sim.Tick }
 
 // compact returns a value as JSON.
-func compact(value any) string {
+func toJSON(value any) string {
 	var text strings.Builder
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)
@@ -104,13 +106,19 @@ func names(members []*member) string {
 	return strings.Join(all, " ")
 }
 
-func (r *run) statuses() (text string) {
+func (r *run) statuses() string {
+	var lines []string
 	for _, m := range r.members {
-		if m.status.Role != "" {
-			text += fmt.Sprintf(" S%d  %s%s\n", m.id, describe(m.status), map[bool]string{true: " (down)"}[m.process == nil])
+		if m.status.Role == "" {
+			continue
 		}
+		line := fmt.Sprintf(" S%d  %s", m.id, describe(m.status))
+		if m.process == nil {
+			line += " (down)"
+		}
+		lines = append(lines, line)
 	}
-	return strings.TrimSuffix(text, "\n")
+	return strings.Join(lines, "\n")
 }
 
 // describe returns a status in one line. 3-5/t2 are the entries 3 to 5, of term 2.
@@ -122,14 +130,19 @@ func describe(s node.Status) string {
 	if len(s.Terms) > 0 {
 		text += ", log"
 	}
-	for first, i := 0, 0; i < len(s.Terms) && len(text) < lineBytes; i++ {
-		if i+1 < len(s.Terms) && s.Terms[i+1] == s.Terms[i] {
-			continue
+	first := 0
+	for first < len(s.Terms) && len(text) < maxLineBytes {
+		term := s.Terms[first]
+		last := first
+		for last+1 < len(s.Terms) && s.Terms[last+1] == term {
+			last++
 		}
-		if text += fmt.Sprint(" ", s.Snapshot+first+1); first < i {
-			text += fmt.Sprint("-", s.Snapshot+i+1)
+		text += fmt.Sprint(" ", s.Snapshot+1+first)
+		if last > first {
+			text += fmt.Sprint("-", s.Snapshot+1+last)
 		}
-		text, first = text+fmt.Sprint("/t", s.Terms[i]), i+1
+		text += fmt.Sprint("/t", term)
+		first = last + 1
 	}
 	return text
 }
@@ -143,14 +156,15 @@ func (t turn) lines(in lang.Language) []string {
 	case e.Start != nil:
 		start := *e.Start
 		start.Files = nil
-		lines[0] = "start " + strings.Replace(compact(start), `,"files":null`, "", 1)
+		lines[0] = "start " + strings.Replace(toJSON(start), `,"files":null`, "", 1)
 		for _, name := range slices.Sorted(maps.Keys(e.Start.Files)) {
-			lines = append(lines, fmt.Sprintf("file %s: %d bytes, ending %q", name, len(e.Start.Files[name]), tail(e.Start.Files[name])))
+			file := e.Start.Files[name]
+			lines = append(lines, fmt.Sprintf("file %s: %d bytes, ending %q", name, len(file), tail(file)))
 		}
 	case e.Message != nil:
 		lines[0] = fmt.Sprintf("← S%d %s", e.Message.From, e.Message.Body)
 	case e.Request != nil:
-		lines[0] = "request " + compact(e.Request)
+		lines[0] = "request " + toJSON(e.Request)
 	case e.Cancel != nil:
 		lines[0] = fmt.Sprint("cancel ", *e.Cancel)
 	case e.Synced != nil:
@@ -161,7 +175,7 @@ func (t turn) lines(in lang.Language) []string {
 		case e.Send != nil:
 			lines = append(lines, fmt.Sprintf("→ S%d %s", e.Send.To, e.Send.Body))
 		case e.Respond != nil:
-			lines = append(lines, "respond "+compact(e.Respond))
+			lines = append(lines, "respond "+toJSON(e.Respond))
 		case e.Status != nil:
 			lines = append(lines, "status "+describe(*e.Status))
 		case len(e.Disk.Data) > 0:
@@ -169,7 +183,7 @@ func (t turn) lines(in lang.Language) []string {
 		case e.Disk.Op == "sync":
 			lines = append(lines, fmt.Sprintf("disk sync %s, id %d", e.Disk.File, e.Disk.ID))
 		default:
-			lines = append(lines, "disk "+compact(e.Disk))
+			lines = append(lines, "disk "+toJSON(e.Disk))
 		}
 	}
 	return lines
@@ -179,58 +193,82 @@ func tail(file []byte) []byte { return file[max(0, len(file)-40):] }
 
 func (t turn) isRoutine() bool {
 	matters := func(e node.Effect) bool {
-		return e.Status != nil || e.Respond != nil && e.Respond.Error != node.NotLeader || e.Disk != nil
+		return e.Status != nil || e.Disk != nil || (e.Respond != nil && e.Respond.Error != node.NotLeader)
 	}
 	return t.note == nil && t.event.Start == nil && len(t.log) == 0 && !slices.ContainsFunc(t.effects, matters)
 }
 
-func cut(line string, most int) string {
-	if len(line) > most {
-		return strings.ToValidUTF8(line[:most], "") + "…"
+func truncate(line string, limit int) string {
+	if len(line) > limit {
+		return strings.ToValidUTF8(line[:limit], "") + "…"
 	}
 	return line
 }
 
+func (r *run) report() *track.Failure {
+	f := r.failure
+	var detail string
+	for line := range strings.Lines(f.detail.in(r.In)) {
+		detail += truncate(strings.TrimSuffix(line, "\n"), 5*maxLineBytes) + "\n"
+	}
+	detail = strings.TrimSpace(detail)
+	if f.node != 0 {
+		detail = fmt.Sprintf("S%d: %s", f.node, detail)
+	}
+
+	return &track.Failure{
+		Rule:      f.rule.name.In(r.In),
+		Meaning:   f.rule.meaning.In(r.In),
+		Safety:    f.rule.safety,
+		Detail:    detail,
+		Seed:      r.seed,
+		Nodes:     r.plan.Nodes,
+		Story:     r.steps(),
+		Recording: r.recording,
+	}
+}
+
 var numbers = regexp.MustCompile(`\d+`)
 
-func (r *run) report() *track.Failure {
-	f, in := r.failure, r.In
-	told := &track.Failure{Rule: f.rule.name.In(in), Meaning: f.rule.meaning.In(in), Safety: f.rule.safety, Seed: r.seed, Nodes: r.plan.Nodes, Recording: r.recording}
-	for line := range strings.Lines(f.detail.in(in)) {
-		told.Detail += cut(strings.TrimSuffix(line, "\n"), 5*lineBytes) + "\n"
-	}
-	if told.Detail = strings.TrimSpace(told.Detail); f.node != 0 {
-		told.Detail = fmt.Sprintf("S%d: %s", f.node, told.Detail)
-	}
-	shapes := map[string]int{}
-	for i, t := range r.story {
-		isLast := i == len(r.story)-1
-		if i < len(r.story)-toldTurns || t.event.Tick && len(t.effects)+len(t.log) == 0 && !isLast {
+func (r *run) steps() (steps []track.Step) {
+	story := r.story[max(0, len(r.story)-maxStoryTurns):]
+	seen := map[string]int{} // how often each step has occurred, ignoring its numbers
+	for i, t := range story {
+		isLast := i == len(story)-1
+		isIdleTick := t.event.Tick && len(t.effects) == 0 && len(t.log) == 0
+		if isIdleTick && !isLast {
 			continue
 		}
-		step := track.Step{Tick: ticks(t.at), Node: t.node, Lines: t.lines(in), Routine: t.isRoutine() && !isLast}
+		lines := t.lines(r.In)
 		for line := range bytes.Lines(t.log) {
-			step.Lines = append(step.Lines, track.LogMark+strings.TrimRight(string(line), "\r\n"))
+			lines = append(lines, track.LogMark+strings.TrimRight(string(line), "\r\n"))
 		}
-		for i, line := range step.Lines {
-			step.Lines[i] = cut(line, lineBytes)
+		for j, line := range lines {
+			lines[j] = truncate(line, maxLineBytes)
 		}
-		if shape := numbers.ReplaceAllString(strings.Join(step.Lines, ""), ""); f.rule == liveness && t.note == nil { // it may have gone round in circles
-			shapes[shape]++
-			step.Routine = step.Routine || shapes[shape] > 3 || isLast && t.isRoutine()
+		routine := t.isRoutine() && !isLast
+		if r.failure.rule == liveness && t.note == nil {
+			shape := numbers.ReplaceAllString(strings.Join(lines, ""), "")
+			seen[shape]++
+			routine = t.isRoutine() || seen[shape] > 3
 		}
-		told.Story = append(told.Story, step)
+		steps = append(steps, track.Step{Tick: ticks(t.at), Node: t.node, Lines: lines, Routine: routine})
 	}
-	return told
+	return steps
 }
 
 // difference returns the first line in which two runs of one case differ, or "".
 func difference(a, b *run) string {
 	for i := range min(len(a.story), len(b.story)) {
-		first, second := append(a.story[i].lines(a.In), "done"), append(b.story[i].lines(a.In), "done")
+		t := a.story[i]
+		first := append(t.lines(a.In), "done")
+		second := append(b.story[i].lines(a.In), "done")
 		for n := range min(len(first), len(second)) {
 			if first[n] != second[n] {
-				return fmt.Sprintf(differs.In(a.In), a.seed, a.story[i].node, ticks(a.story[i].at), cut(first[0], lineBytes), cut(first[n], lineBytes), cut(second[n], lineBytes))
+				return fmt.Sprintf(differs.In(a.In), a.seed, t.node, ticks(t.at),
+					truncate(first[0], maxLineBytes),
+					truncate(first[n], maxLineBytes),
+					truncate(second[n], maxLineBytes))
 			}
 		}
 	}
@@ -241,19 +279,25 @@ var (
 	allOpen        = lang.Text{EN: "All links are open.", ZH: "所有連線都通了。"}
 	allCut         = lang.Text{EN: "All links are cut.", ZH: "所有連線都斷了。"}
 	someOpen       = lang.Text{EN: "Only these links are open: %s", ZH: "只有這些連線是通的：%s"}
-	clocksRun      = lang.Text{EN: "These clocks run: %s", ZH: "這些節點的時鐘在走：%s"}
+	clocksRun      = lang.Text{EN: "Only these clocks are running: %s", ZH: "這些節點的時鐘在走：%s"}
 	messagesWait   = lang.Text{EN: "Messages from %s to %s are delayed.", ZH: "從%s到%s的訊息被延遲。"}
 	messagesArrive = lang.Text{EN: "The delayed messages arrive.", ZH: "被延遲的訊息送達。"}
 	faultsEnd      = lang.Text{EN: "All faults end.", ZH: "所有故障都結束了。"}
-	isPaused       = lang.Text{EN: "paused until another node leads", ZH: "暫停，直到其他節點成為Leader"}
-	goesOn         = lang.Text{EN: "goes on", ZH: "繼續執行"}
+	isPaused       = lang.Text{EN: "paused until another node becomes the leader", ZH: "暫停，直到其他節點成為Leader"}
+	resumes        = lang.Text{EN: "resumes", ZH: "繼續執行"}
 	crashes        = lang.Text{EN: "power failure", ZH: "斷電"}
-	diskStalls     = lang.Text{EN: "from now on its syncs do not end", ZH: "從現在起sync不會完成"}
-	responseLost   = lang.Text{EN: "Client %d will send its write again, as if the response had been lost.", ZH: "客戶端%d會再送一次同樣的寫入，就像回覆遺失了一樣。"}
-	lateCopy       = lang.Text{EN: "A late copy of an earlier write of client %d arrives.", ZH: "客戶端%d較早的一次寫入，有一份遲到的副本送達。"}
+	diskStalls     = lang.Text{EN: "from now on, its syncs do not complete", ZH: "從現在起sync不會完成"}
+	responseLost   = lang.Text{
+		EN: "Client %d will send its write again, as if the response had been lost.",
+		ZH: "客戶端%d會再送一次同樣的寫入，就像回覆遺失了一樣。",
+	}
+	lateCopy = lang.Text{
+		EN: "A late copy of an earlier write of client %d arrives.",
+		ZH: "客戶端%d較早的一次寫入，有一份遲到的副本送達。",
+	}
 
 	differs = lang.Text{
-		EN: "Two runs of seed %d differ, first at S%d, tick %.2f:\n event   %s\n once    %s\n then    %s\nThe likely cause is the order of a map or set; others are a real clock, randomness that is not from the seed, and a real file. It costs no points, but failures cannot be shrunk, and may not repeat.",
+		EN: "Two runs with seed %d differ, starting at S%d, tick %.2f:\n event   %s\n first   %s\n second  %s\nThe most likely cause is iterating over a map or a set. Other causes are reading a real clock or a real file, and random numbers that do not come from the seed. This costs no points, but failures cannot be shrunk and may not be reproducible.",
 		ZH: "種子%d的兩次執行不一樣，最早的差異在S%d，tick %.2f：\n 事件    %s\n 第一次  %s\n 第二次  %s\n最可能的原因是map或set的順序；也可能是用了真正的時鐘、不是來自seed的亂數，或真正的檔案。這不會扣分，但是失敗的案例無法縮小，也不一定能重現。",
 	}
 )

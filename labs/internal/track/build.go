@@ -40,20 +40,25 @@ type Languages map[string]Language
 func ReadLanguages(clone, file string) (all Languages, err error) {
 	file = cmp.Or(file, filepath.Join(clone, Folder, "languages.json"))
 	text, err := os.ReadFile(file)
-	if err = cmp.Or(err, json.Unmarshal(text, &all)); err != nil {
+	if err == nil {
+		err = json.Unmarshal(text, &all)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("labs: %s: %w", file, err)
 	}
 	for name, l := range all {
 		if len(l.Runtime) == 0 || len(l.Build) == 0 || len(l.Run) == 0 {
-			return nil, fmt.Errorf("labs: %s: %s needs runtime, build and run", file, name)
+			return nil, fmt.Errorf("labs: %s: the language %s must set runtime, build and run", file, name)
 		}
 	}
 	return all, nil
 }
 
 func nodeLine(tree fs.FS) string {
-	text, _ := lab.ReadFile(tree, NodeFile) // without it the line is empty, which is no language
-	line, _, _ := strings.Cut(strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff")), "\n")
+	const byteOrderMark = "\ufeff" // added by some editors on Windows
+	text, _ := lab.ReadFile(tree, NodeFile)
+	trimmed := strings.TrimSpace(strings.TrimPrefix(string(text), byteOrderMark))
+	line, _, _ := strings.Cut(trimmed, "\n")
 	return strings.TrimSpace(line)
 }
 
@@ -62,7 +67,8 @@ func (all Languages) Sources(tree fs.FS) (name string, _ similar.Files, _ error)
 	name = nodeLine(tree)
 	l, known := all[name]
 	if !known {
-		return name, nil, texts.Errorf(texts.NoLanguage, NodeFile, name, strings.Join(slices.Sorted(maps.Keys(all)), ", "))
+		supported := strings.Join(slices.Sorted(maps.Keys(all)), ", ")
+		return name, nil, texts.Errorf(texts.NoLanguage, NodeFile, name, supported)
 	}
 	files, err := sources(tree, l.Files)
 	return name, files, err
@@ -79,7 +85,8 @@ type Program struct {
 func (p Program) Launch(empty string) (*exec.Cmd, error) {
 	box := p.box
 	if box.Dir == "" {
-		box.Dir, box.Env = empty, []string{"TMPDIR=" + empty}
+		box.Dir = empty
+		box.Env = []string{"TMPDIR=" + empty}
 	}
 	return command(context.Background(), p.level, box, p.Command)
 }
@@ -103,52 +110,65 @@ func (all Languages) Local(ctx context.Context, workspace string) (Program, erro
 	return Program{Command: command, box: sandbox.Box{Dir: workspace}}, nil
 }
 
-const buildTime = 3 * time.Minute
+const buildTimeout = 3 * time.Minute
 
 // build builds the sources in dir. In a sandbox, home is the compiler's.
 func (l Language) build(ctx context.Context, level sandbox.Level, dir, home string) (Program, error) {
-	runtime, mount, err := l.runtime(ctx, level)
+	runtime, installDir, err := l.findRuntime(ctx, level)
 	if err != nil {
 		return Program{}, err
 	}
-	fill := func(words []string) (filled []string) {
+	placeholders := strings.NewReplacer("{dir}", dir, "{runtime}", runtime)
+	expand := func(words []string) (expanded []string) {
 		for _, word := range words {
-			filled = append(filled, strings.NewReplacer("{dir}", dir, "{runtime}", runtime).Replace(word))
+			expanded = append(expanded, placeholders.Replace(word))
 		}
-		return filled
+		return expanded
 	}
-	box := sandbox.Box{Dir: dir, ReadOnly: []string{mount}, Writable: []string{dir, home}, Compiler: true}
+	box := sandbox.Box{Dir: dir, ReadOnly: []string{installDir}, Writable: []string{dir, home}, Compiler: true}
 	if home != "" {
 		box.Env = []string{"HOME=" + home, "TMPDIR=" + home}
 	}
-	limited, cancel := context.WithTimeout(ctx, buildTime)
+	limited, cancel := context.WithTimeout(ctx, buildTimeout)
 	defer cancel()
-	cmd, err := command(limited, level, box, fill(l.Build))
+	cmd, err := command(limited, level, box, expand(l.Build))
 	if err != nil {
 		return Program{}, err
 	}
-	said := &head{}
-	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = said, said, time.Second
-	if err := cmd.Run(); errors.As(err, new(*exec.ExitError)) && ctx.Err() == nil {
-		return Program{}, texts.Errorf(texts.DoesNotBuild, strings.ReplaceAll("\n"+cmp.Or(strings.TrimSpace(string(*said)), err.Error()), "\n", "\n  "))
-	} else if err != nil {
+	var output limitedBuffer
+	cmd.Stdout, cmd.Stderr = &output, &output
+	cmd.WaitDelay = time.Second
+	err = cmd.Run()
+	if errors.As(err, new(*exec.ExitError)) && ctx.Err() == nil {
+		reason := cmp.Or(strings.TrimSpace(string(output)), err.Error())
+		return Program{}, texts.Errorf(texts.DoesNotBuild, strings.ReplaceAll("\n"+reason, "\n", "\n  "))
+	}
+	if err != nil {
 		return Program{}, fmt.Errorf("labs: %w", err)
 	}
-	return Program{fill(l.Run), sandbox.Box{ReadOnly: []string{mount, dir}}, level}, nil
+	return Program{Command: expand(l.Run), box: sandbox.Box{ReadOnly: []string{installDir, dir}}, level: level}, nil
 }
 
 // runtime asks where the language is. For a sandbox it prefers the system's: one in a home is out of reach.
-func (l Language) runtime(ctx context.Context, level sandbox.Level) (runtime, folder string, err error) {
+func (l Language) findRuntime(ctx context.Context, level sandbox.Level) (runtime, installDir string, err error) {
+	// The sandbox cannot reach an installation in somebody's home directory, so prefer the system's.
+	// Go is an exception, because Debian's version is too old.
 	program := l.Runtime[0]
-	if system, err := exec.LookPath("/usr/bin/" + program); err == nil && level != sandbox.Trusted && program != "go" { // Debian's go is too old
-		program = system
+	if level != sandbox.Trusted && program != "go" {
+		if system, err := exec.LookPath("/usr/bin/" + program); err == nil {
+			program = system
+		}
 	}
-	said, err := exec.CommandContext(ctx, program, l.Runtime[1:]...).Output()
-	runtime = strings.TrimSpace(string(said))
-	info, errStat := os.Stat(runtime)
-	if err = cmp.Or(err, errStat); err != nil {
+	output, err := exec.CommandContext(ctx, program, l.Runtime[1:]...).Output()
+	if err != nil {
 		return "", "", texts.Errorf(texts.NoRuntime, l.Runtime[0], err)
 	}
+	runtime = strings.TrimSpace(string(output))
+	info, err := os.Stat(runtime)
+	if err != nil {
+		return "", "", texts.Errorf(texts.NoRuntime, l.Runtime[0], err)
+	}
+
 	if info.IsDir() {
 		return runtime, runtime, nil
 	}
@@ -156,9 +176,10 @@ func (l Language) runtime(ctx context.Context, level sandbox.Level) (runtime, fo
 }
 
 // head keeps the beginning of what is written.
-type head []byte
+type limitedBuffer []byte
 
-func (h *head) Write(text []byte) (int, error) {
-	*h = append(*h, text[:min(len(text), 4000-len(*h))]...)
+func (b *limitedBuffer) Write(text []byte) (int, error) {
+	room := 4000 - len(*b)
+	*b = append(*b, text[:min(len(text), room)]...)
 	return len(text), nil
 }

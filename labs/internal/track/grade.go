@@ -27,7 +27,7 @@ import (
 )
 
 // stageTime limits all checks of one submission. A node in Python needs a fifth of it.
-const stageTime = 10 * time.Minute
+const stageTimeout = 10 * time.Minute
 
 // Grader grades one stage. It implements class.Subject.
 type Grader struct {
@@ -60,15 +60,24 @@ func (g *Grader) Grade(ctx context.Context, tree fs.FS, student string) (report.
 		r.Notes = append(r.Notes, warning.In(g.In))
 	}
 	program, refusal, err := g.prepare(ctx, tree, &r)
-	limited, cancel := context.WithTimeout(ctx, stageTime)
+	limited, cancel := context.WithTimeout(ctx, stageTimeout)
 	defer cancel()
 	for _, c := range g.Judge.Checks(g.Stage) {
-		item := report.Item{Number: g.Task.ID, Name: c.Name + ": " + c.Title.In(g.In), Max: c.Points, Status: "refused", Output: refusal, Tags: []string{report.Public}}
+		item := report.Item{
+			Number: g.Task.ID,
+			Name:   c.Name + ": " + c.Title.In(g.In),
+			Max:    c.Points,
+			Status: "refused",
+			Output: refusal,
+			Tags:   []string{report.Public},
+		}
 		if err == nil && refusal == "" {
-			err = g.try(limited, program, c, &item, &r)
+			err = g.runCheck(limited, program, c, &item, &r)
 		}
 		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-			item.Status, item.Output, err = "timeout", fmt.Sprintf(texts.StageTooSlow.In(g.In), stageTime), nil
+			item.Status = "timeout"
+			item.Output = fmt.Sprintf(texts.StageTooSlow.In(g.In), stageTimeout)
+			err = nil // running out of time is the submission's fault
 		}
 		r.Items = append(r.Items, item)
 	}
@@ -81,24 +90,38 @@ func (g *Grader) Grade(ctx context.Context, tree fs.FS, student string) (report.
 	return r, err
 }
 
-func (g *Grader) try(ctx context.Context, program Program, c Check, item *report.Item, r *report.Report) error {
-	t := Trial{Stage: g.Stage, Check: c.Name, Seed: 1, Runs: c.Runs * Thorough, Workers: g.Workers, Launch: program.Launch, In: g.In}
-	if g.Key != nil { // half as many: a class is large
-		t.Seed, t.Runs, item.Hidden, item.Tags = g.Key.Seed(g.Task.ID+"/"+c.Name, r.Student, 0), t.Runs/2, true, []string{report.Hidden}
+func (g *Grader) runCheck(ctx context.Context, program Program, c Check, item *report.Item, r *report.Report) error {
+	t := Trial{
+		Stage:   g.Stage,
+		Check:   c.Name,
+		Seed:    1,
+		Runs:    c.Runs * Thorough,
+		Workers: g.Workers,
+		Launch:  program.Launch,
+		In:      g.In,
 	}
+	if g.Key != nil {
+		t.Seed = g.Key.Seed(g.Task.ID+"/"+c.Name, r.Student, 0)
+		t.Runs /= 2 // to keep the time for a whole class reasonable
+		item.Hidden = true
+		item.Tags = []string{report.Hidden}
+	}
+
 	v, err := g.Judge.Try(ctx, t)
 	if note := texts.NotDeterministic.In(g.In); v.Differs != "" && !slices.Contains(r.Notes, note) {
 		r.Notes = append(r.Notes, note)
 	}
-	f := v.Failure
-	if f == nil {
-		if err == nil {
-			item.Status, item.Points = "passed", c.Points
+	if f := v.Failure; f != nil {
+		item.Status = "failed"
+		if f.Safety {
+			item.Status = "unsafe"
 		}
-		return err
+		lastStep := f.Story[max(0, len(f.Story)-1):]
+		item.Output = fmt.Sprintf("%s\n%s  %s", f.Summary(g.In), Tell(lastStep), Replay(g.Task.ID, c.Name, f.Seed))
+	} else if err == nil {
+		item.Status = "passed"
+		item.Points = c.Points
 	}
-	item.Status = map[bool]string{false: "failed", true: "unsafe"}[f.Safety]
-	item.Output = fmt.Sprintf("%s\n%s  %s", f.Summary(g.In), Tell(f.Story[max(0, len(f.Story)-1):]), Replay(g.Task.ID, c.Name, f.Seed))
 	return err
 }
 
@@ -113,19 +136,22 @@ func (g *Grader) prepare(ctx context.Context, tree fs.FS, r *report.Report) (_ P
 	if err != nil && g.Sandbox != sandbox.Trusted {
 		return Program{}, texts.Of(err, g.In), nil
 	}
-	imported := chapters(files)
-	if len(imported) > 0 {
-		r.Notes = append(r.Notes, fmt.Sprintf(texts.NodeImports.In(g.In), strings.Join(imported, " ")))
+	imports := externalImports(files)
+	if len(imports) > 0 {
+		r.Notes = append(r.Notes, fmt.Sprintf(texts.NodeImports.In(g.In), strings.Join(imports, " ")))
 	}
-	for _, name := range imported {
-		if !lendable.MatchString(name) || isSolution[g.Stage] != nil && isSolution[g.Stage].MatchString(name) {
-			return Program{}, fmt.Sprintf(texts.ImportRefused.In(g.In), name), nil
+	for _, path := range imports {
+		if !mayImport(path, g.Stage) {
+			return Program{}, fmt.Sprintf(texts.ImportRefused.In(g.In), path), nil
 		}
 	}
 	var program Program
 	if g.Sandbox == sandbox.Trusted {
 		program, err = g.Languages.Local(ctx, g.Workspace)
-	} else if err = g.prove(ctx, language); err == nil {
+	} else {
+		if err := g.proveCompiler(ctx, language); err != nil {
+			return Program{}, "", err
+		}
 		program, err = g.build(ctx, language, files)
 	}
 	if texts.Is(err, texts.DoesNotBuild) {
@@ -136,22 +162,42 @@ func (g *Grader) prepare(ctx context.Context, tree fs.FS, r *report.Report) (_ P
 
 // A student in Go may skip a stage by importing its solution. That stage then gives no points.
 var (
-	lendable   = regexp.MustCompile(`^insideetcd/ch0[1-6]-`)
-	raft       = regexp.MustCompile(`^insideetcd/ch0[23]-`)
-	isSolution = map[int]*regexp.Regexp{1: regexp.MustCompile(`^insideetcd/(ch01-intro/model|ch06-)`), 2: raft, 3: raft, 4: regexp.MustCompile(`^insideetcd/ch05-`)}
+	importable = regexp.MustCompile(`^insideetcd/ch0[1-6]-`)
+
+	// solutions matches, for each stage, the packages that would do the student's work.
+	solutions = map[int]*regexp.Regexp{
+		1: regexp.MustCompile(`^insideetcd/(ch01-intro/model|ch06-)`),
+		2: raftPackages,
+		3: raftPackages,
+		4: regexp.MustCompile(`^insideetcd/ch05-`),
+	}
+	raftPackages = regexp.MustCompile(`^insideetcd/ch0[23]-`)
 )
 
 // chapters returns what Go files import besides the standard library and their own module.
-func chapters(files similar.Files) []string {
+func mayImport(path string, stage int) bool {
+	if solution := solutions[stage]; solution != nil && solution.MatchString(path) {
+		return false
+	}
+	return importable.MatchString(path)
+}
+
+// externalImports returns the packages that the Go files import, other than those in the standard library
+// and in the student's own module. It ignores tests.
+func externalImports(files similar.Files) []string {
 	all := map[string]bool{}
 	for name, text := range files {
+		if !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
+			continue
+		}
 		file, err := parser.ParseFile(token.NewFileSet(), name, text, parser.ImportsOnly)
-		if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
-			continue // the compiler says why
+		if err != nil {
+			continue // the compiler will report it
 		}
 		for _, spec := range file.Imports {
 			path, _ := strconv.Unquote(spec.Path.Value)
-			if first, _, _ := strings.Cut(path, "/"); first == "insideetcd" || strings.Contains(first, ".") {
+			first, _, _ := strings.Cut(path, "/")
+			if first == "insideetcd" || strings.Contains(first, ".") {
 				all[path] = true
 			}
 		}
@@ -160,20 +206,21 @@ func chapters(files similar.Files) []string {
 }
 
 // prove builds the starter of a language once: a compiler that cannot work here must not cost a class its points.
-func (g *Grader) prove(ctx context.Context, language string) (err error) {
+func (g *Grader) proveCompiler(ctx context.Context, language string) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.scratch == "" {
 		g.proven = map[string]bool{}
-		if g.scratch, err = os.MkdirTemp("", "labs-"); err != nil {
-			return err
-		}
-		home := filepath.Join(g.scratch, "home")
-		if err := errors.Join(os.Chmod(g.scratch, 0o711), os.Mkdir(home, 0o700), g.Sandbox.Lend(home)); err != nil {
+		if err := g.createScratch(); err != nil {
 			return err
 		}
 	}
-	if files, err := starter(g.Root, language); err == nil && !g.proven[language] { // a teacher's language may have none
+	if g.proven[language] {
+		return nil
+	}
+
+	// A language that the teacher has added may have no starter code.
+	if files, err := starter(g.Root, language); err == nil {
 		if _, err := g.build(ctx, language, files); err != nil {
 			return texts.Errorf(texts.StarterFails, language, err)
 		}
@@ -183,41 +230,61 @@ func (g *Grader) prove(ctx context.Context, language string) (err error) {
 }
 
 // build copies the sources into a folder of their own, and builds them there in the sandbox.
+func (g *Grader) createScratch() (err error) {
+	g.scratch, err = os.MkdirTemp("", "labs-")
+	if err != nil {
+		return err
+	}
+	if err := os.Chmod(g.scratch, 0o711); err != nil {
+		return err
+	}
+	if err := os.Mkdir(g.sharedHome(), 0o700); err != nil {
+		return err
+	}
+	return g.Sandbox.Lend(g.sharedHome())
+}
+
+func (g *Grader) sharedHome() string { return filepath.Join(g.scratch, "home") }
+
+// build copies the sources into a new folder, and builds them there in the sandbox.
 func (g *Grader) build(ctx context.Context, language string, files similar.Files) (Program, error) {
 	dir, err := os.MkdirTemp(g.scratch, "")
 	if err != nil {
 		return Program{}, err
 	}
-	l, home := g.Languages[language], dir
-	if l.SharedCache {
-		home = filepath.Join(g.scratch, "home")
+	err = write(dir, files)
+	if err == nil && language == "go" {
+		err = g.addModule(ctx, dir, len(externalImports(files)) > 0)
 	}
-	if err = write(dir, files); err == nil && language == "go" {
-		err = g.addModule(ctx, dir, len(chapters(files)) > 0)
-	}
-	if err != nil { // the starter was written, so it is about a name of the student's, or an import
+	if err != nil {
+		// The same steps worked for the starter code, so a file name or an import must be to blame.
 		return Program{}, texts.Errorf(texts.DoesNotBuild, fmt.Sprintf(" %.2000v", err))
 	}
 	if err := g.Sandbox.Lend(dir); err != nil {
 		return Program{}, err
 	}
+	l := g.Languages[language]
+	home := dir
+	if l.SharedCache {
+		home = g.sharedHome()
+	}
 	return l.build(ctx, g.Sandbox, dir, home)
 }
 
 // addModule writes a go.mod, because the student's could name anything. What they import is copied: the sandbox has no clone.
-func (g *Grader) addModule(ctx context.Context, dir string, imports bool) error {
-	if !imports {
+func (g *Grader) addModule(ctx context.Context, dir string, hasImports bool) error {
+	if !hasImports {
 		return write(dir, similar.Files{"go.mod": []byte(goMod)})
 	}
-	module, err := goModule(g.Root)
-	if err = errors.Join(err, write(dir, module)); err != nil {
+	if err := writeGoModule(dir, g.Root); err != nil {
 		return err
 	}
-	for _, command := range [][]string{{"list", "-mod=mod", "-deps", "./..."}, {"mod", "vendor"}} { // both only read the imports
-		cmd := g.Sandbox.Go(ctx, command...)
-		cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOFLAGS=", "GOPROXY=off")
-		if said, err := cmd.CombinedOutput(); err != nil {
-			return fmt.Errorf("%s%w", said, err)
+	for _, args := range [][]string{{"list", "-mod=mod", "-deps", "./..."}, {"mod", "vendor"}} {
+		cmd := g.Sandbox.Go(ctx, args...)
+		cmd.Dir = dir
+		cmd.Env = append(os.Environ(), "GOFLAGS=", "GOPROXY=off")
+		if output, err := cmd.CombinedOutput(); err != nil {
+			return fmt.Errorf("%s%w", output, err)
 		}
 	}
 	return nil
@@ -237,11 +304,14 @@ func (g *Grader) Sources(tree fs.FS) (similar.Files, error) {
 
 // Baseline returns the starters, which say nothing about an author, and the reference with the packages that it stands on.
 func (g *Grader) Baseline() (similar.Baseline, similar.Code, error) {
-	given, reference := similar.Files{}, similar.Files{}
+	given := similar.Files{}
 	for language := range g.Languages {
 		files, _ := starter(g.Root, language) // a teacher's language may have none
 		maps.Copy(given, files)
 	}
+	baseline := similar.NewBaseline(given, nil, nil)
+
+	reference := similar.Files{}
 	for _, folder := range []string{Folder + "/reference", "ch02-raft/paper", "ch01-intro/model"} {
 		files, err := sources(os.DirFS(filepath.Join(g.Root, folder)), ".go")
 		if err != nil {
@@ -251,6 +321,5 @@ func (g *Grader) Baseline() (similar.Baseline, similar.Code, error) {
 			reference[folder+"/"+name] = text
 		}
 	}
-	baseline := similar.NewBaseline(given, nil, nil)
 	return baseline, baseline.Read(reference), nil
 }

@@ -30,14 +30,16 @@ const Thorough = 8
 // Trial is a check of one node, with the seeds from Seed on.
 type Trial struct {
 	Stage   int
-	Check   string
-	Seed    uint64
-	Runs    int
-	Workers int // runs at the same time
-	// Launch returns the command of one more process. dir is empty, and the node must leave it so.
+	Check   string        // the name of the check
+	Seed    uint64        // the seed of the first run; each further run adds one
+	Runs    int           // the number of runs
+	Workers int           // the number of runs to execute in parallel
+	Shrink  bool          // whether to minimize a failure, and record it for the playground
+	In      lang.Language // the language of the verdict
+
+	// Launch returns a command that starts one node. dir is an empty directory, and the node fails the
+	// check if it leaves any files there.
 	Launch func(dir string) (*exec.Cmd, error)
-	Shrink bool // a failure, and record it for the playground
-	In     lang.Language
 }
 
 // Verdict is the result of a trial.
@@ -48,13 +50,14 @@ type Verdict struct {
 
 // Failure is a broken rule.
 type Failure struct {
-	Rule, Meaning string // its name, and what it demands
-	Safety        bool   // it costs the stage
-	Detail        string // who has done what
-	Seed          uint64
-	Nodes         int
-	Story         []Step
-	Recording     json.RawMessage `json:",omitempty"` // see ch02-raft/sim/record
+	Rule      string // the name of the rule
+	Meaning   string // what the rule requires
+	Safety    bool   // whether it is a safety rule, which costs all the points of the stage
+	Detail    string // how the rule was broken
+	Seed      uint64
+	Nodes     int             // the size of the cluster
+	Story     []Step          // the steps that led to the failure
+	Recording json.RawMessage `json:",omitempty"` // for the playground; see ch02-raft/sim/record
 }
 
 // LogMark begins the lines of a step that the node has logged.

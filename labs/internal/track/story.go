@@ -23,15 +23,9 @@ func (f *Failure) Short() (steps []Step) {
 		if s.Routine || len(steps) == shortSteps {
 			continue
 		}
-		lines := []string{}
-		for _, line := range s.Lines {
-			if !strings.HasPrefix(line, "→") && len(steps) > 0 {
-				lines = append(lines, strings.TrimRight(lang.Fit(line, shortColumns), " "))
-			} else if len(steps) == 0 { // the last one may have a stack trace
-				lines = append(lines, line)
-			}
+		if len(steps) > 0 {
+			s.Lines = abbreviate(s.Lines)
 		}
-		s.Lines = lines
 		steps = append(steps, s)
 	}
 	slices.Reverse(steps)
@@ -39,6 +33,17 @@ func (f *Failure) Short() (steps []Step) {
 }
 
 // Tell returns steps as text: the tick, the node, and the event above its effects.
+func abbreviate(lines []string) (short []string) {
+	for _, line := range lines {
+		if !strings.HasPrefix(line, "→") {
+			short = append(short, strings.TrimRight(lang.Fit(line, shortColumns), " "))
+		}
+	}
+	return short
+}
+
+// Tell formats steps for a terminal. Each step begins with its tick, its node and its event, and the
+// effects follow on indented lines.
 func Tell(steps []Step) string {
 	var text strings.Builder
 	for _, s := range steps {
@@ -62,23 +67,53 @@ func (f *Failure) Summary(in lang.Language) string {
 
 // WriteHTML writes a page that needs no other file, with a column for each node.
 func (f *Failure) WriteHTML(w io.Writer, in lang.Language) error {
-	return page.Execute(w, map[string]any{"F": f, "In": in, "Summary": f.Summary(in), "All": texts.ShowRoutine.In(in), "Columns": make([]int, f.Nodes)})
+	var nodes []int
+	for id := 1; id <= f.Nodes; id++ {
+		nodes = append(nodes, id)
+	}
+	return page.Execute(w, map[string]any{
+		"Failure":     f,
+		"Nodes":       nodes,
+		"In":          in,
+		"Summary":     f.Summary(in),
+		"ShowRoutine": texts.ShowRoutine.In(in),
+	})
 }
 
-var page = template.Must(template.New("").Funcs(template.FuncMap{"node": func(i int) int { return i + 1 }, "logged": func(line string) bool { return strings.HasPrefix(line, LogMark) }}).Parse(`<!doctype html>
-<html lang="{{.In}}"><meta charset="utf-8"><title>{{.F.Rule}}</title>
+var pageFuncs = template.FuncMap{
+	"isLog": func(line string) bool { return strings.HasPrefix(line, LogMark) },
+}
+
+var page = template.Must(template.New("").Funcs(pageFuncs).Parse(`<!doctype html>
+<html lang="{{.In}}">
+<meta charset="utf-8">
+<title>{{.Failure.Rule}}</title>
 <style>
-:root { color-scheme: light dark; font: 14px system-ui } pre { white-space: pre-wrap }
+:root { color-scheme: light dark; font: 14px system-ui }
+pre { white-space: pre-wrap }
 table { border-collapse: collapse; table-layout: fixed; width: 100%; font: 12px ui-monospace, monospace }
-th { position: sticky; top: 0; background: Canvas } th:first-child { width: 5em }
+th { position: sticky; top: 0; background: Canvas }
+th:first-child { width: 5em }
 td { border: 1px solid #8883; padding: 2px 6px; vertical-align: top; overflow-wrap: anywhere }
-td div:first-child { font-weight: bold } .log { color: #2a8 } .judge { background: #fb03 } tr:last-child { background: #f332 }
+td div:first-child { font-weight: bold }
+tr:last-child { background: #f332 }
+.log { color: #2a8 }
+.judge { background: #fb03 }
 body:not(:has(:checked)) .routine { display: none }
 </style>
-<pre>{{.Summary}}</pre><label><input type="checkbox"> {{.All}}</label>
-<table><tr><th>tick{{range $i, $_ := .Columns}}<th>S{{node $i}}{{end}}
-{{range $s := .F.Story}}<tr{{if .Routine}} class="routine"{{end}}><td>{{printf "%.2f" .Tick}}
-{{- if .Node}}{{range $i, $_ := $.Columns}}<td>{{if eq (node $i) $s.Node}}{{range $s.Lines}}<div{{if logged .}} class="log"{{end}}>{{.}}</div>{{end}}{{end}}{{end}}
-{{- else}}<td class="judge" colspan="{{$.F.Nodes}}">{{index .Lines 0}}{{end}}
+<pre>{{.Summary}}</pre>
+<label><input type="checkbox"> {{.ShowRoutine}}</label>
+<table>
+<tr><th>tick{{range .Nodes}}<th>S{{.}}{{end}}
+{{range $step := .Failure.Story -}}
+<tr{{if .Routine}} class="routine"{{end}}><td>{{printf "%.2f" .Tick}}
+	{{- if .Node}}
+		{{- range $node := $.Nodes}}<td>
+			{{- if eq $node $step.Node}}
+				{{- range $step.Lines}}<div{{if isLog .}} class="log"{{end}}>{{.}}</div>{{end}}
+			{{- end}}
+		{{- end}}
+	{{- else}}<td class="judge" colspan="{{$.Failure.Nodes}}">{{index .Lines 0}}
+	{{- end}}
 {{end}}</table>
 `))

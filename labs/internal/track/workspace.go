@@ -9,7 +9,6 @@ package track
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -37,19 +36,21 @@ func Load(clone string) (lab.Lab, error) { return lab.Read(clone, Folder+"/track
 
 // Stage returns the number of the stage with an ID.
 func Stage(l lab.Lab, id string) (int, error) {
-	at := slices.IndexFunc(l.Tasks, func(t lab.Task) bool { return t.ID == id })
-	if at < 0 {
+	i := slices.IndexFunc(l.Tasks, func(t lab.Task) bool { return t.ID == id })
+	if i < 0 {
 		return 0, texts.Errorf(texts.NoStage, id, len(l.Tasks))
 	}
-	return at + 1, nil
+	return i + 1, nil
 }
 
 // Find returns the workspace of the track around dir, or "".
 func Find(dir string) string {
-	for at, _ := filepath.Abs(dir); at != filepath.Dir(at); at = filepath.Dir(at) {
-		if state, err := lab.ReadState(os.DirFS(at)); err == nil && state.Lab == ID {
-			return at
+	dir, _ = filepath.Abs(dir)
+	for dir != filepath.Dir(dir) {
+		if state, err := lab.ReadState(os.DirFS(dir)); err == nil && state.Lab == ID {
+			return dir
 		}
+		dir = filepath.Dir(dir)
 	}
 	return ""
 }
@@ -64,20 +65,29 @@ func starter(clone, language string) (similar.Files, error) {
 		return files, nil
 	}
 	protocol, err := os.ReadFile(filepath.Join(clone, "final", "node", "protocol.go"))
+	if err != nil {
+		return nil, err
+	}
 	files["node/protocol.go"] = protocol
 	files["main.go"] = []byte(strings.Replace(string(files["main.go"]), "insideetcd/final/node", "myetcd/node", 1))
-	return files, err
-}
-
-// goModule returns the files with which a node can import the chapters.
-func goModule(clone string) (similar.Files, error) {
-	sums, err := os.ReadFile(filepath.Join(clone, "go.sum"))
-	return similar.Files{"go.sum": sums, "go.mod": fmt.Appendf(nil, "%s\nrequire insideetcd v0.0.0\n\nreplace insideetcd => %q\n", goMod, filepath.ToSlash(clone))}, err
+	return files, nil
 }
 
 const goMod = "module myetcd\n\ngo 1.26.0\n"
 
 // Start creates a workspace in dir. One that has NodeFile keeps its files, and gets only the commands again: git ignores them.
+func writeGoModule(dir, clone string) error {
+	sums, err := os.ReadFile(filepath.Join(clone, "go.sum"))
+	if err != nil {
+		return err
+	}
+	mod := fmt.Appendf(nil, "%s\nrequire insideetcd v0.0.0\n\nreplace insideetcd => %q\n", goMod, filepath.ToSlash(clone))
+	return write(dir, similar.Files{"go.mod": mod, "go.sum": sums})
+}
+
+// Start creates a workspace in dir, and builds the labs program into it. If dir is a workspace already,
+// Start keeps the student's files and progress. That is how a student gets the program back after cloning
+// their workspace on another machine, since git ignores it.
 func Start(ctx context.Context, dir, language string, s lab.State) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -88,12 +98,19 @@ func Start(ctx context.Context, dir, language string, s lab.State) error {
 			return err
 		}
 	}
-	program := filepath.Join(dir, "labs"+map[string]string{"windows": ".exe"}[runtime.GOOS])
-	if said, err := exec.CommandContext(ctx, "go", "build", "-C", s.Clone, "-o", program, "./"+Folder).CombinedOutput(); err != nil {
-		return fmt.Errorf("labs: %w\n%s", err, said)
+	program := filepath.Join(dir, "labs")
+	if runtime.GOOS == "windows" {
+		program += ".exe"
 	}
-	old, _ := lab.ReadState(os.DirFS(dir)) // a new one has none
-	s.Lab, s.Commit, s.Done, s.Hints = ID, module.Commit(s.Clone), old.Done, old.Hints
+	build := exec.CommandContext(ctx, "go", "build", "-C", s.Clone, "-o", program, "./"+Folder)
+	if output, err := build.CombinedOutput(); err != nil {
+		return fmt.Errorf("labs: %w\n%s", err, output)
+	}
+
+	old, _ := lab.ReadState(os.DirFS(dir)) // a new workspace has no state yet
+	s.Lab = ID
+	s.Commit = module.Commit(s.Clone)
+	s.Done, s.Hints = old.Done, old.Hints
 	return s.Write(dir)
 }
 
@@ -108,13 +125,15 @@ func create(ctx context.Context, dir, language, clone string) error {
 	files[NodeFile] = []byte(language + "\n")
 	files[".gitignore"] = []byte("/labs\n/labs.exe\n/.lab.json\n/.cache/\n/*.zip\n/*.html\n/storm-*\n__pycache__/\n")
 	if language == "go" {
-		module, errModule := goModule(clone)
-		err = errors.Join(errModule, write(dir, module))
+		if err := writeGoModule(dir, clone); err != nil {
+			return err
+		}
 	}
-	if err = errors.Join(err, write(dir, files)); err == nil {
-		_ = exec.CommandContext(ctx, "git", "init", "-q", dir).Run() // nothing else needs git
+	if err := write(dir, files); err != nil {
+		return err
 	}
-	return err
+	_ = exec.CommandContext(ctx, "git", "init", "-q", dir).Run() // the workspace also works without git
+	return nil
 }
 
 func write(dir string, files similar.Files) error {
@@ -124,7 +143,10 @@ func write(dir string, files similar.Files) error {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 		file := filepath.Join(dir, local)
-		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, content, 0o644)); err != nil {
+		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+			return err
+		}
+		if err := os.WriteFile(file, content, 0o644); err != nil {
 			return err
 		}
 	}
@@ -132,27 +154,33 @@ func write(dir string, files similar.Files) error {
 }
 
 const (
-	mostFiles = 200
-	mostBytes = 2 << 20
+	maxFiles = 200
+	maxBytes = 2 << 20
 )
 
 // sources returns the files of a tree whose names end with suffix, except in hidden and generated folders.
 func sources(tree fs.FS, suffix string) (similar.Files, error) {
-	files, size := similar.Files{}, 0
-	return files, fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {
-		base := path.Base(name)
-		switch skipped := name != "." && (base[0] == '.' || base == "vendor" || strings.HasPrefix(base, "__") && d.IsDir()); {
-		case err != nil:
+	files := similar.Files{}
+	size := 0
+	err := fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {
+		if err != nil || name == "." {
 			return err
-		case skipped && d.IsDir():
+		}
+
+		base := path.Base(name)
+		isHidden := strings.HasPrefix(base, ".") || base == "vendor"
+		if d.IsDir() && (isHidden || strings.HasPrefix(base, "__")) {
 			return fs.SkipDir
-		case skipped || d.IsDir() || !strings.HasSuffix(name, suffix):
+		}
+		if d.IsDir() || isHidden || !strings.HasSuffix(name, suffix) {
 			return nil
 		}
 		files[name], err = lab.ReadFile(tree, name)
-		if size += len(files[name]); size > mostBytes || len(files) > mostFiles {
-			return texts.Errorf(texts.TooLarge, mostFiles, mostBytes>>20)
+		size += len(files[name])
+		if size > maxBytes || len(files) > maxFiles {
+			return texts.Errorf(texts.TooLarge, maxFiles, maxBytes>>20)
 		}
 		return err
 	})
+	return files, err
 }

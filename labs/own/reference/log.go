@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"hash/crc32"
 
@@ -21,34 +20,41 @@ func record(text []byte) []byte { return fmt.Appendf(nil, "%08x %s\n", crc32.Che
 
 // load reads up to the first record that is not whole, and cuts the rest off: it was never synced.
 func load(file []byte) (log paper.Stored) {
-	whole := 0
+	intact := 0 // the number of bytes that have been replayed
 	for line := range bytes.Lines(file) {
-		var s paper.Save
 		_, text, _ := bytes.Cut(bytes.TrimSuffix(line, []byte("\n")), []byte(" "))
 		if !bytes.Equal(line, record(text)) {
-			node.Disk(node.FileOp{Op: "truncate", File: logFile, Offset: int64(whole)})
+			node.Disk(node.FileOp{Op: "truncate", File: logFile, Offset: int64(intact)})
 			node.Disk(node.FileOp{Op: "sync", File: logFile})
 			break
 		}
-		must(0, json.Unmarshal(text, &s))
-		change(&log, s)
-		whole += len(line)
+		var s paper.Save
+		decode(text, &s)
+		update(&log, s)
+		intact += len(line)
 	}
 	return log
 }
 
 // save begins to write s. It reports whether there is anything to write.
 func save(log *paper.Stored, s paper.Save) bool {
-	change(log, s)
+	update(log, s)
+
 	switch {
 	case s.Snapshot != nil:
-		all := paper.Save{State: &paper.HardState{CurrentTerm: log.CurrentTerm, VotedFor: log.VotedFor}, Snapshot: s.Snapshot, Entries: log.Entries}
+		all := paper.Save{
+			State:    &paper.HardState{CurrentTerm: log.CurrentTerm, VotedFor: log.VotedFor},
+			Snapshot: s.Snapshot,
+			Entries:  log.Entries,
+		}
+		// Sync the new file before renaming it. Otherwise a power failure could keep the rename but lose
+		// the contents, which would leave the node with neither the old log nor the new one.
 		node.Disk(node.FileOp{Op: "truncate", File: newFile})
-		node.Disk(node.FileOp{Op: "append", File: newFile, Data: record(must(json.Marshal(all)))})
-		node.Disk(node.FileOp{Op: "sync", File: newFile}) // BEFORE it gets the name
+		node.Disk(node.FileOp{Op: "append", File: newFile, Data: record(encode(all))})
+		node.Disk(node.FileOp{Op: "sync", File: newFile})
 		node.Disk(node.FileOp{Op: "rename", File: newFile, To: logFile})
 	case s.State != nil || len(s.Entries) > 0:
-		node.Disk(node.FileOp{Op: "append", File: logFile, Data: record(must(json.Marshal(s)))})
+		node.Disk(node.FileOp{Op: "append", File: logFile, Data: record(encode(s))})
 	default:
 		return false
 	}
@@ -57,19 +63,21 @@ func save(log *paper.Stored, s paper.Save) bool {
 }
 
 // change does to log what paper.Save describes.
-func change(log *paper.Stored, s paper.Save) {
+func update(log *paper.Stored, s paper.Save) {
 	if s.State != nil {
 		log.CurrentTerm, log.VotedFor = s.State.CurrentTerm, s.State.VotedFor
 	}
 	if s.Snapshot != nil {
-		if n := int(s.Snapshot.Index - log.Snapshot.Index); n <= len(log.Entries) && log.Entries[n-1].Term == s.Snapshot.Term {
-			log.Entries = log.Entries[n:]
+		covered := int(s.Snapshot.Index - log.Snapshot.Index)
+		if covered <= len(log.Entries) && log.Entries[covered-1].Term == s.Snapshot.Term {
+			log.Entries = log.Entries[covered:]
 		} else {
 			log.Entries = nil
 		}
 		log.Snapshot = *s.Snapshot
 	}
 	if len(s.Entries) > 0 {
-		log.Entries = append(log.Entries[:s.Entries[0].Index-log.Snapshot.Index-1], s.Entries...)
+		kept := s.Entries[0].Index - log.Snapshot.Index - 1
+		log.Entries = append(log.Entries[:kept], s.Entries...)
 	}
 }

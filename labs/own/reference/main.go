@@ -39,7 +39,7 @@ type read struct {
 }
 
 // early leaves out what a student has only from stage 6 on. PreVote hides some bugs of the stages before.
-var early = flag.Bool("early", false, "without PreVote and CheckQuorum")
+var early = flag.Bool("early", false, "disable PreVote and CheckQuorum")
 
 func main() {
 	flag.Parse()
@@ -47,7 +47,14 @@ func main() {
 }
 
 func start(cfg node.Start) node.Node {
-	s := &server{Start: cfg, log: load(cfg.Files[logFile]), state: newState(), writes: map[int]node.Request{}, reads: map[int]*read{}, watches: map[int]node.Request{}}
+	s := &server{
+		Start:   cfg,
+		log:     load(cfg.Files[logFile]),
+		state:   newState(),
+		writes:  map[int]node.Request{},
+		reads:   map[int]*read{},
+		watches: map[int]node.Request{},
+	}
 	if s.log.Snapshot.Index > 0 {
 		s.install(s.log.Snapshot)
 	}
@@ -57,26 +64,43 @@ func start(cfg node.Start) node.Node {
 	}
 	slices.Sort(servers)
 	stored := s.log
-	stored.Entries, stored.Applied = slices.Clone(stored.Entries), s.applied
-	s.raft = must(paper.New(paper.Config{
-		ID: uint64(cfg.ID), Servers: servers, ElectionTicks: cfg.ElectionTicks, HeartbeatTicks: cfg.HeartbeatTicks,
-		Rand: rand.New(rand.NewPCG(uint64(cfg.Seed), 0)), PreVote: !*early, CheckQuorum: !*early,
-	}, stored))
+	stored.Entries = slices.Clone(stored.Entries)
+	stored.Applied = s.applied
+
+	var err error
+	s.raft, err = paper.New(paper.Config{
+		ID:             uint64(cfg.ID),
+		Servers:        servers,
+		ElectionTicks:  cfg.ElectionTicks,
+		HeartbeatTicks: cfg.HeartbeatTicks,
+		Rand:           rand.New(rand.NewPCG(uint64(cfg.Seed), 0)),
+		PreVote:        !*early,
+		CheckQuorum:    !*early,
+	}, stored)
+	must(err)
 	return s
 }
 
-func must[T any](value T, err error) T {
+func must(err error) {
 	if err != nil {
 		panic(err)
 	}
-	return value
 }
 
+func encode(value any) []byte {
+	text, err := json.Marshal(value)
+	must(err)
+	return text
+}
+
+func decode(text []byte, value any) { must(json.Unmarshal(text, value)) }
+
+// Tick advances Raft's clock, and proposes to end the leases that have expired.
 func (s *server) Tick() {
 	s.clock++
 	s.raft.Tick()
 	for _, expiry := range s.state.expiries(s.clock) {
-		_ = s.raft.Propose(must(json.Marshal(expiry))) // only a leader can
+		_ = s.raft.Propose(encode(expiry)) // fails unless this node is the leader
 	}
 	s.advance()
 }
@@ -88,15 +112,25 @@ type envelope[B any] struct {
 	Body B      `json:"body"`
 }
 
-var bodies = []paper.Body{&paper.RequestVote{}, &paper.RequestVoteReply{}, &paper.AppendEntries{}, &paper.AppendEntriesReply{},
-	&paper.InstallSnapshot{}, &paper.InstallSnapshotReply{}, &paper.PreVote{}, &paper.PreVoteReply{}}
+var bodies = []paper.Body{
+	&paper.RequestVote{}, &paper.RequestVoteReply{},
+	&paper.AppendEntries{}, &paper.AppendEntriesReply{},
+	&paper.InstallSnapshot{}, &paper.InstallSnapshotReply{},
+	&paper.PreVote{}, &paper.PreVoteReply{},
+}
 
+func newBody(kind string) paper.Body {
+	i := slices.IndexFunc(bodies, func(b paper.Body) bool { return b.Kind().String() == kind })
+	return reflect.New(reflect.TypeOf(bodies[i]).Elem()).Interface().(paper.Body)
+}
+
+// Message decodes a message and passes it to Raft.
 func (s *server) Message(from int, text json.RawMessage) {
 	var e envelope[json.RawMessage]
-	must(0, json.Unmarshal(text, &e))
-	like := bodies[slices.IndexFunc(bodies, func(b paper.Body) bool { return b.Kind().String() == e.Type })]
-	body := reflect.New(reflect.TypeOf(like).Elem()).Interface().(paper.Body)
-	must(0, json.Unmarshal(e.Body, body))
+	decode(text, &e)
+	body := newBody(e.Type)
+	decode(e.Body, body)
+
 	s.raft.Step(paper.Message{From: uint64(from), To: uint64(s.ID), Term: e.Term, Body: body})
 	s.advance()
 }
@@ -104,14 +138,16 @@ func (s *server) Message(from int, text json.RawMessage) {
 // send divides messages that have more than MaxEntries.
 func (s *server) send(messages []paper.Message) {
 	for _, m := range messages {
-		if a, ok := m.Body.(*paper.AppendEntries); ok && len(a.Entries) > s.MaxEntries {
-			first, rest, last := *a, *a, a.Entries[s.MaxEntries-1]
-			first.Entries, rest.Entries = a.Entries[:s.MaxEntries], a.Entries[s.MaxEntries:]
-			rest.PrevLogIndex, rest.PrevLogTerm = last.Index, last.Term
-			s.send([]paper.Message{{To: m.To, Term: m.Term, Body: &first}, {To: m.To, Term: m.Term, Body: &rest}})
-		} else {
-			node.Send(int(m.To), envelope[paper.Body]{m.Body.Kind().String(), m.Term, m.Body})
+		a, ok := m.Body.(*paper.AppendEntries)
+		if !ok || len(a.Entries) <= s.MaxEntries {
+			node.Send(int(m.To), envelope[paper.Body]{Type: m.Body.Kind().String(), Term: m.Term, Body: m.Body})
+			continue
 		}
+		first, rest := *a, *a
+		first.Entries, rest.Entries = a.Entries[:s.MaxEntries], a.Entries[s.MaxEntries:]
+		last := a.Entries[s.MaxEntries-1]
+		rest.PrevLogIndex, rest.PrevLogTerm = last.Index, last.Term
+		s.send([]paper.Message{{To: m.To, Term: m.Term, Body: &first}, {To: m.To, Term: m.Term, Body: &rest}})
 	}
 }
 
@@ -133,7 +169,7 @@ func (s *server) Request(r node.Request) {
 		_ = s.raft.Read(uint64(r.ID)) // if it is too busy, the client asks again
 	default:
 		s.writes[r.ID] = r
-		must(0, s.raft.Propose(must(json.Marshal(r))))
+		must(s.raft.Propose(encode(r)))
 	}
 	s.advance()
 }
@@ -154,31 +190,12 @@ func (s *server) Synced(id int) {
 
 // advance does all that Raft wants done.
 func (s *server) advance() {
-	for out, ok := s.raft.Take(); ok; out, ok = s.raft.Take() {
-		s.send(out.Send)
-		if save(&s.log, out.Save) {
-			s.afterSync = out.SendAfterSave
-		} else {
-			s.send(out.SendAfterSave)
+	for {
+		out, ok := s.raft.Take()
+		if !ok {
+			break
 		}
-		if out.Snapshot != nil {
-			s.install(*out.Snapshot)
-		}
-		for _, e := range out.Committed {
-			s.apply(e)
-		}
-		for _, confirmed := range out.Reads {
-			if r := s.reads[int(confirmed.ID)]; r != nil {
-				r.index, r.confirmed = confirmed.Index, true
-			}
-		}
-		if out.Snapshot != nil || len(out.Committed) > 0 {
-			s.raft.Applied(s.applied)
-			s.notify()
-		}
-		if s.applied >= s.raft.Status().FirstIndex-1+uint64(s.SnapshotEntries) {
-			must(0, s.raft.Compact(s.applied, s.state.encode()))
-		}
+		s.handle(out)
 	}
 	for _, id := range slices.Sorted(maps.Keys(s.reads)) {
 		if r := s.reads[id]; r.confirmed && r.index <= s.applied {
@@ -187,18 +204,52 @@ func (s *server) advance() {
 	}
 }
 
-func (s *server) install(snapshot paper.Snapshot) {
-	s.state, s.applied = decodeState(snapshot.State, s.clock, s.TicksPerSecond), snapshot.Index
+func (s *server) handle(out paper.Output) {
+	s.send(out.Send)
+	if save(&s.log, out.Save) {
+		s.afterSync = out.SendAfterSave
+	} else {
+		s.send(out.SendAfterSave)
+	}
+
+	if out.Snapshot != nil {
+		s.install(*out.Snapshot)
+	}
+	for _, e := range out.Committed {
+		s.apply(e)
+	}
+	for _, confirmed := range out.Reads {
+		if r := s.reads[int(confirmed.ID)]; r != nil {
+			r.index = confirmed.Index
+			r.confirmed = true
+		}
+	}
+	if out.Snapshot != nil || len(out.Committed) > 0 {
+		s.raft.Applied(s.applied)
+		s.notify()
+	}
+
+	lastSnapshot := s.raft.Status().FirstIndex - 1
+	if s.applied >= lastSnapshot+uint64(s.SnapshotEntries) {
+		must(s.raft.Compact(s.applied, s.state.encode()))
+	}
 }
 
+func (s *server) install(snapshot paper.Snapshot) {
+	s.state = decodeState(snapshot.State, s.clock, s.TicksPerSecond)
+	s.applied = snapshot.Index
+}
+
+// apply applies a committed entry, and responds to the client if it is waiting at this node.
 func (s *server) apply(e paper.Entry) {
-	var r node.Request
-	if s.applied = e.Index; e.Command == nil {
+	s.applied = e.Index
+	if e.Command == nil {
 		return
 	}
-	must(0, json.Unmarshal(e.Command, &r))
+	var r node.Request
+	decode(e.Command, &r)
 	response := s.state.apply(r, e.Index, s.clock, s.TicksPerSecond)
-	if w, waits := s.writes[r.ID]; waits && w.Client == r.Client && w.Serial == r.Serial { // else the ID is of another node
+	if w, ok := s.writes[r.ID]; ok && w.Client == r.Client && w.Serial == r.Serial {
 		s.respond(r.ID, response)
 	}
 }
@@ -228,7 +279,14 @@ func (s *server) notify() {
 
 func (s *server) Status() node.Status {
 	r := s.raft.Status()
-	status := node.Status{Role: node.Roles[r.Role], Term: int(r.Term), Leader: int(r.Leader), Commit: int(r.CommitIndex), Snapshot: int(r.FirstIndex - 1), SnapshotTerm: int(r.SnapshotTerm)}
+	status := node.Status{
+		Role:         node.Roles[r.Role],
+		Term:         int(r.Term),
+		Leader:       int(r.Leader),
+		Commit:       int(r.CommitIndex),
+		Snapshot:     int(r.FirstIndex - 1),
+		SnapshotTerm: int(r.SnapshotTerm),
+	}
 	for i := r.FirstIndex; i <= r.LastIndex; i++ {
 		e, _ := s.raft.EntryAt(i)
 		status.Terms = append(status.Terms, int(e.Term))

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/json"
 	"maps"
 	"slices"
 
@@ -37,15 +36,20 @@ type snapshot struct {
 	Compacted int64
 }
 
-func newState() *state { return &state{map[int64]session{}, map[int64]*lease{}, model.New()} }
-
-func (s *state) encode() []byte {
-	return must(json.Marshal(snapshot{*s, s.store.Remembered(), s.store.Compacted()}))
+func newState() *state {
+	return &state{Sessions: map[int64]session{}, Leases: map[int64]*lease{}, store: model.New()}
 }
 
+func (s *state) encode() []byte {
+	return encode(snapshot{state: *s, Changes: s.store.Remembered(), Compacted: s.store.Compacted()})
+}
+
+// decodeState restores a state from a snapshot. The snapshot does not say how much time each lease has
+// left, so they all get their full TTL again.
 func decodeState(text []byte, now int64, ticksPerSecond int) *state {
 	saved := snapshot{state: *newState()}
-	must(0, json.Unmarshal(text, &saved))
+	decode(text, &saved)
+
 	saved.store = model.Restore(saved.Changes, saved.Compacted)
 	for id, l := range saved.Leases {
 		node.Execute(saved.store, node.Request{Op: "grant", Lease: id, TTL: l.TTL})
@@ -66,12 +70,13 @@ func (s *state) apply(r node.Request, index uint64, now int64, ticksPerSecond in
 		return last.Response
 	}
 	response := node.Execute(s.store, r)
-	s.Sessions[r.Client] = session{r.Serial, response}
+	s.Sessions[r.Client] = session{Serial: r.Serial, Response: response}
+
 	switch {
 	case response.Error != "":
 	case r.Op == "grant" || r.Op == "keepalive":
 		ttl := max(r.TTL, response.TTL)
-		s.Leases[r.Lease] = &lease{ttl, index, now + ttl*int64(ticksPerSecond)}
+		s.Leases[r.Lease] = &lease{TTL: ttl, Renewed: index, deadline: now + ttl*int64(ticksPerSecond)}
 	case r.Op == "revoke":
 		delete(s.Leases, r.Lease)
 	}
@@ -80,9 +85,11 @@ func (s *state) apply(r node.Request, index uint64, now int64, ticksPerSecond in
 
 // expiries returns the entries that would end the leases whose time is over. Each is returned again a few ticks later.
 func (s *state) expiries(now int64) (entries []node.Request) {
+	const retryTicks = 5
 	for _, id := range slices.Sorted(maps.Keys(s.Leases)) {
 		if l := s.Leases[id]; l.deadline <= now {
-			entries, l.deadline = append(entries, node.Request{Op: "expire", Lease: id, Serial: int64(l.Renewed)}), now+5
+			entries = append(entries, node.Request{Op: "expire", Lease: id, Serial: int64(l.Renewed)})
+			l.deadline = now + retryTicks
 		}
 	}
 	return entries

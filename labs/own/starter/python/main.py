@@ -1,29 +1,30 @@
-"""This is your etcd. It does nothing yet: `./labs next` says what it is to do first."""
+"""This is your etcd. It does nothing yet. Run `./labs next` to see what to implement first."""
 
 import node
 
 
 class Server:
     def __init__(self, start):
-        pass
+        """Called with the first event, which holds the settings and the files."""
 
     def request(self, r):
+        """Called with a request from a client. Respond to it now or later."""
         node.log("no idea what to do with", r["op"])
 
     def tick(self):
-        pass
+        """Called when a unit of time has passed."""
 
     def message(self, sender, body):
-        pass
+        """Called with a message from another node."""
 
     def cancel(self, id):
-        """No client waits for this request any more."""
+        """Called when the client is no longer waiting for the request with this ID."""
 
     def synced(self, id):
-        """The sync with this ID has ended."""
+        """Called when the sync with this ID has completed."""
 
     def status(self):
-        """Called after each event. From stage 2 on it returns a dict."""
+        """Called after every event. From stage 2 on, it must return the Raft state as a dict."""
 
 
 node.run(Server)

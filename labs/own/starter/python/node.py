@@ -1,7 +1,7 @@
-"""The node's side of the protocol. PROTOCOL.md explains all fields.
+"""The node's side of the protocol. PROTOCOL.md explains all the fields.
 
-Events and effects are plain dicts. A field of a request that is 0, empty or false is left out, so
-read it with get. The contents of files are bytes.
+Events and effects are plain dicts. A request leaves out any field that is 0, empty or false, so
+read its fields with dict.get. The contents of files are bytes.
 """
 
 import binascii
@@ -9,7 +9,7 @@ import json
 import sys
 
 _encode = json.JSONEncoder(separators=(",", ":")).encode
-_lines = []
+_lines = []  # the effects of the current event
 
 
 def _emit(name, value):
@@ -17,49 +17,63 @@ def _emit(name, value):
 
 
 def send(to, body):
-    """Sends any value that json can encode to a peer."""
+    """Sends a message to another node. The body may be any value that json can encode."""
     _emit("send", {"to": to, "body": body})
 
 
 def respond(id, **fields):
-    """Responds to a request: respond(7, revision=2, kvs=[])."""
+    """Responds to a request, for example respond(7, revision=2, kvs=[])."""
     _emit("respond", {"id": id, **fields})
 
 
 def disk(op, file, data=b"", **fields):
-    """Asks something of the disk: disk("append", "log", b"..."), disk("sync", "log", id=1)."""
+    """Requests an operation on one of the node's files.
+
+    For example, disk("append", "log", b"...") or disk("sync", "log", id=1).
+    """
     text = binascii.b2a_base64(data, newline=False).decode()
     _emit("disk", {"op": op, "file": file, "data": text, **fields})
 
 
 def log(*values):
-    """Writes a line of your log. A failure shows it beside the event."""
+    """Writes a line to your log. The report of a failure shows it next to its event."""
     print(*values, file=sys.stderr, flush=True)
 
 
-def run(make):
-    """Calls make with the first event, and passes all others to the object that it returns."""
-    server, reported = None, "null"
+def _flush():
+    sys.stdout.write("\n".join(_lines) + "\n")
+    sys.stdout.flush()
+    _lines.clear()
+
+
+def run(make_server):
+    """Runs a node until its input ends.
+
+    Calls make_server with the first event, and passes all later events to the object that it returns.
+    """
+    server = None
+    reported = _encode(None)
     for line in sys.stdin.buffer:
-        ((kind, e),) = json.loads(line).items()
+        kind, event = json.loads(line).popitem()  # each line has exactly one field
         if kind == "start":
-            e["files"] = {name: binascii.a2b_base64(text) for name, text in e["files"].items()}
-            server = make(e)
+            files = event["files"]
+            event["files"] = {name: binascii.a2b_base64(files[name]) for name in files}
+            server = make_server(event)
         elif kind == "tick":
             server.tick()
         elif kind == "message":
-            server.message(e["from"], e["body"])
+            server.message(event["from"], event["body"])
         elif kind == "request":
-            server.request(e)
+            server.request(event)
         elif kind == "cancel":
-            server.cancel(e)
+            server.cancel(event)
         elif kind == "synced":
-            server.synced(e)
+            server.synced(event)
+
+        # Compare the status as JSON, because the server may return the same dict every time.
         status = _encode(server.status())
         if status != reported:
             reported = status
             _lines.append('{"status":%s}' % status)
-        _lines.append('{"done":true}\n')
-        sys.stdout.write("\n".join(_lines))
-        sys.stdout.flush()
-        _lines.clear()
+        _lines.append('{"done":true}')
+        _flush()
