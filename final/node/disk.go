@@ -10,15 +10,19 @@ import (
 	"insideetcd/ch05-wal-snap/fileutil"
 )
 
+// fileOps lists the possible values of FileOp.Op.
 var fileOps = []string{"append", "write", "truncate", "rename", "remove", "sync"}
 
-// Files are those of one node, in a directory of a real or a simulated disk.
+// Files manages the files of one node, which live in a directory on a real or simulated disk.
 //
-// Invariant: operations are done in their order, and none begins before an earlier sync has ended.
+// Invariant: operations are executed in the order in which they were added, and none begins before an
+// earlier sync has completed. The host decides when a sync completes, by calling EndSync.
 type Files struct {
 	FS  fileutil.FS
 	Dir string
 
+	// MaxBytes, if not 0, limits how far a write or a truncation may extend the total length of the
+	// files by leaving a hole. The disk's own capacity does not, because holes take up no space.
 	MaxBytes int64
 
 	// Holes is the number of bytes by which the files have grown without data being written. The
@@ -29,7 +33,8 @@ type Files struct {
 	namesSynced bool     // whether the directory is unchanged since it was last synced
 }
 
-// Load returns all files. It syncs them, because a process that was killed may have left them in the cache.
+// Load creates the directory if necessary, and returns the contents of all files by name. It also
+// syncs them, because a process that was killed may have left data that is only in the page cache.
 func (f *Files) Load() (map[string][]byte, error) {
 	if err := f.FS.MkdirAll(f.Dir); err != nil {
 		return nil, err
@@ -38,6 +43,7 @@ func (f *Files) Load() (map[string][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	contents := map[string][]byte{}
 	for _, entry := range entries {
 		err := f.withFile(entry.Name(), func(file fileutil.File, size int64) (err error) {
@@ -58,13 +64,13 @@ func (f *Files) Load() (map[string][]byte, error) {
 	return contents, f.FS.SyncDir(filepath.Dir(f.Dir))
 }
 
-// Add does an operation as soon as no sync is before it. A sync waits for EndSync.
+// Add executes an operation, or queues it if a sync is pending. A sync is always queued.
 func (f *Files) Add(op FileOp) error {
 	f.waiting = append(f.waiting, op)
 	return f.runUntilSync()
 }
 
-// Bytes returns the length of all files.
+// Bytes returns the total length of the files. A file that cannot be opened counts as empty.
 func (f *Files) Bytes() (sum int64) {
 	entries, _ := f.FS.ReadDir(f.Dir)
 	for _, entry := range entries {
@@ -76,10 +82,11 @@ func (f *Files) Bytes() (sum int64) {
 	return sum
 }
 
-// Syncing reports whether a sync waits.
+// Syncing reports whether a sync is pending.
 func (f *Files) Syncing() bool { return len(f.waiting) > 0 }
 
-// EndSync does the oldest sync, and returns its ID.
+// EndSync completes the oldest pending sync and returns its ID. It then executes the operations that
+// were waiting for that sync. It must be called only if Syncing returns true.
 func (f *Files) EndSync() (id int, err error) {
 	op := f.waiting[0]
 	f.waiting = f.waiting[1:]
@@ -89,6 +96,7 @@ func (f *Files) EndSync() (id int, err error) {
 	return op.ID, f.runUntilSync()
 }
 
+// runUntilSync executes the waiting operations up to, but not including, the first sync.
 func (f *Files) runUntilSync() error {
 	for len(f.waiting) > 0 && f.waiting[0].Op != "sync" {
 		if err := f.execute(f.waiting[0]); err != nil {
@@ -109,6 +117,7 @@ func (f *Files) execute(op FileOp) error {
 		f.namesSynced = false
 		return f.FS.Rename(path, filepath.Join(f.Dir, op.To))
 	}
+
 	return f.withFile(op.File, func(file fileutil.File, size int64) (err error) {
 		hole := max(0, op.Offset-size)
 		if hole > 0 && f.MaxBytes > 0 && hole > f.MaxBytes-f.Bytes() {
@@ -124,6 +133,7 @@ func (f *Files) execute(op FileOp) error {
 		case "truncate":
 			err = file.Truncate(op.Offset)
 		case "sync":
+			// The protocol promises that a sync also makes the names of all files durable.
 			err = file.Datasync()
 			if err == nil && !f.namesSynced {
 				f.namesSynced = true
@@ -134,12 +144,13 @@ func (f *Files) execute(op FileOp) error {
 	})
 }
 
-// with opens a file for use, and creates it if there is none.
+// withFile opens a file, creating it if necessary, and calls use with the file and its size.
 func (f *Files) withFile(name string, use func(file fileutil.File, size int64) error) error {
 	file, err := f.FS.OpenFile(filepath.Join(f.Dir, name), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}
+
 	size, err := file.Size()
 	if size == 0 { // the file may have just been created
 		f.namesSynced = false

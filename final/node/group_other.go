@@ -7,6 +7,11 @@ import (
 	"os/exec"
 )
 
-// Here a process that the node has started ends when its input is closed.
-func ownGroup(*exec.Cmd)      {}
-func killGroup(p *os.Process) { _ = p.Kill() } // it may have ended
+// These systems have no process groups, so killGroup reaches only the process itself. If that is a
+// script, the real node exits when it sees the end of its input.
+
+func ownGroup(*exec.Cmd) {}
+
+func killGroup(p *os.Process) {
+	_ = p.Kill() // it may have exited already
+}

@@ -8,6 +8,10 @@ import (
 	"syscall"
 )
 
-// A command may be a script that starts the real node. A process group lets Kill reach both.
-func ownGroup(cmd *exec.Cmd)  { cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} }
-func killGroup(p *os.Process) { _ = syscall.Kill(-p.Pid, syscall.SIGKILL) } // it may have ended
+// ownGroup makes the command start in a process group of its own. The command may be a script that
+// starts the real node, and the group lets killGroup reach both.
+func ownGroup(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} }
+
+func killGroup(p *os.Process) {
+	_ = syscall.Kill(-p.Pid, syscall.SIGKILL) // it may have exited already
+}

@@ -8,13 +8,14 @@ import (
 	"insideetcd/ch01-intro/model"
 )
 
-// Targets and Results are the words of a Compare, in the order of etcd's numbers for them.
+// Targets and Results list the possible values of Compare.Target and Compare.Result. The index of
+// each value is the number that etcd's API uses for it.
 var (
 	Targets = []string{"version", "create", "mod", "value"}
 	Results = []string{"=", ">", "<", "!="}
 )
 
-// Errors has the error of the model for each error of a Response, except NotLeader.
+// modelErrors maps each value of Response.Error, except NotLeader, to the model's error.
 var modelErrors = map[string]error{
 	Compacted:      model.ErrCompacted,
 	FutureRevision: model.ErrFutureRev,
@@ -22,7 +23,7 @@ var modelErrors = map[string]error{
 	LeaseExists:    model.ErrLeaseExist,
 }
 
-// Execute executes any request but a watch, and returns the response without an ID.
+// Execute executes a request on the model. The request must not be a watch. The response has no ID.
 func Execute(s *model.Store, r Request) Response { return ResponseOf(s.Do(r.Message())) }
 
 // ResponseOf translates the model's response or error. It panics if the request was invalid, because
@@ -45,13 +46,14 @@ func ResponseOf(message any, err error) Response {
 	return out
 }
 
-// Changes returns the events of a watch from its revision on; false if some may be compacted.
+// Changes returns the events for a watch request, from watch.Revision to the store's revision. It
+// reports false if some of those events may have been compacted.
 func Changes(s *model.Store, watch Request) (events []KV, ok bool) {
 	all, _, err := s.Events(model.Watcher{Request: watch.Watch(), Next: watch.Revision})
 	return EventsOf(all), err == nil
 }
 
-// EventsOf translates events of etcd's API.
+// EventsOf translates events from etcd's API to the protocol.
 func EventsOf(events []*mvccpb.Event) (kvs []KV) {
 	for _, e := range events {
 		kvs = append(kvs, kvsOf(e.Kv)...)
@@ -59,7 +61,7 @@ func EventsOf(events []*mvccpb.Event) (kvs []KV) {
 	return kvs
 }
 
-// Event returns the event of etcd's API that has made this version of a key.
+// Event returns the event in etcd's API that corresponds to this version of a key.
 func (kv KV) Event() *mvccpb.Event {
 	e := &mvccpb.Event{Kv: &mvccpb.KeyValue{
 		Key:            []byte(kv.Key),
@@ -75,12 +77,12 @@ func (kv KV) Event() *mvccpb.Event {
 	return e
 }
 
-// Watch returns the request of etcd's API that watches the keys of r.
+// Watch returns a request in etcd's API that watches the keys of r. It leaves out the revision.
 func (r Request) Watch() *pb.WatchCreateRequest {
 	return &pb.WatchCreateRequest{Key: []byte(r.Key), RangeEnd: []byte(r.End)}
 }
 
-// Message returns the request of etcd's API, for any request but a watch.
+// Message translates a request to etcd's API. The request must not be a watch.
 func (r Request) Message() any {
 	switch r.Op {
 	case "put":
@@ -98,6 +100,7 @@ func (r Request) Message() any {
 	case "revoke":
 		return &pb.LeaseRevokeRequest{ID: r.Lease}
 	}
+
 	txn := &pb.TxnRequest{}
 	for _, c := range r.Compare {
 		txn.Compare = append(txn.Compare, c.message())
@@ -111,6 +114,7 @@ func (r Request) Message() any {
 	return txn
 }
 
+// op translates a put, a delete or a range to an operation of a transaction in etcd's API.
 func (r Request) op() *pb.RequestOp {
 	key, end := []byte(r.Key), []byte(r.End)
 	switch r.Op {
@@ -121,6 +125,7 @@ func (r Request) op() *pb.RequestOp {
 		deletion := &pb.DeleteRangeRequest{Key: key, RangeEnd: end, PrevKv: true}
 		return &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: deletion}}
 	}
+
 	read := &pb.RangeRequest{
 		Key:               key,
 		RangeEnd:          end,
@@ -138,6 +143,7 @@ func (r Request) op() *pb.RequestOp {
 	return &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: read}}
 }
 
+// message translates a compare to etcd's API.
 func (c Compare) message() *pb.Compare {
 	m := &pb.Compare{
 		Key:    []byte(c.Key),
@@ -157,6 +163,7 @@ func (c Compare) message() *pb.Compare {
 	return m
 }
 
+// responseOf translates everything in a response from etcd's API except for its header.
 func responseOf(message any) (r Response) {
 	switch m := message.(type) {
 	case *pb.PutResponse:
@@ -182,6 +189,7 @@ func responseOf(message any) (r Response) {
 	return r
 }
 
+// kvsOf translates key-value pairs from etcd's API, skipping any that are nil.
 func kvsOf(all ...*mvccpb.KeyValue) (kvs []KV) {
 	for _, kv := range all {
 		if kv == nil {

@@ -16,10 +16,10 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Version is that of the protocol.
+// Version is the version of the protocol.
 const Version = 1
 
-// The errors of a Response.
+// These are the possible values of Response.Error.
 const (
 	NotLeader      = "not_leader"
 	Compacted      = "compacted"
@@ -28,10 +28,10 @@ const (
 	LeaseExists    = "lease_exists"
 )
 
-// Roles are those of a Status, in the order of sim.Role.
+// Roles lists the possible values of Status.Role, in the same order as the constants of sim.Role.
 var Roles = []string{"follower", "pre-candidate", "candidate", "leader"}
 
-// Effect is a line that a node writes. It has one of the fields.
+// An Effect is one line of a node's output. Exactly one of its fields is set.
 type Effect struct {
 	Send    *Message  `json:"send,omitempty"`
 	Respond *Response `json:"respond,omitempty"`
@@ -40,26 +40,28 @@ type Effect struct {
 	Done    bool      `json:"done,omitempty"`
 }
 
-// Limits bound what a node may do for one event.
+// Limits restricts what a node may do in response to one event.
 type Limits struct {
-	Time    time.Duration
-	Bytes   int
-	Effects int
+	Time    time.Duration // how long it may take
+	Bytes   int           // how much output it may write
+	Effects int           // how many effects it may write
 }
 
-// Mistake is an error that tells a student what their node has done.
+// A Mistake is an error that explains to a student how their node violated the protocol.
 type Mistake struct {
-	What lang.Text
+	What lang.Text // a format for Args
 	Args []any
 }
 
-// In is what the error says in a language.
+// Error returns the explanation in English.
 func (m *Mistake) Error() string { return fmt.Sprintf(m.What.In(lang.English), m.Args...) }
 
 func newMistake(what lang.Text, args ...any) *Mistake { return &Mistake{what, args} }
 
-// Process is a running node. Only Kill may be called from another goroutine.
+// A Process is a running node. It is not safe for concurrent use, except that any goroutine may
+// call Kill.
 type Process struct {
+	// BytesWritten is the total size of the node's output so far.
 	BytesWritten int
 
 	cmd    *exec.Cmd
@@ -103,14 +105,14 @@ func Launch(cmd *exec.Cmd, limits Limits) (*Process, error) {
 	return p, nil
 }
 
-// Kill ends the node and what it has started. A Turn that waits for it returns.
+// Kill kills the node and, on Unix, any processes that it has started. It unblocks a call to Turn.
 func (p *Process) Kill() {
 	killGroup(p.cmd.Process)
 	p.in.Close()
 	p.out.Close()
 }
 
-// Close kills the node, and waits for its end.
+// Close kills the node and waits for it to exit.
 func (p *Process) Close() {
 	p.Kill()
 	if p.cmd.ProcessState == nil {
@@ -118,7 +120,8 @@ func (p *Process) Close() {
 	}
 }
 
-// Turn passes an event to the node, and returns its effects. Those before a mistake are returned with it.
+// Turn sends one event to the node, and returns the effects that the node writes before "done". If the
+// node makes a mistake, Turn returns it together with the effects that preceded it.
 func (p *Process) Turn(e Event) (effects []Effect, _ *Mistake) {
 	if e.Start != nil {
 		p.peers = e.Start.Peers
@@ -139,6 +142,7 @@ func (p *Process) Turn(e Event) (effects []Effect, _ *Mistake) {
 		if mistake != nil {
 			return effects, mistake
 		}
+
 		if effect.Done {
 			if extra, _ := p.lines.Peek(p.lines.Buffered()); len(extra) > 0 {
 				return effects, newMistake(afterDone, extra)
@@ -150,7 +154,8 @@ func (p *Process) Turn(e Event) (effects []Effect, _ *Mistake) {
 	return effects, newMistake(tooManyEffects, p.limits.Effects)
 }
 
-// readLine reads a line, unless Bytes passes end.
+// readLine reads one line of the node's output. It gives up as soon as BytesWritten exceeds byteLimit,
+// so that an endless line cannot exhaust the host's memory.
 func (p *Process) readLine(byteLimit int) (line []byte, _ *Mistake) {
 	for {
 		part, err := p.lines.ReadSlice('\n')
@@ -168,6 +173,7 @@ func (p *Process) readLine(byteLimit int) (line []byte, _ *Mistake) {
 	}
 }
 
+// explainEOF returns the reason why the node's output has ended, given its unfinished last line.
 func (p *Process) explainEOF(partial []byte) *Mistake {
 	timedOut := p.timedOut.Load()
 	if !timedOut {
@@ -186,7 +192,7 @@ func (p *Process) explainEOF(partial []byte) *Mistake {
 
 // parse decodes and validates one line of the node's output.
 func (p *Process) parse(line []byte) (e Effect, _ *Mistake) {
-	if string(line) == `{"done":true}` { // half of all lines
+	if string(line) == `{"done":true}` { // about half of all lines, so it is worth skipping the decoder
 		return Effect{Done: true}, nil
 	}
 	if !bytes.HasPrefix(line, []byte("{")) {
@@ -197,6 +203,7 @@ func (p *Process) parse(line []byte) (e Effect, _ *Mistake) {
 	if err := decoder.Decode(&e); err != nil {
 		return e, newMistake(wrongJSON, line, err)
 	}
+
 	hasTrailingText := decoder.InputOffset() < int64(len(line))
 	switch {
 	case e.numFields() != 1 || hasTrailingText:
@@ -213,6 +220,7 @@ func (p *Process) parse(line []byte) (e Effect, _ *Mistake) {
 	return e, nil
 }
 
+// numFields returns the number of fields that are set.
 func (e Effect) numFields() (n int) {
 	for _, isSet := range []bool{e.Send != nil, e.Respond != nil, e.Disk != nil, e.Status != nil, e.Done} {
 		if isSet {

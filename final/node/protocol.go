@@ -7,18 +7,30 @@ import (
 	"os"
 )
 
-// Node is what you write. Run calls one method for each event; PROTOCOL.md explains all fields.
-// The methods act through Send, Respond and Disk, and write their log with package log.
+// Node is the interface that you implement. Run calls one of its methods for each event, and the
+// methods act by calling Send, Respond and Disk. Use package log for debugging output, because standard
+// output belongs to the protocol. PROTOCOL.md explains all the fields of the types in this file.
 type Node interface {
+	// Tick reports that a unit of time has passed.
 	Tick()
+
+	// Message delivers a message from another node.
 	Message(from int, body json.RawMessage)
+
+	// Request delivers a request from a client. The node may respond to it now or later.
 	Request(r Request)
-	Cancel(id int)  // no client waits for this request any more
-	Synced(id int)  // the sync with this ID has ended
-	Status() Status // called after each event; stage 1 may return an empty one
+
+	// Cancel reports that the client is no longer waiting for the request with this ID.
+	Cancel(id int)
+
+	// Synced reports that the sync with this ID has completed.
+	Synced(id int)
+
+	// Status is called after every event. In stage 1 it may return the zero Status.
+	Status() Status
 }
 
-// Start is the first event of a process.
+// Start is the first event that a process receives. It holds the node's settings and its files.
 type Start struct {
 	Protocol        int               `json:"protocol"`
 	ID              int               `json:"id"`
@@ -32,7 +44,7 @@ type Start struct {
 	Files           map[string][]byte `json:"files"`
 }
 
-// Request comes from a client, or is an operation of a transaction.
+// A Request is either a request from a client, or one operation within a transaction.
 type Request struct {
 	ID           int       `json:"id,omitempty"`
 	Client       int64     `json:"client,omitempty"`
@@ -53,19 +65,19 @@ type Request struct {
 	Failure      []Request `json:"failure,omitempty"`
 }
 
-// Compare is a condition of a transaction.
+// A Compare is one of the conditions of a transaction.
 type Compare struct {
 	Key    string `json:"key"`
-	Target string `json:"target"` // version, create, mod: with Number; value: with Value
+	Target string `json:"target"` // version, create or mod (compared with Number), or value (with Value)
 	Result string `json:"result"` // =, !=, <, >
 	Number int64  `json:"number,omitempty"`
 	Value  string `json:"value,omitempty"`
 }
 
-// Response answers the request with that ID.
+// A Response answers the request that has the same ID.
 type Response struct {
 	ID        int        `json:"id,omitempty"`
-	Error     string     `json:"error,omitempty"` // not_leader, compacted, future_revision, lease_not_found, lease_exists
+	Error     string     `json:"error,omitempty"` // such as not_leader or compacted
 	Revision  int64      `json:"revision,omitempty"`
 	KVs       []KV       `json:"kvs,omitempty"`
 	Count     int64      `json:"count,omitempty"`
@@ -75,7 +87,7 @@ type Response struct {
 	TTL       int64      `json:"ttl,omitempty"`
 }
 
-// KV is a version of a key. A deletion has only Key and Mod.
+// A KV is one version of a key. In a deletion, only Key and Mod are set.
 type KV struct {
 	Key     string `json:"key"`
 	Value   string `json:"value,omitempty"`
@@ -85,28 +97,28 @@ type KV struct {
 	Lease   int64  `json:"lease,omitempty"`
 }
 
-// FileOp is something that the disk is to do.
+// A FileOp is an operation on one of the node's files.
 type FileOp struct {
 	Op     string `json:"op"` // append, write, truncate, rename, remove, sync
 	File   string `json:"file"`
-	Data   []byte `json:"data,omitempty"`   // append, write
-	Offset int64  `json:"offset,omitempty"` // write; truncate: the new length
-	To     string `json:"to,omitempty"`     // rename
-	ID     int    `json:"id,omitempty"`     // sync
+	Data   []byte `json:"data,omitempty"`   // the bytes to append or write
+	Offset int64  `json:"offset,omitempty"` // where to write, or the length to truncate to
+	To     string `json:"to,omitempty"`     // the new name, for a rename
+	ID     int    `json:"id,omitempty"`     // identifies a sync in the call to Node.Synced
 }
 
-// Status is the node's state in Raft.
+// A Status describes the node's Raft state.
 type Status struct {
 	Role         string `json:"role"` // follower, pre-candidate, candidate, leader
 	Term         int    `json:"term"`
 	Leader       int    `json:"leader,omitempty"`
 	Commit       int    `json:"commit,omitempty"`
-	Snapshot     int    `json:"snapshot,omitempty"` // index of the last entry that it replaces
+	Snapshot     int    `json:"snapshot,omitempty"` // the index of the last entry in the snapshot
 	SnapshotTerm int    `json:"snapshot_term,omitempty"`
-	Terms        []int  `json:"terms,omitempty"` // of all entries after the snapshot
+	Terms        []int  `json:"terms,omitempty"` // the term of each entry after the snapshot
 }
 
-// Event is a line that a node reads. It has one of the fields.
+// An Event is one line of a node's input. Exactly one of its fields is set.
 type Event struct {
 	Start   *Start   `json:"start,omitempty"`
 	Tick    bool     `json:"tick,omitempty"`
@@ -116,7 +128,7 @@ type Event struct {
 	Synced  *int     `json:"synced,omitempty"`
 }
 
-// Message has From in an event, and To in an effect.
+// A Message travels between two nodes. The sender sets To, and the receiver sees From.
 type Message struct {
 	From int             `json:"from,omitempty"`
 	To   int             `json:"to,omitempty"`
@@ -125,9 +137,10 @@ type Message struct {
 
 var out = bufio.NewWriter(os.Stdout)
 
-// Send, Respond and Disk write an effect. A body is any value that package json can encode.
+// Send sends a message to another node. The body may be any value that package json can encode.
 func Send(to int, body any) { emit("send", Message{To: to, Body: encode(body)}) }
 
+// Respond sends a response to a client.
 func Respond(r Response) { emit("respond", r) }
 
 // Disk requests an operation on one of the node's files.
@@ -146,11 +159,13 @@ func encode(value any) json.RawMessage {
 	return text
 }
 
-// Run makes a node at the first event, and passes all others to it.
+// Run runs a node until its input ends. It calls start to create the node from the first event, and
+// passes all later events to that node.
 func Run(start func(Start) Node) {
-	log.SetFlags(0) // the host knows the time
+	log.SetFlags(0) // the host shows when each line was logged
 	var n Node
 	reported := string(encode(Status{}))
+
 	in := json.NewDecoder(os.Stdin)
 	for {
 		var e Event
@@ -172,6 +187,7 @@ func Run(start func(Start) Node) {
 		case e.Synced != nil:
 			n.Synced(*e.Synced)
 		}
+
 		if status := encode(n.Status()); string(status) != reported {
 			reported = string(status)
 			emit("status", status)

@@ -1,5 +1,5 @@
-// Command own is `go run ./labs` with the judge of "Build your own etcd" (README.md). `go run ./labs start own DIR` builds
-// it into a workspace, where it is ./labs.
+// Command own is the labs program together with the judge for "Build your own etcd" (see README.md).
+// Running `go run ./labs start own DIR` builds it into the new workspace, where students call it ./labs.
 package main
 
 import (

@@ -24,10 +24,11 @@ import (
 	"insideetcd/final/node"
 )
 
-// api has the methods that the track covers. All others respond with Unimplemented.
+// api implements the gRPC methods that the stages of the course cover. All other methods return the
+// status Unimplemented.
 type api struct {
 	*Server
-	self *clientv3.Client
+	self *clientv3.Client // connected to this member, for the Lock service
 	stub.UnimplementedKVServer
 	stub.UnimplementedWatchServer
 	stub.UnimplementedLeaseServer
@@ -36,6 +37,7 @@ type api struct {
 	stub.UnimplementedMaintenanceServer
 }
 
+// newAPI returns a gRPC server that offers etcd's API on top of s.
 func newAPI(s *Server, self *clientv3.Client) *grpc.Server {
 	g := grpc.NewServer()
 	a := &api{Server: s, self: self}
@@ -52,10 +54,12 @@ func newAPI(s *Server, self *clientv3.Client) *grpc.Server {
 	return g
 }
 
+// unsupported returns the error for a feature of etcd that a student's node does not have.
 func unsupported(feature string) error {
 	return status.Error(codes.Unimplemented, feature+": not covered by the stages of \"Build your own etcd\"")
 }
 
+// grpcErrors maps the values of node.Response.Error to the errors of etcd's API.
 var grpcErrors = map[string]error{
 	"":                  nil,
 	node.Compacted:      rpctypes.ErrGRPCCompacted,
@@ -64,6 +68,7 @@ var grpcErrors = map[string]error{
 	node.LeaseExists:    rpctypes.ErrGRPCLeaseExist,
 }
 
+// errorOf returns the gRPC error for a node's response, or nil if the request succeeded.
 func errorOf(r node.Response) error {
 	if err, known := grpcErrors[r.Error]; known {
 		return err
@@ -80,6 +85,8 @@ func (s *Server) header(revision int64) *pb.ResponseHeader {
 	}
 }
 
+// A translator converts requests from etcd's API to the node's protocol. It remembers the first error,
+// so that a caller can translate a whole request and check err only once.
 type translator struct{ err error }
 
 // rejectIf records that the request uses an unsupported feature, if the condition is true.
@@ -95,10 +102,12 @@ func (t *translator) text(bytes []byte) string {
 	return string(bytes)
 }
 
+// request translates a put, a delete, a range or a transaction.
 func (t *translator) request(message any) (r node.Request) {
 	if err := model.Check(message); err != nil && t.err == nil {
 		t.err = status.Error(codes.InvalidArgument, err.Error())
 	}
+
 	switch m := message.(type) {
 	case *pb.PutRequest:
 		t.rejectIf(m.IgnoreValue || m.IgnoreLease, "ignore_value and ignore_lease")
@@ -184,7 +193,7 @@ func (t *translator) operations(ops []*pb.RequestOp) (all []node.Request) {
 	return all
 }
 
-// execute lets the cluster execute a message of the KV service.
+// execute translates a request to the KV service, and has the cluster execute it.
 func (a *api) execute(ctx context.Context, message any) (node.Response, error) {
 	var t translator
 	r := t.request(message)
@@ -222,6 +231,7 @@ func rangeResponse(h *pb.ResponseHeader, m *pb.RangeRequest, r node.Response) *p
 	if m.CountOnly {
 		return response
 	}
+
 	if m.Limit > 0 && int64(len(r.KVs)) > m.Limit {
 		response.More = true
 		r.KVs = r.KVs[:m.Limit]
@@ -269,11 +279,13 @@ func (a *api) Txn(ctx context.Context, m *pb.TxnRequest) (*pb.TxnResponse, error
 			break
 		}
 	}
+
 	for i, op := range ops {
 		h := &pb.ResponseHeader{Revision: r.Revision}
 		if i < firstChange {
 			h.Revision--
 		}
+
 		out := &pb.ResponseOp{}
 		result := r.Responses[i]
 		switch op := op.Request.(type) {
@@ -321,20 +333,26 @@ func (a *api) LeaseKeepAlive(stream stub.Lease_LeaseKeepAliveServer) error {
 
 		// etcd reports an unknown lease with a TTL of 0 rather than with an error.
 		r, err := a.do(stream.Context(), node.Request{Op: "keepalive", Lease: m.ID})
-		if err != nil && r.Error != node.LeaseNotFound { // which etcd reports as TTL 0
+		if err != nil && r.Error != node.LeaseNotFound {
 			return err
 		}
-		_ = stream.Send(&pb.LeaseKeepAliveResponse{Header: a.header(r.Revision), ID: m.ID, TTL: r.TTL}) // Recv has the reason
+		// If the stream is broken, the next Recv fails too.
+		_ = stream.Send(&pb.LeaseKeepAliveResponse{Header: a.header(r.Revision), ID: m.ID, TTL: r.TTL})
 	}
 }
 
-// Lock is the client's recipe, as in chapter 8. etcdctl has its own, and does not call this.
+// Lock implements the Lock service as chapter 8 does, by running the client library's mutex against
+// this member. etcdctl does not call it, because it runs that mutex itself.
 func (a *api) Lock(ctx context.Context, m *v3lockpb.LockRequest) (*v3lockpb.LockResponse, error) {
-	session, err := concurrency.NewSession(a.self, concurrency.WithLease(clientv3.LeaseID(m.Lease)), concurrency.WithContext(ctx), concurrency.WithoutKeepAlive())
+	session, err := concurrency.NewSession(a.self,
+		concurrency.WithLease(clientv3.LeaseID(m.Lease)),
+		concurrency.WithContext(ctx),
+		concurrency.WithoutKeepAlive())
 	if err != nil {
 		return nil, err
 	}
 	defer session.Orphan()
+
 	mutex := concurrency.NewMutex(session, string(m.Name))
 	err = mutex.Lock(ctx)
 	return &v3lockpb.LockResponse{Header: mutex.Header(), Key: []byte(mutex.Key())}, err
@@ -345,7 +363,7 @@ func (a *api) Unlock(ctx context.Context, m *v3lockpb.UnlockRequest) (*v3lockpb.
 	return &v3lockpb.UnlockResponse{Header: a.header(r.Revision)}, err
 }
 
-// HashKV is the hash of all keys at a revision. etcd's also covers their history.
+// HashKV returns a hash of all keys as they were at one revision. etcd's hash also covers their history.
 func (a *api) HashKV(ctx context.Context, m *pb.HashKVRequest) (*pb.HashKVResponse, error) {
 	all := &pb.RangeRequest{Key: []byte{0}, RangeEnd: []byte{0}, Revision: m.Revision, Serializable: true}
 	r, err := a.execute(ctx, all)
@@ -353,6 +371,7 @@ func (a *api) HashKV(ctx context.Context, m *pb.HashKVRequest) (*pb.HashKVRespon
 	return &pb.HashKVResponse{Header: a.header(r.Revision), Hash: hash}, err
 }
 
+// leaderID returns the member ID of the leader that the node follows, or 0 if there is none.
 func (s *Server) leaderID() uint64 {
 	if leader := s.NodeStatus().Leader; leader != 0 {
 		return uint64(s.member(leader).ID)
@@ -376,11 +395,11 @@ func (a *api) MemberList(context.Context, *pb.MemberListRequest) (*pb.MemberList
 	for _, m := range a.Members {
 		list.Members = append(list.Members, &pb.Member{ID: uint64(m.ID), Name: m.Name, PeerURLs: []string{m.PeerURL}})
 	}
-	list.Members[a.id-1].ClientURLs = []string{"http://" + a.ClientAddr} // it does not know those of the others
+	list.Members[a.id-1].ClientURLs = []string{"http://" + a.ClientAddr} // a member knows only its own
 	return list, nil
 }
 
-// clientHandler has what localcluster and the live page ask by HTTP.
+// clientHandler serves the few HTTP endpoints that package localcluster and the live page rely on.
 func (s *Server) clientHandler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/health", func(w http.ResponseWriter, r *http.Request) {

@@ -12,11 +12,14 @@ import (
 	"insideetcd/final/node"
 )
 
-// from names the sender of a request, as in etcd: the proxies of localcluster cut links by it, and no web page can send it.
+// fromHeader names the member that sent a request, as it does in etcd. The proxies of package
+// localcluster use it to decide which link a connection belongs to. Requiring it also keeps web pages
+// out, because a browser does not send a custom header to another site without that site's consent.
 const fromHeader = "X-Server-From"
 
 var peerClient = http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}
 
+// post sends a request to another member's peer port.
 func (s *Server) post(ctx context.Context, url string, body io.Reader) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, body)
 	if err != nil {
@@ -26,13 +29,15 @@ func (s *Server) post(ctx context.Context, url string, body io.Reader) (*http.Re
 	return peerClient.Do(request)
 }
 
-// stream sends messages to a peer, as the lines of one endless request.
+// stream sends messages to a peer until ctx is canceled. The messages travel as the lines of a single
+// endless HTTP request, which stream starts again whenever it fails.
 func (s *Server) stream(ctx context.Context, to Member, messages chan []byte) {
 	for ctx.Err() == nil {
 		// Drop the messages that piled up while the peer was unreachable. They are out of date.
 		for len(messages) > 0 {
 			<-messages
 		}
+
 		attempt, cancel := context.WithCancel(ctx)
 		response, err := s.post(attempt, to.PeerURL+"/messages", &lineReader{ctx: attempt, messages: messages})
 		if err == nil {
@@ -43,7 +48,7 @@ func (s *Server) stream(ctx context.Context, to Member, messages chan []byte) {
 	}
 }
 
-// lines reads a channel.
+// A lineReader is an io.Reader that yields one line for each message from a channel.
 type lineReader struct {
 	ctx      context.Context
 	messages chan []byte
@@ -62,9 +67,11 @@ func (l *lineReader) Read(p []byte) (int, error) {
 	return l.unread.Read(p)
 }
 
+// forward passes a client's request to another member, and returns the response of that member's node.
 func (s *Server) forward(ctx context.Context, to Member, r node.Request) (response node.Response, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*s.electionTimeout())
 	defer cancel()
+
 	text, _ := json.Marshal(r) // cannot fail, because a request holds only plain values
 	reply, err := s.post(ctx, to.PeerURL+"/request", bytes.NewReader(text))
 	if err != nil {
@@ -77,6 +84,7 @@ func (s *Server) forward(ctx context.Context, to Member, r node.Request) (respon
 	return response, err
 }
 
+// servePeer handles the requests that other members send with stream and forward.
 func (s *Server) servePeer(w http.ResponseWriter, r *http.Request) {
 	sender := 1 + slices.IndexFunc(s.Members, func(m Member) bool { return m.ID.String() == r.Header.Get(fromHeader) })
 	if sender == 0 {

@@ -1,12 +1,14 @@
-// Package serve makes a member of a cluster out of a student's node: it gives the node real time, files and sockets, and puts
-// etcd's gRPC API in front of it.
+// Package serve turns a student's node into a member of a real cluster. It gives the node a real clock,
+// real files and real sockets, and puts etcd's gRPC API in front of it.
 //
 //	etcdctl ─ gRPC ─ api.go, watch.go ─┐                      ┌─ a directory
 //	                                   ├─ serve.go ═ the node ┤
 //	other members ─ HTTP ─ peers.go ───┘                      └─ a timer
 //
-// All that needs agreement is the node's. What can be derived from its responses is done here, so that a student need not:
-// the Lock service, previous values and filters of events, keys without values, hashes, and sending a request to the leader.
+// Everything that requires consensus is up to the node. Whatever can be derived from the node's
+// responses is done here, to spare the student the work. That includes forwarding requests to the
+// leader, the Lock service, hashes, reads of keys without their values, and the filters and previous
+// values of watches.
 package serve
 
 import (
@@ -29,12 +31,13 @@ import (
 	"insideetcd/final/node"
 )
 
-// Config describes one member.
+// Config describes the member to run.
 type Config struct {
 	Command *exec.Cmd // starts the node
 	Name    string    // the name of this member in Members
 	Dir     string    // the directory for the node's files
 
+	// ClientAddr and PeerAddr are the addresses to listen on, in the form host:port.
 	ClientAddr, PeerAddr string
 
 	// Members lists all members, including this one. Nodes know them by their position, starting at 1.
@@ -48,13 +51,13 @@ type Config struct {
 	InsidePath string
 }
 
-// Member is one of the cluster.
+// A Member describes one of the members of the cluster.
 type Member struct {
 	Name, PeerURL string
 	ID            ids.ID
 }
 
-// Server is a running member. Only its loop uses the process and the files.
+// A Server is a running member. Its exported methods are safe for concurrent use.
 type Server struct {
 	Config
 	id     int                 // the number by which the nodes know this member
@@ -73,18 +76,21 @@ type Server struct {
 	idle []*session // sessions that no write is using; guarded by mu
 }
 
-// input is an event. A request also has a place for its responses, which is closed if a watch's client is too slow.
+// An input is an event for the node. If the event is a request, its responses go to the channel,
+// which is closed if it overflows. That can happen only to a watch whose client is too slow.
 type input struct {
 	node.Event
 	responses chan node.Response
 }
 
-// session is what the node knows as a client. etcd's clients have no IDs, so each write borrows one.
+// A session is what the node sees as a client. The node needs a client ID and a serial number to
+// recognize a repeated write. etcd's clients have neither, so each write borrows a session.
 type session struct{ client, serial int64 }
 
+// queueLength is the capacity of the inbox, of each peer's outbox, and of each watch's responses.
 const queueLength = 4096
 
-// Run serves until ctx ends, or the node makes a mistake.
+// limits are far more generous than the judge's, because a real cluster can hold a lot of data.
 var limits = node.Limits{Time: time.Minute, Bytes: 1 << 30, Effects: 1 << 20}
 
 // Run runs a member until ctx is canceled, in which case it returns nil. It returns an error if the
@@ -109,6 +115,7 @@ func Run(ctx context.Context, cfg Config) error {
 		return err
 	}
 	defer self.Close()
+
 	files, err := s.files.Load()
 	if err != nil {
 		return err
@@ -183,8 +190,9 @@ func (s *Server) startEvent(files map[string][]byte) *node.Start {
 	return start
 }
 
-// loop passes one event after the other to the node. Before a sync it passes those that wait, so that they can share the next.
+// loop passes events to the node, one at a time, until ctx is canceled or there is an error.
 func (s *Server) loop(ctx context.Context, start *node.Start) error {
+	// A time.Ticker could deliver two ticks in quick succession, which would make a lease end early.
 	timer := time.NewTimer(s.Tick)
 	alwaysReady := make(chan struct{})
 	close(alwaysReady)
@@ -195,6 +203,7 @@ func (s *Server) loop(ctx context.Context, start *node.Start) error {
 		if s.files.Syncing() {
 			syncPending = alwaysReady
 		}
+
 		select {
 		case <-timer.C:
 			timer.Reset(s.Tick)
@@ -209,6 +218,8 @@ func (s *Server) loop(ctx context.Context, start *node.Start) error {
 	return err
 }
 
+// sync completes the oldest pending sync, and notifies the node. It first delivers the events that are
+// already queued, so that the node can cover all of their writes with its next sync.
 func (s *Server) sync() error {
 	for range len(s.inbox) {
 		if err := s.turn(<-s.inbox); err != nil {
@@ -223,6 +234,7 @@ func (s *Server) sync() error {
 	return s.turn(input{Event: node.Event{Synced: &id}})
 }
 
+// turn sends one event to the node, and carries out the effects.
 func (s *Server) turn(in input) error {
 	switch {
 	case in.Request != nil:
@@ -233,16 +245,18 @@ func (s *Server) turn(in input) error {
 		}
 		delete(s.waiting, *in.Cancel)
 	}
+
 	effects, mistake := s.process.Turn(in.Event)
 	if mistake != nil {
 		return mistake
 	}
+
 	for _, e := range effects {
 		switch {
 		case e.Send != nil:
 			select {
 			case s.outbox[e.Send.To] <- e.Send.Body:
-			default: // Raft tolerates its loss
+			default: // the outbox is full, and Raft tolerates lost messages
 			}
 		case e.Respond != nil:
 			s.respond(*e.Respond)
@@ -257,26 +271,30 @@ func (s *Server) turn(in input) error {
 	return nil
 }
 
+// respond passes a response to the goroutine that is waiting for it, if there is one. It never blocks.
 func (s *Server) respond(r node.Response) {
 	in := s.waiting[r.ID]
 	if in.responses == nil {
 		return
 	}
+
 	select {
 	case in.responses <- r:
 		if in.Request.Op != "watch" || r.Error != "" {
 			delete(s.waiting, r.ID)
 		}
 	default:
+		// Discard all further responses, but keep the ID so that turn passes on the cancellation.
 		close(in.responses)
-		s.waiting[r.ID] = input{} // until it is canceled
+		s.waiting[r.ID] = input{}
 	}
 }
 
-// NodeStatus returns the last that the node has reported.
+// NodeStatus returns the last status that the node has reported.
 func (s *Server) NodeStatus() node.Status { return *s.status.Load() }
 
-// open passes a request to the node. When ctx ends it is canceled.
+// submit queues a request for the node, and returns a channel of the given capacity for the responses.
+// The caller must cancel ctx when it no longer wants any.
 func (s *Server) submit(ctx context.Context, r node.Request, capacity int) <-chan node.Response {
 	r.ID = int(s.lastRequestID.Add(1))
 	in := input{Event: node.Event{Request: &r}, responses: make(chan node.Response, capacity)}
@@ -290,7 +308,8 @@ func (s *Server) submit(ctx context.Context, r node.Request, capacity int) <-cha
 
 func (s *Server) electionTimeout() time.Duration { return time.Duration(s.ElectionTicks) * s.Tick }
 
-// Ask returns the response of this member's node, and waits at most two election timeouts.
+// Ask sends a request to this member's own node, and returns the response. It gives up with an error
+// after two election timeouts, or when ctx is canceled.
 func (s *Server) Ask(ctx context.Context, r node.Request) (node.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*s.electionTimeout())
 	defer cancel()
@@ -302,7 +321,8 @@ func (s *Server) Ask(ctx context.Context, r node.Request) (node.Response, error)
 	}
 }
 
-// do asks this node, and the leader that it names, until one has executed the request. The errors are those of etcd's API.
+// do has the cluster execute a request. It tries this member's node and then the leader, and repeats
+// that until it gets a result or runs out of time. Its errors are ready to be returned to a gRPC client.
 func (s *Server) do(ctx context.Context, r node.Request) (node.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second+2*s.electionTimeout())
 	defer cancel()
@@ -311,6 +331,7 @@ func (s *Server) do(ctx context.Context, r node.Request) (node.Response, error) 
 		defer s.returnSession(session)
 		r.Client, r.Serial = session.client, session.serial
 	}
+
 	for ctx.Err() == nil {
 		response, err := s.Ask(ctx, r)
 		leader := s.NodeStatus().Leader
@@ -325,19 +346,20 @@ func (s *Server) do(ctx context.Context, r node.Request) (node.Response, error) 
 	return node.Response{}, rpctypes.ErrGRPCTimeout
 }
 
+// borrowSession returns a session that no other write is using, with a fresh serial number.
 func (s *Server) borrowSession() *session {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.idle) == 0 {
 		return &session{client: newID(), serial: 1}
 	}
+
 	last := s.idle[len(s.idle)-1]
 	s.idle = s.idle[:len(s.idle)-1]
 	last.serial++
 	return last
 }
 
-// newID returns a number that every language can hold.
 func (s *Server) returnSession(session *session) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

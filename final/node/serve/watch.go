@@ -16,7 +16,8 @@ import (
 	"insideetcd/final/node"
 )
 
-// watchStream has the watches of one gRPC stream. Each is a request to this member's node, and a goroutine.
+// A watchStream holds the watches of one gRPC stream. Each watch is a request to this member's node,
+// and has a goroutine that forwards the node's responses.
 type watchStream struct {
 	*Server
 	end context.CancelCauseFunc // closes the stream with an error
@@ -30,21 +31,23 @@ type watch struct {
 	*pb.WatchCreateRequest
 	id      int64
 	cancel  context.CancelFunc
-	through int64 // all events up to this revision were sent
+	through int64 // all events up to this revision have been sent; guarded by watchStream.mu
 }
 
+// Watch implements the Watch service.
 func (a *api) Watch(stream stub.Watch_WatchServer) error {
 	ctx, end := context.WithCancelCause(stream.Context())
 	s := &watchStream{Server: a.Server, stream: stream, end: end, watches: map[int64]*watch{}}
 	go s.receive(ctx, stream)
 	<-ctx.Done()
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.stream = nil // nothing may be sent after the return
+	s.stream = nil // gRPC does not allow sending after the handler has returned
 	return context.Cause(ctx)
 }
 
-// control cancels a watch, or with nil tells how far all have come.
+// receive handles the client's requests until it stops sending.
 func (s *watchStream) receive(ctx context.Context, stream stub.Watch_WatchServer) {
 	var nextID int64
 	for {
@@ -63,7 +66,7 @@ func (s *watchStream) receive(ctx context.Context, stream stub.Watch_WatchServer
 	}
 }
 
-// create returns after the node's first response: a client matches the confirmations by their order.
+// cancel ends a watch, if it exists, and notifies the client.
 func (s *watchStream) cancel(id int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -102,6 +105,7 @@ func (s *watchStream) create(ctx context.Context, w *watch) {
 		s.end(t.err)
 		return
 	}
+
 	ctx, w.cancel = context.WithCancel(ctx)
 	responses := s.submit(ctx, r, queueLength)
 	select {
@@ -120,6 +124,7 @@ func (s *watchStream) create(ctx context.Context, w *watch) {
 	}
 }
 
+// follow relays the node's responses to a watch, beginning with first, until the watch is canceled.
 func (s *watchStream) follow(ctx context.Context, w *watch, first node.Response, responses <-chan node.Response) {
 	s.relay(ctx, w, first)
 	for {
@@ -136,7 +141,7 @@ func (s *watchStream) follow(ctx context.Context, w *watch, first node.Response,
 	}
 }
 
-// event returns nil if the watch filters it out.
+// relay translates one of the node's responses, and sends it if it has events or ends the watch.
 func (s *watchStream) relay(ctx context.Context, w *watch, r node.Response) {
 	response := &pb.WatchResponse{Header: s.header(r.Revision), Canceled: r.Error != ""}
 	if r.Error == node.Compacted {
@@ -168,6 +173,7 @@ func (s *watchStream) event(ctx context.Context, w *watch, kv node.KV) *mvccpb.E
 	if slices.Contains(w.Filters, filter) {
 		return nil
 	}
+
 	if w.PrevKv && kv.Version != 1 {
 		before, err := s.Ask(ctx, node.Request{Op: "range", Key: kv.Key, Revision: kv.Mod - 1, Serializable: true})
 		if err != nil {
@@ -179,10 +185,13 @@ func (s *watchStream) event(ctx context.Context, w *watch, kv node.KV) *mvccpb.E
 	return e
 }
 
+// sendLocked sends a response unless the watch has ended, and ends the watch if the response says so.
+// The caller must hold s.mu.
 func (s *watchStream) sendLocked(w *watch, response *pb.WatchResponse) {
 	if s.watches[w.id] == nil || s.stream == nil {
 		return
 	}
+
 	response.WatchId = w.id
 	_ = s.stream.Send(response) // a failure cancels the stream's context, which ends all watches
 	if response.Canceled {

@@ -5,20 +5,26 @@ import (
 	"insideetcd/labs/internal/track"
 )
 
-// check is a kind of run: with a schedule, or else with clients and perhaps faults that a seed draws.
+// A check describes one kind of run. Either it has a schedule, or the seed decides what its clients
+// request and which faults occur.
 type check struct {
 	track.Check
-	nodes []int // the seed chooses one
+	nodes []int // the possible sizes of the cluster, from which the seed chooses
 
+	// These fields are for checks without a schedule.
 	clients int  // the maximum number of requests in progress, not counting watches
 	level   int  // the kinds of requests; see draw.go
 	faults  bool // whether there are random faults
 
+	// These fields are for checks with a schedule.
 	schedule        func(*director)
-	maxEntries      int    // 0: the seed chooses
-	snapshotEntries uint64 // 0: none are needed
+	maxEntries      int    // the maximum number of entries in a message
+	snapshotEntries uint64 // the number of entries between snapshots, or 0 for no snapshots
 }
 
+// maxEntriesFor returns the maximum number of entries in a message for the run with the given seed.
+// Unless the check sets a limit, it alternates between a high and a low one. It does so every four
+// seeds, so that each limit is combined with each cluster size.
 func (c check) maxEntriesFor(seed uint64) int {
 	switch {
 	case c.maxEntries != 0:
@@ -37,22 +43,26 @@ var (
 	anySize     = []int{3, 5, 3, 4}
 )
 
+// singleNode returns a check of stage 1, in which one client talks to one node.
 func singleNode(name string, level int, title lang.Text) check {
 	info := track.Check{Name: name, Points: 20, Runs: 12, Title: title}
 	return check{Check: info, nodes: []int{1}, clients: 1, level: level}
 }
 
+// faultless returns a check in which five clients use a healthy cluster.
 func faultless(name string, points, level int, title lang.Text) check {
 	info := track.Check{Name: name, Points: points, Runs: 6, Title: title}
 	return check{Check: info, nodes: three, clients: 5, level: level}
 }
 
+// chaos returns the check with random faults, which comes last in every stage that has a cluster.
 func chaos(clients, level int) check {
 	title := lang.Text{EN: "random faults", ZH: "隨機的故障"}
 	info := track.Check{Name: "chaos", Points: 30, Runs: 32, Title: title}
 	return check{Check: info, nodes: anySize, clients: clients, level: level, faults: true}
 }
 
+// scheduled returns a check that follows a schedule.
 func scheduled(name string, points int, schedule func(*director), nodes []int, title lang.Text,
 	options ...func(*check),
 ) check {
@@ -68,11 +78,11 @@ func scheduled(name string, points int, schedule func(*director), nodes []int, t
 // failure happens to lose the right data.
 
 func fewRuns(c *check)   { c.Runs = 2 }
-func manyRuns(c *check)  { c.Runs = 18 } // chance decides what a power failure leaves
+func manyRuns(c *check)  { c.Runs = 18 }
 func oneEntry(c *check)  { c.maxEntries = 1 }
 func snapshots(c *check) { c.snapshotEntries = 12 }
 
-// chaos is the last check of each stage with a cluster.
+// checks lists the checks of each stage. The number after a check's name is its points.
 var checks = map[int][]check{
 	1: {
 		singleNode("put", puts, lang.Text{EN: "put and read one key", ZH: "寫入和讀取單一個鍵"}),

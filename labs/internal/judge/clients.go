@@ -10,10 +10,13 @@ import (
 	"insideetcd/final/node"
 )
 
+// never is later than any time in a run.
 const never = math.MaxInt64
 
-// clients are all clients of a run. Each has one write at a time, and sends it until it gets a response: to the next node
-// after "not_leader", a crash or two election timeouts. So at the end the outcome of every request is known.
+// clients holds the state of all clients in a run. A client has at most one write outstanding. It
+// repeats a request until it gets a response, moving on to the next node after a "not_leader" error,
+// after a crash, or after two election timeouts of silence. By the end of a run, the outcome of every
+// request is therefore known.
 type clients struct {
 	planned []sim.Action  // the times and seeds of the requests that have not begun yet
 	open    []*operation  // the operations that are in progress, including watches
@@ -24,7 +27,8 @@ type clients struct {
 	sending *operation    // the operation that attempt is passing to deliver through the simulator
 }
 
-// operation is a request, with all attempts to send it. A watch stays open, and its revision is the next that it needs.
+// An operation is one request, however many attempts it takes. A watch stays open after its first
+// response, and its request.Revision advances to the next revision that it needs.
 type operation struct {
 	request  node.Request
 	response *node.Response // nil until the operation is answered
@@ -32,6 +36,8 @@ type operation struct {
 	sent     int64          // the time at which the operation began
 	floor    int64          // the highest revision that any client had seen by then
 
+	// began and ended are positions in the story. Unlike times, they also order things that happen
+	// at the same instant.
 	began, ended int64
 
 	to      *member // the target of the current or next attempt
@@ -42,7 +48,7 @@ type operation struct {
 	repeat  bool    // send the request again after its first response, as if that had been lost
 }
 
-// call is one attempt.
+// A call is one attempt to get a response to an operation.
 type call struct {
 	op       *operation // nil for a late copy of an old write, whose response does not matter
 	id       int
@@ -58,7 +64,7 @@ func (op *operation) isWatch() bool    { return op.request.Op == "watch" }
 func (op *operation) isWrite() bool    { return op.request.Op != "range" && !op.isWatch() }
 func (op *operation) String() string   { return toJSON(op.request) }
 
-// begin makes a client send a request, first to a given member.
+// begin opens a new operation. The main loop makes its first attempt, at the given member.
 func (r *run) begin(request node.Request, to *member) *operation {
 	op := &operation{
 		request: request,
@@ -73,12 +79,13 @@ func (r *run) begin(request node.Request, to *member) *operation {
 		op.request.Client, op.request.Serial = client, r.serials[client-1]
 		r.written = append(r.written, op)
 	}
+
 	r.open = append(r.open, op)
 	r.history.begin(op)
 	return op
 }
 
-// act begins the planned requests whose time has come, and makes the attempts that are due.
+// idleClient returns the lowest ID of a client without an open write, adding a client if necessary.
 func (r *run) idleClient() int64 {
 	client := int64(1)
 	for slices.ContainsFunc(r.open, func(op *operation) bool { return op.request.Client == client }) {
@@ -97,6 +104,8 @@ func (r *run) runClients() {
 		r.draw(r.planned[0])
 		r.planned = r.planned[1:]
 	}
+
+	// One attempt can cause responses that end other operations, so r.open changes during the loop.
 	for _, op := range slices.Clone(r.open) {
 		if op.due <= r.now() && !r.hasFailed() && slices.Contains(r.open, op) {
 			r.attempt(op)
@@ -104,6 +113,7 @@ func (r *run) runClients() {
 	}
 }
 
+// busyClients returns the number of open operations other than watches.
 func (r *run) busyClients() (n int) {
 	for _, op := range r.open {
 		if !op.isWatch() {
@@ -113,6 +123,7 @@ func (r *run) busyClients() (n int) {
 	return n
 }
 
+// unfinished returns the oldest open operation other than a watch, or nil if there is none.
 func (r *run) unfinished() *operation {
 	for _, op := range r.open {
 		if !op.isWatch() {
@@ -122,7 +133,7 @@ func (r *run) unfinished() *operation {
 	return nil
 }
 
-// release leaves all operations to their clients.
+// release unpins all operations, so that their clients start retrying them.
 func (r *run) release() {
 	for _, op := range r.open {
 		if op.pinned {
@@ -132,6 +143,8 @@ func (r *run) release() {
 	}
 }
 
+// attempt sends an operation's request. If the previous attempt is still unanswered, attempt cancels
+// it and tries the next node.
 func (r *run) attempt(op *operation) {
 	if op.call != nil {
 		r.cancel(op)
@@ -141,6 +154,7 @@ func (r *run) attempt(op *operation) {
 	if op.pinned || op.isWatch() {
 		op.due = never
 	}
+
 	r.sending = op
 	summary := sim.Op{Kind: op.request.Op, Key: op.request.Key, New: op.request.Value}
 	if _, isUp := r.cluster.Request(uint64(op.to.id), summary); !isUp {
@@ -148,7 +162,8 @@ func (r *run) attempt(op *operation) {
 	}
 }
 
-// deliver is called by the simulator, which has given the attempt an ID.
+// deliver hands the request of r.sending to a node. The simulator calls it during attempt, with the
+// ID that it has assigned to the request.
 func (r *run) deliver(m *member, id int) {
 	op := r.sending
 	c := &call{id: id, at: m}
@@ -166,6 +181,7 @@ func (r *run) deliver(m *member, id int) {
 	}
 }
 
+// cancel abandons the operation's current attempt, if there is one, and notifies the node.
 func (r *run) cancel(op *operation) {
 	if c := op.call; c != nil {
 		op.call = nil
@@ -174,9 +190,11 @@ func (r *run) cancel(op *operation) {
 	}
 }
 
+// nextMember returns the member after m, wrapping around at the end.
 func (r *run) nextMember(m *member) *member { return r.members[m.id%len(r.members)] }
 
-// moveOn plans the next attempt. After each round of all nodes a client waits.
+// retryElsewhere schedules another attempt at the next node. A client that has tried every node
+// backs off for three ticks before it goes around again.
 func (r *run) retryElsewhere(op *operation) {
 	op.call = nil
 	op.to = r.nextMember(op.to)
@@ -190,7 +208,7 @@ func (r *run) retryElsewhere(op *operation) {
 	}
 }
 
-// disconnect ends the attempts at a node that has crashed.
+// disconnect forgets the attempts at a node that has crashed, and retries their operations.
 func (r *run) disconnect(m *member) {
 	for id, c := range r.calls {
 		if c.at == m {
@@ -204,12 +222,14 @@ func (r *run) disconnect(m *member) {
 	}
 }
 
+// end removes an operation from the open ones.
 func (r *run) end(op *operation) {
 	op.call = nil
 	r.open = slices.DeleteFunc(r.open, func(other *operation) bool { return other == op })
 }
 
-// receive takes a response of a node.
+// receive handles a response from a node. The calls to m.host only keep the simulator's own record of
+// the request up to date.
 func (r *run) receive(m *member, response node.Response) {
 	c := r.calls[response.ID]
 	switch {
@@ -236,6 +256,7 @@ func (r *run) receive(m *member, response node.Response) {
 	}
 }
 
+// receiveWatch handles one of the responses to a watch. An error ends the watch.
 func (r *run) receiveWatch(c *call, response node.Response) {
 	if response.Error != "" {
 		c.answered = true
@@ -260,6 +281,7 @@ func (r *run) answer(op *operation, m *member, response node.Response) {
 		}
 		return
 	}
+
 	op.response = &response
 	op.from = m.id
 	if op.repeat {
@@ -271,11 +293,13 @@ func (r *run) answer(op *operation, m *member, response node.Response) {
 	r.history.answered(op)
 }
 
-// essence leaves out the fields that do not belong to a response: a node may set them.
+// normalize returns a copy of a response with only the fields that matter for its kind of request.
+// A node is free to set the others.
 func normalize(request node.Request, r node.Response) node.Response {
 	if r.Error != "" {
 		return node.Response{Error: r.Error}
 	}
+
 	kept := node.Response{Revision: r.Revision}
 	switch request.Op {
 	case "put", "delete":
@@ -297,6 +321,7 @@ func normalize(request node.Request, r node.Response) node.Response {
 	return kept
 }
 
+// branch returns the operations that a transaction executed, according to its response.
 func branch(txn node.Request, r node.Response) []node.Request {
 	if r.Succeeded {
 		return txn.Success
@@ -304,6 +329,7 @@ func branch(txn node.Request, r node.Response) []node.Request {
 	return txn.Failure
 }
 
+// watchesAreComplete reports whether every open watch has received all of its events.
 func (r *run) watchesAreComplete() bool {
 	return !slices.ContainsFunc(r.open, func(op *operation) bool { return op.isWatch() && r.history.isBehind(op) })
 }

@@ -8,28 +8,34 @@ import (
 	"insideetcd/final/node"
 )
 
+// maxInFlight limits the number of messages that a schedule's network holds at one time.
 const maxInFlight = 2000
 
-// director aims faults. It cannot read a node's messages, so it decides only whose clock runs, which links are open and who
-// crashes, by what the statuses show. Messages take no time, and arrive one by one in the order of their sending.
+// A director gives a schedule control over a run. It cannot read the nodes' messages, so a schedule
+// works only from their statuses, and decides only whose clock runs, which links are open and who
+// crashes. Messages take no time, and arrive one by one in the order in which they were sent.
 //
-// A schedule may miss its aim, if a node works differently than most. That is no failure: the run then goes on to its end.
+// If a node works differently from most, a schedule may not produce the situation that it aims for.
+// That is not a failure, and the run simply continues.
 type director struct {
 	*run
 	*rand.Rand
 	bench   *sim.Bench
-	linked  func(from, to *member) bool
-	holding func(from, to *member) bool // such messages wait for releaseMessages
-	held    []uint64
-	ticking []*member
+	linked  func(from, to *member) bool // reports whether a link is open
+	holding func(from, to *member) bool // reports whether messages on a link are being delayed
+	held    []uint64                    // the sequence numbers of the delayed messages
+	ticking []*member                   // the members whose clocks are running
 }
 
+// direct runs the first phase of a run that has a schedule. Afterward it restores all links and clocks.
 func (r *run) direct() {
 	config := sim.Config{ElectionTicks: r.plan.Rates.ElectionTicks, HeartbeatTicks: r.plan.Rates.HeartbeatTicks}
+	// If the nodes' first statuses violate an invariant, the main loop will report it.
 	bench, _ := sim.NewBench(r, config, r.plan.Nodes, r.plan.Seed, r)
 	if r.hasFailed() {
 		return
 	}
+
 	d := &director{
 		run:     r,
 		Rand:    rand.New(rand.NewPCG(r.plan.Seed, 2)),
@@ -45,6 +51,7 @@ func (r *run) direct() {
 		f.Cuts = d.cuts()
 		return f
 	}
+
 	r.check.schedule(d)
 	d.heal()
 	d.releaseMessages()
@@ -53,12 +60,14 @@ func (r *run) direct() {
 func allLinks(_, _ *member) bool { return true }
 func noLinks(_, _ *member) bool  { return false }
 
-// next delivers or loses a message. If none is under way, a tick passes.
+// next makes one move. It delivers the oldest message that can be delivered, dropping older ones
+// whose link is cut. If there is no such message, it advances the time by one tick.
 func (d *director) next() {
 	wire := d.bench.Wire()
 	if len(wire) > maxInFlight {
 		d.fail(bounds, 0, tooManyMessages, maxInFlight)
 	}
+
 	for _, f := range wire {
 		from, to := d.members[f.From-1], d.members[f.To-1]
 		switch {
@@ -72,12 +81,14 @@ func (d *director) next() {
 			d.bench.Drop(f.Seq)
 		}
 	}
+
 	d.bench.Advance(sim.Tick)
 	for _, m := range d.ticking {
 		d.bench.Tick(uint64(m.id))
 	}
 }
 
+// cuts returns the links that are cut, as pairs of sender and receiver.
 func (d *director) cuts() (cuts [][2]uint64) {
 	for _, from := range d.members {
 		for _, to := range d.members {
@@ -89,7 +100,8 @@ func (d *director) cuts() (cuts [][2]uint64) {
 	return cuts
 }
 
-// link opens these links, and cuts all others.
+// link opens the links for which linked returns true, and cuts all others. It also undoes hold for
+// any new messages.
 func (d *director) link(linked func(from, to *member) bool) {
 	before := d.cuts()
 	d.linked = linked
@@ -99,12 +111,12 @@ func (d *director) link(linked func(from, to *member) bool) {
 	}
 }
 
-// connect opens only the links within a group.
+// connect opens the links within a group, and cuts all others.
 func (d *director) connect(group ...*member) {
 	d.link(func(from, to *member) bool { return slices.Contains(group, from) && slices.Contains(group, to) })
 }
 
-// clocks lets only these run.
+// clocks runs the clocks of the given members, and stops all others.
 func (d *director) clocks(running ...*member) {
 	if names(running) != names(d.ticking) {
 		d.note(clocksRun, names(running))
@@ -112,17 +124,19 @@ func (d *director) clocks(running ...*member) {
 	d.ticking = running
 }
 
+// heal opens all links and runs all clocks.
 func (d *director) heal() {
 	d.link(allLinks)
 	d.clocks(d.members...)
 }
 
-// hold delays messages, until the links change. They arrive at releaseMessages, whatever is cut then.
+// hold delays the messages from one group to another, until the next change to the links.
 func (d *director) hold(from, to []*member) {
 	d.note(messagesWait, names(from), names(to))
 	d.holding = func(a, b *member) bool { return slices.Contains(from, a) && slices.Contains(to, b) }
 }
 
+// releaseMessages delivers all delayed messages, even if their links have since been cut.
 func (d *director) releaseMessages() {
 	if len(d.held) > 0 {
 		d.note(messagesArrive)
@@ -134,7 +148,7 @@ func (d *director) releaseMessages() {
 	d.holding = noLinks
 }
 
-// slow keeps the syncs of a node from ending, until it crashes or is fast again.
+// slow keeps a node's syncs from completing, until it crashes or fast is called.
 func (d *director) slow(m *member) {
 	d.noteAt(m, diskStalls)
 	d.bench.Slow(uint64(m.id))
@@ -143,6 +157,7 @@ func (d *director) slow(m *member) {
 // fast undoes slow.
 func (d *director) fast(m *member) { d.bench.Fast(uint64(m.id)) }
 
+// crash cuts the power of the given members.
 func (d *director) crash(group ...*member) {
 	for _, m := range group {
 		d.bench.Crash(uint64(m.id), 0)
@@ -150,6 +165,7 @@ func (d *director) crash(group ...*member) {
 	}
 }
 
+// restart crashes the given members, and then starts them again.
 func (d *director) restart(group ...*member) {
 	d.crash(group...)
 	for _, m := range group {
@@ -157,47 +173,56 @@ func (d *director) restart(group ...*member) {
 	}
 }
 
-// shuffled returns the members in the order of the seed.
+// shuffled returns the members in a random order that depends on the seed.
 func (d *director) shuffled() []*member {
 	all := slices.Clone(d.members)
 	d.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	return all
 }
 
-// settle waits for a leader, and from stage 3 on for a write that all have. It returns the members, the leader first.
+// settle waits until there is a leader and, from stage 3 on, until all nodes have committed a write.
+// It returns the leader followed by the other members in random order.
 func (d *director) settle() []*member {
 	d.await(20, noLeader, func() bool { return d.agreed() != nil })
 	if d.Stage >= 3 {
 		d.ask(d.put())
 		d.await(20, notCaughtUp, d.haveCaughtUp)
 	}
+
 	all := d.shuffled()
 	at := slices.Index(all, d.leader())
 	all[0], all[at] = all[at], all[0]
 	return all
 }
 
-// forget lets an election timeout pass for some nodes, unheard. Before that they may refuse to vote (dissertation §4.2.3).
+// forget isolates the voters for an election timeout, so that they forget their leader. Until then
+// they may refuse to vote for anyone else (dissertation §4.2.3).
 func (d *director) forget(voters ...*member) {
 	d.connect()
 	d.clocks(voters...)
 	d.wait(d.timeouts(1))
 }
 
-// campaign runs only the clock of a candidate, until it has a role in a new term. What it has sent then is still under way.
+// campaign connects a candidate to its voters, and runs only the candidate's clock until it has the
+// given role in a later term. It reports whether that happened. The messages that the candidate sent
+// on taking the role are still in flight when campaign returns.
 func (d *director) campaign(role string, candidate *member, voters ...*member) bool {
 	term := candidate.status.Term
 	d.connect(append(voters, candidate)...)
 	d.clocks(candidate)
-	return d.until(d.timeouts(10), func() bool { return candidate.status.Role == role && candidate.status.Term > term })
+	return d.until(d.timeouts(10), func() bool {
+		return candidate.status.Role == role && candidate.status.Term > term
+	})
 }
 
+// elect tries to make the candidate the leader, and reports whether it succeeded.
 func (d *director) elect(candidate *member, voters ...*member) bool {
 	d.forget(voters...)
 	return d.campaign("leader", candidate, voters...)
 }
 
-// send gives a request to one node, now. No other node gets it before the schedule has ended.
+// send delivers a request to one node immediately. The operation is pinned, so its client does not
+// retry it at another node.
 func (d *director) send(to *member, request node.Request) *operation {
 	op := d.begin(request, to)
 	op.pinned = true
@@ -207,7 +232,7 @@ func (d *director) send(to *member, request node.Request) *operation {
 	return op
 }
 
-// write asks for n puts, one after the other.
+// write performs n puts, waiting for the response to each.
 func (d *director) write(n int) {
 	for range n {
 		d.ask(d.put())

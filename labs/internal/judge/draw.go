@@ -10,15 +10,16 @@ import (
 	"insideetcd/final/node"
 )
 
-// A level says which requests clients send. Each includes those before it.
+// The level of a check selects the kinds of requests that its clients send. Each level includes the
+// ones before it.
 const (
-	puts = iota
-	ranges
-	txns
-	past
-	locks
-	retries
-	serializable
+	puts         = iota // puts and reads of single keys
+	ranges              // deletions, key intervals and limits
+	txns                // transactions
+	past                // reads of old revisions, and compactions
+	locks               // the sorting and filtering that a lock needs
+	retries             // writes that arrive more than once
+	serializable        // serializable reads
 	watches
 	leases
 )
@@ -28,7 +29,8 @@ const (
 	maxCrashes    = 12  // per run, because starting a process is slow
 )
 
-// plan returns the case of a seed: the simulator's, without what the stage does not have.
+// drawPlan returns the plan for a seed. It starts with the simulator's own plan for that seed, removes
+// whatever does not apply to this check, and adds requests at random times.
 func (t trial) drawPlan(seed uint64) sim.Case {
 	nodes := t.check.nodes[seed%uint64(len(t.check.nodes))]
 	c := sim.Draw("own", nodes, seed)
@@ -46,7 +48,7 @@ func (t trial) drawPlan(seed uint64) sim.Case {
 	return c
 }
 
-// faults returns those of the actions. Before stage 4 no node can come back, so it is cut off instead.
+// adjustRates adapts the settings that the simulator drew to the check and its stage.
 func (t trial) adjustRates(r sim.Rates) sim.Rates {
 	if t.check.faults {
 		// These settings are up to the node, not the simulator.
@@ -108,6 +110,7 @@ func (t trial) adjustFaults(actions []sim.Action, ticks int64) (faults []sim.Act
 		if a.Kind == sim.SlowDisk {
 			a.Arg = min(a.Arg, 20)
 		}
+
 		isRequest := slices.Contains([]string{sim.Put, sim.Get, sim.CAS, sim.Transfer}, a.Kind)
 		if !isRequest && a.At < ticks*sim.Tick {
 			faults = append(faults, a)
@@ -116,6 +119,7 @@ func (t trial) adjustFaults(actions []sim.Action, ticks int64) (faults []sim.Act
 	return faults
 }
 
+// Clients use only a few keys, so that their requests often conflict.
 var (
 	keys       = []string{"a", "b", "b/1", "b/2", "c"}
 	intervals  = []interval{{"a", "c"}, {"b/", "b0"}, {"b", "\x00"}, {"\x00", "\x00"}, {"b", "b/2"}, backward}
@@ -123,7 +127,6 @@ var (
 	everything = node.Request{Op: "range", Key: "\x00", End: "\x00"}
 )
 
-// put returns a put of a new value.
 type interval struct{ key, end string }
 
 // put returns a put request with a value that has not been used before.
@@ -132,24 +135,27 @@ func (r *run) put() node.Request {
 	return node.Request{Op: "put", Key: keys[r.values%len(keys)], Value: fmt.Sprint("v", r.values)}
 }
 
-// drawing makes one request from a random number and from what clients know.
+// A generator makes up one random request, based on what the clients know so far. Every request has
+// its own seed, so removing one while shrinking does not change the random numbers of the others.
 type generator struct {
 	*run
 	*rand.Rand
 }
 
+// pick returns one of the choices at random. Repeating a choice makes it more likely.
 func pick[T any](g generator, choices ...T) T { return choices[g.IntN(len(choices))] }
 
-// sometimes is true one time in n, if the check has that level.
+// sometimes returns true one time in n, but only if the check includes the given level.
 func (g generator) sometimes(level, n int) bool { return g.IntN(n) == 0 && g.check.level >= level }
 
-// draw lets a client do something.
+// draw carries out a planned action. Usually that means beginning a random request.
 func (r *run) draw(a sim.Action) {
 	g := generator{r, rand.New(rand.NewPCG(a.Arg, 0))}
 	to := pick(g, r.members...)
 	if r.check.level >= watches && !slices.ContainsFunc(r.open, (*operation).isWatch) {
 		r.observe()
 	}
+
 	switch {
 	case g.sometimes(watches, 6):
 		g.changeWatches(to)
@@ -165,13 +171,14 @@ func (r *run) draw(a sim.Action) {
 	}
 }
 
-// observe begins the watch of all keys, from which the history learns when leases end.
+// observe begins the observer, a watch of all keys from which the history learns when leases end.
 func (r *run) observe() {
 	watch := node.Request{Op: "watch", Key: "\x00", End: "\x00", Revision: r.history.Head() + 1}
 	r.history.observer = r.begin(watch, r.members[0])
 }
 
-// watch begins one, or moves one to another node, or ends one.
+// changeWatches either moves an open watch to the given member, or begins a new watch there. If many
+// watches are open already, the new one replaces one of them.
 func (g generator) changeWatches(to *member) {
 	open := slices.DeleteFunc(slices.Clone(g.open), func(op *operation) bool { return !op.isWatch() })
 	op := pick(g, open...)
@@ -181,6 +188,7 @@ func (g generator) changeWatches(to *member) {
 		op.due = g.now()
 		return
 	}
+
 	if len(open) > 3 && op != g.history.observer {
 		g.cancel(op)
 		g.end(op)
@@ -190,6 +198,7 @@ func (g generator) changeWatches(to *member) {
 	g.begin(r, to)
 }
 
+// request returns any request other than a watch.
 func (g generator) request() node.Request {
 	switch {
 	case g.sometimes(leases, 2):
@@ -205,6 +214,7 @@ func (g generator) request() node.Request {
 	case g.IntN(2) == 0:
 		return g.write(pick(g, keys...))
 	}
+
 	r := g.read()
 	if g.sometimes(past, 3) {
 		r.Revision = g.revision()
@@ -213,7 +223,7 @@ func (g generator) request() node.Request {
 	return r
 }
 
-// keys returns a request about one key or an interval.
+// onKeys returns a request of the given kind for a random key or interval.
 func (g generator) onKeys(op string) node.Request {
 	r := node.Request{Op: op, Key: pick(g, keys...)}
 	span := pick(g, intervals...)
@@ -223,12 +233,14 @@ func (g generator) onKeys(op string) node.Request {
 	return r
 }
 
+// write returns a put of a new value to the given key.
 func (g generator) write(key string) node.Request {
 	r := g.put()
 	r.Key = key
 	return r
 }
 
+// read returns a range request for the current revision.
 func (g generator) read() node.Request {
 	r := g.onKeys("range")
 	if r.End != "" && g.sometimes(ranges, 3) {
@@ -241,14 +253,15 @@ func (g generator) read() node.Request {
 	return r
 }
 
-// revision is one near the newest, or near the last compaction: there a store is most easily wrong.
+// revision returns a revision close to the newest one or to the last compaction, because a store is
+// most likely to be wrong at those boundaries.
 func (g generator) revision() int64 {
 	nearHead := g.history.Head() + 1 - g.Int64N(8)
 	nearCompaction := g.history.compacted(never) - 1 + g.Int64N(3)
 	return max(1, pick(g, nearHead, nearCompaction))
 }
 
-// txn has compares that often hold, and writes no key twice.
+// txn returns a transaction with up to two compares.
 func (g generator) txn() node.Request {
 	r := node.Request{Op: "txn"}
 	for range g.IntN(3) {
@@ -259,12 +272,15 @@ func (g generator) txn() node.Request {
 	return r
 }
 
+// compare returns a condition for a transaction. Its operand usually comes from the key's current
+// version, so that the condition has a good chance of being true.
 func (g generator) compare() node.Compare {
 	c := node.Compare{
 		Key:    pick(g, keys...),
 		Target: pick(g, node.Targets...),
 		Result: pick(g, "=", pick(g, node.Results...)),
 	}
+
 	var kv node.KV
 	source := pick(g, c.Key, c.Key, "a")
 	if found := g.history.read(node.Request{Op: "range", Key: source}); len(found) > 0 {
@@ -308,6 +324,7 @@ func (g generator) leaseRequest() node.Request {
 	if g.IntN(20) == 0 {
 		id = 999 // there is no such lease
 	}
+
 	put := g.write(pick(g, "c", fmt.Sprint("l/", g.IntN(4))))
 	put.Lease = id
 	txn := node.Request{Op: "txn", Success: []node.Request{g.write("a"), put}}
@@ -316,6 +333,7 @@ func (g generator) leaseRequest() node.Request {
 	return pick(g, put, put, put, txn, renew, renew, renew, renew, renew, revoke)
 }
 
+// grant returns a request for a lease with the next unused ID.
 func (r *run) grant(seconds int64) node.Request {
 	return node.Request{Op: "grant", Lease: int64(len(r.history.leases) + 1), TTL: seconds}
 }

@@ -12,15 +12,15 @@ import (
 	"insideetcd/final/node"
 )
 
-// history checks the responses of a run. It passes those that report success to package consistency,
-// and decides by itself whether an error was justified.
+// A history checks the responses of a run. It passes successful responses to package consistency,
+// and decides for itself whether an error was justified.
 type history struct {
 	*consistency.Checker
 	run *run
 
-	compactions []*operation
-	leases      []*lease   // by ID, from 1
-	observer    *operation // the watch of all keys
+	compactions []*operation // all compactions that clients have requested
+	leases      []*lease     // all leases that clients have requested; the lease with ID 1 comes first
+	observer    *operation   // the watch of all keys, or nil
 }
 
 func newHistory(r *run) *history {
@@ -28,6 +28,7 @@ func newHistory(r *run) *history {
 	return &history{Checker: consistency.New(config), run: r}
 }
 
+// compareResponse implements consistency.Config.Compare. It compares responses as normalized JSON.
 func compareResponse(op consistency.Operation, want any, err error) (any, bool) {
 	request := op.Source.(*operation).request
 	expected := toJSON(normalize(request, node.ResponseOf(want, err)))
@@ -50,8 +51,10 @@ func show(arg any) any {
 // read executes a range at the newest revision whose cause is known.
 func (h *history) read(r node.Request) []node.KV { return node.Execute(h.Store(), r).KVs }
 
+// see records that a client has just seen a revision.
 func (h *history) see(revision int64) { h.See(revision, time.Duration(h.run.now()), nil) }
 
+// begin records that an operation has begun. It may take effect at any time from now on.
 func (h *history) begin(op *operation) {
 	if op.request.Op == "compact" {
 		h.compactions = append(h.compactions, op)
@@ -59,7 +62,8 @@ func (h *history) begin(op *operation) {
 	h.beginLease(op)
 }
 
-// compacted returns the highest compaction that was acknowledged before a time.
+// compacted returns the highest revision of a compaction that was acknowledged before the given
+// position in the story, or 0 if there was none.
 func (h *history) compacted(before int64) (revision int64) {
 	for _, op := range h.compactions {
 		if op.succeeded() && op.ended < before {
@@ -69,7 +73,8 @@ func (h *history) compacted(before int64) (revision int64) {
 	return revision
 }
 
-// mayBeCompacted reports whether a compaction that is not op may have removed a revision by now.
+// mayBeCompacted reports whether a compaction other than except may have removed a revision by now.
+// A compaction that is still unanswered counts if its revision existed when it was sent.
 func (h *history) mayBeCompacted(revision int64, except *operation) bool {
 	return slices.ContainsFunc(h.compactions, func(c *operation) bool {
 		maySucceed := !c.isAnswered() && c.request.Revision <= c.floor
@@ -77,13 +82,14 @@ func (h *history) mayBeCompacted(revision int64, except *operation) bool {
 	})
 }
 
-// refusals returns the errors that a request may get, and the one that it must get. What overlaps with a compaction or
-// with the end of a lease can have either outcome.
+// expectedErrors returns the errors that an answered operation was allowed to get, and the error
+// that it was required to get, if any. The two differ because an operation that overlaps with a
+// compaction, or with the end of its lease, may be ordered on either side of it.
 func (h *history) expectedErrors(op *operation) (allowed []string, required string) {
 	r := op.request
 	needed := r.Revision
 	if r.Op == "compact" {
-		needed-- // a compaction cannot be repeated
+		needed-- // unlike a read, a compaction also fails at exactly the last compacted revision
 	}
 	leaseMayBeGone, leaseIsGone := h.leaseState(op)
 
@@ -96,6 +102,7 @@ func (h *history) expectedErrors(op *operation) (allowed []string, required stri
 	if leaseMayBeGone {
 		allowed = append(allowed, node.LeaseNotFound)
 	}
+
 	switch {
 	case leaseIsGone:
 		required = node.LeaseNotFound
@@ -107,7 +114,8 @@ func (h *history) expectedErrors(op *operation) (allowed []string, required stri
 	return allowed, required
 }
 
-// answered checks a response as far as that is possible now.
+// answered checks the response to an operation other than a watch. Part of the check may have to wait
+// for other responses; see advance.
 func (h *history) answered(op *operation) {
 	r, response := h.run, *op.response
 	op.ended = int64(len(r.story))
@@ -123,6 +131,7 @@ func (h *history) answered(op *operation) {
 	case isForbiddenError && required == "":
 		r.fail(h.responseRule(), op.from, noReason, op, response.Error)
 	case response.Error != "":
+		// The error is justified.
 	case op.request.Op == "keepalive":
 		h.checkRenewal(op)
 	case op.request.Serializable && response.Revision < 1:
@@ -146,6 +155,7 @@ func (h *history) answered(op *operation) {
 	h.advance()
 }
 
+// hasChanged reports whether a response claims that its request created a new revision.
 func hasChanged(request node.Request, r node.Response) bool {
 	for i, op := range branch(request, r) {
 		if i < len(r.Responses) && hasChanged(op, r.Responses[i]) {
@@ -155,6 +165,8 @@ func hasChanged(request node.Request, r node.Response) bool {
 	return request.Op == "put" || (request.Op == "delete" && len(r.KVs) > 0)
 }
 
+// responseRule returns the rule that a wrong response breaks. Stage 1 has only one request at a time,
+// so there it is the data model rather than linearizability.
 func (h *history) responseRule() *rule {
 	if h.run.Stage == 1 {
 		return theModel
@@ -162,12 +174,13 @@ func (h *history) responseRule() *rule {
 	return linearizability
 }
 
+// failResponse fails the run because op should have received the response want.
 func (h *history) failResponse(op *operation, want node.Response) {
 	h.run.fail(h.responseRule(), op.from, consistency.WrongResponse,
 		op, toJSON(want), toJSON(op.response), toJSON(h.read(everything)), h.Head())
 }
 
-// advance checks everything that no longer depends on a write that awaits its response.
+// advance runs all the checks that no longer depend on the outcome of an unanswered write.
 func (h *history) advance() {
 	openSince := consistency.Never
 	for _, op := range h.run.open {
@@ -191,7 +204,7 @@ func (h *history) advance() {
 	}
 }
 
-// watched takes a response to a watch.
+// watched checks one of the responses to a watch.
 func (h *history) watched(c *call, response node.Response) {
 	r, op := h.run, c.op
 	isFirst := !c.created && response.Error == ""
@@ -201,6 +214,7 @@ func (h *history) watched(c *call, response node.Response) {
 		op.request.Revision = cmp.Or(op.request.Revision, response.Revision+1)
 		h.see(response.Revision)
 	}
+
 	switch {
 	case isFirst && response.Revision < 1:
 		r.fail(watchRule, c.at.id, noRevision, op, toJSON(response))
@@ -212,7 +226,8 @@ func (h *history) watched(c *call, response node.Response) {
 	h.advance()
 }
 
-// addEvents takes the events of one response, and moves the watch to the revision after them.
+// checkWatchError checks a response that ends a watch. The only valid reason is that the next revision
+// that the watch needs has been compacted, and the response must carry the compaction's revision.
 func (h *history) checkWatchError(c *call, response node.Response) {
 	next := c.op.request.Revision
 	switch {
@@ -227,7 +242,7 @@ func (h *history) checkWatchError(c *call, response node.Response) {
 func (h *history) addEvents(c *call, events []node.KV) {
 	op := c.op
 	batch := consistency.Batch{
-		Source:  &operation{request: op.request, from: c.at.id}, // a copy, because op moves on
+		Source:  &operation{request: op.request, from: c.at.id}, // a copy, because op changes below
 		Watch:   op.request.Watch(),
 		From:    op.request.Revision,
 		Through: events[len(events)-1].Mod,
@@ -244,7 +259,7 @@ func (h *history) addEvents(c *call, events []node.KV) {
 	op.request.Revision = max(op.request.Revision, batch.Through+1)
 }
 
-// owes reports whether a watch has not received all its events.
+// isBehind reports whether a watch has yet to receive an event of a revision whose cause is known.
 func (h *history) isBehind(watch *operation) bool {
 	return len(h.Events(watch.request.Watch(), max(watch.request.Revision, 1), h.Head())) > 0
 }

@@ -1,16 +1,22 @@
-// Package judge checks a student's own etcd: a program that speaks the protocol of final/node.
+// Package judge tests a student's own etcd, which is any program that speaks the protocol of package
+// final/node. One process of that program is called a node.
 //
-// It is chapter 2's simulator with a process for each node. The judge knows nothing of a node's messages and files.
-// It sees the node's status, with which the simulator checks Raft's invariants, and the responses, which must be those of
-// chapter 1's model. A node that lies in the first is still judged by the second.
+// The judge runs a cluster of nodes in chapter 2's simulator, which provides their clocks, network
+// and disks. It understands neither their messages nor their files. Instead it relies on two things
+// that every node must report. The simulator checks each node's status against Raft's invariants,
+// and package final/consistency checks each response against chapter 1's model. A node that lies
+// about its status is therefore still caught if it gives a wrong response.
 //
-//	a check    is one kind of run, for some seeds                                          checks.go
-//	a run      has faults that a seed draws (sim.Sim), or that a schedule aims (sim.Bench)  run.go; director.go, schedules.go
-//	           then all faults end, and the cluster must recover                           run.go
-//	a member   turns the simulator's calls into events, and effects into a sim.Ready       member.go
-//	clients    send requests until they are answered                                       clients.go, draw.go
-//	a history  passes the responses to final/consistency, which checks them                history.go, leases.go
-//	a failure  names a rule, is shrunk, and is told                                        rules.go, judge.go, story.go
+// Each stage of the course has a few checks (checks.go), and a check is repeated with several seeds.
+// One repetition is called a run (run.go), and has two phases. In the first, faults are injected,
+// either at random or by a schedule, which is a script that aims at one classic bug (director.go,
+// schedules.go). In the second, all faults end and the cluster has to recover. Both phases are driven
+// by the loop in run.until, which is the best place to start reading.
+//
+// Within a run, a member connects one node to the simulator (member.go). Clients make up requests
+// (draw.go) and retry them until they are answered (clients.go), and the history checks the responses
+// (history.go, leases.go). The run stops as soon as a rule is broken (rules.go). The judge then looks
+// for a smaller run that breaks the same rule (judge.go), and reports its events as a story (story.go).
 package judge
 
 import (
@@ -26,10 +32,11 @@ import (
 	"insideetcd/labs/internal/track"
 )
 
-// Judge implements track.Judge.
+// Judge implements [track.Judge].
 type Judge struct{}
 
-// Checks returns those of a stage, in the order in which a student should pass them.
+// Checks returns the checks of a stage, in the order in which a student should pass them. It returns
+// nil if there is no such stage.
 func (Judge) Checks(stage int) (all []track.Check) {
 	for _, c := range checks[stage] {
 		all = append(all, c.Check)
@@ -37,7 +44,8 @@ func (Judge) Checks(stage int) (all []track.Check) {
 	return all
 }
 
-// Try runs a check. The first seed runs twice, to see whether the node is deterministic.
+// Try runs a check with each of the trial's seeds, and reports the lowest seed that fails. It also
+// repeats one run, to find out whether the node is deterministic.
 func (Judge) Try(ctx context.Context, request track.Trial) (track.Verdict, error) {
 	stage := checks[request.Stage]
 	i := slices.IndexFunc(stage, func(c check) bool { return c.Name == request.Check })
@@ -54,6 +62,7 @@ func (Judge) Try(ctx context.Context, request track.Trial) (track.Verdict, error
 	if sample.err != nil {
 		return track.Verdict{}, sample.err
 	}
+
 	var v track.Verdict
 	if !sample.tooSlowToRepeat() {
 		again := t.play(sample.plan, 0)
@@ -62,6 +71,7 @@ func (Judge) Try(ctx context.Context, request track.Trial) (track.Verdict, error
 			return v, again.err
 		}
 	}
+
 	if failed != nil {
 		if t.Shrink && v.Differs == "" && !failed.tooSlowToRepeat() {
 			failed = t.shrink(failed)
@@ -71,13 +81,16 @@ func (Judge) Try(ctx context.Context, request track.Trial) (track.Verdict, error
 	return v, ctx.Err()
 }
 
+// A trial holds what all runs of one call to Try have in common.
 type trial struct {
 	track.Trial
 	check check
 	ctx   context.Context
 }
 
-// sweep returns the run of the first seed, and that of the lowest seed that fails.
+// runSeeds runs the trial's seeds in parallel, and stops early if one of them fails. It returns the
+// run of the first seed, and the run of the lowest seed that failed, or nil if none did. Workers take
+// the seeds in ascending order, so the result does not depend on the number of workers.
 func (t trial) runSeeds() (first, failed *run) {
 	var (
 		runs    = int64(max(1, t.Runs))
@@ -110,13 +123,16 @@ func (t trial) runSeeds() (first, failed *run) {
 	return first, failed
 }
 
-// shrinkEvents bounds the search for a smaller case. Time would make its result depend on the machine.
+// These constants limit the search for a smaller failure. They count work rather than time, so that
+// the result is the same on every machine.
 const (
 	maxShrinkEvents = 80_000
 	maxShrinkRuns   = 1000
 )
 
-// shrink returns a run that breaks the same rule with fewer faults and requests, and has a recording.
+// shrink looks for a run that breaks the same rule with fewer faults and requests. It returns the
+// smallest one that it finds, with a recording for the playground. The run of a schedule cannot be
+// shrunk, so it is only recorded.
 func (t trial) shrink(failed *run) *run {
 	budget := maxShrinkEvents
 	try := func(candidate sim.Case) *sim.Violation {
@@ -137,18 +153,21 @@ func (t trial) shrink(failed *run) *run {
 	if t.check.schedule == nil {
 		sim.ShrinkWith(try, failed.plan, &sim.Violation{At: failed.failure.at}, maxShrinkRuns)
 	}
+
 	failed.recording = t.play(failed.plan, failed.moves).finishRecording()
 	return failed
 }
 
-// recorded returns the recording, which ends with the failure.
+// finishRecording adds the failure to the run's recording as its last step, and returns the
+// recording. It returns nil if the run was not recorded or did not fail.
 func (r *run) finishRecording() json.RawMessage {
 	if r.failure == nil || r.recorder == nil || r.frame == nil {
 		return nil
 	}
 	rec, f := r.recorder, r.failure
+
 	rec.Moved("check", r.picture())
-	rec.Start = len(rec.Steps) - 1
+	rec.Start = len(rec.Steps) - 1 // the playground opens at the failure
 	last := &rec.Steps[rec.Start]
 	last.Broken = rec.Add(f.rule.name)
 	last.Sentence = rec.Add(f.rule.meaning)

@@ -7,20 +7,23 @@ import (
 	"insideetcd/final/node"
 )
 
-// lease is what clients have asked of a lease.
+// A lease records the requests that clients have made about one lease ID.
 type lease struct {
-	ttl     int64
+	ttl     int64 // in seconds
 	revokes []*operation
 }
 
+// leaseOf returns the ID of the lease that a request uses, or 0. In a transaction it looks only at
+// the success branch, because the judge never combines a lease with compares.
 func leaseOf(r node.Request) int64 {
-	for _, op := range r.Success { // no drawn transaction with a lease has compares
+	for _, op := range r.Success {
 		r.Lease = max(r.Lease, op.Lease)
 	}
 	return r.Lease
 }
 
-// lease returns that of a request; nil if it has none, or none that was ever asked for.
+// lease returns the lease that a request uses. It returns nil if the request has no lease, or if no
+// client has asked for a lease with that ID.
 func (h *history) lease(r node.Request) *lease {
 	if id := leaseOf(r); id > 0 && int(id) <= len(h.leases) {
 		return h.leases[id-1]
@@ -28,6 +31,7 @@ func (h *history) lease(r node.Request) *lease {
 	return nil
 }
 
+// granted returns the IDs of the leases whose grant was acknowledged, including those that have ended.
 func (h *history) granted() (ids []int64) {
 	for id := int64(1); int(id) <= len(h.leases); id++ {
 		if h.Promised(id) > 0 {
@@ -37,6 +41,7 @@ func (h *history) granted() (ids []int64) {
 	return ids
 }
 
+// beginLease records the beginning of a grant or a revocation. It ignores other operations.
 func (h *history) beginLease(op *operation) {
 	if op.request.Op == "grant" {
 		h.leases = append(h.leases, &lease{ttl: op.request.TTL})
@@ -46,7 +51,8 @@ func (h *history) beginLease(op *operation) {
 	}
 }
 
-// leaseState reports whether the lease of a request may have ended, and whether it had when the request was sent.
+// leaseState reports whether the lease that an operation uses may have ended by now, and whether it
+// had certainly ended when the operation began.
 func (h *history) leaseState(op *operation) (mayBeGone, isGone bool) {
 	id := leaseOf(op.request)
 	if id == 0 || op.request.Op == "grant" {
@@ -56,6 +62,7 @@ func (h *history) leaseState(op *operation) (mayBeGone, isGone bool) {
 	if l == nil { // the lease never existed
 		return true, true
 	}
+
 	mayBeGone = time.Duration(h.run.now()) >= h.Promised(id)
 	for _, revoke := range l.revokes {
 		if revoke == op {
@@ -69,7 +76,8 @@ func (h *history) leaseState(op *operation) (mayBeGone, isGone bool) {
 	return mayBeGone, isGone
 }
 
-// acknowledgeLease notes what a response promises. A node counts whole ticks, so it may be early by one.
+// acknowledgeLease records that a successful grant or keepalive promises a full TTL, counted from when
+// it was first sent. A node can count only whole ticks, so it may end the lease one tick early.
 func (h *history) acknowledgeLease(op *operation) {
 	if l := h.lease(op.request); l != nil && (op.request.Op == "grant" || op.request.Op == "keepalive") {
 		until := op.sent + (l.ttl*ticksPerSecond-1)*sim.Tick
@@ -77,11 +85,12 @@ func (h *history) acknowledgeLease(op *operation) {
 	}
 }
 
+// checkRenewal checks that the response to a keepalive has the TTL with which the lease was granted.
 func (h *history) checkRenewal(op *operation) {
 	if l := h.lease(op.request); op.response.TTL != l.ttl {
 		h.failResponse(op, node.Response{TTL: l.ttl})
 	}
 }
 
-// isSettled reports whether all revisions are explained, and all leases with keys have ended.
+// isSettled reports whether the cause of every revision is known, and no key has a lease anymore.
 func (h *history) isSettled() bool { return h.Head() == h.Highest() && !h.HasLeasedKeys() }

@@ -15,20 +15,25 @@ import (
 	"insideetcd/final/node"
 )
 
-// Limits that no honest node comes near. They protect the judge.
+// These limits protect the judge from a runaway node. A correct node stays far below them.
 const (
 	maxEvents = 60_000   // events in one run
 	maxBytes  = 64 << 20 // output of all nodes in one run, including their logs
 	maxNumber = 100_000  // the highest term, index or revision
 	diskBytes = 16 << 20 // the capacity of each node's disk
 )
+
+// startCost is roughly the number of events that take as long as starting a process.
 const startCost = 300
 
 var turnLimits = node.Limits{Time: 10 * time.Second, Bytes: 2 << 20, Effects: 1000}
 
-// member is one node. It implements sim.Node, as far as an opaque engine needs it.
+// A member connects one node to the simulator. It turns the simulator's calls into events for the
+// node's process, and hands the node's messages and syncs back to the simulator as sim.Ready values.
+// A member outlives its process, so that the disk survives a crash.
 type member struct {
-	sim.Node
+	sim.Node // always nil; it stands in for the methods that the simulator never calls here
+
 	run  *run
 	id   int
 	host sim.Server
@@ -41,15 +46,21 @@ type member struct {
 
 	disk  *simdisk.Disk
 	files *node.Files
-	stall func() bool // if it is set and true, a sync never ends
+	stall func() bool // if not nil, decides for each sync whether it hangs forever
 	usage usage
 
-	status node.Status  // the last one; it stays when the node crashes
-	shown  node.Status  // to the simulator: with the entries that a snapshot has replaced since the last tick
-	heard  map[int]bool // peers whose messages have arrived in its term
+	// status is the last status that the node reported. It is kept when the node crashes.
+	status node.Status
+
+	// shown is the status that the simulator sees. Unlike status, it still includes the entries
+	// that a snapshot has replaced since the last tick; see show.
+	shown node.Status
+
+	// heard is the set of peers from which the node has received a message in its current term.
+	heard map[int]bool
 }
 
-// usage counts what a node has asked of its disk.
+// usage counts the disk operations that a node has requested.
 type usage struct{ operations, syncs, bytes int }
 
 func newMember(r *run, host sim.Server) *member {
@@ -58,8 +69,10 @@ func newMember(r *run, host sim.Server) *member {
 	return m
 }
 
+// leads reports whether the node is running and believes that it is the leader.
 func (m *member) leads() bool { return m.process != nil && m.status.Role == "leader" }
 
+// last returns the index of the last entry in the node's log.
 func (m *member) last() int { return lastIndex(m.status) }
 
 // start launches a new process and sends it the start event, which includes the files on its disk.
@@ -98,13 +111,16 @@ func (m *member) start(cfg sim.Config) {
 			start.Peers = append(start.Peers, int(id))
 		}
 	}
+
 	m.turn(node.Event{Start: start})
 	if r.Stage > 1 && m.status.Role == "" {
 		r.fail(protocol, m.id, noStatus)
 	}
 }
 
-// launch starts the process. Its log is a file: unlike with a pipe, it is then known what it has logged at which event.
+// launch starts the node's process in an empty directory. Its standard error goes to a file rather
+// than a pipe. Whatever the node logs for an event is then already there when it writes "done", so
+// the story can show each line next to the right event.
 func (m *member) launch() (err error) {
 	m.dir, err = os.MkdirTemp("", "node-")
 	if err != nil {
@@ -132,7 +148,6 @@ func (m *member) launch() (err error) {
 	return nil
 }
 
-// limitLog kills a process that fills the disk with its log. It returns when the log is closed.
 func (m *member) workDir() string { return filepath.Join(m.dir, "empty") }
 
 // limitLog kills the process if its log grows too large, before it can fill the real disk. Otherwise
@@ -151,6 +166,7 @@ func limitLog(log *os.File, p *node.Process) {
 	}
 }
 
+// stop kills the process, if there is one, and checks that it did not create any real files.
 func (m *member) stop() {
 	if m.process != nil {
 		m.process.Close()
@@ -158,6 +174,7 @@ func (m *member) stop() {
 			m.run.fail(protocol, m.id, realFile, left[0].Name())
 		}
 	}
+
 	m.log.Close()
 	os.RemoveAll(m.dir)
 	m.dir = ""
@@ -166,13 +183,18 @@ func (m *member) stop() {
 	m.stall = nil
 }
 
-// turn passes an event to the node, and does what it says.
+// turn sends one event to the node, adds the event and its effects to the story, and carries out
+// the effects.
 func (m *member) turn(e node.Event) {
 	r := m.run
+
+	// A node can cause any number of turns within one move, for example by requesting a new sync
+	// whenever one completes. Checking for an interrupt only in the main loop would not be enough.
 	r.err = cmp.Or(r.err, r.ctx.Err())
 	if r.hasFailed() {
 		return
 	}
+
 	bytesBefore := m.process.BytesWritten
 	began := time.Now()
 	effects, mistake := m.process.Turn(e)
@@ -184,6 +206,7 @@ func (m *member) turn(e node.Event) {
 	// the run is repeatable anyway.
 	slices.SortStableFunc(effects, func(a, b node.Effect) int { return recipient(a) - recipient(b) })
 	r.story = append(r.story, turn{at: r.now(), node: m.id, event: e, effects: effects, log: m.readLog()})
+
 	switch {
 	case r.bytes > maxBytes:
 		r.fail(bounds, m.id, tooManyBytes, maxBytes>>20)
@@ -192,6 +215,7 @@ func (m *member) turn(e node.Event) {
 	case len(r.story) > maxEvents:
 		r.fail(bounds, m.id, tooManyEvents, maxEvents)
 	}
+
 	for _, effect := range effects {
 		if r.hasFailed() {
 			return
@@ -200,6 +224,7 @@ func (m *member) turn(e node.Event) {
 	}
 }
 
+// recipient returns the node to which an effect sends a message, or 0 for any other kind of effect.
 func recipient(e node.Effect) int {
 	if e.Send == nil {
 		return 0
@@ -207,7 +232,8 @@ func recipient(e node.Effect) int {
 	return e.Send.To
 }
 
-// readLog returns the beginning and the end of what the node has logged since the last call.
+// readLog returns what the node has logged since the last call, and counts it toward maxBytes. If
+// there is a lot, it returns only the beginning and the end.
 func (m *member) readLog() []byte {
 	const kept = 2000 // bytes at each end
 	read := func(from, to int64) []byte {
@@ -215,6 +241,7 @@ func (m *member) readLog() []byte {
 		n, _ := m.log.ReadAt(text, from)
 		return text[:n]
 	}
+
 	from := m.logRead
 	to, _ := m.log.Seek(0, io.SeekEnd)
 	m.logRead = to
@@ -226,6 +253,7 @@ func (m *member) readLog() []byte {
 	return read(from, to)
 }
 
+// perform carries out one effect that the node wrote in response to the event cause.
 func (m *member) perform(effect node.Effect, cause node.Event) {
 	r := m.run
 	switch {
@@ -246,7 +274,7 @@ func (m *member) perform(effect node.Effect, cause node.Event) {
 	}
 }
 
-// weigh charges a response's memory, which can be far more than its text. It reports whether all its revisions are possible.
+// send queues a message for the simulated network.
 func (m *member) send(out *node.Message) {
 	message := sim.Message{
 		From: uint64(m.id),
@@ -287,6 +315,7 @@ func hasValidRevisions(response node.Response) bool {
 	return response.Revision >= 0 && response.Revision <= maxNumber
 }
 
+// useDisk queues a disk operation. The simulator decides how long a sync takes, and then calls Saved.
 func (m *member) useDisk(op node.FileOp) {
 	m.usage.operations++
 	m.usage.bytes += len(op.Data)
@@ -311,13 +340,17 @@ func (m *member) checkDisk(err error) {
 	}
 }
 
-// update takes a new status, and checks what the simulator cannot: it does not know the node's votes and disk.
+// updateStatus records a status that the node reported in response to the event cause. It also checks
+// the rules that the simulator cannot check, because it does not see a node's votes or its disk.
 func (m *member) updateStatus(s node.Status, cause node.Event) {
 	r := m.run
 	if max(s.Term, s.Commit, s.Snapshot, len(s.Terms)) > maxNumber {
 		r.fail(bounds, m.id, tooHigh, maxNumber)
 		return
 	}
+
+	// The judge cannot recognize a vote, but a leader must at least have heard from enough peers in
+	// its term to form a majority with them.
 	if s.Term != m.status.Term {
 		clear(m.heard)
 		if cause.Message != nil {
@@ -327,12 +360,14 @@ func (m *member) updateStatus(s node.Status, cause node.Event) {
 	if s.Role == "leader" && !r.isMajority(len(m.heard)+1) {
 		r.fail(majority, m.id, notElected, s.Term, len(m.heard), r.plan.Nodes-1)
 	}
+
+	// Nor can it count the entries in a message, but it can see how much a follower's log grew.
 	appended := lastIndex(s) - max(m.last(), s.Snapshot)
 	if cause.Message != nil && s.Role == "follower" && appended > r.maxEntries {
 		r.fail(bounds, m.id, tooManyEntries, appended, r.maxEntries)
 	}
+
 	m.status = s
-	// The simulator must see an entry committed BEFORE it is compacted, and a node may do both at one event.
 	m.show(s)
 	if term := termAt(m.shown, s.Commit); s.Commit > r.commit.index && term > 0 {
 		r.commit = entryID{index: s.Commit, term: term}
@@ -362,12 +397,12 @@ func (m *member) checkReplication() {
 			holders = append(holders, other)
 		}
 	}
+
 	if r.commit.index > 0 && !r.isMajority(len(holders)) {
 		r.fail(majority, m.id, notReplicated, r.commit.index, r.commit.term, names(holders), r.statuses())
 	}
 }
 
-// termAt returns the term of an entry; -1 if the log does not have it.
 func (r *run) isMajority(nodes int) bool { return 2*nodes > r.plan.Nodes }
 
 func lastIndex(s node.Status) int { return s.Snapshot + len(s.Terms) }
@@ -384,12 +419,13 @@ func termAt(s node.Status, index int) int {
 	}
 }
 
-// body is that of a message.
+// body is the content of a message between nodes, which may be any JSON.
 type body json.RawMessage
 
+// String returns the beginning of the JSON.
 func (b body) String() string { return string(b[:min(len(b), maxLineBytes)]) }
 
-// kindOf returns the name of a message for the picture.
+// kindOf returns the label of a message in the playground, which is its "type" field if it has one.
 func kindOf(text []byte) string {
 	var named struct{ Type string }
 	_ = json.Unmarshal(text, &named) // the body does not have to be an object
@@ -397,6 +433,7 @@ func kindOf(text []byte) string {
 	return cmp.Or(string(bytes.ToValidUTF8([]byte(kind), nil)), "message")
 }
 
+// Tick implements [sim.Node].
 func (m *member) Tick() {
 	m.shown = m.status
 	if m != m.run.paused {
@@ -404,6 +441,7 @@ func (m *member) Tick() {
 	}
 }
 
+// Step implements [sim.Node]. A message to a paused node is lost.
 func (m *member) Step(message sim.Message) {
 	if m == m.run.paused {
 		return
@@ -457,12 +495,14 @@ func (m *member) Status() sim.Status {
 	}
 }
 
+// EntryAt implements [sim.Node].
 func (m *member) EntryAt(index uint64) (sim.Entry, bool) {
 	term := termAt(m.shown, int(index))
 	return sim.Entry{Index: index, Term: uint64(term)}, term > 0 && int(index) > m.shown.Snapshot
 }
 
-// machine is a member as a sim.Machine, as far as an opaque engine needs it.
+// A machine presents a member as a sim.Machine. The real state machine is inside the node, so a
+// machine only passes on requests and crashes.
 type machine struct {
 	sim.Machine // always nil, like member.Node
 	member      *member
@@ -472,18 +512,20 @@ func (machine) Start(sim.Stored) (uint64, error) { return 0, nil }
 func (machine) Tick() error                      { return nil }
 func (machine) Lines() []string                  { return nil }
 
+// Request delivers a client's request to the node.
 func (a machine) Request(op *sim.Op) error {
 	a.member.run.deliver(a.member, int(op.ID))
 	return nil
 }
 
-// Crash is a power failure.
+// Crash simulates a power failure. It kills the process, and the disk may lose what was not synced.
 func (a machine) Crash() error {
 	m, r := a.member, a.member.run
 	loss := simdisk.InOrder
 	if r.plan.Rates.Torn {
 		loss = simdisk.AnyOrder
 	}
+
 	r.noteAt(m, crashes)
 	m.stop()
 	m.disk.PowerCut(loss)

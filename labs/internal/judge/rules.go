@@ -7,20 +7,22 @@ import (
 	"insideetcd/ch02-raft/sim"
 )
 
-// rule is something that must hold. Breaking one of safety costs the whole stage.
+// A rule is a requirement that a node can break.
 type rule struct {
 	name, meaning lang.Text
 	safety        bool // whether breaking the rule costs all the points of the stage
 }
 
+// A failure records how a rule was broken.
 type failure struct {
 	rule   *rule
-	at     int64
-	node   int // 0: no single one
+	at     int64 // the simulated time
+	node   int   // the node at fault, or 0 if it is not any one node
 	detail sentence
 }
 
-// sentence is a text with its values, some of which may be texts.
+// A sentence is a format with its arguments, kept apart until the reader's language is known. An
+// argument may itself be a lang.Text.
 type sentence struct {
 	text lang.Text
 	args []any
@@ -37,18 +39,20 @@ func (s sentence) in(l lang.Language) string {
 	return fmt.Sprintf(s.text.In(l), args...)
 }
 
-// fail keeps the first failure.
+// fail stops the run because a rule was broken. It does nothing if the run has already failed.
 func (r *run) fail(broken *rule, node int, text lang.Text, args ...any) {
 	if !r.hasFailed() {
 		r.failure = &failure{rule: broken, at: r.now(), node: node, detail: sentence{text, args}}
 	}
 }
 
-// tooSlow reports whether the node has ended the run in a way that is not worth repeating.
+// tooSlowToRepeat reports whether the run failed in a way that would be expensive to reproduce, for
+// example because a node hung or flooded the judge with output.
 func (r *run) tooSlowToRepeat() bool {
 	return r.failure != nil && (r.lastTurn > turnLimits.Time/2 || r.bytes > maxBytes/16 || len(r.story) > maxEvents)
 }
 
+// These are the rules that the judge checks itself.
 var (
 	protocol = &rule{
 		name: lang.Text{EN: "the protocol", ZH: "協定"},
@@ -127,7 +131,7 @@ var (
 	}
 )
 
-// invariants are the rules that the simulator checks.
+// invariants holds the rule for each of Raft's invariants, which the simulator checks.
 var invariants = map[sim.Invariant]*rule{
 	sim.ElectionSafety: {
 		name: lang.Text{EN: "election safety", ZH: "選舉安全性"},
@@ -179,7 +183,7 @@ var invariants = map[sim.Invariant]*rule{
 	},
 }
 
-// What has broken a rule.
+// These texts explain how a rule was broken. The report puts the name of the node in front of them.
 var (
 	verbatim = lang.Text{EN: "%s.", ZH: "%s。"}
 

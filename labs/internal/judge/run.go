@@ -16,7 +16,9 @@ import (
 
 const (
 	ticksPerSecond = 10
-	noSnapshots    = 1_000_000
+
+	// noSnapshots is a snapshot interval, in entries, that no run ever reaches.
+	noSnapshots = 1_000_000
 
 	// recoveryTimeouts is the number of election timeouts that the cluster gets for each step of its
 	// recovery. The simulator allows its own clusters the same; see healTicks in package sim.
@@ -26,7 +28,11 @@ const (
 	recordedMoves = 4000
 )
 
-// run is one cluster, from its start until it has recovered or a rule is broken.
+// A run is the life of one cluster, from its start until it has recovered from all faults or has
+// broken a rule.
+//
+// A run keeps only its first failure. After that, the methods that wait for the cluster return
+// immediately, so a script of several steps does not have to check for a failure after each one.
 type run struct {
 	trial
 	plan       sim.Case // the settings, faults and requests of this run
@@ -35,8 +41,9 @@ type run struct {
 
 	// These three fields are set by simulate or by direct, whichever drives the run.
 	cluster *sim.Cluster
-	move    func() // lets the next thing happen
-	frame   func() sim.Frame
+	move    func()           // makes the next thing happen, such as a tick or the arrival of a message
+	frame   func() sim.Frame // returns a picture of the cluster
+
 	members []*member
 	paused  *member // a member that receives neither ticks nor messages, or nil
 	commit  entryID // the last entry that any node has committed
@@ -59,7 +66,7 @@ type run struct {
 	recording  []byte
 }
 
-// play runs a case. If the number of its moves is known, the last ones are recorded.
+// An entryID identifies an entry of the Raft log.
 type entryID struct{ index, term int }
 
 // play carries out a plan and returns the finished run. To record the end of a run, pass the number
@@ -72,12 +79,15 @@ func (t trial) play(plan sim.Case, knownMoves int) (r *run) {
 		r.recorder = record.NewRecorder()
 		r.recordFrom = knownMoves - recordedMoves
 	}
+
 	defer r.Close()
-	defer func() { // one node must not end the grading of a class
+	defer func() {
+		// A node that makes the judge panic must not abort the grading of a whole class.
 		if v := recover(); v != nil {
 			r.fail(protocol, 0, judgeFails, fmt.Sprintf("%v\n%s", v, debug.Stack()))
 		}
 	}()
+
 	if t.check.schedule != nil {
 		r.direct()
 	} else {
@@ -87,7 +97,8 @@ func (t trial) play(plan sim.Case, knownMoves int) (r *run) {
 	return r
 }
 
-// simulate runs the first phase of the plan.
+// simulate runs the first phase of a run without a schedule. The simulator injects the plan's
+// faults, while the judge's own clients send its requests.
 func (r *run) simulate() {
 	faults := r.plan
 	faults.Actions = nil
@@ -98,6 +109,7 @@ func (r *run) simulate() {
 			faults.Actions = append(faults.Actions, a)
 		}
 	}
+
 	s, err := sim.New(r, faults, sim.To(r))
 	if err != nil {
 		r.err = err
@@ -113,13 +125,17 @@ func (r *run) simulate() {
 			r.noteCuts(cuts)
 		}
 	}
+
 	r.wait(int(r.plan.Rates.Ticks) + 1)
 }
 
-func (r *run) now() int64         { return r.members[0].host.Now() }
+// now returns the simulated time, in which one tick lasts sim.Tick.
+func (r *run) now() int64 { return r.members[0].host.Now() }
+
+// timeouts returns the number of ticks in n election timeouts.
 func (r *run) timeouts(n int) int { return n * r.plan.Rates.ElectionTicks }
 
-// until lets the cluster and its clients work until done, for at most so many ticks. It reports whether done is true.
+// hasFailed reports whether a broken rule or an error has stopped the run.
 func (r *run) hasFailed() bool { return r.failure != nil || r.err != nil }
 
 // until is the judge's main loop. It runs the cluster and its clients until done returns true, and
@@ -128,11 +144,15 @@ func (r *run) until(ticks int, done func() bool) bool {
 	if r.hasFailed() {
 		return false
 	}
+
 	deadline := r.now() + int64(ticks)*sim.Tick
 	for !done() {
 		if r.now() >= deadline {
 			return false
 		}
+
+		// The first two steps deliver events to the nodes, by way of member.turn. Each status and
+		// each response is checked as soon as a node writes it.
 		r.move()
 		r.runClients()
 		r.checkInvariants()
@@ -140,6 +160,7 @@ func (r *run) until(ticks int, done func() bool) bool {
 		if r.hasFailed() {
 			return false
 		}
+
 		if r.hasNews {
 			r.recorder.Moved("", r.picture())
 			r.hasNews = false
@@ -149,7 +170,7 @@ func (r *run) until(ticks int, done func() bool) bool {
 	return true
 }
 
-// await is until for something that must happen.
+// wait runs the cluster and its clients for the given number of ticks.
 func (r *run) wait(ticks int) {
 	r.until(ticks, func() bool { return false })
 }
@@ -163,13 +184,14 @@ func (r *run) await(timeouts int, missing lang.Text, done func() bool) {
 	}
 }
 
-// ask sends a request to any node, and waits for the response.
+// ask sends a request, trying the leader first, and waits for the response.
 func (r *run) ask(request node.Request) *operation {
 	op := r.begin(request, r.leader())
 	r.awaitResponse(op)
 	return op
 }
 
+// awaitResponse waits until op is answered, and fails the run if that takes too long.
 func (r *run) awaitResponse(op *operation) {
 	ticks := r.timeouts(recoveryTimeouts)
 	if !r.until(ticks, op.isAnswered) {
@@ -177,31 +199,37 @@ func (r *run) awaitResponse(op *operation) {
 	}
 }
 
-// finish is the end of every run. No fault is left, and all that the stage promises must come true.
+// checkRecovery is the second phase of every run. The faults are over, so the cluster must now
+// deliver everything that its stage promises.
 func (r *run) checkRecovery() {
 	if r.hasFailed() {
 		return
 	}
-	if r.Stage == 2 {
+	if r.Stage == 2 { // this stage has elections, but no clients
 		r.replaceLeader()
 		r.awaitStableLeader()
 		return
 	}
+
 	r.release()
 	ticks := r.timeouts(2 * recoveryTimeouts)
 	allAnswered := func() bool { return r.unfinished() == nil && len(r.planned) == 0 }
 	if !r.until(ticks, allAnswered) {
 		r.fail(liveness, 0, unanswered, r.unfinished(), ticks, r.statuses())
 	}
-	if r.Stage == 1 {
+	if r.Stage == 1 { // this stage has a single node, without Raft
 		return
 	}
+
+	// A new leader must be able to commit a write, and must have all the data.
 	r.replaceLeader()
 	committed := r.commit.index
 	r.ask(r.put())
 	r.await(recoveryTimeouts, noCommit, func() bool { return r.commit.index > committed })
 	r.await(recoveryTimeouts, leaseLives, r.history.isSettled)
 	r.ask(everything)
+
+	// The other nodes and the watches must catch up.
 	r.await(recoveryTimeouts, notCaughtUp, r.haveCaughtUp)
 	r.await(recoveryTimeouts, noSnapshot, r.haveCompacted)
 	if r.Stage >= 6 { // the stage that introduces serializable reads
@@ -212,7 +240,9 @@ func (r *run) checkRecovery() {
 	r.await(recoveryTimeouts, eventsMissing, r.watchesAreComplete)
 }
 
-// replaceLeader pauses the leader until there is another. Otherwise one node could lead for ever, and keep all data to itself.
+// replaceLeader pauses the leader until another node has taken over. Otherwise a program could pass
+// by letting one node lead forever and keep all the data to itself. If a node is down, replaceLeader
+// does nothing, because the remaining nodes might not be a majority.
 func (r *run) replaceLeader() {
 	if len(r.running()) < len(r.members) {
 		return
@@ -226,7 +256,7 @@ func (r *run) replaceLeader() {
 	r.paused = nil
 }
 
-// readState reads the whole store of one node, until that has all that clients have seen.
+// awaitStableLeader waits until the nodes have agreed on a leader for three election timeouts in a row.
 func (r *run) awaitStableLeader() {
 	since := r.now()
 	r.await(recoveryTimeouts, noLastingLeader, func() bool {
@@ -243,6 +273,7 @@ func (r *run) readState(m *member) {
 	const maxRetries = 10
 	request := everything
 	request.Serializable = true
+
 	for retries := 0; !r.hasFailed(); retries++ {
 		op := r.begin(request, m)
 		op.pinned = true
@@ -258,10 +289,12 @@ func (r *run) readState(m *member) {
 	}
 }
 
+// snapshotEntries returns the number of entries that a node should apply between two snapshots.
 func (r *run) snapshotEntries() int {
 	return cmp.Or(int(r.plan.Rates.CompactEvery), noSnapshots)
 }
 
+// haveCompacted reports whether snapshots have kept the log of every running node short enough.
 func (r *run) haveCompacted() bool {
 	limit := 3 * r.snapshotEntries()
 	return !slices.ContainsFunc(r.running(), func(m *member) bool { return m.status.Commit-m.status.Snapshot > limit })
@@ -277,7 +310,7 @@ func (r *run) running() []*member {
 	return slices.DeleteFunc(slices.Clone(r.members), func(m *member) bool { return m.process == nil })
 }
 
-// leader returns the running leader of the highest term, or else any member.
+// leader returns the running leader with the highest term, or the first member if there is no leader.
 func (r *run) leader() *member {
 	best := r.members[0]
 	for _, m := range r.members {
@@ -288,7 +321,7 @@ func (r *run) leader() *member {
 	return best
 }
 
-// agreed returns the leader that all running nodes name, or nil.
+// agreed returns the leader if all running nodes follow it in its term, and nil otherwise.
 func (r *run) agreed() *member {
 	leader := r.leader()
 	if !leader.leads() {
@@ -304,6 +337,7 @@ func (r *run) agreed() *member {
 	return leader
 }
 
+// checkInvariants fails the run if the simulator has found a violation of Raft's invariants.
 func (r *run) checkInvariants() {
 	v, found := r.cluster.Err().(*sim.Violation)
 	if !found {
@@ -317,7 +351,8 @@ func (r *run) checkInvariants() {
 	}
 }
 
-// A run is the simulator's engine and application. Its clients act by themselves, and its history checks itself.
+// The remaining methods let a run serve as the simulator's engine and application. Most of them do
+// nothing, because the judge has its own clients and checks its own history.
 
 func (r *run) Name() string                                     { return "own" }
 func (r *run) Opaque()                                          {}
@@ -326,18 +361,21 @@ func (r *run) DrawRequests(sim.Case) []sim.Action               { return nil }
 func (r *run) CompleteRequest(*sim.Op, []sim.Op)                {}
 func (r *run) CheckHistory([]sim.Op) error                      { return nil }
 
+// NewMachine adds a member for one of the simulator's servers.
 func (r *run) NewMachine(host sim.Server) (sim.Machine, error) {
 	m := newMember(r, host)
 	r.members = append(r.members, m)
 	return machine{member: m}, nil
 }
 
+// Start starts a member's process, both at the beginning of the run and after a crash.
 func (r *run) Start(cfg sim.Config, _ sim.Stored) (sim.Node, error) {
 	m := r.members[cfg.ID-1]
 	m.start(cfg)
 	return m, nil
 }
 
+// Close stops all processes.
 func (r *run) Close() {
 	for _, m := range r.members {
 		m.stop()

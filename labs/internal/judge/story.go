@@ -21,25 +21,29 @@ const (
 	maxStoryTurns = 20_000 // only this many turns before a failure are reported
 )
 
-// turn is an event at a node with all that it has caused, or a note of the judge. It is put into words only after a failure.
+// A turn is one item in the story of a run. It is either an event at a node together with everything
+// that the node wrote in response, or a note from the judge. Turns are formatted only when needed.
 type turn struct {
 	at      int64
-	node    int
+	node    int // 0 for a note that is not about a single node
 	event   node.Event
 	effects []node.Effect
 	log     []byte
 
-	note *sentence
+	note *sentence // nil for an event
 }
 
+// note adds a remark about the whole cluster to the story.
 func (r *run) note(text lang.Text, args ...any) { r.noteAt(&member{}, text, args...) }
 
+// noteAt adds a remark about one member to the story.
 func (r *run) noteAt(m *member, text lang.Text, args ...any) {
 	if !r.hasFailed() {
 		r.story = append(r.story, turn{at: r.now(), node: m.id, note: &sentence{text, args}})
 	}
 }
 
+// noteCuts adds the state of the network to the story, given the links that are cut.
 func (r *run) noteCuts(cuts [][2]uint64) {
 	isOpen := func(from, to *member) bool {
 		return !slices.Contains(cuts, [2]uint64{uint64(from.id), uint64(to.id)})
@@ -54,6 +58,7 @@ func (r *run) noteCuts(cuts [][2]uint64) {
 			}
 		}
 	}
+
 	switch {
 	case len(cuts) == 0:
 		r.note(allOpen)
@@ -64,7 +69,7 @@ func (r *run) noteCuts(cuts [][2]uint64) {
 	}
 }
 
-// Event makes a run the sink of the simulator.
+// Event implements [trace.Sink]. It receives the simulator's events, and records them if required.
 func (r *run) Event(e trace.Event) {
 	if r.recorder != nil && r.moves >= r.recordFrom {
 		r.recorder.Event(e)
@@ -75,7 +80,8 @@ func (r *run) Event(e trace.Event) {
 	}
 }
 
-// picture returns the simulator's frame, which knows nothing of a node's disk. An entry is drawn as on it if no sync is under way.
+// picture returns the current frame for the playground. The simulator cannot tell which entries a node
+// has on disk, so from stage 4 on they are all drawn as synced unless a sync is in progress.
 func (r *run) picture() sim.Frame {
 	f := r.frame()
 	for _, s := range f.Servers {
@@ -86,17 +92,19 @@ func (r *run) picture() sim.Frame {
 	return f
 }
 
+// ticks converts a simulated time to a number of ticks.
 func ticks(at int64) float64 { return float64(at) / sim.Tick }
 
-// compact returns a value as JSON.
+// toJSON returns a value as a single line of JSON.
 func toJSON(value any) string {
 	var text strings.Builder
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)
-	_ = encoder.Encode(value) // all values here have come from JSON
+	_ = encoder.Encode(value) // cannot fail for the types of the protocol
 	return strings.TrimSpace(text.String())
 }
 
+// names returns the sorted names of some members, such as "S1 S3".
 func names(members []*member) string {
 	var all []string
 	for _, m := range members {
@@ -106,6 +114,7 @@ func names(members []*member) string {
 	return strings.Join(all, " ")
 }
 
+// statuses describes the last status of each node, one per line.
 func (r *run) statuses() string {
 	var lines []string
 	for _, m := range r.members {
@@ -121,7 +130,8 @@ func (r *run) statuses() string {
 	return strings.Join(lines, "\n")
 }
 
-// describe returns a status in one line. 3-5/t2 are the entries 3 to 5, of term 2.
+// describe formats a status as one line. Consecutive entries with the same term are grouped, so that
+// "3-5/t2" means that entries 3 to 5 have term 2.
 func describe(s node.Status) string {
 	text := fmt.Sprintf("%s, term %d, leader %d, commit %d", s.Role, s.Term, s.Leader, s.Commit)
 	if s.Snapshot > 0 {
@@ -130,6 +140,7 @@ func describe(s node.Status) string {
 	if len(s.Terms) > 0 {
 		text += ", log"
 	}
+
 	first := 0
 	for first < len(s.Terms) && len(text) < maxLineBytes {
 		term := s.Terms[first]
@@ -137,6 +148,7 @@ func describe(s node.Status) string {
 		for last+1 < len(s.Terms) && s.Terms[last+1] == term {
 			last++
 		}
+
 		text += fmt.Sprint(" ", s.Snapshot+1+first)
 		if last > first {
 			text += fmt.Sprint("-", s.Snapshot+1+last)
@@ -147,7 +159,8 @@ func describe(s node.Status) string {
 	return text
 }
 
-// lines returns a turn in the words of the protocol, without the node's log.
+// lines formats a turn as a line for its event followed by a line for each effect. It does not include
+// the node's log.
 func (t turn) lines(in lang.Language) []string {
 	lines := []string{"tick"}
 	switch e := t.event; {
@@ -170,6 +183,7 @@ func (t turn) lines(in lang.Language) []string {
 	case e.Synced != nil:
 		lines[0] = fmt.Sprint("synced ", *e.Synced)
 	}
+
 	for _, e := range t.effects {
 		switch {
 		case e.Send != nil:
@@ -191,6 +205,8 @@ func (t turn) lines(in lang.Language) []string {
 
 func tail(file []byte) []byte { return file[max(0, len(file)-40):] }
 
+// isRoutine reports whether a turn can be left out of a short story. That is the case if the node
+// logged nothing, and at most sent messages or turned a request away with "not_leader".
 func (t turn) isRoutine() bool {
 	matters := func(e node.Effect) bool {
 		return e.Status != nil || e.Disk != nil || (e.Respond != nil && e.Respond.Error != node.NotLeader)
@@ -198,6 +214,7 @@ func (t turn) isRoutine() bool {
 	return t.note == nil && t.event.Start == nil && len(t.log) == 0 && !slices.ContainsFunc(t.effects, matters)
 }
 
+// truncate shortens a line to at most limit bytes, and adds an ellipsis if it removed anything.
 func truncate(line string, limit int) string {
 	if len(line) > limit {
 		return strings.ToValidUTF8(line[:limit], "") + "…"
@@ -205,6 +222,7 @@ func truncate(line string, limit int) string {
 	return line
 }
 
+// report describes the run's failure in the student's language.
 func (r *run) report() *track.Failure {
 	f := r.failure
 	var detail string
@@ -230,6 +248,7 @@ func (r *run) report() *track.Failure {
 
 var numbers = regexp.MustCompile(`\d+`)
 
+// steps formats the end of a failed run's story. It leaves out the ticks on which a node did nothing.
 func (r *run) steps() (steps []track.Step) {
 	story := r.story[max(0, len(r.story)-maxStoryTurns):]
 	seen := map[string]int{} // how often each step has occurred, ignoring its numbers
@@ -239,6 +258,7 @@ func (r *run) steps() (steps []track.Step) {
 		if isIdleTick && !isLast {
 			continue
 		}
+
 		lines := t.lines(r.In)
 		for line := range bytes.Lines(t.log) {
 			lines = append(lines, track.LogMark+strings.TrimRight(string(line), "\r\n"))
@@ -246,6 +266,10 @@ func (r *run) steps() (steps []track.Step) {
 		for j, line := range lines {
 			lines[j] = truncate(line, maxLineBytes)
 		}
+
+		// The last step is normally the one that broke the rule, so it is never routine. A liveness
+		// failure is different. Its last step is nothing special, and the cluster may have gone around
+		// in circles for a long time, so steps that keep recurring count as routine too.
 		routine := t.isRoutine() && !isLast
 		if r.failure.rule == liveness && t.note == nil {
 			shape := numbers.ReplaceAllString(strings.Join(lines, ""), "")
@@ -257,7 +281,8 @@ func (r *run) steps() (steps []track.Step) {
 	return steps
 }
 
-// difference returns the first line in which two runs of one case differ, or "".
+// difference describes the first line in which two runs of the same plan differ. It returns "" if
+// there is no such line.
 func difference(a, b *run) string {
 	for i := range min(len(a.story), len(b.story)) {
 		t := a.story[i]
@@ -275,6 +300,7 @@ func difference(a, b *run) string {
 	return ""
 }
 
+// These are the notes that the judge adds to a story.
 var (
 	allOpen        = lang.Text{EN: "All links are open.", ZH: "所有連線都通了。"}
 	allCut         = lang.Text{EN: "All links are cut.", ZH: "所有連線都斷了。"}

@@ -22,21 +22,34 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// Language says how nodes are built and started. A command may begin with variables, as in a shell. In it, {dir} is the
-// folder of the sources, and {runtime} what Runtime prints.
+// A Language describes how to build and start nodes that are written in one programming language.
+//
+// As in a shell, Build and Run may begin with environment variables. In both, {dir} stands for the
+// folder with the source files, and {runtime} for the output of the Runtime command.
 type Language struct {
-	Files   string   `json:"files"`   // how the names of sources end
-	Runtime []string `json:"runtime"` // prints the folder of the language, or its program in that folder's bin/
-	Build   []string `json:"build"`   // runs in {dir}
-	Run     []string `json:"run"`
-	// SharedCache gives all builds the same home. Set it only if a build runs no code of the student.
+	// Files is the suffix of the language's source files, such as ".py".
+	Files string `json:"files"`
+
+	// Runtime is a command that prints where the language is installed. It may print either the folder
+	// itself, or the path of a program in that folder's bin directory.
+	Runtime []string `json:"runtime"`
+
+	// Build is the command that builds the node. It runs in {dir}.
+	Build []string `json:"build"`
+
+	// Run is the command that starts the node.
+	Run []string `json:"run"`
+
+	// SharedCache gives all builds the same home directory, so that they share the compiler's cache.
+	// Set it only if a build never runs code that the student wrote.
 	SharedCache bool `json:"shared_cache"`
 }
 
-// Languages are by name.
+// Languages maps the name of each supported language to its description.
 type Languages map[string]Language
 
-// ReadLanguages reads the teacher's file, or with "" that of the clone.
+// ReadLanguages reads the supported languages from a JSON file. If file is empty, it reads the default
+// list in the given clone of this project.
 func ReadLanguages(clone, file string) (all Languages, err error) {
 	file = cmp.Or(file, filepath.Join(clone, Folder, "languages.json"))
 	text, err := os.ReadFile(file)
@@ -46,6 +59,7 @@ func ReadLanguages(clone, file string) (all Languages, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("labs: %s: %w", file, err)
 	}
+
 	for name, l := range all {
 		if len(l.Runtime) == 0 || len(l.Build) == 0 || len(l.Run) == 0 {
 			return nil, fmt.Errorf("labs: %s: the language %s must set runtime, build and run", file, name)
@@ -54,6 +68,7 @@ func ReadLanguages(clone, file string) (all Languages, err error) {
 	return all, nil
 }
 
+// nodeLine returns the first line of a workspace's NodeFile, or "" if the file cannot be read.
 func nodeLine(tree fs.FS) string {
 	const byteOrderMark = "\ufeff" // added by some editors on Windows
 	text, _ := lab.ReadFile(tree, NodeFile)
@@ -62,7 +77,8 @@ func nodeLine(tree fs.FS) string {
 	return strings.TrimSpace(line)
 }
 
-// Sources returns the language of a workspace or submission, and its files.
+// Sources returns the language and the source files of a workspace or a submission. It returns an error
+// if the language is not supported, or if there are too many files.
 func (all Languages) Sources(tree fs.FS) (name string, _ similar.Files, _ error) {
 	name = nodeLine(tree)
 	l, known := all[name]
@@ -74,14 +90,15 @@ func (all Languages) Sources(tree fs.FS) (name string, _ similar.Files, _ error)
 	return name, files, err
 }
 
-// Program is a node that can be started.
+// A Program is a node that has been built and is ready to start.
 type Program struct {
-	Command []string // with its variables
+	Command []string // may begin with environment variables
 	box     sandbox.Box
 	level   sandbox.Level
 }
 
-// Launch is that of a Trial.
+// Launch returns a command that starts the node. It is suitable for Trial.Launch. The node runs in the
+// given empty directory, unless NodeFile gave a custom command, which runs in the workspace.
 func (p Program) Launch(empty string) (*exec.Cmd, error) {
 	box := p.box
 	if box.Dir == "" {
@@ -91,18 +108,21 @@ func (p Program) Launch(empty string) (*exec.Cmd, error) {
 	return command(context.Background(), p.level, box, p.Command)
 }
 
+// command returns a command that runs in the sandbox. words may begin with environment variables.
 func command(ctx context.Context, level sandbox.Level, box sandbox.Box, words []string) (*exec.Cmd, error) {
 	variables, words := cmdline.CutVariables(words)
 	box.Env = slices.Concat(box.Env, variables)
 	return level.Command(ctx, box, words)
 }
 
-// Local builds the node of a workspace, for its own student. The error may be texts.DoesNotBuild.
+// Local builds the node in a student's own workspace, without a sandbox. If NodeFile holds a command
+// rather than a language, there is nothing to build. A compiler error is reported as texts.DoesNotBuild.
 func (all Languages) Local(ctx context.Context, workspace string) (Program, error) {
 	line := nodeLine(os.DirFS(workspace))
 	if l, known := all[line]; known {
 		return l.build(ctx, sandbox.Trusted, workspace, "")
 	}
+
 	command, err := cmdline.Split(line)
 	if err != nil {
 		return Program{}, texts.Errorf(texts.NoNodeLine, NodeFile)
@@ -112,7 +132,7 @@ func (all Languages) Local(ctx context.Context, workspace string) (Program, erro
 
 const buildTimeout = 3 * time.Minute
 
-// build builds the sources in dir. In a sandbox, home is the compiler's.
+// build builds the sources in dir. If home is not empty, it becomes the compiler's home directory.
 func (l Language) build(ctx context.Context, level sandbox.Level, dir, home string) (Program, error) {
 	runtime, installDir, err := l.findRuntime(ctx, level)
 	if err != nil {
@@ -125,6 +145,7 @@ func (l Language) build(ctx context.Context, level sandbox.Level, dir, home stri
 		}
 		return expanded
 	}
+
 	box := sandbox.Box{Dir: dir, ReadOnly: []string{installDir}, Writable: []string{dir, home}, Compiler: true}
 	if home != "" {
 		box.Env = []string{"HOME=" + home, "TMPDIR=" + home}
@@ -135,6 +156,7 @@ func (l Language) build(ctx context.Context, level sandbox.Level, dir, home stri
 	if err != nil {
 		return Program{}, err
 	}
+
 	var output limitedBuffer
 	cmd.Stdout, cmd.Stderr = &output, &output
 	cmd.WaitDelay = time.Second
@@ -149,7 +171,8 @@ func (l Language) build(ctx context.Context, level sandbox.Level, dir, home stri
 	return Program{Command: expand(l.Run), box: sandbox.Box{ReadOnly: []string{installDir, dir}}, level: level}, nil
 }
 
-// runtime asks where the language is. For a sandbox it prefers the system's: one in a home is out of reach.
+// findRuntime runs the language's Runtime command. It returns the command's output, and the folder in
+// which the language is installed.
 func (l Language) findRuntime(ctx context.Context, level sandbox.Level) (runtime, installDir string, err error) {
 	// The sandbox cannot reach an installation in somebody's home directory, so prefer the system's.
 	// Go is an exception, because Debian's version is too old.
@@ -159,6 +182,7 @@ func (l Language) findRuntime(ctx context.Context, level sandbox.Level) (runtime
 			program = system
 		}
 	}
+
 	output, err := exec.CommandContext(ctx, program, l.Runtime[1:]...).Output()
 	if err != nil {
 		return "", "", texts.Errorf(texts.NoRuntime, l.Runtime[0], err)
@@ -175,7 +199,7 @@ func (l Language) findRuntime(ctx context.Context, level sandbox.Level) (runtime
 	return runtime, filepath.Dir(filepath.Dir(runtime)), nil
 }
 
-// head keeps the beginning of what is written.
+// A limitedBuffer is an io.Writer that keeps the first 4,000 bytes and discards the rest.
 type limitedBuffer []byte
 
 func (b *limitedBuffer) Write(text []byte) (int, error) {

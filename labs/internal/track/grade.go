@@ -26,33 +26,39 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
-// stageTime limits all checks of one submission. A node in Python needs a fifth of it.
+// stageTimeout limits the total time for checking one submission. A node that is written in Python needs
+// about a fifth of it.
 const stageTimeout = 10 * time.Minute
 
-// Grader grades one stage. It implements class.Subject.
+// A Grader grades submissions for one stage. It implements class.Subject. Call Close when it is no longer
+// needed.
 type Grader struct {
-	Root      string // of the clone
+	Root      string // the top folder of the teacher's clone of this project
 	Task      lab.Task
 	Stage     int
 	Judge     Judge
 	Languages Languages
-	Key       course.Key // nil: the seeds are those of a thorough check
+	Key       course.Key // the source of secret seeds; if nil, the seeds of a thorough check are used
 	Sandbox   sandbox.Level
-	Workspace string // graded in its place, if the sandbox is Trusted
-	Workers   int
+	Workspace string // if Sandbox is Trusted, this folder is built in place instead of a copy
+	Workers   int    // the number of runs to execute in parallel
 	In        lang.Language
 
-	mu      sync.Mutex
-	scratch string          // all users can pass it, and none can list it
-	proven  map[string]bool // languages whose starter has been built
+	mu sync.Mutex
+	// scratch is a temporary folder for the builds. The sandbox's user can enter it but cannot list it,
+	// so one submission cannot find another.
+	scratch string
+	proven  map[string]bool // the languages whose starter code is known to build
 }
 
+// ID returns the ID of the stage, such as "own.3".
 func (g *Grader) ID() string { return g.Task.ID }
 
-// Close removes what was built.
+// Close removes everything that the grader has built.
 func (g *Grader) Close() { os.RemoveAll(g.scratch) }
 
-// Grade grades a submission. What is wrong with that is in the report; the error is about the machine.
+// Grade builds a submission and runs all checks of the stage. Problems with the submission go into the
+// report. An error means that the grading itself failed.
 func (g *Grader) Grade(ctx context.Context, tree fs.FS, student string) (report.Report, error) {
 	began := time.Now()
 	r := report.Report{Lab: g.Task.ID, Title: g.Task.Title.In(g.In), Student: student}
@@ -60,6 +66,7 @@ func (g *Grader) Grade(ctx context.Context, tree fs.FS, student string) (report.
 		r.Notes = append(r.Notes, warning.In(g.In))
 	}
 	program, refusal, err := g.prepare(ctx, tree, &r)
+
 	limited, cancel := context.WithTimeout(ctx, stageTimeout)
 	defer cancel()
 	for _, c := range g.Judge.Checks(g.Stage) {
@@ -81,6 +88,8 @@ func (g *Grader) Grade(ctx context.Context, tree fs.FS, student string) (report.
 		}
 		r.Items = append(r.Items, item)
 	}
+
+	// Breaking a safety rule in any check costs all the points of the stage.
 	if slices.ContainsFunc(r.Items, func(i report.Item) bool { return i.Status == "unsafe" }) {
 		for i := range r.Items {
 			r.Items[i].Points = 0
@@ -90,6 +99,7 @@ func (g *Grader) Grade(ctx context.Context, tree fs.FS, student string) (report.
 	return r, err
 }
 
+// runCheck runs one check, and records the result in item. It may also add a note to the report.
 func (g *Grader) runCheck(ctx context.Context, program Program, c Check, item *report.Item, r *report.Report) error {
 	t := Trial{
 		Stage:   g.Stage,
@@ -111,6 +121,7 @@ func (g *Grader) runCheck(ctx context.Context, program Program, c Check, item *r
 	if note := texts.NotDeterministic.In(g.In); v.Differs != "" && !slices.Contains(r.Notes, note) {
 		r.Notes = append(r.Notes, note)
 	}
+
 	if f := v.Failure; f != nil {
 		item.Status = "failed"
 		if f.Safety {
@@ -125,17 +136,19 @@ func (g *Grader) runCheck(ctx context.Context, program Program, c Check, item *r
 	return err
 }
 
-// Replay returns the command that repeats one run.
+// Replay returns the command with which a student can repeat one run.
 func Replay(stage, check string, seed uint64) string {
 	return fmt.Sprintf("./labs check %s/%s -seed %d", stage, check, seed)
 }
 
-// prepare builds a submission, or says why it is refused.
+// prepare builds a submission. If the submission cannot be graded, refusal explains why to the student.
 func (g *Grader) prepare(ctx context.Context, tree fs.FS, r *report.Report) (_ Program, refusal string, _ error) {
+	// Without a sandbox, students are grading their own work, and may use any command they like.
 	language, files, err := g.Languages.Sources(tree)
 	if err != nil && g.Sandbox != sandbox.Trusted {
 		return Program{}, texts.Of(err, g.In), nil
 	}
+
 	imports := externalImports(files)
 	if len(imports) > 0 {
 		r.Notes = append(r.Notes, fmt.Sprintf(texts.NodeImports.In(g.In), strings.Join(imports, " ")))
@@ -145,6 +158,7 @@ func (g *Grader) prepare(ctx context.Context, tree fs.FS, r *report.Report) (_ P
 			return Program{}, fmt.Sprintf(texts.ImportRefused.In(g.In), path), nil
 		}
 	}
+
 	var program Program
 	if g.Sandbox == sandbox.Trusted {
 		program, err = g.Languages.Local(ctx, g.Workspace)
@@ -160,8 +174,8 @@ func (g *Grader) prepare(ctx context.Context, tree fs.FS, r *report.Report) (_ P
 	return program, "", err
 }
 
-// A student in Go may skip a stage by importing its solution. That stage then gives no points.
 var (
+	// importable matches the packages that a node may import, besides the standard library.
 	importable = regexp.MustCompile(`^insideetcd/ch0[1-6]-`)
 
 	// solutions matches, for each stage, the packages that would do the student's work.
@@ -174,7 +188,8 @@ var (
 	raftPackages = regexp.MustCompile(`^insideetcd/ch0[23]-`)
 )
 
-// chapters returns what Go files import besides the standard library and their own module.
+// mayImport reports whether a node that imports a package can get points for a stage. A student who works
+// in Go may skip a stage by importing its solution, and can still get the points for the other stages.
 func mayImport(path string, stage int) bool {
 	if solution := solutions[stage]; solution != nil && solution.MatchString(path) {
 		return false
@@ -194,6 +209,7 @@ func externalImports(files similar.Files) []string {
 		if err != nil {
 			continue // the compiler will report it
 		}
+
 		for _, spec := range file.Imports {
 			path, _ := strconv.Unquote(spec.Path.Value)
 			first, _, _ := strings.Cut(path, "/")
@@ -205,7 +221,8 @@ func externalImports(files similar.Files) []string {
 	return slices.Sorted(maps.Keys(all))
 }
 
-// prove builds the starter of a language once: a compiler that cannot work here must not cost a class its points.
+// proveCompiler checks, once for each language, that the starter code builds in the sandbox. Otherwise a
+// compiler that does not work on this machine would look like a whole class of broken submissions.
 func (g *Grader) proveCompiler(ctx context.Context, language string) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -229,7 +246,7 @@ func (g *Grader) proveCompiler(ctx context.Context, language string) error {
 	return nil
 }
 
-// build copies the sources into a folder of their own, and builds them there in the sandbox.
+// createScratch creates the scratch folder, and within it the home directory for shared caches.
 func (g *Grader) createScratch() (err error) {
 	g.scratch, err = os.MkdirTemp("", "labs-")
 	if err != nil {
@@ -252,6 +269,7 @@ func (g *Grader) build(ctx context.Context, language string, files similar.Files
 	if err != nil {
 		return Program{}, err
 	}
+
 	err = write(dir, files)
 	if err == nil && language == "go" {
 		err = g.addModule(ctx, dir, len(externalImports(files)) > 0)
@@ -263,6 +281,7 @@ func (g *Grader) build(ctx context.Context, language string, files similar.Files
 	if err := g.Sandbox.Lend(dir); err != nil {
 		return Program{}, err
 	}
+
 	l := g.Languages[language]
 	home := dir
 	if l.SharedCache {
@@ -271,7 +290,8 @@ func (g *Grader) build(ctx context.Context, language string, files similar.Files
 	return l.build(ctx, g.Sandbox, dir, home)
 }
 
-// addModule writes a go.mod, because the student's could name anything. What they import is copied: the sandbox has no clone.
+// addModule gives a Go submission a go.mod file. The student's own is not used, because it could refer to
+// any code on this machine. Imported packages are vendored, because the sandbox cannot see the clone.
 func (g *Grader) addModule(ctx context.Context, dir string, hasImports bool) error {
 	if !hasImports {
 		return write(dir, similar.Files{"go.mod": []byte(goMod)})
@@ -279,6 +299,8 @@ func (g *Grader) addModule(ctx context.Context, dir string, hasImports bool) err
 	if err := writeGoModule(dir, g.Root); err != nil {
 		return err
 	}
+
+	// These commands run outside the sandbox. That is safe, because they only read the imports.
 	for _, args := range [][]string{{"list", "-mod=mod", "-deps", "./..."}, {"mod", "vendor"}} {
 		cmd := g.Sandbox.Go(ctx, args...)
 		cmd.Dir = dir
@@ -290,23 +312,26 @@ func (g *Grader) addModule(ctx context.Context, dir string, hasImports bool) err
 	return nil
 }
 
-// Inputs returns all that the grade of a submission depends on, besides the clone.
+// Inputs returns a string that captures everything on which a submission's grade depends, apart from the
+// clone itself.
 func (g *Grader) Inputs(tree fs.FS) (string, error) {
 	language, files, _ := g.Languages.Sources(tree) // Grade reports the error
 	return fmt.Sprintf("%v %v %v %q %q", g.Sandbox, g.Key, g.Languages, language, files), nil
 }
 
-// Sources returns the files that are compared with those of others.
+// Sources returns the files of a submission that are checked for similarity with other submissions.
 func (g *Grader) Sources(tree fs.FS) (similar.Files, error) {
 	_, files, _ := g.Languages.Sources(tree) // Grade reports the error
 	return files, nil
 }
 
-// Baseline returns the starters, which say nothing about an author, and the reference with the packages that it stands on.
+// Baseline returns two inputs for the similarity check. The first is the starter code, which everybody
+// shares and which is therefore ignored. The second is the reference solution, together with the packages
+// that it is built on.
 func (g *Grader) Baseline() (similar.Baseline, similar.Code, error) {
 	given := similar.Files{}
 	for language := range g.Languages {
-		files, _ := starter(g.Root, language) // a teacher's language may have none
+		files, _ := starter(g.Root, language) // a language that the teacher has added may have none
 		maps.Copy(given, files)
 	}
 	baseline := similar.NewBaseline(given, nil, nil)

@@ -8,26 +8,31 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// Judge runs the checks of the stages. It is an interface because only the program labs/own links the simulator:
-// `go run ./labs` must compile in a workspace whose chapters do not.
+// A Judge runs the checks of the stages. Package judge has the only implementation.
+//
+// That package depends on the simulator, and so on the chapters. The interface keeps those dependencies
+// out of `go run ./labs`, which must compile even while a student's changes to a chapter do not.
 type Judge interface {
+	// Checks returns the checks of a stage, in the order in which a student should pass them.
 	Checks(stage int) []Check
-	// Try returns an error only if the fault is not the node's.
+
+	// Try runs one check. A node's failure is part of the verdict, so an error means that the check could
+	// not be completed for some other reason.
 	Try(ctx context.Context, t Trial) (Verdict, error)
 }
 
-// Check is one kind of run. The points of a stage's checks sum to 100.
+// A Check is one of the tests of a stage. The judge runs it several times, with different seeds.
 type Check struct {
 	Name   string
-	Points int
-	Runs   int // in a quick check
+	Points int // the points of a stage's checks add up to 100
+	Runs   int // the number of seeds, unless the student asks for a thorough check
 	Title  lang.Text
 }
 
-// Thorough is how many times as many runs a thorough check has.
+// Thorough is the factor by which a thorough check multiplies the number of runs.
 const Thorough = 8
 
-// Trial is a check of one node, with the seeds from Seed on.
+// A Trial asks the judge to run one check on one program.
 type Trial struct {
 	Stage   int
 	Check   string        // the name of the check
@@ -42,13 +47,13 @@ type Trial struct {
 	Launch func(dir string) (*exec.Cmd, error)
 }
 
-// Verdict is the result of a trial.
+// A Verdict is the result of a trial.
 type Verdict struct {
-	Failure *Failure // that of the lowest seed; nil if all runs have passed
-	Differs string   // how two runs of one seed differ; "" if they do not
+	Failure *Failure // the failure with the lowest seed, or nil if all runs passed
+	Differs string   // how two runs with the same seed differed, or "" if they did not
 }
 
-// Failure is a broken rule.
+// A Failure describes a run that broke a rule.
 type Failure struct {
 	Rule      string // the name of the rule
 	Meaning   string // what the rule requires
@@ -60,13 +65,14 @@ type Failure struct {
 	Recording json.RawMessage `json:",omitempty"` // for the playground; see ch02-raft/sim/record
 }
 
-// LogMark begins the lines of a step that the node has logged.
+// LogMark is the prefix of those lines in a Step that come from the node's own log.
 const LogMark = "│ "
 
-// Step is an event at a node, with its effects and the node's log; or, with Node 0, something that the judge does.
+// A Step is one item in the story of a failure. It is either an event at a node, or a note about
+// something that the judge did.
 type Step struct {
 	Tick    float64
-	Node    int
-	Lines   []string
-	Routine bool // at most messages were sent
+	Node    int      // 0 for a note about the whole cluster
+	Lines   []string // the event or the note, followed by the node's effects and its log
+	Routine bool     // whether the step is uninteresting enough to be hidden at first
 }

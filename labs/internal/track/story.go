@@ -12,12 +12,14 @@ import (
 	"insideetcd/labs/internal/texts"
 )
 
+// These constants limit the size of a short story.
 const (
 	shortSteps   = 20
 	shortColumns = 110
 )
 
-// Short returns the last steps in which something has changed, without what they have sent.
+// Short returns the last few steps of the story that are not routine. It abbreviates all but the very
+// last one, which may contain a stack trace.
 func (f *Failure) Short() (steps []Step) {
 	for _, s := range slices.Backward(f.Story) {
 		if s.Routine || len(steps) == shortSteps {
@@ -32,7 +34,7 @@ func (f *Failure) Short() (steps []Step) {
 	return steps
 }
 
-// Tell returns steps as text: the tick, the node, and the event above its effects.
+// abbreviate removes the lines for messages that a node sent, and truncates the others.
 func abbreviate(lines []string) (short []string) {
 	for _, line := range lines {
 		if !strings.HasPrefix(line, "→") {
@@ -56,7 +58,7 @@ func Tell(steps []Step) string {
 	return report.Printable(text.String())
 }
 
-// Summary returns the broken rule, and what has broken it.
+// Summary returns a text that names the broken rule, and explains how it was broken.
 func (f *Failure) Summary(in lang.Language) string {
 	text := fmt.Sprintf(texts.RuleBroken.In(in), f.Rule, f.Meaning)
 	if f.Safety {
@@ -65,7 +67,7 @@ func (f *Failure) Summary(in lang.Language) string {
 	return text + "\n\n" + report.Printable(f.Detail)
 }
 
-// WriteHTML writes a page that needs no other file, with a column for each node.
+// WriteHTML writes the whole story as a self-contained web page, with a column for each node.
 func (f *Failure) WriteHTML(w io.Writer, in lang.Language) error {
 	var nodes []int
 	for id := 1; id <= f.Nodes; id++ {

@@ -1,10 +1,11 @@
-// Package track has what surrounds the judge of "Build your own etcd" (labs/own/README.md).
+// Package track supports "Build your own etcd", the series of stages in which students write a node
+// from scratch (see labs/own/README.md). It does everything except test the node, which is the job of
+// package judge.
 //
-//	workspace.go   the stages, and a student's folder
-//	build.go       how a node is built and started, for its student or in the sandbox
-//	judge.go       what the judge is asked, and what it says
-//	story.go       shows a failure
-//	grade.go       turns a submission into a report
+// A student works in a folder called a workspace, which workspace.go creates from the starter code for
+// their language. To check a stage, build.go builds the node, the judge runs it (judge.go defines the
+// interface), and story.go presents any failure. For a teacher, grade.go does the same in a sandbox and
+// turns the results into a report.
 package track
 
 import (
@@ -26,15 +27,21 @@ import (
 )
 
 const (
-	ID       = "own" // of the track; its stages are own.1 and so on
-	Folder   = "labs/own"
-	NodeFile = "node.txt" // one line: the name of a language, or a command
+	// ID identifies the track among the labs. The IDs of its stages are own.1, own.2 and so on.
+	ID = "own"
+
+	// Folder is the location of the track's files within the project.
+	Folder = "labs/own"
+
+	// NodeFile is the file in a workspace that says how to run the node. It holds a single line, which is
+	// either the name of a language or a command.
+	NodeFile = "node.txt"
 )
 
-// Load returns the track as a lab, whose tasks are the stages.
+// Load reads the track from a clone of this project. It returns it as a lab whose tasks are the stages.
 func Load(clone string) (lab.Lab, error) { return lab.Read(clone, Folder+"/track.json") }
 
-// Stage returns the number of the stage with an ID.
+// Stage returns the number of the stage with the given ID, starting at 1.
 func Stage(l lab.Lab, id string) (int, error) {
 	i := slices.IndexFunc(l.Tasks, func(t lab.Task) bool { return t.ID == id })
 	if i < 0 {
@@ -43,7 +50,7 @@ func Stage(l lab.Lab, id string) (int, error) {
 	return i + 1, nil
 }
 
-// Find returns the workspace of the track around dir, or "".
+// Find returns the workspace that contains dir, or "" if dir is not in a workspace of this track.
 func Find(dir string) string {
 	dir, _ = filepath.Abs(dir)
 	for dir != filepath.Dir(dir) {
@@ -55,7 +62,7 @@ func Find(dir string) string {
 	return ""
 }
 
-// starter returns the files with which a student begins.
+// starter returns the files with which a student begins in the given language.
 func starter(clone, language string) (similar.Files, error) {
 	files, _ := sources(os.DirFS(filepath.Join(clone, Folder, "starter", language)), "")
 	if len(files) == 0 {
@@ -64,6 +71,8 @@ func starter(clone, language string) (similar.Files, error) {
 	if language != "go" {
 		return files, nil
 	}
+
+	// The Go starter imports this project's package node. Give the student a copy of their own instead.
 	protocol, err := os.ReadFile(filepath.Join(clone, "final", "node", "protocol.go"))
 	if err != nil {
 		return nil, err
@@ -75,7 +84,7 @@ func starter(clone, language string) (similar.Files, error) {
 
 const goMod = "module myetcd\n\ngo 1.26.0\n"
 
-// Start creates a workspace in dir. One that has NodeFile keeps its files, and gets only the commands again: git ignores them.
+// writeGoModule writes go.mod and go.sum files that let a node import the chapters from a clone.
 func writeGoModule(dir, clone string) error {
 	sums, err := os.ReadFile(filepath.Join(clone, "go.sum"))
 	if err != nil {
@@ -98,6 +107,7 @@ func Start(ctx context.Context, dir, language string, s lab.State) error {
 			return err
 		}
 	}
+
 	program := filepath.Join(dir, "labs")
 	if runtime.GOOS == "windows" {
 		program += ".exe"
@@ -114,6 +124,7 @@ func Start(ctx context.Context, dir, language string, s lab.State) error {
 	return s.Write(dir)
 }
 
+// create writes the starter code to a new workspace, and makes it a git repository if possible.
 func create(ctx context.Context, dir, language, clone string) error {
 	if err := lab.CheckNewDir(clone, dir); err != nil {
 		return err
@@ -124,6 +135,7 @@ func create(ctx context.Context, dir, language, clone string) error {
 	}
 	files[NodeFile] = []byte(language + "\n")
 	files[".gitignore"] = []byte("/labs\n/labs.exe\n/.lab.json\n/.cache/\n/*.zip\n/*.html\n/storm-*\n__pycache__/\n")
+
 	if language == "go" {
 		if err := writeGoModule(dir, clone); err != nil {
 			return err
@@ -136,12 +148,14 @@ func create(ctx context.Context, dir, language, clone string) error {
 	return nil
 }
 
+// write writes files below dir. It rejects any name that would lead outside of dir.
 func write(dir string, files similar.Files) error {
 	for name, content := range files {
 		local, err := filepath.Localize(name)
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
+
 		file := filepath.Join(dir, local)
 		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 			return err
@@ -153,12 +167,14 @@ func write(dir string, files similar.Files) error {
 	return nil
 }
 
+// These constants limit the source files of one node.
 const (
 	maxFiles = 200
 	maxBytes = 2 << 20
 )
 
-// sources returns the files of a tree whose names end with suffix, except in hidden and generated folders.
+// sources returns the files in a tree whose names end with suffix. It skips hidden files and folders,
+// vendored code, and generated folders such as __pycache__.
 func sources(tree fs.FS, suffix string) (similar.Files, error) {
 	files := similar.Files{}
 	size := 0
@@ -175,6 +191,7 @@ func sources(tree fs.FS, suffix string) (similar.Files, error) {
 		if d.IsDir() || isHidden || !strings.HasSuffix(name, suffix) {
 			return nil
 		}
+
 		files[name], err = lab.ReadFile(tree, name)
 		size += len(files[name])
 		if size > maxBytes || len(files) > maxFiles {

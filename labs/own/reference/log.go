@@ -9,16 +9,20 @@ import (
 	"insideetcd/final/node"
 )
 
-// The file has a line for each paper.Save: a checksum, and JSON. A snapshot begins a new file, which replaces the old one.
+// The node keeps all of its state in one file, which has a line for each paper.Save. A line consists of a
+// checksum and the save as JSON. Saving a snapshot starts a new file, which then replaces the old one.
 const (
 	logFile = "log"
 	newFile = "log.new"
-	saved   = 1 // the ID of the sync with which a save is durable
+	saved   = 1 // the ID of the sync that makes a save durable
 )
 
+// record returns the line that stores the given JSON.
 func record(text []byte) []byte { return fmt.Appendf(nil, "%08x %s\n", crc32.ChecksumIEEE(text), text) }
 
-// load reads up to the first record that is not whole, and cuts the rest off: it was never synced.
+// load replays the contents of the log file. It stops at the first damaged record, which cannot have been
+// synced, and truncates the file there. Otherwise the next restart would not get past the damage, and
+// would lose everything that was appended in the meantime.
 func load(file []byte) (log paper.Stored) {
 	intact := 0 // the number of bytes that have been replayed
 	for line := range bytes.Lines(file) {
@@ -28,6 +32,7 @@ func load(file []byte) (log paper.Stored) {
 			node.Disk(node.FileOp{Op: "sync", File: logFile})
 			break
 		}
+
 		var s paper.Save
 		decode(text, &s)
 		update(&log, s)
@@ -36,7 +41,8 @@ func load(file []byte) (log paper.Stored) {
 	return log
 }
 
-// save begins to write s. It reports whether there is anything to write.
+// save applies s to log, and starts writing it to disk. It reports whether there was anything to write.
+// If so, the node will receive a Synced event with the ID saved once s is durable.
 func save(log *paper.Stored, s paper.Save) bool {
 	update(log, s)
 
@@ -58,16 +64,19 @@ func save(log *paper.Stored, s paper.Save) bool {
 	default:
 		return false
 	}
+
 	node.Disk(node.FileOp{Op: "sync", File: logFile, ID: saved})
 	return true
 }
 
-// change does to log what paper.Save describes.
+// update applies a save to the copy of the log in memory.
 func update(log *paper.Stored, s paper.Save) {
 	if s.State != nil {
 		log.CurrentTerm, log.VotedFor = s.State.CurrentTerm, s.State.VotedFor
 	}
+
 	if s.Snapshot != nil {
+		// The entries after a snapshot remain valid only if the log agrees with it (Raft §7).
 		covered := int(s.Snapshot.Index - log.Snapshot.Index)
 		if covered <= len(log.Entries) && log.Entries[covered-1].Term == s.Snapshot.Term {
 			log.Entries = log.Entries[covered:]
@@ -76,6 +85,7 @@ func update(log *paper.Stored, s paper.Save) {
 		}
 		log.Snapshot = *s.Snapshot
 	}
+
 	if len(s.Entries) > 0 {
 		kept := s.Entries[0].Index - log.Snapshot.Index - 1
 		log.Entries = append(log.Entries[:kept], s.Entries...)

@@ -1,9 +1,9 @@
-// Command reference is a node that passes all stages. It proves that they can be solved, and with planted bugs that the
-// judge finds them. It is short because chapter 2's paper is its Raft, and chapter 1's model its store.
+// Command reference is a node that passes all stages. It shows that the stages can be solved, and planting
+// bugs in it shows that the judge finds them. It is short because it uses chapter 2's package paper for
+// Raft, and chapter 1's model for its store.
 //
-//	main.go    events go to Raft, and its output becomes effects
-//	log.go     the one file
-//	state.go   what the log replicates: store, sessions and leases
+// main.go passes events to Raft, and turns Raft's output into effects. log.go keeps Raft's state on disk.
+// state.go has the replicated state machine, which consists of the store, the sessions and the leases.
 package main
 
 import (
@@ -18,27 +18,31 @@ import (
 	"insideetcd/final/node"
 )
 
+// server implements [node.Node].
 type server struct {
 	node.Start
 	raft      *paper.Server
-	log       paper.Stored    // as the file will have it
-	afterSync []paper.Message // wait for the sync under way
+	log       paper.Stored    // what the log file will hold once all writes have completed
+	afterSync []paper.Message // messages that must wait for the current sync
 	state     *state
-	applied   uint64
-	clock     int64
+	applied   uint64 // the index of the last entry that was applied to state
+	clock     int64  // the number of ticks since the process started
 
-	writes  map[int]node.Request // by ID, until their entry is applied
+	// These maps hold the requests that are in progress, by ID.
+	writes  map[int]node.Request
 	reads   map[int]*read
-	watches map[int]node.Request // Revision is the next that each needs
+	watches map[int]node.Request // Revision is the next revision that the watch needs
 }
 
+// A read is a range request. It can be answered once it is confirmed and its index has been applied.
 type read struct {
 	node.Request
 	index     uint64
 	confirmed bool
 }
 
-// early leaves out what a student has only from stage 6 on. PreVote hides some bugs of the stages before.
+// early turns off the features that a student adds only in stage 6. PreVote would hide some of the bugs
+// that the earlier stages are meant to catch.
 var early = flag.Bool("early", false, "disable PreVote and CheckQuorum")
 
 func main() {
@@ -46,6 +50,7 @@ func main() {
 	node.Run(start)
 }
 
+// start creates the server from the files that survived its last run.
 func start(cfg node.Start) node.Node {
 	s := &server{
 		Start:   cfg,
@@ -58,11 +63,13 @@ func start(cfg node.Start) node.Node {
 	if s.log.Snapshot.Index > 0 {
 		s.install(s.log.Snapshot)
 	}
+
 	servers := []uint64{uint64(cfg.ID)}
 	for _, peer := range cfg.Peers {
 		servers = append(servers, uint64(peer))
 	}
 	slices.Sort(servers)
+
 	stored := s.log
 	stored.Entries = slices.Clone(stored.Entries)
 	stored.Applied = s.applied
@@ -81,6 +88,7 @@ func start(cfg node.Start) node.Node {
 	return s
 }
 
+// must panics if err is not nil. The judge shows the stack trace.
 func must(err error) {
 	if err != nil {
 		panic(err)
@@ -105,13 +113,14 @@ func (s *server) Tick() {
 	s.advance()
 }
 
-// envelope is a message on the wire.
+// An envelope is the JSON form of a Raft message.
 type envelope[B any] struct {
 	Type string `json:"type"`
 	Term uint64 `json:"term"`
 	Body B      `json:"body"`
 }
 
+// bodies holds an example of each type of message.
 var bodies = []paper.Body{
 	&paper.RequestVote{}, &paper.RequestVoteReply{},
 	&paper.AppendEntries{}, &paper.AppendEntriesReply{},
@@ -119,6 +128,7 @@ var bodies = []paper.Body{
 	&paper.PreVote{}, &paper.PreVoteReply{},
 }
 
+// newBody returns an empty message of the named type.
 func newBody(kind string) paper.Body {
 	i := slices.IndexFunc(bodies, func(b paper.Body) bool { return b.Kind().String() == kind })
 	return reflect.New(reflect.TypeOf(bodies[i]).Elem()).Interface().(paper.Body)
@@ -135,7 +145,7 @@ func (s *server) Message(from int, text json.RawMessage) {
 	s.advance()
 }
 
-// send divides messages that have more than MaxEntries.
+// send sends messages to the other nodes. It splits any message that has more than MaxEntries entries.
 func (s *server) send(messages []paper.Message) {
 	for _, m := range messages {
 		a, ok := m.Body.(*paper.AppendEntries)
@@ -143,6 +153,7 @@ func (s *server) send(messages []paper.Message) {
 			node.Send(int(m.To), envelope[paper.Body]{Type: m.Body.Kind().String(), Term: m.Term, Body: m.Body})
 			continue
 		}
+
 		first, rest := *a, *a
 		first.Entries, rest.Entries = a.Entries[:s.MaxEntries], a.Entries[s.MaxEntries:]
 		last := a.Entries[s.MaxEntries-1]
@@ -151,6 +162,8 @@ func (s *server) send(messages []paper.Message) {
 	}
 }
 
+// Request begins a request. Any node serves watches and serializable reads, but all other requests need
+// the leader.
 func (s *server) Request(r node.Request) {
 	switch {
 	case r.Op == "watch":
@@ -166,7 +179,7 @@ func (s *server) Request(r node.Request) {
 		node.Respond(node.Response{ID: r.ID, Error: node.NotLeader})
 	case r.Op == "range":
 		s.reads[r.ID] = &read{Request: r}
-		_ = s.raft.Read(uint64(r.ID)) // if it is too busy, the client asks again
+		_ = s.raft.Read(uint64(r.ID)) // if Raft has too many reads pending, the client will retry
 	default:
 		s.writes[r.ID] = r
 		must(s.raft.Propose(encode(r)))
@@ -174,12 +187,14 @@ func (s *server) Request(r node.Request) {
 	s.advance()
 }
 
+// Cancel forgets a request.
 func (s *server) Cancel(id int) {
 	delete(s.writes, id)
 	delete(s.reads, id)
 	delete(s.watches, id)
 }
 
+// Synced tells Raft that its state is durable, and sends the messages that were waiting for that.
 func (s *server) Synced(id int) {
 	if id == saved {
 		s.raft.Saved()
@@ -188,7 +203,7 @@ func (s *server) Synced(id int) {
 	}
 }
 
-// advance does all that Raft wants done.
+// advance handles all of Raft's pending output, and then answers the reads that are ready.
 func (s *server) advance() {
 	for {
 		out, ok := s.raft.Take()
@@ -197,6 +212,7 @@ func (s *server) advance() {
 		}
 		s.handle(out)
 	}
+
 	for _, id := range slices.Sorted(maps.Keys(s.reads)) {
 		if r := s.reads[id]; r.confirmed && r.index <= s.applied {
 			s.respond(id, node.Execute(s.state.store, r.Request))
@@ -204,6 +220,7 @@ func (s *server) advance() {
 	}
 }
 
+// handle sends, saves and applies one batch of Raft's output.
 func (s *server) handle(out paper.Output) {
 	s.send(out.Send)
 	if save(&s.log, out.Save) {
@@ -235,6 +252,7 @@ func (s *server) handle(out paper.Output) {
 	}
 }
 
+// install replaces the state with a snapshot.
 func (s *server) install(snapshot paper.Snapshot) {
 	s.state = decodeState(snapshot.State, s.clock, s.TicksPerSecond)
 	s.applied = snapshot.Index
@@ -249,17 +267,21 @@ func (s *server) apply(e paper.Entry) {
 	var r node.Request
 	decode(e.Command, &r)
 	response := s.state.apply(r, e.Index, s.clock, s.TicksPerSecond)
+
+	// The ID alone is not enough, because another process may have used it for a different request.
 	if w, ok := s.writes[r.ID]; ok && w.Client == r.Client && w.Serial == r.Serial {
 		s.respond(r.ID, response)
 	}
 }
 
+// respond sends the final response to a request, and forgets the request.
 func (s *server) respond(id int, r node.Response) {
 	r.ID = id
 	node.Respond(r)
 	s.Cancel(id)
 }
 
+// notify sends each watch the events that it has not received yet, or ends it if they were compacted.
 func (s *server) notify() {
 	store := s.state.store
 	for _, id := range slices.Sorted(maps.Keys(s.watches)) {
@@ -269,6 +291,7 @@ func (s *server) notify() {
 			s.respond(id, node.Response{Error: node.Compacted, Revision: store.Compacted()})
 			continue
 		}
+
 		if len(events) > 0 {
 			node.Respond(node.Response{ID: id, Events: events})
 		}
@@ -277,6 +300,7 @@ func (s *server) notify() {
 	}
 }
 
+// Status reports Raft's state to the host.
 func (s *server) Status() node.Status {
 	r := s.raft.Status()
 	status := node.Status{

@@ -9,27 +9,32 @@ import (
 	"insideetcd/final/node"
 )
 
-// state is equal on all nodes that have applied the same entries, except for the deadlines of leases.
+// state is the replicated state machine. Apart from the deadlines of leases, it is the same on all nodes
+// that have applied the same entries.
 type state struct {
-	Sessions map[int64]session // by client
+	Sessions map[int64]session // the last write of each client
 	Leases   map[int64]*lease
 	store    *model.Store
 }
 
-// session is the last write of a client.
+// A session remembers a client's last write, so that a retry gets the same response.
 type session struct {
 	Serial   int64
 	Response node.Response
 }
 
-// A lease is renewed and ended by entries. An expiry names the last renewal that its leader knew, so a later one cancels it.
+// A lease is granted, renewed and expired by entries in the log. An expiry entry names the last renewal
+// that its proposer knew about, and has no effect if the lease has been renewed again since.
 type lease struct {
-	TTL      int64
-	Renewed  uint64 // index of the entry
-	deadline int64  // on this node's clock, which begins the TTL no earlier than the client has asked
+	TTL     int64  // in seconds
+	Renewed uint64 // the index of the last entry that granted or renewed the lease
+
+	// deadline is the time on this node's clock at which the lease expires. It counts from when the node
+	// applied the entry, which is never earlier than when the client sent the request.
+	deadline int64
 }
 
-// snapshot is a state, with its store as data.
+// A snapshot is the JSON form of a state. It represents the store by the changes that it remembers.
 type snapshot struct {
 	state
 	Changes   []*mvccpb.Event
@@ -40,6 +45,7 @@ func newState() *state {
 	return &state{Sessions: map[int64]session{}, Leases: map[int64]*lease{}, store: model.New()}
 }
 
+// encode returns a snapshot of the state.
 func (s *state) encode() []byte {
 	return encode(snapshot{state: *s, Changes: s.store.Remembered(), Compacted: s.store.Compacted()})
 }
@@ -58,6 +64,8 @@ func decodeState(text []byte, now int64, ticksPerSecond int) *state {
 	return &saved.state
 }
 
+// apply executes the request in the entry with the given index. Besides the requests of clients, there
+// is the operation "expire", which uses Serial to name a renewal; see expiries.
 func (s *state) apply(r node.Request, index uint64, now int64, ticksPerSecond int) node.Response {
 	if r.Op == "expire" {
 		if l := s.Leases[r.Lease]; l != nil && l.Renewed == uint64(r.Serial) {
@@ -66,6 +74,8 @@ func (s *state) apply(r node.Request, index uint64, now int64, ticksPerSecond in
 		}
 		return node.Response{}
 	}
+
+	// A client may retry a write, so it can be in the log more than once.
 	if last := s.Sessions[r.Client]; r.Serial <= last.Serial {
 		return last.Response
 	}
@@ -83,7 +93,8 @@ func (s *state) apply(r node.Request, index uint64, now int64, ticksPerSecond in
 	return response
 }
 
-// expiries returns the entries that would end the leases whose time is over. Each is returned again a few ticks later.
+// expiries returns an "expire" request for each lease whose deadline has passed. In case the request is
+// lost, it returns the same lease again a few ticks later.
 func (s *state) expiries(now int64) (entries []node.Request) {
 	const retryTicks = 5
 	for _, id := range slices.Sorted(maps.Keys(s.Leases)) {

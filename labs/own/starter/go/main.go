@@ -1,4 +1,4 @@
-// This is your etcd. It does nothing yet: `./labs next` says what it is to do first.
+// This is your etcd. It does nothing yet. Run `./labs next` to see what to implement first.
 package main
 
 import (
@@ -8,6 +8,7 @@ import (
 	"insideetcd/final/node"
 )
 
+// server implements node.Node. See node/protocol.go for what each method means.
 type server struct{}
 
 func main() {
