@@ -65,7 +65,8 @@ func (c *Checker) nextStore(openSince time.Duration) *model.Store {
 	case isClaimed:
 		after = c.verify(claim, c.head)
 		if after != nil && events != nil && c.TrustWatch && !c.produced(after, events) {
-			c.report(claim.blame(Linearizable, nil), lostWrite, next, claim.Source, eventsAt(after, next, allKeys), events)
+			want := eventsAt(after, next, allKeys)
+			c.report(claim.blame(Linearizable, nil), lostWrite, next, claim.Source, want, events)
 			after = nil
 		}
 	case openSince <= seen:

@@ -110,7 +110,8 @@ func (c *Checker) Add(op Operation) {
 		}
 	case executedAt < op.Floor && !read.GetSerializable():
 		seen := c.firstSeen(executedAt + 1)
-		c.report(op.blame(Linearizable, seen.witness), stale, op.Source, op.Response, seen.revision, seen.at, op.Sent)
+		v := op.blame(Linearizable, seen.witness)
+		c.report(v, stale, op.Source, op.Response, seen.revision, seen.at, op.Sent)
 	case !op.Changed:
 		c.reads = append(c.reads, op)
 	case isClaimed:

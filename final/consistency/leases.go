@@ -51,7 +51,8 @@ func (c *Checker) HasLeasedKeys() bool {
 func (c *Checker) verifyPromise(id int64) {
 	l := c.lease(id)
 	if l.end.revision != 0 && l.end.at < min(l.promised, l.revoked) {
-		c.report(Violation{Rule: Lease, Revision: l.end.revision}, endedEarly, id, l.end.revision, l.end.at, l.promised)
+		v := Violation{Rule: Lease, Revision: l.end.revision}
+		c.report(v, endedEarly, id, l.end.revision, l.end.at, l.promised)
 	}
 }
 

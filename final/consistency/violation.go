@@ -44,19 +44,19 @@ var WrongResponse = lang.Text{
 
 var (
 	stale = lang.Text{
-		EN: "A response comes from an old state.\n request   %v\n response  %v\nA client saw revision %d at %v, and this request was sent at %v.",
+		EN: "A response reflects an old state.\n request   %v\n response  %v\nA client saw revision %d at %v, and this request was sent at %v.",
 		ZH: "回覆來自過時的狀態。\n 請求  %v\n 回覆  %v\n有客戶端已經看到revision %d（%v），而這個請求在%v才送出。",
 	}
 	claimedTwice = lang.Text{
-		EN: "Two writes were both told that they made revision %d.\n %v\n %v",
+		EN: "Two writes were both told that they created revision %d.\n %v\n %v",
 		ZH: "兩次寫入都被告知自己產生了revision %d。\n %v\n %v",
 	}
 	lostWrite = lang.Text{
-		EN: "A write is lost or had the wrong effect. It was told that it made revision %d, but a watch reports other events for that revision.\n request   %v\n expected  %v\n got       %v",
+		EN: "A write was lost or had the wrong effect. It was told that it created revision %d, but a watch reported different events for that revision.\n request   %v\n expected  %v\n got       %v",
 		ZH: "有一次寫入遺失了，或是效果不正確。它被告知自己產生了revision %d，但是watch在這個revision收到的是別的事件。\n 請求  %v\n 預期  %v\n 實際  %v",
 	}
 	unexplained = lang.Text{
-		EN: "Revision %d existed at %v, but no write was told that it made that revision. Was a write executed twice?",
+		EN: "Revision %d existed at %v, but no write was told that it created that revision. Was a write executed twice?",
 		ZH: "revision %d在%v已經存在，卻沒有任何寫入被告知自己產生了它。是不是有寫入執行了兩次？",
 	}
 	unexplainedEvents = lang.Text{
@@ -72,7 +72,7 @@ var (
 		ZH: "%v得到的回覆是%v，但是在那個revision，鍵%q還屬於這個租約。",
 	}
 	wrongEvents = lang.Text{
-		EN: "A watch gets wrong events. It needs revision %d next, and the response reaches revision %d.\n watch     %v\n expected  %v\n got       %v",
+		EN: "A watch received the wrong events. It needed revision %d next, and the response goes up to revision %d.\n watch     %v\n expected  %v\n got       %v",
 		ZH: "watch收到錯誤的事件。它接下來需要revision %d，而這個回覆涵蓋到revision %d。\n watch  %v\n 預期   %v\n 實際   %v",
 	}
 )

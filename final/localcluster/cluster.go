@@ -61,10 +61,17 @@ func Start(cfg Config) (*Cluster, error) {
 		return nil, err
 	}
 	if before != nil && len(before) != len(cfg.Commands) {
-		return nil, fmt.Errorf("the cluster in %s has %d members, not %d: start it with as many, or use another directory",
+		return nil, fmt.Errorf(
+			"the cluster in %s has %d members, not %d: start it with the same number, or use another directory",
 			cfg.Dir, len(before), len(cfg.Commands))
 	}
-	c := &Cluster{cfg: cfg, before: before, links: newLinks(), byID: map[ids.ID]string{}, partitioned: map[string]bool{}}
+	c := &Cluster{
+		cfg:         cfg,
+		before:      before,
+		links:       newLinks(),
+		byID:        map[ids.ID]string{},
+		partitioned: map[string]bool{},
+	}
 	c.links.roundTrip = cfg.RoundTrip
 	for i, command := range cfg.Commands {
 		if _, err := c.prepare(fmt.Sprintf("m%d", i+1), command); err != nil {
@@ -94,19 +101,26 @@ func Start(cfg Config) (*Cluster, error) {
 func (c *Cluster) prepare(name string, command []string) (*Member, error) {
 	client, l, err := c.listen(len(c.members))
 	if err != nil {
-		return nil, fmt.Errorf("the ports of member %s: %w; end what listens there, or start a new cluster at other ports", name, err)
+		return nil, fmt.Errorf(
+			"opening the ports of member %s: %w; stop whatever is listening there, or start a new cluster on other ports",
+			name, err)
 	}
-	behind, err := loopback.FreeAddr()
+	target, err := loopback.FreeAddr() // the member's real peer port, behind the proxy
 	if err != nil {
 		l.Close()
 		return nil, err
 	}
 	m := &Member{
-		Name: name, Dir: dataDir(c.cfg.Dir, name), Command: command, output: c.cfg.Output, state: Stopped,
-		ClientURL: "http://" + client, PeerURL: "http://" + l.Addr().String(),
-		process: new(testenv.Process),
+		Name:      name,
+		Dir:       dataDir(c.cfg.Dir, name),
+		ClientURL: "http://" + client,
+		PeerURL:   "http://" + l.Addr().String(),
+		Command:   command,
+		output:    c.cfg.Output,
+		proxy:     newProxy(l, name, target, c.links, c.name),
+		state:     Stopped,
+		process:   new(testenv.Process),
 	}
-	m.proxy = newProxy(l, name, behind, c.links, c.name)
 	c.mu.Lock()
 	c.members = append(c.members, m)
 	c.mu.Unlock()
@@ -121,7 +135,8 @@ func (c *Cluster) listen(i int) (client string, peer net.Listener, err error) {
 		client = c.before[i].Client
 		peer, err = net.Listen("tcp", c.before[i].Peer)
 	case c.cfg.BasePort == 0:
-		if client, err = loopback.FreeAddr(); err == nil {
+		client, err = loopback.FreeAddr()
+		if err == nil {
 			peer, err = loopback.Listen()
 		}
 	default:
@@ -238,15 +253,16 @@ func (c *Cluster) Slow(name string, lag time.Duration) {
 // Partition cuts the links between a member and all others. Rejoin restores them, except those to
 // other members that are partitioned.
 func (c *Cluster) Partition(name string) { c.setPartitioned(name, true) }
-func (c *Cluster) Rejoin(name string)    { c.setPartitioned(name, false) }
 
-func (c *Cluster) setPartitioned(name string, is bool) {
+func (c *Cluster) Rejoin(name string) { c.setPartitioned(name, false) }
+
+func (c *Cluster) setPartitioned(name string, partitioned bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.partitioned[name] = is
+	c.partitioned[name] = partitioned
 	for _, m := range c.members {
 		if m.Name != name {
-			c.links.set(name, m.Name, is || c.partitioned[m.Name])
+			c.links.set(name, m.Name, partitioned || c.partitioned[m.Name])
 		}
 	}
 }
@@ -261,7 +277,8 @@ func (c *Cluster) IsPartitioned(name string) bool {
 // Close stops all members and proxies. The data directories stay.
 func (c *Cluster) Close() {
 	c.mu.Lock()
-	members, closed := slices.Clone(c.members), c.closed
+	members := slices.Clone(c.members)
+	closed := c.closed
 	c.closed = true
 	c.mu.Unlock()
 	if closed {
@@ -295,7 +312,7 @@ func loadAddresses(dir string) (all []address, err error) {
 		err = json.Unmarshal(data, &all)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("addresses of the members in %s: %w", path, err)
+		return nil, fmt.Errorf("reading the members' addresses from %s: %w", path, err)
 	}
 	return all, nil
 }

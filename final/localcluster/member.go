@@ -130,7 +130,7 @@ func (m *Member) signal(how func(*testenv.Process) error) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.state != Running {
-		return fmt.Errorf("member %s does not run: it is %s", m.Name, m.state)
+		return fmt.Errorf("member %s is not running (its state is %q)", m.Name, m.state)
 	}
 	return how(m.process)
 }

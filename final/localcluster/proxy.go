@@ -27,16 +27,24 @@ type proxy struct {
 	links  *links
 	nameOf func(ids.ID) string // "" for an ID that is no member's
 
-	closing chan struct{} // closed by close
-	mu      sync.Mutex
-	conns   map[net.Conn]bool
-	done    bool
+	closing chan struct{} // closed when the proxy shuts down
 	wg      sync.WaitGroup
+	mu      sync.Mutex
+	conns   map[net.Conn]bool // the open connections on both sides
+	done    bool              // whether close has been called
 }
 
 // newProxy returns a proxy that serves l.
 func newProxy(l net.Listener, to, target string, links *links, nameOf func(ids.ID) string) *proxy {
-	p := &proxy{to: to, target: target, l: l, links: links, nameOf: nameOf, conns: map[net.Conn]bool{}, closing: make(chan struct{})}
+	p := &proxy{
+		to:      to,
+		target:  target,
+		l:       l,
+		links:   links,
+		nameOf:  nameOf,
+		closing: make(chan struct{}),
+		conns:   map[net.Conn]bool{},
+	}
 	p.wg.Go(p.accept)
 	return p
 }
@@ -85,9 +93,12 @@ func (p *proxy) serve(near net.Conn) {
 		return
 	}
 	defer p.drop(far)
-	gone := make(chan struct{})
-	var once sync.Once
-	end := func() { once.Do(func() { close(gone); near.Close(); far.Close() }) }
+	gone := make(chan struct{}) // unblocks a copy that is waiting for a cut link
+	end := sync.OnceFunc(func() {
+		close(gone)
+		near.Close()
+		far.Close()
+	})
 	go func() {
 		select {
 		case <-p.closing:
@@ -96,20 +107,26 @@ func (p *proxy) serve(near net.Conn) {
 		}
 	}()
 	var both sync.WaitGroup
-	both.Go(func() { defer end(); p.carry(far, io.MultiReader(bytes.NewReader(head), near), pair{from, p.to}, gone) })
-	both.Go(func() { defer end(); p.carry(near, far, pair{p.to, from}, gone) })
+	both.Go(func() {
+		defer end()
+		p.carry(far, io.MultiReader(bytes.NewReader(head), near), pair{from, p.to}, gone)
+	})
+	both.Go(func() {
+		defer end()
+		p.carry(near, far, pair{p.to, from}, gone)
+	})
 	both.Wait()
 }
 
 // carry copies from one side to the other, and waits while the link is cut.
-func (p *proxy) carry(to io.Writer, from io.Reader, way pair, gone <-chan struct{}) {
+func (p *proxy) carry(to io.Writer, from io.Reader, direction pair, gone <-chan struct{}) {
 	late := p.links.delay(from)
 	defer late.Close()
 	buf := make([]byte, 64<<10)
 	for {
 		n, err := late.Read(buf)
 		if n > 0 {
-			if !p.links.pass(way, gone) {
+			if !p.links.pass(direction, gone) {
 				return
 			}
 			if _, err := to.Write(buf[:n]); err != nil {
@@ -130,7 +147,7 @@ func (p *proxy) readHead(c net.Conn) (head []byte, from string, err error) {
 	buf := make([]byte, 4<<10)
 	for !bytes.Contains(head, []byte("\r\n\r\n")) {
 		if len(head) > headLimit {
-			return nil, "", errors.New("the head of the request is too long")
+			return nil, "", errors.New("the request header is too long")
 		}
 		n, err := c.Read(buf)
 		head = append(head, buf[:n]...)
@@ -138,9 +155,10 @@ func (p *proxy) readHead(c net.Conn) (head []byte, from string, err error) {
 			return nil, "", err
 		}
 	}
-	if from = p.nameOf(senderOf(head)); from == "" {
-		// Otherwise the member could reuse the connection for raft messages, which would then
-		// ignore every cut.
+	from = p.nameOf(senderOf(head))
+	if from == "" {
+		// Allow only this one request. Otherwise the sender could reuse the connection for Raft
+		// messages, which would then get past every cut.
 		head = bytes.Replace(head, []byte("\r\n"), []byte("\r\nConnection: close\r\n"), 1)
 	}
 	return head, from, nil
@@ -211,10 +229,12 @@ func (l *links) change(f func()) {
 }
 
 // pass waits until data may go one way. It returns false if gone is closed before.
-func (l *links) pass(way pair, gone <-chan struct{}) bool {
+func (l *links) pass(direction pair, gone <-chan struct{}) bool {
 	for {
 		l.mu.Lock()
-		cut, lag, changed := l.cut[way], l.slow[way.from]+l.slow[way.to], l.changed
+		cut := l.cut[direction]
+		lag := l.slow[direction.from] + l.slow[direction.to]
+		changed := l.changed
 		l.mu.Unlock()
 		if !cut {
 			time.Sleep(lag)
@@ -238,9 +258,11 @@ func (l *links) delay(from io.Reader) io.ReadCloser {
 	inFlight := make(chan func(), 1024)
 	go func() {
 		defer close(inFlight)
-		for buf := make([]byte, 64<<10); ; {
+		buf := make([]byte, 64<<10)
+		for {
 			n, err := from.Read(buf)
-			data, due := slices.Clone(buf[:n]), time.Now().Add(l.roundTrip/2)
+			data := slices.Clone(buf[:n])
+			due := time.Now().Add(l.roundTrip / 2)
 			inFlight <- func() {
 				time.Sleep(time.Until(due))
 				_, _ = w.Write(data) // it fails only after late was closed

@@ -15,12 +15,14 @@ import (
 
 // Violation is a broken rule; the package comment lists them.
 type Violation struct {
-	Rule, Detail string
-	Member       string // that has shown it; may be empty
+	Rule   string
+	Detail string
+	Member string // the member at which the violation was observed, or "" if there is no single one
 
-	revision int64
-	wrong    []*operation // the one that is, and one that proves it
-	around   []*operation // for the picture
+	revision int64        // the revision at which the violation occurred
+	wrong    *operation   // the operation with the wrong response, or nil
+	witness  *operation   // another operation that proves it wrong, or nil
+	around   []*operation // the operations to draw
 }
 
 // checker passes each round to package consistency, and checks the rules that only a storm has.
@@ -68,8 +70,8 @@ func (c *checker) check(round recorded) []Violation {
 	for _, v := range round.violations {
 		c.report(v, "%s", v.Detail)
 	}
-	for i := range c.found {
-		c.found[i].around = around(c.found[i], round.operations)
+	for i, v := range c.found {
+		c.found[i].around = around(v, round.operations)
 	}
 	c.Forget(keptRevisions, keptUnanswered)
 	return c.found
@@ -133,14 +135,25 @@ func (c *checker) addWatch(w *watch, compacted int64) {
 			through = response.Events[n-1].Kv.GetModRevision()
 		}
 
-		switch at := response.CompactRevision; {
-		case at != 0 && (at <= next || at > compacted):
-			v := Violation{Rule: "watch", Member: w.member, revision: next}
-			c.report(v, "the watch {%v} needs revision %d, and is ended by a compaction at %d", w.request, next, at)
-		case response.Created && next == 0:
+		canceledAt := response.CompactRevision
+		isWronglyCanceled := canceledAt != 0 && (canceledAt > compacted || canceledAt <= next)
+
+		switch {
+		case isWronglyCanceled:
+			v := Violation{Rule: consistency.Watch, Member: w.member, revision: next}
+			c.report(v, "the watch {%v} needs revision %d, but was canceled by a compaction at %d",
+				w.request, next, canceledAt)
+		case response.Created && next == 0: // a watch without a start revision begins after this one
 			next = through + 1
 		case !response.Created && !response.Canceled:
-			c.AddBatch(consistency.Batch{Source: w, Watch: w.request, From: next, Through: through, Events: response.Events, Compacted: compacted})
+			c.AddBatch(consistency.Batch{
+				Source:    w,
+				Watch:     w.request,
+				From:      next,
+				Through:   through,
+				Events:    response.Events,
+				Compacted: compacted,
+			})
 			next = max(next, through+1)
 		}
 	}
@@ -155,7 +168,8 @@ func (c *checker) checkFencing(kv *mvccpb.KeyValue) {
 	_, _ = fmt.Sscan(string(kv.Value), &c.token) // the storm wrote this value itself
 	if c.token < before {
 		v := Violation{Rule: "fencing", revision: kv.ModRevision}
-		c.report(v, "at revision %d the owner with token %d writes after that with %d", kv.ModRevision, c.token, before)
+		c.report(v, "at revision %d, the owner with token %d wrote after the owner with token %d",
+			kv.ModRevision, c.token, before)
 	}
 }
 
@@ -164,9 +178,9 @@ func violationOf(found consistency.Violation) Violation {
 	v := Violation{Rule: found.Rule, revision: found.Revision}
 	switch source := found.Source.(type) {
 	case *operation:
-		witness, _ := found.Witness.(*operation)
 		v.Member = source.member
-		v.wrong = []*operation{source, witness}
+		v.wrong = source
+		v.witness, _ = found.Witness.(*operation)
 	case *watch:
 		v.Member = source.member
 	}
@@ -174,7 +188,8 @@ func violationOf(found consistency.Violation) Violation {
 }
 
 func (c *checker) report(v Violation, format string, args ...any) {
-	if !slices.ContainsFunc(c.found, func(other Violation) bool { return other.Rule == v.Rule && other.Member == v.Member }) {
+	isSame := func(other Violation) bool { return other.Rule == v.Rule && other.Member == v.Member }
+	if !slices.ContainsFunc(c.found, isSame) {
 		v.Detail = fmt.Sprintf(format, args...)
 		c.found = append(c.found, v)
 	}

@@ -68,7 +68,7 @@ func TestTheCheckerFindsEachLieAndNothingElse(t *testing.T) {
 		"which was serializable":     {func(s *story) { s.staleRead().request.(*pb.RangeRequest).Serializable = true }, ""},
 		"which began before the put": {func(s *story) { s.staleRead().call -= time.Second }, ""},
 		"a wrong value":              {func(s *story) { s.get().response.(*pb.RangeResponse).Kvs = nil }, "linearizable.*response is wrong"},
-		"a lost write":               {func(s *story) { s.put("a", "3").request.(*pb.PutRequest).Value = []byte("other") }, "linearizable.*write is lost"},
+		"a lost write":               {func(s *story) { s.put("a", "3").request.(*pb.PutRequest).Value = []byte("other") }, "linearizable.*write was lost"},
 		"writes without a response":  {func(s *story) { s.put("a", "3").response = nil; s.del().response = nil; s.get() }, ""},
 		"one that happens twice":     {func(s *story) { s.put("a", "3").response = nil; s.put("a", "3"); s.operations = s.operations[:3] }, "once.*Revision 5 .*no request explains"},
 		"one before it was sent":     {func(s *story) { op := s.del(); op.response, op.call = nil, time.Hour }, "once.*no request explains"},
@@ -93,7 +93,7 @@ func TestTheCheckerFindsEachLieAndNothingElse(t *testing.T) {
 		"true progress":               {func(s *story) { s.tell(&pb.WatchResponse{Header: &pb.ResponseHeader{Revision: 3}}) }, ""},
 		"progress before its events":  {func(s *story) { s.tell(&pb.WatchResponse{Header: &pb.ResponseHeader{Revision: 4}}); s.put("a", "3") }, "watch.*got +0 events"},
 		"a compaction ends a watch":   {func(s *story) { s.compacted = 9; s.tell(&pb.WatchResponse{Canceled: true, CompactRevision: 9}) }, ""},
-		"which needs nothing of that": {func(s *story) { s.compacted = 4; s.tell(&pb.WatchResponse{Canceled: true, CompactRevision: 4}) }, "watch.*ended by a compaction"},
+		"which needs nothing of that": {func(s *story) { s.compacted = 4; s.tell(&pb.WatchResponse{Canceled: true, CompactRevision: 4}) }, "watch.*canceled by a compaction"},
 	} {
 		s := &story{store: model.New()}
 		s.watches = []*watch{{member: "m1", request: &pb.WatchCreateRequest{Key: []byte{0}, RangeEnd: []byte{0}, StartRevision: 2}}}

@@ -3,7 +3,6 @@ package storm
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -19,16 +18,23 @@ import (
 )
 
 const (
-	leaseTTL = 2 // seconds
-	lockName = "lock"
-	register = "register" // only the owner of the lock writes it: its token, and a unique value
+	leaseTTL = 2          // in seconds
+	lockName = "lock"     // the lock for which the lock clients compete
+	register = "register" // the key that only the owner of the lock may write
+
+	// retryDelay keeps a client from spinning while its member is down.
+	retryDelay = 30 * time.Millisecond
 )
 
 // kinds has what a client of each kind does again and again, and how many of them each member has. Writers and readers
 // are apart, so that a member that cannot commit is still asked to read.
+var keysBegin, keysEnd = []byte("key/"), []byte("key0")
+
+// kinds describes the kinds of clients, by name. Reads have clients of their own, so that a member is
+// still asked to read when all of its writers are blocked. That is when a stale read is most likely.
 var kinds = map[string]struct {
-	act   func(*client, context.Context)
-	count int
+	act       func(*client, context.Context) // called in a loop
+	perMember int                            // the number of such clients for each member
 }{
 	"put": {(*client).put, 2}, "txn": {(*client).txn, 2}, "get": {(*client).get, 1}, "watch": {(*client).watch, 1},
 	"lease": {(*client).lease, 3}, "lock": {(*client).lock, 1}, "v2": {(*client).v2, 1},
@@ -47,26 +53,43 @@ type client struct {
 func (s *storm) startClients(ctx context.Context, seed uint64) (stop func()) {
 	var all []func(context.Context)
 	for _, name := range s.Clients {
-		for i := range kinds[name].count * len(s.members) {
-			c := &client{s, rand.New(rand.NewPCG(seed, uint64(len(all)))), len(all) + 1, s.members[i%len(s.members)]}
-			all = append(all, func(ctx context.Context) { kinds[name].act(c, ctx); sleep(ctx, c.upTo(3*time.Millisecond)) })
+		kind := kinds[name]
+		for i := range kind.perMember * len(s.members) {
+			c := &client{
+				storm: s,
+				Rand:  rand.New(rand.NewPCG(seed, uint64(len(all)))),
+				id:    len(all) + 1,
+				home:  s.members[i%len(s.members)],
+			}
+			all = append(all, func(ctx context.Context) {
+				kind.act(c, ctx)
+				sleep(ctx, c.upTo(3*time.Millisecond))
+			})
 		}
 	}
 	return repeat(ctx, all)
 }
 
-func (s *storm) unique() []byte                      { return fmt.Append(nil, s.serial.Add(1)) }
+func (s *storm) uniqueValue() []byte { return fmt.Append(nil, s.serial.Add(1)) }
+
+// oneIn returns true with a probability of 1/n.
+func (c *client) oneIn(n int) bool { return c.IntN(n) == 0 }
+
+// upTo returns a random duration below d.
 func (c *client) upTo(d time.Duration) time.Duration { return time.Duration(c.Int64N(int64(d))) }
-func (c *client) key() []byte                        { return fmt.Appendf(nil, "key/%d", c.IntN(10)) }
 
 // do sends a request once, and records it.
+func (c *client) key() []byte { return fmt.Appendf(nil, "key/%d", c.IntN(10)) }
+
+// do sends a request once, without retrying, and records it in the history.
 func (s *storm) do(ctx context.Context, client int, m *member, request any) (any, error) {
 	op := &operation{client: client, member: m.Name, request: request, call: s.history.now()}
 	response, err := m.send(ctx, request)
-	if op.end = s.history.now(); err == nil {
+	op.end = s.history.now()
+	if err == nil {
 		op.response = response
 	}
-	s.history.with(func() { s.history.operations = append(s.history.operations, op) })
+	s.history.locked(func() { s.history.operations = append(s.history.operations, op) })
 	return op.response, err
 }
 
@@ -99,36 +122,60 @@ func (m *member) send(ctx context.Context, request any) (any, error) {
 // ask is do for a client. Some requests are given up at once, so that outcomes are unknown also without a fault.
 func (c *client) ask(ctx context.Context, m *member, request any) (any, error) {
 	timeout := 700 * time.Millisecond
-	if c.IntN(100) == 0 {
+	if c.oneIn(100) {
 		timeout = c.upTo(2 * time.Millisecond)
 	}
-	once, cancel := context.WithTimeout(ctx, timeout)
+	attempt, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	response, err := c.do(once, c.id, m, request)
+	response, err := c.do(attempt, c.id, m, request)
 	if err != nil {
-		sleep(ctx, 30*time.Millisecond)
+		sleep(ctx, retryDelay)
 	}
 	return response, err
 }
 
+func (c *client) read(ctx context.Context, key []byte) *mvccpb.KeyValue {
+	response, _ := c.ask(ctx, c.home, &pb.RangeRequest{Key: key})
+	if r, ok := response.(*pb.RangeResponse); ok && len(r.Kvs) > 0 {
+		return r.Kvs[0]
+	}
+	return nil
+}
+
+// put writes a random key, or sometimes deletes one.
 func (c *client) put(ctx context.Context) {
-	if c.IntN(5) == 0 {
+	if c.oneIn(5) {
 		c.ask(ctx, c.home, &pb.DeleteRangeRequest{Key: c.key(), PrevKv: true})
 	} else {
-		c.ask(ctx, c.home, &pb.PutRequest{Key: c.key(), Value: c.unique(), PrevKv: c.IntN(2) == 0})
+		c.ask(ctx, c.home, &pb.PutRequest{Key: c.key(), Value: c.uniqueValue(), PrevKv: c.oneIn(2)})
 	}
 }
 
 // txn reads a key. If nobody has written it since, it puts that key and deletes the next two.
 func (c *client) txn(ctx context.Context) {
 	key := c.key()
-	seen := first(c.ask(ctx, c.home, &pb.RangeRequest{Key: key})).GetModRevision()
-	next := func(n byte) []byte { return append(slices.Clone(key[:len(key)-1]), key[len(key)-1]+n) }
+	unchanged := &pb.Compare{
+		Key:         key,
+		Target:      pb.Compare_MOD,
+		TargetUnion: &pb.Compare_ModRevision{ModRevision: c.read(ctx, key).GetModRevision()},
+	}
+	deleteNextTwo := &pb.RequestOp_RequestDeleteRange{
+		RequestDeleteRange: &pb.DeleteRangeRequest{Key: keyAfter(key, 1), RangeEnd: keyAfter(key, 3)},
+	}
+	readAgain := &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: key}}
+
 	c.ask(ctx, c.home, &pb.TxnRequest{
-		Compare: []*pb.Compare{{Key: key, Target: pb.Compare_MOD, TargetUnion: &pb.Compare_ModRevision{ModRevision: seen}}},
-		Success: []*pb.RequestOp{putOp(key, c.unique()), {Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: next(1), RangeEnd: next(3)}}}},
-		Failure: []*pb.RequestOp{{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: key}}}},
+		Compare: []*pb.Compare{unchanged},
+		Success: []*pb.RequestOp{putOp(key, c.uniqueValue()), {Request: deleteNextTwo}},
+		Failure: []*pb.RequestOp{{Request: readAgain}},
 	})
+}
+
+// keyAfter returns a copy of key with n added to its last byte.
+func keyAfter(key []byte, n byte) []byte {
+	after := slices.Clone(key)
+	after[len(after)-1] += n
+	return after
 }
 
 func putOp(key, value []byte) *pb.RequestOp {
@@ -136,32 +183,32 @@ func putOp(key, value []byte) *pb.RequestOp {
 }
 
 // first returns the first key of a response to a Range; nil if there is none.
-func first(response any, _ error) *mvccpb.KeyValue {
-	if r, _ := response.(*pb.RangeResponse); len(r.GetKvs()) > 0 {
-		return r.Kvs[0]
-	}
-	return nil
-}
-
-// get reads one key or all; linearizable or serializable; now or in the past.
 func (c *client) get(ctx context.Context) {
-	r := &pb.RangeRequest{Key: c.key(), Serializable: c.IntN(3) == 0}
-	if c.IntN(3) == 0 {
-		r.Key, r.RangeEnd = []byte("key/"), []byte("key0")
+	r := &pb.RangeRequest{Key: c.key(), Serializable: c.oneIn(3)}
+	if c.oneIn(3) {
+		r.Key, r.RangeEnd = keysBegin, keysEnd
 	}
-	if c.IntN(4) == 0 {
+	if c.oneIn(4) {
 		r.Revision = c.pastRevision()
 	}
 	_, err := c.ask(ctx, c.home, r)
-	if compacted, _ := c.history.revisions(); err != nil && strings.Contains(err.Error(), "compacted") && (r.Revision == 0 || r.Revision >= compacted) {
-		c.history.report(Violation{Rule: "linearizable", Member: c.home.Name, Detail: fmt.Sprintf("%v: %v, but only up to %d", r, err, compacted), revision: r.Revision})
+	if err == nil || !strings.Contains(err.Error(), "compacted") {
+		return
+	}
+	if compacted, _ := c.history.revisions(); r.Revision == 0 || r.Revision >= compacted {
+		c.history.report(Violation{
+			Rule:     "linearizable",
+			Member:   c.home.Name,
+			Detail:   fmt.Sprintf("{%v} failed with %q, but the last compaction was at revision %d", r, err, compacted),
+			revision: r.Revision,
+		})
 	}
 }
 
 // pastRevision is a recent one, or that of the last compaction: there a store is most easily wrong.
 func (c *client) pastRevision() int64 {
 	compacted, head := c.history.revisions()
-	if c.IntN(2) == 0 && compacted > max(0, head-3000) {
+	if c.oneIn(2) && compacted > max(0, head-3000) {
 		return compacted
 	}
 	return max(1, head-c.Int64N(500))
@@ -173,23 +220,22 @@ func (c *client) lease(ctx context.Context) {
 	if _, err := c.ask(ctx, c.home, &pb.LeaseGrantRequest{ID: id, TTL: leaseTTL}); err != nil {
 		return
 	}
-	c.ask(ctx, c.home, &pb.PutRequest{Key: fmt.Append(nil, "lease/", id), Value: c.unique(), Lease: id})
+	c.ask(ctx, c.home, &pb.PutRequest{Key: fmt.Append(nil, "lease/", id), Value: c.uniqueValue(), Lease: id})
+
 	for n := c.IntN(30); n > 0 && ctx.Err() == nil; n-- {
 		sleep(ctx, c.upTo(400*time.Millisecond))
 		c.ask(ctx, c.members[c.IntN(len(c.members))], &pb.LeaseKeepAliveRequest{ID: id})
 	}
-	if c.IntN(2) == 0 {
+	if c.oneIn(2) {
 		c.ask(ctx, c.home, &pb.LeaseRevokeRequest{ID: id})
 	}
 }
 
-func (s *storm) leasesHaveEnded(ctx context.Context, m *member) error {
-	if !s.isOver {
-		return nil
-	}
-	r, err := stub.NewKVClient(m.conn).Range(ctx, &pb.RangeRequest{Key: []byte("l"), RangeEnd: []byte("m")}) // of leases and locks
-	if kv := first(r, err); kv != nil {
-		return fmt.Errorf("%s is still there, though nobody renews its lease of %d s", kv.Key, leaseTTL)
+func checkLeasesExpired(ctx context.Context, m *member) error {
+	// The keys of both the lease clients and the lock clients begin with "l".
+	r, err := stub.NewKVClient(m.conn).Range(ctx, &pb.RangeRequest{Key: []byte("l"), RangeEnd: []byte("m")})
+	if len(r.GetKvs()) > 0 {
+		return fmt.Errorf("%s still exists, although nobody is renewing its %d s lease", r.Kvs[0].Key, leaseTTL)
 	}
 	return err
 }
@@ -201,20 +247,28 @@ func (c *client) lock(ctx context.Context) {
 		return
 	}
 	defer c.ask(ctx, c.home, &pb.LeaseRevokeRequest{ID: id})
-	owned, err := c.ask(ctx, c.home, &v3lockpb.LockRequest{Name: []byte(lockName), Lease: id})
+	response, err := c.ask(ctx, c.home, &v3lockpb.LockRequest{Name: []byte(lockName), Lease: id})
 	if err != nil {
 		return
 	}
-	key := owned.(*v3lockpb.LockResponse).Key
-	token := first(c.ask(ctx, c.home, &pb.RangeRequest{Key: key})).GetCreateRevision()
-	for n := 0; n < 3 && token != 0; n++ {
-		if sleep(ctx, c.upTo(10*time.Millisecond)); c.IntN(200) == 0 {
+	key := response.(*v3lockpb.LockResponse).Key
+	token := c.read(ctx, key).GetCreateRevision()
+	if token == 0 {
+		return
+	}
+
+	stillOwner := &pb.Compare{
+		Key:         key,
+		Target:      pb.Compare_CREATE,
+		TargetUnion: &pb.Compare_CreateRevision{CreateRevision: token},
+	}
+	for range 3 {
+		sleep(ctx, c.upTo(10*time.Millisecond))
+		if c.oneIn(200) {
 			sleep(ctx, (leaseTTL+1)*time.Second)
 		}
-		c.ask(ctx, c.home, &pb.TxnRequest{
-			Compare: []*pb.Compare{{Key: key, Target: pb.Compare_CREATE, TargetUnion: &pb.Compare_CreateRevision{CreateRevision: token}}},
-			Success: []*pb.RequestOp{putOp([]byte(register), fmt.Appendf(nil, "%d %s", token, c.unique()))},
-		})
+		write := putOp([]byte(register), fmt.Appendf(nil, "%d %s", token, c.uniqueValue()))
+		c.ask(ctx, c.home, &pb.TxnRequest{Compare: []*pb.Compare{stillOwner}, Success: []*pb.RequestOp{write}})
 	}
 }
 
@@ -226,25 +280,43 @@ type nodeV2 struct {
 // v2 sets one key of the other store, or reads it with a quorum. Its index never goes back, and names one value.
 func (c *client) v2(ctx context.Context) {
 	sleep(ctx, c.upTo(20*time.Millisecond))
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	method, before := []string{"GET", "PUT"}[c.IntN(2)], c.lastV2.Load()
-	request, _ := http.NewRequestWithContext(ctx, method, fmt.Sprintf("%s/v2/keys/storm?quorum=true&value=%s", c.home.ClientURL, c.unique()), nil)
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
+	method := http.MethodPut
+	if c.oneIn(2) {
+		method = http.MethodGet
+	}
+
+	before := c.lastV2.Load()
+	got, ok := c.sendV2(ctx, method)
+	if !ok {
 		return
 	}
-	var said struct {
+
+	isValid := before == nil || got.ModifiedIndex > before.ModifiedIndex || (method == http.MethodGet && got == *before)
+	if !isValid {
+		detail := fmt.Sprintf("%s returned %+v after a client had already seen %+v", method, got, *before)
+		c.history.report(Violation{Rule: "v2", Member: c.home.Name, Detail: detail})
+		return
+	}
+	c.lastV2.CompareAndSwap(before, &got) // if another client got there first, its version serves as well
+}
+
+// sendV2 reads or sets the v2 key, and returns the key's version. It reports false if the request fails.
+func (c *client) sendV2(ctx context.Context, method string) (_ nodeV2, ok bool) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	url := fmt.Sprintf("%s/v2/keys/storm?quorum=true&value=%s", c.home.ClientURL, c.uniqueValue())
+	request, _ := http.NewRequestWithContext(ctx, method, url, nil) // the method and the URL are valid
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return nodeV2{}, false
+	}
+	defer response.Body.Close()
+
+	const keyNotFound = 100
+	var body struct {
 		Node      nodeV2
 		ErrorCode int
 	}
-	const keyNotFound = 100
-	if errors.Join(json.NewDecoder(response.Body).Decode(&said), response.Body.Close()) != nil || response.StatusCode >= 300 && said.ErrorCode != keyNotFound {
-		return
-	}
-	if before != nil && said.Node.ModifiedIndex <= before.ModifiedIndex && (method == "PUT" || said.Node != *before) {
-		c.history.report(Violation{Rule: "v2", Member: c.home.Name, Detail: fmt.Sprintf("%s returns %+v, after a client was told %+v", method, said.Node, *before)})
-	} else {
-		c.lastV2.CompareAndSwap(before, &said.Node) // if another client was faster, its node is as good a witness
-	}
+	err = json.NewDecoder(response.Body).Decode(&body)
+	return body.Node, err == nil && (response.StatusCode < 300 || body.ErrorCode == keyNotFound)
 }

@@ -1,14 +1,13 @@
 package storm
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -30,59 +29,93 @@ type Fault struct {
 
 // Faults are all that there are. Slow disks need Linux, strace and the right to trace a process.
 var Faults = []Fault{
-	{"kill", false, kill}, {"pause", false, pause}, {"partition", false, partition}, {"one-way", false, oneWay},
-	{"slow-link", false, slowLink}, {"slow-disk", false, slowDisk}, {"compact", false, compact}, {"defrag", false, defrag},
-	{"transfer", false, transfer}, {"rolling", false, rolling}, {"replace", true, replace}, {"empty-disk", true, emptyDisk},
+	{Name: "kill", Do: kill},
+	{Name: "pause", Do: pause},
+	{Name: "partition", Do: partition},
+	{Name: "one-way", Do: oneWay},
+	{Name: "slow-link", Do: slowLink},
+	{Name: "slow-disk", Do: slowDisk},
+	{Name: "compact", Do: compact},
+	{Name: "defrag", Do: defrag},
+	{Name: "transfer", Do: transfer},
+	{Name: "rolling", Do: rolling},
+	{Name: "replace", Do: replace, Alone: true},
+	{Name: "empty-disk", Do: emptyDisk, Alone: true},
 }
 
 // Blow is one use of a fault.
 type Blow struct {
 	*storm
 	*rand.Rand
-	lasts         time.Duration
-	victim, other *member // the victim is the leader more often than not; in a cluster of one, it is also the other
+	duration time.Duration // how long the fault should last
+	victim   *member       // the member to attack, which is the leader more often than not
+	other    *member       // a different member, unless the cluster has only one
 }
 
 // strike does up to three faults, which may overlap.
-func (s *storm) strike(ctx context.Context, random *rand.Rand) ([]string, error) {
-	var faults []Fault
-	for _, i := range random.Perm(len(s.Faults))[:min(1+random.IntN(3), len(s.Faults))] {
-		if f := s.Faults[i]; len(faults) == 0 || !f.Alone && !faults[0].Alone {
+func (s *storm) chooseFaults(random *rand.Rand) (faults []Fault) {
+	order := random.Perm(len(s.Faults))
+	count := min(1+random.IntN(3), len(order))
+	for _, i := range order[:count] {
+		f := s.Faults[i]
+		if len(faults) == 0 || (!f.Alone && !faults[0].Alone) {
 			faults = append(faults, f)
 		}
 	}
-	done, errs := make([]string, len(faults)), make([]error, len(faults))
+	return faults
+}
+
+// injectFaults injects the faults of one round at random times, so that they may overlap. Once they are
+// all over, it returns a description of each one that took place.
+func (s *storm) injectFaults(ctx context.Context, random *rand.Rand) ([]string, error) {
+	faults := s.chooseFaults(random)
+	descriptions := make([]string, len(faults))
+	errs := make([]error, len(faults))
+
 	var all sync.WaitGroup
 	all.Go(func() { sleep(ctx, 2*time.Second) })
 	for i, f := range faults {
-		b := &Blow{storm: s, Rand: rand.New(rand.NewPCG(random.Uint64(), 0))}
+		in := &Blow{storm: s, Rand: rand.New(rand.NewPCG(random.Uint64(), 0))}
 		all.Go(func() {
-			sleep(ctx, time.Duration(300+b.IntN(1500))*time.Millisecond)
-			b.aim(ctx)
-			if done[i], errs[i] = f.Do(ctx, b); done[i] != "" {
-				done[i] = f.Name + " " + done[i]
+			sleep(ctx, in.millis(300, 1800))
+			in.aim(ctx)
+
+			var affected string
+			affected, errs[i] = f.Do(ctx, in)
+			if affected != "" {
+				descriptions[i] = f.Name + " " + affected
 			}
 		})
 	}
 	all.Wait()
-	return slices.DeleteFunc(done, func(d string) bool { return d == "" }), errors.Join(errs...)
+	return slices.DeleteFunc(descriptions, func(d string) bool { return d == "" }), errors.Join(errs...)
 }
 
-func (b *Blow) aim(ctx context.Context) {
-	n := len(b.members)
-	victim, atLeader, step := b.IntN(n), b.IntN(2) == 0, 1+b.IntN(max(1, n-1))
-	if leader := slices.Index(b.members, b.leader(ctx)); atLeader && leader >= 0 {
-		victim = leader
-	}
-	b.lasts, b.victim, b.other = time.Duration(200+b.IntN(4000))*time.Millisecond, b.members[victim], b.members[(victim+step)%n]
+func (in *Blow) millis(low, high int) time.Duration {
+	return time.Duration(low+in.IntN(high-low)) * time.Millisecond
 }
 
 // leader returns a member that believes that it leads, or nil.
+func (in *Blow) aim(ctx context.Context) {
+	n := len(in.members)
+	victim := in.IntN(n)
+	preferLeader := in.IntN(2) == 0
+	if leader := in.leader(ctx); preferLeader && leader != nil {
+		victim = slices.Index(in.members, leader)
+	}
+	other := (victim + 1 + in.IntN(max(1, n-1))) % n
+
+	in.victim, in.other = in.members[victim], in.members[other]
+	in.duration = in.millis(200, 4200)
+}
+
+// leader returns a member that believes it is the leader, or nil if there is none.
 func (s *storm) leader(ctx context.Context) *member {
 	for _, m := range s.members {
-		asking, cancel := context.WithTimeout(ctx, 200*time.Millisecond)
-		status, _ := stub.NewMaintenanceClient(m.conn).Status(asking, &pb.StatusRequest{})
-		if cancel(); status.GetLeader() != 0 && status.Leader == status.Header.GetMemberId() {
+		attempt, cancel := context.WithTimeout(ctx, 200*time.Millisecond)
+		status, err := stub.NewMaintenanceClient(m.conn).Status(attempt, &pb.StatusRequest{})
+		cancel()
+		if err == nil && status.Leader != 0 && status.Leader == status.Header.GetMemberId() {
 			return m
 		}
 	}
@@ -90,124 +123,159 @@ func (s *storm) leader(ctx context.Context) *member {
 }
 
 // hold lets the fault last.
-func (b *Blow) hold(ctx context.Context, whom string) (string, error) {
-	sleep(ctx, b.lasts)
-	return fmt.Sprintf("%s %.1fs", whom, b.lasts.Seconds()), nil
+func (in *Blow) hold(ctx context.Context, affected string) (string, error) {
+	sleep(ctx, in.duration)
+	return fmt.Sprintf("%s %.1fs", affected, in.duration.Seconds()), nil
 }
 
 // kill hits one member, two, or all.
-func kill(ctx context.Context, b *Blow) (said string, err error) {
-	victims := [][]*member{{b.victim}, {b.victim}, {b.victim}, {b.victim, b.other}, b.members}[b.IntN(5)]
-	for _, m := range victims {
-		if m.State() == localcluster.Running { // else another fault has it, or it has ended by itself, which must be noticed
-			m.Kill()
-			said += "+" + m.Name
-			defer func() { err = errors.Join(err, m.Start()) }()
-		}
+func kill(ctx context.Context, in *Blow) (_ string, err error) {
+	victims := []*member{in.victim}
+	switch in.IntN(5) {
+	case 3:
+		victims = append(victims, in.other)
+	case 4:
+		victims = in.members
 	}
 	if len(victims) > 1 {
-		b.lasts /= 4 // clients can do nothing meanwhile
+		in.duration /= 4 // clients can do little in the meantime
 	}
-	if said == "" {
+	var killed []string
+	for _, m := range victims {
+		// If a member is down, either another fault has stopped it or it has exited on its own.
+		// Restarting it would hide the latter.
+		if m.State() != localcluster.Running {
+			continue
+		}
+		m.Kill()
+		killed = append(killed, m.Name)
+		defer func() { err = errors.Join(err, m.Start()) }()
+	}
+
+	if len(killed) == 0 {
 		return "", nil
 	}
-	return b.hold(ctx, said[1:])
+	return in.hold(ctx, strings.Join(killed, "+"))
 }
 
-func pause(ctx context.Context, b *Blow) (string, error) {
-	if b.victim.Pause() != nil { // it is down, or this is Windows
+func pause(ctx context.Context, in *Blow) (string, error) {
+	if err := in.victim.Pause(); err != nil { // the member is down, or this is Windows
 		return "", nil
 	}
-	defer func() { _ = b.victim.Resume() }()
-	return b.hold(ctx, b.victim.Name)
+	defer func() { _ = in.victim.Resume() }()
+	return in.hold(ctx, in.victim.Name)
 }
 
 // partition cuts all links of a member, or only one.
-func partition(ctx context.Context, b *Blow) (string, error) {
-	if b.IntN(3) == 0 {
-		b.cluster.Cut(b.victim.Name, b.other.Name)
-		defer b.cluster.Heal(b.victim.Name, b.other.Name)
-		return b.hold(ctx, b.victim.Name+"|"+b.other.Name)
+func partition(ctx context.Context, in *Blow) (string, error) {
+	victim, other := in.victim.Name, in.other.Name
+	if in.IntN(3) == 0 {
+		in.cluster.Cut(victim, other)
+		defer in.cluster.Heal(victim, other)
+		return in.hold(ctx, victim+"|"+other)
 	}
-	b.cluster.Partition(b.victim.Name)
-	defer b.cluster.Rejoin(b.victim.Name)
-	return b.hold(ctx, b.victim.Name)
+	in.cluster.Partition(victim)
+	defer in.cluster.Rejoin(victim)
+	return in.hold(ctx, victim)
 }
 
 // oneWay makes a member deaf, or mute.
-func oneWay(ctx context.Context, b *Blow) (string, error) {
-	way := b.IntN(2)
-	for _, m := range b.members {
-		ends := []string{b.victim.Name, m.Name}
-		b.cluster.CutOneWay(ends[way], ends[1-way])
-		defer b.cluster.Heal(b.victim.Name, m.Name)
+func oneWay(ctx context.Context, in *Blow) (string, error) {
+	victim := in.victim.Name
+	outgoing := in.IntN(2) == 0
+	for _, m := range in.members {
+		if outgoing {
+			in.cluster.CutOneWay(victim, m.Name)
+		} else {
+			in.cluster.CutOneWay(m.Name, victim)
+		}
+		defer in.cluster.Heal(victim, m.Name)
 	}
-	return b.hold(ctx, []string{"from ", "to "}[way]+b.victim.Name)
+	if outgoing {
+		return in.hold(ctx, "from "+victim)
+	}
+	return in.hold(ctx, "to "+victim)
 }
 
-func slowLink(ctx context.Context, b *Blow) (string, error) {
-	b.cluster.Slow(b.victim.Name, time.Duration(20+b.IntN(400))*time.Millisecond)
-	defer b.cluster.Slow(b.victim.Name, 0)
-	return b.hold(ctx, b.victim.Name)
+func slowLink(ctx context.Context, in *Blow) (string, error) {
+	in.cluster.Slow(in.victim.Name, in.millis(20, 420))
+	defer in.cluster.Slow(in.victim.Name, 0)
+	return in.hold(ctx, in.victim.Name)
 }
 
-func slowDisk(ctx context.Context, b *Blow) (string, error) {
-	strace := testenv.Command(context.Background(), "strace", "-f", "-qq", "-o", os.DevNull, "-p", fmt.Sprint(b.victim.PID()),
-		"-e", "trace=fsync,fdatasync", "-e", fmt.Sprint("inject=fsync,fdatasync:delay_enter=", 20_000+b.IntN(800_000)))
-	if strace.Start() != nil {
+func slowDisk(ctx context.Context, in *Blow) (string, error) {
+	delayMicros := 20_000 + in.IntN(800_000)
+	strace := testenv.Command(context.Background(), "strace", "-f", "-qq", "-o", os.DevNull,
+		"-p", fmt.Sprint(in.victim.PID()),
+		"-e", "trace=fsync,fdatasync",
+		"-e", fmt.Sprint("inject=fsync,fdatasync:delay_enter=", delayMicros))
+	if err := strace.Start(); err != nil {
 		return "", nil
 	}
-	said, _ := b.hold(ctx, b.victim.Name)
+	description, _ := in.hold(ctx, in.victim.Name)
 	_ = strace.Process.Kill()
-	if exit := new(exec.ExitError); errors.As(strace.Wait(), &exit) && exit.ExitCode() == 1 { // it could not attach
+	_ = strace.Wait()
+	if strace.ProcessState.ExitCode() == 1 { // strace could not attach
 		return "", nil
 	}
-	return said, nil
+	return description, nil
 }
 
 // compact follows the writes closely, but never passes what the storm has yet to learn from a watch.
-func compact(ctx context.Context, b *Blow) (said string, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, b.lasts)
+func compact(ctx context.Context, in *Blow) (description string, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, in.duration)
 	defer cancel()
-	for ; ctx.Err() == nil; sleep(ctx, 300*time.Millisecond) {
-		var at int64
-		b.history.with(func() { at = max(b.history.head-b.Int64N(100), b.history.compacted); b.history.compacted = at })
-		if _, err := stub.NewKVClient(b.victim.conn).Compact(ctx, &pb.CompactionRequest{Revision: max(at, 1)}); err == nil {
-			said = fmt.Sprint("up to ", at)
+	h := in.history
+	for ctx.Err() == nil {
+		// Record the compaction first, since it may take effect even if the request fails.
+		var revision int64
+		h.locked(func() {
+			h.compacted = max(h.compacted, h.head-in.Int64N(100))
+			revision = h.compacted
+		})
+
+		_, err := stub.NewKVClient(in.victim.conn).Compact(ctx, &pb.CompactionRequest{Revision: max(revision, 1)})
+		if err == nil {
+			description = fmt.Sprint("up to ", revision)
 		}
+		sleep(ctx, 300*time.Millisecond)
 	}
-	return said, nil
+	return description, nil
 }
 
 // defrag repeats, because one takes milliseconds here: writes, kills and snapshots are to fall into it.
-func defrag(ctx context.Context, b *Blow) (said string, _ error) {
-	ctx, cancel := context.WithTimeout(ctx, b.lasts)
+func defrag(ctx context.Context, in *Blow) (description string, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, in.duration)
 	defer cancel()
-	for n := 0; ctx.Err() == nil; {
-		if _, err := stub.NewMaintenanceClient(b.victim.conn).Defragment(ctx, &pb.DefragmentRequest{}); err != nil {
+	count := 0
+	for ctx.Err() == nil {
+		if _, err := stub.NewMaintenanceClient(in.victim.conn).Defragment(ctx, &pb.DefragmentRequest{}); err != nil {
 			sleep(ctx, 100*time.Millisecond)
 			continue
 		}
-		n++
-		said = fmt.Sprintf("%s %d times", b.victim.Name, n)
+		count++
+		description = fmt.Sprintf("%s %d times", in.victim.Name, count)
 	}
-	return said, nil
+	return description, nil
 }
 
-func transfer(ctx context.Context, b *Blow) (string, error) {
+func transfer(ctx context.Context, in *Blow) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
-	if from := b.leader(ctx); from != nil && from != b.other {
-		if _, err := stub.NewMaintenanceClient(from.conn).MoveLeader(ctx, &pb.MoveLeaderRequest{TargetID: uint64(b.other.ID)}); err == nil {
-			return from.Name + "→" + b.other.Name, nil
-		}
+	from, to := in.leader(ctx), in.other
+	if from == nil || from == to {
+		return "", nil
 	}
-	return "", nil
+	_, err := stub.NewMaintenanceClient(from.conn).MoveLeader(ctx, &pb.MoveLeaderRequest{TargetID: uint64(to.ID)})
+	if err != nil {
+		return "", nil
+	}
+	return from.Name + "→" + to.Name, nil
 }
 
 // rolling stops each member in turn, as an upgrade does. If one is not healthy soon, another fault is the reason, or calm reports it.
-func rolling(ctx context.Context, b *Blow) (string, error) {
-	for _, m := range b.members {
+func rolling(ctx context.Context, in *Blow) (string, error) {
+	for _, m := range in.members {
 		if m.State() != localcluster.Running || ctx.Err() != nil {
 			continue
 		}
@@ -223,47 +291,62 @@ func rolling(ctx context.Context, b *Blow) (string, error) {
 }
 
 // emptyDisk starts a member again without its data, as a service manager would. It must do no harm until it is replaced.
-func emptyDisk(ctx context.Context, b *Blow) (string, error) {
-	if len(b.members) < 3 {
+func emptyDisk(ctx context.Context, in *Blow) (string, error) {
+	if len(in.members) < 3 {
 		return "", nil
 	}
-	b.victim.Kill()
-	if err := errors.Join(os.RemoveAll(b.victim.Dir), b.victim.Start()); err != nil {
+	in.victim.Kill()
+	if err := os.RemoveAll(in.victim.Dir); err != nil {
 		return "", err
 	}
-	sleep(ctx, b.lasts/2)
-	return replace(ctx, b)
+	if err := in.victim.Start(); err != nil {
+		return "", err
+	}
+	sleep(ctx, in.duration/2)
+	return replace(ctx, in)
 }
 
 // replace removes a member, and adds one without data at the same address. A request whose response was lost is sent
 // again, so the list of members decides what is left to do.
-func replace(ctx context.Context, b *Blow) (string, error) {
-	if len(b.members) < 3 {
+func replace(ctx context.Context, in *Blow) (string, error) {
+	if len(in.members) < 3 {
 		return "", nil
 	}
-	members, old := stub.NewClusterClient(b.other.conn), uint64(b.victim.ID)
-	b.victim.Kill()
-	if err := os.RemoveAll(b.victim.Dir); err != nil {
+	oldID := uint64(in.victim.ID)
+	in.victim.Kill()
+	if err := os.RemoveAll(in.victim.Dir); err != nil {
 		return "", err
 	}
-	err := eventually(ctx, func(ctx context.Context) error {
-		list, err := members.MemberList(ctx, &pb.MemberListRequest{})
-		switch at := slices.IndexFunc(list.GetMembers(), func(m *pb.Member) bool { return slices.Contains(m.PeerURLs, b.victim.PeerURL) }); {
-		case err != nil:
-		case at < 0:
-			_, err = members.MemberAdd(ctx, &pb.MemberAddRequest{PeerURLs: []string{b.victim.PeerURL}})
-		case list.Members[at].ID == old:
-			_, err = members.MemberRemove(ctx, &pb.MemberRemoveRequest{ID: old})
-		default:
-			if b.victim.State() != localcluster.Running { // also if it has asked a member that did not know it yet, and ended
-				err = b.cluster.Join(b.victim.Member, ids.ID(list.Members[at].ID))
-			}
-			return cmp.Or(err, b.victim.Healthy(ctx))
-		}
-		return cmp.Or(err, errors.New("it is not done"))
-	})
+	err := eventually(ctx, func(ctx context.Context) error { return in.replaceStep(ctx, oldID) })
 	if err != nil {
-		err = fmt.Errorf("%s could not be replaced: %w", b.victim.Name, err)
+		err = fmt.Errorf("%s could not be replaced: %w", in.victim.Name, err)
 	}
-	return b.victim.Name, err
+	return in.victim.Name, err
+}
+func (in *Blow) replaceStep(ctx context.Context, oldID uint64) error {
+	victim := in.victim
+	client := stub.NewClusterClient(in.other.conn)
+	list, err := client.MemberList(ctx, &pb.MemberListRequest{})
+	if err != nil {
+		return err
+	}
+
+	i := slices.IndexFunc(list.Members, func(m *pb.Member) bool { return slices.Contains(m.PeerURLs, victim.PeerURL) })
+	switch {
+	case i < 0: // the old member has been removed
+		_, err = client.MemberAdd(ctx, &pb.MemberAddRequest{PeerURLs: []string{victim.PeerURL}})
+	case list.Members[i].ID == oldID:
+		_, err = client.MemberRemove(ctx, &pb.MemberRemoveRequest{ID: oldID})
+	case victim.State() != localcluster.Running:
+		// This can happen more than once, because a new member exits if it contacts a peer that has not
+		// heard of it yet.
+		err = in.cluster.Join(victim.Member, ids.ID(list.Members[i].ID))
+	default:
+		return victim.Healthy(ctx)
+	}
+
+	if err != nil {
+		return err
+	}
+	return errors.New("the replacement is not finished")
 }

@@ -11,10 +11,17 @@ import (
 
 // operation is a request of a client. Without a response it may have been executed, or will be, or never is.
 type operation struct {
-	client            int
-	member            string
-	request, response any
-	call, end         time.Duration // since the storm began
+	client  int
+	member  string
+	request any
+
+	// response is nil if the request failed or timed out. The outcome is then unknown. The request may
+	// have been executed, may still be executed later, or may never be.
+	response any
+
+	// call and end are the times at which the request was sent and at which it returned, measured from
+	// the start of the storm.
+	call, end time.Duration
 }
 
 // change is one revision, as the first watch has reported it.
@@ -45,42 +52,55 @@ type history struct {
 
 	mu sync.Mutex
 	recorded
-	head     int64            // the revision of the last change
-	followed map[string]int64 // up to which each member has reported all changes
+	head    int64            // the revision of the last change
+	watched map[string]int64 // for each member, the last revision that its watch of all keys has reported
 }
 
-func newHistory() *history { return &history{began: time.Now(), head: 1, followed: map[string]int64{}} }
+func newHistory() *history { return &history{began: time.Now(), head: 1, watched: map[string]int64{}} }
 
 func (h *history) now() time.Duration { return time.Since(h.began) }
 
-func (h *history) with(f func()) {
+func (h *history) locked(f func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	f()
 }
 
 // take ends the round.
-func (h *history) take() (round recorded) {
-	h.with(func() { round, h.recorded = h.recorded, recorded{compacted: h.compacted} })
+func (h *history) endRound() recorded {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	round := h.recorded
+	h.recorded = recorded{compacted: round.compacted}
 	return round
 }
 
-func (h *history) report(v Violation) { h.with(func() { h.violations = append(h.violations, v) }) }
-
-func (h *history) revisions() (compacted, head int64) {
-	h.with(func() { compacted, head = h.compacted, h.head })
-	return compacted, head
+func (h *history) report(v Violation) {
+	h.locked(func() { h.violations = append(h.violations, v) })
 }
 
 // hear takes the events that a watch of all keys has got from a member.
-func (h *history) hear(member string, events []*mvccpb.Event) {
+func (h *history) revisions() (compacted, head int64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	return h.compacted, h.head
+}
+
+// addEvents records one response from a member's watch of all keys. Every member reports every revision,
+// but only the first report becomes a change. The checker later compares the others with the model, like
+// the responses of any other watch.
+func (h *history) addEvents(member string, events []*mvccpb.Event) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+
 	known := h.head
 	for _, e := range events {
 		revision := e.Kv.GetModRevision()
-		if h.followed[member] = revision; revision == h.head+1 {
-			h.head, h.changes = revision, append(h.changes, change{seen: h.now()})
+		h.watched[member] = revision
+
+		if revision == h.head+1 {
+			h.head = revision
+			h.changes = append(h.changes, change{seen: h.now()})
 		}
 		if revision > known && revision == h.head {
 			last := &h.changes[len(h.changes)-1]
@@ -89,15 +109,16 @@ func (h *history) hear(member string, events []*mvccpb.Event) {
 	}
 }
 
-func (h *history) hasFollowed(member string, revision int64) (err error) {
-	h.with(func() {
-		if h.followed[member] < revision {
-			err = fmt.Errorf("its watch of all keys is silent after revision %d of %d", h.followed[member], revision)
-		} else if h.head < revision {
-			err = final{fmt.Errorf("no watch of all keys has reported revision %d", h.head+1)}
-		}
-	})
-	return err
+func (h *history) checkWatched(member string, revision int64) error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	switch {
+	case h.watched[member] < revision:
+		return fmt.Errorf("the watch of all keys is stuck at revision %d of %d", h.watched[member], revision)
+	case h.head < revision:
+		return permanent{fmt.Errorf("no watch of all keys has reported revision %d", h.head+1)}
+	}
+	return nil
 }
 
 // revisionOf returns the revision in the header of a response; 0 if there is none.

@@ -21,23 +21,30 @@ func (v Violation) Draw(w io.Writer) error {
 		Init: func() any { return int64(0) },
 		Step: func(state, input, _ any) (bool, any) {
 			op := input.(*operation)
-			return revisionOf(op.response) >= state.(int64) && (v.wrong == nil || op != v.wrong[0]), revisionOf(op.response)
+			revision := revisionOf(op.response)
+			return revision >= state.(int64) && op != v.wrong, revision
 		},
 		DescribeOperation: func(input, _ any) string { return input.(*operation).brief() },
 		DescribeState:     func(state any) string { return fmt.Sprint("revision ", state) },
 	}
-	var window []porcupine.Operation
-	var rows []int
+	var ops []porcupine.Operation
+	var rows []int // the client that each row of the timeline belongs to
 	for _, op := range v.around {
 		if !slices.Contains(rows, op.client) {
 			rows = append(rows, op.client)
 		}
-		window = append(window, porcupine.Operation{ClientId: slices.Index(rows, op.client), Input: op, Call: int64(op.call), Return: int64(op.end)})
+		ops = append(ops, porcupine.Operation{
+			ClientId: slices.Index(rows, op.client),
+			Input:    op,
+			Call:     int64(op.call),
+			Return:   int64(op.end),
+		})
 	}
-	_, info := porcupine.CheckOperationsVerbose(model, window, 10*time.Second)
+	_, info := porcupine.CheckOperationsVerbose(model, ops, 10*time.Second)
+
 	note := porcupine.Annotation{Tag: "violation", Description: v.Rule, Details: v.Detail, BackgroundColor: "#ffb3ad"}
-	if at := slices.Concat(v.wrong, v.around); len(at) > 0 {
-		note.Start, note.End = int64(at[0].call), int64(at[0].end)
+	if len(v.around) > 0 {
+		note.Start, note.End = int64(v.around[0].call), int64(v.around[0].end)
 	}
 	info.AddAnnotations([]porcupine.Annotation{note})
 	return porcupine.Visualize(model, info, w)
@@ -45,17 +52,30 @@ func (v Violation) Draw(w io.Writer) error {
 
 // around returns the operations of a violation, and the first others near its revision that are ordered by their revisions.
 func around(v Violation, all []*operation) []*operation {
-	near := slices.DeleteFunc(slices.Clone(v.wrong), func(op *operation) bool { return op == nil })
+	const maxOperations, maxDistance = 24, 3
+
+	near := slices.DeleteFunc([]*operation{v.wrong, v.witness}, func(op *operation) bool { return op == nil })
 	for _, op := range all {
-		read, isRead := op.request.(*pb.RangeRequest)
-		isOrdered := isRead && !read.Serializable || slices.Contains([]string{"Put", "DeleteRange", "Txn"}, op.kind())
-		if at := revisionOf(op.response); isOrdered && at > 0 && v.revision-4 < at && at < v.revision+4 && len(near) < 24 && !slices.Contains(near, op) {
+		revision := revisionOf(op.response)
+		isClose := revision > 0 && revision >= v.revision-maxDistance && revision <= v.revision+maxDistance
+		if isClose && op.isLinearizable() && len(near) < maxOperations && !slices.Contains(near, op) {
 			near = append(near, op)
 		}
 	}
 	return near
 }
 
+func (op *operation) isLinearizable() bool {
+	switch r := op.request.(type) {
+	case *pb.RangeRequest:
+		return !r.Serializable
+	case *pb.PutRequest, *pb.DeleteRangeRequest, *pb.TxnRequest:
+		return true
+	}
+	return false
+}
+
+// kind returns the name of the request's method, such as "Put".
 func (op *operation) kind() string {
 	_, name, _ := strings.Cut(fmt.Sprintf("%T", op.request), ".")
 	return strings.TrimSuffix(name, "Request")
@@ -77,7 +97,7 @@ func (op *operation) String() string {
 func show(arg any) any {
 	switch arg := arg.(type) {
 	case []*mvccpb.Event:
-		return listed(arg)
+		return summarize(arg)
 	case *watch:
 		return arg.request
 	case proto.Message, compare.Outcome:
@@ -88,7 +108,7 @@ func show(arg any) any {
 
 // listed shows the keys and revisions at both ends of a list of events. A short list is also shown
 // in full, because the difference may be in a value or a version.
-func listed(events []*mvccpb.Event) string {
+func summarize(events []*mvccpb.Event) string {
 	var words []string
 	for _, e := range events {
 		words = append(words, fmt.Sprintf("%s %s@%d", e.Type, e.Kv.GetKey(), e.Kv.GetModRevision()))

@@ -50,36 +50,53 @@ import (
 var Flags = []string{"--heartbeat-interval=50", "--election-timeout=500", "--snapshot-count=1000"}
 
 // patience is the time in which a cluster must recover, also on a loaded machine.
-const patience = time.Minute
+const recoveryTimeout = time.Minute
 
 // Config describes a storm.
 type Config struct {
-	For     time.Duration // no round begins after it, but there is one at least
-	Seed    uint64        // decides the faults and their times; what the members do meanwhile differs in each run
-	Faults  []Fault       // may be empty
-	Clients []string      // some of ClientNames; "v2" needs members with --enable-v2
-	GoOn    bool          // after a violation
-	// Progress is called after each round, with what its faults have done. It may be nil.
-	Progress func(done []string, sofar Verdict)
+	For time.Duration
+
+	// Seed determines the faults and their timing. The members are real processes, so two storms with
+	// the same seed can still turn out differently.
+	Seed uint64
+
+	// Faults lists the faults to choose from. It may be empty.
+	Faults []Fault
+
+	// Clients lists the kinds of clients to run; see ClientNames. The kind "v2" requires members that
+	// were started with --enable-v2.
+	Clients []string
+
+	// Continue keeps the storm going after a round with a violation.
+	Continue bool
+
+	// Progress, if not nil, is called after each round with a description of each fault in that round,
+	// and with the verdict so far.
+	Progress func(faults []string, v Verdict)
 }
 
 // Verdict is about the rounds that were checked. It is a success if it has neither Violations nor GaveUp.
 type Verdict struct {
-	Rounds, Answered, Unanswered, Events int
-	Faults                               map[string]int
-	Took, Checking                       time.Duration
-	Violations                           []Violation
-	GaveUp                               error
+	Rounds     int
+	Answered   int            // the number of requests that succeeded
+	Unanswered int            // the number of requests that failed or timed out
+	Events     int            // the number of events that watches received
+	Faults     map[string]int // how often each fault was injected, by name
+	Took       time.Duration  // the total running time
+	Checking   time.Duration  // the part of Took that was spent checking
+
+	Violations []Violation
+	GaveUp     error // the reason why the storm could not continue, or nil
 }
 
 type storm struct {
 	Config
-	cluster *localcluster.Cluster
-	members []*member
-	history *history
-	isOver  bool         // with this round
-	serial  atomic.Int64 // makes values and lease IDs unique
-	lastV2  atomic.Pointer[nodeV2]
+	cluster     *localcluster.Cluster
+	members     []*member
+	history     *history
+	isLastRound bool
+	serial      atomic.Int64           // the source of unique values and lease IDs
+	lastV2      atomic.Pointer[nodeV2] // a state of the v2 key that some client has already seen
 }
 
 type member struct {
@@ -90,52 +107,66 @@ type member struct {
 // Run attacks a healthy, empty cluster that nobody else writes to. When ctx ends it heals the faults, and drops that round.
 func Run(ctx context.Context, cluster *localcluster.Cluster, cfg Config) Verdict {
 	s := &storm{Config: cfg, cluster: cluster, history: newHistory()}
-	v, judge := Verdict{Faults: map[string]int{}}, newChecker()
+	v := Verdict{Faults: map[string]int{}}
 	defer s.disconnect()
 	v.GaveUp = s.connect(ctx)
-	for !s.isOver && v.GaveUp == nil && (cfg.GoOn || v.Violations == nil) {
-		done, err := s.round(ctx, v.Rounds+1)
+	checker := newChecker()
+	for !s.isLastRound && v.GaveUp == nil && (cfg.Continue || len(v.Violations) == 0) {
+		faults, err := s.runRound(ctx, v.Rounds+1)
 		if ctx.Err() != nil {
 			break
 		}
-		began, past := time.Now(), s.history.take()
-		v.Violations = append(v.Violations, judge.check(past)...)
-		v.add(past, done)
-		v.Took, v.Checking, v.GaveUp = s.history.now(), v.Checking+time.Since(began), err
+		v.GaveUp = err
+
+		began := time.Now()
+		round := s.history.endRound()
+		v.Violations = append(v.Violations, checker.check(round)...)
+		v.count(round, faults)
+		v.Checking += time.Since(began)
+		v.Took = s.history.now()
+
 		if cfg.Progress != nil {
-			cfg.Progress(done, v)
+			cfg.Progress(faults, v)
 		}
 	}
 	if v.GaveUp == nil && v.Rounds == 0 {
-		v.GaveUp = errors.New("no round has ended")
+		v.GaveUp = errors.New("no round was completed")
 	}
 	return v
 }
 
-func (v *Verdict) add(past recorded, done []string) {
+func (v *Verdict) count(round recorded, faults []string) {
 	v.Rounds++
-	for _, fault := range done {
-		v.Faults[strings.Fields(fault)[0]]++
+	for _, description := range faults {
+		name, _, _ := strings.Cut(description, " ")
+		v.Faults[name]++
 	}
-	for _, op := range past.operations {
+	for _, op := range round.operations {
 		if op.response != nil {
 			v.Answered++
 		} else {
 			v.Unanswered++
 		}
 	}
-	for _, w := range past.watches {
+	for _, w := range round.watches {
 		for _, r := range w.responses {
 			v.Events += len(r.Events)
 		}
 	}
 }
 
+var reconnectQuickly = grpc.ConnectParams{
+	MinConnectTimeout: time.Second,
+	Backoff:           backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1, MaxDelay: 50 * time.Millisecond},
+}
+
+// connect opens a connection to each member, and checks that the cluster is empty.
 func (s *storm) connect(ctx context.Context) error {
 	for _, m := range s.cluster.Members() {
 		conn, err := grpc.NewClient("passthrough:///"+strings.TrimPrefix(m.ClientURL, "http://"),
-			grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1<<30)),
-			grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: time.Second, Backoff: backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1, MaxDelay: 50 * time.Millisecond}}))
+			grpc.WithTransportCredentials(insecure.NewCredentials()),
+			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1<<30)),
+			grpc.WithConnectParams(reconnectQuickly))
 		if err != nil {
 			return err
 		}
@@ -144,7 +175,7 @@ func (s *storm) connect(ctx context.Context) error {
 	return eventually(ctx, func(ctx context.Context) error {
 		r, err := stub.NewKVClient(s.members[0].conn).Range(ctx, &pb.RangeRequest{Key: []byte{0}})
 		if err == nil && r.Header.GetRevision() != 1 {
-			return final{errors.New("the cluster has been written to; a storm needs a new one")}
+			return permanent{errors.New("the cluster has already been written to, but a storm needs an empty one")}
 		}
 		return err
 	})
@@ -157,82 +188,102 @@ func (s *storm) disconnect() {
 }
 
 // round returns what its faults have done. With an error no further round is possible.
-func (s *storm) round(ctx context.Context, number int) (done []string, err error) {
+func (s *storm) runRound(ctx context.Context, number int) (faults []string, err error) {
 	random := rand.New(rand.NewPCG(s.Seed, uint64(number)))
-	defer s.follow(ctx)()
+	stopWatches := s.watchAllKeys(ctx)
+	defer stopWatches()
+
 	stopClients := s.startClients(ctx, random.Uint64())
-	done, err = s.strike(ctx, random)
-	sleep(ctx, 700*time.Millisecond)
+	faults, err = s.injectFaults(ctx, random)
+	sleep(ctx, 700*time.Millisecond) // let the clients see the start of the recovery
 	stopClients()
-	s.isOver = s.history.now() >= s.For
-	return done, errors.Join(err, s.calm(ctx))
+	s.isLastRound = s.history.now() >= s.For
+	return faults, errors.Join(err, s.awaitRecovery(ctx))
 }
 
 // calm waits until the members have recovered and agree. A new leader begins all leases anew, so only after the last
 // round is it known that they must end.
-func (s *storm) calm(ctx context.Context) error {
-	var revision int64
-	steps := []struct {
-		rule string
-		do   func(context.Context, *member) error
-	}{
-		{"health", func(ctx context.Context, m *member) error {
-			if m.State() != localcluster.Running {
-				return final{fmt.Errorf("it has ended by itself: %s", m.ExitStatus())}
-			}
-			r, err := s.do(ctx, 0, m, &pb.PutRequest{Key: []byte("calm"), Value: s.unique()})
-			revision = max(revision, revisionOf(r))
-			return err
-		}},
-		{"watch", func(_ context.Context, m *member) error { return s.history.hasFollowed(m.Name, revision) }},
-		{"hash", func(ctx context.Context, _ *member) error { return s.compareHashes(ctx, revision) }},
-		{"lease", s.leasesHaveEnded},
-	}
-	for _, step := range steps {
+func (s *storm) awaitRecovery(ctx context.Context) error {
+	var revision int64 // the revision of the last put below
+
+	// onEveryMember retries a check on each member in turn, and reports whether all of them passed.
+	onEveryMember := func(rule string, check func(context.Context, *member) error) bool {
 		for _, m := range s.members {
-			if err := eventually(ctx, func(ctx context.Context) error { return step.do(ctx, m) }); err != nil {
-				s.history.report(Violation{Rule: step.rule, Member: m.Name, Detail: err.Error(), revision: revision})
-				if step.rule == "hash" {
-					break // it is about all members
-				}
-				return errors.New("the cluster has not recovered")
+			err := eventually(ctx, func(ctx context.Context) error { return check(ctx, m) })
+			if err != nil {
+				s.history.report(Violation{Rule: rule, Member: m.Name, Detail: err.Error(), revision: revision})
+				return false
 			}
 		}
+		return true
+	}
+	acceptsPut := func(ctx context.Context, m *member) error {
+		if m.State() != localcluster.Running {
+			return permanent{fmt.Errorf("the member exited unexpectedly: %s", m.ExitStatus())}
+		}
+		r, err := s.do(ctx, 0, m, &pb.PutRequest{Key: []byte("calm"), Value: s.uniqueValue()})
+		revision = max(revision, revisionOf(r))
+		return err
+	}
+	watchCaughtUp := func(_ context.Context, m *member) error { return s.history.checkWatched(m.Name, revision) }
+	hashesAgree := func(ctx context.Context, _ *member) error { return s.compareHashes(ctx, revision) }
+
+	if !onEveryMember("health", acceptsPut) || !onEveryMember("watch", watchCaughtUp) {
+		return errNotRecovered
+	}
+	onEveryMember("hash", hashesAgree)
+
+	// Every new leader gives all leases their full TTL again, so a lease is certain to expire only
+	// when no more faults follow.
+	if s.isLastRound && !onEveryMember("lease", checkLeasesExpired) {
+		return errNotRecovered
 	}
 	return nil
 }
 
+var errNotRecovered = errors.New("the cluster has not recovered")
+
+// compareHashes checks that all members have the same history up to the given revision. Hashes are
+// comparable only once all members have applied the same compaction, so until then it can be retried.
 func (s *storm) compareHashes(ctx context.Context, revision int64) error {
-	hashes, compacted := map[uint32][]string{}, map[int64]bool{}
+	membersByHash := map[uint32][]string{}
+	compacted := map[int64]bool{}
 	for _, m := range s.members {
 		r, err := stub.NewMaintenanceClient(m.conn).HashKV(ctx, &pb.HashKVRequest{Revision: revision})
 		if err != nil {
 			return fmt.Errorf("%s: %w", m.Name, err)
 		}
-		hashes[r.Hash], compacted[r.CompactRevision] = append(hashes[r.Hash], m.Name), true
+		membersByHash[r.Hash] = append(membersByHash[r.Hash], m.Name)
+		compacted[r.CompactRevision] = true
 	}
-	if len(compacted) > 1 {
-		return fmt.Errorf("the members have compacted at different revisions: %v", slices.Sorted(maps.Keys(compacted)))
-	} else if len(hashes) > 1 {
-		return final{fmt.Errorf("the hashes at revision %d, compacted at %v, differ: %v", revision, slices.Collect(maps.Keys(compacted)), hashes)}
+	compactedAt := slices.Sorted(maps.Keys(compacted))
+	if len(compactedAt) > 1 {
+		return fmt.Errorf("the members have compacted at different revisions: %v", compactedAt)
+	}
+	if len(membersByHash) > 1 {
+		const format = "the hashes differ at revision %d (compacted at %d): %v"
+		return permanent{fmt.Errorf(format, revision, compactedAt[0], membersByHash)}
 	}
 	return nil
 }
 
 // final is an error that trying again does not mend.
-type final struct{ error }
+type permanent struct{ error }
 
 // eventually tries until it succeeds, or patience is over.
 func eventually(ctx context.Context, try func(context.Context) error) error {
-	for end := time.Now().Add(patience); ; sleep(ctx, 50*time.Millisecond) {
-		once, cancel := context.WithTimeout(ctx, 5*time.Second)
-		err := try(once)
+	deadline := time.Now().Add(recoveryTimeout)
+	for {
+		attempt, cancel := context.WithTimeout(ctx, 5*time.Second)
+		err := try(attempt)
 		cancel()
-		if err == nil || errors.As(err, new(final)) || ctx.Err() != nil {
+		if err == nil || errors.As(err, new(permanent)) || ctx.Err() != nil {
 			return err
-		} else if time.Now().After(end) {
-			return fmt.Errorf("for %v: %w", patience, err)
 		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("still failing after %v: %w", recoveryTimeout, err)
+		}
+		sleep(ctx, 50*time.Millisecond)
 	}
 }
 
@@ -254,5 +305,8 @@ func repeat(ctx context.Context, functions []func(context.Context)) (stop func()
 			}
 		})
 	}
-	return func() { cancel(); all.Wait() }
+	return func() {
+		cancel()
+		all.Wait()
+	}
 }

@@ -24,7 +24,8 @@ func readCommands(ctx context.Context, c *localcluster.Cluster, s *screen, in io
 	typed := make(chan string)
 	go func() {
 		defer close(typed)
-		for lines := bufio.NewScanner(in); lines.Scan(); {
+		lines := bufio.NewScanner(in)
+		for lines.Scan() {
 			typed <- strings.TrimSpace(lines.Text())
 		}
 	}()
@@ -65,24 +66,34 @@ func execute(ctx context.Context, c *localcluster.Cluster, s *screen, line strin
 			s.say(unknown, line)
 		}
 	default:
-		action, name := parseAction(line)
-		if action != "" && name == "" {
-			if name = defaultMember(ctx, c, action); name == "" {
-				s.say(noDefault, line)
-				return
-			}
-		}
-		if c.Member(name) == nil {
-			s.say(unknown, line)
-		} else if result, err := act(c, name, action); err != nil {
-			s.show(err.Error())
-		} else {
-			s.say(result, name)
-		}
+		executeAction(ctx, c, s, line)
 	}
 }
 
 // parseLog reads "m1", "1" or "m1 50".
+func executeAction(ctx context.Context, c *localcluster.Cluster, s *screen, line string) {
+	action, name := parseAction(line)
+	if action != "" && name == "" {
+		name = defaultMember(ctx, c, action)
+		if name == "" {
+			s.say(noDefault, line)
+			return
+		}
+	}
+	if c.Member(name) == nil {
+		s.say(unknown, line)
+		return
+	}
+
+	result, err := act(c, name, action)
+	if err != nil {
+		s.show(err.Error())
+		return
+	}
+	s.say(result, name)
+}
+
+// parseLog parses the argument of the log command, such as "m1", "1" or "m1 50".
 func parseLog(argument string) (name string, count int, ok bool) {
 	words := strings.Fields(argument)
 	count = 10
@@ -124,7 +135,9 @@ func defaultMember(ctx context.Context, c *localcluster.Cluster, action string) 
 		}
 	}
 	for _, m := range c.Members() {
-		if action == "restart" && m.State() != localcluster.Running || action == "heal" && c.IsPartitioned(m.Name) {
+		needsRestart := action == "restart" && m.State() != localcluster.Running
+		needsHeal := action == "heal" && c.IsPartitioned(m.Name)
+		if needsRestart || needsHeal {
 			return m.Name
 		}
 	}
@@ -134,7 +147,7 @@ func defaultMember(ctx context.Context, c *localcluster.Cluster, action string) 
 // act does something to a member. The result is a sentence about that member.
 func act(c *localcluster.Cluster, name, action string) (result lang.Text, err error) {
 	m := c.Member(name)
-	if running := m.State() == localcluster.Running; !running && (action == "kill" || action == "stop") {
+	if m.State() != localcluster.Running && (action == "kill" || action == "stop") {
 		return notRunning, nil
 	}
 	switch action {
@@ -150,7 +163,7 @@ func act(c *localcluster.Cluster, name, action string) (result lang.Text, err er
 	case "heal":
 		c.Rejoin(name)
 	default:
-		err = fmt.Errorf("%q is none of kill, stop, restart, partition, heal", action)
+		err = fmt.Errorf("%q is not one of kill, stop, restart, partition, heal", action)
 	}
 	return done[action], err
 }
@@ -162,7 +175,8 @@ const statusTimeout = time.Second
 func status(ctx context.Context, c *localcluster.Cluster) string {
 	var b strings.Builder
 	for _, m := range c.Members() {
-		fmt.Fprintf(&b, "%s  %016x  %-7s  %s", m.Name, uint64(m.ID), m.State(), strings.TrimPrefix(m.ClientURL, "http://"))
+		address := strings.TrimPrefix(m.ClientURL, "http://")
+		fmt.Fprintf(&b, "%s  %016x  %-7s  %s", m.Name, uint64(c.ID(m)), m.State(), address)
 		if pid := m.PID(); pid != 0 {
 			fmt.Fprintf(&b, "  pid %d", pid)
 		}

@@ -25,7 +25,7 @@ func BenchmarkWhatAPageCostsAMember(b *testing.B) {
 	members := map[string]measured{"plain": measure(b, "-use", "1="+self), "closed": measure(b), "open": measure(b)}
 	go func() {
 		for ; b.Context().Err() == nil; time.Sleep(watchPoll) {
-			ask[view](b.Context(), members["open"].page+"members/moment")
+			getJSON[view](b.Context(), members["open"].page+"members/moment")
 		}
 	}()
 	for _, load := range []struct {

@@ -49,10 +49,18 @@ const (
 func newMoment(all []memberStatus, now time.Time) moment {
 	m := moment{At: now.UnixMilli()}
 	m.Leader, m.Term = leaderOf(connected(all))
-	for _, a := range all {
-		one := member{Name: a.name, State: a.state, Cut: a.cut, Role: roleOf(a), Term: a.Term, Commit: a.Commit, id: a.id}
-		if at := slices.IndexFunc(all, func(b memberStatus) bool { return b.id == a.Leader }); at >= 0 {
-			one.Follows = all[at].name
+	for _, s := range all {
+		one := member{
+			Name:   s.name,
+			State:  s.state,
+			Cut:    s.cut,
+			Role:   roleOf(s),
+			Term:   s.Term,
+			Commit: s.Commit,
+			id:     s.id,
+		}
+		if i := slices.IndexFunc(all, func(other memberStatus) bool { return other.id == s.Leader }); i >= 0 {
+			one.Follows = all[i].name
 		}
 		m.Members = append(m.Members, one)
 	}
@@ -73,13 +81,18 @@ func roleOf(a memberStatus) string {
 	return "follower"
 }
 
-func (m member) answers() bool { return m.Role != down && m.Role != silent }
+func (m member) responds() bool { return m.Role != down && m.Role != silent }
 
 // holders returns the members that are known to have an entry, which was committed at some time.
 func (m moment) holders(index, term uint64) (names []string) {
-	isIt := func(e entry) bool { return e.Index == index && e.Term == term }
+	if index == 0 {
+		return nil
+	}
+
+	matches := func(e entry) bool { return e.Index == index && e.Term == term }
 	for _, one := range m.Members {
-		if index > 0 && (one.Commit >= index || one.Inside != nil && slices.ContainsFunc(one.Inside.Entries, isIt)) {
+		inLog := one.Inside != nil && slices.ContainsFunc(one.Inside.Entries, matches)
+		if inLog || one.Commit >= index {
 			names = append(names, one.Name)
 		}
 	}
@@ -91,19 +104,23 @@ func (m *moment) lookInside(ctx context.Context, c *localcluster.Cluster) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	codes := make([]int, len(m.Members))
-	var asking sync.WaitGroup
+	var requests sync.WaitGroup
 	for i := range m.Members {
-		if one := &m.Members[i]; one.answers() {
-			asking.Go(func() { one.Inside, codes[i] = ask[state](ctx, c.Member(one.Name).ClientURL+statePath) })
+		if one := &m.Members[i]; one.responds() {
+			requests.Go(func() { one.Inside, codes[i] = getJSON[state](ctx, c.Member(one.Name).ClientURL+statePath) })
 		}
 	}
-	asking.Wait()
-	m.Looked, m.Locked = true, slices.Contains(codes, http.StatusUnauthorized)
+	requests.Wait()
+	m.Looked = true
+	m.Locked = slices.Contains(codes, http.StatusUnauthorized)
+
 	leader := slices.IndexFunc(m.Members, func(one member) bool { return one.Name == m.Leader && one.Inside != nil })
 	for i := range m.Members {
 		one := &m.Members[i]
 		if one.Inside != nil {
-			one.Role, one.Term, one.Commit = cmp.Or(one.Inside.Role, silent), one.Inside.Term, one.Inside.Commit // no role: it is stopping
+			one.Role = cmp.Or(one.Inside.Role, silent) // a member that is shutting down has no role
+			one.Term = one.Inside.Term
+			one.Commit = one.Inside.Commit
 		}
 		if leader >= 0 && i != leader {
 			one.Match = m.Members[leader].Inside.Match[one.id]
@@ -112,7 +129,7 @@ func (m *moment) lookInside(ctx context.Context, c *localcluster.Cluster) {
 }
 
 // ask returns what a member tells at a URL, or nil; and the HTTP status, or 0.
-func ask[T any](ctx context.Context, url string) (told *T, code int) {
+func getJSON[T any](ctx context.Context, url string) (result *T, code int) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return nil, 0
@@ -122,41 +139,47 @@ func ask[T any](ctx context.Context, url string) (told *T, code int) {
 		return nil, 0
 	}
 	defer response.Body.Close()
-	body, err := io.ReadAll(response.Body) // to its end, so that the connection is used again
-	if err != nil || response.StatusCode != http.StatusOK || json.Unmarshal(body, &told) != nil {
+	body, err := io.ReadAll(response.Body) // read it all, so that the connection can be reused
+	if err != nil || response.StatusCode != http.StatusOK {
 		return nil, response.StatusCode
 	}
-	return told, response.StatusCode
+	if err := json.Unmarshal(body, &result); err != nil {
+		return nil, response.StatusCode
+	}
+	return result, response.StatusCode
 }
 
 const (
-	remembered = time.Minute
-	pageGone   = 2 * time.Second // after its last request
-	mostWays   = 20
+	historyLength = time.Minute
+	pageTimeout   = 2 * time.Second // a page counts as closed this long after its last request
+	maxTraces     = 20
 )
 
 // history has the moments of the last minute, and the last requests that were followed. All pages read the same.
 type history struct {
-	mu      sync.Mutex
-	moments []moment // the oldest first
-	ways    []way
-	asked   time.Time
+	mu       sync.Mutex
+	moments  []moment // oldest first
+	traces   []requestTrace
+	lastRead time.Time
 }
 
-func (h *history) addWay(w way) {
+func (h *history) addTrace(t requestTrace) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.ways = append(h.ways[max(0, len(h.ways)+1-mostWays):], w)
+	h.traces = append(h.traces, t)
+	if len(h.traces) > maxTraces {
+		h.traces = h.traces[1:]
+	}
 }
 
 // way returns the request that was sent at a time. It has no hops if it is not remembered.
-func (h *history) way(at int64) way {
+func (h *history) traceAt(at int64) requestTrace {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if i := slices.IndexFunc(h.ways, func(w way) bool { return w.at() == at }); i >= 0 {
-		return h.ways[i]
+	if i := slices.IndexFunc(h.traces, func(t requestTrace) bool { return t.at() == at }); i >= 0 {
+		return h.traces[i]
 	}
-	return way{}
+	return requestTrace{}
 }
 
 // add keeps a moment. A member that does not answer has the term and the log that it told last.
@@ -164,13 +187,13 @@ func (h *history) add(m moment) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for i := range m.Members {
-		if one := &m.Members[i]; !one.answers() && len(h.moments) > 0 {
+		if one := &m.Members[i]; !one.responds() && len(h.moments) > 0 {
 			before := h.moments[len(h.moments)-1].Members[i]
 			one.Term, one.Commit, one.Inside = before.Term, before.Commit, before.Inside
 		}
 	}
 	h.moments = append(h.moments, m)
-	for m.At-h.moments[0].At > remembered.Milliseconds() {
+	for m.At-h.moments[0].At > historyLength.Milliseconds() {
 		h.moments = h.moments[1:]
 	}
 }
@@ -179,7 +202,7 @@ func (h *history) add(m moment) {
 func (h *history) read(now time.Time) []moment {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.asked = now
+	h.lastRead = now
 	return h.moments
 }
 
@@ -187,7 +210,7 @@ func (h *history) read(now time.Time) []moment {
 func (h *history) isWanted(now time.Time) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return now.Sub(h.asked) < pageGone
+	return now.Sub(h.lastRead) < pageTimeout
 }
 
 // momentAt returns the last moment that is not after a time, or the first.

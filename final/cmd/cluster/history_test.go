@@ -29,11 +29,11 @@ func TestTheSentenceSaysWhatIsTrue(t *testing.T) {
 	}{
 		{members(2, 1), "m1 leads term 2.", "its own majority", "2.2"},
 		{members(2, 1, 1, 1), "m1 leads term 2.", "once 2 of 3 have it", "2.2"},
-		{members(2, 1, 0, 1), "m1 leads term 2. m2 does not answer yet.", "2 of 3 are a majority", "2.2"},
+		{members(2, 1, 0, 1), "m1 leads term 2. m2 is not responding yet.", "2 of 3 are a majority", "2.2"},
 		{members(2, -1, 1, 1), "There is no leader. m1 is down.", "election timer", "2.1"},
 		{members(2, 1, 1, -1, -1), "There is no leader. Down or cut off: 2 of 4 members.", "needs 3 of 4", "2.3"},
 		{cutOff(members(3, 2, 2, 2), 1, 2, 1), "m2 leads term 3. m1 is cut off.", "m1 still believes", "2.3"},
-		{behind, "m1 leads term 3. m3 is cut off, and 3 entries behind.", "has reached term 7", "2.5.3"},
+		{behind, "m1 leads term 3. m3 is cut off and 3 entries behind.", "has reached term 7", "2.5.3"},
 	} {
 		s := describe(newMoment(row.all, time.Time{}), 0, 0, lang.English)
 		require.Equal(t, row.says, s.Lead+s.Trouble)
@@ -51,16 +51,16 @@ func TestTheSentenceFollowsAnEntry(t *testing.T) {
 	require.Contains(t, describe(m, index, term, lang.English).Why, "Entry 9 is on the disks of 2 of 3 members.")
 
 	m.Members[0].Role, m.Leader, m.Term = down, "m2", term+1
-	require.Regexp(t, "Entry 9 has survived.* m2 needed a vote", describe(m, index, term, lang.English).Why)
+	require.Regexp(t, "Entry 9 survived because.* m2 needed a vote", describe(m, index, term, lang.English).Why)
 }
 
 func TestTheLastRequestsAreKept(t *testing.T) {
 	var past history
-	for at := range int64(mostWays + 1) {
-		past.addWay(way{hops: []hop.Hop{{At: time.UnixMilli(at)}}})
+	for at := range int64(maxTraces + 1) {
+		past.addTrace(requestTrace{hops: []hop.Hop{{At: time.UnixMilli(at)}}})
 	}
-	require.Empty(t, past.way(0).hops)
-	require.NotEmpty(t, past.way(1).hops)
+	require.Empty(t, past.traceAt(0).hops)
+	require.NotEmpty(t, past.traceAt(1).hops)
 }
 
 func TestTheLastMinuteIsKept(t *testing.T) {
@@ -92,5 +92,5 @@ func TestMembersAreAskedOnlyWhileAPageIsOpen(t *testing.T) {
 	require.False(t, past.isWanted(now))
 	past.read(now)
 	require.True(t, past.isWanted(now.Add(watchPoll)))
-	require.False(t, past.isWanted(now.Add(pageGone)))
+	require.False(t, past.isWanted(now.Add(pageTimeout)))
 }

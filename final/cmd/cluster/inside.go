@@ -30,7 +30,8 @@ const (
 
 // inside runs in a member, and tells what no API of etcd does. It only reads, and only when it is asked.
 func inside(s *etcdserver.EtcdServer, hops *trail.Recorder) http.Handler {
-	mux, reader := http.NewServeMux(), &insideReader{server: s}
+	reader := &insideReader{server: s}
+	mux := http.NewServeMux()
 	mux.Handle(trailPath, trailHandler(hops))
 	mux.HandleFunc(statePath, func(w http.ResponseWriter, r *http.Request) { respond(w, reader.read(r.Context())) })
 	return mux
@@ -48,7 +49,7 @@ func trailHandler(r *trail.Recorder) http.Handler {
 	return etcdhttp.OnlyGET(func(w http.ResponseWriter, request *http.Request) {
 		hops, end, ok := r.Open(trailHops)
 		if !ok {
-			http.Error(w, "requests are being followed already", http.StatusConflict)
+			http.Error(w, "another trace is already in progress", http.StatusConflict)
 			return
 		}
 		defer end()
@@ -56,7 +57,7 @@ func trailHandler(r *trail.Recorder) http.Handler {
 		if flush() != nil { // the client may send its request now
 			return
 		}
-		over := time.After(trailTime)
+		timeout := time.After(trailTime)
 		lines := json.NewEncoder(w)
 		for range trailHops {
 			select {
@@ -64,7 +65,7 @@ func trailHandler(r *trail.Recorder) http.Handler {
 				if lines.Encode(h) != nil || flush() != nil {
 					return
 				}
-			case <-over:
+			case <-timeout:
 				return
 			case <-request.Context().Done():
 				return
@@ -107,36 +108,52 @@ type insideReader struct {
 func (r *insideReader) read(ctx context.Context) state {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	status, storage, store := r.server.RaftStatus(), r.server.RaftStorage(), r.server.KV()
-	first, _ := storage.FirstIndex() // a MemoryStorage does not fail
-	revision := store.Rev()          // BEFORE the entries, so that they name the keys of this revision
-	s := state{roles[status.RaftState], status.Term, status.Commit, first - 1, lastEntries(storage, r.last.Entries), map[ids.ID]uint64{}, r.last.Keyspace}
+	status := r.server.RaftStatus()
+	storage := r.server.RaftStorage()
+	first, _ := storage.FirstIndex() // a MemoryStorage never fails
+
+	// Read the revision before the entries, so that they include the one that created this revision.
+	store := r.server.KV()
+	revision := store.Rev()
+	s := state{
+		Role:     roles[status.RaftState],
+		Term:     status.Term,
+		Commit:   status.Commit,
+		Snapshot: first - 1,
+		Entries:  lastEntries(storage, r.last.Entries),
+		Match:    map[ids.ID]uint64{},
+		Keyspace: r.last.Keyspace,
+	}
 	for id, progress := range status.Progress {
 		s.Match[ids.ID(id)] = progress.Match
 	}
 	if revision != s.Keyspace.Revision || store.FirstRev() > s.Keyspace.From {
 		s.Keyspace = newKeyspace(store, revision, s.Entries)
 	}
-	if r.last = s; status.RaftState == raft.StateLeader { // only the leader knows when a lease ends
+	r.last = s
+
+	if status.RaftState == raft.StateLeader { // only the leader knows when a lease expires
 		s.Keyspace.Keys = withTTLs(ctx, r.server, s.Keyspace.Keys)
 	}
 	return s
 }
 
-const mostEntries = 40
+const maxEntries = 40
 
 // lastEntries decodes those that are not known.
 func lastEntries(storage *raft.MemoryStorage, known []entry) []entry {
 	first, _ := storage.FirstIndex()
 	last, _ := storage.LastIndex()
-	saved, _ := storage.EntriesAfter(max(first-1, last-min(last, mostEntries))) // none if they were compacted just now
+	after := max(first-1, last-min(last, maxEntries))
+	saved, _ := storage.EntriesAfter(after) // empty if a compaction has just removed them
+
 	entries := []entry{}
-	for _, e := range saved[max(0, len(saved)-mostEntries):] {
+	for _, e := range saved[max(0, len(saved)-maxEntries):] {
 		if i := slices.IndexFunc(known, func(k entry) bool { return k.Index == e.Index && k.Term == e.Term }); i >= 0 {
 			entries = append(entries, known[i])
 		} else {
 			text, keys := explain(e)
-			entries = append(entries, entry{e.Index, e.Term, text, keys})
+			entries = append(entries, entry{Index: e.Index, Term: e.Term, Text: text, keys: keys})
 		}
 	}
 	return entries
@@ -150,7 +167,8 @@ func explain(e raftpb.Entry) (text string, keys [][]byte) {
 	if len(e.Data) == 0 {
 		return "no-op", nil
 	}
-	switch r, v2, err := pb.DecodeRaftEntry(e.Data); {
+	r, v2, err := pb.DecodeRaftEntry(e.Data)
+	switch {
 	case err != nil:
 		return "?", nil
 	case v2 != nil && strings.HasSuffix(v2.Path, "/attributes"): // a member that starts tells its name and URLs
@@ -182,12 +200,12 @@ func nameOf(r *pb.InternalRaftRequest) (name string) {
 	return name
 }
 
-const longestText = 80 // bytes of a key or a value
+const maxTextBytes = 80
 
 // printable returns the beginning of any bytes as a text. What is no visible character becomes \xff.
 func printable(data []byte) string {
 	var text strings.Builder
-	for len(data) > 0 && text.Len() < longestText {
+	for len(data) > 0 && text.Len() < maxTextBytes {
 		r, size := utf8.DecodeRune(data)
 		if r != utf8.RuneError && unicode.IsPrint(r) {
 			text.WriteRune(r)

@@ -14,9 +14,9 @@ import (
 
 // Limits of the work for one response.
 const (
-	mostKeys      = 8
-	mostRevisions = 8
-	leaseTimeout  = 100 * time.Millisecond // a leader that is cut off cannot tell
+	maxKeys      = 8
+	maxRevisions = 8
+	leaseTimeout = 100 * time.Millisecond // a partitioned leader cannot answer questions about leases
 )
 
 // keyspace is what has happened to a few keys, from one revision to the newest.
@@ -49,6 +49,11 @@ type value struct {
 }
 
 // withTTLs returns a copy of keys.
+func newValue(data []byte, revision, version, created int64) value {
+	return value{Revision: revision, Text: printable(data), Size: len(data), Version: version, Created: created}
+}
+
+// withTTLs returns a copy of keys in which TTL is set for each key whose lease could be looked up.
 func withTTLs(ctx context.Context, s *etcdserver.EtcdServer, keys []key) []key {
 	ctx, cancel := context.WithTimeout(ctx, leaseTimeout)
 	defer cancel()
@@ -66,18 +71,20 @@ func withTTLs(ctx context.Context, s *etcdserver.EtcdServer, keys []key) []key {
 
 // newKeyspace tells of the keys that these entries have written, and of the first ones in the store if there is room.
 func newKeyspace(store mvcc.ReadView, revision int64, entries []entry) keyspace {
-	first, _ := store.Range(interval.All(), mvcc.RangeOptions{Limit: mostKeys, KeysOnly: true}) // the newest revision can be read
-	space := keyspace{From: max(1, store.FirstRev(), revision-mostRevisions+1), Revision: revision, Count: first.Count, Keys: []key{}}
+	first, _ := store.Range(interval.All(), mvcc.RangeOptions{Limit: maxKeys, KeysOnly: true})
+	from := max(1, store.FirstRev(), revision-maxRevisions+1)
+	space := keyspace{From: from, Revision: revision, Count: first.Count, Keys: []key{}}
+
 	var names [][]byte
 	for _, e := range slices.Backward(entries) {
-		names = append(names, e.keys[:min(len(e.keys), mostKeys)]...) // a transaction can name hundreds
+		names = append(names, e.keys[:min(len(e.keys), maxKeys)]...) // a transaction can write hundreds
 	}
 	for _, kv := range first.KVs {
 		names = append(names, kv.Key())
 	}
 	for i, name := range names {
 		seen := slices.ContainsFunc(names[:i], func(earlier []byte) bool { return bytes.Equal(earlier, name) })
-		if seen || len(name) == 0 || len(space.Keys) == mostKeys {
+		if seen || len(name) == 0 || len(space.Keys) == maxKeys {
 			continue
 		}
 		if k := readKey(store, name, space.From, space.Revision); len(k.Values) > 0 {
@@ -90,7 +97,8 @@ func newKeyspace(store mvcc.ReadView, revision int64, entries []entry) keyspace 
 // readKey goes back from revision to from, and finds each value that a key has had, and each deletion.
 func readKey(store mvcc.ReadView, name []byte, from, revision int64) key {
 	k := key{Name: printable(name)}
-	for at, absent := revision, false; at >= from; at-- {
+	absent := false // whether the key was missing at the revision after at
+	for at := revision; at >= from; at-- {
 		found, err := store.Range(interval.Point(name), mvcc.RangeOptions{Rev: at})
 		if err != nil { // compacted just now
 			break
@@ -100,14 +108,16 @@ func readKey(store mvcc.ReadView, name []byte, from, revision int64) key {
 			continue
 		}
 		if absent {
-			k.Values, absent = append(k.Values, value{Revision: at + 1, Deleted: true}), false
+			k.Values = append(k.Values, value{Revision: at + 1, Deleted: true})
+			absent = false
 		}
 		kv := found.KVs[0]
 		if at == revision {
-			k.lease, k.Leased = kv.Lease(), kv.Lease() != 0
+			k.lease = kv.Lease()
+			k.Leased = k.lease != 0
 		}
-		at = kv.ModRevision()
-		k.Values = append(k.Values, value{at, false, printable(kv.Value()), len(kv.Value()), kv.Version(), kv.CreateRevision()})
+		at = kv.ModRevision() // skip the revisions in which the key did not change
+		k.Values = append(k.Values, newValue(kv.Value(), at, kv.Version(), kv.CreateRevision()))
 	}
 	return k
 }

@@ -70,7 +70,7 @@ func TestAMemberTellsItsLogAndItsKeys(t *testing.T) {
 
 func TestWhatAMemberTellsIsBounded(t *testing.T) {
 	withMember(t, func(s *etcdserver.EtcdServer, c *clientv3.Client, do func(any, error)) {
-		for i := range mostEntries {
+		for i := range maxEntries {
 			do(c.Put(t.Context(), fmt.Sprint("key", i), ""))
 		}
 		for range 5 {
@@ -78,14 +78,14 @@ func TestWhatAMemberTellsIsBounded(t *testing.T) {
 		}
 		reader := insideReader{server: s}
 		entries := reader.read(t.Context()).Entries
-		require.Len(t, entries, mostEntries)
+		require.Len(t, entries, maxEntries)
 
 		space := reader.read(t.Context()).Keyspace
-		require.Len(t, space.Keys, mostKeys)
-		require.EqualValues(t, mostEntries+1, space.Count)
-		require.EqualValues(t, mostRevisions, space.Revision-space.From+1)
+		require.Len(t, space.Keys, maxKeys)
+		require.EqualValues(t, maxEntries+1, space.Count)
+		require.EqualValues(t, maxRevisions, space.Revision-space.From+1)
 		require.Equal(t, `large\xff\x0a`, space.Keys[0].Name)
-		require.Equal(t, strings.Repeat("x", longestText)+"…", space.Keys[0].Values[0].Text)
+		require.Equal(t, strings.Repeat("x", maxTextBytes)+"…", space.Keys[0].Values[0].Text)
 
 		isLarge := func(e entry) bool { return strings.HasPrefix(e.Text, "put large") }
 		again := reader.read(t.Context()).Entries

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	leaderPatience = 5 * time.Second // enough for an election that has to be repeated
+	leaderTimeout  = 5 * time.Second // long enough for an election that has to be repeated
 	requestTimeout = 8 * time.Second
 )
 
@@ -82,7 +82,9 @@ func sendRequest(ctx context.Context, c *localcluster.Cluster, s *screen, line s
 	}
 	asking, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	switch r, err := client.Do(asking, op); {
+	r, err := client.Do(asking, op)
+
+	switch {
 	case err != nil:
 		s.say(failed, m.Name, err)
 	case kind == "put":
@@ -105,14 +107,15 @@ func sendRequest(ctx context.Context, c *localcluster.Cluster, s *screen, line s
 
 // awaitMajority returns the first member that follows the leader or is it; nil if no leader is elected.
 func awaitMajority(ctx context.Context, c *localcluster.Cluster) *localcluster.Member {
-	for begin := time.Now(); ctx.Err() == nil && time.Since(begin) < leaderPatience; time.Sleep(watchPoll) {
-		if leader, all := connectedLeader(ctx, c); leader != nil {
-			for _, a := range all {
-				if a.Leader == leader.ID {
-					return c.Member(a.name)
-				}
+	deadline := time.Now().Add(leaderTimeout)
+	for ctx.Err() == nil && time.Now().Before(deadline) {
+		leader, all := connectedLeader(ctx, c)
+		for _, s := range all {
+			if leader != nil && s.Leader == leader.ID {
+				return c.Member(s.name)
 			}
 		}
+		time.Sleep(watchPoll)
 	}
 	return nil
 }
@@ -138,14 +141,15 @@ func watchKey(ctx context.Context, c *localcluster.Cluster, s *screen, key strin
 	for _, m := range c.Members() {
 		names[m.ID] = m.Name
 	}
-	for ; ctx.Err() == nil; time.Sleep(watchPoll) {
+	for ctx.Err() == nil {
 		for r := range client.Watch(clientv3.WithRequireLeader(ctx), key, clientv3.WithRev(next)) {
 			if err := r.Err(); err != nil && !errors.Is(err, rpctypes.ErrNoLeader) && ctx.Err() == nil {
 				s.say(watchEnded, key, err)
 				return
 			}
+			from := names[ids.ID(r.Header.MemberId)]
 			for _, e := range r.Events {
-				if from := names[ids.ID(r.Header.MemberId)]; e.Type == mvccpb.Event_DELETE {
+				if e.Type == mvccpb.Event_DELETE {
 					s.say(deleteEvent, from, key, e.Kv.ModRevision)
 				} else {
 					s.say(putEvent, from, key, e.Kv.Value, e.Kv.ModRevision)
@@ -153,5 +157,6 @@ func watchKey(ctx context.Context, c *localcluster.Cluster, s *screen, key strin
 				next = e.Kv.ModRevision + 1
 			}
 		}
+		time.Sleep(watchPoll)
 	}
 }

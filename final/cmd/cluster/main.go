@@ -100,16 +100,20 @@ const emulatedVersion = "3.6.14"
 func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options, err error) {
 	o.use = map[int]string{}
 	fs.SetOutput(out)
-	fs.IntVar(&o.members, "n", 3, "number of members, 1 to 9")
-	fs.StringVar(&o.dir, "dir", "", "keep data below this `directory`, and continue with what is there (default: a temporary one, removed at the end)")
-	fs.IntVar(&o.port, "port", port, "client `port` of the first member; the others follow 100 apart; 0: any free ports, also for the page. A cluster in -dir keeps its ports")
-	fs.StringVar(&o.root, "root", ".", "the project's `folder`, for the walks and the code in the browser")
-	fs.BoolVar(&o.open, "open", false, "start the browser")
-	fs.BoolVar(&o.verbose, "v", false, "show what the members log")
-	fs.StringVar(&o.node, "node", "", "every member runs this `PROGRAM`, which speaks the protocol of labs/own; with its arguments, if it has any")
+	fs.IntVar(&o.members, "n", 3, "number of members, from 1 to 9")
+	fs.StringVar(&o.dir, "dir", "",
+		"keep the data in this `directory`, and reuse any data that is there (default: a temporary directory)")
+	fs.IntVar(&o.port, "port", port,
+		"client `port` of the first member; the others follow in steps of 100. With 0, the members and the page "+
+			"use any free ports. An existing cluster in -dir keeps its ports")
+	fs.StringVar(&o.root, "root", ".", "the project's `folder`, from which the browser shows the walks and the code")
+	fs.BoolVar(&o.open, "open", false, "open the page in a browser")
+	fs.BoolVar(&o.verbose, "v", false, "show the members' logs")
+	fs.StringVar(&o.node, "node", "",
+		"run this `PROGRAM` as every member; it must speak the protocol of labs/own, and may include arguments")
 	o.language = lang.Preferred()
 	fs.Var(&o.language, "lang", "language: en, zh-CN or zh-TW")
-	fs.Func("use", "`I=PROGRAM`: start member I with another etcd, for example 2=/usr/bin/etcd", func(s string) error {
+	fs.Func("use", "`I=PROGRAM`: run another etcd as member I, for example 2=/usr/bin/etcd", func(s string) error {
 		number, program, ok := strings.Cut(s, "=")
 		i, err := strconv.Atoi(number)
 		if !ok || err != nil || program == "" {
@@ -122,17 +126,17 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 		return o, err
 	}
 	if fs.NArg() > 0 {
-		return o, fmt.Errorf("%q is no flag; the only command is storm, and it comes first", fs.Arg(0))
+		return o, fmt.Errorf("%q is not a flag; the only subcommand is storm, and it must come first", fs.Arg(0))
 	}
 	if o.members < 1 || o.members > maxMembers {
 		return o, fmt.Errorf("-n %d: want 1 to %d members", o.members, maxMembers)
 	}
 	if o.node != "" && len(o.use) > 0 {
-		return o, errors.New("-node and -use do not go together: a node has messages of its own")
+		return o, errors.New("-node cannot be combined with -use, because a node does not speak etcd's peer protocol")
 	}
 	for i := range o.use {
 		if i < 1 || i > o.members {
-			return o, fmt.Errorf("-use %d=%s: there are members 1 to %d", i, o.use[i], o.members)
+			return o, fmt.Errorf("-use %d=%s: the members are numbered 1 to %d", i, o.use[i], o.members)
 		}
 	}
 	return o, nil
@@ -156,8 +160,10 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 }
 
 // withCluster calls use while healthy members run and their page is served. What changes among them is said on news.
-func withCluster(ctx context.Context, o options, s, news *screen, web func(*localcluster.Cluster, *history) http.Handler,
-	use func(c *localcluster.Cluster, page string, hasSources bool)) error {
+func withCluster(ctx context.Context, o options, s, news *screen,
+	web func(*localcluster.Cluster, *history) http.Handler,
+	use func(c *localcluster.Cluster, page string, hasSources bool),
+) error {
 	c, clean, err := startCluster(o, s)
 	if err != nil {
 		return err
@@ -176,7 +182,7 @@ func withCluster(ctx context.Context, o options, s, news *screen, web func(*loca
 		return err
 	}
 	past := new(history)
-	project, missing := companion.OpenProject(o.root)
+	project, errProject := companion.OpenProject(o.root) // the live page also works without the sources
 	page, stopServing, err := servePages(o, project, web(c, past))
 	if err != nil {
 		return err
@@ -192,7 +198,7 @@ func withCluster(ctx context.Context, o options, s, news *screen, web func(*loca
 	defer watcher.Wait()
 	defer stopWatching()
 	watcher.Go(func() { watch(watching, c, news, past) })
-	use(c, page, missing == nil)
+	use(c, page, errProject == nil)
 	return nil
 }
 
@@ -217,18 +223,12 @@ func startCluster(o options, s *screen) (c *localcluster.Cluster, clean func(), 
 	}
 	cfg := localcluster.Config{Dir: o.dir, BasePort: o.port, Flags: o.flags, Output: s.log}
 	for i := range o.members {
-		command := []string{self, "member", "--emulated-etcd-version=" + emulatedVersion}
-		if o.node != "" {
-			command = []string{self, "node", o.node}
-		} else if program := o.use[i+1]; program != "" {
-			// With these flags a web page cannot read from another etcd; it can still write. 3.4.23 needs the port.
-			command = []string{program, "--cors=http://none.invalid:1", "--host-whitelist=127.0.0.1,localhost"}
-		}
-		cfg.Commands = append(cfg.Commands, command)
+		cfg.Commands = append(cfg.Commands, memberCommand(o, self, i+1))
 	}
 	clean = func() {}
 	if cfg.Dir == "" {
-		if cfg.Dir, err = os.MkdirTemp("", "etcd-cluster-"); err != nil {
+		cfg.Dir, err = os.MkdirTemp("", "etcd-cluster-")
+		if err != nil {
 			return nil, nil, err
 		}
 		clean = func() { os.RemoveAll(cfg.Dir) }
@@ -236,7 +236,8 @@ func startCluster(o options, s *screen) (c *localcluster.Cluster, clean func(), 
 		return nil, nil, err
 	}
 	s.say(starting, o.members, cfg.Dir)
-	if c, err = localcluster.Start(cfg); err != nil {
+	c, err = localcluster.Start(cfg)
+	if err != nil {
 		clean()
 		return nil, nil, err
 	}
@@ -244,14 +245,29 @@ func startCluster(o options, s *screen) (c *localcluster.Cluster, clean func(), 
 }
 
 // runMember is one member of the cluster, in a process of its own. Only a benchmark starts one without its inside.
+func memberCommand(o options, self string, number int) []string {
+	if o.node != "" {
+		return []string{self, "node", o.node}
+	}
+	if program := o.use[number]; program != "" {
+		// These flags keep web pages from reading the member's data, although they can still write to it.
+		// etcd 3.4.23 requires the origin to include a port.
+		return []string{program, "--cors=http://none.invalid:1", "--host-whitelist=127.0.0.1,localhost"}
+	}
+	return []string{self, "member", "--emulated-etcd-version=" + emulatedVersion}
+}
+
+// runMember is the main function of a member's process, and returns its exit status. withInside enables the
+// endpoints for the live page. It is false only in the benchmark that measures what they cost.
 func runMember(args []string, out io.Writer, withInside bool) int {
 	cfg := embed.NewConfig()
 	if err := cfg.FlagSet().Parse(args); err != nil {
 		fmt.Fprintln(out, "member:", err)
 		return 2
 	}
-	cfg.Logger = slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: slog.LevelInfo, ReplaceAttr: withoutTime}))
-	cfg.CORS, cfg.NoWebPages = nil, true
+	cfg.Logger = slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{ReplaceAttr: withoutTime}))
+	cfg.CORS = nil
+	cfg.NoWebPages = true
 	if withInside {
 		recorder := &trail.Recorder{Member: cfg.Name}
 		cfg.Hop = recorder.Hook

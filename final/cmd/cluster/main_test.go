@@ -111,7 +111,7 @@ func TestMembersFailAndReturn(t *testing.T) {
 	c := start(t, t.TempDir())
 	c.insist("status", `m\d .*running .*leader`)
 	// A follower has received the entry before it is committed.
-	c.insist("trace put k v", `(?s)The way of one request \(put k v\).*kvServer.*Process.*from the leader.*it is committed.*The client has the answer`)
+	c.insist("trace put k v", `(?s)The path of one request \(put k v\).*kvServer.*Process.*from the leader.*it is committed.*The client has the answer`)
 	require.NotContains(t, c.String(), "m1 | ", "logs are shown when they are asked for")
 	require.Equal(t, 3, strings.Count(c.do("log m1 3"), "m1 | level="))
 
@@ -120,7 +120,7 @@ func TestMembersFailAndReturn(t *testing.T) {
 	c.await(`m[23] is the (new )?leader`) // m1 may have been a follower
 	require.Regexp(t, `m1 +[0-9a-f]{16} +killed`, c.do("status"))
 	require.Contains(t, c.do("s 1"), "m1 is not running")
-	require.Contains(t, c.do("r1"), "m1 starts")
+	require.Contains(t, c.do("r1"), "m1 is starting")
 	c.await(`(?s)m1 was killed.*m1 is back in the cluster`)
 
 	code, _ := call(t, c.page()+"members/m2/partition", "-")
@@ -128,7 +128,7 @@ func TestMembersFailAndReturn(t *testing.T) {
 	_, text := call(t, c.page()+"members/", "")
 	require.Regexp(t, `^m1 .*\nm2 .*disconnected.*\nm3 .*\n$`, text)
 	_, text = call(t, c.page()+"members/kill", "-")
-	require.Contains(t, text, "POST /members/NAME/ACTION does kill, stop, restart, partition or heal")
+	require.Contains(t, text, "POST /members/NAME/ACTION performs kill, stop, restart, partition or heal")
 	c.quit()
 }
 
@@ -156,14 +156,14 @@ func TestRequestsCanBeTyped(t *testing.T) {
 	} {
 		assert.Contains(t, c.do(line), message, line)
 	}
-	c.insist("trace watch a", `(?s)The way of one request \(watch a\).*creates a watcher`)
-	require.Contains(t, c.do("r"), `no member for "r"`)
+	c.insist("trace watch a", `(?s)The path of one request \(watch a\).*creates a watcher`)
+	require.Contains(t, c.do("r"), `no member that "r" applies to`)
 	c.insist("del a", `m1 answers: there is no key a. The store is at revision 1\.`) // nothing has been written
-	a := c.insist("put a one", `m1 answers: a = one is written, at revision (\d+)`)[1]
+	a := c.insist("put a one", `m1 answers: a = one was written at revision (\d+)`)[1]
 	b := c.insist("put b 1", `at revision (\d+)`)[1]
 	c.insist("get a", `a = one, written at revision `+a+`. The store is at revision `+b)
 	c.insist("watch a", `Watching a from revision \d+ on`)
-	c.insist("del a", `m1 answers: (a is deleted|there is no key a)`) // a del that has failed may have taken effect
+	c.insist("del a", `m1 answers: (a was deleted|there is no key a)`) // a del that has failed may have taken effect
 	c.await(`watch, from m1: DELETE a, revision \d+`)
 	c.quit()
 }
@@ -174,7 +174,7 @@ func TestAWatchGoesOnWhileMembersFail(t *testing.T) {
 	c := start(t, t.TempDir())
 	c.insist("watch a", `Watching a from revision 2 on`)
 	put := func() (watched string) {
-		revision := c.insist("put a 1", `is written, at revision (\d+)`)[1]
+		revision := c.insist("put a 1", `was written at revision (\d+)`)[1]
 		return c.await(`watch, from (m\d): PUT a = 1, revision ` + revision + `\n`)[1]
 	}
 	first := put()
@@ -187,7 +187,7 @@ func TestAWatchGoesOnWhileMembersFail(t *testing.T) {
 	killed := c.insist("k", `(m\d) was killed`)[1]
 	require.NotEqual(t, second, killed, "a disconnected member does not lead")
 	require.Contains(t, c.do("log "+killed+" 1000"), "became leader")
-	require.Contains(t, c.do("get a"), "Not sent: there is no leader. Writes and reads need 2 of 3")
+	require.Contains(t, c.do("get a"), "Not sent: there is no leader. Reads and writes need 2 of 3")
 	require.Contains(t, c.do("h"), second+" is connected again")
 	put()
 

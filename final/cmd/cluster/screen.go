@@ -3,8 +3,10 @@ package main
 import (
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 
@@ -14,34 +16,41 @@ import (
 // screen prints lines, those of each member in a colour of its own on a terminal. If commands are
 // typed there, the last line is always the hint: what can be typed.
 type screen struct {
-	mu     sync.Mutex
-	out    io.Writer
-	in     lang.Language
-	logs   bool // show what the members log
-	colour bool
-	hint   string              // "": no commands are typed here
-	lines  map[string][]string // the last ones that each member has logged
+	out   io.Writer
+	in    lang.Language
+	logs  bool // whether to print the members' logs as they arrive
+	color bool
+
+	mu    sync.Mutex
+	hint  string              // the prompt, or "" if there is none
+	lines map[string][]string // the most recent log lines of each member
 }
 
 const (
 	keptLines   = 1000 // of each member
 	screenWidth = 79
+)
 
-	// Control sequences of terminals.
+// Control sequences of terminals.
+const (
 	clearLine = "\r\x1b[K"
 	lineUp    = "\x1b[A"
+	bold      = 1
+	faint     = 2
+	red       = 31 // the first of six colors
 )
 
 func newScreen(out io.Writer, o options) *screen {
-	colour := isTerminal(out) && os.Getenv("NO_COLOR") == ""
-	return &screen{out: out, in: o.language, logs: o.verbose, colour: colour, lines: map[string][]string{}}
+	color := isTerminal(out) && os.Getenv("NO_COLOR") == ""
+	return &screen{out: out, in: o.language, logs: o.verbose, color: color, lines: map[string][]string{}}
 }
 
 // isTerminal reports whether stream is a terminal that knows control sequences. The old console of
 // Windows does not.
 func isTerminal(stream any) bool {
 	file, ok := stream.(*os.File)
-	if !ok || runtime.GOOS == "windows" && os.Getenv("WT_SESSION") == "" {
+	isOldConsole := runtime.GOOS == "windows" && os.Getenv("WT_SESSION") == ""
+	if !ok || isOldConsole {
 		return false
 	}
 	info, err := file.Stat()
@@ -71,6 +80,19 @@ func (s *screen) showLog(name string, count int) {
 
 // sayEnded also shows the last lines of the member's log, which have the reason. With -v they were
 // shown already.
+func (s *screen) allLogs() (text []byte) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(s.lines)) {
+		for _, line := range s.lines[name] {
+			text = fmt.Appendf(text, "%s | %s\n", name, line)
+		}
+	}
+	return text
+}
+
+// sayEnded reports that a member has exited on its own. The reason is usually at the end of its log, so it
+// prints that too, unless -v has already done so.
 func (s *screen) sayEnded(name string) {
 	s.say(endedItself, name)
 	if !s.logs {
@@ -80,16 +102,16 @@ func (s *screen) sayEnded(name string) {
 
 // label is red for m1, green for m2, and so on.
 func (s *screen) label(name string) string {
-	number := int(name[len(name)-1] - '1')
-	return s.style(31+number%6, name+" |")
+	index := int(name[len(name)-1] - '1')
+	return s.style(red+index%6, name+" |")
 }
 
 // style needs a number of ANSI terminals.
-func (s *screen) style(number int, text string) string {
-	if !s.colour {
+func (s *screen) style(code int, text string) string {
+	if !s.color {
 		return text
 	}
-	return fmt.Sprintf("\x1b[%dm%s\x1b[0m", number, text)
+	return fmt.Sprintf("\x1b[%dm%s\x1b[0m", code, text)
 }
 
 // say shows sentences in the reader's language.
@@ -106,7 +128,7 @@ func (s *screen) sayError(err error) {
 func (s *screen) show(text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.print(s.style(1, strings.TrimRight(text, "\n")))
+	s.print(s.style(bold, strings.TrimRight(text, "\n")))
 }
 
 // print needs the lock.
@@ -121,7 +143,7 @@ func (s *screen) print(text string) {
 func (s *screen) showHint(text lang.Text) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.hint = s.style(2, text.In(s.in)) + " > "
+	s.hint = s.style(faint, text.In(s.in)) + " > "
 	fmt.Fprint(s.out, s.hint)
 }
 

@@ -18,30 +18,35 @@ type sentence struct {
 // describe also says what has become of the entry that is followed. Its index is 0 if there is none.
 func describe(m moment, index, term uint64, in lang.Language) sentence {
 	say := func(text lang.Text, args ...any) string { return fmt.Sprintf(text.In(in), args...) }
-	missing := slices.DeleteFunc(slices.Clone(m.Members), func(one member) bool { return one.answers() && !one.Cut })
+	missing := slices.DeleteFunc(slices.Clone(m.Members), func(one member) bool { return one.responds() && !one.Cut })
 	count := len(m.Members)
-	present, majority := count-len(missing), count/2+1
+	present := count - len(missing)
+	majority := count/2 + 1
 
-	s := sentence{Lead: say(leads, m.Leader, m.Term), Why: say(writesGoOn, present, count), Walk: "2.2"}
+	s := sentence{Lead: say(leads, m.Leader, m.Term), Why: say(writesContinue, present, count), Walk: "2.2"}
+	if m.Leader == "" {
+		s.Lead = say(noneLeads)
+	}
 	if len(missing) == 1 {
 		s.Trouble = trouble(m, missing[0], in)
 	} else if len(missing) > 1 {
 		s.Trouble = say(areMissing, len(missing), count)
 	}
 	deposed := slices.IndexFunc(missing, func(one member) bool { return one.Role == "leader" })
-	campaigns := slices.IndexFunc(missing, func(one member) bool { return one.answers() && one.Term > m.Term })
+	candidate := slices.IndexFunc(missing, func(one member) bool { return one.responds() && one.Term > m.Term })
 	holders := m.holders(index, term)
 	switch {
 	case m.Leader == "" && present < majority:
-		s.Lead, s.Why, s.Walk = say(noneLeads), say(noMajority, majority, count), "2.3"
+		s.Why, s.Walk = say(noMajority, majority, count), "2.3"
 	case m.Leader == "":
-		s.Lead, s.Why, s.Walk = say(noneLeads), say(electing), "2.1"
+		s.Why, s.Walk = say(electing), "2.1"
 	case count == 1:
 		s.Why = say(alone)
 	case deposed >= 0:
 		s.Why, s.Walk = say(stillBelieves, missing[deposed].Name), "2.3"
-	case campaigns >= 0:
-		s.Why, s.Walk = s.Why+say(asksForVotes, missing[campaigns].Name, missing[campaigns].Term), "2.5.3"
+	case candidate >= 0:
+		s.Why += say(asksForVotes, missing[candidate].Name, missing[candidate].Term)
+		s.Walk = "2.5.3"
 	case m.Term > term && slices.Contains(holders, m.Leader):
 		s.Why, s.Walk = say(survived, index, m.Leader), "2.1"
 	case len(missing) == 0 && len(holders) >= majority:
@@ -75,13 +80,13 @@ var (
 	leads      = lang.Text{EN: "%s leads term %d.", ZH: "%s是任期%d的Leader。"}
 	noneLeads  = lang.Text{EN: "There is no leader.", ZH: "現在沒有Leader。"}
 	isDown     = lang.Text{EN: " %s is down.", ZH: "%s沒有在執行。"}
-	isSilent   = lang.Text{EN: " %s does not answer yet.", ZH: "%s還沒有回應。"}
+	isSilent   = lang.Text{EN: " %s is not responding yet.", ZH: "%s還沒有回應。"}
 	isCut      = lang.Text{EN: " %s is cut off.", ZH: "%s已斷線。"}
-	isBehind   = lang.Text{EN: " %s is cut off, and %d entries behind.", ZH: "%s已斷線，落後%d個條目。"}
+	isBehind   = lang.Text{EN: " %s is cut off and %d entries behind.", ZH: "%s已斷線，落後%d個條目。"}
 	areMissing = lang.Text{EN: " Down or cut off: %d of %d members.", ZH: "有%d個成員（共%d個）已停止或斷線。"}
 
 	allIsWell = lang.Text{
-		EN: "Each row is a member's log; the first entries are the cluster's own. A write counts once %d of %d have it on disk. Send a put, and follow it.",
+		EN: "Each row is a member's log. The cluster wrote the first entries itself. A write is committed once %d of %d have it on disk. Send a put and follow it.",
 		ZH: "每一排是一個成員的日誌，最前面的條目是叢集自己寫的。只要有%d個成員（共%d個）寫入磁碟，寫入就已提交。試著送出一個put並追蹤它。",
 	}
 	isSafe = lang.Text{
@@ -89,14 +94,23 @@ var (
 		ZH: "條目%d已經在%d個成員（共%d個）的磁碟上。試著強制結束Leader，看看這個條目會不會遺失。",
 	}
 	survived = lang.Text{
-		EN: "Entry %d has survived: a majority had it on disk. %s needed a vote from that majority, and no member votes for a log that is behind its own.",
+		EN: "Entry %d survived because a majority had it on disk. %s needed a vote from that majority, and no member votes for a log that is behind its own.",
 		ZH: "條目%d沒有遺失：多數成員已經把它寫入磁碟。%s要當選，至少需要其中一票，而成員不會投票給日誌比自己舊的Candidate。",
 	}
-	alone        = lang.Text{EN: "One member is its own majority: a write is committed when it is on its disk.", ZH: "只有一個成員時，它自己就是多數：寫入磁碟就是提交。"}
-	writesGoOn   = lang.Text{EN: "%d of %d are a majority, so writes go on.", ZH: "還有%d個成員（共%d個），仍是多數，所以可以繼續寫入。"}
-	asksForVotes = lang.Text{EN: " %s keeps asking for votes, and has reached term %d.", ZH: "%s不斷請求投票，任期已經增加到%d。"}
-	electing     = lang.Text{
-		EN: "The first member whose election timer ends asks the others for their votes. Writes wait until one has a majority.",
+	alone = lang.Text{
+		EN: "A single member is its own majority, so a write is committed as soon as it is on disk.",
+		ZH: "只有一個成員時，它自己就是多數：寫入磁碟就是提交。",
+	}
+	writesContinue = lang.Text{
+		EN: "%d of %d are a majority, so writes continue.",
+		ZH: "還有%d個成員（共%d個），仍是多數，所以可以繼續寫入。",
+	}
+	asksForVotes = lang.Text{
+		EN: " %s keeps asking for votes, and has reached term %d.",
+		ZH: "%s不斷請求投票，任期已經增加到%d。",
+	}
+	electing = lang.Text{
+		EN: "The first member whose election timer expires asks the others for their votes. Writes wait until one of them wins a majority.",
 		ZH: "選舉計時器最先到期的成員會請求其他成員投票。有成員得到多數票之前，寫入只能等待。",
 	}
 	noMajority = lang.Text{
@@ -104,7 +118,7 @@ var (
 		ZH: "選舉需要%d個成員（共%d個）。在那之前無法寫入，也無法進行線性一致讀取。",
 	}
 	stillBelieves = lang.Text{
-		EN: "%s still believes that it leads, but without a majority it can commit nothing.",
+		EN: "%s still believes that it is the leader, but it cannot commit anything without a majority.",
 		ZH: "%s仍然以為自己是Leader，但是沒有多數成員，它無法提交任何條目。",
 	}
 )

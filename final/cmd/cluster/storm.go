@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"flag"
@@ -29,22 +30,36 @@ const (
 
 func runStorm(ctx context.Context, args []string, out io.Writer) (status int) {
 	o, cfg, err := parseStorm(args, out)
-	if err == nil {
-		s := newScreen(out, o)
-		err = withCluster(ctx, o, s, newScreen(io.Discard, o), onlyToLook, func(c *localcluster.Cluster, page string, _ bool) {
-			fmt.Fprintf(out, stormBegins.In(s.in), cfg.Seed, cfg.For, page, strings.Join(c.Endpoints(), ","))
-			cfg.Progress = func(done []string, v storm.Verdict) {
-				fmt.Fprintf(out, stormRound.In(s.in), v.Took.Round(time.Second), v.Answered, len(v.Violations), strings.Join(done, ", "))
-			}
-			v := storm.Run(ctx, c, cfg)
-			status = tellVerdict(s, v, cfg.Seed, ctx.Err() != nil)
-			if status != noViolation && ctx.Err() == nil {
-				s.say(stormAgain)
-				s.show(repeatCommand(args, cfg.Seed))
-			}
-		})
+	if errors.Is(err, flag.ErrHelp) {
+		return 0
 	}
-	if err != nil && !errors.Is(err, flag.ErrHelp) {
+	if err != nil {
+		fmt.Fprintln(out, "cluster storm:", err)
+		return notStarted
+	}
+
+	s := newScreen(out, o)
+	cfg.Progress = func(faults []string, v storm.Verdict) {
+		elapsed := v.Took.Round(time.Second)
+		fmt.Fprintf(out, stormRound.In(s.in), elapsed, v.Answered, len(v.Violations), strings.Join(faults, ", "))
+	}
+
+	discard := newScreen(io.Discard, o) // a storm causes too many changes to announce each one
+	err = withCluster(ctx, o, s, discard, newReadOnlyWeb, func(c *localcluster.Cluster, page string, _ bool) {
+		fmt.Fprintf(out, stormBegins.In(s.in), cfg.Seed, cfg.For, page, strings.Join(c.Endpoints(), ","))
+		v := storm.Run(ctx, c, cfg)
+
+		interrupted := ctx.Err() != nil
+		if interrupted {
+			s.say(stormInterrupted)
+		}
+		status = reportVerdict(s, v, cfg.Seed)
+		if status != noViolation && !interrupted {
+			s.say(stormAgain)
+			s.show(repeatCommand(args, cfg.Seed))
+		}
+	})
+	if err != nil {
 		fmt.Fprintln(out, "cluster storm:", err)
 		return notStarted
 	}
@@ -72,46 +87,58 @@ func repeatCommand(args []string, seed uint64) string {
 	return strings.Join(words, " ")
 }
 
+var notForNodes = []string{"v2", "defrag", "transfer", "replace", "empty-disk"}
+
+// parseStorm parses the flags of the storm command.
 func parseStorm(args []string, out io.Writer) (o options, cfg storm.Config, err error) {
-	fs := flag.NewFlagSet("cluster storm", flag.ContinueOnError)
-	fs.DurationVar(&cfg.For, "for", time.Minute, "begin no round after this `time`")
-	fs.Uint64Var(&cfg.Seed, "seed", uint64(time.Now().Unix()%100_000), "`number` that draws the faults (default: a new one)")
-	fs.BoolVar(&cfg.GoOn, "go-on", false, "do not end at the first violation")
 	var faults []string
 	for _, f := range storm.Faults {
 		faults = append(faults, f.Name)
 	}
-	cfg.Clients = storm.ClientNames
-	someOf(fs, "faults", &faults)
-	someOf(fs, "clients", &cfg.Clients)
+	cfg.Clients = slices.Clone(storm.ClientNames)
+
+	fs := flag.NewFlagSet("cluster storm", flag.ContinueOnError)
+	fs.DurationVar(&cfg.For, "for", time.Minute, "stop at the end of the first round after this `duration`")
+	fs.Uint64Var(&cfg.Seed, "seed", uint64(time.Now().Unix()%100_000),
+		"`number` that determines the faults (default: a new one each time)")
+	fs.BoolVar(&cfg.Continue, "go-on", false, "continue after the first violation")
+	subsetFlag(fs, "faults", &faults)
+	subsetFlag(fs, "clients", &cfg.Clients)
 	o, err = parse(fs, args, 0, out)
-	if o.node != "" { // the track has none of these
-		without := func(name string) bool {
-			return slices.Contains([]string{"v2", "defrag", "transfer", "replace", "empty-disk"}, name)
-		}
-		faults, cfg.Clients = slices.DeleteFunc(faults, without), slices.DeleteFunc(slices.Clone(cfg.Clients), without)
+	if o.node != "" {
+		isUnsupported := func(name string) bool { return slices.Contains(notForNodes, name) }
+		faults = slices.DeleteFunc(faults, isUnsupported)
+		cfg.Clients = slices.DeleteFunc(cfg.Clients, isUnsupported)
 	}
-	cfg.Faults = slices.DeleteFunc(slices.Clone(storm.Faults), func(f storm.Fault) bool { return !slices.Contains(faults, f.Name) })
-	if o.flags = storm.Flags; slices.Contains(cfg.Clients, "v2") {
-		o.flags = append(slices.Clip(o.flags), "--enable-v2")
+	for _, f := range storm.Faults {
+		if slices.Contains(faults, f.Name) {
+			cfg.Faults = append(cfg.Faults, f)
+		}
+	}
+	o.flags = slices.Clone(storm.Flags)
+	if slices.Contains(cfg.Clients, "v2") {
+		o.flags = append(o.flags, "--enable-v2")
 	}
 	return o, cfg, err
 }
 
 // someOf adds a flag that narrows a list.
-func someOf(fs *flag.FlagSet, name string, list *[]string) {
+func subsetFlag(fs *flag.FlagSet, name string, list *[]string) {
 	all := *list
-	fs.Func(name, "a `list` of some of "+strings.Join(all, ","), func(given string) error {
-		*list = strings.FieldsFunc(given, func(r rune) bool { return r == ',' })
-		if at := slices.IndexFunc(*list, func(one string) bool { return !slices.Contains(all, one) }); at >= 0 {
-			return fmt.Errorf("%q is none of %s", (*list)[at], strings.Join(all, ","))
+	choices := strings.Join(all, ",")
+	fs.Func(name, "a `list` with any of "+choices, func(value string) error {
+		*list = strings.FieldsFunc(value, func(r rune) bool { return r == ',' })
+		for _, item := range *list {
+			if !slices.Contains(all, item) {
+				return fmt.Errorf("%q is not one of %s", item, choices)
+			}
 		}
 		return nil
 	})
 }
 
 // onlyToLook is newWeb for a storm: it could not explain a write or a fault that it has not made.
-func onlyToLook(c *localcluster.Cluster, past *history) http.Handler {
+func newReadOnlyWeb(c *localcluster.Cluster, past *history) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /", newWeb(c, past))
 	mux.HandleFunc("POST /", func(w http.ResponseWriter, r *http.Request) {
@@ -120,64 +147,74 @@ func onlyToLook(c *localcluster.Cluster, past *history) http.Handler {
 	return mux
 }
 
-func tellVerdict(s *screen, v storm.Verdict, seed uint64, interrupted bool) (status int) {
+func reportVerdict(s *screen, v storm.Verdict, seed uint64) (status int) {
 	var faults []string
 	for _, name := range slices.Sorted(maps.Keys(v.Faults)) {
 		faults = append(faults, fmt.Sprint(v.Faults[name], " ", name))
 	}
-	if interrupted {
-		s.say(stormInterrupted)
-	}
-	s.say(stormCounts, v.Rounds, v.Answered, float64(v.Answered)/max(v.Took.Seconds(), 1), v.Unanswered, v.Events, v.Checking.Seconds(), strings.Join(faults, ", "))
-	for _, one := range v.Violations {
-		fmt.Fprintf(s.out, "\n✕ %s: %s\n", strings.TrimSpace(one.Rule+" "+one.Member), one.Detail)
+	perSecond := float64(v.Answered) / max(v.Took.Seconds(), 1)
+	s.say(stormCounts,
+		v.Rounds, v.Answered, perSecond, v.Unanswered, v.Events, v.Checking.Seconds(), strings.Join(faults, ", "))
+	for _, violation := range v.Violations {
+		fmt.Fprintf(s.out, "\n✕ %s: %s\n", strings.TrimSpace(violation.Rule+" "+violation.Member), violation.Detail)
 	}
 	switch {
-	case len(v.Violations) == 0 && v.GaveUp == nil:
-		s.say(stormPassed)
-		return noViolation
-	case len(v.Violations) == 0:
+	case len(v.Violations) > 0:
+		s.say(stormViolated, len(v.Violations))
+		status = violated
+	case v.GaveUp != nil:
 		s.say(stormUndecided, v.GaveUp)
 		status = undecided
 	default:
-		s.say(stormViolated, len(v.Violations))
-		status = violated
+		s.say(stormPassed)
+		return noViolation
 	}
 	if v.Rounds > 0 {
-		saveEvidence(s, v, fmt.Sprint("storm-", seed))
+		files, err := saveEvidence(s, v, fmt.Sprint("storm-", seed))
+		if err != nil {
+			files = err.Error()
+		}
+		s.say(stormFiles, files)
 	}
 	return status
 }
 
-func saveEvidence(s *screen, v storm.Verdict, name string) {
-	var logs, picture strings.Builder
-	s.mu.Lock()
-	for _, member := range slices.Sorted(maps.Keys(s.lines)) {
-		logs.WriteString(member + " | " + strings.Join(s.lines[member], "\n"+member+" | ") + "\n")
+func saveEvidence(s *screen, v storm.Verdict, name string) (files string, err error) {
+	logFile, pictureFile := name+".log", name+".html"
+	if err := os.WriteFile(logFile, s.allLogs(), 0o644); err != nil || len(v.Violations) == 0 {
+		return logFile, err
 	}
-	s.mu.Unlock()
-	files, err := name+".log", os.WriteFile(name+".log", []byte(logs.String()), 0o644)
-	if len(v.Violations) > 0 {
-		files, err = files+", "+name+".html", errors.Join(err, v.Violations[0].Draw(&picture), os.WriteFile(name+".html", []byte(picture.String()), 0o644))
+	var picture bytes.Buffer
+	if err := v.Violations[0].Draw(&picture); err != nil {
+		return "", err
 	}
-	if err != nil {
-		files = err.Error()
-	}
-	s.say(stormFiles, files)
+	return logFile + ", " + pictureFile, os.WriteFile(pictureFile, picture.Bytes(), 0o644)
 }
 
 var (
-	stormBegins      = lang.Text{EN: "A storm with seed %d, for %v. Watch it at %s\nThe members: %s\n", ZH: "風暴開始，種子%d，持續%v。可以在這裡觀看：%s\n各成員：%s\n"}
+	stormBegins = lang.Text{
+		EN: "Starting a storm with seed %d, for %v. Watch it at %s\nThe members: %s\n",
+		ZH: "風暴開始，種子%d，持續%v。可以在這裡觀看：%s\n各成員：%s\n",
+	}
 	stormRound       = lang.Text{EN: "%6v %9d requests %2d violations  %s\n", ZH: "%6v %9d個請求 %2d次違反  %s\n"}
 	stormRuns        = lang.Text{EN: "During a storm you can only watch.", ZH: "風暴期間只能觀看。"}
-	stormInterrupted = lang.Text{EN: "Interrupted. The verdict is about the rounds that have ended.", ZH: "已中斷。結論只涵蓋已經結束的回合。"}
-	stormCounts      = lang.Text{
-		EN: "%d rounds: %d requests answered (%.0f a second) and %d not, %d events watched; checked in %.1f s. Faults: %s.",
+	stormInterrupted = lang.Text{
+		EN: "Interrupted. The verdict covers only the rounds that were completed.",
+		ZH: "已中斷。結論只涵蓋已經結束的回合。",
+	}
+	stormCounts = lang.Text{
+		EN: "%d rounds: %d requests answered (%.0f per second), %d unanswered, %d events watched; checked in %.1f s. Faults: %s.",
 		ZH: "%d個回合：%d個請求得到回覆（每秒%.0f個），%d個沒有；watch收到%d個事件；檢查用了%.1f秒。故障：%s。",
 	}
 	stormPassed    = lang.Text{EN: "Verdict: no violation.", ZH: "結論：沒有違反任何規則。"}
 	stormViolated  = lang.Text{EN: "Verdict: VIOLATED (%d, see above).", ZH: "結論：違反規則（%d次，見上方）。"}
-	stormUndecided = lang.Text{EN: "Verdict: UNDECIDED, which is no success: %v", ZH: "結論：無法判定，這不算通過：%v"}
-	stormFiles     = lang.Text{EN: "The members' logs, and a picture of the first violation: %s", ZH: "各成員的日誌，以及第一次違反的圖：%s"}
-	stormAgain     = lang.Text{EN: "The same faults again:", ZH: "重複同樣的故障："}
+	stormUndecided = lang.Text{
+		EN: "Verdict: UNDECIDED, which does not count as a pass: %v",
+		ZH: "結論：無法判定，這不算通過：%v",
+	}
+	stormFiles = lang.Text{
+		EN: "The members' logs, and a picture of the first violation: %s",
+		ZH: "各成員的日誌，以及第一次違反的圖：%s",
+	}
+	stormAgain = lang.Text{EN: "To repeat the same faults:", ZH: "重複同樣的故障："}
 )

@@ -55,9 +55,9 @@ func TestAStormNoticesAWriteThatItHasNotMade(t *testing.T) {
 
 func TestAStormThatCannotBegin(t *testing.T) {
 	for want, args := range map[string][]string{
-		`"flood" is none of kill,`: {"-faults", "kill,flood"},
-		"start member m2":          {"-use", "2=no-such-program"},
-		"m1: the process ended":    {"-n", "1", "-use", "1=go"},
+		`"flood" is not one of kill,`: {"-faults", "kill,flood"},
+		"start member m2":             {"-use", "2=no-such-program"},
+		"m1: the process ended":       {"-n", "1", "-use", "1=go"},
 	} {
 		c, status := startStorm(t, t.Context(), args...)
 		require.Equal(t, notStarted, <-status)

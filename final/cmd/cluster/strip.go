@@ -35,20 +35,24 @@ type event struct {
 
 func newStrip(all []moment, in lang.Language) strip {
 	s := strip{From: all[0].At, To: all[len(all)-1].At, Lanes: make([]lane, len(all[0].Members)), Events: []event{}}
-	for t, m := range all {
-		before := all[max(0, t-1)]
+	before := all[0]
+	for _, m := range all {
 		for i, one := range m.Members {
-			s.Lanes[i].extend(one, m.At)
-			if what, isFault := happened(before.Members[i], one); what.EN != "" {
+			lane := &s.Lanes[i]
+			lane.extend(one, m.At)
+
+			what, isFault := happened(before.Members[i], one)
+			if what.EN != "" {
 				s.Events = append(s.Events, event{m.At, fmt.Sprintf(what.In(in), one.Name)})
-				if isFault {
-					s.Lanes[i].Faults = append(s.Lanes[i].Faults, m.At)
-				}
+			}
+			if isFault {
+				lane.Faults = append(lane.Faults, m.At)
 			}
 		}
 		if m.Leader != "" && m.Term != before.Term {
 			s.Events = append(s.Events, event{m.At, fmt.Sprintf(eventLeads.In(in), m.Leader)})
 		}
+		before = m
 	}
 	return s
 }
@@ -57,11 +61,12 @@ func (l *lane) extend(m member, at int64) {
 	l.Name = m.Name
 	if n := len(l.Spans); n > 0 {
 		last := &l.Spans[n-1]
-		if last.To = at; last.Term == m.Term && last.Role == m.Role {
+		last.To = at
+		if last.Term == m.Term && last.Role == m.Role {
 			return
 		}
 	}
-	l.Spans = append(l.Spans, span{at, at, m.Term, m.Role})
+	l.Spans = append(l.Spans, span{From: at, To: at, Term: m.Term, Role: m.Role})
 }
 
 // happened returns what was done to a member between two moments; the zero Text if nothing was.
@@ -85,6 +90,6 @@ var (
 		localcluster.Running: {EN: "%s started", ZH: "%s啟動"},
 		localcluster.Stopped: {EN: "%s stopped", ZH: "%s停止"},
 		localcluster.Killed:  {EN: "%s killed", ZH: "%s強制結束"},
-		localcluster.Ended:   {EN: "%s ended", ZH: "%s意外結束"},
+		localcluster.Ended:   {EN: "%s exited", ZH: "%s意外結束"},
 	}
 )

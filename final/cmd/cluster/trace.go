@@ -27,46 +27,46 @@ const (
 
 // trace shows the way of one request. What is typed after "trace" is its kind, key and value.
 func trace(ctx context.Context, c *localcluster.Cluster, s *screen, typed string) {
-	w, err := follow(ctx, c, s.in, typed)
+	t, err := follow(ctx, c, s.in, typed)
 	if err != nil {
 		s.sayError(err)
 		return
 	}
-	for _, name := range w.untraced {
+	for _, name := range t.untraced {
 		s.say(notTraced, name)
 	}
 	var out strings.Builder
-	trail.Print(&out, s.in, w.hops)
-	s.say(traceHeading, w.typed)
+	trail.Print(&out, s.in, t.hops)
+	s.say(traceHeading, t.typed)
 	s.show(out.String())
 }
 
 // way is what has happened to one request.
-type way struct {
-	typed    string
-	hops     []hop.Hop // the first is the client's
-	untraced []string  // members that run, and do not show their part
+type requestTrace struct {
+	typed    string    // the request as the user typed it
+	hops     []hop.Hop // the steps that it took, beginning in the client
+	untraced []string  // the members that were running, but did not report their hops
 }
 
 // at is when the request was sent, in milliseconds since 1970. The page knows a way by this time.
-func (w way) at() int64 { return w.hops[0].At.UnixMilli() }
+func (t requestTrace) at() int64 { return t.hops[0].At.UnixMilli() }
 
 // following is held while a request is followed: a member tells its hops to one reader at a time.
 var following sync.Mutex
 
 // follow sends a request, and records its way through all members that can show it. It goes to the leader, if
 // that is one of them. An error is a sentence for the reader.
-func follow(ctx context.Context, c *localcluster.Cluster, in lang.Language, typed string) (w way, err error) {
+func follow(ctx context.Context, c *localcluster.Cluster, in lang.Language, typed string) (t requestTrace, err error) {
 	req, err := parseRequest(typed, in)
 	if err != nil {
-		return w, err
+		return t, err
 	}
 	if !following.TryLock() {
-		return w, errors.New(beingFollowed.In(in))
+		return t, errors.New(beingFollowed.In(in))
 	}
 	defer following.Unlock()
 	if awaitMajority(ctx, c) == nil {
-		return w, fmt.Errorf(noLeader.In(in), len(c.Members())/2+1, len(c.Members()))
+		return t, fmt.Errorf(noLeader.In(in), len(c.Members())/2+1, len(c.Members()))
 	}
 	ctx, cancel := context.WithTimeout(ctx, traceTimeout)
 	var reading sync.WaitGroup
@@ -75,14 +75,12 @@ func follow(ctx context.Context, c *localcluster.Cluster, in lang.Language, type
 	hops := new(collector)
 	target, untraced := hops.listenToAll(ctx, c, &reading)
 	if target == nil {
-		return w, errors.New(noMember.In(in))
+		return t, errors.New(noMember.In(in))
 	}
-	if err := hops.send(ctx, target, func(ctx context.Context, client *clientv3.Client) error {
-		return sample.Requests[req.kind](ctx, client, req.key, req.value)
-	}); err != nil {
-		return w, fmt.Errorf(failed.In(in), target.Name, err)
+	if err := hops.send(ctx, target, req); err != nil {
+		return t, fmt.Errorf(failed.In(in), target.Name, err)
 	}
-	return way{printable([]byte(typed)), hops.complete(), untraced}, nil
+	return requestTrace{typed: printable([]byte(typed)), hops: hops.complete(), untraced: untraced}, nil
 }
 
 // collector has the hops of all members, and of the client.
@@ -102,7 +100,8 @@ var traceClient = http.Client{Transport: &http.Transport{ResponseHeaderTimeout: 
 
 // listenToAll listens to the members that run and are connected. target is one that tells its hops, if possible
 // the leader; nil if none does.
-func (c *collector) listenToAll(ctx context.Context, cluster *localcluster.Cluster, reading *sync.WaitGroup) (target *localcluster.Member, untraced []string) {
+func (c *collector) listenToAll(ctx context.Context, cluster *localcluster.Cluster, reading *sync.WaitGroup,
+) (target *localcluster.Member, untraced []string) {
 	leader, _ := connectedLeader(ctx, cluster)
 	for _, m := range cluster.Members() {
 		if m.State() != localcluster.Running || cluster.IsPartitioned(m.Name) {
@@ -128,12 +127,17 @@ func (c *collector) listen(ctx context.Context, m *localcluster.Member, reading 
 		return err
 	}
 	if response.StatusCode != http.StatusOK {
-		return errors.Join(fmt.Errorf("member %s: %s", m.Name, response.Status), response.Body.Close())
+		response.Body.Close()
+		return fmt.Errorf("member %s: %s", m.Name, response.Status)
 	}
 	reading.Go(func() {
 		defer response.Body.Close()
-		var h hop.Hop
-		for lines := json.NewDecoder(response.Body); lines.Decode(&h) == nil; h = (hop.Hop{}) {
+		lines := json.NewDecoder(response.Body)
+		for {
+			var h hop.Hop
+			if lines.Decode(&h) != nil {
+				return
+			}
 			c.add(h)
 		}
 	})
@@ -141,7 +145,7 @@ func (c *collector) listen(ctx context.Context, m *localcluster.Member, reading 
 }
 
 // send sends a request to a member, and adds the hops of the client.
-func (c *collector) send(ctx context.Context, m *localcluster.Member, request func(context.Context, *clientv3.Client) error) error {
+func (c *collector) send(ctx context.Context, m *localcluster.Member, req request) error {
 	recorder := &trail.Recorder{Member: "client"}
 	client, err := clientv3.New(clientv3.Config{Endpoints: []string{m.ClientURL}, Hop: recorder.Hook})
 	if err != nil {
@@ -151,7 +155,9 @@ func (c *collector) send(ctx context.Context, m *localcluster.Member, request fu
 	if _, err := client.Get(ctx, "hello", clientv3.WithSerializable(), clientv3.WithCountOnly()); err != nil { // connects
 		return err
 	}
-	hops, err := trail.Record(func() error { return request(clientv3.WithCallNumber(ctx, callNumber), client) }, recorder)
+	hops, err := trail.Record(func() error {
+		return sample.Requests[req.kind](clientv3.WithCallNumber(ctx, callNumber), client, req.key, req.value)
+	}, recorder)
 	c.add(hops...)
 	return err
 }
@@ -159,13 +165,15 @@ func (c *collector) send(ctx context.Context, m *localcluster.Member, request fu
 // complete returns the hops of the request once no further ones arrive: a follower may be slower
 // than the response.
 func (c *collector) complete() []hop.Hop {
-	for count := -1; ; time.Sleep(quietTime) {
+	previous := -1
+	for {
 		c.mu.Lock()
 		hops := trail.Follow(c.hops, callNumber)
 		c.mu.Unlock()
-		if len(hops) == count {
-			return slices.Clone(hops) // its array has had the hops of all other requests too
+		if len(hops) == previous {
+			return slices.Clone(hops) // do not retain the array, which has room for the hops of all requests
 		}
-		count = len(hops)
+		previous = len(hops)
+		time.Sleep(quietTime)
 	}
 }

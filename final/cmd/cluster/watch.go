@@ -21,14 +21,16 @@ func watch(ctx context.Context, c *localcluster.Cluster, s *screen, past *histor
 	seen := newChanges(s)
 	ticker := time.NewTicker(watchPoll)
 	defer ticker.Stop()
-	for ; ctx.Err() == nil; <-ticker.C {
-		all, now := statuses(ctx, c), time.Now()
+	for ctx.Err() == nil {
+		all := statuses(ctx, c)
+		now := time.Now()
 		seen.update(all, now)
 		m := newMoment(all, now)
 		if past.isWanted(now) {
 			m.lookInside(ctx, c)
 		}
 		past.add(m)
+		<-ticker.C
 	}
 }
 
@@ -99,7 +101,9 @@ func (c *changes) update(responses []memberStatus, now time.Time) {
 	case leader != "":
 		c.since = now
 	case c.leader != "":
-		c.leader, c.since, c.reported = "", now, false
+		c.leader = ""
+		c.since = now
+		c.reported = false
 	case !c.reported && !c.since.IsZero() && now.Sub(c.since) > noLeaderDelay:
 		c.reported = true
 		c.screen.say(noLeader, len(responses)/2+1, len(responses))
@@ -115,18 +119,20 @@ func (c *changes) reportLeader(leader string, term uint64, now time.Time) {
 	} else {
 		c.screen.say(newLeader, leader, term, max(0, now.Sub(c.since)).Seconds())
 	}
-	c.leader, c.term, c.since = leader, term, now
+	c.leader, c.term = leader, term
+	c.since = now
 }
 
-func (c *changes) updateMember(a memberStatus, led bool) {
-	if old := c.pids[a.name]; old != a.pid && old != 0 { // killed and started again between two updates
+func (c *changes) updateMember(a memberStatus, hasLeader bool) {
+	if old := c.pids[a.name]; old != a.pid && old != 0 { // it may have restarted between two polls
 		c.silent[a.name] = true
 	}
 	c.pids[a.name] = a.pid
-	switch running := a.state == localcluster.Running; {
+	running := a.state == localcluster.Running
+	switch {
 	case a.state == localcluster.Ended && !c.ended[a.name]:
 		c.screen.sayEnded(a.name)
-	case running && c.silent[a.name] && a.err == nil && a.Leader != 0 && led:
+	case running && c.silent[a.name] && a.err == nil && a.Leader != 0 && hasLeader:
 		c.screen.say(isBack, a.name)
 		c.silent[a.name] = false
 	case !running || a.err != nil:

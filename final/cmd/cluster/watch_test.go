@@ -38,9 +38,9 @@ func TestEachChangeIsReportedOnce(t *testing.T) {
 		lang.English: `m1 is the leader (term 2).
 m3 is the new leader (term 3), after 1.5 s without one.
 m1 is back in the cluster.
-There is no leader, so nothing can be written. At least 2 of 3 members must run
-and be connected.
-m2 has ended by itself. Its last lines:
+There is no leader, so nothing can be written. At least 2 of 3 members must be
+running and connected.
+m2 exited unexpectedly. Its log ends with:
 m2 | disk full
 `,
 		lang.Traditional: `m1是Leader（任期2）。

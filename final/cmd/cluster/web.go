@@ -20,7 +20,7 @@ import (
 func servePages(o options, project fs.FS, members http.Handler) (url string, stop func(), err error) {
 	pages := companion.New(companion.Options{Project: project, Language: o.language, Cluster: members})
 	if o.port != 0 {
-		if url, stop, err = companion.Serve(companion.DefaultPort, pages); err == nil {
+		if url, stop, err := companion.Serve(companion.DefaultPort, pages); err == nil {
 			return url, stop, nil
 		}
 	}
@@ -36,29 +36,35 @@ type web struct {
 func newWeb(c *localcluster.Cluster, past *history) http.Handler {
 	h := web{c, past}
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /members/{$}", func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, status(r.Context(), c)) })
+	mux.HandleFunc("GET /members/{$}", h.status)
 	mux.HandleFunc("POST /members/{name}/{action}", h.act)
 	mux.HandleFunc("GET /members/moment", h.moment)
 	mux.HandleFunc("POST /members/follow", h.follow)
-	mux.HandleFunc("GET /members/way", h.way)
+	mux.HandleFunc("GET /members/way", h.waterfall)
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		http.Error(w, "GET /members/ shows the members, POST /members/NAME/ACTION does kill, stop, restart, partition or heal", http.StatusNotFound)
+		const usage = "GET /members/ shows the members; POST /members/NAME/ACTION performs kill, stop, restart, partition or heal"
+		http.Error(w, usage, http.StatusNotFound)
 	})
 	return mux
 }
 
+func (h web) status(w http.ResponseWriter, r *http.Request) {
+	fmt.Fprint(w, status(r.Context(), h.cluster))
+}
+
+// act performs an action on a member.
 func (h web) act(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("name")
 	if h.cluster.Member(name) == nil {
 		http.Error(w, fmt.Sprintf("there is no member %q", printable([]byte(name))), http.StatusNotFound)
 		return
 	}
-	said, err := act(h.cluster, name, r.PathValue("action"))
+	result, err := act(h.cluster, name, r.PathValue("action"))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	fmt.Fprintf(w, said.In(languageOf(r))+"\n", name)
+	fmt.Fprintf(w, result.In(languageOf(r))+"\n", name)
 }
 
 // view is all that the live page draws, except for the way of a request.
@@ -74,34 +80,40 @@ type view struct {
 func (h web) moment(w http.ResponseWriter, r *http.Request) {
 	all := h.past.read(time.Now())
 	if len(all) == 0 {
-		http.Error(w, "the members have not answered yet", http.StatusServiceUnavailable)
+		http.Error(w, "the members have not responded yet", http.StatusServiceUnavailable)
 		return
 	}
-	m, in := all[len(all)-1], languageOf(r)
+	m := all[len(all)-1]
 	if at := timeOf(r, "at"); at != 0 {
 		m = momentAt(all, at)
 	}
-	e := trail.Made(h.past.way(timeOf(r, "way")).hops)
-	respond(w, view{m, describe(m, e.Index, e.Term, in), m.holders(e.Index, e.Term), newStrip(all, in)})
+	in := languageOf(r)
+	entry := trail.Made(h.past.traceAt(timeOf(r, "way")).hops)
+	respond(w, view{
+		moment:   m,
+		Sentence: describe(m, entry.Index, entry.Term, in),
+		Holders:  m.holders(entry.Index, entry.Term),
+		Strip:    newStrip(all, in),
+	})
 }
 
-const longestRequest = 1000 // bytes
+const maxRequestBytes = 1000
 
 // follow sends the request in the body, such as "put a 1", and responds with the time that names its way.
 func (h web) follow(w http.ResponseWriter, r *http.Request) {
 	in := languageOf(r)
-	typed, err := io.ReadAll(http.MaxBytesReader(w, r.Body, longestRequest))
+	typed, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxRequestBytes))
 	if err != nil {
-		http.Error(w, fmt.Sprintf(tooLong.In(in), longestRequest), http.StatusRequestEntityTooLarge)
+		http.Error(w, fmt.Sprintf(tooLong.In(in), maxRequestBytes), http.StatusRequestEntityTooLarge)
 		return
 	}
-	way, err := follow(r.Context(), h.cluster, in, strings.TrimSpace(string(typed)))
+	t, err := follow(r.Context(), h.cluster, in, strings.TrimSpace(string(typed)))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	h.past.addWay(way)
-	respond(w, way.at())
+	h.past.addTrace(t)
+	respond(w, t.at())
 }
 
 // waterfall is what the live page shows of a request that was followed.
@@ -112,19 +124,26 @@ type waterfall struct {
 }
 
 // way responds with the waterfall of a request that was followed. So a page that is loaded again sends nothing again.
-func (h web) way(w http.ResponseWriter, r *http.Request) {
-	way, in := h.past.way(timeOf(r, "way")), languageOf(r)
-	if way.hops == nil {
-		http.Error(w, fmt.Sprintf(forgotten.In(in), mostWays), http.StatusNotFound)
+func (h web) waterfall(w http.ResponseWriter, r *http.Request) {
+	in := languageOf(r)
+	t := h.past.traceAt(timeOf(r, "way"))
+	if t.hops == nil {
+		http.Error(w, fmt.Sprintf(forgotten.In(in), maxTraces), http.StatusNotFound)
 		return
 	}
-	timeline := trail.NewTimeline(way.hops, len(h.cluster.Members()), way.untraced, in)
-	respond(w, waterfall{Timeline: timeline, At: way.at(), Typed: way.typed})
+	timeline := trail.NewTimeline(t.hops, len(h.cluster.Members()), t.untraced, in)
+	respond(w, waterfall{Timeline: timeline, At: t.at(), Typed: t.typed})
 }
 
 var (
-	tooLong   = lang.Text{EN: "A request may have %d bytes here. Send a longer one with etcdctl.", ZH: "這裡的請求最多%d個位元組。更長的請求請用etcdctl送出。"}
-	forgotten = lang.Text{EN: "This cluster does not remember that request. It keeps the last %d.", ZH: "這個叢集不記得那個請求。它只保留最近%d個。"}
+	tooLong = lang.Text{
+		EN: "Requests are limited to %d bytes here. Use etcdctl to send a longer one.",
+		ZH: "這裡的請求最多%d個位元組。更長的請求請用etcdctl送出。",
+	}
+	forgotten = lang.Text{
+		EN: "This cluster no longer remembers that request. It keeps only the last %d.",
+		ZH: "這個叢集不記得那個請求。它只保留最近%d個。",
+	}
 )
 
 // timeOf returns 0 if the parameter is missing, or no number.

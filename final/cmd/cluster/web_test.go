@@ -33,7 +33,7 @@ func awaitView(t *testing.T, page string, is func(view) bool) view {
 	t.Helper()
 	var seen *view
 	require.Eventually(t, func() bool {
-		seen, _ = ask[view](t.Context(), page+"members/moment")
+		seen, _ = getJSON[view](t.Context(), page+"members/moment")
 		return seen != nil && is(*seen)
 	}, patience, 20*time.Millisecond)
 	return *seen
@@ -72,7 +72,7 @@ func TestThePageSeesTheClusterAlsoWithoutSources(t *testing.T) {
 
 	_, text := call(t, page+"members/follow?lang=zh-TW", "rm -rf")
 	require.Contains(t, text, `無法追蹤"rm"`)
-	code, _ := call(t, page+"members/follow", "put a "+strings.Repeat("x", longestRequest))
+	code, _ := call(t, page+"members/follow", "put a "+strings.Repeat("x", maxRequestBytes))
 	require.Equal(t, http.StatusRequestEntityTooLarge, code)
 
 	client, err := clientv3.New(clientv3.Config{Endpoints: []string{c.endpoint()}})
@@ -92,7 +92,7 @@ func TestThePageSeesTheClusterAlsoWithoutSources(t *testing.T) {
 func TestAnotherEtcdIsShownWithWhatItTells(t *testing.T) {
 	t.Parallel()
 	c := start(t, t.TempDir(), "-n", "1", "-use", "1="+testenv.Reference(t))
-	page := c.await(`browser:\s+(http\S+)|has ended by itself`)[1]
+	page := c.await(`browser:\s+(http\S+)|exited unexpectedly`)[1]
 	require.NotEmpty(t, page, "it has not started")
 	m := awaitView(t, page, func(v view) bool { return v.Looked && v.Leader == "m1" && v.Members[0].Commit > 0 }).Members[0]
 	require.Equal(t, "leader", m.Role)

@@ -5,7 +5,7 @@ import "insideetcd/ch01-intro/support/lang"
 // What the command says. Names, addresses and the words that are typed are the same in both
 // languages. Every line fits on a screen of 80 columns.
 var (
-	starting = lang.Text{EN: "Starting %d members. Their data are in %s", ZH: "正在啟動%d個成員。資料存放在%s"}
+	starting = lang.Text{EN: "Starting %d members. Their data is in %s", ZH: "正在啟動%d個成員。資料存放在%s"}
 	stopping = lang.Text{EN: "Stopping the members.", ZH: "正在停止所有成員。"}
 
 	welcome = lang.Text{
@@ -43,13 +43,13 @@ In scripts: curl -X POST %[3]smembers/m1/kill
 	help = lang.Text{
 		EN: `  put a 1    write the value 1 to the key a; also get a, del a
   watch a    show every change of a from now on
-  k          kill the leader: its process ends at once; k1 kills member 1
-  s, s1      stop the leader, or member 1, in good order
-  r, r1      start a member again
+  k          kill the leader, as in a crash; k1 kills member 1
+  s, s1      shut down the leader, or member 1, cleanly
+  r, r1      restart a stopped member, or member 1
   p, p1      disconnect the leader, or member 1, from the other members
-  h, h1      connect a member again
-  status     what each member does
-  log m1     the last lines that it logged; log m1 50 shows 50 of them
+  h, h1      reconnect a disconnected member, or member 1
+  status     show the state of each member
+  log m1     show the end of member 1's log; log m1 50 shows 50 lines
   trace ...  every step of a request: trace put a 1, trace get a, trace lease
   help       this list
   quit       stop all members`,
@@ -72,7 +72,7 @@ In scripts: curl -X POST %[3]smembers/m1/kill
 		ZH: "本專案的成員實作的是etcd 3.4。有些客戶端不接受舊版本，所以成員對客戶端宣稱的版本是%s（--emulated-etcd-version）。",
 	}
 	noSources = lang.Text{
-		EN: "The project's files are not here, so the browser shows only the cluster. -root names their folder.",
+		EN: "The project's files were not found, so the browser shows only the cluster. Use -root to specify their folder.",
 		ZH: "找不到本專案的檔案，所以瀏覽器只顯示叢集。可以用-root指定專案的資料夾。",
 	}
 	hint = lang.Text{
@@ -80,18 +80,24 @@ In scripts: curl -X POST %[3]smembers/m1/kill
 		ZH: "k 強制結束Leader  r 重新啟動  put a 1  get a  status  help",
 	}
 	noDefault = lang.Text{
-		EN: "Just now there is no member for %q. Type status, or add a member's number.",
+		EN: "There is no member that %q applies to right now. Type status, or add a member's number.",
 		ZH: "現在沒有適用%q的成員。請輸入status查看，或加上成員的編號。",
 	}
-	unknown = lang.Text{EN: "There is no command %q. Type help for a list.", ZH: "沒有%q這個命令。輸入help可以看到所有命令。"}
+	unknown = lang.Text{
+		EN: "There is no command %q. Type help for a list.",
+		ZH: "沒有%q這個命令。輸入help可以看到所有命令。",
+	}
 
 	firstLeader = lang.Text{EN: "%s is the leader (term %d).", ZH: "%s是Leader（任期%d）。"}
-	newLeader   = lang.Text{EN: "%s is the new leader (term %d), after %.1f s without one.", ZH: "%s成為新的Leader（任期%d），之前有%.1f秒沒有Leader。"}
-	noLeader    = lang.Text{
-		EN: "There is no leader, so nothing can be written. At least %d of %d members must run and be connected.",
+	newLeader   = lang.Text{
+		EN: "%s is the new leader (term %d), after %.1f s without one.",
+		ZH: "%s成為新的Leader（任期%d），之前有%.1f秒沒有Leader。",
+	}
+	noLeader = lang.Text{
+		EN: "There is no leader, so nothing can be written. At least %d of %d members must be running and connected.",
 		ZH: "現在沒有Leader，無法寫入。至少要有%d個成員（共%d個）在執行，而且互相連線。",
 	}
-	endedItself = lang.Text{EN: "%s has ended by itself. Its last lines:", ZH: "%s意外結束。它最後輸出的幾行："}
+	endedItself = lang.Text{EN: "%s exited unexpectedly. Its log ends with:", ZH: "%s意外結束。它最後輸出的幾行："}
 	isBack      = lang.Text{EN: "%s is back in the cluster.", ZH: "%s回到叢集了。"}
 	notRunning  = lang.Text{EN: "%s is not running.", ZH: "%s沒有在執行。"}
 
@@ -105,17 +111,23 @@ In scripts: curl -X POST %[3]smembers/m1/kill
 		ZH: "請求沒有送出：不支援%q這類以-開頭的選項。請改用etcdctl。",
 	}
 	notSent = lang.Text{
-		EN: "Not sent: there is no leader. Writes and reads need %d of %d members that run and are connected. r starts a member, h connects one.",
+		EN: "Not sent: there is no leader. Reads and writes need %d of %d members to be running and connected. Type r to restart a member, or h to reconnect one.",
 		ZH: "請求沒有送出：現在沒有Leader。寫入和讀取都需要%d個成員（共%d個）在執行，而且互相連線。用r啟動成員，用h恢復連線。",
 	}
 	failed = lang.Text{
 		EN: "The request to %s failed: %v. A write may still take effect.",
 		ZH: "送給%s的請求失敗：%v。如果是寫入，它仍然可能生效。",
 	}
-	written = lang.Text{EN: "%s answers: %s = %s is written, at revision %d.", ZH: "%s回覆：已寫入%s = %s，revision是%d。"}
-	deleted = lang.Text{EN: "%s answers: %s is deleted, at revision %d.", ZH: "%s回覆：已刪除%s，revision是%d。"}
-	absent  = lang.Text{EN: "%s answers: there is no key %s. The store is at revision %d.", ZH: "%s回覆：沒有%s這個鍵。目前的revision是%d。"}
-	read    = lang.Text{
+	written = lang.Text{
+		EN: "%s answers: %s = %s was written at revision %d.",
+		ZH: "%s回覆：已寫入%s = %s，revision是%d。",
+	}
+	deleted = lang.Text{EN: "%s answers: %s was deleted at revision %d.", ZH: "%s回覆：已刪除%s，revision是%d。"}
+	absent  = lang.Text{
+		EN: "%s answers: there is no key %s. The store is at revision %d.",
+		ZH: "%s回覆：沒有%s這個鍵。目前的revision是%d。",
+	}
+	read = lang.Text{
 		EN: "%s answers: %s = %s, written at revision %d. The store is at revision %d.",
 		ZH: "%s回覆：%s = %s，在revision %d寫入。目前的revision是%d。",
 	}
@@ -125,26 +137,29 @@ In scripts: curl -X POST %[3]smembers/m1/kill
 	watchEnded  = lang.Text{EN: "The watch of %s has ended: %v", ZH: "對%s的watch已經結束：%v"}
 
 	traceHeading = lang.Text{
-		EN: "The way of one request (%s). Each time is counted from the line before:",
+		EN: "The path of one request (%s). Each time is measured from the previous line:",
 		ZH: "一個請求（%s）在叢集中的每一步。時間是與前一步的間隔：",
 	}
-	noRequest = lang.Text{EN: "There is no request %q. There are %s.", ZH: "無法追蹤%q。可以追蹤的請求：%s。"}
+	noRequest = lang.Text{EN: "There is no request %q. The requests are %s.", ZH: "無法追蹤%q。可以追蹤的請求：%s。"}
 	notTraced = lang.Text{
-		EN: "%s does not show its part: it is another etcd, or is being traced already.",
+		EN: "%s is not reporting its steps. Either it is a different etcd, or it is already being traced.",
 		ZH: "沒有%s的步驟：它是另一種etcd程式，或是已經在追蹤中。",
 	}
 	noMember = lang.Text{
-		EN: "No member can be traced: they are another etcd, or authentication is on.",
+		EN: "No member can be traced. Either they run a different etcd, or authentication is enabled.",
 		ZH: "沒有可以追蹤的成員：它們是另一種etcd程式，或是已經啟用身分驗證。",
 	}
-	beingFollowed = lang.Text{EN: "Another request is being followed. Try again in a moment.", ZH: "正在追蹤另一個請求，請稍後再試。"}
+	beingFollowed = lang.Text{
+		EN: "Another request is being traced. Try again in a moment.",
+		ZH: "正在追蹤另一個請求，請稍後再試。",
+	}
 )
 
 // done is what the command says after an action.
 var done = map[string]lang.Text{
 	"kill":      {EN: "%s was killed.", ZH: "%s已強制結束。"},
 	"stop":      {EN: "%s has stopped.", ZH: "%s已停止。"},
-	"restart":   {EN: "%s starts.", ZH: "%s正在啟動。"},
+	"restart":   {EN: "%s is starting.", ZH: "%s正在啟動。"},
 	"partition": {EN: "%s is disconnected from the other members.", ZH: "%s與其他成員的連線已中斷。"},
 	"heal":      {EN: "%s is connected again.", ZH: "%s已恢復連線。"},
 }
