@@ -10,7 +10,7 @@ import (
 	"insideetcd/ch01-intro/model"
 )
 
-// AddChange takes events from the watch of all keys. Each event must be passed only once.
+// AddChange records events from the watch of all keys. Each event must be passed only once.
 func (c *Checker) AddChange(events []*mvccpb.Event) {
 	for _, e := range events {
 		revision := e.Kv.ModRevision
@@ -18,26 +18,26 @@ func (c *Checker) AddChange(events []*mvccpb.Event) {
 	}
 }
 
-// unanswered is a request that has got no response.
+// unanswered is a request that never received a response.
 type unanswered struct {
 	request   any
 	sent      time.Duration
-	signature string
+	signature string // see signatureOf
 }
 
-// AddUnanswered takes a request that will never get a response. If it is a write, it may take effect
+// AddUnanswered records a request that will never get a response. If it is a write, it may take effect
 // once, at any time after it was sent. Such requests must be passed in the order in which they were sent.
 //
-// The checker recognizes their effects only if every put has a value of its own, every delete names
-// a single key, and every transaction writes only on success and then begins with a put.
+// The checker can recognize their effects only if every put has a unique value, every delete is for a
+// single key, and every transaction writes only in its success branch, which must begin with a put.
 func (c *Checker) AddUnanswered(request any, sent time.Duration) {
 	if signature := signatureOf(request); signature != "" {
 		c.unanswered = append(c.unanswered, unanswered{request, sent, signature})
 	}
 }
 
-// signatureOf returns what identifies a write in its first event: the value that it puts, or the
-// key that it deletes.
+// signatureOf returns the string by which a write can be recognized in its first event. That is the
+// value that it puts, or the key that it deletes. It returns "" for any other request.
 func signatureOf(request any) string {
 	switch r := request.(type) {
 	case *pb.PutRequest:
@@ -51,8 +51,8 @@ func signatureOf(request any) string {
 }
 
 // nextStore checks rule 3 for the revision after head, and returns the model at that revision. It
-// returns nil if it needs more information. After a violation it believes the watch, so that one
-// wrong response does not make all later ones look wrong too.
+// returns nil if it needs more information. After a violation it continues with what the watch reported,
+// so that one wrong response does not make all later ones look wrong too.
 func (c *Checker) nextStore(openSince time.Duration) *model.Store {
 	next := c.head + 1
 	claim, isClaimed := c.claims[next]
@@ -86,15 +86,15 @@ func (c *Checker) nextStore(openSince time.Duration) *model.Store {
 	return after
 }
 
-// findCause explains the events of a revision that no response claims, and that was first seen at
-// the given time. It returns the model after the end of a lease, after a write of the server, or
-// after an unanswered write. If none of these explains the events, it returns nil.
+// findCause explains a revision that no response claims, given its events and the time at which it was
+// first seen. The possible causes are the end of a lease, a write by the server itself, and an unanswered
+// write. findCause returns the model after that cause, or nil if none of them explains the events.
 func (c *Checker) findCause(events []*mvccpb.Event, seen time.Duration) *model.Store {
 	first := events[0]
 	isServerKey := c.ServerPrefix != "" && strings.HasPrefix(string(first.Kv.Key), c.ServerPrefix)
 
 	if id := c.leaseEndedBy(first); id != 0 {
-		if !isServerKey { // the server may delete its own key while the lease lives
+		if !isServerKey { // the server may delete its own key while the lease is still alive
 			c.lease(id).end = sighting{revision: c.head + 1, at: seen}
 			c.verifyPromise(id)
 		}
@@ -131,7 +131,7 @@ func (c *Checker) takeUnanswered(e *mvccpb.Event, seen time.Duration) any {
 	return nil
 }
 
-// replay returns the model at the next revision, by doing what the events say.
+// replay returns the model at the next revision, by making the changes that the events describe.
 func (c *Checker) replay(events []*mvccpb.Event) *model.Store {
 	txn := &pb.TxnRequest{}
 	for _, e := range events {
@@ -150,7 +150,8 @@ func (c *Checker) replay(events []*mvccpb.Event) *model.Store {
 	return after
 }
 
-// produced reports whether a candidate for the next revision has made exactly the given events.
+// produced reports whether after, a candidate for the model at the next revision, has exactly the
+// given events at that revision.
 func (c *Checker) produced(after *model.Store, events []*mvccpb.Event) bool {
 	return slices.EqualFunc(eventsAt(after, c.head+1, allKeys), events, sameEvent)
 }

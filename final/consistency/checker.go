@@ -20,21 +20,21 @@ type Config struct {
 	// also returns the expected response, in the same form as Operation.Response.
 	Compare func(op Operation, want any, err error) (expected any, ok bool)
 
-	// Show translates an argument of a violation into the form that the caller's users know, or
+	// Show converts an argument of a violation's message to a form that suits the caller's users, or
 	// returns it unchanged. Besides numbers and the caller's own values, the arguments are times
 	// (time.Duration), events ([]*mvccpb.Event) and the keys of a store (*pb.RangeResponse).
 	Show func(arg any) any
 
-	// Sequential says that there is only one request at a time. The checker then knows at which
+	// Sequential is true if there is only one request at a time. The checker then knows at which
 	// revision each request executes, and does not rely on the revision in the response.
 	Sequential bool
 
-	// TrustWatch says that AddChange receives every revision, and that a write is lost if those
-	// events contradict it. Otherwise the events only serve to find the ends of leases.
+	// TrustWatch is true if AddChange receives the events of every revision. A write then counts as lost
+	// if those events contradict it. Otherwise the events are used only to find out when leases end.
 	TrustWatch bool
 
-	// ServerPrefix, if not empty, is the prefix of keys that the server writes by itself, as its
-	// Lock service does. Changes of these keys need no other cause.
+	// ServerPrefix, if not empty, is the prefix of the keys that the server writes on its own, as its
+	// Lock service does. Changes to these keys do not need a request to explain them.
 	ServerPrefix string
 }
 
@@ -56,7 +56,7 @@ type Checker struct {
 	reads   []Operation
 	batches []Batch
 
-	found []Violation // since the last call of Advance
+	found []Violation // the violations found since the last call to Advance
 }
 
 // An Operation is a request that a client has sent, with the facts about its response that
@@ -70,7 +70,7 @@ type Operation struct {
 	Floor int64         // the highest revision that any client had seen by then
 
 	Revision int64 // the revision in the response
-	Changed  bool  // whether the response says that the request made that revision
+	Changed  bool  // whether the response says that the request created that revision
 }
 
 // New returns a checker for a cluster that is at revision 1.
@@ -93,7 +93,7 @@ func (c *Checker) Head() int64 { return c.head }
 // caller must not change it.
 func (c *Checker) Store() *model.Store { return c.stores[c.head] }
 
-// Add takes an operation that succeeded. It checks rule 1, and keeps the operation for Advance.
+// Add records an operation that succeeded. It checks rule 1, and keeps the operation for Advance.
 func (c *Checker) Add(op Operation) {
 	executedAt := op.Revision
 	if op.Changed {
@@ -155,6 +155,7 @@ func (c *Checker) Advance(openSince time.Duration) []Violation {
 	return found
 }
 
+// extend advances head by one revision.
 func (c *Checker) extend(next *model.Store) {
 	c.head++
 	c.stores[c.head] = next
@@ -163,7 +164,7 @@ func (c *Checker) extend(next *model.Store) {
 // verify checks rule 2 for an operation that executed at the given revision. For a write it returns
 // the model after the write, or nil if the response is wrong.
 func (c *Checker) verify(op Operation, at int64) *model.Store {
-	// A store has no older versions, so a read of the past executes on the store of that time.
+	// A stored model has no older versions, so a read of a past revision runs on that revision's model.
 	readAt := at
 	if read, ok := op.Request.(*pb.RangeRequest); ok && read.Revision > 0 {
 		readAt = min(read.Revision, at)
@@ -188,14 +189,15 @@ func (c *Checker) verify(op Operation, at int64) *model.Store {
 	return after
 }
 
+// keysAt returns all keys in the model at the given revision.
 func (c *Checker) keysAt(revision int64) *pb.RangeResponse {
 	keys, _ := c.stores[revision].Range(&pb.RangeRequest{Key: allKeys.Key, RangeEnd: allKeys.RangeEnd})
 	return keys
 }
 
 // execute runs a request on a copy of the model at the given revision. It returns the copy, and the
-// response or the error. The copy forgets old versions first, so it stays small however long the
-// history is, and yet it knows the events of the request and their previous values.
+// response or the error. The copy discards old versions before it runs the request. That keeps it small
+// however long the history is, while it still knows the request's events and their previous values.
 func (c *Checker) execute(request any, at int64) (*model.Store, any, error) {
 	store := c.stores[at].Clone()
 	store.Forget()

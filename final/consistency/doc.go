@@ -14,7 +14,7 @@
 //	C                ├─ get x: 1, revision 2 ─┤
 //	D                                                      ├─ get x: 1, revision 2 ─┤
 //
-// A and B each claim to have made a revision, so the checker executes their puts on the model in
+// A and B each claim to have created a revision, so the checker executes their puts on the model in
 // that order, and keeps a copy of the model for each revision. The copy for revision 2 gives the
 // response that C and D received. C is correct, because it overlaps with B. D is stale, because B
 // had already seen revision 3 when D was sent. In full, the rules are:
@@ -26,14 +26,14 @@
 //     Otherwise the checker needs the events that a watch of all keys reported for the revision.
 //     They must show the end of a lease, or the effect of a write that never got a response.
 //  4. A lease does not end before the time that was promised, unless a client revokes it. Its
-//     keys end with it.
+//     keys are deleted when it ends.
 //  5. A watch receives exactly the events that the model produces for its keys.
 //
 // Responses do not arrive in the order of their revisions, so a read at revision 7 may have to wait
-// for the write that made revision 6. The caller therefore adds what it learns in any order, and
+// for the write that created revision 6. The caller therefore adds what it learns in any order, and
 // calls [Checker.Advance] to check as much as possible. The judge does that after every response,
 // and the storm after every round.
 //
 // Read checker.go (rules 1 and 2) first, then causes.go (rule 3), leases.go and watches.go.
-// sightings.go records when each revision was first seen, and violation.go has the reports.
+// sightings.go records when each revision was first seen, and violation.go defines the reports.
 package consistency

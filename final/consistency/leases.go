@@ -46,8 +46,8 @@ func (c *Checker) HasLeasedKeys() bool {
 	return slices.ContainsFunc(c.keysAt(c.head).Kvs, func(kv *mvccpb.KeyValue) bool { return kv.Lease != 0 })
 }
 
-// verifyPromise checks that a lease did not end early. It is called for the end and for each
-// promise, because a faulty cluster may acknowledge a renewal after the lease has ended.
+// verifyPromise checks that a lease did not end early. It is called both when the lease ends and for
+// each promise, because a faulty cluster may acknowledge a renewal after the lease has ended.
 func (c *Checker) verifyPromise(id int64) {
 	l := c.lease(id)
 	if l.end.revision != 0 && l.end.at < min(l.promised, l.revoked) {
@@ -64,8 +64,8 @@ func (c *Checker) verifyRevoked(op Operation, id, at int64) {
 	}
 }
 
-// leaseEndedBy returns the lease of the key that an event of the next revision deletes. It returns
-// 0 if the event is a put, or the key has no lease.
+// leaseEndedBy takes an event of the revision after head, and returns the lease of the key that it
+// deletes. It returns 0 if the event is a put, or if the key has no lease.
 func (c *Checker) leaseEndedBy(e *mvccpb.Event) int64 {
 	if e.Type != mvccpb.Event_DELETE {
 		return 0
@@ -77,8 +77,9 @@ func (c *Checker) leaseEndedBy(e *mvccpb.Event) int64 {
 	return response.Kvs[0].Lease
 }
 
-// grantLeases gives a store the leases that the puts of a request name, unless they have ended by
-// the store's revision. A grant does not make a revision, so its exact place in the order is unknown.
+// grantLeases grants the leases that a request's puts refer to, unless they have ended by the store's
+// revision. Leases are granted on demand like this because a grant does not create a revision, so its
+// exact place in the order is unknown.
 func (c *Checker) grantLeases(store *model.Store, request any) {
 	switch r := request.(type) {
 	case *pb.TxnRequest:
@@ -91,7 +92,7 @@ func (c *Checker) grantLeases(store *model.Store, request any) {
 			return
 		}
 		if end := c.lease(id).end.revision; end == 0 || end > store.Rev() {
-			_, _ = store.LeaseGrant(&pb.LeaseGrantRequest{ID: id}) // this fails harmlessly if the store has it
+			_, _ = store.LeaseGrant(&pb.LeaseGrantRequest{ID: id}) // fails harmlessly if the lease exists
 		}
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// A sighting is the first time that a client saw a revision or any later one.
+// A sighting records the first time that any client saw a given revision or a later one.
 type sighting struct {
 	revision int64
 	at       time.Duration
@@ -19,7 +19,7 @@ func (c *Checker) See(revision int64, at time.Duration, witness any) {
 	if revision <= c.HighestAt(at) {
 		return
 	}
-	// The new sighting replaces those that came later and showed no more.
+	// The new sighting replaces any that happened later but did not show a higher revision.
 	from := c.sightingsUntil(at)
 	to := c.sightingsBelow(revision + 1)
 	c.sightings = slices.Replace(c.sightings, from, to, sighting{revision, at, witness})
@@ -36,12 +36,12 @@ func (c *Checker) Highest() int64 { return c.HighestAt(Never) }
 // firstSeen returns the sighting of a revision, which must not be above Highest.
 func (c *Checker) firstSeen(revision int64) sighting { return c.sightings[c.sightingsBelow(revision)] }
 
-// sightingsUntil counts the sightings up to and including a time.
+// sightingsUntil returns the number of sightings at or before the given time.
 func (c *Checker) sightingsUntil(at time.Duration) int {
 	return sort.Search(len(c.sightings), func(i int) bool { return c.sightings[i].at > at })
 }
 
-// sightingsBelow counts the sightings below a revision.
+// sightingsBelow returns the number of sightings of revisions below the given one.
 func (c *Checker) sightingsBelow(revision int64) int {
 	return sort.Search(len(c.sightings), func(i int) bool { return c.sightings[i].revision >= revision })
 }

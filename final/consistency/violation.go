@@ -2,7 +2,7 @@ package consistency
 
 import "insideetcd/ch01-intro/support/lang"
 
-// The names under which violations are reported.
+// These are the values of Violation.Rule.
 const (
 	Linearizable = "linearizable" // rules 1 and 2, and claims that contradict rule 3
 	Once         = "once"         // a revision without a cause (rule 3)
@@ -22,6 +22,7 @@ type Violation struct {
 	Args []any
 }
 
+// report completes a violation with its message, and keeps it for Advance to return.
 func (c *Checker) report(v Violation, text lang.Text, args ...any) {
 	v.Text = text
 	for _, arg := range args {

@@ -23,7 +23,7 @@ type Batch struct {
 
 var allKeys = &pb.WatchCreateRequest{Key: []byte{0}, RangeEnd: []byte{0}}
 
-// AddBatch keeps a batch for Advance.
+// AddBatch records a response to a watch, which Advance will check.
 func (c *Checker) AddBatch(b Batch) { c.batches = append(c.batches, b) }
 
 // verifyBatch checks rule 5.
@@ -53,7 +53,7 @@ func (c *Checker) Events(watch *pb.WatchCreateRequest, from, through int64) []*m
 	return events
 }
 
-// eventsAt returns the events that a watch receives for a store's newest revision.
+// eventsAt returns the events that a watch receives for revision, which must be the store's newest.
 func eventsAt(store *model.Store, revision int64, watch *pb.WatchCreateRequest) []*mvccpb.Event {
 	events, _, _ := store.Events(model.Watcher{Request: watch, Next: revision}) // the store is never compacted
 	return events

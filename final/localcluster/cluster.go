@@ -22,28 +22,39 @@ import (
 
 // Config configures a cluster.
 type Config struct {
-	Dir string // for the members' data directories; it must exist
-	// Commands has the command of each member: a program and its first arguments. The flags of etcd
-	// are added.
+	// Dir is an existing directory that will hold the members' data directories.
+	Dir string
+
+	// Commands holds one command for each member, consisting of a program and its first arguments. The
+	// etcd flags for that member are appended to it.
 	Commands [][]string
-	Flags    []string // further flags of etcd, for every member
-	Later    int      // number of members, the last ones, that Start does not start
-	// BasePort is the client port of the first member; each further member has a port 100 higher.
-	// The peer port is the next one after the client port. 0: free ports. A cluster that ran in Dir
-	// before gets its former ports.
+
+	// Flags holds additional etcd flags for all members.
+	Flags []string
+
+	// Later is the number of members, counted from the end, that Start leaves stopped.
+	Later int
+
+	// BasePort is the client port of the first member. Each further member's is 100 higher, and a member's
+	// peer port is its client port plus one. If BasePort is 0, free ports are chosen. It is ignored if a
+	// cluster has run in Dir before, because that cluster keeps its ports.
 	BasePort int
-	// RoundTrip is added to each round trip between members, also to that of a new connection.
+
+	// RoundTrip is a delay that is added to every round trip between members, including the handshake of
+	// a new connection.
 	RoundTrip time.Duration
-	// Output is called with every line that a member writes; it may be nil.
+
+	// Output, if not nil, is called with every line that a member prints.
 	Output func(member, line string)
 }
 
 const clusterToken = "local"
 
-// Cluster is a cluster on this machine. Its methods may be called from any goroutine.
+// A Cluster is a set of etcd processes on the local machine. Its methods are safe for concurrent use,
+// except that calls to Prepare and Join must not overlap with each other.
 type Cluster struct {
 	cfg    Config
-	before []address // addresses of the cluster that ran in cfg.Dir before; nil if none did
+	before []address // the addresses of the cluster that ran in cfg.Dir before, if there was one
 	links  *links
 
 	mu          sync.Mutex
@@ -53,8 +64,8 @@ type Cluster struct {
 	closed      bool
 }
 
-// Start starts all members of a new cluster, or of one that ran in cfg.Dir before. It does
-// not wait until they are healthy.
+// Start starts a new cluster, or restarts the one that ran in cfg.Dir before. It does not wait for the
+// members to become healthy. The caller must call Close to stop them.
 func Start(cfg Config) (*Cluster, error) {
 	before, err := loadAddresses(cfg.Dir)
 	if err != nil {
@@ -65,6 +76,7 @@ func Start(cfg Config) (*Cluster, error) {
 			"the cluster in %s has %d members, not %d: start it with the same number, or use another directory",
 			cfg.Dir, len(before), len(cfg.Commands))
 	}
+
 	c := &Cluster{
 		cfg:         cfg,
 		before:      before,
@@ -83,6 +95,7 @@ func Start(cfg Config) (*Cluster, error) {
 		c.Close()
 		return nil, err
 	}
+
 	for i, m := range c.members {
 		c.setID(m, membership.NewMember(m.Name, []string{m.PeerURL}, clusterToken, nil).ID)
 		m.flags = c.flags(m, "new")
@@ -110,6 +123,7 @@ func (c *Cluster) prepare(name string, command []string) (*Member, error) {
 		l.Close()
 		return nil, err
 	}
+
 	m := &Member{
 		Name:      name,
 		Dir:       dataDir(c.cfg.Dir, name),
@@ -127,7 +141,7 @@ func (c *Cluster) prepare(name string, command []string) (*Member, error) {
 	return m, nil
 }
 
-// listen opens the peer port of member i, and also returns the address of its client port.
+// listen opens the port of member i's proxy, and chooses an address for the member's client port.
 func (c *Cluster) listen(i int) (client string, peer net.Listener, err error) {
 	port := c.cfg.BasePort + 100*i
 	switch {
@@ -146,7 +160,7 @@ func (c *Cluster) listen(i int) (client string, peer net.Listener, err error) {
 	return client, peer, err
 }
 
-// flags returns the flags of etcd for one member.
+// flags returns the etcd flags for one member. state is the value for --initial-cluster-state.
 func (c *Cluster) flags(m *Member, state string) []string {
 	var all []string
 	for _, other := range c.members {
@@ -168,7 +182,8 @@ func (c *Cluster) name(id ids.ID) string {
 	return c.byID[id]
 }
 
-// setID needs the lock also in Start: the proxies call name as soon as the first member runs.
+// setID records a member's ID. It needs the lock even during Start, because the proxies look up IDs as
+// soon as the first member is running.
 func (c *Cluster) setID(m *Member, id ids.ID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -176,22 +191,22 @@ func (c *Cluster) setID(m *Member, id ids.ID) {
 	c.byID[id] = m.Name
 }
 
-// ID returns that of a member, also while Join changes it.
+// ID returns a member's ID. Unlike reading m.ID, it is safe while Join may be changing the ID.
 func (c *Cluster) ID(m *Member) ids.ID {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return m.ID
 }
 
-// Join starts a member of Prepare, after it was added to the cluster with its PeerURL and got this
-// id.
+// Join starts m as a new member of the running cluster. The caller must first add m.PeerURL through the
+// membership API, and pass the ID that the cluster assigned.
 func (c *Cluster) Join(m *Member, id ids.ID) error {
 	c.setID(m, id)
 	m.flags = c.flags(m, "existing")
 	return m.Start()
 }
 
-// Prepare creates one more member, which is not yet in the cluster. Join starts it.
+// Prepare creates an additional member, which is neither running nor part of the cluster yet. See Join.
 func (c *Cluster) Prepare(command []string) (*Member, error) {
 	return c.prepare(fmt.Sprintf("m%d", len(c.Members())+1), command)
 }
@@ -203,7 +218,7 @@ func (c *Cluster) Members() []*Member {
 	return slices.Clone(c.members)
 }
 
-// Member returns the member of that name, or nil.
+// Member returns the member with the given name, or nil if there is none.
 func (c *Cluster) Member(name string) *Member {
 	for _, m := range c.Members() {
 		if m.Name == name {
@@ -213,7 +228,7 @@ func (c *Cluster) Member(name string) *Member {
 	return nil
 }
 
-// Endpoints returns the client addresses of all members, for etcdctl.
+// Endpoints returns the client addresses of all members, in the form host:port.
 func (c *Cluster) Endpoints() (all []string) {
 	for _, m := range c.Members() {
 		all = append(all, host(m.ClientURL))
@@ -236,24 +251,26 @@ func (c *Cluster) Healthy(ctx context.Context) error {
 	return nil
 }
 
-// Cut cuts the link between two members; Heal restores it.
-func (c *Cluster) Cut(a, b string)  { c.links.set(a, b, true) }
+// Cut cuts the link between two members in both directions, until Heal is called.
+func (c *Cluster) Cut(a, b string) { c.links.set(a, b, true) }
+
+// Heal restores the link between two members in both directions.
 func (c *Cluster) Heal(a, b string) { c.links.set(a, b, false) }
 
-// CutOneWay lets no data pass from one member to another, until Heal.
+// CutOneWay blocks the data that one member sends to another, until Heal is called.
 func (c *Cluster) CutOneWay(from, to string) {
 	c.links.change(func() { c.links.cut[pair{from, to}] = true })
 }
 
-// Slow holds up each piece of data from or to a member; 0 ends that.
+// Slow delays each chunk of data between a member and its peers by lag. A lag of 0 removes the delay.
 func (c *Cluster) Slow(name string, lag time.Duration) {
 	c.links.change(func() { c.links.slow[name] = lag })
 }
 
-// Partition cuts the links between a member and all others. Rejoin restores them, except those to
-// other members that are partitioned.
+// Partition cuts the links between a member and all others, until Rejoin is called.
 func (c *Cluster) Partition(name string) { c.setPartitioned(name, true) }
 
+// Rejoin restores a member's links, except for those to other members that are still partitioned.
 func (c *Cluster) Rejoin(name string) { c.setPartitioned(name, false) }
 
 func (c *Cluster) setPartitioned(name string, partitioned bool) {
@@ -267,14 +284,14 @@ func (c *Cluster) setPartitioned(name string, partitioned bool) {
 	}
 }
 
-// IsPartitioned reports whether Partition has cut a member off from others.
+// IsPartitioned reports whether Partition has cut a member off from the others.
 func (c *Cluster) IsPartitioned(name string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.partitioned[name] && len(c.members) > 1
 }
 
-// Close stops all members and proxies. The data directories stay.
+// Close stops all members and proxies. It does not remove the data directories.
 func (c *Cluster) Close() {
 	c.mu.Lock()
 	members := slices.Clone(c.members)
@@ -284,6 +301,7 @@ func (c *Cluster) Close() {
 	if closed {
 		return
 	}
+
 	var all sync.WaitGroup
 	for _, m := range members {
 		all.Go(m.Stop)
@@ -294,11 +312,12 @@ func (c *Cluster) Close() {
 	}
 }
 
-// address has the addresses of a member: for clients, and of its proxy, for the other members.
+// An address holds the two addresses of a member. Clients use the first, and other members the second,
+// which belongs to its proxy.
 type address struct{ Client, Peer string }
 
-// addressesFile contains the addresses, next to the members' data directories. The data contain the
-// peer URLs of all members, so a cluster has to start again at the same addresses.
+// addressesFile stores the members' addresses, next to their data directories. The data includes the peer
+// URLs of all members, so a cluster has to restart at the same addresses.
 const addressesFile = "addresses.json"
 
 // loadAddresses returns the addresses of the cluster in dir, or nil if there is none.

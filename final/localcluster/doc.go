@@ -1,17 +1,17 @@
-// Package localcluster runs an etcd cluster on this machine. Every member is a process, so that it
-// can be killed. A proxy in front of each member's peer port can cut the links between members.
+// Package localcluster runs an etcd cluster on the local machine, for tests and experiments. The members
+// may be this project's server, another implementation such as Debian's etcd, or a mixture of both.
 //
-//	    m1 ──────────┐          the others use the address of its proxy
-//	     │           ▼
-//	     │      proxy of m2 ──▶ m2
-//	     ▼           ▲
-//	proxy of m3 ─────┼─▶ m3     the first request of a connection has the sender
-//	                 │          (X-Server-From), so the link of each pair of
-//	    m3 ──────────┘          members can be cut
+// Every member is a separate process, so that it can be killed or paused. Every member also has a proxy
+// in front of its peer port, and advertises the proxy's address to the others:
 //
-// A cut link behaves like a broken cable: data are delayed until the link is restored or one of the
-// two members closes the connection. Members may be this server, Debian's etcd, or both in one
-// cluster.
+//	m1 ──┐
+//	     ├──▶ proxy of m2 ──▶ m2
+//	m3 ──┘
 //
-// Read cluster.go, then member.go (one process), then proxy.go (the links).
+// The first request on each connection names its sender in the X-Server-From header. The proxy therefore
+// knows which two members the connection links, and can cut the link between any pair. A cut link behaves
+// like an unplugged cable. Data is held back until the link is restored, or until one of the two members
+// closes the connection.
+//
+// Start reading with cluster.go. Then member.go manages one process, and proxy.go implements the links.
 package localcluster

@@ -22,23 +22,24 @@ const readyPoll = 50 * time.Millisecond
 // State is the state of a member's process.
 type State string
 
+// These are the states of a member's process.
 const (
 	Running State = "running"
-	Stopped State = "stopped" // by Member.Stop
-	Killed  State = "killed"
-	Ended   State = "ended" // by itself
+	Stopped State = "stopped" // shut down by Member.Stop, or never started
+	Killed  State = "killed"  // killed by Member.Kill
+	Ended   State = "ended"   // exited on its own
 )
 
-// Member is one member of the cluster, whether its process runs or not. Its methods may be
-// called from any goroutine.
+// A Member is one member of a cluster, whether or not its process is running. Its methods are safe for
+// concurrent use.
 type Member struct {
 	Name      string
 	ID        ids.ID
-	Dir       string // data directory
+	Dir       string // the data directory
 	ClientURL string
-	PeerURL   string // of its proxy: what the others know
-	Command   []string
-	Further   []string // flags that come after all others, from the next start on
+	PeerURL   string   // the URL that the other members use, which leads to the member's proxy
+	Command   []string // the program and its first arguments
+	Further   []string // extra flags that are passed last; a change takes effect at the next Start
 
 	flags  []string
 	output func(member, line string)
@@ -46,10 +47,10 @@ type Member struct {
 
 	mu      sync.Mutex
 	state   State
-	process *testenv.Process // replaced at each start; before the first, one that was never launched
+	process *testenv.Process // replaced by each Start; initially a Process that was never launched
 }
 
-// Start starts the process, unless it is running.
+// Start starts the member's process. It does nothing if the process is already running.
 func (m *Member) Start() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -78,7 +79,7 @@ func (m *Member) Start() error {
 // lineWriter passes a member's output to Config.Output line by line.
 type lineWriter struct {
 	member *Member
-	line   []byte // what has arrived of the current line
+	line   []byte // the incomplete current line
 }
 
 func (w *lineWriter) Write(data []byte) (int, error) {
@@ -112,18 +113,19 @@ func (m *Member) exited() {
 // Stop shuts the process down cleanly, and waits until it has exited.
 func (m *Member) Stop() {
 	m.end(Stopped, func(p *testenv.Process) {
-		_, _ = p.Stop() // it kills a process that takes too long
+		_, _ = p.Stop() // Stop kills the process if it takes too long
 	})
 }
 
-// Kill kills the process. What it has written to files stays, also without an fsync.
+// Kill kills the process, and waits until it has exited. Unlike a power failure, this loses nothing that
+// the process has written to its files, even without an fsync.
 func (m *Member) Kill() { m.end(Killed, (*testenv.Process).Kill) }
 
-// Pause stops the process until Resume, like the migration of a virtual machine. Its connections
-// stay open, and the process does not notice the pause.
+// Pause suspends the process until Resume is called, much as migrating a virtual machine would. Its
+// connections stay open, and the process is not notified.
 func (m *Member) Pause() error { return m.signal((*testenv.Process).Pause) }
 
-// Resume lets a paused process go on.
+// Resume continues a process that was suspended by Pause.
 func (m *Member) Resume() error { return m.signal((*testenv.Process).Resume) }
 
 func (m *Member) signal(how func(*testenv.Process) error) error {
@@ -135,6 +137,7 @@ func (m *Member) signal(how func(*testenv.Process) error) error {
 	return how(m.process)
 }
 
+// end uses how to terminate the process, and records the new state.
 func (m *Member) end(state State, how func(*testenv.Process)) {
 	m.mu.Lock()
 	process := m.process
@@ -147,7 +150,7 @@ func (m *Member) end(state State, how func(*testenv.Process)) {
 	if running {
 		how(process)
 	} else if done := process.Done(); done != nil {
-		<-done // another goroutine is stopping it: return only when it can be started again
+		<-done // another goroutine may be stopping it, and it cannot be restarted until it has exited
 	}
 }
 
@@ -164,10 +167,10 @@ func (m *Member) latestProcess() *testenv.Process {
 	return m.process
 }
 
-// Done is closed when the process that runs now has ended.
+// Done returns a channel that is closed when the most recently started process has exited.
 func (m *Member) Done() <-chan struct{} { return m.latestProcess().Done() }
 
-// ExitStatus waits for the end of the process and returns its status: "exit status 0".
+// ExitStatus waits for the process to exit, and returns its status, such as "exit status 0".
 func (m *Member) ExitStatus() string {
 	process := m.latestProcess()
 	<-process.Done()
@@ -184,7 +187,7 @@ func (m *Member) PID() int {
 	return m.process.PID()
 }
 
-// Healthy waits until the member answers linearizable reads.
+// Healthy waits until the member serves linearizable reads.
 func (m *Member) Healthy(ctx context.Context) error {
 	if err := m.latestProcess().Poll(ctx, readyPoll, m.Health); err != nil {
 		return fmt.Errorf("member %s: %w", m.Name, err)
@@ -207,7 +210,7 @@ func (m *Member) Leads(ctx context.Context) bool {
 	return err == nil && bytes.Contains(metrics, []byte("\netcd_server_is_leader 1\n"))
 }
 
-const maxResponse = 4 << 20 // bytes
+const maxResponse = 4 << 20 // in bytes
 
 // get sends an HTTP request to the member and returns the body of the response.
 func (m *Member) get(ctx context.Context, path string) ([]byte, error) {
@@ -220,6 +223,7 @@ func (m *Member) get(ctx context.Context, path string) ([]byte, error) {
 		return nil, err
 	}
 	defer resp.Body.Close()
+
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse))
 	if err == nil && resp.StatusCode != http.StatusOK {
 		err = fmt.Errorf("%s: %.200s", resp.Status, body)
@@ -229,15 +233,15 @@ func (m *Member) get(ctx context.Context, path string) ([]byte, error) {
 
 func dataDir(dir, name string) string { return filepath.Join(dir, name+".etcd") }
 
-// Status is the state of a member from its own view.
+// Status is a member's own view of its Raft state.
 type Status struct {
-	Leader ids.ID // 0: unknown
+	Leader ids.ID // 0 if the member does not know of a leader
 	Term   uint64
 	Commit uint64 // the commit index
 }
 
-// Status returns the member's status, and works without a majority. It reads /debug/vars because
-// the Status call of the v3 API needs a user once authentication is on.
+// Status returns the member's status. It works even if the cluster has no majority. It reads /debug/vars
+// because the Status call of the v3 API requires a user once authentication is enabled.
 func (m *Member) Status(ctx context.Context) (Status, error) {
 	body, err := m.get(ctx, "/debug/vars")
 	if err != nil {

@@ -14,27 +14,28 @@ import (
 )
 
 const (
-	headLimit   = 64 << 10        // bytes of the first request's head
-	headTimeout = 5 * time.Second // to send it
+	headLimit   = 64 << 10        // the maximum size of the first request's header, in bytes
+	headTimeout = 5 * time.Second // how long to wait for that header
 	fromHeader  = "X-Server-From"
 )
 
-// proxy forwards connections to one member's peer port.
+// A proxy forwards connections to one member's peer port.
 type proxy struct {
-	to     string // the member
-	target string // host:port at which it listens
+	to     string // the name of the member
+	target string // the host:port on which the member listens
 	l      net.Listener
 	links  *links
-	nameOf func(ids.ID) string // "" for an ID that is no member's
+	nameOf func(ids.ID) string // returns the name of a member, or "" for an unknown ID
 
 	closing chan struct{} // closed when the proxy shuts down
 	wg      sync.WaitGroup
-	mu      sync.Mutex
-	conns   map[net.Conn]bool // the open connections on both sides
-	done    bool              // whether close has been called
+
+	mu    sync.Mutex
+	conns map[net.Conn]bool // the open connections on both sides
+	done  bool              // whether close has been called
 }
 
-// newProxy returns a proxy that serves l.
+// newProxy returns a proxy that accepts connections from l.
 func newProxy(l net.Listener, to, target string, links *links, nameOf func(ids.ID) string) *proxy {
 	p := &proxy{
 		to:      to,
@@ -61,7 +62,8 @@ func (p *proxy) accept() {
 	}
 }
 
-// keep records a connection, so that close can close it.
+// keep records a connection, so that reset can close it. If the proxy has shut down, it closes the
+// connection instead and returns false.
 func (p *proxy) keep(c net.Conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -73,6 +75,7 @@ func (p *proxy) keep(c net.Conn) bool {
 	return true
 }
 
+// drop closes a connection and forgets it.
 func (p *proxy) drop(c net.Conn) {
 	c.Close()
 	p.mu.Lock()
@@ -80,19 +83,21 @@ func (p *proxy) drop(c net.Conn) {
 	p.mu.Unlock()
 }
 
-// serve copies bytes in both directions until one side closes the connection.
+// serve connects to the member, and copies data in both directions until one side closes its connection.
 func (p *proxy) serve(near net.Conn) {
 	defer p.drop(near)
 	head, from, err := p.readHead(near)
 	if err != nil {
 		return
 	}
-	time.Sleep(p.links.roundTrip) // TCP's handshake
+
+	time.Sleep(p.links.roundTrip) // simulate the TCP handshake
 	far, err := net.Dial("tcp", p.target)
 	if err != nil || !p.keep(far) {
 		return
 	}
 	defer p.drop(far)
+
 	gone := make(chan struct{}) // unblocks a copy that is waiting for a cut link
 	end := sync.OnceFunc(func() {
 		close(gone)
@@ -106,6 +111,7 @@ func (p *proxy) serve(near net.Conn) {
 		case <-gone:
 		}
 	}()
+
 	var both sync.WaitGroup
 	both.Go(func() {
 		defer end()
@@ -118,7 +124,7 @@ func (p *proxy) serve(near net.Conn) {
 	both.Wait()
 }
 
-// carry copies from one side to the other, and waits while the link is cut.
+// carry copies data in one direction, and pauses whenever that direction of the link is cut.
 func (p *proxy) carry(to io.Writer, from io.Reader, direction pair, gone <-chan struct{}) {
 	late := p.links.delay(from)
 	defer late.Close()
@@ -139,8 +145,9 @@ func (p *proxy) carry(to io.Writer, from io.Reader, direction pair, gone <-chan 
 	}
 }
 
-// readHead reads the head of the first request and returns its sender. Requests without a sender,
-// such as probes and those of a new member, have the sender "": their connections are never cut.
+// readHead reads the header of the first request, and returns all the bytes that it has read along with
+// the name of the sender. The name is "" for a probe, or for a new member whose ID is not known yet. Such
+// connections are never cut.
 func (p *proxy) readHead(c net.Conn) (head []byte, from string, err error) {
 	_ = c.SetReadDeadline(time.Now().Add(headTimeout))
 	defer func() { _ = c.SetReadDeadline(time.Time{}) }()
@@ -155,6 +162,7 @@ func (p *proxy) readHead(c net.Conn) (head []byte, from string, err error) {
 			return nil, "", err
 		}
 	}
+
 	from = p.nameOf(senderOf(head))
 	if from == "" {
 		// Allow only this one request. Otherwise the sender could reuse the connection for Raft
@@ -164,7 +172,7 @@ func (p *proxy) readHead(c net.Conn) (head []byte, from string, err error) {
 	return head, from, nil
 }
 
-// senderOf returns the sender in a request's head, or 0.
+// senderOf returns the member ID in a request header, or 0 if there is none.
 func senderOf(head []byte) ids.ID {
 	for line := range bytes.Lines(head) {
 		name, value, ok := bytes.Cut(line, []byte(":"))
@@ -180,7 +188,7 @@ func senderOf(head []byte) ids.ID {
 	return 0
 }
 
-// reset closes all connections, as the end of the member's process does.
+// reset closes all connections, as the operating system does when a process exits.
 func (p *proxy) reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -189,6 +197,7 @@ func (p *proxy) reset() {
 	}
 }
 
+// close shuts the proxy down, and waits for its goroutines to exit.
 func (p *proxy) close() {
 	p.mu.Lock()
 	p.done = true
@@ -199,14 +208,14 @@ func (p *proxy) close() {
 	p.wg.Wait()
 }
 
-// links records which links between members are cut.
+// links records which links between members are cut or slow. All proxies of a cluster share it.
 type links struct {
-	roundTrip time.Duration // of all links; set BEFORE the first connection
+	roundTrip time.Duration // the delay on every link; must be set before the first connection
 
 	mu      sync.Mutex
 	cut     map[pair]bool
-	slow    map[string]time.Duration // that each piece of data from or to a member takes
-	changed chan struct{}            // closed and replaced at every change
+	slow    map[string]time.Duration // the extra delay for each chunk of data from or to a member
+	changed chan struct{}            // closed and replaced whenever cut or slow changes
 }
 
 // pair is one direction of a link.
@@ -216,10 +225,12 @@ func newLinks() *links {
 	return &links{cut: map[pair]bool{}, slow: map[string]time.Duration{}, changed: make(chan struct{})}
 }
 
+// set cuts or restores both directions of a link.
 func (l *links) set(a, b string, cut bool) {
 	l.change(func() { l.cut[pair{a, b}], l.cut[pair{b, a}] = cut, cut })
 }
 
+// change calls f with the lock held, and then wakes up the connections that are waiting in pass.
 func (l *links) change(f func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -228,7 +239,7 @@ func (l *links) change(f func()) {
 	l.changed = make(chan struct{})
 }
 
-// pass waits until data may go one way. It returns false if gone is closed before.
+// pass waits until data may flow in the given direction. It returns false if gone is closed first.
 func (l *links) pass(direction pair, gone <-chan struct{}) bool {
 	for {
 		l.mu.Lock()
@@ -236,6 +247,7 @@ func (l *links) pass(direction pair, gone <-chan struct{}) bool {
 		lag := l.slow[direction.from] + l.slow[direction.to]
 		changed := l.changed
 		l.mu.Unlock()
+
 		if !cut {
 			time.Sleep(lag)
 			return true
@@ -248,12 +260,14 @@ func (l *links) pass(direction pair, gone <-chan struct{}) bool {
 	}
 }
 
-// delay returns a reader that has the bytes of from half a round trip later. It reads on in the
-// meantime, until from fails or the result is closed.
+// delay returns a reader that yields the same bytes as from, half a round trip later. It keeps reading
+// from in the meantime, so it adds latency without limiting the throughput. Its goroutines exit when
+// from returns an error.
 func (l *links) delay(from io.Reader) io.ReadCloser {
 	if l.roundTrip == 0 {
 		return io.NopCloser(from)
 	}
+
 	late, w := io.Pipe()
 	inFlight := make(chan func(), 1024)
 	go func() {
@@ -265,7 +279,7 @@ func (l *links) delay(from io.Reader) io.ReadCloser {
 			due := time.Now().Add(l.roundTrip / 2)
 			inFlight <- func() {
 				time.Sleep(time.Until(due))
-				_, _ = w.Write(data) // it fails only after late was closed
+				_, _ = w.Write(data) // fails only if late has been closed
 			}
 			if err != nil {
 				return

@@ -13,25 +13,32 @@ import (
 	"insideetcd/final/consistency"
 )
 
-// Violation is a broken rule; the package comment lists them.
+// A Violation is a breach of one of the rules in the package comment.
 type Violation struct {
 	Rule   string
 	Detail string
 	Member string // the member at which the violation was observed, or "" if there is no single one
 
+	// These fields are for Draw.
 	revision int64        // the revision at which the violation occurred
 	wrong    *operation   // the operation with the wrong response, or nil
 	witness  *operation   // another operation that proves it wrong, or nil
 	around   []*operation // the operations to draw
 }
 
-// checker passes each round to package consistency, and checks the rules that only a storm has.
+// A checker checks the rounds of a storm, in order.
+//
+// Package consistency does most of the work. It rebuilds the store one revision at a time on chapter 1's
+// model, and compares every response and every watch event with that model. The checker's job is to
+// translate what a round has recorded into that package's terms. It checks only two things itself:
+// the fencing tokens, and whether a compaction was a valid reason to cancel a watch.
 type checker struct {
 	*consistency.Checker
-	token int64 // the fencing token in the register
-	found []Violation
+	token int64       // the last fencing token that was written to the register
+	found []Violation // the violations in the current round
 }
 
+// These constants bound the checker's memory.
 const (
 	keptRevisions  = 20_000          // reads and watches of older revisions are not checked
 	keptUnanswered = 5 * time.Minute // an unanswered write is assumed to be lost after this time
@@ -42,20 +49,27 @@ func newChecker() *checker {
 	return &checker{Checker: consistency.New(config)}
 }
 
+// compareResponse implements consistency.Config.Compare.
 func compareResponse(op consistency.Operation, want any, err error) (any, bool) {
 	expected := compare.Outcome{Response: want, Err: err}
 	return expected, compare.Same(expected, compare.Outcome{Response: op.Response})
 }
 
-// check returns the first violation of each rule at each member in a round. One fault often causes thousands.
+// check checks one round. It returns only the first violation of each rule at each member, because a
+// single bug often causes thousands.
 func (c *checker) check(round recorded) []Violation {
 	c.found = nil
+
+	// First, add what actually happened at each revision, according to the watches of all keys. This is
+	// the only way to learn about expired leases, and about writes whose response was lost.
 	for _, change := range round.changes {
 		first := change.events[0].Kv
 		c.See(first.ModRevision, change.seen, nil)
 		c.AddChange(change.events)
 		c.checkFencing(first)
 	}
+
+	// Next, add what the clients were told.
 	slices.SortFunc(round.operations, func(a, b *operation) int { return cmp.Compare(a.call, b.call) })
 	for _, op := range round.operations {
 		c.addOperation(op)
@@ -64,12 +78,14 @@ func (c *checker) check(round recorded) []Violation {
 		c.addWatch(w, round.compacted)
 	}
 
-	for _, v := range c.Advance(consistency.Never) { // the clients have stopped, so no write is open
+	// Now compare the two. The clients have stopped, so no write is still waiting for its response.
+	for _, v := range c.Advance(consistency.Never) {
 		c.report(violationOf(v), v.Text.In(lang.English), v.Args...)
 	}
 	for _, v := range round.violations {
 		c.report(v, "%s", v.Detail)
 	}
+
 	for i, v := range c.found {
 		c.found[i].around = around(v, round.operations)
 	}
@@ -77,8 +93,9 @@ func (c *checker) check(round recorded) []Violation {
 	return c.found
 }
 
-// addOperation must be called in the order in which the requests were sent, so that the checker has
-// seen every response that arrived before this request.
+// addOperation passes one request and its response to package consistency. It must be called in the
+// order in which the requests were sent. That way, every response that arrived before this request was
+// sent has already been added, and HighestAt knows the oldest revision at which it may execute.
 func (c *checker) addOperation(op *operation) {
 	revision := revisionOf(op.response)
 	if revoke, ok := op.request.(*pb.LeaseRevokeRequest); ok {
@@ -94,12 +111,12 @@ func (c *checker) addOperation(op *operation) {
 			Request:  op.request,
 			Response: r,
 			Sent:     op.call,
-			Floor:    c.HighestAt(op.call - 1), // a coarse clock cannot order what has the same time
+			Floor:    c.HighestAt(op.call - 1), // a response with the same timestamp may have come later
 			Revision: revision,
 			Changed:  hasChanged(r),
 		})
 	case renewal:
-		if r.GetTTL() > 0 {
+		if r.GetTTL() > 0 { // a TTL of 0 means that the lease was not found
 			c.Promise(r.GetID(), op.call+time.Duration(r.GetTTL())*time.Second)
 		}
 	}
@@ -112,7 +129,7 @@ type renewal interface {
 	GetTTL() int64
 }
 
-// hasChanged reports whether a response says that its request made a revision. The storm's
+// hasChanged reports whether a response claims that its request created a revision. The storm's
 // transactions write if and only if they succeed.
 func hasChanged(response any) bool {
 	switch r := response.(type) {
@@ -126,15 +143,21 @@ func hasChanged(response any) bool {
 	return false
 }
 
-// addWatch works out which revisions each response of a watch must cover.
+// addWatch passes the responses of one watch to package consistency. Each response must continue exactly
+// where the previous one left off, so addWatch works out which revisions each one has to cover.
+// compacted is the highest revision at which the storm has requested a compaction.
 func (c *checker) addWatch(w *watch, compacted int64) {
-	next := w.request.StartRevision
+	next := w.request.StartRevision // the first revision that the watch has not covered yet
 	for _, response := range w.responses {
-		through := revisionOf(response) // of a progress notification
+		// A response covers the revisions up to its last event. If it has no events, it is a
+		// confirmation or a progress notification, and the revision in its header counts.
+		through := revisionOf(response)
 		if n := len(response.Events); n > 0 {
 			through = response.Events[n-1].Kv.GetModRevision()
 		}
 
+		// A compaction may cancel a watch only if it was really requested, and has removed a revision
+		// that the watch still needs.
 		canceledAt := response.CompactRevision
 		isWronglyCanceled := canceledAt != 0 && (canceledAt > compacted || canceledAt <= next)
 
@@ -159,11 +182,13 @@ func (c *checker) addWatch(w *watch, compacted int64) {
 	}
 }
 
-// checkFencing checks that the tokens in the register never decrease.
+// checkFencing checks that the tokens written to the register never decrease. A decrease would mean
+// that a client wrote it after the lock had already passed to another client; see client.lock.
 func (c *checker) checkFencing(kv *mvccpb.KeyValue) {
 	if string(kv.Key) != register {
 		return
 	}
+
 	before := c.token
 	_, _ = fmt.Sscan(string(kv.Value), &c.token) // the storm wrote this value itself
 	if c.token < before {
@@ -173,7 +198,7 @@ func (c *checker) checkFencing(kv *mvccpb.KeyValue) {
 	}
 }
 
-// violationOf finds the member and the operations that a violation is about.
+// violationOf converts a violation that package consistency has found, except for its text.
 func violationOf(found consistency.Violation) Violation {
 	v := Violation{Rule: found.Rule, revision: found.Revision}
 	switch source := found.Source.(type) {
@@ -187,6 +212,7 @@ func violationOf(found consistency.Violation) Violation {
 	return v
 }
 
+// report records a violation, unless the same member has already broken the same rule in this round.
 func (c *checker) report(v Violation, format string, args ...any) {
 	isSame := func(other Violation) bool { return other.Rule == v.Rule && other.Member == v.Member }
 	if !slices.ContainsFunc(c.found, isSame) {

@@ -26,8 +26,7 @@ const (
 	retryDelay = 30 * time.Millisecond
 )
 
-// kinds has what a client of each kind does again and again, and how many of them each member has. Writers and readers
-// are apart, so that a member that cannot commit is still asked to read.
+// keysBegin and keysEnd delimit the range that contains all keys returned by client.key.
 var keysBegin, keysEnd = []byte("key/"), []byte("key0")
 
 // kinds describes the kinds of clients, by name. Reads have clients of their own, so that a member is
@@ -36,20 +35,27 @@ var kinds = map[string]struct {
 	act       func(*client, context.Context) // called in a loop
 	perMember int                            // the number of such clients for each member
 }{
-	"put": {(*client).put, 2}, "txn": {(*client).txn, 2}, "get": {(*client).get, 1}, "watch": {(*client).watch, 1},
-	"lease": {(*client).lease, 3}, "lock": {(*client).lock, 1}, "v2": {(*client).v2, 1},
+	"put":   {(*client).put, 2},
+	"txn":   {(*client).txn, 2},
+	"get":   {(*client).get, 1},
+	"watch": {(*client).watch, 1},
+	"lease": {(*client).lease, 3},
+	"lock":  {(*client).lock, 1},
+	"v2":    {(*client).v2, 1},
 }
 
-// ClientNames are the kinds of clients.
+// ClientNames lists the kinds of clients that Config.Clients may contain.
 var ClientNames = slices.Sorted(maps.Keys(kinds))
 
+// A client sends random requests, one at a time.
 type client struct {
 	*storm
 	*rand.Rand
-	id   int
-	home *member
+	id   int     // starts at 1, because 0 stands for the storm itself
+	home *member // the member that gets all of its requests, except for lease renewals
 }
 
+// startClients starts the clients for one round. They run until stop is called.
 func (s *storm) startClients(ctx context.Context, seed uint64) (stop func()) {
 	var all []func(context.Context)
 	for _, name := range s.Clients {
@@ -70,6 +76,8 @@ func (s *storm) startClients(ctx context.Context, seed uint64) (stop func()) {
 	return repeat(ctx, all)
 }
 
+// uniqueValue returns a value that has not been used before. The checker relies on that to tell which
+// put caused an event.
 func (s *storm) uniqueValue() []byte { return fmt.Append(nil, s.serial.Add(1)) }
 
 // oneIn returns true with a probability of 1/n.
@@ -78,7 +86,7 @@ func (c *client) oneIn(n int) bool { return c.IntN(n) == 0 }
 // upTo returns a random duration below d.
 func (c *client) upTo(d time.Duration) time.Duration { return time.Duration(c.Int64N(int64(d))) }
 
-// do sends a request once, and records it.
+// key returns one of ten keys. There are so few in order to make the clients' requests conflict.
 func (c *client) key() []byte { return fmt.Appendf(nil, "key/%d", c.IntN(10)) }
 
 // do sends a request once, without retrying, and records it in the history.
@@ -89,10 +97,12 @@ func (s *storm) do(ctx context.Context, client int, m *member, request any) (any
 	if err == nil {
 		op.response = response
 	}
+
 	s.history.locked(func() { s.history.operations = append(s.history.operations, op) })
 	return op.response, err
 }
 
+// send calls the gRPC method that corresponds to the type of the request.
 func (m *member) send(ctx context.Context, request any) (any, error) {
 	kv, leases := stub.NewKVClient(m.conn), stub.NewLeaseClient(m.conn)
 	switch r := request.(type) {
@@ -111,15 +121,17 @@ func (m *member) send(ctx context.Context, request any) (any, error) {
 	case *v3lockpb.LockRequest:
 		return stub.NewLockClient(m.conn).Lock(ctx, r)
 	}
+
 	stream, err := leases.LeaseKeepAlive(ctx)
 	if err != nil {
 		return nil, err
 	}
-	_ = stream.Send(request.(*pb.LeaseKeepAliveRequest)) // Recv has the reason
+	_ = stream.Send(request.(*pb.LeaseKeepAliveRequest)) // if this fails, Recv returns the reason
 	return stream.Recv()
 }
 
-// ask is do for a client. Some requests are given up at once, so that outcomes are unknown also without a fault.
+// ask sends and records a request on behalf of the client, with a timeout. Occasionally the timeout is
+// very short, so that some requests have an unknown outcome even when there is no fault.
 func (c *client) ask(ctx context.Context, m *member, request any) (any, error) {
 	timeout := 700 * time.Millisecond
 	if c.oneIn(100) {
@@ -127,6 +139,7 @@ func (c *client) ask(ctx context.Context, m *member, request any) (any, error) {
 	}
 	attempt, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
 	response, err := c.do(attempt, c.id, m, request)
 	if err != nil {
 		sleep(ctx, retryDelay)
@@ -134,6 +147,7 @@ func (c *client) ask(ctx context.Context, m *member, request any) (any, error) {
 	return response, err
 }
 
+// read returns the current version of a key. It returns nil if there is none, or if the request fails.
 func (c *client) read(ctx context.Context, key []byte) *mvccpb.KeyValue {
 	response, _ := c.ask(ctx, c.home, &pb.RangeRequest{Key: key})
 	if r, ok := response.(*pb.RangeResponse); ok && len(r.Kvs) > 0 {
@@ -151,7 +165,8 @@ func (c *client) put(ctx context.Context) {
 	}
 }
 
-// txn reads a key. If nobody has written it since, it puts that key and deletes the next two.
+// txn reads a key, and then sends a transaction that depends on it. If the key is still unchanged, the
+// transaction overwrites it and deletes the next two keys. Otherwise it reads the key again.
 func (c *client) txn(ctx context.Context) {
 	key := c.key()
 	unchanged := &pb.Compare{
@@ -182,7 +197,7 @@ func putOp(key, value []byte) *pb.RequestOp {
 	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: key, Value: value}}}
 }
 
-// first returns the first key of a response to a Range; nil if there is none.
+// get reads one key or all of them. The read may be serializable, and may be for a past revision.
 func (c *client) get(ctx context.Context) {
 	r := &pb.RangeRequest{Key: c.key(), Serializable: c.oneIn(3)}
 	if c.oneIn(3) {
@@ -192,6 +207,8 @@ func (c *client) get(ctx context.Context) {
 		r.Revision = c.pastRevision()
 	}
 	_, err := c.ask(ctx, c.home, r)
+
+	// The checker ignores failed reads, so check here that a "compacted" error is justified.
 	if err == nil || !strings.Contains(err.Error(), "compacted") {
 		return
 	}
@@ -205,7 +222,8 @@ func (c *client) get(ctx context.Context) {
 	}
 }
 
-// pastRevision is a recent one, or that of the last compaction: there a store is most easily wrong.
+// pastRevision returns either a recent revision or the exact revision of a recent compaction, which is
+// where a store is most likely to be wrong.
 func (c *client) pastRevision() int64 {
 	compacted, head := c.history.revisions()
 	if c.oneIn(2) && compacted > max(0, head-3000) {
@@ -214,7 +232,8 @@ func (c *client) pastRevision() int64 {
 	return max(1, head-c.Int64N(500))
 }
 
-// lease attaches a key to a lease, renews that for a while at any member, and then revokes it or leaves it to end.
+// lease attaches a key to a new lease, and renews the lease for a while at random members. Then it either
+// revokes the lease or lets it expire.
 func (c *client) lease(ctx context.Context) {
 	id := c.serial.Add(1)
 	if _, err := c.ask(ctx, c.home, &pb.LeaseGrantRequest{ID: id, TTL: leaseTTL}); err != nil {
@@ -231,6 +250,7 @@ func (c *client) lease(ctx context.Context) {
 	}
 }
 
+// checkLeasesExpired returns an error if a member still has a key that is attached to a lease.
 func checkLeasesExpired(ctx context.Context, m *member) error {
 	// The keys of both the lease clients and the lock clients begin with "l".
 	r, err := stub.NewKVClient(m.conn).Range(ctx, &pb.RangeRequest{Key: []byte("l"), RangeEnd: []byte("m")})
@@ -240,13 +260,19 @@ func checkLeasesExpired(ctx context.Context, m *member) error {
 	return err
 }
 
-// lock takes the lock, and writes the register if it is still the owner. Sometimes it stalls until its lease has ended.
+// lock acquires the lock, and then writes the register a few times. Each value begins with a fencing
+// token, which is the revision at which the client's lock key was created, and so increases from one
+// owner to the next.
+//
+// Occasionally the client stalls until its lease has expired, as a real one might during a long garbage
+// collection. Each write is a transaction that requires the lock key to exist, so it must then fail.
 func (c *client) lock(ctx context.Context) {
 	id := c.serial.Add(1)
 	if _, err := c.ask(ctx, c.home, &pb.LeaseGrantRequest{ID: id, TTL: leaseTTL}); err != nil {
 		return
 	}
 	defer c.ask(ctx, c.home, &pb.LeaseRevokeRequest{ID: id})
+
 	response, err := c.ask(ctx, c.home, &v3lockpb.LockRequest{Name: []byte(lockName), Lease: id})
 	if err != nil {
 		return
@@ -272,12 +298,15 @@ func (c *client) lock(ctx context.Context) {
 	}
 }
 
+// A nodeV2 is a version of a key in the v2 API. The zero value stands for a key that does not exist.
 type nodeV2 struct {
 	Value         string
 	ModifiedIndex uint64
 }
 
-// v2 sets one key of the other store, or reads it with a quorum. Its index never goes back, and names one value.
+// v2 sets a single key in the v2 store, or reads it with a quorum read. The model does not cover the v2
+// API, so the client checks the response itself. It must be newer than what any client had seen before
+// the request was sent, except that a read may return exactly the same version again.
 func (c *client) v2(ctx context.Context) {
 	sleep(ctx, c.upTo(20*time.Millisecond))
 	method := http.MethodPut

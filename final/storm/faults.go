@@ -18,16 +18,21 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// Fault is something that goes wrong, or that an operator does.
+// A Fault is something that can go wrong in a cluster, or something disruptive that an operator does.
 type Fault struct {
-	Name  string
-	Alone bool // in its round: it changes who is a member
-	// Do returns when the fault is over, and says in a few words whom it has hit; "" if it could not be done. With an
-	// error the storm gives up.
+	// Name identifies the fault. It must not contain spaces.
+	Name string
+
+	// Alone is true if the fault must be the only one in its round, because it changes the membership.
+	Alone bool
+
+	// Do injects the fault, and returns once it is over. The result describes in a few words which
+	// members were affected, or is "" if the fault could not be injected. An error ends the storm.
 	Do func(context.Context, *Blow) (string, error)
 }
 
-// Faults are all that there are. Slow disks need Linux, strace and the right to trace a process.
+// Faults lists all built-in faults. The slow-disk fault does nothing unless it runs on Linux, with strace
+// and permission to trace a process.
 var Faults = []Fault{
 	{Name: "kill", Do: kill},
 	{Name: "pause", Do: pause},
@@ -43,7 +48,7 @@ var Faults = []Fault{
 	{Name: "empty-disk", Do: emptyDisk, Alone: true},
 }
 
-// Blow is one use of a fault.
+// Blow holds the random choices for one use of a fault.
 type Blow struct {
 	*storm
 	*rand.Rand
@@ -52,7 +57,7 @@ type Blow struct {
 	other    *member       // a different member, unless the cluster has only one
 }
 
-// strike does up to three faults, which may overlap.
+// chooseFaults returns up to three different faults for a round.
 func (s *storm) chooseFaults(random *rand.Rand) (faults []Fault) {
 	order := random.Perm(len(s.Faults))
 	count := min(1+random.IntN(3), len(order))
@@ -73,7 +78,7 @@ func (s *storm) injectFaults(ctx context.Context, random *rand.Rand) ([]string, 
 	errs := make([]error, len(faults))
 
 	var all sync.WaitGroup
-	all.Go(func() { sleep(ctx, 2*time.Second) })
+	all.Go(func() { sleep(ctx, 2*time.Second) }) // give the clients some time even if there are no faults
 	for i, f := range faults {
 		in := &Blow{storm: s, Rand: rand.New(rand.NewPCG(random.Uint64(), 0))}
 		all.Go(func() {
@@ -88,14 +93,16 @@ func (s *storm) injectFaults(ctx context.Context, random *rand.Rand) ([]string, 
 		})
 	}
 	all.Wait()
+
 	return slices.DeleteFunc(descriptions, func(d string) bool { return d == "" }), errors.Join(errs...)
 }
 
+// millis returns a random duration of at least low and less than high milliseconds.
 func (in *Blow) millis(low, high int) time.Duration {
 	return time.Duration(low+in.IntN(high-low)) * time.Millisecond
 }
 
-// leader returns a member that believes that it leads, or nil.
+// aim chooses the members to attack, and the duration of the fault.
 func (in *Blow) aim(ctx context.Context) {
 	n := len(in.members)
 	victim := in.IntN(n)
@@ -122,13 +129,13 @@ func (s *storm) leader(ctx context.Context) *member {
 	return nil
 }
 
-// hold lets the fault last.
+// hold waits for the duration of the fault, and returns a result for Fault.Do that includes it.
 func (in *Blow) hold(ctx context.Context, affected string) (string, error) {
 	sleep(ctx, in.duration)
 	return fmt.Sprintf("%s %.1fs", affected, in.duration.Seconds()), nil
 }
 
-// kill hits one member, two, or all.
+// kill kills one member, two members or all of them, and later restarts them.
 func kill(ctx context.Context, in *Blow) (_ string, err error) {
 	victims := []*member{in.victim}
 	switch in.IntN(5) {
@@ -140,6 +147,7 @@ func kill(ctx context.Context, in *Blow) (_ string, err error) {
 	if len(victims) > 1 {
 		in.duration /= 4 // clients can do little in the meantime
 	}
+
 	var killed []string
 	for _, m := range victims {
 		// If a member is down, either another fault has stopped it or it has exited on its own.
@@ -158,6 +166,7 @@ func kill(ctx context.Context, in *Blow) (_ string, err error) {
 	return in.hold(ctx, strings.Join(killed, "+"))
 }
 
+// pause suspends a member's process.
 func pause(ctx context.Context, in *Blow) (string, error) {
 	if err := in.victim.Pause(); err != nil { // the member is down, or this is Windows
 		return "", nil
@@ -166,7 +175,7 @@ func pause(ctx context.Context, in *Blow) (string, error) {
 	return in.hold(ctx, in.victim.Name)
 }
 
-// partition cuts all links of a member, or only one.
+// partition cuts all of a member's links, or sometimes only one of them.
 func partition(ctx context.Context, in *Blow) (string, error) {
 	victim, other := in.victim.Name, in.other.Name
 	if in.IntN(3) == 0 {
@@ -174,12 +183,13 @@ func partition(ctx context.Context, in *Blow) (string, error) {
 		defer in.cluster.Heal(victim, other)
 		return in.hold(ctx, victim+"|"+other)
 	}
+
 	in.cluster.Partition(victim)
 	defer in.cluster.Rejoin(victim)
 	return in.hold(ctx, victim)
 }
 
-// oneWay makes a member deaf, or mute.
+// oneWay blocks either all traffic from a member to its peers, or all traffic from its peers to it.
 func oneWay(ctx context.Context, in *Blow) (string, error) {
 	victim := in.victim.Name
 	outgoing := in.IntN(2) == 0
@@ -191,18 +201,21 @@ func oneWay(ctx context.Context, in *Blow) (string, error) {
 		}
 		defer in.cluster.Heal(victim, m.Name)
 	}
+
 	if outgoing {
 		return in.hold(ctx, "from "+victim)
 	}
 	return in.hold(ctx, "to "+victim)
 }
 
+// slowLink delays all traffic between a member and its peers.
 func slowLink(ctx context.Context, in *Blow) (string, error) {
 	in.cluster.Slow(in.victim.Name, in.millis(20, 420))
 	defer in.cluster.Slow(in.victim.Name, 0)
 	return in.hold(ctx, in.victim.Name)
 }
 
+// slowDisk attaches strace to a member, and has it delay every fsync and fdatasync.
 func slowDisk(ctx context.Context, in *Blow) (string, error) {
 	delayMicros := 20_000 + in.IntN(800_000)
 	strace := testenv.Command(context.Background(), "strace", "-f", "-qq", "-o", os.DevNull,
@@ -212,6 +225,7 @@ func slowDisk(ctx context.Context, in *Blow) (string, error) {
 	if err := strace.Start(); err != nil {
 		return "", nil
 	}
+
 	description, _ := in.hold(ctx, in.victim.Name)
 	_ = strace.Process.Kill()
 	_ = strace.Wait()
@@ -221,10 +235,12 @@ func slowDisk(ctx context.Context, in *Blow) (string, error) {
 	return description, nil
 }
 
-// compact follows the writes closely, but never passes what the storm has yet to learn from a watch.
+// compact repeatedly compacts the store, close behind the newest revision. It never goes past the last
+// change in the history, because the checker could then no longer learn the events in between.
 func compact(ctx context.Context, in *Blow) (description string, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, in.duration)
 	defer cancel()
+
 	h := in.history
 	for ctx.Err() == nil {
 		// Record the compaction first, since it may take effect even if the request fails.
@@ -243,10 +259,12 @@ func compact(ctx context.Context, in *Blow) (description string, _ error) {
 	return description, nil
 }
 
-// defrag repeats, because one takes milliseconds here: writes, kills and snapshots are to fall into it.
+// defrag defragments a member over and over. A single defragmentation takes only milliseconds on such a
+// small store, and would rarely overlap with a write, a kill or a snapshot.
 func defrag(ctx context.Context, in *Blow) (description string, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, in.duration)
 	defer cancel()
+
 	count := 0
 	for ctx.Err() == nil {
 		if _, err := stub.NewMaintenanceClient(in.victim.conn).Defragment(ctx, &pb.DefragmentRequest{}); err != nil {
@@ -259,6 +277,7 @@ func defrag(ctx context.Context, in *Blow) (description string, _ error) {
 	return description, nil
 }
 
+// transfer asks the leader to transfer its leadership to another member.
 func transfer(ctx context.Context, in *Blow) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
@@ -266,6 +285,7 @@ func transfer(ctx context.Context, in *Blow) (string, error) {
 	if from == nil || from == to {
 		return "", nil
 	}
+
 	_, err := stub.NewMaintenanceClient(from.conn).MoveLeader(ctx, &pb.MoveLeaderRequest{TargetID: uint64(to.ID)})
 	if err != nil {
 		return "", nil
@@ -273,7 +293,7 @@ func transfer(ctx context.Context, in *Blow) (string, error) {
 	return from.Name + "→" + to.Name, nil
 }
 
-// rolling stops each member in turn, as an upgrade does. If one is not healthy soon, another fault is the reason, or calm reports it.
+// rolling shuts down and restarts each member in turn, as an upgrade would.
 func rolling(ctx context.Context, in *Blow) (string, error) {
 	for _, m := range in.members {
 		if m.State() != localcluster.Running || ctx.Err() != nil {
@@ -283,6 +303,9 @@ func rolling(ctx context.Context, in *Blow) (string, error) {
 		if err := m.Start(); err != nil {
 			return "", err
 		}
+
+		// Move on even if the member does not become healthy. Another fault may be the reason, and
+		// otherwise awaitRecovery will report it.
 		waiting, cancel := context.WithTimeout(ctx, 5*time.Second)
 		_ = m.Healthy(waiting)
 		cancel()
@@ -290,11 +313,13 @@ func rolling(ctx context.Context, in *Blow) (string, error) {
 	return "all", nil
 }
 
-// emptyDisk starts a member again without its data, as a service manager would. It must do no harm until it is replaced.
+// emptyDisk restarts a member without its data, as a service manager would after the disk was swapped.
+// The member has forgotten its votes and its log, and must do no harm until it is properly replaced.
 func emptyDisk(ctx context.Context, in *Blow) (string, error) {
 	if len(in.members) < 3 {
 		return "", nil
 	}
+
 	in.victim.Kill()
 	if err := os.RemoveAll(in.victim.Dir); err != nil {
 		return "", err
@@ -306,23 +331,27 @@ func emptyDisk(ctx context.Context, in *Blow) (string, error) {
 	return replace(ctx, in)
 }
 
-// replace removes a member, and adds one without data at the same address. A request whose response was lost is sent
-// again, so the list of members decides what is left to do.
+// replace removes a member from the cluster, and adds a new member without data at the same address.
 func replace(ctx context.Context, in *Blow) (string, error) {
 	if len(in.members) < 3 {
 		return "", nil
 	}
+
 	oldID := uint64(in.victim.ID)
 	in.victim.Kill()
 	if err := os.RemoveAll(in.victim.Dir); err != nil {
 		return "", err
 	}
+
 	err := eventually(ctx, func(ctx context.Context) error { return in.replaceStep(ctx, oldID) })
 	if err != nil {
 		err = fmt.Errorf("%s could not be replaced: %w", in.victim.Name, err)
 	}
 	return in.victim.Name, err
 }
+
+// replaceStep takes the next step in replacing the victim, and returns nil once the new member is healthy.
+// A request that fails may still have taken effect, so it consults the member list to see what is left.
 func (in *Blow) replaceStep(ctx context.Context, oldID uint64) error {
 	victim := in.victim
 	client := stub.NewClusterClient(in.other.conn)

@@ -9,7 +9,7 @@ import (
 	"insideetcd/ch01-intro/api/mvccpb"
 )
 
-// operation is a request of a client. Without a response it may have been executed, or will be, or never is.
+// An operation is one request that a client has sent.
 type operation struct {
 	client  int
 	member  string
@@ -24,29 +24,29 @@ type operation struct {
 	call, end time.Duration
 }
 
-// change is one revision, as the first watch has reported it.
+// A change holds the events of one revision, as reported by whichever watch of all keys saw it first.
 type change struct {
 	events []*mvccpb.Event
 	seen   time.Duration
 }
 
-// watch is all that one watch has received.
+// A watch holds the request for one watch, and all the responses that it received.
 type watch struct {
 	member    string
 	request   *pb.WatchCreateRequest
 	responses []*pb.WatchResponse
 }
 
-// recorded is one round.
+// recorded holds everything that was recorded in one round.
 type recorded struct {
 	operations []*operation
-	changes    []change // without gaps, from the end of the round before
+	changes    []change // one for each revision since the previous round, in order
 	watches    []*watch
-	violations []Violation // that needed no model
-	compacted  int64       // the highest compaction that was ever requested
+	violations []Violation // the violations that were evident without the model
+	compacted  int64       // the highest revision at which a compaction has been requested, in any round
 }
 
-// history records the current round. It is safe for concurrent use.
+// A history records the current round. It is safe for concurrent use.
 type history struct {
 	began time.Time
 
@@ -58,15 +58,17 @@ type history struct {
 
 func newHistory() *history { return &history{began: time.Now(), head: 1, watched: map[string]int64{}} }
 
+// now returns the time since the start of the storm.
 func (h *history) now() time.Duration { return time.Since(h.began) }
 
+// locked calls f with h.mu held.
 func (h *history) locked(f func()) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	f()
 }
 
-// take ends the round.
+// endRound returns the record of the current round, and starts a new one.
 func (h *history) endRound() recorded {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -75,11 +77,12 @@ func (h *history) endRound() recorded {
 	return round
 }
 
+// report records a violation.
 func (h *history) report(v Violation) {
 	h.locked(func() { h.violations = append(h.violations, v) })
 }
 
-// hear takes the events that a watch of all keys has got from a member.
+// revisions returns the revision of the last compaction that was requested, and of the last change.
 func (h *history) revisions() (compacted, head int64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -109,6 +112,8 @@ func (h *history) addEvents(member string, events []*mvccpb.Event) {
 	}
 }
 
+// checkWatched returns an error unless a member's watch of all keys has reached the given revision, and
+// every revision up to there has been recorded as a change.
 func (h *history) checkWatched(member string, revision int64) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -121,7 +126,7 @@ func (h *history) checkWatched(member string, revision int64) error {
 	return nil
 }
 
-// revisionOf returns the revision in the header of a response; 0 if there is none.
+// revisionOf returns the revision in a response's header, or 0 if there is no header.
 func revisionOf(response any) int64 {
 	if r, ok := response.(interface{ GetHeader() *pb.ResponseHeader }); ok {
 		return r.GetHeader().GetRevision()

@@ -15,7 +15,11 @@ import (
 	"insideetcd/ch01-intro/support/oracle/compare"
 )
 
-// Draw writes a page of HTML with the requests around a violation. Porcupine looks for their order, and shows where that ends.
+// Draw writes an HTML page with a timeline of the requests around the violation.
+//
+// The page comes from Porcupine, which searches for a valid order of the requests and shows how far it
+// gets. The real check is already done, so Porcupine's model is trivial. It accepts the requests in the
+// order of their revisions, and never accepts the one that is known to be wrong.
 func (v Violation) Draw(w io.Writer) error {
 	model := porcupine.Model{
 		Init: func() any { return int64(0) },
@@ -27,6 +31,7 @@ func (v Violation) Draw(w io.Writer) error {
 		DescribeOperation: func(input, _ any) string { return input.(*operation).brief() },
 		DescribeState:     func(state any) string { return fmt.Sprint("revision ", state) },
 	}
+
 	var ops []porcupine.Operation
 	var rows []int // the client that each row of the timeline belongs to
 	for _, op := range v.around {
@@ -50,7 +55,8 @@ func (v Violation) Draw(w io.Writer) error {
 	return porcupine.Visualize(model, info, w)
 }
 
-// around returns the operations of a violation, and the first others near its revision that are ordered by their revisions.
+// around chooses the operations to draw for a violation. The wrong operation and its witness come first,
+// followed by linearizable operations whose revision is close to the violation's.
 func around(v Violation, all []*operation) []*operation {
 	const maxOperations, maxDistance = 24, 3
 
@@ -65,6 +71,7 @@ func around(v Violation, all []*operation) []*operation {
 	return near
 }
 
+// isLinearizable reports whether op is a write or a linearizable read of keys.
 func (op *operation) isLinearizable() bool {
 	switch r := op.request.(type) {
 	case *pb.RangeRequest:
@@ -81,6 +88,7 @@ func (op *operation) kind() string {
 	return strings.TrimSuffix(name, "Request")
 }
 
+// brief returns the operation's label in the timeline.
 func (op *operation) brief() string {
 	var key []byte
 	if r, ok := op.request.(interface{ GetKey() []byte }); ok {
@@ -93,7 +101,7 @@ func (op *operation) String() string {
 	return fmt.Sprintf("%s{%v}, sent to %s at %v", op.kind(), op.request, op.member, op.call.Round(time.Millisecond))
 }
 
-// show shortens the arguments of a violation.
+// show implements consistency.Config.Show. It shortens the values that appear in a violation's text.
 func show(arg any) any {
 	switch arg := arg.(type) {
 	case []*mvccpb.Event:
@@ -106,7 +114,7 @@ func show(arg any) any {
 	return arg
 }
 
-// listed shows the keys and revisions at both ends of a list of events. A short list is also shown
+// summarize lists the keys and revisions of the first and last few events. A short list is also shown
 // in full, because the difference may be in a value or a version.
 func summarize(events []*mvccpb.Event) string {
 	var words []string

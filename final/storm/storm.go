@@ -1,28 +1,31 @@
-// Package storm attacks a cluster of any etcd with faults while clients use it, and checks all that they were told.
+// Package storm tests a running cluster by injecting faults while clients use it, and then checking
+// everything that the clients were told. The members can be any implementation of etcd.
 //
-// A storm is a row of rounds, so that it needs no more memory in an hour than in a minute:
+// A storm is a series of rounds. Each round is checked as soon as it is over, so an hour-long storm
+// needs no more memory than a short one. A round looks like this:
 //
 //	clients  ├─────────────────────────────────┤
-//	faults       ├─ kill ───┤  ├ partition ─┤   │ calm: each member takes a put, │ check: the history
-//	watches  ├──────────────────────────────────┤ and all have the same hash ────┤ against the model
+//	faults       ├─ kill ───┤  ├ partition ─┤   │ recovery: each member accepts a │ check the history
+//	watches  ├──────────────────────────────────┤ put, and all have the same hash ┤ against the model
 //
-// It reports these rules:
+// Every violation names one of the following rules. Package consistency checks most of the first four,
+// and explains how.
 //
-//	linearizable  each response is that of chapter 1's model, in an order that agrees with real time
-//	once          every revision was made by one request, or by the end of a lease
-//	watch         events are ordered, unique, complete and atomic, and a progress notification is true
-//	lease         a lease does not end before its time, and does end after it
-//	fencing       a register that asks for the lock's token never accepts an older one
-//	v2            a quorum read has the last acknowledged write
+//	linearizable  each response is the one that chapter 1's model gives, in an order that agrees with real time
+//	once          every revision was created by exactly one request, or by the end of a lease
+//	watch         events are ordered, unique, complete and atomic, and progress notifications are true
+//	lease         a lease does not end early, and does end once it is no longer renewed
+//	fencing       a key that is guarded by a lock is never written by an earlier owner after a later one
+//	v2            a quorum read in the v2 API returns the last acknowledged write
 //	hash          all members hold the same history
-//	health        no member ends by itself, and after the faults all serve again without help
+//	health        no member exits on its own, and all of them recover from the faults without help
 //
-// Package consistency checks the first four rules, and explains how.
+// A storm cannot find a missing fsync, because a killed process loses nothing that it has written,
+// whether it was synced or not. Chapter 7's simulator tests power failures.
 //
-// A killed process loses nothing that it has written, synced or not. Power failures are for the simulator of chapter 7.
-//
-//	storm.go    the rounds          clients.go  what clients send      history.go  what is recorded
-//	faults.go   what goes wrong     watches.go  and what they watch    check.go    what is checked; picture.go draws
+// Start reading with storm.go, which runs the rounds. During a round, clients.go and watches.go send
+// requests, faults.go breaks things, and history.go records what happens. Afterward check.go checks
+// the record, and picture.go draws any violation.
 package storm
 
 import (
@@ -46,14 +49,17 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// Flags make members elect sooner, and send snapshots more often.
+// Flags are the etcd flags that the members should run with. They shorten elections and make snapshots
+// more frequent, so that a storm sees more of both.
 var Flags = []string{"--heartbeat-interval=50", "--election-timeout=500", "--snapshot-count=1000"}
 
-// patience is the time in which a cluster must recover, also on a loaded machine.
+// recoveryTimeout is how long a cluster may take for each step of its recovery. It is generous, so that
+// a busy machine does not cause false alarms.
 const recoveryTimeout = time.Minute
 
 // Config describes a storm.
 type Config struct {
+	// For is the time after which the current round becomes the last. There is always at least one.
 	For time.Duration
 
 	// Seed determines the faults and their timing. The members are real processes, so two storms with
@@ -75,7 +81,8 @@ type Config struct {
 	Progress func(faults []string, v Verdict)
 }
 
-// Verdict is about the rounds that were checked. It is a success if it has neither Violations nor GaveUp.
+// A Verdict summarizes the rounds that have been checked. The cluster has passed if Violations is empty
+// and GaveUp is nil.
 type Verdict struct {
 	Rounds     int
 	Answered   int            // the number of requests that succeeded
@@ -89,27 +96,32 @@ type Verdict struct {
 	GaveUp     error // the reason why the storm could not continue, or nil
 }
 
+// storm holds the state of one call to Run.
 type storm struct {
 	Config
-	cluster     *localcluster.Cluster
-	members     []*member
-	history     *history
+	cluster *localcluster.Cluster
+	members []*member
+	history *history
+
 	isLastRound bool
 	serial      atomic.Int64           // the source of unique values and lease IDs
 	lastV2      atomic.Pointer[nodeV2] // a state of the v2 key that some client has already seen
 }
 
+// A member is a member of the cluster, together with the storm's connection to it.
 type member struct {
 	*localcluster.Member
 	conn *grpc.ClientConn
 }
 
-// Run attacks a healthy, empty cluster that nobody else writes to. When ctx ends it heals the faults, and drops that round.
+// Run runs a storm. The cluster must be healthy and empty, and nobody else may write to it. If ctx is
+// canceled, Run undoes the current faults and returns the verdict for the rounds that were completed.
 func Run(ctx context.Context, cluster *localcluster.Cluster, cfg Config) Verdict {
 	s := &storm{Config: cfg, cluster: cluster, history: newHistory()}
 	v := Verdict{Faults: map[string]int{}}
 	defer s.disconnect()
 	v.GaveUp = s.connect(ctx)
+
 	checker := newChecker()
 	for !s.isLastRound && v.GaveUp == nil && (cfg.Continue || len(v.Violations) == 0) {
 		faults, err := s.runRound(ctx, v.Rounds+1)
@@ -129,12 +141,14 @@ func Run(ctx context.Context, cluster *localcluster.Cluster, cfg Config) Verdict
 			cfg.Progress(faults, v)
 		}
 	}
+
 	if v.GaveUp == nil && v.Rounds == 0 {
 		v.GaveUp = errors.New("no round was completed")
 	}
 	return v
 }
 
+// count adds a round to the statistics. Each description in faults begins with the fault's name.
 func (v *Verdict) count(round recorded, faults []string) {
 	v.Rounds++
 	for _, description := range faults {
@@ -155,6 +169,8 @@ func (v *Verdict) count(round recorded, faults []string) {
 	}
 }
 
+// reconnectQuickly replaces gRPC's exponential backoff, so that clients reach a member as soon as it
+// has restarted.
 var reconnectQuickly = grpc.ConnectParams{
 	MinConnectTimeout: time.Second,
 	Backoff:           backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1, MaxDelay: 50 * time.Millisecond},
@@ -172,6 +188,7 @@ func (s *storm) connect(ctx context.Context) error {
 		}
 		s.members = append(s.members, &member{m, conn})
 	}
+
 	return eventually(ctx, func(ctx context.Context) error {
 		r, err := stub.NewKVClient(s.members[0].conn).Range(ctx, &pb.RangeRequest{Key: []byte{0}})
 		if err == nil && r.Header.GetRevision() != 1 {
@@ -187,7 +204,8 @@ func (s *storm) disconnect() {
 	}
 }
 
-// round returns what its faults have done. With an error no further round is possible.
+// runRound runs one round, and returns a description of each fault that it injected. An error means
+// that the cluster is not fit for another round.
 func (s *storm) runRound(ctx context.Context, number int) (faults []string, err error) {
 	random := rand.New(rand.NewPCG(s.Seed, uint64(number)))
 	stopWatches := s.watchAllKeys(ctx)
@@ -197,12 +215,13 @@ func (s *storm) runRound(ctx context.Context, number int) (faults []string, err 
 	faults, err = s.injectFaults(ctx, random)
 	sleep(ctx, 700*time.Millisecond) // let the clients see the start of the recovery
 	stopClients()
+
 	s.isLastRound = s.history.now() >= s.For
 	return faults, errors.Join(err, s.awaitRecovery(ctx))
 }
 
-// calm waits until the members have recovered and agree. A new leader begins all leases anew, so only after the last
-// round is it known that they must end.
+// awaitRecovery waits until all members work again and agree with each other. It records a violation
+// if they do not, and returns an error unless the only problem is a difference in their hashes.
 func (s *storm) awaitRecovery(ctx context.Context) error {
 	var revision int64 // the revision of the last put below
 
@@ -256,6 +275,7 @@ func (s *storm) compareHashes(ctx context.Context, revision int64) error {
 		membersByHash[r.Hash] = append(membersByHash[r.Hash], m.Name)
 		compacted[r.CompactRevision] = true
 	}
+
 	compactedAt := slices.Sorted(maps.Keys(compacted))
 	if len(compactedAt) > 1 {
 		return fmt.Errorf("the members have compacted at different revisions: %v", compactedAt)
@@ -267,16 +287,18 @@ func (s *storm) compareHashes(ctx context.Context, revision int64) error {
 	return nil
 }
 
-// final is an error that trying again does not mend.
+// permanent wraps an error that will not go away, to stop eventually from retrying.
 type permanent struct{ error }
 
-// eventually tries until it succeeds, or patience is over.
+// eventually calls try until it succeeds or returns a permanent error. It gives up with the last error
+// after recoveryTimeout, or when ctx is canceled.
 func eventually(ctx context.Context, try func(context.Context) error) error {
 	deadline := time.Now().Add(recoveryTimeout)
 	for {
 		attempt, cancel := context.WithTimeout(ctx, 5*time.Second)
 		err := try(attempt)
 		cancel()
+
 		if err == nil || errors.As(err, new(permanent)) || ctx.Err() != nil {
 			return err
 		}
@@ -287,6 +309,7 @@ func eventually(ctx context.Context, try func(context.Context) error) error {
 	}
 }
 
+// sleep is like time.Sleep, but returns early if ctx is canceled.
 func sleep(ctx context.Context, d time.Duration) {
 	select {
 	case <-ctx.Done():
@@ -294,7 +317,8 @@ func sleep(ctx context.Context, d time.Duration) {
 	}
 }
 
-// repeat calls each function again and again, in a goroutine of its own, until stop is called.
+// repeat calls each function in an endless loop, in a goroutine of its own. Calling stop cancels the
+// functions' context and waits for the goroutines to exit.
 func repeat(ctx context.Context, functions []func(context.Context)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var all sync.WaitGroup

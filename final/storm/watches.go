@@ -8,18 +8,20 @@ import (
 	"insideetcd/ch08-client/v3rpc/stub"
 )
 
-// follow watches all keys at each member, until stop is called. That is how the storm learns the order of all changes,
-// also of those whose client got no response.
+// watchAllKeys keeps a watch of all keys open at each member, until stop is called. These watches tell
+// the storm about every change, including the writes whose clients never got a response.
 func (s *storm) watchAllKeys(ctx context.Context) (stop func()) {
 	h := s.history
 	var all []func(context.Context)
 	for _, m := range s.members {
 		all = append(all, func(ctx context.Context) {
+			// Resume where this member's last watch stopped, unless that may have been compacted.
 			r := &pb.WatchCreateRequest{Key: []byte{0}, RangeEnd: []byte{0}}
 			h.locked(func() {
 				h.watched[m.Name] = max(h.watched[m.Name], h.compacted, 1)
 				r.StartRevision = h.watched[m.Name] + 1
 			})
+
 			s.runWatch(ctx, m, r, func(response *pb.WatchResponse) bool {
 				h.addEvents(m.Name, response.Events)
 				return false
@@ -29,7 +31,8 @@ func (s *storm) watchAllKeys(ctx context.Context) (stop func()) {
 	return repeat(ctx, all)
 }
 
-// watch watches one key or all for a moment: from now, from the past or from the future.
+// watch briefly watches one key or all of the clients' keys. It starts at the current revision, in the
+// past or in the future, and occasionally requests a progress notification.
 func (c *client) watch(ctx context.Context) {
 	r := &pb.WatchCreateRequest{Key: c.key(), PrevKv: c.oneIn(2)}
 	if c.oneIn(2) {
@@ -49,7 +52,8 @@ func (c *client) watch(ctx context.Context) {
 	c.runWatch(ctx, c.home, r, func(response *pb.WatchResponse) bool { return response.Created || c.oneIn(50) })
 }
 
-// record keeps the responses of a watch until it ends. heard is called with each, and says whether to request progress.
+// runWatch runs a watch until it fails or is canceled, and then adds it to the history. It calls
+// onResponse for each response, and requests a progress notification whenever that returns true.
 func (s *storm) runWatch(ctx context.Context, m *member, request *pb.WatchCreateRequest,
 	onResponse func(*pb.WatchResponse) (wantProgress bool),
 ) {
@@ -77,6 +81,7 @@ func (s *storm) runWatch(ctx context.Context, m *member, request *pb.WatchCreate
 		if response.Canceled {
 			return
 		}
+
 		if onResponse(response) {
 			progress := &pb.WatchRequest_ProgressRequest{ProgressRequest: &pb.WatchProgressRequest{}}
 			_ = stream.Send(&pb.WatchRequest{RequestUnion: progress}) // if this fails, so does the next Recv

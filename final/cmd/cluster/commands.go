@@ -15,12 +15,13 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// readCommands executes the commands that are typed, until quit or the end of ctx.
+// readCommands executes the commands that the user types, until the user quits or ctx is canceled.
 func readCommands(ctx context.Context, c *localcluster.Cluster, s *screen, in io.Reader) {
 	var watches sync.WaitGroup
 	defer watches.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	typed := make(chan string)
 	go func() {
 		defer close(typed)
@@ -29,12 +30,13 @@ func readCommands(ctx context.Context, c *localcluster.Cluster, s *screen, in io
 			typed <- strings.TrimSpace(lines.Text())
 		}
 	}()
+
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case line, ok := <-typed:
-			if !ok { // the input has ended; the cluster runs until a signal comes
+			if !ok { // the input has ended, as it does in a script, so keep running until a signal arrives
 				<-ctx.Done()
 				return
 			}
@@ -47,6 +49,7 @@ func readCommands(ctx context.Context, c *localcluster.Cluster, s *screen, in io
 	}
 }
 
+// execute executes one command. If the command starts a watch, its goroutine is added to watches.
 func execute(ctx context.Context, c *localcluster.Cluster, s *screen, line string, watches *sync.WaitGroup) {
 	command, argument, _ := strings.Cut(line, " ")
 	switch {
@@ -70,7 +73,7 @@ func execute(ctx context.Context, c *localcluster.Cluster, s *screen, line strin
 	}
 }
 
-// parseLog reads "m1", "1" or "m1 50".
+// executeAction executes a command that does something to a member, such as "k1".
 func executeAction(ctx context.Context, c *localcluster.Cluster, s *screen, line string) {
 	action, name := parseAction(line)
 	if action != "" && name == "" {
@@ -125,8 +128,8 @@ func parseAction(line string) (action, name string) {
 	return letters[line[0]], name
 }
 
-// defaultMember returns the member that an action without a number is for: the first one that needs a restart or
-// a heal, and for the other actions the leader. It returns "" if there is none.
+// defaultMember returns the member to which an action applies if the user names none. For restart and heal
+// that is the first member that needs it, and otherwise the leader. It returns "" if there is no such member.
 func defaultMember(ctx context.Context, c *localcluster.Cluster, action string) string {
 	if action != "restart" && action != "heal" {
 		awaitMajority(ctx, c)
@@ -144,7 +147,7 @@ func defaultMember(ctx context.Context, c *localcluster.Cluster, action string) 
 	return ""
 }
 
-// act does something to a member. The result is a sentence about that member.
+// act performs an action on a member. It returns a message for the user, with a %s for the member's name.
 func act(c *localcluster.Cluster, name, action string) (result lang.Text, err error) {
 	m := c.Member(name)
 	if m.State() != localcluster.Running && (action == "kill" || action == "stop") {
@@ -171,7 +174,7 @@ func act(c *localcluster.Cluster, name, action string) (result lang.Text, err er
 // statusTimeout is how long a member may take to report its status.
 const statusTimeout = time.Second
 
-// status is one line for each member.
+// status describes the cluster, with one line for each member.
 func status(ctx context.Context, c *localcluster.Cluster) string {
 	var b strings.Builder
 	for _, m := range c.Members() {

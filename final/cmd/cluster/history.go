@@ -14,35 +14,36 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// moment is the cluster at one time. It does not change once it is in the history.
+// A moment is the state of the cluster at one point in time. It never changes once it is in the history.
 type moment struct {
-	At      int64    `json:"at"`     // milliseconds since 1970
-	Leader  string   `json:"leader"` // that a connected majority follows; "": none
-	Term    uint64   `json:"term"`   // of that leader
+	At      int64    `json:"at"`     // in milliseconds since 1970
+	Leader  string   `json:"leader"` // the leader that a connected majority follows, or ""
+	Term    uint64   `json:"term"`   // the leader's term
 	Members []member `json:"members"`
-	Looked  bool     `json:"looked"` // inside the members: a page was open
-	Locked  bool     `json:"locked"` // authentication is on, so they tell nothing
+	Looked  bool     `json:"looked"` // whether lookInside was called, which happens only while a page is open
+	Locked  bool     `json:"locked"` // whether the members refused, because authentication is enabled
 }
 
+// A member is the state of one member within a moment.
 type member struct {
 	Name    string             `json:"name"`
 	State   localcluster.State `json:"state"`
-	Cut     bool               `json:"cut"`
-	Role    string             `json:"role"` // one of roles, or of the constants below
+	Cut     bool               `json:"cut"`  // whether it is partitioned from the others
+	Role    string             `json:"role"` // a value of roles, or one of the constants below
 	Term    uint64             `json:"term"`
-	Follows string             `json:"follows"`
+	Follows string             `json:"follows"` // the member that it believes is the leader
 	Commit  uint64             `json:"commit"`
-	Match   uint64             `json:"match"`  // as the leader knows it
-	Inside  *state             `json:"inside"` // nil if it has not told it
+	Match   uint64             `json:"match"`  // its match index, according to the leader
+	Inside  *state             `json:"inside"` // nil if it has not reported its state
 
 	id ids.ID
 }
 
-// The roles that raft does not have.
+// These values of member.Role are used in addition to Raft's roles.
 const (
 	down       = "down"
-	silent     = "silent"     // it runs, and does not answer
-	leaderless = "leaderless" // Status does not tell a candidate from a follower that knows no leader
+	silent     = "silent"     // the process is running, but does not respond
+	leaderless = "leaderless" // a candidate or a follower without a leader; the status does not say which
 )
 
 // newMoment builds a moment from the members' statuses, which every etcd reports.
@@ -83,7 +84,8 @@ func roleOf(a memberStatus) string {
 
 func (m member) responds() bool { return m.Role != down && m.Role != silent }
 
-// holders returns the members that are known to have an entry, which was committed at some time.
+// holders returns the names of the members that are known to have an entry. The entry must have been
+// committed, so that any member whose commit index has reached it must have it. An index of 0 has no holders.
 func (m moment) holders(index, term uint64) (names []string) {
 	if index == 0 {
 		return nil
@@ -99,7 +101,7 @@ func (m moment) holders(index, term uint64) (names []string) {
 	return names
 }
 
-// lookInside adds what the members tell at statePath.
+// lookInside asks all responsive members for their internal state, and adds it to the moment.
 func (m *moment) lookInside(ctx context.Context, c *localcluster.Cluster) {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
@@ -128,7 +130,8 @@ func (m *moment) lookInside(ctx context.Context, c *localcluster.Cluster) {
 	}
 }
 
-// ask returns what a member tells at a URL, or nil; and the HTTP status, or 0.
+// getJSON fetches and decodes a URL. It returns a nil result if that fails. The HTTP status code is 0 if
+// there was no response at all.
 func getJSON[T any](ctx context.Context, url string) (result *T, code int) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
@@ -139,6 +142,7 @@ func getJSON[T any](ctx context.Context, url string) (result *T, code int) {
 		return nil, 0
 	}
 	defer response.Body.Close()
+
 	body, err := io.ReadAll(response.Body) // read it all, so that the connection can be reused
 	if err != nil || response.StatusCode != http.StatusOK {
 		return nil, response.StatusCode
@@ -155,7 +159,8 @@ const (
 	maxTraces     = 20
 )
 
-// history has the moments of the last minute, and the last requests that were followed. All pages read the same.
+// A history holds the moments of the last minute, and the most recent traces. It is shared by all open
+// pages, and is safe for concurrent use.
 type history struct {
 	mu       sync.Mutex
 	moments  []moment // oldest first
@@ -163,6 +168,7 @@ type history struct {
 	lastRead time.Time
 }
 
+// addTrace records a trace. If there are too many, it drops the oldest.
 func (h *history) addTrace(t requestTrace) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -172,7 +178,8 @@ func (h *history) addTrace(t requestTrace) {
 	}
 }
 
-// way returns the request that was sent at a time. It has no hops if it is not remembered.
+// traceAt returns the trace of the request that was sent at the given time. If there is none, the result
+// has no hops.
 func (h *history) traceAt(at int64) requestTrace {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -182,7 +189,8 @@ func (h *history) traceAt(at int64) requestTrace {
 	return requestTrace{}
 }
 
-// add keeps a moment. A member that does not answer has the term and the log that it told last.
+// add records a moment, and drops those that are too old. A member that does not respond keeps the term
+// and the log that it last reported.
 func (h *history) add(m moment) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -192,13 +200,14 @@ func (h *history) add(m moment) {
 			one.Term, one.Commit, one.Inside = before.Term, before.Commit, before.Inside
 		}
 	}
+
 	h.moments = append(h.moments, m)
 	for m.At-h.moments[0].At > historyLength.Milliseconds() {
 		h.moments = h.moments[1:]
 	}
 }
 
-// read returns the moments to a page.
+// read returns the moments, and notes that a page is open.
 func (h *history) read(now time.Time) []moment {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -206,14 +215,14 @@ func (h *history) read(now time.Time) []moment {
 	return h.moments
 }
 
-// isWanted reports whether a page is open. If none is, no member is asked for more than its status.
+// isWanted reports whether a page is open. If none is, the members are asked only for their status.
 func (h *history) isWanted(now time.Time) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return now.Sub(h.lastRead) < pageTimeout
 }
 
-// momentAt returns the last moment that is not after a time, or the first.
+// momentAt returns the last moment at or before the given time, or the oldest one if they are all later.
 func momentAt(all []moment, at int64) moment {
 	for _, m := range slices.Backward(all) {
 		if m.At <= at {

@@ -23,12 +23,14 @@ import (
 	"insideetcd/ch07-server/etcdserver"
 )
 
+// These are the paths of the handlers that inside returns.
 const (
 	statePath = etcdhttp.InsidePath + "state"
 	trailPath = etcdhttp.InsidePath + "trace"
 )
 
-// inside runs in a member, and tells what no API of etcd does. It only reads, and only when it is asked.
+// inside returns a handler that runs within a member, and exposes internals that etcd's APIs do not. It never
+// changes the member's state, and does no work between requests.
 func inside(s *etcdserver.EtcdServer, hops *trail.Recorder) http.Handler {
 	reader := &insideReader{server: s}
 	mux := http.NewServeMux()
@@ -37,14 +39,15 @@ func inside(s *etcdserver.EtcdServer, hops *trail.Recorder) http.Handler {
 	return mux
 }
 
-// Limits of one trace: its duration, and the number of hops.
+// These constants limit the duration of one trace, and its number of hops.
 const (
 	trailTime = 10 * time.Second
 	trailHops = 10_000
 )
 
-// trailHandler answers a GET with the hops of requests at this member from now on, one line of
-// JSON each, until the client closes the connection. Hops contain no keys or values.
+// trailHandler streams the hops of this member's requests, which are the steps that they take through the
+// server, as one line of JSON each. It continues until the client disconnects or a limit is reached. Hops
+// contain no keys or values.
 func trailHandler(r *trail.Recorder) http.Handler {
 	return etcdhttp.OnlyGET(func(w http.ResponseWriter, request *http.Request) {
 		hops, end, ok := r.Open(trailHops)
@@ -53,8 +56,10 @@ func trailHandler(r *trail.Recorder) http.Handler {
 			return
 		}
 		defer end()
+
+		// Send the header now, because the client waits for it before it sends the request to be traced.
 		flush := http.NewResponseController(w).Flush
-		if flush() != nil { // the client may send its request now
+		if flush() != nil {
 			return
 		}
 		timeout := time.After(trailTime)
@@ -74,37 +79,42 @@ func trailHandler(r *trail.Recorder) http.Handler {
 	})
 }
 
-// state is what a member tells: its raft node, the end of its log, and a few keys.
+// A state is what a member reports at statePath: its Raft status, the end of its log, and a few keys.
 type state struct {
 	Role     string            `json:"role"`
 	Term     uint64            `json:"term"`
 	Commit   uint64            `json:"commit"`
-	Snapshot uint64            `json:"snapshot"` // the last index that is compacted
+	Snapshot uint64            `json:"snapshot"` // the index of the last entry that was compacted
 	Entries  []entry           `json:"entries"`
-	Match    map[ids.ID]uint64 `json:"match,omitempty"` // only a leader knows it
+	Match    map[ids.ID]uint64 `json:"match,omitempty"` // each member's match index; only on the leader
 	Keyspace keyspace          `json:"keyspace"`
 }
 
-// entry is on the member's disk.
+// An entry summarizes a Raft entry that is on the member's disk.
 type entry struct {
 	Index uint64 `json:"index"`
 	Term  uint64 `json:"term"`
-	Text  string `json:"text"` // what it does
+	Text  string `json:"text"` // a short description, such as "put a"
 
-	keys [][]byte // that it may change
+	keys [][]byte // the keys that the entry may change
 }
 
 var roles = map[raft.StateType]string{
-	raft.StateFollower: "follower", raft.StatePreCandidate: "pre-candidate", raft.StateCandidate: "candidate", raft.StateLeader: "leader",
+	raft.StateFollower:     "follower",
+	raft.StatePreCandidate: "pre-candidate",
+	raft.StateCandidate:    "candidate",
+	raft.StateLeader:       "leader",
 }
 
-// insideReader reads only what has changed since the last time: entries and values can have megabytes.
+// An insideReader collects a member's state. Entries and values can be megabytes long, so it reuses whatever
+// has not changed since the last call.
 type insideReader struct {
 	server *etcdserver.EtcdServer
 	mu     sync.Mutex
 	last   state
 }
 
+// read returns the member's current state.
 func (r *insideReader) read(ctx context.Context) state {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -140,7 +150,7 @@ func (r *insideReader) read(ctx context.Context) state {
 
 const maxEntries = 40
 
-// lastEntries decodes those that are not known.
+// lastEntries summarizes the end of the log. It decodes only the entries that are not in known.
 func lastEntries(storage *raft.MemoryStorage, known []entry) []entry {
 	first, _ := storage.FirstIndex()
 	last, _ := storage.LastIndex()
@@ -159,7 +169,8 @@ func lastEntries(storage *raft.MemoryStorage, known []entry) []entry {
 	return entries
 }
 
-// explain says what an entry does. Of most requests it gives only the name, so it never shows a password or a token.
+// explain describes what an entry does, and returns the keys that it may change. For most kinds of request
+// it gives only the name, so that it can never reveal a password or a token.
 func explain(e raftpb.Entry) (text string, keys [][]byte) {
 	if e.Type != raftpb.EntryNormal {
 		return "conf change", nil
@@ -167,11 +178,12 @@ func explain(e raftpb.Entry) (text string, keys [][]byte) {
 	if len(e.Data) == 0 {
 		return "no-op", nil
 	}
+
 	r, v2, err := pb.DecodeRaftEntry(e.Data)
 	switch {
 	case err != nil:
 		return "?", nil
-	case v2 != nil && strings.HasSuffix(v2.Path, "/attributes"): // a member that starts tells its name and URLs
+	case v2 != nil && strings.HasSuffix(v2.Path, "/attributes"): // a starting member publishes its name and URLs
 		return "publish", nil
 	case v2 != nil:
 		return "v2 " + printable([]byte(strings.ToLower(v2.Method)+" "+v2.Path)), nil
@@ -181,7 +193,8 @@ func explain(e raftpb.Entry) (text string, keys [][]byte) {
 		return "del " + printable(r.DeleteRange.Key), [][]byte{r.DeleteRange.Key}
 	case r.Txn != nil:
 		for _, op := range slices.Concat(r.Txn.Success, r.Txn.Failure) {
-			keys = append(keys, slices.Concat(op.GetRequestPut().GetKey(), op.GetRequestDeleteRange().GetKey())) // it is one of the two
+			// At most one of the two getters returns a key.
+			keys = append(keys, slices.Concat(op.GetRequestPut().GetKey(), op.GetRequestDeleteRange().GetKey()))
 		}
 		return "txn", keys
 	default:
@@ -189,7 +202,7 @@ func explain(e raftpb.Entry) (text string, keys [][]byte) {
 	}
 }
 
-// nameOf returns the name of the field that holds the request, as words: lease grant.
+// nameOf returns the kind of a request, such as "lease grant". It uses the name of the field that is set.
 func nameOf(r *pb.InternalRaftRequest) (name string) {
 	r.ProtoReflect().Range(func(field protoreflect.FieldDescriptor, _ protoreflect.Value) bool {
 		if field.Message() != nil && field.Name() != "header" {
@@ -200,9 +213,11 @@ func nameOf(r *pb.InternalRaftRequest) (name string) {
 	return name
 }
 
+// maxTextBytes is the length at which a key or a value is truncated for display.
 const maxTextBytes = 80
 
-// printable returns the beginning of any bytes as a text. What is no visible character becomes \xff.
+// printable returns the beginning of data as text. It escapes any byte that is not part of a printable
+// character, for example as \xff.
 func printable(data []byte) string {
 	var text strings.Builder
 	for len(data) > 0 && text.Len() < maxTextBytes {

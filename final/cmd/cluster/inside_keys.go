@@ -12,43 +12,43 @@ import (
 	"insideetcd/ch07-server/etcdserver"
 )
 
-// Limits of the work for one response.
+// These constants limit the work that a member does for one response.
 const (
 	maxKeys      = 8
 	maxRevisions = 8
 	leaseTimeout = 100 * time.Millisecond // a partitioned leader cannot answer questions about leases
 )
 
-// keyspace is what has happened to a few keys, from one revision to the newest.
+// A keyspace is the recent history of a few keys, from the revision From through Revision.
 //
-// It is read from the store, where a watch would cost the member something for every write.
+// It is read from the store on demand. A watch would be simpler, but would add work to every write.
 type keyspace struct {
 	From     int64 `json:"from"`
 	Revision int64 `json:"revision"`
-	Count    int64 `json:"count"` // of all keys that exist
-	Keys     []key `json:"keys"`  // the one that was written last comes first
+	Count    int64 `json:"count"` // the total number of keys in the store
+	Keys     []key `json:"keys"`  // most recently written first
 }
 
+// A key is the recent history of one key.
 type key struct {
 	Name   string  `json:"name"`
-	Values []value `json:"values"` // the newest first
+	Values []value `json:"values"` // newest first
 	Leased bool    `json:"leased,omitempty"`
-	TTL    *int64  `json:"ttl,omitempty"` // seconds until its lease ends; nil if that is not known
+	TTL    *int64  `json:"ttl,omitempty"` // the seconds until its lease expires, or nil if unknown
 
 	lease int64
 }
 
-// value is what a key has had from one revision on.
+// A value is one version of a key, or its deletion.
 type value struct {
 	Revision int64  `json:"revision"`
 	Deleted  bool   `json:"deleted,omitempty"`
-	Text     string `json:"text"`
-	Size     int    `json:"size"`
+	Text     string `json:"text"` // may be truncated
+	Size     int    `json:"size"` // the full length, in bytes
 	Version  int64  `json:"version"`
 	Created  int64  `json:"created"`
 }
 
-// withTTLs returns a copy of keys.
 func newValue(data []byte, revision, version, created int64) value {
 	return value{Revision: revision, Text: printable(data), Size: len(data), Version: version, Created: created}
 }
@@ -69,8 +69,10 @@ func withTTLs(ctx context.Context, s *etcdserver.EtcdServer, keys []key) []key {
 	return keys
 }
 
-// newKeyspace tells of the keys that these entries have written, and of the first ones in the store if there is room.
+// newKeyspace returns the history of the keys that the given entries wrote. If there is room for more, it
+// adds the first keys in the store.
 func newKeyspace(store mvcc.ReadView, revision int64, entries []entry) keyspace {
+	// A read of the newest revision cannot fail.
 	first, _ := store.Range(interval.All(), mvcc.RangeOptions{Limit: maxKeys, KeysOnly: true})
 	from := max(1, store.FirstRev(), revision-maxRevisions+1)
 	space := keyspace{From: from, Revision: revision, Count: first.Count, Keys: []key{}}
@@ -82,6 +84,7 @@ func newKeyspace(store mvcc.ReadView, revision int64, entries []entry) keyspace 
 	for _, kv := range first.KVs {
 		names = append(names, kv.Key())
 	}
+
 	for i, name := range names {
 		seen := slices.ContainsFunc(names[:i], func(earlier []byte) bool { return bytes.Equal(earlier, name) })
 		if seen || len(name) == 0 || len(space.Keys) == maxKeys {
@@ -94,13 +97,13 @@ func newKeyspace(store mvcc.ReadView, revision int64, entries []entry) keyspace 
 	return space
 }
 
-// readKey goes back from revision to from, and finds each value that a key has had, and each deletion.
+// readKey returns every version and every deletion of a key, working backward from revision to from.
 func readKey(store mvcc.ReadView, name []byte, from, revision int64) key {
 	k := key{Name: printable(name)}
 	absent := false // whether the key was missing at the revision after at
 	for at := revision; at >= from; at-- {
 		found, err := store.Range(interval.Point(name), mvcc.RangeOptions{Rev: at})
-		if err != nil { // compacted just now
+		if err != nil { // the revision has just been compacted
 			break
 		}
 		if len(found.KVs) == 0 {
@@ -111,6 +114,7 @@ func readKey(store mvcc.ReadView, name []byte, from, revision int64) key {
 			k.Values = append(k.Values, value{Revision: at + 1, Deleted: true})
 			absent = false
 		}
+
 		kv := found.KVs[0]
 		if at == revision {
 			k.lease = kv.Lease()

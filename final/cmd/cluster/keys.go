@@ -73,7 +73,8 @@ func sendRequest(ctx context.Context, c *localcluster.Cluster, s *screen, line s
 		return
 	}
 	defer client.Close()
-	op := clientv3.OpGet(key) // a watch begins after the revision of a get
+
+	op := clientv3.OpGet(key) // a watch also begins with a get, to learn the current revision
 	switch kind {
 	case "put":
 		op = clientv3.OpPut(key, value)
@@ -105,7 +106,8 @@ func sendRequest(ctx context.Context, c *localcluster.Cluster, s *screen, line s
 	}
 }
 
-// awaitMajority returns the first member that follows the leader or is it; nil if no leader is elected.
+// awaitMajority waits until a majority follows a leader, and returns the first member of that majority. It
+// returns nil if that does not happen within leaderTimeout.
 func awaitMajority(ctx context.Context, c *localcluster.Cluster) *localcluster.Member {
 	deadline := time.Now().Add(leaderTimeout)
 	for ctx.Err() == nil && time.Now().Before(deadline) {
@@ -120,16 +122,19 @@ func awaitMajority(ctx context.Context, c *localcluster.Cluster) *localcluster.M
 	return nil
 }
 
-// connectedLeader returns the leader, or nil, and the statuses of the members that are connected.
+// connectedLeader returns the leader that a connected majority follows, or nil if there is none. It also
+// returns the statuses on which that is based; see connected.
 func connectedLeader(ctx context.Context, c *localcluster.Cluster) (*localcluster.Member, []memberStatus) {
 	all := connected(statuses(ctx, c))
 	leader, _ := leaderOf(all)
 	return c.Member(leader), all
 }
 
-// watchKey shows the changes of a key from the revision next on, until ctx ends. If the watch's member ends, the
-// client continues on another one. A member that is only disconnected would keep the watch and send nothing; with
-// WithRequireLeader it ends the watch, which is then created again.
+// watchKey prints the changes to a key, starting at revision next, until ctx is canceled.
+//
+// If the member that serves the watch exits, the client library moves to another one. A member that is merely
+// partitioned would keep the watch open and send nothing. WithRequireLeader makes it cancel the watch
+// instead, and watchKey then creates a new one.
 func watchKey(ctx context.Context, c *localcluster.Cluster, s *screen, key string, next int64) {
 	client, err := clientv3.New(clientv3.Config{Endpoints: c.Endpoints()})
 	if err != nil {
@@ -137,10 +142,12 @@ func watchKey(ctx context.Context, c *localcluster.Cluster, s *screen, key strin
 		return
 	}
 	defer client.Close()
+
 	names := map[ids.ID]string{}
 	for _, m := range c.Members() {
 		names[m.ID] = m.Name
 	}
+
 	for ctx.Err() == nil {
 		for r := range client.Watch(clientv3.WithRequireLeader(ctx), key, clientv3.WithRev(next)) {
 			if err := r.Err(); err != nil && !errors.Is(err, rpctypes.ErrNoLeader) && ctx.Err() == nil {

@@ -1,35 +1,28 @@
 // Command cluster starts a local etcd cluster and lets you break it.
 //
-//	go run ./final/cmd/cluster            three members; help lists what can be typed
-//	go run ./final/cmd/cluster -open      and their page in the browser
-//	go run ./final/cmd/cluster -lang zh   in Chinese
-//	go run ./final/cmd/cluster -n 5 -v    five, with all lines that they log
-//	go run ./final/cmd/cluster -use 2=/usr/bin/etcd      the second member is another etcd
-//	go run ./final/cmd/cluster -node ./mynode            the members are a student's own etcd (labs/own)
-//	go run ./final/cmd/cluster storm -for 10m            faults and clients at random, and a verdict
+//	go run ./final/cmd/cluster                        start three members; type help for the commands
+//	go run ./final/cmd/cluster -open                  also show them in a browser
+//	go run ./final/cmd/cluster -lang zh               print messages in Chinese
+//	go run ./final/cmd/cluster -n 5 -v                start five members, and show their logs
+//	go run ./final/cmd/cluster -use 2=/usr/bin/etcd   use another etcd as the second member
+//	go run ./final/cmd/cluster -node ./mynode         use a student's own etcd (see labs/own)
+//	go run ./final/cmd/cluster storm -for 10m         inject random faults, and check every response
 //
-// Each member is a process of its own (this program again, as "cluster member"), so it can
-// be stopped, killed, and disconnected from the others. The command says what happens then: which
-// member leads, and whether anything can be written. At the end all members are stopped, and their
-// data are removed unless -dir says where to keep them.
+// Each member runs in a separate process, so that it can be stopped, killed or disconnected from the
+// others. That process is this same program, started as "cluster member". After each action the command
+// reports what happens, such as which member becomes the leader and whether writes are still possible.
+// When it exits, it stops all members, and removes their data unless -dir was given.
 //
-// The command also serves the companion (final/companion), whose live page shows the members.
+// The command also serves the companion (final/companion), whose live page shows the members in a browser.
 //
-//	main.go         starts everything
-//	commands.go     carries out what is typed
-//	keys.go         sends put, get, del and watch
-//	watch.go        looks for changes of the cluster
-//	trace.go        follows a request
-//	storm.go        the command storm; package storm does the work
-//	node.go         a member that runs a student's node
-//	screen.go       prints; words.go has the sentences of the terminal
+// Start reading with main.go. In the terminal, commands.go executes what the user types, keys.go sends
+// requests, trace.go follows a request through the members, and watch.go polls them for changes. They all
+// print through screen.go, using the texts in words.go. storm.go and node.go implement the storm command
+// and the -node flag.
 //
-// For the live page:
-//
-//	web.go          what the page and scripts can ask
-//	inside.go       runs in a member, and tells its log; inside_keys.go adds its keys
-//	history.go      the moments of the last minute, and the last requests; strip.go makes lanes of the moments
-//	sentence.go     says what is true at a moment
+// The live page talks to web.go. Its data comes from inside.go and inside_keys.go, which run within each
+// member and expose its log and its keys. history.go keeps the last minute of that data, strip.go turns it
+// into a timeline, and sentence.go describes it in words.
 package main
 
 import (
@@ -60,6 +53,7 @@ func main() {
 	if len(os.Args) > 1 && os.Args[1] == "member" {
 		os.Exit(runMember(os.Args[2:], os.Stderr, true))
 	}
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if len(os.Args) > 2 && os.Args[1] == "node" {
@@ -68,6 +62,7 @@ func main() {
 	if len(os.Args) > 1 && os.Args[1] == "storm" {
 		os.Exit(runStorm(ctx, os.Args[2:], os.Stdout))
 	}
+
 	if err := run(ctx, os.Args[1:], os.Stdin, os.Stdout); err != nil && !errors.Is(err, flag.ErrHelp) {
 		fmt.Fprintln(os.Stderr, "cluster:", err)
 		stop()
@@ -75,7 +70,7 @@ func main() {
 	}
 }
 
-// options are the settings of the command line.
+// options holds the settings from the command line.
 type options struct {
 	members int
 	dir     string
@@ -83,9 +78,9 @@ type options struct {
 	root    string
 	open    bool
 	verbose bool
-	use     map[int]string
+	use     map[int]string // the programs from -use, by member number
 	node    string
-	flags   []string // of etcd, for every member
+	flags   []string // extra etcd flags for all members
 
 	language lang.Language
 }
@@ -96,7 +91,8 @@ const maxMembers = 9
 // RejectOldCluster, the official client of etcd 3.7 rejects anything older than 3.6.
 const emulatedVersion = "3.6.14"
 
-// parse adds the flags of every cluster to fs. port is the default of -port.
+// parse defines the flags that the interactive command and the storm have in common, and then parses args.
+// port is the default for -port.
 func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options, err error) {
 	o.use = map[int]string{}
 	fs.SetOutput(out)
@@ -125,6 +121,7 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 	if err := fs.Parse(args); err != nil {
 		return o, err
 	}
+
 	if fs.NArg() > 0 {
 		return o, fmt.Errorf("%q is not a flag; the only subcommand is storm, and it must come first", fs.Arg(0))
 	}
@@ -142,11 +139,13 @@ func parse(fs *flag.FlagSet, args []string, port int, out io.Writer) (o options,
 	return o, nil
 }
 
+// run implements the interactive command.
 func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error {
 	o, err := parse(flag.NewFlagSet("cluster", flag.ContinueOnError), args, 2379, out)
 	if err != nil {
 		return err
 	}
+
 	s := newScreen(out, o)
 	return withCluster(ctx, o, s, s, newWeb, func(c *localcluster.Cluster, page string, hasSources bool) {
 		greet(s, o, c, page, hasSources)
@@ -159,7 +158,9 @@ func run(ctx context.Context, args []string, in io.Reader, out io.Writer) error 
 	})
 }
 
-// withCluster calls use while healthy members run and their page is served. What changes among them is said on news.
+// withCluster starts a cluster, waits until it is healthy, and starts serving the live page with the handler
+// that web returns. It then calls use with the page's URL, and shuts everything down when use returns.
+// Changes in the cluster, such as a new leader, are announced on news, and everything else goes to s.
 func withCluster(ctx context.Context, o options, s, news *screen,
 	web func(*localcluster.Cluster, *history) http.Handler,
 	use func(c *localcluster.Cluster, page string, hasSources bool),
@@ -181,6 +182,7 @@ func withCluster(ctx context.Context, o options, s, news *screen,
 		}
 		return err
 	}
+
 	past := new(history)
 	project, errProject := companion.OpenProject(o.root) // the live page also works without the sources
 	page, stopServing, err := servePages(o, project, web(c, past))
@@ -193,18 +195,20 @@ func withCluster(ctx context.Context, o options, s, news *screen,
 			s.show(err.Error())
 		}
 	}
+
 	watching, stopWatching := context.WithCancel(ctx)
 	var watcher sync.WaitGroup
 	defer watcher.Wait()
 	defer stopWatching()
 	watcher.Go(func() { watch(watching, c, news, past) })
+
 	use(c, page, errProject == nil)
 	return nil
 }
 
-// greet says where the page is, and what can be typed.
+// greet prints the address of the page and the list of commands.
 func greet(s *screen, o options, c *localcluster.Cluster, page string, hasSources bool) {
-	endpoints := strings.ReplaceAll(strings.Join(c.Endpoints(), ","), "127.0.0.1:", ":") // short, for 80 columns
+	endpoints := strings.ReplaceAll(strings.Join(c.Endpoints(), ","), "127.0.0.1:", ":") // to fit in 80 columns
 	s.show(fmt.Sprintf(welcome.In(s.in), help.In(s.in), endpoints, page))
 	s.show("")
 	if o.node == "" && len(o.use) < o.members {
@@ -215,7 +219,7 @@ func greet(s *screen, o options, c *localcluster.Cluster, page string, hasSource
 	}
 }
 
-// startCluster starts the members. clean removes a temporary directory.
+// startCluster starts the members. Calling clean removes their directory if it is a temporary one.
 func startCluster(o options, s *screen) (c *localcluster.Cluster, clean func(), err error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -225,6 +229,7 @@ func startCluster(o options, s *screen) (c *localcluster.Cluster, clean func(), 
 	for i := range o.members {
 		cfg.Commands = append(cfg.Commands, memberCommand(o, self, i+1))
 	}
+
 	clean = func() {}
 	if cfg.Dir == "" {
 		cfg.Dir, err = os.MkdirTemp("", "etcd-cluster-")
@@ -235,6 +240,7 @@ func startCluster(o options, s *screen) (c *localcluster.Cluster, clean func(), 
 	} else if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
 		return nil, nil, err
 	}
+
 	s.say(starting, o.members, cfg.Dir)
 	c, err = localcluster.Start(cfg)
 	if err != nil {
@@ -244,7 +250,7 @@ func startCluster(o options, s *screen) (c *localcluster.Cluster, clean func(), 
 	return c, clean, nil
 }
 
-// runMember is one member of the cluster, in a process of its own. Only a benchmark starts one without its inside.
+// memberCommand returns the command that starts the member with the given number. self is this program.
 func memberCommand(o options, self string, number int) []string {
 	if o.node != "" {
 		return []string{self, "node", o.node}
@@ -265,6 +271,7 @@ func runMember(args []string, out io.Writer, withInside bool) int {
 		fmt.Fprintln(out, "member:", err)
 		return 2
 	}
+
 	cfg.Logger = slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{ReplaceAttr: withoutTime}))
 	cfg.CORS = nil
 	cfg.NoWebPages = true
@@ -273,6 +280,7 @@ func runMember(args []string, out io.Writer, withInside bool) int {
 		cfg.Hop = recorder.Hook
 		cfg.Inside = func(s *etcdserver.EtcdServer) http.Handler { return inside(s, recorder) }
 	}
+
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	e, err := embed.StartEtcd(cfg)
@@ -281,6 +289,7 @@ func runMember(args []string, out io.Writer, withInside bool) int {
 		return 1
 	}
 	defer e.Close()
+
 	select {
 	case <-signals:
 		return 0
@@ -290,7 +299,7 @@ func runMember(args []string, out io.Writer, withInside bool) int {
 	}
 }
 
-// withoutTime leaves the time of a line out: all members' lines come in order here.
+// withoutTime removes the timestamp from log lines. The lines of all members are shown in order anyway.
 func withoutTime(_ []string, a slog.Attr) slog.Attr {
 	if a.Key == slog.TimeKey {
 		return slog.Attr{}

@@ -18,7 +18,8 @@ import (
 	"insideetcd/final/node/serve"
 )
 
-// runNode is a member whose work a student's node does. args are the flags of etcd.
+// runNode is the main function of a member that runs a student's node, and returns its exit status. args
+// holds the usual etcd flags.
 func runNode(ctx context.Context, program string, args []string) int {
 	flags := embed.NewConfig()
 	err := flags.FlagSet().Parse(args)
@@ -32,6 +33,7 @@ func runNode(ctx context.Context, program string, args []string) int {
 	return 0
 }
 
+// nodeConfig translates etcd's flags into the configuration for package serve.
 func nodeConfig(flags *embed.Config, program string) serve.Config {
 	cfg := serve.Config{
 		Command:       nodeCommand(program),
@@ -52,7 +54,8 @@ func nodeConfig(flags *embed.Config, program string) serve.Config {
 	return cfg
 }
 
-// nodeCommand reads the name of a file, or a command line. That may have double quotes, and begin with variables.
+// nodeCommand returns the command for the value of -node. The value is either the path of a file, which may
+// contain spaces, or a command line, which may use double quotes and begin with environment variables.
 func nodeCommand(program string) *exec.Cmd {
 	_, errStat := os.Stat(program)
 	words, err := cmdline.Split(program)
@@ -60,19 +63,22 @@ func nodeCommand(program string) *exec.Cmd {
 		words = []string{program}
 	}
 	variables, words := cmdline.CutVariables(words)
+
 	cmd := exec.Command(words[0], words[1:]...)
 	cmd.Env = append(os.Environ(), variables...)
 	cmd.Stderr = os.Stderr
 	return cmd
 }
 
-// insideNode tells the live page what a node's status and a serializable range show: its entries are its own.
+// insideNode serves statePath for a student's node. Only the node knows what its entries contain, so the
+// state is limited to what its status and a serializable range reveal.
 func insideNode(s *serve.Server, w http.ResponseWriter, r *http.Request) {
 	status := s.NodeStatus()
 	entries := []entry{}
 	for i := max(0, len(status.Terms)-maxEntries); i < len(status.Terms); i++ {
 		entries = append(entries, entry{Index: uint64(status.Snapshot + i + 1), Term: uint64(status.Terms[i])})
 	}
+
 	respond(w, state{
 		Role:     status.Role,
 		Term:     uint64(status.Term),
@@ -88,6 +94,7 @@ func insideNode(s *serve.Server, w http.ResponseWriter, r *http.Request) {
 func nodeKeyspace(ctx context.Context, s *serve.Server) keyspace {
 	found, _ := s.Ask(ctx, node.Request{Op: "range", Key: "\x00", End: "\x00", Limit: 25 * maxKeys, Serializable: true})
 	slices.SortStableFunc(found.KVs, func(a, b node.KV) int { return cmp.Compare(b.Mod, a.Mod) })
+
 	keys := []key{}
 	for _, kv := range found.KVs[:min(len(found.KVs), maxKeys)] {
 		newest := newValue([]byte(kv.Value), kv.Mod, kv.Version, kv.Create)

@@ -13,8 +13,9 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// screen prints lines, those of each member in a colour of its own on a terminal. If commands are
-// typed there, the last line is always the hint: what can be typed.
+// A screen prints the command's output, and keeps the members' recent log lines. In an interactive terminal
+// it keeps a prompt with a hint about the commands on the last line, and prints everything else above that.
+// A screen is safe for concurrent use.
 type screen struct {
 	out   io.Writer
 	in    lang.Language
@@ -27,17 +28,18 @@ type screen struct {
 }
 
 const (
-	keptLines   = 1000 // of each member
+	keptLines   = 1000 // per member
 	screenWidth = 79
 )
 
-// Control sequences of terminals.
+// These are ANSI control sequences, and the parameters for style.
 const (
 	clearLine = "\r\x1b[K"
 	lineUp    = "\x1b[A"
-	bold      = 1
-	faint     = 2
-	red       = 31 // the first of six colors
+
+	bold  = 1
+	faint = 2
+	red   = 31 // the first of six colors
 )
 
 func newScreen(out io.Writer, o options) *screen {
@@ -45,8 +47,8 @@ func newScreen(out io.Writer, o options) *screen {
 	return &screen{out: out, in: o.language, logs: o.verbose, color: color, lines: map[string][]string{}}
 }
 
-// isTerminal reports whether stream is a terminal that knows control sequences. The old console of
-// Windows does not.
+// isTerminal reports whether stream is a terminal that understands control sequences. The old Windows
+// console does not.
 func isTerminal(stream any) bool {
 	file, ok := stream.(*os.File)
 	isOldConsole := runtime.GOOS == "windows" && os.Getenv("WT_SESSION") == ""
@@ -57,7 +59,7 @@ func isTerminal(stream any) bool {
 	return err == nil && info.Mode()&os.ModeCharDevice != 0 && os.Getenv("TERM") != "dumb"
 }
 
-// log keeps a line that a member has logged, and shows it with -v.
+// log records a line from a member's log, and prints it if -v was given.
 func (s *screen) log(name, line string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -68,7 +70,7 @@ func (s *screen) log(name, line string) {
 	}
 }
 
-// showLog shows the last lines that a member has logged.
+// showLog prints the last count lines of a member's log.
 func (s *screen) showLog(name string, count int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -78,8 +80,7 @@ func (s *screen) showLog(name string, count int) {
 	}
 }
 
-// sayEnded also shows the last lines of the member's log, which have the reason. With -v they were
-// shown already.
+// allLogs returns the recorded log lines of all members, each prefixed with the member's name.
 func (s *screen) allLogs() (text []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -100,13 +101,13 @@ func (s *screen) sayEnded(name string) {
 	}
 }
 
-// label is red for m1, green for m2, and so on.
+// label returns the prefix for a member's log lines. It is red for m1, green for m2, and so on.
 func (s *screen) label(name string) string {
 	index := int(name[len(name)-1] - '1')
 	return s.style(red+index%6, name+" |")
 }
 
-// style needs a number of ANSI terminals.
+// style applies an ANSI style such as bold to text, if the screen supports it.
 func (s *screen) style(code int, text string) string {
 	if !s.color {
 		return text
@@ -114,24 +115,24 @@ func (s *screen) style(code int, text string) string {
 	return fmt.Sprintf("\x1b[%dm%s\x1b[0m", code, text)
 }
 
-// say shows sentences in the reader's language.
+// say formats a message in the user's language, and prints it wrapped to the width of the screen.
 func (s *screen) say(text lang.Text, args ...any) {
 	s.show(strings.Join(lang.Fold(fmt.Sprintf(text.In(s.in), args...), screenWidth), "\n"))
 }
 
-// sayError shows an error whose text is already in the user's language.
+// sayError prints an error whose text is already in the user's language.
 func (s *screen) sayError(err error) {
 	s.show(strings.Join(lang.Fold(err.Error(), screenWidth), "\n"))
 }
 
-// show shows lines as they are.
+// show prints text without wrapping it.
 func (s *screen) show(text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.print(s.style(bold, strings.TrimRight(text, "\n")))
 }
 
-// print needs the lock.
+// print prints a line above the prompt. The caller must hold s.mu.
 func (s *screen) print(text string) {
 	if s.hint != "" {
 		text = clearLine + text
@@ -139,7 +140,7 @@ func (s *screen) print(text string) {
 	fmt.Fprint(s.out, text+"\n"+s.hint)
 }
 
-// showHint begins to show what can be typed.
+// showHint starts showing a prompt with the given hint.
 func (s *screen) showHint(text lang.Text) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -147,7 +148,7 @@ func (s *screen) showHint(text lang.Text) {
 	fmt.Fprint(s.out, s.hint)
 }
 
-// typed replaces the hint beside a line that was typed.
+// typed rewrites the line that the user has just entered without the hint, and prints a new prompt.
 func (s *screen) typed(line string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -156,7 +157,7 @@ func (s *screen) typed(line string) {
 	}
 }
 
-// removeHint leaves the last line to the shell.
+// removeHint erases the prompt, so that the shell gets a clean line.
 func (s *screen) removeHint() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

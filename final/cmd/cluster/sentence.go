@@ -7,15 +7,16 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// sentence says what is true at a moment.
+// A sentence is the live page's description of a moment. The page shows its first three fields in order.
 type sentence struct {
-	Lead    string `json:"lead"`    // who leads
-	Trouble string `json:"trouble"` // the first thing that is wrong; may be ""
-	Why     string `json:"why"`     // what follows from that
-	Walk    string `json:"walk"`    // the section that explains it
+	Lead    string `json:"lead"`    // who the leader is
+	Trouble string `json:"trouble"` // the members that are unavailable, or ""
+	Why     string `json:"why"`     // what that means for the cluster
+	Walk    string `json:"walk"`    // the section number of the walk that explains it
 }
 
-// describe also says what has become of the entry that is followed. Its index is 0 if there is none.
+// describe describes a moment. If the page is following an entry, index and term identify it, and the
+// description may include what has become of it. Otherwise index is 0.
 func describe(m moment, index, term uint64, in lang.Language) sentence {
 	say := func(text lang.Text, args ...any) string { return fmt.Sprintf(text.In(in), args...) }
 	missing := slices.DeleteFunc(slices.Clone(m.Members), func(one member) bool { return one.responds() && !one.Cut })
@@ -32,6 +33,7 @@ func describe(m moment, index, term uint64, in lang.Language) sentence {
 	} else if len(missing) > 1 {
 		s.Trouble = say(areMissing, len(missing), count)
 	}
+
 	deposed := slices.IndexFunc(missing, func(one member) bool { return one.Role == "leader" })
 	candidate := slices.IndexFunc(missing, func(one member) bool { return one.responds() && one.Term > m.Term })
 	holders := m.holders(index, term)
@@ -57,7 +59,7 @@ func describe(m moment, index, term uint64, in lang.Language) sentence {
 	return s
 }
 
-// trouble says what is wrong with a member that is down, silent or cut off.
+// trouble describes what is wrong with a member that is down, unresponsive or partitioned.
 func trouble(m moment, one member, in lang.Language) string {
 	var commit uint64
 	for _, other := range m.Members {
@@ -75,7 +77,7 @@ func trouble(m moment, one member, in lang.Language) string {
 	return fmt.Sprintf(isCut.In(in), one.Name)
 }
 
-// An English text that follows another one begins with the space between them.
+// A text that follows another one starts with a space in English, but not in Chinese.
 var (
 	leads      = lang.Text{EN: "%s leads term %d.", ZH: "%s是任期%d的Leader。"}
 	noneLeads  = lang.Text{EN: "There is no leader.", ZH: "現在沒有Leader。"}

@@ -20,7 +20,7 @@ import (
 	"insideetcd/final/storm"
 )
 
-// The exit statuses of a storm.
+// These are the exit statuses of the storm command.
 const (
 	noViolation = iota
 	violated
@@ -28,6 +28,7 @@ const (
 	undecided
 )
 
+// runStorm implements the storm command, and returns its exit status.
 func runStorm(ctx context.Context, args []string, out io.Writer) (status int) {
 	o, cfg, err := parseStorm(args, out)
 	if errors.Is(err, flag.ErrHelp) {
@@ -87,6 +88,7 @@ func repeatCommand(args []string, seed uint64) string {
 	return strings.Join(words, " ")
 }
 
+// notForNodes lists the faults and clients that need features which a student's node does not have.
 var notForNodes = []string{"v2", "defrag", "transfer", "replace", "empty-disk"}
 
 // parseStorm parses the flags of the storm command.
@@ -105,6 +107,7 @@ func parseStorm(args []string, out io.Writer) (o options, cfg storm.Config, err 
 	subsetFlag(fs, "faults", &faults)
 	subsetFlag(fs, "clients", &cfg.Clients)
 	o, err = parse(fs, args, 0, out)
+
 	if o.node != "" {
 		isUnsupported := func(name string) bool { return slices.Contains(notForNodes, name) }
 		faults = slices.DeleteFunc(faults, isUnsupported)
@@ -115,6 +118,7 @@ func parseStorm(args []string, out io.Writer) (o options, cfg storm.Config, err 
 			cfg.Faults = append(cfg.Faults, f)
 		}
 	}
+
 	o.flags = slices.Clone(storm.Flags)
 	if slices.Contains(cfg.Clients, "v2") {
 		o.flags = append(o.flags, "--enable-v2")
@@ -122,7 +126,7 @@ func parseStorm(args []string, out io.Writer) (o options, cfg storm.Config, err 
 	return o, cfg, err
 }
 
-// someOf adds a flag that narrows a list.
+// subsetFlag defines a flag whose value is a comma-separated subset of the names that list holds now.
 func subsetFlag(fs *flag.FlagSet, name string, list *[]string) {
 	all := *list
 	choices := strings.Join(all, ",")
@@ -137,7 +141,8 @@ func subsetFlag(fs *flag.FlagSet, name string, list *[]string) {
 	})
 }
 
-// onlyToLook is newWeb for a storm: it could not explain a write or a fault that it has not made.
+// newReadOnlyWeb is like newWeb, but rejects all actions. The storm would report a write or a fault that
+// it did not cause as a violation.
 func newReadOnlyWeb(c *localcluster.Cluster, past *history) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /", newWeb(c, past))
@@ -147,6 +152,8 @@ func newReadOnlyWeb(c *localcluster.Cluster, past *history) http.Handler {
 	return mux
 }
 
+// reportVerdict prints the result of a storm, and returns the exit status. Unless the storm passed, it
+// also saves the evidence.
 func reportVerdict(s *screen, v storm.Verdict, seed uint64) (status int) {
 	var faults []string
 	for _, name := range slices.Sorted(maps.Keys(v.Faults)) {
@@ -158,6 +165,7 @@ func reportVerdict(s *screen, v storm.Verdict, seed uint64) (status int) {
 	for _, violation := range v.Violations {
 		fmt.Fprintf(s.out, "\n✕ %s: %s\n", strings.TrimSpace(violation.Rule+" "+violation.Member), violation.Detail)
 	}
+
 	switch {
 	case len(v.Violations) > 0:
 		s.say(stormViolated, len(v.Violations))
@@ -169,6 +177,7 @@ func reportVerdict(s *screen, v storm.Verdict, seed uint64) (status int) {
 		s.say(stormPassed)
 		return noViolation
 	}
+
 	if v.Rounds > 0 {
 		files, err := saveEvidence(s, v, fmt.Sprint("storm-", seed))
 		if err != nil {
@@ -179,11 +188,14 @@ func reportVerdict(s *screen, v storm.Verdict, seed uint64) (status int) {
 	return status
 }
 
+// saveEvidence writes the members' logs to name.log, and a picture of the first violation, if there is
+// one, to name.html. It returns the names of the files.
 func saveEvidence(s *screen, v storm.Verdict, name string) (files string, err error) {
 	logFile, pictureFile := name+".log", name+".html"
 	if err := os.WriteFile(logFile, s.allLogs(), 0o644); err != nil || len(v.Violations) == 0 {
 		return logFile, err
 	}
+
 	var picture bytes.Buffer
 	if err := v.Violations[0].Draw(&picture); err != nil {
 		return "", err

@@ -7,7 +7,8 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// strip is the history as a lane for each member, and what has happened.
+// A strip is the timeline on the live page. It shows the history as one lane for each member, with a list of
+// events. All times are in milliseconds since 1970.
 type strip struct {
 	From   int64   `json:"from"`
 	To     int64   `json:"to"`
@@ -15,12 +16,14 @@ type strip struct {
 	Events []event `json:"events"`
 }
 
+// A lane is the history of one member.
 type lane struct {
 	Name   string  `json:"name"`
 	Spans  []span  `json:"spans"`
-	Faults []int64 `json:"faults"`
+	Faults []int64 `json:"faults"` // the times at which it went down or was partitioned
 }
 
+// A span is a period during which a member kept the same term and role.
 type span struct {
 	From int64  `json:"from"`
 	To   int64  `json:"to"`
@@ -28,11 +31,13 @@ type span struct {
 	Role string `json:"role"`
 }
 
+// An event is a labeled point on the timeline.
 type event struct {
 	At   int64  `json:"at"`
 	Text string `json:"text"`
 }
 
+// newStrip builds the timeline for a list of moments, which must not be empty.
 func newStrip(all []moment, in lang.Language) strip {
 	s := strip{From: all[0].At, To: all[len(all)-1].At, Lanes: make([]lane, len(all[0].Members)), Events: []event{}}
 	before := all[0]
@@ -49,6 +54,7 @@ func newStrip(all []moment, in lang.Language) strip {
 				lane.Faults = append(lane.Faults, m.At)
 			}
 		}
+
 		if m.Leader != "" && m.Term != before.Term {
 			s.Events = append(s.Events, event{m.At, fmt.Sprintf(eventLeads.In(in), m.Leader)})
 		}
@@ -57,6 +63,7 @@ func newStrip(all []moment, in lang.Language) strip {
 	return s
 }
 
+// extend extends the lane to the given time, and starts a new span if the member's term or role has changed.
 func (l *lane) extend(m member, at int64) {
 	l.Name = m.Name
 	if n := len(l.Spans); n > 0 {
@@ -69,7 +76,7 @@ func (l *lane) extend(m member, at int64) {
 	l.Spans = append(l.Spans, span{From: at, To: at, Term: m.Term, Role: m.Role})
 }
 
-// happened returns what was done to a member between two moments; the zero Text if nothing was.
+// happened describes what happened to a member between two moments. It returns the zero Text if nothing did.
 func happened(before, now member) (what lang.Text, isFault bool) {
 	switch {
 	case now.State != before.State:

@@ -21,11 +21,11 @@ import (
 
 const (
 	traceTimeout = 8 * time.Second
-	quietTime    = 300 * time.Millisecond // after the last hop: no further one is expected
-	callNumber   = 1                      // of the request that is traced
+	quietTime    = 300 * time.Millisecond // a trace is complete when no hop has arrived for this long
+	callNumber   = 1                      // marks the hops that belong to the traced request
 )
 
-// trace shows the way of one request. What is typed after "trace" is its kind, key and value.
+// trace implements the trace command. typed is the request to trace, such as "put a 1".
 func trace(ctx context.Context, c *localcluster.Cluster, s *screen, typed string) {
 	t, err := follow(ctx, c, s.in, typed)
 	if err != nil {
@@ -35,27 +35,29 @@ func trace(ctx context.Context, c *localcluster.Cluster, s *screen, typed string
 	for _, name := range t.untraced {
 		s.say(notTraced, name)
 	}
+
 	var out strings.Builder
 	trail.Print(&out, s.in, t.hops)
 	s.say(traceHeading, t.typed)
 	s.show(out.String())
 }
 
-// way is what has happened to one request.
+// A requestTrace records the path of one request through the cluster.
 type requestTrace struct {
 	typed    string    // the request as the user typed it
 	hops     []hop.Hop // the steps that it took, beginning in the client
 	untraced []string  // the members that were running, but did not report their hops
 }
 
-// at is when the request was sent, in milliseconds since 1970. The page knows a way by this time.
+// at returns the time at which the request was sent, in milliseconds since 1970. The live page uses it to
+// identify the trace.
 func (t requestTrace) at() int64 { return t.hops[0].At.UnixMilli() }
 
-// following is held while a request is followed: a member tells its hops to one reader at a time.
+// following is held while a request is being traced, because a member reports its hops to only one reader.
 var following sync.Mutex
 
-// follow sends a request, and records its way through all members that can show it. It goes to the leader, if
-// that is one of them. An error is a sentence for the reader.
+// follow sends a request, and traces it through all members that support tracing. It sends the request to the
+// leader if that is one of them. Its errors are messages for the user, in the given language.
 func follow(ctx context.Context, c *localcluster.Cluster, in lang.Language, typed string) (t requestTrace, err error) {
 	req, err := parseRequest(typed, in)
 	if err != nil {
@@ -68,6 +70,7 @@ func follow(ctx context.Context, c *localcluster.Cluster, in lang.Language, type
 	if awaitMajority(ctx, c) == nil {
 		return t, fmt.Errorf(noLeader.In(in), len(c.Members())/2+1, len(c.Members()))
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, traceTimeout)
 	var reading sync.WaitGroup
 	defer reading.Wait()
@@ -77,13 +80,14 @@ func follow(ctx context.Context, c *localcluster.Cluster, in lang.Language, type
 	if target == nil {
 		return t, errors.New(noMember.In(in))
 	}
+
 	if err := hops.send(ctx, target, req); err != nil {
 		return t, fmt.Errorf(failed.In(in), target.Name, err)
 	}
 	return requestTrace{typed: printable([]byte(typed)), hops: hops.complete(), untraced: untraced}, nil
 }
 
-// collector has the hops of all members, and of the client.
+// A collector gathers the hops from the client and from all members.
 type collector struct {
 	mu   sync.Mutex
 	hops []hop.Hop
@@ -95,11 +99,12 @@ func (c *collector) add(hops ...hop.Hop) {
 	c.hops = append(c.hops, hops...)
 }
 
-// traceClient gives up a member that does not begin to answer. A response lasts until its context ends.
+// traceClient gives up on a member that does not start to respond. There is no timeout for the body, which
+// streams until its context is canceled.
 var traceClient = http.Client{Transport: &http.Transport{ResponseHeaderTimeout: statusTimeout, DisableKeepAlives: true}}
 
-// listenToAll listens to the members that run and are connected. target is one that tells its hops, if possible
-// the leader; nil if none does.
+// listenToAll starts collecting the hops of every member that is running and connected. It returns one of the
+// members that report hops, preferably the leader, or nil if none does. It also names those that do not.
 func (c *collector) listenToAll(ctx context.Context, cluster *localcluster.Cluster, reading *sync.WaitGroup,
 ) (target *localcluster.Member, untraced []string) {
 	leader, _ := connectedLeader(ctx, cluster)
@@ -116,7 +121,8 @@ func (c *collector) listenToAll(ctx context.Context, cluster *localcluster.Clust
 	return target, untraced
 }
 
-// listen adds the hops of a member until ctx ends. It returns when the member has begun to record them.
+// listen collects a member's hops in the background until ctx is canceled. By the time it returns, the member
+// has begun to record them.
 func (c *collector) listen(ctx context.Context, m *localcluster.Member, reading *sync.WaitGroup) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, m.ClientURL+trailPath, nil)
 	if err != nil {
@@ -130,6 +136,7 @@ func (c *collector) listen(ctx context.Context, m *localcluster.Member, reading 
 		response.Body.Close()
 		return fmt.Errorf("member %s: %s", m.Name, response.Status)
 	}
+
 	reading.Go(func() {
 		defer response.Body.Close()
 		lines := json.NewDecoder(response.Body)
@@ -144,7 +151,7 @@ func (c *collector) listen(ctx context.Context, m *localcluster.Member, reading 
 	return nil
 }
 
-// send sends a request to a member, and adds the hops of the client.
+// send sends a request to a member, and collects the hops within the client.
 func (c *collector) send(ctx context.Context, m *localcluster.Member, req request) error {
 	recorder := &trail.Recorder{Member: "client"}
 	client, err := clientv3.New(clientv3.Config{Endpoints: []string{m.ClientURL}, Hop: recorder.Hook})
@@ -152,9 +159,12 @@ func (c *collector) send(ctx context.Context, m *localcluster.Member, req reques
 		return err
 	}
 	defer client.Close()
-	if _, err := client.Get(ctx, "hello", clientv3.WithSerializable(), clientv3.WithCountOnly()); err != nil { // connects
+
+	// Establish the connection first, so that it is not part of the trace.
+	if _, err := client.Get(ctx, "hello", clientv3.WithSerializable(), clientv3.WithCountOnly()); err != nil {
 		return err
 	}
+
 	hops, err := trail.Record(func() error {
 		return sample.Requests[req.kind](clientv3.WithCallNumber(ctx, callNumber), client, req.key, req.value)
 	}, recorder)
@@ -162,8 +172,8 @@ func (c *collector) send(ctx context.Context, m *localcluster.Member, req reques
 	return err
 }
 
-// complete returns the hops of the request once no further ones arrive: a follower may be slower
-// than the response.
+// complete waits until no more hops of the traced request arrive, and then returns them. A slow follower may
+// still be working on the request after the client has its response.
 func (c *collector) complete() []hop.Hop {
 	previous := -1
 	for {

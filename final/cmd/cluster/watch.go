@@ -12,11 +12,11 @@ import (
 
 const (
 	watchPoll     = 250 * time.Millisecond
-	noLeaderDelay = 3 * time.Second // an election is usually over before
+	noLeaderDelay = 3 * time.Second // an election normally takes less time than this
 )
 
-// watch reports what changes in the cluster: a new leader, that there is none, that a member is back
-// or has ended by itself. It also keeps what it has seen, for the live page.
+// watch polls the members until ctx is canceled. It announces changes on the screen, such as a new leader or
+// a member that has exited, and adds each poll to the history for the live page.
 func watch(ctx context.Context, c *localcluster.Cluster, s *screen, past *history) {
 	seen := newChanges(s)
 	ticker := time.NewTicker(watchPoll)
@@ -25,6 +25,7 @@ func watch(ctx context.Context, c *localcluster.Cluster, s *screen, past *histor
 		all := statuses(ctx, c)
 		now := time.Now()
 		seen.update(all, now)
+
 		m := newMoment(all, now)
 		if past.isWanted(now) {
 			m.lookInside(ctx, c)
@@ -34,18 +35,18 @@ func watch(ctx context.Context, c *localcluster.Cluster, s *screen, past *histor
 	}
 }
 
-// memberStatus is the status of a member, or err if it does not answer.
+// A memberStatus is the result of polling one member. If the member is running but did not respond, err is set.
 type memberStatus struct {
 	name  string
 	id    ids.ID
 	state localcluster.State
 	pid   int
-	cut   bool // off from the others
+	cut   bool // whether it is partitioned from the others
 	localcluster.Status
 	err error
 }
 
-// statuses asks all members at the same time.
+// statuses polls all members concurrently.
 func statuses(ctx context.Context, c *localcluster.Cluster) []memberStatus {
 	members := c.Members()
 	responses := make([]memberStatus, len(members))
@@ -65,8 +66,8 @@ func statuses(ctx context.Context, c *localcluster.Cluster) []memberStatus {
 	return responses
 }
 
-// connected empties the statuses of disconnected members: a leader and its followers notice a partition only
-// after an election timeout.
+// connected returns a copy of the statuses in which those of partitioned members are blank. They would be
+// misleading, because a leader and its followers notice a partition only after an election timeout.
 func connected(all []memberStatus) []memberStatus {
 	all = slices.Clone(all)
 	for i, a := range all {
@@ -77,22 +78,25 @@ func connected(all []memberStatus) []memberStatus {
 	return all
 }
 
-// changes finds what is new in the statuses of members, and says it once.
+// changes compares each poll with the previous ones, and announces every change once.
 type changes struct {
 	screen   *screen
-	leader   string // "": none is known
+	leader   string // the current leader, or "" if there is none
 	term     uint64
-	since    time.Time       // when the last leader was seen, or was found to be lost
-	reported bool            // that there is none
-	ended    map[string]bool // by itself
-	silent   map[string]bool // has not answered since it was started
-	pids     map[string]int
+	since    time.Time // when a leader was last seen, or first found to be missing
+	reported bool      // whether the lack of a leader has been announced
+
+	// These maps are indexed by member name.
+	ended  map[string]bool // whether it has exited on its own
+	silent map[string]bool // whether it has been away, and its return has not been announced yet
+	pids   map[string]int
 }
 
 func newChanges(s *screen) *changes {
 	return &changes{screen: s, ended: map[string]bool{}, silent: map[string]bool{}, pids: map[string]int{}}
 }
 
+// update processes one poll of all members.
 func (c *changes) update(responses []memberStatus, now time.Time) {
 	leader, term := leaderOf(responses)
 	switch {
@@ -108,6 +112,7 @@ func (c *changes) update(responses []memberStatus, now time.Time) {
 		c.reported = true
 		c.screen.say(noLeader, len(responses)/2+1, len(responses))
 	}
+
 	for _, a := range responses {
 		c.updateMember(a, leader != "")
 	}
@@ -123,11 +128,13 @@ func (c *changes) reportLeader(leader string, term uint64, now time.Time) {
 	c.since = now
 }
 
+// updateMember announces that a member has exited or is back.
 func (c *changes) updateMember(a memberStatus, hasLeader bool) {
 	if old := c.pids[a.name]; old != a.pid && old != 0 { // it may have restarted between two polls
 		c.silent[a.name] = true
 	}
 	c.pids[a.name] = a.pid
+
 	running := a.state == localcluster.Running
 	switch {
 	case a.state == localcluster.Ended && !c.ended[a.name]:
@@ -141,7 +148,8 @@ func (c *changes) updateMember(a memberStatus, hasLeader bool) {
 	c.ended[a.name] = a.state == localcluster.Ended
 }
 
-// leaderOf returns the leader that a majority of all members follows, in the highest term.
+// leaderOf returns the leader that a majority of all members follows, and its term. It returns "" if there is
+// no such leader.
 func leaderOf(responses []memberStatus) (leader string, term uint64) {
 	for _, a := range responses {
 		followers := 0

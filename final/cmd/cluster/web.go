@@ -16,7 +16,8 @@ import (
 	"insideetcd/final/localcluster"
 )
 
-// servePages starts the companion, which keeps other sites away from members, and returns its address.
+// servePages starts the companion, and returns its URL. The members handler is served through the companion,
+// which protects it from requests by other web sites. If the default port is taken, any free one is used.
 func servePages(o options, project fs.FS, members http.Handler) (url string, stop func(), err error) {
 	pages := companion.New(companion.Options{Project: project, Language: o.language, Cluster: members})
 	if o.port != 0 {
@@ -27,7 +28,8 @@ func servePages(o options, project fs.FS, members http.Handler) (url string, sto
 	return companion.Serve(0, pages)
 }
 
-// web answers the live page and scripts. Sentences are in the language of the parameter lang, or in English.
+// web serves the HTTP API that the live page and scripts use. Messages are in the language given by the query
+// parameter lang, or else in English.
 type web struct {
 	cluster *localcluster.Cluster
 	past    *history
@@ -59,6 +61,7 @@ func (h web) act(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, fmt.Sprintf("there is no member %q", printable([]byte(name))), http.StatusNotFound)
 		return
 	}
+
 	result, err := act(h.cluster, name, r.PathValue("action"))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
@@ -67,16 +70,17 @@ func (h web) act(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprintf(w, result.In(languageOf(r))+"\n", name)
 }
 
-// view is all that the live page draws, except for the way of a request.
+// A view holds everything that the live page draws, except for the trace of a request.
 type view struct {
 	moment
 	Sentence sentence `json:"sentence"`
-	Holders  []string `json:"holders"` // of the entry that is followed
+	Holders  []string `json:"holders"` // the members that have the traced request's entry
 	Strip    strip    `json:"strip"`
 }
 
-// moment responds with the view at the time in the parameter at, or with the newest. The parameter way names the
-// request that the page follows. It asks no member, so the number of pages does not matter to them.
+// moment responds with the view at the time given by the parameter "at", or with the newest one. The parameter
+// "way" identifies the trace that the page is showing. The response comes from the history alone, so more open
+// pages do not mean more work for the members.
 func (h web) moment(w http.ResponseWriter, r *http.Request) {
 	all := h.past.read(time.Now())
 	if len(all) == 0 {
@@ -87,6 +91,7 @@ func (h web) moment(w http.ResponseWriter, r *http.Request) {
 	if at := timeOf(r, "at"); at != 0 {
 		m = momentAt(all, at)
 	}
+
 	in := languageOf(r)
 	entry := trail.Made(h.past.traceAt(timeOf(r, "way")).hops)
 	respond(w, view{
@@ -99,7 +104,7 @@ func (h web) moment(w http.ResponseWriter, r *http.Request) {
 
 const maxRequestBytes = 1000
 
-// follow sends the request in the body, such as "put a 1", and responds with the time that names its way.
+// follow traces the request in the body, such as "put a 1". It responds with the time that identifies the trace.
 func (h web) follow(w http.ResponseWriter, r *http.Request) {
 	in := languageOf(r)
 	typed, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxRequestBytes))
@@ -107,6 +112,7 @@ func (h web) follow(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, fmt.Sprintf(tooLong.In(in), maxRequestBytes), http.StatusRequestEntityTooLarge)
 		return
 	}
+
 	t, err := follow(r.Context(), h.cluster, in, strings.TrimSpace(string(typed)))
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
@@ -116,14 +122,15 @@ func (h web) follow(w http.ResponseWriter, r *http.Request) {
 	respond(w, t.at())
 }
 
-// waterfall is what the live page shows of a request that was followed.
+// A waterfall is the live page's diagram of a traced request.
 type waterfall struct {
 	trail.Timeline
 	At    int64  `json:"at"`
 	Typed string `json:"typed"`
 }
 
-// way responds with the waterfall of a request that was followed. So a page that is loaded again sends nothing again.
+// waterfall responds with the diagram of an earlier trace. It is separate from follow, so that reloading the
+// page does not send the request again.
 func (h web) waterfall(w http.ResponseWriter, r *http.Request) {
 	in := languageOf(r)
 	t := h.past.traceAt(timeOf(r, "way"))
@@ -131,6 +138,7 @@ func (h web) waterfall(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, fmt.Sprintf(forgotten.In(in), maxTraces), http.StatusNotFound)
 		return
 	}
+
 	timeline := trail.NewTimeline(t.hops, len(h.cluster.Members()), t.untraced, in)
 	respond(w, waterfall{Timeline: timeline, At: t.at(), Typed: t.typed})
 }
@@ -146,19 +154,21 @@ var (
 	}
 )
 
-// timeOf returns 0 if the parameter is missing, or no number.
+// timeOf returns the time in a query parameter, in milliseconds since 1970. It returns 0 if the parameter is
+// missing or is not a number.
 func timeOf(r *http.Request, parameter string) int64 {
 	millis, _ := strconv.ParseInt(r.URL.Query().Get(parameter), 10, 64)
 	return millis
 }
 
 func languageOf(r *http.Request) (in lang.Language) {
-	_ = in.Set(r.URL.Query().Get("lang")) // it stays English
+	_ = in.Set(r.URL.Query().Get("lang")) // after an error, the language is still English
 	return in
 }
 
+// respond writes value as a JSON response.
 func respond(w http.ResponseWriter, value any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
-	_ = json.NewEncoder(w).Encode(value) // the client has left
+	_ = json.NewEncoder(w).Encode(value) // fails only if the client has disconnected
 }

@@ -2,8 +2,8 @@ package main
 
 import "insideetcd/ch01-intro/support/lang"
 
-// What the command says. Names, addresses and the words that are typed are the same in both
-// languages. Every line fits on a screen of 80 columns.
+// These are the messages that the command prints. Names, addresses and commands are the same in every
+// language. Texts that are printed without wrapping must fit in 80 columns.
 var (
 	starting = lang.Text{EN: "Starting %d members. Their data is in %s", ZH: "正在啟動%d個成員。資料存放在%s"}
 	stopping = lang.Text{EN: "Stopping the members.", ZH: "正在停止所有成員。"}
@@ -155,7 +155,7 @@ In scripts: curl -X POST %[3]smembers/m1/kill
 	}
 )
 
-// done is what the command says after an action.
+// done holds the message that confirms each action.
 var done = map[string]lang.Text{
 	"kill":      {EN: "%s was killed.", ZH: "%s已強制結束。"},
 	"stop":      {EN: "%s has stopped.", ZH: "%s已停止。"},
