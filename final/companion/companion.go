@@ -67,9 +67,14 @@ type companion struct {
 
 // New returns the handler of all pages. It answers only requests that a page of its own can have made.
 func New(o Options) http.Handler {
-	c := &companion{Options: o, templates: map[lang.Language]*template.Template{}, books: map[lang.Language]func() *book{}}
-	c.rules = sync.OnceValue(func() []rulePlace { return findRules(o.Project) })
-	c.bugs = sync.OnceValue(func() map[string]plantedBug { return readBugs(o.Project) })
+	c := &companion{
+		Options:   o,
+		templates: map[lang.Language]*template.Template{},
+		books:     map[lang.Language]func() *book{},
+		rules:     sync.OnceValue(func() []rulePlace { return findRules(o.Project) }),
+		bugs:      sync.OnceValue(func() map[string]plantedBug { return readBugs(o.Project) }),
+	}
+
 	mux := http.NewServeMux()
 	first := "/" + o.Language.String() + "/"
 	if o.Cluster != nil {
@@ -80,13 +85,21 @@ func New(o Options) http.Handler {
 	}
 	mux.Handle("GET /{$}", http.RedirectHandler(first, http.StatusFound))
 	mux.Handle("GET /static/", http.FileServerFS(embedded))
+	routes := map[string]func(*page){
+		"{$}":        c.home,
+		"playground": c.playground,
+		"live":       c.live,
+		"index.json": c.index,
+		"run.json":   c.serveRun,
+		"{path...}":  c.file,
+	}
 	for _, l := range lang.All {
 		c.templates[l] = parseTemplates(l)
 		c.books[l] = sync.OnceValue(func() *book { return readBook(o.Project, l) })
-		for address, serve := range map[string]func(*page){
-			"{$}": c.home, "playground": c.playground, "live": c.live, "index.json": c.index, "run.json": c.serveRun, "{path...}": c.file,
-		} {
-			mux.HandleFunc("GET /"+l.String()+"/"+address, func(w http.ResponseWriter, r *http.Request) { serve(c.newPage(w, r, l)) })
+		for pattern, serve := range routes {
+			mux.HandleFunc("GET /"+l.String()+"/"+pattern, func(w http.ResponseWriter, r *http.Request) {
+				serve(c.newPage(w, r, l))
+			})
 		}
 	}
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) { c.newPage(w, r, o.Language).notFound() })
@@ -95,6 +108,11 @@ func New(o Options) http.Handler {
 
 // guard keeps other sites out. Their forms and scripts are told by their origin; a site whose name resolves to
 // 127.0.0.1 (DNS rebinding) by its Host.
+const contentSecurityPolicy = "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
+
+// guard protects a handler from other web sites that are open in the same browser, which could otherwise kill
+// members or write keys. Their forms and scripts are recognized by their origin. A site that makes its own name
+// resolve to 127.0.0.1 (DNS rebinding) passes that check, but is recognized by the Host header.
 func guard(next http.Handler) http.Handler {
 	return http.NewCrossOriginProtection().Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host, _, err := net.SplitHostPort(r.Host)
@@ -102,10 +120,10 @@ func guard(next http.Handler) http.Handler {
 			host = r.Host
 		}
 		if host != "localhost" && !net.ParseIP(host).IsLoopback() {
-			http.Error(w, "the companion answers only at localhost or 127.0.0.1", http.StatusForbidden)
+			http.Error(w, "the companion is available only at localhost or 127.0.0.1", http.StatusForbidden)
 			return
 		}
-		w.Header().Set("Content-Security-Policy", "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'")
+		w.Header().Set("Content-Security-Policy", contentSecurityPolicy)
 		w.Header().Set("X-Content-Type-Options", "nosniff")
 		w.Header().Set("Referrer-Policy", "same-origin")
 		next.ServeHTTP(w, r)
@@ -137,7 +155,15 @@ type page struct {
 
 func (c *companion) newPage(w http.ResponseWriter, r *http.Request, l lang.Language) *page {
 	path := strings.TrimPrefix(r.URL.Path, "/"+l.String()+"/")
-	return &page{w: w, r: r, template: c.templates[l], book: c.books[l](), In: l, Site: c.Site, path: func(lang.Language) string { return path }}
+	return &page{
+		w:        w,
+		r:        r,
+		template: c.templates[l],
+		book:     c.books[l](),
+		In:       l,
+		Site:     c.Site,
+		path:     func(lang.Language) string { return path },
+	}
 }
 
 // Link returns the address of a path in the language of the page.
@@ -155,7 +181,8 @@ type link struct {
 // Languages leads to the same page in every language.
 func (p *page) Languages() (links []link) {
 	for _, l := range lang.All {
-		links = append(links, link{l.Name(), "/" + l.String() + "/" + strings.TrimPrefix(p.path(l), "/"), l == p.In})
+		url := "/" + l.String() + "/" + strings.TrimPrefix(p.path(l), "/")
+		links = append(links, link{Text: l.Name(), URL: url, Current: l == p.In})
 	}
 	return links
 }
@@ -178,7 +205,7 @@ func (p *page) render(status int, name string) {
 var (
 	noPage    = lang.Text{EN: "There is no page %s.", ZH: "沒有%s這個頁面。"}
 	noSources = lang.Text{
-		EN: "The project's files are not here. Start the program in the project's folder, or name that folder with -root.",
+		EN: "The project's files were not found. Start the program in the project's folder, or specify that folder with -root.",
 		ZH: "找不到本專案的檔案。請在專案的資料夾中啟動程式，或用-root指定這個資料夾。",
 	}
 )

@@ -144,7 +144,7 @@ func TestWithoutSourcesPagesSaySo(t *testing.T) {
 
 	pages := New(Options{Language: lang.English})
 	for _, address := range []string{"/en/", "/en/ch02-raft/book/en/2.2.md"} {
-		assert.Contains(t, visit(pages, address).Body.String(), "name that folder with -root", address)
+		assert.Contains(t, visit(pages, address).Body.String(), "specify that folder with -root", address)
 	}
 	assert.JSONEq(t, "[]", visit(pages, "/en/index.json").Body.String())
 }

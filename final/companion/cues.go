@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/walk"
 	"insideetcd/ch02-raft/demo/scenario"
 	"insideetcd/final/companion/playground"
@@ -23,22 +24,29 @@ type moment struct {
 
 // pane is what static/player.js needs to begin, for the template "pane".
 type pane struct {
-	Words  map[string]string `json:"words"`
-	First  *moment           `json:"first"` // nil: a new cluster
-	Bugs   []without         `json:"bugs"`
-	Scenes []sceneChoice     `json:"scenes"` // of Raft,
-	Rules  []ruleCode        `json:"-"`      // and so are these
+	Words map[string]string `json:"words"`
+	First *moment           `json:"first"` // the moment to show first, or nil to start a new cluster
+	Bugs  []bugRun          `json:"bugs"`
+
+	// These fields are set only if the pane shows Raft.
+	Scenes []sceneChoice `json:"scenes"`
+	Rules  []ruleCode    `json:"-"`
 }
 
 func newPane(p *page) *pane {
-	words := map[string]string{}
-	for key, text := range paneWords {
-		words[key] = text.In(p.In)
-	}
-	return &pane{Words: words, Bugs: []without{}, Scenes: []sceneChoice{}}
+	return &pane{Words: translateWords(paneWords, p.In), Bugs: []bugRun{}, Scenes: []sceneChoice{}}
 }
 
 // JSON returns the pane for a data attribute.
+func translateWords(texts map[string]lang.Text, l lang.Language) map[string]string {
+	words := map[string]string{}
+	for key, text := range texts {
+		words[key] = text.In(l)
+	}
+	return words
+}
+
+// JSON returns the pane as JSON, which the template puts into a data attribute.
 func (r *pane) JSON() (string, error) {
 	text, err := json.Marshal(r)
 	return string(text), err
@@ -61,25 +69,29 @@ func (c *companion) addPane(p *page, r *reading, english walk.Walk) {
 	if len(english.Cues) == 0 {
 		return
 	}
-	beginning, picture := english.Cues[0], newPane(p)
+	beginning := english.Cues[0]
 	if m := playsScript.FindStringSubmatch(strings.Join(english.Try.Commands, "\n")); m != nil {
 		paragraph, _ := strconv.Atoi(m[2]) // none is 0
 		beginning = walk.Cue{Script: m[1], Paragraph: max(paragraph, 1)}
 	}
-	first, err := c.find(english, beginning)
+	first, err := c.findMoment(english, beginning)
 	if err != nil {
 		return
 	}
-	picture.First, picture.Bugs = &first, c.withouts(p, english)
+	r.Pane = newPane(p)
+	r.Pane.First = &first
+	r.Pane.Bugs = c.bugRuns(p, english)
 	if !isFrames(first.Scene) {
 		scripts := []string{beginning.Script}
 		for _, written := range english.Cues {
 			scripts = append(scripts, written.Script)
 		}
-		c.offerScripts(p, picture, scripts)
+		c.offerScripts(p, r.Pane, scripts)
 	}
-	r.Pane, p.Modules = picture, slices.Insert(p.Modules, 0, "player.js") // it MUST listen before read.js enters the first section
-	if len(r.Cues) == len(english.Cues) {                                 // else one of the two is being edited
+	p.Modules = slices.Insert(p.Modules, 0, "player.js")
+
+	// The counts differ only while someone is editing the walk or its translation.
+	if len(r.Cues) == len(english.Cues) {
 		c.linkCues(p, r, english)
 	}
 }
@@ -87,18 +99,25 @@ func (c *companion) addPane(p *page, r *reading, english walk.Walk) {
 // linkCues puts a link in the place of each cue. It leaves out those that cannot be played, as in the workspace of a lab.
 func (c *companion) linkCues(p *page, r *reading, english walk.Walk) {
 	n := -1
+	nextLink := func() string {
+		n++
+		if n >= len(r.Cues) {
+			return ""
+		}
+		found, err := c.findCue(english, english.Cues[n])
+		if err != nil {
+			return ""
+		}
+
+		found.Sentence = r.Cues[n].Sentence
+		found.Notes = strings.Join(r.Cues[n].Notes, "\n")
+		var link strings.Builder
+		_ = p.template.ExecuteTemplate(&link, "cue", found) // writing to a strings.Builder never fails
+		return link.String()
+	}
+
 	for i := range r.Sections {
 		s := &r.Sections[i]
-		nextLink := func() string {
-			var link strings.Builder
-			if n++; n < len(r.Cues) {
-				if found, err := c.findCue(english, english.Cues[n]); err == nil {
-					found.Sentence, found.Notes = r.Cues[n].Sentence, strings.Join(r.Cues[n].Notes, "\n")
-					_ = p.template.ExecuteTemplate(&link, "cue", found) // a builder does not fail
-				}
-			}
-			return link.String()
-		}
 		s.Before = template.HTML(walk.ReplaceCues(string(s.Before), nextLink))
 		s.HTML = template.HTML(walk.ReplaceCues(string(s.HTML), nextLink))
 	}
@@ -106,18 +125,20 @@ func (c *companion) linkCues(p *page, r *reading, english walk.Walk) {
 
 // findCue finds the moment and the code of a cue.
 func (c *companion) findCue(w walk.Walk, written walk.Cue) (cue, error) {
-	at, err := c.find(w, written)
+	at, err := c.findMoment(w, written)
 	found := cue{moment: at, Mark: written.Mark, Exact: written.Event != ""}
 	if err != nil || written.Code.First == "" {
 		return found, err
 	}
 	lines, err := w.LinesOf(c.Project, written)
-	found.Stop, found.First, found.Last = stopID(lines.Stop), lines.First, lines.Last
+	found.Stop = stopID(lines.Stop)
+	found.First, found.Last = lines.First, lines.Last
 	return found, err
 }
 
 // find returns the moment of a cue.
-func (c *companion) find(w walk.Walk, written walk.Cue) (moment, error) {
+func (c *companion) findMoment(w walk.Walk, written walk.Cue) (moment, error) {
+	// Only chapter 2's scripts have paragraphs. Any other cue names a recorded frame.
 	if written.Paragraph == 0 {
 		scene := w.Chapter + "/" + cmp.Or(written.Bug, written.Script)
 		step, err := c.findFrame(scene, written.Event)
@@ -128,9 +149,10 @@ func (c *companion) find(w walk.Walk, written walk.Cue) (moment, error) {
 		return moment{}, err
 	}
 	name := cmp.Or(written.Bug, scene.Name)
-	run, known := c.played.Load(name)
-	if !known {
-		if run, err = c.run(url.Values{"scene": {name}}); err != nil {
+	run, isCached := c.played.Load(name)
+	if !isCached {
+		run, err = c.run(url.Values{"scene": {name}})
+		if err != nil {
 			return moment{}, err
 		}
 		c.played.Store(name, run)

@@ -3,7 +3,6 @@ package companion
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"html/template"
 	"io/fs"
@@ -42,15 +41,19 @@ func OpenProject(dir string) (fs.FS, error) {
 // FindProject returns the top folder of the project: dir, or the nearest folder above it that has the walks.
 func FindProject(dir string) (string, error) {
 	start, err := filepath.Abs(dir)
-	for dir = start; err == nil; dir = filepath.Dir(dir) {
-		if _, missing := os.Stat(filepath.Join(dir, walk.BridgeFile)); missing == nil {
+	if err != nil {
+		return "", err
+	}
+
+	for dir := start; ; dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, walk.BridgeFile)); err == nil {
 			return dir, nil
 		}
 		if dir == filepath.Dir(dir) {
-			err = errors.New("run this in the project's folder, or name that folder with -root")
+			return "", fmt.Errorf(
+				"no walks in %s or above: run this in the project's folder, or specify that folder with -root", start)
 		}
 	}
-	return "", fmt.Errorf("no walks in %s or above: %w", start, err)
 }
 
 // largestFile is in bytes. The largest of the project is generated code, a fifth of this.
@@ -58,29 +61,41 @@ const largestFile = 1 << 20
 
 // shown reports whether a file or folder may be seen. A data directory or a key in the project's folder may not; nor
 // may a symbolic link, which could give them another name.
-func (c *companion) shown(name string) (isDir, ok bool) {
+func (c *companion) isPublic(name string) (isDir, ok bool) {
 	info, err := fs.Lstat(c.Project, name)
 	if err != nil || strings.HasPrefix(path.Base(name), ".") {
 		return false, false
 	}
 	if folder := path.Dir(name); folder != "." {
-		if _, ok := c.shown(folder); !ok {
+		if _, ok := c.isPublic(folder); !ok {
 			return false, false
 		}
 	}
-	isSource := slices.Contains([]string{".go", ".md", ".proto", ".svg", ".png"}, path.Ext(name)) ||
-		path.Dir(name) == "final/deploy" && (path.Base(name) == "Dockerfile" || slices.Contains([]string{".yml", ".json", ".service"}, path.Ext(name)))
-	return info.IsDir(), info.IsDir() || isSource && info.Mode().IsRegular() && info.Size() <= largestFile
+	if info.IsDir() {
+		return true, true
+	}
+	return false, isSource(name) && info.Mode().IsRegular() && info.Size() <= largestFile
 }
 
 // file serves a path of the project as what it is.
+func isSource(name string) bool {
+	switch path.Ext(name) {
+	case ".go", ".md", ".proto", ".svg", ".png":
+		return true
+	case ".yml", ".json", ".service":
+		return path.Dir(name) == "final/deploy"
+	}
+	return name == "final/deploy/Dockerfile"
+}
+
+// file serves a path in the project as a folder, a walk, a document, an image or source code.
 func (c *companion) file(p *page) {
 	if c.Project == nil {
 		p.fail(http.StatusNotFound, noSources.In(p.In))
 		return
 	}
 	name := strings.TrimSuffix(p.r.PathValue("path"), "/")
-	isDir, ok := c.shown(name)
+	isDir, ok := c.isPublic(name)
 	if !ok {
 		p.notFound()
 		return
@@ -119,7 +134,7 @@ func (c *companion) folder(p *page, name string) {
 	var files []link
 	for _, e := range entries {
 		file := path.Join(name, e.Name())
-		if isDir, ok := c.shown(file); ok && isDir {
+		if isDir, ok := c.isPublic(file); ok && isDir {
 			files = append(files, link{Text: e.Name() + "/", URL: p.Link(file + "/")})
 		} else if ok {
 			files = append(files, link{Text: e.Name(), URL: p.Link(file)})
@@ -130,14 +145,14 @@ func (c *companion) folder(p *page, name string) {
 }
 
 var (
-	translated = regexp.MustCompile(`(\.zh-..)?\.md$`)
-	labGuide   = regexp.MustCompile(`^labs/(\d[^/]*)/README`)
+	languageSuffix = regexp.MustCompile(`(\.zh-..)?\.md$`)
+	labGuide       = regexp.MustCompile(`^labs/(\d[^/]*)/README`)
 )
 
 func (c *companion) document(p *page, name, text string) {
 	body := walk.WithoutLanguages(text) // the bar has them
 	if body != text && !strings.Contains(name, "/book/") {
-		p.path = func(l lang.Language) string { return l.Document(translated.ReplaceAllString(name, "")) }
+		p.path = func(l lang.Language) string { return l.Document(languageSuffix.ReplaceAllString(name, "")) }
 	}
 	p.Title = cmp.Or(walk.TitleOf(text), p.Title)
 	content := struct {
@@ -159,12 +174,13 @@ var converter = goldmark.New(
 )
 
 // scrolls makes what may be wider than its column reachable by the keyboard.
-var scrolls = strings.NewReplacer("<pre>", `<pre tabindex="0">`, "<table>", `<table tabindex="0">`)
+var focusable = strings.NewReplacer("<pre>", `<pre tabindex="0">`, "<table>", `<table tabindex="0">`)
 
 func markdown(text string) template.HTML {
 	var out bytes.Buffer
-	_ = converter.Convert([]byte(text), &out, parser.WithContext(parser.NewContext(parser.WithIDs(anchors{})))) // a buffer does not fail
-	return template.HTML(sectionLink.ReplaceAllString(scrolls.Replace(out.String()), "$1§$2"))
+	context := parser.NewContext(parser.WithIDs(anchors{}))
+	_ = converter.Convert([]byte(text), &out, parser.WithContext(context)) // writing to a buffer never fails
+	return template.HTML(sectionLink.ReplaceAllString(focusable.Replace(out.String()), "$1§$2"))
 }
 
 // sectionLink gets a §, so that the section 3.3 does not look like the version 3.3 of etcd.
@@ -185,7 +201,8 @@ func (a anchors) Generate(heading []byte, _ ast.NodeKind) []byte {
 		}
 		return -1
 	}, linkTarget.ReplaceAllString(string(heading), ""))
-	if a[id]++; a[id] > 1 {
+	a[id]++
+	if a[id] > 1 {
 		id = fmt.Sprint(id, "-", a[id]-1)
 	}
 	return []byte(id)

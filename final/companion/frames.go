@@ -24,21 +24,24 @@ func (c *companion) readFrames(scene string) ([]byte, error) {
 			return text, nil
 		}
 	}
-	return nil, fmt.Errorf("there is no scene %.40q; go generate ./... records those that cues name", scene)
+	return nil, fmt.Errorf("there is no scene %.40q; go generate ./... records the scenes that cues refer to", scene)
 }
 
 // findFrame returns the place of a frame in its scene.
 func (c *companion) findFrame(scene, name string) (int, error) {
-	var picture lang.Picture
 	text, err := c.readFrames(scene)
-	if err == nil {
-		err = json.Unmarshal(text, &picture)
+	if err != nil {
+		return 0, err
 	}
-	at := slices.IndexFunc(picture.Frames, func(f lang.Frame) bool { return f.Name == name })
-	if err == nil && at < 0 {
-		err = fmt.Errorf("scene %s has no frame %q", scene, name)
+	var picture lang.Picture
+	if err := json.Unmarshal(text, &picture); err != nil {
+		return 0, err
 	}
-	return at, err
+	i := slices.IndexFunc(picture.Frames, func(f lang.Frame) bool { return f.Name == name })
+	if i < 0 {
+		return 0, fmt.Errorf("scene %s has no frame %q", scene, name)
+	}
+	return i, nil
 }
 
 // anyText matches a lang.Text in JSON.

@@ -4,7 +4,6 @@ import (
 	"io/fs"
 	"net/http"
 	"path"
-	"strings"
 
 	"insideetcd/ch01-intro/support/lang"
 	"insideetcd/ch01-intro/support/walk"
@@ -27,19 +26,58 @@ type mark struct {
 	X              int
 }
 
+const (
+	markWidth = 14
+	labsGap   = 8 // the space between the walks and the labs
+)
+
+// stations lists the chapters in order.
 var stations = []struct {
 	folder          string
+	labs            string // a pattern for the folders of its labs
 	x, y            int
 	title, question lang.Text
 }{
-	{"ch01-intro", 0, 564, lang.Text{EN: "Introduction", ZH: "緒論"}, lang.Text{EN: "What does a revision mean?", ZH: "revision代表什麼？"}},
-	{"ch02-raft", 718, 564, lang.Text{EN: "Raft", ZH: "Raft協議"}, lang.Text{EN: "When can a write no longer be lost?", ZH: "寫入從何時起不會再遺失？"}},
-	{"ch03-etcdraft", 718, 76, lang.Text{EN: "The raft library", ZH: "etcd-raft模組"}, lang.Text{EN: "Save, send, apply: in which order?", ZH: "寫入、送出、套用，順序是什麼？"}},
-	{"ch04-rafthttp", 1090, 76, lang.Text{EN: "Network", ZH: "網路層"}, lang.Text{EN: "Which way does a message take?", ZH: "訊息走哪一條路？"}},
-	{"ch05-wal-snap", 356, 320, lang.Text{EN: "WAL and snapshots", ZH: "WAL日誌與快照"}, lang.Text{EN: "What survives a power failure?", ZH: "斷電之後還剩下什麼？"}},
-	{"ch06-storage", 356, 564, lang.Text{EN: "Storage", ZH: "儲存層"}, lang.Text{EN: "How is the past kept, and forgotten?", ZH: "歷史如何保存，又如何清除？"}},
-	{"ch07-server", 356, 76, lang.Text{EN: "Server", ZH: "etcd服務端"}, lang.Text{EN: "Who wakes the waiting call?", ZH: "誰喚醒等待中的呼叫？"}},
-	{"ch08-client", 0, 76, lang.Text{EN: "Clients", ZH: "etcd客戶端"}, lang.Text{EN: "What may be sent again?", ZH: "哪些請求可以重送？"}},
+	{
+		folder: "ch01-intro", labs: "1*", x: 0, y: 564,
+		title:    lang.Text{EN: "Introduction", ZH: "緒論"},
+		question: lang.Text{EN: "What does a revision mean?", ZH: "revision代表什麼？"},
+	},
+	{
+		folder: "ch02-raft", labs: "2*", x: 718, y: 564,
+		title:    lang.Text{EN: "Raft", ZH: "Raft協議"},
+		question: lang.Text{EN: "When can a write no longer be lost?", ZH: "寫入從何時起不會再遺失？"},
+	},
+	{
+		folder: "ch03-etcdraft", labs: "3*", x: 718, y: 76,
+		title:    lang.Text{EN: "The raft library", ZH: "etcd-raft模組"},
+		question: lang.Text{EN: "Save, send, apply: in which order?", ZH: "寫入、送出、套用，順序是什麼？"},
+	},
+	{
+		folder: "ch04-rafthttp", labs: "4*", x: 1090, y: 76,
+		title:    lang.Text{EN: "Network", ZH: "網路層"},
+		question: lang.Text{EN: "Which way does a message take?", ZH: "訊息走哪一條路？"},
+	},
+	{
+		folder: "ch05-wal-snap", labs: "5*", x: 356, y: 320,
+		title:    lang.Text{EN: "WAL and snapshots", ZH: "WAL日誌與快照"},
+		question: lang.Text{EN: "What survives a power failure?", ZH: "斷電之後還剩下什麼？"},
+	},
+	{
+		folder: "ch06-storage", labs: "6*", x: 356, y: 564,
+		title:    lang.Text{EN: "Storage", ZH: "儲存層"},
+		question: lang.Text{EN: "How is the past kept, and forgotten?", ZH: "歷史如何保存，又如何清除？"},
+	},
+	{
+		folder: "ch07-server", labs: "7*", x: 356, y: 76,
+		title:    lang.Text{EN: "Server", ZH: "etcd服務端"},
+		question: lang.Text{EN: "Who wakes the waiting call?", ZH: "誰喚醒等待中的呼叫？"},
+	},
+	{
+		folder: "ch08-client", labs: "[89]*", x: 0, y: 76, // lab 9 is the capstone
+		title:    lang.Text{EN: "Clients", ZH: "etcd客戶端"},
+		question: lang.Text{EN: "What may be sent again?", ZH: "哪些請求可以重送？"},
+	},
 }
 
 // home is the map: one put through the eight chapters.
@@ -49,23 +87,36 @@ func (c *companion) home(p *page) {
 		return
 	}
 	var all []station
-	for i, at := range stations {
-		s := station{Number: i + 1, X: at.x, Y: at.y, Title: at.title.In(p.In), Question: at.question.In(p.In)}
-		s.URL = p.Link(p.In.Document(at.folder + "/README"))
+	for i, chapter := range stations {
+		s := station{
+			Number:   i + 1,
+			X:        chapter.x,
+			Y:        chapter.y,
+			Title:    chapter.title.In(p.In),
+			Question: chapter.question.In(p.In),
+			URL:      p.Link(p.In.Document(chapter.folder + "/README")),
+		}
+
+		x := 0
 		for _, w := range p.book.walks {
-			if w.Chapter == at.folder {
-				s.Walks = append(s.Walks, mark{w.ID, w.Title, p.Link(w.File()), 14 * len(s.Walks)})
+			if w.Chapter == chapter.folder {
+				s.Walks = append(s.Walks, mark{ID: w.ID, Title: w.Title, URL: p.Link(w.File()), X: x})
+				x += markWidth
 			}
 		}
-		guides, _ := fs.Glob(c.Project, p.In.Document("labs/"+strings.Replace(at.folder[3:4], "8", "[89]", 1)+"*/README")) // 9 is the capstone
+		x += labsGap
+		guides, _ := fs.Glob(c.Project, p.In.Document("labs/"+chapter.labs+"/README"))
 		for _, guide := range guides {
 			text, _ := fs.ReadFile(c.Project, guide)
 			title := walk.TitleOf(string(text))
-			s.Labs = append(s.Labs, mark{path.Base(path.Dir(guide)), title, p.Link(guide), 14*(len(s.Walks)+len(s.Labs)) + 8})
+			s.Labs = append(s.Labs, mark{ID: path.Base(path.Dir(guide)), Title: title, URL: p.Link(guide), X: x})
+			x += markWidth
 		}
 		all = append(all, s)
 	}
-	p.Tab, p.Modules, p.Content = "map", []string{"home.js"}, all
+	p.Tab = "map"
+	p.Content = all
+	p.Modules = []string{"home.js"}
 	if c.Cluster != nil {
 		p.Modules = append(p.Modules, "live-station.js")
 	}

@@ -32,23 +32,26 @@ func (c *companion) offerScripts(p *page, pane *pane, scripts []string) {
 	}
 	for _, s := range scenario.Scenes() {
 		if slices.Contains(scripts, s.Script) {
-			pane.Scenes = append(pane.Scenes, sceneChoice{s.Name, about[s.Script], s.Paragraphs[0].Title.In(p.In)})
+			title := s.Paragraphs[0].Title.In(p.In)
+			pane.Scenes = append(pane.Scenes, sceneChoice{Name: s.Name, Script: about[s.Script], Title: title})
 		}
 	}
 	slices.SortStableFunc(pane.Scenes, func(a, b sceneChoice) int { return strings.Compare(a.Script, b.Script) })
 }
 
 func (c *companion) playground(p *page) {
-	p.Tab, p.Title, p.Modules = "playground", playgroundTitle.In(p.In), []string{"player.js"}
 	pane := newPane(p)
 	c.offerScripts(p, pane, scenario.Names())
+	p.Tab = "playground"
+	p.Title = playgroundTitle.In(p.In)
+	p.Modules = []string{"player.js"}
 	p.Content = pane
 	p.render(http.StatusOK, "playground")
 }
 
 // serveRun responds with a playground.Run or with frames, or with a line that says what is wrong.
 func (c *companion) serveRun(p *page) {
-	text, err := c.runIn(p.r.URL.Query(), p.In)
+	text, err := c.runJSON(p.r.URL.Query(), p.In)
 	if err != nil {
 		http.Error(p.w, err.Error(), http.StatusBadRequest)
 		return
@@ -57,20 +60,20 @@ func (c *companion) serveRun(p *page) {
 	_, _ = p.w.Write(text)
 }
 
-func (c *companion) runIn(address url.Values, l lang.Language) ([]byte, error) {
-	if scene := address.Get("scene"); isFrames(scene) {
+func (c *companion) runJSON(query url.Values, l lang.Language) ([]byte, error) {
+	if scene := query.Get("scene"); isFrames(scene) {
 		frames, err := c.readFrames(scene)
 		return translate(frames, l), err
 	}
-	run, err := c.run(address)
+	run, err := c.run(query)
 	if err != nil {
 		return nil, err
 	}
 	return run.JSON(l)
 }
 
-func (c *companion) run(address url.Values) (playground.Run, error) {
-	name := address.Get("scene")
+func (c *companion) run(query url.Values) (playground.Run, error) {
+	name := query.Get("scene")
 	if name == fileScene && c.File != nil {
 		return playground.Run{Recording: *c.File, Fixed: true}, nil
 	}
@@ -81,7 +84,7 @@ func (c *companion) run(address url.Values) (playground.Run, error) {
 			return playground.Run{Recording: recording, Fixed: true}, err
 		}
 	}
-	return playground.Play(address)
+	return playground.Play(query)
 }
 
 var playgroundTitle = lang.Text{EN: "Raft playground", ZH: "Raft沙盒"}

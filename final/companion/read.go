@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 
@@ -47,27 +48,34 @@ type reading struct {
 // section is what a heading of the walk begins; the first has none.
 type section struct {
 	ID, Heading string
-	Stop        int           // its number; 0 for the other parts
-	Example     *walk.Example // or nil
-	Code        *code         // of a stop
-	Before      template.HTML // the example
-	HTML        template.HTML
+	Stop        int           // the number of the stop, or 0 if the section is not a stop
+	Code        *code         // the stop's code, or nil
+	Example     *walk.Example // the section's commands to run, or nil
+	Before      template.HTML // the text before the example
+	HTML        template.HTML // the remaining text
 }
 
 func stopID(n int) string { return fmt.Sprint("stop", n) }
 
 // answeredAt matches the end of a question: "(stops 5 and 6)", or the heading of a part. That of "Without this rule"
 // has six Chinese characters.
-var answeredAt = regexp.MustCompile(`(?m)\((?:stops? (\d+)[^)]*|(Without this rule)|A bug of the book's etcd)\)$|（(?:第(\d+)[^）]*站|(\p{Han}{6})|..etcd的..)）$`)
+var answeredAt = regexp.MustCompile(
+	`(?m)\((?:stops? (\d+)[^)]*|(Without this rule)|A bug of the book's etcd)\)$` +
+		`|（(?:第(\d+)[^）]*站|(\p{Han}{6})|..etcd的..)）$`)
 
 // answerOf returns the anchor of the section that answers a question; "" if the question names none.
 func answerOf(question string) string {
-	switch m := answeredAt.FindStringSubmatch(question); {
-	case m == nil:
+	m := answeredAt.FindStringSubmatch(question)
+	if m == nil {
 		return ""
-	case m[1]+m[3] != "":
-		return "#stop" + m[1] + m[3]
-	case m[2]+m[4] != "":
+	}
+
+	stop := m[1] + m[3] // only one of the two languages can have matched
+	withoutRule := m[2] + m[4]
+	switch {
+	case stop != "":
+		return "#stop" + stop
+	case withoutRule != "":
 		return "#" + exampleID(1)
 	}
 	return "#" + exampleID(2)
@@ -85,7 +93,8 @@ func (c *companion) read(p *page, at int, text string) {
 		c.document(p, w.File(), text)
 		return
 	}
-	r := reading{Walk: w, Subject: w.Title, Guide: link{Text: p.book.titles[w.Chapter], URL: p.Link(w.In.Document(w.Chapter + "/README"))}}
+	guide := link{Text: p.book.titles[w.Chapter], URL: p.Link(w.In.Document(w.Chapter + "/README"))}
+	r := reading{Walk: w, Subject: w.Title, Guide: guide}
 	if !w.IsWhy() {
 		r.Number, r.Subject, _ = strings.Cut(w.Title, " ")
 	}
@@ -98,7 +107,10 @@ func (c *companion) read(p *page, at int, text string) {
 	for i, chunk := range walk.Chunks(navigation.ReplaceAllString(text, "")) {
 		r.Sections = append(r.Sections, c.section(p, w, english, i, chunk))
 	}
-	p.Title, p.Modules, p.Content, p.path = w.Title, []string{"read.js"}, &r, w.FileIn
+	p.Title = w.Title
+	p.Modules = []string{"read.js"}
+	p.Content = &r
+	p.path = w.FileIn
 	c.addPane(p, &r, english)
 	p.render(http.StatusOK, "read")
 }
@@ -116,22 +128,31 @@ func (c *companion) english(w walk.Walk) (walk.Walk, error) {
 // section renders one part of the walk's file, with what go generate has put there.
 func (c *companion) section(p *page, w, english walk.Walk, i int, chunk walk.Text) section {
 	if i == 0 {
-		linked := answeredAt.ReplaceAllStringFunc(w.Intro.Markdown, func(end string) string { return "[" + end + "](" + answerOf(end) + ")" })
+		linked := answeredAt.ReplaceAllStringFunc(w.Intro.Markdown, func(pointer string) string {
+			return "[" + pointer + "](" + answerOf(pointer) + ")"
+		})
 		return section{ID: "intro", HTML: markdown(linked)}
 	}
 	heading, body, _ := strings.Cut(chunk.Markdown, "\n")
 	s := section{ID: fmt.Sprint("part", i), Heading: strings.TrimPrefix(heading, "## ")}
-	for n, stop := range w.Stops {
-		if stop.Line == chunk.Line {
-			s.ID, s.Heading, s.Stop, s.Code = stopID(n+1), stop.Subject, n+1, c.stopCode(p, english, english.Stops[n])
-			if m := excerpt.FindStringSubmatch(body); m != nil && s.Code != nil {
-				body, s.Code.SolutionOf = strings.Replace(body, m[0], "", 1), m[1]
-			}
+	if n := slices.IndexFunc(w.Stops, func(stop walk.Stop) bool { return stop.Line == chunk.Line }); n >= 0 {
+		s.Stop = n + 1
+		s.ID = stopID(s.Stop)
+		s.Heading = w.Stops[n].Subject
+		s.Code = c.stopCode(p, english, english.Stops[n])
+
+		// The page shows the current code separately, so remove the excerpt from the text.
+		if m := excerpt.FindStringSubmatch(body); m != nil && s.Code != nil {
+			body = strings.Replace(body, m[0], "", 1)
+			s.Code.SolutionOf = m[1]
 		}
 	}
 	for n, e := range w.Examples() {
 		if e.Line == chunk.Line {
-			s.ID, s.Example, s.Before, body = exampleID(n), &e, markdown(e.Before.Markdown), e.Text.Markdown
+			s.ID = exampleID(n)
+			s.Example = &e
+			s.Before = markdown(e.Before.Markdown)
+			body = e.Text.Markdown
 		}
 	}
 	if s.Heading == walk.ThinkHeading.In(w.In) {
@@ -143,8 +164,11 @@ func (c *companion) section(p *page, w, english walk.Walk, i int, chunk walk.Tex
 
 // exampleID names the nth of walk.Walk.Examples.
 func exampleID(n int) string {
-	if n < 2 {
-		return []string{"try", "without"}[n]
+	switch n {
+	case 0:
+		return "try"
+	case 1:
+		return "without"
 	}
 	return fmt.Sprint("bug", n-1)
 }
@@ -160,26 +184,38 @@ func (c *companion) stopCode(p *page, w walk.Walk, s walk.Stop) *code {
 
 // declaredCode folds a declaration to the lines of the spans.
 func declaredCode(p *page, d walk.Declaration, spans []walk.Span) *code {
+	c := newCode(p, d.File, d.Source, d.FirstLine)
+	c.URL += fmt.Sprint("#L", d.Line)
+
 	kinds, err := d.Select(spans)
-	lines := newCode(p, d.File, d.Source, d.FirstLine)
-	lines.URL += fmt.Sprint("#L", d.Line)
-	for i := range lines.Lines {
-		lines.Lines[i].Shown, lines.Lines[i].Gap = err != nil || kinds[i] == walk.Shown, err == nil && kinds[i] == walk.Gap
-		lines.Folded = lines.Folded || !lines.Lines[i].Shown
+	for i := range c.Lines {
+		line := &c.Lines[i]
+		line.Shown = err != nil || kinds[i] == walk.Shown
+		line.Gap = err == nil && kinds[i] == walk.Gap
+		c.Folded = c.Folded || !line.Shown
 	}
-	open := -1 // the last line that is shown, if it begins a block
-	for i, line := range strings.Split(d.Source, "\n") {
-		if !lines.Lines[i].Shown {
+	markClosedBlocks(c.Lines, strings.Split(d.Source, "\n"))
+	return &c
+}
+
+// markClosedBlocks sets Closed on each visible line that opens a block whose body and closing brace are both folded
+// away. source holds the plain text of the same lines.
+func markClosedBlocks(lines []codeLine, source []string) {
+	opener := -1 // the previous visible line, if it opens a block
+	for i, text := range source {
+		if !lines[i].Shown {
 			continue
 		}
-		if open >= 0 && indent(line) <= indent(string(lines.Lines[open].HTML)) && !strings.HasPrefix(strings.TrimSpace(line), "}") && open+1 < i {
-			lines.Lines[open].Closed = true
+		if opener >= 0 && i > opener+1 {
+			isInside := indent(text) > indent(source[opener])
+			isClosingBrace := strings.HasPrefix(strings.TrimSpace(text), "}")
+			lines[opener].Closed = !isInside && !isClosingBrace
 		}
-		if open = -1; strings.HasSuffix(line, "{") {
-			open = i
+		opener = -1
+		if strings.HasSuffix(text, "{") {
+			opener = i
 		}
 	}
-	return &lines
 }
 
 func indent(line string) int { return len(line) - len(strings.TrimLeft(line, "\t")) }

@@ -24,8 +24,9 @@ type rulePlace struct {
 // ruleCode is a rulePlace for a page.
 type ruleCode struct {
 	rulePlace
-	Says, Source string
-	Code         *code
+	Says   string // the text of the rule
+	Source string // where the rule comes from, such as "Raft paper §5.2"
+	Code   *code
 }
 
 // findRules looks for the constant of each rule in the functions. It leaves out what it does not find.
@@ -34,19 +35,20 @@ func findRules(project fs.FS) (places []rulePlace) {
 		return nil
 	}
 	declared, _ := walk.Declarations(project, paperFolder)
-	symbols := slices.DeleteFunc(slices.Sorted(maps.Keys(declared)), func(symbol string) bool {
+	methods := slices.DeleteFunc(slices.Sorted(maps.Keys(declared)), func(symbol string) bool {
 		return !strings.HasPrefix(symbol, "Server.") || strings.HasSuffix(declared[symbol].File, "_test.go")
 	})
 	for _, rule := range paper.Rules() {
-		constant := regexp.MustCompile(`(Rule\w+): +\{"` + rule.Name + `"`).FindStringSubmatch(declared["ruleTexts"].Source)
-		if constant == nil {
+		tableRow := regexp.MustCompile(`(Rule\w+): +\{"` + rule.Name + `"`)
+		m := tableRow.FindStringSubmatch(declared["ruleTexts"].Source)
+		if m == nil {
 			continue
 		}
-		use := regexp.MustCompile(constant[1] + `\b`)
-		for _, symbol := range symbols {
+		constant := regexp.MustCompile(m[1] + `\b`)
+		for _, symbol := range methods {
 			d := declared[symbol]
 			lines := strings.Split(d.Source, "\n")
-			if at := slices.IndexFunc(lines, use.MatchString); at > 0 {
+			if at := slices.IndexFunc(lines, constant.MatchString); at > 0 {
 				first, last := around(lines, at)
 				places = append(places, rulePlace{rule, d.FirstLine + first, d.FirstLine + last, d})
 				break
@@ -59,7 +61,10 @@ func findRules(project fs.FS) (places []rulePlace) {
 // around takes in the condition before the line that names a rule, and the action after it: that line says little.
 func around(lines []string, at int) (first, last int) {
 	first, last = at, at
-	if before := lines[at-1]; strings.HasSuffix(before, "{") && !strings.HasPrefix(before, "func ") || strings.HasSuffix(before, ":") {
+	before := lines[at-1]
+	opensBlock := strings.HasSuffix(before, "{") && !strings.HasPrefix(before, "func ")
+	isCase := strings.HasSuffix(before, ":")
+	if opensBlock || isCase {
 		first--
 	}
 	if strings.Contains(lines[first], "} else") { // a refusal: its reason is computed before the if
@@ -76,16 +81,24 @@ func around(lines []string, at int) (first, last int) {
 
 func (c *companion) ruleCodes(p *page) (codes []ruleCode) {
 	for _, place := range c.rules() {
-		source := strings.NewReplacer("d. ", inDissertation.In(p.In)).Replace(place.Section)
+		source := strings.ReplaceAll(place.Section, "d. ", inDissertation.In(p.In))
 		if strings.HasPrefix(source, "§") {
 			source = inPaper.In(p.In) + source
 		}
-		codes = append(codes, ruleCode{place, lang.Text{EN: place.Text, ZH: chineseRules[place.Name]}.In(p.In), source, declaredCode(p, place.function, nil)})
+		codes = append(codes, ruleCode{
+			rulePlace: place,
+			Says:      lang.Text{EN: place.Text, ZH: chineseRules[place.Name]}.In(p.In),
+			Source:    source,
+			Code:      declaredCode(p, place.function, nil),
+		})
 	}
 	return codes
 }
 
-var inPaper, inDissertation = lang.Text{EN: "Raft paper ", ZH: "Raft論文"}, lang.Text{EN: "dissertation ", ZH: "博士論文"}
+var (
+	inPaper        = lang.Text{EN: "Raft paper ", ZH: "Raft論文"}
+	inDissertation = lang.Text{EN: "dissertation ", ZH: "博士論文"}
+)
 
 // chineseRules has the texts of paper.Rules, by their names.
 var chineseRules = map[string]string{

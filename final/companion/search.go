@@ -20,9 +20,10 @@ type entry struct {
 	Text  string `json:"text,omitempty"`
 }
 
-var markup = regexp.MustCompile("(?s)<!--.*?-->|</?[a-z]+>|\\]\\([^)]*\\)|[`*\\[|]")
-
-var listItem = regexp.MustCompile(`(?m)^- .*`) // the questions are entries of their own
+var (
+	markup   = regexp.MustCompile("(?s)<!--.*?-->|</?[a-z]+>|\\]\\([^)]*\\)|[`*\\[|]")
+	listItem = regexp.MustCompile(`(?m)^- .*`)
+)
 
 func plain(markdown string) string {
 	return strings.Join(strings.Fields(markup.ReplaceAllString(markdown, "")), " ")
@@ -36,41 +37,55 @@ func (c *companion) index(p *page) {
 
 // entries returns all that can be found: sections, questions, words, stops, and the names of etcd and of this project.
 func (c *companion) entries(p *page) []entry {
-	var sections, questions, stops []entry
+	var walks, questions, stops []entry
 	for _, w := range p.book.walks {
 		url := p.Link(w.File())
-		sections = append(sections, entry{w.Title, p.book.titles[w.Chapter], url, plain(listItem.ReplaceAllString(w.Intro.Markdown, "") + w.Think.Markdown)})
+		intro := listItem.ReplaceAllString(w.Intro.Markdown, "") // the questions get entries of their own
+		walks = append(walks, entry{
+			Title: w.Title,
+			Where: p.book.titles[w.Chapter],
+			URL:   url,
+			Text:  plain(intro + w.Think.Markdown),
+		})
+
 		for _, q := range w.Questions {
-			_, after, _ := strings.Cut(w.Intro.Markdown, q)
-			after, _, _ = strings.Cut(after, "\n")
-			questions = append(questions, entry{Title: plain(q), Where: w.Title, URL: url + answerOf(q+after)})
+			_, rest, _ := strings.Cut(w.Intro.Markdown, q)
+			restOfLine, _, _ := strings.Cut(rest, "\n")
+			questions = append(questions, entry{Title: plain(q), Where: w.Title, URL: url + answerOf(q+restOfLine)})
+		}
+
+		addStop := func(title, id, text string) {
+			stops = append(stops, entry{Title: title, Where: w.Title, URL: url + "#" + id, Text: plain(text)})
 		}
 		for i, s := range w.Stops {
-			stops = append(stops, entry{s.Subject + " · " + s.Symbol, w.Title, url + "#" + stopID(i+1), plain(s.Text.Prose())})
+			addStop(s.Subject+" · "+s.Symbol, stopID(i+1), s.Text.Prose())
 		}
 		for n, e := range w.Examples() {
 			if n > 0 && e.Heading != "" {
-				stops = append(stops, entry{e.Heading, w.Title, url + "#" + exampleID(n), plain(e.Before.Markdown + " " + e.Text.Prose())})
+				addStop(e.Heading, exampleID(n), e.Before.Markdown+" "+e.Text.Prose())
 			}
 		}
 	}
-	return slices.Concat(sections, c.words(p), questions, stops, c.names(p))
+	return slices.Concat(walks, c.glossary(p), questions, stops, c.names(p))
 }
 
 var glossaryRow = regexp.MustCompile(`(?m)^\| (.*) \| ([^|]*) \|\n`)
 
-func (c *companion) words(p *page) (words []entry) {
+func (c *companion) glossary(p *page) (entries []entry) {
 	if c.Project == nil {
 		return nil
 	}
 	file := p.In.Document("ch01-intro/GLOSSARY")
 	text, _ := fs.ReadFile(c.Project, file) // without it there are no words
 	for _, m := range glossaryRow.FindAllStringSubmatch(string(text), -1) {
-		if !strings.Contains(m[1], "English") { // the head of a table
-			words = append(words, entry{Title: plain(strings.ReplaceAll(m[1], "|", "·")), Where: plain(m[2]), URL: p.Link(file)})
+		terms, meaning := m[1], m[2]
+		if strings.Contains(terms, "English") { // the header of a table
+			continue
 		}
+		title := plain(strings.ReplaceAll(terms, "|", "·"))
+		entries = append(entries, entry{Title: title, Where: plain(meaning), URL: p.Link(file)})
 	}
-	return words
+	return entries
 }
 
 // names lead from etcd's declarations, and from ours, to our code.

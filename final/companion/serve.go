@@ -16,7 +16,7 @@ const DefaultPort = 2378
 func Serve(port int, handler http.Handler) (url string, stop func(), err error) {
 	listener, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
 	if err != nil {
-		return "", nil, fmt.Errorf("%w; -port 0 takes a free port", err)
+		return "", nil, fmt.Errorf("%w; use -port 0 to pick a free port", err)
 	}
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}
 	go func() { _ = server.Serve(listener) }() // ends with Close

@@ -49,14 +49,17 @@ func (c *companion) sourceFile(p *page, file, source string) code {
 	declared, _ := walk.Declarations(c.Project, file) // a file that does not parse can still be read
 	for _, w := range p.book.walks {
 		for i, s := range w.Stops {
-			if n := declared[s.Symbol].Line; n > 0 && n <= len(whole.Lines) && (s.Path == file || w.Chapter+"/"+s.Path == file) {
-				whole.Lines[n-1].Walks = append(whole.Lines[n-1].Walks, link{Text: w.ID, URL: p.Link(w.File() + "#" + stopID(i+1))})
+			isInFile := s.Path == file || w.Chapter+"/"+s.Path == file
+			if n := declared[s.Symbol].Line; isInFile && n > 0 && n <= len(whole.Lines) {
+				line := &whole.Lines[n-1]
+				line.Walks = append(line.Walks, link{Text: w.ID, URL: p.Link(w.File() + "#" + stopID(i+1))})
 			}
 		}
 	}
 	for i, line := range whole.Lines {
 		if m := reportsHop.FindStringSubmatch(string(line.HTML)); m != nil {
-			whole.Lines[i].Hop = trail.Meaning(hop.Step(strings.ToLower(strings.Replace(m[1], "Up", "-up", 1)))).In(p.In)
+			step := hop.Step(strings.ToLower(strings.Replace(m[1], "Up", "-up", 1)))
+			whole.Lines[i].Hop = trail.Meaning(step).In(p.In)
 		}
 	}
 	return whole
@@ -66,25 +69,29 @@ var reportsHop = regexp.MustCompile(`At\w*\(.*\bhop\.([A-Z]\w+)`)
 
 // highlight returns each line as HTML. Code has weight and shade, and no hue: that belongs to the terms.
 func highlight(source string) []template.HTML {
-	var s scanner.Scanner
 	source = strings.ReplaceAll(strings.ToValidUTF8(source, "�"), "\r", "")
 	file := token.NewFileSet().AddFile("", -1, len(source))
+	var s scanner.Scanner
 	s.Init(file, []byte(source), nil, scanner.ScanComments)
 	var out strings.Builder
-	end := 0
+	copied := 0 // the number of bytes of source that have been written to out
 	for pos, kind, text := s.Scan(); kind != token.EOF; pos, kind, text = s.Scan() {
-		tag := "b"
+		begin, end := "<b>", "</b>"
 		if kind == token.COMMENT {
-			tag = "i"
+			begin, end = "<i>", "</i>"
 		} else if !kind.IsKeyword() {
 			continue
 		}
-		inside := strings.ReplaceAll(html.EscapeString(text), "\n", "</"+tag+">\n<"+tag+">")
-		out.WriteString(html.EscapeString(source[end:file.Offset(pos)]) + "<" + tag + ">" + inside + "</" + tag + ">")
-		end = file.Offset(pos) + len(text)
+		inside := strings.ReplaceAll(html.EscapeString(text), "\n", end+"\n"+begin)
+		offset := file.Offset(pos)
+		out.WriteString(html.EscapeString(source[copied:offset]))
+		out.WriteString(begin + inside + end)
+		copied = offset + len(text)
 	}
+	out.WriteString(html.EscapeString(source[copied:]))
+
 	var lines []template.HTML
-	for line := range strings.SplitSeq(out.String()+html.EscapeString(source[end:]), "\n") {
+	for line := range strings.SplitSeq(out.String(), "\n") {
 		lines = append(lines, template.HTML(line))
 	}
 	return lines

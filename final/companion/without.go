@@ -13,27 +13,37 @@ import (
 )
 
 // without is the run of a planted bug. It needs a compiler, so go generate has recorded it.
-type without struct {
-	moment        // at which it parts from the run with the rule
-	With   string `json:"with"` // the scene of that run
-	Main   bool   `json:"main"` // it is that of "Without this rule", for the key w
-	Code   *code  `json:"-"`    // the function with the bug
+type bugRun struct {
+	moment        // the step at which it diverges from the correct run
+	With   string `json:"with"` // the scene that has the correct run
+	Main   bool   `json:"main"` // whether the walk's section "Without this rule" is about it; the w key plays that one
+	Code   *code  `json:"-"`    // the function that contains the bug
 }
 
 // withouts returns the planted bugs that a walk's cues play.
-func (c *companion) withouts(p *page, w walk.Walk) []without {
-	all := []without{}
-	for i, cue := range w.Cues {
-		if cue.Bug == "" || slices.ContainsFunc(w.Cues[:i], func(earlier walk.Cue) bool { return earlier.Bug == cue.Bug }) {
+func (c *companion) bugRuns(p *page, w walk.Walk) []bugRun {
+	all := []bugRun{}
+	seen := map[string]bool{}
+	for _, cue := range w.Cues {
+		if cue.Bug == "" || seen[cue.Bug] {
 			continue
 		}
-		with := w.Chapter + "/" + cue.Script
+		seen[cue.Bug] = true
+		divergence, err := c.findMoment(w, cue)
+		if err != nil {
+			continue
+		}
+
+		correct := w.Chapter + "/" + cue.Script
 		if scene, err := scenario.SceneOf(cue.Script, cue.Paragraph); err == nil {
-			with = scene.Name
+			correct = scene.Name
 		}
-		if parting, err := c.find(w, cue); err == nil {
-			all = append(all, without{parting, with, slices.Contains(w.Without.Planted(), cue.Bug), c.changedCode(p, cue.Bug)})
-		}
+		all = append(all, bugRun{
+			moment: divergence,
+			With:   correct,
+			Main:   slices.Contains(w.Without.Planted(), cue.Bug),
+			Code:   c.changedCode(p, cue.Bug),
+		})
 	}
 	return all
 }

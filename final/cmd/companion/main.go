@@ -20,22 +20,29 @@ import (
 	"insideetcd/final/companion/site"
 )
 
-var written = lang.Text{EN: "The site is in %s. Copy that folder to any place of any web server.\n", ZH: "網站已寫入%s。把這個資料夾複製到任何網頁伺服器的任何位置即可。\n"}
+var written = lang.Text{
+	EN: "The site is in %s. You can copy that folder to any path on any web server.\n",
+	ZH: "網站已寫入%s。把這個資料夾複製到任何網頁伺服器的任何位置即可。\n",
+}
 
-var ready = lang.Text{EN: "Open %s in a browser. Ctrl-C ends this program.\n", ZH: "請用瀏覽器開啟 %s 。按Ctrl-C結束。\n"}
+var ready = lang.Text{EN: "Open %s in a browser. Press Ctrl-C to stop.\n", ZH: "請用瀏覽器開啟 %s 。按Ctrl-C結束。\n"}
 
 func main() {
 	root := flag.String("root", ".", "the project's `folder`")
-	port := flag.Int("port", companion.DefaultPort, "`port` on 127.0.0.1; 0, and with files: any free one")
-	open := flag.Bool("open", false, "start the browser")
-	static := flag.String("static", "", "write all pages into this new `folder`, for any web server, and end")
+	port := flag.Int("port", companion.DefaultPort,
+		"`port` on 127.0.0.1; 0 picks a free one, which is also the default if files are given")
+	open := flag.Bool("open", false, "open the first page in a browser")
+	static := flag.String("static", "", "write all pages to this new `folder` as a static site, and exit")
 	language := lang.Flag(flag.CommandLine)
 	flag.Parse()
 	var err error
 	if *static == "" {
 		err = run(*root, *port, *open, *language, flag.Args())
-	} else if err = site.Write(*static, *root, *language, os.Stdout); err == nil {
-		fmt.Printf(written.In(*language), *static)
+	} else {
+		err = site.Write(*static, *root, *language, os.Stdout)
+		if err == nil {
+			fmt.Printf(written.In(*language), *static)
+		}
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "companion:", err)
@@ -50,7 +57,8 @@ func run(root string, port int, open bool, l lang.Language, files []string) erro
 	}
 	options := companion.Options{Project: project, Language: l}
 	if len(files) > 0 {
-		if options.File, err = read(files); err != nil {
+		options.File, err = read(files)
+		if err != nil {
 			return err
 		}
 		if port == companion.DefaultPort { // the book may be open there

@@ -112,7 +112,7 @@ func (b *liveTab) pressButton(selector, condition string) {
 // follow sends the put that the page suggests. It sends it again if the page says that it has failed, as a reader would.
 func (b *liveTab) follow() {
 	b.t.Helper()
-	b.waitFor(`(way => /The way of entry.*makes revision.*it is committed/s.test(way)
+	b.waitFor(`(way => /The path of entry.*makes revision.*it is committed/s.test(way)
 		|| $("[data-step], .followed .empty") && !way.includes("on its way") && $("form button").click())($(".followed")?.textContent)`)
 	b.excuse("/members/follow")
 	b.waitFor(`$(".logs .marked") && $('[data-key="/config/color"] .marked')`)
@@ -210,7 +210,7 @@ func whatIsForgottenIsSaid(t *testing.T, b *liveTab) {
 	b.open("/en/live?at=1000&hop=x&member=%3Cb%3E")
 	assert.Contains(t, b.text("[role=alert]"), "only the last minute")
 	b.open("/en/live?way=1000&hop=99")
-	assert.Contains(t, b.text("[role=alert]"), "does not remember that request")
+	assert.Contains(t, b.text("[role=alert]"), "no longer remembers that request")
 	b.waitFor(`$("[data-role=leader]") && !location.search`)
 	b.excuse("/members/way")
 }
@@ -274,7 +274,7 @@ func tenTabsShowTheCluster(t *testing.T, b *liveTab) {
 
 func theServerGoesAndComesBack(_ *testing.T, b *liveTab) {
 	b.gone.Store(true)
-	b.waitFor(`$("h1").textContent.includes("The cluster does not answer.") && $$("main .faults button").every(button => button.disabled)`)
+	b.waitFor(`$("h1").textContent.includes("The cluster is not responding.") && $$("main .faults button").every(button => button.disabled)`)
 	b.gone.Store(false)
 	b.waitFor(`$("h1").textContent.includes("leads term")`)
 	b.excuse("/members/moment")
@@ -284,7 +284,7 @@ func aPutSurvivesTheLeader(t *testing.T, b *liveTab) {
 	b.follow()
 	b.pressButton("[data-role=leader] button", `$("header p").textContent.startsWith("Entry")
 		&& $$("[data-role=leader]").length === 1 && $("h1").textContent.startsWith($("[data-role=leader]").dataset.member)`)
-	b.waitFor(`/leads term.*is down/.test($("h1").textContent) && $("header p").textContent.includes("has survived")`)
+	b.waitFor(`/leads term.*is down/.test($("h1").textContent) && $("header p").textContent.includes("survived because")`)
 
 	b.pressButton("[data-role=down] button", "true")
 	b.waitFor(`$$("[data-role=follower]").length === 2 && $$("[data-log]").every(log => log.textContent.includes("put color"))`)

@@ -235,7 +235,7 @@ func TestThePlaygroundSaysWhatIsWrong(t *testing.T) {
 	assert.Contains(t, b.text("[role=alert]"), `no scene "<b>"`)
 	gone.Store(true)
 	b.click("#pane button")
-	b.waitFor(`$("[role=alert]").textContent.includes("does not answer")`)
+	b.waitFor(`$("[role=alert]").textContent.includes("is not responding")`)
 	gone.Store(false)
 	b.waitSentence("has just started")
 	assert.NotContains(t, fmt.Sprint(b.takeErrors()), "Error:", "only requests have failed")

@@ -40,13 +40,13 @@ func (r Run) JSON(l lang.Language) ([]byte, error) {
 }
 
 // Play returns the run of an address, or says what is wrong with that.
-func Play(address url.Values) (Run, error) {
-	scene, engine, err := chosenScene(address)
+func Play(query url.Values) (Run, error) {
+	scene, engine, err := chosenScene(query)
 	if err != nil {
 		return Run{}, err
 	}
 	var acts []scenario.Act
-	for act := range strings.FieldsFuncSeq(address.Get("do"), func(r rune) bool { return r == ',' }) {
+	for act := range strings.FieldsFuncSeq(query.Get("do"), func(r rune) bool { return r == ',' }) {
 		moves, command, _ := strings.Cut(act, " ")
 		after, err := strconv.Atoi(moves)
 		if err != nil {
@@ -60,18 +60,19 @@ func Play(address url.Values) (Run, error) {
 
 var engines = map[string]sim.Engine{"paper": paperengine.Engine{}, "raft": raftengine.Engine{}}
 
-func chosenScene(address url.Values) (scenario.Scene, sim.Engine, error) {
-	if name := address.Get("scene"); name != "" {
+func chosenScene(query url.Values) (scenario.Scene, sim.Engine, error) {
+	if name := query.Get("scene"); name != "" {
 		scene, err := scenario.SceneNamed(name)
 		return scene, paperengine.Engine{}, err // scripts name the messages of paper
 	}
-	engine, nodes := engines[cmp.Or(address.Get("engine"), "paper")], cmp.Or(address.Get("nodes"), "5")
+	engine := engines[cmp.Or(query.Get("engine"), "paper")]
+	nodes := cmp.Or(query.Get("nodes"), "5")
 	if engine == nil || len(nodes) != 1 || nodes < "1" || nodes > "9" {
-		return scenario.Scene{}, nil, errors.New("the engine is paper or raft, and a cluster has 1 to 9 nodes")
+		return scenario.Scene{}, nil, errors.New("the engine must be paper or raft, and a cluster has 1 to 9 nodes")
 	}
 	settings := "heartbeat=3 nodes=" + nodes // with one at each tick there is little to see but heartbeats
 	for _, option := range []string{"prevote", "checkquorum"} {
-		if address.Get(option) != "" {
+		if query.Get(option) != "" {
 			settings += " " + option
 		}
 	}

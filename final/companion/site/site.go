@@ -9,7 +9,6 @@
 package site
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"html"
@@ -40,25 +39,29 @@ type site struct {
 // Write makes the site of the project at or above root in dir, which must be new or empty. Its first page is in the given
 // language. It needs the go command, takes about a minute, and tells its progress.
 func Write(dir, root string, first lang.Language, progress io.Writer) error {
-	if entries, err := os.ReadDir(dir); len(entries) > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%s is no empty folder, and nothing is overwritten: remove it, or name a new one", dir)
+	entries, err := os.ReadDir(dir)
+	if len(entries) > 0 || (err != nil && !errors.Is(err, fs.ErrNotExist)) {
+		return fmt.Errorf("%s is not an empty folder and will not be overwritten: remove it, or choose another", dir)
 	}
 	top, err := companion.FindProject(root)
 	if err != nil {
 		return err
 	}
 	project := os.DirFS(top)
-	s := site{dir, top, companion.New(companion.Options{Project: project, Site: true})}
-	addresses := addressesOf(project) // BEFORE the first file: dir may be within the project
-	fmt.Fprintln(progress, "1/3 the pages, with all walks and all code")
+	s := site{dir: dir, top: top, pages: companion.New(companion.Options{Project: project, Site: true})}
+
+	// List the project's files before writing any, because dir may be inside the project.
+	addresses := addressesOf(project)
+
+	fmt.Fprintln(progress, "1/3 writing the pages, with all walks and all code")
 	if err := s.savePages(addresses, first); err != nil {
 		return err
 	}
-	fmt.Fprintln(progress, "2/3 Raft as WebAssembly")
+	fmt.Fprintln(progress, "2/3 compiling Raft to WebAssembly")
 	if err := s.buildRaft(); err != nil {
 		return err
 	}
-	fmt.Fprintln(progress, "3/3 a recording of three members")
+	fmt.Fprintln(progress, "3/3 recording a cluster of three members")
 	return s.recordCluster()
 }
 
@@ -68,15 +71,16 @@ func addressesOf(project fs.FS) []string {
 	for _, scene := range scenario.Scenes() {
 		all = append(all, "run.json?scene="+scene.Name)
 	}
+	sceneOf := strings.NewReplacer("ch02-raft/book/recordings/", "", "book/recordings/", "", ".json", "")
 	recordings, _ := fs.Glob(project, "*/book/recordings/*.json") // the pattern is well-formed
 	for _, file := range recordings {
-		scene := strings.NewReplacer("ch02-raft/book/recordings/", "", "book/recordings/", "", ".json", "").Replace(file)
-		all = append(all, "run.json?scene="+scene)
+		all = append(all, "run.json?scene="+sceneOf.Replace(file))
 	}
 	_ = fs.WalkDir(project, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || name == "." {
 			return nil
-		} else if entry.IsDir() && strings.HasPrefix(entry.Name(), ".") {
+		}
+		if entry.IsDir() && strings.HasPrefix(entry.Name(), ".") {
 			return fs.SkipDir
 		}
 		all = append(all, (&url.URL{Path: name}).EscapedPath())
@@ -85,19 +89,33 @@ func addressesOf(project fs.FS) []string {
 	return all
 }
 
+const frontPage = `<!doctype html><link rel="icon" href="static/icon.svg">` +
+	`<meta http-equiv="refresh" content="0; url=%[1]s/index.html">` +
+	`<title>Inside etcd</title><a href="%[1]s/index.html">Inside etcd</a>`
+
+// savePages saves the given URLs in every language, followed by the front page and the static files.
 func (s site) savePages(addresses []string, first lang.Language) error {
 	errs := make([]error, len(lang.All))
 	var languages sync.WaitGroup
 	for i, l := range lang.All {
 		languages.Go(func() {
 			for _, address := range addresses {
-				errs[i] = cmp.Or(errs[i], s.savePage("/"+l.String()+"/"+address))
+				if err := s.savePage("/" + l.String() + "/" + address); err != nil {
+					errs[i] = err
+					return
+				}
 			}
 		})
 	}
 	languages.Wait()
-	door := fmt.Sprintf(`<!doctype html><link rel="icon" href="static/icon.svg"><meta http-equiv="refresh" content="0; url=%s/index.html"><title>Inside etcd</title><a href="%[1]s/index.html">Inside etcd</a>`, first)
-	return errors.Join(append(errs, s.save("index.html", []byte(door)), os.CopyFS(filepath.Join(s.dir, "static"), companion.Static()))...)
+	if err := errors.Join(errs...); err != nil {
+		return err
+	}
+
+	if err := s.save("index.html", fmt.Appendf(nil, frontPage, first)); err != nil {
+		return err
+	}
+	return os.CopyFS(filepath.Join(s.dir, "static"), companion.Static())
 }
 
 // savePage follows a folder to its guide.
@@ -107,7 +125,8 @@ func (s site) savePage(address string) error {
 	if response.Code == http.StatusFound {
 		request, response = s.get(response.Header().Get("Location"))
 	}
-	switch body := response.Body.Bytes(); {
+	body := response.Body.Bytes()
+	switch {
 	case response.Code == http.StatusNotFound:
 		return nil
 	case response.Code != http.StatusOK:
@@ -120,14 +139,18 @@ func (s site) savePage(address string) error {
 }
 
 func (s site) get(address string) (*http.Request, *httptest.ResponseRecorder) {
-	request, response := httptest.NewRequest("GET", "http://localhost"+address, nil), httptest.NewRecorder()
+	request := httptest.NewRequest("GET", "http://localhost"+address, nil)
+	response := httptest.NewRecorder()
 	s.pages.ServeHTTP(response, request)
 	return request, response
 }
 
 func (s site) save(file string, data []byte) error {
 	name := filepath.Join(s.dir, file)
-	return errors.Join(os.MkdirAll(filepath.Dir(name), 0o755), os.WriteFile(name, data, 0o644))
+	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+		return err
+	}
+	return os.WriteFile(name, data, 0o644)
 }
 
 // FileOf returns the file of an address. A web server tells a page by the end of its name.
@@ -138,7 +161,7 @@ func FileOf(address *url.URL) string {
 		return path.Dir(name) + "/runs/" + address.Query().Get("scene") + ".json"
 	case !strings.Contains(name, "/"):
 		return path.Join(name, "index.html")
-	case path.Base(name) == "index.json" || slices.Contains([]string{".js", ".css", ".svg", ".png"}, path.Ext(name)):
+	case path.Base(name) == "index.json", slices.Contains([]string{".js", ".css", ".svg", ".png"}, path.Ext(name)):
 		return name
 	}
 	return name + ".html"
@@ -155,8 +178,8 @@ func relink(page []byte, address *url.URL, file string) []byte {
 		if err != nil {
 			return attribute
 		}
-		way, _ := filepath.Rel(path.Dir(file), FileOf(to)) // both are within the site
-		relative := url.URL{Path: filepath.ToSlash(way), RawQuery: to.RawQuery, Fragment: to.Fragment}
+		target, _ := filepath.Rel(path.Dir(file), FileOf(to)) // cannot fail, because both are within the site
+		relative := url.URL{Path: filepath.ToSlash(target), RawQuery: to.RawQuery, Fragment: to.Fragment}
 		return fmt.Appendf(nil, `%s="%s"`, name, html.EscapeString(relative.String()))
 	})
 }

@@ -19,7 +19,7 @@ func TestNothingIsOverwritten(t *testing.T) {
 	notes := filepath.Join(t.TempDir(), "index.html")
 	require.NoError(t, os.WriteFile(notes, []byte("mine"), 0o600))
 	for _, dir := range []string{filepath.Dir(notes), notes} {
-		assert.ErrorContains(t, Write(dir, ".", lang.English, io.Discard), "name a new one")
+		assert.ErrorContains(t, Write(dir, ".", lang.English, io.Discard), "choose another")
 	}
 	text, _ := os.ReadFile(notes)
 	assert.Equal(t, "mine", string(text))

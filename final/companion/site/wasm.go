@@ -3,7 +3,6 @@ package site
 import (
 	"bytes"
 	"compress/gzip"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -21,20 +20,40 @@ func (s site) buildRaft() error {
 	build := s.goCommand("build", "-trimpath", "-ldflags=-s -w", "-o", built, "./final/companion/playground/wasm")
 	build.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm")
 	if err := build.Run(); err != nil {
-		return fmt.Errorf("go build, for WebAssembly: %w", err)
+		return fmt.Errorf("compiling to WebAssembly: %w", err)
 	}
-	goroot, err1 := s.goCommand("env", "GOROOT").Output()
-	starter, err2 := os.ReadFile(filepath.Join(strings.TrimSpace(string(goroot)), "lib", "wasm", "wasm_exec.js"))
-	program, err3 := os.ReadFile(built)
-	var packed bytes.Buffer
-	packer, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // the level exists, and a buffer does not fail
-	_, _ = packer.Write(program)
-	packer.Close()
-	return errors.Join(err1, err2, err3, s.save("static/wasm_exec.js", starter), s.save("static/raft.wasm.gzipped", packed.Bytes()))
+	program, err := os.ReadFile(built)
+	if err != nil {
+		return err
+	}
+	if err := s.save("static/raft.wasm.gzipped", compress(program)); err != nil {
+		return err
+	}
+
+	// The script has to come from the same release of Go as the program.
+	goroot, err := s.goCommand("env", "GOROOT").Output()
+	if err != nil {
+		return err
+	}
+	script, err := os.ReadFile(filepath.Join(strings.TrimSpace(string(goroot)), "lib", "wasm", "wasm_exec.js"))
+	if err != nil {
+		return err
+	}
+	return s.save("static/wasm_exec.js", script)
 }
 
+func compress(data []byte) []byte {
+	var buf bytes.Buffer
+	w, _ := gzip.NewWriterLevel(&buf, gzip.BestCompression)
+	_, _ = w.Write(data)
+	w.Close()
+	return buf.Bytes()
+}
+
+// goCommand returns a go command that runs in the project's top folder.
 func (s site) goCommand(arguments ...string) *exec.Cmd {
 	cmd := exec.Command("go", arguments...)
-	cmd.Dir, cmd.Stderr = s.top, os.Stderr
+	cmd.Dir = s.top
+	cmd.Stderr = os.Stderr
 	return cmd
 }

@@ -24,9 +24,9 @@ func main() {
 
 func play(query, language string) ([]byte, error) {
 	var l lang.Language
-	_ = l.Set(language)                 // or English
-	address, _ := url.ParseQuery(query) // what can be read of it, as in a server
-	run, err := playground.Play(address)
+	_ = l.Set(language)                // after an error, the language is still English
+	values, _ := url.ParseQuery(query) // like net/http, use whatever could be parsed
+	run, err := playground.Play(values)
 	if err != nil {
 		return nil, err
 	}
