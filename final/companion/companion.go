@@ -1,26 +1,31 @@
-// Package companion serves the book's walks, the code and the pictures side by side, to a browser on this machine.
+// Package companion is a web site that shows the book's walks, the code and animated pictures side by side.
+// It is served to a browser on the local machine. A walk is a Markdown page that leads through the code in a
+// series of stops, each of which is about one declaration. A cue is a link in a walk that moves the picture
+// to a particular step of a scene, which is a scripted run of the real code.
 //
-// An address is a language, and then the path of a file in the project: /en/ch02-raft/book/en/2.2.md. So the links of
-// the Markdown work as they are, and there is one text for the code host and for the page. Pages are made here, and can
-// be read without JavaScript; the modules in static/ add what moves. There is no build step, and no request to any other host.
+// A URL consists of a language and the path of a file in the project, as in /en/ch02-raft/book/en/2.2.md.
+// Relative links in the Markdown therefore work unchanged, and the same text serves both here and on a code
+// hosting site. Pages are rendered on the server and can be read without JavaScript, which only adds the
+// interactive parts. There is no build step, and the pages make no requests to any other host.
 //
-//	companion.go   the addresses, and who may ask
-//	serve.go       the port, and the browser
-//	files.go       what is read from the project: documents, folders, source files
-//	read.go        a walk, with the code of its stops
-//	source.go      code as HTML
-//	cues.go        the picture beside a walk; words.go has its words
-//	raft.go        the runs of Raft that it shows in chapter 2, and the playground; playground/ plays them
-//	frames.go      the recorded scenes that it shows in other chapters
-//	without.go     either with a planted bug
-//	rules.go       the line of code for each rule of the paper
-//	home.go        the map of the chapters
-//	live.go        the page of the running cluster
-//	search.go      the index that the browser searches
-//	site/          all pages as files, for any web server
-//	pages/         the templates; {{t "English" "中文"}} is a lang.Text
-//	static/        look.css has every colour and shape; page.js is on every page; player.js moves a picture,
-//	               and drawings/ draws the frames; one module for each other subject
+// Start reading with companion.go, which routes the requests. The other files are:
+//
+//	serve.go      opens the port and the browser
+//	files.go      serves the project's documents, folders and source files
+//	read.go       renders a walk together with the code at its stops
+//	source.go     formats code as HTML
+//	cues.go       adds the picture to a walk; words.go has its labels
+//	raft.go       serves the runs of Raft for chapter 2 and the playground; playground/ executes them
+//	frames.go     serves the recorded scenes for the other chapters
+//	without.go    adds the variants of a scene in which a bug has been planted
+//	rules.go      finds the code that implements each rule of the Raft paper
+//	home.go       renders the map of the chapters
+//	live.go       renders the page that shows a running cluster
+//	search.go     builds the index that the browser searches
+//	site/         writes all pages as static files
+//	pages/        holds the templates, in which {{t "English" "中文"}} selects a language
+//	static/       holds the style sheet (look.css) and the JavaScript; page.js runs on every page,
+//	              player.js animates a picture, and drawings/ draws its frames
 package companion
 
 import (
@@ -41,31 +46,42 @@ import (
 //go:embed pages static
 var embedded embed.FS
 
-// Static returns the files below /static/.
+// Static returns the files that are served under /static/.
 func Static() fs.FS {
-	files, _ := fs.Sub(embedded, "static") // it is there
+	files, _ := fs.Sub(embedded, "static") // cannot fail, because the name is valid
 	return files
 }
 
-// Options say what there is to show.
+// Options configures what the companion shows.
 type Options struct {
-	Project  fs.FS             // the top folder, see OpenProject; nil if the sources are not on this machine
-	Language lang.Language     // of the first page
-	Cluster  http.Handler      // answers below /members/, see final/cmd/cluster/web.go; nil if no cluster runs
-	File     *record.Recording // a failure or a trace, for the playground; may be nil
-	Site     bool              // the pages will be files, see package site
+	// Project holds the project's files; see OpenProject. It is nil if they are not on this machine.
+	Project fs.FS
+
+	// Language is the language of the first page.
+	Language lang.Language
+
+	// Cluster handles the requests under /members/, which the live page sends; see final/cmd/cluster/web.go.
+	// It is nil if no cluster is running.
+	Cluster http.Handler
+
+	// File, if not nil, is a recorded failure or trace to show in the playground.
+	File *record.Recording
+
+	// Site is true if the pages are being rendered for a static site; see package site.
+	Site bool
 }
 
+// companion holds the state that all requests share. Its functions compute their result on the first call.
 type companion struct {
 	Options
 	templates map[lang.Language]*template.Template
 	books     map[lang.Language]func() *book
 	rules     func() []rulePlace
 	bugs      func() map[string]plantedBug
-	played    sync.Map // the run of each scene that a cue has named
+	played    sync.Map // caches the playground.Run of each scene that a cue refers to, by name
 }
 
-// New returns the handler of all pages. It answers only requests that a page of its own can have made.
+// New returns a handler that serves all pages. It rejects requests that come from other web sites.
 func New(o Options) http.Handler {
 	c := &companion{
 		Options:   o,
@@ -85,6 +101,7 @@ func New(o Options) http.Handler {
 	}
 	mux.Handle("GET /{$}", http.RedirectHandler(first, http.StatusFound))
 	mux.Handle("GET /static/", http.FileServerFS(embedded))
+
 	routes := map[string]func(*page){
 		"{$}":        c.home,
 		"playground": c.playground,
@@ -106,8 +123,6 @@ func New(o Options) http.Handler {
 	return guard(mux)
 }
 
-// guard keeps other sites out. Their forms and scripts are told by their origin; a site whose name resolves to
-// 127.0.0.1 (DNS rebinding) by its Host.
 const contentSecurityPolicy = "default-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
 
 // guard protects a handler from other web sites that are open in the same browser, which could otherwise kill
@@ -123,6 +138,7 @@ func guard(next http.Handler) http.Handler {
 			http.Error(w, "the companion is available only at localhost or 127.0.0.1", http.StatusForbidden)
 			return
 		}
+
 		w.Header().Set("Content-Security-Policy", contentSecurityPolicy)
 		w.Header().Set("X-Content-Type-Options", "nosniff")
 		w.Header().Set("Referrer-Policy", "same-origin")
@@ -136,7 +152,8 @@ func parseTemplates(l lang.Language) *template.Template {
 	}).ParseFS(embedded, "pages/*.html"))
 }
 
-// page is one request, and what pages/frame.html puts around every response.
+// A page holds one request while it is being served. It is also the data for the templates. Its exported fields
+// and methods are for pages/frame.html, which surrounds the content of every page.
 type page struct {
 	w        http.ResponseWriter
 	r        *http.Request
@@ -146,11 +163,12 @@ type page struct {
 	In      lang.Language
 	Site    bool
 	Title   string
-	Tab     string   // of the bar: map, read, playground
-	Modules []string // of static/, beside page.js
-	Content any      // for the page's own template
+	Tab     string   // the active tab in the navigation bar, such as "map" or "read"
+	Modules []string // the scripts in static/ to load in addition to page.js
+	Content any      // the data for the page's own template
 
-	path func(lang.Language) string // of the same page in a language, after that language
+	// path returns the path of this page's translation, without the language at the start of the URL.
+	path func(lang.Language) string
 }
 
 func (c *companion) newPage(w http.ResponseWriter, r *http.Request, l lang.Language) *page {
@@ -166,19 +184,19 @@ func (c *companion) newPage(w http.ResponseWriter, r *http.Request, l lang.Langu
 	}
 }
 
-// Link returns the address of a path in the language of the page.
+// Link returns the URL of a path, in the language of the page.
 func (p *page) Link(path string) string { return "/" + p.In.String() + "/" + path }
 
-// HTMLLang returns the tag by which a browser chooses its fonts.
+// HTMLLang returns the value of the page's lang attribute, which browsers use to choose their fonts.
 func (p *page) HTMLLang() string { return [...]string{"en", "zh-Hant", "zh-Hans"}[p.In] }
 
-// link is a text that leads somewhere.
+// A link is a hyperlink, for the templates.
 type link struct {
 	Text, URL string
-	Current   bool
+	Current   bool // whether it points to the page that it is on
 }
 
-// Languages leads to the same page in every language.
+// Languages returns links to this page in every language.
 func (p *page) Languages() (links []link) {
 	for _, l := range lang.All {
 		url := "/" + l.String() + "/" + strings.TrimPrefix(p.path(l), "/")
@@ -187,10 +205,10 @@ func (p *page) Languages() (links []link) {
 	return links
 }
 
-// Contents leads to the guide of the whole project.
+// Contents returns the URL of the project's README.
 func (p *page) Contents() string { return p.Link(p.In.Document("README")) }
 
-// render responds with a template of pages/.
+// render responds with the named template in pages/.
 func (p *page) render(status int, name string) {
 	var html bytes.Buffer
 	if err := p.template.ExecuteTemplate(&html, name+".html", p); err != nil {
@@ -215,7 +233,7 @@ func (p *page) notFound() {
 	p.fail(http.StatusNotFound, fmt.Sprintf(noPage.In(p.In), asked))
 }
 
-// fail responds with a page that says what is wrong, and leads on.
+// fail responds with an error page.
 func (p *page) fail(status int, message string) {
 	p.Title, p.Content = http.StatusText(status), message
 	p.render(status, "message")

@@ -16,13 +16,14 @@ import (
 	"insideetcd/final/companion/playground"
 )
 
-// moment is a step of a scene.
+// A moment identifies one step of a scene.
 type moment struct {
 	Scene string `json:"scene"`
 	Step  int    `json:"step"`
 }
 
-// pane is what static/player.js needs to begin, for the template "pane".
+// A pane is the part of a page that shows the picture. It is the data for the template "pane", and its JSON is
+// the initial state for static/player.js.
 type pane struct {
 	Words map[string]string `json:"words"`
 	First *moment           `json:"first"` // the moment to show first, or nil to start a new cluster
@@ -37,7 +38,7 @@ func newPane(p *page) *pane {
 	return &pane{Words: translateWords(paneWords, p.In), Bugs: []bugRun{}, Scenes: []sceneChoice{}}
 }
 
-// JSON returns the pane for a data attribute.
+// translateWords returns the texts in one language, under the same keys.
 func translateWords(texts map[string]lang.Text, l lang.Language) map[string]string {
 	words := map[string]string{}
 	for key, text := range texts {
@@ -52,32 +53,36 @@ func (r *pane) JSON() (string, error) {
 	return string(text), err
 }
 
-// cue is a walk.Cue that was found in its scene and in the code, for the template "cue".
+// A cue is a walk.Cue that has been resolved to a step of its scene and to lines of code. It is the data for
+// the template "cue".
 type cue struct {
 	moment
 	Sentence, Mark string
-	Notes          string // a line each
-	Stop           string // whose code it shows; may be empty
-	First, Last    int    // the lines to mark there
-	Exact          bool   // it names an event, so the values of that step belong to its code
+	Notes          string // one note per line
+	Stop           string // the ID of the stop whose code the cue refers to, or ""
+	First, Last    int    // the lines to highlight in that code
+	Exact          bool   // whether the cue names an event, so that the step's values apply to that code
 }
 
+// playsScript matches a command that plays one of chapter 2's scripts, and optionally a paragraph within it.
 var playsScript = regexp.MustCompile(`^go run \./ch02-raft (\w+)(?: (\d+))?`)
 
-// addPane puts the picture beside a walk that has cues. It begins with the script that the walk tries, or with its first cue.
+// addPane adds the picture to a walk that has cues. The picture starts with the script that the walk asks the
+// reader to run, if there is one, and otherwise with the walk's first cue.
 func (c *companion) addPane(p *page, r *reading, english walk.Walk) {
 	if len(english.Cues) == 0 {
 		return
 	}
 	beginning := english.Cues[0]
 	if m := playsScript.FindStringSubmatch(strings.Join(english.Try.Commands, "\n")); m != nil {
-		paragraph, _ := strconv.Atoi(m[2]) // none is 0
+		paragraph, _ := strconv.Atoi(m[2]) // 0 if the command has no number
 		beginning = walk.Cue{Script: m[1], Paragraph: max(paragraph, 1)}
 	}
 	first, err := c.findMoment(english, beginning)
 	if err != nil {
 		return
 	}
+
 	r.Pane = newPane(p)
 	r.Pane.First = &first
 	r.Pane.Bugs = c.bugRuns(p, english)
@@ -88,6 +93,8 @@ func (c *companion) addPane(p *page, r *reading, english walk.Walk) {
 		}
 		c.offerScripts(p, r.Pane, scripts)
 	}
+
+	// Load player.js first. It has to be listening when read.js announces the first section.
 	p.Modules = slices.Insert(p.Modules, 0, "player.js")
 
 	// The counts differ only while someone is editing the walk or its translation.
@@ -96,7 +103,8 @@ func (c *companion) addPane(p *page, r *reading, english walk.Walk) {
 	}
 }
 
-// linkCues puts a link in the place of each cue. It leaves out those that cannot be played, as in the workspace of a lab.
+// linkCues replaces each cue in a walk with a link. It omits the cues that cannot be resolved, which happens in
+// the workspace of a lab, where some of the code is missing.
 func (c *companion) linkCues(p *page, r *reading, english walk.Walk) {
 	n := -1
 	nextLink := func() string {
@@ -123,20 +131,21 @@ func (c *companion) linkCues(p *page, r *reading, english walk.Walk) {
 	}
 }
 
-// findCue finds the moment and the code of a cue.
+// findCue resolves a cue to its moment and its lines of code.
 func (c *companion) findCue(w walk.Walk, written walk.Cue) (cue, error) {
 	at, err := c.findMoment(w, written)
 	found := cue{moment: at, Mark: written.Mark, Exact: written.Event != ""}
 	if err != nil || written.Code.First == "" {
 		return found, err
 	}
+
 	lines, err := w.LinesOf(c.Project, written)
 	found.Stop = stopID(lines.Stop)
 	found.First, found.Last = lines.First, lines.Last
 	return found, err
 }
 
-// find returns the moment of a cue.
+// findMoment returns the moment to which a cue refers.
 func (c *companion) findMoment(w walk.Walk, written walk.Cue) (moment, error) {
 	// Only chapter 2's scripts have paragraphs. Any other cue names a recorded frame.
 	if written.Paragraph == 0 {
@@ -144,6 +153,7 @@ func (c *companion) findMoment(w walk.Walk, written walk.Cue) (moment, error) {
 		step, err := c.findFrame(scene, written.Event)
 		return moment{scene, step}, err
 	}
+
 	scene, err := scenario.SceneOf(written.Script, written.Paragraph)
 	if err != nil {
 		return moment{}, err
@@ -157,6 +167,7 @@ func (c *companion) findMoment(w walk.Walk, written walk.Cue) (moment, error) {
 		}
 		c.played.Store(name, run)
 	}
+
 	step, err := run.(playground.Run).Find(written.Paragraph, written.Event)
 	return moment{name, step}, err
 }

@@ -25,7 +25,8 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// OpenProject returns the files of FindProject. No link leads out of them.
+// OpenProject returns the files of the project that contains dir; see FindProject. Symbolic links cannot be used
+// to reach any file outside of the project.
 func OpenProject(dir string) (fs.FS, error) {
 	top, err := FindProject(dir)
 	if err != nil {
@@ -38,7 +39,8 @@ func OpenProject(dir string) (fs.FS, error) {
 	return root.FS(), nil
 }
 
-// FindProject returns the top folder of the project: dir, or the nearest folder above it that has the walks.
+// FindProject returns the top folder of the project, which is either dir or the closest folder above it that
+// contains the walks.
 func FindProject(dir string) (string, error) {
 	start, err := filepath.Abs(dir)
 	if err != nil {
@@ -56,11 +58,13 @@ func FindProject(dir string) (string, error) {
 	}
 }
 
-// largestFile is in bytes. The largest of the project is generated code, a fifth of this.
+// largestFile is the size of the largest file that is served, in bytes. It is about five times the size of the
+// project's largest source file.
 const largestFile = 1 << 20
 
-// shown reports whether a file or folder may be seen. A data directory or a key in the project's folder may not; nor
-// may a symbolic link, which could give them another name.
+// isPublic reports whether a file or folder may be served. Only source files are, because the user may keep data
+// directories or private keys in the project's folder too. Symbolic links are not, because one could give such a
+// file an innocent name.
 func (c *companion) isPublic(name string) (isDir, ok bool) {
 	info, err := fs.Lstat(c.Project, name)
 	if err != nil || strings.HasPrefix(path.Base(name), ".") {
@@ -71,13 +75,14 @@ func (c *companion) isPublic(name string) (isDir, ok bool) {
 			return false, false
 		}
 	}
+
 	if info.IsDir() {
 		return true, true
 	}
 	return false, isSource(name) && info.Mode().IsRegular() && info.Size() <= largestFile
 }
 
-// file serves a path of the project as what it is.
+// isSource reports whether a file's name marks it as one of the project's own files.
 func isSource(name string) bool {
 	switch path.Ext(name) {
 	case ".go", ".md", ".proto", ".svg", ".png":
@@ -100,11 +105,13 @@ func (c *companion) file(p *page) {
 		p.notFound()
 		return
 	}
+
 	p.Tab, p.Title = "read", name
 	if isDir {
 		c.folder(p, name)
 		return
 	}
+
 	text, err := fs.ReadFile(c.Project, name)
 	at := slices.IndexFunc(p.book.walks, func(w walk.Walk) bool { return w.File() == name })
 	switch {
@@ -122,7 +129,7 @@ func (c *companion) file(p *page) {
 	}
 }
 
-// folder leads to the folder's guide, or lists its files.
+// folder redirects to a folder's README, or lists its files if it has none.
 func (c *companion) folder(p *page, name string) {
 	for _, guide := range []string{p.In.Document(name + "/README"), name + "/README.md"} {
 		if _, err := fs.Stat(c.Project, guide); err == nil {
@@ -130,7 +137,8 @@ func (c *companion) folder(p *page, name string) {
 			return
 		}
 	}
-	entries, _ := fs.ReadDir(c.Project, name) // what cannot be read is not listed
+
+	entries, _ := fs.ReadDir(c.Project, name) // after an error, list whatever could be read
 	var files []link
 	for _, e := range entries {
 		file := path.Join(name, e.Name())
@@ -149,15 +157,18 @@ var (
 	labGuide       = regexp.MustCompile(`^labs/(\d[^/]*)/README`)
 )
 
+// document renders a Markdown file as a plain document.
 func (c *companion) document(p *page, name, text string) {
-	body := walk.WithoutLanguages(text) // the bar has them
+	// If the document links to its translations, move those links to the navigation bar.
+	body := walk.WithoutLanguages(text)
 	if body != text && !strings.Contains(name, "/book/") {
 		p.path = func(l lang.Language) string { return l.Document(languageSuffix.ReplaceAllString(name, "")) }
 	}
 	p.Title = cmp.Or(walk.TitleOf(text), p.Title)
+
 	content := struct {
 		HTML template.HTML
-		Lab  string // its folder, if the document is the guide of a lab
+		Lab  string // the lab's folder, if the document is the README of a lab
 	}{HTML: markdown(body)}
 	if m := labGuide.FindStringSubmatch(name); m != nil {
 		content.Lab = m[1]
@@ -166,16 +177,18 @@ func (c *companion) document(p *page, name, text string) {
 	p.render(http.StatusOK, "document")
 }
 
-// converter lets HTML through, for the folded answers. The content security policy keeps a script in it from running.
+// converter renders Markdown. It passes raw HTML through, because the walks use <details> to hide their answers.
+// The content security policy keeps any script in that HTML from running.
 var converter = goldmark.New(
 	goldmark.WithExtensions(extension.NewTable(extension.WithTableCellAlignMethod(extension.TableCellAlignNone))),
 	goldmark.WithParserOptions(parser.WithAutoHeadingID()),
 	goldmark.WithRendererOptions(html.WithUnsafe()),
 )
 
-// scrolls makes what may be wider than its column reachable by the keyboard.
+// focusable lets readers use the keyboard to scroll code blocks and tables that are wider than their column.
 var focusable = strings.NewReplacer("<pre>", `<pre tabindex="0">`, "<table>", `<table tabindex="0">`)
 
+// markdown converts Markdown to HTML.
 func markdown(text string) template.HTML {
 	var out bytes.Buffer
 	context := parser.NewContext(parser.WithIDs(anchors{}))
@@ -183,10 +196,12 @@ func markdown(text string) template.HTML {
 	return template.HTML(sectionLink.ReplaceAllString(focusable.Replace(out.String()), "$1§$2"))
 }
 
-// sectionLink gets a §, so that the section 3.3 does not look like the version 3.3 of etcd.
+// sectionLink matches a link whose text is a section number. markdown adds a § to it, so that section 3.3 is not
+// mistaken for etcd 3.3.
 var sectionLink = regexp.MustCompile(`(<a href="[^":]*\.md[^"]*">)(\d\.\d[\d.a-z]*</a>)`)
 
-// anchors names headings as code hosts do, also those in Chinese.
+// anchors implements parser.IDs. It gives headings the same IDs as code hosting sites do, including headings in
+// Chinese, so that the same links work in both places. The map counts the uses of each ID.
 type anchors map[string]int
 
 func (a anchors) Put([]byte) {}
@@ -201,6 +216,7 @@ func (a anchors) Generate(heading []byte, _ ast.NodeKind) []byte {
 		}
 		return -1
 	}, linkTarget.ReplaceAllString(string(heading), ""))
+
 	a[id]++
 	if a[id] > 1 {
 		id = fmt.Sprint(id, "-", a[id]-1)

@@ -12,11 +12,13 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// Outside chapter 2 a picture is the frames of a scene. Scenes need virtual time, files or a planted bug, so go generate
-// has recorded them. Such a scene is named with its chapter: ch06-storage/mvcc.
+// Outside of chapter 2, a picture shows a fixed series of frames. Those scenes need virtual time, files or a planted
+// bug, so they cannot run within a request, and go generate records them in advance.
 
+// isFrames reports whether a scene is such a recording. Its name then includes its chapter, as in ch06-storage/mvcc.
 func isFrames(scene string) bool { return strings.Contains(scene, "/") }
 
+// readFrames returns the recording of a scene, as JSON.
 func (c *companion) readFrames(scene string) ([]byte, error) {
 	chapter, name, _ := strings.Cut(scene, "/")
 	if c.Project != nil {
@@ -27,7 +29,7 @@ func (c *companion) readFrames(scene string) ([]byte, error) {
 	return nil, fmt.Errorf("there is no scene %.40q; go generate ./... records the scenes that cues refer to", scene)
 }
 
-// findFrame returns the place of a frame in its scene.
+// findFrame returns the index of the named frame in a scene.
 func (c *companion) findFrame(scene, name string) (int, error) {
 	text, err := c.readFrames(scene)
 	if err != nil {
@@ -37,6 +39,7 @@ func (c *companion) findFrame(scene, name string) (int, error) {
 	if err := json.Unmarshal(text, &picture); err != nil {
 		return 0, err
 	}
+
 	i := slices.IndexFunc(picture.Frames, func(f lang.Frame) bool { return f.Name == name })
 	if i < 0 {
 		return 0, fmt.Errorf("scene %s has no frame %q", scene, name)
@@ -47,7 +50,7 @@ func (c *companion) findFrame(scene, name string) (int, error) {
 // anyText matches a lang.Text in JSON.
 var anyText = regexp.MustCompile(`\{"EN":("(?:[^"\\]|\\.)*"),"ZH":("(?:[^"\\]|\\.)*")\}`)
 
-// translate replaces each text of a picture by one of its languages.
+// translate replaces each lang.Text in a picture's JSON with a plain string in the given language.
 func translate(picture []byte, l lang.Language) []byte {
 	return anyText.ReplaceAllFunc(picture, func(both []byte) []byte {
 		m := anyText.FindSubmatch(both)

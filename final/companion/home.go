@@ -9,23 +9,26 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// station is a chapter on the map, at the place where a put passes through its code.
+// A station is one chapter on the home page's map. The map shows the path of a put, and each chapter appears
+// where the put passes through its code.
 type station struct {
 	Number   int
 	X, Y     int
 	Title    string
-	Question string
+	Question string // the question that the chapter answers
 	URL      string
 	Walks    []mark
 	Labs     []mark
 }
 
-// mark is a walk or a lab. The browser remembers by its ID that it was read or done.
+// A mark stands for a walk or a lab within a station. The browser uses its ID to remember whether the reader has
+// finished it.
 type mark struct {
 	ID, Title, URL string
-	X              int
+	X              int // the offset within the station
 }
 
+// These constants lay out the marks in a row.
 const (
 	markWidth = 14
 	labsGap   = 8 // the space between the walks and the labs
@@ -80,12 +83,13 @@ var stations = []struct {
 	},
 }
 
-// home is the map: one put through the eight chapters.
+// home serves the home page, a map that follows one put through the eight chapters.
 func (c *companion) home(p *page) {
 	if c.Project == nil {
 		p.fail(http.StatusNotFound, noSources.In(p.In))
 		return
 	}
+
 	var all []station
 	for i, chapter := range stations {
 		s := station{
@@ -104,6 +108,7 @@ func (c *companion) home(p *page) {
 				x += markWidth
 			}
 		}
+
 		x += labsGap
 		guides, _ := fs.Glob(c.Project, p.In.Document("labs/"+chapter.labs+"/README"))
 		for _, guide := range guides {
@@ -114,6 +119,7 @@ func (c *companion) home(p *page) {
 		}
 		all = append(all, s)
 	}
+
 	p.Tab = "map"
 	p.Content = all
 	p.Modules = []string{"home.js"}

@@ -7,13 +7,15 @@ import (
 	"insideetcd/ch01-intro/support/lang"
 )
 
-// live is the page of the running cluster. static/live.js asks Options.Cluster for all that it draws.
+// live serves the page that shows a running cluster. The page is only a shell. Its script, static/live.js, gets
+// everything that it draws from Options.Cluster.
 func (c *companion) live(p *page) {
 	words := translateWords(liveWords, p.In)
 	walks := map[string]link{}
 	for _, w := range p.book.walks {
 		walks[w.ID] = link{Text: w.Title, URL: p.Link(w.File())}
 	}
+	// Marshal cannot fail for these types.
 	data, _ := json.Marshal(map[string]any{"words": words, "walks": walks, "hasSources": c.Project != nil})
 
 	p.Tab = "live"
@@ -25,7 +27,7 @@ func (c *companion) live(p *page) {
 	p.render(http.StatusOK, "live")
 }
 
-// liveWords are the words of the modules. They fill in each %s, in order.
+// liveWords holds the labels and messages of the live page. Its scripts replace each %s with a value, in order.
 var liveWords = map[string]lang.Text{
 	"title": {EN: "Live cluster", ZH: "執行中的叢集"},
 	"gone":  {EN: "The cluster is not responding.", ZH: "叢集沒有回應。"},
@@ -74,7 +76,7 @@ var liveWords = map[string]lang.Text{
 	"partition": {EN: "Cut off", ZH: "中斷連線"},
 	"heal":      {EN: "Reconnect", ZH: "恢復連線"},
 
-	// The way of a request.
+	// The trace of a request.
 	"request":    {EN: "A request: put, get, del, lease or watch", ZH: "請求：put、get、del、lease或watch"},
 	"send":       {EN: "Send and follow", ZH: "送出並追蹤"},
 	"way":        {EN: "The path of a request", ZH: "請求的路徑"},
@@ -110,7 +112,7 @@ var liveWords = map[string]lang.Text{
 	"leaseEnds": {EN: "lease expires in %s s", ZH: "租約在%s秒後到期"},
 	"value":     {EN: "%s bytes, version %s, created at %s", ZH: "%s位元組，version %s，建於revision %s"},
 
-	// The time strip.
+	// The timeline.
 	"now":       {EN: "Live", ZH: "現在"},
 	"recording": {EN: "Recording", ZH: "重播"},
 	"ago":       {EN: "%s s ago", ZH: "%s秒前"},

@@ -14,18 +14,21 @@ import (
 	"insideetcd/final/companion/playground"
 )
 
-// fileScene names Options.File. The name of a planted bug is a scene, too; package playground has the others.
+// fileScene is the name of the scene that plays Options.File. Any other scene is either the ID of a planted bug,
+// or a name that package playground knows.
 const fileScene = "file"
 
+// A sceneChoice is an item in the menu of scenes.
 type sceneChoice struct {
 	Name   string `json:"name"`
-	Script string `json:"script"` // its section, and what it is about
+	Script string `json:"script"` // the section number and subject of the script that the scene belongs to
 	Title  string `json:"title"`
 }
 
-// offerScripts adds the scenes of some scripts to a pane, and the code of all rules.
+// offerScripts fills a pane's menu with the scenes of the given scripts, and adds the code for all of Raft's rules.
 func (c *companion) offerScripts(p *page, pane *pane, scripts []string) {
 	pane.Rules = c.ruleCodes(p)
+
 	about := map[string]string{}
 	for _, s := range demo.Scenes {
 		about[s.Name] = "§" + s.Section + " " + s.About.In(p.In)
@@ -39,9 +42,11 @@ func (c *companion) offerScripts(p *page, pane *pane, scripts []string) {
 	slices.SortStableFunc(pane.Scenes, func(a, b sceneChoice) int { return strings.Compare(a.Script, b.Script) })
 }
 
+// playground serves the page on which the reader can experiment with Raft.
 func (c *companion) playground(p *page) {
 	pane := newPane(p)
 	c.offerScripts(p, pane, scenario.Names())
+
 	p.Tab = "playground"
 	p.Title = playgroundTitle.In(p.In)
 	p.Modules = []string{"player.js"}
@@ -49,7 +54,7 @@ func (c *companion) playground(p *page) {
 	p.render(http.StatusOK, "playground")
 }
 
-// serveRun responds with a playground.Run or with frames, or with a line that says what is wrong.
+// serveRun responds with the steps of the scene that the query describes, or with a plain-text error.
 func (c *companion) serveRun(p *page) {
 	text, err := c.runJSON(p.r.URL.Query(), p.In)
 	if err != nil {
@@ -60,6 +65,7 @@ func (c *companion) serveRun(p *page) {
 	_, _ = p.w.Write(text)
 }
 
+// runJSON returns either the recorded frames of a scene or a playground.Run, as JSON in the given language.
 func (c *companion) runJSON(query url.Values, l lang.Language) ([]byte, error) {
 	if scene := query.Get("scene"); isFrames(scene) {
 		frames, err := c.readFrames(scene)
@@ -72,6 +78,8 @@ func (c *companion) runJSON(query url.Values, l lang.Language) ([]byte, error) {
 	return run.JSON(l)
 }
 
+// run returns the run of Raft that a query describes. It uses a recording if there is one, as there is for a planted
+// bug, and otherwise executes the scene.
 func (c *companion) run(query url.Values) (playground.Run, error) {
 	name := query.Get("scene")
 	if name == fileScene && c.File != nil {

@@ -14,13 +14,13 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// book is what every page of a language needs. It is read once.
+// A book holds what all pages in one language have in common. It is read only once.
 type book struct {
 	walks  []walk.Walk
-	titles map[string]string // of the chapters, by their folder
+	titles map[string]string // the title of each chapter, by folder
 
 	indexOnce sync.Once
-	index     []entry // of the search
+	index     []entry // the search index
 }
 
 func readBook(project fs.FS, l lang.Language) *book {
@@ -28,7 +28,8 @@ func readBook(project fs.FS, l lang.Language) *book {
 	if project == nil {
 		return b
 	}
-	b.walks, _ = walk.Read(project, l) // a walk with a mistake is shown as any other document
+
+	b.walks, _ = walk.Read(project, l) // a malformed walk is left out, and is shown as a plain document
 	for _, w := range b.walks {
 		guide, _ := fs.ReadFile(project, l.Document(w.Chapter+"/README"))
 		b.titles[w.Chapter] = walk.TitleOf(string(guide))
@@ -36,16 +37,16 @@ func readBook(project fs.FS, l lang.Language) *book {
 	return b
 }
 
-// reading is a walk, for pages/read.html.
+// A reading is a walk that has been prepared for the template pages/read.html.
 type reading struct {
 	walk.Walk
-	Number, Subject       string // the two halves of the title
-	Guide, Previous, Next link
+	Number, Subject       string // the two parts of the title, such as "2.2" and the words after it
+	Guide, Previous, Next link   // the chapter's README, and the neighboring walks
 	Sections              []section
-	Pane                  *pane // or nil
+	Pane                  *pane // nil if the walk has no picture
 }
 
-// section is what a heading of the walk begins; the first has none.
+// A section is the part of a walk under one heading, or the introduction before the first heading.
 type section struct {
 	ID, Heading string
 	Stop        int           // the number of the stop, or 0 if the section is not a stop
@@ -55,15 +56,17 @@ type section struct {
 	HTML        template.HTML // the remaining text
 }
 
+// stopID returns the HTML ID of the nth stop, counting from 1.
 func stopID(n int) string { return fmt.Sprint("stop", n) }
 
-// answeredAt matches the end of a question: "(stops 5 and 6)", or the heading of a part. That of "Without this rule"
-// has six Chinese characters.
+// answeredAt matches the pointer at the end of one of a walk's opening questions, in English or Chinese. It is either
+// a stop, as in "(stops 5 and 6)", or the heading of a section. Chinese headings are matched by their shape, so that
+// the pattern works for both Traditional and Simplified characters.
 var answeredAt = regexp.MustCompile(
 	`(?m)\((?:stops? (\d+)[^)]*|(Without this rule)|A bug of the book's etcd)\)$` +
 		`|（(?:第(\d+)[^）]*站|(\p{Han}{6})|..etcd的..)）$`)
 
-// answerOf returns the anchor of the section that answers a question; "" if the question names none.
+// answerOf returns the URL fragment of the section that answers a question, or "" if the question points to none.
 func answerOf(question string) string {
 	m := answeredAt.FindStringSubmatch(question)
 	if m == nil {
@@ -81,18 +84,23 @@ func answerOf(question string) string {
 	return "#" + exampleID(2)
 }
 
+// These patterns match the parts of a walk that go generate writes, and that the page replaces with its own. They
+// are the links at the end, and the code at each stop.
 var (
 	navigation = regexp.MustCompile(`(?s)<!-- generated -->\n[^\n]*\n<!-- end -->\n\z`)
-	excerpt    = regexp.MustCompile(`(?s)<!-- generated(?: solution of ([^>]*))? -->\n(?:<details>|` + "```" + `).*?<!-- end -->`)
+	excerpt    = regexp.MustCompile(
+		`(?s)<!-- generated(?: solution of ([^>]*))? -->\n(?:<details>|` + "```" + `).*?<!-- end -->`)
 )
 
+// read renders the walk at the given position in the book. text is the current content of its file.
 func (c *companion) read(p *page, at int, text string) {
 	w, err := walk.Parse(p.book.walks[at], text)
 	english, errEnglish := c.english(w)
-	if err != nil || errEnglish != nil || len(english.Stops) != len(w.Stops) { // it is being edited
+	if err != nil || errEnglish != nil || len(english.Stops) != len(w.Stops) { // someone is editing the walk
 		c.document(p, w.File(), text)
 		return
 	}
+
 	guide := link{Text: p.book.titles[w.Chapter], URL: p.Link(w.In.Document(w.Chapter + "/README"))}
 	r := reading{Walk: w, Subject: w.Title, Guide: guide}
 	if !w.IsWhy() {
@@ -107,6 +115,7 @@ func (c *companion) read(p *page, at int, text string) {
 	for i, chunk := range walk.Chunks(navigation.ReplaceAllString(text, "")) {
 		r.Sections = append(r.Sections, c.section(p, w, english, i, chunk))
 	}
+
 	p.Title = w.Title
 	p.Modules = []string{"read.js"}
 	p.Content = &r
@@ -115,7 +124,7 @@ func (c *companion) read(p *page, at int, text string) {
 	p.render(http.StatusOK, "read")
 }
 
-// english returns the walk that chooses the lines of code for all languages.
+// english returns the English version of a walk. Only that version specifies which lines of code to show.
 func (c *companion) english(w walk.Walk) (walk.Walk, error) {
 	w.In = lang.English
 	text, err := fs.ReadFile(c.Project, w.File())
@@ -125,7 +134,7 @@ func (c *companion) english(w walk.Walk) (walk.Walk, error) {
 	return walk.Parse(w, string(text))
 }
 
-// section renders one part of the walk's file, with what go generate has put there.
+// section renders the ith section of a walk, whose Markdown is in chunk.
 func (c *companion) section(p *page, w, english walk.Walk, i int, chunk walk.Text) section {
 	if i == 0 {
 		linked := answeredAt.ReplaceAllStringFunc(w.Intro.Markdown, func(pointer string) string {
@@ -135,6 +144,7 @@ func (c *companion) section(p *page, w, english walk.Walk, i int, chunk walk.Tex
 	}
 	heading, body, _ := strings.Cut(chunk.Markdown, "\n")
 	s := section{ID: fmt.Sprint("part", i), Heading: strings.TrimPrefix(heading, "## ")}
+
 	if n := slices.IndexFunc(w.Stops, func(stop walk.Stop) bool { return stop.Line == chunk.Line }); n >= 0 {
 		s.Stop = n + 1
 		s.ID = stopID(s.Stop)
@@ -147,6 +157,7 @@ func (c *companion) section(p *page, w, english walk.Walk, i int, chunk walk.Tex
 			s.Code.SolutionOf = m[1]
 		}
 	}
+
 	for n, e := range w.Examples() {
 		if e.Line == chunk.Line {
 			s.ID = exampleID(n)
@@ -155,6 +166,7 @@ func (c *companion) section(p *page, w, english walk.Walk, i int, chunk walk.Tex
 			body = e.Text.Markdown
 		}
 	}
+
 	if s.Heading == walk.ThinkHeading.In(w.In) {
 		s.ID = "think"
 	}
@@ -162,7 +174,7 @@ func (c *companion) section(p *page, w, english walk.Walk, i int, chunk walk.Tex
 	return s
 }
 
-// exampleID names the nth of walk.Walk.Examples.
+// exampleID returns the HTML ID of the example with index n in walk.Walk.Examples.
 func exampleID(n int) string {
 	switch n {
 	case 0:
@@ -173,7 +185,8 @@ func exampleID(n int) string {
 	return fmt.Sprint("bug", n-1)
 }
 
-// stopCode returns the declaration of a stop as the file has it now; nil if it is gone, as in the workspace of a lab.
+// stopCode returns the current code of a stop's declaration. It returns nil if the declaration is missing, as it may
+// be in the workspace of a lab.
 func (c *companion) stopCode(p *page, w walk.Walk, s walk.Stop) *code {
 	d, err := w.Declaration(c.Project, s)
 	if err != nil {
@@ -182,7 +195,8 @@ func (c *companion) stopCode(p *page, w walk.Walk, s walk.Stop) *code {
 	return declaredCode(p, d, s.Spans)
 }
 
-// declaredCode folds a declaration to the lines of the spans.
+// declaredCode returns the code of a declaration, folded so that only the lines in the spans are visible. If the
+// spans no longer match the code, nothing is folded.
 func declaredCode(p *page, d walk.Declaration, spans []walk.Span) *code {
 	c := newCode(p, d.File, d.Source, d.FirstLine)
 	c.URL += fmt.Sprint("#L", d.Line)
@@ -206,11 +220,13 @@ func markClosedBlocks(lines []codeLine, source []string) {
 		if !lines[i].Shown {
 			continue
 		}
+
 		if opener >= 0 && i > opener+1 {
 			isInside := indent(text) > indent(source[opener])
 			isClosingBrace := strings.HasPrefix(strings.TrimSpace(text), "}")
 			lines[opener].Closed = !isInside && !isClosingBrace
 		}
+
 		opener = -1
 		if strings.HasSuffix(text, "{") {
 			opener = i
@@ -218,4 +234,5 @@ func markClosedBlocks(lines []codeLine, source []string) {
 	}
 }
 
+// indent returns the number of tabs at the start of a line.
 func indent(line string) int { return len(line) - len(strings.TrimLeft(line, "\t")) }

@@ -14,14 +14,14 @@ import (
 
 const paperFolder = "ch02-raft/paper"
 
-// rulePlace is where package paper follows a rule of the paper.
+// A rulePlace is the place in package paper that implements one of the rules in the Raft paper.
 type rulePlace struct {
 	paper.RuleText
-	First, Last int // the lines to mark
+	First, Last int // the line numbers to highlight
 	function    walk.Declaration
 }
 
-// ruleCode is a rulePlace for a page.
+// A ruleCode is a rulePlace that has been prepared for a page in one language.
 type ruleCode struct {
 	rulePlace
 	Says   string // the text of the rule
@@ -29,7 +29,9 @@ type ruleCode struct {
 	Code   *code
 }
 
-// findRules looks for the constant of each rule in the functions. It leaves out what it does not find.
+// findRules locates the rules in the source code of package paper. Each rule has a constant, which the code mentions
+// where it applies the rule, so findRules looks for the first method of Server that does. It omits any rule that it
+// cannot find.
 func findRules(project fs.FS) (places []rulePlace) {
 	if project == nil {
 		return nil
@@ -38,12 +40,15 @@ func findRules(project fs.FS) (places []rulePlace) {
 	methods := slices.DeleteFunc(slices.Sorted(maps.Keys(declared)), func(symbol string) bool {
 		return !strings.HasPrefix(symbol, "Server.") || strings.HasSuffix(declared[symbol].File, "_test.go")
 	})
+
 	for _, rule := range paper.Rules() {
+		// The table ruleTexts links the name of each rule to the name of its constant.
 		tableRow := regexp.MustCompile(`(Rule\w+): +\{"` + rule.Name + `"`)
 		m := tableRow.FindStringSubmatch(declared["ruleTexts"].Source)
 		if m == nil {
 			continue
 		}
+
 		constant := regexp.MustCompile(m[1] + `\b`)
 		for _, symbol := range methods {
 			d := declared[symbol]
@@ -58,7 +63,8 @@ func findRules(project fs.FS) (places []rulePlace) {
 	return places
 }
 
-// around takes in the condition before the line that names a rule, and the action after it: that line says little.
+// around returns the lines to highlight for a rule whose constant appears in lines[at]. That line says little on its
+// own, so the result also includes the condition before it and the action after it.
 func around(lines []string, at int) (first, last int) {
 	first, last = at, at
 	before := lines[at-1]
@@ -67,18 +73,22 @@ func around(lines []string, at int) (first, last int) {
 	if opensBlock || isCase {
 		first--
 	}
-	if strings.Contains(lines[first], "} else") { // a refusal: its reason is computed before the if
+
+	// A rule in an else branch is a refusal. Its reasons are computed in the two lines before the if.
+	if strings.Contains(lines[first], "} else") {
 		for !strings.HasPrefix(strings.TrimSpace(lines[first]), "if ") {
 			first--
 		}
 		return first - 2, first - 1
 	}
+
 	if at+1 < len(lines) && !strings.ContainsAny(lines[at+1], "{}") {
 		last++
 	}
 	return first, last
 }
 
+// ruleCodes returns all rules in the language of a page.
 func (c *companion) ruleCodes(p *page) (codes []ruleCode) {
 	for _, place := range c.rules() {
 		source := strings.ReplaceAll(place.Section, "d. ", inDissertation.In(p.In))
@@ -100,7 +110,7 @@ var (
 	inDissertation = lang.Text{EN: "dissertation ", ZH: "博士論文"}
 )
 
-// chineseRules has the texts of paper.Rules, by their names.
+// chineseRules holds the Chinese text of each rule in paper.Rules, by name.
 var chineseRules = map[string]string{
 	"AppendEntries receiver 1":       "拒絕舊任期的Leader，並告訴它目前的任期",
 	"AppendEntries receiver 2":       "拒絕：日誌裡沒有新條目的前一個條目",

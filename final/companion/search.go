@@ -11,11 +11,11 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// entry is one thing that can be found. static/search.js lists those whose Title fits before those whose Text does,
-// and otherwise keeps the order of the index.
+// An entry is one item in the search index. static/search.js lists the entries whose Title matches before those
+// whose Text matches, and otherwise keeps the order of the index.
 type entry struct {
 	Title string `json:"title"`
-	Where string `json:"where"`
+	Where string `json:"where"` // the context that is shown with the title, such as the walk or the file
 	URL   string `json:"url"`
 	Text  string `json:"text,omitempty"`
 }
@@ -25,17 +25,21 @@ var (
 	listItem = regexp.MustCompile(`(?m)^- .*`)
 )
 
+// plain converts Markdown to a single line of plain text.
 func plain(markdown string) string {
 	return strings.Join(strings.Fields(markup.ReplaceAllString(markdown, "")), " ")
 }
 
+// index serves the search index as JSON.
 func (c *companion) index(p *page) {
-	p.book.indexOnce.Do(func() { p.book.index = append([]entry{}, c.entries(p)...) }) // never null
+	// Appending to an empty slice ensures that the JSON is never null.
+	p.book.indexOnce.Do(func() { p.book.index = append([]entry{}, c.entries(p)...) })
 	p.w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(p.w).Encode(p.book.index) // the browser has left
+	_ = json.NewEncoder(p.w).Encode(p.book.index) // fails only if the browser has disconnected
 }
 
-// entries returns all that can be found: sections, questions, words, stops, and the names of etcd and of this project.
+// entries builds the search index. In order, it holds the walks, the glossary, the walks' questions, their stops and
+// examples, and the names of declarations.
 func (c *companion) entries(p *page) []entry {
 	var walks, questions, stops []entry
 	for _, w := range p.book.walks {
@@ -71,12 +75,14 @@ func (c *companion) entries(p *page) []entry {
 
 var glossaryRow = regexp.MustCompile(`(?m)^\| (.*) \| ([^|]*) \|\n`)
 
+// glossary returns an entry for each term in the glossary.
 func (c *companion) glossary(p *page) (entries []entry) {
 	if c.Project == nil {
 		return nil
 	}
+
 	file := p.In.Document("ch01-intro/GLOSSARY")
-	text, _ := fs.ReadFile(c.Project, file) // without it there are no words
+	text, _ := fs.ReadFile(c.Project, file) // the index works without it
 	for _, m := range glossaryRow.FindAllStringSubmatch(string(text), -1) {
 		terms, meaning := m[1], m[2]
 		if strings.Contains(terms, "English") { // the header of a table
@@ -88,14 +94,16 @@ func (c *companion) glossary(p *page) (entries []entry) {
 	return entries
 }
 
-// names lead from etcd's declarations, and from ours, to our code.
+// names returns an entry for each of our declarations that corresponds to one in etcd. The title has both names, so
+// a reader can search for either.
 func (c *companion) names(p *page) (names []entry) {
 	if c.Project == nil {
 		return nil
 	}
-	bridge, _ := walk.ReadBridge(c.Project) // a row that is out of date does not spoil the others
+
+	bridge, _ := walk.ReadBridge(c.Project) // if a row is out of date, the others are still usable
 	var ours []walk.Name
-	theirs := map[walk.Name][]string{} // several rows may lead to one declaration
+	theirs := map[walk.Name][]string{} // several of etcd's declarations may correspond to one of ours
 	for _, row := range bridge {
 		for _, n := range row.Ours {
 			if n.File != "" && !slices.Contains(ours, n) {
@@ -108,9 +116,10 @@ func (c *companion) names(p *page) (names []entry) {
 			}
 		}
 	}
+
 	for _, n := range ours {
 		e := entry{Title: n.Name, Where: n.File, URL: p.Link(n.File)}
-		if n.Line > 0 { // else it is a package
+		if n.Line > 0 { // a package has no line number
 			e.URL += fmt.Sprint("#L", n.Line)
 		}
 		if theirs[n] != nil {

@@ -9,21 +9,23 @@ import (
 	"time"
 )
 
-// DefaultPort is always the same, because a browser remembers what was read for one address.
+// DefaultPort is the port on which the companion normally listens. It is fixed because the browser remembers the
+// reader's progress separately for each port.
 const DefaultPort = 2378
 
-// Serve answers on a port of loopback, 0 for any free one, until stop is called. It returns the address of the first page.
+// Serve serves HTTP on a loopback port in the background, until stop is called. Port 0 selects any free port. It
+// returns the URL of the first page.
 func Serve(port int, handler http.Handler) (url string, stop func(), err error) {
 	listener, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", port))
 	if err != nil {
 		return "", nil, fmt.Errorf("%w; use -port 0 to pick a free port", err)
 	}
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}
-	go func() { _ = server.Serve(listener) }() // ends with Close
+	go func() { _ = server.Serve(listener) }() // returns when the server is closed
 	return "http://" + listener.Addr().String() + "/", func() { server.Close() }, nil
 }
 
-// OpenBrowser shows an address in the system's browser.
+// OpenBrowser opens a URL in the user's default browser, without waiting for it.
 func OpenBrowser(url string) error {
 	cmd := exec.Command("xdg-open", url)
 	switch runtime.GOOS {
@@ -32,9 +34,10 @@ func OpenBrowser(url string) error {
 	case "windows":
 		cmd = exec.Command("rundll32", "url.dll,FileProtocolHandler", url)
 	}
+
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("%w; open %s yourself", err, url)
 	}
-	go func() { _ = cmd.Wait() }() // some of these stay as long as the browser
+	go func() { _ = cmd.Wait() }() // some of these commands run for as long as the browser does
 	return nil
 }

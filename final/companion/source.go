@@ -14,26 +14,28 @@ import (
 	"insideetcd/ch01-intro/support/walk"
 )
 
-// code is lines of a file, for the template "code".
+// code is a range of lines from a source file. It is the data for the template "code".
 type code struct {
 	Folder, File string
-	URL          string // of the whole file
+	URL          string // the page that shows the whole file
 	Lines        []codeLine
-	Folded       bool   // some lines are not Shown
-	SolutionOf   string // the labs that leave this code to the learner
+	Folded       bool   // whether some of the lines are hidden at first
+	SolutionOf   string // the labs that ask the student to write this code, if any
 }
 
+// A codeLine is one line of code.
 type codeLine struct {
-	N      int
+	N      int // the line number
 	HTML   template.HTML
-	Shown  bool   // while the code is folded
+	Shown  bool   // whether the line is visible while the code is folded
 	Gap    bool   // see walk.Gap
-	Closed bool   // the block that it begins is folded away
-	Change string // by a planted bug: cut or added
-	Hop    string // what a request has reached at this line
-	Walks  []link // that have a stop at this line
+	Closed bool   // whether the line opens a block that is entirely folded away
+	Change string // "cut" or "added" if a planted bug changes the line
+	Hop    string // describes the step of a request that this line reports to a trace, if any
+	Walks  []link // the walks that have a stop at this line
 }
 
+// newCode highlights source, which is the part of a file that starts at the line number first.
 func newCode(p *page, file, source string, first int) code {
 	c := code{URL: p.Link(file)}
 	c.Folder, c.File = path.Split(file)
@@ -43,10 +45,11 @@ func newCode(p *page, file, source string, first int) code {
 	return c
 }
 
-// sourceFile returns a whole file. Its declarations lead back to the walks that stop at them.
+// sourceFile returns the code of a whole file. Each declaration links to the walks that have a stop there.
 func (c *companion) sourceFile(p *page, file, source string) code {
 	whole := newCode(p, file, strings.TrimSuffix(source, "\n"), 1)
-	declared, _ := walk.Declarations(c.Project, file) // a file that does not parse can still be read
+
+	declared, _ := walk.Declarations(c.Project, file) // show the file even if it does not parse
 	for _, w := range p.book.walks {
 		for i, s := range w.Stops {
 			isInFile := s.Path == file || w.Chapter+"/"+s.Path == file
@@ -56,8 +59,10 @@ func (c *companion) sourceFile(p *page, file, source string) code {
 			}
 		}
 	}
+
 	for i, line := range whole.Lines {
 		if m := reportsHop.FindStringSubmatch(string(line.HTML)); m != nil {
+			// The value of a hop.Step constant is its name in lower case, with a hyphen before "up".
 			step := hop.Step(strings.ToLower(strings.Replace(m[1], "Up", "-up", 1)))
 			whole.Lines[i].Hop = trail.Meaning(step).In(p.In)
 		}
@@ -65,14 +70,17 @@ func (c *companion) sourceFile(p *page, file, source string) code {
 	return whole
 }
 
+// reportsHop matches a call that reports a step of a request, and captures the name of the step's constant.
 var reportsHop = regexp.MustCompile(`At\w*\(.*\bhop\.([A-Z]\w+)`)
 
-// highlight returns each line as HTML. Code has weight and shade, and no hue: that belongs to the terms.
+// highlight converts Go source to one piece of HTML per line, with keywords in <b> and comments in <i>. It does not
+// mark anything else, because the pages reserve colors for Raft terms.
 func highlight(source string) []template.HTML {
 	source = strings.ReplaceAll(strings.ToValidUTF8(source, "�"), "\r", "")
 	file := token.NewFileSet().AddFile("", -1, len(source))
 	var s scanner.Scanner
 	s.Init(file, []byte(source), nil, scanner.ScanComments)
+
 	var out strings.Builder
 	copied := 0 // the number of bytes of source that have been written to out
 	for pos, kind, text := s.Scan(); kind != token.EOF; pos, kind, text = s.Scan() {
@@ -82,6 +90,8 @@ func highlight(source string) []template.HTML {
 		} else if !kind.IsKeyword() {
 			continue
 		}
+
+		// A comment may span several lines, and each line has to be complete HTML.
 		inside := strings.ReplaceAll(html.EscapeString(text), "\n", end+"\n"+begin)
 		offset := file.Offset(pos)
 		out.WriteString(html.EscapeString(source[copied:offset]))

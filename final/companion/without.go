@@ -12,7 +12,8 @@ import (
 	"insideetcd/ch02-raft/demo/scenario"
 )
 
-// without is the run of a planted bug. It needs a compiler, so go generate has recorded it.
+// A bugRun is a scene played on code with a planted bug, to show what goes wrong without one of its rules. Planting a
+// bug requires a compiler, so go generate records these runs in advance.
 type bugRun struct {
 	moment        // the step at which it diverges from the correct run
 	With   string `json:"with"` // the scene that has the correct run
@@ -20,7 +21,7 @@ type bugRun struct {
 	Code   *code  `json:"-"`    // the function that contains the bug
 }
 
-// withouts returns the planted bugs that a walk's cues play.
+// bugRuns returns a run for each planted bug that a walk's cues refer to.
 func (c *companion) bugRuns(p *page, w walk.Walk) []bugRun {
 	all := []bugRun{}
 	seen := map[string]bool{}
@@ -48,11 +49,11 @@ func (c *companion) bugRuns(p *page, w walk.Walk) []bugRun {
 	return all
 }
 
-// plantedBug is a part of type Bug in labs/internal/bugs.
+// A plantedBug replaces the text Find with Replace in one file. It is a subset of type Bug in labs/internal/bugs.
 type plantedBug struct{ ID, Package, File, Find, Replace string }
 
-// changedCode returns the function in which a bug is planted: the lines that it cuts, and after them those that it
-// adds. It is nil if the bug does not fit, as in the workspace of a lab.
+// changedCode returns the function in which a bug is planted, as a diff. It returns nil if the bug does not apply to
+// the code, as may happen in the workspace of a lab.
 func (c *companion) changedCode(p *page, id string) *code {
 	bug := c.bugs()[id]
 	declared, _ := walk.Declarations(c.Project, path.Join(bug.Package, bug.File))
@@ -61,6 +62,7 @@ func (c *companion) changedCode(p *page, id string) *code {
 		if bug.Find == "" || !strings.Contains(d.Source, bug.Find) {
 			continue
 		}
+
 		before := newCode(p, d.File, d.Source, d.FirstLine)
 		after := newCode(p, d.File, strings.Replace(d.Source, bug.Find, bug.Replace, 1), d.FirstLine)
 		before.Lines = changes(before.Lines, after.Lines)
@@ -69,7 +71,8 @@ func (c *companion) changedCode(p *page, id string) *code {
 	return nil
 }
 
-// changes compares two versions that differ in one place.
+// changes merges two versions of some code that differ in one place. The result has the common beginning, the lines
+// that were cut, the lines that were added, and the common end.
 func changes(old, now []codeLine) []codeLine {
 	same := func(a, b codeLine) bool {
 		return strings.TrimSpace(string(a.HTML)) == strings.TrimSpace(string(b.HTML))
@@ -81,6 +84,7 @@ func changes(old, now []codeLine) []codeLine {
 	for head+tail < min(len(old), len(now)) && same(old[len(old)-1-tail], now[len(now)-1-tail]) {
 		tail++
 	}
+
 	cut, added := old[head:len(old)-tail], now[head:len(now)-tail]
 	for i := range cut {
 		cut[i].Change = "cut"
@@ -91,7 +95,7 @@ func changes(old, now []codeLine) []codeLine {
 	return slices.Concat(old[:head], cut, added, old[len(old)-tail:])
 }
 
-// readBugs returns the planted bugs by their IDs. It leaves out what it cannot read.
+// readBugs returns all planted bugs, by ID. It skips any file that it cannot read.
 func readBugs(project fs.FS) map[string]plantedBug {
 	all := map[string]plantedBug{}
 	files, _ := fs.Glob(project, "labs/bugs/*.json")

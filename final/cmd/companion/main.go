@@ -1,8 +1,8 @@
 // Command companion serves the walks, the code and the pictures to a browser, without starting a cluster.
 //
-//	go run ./final/cmd/companion -open
-//	go run ./final/cmd/companion -open FILE…    the steps of a failure, or the traces of one run, in the playground
-//	go run ./final/cmd/companion -static DIR    all pages as files, for any web server
+//	go run ./final/cmd/companion -open          open the pages in a browser
+//	go run ./final/cmd/companion -open FILE…    play a recorded failure, or the traces of one run, in the playground
+//	go run ./final/cmd/companion -static DIR    write all pages as static files, for any web server
 package main
 
 import (
@@ -35,6 +35,7 @@ func main() {
 	static := flag.String("static", "", "write all pages to this new `folder` as a static site, and exit")
 	language := lang.Flag(flag.CommandLine)
 	flag.Parse()
+
 	var err error
 	if *static == "" {
 		err = run(*root, *port, *open, *language, flag.Args())
@@ -50,6 +51,7 @@ func main() {
 	}
 }
 
+// run serves the pages until the program is interrupted.
 func run(root string, port int, open bool, l lang.Language, files []string) error {
 	project, err := companion.OpenProject(root)
 	if err != nil {
@@ -61,10 +63,11 @@ func run(root string, port int, open bool, l lang.Language, files []string) erro
 		if err != nil {
 			return err
 		}
-		if port == companion.DefaultPort { // the book may be open there
+		if port == companion.DefaultPort { // another companion may be showing the walks there
 			port = 0
 		}
 	}
+
 	url, stop, err := companion.Serve(port, companion.New(options))
 	if err != nil {
 		return err
@@ -76,12 +79,14 @@ func run(root string, port int, open bool, l lang.Language, files []string) erro
 			fmt.Fprintln(os.Stderr, "companion:", err)
 		}
 	}
+
 	interrupted, cancel := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer cancel()
 	<-interrupted.Done()
 	return nil
 }
 
+// read combines the named files into one recording.
 func read(names []string) (*record.Recording, error) {
 	var files []io.Reader
 	for _, name := range names {

@@ -2,12 +2,10 @@
 // chromium-headless-shell or chromium from PATH. It is a module of its own, so that the
 // project's tests need no browser. Run go test in this folder.
 //
-// A test opens a tab, acts as a reader does, and waits for what the reader would see. It never sleeps. An error in the
-// console fails it.
+// Each test opens a tab, does what a reader would do, and waits for what the reader should see, without ever
+// sleeping. Any error in the browser's console fails the test.
 //
-//	tab_test.go     the browser, and what a test does with a tab
-//	judge_test.go   what every page must be: accessible, no wider than its window, without labels that overlap
-//	testdata/       axe-core, unchanged, with its licences; still.js, which makes a figure of a picture
-//
-// Each other file tests one subject.
+// Most files test one subject. The exceptions are tab_test.go, which starts the browser and has the helpers for a tab,
+// and judge_test.go, which checks that a page is accessible, fits its window and has no overlapping labels. The folder
+// testdata holds an unmodified copy of axe-core with its licenses, and still.js, which exports a picture as a figure.
 package browser

@@ -1,10 +1,12 @@
-// Package playground plays Raft for a page: in the companion, or in the browser itself (wasm/) on a site without a server.
+// Package playground runs Raft for the companion's pictures. It normally runs in the server. On a static site it runs
+// in the browser instead, compiled to WebAssembly (see the folder wasm).
 //
-// It keeps nothing of a run. The address says all, and the run is played again for each request:
+// The package keeps no state. A URL's query describes a run completely, and because the simulator is deterministic,
+// the run can simply be executed again for each request. The query has these parameters:
 //
-//	scene=figure8                                a scene of chapter 2, on paper; or a new cluster:
-//	engine=raft&nodes=5&prevote=1&checkquorum=1
-//	do=80 crash 1,95 restart 1                   the acts, each after so many moves; see scenario.Act
+//	scene=figure8                                 starts from one of chapter 2's scenes
+//	engine=raft&nodes=5&prevote=1&checkquorum=1   starts a new cluster instead
+//	do=80 crash 1,95 restart 1                    the reader's actions, each after that many moves; see scenario.Act
 package playground
 
 import (
@@ -24,14 +26,14 @@ import (
 	"insideetcd/ch03-etcdraft/sim/raftengine"
 )
 
-// Run is a recording as static/raftrun.js reads it.
+// A Run is a recording in the form that static/raftrun.js expects.
 type Run struct {
 	record.Recording
-	Texts []string `json:"texts"` // in one language
-	Fixed bool     `json:"fixed"` // it was read from a file, so it cannot branch
+	Texts []string `json:"texts"` // Recording.Texts in one language; filled in by JSON
+	Fixed bool     `json:"fixed"` // whether it was read from a file, so that the reader cannot change it
 }
 
-// JSON returns the run in one language.
+// JSON encodes the run with its texts in the given language.
 func (r Run) JSON(l lang.Language) ([]byte, error) {
 	for _, text := range r.Recording.Texts {
 		r.Texts = append(r.Texts, text.In(l))
@@ -39,12 +41,13 @@ func (r Run) JSON(l lang.Language) ([]byte, error) {
 	return json.Marshal(r)
 }
 
-// Play returns the run of an address, or says what is wrong with that.
+// Play executes the run that a query describes. It returns an error if the query is invalid.
 func Play(query url.Values) (Run, error) {
 	scene, engine, err := chosenScene(query)
 	if err != nil {
 		return Run{}, err
 	}
+
 	var acts []scenario.Act
 	for act := range strings.FieldsFuncSeq(query.Get("do"), func(r rune) bool { return r == ',' }) {
 		moves, command, _ := strings.Cut(act, " ")
@@ -54,23 +57,27 @@ func Play(query url.Values) (Run, error) {
 		}
 		acts = append(acts, scenario.Act{After: after, Command: command})
 	}
+
 	recording, err := scene.Record(engine, acts...)
 	return Run{Recording: recording}, err
 }
 
 var engines = map[string]sim.Engine{"paper": paperengine.Engine{}, "raft": raftengine.Engine{}}
 
+// chosenScene returns the scene from which a run starts, and the implementation of Raft to run it on.
 func chosenScene(query url.Values) (scenario.Scene, sim.Engine, error) {
 	if name := query.Get("scene"); name != "" {
 		scene, err := scenario.SceneNamed(name)
-		return scene, paperengine.Engine{}, err // scripts name the messages of paper
+		return scene, paperengine.Engine{}, err // the scripts refer to the message types of package paper
 	}
+
 	engine := engines[cmp.Or(query.Get("engine"), "paper")]
 	nodes := cmp.Or(query.Get("nodes"), "5")
 	if engine == nil || len(nodes) != 1 || nodes < "1" || nodes > "9" {
 		return scenario.Scene{}, nil, errors.New("the engine must be paper or raft, and a cluster has 1 to 9 nodes")
 	}
-	settings := "heartbeat=3 nodes=" + nodes // with one at each tick there is little to see but heartbeats
+
+	settings := "heartbeat=3 nodes=" + nodes // a heartbeat on every tick would drown out everything else
 	for _, option := range []string{"prevote", "checkquorum"} {
 		if query.Get(option) != "" {
 			settings += " " + option

@@ -18,7 +18,8 @@ import (
 
 var pageURL = regexp.MustCompile(`http://127\.0\.0\.1:\d+/`)
 
-// recordCluster runs final/cmd/cluster, and saves what it answers to a live page.
+// recordCluster runs final/cmd/cluster, puts it through a short story, and saves its responses. The static site's
+// live page replays them.
 func (s site) recordCluster() error {
 	cluster := s.goCommand("run", "./final/cmd/cluster", "-port", "0", "-lang", "en")
 	stdin, err := cluster.StdinPipe()
@@ -46,6 +47,7 @@ func (s site) recordCluster() error {
 		recording, _ := json.Marshal(map[string]any{"way": trace, "views": r.views[l]}) // the parts are JSON already
 		r.keep(s.save(l.String()+"/cluster.json", recording))
 	}
+
 	fmt.Fprintln(stdin, "quit")
 	if err := errors.Join(r.err, cluster.Wait()); err != nil {
 		return fmt.Errorf("recording final/cmd/cluster: %w", err)
@@ -53,7 +55,8 @@ func (s site) recordCluster() error {
 	return nil
 }
 
-// recorder does what a reader of the live page does. After an error it does nothing.
+// A recorder sends the same requests as the live page, and keeps the responses. After the first error, it sends no
+// more requests.
 type recorder struct {
 	page    string // the URL of the cluster's companion
 	traceID string // identifies the request that the page shows
@@ -61,7 +64,7 @@ type recorder struct {
 	err     error
 }
 
-// view is a part of that in final/cmd/cluster.
+// keep records err, unless there has been an error already.
 func (r *recorder) keep(err error) { r.err = cmp.Or(r.err, err) }
 
 // A view has the fields that the recorder needs from the type of the same name in final/cmd/cluster.
@@ -71,6 +74,7 @@ type view struct {
 	Members []struct{ Commit uint64 }
 }
 
+// play writes a few keys, kills the leader, writes again, and restarts the old leader.
 func (r *recorder) play() {
 	for _, request := range []string{
 		"put /config/color blue",
@@ -80,6 +84,8 @@ func (r *recorder) play() {
 	} {
 		r.traceID = strings.TrimSpace(string(r.send("POST", "follow", lang.English, request)))
 	}
+
+	// The cluster looks inside its members only once a page is open, so discard the views from before that.
 	r.recordUntil(1, func(v view) bool { return v.Looked })
 	clear(r.views)
 
@@ -95,13 +101,15 @@ func (r *recorder) play() {
 	r.recordUntil(4, haveSameCommit)
 }
 
-// watch saves a view each half second, until the cluster has been as wanted in more than so many.
+// recordUntil records a view every half second, until count of them have satisfied the condition. It returns the
+// last one.
 func (r *recorder) recordUntil(count int, condition func(view) bool) (v view) {
 	for tries := 0; count > 0 && r.err == nil; tries++ {
 		time.Sleep(500 * time.Millisecond)
 		for _, l := range lang.All {
 			r.views[l] = append(r.views[l], r.send("GET", "moment", l, ""))
 		}
+
 		english := r.views[lang.English]
 		r.keep(json.Unmarshal(english[len(english)-1], &v))
 		if condition(v) {
@@ -113,6 +121,7 @@ func (r *recorder) recordUntil(count int, condition func(view) bool) (v view) {
 	return v
 }
 
+// send sends a request for a path under /members/, and returns the body of the response.
 func (r *recorder) send(method, path string, l lang.Language, body string) json.RawMessage {
 	url := fmt.Sprintf("%smembers/%s?lang=%s&way=%s", r.page, path, l, r.traceID)
 	request, err := http.NewRequest(method, url, strings.NewReader(body))
@@ -120,12 +129,14 @@ func (r *recorder) send(method, path string, l lang.Language, body string) json.
 	if r.err != nil {
 		return nil
 	}
+
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		r.keep(err)
 		return nil
 	}
 	defer response.Body.Close()
+
 	text, err := io.ReadAll(response.Body)
 	if response.StatusCode != http.StatusOK {
 		err = fmt.Errorf("%s: %s", path, text)

@@ -1,11 +1,9 @@
-// Package site writes the companion as files that any web server can serve, below any path.
+// Package site writes the companion as static files, which any web server can serve under any path.
 //
-// It asks the companion's own handler for every address, saves the response, and makes its links relative. What a page
-// asks for later, static/site.js answers from these files.
-//
-//	site.go       the pages, and the runs that cues name
-//	wasm.go       Raft for the browser, so that a reader can act
-//	cluster.go    a recording of the live page
+// It requests every URL from the companion's own handler, saves the response, and makes its links relative
+// (site.go). Requests that a page would normally send to the server later are handled in the browser, by
+// static/site.js. That takes two more files. One is Raft compiled to WebAssembly, so that the reader can still
+// interfere with a run (wasm.go). The other is a recording of a real cluster, for the live page (cluster.go).
 package site
 
 import (
@@ -31,13 +29,14 @@ import (
 )
 
 type site struct {
-	dir   string // that is written
-	top   string // of the project
+	dir   string // the folder to write to
+	top   string // the top folder of the project
 	pages http.Handler
 }
 
-// Write makes the site of the project at or above root in dir, which must be new or empty. Its first page is in the given
-// language. It needs the go command, takes about a minute, and tells its progress.
+// Write writes the site for the project that contains the folder root to dir, which must be new or empty. The site's
+// front page redirects to the language first. Write needs the go command and takes about a minute, during which it
+// reports its steps to progress.
 func Write(dir, root string, first lang.Language, progress io.Writer) error {
 	entries, err := os.ReadDir(dir)
 	if len(entries) > 0 || (err != nil && !errors.Is(err, fs.ErrNotExist)) {
@@ -65,17 +64,21 @@ func Write(dir, root string, first lang.Language, progress io.Writer) error {
 	return s.recordCluster()
 }
 
-// addressesOf returns all that the companion may serve after a language. It refuses some, such as those of a data directory.
+// addressesOf returns every URL that the companion might serve, without the language at the start. The companion will
+// refuse some of them, such as the files of a data directory.
 func addressesOf(project fs.FS) []string {
 	all := []string{"", "playground", "live", "index.json"}
 	for _, scene := range scenario.Scenes() {
 		all = append(all, "run.json?scene="+scene.Name)
 	}
+
+	// A recorded scene is named after its chapter and its file, except that chapter 2's have no prefix.
 	sceneOf := strings.NewReplacer("ch02-raft/book/recordings/", "", "book/recordings/", "", ".json", "")
 	recordings, _ := fs.Glob(project, "*/book/recordings/*.json") // the pattern is well-formed
 	for _, file := range recordings {
 		all = append(all, "run.json?scene="+sceneOf.Replace(file))
 	}
+
 	_ = fs.WalkDir(project, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || name == "." {
 			return nil
@@ -89,6 +92,7 @@ func addressesOf(project fs.FS) []string {
 	return all
 }
 
+// frontPage is the format of the top-level index.html, which redirects to the home page in one language.
 const frontPage = `<!doctype html><link rel="icon" href="static/icon.svg">` +
 	`<meta http-equiv="refresh" content="0; url=%[1]s/index.html">` +
 	`<title>Inside etcd</title><a href="%[1]s/index.html">Inside etcd</a>`
@@ -118,13 +122,15 @@ func (s site) savePages(addresses []string, first lang.Language) error {
 	return os.CopyFS(filepath.Join(s.dir, "static"), companion.Static())
 }
 
-// savePage follows a folder to its guide.
+// savePage saves the response for one URL, unless the companion refuses to serve it. If a folder redirects to its
+// README, the README is saved under the folder's name.
 func (s site) savePage(address string) error {
 	request, response := s.get(address)
 	file := FileOf(request.URL)
 	if response.Code == http.StatusFound {
 		request, response = s.get(response.Header().Get("Location"))
 	}
+
 	body := response.Body.Bytes()
 	switch {
 	case response.Code == http.StatusNotFound:
@@ -138,6 +144,7 @@ func (s site) savePage(address string) error {
 	}
 }
 
+// get passes a request directly to the companion's handler.
 func (s site) get(address string) (*http.Request, *httptest.ResponseRecorder) {
 	request := httptest.NewRequest("GET", "http://localhost"+address, nil)
 	response := httptest.NewRecorder()
@@ -145,6 +152,7 @@ func (s site) get(address string) (*http.Request, *httptest.ResponseRecorder) {
 	return request, response
 }
 
+// save writes a file of the site, and creates its folder if necessary.
 func (s site) save(file string, data []byte) error {
 	name := filepath.Join(s.dir, file)
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
@@ -153,7 +161,8 @@ func (s site) save(file string, data []byte) error {
 	return os.WriteFile(name, data, 0o644)
 }
 
-// FileOf returns the file of an address. A web server tells a page by the end of its name.
+// FileOf returns the file in which the static site stores one of the companion's URLs. Pages get the extension .html,
+// because web servers choose the content type by the extension.
 func FileOf(address *url.URL) string {
 	name := strings.Trim(address.Path, "/")
 	switch {
@@ -167,10 +176,12 @@ func FileOf(address *url.URL) string {
 	return name + ".html"
 }
 
-// link matches those that lead to another page or file of the site. In text and in code, quotes are escaped.
+// link matches an attribute that refers to another page or file of the site. It cannot match within text or code,
+// where quotation marks are escaped.
 var link = regexp.MustCompile(` (href|src)="([^"#?:][^":]*)"`)
 
-// relink makes the links of the page at an address lead from its file to other files.
+// relink rewrites the links in a page that was served at address, so that they lead from the page's file to the files
+// of their targets.
 func relink(page []byte, address *url.URL, file string) []byte {
 	return link.ReplaceAllFunc(page, func(attribute []byte) []byte {
 		name, value, _ := strings.Cut(string(attribute), "=")
@@ -178,6 +189,7 @@ func relink(page []byte, address *url.URL, file string) []byte {
 		if err != nil {
 			return attribute
 		}
+
 		target, _ := filepath.Rel(path.Dir(file), FileOf(to)) // cannot fail, because both are within the site
 		relative := url.URL{Path: filepath.ToSlash(target), RawQuery: to.RawQuery, Fragment: to.Fragment}
 		return fmt.Appendf(nil, `%s="%s"`, name, html.EscapeString(relative.String()))

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// buildRaft writes the program of playground/wasm, and the script of this release of Go that starts it.
+// buildRaft adds playground/wasm to the site, along with the script that Go provides for running WebAssembly.
 func (s site) buildRaft() error {
 	built, err := filepath.Abs(filepath.Join(s.dir, "raft.wasm"))
 	if err != nil {
@@ -42,6 +42,7 @@ func (s site) buildRaft() error {
 	return s.save("static/wasm_exec.js", script)
 }
 
+// compress returns data in gzip format. It ignores errors, because the level is valid and a buffer never fails.
 func compress(data []byte) []byte {
 	var buf bytes.Buffer
 	w, _ := gzip.NewWriterLevel(&buf, gzip.BestCompression)

@@ -1,6 +1,7 @@
 //go:build js
 
-// Command wasm gives static/site.js the function play(query, language). It returns a status of HTTP, and a run or an error.
+// Command wasm runs package playground in the browser. It defines the JavaScript function play(query, language) for
+// static/site.js. That function returns an HTTP status code, and either a run as JSON or an error message.
 package main
 
 import (
