@@ -180,7 +180,7 @@ func TestAWatchGoesOnWhileMembersFail(t *testing.T) {
 	first := put()
 	require.Contains(t, c.do("kill "+first), first+" was killed")
 	second := put()
-	require.Contains(t, c.do("r"), first+" starts")
+	require.Contains(t, c.do("r"), first+" is starting")
 	require.Contains(t, c.do("partition "+second), second+" is disconnected")
 	put()
 
